@@ -48,7 +48,8 @@ add_project_arguments(
   language: 'c')
 add_project_link_arguments('-Wl,-z,relro,-z,now', language: 'c')
 
-# FORTIFY needs optimization and hides errors from AddressSanitizer. A packager's own level is kept.
+# _FORTIFY_SOURCE needs optimization and hides errors from AddressSanitizer. A level set by a
+# packager is not overridden.
 is_fortified = get_option('optimization') not in ['plain', '0'] and not get_option('sanitize')
 if is_fortified and not ' '.join(get_option('c_args')).contains('_FORTIFY_SOURCE')
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=3', language: 'c')
@@ -76,7 +77,7 @@ gtk_pch = meson.current_source_dir() / 'widgets/pch/inf-gtk-pch.h'
 gnome = import('gnome')
 i18n = import('i18n')
 
-# What may use what: each folder is a static library, and only those above it are declared by then.
+# Each folder builds a static library and may depend only on the folders listed before it.
 subdir('common')
 subdir('assets')
 subdir('discovery')
@@ -97,7 +98,7 @@ endif
 if get_option('tests')
   subdir('bench')
 
-  # what `./dev demo` takes
+  # The programs that `./dev demo` needs.
   alias_target('demo', infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, infinity_folder,
     infinity_chat_rank, lab_programs, task_programs, task_forms, reference_sum_product)
 

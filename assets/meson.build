@@ -6,7 +6,7 @@ dbus_src = gnome.gdbus_codegen('inf-dbus',
   namespace: 'InfDBus',
   autocleanup: 'all')
 
-# The generated proxies and skeletons: what clients of infinityd link, and infinityd itself.
+# The generated proxies and skeletons, linked by infinityd and by its clients.
 dbus_lib = static_library('inf-dbus', dbus_src,
   dependencies: gio_dep, c_args: ['-w'])
 dbus_dep = declare_dependency(
@@ -15,7 +15,7 @@ dbus_dep = declare_dependency(
 
 install_data('org.infinitygrid.xml', install_dir: data_dir / 'dbus')
 
-# `systemctl --user enable --now infinityd` keeps the node up, and gives jobs control groups.
+# `systemctl --user enable --now infinityd` keeps the node running and gives jobs their own cgroups.
 unit_config = configuration_data({'bindir': bin_dir})
 configure_file(input: 'infinityd.service.in', output: 'infinityd.service',
   configuration: unit_config,

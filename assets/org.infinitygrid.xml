@@ -1,70 +1,80 @@
 <!DOCTYPE node PUBLIC "-//freedesktop//DTD D-BUS Object Introspection 1.0//EN"
   "http://www.freedesktop.org/standards/dbus/1.0/introspect.dtd">
 <!--
-  The contract between infinityd and its clients: the command line, the apps, and whatever else.
+  The D-Bus interface of infinityd. The command line and the apps use nothing else.
 
-  infinityd serves D-Bus peer to peer (there is no bus) on the Unix socket `bus` in its state
-  directory ($INFINITY_HOME, else $XDG_STATE_HOME/infinity; on a network file system, a subdirectory
-  of the latter for each machine, which "infinity status" shows). Only the user that runs it may connect.
-  Every interface is on the one object /org/infinitygrid.
+  infinityd serves D-Bus peer to peer, without a message bus, on the Unix socket `bus` in its state
+  directory. That directory is $INFINITY_HOME, or else $XDG_STATE_HOME/infinity. On a network file
+  system each machine uses a subdirectory of the latter, which 'infinity status' shows. Only the
+  user who runs infinityd can connect. All interfaces are on the object /org/infinitygrid.
 
-  Errors are org.infinitygrid.Error.NAME; common/inf-error.h lists them.
-  Money is in micro-credits. Times named `…-unix` are microseconds since 1970; durations carry
-  their unit in the key. Keys of an a{sv} are always present unless "may be missing" is said.
+  Conventions:
+  - Errors are named org.infinitygrid.Error.NAME. common/inf-error.h lists them.
+  - Amounts are in micro-credits. Prices are in micro-credits per node and second.
+  - Times whose name ends in "unix" are in microseconds since 1970. Durations have their unit in the
+    name.
+  - Dictionary keys are listed with their D-Bus type, and are always present unless noted.
 -->
 <node name="/org/infinitygrid">
 
   <!--
-    org.infinitygrid.Identity1: who this node is, and the passphrase that keeps it.
+    org.infinitygrid.Identity1: the node's key pair and its passphrase.
 
-    State:
-      unregistered   there is no identity yet. Register or Import makes one; CreateGrid, JoinGrid and Submit make one
-                     without a passphrase, as they always did
-      locked         the identity is sealed with a passphrase and nobody has unlocked it since infinityd started or Lock.
-                     Everything but this interface, the settings and what lies on disk is refused with Denied
-      moved          it was exported to another machine; Unlock with the option "reclaim" takes it back
-      unlocked       the node can act; an identity without a passphrase is always so
-
-    A wrong passphrase is Denied. After three in a row each further try must wait, 5 s at first and twice as long each time, up
-    to an hour; until then it is Refused, right or wrong, and RetryUnix says when. Restarting infinityd does not help.
+    A wrong passphrase fails with Denied. After three in a row, each further attempt must wait: 5
+    seconds at first, doubling up to one hour. Earlier attempts fail with Refused, even if the
+    passphrase is correct. Restarting infinityd does not reset the delay.
   -->
   <interface name="org.infinitygrid.Identity1">
+    <!-- One of:
+           unregistered  There is no identity. Register or Import creates one. CreateGrid,
+                         JoinGrid and Submit create one without a passphrase.
+           locked        The identity has a passphrase and has not been unlocked since startup
+                         or the last Lock. Only this interface, the settings and data on disk
+                         are available; other calls fail with Denied.
+           moved         The identity was exported to another machine. Unlock with the option
+                         "reclaim" takes it back.
+           unlocked      The identity can be used. An identity without a passphrase is never
+                         locked. -->
     <property name="State" type="s" access="read"/>
-    <!-- whether a passphrase seals it -->
+    <!-- Whether the identity is encrypted with a passphrase. -->
     <property name="Sealed" type="b" access="read"/>
-    <!-- what its owner calls it, "" when it was never said; also the name this node suggests to a grid -->
+    <!-- The name given at registration, or "". It is the default node name in a grid. -->
     <property name="Name" type="s" access="read"/>
-    <!-- known also while it is locked; "" when unregistered -->
+    <!-- Available even while locked; "" if unregistered. -->
     <property name="PeerId" type="s" access="read"/>
-    <!-- wrong passphrases in a row, and from when on another try is looked at: 0 at once -->
+    <!-- The number of consecutive wrong passphrases. -->
     <property name="Failures" type="u" access="read"/>
+    <!-- When the next attempt is allowed; 0 if there is no delay. -->
     <property name="RetryUnix" type="x" access="read"/>
 
-    <!-- Makes the identity and seals it; unlocked afterwards. PASSPHRASE: at least 8 bytes, or "" for none.
-         Exists when there is one already. -->
+    <!-- Creates the identity and unlocks it. PASSPHRASE must have at least 8 bytes, or be ""
+         for none. Fails with Exists if there already is an identity. -->
     <method name="Register">
       <arg name="name" type="s" direction="in"/>
       <arg name="passphrase" type="s" direction="in"/>
     </method>
-    <!-- Answers when the identity is open (about a second); connecting to the grid begins then, if the owner has not
-         disconnected it. OPTIONS: reclaim b: take a moved identity back. -->
+    <!-- Unlocks the identity, which takes about a second. The node then connects to its grid,
+         unless the owner has disconnected it. OPTIONS:
+           reclaim b  take back an identity that was moved to another machine -->
     <method name="Unlock">
       <arg name="passphrase" type="s" direction="in"/>
       <arg name="options" type="a{sv}" direction="in"/>
     </method>
-    <!-- Signs out: disconnects as Disconnect does, HOW as there, then forgets the key. Refused without a passphrase to
-         unlock it again with. -->
+    <!-- Disconnects like Node1.Disconnect with the same MODE, and then removes the key from
+         memory. Fails with Refused if the identity has no passphrase. -->
     <method name="Lock">
-      <arg name="how" type="s" direction="in"/>
+      <arg name="mode" type="s" direction="in"/>
     </method>
-    <!-- OLD: "" where there is none yet. NEW: "" takes the seal off. -->
+    <!-- OLD is "" if there is no passphrase yet. A NEW of "" removes the passphrase. -->
     <method name="ChangePassphrase">
       <arg name="old" type="s" direction="in"/>
       <arg name="new" type="s" direction="in"/>
     </method>
-    <!-- The identity, its grid and its account as one sealed file, for another machine or for safe keeping.
-         PASSPHRASE: the identity's; of one without, the one to seal the file with. OPTIONS: move b: disconnect, and
-         be "moved" here from now on (the default is a copy to keep); Refused while jobs or leases are open. -->
+    <!-- Returns the identity, its grid membership and its ledger as one encrypted file.
+         PASSPHRASE is the identity's passphrase or, if it has none, a passphrase for the file.
+         OPTIONS:
+           move b  disconnect and enter the state "moved", instead of making a backup copy;
+                   fails with Refused while jobs or leases are active -->
     <method name="Export">
       <arg name="passphrase" type="s" direction="in"/>
       <arg name="options" type="a{sv}" direction="in"/>
@@ -72,7 +82,8 @@
         <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
       </arg>
     </method>
-    <!-- Takes an exported file; unlocked afterwards. Exists when this node is somebody already who is or was in a grid. -->
+    <!-- Imports an exported file and unlocks the identity. Fails with Exists if this node
+         already has an identity that has a passphrase or has been in a grid. -->
     <method name="Import">
       <arg name="data" type="ay" direction="in">
         <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
@@ -82,75 +93,94 @@
   </interface>
 
   <!--
-    org.infinitygrid.Node1: this node, its grid and the peers in it.
+    org.infinitygrid.Node1: this node, its grid and its peers.
 
     A peer is an a{sv}:
-      id s            whole peer id (52 characters)       name s          its name in the grid
-      state s         self; alive; reclaimed: alive, but its owner, who lends it, needs it now; suspect: did not
-                      answer; away: said that it sleeps until away-until-unix; dead; left: said goodbye
-      away-until-unix x   0 while it is not away          expires-unix x  when all this ceases to hold unless renewed
-      address s       ip:port, "" when unknown            observed-address s  how others see it, where it does not
-                                                          know that address itself; "" otherwise
-      cores u                                             memory-bytes t
-      slots-total u                                       slots-free u
-      load-milli u    load average times 1000             price t         micro-credits per node and second
-      hosting b       takes jobs now                      open-mpi s      "4.1.4", "" without
-      arch s          "x86_64"                            os s            "Debian GNU/Linux 12"
-      version s       of Infinity there, "0.1.0"; "" if it does not say
-      offers as       programs installed for jobs         supernode b     keeps a registry of what others share
-      rtt-us x        round trip from here, -1 unknown    loss-permille i probes from here that got no answer, of a
-                                                          thousand; -1 unknown
-      heard-ms x      since last heard here, -1 never     neighbors a(sxi)  whom it exchanges probes with: peer id, its
-                                                          round trip in us, its loss in permille (-1 unknown)
-      coordinate ad   where it is in the network (Vivaldi): x, y, height in us and relative error; empty unknown
+      id s                the full peer id (52 characters)
+      name s              its name in the grid
+      state s             self; alive; reclaimed (alive, but sharing is paused); suspect (missed a
+                          probe); away (announced an absence); dead; left (disconnected cleanly)
+      away-until-unix x   the end of its absence, or 0
+      expires-unix x      when this record expires unless it is renewed
+      address s           "ip:port", or "" if unknown
+      observed-address s  the address at which others see it, if that is not one of its own; else ""
+      cores u             the number of cores
+      memory-bytes t      the memory available to jobs
+      slots-total u       the slots that it offers
+      slots-free u        the slots that are not in use
+      load-milli u        the load average times 1000
+      price t             its price
+      hosting b           whether it accepts jobs now
+      open-mpi s          the Open MPI version, such as "4.1.4"; "" if not installed
+      arch s              such as "x86_64"
+      os s                such as "Debian GNU/Linux 12"
+      version s           the Infinity version, or "" if unknown
+      offers as           the installed programs that jobs may run
+      supernode b         whether it holds a registry of shared files
+      rtt-us x            the round-trip time from this node; -1 if unknown
+      loss-permille i     unanswered probes from this node, per thousand; -1 if unknown
+      last-seen-ms x      the time since its last message to this node; -1 if never
+      neighbors a(sxi)    the peers that it probes: id, round-trip time in microseconds, and loss
+                          per thousand (-1 if unknown)
+      coordinate ad       its Vivaldi network coordinate: x, y and height in microseconds, and the
+                          relative error; empty if unknown
   -->
   <interface name="org.infinitygrid.Node1">
     <property name="Version" type="s" access="read"/>
     <property name="PeerId" type="s" access="read"/>
     <property name="Name" type="s" access="read"/>
-    <!-- "" while this node is in no grid -->
+    <!-- "" while this node is not in a grid. -->
     <property name="GridName" type="s" access="read"/>
     <property name="GridId" type="s" access="read"/>
-    <!-- whether this node founded its grid -->
+    <!-- Whether this node created its grid. -->
     <property name="IsFounder" type="b" access="read"/>
     <property name="Port" type="q" access="read"/>
-    <!-- the port in the settings, 0 for any; Port is another when this one was in use -->
-    <property name="WantedPort" type="q" access="read"/>
+    <!-- The port in the settings; 0 for any. Port differs if this one was in use. -->
+    <property name="ConfiguredPort" type="q" access="read"/>
     <property name="StateDirectory" type="s" access="read"/>
-    <!-- what this machine can do: name, whether it can, what was found, why it matters, the command that mends it -->
+    <!-- The machine's capabilities: name, whether it works, what was detected, why it is
+         needed, and a command that fixes it. -->
     <property name="Capabilities" type="a(sbsss)" access="read"/>
-    <!-- other members that are alive -->
+    <!-- The number of live peers, not counting this node. -->
     <property name="PeersAlive" type="u" access="read"/>
 
-    <!-- Where this node stands with its grid:
-           unregistered, locked, moved   as in Identity1
-           no-grid         signed in, member of none
-           offline         member of one, and disconnected from it
-           connecting      looking for the other members
-           connected       some member is there, or nobody else has joined yet
-           disconnecting   no new work; waiting for what still runs -->
+    <!-- The connection state:
+           unregistered, locked, moved
+                                 as in Identity1.State
+           no-grid               unlocked, but not in a grid
+           offline               in a grid, but disconnected
+           connecting            searching for peers
+           connected             a peer was found, or no other node has joined yet
+           disconnecting         accepting no new work and waiting for running jobs -->
     <property name="State" type="s" access="read"/>
-    <!-- More of it, an a{sv}:
-           reason s        "" or: of offline: owner, failed; of connecting: searching, nobody-answers, no-network;
-                           of connected: alone (nobody else has joined yet), nobody-answers (all others are gone);
-                           of disconnecting: finishing, stopping
-           message s       of failed: what went wrong, for people; "" otherwise
-           removed b       of nobody-answers: members turn this node away as none of theirs
-           since-unix x    when State and reason became what they are
-           peers-found u   other members in contact     peers-known u   others remembered from before
-           leases-left u   jobs-left u                  what disconnecting waits for -->
+    <!-- Details of State:
+           reason s       "" or a code that depends on State. offline: owner, failed.
+                          connecting: searching, no-response, no-network. connected: alone (no
+                          other node has joined), no-response (all peers are gone).
+                          disconnecting: finishing, stopping
+           message s      the error message for the reason "failed"; else ""
+           removed b      whether peers reject this node because it was removed from the grid
+           since-unix x   when State or reason last changed
+           peers-found u  the peers in contact
+           peers-known u  all known peers that have not left
+           leases-left u  the leases that a disconnect is waiting for
+           jobs-left u    the jobs that a disconnect is waiting for -->
     <property name="StateDetail" type="a{sv}" access="read"/>
 
-    <!-- Founds a grid. NAME: the grid's; NODE_NAME: this node's in it, "" for the identity's name, else the host's. OPTIONS:
-         grant t: welcome grant of every member (default 1000 credits). -->
+    <!-- Creates a grid named NAME. NODE_NAME is this node's name in it; "" selects the
+         identity's name, or else the host name. OPTIONS:
+           grant t  the welcome grant for every member (default: 1000 credits) -->
     <method name="CreateGrid">
       <arg name="name" type="s" direction="in"/>
       <arg name="node_name" type="s" direction="in"/>
       <arg name="options" type="a{sv}" direction="in"/>
     </method>
-    <!-- Makes an invite. LIFETIME_S: seconds, 0 for a day. USES: how many nodes may join by it, 0 for one. GIVES_GRANT: whether
-         they get the grid's welcome grant. For the founder and inviters. The founder's node carries this out, and
-         WithdrawInvites, RemoveMember, SetInviter and ListInviters too: they are Unreachable while it is off. -->
+    <!-- Creates an invite that is valid for LIFETIME_S seconds (0: one day) and USES nodes (0:
+         one). GIVES_GRANT says whether those nodes get the welcome grant. Only the founder and
+         inviters may call it.
+
+         The founder's node executes Invite, WithdrawInvites, RemoveMember, SetInviter and
+         ListInviters. They fail with Unreachable while it is offline. -->
     <method name="Invite">
       <arg name="lifetime_s" type="u" direction="in"/>
       <arg name="uses" type="u" direction="in"/>
@@ -158,41 +188,48 @@
       <arg name="token" type="s" direction="out"/>
       <arg name="expires_unix" type="x" direction="out"/>
     </method>
-    <!-- Lets open invites expire now: an inviter's own, and for the founder all. USES: how many nodes could still have joined. -->
+    <!-- Revokes open invites: an inviter's own, or all of them for the founder. USES is the
+         number of nodes that could still have joined. -->
     <method name="WithdrawInvites">
       <arg name="uses" type="u" direction="out"/>
     </method>
-    <!-- Joins with an invite; answers when the certificate is stored. -->
+    <!-- Joins a grid with an invite. Returns once the certificate is saved. -->
     <method name="JoinGrid">
       <arg name="token" type="s" direction="in"/>
       <arg name="node_name" type="s" direction="in"/>
     </method>
-    <!-- Says goodbye to the grid and forgets it; refused while jobs or leases are open. -->
+    <!-- Notifies peers and deletes the membership. Fails with Refused while jobs or leases are
+         active. -->
     <method name="LeaveGrid"/>
-    <!-- Founder and inviters: revokes the certificate of a member, given by name or unique id prefix. -->
+    <!-- Revokes the certificate of MEMBER, a name or a unique id prefix. Only the founder and
+         inviters may call it. -->
     <method name="RemoveMember">
       <arg name="member" type="s" direction="in"/>
     </method>
-    <!-- Founder only: whether a member may invite and remove. A former inviter's open invites expire. -->
+    <!-- Sets whether MEMBER may invite and remove nodes. A former inviter's open invites are
+         revoked. Only the founder may call it. -->
     <method name="SetInviter">
       <arg name="member" type="s" direction="in"/>
       <arg name="is_inviter" type="b" direction="in"/>
     </method>
-    <!-- INVITERS: peer id and name of each. -->
+    <!-- Returns the peer id and name of each inviter. -->
     <method name="ListInviters">
       <arg name="inviters" type="a(ss)" direction="out"/>
     </method>
-    <!-- Takes part in the grid again; the owner's word, kept over restarts. Answers when the network is open, or with
-         what prevents it; State tells of the rest. Ends a disconnecting that has not ended. -->
+    <!-- Connects to the grid, or cancels a disconnect in progress. The choice persists across
+         restarts. Returns once the node is listening; State reports the further progress. -->
     <method name="Connect"/>
-    <!-- Keeps out of the grid until Connect, also after a restart. HOW, when jobs submitted here or leases of others run:
-         "": refused, so that the owner can be asked; "finish": no new ones, and disconnect when the last has ended (answers at
-         once); "stop": end them now (answers when nothing runs). -->
+    <!-- Disconnects until the next Connect, even across restarts. MODE applies if jobs or
+         leases are active:
+           ""        fail with Refused, so that the client can ask the owner
+           "finish"  accept no new work and disconnect when the last job ends; returns
+                     immediately
+           "stop"    stop them now; returns once nothing is running -->
     <method name="Disconnect">
-      <arg name="how" type="s" direction="in"/>
+      <arg name="mode" type="s" direction="in"/>
     </method>
-    <!-- Has another member dial this node's TCP port; takes up to 6 s, and a success holds for a minute.
-         MEMBER: its name, "" if none could be asked. -->
+    <!-- Asks a peer to connect to this node's TCP port. Takes up to 6 seconds; a success is
+         cached for a minute. MEMBER is the peer's name, or "" if no peer could do the check. -->
     <method name="CheckPort">
       <arg name="member" type="s" direction="out"/>
       <arg name="is_reached" type="b" direction="out"/>
@@ -200,40 +237,41 @@
     <method name="ListPeers">
       <arg name="peers" type="aa{sv}" direction="out"/>
     </method>
-    <!-- PEER: a name or a unique prefix of an id. -->
+    <!-- PEER is a name or a unique id prefix. -->
     <method name="GetPeer">
       <arg name="peer" type="s" direction="in"/>
       <arg name="info" type="a{sv}" direction="out"/>
     </method>
-    <!-- ADDRESS: "ip:port" of any member, tried at once and remembered. -->
+    <!-- Contacts a peer at ADDRESS ("ip:port") now, and remembers the address. -->
     <method name="AddPeerAddress">
       <arg name="address" type="s" direction="in"/>
     </method>
-    <!-- Says that this node will not answer before UNTIL_UNIX, 7 days from now at most, so that nobody takes it for dead;
-         0: it is here. -->
+    <!-- Announces that this node will not respond until UNTIL_UNIX, at most 7 days from now, so
+         that peers do not declare it dead. 0 ends the absence. -->
     <method name="SetAway">
       <arg name="until_unix" type="x" direction="in"/>
     </method>
-    <!-- Ends infinityd in order: jobs and leases are stopped and settled first. -->
+    <!-- Stops and settles all jobs and leases, and then exits infinityd. -->
     <method name="Quit"/>
 
-    <!-- Until UnsubscribePeers, or until this connection ends, the three signals about peers come. -->
+    <!-- Enables PeerJoined, PeerChanged and PeerGone for this connection. These signals carry
+         only changes, so subscribe first and then call ListPeers once. Changes to one peer are
+         merged into at most two signals per second. ID is the full peer id. -->
     <method name="SubscribePeers"/>
     <method name="UnsubscribePeers"/>
 
-    <!-- The three signals about peers come to those who subscribed. They tell what changed, never the whole list: subscribe,
-         call ListPeers once, then follow them. ID is the whole peer id. A peer is told of twice a second at most; what changes in between is told together. -->
-    <!-- Became known, or came back. PEER: as above. -->
+    <!-- A peer appeared or came back. PEER has all keys. -->
     <signal name="PeerJoined">
       <arg name="id" type="s"/>
       <arg name="peer" type="a{sv}"/>
     </signal>
-    <!-- CHANGED: the keys whose values changed, as above, and heard-ms. -->
+    <!-- CHANGED has the keys whose values changed, plus last-seen-ms. -->
     <signal name="PeerChanged">
       <arg name="id" type="s"/>
       <arg name="changed" type="a{sv}"/>
     </signal>
-    <!-- LAST: state s: dead or left (also of one that was removed), and heard-ms. -->
+    <!-- LAST has last-seen-ms and state, which is "dead" or "left". A removed peer counts as
+         "left". -->
     <signal name="PeerGone">
       <arg name="id" type="s"/>
       <arg name="last" type="a{sv}"/>
@@ -241,85 +279,98 @@
   </interface>
 
   <!--
-    org.infinitygrid.Host1: this machine as one that takes jobs.
-
-    The policy is an a{sv}; SetPolicy takes any part of it. It holds in infinityd, with no app running:
-      hosting b          take jobs at all (a node that can't contain them refuses to turn this on)
-      slots u            ranks at once; 0: the number of cores
-      memory-bytes t     for all jobs together; 0: three quarters of the machine's
-      disk-bytes t       what the files of all jobs together may take; 0: no limit
-      upload-rate t      bytes of files that this node sends a second; 0, as for the next two: no limit
-      download-rate t    that it fetches
-      monthly-bytes t    both together in a month
-      price t            micro-credits per node and second
-      max-seconds u      longest lease; 0: no limit
-      grace-seconds u    from SIGTERM to the end of a program when the owner takes the machine back; 5 to 90
-      patience-seconds u how long a job runs on while its client is silent, 600 at most; 0: a minute
-      offers s           installed programs that jobs may run by name, separated by commas
-      hours a(uuu)       when: weekday (1 Monday … 7 Sunday), from and to in minutes of that day (0 to 1440, local time); several
-                         may be of one day; none: always
-      idle-minutes u     only when nobody has used the computer for so long; 0: whether used or not
-      mains-only b       not on battery
-      busy-percent u     not while other programs use more than this share of the processors for a while; 0: whatever they use
-      internet s         whom on the internet jobs may reach that ask for it: "" nobody, "*" everybody, or names with commas between
-                         them: example.org, *.example.org (all below it)
-      internet-inside s  of these, whom also in networks of this machine's own; names as above
-      internet-ports s   ports that jobs may CONNECT to, "443"
-      internet-rate t    bytes that a job may send and receive in a second; 0: no limit
-      internet-volume t  the same in all
-      clients s          whom: "all" members, "listed" ones, or "ask" the owner about all but the listed
-      allowed as         the listed: whole peer ids
-      when-paused s      what a pause does with jobs that run: "finish" lets them, "stop" ends them
-      inhibit-suspend b  keep the machine awake while a job of others runs
-      supernode s        keep a registry of what others share: "yes", "no", or "auto": while the grid needs it
-
-    State is an a{sv} that tells what the machine does, for clients to put into words:
-      state s            hosting (a job runs), ready, paused (by a rule or by the owner, for a while), off (not lent), unable
-      reason s           of ready and hosting "";
-                         of off: sharing-off;
-                         of unable: no-sandbox (see Obstacle), or Node1's State when it is not connected: unregistered, locked, moved,
-                         no-grid, offline, disconnecting;
-                         of paused: snoozed, outside-hours, on-battery, power-unknown, in-use, idle-unknown, busy, lent-by-another,
-                         traffic-used
-      until-unix x       when it will end by itself, as far as known; 0 unknown
-      leases u           jobs of others here now
-      running s          while paused with leases: finish or stop
+    org.infinitygrid.Host1: running other nodes' jobs on this machine.
 
     A lease is an a{sv}:
-      id s               lease id                     job s             the client's job id
-      client s           client's peer id             client-name s
-      program s          what it runs                 slots u
-      state s            leased, staging, ready, running, stopping, closed
-      since-unix x       when it was signed           price t           per node and second
-      earned t           so far                       ended-unix x      0 before
-      cpu-milli x        processors in use times 1000, -1 unknown
-      memory-used x      bytes, -1 unknown            memory-bytes t    what it may use; missing once it is history
-      end-reason s       why this host ended it, "" otherwise
+      id s              the lease id
+      job s             the submitter's job id
+      submitter s       the submitter's peer id
+      submitter-name s  the submitter's name
+      program s         the program that it runs
+      slots u           the number of ranks
+      state s           leased, staging, ready, running, stopping or closed
+      since-unix x      when it was signed
+      ended-unix x      when it ended, or 0
+      price t           its price
+      earned t          the amount earned so far
+      cpu-milli x       the cores in use, times 1000; -1 if unknown
+      memory-used x     the memory in use, in bytes; -1 if unknown
+      memory-bytes t    its memory limit; missing in ListPastLeases
+      end-reason s      why this host ended it, or ""
 
-    A request is an a{sv}; there are some only where clients is "ask":
-      id s               of the request               client s          client's peer id
-      client-name s                                   program s         "" when it brings its own
-      slots u            memory-bytes t               seconds u         how long at most
-      price t            per node and second          worth t           at most, micro-credits
-      asked-unix x       expires-unix x               when it is declined by itself
+    A request is a lease that awaits the owner's approval. Requests exist only if the policy key
+    "submitters" is "ask". A request is an a{sv}:
+      id s              the request id
+      submitter s       the submitter's peer id
+      submitter-name s  the submitter's name
+      program s         an installed program, or "" if the submitter sends its own
+      slots u           the number of ranks
+      memory-bytes t    the requested memory
+      seconds u         the maximum duration
+      price t           the price
+      max-earnings t    the price times the maximum duration
+      requested-unix x  when it arrived
+      expires-unix x    when it is declined automatically
   -->
   <interface name="org.infinitygrid.Host1">
+    <!-- The owner's hosting settings. infinityd enforces them whether or not an app is running.
+           hosting b             accept jobs; cannot be turned on while BlockedReason is set
+           slots u               concurrent ranks; 0: the number of cores
+           memory-bytes t        memory for all jobs together; 0: three quarters of the
+                                 machine's
+           disk-bytes t          disk space for all jobs together; 0: no limit
+           upload-rate t         file uploads in bytes per second; 0: no limit
+           download-rate t       file downloads in bytes per second; 0: no limit
+           monthly-bytes t       uploads plus downloads per month; 0: no limit
+           price t               the price
+           max-seconds u         the longest lease; 0: no limit
+           grace-seconds u       the time that a job has to exit after SIGTERM when the owner
+                                 reclaims the machine; 5 to 90
+           submitter-timeout-seconds u
+                                 how long a job keeps running while its submitter is
+                                 unreachable; at most 600; 0: 60
+           offers s              comma-separated installed programs that jobs may run by name
+           hours a(uuu)          the schedule in local time: weekday (1 is Monday, 7 is Sunday),
+                                 start and end in minutes (0 to 1440). A day can have several
+                                 ranges. Empty: always
+           idle-minutes u        share only after the machine has been idle this long; 0: no
+                                 restriction
+           mains-only b          do not share on battery power
+           busy-percent u        pause while other programs use more than this percentage of the
+                                 CPU; 0: no restriction
+           internet s            the internet hosts that jobs may reach on request: "" for none,
+                                 "*" for all, or comma-separated names such as example.org and
+                                 *.example.org
+           internet-inside s     the names among these that may resolve to this machine's local
+                                 networks; no wildcards
+           internet-ports s      comma-separated ports that jobs may CONNECT to, such as "443"
+           internet-rate t       internet traffic per job in bytes per second; 0: no limit
+           internet-volume t     total internet traffic per job in bytes; 0: no limit
+           submitters s          whose jobs to accept: "all", "listed" (the allow list only), or
+                                 "ask" (the owner must approve those not on the allow list)
+           allowed as            the allow list, as full peer ids
+           when-paused s         what a pause does to running jobs: "finish" or "stop"
+           inhibit-suspend b     keep the machine awake while it hosts a job
+           supernode s           hold a registry of shared files: "yes", "no", or "auto" (while
+                                 the grid needs it) -->
     <property name="Policy" type="a{sv}" access="read"/>
-    <!-- "" while this node can host; otherwise one line that says why it can't -->
-    <property name="Obstacle" type="s" access="read"/>
+    <!-- A one-line message that says why this node cannot host jobs, or "" if it can. -->
+    <property name="BlockedReason" type="s" access="read"/>
+    <!-- Changes any subset of the keys of Policy. -->
     <method name="SetPolicy">
       <arg name="policy" type="a{sv}" direction="in"/>
     </method>
     <method name="ListLeases">
       <arg name="leases" type="aa{sv}" direction="out"/>
     </method>
-    <!-- The owner's click: everything the lease runs is gone when this answers. -->
+    <!-- Stops a lease. Returns once all its processes have exited. -->
     <method name="StopLease">
       <arg name="id" type="s" direction="in"/>
     </method>
-    <!-- What the programs of a lease printed on this machine, from OFFSET on, or from START where OFFSET is before it: at most
-         64 KiB; an empty answer means nothing more yet. The last MiB is kept, and goes with the lease: START is where what is
-         kept begins. -->
+    <!-- Returns up to 64 KiB of what the lease's programs printed on this machine, starting at
+         OFFSET. Only the last MiB is stored, and only until the lease is closed. START is the
+         first stored offset; reading begins there if OFFSET is lower. Empty DATA means that
+         there is no new output yet. -->
     <method name="ReadLeaseLog">
       <arg name="id" type="s" direction="in"/>
       <arg name="offset" type="t" direction="in"/>
@@ -331,31 +382,47 @@
     <signal name="LeaseChanged">
       <arg name="lease" type="a{sv}"/>
     </signal>
+    <!-- The sharing state:
+           state s       hosting (a job is running), ready, paused (by a rule or the owner),
+                         off, or unable
+           reason s      a code that depends on state. hosting and ready: "". off: sharing-off.
+                         unable: no-sandbox (see BlockedReason), or Node1.State if the node is
+                         not connected. paused: snoozed (by the owner), outside-hours,
+                         on-battery, power-unknown, in-use, idle-unknown, busy,
+                         shared-by-other-node, traffic-limit
+           until-unix x  when the pause is expected to end; 0 if unknown
+           leases u      the number of jobs hosted now
+           running s     "finish" or "stop" while paused with leases; else "" -->
     <property name="State" type="a{sv}" access="read"/>
-    <!-- Takes no new jobs for a while, kept over restarts. UNTIL: "time" (SECONDS from now), "tomorrow" (6 in the morning) or
-         "resumed". RUNNING, what becomes of jobs that run: "" as the policy says, "finish" or "stop". -->
+    <!-- Stops accepting jobs temporarily, even across restarts. UNTIL is "time" (SECONDS from
+         now), "tomorrow" (the next 06:00) or "resumed" (until Resume). RUNNING says what
+         happens to running jobs: "finish", "stop", or "" to follow the policy. -->
     <method name="Pause">
       <arg name="until" type="s" direction="in"/>
       <arg name="seconds" type="u" direction="in"/>
       <arg name="running" type="s" direction="in"/>
     </method>
-    <!-- Ends a pause of the owner's; the rules go on. -->
+    <!-- Ends a pause that Pause started. The policy's rules still apply. -->
     <method name="Resume"/>
-    <!-- What the rules go by, an a{sv}: idle-seconds x (-1 can't tell), idle-source s (logind, terminals, ""), power s (mains,
-         battery, unknown), busy-percent i (of all processors, by what are no jobs; -1 can't tell yet). -->
+    <!-- Returns the readings that the policy's rules use:
+           idle-seconds x  the machine's idle time; -1 if unknown
+           idle-source s   logind, terminals or ""
+           power s         mains, battery or unknown
+           busy-percent i  the CPU use of everything except jobs; -1 if not known yet -->
     <method name="GetSensors">
       <arg name="sensors" type="a{sv}" direction="out"/>
     </method>
     <method name="ListRequests">
       <arg name="requests" type="aa{sv}" direction="out"/>
     </method>
-    <!-- ANSWER: accept, decline, or always (accept, and list this client as allowed). NotFound when it is answered, withdrawn
-         or expired already. -->
-    <method name="AnswerRequest">
+    <!-- RESPONSE is "accept", "decline", or "always", which also adds the submitter to the
+         allow list. Fails with NotFound if the request is no longer pending. -->
+    <method name="RespondToRequest">
       <arg name="id" type="s" direction="in"/>
-      <arg name="answer" type="s" direction="in"/>
+      <arg name="response" type="s" direction="in"/>
     </method>
-    <!-- Leases that are over, newest first; as a lease, with state closed. At most LIMIT (1000 at most) after the first OFFSET. -->
+    <!-- Returns leases that have ended, newest first. Skips OFFSET and returns up to LIMIT (at
+         most 1000). -->
     <method name="ListPastLeases">
       <arg name="offset" type="u" direction="in"/>
       <arg name="limit" type="u" direction="in"/>
@@ -364,7 +431,7 @@
     <signal name="RequestAdded">
       <arg name="request" type="a{sv}"/>
     </signal>
-    <!-- OUTCOME: accepted, declined, withdrawn (by the client), expired. -->
+    <!-- OUTCOME is accepted, declined, withdrawn (by the submitter) or expired. -->
     <signal name="RequestRemoved">
       <arg name="id" type="s"/>
       <arg name="outcome" type="s"/>
@@ -372,96 +439,131 @@
   </interface>
 
   <!--
-    org.infinitygrid.Resources1: what this machine is used for and earns, over time.
+    org.infinitygrid.Resources1: this machine's resource use and earnings over time.
 
-    Kinds of a history:
-      cpu             percent of all processors, by everything       cpu-jobs      by jobs of others alone
-      memory          bytes in use, by everything                     memory-jobs   by jobs of others alone
-      earned          micro-credits per hour
-    A sample is a minute's mean, kept for a week, also over restarts; of the last ten minutes, those of single seconds while somebody
-    was subscribed.
+    The kinds of samples are:
+      cpu          total CPU use, in percent of all cores
+      cpu-jobs     the CPU use of hosted jobs
+      memory       total memory use, in bytes
+      memory-jobs  the memory use of hosted jobs
+      earned       earnings, in micro-credits per hour
 
-    A live sample is an a{sv}: time-unix x, and cpu d, cpu-jobs d, memory d, memory-jobs d, earned d, as above, and
-    earned-today t. LeaseChanged comes along with it for each job that runs.
+    One-minute averages are stored on disk for a week. One-second samples are taken only while a
+    client is subscribed, and the last 600 are held in memory.
   -->
   <interface name="org.infinitygrid.Resources1">
-    <!-- memory-bytes and cores of this machine, what percentages are of -->
+    <!-- The machine's memory in bytes. -->
     <property name="MemoryTotal" type="t" access="read"/>
     <property name="Cores" type="u" access="read"/>
-    <!-- Oldest first, from SINCE_UNIX on. STEP_S: 1 or 60. A time without a sample has none. -->
+    <!-- Returns the time and value of the samples of KIND since SINCE_UNIX, oldest first.
+         STEP_S is 1 or 60. Times without a sample are omitted. -->
     <method name="GetHistory">
       <arg name="kind" type="s" direction="in"/>
       <arg name="since_unix" type="x" direction="in"/>
       <arg name="step_s" type="u" direction="in"/>
       <arg name="samples" type="a(xd)" direction="out"/>
     </method>
-    <!-- Earned in each of the last DAYS days (366 at most) of local time, oldest first: the day's begin in unix microseconds,
-         micro-credits, jobs ended. Days without are there. What runs now counts for today. -->
+    <!-- Returns one entry for each of the last DAYS days (at most 366) in local time, oldest
+         first: the start of the day, the amount earned, and the number of finished jobs.
+         Running jobs count for today. -->
     <method name="GetEarnings">
       <arg name="days" type="u" direction="in"/>
       <arg name="earnings" type="a(xtu)" direction="out"/>
     </method>
-    <!-- Until Unsubscribe, or until this connection ends, Sample comes once a second. -->
+    <!-- Enables the Sample signal for this connection. -->
     <method name="Subscribe"/>
     <method name="Unsubscribe"/>
+    <!-- Emitted once a second, together with Host1.LeaseChanged for each running lease. SAMPLE
+         has time-unix x, earned-today t, and each kind of sample as a double. -->
     <signal name="Sample">
       <arg name="sample" type="a{sv}"/>
     </signal>
   </interface>
 
   <!--
-    org.infinitygrid.Jobs1: jobs submitted from this node.
+    org.infinitygrid.Jobs1: the jobs submitted from this node.
 
-    A job's specification is an a{sv}, as grid/job/inf-job-spec.h documents it.
+    A job spec is an a{sv}; grid/job/inf-job-spec.h documents its keys. A JOB argument is a job name
+    or a unique id prefix.
 
     A job is an a{sv}:
-      id s               whole job id                 name s            also of its result
-      program s                                       state s           queued planning leasing staging checking
-                                                                        launching running collecting settling
-                                                                        keeping done failed cancelled
-      reason s           why it waits or failed, "" otherwise           failure s         an error's name, "" otherwise
-      cause a{sv}        the reason for programs, as docs/causes.md has it: code s and what it is about; empty where there is none
-      progress d         0 to 1, -1 unknown           progress-text s   the program's own words, or how far its files are
-      held-up b          whether progress-text says what it waits for instead: a silent host, a full disk
-      summary s          the program's last summary   exit-status i     of the program, -1 before
-      nodes u            asked for                    hosts as          names, rank 0's first
-      spent t            so far, micro-credits        host-spent a(st)  host name, micro-credits, of all attempts
-      submitted-unix x   started-unix x   finished-unix x               0 before
-      steps a(sxx)       step, begin and end in unix microseconds, 0 while it lasts
-      attempt u          from 1                       result s          the directory of its outputs, "" before
-      unkept s           why the result of a job that is over can't be written, "" otherwise; see Keep
-      to s               the directory that its outputs are to be copied to, "" for none
-      copied-to s        the same once all of them are there           notice s          what is missing, was replaced or could not
-                                                                        be written, one message per line; "" for nothing
-      lost-outputs b     whether it wrote output data that its result lacks
-      log-bytes t                                     price t           of all its hosts, per second; 0 before they are leased
-      worst-case t       what all attempts made and left cost together, at most; 0 before it is planned
+      id s              the full job id
+      name s            the name of the job and of its result
+      program s         the program that it runs
+      state s           queued, planning, leasing, staging, checking, launching, running,
+                        collecting, settling, saving, done, failed or cancelled
+      reason s          a message that says why it is waiting or has failed, or ""
+      cause a{sv}       the machine-readable reason: code s, plus keys that depend on the code;
+                        empty if there is none
+      failure s         the error name of a failed or cancelled job, or ""
+      progress d        0 to 1; -1 if unknown
+      progress-text s   the program's progress message, or the progress of its file transfers
+      blocked b         whether progress-text instead says what the job is waiting for, such as an
+                        unreachable host or a full disk
+      summary s         the program's last summary line
+      exit-status i     the program's exit status; -1 until it exits
+      nodes u           the number of hosts requested
+      hosts as          the host names, starting with the host of rank 0
+      price t           the price of all its hosts together, per second; 0 until they are leased
+      spent t           the cost so far
+      host-spent a(st)  the cost per host name, over all attempts
+      worst-case t      the maximum cost of all past and possible attempts; 0 until it is planned
+      submitted-unix x  when it was submitted
+      started-unix x    when the program started, or 0
+      finished-unix x   when the job finished, or 0
+      steps a(sxx)      each step with its start and end time; the end is 0 while it lasts
+      attempt u         the current attempt, from 1
+      result s          the result directory, or "" until it exists
+      save-error s      why the result could not be saved, or ""; see RetrySave
+      to s              the directory to copy the output files to, or ""
+      copied-to s       the same directory, once all output files are copied; else ""
+      notice s          warnings about missing, replaced or unwritable files, one per line
+      lost-outputs b    whether the result lacks output data that the job wrote
+      log-bytes t       the size of the log
 
-    A task is an a{sv}: a program that comes with Infinity, as the file NAME.task beside it describes it (tasks/README.md):
-      name s             of the program               title s           for people, in the caller's language where translated
-      description s      what it does, a sentence or two
-      icon s             a symbolic icon's name, "" for none
-      internet b         it is of no use without a way to the internet, and asks for one unless its job says otherwise
-      parameters aa{sv}  what its form asks, in order:
-        name s           unique in the task           title s           for people
-        description s    "" for none                  type s            file, integer, size, text, choice, boolean
-        required b       default s                    as typed; "" for none
-        minimum x        maximum x                    of an integer and a size
-        choices a(ss)    of a choice: value and title
-        option s         the argument that stands before the value; "" for none. A boolean that is true is its option alone
-        excludes s       the name of a parameter that can't be given together with this one, "" for none
+    A task is a built-in program, described by its NAME.task file (see tasks/README.md). It is an
+    a{sv}:
+      name s             the program name
+      title s            the display name, translated if possible
+      description s      one or two sentences
+      icon s             the name of a symbolic icon, or ""
+      internet b         whether its jobs request internet access by default
+      parameters aa{sv}  the fields of its form, in order
+
+    A parameter is an a{sv}:
+      name s                unique within the task
+      title s               the label
+      description s         help text, or ""
+      type s                file, integer, size, text, choice or boolean
+      required b            whether it must be given
+      default s             the default as a user would type it, or ""
+      minimum x, maximum x  the range of an integer or a size
+      choices a(ss)         the values and labels of a choice
+      option s              the argument that precedes the value, or "". A true boolean passes only
+                            the option
+      excludes s            a parameter that cannot be combined with this one, or ""
   -->
   <interface name="org.infinitygrid.Jobs1">
-    <!-- What Submit would do now. Answers an a{sv}: possible b; reason s; cause a{sv}, as of a job; hosts a(sut) (name, slots, price
-         per second); price-per-minute t; worst-case t; time-limit-us t; credits-last-us x, only where the balance lasts
-         less than the time limit; separate-folders b, whether several hosts would each have their own /job (false for tasks,
-         which don't use it to communicate). Nothing is spent or reserved. -->
+    <!-- Returns what Submit would do now, without spending or reserving anything:
+           possible b            whether the job could start now
+           reason s, cause a{sv}
+                                 why it could not, as for a job
+           hosts a(sut)          the name, slots and price of each host
+           price-per-minute t    the price of all hosts together
+           worst-case t          the maximum cost
+           time-limit-us t       the job's time limit
+           funded-us x           how long the balance would last; present only if that is less
+                                 than the time limit
+           separate-folders b    whether several hosts would each have their own /job; false for
+                                 tasks -->
     <method name="Plan">
       <arg name="spec" type="a{sv}" direction="in"/>
       <arg name="plan" type="a{sv}" direction="out"/>
     </method>
-    <!-- Copies the programs and inputs before it answers, so call it without a timeout. COPY: see Copies1; closing the connection
-         cancels it too. SKIPPED: the first 100 of the N_SKIPPED entries of input folders that are not sent; a folder ends with "/". -->
+    <!-- Submits a job. It copies the program and the input files before it returns, so call it
+         without a timeout. COPY is described in Copies1; closing the connection also cancels
+         the call. N_SKIPPED entries of input folders were not sent, and SKIPPED lists the first
+         100. Folder names end with "/". -->
     <method name="Submit">
       <arg name="spec" type="a{sv}" direction="in"/>
       <arg name="copy" type="s" direction="in"/>
@@ -469,8 +571,9 @@
       <arg name="skipped" type="as" direction="out"/>
       <arg name="n_skipped" type="u" direction="out"/>
     </method>
-    <!-- As Submit. INPUT is open for reading: a file, a pipe or a socket, which rank 0 reads as its standard input. NEEDED: whether the
-         job rather fails than runs without it, when infinityd is restarted and has it no more. -->
+    <!-- Like Submit, with a readable file, pipe or socket as the standard input of rank 0.
+         INPUT is lost if infinityd restarts. The job then fails if NEEDED is true, and
+         otherwise runs without it. -->
     <method name="SubmitWithInput">
       <annotation name="org.gtk.GDBus.C.UnixFD" value="true"/>
       <arg name="spec" type="a{sv}" direction="in"/>
@@ -481,17 +584,18 @@
       <arg name="skipped" type="as" direction="out"/>
       <arg name="n_skipped" type="u" direction="out"/>
     </method>
-    <!-- LANGUAGE: of the texts: "de", "de_AT"; "" for English. -->
+    <!-- LANGUAGE selects the translation, such as "de" or "de_AT"; "" for English. -->
     <method name="ListTasks">
       <arg name="language" type="s" direction="in"/>
       <arg name="tasks" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Newest first, the last 1000 of them. FILTER: "" for all, a state, or "active". -->
+    <!-- Returns the newest 1000 jobs, newest first. FILTER is a state, "active", or "" for all. -->
     <method name="List">
       <arg name="filter" type="s" direction="in"/>
       <arg name="jobs" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Any of them: at most LIMIT (1000 at most) after the first OFFSET, and how many there are in all. -->
+    <!-- Like List, but skips OFFSET jobs and returns up to LIMIT (at most 1000). TOTAL is the
+         number of jobs that match. -->
     <method name="ListRange">
       <arg name="filter" type="s" direction="in"/>
       <arg name="offset" type="u" direction="in"/>
@@ -499,26 +603,26 @@
       <arg name="total" type="u" direction="out"/>
       <arg name="jobs" type="aa{sv}" direction="out"/>
     </method>
-    <!-- What a job was submitted with: submitted again, it is the same job under another name. -->
+    <!-- Returns the job's spec, which can be submitted again as a new job. -->
     <method name="GetSpec">
       <arg name="job" type="s" direction="in"/>
       <arg name="spec" type="a{sv}" direction="out"/>
     </method>
-    <!-- JOB, here and below: a name, or a unique prefix of an id. -->
     <method name="Get">
       <arg name="job" type="s" direction="in"/>
       <arg name="info" type="a{sv}" direction="out"/>
     </method>
-    <!-- Answers once the program is stopped on every host that can be reached. -->
+    <!-- Returns once the program has stopped on every reachable host. -->
     <method name="Cancel">
       <arg name="job" type="s" direction="in"/>
     </method>
-    <!-- Tries again to write the result of a job that is over, once there is room on the disk for example. Answers at once; the
-         job is “keeping” then, and over again. -->
-    <method name="Keep">
+    <!-- Retries saving the result of a finished job, for example after disk space was freed.
+         Returns immediately; the job passes through the state "saving" again. -->
+    <method name="RetrySave">
       <arg name="job" type="s" direction="in"/>
     </method>
-    <!-- Reads the log from OFFSET on: at most 64 KiB; an empty answer means nothing more yet. -->
+    <!-- Returns up to 64 KiB of the log, starting at OFFSET. Empty DATA means that there is no
+         new output yet. -->
     <method name="ReadLog">
       <arg name="job" type="s" direction="in"/>
       <arg name="offset" type="t" direction="in"/>
@@ -526,18 +630,20 @@
         <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
       </arg>
     </method>
-    <!-- The same in pieces, each with whether it went to standard error. -->
+    <!-- Like ReadLog, but split into pieces. Each piece says whether it went to standard error. -->
     <method name="ReadOutput">
       <arg name="job" type="s" direction="in"/>
       <arg name="offset" type="t" direction="in"/>
       <arg name="pieces" type="a(bay)" direction="out"/>
     </method>
-    <!-- What lies in /job on its hosts while it runs: name, size in bytes, host; 20,000 of a host at most. -->
+    <!-- Lists the files in /job of a running job: name, size in bytes and host. Returns at most
+         20,000 per host. -->
     <method name="ListFiles">
       <arg name="job" type="s" direction="in"/>
       <arg name="files" type="a(sts)" direction="out"/>
     </method>
-    <!-- Reads such a file from OFFSET on, 1 MiB at most; an empty answer is its end for now. HOST: "" for the first that has it. -->
+    <!-- Returns up to 1 MiB of such a file, starting at OFFSET. Empty DATA means the current
+         end of the file. A HOST of "" selects the first host that has it. -->
     <method name="ReadFile">
       <arg name="job" type="s" direction="in"/>
       <arg name="host" type="s" direction="in"/>
@@ -547,35 +653,40 @@
         <annotation name="org.gtk.GDBus.C.ForceGVariant" value="true"/>
       </arg>
     </method>
-    <!-- Forgets a job that has ended, with its log. Its result stays. -->
+    <!-- Deletes a finished job and its log, but not its result. -->
     <method name="Remove">
       <arg name="job" type="s" direction="in"/>
     </method>
-    <!-- ID: of a job that was removed. -->
     <signal name="JobRemoved">
       <arg name="id" type="s"/>
     </signal>
-    <!-- A job is new, or anything but its log changed. -->
+    <!-- A job was added, or something other than its log changed. -->
     <signal name="JobChanged">
       <arg name="id" type="s"/>
       <arg name="info" type="a{sv}"/>
     </signal>
-    <!-- SIZE_BYTES: the log's length now. -->
-    <signal name="LogGrew">
+    <!-- SIZE_BYTES is the new size of the log. -->
+    <signal name="LogAppended">
       <arg name="id" type="s"/>
       <arg name="size_bytes" type="t"/>
     </signal>
   </interface>
 
   <!--
-    org.infinitygrid.Results1: what jobs left behind.
+    org.infinitygrid.Results1: the output files of finished jobs.
 
     A result is an a{sv}:
-      name s   job s   program s   directory s   finished-unix x
-      complete b: the job is done, and all that it left is here
-      outputs a(stss): relative name, size in bytes, SHA-256 in hexadecimal, host it came from; of a link neither size nor hash
-      missing a(sss): name, why it did not come, host; missing-count t: how many these are, where the list is cut off
-      notice s: a warning about output patterns that match no file, or ""
+      name s           the job name
+      job s            the job id
+      program s        the program that ran
+      directory s      the result directory
+      finished-unix x  when the job finished
+      complete b       whether the job succeeded and no output file is missing
+      outputs a(stss)  relative name, size in bytes, hexadecimal SHA-256 and host of each file;
+                       symbolic links have no size or hash
+      missing a(sss)   name, reason and host of each file that was not retrieved; may be truncated
+      missing-count t  the total number of missing files
+      notice s         a warning about output patterns that match no file, or ""
   -->
   <interface name="org.infinitygrid.Results1">
     <method name="List">
@@ -585,18 +696,24 @@
       <arg name="name" type="s" direction="in"/>
       <arg name="result" type="a{sv}" direction="out"/>
     </method>
-    <!-- Hashes every output again. Answers relative name and one of verified, changed, missing. -->
+    <!-- Hashes every output file again. Returns each relative name with "verified", "changed"
+         or "missing". -->
     <method name="Verify">
       <arg name="name" type="s" direction="in"/>
       <arg name="outputs" type="a(ss)" direction="out"/>
     </method>
-    <!-- Copies OUTPUTS (relative names; empty for all) to DIRECTORY, which is created if needed. FORCE overwrites files that differ.
-         docs/results.md has the rules. COPY, here and below, as in Copies1. REPORT has:
-           complete b: nothing conflicted or failed        notice s: the lists below as messages, one per line
-           replaced as: unchanged inputs, now in the result's replaced-inputs/     not-executable as: copied without that permission
-           withheld as: hidden files and links, not copied                         conflicts as: a different file exists
-           protected as: a different program or script exists                      blocked as: a link, directory or file is in the way
-           failed as: could not be written -->
+    <!-- Copies OUTPUTS (relative names; empty for all) to DIRECTORY, which is created if
+         needed. FORCE overwrites files that differ. COPY is described in Copies1. REPORT has:
+           complete b         whether there was no conflict or failure
+           notice s           the lists below as messages, one per line
+           replaced as        unchanged input files that were overwritten; the originals are in
+                              the result's replaced-inputs/
+           not-executable as  copied without the execute permission
+           withheld as        hidden files and symbolic links that were not copied
+           conflicts as       not copied because a different file exists
+           protected as       not copied because a different program or script exists
+           blocked as         not copied because a link, directory or file is in the way
+           failed as          could not be written -->
     <method name="Export">
       <arg name="name" type="s" direction="in"/>
       <arg name="outputs" type="as" direction="in"/>
@@ -605,102 +722,126 @@
       <arg name="copy" type="s" direction="in"/>
       <arg name="report" type="a{sv}" direction="out"/>
     </method>
-    <!-- Writes all of the result (outputs, manifest, log) to FILE, an absolute path, verified; its ending says how: .zip, .tar.gz or
-         .tar.zst. An existing file is replaced once the new one is complete. -->
+    <!-- Verifies the result and writes its output files, manifest and log to FILE, an absolute
+         path that ends in .zip, .tar.gz or .tar.zst. An existing file is replaced once the new
+         one is complete. COPY is described in Copies1. -->
     <method name="Archive">
       <arg name="name" type="s" direction="in"/>
       <arg name="file" type="s" direction="in"/>
       <arg name="copy" type="s" direction="in"/>
     </method>
-    <!-- Removes a result with all that is in it; ResultChanged follows. -->
+    <!-- Deletes a result with all its files, and emits ResultChanged. -->
     <method name="Remove">
       <arg name="name" type="s" direction="in"/>
     </method>
-    <!-- A result is new, or gone. -->
+    <!-- A result was added or removed. -->
     <signal name="ResultChanged">
       <arg name="name" type="s"/>
     </signal>
   </interface>
 
   <!--
-    org.infinitygrid.Files1: what this node holds, by content.
+    org.infinitygrid.Files1: this node's file store, file sharing and downloads.
+
+    Files are identified by their SHA-256. PATH arguments must be absolute. COPY arguments are
+    described in Copies1.
 
     A file is an a{sv}:
-      sha256 s           in hexadecimal               size t            bytes
-      name s             what it was called when it was added or fetched, "" of what only jobs brought
-      added-unix x       when it came here            shared b          added or fetched by the owner: kept until it is removed
-      in-use b           by a job or a transfer now; can't be removed then
+      sha256 s      the hash in hexadecimal
+      size t        the size in bytes
+      name s        the name that it was added or downloaded with; "" for files that only jobs use
+      added-unix x  when it was stored
+      shared b      whether the owner added or downloaded it; such files stay until they are removed
+      in-use b      whether a job or a transfer is using it
 
-    A transfer is an a{sv}; one that has ended is listed until another run of infinityd, fifty at most:
-      id s               of the transfer              sha256 s          name s
-      size t             0 while unknown              got t             bytes so far
-      from s             the peer's name, "" before   state s           offered, looking, fetching, done, failed, cancelled
-      rate t             bytes a second, now          sources u         how many send it now
-      message s          of failed: why, for people   to s              the file it is saved to as well, "" for none
-      began-unix x       ended-unix x                 0 before
+    Up to 50 finished transfers stay listed until infinityd restarts. A transfer is an a{sv}:
+      id s            the transfer id
+      sha256 s        the file's hash
+      name s          the file's name
+      size t          the size in bytes; 0 while unknown
+      received t      the bytes received so far
+      rate t          the current rate in bytes per second
+      sources u       the number of peers that are sending
+      from s          the sending peer's name, or "" until one is known
+      state s         offered, searching (for a source), fetching, done, failed or cancelled
+      message s       the error message of a failed transfer, or ""
+      to s            a path to which the file is also saved, or ""
+      started-unix x  when it started
+      ended-unix x    when it ended, or 0
 
-    What is found is an a{sv}:
-      sha256 s           name s                       what it is called there, "" for nothing
-      size t             peer s                       whole id of the member that shares it
-      peer-name s        here b                       whether that is this node
-      peer-address s     host:port of that member's links; "" where none is known
-      rtt-us x           round trip to it from here, 0 here, -1 unknown
-      rtt-forecast b     whether that was not measured but foretold
-      guest s            where a node has it that is not Infinity, which PEER answers for: what that is called; "" otherwise
-      guest-address s    host:port where that one answers; "" otherwise
+    A search result is an a{sv}:
+      sha256 s         the file's hash
+      name s           its name on that peer, or ""
+      size t           the size in bytes
+      peer s           the full id of the peer that shares it
+      peer-name s      that peer's name
+      peer-address s   that peer's "host:port", or "" if unknown
+      local b          whether this node has the file itself
+      rtt-us x         the round-trip time to that peer; 0 for this node, -1 if unknown
+      rtt-estimated b  whether rtt-us is an estimate instead of a measurement
+      guest s          the name of an HTTP guest of that peer, if the guest has the file; else ""
+      guest-address s  the guest's "host:port", or ""
   -->
   <interface name="org.infinitygrid.Files1">
-    <!-- By time of coming, newest first. -->
+    <!-- Returns the stored files, newest first. -->
     <method name="List">
       <arg name="files" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Takes a copy of a file of this machine, so that others can fetch it by its hash. PATH: absolute. COPY: as in Copies1. -->
+    <!-- Copies a local file into the store and shares it. -->
     <method name="Add">
       <arg name="path" type="s" direction="in"/>
       <arg name="copy" type="s" direction="in"/>
       <arg name="sha256" type="s" direction="out"/>
     </method>
-    <!-- Looks for files that anybody in the grid shares. TERMS: 1 to 16 of them, each a hash, the beginning of one (four digits at
-         least) or the beginning of a name. Answers within three seconds, the nearest first; MORE: whether there is more than is
-         told. -->
+    <!-- Searches the grid for shared files. Each of the 1 to 16 TERMS is a hash, a hash prefix
+         of at least four digits, or a name prefix. Returns within 3 seconds, nearest first.
+         MORE says whether the list was truncated. -->
     <method name="Search">
       <arg name="terms" type="as" direction="in"/>
       <arg name="found" type="aa{sv}" direction="out"/>
       <arg name="more" type="b" direction="out"/>
     </method>
-    <!-- Fetches a file from whoever shares it; answers once it is found, within three seconds. FILE: a hash, a unique beginning of
-         one, or a name that only one has. NAME: what to call it, "" for what the peer that has it does. TO: an absolute path to
-         save it to as well, or a folder for it, "" for none; never over an existing file. -->
+    <!-- Starts a download, and returns within 3 seconds once the file is found. FILE is a hash,
+         a unique hash prefix or a unique name. NAME is the local name; "" uses the peer's name
+         for it. TO is an absolute path or folder to which the file is also saved, or "".
+         Existing files are never overwritten. -->
     <method name="Fetch">
       <arg name="file" type="s" direction="in"/>
       <arg name="name" type="s" direction="in"/>
       <arg name="to" type="s" direction="in"/>
       <arg name="transfer" type="s" direction="out"/>
     </method>
-    <!-- Shares a folder or a file where it lies, or does so no longer. PATH: absolute. Its files are hashed afterwards. -->
+    <!-- Starts or stops sharing a folder or file in place, without copying it. Its files are
+         hashed in the background. -->
     <method name="SetShared">
       <arg name="path" type="s" direction="in"/>
       <arg name="shared" type="b" direction="in"/>
     </method>
-    <!-- paths as, files u (that can be found in them), left-out u (that can't be read or named), busy b (whether they are being looked
-         through), to-hash t (bytes). -->
+    <!-- Returns the state of the paths that are shared in place:
+           paths as   the shared paths
+           files u    the number of files that peers can find
+           skipped u  the number of files that are unreadable or have an invalid name
+           busy b     whether a scan is running
+           to-hash t  the bytes left to hash -->
     <method name="GetSharing">
       <arg name="sharing" type="a{sv}" direction="out"/>
     </method>
-    <!-- Hashes all that is shared, and drops what is damaged. DAMAGED: names, or hashes of what has none. COPY: as in Copies1. -->
+    <!-- Hashes all shared files and stops sharing damaged ones. DAMAGED has their names, or the
+         hashes of those without a name. -->
     <method name="Check">
       <arg name="copy" type="s" direction="in"/>
       <arg name="checked" type="u" direction="out"/>
       <arg name="damaged" type="as" direction="out"/>
     </method>
-    <!-- Offers a file to one peer, and to nobody else. Answers when it has arrived, within a day; Refused when it is declined.
-         COPY: as in Copies1; cancelling it withdraws the offer. -->
+    <!-- Offers a file to one peer only. Returns when the peer has received it, within a day.
+         Fails with Refused if the peer declines. Cancelling COPY withdraws the offer. -->
     <method name="Send">
       <arg name="path" type="s" direction="in"/>
       <arg name="peer" type="s" direction="in"/>
       <arg name="copy" type="s" direction="in"/>
     </method>
-    <!-- Fetches a file that is offered; it is not shared. TO: as for Fetch, but not "". CancelTransfer declines. -->
+    <!-- Downloads an offered file without sharing it. TO is as for Fetch, but required. To
+         decline, call CancelTransfer. -->
     <method name="Accept">
       <arg name="transfer" type="s" direction="in"/>
       <arg name="to" type="s" direction="in"/>
@@ -708,47 +849,50 @@
     <method name="ListTransfers">
       <arg name="transfers" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Of one that has arrived and is being saved, only the saving ends. -->
+    <!-- If the download is complete and is being saved to its destination, only the saving is
+         cancelled. -->
     <method name="CancelTransfer">
       <arg name="transfer" type="s" direction="in"/>
     </method>
-    <!-- Copies a file that is here to PATH, absolute; never over an existing file. FILE, here and below: a unique prefix of a
-         hash, or a name that only one has. COPY: as in Copies1. -->
+    <!-- Copies a stored file to PATH, which must not exist. FILE is a unique hash prefix or a
+         unique name. -->
     <method name="Save">
       <arg name="file" type="s" direction="in"/>
       <arg name="path" type="s" direction="in"/>
       <arg name="copy" type="s" direction="in"/>
     </method>
-    <!-- Refused while it is in use. -->
+    <!-- Removes FILE, given as for Save. Fails with Refused while it is in use. -->
     <method name="Remove">
       <arg name="file" type="s" direction="in"/>
     </method>
-    <!-- New, or it has another name now. -->
+    <!-- A file was added or renamed. -->
     <signal name="FileAdded">
       <arg name="file" type="a{sv}"/>
     </signal>
     <signal name="FileRemoved">
       <arg name="sha256" type="s"/>
     </signal>
-    <!-- New, further (four times a second at most), or ended. -->
+    <!-- A transfer started, ended or made progress. Progress is reported at most four times a
+         second. -->
     <signal name="TransferChanged">
       <arg name="transfer" type="a{sv}"/>
     </signal>
   </interface>
 
   <!--
-    org.infinitygrid.Copies1: how far it is with what Files1, Jobs1 and Results1 copy on this machine.
+    org.infinitygrid.Copies1: progress and cancellation of local file copies.
 
-    What copies takes COPY: what its caller calls it, another name than that of any other copy that this caller has under way; ""
-    when nobody is to be told. It answers when all of it is there. Cancelled, it fails with Cancelled, and nothing of it is left;
-    nor is when infinityd ends meanwhile.
+    Methods of Files1, Jobs1 and Results1 that copy files take a COPY argument. It is an id that the
+    caller chooses, unique among its own running copies, or "" for no progress reports. The method
+    returns when the copy is complete. A cancelled copy fails with Cancelled. Partial files are
+    removed after a cancellation and when infinityd stops.
   -->
   <interface name="org.infinitygrid.Copies1">
-    <!-- COPY: of this caller's. NotFound when it has ended. -->
+    <!-- Cancels one of the caller's copies. Fails with NotFound if it has ended. -->
     <method name="Cancel">
       <arg name="copy" type="s" direction="in"/>
     </method>
-    <!-- To the caller alone, four times a second at most. TOTAL_BYTES: 0 while it is unknown. -->
+    <!-- Sent only to the caller, at most four times a second. TOTAL_BYTES is 0 while unknown. -->
     <signal name="Progress">
       <arg name="copy" type="s"/>
       <arg name="done_bytes" type="t"/>
@@ -757,23 +901,31 @@
   </interface>
 
   <!--
-    org.infinitygrid.Table1: small values that the members of the grid keep together.
+    org.infinitygrid.Table1: the grid's distributed hash table.
 
-    A key is at most 1024 bytes and begins with whose it is: user/… is every member's, peer/ID/… that peer's alone, job/ID/… its
-    submitter's while the job runs. A value is at most 64 KiB; larger things belong in Files1.
+    A key has at most 1024 bytes, and its prefix determines who may write it:
+      user/     every member
+      peer/ID/  only that peer
+      job/ID/   only the job's submitter, while the job runs
 
-    What a key has comes with an a{sv}:
-      version t          greater with each change; 0: it has nothing, and the value is empty
-      writer s           whole peer id of who signed it, "" for nothing
-      writer-name s      its name in the grid, "" when it is not known here
-      written-unix x     by the writer's clock
-      ttl-s u            for how long, from then on; 0 for good
+    A value has at most 64 KiB. Use Files1 for larger data.
 
-    Options: if-version t: only if the key has that version, 0: nothing; else Exists. Writing answers when a majority of the key's
-    owners has it on disk. Unreachable: too few of them answer, nothing was changed. TimedOut: it may have been changed or not.
+    A value's INFO is an a{sv}:
+      version t       increases with each change; 0 if the key does not exist, and the value is then
+                      empty
+      writer s        the full id of the peer that signed it, or ""
+      writer-name s   that peer's name, or its short id if the name is unknown
+      written-unix x  when it was written, by the writer's clock
+      ttl-s u         its lifetime from then; 0: forever
+      stale b         whether it was read locally and may be out of date
+
+    A write returns once a majority of the key's replicas has it on disk. Unreachable means that too
+    few replicas responded and nothing changed. After TimedOut, the write may or may not have taken
+    effect.
   -->
   <interface name="org.infinitygrid.Table1">
-    <!-- OPTIONS: local b: what this node has itself will do, if it keeps the key; it may be old, and INFO then has stale b set. -->
+    <!-- OPTIONS:
+           local b  read this node's replica if it has one, even if that may be stale -->
     <method name="Get">
       <arg name="key" type="s" direction="in"/>
       <arg name="options" type="a{sv}" direction="in"/>
@@ -782,7 +934,10 @@
       </arg>
       <arg name="info" type="a{sv}" direction="out"/>
     </method>
-    <!-- OPTIONS: if-version t; ttl-s u: forget it after so many seconds. -->
+    <!-- OPTIONS:
+           if-version t  write only if the key has this version (0: does not exist); else fail
+                         with Exists
+           ttl-s u       delete the key after this many seconds -->
     <method name="Put">
       <arg name="key" type="s" direction="in"/>
       <arg name="value" type="ay" direction="in">
@@ -791,12 +946,12 @@
       <arg name="options" type="a{sv}" direction="in"/>
       <arg name="version" type="t" direction="out"/>
     </method>
-    <!-- OPTIONS: if-version t. NotFound when there is nothing. -->
+    <!-- Fails with NotFound if the key does not exist. OPTIONS: if-version t, as for Put. -->
     <method name="Delete">
       <arg name="key" type="s" direction="in"/>
       <arg name="options" type="a{sv}" direction="in"/>
     </method>
-    <!-- Answers when the key has another version than VERSION, however long that takes: call without a time-out. -->
+    <!-- Returns once the key's version differs from VERSION. Call it without a timeout. -->
     <method name="Watch">
       <arg name="key" type="s" direction="in"/>
       <arg name="version" type="t" direction="in"/>
@@ -805,94 +960,120 @@
       </arg>
       <arg name="info" type="a{sv}" direction="out"/>
     </method>
-    <!-- Keys that begin with PREFIX and come after AFTER, in the order of their bytes, 1000 at most: key s, version t. NEXT is the
-         AFTER of the next call, "" at the end. -->
+    <!-- Returns up to 1000 keys that start with PREFIX and sort after AFTER, in byte order.
+         Each entry has key s and version t. Pass NEXT as AFTER for the next page; it is "" at
+         the end. -->
     <method name="List">
       <arg name="prefix" type="s" direction="in"/>
       <arg name="after" type="s" direction="in"/>
       <arg name="keys" type="aa{sv}" direction="out"/>
       <arg name="next" type="s" direction="out"/>
     </method>
-    <!-- The founder has the table go on without the members that don't answer; unless MEANT, it only hears what that would cost:
-         the names of those, and how many of the 256 shards may lose their last changes, or all. Refused where there is no need. -->
+    <!-- Makes the table continue without the members that do not respond. Only the founder may
+         call it. If CONFIRM is false, it only reports the consequences. MISSING has the names
+         of those members. Of the 256 shards, BEHIND may lose their latest changes, and LOST
+         lose all data. Fails with Refused if no recovery is needed. -->
     <method name="Recover">
-      <arg name="meant" type="b" direction="in"/>
+      <arg name="confirm" type="b" direction="in"/>
       <arg name="missing" type="as" direction="out"/>
       <arg name="behind" type="u" direction="out"/>
       <arg name="lost" type="u" direction="out"/>
     </method>
-    <!-- Who has a key: an a{sv} each: id s, name s, alive b. The first that is alive carries out what is asked. -->
-    <method name="Where">
+    <!-- Returns the nodes that store KEY, each with id s, name s and alive b. The first live
+         one handles requests for the key. -->
+    <method name="ListReplicas">
       <arg name="key" type="s" direction="in"/>
-      <arg name="owners" type="aa{sv}" direction="out"/>
+      <arg name="replicas" type="aa{sv}" direction="out"/>
     </method>
-    <!-- The table as this node has it: epoch t (grows when others keep it), members u (how many do), member b (whether this node
-         does), shards u (how many of 256 parts it has), ready u (how many of them in full), keys u, used t (bytes of this member's
-         quota). -->
+    <!-- Returns this node's view of the table:
+           epoch t    increases when the set of storing nodes changes
+           members u  the number of nodes that store the table
+           member b   whether this node is one of them
+           shards u   how many of the 256 shards this node stores
+           ready u    how many of those are complete
+           keys u     the number of keys that this node stores
+           used t     the bytes used of this node's quota -->
     <method name="Stats">
       <arg name="stats" type="a{sv}" direction="out"/>
     </method>
   </interface>
 
   <!--
-    org.infinitygrid.Chat1: rooms in which members of the grid write to each other.
+    org.infinitygrid.Chat1: chat rooms for the members of a grid.
 
-    A room is served by one node, found by its name, and goes on elsewhere when that node dies. Text is as people wrote it: it may hold
-    control characters and what swaps the order of letters, which whoever shows it has to escape.
+    A room is identified by its name and served by one node. If that node fails, another takes over.
+    Message text is untrusted: clients must escape control characters and bidirectional overrides.
 
-    An event is an a{sv} with its kind under `event` s. Of a message:
-      said              to all in the room               told              to one alone: `whom` s and `way` s when this node told it
-      muted, unmuted, removed, readmitted                by the room's founder: `whom` s is a short id, `whom-name` s its name where known, the text a reason
-      id s, name s      whose it is; `name` is missing in one's own that was told
-      own b             written on this node             text s
-      time-unix x       when the room took it            number t          its place in the room; not of one that was told
-      history b         said before this visit; missing where it makes no difference
-    Others:
-      entered           the visit is in: room s, server s, way s (link, mpi), founder b (may mute and remove), muted b. Again after `lost`
-      way               the visit goes on by another way: way s
-      here, gone, typing   a member: name s, id s, own b
-      reached           everybody has all messages up to number t
-      refused           text s was not taken: why s
-      lost              text s: the room's server is gone, and another is looked for; what is said waits
-      closed            text s: why the visit is over; the last event
+    An event is an a{sv} whose kind is in the key "event". These kinds are messages:
+      message               sent to the whole room
+      direct-message        sent to one member. On the sending node it also has target s and
+                            transport s
+      muted, unmuted, removed, readmitted
+                            actions of the room's moderator. target s is a short id, target-name s
+                            is its name if known, and the text is the reason
+
+    Messages have these keys:
+      id s, name s  the author; name is missing in a direct message sent from this node
+      own b         whether it was written on this node
+      text s        the text
+      time-unix x   when the room accepted it
+      number t      its sequence number in the room; missing in direct messages
+      history b     whether it was sent before this session started; may be missing
+
+    The other kinds are:
+      entered               the session has entered the room, or reentered it after "lost": room s,
+                            server s, transport s (link or mpi), moderator b (may mute and remove),
+                            muted b
+      transport             the session switched to another transport: transport s
+      present, left, typing
+                            the status of a member: name s, id s, own b
+      delivered             all members have received the messages up to number t
+      refused               the message text s was rejected: reason s
+      lost                  the room's server is unreachable, and messages are queued until another
+                            is found: text s
+      closed                the last event of the session; text s gives the reason
   -->
   <interface name="org.infinitygrid.Chat1">
-    <!-- Who is where, a row each, and one with an empty member for a room with nobody in it:
-         room s   server s   founder s (a short id)   member s   way s (link, mpi, "")   since-unix x -->
+    <!-- Returns one row per member of each room. An empty room has one row with an empty
+         member. The keys are room s, server s, moderator s (a short id), member s, transport s
+         (link, mpi or "") and since-unix x. -->
     <method name="List">
       <arg name="people" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Opens a room on this node; with the history of a former one of that name, if this node was in it. Exists when somebody has
-         one of that name open. -->
+    <!-- Opens a room on this node. If this node was in an earlier room with that name, its
+         history is restored. Fails with Exists if a room with that name is open. -->
     <method name="Open">
       <arg name="room" type="s" direction="in"/>
     </method>
-    <!-- Ends a room of this node, for everybody. Its history stays. -->
+    <!-- Closes a room that this node serves, for all members. Its history is not deleted. -->
     <method name="Close">
       <arg name="room" type="s" direction="in"/>
     </method>
-    <!-- Enters a room; events tell whether it could be done. The visit ends with Leave, or with this connection. ROOM: "" for "lobby" or, where there
-         is none, the oldest. -->
+    <!-- Starts a session in a room; events report whether that succeeded. The session ends with
+         Leave or when the connection closes. A ROOM of "" selects "lobby", or else the oldest
+         room. -->
     <method name="Enter">
       <arg name="room" type="s" direction="in"/>
-      <arg name="visit" type="u" direction="out"/>
+      <arg name="session" type="u" direction="out"/>
     </method>
     <method name="Leave">
-      <arg name="visit" type="u" direction="in"/>
+      <arg name="session" type="u" direction="in"/>
     </method>
-    <!-- VERB: said, told, muted, unmuted, removed, readmitted. WHOM: a name or id, "" for `said`. TEXT: up to 65536 bytes. -->
-    <method name="Say">
-      <arg name="visit" type="u" direction="in"/>
+    <!-- Sends a message of one of the kinds listed above. The target is a name or an id, or ""
+         for the whole room. TEXT has at most 65536 bytes. -->
+    <method name="Send">
+      <arg name="session" type="u" direction="in"/>
       <arg name="verb" type="s" direction="in"/>
-      <arg name="whom" type="s" direction="in"/>
+      <arg name="target" type="s" direction="in"/>
       <arg name="text" type="s" direction="in"/>
     </method>
-    <!-- Somebody is writing; once a second at most is told. -->
-    <method name="Type">
-      <arg name="visit" type="u" direction="in"/>
+    <!-- Reports that the user is typing. This is forwarded at most once a second. -->
+    <method name="NotifyTyping">
+      <arg name="session" type="u" direction="in"/>
     </method>
-    <!-- The latest messages that this node was shown in a room and that contain TEXT, in whatever case, the earliest first.
-         ROOM: "" for the one that it entered or served last. BEFORE_UNIX: 0 for now. LIMIT: up to 200. -->
+    <!-- Returns the latest LIMIT (at most 200) messages in this node's history of ROOM that
+         contain TEXT, ignoring case, oldest first. A ROOM of "" selects the room that was
+         entered or served last. A BEFORE_UNIX of 0 means now. -->
     <method name="Search">
       <arg name="room" type="s" direction="in"/>
       <arg name="text" type="s" direction="in"/>
@@ -900,27 +1081,37 @@
       <arg name="limit" type="u" direction="in"/>
       <arg name="events" type="aa{sv}" direction="out"/>
     </method>
-    <!-- To whom the visit belongs alone. -->
+    <!-- Sent only to the connection that owns the session. -->
     <signal name="Event">
-      <arg name="visit" type="u"/>
+      <arg name="session" type="u"/>
       <arg name="event" type="a{sv}"/>
     </signal>
   </interface>
 
   <!--
-    org.infinitygrid.Credits1: this node's account. The properties follow each change of the ledger at once.
+    org.infinitygrid.Credits1: this node's credit account. The properties follow every change of the
+    ledger.
 
-    An entry is an a{sv}:
-      number t   kind s (grant, escrow, release, pay, earn)   amount x   balance x (after it)
-      peer s (name or short id, "" for none)   job s   lease s   time-unix x
+    A ledger entry is an a{sv}:
+      number t     its sequence number
+      kind s       grant, escrow (reserve), release (refund), pay or earn
+      amount x     the amount
+      balance x    the balance after this entry
+      peer s       the other node's name or short id, or ""
+      job s        the job id, or ""
+      lease s      the lease id, or ""
+      time-unix x  when it was recorded
   -->
   <interface name="org.infinitygrid.Credits1">
     <property name="Balance" type="x" access="read"/>
+    <!-- The credits reserved for jobs. -->
     <property name="Escrowed" type="x" access="read"/>
-    <!-- earned and paid since the account began -->
+    <!-- The total earned since the account was created. -->
     <property name="Earned" type="x" access="read"/>
+    <!-- The total paid since the account was created. -->
     <property name="Paid" type="x" access="read"/>
-    <!-- Newest first; at most LIMIT entries (1000 at most) after the first OFFSET. -->
+    <!-- Returns ledger entries, newest first. Skips OFFSET and returns up to LIMIT (at most
+         1000). -->
     <method name="History">
       <arg name="offset" type="u" direction="in"/>
       <arg name="limit" type="u" direction="in"/>
@@ -929,27 +1120,29 @@
   </interface>
 
   <!--
-    org.infinitygrid.Web1: this node over HTTP (docs/http.md).
+    org.infinitygrid.Web1: controls the HTTP interface (docs/reference/http.md).
   -->
   <interface name="org.infinitygrid.Web1">
-    <!-- "http://127.0.0.1:7849", "" where it can't listen -->
+    <!-- The base URL, such as "http://127.0.0.1:7849"; "" if the server is not listening. -->
     <property name="Address" type="s" access="read"/>
-    <!-- SHA-256 of its certificate, as browsers show it; "" without TLS -->
+    <!-- The SHA-256 fingerprint of the TLS certificate; "" without TLS. -->
     <property name="Fingerprint" type="s" access="read"/>
 
-    <!-- The page's address for the owner's browser. It lets one in, within a minute, and ends the one that was made before;
-         "" where Address is. -->
-    <method name="MakeLogin">
+    <!-- Returns a URL that signs a browser in as the owner, or "" if the server is not
+         listening. It works once, expires after a minute, and invalidates the previous URL. -->
+    <method name="CreateLogin">
       <arg name="address" type="s" direction="out"/>
     </method>
-    <!-- NODE: "" for the owner's token, which may do everything; else the name of a node, whose token may register, search
-         and report under it and nothing else. The same each time. -->
-    <method name="MakeToken">
+    <!-- If NODE is "", returns the owner's token, which grants full access. Otherwise returns a
+         token that allows only /api/supernode/ under the name NODE. The same argument always
+         gives the same token. -->
+    <method name="CreateToken">
       <arg name="node" type="s" direction="in"/>
       <arg name="token" type="s" direction="out"/>
     </method>
-    <!-- The owner's word, kept over restarts. ADDRESS: an IP address of this machine, "0.0.0.0" or "::" for all; "" for this
-         machine alone. PLAIN: without TLS there. Answers Address and Fingerprint as they are then. -->
+    <!-- Sets where the HTTP server listens, even across restarts. ADDRESS is an IP address of
+         this machine, "0.0.0.0" or "::" for all, or "" for localhost only. PLAIN turns off TLS.
+         Returns the new Address and Fingerprint. -->
     <method name="Listen">
       <arg name="address" type="s" direction="in"/>
       <arg name="plain" type="b" direction="in"/>

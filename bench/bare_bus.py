@@ -1,4 +1,4 @@
-"""D-Bus calls whose bytes are made beforehand, so that what is timed is the node and not a library."""
+"""A minimal D-Bus client that encodes calls in advance, so that timings exclude the library."""
 
 import os
 import socket
@@ -14,14 +14,14 @@ def encode(interface, method, arguments):
 
 
 def decode(reply):
-    """What was returned; an error is raised."""
+    """Returns the reply's values, or raises its error."""
     message = Gio.DBusMessage.new_from_blob(reply, Gio.DBusCapabilityFlags.NONE)
     message.to_gerror()
     return message.get_body().unpack() if message.get_body() else ()
 
 
 class Connection:
-    """To the node of this host."""
+    """A connection to the node on this host."""
 
     def __init__(self):
         self._socket = socket.socket(socket.AF_UNIX)
@@ -32,7 +32,7 @@ class Connection:
         self._socket.sendall(b"BEGIN\r\n")
 
     def call(self, request):
-        """The bytes of the reply to what encode() made."""
+        """Sends a request from encode() and returns the raw reply."""
         self._socket.sendall(request)
         while True:
             head = self._input.read(16)

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""infinity-client beside gnome-text-editor, and with what is long: a result of 19 million digits, a log of a million
-lines, ten thousand jobs.
+"""Compares infinity-client with gnome-text-editor, and measures it with large data.
 
-The app starts on a display and a session bus of its own; what is long is shown by its own widgets, each in a probe's
-window, where what infinityd would say comes from the probe. All is drawn in software.
-"""
+The data are a result of 19 million digits, a log of a million lines, and ten thousand jobs.
+Probe programs show them in the app's own widgets, with a simulated infinityd. Everything runs
+on a private display and session bus, with software rendering."""
 
 import os
 import sys
@@ -13,8 +12,8 @@ import desktop
 import rows
 
 N_DIGITS = 19_000_000
-AT_ONCE_MS = 100  # people take what comes within it for immediate
-MAX_GROWTH_MIB = 8  # of a file of 18
+IMMEDIATE_MS = 100  # users perceive this as immediate
+MAX_GROWTH_MIB = 8  # the file is 18 MiB
 N_LINES = 1_000_000
 STALL_MS = 50
 N_JOBS = 10_000
@@ -22,21 +21,21 @@ RUNNING = "job5running23456723456723456"
 
 
 def run(rounds, probe, n_items):
-    """What the probe printed: for each of its numbers, those of all rounds."""
+    """Runs the probe. Returns, for each number that it prints, the values of all rounds."""
     return list(zip(*(desktop.run_probe([probe, str(n_items)]) for _ in range(rounds))))
 
 
 def row(what, unit, runs, limit):
-    """The worst run counts."""
+    """Returns a row for the worst run."""
     return rows.Row(what, unit, max(runs), None, None, f"<= {limit}", ours_runs=runs)
 
 
 def digits_rows(rounds, probe):
     first, last, growth_kib = run(rounds, probe, N_DIGITS)
     return [
-        row(f"{N_DIGITS:,} digits opened, first ones drawn", "ms", first, AT_ONCE_MS),
-        row("from there to the last ones drawn", "ms", last, AT_ONCE_MS),
-        row("memory that it takes", "MiB", [kib / 1024 for kib in growth_kib], MAX_GROWTH_MIB),
+        row(f"open {N_DIGITS:,} digits and draw the first", "ms", first, IMMEDIATE_MS),
+        row("jump to the last digits", "ms", last, IMMEDIATE_MS),
+        row("memory growth for the preview", "MiB", [kib / 1024 for kib in growth_kib], MAX_GROWTH_MIB),
     ]
 
 
@@ -47,7 +46,7 @@ def log_rows(rounds, probe):
         row(f"{stall} read", "ms", read, STALL_MS),
         row(f"{stall} followed", "ms", follow, STALL_MS),
         row(f"{stall} searched", "ms", search, STALL_MS),
-        row("until one place in it is found", "ms", rare, 1000),
+        row("find a single match in the log", "ms", rare, 1000),
     ]
 
 
@@ -55,15 +54,15 @@ def jobs_rows(rounds, probe):
     first, listed, stall, _, most, _ = run(rounds, probe, N_JOBS)
     return [
         row(f"first frame of {N_JOBS:,} jobs", "ms", first, 1000),
-        row("until all are listed", "ms", listed, 5000),
-        row("longest stall meanwhile", "ms", stall, 200),
-        # 60 frames a second leave 16.7 ms for each
-        row("work for a frame while they scroll and change, 99 of 100", "ms", most, 16.7),
+        row("list all jobs", "ms", listed, 5000),
+        row("longest stall while listing jobs", "ms", stall, 200),
+        # At 60 frames per second, a frame may take 16.7 ms.
+        row("frame time while jobs scroll and change, p99", "ms", most, 16.7),
     ]
 
 
 def app_rows(rounds, client_app, client_node):
-    """How it starts, and what the processor does while one job runs and tells of itself each second."""
+    """Measures startup, and CPU use while a job reports progress every second."""
     with desktop.node(client_node, "--ready") as environment:
         started = desktop.start_rows(client_app, environment, rounds)
     with desktop.node(client_node, "--busy") as environment:
@@ -73,10 +72,10 @@ def app_rows(rounds, client_app, client_node):
             hidden = cpu_after("close")
     return [
         *started,
-        rows.Row("processor, plot and balance of a running job on the screen", "% of a core", plots,
+        rows.Row("CPU use, showing the credits plot while a job runs", "% of a core", plots,
                  None, None, "<= 2"),
-        rows.Row("processor, a running job on the screen", "% of a core", job, None, None, "<= 2"),
-        rows.Row("processor, no window, a job runs", "% of a core", hidden, None, None, "<= 0.1"),
+        rows.Row("CPU use, showing a running job", "% of a core", job, None, None, "<= 2"),
+        rows.Row("CPU use, no window, one job running", "% of a core", hidden, None, None, "<= 0.1"),
     ]
 
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""taskfetch against curl --parallel with the same list, and against itself: on more ranks, with --static, through the proxy."""
+"""Compares taskfetch with curl --parallel, and measures the effect of more ranks, --static and
+the proxy."""
 
 import asyncio
 import os
@@ -26,8 +27,8 @@ SERVER_ADDRESS = "93.184.216.34"
 SLOW_PORT = 8081
 
 
-async def answer(reader, writer):
-    """Each path begins with how long to wait, in milliseconds."""
+async def respond(reader, writer):
+    """Serves HTTP requests. The first path component is the delay in milliseconds."""
     try:
         head = b""
         while b"Connection: close" not in head:
@@ -42,13 +43,13 @@ async def answer(reader, writer):
 
 
 async def serve_slowly():
-    server = await asyncio.start_server(answer, "0.0.0.0", SLOW_PORT, backlog=1024)
+    server = await asyncio.start_server(respond, "0.0.0.0", SLOW_PORT, backlog=1024)
     print("ready", flush=True)
     await server.serve_forever()
 
 
 def measure(lab, host, *command):
-    """Seconds and core-seconds, from the start of the first process to the end of the last, and what was printed."""
+    """Runs a command. Returns its wall time, its CPU time including children, and its output."""
     before, started = resource.getrusage(resource.RUSAGE_CHILDREN), time.monotonic()
     printed = lab_grid.run([*lab.enter(host), "env", "-C", lab.directory, *command])
     elapsed, after = time.monotonic() - started, resource.getrusage(resource.RUSAGE_CHILDREN)
@@ -61,7 +62,8 @@ class Fetcher:
         self.lab = lab
 
     def run(self, n_ranks, urls_file, *options, as_job=False, by_nginx=False):
-        """As measure(). On the same host either way: a job goes through its proxy, plain mpiexec does not."""
+        """Returns the same as measure(). A job uses the host's proxy; plain mpiexec on that host
+        does not."""
         start = ([lab_grid.SUBMITTER, self.lab.infinity, "run", "--wait", "--force", "--to", ".", "--slots", str(n_ranks), "taskfetch"]
                  if as_job else [HOST, *([f"http_proxy=http://127.0.0.1:{nginx.PORT}"] if by_nginx else []),
                                  "mpiexec", "--allow-run-as-root", "--oversubscribe", "-np", str(n_ranks), self.program])
@@ -72,12 +74,12 @@ class Fetcher:
         with open(os.path.join(self.lab.directory, urls_file), encoding="utf-8") as file:
             n_urls = len(file.readlines())
         if len(lines) != n_urls or any('"status": 200' not in line for line in lines):
-            sys.exit("not every URL was fetched: nothing was measured")
+            sys.exit("some URLs were not fetched, so the measurement is invalid")
         return measured
 
-    def time(self, *arguments, **how):
-        """Seconds from when MPI was up, as taskfetch itself reports them: what more ranks can change."""
-        return float(re.search(r"fetched .* in ([0-9.]+) s:", self.run(*arguments, **how)[2])[1])
+    def time(self, *arguments, **options):
+        """Returns the time that taskfetch reports, which excludes MPI startup."""
+        return float(re.search(r"fetched .* in ([0-9.]+) s:", self.run(*arguments, **options)[2])[1])
 
 
 def write_lists(directory, n_slow):
@@ -108,7 +110,7 @@ def slow_pages(fetcher, n_slow):
         yield rows.Row(f"{n_slow} slow pages, {n_ranks} ranks; one rank, divided by {n_ranks}", "s", direct[n_ranks], linear,
                        linear / direct[n_ranks], ">= 0.9")
     dealt, static = fetcher.time(8, "slowest-first"), fetcher.time(8, "slowest-first", "--static")
-    yield rows.Row("the slowest first, 8 ranks; --static", "s", dealt, static, static / dealt, ">= 1.3")
+    yield rows.Row("slowest pages first, 8 ranks; --static", "s", dealt, static, static / dealt, ">= 1.3")
     proxied = fetcher.time(2, "slow", as_job=True)
     yield rows.Row(f"through the proxy, {n_slow} slow pages; direct", "s", proxied, direct[2], direct[2] / proxied, ">= 0.8")
 
@@ -121,8 +123,8 @@ def without_delay(fetcher, urls_file, what, limit, rounds):
 
 def main():
     parser = rows.parser(__doc__)
-    parser.add_argument("--install", action="store_true", help="install nginx and curl where they are missing")
-    parser.add_argument("--slow-pages", type=int, default=N_SLOW, help="how many; 0 leaves their rows out")
+    parser.add_argument("--install", action="store_true", help="install nginx and curl if missing")
+    parser.add_argument("--slow-pages", type=int, default=N_SLOW, help="number of slow pages; 0 skips those measurements")
     options = parser.parse_args()
     references.require(options.install, "nginx", "curl")
     with lab_grid.LabGrid(options.build_dir, 2, outside=f"{SERVER}={SERVER_ADDRESS}") as lab:
@@ -131,7 +133,7 @@ def main():
         nginx.start(lab, lab.hosts[-1])
         nginx.start(lab, HOST, proxy_for=SERVER_ADDRESS)
         serve = [*lab.enter(lab.hosts[-1]), sys.executable, os.path.abspath(__file__), "serve"]
-        subprocess.Popen(serve, stdout=subprocess.PIPE).stdout.readline()  # it ends with the lab
+        subprocess.Popen(serve, stdout=subprocess.PIPE).stdout.readline()  # stops with the lab
         fetcher = Fetcher(os.path.abspath(options.build_dir), lab)
         table = [*small_pages(fetcher, options.rounds),
                  *(slow_pages(fetcher, options.slow_pages) if options.slow_pages else ()),

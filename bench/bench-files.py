@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Files from one host of a lab to another and to eight, against scp, rsync, iperf3 and libtorrent."""
+"""Compares file transfer to one and to eight hosts with scp, rsync, iperf3 and libtorrent."""
 
 import contextlib
 import functools
@@ -16,7 +16,7 @@ import openssh
 import rows
 
 SENDER, RECEIVER = "oak", "elm"
-CIPHER = "aes128-gcm@openssh.com"  # the fastest that OpenSSH has where the processor knows AES
+CIPHER = "aes128-gcm@openssh.com"  # OpenSSH's fastest cipher on CPUs with AES instructions
 LARGE_MIB = 1024
 N_SMALL, SMALL_BYTES = 10_000, 4096
 SWARM_MIB, SWARM_HOSTS = 256, 8
@@ -25,26 +25,27 @@ TORRENT = ["/usr/bin/python3", os.path.join(os.path.dirname(os.path.abspath(__fi
 
 
 class Folder:
-    """Files at the sender, `files-probe` that serves them, and what fetches them by each program."""
+    """A folder on the sender, served by `files-probe`, with a method to download it with each
+    program."""
 
     def __init__(self, lab, servers, build_dir, name, sizes):
         self.lab = lab
         self.probe = os.path.join(build_dir, "bench", "files-probe")
         self.path = os.path.join(lab.directory, name)
         self.list = self.path + ".list"
-        self.got = self.path + ".got"
+        self.target = self.path + ".got"
         self.ssh = f"ssh -F {servers.client_config} -c {CIPHER}"
         os.mkdir(self.path)
         for number, size in enumerate(sizes):
             with open(os.path.join(self.path, str(number)), "wb") as file:
-                block = os.urandom(min(size, 1 << 20))  # nobody compresses, or looks for equal blocks
+                block = os.urandom(min(size, 1 << 20))  # none of the programs compresses or deduplicates
                 for _ in range(0, size, 1 << 20):
                     file.write(block)
         self.receiver_mib = []
 
     @contextlib.contextmanager
     def served(self):
-        """Ends with how much memory that took, in `sender_mib`."""
+        """Serves the folder. Afterward, `sender_mib` is the sender's memory growth."""
         process = subprocess.Popen(
             [*self.lab.enter(SENDER), self.probe, "serve", self.path, self.path + ".store", self.list],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
@@ -55,29 +56,30 @@ class Folder:
         self.sender_mib = float(process.communicate()[0])
 
     def _time(self, *command):
-        """Seconds; what came is removed before the clock of anybody else starts."""
-        os.mkdir(self.got)
+        """Returns the seconds and output of a download. Deletes the downloaded files before the
+        next one."""
+        os.mkdir(self.target)
         begin = time.monotonic()
         output = lab_grid.run([*self.lab.enter(RECEIVER), *command])
         took_s = time.monotonic() - begin
-        shutil.rmtree(self.got)
+        shutil.rmtree(self.target)
         return took_s, output
 
     def ours(self):
-        took_s, output = self._time(self.probe, "fetch", self.peer, self.address, self.list, self.got)
+        took_s, output = self._time(self.probe, "fetch", self.peer, self.address, self.list, self.target)
         self.receiver_mib.append(float(output))
         return took_s
 
     def scp(self):
         return self._time("scp", "-q", "-O", "-r", "-F", self.ssh.split()[2], "-c", CIPHER,
-                          f"{SENDER}:{self.path}", self.got)[0]
+                          f"{SENDER}:{self.path}", self.target)[0]
 
     def rsync(self):
-        return self._time("rsync", "-a", "-e", self.ssh, f"{SENDER}:{self.path}/", self.got)[0]
+        return self._time("rsync", "-a", "-e", self.ssh, f"{SENDER}:{self.path}/", self.target)[0]
 
 
 def compare(folder, rounds, what, *references):
-    """A row against the fastest of the references."""
+    """Returns a row that compares Infinity with the fastest reference."""
     ours, others = [], {reference.__name__: [] for reference in references}
     for _ in range(rounds):
         ours.append(folder.ours())
@@ -98,9 +100,9 @@ def iperf_mbit(lab):
     with subprocess.Popen([*lab.enter(SENDER), "iperf3", "--server", "--one-off", "--forceflush"],
                           stdout=subprocess.PIPE) as server:
         server.stdout.readline()
-        told = lab.on(RECEIVER, "iperf3", "--client", lab.addresses[SENDER], "--reverse", "--time", "4", "--json")
+        report = lab.on(RECEIVER, "iperf3", "--client", lab.addresses[SENDER], "--reverse", "--time", "4", "--json")
         server.communicate()
-    return json.loads(told)["end"]["sum_received"]["bits_per_second"] / 1e6
+    return json.loads(report)["end"]["sum_received"]["bits_per_second"] / 1e6
 
 
 def measure_pair(build_dir, rounds):
@@ -113,7 +115,7 @@ def measure_pair(build_dir, rounds):
             yield compare(large, rounds, f"a file of {LARGE_MIB} MiB", large.scp, large.rsync)
             shape(lab, 1000)
             ours, wire = (LARGE_MIB << 23) / 1e6 / large.ours(), iperf_mbit(lab)
-            yield rows.Row("the same at 1 Gbit/s; iperf3", "Mbit/s", ours, wire, ours / wire, ">= 0.9")
+            yield rows.Row("the same file at 1 Gbit/s; iperf3", "Mbit/s", ours, wire, ours / wire, ">= 0.9")
 
 
 def measure_memory(build_dir, _):
@@ -123,11 +125,12 @@ def measure_memory(build_dir, _):
             shutil.rmtree(huge.path)
             huge.ours()
     for end, mib in (("sender", huge.sender_mib), ("receiver", huge.receiver_mib[0])):
-        yield rows.Row(f"memory of the {end} while {HUGE_MIB} MiB move", "MiB", mib, None, None, "<= 40")
+        yield rows.Row(f"memory growth of the {end} during a {HUGE_MIB} MiB transfer", "MiB", mib, None, None, "<= 40")
 
 
 def time_lines(commands, is_done):
-    """Starts all at once: seconds until each has printed a line that `is_done` takes."""
+    """Starts all commands at once. Returns the seconds until each has printed a line matching
+    `is_done`."""
     begin = time.monotonic()
     processes = [subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                   text=True) for command in commands]
@@ -141,13 +144,13 @@ def time_lines(commands, is_done):
 
 
 def measure_swarm(mbit, build_dir, _):
-    """Whole nodes, from `infinity run` until the job has left the state "staging"."""
+    """Measures full nodes, from `infinity run` until the job leaves the "staging" state."""
     with lab_grid.LabGrid(build_dir, 1 + SWARM_HOSTS) as lab:
         path = os.path.join(lab.directory, "input")
         shape(lab, mbit)
 
         def stage(n_hosts):
-            with open(path, "wb") as file:  # a new one, which no host has kept
+            with open(path, "wb") as file:  # new contents, so that no host has them cached
                 file.write(os.urandom(SWARM_MIB << 20))
             run = [lab.infinity, "run", "--nodes", str(n_hosts), "--time-limit", "1m", "--input", path, "/usr/bin/true"]
             return time_lines([lab.command(SENDER, *run)],
@@ -155,7 +158,7 @@ def measure_swarm(mbit, build_dir, _):
 
         one_s, all_s = stage(1), stage(SWARM_HOSTS)
         what = f"{SWARM_MIB} MiB to {SWARM_HOSTS} hosts at {mbit} Mbit/s"
-        yield rows.Row(f"{what}; to one", "s", all_s, one_s, all_s / one_s, "<= 1.3")
+        yield rows.Row(f"{what}; to one host", "s", all_s, one_s, all_s / one_s, "<= 1.3")
         if mbit < 200:
             return
 
@@ -178,23 +181,24 @@ def measure_simulated(build_dir, rounds):
     for n_hosts in (64, 1000):
         runs = [map(float, subprocess.run([os.path.join(build_dir, "tests", "sim", "swarm"), str(n_hosts), str(seed)],
                                           stdout=subprocess.PIPE, check=False).stdout.split()) for seed in range(rounds)]
-        claims = (("99 of 100 done", "<= 1.3"), ("all done", "<= 1.5"), ("sent by the origin", "<= 2"))
+        claims = (("99 % of hosts done", "<= 1.3"), ("all done", "<= 1.5"), ("sent by the origin", "<= 2"))
         for (what, limit), values in zip(claims, zip(*runs), strict=True):
             yield rows.Row(f"simulated, {n_hosts} hosts: {what}", "× one", max(values), None, None, limit, values)
 
 
 def measure_outputs(build_dir, _):
-    """The whole of `infinity run`, until the files are in the result."""
+    """Measures all of `infinity run`, including the download of the output files."""
     with lab_grid.LabGrid(build_dir, 2) as lab:
         lab_grid.run([lab.infinity, "lab", "delay", "--name", lab.name, RECEIVER, "25"])
         for n_files, limit in ((4096, "<= 10"), (20000, "<= 60")):
             begin = time.monotonic()
             lab.on(SENDER, lab.infinity, "run", "--wait", "--", "/bin/sh", "-c", f"head -c {n_files}K /dev/urandom | split -a4 -b1K")
-            yield rows.Row(f"a job with {n_files} outputs of 1 KiB, 50 ms away", "s", time.monotonic() - begin, None, None, limit)
+            yield rows.Row(f"a job with {n_files} outputs of 1 KiB, 50 ms round trip", "s", time.monotonic() - begin, None, None, limit)
 
 
 def measure_deaths(build_dir, _):
-    """Machines lose their power. The one that searches can't hear the one that shares, so it needs a supernode."""
+    """Measures search after nodes are killed. The searcher is blocked from the sharer, so it
+    needs a supernode."""
     with lab_grid.LabGrid(build_dir, 5, policy=["--supernode", "no"]) as lab:
         first, second, sharer, searcher, _ = lab.hosts
 
@@ -205,7 +209,7 @@ def measure_deaths(build_dir, _):
             begin = time.monotonic()
             while bool(lab.on(host, lab.infinity, "files", "search", "--quiet", "passwd")) != finds:
                 if time.monotonic() - begin > 60:
-                    sys.exit(f"a search on {host} gives the same after a minute")
+                    sys.exit(f"search results on {host} did not change within a minute")
                 time.sleep(0.05)
             return time.monotonic() - begin
 
@@ -216,10 +220,10 @@ def measure_deaths(build_dir, _):
         begin = time.monotonic()
         lab.on(second, lab.infinity, "host", "set", "--supernode", "yes")
         await_search(searcher, True)
-        yield rows.Row("a supernode killed: its node's file is found again", "s", time.monotonic() - begin, None, None, "<= 10")
+        yield rows.Row("supernode killed: time until its files are found again", "s", time.monotonic() - begin, None, None, "<= 10")
         control("unblock", sharer, searcher)
         control("kill", sharer)
-        yield rows.Row("a node killed: its file is gone", "s", await_search(second, False), None, None, "<= 5")
+        yield rows.Row("node killed: time until its file leaves the search results", "s", await_search(second, False), None, None, "<= 5")
 
 
 def ensure_references(may_install):
@@ -228,19 +232,20 @@ def ensure_references(may_install):
     if subprocess.run(["dpkg", "--status", *packages], capture_output=True, check=False).returncode == 0:
         return
     if not may_install:
-        sys.exit(f"this measures against {', '.join(packages)}; --install installs them")
+        sys.exit(f"this benchmark needs {', '.join(packages)}; use --install to install them")
     subprocess.run(["apt-get", "install", "-y", "-qq", "--no-install-recommends", *packages], check=True,
                    stdout=sys.stderr, env={**os.environ, "DEBIAN_FRONTEND": "noninteractive"})
 
 
 def main():
-    # Nine nodes at 200 Mbit/s fill two cores; on slower wires it is the swarm that is measured.
+    # Nine nodes at 200 Mbit/s saturate two cores. The slow swarm measures the protocol rather than
+    # the CPU.
     parts = {"pair": measure_pair, "swarm": functools.partial(measure_swarm, 200),
              "slow-swarm": functools.partial(measure_swarm, 50), "simulated": measure_simulated, "memory": measure_memory,
              "outputs": measure_outputs, "deaths": measure_deaths}
     parser = rows.parser(__doc__)
-    parser.add_argument("--install", action="store_true", help="install what is measured against where it is missing")
-    parser.add_argument("--only", choices=parts, help="one part of the table")
+    parser.add_argument("--install", action="store_true", help="install the reference programs if missing")
+    parser.add_argument("--only", choices=parts, help="run only this part")
     options = parser.parse_args()
     ensure_references(options.install)
     table = [row for name, measure in parts.items() if options.only in (None, name)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""The folder that the hosts of a job share, between two hosts of a lab: against sshfs, and staged inputs against the host's
-own disk. Both file systems are measured over a job's network, which is encrypted, and on a bare socket."""
+"""Compares a job's shared folder with sshfs, and staged inputs with the host's local disk. Both
+file systems are measured over the encrypted job network and over a plain socket."""
 
 import collections
 import os
@@ -13,14 +13,15 @@ import references
 import rows
 from lab_grid import SUBMITTER, LabGrid, run
 
-# Without its caches, with which hosts don't see each other's files.
+# Caching is off, because hosts would otherwise not see each other's changes.
 SSHFS_OPTIONS = "directport=2222,direct_io,sshfs_sync,dir_cache=no,attr_timeout=0,entry_timeout=0"
 SIDES = ("job", "sshfs-job", "bare", "sshfs")
 DISTANT_MIB = 32
 
 
 class Sides:
-    """Elm's job directory, as ash sees it in a job, and at /tmp/SIDE. All ends with the lab."""
+    """Gives ash access to elm's job directory, in a job and at /tmp/SIDE. All processes stop
+    with the lab."""
 
     def __init__(self, lab, build_dir, divisor):
         self.divisor = divisor
@@ -43,16 +44,16 @@ class Sides:
     def start(self, host, *command):
         process = subprocess.Popen(self.lab.command(host, *command), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                                    stderr=subprocess.STDOUT, text=True)
-        said = process.stdout.readline()
-        if said != "ready\n":
-            sys.exit(f"{' '.join(command)}: {said}")
+        line = process.stdout.readline()
+        if line != "ready\n":
+            sys.exit(f"{' '.join(command)}: {line}")
         return process
 
     def on(self, host, work, path):
         return float(self.lab.on(host, self.work, work, path, str(self.divisor)))
 
     def in_job(self, work, name, rank=1):
-        # A job of root's node is another user, and can't remove what is root's.
+        # If the node runs as root, the job runs as another user and cannot remove root's files.
         self.lab.on("elm", "env", "-C", self.dirs["elm"], "sh", "-ec",
                     f"ln -s '{work} {name} {self.divisor}' next; chown -h --reference . next; mv next order-{rank}")
         return float(self.job.stdout.readline())
@@ -76,7 +77,7 @@ def measure_round(sides, number, times):
             times[side, work].append(sides.seconds(side, work, f"{side}-{number}"))
 
     copy = f"{sides.dirs['ash']}/input"
-    # Once for nothing: a disk with a cache of its own would favor whoever reads second.
+    # Do a warm-up read, because a disk's own cache would favor the second reader.
     for work in "uncache", "read", "uncache":
         sides.on("ash", work, copy)
     times["disk", "cold"].append(sides.on("ash", "read", copy))
@@ -92,7 +93,7 @@ def measure_round(sides, number, times):
 def measure_distant(sides, n_rounds, times):
     sides.divisor = 1024 // DISTANT_MIB
     run([sides.lab.infinity, "lab", "delay", "--name", sides.lab.name, "ash", "5"])
-    for number in range(-1, n_rounds):  # once for nothing, while TCP gets used to the delay
+    for number in range(-1, n_rounds):  # round -1 lets TCP adapt to the delay
         sides.in_job("write", "large", rank=0)
         for side in "job", "sshfs-job":
             seconds = sides.seconds(side, "read", "large")
@@ -107,32 +108,32 @@ def make_table(times, divisor):
     def row(what, side, reference, work, limit):
         return rows.Row(what, "s", *rows.medians(list(zip(times[side, work], times[reference, work]))), f">= {limit}")
 
-    table = [row(f"{size} written by rank 0, whose disk it is; sshfs", "rank 0", "sshfs", "write", 0.9)]
+    table = [row(f"{size} written by rank 0 to its local disk; sshfs", "rank 0", "sshfs", "write", 0.9)]
     for side, reference, where, (write, read, make) in (
             ("job", "sshfs", "in a job; sshfs on a bare socket", (0.25, 0.45, 0.55)),
-            ("job", "sshfs-job", "in a job; sshfs over its network", (0.7, 0.8, 1.3)),
+            ("job", "sshfs-job", "in a job; sshfs over the job network", (0.7, 0.8, 1.3)),
             ("bare", "sshfs", "on a bare socket; sshfs too", (0.35, 0.6, 0.7))):
         table += [row(f"{size} written on another host, {where}", side, reference, "write", write),
                   row(f"{size} read on another host, {where}", side, reference, "read", read),
-                  row(f"{n_files} small files made, {where}", side, reference, "make", make),
-                  row(f"ls -l of them, {where}", side, reference, "ls", 5)]
-    table.append(row(f"{DISTANT_MIB} MiB read with a round trip of 10 ms, in a job; sshfs over its network", "job", "sshfs-job", "distant", 0.8))
+                  row(f"{n_files} small files created, {where}", side, reference, "make", make),
+                  row(f"ls -l of those files, {where}", side, reference, "ls", 5)]
+    table.append(row(f"{DISTANT_MIB} MiB read with a round trip of 10 ms, in a job; sshfs over the job network", "job", "sshfs-job", "distant", 0.8))
     for work, how, limit in (("cold", "from the disk", 0.25), ("warm", "from the host's memory", 0.1),
                              ("again", "a second time", 0.25)):
-        table.append(row(f"{size} of staged input read {how}; the host's own copy", "job", "disk", work, limit))
+        table.append(row(f"{size} of staged input read {how}; the host's local copy", "job", "disk", work, limit))
     return table
 
 
 def main():
     parser = rows.parser(__doc__)
     parser.add_argument("--install", action="store_true", help="install sshfs if it is missing")
-    parser.add_argument("--divide", type=int, default=1, metavar="N", help="take an Nth of the GiB and of the 10,000 files")
+    parser.add_argument("--divide", type=int, default=1, metavar="N", help="divide the 1 GiB file and the 10,000 files by N")
     options = parser.parse_args()
     references.require(options.install, "sshfs", "openssh-sftp-server")
     times = collections.defaultdict(list)
     with LabGrid(options.build_dir, n_hosts=3) as lab:
         if not lab.shares_folders():
-            sys.exit("/dev/fuse is not open to all; see tests/with-fuse.sh")
+            sys.exit("/dev/fuse is not accessible to all users; see tests/with-fuse.sh")
         sides = Sides(lab, options.build_dir, options.divide)
         for number in range(options.rounds):
             measure_round(sides, number, times)

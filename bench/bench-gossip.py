@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""Gossip, against memberlist and serf: how soon a death is known, how soon a hundred know each other, what
-it costs, and whom a slow machine takes with it.
+"""Compares gossip with memberlist and serf: failure detection, join time, traffic, and false
+positives caused by a slow node.
 
-Each side has a lab of its own with --nodes hosts. All sides are measured at the same time, except where that
-takes more of the machine than there is: joining, and the greatest loss, are measured one side after the other.
-"""
+Each implementation runs in its own lab with --nodes hosts. They are measured concurrently,
+except for joining and the highest loss rate, which need too much CPU."""
 
 import concurrent.futures
 import contextlib
@@ -24,25 +23,25 @@ from gossip_cluster import Memberlist, Ours, Serf, interrupted
 PACKAGES = ["golang-go", "golang-github-hashicorp-memberlist-dev", "serf"]
 MEMBERLIST_SOURCE = "/usr/share/gocode/src/github.com/hashicorp/memberlist"
 SHARE = 0.99
-LOSSES = {0.0: 5, 0.1: 5, 0.3: 10}  # how many seconds until 99 % know of a death
+LOSSES = {0.0: 5, 0.1: 5, 0.3: 10}  # limit in seconds for 99 % of nodes to detect a failure
 BYTES = {0.0: 200, 0.1: 600, 0.3: 2000}
-# memberlist and serf take about a core each then.
+# At this loss rate, memberlist and serf use about one core each.
 IN_TURN_FROM_LOSS = 0.3
 JOIN_ROUNDS = 3
 JOIN_TIMEOUT_S = 150
 KILL_TIMEOUT_S = 60
 REJOIN_TIMEOUT_S = 30
 SETTLE_S = 10
-# Probes go to one peer a second: so long a newcomer's record still gains neighbors.
+# A node probes one peer per second, so a new node's record keeps gaining neighbors for this long.
 NEWCOMER_S_PER_NODE, NEWCOMER_S = 1, 30
 WINDOW_S = 30
-# tests/sim/gossip --table by itself runs most lines ten to a hundred times.
+# By default, tests/sim/gossip --table runs most scenarios 10 to 100 times.
 SIMULATED_RUNS = 3
 SLOW_CYCLES = 3
 STOPPED_S, RUNNING_S = 10, 20
 
 
-def say(text):
+def log(text):
     print(text, file=sys.stderr, flush=True)
 
 
@@ -52,7 +51,8 @@ def install():
 
 
 def build_memberlist_node(build_dir):
-    """Whether there is a program of memberlist's, built from Debian's source where it has to be."""
+    """Builds memberlist-node from Debian's sources if necessary. Returns whether it is
+    available."""
     program = os.path.join(build_dir, "bench", "memberlist-node")
     source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "memberlist-node")
     if not shutil.which("go") or not os.path.isdir(MEMBERLIST_SOURCE):
@@ -67,7 +67,7 @@ def build_memberlist_node(build_dir):
 
 
 class Measured:
-    """What one side showed."""
+    """The measurements of one implementation."""
 
     def __init__(self):
         self.joins_s = []
@@ -87,11 +87,11 @@ def measure_joins(cluster, found, rounds):
         last_us = max((time_us for node in cluster.nodes.values() for time_us in node.view.values()), default=0)
         took_s = (last_us - began_us) / 1e6 if is_complete else JOIN_TIMEOUT_S
         found.joins_s.append(took_s)
-        say(f"{cluster.name}: joining {i + 1}: {took_s:.2f} s{'' if is_complete else ', and not yet complete'}")
+        log(f"{cluster.name}: joining {i + 1}: {took_s:.2f} s{'' if is_complete else ', incomplete'}")
 
 
 def settle(cluster, _found):
-    """Until nobody is a newcomer any more, for whom it still is not idle."""
+    """Waits until every node has probed every other, so that the grid is idle."""
     cluster.listen(cluster.n * NEWCOMER_S_PER_NODE + NEWCOMER_S)
 
 
@@ -100,7 +100,7 @@ def count_false_deaths(cluster, victims):
 
 
 def measure_death(cluster, found, kill):
-    """One death, by the function; the node is back afterwards. Returns how long it took to be known."""
+    """Kills a random node with the function `kill`. Returns the node and the detection time."""
     victim = random.randrange(2, cluster.n + 1)
     cluster.events.clear()
     since_us = kill(victim)
@@ -109,10 +109,10 @@ def measure_death(cluster, found, kill):
     return victim, took_s
 
 
-def come_back(cluster, victim):
+def restart_node(cluster, victim):
     if not cluster.restart(victim, REJOIN_TIMEOUT_S):
         missing = sum(len(node.view) != cluster.n - 1 for node in cluster.nodes.values())
-        say(f"{cluster.name}: {REJOIN_TIMEOUT_S} s after n{victim} is back, {missing} views are not complete")
+        log(f"{cluster.name}: {REJOIN_TIMEOUT_S} s after n{victim} restarted, {missing} views are incomplete")
 
 
 def measure_traffic(cluster, found, loss, window_s):
@@ -123,7 +123,7 @@ def measure_traffic(cluster, found, loss, window_s):
     per_node_s = [(after - first) / cluster.n / window_s for after, first in zip(cluster.sent_bytes(), before)]
     found.udp_bytes_s[loss], found.tcp_bytes_s[loss] = per_node_s
     found.false_deaths += count_false_deaths(cluster, [])
-    say(f"{cluster.name}: {loss:.0%} loss: {per_node_s[0]:.0f} bytes of UDP payload per node and second, "
+    log(f"{cluster.name}: {loss:.0%} loss: {per_node_s[0]:.0f} bytes of UDP payload per node per second, "
         f"{per_node_s[1]:.0f} of TCP")
 
 
@@ -133,8 +133,8 @@ def measure_loss(cluster, found, loss, rounds, window_s):
     for _ in range(rounds):
         victim, took_s = measure_death(cluster, found, cluster.kill)
         found.kills_s[loss].append(took_s)
-        come_back(cluster, victim)
-    say(f"{cluster.name}: {loss:.0%} loss: killed: {describe(found.kills_s[loss])}")
+        restart_node(cluster, victim)
+    log(f"{cluster.name}: {loss:.0%} loss: killed: {describe(found.kills_s[loss])}")
     cluster.set_loss(0)
 
 
@@ -144,7 +144,7 @@ def describe(runs):
 
 
 def measure_cuts(cluster, found, rounds):
-    """A machine that is off says nothing, not even that a port is closed."""
+    """Simulates power failures, in which peers do not even see a closed port."""
 
     def cut_and_kill(number):
         cluster.cut(number)
@@ -154,8 +154,8 @@ def measure_cuts(cluster, found, rounds):
         victim, took_s = measure_death(cluster, found, cut_and_kill)
         found.cuts_s.append(took_s)
         cluster.heal(victim)
-        come_back(cluster, victim)
-    say(f"{cluster.name}: machine off: {describe(found.cuts_s)}")
+        restart_node(cluster, victim)
+    log(f"{cluster.name}: power failure: {describe(found.cuts_s)}")
 
 
 def measure_slow_node(cluster, found, cycles):
@@ -171,12 +171,12 @@ def measure_slow_node(cluster, found, cycles):
             found.slow[event.what] += 1
         elif event.what == "dead":
             found.slow["others"] += 1
-    say(f"{cluster.name}: a slow node: found dead {found.slow['dead']} times, suspected {found.slow['suspect']} times; "
+    log(f"{cluster.name}: a slow node: declared dead {found.slow['dead']} times, suspected {found.slow['suspect']} times; "
         f"deaths of others {found.slow['others']}")
 
 
 class Runner:
-    """Calls a function for each side, at the same time or one after the other."""
+    """Calls a function for each implementation, concurrently or in sequence."""
 
     def __init__(self, sides, found, pool):
         self.sides = sides
@@ -200,7 +200,7 @@ class Runner:
 
 
 def measure(sides, options):
-    """{name: Measured}"""
+    """Returns {name: Measured}."""
     found = {side.name: Measured() for side in sides}
     with concurrent.futures.ThreadPoolExecutor(len(sides)) as pool:
         runner = Runner(sides, found, pool)
@@ -215,7 +215,8 @@ def measure(sides, options):
 
 
 def compared(what, unit, ours, references, limit):
-    """A row for each reference, `{name: runs, or None where it was not measured}`."""
+    """Returns a row for each entry of `references`, which is `{name: runs, or None if not
+    measured}`."""
     return [rows.Row(f"{what}; {name}", unit, max(ours), max(runs) if runs else None, None, limit, ours,
                      runs or (), "" if runs else "not installed")
             for name, runs in references.items()]
@@ -229,18 +230,18 @@ def table_of(found, n):
     every = [Memberlist.name, Serf.name]
     table = []
     for loss, limit_s in LOSSES.items():
-        table += both(f"kill, until 99 % of {n} know, {loss:.0%} loss", "s", f"<= {limit_s}", every,
+        table += both(f"kill, detected by 99 % of {n} nodes, {loss:.0%} loss", "s", f"<= {limit_s}", every,
                       lambda side, loss=loss: side.kills_s[loss])
-    table += both(f"machine off, until 99 % of {n} know, 0% loss", "s", "<= 5", every, lambda side: side.cuts_s)
-    table += both(f"{n} join at once, until the last view is complete", "s", "<= 5", every,
+    table += both(f"power failure, detected by 99 % of {n} nodes, 0% loss", "s", "<= 5", every, lambda side: side.cuts_s)
+    table += both(f"{n} nodes join at once, until all views are complete", "s", "<= 5", every,
                   lambda side: side.joins_s)
     for loss, limit in BYTES.items():
-        table += both(f"UDP payload per node and second, N={n}, {loss:.0%} loss", "B", f"<= {limit}", every,
+        table += both(f"UDP payload per node per second, N={n}, {loss:.0%} loss", "B", f"<= {limit}", every,
                       lambda side, loss=loss: [side.udp_bytes_s[loss]])
-    slow = f"a node of {n} that stops for {STOPPED_S} s of every {STOPPED_S + RUNNING_S}: "
-    table += both(slow + "others found dead", "", "<= 0", every, lambda side: [side.slow["others"]])
-    table += both(slow + "times it is found dead itself", "", "<= 0", every, lambda side: [side.slow["dead"]])
-    table += [rows.Row(f"live nodes found dead in all of this, N={n}", "", found[Ours.name].false_deaths,
+    slow = f"one of {n} nodes paused for {STOPPED_S} s of every {STOPPED_S + RUNNING_S}: "
+    table += both(slow + "other nodes declared dead", "", "<= 0", every, lambda side: [side.slow["others"]])
+    table += both(slow + "times it is declared dead", "", "<= 0", every, lambda side: [side.slow["dead"]])
+    table += [rows.Row(f"live nodes declared dead in all runs, N={n}", "", found[Ours.name].false_deaths,
                        None, None, "<= 0")]
     return table
 
@@ -248,12 +249,12 @@ def table_of(found, n):
 def main():
     parser = rows.parser(__doc__)
     parser.add_argument("--install", action="store_true", help="install memberlist, Go and serf if they are missing")
-    parser.add_argument("--nodes", type=int, default=100, help="how many on each side")
-    parser.add_argument("--window", type=float, default=WINDOW_S, help="seconds for which traffic is counted")
+    parser.add_argument("--nodes", type=int, default=100, help="number of nodes per implementation (default: 100)")
+    parser.add_argument("--window", type=float, default=WINDOW_S, help="seconds to measure traffic for (default: 30)")
     parser.add_argument("--max-simulated", type=int, default=10000,
-                        help="leave out simulations with more nodes; 0 for all of them")
+                        help="skip simulations with more nodes than this; 0 skips all (default: 10000)")
     parser.add_argument("--simulated-runs", type=int, default=SIMULATED_RUNS,
-                        help="how often each line is simulated at most")
+                        help="maximum runs per simulated scenario (default: 3)")
     options = parser.parse_args()
     if options.install:
         install()
@@ -264,11 +265,11 @@ def main():
     if shutil.which("serf"):
         kinds.append(Serf)
     if len(kinds) < 3:
-        say("memberlist or serf is not installed; --install installs them")
+        log("memberlist or serf is not installed; use --install to install them")
     with contextlib.ExitStack() as stack:
         sides = [stack.enter_context(kind(build_dir, options.nodes)) for kind in kinds]
         table = table_of(measure(sides, options), options.nodes)
-    table += gossip_sim.table_of(build_dir, options.max_simulated, options.simulated_runs, say)
+    table += gossip_sim.table_of(build_dir, options.max_simulated, options.simulated_runs, log)
     return rows.finish(table, options.json)
 
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""infinity-host beside gnome-text-editor: first complete frame, memory; and the processor time of the app itself.
+"""Compares infinity-host's startup time and memory with gnome-text-editor, and measures its CPU
+use.
 
-Each starts on a display and a session bus of its own, drawing in software. The frame is complete when the
-window has its last pixels: the display's picture no longer changes. --install installs the reference.
-"""
+Each app runs on a private display and session bus, with software rendering. The first frame
+is complete when the screen stops changing. --install installs gnome-text-editor."""
 
 import os
 import sys
@@ -17,8 +17,8 @@ N_CHANGES = 50
 
 
 def measure_cpu(host_app, host_node):
-    """Percent of a core: with plots on the screen, with 5,000 peers that change listed, and without a window, in
-    a grid that changes as much and in a quiet one."""
+    """Returns CPU use in percent of a core: showing plots, listing 5,000 changing peers, and
+    with no window in a busy and in a quiet grid."""
     with desktop.node(host_node, "--peers", str(N_PEERS), "--past", str(N_PAST), "--changes",
                       str(N_CHANGES)) as environment:
         with desktop.shown(host_app, "Host", environment) as cpu_after:
@@ -32,19 +32,19 @@ def measure_cpu(host_app, host_node):
 
 
 def scroll(probe, what, n_items):
-    """(median, 99th of a hundred) milliseconds of work in a frame while a list of that length scrolls, and the
-    frames a second."""
+    """Scrolls a list. Returns the median and 99th percentile frame time in milliseconds, and the
+    frame rate."""
     median, most, _, rate = desktop.run_probe([probe, what, str(n_items)])
     return median, most, rate
 
 
 def scroll_rows(what, times):
-    """Those of one list. 60 frames a second leave 16.7 ms for each."""
+    """Returns the rows for one list. At 60 frames per second, a frame may take 16.7 ms."""
     median, most, rate = times
     return [
-        rows.Row(f"{what}: frames", "a second", rate, None, None, ">= 59"),
-        rows.Row(f"{what}: work for a frame, median", "ms", median, None, None, "<= 16.7"),
-        rows.Row(f"{what}: work for a frame, 99 of 100", "ms", most, None, None, "<= 16.7"),
+        rows.Row(f"{what}: frame rate", "frames/s", rate, None, None, ">= 59"),
+        rows.Row(f"{what}: frame time, median", "ms", median, None, None, "<= 16.7"),
+        rows.Row(f"{what}: frame time, p99", "ms", most, None, None, "<= 16.7"),
     ]
 
 
@@ -54,7 +54,7 @@ def main():
     tests = os.path.abspath(os.path.join(given.build_dir, "tests", "host-app"))
     host_node = os.path.join(tests, "host-node")
     probe = os.path.join(tests, "scroll-probe")
-    # amounts that count while jobs run would be frames of their own
+    # No jobs run, because their changing credit totals would keep redrawing the window.
     with desktop.node(host_node, "--ready") as environment:
         started = desktop.start_rows(host_app, environment, given.rounds)
     peers_scroll = scroll(probe, "peers", N_PEERS)
@@ -62,13 +62,13 @@ def main():
     plots, peers, hidden, quiet = measure_cpu(host_app, host_node)
     sys.exit(rows.finish([
         *started,
-        rows.Row("processor, plots on the screen", "% of a core", plots, None, None, "<= 2"),
+        rows.Row("CPU use, showing plots", "% of a core", plots, None, None, "<= 2"),
         *scroll_rows(f"{N_PEERS} peers scroll and change", peers_scroll),
-        *scroll_rows(f"{N_PAST} past jobs scroll, more come", past_scroll),
-        rows.Row(f"processor, {N_PEERS} peers listed, {N_CHANGES} changes a second", "% of a core",
+        *scroll_rows(f"{N_PAST} past jobs scroll while more arrive", past_scroll),
+        rows.Row(f"CPU use, {N_PEERS} peers listed, {N_CHANGES} changes per second", "% of a core",
                  peers, None, None, "<= 10"),
-        rows.Row("processor, no window, quiet grid", "% of a core", quiet, None, None, "<= 0.1"),
-        rows.Row(f"processor, no window, {N_CHANGES} changes a second", "% of a core", hidden, None, None,
+        rows.Row("CPU use, no window, quiet grid", "% of a core", quiet, None, None, "<= 0.1"),
+        rows.Row(f"CPU use, no window, {N_CHANGES} changes per second", "% of a core", hidden, None, None,
                  "<= 0.1"),
     ], given.json))
 

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""The node over HTTP: small answers and a large file against nginx, a search against the same without HTTP."""
+"""Compares the HTTP API with nginx for small responses and a large file, and with D-Bus for
+search."""
 
 import json
 import os
@@ -27,13 +28,13 @@ SERVER, CLIENT, HOLDER = "oak", "elm", "ash"
 
 
 def compare(what, unit, limit, pairs):
-    """A row of (ours, reference), one pair for each round."""
+    """Returns a row from one (ours, reference) pair per round."""
     ours, reference, inverse = rows.medians(pairs)
     return rows.Row(what, unit, ours, reference, 1 / inverse, limit, *zip(*pairs))
 
 
-def answers_per_core_second(lab, program, url, *options):
-    """In thousands; of the server's time alone."""
+def responses_per_core_second(lab, program, url, *options):
+    """Returns thousands of responses per second of the server's CPU time."""
     pid = lab.find_pid(SERVER, program)
     before_s = lab_grid.core_seconds(pid)
     report = lab.on(CLIENT, "wrk", "-t1", f"-c{N_CONNECTIONS}", f"-d{LOAD_S}", *options, url)
@@ -44,14 +45,15 @@ def answers_per_core_second(lab, program, url, *options):
 
 def health(lab, node_url, nginx_url, rounds):
     for what, limit, options in ((f"{N_CONNECTIONS} connections kept open", ">= 0.07", []),
-                                 ("a new connection each", ">= 0.18", ["-H", "Connection: close"])):
-        yield compare(f"health, {what}; nginx", "thousand a core-second", limit, [
-            (answers_per_core_second(lab, "infinityd", f"{node_url}/api/node/health", *options),
-             answers_per_core_second(lab, "nginx", f"{nginx_url}/", *options)) for _ in range(rounds)])
+                                 ("one connection per request", ">= 0.18", ["-H", "Connection: close"])):
+        yield compare(f"health, {what}; nginx", "thousand/core-second", limit, [
+            (responses_per_core_second(lab, "infinityd", f"{node_url}/api/node/health", *options),
+             responses_per_core_second(lab, "nginx", f"{nginx_url}/", *options)) for _ in range(rounds)])
 
 
 def probe_searches(node_url, token, wanted):
-    """In the host that looks: prints the median milliseconds by HTTP and by D-Bus, asked in turn."""
+    """Runs on the searching host. Prints the median search time by HTTP and by D-Bus, in
+    milliseconds."""
     address = urllib.parse.urlsplit(node_url)
     web, bus = socket.create_connection((address.hostname, address.port)), bare_bus.Connection()
     call = bare_bus.encode("Files1", "Search", GLib.Variant("(as)", ([wanted],)))
@@ -59,7 +61,7 @@ def probe_searches(node_url, token, wanted):
                f"Authorization: Bearer {token}\r\n\r\n").encode()
     answers = web.makefile("rb")
 
-    def ask_web():
+    def search_by_http():
         web.sendall(request)
         head = b"".join(iter(answers.readline, b"\r\n"))
         return answers.read(int(re.search(rb"Content-Length: (\d+)", head)[1]))
@@ -72,11 +74,11 @@ def probe_searches(node_url, token, wanted):
         return elapsed_ms
 
     deadline = time.monotonic() + FOUND_TIMEOUT_S
-    while not json.loads(ask_web()):
+    while not json.loads(search_by_http()):
         if time.monotonic() > deadline:
-            sys.exit(f"after {FOUND_TIMEOUT_S} s the file is not found")
+            sys.exit(f"the file was not found within {FOUND_TIMEOUT_S} s")
         time.sleep(0.1)
-    pairs = [(time_ms(ask_web, json.loads), time_ms(lambda: bus.call(call), lambda reply: bare_bus.decode(reply)[0]))
+    pairs = [(time_ms(search_by_http, json.loads), time_ms(lambda: bus.call(call), lambda reply: bare_bus.decode(reply)[0]))
              for _ in range(N_SEARCHES)]
     print(json.dumps([statistics.median(side) for side in zip(*pairs)]))
 
@@ -84,7 +86,7 @@ def probe_searches(node_url, token, wanted):
 def search(lab, node_url, token, rounds):
     wanted = lab.on(HOLDER, lab.infinity, "files", "add", "/etc/hosts").split()[0]
     command = [*lab.enter(SERVER), sys.executable, os.path.abspath(__file__), "probe", node_url, token, wanted]
-    return compare(f"search for what another of {N_SUPERNODES} supernodes has; the same without HTTP", "ms", "<= 1.5",
+    return compare(f"search across {N_SUPERNODES} supernodes; D-Bus", "ms", "<= 1.5",
                    [json.loads(lab_grid.run(command)) for _ in range(rounds)])
 
 
@@ -109,8 +111,8 @@ def large_file(lab, node_url, token, nginx_url, size_mib, rounds):
 
 def main():
     parser = rows.parser(__doc__)
-    parser.add_argument("--install", action="store_true", help="install nginx, wrk and curl where they are missing")
-    parser.add_argument("--mebibytes", type=int, default=1024, help="of the large file")
+    parser.add_argument("--install", action="store_true", help="install nginx, wrk and curl if missing")
+    parser.add_argument("--mebibytes", type=int, default=1024, help="size of the large file in MiB (default: 1024)")
     options = parser.parse_args()
     references.require(options.install, "nginx", "wrk", "curl")
     with lab_grid.LabGrid(options.build_dir, N_SUPERNODES) as lab:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What infinityd takes of a machine when nothing is to be done: five nodes that know each other."""
+"""Measures the memory and CPU use of an idle infinityd in a grid of five nodes."""
 
 import os
 import sys
@@ -20,8 +20,9 @@ def resident_mib(pid):
     return 0
 
 
-def processor_s(pid):
-    """What all threads together have run, in nanosecond steps: /proc/PID/stat counts in 10 ms."""
+def cpu_s(pid):
+    """Returns the CPU time of all threads. Uses schedstat, because /proc/PID/stat has only 10 ms
+    resolution."""
     total_ns = 0
     for thread in os.listdir(f"/proc/{pid}/task"):
         with open(f"/proc/{pid}/task/{thread}/schedstat", encoding="utf-8") as file:
@@ -33,17 +34,17 @@ def measure(lab, settle_s, window_s):
     pids = {host: lab.daemon_pid(host) for host in lab.hosts}
     time.sleep(settle_s)
     began = time.monotonic()
-    before = {host: processor_s(pid) for host, pid in pids.items()}
+    before = {host: cpu_s(pid) for host, pid in pids.items()}
     time.sleep(window_s)
     took = time.monotonic() - began
-    return {host: (resident_mib(pid), 100 * (processor_s(pid) - before[host]) / took)
+    return {host: (resident_mib(pid), 100 * (cpu_s(pid) - before[host]) / took)
             for host, pid in pids.items()}
 
 
 def main():
     parser = rows.parser(__doc__)
-    parser.add_argument("--settle", type=float, default=SETTLE_S, help="seconds before measuring begins")
-    parser.add_argument("--window", type=float, default=WINDOW_S, help="seconds of measuring")
+    parser.add_argument("--settle", type=float, default=SETTLE_S, help="seconds to wait before measuring (default: 5)")
+    parser.add_argument("--window", type=float, default=WINDOW_S, help="seconds to measure for (default: 30)")
     options = parser.parse_args()
     with LabGrid(options.build_dir) as lab:
         found = measure(lab, options.settle, options.window)
@@ -51,9 +52,9 @@ def main():
         print(f"{host}: {mib:.1f} MiB, {percent:.3f} % of a core", file=sys.stderr)
     n = len(found)
     table = [
-        rows.Row(f"idle infinityd, the largest of {n}, resident", "MiB",
+        rows.Row(f"idle infinityd, resident memory, maximum of {n} nodes", "MiB",
                  max(mib for mib, _ in found.values()), None, None, "<= 25"),
-        rows.Row(f"idle infinityd, the busiest of {n}", "% of a core",
+        rows.Row(f"idle infinityd, CPU use, maximum of {n} nodes", "% of a core",
                  max(percent for _, percent in found.values()), None, None, "<= 0.5"),
     ]
     return rows.finish(table, options.json)

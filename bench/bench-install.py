@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""From one file to a first result, and from one invite to a grid of thirty."""
+"""Measures the time from installing the package to a first result, and for thirty nodes to join
+a grid."""
 
 import glob
 import json
@@ -12,7 +13,7 @@ import rows
 from lab_grid import SUBMITTER, Lab, run
 
 N_MACHINES = 30
-PATIENCE_S = 180
+TIMEOUT_S = 180
 
 NEWCOMER = """sudo DEBIAN_FRONTEND=noninteractive apt install -y /tmp/infinity.deb
 infinity grid create lab
@@ -20,8 +21,8 @@ infinity run taskadd --generate 1000000
 test -s .local/state/infinity/results/*/sum.txt"""
 
 
-def time_a_room(build_dir):
-    """Seconds until every node sees all others alive; None if that never happens."""
+def time_classroom_join(build_dir):
+    """Returns the seconds until every node sees all others, or None on timeout."""
     with Lab(build_dir, N_MACHINES + 1) as lab:
         lab.on(SUBMITTER, lab.infinity, "grid", "create", "room")
         token = lab.on(SUBMITTER, lab.infinity, "grid", "invite", "--uses", str(N_MACHINES), "--days", "7").strip()
@@ -32,16 +33,17 @@ def time_a_room(build_dir):
             machine.wait()
         for host in lab.hosts:
             while json.loads(lab.on(host, lab.infinity, "status", "--json"))["peers-alive"] < N_MACHINES:
-                if time.monotonic() > start + PATIENCE_S:
+                if time.monotonic() > start + TIMEOUT_S:
                     return None
                 time.sleep(0.1)
         return time.monotonic() - start
 
 
 def measure_newcomer(package):
-    """Seconds from apt to the sum, and megabytes installed, in a container with a minimal Debian."""
+    """Returns the seconds from apt install to the first result, and the megabytes installed, in
+    a minimal Debian container."""
     release = "bookworm" if "+debian12_" in package else "trixie"
-    print(f"making a minimal Debian ({release})", file=sys.stderr)
+    print(f"creating a minimal Debian {release} image", file=sys.stderr)
     image = run(["bash", "-o", "pipefail", "-c",
                  f"mmdebstrap --quiet --variant=minbase --include=sudo {release} - | docker import -"]).strip()
     name = f"infinity-bench-{os.getpid()}"
@@ -68,17 +70,17 @@ def measure_newcomer(package):
 def main():
     options = rows.arguments(__doc__)
     table = []
-    if runs := [time_a_room(options.build_dir) for _ in range(options.rounds)]:
-        table.append(rows.Row("thirty machines, from one invite to one grid", "s", None if None in runs else max(runs),
+    if runs := [time_classroom_join(options.build_dir) for _ in range(options.rounds)]:
+        table.append(rows.Row("thirty nodes join a grid with one invite", "s", None if None in runs else max(runs),
                               None, None, "<= 60", ours_runs=list(filter(None, runs))))
     packages = glob.glob(os.path.join(options.build_dir, "package", "infinity_*+debian1[23]_*.deb"))
     if packages and subprocess.getstatusoutput("docker info")[0] == 0:
         seconds, megabytes = measure_newcomer(packages[0])
-        table += [rows.Row("from apt install to the first sum", "s", seconds, None, None, "<= 120"),
-                  rows.Row("the node with its dependencies", "MB", megabytes, None, None,
+        table += [rows.Row("from apt install to the first result", "s", seconds, None, None, "<= 120"),
+                  rows.Row("installed size with dependencies", "MB", megabytes, None, None,
                            "<= 200" if "+debian12_" in packages[0] else "<= 450")]
     else:
-        print("installing is not measured: that needs ./dev package and a Docker engine", file=sys.stderr)
+        print("skipped the installation, which needs ./dev package and a Docker engine", file=sys.stderr)
     return rows.finish(table, options.json)
 
 

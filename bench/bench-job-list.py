@@ -1,9 +1,8 @@
 #!/usr/bin/python3
-"""How long infinityd answers nobody else while it lists jobs, with ten thousand of them in its store.
+"""Measures how long infinityd blocks other clients while it lists ten thousand jobs.
 
-A second connection asks for a property again and again meanwhile; its slowest answer is the stall. The jobs
-are copies of one that ran here, each under an id and a name of its own.
-"""
+A second connection reads a property in a loop, and its slowest response is the stall. The
+jobs are copies of one real job, each with its own ID and name."""
 
 import multiprocessing
 import os
@@ -30,7 +29,7 @@ def infinity(build, home, *words):
 
 
 def multiply(home, n_jobs):
-    """Copies the one job that there is. Its id and name stand at the beginning of its record."""
+    """Duplicates the only job in the database. Its record starts with its ID and name."""
     with sqlite3.connect(os.path.join(home, "jobs.db")) as db:
         row = db.execute("SELECT * FROM jobs").fetchone()
         columns = [column[1] for column in db.execute("PRAGMA table_info (jobs)")]
@@ -57,7 +56,8 @@ def call(connection, interface, method, arguments):
 
 
 def ping(home, ready, ends, worst_s):
-    """In a process of its own: GLib reads what comes for a process in one thread."""
+    """Runs in a separate process, because GLib reads all of a process's D-Bus connections in one
+    thread."""
     connection = connect(home)
     ready.set()
     while not ends.is_set():
@@ -68,7 +68,7 @@ def ping(home, ready, ends, worst_s):
 
 
 def measure(home, work):
-    """The worst stall, and how long the work took."""
+    """Returns the longest stall and the duration of `work`, in milliseconds."""
     context = multiprocessing.get_context("spawn")
     ready, ends, worst_s = context.Event(), context.Event(), context.Value("d", 0.0)
     pings = context.Process(target=ping, args=(home, ready, ends, worst_s))
@@ -97,10 +97,10 @@ def main():
             total, page = call(connection, JOBS, "ListRange", GLib.Variant("(suu)", ("", 0, 1000))).unpack()
             assert total == options.jobs and len({job["id"] for job in page}) == 1000
             calls = {
-                "nothing": lambda: time.sleep(0.2),
+                "idle": lambda: time.sleep(0.2),
                 "List": lambda: call(connection, JOBS, "List", GLib.Variant("(s)", ("",))),
                 "List active": lambda: call(connection, JOBS, "List", GLib.Variant("(s)", ("active",))),
-                "ListRange of 1000, the last": lambda: call(
+                "ListRange of the last 1000": lambda: call(
                     connection, JOBS, "ListRange",
                     GLib.Variant("(suu)", ("done", max(options.jobs - 1000, 0), 1000))),
                 "ListRange of 100": lambda: call(connection, JOBS, "ListRange",
@@ -109,7 +109,7 @@ def main():
                 found = [measure(home, work) for _ in range(RUNS)]
                 stalls = [stall for stall, _ in found]
                 print(f"{what}: {statistics.median(took for _, took in found):.1f} ms", file=sys.stderr)
-                table.append(rows.Row(f"stall while infinityd does {what}, {options.jobs} jobs, median", "ms",
+                table.append(rows.Row(f"stall during {what}, {options.jobs} jobs, median", "ms",
                                       statistics.median(stalls), None, None, "<= 50"))
         finally:
             infinity(options.build_dir, home, "daemon", "stop")

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""The network between two hosts of a job: TCP over it against TCP through ssh -L between the same hosts, and
-MPI between ranks that fill all cores against programs that talk through bare TLS relays."""
+"""Compares TCP over the job network with ssh -L, and MPI between two hosts with minimal TLS
+relays."""
 
 import contextlib
 import os
@@ -20,7 +20,7 @@ STARTUP_S = 10
 
 
 def figures(text):
-    """The probe's lines, `NAME NUMBER` each."""
+    """Parses the probe's `NAME NUMBER` lines."""
     pairs = (line.split() for line in text.splitlines())
     return {pair[0]: float(pair[1]) for pair in pairs if len(pair) == 2 and pair[0].endswith(("_us", "_mib_s"))}
 
@@ -42,7 +42,7 @@ def wait_for_forwarding(lab, host):
     while subprocess.run(command, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                          check=False).returncode != 0:
         if time.monotonic() > deadline:
-            sys.exit("ssh -L forwards nothing")
+            sys.exit("timed out waiting for ssh -L to forward the port")
         time.sleep(0.05)
 
 
@@ -66,7 +66,8 @@ def measure(options, lab, ssh_config):
 
 
 def measure_ranks(options, lab):
-    """Each round has the relays right after the ranks, as a machine's speed can change within seconds."""
+    """Alternates between ranks and relays, because the machine's speed can change within
+    seconds."""
     probe = os.path.join(os.path.abspath(options.build_dir), "bench", "job-network-probe")
     job = [*lab.enter(SUBMITTER), lab.infinity, "run", "--quiet", "--nodes", "2", probe, "mpi"]
     relay = tls_relay.command(lab, options.build_dir, *lab.hosts[1:3])
@@ -81,11 +82,11 @@ def row(rounds, what, unit, limit, ours, side, theirs):
                     [each["job"][ours] for each in rounds], [each[side][theirs] for each in rounds])
 
 
-def beside(rounds):
-    """Not claimed, but good to know."""
+def print_notes(rounds):
+    """Prints additional figures that have no limit."""
     median = {(side, name): statistics.median(each[side][name] for each in rounds)
               for side, names in rounds[0].items() for name in names}
-    print(f"beside: a plain veth {median['veth', 'tcp_us']:.1f} us, {median['veth', 'tcp_mib_s']:.0f} MiB/s; "
+    print(f"note: a plain veth {median['veth', 'tcp_us']:.1f} us, {median['veth', 'tcp_mib_s']:.0f} MiB/s; "
           f"both relays on one host {median['loopback', 'relay_us']:.1f} us, {median['loopback', 'relay_mib_s']:.0f} MiB/s",
           file=sys.stderr)
 
@@ -93,22 +94,22 @@ def beside(rounds):
 def main():
     parser = rows.parser(__doc__)
     parser.add_argument("--install", action="store_true", help="install OpenSSH's server if it is missing")
-    parser.add_argument("--rank-rounds", type=int, default=21, help="how often the ranks and the relays run")
+    parser.add_argument("--rank-rounds", type=int, default=21, help="number of rounds for the MPI measurements (default: 21)")
     options = parser.parse_args()
     openssh.ensure(options.install)
     with LabGrid(options.build_dir, n_hosts=3) as lab:
         with openssh.Servers(lab, lab.hosts[1:]) as servers:
             rounds = measure(options, lab, servers.client_config)
         ranks = measure_ranks(options, lab)
-    beside(rounds)
+    print_notes(rounds)
     table = [
         row(rounds, "1-byte TCP round trip over the job network; ssh -L", "us", "<= 1.1",
             "tcp_us", "ssh", "tcp_us"),
         row(rounds, "1 GiB over TCP over the job network; ssh -L", "MiB/s", ">= 1.2",
             "tcp_mib_s", "ssh", "tcp_mib_s"),
-        row(ranks, "1 byte between ranks there and back; bare TLS relays", "us", "<= 1.5",
+        row(ranks, "1-byte MPI round trip; minimal TLS relays", "us", "<= 1.5",
             "mpi_us", "relay", "relay_us"),
-        row(ranks, "1 MiB between ranks there and back; bare TLS relays", "MiB/s", ">= 0.85",
+        row(ranks, "1 MiB MPI ping-pong; minimal TLS relays", "MiB/s", ">= 0.85",
             "mpi_mib_s", "relay", "relay_mib_s")]
     return rows.finish(table, options.json)
 

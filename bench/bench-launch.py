@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""A trivial MPI program on four hosts of a lab: infinity run, mpiexec over OpenSSH, mpiexec with an
-agent that is in the host at once."""
+"""Compares the launch of a trivial MPI program on four hosts with mpiexec, over OpenSSH and over
+nsenter."""
 
 import os
 import statistics
@@ -17,7 +17,7 @@ WARM_UPS = 2
 
 
 def seconds(command):
-    """How long the command took, as who starts it sees it."""
+    """Returns the command's wall time."""
     began = time.monotonic()
     done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True, check=False)
@@ -39,10 +39,10 @@ def measure(options, lab, ssh_config):
     commands = {
         "infinity": [*run, program],
         "ssh": [*lab.enter(SUBMITTER), *mpiexec(lab, program, *remote_shell("ssh", f"-F {ssh_config}"))],
-        # Not next to the other job, whose hosts may still be tidying up.
+        # Run this apart from the other job, whose hosts may still be cleaning up.
         "separate": [*run, "--separate-folders", program],
-        # The agent needs this machine's /proc to find the hosts by, so of the submitter's namespaces
-        # mpiexec is in those of the network and of the name.
+        # The agent finds the hosts through the real /proc, so mpiexec enters only the submitter's
+        # network and UTS namespaces.
         "agent": [*lab.enter(SUBMITTER, "--net", "--uts"),
                   *mpiexec(lab, program, *remote_shell(write_agent(lab)))],
     }
@@ -72,12 +72,12 @@ def main():
         with openssh.Servers(lab, [host for host in lab.hosts if host != SUBMITTER]) as servers:
             rounds = measure(options, lab, servers.client_config)
     table = [row(rounds, "ssh", "mpiexec over OpenSSH", "<= 0.8"),
-             row(rounds, "agent", "mpiexec with an immediate agent", "<= 1.5")]
+             row(rounds, "agent", "mpiexec over nsenter (no login)", "<= 1.5")]
     if "separate" in rounds[0]:
         more_ms = statistics.median(1000 * (times["infinity"] - times["separate"]) for times in rounds)
-        table.append(rows.Row("what the shared folder adds to it", "ms", more_ms, None, None, "<= 100"))
+        table.append(rows.Row("launch overhead of the shared folder", "ms", more_ms, None, None, "<= 100"))
     else:
-        print("not measured: what the shared folder adds, as /dev/fuse is not open to all; see tests/with-fuse.sh", file=sys.stderr)
+        print("skipped the shared folder, because /dev/fuse is not accessible to all users; see tests/with-fuse.sh", file=sys.stderr)
     return rows.finish(table, options.json)
 
 

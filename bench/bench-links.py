@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A TCP stream through a link, against the same through OpenSSH port forwarding (ssh -L), on this machine."""
+"""Compares a TCP stream through a link with OpenSSH port forwarding (ssh -L), over loopback."""
 
 import contextlib
 import getpass
@@ -14,7 +14,7 @@ import openssh
 import rows
 
 ROUND_TRIPS = 4_000
-LATENCY_ROUNDS_EACH = 5  # short and many, in turn: what else the machine does hurts both sides
+LATENCY_ROUNDS_EACH = 5  # many short rounds, so that background load affects both sides
 MIB = 1024
 STARTUP_S = 10
 
@@ -27,7 +27,7 @@ def free_port():
 
 @contextlib.contextmanager
 def running(*command, **options):
-    """A process that is ended when the block is left."""
+    """Runs a process and terminates it when the block exits."""
     process = subprocess.Popen(command, **options)
     try:
         yield process
@@ -41,7 +41,7 @@ def running(*command, **options):
 def first_line(process):
     line = process.stdout.readline()
     if not line:
-        sys.exit("a program of the benchmark ended at once")
+        sys.exit("a helper program exited without output")
     return line.split()
 
 
@@ -75,7 +75,7 @@ def sshd_command(directory, port):
 
 @contextlib.contextmanager
 def openssh_tunnel(directory, target_port):
-    """The port that ssh -L forwards to target_port, with OpenSSH's own choice of cipher."""
+    """Yields a port that ssh -L forwards to target_port, with OpenSSH's default cipher."""
     port, forwarded = free_port(), free_port()
     with running(*sshd_command(directory, port), stderr=subprocess.DEVNULL):
         wait_for_port(port)
@@ -91,7 +91,7 @@ def openssh_tunnel(directory, target_port):
 
 @contextlib.contextmanager
 def link_tunnel(build_dir, target_port):
-    """The port that two InfLinks, each in its process, carry to target_port."""
+    """Yields a port that two link-tunnel processes forward to target_port."""
     program = os.path.join(build_dir, "bench", "link-tunnel")
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
     with running(program, "serve", str(target_port), **pipes) as server:
@@ -132,7 +132,7 @@ def main():
     probe_program = os.path.join(build_dir, "bench", "stream-probe")
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(tempfile.TemporaryDirectory())
-        # One target each, since a target serves one stream at a time.
+        # Each path needs its own target, because a target serves one stream at a time.
         targets = [int(first_line(stack.enter_context(running(
             probe_program, "serve", stdout=subprocess.PIPE, text=True)))[0]) for _ in range(3)]
         link_port = stack.enter_context(link_tunnel(build_dir, targets[0]))

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""MPI between the hosts of a lab: ping-pong against bare TLS relays and, on links of 1 Gbit/s, against plain mpiexec;
-LAMMPS against plain mpiexec."""
+"""Compares MPI between lab hosts with minimal TLS relays (ping-pong) and with plain mpiexec
+(LAMMPS, and streaming at 1 Gbit/s)."""
 
 import os
 import re
@@ -21,8 +21,8 @@ def by_infinity(lab, n_hosts, *command):
 
 
 def by_mpiexec(lab, n_hosts, *command):
-    """At its best: each host sees all cores, so ranks are not bound, and yield where there are more of them than cores;
-    and they look at their sockets as often as a job's do."""
+    """Returns a tuned mpiexec command. Ranks are unbound because each host sees all cores, yield
+    when they outnumber the cores, and poll their sockets as often as a job's ranks do."""
     is_crowded = n_hosts > len(os.sched_getaffinity(0))
     return [*lab.enter(SUBMITTER, "--net", "--uts"), f"TMPDIR={lab.directory}", "mpiexec", "--allow-run-as-root",
             *remote_shell(write_agent(lab)), "--mca", "mpi_event_tick_rate", "5",
@@ -31,12 +31,12 @@ def by_mpiexec(lab, n_hosts, *command):
 
 
 def in_turn(options, ours, reference, text_input=""):
-    """What both sides printed in each round."""
+    """Returns the output of both commands for each round."""
     return [(run(ours, text_input), run(reference, text_input)) for _ in range(options.rounds)]
 
 
 def row(rounds, what, unit, limit, *labels):
-    """Of the numbers behind the labels, ours and the reference's."""
+    """Returns a row from the numbers that follow the labels in each side's output."""
     ours, reference = ([float(re.search(label + r" ([\d.]+)", printed[side])[1]) for printed in rounds]
                        for side, label in enumerate(labels))
     return rows.Row(what, unit, statistics.median(ours), statistics.median(reference),
@@ -47,8 +47,8 @@ def measure(options, lab):
     programs = os.path.join(os.path.abspath(options.build_dir), "bench")
     probe = [os.path.join(programs, "job-network-probe"), "mpi"]
     rounds = in_turn(options, by_infinity(lab, 2, *probe), tls_relay.command(lab, options.build_dir, *lab.hosts[1:3]))
-    yield row(rounds, "1 byte there and back; bare TLS relays", "us", "<= 2", "mpi_us", "relay_us")
-    yield row(rounds, "1 MiB there and back; bare TLS relays", "MiB/s", ">= 0.7", "mpi_mib_s", "relay_mib_s")
+    yield row(rounds, "1-byte round trip; minimal TLS relays", "us", "<= 2", "mpi_us", "relay_us")
+    yield row(rounds, "1 MiB ping-pong; minimal TLS relays", "MiB/s", ">= 0.7", "mpi_mib_s", "relay_mib_s")
 
     with open(os.path.join(os.path.dirname(__file__), "in.melt"), encoding="utf-8") as file:
         melt = file.read()

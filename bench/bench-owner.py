@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""What a job takes from the owner of a busy machine: as many busy programs of the owner's as there are cores, without and
-beside a job on two hosts that share these cores."""
+"""Measures how much CPU time a job takes from the owner of a busy machine. The owner runs one
+busy program per core, with and without a job on two hosts that share those cores."""
 
 import contextlib
 import os
@@ -17,15 +17,15 @@ WINDOW_S = 10
 BUSY = "while True: pass"
 
 
-def processor_s(process):
-    """In nanosecond steps: /proc/PID/stat counts in 10 ms."""
+def cpu_s(process):
+    """Uses schedstat, because /proc/PID/stat has only 10 ms resolution."""
     with open(f"/proc/{process.pid}/schedstat", encoding="utf-8") as file:
         return int(file.read().split()[0]) / 1e9
 
 
 @contextlib.contextmanager
 def owner_programs():
-    """Each is a session of its own, as what a desktop or a terminal starts is."""
+    """Starts each program in its own session, as a desktop or terminal does."""
     programs = [subprocess.Popen([sys.executable, "-c", BUSY], start_new_session=True)
                 for _ in range(os.cpu_count())]
     try:
@@ -37,11 +37,11 @@ def owner_programs():
 
 
 def share(programs):
-    """What the programs got of all processors."""
+    """Returns the programs' share of all cores."""
     time.sleep(SETTLE_S)
-    began, before = time.monotonic(), sum(map(processor_s, programs))
+    began, before = time.monotonic(), sum(map(cpu_s, programs))
     time.sleep(WINDOW_S)
-    return (sum(map(processor_s, programs)) - before) / (time.monotonic() - began) / os.cpu_count()
+    return (sum(map(cpu_s, programs)) - before) / (time.monotonic() - began) / os.cpu_count()
 
 
 @contextlib.contextmanager
@@ -58,7 +58,7 @@ def job(lab, program, kind):
 
 
 def lost_percent(lab, program, kind):
-    """Without, beside, and without again, so that what else the machine does counts on neither side."""
+    """Returns the percentage of CPU time that the owner's programs lose to the job."""
     with job(lab, program, kind):
         with owner_programs() as programs:
             beside = share(programs)
@@ -74,7 +74,7 @@ def main():
     with LabGrid(options.build_dir, n_hosts=3) as lab:
         for kind, what, limit in (("compute", "computes", "<= 5"), ("stream", "streams between its ranks", "<= 10")):
             runs = [lost_percent(lab, program, kind) for _ in range(options.rounds)]
-            table.append(rows.Row(f"taken from a busy owner by a job that {what}", "%", max(runs),
+            table.append(rows.Row(f"CPU time that a busy owner loses to a job that {what}", "%", max(runs),
                                   None, None, limit, ours_runs=runs))
     return rows.finish(table, options.json)
 

@@ -1,9 +1,8 @@
 #!/usr/bin/python3
-"""How long a node looks for one file by its hash, with eight supernodes that have ten thousand files each.
+"""Measures a search for one file hash, with eight supernodes that have ten thousand files each.
 
-All of it counts that a program has to wait for: the call over D-Bus, the question to all eight, their answers. A
-round trip is how long eight plain UDP echoes take, in the same hosts and the same run.
-"""
+The time includes the D-Bus call, the queries to all eight supernodes and their replies. The
+reference round trip is the time for eight plain UDP echoes between the same hosts."""
 
 import hashlib
 import os
@@ -22,9 +21,9 @@ from gi.repository import GLib
 
 N_SUPERNODES = 8
 FOUND_TIMEOUT_S = 60
-PAUSE_S = 0.002  # before each search, since a member may ask 500 times a second; and so before each echo
+PAUSE_S = 0.002  # before each search and echo, to stay within the limit of 500 queries per second
 ECHO_PORT = 7
-KIND_OF_FILES_LIST = 73  # as discovery/files/inf-owner-files.c has it
+KIND_OF_FILES_LIST = 73  # the record kind of the shared file list in discovery/files
 
 
 def content(host, number):
@@ -32,7 +31,8 @@ def content(host, number):
 
 
 def fill(host, n_files):
-    """In HOST, while no infinityd runs there: what `infinity files add` would have left."""
+    """Runs on `host` while infinityd is stopped. Writes the state that `infinity files add`
+    would create."""
     home = os.environ["INFINITY_HOME"]
     entries = []
     for number in range(n_files):
@@ -50,7 +50,7 @@ def fill(host, n_files):
 
 
 def probe(n_searches, n_files, hosts):
-    """In the host that looks: prints how long the searches took in the middle, in milliseconds."""
+    """Runs on the searching host. Prints the median search time in milliseconds."""
     connection = bare_bus.Connection()
 
     def search(host, number):
@@ -65,7 +65,7 @@ def probe(n_searches, n_files, hosts):
     deadline = time.monotonic() + FOUND_TIMEOUT_S
     while not all(search(host, n_files - 1)[1] for host in hosts):
         if time.monotonic() > deadline:
-            sys.exit(f"after {FOUND_TIMEOUT_S} s not all files are found")
+            sys.exit(f"some files were not found within {FOUND_TIMEOUT_S} s")
         time.sleep(0.1)
     choice = random.Random(1)
     took = [search(choice.choice(hosts), choice.randrange(n_files)) for _ in range(n_searches)]
@@ -74,7 +74,7 @@ def probe(n_searches, n_files, hosts):
 
 
 def echo():
-    """In a supernode's host: sends back whatever arrives, until it is ended."""
+    """Runs on a supernode. Echoes datagrams until it is killed."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as here:
         here.bind(("", ECHO_PORT))
         print("ready", flush=True)
@@ -84,7 +84,7 @@ def echo():
 
 
 def ping(n_times, addresses):
-    """In the host that looks: prints how long it takes in the middle until the last of all has answered, in
+    """Runs on the searching host. Prints the median time until all addresses have replied, in
     milliseconds."""
     took = []
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as here:
@@ -102,8 +102,8 @@ def ping(n_times, addresses):
 
 def main():
     parser = rows.parser(__doc__)
-    parser.add_argument("--files", type=int, default=10000, help="how many each supernode has")
-    parser.add_argument("--searches", type=int, default=300, help="in each round")
+    parser.add_argument("--files", type=int, default=10000, help="number of files per supernode (default: 10000)")
+    parser.add_argument("--searches", type=int, default=300, help="number of searches per round (default: 300)")
     options = parser.parse_args()
     with lab_grid.LabGrid(options.build_dir, N_SUPERNODES + 1) as lab:
         def here(host, *words):
@@ -116,7 +116,7 @@ def main():
             lab.on(host, lab.infinity, "daemon", "stop")
             here(host, "fill", host, str(options.files))
             lab.on(host, lab.infinity, "daemon", "start")
-        for host in supernodes:  # they end with the lab
+        for host in supernodes:  # the echo servers stop with the lab
             echo = [*lab.enter(host), sys.executable, os.path.abspath(__file__), "echo"]
             subprocess.Popen(echo, stdout=subprocess.PIPE).stdout.readline()
         ours, reference = [], []

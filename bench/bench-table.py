@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""The table on eight nodes: with one copy in memory against OpenDHT and Redis, as it is against etcd; and what it loses."""
+"""Compares the DHT on eight nodes with OpenDHT and Redis (one replica, in memory) and etcd
+(three replicas), and checks for lost writes."""
 
 import json
 import os
@@ -14,7 +15,7 @@ import rows
 import table_clients
 
 N_NODES = 8
-ASKER = lab_grid.SUBMITTER
+CLIENT = lab_grid.SUBMITTER
 VERBS = ("put", "get", "del")
 IN_FLIGHT = 64
 START_TIMEOUT_S = 120
@@ -24,12 +25,13 @@ def wait_until(condition, what):
     deadline = time.monotonic() + START_TIMEOUT_S
     while not condition():
         if time.monotonic() > deadline:
-            sys.exit(f"waited {START_TIMEOUT_S} s in vain until {what}")
+            sys.exit(f"timed out after {START_TIMEOUT_S} s waiting until {what}")
         time.sleep(0.1)
 
 
 class TableGrid(lab_grid.LabGrid):
-    """Its nodes are table-node-N_OWNERS, and all keep the table. With one owner, their disks are memory."""
+    """A grid of table-node-N_OWNERS nodes, all in the DHT. With one replica, their state is on a
+    tmpfs."""
 
     def __init__(self, options, n_owners):
         super().__init__(options.build_dir, N_NODES)
@@ -39,7 +41,7 @@ class TableGrid(lab_grid.LabGrid):
         self.rounds = range(options.rounds)
 
     def start(self, host, *command):
-        """It ends with the lab."""
+        """Starts a process that stops with the lab."""
         return subprocess.Popen([*self.enter(host), *command], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                 stderr=subprocess.DEVNULL, text=True)
 
@@ -50,7 +52,7 @@ class TableGrid(lab_grid.LabGrid):
         return json.loads(lab_grid.run([*self.enter(host), sys.executable, table_clients.__file__, *words]))
 
     def _has_settled(self, host):
-        stats = json.loads(self.on(host, self.infinity, "table", "stats", "--json"))
+        stats = json.loads(self.on(host, self.infinity, "dht", "stats", "--json"))
         return stats["members"] == N_NODES and stats["ready"] == stats["shards"]
 
     def _prepare(self):
@@ -59,66 +61,67 @@ class TableGrid(lab_grid.LabGrid):
         self.nodes = {host: self.start(host, self.program) for host in self.hosts}
         wait_until(lambda: all(self.succeeds(host, "test", "-S", f"{lab_grid.HOME}/infinity/bus") for host in self.hosts), "all nodes run")
         super()._prepare()
-        wait_until(lambda: all(map(self._has_settled, self.hosts)), "all nodes keep the table")
+        wait_until(lambda: all(map(self._has_settled, self.hosts)), "all nodes are in the DHT")
         self.node_pids = [self.find_pid(host, os.path.basename(self.program)) for host in self.hosts]
         self.keys = {host: self.client(host, "keys_owned_elsewhere", host, str(self.n_keys)) for host in self.hosts}
 
-    def order(self, verb, n_askers=1, in_flight=1):
-        """Seconds of the median order, and of all, at the node that was slowest."""
-        for host in self.hosts[:n_askers]:
+    def operate(self, verb, n_clients=1, in_flight=1):
+        """Returns the median and total time of the operations, in seconds, on the slowest node."""
+        for host in self.hosts[:n_clients]:
             print(verb, in_flight, *self.keys[host], file=self.nodes[host].stdin, flush=True)
-        answers = [self.nodes[host].stdout.readline().split() for host in self.hosts[:n_askers]]
+        answers = [self.nodes[host].stdout.readline().split() for host in self.hosts[:n_clients]]
         if not all(answers):
-            sys.exit(f"a {verb} has failed: nothing was measured")
+            sys.exit(f"a {verb} failed, so the measurement is invalid")
         return [max(map(float, column)) for column in zip(*answers)]
 
     def latencies_ms(self, measure_reference):
-        """By verb: inside the node, through its socket, and of the reference; measured in turn."""
-        runs = [({verb: self.order(verb)[0] for verb in VERBS}, self.client(ASKER, "through_socket", *self.keys[ASKER]),
+        """Returns the latency of each operation inside the node, over D-Bus, and for the
+        reference."""
+        runs = [({verb: self.operate(verb)[0] for verb in VERBS}, self.client(CLIENT, "through_socket", *self.keys[CLIENT]),
                  measure_reference()) for _ in self.rounds]
         return [{verb: statistics.median(run[verb] for run in side) * 1000 for verb in side[0]} for side in zip(*runs)]
 
-    def throughput(self, n_askers):
-        """Orders a second, and for each core-second of all nodes."""
+    def throughput(self, n_clients):
+        """Returns operations per second, and per CPU second of all nodes."""
         before_s = sum(map(lab_grid.core_seconds, self.node_pids))
-        elapsed_s = sum(self.order(verb, n_askers)[1] for verb in VERBS)
-        n_orders = len(VERBS) * n_askers * self.n_keys
-        return n_orders / elapsed_s, n_orders / (sum(map(lab_grid.core_seconds, self.node_pids)) - before_s)
+        elapsed_s = sum(self.operate(verb, n_clients)[1] for verb in VERBS)
+        n_operations = len(VERBS) * n_clients * self.n_keys
+        return n_operations / elapsed_s, n_operations / (sum(map(lab_grid.core_seconds, self.node_pids)) - before_s)
 
 
 def growth(lab, what):
-    """Returns the rows, and what one node does in a second."""
-    (alone, efficiency), *more = [lab.throughput(n_askers) for n_askers in (1, 2, 4, 8)]
-    return [rows.Row(f"{what}, {n_askers} nodes at once ({total:.0f} a second); one ({alone:.0f})", "a core-second", each, efficiency,
-                     each / efficiency, ">= 0.9") for n_askers, (total, each) in zip((2, 4, 8), more)], alone
+    """Returns the scaling rows, and the operations per second of a single node."""
+    (alone, efficiency), *more = [lab.throughput(n_clients) for n_clients in (1, 2, 4, 8)]
+    return [rows.Row(f"{what}, {n_clients} nodes at once ({total:.0f} ops/s); one node ({alone:.0f} ops/s)", "ops/core-second", each, efficiency,
+                     each / efficiency, ">= 0.9") for n_clients, (total, each) in zip((2, 4, 8), more)], alone
 
 
 def one_copy(lab):
     server = lab.hosts[1]
     lab.start(server, sys.executable, table_clients.__file__, "serve_opendht").stdout.readline()
-    inside, outside, opendht = lab.latencies_ms(lambda: lab.client(ASKER, "ask_opendht", lab.addresses[server], *lab.keys[ASKER]))
+    inside, outside, opendht = lab.latencies_ms(lambda: lab.client(CLIENT, "ask_opendht", lab.addresses[server], *lab.keys[CLIENT]))
     for verb in VERBS:
-        yield rows.Row(f"R = 1, {verb} (through the socket {outside[verb]:.2f}); OpenDHT", "ms", inside[verb], opendht.get(verb), None,
-                       "<= 0.2", reference_note="" if verb in opendht else "has none")
+        yield rows.Row(f"R = 1, {verb} (over D-Bus {outside[verb]:.2f}); OpenDHT", "ms", inside[verb], opendht.get(verb), None,
+                       "<= 0.2", reference_note="" if verb in opendht else "not supported")
     table, alone = growth(lab, "R = 1")
-    yield rows.Row("R = 1, one node, one after the other", "a second", alone, None, None, ">= 5000")
+    yield rows.Row("R = 1, one node, sequential", "ops/s", alone, None, None, ">= 5000")
     yield from table
 
     lab.start(server, "redis-server", "--save", "", "--protected-mode", "no", "--dir", "/tmp")
     wait_until(lambda: lab.succeeds(server, "redis-cli", "ping"), "Redis runs")
 
     def redis_s(command):
-        report = lab.on(ASKER, "redis-benchmark", "-h", lab.addresses[server], "-c", str(IN_FLIGHT), "-n", "20000",
+        report = lab.on(CLIENT, "redis-benchmark", "-h", lab.addresses[server], "-c", str(IN_FLIGHT), "-n", "20000",
                         "-d", str(len(table_clients.VALUE)), "-t", command, "--csv")
         return 1 / float(report.splitlines()[-1].split('"')[3])
 
     for verb, command in (("put", "set"), ("get", "get")):
-        ours, redis, ratio = rows.medians([(lab.order(verb, 1, IN_FLIGHT)[1] / lab.n_keys, redis_s(command)) for _ in lab.rounds])
-        yield rows.Row(f"R = 1, {verb}, {IN_FLIGHT} in flight; Redis", "thousand a second", 0.001 / ours, 0.001 / redis, ratio, ">= 0.3")
+        ours, redis, ratio = rows.medians([(lab.operate(verb, 1, IN_FLIGHT)[1] / lab.n_keys, redis_s(command)) for _ in lab.rounds])
+        yield rows.Row(f"R = 1, {verb}, {IN_FLIGHT} in flight; Redis", "thousand ops/s", 0.001 / ours, 0.001 / redis, ratio, ">= 0.3")
 
 
 def start_etcd(lab, hosts):
-    """Returns the address of its leader, which is the fastest to ask."""
+    """Starts etcd. Returns the address of its leader, which responds fastest."""
     peers = {host: f"http://{lab.addresses[host]}:2380" for host in hosts}
     for host in hosts:
         lab.start(host, "etcd", "--name", host, "--data-dir", f"{lab_grid.HOME}/etcd", "--listen-peer-urls", peers[host],
@@ -134,11 +137,11 @@ def start_etcd(lab, hosts):
 
 def three_copies(lab):
     leader = start_etcd(lab, lab.hosts[1:4])
-    inside, outside, etcd = lab.latencies_ms(lambda: {"put": lab.client(ASKER, "etcd", leader, *lab.keys[ASKER])})
+    inside, outside, etcd = lab.latencies_ms(lambda: {"put": lab.client(CLIENT, "etcd", leader, *lab.keys[CLIENT])})
     for verb in ("put", "del"):
-        yield rows.Row(f"R = 3, {verb} (through the socket {outside[verb]:.2f}); etcd's put", "ms", inside[verb], etcd["put"],
+        yield rows.Row(f"R = 3, {verb} (over D-Bus {outside[verb]:.2f}); etcd's put", "ms", inside[verb], etcd["put"],
                        inside[verb] / etcd["put"], "<= 0.5")
-    yield rows.Row(f"R = 3, get (through the socket {outside['get']:.2f})", "ms", inside["get"], None, None, "<= 0.3")
+    yield rows.Row(f"R = 3, get (over D-Bus {outside['get']:.2f})", "ms", inside["get"], None, None, "<= 0.3")
     yield from growth(lab, "R = 3")[0]
 
 
@@ -148,16 +151,16 @@ def histories(build_dir, n_runs):
                               env={**os.environ, "INFINITY_DHT_SEED": str(seed)}, capture_output=True,
                               check=False).stdout.count(b"\nok 1 ")
 
-    yield rows.Row(f"of {n_runs} simulated runs with kills, restarts and partitions, those that lose a write", "runs",
+    yield rows.Row(f"runs that lose a write, of {n_runs} simulated with kills, restarts and partitions", "runs",
                    sum(not passes("/dht/everything", seed) for seed in range(n_runs)), None, None, "<= 0")
-    yield rows.Row("a planted loss", "found", passes("/dht/lost-writes", 0), None, None, ">= 1")
+    yield rows.Row("a deliberately lost write", "found", passes("/dht/lost-writes", 0), None, None, ">= 1")
 
 
 def main():
     parser = rows.parser(__doc__)
-    parser.add_argument("--install", action="store_true", help="install etcd, Redis and OpenDHT where they are missing")
-    parser.add_argument("--keys", type=int, default=500, help="of each node that asks")
-    parser.add_argument("--histories", type=int, default=100, help="how many are simulated; 0 leaves their rows out")
+    parser.add_argument("--install", action="store_true", help="install etcd, Redis and OpenDHT if missing")
+    parser.add_argument("--keys", type=int, default=500, help="number of keys per client node (default: 500)")
+    parser.add_argument("--histories", type=int, default=100, help="number of simulated runs; 0 skips them (default: 100)")
     options = parser.parse_args()
     references.require(options.install, "etcd-server", "redis-server", "python3-opendht", "curl")
     table = []

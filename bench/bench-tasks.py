@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""taskmult and taskadd on two ranks, against one process with plain GMP, and against Python."""
+"""Compares taskmult and taskadd on two ranks with single-process GMP and Python."""
 
 import os
 import re
@@ -12,7 +12,7 @@ import rows
 N_INTEGERS = 1_000_000
 N_RANKS = 2
 
-# Run in a process of its own, which times itself: the start of Python counts as little as MPI's.
+# The script times itself, so that Python's startup is excluded, as MPI's is.
 PYTHON_SUM = """
 import sys, time
 started = time.perf_counter()
@@ -25,7 +25,7 @@ print(time.perf_counter() - started)
 
 
 def run(*command, directory):
-    """What the command printed; its failure ends the benchmark."""
+    """Returns the command's output. A failure ends the benchmark."""
     done = subprocess.run(command, cwd=directory, text=True, stdout=subprocess.PIPE, check=True)
     return done.stdout
 
@@ -78,7 +78,7 @@ def main():
             "s", ours, reference, ratio, ">= 10"))
         if not (same(directory, "product.txt", "reference-product.txt")
                 and same(directory, "sum.txt", "reference-sum.txt")):
-            sys.exit("the results differ: nothing was measured")
+            sys.exit("the results differ from the reference, so the measurement is invalid")
     return rows.finish(table, options.json)
 
 

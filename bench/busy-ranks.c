@@ -1,6 +1,5 @@
-/* Ranks that take what they can get of their machines, to measure what that leaves to others:
- * `busy-ranks compute` never waits, `busy-ranks stream` sends blocks between ranks in pairs. Both
- * go on until they are stopped. */
+/* Ranks that use as much CPU as they can, for bench-owner.py. `busy-ranks compute` spins, and
+ * `busy-ranks stream` exchanges blocks between pairs of ranks. Both run until they are killed. */
 #include <mpi.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-"""What the benchmarks of both apps share: a display, programs on it, and probes that measure in the app's process."""
+"""Helpers for the app benchmarks: a virtual display, and ways to run and measure programs on it."""
 
 import contextlib
 import hashlib
@@ -15,18 +15,18 @@ import rows
 
 SCREEN = "1280x1024x24"
 REFERENCE = "gnome-text-editor"
-SETTLED_S = 0.5  # the same picture for so long is the last one
+SETTLED_S = 0.5  # the frame is complete once the screen is unchanged for this long
 START_TIMEOUT_S = 60
 CPU_S = 20
-DONE_S = 2  # so long what was pressed may be work of its own
+DONE_S = 2  # time for an action to finish before CPU use is measured
 
 
 class Display:
-    """Xvfb with its picture in a file, and a session bus."""
+    """Runs Xvfb, with its framebuffer in a file, and a session bus."""
 
     def __enter__(self):
         self.directory = tempfile.mkdtemp(prefix="infinity-bench-")
-        # a cursor that blinks would be a frame that is never complete
+        # A blinking cursor would keep the screen changing forever.
         os.mkdir(os.path.join(self.directory, "gtk-4.0"))
         with open(os.path.join(self.directory, "gtk-4.0", "settings.ini"), "w", encoding="utf-8") as settings:
             settings.write("[Settings]\ngtk-cursor-blink=0\n")
@@ -76,7 +76,7 @@ def running(command, environment):
 
 
 def time_to_frame(display, began):
-    """Seconds from `began` until the picture had its last change."""
+    """Returns the seconds from `began` until the screen last changed."""
     empty = last = display.picture()
     changed = began
     while time.monotonic() - began < START_TIMEOUT_S:
@@ -87,11 +87,11 @@ def time_to_frame(display, began):
         elif last != empty and now - changed > SETTLED_S:
             return changed - began
         time.sleep(0.005)
-    sys.exit("no frame came")
+    sys.exit("timed out waiting for the first frame")
 
 
 def memory_mib(pid):
-    """What the process has of its own, and its part of what it shares."""
+    """Returns the proportional set size (PSS)."""
     with open(f"/proc/{pid}/smaps_rollup", encoding="ascii") as file:
         return next(int(line.split()[1]) for line in file if line.startswith("Pss:")) / 1024
 
@@ -103,7 +103,7 @@ def cpu_s(pid):
 
 
 def cpu_percent(pid):
-    """Of one core, over a while."""
+    """Returns the CPU use over CPU_S seconds, in percent of one core."""
     before = cpu_s(pid)
     began = time.monotonic()
     time.sleep(CPU_S)
@@ -111,7 +111,7 @@ def cpu_percent(pid):
 
 
 def start_once(command, environment=None):
-    """(seconds to the frame, MiB) of a fresh start."""
+    """Starts an app. Returns the seconds until its first complete frame, and its memory in MiB."""
     with Display() as display:
         began = time.monotonic()
         with running(command, {**display.environment, **(environment or {})}) as process:
@@ -120,7 +120,7 @@ def start_once(command, environment=None):
 
 @contextlib.contextmanager
 def node(program, *options):
-    """infinityd's contract without a grid behind it."""
+    """Runs a mock infinityd, which has the D-Bus API but no grid."""
     with tempfile.TemporaryDirectory(prefix="infinity-bench-") as home:
         with running([program, *options], {**os.environ, "INFINITY_HOME": home}):
             while not os.path.exists(os.path.join(home, "bus")):
@@ -129,7 +129,7 @@ def node(program, *options):
 
 
 def press(display, app, action, target=None):
-    """Does what a menu of org.infinitygrid.`app` would."""
+    """Activates a window action of org.infinitygrid.`app`."""
     command = ["gdbus", "call", "--session", "--dest", f"org.infinitygrid.{app}", "--object-path",
                f"/org/infinitygrid/{app}/window/1", "--method", "org.gtk.Actions.Activate", action,
                f"[<'{target}'>]" if target else "[]", "{}"]
@@ -138,7 +138,8 @@ def press(display, app, action, target=None):
 
 @contextlib.contextmanager
 def shown(program, app, environment):
-    """The app with its first frame. Yields what presses something and measures what the processor does then."""
+    """Starts the app and waits for its first frame. Yields a function that activates an action
+    and then measures CPU use."""
     with Display() as display, running([program], {**display.environment, **environment}) as process:
         time_to_frame(display, time.monotonic())
 
@@ -151,7 +152,7 @@ def shown(program, app, environment):
 
 
 def start_rows(app, environment, rounds):
-    """Rows of how an app starts beside gnome-text-editor with an empty document, in turn."""
+    """Returns rows that compare an app's startup with gnome-text-editor on an empty document."""
     ours, reference = [], []
     for _ in range(rounds):
         ours.append(start_once([app], environment))
@@ -162,13 +163,13 @@ def start_rows(app, environment, rounds):
     return [
         rows.Row("start to first complete frame", "s", frame, frame_reference,
                  frame / frame_reference, "<= 1.3"),
-        rows.Row("memory after the start", "MiB", memory, memory_reference,
+        rows.Row("memory after startup", "MiB", memory, memory_reference,
                  memory / memory_reference, "<= 1.2"),
     ]
 
 
 def arguments(description):
-    """Those of a benchmark that has start_rows()."""
+    """Parses the options of a benchmark that uses start_rows()."""
     options = rows.parser(description)
     options.add_argument("--install", action="store_true", help=f"install {REFERENCE} (as root)")
     given = options.parse_args()
@@ -176,12 +177,12 @@ def arguments(description):
         subprocess.run(["apt-get", "install", "-y", "-qq", "--no-install-recommends", REFERENCE],
                        check=True, stdout=subprocess.DEVNULL)
     if not shutil.which(REFERENCE):
-        sys.exit(f"{REFERENCE} is not installed; --install does that")
+        sys.exit(f"{REFERENCE} is not installed; use --install to install it")
     return given
 
 
 def run_probe(command):
-    """The numbers in the last line of a probe of tests/APP in the build tree."""
+    """Runs a probe from tests/APP in the build tree. Returns the numbers on its last line."""
     schemas = os.path.join(os.path.dirname(command[0]), "..", "..", "assets", "apps")
     with Display() as display:
         done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True,

@@ -1,10 +1,10 @@
-/* One end of a transfer of files, as nodes do it, without a node around it.
+/* Runs one end of a file transfer, without the rest of a node.
  *
- *   files-probe serve FOLDER STORE LIST       takes the folder's files into a store and lists them;
- *                                             prints its peer id and its port; until its input ends
+ *   files-probe serve FOLDER STORE LIST       adds FOLDER to STORE, writes LIST, prints its peer ID
+ *                                             and port, and serves until stdin closes
  *   files-probe fetch PEER-ID ADDRESS:PORT LIST STORE
  *
- * Both print in the end by how many MiB their memory grew while bytes moved. Everyone is a member.
+ * On exit, both print their memory growth during the transfer in MiB. All peers are authorized.
  */
 #include "discovery/files/inf-files.h"
 
@@ -23,10 +23,10 @@ static void
 check (gboolean is_good, GError **error)
 {
   if (!is_good)
-    g_error ("%s", error && *error ? (*error)->message : "a wrong command line");
+    g_error ("%s", error && *error ? (*error)->message : "invalid arguments");
 }
 
-/* Returns: a field of what the kernel says of this process, in MiB */
+/* Returns a field of /proc/self/status, in MiB. */
 static double
 read_memory_mib (const char *field)
 {
@@ -38,7 +38,7 @@ read_memory_mib (const char *field)
   return line ? (double)g_ascii_strtoull (line + strlen (field), NULL, 10) / 1024 : 0;
 }
 
-/* Returns: the memory now; the highest is counted from here on */
+/* Resets the peak memory counter and returns the current memory use. */
 static double
 begin_memory (void)
 {
@@ -49,7 +49,7 @@ begin_memory (void)
 }
 
 static void
-tell_memory (double before_mib)
+print_memory_growth (double before_mib)
 {
   printf ("%.1f\n", read_memory_mib ("VmHWM:") - before_mib);
 }
@@ -155,14 +155,14 @@ main (int argc, char **argv)
       double before_mib = begin_memory ();
       g_io_add_watch (input, G_IO_IN | G_IO_HUP, on_input_end, loop);
       serve (links, inf_keypair_get_peer_id (keypair), loop);
-      tell_memory (before_mib);
+      print_memory_growth (before_mib);
     }
   else
     {
       g_autoptr (GArray) objects = read_list (argv[4]);
       double before_mib = begin_memory ();
       fetch (files, argv[2], argv[3], objects, loop);
-      tell_memory (before_mib);
+      print_memory_growth (before_mib);
     }
   inf_links_stop (links);
   return 0;

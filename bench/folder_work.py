@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""What bench-folder.py runs in the hosts.
+"""The workloads that bench-folder.py runs in the hosts.
 
-  folder_work.py WORK PATH DIVISOR     does that part of it, and prints the seconds
-  folder_work.py rank                  the same for each link order-RANK to "WORK PATH DIVISOR" that appears
+  folder_work.py WORK PATH DIVISOR     runs one workload and prints its duration in seconds
+  folder_work.py rank                  runs a workload whenever a symlink order-RANK to "WORK PATH DIVISOR" appears
   folder_work.py serve PORT COMMAND…   starts a server
-  folder_work.py mount PATH COMMAND…   starts a client of Infinity's
+  folder_work.py mount PATH COMMAND…   mounts Infinity's shared folder client
 """
 
 import ctypes

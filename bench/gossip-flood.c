@@ -12,9 +12,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* gossip-flood [SECONDS]: two members on the loopback interface, one of them under a flood of
- * datagrams from an outsider. Prints how many a second were sent, what they cost, and whether the
- * members have lost each other. */
+/* Usage: gossip-flood [SECONDS]
+ *
+ * Runs two members on loopback while an outsider floods one with datagrams. Prints the flood's
+ * rate, the members' CPU use, and whether they declared each other dead. */
 #define BATCH 64
 #define DATAGRAM_SIZE_BYTES 200
 
@@ -72,7 +73,7 @@ second_member (InfMembership *founders)
                               NULL);
 }
 
-/* The outsider: as fast as one process can, until it is ended; writes how many it sent. */
+/* Sends random datagrams as fast as possible until killed, and writes the count to @out_fd. */
 static void
 flood (guint16 port, int out_fd)
 {
@@ -134,7 +135,7 @@ main (int argc, char **argv)
   Node nodes[2] = { 0 };
   g_autoptr (InfKeypair) founder = inf_keypair_generate ();
   InfMembership *founders
-      = inf_membership_found (founder, "flood", "founder", 0, g_get_real_time (), NULL);
+      = inf_membership_create_grid (founder, "flood", "founder", 0, g_get_real_time (), NULL);
   FILE *counter = tmpfile ();
   guint64 n_sent = 0;
 
@@ -145,7 +146,7 @@ main (int argc, char **argv)
   inf_gossip_add_address (nodes[1].gossip, address, NULL);
   run_for (3000);
   if (inf_gossip_count_others (nodes[0].gossip) != 1)
-    g_error ("the two have not found each other");
+    g_error ("the two members did not discover each other");
 
   double before_s = used_s ();
   pid_t outsider = fork ();
@@ -156,9 +157,8 @@ main (int argc, char **argv)
   waitpid (outsider, NULL, 0);
   if (pread (fileno (counter), &n_sent, sizeof n_sent, 0) != sizeof n_sent)
     g_error ("%s", g_strerror (errno));
-  g_print ("datagrams sent by the outsider: %.0f a second\n", (double)n_sent / seconds);
-  g_print ("processor time of both members: %.0f %% of a core\n",
-           100 * (used_s () - before_s) / seconds);
+  g_print ("datagrams sent by the outsider: %.0f per second\n", (double)n_sent / seconds);
+  g_print ("CPU use of both members: %.0f %% of a core\n", 100 * (used_s () - before_s) / seconds);
   g_print ("deaths declared: %u\n", nodes[0].n_lost + nodes[1].n_lost);
   g_print ("alive at the end: %u of 2\n",
            inf_gossip_count_others (nodes[0].gossip) + inf_gossip_count_others (nodes[1].gossip));

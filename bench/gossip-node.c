@@ -1,16 +1,15 @@
-/* One node of nothing but gossip, the real one: sockets, clock, disk and main loop.
+/* Runs the real gossip layer, without the rest of a node.
  *
- *   gossip-node make DIR N         makes a grid of N members, whose files are in DIR/1 to DIR/N
- *   gossip-node run DIR/I PORT     is the I-th of them
+ *   gossip-node make DIR N         creates a grid of N members, with state in DIR/1 to DIR/N
+ *   gossip-node run DIR/I PORT     runs member I
  *
- * A node reads commands, one a line, and ends when its standard input does:
- *   join ADDRESS...    starts, and looks for the others there
- *   bytes              prints how many bytes of datagrams it has sent
- *   leave              says goodbye and ends
+ * A node reads one command per line, and exits when stdin closes:
+ *   join ADDRESS...    starts gossip with these seed addresses
+ *   bytes              prints the number of datagram bytes sent
+ *   leave              leaves the grid and exits
  *
- * It prints what it learns, `MICROSECONDS EVENT SUBJECT` each: joined, suspect, dead, left with a
- * member's name, or bytes with their number. The time is CLOCK_MONOTONIC's, so that lines of many
- * nodes compare. */
+ * It prints each event as `MICROSECONDS EVENT SUBJECT`: joined, suspect, dead or left with a
+ * member's name, or bytes with a count. Times are CLOCK_MONOTONIC, so they compare across nodes. */
 #include "discovery/gossip/inf-gossip.h"
 #include "discovery/identity/inf-identity-file.h"
 
@@ -24,7 +23,7 @@
 #include <unistd.h>
 
 #define KEY_FILE "key"
-/* as inf-links-listen.c has it */
+/* the same as in inf-links-listen.c */
 #define LINKS_BACKLOG 512
 
 typedef struct
@@ -62,7 +61,7 @@ make (const char *dir, guint n_members)
   const gint64 now_unix_us = g_get_real_time ();
   g_autoptr (InfKeypair) founder = inf_keypair_generate ();
   g_autoptr (InfMembership) founders
-      = inf_membership_found (founder, "bench", "n1", 0, now_unix_us, NULL);
+      = inf_membership_create_grid (founder, "bench", "n1", 0, now_unix_us, NULL);
 
   save_member (dir, 1, founders);
   for (guint i = 2; i <= n_members; i++)
@@ -121,7 +120,7 @@ on_changed (InfGossip *gossip, const InfPeerId *id, Node *node)
     report ("suspect", info->name);
 }
 
-/* What a volunteer's machine says about itself, so that records have the size they have. */
+/* Publishes a typical node description, so that records have a realistic size. */
 static void
 describe (InfGossip *gossip)
 {
@@ -153,7 +152,7 @@ on_connection (GSocket *listener, GIOCondition condition, gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
-/* A whole node has its links' listener at gossip's port, and gossip looks whether it is there. */
+/* Gossip checks for the TCP listener that a full node has on the same port. */
 static void
 listen_as_links_do (guint16 port)
 {
@@ -187,7 +186,7 @@ join (Node *node, char **addresses)
 }
 
 static void
-obey (Node *node, const char *line)
+run_command (Node *node, const char *line)
 {
   g_auto (GStrv) words = g_strsplit (line, " ", -1);
 
@@ -216,7 +215,7 @@ on_command (GIOChannel *input, GIOCondition condition, gpointer user_data)
   if (g_io_channel_read_line (input, &line, NULL, &end, NULL) == G_IO_STATUS_NORMAL)
     {
       line[end] = '\0';
-      obey (node, line);
+      run_command (node, line);
       return G_SOURCE_CONTINUE;
     }
   g_main_loop_quit (node->loop);

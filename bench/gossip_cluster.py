@@ -1,5 +1,5 @@
-"""Nodes of one kind of gossip, each on a host of a lab of its own: started, killed, stopped, cut off
-and listened to in the same way, whichever program they run."""
+"""Runs one gossip implementation with a node on each lab host, behind a common interface to
+start, kill, pause, disconnect and observe nodes."""
 
 import math
 import os
@@ -16,7 +16,7 @@ from lab_grid import Lab, run
 
 READY_S = 60
 IP_AND_UDP_HEADER_BYTES = 28
-# Members' UDP, and beside it what they say over TCP; what is lost is lost on arrival, of everything alike.
+# Counts outgoing UDP and TCP traffic. Loss applies to all incoming packets.
 RULES = """*filter
 :INPUT ACCEPT
 :OUTPUT ACCEPT
@@ -38,11 +38,11 @@ class Event:
 
 
 class Node:
-    """A process: `process` is nsenter's, `pid` the program's own."""
+    """A node's process. `process` is nsenter, and `pid` is the program itself."""
 
     def __init__(self, number, command):
         self.number = number
-        self.view = {}  # name -> when it joined
+        self.view = {}  # name -> join time
         self.is_ready = False
         self.rest = b""
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
@@ -54,12 +54,13 @@ class Node:
         with open(f"/proc/{nsenter}/task/{nsenter}/children", encoding="utf-8") as file:
             return int(file.read().split()[0])
 
-    def tell(self, line):
+    def send(self, line):
         self.process.stdin.write(line.encode() + b"\n")
 
 
 class Cluster:
-    """With `with`: a lab for `n` nodes n1 to nN. Subclasses say which program, and read its lines."""
+    """A context manager for a lab with nodes n1 to nN. Subclasses choose the program and parse
+    its output."""
 
     name = ""
     port = 0
@@ -75,16 +76,16 @@ class Cluster:
     def __enter__(self):
         self.lab.__enter__()
         try:
-            self._introduce_cards()
+            self._add_arp_entries()
         except BaseException:
             self.lab.__exit__()
             raise
         return self
 
-    def _introduce_cards(self):
-        """Tells each host the hardware addresses of the others. The kernel has one table for what it learns of
-        all hosts' neighbors, with a thousand places: a hundred hosts that all talk to each other would
-        lose most of what they send there. What it was told doesn't count."""
+    def _add_arp_entries(self):
+        """Adds permanent ARP entries to each host. Dynamic entries of all hosts share one kernel
+        table of about a thousand, which a hundred hosts would overflow. Permanent entries do
+        not count."""
         cards = [(address, "02:00:0a:63:" + ":".join(f"{int(part):02x}" for part in address.split(".")[2:]))
                  for address in self.lab.addresses.values()]
         for number in range(1, self.n + 1):
@@ -94,7 +95,7 @@ class Cluster:
                 for address, card in cards if address != own))
 
     def __exit__(self, *_):
-        self.lab.__exit__()  # with the hosts go the nodes
+        self.lab.__exit__()  # also kills the nodes
         self.nodes = {}
 
     def _host(self, number):
@@ -107,7 +108,7 @@ class Cluster:
         raise NotImplementedError
 
     def _parse(self, line):
-        """(time in microseconds, what, subject) of a line, or None."""
+        """Parses a line into (microseconds, event, subject), or returns None."""
         words = line.split()
         return (int(words[0]), words[1], words[2]) if len(words) == 3 and words[0].isdigit() else None
 
@@ -117,12 +118,12 @@ class Cluster:
         self.selector.register(node.process.stdout, selectors.EVENT_READ, node)
 
     def join(self, number):
-        """Tells a node that is ready to look for n1. Returns when."""
+        """Makes a ready node join n1. Returns the time in microseconds."""
         now_us = time.monotonic_ns() // 1000
-        self.nodes[number].tell(f"join {self._address(1)}")
+        self.nodes[number].send(f"join {self._address(1)}")
         return now_us
 
-    def _take(self, node):
+    def _read(self, node):
         data = os.read(node.process.stdout.fileno(), 1 << 16)
         if not data:
             self.selector.unregister(node.process.stdout)
@@ -131,9 +132,9 @@ class Cluster:
         for line in lines:
             found = self._parse(line.decode(errors="replace"))
             if found:
-                self._learn(node, *found)
+                self._record(node, *found)
 
-    def _learn(self, node, time_us, what, subject):
+    def _record(self, node, time_us, what, subject):
         if what == "ready":
             node.is_ready = True
         elif what == "joined":
@@ -143,7 +144,7 @@ class Cluster:
         self.events.append(Event(time_us, node.number, what, subject))
 
     def wait(self, condition, timeout_s):
-        """Listens to all nodes until the condition holds; whether it did in time."""
+        """Reads the nodes' output until the condition holds. Returns False on timeout."""
         deadline = time.monotonic() + timeout_s
         while not condition():
             left_s = deadline - time.monotonic()
@@ -152,7 +153,7 @@ class Cluster:
             if interrupted.is_set():
                 raise KeyboardInterrupt
             for key, _ in self.selector.select(min(left_s, 0.5)):
-                self._take(key.data)
+                self._read(key.data)
         return True
 
     def listen(self, duration_s):
@@ -162,10 +163,10 @@ class Cluster:
         return len(self.nodes) == self.n and all(len(node.view) == self.n - 1 for node in self.nodes.values())
 
     def _prepare(self):
-        """Makes what the nodes need on disk: they know nobody."""
+        """Creates the nodes' initial state on disk, with no known peers."""
 
     def start_all(self):
-        """Starts all nodes, and has them join at once. Returns when that was, in microseconds."""
+        """Starts all nodes and makes them join at once. Returns the time in microseconds."""
         self._prepare()
         for number in range(1, self.n + 1):
             self.spawn(number)
@@ -191,14 +192,14 @@ class Cluster:
         node.process.stdout.close()
 
     def kill(self, number):
-        """SIGKILL, which the node doesn't survive and says no word about. Returns when that was."""
+        """Kills a node with SIGKILL. Returns the time in microseconds."""
         node = self.nodes.pop(number)
         now_us = time.monotonic_ns() // 1000
         self._end(node)
         return now_us
 
     def restart(self, number, timeout_s):
-        """Starts a killed node again; whether everyone knew everyone in time."""
+        """Restarts a killed node. Returns whether all nodes saw each other before the timeout."""
         self.spawn(number)
         self.wait(lambda: self.nodes[number].is_ready, READY_S)
         self.join(number)
@@ -217,13 +218,13 @@ class Cluster:
         return run([*self.lab.enter(self._host(number), "--net"), *command], **options)
 
     def set_loss(self, fraction):
-        """Every packet, UDP or TCP, is lost on arrival with that probability; counters begin anew."""
+        """Drops that fraction of incoming UDP and TCP packets, and resets the counters."""
         loss = LOSS.format(probability=fraction) if fraction > 0 else ""
         for number in range(1, self.n + 1):
             self._in_network(number, "iptables-restore", text_input=RULES.format(loss=loss))
 
     def sent_bytes(self):
-        """What all hosts sent so far: payload of UDP, and whole IP packets of TCP."""
+        """Returns the bytes sent by all hosts: UDP payload, and whole IP packets for TCP."""
         udp_bytes = tcp_bytes = 0
         for number in range(1, self.n + 1):
             saved = self._in_network(number, "iptables-save", "-c", "-t", "filter")
@@ -235,8 +236,8 @@ class Cluster:
         return udp_bytes, tcp_bytes
 
     def time_until_known(self, subject, since_us, share, timeout_s):
-        """Seconds from `since_us` until that share of the live nodes has found the subject dead; the
-        time-out where they have not by then."""
+        """Returns the seconds from `since_us` until `share` of the live nodes have declared the
+        subject dead, or `timeout_s` if they have not by then."""
         needed = math.ceil(share * len(self.nodes))
 
         def times():
@@ -277,8 +278,8 @@ class Memberlist(Cluster):
 
 
 class Serf(Cluster):
-    """serf's agent has no command to join later and prints no fine times: it joins as it starts, and
-    a line counts as of when it is read."""
+    """serf's agent joins at startup and has no precise timestamps, so each line is timed when it
+    is read."""
 
     name = "serf"
     port = 7946
@@ -298,9 +299,9 @@ class Serf(Cluster):
             return None
         return now_us, self.EVENTS[found.group(1)], found.group(2)
 
-    def _learn(self, node, time_us, what, subject):
+    def _record(self, node, time_us, what, subject):
         if subject != f"n{node.number}":
-            super()._learn(node, time_us, what, subject)
+            super()._record(node, time_us, what, subject)
 
     def spawn(self, number):
         super().spawn(number)

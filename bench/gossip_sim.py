@@ -1,4 +1,4 @@
-"""The rows that only virtual time can give: a thousand nodes and more, hours, and many seeds."""
+"""Simulated gossip results, for large grids, long runs and many seeds."""
 
 import json
 import os
@@ -8,7 +8,7 @@ from rows import Row
 
 
 def _row(found):
-    what = f"simulated, {found['what']}; N={found['nodes']}, {found['loss_percent']:g}% loss"
+    what = f"simulated, {found['metric']}; N={found['nodes']}, {found['loss_percent']:g}% loss"
     runs = [found[key] for key in ("min", "median", "max")]
     references = [found[key] for key in ("reference_min", "reference_median", "reference_max")]
     is_complete = found["complete"] == found["runs"]
@@ -17,8 +17,9 @@ def _row(found):
                references if references[2] is not None else ())
 
 
-def table_of(build_dir, max_nodes, max_runs, say):
-    """What `tests/sim/gossip --table` prints, a line at a time, since ten thousand nodes take their time."""
+def table_of(build_dir, max_nodes, max_runs, log):
+    """Runs `tests/sim/gossip --table` and reports each line as it arrives, because large
+    simulations are slow."""
     command = [os.path.join(build_dir, "tests", "sim", "gossip"), "--table", "--json", "--max-nodes", str(max_nodes),
                "--max-runs", str(max_runs)]
     table = []
@@ -28,7 +29,7 @@ def table_of(build_dir, max_nodes, max_runs, say):
                 found = json.loads(line)
                 if found["limit"] is not None:
                     table.append(_row(found))
-                    say(f"{table[-1].what}: {found['median']} {found['unit']}, after {found['real_s']:.0f} s")
+                    log(f"{table[-1].what}: {found['median']} {found['unit']}, after {found['real_s']:.0f} s")
         except BaseException:
             process.kill()
             raise

@@ -1,9 +1,9 @@
-/* Measures the network between two hosts: as a job on two of them, or by itself as either end of
- * another path between them, to compare.
+/* Measures the network between two hosts: either as a job, or standalone over another path for
+ * comparison.
  *
  *   job-network-probe                       the job: prints tcp_us and tcp_mib_s
  *   job-network-probe mpi                   any MPI job: mpi_us, mpi_mib_s, stream_mib_s
- *   job-network-probe serve ADDRESS PORT    answers, one connection after the other
+ *   job-network-probe serve ADDRESS PORT    serves one connection at a time
  *   job-network-probe ADDRESS PORT          prints tcp_us and tcp_mib_s of that path
  */
 #include "bench/stream-measure.h"
@@ -25,7 +25,7 @@
 #define BLOCK_BYTES (1024 * 1024)
 #define CONNECT_TIMEOUT_US 20e6
 
-/* docs/sandbox.md: where the participants are. */
+/* Participant addresses; see docs/internals/sandbox.md. */
 #define JOB_NETWORK 0x0a4d0000u
 #define JOB_PORT 5000
 
@@ -44,7 +44,7 @@ address_of (uint32_t address, unsigned port)
                                .sin_addr.s_addr = htonl (address) };
 }
 
-/* The index of the host that this runs on; 0 outside of a job network. */
+/* Returns this host's index in the job network, or 0 outside a job. */
 static unsigned
 own_index (void)
 {
@@ -76,7 +76,8 @@ listen_on (struct sockaddr_in address)
   return fd;
 }
 
-/* Who accepts says so with a byte: something in between may accept where nobody listens. */
+/* Sends a greeting byte, because a tunnel may accept a connection even if no server is
+ * listening. */
 static void
 serve_next (int listener)
 {
@@ -103,7 +104,7 @@ connect_to (struct sockaddr_in address)
       close (fd);
       usleep (10000);
     }
-  fprintf (stderr, "nobody answers at the other end\n");
+  fprintf (stderr, "timed out connecting to the server\n");
   exit (1);
 }
 
@@ -117,7 +118,7 @@ measure_tcp (struct sockaddr_in address)
   close (fd);
 }
 
-/* Rank 1 measures, rank 0 answers. Returns: the median, of use to rank 1 only */
+/* Rank 1 sends and rank 0 echoes. Returns the median, which is meaningful only on rank 1. */
 static double
 mpi_round_trip_us (int rank, char *data, int size, int n_rounds)
 {
@@ -136,8 +137,8 @@ mpi_round_trip_us (int rank, char *data, int size, int n_rounds)
   return stream_measure_median_us (times_us, n_rounds);
 }
 
-/* One way without a pause: a link of limited rate saves up while a ping-pong waits for its answer.
- */
+/* Streams in one direction. A ping-pong would overstate a rate-limited link, whose token bucket
+ * refills while the sender waits. */
 static double
 mpi_stream_mib_s (int rank, char *data)
 {
@@ -159,7 +160,8 @@ measure_mpi (void)
 
   MPI_Init (NULL, NULL);
   MPI_Comm_rank (MPI_COMM_WORLD, &rank);
-  /* As most programs begin: both ranks dial at once, which Open MPI takes badly. */
+  /* Start with a barrier, as most programs do. Both ranks then connect at once, which is a hard
+   * case for Open MPI. */
   MPI_Barrier (MPI_COMM_WORLD);
   mpi_round_trip_us (rank, data, 1, WARM_UP_ROUNDS);
   double small_us = mpi_round_trip_us (rank, data, 1, ROUND_TRIPS);
@@ -172,9 +174,9 @@ measure_mpi (void)
   MPI_Finalize ();
 }
 
-/* Without MPI, since a rank that waits in it would take the processor. */
+/* Does not use MPI, because a rank that waits in MPI spins on the CPU. */
 static void
-be_the_job (void)
+run_as_job (void)
 {
   unsigned index = own_index ();
   const char *rank_text = getenv ("OMPI_COMM_WORLD_RANK");
@@ -182,13 +184,13 @@ be_the_job (void)
 
   if (index == 0 || rank < 0 || rank > 1)
     {
-      fprintf (stderr, "to be run by: infinity run --nodes 2 job-network-probe\n");
+      fprintf (stderr, "usage: infinity run --nodes 2 job-network-probe\n");
       exit (2);
     }
   if (rank == 0)
     serve_next (listen_on (address_of (INADDR_ANY, JOB_PORT)));
   else
-    /* rank 0's host is the participant before this one */
+    /* Rank 0 runs on the previous participant. */
     measure_tcp (address_of (JOB_NETWORK | (index - 1), JOB_PORT));
 }
 
@@ -207,6 +209,6 @@ main (int argc, char **argv)
   else if (argc == 3)
     measure_tcp (address_of (ntohl (inet_addr (argv[1])), (unsigned)atoi (argv[2])));
   else
-    be_the_job ();
+    run_as_job ();
   return 0;
 }

@@ -1,4 +1,4 @@
-"""A lab of virtual machines that are one grid: what benchmarks of whole nodes run on."""
+"""Labs and grids for the benchmarks that run full nodes."""
 
 import json
 import os
@@ -14,7 +14,7 @@ HOME = "/home/owner"
 
 
 def run(command, text_input="", **options):
-    """What the command printed; its failure ends the benchmark, with what it said."""
+    """Returns the command's output. If the command fails, prints its output and exits."""
     done = subprocess.run(command, input=text_input, stdout=subprocess.PIPE,
                           stderr=subprocess.PIPE, text=True, check=False, **options)
     if done.returncode != 0:
@@ -23,26 +23,25 @@ def run(command, text_input="", **options):
 
 
 def core_seconds(pid):
-    """What all threads of a process have used so far, the kernel's work for them included."""
+    """Returns the user and system CPU time of all threads of a process."""
     with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
         fields = file.read().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def _leave(number, _):
-    """By an exception, since Python would else end without leaving the block, and the lab would stay. Once:
-    who ends a whole process group may ask more often."""
+def _exit_on_signal(number, _):
+    """Exits by raising SystemExit, so that the `with` block stops the lab. Further signals are
+    ignored, so that they cannot interrupt the cleanup."""
     for ignored in (signal.SIGTERM, signal.SIGINT):
         signal.signal(ignored, signal.SIG_IGN)
     sys.exit(128 + number)
 
 
 class Lab:
-    """With `with`: `n_hosts` virtual machines on a network of their own, in which nothing runs yet.
+    """A context manager for a lab of `n_hosts` hosts with no programs running.
 
-    `directory` is temporary and at the same path in every host. With `outside`, NAME=ADDRESS, there is one
-    more, the last, that is the internet.
-    """
+    `directory` is a temporary directory with the same path in every host. With `outside`
+    (NAME=ADDRESS), an extra, last host simulates the internet."""
 
     def __init__(self, build_dir, n_hosts=5, name=None, outside=None):
         self.infinity = os.path.join(os.path.abspath(build_dir), "cli", "infinity")
@@ -52,7 +51,7 @@ class Lab:
 
     def __enter__(self):
         for number in (signal.SIGTERM, signal.SIGINT):
-            signal.signal(number, _leave)
+            signal.signal(number, _exit_on_signal)
         self._temporary = tempfile.TemporaryDirectory(prefix="infinity-bench-")
         self.directory = self._temporary.name
         try:
@@ -72,26 +71,26 @@ class Lab:
         stopped = subprocess.run([self.infinity, "lab", "stop", "--name", self.name], check=False,
                                  start_new_session=True)
         self._temporary.cleanup()
-        # The status is 1 if a node crashed. An exception that is under way must not be hidden.
+        # The status is 1 if a node crashed. Do not hide an exception that is already propagating.
         if stopped.returncode != 0 and sys.exc_info()[0] is None:
             sys.exit(stopped.returncode)
 
     def _prepare(self):
-        """What a kind of lab does once its hosts are up."""
+        """Called once the hosts are up. Subclasses override it."""
 
     def command(self, host, *command):
-        """That command line, to be run in a host through the lab."""
+        """Returns a command line that runs `command` in a host through `infinity lab exec`."""
         return [self.infinity, "lab", "exec", "--name", self.name, host, "--", *command]
 
     def on(self, host, *command):
         return run(self.command(host, *command))
 
     def shares_folders(self):
-        """Whether this machine lets the hosts of a job have one /job."""
+        """Returns whether jobs can have a shared folder on this machine."""
         return "INFINITY_SEPARATE_FOLDERS=1" not in self.on(SUBMITTER, "env")
 
     def find_pid(self, host, program):
-        """That of a program that runs in a host, as this machine numbers it."""
+        """Returns the PID of a program in a host, as seen from outside the lab."""
         network = os.readlink(f"/proc/{self.pids[host]}/ns/net")
         for pid in filter(str.isdigit, os.listdir("/proc")):
             try:
@@ -99,12 +98,12 @@ class Lab:
                     if file.read().strip() == program and os.readlink(f"/proc/{pid}/ns/net") == network:
                         return int(pid)
             except OSError:
-                pass  # ended meanwhile
-        sys.exit(f"no {program} runs on {host}")
+                pass  # the process has exited
+        sys.exit(f"{program} is not running on {host}")
 
     def enter(self, host, *namespaces):
-        """What to put before a command so that it runs in the host with nothing in between; all of
-        its namespaces, or those that are given as options of nsenter."""
+        """Returns an nsenter prefix that runs a command directly in the host. `namespaces` are
+        nsenter options; the default is all namespaces."""
         user = [] if os.geteuid() == 0 else ["--user", "--preserve-credentials"]
         return ["nsenter", "--target", str(self.pids[host]), *user,
                 *(namespaces or ["--net", "--uts", "--ipc", "--mount", "--pid"]),
@@ -112,15 +111,15 @@ class Lab:
 
 
 class LabGrid(Lab):
-    """A lab whose hosts are members of one grid and know each other; the first submits, and the others have
-    `policy`, options of `host set`."""
+    """A lab whose hosts form one grid. The first is the submitter. `policy` holds `host set`
+    options for the others."""
 
     def __init__(self, *arguments, policy=(), **options):
         super().__init__(*arguments, **options)
         self.policy = policy
 
     def daemon_pid(self, host):
-        """infinityd's, as this machine numbers it."""
+        """Returns the PID of the host's infinityd, as seen from outside the lab."""
         return self.find_pid(host, "infinityd")
 
     def _prepare(self):
@@ -137,5 +136,5 @@ class LabGrid(Lab):
             if sum(peer["hosting"] and peer["state"] == "alive" for peer in peers) == self.n_hosts - 1:
                 return
             if time.monotonic() > deadline:
-                sys.exit(f"after {JOIN_TIMEOUT_S} s not all members know each other: {peers}")
+                sys.exit(f"the grid is not ready after {JOIN_TIMEOUT_S} s: {peers}")
             time.sleep(0.05)

@@ -1,9 +1,9 @@
 /* One end of a TCP tunnel through a link, as a job's network uses it.
  *
- *   link-tunnel serve TARGET-PORT              prints its key's peer id and its port
- *   link-tunnel dial PEER-ID PORT              prints the port whose connections it carries there
+ *   link-tunnel serve TARGET-PORT              prints its peer ID and port
+ *   link-tunnel dial PEER-ID PORT              prints a local port that it forwards to the server
  *
- * Both run until their standard input ends. Everyone is a member. */
+ * Both run until stdin closes. All peers are authorized. */
 #include "discovery/link/inf-links.h"
 
 #include <arpa/inet.h>
@@ -104,7 +104,7 @@ dial (InfLinks *links, const char *id_text, const char *port)
   InfPeerId id;
 
   if (!inf_peer_id_from_text (id_text, &id))
-    g_error ("%s is no peer id", id_text);
+    g_error ("invalid peer ID '%s'", id_text);
   dialer->links = links;
   dialer->endpoint = inf_endpoint_new (&id, addresses);
   int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);

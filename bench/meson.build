@@ -1,4 +1,4 @@
-# Programs that Infinity is measured against, or measured with; bench-*.py run them.
+# Probes and reference programs that the bench-*.py scripts run.
 reference_sum_product = executable('reference-sum-product', 'reference-sum-product.c', dependencies: gmp_dep)
 executable('trivial-mpi', 'trivial-mpi.c', dependencies: mpi_dep)
 executable(
@@ -16,7 +16,8 @@ executable('link-tunnel', 'link-tunnel.c', dependencies: link_dep)
 executable('files-probe', 'files-probe.c', dependencies: files_dep)
 shared_module('stall-probe', 'stall-probe.c', name_prefix: '', dependencies: glib_dep)
 
-# infinityd with a stopwatch in it, whose table has so many owners for a key and takes members in at once
+# infinityd with table-probe.c linked in, a fixed number of replicas, and no delay before nodes join
+# the DHT.
 foreach n_owners : ['1', '3']
   executable('table-node-' + n_owners, 'table-probe.c', '../daemon/infinityd.c',
     '../discovery/table/inf-dht-epoch.c', '../discovery/table/inf-dht-planner.c',

@@ -1,9 +1,10 @@
-"""nginx on a host of a lab: a fixed text at every path, and the lab's directory below /files/; or a proxy for another."""
+"""Runs nginx in a lab host, as a proxy or as a server with a fixed page and the lab's directory
+at /files/."""
 
 import os
 
 PORT = 8080
-# One process: workers would become a user that a lab's host may not have.
+# Use a single process, because workers would switch to a user that may not exist in the lab.
 CONFIG = """
 master_process off; user root; pid /tmp/nginx.pid; error_log /dev/null crit;
 events {{ worker_connections 1024; }}
@@ -35,7 +36,7 @@ server {{
 
 
 def start(lab, host, proxy_for=None):
-    """Returns once it listens. It ends with the lab."""
+    """Starts nginx and waits until it listens. It stops with the lab."""
     site = PROXY.format(port=PORT, address=proxy_for) if proxy_for else SERVER.format(port=PORT, directory=lab.directory)
     path = os.path.join(lab.directory, f"nginx-{host}.conf")
     with open(path, "w", encoding="utf-8") as file:

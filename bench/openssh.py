@@ -1,4 +1,4 @@
-"""OpenSSH's server on the hosts of a lab, with keys of its own: what links are measured against."""
+"""Runs sshd on lab hosts, with temporary keys, as a reference for links."""
 
 import os
 import shutil
@@ -11,13 +11,13 @@ STARTUP_S = 10
 
 
 def ensure(may_install):
-    """Installs OpenSSH's server where it is missing, when asked to."""
+    """Checks that sshd is available, and installs it if `may_install` is set."""
     if os.geteuid() != 0:
-        sys.exit("OpenSSH's server, which this measures against, takes root: an ordinary user's lab has no second user for it")
+        sys.exit("this benchmark must run as root, because sshd needs a second user and an unprivileged lab has only one")
     if os.path.exists(SSHD) and shutil.which("ssh"):
         return
     if not may_install:
-        sys.exit("there is no OpenSSH server to measure against; --install installs it")
+        sys.exit("this benchmark needs the OpenSSH server; use --install to install it")
     subprocess.run(["apt-get", "install", "-y", "-qq", "--no-install-recommends", "openssh-server",
                     "openssh-client"], check=True, stdout=sys.stderr,
                    env={**os.environ, "DEBIAN_FRONTEND": "noninteractive"})
@@ -30,8 +30,8 @@ def _make_key(path):
 
 
 class Servers:
-    """With `with`: an sshd on each of the hosts, and `client_config` for ssh -F, with which any of
-    them is logged in to by its name, asking nothing."""
+    """A context manager that runs sshd on each host. `ssh -F client_config HOST` logs in without
+    prompts."""
 
     def __init__(self, lab, hosts):
         self.lab = lab
@@ -78,5 +78,5 @@ class Servers:
             if done.returncode == 0:
                 return
             if time.monotonic() > deadline:
-                sys.exit(f"sshd on {host} lets nobody in: {done.stderr}")
+                sys.exit(f"cannot log in to sshd on {host}: {done.stderr}")
             time.sleep(0.05)

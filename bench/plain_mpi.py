@@ -6,12 +6,12 @@ import subprocess
 
 
 def write_agent(lab):
-    """mpiexec's remote shell that takes no time to log in: it enters the host's namespaces."""
+    """Writes a remote shell for mpiexec that enters the host's namespaces instead of logging in."""
     path = os.path.join(lab.directory, "agent")
     with open(path, "w", encoding="utf-8") as file:
         file.write("#!/bin/sh\nhost=$1\nshift\ncase $host in\n")
         for host in lab.hosts:
-            # mpiexec is in the lab's user namespace already, and none can be entered twice
+            # mpiexec is already in the lab's user namespace, which cannot be entered twice.
             enter = [word for word in lab.enter(host) if word != "--user"]
             file.write(f"{host}) exec {' '.join(enter)} /bin/sh -c \"$*\" ;;\n")
         file.write("esac\n")
@@ -20,7 +20,7 @@ def write_agent(lab):
 
 
 def remote_shell(agent, arguments=""):
-    """mpiexec's options, which Open MPI 5.0 has given other names."""
+    """Returns the mpiexec options that set the remote shell. Open MPI 5.0 renamed them."""
     version = subprocess.run(["mpiexec", "--version"], stdout=subprocess.PIPE, text=True, check=True).stdout
     kind, module = ("--mca", "plm_rsh") if ") 4." in version else ("--prtemca", "plm_ssh")
     options = [kind, f"{module}_agent", agent]

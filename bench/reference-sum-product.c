@@ -1,5 +1,5 @@
-/* The sum or the product of the integers in a text file, in one process with plain GMP: what the
- * tasks are compared with, and the check of what they write. It shares no code with them. */
+/* Computes the sum or product of the integers in a text file with plain GMP. It shares no code
+ * with the tasks, and is used to check their results and compare their speed. */
 #include <gmp.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,7 +33,7 @@ read_text (const char *path)
   return text;
 }
 
-/* Splits @text in place at white space; exits where a piece is no integer. */
+/* Splits @text in place at white space. Exits if a word is not an integer. */
 static mpz_t *
 read_integers (char *text, size_t *ret_n)
 {
@@ -113,10 +113,10 @@ main (int argc, char **argv)
       perror (argv[3]);
       return 74;
     }
-  /* in all, and without reading and parsing the input */
+  /* computed_s excludes reading and parsing the input. */
   printf ("elapsed_s %.4f computed_s %.4f integers %zu\n", now_s () - started_s, now_s () - read_s,
           n);
-  /* Nothing is freed, which would only take time; so no search for leaks either. */
+  /* Freeing memory would only take time. _Exit() also skips the leak check. */
   fflush (stdout);
   _Exit (0);
 }

@@ -1,4 +1,4 @@
-"""Programs of others that a benchmark measures with, or against."""
+"""Installs the third-party programs that benchmarks need."""
 
 import os
 import subprocess
@@ -11,10 +11,11 @@ def _is_installed(package):
 
 
 def require(may_install, *packages):
-    """Installs those that are missing when asked to, which needs root; else their lack ends the benchmark."""
+    """Installs missing packages if `may_install` is set, which needs root. Otherwise exits if
+    any are missing."""
     missing = [package for package in packages if not _is_installed(package)]
     if missing and not may_install:
-        sys.exit(f"to measure with, this machine lacks {', '.join(missing)}; --install installs them")
+        sys.exit(f"this benchmark needs {', '.join(missing)}; use --install to install them")
     if missing:
         subprocess.run(["apt-get", "install", "-y", "-qq", "--no-install-recommends", *missing], check=True,
                        stdout=sys.stderr, env={**os.environ, "DEBIAN_FRONTEND": "noninteractive"})

@@ -1,10 +1,10 @@
-"""What every benchmark prints: one row a claim, both sides and their ratio.
+"""Prints benchmark results, one row per measurement.
 
-A benchmark builds rows with Row, and ends with sys.exit(finish(rows, json)). With --json each row is one
-JSON object a line with the keys what, ours, reference, ratio, limit, holds; without it a table. Where
-a side was measured several times there are ours_runs and reference_runs too; where it could not be
-measured, reference is null and reference_note says why. The exit status is 1 if a row is outside its limit.
-"""
+A benchmark builds Row objects and ends with sys.exit(finish(rows, json)). The output is a
+table or, with --json, one object per line with the keys what, ours, reference, ratio, limit
+and holds. Repeated measurements add ours_runs and reference_runs. If the reference could not
+be measured, it is null and reference_note gives the reason. The exit status is 1 if a row is
+outside its limit."""
 
 import argparse
 import json
@@ -15,12 +15,11 @@ from typing import Callable, List, Optional, Sequence
 
 @dataclass
 class Row:
-    """One claim: `ours` and `reference` in `unit`, and the `limit` for their `ratio`.
+    """One measurement: `ours` and `reference` in `unit`, and a `limit` for their `ratio`.
 
-    Where there is no other side, or only their own figures count, `ratio` is None and `limit`
-    applies to `ours`, which is the worst of `ours_runs` then. `reference_note` stands in the place of
-    a reference that is None. `ours` is None where it did not come to an end: that does not hold.
-    """
+    If `ratio` is None, `limit` applies to `ours`, which is then the worst of `ours_runs`.
+    `reference_note` is shown if `reference` is None. `ours` is None if the measurement did
+    not finish, which counts as a failure."""
 
     what: str
     unit: str
@@ -66,29 +65,28 @@ class Row:
 
 
 def parser(description: str) -> argparse.ArgumentParser:
-    """The options that all benchmarks take: --build-dir, --json, --rounds."""
+    """Returns a parser with the common options --build-dir, --json and --rounds."""
     options = argparse.ArgumentParser(description=description)
-    options.add_argument("--build-dir", default="build", help="where the programs were built")
-    options.add_argument("--json", action="store_true", help="one JSON object a line")
-    options.add_argument("--rounds", type=int, default=5, help="how often each side runs")
+    options.add_argument("--build-dir", default="build", help="build directory (default: build)")
+    options.add_argument("--json", action="store_true", help="print one JSON object per line")
+    options.add_argument("--rounds", type=int, default=5, help="number of runs of each side (default: 5)")
     return options
 
 
 def arguments(description: str) -> argparse.Namespace:
-    """What was given of them."""
+    """Parses the common options."""
     return parser(description).parse_args()
 
 
 def measure_in_turn(rounds: int, ours: Callable[[], float], reference: Callable[[], float]):
-    """Runs both sides in turn, so that a busy machine hurts both.
+    """Runs both sides alternately, so that background load affects both.
 
-    Returns the medians of ours, of the reference, and of reference / ours within each round.
-    """
+    Returns the medians of ours, of the reference, and of reference / ours within each round."""
     return medians([(ours(), reference()) for _ in range(rounds)])
 
 
 def medians(pairs: List[tuple]):
-    """The same of (ours, reference), one pair for each round."""
+    """Returns the same medians as measure_in_turn(), from one (ours, reference) pair per round."""
     return (
         statistics.median(a for a, _ in pairs),
         statistics.median(b for _, b in pairs),
@@ -102,7 +100,7 @@ def finish(rows: List[Row], as_json: bool) -> int:
         for row in rows:
             print(row.as_json(), flush=True)
     else:
-        cells = [("what", "ours", "reference", "ratio", "limit", "holds")]
+        cells = [("measurement; reference", "Infinity", "reference", "ratio", "limit", "passed")]
         cells += [row.as_cells() for row in rows]
         widths = [max(len(line[i]) for line in cells) for i in range(len(cells[0]))]
         for line in cells:

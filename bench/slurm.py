@@ -1,4 +1,4 @@
-"""Slurm on one host of a lab, with its default scheduler: what the queue is measured against."""
+"""Runs Slurm with its default scheduler on one lab host, as a reference for the job queue."""
 
 import os
 import subprocess
@@ -28,17 +28,17 @@ PartitionName=all Nodes={host} Default=YES
 
 
 def ensure(may_install):
-    """Installs Slurm where it is missing, when asked to; that needs root."""
+    """Checks that Slurm is available, and installs it if `may_install` is set, which needs root."""
     if all(os.path.exists(f"/usr/sbin/{name}") for name in ("slurmctld", "slurmd", "munged")):
         return
     if not may_install:
-        sys.exit("there is no Slurm to measure against; --install installs it")
+        sys.exit("this benchmark needs Slurm; use --install to install it")
     subprocess.run(["apt-get", "install", "-y", "-qq", "--no-install-recommends", *PACKAGES], check=True,
                    stdout=sys.stderr, env={**os.environ, "DEBIAN_FRONTEND": "noninteractive"})
 
 
 def start(lab, host, slots):
-    """A cluster of one node, which ends with the lab. Returns what its commands need as SLURM_CONF."""
+    """Starts a one-node cluster that stops with the lab. Returns the value for SLURM_CONF."""
     directory = os.path.join(lab.directory, "slurm")
     os.mkdir(directory)
     with open(f"{directory}/slurm.conf", "w", encoding="utf-8") as file:
@@ -52,6 +52,6 @@ def start(lab, host, slots):
     deadline = time.monotonic() + STARTUP_S
     while lab.on(host, "env", setting, "sinfo", "--noheader", "--format=%T").strip() != "idle":
         if time.monotonic() > deadline:
-            sys.exit("Slurm does not start:\n" + lab.on(host, "cat", f"{directory}/log"))
+            sys.exit("Slurm did not start:\n" + lab.on(host, "cat", f"{directory}/log"))
         time.sleep(0.1)
     return f"{directory}/slurm.conf"

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Preloaded into infinityd: appends to /tmp/stalls the microseconds of each turn of the main loop
- * that took a millisecond or more, by the wall clock. */
+/* Preloaded into infinityd. Appends the wall time of each main loop iteration that takes 1 ms or
+ * more to /tmp/stalls, in microseconds. */
 
 static FILE *stalls;
 

@@ -55,7 +55,7 @@ echo (int fd, uint64_t n_bytes)
 }
 
 static void
-swallow (int fd, uint64_t n_bytes)
+discard (int fd, uint64_t n_bytes)
 {
   while (n_bytes > 0)
     {
@@ -67,7 +67,7 @@ swallow (int fd, uint64_t n_bytes)
   send_all (fd, block, 1);
 }
 
-/* A measurement begins with its kind, 'l' or 't', and how many bytes will be sent. */
+/* A measurement starts with its kind, 'l' for latency or 't' for throughput, and a byte count. */
 static void
 begin (int fd, char kind, uint64_t n_bytes)
 {
@@ -90,7 +90,7 @@ stream_measure_serve (int fd)
       if (kind == 'l')
         echo (fd, n_bytes);
       else
-        swallow (fd, n_bytes);
+        discard (fd, n_bytes);
     }
 }
 

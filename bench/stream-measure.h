@@ -2,15 +2,15 @@
 
 #include <stdint.h>
 
-/* What both ends of a TCP path do to measure it, whatever carries it. Failures end the process. */
+/* Measures the latency and throughput of a TCP connection. Any failure exits the process. */
 
-/* Answers measurements on @fd until the other side closes it. */
+/* Serves measurements on @fd until the other side closes it. */
 void stream_measure_serve (int fd);
 
-/* Returns: the median microseconds of a round trip of one byte */
+/* Returns the median round-trip time of one byte, in microseconds. */
 double stream_measure_latency_us (int fd, int n_rounds);
 
-/* Returns: MiB/s of that much in one direction, until the other side has it all */
+/* Sends @n_mib in one direction and waits for the acknowledgment. Returns MiB/s. */
 double stream_measure_throughput (int fd, uint64_t n_mib);
 
 double stream_measure_now_us (void);

@@ -1,8 +1,8 @@
-/* Measures one TCP path, whatever carries it.
+/* Measures a TCP connection to a loopback port, which may be a tunnel.
  *
- *   stream-probe serve                     prints its port; answers the other two, one at a time
+ *   stream-probe serve                     prints its port; serves one client at a time
  *   stream-probe latency PORT ROUNDS       prints the median microseconds of a 1-byte round trip
- *   stream-probe throughput PORT MIB       prints MiB/s of that much in one direction
+ *   stream-probe throughput PORT MIB       sends MIB in one direction and prints MiB/s
  */
 #include "bench/stream-measure.h"
 

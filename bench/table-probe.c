@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* Linked into an infinityd, it times orders to the table from within. It reads lines such as
+/* Linked into infinityd to time DHT operations from inside the node. It reads lines such as
  *
- *   put 64 KEY KEY …        put, get or del, and how many at a time
+ *   put 64 KEY KEY …        put, get or del, and the number in flight
  *
- * and prints the seconds that the median one took, and all of them. */
+ * and prints the median and total time in seconds. */
 
 #define VALUE_BYTES 100
 
@@ -20,13 +20,13 @@ InfDht *__wrap_inf_dht_new (InfLinks *links, InfGossip *gossip, InfMembership *m
 static struct
 {
   InfDht *table;
-  char **words;
+  char **args;
   guint n_keys, n_begun, n_done;
   gint64 began_us;
-  gint64 *times_us; /* when each began, then how long it took */
+  gint64 *times_us; /* start time, later the duration */
 } probe;
 
-static void begin_order (void);
+static void begin_operation (void);
 
 static int
 compare_times (const void *a, const void *b)
@@ -35,7 +35,7 @@ compare_times (const void *a, const void *b)
 }
 
 static void
-on_order_done (GObject *source, GAsyncResult *result, gpointer user_data)
+on_operation_done (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_auto (InfDhtEntry) entry = { 0 };
   g_autoptr (GError) error = NULL;
@@ -43,37 +43,37 @@ on_order_done (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!inf_dht_finish (result, &entry, &error))
     g_error ("%s", error->message);
-  g_assert_true (entry.item.value || !g_str_equal (probe.words[0], "get"));
+  g_assert_true (entry.item.value || !g_str_equal (probe.args[0], "get"));
   *time_us = now_us - *time_us;
   if (++probe.n_done < probe.n_keys)
     {
-      begin_order ();
+      begin_operation ();
       return;
     }
   qsort (probe.times_us, probe.n_keys, sizeof *probe.times_us, compare_times);
   g_print ("%" G_GINT64_FORMAT "e-6 %" G_GINT64_FORMAT "e-6\n", probe.times_us[probe.n_keys / 2],
            now_us - probe.began_us);
   g_free (probe.times_us);
-  g_strfreev (probe.words);
+  g_strfreev (probe.args);
 }
 
 static void
-begin_order (void)
+begin_operation (void)
 {
   static const char zeros[VALUE_BYTES];
   g_autoptr (GBytes) value = g_bytes_new_static (zeros, sizeof zeros);
-  const char *key = probe.words[2 + probe.n_begun];
+  const char *key = probe.args[2 + probe.n_begun];
 
   if (!key)
     return;
   gint64 *time_us = &probe.times_us[probe.n_begun++];
   *time_us = g_get_monotonic_time ();
-  if (g_str_equal (probe.words[0], "put"))
-    inf_dht_put_async (probe.table, key, value, 0, NULL, NULL, on_order_done, time_us);
-  else if (g_str_equal (probe.words[0], "get"))
-    inf_dht_get_async (probe.table, key, FALSE, NULL, on_order_done, time_us);
+  if (g_str_equal (probe.args[0], "put"))
+    inf_dht_put_async (probe.table, key, value, 0, NULL, NULL, on_operation_done, time_us);
+  else if (g_str_equal (probe.args[0], "get"))
+    inf_dht_get_async (probe.table, key, FALSE, NULL, on_operation_done, time_us);
   else
-    inf_dht_delete_async (probe.table, key, NULL, NULL, on_order_done, time_us);
+    inf_dht_delete_async (probe.table, key, NULL, NULL, on_operation_done, time_us);
 }
 
 static gboolean
@@ -83,13 +83,13 @@ on_line (GIOChannel *input, GIOCondition condition, gpointer user_data)
 
   if (g_io_channel_read_line (input, &line, NULL, NULL, NULL) != G_IO_STATUS_NORMAL)
     return G_SOURCE_REMOVE;
-  probe.words = g_strsplit (g_strchomp (line), " ", -1);
-  probe.n_keys = g_strv_length (probe.words) - 2;
+  probe.args = g_strsplit (g_strchomp (line), " ", -1);
+  probe.n_keys = g_strv_length (probe.args) - 2;
   probe.n_begun = probe.n_done = 0;
   probe.times_us = g_new (gint64, probe.n_keys);
   probe.began_us = g_get_monotonic_time ();
-  for (int i = atoi (probe.words[1]); i > 0; i--)
-    begin_order ();
+  for (int i = atoi (probe.args[1]); i > 0; i--)
+    begin_operation ();
   return G_SOURCE_CONTINUE;
 }
 

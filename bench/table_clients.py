@@ -1,4 +1,5 @@
-"""What bench-table.py runs in the hosts of its lab: `table_clients.py FUNCTION ARGUMENT…` prints what that returns, as JSON."""
+"""Clients that bench-table.py runs in lab hosts. `table_clients.py FUNCTION ARGUMENT…` prints
+the function's result as JSON."""
 
 import itertools
 import json
@@ -30,7 +31,7 @@ def keys_owned_elsewhere(host, n_keys):
     bus = bare_bus.Connection()
 
     def is_elsewhere(key):
-        owners, = bare_bus.decode(bus.call(bare_bus.encode("Table1", "Where", GLib.Variant("(s)", (key,)))))
+        owners, = bare_bus.decode(bus.call(bare_bus.encode("Table1", "ListReplicas", GLib.Variant("(s)", (key,)))))
         return all(owner["name"] != host for owner in owners)
 
     return list(itertools.islice(filter(is_elsewhere, (f"user/{host}/{i}" for i in itertools.count())), int(n_keys)))
@@ -48,7 +49,8 @@ def through_socket(*keys):
 
 
 def etcd(address, *keys):
-    """Puts by bare gRPC (RFC 9113), since a library in Python would take longer than etcd does."""
+    """Times puts with hand-encoded gRPC (RFC 9113), because a Python library would be slower
+    than etcd itself."""
     data, headers, settings, window_update, end_stream, end_headers = 0, 1, 4, 8, 1, 4
 
     def frame(kind, flags, stream, payload=b""):
@@ -65,7 +67,7 @@ def etcd(address, *keys):
                 + frame(data, end_stream, stream, len(message).to_bytes(5, "big") + message))
 
     def ask(request):
-        """Whether there is an answer: a refusal has headers alone."""
+        """Returns whether the request succeeded. An error response has only headers."""
         server.sendall(request)
         has_data = False
         while True:
@@ -100,7 +102,7 @@ def ask_opendht(address, *keys):
     opendht, node = start_opendht()
     node.bootstrap(address, str(OPENDHT_PORT))
     hashes = [opendht.InfoHash.get(key) for key in keys]
-    node.get(hashes[0])  # returns once the other is known
+    node.get(hashes[0])  # returns once the other node is known
     times = {"put": median_s(lambda key: node.put(key, opendht.Value(VALUE)), hashes, bool), "get": median_s(node.get, hashes, bool)}
     node.join()
     return times

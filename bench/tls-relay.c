@@ -1,11 +1,11 @@
-/* What a relay between two hosts of a job costs at least, to measure the job network against: two
- * programs talk through two processes that do nothing but read, encrypt and write.
+/* The minimum cost of relaying between two hosts, as a reference for the job network. Two endpoints
+ * communicate through two processes that only read, encrypt and write.
  *
  *   near end ── TCP ── relay ── TCP, TLS 1.3 ── relay ── TCP ── far end
  *
- * `tls-relay PORT` is the far half, `tls-relay ADDRESS PORT` the near one. Both ends wait as ranks
- * do, by asking again and yielding, and have the lowest priority as a job's ranks have. Prints
- * relay_us, the median round trip of one byte, and relay_mib_s, of 1 MiB. */
+ * `tls-relay PORT` is the far half, `tls-relay ADDRESS PORT` the near one. Like ranks, the
+ * endpoints poll and yield at the lowest priority. Prints relay_us, the median round trip of one
+ * byte, and relay_mib_s, the throughput with 1 MiB messages. */
 #include "bench/stream-measure.h"
 
 #include <arpa/inet.h>
@@ -28,7 +28,7 @@
 #define SMALL_ROUNDS 5000
 #define LARGE_ROUNDS 100
 #define LARGE_BYTES (1024 * 1024)
-/* As much as one TLS record holds. */
+/* The maximum size of a TLS record. */
 #define RECORD_BYTES 16384
 #define AUTOGROUP_WAIT_US 70000
 #define TIMEOUT_S 120
@@ -62,7 +62,7 @@ connect_pair (int ret_fds[2])
   close (listener);
 }
 
-/* The connection between the relays; without @host the other one makes it. */
+/* Opens the connection between the relays. Listens if @host is NULL. */
 static int
 connect_wire (const char *host, const char *port)
 {
@@ -89,7 +89,7 @@ connect_wire (const char *host, const char *port)
   return accepted;
 }
 
-/* The ends. */
+/* Endpoints */
 
 static void
 take_lowest_priority (void)
@@ -98,7 +98,7 @@ take_lowest_priority (void)
 
   setsid ();
   fd = open ("/proc/self/autogroup", O_WRONLY);
-  /* The kernel takes one such change in 100 ms, of all users together. */
+  /* The kernel allows one autogroup change per 100 ms, system-wide. */
   for (int i = 0; fd >= 0 && i < 100 && write (fd, "19", 2) < 0; i++)
     usleep (AUTOGROUP_WAIT_US);
   close (fd);
@@ -159,7 +159,7 @@ round_trip_us (int fd, char *data, size_t size, int n_rounds)
   return stream_measure_median_us (times_us, n_rounds);
 }
 
-/* The relays. */
+/* Relays */
 
 static unsigned
 client_key (SSL *ssl, const char *hint, char *identity, unsigned max_identity, unsigned char *key,
@@ -185,7 +185,8 @@ encrypt (int fd, int is_server)
 
   SSL_CTX_set_min_proto_version (context, TLS1_3_VERSION);
   SSL_CTX_set_ciphersuites (context, "TLS_AES_128_GCM_SHA256");
-  /* A ticket would make the wire readable with no data behind it, and the read wait for ever. */
+  /* A session ticket would make the socket readable without data, and the read would block
+   * forever. */
   SSL_CTX_set_num_tickets (context, 0);
   SSL_CTX_set_psk_server_callback (context, server_key);
   SSL_CTX_set_psk_client_callback (context, client_key);
@@ -229,7 +230,7 @@ relay (int plain_fd, int wire_fd, int is_server)
     }
 }
 
-/* Whether this is the new process, which ends with its parent. */
+/* Forks a child that exits with its parent. Returns true in the child. */
 static int
 start_process (void)
 {
@@ -265,7 +266,7 @@ main (int argc, char **argv)
     {
       answer (plain[0], data, 1, WARM_UP_ROUNDS + SMALL_ROUNDS);
       answer (plain[0], data, LARGE_BYTES, LARGE_ROUNDS);
-      wait (NULL); /* the relay still has the last answer */
+      wait (NULL); /* let the relay send the last reply */
       return 0;
     }
   round_trip_us (plain[0], data, 1, WARM_UP_ROUNDS);

@@ -7,7 +7,7 @@ PORT = "9003"
 
 
 def command(lab, build_dir, near, far):
-    """Prints the figures of relays between these two hosts, which may be the same."""
+    """Returns a command that measures relays between two hosts, which may be the same."""
     program = os.path.join(os.path.abspath(build_dir), "bench", "tls-relay")
     far_half = shlex.join([*lab.enter(far), program, PORT])
     near_half = shlex.join([*lab.enter(near), program, lab.addresses[far], PORT])

@@ -1,7 +1,7 @@
-"""libtorrent, for bench-files.py.
+"""A libtorrent peer for bench-files.py.
 
     make FILE                        writes FILE.torrent, with pieces of 1 MiB
-    join FILE FOLDER PEER… OWN       fetches or seeds it in FOLDER, prints "complete", and stays until its input ends
+    join FILE FOLDER PEER… OWN       downloads or seeds it in FOLDER, prints "complete", and runs until stdin closes
 """
 
 import os
@@ -24,7 +24,7 @@ def make(path):
 
 
 def join(path, folder, *addresses):
-    # TCP among the given peers alone, and nobody is choked
+    # Use only TCP between the given peers, with no choking.
     unused = ("dht", "lsd", "upnp", "natpmp", "outgoing_utp", "incoming_utp")
     session = libtorrent.session({"listen_interfaces": f"{addresses[-1]}:{PORT}", "unchoke_slots_limit": -1,
                                   "min_reconnect_time": 1, **{f"enable_{name}": False for name in unused}})
@@ -32,7 +32,7 @@ def join(path, folder, *addresses):
     deadline = time.monotonic() + TIMEOUT_S
     while not torrent.status().is_seeding:
         if time.monotonic() > deadline:
-            sys.exit("the torrent is not complete")
+            sys.exit("timed out downloading the torrent")
         for address in addresses[:-1]:
             torrent.connect_peer((address, PORT))
         time.sleep(0.1)

@@ -1,4 +1,4 @@
-/* The shortest MPI program: what it takes to run it is what starting a program takes. */
+/* The smallest MPI program, for measuring launch time. */
 #include <mpi.h>
 
 int

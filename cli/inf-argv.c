@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-/* GLib reads every word with one dash as a group of letters, so "-host" prints the help and
- * succeeds. This rewrites such words into the long options that they mean, or refuses them. */
+/* GLib parses every single-dash argument as a group of short options, so "-host" would print the
+ * help and succeed. This file rewrites such arguments into long options, or rejects them. */
 
 typedef struct
 {
@@ -13,7 +13,7 @@ typedef struct
   GStrvBuilder *words;
 } Reader;
 
-/* @name: a long name, or one letter */
+/* @name is a long name or a single letter. */
 static const GOptionEntry *
 find_entry (const GOptionEntry *entry, const char *name)
 {
@@ -48,7 +48,7 @@ takes_value (const GOptionEntry *entry)
          && !(entry->flags & (G_OPTION_FLAG_NO_ARG | G_OPTION_FLAG_OPTIONAL_ARG));
 }
 
-/* @value: (nullable): what was attached to the option as @written */
+/* @value is the value attached to the option, or NULL. @written is the argument as typed. */
 static gboolean
 add_option (Reader *reader, const GOptionEntry *entry, const char *written, const char *value,
             GError **error)
@@ -72,7 +72,8 @@ add_option (Reader *reader, const GOptionEntry *entry, const char *written, cons
   return TRUE;
 }
 
-/* "-qf", "-qn 4" or "-n4". Only a number may be attached, or "-tag-output" would set -t. */
+/* Parses short options such as "-qf", "-qn 4" or "-n4". Only a number may be attached, because
+ * "-tag-output" would otherwise set -t. */
 static gboolean
 add_letters (Reader *reader, const char *word, GError **error)
 {
@@ -83,7 +84,7 @@ add_letters (Reader *reader, const char *word, GError **error)
 
       if (!entry || (has_value && !g_ascii_isdigit (letter[1])))
         {
-          g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_UNKNOWN_OPTION, "Unknown option %s",
+          g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_UNKNOWN_OPTION, "unknown option '%s'",
                        word);
           return FALSE;
         }
@@ -109,7 +110,7 @@ read_option (Reader *reader, const char *word, GError **error)
   const GOptionEntry *entry = find_entry (reader->entries, name);
   const InfForeignOption *foreign = entry ? NULL : find_foreign (reader->foreign, name);
 
-  /* "-c4" */
+  /* A short option with a number attached, such as "-c4". */
   if (!foreign && !entry && word[1] != '-' && g_ascii_isdigit (word[2]))
     {
       foreign = find_foreign (reader->foreign, (const char[]){ word[1], '\0' });
@@ -122,7 +123,7 @@ read_option (Reader *reader, const char *word, GError **error)
       return FALSE;
     }
   if (foreign)
-    entry = find_entry (reader->entries, foreign->ours);
+    entry = find_entry (reader->entries, foreign->equivalent);
   if (entry)
     return add_option (reader, entry, word, equals ? equals + 1 : NULL, error);
   if (is_help (word))
@@ -137,13 +138,15 @@ read_option (Reader *reader, const char *word, GError **error)
 /**
  * inf_argv_normalize:
  * @argv: (array zero-terminated=1): a command's name, then its options and arguments
- * @entries: (nullable): its options
- * @foreign: (nullable): options of other programs that it translates or explains
- * @is_strict: whether the first argument ends the options
+ * @entries: (nullable): the command's options
+ * @foreign: (nullable): options of other programs to translate or explain
+ * @is_strict: whether the first positional argument ends the options
  * @error: a #GOptionError
  *
- * Returns: (transfer full) (nullable): @argv with each known option as one word, "--name" or
- *   "--name=value"; arguments are unchanged
+ * Rewrites each known option as a single "--name" or "--name=value". Positional arguments are
+ * unchanged.
+ *
+ * Returns: (transfer full) (nullable): the rewritten arguments
  */
 char **
 inf_argv_normalize (char **argv, const GOptionEntry *entries, const InfForeignOption *foreign,

@@ -4,20 +4,21 @@
 
 /**
  * InfForeignOption:
- * @names: its names without dashes, separated by spaces; %NULL ends an array
- * @ours: (nullable): the long name of our option that means the same
- * @advice: (nullable): without @ours, what to do instead
+ * @names: the option's names without dashes, separated by spaces; %NULL ends an array
+ * @equivalent: (nullable): the long name of the equivalent Infinity option
+ * @advice: (nullable): what to use instead, if there is no equivalent
  *
- * An option of another program that users type out of habit.
+ * An option of mpirun or Slurm that users type out of habit.
  */
 typedef struct
 {
   const char *names;
-  const char *ours;
+  const char *equivalent;
   const char *advice;
 } InfForeignOption;
 
-/* An option with this argument description takes two words, which reach it as "NAME=VALUE". */
+/* An option with this argument description takes two arguments and receives them as
+ * "NAME=VALUE". */
 #define INF_OPTION_PAIR "NAME VALUE"
 
 char **inf_argv_normalize (char **argv, const GOptionEntry *entries,

@@ -14,26 +14,27 @@
 static const InfCommand commands_lab[] = {
   { .name = "lab",
     .arguments = "COMMAND …",
-    .summary = "A virtual network of several machines on this one",
+    .summary = "Run a virtual network of test nodes on this machine",
     .max_arguments = INF_ANY_NUMBER,
     .main = inf_cmd_lab },
   { NULL },
 };
 
-/* in the order of the help */
+/* The help lists the commands in this order. */
 static const InfCommand *const groups[] = {
   inf_commands_status, inf_commands_identity, inf_commands_grid,    inf_commands_peers,
   inf_commands_away,   inf_commands_host,     inf_commands_sharing, inf_commands_run,
   inf_commands_tasks,  inf_commands_jobs,     inf_commands_results, inf_commands_files,
-  inf_commands_table,  inf_commands_credits,  inf_commands_chat,    inf_commands_web,
+  inf_commands_dht,    inf_commands_credits,  inf_commands_chat,    inf_commands_web,
   inf_commands_daemon, commands_lab,          inf_commands_help,
 };
 
 /**
  * inf_command_next:
- * @command: (nullable): a command
  *
- * Returns: (nullable): the command after @command, the first one for %NULL, %NULL after the last
+ * Iterates over all commands. Pass %NULL to get the first one.
+ *
+ * Returns: (nullable): the command after @command, or %NULL after the last
  */
 const InfCommand *
 inf_command_next (const InfCommand *command)
@@ -72,10 +73,10 @@ find_by_name (const char *name)
 
 /**
  * inf_command_find:
- * @words: (array zero-terminated=1): what was written after `infinity`
- * @ret_n_words: (out): how many of them are the command's name
+ * @words: (array zero-terminated=1): the arguments after `infinity`
+ * @ret_n_words: (out): the number of arguments that form the command's name
  *
- * Returns: (nullable): the command with the longest name that @words begin with
+ * Returns: (nullable): the command with the longest name that is a prefix of @words
  */
 const InfCommand *
 inf_command_find (char **words, guint *ret_n_words)
@@ -101,7 +102,7 @@ inf_command_find (char **words, guint *ret_n_words)
 /**
  * inf_command_is_group:
  *
- * Returns: whether some command's name has two words, of which @word is the first
+ * Returns: whether @word is the first word of a two-word command, such as "grid"
  */
 gboolean
 inf_command_is_group (const char *word)
@@ -133,7 +134,7 @@ make_context (const InfCommand *command)
 /**
  * inf_command_get_help:
  *
- * Returns: (transfer full): what `infinity COMMAND --help` prints
+ * Returns: (transfer full): the output of `infinity COMMAND --help`
  */
 char *
 inf_command_get_help (const InfCommand *command)
@@ -150,20 +151,20 @@ check_arguments (const InfCommand *command, char **arguments, GError **error)
 
   if (n_arguments < command->min_arguments)
     {
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "something is missing: %s %s",
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "missing argument; usage: %s %s",
                    g_get_prgname (), command->arguments);
       return FALSE;
     }
   if (n_arguments > 0 && command->max_arguments == 0 && inf_command_is_group (command->name))
     {
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                   "“%s %s” is no command; “infinity help” lists them", command->name,
+                   "unknown command '%s %s'; run 'infinity help' for a list", command->name,
                    arguments[0]);
       return FALSE;
     }
   if (n_arguments > command->max_arguments)
     {
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "“%s” is one argument too many",
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "unexpected argument '%s'",
                    arguments[command->max_arguments]);
       return FALSE;
     }
@@ -179,21 +180,22 @@ report_error (const GError *error)
   g_dbus_error_strip_remote_error (plain);
   inf_terminal_message ("infinity: %s", plain->message);
   if (status == INF_EXIT_USAGE)
-    inf_terminal_message ("Try “%s --help”.", g_get_prgname ());
+    inf_terminal_message ("Try '%s --help' for more information.", g_get_prgname ());
   return status;
 }
 
-/* A full disk or a closed pipe shows when what is still buffered is written. */
+/* Flushes standard output. A full disk or a closed pipe may only be detected at this point. */
 static int
 close_output (int status)
 {
   if (fflush (stdout) == 0 && !ferror (stdout))
     return status;
-  inf_terminal_message ("infinity: the output can't be written");
+  inf_terminal_message ("infinity: cannot write to standard output");
   return status == INF_EXIT_SUCCESS ? INF_EXIT_FAILURE : status;
 }
 
-/* GLib takes a "--" out or leaves it in, depending on what follows it. @n_left words it left. */
+/* Runs a strict command with the last @n_left arguments of the original @argv, because GLib
+ * keeps or removes a "--" depending on what follows it. */
 static int
 run_strict (const InfCommand *command, int argc, char **argv, guint n_left, GError **error)
 {
@@ -208,8 +210,9 @@ run_strict (const InfCommand *command, int argc, char **argv, guint n_left, GErr
 
 /**
  * inf_command_run:
- * @argc: the length of @argv
- * @argv: (array zero-terminated=1): the command's last word and what was written after it
+ * @argv: (array zero-terminated=1): the last word of the command's name, then its arguments
+ *
+ * Parses the options, runs @command and prints its error, if any.
  *
  * Returns: the exit status
  */
@@ -228,7 +231,7 @@ inf_command_run (const InfCommand *command, int argc, char **argv)
   words = inf_argv_normalize (argv, command->options, command->foreign_options, command->is_strict,
                               &error);
   gboolean is_parsed = words && g_option_context_parse_strv (context, &words, &error);
-  /* GLib leaves the “--” where a word with a dash follows */
+  /* GLib keeps the "--" if an argument that starts with a dash follows it. */
   for (guint i = 1; is_parsed && !command->is_strict && words[i]; i++)
     if (g_str_equal (words[i], "--"))
       {
@@ -243,7 +246,7 @@ inf_command_run (const InfCommand *command, int argc, char **argv)
   if (error)
     status = report_error (error);
   if (error && command->gives_program_status)
-    status = (int)inf_exit_beside_program ((InfExit)status);
+    status = (int)inf_exit_avoid_program_range ((InfExit)status);
   return close_output (status);
 }
 
@@ -253,7 +256,7 @@ check_text (int argc, char **argv)
   for (int i = 1; i < argc; i++)
     if (!g_utf8_validate (argv[i], -1, NULL))
       {
-        inf_terminal_message ("infinity: argument %d, “%s”, is no UTF-8 text", i, argv[i]);
+        inf_terminal_message ("infinity: argument %d ('%s') is not valid UTF-8", i, argv[i]);
         return FALSE;
       }
   return TRUE;
@@ -264,18 +267,18 @@ refuse_command (const char *word)
 {
   if (inf_command_is_group (word))
     {
-      inf_terminal_message ("infinity: “%s” is the beginning of several commands:", word);
+      inf_terminal_message ("infinity: '%s' needs one of these subcommands:", word);
       for (const InfCommand *command = inf_command_next (NULL); command;
            command = inf_command_next (command))
         if (g_str_has_prefix (command->name, word) && command->name[strlen (word)] == ' ')
           inf_terminal_message ("  %-18s %s", command->name, command->summary);
     }
   else
-    inf_terminal_message ("infinity: no command “%s”; “infinity help” lists them", word);
+    inf_terminal_message ("infinity: unknown command '%s'; run 'infinity help' for a list", word);
   return INF_EXIT_USAGE;
 }
 
-/* What may be written instead of a command: no words, or an option that asks for one. */
+/* Returns the command that is implied when @word is an option or is missing, otherwise NULL. */
 static const char *
 command_for_option (const char *word)
 {
@@ -290,8 +293,6 @@ command_for_option (const char *word)
 
 /**
  * inf_cli_main:
- * @argc: the length of @argv
- * @argv: the program's arguments
  *
  * Runs `infinity`.
  *
@@ -308,8 +309,9 @@ inf_cli_main (int argc, char **argv)
   g_set_prgname ("infinity");
   command = inf_command_find (argv + 1, &n_words);
   if (!check_text (argc, argv))
-    return command && command->gives_program_status ? (int)inf_exit_beside_program (INF_EXIT_USAGE)
-                                                    : INF_EXIT_USAGE;
+    return command && command->gives_program_status
+               ? (int)inf_exit_avoid_program_range (INF_EXIT_USAGE)
+               : INF_EXIT_USAGE;
 
   implied = command_for_option (argc > 1 ? argv[1] : NULL);
   if (implied)

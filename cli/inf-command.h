@@ -10,7 +10,7 @@
 /**
  * InfWords:
  *
- * What the arguments of a command are, for the shell's completion.
+ * The kind of arguments that a command takes, for shell completion.
  */
 typedef enum
 {
@@ -29,21 +29,21 @@ typedef enum
 /**
  * InfCommand:
  * @name: one or two words; %NULL ends an array of commands
- * @arguments: (nullable): what stands after the options, for people
- * @summary: one line
- * @details: (nullable): paragraphs below the options in its help
- * @options: (nullable) (array zero-terminated=1): its options
- * @foreign_options: (nullable): options of other programs that it translates or explains
- * @min_arguments: the fewest arguments
- * @max_arguments: the most arguments
- * @is_strict: whether what follows the first argument is no option of ours, whatever it looks like
- *   (a "--" that ends the options is handed on, before the arguments)
- * @gives_program_status: whether its exit status is that of a program of the user's
- * @words: what the arguments are
- * @run: does it; the arguments are %NULL-terminated and hold no options. Returns the exit status,
- *   which counts when @error is not set; an error is printed and gives its own status.
- * @main: (nullable): set instead of @run by a command that reads its own options; is given its
- *   name as `argv[0]`
+ * @arguments: (nullable): the positional arguments, as shown in the usage line
+ * @summary: a one-line description
+ * @details: (nullable): text shown below the options in the help
+ * @options: (nullable) (array zero-terminated=1): the command's options
+ * @foreign_options: (nullable): options of other programs to translate or explain
+ * @min_arguments: the minimum number of positional arguments
+ * @max_arguments: the maximum number of positional arguments
+ * @is_strict: whether the first positional argument ends the options. A "--" that ends the options
+ *   is passed to @run before the arguments
+ * @gives_program_status: whether the command exits with the status of the user's program
+ * @words: the kind of arguments, for shell completion
+ * @run: runs the command with its %NULL-terminated positional arguments and returns the exit
+ *   status. If it sets @error, the error is printed and determines the status instead
+ * @main: (nullable): replaces @run in a command that parses its own options; `argv[0]` is the
+ *   command's name
  */
 typedef struct
 {
@@ -62,7 +62,7 @@ typedef struct
   int (*main) (int argc, char **argv);
 } InfCommand;
 
-/* Every file of commands has an array of them, which inf-command.c lists. */
+/* Each file in commands/ defines one of these arrays. inf-command.c lists them all. */
 extern const InfCommand inf_commands_status[];
 extern const InfCommand inf_commands_daemon[];
 extern const InfCommand inf_commands_identity[];
@@ -76,7 +76,7 @@ extern const InfCommand inf_commands_tasks[];
 extern const InfCommand inf_commands_jobs[];
 extern const InfCommand inf_commands_results[];
 extern const InfCommand inf_commands_files[];
-extern const InfCommand inf_commands_table[];
+extern const InfCommand inf_commands_dht[];
 extern const InfCommand inf_commands_credits[];
 extern const InfCommand inf_commands_web[];
 extern const InfCommand inf_commands_chat[];

@@ -5,9 +5,8 @@
 
 #include <string.h>
 
-/* Completion is done by the program itself, so that no script has to know what commands there are:
- * the scripts of inf-cmd-help.c call `infinity complete WORD…` and offer the lines that it prints.
- */
+/* The program computes completions itself, so the shell scripts need no list of commands. The
+ * scripts in inf-cmd-help.c call `infinity complete WORD…` and offer the lines that it prints. */
 
 #define ID_LENGTH 10
 
@@ -19,9 +18,9 @@ add_candidate (GPtrArray *candidates, const char *prefix, const char *word)
     g_ptr_array_add (candidates, g_strdup (word));
 }
 
-/* What peers and jobs are called comes from others, and goes into a shell's command line. */
+/* Adds an untrusted name only if it is safe to insert into a shell command line. */
 static void
-add_foreign (GPtrArray *candidates, const char *prefix, const char *word)
+add_untrusted (GPtrArray *candidates, const char *prefix, const char *word)
 {
   gsize length = strspn (word, G_CSET_a_2_z G_CSET_A_2_Z G_CSET_DIGITS "._-");
 
@@ -48,7 +47,7 @@ add_commands (GPtrArray *candidates, char **before, guint n_before, const char *
 /**
  * inf_completion_get_options:
  *
- * Returns: (transfer full): its options as they are written, with the long names only
+ * Returns: (transfer full): the long options of @command, with their dashes
  */
 char **
 inf_completion_get_options (const InfCommand *command)
@@ -86,20 +85,20 @@ add_rows (GPtrArray *candidates, const char *prefix, GVariant *rows)
            || g_variant_lookup (row, "room", "&s", &name))
           && *name)
         {
-          add_foreign (candidates, prefix, name);
+          add_untrusted (candidates, prefix, name);
           continue;
         }
       if (!g_variant_lookup (row, "id", "&s", &id) && !g_variant_lookup (row, "sha256", "&s", &id))
         continue;
       short_id = g_strndup (id, ID_LENGTH);
-      add_foreign (candidates, prefix, short_id);
+      add_untrusted (candidates, prefix, short_id);
     }
 }
 
-/* Returns: (transfer full) (nullable): what infinityd has of that kind; it is not started for this
- */
+/* Lists the objects of the kind @words. Returns NULL if infinityd is not running; completion
+ * never starts it. */
 static GVariant *
-ask_node_for_words (InfWords words)
+query_node (InfWords words)
 {
   g_autoptr (InfClient) client = inf_client_connect_running (NULL);
   InfDBusNode1 *node = NULL;
@@ -148,14 +147,14 @@ add_words (GPtrArray *candidates, const InfCommand *command, char **arguments, g
       add_commands (candidates, arguments, n_arguments, prefix);
       break;
     default:
-      rows = ask_node_for_words (command->words);
+      rows = query_node (command->words);
       if (rows)
         add_rows (candidates, prefix, rows);
       break;
     }
 }
 
-/* Returns: (nullable): the option that @word is the name of, when it takes a value */
+/* Returns the option named by @word if it takes a value, otherwise NULL. */
 static const GOptionEntry *
 find_option_with_value (const InfCommand *command, const char *word)
 {
@@ -166,8 +165,8 @@ find_option_with_value (const InfCommand *command, const char *word)
   return NULL;
 }
 
-/* The value of an option is one of a few words, which its description names ("dot|json"); or else
- * a file or a number: the shell knows the former, nobody the latter. */
+/* Offers the choices listed in the option's argument description, such as "dot|json". File names
+ * are left to the shell. */
 static void
 add_values (GPtrArray *candidates, const GOptionEntry *option, const char *prefix)
 {
@@ -209,10 +208,10 @@ complete_command (GPtrArray *candidates, const InfCommand *command, char **words
 
 /**
  * inf_completion_find:
- * @words: (array zero-terminated=1): what stands after `infinity` up to the cursor; the last word
- * is the one to complete, and may be empty
+ * @words: (array zero-terminated=1): the arguments after `infinity` up to the cursor; the last one
+ *   is the word to complete, and may be empty
  *
- * Returns: (transfer full): what that word may become
+ * Returns: (transfer full): the possible completions
  */
 char **
 inf_completion_find (char **words)

@@ -5,15 +5,15 @@
 #include "cli/inf-signal-trap.h"
 #include "common/inf-error.h"
 
-/* Asks infinityd to copy something and shows the progress. The first signal cancels the copy and
- * waits for the clean-up; a second one leaves at once. */
+/* Calls a method of infinityd that copies files and shows its progress. The first signal cancels
+ * the copy and waits for the cleanup; a second signal stops waiting. */
 
 typedef struct
 {
   InfDBusCopies1 *copies;
   GMainLoop *loop;
   InfProgress *progress;
-  GVariant *answer;
+  GVariant *reply;
   GError *error;
   gboolean was_interrupted;
   const char *verb;
@@ -21,8 +21,8 @@ typedef struct
 
 /**
  * inf_copy_call_show_progress:
- * @verb: what is being done, such as "copying"
- * @total_bytes: 0 while it is unknown
+ * @verb: the current activity, such as "copying"
+ * @total_bytes: 0 while the total is unknown
  */
 void
 inf_copy_call_show_progress (InfProgress *progress, const char *verb, guint64 done_bytes,
@@ -55,11 +55,11 @@ on_progress (InfDBusCopies1 *copies, const char *id, guint64 done_bytes, guint64
 }
 
 static void
-on_answer (GObject *source, GAsyncResult *result, gpointer user_data)
+on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Call *call = user_data;
 
-  call->answer = g_dbus_proxy_call_finish (G_DBUS_PROXY (source), result, &call->error);
+  call->reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (source), result, &call->error);
   g_main_loop_quit (call->loop);
 }
 
@@ -76,7 +76,7 @@ on_signal (int number, gpointer user_data)
 }
 
 static void
-wait_for_answer (Call *call)
+wait_for_reply (Call *call)
 {
   g_autoptr (InfSignalTrap) trap = inf_signal_trap_new (FALSE, on_signal, call);
   gulong handler = 0;
@@ -90,14 +90,12 @@ wait_for_answer (Call *call)
 
 /**
  * inf_copy_call:
- * @client: a connection
- * @proxy: of Files1, Jobs1 or Results1
- * @method: one that copies
- * @arguments: for it, with #INF_COPY_ID as the last; taken when floating
- * @shows_progress: whether to show how it gets on
- * @error: %INF_ERROR_CANCELLED by a signal, or what the call came back with
+ * @proxy: a Files1, Jobs1 or Results1 proxy
+ * @method: a method that copies files
+ * @arguments: the method's arguments, ending with #INF_COPY_ID; consumed if floating
+ * @error: %INF_ERROR_CANCELLED after a signal, or the error of the call
  *
- * Returns: (transfer full) (nullable): the answer
+ * Returns: (transfer full) (nullable): the reply
  */
 GVariant *
 inf_copy_call (InfClient *client, gpointer proxy, const char *method, GVariant *arguments,
@@ -112,22 +110,23 @@ inf_copy_call (InfClient *client, gpointer proxy, const char *method, GVariant *
   call.verb = g_str_equal (method, "Check") ? "checking" : "copying";
   call.loop = g_main_loop_new (NULL, FALSE);
   call.progress = shows_progress ? inf_progress_new () : NULL;
-  g_dbus_proxy_call (proxy, method, owned, G_DBUS_CALL_FLAGS_NONE, G_MAXINT, cancellable, on_answer,
+  g_dbus_proxy_call (proxy, method, owned, G_DBUS_CALL_FLAGS_NONE, G_MAXINT, cancellable, on_reply,
                      &call);
-  wait_for_answer (&call);
-  /* the second signal came before the answer, which still has to find its place */
+  wait_for_reply (&call);
+  /* After a second signal the call is still pending. Its callback must run while @call is valid. */
   g_cancellable_cancel (cancellable);
-  while (!call.answer && !call.error)
+  while (!call.reply && !call.error)
     g_main_context_iteration (NULL, TRUE);
   g_main_loop_unref (call.loop);
   g_clear_pointer (&call.progress, inf_progress_free);
   if (g_error_matches (call.error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_CANCELLED, "infinityd is still cancelling it");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_CANCELLED,
+                         "interrupted; infinityd is still cancelling the operation");
   else if (g_error_matches (call.error, G_IO_ERROR, G_IO_ERROR_CLOSED))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                         "infinityd has ended before it was done");
+                         "infinityd exited before the operation finished; run the command again");
   else if (call.error)
     g_propagate_error (error, g_steal_pointer (&call.error));
   g_clear_error (&call.error);
-  return call.answer;
+  return call.reply;
 }

@@ -3,7 +3,7 @@
 #include "cli/inf-progress.h"
 #include "libinfinity/inf-client.h"
 
-/* What this program calls the copy that it has under way: it never has two. */
+/* The id of this process's copy operation. The CLI never runs more than one at a time. */
 #define INF_COPY_ID "copy"
 
 void inf_copy_call_show_progress (InfProgress *progress, const char *verb, guint64 done_bytes,

@@ -39,9 +39,8 @@ is_connection_lost (const GError *error)
 
 /**
  * inf_exit_from_error:
- * @error: why a command did not succeed
  *
- * Returns: the exit status that tells a script as much
+ * Returns: the exit status for a command that failed with @error
  */
 InfExit
 inf_exit_from_error (const GError *error)
@@ -60,13 +59,12 @@ inf_exit_from_error (const GError *error)
 }
 
 /**
- * inf_exit_beside_program:
- * @status: why a command did not succeed
+ * inf_exit_avoid_program_range:
  *
- * Returns: the same for a command whose status is a program's otherwise
+ * Maps @status to the range that does not collide with the exit statuses of the user's program.
  */
 InfExit
-inf_exit_beside_program (InfExit status)
+inf_exit_avoid_program_range (InfExit status)
 {
   switch (status)
     {
@@ -76,11 +74,12 @@ inf_exit_beside_program (InfExit status)
     case INF_EXIT_INTERRUPTED:
       return status;
     default:
-      return INF_EXIT_BESIDE_PROGRAM;
+      return INF_EXIT_INFINITY_FAILED;
     }
 }
 
-/* A script that goes on to use the outputs must know. */
+/* Checks whether output files were lost or not copied to --to. A script that uses them next must
+ * see a failure. */
 static gboolean
 lacks_outputs (GVariant *job)
 {
@@ -95,10 +94,10 @@ lacks_outputs (GVariant *job)
 
 /**
  * inf_exit_from_job:
- * @job: a job, as org.infinitygrid.Jobs1 describes it
+ * @job: a job dictionary from org.infinitygrid.Jobs1
  *
- * Returns: the exit status of a command that waited for @job: the program's if that decided how the
- * job ended, with 128 and the signal's number for one that a signal ended, as a shell has it
+ * Returns: the exit status of a command that waited for @job. If the program ended the job, this is
+ *   the program's status, or 128 plus the signal number as in a shell
  */
 int
 inf_exit_from_job (GVariant *job)
@@ -111,16 +110,16 @@ inf_exit_from_job (GVariant *job)
   g_variant_lookup (job, "cause", "@a{sv}", &cause);
 
   if (g_str_equal (state, "done"))
-    return lacks_outputs (job) ? INF_EXIT_BESIDE_PROGRAM : INF_EXIT_SUCCESS;
+    return lacks_outputs (job) ? INF_EXIT_INFINITY_FAILED : INF_EXIT_SUCCESS;
   if (cause && g_variant_lookup (cause, "status", "i", &number))
     return number;
   if (cause && g_variant_lookup (cause, "signal", "i", &number))
     return 128 + number;
   if (cause)
     g_variant_lookup (cause, "code", "&s", &code);
-  if (g_str_equal (code, "unfit-program"))
+  if (g_str_equal (code, "incompatible-program"))
     return INF_EXIT_NOT_EXECUTABLE;
   if (g_str_equal (code, "time-limit"))
     return INF_EXIT_TIME_LIMIT;
-  return INF_EXIT_BESIDE_PROGRAM;
+  return INF_EXIT_INFINITY_FAILED;
 }

@@ -5,8 +5,8 @@
 /**
  * InfExit:
  *
- * The exit statuses of `infinity`; infinity(1) documents them. A command that ends with the status
- * of a program gives only the last ones for itself.
+ * The exit statuses of `infinity`, documented in infinity(1). A command that passes on a program's
+ * exit status uses only 124 and above for its own failures.
  */
 typedef enum
 {
@@ -18,16 +18,16 @@ typedef enum
   INF_EXIT_BAD_DATA = 65,
   INF_EXIT_IO = 74,
   INF_EXIT_TIME_LIMIT = 124,
-  INF_EXIT_BESIDE_PROGRAM = 125,
+  INF_EXIT_INFINITY_FAILED = 125,
   INF_EXIT_NOT_EXECUTABLE = 126,
   INF_EXIT_NO_PROGRAM = 127,
   INF_EXIT_INTERRUPTED = 130,
 } InfExit;
 
-/* Errors whose code is the #InfExit that they lead to. */
+/* The code of an error in this domain is the #InfExit to exit with. */
 #define INF_EXIT_ERROR (inf_exit_error_quark ())
 GQuark inf_exit_error_quark (void);
 
 InfExit inf_exit_from_error (const GError *error);
-InfExit inf_exit_beside_program (InfExit status);
+InfExit inf_exit_avoid_program_range (InfExit status);
 int inf_exit_from_job (GVariant *job);

@@ -3,8 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-/* When a machine is lent, as people write it: "mon-fri 18:00-8:00, sat sun 0:00-24:00". A part has
- * days and times; a time that ends before it begins goes on after midnight. */
+/* Parses and formats a hosting schedule such as "mon-fri 18:00-8:00, sat sun 0:00-24:00". Each
+ * part has days and an optional time range. A range that ends before it starts continues past
+ * midnight. */
 
 #define MINUTES_PER_DAY 1440
 #define DAYS 7
@@ -20,7 +21,7 @@ find_day (const char *text)
   return -1;
 }
 
-/* "mon", or "fri-mon" */
+/* Parses "mon" or "fri-mon". */
 static gboolean
 take_days (const char *word, gboolean days[DAYS])
 {
@@ -38,7 +39,7 @@ take_days (const char *word, gboolean days[DAYS])
     }
 }
 
-/* "18:00-8:30" */
+/* Parses "18:00-8:30" into minutes since midnight. */
 static gboolean
 take_times (const char *word, guint *ret_from, guint *ret_to)
 {
@@ -94,10 +95,10 @@ take_part (GVariantBuilder *builder, const char *part)
 
 /**
  * inf_hours_text_parse:
- * @text: "mon-fri 18:00-8:00, sat sun" for example, or "always"
- * @error: a usage error
+ * @text: a schedule such as "mon-fri 18:00-8:00, sat sun", or "always"
+ * @error: %G_OPTION_ERROR_BAD_VALUE
  *
- * Returns: (transfer floating) (nullable): an a(uuu) as the contract has it
+ * Returns: (transfer floating) (nullable): the "hours" value of the Host1 policy, `a(uuu)`
  */
 GVariant *
 inf_hours_text_parse (const char *text, GError **error)
@@ -111,15 +112,16 @@ inf_hours_text_parse (const char *text, GError **error)
   if (is_good)
     return g_variant_builder_end (&builder);
   g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-               "“%s” are no hours; “mon-fri 18:00-8:00, sat sun” are, and “always”", text);
+               "invalid schedule '%s': use a form like 'mon-fri 18:00-8:00, sat sun', or 'always'",
+               text);
   return NULL;
 }
 
 /**
  * inf_hours_text_format:
- * @hours: an a(uuu)
+ * @hours: an `a(uuu)`
  *
- * Returns: (transfer full): as inf_hours_text_parse() reads it
+ * Returns: (transfer full): text that inf_hours_text_parse() accepts
  */
 char *
 inf_hours_text_format (GVariant *hours)

@@ -26,7 +26,7 @@ print_column_help (const InfColumn *columns)
   for (; columns->title; columns++)
     {
       g_autofree char *line = g_strdup_printf ("%-16s %s%s\n", columns->key, columns->title,
-                                               columns->is_extra ? " (when asked for)" : "");
+                                               columns->is_extra ? " (hidden by default)" : "");
       inf_terminal_print (line);
     }
   return INF_EXIT_SUCCESS;
@@ -34,14 +34,13 @@ print_column_help (const InfColumn *columns)
 
 /**
  * inf_list_begin:
- * @columns: the columns of the listing
- * @ret_status: (out): the exit status, when there is nothing to go on with
+ * @ret_status: (out): the exit status, if %FALSE is returned
  * @error: %G_OPTION_ERROR_BAD_VALUE
  *
- * To be called before infinityd is asked, so that a mistake in the options is the first thing said,
- * and `--columns help` needs no infinityd.
+ * Validates the listing options and handles `--columns help`. Call it before connecting, so that
+ * neither needs infinityd.
  *
- * Returns: whether to go on and list
+ * Returns: whether the command should continue
  */
 gboolean
 inf_list_begin (const InfColumn *columns, int *ret_status, GError **error)
@@ -58,7 +57,7 @@ inf_list_begin (const InfColumn *columns, int *ret_status, GError **error)
   if (inf_list_options.is_json + inf_list_options.is_quiet + (inf_list_options.columns != NULL) > 1)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                           "--json, --quiet and --columns exclude each other");
+                           "use only one of --json, --quiet and --columns");
       return FALSE;
     }
   titles = inf_table_render (columns, no_rows, inf_list_options.columns, 0, error);
@@ -67,13 +66,12 @@ inf_list_begin (const InfColumn *columns, int *ret_status, GError **error)
 
 /**
  * inf_list_print:
- * @columns: the columns of the listing
- * @id_key: the key of what `--quiet` prints
+ * @id_key: the key of the value that `--quiet` prints
  * @rows: `aa{sv}`
- * @empty_text: the message when there is no row
- * @error: %G_OPTION_ERROR_BAD_VALUE for a column that there is not
+ * @empty_text: the message to print if there are no rows
+ * @error: %G_OPTION_ERROR_BAD_VALUE for an unknown column
  *
- * Prints @rows the way that the options ask for.
+ * Prints @rows in the format selected by the listing options.
  *
  * Returns: the exit status
  */
@@ -106,10 +104,8 @@ inf_list_print (const InfColumn *columns, const char *id_key, GVariant *rows,
 
 /**
  * inf_list_print_record:
- * @columns: the fields that people are shown
- * @row: `a{sv}`
  *
- * Prints one thing: its fields, or with `--json` all of it.
+ * Prints the fields of @row (`a{sv}`) that are listed in @columns, or the whole row with `--json`.
  *
  * Returns: the exit status
  */

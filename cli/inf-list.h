@@ -11,7 +11,8 @@
  * @is_quiet: `--quiet`
  * @columns: (nullable): `--columns`
  *
- * What every listing can be asked for. A process runs one command, so that there is one of these.
+ * The options shared by all listing commands. One global instance is enough, because a process runs
+ * one command.
  */
 typedef struct
 {
@@ -22,21 +23,23 @@ typedef struct
 
 extern InfListOptions inf_list_options;
 
-/* entries of a command's options, with a comma after each */
+/* Entries for a command's GOptionEntry array. */
 #define INF_JSON_ENTRY                                                                             \
   {                                                                                                \
-    "json", 0, 0, G_OPTION_ARG_NONE, &inf_list_options.is_json, "Print JSON", NULL                 \
+    "json", 0, 0, G_OPTION_ARG_NONE, &inf_list_options.is_json, "Print the output as JSON", NULL   \
   }
 #define INF_LIST_ENTRIES                                                                           \
-  INF_JSON_ENTRY, { "columns",                                                                     \
-                    0,                                                                             \
-                    0,                                                                             \
-                    G_OPTION_ARG_STRING,                                                           \
-                    &inf_list_options.columns,                                                     \
-                    "Columns to show, or “help”",                                                  \
-                    "KEY,…" },                                                                     \
+  INF_JSON_ENTRY,                                                                                  \
+      { "columns",                                                                                 \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING,                                                                       \
+        &inf_list_options.columns,                                                                 \
+        "Show only these columns; 'help' lists them",                                              \
+        "KEY,…" },                                                                                 \
   {                                                                                                \
-    "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet, "Print ids only", NULL         \
+    "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet,                                \
+        "Print only the ids, one per line", NULL                                                   \
   }
 
 gboolean inf_list_begin (const InfColumn *columns, int *ret_status, GError **error);

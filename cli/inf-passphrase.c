@@ -9,16 +9,16 @@
 #include <termios.h>
 #include <unistd.h>
 
-/* A passphrase comes from the terminal, where it is not shown, or as a line of a descriptor, for
- * scripts; never from the command line, which every user of the machine can read. */
+/* A passphrase is read from the terminal without echo, or from a file descriptor for scripts. It
+ * is never a command-line argument, because other users could read it there. */
 
 #define MAX_BYTES 1024
 
 /**
  * inf_passphrase_wipe:
- * @passphrase: (nullable): what inf_passphrase_read() gave
+ * @passphrase: (nullable): a result of inf_passphrase_read()
  *
- * Leaves nothing of it in memory.
+ * Zeroes and frees @passphrase.
  */
 void
 inf_passphrase_wipe (char *passphrase)
@@ -29,7 +29,7 @@ inf_passphrase_wipe (char *passphrase)
   g_free (passphrase);
 }
 
-/* Byte by byte: what follows the line is the next reader's. */
+/* Reads one byte at a time, so that the next line remains available to the next reader. */
 static char *
 read_line (int fd, GError **error)
 {
@@ -52,10 +52,10 @@ read_line (int fd, GError **error)
     }
   if (n_read == 0 && length > 0)
     return line;
-  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "there is no passphrase to read: %s",
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "cannot read the passphrase: %s",
                n_read < 0            ? g_strerror (errno)
                : length == MAX_BYTES ? "the line is too long"
-                                     : "the end was reached");
+                                     : "unexpected end of input");
   inf_passphrase_wipe (line);
   return NULL;
 }
@@ -69,9 +69,9 @@ read_from_terminal (const char *prompt, GError **error)
 
   if (terminal < 0 || tcgetattr (terminal, &shown) != 0)
     {
-      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                           "there is no terminal to ask for the passphrase at; see "
-                           "--passphrase-fd");
+      g_set_error_literal (
+          error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+          "cannot prompt for the passphrase without a terminal; use --passphrase-fd");
       if (terminal >= 0)
         close (terminal);
       return NULL;
@@ -89,14 +89,12 @@ read_from_terminal (const char *prompt, GError **error)
 
 /**
  * inf_passphrase_read:
- * @fd: where it is a line; -1 for the terminal
- * @prompt: what it is for
- * @error: why there is none
+ * @fd: the descriptor to read a line from, or -1 to prompt on the terminal
  *
- * With the terminal's keys for signals turned off, so that it is never left without an echo,
- * Ctrl+C is part of a wrong passphrase; Ctrl+D ends without one.
+ * Reads a passphrase. Keyboard signals are disabled during the prompt so that the terminal is never
+ * left without echo. Ctrl+C therefore becomes part of the passphrase; Ctrl+D aborts.
  *
- * Returns: (transfer full) (nullable): the passphrase, for inf_passphrase_wipe()
+ * Returns: (transfer full) (nullable): the passphrase; free it with inf_passphrase_wipe()
  */
 char *
 inf_passphrase_read (int fd, const char *prompt, GError **error)
@@ -106,7 +104,8 @@ inf_passphrase_read (int fd, const char *prompt, GError **error)
   if (passphrase && !g_utf8_validate (passphrase, -1, NULL))
     {
       inf_passphrase_wipe (passphrase);
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "the passphrase is no UTF-8 text");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "the passphrase is not valid UTF-8");
       return NULL;
     }
   return passphrase;
@@ -114,21 +113,21 @@ inf_passphrase_read (int fd, const char *prompt, GError **error)
 
 /**
  * inf_passphrase_read_new:
- * @fd: where it is a line; -1 for the terminal, where it is asked for twice
- * @error: why there is none
+ * @fd: the descriptor to read a line from, or -1 to prompt twice on the terminal
  *
- * Returns: (transfer full) (nullable): the passphrase, for inf_passphrase_wipe()
+ * Returns: (transfer full) (nullable): the passphrase; free it with inf_passphrase_wipe()
  */
 char *
 inf_passphrase_read_new (int fd, GError **error)
 {
   char *passphrase = inf_passphrase_read (fd, "New passphrase", error);
-  char *again = passphrase && fd < 0 ? inf_passphrase_read (fd, "Once more", error) : NULL;
-  gboolean is_same = passphrase && (fd >= 0 || (again && g_str_equal (passphrase, again)));
+  char *repeated
+      = passphrase && fd < 0 ? inf_passphrase_read (fd, "Repeat passphrase", error) : NULL;
+  gboolean is_same = passphrase && (fd >= 0 || (repeated && g_str_equal (passphrase, repeated)));
 
-  if (again && !is_same)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "the two are not the same");
-  inf_passphrase_wipe (again);
+  if (repeated && !is_same)
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "the passphrases do not match");
+  inf_passphrase_wipe (repeated);
   if (is_same)
     return passphrase;
   inf_passphrase_wipe (passphrase);

@@ -5,10 +5,11 @@
 #include <math.h>
 #include <string.h>
 
-/* x, y, height in microseconds, relative error; that is 0 while the coordinate is unknown */
+/* x, y and height in microseconds, then the relative error, which is 0 if the coordinate is
+ * unknown. */
 static double own_coordinate[4];
 
-/* Names of the peers that rows of neighbors know by their ids only. */
+/* Neighbor lists contain only ids, so names are looked up here. */
 static GHashTable *names_by_id;
 
 static char *
@@ -67,22 +68,22 @@ format_neighbors_with_times (GVariant *row)
 }
 
 static char *
-format_heard (GVariant *row)
+format_last_seen (GVariant *row)
 {
   const char *state = "";
-  gint64 heard_ms = -1;
+  gint64 last_seen_ms = -1;
 
   g_variant_lookup (row, "state", "&s", &state);
-  if (!g_variant_lookup (row, "heard-ms", "x", &heard_ms) || heard_ms < 0
+  if (!g_variant_lookup (row, "last-seen-ms", "x", &last_seen_ms) || last_seen_ms < 0
       || g_str_equal (state, "self"))
     return NULL;
-  return inf_quantity_format_duration (MIN (heard_ms, G_MAXINT64 / 1000) * 1000);
+  return inf_quantity_format_duration (MIN (last_seen_ms, G_MAXINT64 / 1000) * 1000);
 }
 
 static char *
-format_heard_ago (GVariant *row)
+format_last_seen_ago (GVariant *row)
 {
-  g_autofree char *duration = format_heard (row);
+  g_autofree char *duration = format_last_seen (row);
 
   return duration ? g_strdup_printf ("%s ago", duration) : NULL;
 }
@@ -97,7 +98,8 @@ format_loss (GVariant *row)
   return g_strdup_printf ("%.1f%%", loss_permille / 10.0);
 }
 
-/* Returns: (nullable): x, y, height in microseconds, and relative error */
+/* Returns x, y and height in microseconds and the relative error, or NULL. The array belongs to
+ * @ret_owner. */
 static const double *
 lookup_coordinate (GVariant *row, GVariant **ret_owner)
 {
@@ -122,7 +124,7 @@ format_coordinate (GVariant *row)
 }
 
 static void
-remember_own_coordinate (GVariant *peers)
+cache_own_coordinate (GVariant *peers)
 {
   for (gsize i = 0; i < g_variant_n_children (peers); i++)
     {
@@ -136,7 +138,7 @@ remember_own_coordinate (GVariant *peers)
     }
 }
 
-/* What was measured, else what the coordinates foretell. */
+/* Formats the measured round-trip time, or else an estimate from the network coordinates. */
 static char *
 format_rtt (GVariant *row)
 {
@@ -150,11 +152,11 @@ format_rtt (GVariant *row)
     return inf_quantity_format_duration (rtt_us);
   if (!other || own_coordinate[3] <= 0 || g_str_equal (state, "self"))
     return NULL;
-  double forecast_us = hypot (other[0] - own_coordinate[0], other[1] - own_coordinate[1]) + other[2]
+  double estimate_us = hypot (other[0] - own_coordinate[0], other[1] - own_coordinate[1]) + other[2]
                        + own_coordinate[2];
-  if (!(forecast_us >= 0 && forecast_us < G_MAXINT32))
+  if (!(estimate_us >= 0 && estimate_us < G_MAXINT32))
     return NULL;
-  g_autofree char *text = inf_quantity_format_duration ((gint64)forecast_us);
+  g_autofree char *text = inf_quantity_format_duration ((gint64)estimate_us);
   return g_strconcat ("~", text, NULL);
 }
 
@@ -169,13 +171,13 @@ const InfColumn inf_peer_list_columns[] = {
   { "state", "STATE", INF_CELL_TEXT },
   { "rtt-us", "RTT", INF_CELL_RTT, .format = format_rtt },
   { "loss-permille", "LOSS", INF_CELL_NUMBER, .format = format_loss },
-  { "heard-ms", "HEARD", INF_CELL_NUMBER, .format = format_heard },
-  { "neighbors", "NEIGHBOrS", INF_CELL_TEXT, .format = format_neighbors },
+  { "last-seen-ms", "LAST SEEN", INF_CELL_NUMBER, .format = format_last_seen },
+  { "neighbors", "NEIGHBORS", INF_CELL_TEXT, .format = format_neighbors },
   { "id", "ID", INF_CELL_ID, .is_extra = TRUE },
   { "hosting", "HOSTING", INF_CELL_YES_NO, .is_extra = TRUE },
   { "supernode", "SUPERNODE", INF_CELL_YES_NO, .is_extra = TRUE },
   { "away-until-unix", "AWAY UNTIL", INF_CELL_TIME, .is_extra = TRUE },
-  { "observed-address", "SEEN AT", INF_CELL_TEXT, .is_extra = TRUE },
+  { "observed-address", "OBSERVED ADDRESS", INF_CELL_TEXT, .is_extra = TRUE },
   { "coordinate", "COORDINATE", INF_CELL_TEXT, .is_extra = TRUE, .format = format_coordinate },
   { "expires-unix", "EXPIRES", INF_CELL_TIME, .is_extra = TRUE },
   { "version", "VERSION", INF_CELL_TEXT, .is_extra = TRUE },
@@ -188,21 +190,21 @@ const InfColumn inf_peer_list_columns[] = {
 
 const InfColumn inf_peer_record_columns[] = {
   { "name", "Name", INF_CELL_TEXT },
-  { "id", "Peer id", INF_CELL_TEXT },
+  { "id", "Node ID", INF_CELL_TEXT },
   { "state", "State", INF_CELL_TEXT },
   { "away-until-unix", "Away until", INF_CELL_TIME },
   { "address", "Address", INF_CELL_TEXT },
-  { "observed-address", "Seen at", INF_CELL_TEXT },
+  { "observed-address", "Observed address", INF_CELL_TEXT },
   { "cores", "Cores", INF_CELL_NUMBER },
   { "memory-bytes", "Memory", INF_CELL_SIZE },
   { "slots-free", "Free slots", INF_CELL_NUMBER, .format = format_slots },
   { "load-milli", "Load", INF_CELL_MILLI },
-  { "hosting", "Takes jobs", INF_CELL_YES_NO },
+  { "hosting", "Accepts jobs", INF_CELL_YES_NO },
   { "supernode", "Supernode", INF_CELL_YES_NO },
   { "price", "Credits per second", INF_CELL_CREDITS },
-  { "rtt-us", "Round trip", INF_CELL_RTT, .format = format_rtt },
-  { "loss-permille", "Lost probes", INF_CELL_NUMBER, .format = format_loss },
-  { "heard-ms", "Last heard", INF_CELL_TEXT, .format = format_heard_ago },
+  { "rtt-us", "Round-trip time", INF_CELL_RTT, .format = format_rtt },
+  { "loss-permille", "Packet loss", INF_CELL_NUMBER, .format = format_loss },
+  { "last-seen-ms", "Last seen", INF_CELL_TEXT, .format = format_last_seen_ago },
   { "expires-unix", "Record expires", INF_CELL_TIME },
   { "coordinate", "Coordinate", INF_CELL_TEXT, .format = format_coordinate },
   { "arch", "Architecture", INF_CELL_TEXT },
@@ -215,7 +217,7 @@ const InfColumn inf_peer_record_columns[] = {
 };
 
 static void
-remember_names (GVariant *peers)
+cache_names (GVariant *peers)
 {
   names_by_id = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   for (gsize i = 0; i < g_variant_n_children (peers); i++)
@@ -229,20 +231,20 @@ remember_names (GVariant *peers)
 }
 
 /**
- * inf_peer_columns_remember:
+ * inf_peer_columns_set_peers:
  * @peers: all peers, `aa{sv}`
  *
- * What the cells of one peer need of the others: names, and this node's coordinate.
+ * Caches the peers' names and this node's coordinate, which the column formatters need.
  */
 void
-inf_peer_columns_remember (GVariant *peers)
+inf_peer_columns_set_peers (GVariant *peers)
 {
-  remember_names (peers);
-  remember_own_coordinate (peers);
+  cache_names (peers);
+  cache_own_coordinate (peers);
 }
 
 void
-inf_peer_columns_forget (void)
+inf_peer_columns_clear (void)
 {
   g_clear_pointer (&names_by_id, g_hash_table_unref);
 }

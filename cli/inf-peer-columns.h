@@ -4,9 +4,10 @@
 
 #include <glib.h>
 
-/* What `infinity peers` and `infinity peer show` show of a peer, an a{sv} of the D-Bus contract. */
+/* The columns of `infinity peers` and `infinity peer show`. A row is a peer dictionary from
+ * Node1. */
 extern const InfColumn inf_peer_list_columns[];
 extern const InfColumn inf_peer_record_columns[];
 
-void inf_peer_columns_remember (GVariant *peers);
-void inf_peer_columns_forget (void);
+void inf_peer_columns_set_peers (GVariant *peers);
+void inf_peer_columns_clear (void);

@@ -3,10 +3,10 @@
 #include "cli/inf-terminal.h"
 #include "cli/inf-text.h"
 
-#define SILENCE_MS 1000
+#define WAIT_MESSAGE_DELAY_MS 1000
 
-/* Anyone can see that a firewall is on, but only root can read its rules.
- * Returns: (nullable): the command that opens @port in it */
+/* Returns the command that opens @port in the active firewall, or NULL if none is detected. Only
+ * root can read the rules, so the port may be open already. */
 static char *
 find_firewall_command (guint port)
 {
@@ -29,13 +29,13 @@ guess_remedy (guint port)
       || g_file_test ("/run/.containerenv", G_FILE_TEST_EXISTS))
     return g_strdup_printf ("start the container with -p %u:%u -p %u:%u/udp", port, port, port,
                             port);
-  return g_strdup_printf ("forward it in the router, or open it here: for p in tcp udp; do sudo "
-                          "iptables -I INPUT -p $p --dport %u -j ACCEPT; done",
+  return g_strdup_printf ("forward the port in your router, or open it on this machine: for p in "
+                          "tcp udp; do sudo iptables -I INPUT -p $p --dport %u -j ACCEPT; done",
                           port);
 }
 
 static void
-keep_result (GObject *source, GAsyncResult *result, gpointer user_data)
+store_result (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   *(GAsyncResult **)user_data = g_object_ref (result);
 }
@@ -44,35 +44,34 @@ static void
 explain_wait (gpointer timer)
 {
   *(guint *)timer = 0;
-  inf_terminal_message ("Checking whether others reach this node…");
+  inf_terminal_message ("Checking whether other nodes can reach this node…");
 }
 
 /**
  * inf_port_report_print:
  *
- * Has another member try the node's port. Says what is wrong with it, if anything, and how to mend
- * that.
+ * Asks another node to connect to this node's port. Prints any problem and how to fix it.
  */
 void
 inf_port_report_print (InfDBusNode1 *node)
 {
-  guint port = inf_dbus_node1_get_port (node), wanted = inf_dbus_node1_get_wanted_port (node);
+  guint port = inf_dbus_node1_get_port (node), wanted = inf_dbus_node1_get_configured_port (node);
   g_autoptr (GAsyncResult) result = NULL;
   g_autofree char *member = NULL;
   gboolean is_reached;
   guint timer;
 
   if (port && wanted && port != wanted)
-    inf_terminal_message (
-        "Port %u is in use, probably by another node on this machine; this one took %u.", wanted,
-        port);
+    inf_terminal_message ("Port %u is in use, probably by another node on this machine. This node "
+                          "uses port %u instead.",
+                          wanted, port);
 
-  timer = g_timeout_add_once (SILENCE_MS, explain_wait, &timer);
-  inf_dbus_node1_call_check_port (node, NULL, keep_result, &result);
+  timer = g_timeout_add_once (WAIT_MESSAGE_DELAY_MS, explain_wait, &timer);
+  inf_dbus_node1_call_check_port (node, NULL, store_result, &result);
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   g_clear_handle_id (&timer, g_source_remove);
-  /* A node that is not connected has no port, and the status says so already. */
+  /* The check fails if the node is not connected, which the status already shows. */
   if (!inf_dbus_node1_call_check_port_finish (node, &member, &is_reached, result, NULL)
       || is_reached)
     return;
@@ -83,11 +82,11 @@ inf_port_report_print (InfDBusNode1 *node)
       g_autofree char *name = inf_text_make_safe (member);
       g_autofree char *remedy = command ? g_strdup (command) : guess_remedy (port);
       inf_terminal_message (
-          "%s can't reach port %u of this machine, so jobs may fail; to mend it: %s", name, port,
+          "%s cannot reach port %u on this node, so jobs may fail. To fix this: %s", name, port,
           remedy);
     }
   else if (command)
     inf_terminal_message (
-        "A firewall is on, and no member could try port %u. If it is not open yet: %s", port,
+        "A firewall is active, and no other node could test port %u. To open the port: %s", port,
         command);
 }

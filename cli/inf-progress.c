@@ -8,13 +8,14 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Shows a job's progress on standard error. A terminal gets one line that is redrawn; anything else
- * gets a line for each step and each tenth of the work. */
+/* Shows a job's progress on standard error. On a terminal, one line is redrawn. Otherwise a new
+ * line is printed for each state and for every 10 % of progress. */
 
 #define BAR_CELLS 20
 #define DEFAULT_WIDTH 80
-/* What holds a job up has seconds or bytes in it, which change all the time. */
-#define HELD_UP_AGAIN_US G_TIME_SPAN_MINUTE
+/* The text of a blocked job contains changing times or byte counts, so it is printed only this
+ * often. */
+#define BLOCKED_INTERVAL_US G_TIME_SPAN_MINUTE
 
 struct _InfProgress
 {
@@ -22,22 +23,17 @@ struct _InfProgress
   gboolean is_drawn;
   GVariant *job;
   char *last_line;
-  char *last_reason; /* of that line */
-  char *end_reason;  /* why the attempt is ending; not printed yet */
-  gint64 held_up_us; /* when that line was printed, if it says what holds the job up; else 0 */
+  char *last_reason; /* the reason in @last_line */
+  char *end_reason;  /* why the attempt is ending; not yet printed */
+  gint64 blocked_us; /* when @last_line was printed; 0 if not blocked */
 };
 
-/**
- * inf_progress_new:
- *
- * Returns: (transfer full): a display of one job's progress on standard error
- */
 InfProgress *
 inf_progress_new (void)
 {
   InfProgress *progress = g_new0 (InfProgress, 1);
 
-  progress->is_terminal = inf_terminal_is_messages ();
+  progress->is_terminal = inf_terminal_is_stderr ();
   return progress;
 }
 
@@ -86,17 +82,17 @@ format_spent (GVariant *job)
 }
 
 static gboolean
-is_held_up (GVariant *job)
+is_blocked (GVariant *job)
 {
-  gboolean is_so = FALSE;
+  gboolean blocked = FALSE;
 
-  g_variant_lookup (job, "held-up", "b", &is_so);
-  return is_so;
+  g_variant_lookup (job, "blocked", "b", &blocked);
+  return blocked;
 }
 
-/* Why it waits, or else what the program says. */
+/* Returns the job's reason if it has one, otherwise the program's progress text. */
 static const char *
-choose_words (GVariant *job)
+choose_detail (GVariant *job)
 {
   const char *reason = lookup_text (job, "reason");
 
@@ -105,10 +101,9 @@ choose_words (GVariant *job)
 
 /**
  * inf_progress_render_bar:
- * @job: a job, as org.infinitygrid.Jobs1 describes it
- * @width: columns there are
+ * @job: a job dictionary from org.infinitygrid.Jobs1
  *
- * Returns: (transfer full): one line about it, safe for a terminal, at most @width columns wide
+ * Returns: (transfer full): an escaped status line, at most @width columns wide
  */
 char *
 inf_progress_render_bar (GVariant *job, gsize width)
@@ -117,7 +112,7 @@ inf_progress_render_bar (GVariant *job, gsize width)
   g_autofree char *spent = format_spent (job);
   g_autofree char *safe = NULL;
   double fraction = lookup_fraction (job);
-  const char *words = choose_words (job);
+  const char *detail = choose_detail (job);
 
   g_string_append_printf (line, "%-10s", lookup_text (job, "state"));
   if (fraction >= 0)
@@ -129,8 +124,8 @@ inf_progress_render_bar (GVariant *job, gsize width)
       g_string_append_printf (line, "] %3.0f%%", fraction * 100);
     }
   g_string_append (line, spent);
-  if (*words)
-    g_string_append_printf (line, "  %s", words);
+  if (*detail)
+    g_string_append_printf (line, "  %s", detail);
   safe = inf_text_make_safe (line->str);
   return inf_text_fit (safe, MAX (width, 1));
 }
@@ -138,7 +133,7 @@ inf_progress_render_bar (GVariant *job, gsize width)
 static gboolean
 is_ending (GVariant *job)
 {
-  static const char *const states[] = { "collecting", "settling", "keeping", NULL };
+  static const char *const states[] = { "collecting", "settling", "saving", NULL };
 
   return g_strv_contains (states, lookup_text (job, "state"));
 }
@@ -146,7 +141,7 @@ is_ending (GVariant *job)
 static const char *
 lookup_reason (GVariant *job)
 {
-  if (is_held_up (job))
+  if (is_blocked (job))
     return lookup_text (job, "progress-text");
   return is_ending (job) ? "" : lookup_text (job, "reason");
 }
@@ -170,10 +165,9 @@ render_line (GVariant *job, const char *reason)
 
 /**
  * inf_progress_render_line:
- * @job: a job, as org.infinitygrid.Jobs1 describes it
+ * @job: a job dictionary from org.infinitygrid.Jobs1
  *
- * Returns: (transfer full): one line about it that stays the same until a reader of a log would
- *   want another
+ * Returns: (transfer full): a status line for logs, with the progress rounded down to 10 %
  */
 char *
 inf_progress_render_line (GVariant *job)
@@ -214,13 +208,13 @@ print_line (InfProgress *progress)
 {
   const char *reason = lookup_reason (progress->job);
   g_autofree char *line = inf_progress_render_line (progress->job);
-  gint64 held_up_us = is_held_up (progress->job) ? g_get_monotonic_time () : 0;
+  gint64 blocked_us = is_blocked (progress->job) ? g_get_monotonic_time () : 0;
 
   if (g_strcmp0 (line, progress->last_line) == 0
-      || (held_up_us && progress->held_up_us
-          && held_up_us - progress->held_up_us < HELD_UP_AGAIN_US))
+      || (blocked_us && progress->blocked_us
+          && blocked_us - progress->blocked_us < BLOCKED_INTERVAL_US))
     return;
-  progress->held_up_us = held_up_us;
+  progress->blocked_us = blocked_us;
   g_autofree char *shown
       = render_line (progress->job, g_strcmp0 (reason, progress->last_reason) == 0 ? "" : reason);
   inf_terminal_message ("%s", shown);
@@ -232,10 +226,8 @@ print_line (InfProgress *progress)
 
 /**
  * inf_progress_update:
- * @progress: a display
- * @job: the job as it is now
  *
- * Remembers @job for inf_progress_show(); away from a terminal, says what is new.
+ * Stores @job for inf_progress_show(). If standard error is not a terminal, prints any change.
  */
 void
 inf_progress_update (InfProgress *progress, GVariant *job)
@@ -251,9 +243,8 @@ inf_progress_update (InfProgress *progress, GVariant *job)
 
 /**
  * inf_progress_show:
- * @progress: a display
  *
- * Draws the line, when this is a terminal. The cursor must be at the beginning of a line.
+ * Draws the status line if standard error is a terminal. The cursor must be at the start of a line.
  */
 void
 inf_progress_show (InfProgress *progress)
@@ -264,9 +255,8 @@ inf_progress_show (InfProgress *progress)
 
 /**
  * inf_progress_hide:
- * @progress: a display
  *
- * Takes the line away, so that something else can be printed.
+ * Erases the status line so that other text can be printed.
  */
 void
 inf_progress_hide (InfProgress *progress)

@@ -4,14 +4,14 @@
 
 /**
  * inf_quantity_format_credits:
- * @ucredits: an amount in micro-credits, of either sign
+ * @ucredits: an amount in micro-credits; may be negative
  *
- * Returns: (transfer full): the amount in credits, with as many decimals as it needs and no more
+ * Returns: (transfer full): the amount in credits, without trailing zeros
  */
 char *
 inf_quantity_format_credits (gint64 ucredits)
 {
-  /* through unsigned arithmetic, as the lowest number has no positive counterpart */
+  /* Use unsigned arithmetic, because negating G_MININT64 would overflow. */
   guint64 size = ucredits < 0 ? -(guint64)ucredits : (guint64)ucredits;
   guint64 whole = size / INF_UCREDITS_PER_CREDIT;
   guint64 part = size % INF_UCREDITS_PER_CREDIT;
@@ -29,9 +29,8 @@ inf_quantity_format_credits (gint64 ucredits)
 
 /**
  * inf_quantity_format_size:
- * @size_bytes: a size
  *
- * Returns: (transfer full): the size with a binary unit, "1.5 GiB" for example
+ * Returns: (transfer full): the size with a binary unit, such as "1.5 GiB"
  */
 char *
 inf_quantity_format_size (guint64 size_bytes)
@@ -42,7 +41,7 @@ inf_quantity_format_size (guint64 size_bytes)
 
   if (size_bytes < 1024)
     return g_strdup_printf ("%u B", (guint)size_bytes);
-  /* 1023.95 would be rounded to 1024.0 */
+  /* From 1023.95 up, the size would be printed as 1024.0. */
   while (size >= 1023.95 && unit + 1 < G_N_ELEMENTS (units))
     {
       size /= 1024;
@@ -53,10 +52,10 @@ inf_quantity_format_size (guint64 size_bytes)
 
 /**
  * inf_quantity_format_duration:
- * @duration_us: a duration; what is below zero counts as zero
+ * @duration_us: negative values count as zero
  *
- * Returns: (transfer full): the duration in its two largest units: "0.4 ms", "3.2 s", "1m05s",
- *   "2h03m", "3d04h"
+ * Returns: (transfer full): the duration in at most two units: "0.4 ms", "3.2 s", "1m05s", "2h03m",
+ *   "3d04h"
  */
 char *
 inf_quantity_format_duration (gint64 duration_us)
@@ -78,9 +77,8 @@ inf_quantity_format_duration (gint64 duration_us)
 
 /**
  * inf_quantity_format_limit:
- * @limit_us: a time limit
  *
- * Returns: (transfer full): the limit in words, to the second: "1 hour", "1 day 30 minutes"
+ * Returns: (transfer full): the time limit in words, such as "1 hour" or "1 day 30 minutes"
  */
 char *
 inf_quantity_format_limit (guint64 limit_us)
@@ -107,10 +105,9 @@ inf_quantity_format_limit (guint64 limit_us)
 
 /**
  * inf_quantity_format_time:
- * @unix_us: a time in microseconds since 1970
+ * @unix_us: microseconds since 1970
  *
- * Returns: (transfer full): the local time to the second; "-" for 0 and for years that have no
- *   four digits
+ * Returns: (transfer full): the local date and time, or "-" if @unix_us is 0 or out of range
  */
 char *
 inf_quantity_format_time (gint64 unix_us)
@@ -126,11 +123,12 @@ inf_quantity_format_time (gint64 unix_us)
 static gboolean
 refuse (const char *text, const char *expected, GError **error)
 {
-  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "“%s” is not %s", text, expected);
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "'%s' is not %s", text, expected);
   return FALSE;
 }
 
-/* Reads decimal digits at @cursor; FALSE when there is none or the number is too large. */
+/* Reads a decimal number and advances @cursor. Returns FALSE if there are no digits or on
+ * overflow. */
 static gboolean
 read_digits (const char **cursor, guint64 *ret_value)
 {
@@ -150,16 +148,15 @@ read_digits (const char **cursor, guint64 *ret_value)
 
 /**
  * inf_quantity_parse_credits:
- * @text: credits as a decimal number with at most six decimals, such as "0.25"
+ * @text: credits with at most six decimals, such as "0.25"
  * @ret_ucredits: (out): the amount in micro-credits, at most %G_MAXINT64
  * @error: %G_OPTION_ERROR_BAD_VALUE
- *
- * Returns: whether @text is such a number
  */
 gboolean
 inf_quantity_parse_credits (const char *text, guint64 *ret_ucredits, GError **error)
 {
-  static const char expected[] = "an amount of credits: a number with at most six decimals";
+  static const char expected[]
+      = "a valid amount of credits: use a number with at most six decimals";
   const char *cursor = text;
   guint64 whole, part = 0;
 
@@ -181,17 +178,14 @@ inf_quantity_parse_credits (const char *text, guint64 *ret_ucredits, GError **er
 
 /**
  * inf_quantity_parse_size:
- * @text: a whole number with B or a binary unit K, M, G, T ("512M", "2GiB"). Without a unit it is
- *   bytes, but must be 0 or at least 1 MiB: other programs read smaller numbers as megabytes
- * @ret_size_bytes: (out): the size
+ * @text: an integer with B or a binary unit K, M, G or T ("512M", "2GiB"). A bare number means
+ *   bytes, but must be 0 or at least 1 MiB, because other programs read small numbers as megabytes
  * @error: %G_OPTION_ERROR_BAD_VALUE
- *
- * Returns: whether @text is a size
  */
 gboolean
 inf_quantity_parse_size (const char *text, guint64 *ret_size_bytes, GError **error)
 {
-  static const char expected[] = "a size: a whole number with the unit B, K, M, G or T";
+  static const char expected[] = "a valid size: use a whole number with the unit B, K, M, G or T";
   static const char units[] = "KMGT";
   const char *cursor = text;
   guint64 size;
@@ -201,7 +195,7 @@ inf_quantity_parse_size (const char *text, guint64 *ret_size_bytes, GError **err
   if (!*cursor && size > 0 && size < 1 << 20)
     {
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                   "the size “%s” needs a unit: write %sM for megabytes, or use B, K, G or T", text,
+                   "the size '%s' needs a unit: write %sM for megabytes, or use B, K, G or T", text,
                    text);
       return FALSE;
     }
@@ -226,16 +220,14 @@ inf_quantity_parse_size (const char *text, guint64 *ret_size_bytes, GError **err
 
 /**
  * inf_quantity_parse_duration:
- * @text: numbers with the units s, m, h, d ("90s", "1h30m"), or "0"
- * @ret_seconds: (out): the duration in seconds
+ * @text: numbers with the units s, m, h or d ("90s", "1h30m"), or "0"
  * @error: %G_OPTION_ERROR_BAD_VALUE
- *
- * Returns: whether @text is a duration
  */
 gboolean
 inf_quantity_parse_duration (const char *text, guint64 *ret_seconds, GError **error)
 {
-  static const char expected[] = "a duration: each number needs the unit s, m, h or d, as in 1h30m";
+  static const char expected[]
+      = "a valid duration: each number needs the unit s, m, h or d, as in 1h30m";
   const char *cursor = text;
   guint64 seconds = 0;
 

@@ -32,7 +32,7 @@ on_signal (gpointer user_data)
  * inf_signal_trap_new:
  * @traps_hang_up: whether SIGHUP calls @func too
  *
- * Signals that are ignored stay ignored.
+ * Installs the handlers. Ignored signals stay ignored.
  */
 InfSignalTrap *
 inf_signal_trap_new (gboolean traps_hang_up, InfSignalFunc func, gpointer user_data)

@@ -5,8 +5,8 @@
 /**
  * InfSignalTrap:
  *
- * While it exists, SIGINT and SIGTERM call a function in the main loop, so that a command can
- * cancel what it asked of infinityd before it ends.
+ * While a trap exists, SIGINT and SIGTERM call a function from the main loop. This lets a command
+ * cancel its request to infinityd before it exits.
  */
 typedef struct _InfSignalTrap InfSignalTrap;
 

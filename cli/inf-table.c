@@ -6,7 +6,7 @@
 
 #define GAP 2
 #define SHORT_ID_LENGTH 10
-/* A column of text is not cut below this, whatever the terminal's width. */
+/* Text columns are never truncated below this width. */
 #define MIN_TEXT_WIDTH 8
 
 static gboolean
@@ -86,7 +86,7 @@ format_value (InfCell cell, GVariant *value)
     }
 }
 
-/* The text of a cell; "-" for what is empty, missing, or of another type than the contract's. */
+/* Formats a cell. Returns "-" if the value is empty, missing or of an unexpected type. */
 static char *
 format_cell (const InfColumn *column, GVariant *row, gboolean is_short)
 {
@@ -120,12 +120,12 @@ refuse_column (const InfColumn *columns, const char *key, GError **error)
 
   for (; columns->title; columns++)
     g_string_append_printf (known, "%s%s", known->len ? ", " : "", columns->key);
-  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "no column “%s”; there are %s", key,
-               known->str);
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+               "unknown column '%s'; available columns: %s", key, known->str);
   g_string_free (known, TRUE);
 }
 
-/* Returns: (element-type InfColumn): the columns to show, in their order */
+/* Returns the InfColumn pointers to show, in order. */
 static GPtrArray *
 select_columns (const InfColumn *columns, const char *selection, GError **error)
 {
@@ -153,8 +153,8 @@ select_columns (const InfColumn *columns, const char *selection, GError **error)
   return g_steal_pointer (&selected);
 }
 
-/* Takes columns of the terminal from the widest column of text, again and again, until the lines
- * fit or there is nothing to take. */
+/* Narrows the widest text column repeatedly, until the table fits @width or all text columns are
+ * at their minimum. */
 static void
 shrink (GPtrArray *columns, gsize *widths, gsize width)
 {
@@ -227,15 +227,12 @@ row_cells (GPtrArray *columns, GVariant *rows, gsize index)
 
 /**
  * inf_table_render:
- * @columns: the columns that there are
  * @rows: `aa{sv}`
- * @selection: (nullable): keys of the columns to show, with commas between; %NULL: all but extra
- * ones
- * @width: columns of the terminal, 0 when there is no limit
- * @error: %G_OPTION_ERROR_BAD_VALUE when @selection names none of @columns
+ * @selection: (nullable): comma-separated column keys, or %NULL for the default columns
+ * @width: the terminal width, or 0 for no limit
+ * @error: %G_OPTION_ERROR_BAD_VALUE if @selection has an unknown key
  *
- * Returns: (transfer full): a line of titles and a line for every row, safe for a terminal; %NULL
- *   with @error set
+ * Returns: (transfer full) (nullable): a header line and one line per row, escaped for a terminal
  */
 char *
 inf_table_render (const InfColumn *columns, GVariant *rows, const char *selection, gsize width,
@@ -270,12 +267,10 @@ inf_table_render (const InfColumn *columns, GVariant *rows, const char *selectio
 
 /**
  * inf_table_get_text:
- * @columns: the columns that there are
- * @key: the key of one of them
  * @row: `a{sv}`
  *
- * Returns: (transfer full): what @row has there, with an id written out; "-" for nothing; safe for
- * a terminal
+ * Returns: (transfer full): the escaped text of the cell @key, or "-" if it is empty. Ids are not
+ *   shortened
  */
 char *
 inf_table_get_text (const InfColumn *columns, const char *key, GVariant *row)
@@ -287,11 +282,10 @@ inf_table_get_text (const InfColumn *columns, const char *key, GVariant *row)
 
 /**
  * inf_table_render_record:
- * @columns: the fields to show
  * @row: `a{sv}`
  *
- * Returns: (transfer full): a line for every field that has a value, its title first, with ids
- *   written out; safe for a terminal
+ * Returns: (transfer full): an escaped "Title: value" line for each field that has a value. Ids are
+ *   not shortened
  */
 char *
 inf_table_render_record (const InfColumn *columns, GVariant *row)

@@ -4,16 +4,16 @@
 
 /**
  * InfCell:
- * @INF_CELL_TEXT: a string, or an array of strings; cut where the terminal is too narrow
- * @INF_CELL_ID: an id: a table shows the beginning, which is enough to name it
- * @INF_CELL_NUMBER: a whole number; -1 is unknown
- * @INF_CELL_MILLI: a number times 1000
+ * @INF_CELL_TEXT: a string or an array of strings; truncated if the terminal is too narrow
+ * @INF_CELL_ID: an id; tables show only a prefix
+ * @INF_CELL_NUMBER: an integer; -1 means unknown
+ * @INF_CELL_MILLI: a number in thousandths
  * @INF_CELL_CREDITS: micro-credits
  * @INF_CELL_SIZE: bytes
- * @INF_CELL_RTT: microseconds, -1 unknown
- * @INF_CELL_TIME: microseconds since 1970, 0 never
+ * @INF_CELL_RTT: microseconds; -1 means unknown
+ * @INF_CELL_TIME: microseconds since 1970; 0 means never
  * @INF_CELL_YES_NO: a boolean
- * @INF_CELL_PERCENT: a double from 0 to 1, below 0 unknown
+ * @INF_CELL_PERCENT: a double from 0 to 1; negative means unknown
  */
 typedef enum
 {
@@ -31,13 +31,13 @@ typedef enum
 
 /**
  * InfColumn:
- * @key: the key in a row's dictionary; what `--columns` calls it
- * @title: (nullable): what people read above it; %NULL ends an array of columns
- * @cell: how its value is shown
- * @is_extra: whether a table has it only when asked
- * @format: (nullable): makes the text of the cell from the row, for what is no plain value
+ * @key: the key in a row's dictionary, and the column's name for `--columns`
+ * @title: (nullable): the header; %NULL ends an array of columns
+ * @cell: how the value is formatted
+ * @is_extra: whether the column is hidden unless `--columns` selects it
+ * @format: (nullable): computes the cell's text from the whole row
  *
- * A column of a table, or a line of a record.
+ * A column of a table, or a field of a record.
  */
 typedef struct
 {

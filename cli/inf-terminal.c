@@ -7,16 +7,16 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-/* Data goes to standard output, everything that is said about it to standard error. */
+/* Data goes to standard output, and messages go to standard error. */
 
 gboolean
-inf_terminal_is_output (void)
+inf_terminal_is_stdout (void)
 {
   return isatty (STDOUT_FILENO);
 }
 
 gboolean
-inf_terminal_is_messages (void)
+inf_terminal_is_stderr (void)
 {
   const char *term = g_getenv ("TERM");
 
@@ -25,9 +25,9 @@ inf_terminal_is_messages (void)
 
 /**
  * inf_terminal_get_width:
- * @fd: standard output or standard error
  *
- * Returns: columns of the terminal @fd is; 0 when it is none, or does not say
+ * Returns: the width of the terminal on @fd in columns, or 0 if it is unknown or @fd is not a
+ *   terminal
  */
 gsize
 inf_terminal_get_width (int fd)
@@ -42,20 +42,21 @@ inf_terminal_get_width (int fd)
 /**
  * inf_terminal_wants_color:
  *
- * Returns: whether messages may be colored: a terminal reads them, and `NO_COLOR` is not set
- *   (https://no-color.org: any value that is not empty)
+ * Returns: whether standard error is a terminal and `NO_COLOR` is unset or empty
+ *   (https://no-color.org)
  */
 gboolean
 inf_terminal_wants_color (void)
 {
   const char *no_color = g_getenv ("NO_COLOR");
 
-  return inf_terminal_is_messages () && !(no_color && *no_color);
+  return inf_terminal_is_stderr () && !(no_color && *no_color);
 }
 
 /**
  * inf_terminal_print:
- * @text: data, already safe for whatever reads it
+ *
+ * Writes @text to standard output unchanged. The caller must escape untrusted text.
  */
 void
 inf_terminal_print (const char *text)
@@ -65,9 +66,8 @@ inf_terminal_print (const char *text)
 
 /**
  * inf_terminal_message:
- * @format: a format as printf() takes, for one or several lines without the last line's end
  *
- * Writes a message to standard error; each of its lines is made safe for a terminal.
+ * Writes a message and a final newline to standard error. Each line is escaped for a terminal.
  */
 void
 inf_terminal_message (const char *format, ...)
@@ -90,16 +90,17 @@ inf_terminal_message (const char *format, ...)
 
 /**
  * inf_terminal_confirm:
- * @question: one to which no is the safe answer
  *
- * Returns: whether somebody is at the terminal, and said yes
+ * Asks a yes-or-no question whose default answer is no.
+ *
+ * Returns: %TRUE only if there is a terminal and the user answered yes
  */
 gboolean
 inf_terminal_confirm (const char *question)
 {
   char answer[64];
 
-  if (!isatty (STDIN_FILENO) || !inf_terminal_is_messages ())
+  if (!isatty (STDIN_FILENO) || !inf_terminal_is_stderr ())
     return FALSE;
   g_printerr ("%s [y/N] ", question);
   return read (STDIN_FILENO, answer, sizeof answer) > 0 && g_ascii_tolower (answer[0]) == 'y';

@@ -2,8 +2,8 @@
 
 #include <glib.h>
 
-gboolean inf_terminal_is_output (void);
-gboolean inf_terminal_is_messages (void);
+gboolean inf_terminal_is_stdout (void);
+gboolean inf_terminal_is_stderr (void);
 gsize inf_terminal_get_width (int fd);
 gboolean inf_terminal_wants_color (void);
 

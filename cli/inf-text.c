@@ -2,12 +2,12 @@
 
 #include <string.h>
 
-/* Peers and programs choose their own names and output. Anything in them that could move a
- * terminal's cursor, change its title or reorder letters is shown as an escape. */
+/* Names and program output come from other nodes and are untrusted. Characters that could move
+ * the cursor, set the terminal's title or reorder text are shown as escapes. */
 
 struct _InfTextFilter
 {
-  char pending[8]; /* the beginning of a character that was cut by the end of a chunk */
+  char pending[8]; /* an incomplete character from the last chunk */
   gsize n_pending;
   gboolean after_return; /* the last byte was a carriage return */
 };
@@ -15,8 +15,8 @@ struct _InfTextFilter
 static void
 append_character (GString *out, gunichar c)
 {
-  /* isprint is false for what controls (C0, C1, DEL), formats (bidirectional overrides) or is
-   * not assigned */
+  /* g_unichar_isprint() rejects control characters (C0, C1, DEL), format characters such as
+   * bidirectional overrides, and unassigned code points. */
   if (g_unichar_isprint (c))
     g_string_append_unichar (out, c);
   else if (c < 0x80)
@@ -27,10 +27,10 @@ append_character (GString *out, gunichar c)
 
 /**
  * inf_text_make_safe:
- * @text: any bytes that end with a zero
+ * @text: a NUL-terminated string in any encoding
  *
- * Returns: (transfer full): one line of valid UTF-8 that a terminal only prints: control and
- *   format characters and bytes that are no UTF-8 are written as escapes
+ * Returns: (transfer full): one line of valid UTF-8 in which control characters, format characters
+ *   and invalid bytes are escaped
  */
 char *
 inf_text_make_safe (const char *text)
@@ -61,9 +61,9 @@ character_width (gunichar c)
 
 /**
  * inf_text_get_width:
- * @text: valid UTF-8, as inf_text_make_safe() gives
+ * @text: valid UTF-8
  *
- * Returns: how many columns of a terminal it takes
+ * Returns: the width of @text in terminal columns
  */
 gsize
 inf_text_get_width (const char *text)
@@ -78,9 +78,8 @@ inf_text_get_width (const char *text)
 /**
  * inf_text_get_end:
  * @text: valid UTF-8
- * @width: columns there are
  *
- * Returns: (transfer none): the end of @text that takes at most @width columns
+ * Returns: (transfer none): the longest suffix of @text that fits in @width columns
  */
 const char *
 inf_text_get_end (const char *text, gsize width)
@@ -95,9 +94,9 @@ inf_text_get_end (const char *text, gsize width)
 /**
  * inf_text_fit:
  * @text: valid UTF-8
- * @width: columns there are, at least 1
+ * @width: at least 1
  *
- * Returns: (transfer full): @text, cut and ended with "…" where it takes more than @width columns
+ * Returns: (transfer full): @text, truncated with "…" if it is wider than @width columns
  */
 char *
 inf_text_fit (const char *text, gsize width)
@@ -120,11 +119,8 @@ inf_text_fit (const char *text, gsize width)
 /**
  * inf_text_filter_new:
  *
- * A filter makes a stream of bytes safe for a terminal, as inf_text_make_safe() does with a line:
- * new lines and tabs stay, carriage returns become new lines, characters may be cut by the ends of
- * chunks.
- *
- * Returns: (transfer full): a filter
+ * Creates a filter that escapes a byte stream like inf_text_make_safe(). Newlines and tabs are
+ * preserved, and carriage returns become newlines. A character may be split across chunks.
  */
 InfTextFilter *
 inf_text_filter_new (void)
@@ -157,7 +153,7 @@ filter_bytes (InfTextFilter *filter, const char *data, gsize size_bytes, GString
 {
   while (size_bytes)
     {
-      /* a zero byte is a character of its own here, but ends the text for the validator */
+      /* Handle NUL separately, because the validator treats it as the end of the text. */
       gunichar c = *data ? g_utf8_get_char_validated (data, size_bytes) : 0;
 
       if (c == (gunichar)-2 && size_bytes < 6)
@@ -182,9 +178,8 @@ filter_bytes (InfTextFilter *filter, const char *data, gsize size_bytes, GString
 
 /**
  * inf_text_filter_push:
- * @data: the next bytes of the stream
- * @size_bytes: how many
- * @out: where what can be shown of them is appended
+ *
+ * Appends the escaped form of the stream's next bytes to @out.
  */
 void
 inf_text_filter_push (InfTextFilter *filter, const void *data, gsize size_bytes, GString *out)
@@ -204,8 +199,8 @@ inf_text_filter_push (InfTextFilter *filter, const void *data, gsize size_bytes,
 
 /**
  * inf_text_filter_finish:
- * @filter: a filter whose stream has ended
- * @out: where the rest is appended
+ *
+ * Appends any incomplete final character to @out as escapes. Call it at the end of the stream.
  */
 void
 inf_text_filter_finish (InfTextFilter *filter, GString *out)

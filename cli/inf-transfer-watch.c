@@ -5,7 +5,8 @@
 #include "cli/inf-signal-trap.h"
 #include "common/inf-error.h"
 
-/* Follows one transfer to its end. A signal cancels it and waits for infinityd to confirm. */
+/* Waits for one transfer to end. A signal cancels the transfer, and the wait continues until
+ * infinityd confirms. */
 
 typedef struct
 {
@@ -27,19 +28,19 @@ has_ended (GVariant *transfer)
   return ended_unix_us > 0;
 }
 
-/* Returns: (transfer full): @transfer as InfProgress shows jobs */
+/* Converts @transfer to the job dictionary that InfProgress displays. */
 static GVariant *
 describe_progress (GVariant *transfer)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   const char *state = "", *from = "";
-  guint64 size_bytes = 0, got_bytes = 0, rate = 0;
+  guint64 size_bytes = 0, received_bytes = 0, rate = 0;
   guint32 n_sources = 0;
 
   g_variant_lookup (transfer, "state", "&s", &state);
   g_variant_lookup (transfer, "from", "&s", &from);
   g_variant_lookup (transfer, "size", "t", &size_bytes);
-  g_variant_lookup (transfer, "got", "t", &got_bytes);
+  g_variant_lookup (transfer, "received", "t", &received_bytes);
   g_variant_lookup (transfer, "rate", "t", &rate);
   g_variant_lookup (transfer, "sources", "u", &n_sources);
   g_variant_dict_insert (&dict, "state", "s", state);
@@ -51,9 +52,9 @@ describe_progress (GVariant *transfer)
       g_string_printf (text, "%s from %s", size, from);
       if (n_sources > 1)
         g_string_append_printf (text, " and %u more", n_sources - 1);
-      if (rate > 0 && got_bytes < size_bytes)
+      if (rate > 0 && received_bytes < size_bytes)
         {
-          guint64 left_s = MIN ((size_bytes - got_bytes) / rate + 1, G_MAXINT32);
+          guint64 left_s = MIN ((size_bytes - received_bytes) / rate + 1, G_MAXINT32);
           g_autofree char *pace = inf_quantity_format_size (rate);
           g_autofree char *left = inf_quantity_format_duration ((gint64)left_s * G_USEC_PER_SEC);
           g_string_append_printf (text, ", %s/s, %s left", pace, left);
@@ -61,7 +62,7 @@ describe_progress (GVariant *transfer)
       g_variant_dict_insert (&dict, "progress-text", "s", text->str);
     }
   if (size_bytes > 0)
-    g_variant_dict_insert (&dict, "progress", "d", (double)got_bytes / (double)size_bytes);
+    g_variant_dict_insert (&dict, "progress", "d", (double)received_bytes / (double)size_bytes);
   return g_variant_ref_sink (g_variant_dict_end (&dict));
 }
 
@@ -106,7 +107,7 @@ on_signal (int number, gpointer user_data)
 {
   Watch *watch = user_data;
 
-  /* the second one does not wait for an answer */
+  /* A second signal stops waiting for the confirmation. */
   if (watch->signal)
     g_main_loop_quit (watch->loop);
   else
@@ -114,7 +115,8 @@ on_signal (int number, gpointer user_data)
   watch->signal = number;
 }
 
-/* It may have ended before anybody listened. */
+/* Fetches the current state, because the transfer may have ended before the signal handler was
+ * connected. */
 static gboolean
 find_transfer (Watch *watch, GError **error)
 {
@@ -144,15 +146,12 @@ wait_for_end (Watch *watch, GDBusConnection *connection)
 
 /**
  * inf_transfer_watch:
- * @client: a connection
- * @files: of @client
- * @transfer: the id of a transfer
- * @shows_progress: whether to show how it gets on
- * @ret_signal: (out): the signal that came meanwhile, 0 for none
- * @error: %INF_ERROR_UNREACHABLE when infinityd ended before, or what a call came back with
+ * @transfer: a transfer id
+ * @ret_signal: (out): the signal received during the wait, or 0
+ * @error: %INF_ERROR_UNREACHABLE if infinityd exited, or the error of a call
  *
- * Returns: (transfer full) (nullable): the transfer, ended; or as it was last seen when a second
- *   signal came
+ * Returns: (transfer full) (nullable): the ended transfer, or its last known state after a second
+ *   signal
  */
 GVariant *
 inf_transfer_watch (InfClient *client, InfDBusFiles1 *files, const char *transfer,
@@ -175,8 +174,9 @@ inf_transfer_watch (InfClient *client, InfDBusFiles1 *files, const char *transfe
   *ret_signal = watch.signal;
   if (is_seen && (watch.is_lost || !watch.last))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                           "infinityd has ended, and the transfer with it");
+      g_set_error_literal (
+          error, INF_ERROR, INF_ERROR_UNREACHABLE,
+          "infinityd exited during the transfer; start the transfer again to resume it");
       g_clear_pointer (&watch.last, g_variant_unref);
     }
   return watch.last;

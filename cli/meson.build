@@ -1,6 +1,6 @@
 cli_src = files(
   'chat/inf-chat-screen.c',
-  'chat/inf-chat-talk.c',
+  'chat/inf-chat-console.c',
   'chat/inf-chat-text.c',
   'commands/inf-cmd-away.c',
   'commands/inf-cmd-chat.c',
@@ -18,7 +18,7 @@ cli_src = files(
   'commands/inf-cmd-run.c',
   'commands/inf-cmd-sharing.c',
   'commands/inf-cmd-status.c',
-  'commands/inf-cmd-table.c',
+  'commands/inf-cmd-dht.c',
   'commands/inf-cmd-tasks.c',
   'commands/inf-cmd-web.c',
   'inf-argv.c',
@@ -26,7 +26,7 @@ cli_src = files(
   'inf-copy-call.c',
   'inf-completion.c',
   'inf-exit.c',
-  'inf-grid-picture.c',
+  'inf-grid-graph.c',
   'inf-hours-text.c',
   'job/inf-cluster-options.c',
   'job/inf-host-list.c',
@@ -47,7 +47,8 @@ cli_src = files(
   'inf-terminal.c',
   'inf-text.c',
   'inf-transfer-watch.c')
-# all but the lab is a client of infinityd and uses common/ and libinfinity/ alone
+# Apart from `infinity lab`, the CLI is a client of infinityd and uses only common/ and
+# libinfinity/.
 cli_deps = [node_client_dep, json_dep, lab_dep, math_dep]
 
 cli_lib = static_library('inf-cli', cli_src,
@@ -61,7 +62,7 @@ infinity_exe = executable('infinity', 'main.c',
 
 install_man('infinity.1')
 
-# what shells look for by themselves, so that nobody has to call `infinity completion`
+# Shells load these files automatically, so users don't need to run `infinity completion`.
 completions = {
   'bash': ['infinity.bash', 'bash-completion/completions'],
   'zsh': ['_infinity', 'zsh/site-functions'],

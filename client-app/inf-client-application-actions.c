@@ -2,7 +2,7 @@
 
 #include "client-app/inf-client-window.h"
 
-/* What a notification was of; there may be no window. */
+/* Activated from a notification, so the window may not exist yet. */
 static void
 do_show_job (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {

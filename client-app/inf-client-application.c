@@ -1,26 +1,26 @@
 #include "client-app/inf-client-application-private.h"
 
-#include "client-app/inf-client-notices.h"
+#include "client-app/inf-client-notifications.h"
 #include "client-app/inf-client-settings.h"
 #include "client-app/inf-client-window.h"
 #include "inf-client-resources.h"
-#include "widgets/chat/inf-chat-notices.h"
+#include "widgets/chat/inf-chat-notifications.h"
 
 #include <glib/gi18n.h>
 
 /**
  * InfClientApplication:
  *
- * infinity-client. Jobs are infinityd's, with or without it; it goes on without a window while one
- * lasts, to tell that it has ended.
+ * The infinity-client application. Jobs run in infinityd and do not depend on the app. While a job
+ * is active, the app keeps running without a window so that it can notify when the job ends.
  */
 struct _InfClientApplication
 {
   InfApplication parent_instance;
 
   InfClientModel *model;
-  InfClientNotices *notices;
-  InfChatNotices *chat_notices;
+  InfClientNotifications *notifications;
+  InfChatNotifications *chat_notices;
 };
 
 G_DEFINE_FINAL_TYPE (InfClientApplication, inf_client_application, INF_TYPE_APPLICATION)
@@ -31,9 +31,10 @@ inf_client_application_start (InfApplication *application)
   InfClientApplication *self = INF_CLIENT_APPLICATION (application);
 
   self->model = inf_client_model_new (inf_application_get_service (application));
-  self->notices = inf_client_notices_new (G_APPLICATION (self), self->model,
-                                          inf_application_get_settings (application));
-  self->chat_notices = inf_chat_notices_new (application, inf_client_model_get_rooms (self->model));
+  self->notifications = inf_client_notifications_new (G_APPLICATION (self), self->model,
+                                                      inf_application_get_settings (application));
+  self->chat_notices
+      = inf_chat_notifications_new (application, inf_client_model_get_rooms (self->model));
   inf_client_application_add_actions (self);
 }
 
@@ -52,7 +53,7 @@ inf_client_application_show_settings (InfApplication *application, GtkWindow *pa
                             inf_application_get_settings (application));
 }
 
-/* A job file, or a link: an invite. */
+/* Opens job files and "infinity:" invite links. */
 static void
 inf_client_application_open (GApplication *application, GFile **files, int n_files,
                              const char *hint)
@@ -64,7 +65,7 @@ inf_client_application_open (GApplication *application, GFile **files, int n_fil
       g_autofree char *uri = g_file_get_uri (files[i]);
 
       if (g_str_has_prefix (uri, "infinity:"))
-        inf_client_window_take_invite (INF_CLIENT_WINDOW (window), uri);
+        inf_client_window_open_invite (INF_CLIENT_WINDOW (window), uri);
       else
         inf_client_window_open_job_file (INF_CLIENT_WINDOW (window), files[i]);
     }
@@ -75,7 +76,7 @@ inf_client_application_finalize (GObject *object)
 {
   InfClientApplication *self = INF_CLIENT_APPLICATION (object);
 
-  g_clear_object (&self->notices);
+  g_clear_object (&self->notifications);
   g_clear_object (&self->chat_notices);
   g_clear_object (&self->model);
   G_OBJECT_CLASS (inf_client_application_parent_class)->finalize (object);
@@ -88,7 +89,7 @@ inf_client_application_class_init (InfClientApplicationClass *klass)
 
   G_OBJECT_CLASS (klass)->finalize = inf_client_application_finalize;
   G_APPLICATION_CLASS (klass)->open = inf_client_application_open;
-  application_class->summary = N_ ("Runs programs on the computers of a grid");
+  application_class->summary = N_ ("Run programs on the nodes of a grid");
   application_class->start = inf_client_application_start;
   application_class->make_window = inf_client_application_make_window;
   application_class->show_settings = inf_client_application_show_settings;
@@ -99,10 +100,9 @@ inf_client_application_init (InfClientApplication *self)
 {
   g_resources_register (inf_client_get_resource ());
   g_application_set_option_context_summary (
-      G_APPLICATION (self), _ ("Runs programs on the computers of a grid, and shows how they do."));
+      G_APPLICATION (self), _ ("Run programs on the nodes of a grid and monitor their progress."));
 }
 
-/* Returns: (transfer full): the application */
 InfClientApplication *
 inf_client_application_new (void)
 {

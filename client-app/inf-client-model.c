@@ -3,11 +3,11 @@
 /**
  * InfClientModel:
  *
- * This computer's user as one who runs jobs on the grid, as infinityd tells it: what the screens
- * of the app share. It survives the service's coming and going.
+ * State shared by the pages of the client app: the node's jobs and chat rooms. The model survives
+ * restarts of infinityd.
  *
- * Signals: "changed" when anything of the node, its identity or its account did, or infinityd came
- * or went; "said" with a sentence for people to read in passing.
+ * Emits "changed" when the node, its identity or its balance changes, or when infinityd starts or
+ * stops. Emits "toast" with a message for the window to show.
  */
 struct _InfClientModel
 {
@@ -16,13 +16,13 @@ struct _InfClientModel
   InfService *service;
   InfJobList *jobs;
   InfConversationList *rooms;
-  GCancellable *cancellable; /* of all calls to this infinityd */
+  GCancellable *cancellable; /* for all calls to the current infinityd */
 };
 
 enum
 {
   CHANGED,
-  SAID,
+  TOAST,
   N_SIGNALS
 };
 
@@ -37,7 +37,7 @@ emit_changed (InfClientModel *self)
 }
 
 static void
-go_up (InfClientModel *self)
+on_service_up (InfClientModel *self)
 {
   gpointer followed[]
       = { inf_service_get_node (self->service), inf_service_get_identity (self->service),
@@ -56,7 +56,7 @@ on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
   gboolean is_up = inf_service_get_state (service) == INF_SERVICE_UP;
 
   if (is_up && !self->cancellable)
-    go_up (self);
+    on_service_up (self);
   if (!is_up && self->cancellable)
     {
       g_cancellable_cancel (self->cancellable);
@@ -87,8 +87,8 @@ inf_client_model_class_init (InfClientModelClass *klass)
   G_OBJECT_CLASS (klass)->dispose = inf_client_model_dispose;
   signals[CHANGED] = g_signal_new ("changed", INF_TYPE_CLIENT_MODEL, G_SIGNAL_RUN_LAST, 0, NULL,
                                    NULL, NULL, G_TYPE_NONE, 0);
-  signals[SAID] = g_signal_new ("said", INF_TYPE_CLIENT_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
+  signals[TOAST] = g_signal_new ("toast", INF_TYPE_CLIENT_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
+                                 NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
 }
 
 static void
@@ -97,12 +97,6 @@ inf_client_model_init (InfClientModel *self)
   self->jobs = inf_job_list_new ();
 }
 
-/**
- * inf_client_model_new:
- * @service: the connection to infinityd
- *
- * Returns: (transfer full): a model that follows it
- */
 InfClientModel *
 inf_client_model_new (InfService *service)
 {
@@ -122,14 +116,12 @@ inf_client_model_get_service (InfClientModel *self)
   return self->service;
 }
 
-/* Returns: (transfer none): the jobs of this node */
 InfJobList *
 inf_client_model_get_jobs (InfClientModel *self)
 {
   return self->jobs;
 }
 
-/* Returns: (transfer none): the chat rooms of the grid */
 InfConversationList *
 inf_client_model_get_rooms (InfClientModel *self)
 {
@@ -142,14 +134,15 @@ inf_client_model_is_up (InfClientModel *self)
   return self->cancellable != NULL;
 }
 
-/* Returns: (transfer none) (nullable): of calls to this infinityd: cancelled when it goes */
+/* Returns (transfer none) a cancellable that is cancelled when infinityd stops, or %NULL if it
+ * is not running. */
 GCancellable *
 inf_client_model_get_cancellable (InfClientModel *self)
 {
   return self->cancellable;
 }
 
-/* Returns: whether this node takes part in its grid, so that jobs can begin */
+/* Returns whether the node is connected to its grid, so that jobs can start. */
 gboolean
 inf_client_model_can_submit (InfClientModel *self)
 {
@@ -158,29 +151,23 @@ inf_client_model_can_submit (InfClientModel *self)
   return node && g_strcmp0 (inf_dbus_node1_get_state (node), "connected") == 0;
 }
 
-/**
- * inf_client_model_say:
- * @message: a sentence: how something ended that was asked for
- *
- * Shows @message for a moment.
- */
 void
-inf_client_model_say (InfClientModel *self, const char *message)
+inf_client_model_show_toast (InfClientModel *self, const char *message)
 {
-  g_signal_emit (self, signals[SAID], 0, message);
+  g_signal_emit (self, signals[TOAST], 0, message);
 }
 
 /**
- * inf_client_model_report:
- * @error: how a call to infinityd failed; stripped of what is not for people
+ * inf_client_model_show_error:
  *
- * Says what went wrong, unless it was cancelled.
+ * Shows the error of a failed D-Bus call as a toast, unless the call was cancelled. Strips the
+ * remote error name from @error.
  */
 void
-inf_client_model_report (InfClientModel *self, GError *error)
+inf_client_model_show_error (InfClientModel *self, GError *error)
 {
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   g_dbus_error_strip_remote_error (error);
-  inf_client_model_say (self, error->message);
+  inf_client_model_show_toast (self, error->message);
 }

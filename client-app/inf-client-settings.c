@@ -4,11 +4,8 @@
 
 /**
  * inf_client_settings_show:
- * @parent: the window it is shown above
- * @model: whose identity and grid
- * @settings: the app's own
  *
- * Returns: (transfer none): the window
+ * Shows the preferences window and returns it (transfer none).
  */
 GtkWidget *
 inf_client_settings_show (GtkWindow *parent, InfClientModel *model, GSettings *settings)

@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
 #include "widgets/app/inf-invite-window.h"
-#include "widgets/app/inf-leave.h"
+#include "widgets/app/inf-leave-dialog.h"
 #include "widgets/log/inf-log-window.h"
 
 #include <glib/gi18n.h>
@@ -41,7 +41,7 @@ do_show_room (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 static void
 do_submit_again (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  inf_client_window_take_spec (user_data, parameter);
+  inf_client_window_load_spec (user_data, parameter);
 }
 
 static void
@@ -75,17 +75,16 @@ do_invite (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   inf_invite_window_show (user_data, get_service (user_data));
 }
 
-/* Shows what infinityd writes. */
 static void
 do_show_log (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   g_autofree char *state_dir = inf_paths_state_dir ();
   g_autofree char *path = g_build_filename (state_dir, "daemon.log", NULL);
 
-  inf_log_window_show (user_data, _ ("Log of This Computer"), path);
+  inf_log_window_show (user_data, _ ("Service Log"), path);
 }
 
-static void lock (gpointer window, const char *how);
+static void lock (gpointer window, const char *mode);
 
 static void
 on_locked (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -98,21 +97,23 @@ on_locked (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   if (!g_error_matches (error, INF_ERROR, INF_ERROR_REFUSED))
     {
-      inf_client_model_report (inf_client_window_get_model (self), error);
+      inf_client_model_show_error (inf_client_window_get_model (self), error);
       return;
     }
   g_dbus_error_strip_remote_error (error);
-  inf_leave_ask (GTK_WINDOW (self), _ ("Sign Out While a Job Runs?"), error->message, lock);
+  inf_leave_confirm (GTK_WINDOW (self), _ ("Sign Out While Jobs Are Running?"), error->message,
+                     lock);
 }
 
-/* @how: "" asks where something runs, of one's own or of somebody else; "finish" or "stop" */
+/* Signs out. @mode is "finish" or "stop" to decide what happens to running jobs. With "",
+ * infinityd refuses if any job is running, and on_locked() prompts the user. */
 static void
-lock (gpointer window, const char *how)
+lock (gpointer window, const char *mode)
 {
   InfDBusIdentity1 *identity = inf_service_get_identity (get_service (window));
 
   if (identity)
-    inf_dbus_identity1_call_lock (identity, how, NULL, on_locked, g_object_ref (window));
+    inf_dbus_identity1_call_lock (identity, mode, NULL, on_locked, g_object_ref (window));
 }
 
 static void
@@ -157,19 +158,19 @@ enable (InfClientWindow *self, const char *name, gboolean is_enabled)
   g_simple_action_set_enabled (G_SIMPLE_ACTION (action), is_enabled);
 }
 
-/* An action that would be refused can't be chosen. */
+/* Disables the actions that would fail in the current state. */
 void
 inf_client_window_update_actions (InfClientWindow *self)
 {
-  static const char *const of_main[]
+  static const char *const main_actions[]
       = { "open-job-file", "save-job-file", "search",    "show-job",
           "show-page",     "show-result",   "show-room", "submit-again" };
   gboolean is_main = g_str_equal (inf_client_window_get_page (self), "main");
   InfDBusNode1 *node = inf_service_get_node (get_service (self));
   InfDBusIdentity1 *identity = inf_service_get_identity (get_service (self));
 
-  for (guint i = 0; i < G_N_ELEMENTS (of_main); i++)
-    enable (self, of_main[i], is_main);
+  for (guint i = 0; i < G_N_ELEMENTS (main_actions); i++)
+    enable (self, main_actions[i], is_main);
   enable (self, "sign-out", is_main && identity && inf_dbus_identity1_get_sealed (identity));
   enable (self, "run", is_main && inf_client_submit_can_run (inf_client_window_get_submit (self)));
   enable (self, "invite", is_main && node);

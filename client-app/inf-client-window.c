@@ -16,8 +16,8 @@
 /**
  * InfClientWindow:
  *
- * The window: the screens behind the gate, with a sidebar beside them or a switcher below. Its
- * actions are in inf-client-window-actions.c.
+ * The main window. It shows the pages inside an #InfGate, with a sidebar or a bottom view switcher.
+ * Its actions are in inf-client-window-actions.c.
  */
 struct _InfClientWindow
 {
@@ -43,7 +43,7 @@ struct _InfClientWindow
 
 G_DEFINE_FINAL_TYPE (InfClientWindow, inf_client_window, ADW_TYPE_APPLICATION_WINDOW)
 
-/* The pages are chosen where there is room for it: beside, else below. */
+/* Uses the sidebar in a wide window and the bottom switcher in a narrow one. */
 static void
 place_switcher (InfClientWindow *self)
 {
@@ -52,7 +52,7 @@ place_switcher (InfClientWindow *self)
 
   gtk_widget_set_visible (self->sidebar, !is_narrow);
   adw_view_switcher_bar_set_reveal (self->bar, is_main && is_narrow);
-  /* one that is not revealed is read by screen readers all the same */
+  /* Screen readers announce the bar even when it is not revealed. */
   gtk_widget_set_visible (GTK_WIDGET (self->bar), is_main && is_narrow);
   inf_client_jobs_set_narrow (self->jobs, is_narrow);
   inf_client_results_set_narrow (self->results, is_narrow);
@@ -61,7 +61,7 @@ place_switcher (InfClientWindow *self)
   inf_peers_page_set_narrow (self->peers, is_narrow);
 }
 
-/* The window is called by what it shows. */
+/* Uses the title of the visible page as the window title. */
 static void
 update_title (InfClientWindow *self)
 {
@@ -83,9 +83,9 @@ update_window (InfClientWindow *self)
 }
 
 static void
-on_said (InfClientModel *model, const char *message, gpointer user_data)
+on_toast (InfClientModel *model, const char *message, gpointer user_data)
 {
-  inf_client_window_say (user_data, message);
+  inf_client_window_show_toast (user_data, message);
 }
 
 static void
@@ -142,11 +142,9 @@ inf_client_window_init (InfClientWindow *self)
 
 /**
  * inf_client_window_new:
- * @application: (nullable): the application
- * @model: what it shows
- * @settings: the app's own
+ * @application: (nullable): %NULL in tests
  *
- * Returns: (transfer none): the window, not presented yet
+ * Returns: (transfer none): a new window that is not yet presented
  */
 InfClientWindow *
 inf_client_window_new (GtkApplication *application, InfClientModel *model, GSettings *settings)
@@ -169,7 +167,7 @@ inf_client_window_new (GtkApplication *application, InfClientModel *model, GSett
   g_signal_connect_object (self->submit, "changed", G_CALLBACK (inf_client_window_update_actions),
                            self, G_CONNECT_SWAPPED);
   g_signal_connect_swapped (model, "changed", G_CALLBACK (update_window), self);
-  g_signal_connect (model, "said", G_CALLBACK (on_said), self);
+  g_signal_connect (model, "toast", G_CALLBACK (on_toast), self);
   update_window (self);
   return self;
 }
@@ -180,21 +178,20 @@ inf_client_window_get_model (InfClientWindow *self)
   return self->model;
 }
 
-/* Returns: "service", "sign-in" or "main" */
+/* Returns "service", "sign-in" or "main". */
 const char *
 inf_client_window_get_page (InfClientWindow *self)
 {
   return inf_gate_get_page (self->gate);
 }
 
-/* Returns: (transfer none): the page that fills in a job */
 InfClientSubmit *
 inf_client_window_get_submit (InfClientWindow *self)
 {
   return self->submit;
 }
 
-/* Runs what is filled in, while that can be seen. */
+/* Submits the job form if the Submit page is visible. */
 void
 inf_client_window_run (InfClientWindow *self)
 {
@@ -202,14 +199,14 @@ inf_client_window_run (InfClientWindow *self)
     inf_client_submit_run (self->submit);
 }
 
-/* @name: submit, jobs, results, credits, files, peers or chat */
+/* @name is "submit", "jobs", "results", "credits", "files", "peers" or "chat". */
 void
 inf_client_window_show_page (InfClientWindow *self, const char *name)
 {
   adw_view_stack_set_visible_child_name (self->pages, name);
 }
 
-/* @id: a job's whole id */
+/* @id must be a full job ID, not a prefix. */
 void
 inf_client_window_show_job (InfClientWindow *self, const char *id)
 {
@@ -217,7 +214,6 @@ inf_client_window_show_job (InfClientWindow *self, const char *id)
   inf_client_jobs_show_job (self->jobs, id);
 }
 
-/* @name: a result's */
 void
 inf_client_window_show_result (InfClientWindow *self, const char *name)
 {
@@ -225,15 +221,15 @@ inf_client_window_show_result (InfClientWindow *self, const char *name)
   inf_client_results_show_result (self->results, name);
 }
 
-/* @spec: a job's specification, `a{sv}`, to be changed and run */
+/* Fills in the Submit page from a job specification (`a{sv}`). */
 void
-inf_client_window_take_spec (InfClientWindow *self, GVariant *spec)
+inf_client_window_load_spec (InfClientWindow *self, GVariant *spec)
 {
   inf_client_window_show_page (self, "submit");
   inf_client_submit_take_spec (self->submit, spec);
 }
 
-/* @room: a chat room's name; it is entered */
+/* Shows the chat room named @room and joins it. */
 void
 inf_client_window_show_room (InfClientWindow *self, const char *room)
 {
@@ -241,16 +237,15 @@ inf_client_window_show_room (InfClientWindow *self, const char *room)
   inf_chat_page_show_room (self->chat, room);
 }
 
-/* Shows @message for a moment. */
 void
-inf_client_window_say (InfClientWindow *self, const char *message)
+inf_client_window_show_toast (InfClientWindow *self, const char *message)
 {
   g_autofree char *escaped = g_markup_escape_text (message, -1);
 
   adw_toast_overlay_add_toast (self->toasts, adw_toast_new (escaped));
 }
 
-/* @file: a job file, to be looked at and run */
+/* Loads a job file into the Submit page without running it. */
 void
 inf_client_window_open_job_file (InfClientWindow *self, GFile *file)
 {
@@ -258,15 +253,15 @@ inf_client_window_open_job_file (InfClientWindow *self, GFile *file)
   inf_client_submit_open_job_file (self->submit, file);
 }
 
-/* @text: an invite that was opened; it is used where there is no grid yet */
+/* Fills in the invite on the sign-in page, unless the node is already in a grid. */
 void
-inf_client_window_take_invite (InfClientWindow *self, const char *text)
+inf_client_window_open_invite (InfClientWindow *self, const char *text)
 {
-  if (!inf_gate_take_invite (self->gate, text))
-    inf_client_window_say (self, _ ("This computer is in a grid already. Leave it first."));
+  if (!inf_gate_open_invite (self->gate, text))
+    inf_client_window_show_toast (self, _ ("Leave the current grid before joining another one"));
 }
 
-/* Searches where the screen has something to search. */
+/* Focuses the search entry of the visible page, or of the Jobs page if it has none. */
 void
 inf_client_window_search (InfClientWindow *self)
 {

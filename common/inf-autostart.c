@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* It tries what this machine can do first, which takes long on a busy one. */
+/* infinityd probes the machine's capabilities at startup, which is slow on a busy machine. */
 #define START_TIMEOUT_S 60
 #define POLL_US 20000
 #define LOG_MAX_BYTES (1024 * 1024)
@@ -27,9 +27,9 @@ typedef struct
   char *log_path;
   int lock_fd;
   int log_fd;
-  off_t log_start; /* where this start's messages begin */
+  off_t log_start; /* log offset at this start */
   GPid pid;
-  int status; /* as waitpid() gives, when has_ended */
+  int status; /* from waitpid(); valid if has_ended */
   gboolean has_ended;
 } Start;
 
@@ -47,16 +47,17 @@ start_clear (Start *start)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Start, start_clear)
 
 static gboolean
-fail_errno (GError **error, const char *what, const char *path)
+fail_errno (GError **error, const char *action, const char *path)
 {
   int saved = errno;
 
-  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "can't %s %s: %s", what, path,
+  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "cannot %s '%s': %s", action, path,
                g_strerror (saved));
   return FALSE;
 }
 
-/* Two commands at once must start one infinityd: the second waits here, then finds it running. */
+/* Ensures that concurrent commands start only one infinityd. The others wait here and then find
+ * it running. */
 static gboolean
 take_lock (Start *start, gint64 deadline_us, GError **error)
 {
@@ -72,7 +73,8 @@ take_lock (Start *start, gint64 deadline_us, GError **error)
       if (g_get_monotonic_time () > deadline_us)
         {
           g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                       "another command has been starting infinityd for %d s", START_TIMEOUT_S);
+                       "timed out after %d s waiting for another command to start infinityd",
+                       START_TIMEOUT_S);
           return FALSE;
         }
       g_usleep (POLL_US);
@@ -80,7 +82,7 @@ take_lock (Start *start, gint64 deadline_us, GError **error)
   return TRUE;
 }
 
-/* One older log is kept, so that a node that runs for months does not fill the disk. */
+/* Rotates a large log and keeps one old copy, so that the logs do not fill the disk. */
 static gboolean
 open_log (Start *start, GError **error)
 {
@@ -111,8 +113,8 @@ enter_own_session (gpointer user_data)
     signal (number, SIG_DFL);
 }
 
-/* infinityd runs in the root directory, so that it keeps no file system busy: what names a place
- * relative to here has to be made absolute. */
+/* infinityd runs in the root directory so that it keeps no file system busy. Relative paths in
+ * the environment therefore have to be made absolute. */
 static char **
 make_environment (const char *state_dir)
 {
@@ -147,12 +149,12 @@ spawn (Start *start, GError **error)
       null_fd, start->log_fd, start->log_fd, NULL, NULL, 0, &start->pid, NULL, NULL, NULL, &reason);
   close (null_fd);
   if (!is_spawned)
-    g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "infinityd can't be started: %s",
+    g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "cannot start infinityd: %s",
                  reason->message);
   return is_spawned;
 }
 
-/* Returns: (transfer full): the last lines that this infinityd wrote, each after a new line */
+/* Returns: (transfer full): the last log lines of this start, each preceded by a newline */
 static char *
 read_log_tail (Start *start)
 {
@@ -187,18 +189,18 @@ explain_end (Start *start, GError **error)
   g_autofree char *tail = read_log_tail (start);
   struct statvfs disk;
 
-  /* The log can't say this. */
+  /* A full disk cannot be reported in the log. */
   if (!*tail && fstatvfs (start->log_fd, &disk) == 0 && disk.f_blocks > 0 && disk.f_bavail == 0)
     g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                 "infinityd could not start, and the disk with %s is full; free some space there",
+                 "cannot start infinityd: the disk that holds '%s' is full; free some space",
                  start->state_dir);
   else if (WIFSIGNALED (start->status))
     g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                 "infinityd was ended by signal %d while it started; its log %s ends:%s",
+                 "infinityd was killed by signal %d during startup; last lines of %s:%s",
                  WTERMSIG (start->status), start->log_path, tail);
   else
     g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                 "infinityd ended with status %d while it started; its log %s ends:%s",
+                 "infinityd exited with status %d during startup; last lines of %s:%s",
                  WEXITSTATUS (start->status), start->log_path, tail);
 }
 
@@ -211,7 +213,7 @@ wait_until_ready (Start *start, InfAutostartConnect connect, gpointer user_data,
       g_autoptr (GError) reason = NULL;
       gpointer client;
 
-      /* in this order: what ends after it has been seen running was connected to in vain once */
+      /* Check before connecting, so that one more attempt is made after the process exits. */
       check_ended (start);
       client = connect (user_data, &reason);
       if (client)
@@ -221,7 +223,7 @@ wait_until_ready (Start *start, InfAutostartConnect connect, gpointer user_data,
           explain_end (start, error);
           return NULL;
         }
-      /* it listens before it has read its state, and hangs up when it can't */
+      /* infinityd listens before it loads its state, and closes the connection if loading fails. */
       if (!inf_error_is_not_found (reason) && !inf_error_is_unreachable (reason))
         {
           g_propagate_error (error, g_steal_pointer (&reason));
@@ -230,15 +232,15 @@ wait_until_ready (Start *start, InfAutostartConnect connect, gpointer user_data,
       if (g_get_monotonic_time () > deadline_us)
         {
           g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                       "infinityd was started and does not answer after %d s; its log is %s",
-                       START_TIMEOUT_S, start->log_path);
+                       "infinityd started but did not respond within %d s; see %s", START_TIMEOUT_S,
+                       start->log_path);
           return NULL;
         }
       g_usleep (POLL_US);
     }
 }
 
-/* There while infinityd does not run because its owner ended it. */
+/* This file exists while infinityd is stopped at its owner's request. */
 static char *
 stopped_path (const char *state_dir)
 {
@@ -248,8 +250,8 @@ stopped_path (const char *state_dir)
 /**
  * inf_autostart_is_wanted:
  *
- * Returns: whether this user's infinityd may be started by itself; %FALSE once its owner has ended
- *   it, until it runs again
+ * Returns: whether infinityd may be started automatically; %FALSE after its owner has stopped it,
+ *   until it runs again
  */
 gboolean
 inf_autostart_is_wanted (void)
@@ -262,8 +264,7 @@ inf_autostart_is_wanted (void)
 
 /**
  * inf_autostart_set_wanted:
- * @state_dir: infinityd's
- * @is_wanted: %TRUE as it starts, %FALSE as it ends at its owner's word
+ * @is_wanted: %TRUE when infinityd starts, %FALSE when its owner stops it
  */
 void
 inf_autostart_set_wanted (const char *state_dir, gboolean is_wanted)
@@ -274,17 +275,17 @@ inf_autostart_set_wanted (const char *state_dir, gboolean is_wanted)
   if (is_wanted)
     g_unlink (path);
   else if (!g_file_set_contents (path, "", 0, &error))
-    g_warning ("apps will start infinityd again: %s", error->message);
+    g_warning ("cannot record that infinityd was stopped, so the apps will restart it: %s",
+               error->message);
 }
 
 /**
  * inf_autostart:
- * @connect: tries to connect; %INF_ERROR_NOT_FOUND as long as nothing listens
- * @user_data: for @connect
- * @error: %INF_ERROR_UNREACHABLE, with the last lines of its log when infinityd ended at once
+ * @connect: must report %INF_ERROR_NOT_FOUND while nothing is listening
+ * @error: %INF_ERROR_UNREACHABLE; includes the end of the log if infinityd exited
  *
- * Starts infinityd in a session of its own, with its messages in `daemon.log` of the state
- * directory, and waits until it can be connected to: a minute at most.
+ * Starts infinityd in a new session, logging to `daemon.log` in the state directory. Waits up to a
+ * minute for it to accept a connection.
  *
  * Returns: (transfer full): the connection
  */
@@ -298,7 +299,7 @@ inf_autostart (InfAutostartConnect connect, gpointer user_data, GError **error)
   start.state_dir = inf_paths_state_dir ();
   if (g_mkdir_with_parents (start.state_dir, 0700) != 0)
     {
-      fail_errno (error, "make", start.state_dir);
+      fail_errno (error, "create", start.state_dir);
       return NULL;
     }
   if (!take_lock (&start, deadline_us, error))

@@ -5,9 +5,9 @@
 /**
  * InfAutostartConnect:
  *
- * Tries once to connect.
+ * Makes one connection attempt.
  *
- * Returns: (transfer full) (nullable): the connection, of whatever kind the caller uses
+ * Returns: (transfer full) (nullable): the connection, of a type that the caller chooses
  */
 typedef gpointer (*InfAutostartConnect) (gpointer user_data, GError **error);
 

@@ -1,14 +1,13 @@
 #include "common/inf-base32.h"
 
-/* RFC 4648, section 6, in lower case and without padding: ids and invites are typed and read aloud.
- */
+/* Base32 (RFC 4648, section 6) in lowercase and without padding, because people type ids and
+ * invites and read them aloud. */
 static const char alphabet[] = "abcdefghijklmnopqrstuvwxyz234567";
 
 /**
  * inf_base32_encode:
- * @data: (array length=size_bytes): what to encode
  *
- * Returns: (transfer full): the text, eight characters for five bytes
+ * Returns: (transfer full): the encoded text, eight characters per five bytes
  */
 char *
 inf_base32_encode (const guint8 *data, gsize size_bytes)
@@ -45,13 +44,12 @@ digit_value (char c)
 
 /**
  * inf_base32_decode:
- * @text: base32 in either case; '-' between groups is passed over
- * @ret_size_bytes: (out): the length; left alone on failure
+ * @text: upper or lower case; '-' is ignored
+ * @ret_size_bytes: (out): unchanged on failure
  *
- * Only the one text that inf_base32_encode() gives for some bytes is taken: left-over bits are
- * zero.
+ * Accepts only the canonical encoding, in which the unused trailing bits are zero.
  *
- * Returns: (transfer full) (nullable): the bytes, or %NULL when @text is not base32
+ * Returns: (transfer full) (nullable): the bytes, or %NULL if @text is invalid
  */
 guint8 *
 inf_base32_decode (const char *text, gsize *ret_size_bytes)

@@ -8,9 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Recognizes jobs that were written for a batch system. Infinity runs a job's program as the ranks,
- * so directives would be ignored, and a call of mpirun would fail while the script goes on. Calls
- * that can't be seen here fail the job when they happen (grid/mpi/inf-launcher-stub.c). */
+/* Recognizes jobs that were written for a batch system. Infinity runs a job's program directly
+ * as the ranks, so batch directives would be ignored, and a call to mpirun would fail while the
+ * script continues. Calls that are not detected here fail the job at run time
+ * (grid/mpi/inf-launcher-stub.c). */
 
 #define MAX_SCRIPT_BYTES (1 << 20)
 #define MAX_SCRIPTS 32
@@ -79,11 +80,11 @@ typedef struct
   guint n_scripts;
 
   char *settings[G_N_ELEMENTS (options)]; /* our option with its values, as shell words */
-  char *directive;                        /* the first one's prefix, such as "#SBATCH" */
+  char *directive;                        /* prefix of the first directive, such as "#SBATCH" */
   char *directive_file;
-  char *launcher; /* of the first call */
+  char *launcher; /* the first launcher that is called */
   char *launcher_file;
-  char *command;      /* what that call runs */
+  char *command;      /* the command that it runs */
   gboolean runs_once; /* the call allocates nodes, but starts no ranks */
   gboolean in_sbatch; /* its options override the directives */
   GString *left_out;  /* options without an equivalent */
@@ -381,8 +382,8 @@ scan_shell (Scan *scan, const InfShellWord *words, guint n_words)
     inf_shell_lex (words[i].text, &scan_funcs, scan);
 }
 
-/* Returns: the index of the command's name: behind reserved words, assignments, and wrappers with
- *   their options and numbers */
+/* Returns: the index of the command name, after any reserved words, assignments, and wrappers
+ *   with their options and numbers */
 static guint
 find_name (const InfShellWord *words, guint n_words)
 {
@@ -436,13 +437,13 @@ explain (const Scan *scan)
   GString *text = g_string_new (NULL);
 
   if (scan->launcher && scan->launcher_file)
-    g_string_printf (text, "%s calls %s, which", scan->launcher_file, scan->launcher);
+    g_string_printf (text, "'%s' calls %s, which", scan->launcher_file, scan->launcher);
   else if (scan->launcher)
     g_string_assign (text, scan->launcher);
   if (scan->launcher)
-    g_string_append (text, " can't run inside a job: Infinity starts the ranks itself.");
+    g_string_append (text, " cannot run inside a job: Infinity starts the ranks itself.");
   if (scan->directive)
-    g_string_append_printf (text, "%s%s has %s lines, which Infinity does not read.",
+    g_string_append_printf (text, "%s'%s' has %s lines, which Infinity does not read.",
                             scan->launcher ? " " : "", scan->directive_file, scan->directive);
   if (scan->left_out->len > 0)
     g_string_append_printf (text, " These options have no direct equivalent and are left out: %s.",
@@ -450,8 +451,8 @@ explain (const Scan *scan)
   if (scan->unknown)
     {
       g_string_append_printf (text,
-                              " The option %s is unknown, so no equivalent command can be "
-                              "given. Start the program as shown by “infinity run --help”.",
+                              " The option %s is unknown, so there is no equivalent command to "
+                              "suggest. See 'infinity run --help' for how to start the program.",
                               scan->unknown);
       return g_string_free (text, FALSE);
     }
@@ -482,13 +483,15 @@ explain (const Scan *scan)
 
 /**
  * inf_batch_script_check_job:
- * @spec: a job's specification, `a{sv}`, as for Jobs1.Submit
- * @local_dir: (nullable): where to look for a script that the arguments name and the inputs lack
+ * @spec: a job specification, `a{sv}`, as for Jobs1.Submit
+ * @local_dir: (nullable): where to find a script that the arguments name but the inputs do not
+ *   include
  * @error: %INF_ERROR_INVALID, with the equivalent `infinity run` command
  *
- * Reads the job's programs and the scripts that they run, so it blocks. Unreadable files pass.
+ * Reads the job's programs and the scripts that they run, so it blocks. Unreadable files pass the
+ * check.
  *
- * Returns: whether the job has neither batch directives nor a call of an MPI launcher
+ * Returns: whether the job has no batch directives and calls no MPI launcher
  */
 gboolean
 inf_batch_script_check_job (GVariant *spec, const char *local_dir, GError **error)

@@ -2,7 +2,7 @@
 
 #include <time.h>
 
-/* Two clocks can't be read at the same instant. */
+/* Smaller differences are noise, because two clocks cannot be read at the same instant. */
 #define MIN_STEP_US G_TIME_SPAN_SECOND
 
 /* Returns: the time since this machine started, including time in suspend */
@@ -22,8 +22,8 @@ inf_clock_get_suspended_us (void)
   return inf_clock_get_boottime_us () - g_get_monotonic_time ();
 }
 
-/* Returns: when this machine started, by the calendar clock as it is set now. Add it to a boot time
- * to get a timestamp */
+/* Returns: the wall clock time at which this machine booted, by the clock's current setting. Add
+ *   it to a boot time to get a timestamp. */
 gint64
 inf_clock_get_boot_unix_us (void)
 {
@@ -32,12 +32,12 @@ inf_clock_get_boot_unix_us (void)
 
 /**
  * inf_clock_take_step_us:
- * @boot_unix_us: (inout): an earlier result of inf_clock_get_boot_unix_us(); updated after a step
+ * @boot_unix_us: (inout): an earlier result of inf_clock_get_boot_unix_us(); updated after a jump
  *
  * Add the result to earlier timestamps to keep them comparable with new ones.
  *
- * Returns: how far the calendar clock has stepped since then, negative if backward; 0 if by less
- *   than a second
+ * Returns: how far the wall clock has jumped since then, negative if backward; 0 if by less than a
+ *   second
  */
 gint64
 inf_clock_take_step_us (gint64 *boot_unix_us)

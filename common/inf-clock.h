@@ -2,9 +2,9 @@
 
 #include <glib.h>
 
-/* The calendar clock can step in either direction, so it is only for timestamps and for deadlines
- * that are stored or sent. Measure durations with g_get_monotonic_time(), or with the boot time if
- * a suspend should count. */
+/* The wall clock can jump in either direction, so use it only for timestamps and for deadlines
+ * that are stored or sent. Measure durations with g_get_monotonic_time(), or with the boot time
+ * if a suspend should count. */
 
 gint64 inf_clock_get_boottime_us (void);
 gint64 inf_clock_get_suspended_us (void);

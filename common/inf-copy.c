@@ -5,18 +5,12 @@
 struct _InfCopy
 {
   gatomicrefcount ref_count;
-  GMutex lock; /* of all below */
+  GMutex lock; /* guards the fields below */
   guint64 done_bytes;
   guint64 total_bytes;
   gboolean is_cancelled;
 };
 
-/**
- * inf_copy_new:
- *
- * Returns: (transfer full): a copy of which nothing is there yet, and nobody knows how much there
- *   will be
- */
 InfCopy *
 inf_copy_new (void)
 {
@@ -45,8 +39,9 @@ inf_copy_unref (InfCopy *copy)
 
 /**
  * inf_copy_expect:
- * @copy: (nullable): a copy that somebody watches
- * @more_bytes: how much more there is to copy than was known
+ * @copy: (nullable)
+ *
+ * Adds @more_bytes to the expected total.
  */
 void
 inf_copy_expect (InfCopy *copy, guint64 more_bytes)
@@ -60,11 +55,11 @@ inf_copy_expect (InfCopy *copy, guint64 more_bytes)
 
 /**
  * inf_copy_advance:
- * @copy: (nullable): a copy that somebody watches
- * @n_bytes: copied since the last call; 0 only asks
+ * @copy: (nullable)
+ * @n_bytes: bytes copied since the last call; 0 only checks for cancellation
  * @error: #INF_ERROR_CANCELLED
  *
- * Returns: whether to go on
+ * Returns: whether to continue
  */
 gboolean
 inf_copy_advance (InfCopy *copy, guint64 n_bytes, GError **error)
@@ -78,27 +73,27 @@ inf_copy_advance (InfCopy *copy, guint64 n_bytes, GError **error)
   is_cancelled = copy->is_cancelled;
   g_mutex_unlock (&copy->lock);
   if (is_cancelled)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_CANCELLED, "cancelled; nothing of it is kept");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_CANCELLED, "cancelled; nothing was saved");
   return !is_cancelled;
 }
 
 /**
- * inf_copy_look:
- * @ret_done_bytes: (out): how much is copied
- * @ret_total_bytes: (out): of how much; 0 while that is unknown
+ * inf_copy_get_progress:
+ * @ret_done_bytes: (out)
+ * @ret_total_bytes: (out): 0 while the total is unknown
  */
 void
-inf_copy_look (InfCopy *copy, guint64 *ret_done_bytes, guint64 *ret_total_bytes)
+inf_copy_get_progress (InfCopy *copy, guint64 *ret_done_bytes, guint64 *ret_total_bytes)
 {
   g_mutex_lock (&copy->lock);
   *ret_total_bytes = copy->total_bytes;
-  /* a file may grow while it is read */
+  /* A file may grow while it is being read. */
   *ret_done_bytes
       = copy->total_bytes ? MIN (copy->done_bytes, copy->total_bytes) : copy->done_bytes;
   g_mutex_unlock (&copy->lock);
 }
 
-/* The thread that copies sees it at its next step, and takes away what it has written. */
+/* Requests cancellation. The worker notices at its next step and removes what it has written. */
 void
 inf_copy_cancel (InfCopy *copy)
 {

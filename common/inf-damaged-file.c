@@ -14,17 +14,18 @@ static const struct
   const char *prefix;
   const char *consequence;
 } kinds[] = {
-  { "identity", "This node has no identity: restore the file from a backup, or run “infinity "
-                "identity import” or “infinity identity create”" },
+  { "identity", "This node has no identity: restore the file from a backup, or run 'infinity "
+                "identity import' or 'infinity identity create'" },
   { "membership", "This node lost its grid membership: restore the file from a backup, or run "
-                  "“infinity grid join”" },
+                  "'infinity grid join'" },
   { "ledger-", "The credit balance was reset to the welcome grant" },
   { "jobs.db", "Earlier jobs, including unfinished ones, are lost; their results are kept" },
   { "settings.ini", "The settings were reset and hosting was turned off: check them, then run "
-                    "“infinity host start”" },
+                    "'infinity host start'" },
   { "invites", "Unused invites no longer work" },
   { "gossip", "The saved addresses of peers are lost" },
-  { "table-", "This node's replicas are restored from other nodes, where they have copies" },
+  { "table-",
+    "This node's hash table replicas will be restored from other nodes that have copies" },
   { "chat.db", "The chat history is lost" },
   { "history.db", "The usage history is lost" },
   { "files", "The list of added files is lost: add them again" },
@@ -50,15 +51,15 @@ format_warning (const char *moved_path)
 }
 
 /**
- * inf_damaged_file_move_aside:
+ * inf_damaged_file_quarantine:
  * @path: a state file that is not open
- * @reason: what is wrong with it, for the log
+ * @reason: a description of the damage, for the log
  * @error: #INF_ERROR_FAILED
  *
  * Renames the file, together with its SQLite WAL if it has one, and logs a warning.
  */
 gboolean
-inf_damaged_file_move_aside (const char *path, const char *reason, GError **error)
+inf_damaged_file_quarantine (const char *path, const char *reason, GError **error)
 {
   g_autoptr (GDateTime) now = g_date_time_new_now_local ();
   g_autofree char *stamp = g_date_time_format (now, "%Y%m%d-%H%M%S");
@@ -73,8 +74,8 @@ inf_damaged_file_move_aside (const char *path, const char *reason, GError **erro
   g_autofree char *moved_wal = g_strconcat (moved, WAL_SUFFIX, NULL);
   if (g_rename (path, moved) != 0 || (g_rename (wal, moved_wal) != 0 && errno != ENOENT))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot move damaged file '%s' aside: %s",
-                   path, g_strerror (errno));
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot rename damaged file '%s': %s", path,
+                   g_strerror (errno));
       return FALSE;
     }
   g_autofree char *warning = format_warning (moved);
@@ -102,7 +103,8 @@ list_names (const char *state_dir)
   return names;
 }
 
-/* Returns: whether a file called @name was moved aside, and the user has not deleted it yet */
+/* Returns: whether a damaged file called @name was quarantined, and the user has not deleted it
+ *   yet */
 gboolean
 inf_damaged_file_exists (const char *state_dir, const char *name)
 {
@@ -115,7 +117,7 @@ inf_damaged_file_exists (const char *state_dir, const char *name)
   return FALSE;
 }
 
-/* Returns: (transfer full): for each file that was moved aside, where it is and what was lost */
+/* Returns: (transfer full): one warning per quarantined file, with its path and what was lost */
 char **
 inf_damaged_file_list_warnings (const char *state_dir)
 {

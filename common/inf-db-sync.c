@@ -2,20 +2,21 @@
 
 #include <glib/gstdio.h>
 
-/* One thread does all syncs and checkpoints of the process, so that a commit is only a write().
+/* One thread does all syncs and checkpoints of the process, so that a commit costs only a
+ * write().
  *
  *   writer (synchronous = OFF) ──commit──▶ WAL ──checkpoint──▶ database
- *   thread: syncs the WAL when a caller waits for it, once for all callers that wait by then
  *
- * A killed process loses no commit. A power failure loses the last commits to each file, back to
- * its last sync at most.
+ * The thread syncs the WAL when a caller waits for it. One sync serves all current waiters.
+ * Killing the process loses no commits. A power failure loses at most the commits since each
+ * file's last sync.
  *
- * Normally a writer reuses a fully checkpointed WAL from its start. That is safe only with a sync
- * of the new header, which this writer must not wait for. So a reader prevents the reuse, and the
- * thread truncates the WAL instead, between two transactions of the writer.
+ * SQLite normally reuses a fully checkpointed WAL from its start. That is safe only if the new
+ * header is synced, which the writer must not wait for. An open reader therefore prevents the
+ * reuse, and the thread truncates the WAL between two of the writer's transactions instead.
  *
- * After a failed sync the kernel may have dropped the data, and a later sync would not say so. All
- * commits fail from then on. */
+ * After a failed sync, the kernel may have dropped the data, and a later sync would not report
+ * it. All further commits therefore fail. */
 
 #define CHECKPOINT_FRAMES 1000
 /* With a WAL of this size (64 MB), a writer that never pauses has to wait for a checkpoint. */
@@ -51,7 +52,7 @@ static struct
   GCond changed;
   GThread *thread;
   GList *databases;  /* of InfDbSync */
-  InfDbSync *in_use; /* by the thread, while it does not hold the lock */
+  InfDbSync *in_use; /* used by the thread outside the lock */
   GQueue waiters;
   guint n_undelivered; /* callbacks that have not run yet */
   gboolean is_syncing;
@@ -59,7 +60,7 @@ static struct
   gboolean has_failed;
 } shared;
 
-/* The thread */
+/* Sync thread */
 
 static int
 sync_wal (InfDbSync *self)
@@ -134,7 +135,8 @@ probe_space (InfDbSync *self)
   return fits ? SQLITE_OK : SQLITE_FULL;
 }
 
-/* Call with the lock held. @self stays in the list meanwhile. */
+/* Runs @operation with the lock released. Call with the lock held. @self stays in the list
+ * meanwhile. */
 static int
 run_unlocked (int (*operation) (InfDbSync *), InfDbSync *self)
 {
@@ -142,7 +144,7 @@ run_unlocked (int (*operation) (InfDbSync *), InfDbSync *self)
   g_mutex_unlock (&shared.lock);
   int code = operation (self);
   if (code == SQLITE_IOERR_FSYNC)
-    g_warning ("cannot sync %s to disk; no changes are saved until infinityd is restarted",
+    g_warning ("cannot sync '%s' to disk; no changes will be saved until infinityd is restarted",
                sqlite3_db_filename (self->checkpointer, "main"));
   g_mutex_lock (&shared.lock);
   shared.has_failed |= code == SQLITE_IOERR_FSYNC;
@@ -344,9 +346,9 @@ inf_db_sync_new (sqlite3 *writer, InfDbSync **ret_sync)
 
 /**
  * inf_db_sync_free:
- * @sync: (transfer full): the state of a writer without statements
+ * @sync: (transfer full): its writer must have no prepared statements left
  *
- * Syncs and closes the database. Blocks. If the last checkpoint fails, the WAL stays.
+ * Syncs and closes the database. Blocks. If the last checkpoint fails, the WAL is kept.
  */
 void
 inf_db_sync_free (InfDbSync *sync)
@@ -390,9 +392,8 @@ inf_db_sync_has_failed (void)
  * inf_db_when_saved:
  * @saved: called once, after the callbacks of earlier calls: immediately if there is nothing to
  *   wait for, otherwise in the thread-default main context
- * @user_data: for @saved
  *
- * Waits until everything committed so far, to any database, is synced to disk.
+ * Calls @saved when everything committed so far, to any database, is synced to disk.
  */
 void
 inf_db_when_saved (InfDbSavedFunc saved, gpointer user_data)

@@ -26,8 +26,8 @@ struct _InfDb
   GHashTable *statements; /* SQL → sqlite3_stmt, prepared once */
 };
 
-/* SQLite's lock only keeps other processes out. Two users of one ledger would sign two entries with
- * the same number, which is double spending. */
+/* SQLite's lock only excludes other processes. Two users of one ledger in this process would
+ * sign two entries with the same number, which is double spending. */
 G_LOCK_DEFINE_STATIC (open_paths);
 static GSList *open_paths;
 
@@ -43,12 +43,14 @@ is_out_of_space (InfDb *db)
 
 /**
  * inf_db_fail:
- * @db: (nullable): a file whose last SQLite call has failed; %NULL: one that was closed, which all
- *   functions take for one
- * @error: (out): set from SQLite's words: #INF_ERROR_DENIED when another process has the file,
- *   #INF_ERROR_CORRUPT, #INF_ERROR_TOO_LARGE when the disk is full, #INF_ERROR_FAILED
+ * @db: (nullable): a database whose last SQLite call failed. Functions that take a database treat
+ *   %NULL as a closed one.
+ * @error: #INF_ERROR_DENIED if another process has the file open, #INF_ERROR_CORRUPT,
+ *   #INF_ERROR_TOO_LARGE if the disk is full, or #INF_ERROR_FAILED
  *
- * Returns: FALSE
+ * Converts the last SQLite error to a #GError.
+ *
+ * Returns: %FALSE
  */
 gboolean
 inf_db_fail (InfDb *db, GError **error)
@@ -57,13 +59,13 @@ inf_db_fail (InfDb *db, GError **error)
 
   if (!db)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED, "the file is closed");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED, "the database is closed");
       return FALSE;
     }
   if (sqlite3_extended_errcode (db->db) == SQLITE_CONSTRAINT_COMMITHOOK)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
-                   "cannot save %s after a disk error; check the disk and restart infinityd",
+                   "cannot save '%s' after a disk error; check the disk and restart infinityd",
                    db->path);
       return FALSE;
     }
@@ -78,13 +80,14 @@ inf_db_fail (InfDb *db, GError **error)
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
       g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-                   "%s %s is open in another infinityd; stop that one first", db->schema->what,
+                   "%s '%s' is in use by another infinityd; stop that one first", db->schema->label,
                    db->path);
       return FALSE;
     case SQLITE_CORRUPT:
     case SQLITE_NOTADB:
-      g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "%s %s: %s%s", db->schema->what, db->path,
-                   sqlite3_errmsg (db->db), db->sync ? "; restart infinityd to move it aside" : "");
+      g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "%s %s: %s%s", db->schema->label, db->path,
+                   sqlite3_errmsg (db->db),
+                   db->sync ? "; restart infinityd to replace the damaged file" : "");
       return FALSE;
     case SQLITE_CONSTRAINT:
       code = INF_ERROR_CORRUPT;
@@ -92,16 +95,15 @@ inf_db_fail (InfDb *db, GError **error)
     default:
       break;
     }
-  g_set_error (error, INF_ERROR, code, "%s %s: %s", db->schema->what, db->path,
+  g_set_error (error, INF_ERROR, code, "%s %s: %s", db->schema->label, db->path,
                sqlite3_errmsg (db->db));
   return FALSE;
 }
 
 /**
  * inf_db_run:
- * @db: a file
- * @sql: statements that take and give nothing
- * @error: as inf_db_fail()
+ * @sql: statements without parameters or results
+ * @error: as for inf_db_fail()
  */
 gboolean
 inf_db_run (InfDb *db, const char *sql, GError **error)
@@ -118,16 +120,17 @@ inf_db_begin (InfDb *db, GError **error)
 
 /**
  * inf_db_end:
- * @db: a file with an open transaction
- * @keep: whether all of it went well, so that it is to be kept
- * @error: why it could not be kept; not touched when @keep is %FALSE
+ * @commit: %TRUE to commit, %FALSE to roll back
+ * @error: set only if the commit fails
  *
- * Returns: whether the transaction was kept
+ * Ends the open transaction.
+ *
+ * Returns: whether it was committed
  */
 gboolean
-inf_db_end (InfDb *db, gboolean keep, GError **error)
+inf_db_end (InfDb *db, gboolean commit, GError **error)
 {
-  if (keep && inf_db_run (db, "COMMIT", error))
+  if (commit && inf_db_run (db, "COMMIT", error))
     return TRUE;
   if (db && !sqlite3_get_autocommit (db->db))
     inf_db_run (db, "ROLLBACK", NULL);
@@ -136,12 +139,11 @@ inf_db_end (InfDb *db, gboolean keep, GError **error)
 
 /**
  * inf_db_prepare:
- * @db: a file
- * @sql: one statement, of which there are not many: it is prepared once and kept. It has one user
- *   at a time
- * @error: as inf_db_fail()
+ * @sql: a single statement. It is prepared once and cached, so it must not be built from data, and
+ *   can have only one user at a time.
+ * @error: as for inf_db_fail()
  *
- * Returns: (transfer full) (nullable): the statement, with nothing bound
+ * Returns: (transfer full) (nullable): the statement, with no bindings
  */
 InfDbStatement *
 inf_db_prepare (InfDb *db, const char *sql, GError **error)
@@ -172,10 +174,8 @@ inf_db_statement_done (InfDbStatement *statement)
 
 /**
  * inf_db_step:
- * @db: a file
- * @statement: one of its statements
  * @ret_has_row: (out) (optional): whether there is a row to read
- * @error: as inf_db_fail()
+ * @error: as for inf_db_fail()
  */
 gboolean
 inf_db_step (InfDb *db, InfDbStatement *statement, gboolean *ret_has_row, GError **error)
@@ -201,14 +201,14 @@ inf_db_bind_data (InfDbStatement *statement, int index, gconstpointer data, gsiz
   sqlite3_bind_blob64 (statement, index, data, size, SQLITE_TRANSIENT);
 }
 
-/* @bytes: (nullable): as NULL */
+/* @bytes: (nullable): %NULL binds SQL NULL */
 void
 inf_db_bind_bytes (InfDbStatement *statement, int index, GBytes *bytes)
 {
   gsize size;
 
   if (!bytes)
-    return; /* NULL is what nothing was bound to */
+    return; /* unbound parameters are NULL */
   const void *data = g_bytes_get_data (bytes, &size);
   inf_db_bind_data (statement, index, data ? data : "", size);
 }
@@ -219,7 +219,8 @@ inf_db_get_uint64 (InfDbStatement *statement, int column)
   return (guint64)MAX (sqlite3_column_int64 (statement, column), 0);
 }
 
-/* A field of another length can only come from a damaged file: it reads as zeros. */
+/* Reads a fixed-size blob. A blob of another size means that the file is damaged, and reads as
+ * zeros. */
 void
 inf_db_get_data (InfDbStatement *statement, int column, gpointer ret_data, gsize size)
 {
@@ -231,7 +232,7 @@ inf_db_get_data (InfDbStatement *statement, int column, gpointer ret_data, gsize
     memset (ret_data, 0, size);
 }
 
-/* Returns: (transfer full) (nullable): %NULL for NULL */
+/* Returns: (transfer full) (nullable): the blob, or %NULL for SQL NULL */
 GBytes *
 inf_db_get_bytes (InfDbStatement *statement, int column)
 {
@@ -244,10 +245,9 @@ inf_db_get_bytes (InfDbStatement *statement, int column)
 
 /**
  * inf_db_serialize:
- * @db: a file
- * @error: as inf_db_fail()
+ * @error: as for inf_db_fail()
  *
- * Returns: (transfer full) (nullable): what a file of it would hold, its journal included
+ * Returns: (transfer full) (nullable): an image of the database, including the changes in its WAL
  */
 GBytes *
 inf_db_serialize (InfDb *db, GError **error)
@@ -313,7 +313,7 @@ make_template (const char *path, const InfDbSchema *schema, GError **error)
   return inf_db_run (db, sql, error) ? g_steal_pointer (&db) : NULL;
 }
 
-/* The file appears complete or not at all, so an empty one is known to be damaged. */
+/* Creates the file atomically, so that an empty file always indicates damage. */
 static gboolean
 create_if_missing (InfDb *template, GError **error)
 {
@@ -324,14 +324,14 @@ create_if_missing (InfDb *template, GError **error)
   g_autoptr (GBytes) bytes = inf_db_serialize (template, error);
   if (!bytes)
     return FALSE;
-  /* SQLite would apply the WAL of a file that was deleted. */
+  /* SQLite would otherwise apply a stale WAL from a deleted database. */
   g_autofree char *wal = g_strconcat (template->path, "-wal", NULL);
   g_unlink (wal);
   if (g_file_set_contents_full (
           template->path, g_bytes_get_data (bytes, NULL), (gssize)g_bytes_get_size (bytes),
           G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600, &local_error))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create %s: %s", template->path,
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", template->path,
                local_error->message);
   return FALSE;
 }
@@ -351,7 +351,7 @@ read_text (InfDb *db, const char *sql, GError **error)
 static gboolean
 report_damage (InfDb *db, const char *reason, GError **error)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "%s %s: %s", db->schema->what, db->path,
+  g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "%s %s: %s", db->schema->label, db->path,
                reason);
   return FALSE;
 }
@@ -368,11 +368,12 @@ check_file (InfDb *db, InfDb *template, GError **error)
       || !read_number (db, "PRAGMA application_id", &application_id, error))
     return FALSE;
   if (application_id != db->schema->application_id || version <= 0)
-    return report_damage (db, "the file is empty or of another kind", error);
+    return report_damage (db, "the file is empty or is the wrong kind of database", error);
   if (version != SCHEMA_VERSION)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                   "%s %s was written by another version of Infinity", db->schema->what, db->path);
+                   "%s '%s' was written by another version of Infinity", db->schema->label,
+                   db->path);
       return FALSE;
     }
   g_autofree char *expected = read_text (template, list_schema, error);
@@ -402,7 +403,7 @@ connect_to_file (InfDb *db, InfDb *template, GError **error)
   sqlite3_db_config (db->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, TRUE, NULL);
   if (!check_file (db, template, &local_error))
     {
-      /* SQLite's code for an invalid format number in the header */
+      /* SQLite returns this code for an invalid format number in the header. */
       if (sqlite3_errcode (db->db) == SQLITE_ERROR)
         local_error->code = INF_ERROR_CORRUPT;
       g_propagate_error (error, g_steal_pointer (&local_error));
@@ -412,7 +413,7 @@ connect_to_file (InfDb *db, InfDb *template, GError **error)
     return FALSE;
   int code = inf_db_sync_new (db->db, &db->sync);
   if (code != SQLITE_OK)
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot open %s: %s", db->path,
+    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot open '%s': %s", db->path,
                  sqlite3_errstr (code));
   return code == SQLITE_OK;
 }
@@ -426,18 +427,19 @@ claim_path (InfDb *db, GError **error)
     open_paths = g_slist_prepend (open_paths, db->path);
   G_UNLOCK (open_paths);
   if (!is_free)
-    g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "%s %s is already open", db->schema->what,
+    g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "%s '%s' is already open", db->schema->label,
                  db->path);
   return is_free;
 }
 
 /**
  * inf_db_open:
- * @path: the file, created with mode 0600 if it is missing
- * @schema: what it is to be; a constant
- * @error: as inf_db_fail(); #INF_ERROR_UNSUPPORTED when its schema has another version
+ * @path: created with mode 0600 if it is missing
+ * @schema: must be static
+ * @error: as for inf_db_fail(), or #INF_ERROR_UNSUPPORTED for another schema version
  *
- * Checks the whole file. A damaged one is moved aside with a warning, and replaced by an empty one.
+ * Opens a database and checks its integrity. A damaged file is quarantined with a warning and
+ * replaced by an empty one.
  *
  * Returns: (transfer full) (nullable): the open database
  */
@@ -458,7 +460,7 @@ inf_db_open (const char *path, const InfDbSchema *schema, GError **error)
       return NULL;
     }
   disconnect (db);
-  if (!inf_damaged_file_move_aside (db->path, local_error->message, error)
+  if (!inf_damaged_file_quarantine (db->path, local_error->message, error)
       || !connect_to_file (db, template, error))
     return NULL;
   return g_steal_pointer (&db);

@@ -6,29 +6,27 @@
 /**
  * InfDb:
  *
- * An SQLite file, used by one thread at a time and locked against other processes. A commit does
- * not wait for the disk: call inf_db_when_saved() before telling anyone about it.
+ * An SQLite database, used by one thread at a time and locked against other processes. A commit
+ * does not wait for the disk, so call inf_db_when_saved() before reporting a change to anyone.
  */
 typedef struct _InfDb InfDb;
 
 /**
  * InfDbSchema:
- * @what: what the file is, for messages: "ledger"
+ * @label: the name of the database in messages, such as "ledger"
  * @application_id: identifies the kind of file
- * @sql: statements that create its tables and indexes
- *
- * What a file of one kind looks like.
+ * @sql: statements that create the tables and indexes
  */
 typedef struct
 {
-  const char *what;
+  const char *label;
   gint32 application_id;
   const char *sql;
 } InfDbSchema;
 
 /**
  * InfDbSavedFunc:
- * @is_saved: whether the disk has it; %FALSE when it has failed for good
+ * @is_saved: %TRUE if the changes are on disk, %FALSE after a permanent disk error
  */
 typedef void (*InfDbSavedFunc) (gboolean is_saved, gpointer user_data);
 
@@ -41,13 +39,13 @@ gboolean inf_db_is_disk_full (void);
 GBytes *inf_db_serialize (InfDb *db, GError **error);
 gboolean inf_db_run (InfDb *db, const char *sql, GError **error);
 gboolean inf_db_begin (InfDb *db, GError **error);
-gboolean inf_db_end (InfDb *db, gboolean keep, GError **error);
+gboolean inf_db_end (InfDb *db, gboolean commit, GError **error);
 gboolean inf_db_fail (InfDb *db, GError **error);
 
 /**
  * InfDbStatement:
  *
- * A statement in use. Given back by g_autoptr().
+ * A cached prepared statement. g_autoptr() resets it for reuse.
  */
 typedef struct sqlite3_stmt InfDbStatement;
 

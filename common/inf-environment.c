@@ -4,9 +4,8 @@
 
 /**
  * inf_environment_is_variable:
- * @text: from anyone
  *
- * Returns: whether it is NAME=VALUE, with a name that a shell could give, too
+ * Returns: whether the untrusted @text has the form NAME=VALUE, with a valid shell variable name
  */
 gboolean
 inf_environment_is_variable (const char *text)

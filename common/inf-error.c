@@ -2,7 +2,7 @@
 
 #include <gio/gio.h>
 
-/* The names travel: in D-Bus errors (org.infinitygrid.Error.NAME) and in the replies of peers. */
+/* These names are part of the protocol. They appear in D-Bus errors and in replies from peers. */
 static const GDBusErrorEntry error_entries[] = {
   { INF_ERROR_FAILED, "org.infinitygrid.Error.Failed" },
   { INF_ERROR_INVALID, "org.infinitygrid.Error.Invalid" },
@@ -39,10 +39,9 @@ inf_error_quark (void)
 
 /**
  * inf_error_code_name:
- * @code: a code of the domain
  *
- * Returns: (transfer none): its name as it travels between peers, "NotFound" for example; "Failed"
- *   for a number that is no code
+ * Returns: (transfer none): the protocol name of @code, such as "NotFound", or "Failed" for an
+ *   unknown code
  */
 const char *
 inf_error_code_name (InfError code)
@@ -54,8 +53,8 @@ inf_error_code_name (InfError code)
 
 /**
  * inf_error_code_parse:
- * @name: a name as inf_error_code_name() gives
- * @ret_code: (out): the code; left alone when @name is unknown
+ * @name: as returned by inf_error_code_name()
+ * @ret_code: (out): unchanged if @name is unknown
  *
  * Returns: whether @name is known
  */

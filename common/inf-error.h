@@ -4,26 +4,26 @@
 
 /**
  * InfError:
- * @INF_ERROR_FAILED: something went wrong that no other code describes
- * @INF_ERROR_INVALID: bytes, text or arguments that can't be what they claim to be
- * @INF_ERROR_NOT_FOUND: the named thing does not exist here
- * @INF_ERROR_EXISTS: the named thing exists already
- * @INF_ERROR_DENIED: the asker may not do this (no certificate, revoked, not its lease)
- * @INF_ERROR_REFUSED: a peer could do it and says no, with a reason
- * @INF_ERROR_UNREACHABLE: the peer or the local daemon can't be reached
- * @INF_ERROR_TIMED_OUT: no answer within the time allowed
- * @INF_ERROR_CANCELLED: the caller or the owner stopped it
- * @INF_ERROR_TOO_LARGE: over a limit of size or number
- * @INF_ERROR_EXPIRED: valid once, too old now
- * @INF_ERROR_NO_HOSTS: not enough hosts that match
- * @INF_ERROR_NO_CREDITS: the balance does not cover it
+ * @INF_ERROR_FAILED: a failure that no other code describes
+ * @INF_ERROR_INVALID: malformed data or arguments
+ * @INF_ERROR_NOT_FOUND: the object does not exist
+ * @INF_ERROR_EXISTS: the object already exists
+ * @INF_ERROR_DENIED: the caller is not authorized (no certificate, revoked, or not its lease)
+ * @INF_ERROR_REFUSED: a valid request was declined; the message gives the reason
+ * @INF_ERROR_UNREACHABLE: the peer or the local daemon cannot be reached
+ * @INF_ERROR_TIMED_OUT: there was no response before the timeout
+ * @INF_ERROR_CANCELLED: the caller or the owner cancelled the operation
+ * @INF_ERROR_TOO_LARGE: a size or count limit was exceeded
+ * @INF_ERROR_EXPIRED: the object is no longer valid
+ * @INF_ERROR_NO_HOSTS: there are not enough matching hosts
+ * @INF_ERROR_NO_CREDITS: the balance is too low
  * @INF_ERROR_CORRUPT: a hash or signature does not match
- * @INF_ERROR_UNSUPPORTED: this machine or that version can't do it
+ * @INF_ERROR_UNSUPPORTED: this machine or version does not support the operation
  * @INF_ERROR_BAD_DATA: a job's input is not what its program expects
  * @INF_ERROR_JOB_FAILED: the job ran and failed
  *
- * The one error domain of the project. A code is something that a caller can act on; everything
- * else belongs in the message, which names the object and the way out.
+ * The project's only error domain. A code distinguishes cases that a caller can act on. Details
+ * belong in the message, which says what failed, why, and what to do.
  */
 typedef enum
 {

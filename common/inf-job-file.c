@@ -5,25 +5,25 @@
 #include <glib/gi18n.h>
 #include <string.h>
 
-/* Reads and writes job files (docs/job-file.md). Anybody may have written one, so it only ever
- * fills in a form. */
+/* Reads and writes job files (docs/reference/job-file.md). A job file is untrusted, so parsing
+ * one only produces a specification and runs nothing. */
 
 #define GROUP "Infinity Job"
 #define INPUT_GROUP "Input "
 #define PROGRAM_GROUP "Program "
 #define VERSION 1
 #define MAX_INPUTS 1000
-#define MAX_WORDS 256
+#define MAX_LIST_ITEMS 256
 #define MAX_TEXT_BYTES 4096
 
 typedef enum
 {
   TEXT,
   PATH,
-  WORDS,
+  STRING_LIST,
   NUMBER,
   BIG_NUMBER,
-  SWITCH,
+  BOOLEAN,
 } ValueType;
 
 typedef struct
@@ -31,21 +31,21 @@ typedef struct
   const char *key;  /* in the file */
   const char *name; /* in the specification */
   ValueType type;
-  guint64 max; /* of a number */
+  guint64 max; /* for numbers */
 } Entry;
 
 static const Entry entries[] = {
   { "Kind", "kind", TEXT, 0 },
   { "Program", "program", PATH, 0 },
-  { "Arguments", "args", WORDS, 0 },
-  { "Environment", "env", WORDS, 0 },
-  { "Outputs", "outputs", WORDS, 0 },
+  { "Arguments", "args", STRING_LIST, 0 },
+  { "Environment", "env", STRING_LIST, 0 },
+  { "Outputs", "outputs", STRING_LIST, 0 },
   { "Name", "name", TEXT, 0 },
   { "SaveTo", "to", PATH, 0 },
-  { "RestartFiles", "restart-files", WORDS, 0 },
-  { "Put", "put", WORDS, 0 },
-  { "Hosts", "hosts", WORDS, 0 },
-  { "Exclude", "exclude", WORDS, 0 },
+  { "CheckpointFiles", "checkpoint-files", STRING_LIST, 0 },
+  { "Put", "put", STRING_LIST, 0 },
+  { "Hosts", "hosts", STRING_LIST, 0 },
+  { "Exclude", "exclude", STRING_LIST, 0 },
   { "Ranks", "ranks", NUMBER, 250 * 1024 },
   { "Nodes", "nodes", NUMBER, 250 },
   { "Slots", "slots", NUMBER, 1024 },
@@ -54,8 +54,8 @@ static const Entry entries[] = {
   { "TimeLimitMicroseconds", "time-limit-us", BIG_NUMBER,
     G_GUINT64_CONSTANT (30) * 24 * 3600 * G_USEC_PER_SEC },
   { "MaxPrice", "max-price-ucredits", BIG_NUMBER, G_MAXINT64 },
-  { "WaitForHosts", "wait-for-hosts", SWITCH, 0 },
-  { "SeparateFolders", "separate-folders", SWITCH, 0 },
+  { "WaitForHosts", "wait-for-hosts", BOOLEAN, 0 },
+  { "SeparateFolders", "separate-folders", BOOLEAN, 0 },
   { "Internet", "internet", TEXT, 0 },
 };
 
@@ -79,9 +79,10 @@ find_entry (const char *key)
   return NULL;
 }
 
-/* What would not be seen as it is when the form shows it is not taken. */
+/* Rejects empty, overlong and unprintable text, which the user could not review before running
+ * the job. */
 static gboolean
-is_clear (const char *text)
+is_printable (const char *text)
 {
   if (!text || !*text || strlen (text) >= MAX_TEXT_BYTES)
     return FALSE;
@@ -91,7 +92,8 @@ is_clear (const char *text)
   return TRUE;
 }
 
-/* A name without '/' is not a file's but a task's or an installed program's. */
+/* Makes a path absolute. A program name without '/' is a built-in task or an installed program,
+ * and is left as it is. */
 static char *
 resolve (const Entry *entry, const char *text, const char *folder)
 {
@@ -106,21 +108,21 @@ read_text (GKeyFile *file, const Entry *entry, const char *folder)
 {
   g_autofree char *text = g_key_file_get_string (file, GROUP, entry->key, NULL);
 
-  if (!is_clear (text))
+  if (!is_printable (text))
     return NULL;
   return g_variant_new_take_string (entry->type == PATH ? resolve (entry, text, folder)
                                                         : g_steal_pointer (&text));
 }
 
 static GVariant *
-read_words (GKeyFile *file, const Entry *entry)
+read_list (GKeyFile *file, const Entry *entry)
 {
-  gsize n_words = 0;
-  g_auto (GStrv) words = g_key_file_get_string_list (file, GROUP, entry->key, &n_words, NULL);
+  gsize n_items = 0;
+  g_auto (GStrv) items = g_key_file_get_string_list (file, GROUP, entry->key, &n_items, NULL);
 
-  if (!words || n_words > MAX_WORDS)
+  if (!items || n_items > MAX_LIST_ITEMS)
     return NULL;
-  return g_variant_new_strv ((const char *const *)words, (gssize)n_words);
+  return g_variant_new_strv ((const char *const *)items, (gssize)n_items);
 }
 
 static GVariant *
@@ -136,7 +138,7 @@ read_number (GKeyFile *file, const Entry *entry)
 }
 
 static GVariant *
-read_switch (GKeyFile *file, const Entry *entry)
+read_boolean (GKeyFile *file, const Entry *entry)
 {
   g_autoptr (GError) error = NULL;
   gboolean value = g_key_file_get_boolean (file, GROUP, entry->key, &error);
@@ -149,13 +151,13 @@ read_value (GKeyFile *file, const Entry *entry, const char *folder)
 {
   switch (entry->type)
     {
-    case WORDS:
-      return read_words (file, entry);
+    case STRING_LIST:
+      return read_list (file, entry);
     case NUMBER:
     case BIG_NUMBER:
       return read_number (file, entry);
-    case SWITCH:
-      return read_switch (file, entry);
+    case BOOLEAN:
+      return read_boolean (file, entry);
     default:
       return read_text (file, entry, folder);
     }
@@ -174,10 +176,10 @@ read_keys (GKeyFile *file, const char *folder, GVariantDict *spec, GError **erro
       if (g_str_equal (*key, "Version"))
         continue;
       if (!entry)
-        return refuse (error, _ ("There is no “%s” in a job file of version %d."), *key, VERSION);
+        return refuse (error, _ ("Unknown entry “%s” in a version %d job file."), *key, VERSION);
       value = read_value (file, entry, folder);
       if (!value)
-        return refuse (error, _ ("The value of “%s” is not valid for a job."), *key);
+        return refuse (error, _ ("Invalid value for “%s”."), *key);
       g_variant_dict_insert_value (spec, entry->name, value);
     }
   return TRUE;
@@ -191,10 +193,10 @@ read_input (GKeyFile *file, const char *group, const char *folder, GVariantBuild
   g_autofree char *name = g_key_file_get_string (file, group, "Name", NULL);
   g_autofree char *absolute = NULL;
 
-  if (!is_clear (path))
-    return refuse (error, _ ("“%s” has no path."), group);
-  if (name && !is_clear (name))
-    return refuse (error, _ ("“%s” has no name."), group);
+  if (!is_printable (path))
+    return refuse (error, _ ("“%s” has a missing or invalid path."), group);
+  if (name && !is_printable (name))
+    return refuse (error, _ ("“%s” has an invalid name."), group);
   absolute = g_canonicalize_filename (path, folder);
   if (!name)
     name = g_path_get_basename (absolute);
@@ -211,9 +213,9 @@ read_command (GKeyFile *file, const char *group, const char *folder, GVariantBui
   g_auto (GStrv) args = g_key_file_get_string_list (file, group, "Arguments", &n_args, NULL);
   int ranks = g_key_file_get_integer (file, group, "Ranks", NULL);
 
-  if (!is_clear (program) || ranks < 1 || n_args > MAX_WORDS
+  if (!is_printable (program) || ranks < 1 || n_args > MAX_LIST_ITEMS
       || (!args && g_key_file_has_key (file, group, "Arguments", NULL)))
-    return refuse (error, _ ("The value of “%s” is not valid for a job."), group);
+    return refuse (error, _ ("Invalid value for “%s”."), group);
   g_autofree char *resolved = resolve (find_entry ("Program"), program, folder);
   g_variant_builder_add (commands, "(us@as)", ranks, resolved,
                          g_variant_new_strv ((const char *const *)args, (gssize)n_args));
@@ -230,7 +232,7 @@ read_groups (GKeyFile *file, const char *folder, GVariantDict *spec, GError **er
   g_auto (GStrv) groups = g_key_file_get_groups (file, &n_groups);
 
   if (n_groups > MAX_INPUTS + 1)
-    return refuse (error, _ ("A job takes %d files at most."), MAX_INPUTS);
+    return refuse (error, _ ("A job file can list at most %d inputs."), MAX_INPUTS);
   for (char **group = groups; *group; group++)
     {
       if (g_str_equal (*group, GROUP))
@@ -243,7 +245,7 @@ read_groups (GKeyFile *file, const char *folder, GVariantDict *spec, GError **er
           continue;
         }
       if (!g_str_has_prefix (*group, INPUT_GROUP))
-        return refuse (error, _ ("There is no “%s” in a job file of version %d."), *group, VERSION);
+        return refuse (error, _ ("Unknown entry “%s” in a version %d job file."), *group, VERSION);
       if (!read_input (file, *group, folder, &inputs, error))
         return FALSE;
     }
@@ -255,14 +257,13 @@ read_groups (GKeyFile *file, const char *folder, GVariantDict *spec, GError **er
 
 /**
  * inf_job_file_parse:
- * @data: the content of a file, from anyone
- * @length_bytes: of @data
- * @folder: an absolute path: the folder that relative paths in it start from
- * @error: %INF_ERROR_TOO_LARGE or %INF_ERROR_INVALID, with a sentence that names the part
+ * @data: untrusted file content
+ * @folder: the absolute path against which relative paths are resolved
+ * @error: %INF_ERROR_TOO_LARGE or %INF_ERROR_INVALID, with a translated sentence
  *
- * Reads no other file, and does not tell whether the job can run.
+ * Parses a job file. Reads no other files, and does not check whether the job can run.
  *
- * Returns: (transfer full) (nullable): a job's specification, `a{sv}`; its paths are absolute
+ * Returns: (transfer full) (nullable): a job specification, `a{sv}`, with absolute paths
  */
 GVariant *
 inf_job_file_parse (const char *data, gsize length_bytes, const char *folder, GError **error)
@@ -273,7 +274,7 @@ inf_job_file_parse (const char *data, gsize length_bytes, const char *folder, GE
   if (length_bytes > INF_JOB_FILE_MAX_BYTES)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE, "%s",
-                   _ ("This is too long to be a job file."));
+                   _ ("The file is too large to be a job file."));
       return NULL;
     }
   if (!g_utf8_validate (data, (gssize)length_bytes, NULL)
@@ -285,22 +286,22 @@ inf_job_file_parse (const char *data, gsize length_bytes, const char *folder, GE
     }
   if (g_key_file_get_integer (file, GROUP, "Version", NULL) != VERSION)
     {
-      refuse (error, "%s", _ ("This job file is of a version that is not known here."));
+      refuse (error, "%s", _ ("This job file version is not supported."));
       return NULL;
     }
   if (!read_keys (file, folder, &spec, error) || !read_groups (file, folder, &spec, error))
     return NULL;
   if (!g_variant_dict_contains (&spec, "program"))
     {
-      refuse (error, "%s", _ ("This job file names no program."));
+      refuse (error, "%s", _ ("The job file does not specify a program."));
       return NULL;
     }
   return g_variant_ref_sink (g_variant_dict_end (&spec));
 }
 
-/* What lies in the folder of the job file, or below, goes where the folder goes. */
+/* Makes paths under the job file's folder relative, so that the folder can be moved. */
 static char *
-relate (const char *path, const char *folder)
+make_relative (const char *path, const char *folder)
 {
   gsize length = strlen (folder);
 
@@ -309,7 +310,7 @@ relate (const char *path, const char *folder)
   return g_strdup (path);
 }
 
-/* GKeyFile drops spaces at the end that are not escaped. */
+/* Escapes a trailing space, which GKeyFile would otherwise drop. */
 static void
 set_text (GKeyFile *file, const char *group, const char *key, const char *text)
 {
@@ -332,15 +333,15 @@ write_text (GKeyFile *file, const Entry *entry, const char *text, const char *fo
 
   if (!*text)
     return;
-  path = entry->type == PATH ? relate (text, folder) : g_strdup (text);
+  path = entry->type == PATH ? make_relative (text, folder) : g_strdup (text);
   set_text (file, GROUP, entry->key, path);
 }
 
 static void
 write_value (GKeyFile *file, const Entry *entry, GVariant *value, const char *folder)
 {
-  g_autofree const char **words = NULL;
-  gsize n_words;
+  g_autofree const char **items = NULL;
+  gsize n_items;
 
   if (g_variant_is_of_type (value, G_VARIANT_TYPE_STRING))
     write_text (file, entry, g_variant_get_string (value, NULL), folder);
@@ -352,9 +353,9 @@ write_value (GKeyFile *file, const Entry *entry, GVariant *value, const char *fo
     g_key_file_set_boolean (file, GROUP, entry->key, g_variant_get_boolean (value));
   else if (g_variant_is_of_type (value, G_VARIANT_TYPE_STRING_ARRAY))
     {
-      words = g_variant_get_strv (value, &n_words);
-      if (n_words)
-        g_key_file_set_string_list (file, GROUP, entry->key, words, n_words);
+      items = g_variant_get_strv (value, &n_items);
+      if (n_items)
+        g_key_file_set_string_list (file, GROUP, entry->key, items, n_items);
     }
 }
 
@@ -366,13 +367,13 @@ write_inputs (GKeyFile *file, GVariant *spec, const char *folder)
   for (gsize i = 0; inputs && i < g_variant_n_children (inputs); i++)
     {
       g_autofree char *group = g_strdup_printf (INPUT_GROUP "%" G_GSIZE_FORMAT, i + 1);
-      g_autofree char *related = NULL;
+      g_autofree char *relative = NULL;
       const char *name, *path;
 
       g_variant_get_child (inputs, i, "(&s&s)", &name, &path);
-      related = relate (path, folder);
+      relative = make_relative (path, folder);
       set_text (file, group, "Name", name);
-      set_text (file, group, "Path", related);
+      set_text (file, group, "Path", relative);
     }
 }
 
@@ -390,8 +391,8 @@ write_commands (GKeyFile *file, GVariant *spec, const char *folder)
       guint32 ranks;
 
       g_variant_get_child (commands, i, "(u&s^as)", &ranks, &program, &args);
-      g_autofree char *related = relate (program, folder);
-      set_text (file, group, "Program", related);
+      g_autofree char *relative = make_relative (program, folder);
+      set_text (file, group, "Program", relative);
       g_key_file_set_uint64 (file, group, "Ranks", ranks);
       g_key_file_set_string_list (file, group, "Arguments", (const char *const *)args,
                                   g_strv_length (args));
@@ -400,11 +401,10 @@ write_commands (GKeyFile *file, GVariant *spec, const char *folder)
 
 /**
  * inf_job_file_format:
- * @spec: a job's specification, `a{sv}`
- * @folder: an absolute path: where the file will be; paths below it become relative
+ * @spec: a job specification, `a{sv}`
+ * @folder: the absolute path of the folder that will hold the file; paths under it become relative
  *
- * Returns: (transfer full): the content of a file that inf_job_file_parse() makes the same
- *   specification of
+ * Returns: (transfer full): file content that inf_job_file_parse() converts back to @spec
  */
 char *
 inf_job_file_format (GVariant *spec, const char *folder)

@@ -3,8 +3,8 @@
 #include <json-glib/json-glib.h>
 #include <math.h>
 
-/* What the places of a tuple mean, so that JSON can name them; the D-Bus contract says so in
- * words. A tuple is known by the dictionary key that it is under, and its type. */
+/* JSON names for the fields of D-Bus tuples, as documented in assets/org.infinitygrid.xml. A
+ * tuple is identified by its dictionary key and its type. */
 typedef struct
 {
   const char *key;
@@ -13,10 +13,10 @@ typedef struct
 } TupleNames;
 
 static const TupleNames tuple_names[] = {
-  { "capabilities", "(sbsss)", { "name", "available", "found", "why", "mend" } },
+  { "capabilities", "(sbsss)", { "name", "available", "found", "reason", "fix" } },
   { "host-spent", "(st)", { "host", "spent" } },
   { "hosts", "(sut)", { "name", "slots", "price" } },
-  { "missing", "(sss)", { "name", "why", "host" } },
+  { "missing", "(sss)", { "name", "reason", "host" } },
   { "neighbors", "(sxi)", { "peer", "rtt-us", "loss-permille" } },
   { "outputs", "(stss)", { "name", "size-bytes", "sha256", "host" } },
   { "steps", "(sxx)", { "step", "begin-unix", "end-unix" } },
@@ -112,7 +112,7 @@ build_number (GVariant *value)
       json_node_set_int (node, g_variant_get_int64 (value));
       break;
     default:
-      /* json-glib has signed numbers only; no amount or size comes near the end of their range */
+      /* json-glib has only signed integers. No real amount or size comes near the limit. */
       json_node_set_int (node, (gint64)MIN (g_variant_get_uint64 (value), (guint64)G_MAXINT64));
       break;
     }
@@ -138,7 +138,7 @@ build_node (GVariant *value, const char *key)
     case G_VARIANT_CLASS_BOOLEAN:
       return json_node_init_boolean (json_node_alloc (), g_variant_get_boolean (value));
     case G_VARIANT_CLASS_DOUBLE:
-      /* JSON has no word for infinity, nor for what is no number */
+      /* JSON cannot represent infinity or NaN. */
       if (!isfinite (g_variant_get_double (value)))
         return json_node_init_null (json_node_alloc ());
       return json_node_init_double (json_node_alloc (), g_variant_get_double (value));
@@ -155,7 +155,7 @@ build_node (GVariant *value, const char *key)
     }
 }
 
-/* JSON may hold every character in a string as it is, a terminal may not be given every one. */
+/* Escapes characters that are valid in JSON strings but unsafe to print on a terminal. */
 static char *
 escape_unprintable (const char *json)
 {
@@ -178,9 +178,8 @@ escape_unprintable (const char *json)
 
 /**
  * inf_json_line_from_variant:
- * @value: what infinityd said
  *
- * Returns: (transfer full): as inf_json_from_variant(), in one line, for a stream of values
+ * Returns: (transfer full): like inf_json_from_variant(), but on one line, for streaming
  */
 char *
 inf_json_line_from_variant (GVariant *value)
@@ -194,14 +193,12 @@ inf_json_line_from_variant (GVariant *value)
 
 /**
  * inf_json_from_variant:
- * @value: what infinityd answered
  *
- * Dictionaries become objects with the keys of the D-Bus contract, and so do the tuples that the
- * contract names the places of. Money stays in micro-credits and times in the unit that their key
- * names: nothing is rounded.
+ * Converts a D-Bus value to JSON. Dictionaries become objects, and so do the tuples in
+ * tuple_names[]. Values are not rounded or converted: amounts stay in microcredits, and times in
+ * the unit that their key names.
  *
- * Returns: (transfer full): one JSON value in several lines, the last one ended, with only
- *   printable characters
+ * Returns: (transfer full): indented JSON with a final newline and only printable characters
  */
 char *
 inf_json_from_variant (GVariant *value)
@@ -216,11 +213,9 @@ inf_json_from_variant (GVariant *value)
 /**
  * inf_json_add_value:
  * @info: an `a{sv}`
- * @data: any bytes
- * @size_bytes: their number
  *
- * Returns: (transfer floating): @info and them: as “value” when they are text, else as
- *   “value-base64”
+ * Returns: (transfer floating): a copy of @info with @data added as "value" if it is UTF-8, and
+ *   otherwise as "value-base64"
  */
 GVariant *
 inf_json_add_value (GVariant *info, const char *data, gsize size_bytes)
@@ -234,11 +229,12 @@ inf_json_add_value (GVariant *info, const char *data, gsize size_bytes)
   return g_variant_dict_end (&dict);
 }
 
-/* Reading what others wrote */
+/* Parsing untrusted JSON */
 
 #define MAX_DEPTH 16
 
-/* json-glib calls itself for each level, and some of its versions for any number of them. */
+/* Limits the nesting depth, because json-glib parses recursively and some versions have no
+ * limit. */
 static gboolean
 is_flat (const char *text, gsize size_bytes)
 {
@@ -251,7 +247,7 @@ is_flat (const char *text, gsize size_bytes)
     else if (text[i] == '"')
       is_string = !is_string;
     else if (!is_string && (text[i] == '\'' || text[i] == '/' || text[i] == '#'))
-      return FALSE; /* its own strings and comments, behind which levels could hide */
+      return FALSE; /* non-standard quotes and comments could hide nesting */
     else if (!is_string && (text[i] == '[' || text[i] == '{') && ++depth > MAX_DEPTH)
       return FALSE;
     else if (!is_string && (text[i] == ']' || text[i] == '}') && depth > 0)
@@ -261,9 +257,9 @@ is_flat (const char *text, gsize size_bytes)
 
 /**
  * inf_json_parse_object:
- * @text: (array length=size_bytes): from anyone
+ * @text: (array length=size_bytes): untrusted
  *
- * Returns: (transfer full) (nullable): the JSON object that it is
+ * Returns: (transfer full) (nullable): the object, or %NULL if @text is not a JSON object
  */
 JsonObject *
 inf_json_parse_object (const char *text, gsize size_bytes)
@@ -280,10 +276,10 @@ inf_json_parse_object (const char *text, gsize size_bytes)
 
 /**
  * inf_json_dup_text:
- * @node: (nullable): from anyone
- * @max_chars: where it is cut
+ * @node: (nullable): untrusted
  *
- * Returns: (transfer full) (nullable): valid UTF-8; %NULL unless @node is a string
+ * Returns: (transfer full) (nullable): valid UTF-8, truncated to @max_chars, or %NULL if @node is
+ *   not a string
  */
 char *
 inf_json_dup_text (JsonNode *node, guint max_chars)

@@ -4,13 +4,12 @@
 
 #include <string.h>
 
-/* A list of internet hosts that an owner allows or a job asks for: lower-case names, separated by
- * commas.
+/* A list of internet hosts that an owner allows or a job requests, as lowercase names separated
+ * by commas:
  *
- *   ""                      none
- *   "*"                     all
- *   "example.org,*.net.org" this one, and all below that one
- */
+ *   ""                       no hosts
+ *   "*"                      all hosts
+ *   "example.org,*.net.org"  example.org and all subdomains of net.org */
 
 #define MAX_NAME_BYTES 253
 
@@ -37,10 +36,10 @@ is_entry (const char *text)
 
 /**
  * inf_name_list_parse:
- * @text: what a person has typed: names with commas or spaces between them
+ * @text: user input: names separated by commas or spaces
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (nullable): the list
+ * Returns: (transfer full) (nullable): the normalized list
  */
 char *
 inf_name_list_parse (const char *text, GError **error)
@@ -57,7 +56,7 @@ inf_name_list_parse (const char *text, GError **error)
       if (!is_entry (name))
         {
           g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "“%s” is no host's name; expected names like example.org or *.example.org",
+                       "invalid host name '%s'; expected a name like example.org or *.example.org",
                        *word);
           return NULL;
         }
@@ -66,8 +65,9 @@ inf_name_list_parse (const char *text, GError **error)
   if (list->len > INF_NAME_LIST_MAX_BYTES)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "the names of hosts take %" G_GSIZE_FORMAT " bytes; %d are possible", list->len,
-                   INF_NAME_LIST_MAX_BYTES);
+                   "the list of host names is too long: %" G_GSIZE_FORMAT
+                   " bytes, but the limit is %d",
+                   list->len, INF_NAME_LIST_MAX_BYTES);
       return NULL;
     }
   return g_string_free (g_steal_pointer (&list), FALSE);
@@ -75,9 +75,8 @@ inf_name_list_parse (const char *text, GError **error)
 
 /**
  * inf_name_list_is_valid:
- * @list: from anyone
  *
- * Returns: whether it is what inf_name_list_parse() gives
+ * Returns: whether the untrusted @list is in the normalized form of inf_name_list_parse()
  */
 gboolean
 inf_name_list_is_valid (const char *list)
@@ -87,7 +86,7 @@ inf_name_list_is_valid (const char *list)
   return parsed && g_str_equal (parsed, list);
 }
 
-/* Whether @entry of a list takes in @name, which may be such an entry too. */
+/* Returns whether the list entry @entry matches @name, which may itself be a wildcard. */
 static gboolean
 covers (const char *entry, const char *name)
 {
@@ -99,9 +98,7 @@ covers (const char *entry, const char *name)
 
 /**
  * inf_name_list_has:
- * @name: a host's name in small letters, or another list's entry
- *
- * Returns: whether it is in there
+ * @name: a lowercase host name, or an entry of another list
  */
 gboolean
 inf_name_list_has (const char *list, const char *name)
@@ -117,7 +114,7 @@ inf_name_list_has (const char *list, const char *name)
 /**
  * inf_name_list_has_all:
  *
- * Returns: whether it stands for the whole internet
+ * Returns: whether the list allows all hosts
  */
 gboolean
 inf_name_list_has_all (const char *list)
@@ -127,10 +124,9 @@ inf_name_list_has_all (const char *list)
 
 /**
  * inf_name_list_find_missing:
- * @list: what is allowed
- * @wanted: another list
  *
- * Returns: (transfer full) (nullable): the first of @wanted that is not in @list; %NULL: all are
+ * Returns: (transfer full) (nullable): the first entry of the list @wanted that @list does not
+ *   allow, or %NULL if it allows all of them
  */
 char *
 inf_name_list_find_missing (const char *list, const char *wanted)

@@ -27,10 +27,10 @@ applies (const Remedy *remedy)
 /**
  * inf_namespaces_remedy:
  *
- * To be called where making namespaces has failed. In a container the command is for the machine
- * that it runs on: from inside, nothing can be done.
+ * Call this after creating a user namespace has failed. In a container, the command is for the
+ * container's host, because the problem cannot be fixed from inside.
  *
- * Returns: (transfer full): the command that lets users make them, "" when the reason isn't known
+ * Returns: (transfer full): a command that enables user namespaces, or "" if the cause is unknown
  */
 char *
 inf_namespaces_remedy (void)

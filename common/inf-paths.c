@@ -46,9 +46,9 @@ is_on_network (const char *path)
   return FALSE;
 }
 
-/* Cloned machines have the same machine ID, and unrelated ones may have the same host name, so both
- * count. Diskless machines make a new ID in memory at each boot, which must not count. The name is
- * short because the path of a socket is limited to 107 bytes. */
+/* Combines the machine ID and the host name, because clones share an ID and unrelated machines
+ * can share a name. An ID on tmpfs is ignored, because diskless machines generate a new one at
+ * each boot. The result is short because a socket path is limited to 107 bytes. */
 static char *
 make_machine_name (void)
 {
@@ -85,13 +85,13 @@ inf_paths_state_dir (void)
 }
 
 /**
- * inf_paths_is_systems_node:
+ * inf_paths_is_system_node:
  *
- * Returns: whether the state directory is that of the system's service, `infinity.service`. A
- *   container has the same directory, and no systemd.
+ * Returns: whether the state directory belongs to the system service, `infinity.service`. This is
+ *   %FALSE in a container, which uses the same directory without systemd.
  */
 gboolean
-inf_paths_is_systems_node (void)
+inf_paths_is_system_node (void)
 {
   g_autofree char *state_dir = inf_paths_state_dir ();
 
@@ -101,7 +101,6 @@ inf_paths_is_systems_node (void)
 
 /**
  * inf_paths_socket:
- * @state_dir: a node's state directory
  *
  * Returns: (transfer full): the path of the node's D-Bus socket
  */
@@ -111,29 +110,30 @@ inf_paths_socket (const char *state_dir)
   return g_build_filename (state_dir, "bus", NULL);
 }
 
-/* Whether @path may be run in this program's place: nobody but root, this user and the owner of
- * this very program (root, as a user namespace shows it) can have put it there. */
+/* Returns whether @path is safe to execute: only root, this user or the owner of the running
+ * program can have put it there. The last case covers root as seen from a user namespace. */
 static gboolean
 is_trusted (const char *path, const struct stat *self)
 {
   g_autofree char *dir = g_path_get_dirname (path);
-  struct stat file, place;
+  struct stat file, dir_info;
 
-  if (stat (path, &file) != 0 || stat (dir, &place) != 0 || !S_ISREG (file.st_mode))
+  if (stat (path, &file) != 0 || stat (dir, &dir_info) != 0 || !S_ISREG (file.st_mode))
     return FALSE;
-  if (access (path, X_OK) != 0 || ((file.st_mode | place.st_mode) & S_IWOTH))
+  if (access (path, X_OK) != 0 || ((file.st_mode | dir_info.st_mode) & S_IWOTH))
     return FALSE;
   return (file.st_uid == 0 || file.st_uid == geteuid () || file.st_uid == self->st_uid)
-         && (place.st_uid == 0 || place.st_uid == geteuid () || place.st_uid == self->st_uid);
+         && (dir_info.st_uid == 0 || dir_info.st_uid == geteuid ()
+             || dir_info.st_uid == self->st_uid);
 }
 
 static char *
-find_trusted (const char *base, const char *const *places, const char *program,
+find_trusted (const char *base, const char *const *dirs, const char *program,
               const struct stat *self)
 {
-  for (guint i = 0; places[i]; i++)
+  for (guint i = 0; dirs[i]; i++)
     {
-      g_autofree char *path = g_build_filename (base, places[i], program, NULL);
+      g_autofree char *path = g_build_filename (base, dirs[i], program, NULL);
       g_autofree char *canonical = g_canonicalize_filename (path, NULL);
 
       if (is_trusted (canonical, self))
@@ -144,14 +144,13 @@ find_trusted (const char *base, const char *const *places, const char *program,
 
 /**
  * inf_paths_helper:
- * @program: a program of the project, such as "infinity-sandbox"
+ * @program: one of the project's programs, such as "infinity-sandbox"
  *
- * Looks beside the running program and in the libexec directory beside its own, which finds it in a
- * prefix that was moved; in the folders of a build tree, when the program is in one; then in the
- * installed place. What others than root, this user or the owner of the running program may have
- * put there is passed over. `$INFINITY_LIBEXEC_DIR` goes before all.
+ * Finds a helper program. `$INFINITY_LIBEXEC_DIR` overrides the search. Otherwise it tries
+ * directories relative to the running program, which supports a relocated prefix, then the build
+ * tree, then the installed location. Files that an untrusted user could have written are skipped.
  *
- * Returns: (transfer full): the program's path, whether it exists or not
+ * Returns: (transfer full): the program's path, whether or not it exists
  */
 char *
 inf_paths_helper (const char *program)
@@ -180,13 +179,13 @@ inf_paths_helper (const char *program)
 
 /**
  * inf_paths_data:
- * @name: a directory of data that the project installs, such as "tasks"
+ * @name: an installed data directory, such as "tasks"
  *
- * Looks in the data directory beside the running program's own, which finds it in a prefix that was
- * moved; in the build tree, when the program is in one; then in the installed place.
- * `$INFINITY_DATA_DIR` goes before all.
+ * Finds a data directory. `$INFINITY_DATA_DIR` overrides the search. Otherwise it tries the
+ * directory relative to the running program, which supports a relocated prefix, then the build
+ * tree, then the installed location.
  *
- * Returns: (transfer full): the directory's path, whether it exists or not
+ * Returns: (transfer full): the directory's path, whether or not it exists
  */
 char *
 inf_paths_data (const char *name)

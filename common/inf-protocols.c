@@ -1,7 +1,7 @@
 #include "common/inf-protocols.h"
 
-/* An incompatible change to a protocol increments its newest version. The oldest version follows
- * when the code for it is removed. */
+/* An incompatible change increments the protocol's newest version. Increment the oldest version
+ * when support for it is removed. */
 static const InfProtocols own = {
   .oldest = { [INF_PROTOCOL_LINKS] = 1, [INF_PROTOCOL_JOBS] = 1, [INF_PROTOCOL_FILES] = 1 },
   .newest = { [INF_PROTOCOL_LINKS] = 1, [INF_PROTOCOL_JOBS] = 1, [INF_PROTOCOL_FILES] = 1 },
@@ -10,7 +10,7 @@ static const InfProtocols own = {
 /**
  * inf_protocols_get_own:
  *
- * Returns: (transfer none): what this release speaks
+ * Returns: (transfer none): the versions that this release supports
  */
 const InfProtocols *
 inf_protocols_get_own (void)
@@ -20,11 +20,10 @@ inf_protocols_get_own (void)
 
 /**
  * inf_protocols_compare:
- * @theirs: what another node speaks
- * @protocol: one of it
+ * @theirs: the versions that another node supports
  *
- * Returns: 0 when this release and theirs have a version in common; below 0 when theirs is too old,
- *   above 0 when this one is
+ * Returns: 0 if there is a common version of @protocol, a negative number if the other node is too
+ *   old, or a positive number if this node is
  */
 int
 inf_protocols_compare (const InfProtocols *theirs, InfProtocolKind protocol)
@@ -36,8 +35,7 @@ inf_protocols_compare (const InfProtocols *theirs, InfProtocolKind protocol)
 
 /**
  * inf_protocols_to_bytes:
- * @protocols: what a node speaks
- * @ret_bytes: (out): the same as it travels: oldest and newest of each protocol
+ * @ret_bytes: (out): the wire format: the oldest and newest version of each protocol
  */
 void
 inf_protocols_to_bytes (const InfProtocols *protocols, guint8 ret_bytes[INF_PROTOCOLS_SIZE_BYTES])
@@ -51,9 +49,11 @@ inf_protocols_to_bytes (const InfProtocols *protocols, guint8 ret_bytes[INF_PROT
 
 /**
  * inf_protocols_from_bytes:
- * @bytes: (array length=size_bytes) (nullable): what a node says, from anyone
- * @ret_protocols: (out): what that means. A protocol that it does not name it speaks in the first
- *   version; what follows those that are known here is of a later release
+ * @bytes: (array length=size_bytes) (nullable): untrusted
+ * @ret_protocols: (out)
+ *
+ * Decodes the wire format. Missing protocols default to version 1. Extra bytes come from a newer
+ * release and are ignored.
  */
 void
 inf_protocols_from_bytes (const guint8 *bytes, gsize size_bytes, InfProtocols *ret_protocols)

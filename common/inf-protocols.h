@@ -4,13 +4,12 @@
 
 /**
  * InfProtocolKind:
- * @INF_PROTOCOL_LINKS: the frames of a link
- * @INF_PROTOCOL_JOBS: what a submitter and its hosts say about leases, and the network between
- *   them
- * @INF_PROTOCOL_FILES: how objects are sent
+ * @INF_PROTOCOL_LINKS: link framing
+ * @INF_PROTOCOL_JOBS: lease messages between a submitter and its hosts, and the job's network
+ * @INF_PROTOCOL_FILES: object transfer
  *
- * What two nodes need a common version of. Gossip is not among them: it is heard by all members,
- * and changes by additions only.
+ * The protocols for which two nodes need a common version. Gossip is not versioned, because all
+ * members receive it, so it may only be extended.
  */
 typedef enum
 {
@@ -24,8 +23,8 @@ typedef enum
 
 /**
  * InfProtocols:
- * @oldest: the oldest version of each #InfProtocolKind that a node speaks
- * @newest: the newest one; it speaks all between them too
+ * @oldest: the oldest supported version of each #InfProtocolKind
+ * @newest: the newest supported version; all versions in between are supported too
  */
 typedef struct
 {

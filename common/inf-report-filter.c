@@ -14,9 +14,8 @@ count_rest_of_line (const guint8 *data, gsize size_bytes)
 
 /**
  * inf_report_filter_feed:
- * @self: where the last piece ended
- * @data: (array length=size_bytes): what the log has next
- * @out: what to append it to, without the lines that are reports
+ *
+ * Appends the next piece of the log to @out, without its report lines.
  */
 void
 inf_report_filter_feed (InfReportFilter *self, const guint8 *data, gsize size_bytes,
@@ -34,7 +33,7 @@ inf_report_filter_feed (InfReportFilter *self, const guint8 *data, gsize size_by
               self->is_report = ++self->n_matched == PREFIX_BYTES;
               continue;
             }
-          /* what was held back as the begin of a report is none */
+          /* The bytes that were held back are not a report prefix after all. */
           g_byte_array_append (out, (const guint8 *)INF_REPORT_PREFIX, (guint)self->n_matched);
           self->is_text = TRUE;
         }
@@ -49,8 +48,8 @@ inf_report_filter_feed (InfReportFilter *self, const guint8 *data, gsize size_by
 
 /**
  * inf_report_filter_finish:
- * @self: where the last piece ended, which is the log's end
- * @out: what to append what was held back to, if that is no report
+ *
+ * Appends any bytes that are still held back to @out. Call this at the end of the log.
  */
 void
 inf_report_filter_finish (InfReportFilter *self, GByteArray *out)

@@ -2,19 +2,18 @@
 
 #include <glib.h>
 
-/* How a line begins by which a program reports to infinityd, docs/jobs.md. */
+/* The prefix of the lines with which a program reports to infinityd. See docs/internals/jobs.md. */
 #define INF_REPORT_PREFIX "@infinity "
 
 /**
  * InfReportFilter:
  *
- * Leaves reports out of a log, as people see them otherwise: where the last piece of it ended;
- * zeroed before the first.
+ * A streaming filter that removes report lines from a log. Initialize it with zeros.
  */
 typedef struct
 {
   /*< private >*/
-  gsize n_matched; /* of the bytes that begin a report, since the line began */
+  gsize n_matched; /* prefix bytes matched on the current line */
   gboolean is_text;
   gboolean is_report;
 } InfReportFilter;

@@ -1,7 +1,8 @@
 #include "common/inf-sha256.h"
 
-/* OpenSSL uses the processor's SHA instructions; GLib and libsodium do not. Its EVP hides the state
- * between two blocks, so this takes the older calls, which run the same code. */
+/* OpenSSL uses the processor's SHA instructions, whereas GLib and libsodium do not. Its EVP API
+ * hides the intermediate state that chunk lists need, so this file uses the deprecated
+ * SHA256_*() functions, which run the same code. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/sha.h>
 #include <string.h>
@@ -9,7 +10,7 @@
 struct _InfSha256
 {
   SHA256_CTX context;
-  GByteArray *states; /* NULL unless they are recorded */
+  GByteArray *states; /* NULL unless recording */
   gsize step_bytes;
   gsize step_left_bytes;
 };
@@ -26,7 +27,8 @@ inf_sha256_new (void)
 /**
  * inf_sha256_new_recording:
  * @step_bytes: a multiple of 64
- * @states: (transfer none): gets the state after each step that more bytes follow, then the digest
+ * @states: (transfer none): receives the intermediate state after each step except the last, and
+ *   then the digest
  */
 InfSha256 *
 inf_sha256_new_recording (gsize step_bytes, GByteArray *states)
@@ -40,8 +42,8 @@ inf_sha256_new_recording (gsize step_bytes, GByteArray *states)
 
 /**
  * inf_sha256_new_resumed:
- * @state: what inf_sha256_get_state() gave
- * @offset_bytes: how much had been hashed by then; a multiple of 64
+ * @state: from inf_sha256_get_state()
+ * @offset_bytes: the number of bytes hashed up to that state; a multiple of 64
  */
 InfSha256 *
 inf_sha256_new_resumed (const guint8 state[INF_SHA256_SIZE_BYTES], guint64 offset_bytes)
@@ -58,8 +60,8 @@ inf_sha256_new_resumed (const guint8 state[INF_SHA256_SIZE_BYTES], guint64 offse
 
 /**
  * inf_sha256_get_state:
- * @hash: a hash of a multiple of 64 bytes so far
- * @ret_state: (out): its intermediate hash value (FIPS 180-4, section 6.2.2), big-endian
+ * @hash: must have consumed a multiple of 64 bytes
+ * @ret_state: (out): the intermediate hash value (FIPS 180-4, section 6.2.2), big-endian
  */
 void
 inf_sha256_get_state (const InfSha256 *hash, guint8 ret_state[INF_SHA256_SIZE_BYTES])
@@ -94,8 +96,8 @@ inf_sha256_update (InfSha256 *hash, const void *data, gsize size_bytes)
 
 /**
  * inf_sha256_finish:
- * @hash: a hash; only inf_sha256_free() may follow
- * @ret_digest: (out): the digest of everything given to inf_sha256_update()
+ *
+ * Computes the digest. Only inf_sha256_free() may be called afterwards.
  */
 void
 inf_sha256_finish (InfSha256 *hash, guint8 ret_digest[INF_SHA256_SIZE_BYTES])
@@ -133,10 +135,9 @@ inf_sha256_to_hex (const guint8 digest[INF_SHA256_SIZE_BYTES])
 
 /**
  * inf_sha256_from_hex:
- * @text: 64 hexadecimal digits and nothing else
- * @ret_digest: (out): the digest; left alone on failure
+ * @ret_digest: (out): unchanged on failure
  *
- * Returns: whether @text is a digest
+ * Returns: whether @text is exactly 64 hexadecimal digits
  */
 gboolean
 inf_sha256_from_hex (const char *text, guint8 ret_digest[INF_SHA256_SIZE_BYTES])

@@ -38,7 +38,7 @@ skip (Lexer *lexer, const char *text)
   return TRUE;
 }
 
-/* Moves behind the @close that matches an @open just read. */
+/* Advances past the @close that matches the @open that was just read. */
 static void
 skip_brackets (Lexer *lexer, char open, char close, guint depth)
 {
@@ -46,7 +46,7 @@ skip_brackets (Lexer *lexer, char open, char close, guint depth)
     depth += (guint)((*lexer->at == open) - (*lexer->at == close));
 }
 
-/* Returns: whether an expansion with brackets or backquotes was there */
+/* Returns: whether it read an expansion with brackets or backquotes */
 static gboolean
 read_expansion (Lexer *lexer, GString *text)
 {
@@ -116,7 +116,7 @@ read_word (Lexer *lexer, char end)
                          g_strndup (start, (gsize)(lexer->at - start)) };
 }
 
-/* Returns: (transfer full): the rest of the line, without its end */
+/* Returns: (transfer full): the rest of the line, without the newline */
 static char *
 read_line (Lexer *lexer)
 {
@@ -230,8 +230,9 @@ read_list (Lexer *lexer, char end, gboolean is_data)
 
 /**
  * inf_shell_lex:
- * @script: any text, from anyone
- * @funcs: called in the order of the script, but for a command substitution before its command
+ * @script: untrusted
+ * @funcs: called in script order, except that a command substitution is reported before the command
+ *   that contains it
  */
 void
 inf_shell_lex (const char *script, const InfShellFuncs *funcs, gpointer user_data)

@@ -10,13 +10,13 @@
 
 /**
  * inf_sparse_next:
- * @fd: a regular file, whose position changes
- * @offset: where to look
- * @ret_end: (out): where what begins there ends
- * @ret_is_hole: (out): whether it is a hole
+ * @fd: a regular file; its position is changed
+ * @ret_end: (out): the end of the extent that starts at @offset
+ * @ret_is_hole: (out): whether the extent is a hole
  *
- * Returns: whether there is anything: %FALSE at the file's end. Where the file system knows of no
- *   holes, all is data.
+ * Finds the next data or hole extent. On a file system without holes, the whole file is data.
+ *
+ * Returns: %FALSE at the end of the file
  */
 gboolean
 inf_sparse_next (int fd, guint64 offset, guint64 *ret_end, gboolean *ret_is_hole)
@@ -35,7 +35,7 @@ inf_sparse_next (int fd, guint64 offset, guint64 *ret_end, gboolean *ret_is_hole
   return TRUE;
 }
 
-/* Returns: how many bytes of a regular file are no holes; its position changes */
+/* Returns: the size of a regular file, excluding holes. Changes the file position. */
 guint64
 inf_sparse_count_data (int fd)
 {
@@ -58,13 +58,13 @@ inf_sparse_hash_zeros (InfSha256 *hash, guint64 n_bytes)
 }
 
 static gboolean
-fail_with_errno (GError **error, const char *what)
+fail_with_errno (GError **error, const char *action)
 {
   int saved = errno;
 
   g_set_error (error, INF_ERROR,
                saved == ENOSPC || saved == EDQUOT ? INF_ERROR_TOO_LARGE : INF_ERROR_FAILED,
-               "can't %s: %s", what, g_strerror (saved));
+               "cannot %s the file: %s", action, g_strerror (saved));
   return FALSE;
 }
 
@@ -87,9 +87,10 @@ write_at (int fd, const guint8 *data, gsize n_bytes, guint64 offset, GError **er
 
 /**
  * inf_sparse_write:
- * @fd: a regular file that has nothing but zeros where this goes
- * @data: (array length=n_bytes): what it is to have at @offset; pages of zeros stay holes
- * @error: #INF_ERROR_TOO_LARGE for a full disk, #INF_ERROR_FAILED
+ * @fd: a regular file whose target range contains only zeros
+ * @error: #INF_ERROR_TOO_LARGE if the disk is full, #INF_ERROR_FAILED
+ *
+ * Writes @data at @offset, skipping pages of zeros so that they remain holes.
  */
 gboolean
 inf_sparse_write (int fd, const guint8 *data, gsize n_bytes, guint64 offset, GError **error)
@@ -108,23 +109,24 @@ inf_sparse_write (int fd, const guint8 *data, gsize n_bytes, guint64 offset, GEr
   return write_at (fd, data + begin, n_bytes - begin, offset + begin, error);
 }
 
-/* The kernel moves what nobody has to see; some file systems then store it once. Returns -1 where
- * it can't. */
+/* Copies within the kernel, which lets some file systems share the blocks. Returns -1 if that is
+ * not possible. */
 static gssize
-copy_unseen (int from_fd, int to_fd, guint64 offset, gsize n_bytes)
+copy_in_kernel (int from_fd, int to_fd, guint64 offset, gsize n_bytes)
 {
   off_t from = (off_t)offset, to = (off_t)offset;
 
   return copy_file_range (from_fd, &from, to_fd, &to, n_bytes, 0);
 }
 
-/* Returns how much of the data from @offset to @end was taken; 0 at the file's end, -1 on error */
+/* Copies part of the range from @offset to @end. Returns the number of bytes, 0 at the end of
+ * the file, or -1 on error. */
 static gssize
 copy_data (int from_fd, int to_fd, guint64 offset, guint64 end, guint8 *buffer, InfSha256 *hash,
            GError **error)
 {
   gsize n_bytes = (gsize)MIN (end - offset, BUFFER_SIZE_BYTES);
-  gssize n = hash ? -1 : copy_unseen (from_fd, to_fd, offset, n_bytes);
+  gssize n = hash ? -1 : copy_in_kernel (from_fd, to_fd, offset, n_bytes);
 
   if (n >= 0)
     return n;
@@ -140,16 +142,16 @@ copy_data (int from_fd, int to_fd, guint64 offset, guint64 end, guint8 *buffer, 
 
 /**
  * inf_sparse_copy:
- * @from_fd: a regular file, read from its beginning; its position changes
- * @to_fd: an empty one; -1: only the hash is wanted
- * @max_bytes: where the file is longer, no more than a little beyond that is copied
- * @copy: (nullable): told how far it is
- * @ret_sha256: (out) (optional): the hash of what was copied; left alone on failure
- * @ret_size_bytes: (out) (optional): its length
- * @error: #INF_ERROR_TOO_LARGE for a full disk, #INF_ERROR_CANCELLED by @copy, #INF_ERROR_FAILED
+ * @from_fd: a regular file, read from the start; its position is changed
+ * @to_fd: an empty file, or -1 to only compute the hash
+ * @max_bytes: copying stops shortly after this size is exceeded
+ * @copy: (nullable): receives progress
+ * @ret_sha256: (out) (optional): the hash of the copied data; unchanged on failure
+ * @ret_size_bytes: (out) (optional): the size of the copied data
+ * @error: #INF_ERROR_TOO_LARGE if the disk is full, #INF_ERROR_CANCELLED, #INF_ERROR_FAILED
  *
- * Copies a file's content; its holes stay holes. What is hashed is what was written, also when the
- * file changes meanwhile. Blocks; large files belong in a thread.
+ * Copies a file and preserves its holes. The hash matches the written data even if the source
+ * changes meanwhile. Blocks, so call it from a thread for large files.
  */
 gboolean
 inf_sparse_copy (int from_fd, int to_fd, guint64 max_bytes, InfCopy *copy,
@@ -166,9 +168,9 @@ inf_sparse_copy (int from_fd, int to_fd, guint64 max_bytes, InfCopy *copy,
 
 /**
  * inf_sparse_copy_hashing:
- * @hash: (nullable): gets what is copied, and is the caller's to finish
+ * @hash: (nullable): updated with the copied data; the caller finishes it
  *
- * Otherwise as inf_sparse_copy().
+ * Like inf_sparse_copy(), but with the caller's hash.
  */
 gboolean
 inf_sparse_copy_hashing (int from_fd, int to_fd, guint64 max_bytes, InfCopy *copy, InfSha256 *hash,
@@ -189,7 +191,7 @@ inf_sparse_copy_hashing (int from_fd, int to_fd, guint64 max_bytes, InfCopy *cop
         if (n < 0 || !inf_copy_advance (copy, (guint64)n, error))
           return FALSE;
         if (n == 0)
-          break; /* it was cut off meanwhile */
+          break; /* the file was truncated meanwhile */
         offset += (guint64)n;
       }
   if (to_fd >= 0 && ftruncate (to_fd, (off_t)offset) != 0)

@@ -3,7 +3,7 @@
 #include "common/inf-copy.h"
 #include "common/inf-sha256.h"
 
-/* Files with holes: a gigabyte of them may take no room. */
+/* Helpers for sparse files, which preserve holes so that copies use no extra disk space. */
 
 gboolean inf_sparse_next (int fd, guint64 offset, guint64 *ret_end, gboolean *ret_is_hole);
 guint64 inf_sparse_count_data (int fd);

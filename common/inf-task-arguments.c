@@ -19,7 +19,8 @@ is_file (GVariant *parameter, const char *unused)
   return g_str_equal (get_text (parameter, "type"), "file");
 }
 
-/* As getopt reads @word: the long option, an abbreviation of it, or its first letter. */
+/* Returns whether getopt would match @word to @parameter: by its long option, an abbreviation,
+ * or its first letter. */
 static gboolean
 is_named_by (GVariant *parameter, const char *word)
 {

@@ -10,7 +10,7 @@
  * @INF_TASK_SOURCE_OTHER: they exclude the input file, or the task takes no input
  * @INF_TASK_SOURCE_UNKNOWN: they have an option that the task's description lacks
  *
- * Where the arguments of a built-in task tell it to get its input.
+ * The input source that a built-in task's arguments select.
  */
 typedef enum
 {

@@ -11,8 +11,8 @@
 
 #define MAX_DEPTH 64
 
-/* A removal: what lies deeper than so many levels is first moved up to the top, for the depth of a
- * job's tree has no bound, and each level takes a descriptor. */
+/* A job's tree can be arbitrarily deep, and each level needs a descriptor. Directories below
+ * MAX_DEPTH are therefore moved to the top before they are removed. */
 typedef struct
 {
   int top_fd;
@@ -104,18 +104,18 @@ remove_tree (const char *path)
 
 /**
  * inf_tree_remove:
- * @path: a directory; none is fine, too
- * @error: #INF_ERROR_FAILED when something of it is left
+ * @path: a directory; it is not an error if it does not exist
+ * @error: #INF_ERROR_FAILED if anything remains
  *
- * Removes a directory with all that is in it, however deep and whoever made it, and never follows a
- * link out of it. Blocks.
+ * Removes a directory recursively, regardless of its depth and permissions. Never follows symbolic
+ * links. Blocks.
  */
 gboolean
 inf_tree_remove (const char *path, GError **error)
 {
   if (remove_tree (path))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "can't remove all of %s: %s", path,
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot remove '%s': %s", path,
                g_strerror (errno));
   return FALSE;
 }

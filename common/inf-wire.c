@@ -25,10 +25,10 @@ to_little_endian (GVariant *value)
 
 /**
  * inf_wire_encode:
- * @kind: what the body is; every decoder expects one kind
- * @body: the body; floating is sunk and freed
+ * @kind: the message type; each decoder expects one kind
+ * @body: a floating reference is consumed
  *
- * Returns: (transfer full): the envelope's bytes
+ * Returns: (transfer full): the encoded envelope
  */
 GBytes *
 inf_wire_encode (guint8 kind, GVariant *body)
@@ -46,7 +46,7 @@ inf_wire_encode (guint8 kind, GVariant *body)
   return g_bytes_new_take (data, HEADER_SIZE_BYTES + body_size);
 }
 
-/* Returns: (transfer full): what follows the header, little-endian */
+/* Returns: (transfer full): the body, still little-endian */
 static GVariant *
 open_body (const guint8 *data, gsize size, const GVariantType *type, gboolean is_trusted)
 {
@@ -57,13 +57,13 @@ open_body (const guint8 *data, gsize size, const GVariantType *type, gboolean is
 
 /**
  * inf_wire_decode:
- * @bytes: what arrived, from anyone
- * @kind: the kind that is expected
- * @type: the body's type; a definite type without variants ('v') bounds the nesting by itself
- * @max_size_bytes: the largest envelope that is looked at
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_UNSUPPORTED from a later release
+ * @bytes: untrusted
+ * @kind: the expected message type
+ * @type: the body's type; a definite type without variants ('v') also limits the nesting depth
+ * @max_size_bytes: the maximum size of the envelope
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_UNSUPPORTED for a newer version
  *
- * Returns: (transfer full) (nullable): the body, of @type and in normal form, never floating
+ * Returns: (transfer full) (nullable): the body, in normal form and not floating
  */
 GVariant *
 inf_wire_decode (GBytes *bytes, guint8 kind, const GVariantType *type, gsize max_size_bytes,
@@ -75,7 +75,8 @@ inf_wire_decode (GBytes *bytes, guint8 kind, const GVariantType *type, gsize max
   if (size > max_size_bytes)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "message of %" G_GSIZE_FORMAT " bytes, at most %" G_GSIZE_FORMAT " are taken",
+                   "message too large: %" G_GSIZE_FORMAT " bytes, but the limit is %" G_GSIZE_FORMAT
+                   " bytes",
                    size, max_size_bytes);
       return NULL;
     }
@@ -87,12 +88,12 @@ inf_wire_decode (GBytes *bytes, guint8 kind, const GVariantType *type, gsize max
   if (data[1] != VERSION)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                           "message of a later release: update Infinity on this machine");
+                           "the message is from a newer release; update Infinity on this machine");
       return NULL;
     }
   if (data[2] != kind)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "message of kind %u where %u was expected",
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unexpected message kind %u, expected %u",
                    data[2], kind);
       return NULL;
     }
@@ -114,12 +115,11 @@ inf_wire_decode (GBytes *bytes, guint8 kind, const GVariantType *type, gsize max
 
 /**
  * inf_wire_reopen:
- * @bytes: what inf_wire_decode() has taken before
- * @type: with the same type
+ * @bytes: an envelope that inf_wire_decode() has already accepted with @type
  *
- * Saves the checks, which take longer than reading.
+ * Decodes the envelope again without validation, which costs more than the decoding.
  *
- * Returns: (transfer full): the body once more
+ * Returns: (transfer full): the body
  */
 GVariant *
 inf_wire_reopen (GBytes *bytes, const GVariantType *type)
@@ -134,10 +134,10 @@ inf_wire_reopen (GBytes *bytes, const GVariantType *type)
 
 /**
  * inf_wire_peek_kind:
- * @data: (array length=size_bytes): an envelope, from anyone
- * @ret_kind: (out): its kind, not yet verified in any way; left alone on failure
+ * @data: (array length=size_bytes): untrusted
+ * @ret_kind: (out): the unverified message type; unchanged on failure
  *
- * Returns: whether @data starts like an envelope that this release can open
+ * Returns: whether @data starts with an envelope header that this release supports
  */
 gboolean
 inf_wire_peek_kind (const guint8 *data, gsize size_bytes, guint8 *ret_kind)
@@ -165,9 +165,9 @@ inf_wire_bytes_from_variant (GVariant *value)
 
 /**
  * inf_wire_variant_from_bytes:
- * @bytes: (nullable): NULL stands for no bytes
+ * @bytes: (nullable): %NULL gives an empty array
  *
- * Returns: (transfer floating): an "ay" of @bytes
+ * Returns: (transfer floating): an "ay" with the content of @bytes
  */
 GVariant *
 inf_wire_variant_from_bytes (GBytes *bytes)
@@ -180,9 +180,9 @@ inf_wire_variant_from_bytes (GBytes *bytes)
 
 /**
  * inf_wire_variant_from_data:
- * @data: (array length=size_bytes) (nullable): the content
+ * @data: (array length=size_bytes) (nullable)
  *
- * Returns: (transfer floating): an "ay" of @data
+ * Returns: (transfer floating): an "ay" with a copy of @data
  */
 GVariant *
 inf_wire_variant_from_data (const void *data, gsize size_bytes)

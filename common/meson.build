@@ -31,7 +31,7 @@ common_dep = declare_dependency(
   include_directories: root_inc,
   dependencies: [gio_dep, crypto_dep, json_dep])
 
-# Apart, so that clients need no SQLite.
+# A separate library, so that clients do not link SQLite.
 db_lib = static_library('inf-db',
   'inf-db.c',
   'inf-db-sync.c',

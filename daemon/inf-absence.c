@@ -3,8 +3,7 @@
 #include "common/inf-error.h"
 #include "daemon/inf-sleep-watch.h"
 
-/* Nobody knows how long a machine will sleep. After this long it counts as dead like any other that
- * does not answer. */
+/* The length of a sleep is unknown in advance. After this long, peers treat the node as dead. */
 #define SLEEP_US (G_GINT64_CONSTANT (24) * 3600 * G_USEC_PER_SEC)
 #define MAX_ABSENCE_US (G_GINT64_CONSTANT (7) * 24 * 3600 * G_USEC_PER_SEC)
 #define CHECK_S 30
@@ -14,24 +13,24 @@ struct _InfAbsence
   InfAbsenceFunc func;
   gpointer data;
   InfSleepWatch *sleep_watch;
-  gint64 wished_unix_us; /* the owner's word; 0 for none */
-  gint64 told_unix_us;
+  gint64 requested_unix_us; /* set by the owner; 0 if unset */
+  gint64 announced_unix_us;
   guint timer;
 };
 
 static void
 report_absence (InfAbsence *absence, gint64 until_unix_us)
 {
-  if (until_unix_us == absence->told_unix_us)
+  if (until_unix_us == absence->announced_unix_us)
     return;
-  absence->told_unix_us = until_unix_us;
+  absence->announced_unix_us = until_unix_us;
   absence->func (until_unix_us, absence->data);
 }
 
 static gint64
-wish_that_holds (InfAbsence *absence)
+get_active_request (InfAbsence *absence)
 {
-  return absence->wished_unix_us > g_get_real_time () ? absence->wished_unix_us : 0;
+  return absence->requested_unix_us > g_get_real_time () ? absence->requested_unix_us : 0;
 }
 
 static void
@@ -40,32 +39,31 @@ on_sleep (gboolean sleeps, gpointer data)
   InfAbsence *absence = data;
 
   if (sleeps)
-    report_absence (absence, MAX (absence->wished_unix_us, g_get_real_time () + SLEEP_US));
+    report_absence (absence, MAX (absence->requested_unix_us, g_get_real_time () + SLEEP_US));
   else
-    report_absence (absence, wish_that_holds (absence));
+    report_absence (absence, get_active_request (absence));
 }
 
-/* By the calendar, which may be moved: so it is looked at now and then. */
+/* Polls instead of setting one long timer, because the wall clock can be changed. */
 static gboolean
 on_timer (gpointer data)
 {
   InfAbsence *absence = data;
 
-  if (wish_that_holds (absence) != 0)
+  if (get_active_request (absence) != 0)
     return G_SOURCE_CONTINUE;
   absence->timer = 0;
-  absence->wished_unix_us = 0;
+  absence->requested_unix_us = 0;
   report_absence (absence, 0);
   return G_SOURCE_REMOVE;
 }
 
 /**
  * inf_absence_new:
- * @system_bus: (nullable): where logind is; %NULL for the system's bus
- * @func: tells the grid; at once, since the machine may sleep after it
- * @data: for @func
+ * @system_bus: (nullable): the bus that logind is on; %NULL for the system bus
+ * @func: must notify the grid before it returns, because the machine may sleep right afterwards
  *
- * Returns: (transfer full): a node that is here
+ * Returns: (transfer full): a new tracker, initially not away
  */
 InfAbsence *
 inf_absence_new (GDBusConnection *system_bus, InfAbsenceFunc func, gpointer data)
@@ -91,18 +89,18 @@ inf_absence_free (InfAbsence *absence)
 /**
  * inf_absence_get_until_unix_us:
  *
- * Returns: what the grid was told last; 0: this node is here
+ * Returns: the time last announced to the grid; 0 if the node is not away
  */
 gint64
 inf_absence_get_until_unix_us (const InfAbsence *absence)
 {
-  return absence->told_unix_us;
+  return absence->announced_unix_us;
 }
 
 /**
  * inf_absence_set:
- * @until_unix_us: when the owner will have this node back, seven days from now at most, as long as
- * a record can hold; 0 for at once
+ * @until_unix_us: when the node will be back, at most 7 days from now (the longest lifetime of a
+ *   gossip record); 0 ends the absence
  * @error: #INF_ERROR_INVALID
  */
 gboolean
@@ -114,11 +112,11 @@ inf_absence_set (InfAbsence *absence, gint64 until_unix_us, GError **error)
       && (until_unix_us <= now_unix_us || until_unix_us > now_unix_us + MAX_ABSENCE_US))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "an absence ends in the future, within seven days; for longer, run "
-                           "“infinity daemon stop”");
+                           "the absence must end within the next 7 days; for a longer one, run "
+                           "'infinity daemon stop'");
       return FALSE;
     }
-  absence->wished_unix_us = until_unix_us;
+  absence->requested_unix_us = until_unix_us;
   g_clear_handle_id (&absence->timer, g_source_remove);
   if (until_unix_us != 0)
     absence->timer = g_timeout_add_seconds (CHECK_S, on_timer, absence);

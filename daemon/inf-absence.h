@@ -5,14 +5,14 @@
 /**
  * InfAbsence:
  *
- * Until when this node is away: because its owner said so, or because the machine is about to
- * sleep.
+ * Tracks the time until which this node is away, either because the owner said so or because the
+ * machine is about to sleep.
  */
 typedef struct _InfAbsence InfAbsence;
 
 /**
  * InfAbsenceFunc:
- * @until_unix_us: what the grid is to be told; 0: this node is here
+ * @until_unix_us: the time to announce to the grid; 0 if the node is not away
  */
 typedef void (*InfAbsenceFunc) (gint64 until_unix_us, gpointer data);
 

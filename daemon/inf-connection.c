@@ -1,57 +1,56 @@
 #include "daemon/inf-connection.h"
 
-/* Where a node stands with its grid, in the contract's words (Node1.State and its reason):
+/* Computes the connection state (Node1.State) and its reason:
  *
  *  unregistered ─▶ no-grid ──joined──▶ connecting ──▶ connected
  *  locked ─unlock─▶ offline ──Connect──▶─┘                │ Disconnect
- *                      ◀──────────── disconnecting ◀──────┘
- */
+ *                      ◀──────────── disconnecting ◀──────┘ */
 
 static void
-judge_up (const InfConnectionFacts *facts, const char **ret_state, const char **ret_reason)
+compute_running_state (const InfConnectionInputs *inputs, const char **ret_state,
+                       const char **ret_reason)
 {
   *ret_state = "connected";
-  if (facts->n_found > 0)
+  if (inputs->n_found > 0)
     *ret_reason = "";
-  else if (facts->is_alone)
+  else if (inputs->is_alone)
     *ret_reason = "alone";
-  else if (facts->was_found)
-    *ret_reason = "nobody-answers";
+  else if (inputs->was_found)
+    *ret_reason = "no-response";
   else
     {
       *ret_state = "connecting";
-      *ret_reason = !facts->has_network                             ? "no-network"
-                    : facts->up_for_us < INF_CONNECTION_PATIENCE_US ? "searching"
-                                                                    : "nobody-answers";
+      *ret_reason = !inputs->has_network                                   ? "no-network"
+                    : inputs->up_for_us < INF_CONNECTION_SEARCH_TIMEOUT_US ? "searching"
+                                                                           : "no-response";
     }
 }
 
 /**
- * inf_connection_judge:
- * @facts: how things are
+ * inf_connection_compute_state:
  * @ret_state: (out) (transfer none): Node1.State
  * @ret_reason: (out) (transfer none): the reason in Node1.StateDetail
  */
 void
-inf_connection_judge (const InfConnectionFacts *facts, const char **ret_state,
-                      const char **ret_reason)
+inf_connection_compute_state (const InfConnectionInputs *inputs, const char **ret_state,
+                              const char **ret_reason)
 {
   *ret_reason = "";
-  if (facts->is_up && facts->disconnecting != INF_DISCONNECTING_NOT)
+  if (inputs->is_up && inputs->disconnecting != INF_DISCONNECTING_NOT)
     {
       *ret_state = "disconnecting";
-      *ret_reason = facts->disconnecting == INF_DISCONNECTING_FINISHING ? "finishing" : "stopping";
+      *ret_reason = inputs->disconnecting == INF_DISCONNECTING_FINISHING ? "finishing" : "stopping";
     }
-  else if (facts->is_up)
-    judge_up (facts, ret_state, ret_reason);
-  else if (facts->identity != INF_IDENTITY_UNLOCKED)
-    *ret_state = inf_identity_state_to_text (facts->identity);
-  else if (!facts->is_member)
+  else if (inputs->is_up)
+    compute_running_state (inputs, ret_state, ret_reason);
+  else if (inputs->identity != INF_IDENTITY_UNLOCKED)
+    *ret_state = inf_identity_state_to_text (inputs->identity);
+  else if (!inputs->is_member)
     *ret_state = "no-grid";
   else
     {
       *ret_state = "offline";
-      *ret_reason = facts->has_failed ? "failed" : "owner";
+      *ret_reason = inputs->has_failed ? "failed" : "owner";
     }
 }
 
@@ -68,7 +67,7 @@ inf_connection_clear (InfConnection *connection)
 }
 
 void
-inf_connection_came_up (InfConnection *connection, gint64 now_us)
+inf_connection_started (InfConnection *connection, gint64 now_us)
 {
   connection->up_since_us = now_us;
   connection->was_found = FALSE;
@@ -84,20 +83,19 @@ inf_connection_failed (InfConnection *connection, const char *error)
 
 /**
  * inf_connection_update:
- * @facts: how things are; what the connection remembers is filled in: @has_failed, @up_for_us and
- *   @was_found
+ * @inputs: the current inputs; this function fills in `has_failed`, `up_for_us` and `was_found`
  * @now_us: the monotonic time
  */
 void
-inf_connection_update (InfConnection *connection, InfConnectionFacts *facts, gint64 now_us)
+inf_connection_update (InfConnection *connection, InfConnectionInputs *inputs, gint64 now_us)
 {
   const char *state, *reason;
 
-  connection->was_found = facts->is_up && (connection->was_found || facts->n_found > 0);
-  facts->was_found = connection->was_found;
-  facts->has_failed = connection->error != NULL;
-  facts->up_for_us = now_us - connection->up_since_us;
-  inf_connection_judge (facts, &state, &reason);
+  connection->was_found = inputs->is_up && (connection->was_found || inputs->n_found > 0);
+  inputs->was_found = connection->was_found;
+  inputs->has_failed = connection->error != NULL;
+  inputs->up_for_us = now_us - connection->up_since_us;
+  inf_connection_compute_state (inputs, &state, &reason);
   if (!g_str_equal (state, connection->state) || !g_str_equal (reason, connection->reason))
     connection->since_unix_us = g_get_real_time ();
   connection->state = state;

@@ -4,9 +4,9 @@
 
 /**
  * InfDisconnecting:
- * @INF_DISCONNECTING_NOT: it isn't
- * @INF_DISCONNECTING_FINISHING: what runs may end by itself
- * @INF_DISCONNECTING_STOPPING: what runs was told to end
+ * @INF_DISCONNECTING_NOT: the node is not disconnecting
+ * @INF_DISCONNECTING_FINISHING: running jobs are allowed to finish
+ * @INF_DISCONNECTING_STOPPING: running jobs are being stopped
  */
 typedef enum
 {
@@ -16,19 +16,17 @@ typedef enum
 } InfDisconnecting;
 
 /**
- * InfConnectionFacts:
- * @identity: whether this node can speak for itself
- * @is_member: whether it is a member of a grid
- * @is_up: whether its part of the grid runs
- * @is_alone: whether nobody else has ever joined that grid, as far as this node can know
- * @has_network: whether it has an address that others can reach
- * @has_failed: whether it could not be brought up, rather than not being wanted
- * @disconnecting: how far it is from going down
- * @n_found: other members in contact
- * @up_for_us: how long it has been up
- * @was_found: whether some other member was in contact since it is up
+ * InfConnectionInputs:
+ * @is_member: whether the node is a member of a grid
+ * @is_up: whether its session is running
+ * @is_alone: whether no other node has ever joined the grid, as far as this node knows
+ * @has_network: whether it has an address that peers can reach
+ * @has_failed: whether the session failed to start, as opposed to being turned off
+ * @n_found: the number of peers in contact
+ * @up_for_us: how long the session has been running
+ * @was_found: whether any peer has been in contact since the session started
  *
- * What the state of the connection follows from.
+ * The inputs from which the connection state is computed.
  */
 typedef struct
 {
@@ -42,18 +40,18 @@ typedef struct
   guint n_found;
   gint64 up_for_us;
   gboolean was_found;
-} InfConnectionFacts;
+} InfConnectionInputs;
 
 /**
  * InfConnection:
  * @state: Node1.State
  * @reason: the reason in Node1.StateDetail
- * @since_unix_us: since when it is like that
- * @error: (nullable): why the session is not up though it should be
- * @up_since_us: when it came up
- * @was_found: as in #InfConnectionFacts
+ * @since_unix_us: when @state or @reason last changed
+ * @error: (nullable): why the session failed to start
+ * @up_since_us: when the session started, in monotonic time
+ * @was_found: as in #InfConnectionInputs
  *
- * Where a node stands with its grid, as it is told.
+ * The connection state that is reported to clients.
  */
 typedef struct
 {
@@ -65,14 +63,14 @@ typedef struct
   gboolean was_found;
 } InfConnection;
 
-/* How long the others are looked for before it is said that nobody answers. */
-#define INF_CONNECTION_PATIENCE_US (20 * (gint64)G_USEC_PER_SEC)
+/* How long the node searches for peers before it reports "no-response". */
+#define INF_CONNECTION_SEARCH_TIMEOUT_US (20 * (gint64)G_USEC_PER_SEC)
 
 void inf_connection_init (InfConnection *connection);
 void inf_connection_clear (InfConnection *connection);
-void inf_connection_came_up (InfConnection *connection, gint64 now_us);
+void inf_connection_started (InfConnection *connection, gint64 now_us);
 void inf_connection_failed (InfConnection *connection, const char *error);
-void inf_connection_update (InfConnection *connection, InfConnectionFacts *facts, gint64 now_us);
+void inf_connection_update (InfConnection *connection, InfConnectionInputs *inputs, gint64 now_us);
 
-void inf_connection_judge (const InfConnectionFacts *facts, const char **ret_state,
-                           const char **ret_reason);
+void inf_connection_compute_state (const InfConnectionInputs *inputs, const char **ret_state,
+                                   const char **ret_reason);

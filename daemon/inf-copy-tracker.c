@@ -2,14 +2,14 @@
 
 #include "common/inf-error.h"
 
-#define LOOK_INTERVAL_MS 250
+#define PROGRESS_INTERVAL_MS 250
 
 typedef struct
 {
   InfCopy *copy;
-  gpointer client; /* only compared */
+  gpointer client; /* compared, never dereferenced */
   char *id;
-  guint64 told_bytes;
+  guint64 reported_bytes;
 } Entry;
 
 struct _InfCopyTracker
@@ -17,8 +17,8 @@ struct _InfCopyTracker
   GObject parent;
 
   GPtrArray *entries; /* of Entry */
-  guint look_id;
-  GPtrArray *stoppers; /* of GTask: who waits until there are none */
+  guint progress_timer;
+  GPtrArray *stop_tasks; /* of GTask: completed when no copy is left */
 };
 
 G_DEFINE_FINAL_TYPE (InfCopyTracker, inf_copy_tracker, G_TYPE_OBJECT)
@@ -46,9 +46,9 @@ inf_copy_tracker_finalize (GObject *object)
 {
   InfCopyTracker *self = INF_COPY_TRACKER (object);
 
-  g_clear_handle_id (&self->look_id, g_source_remove);
+  g_clear_handle_id (&self->progress_timer, g_source_remove);
   g_ptr_array_unref (self->entries);
-  g_ptr_array_unref (self->stoppers);
+  g_ptr_array_unref (self->stop_tasks);
   G_OBJECT_CLASS (inf_copy_tracker_parent_class)->finalize (object);
 }
 
@@ -65,17 +65,16 @@ static void
 inf_copy_tracker_init (InfCopyTracker *self)
 {
   self->entries = g_ptr_array_new_with_free_func (entry_free);
-  self->stoppers = g_ptr_array_new_with_free_func (g_object_unref);
+  self->stop_tasks = g_ptr_array_new_with_free_func (g_object_unref);
 }
 
-/* Returns: (transfer full): none yet */
 InfCopyTracker *
 inf_copy_tracker_new (void)
 {
   return g_object_new (INF_TYPE_COPY_TRACKER, NULL);
 }
 
-/* @id: "" is nobody's */
+/* An empty @id never matches. */
 static Entry *
 find (InfCopyTracker *self, gpointer client, const char *id)
 {
@@ -97,10 +96,10 @@ report_progress (gpointer user_data)
   for (guint i = 0; i < self->entries->len; i++)
     {
       Entry *entry = self->entries->pdata[i];
-      inf_copy_look (entry->copy, &done_bytes, &total_bytes);
-      if (!*entry->id || done_bytes == entry->told_bytes)
+      inf_copy_get_progress (entry->copy, &done_bytes, &total_bytes);
+      if (!*entry->id || done_bytes == entry->reported_bytes)
         continue;
-      entry->told_bytes = done_bytes;
+      entry->reported_bytes = done_bytes;
       g_signal_emit (self, signals[SIGNAL_PROGRESS], 0, entry->client, entry->id, done_bytes,
                      total_bytes);
     }
@@ -109,11 +108,11 @@ report_progress (gpointer user_data)
 
 /**
  * inf_copy_tracker_begin:
- * @client: who wants it
- * @id: what it is called by @client, "" when nobody is to be told of it
- * @error: #INF_ERROR_EXISTS when @client has one of that name under way
+ * @id: the client's name for the copy; "" if it wants no progress reports
+ * @error: #INF_ERROR_EXISTS if @client already has a copy with this id
  *
- * Returns: (transfer full) (nullable): for the thread that copies, until inf_copy_tracker_end()
+ * Returns: (transfer full) (nullable): the copy for the worker thread; release it with
+ *   inf_copy_tracker_end()
  */
 InfCopy *
 inf_copy_tracker_begin (InfCopyTracker *copies, gpointer client, const char *id, GError **error)
@@ -122,7 +121,7 @@ inf_copy_tracker_begin (InfCopyTracker *copies, gpointer client, const char *id,
 
   if (find (copies, client, id))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "a copy “%s” is under way", id);
+      g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "copy '%s' is already in progress", id);
       return NULL;
     }
   entry = g_new0 (Entry, 1);
@@ -130,22 +129,22 @@ inf_copy_tracker_begin (InfCopyTracker *copies, gpointer client, const char *id,
   entry->client = client;
   entry->id = g_strdup (id);
   g_ptr_array_add (copies->entries, entry);
-  if (!copies->look_id)
-    copies->look_id = g_timeout_add (LOOK_INTERVAL_MS, report_progress, copies);
+  if (!copies->progress_timer)
+    copies->progress_timer = g_timeout_add (PROGRESS_INTERVAL_MS, report_progress, copies);
   return inf_copy_ref (entry->copy);
 }
 
 static void
-tell_stoppers (InfCopyTracker *self)
+complete_stop_tasks (InfCopyTracker *self)
 {
-  g_autoptr (GPtrArray) stoppers = g_steal_pointer (&self->stoppers);
+  g_autoptr (GPtrArray) stop_tasks = g_steal_pointer (&self->stop_tasks);
 
-  self->stoppers = g_ptr_array_new_with_free_func (g_object_unref);
-  for (guint i = 0; i < stoppers->len; i++)
-    g_task_return_boolean (stoppers->pdata[i], TRUE);
+  self->stop_tasks = g_ptr_array_new_with_free_func (g_object_unref);
+  for (guint i = 0; i < stop_tasks->len; i++)
+    g_task_return_boolean (stop_tasks->pdata[i], TRUE);
 }
 
-/* @copy: (transfer full): which is done, failed or cancelled */
+/* @copy: (transfer full): a copy that has finished, failed or been cancelled */
 void
 inf_copy_tracker_end (InfCopyTracker *copies, InfCopy *copy)
 {
@@ -158,15 +157,13 @@ inf_copy_tracker_end (InfCopyTracker *copies, InfCopy *copy)
   inf_copy_unref (copy);
   if (copies->entries->len > 0)
     return;
-  g_clear_handle_id (&copies->look_id, g_source_remove);
-  tell_stoppers (copies);
+  g_clear_handle_id (&copies->progress_timer, g_source_remove);
+  complete_stop_tasks (copies);
 }
 
 /**
  * inf_copy_tracker_cancel:
- * @client: whose
- * @id: one of its copies
- * @error: #INF_ERROR_NOT_FOUND when there is none of that name, or none any more
+ * @error: #INF_ERROR_NOT_FOUND if @client has no copy with this id in progress
  */
 gboolean
 inf_copy_tracker_cancel (InfCopyTracker *copies, gpointer client, const char *id, GError **error)
@@ -176,14 +173,14 @@ inf_copy_tracker_cancel (InfCopyTracker *copies, gpointer client, const char *id
   if (entry)
     inf_copy_cancel (entry->copy);
   else
-    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no copy “%s” is under way", id);
+    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no copy '%s' is in progress", id);
   return entry != NULL;
 }
 
 /**
  * inf_copy_tracker_stop_async:
- * @callback: when all of them are cancelled, and what they had written is gone
- * @user_data: for @callback
+ *
+ * Cancels all copies. Calls @callback once their partial files have been removed.
  */
 void
 inf_copy_tracker_stop_async (InfCopyTracker *copies, GAsyncReadyCallback callback,
@@ -193,9 +190,9 @@ inf_copy_tracker_stop_async (InfCopyTracker *copies, GAsyncReadyCallback callbac
 
   for (guint i = 0; i < copies->entries->len; i++)
     inf_copy_cancel (((Entry *)copies->entries->pdata[i])->copy);
-  g_ptr_array_add (copies->stoppers, task);
+  g_ptr_array_add (copies->stop_tasks, task);
   if (copies->entries->len == 0)
-    tell_stoppers (copies);
+    complete_stop_tasks (copies);
 }
 
 gboolean

@@ -10,8 +10,8 @@ G_DECLARE_FINAL_TYPE (InfCopyTracker, inf_copy_tracker, INF, COPY_TRACKER, GObje
 /**
  * InfCopyTracker:
  *
- * What is being copied for clients, in threads. Each is known by its client and by what that client
- * calls it.
+ * Tracks the file copies that worker threads are making for clients. A copy is identified by its
+ * client and by an id that the client chose.
  *
  * Signals:
  * `progress` (gpointer client, const char *id, guint64 done_bytes, guint64 total_bytes)

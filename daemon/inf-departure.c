@@ -10,11 +10,11 @@ struct _InfDeparture
   InfDepartureFuncs funcs;
   gpointer user_data;
   guint timer;
-  gboolean is_told_to_stop; /* by the owner; else what runs may finish */
-  gboolean is_stopping;     /* the session: there is no way back */
-  gboolean is_ended;        /* nobody wants to hear of it any more */
-  gboolean locks;           /* the owner wants the identity locked after it */
-  GPtrArray *waiters;       /* of GTask */
+  gboolean stop_requested; /* otherwise running jobs may finish */
+  gboolean is_stopping;    /* the session is stopping; cannot be undone */
+  gboolean is_ended;       /* no more callbacks are wanted */
+  gboolean locks;          /* lock the identity afterwards */
+  GPtrArray *waiters;      /* of GTask */
 };
 
 static void
@@ -42,11 +42,11 @@ stop_session (InfDeparture *self)
   if (self->is_stopping)
     return;
   self->is_stopping = TRUE;
-  inf_session_stop_async (self->session, "was disconnected by its owner", INF_SESSION_PATIENCE_MS,
-                          on_stopped, g_rc_box_acquire (self));
+  inf_session_stop_async (self->session, "was disconnected by its owner",
+                          INF_SESSION_STOP_TIMEOUT_MS, on_stopped, g_rc_box_acquire (self));
 }
 
-/* Tells how far it is, and goes on as soon as nothing runs any more. */
+/* Reports progress, and stops the session as soon as it is idle. */
 static gboolean
 on_timer (gpointer user_data)
 {
@@ -60,11 +60,9 @@ on_timer (gpointer user_data)
 
 /**
  * inf_departure_new:
- * @session: a started session; takes no more jobs from now on
- * @funcs: who is told
- * @user_data: for @funcs
+ * @session: a started session; it accepts no more jobs from now on
  *
- * Returns: (transfer full): a departure that lets finish what runs
+ * Returns: (transfer full): a departure that lets running jobs finish
  */
 InfDeparture *
 inf_departure_new (InfSession *session, const InfDepartureFuncs *funcs, gpointer user_data)
@@ -82,8 +80,8 @@ inf_departure_new (InfSession *session, const InfDepartureFuncs *funcs, gpointer
 
 /**
  * inf_departure_end:
- * @departure: (nullable) (transfer full): a departure that is over or called off
- * @problem: (nullable): why who waits for it does so in vain; %NULL: the node has left
+ * @departure: (nullable) (transfer full): a departure that has completed or was cancelled
+ * @problem: (nullable): the error message for waiting callers; %NULL if the node has disconnected
  */
 void
 inf_departure_end (InfDeparture *departure, const char *problem)
@@ -105,18 +103,18 @@ inf_departure_end (InfDeparture *departure, const char *problem)
 /**
  * inf_departure_stop:
  *
- * Ends what runs, instead of waiting for it.
+ * Stops running jobs instead of waiting for them.
  */
 void
 inf_departure_stop (InfDeparture *departure)
 {
-  departure->is_told_to_stop = TRUE;
+  departure->stop_requested = TRUE;
   stop_session (departure);
 }
 
 /**
  * inf_departure_wait:
- * @task: (transfer full): answered with %TRUE when the node has left
+ * @task: (transfer full): returns %TRUE once the node has disconnected
  */
 void
 inf_departure_wait (InfDeparture *departure, GTask *task)
@@ -141,17 +139,18 @@ inf_departure_get_stage (const InfDeparture *departure)
 {
   if (!departure)
     return INF_DISCONNECTING_NOT;
-  return departure->is_told_to_stop ? INF_DISCONNECTING_STOPPING : INF_DISCONNECTING_FINISHING;
+  return departure->stop_requested ? INF_DISCONNECTING_STOPPING : INF_DISCONNECTING_FINISHING;
 }
 
 /**
- * inf_departure_can_be_called_off:
+ * inf_departure_can_cancel:
  *
- * Returns: whether the node can still stay; inf_departure_end() and the session's draining are the
- *   caller's
+ * To cancel, the caller must call inf_departure_end() and stop draining the session.
+ *
+ * Returns: whether the disconnect can still be cancelled
  */
 gboolean
-inf_departure_can_be_called_off (const InfDeparture *departure)
+inf_departure_can_cancel (const InfDeparture *departure)
 {
   return !departure->is_stopping;
 }

@@ -6,15 +6,15 @@
 /**
  * InfDeparture:
  *
- * A session on its way to its end, and who waits for that. Going down waits for what runs, or ends
- * it; clients that don't come back for what is theirs are waited for a while only.
+ * A disconnect in progress, and the callers that wait for it. It either lets running jobs finish or
+ * stops them. Submitters get a limited time to download their output files.
  */
 typedef struct _InfDeparture InfDeparture;
 
 /**
  * InfDepartureFuncs:
- * @progressed: less may be left than before
- * @is_over: the session has stopped; to be closed
+ * @progressed: called periodically, because the number of remaining jobs may have changed
+ * @is_over: called when the session has stopped and must be closed
  */
 typedef struct
 {
@@ -32,4 +32,4 @@ void inf_departure_set_locks (InfDeparture *departure, gboolean locks);
 
 gboolean inf_departure_get_locks (const InfDeparture *departure);
 InfDisconnecting inf_departure_get_stage (const InfDeparture *departure);
-gboolean inf_departure_can_be_called_off (const InfDeparture *departure);
+gboolean inf_departure_can_cancel (const InfDeparture *departure);

@@ -27,9 +27,9 @@ is_ledger_name (const char *name)
 
 /**
  * inf_identity_export_is_name:
- * @name: a file's name, from anyone
+ * @name: an untrusted file name
  *
- * Returns: whether a file of this name goes along with an identity
+ * Returns: whether a file with this name is exported with an identity
  */
 gboolean
 inf_identity_export_is_name (const char *name)
@@ -52,9 +52,8 @@ list_names (const char *state_dir)
 
 /**
  * inf_identity_export_has_account:
- * @state_dir: a node's state directory
  *
- * Returns: whether it is or was in a grid
+ * Returns: whether the node in @state_dir is, or ever was, a member of a grid
  */
 gboolean
 inf_identity_export_has_account (const char *state_dir)
@@ -64,7 +63,7 @@ inf_identity_export_has_account (const char *state_dir)
   return names->len > 0;
 }
 
-/* An open ledger's file is not all of it: what was written last is in its journal. */
+/* An open ledger is serialized instead of read, because its latest commits are still in the WAL. */
 static GBytes *
 read_file (const char *state_dir, const char *name, InfLedger *open_ledger, GError **error)
 {
@@ -77,11 +76,10 @@ read_file (const char *state_dir, const char *name, InfLedger *open_ledger, GErr
 
 /**
  * inf_identity_export_pack:
- * @state_dir: a node's state directory
- * @open_ledger: (nullable): the account that is in use
+ * @open_ledger: (nullable): the ledger that is currently open
  * @error: #INF_ERROR_FAILED, #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (nullable): of %INF_SEALED_IDENTITY_FILES_TYPE
+ * Returns: (transfer full) (nullable): a variant of type %INF_SEALED_IDENTITY_FILES_TYPE
  */
 GVariant *
 inf_identity_export_pack (const char *state_dir, InfLedger *open_ledger, GError **error)
@@ -103,7 +101,7 @@ inf_identity_export_pack (const char *state_dir, InfLedger *open_ledger, GError 
   if (total <= INF_SEALED_IDENTITY_MAX_BYTES / 4 * 3)
     return g_variant_ref_sink (g_variant_builder_end (&builder));
   g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-               "the identity's account takes %" G_GSIZE_FORMAT " MiB, more than can be exported",
+               "cannot export the identity: its ledger is too large (%" G_GSIZE_FORMAT " MiB)",
                total >> 20);
   return NULL;
 }
@@ -133,11 +131,10 @@ back_up (const char *state_dir, const char *name, GError **error)
 
 /**
  * inf_identity_export_unpack:
- * @files: of %INF_SEALED_IDENTITY_FILES_TYPE, from whoever knew the passphrase
- * @state_dir: a node's state directory
+ * @files: untrusted, of type %INF_SEALED_IDENTITY_FILES_TYPE
  * @error: #INF_ERROR_INVALID, #INF_ERROR_FAILED
  *
- * Returns: whether all of them lie there
+ * Writes @files to @state_dir, after backing up existing files with the same names.
  */
 gboolean
 inf_identity_export_unpack (GVariant *files, const char *state_dir, GError **error)
@@ -154,7 +151,7 @@ inf_identity_export_unpack (GVariant *files, const char *state_dir, GError **err
       if (!inf_identity_export_is_name (name))
         {
           g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "“%s” does not belong into an exported identity", name);
+                       "unexpected file '%s' in the exported identity", name);
           return FALSE;
         }
       if (!back_up (state_dir, name, error)

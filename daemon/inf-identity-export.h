@@ -4,8 +4,8 @@
 
 #include <glib.h>
 
-/* What goes along with an identity that is exported: its membership, its open invites and its
- * accounts, as names and contents of files of the state directory. */
+/* Packs and unpacks the state files that are exported with an identity: the membership, the open
+ * invites and the ledgers. */
 
 GVariant *inf_identity_export_pack (const char *state_dir, InfLedger *open_ledger, GError **error);
 gboolean inf_identity_export_unpack (GVariant *files, const char *state_dir, GError **error);

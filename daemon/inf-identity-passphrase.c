@@ -4,20 +4,20 @@
 #include "daemon/inf-identity-export.h"
 #include "discovery/identity/inf-name.h"
 
-/* Work with a passphrase: opens what is sealed, then seals what was opened or is given. It takes a
- * second of Argon2id, in a thread, and there is one at a time. */
+/* A passphrase operation: optionally decrypts an identity, then optionally encrypts it again.
+ * Argon2id takes about a second, so this runs in a thread, one operation at a time. */
 typedef struct _Work Work;
 
 struct _Work
 {
-  InfSealedIdentity *sealed; /* opened with the old passphrase; NULL when nothing is */
+  InfSealedIdentity *sealed; /* to decrypt with old_passphrase; may be NULL */
   char *old_passphrase;
-  InfKeypair *keypair;  /* what was opened, or is given */
+  InfKeypair *keypair;  /* decrypted, or supplied by the caller */
   GVariant *files;      /* likewise */
-  char *new_passphrase; /* NULL when nothing is to be sealed */
+  char *new_passphrase; /* NULL to skip encryption */
   char *name;
   InfSealedIdentity *made;
-  gboolean is_guess; /* of this node's own passphrase */
+  gboolean is_guess; /* counts toward the lockout */
   void (*done) (InfIdentity *self, GTask *task, Work *work);
 };
 
@@ -78,7 +78,7 @@ on_worked (GObject *source, GAsyncResult *result, gpointer user_data)
   gboolean worked = g_task_propagate_boolean (G_TASK (result), &error);
 
   self->is_busy = FALSE;
-  /* Want of memory is no wrong passphrase. */
+  /* Only DENIED means a wrong passphrase. Other errors, such as out of memory, do not count. */
   if (work->is_guess && (worked || !g_error_matches (error, INF_ERROR, INF_ERROR_DENIED)))
     note_right_passphrase (self);
   inf_identity_emit_changed (self);
@@ -88,7 +88,8 @@ on_worked (GObject *source, GAsyncResult *result, gpointer user_data)
     g_task_return_error (task, error);
 }
 
-/* A guess is counted before it is looked at, so that killing infinityd doesn't undo it. */
+/* Counts the attempt as failed before checking it, so that killing infinityd cannot reset the
+ * count. */
 static gboolean
 begin_guess (InfIdentity *self, GError **error)
 {
@@ -100,7 +101,7 @@ begin_guess (InfIdentity *self, GError **error)
   return inf_lockout_save (&self->lockout, self->state_dir, error);
 }
 
-/* Takes WORK; TASK is answered by the work's `done`, or with what went wrong. */
+/* Takes ownership of @work. On success, work->done completes @task. */
 static void
 start_work (InfIdentity *self, GTask *task, Work *work)
 {
@@ -108,7 +109,7 @@ start_work (InfIdentity *self, GTask *task, Work *work)
 
   if (self->is_busy)
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED,
-                         "another passphrase is being looked at; try again in a moment");
+                         "another passphrase is being checked; try again in a moment");
   else if (work->new_passphrase && !inf_passphrase_check (work->new_passphrase, &error))
     ;
   else if (!work->is_guess || begin_guess (self, &error))
@@ -132,7 +133,7 @@ return_outcome (GTask *task, gboolean is_done, GError *error)
     g_task_return_error (task, error);
 }
 
-/* Takes FILE. */
+/* Takes ownership of @file. */
 static void
 adopt_and_open (InfIdentity *self, GTask *task, Work *work, InfIdentityFile *file)
 {
@@ -152,11 +153,9 @@ registered (InfIdentity *self, GTask *task, Work *work)
 
 /**
  * inf_identity_register_async:
- * @identity: of a node that has none
- * @name: what its owner calls it
- * @passphrase: what to seal it with, "" for nothing
- * @callback: when it is on disk and open
- * @user_data: for @callback
+ * @passphrase: encrypts the new identity; "" for no encryption
+ *
+ * Creates an identity. Calls @callback once it is saved and unlocked.
  */
 void
 inf_identity_register_async (InfIdentity *identity, const char *name, const char *passphrase,
@@ -167,10 +166,10 @@ inf_identity_register_async (InfIdentity *identity, const char *name, const char
   GError *error = NULL;
 
   if (identity->file)
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_EXISTS, "this node has an identity already");
+    g_set_error_literal (&error, INF_ERROR, INF_ERROR_EXISTS, "this node already has an identity");
   else if (!inf_name_is_valid (name))
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID,
-                         "a name has 1 to 63 bytes and begins with a letter or a digit");
+                         "the name must be 1 to 63 bytes long and start with a letter or a digit");
   if (error)
     {
       g_task_return_error (task, error);
@@ -212,7 +211,7 @@ unlocked (InfIdentity *self, GTask *task, Work *work)
   open_with (self, task, work->keypair);
 }
 
-/* What opens this node's own file */
+/* Creates an operation that decrypts this node's own identity file. */
 static Work *
 new_guess (InfIdentity *self, const char *passphrase)
 {
@@ -226,11 +225,7 @@ new_guess (InfIdentity *self, const char *passphrase)
 
 /**
  * inf_identity_unlock_async:
- * @identity: one that is locked, or moved away
- * @passphrase: perhaps its passphrase
- * @reclaims: whether to take it back if it was moved away
- * @callback: when it is open
- * @user_data: for @callback
+ * @reclaims: whether to take the identity back if it was moved to another machine
  */
 void
 inf_identity_unlock_async (InfIdentity *identity, const char *passphrase, gboolean reclaims,
@@ -240,7 +235,7 @@ inf_identity_unlock_async (InfIdentity *identity, const char *passphrase, gboole
   GError *error = NULL;
 
   if (identity->keypair)
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_EXISTS, "the identity is unlocked already");
+    g_set_error_literal (&error, INF_ERROR, INF_ERROR_EXISTS, "the identity is already unlocked");
   else if (!identity->file || (identity->is_moved && !reclaims))
     inf_identity_require_unlocked (identity, &error);
   if (error)
@@ -258,7 +253,8 @@ inf_identity_unlock_async (InfIdentity *identity, const char *passphrase, gboole
   start_work (identity, task, work);
 }
 
-/* Work that begins with the key of an open identity, once more with its passphrase if it has one */
+/* Creates an operation on an unlocked identity. If it has a passphrase, the caller must supply
+ * that again. */
 static Work *
 new_proof (InfIdentity *self, const char *passphrase)
 {
@@ -279,7 +275,7 @@ static void
 changed (InfIdentity *self, GTask *task, Work *work)
 {
   GError *error = NULL;
-  gboolean is_done = inf_identity_require_unlocked (self, &error); /* it may be locked meanwhile */
+  gboolean is_done = inf_identity_require_unlocked (self, &error); /* may have been locked since */
 
   if (is_done)
     {
@@ -293,11 +289,9 @@ changed (InfIdentity *self, GTask *task, Work *work)
 
 /**
  * inf_identity_change_passphrase_async:
- * @identity: an unlocked one
- * @old_passphrase: its passphrase; "" where it has none
- * @new_passphrase: the new one; "" for none
- * @callback: when it is sealed with the new one
- * @user_data: for @callback
+ * @identity: an unlocked identity
+ * @old_passphrase: "" if it has none
+ * @new_passphrase: "" to remove the passphrase
  */
 void
 inf_identity_change_passphrase_async (InfIdentity *identity, const char *old_passphrase,
@@ -318,7 +312,7 @@ inf_identity_change_passphrase_async (InfIdentity *identity, const char *old_pas
   start_work (identity, task, work);
 }
 
-/* The files that came along with it, then the identity itself */
+/* Saves the accompanying state files first, and the identity last. */
 static void
 imported (InfIdentity *self, GTask *task, Work *work)
 {
@@ -334,7 +328,8 @@ imported (InfIdentity *self, GTask *task, Work *work)
   adopt_and_open (self, task, work, inf_identity_file_new_sealed (work->made));
 }
 
-/* What is sealed along with the key has no place in the file of the running node. */
+/* Encrypts the imported key again without the accompanying files, which do not belong in the
+ * node's identity file. */
 static void
 opened_import (InfIdentity *self, GTask *task, Work *opened)
 {
@@ -358,11 +353,10 @@ can_be_replaced (InfIdentity *self)
 
 /**
  * inf_identity_import_async:
- * @identity: of a node that never was in a grid
- * @data: what inf_identity_export_async() gave, from anyone
- * @passphrase: perhaps what it was sealed with
- * @callback: when this node is that identity, and open
- * @user_data: for @callback
+ * @identity: the identity of a node that has never been in a grid
+ * @data: untrusted output of inf_identity_export_async()
+ *
+ * Replaces @identity with the exported one, and unlocks it.
  */
 void
 inf_identity_import_async (InfIdentity *identity, GBytes *data, const char *passphrase,
@@ -374,12 +368,11 @@ inf_identity_import_async (InfIdentity *identity, GBytes *data, const char *pass
 
   if (file && !file->sealed)
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID,
-                         "that is a node's own identity file; make one for moving with “infinity "
-                         "identity export”");
+                         "this is an unencrypted identity file, not an export; create one with "
+                         "'infinity identity export'");
   else if (file && !can_be_replaced (identity))
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_EXISTS,
-                         "this node is somebody already; another one's place is another "
-                         "INFINITY_HOME");
+                         "an identity already exists; set INFINITY_HOME to create a second one");
   if (error)
     {
       g_task_return_error (task, error);
@@ -395,8 +388,8 @@ inf_identity_import_async (InfIdentity *identity, GBytes *data, const char *pass
 
 /**
  * inf_identity_finish:
- * @error: #INF_ERROR_DENIED for a wrong passphrase, #INF_ERROR_REFUSED while another is looked at,
- *   or what else is wrong
+ * @error: #INF_ERROR_DENIED for a wrong passphrase; #INF_ERROR_REFUSED while another one is being
+ *   checked or during a lockout; or the operation's own error
  */
 gboolean
 inf_identity_finish (InfIdentity *identity, GAsyncResult *result, GError **error)
@@ -414,11 +407,9 @@ exported (InfIdentity *self, GTask *task, Work *work)
 
 /**
  * inf_identity_export_async:
- * @identity: an unlocked one
- * @files: what goes along, from inf_identity_export_pack()
- * @passphrase: its passphrase; where it has none, the one for the file
- * @callback: when the file is made
- * @user_data: for @callback
+ * @identity: an unlocked identity
+ * @files: the result of inf_identity_export_pack()
+ * @passphrase: the identity's passphrase or, if it has none, a passphrase for the exported file
  */
 void
 inf_identity_export_async (InfIdentity *identity, GVariant *files, const char *passphrase,

@@ -10,10 +10,10 @@ struct _InfIdentity
 
   char *state_dir;
   InfIdentityFile *file; /* NULL while unregistered */
-  InfKeypair *keypair;   /* NULL while it is locked, or there is none */
+  InfKeypair *keypair;   /* NULL unless unlocked */
   InfLockout lockout;
   gboolean is_moved;
-  gboolean is_busy; /* a passphrase is being worked on */
+  gboolean is_busy; /* a passphrase operation is running */
 };
 
 gboolean inf_identity_adopt (InfIdentity *identity, InfIdentityFile *file, InfKeypair *keypair,

@@ -7,18 +7,17 @@
 #include <errno.h>
 #include <glib/gstdio.h>
 
-/* Who a node is:
+/* The states of an identity:
  *
  *                                                              unlock
  *  UNREGISTERED ──register, import, or the first grid──▶ UNLOCKED ◀──────▶ LOCKED
  *                                                           ▲      lock, restart
  *                                            export to move │ reclaim
  *                                                           ▼
- *                                                         MOVED
- */
+ *                                                         MOVED */
 
 #define FILE_NAME "identity"
-/* Of a node whose identity is another machine's now */
+/* This file exists while the identity is moved to another machine. */
 #define MOVED_NAME "identity.moved"
 
 G_DEFINE_FINAL_TYPE (InfIdentity, inf_identity, G_TYPE_OBJECT)
@@ -80,11 +79,11 @@ path_of (InfIdentity *self, const char *name)
 
 /**
  * inf_identity_load:
- * @state_dir: a node's state directory
- * @error: what can't be read
  *
- * Returns: (transfer full) (nullable): who that node is, perhaps nobody yet; open where no
- *   passphrase seals it
+ * Loads the identity from @state_dir. It is unregistered if there is no file, and unlocked if it
+ * has no passphrase.
+ *
+ * Returns: (transfer full) (nullable): the identity
  */
 InfIdentity *
 inf_identity_load (const char *state_dir, GError **error)
@@ -100,7 +99,7 @@ inf_identity_load (const char *state_dir, GError **error)
   self->file = inf_identity_file_load (path, &local_error);
   if (inf_error_is_malformed (local_error))
     {
-      if (!inf_damaged_file_move_aside (path, local_error->message, error))
+      if (!inf_damaged_file_quarantine (path, local_error->message, error))
         return NULL;
     }
   else if (!self->file && !inf_error_is_not_found (local_error))
@@ -141,7 +140,7 @@ inf_identity_is_sealed (InfIdentity *identity)
 /**
  * inf_identity_get_name:
  *
- * Returns: (transfer none): what its owner called it at its registration; "" otherwise
+ * Returns: (transfer none): the name given at registration, or ""
  */
 const char *
 inf_identity_get_name (InfIdentity *identity)
@@ -152,7 +151,7 @@ inf_identity_get_name (InfIdentity *identity)
 /**
  * inf_identity_dup_peer_id_text:
  *
- * Returns: (transfer full): its peer id, also while it is locked; "" while there is none
+ * Returns: (transfer full): the peer id, even while locked; "" if unregistered
  */
 char *
 inf_identity_dup_peer_id_text (InfIdentity *identity)
@@ -168,7 +167,7 @@ inf_identity_dup_peer_id_text (InfIdentity *identity)
 /**
  * inf_identity_get_keypair:
  *
- * Returns: (transfer none) (nullable): %NULL unless it is unlocked
+ * Returns: (transfer none) (nullable): the key pair, or %NULL unless the identity is unlocked
  */
 InfKeypair *
 inf_identity_get_keypair (InfIdentity *identity)
@@ -198,7 +197,8 @@ inf_identity_open (InfIdentity *self, InfKeypair *keypair)
   inf_identity_emit_changed (self);
 }
 
-/* Takes FILE. The disk first: what is not there this node is not. */
+/* Takes ownership of @file. Saves it first, so that the node never uses an identity that is not
+ * on disk. */
 gboolean
 inf_identity_adopt (InfIdentity *self, InfIdentityFile *file, InfKeypair *keypair, GError **error)
 {
@@ -233,7 +233,7 @@ inf_identity_ensure (InfIdentity *identity, GError **error)
       g_set_error (
           error, INF_ERROR, INF_ERROR_NOT_FOUND,
           "this node's identity is damaged or missing; restore %s/" FILE_NAME
-          " from a backup, or run “infinity identity import” or “infinity identity create”",
+          " from a backup, or run 'infinity identity import' or 'infinity identity create'",
           identity->state_dir);
       return FALSE;
     }
@@ -243,7 +243,7 @@ inf_identity_ensure (InfIdentity *identity, GError **error)
 
 /**
  * inf_identity_require_unlocked:
- * @error: #INF_ERROR_NOT_FOUND where there is none, else #INF_ERROR_DENIED: with the way out
+ * @error: #INF_ERROR_NOT_FOUND if there is no identity; #INF_ERROR_DENIED if it is locked or moved
  */
 gboolean
 inf_identity_require_unlocked (InfIdentity *identity, GError **error)
@@ -252,21 +252,21 @@ inf_identity_require_unlocked (InfIdentity *identity, GError **error)
     return TRUE;
   if (!identity->file)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                         "this node has no identity yet; run “infinity identity create”");
+                         "this node has no identity yet; run 'infinity identity create'");
   else if (identity->is_moved)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                         "this identity was moved to another machine; “infinity identity unlock "
-                         "--reclaim” takes it back");
+                         "this identity was moved to another machine; to use it here again, run "
+                         "'infinity identity unlock --reclaim'");
   else
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                         "the identity is locked; run “infinity identity unlock”");
+                         "the identity is locked; run 'infinity identity unlock'");
   return FALSE;
 }
 
 /**
  * inf_identity_lock:
  *
- * Forgets its key. Nothing that was done with it goes on; whoever did that has ended it before.
+ * Removes the key from memory. The caller must first stop everything that uses it.
  */
 void
 inf_identity_lock (InfIdentity *identity)
@@ -276,14 +276,13 @@ inf_identity_lock (InfIdentity *identity)
 }
 
 /**
- * inf_identity_move_away:
- * @identity: an identity that another machine has from now on
+ * inf_identity_mark_moved:
  * @error: #INF_ERROR_FAILED
  *
- * Locks it, until it is reclaimed.
+ * Marks the identity as moved to another machine, and locks it until it is reclaimed.
  */
 gboolean
-inf_identity_move_away (InfIdentity *identity, GError **error)
+inf_identity_mark_moved (InfIdentity *identity, GError **error)
 {
   g_autofree char *moved = path_of (identity, MOVED_NAME);
   g_autoptr (GError) local_error = NULL;
@@ -300,7 +299,7 @@ inf_identity_move_away (InfIdentity *identity, GError **error)
   return TRUE;
 }
 
-/* Takes back what was moved away. */
+/* Clears the "moved" mark. */
 gboolean
 inf_identity_reclaim (InfIdentity *self, GError **error)
 {

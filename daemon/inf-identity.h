@@ -7,7 +7,7 @@
 /**
  * InfIdentityState:
  *
- * Whether this node can speak for itself; what Identity1.State tells.
+ * The values of Identity1.State. Only an unlocked identity can sign.
  */
 typedef enum
 {
@@ -23,11 +23,11 @@ G_DECLARE_FINAL_TYPE (InfIdentity, inf_identity, INF, IDENTITY, GObject)
 /**
  * InfIdentity:
  *
- * Who this node is: its key, and the passphrase that may seal it.
+ * This node's key pair, optionally encrypted ("sealed") with a passphrase.
  *
  * Signals:
- * `changed`: who it is, whether it is open, or how many passphrases were wrong
- * `opened`: somebody gave it to this node or unlocked it, so that it can take part in its grid
+ * `changed`: the identity, its state or the count of wrong passphrases has changed
+ * `opened`: the identity was created, imported or unlocked, so the node can connect
  */
 
 InfIdentity *inf_identity_load (const char *state_dir, GError **error);
@@ -44,9 +44,9 @@ gint64 inf_identity_get_retry_unix_us (InfIdentity *identity);
 gboolean inf_identity_ensure (InfIdentity *identity, GError **error);
 gboolean inf_identity_require_unlocked (InfIdentity *identity, GError **error);
 void inf_identity_lock (InfIdentity *identity);
-gboolean inf_identity_move_away (InfIdentity *identity, GError **error);
+gboolean inf_identity_mark_moved (InfIdentity *identity, GError **error);
 
-/* What takes a passphrase: inf-identity-passphrase.c */
+/* Operations that take a passphrase: inf-identity-passphrase.c */
 void inf_identity_register_async (InfIdentity *identity, const char *name, const char *passphrase,
                                   GAsyncReadyCallback callback, gpointer user_data);
 void inf_identity_unlock_async (InfIdentity *identity, const char *passphrase, gboolean reclaims,

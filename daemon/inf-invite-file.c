@@ -5,19 +5,19 @@
 
 #include <glib/gstdio.h>
 
-/* The file is there until the node is a member, or the invite can't make it one any more: a machine
- * may start before its network, or before the founder's. */
+/* The file is kept, and the join retried, until it succeeds or fails permanently. A machine may
+ * boot before its network is up or before the founder's node. */
 
 #define FILE_NAME "invite"
-#define AGAIN_S 5
+#define RETRY_S 5
 
 struct _InfInviteFile
 {
   gatomicrefcount ref_count;
-  InfNode *node; /* NULL once nobody wants it any more */
+  InfNode *node; /* NULL after inf_invite_file_free() */
   char *path;
-  char *name_path; /* may hold the name to join by */
-  char *problem;   /* as last logged: it may last for days */
+  char *name_path; /* optional file with the node name */
+  char *problem;   /* the last error logged, to avoid repeats */
   guint timer;
 };
 
@@ -34,8 +34,8 @@ unref (InfInviteFile *file)
   g_free (file);
 }
 
-/* A founder that is busy with too many newcomers denies the next as it denies a forger, so that
- * is tried again until the invite expires. */
+/* An overloaded founder returns DENIED, as it does for a forged invite, so that error is retried
+ * until the invite expires. */
 static gboolean
 may_work_later (const GError *error)
 {
@@ -53,10 +53,10 @@ on_joined (GObject *source, GAsyncResult *result, gpointer user_data)
   gboolean is_member = inf_node_join_finish (INF_NODE (source), result, &error);
 
   if (is_member)
-    g_message ("joined by the invite in %s", file->path);
+    g_message ("joined the grid with the invite in '%s'", file->path);
   else if (g_strcmp0 (file->problem, error->message) != 0)
     {
-      g_message ("the invite in %s: %s", file->path, error->message);
+      g_message ("cannot join with the invite in '%s': %s", file->path, error->message);
       g_free (file->problem);
       file->problem = g_strdup (error->message);
     }
@@ -66,7 +66,7 @@ on_joined (GObject *source, GAsyncResult *result, gpointer user_data)
       g_unlink (file->name_path);
     }
   else if (file->node)
-    file->timer = g_timeout_add_seconds (AGAIN_S, try_join, file);
+    file->timer = g_timeout_add_seconds (RETRY_S, try_join, file);
   unref (file);
 }
 
@@ -82,7 +82,7 @@ try_join (gpointer user_data)
   if (g_file_get_contents (file->name_path, &name, NULL, NULL)
       && !inf_name_is_valid (g_strstrip (name)))
     {
-      g_message ("%s holds no valid name; joining by the host name", file->name_path);
+      g_message ("invalid node name in '%s'; using the host name", file->name_path);
       g_clear_pointer (&name, g_free);
     }
   g_atomic_ref_count_inc (&file->ref_count);
@@ -92,9 +92,11 @@ try_join (gpointer user_data)
 
 /**
  * inf_invite_file_new:
- * @node: a node that has started; outlives the file
+ * @node: a started node; must outlive the returned object
  *
- * Returns: (transfer full): joins by the file, if there is one, as often as it takes
+ * Starts joining if the invite file exists.
+ *
+ * Returns: (transfer full): a new #InfInviteFile
  */
 InfInviteFile *
 inf_invite_file_new (InfNode *node)

@@ -5,8 +5,8 @@
 /**
  * InfInviteFile:
  *
- * An invite that whoever has set this machine up left in the node's state directory, as `invite`:
- * the node joins by it, with nobody there.
+ * Joins a grid unattended, with the token that an administrator left in the file `invite` in the
+ * state directory.
  */
 typedef struct _InfInviteFile InfInviteFile;
 

@@ -6,7 +6,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-/* Returns: the number that is word @index of the file; 0 for "max", -1 or no such file */
+/* Returns field @index of the file as a number, or 0 if it is "max", -1 or missing. */
 static guint64
 read_limit (const char *dir, const char *name, guint index)
 {
@@ -25,10 +25,10 @@ read_limit (const char *dir, const char *name, guint index)
 
 /**
  * inf_machine_confine:
- * @cgroup_dir: where control groups of either version are mounted
+ * @cgroup_dir: the mount point of cgroup v1 or v2
  *
- * Lowers cores and memory to the limits of the topmost group there. In a container that is the
- * container's own; elsewhere it has no limits.
+ * Lowers the cores and memory to the limits of the root cgroup. In a container those are the
+ * container's limits; elsewhere there are none.
  */
 void
 inf_machine_confine (InfMachine *machine, const char *cgroup_dir)
@@ -77,7 +77,7 @@ inf_machine_clear (InfMachine *machine)
 /**
  * inf_machine_load_milli:
  *
- * Returns: the load average of the last minute, times 1000; 0 where it can't be read
+ * Returns: the 1-minute load average times 1000, or 0 if it cannot be read
  */
 guint
 inf_machine_load_milli (void)
@@ -89,9 +89,9 @@ inf_machine_load_milli (void)
 
 /**
  * inf_machine_list_offers:
- * @names: names of programs, separated by commas
+ * @names: comma-separated program names
  *
- * Returns: (transfer full): those of them that are installed where a job's sandbox finds them
+ * Returns: (transfer full): those that are installed in the sandbox's search path
  */
 char **
 inf_machine_list_offers (const char *names)

@@ -4,12 +4,12 @@
 
 /**
  * InfMachine:
- * @cores: processors this process may run on
- * @memory_bytes: physical memory, or a container's share of it
- * @arch: "x86_64" for example
+ * @cores: the processors that this process may run on
+ * @memory_bytes: physical memory, or the container's limit
+ * @arch: for example "x86_64"
  * @os: the distribution's name and version
  *
- * What this machine is; it does not change while the node runs.
+ * Properties of this machine that do not change while the node runs.
  */
 typedef struct
 {

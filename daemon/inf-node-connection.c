@@ -2,8 +2,8 @@
 
 #include "common/inf-error.h"
 
-/* Connects the node to its grid or disconnects it, and reports the state. The states are drawn in
- * inf-connection.c. */
+/* Connects the node to its grid, disconnects it, and reports the state. See inf-connection.c for
+ * the state diagram. */
 
 #define STATE_INTERVAL_MS 1000
 #define STATE_DELAY_MS 100
@@ -37,7 +37,7 @@ is_reachable (InfNode *self)
   return FALSE;
 }
 
-/* Time alone changes a state only while others are looked for. */
+/* The timer repeats only while connecting, the one state whose reason depends on elapsed time. */
 static gboolean
 on_state_timer (gpointer user_data)
 {
@@ -55,18 +55,19 @@ update_later (InfNode *self, guint wait_ms)
     self->state_timer = g_timeout_add (wait_ms, on_state_timer, self);
 }
 
-/* Many peers often come or go together. */
+/* Batches updates, because many peers often join or leave together. */
 void
 inf_node_update_state_soon (InfNode *self)
 {
   update_later (self, STATE_DELAY_MS);
 }
 
-/* Looks at everything and tells what changed. Called whenever something may have. */
+/* Recomputes the connection state and emits `state-changed`. Call it whenever an input may have
+ * changed. */
 void
 inf_node_update_state (InfNode *self)
 {
-  InfConnectionFacts facts = {
+  InfConnectionInputs inputs = {
     .identity = inf_identity_get_state (self->identity),
     .is_member = self->membership != NULL,
     .is_up = self->session != NULL,
@@ -75,9 +76,9 @@ inf_node_update_state (InfNode *self)
   };
   guint known;
 
-  facts.n_found = count_found (self, &known);
-  facts.has_network = !facts.is_up || facts.n_found > 0 || is_reachable (self);
-  inf_connection_update (&self->connection, &facts, g_get_monotonic_time ());
+  inputs.n_found = count_found (self, &known);
+  inputs.has_network = !inputs.is_up || inputs.n_found > 0 || is_reachable (self);
+  inf_connection_update (&self->connection, &inputs, g_get_monotonic_time ());
   if (g_str_equal (self->connection.state, "connecting"))
     update_later (self, STATE_INTERVAL_MS);
   inf_node_emit_state_changed (self);
@@ -92,7 +93,7 @@ inf_node_get_state (InfNode *node)
 /**
  * inf_node_describe_state:
  *
- * Returns: (transfer floating): Node1.StateDetail, as the contract has it
+ * Returns: (transfer floating): the value of Node1.StateDetail
  */
 GVariant *
 inf_node_describe_state (InfNode *node)
@@ -106,7 +107,7 @@ inf_node_describe_state (InfNode *node)
   g_variant_dict_insert (&dict, "reason", "s", connection->reason);
   g_variant_dict_insert (&dict, "message", "s", connection->error ? connection->error : "");
   g_variant_dict_insert (&dict, "removed", "b",
-                         node->session && inf_session_is_disowned (node->session));
+                         node->session && inf_session_is_removed (node->session));
   g_variant_dict_insert (&dict, "since-unix", "x", connection->since_unix_us);
   g_variant_dict_insert (&dict, "peers-found", "u", found);
   g_variant_dict_insert (&dict, "peers-known", "u", known);
@@ -119,9 +120,9 @@ inf_node_describe_state (InfNode *node)
 }
 
 void
-inf_node_came_up (InfNode *self)
+inf_node_session_started (InfNode *self)
 {
-  inf_connection_came_up (&self->connection, g_get_monotonic_time ());
+  inf_connection_started (&self->connection, g_get_monotonic_time ());
   inf_node_update_state (self);
 }
 
@@ -134,10 +135,10 @@ inf_node_clear_connection (InfNode *self)
 
 /**
  * inf_node_require_session:
- * @error: #INF_ERROR_NOT_FOUND in no grid, #INF_ERROR_DENIED when locked, #INF_ERROR_REFUSED when
- *   disconnected: with the way out
+ * @error: #INF_ERROR_NOT_FOUND if not in a grid, #INF_ERROR_DENIED if locked, #INF_ERROR_REFUSED if
+ *   disconnected or disconnecting
  *
- * Returns: whether it takes part in its grid
+ * Returns: whether the node is connected to its grid
  */
 gboolean
 inf_node_require_session (InfNode *node, GError **error)
@@ -145,18 +146,19 @@ inf_node_require_session (InfNode *node, GError **error)
   if (node->session && !node->departure)
     return TRUE;
   if (node->session)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
-                         "this node is disconnecting from its grid; “infinity connect” ends that");
+    g_set_error_literal (
+        error, INF_ERROR, INF_ERROR_REFUSED,
+        "this node is disconnecting from its grid; to stay connected, run 'infinity connect'");
   else if (node->membership)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
-                         "this node is disconnected from its grid; run “infinity connect”");
+                         "this node is disconnected from its grid; run 'infinity connect'");
   else if (inf_identity_get_state (node->identity) != INF_IDENTITY_UNREGISTERED
            && !inf_identity_require_unlocked (node->identity, error))
     ;
   else
     g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                         "this node is in no grid; run “infinity grid create NAME” or “infinity "
-                         "grid join TOKEN”");
+                         "this node is not in a grid; run 'infinity grid create NAME' or 'infinity "
+                         "grid join TOKEN'");
   return FALSE;
 }
 
@@ -170,15 +172,16 @@ want_connected (InfNode *self, gboolean connected, GError **error)
 }
 
 static gboolean
-stay_up (InfNode *self, GError **error)
+cancel_disconnect (InfNode *self, GError **error)
 {
-  if (!inf_departure_can_be_called_off (self->departure))
+  if (!inf_departure_can_cancel (self->departure))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
-                           "this node is stopping what runs; connect when it has disconnected");
+      g_set_error_literal (
+          error, INF_ERROR, INF_ERROR_REFUSED,
+          "this node is stopping its jobs; wait until it has disconnected, then connect again");
       return FALSE;
     }
-  inf_departure_end (g_steal_pointer (&self->departure), "the owner connected again");
+  inf_departure_end (g_steal_pointer (&self->departure), "the disconnect was cancelled");
   inf_session_set_draining (self->session, FALSE);
   inf_node_update_state (self);
   return TRUE;
@@ -187,9 +190,9 @@ stay_up (InfNode *self, GError **error)
 /**
  * inf_node_connect:
  * @node: an unlocked node that is a member of a grid
- * @error: why it can't take part
  *
- * Returns: whether it takes part in its grid from now on; finding the others goes on
+ * Starts the session, or cancels a disconnect in progress. The search for peers continues in the
+ * background.
  */
 gboolean
 inf_node_connect (InfNode *node, GError **error)
@@ -199,7 +202,7 @@ inf_node_connect (InfNode *node, GError **error)
   if (!want_connected (node, TRUE, error))
     return FALSE;
   if (node->session)
-    return !node->departure || stay_up (node, error);
+    return !node->departure || cancel_disconnect (node, error);
   g_autoptr (GError) local_error = NULL;
   if (inf_node_open_session (node, &local_error))
     return TRUE;
@@ -211,11 +214,10 @@ inf_node_connect (InfNode *node, GError **error)
 
 /**
  * inf_node_drain:
- * @node: a node that is about to start again
  *
- * It takes no more jobs of others.
+ * Stops accepting jobs, in preparation for a restart.
  *
- * Returns: whether nothing runs any more, neither here for others nor elsewhere for this node
+ * Returns: whether the node is idle, with no leases and no running jobs of its own
  */
 gboolean
 inf_node_drain (InfNode *node)
@@ -226,7 +228,7 @@ inf_node_drain (InfNode *node)
   return inf_session_is_idle (node->session);
 }
 
-/* Nothing that was done with the key goes on. */
+/* Drops the membership first, because it uses the key. */
 static void
 lock (InfNode *self)
 {
@@ -255,14 +257,14 @@ on_departed (gpointer user_data)
 }
 
 static gboolean
-check_how (InfNode *self, const char *how, GError **error)
+check_mode (InfNode *self, const char *mode, GError **error)
 {
-  if (g_str_equal (how, "finish") || g_str_equal (how, "stop"))
+  if (g_str_equal (mode, "finish") || g_str_equal (mode, "stop"))
     return TRUE;
-  if (*how)
+  if (*mode)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "“%s” is no way to disconnect; “finish” and “stop” are", how);
+                   "invalid disconnect mode '%s'; use 'finish' or 'stop'", mode);
       return FALSE;
     }
   guint leases = inf_session_count_leases (self->session);
@@ -270,14 +272,14 @@ check_how (InfNode *self, const char *how, GError **error)
   if (leases + jobs == 0)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
-               "%u jobs of others run here and %u of this node's are under way; finish them first "
-               "or stop them",
+               "jobs are still active (%u hosted here, %u submitted from here); let them finish or "
+               "stop them",
                leases, jobs);
   return FALSE;
 }
 
 static void
-go_down (InfNode *self, const char *how, gboolean locks, GAsyncReadyCallback callback,
+go_down (InfNode *self, const char *mode, gboolean locks, GAsyncReadyCallback callback,
          gpointer user_data)
 {
   static const InfDepartureFuncs funcs = { on_progressed, on_departed };
@@ -291,7 +293,7 @@ go_down (InfNode *self, const char *how, gboolean locks, GAsyncReadyCallback cal
       g_task_return_boolean (task, TRUE);
       return;
     }
-  if (!check_how (self, how, &error))
+  if (!check_mode (self, mode, &error))
     {
       g_task_return_error (task, error);
       return;
@@ -300,7 +302,7 @@ go_down (InfNode *self, const char *how, gboolean locks, GAsyncReadyCallback cal
     self->departure = inf_departure_new (self->session, &funcs, self);
   if (locks)
     inf_departure_set_locks (self->departure, TRUE);
-  if (g_str_equal (how, "finish"))
+  if (g_str_equal (mode, "finish"))
     g_task_return_boolean (task, TRUE);
   else
     {
@@ -310,22 +312,21 @@ go_down (InfNode *self, const char *how, gboolean locks, GAsyncReadyCallback cal
   inf_node_update_state (self);
 }
 
-/* HOW as in the contract; the callback comes when the node is down, but with "finish" at once. */
+/* Like inf_node_disconnect_async(), but does not change the `connected` setting. */
 void
-inf_node_go_down_async (InfNode *self, const char *how, GAsyncReadyCallback callback,
+inf_node_go_down_async (InfNode *self, const char *mode, GAsyncReadyCallback callback,
                         gpointer user_data)
 {
-  go_down (self, how, FALSE, callback, user_data);
+  go_down (self, mode, FALSE, callback, user_data);
 }
 
 /**
  * inf_node_disconnect_async:
- * @how: "" when nothing runs, "finish", "stop"
- * @callback: when it is out of contact; with "finish" at once
- * @user_data: for @callback
+ * @mode: "" to refuse if jobs are active, "finish" to wait for them, or "stop" to stop them
+ * @callback: called once the node has disconnected, or immediately for "finish"
  */
 void
-inf_node_disconnect_async (InfNode *node, const char *how, GAsyncReadyCallback callback,
+inf_node_disconnect_async (InfNode *node, const char *mode, GAsyncReadyCallback callback,
                            gpointer user_data)
 {
   GError *error = NULL;
@@ -334,24 +335,23 @@ inf_node_disconnect_async (InfNode *node, const char *how, GAsyncReadyCallback c
   if (may && !node->membership)
     may = inf_node_require_session (node, &error);
   if (may && node->session)
-    may = check_how (node, how, &error);
+    may = check_mode (node, mode, &error);
   if (!may || !want_connected (node, FALSE, &error))
     {
       g_task_report_error (node, callback, user_data, NULL, error);
       return;
     }
-  inf_node_go_down_async (node, how, callback, user_data);
+  inf_node_go_down_async (node, mode, callback, user_data);
 }
 
 /**
  * inf_node_lock_async:
- * @node: an unlocked node with a passphrase
- * @how: as for inf_node_disconnect_async()
- * @callback: when the key is forgotten; with "finish" at once
- * @user_data: for @callback
+ * @node: an unlocked node whose identity has a passphrase
+ * @mode: as for inf_node_disconnect_async()
+ * @callback: called once the identity is locked, or immediately for "finish"
  */
 void
-inf_node_lock_async (InfNode *node, const char *how, GAsyncReadyCallback callback,
+inf_node_lock_async (InfNode *node, const char *mode, GAsyncReadyCallback callback,
                      gpointer user_data)
 {
   GError *error = NULL;
@@ -364,11 +364,11 @@ inf_node_lock_async (InfNode *node, const char *how, GAsyncReadyCallback callbac
   if (!inf_identity_is_sealed (node->identity))
     {
       g_task_report_new_error (node, callback, user_data, NULL, INF_ERROR, INF_ERROR_REFUSED,
-                               "this identity has no passphrase to unlock it with; set one first: "
-                               "infinity identity passwd");
+                               "cannot lock an identity that has no passphrase; set one with "
+                               "'infinity identity passphrase'");
       return;
     }
-  go_down (node, how, TRUE, callback, user_data);
+  go_down (node, mode, TRUE, callback, user_data);
 }
 
 gboolean

@@ -3,8 +3,8 @@
 #include "daemon/inf-identity-export.h"
 #include "discovery/identity/inf-sealed-identity.h"
 
-/* Moves an identity to another machine. This node must leave its grid before another takes its
- * place. */
+/* Exports the identity. For a move, the node disconnects first, so that two nodes never use the
+ * same identity at once. */
 
 typedef struct
 {
@@ -30,8 +30,9 @@ on_exported (GObject *source, GAsyncResult *result, gpointer user_data)
   GError *error = NULL;
   g_autoptr (GBytes) data = inf_identity_export_finish (identity, result, &error);
 
-  /* Only once the file is made; whoever asked may still fail to keep it, but can reclaim. */
-  if (!data || (wanted->moves && !inf_identity_move_away (identity, &error)))
+  /* Mark the identity as moved only once the export exists. If the client then fails to save it,
+   * the identity can be reclaimed. */
+  if (!data || (wanted->moves && !inf_identity_mark_moved (identity, &error)))
     {
       g_task_return_error (task, error);
       return;
@@ -70,10 +71,8 @@ on_down (GObject *source, GAsyncResult *result, gpointer user_data)
 /**
  * inf_node_export_async:
  * @node: an unlocked node
- * @passphrase: its passphrase; where it has none, the one for the file
- * @moves: whether this node is to be nobody's from then on; it disconnects first
- * @callback: when the file is made
- * @user_data: for @callback
+ * @passphrase: the identity's passphrase or, if it has none, a passphrase for the exported file
+ * @moves: whether to disconnect and mark the identity as moved
  */
 void
 inf_node_export_async (InfNode *node, const char *passphrase, gboolean moves,
@@ -98,9 +97,9 @@ inf_node_export_async (InfNode *node, const char *passphrase, gboolean moves,
 
 /**
  * inf_node_export_finish:
- * @error: #INF_ERROR_DENIED for a wrong passphrase, #INF_ERROR_REFUSED while something runs
+ * @error: #INF_ERROR_DENIED for a wrong passphrase, #INF_ERROR_REFUSED while jobs are active
  *
- * Returns: (transfer full) (nullable): the file's content
+ * Returns: (transfer full) (nullable): the content of the exported file
  */
 GBytes *
 inf_node_export_finish (InfNode *node, GAsyncResult *result, GError **error)

@@ -1,6 +1,6 @@
 #include "daemon/inf-node-private.h"
 
-/* What the node's owner keeps and fetches; transfers go on while there is a session. */
+/* The owner's shared files and downloads. Transfers run only while the node is connected. */
 
 void
 inf_node_init_files (InfNode *node)

@@ -8,11 +8,11 @@
 
 #include <string.h>
 
-/* Founding, joining and leaving a grid, and what is asked of the founder's node. */
+/* Creates, joins and leaves grids, and sends administrative requests to the founder's node. */
 
-#define ORDER_TIMEOUT_MS 10000
+#define FOUNDER_TIMEOUT_MS 10000
 
-/* What the owner called it, else its host name, as far as that can be one. */
+/* Returns the identity's name, else the short host name if that is valid, else "node". */
 static char *
 default_name (InfNode *self)
 {
@@ -26,7 +26,7 @@ default_name (InfNode *self)
   return inf_name_is_valid (name) ? g_steal_pointer (&name) : g_strdup ("node");
 }
 
-/* Gossip can't tell: it does not know members that are switched off. */
+/* Counts issued certificates, because gossip does not know about members that are switched off. */
 gboolean
 inf_node_is_only_member (InfNode *self)
 {
@@ -40,15 +40,16 @@ inf_node_is_only_member (InfNode *self)
 static gboolean
 is_idle (InfNode *self)
 {
-  g_autoptr (GPtrArray) leases = inf_lender_list (inf_session_get_lender (self->session));
+  g_autoptr (GPtrArray) leases
+      = inf_host_service_list (inf_session_get_host_service (self->session));
 
   return inf_job_queue_count_active (inf_session_get_jobs (self->session)) == 0 && leases->len == 0;
 }
 
-/* A grid that nobody else has joined is given up without a word: it was founded to run something on
- * this machine alone. */
+/* Leaves the current grid without asking if no other node has joined it, because such a grid
+ * only served to run jobs locally. Fails for any other grid. */
 static gboolean
-make_room (InfNode *self, GError **error)
+leave_if_alone (InfNode *self, GError **error)
 {
   if (!self->membership)
     return TRUE;
@@ -56,7 +57,7 @@ make_room (InfNode *self, GError **error)
     {
       InfGrid *grid = inf_membership_get_grid (self->membership);
       g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
-                   "this node is in the grid “%s”; run “infinity grid leave” first",
+                   "this node is already in the grid '%s'; run 'infinity grid leave' first",
                    inf_grid_get_name (grid));
       return FALSE;
     }
@@ -64,35 +65,33 @@ make_room (InfNode *self, GError **error)
 }
 
 /**
- * inf_node_found_grid:
- * @node: a node in no grid, or alone in one
- * @grid_name: the grid's name
- * @node_name: this node's in it; "" for the host name
- * @grant_ucredits: every member's welcome grant
- * @error: #INF_ERROR_EXISTS, #INF_ERROR_INVALID; #INF_ERROR_DENIED while it is locked
+ * inf_node_create_grid:
+ * @node: a node that is not in a grid, or is its only member
+ * @node_name: this node's name in the grid; "" for the default
+ * @grant_ucredits: the welcome grant for every member
+ * @error: #INF_ERROR_EXISTS, #INF_ERROR_INVALID; #INF_ERROR_DENIED while locked
  */
 gboolean
-inf_node_found_grid (InfNode *node, const char *grid_name, const char *node_name,
-                     guint64 grant_ucredits, GError **error)
+inf_node_create_grid (InfNode *node, const char *grid_name, const char *node_name,
+                      guint64 grant_ucredits, GError **error)
 {
   g_autofree char *name = *node_name ? g_strdup (node_name) : default_name (node);
   if (!inf_identity_ensure (node->identity, error))
     return FALSE;
   g_autoptr (InfMembership) membership
-      = inf_membership_found (inf_identity_get_keypair (node->identity), grid_name, name,
-                              grant_ucredits, g_get_real_time (), error);
+      = inf_membership_create_grid (inf_identity_get_keypair (node->identity), grid_name, name,
+                                    grant_ucredits, g_get_real_time (), error);
 
-  return membership && make_room (node, error)
+  return membership && leave_if_alone (node, error)
          && inf_membership_save (membership, node->state_dir, error)
          && inf_node_enter_grid (node, membership, error);
 }
 
 /**
  * inf_node_ensure_grid:
- * @error: as inf_node_found_grid()
+ * @error: as inf_node_create_grid()
  *
- * Founds a grid of this machine alone where there is none, so that a job can run before anybody
- * else is there.
+ * Creates a single-node grid if the node is not in a grid, so that jobs can run without any setup.
  */
 gboolean
 inf_node_ensure_grid (InfNode *node, GError **error)
@@ -101,28 +100,29 @@ inf_node_ensure_grid (InfNode *node, GError **error)
 
   if (node->membership)
     return inf_node_require_session (node, error);
-  return inf_node_found_grid (node, "solo", "", grant_ucredits, error);
+  return inf_node_create_grid (node, "solo", "", grant_ucredits, error);
 }
 
 /**
  * inf_node_leave_grid:
- * @error: #INF_ERROR_NOT_FOUND when it is in none; #INF_ERROR_REFUSED while jobs or leases are open
+ * @error: #INF_ERROR_NOT_FOUND if not in a grid; #INF_ERROR_REFUSED while jobs or leases are active
  */
 gboolean
 inf_node_leave_grid (InfNode *node, GError **error)
 {
   if (!node->membership)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND, "this node is in no grid");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND, "this node is not in a grid");
       return FALSE;
     }
   if (node->session && !is_idle (node))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
-                           "jobs or leases are under way; cancel them or wait for their end");
+                           "cannot leave the grid while jobs or leases are active; cancel them or "
+                           "wait for them to finish");
       return FALSE;
     }
-  if (!inf_membership_forget (node->state_dir, error))
+  if (!inf_membership_delete (node->state_dir, error))
     return FALSE;
   if (node->session)
     inf_node_close_session (node);
@@ -131,9 +131,9 @@ inf_node_leave_grid (InfNode *node, GError **error)
   return TRUE;
 }
 
-/* Multicast doesn't reach everywhere: where the invite led to is where gossip begins. */
+/* Seeds gossip with the invite's addresses, because multicast does not reach every network. */
 static void
-seek_at (InfNode *self, const char *const *addresses)
+seed_gossip (InfNode *self, const char *const *addresses)
 {
   InfGossip *gossip = inf_session_get_gossip (self->session);
 
@@ -150,24 +150,22 @@ on_joined (GObject *source, GAsyncResult *result, gpointer user_data)
   GError *error = NULL;
   g_autoptr (InfMembership) membership = inf_enrollment_join_finish (result, &addresses, &error);
 
-  if (!membership || !make_room (self, &error)
+  if (!membership || !leave_if_alone (self, &error)
       || !inf_membership_save (membership, self->state_dir, &error)
       || !inf_node_enter_grid (self, membership, &error))
     {
       g_task_return_error (task, error);
       return;
     }
-  seek_at (self, (const char *const *)addresses);
+  seed_gossip (self, (const char *const *)addresses);
   g_task_return_boolean (task, TRUE);
 }
 
 /**
  * inf_node_join_async:
- * @node: a node in no grid, or alone in one
- * @token: an invite, from anyone
- * @node_name: this node's name in the grid; "" for the host name
- * @callback: when this node is a member
- * @user_data: for @callback
+ * @node: a node that is not in a grid, or is its only member
+ * @token: an untrusted invite token
+ * @node_name: this node's name in the grid; "" for the default
  */
 void
 inf_node_join_async (InfNode *node, const char *token, const char *node_name,
@@ -188,17 +186,17 @@ inf_node_join_async (InfNode *node, const char *token, const char *node_name,
                             inf_grid_get_id (inf_membership_get_grid (node->membership))))
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
-                               "this node founded that grid; use the invite on another machine");
+                               "this node created that grid; use the invite on another machine");
       return;
     }
   if (node->membership && !(node->session && inf_node_is_only_member (node)))
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
-                               "this node is in a grid; run “infinity grid leave” first");
+                               "this node is already in a grid; run 'infinity grid leave' first");
       return;
     }
   inf_enrollment_join_async (inf_identity_get_keypair (node->identity), token, name, on_joined,
-                            g_steal_pointer (&task));
+                             g_steal_pointer (&task));
 }
 
 gboolean
@@ -209,10 +207,10 @@ inf_node_join_finish (InfNode *node, GAsyncResult *result, GError **error)
 
 /**
  * inf_node_find_peer:
- * @text: a name, or a prefix of an id
- * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID when it could be several
+ * @text: a peer's name or a prefix of its id
+ * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID if several peers match
  *
- * Returns: (transfer full) (nullable): what is known of the peer
+ * Returns: (transfer full) (nullable): the peer
  */
 InfPeerInfo *
 inf_node_find_peer (InfNode *node, const char *text, GError **error)
@@ -231,28 +229,28 @@ inf_node_find_peer (InfNode *node, const char *text, GError **error)
       if (found)
         {
           g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "“%s” could be several peers; give more of the id", text);
+                       "'%s' matches several peers; use a longer id", text);
           return NULL;
         }
       found = peer;
     }
   if (!found)
-    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no peer is called “%s”", text);
+    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no peer named '%s'", text);
   return found ? inf_peer_info_ref (found) : NULL;
 }
 
 static void
-on_order_answered (GObject *source, GAsyncResult *result, gpointer user_data)
+on_founder_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
-  InfGridOrderVerb verb = GPOINTER_TO_UINT (g_task_get_task_data (task));
+  InfGridCommandVerb verb = GPOINTER_TO_UINT (g_task_get_task_data (task));
   GError *error = NULL;
   g_autoptr (GBytes) bytes = inf_links_call_finish (INF_LINKS (source), result, &error);
-  GVariant *reply = bytes ? inf_grid_order_decode_reply (verb, bytes, &error) : NULL;
+  GVariant *reply = bytes ? inf_grid_command_decode_reply (verb, bytes, &error) : NULL;
 
   if (g_error_matches (error, INF_ERROR, INF_ERROR_UNREACHABLE)
       || g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT))
-    g_prefix_error (&error, "this needs the founder's node: ");
+    g_prefix_error (&error, "cannot reach the founder's node: ");
   if (reply)
     g_task_return_pointer (task, reply, (GDestroyNotify)g_variant_unref);
   else
@@ -260,14 +258,13 @@ on_order_answered (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 /**
- * inf_node_send_order_async:
- * @order: for the founder's node, which may be this one
- * @callback: when it was carried out, or not
- * @user_data: for @callback
+ * inf_node_call_founder_async:
+ *
+ * Sends an administrative request to the founder's node, which may be this node.
  */
 void
-inf_node_send_order_async (InfNode *node, const InfGridOrder *order, GAsyncReadyCallback callback,
-                           gpointer user_data)
+inf_node_call_founder_async (InfNode *node, const InfGridCommand *command,
+                             GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (node, NULL, callback, user_data);
   GError *error = NULL;
@@ -284,34 +281,33 @@ inf_node_send_order_async (InfNode *node, const InfGridOrder *order, GAsyncReady
   if (!founder)
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_UNREACHABLE,
-                               "this needs the founder's node, which is not connected");
+                               "cannot reach the founder's node: it is not connected");
       return;
     }
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&id, (const char *const *)founder->addresses);
-  g_autoptr (GBytes) request = inf_grid_order_encode (order);
-  g_task_set_task_data (task, GUINT_TO_POINTER (order->verb), NULL);
-  inf_links_call_async (context->links, endpoint, INF_METHOD_GRID_ORDER, request, ORDER_TIMEOUT_MS,
-                        NULL, on_order_answered, g_steal_pointer (&task));
+  g_autoptr (GBytes) request = inf_grid_command_encode (command);
+  g_task_set_task_data (task, GUINT_TO_POINTER (command->verb), NULL);
+  inf_links_call_async (context->links, endpoint, INF_METHOD_GRID_COMMAND, request,
+                        FOUNDER_TIMEOUT_MS, NULL, on_founder_reply, g_steal_pointer (&task));
 }
 
 /**
- * inf_node_send_order_finish:
- * @error: as inf_node_require_session(), inf_links_call_finish() and inf_grid_order_carry_out()
+ * inf_node_call_founder_finish:
+ * @error: as inf_node_require_session(), inf_links_call_finish() and inf_grid_command_execute()
  *
- * Returns: (transfer full) (nullable): as inf_grid_order_decode_reply()
+ * Returns: (transfer full) (nullable): as inf_grid_command_decode_reply()
  */
 GVariant *
-inf_node_send_order_finish (InfNode *node, GAsyncResult *result, GError **error)
+inf_node_call_founder_finish (InfNode *node, GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);
 }
 
 /**
  * inf_node_check_port_async:
- * @node: a node that is connected
- * @callback: calls inf_port_check_finish()
- * @user_data: for @callback
+ * @node: a connected node
+ * @callback: must call inf_port_check_finish()
  */
 void
 inf_node_check_port_async (InfNode *node, GAsyncReadyCallback callback, gpointer user_data)

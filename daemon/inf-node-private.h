@@ -18,29 +18,29 @@ struct _InfNode
   InfMachine machine;
   InfIdentity *identity;
   InfStore *store;
-  InfMembership *membership; /* NULL while locked, or in no grid */
-  InfLedger *ledger;         /* of the grid */
+  InfMembership *membership; /* NULL while locked or not in a grid */
+  InfLedger *ledger;         /* of the current grid */
   InfJobStore *job_store;
   InfTaskCatalog *tasks;
   InfSharedFolders *folders;
   InfTraffic *traffic;
-  InfOwnerFiles *owner_files; /* what its owner keeps in the store */
+  InfOwnerFiles *owner_files; /* the owner's files in the store */
   InfTransferQueue *transfers;
-  InfCopyTracker *copies; /* what clients have copied */
+  InfCopyTracker *copies; /* copies in progress for clients */
   InfResults *results;
   InfResultWriter *result_writer;
-  InfSandboxReport *report; /* NULL before the start */
-  char *obstacle;           /* NULL when jobs can be contained */
-  InfSession *session;      /* NULL while disconnected, or in no grid */
+  InfSandboxReport *report; /* NULL before inf_node_start() */
+  char *blocked_reason;     /* why it cannot host, or NULL */
+  InfSession *session;      /* NULL while disconnected or not in a grid */
 
-  InfOwner *owner;            /* when the machine is lent */
-  InfUsageMonitor *resources; /* what it is used for */
-  InfAbsence *absence;        /* when it is not here */
-  InfApproval *requests;      /* what its owner is asked */
+  InfOwner *owner; /* evaluates the sharing rules */
+  InfUsageMonitor *resources;
+  InfAbsence *absence;
+  InfApproval *requests; /* lease requests awaiting the owner */
   InfSuspendInhibitor *inhibitor;
 
-  InfConnection connection; /* how it stands with its grid */
-  InfDeparture *departure;  /* NULL unless it is disconnecting */
+  InfConnection connection;
+  InfDeparture *departure; /* NULL unless disconnecting */
   guint state_timer;
 };
 
@@ -61,8 +61,8 @@ void inf_node_emit_capacity_changed (InfNode *node);
 /* inf-node-connection.c */
 void inf_node_update_state (InfNode *node);
 void inf_node_update_state_soon (InfNode *node);
-void inf_node_came_up (InfNode *node);
-void inf_node_go_down_async (InfNode *node, const char *how, GAsyncReadyCallback callback,
+void inf_node_session_started (InfNode *node);
+void inf_node_go_down_async (InfNode *node, const char *mode, GAsyncReadyCallback callback,
                              gpointer user_data);
 void inf_node_clear_connection (InfNode *node);
 

@@ -2,7 +2,8 @@
 
 #include "common/inf-error.h"
 
-/* What the owner's rules do to the node: new leases, those that run, and what peers hear. */
+/* Applies the owner's sharing rules to new leases, running leases and the capacity announced to
+ * peers. */
 
 static guint64
 jobs_ticks (gpointer user_data)
@@ -31,21 +32,24 @@ on_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 {
 }
 
-/* Tells the session of the verdict; what runs ends where the owner wants that. */
+/* Pauses or resumes hosting according to the rules. A pause also ends running leases if the
+ * settings say so. */
 void
 inf_node_apply_verdict (InfNode *self)
 {
   InfOwnerVerdict verdict = inf_owner_get_verdict (self->owner);
-  gboolean lends = verdict.reason == INF_OWNER_LENDS;
+  gboolean is_sharing = verdict.reason == INF_OWNER_SHARING;
 
   if (!self->session)
     return;
-  inf_session_set_paused (self->session, lends ? NULL : inf_owner_reason_describe (verdict.reason));
-  if (lends || !pause_stops (self, verdict.reason))
+  inf_session_set_paused (self->session,
+                          is_sharing ? NULL : inf_owner_reason_describe (verdict.reason));
+  if (is_sharing || !pause_stops (self, verdict.reason))
     return;
   g_autofree char *reason
       = g_strdup_printf ("paused by its owner (%s)", inf_owner_reason_describe (verdict.reason));
-  inf_lender_end_all_async (inf_session_get_lender (self->session), reason, on_ended, NULL);
+  inf_host_service_end_all_async (inf_session_get_host_service (self->session), reason, on_ended,
+                                  NULL);
 }
 
 static void
@@ -69,11 +73,12 @@ inf_node_init_sharing (InfNode *self)
 
 /**
  * inf_node_pause:
- * @until_unix_us: when it ends; %INF_OWNER_SNOOZED_UNTIL_RESUMED for not by itself; 0 ends one
- * @stops: whether jobs that run end
- * @error: #INF_ERROR_FAILED when it can't be saved
+ * @until_unix_us: when the pause ends; %INF_OWNER_SNOOZED_UNTIL_RESUMED for no end time; 0 to
+ *   resume now
+ * @stops: whether to stop running jobs
+ * @error: #INF_ERROR_FAILED if the settings cannot be saved
  *
- * The owner's own pause, which goes before all rules.
+ * Sets the owner's manual pause, which overrides all rules.
  */
 gboolean
 inf_node_pause (InfNode *node, gint64 until_unix_us, gboolean stops, GError **error)
@@ -93,30 +98,30 @@ count_leases (InfNode *self)
 
   if (!self->session)
     return 0;
-  leases = inf_lender_list (inf_session_get_lender (self->session));
+  leases = inf_host_service_list (inf_session_get_host_service (self->session));
   for (guint i = 0; i < leases->len; i++)
     n += inf_host_lease_holds_slots (leases->pdata[i]);
   return n;
 }
 
-/* What the owner's settings ask for besides the rules; called whenever they or the leases change.
- */
+/* Updates the suspend inhibitor and the machine claim. Call it whenever the settings or the
+ * leases change. */
 void
 inf_node_apply_limits (InfNode *self)
 {
   inf_suspend_inhibitor_set (self->inhibitor,
                              self->settings.inhibits_suspend && count_leases (self) > 0);
-  inf_owner_set_lends (self->owner, self->session && !inf_session_is_disowned (self->session)
-                                        && self->settings.hosting && !self->obstacle);
+  inf_owner_set_hosting (self->owner, self->session && !inf_session_is_removed (self->session)
+                                          && self->settings.hosting && !self->blocked_reason);
 }
 
 static const char *
-judge_sharing (InfNode *self, guint leases, const char **ret_reason)
+compute_sharing_state (InfNode *self, guint leases, const char **ret_reason)
 {
   InfOwnerVerdict verdict = inf_owner_get_verdict (self->owner);
 
   *ret_reason = "";
-  if (self->obstacle)
+  if (self->blocked_reason)
     *ret_reason = "no-sandbox";
   else if (!self->session || self->departure)
     *ret_reason = inf_node_get_state (self);
@@ -128,7 +133,7 @@ judge_sharing (InfNode *self, guint leases, const char **ret_reason)
       return "off";
     }
   *ret_reason = inf_owner_reason_to_text (verdict.reason);
-  if (verdict.reason != INF_OWNER_LENDS)
+  if (verdict.reason != INF_OWNER_SHARING)
     return "paused";
   return leases > 0 ? "hosting" : "ready";
 }
@@ -136,7 +141,7 @@ judge_sharing (InfNode *self, guint leases, const char **ret_reason)
 /**
  * inf_node_describe_sharing:
  *
- * Returns: (transfer floating): Host1.State, as the contract has it
+ * Returns: (transfer floating): the value of Host1.State
  */
 GVariant *
 inf_node_describe_sharing (InfNode *node)
@@ -145,7 +150,7 @@ inf_node_describe_sharing (InfNode *node)
   InfOwnerVerdict verdict = inf_owner_get_verdict (node->owner);
   guint leases = count_leases (node);
   const char *reason;
-  const char *state = judge_sharing (node, leases, &reason);
+  const char *state = compute_sharing_state (node, leases, &reason);
   gboolean is_paused = g_str_equal (state, "paused");
   const char *running = pause_stops (node, verdict.reason) ? "stop" : "finish";
 
@@ -160,7 +165,7 @@ inf_node_describe_sharing (InfNode *node)
 /**
  * inf_node_describe_sensors:
  *
- * Returns: (transfer floating): what Host1.GetSensors answers
+ * Returns: (transfer floating): the reply to Host1.GetSensors
  */
 GVariant *
 inf_node_describe_sensors (InfNode *node)
@@ -179,27 +184,27 @@ inf_node_describe_sensors (InfNode *node)
 }
 
 /**
- * inf_node_answer_request:
- * @id: of an open request
- * @answer: "accept", "decline", or "always": accept, and list the client
+ * inf_node_respond_to_request:
+ * @id: the id of a pending request
+ * @response: "accept", "decline", or "always" to accept and add the submitter to the allow list
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
  */
 gboolean
-inf_node_answer_request (InfNode *node, guint64 id, const char *answer, GError **error)
+inf_node_respond_to_request (InfNode *node, guint64 id, const char *response, GError **error)
 {
   const InfRequest *request = inf_approval_get (node->requests, id);
   InfSettings settings = node->settings;
 
-  if (!g_str_equal (answer, "accept") && !g_str_equal (answer, "decline")
-      && !g_str_equal (answer, "always"))
+  if (!g_str_equal (response, "accept") && !g_str_equal (response, "decline")
+      && !g_str_equal (response, "always"))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "an answer is accept, decline or always, not “%s”", answer);
+                   "invalid response '%s'; use accept, decline or always", response);
       return FALSE;
     }
-  if (request && g_str_equal (answer, "always")
-      && (!inf_settings_allow (&settings, &request->client, error)
+  if (request && g_str_equal (response, "always")
+      && (!inf_settings_allow (&settings, &request->submitter, error)
           || !inf_node_set_settings (node, &settings, error)))
     return FALSE;
-  return inf_approval_answer (node->requests, id, !g_str_equal (answer, "decline"), error);
+  return inf_approval_decide (node->requests, id, !g_str_equal (response, "decline"), error);
 }

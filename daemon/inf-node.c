@@ -25,7 +25,7 @@ static guint signals[N_SIGNALS];
 static void
 close_session (InfNode *self)
 {
-  inf_departure_end (g_steal_pointer (&self->departure), "this node left its grid meanwhile");
+  inf_departure_end (g_steal_pointer (&self->departure), "this node has left its grid");
   if (!self->session)
     return;
   g_signal_handlers_disconnect_by_data (self->session, self);
@@ -56,7 +56,7 @@ inf_node_finalize (GObject *object)
   g_clear_object (&self->identity);
   g_clear_pointer (&self->report, inf_sandbox_report_free);
   inf_machine_clear (&self->machine);
-  g_free (self->obstacle);
+  g_free (self->blocked_reason);
   g_free (self->state_dir);
   G_OBJECT_CLASS (inf_node_parent_class)->finalize (object);
 }
@@ -101,8 +101,8 @@ on_identity_changed (InfIdentity *identity, gpointer user_data)
   inf_node_update_state (user_data);
 }
 
-/* What follows an unlocking: the grid, if there is one and the owner wants it. An identity that is
- * open stays so even where that fails; the state tells. */
+/* After an unlock, loads the membership and connects, unless the owner has disconnected the
+ * node. If that fails, the identity stays unlocked and the connection state reports the error. */
 static void
 on_identity_opened (InfIdentity *identity, gpointer user_data)
 {
@@ -144,7 +144,7 @@ open_stores (InfNode *self, GError **error)
   g_signal_connect_object (self->identity, "opened", G_CALLBACK (on_identity_opened), self, 0);
   self->results = inf_results_new (results);
   self->tasks = inf_task_catalog_load (tasks);
-  /* before what nobody needs is swept out of the store */
+  /* The result writer must pin its objects before unused ones are removed from the store. */
   self->result_writer = inf_result_writer_new (self->results, self->store, self->job_store);
   inf_node_init_files (self);
   return TRUE;
@@ -152,10 +152,9 @@ open_stores (InfNode *self, GError **error)
 
 /**
  * inf_node_new:
- * @state_dir: where all state lies; exists, and is this process's alone
- * @error: what can't be read or made
+ * @state_dir: an existing directory that no other process uses
  *
- * Returns: (transfer full) (nullable): a node that is in contact with nobody yet
+ * Returns: (transfer full) (nullable): a node that has not started
  */
 InfNode *
 inf_node_new (const char *state_dir, GError **error)
@@ -195,11 +194,11 @@ on_ledger_changed (gpointer user_data)
   InfNode *self = user_data;
 
   if (self->session)
-    inf_session_look_at_ledger (self->session);
+    inf_session_ledger_changed (self->session);
   g_signal_emit (self, signals[SIGNAL_CREDITS_CHANGED], 0);
 }
 
-/* Credits are a grid's own: each has its ledger, and it is found again when the node comes back. */
+/* Each grid has its own ledger file, so a node that rejoins a grid gets its credits back. */
 static gboolean
 open_ledger (InfNode *self, InfMembership *membership, GError **error)
 {
@@ -216,7 +215,8 @@ open_ledger (InfNode *self, InfMembership *membership, GError **error)
   return self->ledger != NULL;
 }
 
-/* Whatever brings a node into a grid, or tells at its start that it is in one, ends here. */
+/* Adopts @membership and opens its ledger. Used after creating or joining a grid, and at
+ * startup. */
 gboolean
 inf_node_take_membership (InfNode *self, InfMembership *membership, GError **error)
 {
@@ -229,7 +229,7 @@ inf_node_take_membership (InfNode *self, InfMembership *membership, GError **err
   return TRUE;
 }
 
-/* A node in no grid is none the worse for it. */
+/* Loads the saved membership. Succeeds if there is none. */
 gboolean
 inf_node_load_membership (InfNode *self, GError **error)
 {
@@ -244,7 +244,7 @@ inf_node_load_membership (InfNode *self, GError **error)
   if (inf_error_is_malformed (local_error))
     {
       g_autofree char *path = in_state_dir (self, "membership");
-      return inf_damaged_file_move_aside (path, local_error->message, error);
+      return inf_damaged_file_quarantine (path, local_error->message, error);
     }
   g_propagate_error (error, g_steal_pointer (&local_error));
   return FALSE;
@@ -276,8 +276,8 @@ on_absence (gint64 until_unix_us, gpointer data)
 
 /**
  * inf_node_set_away:
- * @until_unix_us: until when its owner has no use of it, 0 for no longer
- * @error: #INF_ERROR_NOT_FOUND in no grid, #INF_ERROR_INVALID
+ * @until_unix_us: when the node will be back; 0 ends the absence
+ * @error: #INF_ERROR_NOT_FOUND if not connected, #INF_ERROR_INVALID
  */
 gboolean
 inf_node_set_away (InfNode *node, gint64 until_unix_us, GError **error)
@@ -285,7 +285,7 @@ inf_node_set_away (InfNode *node, gint64 until_unix_us, GError **error)
   if (node->session)
     return inf_absence_set (node->absence, until_unix_us, error);
   g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                       "this node is in contact with no grid, so nobody looks for it");
+                       "cannot announce an absence: this node is not connected to a grid");
   return FALSE;
 }
 
@@ -299,7 +299,7 @@ inf_node_open_session (InfNode *self, GError **error)
     .machine = &self->machine,
     .settings = &self->settings,
     .report = self->report,
-    .obstacle = self->obstacle,
+    .blocked_reason = self->blocked_reason,
     .store = self->store,
     .ledger = self->ledger,
     .job_store = self->job_store,
@@ -317,14 +317,14 @@ inf_node_open_session (InfNode *self, GError **error)
   g_signal_connect_object (session, "peer-changed", G_CALLBACK (forward_peer_changed), self, 0);
   g_signal_connect_object (session, "peer-gone", G_CALLBACK (forward_peer_gone), self, 0);
   g_signal_connect_object (session, "capacity-changed", G_CALLBACK (forward_capacity), self, 0);
-  g_signal_connect_object (session, "disowned", G_CALLBACK (inf_node_apply_limits), self,
+  g_signal_connect_object (session, "removed-changed", G_CALLBACK (inf_node_apply_limits), self,
                            G_CONNECT_SWAPPED);
-  g_signal_connect_object (session, "disowned", G_CALLBACK (inf_node_update_state), self,
+  g_signal_connect_object (session, "removed-changed", G_CALLBACK (inf_node_update_state), self,
                            G_CONNECT_SWAPPED);
   self->session = g_steal_pointer (&session);
   inf_node_apply_verdict (self);
   inf_node_apply_limits (self);
-  inf_node_came_up (self);
+  inf_node_session_started (self);
   announce_absence (self);
   g_signal_emit (self, signals[SIGNAL_GRID_CHANGED], 0);
   return TRUE;
@@ -341,7 +341,7 @@ inf_node_enter_grid (InfNode *self, InfMembership *membership, GError **error)
   return inf_node_take_membership (self, membership, error) && inf_node_open_session (self, error);
 }
 
-/* Says goodbye and is in contact with nobody any more; still a member. */
+/* Notifies peers and disconnects. The node remains a member of the grid. */
 void
 inf_node_close_session (InfNode *self)
 {
@@ -363,7 +363,7 @@ inf_node_emit_capacity_changed (InfNode *self)
 }
 
 static char *
-describe_obstacle (const InfSandboxReport *report)
+describe_blocked_reason (const InfSandboxReport *report)
 {
   for (guint i = 0; i < report->capabilities->len; i++)
     {
@@ -372,19 +372,19 @@ describe_obstacle (const InfSandboxReport *report)
         return g_strdup_printf ("%s: %s%s%s", capability->name, capability->found,
                                 *capability->remedy ? "; run: " : "", capability->remedy);
     }
-  return g_strdup ("this machine can't contain a job");
+  return g_strdup ("the job sandbox does not work on this machine");
 }
 
-/* What is missing, what for, and what mends it: for whoever reads the log. */
+/* Logs each missing capability, why it is needed and how to fix it. */
 static void
-log_shortcomings (const InfSandboxReport *report)
+log_missing_capabilities (const InfSandboxReport *report)
 {
   for (guint i = 0; i < report->capabilities->len; i++)
     {
       const InfSandboxCapability *each = report->capabilities->pdata[i];
       if (!each->works)
-        g_message ("%s: missing (%s); %s%s%s", each->name, each->found, each->why,
-                   *each->remedy ? "; to mend it, run: " : "", each->remedy);
+        g_message ("%s: missing (%s); %s%s%s", each->name, each->found, each->purpose,
+                   *each->remedy ? "; to fix it, run: " : "", each->remedy);
     }
 }
 
@@ -393,21 +393,19 @@ probe (InfNode *self)
 {
   self->report = inf_sandbox_probe ();
   inf_open_mpi_probe (self->report);
-  log_shortcomings (self->report);
-  g_clear_pointer (&self->obstacle, g_free);
-  if (!self->report->can_contain)
-    self->obstacle = describe_obstacle (self->report);
-  if (self->obstacle)
-    g_message ("this machine hosts nothing: %s", self->obstacle);
+  log_missing_capabilities (self->report);
+  g_clear_pointer (&self->blocked_reason, g_free);
+  if (!self->report->can_sandbox)
+    self->blocked_reason = describe_blocked_reason (self->report);
+  if (self->blocked_reason)
+    g_message ("this node cannot host jobs: %s", self->blocked_reason);
 }
 
 /**
  * inf_node_start:
- * @node: a new node
- * @error: why it can't take part in its grid
  *
- * Finds out what this machine can do, and enters the grid that the node is a member of, unless its
- * identity is locked or its owner keeps it out.
+ * Probes the machine's capabilities. Then connects to the node's grid, unless the identity is
+ * locked or the owner has disconnected the node.
  */
 gboolean
 inf_node_start (InfNode *node, GError **error)
@@ -420,7 +418,7 @@ inf_node_start (InfNode *node, GError **error)
   if (!inf_identity_get_keypair (node->identity))
     g_message ("%s", inf_identity_get_state (node->identity) == INF_IDENTITY_UNREGISTERED
                          ? "this node has no identity yet"
-                         : "the identity is locked; run: infinity identity unlock");
+                         : "the identity is locked; run 'infinity identity unlock'");
   else if (!inf_node_load_membership (node, error))
     return FALSE;
   if (node->membership && node->settings.connected && !inf_node_open_session (node, error))
@@ -449,18 +447,17 @@ on_copies_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
       g_task_return_boolean (task, TRUE);
       return;
     }
-  /* The outputs of leases don't outlast this run: who is there to take them home gets the time. */
-  gboolean has_clients = !inf_lender_is_idle (inf_session_get_lender (node->session));
+  /* Output files of leases do not survive a restart, so give submitters time to download them. */
+  gboolean has_leases = !inf_host_service_is_idle (inf_session_get_host_service (node->session));
   inf_session_stop_async (node->session, "is shutting down",
-                          has_clients ? INF_SESSION_PATIENCE_MS : 0, on_session_stopped,
+                          has_leases ? INF_SESSION_STOP_TIMEOUT_MS : 0, on_session_stopped,
                           g_steal_pointer (&task));
 }
 
 /**
  * inf_node_shut_down_async:
- * @node: a started node
- * @callback: when nothing runs any more and peers were told
- * @user_data: for @callback
+ *
+ * Stops all copies, jobs and leases, notifies peers, and then calls @callback.
  */
 void
 inf_node_shut_down_async (InfNode *node, GAsyncReadyCallback callback, gpointer user_data)
@@ -485,7 +482,7 @@ inf_node_get_state_dir (InfNode *node)
 /**
  * inf_node_get_name:
  *
- * Returns: (transfer none): its name in its grid; "" while it is in none
+ * Returns: (transfer none): the node's name in its grid, or "" if it is not in a grid
  */
 const char *
 inf_node_get_name (InfNode *node)
@@ -510,7 +507,7 @@ inf_node_get_port (InfNode *node)
 /**
  * inf_node_get_report:
  *
- * Returns: (transfer none) (nullable): what this machine can do; %NULL before the start
+ * Returns: (transfer none) (nullable): the machine's capabilities; %NULL before inf_node_start()
  */
 InfSandboxReport *
 inf_node_get_report (InfNode *node)
@@ -519,9 +516,9 @@ inf_node_get_report (InfNode *node)
 }
 
 const char *
-inf_node_get_obstacle (InfNode *node)
+inf_node_get_blocked_reason (InfNode *node)
 {
-  return node->obstacle;
+  return node->blocked_reason;
 }
 
 const InfSettings *
@@ -532,8 +529,9 @@ inf_node_get_settings (InfNode *node)
 
 /**
  * inf_node_set_settings:
- * @settings: what the owner wants from now on
- * @error: #INF_ERROR_FAILED when they can't be saved
+ * @error: #INF_ERROR_FAILED if the settings cannot be saved
+ *
+ * Saves and applies @settings.
  */
 gboolean
 inf_node_set_settings (InfNode *node, const InfSettings *settings, GError **error)
@@ -568,10 +566,10 @@ inf_node_get_registry (InfNode *node)
   return node->session ? inf_session_get_registry (node->session) : NULL;
 }
 
-InfLender *
-inf_node_get_lender (InfNode *node)
+InfHostService *
+inf_node_get_host_service (InfNode *node)
 {
-  return node->session ? inf_session_get_lender (node->session) : NULL;
+  return node->session ? inf_session_get_host_service (node->session) : NULL;
 }
 
 InfJobQueue *

@@ -9,14 +9,14 @@
 
 #define DEFAULT_PORT 7848
 #define DEFAULT_WEB_PORT 7849
-/* A credit buys a thousand node-seconds: the welcome grant of 1000 credits is eleven node-days. */
+/* One credit buys 1000 node-seconds, so the welcome grant of 1000 credits lasts 11 node-days. */
 #define DEFAULT_PRICE_UCREDITS 1000
 #define MIN_RATE_BYTES_S 1024
 #define MAX_SLOTS 1024
-/* TCP itself gives up after a quarter of an hour. */
-#define MAX_PATIENCE_S 600
+/* A longer timeout would be pointless, because TCP gives up after about 15 minutes. */
+#define MAX_SUBMITTER_TIMEOUT_S 600
 #define MAX_PRICE_UCREDITS G_GUINT64_CONSTANT (1000000000)
-/* These two lines tell a truncated file from a short one that was written by hand. */
+/* These two lines distinguish a truncated file from a short one that was written by hand. */
 #define FIRST_LINE "# Saved by Infinity. If you edit this file, keep the last line."
 #define LAST_LINE "# End of settings"
 
@@ -50,7 +50,7 @@ read_number (GKeyFile *file, const char *group, const char *key, guint64 fallbac
   if (g_ascii_string_to_unsigned (g_strstrip (text), 10, 0, max, &value, NULL))
     return value;
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "settings.ini: [%s] %s is not a number from 0 to %" G_GUINT64_FORMAT, group, key,
+               "settings.ini: [%s] %s must be a number from 0 to %" G_GUINT64_FORMAT, group, key,
                max);
   return fallback;
 }
@@ -64,137 +64,138 @@ read_boolean (GKeyFile *file, const char *group, const char *key, gboolean fallb
     return fallback;
   gboolean value = g_key_file_get_boolean (file, group, key, &local_error);
   if (local_error)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "settings.ini: [%s] %s is neither true nor false", group, key);
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "settings.ini: [%s] %s must be true or false",
+                 group, key);
   return value;
 }
 
-static const char *const clients_texts[] = { "all", "listed", "ask" };
+static const char *const admission_texts[] = { "all", "listed", "ask" };
 
 const char *
-inf_clients_to_text (InfAdmission clients)
+inf_admission_to_text (InfAdmission submitters)
 {
-  return clients_texts[clients];
+  return admission_texts[submitters];
 }
 
 /**
- * inf_clients_from_text:
- * @text: as inf_clients_to_text() gives
- * @ret_clients: (out): left alone when @text is none of these
+ * inf_admission_from_text:
+ * @ret_submitters: (out): unchanged if @text is invalid
  */
 gboolean
-inf_clients_from_text (const char *text, InfAdmission *ret_clients)
+inf_admission_from_text (const char *text, InfAdmission *ret_submitters)
 {
-  for (guint i = 0; i < G_N_ELEMENTS (clients_texts); i++)
-    if (g_str_equal (text, clients_texts[i]))
+  for (guint i = 0; i < G_N_ELEMENTS (admission_texts); i++)
+    if (g_str_equal (text, admission_texts[i]))
       {
-        *ret_clients = (InfAdmission)i;
+        *ret_submitters = (InfAdmission)i;
         return TRUE;
       }
   return FALSE;
 }
 
-static const char *const wish_texts[] = {
-  [INF_SUPERNODE_WISH_AUTO] = "auto",
-  [INF_SUPERNODE_WISH_YES] = "yes",
-  [INF_SUPERNODE_WISH_NO] = "no",
+static const char *const mode_texts[] = {
+  [INF_SUPERNODE_MODE_AUTO] = "auto",
+  [INF_SUPERNODE_MODE_YES] = "yes",
+  [INF_SUPERNODE_MODE_NO] = "no",
 };
 
 const char *
-inf_supernode_wish_to_text (InfSupernodeWish wish)
+inf_supernode_mode_to_text (InfSupernodeMode mode)
 {
-  return wish_texts[wish];
+  return mode_texts[mode];
 }
 
 /**
- * inf_supernode_wish_from_text:
- * @text: as inf_supernode_wish_to_text() gives
- * @ret_wish: (out): left alone when @text is none of these
+ * inf_supernode_mode_from_text:
+ * @ret_mode: (out): unchanged if @text is invalid
  */
 gboolean
-inf_supernode_wish_from_text (const char *text, InfSupernodeWish *ret_wish)
+inf_supernode_mode_from_text (const char *text, InfSupernodeMode *ret_mode)
 {
-  for (guint i = 0; i < G_N_ELEMENTS (wish_texts); i++)
-    if (g_str_equal (text, wish_texts[i]))
+  for (guint i = 0; i < G_N_ELEMENTS (mode_texts); i++)
+    if (g_str_equal (text, mode_texts[i]))
       {
-        *ret_wish = (InfSupernodeWish)i;
+        *ret_mode = (InfSupernodeMode)i;
         return TRUE;
       }
   return FALSE;
 }
 
 gboolean
-inf_settings_allows (const InfSettings *settings, const InfPeerId *client)
+inf_settings_allows (const InfSettings *settings, const InfPeerId *submitter)
 {
   for (guint i = 0; i < settings->n_allowed; i++)
-    if (inf_peer_id_equal (&settings->allowed[i], client))
+    if (inf_peer_id_equal (&settings->allowed[i], submitter))
       return TRUE;
   return FALSE;
 }
 
 /**
  * inf_settings_allow:
- * @client: a client to list
- * @error: #INF_ERROR_TOO_LARGE when the list is full
+ * @error: #INF_ERROR_TOO_LARGE if the list is full
+ *
+ * Adds @submitter to the allow list.
  */
 gboolean
-inf_settings_allow (InfSettings *settings, const InfPeerId *client, GError **error)
+inf_settings_allow (InfSettings *settings, const InfPeerId *submitter, GError **error)
 {
-  if (inf_settings_allows (settings, client))
+  if (inf_settings_allows (settings, submitter))
     return TRUE;
   if (settings->n_allowed == INF_SETTINGS_MAX_ALLOWED)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE, "at most %u clients can be listed",
-                   INF_SETTINGS_MAX_ALLOWED);
+      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                   "the allow list is full (at most %u submitters)", INF_SETTINGS_MAX_ALLOWED);
       return FALSE;
     }
-  settings->allowed[settings->n_allowed++] = *client;
+  settings->allowed[settings->n_allowed++] = *submitter;
   return TRUE;
 }
 
-/* Hours are words such as "1:540-1080": Monday from nine to six. */
+/* Each entry is WEEKDAY:FROM-TO in minutes. For example, "1:540-1080" is Monday 09:00 to 18:00. */
 static void
 read_hours (GKeyFile *file, InfOwnerRules *rules, GError **error)
 {
-  g_auto (GStrv) words = g_key_file_get_string_list (file, "rules", "hours", NULL, NULL);
+  g_auto (GStrv) items = g_key_file_get_string_list (file, "rules", "hours", NULL, NULL);
 
-  for (guint i = 0; !*error && words && words[i]; i++)
+  for (guint i = 0; !*error && items && items[i]; i++)
     {
       InfOwnerHours hours;
       if (i < INF_OWNER_MAX_HOURS
-          && sscanf (words[i], "%u:%u-%u", &hours.weekday, &hours.from, &hours.to) == 3)
+          && sscanf (items[i], "%u:%u-%u", &hours.weekday, &hours.from, &hours.to) == 3)
         rules->hours[rules->n_hours++] = hours;
       else
         g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "settings.ini: [rules] hours: “%s” is no WEEKDAY:FROM-TO, or one too many",
-                     words[i]);
+                     "settings.ini: [rules] hours: '%s' is not WEEKDAY:FROM-TO, or there are too "
+                     "many entries",
+                     items[i]);
     }
 }
 
 static void
 read_allowed (GKeyFile *file, InfSettings *settings, GError **error)
 {
-  g_auto (GStrv) words = g_key_file_get_string_list (file, "host", "allowed", NULL, NULL);
+  g_auto (GStrv) items = g_key_file_get_string_list (file, "host", "allowed", NULL, NULL);
 
-  for (guint i = 0; !*error && words && words[i]; i++)
+  for (guint i = 0; !*error && items && items[i]; i++)
     {
       InfPeerId id;
-      if (!inf_peer_id_from_text (words[i], &id))
+      if (!inf_peer_id_from_text (items[i], &id))
         g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "settings.ini: [host] allowed: “%s” is no peer's id", words[i]);
+                     "settings.ini: [host] allowed: '%s' is not a valid peer id", items[i]);
       else
         inf_settings_allow (settings, &id, error);
     }
 }
 
 static void
-read_clients (GKeyFile *file, InfSettings *settings, GError **error)
+read_submitters (GKeyFile *file, InfSettings *settings, GError **error)
 {
-  g_autofree char *clients = g_key_file_get_string (file, "host", "clients", NULL);
+  g_autofree char *submitters = g_key_file_get_string (file, "host", "submitters", NULL);
 
-  if (!*error && clients && !inf_clients_from_text (clients, &settings->clients))
+  if (!*error && submitters && !inf_admission_from_text (submitters, &settings->submitters))
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "settings.ini: [host] clients is all, listed or ask, not “%s”", clients);
+                 "settings.ini: [host] submitters must be all, listed or ask, not '%s'",
+                 submitters);
   read_allowed (file, settings, error);
 }
 
@@ -203,12 +204,12 @@ read_supernode (GKeyFile *file, InfSettings *settings, GError **error)
 {
   g_autofree char *text = g_key_file_get_string (file, "node", "supernode", NULL);
 
-  if (!*error && text && !inf_supernode_wish_from_text (text, &settings->supernode))
+  if (!*error && text && !inf_supernode_mode_from_text (text, &settings->supernode))
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "settings.ini: [node] supernode is yes, no or auto, not “%s”", text);
+                 "settings.ini: [node] supernode must be yes, no or auto, not '%s'", text);
 }
 
-/* What the owner decided on when and to whom. */
+/* Reads when, and with whom, the machine is shared. */
 static void
 read_rules (GKeyFile *file, InfSettings *settings, GError **error)
 {
@@ -220,9 +221,9 @@ read_rules (GKeyFile *file, InfSettings *settings, GError **error)
   rules->snoozed_until_unix_us
       = (gint64)read_number (file, "rules", "paused-until-unix-us", 0, G_MAXINT64, error);
   settings->pause_stops = read_boolean (file, "rules", "pause-stops", FALSE, error);
-  settings->snooze_stops = read_boolean (file, "rules", "paused-stops", FALSE, error);
+  settings->snooze_stops = read_boolean (file, "rules", "manual-pause-stops", FALSE, error);
   read_hours (file, rules, error);
-  read_clients (file, settings, error);
+  read_submitters (file, settings, error);
   if (!*error)
     inf_owner_rules_check (rules, error);
 }
@@ -237,23 +238,22 @@ read_web (GKeyFile *file, InfSettings *settings, GError **error)
   settings->web_is_plain = read_boolean (file, "web", "plain", FALSE, error);
   if (!*error && address && *address && !g_hostname_is_ip_address (address))
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "settings.ini: [web] address: “%s” is no IP address", address);
+                 "settings.ini: [web] address: '%s' is not an IP address", address);
   g_strlcpy (settings->web_address, address ? address : "", sizeof settings->web_address);
 }
 
 static void
-read_names (GKeyFile *file, const char *key, char place[INF_NAME_LIST_MAX_BYTES + 1],
-            GError **error)
+read_names (GKeyFile *file, const char *key, char dest[INF_NAME_LIST_MAX_BYTES + 1], GError **error)
 {
   g_autofree char *names = g_key_file_get_string (file, "internet", key, NULL);
 
   if (*error || !names)
     return;
   if (inf_name_list_is_valid (names))
-    g_strlcpy (place, names, INF_NAME_LIST_MAX_BYTES + 1);
+    g_strlcpy (dest, names, INF_NAME_LIST_MAX_BYTES + 1);
   else
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "settings.ini: [internet] %s: “%s” are no names with commas between them", key,
+                 "settings.ini: [internet] %s: '%s' is not a comma-separated list of names", key,
                  names);
 }
 
@@ -264,7 +264,7 @@ read_internet (GKeyFile *file, InfInternetPolicy *policy, GError **error)
   read_names (file, "inside", policy->inside, error);
   if (!*error && strchr (policy->inside, '*'))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                         "settings.ini: [internet] inside: single names only, without *");
+                         "settings.ini: [internet] inside must not contain wildcards (*)");
   read_names (file, "ports", policy->ports, error);
   policy->rate_bytes_s
       = read_number (file, "internet", "rate", policy->rate_bytes_s, G_MAXINT64, error);
@@ -272,10 +272,32 @@ read_internet (GKeyFile *file, InfInternetPolicy *policy, GError **error)
       = read_number (file, "internet", "volume", policy->volume_bytes, G_MAXINT64, error);
 }
 
+/* Accepts the former names of renamed keys. Ignoring "clients" would open the host to everyone. */
+static void
+rename_old_keys (GKeyFile *file)
+{
+  static const char *const renames[][3] = {
+    { "host", "clients", "submitters" },
+    { "host", "patience-seconds", "submitter-timeout-seconds" },
+    { "rules", "paused-stops", "manual-pause-stops" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (renames); i++)
+    {
+      const char *group = renames[i][0], *old_key = renames[i][1], *new_key = renames[i][2];
+      g_autofree char *value = g_key_file_get_value (file, group, old_key, NULL);
+
+      if (value && !g_key_file_has_key (file, group, new_key, NULL))
+        g_key_file_set_value (file, group, new_key, value);
+      g_key_file_remove_key (file, group, old_key, NULL);
+    }
+}
+
 static GKeyFile *make_key_file (const InfSettings *settings);
 
-/* A mistyped rule would lend the machine when its owner does not want that. It is no error, as a
- * later release may have written the file. [join] is for the package's first start. */
+/* Logs unknown keys, because a mistyped rule would share the machine against the owner's will.
+ * They are not errors, because a newer release may have written the file. The package's first
+ * start reads [join]. */
 static void
 report_unknown_keys (GKeyFile *file)
 {
@@ -290,7 +312,7 @@ report_unknown_keys (GKeyFile *file)
 
       for (char **key = keys; *key; key++)
         if (!g_key_file_has_key (known, *group, *key, NULL))
-          g_message ("settings.ini: [%s] %s is unknown, and ignored", *group, *key);
+          g_message ("settings.ini: ignoring unknown key [%s] %s", *group, *key);
     }
 }
 
@@ -320,15 +342,14 @@ replace_if_damaged (const char *state_dir, GError **error)
   if (!g_file_get_contents (path, &text, &size, NULL) || !is_damaged (text, size))
     return TRUE;
   settings.hosting = FALSE;
-  return inf_damaged_file_move_aside (path, "the settings are truncated or not text", error)
+  return inf_damaged_file_quarantine (path, "the settings are truncated or not text", error)
          && inf_settings_save (&settings, state_dir, error);
 }
 
 /**
  * inf_settings_load:
- * @settings: (out caller-allocates): the settings; where the file is silent, the defaults
- * @state_dir: the node's state directory
- * @error: #INF_ERROR_INVALID with the key that can't be read
+ * @settings: (out caller-allocates): the settings, with defaults for missing keys
+ * @error: #INF_ERROR_INVALID, naming the invalid key
  */
 gboolean
 inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
@@ -346,10 +367,11 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s: %s", path, local_error->message);
       return FALSE;
     }
-  /* A full disk may have kept a damaged file from being replaced. */
+  /* The file can be missing because a full disk prevented replacing a damaged one. */
   if (local_error && inf_damaged_file_exists (state_dir, "settings.ini"))
     read.hosting = FALSE;
   g_clear_error (&local_error);
+  rename_old_keys (file);
   report_unknown_keys (file);
 
   read.port = (guint16)read_number (file, "node", "port", read.port, G_MAXUINT16, &local_error);
@@ -362,8 +384,8 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
   read.grace_s = (guint)read_number (file, "host", "grace-seconds", read.grace_s,
                                      INF_HOST_POLICY_MAX_NOTICE_S, &local_error);
   read.grace_s = MAX (read.grace_s, INF_HOST_POLICY_MIN_NOTICE_S);
-  read.patience_s
-      = (guint)read_number (file, "host", "patience-seconds", 0, MAX_PATIENCE_S, &local_error);
+  read.submitter_timeout_s = (guint)read_number (file, "host", "submitter-timeout-seconds", 0,
+                                                 MAX_SUBMITTER_TIMEOUT_S, &local_error);
   read.hosting = read_boolean (file, "host", "hosting", read.hosting, &local_error);
   read.rules.traffic.up_bytes_s
       = read_number (file, "host", "upload-rate", 0, G_MAXINT64, &local_error);
@@ -393,8 +415,8 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
 
 /**
  * inf_settings_check:
- * @settings: settings, from anyone
- * @error: #INF_ERROR_INVALID with what can't be
+ * @settings: untrusted settings
+ * @error: #INF_ERROR_INVALID, naming the invalid value
  */
 gboolean
 inf_settings_check (const InfSettings *settings, GError **error)
@@ -402,29 +424,33 @@ inf_settings_check (const InfSettings *settings, GError **error)
   const InfTrafficLimits *traffic = &settings->rules.traffic;
 
   if (settings->slots > MAX_SLOTS)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "at most %u slots", MAX_SLOTS);
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the number of slots must be at most %u",
+                 MAX_SLOTS);
   else if (settings->grace_s < INF_HOST_POLICY_MIN_NOTICE_S
            || settings->grace_s > INF_HOST_POLICY_MAX_NOTICE_S)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the grace time is %d to %d seconds",
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the grace period must be %d to %d seconds",
                  INF_HOST_POLICY_MIN_NOTICE_S, INF_HOST_POLICY_MAX_NOTICE_S);
-  else if (settings->patience_s > MAX_PATIENCE_S)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the patience is at most %u s",
-                 MAX_PATIENCE_S);
+  else if (settings->submitter_timeout_s > MAX_SUBMITTER_TIMEOUT_S)
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                 "the submitter timeout must be at most %u seconds", MAX_SUBMITTER_TIMEOUT_S);
   else if (settings->price_ucredits > MAX_PRICE_UCREDITS)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the price is at most %" G_GUINT64_FORMAT,
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                 "the price in micro-credits must be at most %" G_GUINT64_FORMAT,
                  MAX_PRICE_UCREDITS);
   else if (settings->memory_bytes > G_MAXINT64 || settings->max_lease_s > G_MAXINT32
            || settings->disk_bytes > G_MAXINT64 || settings->internet.rate_bytes_s > G_MAXINT64
            || settings->internet.volume_bytes > G_MAXINT64
            || (traffic->up_bytes_s | traffic->down_bytes_s | traffic->month_bytes) > G_MAXINT64)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "that number is too large");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                         "a size, rate or duration is too large");
   else if ((traffic->up_bytes_s > 0 && traffic->up_bytes_s < MIN_RATE_BYTES_S)
            || (traffic->down_bytes_s > 0 && traffic->down_bytes_s < MIN_RATE_BYTES_S))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                         "a rate is at least 1K a second, or 0 for no limit");
+                         "the rate must be at least 1K per second, or 0 for no limit");
   else if (strchr (settings->internet.inside, '*'))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                         "in this machine's own networks jobs may reach single names, without *");
+    g_set_error_literal (
+        error, INF_ERROR, INF_ERROR_INVALID,
+        "host names in this machine's local networks must not contain wildcards (*)");
   else
     return inf_owner_rules_check (&settings->rules, error);
   return FALSE;
@@ -442,7 +468,7 @@ write_rules (GKeyFile *file, const InfSettings *settings)
                                              rules->hours[i].from, rules->hours[i].to));
   for (guint i = 0; i < settings->n_allowed; i++)
     g_ptr_array_add (allowed, inf_peer_id_to_text (&settings->allowed[i]));
-  g_key_file_set_string (file, "host", "clients", inf_clients_to_text (settings->clients));
+  g_key_file_set_string (file, "host", "submitters", inf_admission_to_text (settings->submitters));
   g_key_file_set_string_list (file, "host", "allowed", (const char *const *)allowed->pdata,
                               allowed->len);
   g_key_file_set_string_list (file, "rules", "hours", (const char *const *)hours->pdata,
@@ -453,7 +479,7 @@ write_rules (GKeyFile *file, const InfSettings *settings)
   g_key_file_set_uint64 (file, "rules", "paused-until-unix-us",
                          (guint64)rules->snoozed_until_unix_us);
   g_key_file_set_boolean (file, "rules", "pause-stops", settings->pause_stops);
-  g_key_file_set_boolean (file, "rules", "paused-stops", settings->snooze_stops);
+  g_key_file_set_boolean (file, "rules", "manual-pause-stops", settings->snooze_stops);
 }
 
 static GKeyFile *
@@ -464,14 +490,14 @@ make_key_file (const InfSettings *settings)
   g_key_file_set_uint64 (file, "node", "port", settings->port);
   g_key_file_set_boolean (file, "node", "connected", settings->connected);
   g_key_file_set_string (file, "node", "supernode",
-                         inf_supernode_wish_to_text (settings->supernode));
+                         inf_supernode_mode_to_text (settings->supernode));
   g_key_file_set_boolean (file, "host", "hosting", settings->hosting);
   g_key_file_set_uint64 (file, "host", "slots", settings->slots);
   g_key_file_set_uint64 (file, "host", "memory-bytes", settings->memory_bytes);
   g_key_file_set_uint64 (file, "host", "price-ucredits", settings->price_ucredits);
   g_key_file_set_uint64 (file, "host", "max-seconds", settings->max_lease_s);
   g_key_file_set_uint64 (file, "host", "grace-seconds", settings->grace_s);
-  g_key_file_set_uint64 (file, "host", "patience-seconds", settings->patience_s);
+  g_key_file_set_uint64 (file, "host", "submitter-timeout-seconds", settings->submitter_timeout_s);
   g_key_file_set_string (file, "host", "offers", settings->offers);
   g_key_file_set_uint64 (file, "host", "upload-rate", settings->rules.traffic.up_bytes_s);
   g_key_file_set_uint64 (file, "host", "download-rate", settings->rules.traffic.down_bytes_s);
@@ -492,7 +518,6 @@ make_key_file (const InfSettings *settings)
 
 /**
  * inf_settings_save:
- * @state_dir: the node's state directory
  * @error: #INF_ERROR_FAILED
  */
 gboolean

@@ -13,11 +13,11 @@
 
 /**
  * InfAdmission:
- * @INF_ADMIT_ALL: every member
- * @INF_ADMIT_LISTED: those that the owner listed
- * @INF_ADMIT_ASK: the owner is asked about all but the listed
+ * @INF_ADMIT_ALL: every member of the grid
+ * @INF_ADMIT_LISTED: only submitters on the allow list
+ * @INF_ADMIT_ASK: submitters on the allow list; the owner must approve all others
  *
- * Whose jobs the owner takes.
+ * The submitters whose jobs this host accepts.
  */
 typedef enum
 {
@@ -28,31 +28,30 @@ typedef enum
 
 /**
  * InfSettings:
- * @port: TCP and UDP port, 0 for any free one
- * @connected: whether the node takes part in its grid
- * @hosting: whether the owner lends this machine
- * @slots: ranks at once; 0 for the number of cores
- * @memory_bytes: for all jobs together; 0 for three quarters of the machine's
- * @price_ucredits: asked per node and second
- * @max_lease_s: longest lease in seconds; 0 for no limit
- * @grace_s: from SIGTERM to the end of a program when the owner takes the machine back
- * @patience_s: how long a job runs on while its client is silent; 0 for a minute
- * @offers: names of installed programs that jobs may run, separated by commas
- * @disk_bytes: what all jobs together may write; 0 for no limit
- * @rules: when the machine is lent
- * @pause_stops: whether jobs that run end when a rule stops the lending
- * @snooze_stops: the same of the owner's present pause
- * @clients: whose jobs are taken
- * @allowed: the listed clients
- * @n_allowed: their number
- * @web_address: where HTTP is answered besides this machine: an IP address of it; "" for nowhere
- * @web_port: the port for HTTP; another one where it is taken
- * @web_is_plain: whether that is without TLS, too
- * @inhibits_suspend: whether the machine is kept awake while a job of others runs
- * @internet: what of the internet jobs may reach
- * @supernode: whether this node keeps a registry of what others share
+ * @port: the TCP and UDP port; 0 for any free port
+ * @connected: whether the node connects to its grid
+ * @hosting: whether this node accepts jobs
+ * @slots: the number of concurrent ranks; 0 for the number of cores
+ * @memory_bytes: the limit for all jobs together; 0 for three quarters of the machine's memory
+ * @price_ucredits: the price per node and second
+ * @max_lease_s: the longest lease; 0 for no limit
+ * @grace_s: the time a job has to exit after SIGTERM when the owner reclaims the machine
+ * @submitter_timeout_s: how long a job keeps running while its submitter is unreachable; 0 for 60
+ * @offers: comma-separated names of installed programs that jobs may run
+ * @disk_bytes: the limit for all jobs together; 0 for no limit
+ * @rules: when the machine is shared
+ * @pause_stops: whether running jobs are stopped when a rule pauses sharing
+ * @snooze_stops: the same for the owner's current manual pause
+ * @submitters: whose jobs are accepted
+ * @allowed: the allow list of submitters
+ * @web_address: an IP address on which to serve HTTP in addition to localhost; "" for none
+ * @web_port: the preferred HTTP port
+ * @web_is_plain: whether @web_address is served without TLS
+ * @inhibits_suspend: whether to keep the machine awake while it hosts a job
+ * @internet: the internet access that jobs get
+ * @supernode: whether this node holds a registry of shared files
  *
- * What the owner decided, kept in `settings.ini` in the state directory.
+ * The owner's settings, saved in `settings.ini` in the state directory.
  */
 typedef struct
 {
@@ -64,13 +63,13 @@ typedef struct
   guint64 price_ucredits;
   guint max_lease_s;
   guint grace_s;
-  guint patience_s;
+  guint submitter_timeout_s;
   char offers[INF_SETTINGS_MAX_OFFERS_BYTES];
   guint64 disk_bytes;
   InfOwnerRules rules;
   gboolean pause_stops;
   gboolean snooze_stops;
-  InfAdmission clients;
+  InfAdmission submitters;
   InfPeerId allowed[INF_SETTINGS_MAX_ALLOWED];
   guint n_allowed;
   char web_address[INF_SETTINGS_MAX_ADDRESS_BYTES];
@@ -78,15 +77,15 @@ typedef struct
   gboolean web_is_plain;
   gboolean inhibits_suspend;
   InfInternetPolicy internet;
-  InfSupernodeWish supernode;
+  InfSupernodeMode supernode;
 } InfSettings;
 
 gboolean inf_settings_load (InfSettings *settings, const char *state_dir, GError **error);
 gboolean inf_settings_check (const InfSettings *settings, GError **error);
-gboolean inf_settings_allows (const InfSettings *settings, const InfPeerId *client);
-gboolean inf_settings_allow (InfSettings *settings, const InfPeerId *client, GError **error);
-const char *inf_clients_to_text (InfAdmission clients);
-gboolean inf_clients_from_text (const char *text, InfAdmission *ret_clients);
-const char *inf_supernode_wish_to_text (InfSupernodeWish wish);
-gboolean inf_supernode_wish_from_text (const char *text, InfSupernodeWish *ret_wish);
+gboolean inf_settings_allows (const InfSettings *settings, const InfPeerId *submitter);
+gboolean inf_settings_allow (InfSettings *settings, const InfPeerId *submitter, GError **error);
+const char *inf_admission_to_text (InfAdmission submitters);
+gboolean inf_admission_from_text (const char *text, InfAdmission *ret_submitters);
+const char *inf_supernode_mode_to_text (InfSupernodeMode mode);
+gboolean inf_supernode_mode_from_text (const char *text, InfSupernodeMode *ret_mode);
 gboolean inf_settings_save (const InfSettings *settings, const char *state_dir, GError **error);

@@ -3,9 +3,9 @@
 #include <gio/gunixfdlist.h>
 #include <unistd.h>
 
-/* https://www.freedesktop.org/wiki/Software/systemd/inhibit/: a delay lock is a descriptor; logind
- * says PrepareForSleep (true), waits until all are closed (5 s at most), sleeps, and says
- * PrepareForSleep (false). */
+/* A delay lock is a file descriptor. logind emits PrepareForSleep (true), waits up to 5 s for
+ * all locks to be closed, suspends, and emits PrepareForSleep (false) on resume. See
+ * https://www.freedesktop.org/wiki/Software/systemd/inhibit/ */
 #define LOGIND_NAME "org.freedesktop.login1"
 #define LOGIND_PATH "/org/freedesktop/login1"
 #define LOGIND_MANAGER "org.freedesktop.login1.Manager"
@@ -15,13 +15,13 @@ struct _InfSleepWatch
   InfSleepWatchFunc func;
   gpointer data;
   GCancellable *cancellable;
-  GDBusConnection *connection; /* NULL where there is no system bus */
+  GDBusConnection *connection; /* NULL without a system bus */
   guint subscription;
-  int lock_fd; /* -1 while there is none */
+  int lock_fd; /* -1 if no lock is held */
 };
 
 static void
-let_go (InfSleepWatch *watch)
+release_lock (InfSleepWatch *watch)
 {
   if (watch->lock_fd >= 0)
     close (watch->lock_fd);
@@ -42,11 +42,12 @@ on_inhibited (GObject *source, GAsyncResult *result, gpointer data)
     return;
   if (!reply || !fds)
     {
-      g_debug ("no delay of sleep: %s", error ? error->message : "no descriptor");
+      g_debug ("cannot delay suspend: %s",
+               error ? error->message : "logind returned no file descriptor");
       return;
     }
   g_variant_get (reply, "(h)", &index);
-  let_go (watch);
+  release_lock (watch);
   watch->lock_fd = g_unix_fd_list_get (fds, index, NULL);
 }
 
@@ -55,7 +56,7 @@ inhibit (InfSleepWatch *watch)
 {
   g_dbus_connection_call_with_unix_fd_list (
       watch->connection, LOGIND_NAME, LOGIND_PATH, LOGIND_MANAGER, "Inhibit",
-      g_variant_new ("(ssss)", "sleep", "Infinity", "Telling the grid", "delay"),
+      g_variant_new ("(ssss)", "sleep", "Infinity", "Notifying the grid", "delay"),
       G_VARIANT_TYPE ("(h)"), G_DBUS_CALL_FLAGS_NO_AUTO_START, -1, NULL, watch->cancellable,
       on_inhibited, watch);
 }
@@ -73,7 +74,7 @@ on_prepare_for_sleep (GDBusConnection *connection, const char *sender, const cha
   g_variant_get (parameters, "(b)", &sleeps);
   watch->func (sleeps, watch->data);
   if (sleeps)
-    let_go (watch);
+    release_lock (watch);
   else
     inhibit (watch);
 }
@@ -94,22 +95,21 @@ on_bus (GObject *source, GAsyncResult *result, gpointer data)
   g_autoptr (GError) error = NULL;
   g_autoptr (GDBusConnection) connection = g_bus_get_finish (result, &error);
 
-  /* After a cancellation the watch is gone. */
+  /* If the call was cancelled, the watch has been freed. */
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   if (connection)
     subscribe_to_logind (data, connection);
   else
-    g_debug ("no system bus: %s", error->message);
+    g_debug ("cannot connect to the system bus: %s", error->message);
 }
 
 /**
  * inf_sleep_watch_new:
- * @connection: (nullable): the bus that logind is on; %NULL for the system's
- * @func: called around each sleep; must not free the watch
- * @data: for @func
+ * @connection: (nullable): the bus that logind is on; %NULL for the system bus
+ * @func: called before and after each sleep; must not free the watch
  *
- * Returns: (transfer full): a watch that begins once the main context has run a little
+ * Returns: (transfer full): a watch, which connects to logind asynchronously
  */
 InfSleepWatch *
 inf_sleep_watch_new (GDBusConnection *connection, InfSleepWatchFunc func, gpointer data)
@@ -135,7 +135,7 @@ inf_sleep_watch_free (InfSleepWatch *watch)
   g_cancellable_cancel (watch->cancellable);
   if (watch->subscription)
     g_dbus_connection_signal_unsubscribe (watch->connection, watch->subscription);
-  let_go (watch);
+  release_lock (watch);
   g_clear_object (&watch->connection);
   g_object_unref (watch->cancellable);
   g_free (watch);

@@ -5,14 +5,14 @@
 /**
  * InfSleepWatch:
  *
- * Tells when logind is about to send this machine to sleep, which it delays until that was heard,
- * and when it is awake again. Without logind it tells nothing.
+ * Reports when logind is about to suspend the machine, and when it has resumed. The suspend is
+ * delayed until the callback returns. Does nothing without logind.
  */
 typedef struct _InfSleepWatch InfSleepWatch;
 
 /**
  * InfSleepWatchFunc:
- * @sleeps: whether the machine falls asleep right after this; else it has just woken
+ * @sleeps: %TRUE if the machine is about to sleep, %FALSE if it has just resumed
  */
 typedef void (*InfSleepWatchFunc) (gboolean sleeps, gpointer data);
 

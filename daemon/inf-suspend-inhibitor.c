@@ -4,13 +4,13 @@
 #include <gio/gunixfdlist.h>
 #include <unistd.h>
 
-/* logind gives a descriptor; the machine may sleep again once that is closed, also when infinityd
- * dies. https://systemd.io/INHIBITOR_LOCKS */
+/* The lock is a file descriptor, so it is also released if infinityd dies. See
+ * https://systemd.io/INHIBITOR_LOCKS */
 struct _InfSuspendInhibitor
 {
   gboolean inhibits;
-  int fd;                    /* -1 while nothing is inhibited */
-  GCancellable *cancellable; /* of the question under way; NULL for none */
+  int fd;                    /* -1 if no lock is held */
+  GCancellable *cancellable; /* for the pending request, or NULL */
 };
 
 InfSuspendInhibitor *
@@ -23,7 +23,7 @@ inf_suspend_inhibitor_new (void)
 }
 
 static void
-let_go (InfSuspendInhibitor *self)
+release_lock (InfSuspendInhibitor *self)
 {
   if (self->cancellable)
     g_cancellable_cancel (self->cancellable);
@@ -38,7 +38,7 @@ inf_suspend_inhibitor_free (InfSuspendInhibitor *inhibitor)
 {
   if (!inhibitor)
     return;
-  let_go (inhibitor);
+  release_lock (inhibitor);
   g_free (inhibitor);
 }
 
@@ -50,18 +50,18 @@ on_inhibited (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GVariant) reply = g_dbus_connection_call_with_unix_fd_list_finish (
       G_DBUS_CONNECTION (source), &fds, result, &error);
   InfSuspendInhibitor *self = user_data;
-  gint32 place;
+  gint32 position;
 
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   g_clear_object (&self->cancellable);
   if (!reply)
     {
-      g_message ("the machine may go to sleep while a job runs: %s", error->message);
+      g_message ("cannot prevent suspend while a job runs: %s", error->message);
       return;
     }
-  g_variant_get (reply, "(h)", &place);
-  self->fd = g_unix_fd_list_get (fds, place, NULL);
+  g_variant_get (reply, "(h)", &position);
+  self->fd = g_unix_fd_list_get (fds, position, NULL);
 }
 
 static void
@@ -76,20 +76,20 @@ on_bus (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!bus)
     {
       g_clear_object (&self->cancellable);
-      g_message ("the machine may go to sleep while a job runs: %s", error->message);
+      g_message ("cannot prevent suspend while a job runs: %s", error->message);
       return;
     }
   g_dbus_connection_call_with_unix_fd_list (
       bus, "org.freedesktop.login1", "/org/freedesktop/login1", "org.freedesktop.login1.Manager",
       "Inhibit",
-      g_variant_new ("(ssss)", "sleep:idle", "Infinity", "A job of another machine runs", "block"),
+      g_variant_new ("(ssss)", "sleep:idle", "Infinity", "Running a job for another node", "block"),
       G_VARIANT_TYPE ("(h)"), G_DBUS_CALL_FLAGS_NONE, -1, NULL, self->cancellable, on_inhibited,
       self);
 }
 
 /**
  * inf_suspend_inhibitor_set:
- * @inhibits: whether the machine must not sleep from now on
+ * @inhibits: whether to prevent suspend from now on
  */
 void
 inf_suspend_inhibitor_set (InfSuspendInhibitor *inhibitor, gboolean inhibits)
@@ -99,7 +99,7 @@ inf_suspend_inhibitor_set (InfSuspendInhibitor *inhibitor, gboolean inhibits)
   inhibitor->inhibits = inhibits;
   if (!inhibits)
     {
-      let_go (inhibitor);
+      release_lock (inhibitor);
       return;
     }
   inhibitor->cancellable = g_cancellable_new ();

@@ -5,7 +5,7 @@
 /**
  * InfSuspendInhibitor:
  *
- * Keeps the machine awake, by logind, for as long as it is told to; without logind it does nothing.
+ * Prevents the machine from suspending, using a logind inhibitor lock. Does nothing without logind.
  */
 typedef struct _InfSuspendInhibitor InfSuspendInhibitor;
 

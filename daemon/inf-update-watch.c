@@ -2,14 +2,13 @@
 
 #include <glib/gstdio.h>
 
-/* A package manager renames the new file into place, and may go on with others that belong to it.
- */
+/* Wait after the last change, because the package manager may still be installing related files. */
 #define SETTLE_MS 5000
 
 struct _InfUpdateWatch
 {
   char *path;
-  GFileMonitor *monitor; /* NULL where there can be none */
+  GFileMonitor *monitor; /* NULL if the file cannot be monitored */
   GStatBuf first;
   guint timer;
   InfUpdateWatchFunc updated;
@@ -44,11 +43,9 @@ on_changed (GFileMonitor *monitor, GFile *file, GFile *other, GFileMonitorEvent 
 
 /**
  * inf_update_watch_new:
- * @path: a program that runs
- * @updated: called once, some seconds after it was removed or another file has taken its place
- * @user_data: for @updated, which may free the watch
+ * @updated: called once, a few seconds after @path was removed or replaced; may free the watch
  *
- * Returns: (transfer full): a watch
+ * Returns: (transfer full): a new watch
  */
 InfUpdateWatch *
 inf_update_watch_new (const char *path, InfUpdateWatchFunc updated, gpointer user_data)

@@ -5,7 +5,7 @@
 /**
  * InfUpdateWatch:
  *
- * Notices that a program was replaced or removed on disk while it runs.
+ * Detects that the executable of a running program was replaced or removed.
  */
 typedef struct _InfUpdateWatch InfUpdateWatch;
 

@@ -26,20 +26,19 @@
 #endif
 
 #define OWN_NICE 10
-#define RENEWAL_INTERVAL_MS 1000
-/* Starting again would not help; the units know it. */
-#define EXIT_HOPELESS 3
+#define RESTART_POLL_MS 1000
+/* The exit status for errors that a restart cannot fix. The systemd units do not restart on it. */
+#define EXIT_NO_RESTART 3
 
-/* The node's program: opens the state directory, serves D-Bus, and runs until it is told to stop.
- */
+/* infinityd opens the state directory, serves D-Bus and HTTP, and runs until it is stopped. */
 
 typedef struct
 {
   InfNode *node;
   GMainLoop *loop;
   guint n_signals;
-  guint renewal_timer;
-  gboolean renews; /* its file was replaced or removed */
+  guint restart_timer;
+  gboolean restarts; /* the executable was replaced or removed */
 } Program;
 
 static void
@@ -48,7 +47,7 @@ on_shut_down (GObject *source, GAsyncResult *result, gpointer user_data)
   g_main_loop_quit (user_data);
 }
 
-/* The first signal stops and settles; a second one doesn't wait for that. */
+/* The first signal stops and settles jobs before exiting. A second one exits immediately. */
 static gboolean
 on_signal (gpointer user_data)
 {
@@ -62,20 +61,19 @@ on_signal (gpointer user_data)
 }
 
 static gboolean
-renew_when_idle (gpointer user_data)
+restart_when_idle (gpointer user_data)
 {
   Program *program = user_data;
 
   if (!inf_node_drain (program->node))
     return G_SOURCE_CONTINUE;
-  program->renewal_timer = 0;
-  program->renews = TRUE;
+  program->restart_timer = 0;
+  program->restarts = TRUE;
   inf_node_shut_down_async (program->node, on_shut_down, program->loop);
   return G_SOURCE_REMOVE;
 }
 
-/* Where a passphrase is needed, the owner starts the new version: by itself it would stay locked.
- */
+/* A node with a passphrase does not restart automatically, because it would come back locked. */
 static void
 on_updated (gboolean is_removed, gpointer user_data)
 {
@@ -84,18 +82,17 @@ on_updated (gboolean is_removed, gpointer user_data)
   if (!is_removed && inf_identity_is_sealed (inf_node_get_identity (program->node)))
     {
       g_message (
-          "Infinity was updated; this version goes on until infinityd is stopped, as the next "
-          "one needs the passphrase");
+          "Infinity was updated; restart infinityd and unlock the identity to use the new version");
       return;
     }
   if (is_removed)
-    g_message ("Infinity was removed; this node ends when no job runs here");
+    g_message ("Infinity was uninstalled; infinityd will exit when no jobs are running");
   else
-    g_message ("Infinity was updated; the new version starts when no job runs here");
-  program->renewal_timer = g_timeout_add (RENEWAL_INTERVAL_MS, renew_when_idle, program);
+    g_message ("Infinity was updated; the new version will start when no jobs are running");
+  program->restart_timer = g_timeout_add (RESTART_POLL_MS, restart_when_idle, program);
 }
 
-/* Job networks take a descriptor for every stream. */
+/* Job networks use one file descriptor per stream. */
 static void
 raise_descriptor_limit (void)
 {
@@ -107,10 +104,10 @@ raise_descriptor_limit (void)
   setrlimit (RLIMIT_NOFILE, &limit);
 }
 
-/* What infinityd carries for jobs shall not hold up a busy owner: a tenth of a program's weight is
- * enough for everything else. A session of somebody else's, such as a terminal's, is left alone. */
+/* Lowers the daemon's scheduling weight to a tenth, so that relaying job traffic does not slow
+ * down the owner. Does nothing if infinityd shares its session, for example with a terminal. */
 static gboolean
-stand_back (gpointer user_data)
+lower_priority (gpointer user_data)
 {
   return getsid (0) == getpid () && !inf_autogroup_set_nice ("self", OWN_NICE);
 }
@@ -120,7 +117,7 @@ make_state_dir (const char *state_dir, GError **error)
 {
   if (g_mkdir_with_parents (state_dir, 0700) == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "the state directory %s can't be made",
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create the state directory '%s'",
                state_dir);
   return FALSE;
 }
@@ -155,9 +152,9 @@ add_views (InfBus *bus, InfNode *node, InfWeb *web, GMainLoop *loop)
   inf_bus_add (bus, web_view);
 }
 
-/* RET_RENEWS: whether this program is to be started again */
+/* Sets @ret_restarts if infinityd must re-execute itself after an update. */
 static gboolean
-run_node (const char *path, gboolean *ret_renews, GError **error)
+run_node (const char *path, gboolean *ret_restarts, GError **error)
 {
   g_autofree char *state_dir = inf_paths_state_dir ();
   g_autofree char *socket_path = inf_paths_socket (state_dir);
@@ -165,7 +162,8 @@ run_node (const char *path, gboolean *ret_renews, GError **error)
 
   if (!make_state_dir (state_dir, error))
     return FALSE;
-  /* First of all: the socket's lock keeps a second infinityd off the state. */
+  /* Do this first, because the socket's lock keeps a second infinityd out of the state
+   * directory. */
   g_autoptr (InfBus) bus = inf_bus_new (socket_path, error);
   if (!bus)
     return FALSE;
@@ -178,7 +176,7 @@ run_node (const char *path, gboolean *ret_renews, GError **error)
     return FALSE;
   add_views (bus, node, web, loop);
   inf_bus_start (bus);
-  g_timeout_add (INF_AUTOGROUP_AGAIN_MS, stand_back, NULL);
+  g_timeout_add (INF_AUTOGROUP_RETRY_MS, lower_priority, NULL);
 
   Program program = { .node = node, .loop = loop };
   g_autoptr (InfInviteFile) invite = inf_invite_file_new (node);
@@ -186,13 +184,14 @@ run_node (const char *path, gboolean *ret_renews, GError **error)
   guint sources[] = { g_unix_signal_add (SIGTERM, on_signal, &program),
                       inf_signal_add_unless_ignored (SIGINT, on_signal, &program) };
   g_main_loop_run (loop);
-  *ret_renews = program.renews && program.n_signals == 0 && g_file_test (path, G_FILE_TEST_EXISTS);
-  /* A signal may be the end of the session; only Quit is surely the owner's word. */
-  if (program.n_signals == 0 && !program.renews)
+  *ret_restarts
+      = program.restarts && program.n_signals == 0 && g_file_test (path, G_FILE_TEST_EXISTS);
+  /* Disable autostart only after Quit. A signal may just mean that the user logged out. */
+  if (program.n_signals == 0 && !program.restarts)
     inf_autostart_set_wanted (state_dir, FALSE);
   for (guint i = 0; i < G_N_ELEMENTS (sources); i++)
     g_clear_handle_id (&sources[i], g_source_remove);
-  g_clear_handle_id (&program.renewal_timer, g_source_remove);
+  g_clear_handle_id (&program.restart_timer, g_source_remove);
   return TRUE;
 }
 
@@ -211,10 +210,10 @@ exit_without_cleanup (int status)
 int
 main (int argc, char **argv)
 {
-  gboolean version = FALSE, renews = FALSE;
+  gboolean version = FALSE, restarts = FALSE;
   g_auto (GStrv) arguments = g_strdupv (argv);
   const GOptionEntry entries[] = {
-    { "version", 0, 0, G_OPTION_ARG_NONE, &version, "Print the version and leave", NULL },
+    { "version", 0, 0, G_OPTION_ARG_NONE, &version, "Print the version and exit", NULL },
     G_OPTION_ENTRY_NULL,
   };
   g_autoptr (GOptionContext) options = g_option_context_new (NULL);
@@ -222,15 +221,14 @@ main (int argc, char **argv)
 
   setlocale (LC_CTYPE, "");
   g_option_context_set_summary (
-      options,
-      "The Infinity node of this user on this machine.\n"
-      "State lies in $INFINITY_HOME, else in "
-      "$XDG_STATE_HOME/infinity\n(on a network file system, in a subdirectory for each machine).");
+      options, "Run this user's node of an Infinity compute grid.\n"
+               "State is stored in $INFINITY_HOME, or else in $XDG_STATE_HOME/infinity\n"
+               "(on a network file system, in a subdirectory for each machine).");
   g_option_context_add_main_entries (options, entries, NULL);
   /* GLib would ignore arguments, and print the help for "-host". */
   if (argc > 1 && !g_str_has_prefix (argv[1], "--") && !g_str_equal (argv[1], "-h"))
     {
-      g_printerr ("infinityd: unexpected argument %s; try --help\n", argv[1]);
+      g_printerr ("infinityd: unexpected argument '%s'; try 'infinityd --help'\n", argv[1]);
       return 2;
     }
   if (!g_option_context_parse (options, &argc, &argv, &error))
@@ -246,18 +244,18 @@ main (int argc, char **argv)
   signal (SIGPIPE, SIG_IGN);
   raise_descriptor_limit ();
   g_autofree char *path = g_file_read_link ("/proc/self/exe", NULL);
-  gboolean ok = run_node (path ? path : argv[0], &renews, &error);
+  gboolean ok = run_node (path ? path : argv[0], &restarts, &error);
   inf_db_wait_saved ();
-  if (ok && !renews)
+  if (ok && !restarts)
     exit_without_cleanup (EXIT_SUCCESS);
   if (ok)
     {
       execv (path ? path : argv[0], arguments);
-      g_set_error (&error, INF_ERROR, INF_ERROR_FAILED, "the new version can't be started: %s",
+      g_set_error (&error, INF_ERROR, INF_ERROR_FAILED, "cannot start the new version: %s",
                    g_strerror (errno));
     }
   g_printerr ("infinityd: %s\n", error->message);
-  gboolean is_hopeless = g_error_matches (error, INF_ERROR, INF_ERROR_EXISTS)
-                         || g_error_matches (error, INF_ERROR, INF_ERROR_INVALID);
-  exit_without_cleanup (is_hopeless ? EXIT_HOPELESS : EXIT_FAILURE);
+  gboolean is_permanent = g_error_matches (error, INF_ERROR, INF_ERROR_EXISTS)
+                          || g_error_matches (error, INF_ERROR, INF_ERROR_INVALID);
+  exit_without_cleanup (is_permanent ? EXIT_NO_RESTART : EXIT_FAILURE);
 }

@@ -4,16 +4,15 @@
 
 /**
  * inf_job_context_new:
- * @parts: what is to be in it; copied, with a reference to each
  *
- * Returns: (transfer full): a context
+ * Returns: (transfer full): a copy of @parts that holds a reference to each service
  */
 InfJobContext *
 inf_job_context_new (const InfJobContext *parts)
 {
   InfJobContext *context = g_atomic_rc_box_new (InfJobContext);
 
-  /* What is said about leases rests on the ledger and on the store of jobs. */
+  /* Lease messages must not be sent until the ledger and the job store are on disk. */
   inf_links_save_first (parts->links, INF_METHOD_LEASE_PREFIX);
   *context = (InfJobContext){
     .state_dir = g_strdup (parts->state_dir),
@@ -25,7 +24,7 @@ inf_job_context_new (const InfJobContext *parts)
     .net = inf_job_net_ref (parts->net),
     .ledger = inf_ledger_ref (parts->ledger),
     .job_store = inf_job_store_ref (parts->job_store),
-    .obstacle = g_strdup (parts->obstacle),
+    .blocked_reason = g_strdup (parts->blocked_reason),
   };
   return context;
 }
@@ -36,13 +35,13 @@ inf_job_context_ref (InfJobContext *context)
   return g_atomic_rc_box_acquire (context);
 }
 
-/* The links last: the job network and the files borrow them. */
+/* The links are released after the job network and the file service, which borrow them. */
 static void
 clear (gpointer data)
 {
   InfJobContext *context = data;
 
-  g_free ((char *)context->obstacle);
+  g_free ((char *)context->blocked_reason);
   inf_job_store_unref (context->job_store);
   inf_ledger_unref (context->ledger);
   inf_job_net_unref (context->net);
@@ -56,8 +55,9 @@ clear (gpointer data)
 
 /**
  * inf_job_context_unref:
- * @context: (nullable): a context; the last reference is given up in the main thread, where gossip
- *   and links belong
+ *
+ * Releases a reference. The last one must be released in the main thread, which owns gossip and the
+ * links. @context may be %NULL.
  */
 void
 inf_job_context_unref (InfJobContext *context)

@@ -11,20 +11,17 @@
 
 /**
  * InfJobContext:
- * @state_dir: the node's state directory
- * @keypair: the node's identity
- * @gossip: who is there
- * @links: how they are reached
- * @store: objects here
- * @files: objects there
+ * @store: the local object store
+ * @files: file transfer to and from peers
  * @net: the job networks that this node takes part in
  * @ledger: the node's account
- * @job_store: the jobs submitted here
- * @obstacle: (nullable): why this machine can't contain a job, nor then launch one
+ * @job_store: the jobs submitted from this node
+ * @blocked_reason: (nullable): why this machine cannot run a sandbox, and so cannot host or launch
+ *   jobs
  *
- * What the drivers of jobs and leases work with, to be read only. Each of them holds a reference,
- * and the context one to everything in it: what still works when the node has left its grid finds
- * its gossip and links stopped, and perhaps its ledger closed, but nothing freed.
+ * The node's services that job and lease code depends on. The fields are read-only. The context
+ * holds a reference to each service, so code that outlives the session finds gossip and links
+ * stopped, and perhaps the ledger closed, but nothing freed.
  */
 typedef struct
 {
@@ -37,7 +34,7 @@ typedef struct
   InfJobNet *net;
   InfLedger *ledger;
   InfJobStore *job_store;
-  const char *obstacle;
+  const char *blocked_reason;
 } InfJobContext;
 
 InfJobContext *inf_job_context_new (const InfJobContext *parts);

@@ -1,4 +1,4 @@
-# A room may use those above it. host/ and submit/ are the two sides of a lease: neither knows the other.
+# A module may depend on those listed before it. host/ and submit/ must not depend on each other.
 subdir('ledger')
 subdir('internet')
 subdir('job')
@@ -19,26 +19,26 @@ subdir('host')
 subdir('submit')
 subdir('chat')
 
-# What a node starts for a job lies in one folder here, as it does when installed.
+# The helper programs are built into one directory, as they are when installed.
 infinity_sandbox = executable('infinity-sandbox', 'sandbox/helper/infinity-sandbox.c',
   dependencies: grid_sandbox_helper_dep,
   install: true, install_dir: libexec_dir)
 
-# Started once per host of every job: plain C, to be there at once.
+# Started once per host of every job. It does not use GLib, so that it starts quickly.
 infinity_agent = executable('infinity-agent', 'mpi/infinity-agent.c',
   include_directories: root_inc,
   install: true, install_dir: libexec_dir)
 
-# Started once per rank, and gone at once: plain C too.
+# Started once per rank. It does not use GLib either.
 infinity_tee = executable('infinity-tee', 'mpi/infinity-tee.c', include_directories: root_inc,
   install: true, install_dir: libexec_dir)
 
-# Either end of the folder that the hosts of a job share.
+# The server and the client of a job's shared folder.
 infinity_folder = executable('infinity-folder', 'folder/infinity-folder.c',
   dependencies: grid_folder_dep,
   install: true, install_dir: libexec_dir)
 
-# One of the two processes that carry a guest's chat, in a sandbox with MPI alone.
+# Two of these MPI processes carry each guest's chat messages. Their sandbox contains only MPI.
 infinity_chat_rank = executable('infinity-chat-rank', 'chat/infinity-chat-rank.c',
   dependencies: mpi_dep,
   install: true, install_dir: libexec_dir)

@@ -1,17 +1,17 @@
 #include "host-app/inf-host-application-private.h"
 
 static void
-do_answer_request (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+do_respond_to_request (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   const char *id;
-  const char *answer;
+  const char *response;
 
-  g_variant_get (parameter, "(&s&s)", &id, &answer);
-  inf_host_model_answer (inf_host_application_get_model (user_data), id, answer);
+  g_variant_get (parameter, "(&s&s)", &id, &response);
+  inf_host_model_respond (inf_host_application_get_model (user_data), id, response);
 }
 
 static const GActionEntry entries[] = {
-  { "answer-request", do_answer_request, "(ss)" },
+  { "respond-to-request", do_respond_to_request, "(ss)" },
 };
 
 static const InfApplicationKeys keys[] = {

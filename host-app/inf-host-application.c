@@ -1,26 +1,26 @@
 #include "host-app/inf-host-application-private.h"
 
-#include "host-app/inf-host-notices.h"
+#include "host-app/inf-host-notifications.h"
 #include "host-app/inf-host-settings.h"
 #include "host-app/inf-host-window.h"
 #include "inf-host-resources.h"
-#include "widgets/chat/inf-chat-notices.h"
+#include "widgets/chat/inf-chat-notifications.h"
 
 #include <glib/gi18n.h>
 
 /**
  * InfHostApplication:
  *
- * infinity-host. It goes on without a window, so that it can ask and notify; the computer is shared
- * by infinityd, with or without it.
+ * The infinity-host application. It keeps running without a window so that it can send
+ * notifications. Sharing is done by infinityd and does not depend on the app.
  */
 struct _InfHostApplication
 {
   InfApplication parent_instance;
 
   InfHostModel *model;
-  InfHostNotices *notices;
-  InfChatNotices *chat_notices;
+  InfHostNotifications *notifications;
+  InfChatNotifications *chat_notices;
 };
 
 G_DEFINE_FINAL_TYPE (InfHostApplication, inf_host_application, INF_TYPE_APPLICATION)
@@ -31,20 +31,20 @@ static const GOptionEntry options[] = {
   { NULL },
 };
 
-/* Said once: who closes the window for the first time may think that sharing ends with it. */
+/* Notifies once, because users may assume that closing the window stops sharing. */
 static void
-tell_that_sharing_goes_on (InfHostApplication *self)
+notify_background_once (InfHostApplication *self)
 {
   GSettings *settings = inf_application_get_settings (INF_APPLICATION (self));
   g_autoptr (GNotification) notification = NULL;
 
-  if (g_settings_get_boolean (settings, "told-about-background"))
+  if (g_settings_get_boolean (settings, "background-notice-shown"))
     return;
-  g_settings_set_boolean (settings, "told-about-background", TRUE);
-  notification = g_notification_new (_ ("Infinity goes on without its window"));
-  g_notification_set_body (notification,
-                           _ ("This computer is shared as before. Open Infinity Host again to"
-                              " pause or disconnect it."));
+  g_settings_set_boolean (settings, "background-notice-shown", TRUE);
+  notification = g_notification_new (_ ("Infinity is running in the background"));
+  g_notification_set_body (
+      notification,
+      _ ("This node is still shared. Open Infinity Host to pause sharing or disconnect."));
   g_notification_set_default_action (notification, "app.activate");
   g_application_send_notification (G_APPLICATION (self), "background", notification);
 }
@@ -53,7 +53,7 @@ static gboolean
 on_close_request (GtkWindow *window, gpointer user_data)
 {
   gtk_widget_set_visible (GTK_WIDGET (window), FALSE);
-  tell_that_sharing_goes_on (user_data);
+  notify_background_once (user_data);
   return GDK_EVENT_STOP;
 }
 
@@ -64,9 +64,10 @@ inf_host_application_start (InfApplication *application)
   InfService *service = inf_application_get_service (application);
 
   self->model = inf_host_model_new (service);
-  self->notices = inf_host_notices_new (G_APPLICATION (self), self->model,
-                                        inf_application_get_settings (application));
-  self->chat_notices = inf_chat_notices_new (application, inf_host_model_get_rooms (self->model));
+  self->notifications = inf_host_notifications_new (G_APPLICATION (self), self->model,
+                                                    inf_application_get_settings (application));
+  self->chat_notices
+      = inf_chat_notifications_new (application, inf_host_model_get_rooms (self->model));
   inf_host_application_add_actions (self);
   g_application_hold (G_APPLICATION (self));
 }
@@ -89,7 +90,7 @@ inf_host_application_show_settings (InfApplication *application, GtkWindow *pare
                           inf_application_get_settings (application));
 }
 
-/* A link was opened: an invite. */
+/* Opens an "infinity:" invite link. */
 static void
 inf_host_application_open (GApplication *application, GFile **files, int n_files, const char *hint)
 {
@@ -97,7 +98,7 @@ inf_host_application_open (GApplication *application, GFile **files, int n_files
   g_autofree char *uri = n_files ? g_file_get_uri (files[0]) : NULL;
 
   if (uri)
-    inf_host_window_take_invite (INF_HOST_WINDOW (window), uri);
+    inf_host_window_open_invite (INF_HOST_WINDOW (window), uri);
 }
 
 static int
@@ -111,13 +112,13 @@ inf_host_application_command_line (GApplication *application, GApplicationComman
 
   if (g_variant_dict_contains (dict, "background"))
     {
-      /* who shares from log-in on wants it to run, whatever was before */
+      /* At login, start the service even if the user stopped it earlier. */
       inf_service_start (service);
       return 0;
     }
   window = inf_application_present (INF_APPLICATION (self));
   if (g_variant_dict_lookup (dict, G_OPTION_REMAINING, "^a&s", &invites))
-    inf_host_window_take_invite (INF_HOST_WINDOW (window), invites[0]);
+    inf_host_window_open_invite (INF_HOST_WINDOW (window), invites[0]);
   return 0;
 }
 
@@ -126,7 +127,7 @@ inf_host_application_finalize (GObject *object)
 {
   InfHostApplication *self = INF_HOST_APPLICATION (object);
 
-  g_clear_object (&self->notices);
+  g_clear_object (&self->notifications);
   g_clear_object (&self->chat_notices);
   g_clear_object (&self->model);
   G_OBJECT_CLASS (inf_host_application_parent_class)->finalize (object);
@@ -140,7 +141,7 @@ inf_host_application_class_init (InfHostApplicationClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_host_application_finalize;
   G_APPLICATION_CLASS (klass)->open = inf_host_application_open;
   G_APPLICATION_CLASS (klass)->command_line = inf_host_application_command_line;
-  application_class->summary = N_ ("Shares this computer with a grid");
+  application_class->summary = N_ ("Share this node with a grid");
   application_class->start = inf_host_application_start;
   application_class->make_window = inf_host_application_make_window;
   application_class->show_settings = inf_host_application_show_settings;
@@ -152,10 +153,9 @@ inf_host_application_init (InfHostApplication *self)
   g_resources_register (inf_host_get_resource ());
   g_application_add_main_option_entries (G_APPLICATION (self), options);
   g_application_set_option_context_summary (
-      G_APPLICATION (self), _ ("Shares this computer with a grid, and shows what it does there."));
+      G_APPLICATION (self), _ ("Share this node with a grid and monitor the jobs that run on it."));
 }
 
-/* Returns: (transfer full): the application */
 InfHostApplication *
 inf_host_application_new (void)
 {
@@ -164,7 +164,6 @@ inf_host_application_new (void)
                        G_APPLICATION_HANDLES_COMMAND_LINE | G_APPLICATION_HANDLES_OPEN, NULL);
 }
 
-/* Returns: (transfer none): what the windows show */
 InfHostModel *
 inf_host_application_get_model (InfHostApplication *self)
 {

@@ -21,7 +21,7 @@ struct _InfHostHome
   gboolean is_watching;
   GtkImage *icon;
   GtkLabel *title;
-  GtkLabel *more;
+  GtkLabel *description;
   GtkWidget *connect;
   GtkWidget *disconnect;
   GtkWidget *resume;
@@ -40,17 +40,17 @@ G_DEFINE_FINAL_TYPE (InfHostHome, inf_host_home, ADW_TYPE_BIN)
 static void
 show_state (InfHostHome *self)
 {
-  g_auto (InfHostWords) words = { NULL };
+  g_auto (InfHostStatus) status = { NULL };
 
-  inf_host_model_describe (self->model, &words);
-  gtk_label_set_text (self->title, words.title);
-  gtk_label_set_text (self->more, words.more);
-  gtk_widget_set_visible (GTK_WIDGET (self->more), *words.more != '\0');
-  gtk_image_set_from_icon_name (self->icon, words.icon_name);
+  inf_host_model_describe (self->model, &status);
+  gtk_label_set_text (self->title, status.title);
+  gtk_label_set_text (self->description, status.description);
+  gtk_widget_set_visible (GTK_WIDGET (self->description), *status.description != '\0');
+  gtk_image_set_from_icon_name (self->icon, status.icon_name);
   if (self->style)
     gtk_widget_remove_css_class (GTK_WIDGET (self->icon), self->style);
-  self->style = words.style;
-  gtk_widget_add_css_class (GTK_WIDGET (self->icon), words.style);
+  self->style = status.style;
+  gtk_widget_add_css_class (GTK_WIDGET (self->icon), status.style);
 }
 
 static void
@@ -80,8 +80,8 @@ show_amounts (InfHostHome *self)
   if (node)
     {
       guint n_peers = inf_dbus_node1_get_peers_alive (node);
-      g_autofree char *peers = g_strdup_printf (
-          ngettext ("%u other computer", "%u other computers", n_peers), n_peers);
+      g_autofree char *peers
+          = g_strdup_printf (ngettext ("%u other node", "%u other nodes", n_peers), n_peers);
       g_autofree char *text
           = g_strdup_printf ("%s · %s", inf_dbus_node1_get_grid_name (node), peers);
 
@@ -111,7 +111,7 @@ make_answer (const char *label, const char *id, const char *answer)
   GtkWidget *button = gtk_button_new_with_mnemonic (label);
 
   gtk_widget_set_valign (button, GTK_ALIGN_CENTER);
-  gtk_actionable_set_action_name (GTK_ACTIONABLE (button), "app.answer-request");
+  gtk_actionable_set_action_name (GTK_ACTIONABLE (button), "app.respond-to-request");
   gtk_actionable_set_action_target (GTK_ACTIONABLE (button), "(ss)", id, answer);
   return button;
 }
@@ -131,8 +131,9 @@ make_request_row (gpointer item, gpointer user_data)
   adw_preferences_row_set_title (ADW_PREFERENCES_ROW (row), title);
   adw_expander_row_set_subtitle (ADW_EXPANDER_ROW (row), subtitle);
   gtk_widget_add_css_class (accept, "suggested-action");
-  adw_action_row_add_prefix (ADW_ACTION_ROW (answers), make_answer (_ ("Al_ways"), id, "always"));
-  adw_action_row_add_suffix (ADW_ACTION_ROW (answers), make_answer (_ ("_Decline"), id, "decline"));
+  adw_action_row_add_prefix (ADW_ACTION_ROW (answers),
+                             make_answer (_ ("Al_ways Accept"), id, "always"));
+  adw_action_row_add_suffix (ADW_ACTION_ROW (answers), make_answer (_ ("D_ecline"), id, "decline"));
   adw_action_row_add_suffix (ADW_ACTION_ROW (answers), accept);
   adw_expander_row_add_row (ADW_EXPANDER_ROW (row), answers);
   adw_expander_row_set_expanded (ADW_EXPANDER_ROW (row), TRUE);
@@ -195,7 +196,7 @@ inf_host_home_class_init (InfHostHomeClass *klass)
                                                "/org/infinitygrid/Host/inf-host-home.ui");
   gtk_widget_class_bind_template_child (widget_class, InfHostHome, icon);
   gtk_widget_class_bind_template_child (widget_class, InfHostHome, title);
-  gtk_widget_class_bind_template_child (widget_class, InfHostHome, more);
+  gtk_widget_class_bind_template_child (widget_class, InfHostHome, description);
   gtk_widget_class_bind_template_child (widget_class, InfHostHome, connect);
   gtk_widget_class_bind_template_child (widget_class, InfHostHome, disconnect);
   gtk_widget_class_bind_template_child (widget_class, InfHostHome, resume);

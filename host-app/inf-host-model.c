@@ -8,19 +8,21 @@
 /**
  * InfHostModel:
  *
- * This computer as one that shares, as infinityd tells it: what the screens of the app show, and
- * what their controls ask for. It survives the service's coming and going.
+ * The node's state as a host, mirrored from infinityd, and the commands that the pages send. The
+ * model survives restarts of infinityd.
  *
- * Signals: "changed" when anything but the lists did; "failed" with a sentence when something that
- * was asked for did not happen; "request-added" and "request-removed" with an
- * #InfRequestItem; "lease-ended" with an #InfLeaseItem.
+ * Signals:
+ * - "changed": anything other than the lists has changed
+ * - "failed": a command failed; passes the error message
+ * - "request-added", "request-removed": pass an #InfRequestItem
+ * - "lease-ended": passes an #InfLeaseItem
  */
 struct _InfHostModel
 {
   GObject parent_instance;
 
   InfService *service;
-  GCancellable *cancellable; /* of all calls to this infinityd */
+  GCancellable *cancellable; /* for all calls to the current infinityd */
   InfLeaseList *leases;
   InfConversationList *rooms;
   GListStore *requests;
@@ -58,40 +60,40 @@ report_error (InfHostModel *self, GError *error)
   g_signal_emit (self, signals[FAILED], 0, error->message);
 }
 
-/* Ends every call whose answer is only whether it worked. */
+/* Completes any call that has no return value. */
 static void
-on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
+on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfHostModel) self = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) answer = g_dbus_proxy_call_finish (G_DBUS_PROXY (source), result, &error);
+  g_autoptr (GVariant) reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (source), result, &error);
 
-  if (!answer)
+  if (!reply)
     report_error (self, error);
-  /* a control that was moved goes back to what holds */
+  /* This resets controls to the actual state if the call failed. */
   emit_changed (self);
 }
 
 /**
  * inf_host_model_call:
- * @proxy: (nullable): an interface of infinityd, %NULL while it is away
- * @method: a method that answers nothing
- * @arguments: (nullable): a tuple, taken when floating
+ * @proxy: (nullable): a proxy for infinityd, or %NULL if it is not running
+ * @method: a method without return values
+ * @arguments: (nullable): a tuple; consumed if floating
  *
- * Asks infinityd, and answers by the signals "changed" and "failed".
+ * Calls @method. Emits "changed" on completion, preceded by "failed" on error.
  */
 void
 inf_host_model_call (InfHostModel *self, gpointer proxy, const char *method, GVariant *arguments)
 {
   if (proxy)
     g_dbus_proxy_call (proxy, method, arguments, G_DBUS_CALL_FLAGS_NONE, -1, self->cancellable,
-                       on_answered, g_object_ref (self));
+                       on_reply, g_object_ref (self));
   else if (arguments)
     g_variant_unref (g_variant_ref_sink (arguments));
 }
 
 static void
-take_request (InfHostModel *self, GVariant *request)
+add_request (InfHostModel *self, GVariant *request)
 {
   g_autoptr (InfRequestItem) item = inf_request_item_new (request);
 
@@ -102,7 +104,7 @@ take_request (InfHostModel *self, GVariant *request)
 static void
 on_request_added (InfDBusHost1 *host, GVariant *request, gpointer user_data)
 {
-  take_request (user_data, request);
+  add_request (user_data, request);
 }
 
 static void
@@ -167,7 +169,7 @@ on_requests (GObject *source, GAsyncResult *result, gpointer user_data)
   for (gsize i = 0; i < g_variant_n_children (requests); i++)
     {
       g_autoptr (GVariant) request = g_variant_get_child_value (requests, i);
-      take_request (self, request);
+      add_request (self, request);
     }
 }
 
@@ -188,7 +190,7 @@ on_earnings (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-ask_for_earnings (InfHostModel *self)
+request_earnings (InfHostModel *self)
 {
   inf_dbus_resources1_call_get_earnings (inf_service_get_resources (self->service), 1,
                                          self->cancellable, on_earnings, g_object_ref (self));
@@ -200,9 +202,9 @@ on_lease_changed (InfDBusHost1 *host, GVariant *lease, gpointer user_data)
   InfHostModel *self = user_data;
 
   inf_lease_list_take (self->leases, lease);
-  /* samples tell it anyhow */
+  /* Samples already include the earnings. */
   if (!self->holds_samples)
-    ask_for_earnings (self);
+    request_earnings (self);
   emit_changed (self);
 }
 
@@ -213,7 +215,7 @@ on_properties (GDBusProxy *proxy, GVariant *changed, const char *const *gone, gp
 }
 
 static void
-go_up (InfHostModel *self)
+on_service_up (InfHostModel *self)
 {
   InfDBusHost1 *host = inf_service_get_host (self->service);
   InfDBusResources1 *resources = inf_service_get_resources (self->service);
@@ -231,7 +233,7 @@ go_up (InfHostModel *self)
   g_signal_connect_object (resources, "sample", G_CALLBACK (on_sample), self, 0);
   inf_lease_list_load (self->leases, host, self->cancellable);
   inf_dbus_host1_call_list_requests (host, self->cancellable, on_requests, g_object_ref (self));
-  ask_for_earnings (self);
+  request_earnings (self);
 }
 
 static void
@@ -241,7 +243,7 @@ on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
   gboolean is_up = inf_service_get_state (service) == INF_SERVICE_UP;
 
   if (is_up && !self->cancellable)
-    go_up (self);
+    on_service_up (self);
   if (!is_up && self->cancellable)
     {
       g_cancellable_cancel (self->cancellable);
@@ -253,7 +255,7 @@ on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
   emit_changed (self);
 }
 
-/* What jobs use and earn is told only while samples are held. */
+/* infinityd reports the usage and earnings of jobs only while a client holds samples. */
 static void
 update_hold (InfHostModel *self)
 {
@@ -317,12 +319,6 @@ inf_host_model_init (InfHostModel *self)
   self->requests = g_list_store_new (INF_TYPE_REQUEST_ITEM);
 }
 
-/**
- * inf_host_model_new:
- * @service: the connection to infinityd
- *
- * Returns: (transfer full): a model that follows it
- */
 InfHostModel *
 inf_host_model_new (InfService *service)
 {
@@ -345,7 +341,6 @@ inf_host_model_get_service (InfHostModel *self)
   return self->service;
 }
 
-/* Returns: (transfer none): the chat rooms of the grid */
 InfConversationList *
 inf_host_model_get_rooms (InfHostModel *self)
 {
@@ -358,21 +353,21 @@ inf_host_model_is_up (InfHostModel *self)
   return self->cancellable != NULL;
 }
 
-/* Returns: (transfer none): #InfLeaseItem, what runs here, newest first */
+/* Returns (transfer none) the active leases as a list of #InfLeaseItem, newest first. */
 GListModel *
 inf_host_model_get_leases (InfHostModel *self)
 {
   return inf_lease_list_get_running (self->leases);
 }
 
-/* Returns: (transfer none): #InfLeaseItem, what has ended, newest first */
+/* Returns (transfer none) the ended leases as a list of #InfLeaseItem, newest first. */
 GListModel *
 inf_host_model_get_past_leases (InfHostModel *self)
 {
   return inf_lease_list_get_past (self->leases);
 }
 
-/* Returns: (transfer none): #InfRequestItem, who asks and waits for an answer */
+/* Returns (transfer none) the requests awaiting approval as a list of #InfRequestItem. */
 GListModel *
 inf_host_model_get_requests (InfHostModel *self)
 {
@@ -385,14 +380,14 @@ inf_host_model_get_earned_today (InfHostModel *self)
   return self->earned_today;
 }
 
-/* Returns: micro-credits a second that the jobs here pay together */
+/* Returns the total income from running jobs in microcredits per second. */
 guint64
 inf_host_model_get_earning_rate (InfHostModel *self)
 {
   return inf_lease_list_get_rate (self->leases);
 }
 
-/* Returns: (transfer none) (nullable): the owner's rules, `a{sv}` */
+/* Returns (transfer none) the sharing policy as an `a{sv}`, or %NULL if it is unknown. */
 GVariant *
 inf_host_model_get_policy (InfHostModel *self)
 {
@@ -401,7 +396,7 @@ inf_host_model_get_policy (InfHostModel *self)
   return host ? inf_dbus_host1_get_policy (host) : NULL;
 }
 
-/* Returns: Node1's State, "" while it is not known */
+/* Returns Node1.State, or "" if it is unknown. */
 const char *
 inf_host_model_get_node_state (InfHostModel *self)
 {
@@ -421,37 +416,39 @@ get_host_state (InfHostModel *self)
 
 /**
  * inf_host_model_describe:
- * @words: (out caller-allocates): the state in a sentence; clear it after use
+ *
+ * Fills in @status with the current status. The caller must clear it.
  */
 void
-inf_host_model_describe (InfHostModel *self, InfHostWords *words)
+inf_host_model_describe (InfHostModel *self, InfHostStatus *status)
 {
   InfDBusNode1 *node = inf_service_get_node (self->service);
   InfDBusHost1 *host = inf_service_get_host (self->service);
   GVariant *detail = node ? inf_dbus_node1_get_state_detail (node) : NULL;
   GVariant *state = get_host_state (self);
-  InfHostSituation situation = { .node_state = inf_host_model_get_node_state (self),
-                                 .obstacle = host ? inf_dbus_host1_get_obstacle (host) : "" };
+  InfHostSnapshot snapshot
+      = { .node_state = inf_host_model_get_node_state (self),
+          .blocked_reason = host ? inf_dbus_host1_get_blocked_reason (host) : "" };
 
   if (detail)
     {
-      g_variant_lookup (detail, "reason", "&s", &situation.node_reason);
-      g_variant_lookup (detail, "message", "&s", &situation.node_message);
-      g_variant_lookup (detail, "peers-found", "u", &situation.peers);
-      g_variant_lookup (detail, "leases-left", "u", &situation.leases_left);
+      g_variant_lookup (detail, "reason", "&s", &snapshot.node_reason);
+      g_variant_lookup (detail, "message", "&s", &snapshot.node_message);
+      g_variant_lookup (detail, "peers-found", "u", &snapshot.peers);
+      g_variant_lookup (detail, "leases-left", "u", &snapshot.leases_left);
     }
   if (state)
     {
-      g_variant_lookup (state, "state", "&s", &situation.host_state);
-      g_variant_lookup (state, "reason", "&s", &situation.host_reason);
-      g_variant_lookup (state, "until-unix", "x", &situation.until_unix);
-      g_variant_lookup (state, "leases", "u", &situation.leases);
-      g_variant_lookup (state, "running", "&s", &situation.running);
+      g_variant_lookup (state, "state", "&s", &snapshot.host_state);
+      g_variant_lookup (state, "reason", "&s", &snapshot.host_reason);
+      g_variant_lookup (state, "until-unix", "x", &snapshot.until_unix);
+      g_variant_lookup (state, "leases", "u", &snapshot.leases);
+      g_variant_lookup (state, "running", "&s", &snapshot.running);
     }
-  inf_host_words_describe (words, &situation, g_get_real_time ());
+  inf_host_status_describe (status, &snapshot, g_get_real_time ());
 }
 
-/* Returns: whether the owner wants to take part in the grid now */
+/* Returns whether the node is connected or connecting. */
 gboolean
 inf_host_model_is_connected (InfHostModel *self)
 {
@@ -460,7 +457,7 @@ inf_host_model_is_connected (InfHostModel *self)
   return g_str_equal (state, "connected") || g_str_equal (state, "connecting");
 }
 
-/* Returns: whether the owner, and no rule, has paused it */
+/* Returns whether sharing was paused manually rather than by a rule. */
 gboolean
 inf_host_model_is_snoozed (InfHostModel *self)
 {
@@ -480,7 +477,8 @@ inf_host_model_get_n_running (InfHostModel *self)
 /**
  * inf_host_model_watch:
  *
- * Until as many unwatches, the jobs that run are followed closely: somebody looks at them.
+ * Enables live updates of running jobs while a page shows them. Balance each call with
+ * inf_host_model_unwatch().
  */
 void
 inf_host_model_watch (InfHostModel *self)

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "host-app/inf-host-words.h"
+#include "host-app/inf-host-status.h"
 #include "libinfinity/inf-service.h"
 #include "widgets/chat/inf-conversation-list.h"
 
@@ -22,7 +22,7 @@ guint64 inf_host_model_get_earned_today (InfHostModel *self);
 guint64 inf_host_model_get_earning_rate (InfHostModel *self);
 GVariant *inf_host_model_get_policy (InfHostModel *self);
 const char *inf_host_model_get_node_state (InfHostModel *self);
-void inf_host_model_describe (InfHostModel *self, InfHostWords *words);
+void inf_host_model_describe (InfHostModel *self, InfHostStatus *status);
 gboolean inf_host_model_is_connected (InfHostModel *self);
 gboolean inf_host_model_is_snoozed (InfHostModel *self);
 guint inf_host_model_get_n_running (InfHostModel *self);
@@ -30,10 +30,10 @@ guint inf_host_model_get_n_running (InfHostModel *self);
 void inf_host_model_watch (InfHostModel *self);
 void inf_host_model_unwatch (InfHostModel *self);
 void inf_host_model_connect (InfHostModel *self);
-void inf_host_model_disconnect (InfHostModel *self, const char *how);
+void inf_host_model_disconnect (InfHostModel *self, const char *mode);
 void inf_host_model_pause (InfHostModel *self, const char *until, guint seconds);
 void inf_host_model_resume (InfHostModel *self);
 void inf_host_model_set_rule (InfHostModel *self, const char *key, GVariant *value);
 void inf_host_model_stop_lease (InfHostModel *self, const char *id);
-void inf_host_model_answer (InfHostModel *self, const char *request, const char *answer);
-void inf_host_model_sign_out (InfHostModel *self, const char *how);
+void inf_host_model_respond (InfHostModel *self, const char *request, const char *response);
+void inf_host_model_sign_out (InfHostModel *self, const char *mode);

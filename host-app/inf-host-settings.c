@@ -3,7 +3,7 @@
 #include "host-app/inf-login-start.h"
 #include "widgets/app/inf-settings-window.h"
 
-/* The app's own settings. The rules of sharing have their own screen. */
+/* The app's preferences. The sharing policy is edited on the Sharing page. */
 
 static void
 on_login_switched (GtkSwitch *login, GParamSpec *pspec, gpointer user_data)
@@ -11,16 +11,13 @@ on_login_switched (GtkSwitch *login, GParamSpec *pspec, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!inf_login_start_set (gtk_switch_get_active (login), &error))
-    inf_settings_window_say (user_data, error->message);
+    inf_settings_window_show_toast (user_data, error->message);
 }
 
 /**
  * inf_host_settings_show:
- * @parent: the window it is shown above
- * @model: whose identity and grid
- * @settings: the app's own
  *
- * Returns: (transfer none): the window
+ * Shows the preferences window and returns it (transfer none).
  */
 GtkWidget *
 inf_host_settings_show (GtkWindow *parent, InfHostModel *model, GSettings *settings)
@@ -30,7 +27,7 @@ inf_host_settings_show (GtkWindow *parent, InfHostModel *model, GSettings *setti
   InfSettingsWindow *window = inf_settings_window_new (parent, inf_host_model_get_service (model));
   GObject *login = gtk_builder_get_object (builder, "login");
 
-  gtk_switch_set_active (GTK_SWITCH (login), inf_login_start_is_on ());
+  gtk_switch_set_active (GTK_SWITCH (login), inf_login_start_is_enabled ());
   g_signal_connect_object (login, "notify::active", G_CALLBACK (on_login_switched), window, 0);
   g_settings_bind (settings, "notify-requests", gtk_builder_get_object (builder, "requests"),
                    "active", G_SETTINGS_BIND_DEFAULT);

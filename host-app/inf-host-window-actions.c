@@ -1,38 +1,38 @@
 #include "host-app/inf-host-window-private.h"
 
-#include "widgets/app/inf-leave.h"
+#include "widgets/app/inf-leave-dialog.h"
 
 #include <glib/gi18n.h>
 
 #define HOUR_S 3600
 
 static void
-disconnect (gpointer window, const char *how)
+disconnect (gpointer window, const char *mode)
 {
-  inf_host_model_disconnect (inf_host_window_get_model (window), how);
+  inf_host_model_disconnect (inf_host_window_get_model (window), mode);
 }
 
 static void
-sign_out (gpointer window, const char *how)
+sign_out (gpointer window, const char *mode)
 {
-  inf_host_model_sign_out (inf_host_window_get_model (window), how);
+  inf_host_model_sign_out (inf_host_window_get_model (window), mode);
 }
 
-/* A job of somebody else runs: it is the owner who says what becomes of it. */
+/* Calls @leave. If jobs are running, first lets the owner choose to finish or stop them. */
 static void
-ask_where_jobs_run (InfHostWindow *self, const char *heading, InfLeaveFunc leave)
+confirm_if_jobs_running (InfHostWindow *self, const char *heading, InfLeaveFunc leave)
 {
   guint n_running = inf_host_model_get_n_running (inf_host_window_get_model (self));
   g_autofree char *body = g_strdup_printf (
-      ngettext ("%u job of somebody else runs here. If you stop it now, its owner has to start"
-                " again; what was paid so far stays yours.",
-                "%u jobs of others run here. If you stop them now, their owners have to start"
-                " again; what was paid so far stays yours.",
+      ngettext ("%u job is running on this node. If you stop it now, its submitter will have to "
+                "restart it. You keep the credits earned so far.",
+                "%u jobs are running on this node. If you stop them now, their submitters will "
+                "have to restart them. You keep the credits earned so far.",
                 n_running),
       n_running);
 
   if (n_running)
-    inf_leave_ask (GTK_WINDOW (self), heading, body, leave);
+    inf_leave_confirm (GTK_WINDOW (self), heading, body, leave);
   else
     leave (self, "");
 }
@@ -46,7 +46,7 @@ do_connect (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 static void
 do_disconnect (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  ask_where_jobs_run (user_data, _ ("Disconnect While a Job Runs?"), disconnect);
+  confirm_if_jobs_running (user_data, _ ("Disconnect While Jobs Are Running?"), disconnect);
 }
 
 static void
@@ -75,7 +75,7 @@ do_stop_lease (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 static void
 do_sign_out (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  ask_where_jobs_run (user_data, _ ("Sign Out While a Job Runs?"), sign_out);
+  confirm_if_jobs_running (user_data, _ ("Sign Out While Jobs Are Running?"), sign_out);
 }
 
 static void
@@ -143,7 +143,7 @@ enable (InfHostWindow *self, const char *name, gboolean is_enabled)
   g_simple_action_set_enabled (G_SIMPLE_ACTION (action), is_enabled);
 }
 
-/* An action that would be refused can't be chosen. */
+/* Disables the actions that would fail in the current state. */
 void
 inf_host_window_update_actions (InfHostWindow *self)
 {

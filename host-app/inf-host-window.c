@@ -18,7 +18,8 @@
 /**
  * InfHostWindow:
  *
- * The window: the screens behind the gate. Its actions are in inf-host-window-actions.c.
+ * The main window. It shows the pages inside an #InfGate. Its actions are in
+ * inf-host-window-actions.c.
  */
 struct _InfHostWindow
 {
@@ -43,7 +44,7 @@ struct _InfHostWindow
 
 G_DEFINE_FINAL_TYPE (InfHostWindow, inf_host_window, ADW_TYPE_APPLICATION_WINDOW)
 
-/* The switcher is where there is room for it: above, else below. */
+/* Puts the view switcher in the header bar, or at the bottom in a narrow window. */
 static void
 place_switcher (InfHostWindow *self)
 {
@@ -66,7 +67,7 @@ update_window (InfHostWindow *self)
 static void
 on_failed (InfHostModel *model, const char *message, gpointer user_data)
 {
-  inf_host_window_say (user_data, message);
+  inf_host_window_show_toast (user_data, message);
 }
 
 static void
@@ -121,10 +122,8 @@ inf_host_window_init (InfHostWindow *self)
 
 /**
  * inf_host_window_new:
- * @model: what it shows
- * @settings: the app's own
  *
- * Returns: (transfer none): the window, not presented yet
+ * Returns: (transfer none): a new window that is not yet presented
  */
 InfHostWindow *
 inf_host_window_new (GtkApplication *application, InfHostModel *model, GSettings *settings)
@@ -156,21 +155,21 @@ inf_host_window_get_model (InfHostWindow *self)
   return self->model;
 }
 
-/* Returns: "service", "sign-in" or "main" */
+/* Returns "service", "sign-in" or "main". */
 const char *
 inf_host_window_get_page (InfHostWindow *self)
 {
   return inf_gate_get_page (self->gate);
 }
 
-/* @name: home, jobs, earnings, peers, sharing or chat */
+/* @name is "home", "jobs", "earnings", "peers", "sharing" or "chat". */
 void
 inf_host_window_show_page (InfHostWindow *self, const char *name)
 {
   adw_view_stack_set_visible_child_name (self->pages, name);
 }
 
-/* @room: a chat room's name; it is entered */
+/* Shows the chat room named @room and joins it. */
 void
 inf_host_window_show_room (InfHostWindow *self, const char *room)
 {
@@ -178,21 +177,20 @@ inf_host_window_show_room (InfHostWindow *self, const char *room)
   inf_chat_page_show_room (self->chat, room);
 }
 
-/* Shows @message for a moment. */
 void
-inf_host_window_say (InfHostWindow *self, const char *message)
+inf_host_window_show_toast (InfHostWindow *self, const char *message)
 {
   g_autofree char *escaped = g_markup_escape_text (message, -1);
 
   adw_toast_overlay_add_toast (self->toasts, adw_toast_new (escaped));
 }
 
-/* @text: an invite that was opened; it is used where there is no grid yet */
+/* Fills in the invite on the sign-in page, unless the node is already in a grid. */
 void
-inf_host_window_take_invite (InfHostWindow *self, const char *text)
+inf_host_window_open_invite (InfHostWindow *self, const char *text)
 {
-  if (!inf_gate_take_invite (self->gate, text))
-    inf_host_window_say (self, _ ("This computer is in a grid already. Leave it first."));
+  if (!inf_gate_open_invite (self->gate, text))
+    inf_host_window_show_toast (self, _ ("Leave the current grid before joining another one"));
 }
 
 void
@@ -201,17 +199,16 @@ inf_host_window_invite (InfHostWindow *self)
   inf_invite_window_show (GTK_WINDOW (self), inf_host_model_get_service (self->model));
 }
 
-/* Shows what infinityd writes. */
 void
 inf_host_window_show_log (InfHostWindow *self)
 {
   g_autofree char *state_dir = inf_paths_state_dir ();
   g_autofree char *path = g_build_filename (state_dir, "daemon.log", NULL);
 
-  inf_log_window_show (GTK_WINDOW (self), _ ("Log of This Computer"), path);
+  inf_log_window_show (GTK_WINDOW (self), _ ("Service Log"), path);
 }
 
-/* Searches where the screen has something to search. */
+/* Focuses the search entry of the visible page, or of the Nodes page if it has none. */
 void
 inf_host_window_search (InfHostWindow *self)
 {

@@ -16,5 +16,5 @@ const char *inf_host_window_get_page (InfHostWindow *self);
 
 void inf_host_window_show_page (InfHostWindow *self, const char *name);
 void inf_host_window_show_room (InfHostWindow *self, const char *room);
-void inf_host_window_take_invite (InfHostWindow *self, const char *text);
-void inf_host_window_say (InfHostWindow *self, const char *message);
+void inf_host_window_open_invite (InfHostWindow *self, const char *text);
+void inf_host_window_show_toast (InfHostWindow *self, const char *message);

@@ -8,8 +8,8 @@
 #include <glib/gstdio.h>
 #include <string.h>
 
-/* Whether the app, and with it infinityd, is started at log-in: a file in the user's own autostart
- * folder, which is what the desktop's settings show and remove too. */
+/* Starts the app, and with it infinityd, at login. The setting is a desktop file in the user's
+ * autostart folder, so the desktop's own settings can also show and remove it. */
 
 static char *
 get_path (void)
@@ -19,7 +19,7 @@ get_path (void)
 }
 
 gboolean
-inf_login_start_is_on (void)
+inf_login_start_is_enabled (void)
 {
   g_autofree char *path = get_path ();
   g_autoptr (GKeyFile) file = g_key_file_new ();
@@ -30,9 +30,8 @@ inf_login_start_is_on (void)
                                   NULL);
 }
 
-/* Returns: (transfer full): @word as the Exec of a desktop entry has it, which is not as a shell
- * does
- */
+/* Returns (transfer full) @word quoted for the Exec key of a desktop file, whose rules differ
+ * from those of the shell. */
 static char *
 quote_for_exec (const char *word)
 {
@@ -76,8 +75,8 @@ write_file (const char *path, GError **error)
 
 /**
  * inf_login_start_set:
- * @is_on: whether to start at log-in
- * @error: why it stays as it is
+ *
+ * Creates or removes the autostart file.
  */
 gboolean
 inf_login_start_set (gboolean is_on, GError **error)

@@ -1,13 +1,13 @@
 #include "host-app/inf-request-item.h"
 
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
 /**
  * InfRequestItem:
  *
- * Somebody who asks to run a job here, in words.
+ * A submitter's request to run a job on this node.
  */
 struct _InfRequestItem
 {
@@ -45,7 +45,7 @@ get_text (InfRequestItem *self, const char *key)
   return text;
 }
 
-/* @request: as Host1 describes it, `a{sv}` */
+/* @request is an `a{sv}` from Host1. */
 InfRequestItem *
 inf_request_item_new (GVariant *request)
 {
@@ -61,37 +61,38 @@ inf_request_item_get_id (InfRequestItem *self)
   return get_text (self, "id");
 }
 
-/* Returns: (transfer full): who wants what: "elm asks to run taskadd" */
+/* Returns (transfer full) a title such as "elm wants to run taskadd". */
 char *
 inf_request_item_describe (InfRequestItem *self)
 {
-  const char *client = get_text (self, "client-name");
+  const char *submitter = get_text (self, "submitter-name");
   const char *program = get_text (self, "program");
 
   if (*program)
-    /* Translators: somebody, and a program */
-    return g_strdup_printf (_ ("%s asks to run %s"), client, program);
-  return g_strdup_printf (_ ("%s asks to run a program of their own"), client);
+    /* Translators: submitter name, program name */
+    return g_strdup_printf (_ ("%s wants to run %s"), submitter, program);
+  return g_strdup_printf (_ ("%s wants to run a custom program"), submitter);
 }
 
-/* Returns: (transfer full): how much: "2 slots for 1 h 0 min at most, worth 7.20 credits at most"
- */
+/* Returns (transfer full) a subtitle such as "2 slots for up to 1 h 0 min, earning up to 7.20
+ * credits". */
 char *
 inf_request_item_describe_terms (InfRequestItem *self)
 {
   guint32 slots = 0;
   guint32 seconds = 0;
-  guint64 worth = 0;
+  guint64 max_earnings = 0;
   g_autofree char *length = NULL;
   g_autofree char *amount = NULL;
-  g_autofree char *places = NULL;
+  g_autofree char *slots_text = NULL;
 
   g_variant_lookup (self->request, "slots", "u", &slots);
   g_variant_lookup (self->request, "seconds", "u", &seconds);
-  g_variant_lookup (self->request, "worth", "t", &worth);
-  length = inf_phrase_duration (seconds * (gint64)G_USEC_PER_SEC);
-  amount = inf_phrase_credits ((gint64)worth);
-  places = g_strdup_printf (ngettext ("%u slot", "%u slots", slots), slots);
-  /* Translators: places for work, a duration, an amount of credits */
-  return g_strdup_printf (_ ("%s for %s at most, worth up to %s credits"), places, length, amount);
+  g_variant_lookup (self->request, "max-earnings", "t", &max_earnings);
+  length = inf_ui_format_duration (seconds * (gint64)G_USEC_PER_SEC);
+  amount = inf_ui_format_credits ((gint64)max_earnings);
+  slots_text = g_strdup_printf (ngettext ("%u slot", "%u slots", slots), slots);
+  /* Translators: number of slots ("2 slots"), duration, amount of credits */
+  return g_strdup_printf (_ ("%s for up to %s, earning up to %s credits"), slots_text, length,
+                          amount);
 }

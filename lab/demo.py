@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""The demonstration: five virtual machines, one grid, two MPI jobs on four of them, checked results.
+"""Demo: runs two MPI jobs on a grid of five virtual nodes and verifies the results.
 
-Everything is done with the command lines that people use: `infinity lab` makes the machines, and on each of
-them `infinity` founds or joins the grid, runs the jobs and shows the credits. Sum and product are then
-computed again by a program that shares no code with the tasks.
-"""
+The demo uses only ordinary commands. `infinity lab` creates the nodes, and `infinity` on each
+node creates or joins the grid, runs the jobs and shows the credits. A program that shares no
+code with the tasks then recomputes the sum and the product."""
 
 import argparse
 import json
@@ -23,16 +22,16 @@ JOIN_TIMEOUT_S = 30
 
 
 class DemoError(Exception):
-    """Something that the demonstration can't go on after; the message is for people."""
+    """A fatal error, with a message for the user."""
 
 
 class Lab:
-    """A lab that is stopped however the demonstration ends."""
+    """Starts a lab and runs `infinity` commands on its hosts."""
 
     def __init__(self, infinity, name, share):
         self.infinity = infinity
         self.name = name
-        # A build tree below /tmp is seen by the hosts; the directory of the results must be as well.
+        # Each host has a private /tmp and /run, so an output directory there must be shared.
         sharing = ["--share", share] if share.startswith(("/tmp/", "/run/")) else []
         self.call("start", "--hosts", str(HOSTS), *sharing)
         status = json.loads(self.call("status", "--json"))
@@ -62,7 +61,7 @@ def run(command):
     return done.stdout
 
 
-def say(text):
+def show(text):
     print(text, flush=True)
 
 
@@ -84,7 +83,7 @@ def make_grid(lab):
         if len(alive(peers)) == len(lab.hosts) and len(hosting) >= NODES:
             return
         if time.monotonic() > deadline:
-            raise DemoError(f"after {JOIN_TIMEOUT_S} s {SUBMITTER} knows {alive(peers)}, hosting {hosting}")
+            raise DemoError(f"the grid is not ready after {JOIN_TIMEOUT_S} s: online {alive(peers)}, hosting {hosting}")
         time.sleep(0.05)
 
 
@@ -93,7 +92,8 @@ def credits_of(lab):
 
 
 def make_numbers(build, seed, numbers):
-    """The task that generates integers adds them too; that sum is of no interest here."""
+    """Writes random integers to the file `numbers`. taskadd also sums them; the sum is
+    discarded."""
     unused = numbers + ".sum"
     run([os.path.join(build, "tasks", "taskadd"), "--generate", str(INTEGERS), "--seed", str(seed),
          "--write-input", numbers, "--output", unused])
@@ -101,27 +101,27 @@ def make_numbers(build, seed, numbers):
 
 
 def run_job(lab, task, numbers, out):
-    began = time.monotonic()
+    started = time.monotonic()
     job = json.loads(run(lab.command(SUBMITTER, "run", "--nodes", str(NODES), "--to", out, "--json",
                                      task, "--input", numbers)))
-    return job, time.monotonic() - began
+    return job, time.monotonic() - started
 
 
 def check(build, kind, numbers, result):
-    """Computes the result again, elsewhere, and compares every byte."""
+    """Recomputes the result with the reference program and compares every byte."""
     expected = result + ".expected"
     run([os.path.join(build, "bench", "reference-sum-product"), kind, numbers, expected])
     with open(expected, "rb") as left, open(result, "rb") as right:
         same = left.read().strip() == right.read().strip()
     os.unlink(expected)
     if not same:
-        raise DemoError(f"{result} is wrong")
+        raise DemoError(f"{result} differs from the reference result")
 
 
 def demonstrate(lab, build, out):
-    say(f"lab: {', '.join(lab.hosts)}")
+    show(f"Started {len(lab.hosts)} virtual nodes: {', '.join(lab.hosts)}")
     make_grid(lab)
-    say(f"grid “demo”: {len(lab.hosts)} members know each other; {SUBMITTER} submits, the others host")
+    show(f"Created grid 'demo': {SUBMITTER} submits jobs, the other {len(lab.hosts) - 1} nodes run them")
     before = credits_of(lab)
     jobs = []
     for kind, task, result_name in (("add", "taskadd", "sum.txt"), ("mult", "taskmult", "product.txt")):
@@ -130,33 +130,33 @@ def demonstrate(lab, build, out):
         make_numbers(build, SEEDS[kind], numbers)
         job, seconds = run_job(lab, task, numbers, out)
         check(build, "sum" if kind == "add" else "product", numbers, result)
-        say(f"{task}: {INTEGERS} integers on {', '.join(job['hosts'])} in {seconds:.2f} s: "
-            f"{job['summary']}\n  checked by another program: {result}")
+        show(f"{task}: {INTEGERS:,} integers on {', '.join(job['hosts'])} in {seconds:.2f} s\n"
+            f"  {job['summary']}\n  verified by an independent program")
         jobs.append({"task": task, "numbers": numbers, "result": result, "hosts": job["hosts"],
                      "seconds": round(seconds, 3), "spent_ucredits": job["spent"],
                      "summary": job["summary"], "steps": job["steps"], "checked": True})
-    say("\nthe grid as " + SUBMITTER + " sees it")
+    show(f"\nPeers of {SUBMITTER}:")
     print(lab.on(SUBMITTER, "peers"), end="")
     return before, credits_of(lab), jobs
 
 
 def report(out, lab, before, after, jobs, seconds):
-    say("\ncredits     before         after          difference")
+    show("\nCredits:\nNODE        BEFORE         AFTER          CHANGE")
     for host in lab.hosts:
         was, now = before[host]["balance"], after[host]["balance"]
-        say(f"{host:<10}  {was / 1e6:<13.6f}  {now / 1e6:<13.6f}  {(now - was) / 1e6:+.6f}")
+        show(f"{host:<10}  {was / 1e6:<13.6f}  {now / 1e6:<13.6f}  {(now - was) / 1e6:+.6f}")
     paid = sum(job["spent_ucredits"] for job in jobs)
     earned = sum(after[host]["balance"] - before[host]["balance"] for host in lab.hosts if host != SUBMITTER)
     if paid != earned:
-        raise DemoError(f"{SUBMITTER} paid {paid} micro-credits, the hosts earned {earned}")
+        raise DemoError(f"{SUBMITTER} paid {paid} microcredits, but the hosts earned {earned}")
     path = os.path.join(out, "report.json")
     with open(path, "w", encoding="utf-8") as file:
         json.dump({"hosts": lab.hosts, "submitter": SUBMITTER, "jobs": jobs, "seconds": round(seconds, 3),
                    "credits_before": before, "credits_after": after}, file, indent=2)
         file.write("\n")
-    say(f"\nwhat {SUBMITTER} paid is what the hosts earned: {paid / 1e6:.6f} credits")
-    say(f"results: {jobs[0]['result']}\n         {jobs[1]['result']}\n         {path}")
-    say(f"{seconds:.1f} s from the first machine to the last check")
+    show(f"\n{SUBMITTER} paid {paid / 1e6:.6f} credits, and the hosts earned the same amount")
+    show(f"Results: {jobs[0]['result']}\n         {jobs[1]['result']}\n         {path}")
+    show(f"Finished in {seconds:.1f} s")
 
 
 def main():
@@ -167,11 +167,11 @@ def main():
     build, out = os.path.realpath(args.build_dir), os.path.realpath(args.out)
     os.makedirs(out, exist_ok=True)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    began = time.monotonic()
+    started = time.monotonic()
     lab = Lab(os.path.join(build, "cli", "infinity"), f"demo-{os.getpid()}", out)
     try:
         before, after, jobs = demonstrate(lab, build, out)
-        report(out, lab, before, after, jobs, time.monotonic() - began)
+        report(out, lab, before, after, jobs, time.monotonic() - started)
     finally:
         lab.stop()
 

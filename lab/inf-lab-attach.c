@@ -13,12 +13,9 @@
 #include <termios.h>
 #include <unistd.h>
 
-/*
- * A command in a host with this process's stdin, stdout and stderr. It gets the descriptors
- * themselves, unless they are a terminal: a terminal controls one session only, and that is the
- * caller's. Then the command gets a terminal of its own, the far end of which is copied from and to
- * the caller's.
- */
+/* Runs a command in a host with this process's stdin, stdout and stderr. The descriptors are
+ * passed directly unless they are a terminal. A terminal can control only one session, so in
+ * that case the command gets a pseudoterminal, and data is copied between the two. */
 
 typedef struct
 {
@@ -63,7 +60,7 @@ forward_signals (Attachment *attachment)
       inf_lab_process_signal_group (attachment->process, (int)info.ssi_signo, NULL);
 }
 
-/* Returns whether there may be more. */
+/* Copies one buffer of data. Returns %FALSE at end of file or on error. */
 static gboolean
 copy_some (int from_fd, int to_fd)
 {
@@ -80,7 +77,7 @@ copy_some (int from_fd, int to_fd)
   return n > 0 || (n < 0 && errno == EINTR);
 }
 
-/* What the command wrote before it ended may still be on its way. */
+/* Copies any output that is still buffered after the command has exited. */
 static void
 drain (Attachment *attachment)
 {
@@ -119,7 +116,7 @@ follow (Attachment *attachment, int *ret_status, GError **error)
           drain (attachment);
           return inf_lab_process_wait (attachment->process, 0, ret_status, error);
         }
-      /* All have closed the command's terminal, while it runs on. */
+      /* The command closed its terminal but is still running. */
       if ((fds[2].revents & (POLLHUP | POLLIN)) == POLLHUP)
         {
           close (attachment->master_fd);
@@ -142,7 +139,8 @@ open_terminal (int *ret_master_fd, int *ret_slave_fd, GError **error)
   *ret_master_fd = master_fd;
   if (*ret_slave_fd >= 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "no terminal to be had: %s", g_strerror (errno));
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot open a pseudoterminal: %s",
+               g_strerror (errno));
   if (master_fd >= 0)
     close (master_fd);
   return FALSE;
@@ -181,14 +179,13 @@ attach_terminal (InfLab *lab, const char *host, InfLabCommand *command, Attachme
 
 /**
  * inf_lab_attach:
- * @host: a host's name
  * @argv: (array zero-terminated=1): the program and its arguments
- * @ret_status: (out): how it ended, for WIFEXITED() and its like
+ * @ret_status: (out): the wait status
  *
- * Runs a command in the host with this process's stdin, stdout, stderr, working directory and
- * terminal, and hands on the signals that this process gets meanwhile.
+ * Runs a command in @host with this process's stdin, stdout, stderr, working directory and
+ * terminal. Signals that this process receives are forwarded to the command.
  *
- * Returns: whether it ran to its end
+ * Returns: %TRUE if the command started and exited
  */
 gboolean
 inf_lab_attach (InfLab *lab, const char *host, const char *const *argv, int *ret_status,

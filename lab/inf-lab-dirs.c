@@ -11,18 +11,18 @@
 #include <unistd.h>
 
 /*
- * BASE/NAME/          one lab; it is alive while somebody holds the lock
- *   infinity-lab.lock flock'ed by the keeper as long as it lives
- *   control           the keeper's socket
- *   etc-hosts         what the hosts have as /etc/hosts
+ * BASE/NAME/          one lab; it is running while the lock is held
+ *   infinity-lab.lock locked by the supervisor with flock()
+ *   control           the supervisor's socket
+ *   etc-hosts         the hosts' /etc/hosts
  *   hosts/oak/        one host
- *     exec            the socket of its first process
+ *     exec            the socket of its init process
  *     home/ tmp/      its /home/owner and /tmp
  */
 
-/* Only directories with such a file in them are ever removed: the base may be anybody's choice. */
+/* Only directories that contain this file are removed, because the user may choose any base. */
 #define LOCK_NAME "infinity-lab.lock"
-/* Removing what a lab of many hosts left takes a while. */
+/* Another process may hold the lock for a long time while it removes a large lab. */
 #define BASE_LOCK_TIMEOUT_US (60 * G_USEC_PER_SEC)
 
 static gboolean
@@ -35,11 +35,10 @@ fail_errno (GError **error, const char *path)
 /**
  * inf_lab_dirs_base:
  *
- * It is below the directory for temporary files and not below $XDG_RUNTIME_DIR: the hosts' homes
- * are in it, and a runtime directory has little room.
+ * Returns the directory for this user's labs. It is not below $XDG_RUNTIME_DIR, which is too small
+ * for the hosts' home directories.
  *
- * Returns: (transfer full): where this user's labs keep their state: `$INFINITY_LAB_DIR`, else
- *   `infinity-lab-UID` in the directory for temporary files
+ * Returns: (transfer full): `$INFINITY_LAB_DIR` if set, otherwise `$TMPDIR/infinity-lab-UID`
  */
 char *
 inf_lab_dirs_base (void)
@@ -60,9 +59,10 @@ check_base (const char *base, GError **error)
     return fail_errno (error, base);
   if (S_ISDIR (info.st_mode) && info.st_uid == getuid () && (info.st_mode & 022) == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "%s is not a directory that only you can write; set INFINITY_LAB_DIR to another",
-               base);
+  g_set_error (
+      error, INF_ERROR, INF_ERROR_DENIED,
+      "'%s' must be a directory that only you can write to; set INFINITY_LAB_DIR to use another",
+      base);
   return FALSE;
 }
 
@@ -75,8 +75,7 @@ is_same_file (int fd, const char *path)
          && opened.st_ino == named.st_ino;
 }
 
-/* Locks a directory, which must still be the one of that name afterwards. -1 with errno EAGAIN when
- * it was replaced meanwhile. */
+/* Locks a directory. Returns -1 with errno EAGAIN if it was replaced while waiting for the lock. */
 static int
 lock_dir (const char *path)
 {
@@ -102,9 +101,9 @@ lock_dir (const char *path)
   return -1;
 }
 
-/* Whoever makes, looks at or removes labs' directories holds the base's lock meanwhile. The base's
- * name can be guessed, so it is checked that what is there is this user's alone: whoever owned it
- * could replace the sockets in it. */
+/* Takes the lock that is required to create, inspect or remove lab directories. The base has a
+ * predictable name, so it must belong to this user alone; otherwise another user could replace
+ * the sockets in it. */
 static int
 lock_base (gboolean create, GError **error)
 {
@@ -117,14 +116,14 @@ lock_base (gboolean create, GError **error)
         return fail_errno (error, base) - 1;
       if (!create && !g_file_test (base, G_FILE_TEST_EXISTS))
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "%s is not there", base);
+          g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "'%s' does not exist", base);
           return -1;
         }
       fd = lock_dir (base);
     }
   while (fd < 0 && (errno == EAGAIN || (create && errno == ENOENT)));
   int code = errno;
-  /* not before: the end of another lab may remove what isn't locked */
+  /* Check only after locking, because another lab that stops may remove an unlocked base. */
   if (!check_base (base, error))
     {
       if (fd >= 0)
@@ -137,9 +136,8 @@ lock_base (gboolean create, GError **error)
 
 /**
  * inf_lab_dirs_lab:
- * @name: a lab's name
  *
- * Returns: (transfer full): its directory, there or not
+ * Returns: (transfer full): the path of the lab's directory, which may not exist
  */
 char *
 inf_lab_dirs_lab (const char *name)
@@ -151,10 +149,8 @@ inf_lab_dirs_lab (const char *name)
 
 /**
  * inf_lab_dirs_host:
- * @lab_dir: a lab's directory
- * @host: a host's name
  *
- * Returns: (transfer full): the host's directory
+ * Returns: (transfer full): the path of the host's directory
  */
 char *
 inf_lab_dirs_host (const char *lab_dir, const char *host)
@@ -190,7 +186,7 @@ claim_locked (const char *lab_dir, GError **error)
   if (fd < 0 && errno == EWOULDBLOCK)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
-                   "there is a lab called %s already; stop it, or choose another --name", name);
+                   "lab '%s' is already running; stop it or choose another --name", name);
       return -1;
     }
   if (fd < 0)
@@ -205,13 +201,12 @@ claim_locked (const char *lab_dir, GError **error)
 
 /**
  * inf_lab_dirs_claim:
- * @lab_dir: a lab's directory
  *
- * Makes the directory this process's: what a dead lab left in it is removed.
+ * Locks @lab_dir for this process and removes any files that a killed lab left in it.
  *
- * Returns: the lock's descriptor, which keeps the lab alive while it is open; -1 with
- *   %INF_ERROR_EXISTS when a living lab has it, %INF_ERROR_DENIED when the directory for labs is
- * not this user's alone
+ * Returns: the lock descriptor, which marks the lab as running while it is open; or -1 with
+ *   %INF_ERROR_EXISTS if a running lab uses the directory, or %INF_ERROR_DENIED if other users can
+ *   write to the base directory
  */
 int
 inf_lab_dirs_claim (const char *lab_dir, GError **error)
@@ -228,14 +223,11 @@ inf_lab_dirs_claim (const char *lab_dir, GError **error)
 
 /**
  * inf_lab_dirs_release:
- * @lab_dir: a lab's directory
- * @lock_fd: what inf_lab_dirs_claim() gave for it; it is closed
+ * @lock_fd: the result of inf_lab_dirs_claim(); this function closes it
  *
- * Removes the directory, and the one for all labs when it was the last. The latter's name is not
- * asked for again: in a user namespace this user has another number. Should somebody have removed
- * it already, then what has its name now is another lab's.
- *
- * Returns: whether it is gone
+ * Removes @lab_dir, and the base directory if that becomes empty. The base is derived from @lab_dir
+ * because the UID differs inside a user namespace. If the directory was already removed, a new one
+ * with the same name belongs to another lab and is left alone.
  */
 gboolean
 inf_lab_dirs_release (const char *lab_dir, int lock_fd, GError **error)
@@ -265,9 +257,8 @@ is_alive_locked (const char *lab_dir)
 
 /**
  * inf_lab_dirs_is_alive:
- * @lab_dir: a lab's directory
  *
- * Returns: whether a living keeper holds it
+ * Returns: %TRUE if a running supervisor holds the directory's lock
  */
 gboolean
 inf_lab_dirs_is_alive (const char *lab_dir)
@@ -282,7 +273,7 @@ inf_lab_dirs_is_alive (const char *lab_dir)
   return alive;
 }
 
-/* The names below the base that can be labs'. */
+/* Lists the entries of the base directory that are valid lab names. */
 static GPtrArray *
 lab_names (void)
 {
@@ -306,7 +297,7 @@ compare_names (const void *a, const void *b)
 /**
  * inf_lab_dirs_list:
  *
- * Returns: (transfer full) (nullable): the names of this user's living labs, sorted
+ * Returns: (transfer full) (nullable): the sorted names of this user's running labs
  */
 char **
 inf_lab_dirs_list (GError **error)
@@ -339,7 +330,7 @@ inf_lab_dirs_list (GError **error)
 /**
  * inf_lab_dirs_sweep:
  *
- * Removes what labs left whose keeper was killed.
+ * Removes the files of labs whose supervisor was killed.
  */
 void
 inf_lab_dirs_sweep (void)
@@ -360,7 +351,8 @@ inf_lab_dirs_sweep (void)
       if (fd < 0)
         continue;
       if (!inf_lab_dirs_remove_tree (dir, &error))
-        g_warning ("the dead lab %s stays: %s", (char *)names->pdata[i], error->message);
+        g_warning ("cannot remove the files of stopped lab '%s': %s", (char *)names->pdata[i],
+                   error->message);
       close (fd);
     }
   rmdir (base);
@@ -369,7 +361,7 @@ inf_lab_dirs_sweep (void)
 
 static gboolean empty_dir (int dir_fd, GError **error);
 
-/* A job may have left directories that even their owner can't write. */
+/* Removes a file or tree, including directories that a job has made read-only. */
 static gboolean
 remove_entry (int dir_fd, const char *name, GError **error)
 {
@@ -392,7 +384,7 @@ remove_entry (int dir_fd, const char *name, GError **error)
   return removed;
 }
 
-/* Takes @dir_fd. */
+/* Takes ownership of @dir_fd. */
 static gboolean
 empty_dir (int dir_fd, GError **error)
 {
@@ -414,11 +406,8 @@ empty_dir (int dir_fd, GError **error)
 
 /**
  * inf_lab_dirs_remove_tree:
- * @path: a directory
  *
- * Follows no symbolic link.
- *
- * Returns: whether it is gone with all that was in it
+ * Removes @path and its contents, without following symbolic links.
  */
 gboolean
 inf_lab_dirs_remove_tree (const char *path, GError **error)
@@ -428,9 +417,8 @@ inf_lab_dirs_remove_tree (const char *path, GError **error)
 
 /**
  * inf_lab_dirs_empty:
- * @path: a directory
  *
- * Returns: whether it is there and empty now
+ * Removes the contents of the directory @path, which must exist.
  */
 gboolean
 inf_lab_dirs_empty (const char *path, GError **error)

@@ -2,7 +2,7 @@
 
 #include <glib.h>
 
-/* In a host's directory: one line for each crash of its node. */
+/* A file in each host's directory, with one line for each crash of its node. */
 #define INF_LAB_CRASHES_FILE "crashes"
 
 char *inf_lab_dirs_base (void);

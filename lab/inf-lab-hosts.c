@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-/* Controls a lab's machines and runs commands in them. Their wires are in inf-lab-wires.c. */
+/* Controls a lab's hosts and runs commands in them. Network faults are in inf-lab-wires.c. */
 
 static guint
 find_host (InfLab *lab, const char *host, GError **error)
@@ -18,8 +18,8 @@ find_host (InfLab *lab, const char *host, GError **error)
   if (index > 0)
     return index;
   names = g_strjoinv (", ", lab->hosts);
-  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "lab %s has no host %s; it has %s", lab->name,
-               host, names);
+  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "lab '%s' has no host '%s'; its hosts are %s",
+               lab->name, host, names);
   return 0;
 }
 
@@ -34,9 +34,8 @@ host_path (InfLab *lab, const char *host, const char *below)
 
 /**
  * inf_lab_dup_host_address:
- * @host: a host's name
  *
- * Returns: (transfer full) (nullable): its IPv4 address, 10.99.0.1 for the first host
+ * Returns: (transfer full) (nullable): the host's IPv4 address, such as 10.99.0.1
  */
 char *
 inf_lab_dup_host_address (InfLab *lab, const char *host)
@@ -48,9 +47,8 @@ inf_lab_dup_host_address (InfLab *lab, const char *host)
 
 /**
  * inf_lab_dup_home:
- * @host: a host's name
  *
- * Returns: (transfer full) (nullable): where the host's /home/owner is on this machine
+ * Returns: (transfer full) (nullable): the path of the host's /home/owner outside the lab
  */
 char *
 inf_lab_dup_home (InfLab *lab, const char *host)
@@ -60,10 +58,9 @@ inf_lab_dup_home (InfLab *lab, const char *host)
 
 /**
  * inf_lab_dup_infinity_home:
- * @host: a host's name
  *
- * Returns: (transfer full) (nullable): where the host's `$INFINITY_HOME` is on this machine; a
- *   node's socket in it can be connected to from here
+ * Returns: (transfer full) (nullable): the path of the host's `$INFINITY_HOME` outside the lab. The
+ *   caller can connect to the node's socket there.
  */
 char *
 inf_lab_dup_infinity_home (InfLab *lab, const char *host)
@@ -73,9 +70,8 @@ inf_lab_dup_infinity_home (InfLab *lab, const char *host)
 
 /**
  * inf_lab_dup_tmp:
- * @host: a host's name
  *
- * Returns: (transfer full) (nullable): where the host's /tmp is on this machine
+ * Returns: (transfer full) (nullable): the path of the host's /tmp outside the lab
  */
 char *
 inf_lab_dup_tmp (InfLab *lab, const char *host)
@@ -83,10 +79,6 @@ inf_lab_dup_tmp (InfLab *lab, const char *host)
   return host_path (lab, host, "tmp");
 }
 
-/**
- * inf_lab_host_status_free:
- * @status: (nullable) (transfer full): a status
- */
 void
 inf_lab_host_status_free (InfLabHostStatus *status)
 {
@@ -100,12 +92,13 @@ inf_lab_host_status_free (InfLabHostStatus *status)
 /**
  * inf_lab_get_status:
  *
- * Returns: (transfer full) (element-type InfLabHostStatus) (nullable): every host's, in order
+ * Returns: (transfer full) (element-type InfLabHostStatus) (nullable): the status of each host, in
+ *   order
  */
 GPtrArray *
 inf_lab_get_status (InfLab *lab, GError **error)
 {
-  g_autoptr (GVariant) reply = inf_lab_ask (lab, "status", 0, 0, 0, error);
+  g_autoptr (GVariant) reply = inf_lab_request (lab, "status", 0, 0, 0, error);
   g_autoptr (GVariantIter) iter = NULL;
   InfLabHostStatus *status;
   GPtrArray *hosts;
@@ -127,8 +120,8 @@ inf_lab_get_status (InfLab *lab, GError **error)
 }
 
 gboolean
-inf_lab_ask_host (InfLab *lab, const char *verb, const char *host, const char *other, double value,
-                  GError **error)
+inf_lab_request_host (InfLab *lab, const char *verb, const char *host, const char *other,
+                      double value, GError **error)
 {
   guint index = find_host (lab, host, error);
   guint other_index = index && other ? find_host (lab, other, error) : 0;
@@ -136,49 +129,41 @@ inf_lab_ask_host (InfLab *lab, const char *verb, const char *host, const char *o
 
   if (!index || (other && !other_index))
     return FALSE;
-  reply = inf_lab_ask (lab, verb, index, other_index, value, error);
+  reply = inf_lab_request (lab, verb, index, other_index, value, error);
   return reply != NULL;
 }
 
 /**
  * inf_lab_kill:
- * @host: a host's name
  *
- * What pulling a machine's plug does: everything in it is killed at once, nobody says goodbye, and
- * it is off the network. On return no process of it is left.
- *
- * Returns: whether it is down now
+ * Simulates a power failure: kills all of the host's processes at once and takes it off the
+ * network. No process is left on return.
  */
 gboolean
 inf_lab_kill (InfLab *lab, const char *host, GError **error)
 {
-  return inf_lab_ask_host (lab, "kill", host, NULL, 0, error);
+  return inf_lab_request_host (lab, "kill", host, NULL, 0, error);
 }
 
 /**
  * inf_lab_boot:
- * @host: a host's name
  *
- * Starts a host that is down. Its home is as it was; its /tmp is empty; nothing runs. What was done
- * to its wire still holds.
- *
- * Returns: whether it is up now
+ * Starts a host that is down. Its home directory and network faults are preserved, its /tmp is
+ * empty, and no programs are running.
  */
 gboolean
 inf_lab_boot (InfLab *lab, const char *host, GError **error)
 {
-  return inf_lab_ask_host (lab, "boot", host, NULL, 0, error);
+  return inf_lab_request_host (lab, "boot", host, NULL, 0, error);
 }
 
 /**
  * inf_lab_exec:
- * @host: a host's name
- * @command: what to run
  *
- * Starts a command in the host, in a session of its own.
+ * Starts a command in @host, in a new session.
  *
- * Returns: (transfer full) (nullable): the running command; %NULL with %INF_ERROR_NOT_FOUND for no
- *   such host or program, %INF_ERROR_UNREACHABLE when the host is down
+ * Returns: (transfer full) (nullable): the process, or %NULL with %INF_ERROR_NOT_FOUND if the host
+ *   or program does not exist, or %INF_ERROR_UNREACHABLE if the host is down
  */
 InfLabProcess *
 inf_lab_exec (InfLab *lab, const char *host, const InfLabCommand *command, GError **error)
@@ -191,17 +176,15 @@ inf_lab_exec (InfLab *lab, const char *host, const InfLabCommand *command, GErro
 
 /**
  * inf_lab_run:
- * @host: a host's name
  * @argv: (array zero-terminated=1): the program and its arguments
- * @timeout_ms: how long it may take
- * @ret_out: (out) (nullable): what it wrote to stdout
- * @ret_err: (out) (nullable): what it wrote to stderr
- * @ret_status: (out) (nullable): how it ended, for WIFEXITED() and its like; with %NULL anything
- * but exit status 0 is an error that quotes stderr
+ * @ret_out: (out) (nullable): the command's stdout
+ * @ret_err: (out) (nullable): the command's stderr
+ * @ret_status: (out) (nullable): the wait status. If %NULL, a nonzero status is an error that
+ *   quotes stderr.
  *
- * Runs a command in the host to its end, with an empty stdin.
+ * Runs a command in @host with an empty stdin and waits for it. The command is killed on timeout.
  *
- * Returns: whether it ended in time; when not, it was killed
+ * Returns: %TRUE if the command exited in time
  */
 gboolean
 inf_lab_run (InfLab *lab, const char *host, const char *const *argv, guint timeout_ms,
@@ -214,7 +197,8 @@ inf_lab_run (InfLab *lab, const char *host, const char *const *argv, guint timeo
          && inf_lab_process_run (dir, argv, NULL, timeout_ms, ret_out, ret_err, ret_status, error);
 }
 
-/* The host's processes but its first, one a line: number, state, name. None when it is down. */
+/* Returns the ID, state and name of each process except init. The list is empty if the host is
+ * down. */
 static GVariant *
 list_processes (InfLab *lab, const char *host, GError **error)
 {
@@ -232,12 +216,11 @@ list_processes (InfLab *lab, const char *host, GError **error)
 
 /**
  * inf_lab_count_processes:
- * @host: a host's name
  *
- * Counts by PID namespace, so that nothing escapes by its name, its session or a namespace of its
- * own inside. Zombies, which have ended, don't count; nor does the host's first process.
+ * Counts the processes in the host's PID namespace, including nested namespaces. Zombies and the
+ * init process are not counted.
  *
- * Returns: how many processes live in the host, 0 when it is down; -1 on error
+ * Returns: the number of processes, 0 if the host is down, or -1 on error
  */
 int
 inf_lab_count_processes (InfLab *lab, const char *host, GError **error)
@@ -257,10 +240,9 @@ inf_lab_count_processes (InfLab *lab, const char *host, GError **error)
 
 /**
  * inf_lab_describe_processes:
- * @host: a host's name
  *
- * Returns: (transfer full) (nullable): the host's processes, one a line: number, state, name; for
- *   messages
+ * Returns: (transfer full) (nullable): one line with the ID, state and name of each process, for
+ *   use in messages
  */
 char *
 inf_lab_describe_processes (InfLab *lab, const char *host, GError **error)

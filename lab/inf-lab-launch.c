@@ -8,8 +8,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The trees that a program of the project is likely to want in the hosts: its own (…/bin/infinity
- * and …/libexec, or a build tree), the tests' build tree, and where the caller works. */
+/* Returns the directories that must stay visible in the hosts: this program's installation
+ * prefix or build tree, the tests' build tree, the working directory, and @more. */
 static char **
 shared_paths (const char *const *more)
 {
@@ -49,19 +49,17 @@ spawn (char **argv, int socket_fd, gboolean keep, GPid *ret_pid, GError **error)
 
 /**
  * inf_lab_launch:
- * @name: the lab's name
- * @config: what it shall be
- * @ret_pid: (out): the keeper when it is a child to wait for, that is without `keep`
+ * @ret_pid: (out): the supervisor's process ID, which the caller must reap; not set with `keep`
  *
- * Starts a lab's keeper.
+ * Starts a lab's supervisor.
  *
- * Returns: a socket on which it says when the lab is up, and whose closing ends a lab that isn't
- *   kept; -1 on error
+ * Returns: a socket on which the supervisor reports the result of startup, or -1 on error. Closing
+ *   the socket stops a lab that was started without `keep`.
  */
 int
 inf_lab_launch (const char *name, const InfLabConfig *config, GPid *ret_pid, GError **error)
 {
-  g_autofree char *program = inf_lab_programs_find ("infinity-lab-keeper");
+  g_autofree char *program = inf_lab_programs_find ("infinity-lab-supervisor");
   g_autofree char *n_hosts = g_strdup_printf ("%u", config->n_hosts + (config->outside ? 1 : 0));
   g_auto (GStrv) share = shared_paths (config->share);
   g_autoptr (GPtrArray) argv = g_ptr_array_new ();

@@ -10,18 +10,19 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* An environment and a command line fit; the kernel's default send buffer is about this large. */
+/* Large enough for an environment and a command line, and close to the default socket send
+ * buffer. */
 #define MAX_SIZE_BYTES (192 * 1024)
 
 /**
  * inf_lab_message_send:
  * @fd: a SOCK_SEQPACKET socket
- * @message: what to send; a floating reference is consumed
- * @fds: (array length=n_fds) (nullable): descriptors to send along; they stay the caller's
+ * @message: a floating reference is consumed
+ * @fds: (array length=n_fds) (nullable): descriptors to pass; the caller still owns them
  * @n_fds: at most %INF_LAB_MESSAGE_MAX_FDS
  *
- * Returns: whether it was sent; %INF_ERROR_TOO_LARGE over 192 KiB, %INF_ERROR_UNREACHABLE when the
- *   other end is gone
+ * Returns: %FALSE with %INF_ERROR_TOO_LARGE above 192 KiB, or %INF_ERROR_UNREACHABLE if the other
+ *   end is closed
  */
 gboolean
 inf_lab_message_send (int fd, GVariant *message, const int *fds, guint n_fds, GError **error)
@@ -41,7 +42,7 @@ inf_lab_message_send (int fd, GVariant *message, const int *fds, guint n_fds, GE
   if (vector.iov_len > MAX_SIZE_BYTES)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "the command line and environment take %zu bytes, at most %d fit",
+                   "the command line and environment are too large: %zu bytes, limit %d",
                    vector.iov_len, MAX_SIZE_BYTES);
       return FALSE;
     }
@@ -59,7 +60,7 @@ inf_lab_message_send (int fd, GVariant *message, const int *fds, guint n_fds, GE
   while (sent < 0 && errno == EINTR);
   if (sent >= 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "the lab does not listen: %s",
+  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "cannot send a request to the lab: %s",
                g_strerror (errno));
   return FALSE;
 }
@@ -79,8 +80,8 @@ wait_readable (int fd, int timeout_ms, GError **error)
         return TRUE;
       if (n == 0)
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_TIMED_OUT, "the lab did not answer within %d ms",
-                       timeout_ms);
+          g_set_error (error, INF_ERROR, INF_ERROR_TIMED_OUT,
+                       "the lab did not respond within %d ms", timeout_ms);
           return FALSE;
         }
       if (errno != EINTR)
@@ -91,7 +92,7 @@ wait_readable (int fd, int timeout_ms, GError **error)
     }
 }
 
-/* Takes what descriptors came; those beyond the room of @ret_fds never arrive. */
+/* Stores the received descriptors in @ret_fds and closes any that do not fit. */
 static void
 take_fds (struct msghdr *header, int ret_fds[INF_LAB_MESSAGE_MAX_FDS])
 {
@@ -120,12 +121,12 @@ take_fds (struct msghdr *header, int ret_fds[INF_LAB_MESSAGE_MAX_FDS])
 /**
  * inf_lab_message_receive:
  * @fd: a SOCK_SEQPACKET socket
- * @type: the type that the message must have
- * @timeout_ms: how long to wait; below 0 for ever
- * @ret_fds: (out) (nullable): the descriptors that came with it, -1 where there is none
+ * @type: the expected GVariant type
+ * @timeout_ms: negative to wait forever
+ * @ret_fds: (out) (nullable): the received descriptors, padded with -1
  *
- * Returns: (transfer full) (nullable): the message; %NULL with %INF_ERROR_UNREACHABLE at the end of
- *   the stream, %INF_ERROR_TIMED_OUT, or %INF_ERROR_INVALID when it is not of that type
+ * Returns: (transfer full) (nullable): the message, or %NULL with %INF_ERROR_UNREACHABLE at end of
+ *   stream, %INF_ERROR_TIMED_OUT, or %INF_ERROR_INVALID if the type does not match
  */
 GVariant *
 inf_lab_message_receive (int fd, const char *type, int timeout_ms,
@@ -150,7 +151,7 @@ inf_lab_message_receive (int fd, const char *type, int timeout_ms,
   while (size < 0 && errno == EINTR);
   if (size <= 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "the lab hung up%s%s",
+      g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "the lab closed the connection%s%s",
                    size < 0 ? ": " : "", size < 0 ? g_strerror (errno) : "");
       return NULL;
     }
@@ -179,8 +180,7 @@ unix_socket (const char *path, struct sockaddr_un *ret_address, GError **error)
   if (strlen (path) >= sizeof ret_address->sun_path)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "%s is too long for a socket's path; set INFINITY_LAB_DIR to a shorter one",
-                   path);
+                   "socket path '%s' is too long; set INFINITY_LAB_DIR to a shorter path", path);
       return -1;
     }
   strcpy (ret_address->sun_path, path);
@@ -192,9 +192,8 @@ unix_socket (const char *path, struct sockaddr_un *ret_address, GError **error)
 
 /**
  * inf_lab_message_connect:
- * @path: a socket that inf_lab_message_listen() made
  *
- * Returns: a connected socket, or -1 with %INF_ERROR_UNREACHABLE
+ * Returns: a socket connected to @path, or -1 with %INF_ERROR_UNREACHABLE
  */
 int
 inf_lab_message_connect (const char *path, GError **error)
@@ -206,7 +205,7 @@ inf_lab_message_connect (const char *path, GError **error)
     return -1;
   if (connect (fd, (struct sockaddr *)&address, sizeof address) == 0)
     return fd;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "nothing listens at %s: %s", path,
+  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "cannot connect to '%s': %s", path,
                g_strerror (errno));
   close (fd);
   return -1;
@@ -214,7 +213,8 @@ inf_lab_message_connect (const char *path, GError **error)
 
 /**
  * inf_lab_message_listen:
- * @path: where; what is there already is replaced
+ *
+ * Creates a socket at @path, replacing any existing file.
  *
  * Returns: a listening, non-blocking socket, or -1
  */

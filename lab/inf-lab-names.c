@@ -3,7 +3,7 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-/* The n-th host of every lab has the n-th name, for ever: scripts and pages rely on it. */
+/* Do not reorder these names: scripts and the documentation rely on them. */
 static const char *const trees[]
     = { "oak",  "elm",   "ash",    "fir",    "yew",   "bay",    "fig",    "birch",
         "pine", "cedar", "maple",  "alder",  "beech", "hazel",  "holly",  "larch",
@@ -12,9 +12,9 @@ static const char *const trees[]
 
 /**
  * inf_lab_names_host:
- * @index: a host's number, from 1
+ * @index: a host number, starting at 1
  *
- * Returns: (transfer full): its name: a tree for the first 32, "h33" and so on beyond
+ * Returns: (transfer full): the name of a tree for the first 32 hosts, then "h33" and so on
  */
 char *
 inf_lab_names_host (guint index)
@@ -28,10 +28,9 @@ inf_lab_names_host (guint index)
 
 /**
  * inf_lab_names_find:
- * @name: a host's name, or "h" and its number, which names every host
- * @n_hosts: how many hosts there are
+ * @name: a host's name, or "h" followed by its number
  *
- * Returns: the host's number from 1, or 0 when there is none of that name
+ * Returns: the host number, starting at 1, or 0 if there is no such host
  */
 guint
 inf_lab_names_find (const char *name, guint n_hosts)
@@ -49,10 +48,9 @@ inf_lab_names_find (const char *name, guint n_hosts)
 
 /**
  * inf_lab_names_address:
- * @index: a host's number, 1 to 65534
+ * @index: a host number, 1 to 65534
  *
- * Returns: (transfer full): its address, 10.99.0.0 and the number: 10.99.0.1 for the first. The
- *   lab's network is 10.99.0.0/16.
+ * Returns: (transfer full): the host's address in 10.99.0.0/16; the first host has 10.99.0.1
  */
 char *
 inf_lab_names_address (guint index)
@@ -62,10 +60,9 @@ inf_lab_names_address (guint index)
 
 /**
  * inf_lab_names_mac:
- * @index: a host's number, 1 to 65534
+ * @index: a host number, 1 to 65534
  *
- * Returns: (transfer full): its network card's address, locally administered, with the IPv4
- *   address as its last four bytes
+ * Returns: (transfer full): a locally administered MAC address that ends in the IPv4 address
  */
 char *
 inf_lab_names_mac (guint index)
@@ -75,10 +72,9 @@ inf_lab_names_mac (guint index)
 
 /**
  * inf_lab_names_etc_hosts:
- * @n_hosts: how many hosts there are
  * @outside: (array zero-terminated=1): `NAME=ADDRESS` pairs
  *
- * Returns: (transfer full): the text of their /etc/hosts
+ * Returns: (transfer full): the contents of the hosts' /etc/hosts
  */
 char *
 inf_lab_names_etc_hosts (guint n_hosts, const char *const *outside)
@@ -105,9 +101,8 @@ inf_lab_names_etc_hosts (guint n_hosts, const char *const *outside)
 
 /**
  * inf_lab_names_is_outside:
- * @text: from a person
  *
- * Returns: whether it is `NAME=ADDRESS`, with an IPv4 address
+ * Returns: %TRUE if @text has the form `NAME=ADDRESS`, with an IPv4 address
  */
 gboolean
 inf_lab_names_is_outside (const char *text)
@@ -122,22 +117,20 @@ inf_lab_names_is_outside (const char *text)
 }
 
 /**
- * inf_lab_names_is_beyond:
- * @address: an IPv4 address
+ * inf_lab_names_is_routed:
  *
- * Returns: whether hosts reach it over a router only: neither in the lab's network nor in their own
+ * Returns: %TRUE if the IPv4 @address is neither in the lab's network nor a loopback address
  */
 gboolean
-inf_lab_names_is_beyond (const char *address)
+inf_lab_names_is_routed (const char *address)
 {
   return !g_str_has_prefix (address, "10.99.") && !g_str_has_prefix (address, "127.");
 }
 
 /**
  * inf_lab_names_is_valid_lab:
- * @name: what somebody wants to call a lab
  *
- * Returns: whether it can be a lab's name: 1 to 32 letters, digits, '-' or '_', not '-' first
+ * Returns: %TRUE if @name has 1 to 32 letters, digits, '-' or '_' and does not start with '-'
  */
 gboolean
 inf_lab_names_is_valid_lab (const char *name)

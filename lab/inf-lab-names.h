@@ -8,5 +8,5 @@ char *inf_lab_names_address (guint index);
 char *inf_lab_names_mac (guint index);
 char *inf_lab_names_etc_hosts (guint n_hosts, const char *const *outside);
 gboolean inf_lab_names_is_outside (const char *text);
-gboolean inf_lab_names_is_beyond (const char *address);
+gboolean inf_lab_names_is_routed (const char *address);
 gboolean inf_lab_names_is_valid_lab (const char *name);

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define ANSWER_TIMEOUT_MS 10000
+#define REPLY_TIMEOUT_MS 10000
 
 struct _InfLabProcess
 {
@@ -20,9 +20,9 @@ struct _InfLabProcess
   int status;
 };
 
-static const char *const no_words[] = { NULL };
+static const char *const empty_strv[] = { NULL };
 
-/* Connects to a host's first process. */
+/* Connects to a host's init process. */
 static int
 connect_host (const char *host_dir, GError **error)
 {
@@ -33,7 +33,7 @@ connect_host (const char *host_dir, GError **error)
 
   if (fd < 0)
     g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                 "%s is down; start it with: infinity lab boot %s", host, host);
+                 "%s is down; start it with 'infinity lab boot %s'", host, host);
   return fd;
 }
 
@@ -45,7 +45,7 @@ make_request (const char *kind, const InfLabCommand *command)
   return g_variant_new (
       "(s@aay@aay@aay@ayb)", kind, g_variant_new_bytestring_array (command->argv, -1),
       g_variant_new_bytestring_array ((const char *const *)env, -1),
-      g_variant_new_bytestring_array (command->env ? command->env : no_words, -1),
+      g_variant_new_bytestring_array (command->env ? command->env : empty_strv, -1),
       g_variant_new_bytestring (command->cwd ? command->cwd : ""), command->terminal);
 }
 
@@ -54,7 +54,7 @@ await_start (InfLabProcess *process, const char *host_dir, const char *program, 
 {
   g_autofree char *host = g_path_get_basename (host_dir);
   g_autoptr (GVariant) event = inf_lab_message_receive (process->fd, INF_LAB_INIT_EVENT_TYPE,
-                                                        ANSWER_TIMEOUT_MS, NULL, error);
+                                                        REPLY_TIMEOUT_MS, NULL, error);
   const char *kind;
   int value;
 
@@ -66,17 +66,16 @@ await_start (InfLabProcess *process, const char *host_dir, const char *program, 
       process->pid = value;
       return TRUE;
     }
-  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "%s can't run %s: %s", host, program,
+  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "%s cannot run '%s': %s", host, program,
                g_strerror (value));
   return FALSE;
 }
 
 /**
  * inf_lab_process_start:
- * @host_dir: the directory of the host, see inf-lab-dirs.c
- * @command: what to run
+ * @host_dir: see inf-lab-dirs.c
  *
- * Returns: (transfer full) (nullable): the running command
+ * Returns: (transfer full) (nullable): the running process
  */
 InfLabProcess *
 inf_lab_process_start (const char *host_dir, const InfLabCommand *command, GError **error)
@@ -102,9 +101,8 @@ inf_lab_process_start (const char *host_dir, const InfLabCommand *command, GErro
 
 /**
  * inf_lab_process_get_fd:
- * @process: a command
  *
- * Returns: a descriptor that becomes readable when the command has ended; for polling only
+ * Returns: a descriptor that becomes readable when the command exits; use it only for polling
  */
 int
 inf_lab_process_get_fd (InfLabProcess *process)
@@ -117,7 +115,8 @@ send_signal (InfLabProcess *process, int signal_number, gboolean group, GError *
 {
   if (process->exited)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "process %d has ended", process->pid);
+      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "process %d has already exited",
+                   process->pid);
       return FALSE;
     }
   return inf_lab_message_send (process->fd, g_variant_new ("(ib)", signal_number, group), NULL, 0,
@@ -126,10 +125,8 @@ send_signal (InfLabProcess *process, int signal_number, gboolean group, GError *
 
 /**
  * inf_lab_process_signal:
- * @process: a command
- * @signal_number: SIGTERM, SIGSTOP (pauses it), SIGCONT (resumes it), …
  *
- * Returns: whether the signal was sent to that one process
+ * Sends a signal to the command's process only.
  */
 gboolean
 inf_lab_process_signal (InfLabProcess *process, int signal_number, GError **error)
@@ -139,11 +136,8 @@ inf_lab_process_signal (InfLabProcess *process, int signal_number, GError **erro
 
 /**
  * inf_lab_process_signal_group:
- * @process: a command
- * @signal_number: the signal
  *
- * Returns: whether the signal was sent to the process and the children that stayed in its group, as
- *   a terminal's Ctrl+C does
+ * Sends a signal to the command's process group, as Ctrl+C on a terminal does.
  */
 gboolean
 inf_lab_process_signal_group (InfLabProcess *process, int signal_number, GError **error)
@@ -153,12 +147,11 @@ inf_lab_process_signal_group (InfLabProcess *process, int signal_number, GError 
 
 /**
  * inf_lab_process_wait:
- * @process: a command
- * @timeout_ms: how long to wait; 0 only looks, below 0 waits for ever
- * @ret_status: (out) (nullable): how it ended, for WIFEXITED() and its like
+ * @timeout_ms: 0 to return immediately, negative to wait forever
+ * @ret_status: (out) (nullable): the wait status
  *
- * Returns: whether it has ended; %INF_ERROR_TIMED_OUT when it still runs, %INF_ERROR_UNREACHABLE
- *   when its host was killed
+ * Returns: %TRUE if the command has exited, or %FALSE with %INF_ERROR_TIMED_OUT if it is still
+ *   running, or %INF_ERROR_UNREACHABLE if its host was killed
  */
 gboolean
 inf_lab_process_wait (InfLabProcess *process, int timeout_ms, int *ret_status, GError **error)
@@ -181,9 +174,9 @@ inf_lab_process_wait (InfLabProcess *process, int timeout_ms, int *ret_status, G
 
 /**
  * inf_lab_process_free:
- * @process: (nullable) (transfer full): a command
+ * @process: (nullable) (transfer full): a process
  *
- * Frees it; when it still runs, it and the children in its group are killed.
+ * Frees @process, and kills its process group if it is still running.
  */
 void
 inf_lab_process_free (InfLabProcess *process)
@@ -199,18 +192,13 @@ inf_lab_process_free (InfLabProcess *process)
 
 /**
  * inf_lab_process_run:
- * @host_dir: the directory of the host
- * @argv: the program and its arguments
- * @input: (nullable): text for its stdin
- * @timeout_ms: how long it may take; it is killed then
- * @ret_out: (out) (nullable): what it wrote to stdout
- * @ret_err: (out) (nullable): what it wrote to stderr
- * @ret_status: (out) (nullable): how it ended
+ * @input: (nullable): text for stdin
+ * @ret_out: (out) (nullable): the command's stdout
+ * @ret_err: (out) (nullable): the command's stderr
+ * @ret_status: (out) (nullable): the wait status. If %NULL, a nonzero status is an error that
+ *   quotes stderr.
  *
- * Runs a command to its end. With no @ret_status an exit status other than 0 is an error, which
- * quotes the end of stderr.
- *
- * Returns: whether it ran and ended
+ * Runs a command and waits for it. The command is killed on timeout.
  */
 gboolean
 inf_lab_process_run (const char *host_dir, const char *const *argv, const char *input,
@@ -234,9 +222,9 @@ inf_lab_process_run (const char *host_dir, const char *const *argv, const char *
   if (ended && !ret_status && status != 0)
     {
       g_autofree char *host = g_path_get_basename (host_dir);
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s on %s ended with status %d: %s", argv[0],
-                   host, WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status),
-                   g_strchomp (err));
+      g_set_error (
+          error, INF_ERROR, INF_ERROR_FAILED, "'%s' on %s exited with status %d: %s", argv[0], host,
+          WIFEXITED (status) ? WEXITSTATUS (status) : 128 + WTERMSIG (status), g_strchomp (err));
       return FALSE;
     }
   if (!ended)
@@ -252,23 +240,21 @@ inf_lab_process_run (const char *host_dir, const char *const *argv, const char *
 
 /**
  * inf_lab_process_list:
- * @host_dir: the directory of the host
  *
- * Returns: (transfer full) (nullable): every process in the host's PID namespace and those below it
- *   except its first, as %INF_LAB_INIT_PROCESSES_TYPE
+ * Returns: (transfer full) (nullable): all processes except init in the host's PID namespace and
+ *   nested ones, as %INF_LAB_INIT_PROCESSES_TYPE
  */
 GVariant *
 inf_lab_process_list (const char *host_dir, GError **error)
 {
-  InfLabCommand nothing = { .argv = no_words };
+  InfLabCommand nothing = { .argv = empty_strv };
   int fd = connect_host (host_dir, error);
   GVariant *list = NULL;
 
   if (fd < 0)
     return NULL;
   if (inf_lab_message_send (fd, make_request ("processes", &nothing), NULL, 0, error))
-    list
-        = inf_lab_message_receive (fd, INF_LAB_INIT_PROCESSES_TYPE, ANSWER_TIMEOUT_MS, NULL, error);
+    list = inf_lab_message_receive (fd, INF_LAB_INIT_PROCESSES_TYPE, REPLY_TIMEOUT_MS, NULL, error);
   close (fd);
   return list;
 }

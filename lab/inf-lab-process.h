@@ -7,13 +7,13 @@ typedef struct _InfLabProcess InfLabProcess;
 /**
  * InfLabCommand:
  * @argv: the program, looked up in the host's PATH, and its arguments
- * @env: (nullable): `NAME=VALUE` settings over the default environment, which is the caller's with
- *   HOME, INFINITY_HOME, TMPDIR, the XDG directories and the like replaced by the host's
- * @cwd: (nullable): the directory to start in; the host's home when %NULL or not there
- * @in_fd: descriptor for stdin, which stays the caller's; -1 for /dev/null
- * @out_fd: the same for stdout
- * @err_fd: the same for stderr
- * @terminal: whether @in_fd is a terminal that shall become the command's controlling terminal
+ * @env: (nullable): `NAME=VALUE` overrides. The default is the caller's environment, with HOME,
+ *   INFINITY_HOME, TMPDIR and the XDG directories adjusted for the host.
+ * @cwd: (nullable): the working directory; the host's home if %NULL or missing
+ * @in_fd: stdin, or -1 for /dev/null; the caller still owns it
+ * @out_fd: stdout, likewise
+ * @err_fd: stderr, likewise
+ * @terminal: whether to make @in_fd the command's controlling terminal
  */
 typedef struct
 {

@@ -4,12 +4,11 @@
 
 /**
  * inf_lab_programs_find:
- * @program: one of the lab's own programs
  *
- * The tests' programs lie deeper in a build tree than inf_paths_helper() looks; they are told where
- * it is.
+ * Finds one of the lab's helper programs. Test programs are too deep in the build tree for
+ * inf_paths_helper(), so `$INFINITY_TEST_ROOT` is tried first.
  *
- * Returns: (transfer full): its path, whether it exists or not
+ * Returns: (transfer full): the path, which may not exist
  */
 char *
 inf_lab_programs_find (const char *program)
@@ -29,10 +28,10 @@ inf_lab_programs_find (const char *program)
  * inf_lab_programs_add_admin_path:
  * @env: (transfer full): an environment
  *
- * An ordinary user's PATH leaves out the administrators' directories; but in a lab everybody is
- * root, and needs `ip`, `tc` and `iptables`.
+ * Appends /usr/sbin and /sbin to PATH. The lab needs `ip`, `tc` and `iptables`, which are not in an
+ * ordinary user's PATH.
  *
- * Returns: (transfer full): @env with them in its PATH
+ * Returns: (transfer full): the modified environment
  */
 char **
 inf_lab_programs_add_admin_path (char **env)

@@ -15,16 +15,15 @@ append_loss (GString *text, const char *from, double percent)
 
 /**
  * inf_lab_rules_text:
- * @index: the number of the host that the rules are for, from 1
- * @wires: (array length=n_hosts): every host's wire, the first host's first
- * @n_hosts: how many there are
+ * @index: a host number, starting at 1
+ * @wires: (array length=n_hosts): the faults of all hosts, in order
  *
- * Everything is dropped where it arrives: a packet that OUTPUT drops is an error (EPERM) to the
- * program that sends it, and a lossy wire tells nobody. Senders are told apart by their network
- * card's address, so that the same rules do for IPv4 and IPv6. They fill the mangle table, to leave
- * the filter table to what runs in the host.
+ * Builds the iptables rules for one host. Packets are dropped at the receiver, because a drop in
+ * OUTPUT would give the sender EPERM, and real loss is silent. Senders are matched by MAC address,
+ * so the same rules work for IPv4 and IPv6. The rules use the mangle table to leave the filter
+ * table free for programs in the host.
  *
- * Returns: (transfer full): the rules, as iptables-restore and ip6tables-restore read them
+ * Returns: (transfer full): input for iptables-restore and ip6tables-restore
  */
 char *
 inf_lab_rules_text (guint index, const InfLabWire *wires, guint n_hosts)
@@ -32,9 +31,9 @@ inf_lab_rules_text (guint index, const InfLabWire *wires, guint n_hosts)
   GString *text = g_string_new ("*mangle\n:PREROUTING ACCEPT [0:0]\n");
   const InfLabWire *own = &wires[index - 1];
 
-  for (guint i = 0; own->deaf_to && i < own->deaf_to->len; i++)
+  for (guint i = 0; own->blocked_senders && i < own->blocked_senders->len; i++)
     {
-      g_autofree char *mac = inf_lab_names_mac (g_array_index (own->deaf_to, guint, i));
+      g_autofree char *mac = inf_lab_names_mac (g_array_index (own->blocked_senders, guint, i));
       g_string_append_printf (text, "-A PREROUTING -i eth0 -m mac --mac-source %s -j DROP\n", mac);
     }
   if (own->loss_percent > 0)

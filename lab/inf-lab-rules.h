@@ -4,15 +4,16 @@
 
 /**
  * InfLabWire:
- * @loss_percent: share of the packets to and from this host that get lost, 0 to 100
- * @deaf_to: (element-type guint) (nullable): numbers of the hosts that this one doesn't hear
+ * @loss_percent: packet loss to and from this host, 0 to 100
+ * @blocked_senders: (element-type guint) (nullable): numbers of the hosts whose packets this host
+ *   drops
  *
- * What is wrong with one host's wire, as far as packet filter rules do it.
+ * The network faults of one host that are implemented with iptables rules.
  */
 typedef struct
 {
   double loss_percent;
-  GArray *deaf_to;
+  GArray *blocked_senders;
 } InfLabWire;
 
 char *inf_lab_rules_text (guint index, const InfLabWire *wires, guint n_hosts);

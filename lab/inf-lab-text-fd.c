@@ -5,13 +5,13 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-/* A program's whole input or output as a file in memory: unlike with pipes, nobody has to keep
- * reading while it runs, and nothing can fill up. */
+/* In-memory files for a program's input and output. Unlike a pipe, such a file cannot fill up,
+ * so it need not be read while the program runs. */
 
 /**
  * inf_lab_text_fd_null:
  *
- * Returns: a descriptor of /dev/null
+ * Opens /dev/null for reading and writing.
  */
 int
 inf_lab_text_fd_null (void)
@@ -21,9 +21,8 @@ inf_lab_text_fd_null (void)
 
 /**
  * inf_lab_text_fd_new:
- * @text: what is to be read from it
  *
- * Returns: a descriptor of a file in memory that holds @text, at its start
+ * Returns: a descriptor of an in-memory file that contains @text, at offset 0
  */
 int
 inf_lab_text_fd_new (const char *text)
@@ -41,9 +40,10 @@ inf_lab_text_fd_new (const char *text)
 
 /**
  * inf_lab_text_fd_take:
- * @fd: a descriptor from inf_lab_text_fd_new(); it is closed
  *
- * Returns: (transfer full): what has been written to it, up to the first NUL
+ * Reads and closes a descriptor from inf_lab_text_fd_new().
+ *
+ * Returns: (transfer full): the contents, up to the first NUL
  */
 char *
 inf_lab_text_fd_take (int fd)

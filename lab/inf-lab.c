@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 #include "lab/inf-lab-dirs.h"
-#include "lab/supervisor/inf-lab-keeper.h"
+#include "lab/supervisor/inf-lab-supervisor.h"
 #include "lab/inf-lab-launch.h"
 #include "lab/inf-lab-message.h"
 #include "lab/inf-lab-names.h"
@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #define REQUEST_TIMEOUT_MS 60000
-/* Stopping removes all files of all hosts. */
+/* Stopping deletes the files of all hosts, which can be slow. */
 #define STOP_TIMEOUT_MS 600000
 #define START_TIMEOUT_MS 120000
 #define LOG_EXCERPT_BYTES 8192
@@ -33,7 +33,7 @@ lab_new (const char *name, guint n_hosts)
   return lab;
 }
 
-/* No two labs of one process or of two have the same. */
+/* Returns a name that is unique within this process and across processes. */
 static char *
 unique_name (void)
 {
@@ -47,7 +47,7 @@ check_config (const InfLabConfig *config, GError **error)
 {
   if (config->n_hosts < 1 || config->n_hosts > INF_LAB_MAX_HOSTS)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "a lab has 1 to %d hosts, not %u",
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "a lab must have 1 to %d hosts, not %u",
                    INF_LAB_MAX_HOSTS, config->n_hosts);
       return FALSE;
     }
@@ -55,29 +55,29 @@ check_config (const InfLabConfig *config, GError **error)
     if (!inf_lab_names_is_outside (config->outside[i]))
       {
         g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "who is outside is given as NAME=ADDRESS, with an IPv4 address, not as \"%s\"",
+                     "invalid outside host '%s': expected NAME=ADDRESS with an IPv4 address",
                      config->outside[i]);
         return FALSE;
       }
   if (!config->name || inf_lab_names_is_valid_lab (config->name))
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "a lab's name is 1 to 32 letters, digits, '-' and '_', not \"%s\"", config->name);
+               "invalid lab name '%s': use 1 to 32 letters, digits, '-' or '_'", config->name);
   return FALSE;
 }
 
 static gboolean
-await_keeper (int fd, GError **error)
+await_supervisor (int fd, GError **error)
 {
   g_autoptr (GVariant) ready
-      = inf_lab_message_receive (fd, INF_LAB_KEEPER_READY_TYPE, START_TIMEOUT_MS, NULL, error);
+      = inf_lab_message_receive (fd, INF_LAB_SUPERVISOR_READY_TYPE, START_TIMEOUT_MS, NULL, error);
   gboolean up;
   int code;
   const char *message;
 
   if (!ready)
     {
-      g_prefix_error (error, "the lab did not start: ");
+      g_prefix_error (error, "cannot start the lab: ");
       return FALSE;
     }
   g_variant_get (ready, "(bi&s)", &up, &code, &message);
@@ -88,13 +88,12 @@ await_keeper (int fd, GError **error)
 
 /**
  * inf_lab_start:
- * @config: what it shall be
  *
- * Starts a lab; when it returns every host is up and can reach the others. What labs left behind
- * whose keeper was killed is removed first.
+ * Starts a lab and waits until every host is up and connected. First removes the files of labs
+ * whose supervisor was killed.
  *
- * Returns: (transfer full) (nullable): the lab; %NULL with %INF_ERROR_UNSUPPORTED when this machine
- *   can't make one, %INF_ERROR_EXISTS when the name is taken, %INF_ERROR_INVALID
+ * Returns: (transfer full) (nullable): the lab, or %NULL with %INF_ERROR_UNSUPPORTED if this
+ *   machine cannot run one, %INF_ERROR_EXISTS if the name is in use, or %INF_ERROR_INVALID
  */
 InfLab *
 inf_lab_start (const InfLabConfig *config, GError **error)
@@ -108,11 +107,11 @@ inf_lab_start (const InfLabConfig *config, GError **error)
   name = config->name ? g_strdup (config->name) : unique_name ();
   lab = lab_new (name, config->n_hosts + (config->outside ? 1 : 0));
   inf_lab_dirs_sweep ();
-  fd = inf_lab_launch (name, config, &lab->keeper_pid, error);
+  fd = inf_lab_launch (name, config, &lab->supervisor_pid, error);
   if (fd < 0)
     return NULL;
   lab->owner_fd = fd;
-  if (!await_keeper (fd, error))
+  if (!await_supervisor (fd, error))
     return NULL;
   if (config->keep)
     {
@@ -122,9 +121,10 @@ inf_lab_start (const InfLabConfig *config, GError **error)
   return g_steal_pointer (&lab);
 }
 
-/* Asks the keeper for something and waits until it is done. */
+/* Sends a request to the supervisor and waits for the reply. */
 GVariant *
-inf_lab_ask (InfLab *lab, const char *verb, guint host, guint other, double value, GError **error)
+inf_lab_request (InfLab *lab, const char *verb, guint host, guint other, double value,
+                 GError **error)
 {
   g_autofree char *path = g_build_filename (lab->dir, "control", NULL);
   g_autoptr (GVariant) reply = NULL;
@@ -138,12 +138,12 @@ inf_lab_ask (InfLab *lab, const char *verb, guint host, guint other, double valu
   if (fd < 0)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                   "no lab called %s is running; start one with: infinity lab start --name %s",
+                   "lab '%s' is not running; start it with 'infinity lab start --name %s'",
                    lab->name, lab->name);
       return NULL;
     }
   if (inf_lab_message_send (fd, g_variant_new ("(suud)", verb, host, other, value), NULL, 0, error))
-    reply = inf_lab_message_receive (fd, INF_LAB_KEEPER_REPLY_TYPE, timeout_ms, NULL, error);
+    reply = inf_lab_message_receive (fd, INF_LAB_SUPERVISOR_REPLY_TYPE, timeout_ms, NULL, error);
   close (fd);
   if (!reply)
     return NULL;
@@ -156,10 +156,10 @@ inf_lab_ask (InfLab *lab, const char *verb, guint host, guint other, double valu
 
 /**
  * inf_lab_open:
- * @name: the name of a lab that runs
  *
- * Returns: (transfer full) (nullable): the lab, which does not end when this is freed; %NULL with
- *   %INF_ERROR_NOT_FOUND
+ * Connects to a running lab. Freeing the result does not stop the lab.
+ *
+ * Returns: (transfer full) (nullable): the lab, or %NULL with %INF_ERROR_NOT_FOUND
  */
 InfLab *
 inf_lab_open (const char *name, GError **error)
@@ -170,18 +170,18 @@ inf_lab_open (const char *name, GError **error)
 
   if (!inf_lab_names_is_valid_lab (name))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no lab can be called \"%s\"", name);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid lab name '%s'", name);
       return NULL;
     }
   probe = lab_new (name, 0);
-  reply = inf_lab_ask (probe, "status", 0, 0, 0, error);
+  reply = inf_lab_request (probe, "status", 0, 0, 0, error);
   if (!reply)
     return NULL;
   status = g_variant_get_child_value (reply, 3);
   return lab_new (name, (guint)g_variant_n_children (status));
 }
 
-/* Returns: (nullable): the line of LOG at which the first sanitizer report starts */
+/* Returns the line of @log at which the first sanitizer report starts, or %NULL. */
 static const char *
 find_sanitizer_report (const char *log, gsize size)
 {
@@ -224,12 +224,12 @@ append_crashes (InfLab *lab, const char *host, GString *report)
 
 /**
  * inf_lab_stop:
- * @error: %INF_ERROR_FAILED, with an excerpt of the log, if a node died from a signal other than
- *   SIGKILL or logged a sanitizer report while the lab ran; the lab is stopped all the same
+ * @error: %INF_ERROR_FAILED, with a log excerpt, if a node died from a signal other than SIGKILL or
+ *   logged a sanitizer report. The lab is still stopped.
  *
- * Kills everything in the lab's hosts and removes their files.
+ * Kills all processes in the lab's hosts and removes their files.
  *
- * Returns: whether the lab is gone and no node crashed
+ * Returns: %TRUE if the lab stopped and no node had crashed
  */
 gboolean
 inf_lab_stop (InfLab *lab, GError **error)
@@ -239,7 +239,7 @@ inf_lab_stop (InfLab *lab, GError **error)
 
   for (guint i = 0; i < lab->n_hosts; i++)
     append_crashes (lab, lab->hosts[i], crashes);
-  reply = inf_lab_ask (lab, "stop", 0, 0, 0, error);
+  reply = inf_lab_request (lab, "stop", 0, 0, 0, error);
   inf_lab_dirs_sweep ();
   if (!reply)
     return FALSE;
@@ -254,7 +254,7 @@ inf_lab_stop (InfLab *lab, GError **error)
  * inf_lab_free:
  * @lab: (nullable) (transfer full): a lab
  *
- * Frees it. A lab that was started without `keep` ends, and has ended on return.
+ * Frees @lab. If it was started without `keep`, also stops it and waits until it has stopped.
  */
 void
 inf_lab_free (InfLab *lab)
@@ -263,8 +263,8 @@ inf_lab_free (InfLab *lab)
     return;
   if (lab->owner_fd >= 0)
     close (lab->owner_fd);
-  if (lab->keeper_pid > 0)
-    while (waitpid (lab->keeper_pid, NULL, 0) < 0 && errno == EINTR)
+  if (lab->supervisor_pid > 0)
+    while (waitpid (lab->supervisor_pid, NULL, 0) < 0 && errno == EINTR)
       ;
   g_free (lab->name);
   g_free (lab->dir);
@@ -275,7 +275,7 @@ inf_lab_free (InfLab *lab)
 /**
  * inf_lab_list:
  *
- * Returns: (transfer full) (nullable): the names of this user's labs that run, sorted
+ * Returns: (transfer full) (nullable): the sorted names of this user's running labs
  */
 char **
 inf_lab_list (GError **error)
@@ -283,11 +283,6 @@ inf_lab_list (GError **error)
   return inf_lab_dirs_list (error);
 }
 
-/**
- * inf_lab_get_name:
- *
- * Returns: (transfer none): its name
- */
 const char *
 inf_lab_get_name (InfLab *lab)
 {
@@ -297,7 +292,7 @@ inf_lab_get_name (InfLab *lab)
 /**
  * inf_lab_get_n_hosts:
  *
- * Returns: how many hosts it has, up or down
+ * Returns: the number of hosts, including those that are down
  */
 guint
 inf_lab_get_n_hosts (InfLab *lab)
@@ -306,22 +301,21 @@ inf_lab_get_n_hosts (InfLab *lab)
 }
 
 /**
- * inf_lab_get_keeper_pid:
- * @lab: a lab that this process started without `keep`
+ * inf_lab_get_supervisor_pid:
  *
- * Returns: the process that the lab lives in; 0 for other labs
+ * Returns: the supervisor's process ID, or 0 unless this process started the lab without `keep`
  */
 GPid
-inf_lab_get_keeper_pid (InfLab *lab)
+inf_lab_get_supervisor_pid (InfLab *lab)
 {
-  return lab->keeper_pid;
+  return lab->supervisor_pid;
 }
 
 /**
  * inf_lab_get_host_name:
- * @index: a host's number, from 1
+ * @index: a host number, starting at 1
  *
- * Returns: (transfer none) (nullable): its name: oak, elm, ash, fir, yew, … (docs/lab.md)
+ * Returns: (transfer none) (nullable): the host's name, such as "oak"
  */
 const char *
 inf_lab_get_host_name (InfLab *lab, guint index)

@@ -10,16 +10,16 @@ typedef struct _InfLab InfLab;
 
 /**
  * InfLabConfig:
- * @name: (nullable): what later `infinity lab` calls name it by; %NULL makes up a unique one
- * @n_hosts: how many machines, 1 to %INF_LAB_MAX_HOSTS
- * @keep: whether the lab outlives this process, until it is stopped by name; otherwise it goes
- *   when the #InfLab is freed or this process ends, however it ends
- * @share: (nullable): paths that stay visible in the hosts, though they lie below a directory of
- *   which each host has its own (/tmp, /run). The running program's tree, `$INFINITY_TEST_ROOT`
- *   and the working directory always do.
- * @outside: (nullable): `NAME=ADDRESS` pairs: who is on the internet, as seen from the lab. One
- * more host, the last, is the others' router there, and has these IPv4 addresses; one of the lab's
- * own network or loopback is only given that name
+ * @name: (nullable): the name used by `infinity lab` commands, or %NULL to generate a unique one
+ * @n_hosts: 1 to %INF_LAB_MAX_HOSTS
+ * @keep: whether the lab keeps running after this process exits. Otherwise it stops when the
+ *   #InfLab is freed or this process exits or is killed.
+ * @share: (nullable): paths that stay visible in the hosts although they are below a private
+ *   directory such as /tmp or /run. The running program's tree, `$INFINITY_TEST_ROOT` and the
+ *   working directory are always visible.
+ * @outside: (nullable): `NAME=ADDRESS` pairs that simulate the internet. An extra, last host
+ *   becomes the default gateway and gets these IPv4 addresses. A lab or loopback address only gets
+ *   the name.
  */
 typedef struct
 {
@@ -38,7 +38,7 @@ char **inf_lab_list (GError **error);
 
 const char *inf_lab_get_name (InfLab *lab);
 guint inf_lab_get_n_hosts (InfLab *lab);
-GPid inf_lab_get_keeper_pid (InfLab *lab);
+GPid inf_lab_get_supervisor_pid (InfLab *lab);
 const char *inf_lab_get_host_name (InfLab *lab, guint index);
 char *inf_lab_dup_host_address (InfLab *lab, const char *host);
 char *inf_lab_dup_home (InfLab *lab, const char *host);
@@ -47,14 +47,12 @@ char *inf_lab_dup_tmp (InfLab *lab, const char *host);
 
 /**
  * InfLabHostStatus:
- * @name: the host's name
- * @address: its IPv4 address
- * @up: whether it runs
- * @cut: whether its cable is pulled
- * @loss_percent: share of its packets that get lost, 0 to 100
- * @rate_mbit: its link's rate each way, 0 for no limit
- * @delay_ms: what its link takes each way, in milliseconds
- * @pid: its first process, as this machine numbers it; 0 when down
+ * @address: the IPv4 address
+ * @cut: whether the host is disconnected by inf_lab_cut()
+ * @loss_percent: packet loss, 0 to 100
+ * @rate_mbit: bandwidth limit in each direction, or 0 for none
+ * @delay_ms: added one-way latency
+ * @pid: the host's init process as seen from outside the lab, or 0 if the host is down
  */
 typedef struct
 {

@@ -20,11 +20,11 @@ lab_dep = declare_dependency(
   include_directories: root_inc,
   dependencies: common_dep)
 
-# The programs that a lab consists of. Tests find them by their place in the build tree.
-lab_keeper = executable('infinity-lab-keeper',
-  'supervisor/infinity-lab-keeper.c',
+# The lab's helper programs. Tests find them by their path in the build tree.
+lab_supervisor = executable('infinity-lab-supervisor',
+  'supervisor/infinity-lab-supervisor.c',
   'supervisor/inf-lab-delay.c',
-  'supervisor/inf-lab-keeper.c',
+  'supervisor/inf-lab-supervisor.c',
   'supervisor/inf-lab-lan.c',
   'supervisor/inf-lab-machine.c',
   'supervisor/inf-lab-cluster.c',
@@ -43,4 +43,4 @@ lab_host = executable('infinity-lab-host',
   install: true,
   install_dir: libexec_dir)
 
-lab_programs = [lab_keeper, lab_host]
+lab_programs = [lab_supervisor, lab_host]

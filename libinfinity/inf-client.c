@@ -7,8 +7,8 @@
 
 #include <sys/un.h>
 
-#define CROWDED_PAUSE_US 10000
-/* Verifying reads all that a job has left behind. */
+#define BACKLOG_RETRY_US 10000
+/* Verifying a result reads all of its output files, which can take a long time. */
 #define RESULTS_TIMEOUT_MS (30 * 60 * 1000)
 
 struct _InfClient
@@ -40,8 +40,8 @@ on_timeout (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* A process can hold the socket and not answer: hence no synchronous call here. The connection
- * belongs to the main context that it is made in, where it says later that it is closed. */
+/* Connects asynchronously with a timeout, because a hung daemon can hold the socket without
+ * responding. The connection emits "closed" in the main context in which it was created. */
 static GDBusConnection *
 open_connection (const char *address, GError **error)
 {
@@ -57,10 +57,10 @@ open_connection (const char *address, GError **error)
         g_main_context_iteration (NULL, TRUE);
       if (!g_error_matches (attempt.error, G_IO_ERROR, G_IO_ERROR_WOULD_BLOCK))
         break;
-      /* more callers wait than the socket has room for */
+      /* The socket's listen backlog is full, so retry. */
       g_clear_error (&attempt.error);
       attempt.is_done = FALSE;
-      g_usleep (CROWDED_PAUSE_US);
+      g_usleep (BACKLOG_RETRY_US);
     }
   if (!g_cancellable_is_cancelled (cancellable))
     g_source_remove (timeout);
@@ -79,18 +79,18 @@ connect_to_socket (const char *socket_path, GError **error)
 
   if (!connection)
     {
-      /* one that was just killed still takes connections, and hangs up */
+      /* A daemon that was just killed may accept the connection and then close it. */
       gboolean is_absent = g_error_matches (reason, G_IO_ERROR, G_IO_ERROR_NOT_FOUND)
                            || g_error_matches (reason, G_IO_ERROR, G_IO_ERROR_CONNECTION_REFUSED)
                            || g_error_matches (reason, G_IO_ERROR, G_IO_ERROR_CONNECTION_CLOSED);
       if (is_absent)
-        g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no infinityd at %s", socket_path);
+        g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "infinityd is not listening on '%s'",
+                     socket_path);
       else
-        g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "infinityd does not answer at %s: %s",
-                     socket_path,
-                     g_error_matches (reason, G_IO_ERROR, G_IO_ERROR_CANCELLED)
-                         ? "nothing came back in time"
-                         : reason->message);
+        g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
+                     "cannot connect to infinityd at '%s': %s", socket_path,
+                     g_error_matches (reason, G_IO_ERROR, G_IO_ERROR_CANCELLED) ? "timed out"
+                                                                                : reason->message);
       return NULL;
     }
   client = g_new0 (InfClient, 1);
@@ -106,7 +106,7 @@ find_socket (GError **error)
   if (strlen (path) >= sizeof ((struct sockaddr_un *)0)->sun_path)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                   "%s is too long a name for a socket; set INFINITY_HOME to a shorter one", path);
+                   "the socket path '%s' is too long; set INFINITY_HOME to a shorter path", path);
       return NULL;
     }
   return g_steal_pointer (&path);
@@ -122,8 +122,8 @@ try_connect (gpointer user_data, GError **error)
  * inf_client_connect:
  * @error: %INF_ERROR_UNREACHABLE
  *
- * Connects to this user's infinityd, and starts it when it does not run. The system's node is
- * systemd's to start.
+ * Connects to this user's infinityd, and starts it if it is not running. The system node is never
+ * started here, because systemd manages it.
  *
  * Returns: (transfer full): the connection
  */
@@ -139,7 +139,7 @@ inf_client_connect (GError **error)
   client = connect_to_socket (path, &reason);
   if (client)
     return client;
-  if (inf_paths_is_systems_node ())
+  if (inf_paths_is_system_node ())
     return inf_client_connect_running (error);
   if (!inf_error_is_not_found (reason))
     {
@@ -151,9 +151,9 @@ inf_client_connect (GError **error)
 
 /**
  * inf_client_connect_running:
- * @error: %INF_ERROR_UNREACHABLE when infinityd does not run or does not answer
+ * @error: %INF_ERROR_UNREACHABLE if infinityd is not running or does not respond
  *
- * As inf_client_connect(), but never starts anything.
+ * Like inf_client_connect(), but never starts the daemon.
  *
  * Returns: (transfer full): the connection
  */
@@ -169,16 +169,17 @@ inf_client_connect_running (GError **error)
   client = connect_to_socket (path, &reason);
   if (client)
     return client;
-  /* Only root and the service's user can look there. */
+  /* Only root and the service's user can see the system node's socket. */
   if (!g_str_has_prefix (path, INF_PATHS_SYSTEM_STATE_DIR) && inf_error_is_not_found (reason)
       && g_file_test (INF_PATHS_SYSTEM_STATE_DIR "/bus", G_FILE_TEST_EXISTS))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                         "no node of this user runs; the system's answers to: sudo -u infinity "
-                         "INFINITY_HOME=" INF_PATHS_SYSTEM_STATE_DIR " infinity …");
+                         "infinityd is not running for this user; to use the system node, run: "
+                         "sudo -u infinity INFINITY_HOME=" INF_PATHS_SYSTEM_STATE_DIR
+                         " infinity …");
   else if (inf_error_is_not_found (reason))
-    g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "Infinity is not running; “%s” starts it",
-                 inf_paths_is_systems_node () ? "sudo systemctl start infinity"
-                                              : "infinity daemon start");
+    g_set_error (
+        error, INF_ERROR, INF_ERROR_UNREACHABLE, "Infinity is not running; start it with '%s'",
+        inf_paths_is_system_node () ? "sudo systemctl start infinity" : "infinity daemon start");
   else
     g_propagate_error (error, g_steal_pointer (&reason));
   return NULL;
@@ -195,8 +196,8 @@ inf_client_free (InfClient *client)
   g_free (client);
 }
 
-/* The proxies are made when they are first asked for, as each that has properties costs a round
- * trip. All of them are (transfer none). */
+/* Creates a proxy on first use, because loading its properties costs a round trip. All proxies
+ * are returned as (transfer none). */
 
 static gpointer
 ensure_proxy (InfClient *client, InfContractPart part, GDBusProxyFlags flags, GError **error)
@@ -304,10 +305,10 @@ set_flag (gpointer user_data)
 
 /**
  * inf_client_wait_closed:
- * @client: a connection that infinityd was asked to end
- * @timeout_ms: how long to wait
  *
- * Returns: whether infinityd has closed it
+ * Waits for infinityd to close the connection after it was asked to exit.
+ *
+ * Returns: %FALSE on timeout
  */
 gboolean
 inf_client_wait_closed (InfClient *client, guint timeout_ms)
@@ -315,7 +316,7 @@ inf_client_wait_closed (InfClient *client, guint timeout_ms)
   gboolean is_late = FALSE;
   guint timeout = g_timeout_add (timeout_ms, set_flag, &is_late);
 
-  /* "closed" is emitted in this context, and so ends an iteration */
+  /* "closed" is emitted in this context, so it wakes up the iteration. */
   while (!g_dbus_connection_is_closed (client->connection) && !is_late)
     g_main_context_iteration (NULL, TRUE);
   if (!is_late)

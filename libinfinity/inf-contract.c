@@ -3,7 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
 
-/* Joining, stopping and cancelling wait for other machines. */
+/* Long enough for calls that wait for other nodes, such as joining, stopping and cancelling. */
 #define CALL_TIMEOUT_MS 120000
 
 static const struct
@@ -28,7 +28,7 @@ static const struct
 /**
  * inf_contract_dup_socket_path:
  *
- * Returns: (transfer full): where this user's infinityd listens
+ * Returns: (transfer full): the socket path of this user's infinityd
  */
 char *
 inf_contract_dup_socket_path (void)
@@ -54,15 +54,14 @@ inf_contract_dup_address (void)
 
 /**
  * inf_contract_new_proxy:
- * @connection: to infinityd
  *
  * Returns: (transfer full): a proxy that still needs g_initable_init() or
- *   g_async_initable_init_async(). It reports infinityd's errors in the domain %INF_ERROR
+ *   g_async_initable_init_async(). It reports infinityd's errors in the %INF_ERROR domain.
  */
 GDBusProxy *
 inf_contract_new_proxy (GDBusConnection *connection, InfContractPart part, GDBusProxyFlags flags)
 {
-  /* the first use registers the domain with GDBus */
+  /* The first use registers the error domain with GDBus. */
   (void)INF_ERROR;
   return g_object_new (parts[part].get_type (), "g-connection", connection, "g-object-path",
                        "/org/infinitygrid", "g-interface-name", parts[part].name, "g-flags", flags,

@@ -2,7 +2,7 @@
 
 #include "inf-dbus.h"
 
-/* A process can hold the socket and never answer. */
+/* A hung daemon can hold the socket without ever responding. */
 #define INF_CONTRACT_CONNECT_TIMEOUT_MS 5000
 
 /**

@@ -73,11 +73,11 @@ inf_keyed_list_init (InfKeyedList *self)
 
 /**
  * inf_keyed_list_set_up:
- * @self: a new list of a derived type
- * @item_type: what it holds
- * @key_name: a constant: the entry of a description, a string, that tells items apart
- * @item_new: makes an item of a description
- * @item_update: (nullable): gives a known item a newer one
+ * @key_name: a static string: the dictionary key whose string value identifies an item
+ * @item_new: creates an item from a dictionary
+ * @item_update: (nullable): updates an existing item from a dictionary
+ *
+ * Initializes a new list of a derived type.
  */
 void
 inf_keyed_list_set_up (InfKeyedList *self, GType item_type, const char *key_name,
@@ -102,84 +102,87 @@ inf_keyed_list_new (GType item_type, const char *key_name, InfItemNewFunc item_n
   return self;
 }
 
-/* Returns: (transfer none) (nullable): the item of that key */
+/* Returns: (transfer none) (nullable): the item with that key */
 gpointer
 inf_keyed_list_find (InfKeyedList *self, const char *key)
 {
   return g_hash_table_lookup (get_private (self)->by_key, key);
 }
 
-/* Returns the item; one that is new goes into @fresh, to be listed. */
+/* Updates or creates the item for @info and returns it. A new item is also appended to @added. */
 static gpointer
-absorb (InfKeyedListPrivate *priv, GVariant *told, GPtrArray *fresh)
+update_item (InfKeyedListPrivate *priv, GVariant *info, GPtrArray *added)
 {
   const char *key;
 
-  if (!g_variant_lookup (told, priv->key_name, "&s", &key))
+  if (!g_variant_lookup (info, priv->key_name, "&s", &key))
     return NULL;
   gpointer item = g_hash_table_lookup (priv->by_key, key);
   if (!item)
     {
-      item = priv->item_new (told);
+      item = priv->item_new (info);
       g_hash_table_insert (priv->by_key, g_strdup (key), item);
-      g_ptr_array_add (fresh, item);
+      g_ptr_array_add (added, item);
     }
   else if (priv->item_update)
-    priv->item_update (item, told);
+    priv->item_update (item, info);
   return item;
 }
 
 static void
-splice_fresh (InfKeyedList *self, GPtrArray *fresh, InfListEnd end, guint n_removed)
+splice_added (InfKeyedList *self, GPtrArray *added, InfListEnd end, guint n_removed)
 {
   GPtrArray *items = get_private (self)->items;
   guint position = end == INF_LIST_FIRST ? 0 : items->len;
 
   g_ptr_array_remove_range (items, position, n_removed);
-  for (guint i = 0; i < fresh->len; i++)
-    g_ptr_array_insert (items, (int)(position + i), fresh->pdata[i]);
-  if (n_removed > 0 || fresh->len > 0)
-    g_list_model_items_changed (G_LIST_MODEL (self), position, n_removed, fresh->len);
+  for (guint i = 0; i < added->len; i++)
+    g_ptr_array_insert (items, (int)(position + i), added->pdata[i]);
+  if (n_removed > 0 || added->len > 0)
+    g_list_model_items_changed (G_LIST_MODEL (self), position, n_removed, added->len);
 }
 
 static void
 splice_all (InfKeyedList *self, GVariant *all, InfListEnd end, guint n_removed)
 {
-  g_autoptr (GPtrArray) fresh = g_ptr_array_new ();
+  g_autoptr (GPtrArray) added = g_ptr_array_new ();
 
   for (gsize i = 0; all && i < g_variant_n_children (all); i++)
     {
-      g_autoptr (GVariant) told = g_variant_get_child_value (all, i);
-      absorb (get_private (self), told, fresh);
+      g_autoptr (GVariant) info = g_variant_get_child_value (all, i);
+      update_item (get_private (self), info, added);
     }
-  splice_fresh (self, fresh, end, n_removed);
+  splice_added (self, added, end, n_removed);
 }
 
 /**
- * inf_keyed_list_take:
- * @told: `a{sv}`, of something known or new
- * @end: where it goes if it is new
+ * inf_keyed_list_update:
+ * @info: an `a{sv}` that describes an item
+ * @end: where to insert a new item
  *
- * Returns: (transfer none) (nullable): its item; %NULL when it has no key
+ * Adds or updates an item.
+ *
+ * Returns: (transfer none) (nullable): the item, or %NULL if @info has no key
  */
 gpointer
-inf_keyed_list_take (InfKeyedList *self, GVariant *told, InfListEnd end)
+inf_keyed_list_update (InfKeyedList *self, GVariant *info, InfListEnd end)
 {
-  g_autoptr (GPtrArray) fresh = g_ptr_array_new ();
-  gpointer item = absorb (get_private (self), told, fresh);
+  g_autoptr (GPtrArray) added = g_ptr_array_new ();
+  gpointer item = update_item (get_private (self), info, added);
 
-  splice_fresh (self, fresh, end, 0);
+  splice_added (self, added, end, 0);
   return item;
 }
 
-/* The same for an `aa{sv}`. New ones keep their order, and are announced together. */
+/* Adds or updates the items of an `aa{sv}`. New items keep their order and are announced in one
+ * signal. */
 void
-inf_keyed_list_take_all (InfKeyedList *self, GVariant *all, InfListEnd end)
+inf_keyed_list_update_all (InfKeyedList *self, GVariant *all, InfListEnd end)
 {
   splice_all (self, all, end, 0);
 }
 
-/* @all: (nullable): `aa{sv}`, in the place of every item */
+/* @all: (nullable): an `aa{sv}` that replaces all items */
 void
 inf_keyed_list_replace (InfKeyedList *self, GVariant *all)
 {
@@ -187,7 +190,7 @@ inf_keyed_list_replace (InfKeyedList *self, GVariant *all)
   splice_all (self, all, INF_LIST_FIRST, get_private (self)->items->len);
 }
 
-/* Does nothing for a key that is unknown. */
+/* Removes an item. Does nothing if the key is unknown. */
 void
 inf_keyed_list_remove (InfKeyedList *self, const char *key)
 {

@@ -8,16 +8,16 @@ G_DECLARE_DERIVABLE_TYPE (InfKeyedList, inf_keyed_list, INF, KEYED_LIST, GObject
 /**
  * InfKeyedList:
  *
- * A #GListModel of things that infinityd describes as `a{sv}`, each found by a key and updated in
- * place. Jobs, results, files, transfers and peers are kept in one.
+ * A #GListModel of items that infinityd describes as `a{sv}`, such as jobs, results, files,
+ * transfers and peers. Items are looked up by key and updated in place.
  */
 struct _InfKeyedListClass
 {
   GObjectClass parent_class;
 };
 
-typedef gpointer (*InfItemNewFunc) (GVariant *told);
-typedef void (*InfItemUpdateFunc) (gpointer item, GVariant *told);
+typedef gpointer (*InfItemNewFunc) (GVariant *info);
+typedef void (*InfItemUpdateFunc) (gpointer item, GVariant *info);
 
 typedef enum
 {
@@ -32,7 +32,7 @@ void inf_keyed_list_set_up (InfKeyedList *self, GType item_type, const char *key
 
 gpointer inf_keyed_list_find (InfKeyedList *self, const char *key);
 
-gpointer inf_keyed_list_take (InfKeyedList *self, GVariant *told, InfListEnd end);
-void inf_keyed_list_take_all (InfKeyedList *self, GVariant *all, InfListEnd end);
+gpointer inf_keyed_list_update (InfKeyedList *self, GVariant *info, InfListEnd end);
+void inf_keyed_list_update_all (InfKeyedList *self, GVariant *all, InfListEnd end);
 void inf_keyed_list_replace (InfKeyedList *self, GVariant *all);
 void inf_keyed_list_remove (InfKeyedList *self, const char *key);

@@ -6,29 +6,32 @@
 
 #include <glib/gi18n.h>
 
-/* Looking for a socket costs next to nothing, and a node that came back should be seen at once. */
+/* A connection attempt is cheap, so retry often to notice a restarted daemon quickly. */
 #define FIRST_RETRY_MS 100
 #define LAST_RETRY_MS 2000
 
-/*
- *   CONNECTING ──▶ UP ──(closed)──▶ DOWN ◀──(every 2 s)──┐
- *        └──────────▲────(nobody)────▶│ └── a look ──────┘
- *                   │                 ▼ inf_service_start(), inf_service_wake()
- *                   └───────────── STARTING ──(failed)──▶ DOWN
- */
+/* State transitions:
+ *
+ *   CONNECTING ──▶ UP          connected
+ *   CONNECTING ──▶ DOWN        nothing is listening, or no response
+ *   UP         ──▶ DOWN        the connection was closed
+ *   DOWN       ──▶ UP          a retry succeeded (at least every 2 s)
+ *   DOWN       ──▶ STARTING    inf_service_start(), inf_service_autostart()
+ *   STARTING   ──▶ CONNECTING  infinityd has started
+ *   STARTING   ──▶ DOWN        infinityd failed to start */
 struct _InfService
 {
   GObject parent_instance;
 
   InfServiceState state;
-  char *problem;
-  GCancellable *attempt; /* of the connecting under way */
+  char *error_message;
+  GCancellable *attempt; /* cancels the current connection attempt */
   guint timeout_id;
   guint retry_id;
   guint retry_ms;
-  guint n_pending; /* proxies that are being made */
-  gboolean wakes;  /* starts infinityd once it turns out not to run */
-  guint n_holds;   /* who wants samples */
+  guint n_pending;           /* proxies still being initialized */
+  gboolean should_autostart; /* start infinityd if it is not running */
+  guint n_holds;             /* subscribers to resource samples */
   guint n_peer_holds;
 
   GDBusConnection *connection;
@@ -49,14 +52,14 @@ G_DEFINE_FINAL_TYPE (InfService, inf_service, G_TYPE_OBJECT)
 static void try_to_connect (InfService *self);
 
 static void
-set_state (InfService *self, InfServiceState state, const char *problem)
+set_state (InfService *self, InfServiceState state, const char *error_message)
 {
-  gboolean is_same = self->state == state && g_strcmp0 (self->problem, problem) == 0;
+  gboolean is_same = self->state == state && g_strcmp0 (self->error_message, error_message) == 0;
 
-  if (problem != self->problem)
+  if (error_message != self->error_message)
     {
-      g_free (self->problem);
-      self->problem = g_strdup (problem);
+      g_free (self->error_message);
+      self->error_message = g_strdup (error_message);
     }
   self->state = state;
   if (!is_same)
@@ -104,14 +107,14 @@ retry_later (InfService *self)
 }
 
 static void
-go_down (InfService *self, const char *problem)
+go_down (InfService *self, const char *error_message)
 {
   gboolean is_starting = self->state == INF_SERVICE_STARTING;
 
   drop_connection (self);
-  /* while it starts, it is what starts it that says how that ended */
+  /* During a start, on_started() sets the next state. */
   if (!is_starting)
-    set_state (self, INF_SERVICE_DOWN, problem);
+    set_state (self, INF_SERVICE_DOWN, error_message);
   retry_later (self);
 }
 
@@ -131,7 +134,7 @@ on_proxy_made (GObject *source, GAsyncResult *result, gpointer user_data)
   gboolean is_made = g_async_initable_init_finish (G_ASYNC_INITABLE (source), result, &error);
   InfService *self;
 
-  /* cancelled: the service may be gone */
+  /* If the call was cancelled, the service may have been freed. */
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   self = user_data;
@@ -144,7 +147,7 @@ on_proxy_made (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   g_clear_handle_id (&self->timeout_id, g_source_remove);
   self->retry_ms = 0;
-  self->wakes = FALSE;
+  self->should_autostart = FALSE;
   if (self->n_holds)
     inf_dbus_resources1_call_subscribe (self->proxies[INF_CONTRACT_RESOURCES], NULL, NULL, NULL);
   if (self->n_peer_holds)
@@ -157,7 +160,7 @@ make_proxies (InfService *self)
 {
   for (InfContractPart part = 0; part < INF_CONTRACT_N_PARTS; part++)
     {
-      /* no app uses these */
+      /* No app uses these interfaces. */
       if (part == INF_CONTRACT_TABLE || part == INF_CONTRACT_WEB)
         continue;
       self->n_pending++;
@@ -183,10 +186,10 @@ on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
       gboolean is_absent = g_error_matches (error, G_IO_ERROR, G_IO_ERROR_NOT_FOUND)
                            || g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CONNECTION_REFUSED);
 
-      if (is_absent && self->wakes)
+      if (is_absent && self->should_autostart)
         inf_service_start (self);
-      else /* what was said of a failed start stays */
-        go_down (self, is_absent ? self->problem : error->message);
+      else /* Keep the error from a failed start. */
+        go_down (self, is_absent ? self->error_message : error->message);
       return;
     }
   self->connection = connection;
@@ -200,7 +203,7 @@ on_timeout (gpointer user_data)
   InfService *self = user_data;
 
   self->timeout_id = 0;
-  go_down (self, _ ("Infinity is running but does not answer."));
+  go_down (self, _ ("Infinity is running but not responding."));
   return G_SOURCE_REMOVE;
 }
 
@@ -216,7 +219,7 @@ try_to_connect (InfService *self)
                                      self->attempt, on_connected, self);
 }
 
-/* In a thread of its own. What it connects is only to see that infinityd is ready. */
+/* Runs in a thread. The connection only tests whether infinityd is ready. */
 static gpointer
 probe (gpointer user_data, GError **error)
 {
@@ -277,7 +280,7 @@ inf_service_dispose (GObject *object)
 static void
 inf_service_finalize (GObject *object)
 {
-  g_free (INF_SERVICE (object)->problem);
+  g_free (INF_SERVICE (object)->error_message);
   G_OBJECT_CLASS (inf_service_parent_class)->finalize (object);
 }
 
@@ -303,7 +306,7 @@ inf_service_class_init (InfServiceClass *klass)
   object_class->finalize = inf_service_finalize;
   object_class->get_property = inf_service_get_property;
 
-  /* an #InfServiceState; it is also notified when the problem changes */
+  /* An #InfServiceState. It is also notified when the error message changes. */
   props[PROP_STATE] = g_param_spec_uint ("state", NULL, NULL, 0, INF_SERVICE_UP, 0,
                                          G_PARAM_READABLE | G_PARAM_STATIC_STRINGS);
   g_object_class_install_properties (object_class, N_PROPS, props);
@@ -317,7 +320,7 @@ inf_service_init (InfService *self)
 /**
  * inf_service_new:
  *
- * Returns: (transfer full): the connection to this user's infinityd, not opened yet
+ * Returns: (transfer full): an unopened connection to this user's infinityd
  */
 InfService *
 inf_service_new (void)
@@ -332,14 +335,14 @@ inf_service_get_state (InfService *self)
 }
 
 /**
- * inf_service_get_problem:
+ * inf_service_get_error_message:
  *
- * Returns: (nullable): while it is down, what is known of why, for people to read
+ * Returns: (nullable): a user-visible reason why the service is down, if one is known
  */
 const char *
-inf_service_get_problem (InfService *self)
+inf_service_get_error_message (InfService *self)
 {
-  return self->problem;
+  return self->error_message;
 }
 
 /* The interfaces are (transfer none), and %NULL unless the state is %INF_SERVICE_UP. */
@@ -407,8 +410,9 @@ inf_service_get_chat (InfService *self)
 /**
  * inf_service_hold_samples:
  *
- * From now until as many releases, infinityd measures for this program: it sends "sample" and what
- * jobs use, also when it is started anew. Only who is looked at should hold them.
+ * Subscribes to the "sample" signal and to job resource usage until the matching
+ * inf_service_release_samples(). The subscription is renewed if infinityd restarts. Only visible
+ * widgets should hold it.
  */
 void
 inf_service_hold_samples (InfService *self)
@@ -418,7 +422,6 @@ inf_service_hold_samples (InfService *self)
     inf_dbus_resources1_call_subscribe (self->proxies[INF_CONTRACT_RESOURCES], NULL, NULL, NULL);
 }
 
-/* Ends what inf_service_hold_samples() began. */
 void
 inf_service_release_samples (InfService *self)
 {
@@ -432,8 +435,8 @@ inf_service_release_samples (InfService *self)
 /**
  * inf_service_hold_peers:
  *
- * From now until as many releases, infinityd tells this program what changes about the peers, also
- * when it is started anew. A grid's changes are many, so only who is looked at should hold them.
+ * Subscribes to peer updates until the matching inf_service_release_peers(). The subscription is
+ * renewed if infinityd restarts. Updates are frequent, so only visible widgets should hold it.
  */
 void
 inf_service_hold_peers (InfService *self)
@@ -443,7 +446,6 @@ inf_service_hold_peers (InfService *self)
     inf_dbus_node1_call_subscribe_peers (self->proxies[INF_CONTRACT_NODE], NULL, NULL, NULL);
 }
 
-/* Ends what inf_service_hold_peers() began. */
 void
 inf_service_release_peers (InfService *self)
 {
@@ -456,9 +458,9 @@ inf_service_release_peers (InfService *self)
 
 /**
  * inf_service_open:
- * @self: a service that is not connected
+ * @self: must not be connected
  *
- * Connects to infinityd where it runs, now and whenever it appears. Starts nothing.
+ * Connects to infinityd now, or as soon as it is running. Does not start it.
  */
 void
 inf_service_open (InfService *self)
@@ -470,9 +472,8 @@ inf_service_open (InfService *self)
 
 /**
  * inf_service_start:
- * @self: a service that is down
  *
- * Starts infinityd and connects. "state" tells how it goes.
+ * Starts infinityd and connects to it. The "state" property reports the progress.
  */
 void
 inf_service_start (InfService *self)
@@ -483,21 +484,21 @@ inf_service_start (InfService *self)
     return;
   g_clear_handle_id (&self->retry_id, g_source_remove);
   drop_connection (self);
-  self->wakes = FALSE;
+  self->should_autostart = FALSE;
   set_state (self, INF_SERVICE_STARTING, NULL);
   task = g_task_new (self, NULL, on_started, NULL);
   g_task_run_in_thread (task, start_in_thread);
 }
 
 /**
- * inf_service_wake:
+ * inf_service_autostart:
  * @self: an open service
  *
- * Starts infinityd if it does not run, but not where its owner has ended it. To be called when
- * somebody comes to use it.
+ * Starts infinityd if it is not running, unless its owner has stopped it. Call this when the user
+ * opens the app.
  */
 void
-inf_service_wake (InfService *self)
+inf_service_autostart (InfService *self)
 {
   if (self->state == INF_SERVICE_UP || self->state == INF_SERVICE_STARTING
       || !inf_autostart_is_wanted ())
@@ -505,13 +506,13 @@ inf_service_wake (InfService *self)
   if (self->state == INF_SERVICE_DOWN)
     inf_service_start (self);
   else
-    self->wakes = TRUE;
+    self->should_autostart = TRUE;
 }
 
 /**
  * inf_service_close:
  *
- * Disconnects, and looks for infinityd no more.
+ * Disconnects and stops retrying.
  */
 void
 inf_service_close (InfService *self)

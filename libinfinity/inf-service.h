@@ -6,10 +6,10 @@
 
 /**
  * InfServiceState:
- * @INF_SERVICE_CONNECTING: nothing is known yet
+ * @INF_SERVICE_CONNECTING: it is not yet known whether infinityd is running
  * @INF_SERVICE_STARTING: infinityd is being started
- * @INF_SERVICE_DOWN: infinityd does not run; whenever it does, it is found
- * @INF_SERVICE_UP: connected, and all properties are there
+ * @INF_SERVICE_DOWN: infinityd is not running; the service keeps retrying
+ * @INF_SERVICE_UP: connected, with all properties loaded
  */
 typedef enum
 {
@@ -26,7 +26,7 @@ G_DECLARE_FINAL_TYPE (InfService, inf_service, INF, SERVICE, GObject)
 InfService *inf_service_new (void);
 
 InfServiceState inf_service_get_state (InfService *self);
-const char *inf_service_get_problem (InfService *self);
+const char *inf_service_get_error_message (InfService *self);
 InfDBusNode1 *inf_service_get_node (InfService *self);
 InfDBusHost1 *inf_service_get_host (InfService *self);
 InfDBusCredits1 *inf_service_get_credits (InfService *self);
@@ -44,5 +44,5 @@ void inf_service_hold_peers (InfService *self);
 void inf_service_release_peers (InfService *self);
 void inf_service_open (InfService *self);
 void inf_service_start (InfService *self);
-void inf_service_wake (InfService *self);
+void inf_service_autostart (InfService *self);
 void inf_service_close (InfService *self);

@@ -1,6 +1,9 @@
 #!/usr/bin/env bash
-# image.sh DIR: makes DIR/infinity-image.tar, a container image with the package that debian.sh left in DIR. It needs no
-# container engine. The archive has the OCI image layout, and the manifest.json that Docker before version 25 reads.
+# Usage: image.sh DIR
+#
+# Builds DIR/infinity-image.tar from the package that debian.sh left in DIR, without a container
+# engine. The archive has the OCI image layout, plus the manifest.json that Docker before version 25
+# needs.
 set -euo pipefail
 out=$(realpath "$1")
 here=$(dirname "$(readlink -f "$0")")
@@ -15,15 +18,15 @@ mkdir -p blobs/sha256
 
 digest() { sha256sum "$1" | cut -d ' ' -f 1; }
 
-# add_blob FILE TYPE: stores it, and prints the fields of its descriptor.
+# add_blob FILE TYPE: adds FILE to the image and prints the fields of its descriptor.
 add_blob() {
   ln "$1" "blobs/sha256/$(digest "$1")"
   printf '"mediaType": "application/vnd.oci.image.%s", "digest": "sha256:%s", "size": %d' \
     "$2" "$(digest "$1")" "$(stat -c %s "$1")"
 }
 
-echo "making the image, which takes a minute or two" >&2
-# The user's number is fixed, so that a volume still belongs to it in the next image.
+echo "building the image (a minute or two)" >&2
+# The UID is fixed, so that a volume keeps its owner when the image is updated.
 # shellcheck disable=SC2016 # mmdebstrap gives its hooks the tree as $1
 mmdebstrap --quiet --variant=apt --include=ca-certificates,systemd-standalone-sysusers,tini \
   --dpkgopt=force-unsafe-io --dpkgopt='path-exclude=/usr/share/locale/*' --dpkgopt='path-exclude=/usr/share/man/*/*' \

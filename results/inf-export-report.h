@@ -12,7 +12,7 @@
  * @INF_EXPORT_BLOCKED: was not copied, because a link, directory or file is in its path
  * @INF_EXPORT_FAILED: could not be written
  *
- * What the user must be told about an output. The last four make an export incomplete.
+ * A note to the user about an output. The last four make an export incomplete.
  */
 typedef enum
 {

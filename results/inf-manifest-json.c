@@ -5,12 +5,11 @@
 
 #include <json-glib/json-glib.h>
 
-/* The manifest as a JSON file, for people and their tools. docs/results.md describes its members.
- */
+/* Converts the manifest to and from manifest.json, which users and their tools also read. */
 
 #define FORMAT 1
 #define MAX_ARGS 65536
-#define MAX_HOSTS 4096 /* of all attempts */
+#define MAX_HOSTS 4096 /* over all attempts */
 
 /* Writing */
 
@@ -169,7 +168,7 @@ add_missing (JsonBuilder *json, const InfManifest *manifest)
 /**
  * inf_manifest_to_json:
  *
- * Returns: (transfer full): indented JSON, ending with a line break
+ * Returns: (transfer full): indented JSON with a final newline
  */
 char *
 inf_manifest_to_json (const InfManifest *manifest)
@@ -191,8 +190,8 @@ inf_manifest_to_json (const InfManifest *manifest)
   return g_strconcat (text, "\n", NULL);
 }
 
-/* Reading. The file lies in the user's own folder, but may have been damaged or sent by others: a
- * member that is missing, or is not what it should be, is an error and never a default. */
+/* Reading. The file may be damaged or come from another user, so a missing or invalid member is
+ * an error and never gets a default value. */
 typedef struct
 {
   JsonObject *object;
@@ -210,7 +209,7 @@ get_node (Reader *reader, const char *name, JsonNodeType type, GType value_type)
     return node;
   if (reader->error && !*reader->error)
     g_set_error (reader->error, INF_ERROR, INF_ERROR_CORRUPT,
-                 "the manifest's %s has no proper “%s”", reader->where, name);
+                 "invalid manifest: %s has a missing or invalid '%s'", reader->where, name);
   return NULL;
 }
 
@@ -245,7 +244,7 @@ get_number (Reader *reader, const char *name, gint64 max, gint64 *ret_number)
     {
       if (node)
         g_set_error (reader->error, INF_ERROR, INF_ERROR_CORRUPT,
-                     "the manifest's %s has a “%s” out of range", reader->where, name);
+                     "invalid manifest: %s has an out-of-range '%s'", reader->where, name);
       return FALSE;
     }
   *ret_number = number;
@@ -262,7 +261,7 @@ get_peer (Reader *reader, const char *name, InfPeerId *ret_id)
   if (inf_peer_id_from_text (text, ret_id))
     return TRUE;
   g_set_error (reader->error, INF_ERROR, INF_ERROR_CORRUPT,
-               "the manifest's %s names no peer by “%s”", reader->where, text);
+               "invalid manifest: %s has a malformed peer id '%s'", reader->where, text);
   return FALSE;
 }
 
@@ -274,8 +273,8 @@ get_array (Reader *reader, const char *name, guint max)
 
   if (array && json_array_get_length (array) > max)
     {
-      g_set_error (reader->error, INF_ERROR, INF_ERROR_TOO_LARGE, "the manifest has too many %s",
-                   name);
+      g_set_error (reader->error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                   "invalid manifest: too many entries in '%s'", name);
       return NULL;
     }
   return array;
@@ -295,7 +294,7 @@ get_strings (Reader *reader, const char *name, char ***values)
       if (!JSON_NODE_HOLDS_VALUE (node) || json_node_get_value_type (node) != G_TYPE_STRING)
         {
           g_set_error (reader->error, INF_ERROR, INF_ERROR_CORRUPT,
-                       "the manifest's “%s” are not all text", name);
+                       "invalid manifest: '%s' must contain only strings", name);
           return FALSE;
         }
       g_strv_builder_add (args, json_node_get_string (node));
@@ -371,8 +370,9 @@ read_input (Reader *reader, InfManifest *manifest)
   if (!inf_job_path_is_safe (path) || inf_manifest_find_input (manifest, path)
       || !inf_sha256_from_hex (hex, sha256))
     {
-      g_set_error_literal (reader->error, INF_ERROR, INF_ERROR_CORRUPT,
-                           "the manifest has a duplicate input, or an invalid path or hash");
+      g_set_error_literal (
+          reader->error, INF_ERROR, INF_ERROR_CORRUPT,
+          "invalid manifest: an input is listed twice, or has an invalid path or hash");
       return FALSE;
     }
   inf_manifest_add_input (manifest, path, sha256, (guint64)size_bytes);
@@ -425,8 +425,9 @@ read_output (Reader *reader, InfManifest *manifest)
       && read_content (reader, inf_manifest_add_output (manifest, path, &host, unknown, 0)))
     return TRUE;
   if (!*reader->error)
-    g_set_error_literal (reader->error, INF_ERROR, INF_ERROR_CORRUPT,
-                         "the manifest has an output twice, or with an impossible path or hash");
+    g_set_error_literal (
+        reader->error, INF_ERROR, INF_ERROR_CORRUPT,
+        "invalid manifest: an output is listed twice, or has an invalid path or hash");
   return FALSE;
 }
 
@@ -458,7 +459,7 @@ read_objects (Reader *reader, const char *name, guint max, const char *where,
       if (!JSON_NODE_HOLDS_OBJECT (node))
         {
           g_set_error (reader->error, INF_ERROR, INF_ERROR_CORRUPT,
-                       "the manifest's %s are not all objects", name);
+                       "invalid manifest: '%s' must contain only objects", name);
           return FALSE;
         }
       inner.object = json_node_get_object (node);
@@ -474,8 +475,8 @@ read_all_missing (Reader *reader, InfManifest *manifest)
   gint64 n_missing;
 
   if (!get_number (reader, "missing-count", G_MAXINT64, &n_missing)
-      || !read_objects (reader, "missing", INF_MANIFEST_MAX_MISSING, "missing file", read_missing,
-                        manifest))
+      || !read_objects (reader, "missing", INF_MANIFEST_MAX_MISSING, "a missing-file entry",
+                        read_missing, manifest))
     return FALSE;
   manifest->n_missing = MAX (manifest->n_missing, (guint64)n_missing);
   return TRUE;
@@ -483,11 +484,11 @@ read_all_missing (Reader *reader, InfManifest *manifest)
 
 /**
  * inf_manifest_from_json:
- * @text: what inf_manifest_to_json() gave, or anything
- * @size_bytes: its length, or -1 when it ends with a NUL
+ * @text: untrusted
+ * @size_bytes: the length of @text, or -1 if it is NUL-terminated
  * @error: #INF_ERROR_CORRUPT or #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (nullable): the manifest; its paths are safe to join to a directory
+ * Returns: (transfer full) (nullable): the manifest; its paths are safe to append to a directory
  */
 InfManifest *
 inf_manifest_from_json (const char *text, gssize size_bytes, GError **error)
@@ -495,21 +496,22 @@ inf_manifest_from_json (const char *text, gssize size_bytes, GError **error)
   g_autoptr (JsonParser) parser = json_parser_new_immutable ();
   g_autoptr (InfManifest) manifest = inf_manifest_new ();
   g_autoptr (GError) local = NULL;
-  Reader reader = { .where = "body", .error = &local };
+  Reader reader = { .where = "the top level", .error = &local };
   JsonNode *root;
 
   if (!json_parser_load_from_data (parser, text, size_bytes, &local)
       || !(root = json_parser_get_root (parser)) || !JSON_NODE_HOLDS_OBJECT (root))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "the manifest is not a JSON object: %s",
-                   local ? local->message : "empty, or another kind of value");
+                   local ? local->message : "it is empty or has another type");
       return NULL;
     }
   reader.object = json_node_get_object (root);
   if (read_job (&reader, manifest)
-      && read_objects (&reader, "hosts", MAX_HOSTS, "host", read_host, manifest)
-      && read_objects (&reader, "inputs", INF_FILE_LIST_MAX_FILES, "input", read_input, manifest)
-      && read_objects (&reader, "outputs", INF_MANIFEST_MAX_OUTPUTS, "output", read_output,
+      && read_objects (&reader, "hosts", MAX_HOSTS, "a host entry", read_host, manifest)
+      && read_objects (&reader, "inputs", INF_FILE_LIST_MAX_FILES, "an input entry", read_input,
+                       manifest)
+      && read_objects (&reader, "outputs", INF_MANIFEST_MAX_OUTPUTS, "an output entry", read_output,
                        manifest)
       && (!has_member (&reader, "missing") || read_all_missing (&reader, manifest)))
     return g_steal_pointer (&manifest);

@@ -41,11 +41,6 @@ missing_free (gpointer data)
   g_free (missing);
 }
 
-/**
- * inf_manifest_new:
- *
- * Returns: (transfer full): an empty manifest, to be filled in
- */
 InfManifest *
 inf_manifest_new (void)
 {
@@ -84,9 +79,8 @@ inf_manifest_free (InfManifest *manifest)
 
 /**
  * inf_manifest_add_host:
- * @peer_id: who it is
  *
- * Returns: (transfer none): the host, to be filled in further
+ * Returns: (transfer none): the new entry, for the caller to complete
  */
 InfManifestHost *
 inf_manifest_add_host (InfManifest *manifest, const InfPeerId *peer_id, const char *name)
@@ -102,9 +96,9 @@ inf_manifest_add_host (InfManifest *manifest, const InfPeerId *peer_id, const ch
 G_STATIC_ASSERT (G_STRUCT_OFFSET (InfManifestInput, path) == 0);
 G_STATIC_ASSERT (G_STRUCT_OFFSET (InfManifestOutput, path) == 0);
 
-/* @files: inputs or outputs */
+/* Binary search in the inputs or outputs. Returns the index of @path, or where to insert it. */
 static guint
-find_place (const GPtrArray *files, const char *path, gboolean *ret_is_there)
+find_index (const GPtrArray *files, const char *path, gboolean *ret_exists)
 {
   guint low = 0, high = files->len;
 
@@ -114,7 +108,7 @@ find_place (const GPtrArray *files, const char *path, gboolean *ret_is_there)
       int order = strcmp (*(char **)files->pdata[middle], path);
       if (order == 0)
         {
-          *ret_is_there = TRUE;
+          *ret_exists = TRUE;
           return middle;
         }
       if (order < 0)
@@ -122,7 +116,7 @@ find_place (const GPtrArray *files, const char *path, gboolean *ret_is_there)
       else
         high = middle;
     }
-  *ret_is_there = FALSE;
+  *ret_exists = FALSE;
   return low;
 }
 
@@ -136,90 +130,88 @@ void
 inf_manifest_add_input (InfManifest *manifest, const char *path, const guint8 sha256[32],
                         guint64 size_bytes)
 {
-  gboolean is_there;
-  guint place = find_place (manifest->inputs, path, &is_there);
+  gboolean exists;
+  guint index = find_index (manifest->inputs, path, &exists);
   InfManifestInput *input = g_new0 (InfManifestInput, 1);
 
   input->path = g_strdup (path);
   memcpy (input->sha256, sha256, sizeof input->sha256);
   input->size_bytes = size_bytes;
-  if (is_there)
-    g_ptr_array_remove_index (manifest->inputs, place);
-  g_ptr_array_insert (manifest->inputs, (int)place, input);
+  if (exists)
+    g_ptr_array_remove_index (manifest->inputs, index);
+  g_ptr_array_insert (manifest->inputs, (int)index, input);
 }
 
 /**
  * inf_manifest_find_input:
  * @path: relative to the job's folder
  *
- * Returns: (transfer none) (nullable): the file that was submitted with that path
+ * Returns: (transfer none) (nullable): the input with that path
  */
 const InfManifestInput *
 inf_manifest_find_input (const InfManifest *manifest, const char *path)
 {
-  gboolean is_there;
-  guint place = find_place (manifest->inputs, path, &is_there);
+  gboolean exists;
+  guint index = find_index (manifest->inputs, path, &exists);
 
-  return is_there ? manifest->inputs->pdata[place] : NULL;
+  return exists ? manifest->inputs->pdata[index] : NULL;
 }
 
 /**
  * inf_manifest_find_output:
  * @path: relative to the result's folder
  *
- * Returns: (transfer none) (nullable): the output of that path
+ * Returns: (transfer none) (nullable): the output with that path
  */
 const InfManifestOutput *
 inf_manifest_find_output (const InfManifest *manifest, const char *path)
 {
-  gboolean is_there;
-  guint place = find_place (manifest->outputs, path, &is_there);
+  gboolean exists;
+  guint index = find_index (manifest->outputs, path, &exists);
 
-  return is_there ? manifest->outputs->pdata[place] : NULL;
+  return exists ? manifest->outputs->pdata[index] : NULL;
 }
 
 /**
  * inf_manifest_has_below:
  * @path: relative to the result's folder
  *
- * Returns: whether an output lies in the directory @path, or below
+ * Returns: whether any output is inside the directory @path
  */
 gboolean
 inf_manifest_has_below (const InfManifest *manifest, const char *path)
 {
   g_autofree char *first = g_strconcat (path, "/", NULL);
-  gboolean is_there;
-  guint place = find_place (manifest->outputs, first, &is_there);
+  gboolean exists;
+  guint index = find_index (manifest->outputs, first, &exists);
 
-  return place < manifest->outputs->len
-         && g_str_has_prefix (((InfManifestOutput *)manifest->outputs->pdata[place])->path, first);
+  return index < manifest->outputs->len
+         && g_str_has_prefix (((InfManifestOutput *)manifest->outputs->pdata[index])->path, first);
 }
 
 /**
  * inf_manifest_add_output:
  * @path: relative to the result's folder
- * @host: who made it
- * @sha256: what it must hash to
  *
- * Keeps the outputs sorted. An output of the same path is replaced.
+ * Adds an output and keeps the list sorted. An output with the same path is replaced.
  *
- * Returns: (transfer none): the output, a file unless it is made something else
+ * Returns: (transfer none): the entry; a new one has the kind of a regular file
  */
 InfManifestOutput *
 inf_manifest_add_output (InfManifest *manifest, const char *path, const InfPeerId *host,
                          const guint8 sha256[32], guint64 size_bytes)
 {
-  gboolean is_there;
-  guint place = find_place (manifest->outputs, path, &is_there);
+  gboolean exists;
+  guint index = find_index (manifest->outputs, path, &exists);
   InfManifestOutput *output;
 
-  if (is_there)
-    output = manifest->outputs->pdata[place];
+  if (exists)
+    output = manifest->outputs->pdata[index];
   else
     {
       output = g_new0 (InfManifestOutput, 1);
       output->path = g_strdup (path);
-      g_ptr_array_insert (manifest->outputs, (int)place, output);
+      g_ptr_array_insert (manifest->outputs, (int)index, output);
     }
   output->host = *host;
   memcpy (output->sha256, sha256, sizeof output->sha256);
@@ -230,8 +222,7 @@ inf_manifest_add_output (InfManifest *manifest, const char *path, const InfPeerI
 /**
  * inf_manifest_add_missing:
  * @path: relative to the job's folder
- * @host: who had it
- * @reason: why it did not come, for people
+ * @reason: why the file was not retrieved, for display
  */
 void
 inf_manifest_add_missing (InfManifest *manifest, const char *path, const InfPeerId *host,

@@ -11,10 +11,9 @@
 
 /**
  * InfManifestHost:
- * @peer_id: who it is
- * @slots: slots it gave
- * @spent_ucredits: what it was paid
- * @statement: (nullable): the signed list of outputs as the host sent it, kept as evidence
+ * @slots: the slots that it provided
+ * @spent_ucredits: the amount paid to it
+ * @statement: (nullable): the host's signed list of outputs, kept as evidence
  */
 typedef struct
 {
@@ -28,7 +27,7 @@ typedef struct
 /**
  * InfManifestInput:
  * @path: relative to the job's folder
- * @sha256: the content that was submitted
+ * @sha256: the hash of the submitted content
  *
  * A regular file that was in the job's folder before the first attempt started.
  */
@@ -42,12 +41,10 @@ typedef struct
 /**
  * InfManifestOutput:
  * @path: relative to the result's folder
- * @host: the peer that made it and stated hash and size
- * @kind: what it is
- * @sha256: what a file must hash to
- * @is_executable: whether a file is a program
- * @target: (nullable): where a link leads
- * @mtime_unix_ns: its modification time on the host, 0 to %INF_FILE_TIME_MAX_UNIX_NS
+ * @host: the host that produced the output and reported its hash and size
+ * @sha256: the expected hash of a regular file
+ * @target: (nullable): the target of a symbolic link
+ * @mtime_unix_ns: the modification time on the host, 0 to %INF_FILE_TIME_MAX_UNIX_NS
  */
 typedef struct
 {
@@ -64,8 +61,8 @@ typedef struct
 /**
  * InfManifestMissing:
  * @path: relative to the job's folder
- * @host: the peer that had it
- * @reason: why it did not come, for people
+ * @host: the host that had the file
+ * @reason: why it was not retrieved, for display
  */
 typedef struct
 {
@@ -76,30 +73,27 @@ typedef struct
 
 /**
  * InfManifest:
- * @job_id: the job's id as text
- * @job_name: its name, which is the folder's
- * @state: its final state as text: "done", "failed", "cancelled"
- * @reason: (nullable): why, when it is not done
- * @summary: (nullable): the program's own summary
- * @program: name or path
- * @program_sha256: (nullable): its content in hex
- * @program_path: (nullable): its path in the job's folder; %NULL unless it is the submitter's own
- * @args: (array zero-terminated=1): its arguments
- * @output_patterns: (array zero-terminated=1): the outputs that were requested; empty for all
- * @nodes: hosts it ran on
- * @slots: slots on each
- * @submitted_unix_us: when it was submitted
- * @started_unix_us: when the program began to run; 0: never
- * @ended_unix_us: when it ended
- * @spent_ucredits: over all attempts
- * @hosts: (element-type InfManifestHost): rank 0's first
- * @inputs: (element-type InfManifestInput): sorted by path; without the program
+ * @job_name: also the name of the result's folder
+ * @state: the final state: "done", "failed" or "cancelled"
+ * @reason: (nullable): why the job failed or was cancelled
+ * @summary: (nullable): the summary that the program reported
+ * @program: a name or path
+ * @program_sha256: (nullable): in hexadecimal
+ * @program_path: (nullable): the path in the job's folder, if the submitter uploaded the program
+ * @args: (array zero-terminated=1)
+ * @output_patterns: (array zero-terminated=1): the requested outputs; empty for all
+ * @nodes: the number of hosts
+ * @slots: slots per host
+ * @started_unix_us: 0 if the program never started
+ * @spent_ucredits: the total of all attempts
+ * @hosts: (element-type InfManifestHost): the host of rank 0 comes first
+ * @inputs: (element-type InfManifestInput): sorted by path; excludes the program
  * @outputs: (element-type InfManifestOutput): sorted by path
- * @missing: (element-type InfManifestMissing): the first of what the job left and nobody could
- * bring here
- * @n_missing: how much that is in all
+ * @missing: (element-type InfManifestMissing): files that could not be retrieved, up to
+ *   %INF_MANIFEST_MAX_MISSING
+ * @n_missing: the total number of such files
  *
- * What a job left behind, and who says so.
+ * Describes a finished job, its output files and the hosts that produced them.
  */
 typedef struct
 {

@@ -17,16 +17,16 @@
 #define MAX_SYNCED_ALONE 16
 
 static gboolean
-set_errno_error (GError **error, const char *what, const char *path)
+set_errno_error (GError **error, const char *action, const char *path)
 {
   int saved = errno;
 
   g_set_error (error, INF_ERROR, saved == ENOENT ? INF_ERROR_NOT_FOUND : INF_ERROR_FAILED,
-               "%s %s: %s", what, path, g_strerror (saved));
+               "%s '%s': %s", action, path, g_strerror (saved));
   return FALSE;
 }
 
-/* Opens the directory that @path's last component lies in, making what is missing when @make. */
+/* Opens the parent directory of @path. Creates missing directories if @make is set. */
 static int
 open_parent (int dir_fd, const char *path, gboolean make, const char **ret_base)
 {
@@ -52,8 +52,7 @@ open_parent (int dir_fd, const char *path, gboolean make, const char **ret_base)
   return fd;
 }
 
-/* Opens a regular file for reading. Anything else at that place, a link say, is as good as missing.
- */
+/* Opens a regular file for reading. Any other file type, such as a link, counts as missing. */
 int
 inf_result_file_open (int dir_fd, const char *path, GError **error)
 {
@@ -64,7 +63,7 @@ inf_result_file_open (int dir_fd, const char *path, GError **error)
 
   if (parent >= 0)
     {
-      /* O_NONBLOCK: whoever puts a pipe there must not hold us up. */
+      /* O_NONBLOCK prevents a FIFO at this path from blocking the open. */
       fd = openat (parent, base, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
       int saved = errno;
       close (parent);
@@ -77,7 +76,7 @@ inf_result_file_open (int dir_fd, const char *path, GError **error)
       errno = ENOENT;
     }
   if (fd < 0)
-    set_errno_error (error, "can't open", path);
+    set_errno_error (error, "cannot open", path);
   return fd;
 }
 
@@ -115,19 +114,19 @@ copy_verified (int from_fd, int to_fd, const char *path, const guint8 *sha256, g
       g_autofree char *found_hex = inf_sha256_to_hex (found);
       if (found_size > size_bytes)
         g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                     "%s is longer than the %" G_GUINT64_FORMAT " bytes that were stated", path,
+                     "'%s' is longer than the expected %" G_GUINT64_FORMAT " bytes", path,
                      size_bytes);
       else
         g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                     "%s is not what was stated: it has %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
-                     " bytes and the hash %s",
+                     "checksum mismatch in '%s': read %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
+                     " bytes with hash %s",
                      path, found_size, size_bytes, found_hex);
       return FALSE;
     }
   return inf_copy_advance (copy, 0, error);
 }
 
-/* All of it or nothing: it appears only once it has been found to be what it should. */
+/* Writes and verifies the content under a temporary name, which the caller renames on success. */
 static gboolean
 put_file (const InfManifestOutput *output, int from_fd, int parent, const char *temporary,
           InfCopy *copy, GError **error)
@@ -136,17 +135,17 @@ put_file (const InfManifestOutput *output, int from_fd, int parent, const char *
                    output->is_executable ? 0777 : 0666);
 
   if (fd < 0)
-    return set_errno_error (error, "can't write", output->path);
+    return set_errno_error (error, "cannot write", output->path);
   gboolean ok
       = copy_verified (from_fd, fd, output->path, output->sha256, output->size_bytes, copy, error);
   if (close (fd) != 0 && ok)
-    ok = set_errno_error (error, "can't write", output->path);
+    ok = set_errno_error (error, "cannot write", output->path);
   return ok;
 }
 
-/* Puts @output at its place below @dir_fd, and replaces what is there. A file's content is copied
- * from @from_fd, and @copy, if any, told how far it is. That all lasts is seen to by
- * inf_result_file_sync(), once for many. */
+/* Writes @output under @dir_fd, replacing any existing file. A regular file is copied from
+ * @from_fd, and @copy (nullable) receives the progress. Does not sync; call
+ * inf_result_file_sync() afterwards for all outputs. */
 gboolean
 inf_result_file_put (const InfManifestOutput *output, int from_fd, int dir_fd, InfCopy *copy,
                      GError **error)
@@ -158,7 +157,7 @@ inf_result_file_put (const InfManifestOutput *output, int from_fd, int dir_fd, I
   int parent = open_parent (dir_fd, path, TRUE, &base);
 
   if (parent < 0)
-    return set_errno_error (error, "can't make the directories of", output->path);
+    return set_errno_error (error, "cannot create the parent directories of", output->path);
   if (is_directory)
     {
       inf_file_time_set (parent, ".", output->mtime_unix_ns);
@@ -167,15 +166,16 @@ inf_result_file_put (const InfManifestOutput *output, int from_fd, int dir_fd, I
     }
   g_autofree char *temporary
       = g_strdup_printf (".infinity-%d-%d", (int)getpid (), g_atomic_int_add (&counter, 1));
-  gboolean ok = output->kind == INF_LISTED_FILE
-                    ? put_file (output, from_fd, parent, temporary, copy, error)
-                    : symlinkat (output->target, parent, temporary) == 0
-                          || set_errno_error (error, "can't make the link", output->path);
-  /* Some network file systems refuse to set times. The content matters more. */
+  gboolean ok
+      = output->kind == INF_LISTED_FILE
+            ? put_file (output, from_fd, parent, temporary, copy, error)
+            : symlinkat (output->target, parent, temporary) == 0
+                  || set_errno_error (error, "cannot create the symbolic link", output->path);
+  /* Some network file systems refuse to set times, so a failure is only logged. */
   if (ok && !inf_file_time_set (parent, temporary, output->mtime_unix_ns))
-    g_message ("cannot set the modification time of %s: %s", output->path, g_strerror (errno));
+    g_message ("cannot set the modification time of '%s': %s", output->path, g_strerror (errno));
   if (ok && renameat (parent, temporary, parent, base) != 0)
-    ok = set_errno_error (error, "can't write", output->path);
+    ok = set_errno_error (error, "cannot write", output->path);
   if (!ok)
     unlinkat (parent, temporary, 0);
   close (parent);
@@ -196,9 +196,9 @@ inf_result_file_set_directory_time (int dir_fd, const char *path, gint64 mtime_u
   close (fd);
 }
 
-/* Whether @output, no file, is at its place below @dir_fd as it was made. */
+/* Checks that the link or directory @output exists unchanged under @dir_fd. */
 InfResultCheck
-inf_result_file_check_shape (const InfManifestOutput *output, int dir_fd)
+inf_result_file_check_special (const InfManifestOutput *output, int dir_fd)
 {
   gboolean is_directory = output->kind == INF_LISTED_DIRECTORY;
   g_autofree char *path = g_strconcat (output->path, is_directory ? "/" : NULL, NULL);
@@ -219,15 +219,21 @@ inf_result_file_check_shape (const InfManifestOutput *output, int dir_fd)
   return g_str_equal (target, output->target) ? INF_RESULT_VERIFIED : INF_RESULT_CHANGED;
 }
 
-/* Waits until the disk has @outputs (of InfManifestOutput), which are below @dir_fd. Each waits for
- * the disk's own time; thousands wait once, for all that anybody has written there. */
+/* Syncs @outputs (of InfManifestOutput) under @dir_fd to disk. Each fsync() waits for the disk,
+ * so a single syncfs() is used if there are many files. */
 gboolean
 inf_result_file_sync (int dir_fd, GPtrArray *outputs, GError **error)
 {
   gboolean ok = TRUE;
 
   if (outputs->len > MAX_SYNCED_ALONE)
-    return syncfs (dir_fd) == 0 || set_errno_error (error, "can't write", "to the disk");
+    {
+      if (syncfs (dir_fd) == 0)
+        return TRUE;
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write the output files to disk: %s",
+                   g_strerror (errno));
+      return FALSE;
+    }
   for (guint i = 0; i < outputs->len && ok; i++)
     {
       const InfManifestOutput *output = outputs->pdata[i];
@@ -236,13 +242,13 @@ inf_result_file_sync (int dir_fd, GPtrArray *outputs, GError **error)
       int fd = inf_result_file_open (dir_fd, output->path, error);
       if (fd < 0)
         return FALSE;
-      ok = fsync (fd) == 0 || set_errno_error (error, "can't write", output->path);
+      ok = fsync (fd) == 0 || set_errno_error (error, "cannot write", output->path);
       close (fd);
     }
   return ok;
 }
 
-/* Who may read and write a file of this user's stays the same when it is replaced. */
+/* Preserves the read and write permissions and the group of a replaced file that this user owns. */
 static gboolean
 keep_permissions (int from, int to, const char *base)
 {
@@ -260,8 +266,8 @@ keep_permissions (int from, int to, const char *base)
   return mode == (after.st_mode & 0777) || fchmodat (from, base, mode, 0) == 0;
 }
 
-/* Gives the file at @path below @from_fd the same place below @to_fd, on the same file system.
- * Replaces what is there. */
+/* Moves @path from under @from_fd to under @to_fd, which must be on the same file system.
+ * Replaces any existing file. */
 gboolean
 inf_result_file_move (int from_fd, int to_fd, const char *path, GError **error)
 {
@@ -272,7 +278,7 @@ inf_result_file_move (int from_fd, int to_fd, const char *path, GError **error)
                 && renameat (from, base, to, base) == 0;
 
   if (!ok)
-    set_errno_error (error, "can't write", path);
+    set_errno_error (error, "cannot write", path);
   if (from >= 0)
     close (from);
   if (to >= 0)
@@ -302,11 +308,11 @@ remove_entry (int dir_fd, const char *name, guint depth)
   return ok && unlinkat (dir_fd, name, AT_REMOVEDIR) == 0;
 }
 
-/* Removes @name and all below it, following no link. */
+/* Removes @name recursively, without following links. */
 gboolean
 inf_result_file_remove_tree (int dir_fd, const char *name, GError **error)
 {
   if (remove_entry (dir_fd, name, 0))
     return TRUE;
-  return set_errno_error (error, "can't remove", name);
+  return set_errno_error (error, "cannot remove", name);
 }

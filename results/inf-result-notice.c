@@ -1,6 +1,6 @@
 #include "results/inf-result-notice.h"
 
-#include "results/inf-result-place.h"
+#include "results/inf-result-path.h"
 
 #include <string.h>
 
@@ -25,8 +25,9 @@ append_names (GString *text, const GPtrArray *names)
     g_string_append_printf (text, "%s%s", i > 0 ? ", " : "", (char *)names->pdata[i]);
 }
 
-/* Reports the files that the job left and the result lacks.
- * @has_lost_data: whether that is an error */
+/* @has_lost_data: whether to report an error rather than a warning
+ *
+ * Reports the job's files that are missing from the result. */
 void
 inf_result_notice_add_missing (GString *notice, const InfManifest *manifest, gboolean has_lost_data)
 {
@@ -53,10 +54,11 @@ inf_result_notice_add_missing (GString *notice, const InfManifest *manifest, gbo
                               temporary->len > MAX_LISTED ? " and more" : "");
     }
   if (n_others > 0)
-    inf_result_notice_add (notice,
-                           "%s: %" G_GUINT64_FORMAT " of the job's files could not be "
-                           "retrieved; “infinity results %s” says why.",
-                           has_lost_data ? "Error" : "Warning", n_others, manifest->job_name);
+    inf_result_notice_add (
+        notice,
+        "%s: %" G_GUINT64_FORMAT
+        " of the job's files could not be retrieved; run 'infinity results %s' for details.",
+        has_lost_data ? "Error" : "Warning", n_others, manifest->job_name);
 }
 
 static gboolean
@@ -67,7 +69,7 @@ has_match (const InfManifest *manifest, const char *pattern)
       const InfManifestOutput *output = manifest->outputs->pdata[i];
 
       if (output->kind != INF_LISTED_DIRECTORY
-          && inf_job_pattern_matches (pattern, inf_result_place_get_job_path (output->path)))
+          && inf_job_pattern_matches (pattern, inf_result_path_get_job_path (output->path)))
         return TRUE;
     }
   return FALSE;
@@ -80,12 +82,12 @@ inf_result_notice_add_patterns (GString *notice, const InfManifest *manifest)
   g_autoptr (GPtrArray) unmatched = g_ptr_array_new_with_free_func (g_free);
   gboolean has_outputs = manifest->outputs->len > 0;
 
-  /* A job that failed without any output has a better explanation. */
+  /* If the job failed without any output, the failure is the better explanation. */
   if (!has_outputs && !g_str_equal (manifest->state, "done"))
     return;
   for (char **pattern = manifest->output_patterns; *pattern; pattern++)
     if (!has_match (manifest, *pattern))
-      g_ptr_array_add (unmatched, g_strdup_printf ("“%s”", *pattern));
+      g_ptr_array_add (unmatched, g_strdup_printf ("'%s'", *pattern));
   if (unmatched->len == 0)
     return;
   inf_result_notice_add (notice, "Warning: no file matches the output pattern%s ",
@@ -100,7 +102,8 @@ inf_result_notice_add_patterns (GString *notice, const InfManifest *manifest)
   g_string_append_c (notice, '.');
 }
 
-/* File names come from a host, and the user pastes the command into a shell. */
+/* Quotes the argument, because file names come from a host and the user pastes the command into
+ * a shell. */
 static void
 append_argument (GString *text, const char *argument)
 {
@@ -120,7 +123,7 @@ needs_separator (const GPtrArray *files)
   return FALSE;
 }
 
-/* @files: (nullable): the outputs to name; FILE… stands for them if there are too many */
+/* @files: (nullable): the outputs to list; replaced by "FILE…" if there are too many */
 static void
 append_command (GString *text, const InfExportReport *report, gboolean force,
                 const GPtrArray *files)

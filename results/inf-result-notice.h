@@ -3,8 +3,8 @@
 #include "results/inf-export-report.h"
 #include "results/inf-manifest.h"
 
-/* A notice tells the submitter what is unexpected about a result. It has one message per line and
- * no final line break. Each function appends nothing if there is nothing to report. */
+/* A notice warns the submitter about anything unexpected in a result. It has one message per
+ * line and no final newline. Each function appends nothing if there is nothing to report. */
 
 void inf_result_notice_add (GString *notice, const char *format, ...) G_GNUC_PRINTF (2, 3);
 void inf_result_notice_add_missing (GString *notice, const InfManifest *manifest,

@@ -13,7 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A whole result in one file: a folder of its name with the outputs, the manifest and the log. */
+/* Writes a result as an archive, with the outputs, manifest and log in a folder named after the
+ * job. */
 
 #define BUFFER_SIZE_BYTES (256 * 1024)
 
@@ -23,7 +24,7 @@ static const struct
 {
   const char *ending;
   Choose format;
-  Choose filter; /* NULL where the format compresses by itself */
+  Choose filter; /* NULL if the format has its own compression */
 } kinds[] = {
   { ".zip", archive_write_set_format_zip, NULL },
   { ".tar.gz", archive_write_set_format_pax, archive_write_add_filter_gzip },
@@ -35,21 +36,21 @@ typedef struct
   struct archive *archive;
   const InfManifest *manifest;
   InfCopy *copy; /* (nullable) */
-  int from_fd;   /* of the result's folder */
-  int to_fd;     /* of the archive */
-  gboolean is_given_up;
-  int write_errno; /* why the archive can't be written; 0 while it can */
+  int from_fd;   /* the result's folder */
+  int to_fd;     /* the archive */
+  gboolean has_failed;
+  int write_errno; /* 0 until a write fails */
 } Archiving;
 
-/* libarchive lets go of all that it holds only of an archive that came to its end. So it is never
- * told of a failure: what it writes from then on goes nowhere. */
+/* libarchive frees all its resources only if the archive is closed successfully. Write errors
+ * are therefore hidden from it, and later data is discarded. */
 static la_ssize_t
 on_write (struct archive *archive, void *user_data, const void *data, size_t size_bytes)
 {
   Archiving *archiving = user_data;
   const guint8 *rest = data;
 
-  for (size_t left = size_bytes; left > 0 && !archiving->is_given_up;)
+  for (size_t left = size_bytes; left > 0 && !archiving->has_failed;)
     {
       gssize n = write (archiving->to_fd, rest, left);
       if (n < 0 && errno == EINTR)
@@ -57,7 +58,7 @@ on_write (struct archive *archive, void *user_data, const void *data, size_t siz
       if (n < 0)
         {
           archiving->write_errno = errno;
-          archiving->is_given_up = TRUE;
+          archiving->has_failed = TRUE;
           break;
         }
       rest += n;
@@ -72,7 +73,7 @@ set_archive_error (Archiving *archiving, GError **error)
   const char *text = archiving->write_errno ? g_strerror (archiving->write_errno)
                                             : archive_error_string (archiving->archive);
 
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "the archive can't be written: %s",
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write the archive: %s",
                text ? text : "unknown error");
   return FALSE;
 }
@@ -100,10 +101,10 @@ begin_output (Archiving *archiving, const InfManifestOutput *output, GError **er
   archive_entry_set_mtime (entry, mtime.tv_sec, mtime.tv_nsec);
   status = archive_write_header (archiving->archive, entry);
   archive_entry_free (entry);
-  return (status == ARCHIVE_OK && !archiving->is_given_up) || set_archive_error (archiving, error);
+  return (status == ARCHIVE_OK && !archiving->has_failed) || set_archive_error (archiving, error);
 }
 
-/* A file of Infinity's own. */
+/* Starts an entry for the manifest or the log. */
 static gboolean
 begin_entry (Archiving *archiving, const char *path, guint64 size_bytes, GError **error)
 {
@@ -120,11 +121,12 @@ static gboolean
 write_data (Archiving *archiving, const void *data, gsize size_bytes, GError **error)
 {
   return (archive_write_data (archiving->archive, data, size_bytes) == (la_ssize_t)size_bytes
-          && !archiving->is_given_up)
+          && !archiving->has_failed)
          || set_archive_error (archiving, error);
 }
 
-/* The file's bytes go into the archive as they are hashed, and no more of them than were stated. */
+/* Hashes the file while writing it to the archive. Never writes more than the size in the
+ * manifest. */
 static gboolean
 write_content (Archiving *archiving, int fd, const InfManifestOutput *output, GError **error)
 {
@@ -140,7 +142,7 @@ write_content (Archiving *archiving, int fd, const InfManifestOutput *output, GE
         continue;
       if (n < 0)
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "can't read %s: %s", output->path,
+          g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot read '%s': %s", output->path,
                        g_strerror (errno));
           return FALSE;
         }
@@ -156,11 +158,12 @@ write_content (Archiving *archiving, int fd, const InfManifestOutput *output, GE
   if (total == output->size_bytes && memcmp (sha256, output->sha256, sizeof sha256) == 0)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-               "%s was changed after the job; nothing was written", output->path);
+               "'%s' was changed after the job ended; the archive was not written", output->path);
   return FALSE;
 }
 
-/* Adds the directories above @path that are not above @previous, for the sake of their times. */
+/* Adds entries for the parents of @path that are not parents of @previous, to preserve their
+ * modification times. */
 static gboolean
 add_parents (Archiving *archiving, const char *path, const char *previous, GError **error)
 {
@@ -249,7 +252,7 @@ add_log (Archiving *archiving, GError **error)
       if (n <= 0)
         {
           g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED,
-                               INF_RESULTS_LOG " can't be read");
+                               "cannot read '" INF_RESULTS_LOG "'");
           ok = FALSE;
         }
       else
@@ -274,7 +277,8 @@ open_archive (Archiving *archiving, guint kind, GError **error)
          || set_archive_error (archiving, error);
 }
 
-/* Names are UTF-8, whatever the locale of the process is: libarchive goes by the thread's. */
+/* File names are UTF-8 regardless of the process locale. libarchive uses the thread's locale, so
+ * this switches it. */
 static gboolean
 write_all (Archiving *archiving, GBytes *json, guint kind, GError **error)
 {
@@ -283,8 +287,8 @@ write_all (Archiving *archiving, GBytes *json, guint kind, GError **error)
   gboolean ok = open_archive (archiving, kind, error) && add_outputs (archiving, error)
                 && add_manifest (archiving, json, error) && add_log (archiving, error);
 
-  archiving->is_given_up = !ok;
-  if ((archive_write_close (archiving->archive) != ARCHIVE_OK || archiving->is_given_up) && ok)
+  archiving->has_failed = !ok;
+  if ((archive_write_close (archiving->archive) != ARCHIVE_OK || archiving->has_failed) && ok)
     ok = set_archive_error (archiving, error);
   archive_write_free (archiving->archive);
   if (utf8)
@@ -300,7 +304,7 @@ find_kind (const char *file, guint *ret_kind, GError **error)
 {
   if (!g_path_is_absolute (file))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” is no absolute path", file);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not an absolute path", file);
       return FALSE;
     }
   for (guint i = 0; i < G_N_ELEMENTS (kinds); i++)
@@ -310,14 +314,15 @@ find_kind (const char *file, guint *ret_kind, GError **error)
         return TRUE;
       }
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "an archive's name ends in .zip, .tar.gz or .tar.zst, which “%s” does not", file);
+               "unsupported archive name '%s'; it must end in .zip, .tar.gz or .tar.zst", file);
   return FALSE;
 }
 
 static gboolean
 set_file_error (const char *file, GError **error)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "can't write %s: %s", file, g_strerror (errno));
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write '%s': %s", file,
+               g_strerror (errno));
   return FALSE;
 }
 
@@ -337,7 +342,7 @@ expect (Archiving *archiving)
   inf_copy_expect (archiving->copy, total_bytes);
 }
 
-/* Puts the archive beside @file, and gives it that name once it is complete and on the disk. */
+/* Writes the archive next to @file, syncs it, and renames it to @file. */
 static gboolean
 write_file (Archiving *archiving, GBytes *json, guint kind, const char *file, GError **error)
 {
@@ -363,17 +368,13 @@ write_file (Archiving *archiving, GBytes *json, guint kind, const char *file, GE
 
 /**
  * inf_results_archive:
- * @name: a job's name
- * @file: an absolute path, which ends in .zip, .tar.gz or .tar.zst; what is there is replaced
- * @copy: (nullable): told how far it is
- * @error: #INF_ERROR_INVALID for another ending; #INF_ERROR_CORRUPT when an output was changed
- *   since the job; #INF_ERROR_CANCELLED by @copy; #INF_ERROR_FAILED when it can't be written; as
- *   inf_results_load()
+ * @name: the job's name
+ * @file: an absolute path that ends in .zip, .tar.gz or .tar.zst; an existing file is replaced
+ * @copy: (nullable): receives progress
+ * @error: #INF_ERROR_INVALID for another suffix, #INF_ERROR_CORRUPT if an output has changed,
+ *   #INF_ERROR_CANCELLED, #INF_ERROR_FAILED for a write error, or as for inf_results_load()
  *
- * Puts all of a result into one file, each output verified as it is written. The file appears whole
- * or not at all.
- *
- * Returns: whether it is there
+ * Writes a result to an archive and verifies each output. The archive appears atomically.
  */
 gboolean
 inf_results_archive (InfResults *results, const char *name, const char *file, InfCopy *copy,
@@ -395,7 +396,7 @@ inf_results_archive (InfResults *results, const char *name, const char *file, In
   if (manifest)
     ok = write_file (&archiving, json, kind, file, error);
   else
-    g_prefix_error (error, "result %s: ", name);
+    g_prefix_error (error, "result '%s': ", name);
   close (archiving.from_fd);
   return ok;
 }

@@ -4,7 +4,7 @@
 #include "common/inf-sparse.h"
 #include "grid/job/inf-output-filter.h"
 #include "results/inf-result-file.h"
-#include "results/inf-result-place.h"
+#include "results/inf-result-path.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,9 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Copies a result to a directory of the user's. A host chose the names and the content, so nothing
- * in an existing directory may change in a way that runs the host's code unasked. docs/results.md
- * has the rules. */
+/* Copies a result to a directory that the user chose. The names and content come from an
+ * untrusted host, so no change to an existing directory may cause the host's code to run without
+ * the user's consent. decide() implements the rules. */
 
 /* An output with its path in the destination. The strings belong to the manifest. */
 typedef struct
@@ -24,10 +24,10 @@ typedef struct
   const char *result_path;
   gboolean is_selected;             /* by name or by its directory, in this export */
   gboolean is_requested;            /* by name, in this export */
-  struct stat existing;             /* what is at the path now; st_mode is 0 for nothing */
+  struct stat existing;             /* the current file; st_mode is 0 if there is none */
   const InfManifestInput *replaced; /* the input that it replaces, or NULL */
   gboolean loses_execute;
-  gboolean needs_time; /* the existing file has the same content, and only gets the new time */
+  gboolean needs_time; /* the content is identical, so only the mtime is updated */
 } Item;
 
 typedef struct
@@ -41,7 +41,7 @@ typedef struct
   InfExportReport *report;
 } Export;
 
-/* Two jobs that end together must not both see a free name. */
+/* Prevents two concurrent exports from both finding the same name free. */
 G_LOCK_DEFINE_STATIC (moving);
 
 static void
@@ -74,7 +74,7 @@ is_identical (Export *export, const Item *item)
 
   return output->kind == INF_LISTED_FILE
              ? has_content (export, item, output->sha256, output->size_bytes)
-             : inf_result_file_check_shape (output, export->to_fd) == INF_RESULT_VERIFIED;
+             : inf_result_file_check_special (output, export->to_fd) == INF_RESULT_VERIFIED;
 }
 
 /* Scripts that are passed to an interpreter need neither "#!" nor execute permission. */
@@ -124,7 +124,7 @@ is_program (Export *export, const Item *item)
   return is_read && (memcmp (magic, "#!", 2) == 0 || memcmp (magic, "\177ELF", 4) == 0);
 }
 
-/* Returns: whether @item may take the place of the different file or link that is there */
+/* Returns: whether @item may replace the different file or link at its path */
 static gboolean
 may_overwrite (Export *export, Item *item, gboolean is_named)
 {
@@ -146,13 +146,13 @@ may_overwrite (Export *export, Item *item, gboolean is_named)
   return item->replaced || export->force;
 }
 
-/* Returns: whether @item is to be written; if not, the report has the reason, if it needs one */
+/* Returns: whether to write @item. If not, adds a note to the report where one is needed. */
 static gboolean
 decide (Export *export, Item *item)
 {
   InfManifestOutput *output = &item->output;
   char **patterns = export->manifest->output_patterns;
-  const char *job_path = inf_result_place_get_job_path (item->result_path);
+  const char *job_path = inf_result_path_get_job_path (item->result_path);
   gboolean is_directory = output->kind == INF_LISTED_DIRECTORY;
   gboolean is_named = item->is_requested || inf_output_filter_names_exactly (patterns, job_path);
   gboolean is_trusted = export->is_new || is_named;
@@ -340,7 +340,7 @@ write_items (Export *export, GPtrArray *items, GError **error)
 
   if (staging_fd < 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write to %s: %s",
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write to '%s': %s",
                    export->report->directory, g_strerror (errno));
       return FALSE;
     }
@@ -355,8 +355,8 @@ write_items (Export *export, GPtrArray *items, GError **error)
   return ok;
 }
 
-/* A program's "log.txt" makes way for Infinity's in the result's folder, but need not elsewhere.
- * Those of several hosts stay apart. */
+/* Restores the name of an output such as "log.txt", which is reserved only in the result's
+ * folder. If several hosts wrote one, they stay in their per-host folders. */
 static void
 restore_name (GPtrArray *items, const char *name)
 {
@@ -367,14 +367,14 @@ restore_name (GPtrArray *items, const char *name)
       InfManifestOutput *output = items->pdata[i];
 
       if (output->kind != INF_LISTED_FILE
-          || !g_str_equal (inf_result_place_get_job_path (output->path), name))
+          || !g_str_equal (inf_result_path_get_job_path (output->path), name))
         continue;
       if (found)
         return;
       found = output;
     }
   if (found)
-    found->path = (char *)inf_result_place_get_job_path (found->path);
+    found->path = (char *)inf_result_path_get_job_path (found->path);
 }
 
 /* Returns: (transfer full) (element-type Item): one for each output */
@@ -396,7 +396,8 @@ list_items (const InfManifest *manifest)
   return items;
 }
 
-/* Naming a directory does not vouch for the files in it, which a host chose.
+/* Selects the outputs in @directory. They do not count as named, because the host chose their
+ * names.
  *
  * Returns: whether there are any */
 static gboolean
@@ -444,7 +445,7 @@ mark_requested (GPtrArray *items, const char *result, const char *const *names, 
         item->is_selected = item->is_requested = TRUE;
       else if (!select_directory (items, name))
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "result %s has no output “%s”",
+          g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "result '%s' has no output '%s'",
                        result, *names);
           return FALSE;
         }
@@ -467,7 +468,7 @@ open_destination (Export *export, const char *to_dir, GError **error)
   if (export->to_fd >= 0)
     return TRUE;
   int saved = errno;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot use the directory %s: %s", to_dir,
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot use directory '%s': %s", to_dir,
                g_strerror (saved));
   return FALSE;
 }
@@ -492,7 +493,7 @@ run_export (Export *export, const char *const *outputs, GError **error)
       inf_copy_expect (export->copy, item->output.size_bytes);
     }
   g_autoptr (GHashTable) new_directories = list_new_directories (export, to_write);
-  /* A comparison that was cancelled looks like a conflict. */
+  /* Check for cancellation first, because a cancelled comparison looks like a conflict. */
   gboolean ok = inf_copy_advance (export->copy, 0, error)
                 && (to_write->len == 0 || write_items (export, to_write, error));
   if (ok)

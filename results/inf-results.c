@@ -5,7 +5,7 @@
 #include "common/inf-tree.h"
 #include "grid/job/inf-job-name.h"
 #include "results/inf-result-file.h"
-#include "results/inf-result-place.h"
+#include "results/inf-result-path.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,10 +15,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* One folder a job. It is a result once it has a manifest, which is written last; until then it can
- * be collected into again. */
+/* Each job has one folder. The folder counts as a result once it has a manifest, which is
+ * written last. Until then, collecting the outputs can be retried. */
 
-/* Room for as many outputs as a result may have, with long names. */
+/* Large enough for the maximum number of outputs with long names. */
 #define MAX_MANIFEST_SIZE_BYTES (256 * 1024 * 1024)
 
 struct _InfResults
@@ -47,11 +47,9 @@ inf_result_file_free (InfResultFile *file)
 
 /**
  * inf_results_new:
- * @dir: where the folders are; made when the first is
+ * @dir: the parent of the result folders, created on first use
  *
- * Several threads may use them, each for another name.
- *
- * Returns: (transfer full): the results of a node
+ * Several threads may use the object at once, as long as they work on different results.
  */
 InfResults *
 inf_results_new (const char *dir)
@@ -81,9 +79,8 @@ inf_results_unref (InfResults *results)
 
 /**
  * inf_results_get_path:
- * @name: a job's name
  *
- * Returns: (transfer full): the path of its folder, whether it exists or not
+ * Returns: (transfer full): the path of the folder for job @name, whether or not it exists
  */
 char *
 inf_results_get_path (InfResults *results, const char *name)
@@ -96,7 +93,7 @@ check_name (const char *name, GError **error)
 {
   if (inf_job_name_is_safe (name))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” can't be a result's name", name);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid result name '%s'", name);
   return FALSE;
 }
 
@@ -108,18 +105,19 @@ inf_results_open_folder (InfResults *results, const char *name, GError **error)
   g_autofree char *path = inf_results_get_path (results, name);
   int fd = open (path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   if (fd < 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "there is no result “%s”", name);
+    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no result named '%s'", name);
   return fd;
 }
 
 /**
  * inf_results_prepare:
- * @name: a job's name
- * @error: #INF_ERROR_INVALID; #INF_ERROR_EXISTS when the result is complete; #INF_ERROR_FAILED
+ * @name: the job's name
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_EXISTS if the result is already complete,
+ *   #INF_ERROR_FAILED
  *
- * Makes the folder, for the log to go to while the job runs. It may be there from before a restart.
+ * Creates the result's folder. It may already exist from before a restart.
  *
- * Returns: (transfer full) (nullable): its path
+ * Returns: (transfer full) (nullable): the folder's path
  */
 char *
 inf_results_prepare (InfResults *results, const char *name, GError **error)
@@ -131,13 +129,13 @@ inf_results_prepare (InfResults *results, const char *name, GError **error)
   if (g_mkdir_with_parents (path, 0700) != 0)
     {
       int saved = errno;
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "can't make %s: %s", path,
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", path,
                    g_strerror (saved));
       return NULL;
     }
   if (g_file_test (manifest, G_FILE_TEST_EXISTS))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "there is a result “%s” already", name);
+      g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "a result named '%s' already exists", name);
       return NULL;
     }
   return g_steal_pointer (&path);
@@ -151,7 +149,7 @@ is_same (const InfManifestOutput *output, const InfListedFile *file)
          && g_strcmp0 (output->target, file->target) == 0;
 }
 
-/* Directories of several hosts are one. */
+/* Directories with the same path on several hosts are merged. */
 static gboolean
 has_already (const InfManifest *manifest, const InfListedFile *file)
 {
@@ -163,18 +161,16 @@ has_already (const InfManifest *manifest, const InfListedFile *file)
 
 /**
  * inf_results_add:
- * @name: a job's name, prepared
- * @manifest: what has been added so far; the output is added to it
- * @host: whose file it is; one of @manifest's. Hosts are added in their order, rank 0's first
- * @file: what the host stated
- * @fd: a file's content, read from where it stands; -1 for what is no file
- * @error: #INF_ERROR_CORRUPT when the content is another; #INF_ERROR_INVALID for a path that would
- *   not stay in the folder; #INF_ERROR_FAILED
+ * @name: a result that was prepared with inf_results_prepare()
+ * @manifest: the output is added to it
+ * @host: one of @manifest's hosts. Add hosts in order, starting with the host of rank 0.
+ * @file: the entry in the host's list of outputs
+ * @fd: the content of a regular file, or -1 for other kinds
+ * @error: #INF_ERROR_CORRUPT if the content does not match, #INF_ERROR_INVALID for an unsafe path,
+ *   #INF_ERROR_FAILED
  *
- * Puts it into the folder, verified. When an earlier host had the same, nothing is added; when it
- * had something else of that name, this goes to `from-HOSTNAME/`.
- *
- * Returns: whether the result has it
+ * Verifies an output and copies it into the folder. Does nothing if an earlier host had an
+ * identical file. A different file with the same name goes to `from-HOSTNAME/`.
  */
 gboolean
 inf_results_add (InfResults *results, const char *name, InfManifest *manifest,
@@ -182,15 +178,15 @@ inf_results_add (InfResults *results, const char *name, InfManifest *manifest,
 {
   if (has_already (manifest, file))
     return TRUE;
-  g_autofree char *place = inf_result_place_choose (manifest, host, file->path);
-  if (!inf_job_path_is_safe (file->path) || !inf_job_path_is_safe (place))
+  g_autofree char *result_path = inf_result_path_choose (manifest, host, file->path);
+  if (!inf_job_path_is_safe (file->path) || !inf_job_path_is_safe (result_path))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "output “%s” of %s has a path that can't be used", file->path, host->name);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "output '%s' from %s has an unsafe path",
+                   file->path, host->name);
       return FALSE;
     }
   InfManifestOutput output = {
-    .path = place,
+    .path = result_path,
     .kind = file->kind,
     .size_bytes = file->object.size_bytes,
     .is_executable = (file->mode & 0111) != 0,
@@ -205,11 +201,11 @@ inf_results_add (InfResults *results, const char *name, InfManifest *manifest,
   close (dir_fd);
   if (!ok)
     {
-      g_prefix_error (error, "output of %s: ", host->name);
+      g_prefix_error (error, "output from %s: ", host->name);
       return FALSE;
     }
-  InfManifestOutput *added
-      = inf_manifest_add_output (manifest, place, &host->peer_id, output.sha256, output.size_bytes);
+  InfManifestOutput *added = inf_manifest_add_output (manifest, result_path, &host->peer_id,
+                                                      output.sha256, output.size_bytes);
   added->kind = output.kind;
   added->mtime_unix_ns = output.mtime_unix_ns;
   added->is_executable = output.is_executable;
@@ -219,10 +215,10 @@ inf_results_add (InfResults *results, const char *name, InfManifest *manifest,
 
 /**
  * inf_results_set_parent_times:
- * @name: a job's name, after its last output was added
- * @outputs: of one host
+ * @outputs: the outputs of one host
  *
- * Gives the directories that contain outputs the modification times that they had on the host.
+ * Sets the parent directories of the outputs to their modification times on the host. Call this
+ * after the last output was added.
  */
 void
 inf_results_set_parent_times (InfResults *results, const char *name, const InfFileList *outputs)
@@ -255,13 +251,10 @@ write_file (const char *folder, const char *name, const char *text, GError **err
 
 /**
  * inf_results_finish:
- * @name: a job's name, prepared
- * @manifest: all about it
+ * @name: a prepared result
  * @error: #INF_ERROR_FAILED
  *
- * Writes the manifest, and with it makes the folder a result, once the disk has all that it lists.
- *
- * Returns: whether it was written
+ * Syncs the outputs to disk and then writes the manifest, which completes the result.
  */
 gboolean
 inf_results_finish (InfResults *results, const char *name, const InfManifest *manifest,
@@ -286,11 +279,11 @@ inf_results_finish (InfResults *results, const char *name, const InfManifest *ma
 
 /**
  * inf_results_add_log:
- * @name: a job's name, prepared
- * @path: what the job's program printed; nothing is added when there is no such file
+ * @name: a prepared result
+ * @path: the job's log file
  * @error: #INF_ERROR_FAILED
  *
- * Returns: whether the result has the log, if there is one
+ * Copies the log into the result. A missing log file is not an error.
  */
 gboolean
 inf_results_add_log (InfResults *results, const char *name, const char *path, GError **error)
@@ -306,7 +299,7 @@ inf_results_add_log (InfResults *results, const char *name, const char *path, GE
                    NULL, &local)
       || g_error_matches (local, G_IO_ERROR, G_IO_ERROR_NOT_FOUND))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "log: %s", local->message);
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot save the job's log: %s", local->message);
   return FALSE;
 }
 
@@ -320,7 +313,7 @@ read_file (int dir_fd, const char *name, GError **error)
     return NULL;
   if (fstat (fd, &status) != 0 || status.st_size > MAX_MANIFEST_SIZE_BYTES)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE, "%s is too large", name);
+      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE, "'%s' is too large", name);
       close (fd);
       return NULL;
     }
@@ -351,9 +344,10 @@ check_manifest_hash (int dir_fd, GBytes *json, GError **error)
   const char *text = g_bytes_get_data (line, &size);
   if (size > strlen (hex) && strncmp (text, hex, strlen (hex)) == 0)
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
-                       INF_RESULTS_MANIFEST
-                       " was changed after the job: it does not match " INF_RESULTS_MANIFEST_HASH);
+  g_set_error_literal (
+      error, INF_ERROR, INF_ERROR_CORRUPT,
+      INF_RESULTS_MANIFEST
+      " was changed after the job ended: it does not match " INF_RESULTS_MANIFEST_HASH);
   return FALSE;
 }
 
@@ -374,10 +368,9 @@ inf_results_load_from (int dir_fd, GBytes **ret_json, GError **error)
 
 /**
  * inf_results_load:
- * @name: a job's name
- * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_CORRUPT when the manifest was changed
+ * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_CORRUPT if the manifest was changed
  *
- * Returns: (transfer full) (nullable): its manifest
+ * Returns: (transfer full) (nullable): the manifest of job @name
  */
 InfManifest *
 inf_results_load (InfResults *results, const char *name, GError **error)
@@ -389,7 +382,7 @@ inf_results_load (InfResults *results, const char *name, GError **error)
   InfManifest *manifest = inf_results_load_from (dir_fd, NULL, error);
   close (dir_fd);
   if (!manifest)
-    g_prefix_error (error, "result %s: ", name);
+    g_prefix_error (error, "result '%s': ", name);
   return manifest;
 }
 
@@ -400,7 +393,7 @@ check_output (int dir_fd, const InfManifestOutput *output)
   guint64 size_bytes;
 
   if (output->kind != INF_LISTED_FILE)
-    return inf_result_file_check_shape (output, dir_fd);
+    return inf_result_file_check_special (output, dir_fd);
   int fd = inf_result_file_open (dir_fd, output->path, NULL);
   if (fd < 0)
     return INF_RESULT_MISSING;
@@ -413,13 +406,12 @@ check_output (int dir_fd, const InfManifestOutput *output)
 
 /**
  * inf_results_verify:
- * @name: a job's name
- * @error: as inf_results_load()
+ * @error: as for inf_results_load()
  *
- * Hashes every output again. Takes as long as reading them does.
+ * Hashes every output and compares it with the manifest. Blocks.
  *
- * Returns: (transfer full) (element-type InfResultFile) (nullable): one a manifest's output, in its
- *   order
+ * Returns: (transfer full) (element-type InfResultFile) (nullable): one entry per output, in
+ *   manifest order
  */
 GPtrArray *
 inf_results_verify (InfResults *results, const char *name, GError **error)
@@ -465,7 +457,7 @@ compare_newest_first (gconstpointer a, gconstpointer b)
  * inf_results_list:
  * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable): the names of those that are complete, the newest first
+ * Returns: (transfer full) (nullable): the names of the complete results, newest first
  */
 GStrv
 inf_results_list (InfResults *results, GError **error)
@@ -504,12 +496,11 @@ inf_results_list (InfResults *results, GError **error)
 
 /**
  * inf_results_open_output:
- * @name: a job's name
- * @path: one of its outputs, as the manifest calls it
- * @ret_size_bytes: (out): its length now
- * @error: #INF_ERROR_NOT_FOUND, or what the manifest's reading says
+ * @path: the output's path in the manifest
+ * @ret_size_bytes: (out): the file's current size
+ * @error: #INF_ERROR_NOT_FOUND, or as for inf_results_load()
  *
- * Returns: (transfer full): the file, open for reading; -1 on failure
+ * Returns: (transfer full): a read-only descriptor, or -1 on failure
  */
 int
 inf_results_open_output (InfResults *results, const char *name, const char *path,
@@ -526,7 +517,8 @@ inf_results_open_output (InfResults *results, const char *name, const char *path
         = is_output || g_str_equal (((InfManifestOutput *)manifest->outputs->pdata[i])->path, path);
   if (!is_output)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "“%s” has no file “%s”", name, path);
+      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "result '%s' has no file '%s'", name,
+                   path);
       return -1;
     }
   int dir_fd = inf_results_open_folder (results, name, error);
@@ -540,10 +532,7 @@ inf_results_open_output (InfResults *results, const char *name, const char *path
 
 /**
  * inf_results_remove:
- * @name: a job's name
  * @error: #INF_ERROR_INVALID, #INF_ERROR_NOT_FOUND or #INF_ERROR_FAILED
- *
- * Returns: whether the folder is gone
  */
 gboolean
 inf_results_remove (InfResults *results, const char *name, GError **error)
@@ -553,10 +542,10 @@ inf_results_remove (InfResults *results, const char *name, GError **error)
 
   if (!check_name (name, error))
     return FALSE;
-  /* first, so that what is left by who is killed here is no result */
+  /* Remove the manifest first, so that an interrupted removal does not leave a partial result. */
   if (g_unlink (manifest) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "there is no result “%s”", name);
+      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no result named '%s'", name);
       return FALSE;
     }
   return inf_tree_remove (path, error);

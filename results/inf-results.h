@@ -6,8 +6,7 @@
 
 #include <glib.h>
 
-/* The names in a result's folder that are Infinity's own; an output of that name goes below
- * from-HOSTNAME/. */
+/* Reserved names in a result's folder. An output with one of these names goes to from-HOSTNAME/. */
 #define INF_RESULTS_MANIFEST "manifest.json"
 #define INF_RESULTS_MANIFEST_HASH "manifest.sha256"
 #define INF_RESULTS_LOG "log.txt"
@@ -17,9 +16,9 @@ typedef struct _InfResults InfResults;
 
 /**
  * InfResultCheck:
- * @INF_RESULT_VERIFIED: the file is what its host stated
- * @INF_RESULT_CHANGED: it is another by now
- * @INF_RESULT_MISSING: it is gone
+ * @INF_RESULT_VERIFIED: the file matches the manifest
+ * @INF_RESULT_CHANGED: the file differs from the manifest
+ * @INF_RESULT_MISSING: the file does not exist
  */
 typedef enum
 {
@@ -31,8 +30,7 @@ typedef enum
 /**
  * InfResultFile:
  * @path: relative to the result's folder
- * @size_bytes: as the manifest says
- * @check: how it compares
+ * @size_bytes: the size in the manifest
  */
 typedef struct
 {

@@ -1,7 +1,7 @@
 #include "tasks/inf-json-text.h"
 
-/* The length of the UTF-8 character that @text begins with, as RFC 3629, section 4, has it; 0 where
- * there is none. */
+/* Returns the length of the UTF-8 character at @text (RFC 3629, section 4), or 0 if it is
+ * invalid. */
 static size_t
 character_bytes (const unsigned char *text, size_t size_bytes)
 {
@@ -26,11 +26,10 @@ character_bytes (const unsigned char *text, size_t size_bytes)
 
 /**
  * inf_json_write_string:
- * @file: where it goes
- * @text: (array length=size_bytes): any bytes, such as a server sends
+ * @text: (array length=size_bytes): arbitrary bytes
  *
- * Writes a JSON string, quotes included. Bytes that are no UTF-8 are taken for ISO 8859-1, as old
- * headers have it, so that what is written is valid always.
+ * Writes @text as a quoted JSON string. Bytes that are not valid UTF-8 are read as ISO 8859-1, the
+ * legacy encoding of HTTP headers, so the output is always valid.
  */
 void
 inf_json_write_string (FILE *file, const char *text, size_t size_bytes)

@@ -2,16 +2,16 @@
 
 #include <time.h>
 
-/* For how long a rank spins before it sleeps between looks, and for how long it then sleeps. */
+/* A rank busy-waits for SPIN_S, and then sleeps for SLEEP_NS between polls. */
 #define SPIN_S 0.002
 #define SLEEP_NS 50000
 
 /**
  * inf_mpi_wait:
- * @request: (inout): a request, done afterwards
  *
- * Like MPI_Wait(), which spins: fine for a short wait, but here a rank may wait for seconds while
- * another multiplies, perhaps on the same core, and the core's owner has better use for it.
+ * Waits for @request like MPI_Wait(), but sleeps during long waits. A rank may wait for seconds
+ * while another one multiplies, possibly on the same core, so busy-waiting would waste the host's
+ * CPU time.
  */
 void
 inf_mpi_wait (MPI_Request *request)

@@ -4,19 +4,18 @@
 
 /**
  * inf_option_check:
- * @option: what getopt_long() just returned, for an option string that starts with ":" and has
+ * @option: the last result of getopt_long(), whose option string must start with ":" and include
  *   %INF_OPTION_HELP_LETTERS
- * @argv: main's
  * @error: set to %INF_TASK_USAGE for an unknown option or a missing value
  */
 bool
 inf_option_check (int option, char **argv, InfTaskError *error)
 {
   if (option == ':')
-    return inf_task_error_set (error, INF_TASK_USAGE, "%.256s needs a value; try --help",
+    return inf_task_error_set (error, INF_TASK_USAGE, "option '%.256s' needs a value; try '--help'",
                                argv[optind - 1]);
   if (option == '?' || ((option == 'h' || option == 'V') && optarg))
-    return inf_task_error_set (error, INF_TASK_USAGE, "%.256s is not an option; try --help",
+    return inf_task_error_set (error, INF_TASK_USAGE, "unknown option '%.256s'; try '--help'",
                                argv[optind - 1]);
   return true;
 }

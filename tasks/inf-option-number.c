@@ -6,8 +6,9 @@
 
 /**
  * inf_option_parse_number:
- * @option: what the number belongs to, for the error
- * @error: set to %INF_TASK_USAGE where @text is no whole number in range
+ *
+ * Parses @text as an integer from @minimum to @maximum. On failure, sets %INF_TASK_USAGE with a
+ * message that names @option.
  */
 bool
 inf_option_parse_number (const char *option, const char *text, uint64_t minimum, uint64_t maximum,
@@ -21,7 +22,7 @@ inf_option_parse_number (const char *option, const char *text, uint64_t minimum,
   if (errno || *text < '0' || *text > '9' || *end || value < minimum || value > maximum)
     return inf_task_error_set (error, INF_TASK_USAGE,
                                "%s: expected a whole number from %" PRIu64 " to %" PRIu64
-                               ", found \"%.40s\"",
+                               ", found '%.40s'",
                                option, minimum, maximum, text);
   *ret_value = value;
   return true;

@@ -10,19 +10,19 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Files that a signal has to remove; a task writes two at most. */
+/* The number of temporary files that the signal handler can remove. A task writes at most two. */
 #define MAX_OPEN 4
 static InfOutputFile *volatile open_files[MAX_OPEN];
 
 static bool
-fail_with_errno (const InfOutputFile *file, const char *what, InfTaskError *error)
+fail_with_errno (const InfOutputFile *file, const char *verb, InfTaskError *error)
 {
-  return inf_task_error_set (error, INF_TASK_IO, "can't %s %.380s: %s", what, file->path,
+  return inf_task_error_set (error, INF_TASK_IO, "cannot %s '%.380s': %s", verb, file->path,
                              strerror (errno));
 }
 
 static void
-remember (InfOutputFile *file, InfOutputFile *instead_of)
+replace_open_file (InfOutputFile *file, InfOutputFile *instead_of)
 {
   for (int i = 0; i < MAX_OPEN; i++)
     if (open_files[i] == instead_of)
@@ -32,8 +32,8 @@ remember (InfOutputFile *file, InfOutputFile *instead_of)
       }
 }
 
-/* A file with no name yet, which nothing can leave behind; false where the file system has none, or
- * there is no /proc to name it by. */
+/* Opens an O_TMPFILE file, which cannot be left behind. Fails if the file system does not
+ * support that, or if there is no /proc to link it through. */
 static bool
 open_nameless (InfOutputFile *file, const char *directory)
 {
@@ -44,26 +44,26 @@ open_nameless (InfOutputFile *file, const char *directory)
   return file->is_nameless;
 }
 
-/* A hidden file in the same directory, which signals remove. */
+/* Opens a hidden temporary file in the target directory and registers it for removal on signals. */
 static bool
 open_hidden (InfOutputFile *file)
 {
   file->fd = mkostemp (file->temporary, O_CLOEXEC);
   if (file->fd < 0)
     return false;
-  remember (file, NULL);
+  replace_open_file (file, NULL);
   return true;
 }
 
 /**
  * inf_output_file_open:
- * @file: (out): a file to write; has to stay where it is until it is committed or discarded
- * @path: the name it will have; a file of that name stays as it is until then
+ * @file: (out): must not be moved until it is committed or discarded
+ * @path: the final name; an existing file is untouched until the commit
  * @error: set to %INF_TASK_IO on failure
  *
- * Opened before the work starts, so that a directory nobody can write to is known at once. The data
- * goes to a file without a name, or, where the file system has no such thing, to a hidden one
- * beside @path, which SIGKILL alone can leave behind.
+ * Opens an output file. Call this before the work starts, so that an unwritable directory is
+ * reported early. Data goes to an unnamed file or, if the file system has none, to a hidden file
+ * next to @path, which only SIGKILL can leave behind.
  */
 bool
 inf_output_file_open (InfOutputFile *file, const char *path, InfTaskError *error)
@@ -75,20 +75,22 @@ inf_output_file_open (InfOutputFile *file, const char *path, InfTaskError *error
   file->fd = -1;
   file->is_nameless = false;
   if (snprintf (file->path, sizeof file->path, "%s", path) >= (int)sizeof file->path)
-    return inf_task_error_set (error, INF_TASK_IO, "the output's name is too long");
+    return inf_task_error_set (error, INF_TASK_IO,
+                               "cannot create the output file: its name is too long");
   memcpy (for_directory, file->path, sizeof for_directory);
   memcpy (for_name, file->path, sizeof for_name);
   directory = dirname (for_directory);
   length = snprintf (file->temporary, sizeof file->temporary, "%s/.%s.XXXXXX", directory,
                      basename (for_name));
   if (length >= (int)sizeof file->temporary)
-    return inf_task_error_set (error, INF_TASK_IO, "the output's name is too long");
+    return inf_task_error_set (error, INF_TASK_IO,
+                               "cannot create the output file: its name is too long");
   if (open_nameless (file, directory) || open_hidden (file))
     return true;
   return fail_with_errno (file, "create", error);
 }
 
-/* Appends; sets %INF_TASK_IO where the disk is full. */
+/* Appends to the file. Sets INF_TASK_IO on failure, such as a full disk. */
 bool
 inf_output_file_write (InfOutputFile *file, const char *data, size_t size_bytes,
                        InfTaskError *error)
@@ -116,7 +118,8 @@ link_nameless (const InfOutputFile *file, const char *path)
   return linkat (AT_FDCWD, self, AT_FDCWD, path, AT_SYMLINK_FOLLOW) == 0;
 }
 
-/* A link can't replace a file, but renaming can: then the temporary name is in between. */
+/* Links the file under its temporary name. linkat() cannot replace an existing file, but a
+ * following rename() can. */
 static bool
 link_temporarily (InfOutputFile *file)
 {
@@ -149,10 +152,9 @@ give_name (InfOutputFile *file)
 
 /**
  * inf_output_file_commit:
- * @file: a file with all its data; it is closed in either case
- * @error: set to %INF_TASK_IO on failure, with no file left
+ * @error: set to %INF_TASK_IO on failure, in which case no file is left
  *
- * Gives the file its name and the permissions that any new file has.
+ * Gives the file its final name and the default permissions. The file is closed in either case.
  */
 bool
 inf_output_file_commit (InfOutputFile *file, InfTaskError *error)
@@ -163,7 +165,7 @@ inf_output_file_commit (InfOutputFile *file, InfTaskError *error)
   return is_named;
 }
 
-/* Removes a file that was not committed; does nothing to one that was, or was never opened. */
+/* Closes and removes an uncommitted file. Does nothing if it was committed or never opened. */
 void
 inf_output_file_discard (InfOutputFile *file)
 {
@@ -173,9 +175,9 @@ inf_output_file_discard (InfOutputFile *file)
   file->fd = -1;
   if (file->is_nameless)
     return;
-  /* gone already where it was committed */
+  /* After a commit, the temporary name no longer exists. */
   unlink (file->temporary);
-  remember (NULL, file);
+  replace_open_file (NULL, file);
 }
 
 static void
@@ -188,7 +190,8 @@ discard_and_die (int signal_number)
   raise (signal_number);
 }
 
-/* Open MPI ends ranks with SIGTERM when the job is cancelled or another rank has died. */
+/* Installs handlers that remove temporary files. Open MPI sends SIGTERM to the ranks when the
+ * job is cancelled or another rank dies. */
 void
 inf_output_file_discard_all_on_signals (void)
 {

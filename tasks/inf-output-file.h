@@ -7,7 +7,7 @@
 
 #define INF_OUTPUT_FILE_PATH_SIZE 4096
 
-/* A file that appears under its name when it is whole, or not at all. */
+/* An output file that is created atomically: it gets its name only when it is complete. */
 typedef struct
 {
   int fd;

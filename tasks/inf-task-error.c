@@ -5,11 +5,11 @@
 
 /**
  * inf_task_error_set:
- * @error: what to fill in; an error it already holds stays, for the first cause is the one to tell
- * @status: the exit status that goes with it
- * @format: one sentence with no line end: the object, what was expected, the way out
+ * @format: one line without a newline
  *
- * Returns: false, so that a function can set an error and fail in one statement
+ * Sets @error, unless it is set already: the first failure is the one to report.
+ *
+ * Returns: false, so that a caller can set an error and fail in one statement
  */
 bool
 inf_task_error_set (InfTaskError *error, InfTaskStatus status, const char *format, ...)

@@ -3,7 +3,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* What a task leaves as its exit status, and mpiexec with it; sysexits.h has the last two. */
+/* The exit status of a task, which mpiexec passes on. The last two are from sysexits.h. */
 typedef enum
 {
   INF_TASK_OK = 0,

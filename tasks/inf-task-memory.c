@@ -5,27 +5,26 @@
 
 /**
  * inf_task_realloc:
- * @memory: (nullable): what inf_task_alloc() gave
- * @n: how many elements, at least one
- * @size_bytes: the size of each
+ * @memory: (nullable): from inf_task_alloc()
+ * @n: the number of elements, at least 1
  *
- * Ends the process where there is no memory, as GMP does: no rank can go on without its share, and
- * mpiexec then ends the others.
+ * Resizes an array. Like GMP, it exits if memory runs out, because the task cannot continue without
+ * this rank. mpiexec then ends the other ranks.
  *
- * Returns: (transfer full): the memory, to be released with free()
+ * Returns: (transfer full): the array; release it with free()
  */
 void *
 inf_task_realloc (void *memory, size_t n, size_t size_bytes)
 {
-  void *moved = reallocarray (memory, n, size_bytes);
+  void *resized = reallocarray (memory, n, size_bytes);
 
-  if (!moved)
+  if (!resized)
     {
-      fprintf (stderr, "no memory for %zu elements of %zu bytes; use more hosts or more memory\n",
+      fprintf (stderr, "cannot allocate %zu elements of %zu bytes; use more hosts or more memory\n",
                n, size_bytes);
       exit (EXIT_FAILURE);
     }
-  return moved;
+  return resized;
 }
 
 void *

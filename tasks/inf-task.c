@@ -6,8 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Before MPI is up, mpiexec's environment alone tells the ranks apart: for what one of them says.
- */
+/* Returns whether this is rank 0. It reads mpiexec's environment, so it works before MPI_Init(). */
 bool
 inf_task_is_first_process (void)
 {
@@ -16,27 +15,26 @@ inf_task_is_first_process (void)
   return !rank || strcmp (rank, "0") == 0;
 }
 
-/* INFINITY_HOST is the machine's name in the grid, which a host name can't always be. */
+/* Prefers INFINITY_HOST, the node's name in the grid, which is not always a valid host name. */
 static void
 find_host (char *ret_host)
 {
   char name[MPI_MAX_PROCESSOR_NAME + 1] = "";
-  const char *told = getenv ("INFINITY_HOST");
+  const char *node_name = getenv ("INFINITY_HOST");
   int length;
 
   MPI_Get_processor_name (name, &length);
-  snprintf (ret_host, INF_TASK_HOST_SIZE, "%.*s", INF_TASK_HOST_SIZE - 1, told ? told : name);
+  snprintf (ret_host, INF_TASK_HOST_SIZE, "%.*s", INF_TASK_HOST_SIZE - 1,
+            node_name ? node_name : name);
 }
 
 /**
  * inf_task_start:
- * @task: (out): this rank's view of the run
- * @name: the program's name
- * @argc: (inout): main's
- * @argv: (inout): main's
  *
- * Collective: starts MPI. Wrong options are told afterwards only, by inf_task_finish(): mpiexec
- * ends all ranks once one has failed, rank 0 perhaps before it spoke.
+ * Starts MPI and initializes @task. Collective.
+ *
+ * Usage errors must be reported after this, with inf_task_finish(). Otherwise mpiexec could kill
+ * rank 0 before it prints the message, as soon as another rank exits.
  */
 void
 inf_task_start (InfTask *task, const char *name, int *argc, char ***argv)
@@ -47,16 +45,16 @@ inf_task_start (InfTask *task, const char *name, int *argc, char ***argv)
   find_host (task->host);
   MPI_Comm_rank (task->comm, &task->rank);
   MPI_Comm_size (task->comm, &task->n_ranks);
-  /* one start for all, so that the time does not depend on which rank was up first */
+  /* Start all clocks together, so that the time does not depend on which rank started first. */
   MPI_Barrier (task->comm);
   task->started_s = MPI_Wtime ();
 }
 
 /**
  * inf_task_finish:
- * @error: what all ranks agreed on, told once
+ * @error: must be the same on all ranks; only rank 0 prints it
  *
- * Collective.
+ * Finalizes MPI. Collective.
  *
  * Returns: the exit status, an #InfTaskStatus
  */
@@ -71,12 +69,12 @@ inf_task_finish (const InfTask *task, const InfTaskError *error)
 
 /**
  * inf_task_agree:
- * @task: this rank's view of the run
- * @error: (inout): this rank's error, if any; afterwards the lowest failing rank's, on all ranks
+ * @error: (inout): this rank's error, if any; on return, the error of the lowest failing rank
  *
- * Collective. Nobody leaves alone: a rank that did would be waited for by the others.
+ * Shares errors between the ranks. Collective. A rank must not exit on its own, because the others
+ * would wait for it forever.
  *
- * Returns: whether no rank has failed
+ * Returns: whether all ranks succeeded
  */
 bool
 inf_task_agree (const InfTask *task, InfTaskError *error)
@@ -98,10 +96,10 @@ inf_task_elapsed_s (const InfTask *task)
 
 /**
  * inf_task_progress:
- * @fraction: how much of the work is done, from 0 to 1
- * @text: what is done next, in a word or two
+ * @fraction: the completed part of the work, from 0 to 1
+ * @text: a short description of the next step
  *
- * One line of the progress protocol (docs/jobs.md), from rank 0 only.
+ * Prints a line of the progress protocol on rank 0. Does nothing on other ranks.
  */
 void
 inf_task_progress (const InfTask *task, double fraction, const char *text)
@@ -114,9 +112,9 @@ inf_task_progress (const InfTask *task, double fraction, const char *text)
 
 /**
  * inf_task_summarize:
- * @text: what was done, in one line
  *
- * The last line of the progress protocol, and the same for people, from rank 0 only.
+ * Prints the one-line summary @text on rank 0, once for the progress protocol and once as plain
+ * text.
  */
 void
 inf_task_summarize (const InfTask *task, const char *text)

@@ -7,15 +7,15 @@
 
 #define INF_TASK_HOST_SIZE 64
 
-/* One run of a task, seen from one rank. */
+/* The state of a running task on one rank. */
 typedef struct
 {
   const char *name;
-  char host[INF_TASK_HOST_SIZE]; /* what people call the machine */
+  char host[INF_TASK_HOST_SIZE]; /* display name of this host */
   MPI_Comm comm;
   int rank;
   int n_ranks;
-  double started_s; /* when MPI was up, by MPI_Wtime() */
+  double started_s; /* MPI_Wtime() after MPI started */
 } InfTask;
 
 bool inf_task_is_first_process (void);

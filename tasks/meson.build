@@ -1,5 +1,5 @@
-# Programs for MPI, and what they share; with MPI and GMP alone, for they run where nothing else is. What fetches needs libcurl too, and
-# what that has brought with it wherever it is: OpenSSL and zlib.
+# The tasks depend only on MPI and GMP, so that they run on hosts without the rest of Infinity.
+# taskfetch also needs libcurl, and libcurl's own dependencies OpenSSL and zlib.
 tasks_pure_lib = static_library('inf-tasks-pure',
   'integers/inf-block-reader.c',
   'integers/inf-decimal.c',
@@ -47,7 +47,7 @@ tasks_lib = static_library('inf-tasks',
   'inf-task.c',
   dependencies: [tasks_fetch_dep, mpi_dep])
 
-# Each program with what it asks for in a form, in every language. gettext reads it as a desktop file.
+# Each task is a program and a translated catalog entry, which gettext reads as a desktop file.
 task_programs = []
 task_forms = []
 foreach name : ['taskadd', 'taskmult', 'taskping', 'taskfetch']

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Collective: the sum of all ranks' @value becomes rank 0's, by a binary tree. */
+/* Sums @value over all ranks into rank 0's @value, using a binary tree. Collective. */
 static void
 reduce (const InfTask *task, mpz_t value)
 {
@@ -30,7 +30,7 @@ reduce (const InfTask *task, mpz_t value)
   mpz_clear (other);
 }
 
-/* Rank 0 writes the sum; collective in its outcome. */
+/* Writes the sum on rank 0 and shares the outcome. Collective. */
 static bool
 write_sum (const InfTask *task, InfOutputFile *file, const mpz_t total,
            const InfIntegerOptions *options, uint64_t n_integers, InfTaskError *error)
@@ -43,7 +43,7 @@ write_sum (const InfTask *task, InfOutputFile *file, const mpz_t total,
       size_t size = strlen (text);
 
       n_digits = size - (*text == '-');
-      text[size] = '\n'; /* instead of the end, which nobody needs here */
+      text[size] = '\n'; /* replaces the NUL, which is not needed */
       if (inf_output_file_write (file, text, size + 1, error))
         inf_output_file_commit (file, error);
       free (text);
@@ -72,7 +72,7 @@ add_integers (const InfTask *task, const InfIntegerOptions *options, InfTaskErro
       && inf_integer_source_feed (task, options, &sink, 0.9, &n_integers, error))
     {
       inf_sum_get (&sum, total);
-      inf_task_progress (task, 0.9, "adding the ranks' sums");
+      inf_task_progress (task, 0.9, "combining partial sums");
       reduce (task, total);
       write_sum (task, &file, total, options, n_integers, error);
     }

@@ -14,11 +14,11 @@
 #include <string.h>
 #include <unistd.h>
 
-/* For how long a rank waits for its transfers before it looks for messages again: the longer, the
- * longer there was none. */
+/* The longest that a rank waits for its transfers before it polls for MPI messages. The wait
+ * grows to this while the rank is idle. */
 #define MAX_WAIT_MS 10
 
-/* A rank's view of its own work. */
+/* The state of this rank's worker. */
 typedef struct
 {
   const InfTask *task;
@@ -31,8 +31,8 @@ typedef struct
   MPI_Request request;
 } Worker;
 
-/* Returns: (transfer full): all of a file or pipe, with a 0 behind it; NULL where it can't be read
- */
+/* Returns the NUL-terminated contents of a file or pipe (transfer full). On failure, sets @error
+ * and returns an empty string. */
 static char *
 read_all (const char *path, size_t *ret_size_bytes, InfTaskError *error)
 {
@@ -50,8 +50,8 @@ read_all (const char *path, size_t *ret_size_bytes, InfTaskError *error)
     }
   if (n < 0)
     {
-      inf_task_error_set (error, INF_TASK_IO, "can't read %.380s: %s; expected a text file of URLs",
-                          path, strerror (errno));
+      inf_task_error_set (error, INF_TASK_IO, "cannot read input '%.380s': %s", path,
+                          strerror (errno));
       size_bytes = 0;
     }
   if (fd >= 0)
@@ -61,8 +61,8 @@ read_all (const char *path, size_t *ret_size_bytes, InfTaskError *error)
   return text;
 }
 
-/* Rank 0's list, of the arguments and the file.
- * Returns: (transfer full): what it points into */
+/* Fills @list from the arguments and the input file, on rank 0. Returns the buffer that @list
+ * points into (transfer full), or NULL. */
 static char *
 read_list (const InfFetchOptions *options, InfFetchList *list, InfTaskError *error)
 {
@@ -91,17 +91,17 @@ read_list (const InfFetchOptions *options, InfFetchList *list, InfTaskError *err
   return text;
 }
 
-/* Takes URLs that rank 0 has sent, if there are any. */
+/* Receives one batch of URLs from rank 0. Returns whether there was one. */
 static bool
 receive_work (Worker *self)
 {
   MPI_Status status;
   InfFetchWork work;
   char *message;
-  int is_there, n;
+  int has_message, n;
 
-  MPI_Iprobe (0, INF_FETCH_TAG_WORK, self->task->comm, &is_there, &status);
-  if (!is_there)
+  MPI_Iprobe (0, INF_FETCH_TAG_WORK, self->task->comm, &has_message, &status);
+  if (!has_message)
     return false;
   MPI_Get_count (&status, MPI_BYTE, &n);
   message = inf_task_alloc ((size_t)n + 1, 1);
@@ -116,12 +116,12 @@ receive_work (Worker *self)
   return true;
 }
 
-/* Tells rank 0 what is new, once it has the last report. */
+/* Sends a report to rank 0 if something has changed and the previous report has been sent. */
 static bool
 send_report (Worker *self, const InfTaskError *error)
 {
   const size_t header = sizeof (InfFetchReport) / sizeof (uint32_t);
-  InfFetchReport report = { .n_asleep = inf_fetcher_get_n_asleep (self->fetcher),
+  InfFetchReport report = { .n_delayed = inf_fetcher_get_n_delayed (self->fetcher),
                             .n_failed = (uint32_t)inf_fetcher_get_totals (self->fetcher)->n_failed,
                             .must_stop = error->status != INF_TASK_OK,
                             .is_last = self->is_over };
@@ -150,8 +150,7 @@ send_report (Worker *self, const InfTaskError *error)
   return true;
 }
 
-/* Collective: fetches everything.
- * @dispatcher: (nullable): rank 0's */
+/* Runs the main loop until all URLs are done. Collective. @dispatcher is NULL except on rank 0. */
 static void
 fetch_all (Worker *self, InfFetchDispatcher *dispatcher, InfFetchOutput *output,
            InfTaskError *error)
@@ -163,7 +162,7 @@ fetch_all (Worker *self, InfFetchDispatcher *dispatcher, InfFetchOutput *output,
       bool is_busy = dispatcher && inf_fetch_dispatcher_step (dispatcher);
 
       is_busy |= receive_work (self);
-      /* lines are in the file before anybody hears of them */
+      /* Write the results to the file before reporting them as finished. */
       if (error->status == INF_TASK_OK && !self->is_over && inf_fetcher_step (self->fetcher, error))
         inf_fetch_output_flush (output, error);
       is_busy |= send_report (self, error);
@@ -174,18 +173,18 @@ fetch_all (Worker *self, InfFetchDispatcher *dispatcher, InfFetchOutput *output,
   MPI_Wait (&self->request, MPI_STATUS_IGNORE);
 }
 
-/* Collective: what all ranks did together. */
+/* Prints the totals of all ranks. Collective. */
 static void
 summarize (const InfTask *task, const InfFetcher *fetcher, const char *path)
 {
   const InfFetchTotals *own = inf_fetcher_get_totals (fetcher);
-  uint64_t totals[3] = { own->n_answered, own->n_failed, own->n_body_bytes }, all[3] = { 0 };
+  uint64_t totals[3] = { own->n_responses, own->n_failed, own->n_body_bytes }, all[3] = { 0 };
   char text[256];
 
   MPI_Reduce (totals, all, 3, MPI_UINT64_T, MPI_SUM, 0, task->comm);
   snprintf (text, sizeof text,
             "fetched %" PRIu64 " URL%s on %d rank%s in %.4f s: %" PRIu64 " bytes, %" PRIu64
-            " without an answer, see %s",
+            " failed, see %s",
             all[0] + all[1], all[0] + all[1] == 1 ? "" : "s", task->n_ranks,
             task->n_ranks == 1 ? "" : "s", inf_task_elapsed_s (task), all[2], all[1], path);
   inf_task_summarize (task, text);
@@ -231,7 +230,7 @@ main (int argc, char **argv)
   InfTaskError error = { .status = INF_TASK_OK };
   int status = INF_TASK_OK;
 
-  setlocale (LC_CTYPE, "C.UTF-8"); /* by which libcurl reads names such as bücher.example */
+  setlocale (LC_CTYPE, "C.UTF-8"); /* libcurl needs it for names such as bücher.example */
   inf_fetch_options_parse (argc, argv, &options, &error);
   if (error.status == INF_TASK_OK && (options.help || options.version))
     {

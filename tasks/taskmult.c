@@ -6,7 +6,7 @@
 #include "tasks/integers/inf-product.h"
 #include "tasks/integers/inf-rank-decimal.h"
 
-/* Collective: the product of all ranks' @value becomes rank 0's, by a binary tree. */
+/* Multiplies @value over all ranks into rank 0's @value, using a binary tree. Collective. */
 static void
 reduce (const InfTask *task, mpz_t value)
 {
@@ -29,7 +29,8 @@ reduce (const InfTask *task, mpz_t value)
   mpz_clear (other);
 }
 
-/* Collective: rank 0's @value is the product; returns a bound of its length in bits. */
+/* Computes the product into rank 0's @value, and returns an upper bound on its length in bits.
+ * Collective. */
 static size_t
 multiply (const InfTask *task, InfProduct *product, mpz_t value)
 {
@@ -48,12 +49,12 @@ multiply (const InfTask *task, InfProduct *product, mpz_t value)
   n_bits = mpz_sizeinbase (value, 2);
   MPI_Iallreduce (MPI_IN_PLACE, &n_bits, 1, MPI_UINT64_T, MPI_SUM, task->comm, &request);
   inf_mpi_wait (&request);
-  inf_task_progress (task, 0.4, "multiplying the ranks' products");
+  inf_task_progress (task, 0.4, "combining partial products");
   reduce (task, value);
   return n_bits;
 }
 
-/* Collective: writes the product that rank 0 has. */
+/* Writes the product, which is in rank 0's @value. Collective. */
 static bool
 write_product (const InfTask *task, InfOutputFile *file, mpz_t value, size_t max_bits,
                const InfIntegerOptions *options, uint64_t n_integers, InfTaskError *error)

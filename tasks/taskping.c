@@ -11,10 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What the whole may take, spread over the pairs and the collectives. */
+/* The time budgets for all pairs and for all collectives. */
 #define PAIRS_S 5.0
 #define COLLECTIVES_S 2.0
-/* With many ranks a pair's share would be shorter than a message. */
+/* The minimum time per pair. With many ranks, an equal share would be too short for one message. */
 #define MIN_PAIR_S 0.01
 #define MAX_SAMPLES 20
 
@@ -52,7 +52,7 @@ parse_options (int argc, char **argv, Options *options, InfTaskError *error)
     else
       options->version = true;
   if (optind < argc)
-    return inf_task_error_set (error, INF_TASK_USAGE, "%.256s: no argument is expected; try --help",
+    return inf_task_error_set (error, INF_TASK_USAGE, "unexpected argument '%.256s'; try '--help'",
                                argv[optind]);
   return true;
 }
@@ -62,15 +62,18 @@ print_help (void)
 {
   puts ("usage: mpiexec -np RANKS taskping [OPTION...]\n"
         "\n"
-        "Measures how fast the ranks reach each other: every pair of them, and all together.\n"
+        "Measure latency and bandwidth between all pairs of ranks, and time MPI collectives.\n"
         "\n"
-        "  -j, --json     print ping.json in the place of ping.txt, and no progress\n"
-        "  -h, --help     this text\n"
-        "  -V, --version  the version\n"
+        "  -j, --json     Print the report as JSON, without progress (default: text)\n"
+        "  -h, --help     Show this help\n"
+        "  -V, --version  Show the version\n"
         "\n"
-        "Writes ping.txt and ping.json. Takes some seconds, and says so before.\n"
+        "The report is also written to ping.txt and ping.json. A run takes several seconds.\n"
         "\n"
-        "Exit status: 0 success, 2 usage, 74 a file can't be written.");
+        "Example:\n"
+        "  infinity run --nodes 4 taskping\n"
+        "\n"
+        "Exit status: 0 success, 2 usage error, 74 I/O error.");
 }
 
 static int
@@ -88,20 +91,20 @@ median (double *samples, int n)
   return samples[n / 2];
 }
 
-/* What one message more of the @size-th size will take, as far as the two shorter ones tell. */
+/* Estimates the time of one message of size index @size from the times of the two smaller sizes. */
 static double
-foresee_s (const float *times_s, int size)
+estimate_s (const float *times_s, int size)
 {
   double growth_s;
 
   if (size < 2)
     return 0;
   growth_s = times_s[size - 1] - times_s[size - 2];
-  /* sizes grow by 16, so each step is 16 times the one before */
+  /* Each size is 16 times the previous one, so the increase grows by that factor too. */
   return times_s[size - 1] + (growth_s > 0 ? 16 * growth_s : 0);
 }
 
-/* Sends to @pair's second rank and waits for the answer: each size for its part of @share_s. */
+/* Measures round trips to @pair's second rank, dividing @share_s among the message sizes. */
 static void
 lead_pair (InfPingPair *pair, char *buffer, double share_s, MPI_Comm comm)
 {
@@ -112,10 +115,11 @@ lead_pair (InfPingPair *pair, char *buffer, double share_s, MPI_Comm comm)
       int n_bytes = (int)inf_ping_get_size_bytes (size), n_samples = 0;
       double until_s = started_s + share_s * (size + 1) / INF_PING_N_SIZES;
 
-      if (MPI_Wtime () - started_s + 2 * foresee_s (pair->round_trip_s, size) > share_s && size > 0)
+      if (MPI_Wtime () - started_s + 2 * estimate_s (pair->round_trip_s, size) > share_s
+          && size > 0)
         break;
-      /* the first message of each size is left out: it also makes the connection, and finds memory
-       */
+      /* Discard the first sample of each size, which includes connection setup and memory
+       * allocation. */
       for (int i = 0; i <= MAX_SAMPLES && (i < 2 || MPI_Wtime () < until_s); i++)
         {
           double sent_s = MPI_Wtime ();
@@ -130,7 +134,7 @@ lead_pair (InfPingPair *pair, char *buffer, double share_s, MPI_Comm comm)
   MPI_Send (buffer, 0, MPI_BYTE, pair->second, TAG_END, comm);
 }
 
-/* Sends back whatever comes from rank @leader. */
+/* Echoes messages from rank @leader until it sends TAG_END. */
 static void
 follow_pair (int leader, char *buffer, MPI_Comm comm)
 {
@@ -147,7 +151,8 @@ follow_pair (int leader, char *buffer, MPI_Comm comm)
     }
 }
 
-/* A barrier at which nobody takes the processor from those who measure. */
+/* Waits at a barrier without busy-waiting, which would take CPU time from the ranks being
+ * measured. */
 static void
 wait_for_all (const InfTask *task)
 {
@@ -157,24 +162,24 @@ wait_for_all (const InfTask *task)
   inf_mpi_wait (&request);
 }
 
-/* Collective: every pair, in turns; the lower rank of each keeps what they measured.
- * Returns: (transfer full): the pairs of this rank, one for each higher rank */
+/* Measures all pairs in turns. Collective. Returns the results of this rank's pairs with higher
+ * ranks (transfer full). */
 static InfPingPair *
 measure_pairs (const InfTask *task, char *buffer, double pair_s, bool is_quiet)
 {
   int n_turns = inf_ping_get_n_turns (task->n_ranks);
   InfPingPair *pairs = inf_task_alloc ((size_t)task->n_ranks, sizeof *pairs), *next = pairs;
-  double told_s = MPI_Wtime ();
+  double reported_s = MPI_Wtime ();
 
   for (int turn = 0; turn < n_turns; turn++)
     {
       int partner = inf_ping_get_partner (task->n_ranks, turn, task->rank);
 
       wait_for_all (task);
-      if (!is_quiet && (turn == 0 || MPI_Wtime () - told_s > 0.5))
+      if (!is_quiet && (turn == 0 || MPI_Wtime () - reported_s > 0.5))
         {
           inf_task_progress (task, 0.8 * turn / n_turns, "measuring pairs of ranks");
-          told_s = MPI_Wtime ();
+          reported_s = MPI_Wtime ();
         }
       if (partner > task->rank)
         {
@@ -187,7 +192,7 @@ measure_pairs (const InfTask *task, char *buffer, double pair_s, bool is_quiet)
   return pairs;
 }
 
-/* Collective: rank 0 gets everybody's pairs. */
+/* Gathers the results of all pairs on rank 0. Collective. */
 static void
 gather_pairs (const InfTask *task, const InfPingPair *pairs, InfPingReport *report)
 {
@@ -233,7 +238,7 @@ call_collective (int which, char *from, char *to, int n_bytes, MPI_Comm comm)
     }
 }
 
-/* Collective: how long one call takes, until the last rank has returned from it. */
+/* Returns the time of one collective call on the slowest rank. Collective. */
 static double
 time_collective (const InfTask *task, int which, char *from, char *to, int n_bytes)
 {
@@ -247,7 +252,8 @@ time_collective (const InfTask *task, int which, char *from, char *to, int n_byt
   return elapsed_s;
 }
 
-/* Collective. All ranks know the same times, so they all stop at the same size. */
+/* Times one collective for each size. All ranks see the same times, so they stop at the same
+ * size. */
 static void
 measure_collective (const InfTask *task, int which, char *from, char *to, float *ret_times_s)
 {
@@ -259,11 +265,11 @@ measure_collective (const InfTask *task, int which, char *from, char *to, float 
       size_t n_bytes = inf_ping_get_size_bytes (size);
       int n_samples = 0;
 
-      /* rank 0 has the messages of all ranks at once when it scatters and gathers */
+      /* For scatter and gather, rank 0's buffer must hold the messages of all ranks. */
       if (n_bytes * (size_t)task->n_ranks > INF_PING_MAX_BYTES
           && (which == INF_PING_SCATTER || which == INF_PING_GATHER))
         break;
-      if (size > 0 && spent_s + 2 * foresee_s (ret_times_s, size) > share_s)
+      if (size > 0 && spent_s + 2 * estimate_s (ret_times_s, size) > share_s)
         break;
       for (int i = 0;
            i <= MAX_SAMPLES && (i < 2 || spent_s < share_s * (size + 1) / INF_PING_N_SIZES); i++)
@@ -290,7 +296,7 @@ write_file (const char *path, const char *text, size_t size_bytes, InfTaskError 
   inf_output_file_discard (&file);
 }
 
-/* On rank 0. */
+/* Writes both report files and prints one of them. Runs on rank 0 only. */
 static void
 write_report (const InfPingReport *report, const Options *options, InfTaskError *error)
 {
@@ -307,7 +313,7 @@ write_report (const InfPingReport *report, const Options *options, InfTaskError 
       else if (memory)
         inf_ping_report_write_text (report, memory);
       if (!memory || fclose (memory) != 0)
-        inf_task_error_set (error, INF_TASK_IO, "no memory for %s", paths[json]);
+        inf_task_error_set (error, INF_TASK_IO, "cannot write '%s': out of memory", paths[json]);
       else
         write_file (paths[json], text, size_bytes, error);
       if (text && options->json == json)
@@ -316,7 +322,8 @@ write_report (const InfPingReport *report, const Options *options, InfTaskError 
     }
 }
 
-/* Collective: says before how long it will take; a distant rank takes longer than its share. */
+/* Returns the time budget per pair and prints an estimate of the total time. Collective. The
+ * estimate adds barrier latency, because distant ranks exceed their budget. */
 static double
 choose_pair_s (const InfTask *task, bool is_quiet)
 {
@@ -354,7 +361,7 @@ measure_and_report (const InfTask *task, const Options *options, InfTaskError *e
   pairs = measure_pairs (task, from, choose_pair_s (task, options->json), options->json);
   gather_pairs (task, pairs, &report);
   if (!options->json)
-    inf_task_progress (task, 0.8, "measuring all ranks together");
+    inf_task_progress (task, 0.8, "measuring collectives");
   for (int i = 0; i < INF_PING_N_COLLECTIVES; i++)
     measure_collective (task, i, from, to, report.collective_s[i]);
   if (task->rank == 0)

@@ -1,6 +1,9 @@
 #!/usr/bin/env bash
-# fetch-checkers.sh DIR: puts programs of others into DIR that tests hold our formats against. They aren't in packages.txt:
-# promtool's package starts a server on Debian 12, and warcio is npm's. A test says so when it has to do without one.
+# usage: fetch-checkers.sh DIR
+#
+# Downloads third-party programs into DIR that tests use to validate our output formats. They are
+# not in packages.txt, because promtool's package starts a server on Debian 12 and warcio comes from
+# npm. A test is skipped if its checker is missing.
 set -uo pipefail
 mkdir -p "$1" && cd "$1" || exit
 
@@ -18,5 +21,5 @@ fetch_warcio() {
     ln -sf node_modules/.bin/warcio warcio
 }
 
-[ -x promtool ] || fetch_promtool || echo "promtool can't be fetched; its test is skipped" >&2
-[ -x warcio ] || fetch_warcio || echo "warcio can't be fetched, which takes npm; its test is skipped" >&2
+[ -x promtool ] || fetch_promtool || echo "cannot download promtool; its test will be skipped" >&2
+[ -x warcio ] || fetch_warcio || echo "cannot download warcio (needs npm); its test will be skipped" >&2

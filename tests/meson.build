@@ -1,6 +1,6 @@
 fs = import('fs')
 
-# The environment of every test: criticals are fatal, and nothing of the user's is touched.
+# The environment of every test. Criticals and sanitizer reports are fatal.
 test_env = environment({
   'G_DEBUG': 'fatal-criticals',
   'G_TEST_SRCDIR': meson.current_source_dir(),

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
-"""Runs Meson's tests in groups, each with the parallelism that suits it, and prints one summary.
+"""Runs the Meson tests in groups, each with suitable parallelism, and prints one summary.
 
-`./dev test` and `./dev sanitize` call this after they have built the tree.
-"""
+`./dev test` and `./dev sanitize` call this script after building."""
 
 import argparse
 import json
@@ -55,7 +54,7 @@ def group_of(suites, has_namespaces):
 
 
 class Run:
-    """The results so far, as Meson's log has them."""
+    """Collects the test results from Meson's logs."""
 
     def __init__(self, options, n_tests):
         self.options = options

@@ -1,6 +1,9 @@
 #!/usr/bin/env bash
-# with-fuse.sh COMMAND…: runs it with a /dev/fuse that is open to all, as udev makes it on Debian; machines without udev
-# keep it to root. That takes root, and is seen by nobody but the command. Where it can't be had, the command runs as it is.
+# usage: with-fuse.sh COMMAND…
+#
+# Runs COMMAND with a /dev/fuse that all users can open, as udev sets it up on Debian. Without udev,
+# only root can open it. This needs root, and only COMMAND sees the change. If the change is not
+# possible, COMMAND runs without it.
 set -euo pipefail
 
 if [ "$(id -u)" != 0 ] || [ ! -c /dev/fuse ] || [ "$(stat -c %a /dev/fuse)" = 666 ] || ! unshare --mount true 2>/dev/null; then

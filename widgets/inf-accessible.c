@@ -1,16 +1,17 @@
 #include "widgets/inf-accessible.h"
 
-/* What GTK and libadwaita leave out for screen readers. */
+/* Workarounds for missing screen reader support in GTK and libadwaita. */
 
 /**
- * inf_accessible_new_unread:
- * @type: of a widget that shows what its parent says already
+ * inf_accessible_new_hidden:
  *
- * Returns: (transfer floating): one that screen readers pass over: by its state with GTK 4.8, by
- *   its role with 4.18
+ * Creates a widget that screen readers skip, for content that its parent already announces. GTK 4.8
+ * needs the hidden state for this, and GTK 4.18 the presentation role.
+ *
+ * Returns: (transfer floating): a widget of type @type
  */
 gpointer
-inf_accessible_new_unread (GType type)
+inf_accessible_new_hidden (GType type)
 {
   GtkAccessible *widget
       = g_object_new (type, "accessible-role", GTK_ACCESSIBLE_ROLE_PRESENTATION, NULL);
@@ -36,7 +37,7 @@ name_menu_item (GSignalInvocationHint *hint, guint n_values, const GValue *value
 /**
  * inf_accessible_name_menu_items:
  *
- * From now on, the items of every menu get a name as they appear: GTK 4.18 gives them none.
+ * Gives every menu item an accessible name when it is mapped, because GTK 4.18 sets none.
  */
 void
 inf_accessible_name_menu_items (void)
@@ -48,7 +49,7 @@ inf_accessible_name_menu_items (void)
 }
 
 static void
-hide_unseen (GObject *stack, GParamSpec *pspec, gpointer user_data)
+hide_invisible_pages (GObject *stack, GParamSpec *pspec, gpointer user_data)
 {
   g_autoptr (GtkWidget) visible = NULL;
 
@@ -61,22 +62,22 @@ hide_unseen (GObject *stack, GParamSpec *pspec, gpointer user_data)
 
 /**
  * inf_accessible_follow_stack:
- * @stack: a GtkStack or AdwViewStack with all its pages
+ * @stack: a GtkStack or AdwViewStack whose pages have all been added
  *
- * Tells assistive technology that the pages that can't be seen are hidden; by themselves, stacks
- * leave all of them to be read.
+ * Hides the invisible pages from assistive technology. By default, stacks expose all pages.
  */
 void
 inf_accessible_follow_stack (GtkWidget *stack)
 {
-  g_signal_connect (stack, "notify::visible-child", G_CALLBACK (hide_unseen), NULL);
-  hide_unseen (G_OBJECT (stack), NULL, NULL);
+  g_signal_connect (stack, "notify::visible-child", G_CALLBACK (hide_invisible_pages), NULL);
+  hide_invisible_pages (G_OBJECT (stack), NULL, NULL);
 }
 
 static void
 hide_unrevealed (GObject *revealer, GParamSpec *pspec, gpointer user_data)
 {
-  /* not the revealer itself: that is on the screen all along, so GTK 4.18 would show it again */
+  /* Hide the child, not the revealer. The revealer stays mapped, so GTK 4.18 would reset its
+   * state. */
   GtkWidget *child = gtk_revealer_get_child (GTK_REVEALER (revealer));
 
   gtk_accessible_update_state (GTK_ACCESSIBLE (child), GTK_ACCESSIBLE_STATE_HIDDEN,
@@ -85,9 +86,9 @@ hide_unrevealed (GObject *revealer, GParamSpec *pspec, gpointer user_data)
 
 /**
  * inf_accessible_follow_revealer:
- * @revealer: a GtkRevealer with its child
  *
- * Tells assistive technology that what is not revealed is hidden.
+ * Hides the child of @revealer from assistive technology while it is not revealed. The child must
+ * already be set.
  */
 void
 inf_accessible_follow_revealer (GtkWidget *revealer)
@@ -98,12 +99,10 @@ inf_accessible_follow_revealer (GtkWidget *revealer)
 
 /**
  * inf_accessible_name_inner:
- * @outer: a widget that is made of others
- * @type: the kind of those to name
- * @name: what to call them
  *
- * Names what a widget of the toolkit has inside and does not name: the switch of an expander row,
- * the button of a drop-down.
+ * Sets the accessible name of the descendants of @outer that have type @type. Use it for internal
+ * widgets that the toolkit leaves unnamed, such as the switch of an expander row or the button of a
+ * drop-down.
  */
 void
 inf_accessible_name_inner (GtkWidget *outer, GType type, const char *name)
@@ -114,7 +113,7 @@ inf_accessible_name_inner (GtkWidget *outer, GType type, const char *name)
       if (g_type_is_a (G_OBJECT_TYPE (child), type))
         gtk_accessible_update_property (GTK_ACCESSIBLE (child), GTK_ACCESSIBLE_PROPERTY_LABEL, name,
                                         -1);
-      if (!GTK_IS_REVEALER (child)) /* the rows that an expander folds away have their own names */
+      if (!GTK_IS_REVEALER (child)) /* expander child rows have their own names */
         inf_accessible_name_inner (child, type, name);
     }
 }

@@ -3,10 +3,11 @@
 /**
  * InfAdaptive:
  *
- * A bin that says by its property "narrow" whether it has less width than "threshold", which grows
- * with the size of text, and that can
- * be made as narrow as "min-width" whatever its child asks for at the moment: the child changes its
- * shape when "narrow" does. It stands in for AdwBreakpointBin, which needs libadwaita 1.4.
+ * A replacement for AdwBreakpointBin, which needs libadwaita 1.4.
+ *
+ * The "narrow" property is true while the width is below "threshold", scaled by the text size. The
+ * bin can shrink to "min-width" regardless of its child's current minimum, because the child is
+ * expected to change its layout when "narrow" changes.
  */
 struct _InfAdaptive
 {
@@ -77,7 +78,7 @@ inf_adaptive_measure (GtkWidget *widget, GtkOrientation orientation, int for_siz
     *minimum = MIN (*minimum, self->min_width);
 }
 
-/* Who reads larger text needs more room for the same words. */
+/* Scales the threshold with the text size, because larger text needs more space. */
 static double
 get_threshold (InfAdaptive *self)
 {
@@ -107,7 +108,7 @@ inf_adaptive_size_allocate (GtkWidget *widget, int width, int height, int baseli
   if (is_narrow != self->is_narrow)
     {
       self->is_narrow = is_narrow;
-      /* nothing may ask for another size while sizes are given out */
+      /* Notify from an idle callback, because widgets must not be resized during allocation. */
       if (!self->notify_id)
         self->notify_id = g_idle_add_full (G_PRIORITY_HIGH_IDLE, notify_narrow, self, NULL);
     }

@@ -1,6 +1,6 @@
 #include "widgets/inf-cell.h"
 
-/* Cells of text that follow their item while they are seen, and cost nothing when they are not. */
+/* Column view cells that follow changes to their item only while they are bound to it. */
 
 static const char text_key[] = "inf-cell-text";
 
@@ -108,12 +108,12 @@ on_unbind_widget (GtkSignalListItemFactory *factory, GtkListItem *list_item, gpo
 
 /**
  * inf_cell_add_widget:
- * @view: a list
- * @title: of the column
- * @make: makes one of its cells
- * @update_cell: fills it, and again whenever the item emits "changed"
+ * @make: creates a cell
+ * @update_cell: fills in a cell when it is bound and whenever its item emits "changed"
  *
- * Returns: (transfer none): the column, which nothing sorts yet
+ * Appends a column of custom widgets.
+ *
+ * Returns: (transfer none): the column, without a sorter
  */
 GtkColumnViewColumn *
 inf_cell_add_widget (GtkColumnView *view, const char *title, InfCellMake make,
@@ -134,10 +134,9 @@ inf_cell_add_widget (GtkColumnView *view, const char *title, InfCellMake make,
 
 /**
  * inf_cell_add_column:
- * @view: a list
- * @title: of the column
- * @text: what its cells say
- * @compare: (nullable): orders items when the column's title is pressed
+ * @compare: (nullable): makes the column sortable
+ *
+ * Appends a text column.
  *
  * Returns: (transfer none): the column
  */
@@ -148,7 +147,7 @@ inf_cell_add_column (GtkColumnView *view, const char *title, InfCellText text,
   return add_column (view, title, text, compare, FALSE);
 }
 
-/* As inf_cell_add_column(), for numbers: at the right, with digits of one width. */
+/* Like inf_cell_add_column(), but right-aligned and with tabular digits. */
 GtkColumnViewColumn *
 inf_cell_add_number (GtkColumnView *view, const char *title, InfCellText text,
                      GCompareDataFunc compare)

@@ -4,15 +4,15 @@
 
 /**
  * InfCellText:
- * @item: what a list holds; it emits "changed"
+ * @item: a list item that emits "changed"
  *
- * Returns: (transfer full): what a cell says of it
+ * Returns: (transfer full): the text of the cell
  */
 typedef char *(*InfCellText) (gpointer item);
 
-/* Returns: (transfer floating): what a column shows of an item that is not known yet */
+/* Creates the widget for a cell that is not yet bound to an item. */
 typedef GtkWidget *(*InfCellMake) (void);
-/* Has @cell, which an #InfCellMake made, show @item. */
+/* Updates @cell, which was created by an #InfCellMake, to show @item. */
 typedef void (*InfCellUpdate) (GtkWidget *cell, gpointer item);
 
 GtkColumnViewColumn *inf_cell_add_widget (GtkColumnView *view, const char *title, InfCellMake make,

@@ -1,18 +1,17 @@
 #include "widgets/inf-credits-counter.h"
 
-/* Without news for so long, the pace is not believed any more. */
+/* Extrapolation stops after this long without an update. */
 #define STALE_US (10 * G_USEC_PER_SEC)
-/* micro-credits that can be seen */
+/* The smallest visible changes, in microcredits. */
 #define COARSE_STEP 10000
 #define FINE_STEP 100
-#define LEAST_WAIT_MS 100
-#define MOST_WAIT_MS 1000
+#define MIN_WAIT_MS 100
+#define MAX_WAIT_MS 1000
 
 /**
  * inf_credits_counter_update:
- * @counter: zeroed before the first time
- * @ucredits: the amount now
- * @rate: by how many micro-credits it changes a second, 0 when it stands
+ * @counter: must be zeroed before the first call
+ * @rate: the expected change in microcredits per second
  * @now_us: monotonic time
  */
 void
@@ -25,28 +24,27 @@ inf_credits_counter_update (InfCreditsCounter *counter, gint64 ucredits, double 
 
 /**
  * inf_credits_counter_get:
- * @now_us: monotonic time, not before the last update
  *
- * Returns: what to show, in micro-credits
+ * Returns the amount to display in microcredits. @now_us must not precede the last update.
  */
 gint64
 inf_credits_counter_get (const InfCreditsCounter *counter, gint64 now_us)
 {
   gint64 since_us = CLAMP (now_us - counter->from_us, 0, STALE_US);
-  double moved = counter->rate * (double)since_us / G_USEC_PER_SEC;
+  double extrapolated = counter->rate * (double)since_us / G_USEC_PER_SEC;
   double left = 1 - (double)MIN (since_us, INF_CREDITS_GLIDE_US) / INF_CREDITS_GLIDE_US;
   double behind = (double)(counter->from_ucredits - counter->to_ucredits);
 
-  /* eased: fast at first, and gentle when it arrives */
-  return counter->to_ucredits + (gint64)(moved + behind * left * left);
+  /* quadratic ease-out */
+  return counter->to_ucredits + (gint64)(extrapolated + behind * left * left);
 }
 
 /**
  * inf_credits_counter_get_wait_ms:
- * @now_us: monotonic time, not before the last update
  *
- * Returns: after how long it is worth looking again, given that people see hundredths of a credit,
- *   and finer ones only of less than that; 0 when the amount stands
+ * Returns the delay until the displayed text next changes, or 0 if the amount is constant. Amounts
+ * are displayed with two decimals, or four if they are below 0.01. @now_us must not precede the
+ * last update.
  */
 guint
 inf_credits_counter_get_wait_ms (const InfCreditsCounter *counter, gint64 now_us)
@@ -55,8 +53,8 @@ inf_credits_counter_get_wait_ms (const InfCreditsCounter *counter, gint64 now_us
   double step = ABS (counter->to_ucredits) < COARSE_STEP ? FINE_STEP : COARSE_STEP;
 
   if (since_us < INF_CREDITS_GLIDE_US && counter->from_ucredits != counter->to_ucredits)
-    return LEAST_WAIT_MS;
+    return MIN_WAIT_MS;
   if (counter->rate == 0 || since_us >= STALE_US)
     return 0;
-  return (guint)CLAMP (step / ABS (counter->rate) / 2 * 1000, LEAST_WAIT_MS, MOST_WAIT_MS);
+  return (guint)CLAMP (step / ABS (counter->rate) / 2 * 1000, MIN_WAIT_MS, MAX_WAIT_MS);
 }

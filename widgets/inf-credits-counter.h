@@ -4,13 +4,13 @@
 
 /**
  * InfCreditsCounter:
- * @from_ucredits: what is shown at @from_us
- * @to_ucredits: what was last told
- * @from_us: when that was told, monotonic
- * @rate: micro-credits a second since, as far as two updates tell
+ * @from_ucredits: the amount displayed at @from_us
+ * @to_ucredits: the last reported amount
+ * @from_us: the monotonic time of the last update
+ * @rate: the expected change in microcredits per second
  *
- * An amount that moves between updates. What is shown glides to each new amount in
- * %INF_CREDITS_GLIDE_US and then goes on at the pace of the last two, so that it never jumps.
+ * An animated amount of credits. The displayed value eases to each new amount within
+ * %INF_CREDITS_GLIDE_US and is then extrapolated at @rate, so it never jumps.
  */
 typedef struct
 {

@@ -2,17 +2,16 @@
 
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-credits-counter.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
-
-/* Often enough to look steady. A frame clock's rate would lay text out for changes nobody reads. */
 
 /**
  * InfCreditsLabel:
  *
- * An amount of credits that counts smoothly between updates, and does nothing while it stands or is
- * out of sight. A screen reader is given the amount that was last told, not every step.
+ * A label that animates an amount of credits between updates. It is idle while the amount is
+ * constant or the label is unmapped. It uses a timer, because the frame clock would lay out the
+ * text far more often than it changes. Screen readers get only the reported amounts.
  */
 struct _InfCreditsLabel
 {
@@ -29,7 +28,7 @@ G_DEFINE_FINAL_TYPE (InfCreditsLabel, inf_credits_label, GTK_TYPE_WIDGET)
 static void
 show_amount (InfCreditsLabel *self, gint64 now_us)
 {
-  g_autofree char *text = inf_phrase_credits (inf_credits_counter_get (&self->counter, now_us));
+  g_autofree char *text = inf_ui_format_credits (inf_credits_counter_get (&self->counter, now_us));
 
   if (g_strcmp0 (text, gtk_label_get_text (self->label)) != 0)
     gtk_label_set_text (self->label, text);
@@ -67,7 +66,7 @@ follow (InfCreditsLabel *self)
 
   g_object_get (gtk_widget_get_settings (GTK_WIDGET (self)), "gtk-enable-animations", &is_animated,
                 NULL);
-  /* what has just come into sight begins with what is true */
+  /* A label that was just mapped starts at the actual amount instead of animating. */
   if (now_us < self->mapped_us + INF_CREDITS_GLIDE_US)
     self->counter.from_ucredits = self->counter.to_ucredits;
   if (!is_animated)
@@ -118,7 +117,7 @@ inf_credits_label_class_init (InfCreditsLabelClass *klass)
 static void
 inf_credits_label_init (InfCreditsLabel *self)
 {
-  self->label = inf_accessible_new_unread (GTK_TYPE_LABEL);
+  self->label = inf_accessible_new_hidden (GTK_TYPE_LABEL);
   gtk_label_set_text (self->label, "0");
   gtk_widget_add_css_class (GTK_WIDGET (self->label), "numeric");
   gtk_widget_set_parent (GTK_WIDGET (self->label), GTK_WIDGET (self));
@@ -130,7 +129,6 @@ inf_credits_label_new (void)
   return g_object_new (INF_TYPE_CREDITS_LABEL, NULL);
 }
 
-/* Returns: what it shows now */
 const char *
 inf_credits_label_get_text (InfCreditsLabel *self)
 {
@@ -139,14 +137,13 @@ inf_credits_label_get_text (InfCreditsLabel *self)
 
 /**
  * inf_credits_label_set_amount:
- * @ucredits: the amount now
- * @rate: by how many micro-credits it changes a second until the next update; 0 when it stands
+ * @rate is the expected change in microcredits per second until the next update.
  */
 void
 inf_credits_label_set_amount (InfCreditsLabel *self, gint64 ucredits, double rate)
 {
-  g_autofree char *amount = inf_phrase_credits (ucredits);
-  /* Translators: an amount of credits, for a screen reader */
+  g_autofree char *amount = inf_ui_format_credits (ucredits);
+  /* Translators: %s is an amount; read by screen readers */
   g_autofree char *spoken = g_strdup_printf (_ ("%s credits"), amount);
 
   inf_credits_counter_update (&self->counter, ucredits, rate, g_get_monotonic_time ());

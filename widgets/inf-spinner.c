@@ -5,8 +5,8 @@
 /**
  * InfSpinner:
  *
- * A spinner that turns while it is in sight, and only then. GtkSpinner turns on behind the page of
- * a stack that covers it, sixty frames a second that nobody sees.
+ * A spinner that animates only while it is mapped. GtkSpinner keeps drawing 60 frames per second
+ * even on a hidden stack page.
  */
 struct _InfSpinner
 {
@@ -53,7 +53,7 @@ inf_spinner_class_init (InfSpinnerClass *klass)
 static void
 inf_spinner_init (InfSpinner *self)
 {
-  self->spinner = inf_accessible_new_unread (GTK_TYPE_SPINNER);
+  self->spinner = inf_accessible_new_hidden (GTK_TYPE_SPINNER);
   gtk_widget_set_parent (self->spinner, GTK_WIDGET (self));
 }
 

@@ -20,8 +20,8 @@
 /**
  * inf_widgets_init:
  *
- * Makes the widgets known to GtkBuilder, and their templates and icons to GTK. Call it before
- * anything is built, after GTK is initialized.
+ * Registers the widget types, templates, icons and style sheet. Call it after initializing GTK and
+ * before building any UI.
  */
 void
 inf_widgets_init (void)
@@ -29,7 +29,7 @@ inf_widgets_init (void)
   GdkDisplay *display = gdk_display_get_default ();
   g_autoptr (GtkCssProvider) provider = gtk_css_provider_new ();
 
-  /* a static library's resource would be left out by the linker without this */
+  /* Without this reference, the linker would drop the resource from the static library. */
   g_resources_register (inf_widgets_get_resource ());
   gtk_icon_theme_add_resource_path (gtk_icon_theme_get_for_display (display),
                                     "/org/infinitygrid/widgets/icons");

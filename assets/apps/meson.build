@@ -5,14 +5,14 @@ po_dir = meson.project_source_root() / 'po'
 app_ids = ['org.infinitygrid.Host', 'org.infinitygrid.Client']
 desktop_validate = find_program('desktop-file-validate', required: false)
 appstream = find_program('appstreamcli', required: false)
-# From 1.0 on it insists on a homepage, which only who publishes the apps can name.
+# appstreamcli 1.0 and later requires a homepage, which only the publisher of the apps can provide.
 metainfo_options = []
 if appstream.found() and appstream.version().version_compare('>=1.0')
   metainfo_options += '--override=url-homepage-missing=info'
 endif
 metainfo_program = find_program('metainfo.py')
 app_schema_files = []
-# of each app
+# Maps each app's name to its desktop file.
 desktop_files = {}
 
 foreach id : app_ids
@@ -49,12 +49,12 @@ foreach id : app_ids
   endif
 endforeach
 
-# what programs of the build tree read
+# Compiled schemas for running the apps from the build tree.
 app_schemas = gnome.compile_schemas(build_by_default: true, depend_files: app_schema_files)
 
 install_data('org.infinitygrid.Client.xml',
   install_dir: prefix / get_option('datadir') / 'mime' / 'packages')
-# A machine without a desktop may have GTK's headers, but neither these programs nor their caches.
+# A headless machine may have the GTK headers without these tools or their caches.
 gnome.post_install(glib_compile_schemas: true,
   gtk_update_icon_cache: find_program('gtk4-update-icon-cache', 'gtk-update-icon-cache', required: false).found(),
   update_desktop_database: find_program('update-desktop-database', required: false).found(),

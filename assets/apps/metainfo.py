@@ -1,11 +1,10 @@
 #!/usr/bin/env python3
-"""Fills the address where the project is found on the web into a metainfo file.
+"""Substitutes the project's web address into a metainfo file.
 
 usage: metainfo.py TEMPLATE OUTPUT [ADDRESS]
 
-The homepage and the screenshots (which the tests take) have addresses there; the format allows no others. Without
-one, the file names neither.
-"""
+AppStream requires URLs for the homepage and the screenshots. Without ADDRESS, both are
+omitted."""
 
 import re
 import sys

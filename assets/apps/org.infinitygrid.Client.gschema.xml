@@ -3,15 +3,15 @@
   <schema id="org.infinitygrid.Client" path="/org/infinitygrid/Client/">
     <key name="window-width" type="i">
       <default>1000</default>
-      <summary>Width of the window</summary>
+      <summary>Window width</summary>
     </key>
     <key name="window-height" type="i">
       <default>720</default>
-      <summary>Height of the window</summary>
+      <summary>Window height</summary>
     </key>
     <key name="notify-chat" type="b">
       <default>true</default>
-      <summary>Notify when somebody writes in a room you are in</summary>
+      <summary>Notify about new chat messages</summary>
     </key>
     <key name="notify-jobs" type="b">
       <default>true</default>
@@ -19,19 +19,19 @@
     </key>
     <key name="jobs-filter" type="s">
       <default>'all'</default>
-      <summary>Which jobs are listed: all, active, or those in a state</summary>
+      <summary>Job list filter: all, active, or a job state</summary>
     </key>
     <key name="jobs-sort" type="s">
       <default>'submitted'</default>
-      <summary>The column that jobs are sorted by</summary>
+      <summary>Sort column of the job list</summary>
     </key>
     <key name="jobs-sort-descending" type="b">
       <default>true</default>
-      <summary>Whether the greatest comes first</summary>
+      <summary>Sort the job list in descending order</summary>
     </key>
     <key name="last-job" type="s">
       <default>''</default>
-      <summary>The form’s last contents, as a job file</summary>
+      <summary>Last contents of the Submit form, in job file format</summary>
     </key>
   </schema>
 </schemalist>

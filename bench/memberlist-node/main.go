@@ -1,5 +1,5 @@
-// One node of memberlist with its defaults for a LAN: what gossip-node is for Infinity, and with
-// the same commands and lines.
+// One memberlist node with the default LAN configuration. It has the same commands and output as
+// gossip-node.
 //
 //	memberlist-node NAME ADDRESS PORT
 package main
@@ -23,7 +23,7 @@ const clockMonotonic = 1
 
 var printing sync.Mutex
 
-// Go's own monotonic clock has a start of its own in every process.
+// Go's monotonic clock has a different origin in each process.
 func monotonicUs() int64 {
 	var now syscall.Timespec
 	syscall.Syscall(syscall.SYS_CLOCK_GETTIME, clockMonotonic, uintptr(unsafe.Pointer(&now)), 0)
@@ -59,7 +59,7 @@ func die(err error) {
 	os.Exit(1)
 }
 
-// A member that could not be reached is tried again, as whoever embeds memberlist has to.
+// Retries until the join succeeds, because memberlist leaves that to its caller.
 func join(list *memberlist.Memberlist, addresses []string) {
 	for len(addresses) > 0 {
 		if _, err := list.Join(addresses); err == nil {

@@ -10,11 +10,12 @@
 #include <termios.h>
 #include <unistd.h>
 
-/* More than a message may have: what is pasted beyond that is refused, and not sent in part. */
+/* This exceeds the message size limit, so that an oversized paste is refused instead of being
+ * sent truncated. */
 #define MAX_LINE_BYTES (65536 + 1024)
 #define READ_SIZE_BYTES 4096
 #define DEFAULT_WIDTH 80
-/* Of a line that is cleared, and of text that the terminal marks as pasted (ECMA-48, xterm) */
+/* Escape sequences to clear the line and to switch bracketed paste on and off (ECMA-48, xterm). */
 #define CLEAR "\r\033[K"
 #define PASTE_ON "\033[?2004h"
 #define PASTE_OFF "\033[?2004l"
@@ -25,7 +26,7 @@ struct _InfChatScreen
   gpointer user_data;
   InfLineEditor *editor;
   char *status;
-  struct termios former;
+  struct termios saved_mode;
   guint source;
 };
 
@@ -38,7 +39,7 @@ draw_input_line (InfChatScreen *screen)
 
   if (width == 0)
     width = DEFAULT_WIDTH;
-  /* whatever the status says, half of the line is for what is written */
+  /* Reserve at least half of the line for input. */
   g_autofree char *status = inf_text_fit (safe, MAX (width / 2, 1));
   gsize taken = inf_text_get_width (status) + 2;
   gsize left = width > taken + 3 ? width - taken - 1 : 2;
@@ -65,7 +66,7 @@ on_input (int fd, GIOCondition condition, gpointer user_data)
     {
       InfLineKey key = inf_line_editor_feed (screen->editor, bytes[i]);
       is_changed |= key != INF_LINE_NOTHING;
-      if (key == INF_LINE_LEFT)
+      if (key == INF_LINE_QUIT)
         screen->func (NULL, screen->user_data);
       else if (key == INF_LINE_ENTERED)
         {
@@ -84,11 +85,9 @@ on_input (int fd, GIOCondition condition, gpointer user_data)
 
 /**
  * inf_chat_screen_new:
- * @func: called for what is entered; doesn't free the screen
- * @user_data: for @func
+ * @func: called for input; must not free the screen
  *
- * Returns: (transfer full): the terminal of standard input and output, in raw mode until it is
- * freed
+ * Puts the terminal into raw mode until the screen is freed.
  */
 InfChatScreen *
 inf_chat_screen_new (InfChatScreenFunc func, gpointer user_data)
@@ -100,8 +99,8 @@ inf_chat_screen_new (InfChatScreenFunc func, gpointer user_data)
   screen->user_data = user_data;
   screen->editor = inf_line_editor_new (MAX_LINE_BYTES);
   screen->status = g_strdup ("");
-  tcgetattr (STDIN_FILENO, &screen->former);
-  raw = screen->former;
+  tcgetattr (STDIN_FILENO, &screen->saved_mode);
+  raw = screen->saved_mode;
   raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO | ISIG | IEXTEN);
   raw.c_iflag &= ~(tcflag_t)(IXON | ICRNL);
   tcsetattr (STDIN_FILENO, TCSADRAIN, &raw);
@@ -119,7 +118,7 @@ inf_chat_screen_free (InfChatScreen *screen)
   g_clear_handle_id (&screen->source, g_source_remove);
   fputs (CLEAR PASTE_OFF, stdout);
   fflush (stdout);
-  tcsetattr (STDIN_FILENO, TCSADRAIN, &screen->former);
+  tcsetattr (STDIN_FILENO, TCSADRAIN, &screen->saved_mode);
   inf_line_editor_free (screen->editor);
   g_free (screen->status);
   g_free (screen);
@@ -127,7 +126,8 @@ inf_chat_screen_free (InfChatScreen *screen)
 
 /**
  * inf_chat_screen_print:
- * @text: lines that a terminal only prints, the last one not ended
+ *
+ * Prints @text above the input line. It must be escaped already and have no final newline.
  */
 void
 inf_chat_screen_print (InfChatScreen *screen, const char *text)
@@ -138,7 +138,8 @@ inf_chat_screen_print (InfChatScreen *screen, const char *text)
 
 /**
  * inf_chat_screen_set_status:
- * @status: what stands before the line that is written
+ *
+ * Sets the prompt in front of the input line.
  */
 void
 inf_chat_screen_set_status (InfChatScreen *screen, const char *status)

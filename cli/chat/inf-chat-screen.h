@@ -5,15 +5,14 @@
 /**
  * InfChatScreen:
  *
- * A terminal on which somebody writes while messages arrive: these scroll by above the line that is
- * being written. There is one a process, as there is one terminal.
+ * The interactive chat display. Incoming messages scroll above the input line. A process can have
+ * only one, because it controls the terminal.
  */
 typedef struct _InfChatScreen InfChatScreen;
 
 /**
  * InfChatScreenFunc:
- * @line: (nullable): what was entered; "" when something is being written; %NULL: whoever sits
- * there wants to leave
+ * @line is the entered line, "" while the user is typing, or NULL if the user wants to quit.
  */
 typedef void (*InfChatScreenFunc) (const char *line, gpointer user_data);
 

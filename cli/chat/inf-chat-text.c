@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* Puts a room's events into words. Text from others is made safe here, once. */
+/* Formats chat events for a terminal. All text from other nodes is escaped here, exactly once. */
 
 #define DAY_US (G_GINT64_CONSTANT (24) * 3600 * G_USEC_PER_SEC)
 
@@ -24,14 +24,15 @@ time_text (GVariant *event, gint64 now_unix_us)
 
   g_variant_lookup (event, "time-unix", "x", &time_unix_us);
   g_autoptr (GDateTime) time = g_date_time_new_from_unix_local (time_unix_us / G_USEC_PER_SEC);
-  /* a server's clock is whatever its owner says */
+  /* The time comes from the server and may be out of range. */
   if (!time)
     return g_strdup ("--:--");
   return g_date_time_format (time, ABS (now_unix_us - time_unix_us) < DAY_US ? "%H:%M"
                                                                              : "%Y-%m-%d %H:%M");
 }
 
-/* Persian, Indic scripts and emoji are written with the two joiners, which harm no terminal. */
+/* Escapes @text except for ZWNJ and ZWJ. Persian, Indic scripts and emoji need them, and they
+ * are harmless in a terminal. */
 static void
 append_safe (GString *out, const char *text)
 {
@@ -49,7 +50,7 @@ append_safe (GString *out, const char *text)
     }
 }
 
-/* A text of several lines stands under its first. */
+/* Returns @head followed by @text, with continuation lines indented. */
 static char *
 text_below (const char *head, const char *text)
 {
@@ -68,13 +69,13 @@ text_below (const char *head, const char *text)
 }
 
 static char *
-order_text (GVariant *event)
+moderation_text (GVariant *event)
 {
-  const char *why = lookup_text (event, "text"), *whom = lookup_text (event, "whom-name");
+  const char *reason = lookup_text (event, "text"), *target = lookup_text (event, "target-name");
 
-  return g_strdup_printf ("· %s %s %s%s%s", lookup_text (event, "name"),
-                          lookup_text (event, "event"), *whom ? whom : lookup_text (event, "whom"),
-                          *why ? ": " : "", why);
+  return g_strdup_printf (
+      "· %s %s %s%s%s", lookup_text (event, "name"), lookup_text (event, "event"),
+      *target ? target : lookup_text (event, "target"), *reason ? ": " : "", reason);
 }
 
 static char *
@@ -83,41 +84,41 @@ entered_text (GVariant *event)
   gboolean is_muted = FALSE;
 
   g_variant_lookup (event, "muted", "b", &is_muted);
-  return g_strdup_printf ("· you are in “%s”, which %s serves (by %s)%s",
+  return g_strdup_printf ("· entered room '%s' on %s (transport: %s)%s",
                           lookup_text (event, "room"), lookup_text (event, "server"),
-                          lookup_text (event, "way"),
-                          is_muted ? "; its founder has muted you" : "");
+                          lookup_text (event, "transport"),
+                          is_muted ? "; the moderator has muted you" : "");
 }
 
-/* Returns: (transfer full) (nullable): one line about what is no message */
+/* Returns the line for an event other than a message (transfer full), or NULL to show nothing. */
 static char *
-news_text (GVariant *event, const char *kind)
+status_text (GVariant *event, const char *kind)
 {
   gboolean is_own = FALSE;
 
   g_variant_lookup (event, "own", "b", &is_own);
   if (g_str_equal (kind, "entered"))
     return entered_text (event);
-  if (g_str_equal (kind, "here"))
+  if (g_str_equal (kind, "present"))
     return is_own ? NULL : g_strdup_printf ("· %s is here", lookup_text (event, "name"));
-  if (g_str_equal (kind, "gone"))
+  if (g_str_equal (kind, "left"))
     return g_strdup_printf ("· %s left", lookup_text (event, "name"));
   if (g_str_equal (kind, "refused"))
-    return g_strdup_printf ("· not sent: %s", lookup_text (event, "why"));
+    return g_strdup_printf ("· not sent: %s", lookup_text (event, "reason"));
   if (g_str_equal (kind, "lost") || g_str_equal (kind, "closed"))
     return g_strdup_printf ("· %s", lookup_text (event, "text"));
-  if (g_str_equal (kind, "typing") || g_str_equal (kind, "reached") || g_str_equal (kind, "way"))
+  if (g_str_equal (kind, "typing") || g_str_equal (kind, "delivered")
+      || g_str_equal (kind, "transport"))
     return NULL;
-  return order_text (event);
+  return moderation_text (event);
 }
 
 /**
  * inf_chat_text_of_event:
- * @event: of Chat1
- * @now_unix_us: the time
+ * @event: a Chat1 event
  *
- * Returns: (transfer full) (nullable): one or several lines that a terminal only prints, the last
- *   one not ended; %NULL for what is not worth one
+ * Returns: (transfer full) (nullable): escaped text without a final newline, or %NULL if the event
+ *   is not shown
  */
 char *
 inf_chat_text_of_event (GVariant *event, gint64 now_unix_us)
@@ -128,14 +129,14 @@ inf_chat_text_of_event (GVariant *event, gint64 now_unix_us)
   gboolean is_own = FALSE;
 
   g_variant_lookup (event, "own", "b", &is_own);
-  if (g_str_equal (kind, "said"))
+  if (g_str_equal (kind, "message"))
     head = g_strdup_printf ("%s %s:", time, lookup_text (event, "name"));
-  else if (g_str_equal (kind, "told") && is_own)
-    head = g_strdup_printf ("%s you → %s:", time, lookup_text (event, "whom"));
-  else if (g_str_equal (kind, "told"))
+  else if (g_str_equal (kind, "direct-message") && is_own)
+    head = g_strdup_printf ("%s you → %s:", time, lookup_text (event, "target"));
+  else if (g_str_equal (kind, "direct-message"))
     head = g_strdup_printf ("%s %s → you:", time, lookup_text (event, "name"));
   if (head)
     return text_below (head, lookup_text (event, "text"));
-  g_autofree char *news = news_text (event, kind);
-  return news ? inf_text_make_safe (news) : NULL;
+  g_autofree char *status = status_text (event, kind);
+  return status ? inf_text_make_safe (status) : NULL;
 }

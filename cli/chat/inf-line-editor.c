@@ -4,31 +4,30 @@
 
 #include <string.h>
 
-/* Keys are bytes, characters in UTF-8, or sequences that begin with ESC (ECMA-48; xterm's names of
- * keys and its bracketed paste). */
+/* Input consists of control bytes, UTF-8 characters and escape sequences (ECMA-48, with xterm's
+ * key codes and bracketed paste). */
 
 #define ESCAPE 0x1b
-#define MAX_REMEMBERED 100
+#define MAX_HISTORY 100
 #define MAX_SEQUENCE_BYTES 16
 
 struct _InfLineEditor
 {
   GString *text;
-  gsize cursor;       /* in bytes, always at the beginning of a character */
-  GString *sequence;  /* a key of several bytes that is not complete */
-  gboolean is_pasted; /* what comes is text, new lines too */
+  gsize cursor;       /* byte offset, always at a character boundary */
+  GString *sequence;  /* an incomplete multibyte key */
+  gboolean is_pasted; /* inside a paste, where newlines are text */
   gsize max_size_bytes;
-  GPtrArray *former; /* lines that were entered */
-  guint place;       /* in @former; its length for the new line */
-  char *draft;       /* the new line, while a former one is shown */
+  GPtrArray *history; /* previously entered lines */
+  guint position;     /* in @history; its length means the new line */
+  char *draft;        /* the new line, saved while browsing history */
   char *entered;
 };
 
 /**
  * inf_line_editor_new:
- * @max_size_bytes: of a line; what is written beyond it is dropped
  *
- * Returns: (transfer full): an empty line
+ * Creates an editor that drops input beyond @max_size_bytes per line.
  */
 InfLineEditor *
 inf_line_editor_new (gsize max_size_bytes)
@@ -38,7 +37,7 @@ inf_line_editor_new (gsize max_size_bytes)
   editor->text = g_string_new (NULL);
   editor->sequence = g_string_new (NULL);
   editor->max_size_bytes = max_size_bytes;
-  editor->former = g_ptr_array_new_with_free_func (g_free);
+  editor->history = g_ptr_array_new_with_free_func (g_free);
   return editor;
 }
 
@@ -49,7 +48,7 @@ inf_line_editor_free (InfLineEditor *editor)
     return;
   g_string_free (editor->text, TRUE);
   g_string_free (editor->sequence, TRUE);
-  g_ptr_array_unref (editor->former);
+  g_ptr_array_unref (editor->history);
   g_free (editor->draft);
   g_free (editor->entered);
   g_free (editor);
@@ -83,14 +82,14 @@ after_cursor (const InfLineEditor *editor)
 static gsize
 word_before_cursor (const InfLineEditor *editor)
 {
-  gsize place = editor->cursor;
+  gsize position = editor->cursor;
   const char *text = editor->text->str;
 
-  while (place > 0 && text[place - 1] == ' ')
-    place--;
-  while (place > 0 && text[place - 1] != ' ')
-    place--;
-  return place;
+  while (position > 0 && text[position - 1] == ' ')
+    position--;
+  while (position > 0 && text[position - 1] != ' ')
+    position--;
+  return position;
 }
 
 static InfLineKey
@@ -112,18 +111,19 @@ insert (InfLineEditor *editor, const char *text, gsize size)
 }
 
 static InfLineKey
-show_former (InfLineEditor *editor, int step)
+show_history (InfLineEditor *editor, int step)
 {
-  if ((step < 0 && editor->place == 0) || (step > 0 && editor->place == editor->former->len))
+  if ((step < 0 && editor->position == 0) || (step > 0 && editor->position == editor->history->len))
     return INF_LINE_NOTHING;
-  if (editor->place == editor->former->len)
+  if (editor->position == editor->history->len)
     {
       g_free (editor->draft);
       editor->draft = g_strdup (editor->text->str);
     }
-  editor->place += (guint)step;
-  set_text (editor, editor->place < editor->former->len ? editor->former->pdata[editor->place]
-                                                        : editor->draft);
+  editor->position += (guint)step;
+  set_text (editor, editor->position < editor->history->len
+                        ? editor->history->pdata[editor->position]
+                        : editor->draft);
   return INF_LINE_CHANGED;
 }
 
@@ -134,18 +134,18 @@ enter (InfLineEditor *editor)
     return INF_LINE_NOTHING;
   g_free (editor->entered);
   editor->entered = g_strdup (editor->text->str);
-  if (editor->former->len >= MAX_REMEMBERED)
-    g_ptr_array_remove_index (editor->former, 0);
-  g_ptr_array_add (editor->former, g_strdup (editor->text->str));
-  editor->place = editor->former->len;
+  if (editor->history->len >= MAX_HISTORY)
+    g_ptr_array_remove_index (editor->history, 0);
+  g_ptr_array_add (editor->history, g_strdup (editor->text->str));
+  editor->position = editor->history->len;
   set_text (editor, "");
   return INF_LINE_ENTERED;
 }
 
 static InfLineKey
-move_to (InfLineEditor *editor, gsize place)
+move_to (InfLineEditor *editor, gsize position)
 {
-  editor->cursor = place;
+  editor->cursor = position;
   return INF_LINE_CHANGED;
 }
 
@@ -164,10 +164,10 @@ press_control (InfLineEditor *editor, guint8 byte)
     case '\t':
       return insert (editor, " ", 1);
     case 'C' - '@':
-      return INF_LINE_LEFT;
+      return INF_LINE_QUIT;
     case 'D' - '@':
       return editor->text->len ? erase (editor, editor->cursor, after_cursor (editor))
-                               : INF_LINE_LEFT;
+                               : INF_LINE_QUIT;
     case 'H' - '@':
     case 0x7f:
       return erase (editor, before_cursor (editor), editor->cursor);
@@ -188,7 +188,7 @@ press_control (InfLineEditor *editor, guint8 byte)
     }
 }
 
-/* @keys: what follows ESC */
+/* Handles an escape sequence. @keys is the part after ESC. */
 static InfLineKey
 press_sequence (InfLineEditor *editor, const char *keys)
 {
@@ -212,9 +212,9 @@ press_sequence (InfLineEditor *editor, const char *keys)
   switch (editor->is_pasted ? 0 : key)
     {
     case 'A':
-      return show_former (editor, -1);
+      return show_history (editor, -1);
     case 'B':
-      return show_former (editor, 1);
+      return show_history (editor, 1);
     case 'C':
       return move_to (editor, after_cursor (editor));
     case 'D':
@@ -242,7 +242,7 @@ ends_sequence (const GString *sequence)
   return sequence->len > 2 && last >= '@' && last <= '~';
 }
 
-/* Returns: whether the bytes so far are a character, or can't become one */
+/* Returns whether @sequence is a complete character or is invalid. */
 static gboolean
 ends_character (const GString *sequence)
 {
@@ -251,9 +251,8 @@ ends_character (const GString *sequence)
 
 /**
  * inf_line_editor_feed:
- * @byte: the next one from the terminal
  *
- * Returns: what came of it
+ * Processes the next @byte from the terminal and returns its effect.
  */
 InfLineKey
 inf_line_editor_feed (InfLineEditor *editor, guint8 byte)
@@ -275,8 +274,8 @@ inf_line_editor_feed (InfLineEditor *editor, guint8 byte)
   return key;
 }
 
-/* Nothing more has come: an ESC at the end was the key Esc, which means nothing and takes no other
- * with it. */
+/* Reports that no more input is pending. A trailing ESC was then the Esc key itself, and is
+ * discarded so that it does not swallow the next key. */
 void
 inf_line_editor_pause (InfLineEditor *editor)
 {
@@ -287,7 +286,7 @@ inf_line_editor_pause (InfLineEditor *editor)
 /**
  * inf_line_editor_take:
  *
- * Returns: (transfer full) (nullable): the line that was entered
+ * Returns: (transfer full) (nullable): the entered line
  */
 char *
 inf_line_editor_take (InfLineEditor *editor)
@@ -301,7 +300,7 @@ inf_line_editor_get_text (InfLineEditor *editor)
   return editor->text->str;
 }
 
-/* Returns: (transfer full): as one line: new lines of a pasted text are shown by a sign */
+/* Returns @text escaped and on one line, with a symbol for each pasted newline (transfer full). */
 static char *
 make_visible (const char *text, gsize size)
 {
@@ -314,10 +313,10 @@ make_visible (const char *text, gsize size)
 
 /**
  * inf_line_editor_render:
- * @width: columns there are, at least 2
- * @ret_cursor: (out): the column of the cursor, from 0
+ * @width: the available columns, at least 2
+ * @ret_cursor: (out): the cursor's column, starting at 0
  *
- * Returns: (transfer full): what is to be seen of the line, with the cursor in it: safe to print
+ * Returns: (transfer full): the escaped part of the line that fits around the cursor
  */
 char *
 inf_line_editor_render (InfLineEditor *editor, gsize width, gsize *ret_cursor)

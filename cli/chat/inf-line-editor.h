@@ -5,24 +5,24 @@
 /**
  * InfLineEditor:
  *
- * A line that somebody writes on a terminal in raw mode: bytes go in, lines come out. It draws
- * nothing and waits for nothing, so that others may use the terminal meanwhile.
+ * A line editor for a terminal in raw mode. The caller feeds it bytes and takes completed lines. It
+ * neither draws nor blocks, so the caller can print other output at any time.
  */
 typedef struct _InfLineEditor InfLineEditor;
 
 /**
  * InfLineKey:
- * @INF_LINE_NOTHING: more bytes are needed
- * @INF_LINE_CHANGED: there is something else to be drawn
- * @INF_LINE_ENTERED: inf_line_editor_take() has a line
- * @INF_LINE_LEFT: Ctrl+C, or Ctrl+D in an empty line
+ * @INF_LINE_NOTHING: nothing changed, or more bytes are needed
+ * @INF_LINE_CHANGED: the line must be redrawn
+ * @INF_LINE_ENTERED: a line is ready for inf_line_editor_take()
+ * @INF_LINE_QUIT: Ctrl+C, or Ctrl+D on an empty line
  */
 typedef enum
 {
   INF_LINE_NOTHING,
   INF_LINE_CHANGED,
   INF_LINE_ENTERED,
-  INF_LINE_LEFT,
+  INF_LINE_QUIT,
 } InfLineKey;
 
 InfLineEditor *inf_line_editor_new (gsize max_size_bytes);

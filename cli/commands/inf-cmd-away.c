@@ -9,7 +9,7 @@
 
 static gboolean is_back;
 
-/* The next time that a clock here shows @text, "18:30". */
+/* Finds the next time that the local clock shows @text, such as "18:30". */
 static gboolean
 parse_clock (const char *text, gint64 *ret_unix_us, GError **error)
 {
@@ -22,7 +22,7 @@ parse_clock (const char *text, gint64 *ret_unix_us, GError **error)
   if (sscanf (text, "%2u:%2u%c", &hour, &minute, &rest) != 2 || hour > 23 || minute > 59)
     {
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                   "“%s” is no time; write it as 18:30", text);
+                   "invalid time '%s': use HH:MM, such as 18:30", text);
       return FALSE;
     }
   then = g_date_time_new_local (g_date_time_get_year (now), g_date_time_get_month (now),
@@ -43,14 +43,15 @@ parse_end (char **arguments, gint64 *ret_unix_us, GError **error)
       if (arguments[1])
         return parse_clock (arguments[1], ret_unix_us, error);
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                           "until when? write “infinity away until 18:30”");
+                           "missing time after 'until'; for example, 'infinity away until 18:30'");
       return FALSE;
     }
   if (arguments[0] && arguments[1])
     {
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                   "“%s” is too much; write “infinity away 2h” or “infinity away until 18:30”",
-                   arguments[1]);
+      g_set_error (
+          error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+          "unexpected argument '%s'; use 'infinity away 2h' or 'infinity away until 18:30'",
+          arguments[1]);
       return FALSE;
     }
   if (arguments[0] && !inf_quantity_parse_duration (arguments[0], &duration_s, error))
@@ -75,25 +76,27 @@ run_away (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   if (is_back)
     {
-      inf_terminal_message ("The others know that this node is here.");
+      inf_terminal_message ("This node is no longer marked as away.");
       return INF_EXIT_SUCCESS;
     }
   when = inf_quantity_format_time (until_unix_us);
-  inf_terminal_message ("Away until %s. “infinity away --back” ends it before.", when);
+  inf_terminal_message ("Marked as away until %s. Run 'infinity away --back' to return earlier.",
+                        when);
   return INF_EXIT_SUCCESS;
 }
 
 static const GOptionEntry options[] = {
-  { "back", 'b', 0, G_OPTION_ARG_NONE, &is_back, "This node is here again", NULL },
+  { "back", 'b', 0, G_OPTION_ARG_NONE, &is_back, "Clear the away status", NULL },
   G_OPTION_ENTRY_NULL,
 };
 
 const InfCommand inf_commands_away[] = {
   { .name = "away",
     .arguments = "[DURATION | until HH:MM]",
-    .summary = "Tell the others not to look for this node for a while (a day, unless given)",
-    .details = "Before the machine is switched off or taken along, so that nobody takes it for "
-               "dead. Sleep needs no such word where logind tells of it.",
+    .summary = "Announce that this node will be offline (default: for 1 day)",
+    .details = "Run this before you switch off or move the machine, so that peers show it as away "
+               "instead of\n"
+               "dead. Suspend is announced automatically on systems with logind.",
     .options = options,
     .max_arguments = 2,
     .run = run_away },

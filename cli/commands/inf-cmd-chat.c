@@ -1,4 +1,4 @@
-#include "cli/chat/inf-chat-talk.h"
+#include "cli/chat/inf-chat-console.h"
 #include "cli/chat/inf-chat-text.h"
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
@@ -17,10 +17,10 @@ static char *searched;
 static const InfColumn columns[] = {
   { "room", "ROOM", INF_CELL_TEXT },
   { "member", "MEMBER", INF_CELL_TEXT },
-  { "way", "WAY", INF_CELL_TEXT },
+  { "transport", "TRANSPORT", INF_CELL_TEXT },
   { "since-unix", "SINCE", INF_CELL_TIME },
-  { "server", "SERVED BY", INF_CELL_TEXT },
-  { "founder", "FOUNDER", INF_CELL_ID, .is_extra = TRUE },
+  { "server", "SERVER", INF_CELL_TEXT },
+  { "moderator", "MODERATOR", INF_CELL_ID, .is_extra = TRUE },
   { NULL },
 };
 
@@ -32,7 +32,7 @@ list_people (InfDBusChat1 *chat, GError **error)
   if (!inf_dbus_chat1_call_list_sync (chat, &people, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print (columns, "room", people,
-                         "No room is open; “infinity chat serve” opens one.", error);
+                         "No chat rooms are open. Run 'infinity chat serve' to open one.", error);
 }
 
 static int
@@ -65,7 +65,7 @@ run_chat (char **arguments, GError **error)
   if (lists && (searched || arguments[0]))
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                           "--list is of all rooms, and goes with nothing else");
+                           "--list cannot be combined with --search or a room name");
       return INF_EXIT_USAGE;
     }
   if (lists && !inf_list_begin (columns, &status, error))
@@ -78,7 +78,7 @@ run_chat (char **arguments, GError **error)
     return list_people (chat, error);
   if (searched)
     return search (chat, room, error);
-  return inf_chat_talk (client, room, inf_list_options.is_json, error);
+  return inf_chat_console (client, room, inf_list_options.is_json, error);
 }
 
 static int
@@ -92,7 +92,7 @@ run_serve (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   gboolean is_command = g_str_equal (room, "serve") || g_str_equal (room, "close");
   g_autofree char *word = strpbrk (room, " '\"") ? g_shell_quote (room) : g_strdup (room);
-  inf_terminal_message ("“%s” is open; “infinity chat %s%s” enters it from every node.", room,
+  inf_terminal_message ("Opened room '%s'. Join it from any node with 'infinity chat %s%s'.", room,
                         is_command ? "-- " : "", word);
   return INF_EXIT_SUCCESS;
 }
@@ -106,15 +106,15 @@ run_close (char **arguments, GError **error)
 
   if (!chat || !inf_dbus_chat1_call_close_sync (chat, room, NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("“%s” is closed.", room);
+  inf_terminal_message ("Closed room '%s'.", room);
   return INF_EXIT_SUCCESS;
 }
 
 static const GOptionEntry chat_options[] = {
-  { "list", 'l', 0, G_OPTION_ARG_NONE, &lists, "List rooms, who is in them and how they connect",
-    NULL },
+  { "list", 'l', 0, G_OPTION_ARG_NONE, &lists,
+    "List the open rooms, their members and each member's transport", NULL },
   { "search", 0, 0, G_OPTION_ARG_STRING, &searched,
-    "Print what was said there before; without ROOM, where this node was last", "TEXT" },
+    "Search the history of ROOM (default: the room last used)", "TEXT" },
   INF_LIST_ENTRIES,
   G_OPTION_ENTRY_NULL,
 };
@@ -122,23 +122,25 @@ static const GOptionEntry chat_options[] = {
 const InfCommand inf_commands_chat[] = {
   { .name = "chat",
     .arguments = "[ROOM]",
-    .summary = "Write to other members of the grid, in a room that one of them has opened",
+    .summary = "Join a chat room",
     .details
-    = "Without ROOM it is “lobby” or, where there is none, the oldest. “/help” lists what can be "
-      "done there.\nIn a pipe each line is a message, or such an order where it begins with "
-      "“/”;\nwith --json each event is a line.",
+    = "The default room is 'lobby', or the oldest open room if there is no lobby.\n"
+      "Type /help in a room to list the chat commands.\n"
+      "\n"
+      "If standard input is a pipe, each line is a message, or a command if it starts with '/'.\n"
+      "With --json, each event is printed as one line.",
     .options = chat_options,
     .max_arguments = 1,
     .words = INF_WORDS_ROOMS,
     .run = run_chat },
   { .name = "chat serve",
     .arguments = "[ROOM]",
-    .summary = "Open a room, “lobby” without a name; this node serves it from now on",
+    .summary = "Open a chat room on this node (default: lobby)",
     .max_arguments = 1,
     .run = run_serve },
   { .name = "chat close",
     .arguments = "[ROOM]",
-    .summary = "Close a room that this node serves, for everybody",
+    .summary = "Close a chat room that this node serves",
     .max_arguments = 1,
     .words = INF_WORDS_ROOMS,
     .run = run_close },

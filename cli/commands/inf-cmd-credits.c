@@ -16,7 +16,7 @@ open_credits (InfClient **ret_client, GError **error)
 
 static const InfColumn account_columns[] = {
   { "balance", "Balance", INF_CELL_CREDITS },
-  { "escrowed", "Set aside for jobs", INF_CELL_CREDITS },
+  { "escrowed", "Reserved", INF_CELL_CREDITS },
   { "earned", "Earned", INF_CELL_CREDITS },
   { "paid", "Paid", INF_CELL_CREDITS },
   { NULL },
@@ -52,11 +52,12 @@ static const InfColumn history_columns[] = {
   { NULL },
 };
 
-/* Asks page by page, as one answer holds at most so many entries; @limit 0 is all. */
+/* Reads the history in pages, because the size of a reply is limited. A @limit of 0 reads
+ * everything. */
 static GVariant *
 read_history (InfDBusCredits1 *credits, guint limit, GError **error)
 {
-  guint n_entries = 0, n_page, n_asked;
+  guint n_entries = 0, n_page, n_requested;
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
@@ -64,8 +65,9 @@ read_history (InfDBusCredits1 *credits, guint limit, GError **error)
     {
       g_autoptr (GVariant) page = NULL;
 
-      n_asked = limit ? MIN (limit - n_entries, PAGE_ENTRIES) : PAGE_ENTRIES;
-      if (!inf_dbus_credits1_call_history_sync (credits, n_entries, n_asked, &page, NULL, error))
+      n_requested = limit ? MIN (limit - n_entries, PAGE_ENTRIES) : PAGE_ENTRIES;
+      if (!inf_dbus_credits1_call_history_sync (credits, n_entries, n_requested, &page, NULL,
+                                                error))
         {
           g_variant_builder_clear (&builder);
           return NULL;
@@ -78,7 +80,7 @@ read_history (InfDBusCredits1 *credits, guint limit, GError **error)
         }
       n_entries += n_page;
     }
-  while (n_page == n_asked && n_entries != limit);
+  while (n_page == n_requested && n_entries != limit);
   return g_variant_ref_sink (g_variant_builder_end (&builder));
 }
 
@@ -93,7 +95,7 @@ run_history (char **arguments, GError **error)
   if (opt_limit < 0)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                           "--limit can't be negative; 0 is all");
+                           "--limit cannot be negative; use 0 to show all entries");
       return INF_EXIT_USAGE;
     }
   if (!inf_list_begin (history_columns, &status, error))
@@ -102,23 +104,24 @@ run_history (char **arguments, GError **error)
   entries = credits ? read_history (credits, (guint)opt_limit, error) : NULL;
   if (!entries)
     return INF_EXIT_FAILURE;
-  return inf_list_print (history_columns, "number", entries, "Nothing has been booked yet.", error);
+  return inf_list_print (history_columns, "number", entries, "No transactions yet.", error);
 }
 
 static const GOptionEntry credits_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry history_options[] = {
   INF_LIST_ENTRIES,
-  { "limit", 0, 0, G_OPTION_ARG_INT, &opt_limit, "How many entries; 0: all (default: 50)", "N" },
+  { "limit", 0, 0, G_OPTION_ARG_INT, &opt_limit,
+    "Show at most N entries, or 0 for all (default: 50)", "N" },
   G_OPTION_ENTRY_NULL,
 };
 
 const InfCommand inf_commands_credits[] = {
   { .name = "credits",
-    .summary = "Show this node's credits",
+    .summary = "Show this node's credit balance",
     .options = credits_options,
     .run = run_credits },
   { .name = "credits history",
-    .summary = "List what was booked on this node's account, newest first",
+    .summary = "List credit transactions, newest first",
     .options = history_options,
     .run = run_history },
   { NULL },

@@ -5,7 +5,7 @@
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
 
-/* infinityd settles its leases first, for which peers have to answer. */
+/* infinityd settles its leases before it exits, which needs replies from peers. */
 #define QUIT_TIMEOUT_MS 60000
 
 static int
@@ -20,9 +20,9 @@ run_start (char **arguments, GError **error)
   return client ? INF_EXIT_SUCCESS : INF_EXIT_UNREACHABLE;
 }
 
-/* What becomes of the jobs that are under way: some are stopped, none is forgotten. */
+/* Prints which active jobs will be stopped and how many will resume later. */
 static void
-tell_of_jobs (InfClient *client)
+print_active_jobs (InfClient *client)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (client, NULL);
   g_autoptr (GVariant) list = NULL;
@@ -44,10 +44,10 @@ tell_of_jobs (InfClient *client)
         n_waiting++;
     }
   if (stopped->len)
-    inf_terminal_message ("Stopping what runs: %s", stopped->str);
+    inf_terminal_message ("Stopping running jobs: %s", stopped->str);
   if (n_waiting)
-    inf_terminal_message ("%u job%s on when infinityd is started again.", n_waiting,
-                          n_waiting == 1 ? " goes" : "s go");
+    inf_terminal_message ("%u job%s resume when infinityd starts again.", n_waiting,
+                          n_waiting == 1 ? " will" : "s will");
 }
 
 static int
@@ -59,8 +59,8 @@ run_stop (char **arguments, GError **error)
 
   if (!node)
     return INF_EXIT_UNREACHABLE;
-  tell_of_jobs (client);
-  /* It may be gone before its answer is here, which is what was asked for. */
+  print_active_jobs (client);
+  /* infinityd may exit before its reply arrives, which is not an error. */
   if (!inf_dbus_node1_call_quit_sync (node, NULL, &reason)
       && !g_dbus_connection_is_closed (inf_client_get_connection (client))
       && g_dbus_error_is_remote_error (reason)
@@ -72,7 +72,8 @@ run_stop (char **arguments, GError **error)
   if (!inf_client_wait_closed (client, QUIT_TIMEOUT_MS))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TIMED_OUT,
-                   "infinityd was asked to end and has not within %d s", QUIT_TIMEOUT_MS / 1000);
+                   "infinityd did not exit within %d s; see daemon.log in the state directory",
+                   QUIT_TIMEOUT_MS / 1000);
       return INF_EXIT_FAILURE;
     }
   return INF_EXIT_SUCCESS;
@@ -80,10 +81,10 @@ run_stop (char **arguments, GError **error)
 
 const InfCommand inf_commands_daemon[] = {
   { .name = "daemon start",
-    .summary = "Start infinityd; commands that need it do so themselves",
+    .summary = "Start infinityd (other commands start it when needed)",
     .run = run_start },
   { .name = "daemon stop",
-    .summary = "End infinityd; what runs is stopped and settled first, what waits goes on later",
+    .summary = "Stop infinityd and running jobs; queued jobs resume at the next start",
     .run = run_stop },
   { NULL },
 };

@@ -33,20 +33,21 @@ static const InfColumn transfer_columns[] = {
   { "name", "NAME", INF_CELL_TEXT },
   { "sha256", "SHA-256", INF_CELL_ID },
   { "state", "STATE", INF_CELL_TEXT },
-  { "got", "GOT", INF_CELL_SIZE },
+  { "received", "RECEIVED", INF_CELL_SIZE },
   { "size", "SIZE", INF_CELL_SIZE },
   { "from", "FROM", INF_CELL_TEXT },
-  { "message", "WHY", INF_CELL_TEXT },
-  { "rate", "A SECOND", INF_CELL_SIZE, .is_extra = TRUE },
+  { "message", "REASON", INF_CELL_TEXT },
+  { "rate", "RATE/S", INF_CELL_SIZE, .is_extra = TRUE },
   { "to", "TO", INF_CELL_TEXT, .is_extra = TRUE },
-  { "began-unix", "BEGAN", INF_CELL_TIME, .is_extra = TRUE },
+  { "started-unix", "STARTED", INF_CELL_TIME, .is_extra = TRUE },
   { "ended-unix", "ENDED", INF_CELL_TIME, .is_extra = TRUE },
   { NULL },
 };
 
-/* Whoever has it: a member, or a node outside of Infinity */
+/* Formats the node that has the file: a grid member, or an external node that registered over
+ * HTTP. */
 static char *
-format_who (GVariant *row)
+format_node (GVariant *row)
 {
   const char *name = "", *guest = "", *address = "";
 
@@ -59,21 +60,21 @@ format_who (GVariant *row)
 static char *
 format_rtt (GVariant *row)
 {
-  gboolean is_forecast = FALSE;
+  gboolean is_estimate = FALSE;
   gint64 rtt_us = -1;
 
-  g_variant_lookup (row, "rtt-forecast", "b", &is_forecast);
+  g_variant_lookup (row, "rtt-estimated", "b", &is_estimate);
   if (!g_variant_lookup (row, "rtt-us", "x", &rtt_us) || rtt_us < 0)
     return NULL;
-  g_autofree char *text = rtt_us == 0 ? g_strdup ("here") : inf_quantity_format_duration (rtt_us);
-  return g_strconcat (is_forecast ? "~" : "", text, NULL);
+  g_autofree char *text = rtt_us == 0 ? g_strdup ("local") : inf_quantity_format_duration (rtt_us);
+  return g_strconcat (is_estimate ? "~" : "", text, NULL);
 }
 
 static const InfColumn found_columns[] = {
   { "sha256", "SHA-256", INF_CELL_ID },
   { "name", "NAME", INF_CELL_TEXT },
   { "size", "SIZE", INF_CELL_SIZE },
-  { "peer-name", "WHO", INF_CELL_TEXT, .format = format_who },
+  { "peer-name", "NODE", INF_CELL_TEXT, .format = format_node },
   { "rtt-us", "RTT", INF_CELL_RTT, .format = format_rtt },
   { "peer", "PEER", INF_CELL_ID, .is_extra = TRUE },
   { NULL },
@@ -86,7 +87,7 @@ open_files (InfClient **ret_client, GError **error)
   return *ret_client ? inf_client_get_files (*ret_client, error) : NULL;
 }
 
-/* Returns: (transfer full) (nullable): the absolute path, if D-Bus can carry it */
+/* Returns the absolute path, or NULL if it is not UTF-8 and so cannot be sent over D-Bus. */
 static char *
 make_path (const char *argument, GError **error)
 {
@@ -95,7 +96,8 @@ make_path (const char *argument, GError **error)
 
   if (g_utf8_validate (path, -1, NULL))
     return g_steal_pointer (&path);
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the path %s is not UTF-8; rename it", shown);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+               "the path '%s' is not valid UTF-8; rename the file or folder", shown);
   return NULL;
 }
 
@@ -104,11 +106,11 @@ check_not_folder (const char *path, const char *advice, GError **error)
 {
   if (!g_file_test (path, G_FILE_TEST_IS_DIR))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s is a folder; %s", path, advice);
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "'%s' is a folder; %s", path, advice);
   return FALSE;
 }
 
-/* A slash at the end stays: it says that a folder is meant. */
+/* Returns the absolute destination. A trailing slash is preserved, because it marks a folder. */
 static char *
 make_target (void)
 {
@@ -131,7 +133,7 @@ run_list (char **arguments, GError **error)
   if (!files || !inf_dbus_files1_call_list_sync (files, &list, NULL, error))
     return INF_EXIT_FAILURE;
   return inf_list_print (file_columns, "sha256", list,
-                         "No file is here; “infinity files add FILE” shares one.", error);
+                         "No files. Run 'infinity files add FILE' to share one.", error);
 }
 
 static int
@@ -147,8 +149,8 @@ run_transfers (char **arguments, GError **error)
   files = open_files (&client, error);
   if (!files || !inf_dbus_files1_call_list_transfers_sync (files, &list, NULL, error))
     return INF_EXIT_FAILURE;
-  return inf_list_print (transfer_columns, "id", list,
-                         "No file was fetched since infinityd was started.", error);
+  return inf_list_print (transfer_columns, "id", list, "No transfers since infinityd started.",
+                         error);
 }
 
 static int
@@ -167,12 +169,13 @@ run_search (char **arguments, GError **error)
       || !inf_dbus_files1_call_search_sync (files, (const char *const *)arguments, &found,
                                             &has_more, NULL, error))
     return INF_EXIT_FAILURE;
-  status = inf_list_print (
-      found_columns, "sha256", found,
-      "Nobody who is here now shares that. A name is found by its beginning, without wildcards.",
-      error);
+  status = inf_list_print (found_columns, "sha256", found,
+                           "No online node shares a matching file. The search matches the start of "
+                           "a name, without wildcards.",
+                           error);
   if (has_more && !inf_list_options.is_quiet)
-    inf_terminal_message ("There is more than that; look for more of the hash or name.");
+    inf_terminal_message (
+        "More files match than are shown. Use a longer name or hash to narrow the search.");
   return status;
 }
 
@@ -185,22 +188,22 @@ run_add (char **arguments, GError **error)
   for (guint i = 0; files && arguments[i]; i++)
     {
       g_autofree char *path = make_path (arguments[i], error);
-      if (!path || !check_not_folder (path, "“infinity files share” shares what is in it", error))
+      if (!path || !check_not_folder (path, "use 'infinity files share' to share a folder", error))
         return INF_EXIT_FAILURE;
-      g_autoptr (GVariant) answer
+      g_autoptr (GVariant) reply
           = inf_copy_call (client, files, "Add", g_variant_new ("(ss)", path, INF_COPY_ID),
                            !inf_list_options.is_quiet, error);
       g_autofree char *line = NULL;
       const char *sha256;
 
-      if (!answer)
+      if (!reply)
         return INF_EXIT_FAILURE;
-      g_variant_get (answer, "(&s)", &sha256);
+      g_variant_get (reply, "(&s)", &sha256);
       g_autofree char *shown = inf_text_make_safe (arguments[i]);
       if (strrchr (path, '/')[1] == '.' || !g_str_equal (shown, arguments[i]))
         inf_terminal_message (
-            "A name that is hidden or can't be shown is not shared; the hash finds the file.");
-      /* as sha256sum prints it */
+            "The file name is hidden or unprintable, so the file can be found only by its hash.");
+      /* Use the same format as sha256sum. */
       line = g_strdup_printf ("%s  %s\n", sha256, shown);
       inf_terminal_print (line);
     }
@@ -273,20 +276,23 @@ run_send (char **arguments, GError **error)
   g_autoptr (InfClient) client = NULL;
   InfDBusFiles1 *files = path ? open_files (&client, error) : NULL;
 
-  if (!files || !check_not_folder (path, "pack it into one file first", error))
+  if (!files || !check_not_folder (path, "create an archive and send that", error))
     return INF_EXIT_FAILURE;
   if (access (path, R_OK) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot read '%s': %s", path,
+                   g_strerror (errno));
       return INF_EXIT_FAILURE;
     }
-  inf_terminal_message ("Asking %s, where “infinity status” shows the offer…", arguments[1]);
-  g_autoptr (GVariant) answer
+  inf_terminal_message (
+      "Waiting for %s to accept the file (the offer appears in its 'infinity status')…",
+      arguments[1]);
+  g_autoptr (GVariant) reply
       = inf_copy_call (client, files, "Send",
                        g_variant_new ("(sss)", path, arguments[1], INF_COPY_ID), FALSE, error);
-  if (!answer)
+  if (!reply)
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("%s has “%s”.", arguments[1], arguments[0]);
+  inf_terminal_message ("%s received '%s'.", arguments[1], arguments[0]);
   return INF_EXIT_SUCCESS;
 }
 
@@ -302,7 +308,7 @@ set_shared (InfDBusFiles1 *files, char **arguments, gboolean is_shared, GError *
   return TRUE;
 }
 
-/* Returns: (transfer full) (nullable): what is still to be done about the shared folders */
+/* Describes the remaining hashing work, or returns NULL if there is none. */
 static char *
 describe_hashing (GVariant *sharing)
 {
@@ -312,7 +318,7 @@ describe_hashing (GVariant *sharing)
   g_variant_lookup (sharing, "busy", "b", &is_busy);
   g_variant_lookup (sharing, "to-hash", "t", &left_bytes);
   g_autofree char *left = inf_quantity_format_size (left_bytes);
-  return is_busy ? g_strconcat (left, " still to be read", NULL) : NULL;
+  return is_busy ? g_strconcat (left, " left to hash", NULL) : NULL;
 }
 
 static gboolean
@@ -342,17 +348,17 @@ run_share (char **arguments, GError **error)
   InfDBusFiles1 *files = open_files (&client, error);
   g_autoptr (GVariant) sharing = NULL;
   g_autofree const char **paths = NULL;
-  guint32 n_files = 0, n_left_out = 0;
+  guint32 n_files = 0, n_skipped = 0;
 
   if (!files || !set_shared (files, arguments, TRUE, error)
       || (arguments[0] && !await_hashing (files, error))
       || !inf_dbus_files1_call_get_sharing_sync (files, &sharing, NULL, error))
     return INF_EXIT_FAILURE;
   g_variant_lookup (sharing, "files", "u", &n_files);
-  g_variant_lookup (sharing, "left-out", "u", &n_left_out);
+  g_variant_lookup (sharing, "skipped", "u", &n_skipped);
   if (!g_variant_lookup (sharing, "paths", "^a&s", &paths) || !paths[0])
     {
-      inf_terminal_message ("No folder is shared; “infinity files share FOLDER” shares one.");
+      inf_terminal_message ("No shared folders. Run 'infinity files share FOLDER' to share one.");
       return INF_EXIT_SUCCESS;
     }
   for (guint i = 0; paths[i]; i++)
@@ -362,12 +368,13 @@ run_share (char **arguments, GError **error)
       inf_terminal_print (line);
     }
   g_autofree char *hashing = describe_hashing (sharing);
-  inf_terminal_message ("Every member can find %u %s in all%s%s.", n_files,
+  inf_terminal_message ("Sharing %u %s with the grid%s%s.", n_files,
                         n_files == 1 ? "file" : "files", hashing ? "; " : "",
                         hashing ? hashing : "");
-  if (n_left_out > 0)
+  if (n_skipped > 0)
     inf_terminal_message (
-        "Left out: %u (unreadable, a name that can't be shown, or beyond 100,000).", n_left_out);
+        "Skipped files: %u (unreadable, unprintable name, or over the limit of 100,000 files).",
+        n_skipped);
   return INF_EXIT_SUCCESS;
 }
 
@@ -385,25 +392,25 @@ run_check (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
   InfDBusFiles1 *files = open_files (&client, error);
-  g_autoptr (GVariant) answer = NULL;
+  g_autoptr (GVariant) reply = NULL;
   g_auto (GStrv) damaged = NULL;
   guint32 n_files;
 
   if (!files
-      || !(answer = inf_copy_call (client, files, "Check", g_variant_new ("(s)", INF_COPY_ID), TRUE,
-                                   error)))
+      || !(reply = inf_copy_call (client, files, "Check", g_variant_new ("(s)", INF_COPY_ID), TRUE,
+                                  error)))
     return INF_EXIT_FAILURE;
-  g_variant_get (answer, "(u^as)", &n_files, &damaged);
+  g_variant_get (reply, "(u^as)", &n_files, &damaged);
   if (!damaged[0])
     {
       inf_terminal_message ("%u checked, none damaged.", n_files);
       return INF_EXIT_SUCCESS;
     }
   g_autofree char *names = g_strjoinv (", ", damaged);
-  g_set_error (
-      error, INF_ERROR, INF_ERROR_CORRUPT,
-      "damaged, and shared no longer: %s; “infinity files get” fetches what others have too",
-      names);
+  g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
+               "these files are damaged and no longer shared: %s; run 'infinity files get' to "
+               "download them from another node",
+               names);
   return INF_EXIT_FAILURE;
 }
 
@@ -421,20 +428,20 @@ run_cancel (char **arguments, GError **error)
 static int
 run_save (char **arguments, GError **error)
 {
-  g_autofree char *place = g_canonicalize_filename (arguments[1], NULL);
+  g_autofree char *destination = g_canonicalize_filename (arguments[1], NULL);
   g_autofree char *path = g_build_filename (
-      place, g_file_test (place, G_FILE_TEST_IS_DIR) ? arguments[0] : NULL, NULL);
+      destination, g_file_test (destination, G_FILE_TEST_IS_DIR) ? arguments[0] : NULL, NULL);
   g_autoptr (InfClient) client = NULL;
   InfDBusFiles1 *files = open_files (&client, error);
-  g_autoptr (GVariant) answer = NULL;
+  g_autoptr (GVariant) reply = NULL;
 
   if (files)
-    answer = inf_copy_call (client, files, "Save",
-                            g_variant_new ("(sss)", arguments[0], path, INF_COPY_ID),
-                            !inf_list_options.is_quiet, error);
-  if (!answer)
+    reply = inf_copy_call (client, files, "Save",
+                           g_variant_new ("(sss)", arguments[0], path, INF_COPY_ID),
+                           !inf_list_options.is_quiet, error);
+  if (!reply)
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("“%s” is saved as %s.", arguments[0], path);
+  inf_terminal_message ("Saved '%s' as %s.", arguments[0], path);
   return INF_EXIT_SUCCESS;
 }
 
@@ -448,7 +455,7 @@ run_remove (char **arguments, GError **error)
     {
       if (!inf_dbus_files1_call_remove_sync (files, arguments[i], NULL, error))
         return INF_EXIT_FAILURE;
-      inf_terminal_message ("“%s” is removed.", arguments[i]);
+      inf_terminal_message ("Removed '%s'.", arguments[i]);
     }
   return files ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
@@ -456,109 +463,109 @@ run_remove (char **arguments, GError **error)
 static const GOptionEntry list_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 static const GOptionEntry get_options[] = {
   { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to,
-    "Where to save it (default: here); never over a file", "PATH" },
+    "Save to PATH, without overwriting (default: current directory)", "PATH" },
   { "name", 0, 0, G_OPTION_ARG_STRING, &opt_name,
-    "What to call it (default: the peer's name for it)", "NAME" },
-  { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet, "Say nothing", NULL },
+    "Name the file NAME (default: its name on the other node)", "NAME" },
+  { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet, "Print only errors", NULL },
   INF_JSON_ENTRY,
   G_OPTION_ENTRY_NULL,
 };
 
 static const GOptionEntry accept_options[] = {
   { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to,
-    "Where to save it (default: here); never over a file", "PATH" },
+    "Save to PATH, without overwriting (default: current directory)", "PATH" },
   G_OPTION_ENTRY_NULL,
 };
 
 const InfCommand inf_commands_files[] = {
   { .name = "files",
-    .summary
-    = "List the files that this node holds; those that are shared can be found and fetched",
+    .summary = "List the files stored on this node",
     .options = list_options,
     .run = run_list },
-  { .name = "files list",
-    .summary = "The same as “files”",
-    .options = list_options,
-    .run = run_list },
+  { .name = "files list", .summary = "Same as 'files'", .options = list_options, .run = run_list },
   { .name = "files add",
     .arguments = "FILE…",
-    .summary = "Share copies of files, and print their hashes",
-    .details = "Ctrl+C cancels, and leaves nothing of the file that is being copied.",
+    .summary = "Copy files into the store, share them and print their hashes",
+    .details = "Ctrl+C cancels the copy and removes the partial file.",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .run = run_add },
   { .name = "files share",
     .arguments = "[FOLDER|FILE…]",
-    .summary = "Share folders or files in place, or list those that are shared",
-    .details = "New and changed files are noticed. Hidden files and links are left out. After "
-               "Ctrl+C the hashing goes on.",
+    .summary = "Share folders or files in place, or list the shared paths",
+    .details
+    = "New and changed files are shared automatically. Hidden files and links are skipped.\n"
+      "If you press Ctrl+C, hashing continues in the background.",
     .max_arguments = INF_ANY_NUMBER,
     .run = run_share },
   { .name = "files unshare",
     .arguments = "FOLDER|FILE…",
-    .summary = "Stop sharing folders or files; they stay where they are",
+    .summary = "Stop sharing folders or files without deleting them",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .run = run_unshare },
   { .name = "files check",
-    .summary = "Hash all shared files again, and stop sharing what is damaged",
+    .summary = "Verify the hashes of shared files and stop sharing damaged ones",
     .run = run_check },
   { .name = "files search",
     .arguments = "HASH|NAME…",
-    .summary = "Find files that anybody in the grid shares, and who has them",
-    .details = "The beginning of a name will do, and of a hash: four digits at least.",
+    .summary = "Search the grid for shared files",
+    .details = "Give the start of a file name, or at least the first four digits of a hash.",
     .options = list_options,
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .run = run_search },
   { .name = "files get",
     .arguments = "HASH|NAME",
-    .summary = "Fetch a file from whoever shares it, into this folder",
-    .details = "It is shared here from then on. Ctrl+C stops the transfer; the same command goes "
-               "on with it.",
+    .summary = "Download a shared file",
+    .details = "This node then shares the file too. Ctrl+C stops the download; run the same "
+               "command to resume it.",
     .options = get_options,
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_get },
   { .name = "files transfers",
-    .summary = "List offers and transfers, current and past",
+    .summary = "List current and past file offers and transfers",
     .options = list_options,
     .run = run_transfers },
   { .name = "files cancel",
     .arguments = "TRANSFER",
-    .summary = "Give up a transfer or decline an offer, by its id",
+    .summary = "Cancel a transfer or decline a file offer",
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_cancel },
   { .name = "files save",
     .arguments = "FILE PATH",
-    .summary = "Copy a file that is here, given by its name or the beginning of its hash, to PATH",
-    .details = "Ctrl+C cancels, and leaves nothing at PATH.",
+    .summary = "Copy a stored file to PATH",
+    .details = "FILE is a name or the start of a hash. Ctrl+C cancels the copy and removes the "
+               "partial file.",
     .min_arguments = 2,
     .max_arguments = 2,
     .words = INF_WORDS_FILES,
     .run = run_save },
   { .name = "files remove",
     .arguments = "FILE…",
-    .summary = "Stop sharing files and drop them",
+    .summary = "Remove files from the store and stop sharing them",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_FILES,
     .run = run_remove },
   { .name = "files accept",
     .arguments = "TRANSFER",
-    .summary = "Take a file that somebody sends, into this folder",
-    .details = "“infinity files transfers” lists offers with their ids. Ctrl+C ends the offer; if "
-               "the file is sent again, it goes on where it was.",
+    .summary = "Accept and download a file that another node offers",
+    .details
+    = "'infinity files transfers' lists the offers and their ids. Ctrl+C cancels the transfer;\n"
+      "it resumes if the file is sent again.",
     .options = accept_options,
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_accept },
   { .name = "send",
     .arguments = "FILE PEER",
-    .summary = "Send a file to one member, who is asked first",
-    .details = "Waits until it has arrived or is declined. Nobody else can fetch it. Ctrl+C "
-               "withdraws the offer.",
+    .summary = "Send a file to one node",
+    .details = "Waits until the recipient has downloaded or declined the file. No other node can "
+               "download it.\n"
+               "Ctrl+C cancels the offer.",
     .min_arguments = 2,
     .max_arguments = 2,
     .run = run_send },

@@ -15,7 +15,7 @@ static char *opt_days;
 static int opt_uses = 1;
 static gboolean opt_gives_grant;
 
-/* Returns: (transfer none) (nullable): the proxy; what it belongs to is @ret_client */
+/* Connects to infinityd. The returned proxy belongs to @ret_client. */
 static InfDBusNode1 *
 open_node (InfClient **ret_client, GError **error)
 {
@@ -43,7 +43,7 @@ run_create (char **arguments, GError **error)
                                                 opt_node_name ? opt_node_name : "",
                                                 g_variant_dict_end (&options), NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("The grid “%s” is founded. “infinity grid invite” lets others join.",
+  inf_terminal_message ("Created grid '%s'. Run 'infinity grid invite' to add nodes.",
                         arguments[0]);
   return INF_EXIT_SUCCESS;
 }
@@ -61,7 +61,8 @@ run_invite (char **arguments, GError **error)
       && (opt_lifetime || !g_ascii_string_to_unsigned (opt_days, 10, 1, MAX_DAYS, &days, NULL)))
     {
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                   "--days takes a number from 1 to %d, and does not go with --lifetime", MAX_DAYS);
+                   "--days must be a number from 1 to %d and cannot be combined with --lifetime",
+                   MAX_DAYS);
       return INF_EXIT_USAGE;
     }
   lifetime_s = days * 24 * 3600;
@@ -69,14 +70,15 @@ run_invite (char **arguments, GError **error)
     return INF_EXIT_USAGE;
   if (opt_lifetime && (lifetime_s == 0 || lifetime_s > G_MAXUINT32))
     {
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "an invite can't last for “%s”",
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "the invite lifetime '%s' is out of range; use a duration such as 1h or 7d",
                    opt_lifetime);
       return INF_EXIT_USAGE;
     }
   if (opt_uses < 1)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                           "an invite is for one node at least");
+                           "--uses must be at least 1");
       return INF_EXIT_USAGE;
     }
   node = open_node (&client, error);
@@ -90,16 +92,19 @@ run_invite (char **arguments, GError **error)
   inf_terminal_print (line);
   expires = inf_quantity_format_time (expires_unix_us);
   if (opt_uses == 1)
-    inf_terminal_message ("Good for one “infinity grid join”, until %s.", expires);
+    inf_terminal_message ("Pass this token to 'infinity grid join' on one node. It expires at %s.",
+                          expires);
   else
-    inf_terminal_message (
-        "Good for “infinity grid join” on %d machines, until %s. Each gets %s.", opt_uses, expires,
-        opt_gives_grant ? "the welcome grant" : "no welcome grant; --grant changes that");
+    inf_terminal_message ("Pass this token to 'infinity grid join' on up to %d nodes. It expires "
+                          "at %s. Each node gets %s.",
+                          opt_uses, expires,
+                          opt_gives_grant ? "the starting credits"
+                                          : "no starting credits; add --grant to include them");
   return INF_EXIT_SUCCESS;
 }
 
 static int
-run_withdraw (char **arguments, GError **error)
+run_revoke_invites (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
   InfDBusNode1 *node = open_node (&client, error);
@@ -108,10 +113,10 @@ run_withdraw (char **arguments, GError **error)
   if (!node || !inf_dbus_node1_call_withdraw_invites_sync (node, &n_uses, NULL, error))
     return INF_EXIT_FAILURE;
   if (n_uses == 0)
-    inf_terminal_message ("There was no open invite to withdraw.");
+    inf_terminal_message ("There are no open invites to revoke.");
   else
-    inf_terminal_message ("Withdrew invites for %u node%s; those who have joined stay.", n_uses,
-                          n_uses == 1 ? "" : "s");
+    inf_terminal_message ("Revoked invites for %u node%s. Existing members are not affected.",
+                          n_uses, n_uses == 1 ? "" : "s");
   return INF_EXIT_SUCCESS;
 }
 
@@ -125,7 +130,7 @@ run_join (char **arguments, GError **error)
       || !inf_dbus_node1_call_join_grid_sync (node, arguments[0],
                                               opt_node_name ? opt_node_name : "", NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("Joined. “infinity peers” shows who else is there.");
+  inf_terminal_message ("Joined the grid. Run 'infinity peers' to list its nodes.");
   return INF_EXIT_SUCCESS;
 }
 
@@ -137,7 +142,7 @@ run_leave (char **arguments, GError **error)
 
   if (!node || !inf_dbus_node1_call_leave_grid_sync (node, NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("This node has left its grid.");
+  inf_terminal_message ("Left the grid.");
   return INF_EXIT_SUCCESS;
 }
 
@@ -149,7 +154,7 @@ run_remove (char **arguments, GError **error)
 
   if (!node || !inf_dbus_node1_call_remove_member_sync (node, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("%s is no member any more.", arguments[0]);
+  inf_terminal_message ("Removed %s from the grid.", arguments[0]);
   return INF_EXIT_SUCCESS;
 }
 
@@ -162,7 +167,8 @@ set_inviter (const char *member, gboolean is_inviter, GError **error)
   if (!node || !inf_dbus_node1_call_set_inviter_sync (node, member, is_inviter, NULL, error))
     return INF_EXIT_FAILURE;
   if (is_inviter)
-    inf_terminal_message ("%s can now invite and remove, whenever this node is connected.", member);
+    inf_terminal_message ("%s can now invite and remove members while this node is connected.",
+                          member);
   else
     inf_terminal_message ("%s is no longer an inviter, and its open invites have expired.", member);
   return INF_EXIT_SUCCESS;
@@ -202,8 +208,9 @@ run_inviters (char **arguments, GError **error)
   while (g_variant_iter_next (&iter, "(&s&s)", &id, &name))
     g_variant_builder_add_parsed (&builder, "{'id': <%s>, 'name': <%s>}", id, name);
   rows = g_variant_ref_sink (g_variant_builder_end (&builder));
-  return inf_list_print (columns, "id", rows,
-                         "Only the founder invites; “infinity grid appoint” names others.", error);
+  return inf_list_print (
+      columns, "id", rows,
+      "No inviters besides the founder. Run 'infinity grid appoint MEMBER' to add one.", error);
 }
 
 static const InfColumn member_columns[] = {
@@ -227,29 +234,32 @@ run_members (char **arguments, GError **error)
   node = open_node (&client, error);
   if (!node || !inf_dbus_node1_call_list_peers_sync (node, &peers, NULL, error))
     return INF_EXIT_FAILURE;
-  return inf_list_print (member_columns, "id", peers, "This node is in no grid.", error);
+  return inf_list_print (
+      member_columns, "id", peers,
+      "This node is not in a grid. Run 'infinity grid create' or 'infinity grid join'.", error);
 }
 
 #define NODE_NAME_ENTRY                                                                            \
   {                                                                                                \
     "node-name", 0, 0, G_OPTION_ARG_STRING, &opt_node_name,                                        \
-        "What this node is called in the grid (default: the host name)", "NAME"                    \
+        "Name of this node in the grid (default: the hostname)", "NAME"                            \
   }
 
 static const GOptionEntry create_options[] = {
   NODE_NAME_ENTRY,
   { "grant", 0, 0, G_OPTION_ARG_STRING, &opt_grant,
-    "What every member is given to begin with (default: 1000)", "CREDITS" },
+    "Starting credits for each member (default: 1000)", "CREDITS" },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry invite_options[] = {
   { "lifetime", 0, 0, G_OPTION_ARG_STRING, &opt_lifetime,
-    "How long the invite can be used, such as 1h or 7d (default: a day)", "DURATION" },
-  { "days", 0, 0, G_OPTION_ARG_STRING, &opt_days, "The lifetime in days", "NUMBER" },
-  { "uses", 0, 0, G_OPTION_ARG_INT, &opt_uses, "How many nodes may join by it (default: 1)",
-    "NUMBER" },
+    "Expire the invite after DURATION, such as 1h or 7d (default: 1d)", "DURATION" },
+  { "days", 0, 0, G_OPTION_ARG_STRING, &opt_days,
+    "Expire the invite after NUMBER days, instead of --lifetime", "NUMBER" },
+  { "uses", 0, 0, G_OPTION_ARG_INT, &opt_uses,
+    "Let up to NUMBER nodes join with the invite (default: 1)", "NUMBER" },
   { "grant", 0, 0, G_OPTION_ARG_NONE, &opt_gives_grant,
-    "With --uses: each of them gets the welcome grant", NULL },
+    "Give starting credits even if --uses is more than 1", NULL },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry join_options[] = { NODE_NAME_ENTRY, G_OPTION_ENTRY_NULL };
@@ -258,27 +268,27 @@ static const GOptionEntry members_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY
 const InfCommand inf_commands_grid[] = {
   { .name = "grid create",
     .arguments = "NAME",
-    .summary = "Found a grid, with this node as its first member",
+    .summary = "Create a grid with this node as its founder",
     .options = create_options,
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_create },
   { .name = "grid invite",
-    .summary = "Print a token that lets others join",
+    .summary = "Create an invite and print its token",
     .options = invite_options,
     .run = run_invite },
-  { .name = "grid withdraw",
-    .summary = "End your open invites; as the founder, everybody's",
-    .run = run_withdraw },
+  { .name = "grid revoke-invites",
+    .summary = "Revoke your open invites (all open invites, if you are the founder)",
+    .run = run_revoke_invites },
   { .name = "grid join",
     .arguments = "TOKEN",
-    .summary = "Join the grid that a token was made for",
+    .summary = "Join a grid with an invite token",
     .options = join_options,
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_join },
   { .name = "grid leave",
-    .summary = "Leave the grid and forget it; open jobs and leases prevent that",
+    .summary = "Leave the grid (fails while jobs or leases are active)",
     .run = run_leave },
   { .name = "grid members",
     .summary = "List the members of the grid",
@@ -286,14 +296,14 @@ const InfCommand inf_commands_grid[] = {
     .run = run_members },
   { .name = "grid remove",
     .arguments = "MEMBER",
-    .summary = "Revoke a member's certificate (founder and inviters)",
+    .summary = "Remove a member from the grid (founder and inviters only)",
     .min_arguments = 1,
     .max_arguments = 1,
     .words = INF_WORDS_PEERS,
     .run = run_remove },
   { .name = "grid appoint",
     .arguments = "MEMBER",
-    .summary = "Let a member invite and remove (founder only)",
+    .summary = "Allow a member to invite and remove members (founder only)",
     .min_arguments = 1,
     .max_arguments = 1,
     .words = INF_WORDS_PEERS,
@@ -306,7 +316,7 @@ const InfCommand inf_commands_grid[] = {
     .words = INF_WORDS_PEERS,
     .run = run_dismiss },
   { .name = "grid inviters",
-    .summary = "List who besides the founder may invite and remove",
+    .summary = "List the members that the founder has appointed as inviters",
     .options = members_options,
     .run = run_inviters },
   { NULL },

@@ -27,13 +27,18 @@ print_overview (const char *group)
   g_autoptr (GString) text = g_string_new ("Usage:\n  infinity [COMMAND] [OPTION…]\n\n");
 
   if (!group)
-    g_string_append (text, "A volunteer compute grid: lend idle machines, run MPI programs on "
-                           "others'.\n\n");
+    g_string_append (
+        text, "Run MPI programs on a volunteer compute grid, and share idle machines with it.\n"
+              "\n");
   g_string_append (text, "Commands:\n");
   append_list (text, group);
   if (group && inf_command_find ((char *[]){ (char *)group, NULL }, &(guint){ 0 }))
-    g_string_append_printf (text, "\n“infinity %s --help” explains the first of them.", group);
-  g_string_append (text, "\n“infinity help COMMAND” explains one of them.\n");
+    g_string_append_printf (text,
+                            "\n"
+                            "Run 'infinity %s --help' for the options of that command itself.",
+                            group);
+  g_string_append (text, "\n"
+                         "Run 'infinity help COMMAND' for more information on a command.\n");
   inf_terminal_print (text->str);
 }
 
@@ -53,7 +58,8 @@ run_help (char **arguments, GError **error)
   if (!command || arguments[n_words])
     {
       g_autofree char *words = g_strjoinv (" ", arguments);
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "no command “%s”", words);
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                   "unknown command '%s'; run 'infinity help' for a list", words);
       return INF_EXIT_USAGE;
     }
   if (command->main)
@@ -116,7 +122,7 @@ run_completion (char **arguments, GError **error)
   else
     {
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                   "no completion for “%s”; there is one for bash, zsh and fish", arguments[0]);
+                   "unsupported shell '%s'; use bash, zsh or fish", arguments[0]);
       return INF_EXIT_USAGE;
     }
   return INF_EXIT_SUCCESS;
@@ -138,21 +144,21 @@ complete_main (int argc, char **argv)
 const InfCommand inf_commands_help[] = {
   { .name = "help",
     .arguments = "[COMMAND]",
-    .summary = "List the commands, or explain one",
+    .summary = "List the commands, or show the help for one",
     .max_arguments = 2,
     .words = INF_WORDS_COMMANDS,
     .run = run_help },
   { .name = "version", .summary = "Print the version", .run = run_version },
   { .name = "completion",
     .arguments = "SHELL",
-    .summary = "Print the script that completes commands in bash, zsh or fish",
+    .summary = "Print the completion script for bash, zsh or fish",
     .min_arguments = 1,
     .max_arguments = 1,
     .words = INF_WORDS_SHELLS,
     .run = run_completion },
   { .name = "complete",
     .arguments = "WORD…",
-    .summary = "Print the completions of the last word; used by those scripts",
+    .summary = "Print completions for the last word (used by the completion scripts)",
     .max_arguments = INF_ANY_NUMBER,
     .main = complete_main },
   { NULL },

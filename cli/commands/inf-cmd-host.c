@@ -14,7 +14,7 @@ static char *opt_memory;
 static char *opt_price;
 static char *opt_max_time;
 static char *opt_grace;
-static char *opt_patience;
+static char *opt_submitter_timeout;
 static char *opt_offers;
 static char *opt_disk;
 static char *opt_upload;
@@ -24,7 +24,7 @@ static char *opt_hours;
 static int opt_idle_minutes = -1;
 static char *opt_mains_only;
 static int opt_busy_percent = -1;
-static char *opt_clients;
+static char *opt_submitters;
 static char *opt_allow;
 static char *opt_when_paused;
 static char *opt_inhibit_suspend;
@@ -55,7 +55,7 @@ set_hosting (gboolean hosting, GError **error)
   return inf_dbus_host1_call_set_policy_sync (host, g_variant_dict_end (&policy), NULL, error);
 }
 
-/* "paused (in-use)", and until when */
+/* Formats the hosting state, such as "paused (in-use) until 2026-01-05 18:00:00". */
 static char *
 format_state (GVariant *row)
 {
@@ -75,7 +75,7 @@ static int
 run_start (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
-  /* anew, for the state that came of it */
+  /* Reconnect to read the state that results from the change. */
   InfDBusHost1 *host = set_hosting (TRUE, error) ? open_host (&client, error) : NULL;
   GVariant *state = host ? inf_dbus_host1_get_state (host) : NULL;
   const char *reason = "";
@@ -85,10 +85,11 @@ run_start (char **arguments, GError **error)
   if (state && g_variant_lookup (state, "reason", "&s", &reason) && *reason)
     {
       g_autofree char *text = format_state (state);
-      inf_terminal_message ("This machine will take jobs, but not now: %s.", text);
+      inf_terminal_message ("Hosting is enabled, but this node cannot accept jobs right now: %s.",
+                            text);
     }
   else
-    inf_terminal_message ("This machine takes jobs now.");
+    inf_terminal_message ("This node now accepts jobs.");
   return INF_EXIT_SUCCESS;
 }
 
@@ -97,8 +98,8 @@ run_stop (char **arguments, GError **error)
 {
   if (!set_hosting (FALSE, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("This machine takes no more jobs. “infinity host leases” shows what still "
-                        "runs here.");
+  inf_terminal_message ("This node no longer accepts jobs. Run 'infinity host leases' to list jobs "
+                        "that are still running.");
   return INF_EXIT_SUCCESS;
 }
 
@@ -109,8 +110,8 @@ read_yes_no (GVariantDict *policy, const char *key, const char *text, GError **e
 
   if (text && !is_yes && !g_str_equal (text, "no"))
     {
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "--%s is yes or no, not “%s”",
-                   key, text);
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "--%s must be 'yes' or 'no', not '%s'", key, text);
       return FALSE;
     }
   if (text)
@@ -128,7 +129,7 @@ read_hours (GVariantDict *policy, GError **error)
   return !opt_hours || hours;
 }
 
-/* When the machine is lent, and to whom. */
+/* Reads the options that control when the node hosts jobs and for which submitters. */
 static gboolean
 read_rules (GVariantDict *policy, GError **error)
 {
@@ -139,8 +140,8 @@ read_rules (GVariantDict *policy, GError **error)
     g_variant_dict_insert (policy, "idle-minutes", "u", (guint32)opt_idle_minutes);
   if (opt_busy_percent >= 0)
     g_variant_dict_insert (policy, "busy-percent", "u", (guint32)opt_busy_percent);
-  if (opt_clients)
-    g_variant_dict_insert (policy, "clients", "s", opt_clients);
+  if (opt_submitters)
+    g_variant_dict_insert (policy, "submitters", "s", opt_submitters);
   if (opt_when_paused)
     g_variant_dict_insert (policy, "when-paused", "s", opt_when_paused);
   if (opt_allow)
@@ -163,7 +164,7 @@ read_size (GVariantDict *policy, const char *key, const char *text, GError **err
   return TRUE;
 }
 
-/* What of the internet jobs may reach. */
+/* Reads the options that control internet access for jobs. */
 static gboolean
 read_internet (GVariantDict *policy, GError **error)
 {
@@ -183,7 +184,7 @@ read_internet (GVariantDict *policy, GError **error)
          && read_size (policy, "internet-volume", opt_internet_volume, error);
 }
 
-/* Puts what the options ask for into @policy; FALSE with @error when they make no sense. */
+/* Adds the given options to @policy. Returns FALSE and sets @error if one is invalid. */
 static gboolean
 read_policy (GVariantDict *policy, GError **error)
 {
@@ -192,7 +193,7 @@ read_policy (GVariantDict *policy, GError **error)
   if (opt_slots < -1)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                           "--slots can't be negative; 0 is the number of cores");
+                           "--slots cannot be negative; use 0 for one slot per core");
       return FALSE;
     }
   if (opt_slots >= 0)
@@ -221,11 +222,12 @@ read_policy (GVariantDict *policy, GError **error)
         return FALSE;
       g_variant_dict_insert (policy, "grace-seconds", "u", (guint32)MIN (number, G_MAXUINT32));
     }
-  if (opt_patience)
+  if (opt_submitter_timeout)
     {
-      if (!inf_quantity_parse_duration (opt_patience, &number, error))
+      if (!inf_quantity_parse_duration (opt_submitter_timeout, &number, error))
         return FALSE;
-      g_variant_dict_insert (policy, "patience-seconds", "u", (guint32)MIN (number, G_MAXUINT32));
+      g_variant_dict_insert (policy, "submitter-timeout-seconds", "u",
+                             (guint32)MIN (number, G_MAXUINT32));
     }
   const char *const sizes[][2] = { { "disk-bytes", opt_disk },
                                    { "upload-rate", opt_upload },
@@ -259,7 +261,8 @@ run_set (char **arguments, GError **error)
   policy = g_variant_ref_sink (g_variant_dict_end (&dict));
   if (g_variant_n_children (policy) == 0)
     {
-      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "nothing to set");
+      g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                           "no settings given; pass at least one option, such as --slots");
       return INF_EXIT_USAGE;
     }
   host = open_host (&client, error);
@@ -280,7 +283,7 @@ format_number_or (GVariant *row, const char *key, const char *zero)
 static char *
 format_slots (GVariant *row)
 {
-  return format_number_or (row, "slots", "as many as there are cores");
+  return format_number_or (row, "slots", "one per core");
 }
 
 static char *
@@ -289,8 +292,7 @@ format_memory (GVariant *row)
   guint64 size_bytes = 0;
 
   g_variant_lookup (row, "memory-bytes", "t", &size_bytes);
-  return size_bytes ? inf_quantity_format_size (size_bytes)
-                    : g_strdup ("three quarters of the machine's");
+  return size_bytes ? inf_quantity_format_size (size_bytes) : g_strdup ("75% of physical memory");
 }
 
 static char *
@@ -300,15 +302,15 @@ format_max_time (GVariant *row)
 
   g_variant_lookup (row, "max-seconds", "u", &seconds);
   return seconds ? inf_quantity_format_duration (seconds * (gint64)G_USEC_PER_SEC)
-                 : g_strdup ("no limit");
+                 : g_strdup ("unlimited");
 }
 
 static char *
-format_patience (GVariant *row)
+format_submitter_timeout (GVariant *row)
 {
   guint32 seconds = 0;
 
-  g_variant_lookup (row, "patience-seconds", "u", &seconds);
+  g_variant_lookup (row, "submitter-timeout-seconds", "u", &seconds);
   return inf_quantity_format_duration (seconds ? seconds * G_TIME_SPAN_SECOND : G_TIME_SPAN_MINUTE);
 }
 
@@ -325,11 +327,11 @@ static char *
 format_hosting (GVariant *row)
 {
   gboolean hosting = FALSE;
-  const char *obstacle = "";
+  const char *blocked_reason = "";
 
   g_variant_lookup (row, "hosting", "b", &hosting);
-  g_variant_lookup (row, "obstacle", "&s", &obstacle);
-  return g_strdup (hosting && !*obstacle ? "yes" : "no");
+  g_variant_lookup (row, "blocked-reason", "&s", &blocked_reason);
+  return g_strdup (hosting && !*blocked_reason ? "yes" : "no");
 }
 
 static char *
@@ -344,13 +346,13 @@ format_hours (GVariant *row)
 static char *
 format_idle (GVariant *row)
 {
-  return format_number_or (row, "idle-minutes", "whether used or not");
+  return format_number_or (row, "idle-minutes", "not required");
 }
 
 static char *
 format_busy (GVariant *row)
 {
-  return format_number_or (row, "busy-percent", "however busy");
+  return format_number_or (row, "busy-percent", "none");
 }
 
 static char *
@@ -359,7 +361,7 @@ format_limit (GVariant *row, const char *key)
   guint64 size_bytes = 0;
 
   g_variant_lookup (row, key, "t", &size_bytes);
-  return size_bytes ? inf_quantity_format_size (size_bytes) : g_strdup ("no limit");
+  return size_bytes ? inf_quantity_format_size (size_bytes) : g_strdup ("unlimited");
 }
 
 static char *
@@ -401,11 +403,11 @@ format_internet (GVariant *row)
   const char *names = get_text (row, "internet");
 
   if (!*names)
-    return g_strdup ("no network but their own");
-  return g_strdup (g_str_equal (names, "*") ? "the internet" : names);
+    return g_strdup ("none");
+  return g_strdup (g_str_equal (names, "*") ? "all domains" : names);
 }
 
-/* What limits nothing is not shown. */
+/* The internet limits are hidden while internet access is off. */
 static char *
 format_internet_ports (GVariant *row)
 {
@@ -426,32 +428,33 @@ format_internet_volume (GVariant *row)
 
 static const InfColumn policy_columns[] = {
   { "state", "State", INF_CELL_TEXT, .format = format_state },
-  { "hosting", "Takes jobs", INF_CELL_YES_NO, .format = format_hosting },
-  { "obstacle", "Can't, because", INF_CELL_TEXT },
+  { "hosting", "Accepts jobs", INF_CELL_YES_NO, .format = format_hosting },
+  { "blocked-reason", "Blocked by", INF_CELL_TEXT },
   { "slots", "Slots", INF_CELL_NUMBER, .format = format_slots },
   { "memory-bytes", "Memory", INF_CELL_SIZE, .format = format_memory },
   { "price", "Credits per second", INF_CELL_CREDITS },
-  { "max-seconds", "Longest lease", INF_CELL_TEXT, .format = format_max_time },
-  { "grace-seconds", "Seconds of grace", INF_CELL_NUMBER },
-  { "patience-seconds", "Patience", INF_CELL_TEXT, .format = format_patience },
-  { "offers", "Installed programs", INF_CELL_TEXT, .format = format_offers },
+  { "max-seconds", "Maximum job time", INF_CELL_TEXT, .format = format_max_time },
+  { "grace-seconds", "Grace period (s)", INF_CELL_NUMBER },
+  { "submitter-timeout-seconds", "Submitter timeout", INF_CELL_TEXT,
+    .format = format_submitter_timeout },
+  { "offers", "Offered programs", INF_CELL_TEXT, .format = format_offers },
   { "disk-bytes", "Disk", INF_CELL_SIZE, .format = format_disk },
-  { "upload-rate", "Upload a second", INF_CELL_SIZE, .format = format_upload },
-  { "download-rate", "Download a second", INF_CELL_SIZE, .format = format_download },
-  { "monthly-bytes", "Files a month", INF_CELL_SIZE, .format = format_monthly },
+  { "upload-rate", "Upload per second", INF_CELL_SIZE, .format = format_upload },
+  { "download-rate", "Download per second", INF_CELL_SIZE, .format = format_download },
+  { "monthly-bytes", "Transfer per month", INF_CELL_SIZE, .format = format_monthly },
   { "hours", "Hours", INF_CELL_TEXT, .format = format_hours },
   { "idle-minutes", "Idle minutes", INF_CELL_NUMBER, .format = format_idle },
-  { "mains-only", "Only on mains power", INF_CELL_YES_NO },
-  { "busy-percent", "Not when busier than, %", INF_CELL_NUMBER, .format = format_busy },
-  { "clients", "Clients", INF_CELL_TEXT },
-  { "allowed", "Listed clients", INF_CELL_TEXT },
-  { "when-paused", "When paused, jobs", INF_CELL_TEXT },
-  { "inhibit-suspend", "Stays awake for jobs", INF_CELL_YES_NO },
-  { "internet", "Jobs may reach", INF_CELL_TEXT, .format = format_internet },
-  { "internet-inside", "Also in own networks", INF_CELL_TEXT },
-  { "internet-ports", "CONNECT to ports", INF_CELL_TEXT, .format = format_internet_ports },
-  { "internet-rate", "Internet, a second", INF_CELL_SIZE, .format = format_internet_rate },
-  { "internet-volume", "Internet, a job", INF_CELL_SIZE, .format = format_internet_volume },
+  { "mains-only", "Only on AC power", INF_CELL_YES_NO },
+  { "busy-percent", "CPU threshold (%)", INF_CELL_NUMBER, .format = format_busy },
+  { "submitters", "Submitters", INF_CELL_TEXT },
+  { "allowed", "Allowed submitters", INF_CELL_TEXT },
+  { "when-paused", "Jobs when paused", INF_CELL_TEXT },
+  { "inhibit-suspend", "Inhibit suspend", INF_CELL_YES_NO },
+  { "internet", "Internet access", INF_CELL_TEXT, .format = format_internet },
+  { "internet-inside", "Local domains", INF_CELL_TEXT },
+  { "internet-ports", "CONNECT ports", INF_CELL_TEXT, .format = format_internet_ports },
+  { "internet-rate", "Internet per second", INF_CELL_SIZE, .format = format_internet_rate },
+  { "internet-volume", "Internet per job", INF_CELL_SIZE, .format = format_internet_volume },
   { "supernode", "Supernode", INF_CELL_TEXT },
   { NULL },
 };
@@ -485,26 +488,26 @@ run_show (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   g_variant_dict_init (&dict, inf_dbus_host1_get_policy (host));
   insert_state (&dict, inf_dbus_host1_get_state (host));
-  g_variant_dict_insert (&dict, "obstacle", "s",
-                         inf_dbus_host1_get_obstacle (host) ? inf_dbus_host1_get_obstacle (host)
-                                                            : "");
+  g_variant_dict_insert (
+      &dict, "blocked-reason", "s",
+      inf_dbus_host1_get_blocked_reason (host) ? inf_dbus_host1_get_blocked_reason (host) : "");
   row = g_variant_ref_sink (g_variant_dict_end (&dict));
   return inf_list_print_record (policy_columns, row);
 }
 
 static char *
-format_client (GVariant *row)
+format_submitter (GVariant *row)
 {
   const char *name = "", *id = "";
 
-  g_variant_lookup (row, "client-name", "&s", &name);
-  g_variant_lookup (row, "client", "&s", &id);
+  g_variant_lookup (row, "submitter-name", "&s", &name);
+  g_variant_lookup (row, "submitter", "&s", &id);
   return g_strdup (*name ? name : id);
 }
 
 static const InfColumn lease_columns[] = {
   { "id", "ID", INF_CELL_ID },
-  { "client", "CLIENT", INF_CELL_TEXT, .format = format_client },
+  { "submitter", "SUBMITTER", INF_CELL_TEXT, .format = format_submitter },
   { "program", "PROGRAM", INF_CELL_TEXT },
   { "slots", "SLOTS", INF_CELL_NUMBER },
   { "memory-bytes", "MEMORY", INF_CELL_SIZE },
@@ -529,7 +532,7 @@ run_leases (char **arguments, GError **error)
   host = open_host (&client, error);
   if (!host || !inf_dbus_host1_call_list_leases_sync (host, &leases, NULL, error))
     return INF_EXIT_FAILURE;
-  return inf_list_print (lease_columns, "id", leases, "Nothing runs here for others.", error);
+  return inf_list_print (lease_columns, "id", leases, "No jobs are running on this host.", error);
 }
 
 static int
@@ -540,11 +543,12 @@ run_stop_lease (char **arguments, GError **error)
 
   if (!host || !inf_dbus_host1_call_stop_lease_sync (host, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("Lease %s is stopped: nothing of it runs here any more.", arguments[0]);
+  inf_terminal_message ("Stopped lease %s.", arguments[0]);
   return INF_EXIT_SUCCESS;
 }
 
-/* Reads what is there now: from where what is kept begins, wherever that has got to. */
+/* Prints the retained part of the log. Its start can advance between calls as old output is
+ * discarded. */
 static int
 run_log (char **arguments, GError **error)
 {
@@ -574,81 +578,89 @@ run_log (char **arguments, GError **error)
 }
 
 static const GOptionEntry set_options[] = {
-  { "slots", 0, 0, G_OPTION_ARG_INT, &opt_slots, "Ranks at once; 0: the number of cores", "N" },
+  { "slots", 0, 0, G_OPTION_ARG_INT, &opt_slots,
+    "Run up to N ranks at once (default: 0, one per core)", "N" },
   { "memory", 0, 0, G_OPTION_ARG_STRING, &opt_memory,
-    "Memory for all jobs together; 0: three quarters of the machine's", "SIZE" },
-  { "price", 0, 0, G_OPTION_ARG_STRING, &opt_price, "Credits for this node and a second",
-    "CREDITS" },
-  { "grace", 0, 0, G_OPTION_ARG_STRING, &opt_grace,
-    "How long a program that is stopped has to save its work, 5s to 90s", "DURATION" },
-  { "patience", 0, 0, G_OPTION_ARG_STRING, &opt_patience,
-    "How long a job runs on, unpaid, while the network is down; 0: a minute", "DURATION" },
-  { "max-time", 0, 0, G_OPTION_ARG_STRING, &opt_max_time, "Longest lease; 0: no limit",
-    "DURATION" },
+    "Limit the memory of all jobs to SIZE (default: 0, 75% of physical memory)", "SIZE" },
+  { "price", 0, 0, G_OPTION_ARG_STRING, &opt_price,
+    "Charge each job CREDITS per second (default: 0.001)", "CREDITS" },
+  { "grace-period", 0, 0, G_OPTION_ARG_STRING, &opt_grace,
+    "Give a stopped program DURATION to exit, 5s to 90s (default: 30s)", "DURATION" },
+  { "submitter-timeout", 0, 0, G_OPTION_ARG_STRING, &opt_submitter_timeout,
+    "Stop a job whose submitter is unreachable for DURATION, up to 10m (default: 1m)", "DURATION" },
+  { "max-time", 0, 0, G_OPTION_ARG_STRING, &opt_max_time,
+    "Limit each lease to DURATION (default: 0, unlimited)", "DURATION" },
   { "offers", 0, 0, G_OPTION_ARG_STRING, &opt_offers,
-    "Installed programs that jobs may name, separated by commas; “” for none", "PROGRAMS" },
-  { "disk", 0, 0, G_OPTION_ARG_STRING, &opt_disk, "What all jobs may write; 0: no limit", "SIZE" },
-  { "upload", 0, 0, G_OPTION_ARG_STRING, &opt_upload, "Files sent a second; 0: no limit", "SIZE" },
-  { "download", 0, 0, G_OPTION_ARG_STRING, &opt_download, "Files fetched a second; 0: no limit",
-    "SIZE" },
-  { "monthly", 0, 0, G_OPTION_ARG_STRING, &opt_monthly,
-    "Files sent and fetched a month; 0: no limit", "SIZE" },
+    "Let jobs run these installed programs, comma-separated (default: none)", "PROGRAMS" },
+  { "disk", 0, 0, G_OPTION_ARG_STRING, &opt_disk,
+    "Limit the disk space of all jobs to SIZE (default: 0, unlimited)", "SIZE" },
+  { "upload-rate", 0, 0, G_OPTION_ARG_STRING, &opt_upload,
+    "Limit file uploads to SIZE per second (default: 0, unlimited)", "SIZE" },
+  { "download-rate", 0, 0, G_OPTION_ARG_STRING, &opt_download,
+    "Limit file downloads to SIZE per second (default: 0, unlimited)", "SIZE" },
+  { "monthly-limit", 0, 0, G_OPTION_ARG_STRING, &opt_monthly,
+    "Limit uploads plus downloads to SIZE per month (default: 0, unlimited)", "SIZE" },
   { "hours", 0, 0, G_OPTION_ARG_STRING, &opt_hours,
-    "When: “mon-fri 18:00-8:00, sat sun”, or “always”", "HOURS" },
+    "Host only during HOURS, such as 'mon-fri 18:00-8:00, sat sun' (default: always)", "HOURS" },
   { "idle-minutes", 0, 0, G_OPTION_ARG_INT, &opt_idle_minutes,
-    "Only when nobody has used the machine for so long; 0: always", "N" },
-  { "mains-only", 0, 0, G_OPTION_ARG_STRING, &opt_mains_only, "Never on battery", "yes|no" },
+    "Host only after N minutes without user activity (default: 0, off)", "N" },
+  { "mains-only", 0, 0, G_OPTION_ARG_STRING, &opt_mains_only, "Host only on AC power (default: no)",
+    "yes|no" },
   { "busy-percent", 0, 0, G_OPTION_ARG_INT, &opt_busy_percent,
-    "Not while other programs use more of the processors; 0: whatever they use", "N" },
-  { "clients", 0, 0, G_OPTION_ARG_STRING, &opt_clients, "Whose jobs to take", "all|listed|ask" },
+    "Pause while other programs use over N percent of the CPU (default: 0, off)", "N" },
+  { "submitters", 0, 0, G_OPTION_ARG_STRING, &opt_submitters,
+    "Accept all submitters, only those in --allow, or ask about others (default: all)",
+    "all|listed|ask" },
   { "allow", 0, 0, G_OPTION_ARG_STRING, &opt_allow,
-    "The listed clients: whole peer ids, separated by commas; “” for none", "IDS" },
+    "Allowed submitters as full node ids, comma-separated (default: none)", "IDS" },
   { "when-paused", 0, 0, G_OPTION_ARG_STRING, &opt_when_paused,
-    "What happens to running jobs when a rule applies", "finish|stop" },
+    "Let running jobs finish or stop them when hosting pauses (default: finish)", "finish|stop" },
   { "inhibit-suspend", 0, 0, G_OPTION_ARG_STRING, &opt_inhibit_suspend,
-    "Keep the machine awake while others' jobs run", "yes|no" },
+    "Prevent suspend while jobs are running (default: no)", "yes|no" },
   { "internet", 0, 0, G_OPTION_ARG_STRING, &opt_internet,
-    "Internet hosts that jobs may reach, separated by commas", "no|yes|NAMES" },
+    "Let jobs access the internet, or only these comma-separated domains (default: no)",
+    "no|yes|NAMES" },
   { "internet-inside", 0, 0, G_OPTION_ARG_STRING, &opt_internet_inside,
-    "Names that jobs may reach even on local networks; “” for none", "NAMES" },
+    "Allow these domains even if they resolve to a local network (default: none)", "NAMES" },
   { "internet-ports", 0, 0, G_OPTION_ARG_STRING, &opt_internet_ports,
-    "Ports that jobs may CONNECT to (443)", "PORTS" },
+    "Allow HTTP CONNECT to these ports, comma-separated (default: 443)", "PORTS" },
   { "internet-rate", 0, 0, G_OPTION_ARG_STRING, &opt_internet_rate,
-    "What a job may send and receive in a second; 0: no limit", "SIZE" },
+    "Limit a job's internet traffic to SIZE per second; 0 is unlimited (default: 10M)", "SIZE" },
   { "internet-volume", 0, 0, G_OPTION_ARG_STRING, &opt_internet_volume,
-    "What a job may send and receive in all; 0: no limit", "SIZE" },
+    "Limit a job's total internet traffic to SIZE; 0 is unlimited (default: 10G)", "SIZE" },
   { "supernode", 0, 0, G_OPTION_ARG_STRING, &opt_supernode,
-    "Keep a registry of what others share; auto: while the grid needs it", "yes|no|auto" },
+    "Serve the registry of shared files; auto serves it when needed (default: auto)",
+    "yes|no|auto" },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry show_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry leases_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_host[] = {
-  { .name = "host start", .summary = "Let others run jobs on this machine", .run = run_start },
-  { .name = "host stop", .summary = "Take no further jobs", .run = run_stop },
+  { .name = "host start", .summary = "Start accepting jobs from other nodes", .run = run_start },
+  { .name = "host stop", .summary = "Stop accepting new jobs", .run = run_stop },
   { .name = "host set",
-    .summary = "Set what this machine lends and for how much",
+    .summary = "Change the price, resource limits and schedule of this host",
     .options = set_options,
     .run = run_set },
   { .name = "host show",
-    .summary = "Show what this machine lends and for how much",
+    .summary = "Show the state and settings of this host",
     .options = show_options,
     .run = run_show },
   { .name = "host leases",
-    .summary = "List what runs here for others",
+    .summary = "List the active leases on this host",
     .options = leases_options,
     .run = run_leases },
   { .name = "host log",
     .arguments = "ID",
-    .summary = "Print the last MiB of a lease's output on this machine",
+    .summary = "Print the last 1 MiB of a lease's output on this host",
     .min_arguments = 1,
     .max_arguments = 1,
     .words = INF_WORDS_LEASES,
     .run = run_log },
   { .name = "host stop-lease",
     .arguments = "ID",
-    .summary = "Stop what a lease runs, at once",
+    .summary = "Stop a lease and its programs",
     .min_arguments = 1,
     .max_arguments = 1,
     .words = INF_WORDS_LEASES,

@@ -25,14 +25,14 @@ open_identity (InfClient **ret_client, GError **error)
   return *ret_client ? inf_client_get_identity (*ret_client, error) : NULL;
 }
 
-/* What the two options say of what still runs; NULL with @error when they say both. */
+/* Returns the D-Bus value for --finish or --stop, or "" for neither. Fails if both are given. */
 static const char *
-read_how (GError **error)
+read_stop_mode (GError **error)
 {
   if (!opt_finish || !opt_stop)
     return opt_finish ? "finish" : opt_stop ? "stop" : "";
   g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                       "--finish and --stop exclude each other");
+                       "use either --finish or --stop");
   return NULL;
 }
 
@@ -54,8 +54,8 @@ run_create (char **arguments, GError **error)
   inf_passphrase_wipe (passphrase);
   if (!created)
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("This node has an identity now. “infinity grid create” or “infinity grid "
-                        "join” comes next.");
+  inf_terminal_message (
+      "Created an identity. Next, run 'infinity grid create' or 'infinity grid join'.");
   return INF_EXIT_SUCCESS;
 }
 
@@ -88,18 +88,18 @@ static int
 run_lock (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
-  const char *how = read_how (error);
-  InfDBusIdentity1 *identity = how ? open_identity (&client, error) : NULL;
+  const char *stop_mode = read_stop_mode (error);
+  InfDBusIdentity1 *identity = stop_mode ? open_identity (&client, error) : NULL;
 
-  if (!identity || !inf_dbus_identity1_call_lock_sync (identity, how, NULL, error))
+  if (!identity || !inf_dbus_identity1_call_lock_sync (identity, stop_mode, NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message (opt_finish ? "The identity is locked when what runs has ended."
+  inf_terminal_message (opt_finish ? "The identity will be locked when the running jobs finish."
                                    : "The identity is locked.");
   return INF_EXIT_SUCCESS;
 }
 
 static int
-run_passwd (char **arguments, GError **error)
+run_passphrase (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
   InfDBusIdentity1 *identity = open_identity (&client, error);
@@ -110,7 +110,7 @@ run_passwd (char **arguments, GError **error)
   if (!identity)
     return INF_EXIT_FAILURE;
   if ((!is_sealed
-       || (old_passphrase = inf_passphrase_read (opt_passphrase_fd, "Passphrase now", error)))
+       || (old_passphrase = inf_passphrase_read (opt_passphrase_fd, "Current passphrase", error)))
       && (opt_no_passphrase
           || (new_passphrase = inf_passphrase_read_new (opt_passphrase_fd, error))))
     changed = inf_dbus_identity1_call_change_passphrase_sync (
@@ -120,12 +120,12 @@ run_passwd (char **arguments, GError **error)
   inf_passphrase_wipe (new_passphrase);
   if (!changed)
     return INF_EXIT_FAILURE;
-  inf_terminal_message (opt_no_passphrase ? "The identity has no passphrase any more."
-                                          : "The identity has the new passphrase.");
+  inf_terminal_message (opt_no_passphrase ? "Removed the passphrase." : "Changed the passphrase.");
   return INF_EXIT_SUCCESS;
 }
 
-/* Before anything is asked for: a file that can't be made must not cost an identity. */
+/* Creates the file before the export, so that --move cannot give up the identity and then fail
+ * to create it. */
 static gboolean
 make_file (const char *path, GError **error)
 {
@@ -136,8 +136,8 @@ make_file (const char *path, GError **error)
       close (fd);
       return TRUE;
     }
-  g_set_error (error, INF_ERROR, errno == EEXIST ? INF_ERROR_EXISTS : INF_ERROR_FAILED, "%s: %s",
-               path, g_strerror (errno));
+  g_set_error (error, INF_ERROR, errno == EEXIST ? INF_ERROR_EXISTS : INF_ERROR_FAILED,
+               "cannot create '%s': %s", path, g_strerror (errno));
   return FALSE;
 }
 
@@ -184,13 +184,13 @@ run_export (char **arguments, GError **error)
       return INF_EXIT_FAILURE;
     }
   if (opt_move)
-    inf_terminal_message ("%s is this node's identity now, and this node is nobody; on the other "
-                          "machine: infinity identity import %s",
+    inf_terminal_message ("Moved the identity to %s; this node can no longer use it. On the new "
+                          "machine, run 'infinity identity import %s'.",
                           arguments[0], arguments[0]);
   else
-    inf_terminal_message ("%s is a copy of this node's identity. Don't import it anywhere while "
-                          "this node goes on.",
-                          arguments[0]);
+    inf_terminal_message (
+        "Saved a copy of the identity to %s. Do not import it elsewhere while this node is in use.",
+        arguments[0]);
   return INF_EXIT_SUCCESS;
 }
 
@@ -215,7 +215,7 @@ run_import (char **arguments, GError **error)
   inf_passphrase_wipe (passphrase);
   if (!imported)
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("This node is that identity now. Keep %s in a safe place or remove it.",
+  inf_terminal_message ("Imported the identity. Keep %s in a safe place or delete it.",
                         arguments[0]);
   return INF_EXIT_SUCCESS;
 }
@@ -223,10 +223,10 @@ run_import (char **arguments, GError **error)
 static const InfColumn columns[] = {
   { "state", "State", INF_CELL_TEXT },
   { "name", "Name", INF_CELL_TEXT },
-  { "id", "Peer id", INF_CELL_TEXT },
+  { "id", "Node ID", INF_CELL_TEXT },
   { "sealed", "Passphrase", INF_CELL_YES_NO },
-  { "failures", "Wrong passphrases in a row", INF_CELL_NUMBER },
-  { "retry-unix", "Next try from", INF_CELL_TIME },
+  { "failures", "Failed unlock attempts", INF_CELL_NUMBER },
+  { "retry-unix", "Next attempt allowed", INF_CELL_TIME },
   { NULL },
 };
 
@@ -259,105 +259,107 @@ run_connect (char **arguments, GError **error)
 
   if (!node || !inf_dbus_node1_call_connect_sync (node, NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("This node takes part in its grid.");
+  inf_terminal_message ("Connected this node to its grid.");
   return INF_EXIT_SUCCESS;
 }
 
 static int
 run_disconnect (char **arguments, GError **error)
 {
-  const char *how = read_how (error);
-  g_autoptr (InfClient) client = how ? inf_client_connect (error) : NULL;
+  const char *stop_mode = read_stop_mode (error);
+  g_autoptr (InfClient) client = stop_mode ? inf_client_connect (error) : NULL;
   InfDBusNode1 *node = client ? inf_client_get_node (client, error) : NULL;
 
-  if (!node || !inf_dbus_node1_call_disconnect_sync (node, how, NULL, error))
+  if (!node || !inf_dbus_node1_call_disconnect_sync (node, stop_mode, NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message (opt_finish ? "This node leaves its grid alone when what runs has ended."
-                                   : "This node keeps out of its grid. “infinity connect” ends "
-                                     "that.");
+  inf_terminal_message (opt_finish
+                            ? "This node will disconnect when the running jobs finish."
+                            : "Disconnected from the grid. Run 'infinity connect' to reconnect.");
   return INF_EXIT_SUCCESS;
 }
 
 #define PASSPHRASE_FD_ENTRY                                                                        \
   {                                                                                                \
     "passphrase-fd", 0, 0, G_OPTION_ARG_INT, &opt_passphrase_fd,                                   \
-        "Read passphrases from this descriptor, a line each", "FD"                                 \
+        "Read passphrases from descriptor FD, one per line (default: prompt)", "FD"                \
   }
-#define HOW_ENTRIES                                                                                \
+#define STOP_MODE_ENTRIES                                                                          \
   { "finish", 0, 0, G_OPTION_ARG_NONE, &opt_finish, "Let running jobs finish first", NULL },       \
   {                                                                                                \
-    "stop", 0, 0, G_OPTION_ARG_NONE, &opt_stop, "Stop what runs", NULL                             \
+    "stop", 0, 0, G_OPTION_ARG_NONE, &opt_stop, "Stop running jobs", NULL                          \
   }
 
 static const GOptionEntry create_options[] = {
-  { "name", 0, 0, G_OPTION_ARG_STRING, &opt_name, "What to call this node (default: its host name)",
+  { "name", 0, 0, G_OPTION_ARG_STRING, &opt_name, "Name of this node (default: the hostname)",
     "NAME" },
-  { "no-passphrase", 0, 0, G_OPTION_ARG_NONE, &opt_no_passphrase, "Do without a passphrase", NULL },
+  { "no-passphrase", 0, 0, G_OPTION_ARG_NONE, &opt_no_passphrase,
+    "Store the identity without a passphrase", NULL },
   PASSPHRASE_FD_ENTRY,
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry unlock_options[] = {
   { "reclaim", 0, 0, G_OPTION_ARG_NONE, &opt_reclaim,
-    "Take back an identity that was moved to another machine", NULL },
+    "Use the identity here again after it was moved to another machine", NULL },
   PASSPHRASE_FD_ENTRY,
   G_OPTION_ENTRY_NULL,
 };
-static const GOptionEntry passwd_options[] = {
-  { "no-passphrase", 0, 0, G_OPTION_ARG_NONE, &opt_no_passphrase, "Do without a passphrase", NULL },
+static const GOptionEntry passphrase_options[] = {
+  { "no-passphrase", 0, 0, G_OPTION_ARG_NONE, &opt_no_passphrase,
+    "Store the identity without a passphrase", NULL },
   PASSPHRASE_FD_ENTRY,
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry export_options[] = {
   { "move", 0, 0, G_OPTION_ARG_NONE, &opt_move,
-    "Move it: this node disconnects and gives up the identity", NULL },
+    "Disconnect and stop using the identity on this node", NULL },
   PASSPHRASE_FD_ENTRY,
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry import_options[] = { PASSPHRASE_FD_ENTRY, G_OPTION_ENTRY_NULL };
-static const GOptionEntry how_options[] = { HOW_ENTRIES, G_OPTION_ENTRY_NULL };
+static const GOptionEntry stop_mode_options[] = { STOP_MODE_ENTRIES, G_OPTION_ENTRY_NULL };
 static const GOptionEntry show_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_identity[] = {
   { .name = "identity create",
-    .summary = "Make this node's identity and seal it with a passphrase",
-    .details = "A node without one gets one by itself when it founds or joins a grid, without a "
+    .summary = "Create this node's identity and encrypt it with a passphrase",
+    .details = "If you skip this step, 'grid create' and 'grid join' create an identity without a "
                "passphrase.",
     .options = create_options,
     .run = run_create },
   { .name = "identity unlock",
-    .summary = "Sign in: open the identity with its passphrase",
+    .summary = "Sign in: unlock the identity with its passphrase",
     .options = unlock_options,
     .run = run_unlock },
   { .name = "identity lock",
-    .summary = "Sign out: disconnect, and forget the key until it is unlocked",
-    .options = how_options,
+    .summary = "Sign out: disconnect and lock the identity",
+    .options = stop_mode_options,
     .run = run_lock },
-  { .name = "identity passwd",
+  { .name = "identity passphrase",
     .summary = "Set, change or remove the passphrase",
-    .options = passwd_options,
-    .run = run_passwd },
+    .options = passphrase_options,
+    .run = run_passphrase },
   { .name = "identity export",
     .arguments = "FILE",
-    .summary = "Write the identity, its grid and its account to one sealed file",
+    .summary = "Export the identity, grid membership and credits to an encrypted file",
     .options = export_options,
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_export },
   { .name = "identity import",
     .arguments = "FILE",
-    .summary = "Become the identity that another machine exported",
+    .summary = "Import an identity that was exported on another machine",
     .options = import_options,
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_import },
   { .name = "identity show",
-    .summary = "Show who this node is and whether it is locked",
+    .summary = "Show this node's identity and whether it is locked",
     .options = show_options,
     .run = run_show },
-  { .name = "connect", .summary = "Take part in the grid again", .run = run_connect },
+  { .name = "connect", .summary = "Reconnect to the grid", .run = run_connect },
   { .name = "disconnect",
-    .summary = "Keep out of the grid until told to connect",
-    .options = how_options,
+    .summary = "Disconnect from the grid until you run 'infinity connect'",
+    .options = stop_mode_options,
     .run = run_disconnect },
   { NULL },
 };

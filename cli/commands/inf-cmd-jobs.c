@@ -12,8 +12,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define JOBS_A_PART 1000
-#define EXPLAIN_AFTER_S 3 /* why a job that was cancelled has not ended */
+#define JOBS_PER_PAGE 1000
+#define EXPLAIN_AFTER_S 3 /* delay before explaining a slow cancellation */
 
 static gboolean opt_all;
 static char *opt_state;
@@ -22,7 +22,7 @@ static char *opt_host;
 
 static const char *const states[]
     = { "queued",     "planning", "leasing", "staging", "checking", "launching", "running",
-        "collecting", "settling", "keeping", "done",    "failed",   "cancelled", NULL };
+        "collecting", "settling", "saving",  "done",    "failed",   "cancelled", NULL };
 
 static InfDBusJobs1 *
 open_jobs (InfClient **ret_client, GError **error)
@@ -37,20 +37,21 @@ choose_filter (GError **error)
   if (opt_all && opt_state)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                           "--all and --state exclude each other");
+                           "use either --all or --state");
       return NULL;
     }
   if (opt_state && !g_strv_contains (states, opt_state))
     {
       g_autofree char *known = g_strjoinv (", ", (char **)states);
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "no state “%s”; there are %s",
-                   opt_state, known);
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "unknown job state '%s'; valid states: %s", opt_state, known);
       return NULL;
     }
   return opt_state ? opt_state : opt_all ? "" : "active";
 }
 
-/* Returns: (transfer full) (nullable): `aa{sv}`, fetched a part at a time: there may be many */
+/* Fetches the matching jobs in pages, because there may be many. Returns an `aa{sv}`, or NULL on
+ * error. */
 static GVariant *
 list_jobs (InfDBusJobs1 *jobs, const char *filter, GError **error)
 {
@@ -63,7 +64,7 @@ list_jobs (InfDBusJobs1 *jobs, const char *filter, GError **error)
       g_autoptr (GVariant) part = NULL;
       gsize n_jobs;
 
-      if (!inf_dbus_jobs1_call_list_range_sync (jobs, filter, offset, JOBS_A_PART, &total, &part,
+      if (!inf_dbus_jobs1_call_list_range_sync (jobs, filter, offset, JOBS_PER_PAGE, &total, &part,
                                                 NULL, error))
         {
           g_variant_builder_clear (&builder);
@@ -100,9 +101,9 @@ run_jobs (char **arguments, GError **error)
   if (!list)
     return INF_EXIT_FAILURE;
   return inf_list_print (inf_job_columns, "id", list,
-                         opt_all     ? "No job was ever submitted here."
-                         : opt_state ? "No job is in that state."
-                                     : "No job is under way; --all shows the finished ones.",
+                         opt_all     ? "No jobs have been submitted from this node."
+                         : opt_state ? "No jobs are in that state."
+                                     : "No active jobs. Use --all to include finished jobs.",
                          error);
 }
 
@@ -200,11 +201,11 @@ run_log (char **arguments, GError **error)
   return inf_log_output_finish (output, error) ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
-/* Programs may take their time to end; several do so at once. */
+/* Jobs are cancelled in parallel, because each program may take a while to exit. */
 typedef struct
 {
-  guint n_waiting; /* jobs that infinityd has not answered for */
-  GError *error;   /* the first one */
+  guint n_waiting; /* Cancel calls without a reply yet */
+  GError *error;   /* the first error */
 } Cancellation;
 
 typedef struct
@@ -213,9 +214,9 @@ typedef struct
   const char *job;
 } CancelledJob;
 
-/* It may have ended before, or been too far to be undone. */
+/* Prints the job's state. The job may have ended already, or been too far along to cancel. */
 static void
-tell_how_it_ended (InfDBusJobs1 *jobs, const char *name, GError **error)
+print_cancel_outcome (InfDBusJobs1 *jobs, const char *name, GError **error)
 {
   g_autoptr (GVariant) job = NULL;
   const char *state = "cancelled";
@@ -224,9 +225,9 @@ tell_how_it_ended (InfDBusJobs1 *jobs, const char *name, GError **error)
     return;
   g_variant_lookup (job, "state", "&s", &state);
   if (g_str_equal (state, "cancelled"))
-    inf_terminal_message ("%s is cancelled.", name);
+    inf_terminal_message ("Cancelled job %s.", name);
   else
-    inf_terminal_message ("%s was not cancelled: its state is “%s”.", name, state);
+    inf_terminal_message ("Job %s was not cancelled: its state is '%s'.", name, state);
 }
 
 static void
@@ -238,7 +239,7 @@ on_cancelled (GObject *source, GAsyncResult *result, gpointer user_data)
 
   all->n_waiting--;
   if (inf_dbus_jobs1_call_cancel_finish (INF_DBUS_JOBS1 (source), result, &error))
-    tell_how_it_ended (INF_DBUS_JOBS1 (source), cancelled->job, &error);
+    print_cancel_outcome (INF_DBUS_JOBS1 (source), cancelled->job, &error);
   if (!all->error)
     all->error = g_steal_pointer (&error);
 }
@@ -246,8 +247,8 @@ on_cancelled (GObject *source, GAsyncResult *result, gpointer user_data)
 static gboolean
 on_still_waiting (gpointer user_data)
 {
-  inf_terminal_message ("A program may take up to 30 seconds to end by itself; cancelling it once "
-                        "more ends it at once.");
+  inf_terminal_message (
+      "Waiting up to 30 seconds for the program to exit. Cancel the job again to kill it now.");
   return G_SOURCE_REMOVE;
 }
 
@@ -305,7 +306,7 @@ run_ls (char **arguments, GError **error)
     g_variant_builder_add_parsed (&builder, "{'name': <%s>, 'size-bytes': <%t>, 'host': <%s>}",
                                   name, size_bytes, host);
   rows = g_variant_ref_sink (g_variant_builder_end (&builder));
-  return inf_list_print (file_columns, "name", rows, "There are no files yet.", error);
+  return inf_list_print (file_columns, "name", rows, "The job has no files yet.", error);
 }
 
 static gboolean
@@ -315,7 +316,7 @@ write_all (const char *data, gsize size, GError **error)
     return TRUE;
   int saved = errno;
   g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (saved),
-               "the file can't be written: %s", g_strerror (saved));
+               "cannot write to standard output: %s", g_strerror (saved));
   return FALSE;
 }
 
@@ -358,7 +359,7 @@ run_rm (char **arguments, GError **error)
   return jobs ? INF_EXIT_SUCCESS : INF_EXIT_FAILURE;
 }
 
-/* Follows a job to its end, and tells it. */
+/* Waits for a job to end and prints its outcome. */
 static int
 wait_for_job (InfClient *client, const char *name, GError **error)
 {
@@ -395,37 +396,39 @@ run_wait (char **arguments, GError **error)
 }
 
 static int
-run_keep (char **arguments, GError **error)
+run_save (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
   InfDBusJobs1 *jobs = open_jobs (&client, error);
 
-  if (!jobs || !inf_dbus_jobs1_call_keep_sync (jobs, arguments[0], NULL, error))
+  if (!jobs || !inf_dbus_jobs1_call_retry_save_sync (jobs, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;
   return wait_for_job (client, arguments[0], error);
 }
 
 static const GOptionEntry list_options[] = {
-  { "all", 'a', 0, G_OPTION_ARG_NONE, &opt_all, "Finished jobs too", NULL },
-  { "state", 0, 0, G_OPTION_ARG_STRING, &opt_state, "Jobs in one state, such as running", "STATE" },
+  { "all", 'a', 0, G_OPTION_ARG_NONE, &opt_all, "Include finished jobs", NULL },
+  { "state", 0, 0, G_OPTION_ARG_STRING, &opt_state,
+    "Show only jobs in STATE, such as running or failed", "STATE" },
   INF_LIST_ENTRIES,
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry show_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry log_options[] = {
-  { "follow", 'f', 0, G_OPTION_ARG_NONE, &opt_follow, "Go on until the job has ended", NULL },
+  { "follow", 'f', 0, G_OPTION_ARG_NONE, &opt_follow, "Keep printing new output until the job ends",
+    NULL },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry ls_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 static const GOptionEntry get_options[] = {
-  { "host", 0, 0, G_OPTION_ARG_STRING, &opt_host, "Whose file it is (default: the first with one)",
-    "NAME" },
+  { "host", 0, 0, G_OPTION_ARG_STRING, &opt_host,
+    "Read the file from host NAME (default: the first host that has it)", "NAME" },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry wait_options[] = {
   INF_JSON_ENTRY,
   { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet,
-    "Print only warnings about the outputs", NULL },
+    "Print only warnings about output files", NULL },
   G_OPTION_ENTRY_NULL,
 };
 
@@ -433,37 +436,37 @@ static const GOptionEntry wait_options[] = {
 
 const InfCommand inf_commands_jobs[] = {
   { .name = "jobs",
-    .summary = "List the jobs submitted from this node that are under way",
+    .summary = "List the active jobs submitted from this node",
     .options = list_options,
     .run = run_jobs },
   { .name = "job show",
     .arguments = "JOB",
-    .summary = "Show a job, given by name or by the beginning of its id",
+    .summary = "Show the details of a job, given its name or id prefix",
     .options = show_options,
     JOB_ARGUMENT,
     .run = run_show },
   { .name = "job log",
     .arguments = "JOB",
-    .summary = "Print what a job's program has printed",
+    .summary = "Print a job's output",
     .options = log_options,
     JOB_ARGUMENT,
     .run = run_log },
   { .name = "job cancel",
     .arguments = "JOB…",
-    .summary = "Stop jobs on all their hosts",
+    .summary = "Cancel jobs",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_JOBS,
     .run = run_cancel },
   { .name = "job ls",
     .arguments = "JOB",
-    .summary = "List the files that a job has on its hosts while it runs",
+    .summary = "List the files of a running job",
     .options = ls_options,
     JOB_ARGUMENT,
     .run = run_ls },
   { .name = "job get",
     .arguments = "JOB FILE",
-    .summary = "Print a file that a job has on its hosts while it runs",
+    .summary = "Print a file from a running job",
     .options = get_options,
     .min_arguments = 2,
     .max_arguments = 2,
@@ -471,31 +474,31 @@ const InfCommand inf_commands_jobs[] = {
     .run = run_get },
   { .name = "job rm",
     .arguments = "JOB…",
-    .summary = "Forget jobs that have ended, with their logs; their results stay",
+    .summary = "Remove finished jobs and their logs, but keep their results",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_JOBS,
     .run = run_rm },
   { .name = "jobs rm",
     .arguments = "JOB…",
-    .summary = "The same as “job rm”",
+    .summary = "Same as 'job rm'",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_JOBS,
     .run = run_rm },
   { .name = "job wait",
     .arguments = "JOB",
-    .summary = "Wait until a job has ended; exits as “run” does",
+    .summary = "Wait for a job to end and exit with its status, like 'run'",
     .options = wait_options,
     JOB_ARGUMENT,
     .gives_program_status = TRUE,
     .run = run_wait },
-  { .name = "job keep",
+  { .name = "job save",
     .arguments = "JOB",
-    .summary = "Try again to save a job's result, once the disk has room",
+    .summary = "Retry saving a job's result, for example after freeing disk space",
     .options = wait_options,
     JOB_ARGUMENT,
     .gives_program_status = TRUE,
-    .run = run_keep },
+    .run = run_save },
   { NULL },
 };

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-/* infinity lab: a virtual LAN of hosts on this machine. */
+/* `infinity lab` manages a virtual LAN of hosts on this machine. */
 
 enum
 {
@@ -20,7 +20,7 @@ enum
   EXIT_NO_PROGRAM = 127,
 };
 
-/* What all subcommands have in common. @words are the arguments that are no options. */
+/* The parsed command line of a subcommand. @words holds the positional arguments. */
 typedef struct
 {
   const char *verb;
@@ -39,7 +39,7 @@ typedef struct
   const char *summary;
   const char *details;
   guint min_words;
-  guint max_words; /* 0 with no @min_words: none; else how many, G_MAXUINT for any number */
+  guint max_words; /* G_MAXUINT for no limit */
   int (*run) (const Options *options);
 } Subcommand;
 
@@ -86,8 +86,8 @@ run_start (const Options *options)
       g_autofree char *address = inf_lab_dup_host_address (lab, host);
       g_print ("%-10s %s\n", host, address);
     }
-  g_printerr ("lab %s is up; try: infinity lab exec %s -- bash\n", inf_lab_get_name (lab),
-              inf_lab_get_host_name (lab, 1));
+  g_printerr ("Started lab '%s'. For a shell on a host, run 'infinity lab exec %s -- bash'.\n",
+              inf_lab_get_name (lab), inf_lab_get_host_name (lab, 1));
   return EXIT_OK;
 }
 
@@ -118,7 +118,7 @@ run_list (const Options *options)
     {
       g_autoptr (InfLab) lab = inf_lab_open (names[i], NULL);
 
-      if (!lab) /* it ended meanwhile */
+      if (!lab) /* The lab stopped after it was listed. */
         continue;
       if (!options->json)
         g_print ("%-20s %u hosts\n", names[i], inf_lab_get_n_hosts (lab));
@@ -133,7 +133,7 @@ run_list (const Options *options)
   if (options->json)
     print_json (builder);
   else if (!names[0])
-    g_printerr ("no lab is running; start one with: infinity lab start --hosts 5\n");
+    g_printerr ("No labs are running. Run 'infinity lab start' to start one.\n");
   return EXIT_OK;
 }
 
@@ -212,8 +212,9 @@ run_exec (const Options *options)
     argv++;
   if (!argv[0])
     {
-      g_printerr ("infinity lab exec: no command; try: infinity lab exec %s -- bash\n",
-                  options->words[0]);
+      g_printerr (
+          "infinity lab exec: missing command; for example, 'infinity lab exec %s -- bash'\n",
+          options->words[0]);
       return EXIT_USAGE;
     }
   if (!lab)
@@ -226,7 +227,7 @@ run_exec (const Options *options)
   return inf_error_is_not_found (error) ? EXIT_NO_PROGRAM : EXIT_FAILED;
 }
 
-/* cut, heal, kill, boot: one host. */
+/* Runs cut, heal, kill or boot, which take one host. */
 static int
 run_on_host (const Options *options)
 {
@@ -249,7 +250,7 @@ run_on_host (const Options *options)
   g_return_val_if_reached (EXIT_FAILED);
 }
 
-/* block, unblock: what one host sends to another. */
+/* Runs block or unblock, which take a sender and a receiver. */
 static int
 run_on_pair (const Options *options)
 {
@@ -265,7 +266,7 @@ run_on_pair (const Options *options)
   return done ? EXIT_OK : report_failure (error);
 }
 
-/* loss, rate, delay: one host and a number. */
+/* Runs loss, rate or delay, which take a host and a number. */
 static int
 run_with_number (const Options *options)
 {
@@ -281,7 +282,7 @@ run_with_number (const Options *options)
 
   if (end == options->words[1] || *end)
     {
-      g_printerr ("infinity lab %s: \"%s\" is not a number\n", options->verb, options->words[1]);
+      g_printerr ("infinity lab %s: '%s' is not a number\n", options->verb, options->words[1]);
       return EXIT_USAGE;
     }
   if (!lab)
@@ -305,58 +306,63 @@ run_stop (const Options *options)
 }
 
 static const Subcommand subcommands[] = {
-  { "start", "", "start a lab and leave it running",
-    "Prints each host's name and address. Needs no root.", 0, 0, run_start },
-  { "list", "", "list the labs that run", NULL, 0, 0, run_list },
+  { "start", "", "start a lab in the background",
+    "Prints each host's name and address. Does not need root.", 0, 0, run_start },
+  { "list", "", "list the running labs", NULL, 0, 0, run_list },
   { "status", "", "show a lab's hosts", NULL, 0, 0, run_status },
-  { "exec", "HOST [--] COMMAND…", "run a command in a host",
-    "The command has this one's stdin, stdout and stderr, or a terminal of its own when this one "
-    "has "
-    "a terminal; its exit status becomes this one's (128 and the signal's number when a signal "
-    "ended "
-    "it, 127 when there is no such program or host).",
+  { "exec", "HOST [--] COMMAND…", "run a command on a host",
+    "The command inherits standard input, output and error. When run from a terminal, it gets its "
+    "own\n"
+    "pseudo-terminal. The exit status is the command's, 128 plus the signal number if it was "
+    "killed,\n"
+    "or 127 if the program or host does not exist.",
     1, G_MAXUINT, run_exec },
-  { "cut", "HOST", "pull a host's cable",
-    "No packet passes in either direction, and nobody is told.", 1, 1, run_on_host },
-  { "heal", "HOST", "plug it in again", "Also undoes every block of what others send to it.", 1, 1,
-    run_on_host },
-  { "block", "FROM TO", "drop what one host sends to another",
-    "Only in that direction; what the other sends back arrives.", 2, 2, run_on_pair },
-  { "unblock", "FROM TO", "undo that", NULL, 2, 2, run_on_pair },
-  { "loss", "HOST PERCENT", "lose a share of a host's packets",
-    "Each packet to the host or from it is lost with this probability; 0 loses none.", 2, 2,
+  { "cut", "HOST", "disconnect a host from the network",
+    "Silently drops all packets to and from the host.", 1, 1, run_on_host },
+  { "heal", "HOST", "reconnect a host to the network",
+    "Also removes all blocks on packets sent to the host.", 1, 1, run_on_host },
+  { "block", "FROM TO", "drop packets from one host to another",
+    "Packets in the opposite direction are still delivered.", 2, 2, run_on_pair },
+  { "unblock", "FROM TO", "remove a block", NULL, 2, 2, run_on_pair },
+  { "loss", "HOST PERCENT", "set a host's packet loss",
+    "Drops each packet to or from the host with this probability. 0 turns loss off.", 2, 2,
     run_with_number },
-  { "rate", "HOST MBIT", "limit the rate of a host's link",
-    "In 10^6 bits a second, each way; 0 for no limit.", 2, 2, run_with_number },
-  { "delay", "HOST MS", "make a host's link longer",
-    "Each packet to the host or from it takes so many milliseconds more; 0 for none.", 2, 2,
+  { "rate", "HOST MBIT", "limit a host's bandwidth",
+    "The limit is in Mbit/s (10^6 bits per second) in each direction. 0 removes the limit.", 2, 2,
     run_with_number },
-  { "kill", "HOST", "pull a host's plug",
-    "Everything in it is killed at once, and it is off the network. Its home stays.", 1, 1,
+  { "delay", "HOST MS", "add latency to a host's link",
+    "Delays each packet to or from the host by MS milliseconds. 0 removes the delay.", 2, 2,
+    run_with_number },
+  { "kill", "HOST", "simulate a power failure on a host",
+    "Kills all of the host's processes and disconnects it. Its home directory is preserved.", 1, 1,
     run_on_host },
-  { "boot", "HOST", "start a host that is down", "Its home is as it was, its /tmp is empty.", 1, 1,
-    run_on_host },
-  { "stop", "", "end a lab, and remove all that was in it",
+  { "boot", "HOST", "start a host that is down",
+    "The host keeps its home directory and gets an empty /tmp.", 1, 1, run_on_host },
+  { "stop", "", "stop a lab and delete its files",
     "The exit status is 1 if a node crashed while the lab ran.", 0, 0, run_stop },
 };
 
 static void
 print_help (void)
 {
-  g_print (
-      "Usage:\n  infinity lab SUBCOMMAND [OPTION…]\n\n"
-      "A virtual network of hosts on this machine, without root. The hosts are called oak, elm,\n"
-      "ash, fir, yew and so on, or h1, h2, …; their addresses are 10.99.0.1, 10.99.0.2, …\n\n"
-      "Subcommands:\n");
+  g_print ("Usage:\n"
+           "  infinity lab SUBCOMMAND [OPTION…]\n"
+           "\n"
+           "Run a virtual network of hosts on this machine, without root. The hosts are named oak, "
+           "elm,\n"
+           "ash, fir, yew and so on, or h1, h2, …; their addresses are 10.99.0.1, 10.99.0.2, …\n"
+           "\n"
+           "Subcommands:\n");
   for (guint i = 0; i < G_N_ELEMENTS (subcommands); i++)
     {
       g_autofree char *usage
           = g_strconcat (subcommands[i].verb, " ", subcommands[i].arguments, NULL);
-      /* printf pads by bytes, not by characters */
+      /* printf() pads by bytes, not by characters. */
       int pad = 28 + (int)strlen (usage) - (int)g_utf8_strlen (usage, -1);
       g_print ("  %-*s%s\n", pad, usage, subcommands[i].summary);
     }
-  g_print ("\n`infinity lab SUBCOMMAND --help` says more.\n");
+  g_print ("\n"
+           "Run 'infinity lab SUBCOMMAND --help' for more information on a subcommand.\n");
 }
 
 static gboolean
@@ -368,18 +374,19 @@ parse (const Subcommand *subcommand, char **argv, Options *options, char ***ret_
   g_autoptr (GOptionContext) context = g_option_context_new (parameters);
   const GOptionEntry name_entry[]
       = { { "name", 'n', 0, G_OPTION_ARG_STRING, &options->name,
-            "The lab's name (default: $INFINITY_LAB, else lab)", "NAME" },
+            "Name of the lab (default: $INFINITY_LAB, or 'lab')", "NAME" },
           { NULL } };
   const GOptionEntry start_entries[]
-      = { { "hosts", 0, 0, G_OPTION_ARG_INT, &options->n_hosts, "How many hosts (default: 5)",
+      = { { "hosts", 0, 0, G_OPTION_ARG_INT, &options->n_hosts, "Number of hosts (default: 5)",
             "N" },
           { "share", 0, 0, G_OPTION_ARG_FILENAME_ARRAY, &options->share,
-            "A directory below /tmp or /run to share with the hosts", "DIR" },
+            "Share a directory under /tmp or /run with the hosts (may be repeated)", "DIR" },
           { "outside", 0, 0, G_OPTION_ARG_STRING_ARRAY, &options->outside,
-            "A simulated internet host, behind a router (may be repeated)", "NAME=ADDRESS" },
+            "Add a simulated internet server behind a router (may be repeated)", "NAME=ADDRESS" },
           { NULL } };
   const GOptionEntry json_entry[]
-      = { { "json", 0, 0, G_OPTION_ARG_NONE, &options->json, "Print JSON", NULL }, { NULL } };
+      = { { "json", 0, 0, G_OPTION_ARG_NONE, &options->json, "Print the output as JSON", NULL },
+          { NULL } };
   g_autoptr (GArray) entries = g_array_new (TRUE, TRUE, sizeof (GOptionEntry));
 
   if (subcommand->run != run_list)
@@ -391,7 +398,7 @@ parse (const Subcommand *subcommand, char **argv, Options *options, char ***ret_
   g_option_context_add_main_entries (context, (GOptionEntry *)entries->data, NULL);
   if (subcommand->details)
     g_option_context_set_description (context, subcommand->details);
-  /* The options of the command to run are not ours. */
+  /* Options after the first positional argument belong to the command that `exec` runs. */
   g_option_context_set_strict_posix (context, TRUE);
   *ret_words = inf_argv_normalize (argv, (GOptionEntry *)entries->data, NULL, TRUE, error);
   return *ret_words && g_option_context_parse_strv (context, ret_words, error);
@@ -432,11 +439,11 @@ run_subcommand (const Subcommand *subcommand, char **argv)
 
 /**
  * inf_cmd_lab:
- * @argc: how many words
  * @argv: (array length=argc): "lab", a subcommand and its arguments
  *
- * Returns: the exit status: that of the command for `exec`, otherwise as all commands'
- * (docs/lab.md)
+ * Runs `infinity lab`. See docs/internals/lab.md.
+ *
+ * Returns: the exit status; for `exec`, that of the executed command
  */
 int
 inf_cmd_lab (int argc, char **argv)
@@ -451,6 +458,7 @@ inf_cmd_lab (int argc, char **argv)
   for (guint i = 0; i < G_N_ELEMENTS (subcommands); i++)
     if (strcmp (verb, subcommands[i].verb) == 0)
       return run_subcommand (&subcommands[i], argv + 1);
-  g_printerr ("infinity lab: no subcommand %s; see: infinity lab --help\n", verb);
+  g_printerr ("infinity lab: unknown subcommand '%s'; run 'infinity lab --help' for a list\n",
+              verb);
   return EXIT_USAGE;
 }

@@ -1,6 +1,6 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
-#include "cli/inf-grid-picture.h"
+#include "cli/inf-grid-graph.h"
 #include "cli/inf-list.h"
 #include "cli/inf-peer-columns.h"
 #include "cli/inf-terminal.h"
@@ -20,28 +20,28 @@ check_graph_format (int *ret_status, GError **error)
   if ((inf_list_options.is_json && is_dot) || inf_list_options.is_quiet || inf_list_options.columns)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                           "--graph goes with none of --json, --quiet and --columns");
+                           "--graph cannot be combined with --json, --quiet or --columns");
       return FALSE;
     }
   if (is_dot || g_str_equal (graph_format, "json"))
     return TRUE;
   g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-               "no graph as “%s”; there are dot, json", graph_format);
+               "unknown graph format '%s'; valid formats: dot, json", graph_format);
   return FALSE;
 }
 
 static int
 print_graph (GVariant *peers)
 {
-  g_autoptr (InfGridPicture) graph = inf_grid_picture_new (peers);
-  g_autofree char *text = g_str_equal (graph_format, "dot") ? inf_grid_picture_to_dot (graph)
-                                                            : inf_grid_picture_to_json (graph);
+  g_autoptr (InfGridGraph) graph = inf_grid_graph_new (peers);
+  g_autofree char *text = g_str_equal (graph_format, "dot") ? inf_grid_graph_to_dot (graph)
+                                                            : inf_grid_graph_to_json (graph);
 
   inf_terminal_print (text);
   return INF_EXIT_SUCCESS;
 }
 
-/* Returns: (transfer full): the text under @key of the peer at @index, or "" */
+/* Returns the escaped value of @key for the peer at @index, or "". */
 static char *
 dup_peer_text (GVariant *peers, gsize index, const char *key)
 {
@@ -95,10 +95,12 @@ run_peers (char **arguments, GError **error)
     return INF_EXIT_FAILURE;
   if (graph_format)
     return print_graph (peers);
-  inf_peer_columns_remember (peers);
-  status = inf_list_print (inf_peer_list_columns, "id", peers,
-                           "No peers: this node is in no grid yet.", error);
-  inf_peer_columns_forget ();
+  inf_peer_columns_set_peers (peers);
+  status = inf_list_print (
+      inf_peer_list_columns, "id", peers,
+      "No peers: this node is not in a grid. Run 'infinity grid create' or 'infinity grid join'.",
+      error);
+  inf_peer_columns_clear ();
   if (status == INF_EXIT_SUCCESS && !inf_list_options.is_json && !inf_list_options.is_quiet)
     print_outdated (peers);
   return status;
@@ -112,7 +114,7 @@ run_add (char **arguments, GError **error)
 
   if (!node || !inf_dbus_node1_call_add_peer_address_sync (node, arguments[0], NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("%s is tried now and remembered.", arguments[0]);
+  inf_terminal_message ("Saved the address %s and started connecting to it.", arguments[0]);
   return INF_EXIT_SUCCESS;
 }
 
@@ -126,43 +128,51 @@ run_show (char **arguments, GError **error)
 
   if (!node || !inf_dbus_node1_call_get_peer_sync (node, arguments[0], &peer, NULL, error))
     return INF_EXIT_FAILURE;
-  /* for the names of its neighbors and the time to it; without them there are ids, and none */
+  /* The peer list provides the neighbors' names and the estimated round-trip time. Both are
+   * optional. */
   if (!inf_list_options.is_json && inf_dbus_node1_call_list_peers_sync (node, &peers, NULL, NULL))
-    inf_peer_columns_remember (peers);
+    inf_peer_columns_set_peers (peers);
   status = inf_list_print_record (inf_peer_record_columns, peer);
-  inf_peer_columns_forget ();
+  inf_peer_columns_clear ();
   return status;
 }
 
 static const GOptionEntry list_options[]
     = { INF_LIST_ENTRIES,
         { "graph", 0, 0, G_OPTION_ARG_STRING, &graph_format,
-          "Print all peers and who exchanges probes with whom, for Graphviz or as JSON",
-          "dot|json" },
+          "Print the graph of peers and their neighbors in Graphviz or JSON format", "dot|json" },
         G_OPTION_ENTRY_NULL };
 static const GOptionEntry show_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_peers[] = {
   { .name = "peers",
-    .summary = "List the nodes of the grid and what they have to offer",
-    .details
-    = "FREE is of all slots that a node lends; PRICE is in credits per node and second; RTT is "
-      "as measured, or with a ~ as foretold where the two nodes never met; LOSS "
-      "is the share of this node's probes that got no answer; HEARD is how long ago the "
-      "node was last heard here. States: self, alive, reclaimed (alive, but its owner, who "
-      "lends it, needs it now), suspect (did not answer), away (asleep for a while, as it "
-      "said), dead, left.",
+    .summary = "List the nodes of the grid and their resources",
+    .details = "Columns:\n"
+               "  FREE       free slots out of all shared slots\n"
+               "  PRICE      credits per second\n"
+               "  RTT        round-trip time; '~' marks an estimate\n"
+               "  LOSS       percentage of this node's probes that got no reply\n"
+               "  LAST SEEN  time since the last contact\n"
+               "\n"
+               "States:\n"
+               "  self       this node\n"
+               "  alive      online\n"
+               "  reclaimed  online, but in use by its owner\n"
+               "  suspect    did not reply to a recent probe\n"
+               "  away       announced that it is asleep or switched off\n"
+               "  dead       stopped replying\n"
+               "  left       disconnected normally",
     .options = list_options,
     .run = run_peers },
   { .name = "peers add",
     .arguments = "ADDRESS",
-    .summary = "Try to reach a member at an address, IP:PORT, and remember it",
+    .summary = "Connect to a peer at IP:PORT and save the address",
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_add },
   { .name = "peer show",
     .arguments = "PEER",
-    .summary = "Show all that is known of one node, given by name or by the beginning of its id",
+    .summary = "Show the details of a node, given its name or id prefix",
     .options = show_options,
     .min_arguments = 1,
     .max_arguments = 1,

@@ -63,7 +63,7 @@ static const InfColumn output_columns[] = {
 
 static const InfColumn missing_columns[] = {
   { "name", "MISSING", INF_CELL_TEXT },
-  { "why", "WHY", INF_CELL_TEXT },
+  { "reason", "REASON", INF_CELL_TEXT },
   { "host", "HOST", INF_CELL_TEXT },
   { NULL },
 };
@@ -74,7 +74,7 @@ static const InfColumn verified_columns[] = {
   { NULL },
 };
 
-/* Returns: (transfer full): the outputs of @result as rows, `aa{sv}` */
+/* Returns the output files of @result as table rows, `aa{sv}`. */
 static GVariant *
 make_output_rows (GVariant *result)
 {
@@ -95,26 +95,26 @@ make_output_rows (GVariant *result)
   return g_variant_ref_sink (g_variant_builder_end (&builder));
 }
 
-/* Returns: (transfer full): what is missing of @result as rows, `aa{sv}` */
+/* Returns the missing files of @result as table rows, `aa{sv}`. */
 static GVariant *
 make_missing_rows (GVariant *result)
 {
   g_autoptr (GVariant) missing
       = g_variant_lookup_value (result, "missing", G_VARIANT_TYPE ("a(sss)"));
-  const char *name, *why, *host;
+  const char *name, *reason, *host;
   GVariantBuilder builder;
   GVariantIter iter;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
   if (missing)
     g_variant_iter_init (&iter, missing);
-  while (missing && g_variant_iter_loop (&iter, "(&s&s&s)", &name, &why, &host))
-    g_variant_builder_add_parsed (&builder, "{'name': <%s>, 'why': <%s>, 'host': <%s>}", name, why,
-                                  host);
+  while (missing && g_variant_iter_loop (&iter, "(&s&s&s)", &name, &reason, &host))
+    g_variant_builder_add_parsed (&builder, "{'name': <%s>, 'reason': <%s>, 'host': <%s>}", name,
+                                  reason, host);
   return g_variant_ref_sink (g_variant_builder_end (&builder));
 }
 
-/* @dictionary: a result, or the report of an export */
+/* Prints the notice of a result or an export report, if it has one. */
 static void
 print_notice (GVariant *dictionary)
 {
@@ -148,10 +148,10 @@ show_result (InfDBusResults1 *results, const char *name, GError **error)
           inf_terminal_print ("\n");
         }
     }
-  return inf_list_print (output_columns, "name", rows, "The result holds no files.", error);
+  return inf_list_print (output_columns, "name", rows, "The result has no files.", error);
 }
 
-/* Returns: how many of the outputs are not as the job left them */
+/* Counts the output files that are missing or modified. */
 static guint
 count_wrong (GVariant *rows)
 {
@@ -185,13 +185,13 @@ verify (InfDBusResults1 *results, const char *name, GError **error)
     g_variant_builder_add_parsed (&builder, "{'name': <%s>, 'state': <%s>}", file, state);
   rows = g_variant_ref_sink (g_variant_builder_end (&builder));
 
-  status = inf_list_print (verified_columns, "name", rows, "The result holds no files.", error);
+  status = inf_list_print (verified_columns, "name", rows, "The result has no files.", error);
   n_wrong = count_wrong (rows);
   if (n_wrong)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "%u of %" G_GSIZE_FORMAT " files of “%s” are not as the job left them", n_wrong,
-                   g_variant_n_children (rows), name);
+                   "%u of %" G_GSIZE_FORMAT " files in result '%s' are missing or modified",
+                   n_wrong, g_variant_n_children (rows), name);
       return INF_EXIT_FAILURE;
     }
   return status;
@@ -203,32 +203,32 @@ export_files (InfClient *client, InfDBusResults1 *results, const char *name, cha
 {
   g_autofree char *directory = g_canonicalize_filename (opt_to, NULL);
   GVariant *values = g_variant_new ("(s^assbs)", name, files, directory, opt_force, INF_COPY_ID);
-  g_autoptr (GVariant) answer
+  g_autoptr (GVariant) reply
       = inf_copy_call (client, results, "Export", values, !inf_list_options.is_quiet, error);
   gboolean is_complete = FALSE;
 
-  if (!answer)
+  if (!reply)
     return INF_EXIT_FAILURE;
-  g_autoptr (GVariant) report = g_variant_get_child_value (answer, 0);
+  g_autoptr (GVariant) report = g_variant_get_child_value (reply, 0);
   g_variant_lookup (report, "complete", "b", &is_complete);
   if (is_complete)
-    inf_terminal_message ("The %sfiles of “%s” are in %s.", files && *files ? "selected " : "",
+    inf_terminal_message ("Copied the %sfiles of '%s' to %s.", files && *files ? "selected " : "",
                           name, directory);
   print_notice (report);
-  return is_complete ? INF_EXIT_SUCCESS : INF_EXIT_BESIDE_PROGRAM;
+  return is_complete ? INF_EXIT_SUCCESS : INF_EXIT_INFINITY_FAILED;
 }
 
 static int
 make_archive (InfClient *client, InfDBusResults1 *results, const char *name, GError **error)
 {
   g_autofree char *file = g_canonicalize_filename (opt_archive, NULL);
-  g_autoptr (GVariant) answer
+  g_autoptr (GVariant) reply
       = inf_copy_call (client, results, "Archive", g_variant_new ("(sss)", name, file, INF_COPY_ID),
                        !inf_list_options.is_quiet, error);
 
-  if (!answer)
+  if (!reply)
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("“%s” is in %s.", name, file);
+  inf_terminal_message ("Archived '%s' to %s.", name, file);
   return INF_EXIT_SUCCESS;
 }
 
@@ -238,13 +238,13 @@ check_options (char **arguments, GError **error)
   const char *problem = NULL;
 
   if (opt_verify + (opt_to != NULL) + (opt_archive != NULL) > 1)
-    problem = "--verify, --to and --archive exclude each other";
+    problem = "use only one of --verify, --to and --archive";
   else if ((opt_verify || opt_to || opt_archive) && !arguments[0])
-    problem = "which result? “infinity results” lists them";
+    problem = "missing result name; run 'infinity results' for a list";
   else if ((opt_export || opt_force) && !opt_to)
-    problem = "--export and --force need --to";
+    problem = "--export and --force require --to";
   else if (!opt_to && arguments[0] && arguments[1])
-    problem = "only --to takes the names of files";
+    problem = "FILE arguments require --to";
   if (problem)
     g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, problem);
   return problem == NULL;
@@ -260,8 +260,9 @@ has_result (InfDBusResults1 *results, const char *name)
          || !inf_error_is_not_found (error);
 }
 
-/* Takes what “job show” takes. A result's own name wins, for its job may be forgotten; that is
- * asked last, because it reads the whole manifest. */
+/* Resolves a result name, or a job name or id prefix as in `job show`. An exact result name
+ * wins, because its job may have been removed. That lookup comes last, because it reads the
+ * whole manifest. */
 static char *
 resolve_name (InfClient *client, InfDBusResults1 *results, const char *text, GError **error)
 {
@@ -313,7 +314,7 @@ run_results (char **arguments, GError **error)
     return show_result (results, name, error);
   if (!inf_dbus_results1_call_list_sync (results, &list, NULL, error))
     return INF_EXIT_FAILURE;
-  return inf_list_print (list_columns, "name", list, "No job has left results yet.", error);
+  return inf_list_print (list_columns, "name", list, "No results yet.", error);
 }
 
 static int
@@ -330,33 +331,36 @@ run_rm (char **arguments, GError **error)
 
 static const GOptionEntry options[] = {
   INF_LIST_ENTRIES,
-  { "verify", 0, 0, G_OPTION_ARG_NONE, &opt_verify, "Hash every file of the result again", NULL },
-  { "export", 0, 0, G_OPTION_ARG_NONE, &opt_export,
-    "Copy the files of the result (implied by --to)", NULL },
-  { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to, "Copy the files of the result to DIR", "DIR" },
+  { "verify", 0, 0, G_OPTION_ARG_NONE, &opt_verify, "Verify the checksums of the result's files",
+    NULL },
+  { "export", 0, 0, G_OPTION_ARG_NONE, &opt_export, "Copy the result's files (implied by --to)",
+    NULL },
+  { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to, "Copy the result's files to DIR", "DIR" },
   { "force", 0, 0, G_OPTION_ARG_NONE, &opt_force, "Overwrite files in DIR that differ", NULL },
   { "archive", 0, 0, G_OPTION_ARG_FILENAME, &opt_archive,
-    "Put all of the result into one file, .zip, .tar.gz or .tar.zst", "FILE" },
+    "Pack the result into a .zip, .tar.gz or .tar.zst file", "FILE" },
   G_OPTION_ENTRY_NULL,
 };
 
 const InfCommand inf_commands_results[] = {
   { .name = "results",
     .arguments = "[NAME [FILE…]]",
-    .summary = "List what jobs left behind, or show, verify, export or archive one result",
+    .summary = "List job results, or show, verify, export or archive one",
     .details
-    = "With --verify the exit status is 1 when a file is missing or has changed.\n\n"
-      "--to copies all files, or those that are named; the exit status is 125 if some conflict.\n"
-      "An existing directory gets a hidden file, link or execute permission only for a named "
-      "FILE.\n"
-      "Ctrl+C cancels a copy or an archive, and leaves nothing of it.",
+    = "With --verify, the exit status is 1 if a file is missing or modified.\n"
+      "\n"
+      "--to copies the named files, or all files. The exit status is 125 if any conflict with "
+      "existing\n"
+      "files. Hidden files, links and execute permissions are copied into an existing directory "
+      "only\n"
+      "if you name the FILE. Ctrl+C cancels a copy or an archive and removes the partial output.",
     .options = options,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_RESULTS,
     .run = run_results },
   { .name = "results rm",
     .arguments = "NAME…",
-    .summary = "Remove results with all that is in them",
+    .summary = "Delete results and their files",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_RESULTS,

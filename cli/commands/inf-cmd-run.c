@@ -17,7 +17,8 @@
 
 static InfJobOptions opt = { .retries = -1 };
 
-/* Finds the task that Infinity brings under the name @program; none is no error. */
+/* Looks up the built-in task named @program. If there is none, succeeds without setting
+ * @ret_task. */
 static gboolean
 find_task (InfClient *client, const char *program, GVariant **ret_task, GError **error)
 {
@@ -37,18 +38,20 @@ find_task (InfClient *client, const char *program, GVariant **ret_task, GError *
   return TRUE;
 }
 
-/* A name without a slash is looked for on the hosts, as a shell looks for it in its path: someone
- * who has the file here may have meant that. */
+/* A name without a slash refers to a program on the hosts. Prints a hint if the user may have
+ * meant a local executable of that name. */
 static void
 hint_at_file (const char *program)
 {
   if (g_file_test (program, G_FILE_TEST_IS_REGULAR)
       && g_file_test (program, G_FILE_TEST_IS_EXECUTABLE))
-    inf_terminal_message ("“%s” is looked for on the hosts; ./%s would be the file here.", program,
-                          program);
+    inf_terminal_message (
+        "Using the hosts' installed '%s'. To send the local file instead, write './%s'.", program,
+        program);
 }
 
-/* On a cluster all nodes see the folder. Nothing goes to other people's machines unasked. */
+/* Warns if an argument names a local file. Cluster users expect a shared file system, but files
+ * are sent to hosts only on request. */
 static void
 hint_at_inputs (char **arguments)
 {
@@ -58,13 +61,14 @@ hint_at_inputs (char **arguments)
         return;
       if (g_path_is_absolute (*arguments) || !g_file_test (*arguments, G_FILE_TEST_IS_REGULAR))
         continue;
-      inf_terminal_message ("%s is not sent along; “--input .” would bring all that is here.",
+      inf_terminal_message ("The local file '%s' is not sent to the hosts. Add '--input .' to send "
+                            "the current directory.",
                             *arguments);
       return;
     }
 }
 
-/* What a task takes is known here: nobody's machine is needed to tell it. */
+/* Prints a task's help from its description, without running a job. */
 static void
 print_help (GVariant *task)
 {
@@ -90,7 +94,10 @@ print_help (GVariant *task)
       g_autofree char *usage = g_strstrip (g_strconcat (option, " ", kind, NULL));
       g_string_append_printf (text, "  %-24s %s\n", usage, title);
     }
-  g_string_append_printf (text, "\n“man %s” tells more.\n", name);
+  g_string_append_printf (text,
+                          "\n"
+                          "Run 'man %s' for more information.\n",
+                          name);
   inf_terminal_print (text->str);
 }
 
@@ -105,8 +112,8 @@ refuse_batch_job (GVariant *spec, GError **error)
   return FALSE;
 }
 
-/* sbatch needs neither a slash nor execute permission. Without this check, "submit job.sh" would
- * wait for a host that offers a program of that name. */
+/* Rejects a Slurm script given as for sbatch, without a slash or execute permission. Otherwise
+ * "submit job.sh" would wait for a host that offers a program of that name. */
 static gboolean
 refuse_batch_file (const char *program, GError **error)
 {
@@ -119,7 +126,7 @@ refuse_batch_file (const char *program, GError **error)
   return refuse_batch_job (spec, error);
 }
 
-/* Returns: (transfer full) (nullable): a job of a program that is no built-in task */
+/* Builds the job specification for a program that is not a built-in task. */
 static GVariant *
 build_program_spec (char **arguments, GError **error)
 {
@@ -134,10 +141,11 @@ build_program_spec (char **arguments, GError **error)
   return g_steal_pointer (&spec);
 }
 
-/* Connects, and makes a job of the command line. A program of one's own is looked at first: when it
- * can't be read, no infinityd is started for it. %NULL without an error: there is nothing to run.
+/* Connects to infinityd and builds the job specification. A local program is checked first, so
+ * that a wrong path does not start infinityd. Returns NULL without an error if it only printed a
+ * task's help.
  *
- * @ret_task: (out) (nullable): the built-in task that the program is */
+ * @ret_task: (out) (nullable): set if the program is a built-in task */
 static GVariant *
 build_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, GError **error)
 {
@@ -155,7 +163,7 @@ build_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, GErro
   *ret_client = inf_client_connect (error);
   if (!*ret_client || !find_task (*ret_client, arguments[0], &task, error))
     return NULL;
-  if (task && inf_job_request_asks_for_help (task, arguments + 1))
+  if (task && inf_job_request_is_help (task, arguments + 1))
     {
       print_help (task);
       return NULL;
@@ -166,8 +174,8 @@ build_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, GErro
   return inf_job_request_build (&opt, task, arguments, error);
 }
 
-/* For a job that will not read standard input. In a "while read" loop the data is the shell's, so
- * only data that is certainly meant for this command is an error. */
+/* Checks standard input for a job that will not read it. In a "while read" loop the data belongs
+ * to the shell, so only data that is certainly meant for this command is an error. */
 static gboolean
 check_unread_input (const char *reason, GError **error)
 {
@@ -175,7 +183,7 @@ check_unread_input (const char *reason, GError **error)
 
   if (state == INF_RUN_INPUT_GIVEN)
     g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                 "standard input would be ignored: %s. To run without it, add “</dev/null”",
+                 "standard input would be ignored: %s; to run without it, add '</dev/null'",
                  reason);
   else if (state == INF_RUN_INPUT_PENDING
            || (state == INF_RUN_INPUT_POSSIBLE && !inf_list_options.is_quiet))
@@ -190,15 +198,15 @@ find_task_source (GVariant *task, GVariant *spec)
 
   g_variant_lookup (spec, "args", "^as", &args);
   InfTaskSource source = inf_task_arguments_find_source (task, args);
-  /* infinityd makes that file the task's input. */
+  /* infinityd uses the --input file as the task's input. */
   return source == INF_TASK_SOURCE_MISSING && opt.inputs ? INF_TASK_SOURCE_FILE : source;
 }
 
-/* Makes redirected input the input of a task that has no other. A terminal is passed on only where
- * the arguments ask for it.
+/* Passes redirected standard input to a task that has no other input. A terminal is passed only
+ * if the arguments request standard input.
  *
- * @spec: (inout): the job
- * @ret_reads: (out): whether the task gets standard input */
+ * @spec: (inout): the job specification
+ * @ret_reads: (out): whether the task reads standard input */
 static gboolean
 connect_task_input (GVariant *task, GVariant **spec, gboolean *ret_reads, GError **error)
 {
@@ -222,16 +230,16 @@ connect_task_input (GVariant *task, GVariant **spec, gboolean *ret_reads, GError
   return TRUE;
 }
 
-/* A queued job outlives this command, and so its standard input. */
+/* A submitted job outlives this command, so it cannot read the command's standard input. */
 static gboolean
 check_submit_input (GVariant *task, GVariant *spec, GError **error)
 {
   static const char reason[]
-      = "only “infinity run” passes it on; use that, or send a file with --input";
+      = "only 'infinity run' forwards it; use that command, or send a file with --input";
   InfTaskSource source = task ? find_task_source (task, spec) : INF_TASK_SOURCE_OTHER;
   gboolean may_lack_input = source == INF_TASK_SOURCE_MISSING || source == INF_TASK_SOURCE_UNKNOWN;
 
-  /* The task would use random input instead, so a doubt is enough. */
+  /* The task would fall back to random input, so fail even if the data may not be meant for it. */
   if (source == INF_TASK_SOURCE_STDIN
       || (may_lack_input && inf_run_input_probe () != INF_RUN_INPUT_NONE))
     {
@@ -242,22 +250,23 @@ check_submit_input (GVariant *task, GVariant *spec, GError **error)
   return check_unread_input (reason, error);
 }
 
-/* An endless loop on a dear host would empty the account in seconds. */
+/* Asks for confirmation if the balance does not cover the time limit. An endless loop on an
+ * expensive host could empty the account in seconds. */
 static gboolean
-agree_to_spend_all (GVariant *plan, GError **error)
+confirm_low_balance (GVariant *plan, GError **error)
 {
   gint64 last_us;
 
-  if (!g_variant_lookup (plan, "credits-last-us", "x", &last_us))
+  if (!g_variant_lookup (plan, "funded-us", "x", &last_us))
     return TRUE;
   g_autofree char *last = inf_quantity_format_duration (last_us);
   if (!opt.max_price || !inf_list_options.is_quiet)
-    inf_terminal_message ("Your credits last %s, which is less than the time limit.", last);
-  if (opt.max_price || inf_terminal_confirm ("Run it all the same?"))
+    inf_terminal_message ("Your credits cover only %s, which is less than the time limit.", last);
+  if (opt.max_price || inf_terminal_confirm ("Run the job anyway?"))
     return TRUE;
   g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_CREDITS,
-                       "the job could use up all your credits; give a shorter --time-limit, or "
-                       "--max-price to accept that");
+                       "the job could use up all your credits; set a shorter --time-limit, or set "
+                       "--max-price to accept the risk");
   return FALSE;
 }
 
@@ -275,8 +284,9 @@ has_peer (GVariant *peers, const char *name)
   return FALSE;
 }
 
-/* No error, for the host may only be away. Said with --quiet too: after a slip of the finger the
- * job may go just where it should not. */
+/* An unknown name is not an error, because the host may be offline. The warning is printed even
+ * with --quiet, because after a typo the job could run on the host that the user meant to
+ * exclude. */
 static gboolean
 warn_of_unknown_excluded (InfClient *client, GVariant *spec, GError **error)
 {
@@ -291,11 +301,11 @@ warn_of_unknown_excluded (InfClient *client, GVariant *spec, GError **error)
   for (guint i = 0; names[i]; i++)
     if (!has_peer (peers, names[i]))
       inf_terminal_message (
-          "--exclude %s: no member has this name now; “infinity peers” lists them.", names[i]);
+          "--exclude %s: no known node has this name; run 'infinity peers' for a list", names[i]);
   return TRUE;
 }
 
-/* Says what the job would cost; FALSE when it can't run now and is not to wait. */
+/* Prints the plan and its price. Fails if the job cannot run now and must not wait. */
 static gboolean
 check_plan (InfClient *client, GVariant *spec, GError **error)
 {
@@ -319,12 +329,12 @@ check_plan (InfClient *client, GVariant *spec, GError **error)
   if (!inf_list_options.is_quiet && possible)
     inf_terminal_message ("%s", text);
   else if (!inf_list_options.is_quiet)
-    inf_terminal_message ("Waits for hosts: %s. %s", text, limit);
+    inf_terminal_message ("Waiting for hosts: %s. %s", text, limit);
   g_variant_lookup (plan, "separate-folders", "b", &has_separate_folders);
   if (has_separate_folders && !inf_list_options.is_quiet)
     inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
                           "other hosts or share a file with MPI-IO.");
-  return agree_to_spend_all (plan, error);
+  return confirm_low_balance (plan, error);
 }
 
 static InfJobWatchFlags
@@ -359,7 +369,7 @@ report_job (InfJobWatch *watch, GVariant *job)
     }
   else if (*notice)
     inf_terminal_message ("%s", notice);
-  /* what a shell says of a program that a signal ended */
+  /* Follow the shell's convention for a process that was killed by a signal. */
   return number && !g_str_equal (state, "done") ? 128 + number : inf_exit_from_job (job);
 }
 
@@ -394,7 +404,7 @@ run_submit (char **arguments, GError **error)
   g_autofree char *id = NULL, *line = NULL;
   InfDBusJobs1 *jobs;
 
-  /* nobody looks on who could try again */
+  /* A submitted job always waits for hosts, because no user is watching to retry it. */
   opt.is_waiting = TRUE;
   spec = build_spec (arguments, &client, &task, error);
   if (!spec)
@@ -423,141 +433,162 @@ run_submit (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-#define JOB_ENTRIES                                                                                 \
-  { "ranks", 'n', 0, G_OPTION_ARG_STRING, &opt.ranks, "Number of processes; also -np and --ntasks", \
-    "N" },                                                                                          \
-      { "nodes", 'N', 0, G_OPTION_ARG_STRING, &opt.nodes, "How many hosts", "N" },                  \
-      { "slots", 0, 0, G_OPTION_ARG_STRING, &opt.slots, "Slots to lease on each host", "N" },       \
-      { "host",                                                                                     \
-        0,                                                                                          \
-        0,                                                                                          \
-        G_OPTION_ARG_STRING_ARRAY,                                                                  \
-        &opt.hosts,                                                                                 \
-        "Run on these hosts; also -host and -H",                                                    \
-        "NAME[:SLOTS],…" },                                                                         \
-      { "hostfile",                                                                                 \
-        0,                                                                                          \
-        0,                                                                                          \
-        G_OPTION_ARG_FILENAME,                                                                      \
-        &opt.hostfile,                                                                              \
-        "Read the hosts from a file with lines of “NAME slots=N”",                                  \
-        "FILE" },                                                                                   \
-      { "exclude", 0, 0, G_OPTION_ARG_STRING_ARRAY, &opt.excluded, "Not on these", "NAME,…" },      \
-      { "input",                                                                                    \
-        'i',                                                                                        \
-        0,                                                                                          \
-        G_OPTION_ARG_FILENAME_ARRAY,                                                                \
-        &opt.inputs,                                                                                \
-        "Put a file or folder beside the program on every host (may be repeated)",                  \
-        "FILE[=NAME]" },                                                                            \
-      { "output",                                                                                   \
-        'o',                                                                                        \
-        0,                                                                                          \
-        G_OPTION_ARG_STRING_ARRAY,                                                                  \
-        &opt.outputs,                                                                               \
-        "Keep only these output files, such as “*.txt” (may be repeated; default: all)",            \
-        "PATTERN" },                                                                                \
-      { "to",    0,                                                                                 \
-        0,       G_OPTION_ARG_FILENAME,                                                             \
-        &opt.to, "Where the outputs go (default: a folder of the node's results)",                  \
-        "DIR" },                                                                                    \
-      { "force",                                                                                    \
-        0,                                                                                          \
-        0,                                                                                          \
-        G_OPTION_ARG_NONE,                                                                          \
-        &opt.is_replacing,                                                                          \
-        "With --to, overwrite files that differ, except programs and scripts",                      \
-        NULL },                                                                                     \
-      { "name", 0, 0, G_OPTION_ARG_STRING, &opt.name, "What the job and its result are called",     \
-        "NAME" },                                                                                   \
-      { "time-limit",                                                                               \
-        0,                                                                                          \
-        0,                                                                                          \
-        G_OPTION_ARG_STRING,                                                                        \
-        &opt.time_limit,                                                                            \
-        "Stop the program after this time, such as 30m or 2d (default: 1 hour)",                    \
-        "DURATION" },                                                                               \
-      { "time",                                                                                     \
-        't',                                                                                        \
-        0,                                                                                          \
-        G_OPTION_ARG_STRING,                                                                        \
-        &opt.slurm_time,                                                                            \
-        "Set the time limit as in Slurm: minutes, HH:MM:SS or DAYS-HH:MM:SS",                       \
-        "TIME" },                                                                                   \
-      { "mem",                                                                                      \
-        0,                                                                                          \
-        0,                                                                                          \
-        G_OPTION_ARG_STRING,                                                                        \
-        &opt.slurm_memory,                                                                          \
-        "Set the memory per host as in Slurm: megabytes, or a size with a unit",                    \
-        "SIZE" },                                                                                   \
-      { "memory",    'm',                                                                           \
-        0,           G_OPTION_ARG_STRING,                                                           \
-        &opt.memory, "Memory on each host, such as 2G; the slots' share when not given",            \
-        "SIZE" },                                                                                   \
-      { "max-price",                                                                                \
-        0,                                                                                          \
-        0,                                                                                          \
-        G_OPTION_ARG_STRING,                                                                        \
-        &opt.max_price,                                                                             \
-        "Highest price taken, in credits per node and second",                                      \
-        "CREDITS" },                                                                                \
-      { "retries",                                                                                  \
-        0,                                                                                          \
-        0,                                                                                          \
-        G_OPTION_ARG_INT,                                                                           \
-        &opt.retries,                                                                               \
-        "Further attempts after one that a host or a link spoiled",                                 \
-        "N" },                                                                                      \
-      { "put",     0,                                                                               \
-        0,         G_OPTION_ARG_STRING_ARRAY,                                                       \
-        &opt.puts, "Put an output into the table when the job is done (may be repeated)",           \
-        "KEY=FILE" },                                                                               \
-      { "restart-files",                                                                            \
-        0,                                                                                          \
-        0,                                                                                          \
-        G_OPTION_ARG_STRING_ARRAY,                                                                  \
-        &opt.restart_files,                                                                         \
-        "What an attempt leaves to the next, such as “restart.*” (may be repeated)",                \
-        "PATTERN" },                                                                                \
-      { "mca",                                                                                      \
-        0,                                                                                          \
-        0,                                                                                          \
-        G_OPTION_ARG_STRING_ARRAY,                                                                  \
-        &opt.mca,                                                                                   \
-        "Set an Open MPI parameter in all ranks (may be repeated)",                                 \
-        INF_OPTION_PAIR },                                                                          \
-      { "env",                                                                                      \
-        'x',                                                                                        \
-        0,                                                                                          \
-        G_OPTION_ARG_STRING_ARRAY,                                                                  \
-        &opt.env,                                                                                   \
-        "Set a variable for the program; without VALUE, pass on yours (may be repeated)",           \
-        "NAME[=VALUE]" },                                                                           \
-      { "separate-folders",                                                                         \
-        0,                                                                                          \
-        0,                                                                                          \
-        G_OPTION_ARG_NONE,                                                                          \
-        &opt.separate_folders,                                                                      \
-        "Give each host a /job of its own, instead of one for all",                                 \
-        NULL },                                                                                     \
-      { "internet",                                                                                 \
-        0,                                                                                          \
-        0,                                                                                          \
-        G_OPTION_ARG_NONE,                                                                          \
-        &opt.internet,                                                                              \
-        "Only hosts that let jobs reach the internet; http_proxy is set there",                     \
-        NULL },                                                                                     \
-      { "reach",    0,                                                                              \
-        0,          G_OPTION_ARG_STRING,                                                            \
-        &opt.reach, "The same for a few names only, such as “example.org,*.example.net”",           \
-        "NAMES" },                                                                                  \
+#define JOB_ENTRIES                                                                                \
+  { "ranks",    'n',                                                                               \
+    0,          G_OPTION_ARG_STRING,                                                               \
+    &opt.ranks, "Run N processes; also -np and --ntasks (default: one per slot)",                  \
+    "N" },                                                                                         \
+      { "nodes",    'N',                                                                           \
+        0,          G_OPTION_ARG_STRING,                                                           \
+        &opt.nodes, "Use N hosts (default: 1, or as many as -n or --host need)",                   \
+        "N" },                                                                                     \
+      { "slots",    0,                                                                             \
+        0,          G_OPTION_ARG_STRING,                                                           \
+        &opt.slots, "Lease N slots on each host (default: 1, or as many as -n needs)",             \
+        "N" },                                                                                     \
+      { "host",                                                                                    \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING_ARRAY,                                                                 \
+        &opt.hosts,                                                                                \
+        "Run on these hosts; also -host and -H (default: any)",                                    \
+        "NAME[:SLOTS],…" },                                                                        \
+      { "hostfile",                                                                                \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_FILENAME,                                                                     \
+        &opt.hostfile,                                                                             \
+        "Read the hosts from FILE, with one 'NAME slots=N' per line",                              \
+        "FILE" },                                                                                  \
+      { "exclude", 0, 0, G_OPTION_ARG_STRING_ARRAY, &opt.excluded, "Do not run on these hosts",    \
+        "NAME,…" },                                                                                \
+      { "input",                                                                                   \
+        'i',                                                                                       \
+        0,                                                                                         \
+        G_OPTION_ARG_FILENAME_ARRAY,                                                               \
+        &opt.inputs,                                                                               \
+        "Copy a file or folder to the job's working directory (may be repeated)",                  \
+        "FILE[=NAME]" },                                                                           \
+      { "output",                                                                                  \
+        'o',                                                                                       \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING_ARRAY,                                                                 \
+        &opt.outputs,                                                                              \
+        "Retrieve only matching output files, such as '*.txt' (may be repeated; default: all)",    \
+        "PATTERN" },                                                                               \
+      { "to",    0,                                                                                \
+        0,       G_OPTION_ARG_FILENAME,                                                            \
+        &opt.to, "Copy output files to DIR (default: only to the results folder)",                 \
+        "DIR" },                                                                                   \
+      { "force",                                                                                   \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_NONE,                                                                         \
+        &opt.is_replacing,                                                                         \
+        "With --to, overwrite files that differ, except programs and scripts",                     \
+        NULL },                                                                                    \
+      { "name",    0,                                                                              \
+        0,         G_OPTION_ARG_STRING,                                                            \
+        &opt.name, "Name the job and its result (default: based on the program's name)",           \
+        "NAME" },                                                                                  \
+      { "time-limit",                                                                              \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING,                                                                       \
+        &opt.time_limit,                                                                           \
+        "Stop the program after this time, such as 30m or 2d (default: 1 hour)",                   \
+        "DURATION" },                                                                              \
+      { "time",                                                                                    \
+        't',                                                                                       \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING,                                                                       \
+        &opt.slurm_time,                                                                           \
+        "Set the time limit as in Slurm: minutes, HH:MM:SS or DAYS-HH:MM:SS",                      \
+        "TIME" },                                                                                  \
+      { "mem",                                                                                     \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING,                                                                       \
+        &opt.slurm_memory,                                                                         \
+        "Set the memory per host as in Slurm: megabytes, or a size with a unit",                   \
+        "SIZE" },                                                                                  \
+      { "memory",                                                                                  \
+        'm',                                                                                       \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING,                                                                       \
+        &opt.memory,                                                                               \
+        "Reserve SIZE of memory on each host, such as 2G (default: in proportion to the slots)",   \
+        "SIZE" },                                                                                  \
+      { "max-price",                                                                               \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING,                                                                       \
+        &opt.max_price,                                                                            \
+        "Use only hosts that charge at most CREDITS per second (default: any price)",              \
+        "CREDITS" },                                                                               \
+      { "retries",                                                                                 \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_INT,                                                                          \
+        &opt.retries,                                                                              \
+        "Retry up to N times after a host or network failure (default: 0, or 3 with "              \
+        "--checkpoint-files)",                                                                     \
+        "N" },                                                                                     \
+      { "put",                                                                                     \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING_ARRAY,                                                                 \
+        &opt.puts,                                                                                 \
+        "Store the output FILE in the DHT under KEY when the job succeeds (may be repeated)",      \
+        "KEY=FILE" },                                                                              \
+      { "checkpoint-files",                                                                        \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING_ARRAY,                                                                 \
+        &opt.checkpoint_files,                                                                     \
+        "Pass matching files to the next attempt, such as 'restart.*' (may be repeated)",          \
+        "PATTERN" },                                                                               \
+      { "mca",                                                                                     \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING_ARRAY,                                                                 \
+        &opt.mca,                                                                                  \
+        "Set an Open MPI parameter in all ranks (may be repeated)",                                \
+        INF_OPTION_PAIR },                                                                         \
+      { "env",                                                                                     \
+        'x',                                                                                       \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING_ARRAY,                                                                 \
+        &opt.env,                                                                                  \
+        "Set an environment variable; VALUE defaults to its current value (may be repeated)",      \
+        "NAME[=VALUE]" },                                                                          \
+      { "separate-folders",                                                                        \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_NONE,                                                                         \
+        &opt.separate_folders,                                                                     \
+        "Give each host its own /job folder (default: one shared folder)",                         \
+        NULL },                                                                                    \
+      { "internet",                                                                                \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_NONE,                                                                         \
+        &opt.internet,                                                                             \
+        "Request internet access through an HTTP proxy (default: no access)",                      \
+        NULL },                                                                                    \
+      { "allow-domains",                                                                           \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING,                                                                       \
+        &opt.allowed_domains,                                                                      \
+        "Request internet access to these domains only, such as 'example.org,*.example.net'",      \
+        "NAMES" },                                                                                 \
       INF_JSON_ENTRY
 
 static const GOptionEntry run_options[] = {
   JOB_ENTRIES,
   { "wait", 0, 0, G_OPTION_ARG_NONE, &opt.is_waiting,
-    "Wait for hosts when there are not enough, instead of failing", NULL },
+    "Wait until enough hosts are available, instead of failing", NULL },
   { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet,
     "Print only the program's output, warnings and errors", NULL },
   G_OPTION_ENTRY_NULL,
@@ -565,31 +596,41 @@ static const GOptionEntry run_options[] = {
 
 static const GOptionEntry submit_options[] = {
   JOB_ENTRIES,
-  { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet, "Print the id only", NULL },
+  { "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet, "Print only the job id", NULL },
   G_OPTION_ENTRY_NULL,
 };
 
-#define PROGRAM_DETAILS                                                                                \
-  "PROGRAM is a task that Infinity brings (“infinity tasks” lists them), the path of an MPI "      \
-  "program\nof yours, or the name of a program that the hosts have installed. What follows it is "     \
-  "for the program;\nonly where a task takes a FILE, that is a file here, and is put where the "       \
-  "task finds it.\n\nRanks go to as few hosts as have the slots; without -n, one fills each "          \
-  "slot.\n"                                                                                            \
-  "“-n 1 ./master : -n 7 ./worker” are two programs in one job.\n\n"                               \
-  "“--input . --to .” runs the program on a copy of this directory and copies its outputs back.\n" \
-  "Inputs that the job changed are replaced; their old versions stay in the result. An input\n"        \
-  "folder is sent without .git, .env, .ssh and the like, or what .infinityignore lists."
+#define PROGRAM_DETAILS                                                                            \
+  "PROGRAM is the path of your MPI program, a built-in task (see 'infinity tasks'), or the name "  \
+  "of\n"                                                                                           \
+  "a program installed on the hosts. Arguments after PROGRAM are passed to it "                    \
+  "unchanged, except that\n"                                                                       \
+  "the FILE argument of a built-in task names a local file, which is "                             \
+  "sent with the job.\n"                                                                           \
+  "\n"                                                                                             \
+  "Ranks are placed on as few hosts as possible. Without -n, there is one rank per "               \
+  "slot.\n"                                                                                        \
+  "To run two programs in one job, write '-n 1 ./master : -n 7 ./worker'.\n"                       \
+  "\n"                                                                                             \
+  "'--input . --to .' runs the program on a copy of this directory and copies its outputs back.\n" \
+  "Inputs that the job changed are replaced; their old versions are saved in the result. Input\n"  \
+  "folders are sent without .git, .env, .ssh and similar, or paths listed in .infinityignore."
 
 const InfCommand inf_commands_run[] = {
   { .name = "run",
     .arguments = "PROGRAM [ARGUMENT…]",
-    .summary = "Run a program on other people's machines and wait for it",
+    .summary = "Run a program on the grid and wait for it to finish",
     .details = PROGRAM_DETAILS
-    "\n\nRank 0 reads standard input. The program's output goes to standard output, or with "
-    "--json,\nwhich prints the finished job there, to standard error. Ctrl+C cancels the job."
-    "\n\nThe exit status is the program's, or 124 at the time limit, 125 if Infinity failed or "
+    "\n"
+    "\n"
+    "Rank 0 reads standard input. The program's output goes to standard output. With --json, it "
+    "goes\n"
+    "to standard error, and the finished job is printed on standard output. Ctrl+C cancels the "
+    "job.\n"
+    "\n"
+    "The exit status is the program's, or 124 at the time limit, 125 if Infinity failed or "
     "outputs\n"
-    "conflict with existing files, 126 if the program can't be run, and 127 if it is not found.",
+    "conflict with existing files, 126 if the program cannot be run, and 127 if it is not found.",
     .options = run_options,
     .foreign_options = inf_cluster_options,
     .min_arguments = 1,
@@ -600,8 +641,10 @@ const InfCommand inf_commands_run[] = {
     .run = run_run },
   { .name = "submit",
     .arguments = "PROGRAM [ARGUMENT…]",
-    .summary = "Queue a program and print the job's id",
-    .details = PROGRAM_DETAILS "\n\nThe job waits for hosts when there are not enough.",
+    .summary = "Queue a job and print its id",
+    .details = PROGRAM_DETAILS "\n"
+                               "\n"
+                               "The job waits in the queue until enough hosts are available.",
     .options = submit_options,
     .foreign_options = inf_cluster_options,
     .min_arguments = 1,

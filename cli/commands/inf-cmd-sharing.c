@@ -17,7 +17,7 @@ open_host (InfClient **ret_client, GError **error)
   return *ret_client ? inf_client_get_host (*ret_client, error) : NULL;
 }
 
-/* "tomorrow", a duration, or nothing: until resumed */
+/* Parses "tomorrow" or a duration. A NULL @text means until `host resume`. */
 static gboolean
 read_until (const char *text, const char **ret_until, guint *ret_seconds, GError **error)
 {
@@ -41,7 +41,7 @@ run_pause (char **arguments, GError **error)
   if (opt_stop && opt_finish)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                           "--finish and --stop exclude each other");
+                           "use either --finish or --stop");
       return INF_EXIT_USAGE;
     }
   if (!read_until (arguments[0], &until, &seconds, error))
@@ -54,7 +54,7 @@ run_pause (char **arguments, GError **error)
                                                        : "",
                                           NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("This machine takes no jobs for now. “infinity host resume” ends that.");
+  inf_terminal_message ("Hosting is paused. Run 'infinity host resume' to resume it.");
   return INF_EXIT_SUCCESS;
 }
 
@@ -66,21 +66,22 @@ run_resume (char **arguments, GError **error)
 
   if (!host || !inf_dbus_host1_call_resume_sync (host, NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("The pause is over. “infinity host show” says whether jobs are taken.");
+  inf_terminal_message (
+      "The pause has ended. Run 'infinity host show' to check whether this node accepts jobs.");
   return INF_EXIT_SUCCESS;
 }
 
 static const InfColumn request_columns[] = {
   { "id", "ID", INF_CELL_TEXT },
-  { "client-name", "CLIENT", INF_CELL_TEXT },
+  { "submitter-name", "SUBMITTER", INF_CELL_TEXT },
   { "program", "PROGRAM", INF_CELL_TEXT },
   { "slots", "SLOTS", INF_CELL_NUMBER },
   { "memory-bytes", "MEMORY", INF_CELL_SIZE },
   { "seconds", "SECONDS", INF_CELL_NUMBER },
-  { "worth", "AT MOST", INF_CELL_CREDITS },
-  { "asked-unix", "ASKED", INF_CELL_TIME },
+  { "max-earnings", "MAX EARNINGS", INF_CELL_CREDITS },
+  { "requested-unix", "REQUESTED", INF_CELL_TIME },
   { "expires-unix", "EXPIRES", INF_CELL_TIME },
-  { "client", "PEER", INF_CELL_ID, .is_extra = TRUE },
+  { "submitter", "PEER", INF_CELL_ID, .is_extra = TRUE },
   { NULL },
 };
 
@@ -97,16 +98,17 @@ run_requests (char **arguments, GError **error)
   host = open_host (&client, error);
   if (!host || !inf_dbus_host1_call_list_requests_sync (host, &requests, NULL, error))
     return INF_EXIT_FAILURE;
-  return inf_list_print (request_columns, "id", requests, "Nobody asks for this machine.", error);
+  return inf_list_print (request_columns, "id", requests, "No requests are waiting for approval.",
+                         error);
 }
 
 static int
-answer_request (const char *id, const char *word, GError **error)
+respond_to_request (const char *id, const char *word, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
   InfDBusHost1 *host = open_host (&client, error);
 
-  if (!host || !inf_dbus_host1_call_answer_request_sync (host, id, word, NULL, error))
+  if (!host || !inf_dbus_host1_call_respond_to_request_sync (host, id, word, NULL, error))
     return INF_EXIT_FAILURE;
   return INF_EXIT_SUCCESS;
 }
@@ -114,24 +116,24 @@ answer_request (const char *id, const char *word, GError **error)
 static int
 run_accept (char **arguments, GError **error)
 {
-  return answer_request (arguments[0], opt_always ? "always" : "accept", error);
+  return respond_to_request (arguments[0], opt_always ? "always" : "accept", error);
 }
 
 static int
 run_decline (char **arguments, GError **error)
 {
-  return answer_request (arguments[0], "decline", error);
+  return respond_to_request (arguments[0], "decline", error);
 }
 
 static const InfColumn past_columns[] = {
   { "id", "ID", INF_CELL_ID },
-  { "client-name", "CLIENT", INF_CELL_TEXT },
+  { "submitter-name", "SUBMITTER", INF_CELL_TEXT },
   { "program", "PROGRAM", INF_CELL_TEXT },
   { "slots", "SLOTS", INF_CELL_NUMBER },
   { "since-unix", "SINCE", INF_CELL_TIME },
   { "ended-unix", "ENDED", INF_CELL_TIME },
   { "earned", "EARNED", INF_CELL_CREDITS },
-  { "end-reason", "STOPPED BECAUSE", INF_CELL_TEXT },
+  { "end-reason", "STOP REASON", INF_CELL_TEXT },
   { "job", "JOB", INF_CELL_ID, .is_extra = TRUE },
   { NULL },
 };
@@ -151,7 +153,7 @@ run_past (char **arguments, GError **error)
       || !inf_dbus_host1_call_list_past_leases_sync (host, 0, (guint)MAX (opt_limit, 0), &leases,
                                                      NULL, error))
     return INF_EXIT_FAILURE;
-  return inf_list_print (past_columns, "id", leases, "Nothing has run here for others yet.", error);
+  return inf_list_print (past_columns, "id", leases, "No jobs have run on this host yet.", error);
 }
 
 static char *
@@ -210,61 +212,65 @@ run_earnings (char **arguments, GError **error)
                                                       NULL, error))
     return INF_EXIT_FAILURE;
   rows = make_earning_rows (days);
-  return inf_list_print (earning_columns, "day-unix", rows, "Nothing was earned.", error);
+  return inf_list_print (earning_columns, "day-unix", rows, "No earnings in this period.", error);
 }
 
 static const GOptionEntry pause_options[] = {
-  { "finish", 0, 0, G_OPTION_ARG_NONE, &opt_finish, "Let running jobs finish", NULL },
-  { "stop", 0, 0, G_OPTION_ARG_NONE, &opt_stop, "Stop jobs that run", NULL },
+  { "finish", 0, 0, G_OPTION_ARG_NONE, &opt_finish,
+    "Let running jobs finish (default: the --when-paused setting)", NULL },
+  { "stop", 0, 0, G_OPTION_ARG_NONE, &opt_stop, "Stop running jobs", NULL },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry accept_options[] = {
-  { "always", 0, 0, G_OPTION_ARG_NONE, &opt_always, "Don't ask about this client any more", NULL },
+  { "always", 0, 0, G_OPTION_ARG_NONE, &opt_always,
+    "Also accept future requests from this submitter", NULL },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry requests_options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 static const GOptionEntry past_options[] = {
   INF_LIST_ENTRIES,
-  { "limit", 0, 0, G_OPTION_ARG_INT, &opt_limit, "How many, up to 1000 (default: 50)", "N" },
+  { "limit", 0, 0, G_OPTION_ARG_INT, &opt_limit, "Show at most N leases, up to 1000 (default: 50)",
+    "N" },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry earnings_options[] = {
   INF_LIST_ENTRIES,
-  { "days", 0, 0, G_OPTION_ARG_INT, &opt_days, "How many days, up to 366 (default: 14)", "N" },
+  { "days", 0, 0, G_OPTION_ARG_INT, &opt_days, "Show the last N days, up to 366 (default: 14)",
+    "N" },
   G_OPTION_ENTRY_NULL,
 };
 
 const InfCommand inf_commands_sharing[] = {
   { .name = "host pause",
     .arguments = "[DURATION|tomorrow]",
-    .summary = "Take no jobs for a while, or until “host resume”",
+    .summary = "Pause hosting for a time, or until 'host resume'",
     .options = pause_options,
     .max_arguments = 1,
     .run = run_pause },
-  { .name = "host resume", .summary = "End a pause", .run = run_resume },
+  { .name = "host resume", .summary = "Resume hosting after a pause", .run = run_resume },
   { .name = "host requests",
-    .summary = "List the requests that wait for your approval",
+    .summary = "List the job requests that are waiting for your approval",
     .options = requests_options,
     .run = run_requests },
   { .name = "host accept",
     .arguments = "ID",
-    .summary = "Accept a request",
+    .summary = "Accept a job request",
     .options = accept_options,
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_accept },
   { .name = "host decline",
     .arguments = "ID",
-    .summary = "Turn a request down",
+    .summary = "Decline a job request",
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_decline },
   { .name = "host history",
-    .summary = "List what has run here for others, newest first",
+    .summary = "List past leases on this host, newest first",
     .options = past_options,
     .run = run_past },
   { .name = "host earnings",
-    .summary = "List the earnings of each day",
+    .summary = "List this host's earnings per day",
     .options = earnings_options,
     .run = run_earnings },
   { NULL },

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* Returns: (transfer full) (nullable): that the owner's rules keep jobs away now, and until when */
+/* Describes why hosting is paused and until when. Returns NULL if it is not paused. */
 static char *
 format_pause (GVariant *row)
 {
@@ -30,17 +30,17 @@ static char *
 format_hosting (GVariant *row)
 {
   gboolean hosting = FALSE;
-  const char *obstacle = "";
+  const char *blocked_reason = "";
   char *pause;
 
   g_variant_lookup (row, "hosting", "b", &hosting);
-  g_variant_lookup (row, "obstacle", "&s", &obstacle);
-  if (*obstacle)
-    return g_strdup_printf ("no: %s", obstacle);
+  g_variant_lookup (row, "blocked-reason", "&s", &blocked_reason);
+  if (*blocked_reason)
+    return g_strdup_printf ("no: %s", blocked_reason);
   pause = hosting ? format_pause (row) : NULL;
   if (pause)
     return pause;
-  return g_strdup (hosting ? "yes" : "no; “infinity host start” turns it on");
+  return g_strdup (hosting ? "yes" : "no; run 'infinity host start' to enable hosting");
 }
 
 static char *
@@ -52,11 +52,11 @@ format_grid (GVariant *row)
   g_variant_lookup (row, "grid", "&s", &grid);
   g_variant_lookup (row, "is-founder", "b", &is_founder);
   if (!*grid)
-    return g_strdup ("none yet; “infinity grid create” and “infinity grid join” change that");
-  return g_strdup_printf ("%s%s", grid, is_founder ? " (founded here)" : "");
+    return g_strdup ("none; run 'infinity grid create' or 'infinity grid join'");
+  return g_strdup_printf ("%s%s", grid, is_founder ? " (founder)" : "");
 }
 
-/* What to do about it is said where something can be done. */
+/* Formats the connection state, with the command that fixes it if there is one. */
 static char *
 format_connection (GVariant *row)
 {
@@ -64,9 +64,10 @@ format_connection (GVariant *row)
   {
     const char *state, *remedy;
   } remedies[] = {
-    { "locked", "; “infinity identity unlock” opens the identity" },
-    { "moved", " to another machine; “infinity identity unlock --reclaim” takes it back" },
-    { "offline", "; “infinity connect” changes that" },
+    { "locked", "; run 'infinity identity unlock' to sign in" },
+    { "moved",
+      " to another machine; run 'infinity identity unlock --reclaim' to use the identity here" },
+    { "offline", "; run 'infinity connect' to reconnect" },
   };
   g_autoptr (GVariant) detail
       = g_variant_lookup_value (row, "connection-detail", G_VARIANT_TYPE_VARDICT);
@@ -79,9 +80,11 @@ format_connection (GVariant *row)
       g_variant_lookup (detail, "removed", "b", &is_removed);
     }
   if (is_removed)
-    return g_strdup ("removed from the grid; “infinity grid leave” forgets it");
-  if (g_str_equal (reason, "nobody-answers"))
-    return g_strdup ("no other member answers");
+    return g_strdup (
+        "removed from the grid; run 'infinity grid leave', then join with a new invite");
+  if (g_str_equal (reason, "no-response"))
+    return g_strdup (
+        "no other node responds; check the network, or run 'infinity peers add ADDRESS'");
   g_variant_lookup (row, "connection", "&s", &state);
   for (guint i = 0; i < G_N_ELEMENTS (remedies); i++)
     if (g_str_equal (state, remedies[i].state))
@@ -91,17 +94,17 @@ format_connection (GVariant *row)
 
 static const InfColumn columns[] = {
   { "name", "Node", INF_CELL_TEXT },
-  { "id", "Peer id", INF_CELL_TEXT },
+  { "id", "Node ID", INF_CELL_TEXT },
   { "grid", "Grid", INF_CELL_TEXT, .format = format_grid },
   { "connection", "Connection", INF_CELL_TEXT, .format = format_connection },
-  { "peers-alive", "Other peers alive", INF_CELL_NUMBER },
-  { "hosting", "Takes jobs", INF_CELL_YES_NO, .format = format_hosting },
-  { "leases", "Leases here", INF_CELL_NUMBER },
-  { "jobs-active", "Jobs under way", INF_CELL_NUMBER },
+  { "peers-alive", "Peers online", INF_CELL_NUMBER },
+  { "hosting", "Accepts jobs", INF_CELL_YES_NO, .format = format_hosting },
+  { "leases", "Active leases", INF_CELL_NUMBER },
+  { "jobs-active", "Active jobs", INF_CELL_NUMBER },
   { "balance", "Credits", INF_CELL_CREDITS },
-  { "escrowed", "Credits set aside", INF_CELL_CREDITS },
+  { "escrowed", "Reserved credits", INF_CELL_CREDITS },
   { "port", "Port", INF_CELL_NUMBER },
-  { "state-directory", "State", INF_CELL_TEXT },
+  { "state-directory", "State directory", INF_CELL_TEXT },
   { "version", "Version", INF_CELL_TEXT },
   { NULL },
 };
@@ -158,7 +161,7 @@ collect_host (GVariantDict *row, InfClient *client, GError **error)
   if (policy)
     g_variant_lookup (policy, "hosting", "b", &hosting);
   g_variant_dict_insert (row, "hosting", "b", hosting);
-  insert (row, "obstacle", inf_dbus_host1_get_obstacle (host));
+  insert (row, "blocked-reason", inf_dbus_host1_get_blocked_reason (host));
   sharing = inf_dbus_host1_get_state (host);
   if (sharing)
     g_variant_dict_insert_value (row, "sharing", sharing);
@@ -183,23 +186,23 @@ collect_jobs_and_credits (GVariantDict *row, InfClient *client, GError **error)
   return TRUE;
 }
 
-/* What is missing on this machine, why that matters, and how to mend it. */
+/* Prints each missing system requirement, why it is needed, and how to fix it. */
 static void
-print_shortcomings (GVariant *row)
+print_missing_requirements (GVariant *row)
 {
   g_autoptr (GVariant) capabilities
       = g_variant_lookup_value (row, "capabilities", G_VARIANT_TYPE ("a(sbsss)"));
-  const char *name, *found, *why, *mend;
+  const char *name, *found, *purpose, *fix;
   gboolean available;
   GVariantIter iter;
 
   if (!capabilities)
     return;
   g_variant_iter_init (&iter, capabilities);
-  while (g_variant_iter_loop (&iter, "(&sb&s&s&s)", &name, &available, &found, &why, &mend))
+  while (g_variant_iter_loop (&iter, "(&sb&s&s&s)", &name, &available, &found, &purpose, &fix))
     if (!available)
-      inf_terminal_message ("%s is missing (%s): %s%s%s", name, found, why,
-                            *mend ? "; to mend it: " : "", mend);
+      inf_terminal_message ("%s is missing (%s): %s%s%s", name, found, purpose,
+                            *fix ? ". To fix this: " : "", fix);
 }
 
 static void
@@ -212,7 +215,7 @@ print_warnings (GVariant *row)
     inf_terminal_message ("Warning: %s", warnings[i]);
 }
 
-/* Whoever sends a file waits for an answer. */
+/* Prints pending file offers, because their senders are waiting for a response. */
 static void
 print_offers (InfClient *client)
 {
@@ -231,8 +234,8 @@ print_offers (InfClient *client)
       g_variant_lookup (transfer, "name", "&s", &name);
       g_variant_lookup (transfer, "from", "&s", &from);
       if (g_str_equal (state, "offered"))
-        inf_terminal_message ("%s offers you “%s”: “infinity files accept %s” takes it, “infinity "
-                              "files cancel %s” declines.",
+        inf_terminal_message ("%s wants to send you '%s'. Run 'infinity files accept %s' to "
+                              "accept, or 'infinity files cancel %s' to decline.",
                               from, name, id, id);
     }
 }
@@ -254,7 +257,7 @@ run_status (char **arguments, GError **error)
   if (!inf_list_options.is_json)
     {
       print_warnings (row);
-      print_shortcomings (row);
+      print_missing_requirements (row);
       print_offers (client);
       inf_port_report_print (inf_client_get_node (client, NULL));
     }
@@ -265,8 +268,8 @@ static const GOptionEntry options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_status[] = {
   { .name = "status",
-    .summary = "This node, its grid, its jobs and its credits",
-    .details = "“infinity” alone does the same. The exit status is 3 when Infinity is not running.",
+    .summary = "Show the status of this node, its grid, jobs and credits",
+    .details = "This is the default command. The exit status is 3 if infinityd is not running.",
     .options = options,
     .run = run_status },
   { NULL },

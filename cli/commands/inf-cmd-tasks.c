@@ -2,7 +2,7 @@
 #include "cli/inf-command.h"
 #include "cli/inf-list.h"
 
-/* What a task takes, as it is written on the command line. */
+/* Formats a task's parameters as a usage line. */
 static char *
 format_options (GVariant *row)
 {
@@ -33,7 +33,7 @@ format_options (GVariant *row)
 
 static const InfColumn columns[] = {
   { "name", "NAME", INF_CELL_TEXT },
-  { "title", "WHAT IT DOES", INF_CELL_TEXT },
+  { "title", "TITLE", INF_CELL_TEXT },
   { "parameters", "OPTIONS", INF_CELL_TEXT, .format = format_options },
   { "description", "DESCRIPTION", INF_CELL_TEXT, .is_extra = TRUE },
   { NULL },
@@ -53,14 +53,14 @@ run_tasks (char **arguments, GError **error)
   jobs = client ? inf_client_get_jobs (client, error) : NULL;
   if (!jobs || !inf_dbus_jobs1_call_list_tasks_sync (jobs, "", &list, NULL, error))
     return INF_EXIT_FAILURE;
-  return inf_list_print (columns, "name", list, "This Infinity brings no tasks.", error);
+  return inf_list_print (columns, "name", list, "No built-in tasks are installed.", error);
 }
 
 static const GOptionEntry options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_tasks[] = {
   { .name = "tasks",
-    .summary = "List the programs for “run” and “submit” that come with Infinity",
+    .summary = "List the built-in tasks for 'run' and 'submit'",
     .options = options,
     .run = run_tasks },
   { NULL },

@@ -21,18 +21,20 @@ require_address (const char *address, GError **error)
 {
   if (*address)
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                       "this node can't listen for HTTP; the log of infinityd says why");
+  g_set_error_literal (
+      error, INF_ERROR, INF_ERROR_UNREACHABLE,
+      "this node is not listening for HTTP; see daemon.log in the state directory for the reason");
   return FALSE;
 }
 
-/* Nobody vouches for the node's certificate: whoever is warned compares it. */
+/* The certificate is self-signed, so the user needs its fingerprint to verify it. */
 static void
-tell_fingerprint (const char *fingerprint)
+print_fingerprint (const char *fingerprint)
 {
   if (*fingerprint)
-    inf_terminal_message ("A browser warns of the certificate, which is this node's own. Its "
-                          "SHA-256 fingerprint is\n%s",
+    inf_terminal_message ("The certificate is self-signed, so browsers will show a warning. Its "
+                          "SHA-256 fingerprint is\n"
+                          "%s",
                           fingerprint);
 }
 
@@ -42,8 +44,8 @@ has_display (void)
   return g_getenv ("DISPLAY") || g_getenv ("WAYLAND_DISPLAY");
 }
 
-/* Every user of this machine can read a browser's command line, and could be in before it. So the
- * browser gets a file that only the owner can read, which leads on to @address. */
+/* Other users can read a browser's command line and could use the login address first. The
+ * browser therefore opens a private file that redirects to @address. */
 static gboolean
 open_in_browser (const char *address)
 {
@@ -52,7 +54,7 @@ open_in_browser (const char *address)
   g_autoptr (GFile) file = g_file_new_build_filename (state_dir, "web-login.html", NULL);
   g_autofree char *html = g_markup_printf_escaped (
       "<!DOCTYPE html><html lang=\"en\"><title>Infinity</title>"
-      "<meta http-equiv=\"refresh\" content=\"0;url=%s\"><a href=\"%s\">Go on</a></html>\n",
+      "<meta http-equiv=\"refresh\" content=\"0;url=%s\"><a href=\"%s\">Continue</a></html>\n",
       address, address);
   GList files = { .data = file };
 
@@ -69,14 +71,15 @@ run_web (char **arguments, GError **error)
   g_autofree char *address = NULL, *line = NULL;
   InfDBusWeb1 *web = open_web (&client, error);
 
-  if (!web || !inf_dbus_web1_call_make_login_sync (web, &address, NULL, error)
+  if (!web || !inf_dbus_web1_call_create_login_sync (web, &address, NULL, error)
       || !require_address (address, error))
     return INF_EXIT_FAILURE;
-  tell_fingerprint (inf_dbus_web1_get_fingerprint (web));
+  print_fingerprint (inf_dbus_web1_get_fingerprint (web));
   if (has_display () && open_in_browser (address))
-    inf_terminal_message ("If the browser shows no page, give it this address within a minute:");
+    inf_terminal_message (
+        "If the page does not open, enter this address in a browser within one minute:");
   else
-    inf_terminal_message ("Within a minute, this address lets one browser in:");
+    inf_terminal_message ("Open this single-use address in a browser within one minute:");
   line = g_strconcat (address, "\n", NULL);
   inf_terminal_print (line);
   return INF_EXIT_SUCCESS;
@@ -101,7 +104,7 @@ run_token (char **arguments, GError **error)
   g_autoptr (InfClient) client = NULL;
   g_autofree char *token = NULL;
 
-  /* as from a script's unset variable; to infinityd it would mean the owner's token */
+  /* An empty name, such as from an unset shell variable, would request the owner's token. */
   if (opt_node && !*opt_node)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "--node needs a name");
@@ -109,7 +112,7 @@ run_token (char **arguments, GError **error)
     }
   InfDBusWeb1 *web = open_web (&client, error);
   if (!web
-      || !inf_dbus_web1_call_make_token_sync (web, opt_node ? opt_node : "", &token, NULL, error))
+      || !inf_dbus_web1_call_create_token_sync (web, opt_node ? opt_node : "", &token, NULL, error))
     return INF_EXIT_FAILURE;
   inf_terminal_print (token);
   inf_terminal_print ("\n");
@@ -122,7 +125,7 @@ run_listen (char **arguments, GError **error)
   static const struct
   {
     const char *word, *address;
-  } words[] = { { "all", "::" }, { "here", "" } };
+  } words[] = { { "all", "::" }, { "local", "" } };
   g_autoptr (InfClient) client = NULL;
   g_autofree char *now = NULL, *fingerprint = NULL;
   const char *address = arguments[0];
@@ -135,39 +138,42 @@ run_listen (char **arguments, GError **error)
   if (!web
       || !inf_dbus_web1_call_listen_sync (web, address, opt_plain, &now, &fingerprint, NULL, error))
     return INF_EXIT_FAILURE;
-  inf_terminal_message ("This node answers HTTP at %s.", now);
-  tell_fingerprint (fingerprint);
+  inf_terminal_message ("Listening at %s.", now);
+  print_fingerprint (fingerprint);
   return INF_EXIT_SUCCESS;
 }
 
 static const GOptionEntry token_options[] = {
   { "node", 0, 0, G_OPTION_ARG_STRING, &opt_node,
-    "A token that may register, search and report as NAME, and nothing else", "NAME" },
+    "Create a limited token that can only register, search and report as NAME", "NAME" },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry listen_options[] = {
   { "plain", 0, 0, G_OPTION_ARG_NONE, &opt_plain,
-    "Without TLS: anyone on the path can read and change the traffic", NULL },
+    "Disable TLS; anyone on the network path can read and change the traffic", NULL },
   G_OPTION_ENTRY_NULL,
 };
 
 const InfCommand inf_commands_web[] = {
   { .name = "web",
-    .summary = "Open this node's page in the browser",
-    .details = "It prints the address too, for a browser that it can't open.",
+    .summary = "Open this node's web page in a browser",
+    .details = "Also prints the login address, in case no browser can be started.",
     .run = run_web },
-  { .name = "web address", .summary = "Print where this node answers HTTP", .run = run_address },
+  { .name = "web address",
+    .summary = "Print the URL of this node's HTTP server",
+    .run = run_address },
   { .name = "web token",
-    .summary = "Print the token that a program shows to this node over HTTP",
-    .details
-    = "Whoever has it can do over HTTP what you can. With --node it is one for a node that "
-      "isn't Infinity.",
+    .summary = "Print an access token for the HTTP API",
+    .details = "The token gives full access to this node's HTTP API, so keep it secret.\n"
+               "Use --node to create a limited token for a client that does not run Infinity.",
     .options = token_options,
     .run = run_token },
   { .name = "web listen",
     .arguments = "ADDRESS",
-    .summary = "Answer HTTP at an address of this machine, for others to reach; “all” or “here”",
-    .details = "“all” is every address, “here” is this machine alone, as it is in the beginning.",
+    .summary = "Set the address on which the HTTP server listens",
+    .details
+    = "ADDRESS is an IP address of this machine, 'all' for every address, or 'local' to accept\n"
+      "connections from this machine only (the default).",
     .options = listen_options,
     .min_arguments = 1,
     .max_arguments = 1,

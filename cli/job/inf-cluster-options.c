@@ -5,23 +5,24 @@
 #include <string.h>
 
 const InfForeignOption inf_cluster_options[] = {
-  { "np ntasks", .ours = "ranks" },
-  { "H", .ours = "host" },
-  { "machinefile", .ours = "hostfile" },
-  { "gmca", .ours = "mca" },
+  { "np ntasks", .equivalent = "ranks" },
+  { "H", .equivalent = "host" },
+  { "machinefile", .equivalent = "hostfile" },
+  { "gmca", .equivalent = "mca" },
   { "oversubscribe overcommit O use-hwthread-cpus",
     .advice
-    = "each rank needs a slot of its own; leave it out, and lower -n if slots are missing" },
+    = "each rank needs its own slot; remove the option, and lower -n if there are too few slots" },
   { "v verbose display-map display-allocation",
-    .advice = "the plan lists the hosts, and “infinity job show” has the details" },
-  { "V version", .advice = "use “infinity version”" },
-  { "nooversubscribe allow-run-as-root mpi parsable", .advice = "it is not needed; leave it out" },
+    .advice = "the plan lists the hosts, and 'infinity job show' has the details" },
+  { "V version", .advice = "use 'infinity version'" },
+  { "nooversubscribe allow-run-as-root mpi parsable",
+    .advice = "it is not needed; remove the option" },
   { "npernode ppn perhost ntasks-per-node tasks-per-node ntasks-per-socket ntasks-per-core",
     .advice = "use -N HOSTS --slots RANKS_PER_HOST" },
   { "map-by rank-by pernode bynode byslot npersocket distribution rankfile rf",
     .advice = "place ranks with -N HOSTS --slots RANKS_PER_HOST, or --host NAME:SLOTS,…" },
   { "bind-to bind-to-core bind-to-socket cpu-bind cpu_bind cpu-set cpu-list report-bindings hint",
-    .advice = "ranks are not bound to cores; leave it out" },
+    .advice = "ranks are not bound to cores; remove the option" },
   { "c cpus-per-task cpus-per-proc cpus-per-rank",
     .advice
     = "for T threads in one rank per host, use -n HOSTS -N HOSTS --slots T -x OMP_NUM_THREADS=T" },
@@ -35,23 +36,23 @@ const InfForeignOption inf_cluster_options[] = {
   { "wdir wd chdir D path preload-files preload-binary s bcast",
     .advice = "the program starts in /job; send files there with --input FILE or --input DIR=." },
   { "e error output-filename merge-stderr-to-stdout",
-    .advice = "redirect the output of “infinity run”, or read it with “infinity job log”" },
+    .advice = "redirect the output of 'infinity run', or read it with 'infinity job log'" },
   { "l label tag-output timestamp-output",
     .advice = "output is not labeled; a rank can print $OMPI_COMM_WORLD_RANK" },
-  { "u unbuffered", .advice = "output is passed on line by line; leave it out" },
-  { "stdin pty", .advice = "rank 0 reads the standard input of “infinity run”; leave it out" },
+  { "u unbuffered", .advice = "output is forwarded line by line; remove the option" },
+  { "stdin pty", .advice = "rank 0 reads the standard input of 'infinity run'; remove the option" },
   { "p partition A account qos C constraint reservation",
     .advice = "there is one queue; choose hosts with --host, --exclude or --max-price" },
   { "exclusive", .advice = "use --slots with the number of slots that a host has" },
-  { "G gpus gres gpus-per-node gpus-per-task", .advice = "jobs can't use GPUs" },
-  { "a array", .advice = "call “infinity submit” in a loop" },
-  { "d dependency", .advice = "run “infinity job wait JOB” before you submit the next job" },
+  { "G gpus gres gpus-per-node gpus-per-task", .advice = "jobs cannot use GPUs" },
+  { "a array", .advice = "call 'infinity submit' in a loop" },
+  { "d dependency", .advice = "run 'infinity job wait JOB' before you submit the next job" },
   { "requeue", .advice = "use --retries N" },
-  { "multi-prog app", .advice = "write the programs as “-n 1 ./a : -n 7 ./b”" },
+  { "multi-prog app", .advice = "write the programs as '-n 1 ./a : -n 7 ./b'" },
   { "wrap", .advice = "name the program after the options" },
-  { "mail-type mail-user", .advice = "run “infinity job wait JOB”, then send the mail" },
+  { "mail-type mail-user", .advice = "run 'infinity job wait JOB', then send the mail" },
   { "prefix prtemca pmixmca",
-    .advice = "Infinity starts Open MPI on the hosts itself; leave it out" },
+    .advice = "Infinity starts Open MPI on the hosts itself; remove the option" },
   { NULL },
 };
 
@@ -74,7 +75,7 @@ inf_cluster_parse_time (const char *text, guint64 *ret_seconds, GError **error)
         return TRUE;
       g_set_error (
           error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-          "invalid time “%s”: write MINUTES, HH:MM:SS, DAYS-HH:MM:SS, or units as in 1h30m", text);
+          "invalid time '%s': write MINUTES, HH:MM:SS, DAYS-HH:MM:SS, or units as in 1h30m", text);
       return FALSE;
     }
 
@@ -103,12 +104,13 @@ inf_cluster_parse_memory (const char *text, guint64 *ret_size_bytes, GError **er
     return FALSE;
   if (*ret_size_bytes == 0)
     g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                         "--mem=0, all of a host's memory, is not supported: give a size, or "
-                         "leave it out to get the slots' share");
+                         "--mem=0 (all of a host's memory) is not supported: give a size, or omit "
+                         "--mem to get memory in proportion to the slots");
   return *ret_size_bytes > 0;
 }
 
-/* @selection: a list of Open MPI components, or after "^" a list of excluded ones */
+/* Checks whether @selection includes @component. @selection is a list of Open MPI components, or
+ * a list of excluded ones if it starts with "^". */
 static gboolean
 selects (const char *selection, const char *component)
 {
@@ -118,7 +120,7 @@ selects (const char *selection, const char *component)
          || g_strv_contains ((const char *const *)names, component) != (*selection == '^');
 }
 
-/* Returns: (nullable): why the parameter can't be set */
+/* Returns the reason why the parameter cannot be set, or NULL if it can. */
 static const char *
 check_mca (const char *name, const char *value)
 {
@@ -157,13 +159,13 @@ inf_cluster_parse_mca (const char *setting, GError **error)
   if (!g_regex_match_simple ("^\\w+=", setting, G_REGEX_RAW, 0))
     {
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                   "invalid MCA parameter “%s”: write --mca NAME VALUE", setting);
+                   "invalid MCA parameter '%s': write --mca NAME VALUE", setting);
       return NULL;
     }
   g_autofree char *name = g_strndup (setting, (gsize)(equals - setting));
   const char *reason = check_mca (name, equals + 1);
   if (reason)
     g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                 "--mca %s %s is not supported: %s; leave it out", name, equals + 1, reason);
+                 "--mca %s %s is not supported: %s; remove the option", name, equals + 1, reason);
   return reason ? NULL : g_strconcat ("OMPI_MCA_", setting, NULL);
 }

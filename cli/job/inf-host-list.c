@@ -8,7 +8,7 @@
 
 #define HOSTFILE_LINE "^\\s*([^\\s=]+)(\\s+(slots|max[_-]slots)\\s*=\\s*[1-9]\\d{0,3})*\\s*$"
 
-/* Returns: (transfer full) (nullable): the digits after @key in a valid line */
+/* Returns the digits after "@key=" in a valid hostfile line, or NULL. */
 static char *
 find_count (const char *line, const char *key)
 {
@@ -46,7 +46,7 @@ inf_host_list_read_file (const char *path, GError **error)
       if (!g_regex_match_simple (HOSTFILE_LINE, line, 0, 0))
         {
           g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                       "%s, line %u: expected “NAME” or “NAME slots=N”", path, i + 1);
+                       "%s, line %u: expected 'NAME' or 'NAME slots=N'", path, i + 1);
           return NULL;
         }
       g_autofree char *slots = find_count (line, "slots");
@@ -60,7 +60,8 @@ inf_host_list_read_file (const char *path, GError **error)
   g_auto (GStrv) entries = g_strv_builder_end (builder);
   if (entries[0])
     return g_steal_pointer (&entries);
-  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "%s lists no hosts", path);
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "hostfile '%s' lists no hosts",
+               path);
   return NULL;
 }
 
@@ -93,7 +94,7 @@ inf_host_list_resolve (char **entries, guint n_nodes, guint n_ranks, GError **er
       if (!*name || (slots == 0 && strchr (name, ':')))
         {
           g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                       "invalid host “%s”: write NAME or NAME:SLOTS", *entry);
+                       "invalid host '%s': write NAME or NAME:SLOTS", *entry);
           return NULL;
         }
       if (!g_ptr_array_find_with_equal_func (names, name, g_str_equal, &index))

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-/* Prints a job and its plan, as sentences and as columns. */
+/* Formats jobs and plans as messages and as table columns. */
 
 static const char *
 lookup_text (GVariant *row, const char *key)
@@ -26,7 +26,7 @@ lookup_credits (GVariant *row, const char *key)
   return inf_quantity_format_credits ((gint64)MIN (ucredits, (guint64)G_MAXINT64));
 }
 
-/* Returns: (transfer full) (nullable): how long the job has run, or did */
+/* Formats the job's running time. Returns NULL if it has not started. */
 static char *
 format_elapsed (GVariant *row)
 {
@@ -63,7 +63,7 @@ const InfColumn inf_job_columns[] = {
   { "name", "NAME", INF_CELL_TEXT },
   { "program", "PROGRAM", INF_CELL_TEXT },
   { "state", "STATE", INF_CELL_TEXT },
-  { "progress", "DONE", INF_CELL_PERCENT },
+  { "progress", "PROGRESS", INF_CELL_PERCENT },
   { "elapsed", "ELAPSED", INF_CELL_NUMBER, .format = format_elapsed },
   { "hosts", "HOSTS", INF_CELL_TEXT },
   { "spent", "SPENT", INF_CELL_CREDITS },
@@ -79,13 +79,13 @@ const InfColumn inf_job_columns[] = {
 };
 
 const InfColumn inf_job_record_columns[] = {
-  { "id", "Id", INF_CELL_TEXT },
+  { "id", "ID", INF_CELL_TEXT },
   { "name", "Name", INF_CELL_TEXT },
   { "program", "Program", INF_CELL_TEXT },
   { "state", "State", INF_CELL_TEXT },
   { "reason", "Reason", INF_CELL_TEXT },
-  { "progress", "Done", INF_CELL_PERCENT },
-  { "progress-text", "Doing", INF_CELL_TEXT },
+  { "progress", "Progress", INF_CELL_PERCENT },
+  { "progress-text", "Activity", INF_CELL_TEXT },
   { "summary", "Summary", INF_CELL_TEXT },
   { "exit-status", "Exit status", INF_CELL_NUMBER, .format = format_exit_status },
   { "nodes", "Nodes", INF_CELL_NUMBER },
@@ -103,8 +103,8 @@ const InfColumn inf_job_record_columns[] = {
 
 const InfColumn inf_job_step_columns[] = {
   { "step", "STEP", INF_CELL_TEXT },
-  { "begin-unix", "BEGAN", INF_CELL_TIME },
-  { "took", "TOOK", INF_CELL_RTT },
+  { "begin-unix", "STARTED", INF_CELL_TIME },
+  { "took", "DURATION", INF_CELL_RTT },
   { NULL },
 };
 
@@ -127,10 +127,10 @@ inf_job_report_time_limit (GVariant *plan)
 
 /**
  * inf_job_report_plan:
- * @plan: what Jobs1.Plan answered
+ * @plan: the reply of Jobs1.Plan
  *
- * Returns: (transfer full): one line: the hosts, the price per minute, the worst case and the
- *   time limit, or why there is no plan
+ * Returns: (transfer full): one line with the hosts, the price per minute, the maximum cost and the
+ *   time limit, or the reason why the job cannot run
  */
 char *
 inf_job_report_plan (GVariant *plan)
@@ -156,8 +156,8 @@ inf_job_report_plan (GVariant *plan)
     g_string_append_printf (names, "%s%s (%u slot%s)", names->len ? ", " : "", name, slots,
                             slots == 1 ? "" : "s");
   g_autofree char *limit = inf_job_report_time_limit (plan);
-  return g_strdup_printf ("Runs on %s: %s credits a minute, %s at most. %s", names->str, per_minute,
-                          worst_case, limit);
+  return g_strdup_printf ("Running on %s for %s credits per minute, at most %s in total. %s",
+                          names->str, per_minute, worst_case, limit);
 }
 
 static void
@@ -167,7 +167,7 @@ append_costs (GString *text, GVariant *job)
   g_autofree char *spent = lookup_credits (job, "spent");
   gsize n_hosts = costs ? g_variant_n_children (costs) : 0;
 
-  g_string_append_printf (text, "; it cost %s credits", spent);
+  g_string_append_printf (text, " and cost %s credits", spent);
   for (gsize i = 0; i < n_hosts; i++)
     {
       g_autofree char *credits = NULL;
@@ -185,14 +185,14 @@ static const char *
 choose_verb (const char *state)
 {
   if (g_str_equal (state, "failed"))
-    return "has failed";
+    return "failed";
   if (g_str_equal (state, "cancelled"))
     return "was cancelled";
-  return g_str_equal (state, "done") ? "is done" : "is still under way";
+  return g_str_equal (state, "done") ? "finished" : "is still active";
 }
 
-/* Whether there is more in a result's folder than what Infinity itself puts there. What can't be
- * looked at is said to have outputs. */
+/* Checks whether a result folder has files other than the manifest and the log. An unreadable
+ * folder is assumed to have some. */
 static gboolean
 has_outputs (const char *result)
 {
@@ -215,30 +215,40 @@ append_result (GString *text, GVariant *job)
   g_autofree char *result = inf_text_make_safe (*copied_to && has_files ? copied_to : path);
   const char *notice = lookup_text (job, "notice");
   g_autofree char *name = inf_text_make_safe (lookup_text (job, "name"));
-  g_autofree char *unkept = inf_text_make_safe (lookup_text (job, "unkept"));
+  g_autofree char *save_error = inf_text_make_safe (lookup_text (job, "save-error"));
   g_autoptr (GVariant) cause = g_variant_lookup_value (job, "cause", G_VARIANT_TYPE_VARDICT);
-  gboolean is_the_reason = cause && g_str_equal (lookup_text (cause, "code"), "keeping-failed");
+  gboolean is_the_reason = cause && g_str_equal (lookup_text (cause, "code"), "saving-failed");
 
-  if (*unkept && !is_the_reason)
-    g_string_append_printf (text, "\nBesides, %s", unkept);
-  if (*unkept)
+  if (*save_error && !is_the_reason)
     g_string_append_printf (text,
-                            "\nWhat its hosts sent is still here; to try again, run: "
-                            "infinity job keep %s",
-                            name);
+                            "\n"
+                            "Another error occurred: %s",
+                            save_error);
+  if (*save_error)
+    g_string_append_printf (
+        text,
+        "\n"
+        "The output files were received but not saved. To retry, run 'infinity job save %s'.",
+        name);
   else if (*result && has_files)
-    g_string_append_printf (text, "\nIts outputs are in %s", result);
+    g_string_append_printf (text,
+                            "\n"
+                            "Output files are in %s",
+                            result);
   else if (*result)
-    g_string_append_printf (text, "\nNo files came home; what it printed is in %s", result);
+    g_string_append_printf (text,
+                            "\n"
+                            "No output files. The log is in %s",
+                            result);
   if (*notice)
     g_string_append_printf (text, "\n%s", notice);
 }
 
-/* Returns: (transfer full): the reason of @job without its quote of a line that is in @printed */
+/* Returns the job's reason, without its quoted output line if that line is already in @printed. */
 static char *
 remove_quote (GVariant *job, const char *printed)
 {
-  static const char label[] = "; last words";
+  static const char label[] = "; last output";
   const char *reason = "";
 
   g_variant_lookup (job, "reason", "&s", &reason);
@@ -259,10 +269,9 @@ remove_quote (GVariant *job, const char *printed)
 /**
  * inf_job_report_end:
  * @job: a job in a final state
- * @printed: the program's error output that the user has just seen, which is not repeated
+ * @printed: the program's error output that was just shown, so that it is not repeated
  *
- * Returns: (transfer full): what became of it, what it found, what it cost and where its outputs
- *   are, followed by its notice
+ * Returns: (transfer full): the job's outcome, cost, summary, output location and notice
  */
 char *
 inf_job_report_end (GVariant *job, const char *printed)
@@ -270,7 +279,7 @@ inf_job_report_end (GVariant *job, const char *printed)
   GString *text = g_string_new (NULL);
   g_autofree char *elapsed = format_elapsed (job);
   g_autofree char *new_part = remove_quote (job, printed);
-  /* one line each, whatever it holds: a reason must not look like lines of ours */
+  /* Escape newlines too, so that untrusted text cannot imitate Infinity's own lines. */
   g_autofree char *name = inf_text_make_safe (lookup_text (job, "name"));
   g_autofree char *reason = inf_text_make_safe (new_part);
   g_autofree char *summary = inf_text_make_safe (lookup_text (job, "summary"));
@@ -281,10 +290,13 @@ inf_job_report_end (GVariant *job, const char *printed)
   if (elapsed)
     g_string_append_printf (text, " after %s", elapsed);
   else
-    g_string_append (text, " before it ran");
+    g_string_append (text, " before it started");
   append_costs (text, job);
   if (*summary)
-    g_string_append_printf (text, "\nIt says: %s", summary);
+    g_string_append_printf (text,
+                            "\n"
+                            "Summary: %s",
+                            summary);
   append_result (text, job);
   return g_string_free (text, FALSE);
 }
@@ -292,7 +304,7 @@ inf_job_report_end (GVariant *job, const char *printed)
 /**
  * inf_job_report_steps:
  *
- * Returns: (transfer full): its steps as rows for %inf_job_step_columns, `aa{sv}`
+ * Returns: (transfer full): the job's steps as rows for %inf_job_step_columns, `aa{sv}`
  */
 GVariant *
 inf_job_report_steps (GVariant *job)
@@ -320,7 +332,7 @@ inf_job_report_steps (GVariant *job)
 /**
  * inf_job_report_costs:
  *
- * Returns: (transfer full): what each host was paid as rows for %inf_job_cost_columns, `aa{sv}`
+ * Returns: (transfer full): the cost per host as rows for %inf_job_cost_columns, `aa{sv}`
  */
 GVariant *
 inf_job_report_costs (GVariant *job)
@@ -343,9 +355,9 @@ inf_job_report_costs (GVariant *job)
 
 /**
  * inf_job_report_skipped:
- * @reply: of Jobs1.Submit
+ * @reply: the reply of Jobs1.Submit
  *
- * Prints a message that names the inputs that are not sent, if there are any.
+ * Prints the inputs that were skipped, if there are any.
  */
 void
 inf_job_report_skipped (GVariant *reply)

@@ -13,22 +13,22 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Turns a command line into a job for Jobs1.Submit. Arguments after PROGRAM pass through unchanged,
- * with one exception: a file given to a built-in task is staged, and the task gets its name on the
- * host. */
+/* Converts a command line into a job specification for Jobs1.Submit. Arguments after PROGRAM
+ * pass through unchanged, with one exception: a file given to a built-in task is staged, and the
+ * argument is replaced by its name on the host. */
 
 #define MAX_TIME_LIMIT_DAYS 30
 
-/* Options of ours: after the name of a task that has no such option they can only be a mistake. */
+/* Options of `run`. After the name of a task that has no such option, they must be misplaced. */
 static const char *const misplaced_options[] = { "--nodes",      "--slots",
                                                  "--to",         "--name",
                                                  "--time-limit", "--memory",
                                                  "--max-price",  "--retries",
                                                  "--wait",       "--output",
-                                                 "--internet",   "--reach",
+                                                 "--internet",   "--allow-domains",
                                                  "--env",        "--force",
                                                  "--ranks",      "--host",
-                                                 "--exclude",    "--restart-files",
+                                                 "--exclude",    "--checkpoint-files",
                                                  "--put",        "--separate-folders",
                                                  "-n",           "-np",
                                                  "-N",           "--ntasks",
@@ -51,8 +51,8 @@ inputs_clear (Inputs *inputs)
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Inputs, inputs_clear)
 
-/* infinityd reads the file later, and elsewhere in the file system: here is where its name means
- * something, and where a mistake in it can be told at once. */
+/* Checks the file here so that a wrong path is reported at once. infinityd reads it only later,
+ * from another working directory. */
 static gboolean
 check_file (const char *path, int access_mode, GError **error)
 {
@@ -60,20 +60,21 @@ check_file (const char *path, int access_mode, GError **error)
 
   if (stat (path, &info) == 0 && !S_ISREG (info.st_mode))
     {
-      g_set_error (error, G_FILE_ERROR, G_FILE_ERROR_FAILED, "%s is no regular file", path);
+      g_set_error (error, G_FILE_ERROR, G_FILE_ERROR_FAILED, "'%s' is not a regular file", path);
       return FALSE;
     }
   if (access (path, access_mode) != 0)
     {
       int saved = errno;
-      g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (saved), "%s: %s", path,
-                   g_strerror (saved));
+      g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (saved), "cannot access '%s': %s",
+                   path, g_strerror (saved));
       return FALSE;
     }
   return TRUE;
 }
 
-/* A home has keys and passwords, which "--input ." would hand to strangers. */
+/* Rejects a folder that contains the home directory, because that would send keys and passwords
+ * to other nodes. */
 static gboolean
 check_folder (const char *path, GError **error)
 {
@@ -84,25 +85,25 @@ check_folder (const char *path, GError **error)
   if (g_str_has_prefix (home, inside))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%s has all of your home directory in it; choose a folder below that", path);
+                   "cannot send '%s': it contains your whole home directory; choose a subfolder",
+                   path);
       return FALSE;
     }
   if (access (path, R_OK | X_OK) == 0)
     return TRUE;
   int saved = errno;
-  g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (saved), "%s: %s", path,
+  g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (saved), "cannot access '%s': %s", path,
                g_strerror (saved));
   return FALSE;
 }
 
-/* @name: (nullable): what it is to be called; %NULL for what it is called here
- *
- * Returns: (transfer none) (nullable): the name that @path is staged under */
+/* Adds @path to the inputs as @staged_name, or under its base name if that is NULL. Returns the
+ * staged name, which belongs to @inputs, or NULL on error. */
 static const char *
-stage (Inputs *inputs, const char *path, const char *name_there, GError **error)
+stage (Inputs *inputs, const char *path, const char *staged_name, GError **error)
 {
   g_autofree char *absolute = g_canonicalize_filename (path, NULL);
-  g_autofree char *name = name_there ? g_strdup (name_there) : g_path_get_basename (absolute);
+  g_autofree char *name = staged_name ? g_strdup (staged_name) : g_path_get_basename (absolute);
   guint index;
 
   if (g_ptr_array_find_with_equal_func (inputs->names, name, g_str_equal, &index))
@@ -110,7 +111,8 @@ stage (Inputs *inputs, const char *path, const char *name_there, GError **error)
       if (g_str_equal (inputs->paths->pdata[index], absolute))
         return inputs->names->pdata[index];
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%s and %s would both be “%s” for the program; rename one of them",
+                   "the inputs '%s' and '%s' would both be named '%s' on the hosts; rename one "
+                   "with --input FILE=NAME",
                    (char *)inputs->paths->pdata[index], absolute, name);
       return NULL;
     }
@@ -125,8 +127,7 @@ add_file (Inputs *inputs, const char *path, GError **error)
   return check_file (path, R_OK, error) ? stage (inputs, path, NULL, error) : NULL;
 }
 
-/* What --input says: a file or a folder, and perhaps what it is to be called there. "." is all that
- * is in this folder. */
+/* Adds the FILE[=NAME] argument of --input. "." stages the contents of the current directory. */
 static gboolean
 add_input (Inputs *inputs, const char *text, GError **error)
 {
@@ -148,18 +149,18 @@ refuse_misplaced (const char *program, const char *option, GError **error)
     if (g_str_equal (option, misplaced_options[i]))
       {
         g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                     "what follows %s is for it alone: write %s before %s", program, option,
-                     program);
+                     "arguments after '%s' are passed to the task; write %s before %s", program,
+                     option, program);
         return FALSE;
       }
   return TRUE;
 }
 
-/* What a task's description says of an option. */
+/* The kind of an option, according to the task's description. */
 typedef enum
 {
   OPTION_UNKNOWN,
-  OPTION_ALONE, /* nothing follows it */
+  OPTION_ALONE, /* takes no value */
   OPTION_VALUE,
   OPTION_FILE,
 } OptionKind;
@@ -186,8 +187,8 @@ find_option (GVariant *task, const char *option)
   return OPTION_UNKNOWN;
 }
 
-/* Whether a word that belongs to no option is a file to @task: it takes one, and nothing else
- * stands alone. */
+/* Checks whether @task treats positional arguments as files: it has a file parameter and no
+ * positional parameter of another type. */
 static gboolean
 takes_bare_file (GVariant *task)
 {
@@ -209,7 +210,8 @@ takes_bare_file (GVariant *task)
   return takes_file;
 }
 
-/* Adds the name that the file @value has there, behind @option= if there is one. */
+/* Stages the file @value and adds its staged name to @args, as "@option=NAME" if @option is not
+ * NULL. */
 static gboolean
 take_file (const char *option, const char *value, GPtrArray *args, Inputs *inputs, GError **error)
 {
@@ -220,14 +222,15 @@ take_file (const char *option, const char *value, GPtrArray *args, Inputs *input
   return name != NULL;
 }
 
-/* Stages the files of a task of ours, and names them in @args as they are named there. The letters
- * that stand for options are not in its description: what follows one is a file if there is one. */
+/* Stages the file arguments of a built-in task and adds all arguments to @args. The task's
+ * description omits short options, so an argument after one counts as a file if such a file
+ * exists. */
 static gboolean
 take_task_arguments (const char *program, GVariant *task, char **arguments, GPtrArray *args,
                      Inputs *inputs, GError **error)
 {
   gboolean takes_bare = takes_bare_file (task);
-  OptionKind before = OPTION_ALONE; /* what the word before this one wants */
+  OptionKind before = OPTION_ALONE; /* the kind of the previous argument */
 
   for (; *arguments; arguments++)
     {
@@ -255,14 +258,14 @@ take_task_arguments (const char *program, GVariant *task, char **arguments, GPtr
 }
 
 /**
- * inf_job_request_asks_for_help:
- * @task: a task, out of Jobs1.ListTasks
- * @arguments: (array zero-terminated=1): what is written behind it
+ * inf_job_request_is_help:
+ * @task: a task from Jobs1.ListTasks
+ * @arguments: (array zero-terminated=1): the arguments after the task's name
  *
- * Returns: whether nothing is to be run, as they ask what the task takes
+ * Returns: whether @arguments request the task's help
  */
 gboolean
-inf_job_request_asks_for_help (GVariant *task, char **arguments)
+inf_job_request_is_help (GVariant *task, char **arguments)
 {
   return find_option (task, "--help") == OPTION_UNKNOWN
          && (g_strv_contains ((const char *const *)arguments, "--help")
@@ -292,7 +295,8 @@ put_count (GVariantDict *spec, const char *key, const char *option, int number, 
 {
   if (number < 0)
     {
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "%s can't be negative", option);
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "%s cannot be negative",
+                   option);
       return FALSE;
     }
   g_variant_dict_insert (spec, key, "u", (guint32)number);
@@ -307,7 +311,7 @@ put_positive (GVariantDict *spec, const char *key, const char *text, GError **er
   if (!g_ascii_string_to_unsigned (text, 10, 1, G_MAXINT32, &number, NULL))
     {
       g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                   "--%s needs a whole number of at least 1, not “%s”", key, text);
+                   "--%s must be a whole number of at least 1, not '%s'", key, text);
       return FALSE;
     }
   g_variant_dict_insert (spec, key, "u", (guint32)number);
@@ -321,8 +325,8 @@ parse_ranks (const char *text, guint32 *ret_ranks, GError **error)
 
   if (!g_ascii_string_to_unsigned (text, 10, 1, G_MAXINT32, &ranks, NULL))
     {
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "“%s” is no number of ranks",
-                   text);
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                   "invalid number of ranks '%s': use a whole number of at least 1", text);
       return FALSE;
     }
   *ret_ranks = (guint32)ranks;
@@ -336,7 +340,8 @@ refuse_both (const char *option, const char *other, GError **error)
   return FALSE;
 }
 
-/* A bare number is seconds, as for timeout(1). Slurm's users expect minutes, so they are told. */
+/* A bare number means seconds, as in timeout(1). Slurm users expect minutes, so a warning is
+ * printed. */
 static gboolean
 parse_time_limit (const char *text, guint64 *ret_seconds, GError **error)
 {
@@ -385,7 +390,7 @@ put_memory (GVariantDict *spec, const InfJobOptions *options, GError **error)
   return TRUE;
 }
 
-/* Options that are left out leave their key out: what holds then is for infinityd to say. */
+/* Options that were not given add no key, so infinityd applies its defaults. */
 static gboolean
 put_limits (GVariantDict *spec, const InfJobOptions *options, GError **error)
 {
@@ -428,7 +433,8 @@ put_inputs (GVariantDict *spec, const Inputs *inputs)
   g_variant_dict_insert_value (spec, "inputs", g_variant_builder_end (&builder));
 }
 
-/* The outputs come when the job is over and paid for: too late to hear that they can't be kept. */
+/* Checks the destination now. Outputs are copied only after the job has been paid for, which is
+ * too late to report an unwritable directory. */
 static gboolean
 check_destination (const char *directory, GError **error)
 {
@@ -445,11 +451,11 @@ check_destination (const char *directory, GError **error)
     return TRUE;
   saved = g_file_test (nearest, G_FILE_TEST_IS_DIR) ? EACCES : ENOTDIR;
   g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (saved),
-               "the outputs can't go to %s: %s: %s", directory, nearest, g_strerror (saved));
+               "cannot write output files to '%s': %s: %s", directory, nearest, g_strerror (saved));
   return FALSE;
 }
 
-/* A name alone stands for what the variable is here. */
+/* A name without a value takes its value from this process's environment. */
 static gboolean
 put_env (GVariantDict *spec, char **wanted, char **mca, GError **error)
 {
@@ -461,16 +467,16 @@ put_env (GVariantDict *spec, char **wanted, char **mca, GError **error)
 
       if (!value && !strchr (*wanted, '='))
         {
-          g_set_error (
-              error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-              "%s is not set here; write “--env %s=VALUE”, or use --exclude to avoid a host",
-              *wanted, *wanted);
+          g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                       "the environment variable %s is not set; write '--env %s=VALUE', or use "
+                       "--exclude to avoid a host",
+                       *wanted, *wanted);
           return FALSE;
         }
       if (value && !g_utf8_validate (value, -1, NULL))
         {
-          g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "%s is no UTF-8 text",
-                       *wanted);
+          g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
+                       "the value of the environment variable %s is not valid UTF-8", *wanted);
           return FALSE;
         }
       g_ptr_array_add (env, value ? g_strconcat (*wanted, "=", value, NULL) : g_strdup (*wanted));
@@ -489,7 +495,7 @@ put_env (GVariantDict *spec, char **wanted, char **mca, GError **error)
   return TRUE;
 }
 
-/* Returns: (transfer full): the items of @lists, each of which has commas between its own */
+/* Splits each comma-separated string in @lists and returns all the items. */
 static char **
 split_lists (char **lists)
 {
@@ -498,7 +504,7 @@ split_lists (char **lists)
   return g_strsplit (joined, ",", -1);
 }
 
-/* Returns: the ranks of all programs of @spec; 0: one in each slot */
+/* Returns the total ranks of all programs in @spec, or 0 for one rank per slot. */
 static guint
 count_ranks (GVariantDict *spec)
 {
@@ -540,24 +546,25 @@ put_hosts (GVariantDict *spec, const InfJobOptions *options, GError **error)
 }
 
 static gboolean
-put_words (GVariantDict *spec, const InfJobOptions *options, GError **error)
+put_other_options (GVariantDict *spec, const InfJobOptions *options, GError **error)
 {
   if (options->outputs)
     g_variant_dict_insert (spec, "outputs", "^as", options->outputs);
   if (options->puts)
     g_variant_dict_insert (spec, "put", "^as", options->puts);
-  if (options->restart_files)
-    g_variant_dict_insert (spec, "restart-files", "^as", options->restart_files);
+  if (options->checkpoint_files)
+    g_variant_dict_insert (spec, "checkpoint-files", "^as", options->checkpoint_files);
   if (!put_hosts (spec, options, error))
     return FALSE;
-  if (options->internet && options->reach)
+  if (options->internet && options->allowed_domains)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                           "--internet is the whole internet, --reach some hosts of it: use one");
+                           "use either --internet or --allow-domains");
       return FALSE;
     }
-  if (options->internet || options->reach)
-    g_variant_dict_insert (spec, "internet", "s", options->internet ? "*" : options->reach);
+  if (options->internet || options->allowed_domains)
+    g_variant_dict_insert (spec, "internet", "s",
+                           options->internet ? "*" : options->allowed_domains);
   if (options->name)
     g_variant_dict_insert (spec, "name", "s", options->name);
   if (options->to)
@@ -575,10 +582,8 @@ put_words (GVariantDict *spec, const InfJobOptions *options, GError **error)
   return TRUE;
 }
 
-/* Takes a program's arguments off @words, up to the ":" that begins the next program. Behind a "--"
- * none does.
- *
- * Returns: (transfer floating) (nullable): them as the program gets them, `as` */
+/* Consumes one program's arguments from @words, up to the ":" that starts the next program.
+ * After a "--", a ":" is an ordinary argument. Returns a floating `as`, or NULL on error. */
 static GVariant *
 take_arguments (const char *program, GVariant *task, gboolean is_literal, char ***words,
                 Inputs *inputs, GError **error)
@@ -599,7 +604,7 @@ take_arguments (const char *program, GVariant *task, gboolean is_literal, char *
   return g_variant_new_strv ((const char *const *)args->pdata, args->len);
 }
 
-/* @words: ": -n N PROGRAM ARGUMENT…", once or more */
+/* Parses the additional programs in @words, each of the form ": -n N PROGRAM ARGUMENT…". */
 static gboolean
 put_commands (GVariantDict *spec, const char *first, GVariant *task, char **words, Inputs *inputs,
               GError **error)
@@ -616,8 +621,8 @@ put_commands (GVariantDict *spec, const char *first, GVariant *task, char **word
           || !g_strv_contains (rank_options, words[1]))
         {
           g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                               "a “:” begins another program, as in “-n 1 ./a : -n 7 ./b”; "
-                               "where it is an argument, write “--” before the program");
+                               "':' starts another program, as in '-n 1 ./a : -n 7 ./b'; to pass "
+                               "':' as an argument, write '--' before the program");
           return FALSE;
         }
       if (!parse_ranks (words[2], &ranks, error) || !(program = find_program (words[3], error)))
@@ -625,8 +630,8 @@ put_commands (GVariantDict *spec, const char *first, GVariant *task, char **word
       if (!strchr (program, '/') && !g_str_equal (program, first))
         {
           g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                       "a program after a “:” is given by its path; for the hosts' own, write "
-                       "“/usr/bin/env %s”",
+                       "a program after ':' must be given as a path; for a program installed on "
+                       "the hosts, write '/usr/bin/env %s'",
                        program);
           return FALSE;
         }
@@ -643,13 +648,12 @@ put_commands (GVariantDict *spec, const char *first, GVariant *task, char **word
 
 /**
  * inf_job_request_build:
- * @options: what the options say
- * @task: (nullable): the task that the program is, out of Jobs1.ListTasks; %NULL when it is none
- * @arguments: (array zero-terminated=1): the program, at least, and its arguments
- * @error: %INF_ERROR_INVALID, a #GOptionError for what is written wrongly, a #GFileError for an
- *   input that can't be read, an %INF_EXIT_ERROR for the program
+ * @task: (nullable): the task from Jobs1.ListTasks, if the program is a built-in task
+ * @arguments: (array zero-terminated=1): the program and its arguments
+ * @error: %INF_ERROR_INVALID, a #GOptionError for invalid usage, a #GFileError for an unreadable
+ *   input, or an %INF_EXIT_ERROR if the program cannot be run
  *
- * Returns: (transfer full) (nullable): the specification for Jobs1.Plan and Jobs1.Submit, `a{sv}`,
+ * Returns: (transfer full) (nullable): the `a{sv}` specification for Jobs1.Plan and Jobs1.Submit,
  *   with absolute paths
  */
 GVariant *
@@ -676,7 +680,7 @@ inf_job_request_build (const InfJobOptions *options, GVariant *task, char **argu
       || (*rest && !put_commands (&spec, program, task, rest, &inputs, error)))
     return NULL;
   put_inputs (&spec, &inputs);
-  if (!put_words (&spec, options, error))
+  if (!put_other_options (&spec, options, error))
     return NULL;
   return g_variant_ref_sink (g_variant_dict_end (&spec));
 }

@@ -10,9 +10,9 @@
  * @retries: `--retries`, -1 when not given
  * @inputs: (nullable) (array zero-terminated=1): `--input`, as written
  * @outputs: (nullable) (array zero-terminated=1): `--output`, patterns
- * @restart_files: (nullable) (array zero-terminated=1): `--restart-files`, patterns
+ * @checkpoint_files: (nullable) (array zero-terminated=1): `--checkpoint-files`, patterns
  * @puts: (nullable) (array zero-terminated=1): `--put`, `KEY=OUTPUT`
- * @hosts: (nullable) (array zero-terminated=1): `--host`, each with commas between names
+ * @hosts: (nullable) (array zero-terminated=1): `--host`, comma-separated lists
  * @hostfile: (nullable): `--hostfile`
  * @excluded: (nullable) (array zero-terminated=1): `--exclude`, like @hosts
  * @to: (nullable): `--to`, as written
@@ -27,11 +27,11 @@
  * @env: (nullable) (array zero-terminated=1): `--env`, as written
  * @separate_folders: `--separate-folders`
  * @internet: `--internet`
- * @reach: (nullable): `--reach`, as written
- * @is_waiting: whether the job is to wait for hosts when there are not enough
+ * @allowed_domains: (nullable): `--allow-domains`, as written
+ * @is_waiting: whether the job waits until enough hosts are available
  * @is_literal: whether `--` came before the program, so that a ":" is an argument like any other
  *
- * What the options of `run` and `submit` say about a job.
+ * The parsed options of `run` and `submit`.
  */
 typedef struct
 {
@@ -41,7 +41,7 @@ typedef struct
   int retries;
   char **inputs;
   char **outputs;
-  char **restart_files;
+  char **checkpoint_files;
   char **puts;
   char **hosts;
   char *hostfile;
@@ -58,11 +58,11 @@ typedef struct
   char **env;
   gboolean separate_folders;
   gboolean internet;
-  char *reach;
+  char *allowed_domains;
   gboolean is_waiting;
   gboolean is_literal;
 } InfJobOptions;
 
-gboolean inf_job_request_asks_for_help (GVariant *task, char **arguments);
+gboolean inf_job_request_is_help (GVariant *task, char **arguments);
 GVariant *inf_job_request_build (const InfJobOptions *options, GVariant *task, char **arguments,
                                  GError **error);

@@ -11,18 +11,18 @@
 #include <signal.h>
 #include <unistd.h>
 
-/* Follows one job until it has reached its final state, and, where its log is copied, until the
- * log is read to its end.
+/* Follows one job until it reaches a final state and its log, if requested, has been read to the
+ * end.
  *
  *   new ── submit ──▶ submitting ──▶ known ── final state ──▶ draining ── log read ──▶ over
  *    └───── attach ───────────────────┘└──── final state, no log ──────────────────────▶ over
  *
- * A signal while submitting or known asks infinityd to cancel, and the wait goes on: for
- * CANCEL_TIMEOUT_S at most until the program is stopped, then for SETTLE_TIMEOUT_S at most until
- * the outputs so far are here and the leases closed, and never beyond the second signal. A lost
- * connection is the end in every state. */
+ * A signal in the submitting or known state cancels the job. The watch then waits up to
+ * CANCEL_TIMEOUT_S for the program to stop, and up to SETTLE_TIMEOUT_S more for the output files
+ * to arrive and the leases to close. A second signal or a lost connection ends the wait in any
+ * state. */
 
-#define CANCEL_TIMEOUT_S 45 /* of which the program has 30 to end by itself */
+#define CANCEL_TIMEOUT_S 45 /* includes the program's 30 s grace period */
 #define SETTLE_TIMEOUT_S 30
 #define ERROR_TAIL_BYTES 8192
 
@@ -42,15 +42,15 @@ struct _InfJobWatch
 
   InfProgress *progress;
   InfLogOutput *output;
-  InfLogOutput *errors; /* NULL: they go to @output too */
+  InfLogOutput *errors; /* NULL if errors go to @output too */
   GString *error_tail;
   guint64 log_offset;
   guint64 log_size;
   gboolean is_reading;
-  gboolean was_final_when_asked;
+  gboolean was_final_at_read;
   gboolean is_drained;
 
-  int signal; /* the first one that came, 0 before */
+  int signal; /* the first signal received, or 0 */
   gboolean is_cancel_sent;
   InfSignalTrap *trap;
   guint timeout_source;
@@ -60,7 +60,7 @@ struct _InfJobWatch
 
 static void read_log (InfJobWatch *watch);
 
-/* Ends the wait; the first reason counts. */
+/* Ends the wait and takes ownership of @error. Only the first error is kept. */
 static void
 end_wait (InfJobWatch *watch, GError *error)
 {
@@ -106,7 +106,7 @@ take_job (InfJobWatch *watch, GVariant *job)
 {
   guint64 log_bytes = 0;
 
-  /* What was on its way before a newer answer says nothing new. */
+  /* An update that arrives after the final state is stale. */
   if (watch->is_final)
     return;
   g_variant_ref (job);
@@ -115,7 +115,7 @@ take_job (InfJobWatch *watch, GVariant *job)
   watch->is_final = is_final_state (job);
   g_variant_lookup (job, "log-bytes", "t", &log_bytes);
   watch->log_size = MAX (watch->log_size, log_bytes);
-  /* the end is told by whoever waits for it */
+  /* The caller prints the final state. */
   if (watch->progress && !watch->is_final)
     {
       inf_progress_update (watch->progress, job);
@@ -135,7 +135,7 @@ on_job_changed (InfDBusJobs1 *jobs, const char *id, GVariant *info, gpointer use
 }
 
 static void
-on_log_grew (InfDBusJobs1 *jobs, const char *id, guint64 size_bytes, gpointer user_data)
+on_log_appended (InfDBusJobs1 *jobs, const char *id, guint64 size_bytes, gpointer user_data)
 {
   InfJobWatch *watch = user_data;
 
@@ -152,14 +152,15 @@ on_closed (GDBusConnection *connection, gboolean peer_vanished, GError *error, g
 
   end_wait (watch, watch->id
                        ? g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
-                                      "infinityd ended while the job was under way; “infinity "
-                                      "job wait %s” starts it and goes on",
+                                      "infinityd exited while the job was active; run 'infinity "
+                                      "job wait %s' to restart it and keep waiting",
                                       watch->id)
-                       : g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE,
-                                              "infinityd ended before it took the job"));
+                       : g_error_new_literal (
+                           INF_ERROR, INF_ERROR_UNREACHABLE,
+                           "infinityd exited before it accepted the job; submit the job again"));
 }
 
-/* A call that was cancelled in inf_job_watch_free() is of no interest any more. */
+/* Ends the wait with @error, unless inf_job_watch_free() cancelled the call. */
 static void
 end_with_call_error (InfJobWatch *watch, GError *error)
 {
@@ -198,8 +199,8 @@ write_log (InfJobWatch *watch, GVariant *pieces, GError **error)
   return is_written;
 }
 
-/* Whoever read the output has gone: as with every program in a pipe, that is the end of the work.
- */
+/* Handles a write error, usually a closed pipe. Like any program in a pipeline, `run` then stops
+ * its work. */
 static void
 give_up_output (InfJobWatch *watch, GError *error)
 {
@@ -232,9 +233,10 @@ on_log_read (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   if (g_variant_n_children (pieces) == 0)
     {
-      /* asked for before the end, it only says that there was nothing more then */
+      /* An empty reply marks the end of the log only if the job had already ended when the read
+       * started. */
       watch->log_size = watch->log_offset;
-      watch->is_drained = watch->is_final && watch->was_final_when_asked;
+      watch->is_drained = watch->is_final && watch->was_final_at_read;
     }
   else if (!write_log (watch, pieces, &error))
     give_up_output (watch, error);
@@ -250,7 +252,7 @@ read_log (InfJobWatch *watch)
   if (watch->log_offset >= watch->log_size && !watch->is_final)
     return;
   watch->is_reading = TRUE;
-  watch->was_final_when_asked = watch->is_final;
+  watch->was_final_at_read = watch->is_final;
   watch->n_pending++;
   inf_dbus_jobs1_call_read_output (watch->jobs, watch->id, watch->log_offset, watch->cancellable,
                                    on_log_read, watch);
@@ -262,11 +264,10 @@ on_cancel_timeout (gpointer user_data)
   InfJobWatch *watch = user_data;
 
   watch->timeout_source = 0;
-  end_wait (watch,
-            g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT,
-                         "the job has been cancelled, and has not ended yet; “infinity job show "
-                         "%s” tells more",
-                         watch->id ? watch->id : ""));
+  end_wait (watch, g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT,
+                                "the job was cancelled but has not stopped yet; run 'infinity job "
+                                "show %s' to check on it",
+                                watch->id ? watch->id : ""));
   return G_SOURCE_REMOVE;
 }
 
@@ -309,7 +310,7 @@ on_signal (int number, gpointer user_data)
   if (watch->signal)
     {
       end_wait (watch, g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED,
-                                            "left before the job had ended"));
+                                            "interrupted before the job ended"));
       return;
     }
   watch->signal = number;
@@ -320,7 +321,7 @@ on_signal (int number, gpointer user_data)
     }
   if (watch->progress)
     inf_progress_hide (watch->progress);
-  inf_terminal_message ("Cancelling the job; a second Ctrl+C leaves at once.");
+  inf_terminal_message ("Cancelling the job. Press Ctrl+C again to exit without waiting.");
   set_timeout (watch, CANCEL_TIMEOUT_S);
   send_cancel (watch);
 }
@@ -328,12 +329,11 @@ on_signal (int number, gpointer user_data)
 /**
  * inf_job_watch_new:
  * @client: a connection, which must outlive the watch
- * @flags: what to do besides waiting
- * @error: why there is no proxy for the jobs
  *
- * From here on SIGINT, SIGTERM and SIGHUP are the watch's, unless they are ignored.
+ * Creates a watch without a job. It handles SIGINT, SIGTERM and SIGHUP from now on, unless they are
+ * ignored.
  *
- * Returns: (transfer full) (nullable): a watch without a job yet
+ * Returns: (transfer full) (nullable): the watch
  */
 InfJobWatch *
 inf_job_watch_new (InfClient *client, InfJobWatchFlags flags, GError **error)
@@ -360,11 +360,11 @@ inf_job_watch_new (InfClient *client, InfJobWatchFlags flags, GError **error)
   else if (flags & INF_JOB_WATCH_LOG)
     watch->output = inf_log_output_new (STDOUT_FILENO);
   watch->handlers[0] = g_signal_connect (jobs, "job-changed", G_CALLBACK (on_job_changed), watch);
-  watch->handlers[1] = g_signal_connect (jobs, "log-grew", G_CALLBACK (on_log_grew), watch);
+  watch->handlers[1] = g_signal_connect (jobs, "log-appended", G_CALLBACK (on_log_appended), watch);
   watch->closed_handler = g_signal_connect (inf_client_get_connection (client), "closed",
                                             G_CALLBACK (on_closed), watch);
   watch->trap = inf_signal_trap_new (TRUE, on_signal, watch);
-  /* a job must not go on because the reader of its log has gone: see give_up_output() */
+  /* SIGPIPE would kill this process before it could cancel the job. See give_up_output(). */
   signal (SIGPIPE, SIG_IGN);
   return watch;
 }
@@ -432,16 +432,16 @@ static gboolean
 send_submission (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GError **error)
 {
   g_autoptr (GUnixFDList) fds = input ? g_unix_fd_list_new () : NULL;
-  int place = input ? g_unix_fd_list_append (fds, inf_run_input_get_fd (input), error) : 0;
+  int fd_index = input ? g_unix_fd_list_append (fds, inf_run_input_get_fd (input), error) : 0;
 
-  if (place < 0)
+  if (fd_index < 0)
     return FALSE;
   watch->n_pending++;
   g_dbus_proxy_call_with_unix_fd_list (
       G_DBUS_PROXY (watch->jobs), input ? "SubmitWithInput" : "Submit",
-      input
-          ? g_variant_new ("(@a{sv}hbs)", spec, place, !inf_run_input_is_typed (input), INF_COPY_ID)
-          : g_variant_new ("(@a{sv}s)", spec, INF_COPY_ID),
+      input ? g_variant_new ("(@a{sv}hbs)", spec, fd_index, !inf_run_input_is_typed (input),
+                             INF_COPY_ID)
+            : g_variant_new ("(@a{sv}s)", spec, INF_COPY_ID),
       G_DBUS_CALL_FLAGS_NONE, G_MAXINT, fds, watch->cancellable, on_submitted, watch);
   return TRUE;
 }
@@ -453,7 +453,7 @@ report_error (InfJobWatch *watch, GError **error)
     inf_progress_hide (watch->progress);
   if (!watch->error)
     return TRUE;
-  /* now that the job is seen to, as any program in a pipe ends */
+  /* The job has been dealt with, so die from SIGPIPE like any program in a pipeline. */
   if (g_error_matches (watch->error, G_FILE_ERROR, G_FILE_ERROR_PIPE))
     {
       signal (SIGPIPE, SIG_DFL);
@@ -466,14 +466,11 @@ report_error (InfJobWatch *watch, GError **error)
 /**
  * inf_job_watch_submit:
  * @watch: a watch without a job
- * @spec: what Jobs1.Submit takes
- * @input: (nullable): what its program reads
- * @error: what infinityd says against it
+ * @spec: the specification for Jobs1.Submit
+ * @input: (nullable): the program's standard input
  *
- * Submits a job and watches it. A signal that comes meanwhile cancels the copying of its inputs,
+ * Submits a job and starts watching it. A signal during the call cancels the copying of the inputs,
  * or the job as soon as it has an id.
- *
- * Returns: whether it is submitted
  */
 gboolean
 inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GError **error)
@@ -496,7 +493,7 @@ inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GE
     {
       if (!watch->error)
         watch->error = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED,
-                                            "left before infinityd took the job");
+                                            "interrupted before infinityd accepted the job");
       return report_error (watch, error);
     }
   return inf_job_watch_attach (watch, watch->id, error);
@@ -504,12 +501,10 @@ inf_job_watch_submit (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GE
 
 /**
  * inf_job_watch_attach:
- * @job: a job's name or the beginning of its id
+ * @job: a job name or id prefix
  * @error: %INF_ERROR_NOT_FOUND
  *
- * Watches a job that there is already.
- *
- * Returns: whether there is such a job
+ * Starts watching an existing job.
  */
 gboolean
 inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
@@ -521,15 +516,15 @@ inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
     return FALSE;
   if (!g_variant_lookup (info, "id", "s", &id))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "infinityd describes “%s” without an id",
-                   job);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "invalid reply from infinityd: job '%s' has no id", job);
       return FALSE;
     }
   g_free (watch->id);
   watch->id = id;
   if (watch->signal)
     send_cancel (watch);
-  /* what the log got before this connection is announced to nobody: ask at least once */
+  /* No signal announces output from before this connection, so force at least one read. */
   watch->log_size = MAX (watch->log_size, 1);
   take_job (watch, info);
   return TRUE;
@@ -538,11 +533,11 @@ inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
 /**
  * inf_job_watch_wait:
  * @watch: a watch that has a job
- * @error: %INF_ERROR_UNREACHABLE when infinityd ended, %INF_ERROR_TIMED_OUT when a cancelled job
- *   did not end, %INF_ERROR_CANCELLED after the second signal, and whatever a call came back with
+ * @error: %INF_ERROR_UNREACHABLE if infinityd exited, %INF_ERROR_TIMED_OUT if a cancelled job did
+ *   not end, %INF_ERROR_CANCELLED after a second signal, or the error of a call
  *
- * Returns: (transfer full) (nullable): the job in its last known state: a final one, unless a
- * signal ended the wait. inf_job_watch_get_signal() tells that apart.
+ * Returns: (transfer full) (nullable): the job in its last known state, which is final unless a
+ *   signal ended the wait (see inf_job_watch_get_signal())
  */
 GVariant *
 inf_job_watch_wait (InfJobWatch *watch, GError **error)
@@ -570,7 +565,7 @@ inf_job_watch_get_errors (InfJobWatch *watch)
 /**
  * inf_job_watch_get_signal:
  *
- * Returns: the first signal that came, 0 for none
+ * Returns: the first signal received, or 0
  */
 int
 inf_job_watch_get_signal (InfJobWatch *watch)

@@ -7,11 +7,12 @@
 
 /**
  * InfJobWatchFlags:
- * @INF_JOB_WATCH_LOG: copy the job's log
- * @INF_JOB_WATCH_STREAMS: in its place, copy the program's output and errors each to ours
- * @INF_JOB_WATCH_LOG_TO_MESSAGES: copy it to standard error instead of standard output
- * @INF_JOB_WATCH_PROGRESS: show how it gets on, on standard error
- * @INF_JOB_WATCH_CANCEL: cancel the job when this process is asked to end
+ * @INF_JOB_WATCH_LOG: print the job's log
+ * @INF_JOB_WATCH_STREAMS: print the program's standard output and standard error separately,
+ *   instead of the combined log
+ * @INF_JOB_WATCH_LOG_TO_MESSAGES: print the program's standard output on standard error
+ * @INF_JOB_WATCH_PROGRESS: show progress on standard error
+ * @INF_JOB_WATCH_CANCEL: cancel the job when this process receives a termination signal
  */
 typedef enum
 {

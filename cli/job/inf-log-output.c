@@ -9,8 +9,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
-/* Writes a job's log: unchanged to a file or a pipe, made harmless to a terminal. Progress lines
- * (docs/jobs.md) are left out on a terminal, and wherever the output counts as data. */
+/* Writes a job's log: unchanged to a file or pipe, and escaped to a terminal. "@infinity"
+ * progress lines are removed on a terminal and from outputs created with
+ * inf_log_output_new_for_data(). */
 
 struct _InfLogOutput
 {
@@ -23,9 +24,7 @@ struct _InfLogOutput
 
 /**
  * inf_log_output_new:
- * @fd: standard output or standard error; not closed
- *
- * Returns: (transfer full): a way to write a log to @fd
+ * @fd: standard output or standard error; it is never closed
  */
 InfLogOutput *
 inf_log_output_new (int fd)
@@ -41,9 +40,8 @@ inf_log_output_new (int fd)
 
 /**
  * inf_log_output_new_for_data:
- * @fd: as for inf_log_output_new()
  *
- * Returns: (transfer full): the same without reports of progress, wherever it goes
+ * Like inf_log_output_new(), but removes progress lines even if @fd is not a terminal.
  */
 InfLogOutput *
 inf_log_output_new_for_data (int fd)
@@ -89,7 +87,7 @@ write_all (InfLogOutput *output, const char *data, gsize size_bytes, GError **er
           int saved = errno;
           g_set_error (error, saved == EPIPE ? G_FILE_ERROR : INF_ERROR,
                        saved == EPIPE ? G_FILE_ERROR_PIPE : INF_ERROR_FAILED,
-                       "the log can't be written: %s", g_strerror (saved));
+                       "cannot write the job's output: %s", g_strerror (saved));
           return FALSE;
         }
     }
@@ -99,9 +97,7 @@ write_all (InfLogOutput *output, const char *data, gsize size_bytes, GError **er
 /**
  * inf_log_output_write:
  * @bytes: the next part of the log
- * @error: %G_FILE_ERROR_PIPE when the reader has gone, else %INF_ERROR_FAILED
- *
- * Returns: whether they are written
+ * @error: %G_FILE_ERROR_PIPE if the reader closed the pipe, otherwise %INF_ERROR_FAILED
  */
 gboolean
 inf_log_output_write (InfLogOutput *output, GBytes *bytes, GError **error)
@@ -111,7 +107,7 @@ inf_log_output_write (InfLogOutput *output, GBytes *bytes, GError **error)
   gsize size_bytes;
   const char *data = g_bytes_get_data (bytes, &size_bytes);
 
-  /* what was printed by other ways comes first */
+  /* Flush stdio first to keep the output in order. */
   fflush (output->fd == STDOUT_FILENO ? stdout : stderr);
   if (!output->drops_reports)
     return write_all (output, data, size_bytes, error);
@@ -126,11 +122,8 @@ inf_log_output_write (InfLogOutput *output, GBytes *bytes, GError **error)
 
 /**
  * inf_log_output_finish:
- * @error: %INF_ERROR_FAILED
  *
- * To be called after the log's last byte. On a terminal it ends the line.
- *
- * Returns: whether all is written
+ * Writes any buffered bytes at the end of the log. On a terminal, also ends the last line.
  */
 gboolean
 inf_log_output_finish (InfLogOutput *output, GError **error)
@@ -152,11 +145,6 @@ inf_log_output_finish (InfLogOutput *output, GError **error)
   return write_all (output, rest->str, rest->len, error);
 }
 
-/**
- * inf_log_output_is_at_line_start:
- *
- * Returns: whether the last line written is ended
- */
 gboolean
 inf_log_output_is_at_line_start (InfLogOutput *output)
 {

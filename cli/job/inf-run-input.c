@@ -9,22 +9,22 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-/* A file or a pipe goes straight to infinityd. Only the foreground process may read a terminal, so
- * typed input is read here and passed on through a pipe. */
+/* A file or pipe is passed directly to infinityd. Only the foreground process may read a
+ * terminal, so terminal input is read here and forwarded through a pipe. */
 
-#define LOOK_AGAIN_S 1
+#define POLL_INTERVAL_S 1
 #define FIRST_BYTE_TIMEOUT_MS 250
 
 struct _InfRunInput
 {
   int fd;
   gboolean is_typed;
-  int to; /* the pipe's other end; -1 without, and when it has ended */
+  int to; /* the pipe's write end; -1 if absent or closed */
   guint source;
 };
 
 static gboolean
-is_nothing (void)
+is_closed_or_null (void)
 {
   int flags = fcntl (STDIN_FILENO, F_GETFL);
   struct stat info;
@@ -34,7 +34,8 @@ is_nothing (void)
   return S_ISCHR (info.st_mode) && info.st_rdev == makedev (1, 3); /* /dev/null */
 }
 
-/* To read then would stop this process. A terminal that isn't its own has no background. */
+/* Reading the terminal from the background would stop this process with SIGTTIN. That applies
+ * only to the controlling terminal. */
 static gboolean
 is_in_background (void)
 {
@@ -44,7 +45,7 @@ is_in_background (void)
 }
 
 static gboolean
-has_room (int fd)
+is_writable (int fd)
 {
   struct pollfd wait = { .fd = fd, .events = POLLOUT };
 
@@ -54,7 +55,7 @@ has_room (int fd)
 static void read_terminal (InfRunInput *input);
 
 static gboolean
-on_look_again (gpointer user_data)
+on_poll (gpointer user_data)
 {
   InfRunInput *input = user_data;
 
@@ -67,19 +68,19 @@ static gboolean
 on_typed (int fd, GIOCondition condition, gpointer user_data)
 {
   InfRunInput *input = user_data;
-  char text[PIPE_BUF]; /* what a pipe with room takes at once */
+  char text[PIPE_BUF]; /* a writable pipe accepts this much without blocking */
   gssize size;
 
-  /* Nobody says when this changes. */
-  if (is_in_background () || !has_room (input->to))
+  /* There is no notification for returning to the foreground, so poll. */
+  if (is_in_background () || !is_writable (input->to))
     {
-      input->source = g_timeout_add_seconds (LOOK_AGAIN_S, on_look_again, input);
+      input->source = g_timeout_add_seconds (POLL_INTERVAL_S, on_poll, input);
       return G_SOURCE_REMOVE;
     }
   size = read (fd, text, sizeof text);
   if (size > 0 && write (input->to, text, (gsize)size) == size)
     return G_SOURCE_CONTINUE;
-  /* Ctrl+D, or the program reads no more */
+  /* The user pressed Ctrl+D, or the program closed its input. */
   close (input->to);
   input->to = -1;
   input->source = 0;
@@ -95,9 +96,9 @@ read_terminal (InfRunInput *input)
 /**
  * inf_run_input_new:
  *
- * From here on what is typed is read, if standard input is a terminal.
+ * Wraps standard input. If it is a terminal, starts reading it.
  *
- * Returns: (transfer full) (nullable): standard input; %NULL when there is nothing to be read
+ * Returns: (transfer full) (nullable): the input, or %NULL if standard input is closed or /dev/null
  */
 InfRunInput *
 inf_run_input_new (void)
@@ -106,7 +107,7 @@ inf_run_input_new (void)
   int pipe_fds[2] = { STDIN_FILENO, -1 };
   gboolean is_typed = isatty (STDIN_FILENO);
 
-  if (is_nothing () || (is_typed && !g_unix_open_pipe (pipe_fds, FD_CLOEXEC, NULL)))
+  if (is_closed_or_null () || (is_typed && !g_unix_open_pipe (pipe_fds, FD_CLOEXEC, NULL)))
     return NULL;
   input = g_new0 (InfRunInput, 1);
   input->fd = pipe_fds[0];
@@ -133,7 +134,7 @@ inf_run_input_free (InfRunInput *input)
 /**
  * inf_run_input_get_fd:
  *
- * Returns: what the program is to read
+ * Returns: the descriptor to pass to infinityd
  */
 int
 inf_run_input_get_fd (const InfRunInput *input)
@@ -144,7 +145,7 @@ inf_run_input_get_fd (const InfRunInput *input)
 /**
  * inf_run_input_is_typed:
  *
- * Returns: whether it is what somebody may type, and not what the program was given
+ * Returns: whether the input is a terminal rather than a file or pipe
  */
 gboolean
 inf_run_input_is_typed (const InfRunInput *input)
@@ -152,7 +153,7 @@ inf_run_input_is_typed (const InfRunInput *input)
   return input->is_typed;
 }
 
-/* Whether the parent has the same standard input, like the shell of a "while read" loop. */
+/* Checks whether the parent has the same standard input, like the shell of a "while read" loop. */
 static gboolean
 is_inherited (void)
 {
@@ -166,8 +167,7 @@ is_inherited (void)
 /**
  * inf_run_input_probe:
  *
- * Finds out whether standard input has data, without consuming any. May wait a quarter of a second
- * for a pipe.
+ * Checks whether standard input has data, without consuming any. May wait up to 250 ms for a pipe.
  */
 InfRunInputState
 inf_run_input_probe (void)
@@ -175,7 +175,7 @@ inf_run_input_probe (void)
   struct pollfd input = { .fd = STDIN_FILENO, .events = POLLIN };
   int size_bytes = 0;
 
-  if (is_nothing () || isatty (STDIN_FILENO))
+  if (is_closed_or_null () || isatty (STDIN_FILENO))
     return INF_RUN_INPUT_NONE;
   /* dash redirects in the parent too, but a loop has read from its file already. */
   gboolean is_own = lseek (STDIN_FILENO, 0, SEEK_CUR) == 0 || !is_inherited ();
@@ -190,5 +190,5 @@ inf_run_input_probe (void)
 gboolean
 inf_run_input_is_redirected (void)
 {
-  return !is_nothing () && !isatty (STDIN_FILENO);
+  return !is_closed_or_null () && !isatty (STDIN_FILENO);
 }

@@ -5,7 +5,7 @@
 /**
  * InfRunInput:
  *
- * This process's standard input, for a program that runs elsewhere.
+ * This process's standard input, forwarded to a remote program.
  */
 typedef struct _InfRunInput InfRunInput;
 

@@ -5,7 +5,7 @@
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-cell.h"
 #include "widgets/inf-credits-label.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 #include "widgets/plot/inf-plot.h"
 
 #include <glib/gi18n.h>
@@ -81,7 +81,7 @@ get_amount (gpointer item)
 static char *
 get_balance (gpointer item)
 {
-  return inf_phrase_credits (FACTS (item)->balance);
+  return inf_ui_format_credits (FACTS (item)->balance);
 }
 
 static gboolean
@@ -150,9 +150,9 @@ static void
 show_plot (InfClientCredits *self)
 {
   gint64 span_us = inf_credit_history_get_span_us (self->account);
-  g_autofree char *span = inf_phrase_duration (span_us);
+  g_autofree char *span = inf_ui_format_duration (span_us);
   /* Translators: how far back a plot goes */
-  g_autofree char *text = g_strdup_printf (_ ("The last %s"), span);
+  g_autofree char *text = g_strdup_printf (_ ("Last %s"), span);
 
   gtk_widget_set_visible (GTK_WIDGET (self->plot), span_us > 0);
   inf_plot_set_window (self->plot, span_us);
@@ -216,12 +216,12 @@ add_columns (InfClientCredits *self)
 {
   GtkColumnViewColumn *kind;
 
-  inf_cell_add_column (self->history, _ ("When"), get_time, NULL);
-  kind = inf_cell_add_column (self->history, _ ("What"), get_kind, NULL);
+  inf_cell_add_column (self->history, _ ("Time"), get_time, NULL);
+  kind = inf_cell_add_column (self->history, _ ("Type"), get_kind, NULL);
   gtk_column_view_column_set_expand (kind, TRUE);
   self->wide_columns[0] = inf_cell_add_column (self->history, _ ("Job"), get_job, NULL);
   gtk_column_view_column_set_expand (self->wide_columns[0], TRUE);
-  self->wide_columns[1] = inf_cell_add_column (self->history, _ ("Computer"), get_peer, NULL);
+  self->wide_columns[1] = inf_cell_add_column (self->history, _ ("Node"), get_peer, NULL);
   gtk_column_view_column_set_expand (self->wide_columns[1], TRUE);
   inf_cell_add_number (self->history, _ ("Amount"), get_amount, NULL);
   self->wide_columns[2] = inf_cell_add_number (self->history, _ ("Balance"), get_balance, NULL);

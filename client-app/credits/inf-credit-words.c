@@ -1,6 +1,6 @@
 #include "client-app/credits/inf-credit-words.h"
 
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
@@ -14,8 +14,10 @@ static const struct
   const char *words;
   const char *sign; /* of what it does to the balance */
 } kinds[] = {
-  { "grant", N_ ("Welcome grant"), "+" }, { "escrow", N_ ("Set aside"), "−" },
-  { "release", N_ ("Given back"), "+" },  { "pay", N_ ("Paid"), "" },
+  { "grant", N_ ("Starting credits"), "+" },
+  { "escrow", N_ ("Reserved"), "−" },
+  { "release", N_ ("Refunded"), "+" },
+  { "pay", N_ ("Paid"), "" },
   { "earn", N_ ("Earned"), "+" },
 };
 
@@ -39,7 +41,7 @@ inf_credit_words_kind (const char *kind)
 char *
 inf_credit_words_amount (const InfEntryFacts *facts)
 {
-  g_autofree char *amount = inf_phrase_credits (facts->amount);
+  g_autofree char *amount = inf_ui_format_credits (facts->amount);
   const char *sign = "";
 
   for (guint i = 0; i < G_N_ELEMENTS (kinds); i++)

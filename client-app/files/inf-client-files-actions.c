@@ -1,54 +1,53 @@
 #include "client-app/files/inf-client-files-private.h"
-#include "client-app/files/inf-file-words.h"
+#include "client-app/files/inf-file-labels.h"
 #include "common/inf-error.h"
 
-#include "widgets/inf-question.h"
+#include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>
 
 #define UNDO_S 6
 
-/* What is done with files, apart from showing them. */
+/* Actions of the Files page. */
 
 static void
 report_error (InfClientFiles *self, GError *error)
 {
   g_dbus_error_strip_remote_error (error);
-  inf_client_files_say (self, error->message);
+  inf_client_files_show_toast (self, error->message);
 }
 
-/* @message: for when it is there */
+/* Shows @message on success, and drops the reference that the operation held on @self. */
 static void
-end_copy (InfClientFiles *self, InfCopying *copying, GError *error, const char *message)
+end_copy (InfClientFiles *self, InfCopyOp *op, GError *error, const char *message)
 {
-  inf_client_files_end_copy (self, copying);
+  inf_client_files_end_copy (self, op);
   if (inf_error_is_cancelled (error))
-    inf_client_files_say (self, _ ("Cancelled"));
+    inf_client_files_show_toast (self, _ ("Cancelled"));
   else
-    inf_client_files_say (self, error ? error->message : message);
+    inf_client_files_show_toast (self, error ? error->message : message);
   g_object_unref (self);
 }
 
 static void
-on_added (InfCopying *copying, GVariant *answer, GError *error, gpointer user_data)
+on_added (InfCopyOp *op, GVariant *reply, GError *error, gpointer user_data)
 {
-  end_copy (user_data, copying, error, _ ("Added. Others can find and fetch it now."));
+  end_copy (user_data, op, error, _ ("File added and shared with the grid"));
 }
 
-/* @path: of a file of this machine */
+/* Adds the local file at @path to the node's shared files. */
 void
 inf_client_files_add (InfClientFiles *self, const char *path)
 {
   InfDBusFiles1 *files = inf_client_files_get_proxy (self);
   g_autofree char *name = g_filename_display_basename (path);
-  InfCopying *copying;
+  InfCopyOp *op;
 
   if (!files)
     return;
-  copying = inf_client_files_begin_copy (self, "adding", name);
-  inf_copying_begin (copying, files, "Add",
-                     g_variant_new ("(ss)", path, inf_copying_get_id (copying)), on_added,
-                     g_object_ref (self));
+  op = inf_client_files_begin_copy (self, "adding", name);
+  inf_copy_op_begin (op, files, "Add", g_variant_new ("(ss)", path, inf_copy_op_get_id (op)),
+                     on_added, g_object_ref (self));
 }
 
 static GtkFileChooserNative *
@@ -89,7 +88,7 @@ do_add (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 }
 
 static void
-on_fetch_begun (GObject *source, GAsyncResult *result, gpointer user_data)
+on_fetch_started (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfClientFiles) self = user_data;
   g_autoptr (GError) error = NULL;
@@ -105,7 +104,7 @@ do_get (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 
   if (files)
     inf_dbus_files1_call_fetch (files, g_variant_get_string (parameter, NULL), "", "", NULL,
-                                on_fetch_begun, g_object_ref (user_data));
+                                on_fetch_started, g_object_ref (user_data));
 }
 
 static void
@@ -113,18 +112,18 @@ on_fetch_response (AdwMessageDialog *dialog, const char *response, gpointer user
 {
   GtkWidget *entry = adw_message_dialog_get_extra_child (dialog);
   g_autofree char *sha256
-      = inf_file_words_parse_hash (gtk_editable_get_text (GTK_EDITABLE (entry)));
+      = inf_file_labels_parse_hash (gtk_editable_get_text (GTK_EDITABLE (entry)));
   InfDBusFiles1 *files = inf_client_files_get_proxy (user_data);
 
   if (g_str_equal (response, "fetch") && sha256 && files)
-    inf_dbus_files1_call_fetch (files, sha256, "", "", NULL, on_fetch_begun,
+    inf_dbus_files1_call_fetch (files, sha256, "", "", NULL, on_fetch_started,
                                 g_object_ref (user_data));
 }
 
 static void
 on_hash_typed (GtkEditable *entry, gpointer dialog)
 {
-  g_autofree char *sha256 = inf_file_words_parse_hash (gtk_editable_get_text (entry));
+  g_autofree char *sha256 = inf_file_labels_parse_hash (gtk_editable_get_text (entry));
 
   adw_message_dialog_set_response_enabled (dialog, "fetch", sha256 != NULL);
 }
@@ -133,16 +132,16 @@ static void
 do_fetch (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (user_data));
-  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_question_new (
-      window, _ ("Fetch a File"),
-      _ ("Ask whoever has the file for its SHA-256: 64 digits and letters from a to f.")));
+  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
+      window, _ ("Download File"), _ ("Enter the file’s SHA-256 hash (64 hexadecimal digits).")));
   GtkWidget *entry = gtk_entry_new ();
 
   gtk_entry_set_activates_default (GTK_ENTRY (entry), TRUE);
   gtk_accessible_update_property (GTK_ACCESSIBLE (entry), GTK_ACCESSIBLE_PROPERTY_LABEL,
                                   _ ("SHA-256"), -1);
   adw_message_dialog_set_extra_child (dialog, entry);
-  adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "fetch", _ ("_Fetch"), NULL);
+  adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "fetch", _ ("_Download"),
+                                    NULL);
   adw_message_dialog_set_response_appearance (dialog, "fetch", ADW_RESPONSE_SUGGESTED);
   adw_message_dialog_set_response_enabled (dialog, "fetch", FALSE);
   adw_message_dialog_set_default_response (dialog, "fetch");
@@ -166,11 +165,10 @@ static void
 do_cancel (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   InfDBusFiles1 *files = inf_client_files_get_proxy (user_data);
-  InfCopying *copying
-      = inf_client_files_find_copy (user_data, g_variant_get_string (parameter, NULL));
+  InfCopyOp *op = inf_client_files_find_copy (user_data, g_variant_get_string (parameter, NULL));
 
-  if (copying)
-    inf_copying_cancel (copying);
+  if (op)
+    inf_copy_op_cancel (op);
   else if (files)
     inf_dbus_files1_call_cancel_transfer (files, g_variant_get_string (parameter, NULL), NULL,
                                           on_cancelled, g_object_ref (user_data));
@@ -202,7 +200,7 @@ on_folder_chosen (GtkNativeDialog *chooser, int response, gpointer user_data)
 static void
 do_accept (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  GtkFileChooserNative *chooser = make_chooser (user_data, _ ("Choose a Folder for the File"),
+  GtkFileChooserNative *chooser = make_chooser (user_data, _ ("Select Download Folder"),
                                                 GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER, _ ("_Save"),
                                                 G_CALLBACK (on_folder_chosen));
 
@@ -216,28 +214,28 @@ do_copy_hash (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   gdk_clipboard_set_text (gtk_widget_get_clipboard (user_data),
                           g_variant_get_string (parameter, NULL));
-  inf_client_files_say (user_data, _ ("Copied the hash"));
+  inf_client_files_show_toast (user_data, _ ("Hash copied to clipboard"));
 }
 
 static void
-on_saved (InfCopying *copying, GVariant *answer, GError *error, gpointer user_data)
+on_saved (InfCopyOp *op, GVariant *reply, GError *error, gpointer user_data)
 {
-  end_copy (user_data, copying, error, _ ("Saved"));
+  end_copy (user_data, op, error, _ ("File saved"));
 }
 
 static void
 save (InfClientFiles *self, InfDBusFiles1 *files, const char *sha256, const char *path)
 {
   g_autofree char *name = g_filename_display_basename (path);
-  InfCopying *copying = inf_client_files_begin_copy (self, "saving", name);
+  InfCopyOp *op = inf_client_files_begin_copy (self, "saving", name);
 
-  inf_copying_begin (copying, files, "Save",
-                     g_variant_new ("(sss)", sha256, path, inf_copying_get_id (copying)), on_saved,
+  inf_copy_op_begin (op, files, "Save",
+                     g_variant_new ("(sss)", sha256, path, inf_copy_op_get_id (op)), on_saved,
                      g_object_ref (self));
 }
 
 static void
-on_place_chosen (GtkNativeDialog *chooser, int response, gpointer user_data)
+on_destination_chosen (GtkNativeDialog *chooser, int response, gpointer user_data)
 {
   g_autoptr (GFile) file = gtk_file_chooser_get_file (GTK_FILE_CHOOSER (chooser));
   const char *sha256 = g_object_get_data (G_OBJECT (chooser), "sha256");
@@ -255,9 +253,9 @@ do_save (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   InfFileItem *item = inf_client_files_find (user_data, sha256);
   GtkFileChooserNative *chooser
       = make_chooser (user_data, _ ("Save a Copy"), GTK_FILE_CHOOSER_ACTION_SAVE, _ ("_Save"),
-                      G_CALLBACK (on_place_chosen));
-  g_autofree char *name = g_path_get_basename (item && *inf_file_item_get_facts (item)->name
-                                                   ? inf_file_item_get_facts (item)->name
+                      G_CALLBACK (on_destination_chosen));
+  g_autofree char *name = g_path_get_basename (item && *inf_file_item_get_details (item)->name
+                                                   ? inf_file_item_get_details (item)->name
                                                    : sha256);
 
   g_object_set_data_full (G_OBJECT (chooser), "sha256", g_strdup (sha256), g_free);
@@ -285,7 +283,7 @@ on_removed (GObject *source, GAsyncResult *result, gpointer user_data)
   Removal *removal = user_data;
   g_autoptr (GError) error = NULL;
 
-  /* FileRemoved takes it out of the list; what could not be removed is seen again */
+  /* On success, the FileRemoved signal removes the row. On failure, the row reappears. */
   if (!inf_dbus_files1_call_remove_finish (INF_DBUS_FILES1 (source), result, &error))
     report_error (removal->self, error);
   inf_client_files_unhide (removal->self, removal->sha256);
@@ -298,9 +296,9 @@ on_undo (AdwToast *toast, gpointer user_data)
   g_object_set_data (G_OBJECT (toast), "undone", toast);
 }
 
-/* The toast has gone: by itself, with its window, or because somebody changed their mind. */
+/* Called when the toast times out, its window closes, or the user presses Undo. */
 static void
-on_toast_gone (AdwToast *toast, gpointer user_data)
+on_toast_dismissed (AdwToast *toast, gpointer user_data)
 {
   Removal *removal = user_data;
   InfDBusFiles1 *files = inf_client_files_get_proxy (removal->self);
@@ -314,15 +312,15 @@ on_toast_gone (AdwToast *toast, gpointer user_data)
   removal_free (removal);
 }
 
-/* What is removed can't be had again, so it is removed only when it can't be undone any more. */
+/* Removal is permanent, so the file is only hidden until the Undo toast is dismissed. */
 static void
 do_remove (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   const char *sha256 = g_variant_get_string (parameter, NULL);
   InfFileItem *item = inf_client_files_find (user_data, sha256);
   g_autofree char *name
-      = inf_file_words_name (item ? inf_file_item_get_facts (item)->name : "", sha256);
-  /* Translators: %s is a file's name */
+      = inf_file_labels_name (item ? inf_file_item_get_details (item)->name : "", sha256);
+  /* Translators: %s is a file name */
   g_autofree char *message = g_strdup_printf (_ ("Removed %s"), name);
   g_autofree char *escaped = g_markup_escape_text (message, -1);
   AdwToast *toast = adw_toast_new (escaped);
@@ -333,7 +331,7 @@ do_remove (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   adw_toast_set_button_label (toast, _ ("_Undo"));
   adw_toast_set_timeout (toast, UNDO_S);
   g_signal_connect (toast, "button-clicked", G_CALLBACK (on_undo), NULL);
-  g_signal_connect (toast, "dismissed", G_CALLBACK (on_toast_gone), removal);
+  g_signal_connect (toast, "dismissed", G_CALLBACK (on_toast_dismissed), removal);
   inf_client_files_hide (user_data, sha256);
   inf_client_files_add_toast (user_data, toast);
 }

@@ -11,8 +11,8 @@
 /**
  * InfClientFiles:
  *
- * What this node holds and shares, by content, what it fetches, and what others have of what is
- * searched. Its actions are in inf-client-files-actions.c.
+ * The Files page: local files, transfers, and search results from other nodes. Its actions are in
+ * inf-client-files-actions.c.
  */
 struct _InfClientFiles
 {
@@ -22,9 +22,9 @@ struct _InfClientFiles
   InfFilesModel *list;
   GtkCustomFilter *filter;
   GListModel *shown;
-  char *folded;       /* what is searched */
-  GHashTable *hidden; /* hashes of files that are about to be removed */
-  GPtrArray *copies;  /* of InfCopying: of those files that are copied on this computer */
+  char *folded;       /* casefolded search text, or NULL */
+  GHashTable *hidden; /* hashes of files pending removal */
+  GPtrArray *copies;  /* InfCopyOp: local copies in progress */
   AdwToastOverlay *toasts;
   GtkWidget *bar;
   GtkSearchEntry *search;
@@ -42,23 +42,23 @@ matches (gpointer item, gpointer user_data)
 {
   InfClientFiles *self = user_data;
 
-  const InfFileFacts *facts = inf_file_item_get_facts (item);
+  const InfFileDetails *details = inf_file_item_get_details (item);
 
-  return !g_hash_table_contains (self->hidden, facts->sha256)
-         && (!self->folded || facts->n_sources > 0 || inf_file_item_matches (item, self->folded));
+  return !g_hash_table_contains (self->hidden, details->sha256)
+         && (!self->folded || details->n_sources > 0 || inf_file_item_matches (item, self->folded));
 }
 
 static const char *
 choose_page (InfClientFiles *self)
 {
-  if (inf_files_model_get_problem (self->list))
+  if (inf_files_model_get_error (self->list))
     return "problem";
   if (!inf_files_model_is_loaded (self->list))
     return "loading";
   if (g_list_model_get_n_items (self->shown))
     return "files";
-  if (inf_files_model_is_looking (self->list))
-    return "looking";
+  if (inf_files_model_is_searching (self->list))
+    return "searching";
   return self->folded ? "nothing-found" : "empty";
 }
 
@@ -72,8 +72,8 @@ update_files_page (InfClientFiles *self)
   gtk_widget_set_visible (self->bar,
                           !g_str_equal (page, "loading") && !g_str_equal (page, "problem"));
   gtk_widget_set_visible (self->transfer_box, n_transfers > 0);
-  if (inf_files_model_get_problem (self->list))
-    adw_status_page_set_description (self->problem, inf_files_model_get_problem (self->list));
+  if (inf_files_model_get_error (self->list))
+    adw_status_page_set_description (self->problem, inf_files_model_get_error (self->list));
 }
 
 static void
@@ -90,7 +90,7 @@ on_search_changed (InfClientFiles *self)
 
   g_free (self->folded);
   self->folded = *text ? g_utf8_casefold (text, -1) : NULL;
-  inf_files_model_look (self->list, text);
+  inf_files_model_search (self->list, text);
   refilter (self);
 }
 
@@ -137,7 +137,7 @@ on_drop (GtkDropTarget *target, const GValue *value, double x, double y, gpointe
   return TRUE;
 }
 
-/* Nobody tells when a file begins or ends to be in use. */
+/* Reloads the list, because infinityd has no signal for changes to "in-use". */
 static void
 inf_client_files_map (GtkWidget *widget)
 {
@@ -218,7 +218,7 @@ inf_client_files_init (InfClientFiles *self)
   inf_client_files_add_actions (self);
 }
 
-/* @model: what it shows, once */
+/* Must be called only once. */
 void
 inf_client_files_set_model (InfClientFiles *self, InfClientModel *model)
 {
@@ -231,7 +231,7 @@ inf_client_files_set_model (InfClientFiles *self, InfClientModel *model)
   self->list = inf_files_model_new (inf_client_model_get_service (model));
   self->filter = gtk_custom_filter_new (matches, self, NULL);
   g_list_store_append (both, inf_files_model_get_files (self->list));
-  g_list_store_append (both, inf_files_model_get_found (self->list));
+  g_list_store_append (both, inf_files_model_get_results (self->list));
   self->shown = G_LIST_MODEL (gtk_filter_list_model_new (
       G_LIST_MODEL (gtk_flatten_list_model_new (G_LIST_MODEL (both))), GTK_FILTER (self->filter)));
   selection = gtk_no_selection_new (g_object_ref (self->shown));
@@ -245,43 +245,42 @@ inf_client_files_set_model (InfClientFiles *self, InfClientModel *model)
   update_files_page (self);
 }
 
-/* What there is fits into any width. */
+/* Does nothing, because the layout fits any width. */
 void
 inf_client_files_set_narrow (InfClientFiles *self, gboolean is_narrow)
 {
 }
 
-/* Puts the cursor where one searches. */
+/* Focuses the search entry. */
 void
 inf_client_files_search (InfClientFiles *self)
 {
   gtk_widget_grab_focus (GTK_WIDGET (self->search));
 }
 
-/* Returns: (transfer none) (nullable): infinityd's files, %NULL while it is away */
+/* Returns (transfer none) the Files1 proxy, or %NULL if infinityd is not running. */
 InfDBusFiles1 *
 inf_client_files_get_proxy (InfClientFiles *self)
 {
   return self->model ? inf_service_get_files (inf_client_model_get_service (self->model)) : NULL;
 }
 
-/* Returns: (transfer none) (nullable): the file of that hash */
+/* Returns (transfer none) the local file with this hash, or %NULL. */
 InfFileItem *
 inf_client_files_find (InfClientFiles *self, const char *sha256)
 {
   return inf_keyed_list_find (INF_KEYED_LIST (inf_files_model_get_files (self->list)), sha256);
 }
 
-/* Shows @message for a moment. */
 void
-inf_client_files_say (InfClientFiles *self, const char *message)
+inf_client_files_show_toast (InfClientFiles *self, const char *message)
 {
   g_autofree char *escaped = g_markup_escape_text (message, -1);
 
   inf_client_files_add_toast (self, adw_toast_new (escaped));
 }
 
-/* @toast: (transfer full) */
+/* Takes ownership of @toast. */
 void
 inf_client_files_add_toast (InfClientFiles *self, AdwToast *toast)
 {
@@ -289,67 +288,68 @@ inf_client_files_add_toast (InfClientFiles *self, AdwToast *toast)
 }
 
 static void
-show_copy (InfClientFiles *self, InfCopying *copying)
+show_copy (InfClientFiles *self, InfCopyOp *op)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autoptr (GVariant) transfer = NULL;
 
-  g_variant_dict_insert (&dict, "id", "s", inf_copying_get_id (copying));
-  g_variant_dict_insert (&dict, "name", "s", g_object_get_data (G_OBJECT (copying), "name"));
-  g_variant_dict_insert (&dict, "state", "s", g_object_get_data (G_OBJECT (copying), "state"));
-  g_variant_dict_insert (&dict, "size", "t", inf_copying_get_total_bytes (copying));
-  g_variant_dict_insert (&dict, "got", "t", inf_copying_get_done_bytes (copying));
-  g_variant_dict_insert (&dict, "began-unix", "x", inf_copying_get_began_unix (copying));
+  g_variant_dict_insert (&dict, "id", "s", inf_copy_op_get_id (op));
+  g_variant_dict_insert (&dict, "name", "s", g_object_get_data (G_OBJECT (op), "name"));
+  g_variant_dict_insert (&dict, "state", "s", g_object_get_data (G_OBJECT (op), "state"));
+  g_variant_dict_insert (&dict, "size", "t", inf_copy_op_get_total_bytes (op));
+  g_variant_dict_insert (&dict, "received", "t", inf_copy_op_get_done_bytes (op));
+  g_variant_dict_insert (&dict, "started-unix", "x", inf_copy_op_get_started_unix (op));
   transfer = g_variant_ref_sink (g_variant_dict_end (&dict));
-  inf_files_model_take_transfer (self->list, transfer);
+  inf_files_model_update_transfer (self->list, transfer);
 }
 
 static void
-on_copy_changed (InfCopying *copying, gpointer user_data)
+on_copy_changed (InfCopyOp *op, gpointer user_data)
 {
-  show_copy (user_data, copying);
+  show_copy (user_data, op);
 }
 
 /**
  * inf_client_files_begin_copy:
- * @state: adding or saving
- * @name: of the file
+ * @state: "adding" or "saving"
+ * @name: the file name to display
  *
- * Returns: (transfer none): what is seen among the files on their way until
- *   inf_client_files_end_copy()
+ * Adds a local copy to the transfer list until inf_client_files_end_copy() is called.
+ *
+ * Returns: (transfer none): an operation that has not started yet
  */
-InfCopying *
+InfCopyOp *
 inf_client_files_begin_copy (InfClientFiles *self, const char *state, const char *name)
 {
-  InfCopying *copying = inf_copying_new (inf_client_model_get_service (self->model));
+  InfCopyOp *op = inf_copy_op_new (inf_client_model_get_service (self->model));
 
-  g_object_set_data_full (G_OBJECT (copying), "name", g_strdup (name), g_free);
-  g_object_set_data_full (G_OBJECT (copying), "state", g_strdup (state), g_free);
-  g_signal_connect_object (copying, "changed", G_CALLBACK (on_copy_changed), self, 0);
-  g_ptr_array_add (self->copies, copying);
-  show_copy (self, copying);
-  return copying;
+  g_object_set_data_full (G_OBJECT (op), "name", g_strdup (name), g_free);
+  g_object_set_data_full (G_OBJECT (op), "state", g_strdup (state), g_free);
+  g_signal_connect_object (op, "changed", G_CALLBACK (on_copy_changed), self, 0);
+  g_ptr_array_add (self->copies, op);
+  show_copy (self, op);
+  return op;
 }
 
-/* Returns: (transfer none) (nullable): the copy of that id */
-InfCopying *
+/* Returns (transfer none) the copy operation with this ID, or %NULL. */
+InfCopyOp *
 inf_client_files_find_copy (InfClientFiles *self, const char *id)
 {
   for (guint i = 0; i < self->copies->len; i++)
-    if (g_str_equal (inf_copying_get_id (self->copies->pdata[i]), id))
+    if (g_str_equal (inf_copy_op_get_id (self->copies->pdata[i]), id))
       return self->copies->pdata[i];
   return NULL;
 }
 
 void
-inf_client_files_end_copy (InfClientFiles *self, InfCopying *copying)
+inf_client_files_end_copy (InfClientFiles *self, InfCopyOp *op)
 {
   if (self->list)
-    inf_files_model_drop_transfer (self->list, inf_copying_get_id (copying));
-  g_ptr_array_remove (self->copies, copying);
+    inf_files_model_drop_transfer (self->list, inf_copy_op_get_id (op));
+  g_ptr_array_remove (self->copies, op);
 }
 
-/* Leaves a file out that is about to be removed. */
+/* Hides a file that is pending removal. */
 void
 inf_client_files_hide (InfClientFiles *self, const char *sha256)
 {

@@ -5,13 +5,13 @@
 /**
  * InfFileItem:
  *
- * A file that this node or others hold. It is updated in place, and emits "changed" then.
+ * A list item for a local or remote file. It is updated in place and emits "changed".
  */
 struct _InfFileItem
 {
   GObject parent_instance;
 
-  InfFileFacts facts;
+  InfFileDetails details;
 };
 
 enum
@@ -27,9 +27,9 @@ G_DEFINE_FINAL_TYPE (InfFileItem, inf_file_item, G_TYPE_OBJECT)
 static void
 inf_file_item_finalize (GObject *object)
 {
-  g_free (INF_FILE_ITEM (object)->facts.sha256);
-  g_free (INF_FILE_ITEM (object)->facts.name);
-  g_free (INF_FILE_ITEM (object)->facts.source);
+  g_free (INF_FILE_ITEM (object)->details.sha256);
+  g_free (INF_FILE_ITEM (object)->details.name);
+  g_free (INF_FILE_ITEM (object)->details.source);
   G_OBJECT_CLASS (inf_file_item_parent_class)->finalize (object);
 }
 
@@ -47,7 +47,7 @@ inf_file_item_init (InfFileItem *self)
 {
 }
 
-/* Returns: (transfer full): a file of an `a{sv}` as Files1 has it */
+/* @file is an `a{sv}` from Files1. */
 InfFileItem *
 inf_file_item_new (GVariant *file)
 {
@@ -57,23 +57,23 @@ inf_file_item_new (GVariant *file)
   return self;
 }
 
-const InfFileFacts *
-inf_file_item_get_facts (InfFileItem *self)
+const InfFileDetails *
+inf_file_item_get_details (InfFileItem *self)
 {
-  return &self->facts;
+  return &self->details;
 }
 
-/* @folded: what is searched, casefolded: part of the name, or the beginning of the hash */
+/* Returns whether the casefolded text @folded is part of the name or a prefix of the hash. */
 gboolean
 inf_file_item_matches (InfFileItem *self, const char *folded)
 {
-  g_autofree char *name = g_utf8_casefold (self->facts.name, -1);
+  g_autofree char *name = g_utf8_casefold (self->details.name, -1);
 
-  return strstr (name, folded) || g_str_has_prefix (self->facts.sha256, folded);
+  return strstr (name, folded) || g_str_has_prefix (self->details.sha256, folded);
 }
 
 static void
-take_string (GVariant *file, const char *key, char **text)
+read_string (GVariant *file, const char *key, char **text)
 {
   const char *value = "";
 
@@ -82,30 +82,30 @@ take_string (GVariant *file, const char *key, char **text)
   *text = g_strdup (value);
 }
 
-/* @file: an `a{sv}` as Files1 has it; what it does not say is unknown */
+/* @file is an `a{sv}` from Files1. Missing keys reset their fields. */
 void
 inf_file_item_update (InfFileItem *self, GVariant *file)
 {
-  InfFileFacts *facts = &self->facts;
+  InfFileDetails *details = &self->details;
 
-  take_string (file, "sha256", &facts->sha256);
-  take_string (file, "name", &facts->name);
-  take_string (file, "peer-name", &facts->source);
-  facts->n_sources = *facts->source ? 1 : 0;
-  facts->size_bytes = 0;
-  facts->added_unix = 0;
-  facts->is_shared = facts->is_in_use = FALSE;
-  g_variant_lookup (file, "size", "t", &facts->size_bytes);
-  g_variant_lookup (file, "added-unix", "x", &facts->added_unix);
-  g_variant_lookup (file, "shared", "b", &facts->is_shared);
-  g_variant_lookup (file, "in-use", "b", &facts->is_in_use);
+  read_string (file, "sha256", &details->sha256);
+  read_string (file, "name", &details->name);
+  read_string (file, "peer-name", &details->source);
+  details->n_sources = *details->source ? 1 : 0;
+  details->size_bytes = 0;
+  details->added_unix = 0;
+  details->is_shared = details->is_in_use = FALSE;
+  g_variant_lookup (file, "size", "t", &details->size_bytes);
+  g_variant_lookup (file, "added-unix", "x", &details->added_unix);
+  g_variant_lookup (file, "shared", "b", &details->is_shared);
+  g_variant_lookup (file, "in-use", "b", &details->is_in_use);
   g_signal_emit (self, signals[CHANGED], 0);
 }
 
-/* One more has it, who is no nearer than the others. */
+/* Counts another source. The nearest source stays the same. */
 void
 inf_file_item_add_source (InfFileItem *self)
 {
-  self->facts.n_sources++;
+  self->details.n_sources++;
   g_signal_emit (self, signals[CHANGED], 0);
 }

@@ -3,16 +3,16 @@
 #include <glib-object.h>
 
 /**
- * InfFileFacts:
+ * InfFileDetails:
  * @sha256: in hexadecimal
- * @name: "" of what only jobs brought
- * @added_unix: when it came here
- * @is_shared: kept until it is removed
- * @is_in_use: by a job or a transfer
- * @source: the nearest member that shares it; "" of what this node holds itself
- * @n_sources: how many share it, 0 likewise
+ * @name: "" for files that were only cached from jobs
+ * @added_unix: when the file was added to this node, in microseconds
+ * @is_shared: whether the file is stored until the user removes it
+ * @is_in_use: whether a job or a transfer is using the file
+ * @source: the nearest node that shares the file, or "" for a local file
+ * @n_sources: the number of nodes that share the file, or 0 for a local file
  *
- * A file that this node or others hold, as Files1 tells it.
+ * A local or remote file as reported by Files1.
  */
 typedef struct
 {
@@ -24,7 +24,7 @@ typedef struct
   gboolean is_in_use;
   char *source;
   guint n_sources;
-} InfFileFacts;
+} InfFileDetails;
 
 #define INF_TYPE_FILE_ITEM (inf_file_item_get_type ())
 
@@ -32,7 +32,7 @@ G_DECLARE_FINAL_TYPE (InfFileItem, inf_file_item, INF, FILE_ITEM, GObject)
 
 InfFileItem *inf_file_item_new (GVariant *file);
 
-const InfFileFacts *inf_file_item_get_facts (InfFileItem *self);
+const InfFileDetails *inf_file_item_get_details (InfFileItem *self);
 gboolean inf_file_item_matches (InfFileItem *self, const char *folded);
 
 void inf_file_item_update (InfFileItem *self, GVariant *file);

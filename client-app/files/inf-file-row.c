@@ -1,14 +1,14 @@
 #include "client-app/files/inf-file-row.h"
 
-#include "client-app/files/inf-file-words.h"
+#include "client-app/files/inf-file-labels.h"
 
 #include <glib/gi18n.h>
 
 /**
  * InfFileRow:
  *
- * A file that this node or others hold, in one row, and what can be done with it: the actions
- * "files.copy-hash", "files.save", "files.remove" and "files.get" with its hash.
+ * A row for a local or remote file. Its buttons activate "files.copy-hash", "files.save",
+ * "files.remove" and "files.get" with the file's hash.
  */
 struct _InfFileRow
 {
@@ -16,7 +16,7 @@ struct _InfFileRow
 
   InfFileItem *item;
   GtkLabel *name;
-  GtkLabel *facts;
+  GtkLabel *details;
   GtkWidget *copy;
   GtkWidget *save;
   GtkWidget *remove;
@@ -25,7 +25,7 @@ struct _InfFileRow
 
 G_DEFINE_FINAL_TYPE (InfFileRow, inf_file_row, GTK_TYPE_BOX)
 
-/* @text: (transfer full) */
+/* Sets the tooltip and accessible name. Takes ownership of @text. */
 static void
 name_button (GtkWidget *button, char *text)
 {
@@ -37,26 +37,26 @@ name_button (GtkWidget *button, char *text)
 static void
 show_file (InfFileRow *self)
 {
-  const InfFileFacts *facts = inf_file_item_get_facts (self->item);
-  g_autofree char *name = inf_file_words_name (facts->name, facts->sha256);
-  g_autofree char *text = inf_file_words_facts (facts, g_get_real_time ());
+  const InfFileDetails *details = inf_file_item_get_details (self->item);
+  g_autofree char *name = inf_file_labels_name (details->name, details->sha256);
+  g_autofree char *text = inf_file_labels_subtitle (details, g_get_real_time ());
   GtkWidget *buttons[] = { self->copy, self->save, self->remove, self->get };
-  gboolean is_here = facts->n_sources == 0;
+  gboolean is_local = details->n_sources == 0;
 
   gtk_label_set_text (self->name, name);
-  gtk_label_set_text (self->facts, text);
-  /* Translators: %s is a file's name */
-  name_button (self->copy, g_strdup_printf (_ ("Copy the hash of %s"), name));
+  gtk_label_set_text (self->details, text);
+  /* Translators: %s is a file name */
+  name_button (self->copy, g_strdup_printf (_ ("Copy Hash of %s"), name));
   name_button (self->save, g_strdup_printf (_ ("Save %s"), name));
-  /* Translators: %s is a file's name */
+  /* Translators: %s is a file name */
   name_button (self->remove, g_strdup_printf (_ ("Remove %s"), name));
-  /* Translators: %s is a file's name */
-  name_button (self->get, g_strdup_printf (_ ("Fetch %s"), name));
-  gtk_widget_set_visible (self->save, is_here);
-  gtk_widget_set_visible (self->remove, is_here);
-  gtk_widget_set_visible (self->get, !is_here);
+  /* Translators: %s is a file name */
+  name_button (self->get, g_strdup_printf (_ ("Download %s"), name));
+  gtk_widget_set_visible (self->save, is_local);
+  gtk_widget_set_visible (self->remove, is_local);
+  gtk_widget_set_visible (self->get, !is_local);
   for (guint i = 0; i < G_N_ELEMENTS (buttons); i++)
-    gtk_actionable_set_action_target (GTK_ACTIONABLE (buttons[i]), "s", facts->sha256);
+    gtk_actionable_set_action_target (GTK_ACTIONABLE (buttons[i]), "s", details->sha256);
 }
 
 static GtkWidget *
@@ -93,14 +93,14 @@ inf_file_row_init (InfFileRow *self)
   self->name = GTK_LABEL (gtk_label_new (NULL));
   gtk_label_set_xalign (self->name, 0);
   gtk_label_set_ellipsize (self->name, PANGO_ELLIPSIZE_MIDDLE);
-  self->facts = GTK_LABEL (gtk_label_new (NULL));
-  gtk_label_set_xalign (self->facts, 0);
-  gtk_label_set_ellipsize (self->facts, PANGO_ELLIPSIZE_END);
-  gtk_widget_add_css_class (GTK_WIDGET (self->facts), "dim-label");
-  gtk_widget_add_css_class (GTK_WIDGET (self->facts), "caption");
+  self->details = GTK_LABEL (gtk_label_new (NULL));
+  gtk_label_set_xalign (self->details, 0);
+  gtk_label_set_ellipsize (self->details, PANGO_ELLIPSIZE_END);
+  gtk_widget_add_css_class (GTK_WIDGET (self->details), "dim-label");
+  gtk_widget_add_css_class (GTK_WIDGET (self->details), "caption");
   gtk_widget_set_hexpand (names, TRUE);
   gtk_box_append (GTK_BOX (names), GTK_WIDGET (self->name));
-  gtk_box_append (GTK_BOX (names), GTK_WIDGET (self->facts));
+  gtk_box_append (GTK_BOX (names), GTK_WIDGET (self->details));
   gtk_box_append (GTK_BOX (self), names);
   self->copy = add_button (self, "edit-copy-symbolic", "files.copy-hash");
   self->save = add_button (self, "document-save-symbolic", "files.save");
@@ -114,7 +114,7 @@ inf_file_row_new (void)
   return g_object_new (INF_TYPE_FILE_ROW, NULL);
 }
 
-/* @item: (nullable): what it shows from now on */
+/* @item may be %NULL. */
 void
 inf_file_row_set_item (InfFileRow *self, InfFileItem *item)
 {

@@ -2,28 +2,28 @@
 
 #include "libinfinity/inf-keyed-list.h"
 
-/* Fewer letters are the beginning of too much. */
-#define MIN_LOOK_CHARS 2
+/* Shorter prefixes match too many files. */
+#define MIN_SEARCH_CHARS 2
 
 /**
  * InfFilesModel:
  *
- * The files that this node holds, those it fetches, and those that others have and one looks for,
- * as infinityd tells of them. It emits "changed" when it has loaded, could not, or infinityd went.
+ * The node's local files, its transfers, and the results of a grid-wide search. Emits "changed"
+ * when loading finishes or fails, and when infinityd stops.
  */
 struct _InfFilesModel
 {
   GObject parent_instance;
 
   InfService *service;
-  GCancellable *cancellable; /* of all calls to this infinityd */
+  GCancellable *cancellable; /* for all calls to the current infinityd */
   InfKeyedList *files;
   InfKeyedList *transfers;
   gboolean is_loaded;
   char *problem;
 
-  InfKeyedList *found;   /* that others have */
-  GCancellable *looking; /* NULL while nothing is looked for */
+  InfKeyedList *found;              /* search results from other nodes */
+  GCancellable *search_cancellable; /* NULL unless a search is in progress */
 };
 
 enum
@@ -59,7 +59,7 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   else
     {
-      inf_keyed_list_take_all (self->files, files, INF_LIST_FIRST);
+      inf_keyed_list_update_all (self->files, files, INF_LIST_FIRST);
       self->is_loaded = TRUE;
     }
   emit_changed (self);
@@ -71,12 +71,12 @@ on_transfers (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfFilesModel) self = user_data;
   g_autoptr (GVariant) transfers = NULL;
 
-  /* without them the list of files is no less true */
+  /* Errors are ignored, because the file list is still valid without the transfers. */
   if (!inf_dbus_files1_call_list_transfers_finish (INF_DBUS_FILES1 (source), &transfers, result,
                                                    NULL)
       || !self->service)
     return;
-  inf_keyed_list_take_all (self->transfers, transfers, INF_LIST_FIRST);
+  inf_keyed_list_update_all (self->transfers, transfers, INF_LIST_FIRST);
   emit_changed (self);
 }
 
@@ -84,11 +84,11 @@ static void
 on_file_added (InfDBusFiles1 *files, GVariant *file, gpointer user_data)
 {
   InfFilesModel *self = user_data;
-  InfFileItem *item = inf_keyed_list_take (self->files, file, INF_LIST_FIRST);
+  InfFileItem *item = inf_keyed_list_update (self->files, file, INF_LIST_FIRST);
 
-  /* what came here is not to be fetched any more */
+  /* The file is local now, so remove it from the search results. */
   if (item)
-    inf_keyed_list_remove (self->found, inf_file_item_get_facts (item)->sha256);
+    inf_keyed_list_remove (self->found, inf_file_item_get_details (item)->sha256);
   emit_changed (self);
 }
 
@@ -104,7 +104,7 @@ on_file_removed (InfDBusFiles1 *files, const char *sha256, gpointer user_data)
 static void
 on_transfer_changed (InfDBusFiles1 *files, GVariant *transfer, gpointer user_data)
 {
-  inf_files_model_take_transfer (user_data, transfer);
+  inf_files_model_update_transfer (user_data, transfer);
 }
 
 static void
@@ -135,9 +135,9 @@ on_service_state (InfFilesModel *self)
     }
 }
 
-/* @found: an `aa{sv}` as Files1.Search gives it, the nearest first */
+/* @found is the `aa{sv}` reply of Files1.Search, nearest source first. */
 static void
-take_found (InfFilesModel *self, GVariant *found)
+add_results (InfFilesModel *self, GVariant *found)
 {
   for (gsize i = 0; i < g_variant_n_children (found); i++)
     {
@@ -146,13 +146,13 @@ take_found (InfFilesModel *self, GVariant *found)
       g_variant_lookup (file, "sha256", "&s", &sha256);
       g_variant_lookup (file, "guest-address", "&s", &guest_address);
       InfFileItem *known = inf_keyed_list_find (self->found, sha256);
-      /* what is no node of Infinity can't be fetched from */
+      /* Skip guests, which do not support downloads, and files that are already local. */
       if (*guest_address || inf_keyed_list_find (self->files, sha256))
         continue;
       if (known)
         inf_file_item_add_source (known);
       else
-        inf_keyed_list_take (self->found, file, INF_LIST_LAST);
+        inf_keyed_list_update (self->found, file, INF_LIST_LAST);
     }
 }
 
@@ -163,44 +163,46 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GVariant) found = NULL;
   g_autoptr (GError) error = NULL;
 
-  /* without a grid there is nobody to ask */
+  /* Errors are treated as no results. The search fails if the node is not in a grid. */
   inf_dbus_files1_call_search_finish (INF_DBUS_FILES1 (source), &found, NULL, result, &error);
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
-  g_clear_object (&self->looking);
+  g_clear_object (&self->search_cancellable);
   if (found)
-    take_found (self, found);
+    add_results (self, found);
   emit_changed (self);
 }
 
 /**
- * inf_files_model_look:
- * @text: the beginning of a name or hash; what others have of it will be found. "" for nothing
+ * inf_files_model_search:
+ *
+ * Searches the grid for names or hashes that start with @text. "" clears the results.
  */
 void
-inf_files_model_look (InfFilesModel *self, const char *text)
+inf_files_model_search (InfFilesModel *self, const char *text)
 {
   InfDBusFiles1 *files = inf_service_get_files (self->service);
   const char *terms[] = { text, NULL };
 
-  g_cancellable_cancel (self->looking);
-  g_clear_object (&self->looking);
+  g_cancellable_cancel (self->search_cancellable);
+  g_clear_object (&self->search_cancellable);
   inf_keyed_list_replace (self->found, NULL);
-  if (!files || g_utf8_strlen (text, -1) < MIN_LOOK_CHARS)
+  if (!files || g_utf8_strlen (text, -1) < MIN_SEARCH_CHARS)
     return;
-  self->looking = g_cancellable_new ();
-  inf_dbus_files1_call_search (files, terms, self->looking, on_found, g_object_ref (self));
+  self->search_cancellable = g_cancellable_new ();
+  inf_dbus_files1_call_search (files, terms, self->search_cancellable, on_found,
+                               g_object_ref (self));
 }
 
 gboolean
-inf_files_model_is_looking (InfFilesModel *self)
+inf_files_model_is_searching (InfFilesModel *self)
 {
-  return self->looking != NULL;
+  return self->search_cancellable != NULL;
 }
 
-/* Returns: (transfer none): of #InfFileItem, what others have of what is looked for */
+/* Returns (transfer none) the search results as a list of #InfFileItem. */
 GListModel *
-inf_files_model_get_found (InfFilesModel *self)
+inf_files_model_get_results (InfFilesModel *self)
 {
   return G_LIST_MODEL (self->found);
 }
@@ -214,8 +216,8 @@ inf_files_model_dispose (GObject *object)
     g_signal_handlers_disconnect_by_data (self->service, self);
   g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
-  g_cancellable_cancel (self->looking);
-  g_clear_object (&self->looking);
+  g_cancellable_cancel (self->search_cancellable);
+  g_clear_object (&self->search_cancellable);
   g_clear_object (&self->service);
   G_OBJECT_CLASS (inf_files_model_parent_class)->dispose (object);
 }
@@ -254,7 +256,7 @@ inf_files_model_init (InfFilesModel *self)
                             (InfItemUpdateFunc)inf_transfer_item_update);
 }
 
-/* Returns: (transfer full): the files of what @service reaches, also after it came back */
+/* Creates a model that follows @service, including across restarts of infinityd. */
 InfFilesModel *
 inf_files_model_new (InfService *service)
 {
@@ -272,32 +274,32 @@ inf_files_model_is_loaded (InfFilesModel *self)
   return self->is_loaded;
 }
 
-/* Returns: (nullable): why there is no list */
+/* Returns the error message if loading failed, or %NULL. */
 const char *
-inf_files_model_get_problem (InfFilesModel *self)
+inf_files_model_get_error (InfFilesModel *self)
 {
   return self->problem;
 }
 
-/* Returns: (transfer none): of #InfFileItem, newest first */
+/* Returns (transfer none) a list of #InfFileItem, newest first. */
 GListModel *
 inf_files_model_get_files (InfFilesModel *self)
 {
   return G_LIST_MODEL (self->files);
 }
 
-/* Returns: (transfer none): of #InfTransferItem, newest first */
+/* Returns (transfer none) a list of #InfTransferItem, newest first. */
 GListModel *
 inf_files_model_get_transfers (InfFilesModel *self)
 {
   return G_LIST_MODEL (self->transfers);
 }
 
-/* @transfer: an `a{sv}` as Files1 has it, known or new */
+/* Adds or updates a transfer from an `a{sv}` in the format of Files1. */
 void
-inf_files_model_take_transfer (InfFilesModel *self, GVariant *transfer)
+inf_files_model_update_transfer (InfFilesModel *self, GVariant *transfer)
 {
-  inf_keyed_list_take (self->transfers, transfer, INF_LIST_FIRST);
+  inf_keyed_list_update (self->transfers, transfer, INF_LIST_FIRST);
 }
 
 void
@@ -306,7 +308,7 @@ inf_files_model_drop_transfer (InfFilesModel *self, const char *id)
   inf_keyed_list_remove (self->transfers, id);
 }
 
-/* Asks again: after a problem, and for what nobody tells of. */
+/* Reloads both lists, to retry after an error or to pick up changes that have no signal. */
 void
 inf_files_model_reload (InfFilesModel *self)
 {

@@ -3,13 +3,13 @@
 /**
  * InfTransferItem:
  *
- * A file that is or was being fetched. It is updated in place, and emits "changed" then.
+ * A list item for a transfer. It is updated in place and emits "changed".
  */
 struct _InfTransferItem
 {
   GObject parent_instance;
 
-  InfTransferFacts facts;
+  InfTransferDetails details;
 };
 
 enum
@@ -25,14 +25,14 @@ G_DEFINE_FINAL_TYPE (InfTransferItem, inf_transfer_item, G_TYPE_OBJECT)
 static void
 inf_transfer_item_finalize (GObject *object)
 {
-  InfTransferFacts *facts = &INF_TRANSFER_ITEM (object)->facts;
+  InfTransferDetails *details = &INF_TRANSFER_ITEM (object)->details;
 
-  g_free (facts->id);
-  g_free (facts->sha256);
-  g_free (facts->name);
-  g_free (facts->from);
-  g_free (facts->state);
-  g_free (facts->message);
+  g_free (details->id);
+  g_free (details->sha256);
+  g_free (details->name);
+  g_free (details->from);
+  g_free (details->state);
+  g_free (details->message);
   G_OBJECT_CLASS (inf_transfer_item_parent_class)->finalize (object);
 }
 
@@ -50,7 +50,7 @@ inf_transfer_item_init (InfTransferItem *self)
 {
 }
 
-/* Returns: (transfer full): a transfer of an `a{sv}` as Files1 has it */
+/* @transfer is an `a{sv}` from Files1. */
 InfTransferItem *
 inf_transfer_item_new (GVariant *transfer)
 {
@@ -60,14 +60,14 @@ inf_transfer_item_new (GVariant *transfer)
   return self;
 }
 
-const InfTransferFacts *
-inf_transfer_item_get_facts (InfTransferItem *self)
+const InfTransferDetails *
+inf_transfer_item_get_details (InfTransferItem *self)
 {
-  return &self->facts;
+  return &self->details;
 }
 
 static void
-take_string (GVariant *transfer, const char *key, char **text)
+read_string (GVariant *transfer, const char *key, char **text)
 {
   const char *value = "";
 
@@ -76,25 +76,25 @@ take_string (GVariant *transfer, const char *key, char **text)
   *text = g_strdup (value);
 }
 
-/* @transfer: an `a{sv}` as Files1 has it; what it does not say is unknown */
+/* @transfer is an `a{sv}` from Files1. Missing keys reset their fields. */
 void
 inf_transfer_item_update (InfTransferItem *self, GVariant *transfer)
 {
-  InfTransferFacts *facts = &self->facts;
+  InfTransferDetails *details = &self->details;
 
-  take_string (transfer, "id", &facts->id);
-  take_string (transfer, "sha256", &facts->sha256);
-  take_string (transfer, "name", &facts->name);
-  take_string (transfer, "from", &facts->from);
-  take_string (transfer, "state", &facts->state);
-  take_string (transfer, "message", &facts->message);
-  facts->size_bytes = facts->got_bytes = facts->rate = facts->n_sources = 0;
-  facts->began_unix = facts->ended_unix = 0;
-  g_variant_lookup (transfer, "size", "t", &facts->size_bytes);
-  g_variant_lookup (transfer, "got", "t", &facts->got_bytes);
-  g_variant_lookup (transfer, "rate", "t", &facts->rate);
-  g_variant_lookup (transfer, "sources", "u", &facts->n_sources);
-  g_variant_lookup (transfer, "began-unix", "x", &facts->began_unix);
-  g_variant_lookup (transfer, "ended-unix", "x", &facts->ended_unix);
+  read_string (transfer, "id", &details->id);
+  read_string (transfer, "sha256", &details->sha256);
+  read_string (transfer, "name", &details->name);
+  read_string (transfer, "from", &details->from);
+  read_string (transfer, "state", &details->state);
+  read_string (transfer, "message", &details->message);
+  details->size_bytes = details->received_bytes = details->rate = details->n_sources = 0;
+  details->started_unix = details->ended_unix = 0;
+  g_variant_lookup (transfer, "size", "t", &details->size_bytes);
+  g_variant_lookup (transfer, "received", "t", &details->received_bytes);
+  g_variant_lookup (transfer, "rate", "t", &details->rate);
+  g_variant_lookup (transfer, "sources", "u", &details->n_sources);
+  g_variant_lookup (transfer, "started-unix", "x", &details->started_unix);
+  g_variant_lookup (transfer, "ended-unix", "x", &details->ended_unix);
   g_signal_emit (self, signals[CHANGED], 0);
 }

@@ -3,18 +3,17 @@
 #include <glib-object.h>
 
 /**
- * InfTransferFacts:
- * @state: offered, looking, fetching, done, failed, cancelled; or, of a copy on this computer,
- * adding or saving
- * @size_bytes: 0 while it is unknown
- * @from: the peer's name, "" before
- * @message: of failed: why, for people
- * @began_unix: when it began
- * @ended_unix: 0 before
- * @rate: bytes a second; 0 where it is not told
- * @n_sources: how many send it now
+ * InfTransferDetails:
+ * @state: "offered", "searching", "fetching", "done", "failed" or "cancelled"; for a local copy,
+ *   "adding" or "saving"
+ * @size_bytes: 0 while unknown
+ * @from: the name of the source node, or "" until one is found
+ * @message: the error message of a failed transfer
+ * @ended_unix: 0 until the transfer ends
+ * @rate: bytes per second, or 0 if unknown
+ * @n_sources: the number of nodes currently sending
  *
- * A file that is or was being fetched, as Files1 tells it, or is being copied.
+ * A download as reported by Files1, or a local copy.
  */
 typedef struct
 {
@@ -25,12 +24,12 @@ typedef struct
   char *state;
   char *message;
   guint64 size_bytes;
-  guint64 got_bytes;
-  gint64 began_unix;
+  guint64 received_bytes;
+  gint64 started_unix;
   gint64 ended_unix;
   guint64 rate;
   guint n_sources;
-} InfTransferFacts;
+} InfTransferDetails;
 
 #define INF_TYPE_TRANSFER_ITEM (inf_transfer_item_get_type ())
 
@@ -38,6 +37,6 @@ G_DECLARE_FINAL_TYPE (InfTransferItem, inf_transfer_item, INF, TRANSFER_ITEM, GO
 
 InfTransferItem *inf_transfer_item_new (GVariant *transfer);
 
-const InfTransferFacts *inf_transfer_item_get_facts (InfTransferItem *self);
+const InfTransferDetails *inf_transfer_item_get_details (InfTransferItem *self);
 
 void inf_transfer_item_update (InfTransferItem *self, GVariant *transfer);

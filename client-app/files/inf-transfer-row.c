@@ -1,14 +1,14 @@
 #include "client-app/files/inf-transfer-row.h"
 
-#include "client-app/files/inf-file-words.h"
+#include "client-app/files/inf-file-labels.h"
 
 #include <glib/gi18n.h>
 
 /**
  * InfTransferRow:
  *
- * A file that is or was being fetched, or is being copied: how far it is, from whom, and Cancel
- * ("files.cancel" with its id); of an offer, Accept ("files.accept").
+ * A row with the progress and source of a transfer. Its buttons activate "files.cancel" and, for an
+ * offered file, "files.accept" with the transfer's ID.
  */
 struct _InfTransferRow
 {
@@ -27,13 +27,13 @@ G_DEFINE_FINAL_TYPE (InfTransferRow, inf_transfer_row, GTK_TYPE_LIST_BOX_ROW)
 static void
 show_transfer (InfTransferRow *self)
 {
-  const InfTransferFacts *facts = inf_transfer_item_get_facts (self->item);
-  g_autofree char *name = inf_file_words_name (facts->name, facts->sha256);
-  g_autofree char *state = inf_file_words_transfer (facts, g_get_real_time ());
-  g_autofree char *cancel = inf_file_words_cancel (facts);
-  double fraction = inf_file_words_fraction (facts);
-  gboolean is_active = inf_file_words_is_active (facts);
-  gboolean is_offered = g_str_equal (facts->state, "offered");
+  const InfTransferDetails *details = inf_transfer_item_get_details (self->item);
+  g_autofree char *name = inf_file_labels_name (details->name, details->sha256);
+  g_autofree char *state = inf_file_labels_transfer (details, g_get_real_time ());
+  g_autofree char *cancel = inf_file_labels_cancel (details);
+  double fraction = inf_file_labels_fraction (details);
+  gboolean is_active = inf_file_labels_is_active (details);
+  gboolean is_offered = g_str_equal (details->state, "offered");
 
   gtk_label_set_text (self->name, name);
   gtk_label_set_text (self->state, state);
@@ -92,7 +92,7 @@ inf_transfer_row_init (InfTransferRow *self)
   gtk_label_set_ellipsize (self->name, PANGO_ELLIPSIZE_MIDDLE);
   self->bar = GTK_PROGRESS_BAR (gtk_progress_bar_new ());
   gtk_accessible_update_property (GTK_ACCESSIBLE (self->bar), GTK_ACCESSIBLE_PROPERTY_LABEL,
-                                  _ ("Copied so far"), -1);
+                                  _ ("Transfer progress"), -1);
   gtk_box_append (GTK_BOX (names), GTK_WIDGET (self->bar));
   self->state = add_label (names);
   gtk_label_set_wrap (self->state, TRUE);
@@ -111,7 +111,6 @@ inf_transfer_row_init (InfTransferRow *self)
   gtk_list_box_row_set_activatable (GTK_LIST_BOX_ROW (self), FALSE);
 }
 
-/* Returns: (transfer floating): a row that follows @item */
 GtkWidget *
 inf_transfer_row_new (InfTransferItem *item)
 {
@@ -119,10 +118,10 @@ inf_transfer_row_new (InfTransferItem *item)
 
   self->item = g_object_ref (item);
   gtk_actionable_set_action_target (GTK_ACTIONABLE (self->cancel), "s",
-                                    inf_transfer_item_get_facts (item)->id);
+                                    inf_transfer_item_get_details (item)->id);
   gtk_actionable_set_action_name (GTK_ACTIONABLE (self->cancel), "files.cancel");
   gtk_actionable_set_action_target (GTK_ACTIONABLE (self->accept), "s",
-                                    inf_transfer_item_get_facts (item)->id);
+                                    inf_transfer_item_get_details (item)->id);
   gtk_actionable_set_action_name (GTK_ACTIONABLE (self->accept), "files.accept");
   g_signal_connect_swapped (item, "changed", G_CALLBACK (show_transfer), self);
   show_transfer (self);

@@ -1,6 +1,6 @@
 #include "client-app/jobs/inf-cause-words.h"
 
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -65,30 +65,30 @@ find_phrase (const Phrase *phrases, guint n_phrases, const char *code)
 static char *
 describe_price (GVariant *cause)
 {
-  g_autofree char *price = inf_phrase_price (get_amount (cause, "price"));
-  g_autofree char *most = inf_phrase_price (get_amount (cause, "most"));
+  g_autofree char *price = inf_ui_format_price (get_amount (cause, "price"));
+  g_autofree char *most = inf_ui_format_price (get_amount (cause, "max-price"));
 
-  /* Translators: of a computer: prices such as “3.60 credits an hour” */
-  return g_strdup_printf (_ ("costs %s, more than %s"), price, most);
+  /* Translators: of a node: prices such as “3.60 credits an hour” */
+  return g_strdup_printf (_ ("costs %s, but the maximum price is %s"), price, most);
 }
 
 static char *
 describe_memory (GVariant *cause)
 {
-  g_autofree char *size = inf_phrase_size (get_amount (cause, "bytes"));
-  g_autofree char *asked = inf_phrase_size (get_amount (cause, "asked"));
+  g_autofree char *size = inf_ui_format_size (get_amount (cause, "bytes"));
+  g_autofree char *asked = inf_ui_format_size (get_amount (cause, "requested"));
 
-  /* Translators: of a computer: amounts of memory */
-  return g_strdup_printf (_ ("has %s of memory, %s are asked for"), size, asked);
+  /* Translators: of a node: amounts of memory */
+  return g_strdup_printf (_ ("has %s of memory, but the job needs %s"), size, asked);
 }
 
 static char *
 describe_slots (GVariant *cause)
 {
-  /* Translators: of a computer: slots that are free, that it has, that are asked for */
-  return g_strdup_printf (_ ("has %u of %u slots free, %u are asked for"),
+  /* Translators: of a node: slots that are free, that it has, that are asked for */
+  return g_strdup_printf (_ ("has %u of %u slots free, but the job needs %u"),
                           get_number (cause, "free"), get_number (cause, "total"),
-                          get_number (cause, "asked"));
+                          get_number (cause, "requested"));
 }
 
 /* Returns: (transfer full): why one computer can't be used */
@@ -96,35 +96,35 @@ static char *
 describe_obstacle (GVariant *cause)
 {
   static const Phrase phrases[] = {
-    /* Translators: of a computer that a job can't use, after its name and a colon; so are those
+    /* Translators: of a node that a job can't use, after its name and a colon; so are those
        that follow */
-    { "failed-before", N_ ("refused this job or failed it before") },
+    { "failed-before", N_ ("already refused or failed this job") },
     { "excluded", N_ ("is excluded") },
     { "unknown-host", N_ ("is not in the grid") },
-    { "not-alive", N_ ("can’t be reached") },
-    { "not-hosting", N_ ("takes no jobs now") },
-    { "older-release", N_ ("has a release of Infinity that is too old for this one") },
-    { "newer-release", N_ ("has a release of Infinity that needs a newer one here") },
-    { "no-open-mpi", N_ ("has no Open MPI") },
-    { "no-shared-folder", N_ ("can’t share a job’s folder") },
-    { "no-internet", N_ ("gives jobs no way to the internet") },
-    { "some-internet", N_ ("lets jobs reach only some addresses of the internet") },
+    { "offline", N_ ("is unreachable") },
+    { "not-hosting", N_ ("is not accepting jobs") },
+    { "older-release", N_ ("runs a version of Infinity that is too old") },
+    { "newer-release", N_ ("runs a version of Infinity that is too new") },
+    { "no-open-mpi", N_ ("does not have Open MPI installed") },
+    { "no-shared-folder", N_ ("does not support shared folders") },
+    { "no-internet", N_ ("does not allow internet access") },
+    { "restricted-internet", N_ ("only allows internet access to some addresses") },
   };
   const char *code = get_text (cause, "code");
   const char *phrase = find_phrase (phrases, G_N_ELEMENTS (phrases), code);
 
   if (phrase)
     return g_strdup (phrase);
-  if (g_str_equal (code, "other-machine"))
+  if (g_str_equal (code, "wrong-architecture"))
     /* Translators: kinds of processors, such as “x86_64” */
-    return g_strdup_printf (_ ("is a %s, %s is needed"), get_text (cause, "arch"),
-                            get_text (cause, "needed"));
-  if (g_str_equal (code, "other-open-mpi"))
-    return g_strdup_printf (_ ("has Open MPI %s, %s is needed"), get_text (cause, "version"),
-                            get_text (cause, "needed"));
-  if (g_str_equal (code, "can-not-reach"))
-    /* Translators: %s is another computer */
-    return g_strdup_printf (_ ("can’t reach %s"), get_text (cause, "other"));
+    return g_strdup_printf (_ ("has architecture %s, but the job needs %s"),
+                            get_text (cause, "arch"), get_text (cause, "needed"));
+  if (g_str_equal (code, "wrong-open-mpi"))
+    return g_strdup_printf (_ ("has Open MPI %s, but the job needs %s"),
+                            get_text (cause, "version"), get_text (cause, "needed"));
+  if (g_str_equal (code, "cannot-reach"))
+    /* Translators: %s is another node */
+    return g_strdup_printf (_ ("cannot reach %s"), get_text (cause, "other"));
   if (g_str_equal (code, "not-offered"))
     /* Translators: %s is a program */
     return g_strdup_printf (_ ("does not offer %s"), get_text (cause, "program"));
@@ -134,7 +134,7 @@ describe_obstacle (GVariant *cause)
     return describe_slots (cause);
   if (g_str_equal (code, "too-little-memory"))
     return describe_memory (cause);
-  return g_strdup (_ ("can’t be used"));
+  return g_strdup (_ ("is unavailable"));
 }
 
 static char *
@@ -153,7 +153,7 @@ list_unusable (GVariant *cause)
 
       g_variant_get_child (unusable, i, "(&s@a{sv})", &name, &why);
       words = describe_obstacle (why);
-      /* Translators: a computer, and why it can't be used */
+      /* Translators: a node, and why it can't be used */
       g_ptr_array_add (parts, g_strdup_printf (_ ("%s %s"), name, words));
     }
   if (n_more)
@@ -166,12 +166,13 @@ list_unusable (GVariant *cause)
 static char *
 describe_few_hosts (GVariant *cause)
 {
-  guint n_asked = get_number (cause, "asked");
+  guint n_asked = get_number (cause, "requested");
   g_autofree char *unusable = list_unusable (cause);
-  /* Translators: how many computers a job can use, and how many it asks for */
-  g_autofree char *found = g_strdup_printf (
-      ngettext ("%u of %u computer can be used", "%u of %u computers can be used", n_asked),
-      get_number (cause, "found"), n_asked);
+  /* Translators: how many nodes a job can use, and how many it asks for */
+  g_autofree char *found
+      = g_strdup_printf (ngettext ("%u of %u requested node is available",
+                                   "%u of %u requested nodes are available", n_asked),
+                         get_number (cause, "found"), n_asked);
 
   return *unusable ? g_strdup_printf ("%s (%s).", found, unusable) : g_strdup_printf ("%s.", found);
 }
@@ -179,21 +180,21 @@ describe_few_hosts (GVariant *cause)
 static char *
 describe_many_ranks (GVariant *cause)
 {
-  return g_strdup_printf (_ ("There are slots for %u of the %u processes."),
-                          get_number (cause, "found"), get_number (cause, "asked"));
+  return g_strdup_printf (_ ("There are only enough slots for %u of %u processes."),
+                          get_number (cause, "found"), get_number (cause, "requested"));
 }
 
 static char *
 describe_few_credits (GVariant *cause)
 {
   g_autofree char *free_credits
-      = inf_phrase_credits ((gint64)MIN (get_amount (cause, "free"), G_MAXINT64));
+      = inf_ui_format_credits ((gint64)MIN (get_amount (cause, "free"), G_MAXINT64));
   g_autofree char *needed
-      = inf_phrase_credits ((gint64)MIN (get_amount (cause, "needed"), G_MAXINT64));
+      = inf_ui_format_credits ((gint64)MIN (get_amount (cause, "needed"), G_MAXINT64));
 
   /* Translators: amounts of credits */
-  return g_strdup_printf (_ ("You have %s credits free. To begin, %s are needed."), free_credits,
-                          needed);
+  return g_strdup_printf (_ ("You have %s credits available, but the job needs %s to start."),
+                          free_credits, needed);
 }
 
 /* When a computer was lost. */
@@ -201,16 +202,16 @@ static const char *
 find_phase (GVariant *cause)
 {
   static const Phrase phases[] = {
-    /* Translators: when a computer was lost, at the end of a sentence; so are those that follow */
-    { "leasing", N_ ("while it was asked for a lease") },
-    { "staging", N_ ("while files were sent to it") },
-    { "checking", N_ ("while it was checked") },
-    { "launching", N_ ("while the program was started") },
-    { "running", N_ ("while the program ran") },
+    /* Translators: when a node was lost, at the end of a sentence; so are those that follow */
+    { "leasing", N_ ("while slots were being reserved") },
+    { "staging", N_ ("while input files were being sent") },
+    { "checking", N_ ("during the host check") },
+    { "launching", N_ ("while the program was starting") },
+    { "running", N_ ("while the program was running") },
   };
   const char *phase = find_phrase (phases, G_N_ELEMENTS (phases), get_text (cause, "phase"));
 
-  return phase ? phase : _ ("before its results were here");
+  return phase ? phase : _ ("before its output files were downloaded");
 }
 
 static char *
@@ -220,10 +221,10 @@ describe_loss (GVariant *cause, const char *code)
   const char *phase = find_phase (cause);
 
   if (g_str_equal (code, "host-died"))
-    /* Translators: a computer, and when; so are those that follow */
-    return g_strdup_printf (_ ("%s went away %s."), host, phase);
+    /* Translators: a node, and when; so are those that follow */
+    return g_strdup_printf (_ ("%s went offline %s."), host, phase);
   if (g_str_equal (code, "link-lost"))
-    return g_strdup_printf (_ ("The connection to %s broke %s."), host, phase);
+    return g_strdup_printf (_ ("The connection to %s was lost %s."), host, phase);
   if (g_str_equal (code, "host-stopped"))
     return g_strdup_printf (_ ("%s stopped the job %s."), host, phase);
   return NULL;
@@ -234,22 +235,22 @@ static char *
 describe_host (const char *host, const char *code)
 {
   if (g_str_equal (code, "host-refused"))
-    /* Translators: %s is a computer; so it is in those that follow */
-    return g_strdup_printf (_ ("%s did not take the job."), host);
-  if (g_str_equal (code, "host-broke-off"))
+    /* Translators: %s is a node; so it is in those that follow */
+    return g_strdup_printf (_ ("%s refused the job."), host);
+  if (g_str_equal (code, "host-aborted"))
     return g_strdup_printf (_ ("%s aborted the program."), host);
   if (g_str_equal (code, "staging-failed"))
-    return g_strdup_printf (_ ("The files could not be sent to %s."), host);
+    return g_strdup_printf (_ ("The input files could not be sent to %s."), host);
   if (g_str_equal (code, "checking-failed"))
-    return g_strdup_printf (_ ("%s is not fit to run the program."), host);
+    return g_strdup_printf (_ ("%s cannot run the program."), host);
   if (g_str_equal (code, "launching-failed"))
     return g_strdup_printf (_ ("The program could not be started on %s."), host);
   if (g_str_equal (code, "collecting-failed"))
-    return g_strdup_printf (_ ("The results of %s could not be fetched."), host);
-  if (g_str_equal (code, "staging-late"))
-    return g_strdup_printf (_ ("The files did not arrive at %s in time."), host);
-  if (g_str_equal (code, "checking-late"))
-    return g_strdup_printf (_ ("%s did not answer in time."), host);
+    return g_strdup_printf (_ ("The output files could not be downloaded from %s."), host);
+  if (g_str_equal (code, "staging-timeout"))
+    return g_strdup_printf (_ ("Sending the input files to %s timed out."), host);
+  if (g_str_equal (code, "checking-timeout"))
+    return g_strdup_printf (_ ("%s did not respond in time."), host);
   return NULL;
 }
 
@@ -258,19 +259,19 @@ static char *
 describe_plain (const char *code)
 {
   static const Phrase phrases[] = {
-    { "staging-failed", N_ ("The files could not be read.") },
+    { "staging-failed", N_ ("The input files could not be read.") },
     { "launching-failed", N_ ("The program could not be started.") },
-    { "unfit-program", N_ ("No computer can run this program.") },
-    { "launching-late", N_ ("The program did not start in time.") },
-    { "restarted", N_ ("Infinity was restarted meanwhile.") },
-    { "node-stopped", N_ ("Infinity was stopped on this computer while it ran.") },
-    { "credits-out", N_ ("The credits ran out.") },
-    { "not-its-turn", N_ ("Jobs that were submitted earlier get the next free slots.") },
-    { "waited-too-long", N_ ("It waited a week for hosts.") },
-    { "cancelled", N_ ("It was cancelled.") },
-    { "node-failed", N_ ("This computer could not write down what the job needs.") },
-    { "keeping-failed", N_ ("The result could not be written to this computer’s disk.") },
-    { "can-not-launch", N_ ("This computer can’t start jobs.") },
+    { "incompatible-program", N_ ("No node can run this program.") },
+    { "launching-timeout", N_ ("The program did not start in time.") },
+    { "restarted", N_ ("The job was interrupted by a restart of Infinity.") },
+    { "node-stopped", N_ ("Infinity was stopped on this node while the job was running.") },
+    { "out-of-credits", N_ ("You ran out of credits.") },
+    { "behind-earlier-jobs", N_ ("Earlier jobs are ahead in the queue.") },
+    { "queue-timeout", N_ ("No hosts became available within a week.") },
+    { "cancelled", N_ ("The job was cancelled.") },
+    { "node-failed", N_ ("This node could not save the job’s state to disk.") },
+    { "saving-failed", N_ ("The result could not be saved to disk.") },
+    { "cannot-launch", N_ ("This node cannot launch jobs.") },
   };
 
   return g_strdup (find_phrase (phrases, G_N_ELEMENTS (phrases), code));
@@ -281,12 +282,13 @@ static char *
 describe_exit (GVariant *cause, const char *code)
 {
   if (g_str_equal (code, "killed"))
-    return g_strdup_printf (_ ("The program was ended by signal %d."),
+    return g_strdup_printf (_ ("The program was terminated by signal %d."),
                             get_integer (cause, "signal"));
   if (g_str_equal (code, "exited"))
-    return g_strdup_printf (_ ("The program ended with status %d."), get_integer (cause, "status"));
+    return g_strdup_printf (_ ("The program exited with status %d."),
+                            get_integer (cause, "status"));
   if (g_str_equal (code, "bad-data"))
-    return g_strdup (_ ("The program did not accept its input."));
+    return g_strdup (_ ("The program rejected its input."));
   if (g_str_equal (code, "io-error"))
     return g_strdup (_ ("The program could not read or write its files."));
   return NULL;
@@ -295,10 +297,11 @@ describe_exit (GVariant *cause, const char *code)
 static char *
 describe_time_limit (GVariant *cause)
 {
-  g_autofree char *limit = inf_phrase_duration ((gint64)MIN (get_amount (cause, "us"), G_MAXINT64));
+  g_autofree char *limit
+      = inf_ui_format_duration ((gint64)MIN (get_amount (cause, "us"), G_MAXINT64));
 
   /* Translators: %s is a duration */
-  return g_strdup_printf (_ ("It was stopped at its time limit of %s."), limit);
+  return g_strdup_printf (_ ("The job reached its time limit of %s."), limit);
 }
 
 static char *describe_cause (GVariant *cause, guint depth);
@@ -313,8 +316,8 @@ describe_both (GVariant *cause, guint depth)
 
   if (!first_words || !then_words)
     return NULL;
-  /* Translators: why a job was tried anew, and why no other computers were found; two sentences */
-  return g_strdup_printf (_ ("%s After that there were not enough others: %s"), first_words,
+  /* Translators: why a job was tried anew, and why no other nodes were found; two sentences */
+  return g_strdup_printf (_ ("%s There were not enough other nodes to retry: %s"), first_words,
                           then_words);
 }
 

@@ -72,7 +72,7 @@ on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!inf_dbus_node1_call_connect_finish (INF_DBUS_NODE1 (source), result, &error))
-    inf_client_model_report (model, error);
+    inf_client_model_show_error (model, error);
 }
 
 static void
@@ -94,7 +94,7 @@ make_menu (void)
   g_autoptr (GMenu) stop = g_menu_new ();
 
   g_menu_append (menu, _ ("_Open"), "jobs.open");
-  g_menu_append (menu, _ ("Show _Results"), "jobs.show-result");
+  g_menu_append (menu, _ ("_Show Results"), "jobs.show-result");
   g_menu_append (again, _ ("_Run Again"), "jobs.run-again");
   g_menu_append (again, _ ("_Duplicate…"), "jobs.duplicate");
   g_menu_append_section (menu, NULL, G_MENU_MODEL (again));

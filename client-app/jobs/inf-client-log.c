@@ -45,7 +45,7 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
   if (error)
     {
       g_dbus_error_strip_remote_error (error);
-      inf_log_view_set_problem (self->view, error->message);
+      inf_log_view_set_error (self->view, error->message);
       return;
     }
   bytes = g_variant_get_fixed_array (data, &size_bytes, 1);
@@ -106,10 +106,10 @@ inf_client_log_new (InfService *service, const char *job, guint64 size_bytes, In
   self->known_bytes = size_bytes;
   self->read_bytes = size_bytes > INF_LOG_MAX_BYTES ? size_bytes - INF_LOG_MAX_BYTES : 0;
   inf_log_view_clear (view);
-  inf_log_view_set_problem (view, NULL);
+  inf_log_view_set_error (view, NULL);
   inf_log_view_set_skipped (view, self->read_bytes);
   inf_log_view_set_loading (view, TRUE);
-  g_signal_connect (self->jobs, "log-grew", G_CALLBACK (on_grew), self);
+  g_signal_connect (self->jobs, "log-appended", G_CALLBACK (on_grew), self);
   read_on (self);
   return self;
 }

@@ -1,7 +1,7 @@
 #include "client-app/jobs/inf-job-actions.h"
 
 #include "client-app/submit/inf-submit-call.h"
-#include "widgets/inf-question.h"
+#include "widgets/inf-message-dialog.h"
 
 #include <adwaita.h>
 #include <glib/gi18n.h>
@@ -44,7 +44,7 @@ inf_job_actions_can_cancel (InfJobItem *item)
   const InfJobFacts *facts = inf_job_item_get_facts (item);
 
   return !inf_job_facts_is_over (facts) && !g_str_equal (facts->state, "settling")
-         && !g_str_equal (facts->state, "keeping");
+         && !g_str_equal (facts->state, "saving");
 }
 
 /* Whether it left something behind. */
@@ -74,7 +74,7 @@ static gboolean
 report_outcome (Request *request, GError *error)
 {
   if (error)
-    inf_client_model_report (request->model, error);
+    inf_client_model_show_error (request->model, error);
   return !error;
 }
 
@@ -85,7 +85,7 @@ on_cancelled (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!inf_dbus_jobs1_call_cancel_finish (INF_DBUS_JOBS1 (source), result, &error))
-    inf_client_model_report (model, error);
+    inf_client_model_show_error (model, error);
 }
 
 static void
@@ -95,7 +95,7 @@ on_removed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!inf_dbus_jobs1_call_remove_finish (INF_DBUS_JOBS1 (source), result, &error))
-    inf_client_model_report (model, error);
+    inf_client_model_show_error (model, error);
 }
 
 static void
@@ -127,7 +127,7 @@ ask_to_confirm (GtkWidget *origin, InfClientModel *model, InfJobItem *item, cons
                 const char *body, const char *keep, const char *answer, const char *act)
 {
   GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (origin));
-  GtkWidget *dialog = inf_question_new (window, heading, body);
+  GtkWidget *dialog = inf_message_dialog_new (window, heading, body);
 
   adw_message_dialog_add_responses (ADW_MESSAGE_DIALOG (dialog), "keep", keep, answer, act, NULL);
   adw_message_dialog_set_response_appearance (ADW_MESSAGE_DIALOG (dialog), answer,
@@ -153,11 +153,10 @@ inf_job_actions_cancel (GtkWidget *origin, InfClientModel *model, InfJobItem *it
   g_autofree char *heading
       = g_strdup_printf (_ ("Cancel “%s”?"), inf_job_item_get_facts (item)->name);
 
-  ask_to_confirm (
-      origin, model, item, heading,
-      _ ("It is stopped on all hosts. What it has cost so far stays paid, and what it has written "
-         "so far is kept."),
-      _ ("_Keep Running"), "cancel-job", _ ("_Cancel Job"));
+  ask_to_confirm (origin, model, item, heading,
+                  _ ("The job will be stopped on all hosts. Its output so far will be saved, but "
+                     "credits already spent will not be refunded."),
+                  _ ("_Keep Running"), "cancel-job", _ ("_Cancel Job"));
 }
 
 /**
@@ -175,8 +174,8 @@ inf_job_actions_remove (GtkWidget *origin, InfClientModel *model, InfJobItem *it
       = g_strdup_printf (_ ("Remove “%s”?"), inf_job_item_get_facts (item)->name);
 
   ask_to_confirm (origin, model, item, heading,
-                  _ ("The job and its log are forgotten. Its results stay."), _ ("_Keep"),
-                  "remove-job", _ ("_Remove"));
+                  _ ("The job and its log will be permanently deleted. Its results will be kept."),
+                  _ ("_Cancel"), "remove-job", _ ("_Remove"));
 }
 
 static void
@@ -185,8 +184,8 @@ on_keeping (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfClientModel) model = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (!inf_dbus_jobs1_call_keep_finish (INF_DBUS_JOBS1 (source), result, &error))
-    inf_client_model_report (model, error);
+  if (!inf_dbus_jobs1_call_retry_save_finish (INF_DBUS_JOBS1 (source), result, &error))
+    inf_client_model_show_error (model, error);
 }
 
 /* Tries again to write the result. */
@@ -196,13 +195,13 @@ inf_job_actions_keep (InfClientModel *model, InfJobItem *item)
   InfDBusJobs1 *jobs = inf_service_get_jobs (inf_client_model_get_service (model));
 
   if (jobs)
-    inf_dbus_jobs1_call_keep (jobs, inf_job_item_get_id (item),
-                              inf_client_model_get_cancellable (model), on_keeping,
-                              g_object_ref (model));
+    inf_dbus_jobs1_call_retry_save (jobs, inf_job_item_get_id (item),
+                                    inf_client_model_get_cancellable (model), on_keeping,
+                                    g_object_ref (model));
 }
 
 static void
-on_submitted (InfCopying *copying, GVariant *reply, GError *error, gpointer user_data)
+on_submitted (InfCopyOp *copying, GVariant *reply, GError *error, gpointer user_data)
 {
   g_autoptr (Request) request = user_data;
   g_autoptr (GtkWidget) origin = g_weak_ref_get (&request->origin);
@@ -214,10 +213,10 @@ on_submitted (InfCopying *copying, GVariant *reply, GError *error, gpointer user
 
 /* The first report of progress means that the job won't appear at once. */
 static void
-on_copy_progress (InfCopying *copying, InfClientModel *model)
+on_copy_progress (InfCopyOp *copying, InfClientModel *model)
 {
   g_signal_handlers_disconnect_by_func (copying, on_copy_progress, model);
-  inf_client_model_say (model, _ ("Copying input files"));
+  inf_client_model_show_toast (model, _ ("Copying input files"));
 }
 
 static void
@@ -231,7 +230,7 @@ on_spec_to_submit (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!report_outcome (request, error) || !get_jobs (request))
     return;
   InfClientModel *model = request->model;
-  g_autoptr (InfCopying) copying
+  g_autoptr (InfCopyOp) copying
       = inf_submit_call_begin (model, spec, on_submitted, g_steal_pointer (&request));
   g_signal_connect_object (copying, "changed", G_CALLBACK (on_copy_progress), model, 0);
 }

@@ -2,7 +2,7 @@
 
 #include "client-app/jobs/inf-job-words.h"
 #include "widgets/inf-cell.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
@@ -81,7 +81,7 @@ get_hosts (gpointer item)
 static char *
 get_spent (gpointer item)
 {
-  return inf_phrase_credits ((gint64)MIN (JOB (item)->spent, G_MAXINT64));
+  return inf_ui_format_credits ((gint64)MIN (JOB (item)->spent, G_MAXINT64));
 }
 
 static char *
@@ -320,11 +320,12 @@ add_columns (InfJobColumns *self)
     [ELAPSED] = { "elapsed", inf_cell_add_number (self->view, _ ("Elapsed"), get_elapsed, NULL),
                   compare_elapsed, FALSE, TRUE, TRUE },
     /* Translators: how long a job will take yet */
-    [REMAINING] = { "remaining", inf_cell_add_number (self->view, _ ("Left"), get_remaining, NULL),
-                    compare_remaining, FALSE, TRUE, TRUE },
+    [REMAINING]
+    = { "remaining", inf_cell_add_number (self->view, _ ("Remaining"), get_remaining, NULL),
+        compare_remaining, FALSE, TRUE, TRUE },
     [HOSTS] = { "hosts", inf_cell_add_column (self->view, _ ("Hosts"), get_hosts, NULL),
                 compare_hosts, FALSE, TRUE, FALSE },
-    [SPENT] = { "spent", inf_cell_add_number (self->view, _ ("Spent"), get_spent, NULL),
+    [SPENT] = { "spent", inf_cell_add_number (self->view, _ ("Cost"), get_spent, NULL),
                 compare_spent, TRUE, TRUE, TRUE },
     [SUBMITTED]
     = { "submitted", inf_cell_add_column (self->view, _ ("Submitted"), get_submitted, NULL),

@@ -114,7 +114,7 @@ static const Field fields[] = {
   FIELD ("progress-text", "s", progress_text),
   FIELD ("summary", "s", summary),
   FIELD ("result", "s", result),
-  FIELD ("unkept", "s", unkept),
+  FIELD ("save-error", "s", unkept),
   FIELD ("notice", "s", notice),
   FIELD ("progress", "d", progress),
   FIELD ("exit-status", "i", exit_status),
@@ -215,7 +215,7 @@ find_step (const char *state)
     if (g_str_equal (step_states[i], state))
       return i;
   /* writing the result belongs to the last step that is shown */
-  return g_str_equal (state, "keeping") ? INF_JOB_STEP_SETTLE : -1;
+  return g_str_equal (state, "saving") ? INF_JOB_STEP_SETTLE : -1;
 }
 
 /* Returns: where its state belongs when jobs are sorted by it: what runs, what waits, what is over

@@ -58,7 +58,7 @@ note_job (InfJobList *self, InfJobItem *item, gboolean is_news)
 static void
 on_job_changed (InfDBusJobs1 *jobs, const char *id, GVariant *job, gpointer user_data)
 {
-  InfJobItem *item = inf_keyed_list_take (user_data, job, INF_LIST_FIRST);
+  InfJobItem *item = inf_keyed_list_update (user_data, job, INF_LIST_FIRST);
 
   if (item)
     note_job (user_data, item, TRUE);
@@ -103,7 +103,7 @@ static void load_page (InfJobList *self);
 static void
 take_page (InfJobList *self, GVariant *page)
 {
-  inf_keyed_list_take_all (INF_KEYED_LIST (self), page, INF_LIST_LAST);
+  inf_keyed_list_update_all (INF_KEYED_LIST (self), page, INF_LIST_LAST);
   for (gsize i = 0; i < g_variant_n_children (page); i++)
     {
       g_autoptr (GVariant) job = g_variant_get_child_value (page, i);

@@ -39,7 +39,7 @@ node_clear (gpointer data)
 
 /* A job names its hosts as the grid does.
  *
- * Returns: (transfer container): name to #InfPeerFacts, of the hosts that are known */
+ * Returns: (transfer container): name to #InfPeerDetails, of the hosts that are known */
 static GHashTable *
 find_peers (InfJobNodes *self)
 {
@@ -51,7 +51,7 @@ find_peers (InfJobNodes *self)
   for (guint i = 0; i < n_peers; i++)
     {
       g_autoptr (InfPeerItem) peer = g_list_model_get_item (G_LIST_MODEL (self->peers), i);
-      const InfPeerFacts *facts = inf_peer_item_get_facts (peer);
+      const InfPeerDetails *facts = inf_peer_item_get_details (peer);
 
       if (g_hash_table_contains (found, facts->name))
         g_hash_table_insert (found, facts->name, (gpointer)facts);
@@ -60,7 +60,7 @@ find_peers (InfJobNodes *self)
 }
 
 static char *
-describe_peer (const InfPeerFacts *peer)
+describe_peer (const InfPeerDetails *peer)
 {
   g_autofree char *state = NULL;
 
@@ -75,7 +75,7 @@ describe_peer (const InfPeerFacts *peer)
 }
 
 static void
-show_node (Node *node, const InfPeerFacts *peer, const InfJobFacts *facts)
+show_node (Node *node, const InfPeerDetails *peer, const InfJobFacts *facts)
 {
   g_autofree char *text = describe_peer (peer);
   gint64 paid = MAX (inf_job_facts_get_paid (facts, node->host), 0);
@@ -199,7 +199,7 @@ inf_job_nodes_init (InfJobNodes *self)
   gtk_widget_add_css_class (placeholder, "step");
   gtk_list_box_set_placeholder (self->list, placeholder);
   gtk_accessible_update_property (GTK_ACCESSIBLE (self->list), GTK_ACCESSIBLE_PROPERTY_LABEL,
-                                  _ ("Hosts of the job"), -1);
+                                  _ ("Job hosts"), -1);
   gtk_widget_set_parent (GTK_WIDGET (self->list), GTK_WIDGET (self));
 }
 

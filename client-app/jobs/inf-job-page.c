@@ -8,7 +8,7 @@
 #include "client-app/jobs/inf-job-words.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-credits-label.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 #include "client-app/jobs/inf-live-file-group.h"
 
 #include <glib/gi18n.h>
@@ -137,9 +137,10 @@ show_advice (InfJobPage *self, const InfJobFacts *facts)
   gtk_widget_set_visible (self->keep, can_keep);
   say (self->notice, g_strdup (facts->notice));
   say (self->why, g_strdup (failure ? failure : reason));
-  say (self->remedy, g_strdup (remedy       ? remedy
-                               : is_waiting ? _ ("It starts by itself as soon as it can.")
-                                            : ""));
+  say (self->remedy,
+       g_strdup (remedy       ? remedy
+                 : is_waiting ? _ ("The job will start automatically as soon as possible.")
+                              : ""));
 }
 
 static void
@@ -157,7 +158,7 @@ show_progress (InfJobPage *self, const InfJobFacts *facts)
 static char *
 describe_amount (guint64 ucredits)
 {
-  g_autofree char *amount = inf_phrase_credits ((gint64)MIN (ucredits, G_MAXINT64));
+  g_autofree char *amount = inf_ui_format_credits ((gint64)MIN (ucredits, G_MAXINT64));
 
   return ucredits ? g_strdup_printf (_ ("%s credits"), amount) : g_strdup ("");
 }
@@ -173,7 +174,8 @@ show_cost (InfJobPage *self, const InfJobFacts *facts)
     inf_credits_label_set_amount (self->spent, (gint64)MIN (facts->spent, G_MAXINT64), rate);
   self->told_spent = facts->spent;
   self->told_rate = rate;
-  say_row (self->price, facts->price && !is_over ? inf_phrase_price (facts->price) : g_strdup (""));
+  say_row (self->price,
+           facts->price && !is_over ? inf_ui_format_price (facts->price) : g_strdup (""));
   say_row (self->most, is_over ? g_strdup ("") : describe_amount (facts->worst_case));
 }
 
@@ -434,8 +436,8 @@ inf_job_page_init (InfJobPage *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
-  inf_log_view_set_empty (self->log, _ ("Nothing Printed Yet"),
-                          _ ("What the program prints appears here while it runs."));
+  inf_log_view_set_empty (self->log, _ ("No Output Yet"),
+                          _ ("The program’s output will appear here while it runs"));
   place_parts (self);
 }
 

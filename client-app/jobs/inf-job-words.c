@@ -2,7 +2,7 @@
 
 #include "client-app/jobs/inf-cause-words.h"
 #include "common/inf-error.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
@@ -19,14 +19,14 @@ typedef struct
 static const State states[] = {
   { "queued", N_ ("Waiting"), "infinity-paused-symbolic", "waiting" },
   { "planning", N_ ("Planning"), "infinity-running-symbolic", "active" },
-  { "leasing", N_ ("Asking hosts"), "infinity-running-symbolic", "active" },
+  { "leasing", N_ ("Reserving hosts"), "infinity-running-symbolic", "active" },
   { "staging", N_ ("Sending files"), "infinity-running-symbolic", "active" },
   { "checking", N_ ("Checking hosts"), "infinity-running-symbolic", "active" },
   { "launching", N_ ("Starting"), "infinity-running-symbolic", "active" },
   { "running", N_ ("Running"), "infinity-running-symbolic", "active" },
   { "collecting", N_ ("Collecting results"), "infinity-running-symbolic", "active" },
-  { "settling", N_ ("Settling the bill"), "infinity-running-symbolic", "active" },
-  { "keeping", N_ ("Keeping the result"), "infinity-running-symbolic", "active" },
+  { "settling", N_ ("Settling payment"), "infinity-running-symbolic", "active" },
+  { "saving", N_ ("Saving result"), "infinity-running-symbolic", "active" },
   { "done", N_ ("Done"), "infinity-ready-symbolic", "done" },
   { "failed", N_ ("Failed"), "dialog-error-symbolic", "failed" },
   { "cancelled", N_ ("Cancelled"), "infinity-stopped-symbolic", "cancelled" },
@@ -109,7 +109,7 @@ inf_job_words_progress (const InfJobFacts *facts)
 {
   if (!(facts->progress >= 0))
     return g_strdup ("");
-  return inf_phrase_percent (MIN (facts->progress, 1) * 100);
+  return inf_ui_format_percent (MIN (facts->progress, 1) * 100);
 }
 
 /* A job may take less than the second that other durations begin with. */
@@ -119,7 +119,7 @@ describe_duration (gint64 duration_us)
   if (duration_us < G_USEC_PER_SEC)
     /* Translators: a duration of less than a second; %.1f are seconds */
     return g_strdup_printf (_ ("%.1f s"), (double)MAX (duration_us, 0) / G_USEC_PER_SEC);
-  return inf_phrase_duration (duration_us);
+  return inf_ui_format_duration (duration_us);
 }
 
 /* Returns: (transfer full): how long it has taken so far, or took; "" where that is not known */
@@ -137,7 +137,7 @@ inf_job_words_remaining (const InfJobFacts *facts, gint64 now_unix)
 {
   gint64 remaining_us = inf_job_facts_get_remaining (facts, now_unix);
 
-  return remaining_us < 0 ? g_strdup ("") : inf_phrase_duration (remaining_us);
+  return remaining_us < 0 ? g_strdup ("") : inf_ui_format_duration (remaining_us);
 }
 
 /* Returns: (transfer full): their names; how many are asked for, where there are none yet */
@@ -149,7 +149,7 @@ inf_job_words_hosts (const InfJobFacts *facts)
   if (inf_job_facts_is_over (facts))
     return g_strdup ("");
   /* Translators: of a job that has no hosts yet */
-  return g_strdup_printf (ngettext ("%u asked for", "%u asked for", facts->nodes), facts->nodes);
+  return g_strdup_printf (ngettext ("%u requested", "%u requested", facts->nodes), facts->nodes);
 }
 
 /* Returns: (transfer full): "3 minutes ago" */
@@ -158,7 +158,7 @@ inf_job_words_submitted (const InfJobFacts *facts, gint64 now_unix)
 {
   if (facts->submitted_unix <= 0)
     return g_strdup ("");
-  return inf_phrase_ago (MAX (now_unix - facts->submitted_unix, 0) / 1000);
+  return inf_ui_format_age (MAX (now_unix - facts->submitted_unix, 0) / 1000);
 }
 
 /**
@@ -213,9 +213,9 @@ inf_job_words_advance (const InfJobFacts *facts, gint64 now_unix)
     return g_strdup_printf (_ ("%s, about %s left"), progress, remaining);
   if (*progress && inf_job_facts_runs (facts))
     /* Translators: how far a job is, “45 %”, and a duration */
-    return g_strdup_printf (_ ("%s, %s so far"), progress, elapsed);
+    return g_strdup_printf (_ ("%s, %s elapsed"), progress, elapsed);
   /* Translators: of a job; %s is a duration */
-  return g_strdup_printf (_ ("%s so far"), elapsed);
+  return g_strdup_printf (_ ("%s elapsed"), elapsed);
 }
 
 /* Returns: (transfer full) (nullable): why it failed, as a sentence; %NULL unless it did */
@@ -227,8 +227,8 @@ inf_job_words_failure (const InfJobFacts *facts)
   if (*facts->reason)
     return inf_job_words_reason (facts);
   if (facts->exit_status > 0)
-    return g_strdup_printf (_ ("The program ended with status %d."), facts->exit_status);
-  return g_strdup (_ ("No reason was given."));
+    return g_strdup_printf (_ ("The program exited with status %d."), facts->exit_status);
+  return g_strdup (_ ("The job failed for an unknown reason."));
 }
 
 static const char *
@@ -237,39 +237,40 @@ get_remedy (InfError failure)
   switch (failure)
     {
     case INF_ERROR_NO_HOSTS:
-      return N_ ("Ask for fewer nodes or slots, allow a higher price, or let the job wait until "
-                 "hosts are free.");
+      return N_ ("Request fewer nodes or slots, raise the maximum price, or let the job wait for "
+                 "free nodes.");
     case INF_ERROR_NO_CREDITS:
-      return N_ ("Choose fewer nodes or a shorter time limit, or earn credits by lending this "
-                 "computer.");
+      return N_ (
+          "Request fewer nodes or a shorter time limit, or earn credits by sharing this node.");
     case INF_ERROR_BAD_DATA:
-      return N_ ("An input is not what the program expects. The log says where; correct it and run "
+      return N_ ("An input file is invalid. Check the log for details, correct the file, and run "
                  "the job again.");
     case INF_ERROR_JOB_FAILED:
-      return N_ ("The end of the log usually says what went wrong.");
+      return N_ ("Check the end of the log for error messages.");
     case INF_ERROR_UNREACHABLE:
     case INF_ERROR_TIMED_OUT:
-      return N_ ("A host went away. Run the job again: other hosts are chosen. With retries it "
-                 "does that by itself.");
+      return N_ ("A host went offline. Run the job again to use other hosts, or set Retries to do "
+                 "so automatically.");
     case INF_ERROR_REFUSED:
     case INF_ERROR_DENIED:
-      return N_ ("A host did not take it. Run the job again, or ask for less of each host.");
+      return N_ ("A host refused the job. Run it again, or request fewer resources per node.");
     case INF_ERROR_CORRUPT:
-      return N_ ("What a host sent was not what it had said. Run the job again.");
+      return N_ ("A file from a host did not match its checksum. Run the job again.");
     case INF_ERROR_TOO_LARGE:
-      return N_ ("It needs more room than the hosts give. Use smaller inputs, or hosts that lend "
-                 "more.");
+      return N_ ("The job needs more space than the hosts allow. Use smaller input files, or hosts "
+                 "with higher limits.");
     case INF_ERROR_UNSUPPORTED:
-      return N_ ("The hosts can't run this program. Choose others, or another program.");
+      return N_ (
+          "The hosts cannot run this program. Choose different hosts or a different program.");
     case INF_ERROR_NOT_FOUND:
       return N_ (
-          "A file or program was not there any more. Duplicate the job and choose it again.");
+          "A file or program no longer exists. Duplicate the job and select the file again.");
     case INF_ERROR_EXPIRED:
-      return N_ ("Give the job a longer time limit, or more nodes.");
+      return N_ ("Increase the time limit or the number of nodes.");
     case INF_ERROR_INVALID:
-      return N_ ("Duplicate the job and correct what was asked for.");
+      return N_ ("Duplicate the job and correct its settings.");
     default:
-      return N_ ("The log may say more.");
+      return N_ ("Check the log for details.");
     }
 }
 
@@ -280,7 +281,8 @@ inf_job_words_remedy (const InfJobFacts *facts)
   InfError failure = INF_ERROR_FAILED;
 
   if (inf_job_facts_is_over (facts) && *facts->unkept)
-    return g_strdup (_ ("What its hosts sent is still here. Make room on the disk, then keep it."));
+    return g_strdup (
+        _ ("The output files are not lost. Free some disk space, then press Save Result."));
   if (!g_str_equal (facts->state, "failed"))
     return NULL;
   inf_error_code_parse (facts->failure, &failure);
@@ -291,8 +293,8 @@ const char *
 inf_job_words_step (InfJobStepIndex step)
 {
   static const char *const names[INF_JOB_N_STEPS] = {
-    N_ ("Plan"),   N_ ("Lease Hosts"), N_ ("Send Files"),      N_ ("Check Hosts"),
-    N_ ("Launch"), N_ ("Run"),         N_ ("Collect Results"), N_ ("Settle"),
+    N_ ("Plan"),   N_ ("Reserve Hosts"), N_ ("Send Files"),      N_ ("Check Hosts"),
+    N_ ("Launch"), N_ ("Run"),           N_ ("Collect Results"), N_ ("Settle Payment"),
   };
 
   return _ (names[step]);
@@ -304,7 +306,7 @@ inf_job_words_mark (InfJobStepMark mark)
 {
   static const char *const names[] = {
     /* Translators: how a step of a job stands */
-    N_ ("to come"), N_ ("now"), N_ ("done"), N_ ("failed"), N_ ("stopped"),
+    N_ ("pending"), N_ ("in progress"), N_ ("done"), N_ ("failed"), N_ ("stopped"),
   };
 
   return _ (names[mark]);

@@ -1,6 +1,6 @@
 #include "client-app/jobs/inf-live-file-group.h"
 
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
@@ -101,9 +101,9 @@ on_saved (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (g_task_propagate_boolean (G_TASK (result), &error))
-    inf_client_model_say (model, _ ("The file is saved as it is now"));
+    inf_client_model_show_toast (model, _ ("Saved a snapshot of the file"));
   else
-    inf_client_model_report (model, error);
+    inf_client_model_show_error (model, error);
 }
 
 static InfDBusJobs1 *
@@ -191,7 +191,7 @@ make_button (const char *icon, const char *label)
 static void
 add_row (InfLiveFileGroup *self, const char *name, guint64 size_bytes, const char *host)
 {
-  g_autofree char *size = inf_phrase_size (size_bytes);
+  g_autofree char *size = inf_ui_format_size (size_bytes);
   g_autofree char *origin = g_strdup_printf (_ ("%s from %s"), size, host);
   g_autofree char *label = g_strdup_printf (_ ("Save %s"), name);
   GtkWidget *button = make_button ("document-save-symbolic", label);
@@ -229,7 +229,8 @@ show_files (InfLiveFileGroup *self)
   g_autofree char *count = g_strdup_printf (_ ("%'u of %'u"), self->rows->len, n_files);
   gtk_widget_set_visible (self->filter, n_files > MAX_ROWS);
   if (!self->files)
-    adw_preferences_group_set_description (group, _ ("Files on the hosts while it runs"));
+    adw_preferences_group_set_description (
+        group, _ ("Files that the running job has written on its hosts"));
   else
     adw_preferences_group_set_description (group, n_files > 0 ? count : _ ("None yet"));
 }
@@ -245,7 +246,7 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   InfLiveFileGroup *self = user_data;
   if (error)
-    inf_client_model_report (self->model, error);
+    inf_client_model_show_error (self->model, error);
   self->files = files;
   show_files (self);
 }
@@ -265,7 +266,7 @@ ask_hosts (InfLiveFileGroup *self)
     return;
   forget_files (self);
   self->listing = g_cancellable_new ();
-  adw_preferences_group_set_description (ADW_PREFERENCES_GROUP (self), _ ("Asking the hosts…"));
+  adw_preferences_group_set_description (ADW_PREFERENCES_GROUP (self), _ ("Loading files…"));
   inf_dbus_jobs1_call_list_files (get_jobs (self), self->id, self->listing, on_listed, self);
 }
 
@@ -294,13 +295,13 @@ static void
 inf_live_file_group_init (InfLiveFileGroup *self)
 {
   AdwPreferencesGroup *group = ADW_PREFERENCES_GROUP (self);
-  GtkWidget *button = make_button ("view-refresh-symbolic", _ ("List the Files"));
+  GtkWidget *button = make_button ("view-refresh-symbolic", _ ("List Files"));
 
   self->rows = g_ptr_array_new ();
-  self->filter = g_object_new (ADW_TYPE_ENTRY_ROW, "title", _ ("Part of a Name"), NULL);
+  self->filter = g_object_new (ADW_TYPE_ENTRY_ROW, "title", _ ("Filter by Name"), NULL);
   g_signal_connect_swapped (self->filter, "changed", G_CALLBACK (show_files), self);
   g_signal_connect_swapped (button, "clicked", G_CALLBACK (ask_hosts), self);
-  adw_preferences_group_set_title (group, _ ("Files So Far"));
+  adw_preferences_group_set_title (group, _ ("Live Files"));
   adw_preferences_group_set_header_suffix (group, button);
   adw_preferences_group_add (group, self->filter);
 }

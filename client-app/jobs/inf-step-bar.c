@@ -52,7 +52,7 @@ make_row (Row *row, InfJobStepIndex step)
   row->row = gtk_list_box_row_new ();
   row->title = GTK_LABEL (gtk_label_new (inf_job_words_step (step)));
   row->time = GTK_LABEL (gtk_label_new (NULL));
-  row->mark = inf_accessible_new_unread (GTK_TYPE_IMAGE); /* the name of the row says it */
+  row->mark = inf_accessible_new_hidden (GTK_TYPE_IMAGE); /* the name of the row says it */
   gtk_label_set_xalign (row->title, 0);
   gtk_label_set_ellipsize (row->title, PANGO_ELLIPSIZE_END);
   gtk_widget_set_hexpand (GTK_WIDGET (row->title), TRUE);
@@ -75,7 +75,7 @@ inf_step_bar_init (InfStepBar *self)
   gtk_list_box_set_selection_mode (GTK_LIST_BOX (self->list), GTK_SELECTION_NONE);
   gtk_widget_add_css_class (self->list, "boxed-list");
   gtk_accessible_update_property (GTK_ACCESSIBLE (self->list), GTK_ACCESSIBLE_PROPERTY_LABEL,
-                                  _ ("Steps of the job"), -1);
+                                  _ ("Job steps"), -1);
   gtk_widget_set_parent (self->list, GTK_WIDGET (self));
   for (InfJobStepIndex i = 0; i < INF_JOB_N_STEPS; i++)
     {

@@ -4,20 +4,20 @@
 
 #include <string.h>
 
-/* There may be millions of lines, so only those that are shown are parsed. In the others, two
- * fields are looked for as taskfetch writes them; no string has that text, for its quotes would be
- * escaped. */
+/* There may be millions of lines, so only the failures to display are parsed as JSON. Other
+ * lines are scanned for two fields in the exact format of taskfetch. A JSON string cannot match
+ * these patterns, because its quotes would be escaped. */
 
 #define TIME_FIELD ", \"time\": \""
 #define STATUS_FIELD ", \"status\": "
 #define HEADERS_FIELD ", \"headers\": "
-/* What is beyond this is headers. */
+/* Longer lines are truncated, which only drops headers. */
 #define MAX_LINE_BYTES (256 * 1024)
 #define MAX_REQUESTS (50 * 1000 * 1000)
 #define MAX_SHOWN_CHARS 1000
 #define FIRST_BAD_STATUS 400
 #define MAX_STEPS 100
-#define LEAST_STEP_US (G_USEC_PER_SEC / 4)
+#define MIN_STEP_US (G_USEC_PER_SEC / 4)
 
 static void
 failure_free (InfFetchFailure *failure)
@@ -62,9 +62,9 @@ dup_member (JsonObject *object, const char *name)
   return inf_json_dup_text (json_object_get_member (object, name), MAX_SHOWN_CHARS);
 }
 
-/* @status: 0 where there was no answer */
+/* @status is 0 if there was no response. */
 static gboolean
-keep_failure (InfFetchTally *self, guint status)
+record_failure (InfFetchTally *self, guint status)
 {
   const char *headers = strstr (self->line->str, HEADERS_FIELD);
 
@@ -95,16 +95,16 @@ count_line (InfFetchTally *self)
   g_array_append_val (self->times_us, time_us);
   if (status > 0 && status < FIRST_BAD_STATUS)
     return TRUE;
-  return ++self->n_failed > INF_FETCH_TALLY_MAX_FAILURES || keep_failure (self, status);
+  return ++self->n_failed > INF_FETCH_TALLY_MAX_FAILURES || record_failure (self, status);
 }
 
 /**
  * inf_fetch_tally_feed:
- * @data: (array length=size_bytes): the next part of a `fetch.jsonl`, from anyone
+ * @data: (array length=size_bytes): the next chunk of an untrusted `fetch.jsonl`
  *
- * A line counts once it has ended: the last one of a machine that failed may be cut off.
+ * Counts complete lines only, because the last line from a failed host may be truncated.
  *
- * Returns: %FALSE where the file is something else; the tally is then good for nothing
+ * Returns: %FALSE if the format is invalid, in which case the tally must be discarded
  */
 gboolean
 inf_fetch_tally_feed (InfFetchTally *tally, const char *data, gsize size_bytes)
@@ -128,11 +128,11 @@ inf_fetch_tally_feed (InfFetchTally *tally, const char *data, gsize size_bytes)
 
 /**
  * inf_fetch_tally_make_rates:
- * @tally: of at least one request
- * @ret_span_us: (out): the time that the series covers, a second at least
+ * @tally: must contain at least one request
+ * @ret_span_us: (out): the time that the series covers, at least one second
  *
- * Returns: (transfer full): requests a second from the first to the last, in steps of equal length
- *   with a sample at either end of each
+ * Returns: (transfer full): requests per second in intervals of equal length, with a sample at both
+ *   ends of each interval
  */
 InfSeries *
 inf_fetch_tally_make_rates (const InfFetchTally *tally, gint64 *ret_span_us)
@@ -146,7 +146,7 @@ inf_fetch_tally_make_rates (const InfFetchTally *tally, gint64 *ret_span_us)
       last_us = MAX (last_us, g_array_index (tally->times_us, gint64, i));
     }
   gint64 span_us = MAX (last_us - first_us, G_USEC_PER_SEC);
-  guint n_steps = (guint)MIN (span_us / LEAST_STEP_US, MAX_STEPS);
+  guint n_steps = (guint)MIN (span_us / MIN_STEP_US, MAX_STEPS);
   gint64 step_us = span_us / n_steps + 1;
   for (guint i = 0; i < tally->times_us->len; i++)
     counts[(g_array_index (tally->times_us, gint64, i) - first_us) / step_us]++;

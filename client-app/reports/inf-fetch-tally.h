@@ -6,9 +6,8 @@
 
 /**
  * InfFetchFailure:
- * @url: what was asked for
- * @reason: the error, or the status of 400 and more
- * @host: who asked
+ * @reason: the error message, or an HTTP status of 400 or higher
+ * @host: the host that made the request
  */
 typedef struct
 {
@@ -19,12 +18,12 @@ typedef struct
 
 /**
  * InfFetchTally:
- * @times_us: (element-type gint64): when each request began, by its host's clock
- * @n_failed: how many have no answer, or a status of 400 and more
- * @failures: (element-type InfFetchFailure): the first of them
- * @line: the beginning of the line that has not ended yet
+ * @times_us: (element-type gint64): the start time of each request, by its host's clock
+ * @n_failed: the number of requests with no response or a status of 400 or higher
+ * @failures: (element-type InfFetchFailure): the first %INF_FETCH_TALLY_MAX_FAILURES failures
+ * @line: the incomplete last line
  *
- * What the lines of `taskfetch` add up to.
+ * Statistics over the output of `taskfetch`.
  */
 typedef struct
 {

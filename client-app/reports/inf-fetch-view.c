@@ -1,6 +1,6 @@
 #include "client-app/reports/inf-fetch-view.h"
 
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 #include "widgets/plot/inf-plot.h"
 
 #include <glib/gi18n.h>
@@ -22,9 +22,9 @@ append_plot (GtkBox *box, const InfFetchTally *tally)
 {
   gint64 span_us;
   g_autoptr (InfSeries) rates = inf_fetch_tally_make_rates (tally, &span_us);
-  g_autofree char *span = inf_phrase_duration (span_us);
-  /* Translators: a time span */
-  g_autofree char *title = g_strdup_printf (_ ("Requests a second, over %s"), span);
+  g_autofree char *span = inf_ui_format_duration (span_us);
+  /* Translators: %s is a duration */
+  g_autofree char *title = g_strdup_printf (_ ("Requests per Second Over %s"), span);
   InfPlot *plot = INF_PLOT (inf_plot_new ());
 
   inf_plot_set_label (plot, title);
@@ -41,7 +41,7 @@ on_setup_cell (GtkSignalListItemFactory *factory, GtkListItem *list_item, gpoint
                                                     PANGO_ELLIPSIZE_MIDDLE, NULL));
 }
 
-/* A row is the list of what its cells say. */
+/* Each row is a GtkStringList with one string per column. */
 static void
 on_bind_cell (GtkSignalListItemFactory *factory, GtkListItem *list_item, gpointer column)
 {
@@ -54,7 +54,7 @@ on_bind_cell (GtkSignalListItemFactory *factory, GtkListItem *list_item, gpointe
 static GtkWidget *
 make_table (GPtrArray *failures)
 {
-  const char *titles[] = { _ ("Address"), _ ("Reason"), _ ("Host") };
+  const char *titles[] = { _ ("URL"), _ ("Error"), _ ("Host") };
   GListStore *rows = g_list_store_new (GTK_TYPE_STRING_LIST);
 
   for (guint i = 0; i < failures->len; i++)
@@ -77,16 +77,16 @@ make_table (GPtrArray *failures)
     }
   gtk_widget_add_css_class (table, "data-table");
   gtk_accessible_update_property (GTK_ACCESSIBLE (table), GTK_ACCESSIBLE_PROPERTY_LABEL,
-                                  _ ("Addresses that failed"), -1);
+                                  _ ("Failed requests"), -1);
   return g_object_new (GTK_TYPE_SCROLLED_WINDOW, "child", table, "vexpand", TRUE, "has-frame", TRUE,
                        "min-content-height", TABLE_HEIGHT, NULL);
 }
 
 /**
  * inf_fetch_view_new:
- * @tally: of at least one request
  *
- * Returns: (transfer floating): a plot of requests a second, and a table of what failed
+ * Creates a plot of the request rate and a table of failures. @tally must contain at least one
+ * request.
  */
 GtkWidget *
 inf_fetch_view_new (const InfFetchTally *tally)
@@ -95,9 +95,9 @@ inf_fetch_view_new (const InfFetchTally *tally)
   guint n_requests = tally->times_us->len, n_shown = tally->failures->len;
   g_autofree char *title
       = n_shown < tally->n_failed
-            ? g_strdup_printf (_ ("Failed: %u of %u; the first %u are shown"), tally->n_failed,
+            ? g_strdup_printf (_ ("%u of %u Requests Failed (First %u Shown)"), tally->n_failed,
                                n_requests, n_shown)
-            : g_strdup_printf (_ ("Failed: %u of %u"), tally->n_failed, n_requests);
+            : g_strdup_printf (_ ("%u of %u Requests Failed"), tally->n_failed, n_requests);
 
   gtk_widget_add_css_class (GTK_WIDGET (box), "report");
   append_plot (box, tally);

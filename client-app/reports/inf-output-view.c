@@ -2,7 +2,7 @@
 
 #include "client-app/reports/inf-fetch-view.h"
 #include "client-app/reports/inf-ping-view.h"
-#include "widgets/preview/inf-foreign-file.h"
+#include "widgets/preview/inf-untrusted-file.h"
 #include "widgets/preview/inf-preview.h"
 
 #include <glib/gi18n.h>
@@ -14,14 +14,14 @@
 /**
  * InfOutputView:
  *
- * One file of a result. Any has a preview; what `taskping` and `taskfetch` wrote is read in a
- * thread meanwhile, and then drawn in its place.
+ * Shows one output file of a result. It starts as a preview. Reports from `taskping` and
+ * `taskfetch` are parsed in a thread and then replace the preview.
  */
 struct _InfOutputView
 {
   AdwBin parent_instance;
 
-  GCancellable *cancellable; /* of reading */
+  GCancellable *cancellable; /* for the parser thread */
   InfPreview *preview;
   AdwBin *report;
   GtkCheckButton *as_text;
@@ -48,36 +48,37 @@ reading_free (Reading *reading)
 }
 
 static InfPingMatrix *
-read_matrix (const InfForeignFile *file)
+read_matrix (const InfUntrustedFile *file)
 {
-  guint64 size_bytes = inf_foreign_file_get_size (file);
+  guint64 size_bytes = inf_untrusted_file_get_size (file);
 
   if (size_bytes == 0 || size_bytes > MAX_PING_BYTES)
     return NULL;
   g_autofree char *text = g_malloc (size_bytes);
-  return inf_ping_matrix_parse (text, inf_foreign_file_read (file, 0, text, size_bytes));
+  return inf_ping_matrix_parse (text, inf_untrusted_file_read (file, 0, text, size_bytes));
 }
 
 static InfFetchTally *
-read_tally (const InfForeignFile *file, GCancellable *cancellable)
+read_tally (const InfUntrustedFile *file, GCancellable *cancellable)
 {
   g_autoptr (InfFetchTally) tally = inf_fetch_tally_new ();
   g_autofree char *part = g_malloc (PART_BYTES);
   gsize n;
 
-  for (guint64 offset = 0; (n = inf_foreign_file_read (file, offset, part, PART_BYTES)) > 0;
+  for (guint64 offset = 0; (n = inf_untrusted_file_read (file, offset, part, PART_BYTES)) > 0;
        offset += n)
     if (g_cancellable_is_cancelled (cancellable) || !inf_fetch_tally_feed (tally, part, n))
       return NULL;
   return tally->times_us->len > 0 ? g_steal_pointer (&tally) : NULL;
 }
 
-/* Why a file can't be read is for its preview to say. */
+/* Ignores read errors, because the preview reports them. */
 static void
 read_report (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
   Reading *reading = task_data;
-  g_autoptr (InfForeignFile) file = inf_foreign_file_open (reading->directory, reading->name, NULL);
+  g_autoptr (InfUntrustedFile) file
+      = inf_untrusted_file_open (reading->directory, reading->name, NULL);
 
   if (file && g_str_equal (reading->name, PING_NAME))
     reading->matrix = read_matrix (file);
@@ -97,7 +98,7 @@ choose_visible (InfOutputView *self)
   gtk_widget_set_visible (GTK_WIDGET (self->preview), !shows_report);
 }
 
-/* A view that is gone has cancelled this. */
+/* Disposing the view cancels the task, so @user_data is only valid on success. */
 static void
 on_report_read (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -149,7 +150,7 @@ inf_output_view_init (InfOutputView *self)
   choose_visible (self);
 }
 
-/* Returns: whether a file of that @name is likely to be drawn rather than previewed */
+/* Returns whether @name is the name of a report that this view can visualize. */
 gboolean
 inf_output_view_is_report (const char *name)
 {
@@ -158,8 +159,8 @@ inf_output_view_is_report (const char *name)
 
 /**
  * inf_output_view_show_file:
- * @directory: of a result
- * @name: one of its files
+ *
+ * Shows the file @name in the result folder @directory.
  */
 void
 inf_output_view_show_file (InfOutputView *self, const char *directory, const char *name)

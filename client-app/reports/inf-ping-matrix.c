@@ -3,9 +3,9 @@
 #include "common/inf-json.h"
 
 #define MAX_NAME_CHARS 64
-/* Neither a time in seconds nor a length in bytes is outside these, and so they can be divided. */
-#define LEAST_NUMBER 1e-9
-#define GREATEST_NUMBER 1e9
+/* Valid range of times (seconds) and sizes (bytes). It keeps their quotients finite. */
+#define MIN_NUMBER 1e-9
+#define MAX_NUMBER 1e9
 
 static JsonArray *
 get_array (JsonObject *object, const char *name)
@@ -23,7 +23,7 @@ get_array_of_pair (JsonArray *pairs, guint index, const char *name)
   return JSON_NODE_HOLDS_OBJECT (pair) ? get_array (json_node_get_object (pair), name) : NULL;
 }
 
-/* Returns: negative where there is no number */
+/* Returns a negative value if the element is missing, not a number, or too large. */
 static double
 get_number (JsonArray *array, guint index)
 {
@@ -32,10 +32,10 @@ get_number (JsonArray *array, guint index)
   JsonNode *node = json_array_get_element (array, index);
   GType type = json_node_get_value_type (node);
   double number = type == G_TYPE_INT64 || type == G_TYPE_DOUBLE ? json_node_get_double (node) : -1;
-  return number <= GREATEST_NUMBER ? number : -1;
+  return number <= MAX_NUMBER ? number : -1;
 }
 
-/* Returns: (element-type guint) (nullable): the number of each rank's host */
+/* Returns an array that maps each rank to its host index (guint), or %NULL on invalid input. */
 static GArray *
 read_hosts (InfPingMatrix *self, JsonArray *names)
 {
@@ -52,8 +52,8 @@ read_hosts (InfPingMatrix *self, JsonArray *names)
       if (!g_ptr_array_find_with_equal_func (self->hosts, name, g_str_equal, &host))
         {
           host = self->hosts->len;
-          self->is_cut = host == INF_PING_MATRIX_MAX_HOSTS;
-          if (!self->is_cut)
+          self->is_truncated = host == INF_PING_MATRIX_MAX_HOSTS;
+          if (!self->is_truncated)
             g_ptr_array_add (self->hosts, g_steal_pointer (&name));
         }
       g_array_append_val (by_rank, host);
@@ -61,7 +61,7 @@ read_hosts (InfPingMatrix *self, JsonArray *names)
   return g_steal_pointer (&by_rank);
 }
 
-/* Returns: whether every pair has a time for the size with that @index */
+/* Returns whether every pair has a time for the message size at @index. */
 static gboolean
 read_times (JsonArray *pairs, JsonArray *sizes, guint index, GArray *hosts, InfPingTimes *ret)
 {
@@ -75,7 +75,7 @@ read_times (JsonArray *pairs, JsonArray *sizes, guint index, GArray *hosts, InfP
       double first = get_number (ranks, 0), second = get_number (ranks, 1);
       double time_s = get_number (get_array_of_pair (pairs, i, "round_trip_s"), index);
 
-      if (MIN (first, second) < 0 || MAX (first, second) >= hosts->len || time_s < LEAST_NUMBER)
+      if (MIN (first, second) < 0 || MAX (first, second) >= hosts->len || time_s < MIN_NUMBER)
         return FALSE;
       guint a = g_array_index (hosts, guint, (guint)first);
       guint b = g_array_index (hosts, guint, (guint)second);
@@ -95,9 +95,9 @@ read_times (JsonArray *pairs, JsonArray *sizes, guint index, GArray *hosts, InfP
 
 /**
  * inf_ping_matrix_parse:
- * @text: (array length=size_bytes): a `ping.json`, from anyone
+ * @text: (array length=size_bytes): the contents of an untrusted `ping.json`
  *
- * Returns: (transfer full) (nullable): %NULL where it is something else, or has no pair
+ * Returns: (transfer full) (nullable): %NULL if the format is invalid or there are no pairs
  */
 InfPingMatrix *
 inf_ping_matrix_parse (const char *text, gsize size_bytes)

@@ -6,9 +6,10 @@
 
 /**
  * InfPingTimes:
- * @size_bytes: the length of the message
- * @round_trip_s: by the numbers of two hosts, the slowest pair of their ranks; 0: there is none
- * @best_s: the least of these between different hosts; 0: there is only one host
+ * @size_bytes: the message size
+ * @round_trip_s: for each pair of host indexes, the time of their slowest pair of ranks, or 0 if
+ *   none was measured
+ * @best_s: the shortest time between two different hosts, or 0 if there is only one host
  */
 typedef struct
 {
@@ -19,17 +20,17 @@ typedef struct
 
 /**
  * InfPingMatrix:
- * @hosts: (element-type utf8): in the order of their first ranks
- * @is_cut: whether there were more hosts than these
- * @shortest: for the shortest message
- * @longest: for the longest one that all pairs had time for
+ * @hosts: (element-type utf8): host names, ordered by their first rank
+ * @is_truncated: whether hosts beyond %INF_PING_MATRIX_MAX_HOSTS were omitted
+ * @shortest: the times for the smallest message
+ * @longest: the times for the largest message that all pairs measured
  *
- * What `taskping` measured, host by host.
+ * The measurements of `taskping`, grouped by host.
  */
 typedef struct
 {
   GPtrArray *hosts;
-  gboolean is_cut;
+  gboolean is_truncated;
   InfPingTimes shortest;
   InfPingTimes longest;
 } InfPingMatrix;

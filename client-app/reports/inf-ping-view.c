@@ -1,10 +1,10 @@
 #include "client-app/reports/inf-ping-view.h"
 
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
-/* How many times as long as the fastest pair; the legend says the same in words. */
+/* Multiples of the fastest pair's time. Keep them in sync with the legend text. */
 #define SLOW_FACTOR 2
 #define VERY_SLOW_FACTOR 5
 #define NAME_CHARS 12
@@ -16,15 +16,15 @@ describe_round_trip (double round_trip_s, guint64 size_bytes)
 {
   if (round_trip_s < 1e-3)
     return g_strdup_printf (_ ("%.0f µs"), round_trip_s * 1e6);
-  return inf_phrase_round_trip ((gint64)(round_trip_s * 1e6));
+  return inf_ui_format_round_trip ((gint64)(round_trip_s * 1e6));
 }
 
 static char *
 describe_bandwidth (double round_trip_s, guint64 size_bytes)
 {
-  g_autofree char *size = inf_phrase_size ((guint64)(2 * (double)size_bytes / round_trip_s));
+  g_autofree char *size = inf_ui_format_size ((guint64)(2 * (double)size_bytes / round_trip_s));
 
-  /* Translators: so many bytes a second */
+  /* Translators: %s is a size; the result is a transfer rate */
   return g_strdup_printf (_ ("%s/s"), size);
 }
 
@@ -51,7 +51,7 @@ make_cell (GPtrArray *hosts, const InfPingTimes *times, guint a, guint b, Descri
 {
   double time_s = times->round_trip_s[a][b];
   g_autofree char *value = describe (time_s, times->size_bytes);
-  /* Translators: two machines, and how fast they reach each other */
+  /* Translators: two node names, then a round-trip time or a bandwidth */
   g_autofree char *spoken = g_strdup_printf (_ ("Between %s and %s: %s"), (char *)hosts->pdata[a],
                                              (char *)hosts->pdata[b], value);
   GtkWidget *cell = gtk_label_new (value);
@@ -87,24 +87,26 @@ append_matrix (GtkBox *box, const char *title, GPtrArray *hosts, const InfPingTi
 
 /**
  * inf_ping_view_new:
- * @matrix: what `taskping` measured
  *
- * Returns: (transfer floating): round trips and bandwidths of all pairs of hosts, in colors
+ * Creates color-coded tables of the round-trip time and bandwidth between all pairs of hosts.
  */
 GtkWidget *
 inf_ping_view_new (const InfPingMatrix *matrix)
 {
   GtkBox *box = GTK_BOX (gtk_box_new (GTK_ORIENTATION_VERTICAL, 6));
-  g_autofree char *size = inf_phrase_size (matrix->longest.size_bytes);
-  g_autofree char *title = g_strdup_printf (_ ("Bandwidth, with messages of %s"), size);
+  g_autofree char *size = inf_ui_format_size (matrix->longest.size_bytes);
+  g_autofree char *title = g_strdup_printf (_ ("Bandwidth With %s Messages"), size);
 
   gtk_widget_add_css_class (GTK_WIDGET (box), "report");
-  if (matrix->is_cut)
-    append_text (box, _ ("Only the first machines are shown. ping.txt names the slowest of all."),
+  if (matrix->is_truncated)
+    append_text (box,
+                 _ ("Only the first nodes are shown. See ping.txt for the slowest pair overall."),
                  "warning");
-  append_matrix (box, _ ("Round trips"), matrix->hosts, &matrix->shortest, describe_round_trip);
+  append_matrix (box, _ ("Round-Trip Time"), matrix->hosts, &matrix->shortest, describe_round_trip);
   append_matrix (box, title, matrix->hosts, &matrix->longest, describe_bandwidth);
-  append_text (box, _ ("Yellow takes at least twice as long as the fastest pair, red five times."),
+  append_text (box,
+               _ ("Yellow pairs take at least twice as long as the fastest pair, and red pairs at "
+                  "least five times as long."),
                "dim-label");
   return g_object_new (GTK_TYPE_SCROLLED_WINDOW, "child", box, NULL);
 }

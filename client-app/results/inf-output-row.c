@@ -1,7 +1,7 @@
 #include "client-app/results/inf-output-row.h"
 
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
@@ -79,7 +79,7 @@ inf_output_row_init (InfOutputRow *self)
   gtk_widget_set_valign (names, GTK_ALIGN_CENTER);
   self->name = GTK_LABEL (add_label (GTK_BOX (names), 0, NULL));
   self->origin = GTK_LABEL (add_label (GTK_BOX (below), 0, "dim-label"));
-  self->icon = inf_accessible_new_unread (GTK_TYPE_IMAGE);
+  self->icon = inf_accessible_new_hidden (GTK_TYPE_IMAGE);
   gtk_box_append (GTK_BOX (below), GTK_WIDGET (self->icon));
   self->mark = GTK_LABEL (add_label (GTK_BOX (below), 0, "dim-label"));
   gtk_label_set_ellipsize (self->mark, PANGO_ELLIPSIZE_END);
@@ -110,8 +110,8 @@ inf_output_row_set_item (InfOutputRow *self, InfOutputItem *item)
   g_set_object (&self->item, item);
   if (!item)
     return;
-  size = inf_phrase_size (inf_output_item_get_size (item));
-  /* Translators: a file's size, and the computer that made it */
+  size = inf_ui_format_size (inf_output_item_get_size (item));
+  /* Translators: a file's size, and the node that made it */
   origin = g_strdup_printf (_ ("%s from %s"), size, inf_output_item_get_host (item));
   /* Translators: %s is a file's name */
   save = g_strdup_printf (_ ("Save %s"), inf_output_item_get_name (item));

@@ -74,7 +74,7 @@ on_got (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GVariant) got = NULL;
 
   if (inf_dbus_results1_call_get_finish (INF_DBUS_RESULTS1 (source), &got, result, &error))
-    inf_keyed_list_take (self->items, got, INF_LIST_LAST);
+    inf_keyed_list_update (self->items, got, INF_LIST_LAST);
   else if (inf_error_is_not_found (error))
     inf_keyed_list_remove (self->items, name);
   else

@@ -1,11 +1,11 @@
 #include "client-app/results/inf-result-page.h"
 
-#include "client-app/files/inf-file-words.h"
+#include "client-app/files/inf-file-labels.h"
 #include "client-app/reports/inf-output-view.h"
 #include "client-app/results/inf-output-row.h"
 #include "client-app/results/inf-result-save.h"
 #include "common/inf-error.h"
-#include "widgets/inf-question.h"
+#include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>
 
@@ -24,7 +24,7 @@ struct _InfResultPage
   InfResultItem *checked;    /* the last that was, or is being */
   GCancellable *cancellable; /* of the check */
   GSimpleActionGroup *actions;
-  InfCopying *saving; /* NULL unless something is being saved */
+  InfCopyOp *saving; /* NULL unless something is being saved */
   AdwToastOverlay *toasts;
   GtkLabel *name;
   GtkLabel *facts;
@@ -163,12 +163,12 @@ verify_result (InfResultPage *self)
 static void
 update_saving (InfResultPage *self)
 {
-  InfTransferFacts facts = { .state = (char *)"saving",
-                             .size_bytes = inf_copying_get_total_bytes (self->saving),
-                             .got_bytes = inf_copying_get_done_bytes (self->saving),
-                             .began_unix = inf_copying_get_began_unix (self->saving) };
-  g_autofree char *words = inf_file_words_transfer (&facts, g_get_real_time ());
-  double fraction = inf_file_words_fraction (&facts);
+  InfTransferDetails facts = { .state = (char *)"saving",
+                               .size_bytes = inf_copy_op_get_total_bytes (self->saving),
+                               .received_bytes = inf_copy_op_get_done_bytes (self->saving),
+                               .started_unix = inf_copy_op_get_started_unix (self->saving) };
+  g_autofree char *words = inf_file_labels_transfer (&facts, g_get_real_time ());
+  double fraction = inf_file_labels_fraction (&facts);
 
   gtk_label_set_text (self->saved, words);
   gtk_progress_bar_set_show_text (self->bar, fraction >= 0);
@@ -184,7 +184,7 @@ stop_following (InfResultPage *self)
 }
 
 static void
-on_save_begun (gpointer owner, InfCopying *copying)
+on_save_begun (gpointer owner, InfCopyOp *copying)
 {
   InfResultPage *self = owner;
 
@@ -207,7 +207,7 @@ on_save_done (gpointer owner, const char *place, GError *error)
   update_actions (self);
   gtk_widget_set_visible (self->busy, FALSE);
   if (inf_error_is_cancelled (error))
-    say (self, _ ("Cancelled. Nothing was saved."));
+    say (self, _ ("Saving cancelled"));
   else if (message || error)
     say (self, message ? message : error->message);
 }
@@ -218,7 +218,7 @@ do_cancel_saving (GSimpleAction *action, GVariant *parameter, gpointer user_data
   InfResultPage *self = user_data;
 
   if (self->saving)
-    inf_copying_cancel (self->saving);
+    inf_copy_op_cancel (self->saving);
 }
 
 static void
@@ -304,12 +304,12 @@ do_remove (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   InfResultPage *self = user_data;
   const char *name = inf_result_item_get_name (self->item);
   GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (GTK_WIDGET (self)));
-  GtkWidget *dialog = inf_question_new (window, NULL, NULL);
+  GtkWidget *dialog = inf_message_dialog_new (window, NULL, NULL);
 
   adw_message_dialog_format_heading (ADW_MESSAGE_DIALOG (dialog), _ ("Remove “%s”?"), name);
   adw_message_dialog_set_body (ADW_MESSAGE_DIALOG (dialog),
-                               _ ("All files of this result are deleted."));
-  adw_message_dialog_add_responses (ADW_MESSAGE_DIALOG (dialog), "keep", _ ("_Keep"), "remove",
+                               _ ("All files in this result will be permanently deleted."));
+  adw_message_dialog_add_responses (ADW_MESSAGE_DIALOG (dialog), "keep", _ ("_Cancel"), "remove",
                                     _ ("_Remove"), NULL);
   adw_message_dialog_set_response_appearance (ADW_MESSAGE_DIALOG (dialog), "remove",
                                               ADW_RESPONSE_DESTRUCTIVE);

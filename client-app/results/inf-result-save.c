@@ -1,7 +1,7 @@
 #include "client-app/results/inf-result-save.h"
 
 #include "client-app/results/inf-result-words.h"
-#include "widgets/inf-question.h"
+#include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>
 
@@ -64,7 +64,7 @@ show_report (Saving *saving, GtkWindow *window, GVariant *report, const char *te
 
   g_variant_lookup (report, "complete", "b", &is_complete);
   g_variant_lookup (report, "conflicts", "^a&s", &conflicts);
-  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_question_new (
+  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
       window, is_complete ? _ ("Result Saved") : _ ("Some Files Were Not Saved"), text));
   adw_message_dialog_add_response (dialog, "close", _ ("_Close"));
   adw_message_dialog_set_default_response (dialog, "close");
@@ -79,7 +79,7 @@ show_report (Saving *saving, GtkWindow *window, GVariant *report, const char *te
 }
 
 static void
-on_saved (InfCopying *copying, GVariant *answer, GError *error, gpointer user_data)
+on_saved (InfCopyOp *copying, GVariant *answer, GError *error, gpointer user_data)
 {
   Saving *saving = user_data;
   GtkRoot *root = gtk_widget_get_root (saving->owner);
@@ -96,7 +96,7 @@ on_saved (InfCopying *copying, GVariant *answer, GError *error, gpointer user_da
 
 /* @arguments: (transfer floating): of @method */
 static void
-call (Saving *saving, InfCopying *copying, const char *method, GVariant *arguments)
+call (Saving *saving, InfCopyOp *copying, const char *method, GVariant *arguments)
 {
   g_autoptr (GVariant) owned = g_variant_ref_sink (arguments);
   InfDBusResults1 *results = inf_service_get_results (saving->service);
@@ -107,7 +107,7 @@ call (Saving *saving, InfCopying *copying, const char *method, GVariant *argumen
       return;
     }
   saving->begun (saving->owner, copying);
-  inf_copying_begin (copying, results, method, owned, on_saved, saving);
+  inf_copy_op_begin (copying, results, method, owned, on_saved, saving);
 }
 
 /* Takes @saving. */
@@ -115,12 +115,12 @@ static void
 export_outputs (Saving *saving, gboolean force)
 {
   static const char *const all[] = { NULL };
-  g_autoptr (InfCopying) copying = inf_copying_new (saving->service);
+  g_autoptr (InfCopyOp) copying = inf_copy_op_new (saving->service);
 
   call (saving, copying, "Export",
         g_variant_new ("(s^assbs)", saving->result,
                        saving->outputs ? (const char *const *)saving->outputs : all, saving->place,
-                       force, inf_copying_get_id (copying)));
+                       force, inf_copy_op_get_id (copying)));
 }
 
 /* Takes @saving. All of a result goes to a folder of its name, so that it mixes with nothing. */
@@ -136,11 +136,11 @@ save_outputs (Saving *saving, const char *directory)
 static void
 save_archive (Saving *saving, const char *file)
 {
-  g_autoptr (InfCopying) copying = inf_copying_new (saving->service);
+  g_autoptr (InfCopyOp) copying = inf_copy_op_new (saving->service);
 
   saving->place = g_strdup (file);
   call (saving, copying, "Archive",
-        g_variant_new ("(sss)", saving->result, file, inf_copying_get_id (copying)));
+        g_variant_new ("(sss)", saving->result, file, inf_copy_op_get_id (copying)));
 }
 
 typedef void (*Save) (Saving *saving, const char *path);
@@ -190,8 +190,9 @@ inf_result_save_outputs (GtkWidget *owner, InfService *service, const char *resu
                          const char *const *outputs, InfResultSaveBegun begun,
                          InfResultSaveDone done)
 {
-  choose (saving_new (owner, service, result, outputs, begun, done), _ ("Save To"),
-          GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER, NULL, save_outputs);
+  choose (saving_new (owner, service, result, outputs, begun, done),
+          _ ("Select Destination Folder"), GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER, NULL,
+          save_outputs);
 }
 
 /* As inf_result_save_outputs(), to one file. @ending: .zip, .tar.gz or .tar.zst */
@@ -201,6 +202,6 @@ inf_result_save_archive (GtkWidget *owner, InfService *service, const char *resu
 {
   g_autofree char *name = inf_result_words_archive_name (result, ending);
 
-  choose (saving_new (owner, service, result, NULL, begun, done), _ ("Export as an Archive"),
+  choose (saving_new (owner, service, result, NULL, begun, done), _ ("Export as Archive"),
           GTK_FILE_CHOOSER_ACTION_SAVE, name, save_archive);
 }

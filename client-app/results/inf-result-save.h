@@ -1,6 +1,6 @@
 #pragma once
 
-#include "client-app/files/inf-copying.h"
+#include "client-app/files/inf-copy-op.h"
 
 #include <gtk/gtk.h>
 
@@ -22,7 +22,7 @@ typedef void (*InfResultSaveDone) (gpointer owner, const char *place, GError *er
  *
  * Called when a place was chosen, and infinityd is at work.
  */
-typedef void (*InfResultSaveBegun) (gpointer owner, InfCopying *copying);
+typedef void (*InfResultSaveBegun) (gpointer owner, InfCopyOp *copying);
 
 void inf_result_save_outputs (GtkWidget *owner, InfService *service, const char *result,
                               const char *const *outputs, InfResultSaveBegun begun,

@@ -1,6 +1,6 @@
 #include "client-app/results/inf-result-words.h"
 
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
@@ -63,16 +63,16 @@ inf_result_words_mark (InfOutputMark mark)
   switch (mark)
     {
     case INF_OUTPUT_CHECKING:
-      return g_strdup (_ ("Checking…"));
+      return g_strdup (_ ("Verifying…"));
     case INF_OUTPUT_VERIFIED:
       return g_strdup (_ ("Verified"));
     case INF_OUTPUT_CHANGED:
-      return g_strdup (_ ("Changed since it came"));
+      return g_strdup (_ ("Checksum mismatch"));
     case INF_OUTPUT_MISSING:
       return g_strdup (_ ("Missing"));
     case INF_OUTPUT_UNCHECKED:
     default:
-      return g_strdup (_ ("Not checked"));
+      return g_strdup (_ ("Not verified"));
     }
 }
 
@@ -80,7 +80,7 @@ inf_result_words_mark (InfOutputMark mark)
 char *
 inf_result_words_files (guint n_files, guint64 size_bytes)
 {
-  g_autofree char *size = inf_phrase_size (size_bytes);
+  g_autofree char *size = inf_ui_format_size (size_bytes);
 
   if (!n_files)
     return g_strdup (_ ("No files"));
@@ -97,10 +97,10 @@ inf_result_words_incomplete (guint64 n_missing, const char *first)
   guint n = (guint)MIN (n_missing, G_MAXUINT);
 
   if (!n)
-    return g_strdup (_ ("The job did not finish: this is what it left until then."));
+    return g_strdup (_ ("The job did not finish, so its output may be incomplete."));
   /* Translators: the last is a file's name and why it did not come */
-  return g_strdup_printf (ngettext ("%u file of the job did not come here. %s",
-                                    "%u files of the job did not come here. %s", n),
+  return g_strdup_printf (ngettext ("%u output file could not be downloaded. %s",
+                                    "%u output files could not be downloaded. %s", n),
                           n, first ? first : "");
 }
 
@@ -120,14 +120,14 @@ inf_result_words_export (GVariant *report)
     const char *heading;
   } lists[] = {
     { "conflicts", N_ ("Different files with these names already exist:") },
-    { "protected", N_ ("These programs or scripts already exist and were kept:") },
-    { "blocked", N_ ("A link, folder or file is in the way of these files:") },
+    { "protected", N_ ("These programs or scripts already exist and were not replaced:") },
+    { "blocked", N_ ("These files conflict with an existing link, folder, or file:") },
     { "failed", N_ ("These files could not be written:") },
-    { "withheld", N_ ("Hidden files, links and names such as “-rf” are not saved to an existing "
-                      "folder. They remain in the result:") },
+    { "withheld", N_ ("For safety, hidden files, links, and names such as “-rf” are not saved to "
+                      "an existing folder. These files remain in the result:") },
     { "not-executable", N_ ("These files were saved without execute permission:") },
-    { "replaced", N_ ("The job changed these inputs. The old versions are in the result’s folder "
-                      "“replaced-inputs”:") },
+    { "replaced", N_ ("The job modified these input files. The originals are in the result’s "
+                      "“replaced-inputs” folder:") },
   };
   const guint max_listed = 5;
   g_autoptr (GString) text = g_string_new (NULL);
@@ -168,16 +168,16 @@ inf_result_words_verdict (const InfOutputMark *marks, guint n_marks)
     n_of[marks[i]]++;
   n_wrong = n_of[INF_OUTPUT_CHANGED] + n_of[INF_OUTPUT_MISSING];
   if (n_of[INF_OUTPUT_CHECKING])
-    return g_strdup (_ ("Checking that the files are what the hosts made…"));
+    return g_strdup (_ ("Verifying checksums…"));
   if (n_wrong)
-    return g_strdup_printf (ngettext ("%u file is not what its host made.",
-                                      "%u files are not what their hosts made.", n_wrong),
+    return g_strdup_printf (ngettext ("%u file is missing or has been modified",
+                                      "%u files are missing or have been modified", n_wrong),
                             n_wrong);
   if (!n_marks)
-    return g_strdup (_ ("The job left no files behind."));
+    return g_strdup (_ ("The job produced no output files"));
   if (n_of[INF_OUTPUT_UNCHECKED])
-    return g_strdup (_ ("Not checked yet."));
-  return g_strdup (_ ("All files are what the hosts made."));
+    return g_strdup (_ ("Checksums not verified yet"));
+  return g_strdup (_ ("All checksums match"));
 }
 
 /* Returns: (transfer full): "just now", "3 hours ago", a date when it is longer than a week, "" for
@@ -191,7 +191,7 @@ inf_result_words_when (gint64 unix_us, gint64 now_unix_us)
   if (unix_us <= 0)
     return g_strdup ("");
   if (ago_us < 7 * G_TIME_SPAN_DAY)
-    return inf_phrase_ago (ago_us / 1000);
+    return inf_ui_format_age (ago_us / 1000);
   when = g_date_time_new_from_unix_local (unix_us / G_USEC_PER_SEC);
   return when ? g_date_time_format (when, "%x") : g_strdup ("");
 }

@@ -5,7 +5,7 @@
 #include "client-app/submit/inf-submit-form.h"
 #include "common/inf-job-file.h"
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -39,8 +39,8 @@ struct _InfClientSubmit
   InfPlanWatch *plan;    /* NULL until there is a model */
   GCancellable *loading; /* of what there is to run */
   guint n_peers;
-  GVariant *pending;      /* a specification that waits for the tasks */
-  InfCopying *submitting; /* NULL unless a job is being submitted */
+  GVariant *pending;     /* a specification that waits for the tasks */
+  InfCopyOp *submitting; /* NULL unless a job is being submitted */
 };
 
 G_DEFINE_FINAL_TYPE (InfClientSubmit, inf_client_submit, ADW_TYPE_BIN)
@@ -218,7 +218,7 @@ on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!inf_dbus_node1_call_connect_finish (INF_DBUS_NODE1 (source), result, &error) && self->model)
-    inf_client_model_report (self->model, error);
+    inf_client_model_show_error (self->model, error);
 }
 
 /* Does what the button below the plan says. */
@@ -230,7 +230,7 @@ on_remedy (InfClientSubmit *self)
   const char *field = inf_plan_watch_get_remedy (self->plan, &value);
 
   if (self->submitting)
-    inf_copying_cancel (self->submitting);
+    inf_copy_op_cancel (self->submitting);
   if (self->submitting || !field)
     return;
   if (!*field)
@@ -268,7 +268,7 @@ add_file (InfClientSubmit *self, GFile *file)
   if (path && has_form (self))
     inf_submit_form_place_file (self->form, path);
   else
-    inf_client_model_say (self->model, _ ("Only files on this computer can be sent."));
+    inf_client_model_show_toast (self->model, _ ("Only local files can be used as input"));
 }
 
 static void
@@ -298,7 +298,7 @@ on_add_clicked (InfClientSubmit *self)
 static void
 on_add_folder_clicked (InfClientSubmit *self)
 {
-  make_chooser (self, _ ("Add a Folder"), GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER, _ ("_Add"),
+  make_chooser (self, _ ("Add Folder"), GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER, _ ("_Add"),
                 G_CALLBACK (on_inputs_chosen));
   gtk_native_dialog_show (GTK_NATIVE_DIALOG (self->chooser));
 }
@@ -393,7 +393,7 @@ inf_client_submit_init (InfClientSubmit *self)
   };
   self->form = inf_submit_form_new (&widgets, check_and_plan, self);
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
-  inf_accessible_name_inner (GTK_WIDGET (self->more), GTK_TYPE_SWITCH, _ ("More"));
+  inf_accessible_name_inner (GTK_WIDGET (self->more), GTK_TYPE_SWITCH, _ ("Advanced"));
   g_signal_connect (target, "drop", G_CALLBACK (on_drop), self);
   gtk_widget_add_controller (GTK_WIDGET (self), GTK_EVENT_CONTROLLER (target));
 }
@@ -440,7 +440,7 @@ inf_client_submit_take_spec (InfClientSubmit *self, GVariant *spec)
 }
 
 static void
-on_submitted (InfCopying *copying, GVariant *reply, GError *error, gpointer user_data)
+on_submitted (InfCopyOp *copying, GVariant *reply, GError *error, gpointer user_data)
 {
   g_autoptr (InfClientSubmit) self = user_data;
 
@@ -455,10 +455,10 @@ on_submitted (InfCopying *copying, GVariant *reply, GError *error, gpointer user
 }
 
 static void
-on_copy_progress (InfCopying *copying, InfClientSubmit *self)
+on_copy_progress (InfCopyOp *copying, InfClientSubmit *self)
 {
-  g_autofree char *done = inf_phrase_size (inf_copying_get_done_bytes (copying));
-  g_autofree char *total = inf_phrase_size (inf_copying_get_total_bytes (copying));
+  g_autofree char *done = inf_ui_format_size (inf_copy_op_get_done_bytes (copying));
+  g_autofree char *total = inf_ui_format_size (inf_copy_op_get_total_bytes (copying));
   g_autofree char *amount = g_strdup_printf (_ ("%s of %s"), done, total);
 
   if (!self->model)
@@ -540,8 +540,8 @@ take_job_file (Opening *opening, gsize length, GError **error)
     return;
   inf_client_submit_take_spec (opening->self, spec);
   /* Translators: a file's name */
-  said = g_strdup_printf (_ ("%s is filled in. Look at what it sends before you run it."), shown);
-  inf_client_model_say (opening->self->model, said);
+  said = g_strdup_printf (_ ("Opened %s. Review its input files before running it."), shown);
+  inf_client_model_show_toast (opening->self->model, said);
 }
 
 static void
@@ -557,7 +557,7 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!error)
     take_job_file (opening, length, &error);
   if (error)
-    inf_client_model_report (opening->self->model, error);
+    inf_client_model_show_error (opening->self->model, error);
 }
 
 static void
@@ -571,7 +571,7 @@ on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   if (!stream)
     {
-      inf_client_model_report (opening->self->model, error);
+      inf_client_model_show_error (opening->self->model, error);
       return;
     }
   opening->stream = G_INPUT_STREAM (stream);
@@ -639,9 +639,9 @@ on_saved (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!self->model)
     return;
   if (error)
-    inf_client_model_report (self->model, error);
+    inf_client_model_show_error (self->model, error);
   else
-    inf_client_model_say (self->model, _ ("The job file is saved"));
+    inf_client_model_show_toast (self->model, _ ("Job file saved"));
 }
 
 static void
@@ -678,7 +678,7 @@ inf_client_submit_save_job_file (InfClientSubmit *self)
 
   if (!inf_plan_watch_get_spec (self->plan))
     {
-      inf_client_model_say (self->model, _ ("Fill in the form first."));
+      inf_client_model_show_toast (self->model, _ ("Complete the form before saving it"));
       return;
     }
   base

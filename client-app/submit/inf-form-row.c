@@ -144,7 +144,7 @@ on_choose_clicked (InfFormRow *self)
     return;
   self->chooser
       = gtk_file_chooser_native_new (adw_preferences_row_get_title (ADW_PREFERENCES_ROW (self)),
-                                     GTK_WINDOW (root), action, _ ("_Choose"), _ ("_Cancel"));
+                                     GTK_WINDOW (root), action, _ ("_Select"), _ ("_Cancel"));
   gtk_native_dialog_set_modal (GTK_NATIVE_DIALOG (self->chooser), TRUE);
   g_signal_connect_object (self->chooser, "response", G_CALLBACK (on_chooser_response), self,
                            G_CONNECT_SWAPPED);
@@ -205,7 +205,7 @@ make_choice (InfFormRow *self)
 static GtkWidget *
 make_path (InfFormRow *self)
 {
-  GtkWidget *button = gtk_button_new_with_mnemonic (_ ("_Choose…"));
+  GtkWidget *button = gtk_button_new_with_mnemonic (_ ("Select…"));
 
   self->clear = gtk_button_new_from_icon_name ("edit-clear-symbolic");
   gtk_widget_set_valign (self->clear, GTK_ALIGN_CENTER);
@@ -227,7 +227,7 @@ name_control (InfFormRow *self)
 
   if (is_path (self))
     /* Translators: a button; what is chosen: “Choose: Program” */
-    name = g_strdup_printf (_ ("Choose: %s"), title);
+    name = g_strdup_printf (_ ("Select %s"), title);
   /* with GTK 4.18 a button's own label would count for more */
   gtk_accessible_reset_relation (GTK_ACCESSIBLE (self->control),
                                  GTK_ACCESSIBLE_RELATION_LABELLED_BY);
@@ -237,7 +237,7 @@ name_control (InfFormRow *self)
     inf_accessible_name_inner (self->control, GTK_TYPE_TOGGLE_BUTTON, title);
   if (self->clear)
     {
-      g_autofree char *removal = g_strdup_printf (_ ("Remove: %s"), title);
+      g_autofree char *removal = g_strdup_printf (_ ("Remove %s"), title);
       gtk_accessible_update_property (GTK_ACCESSIBLE (self->clear), GTK_ACCESSIBLE_PROPERTY_LABEL,
                                       removal, -1);
     }

@@ -130,7 +130,7 @@ on_planned (GObject *source, GAsyncResult *result, gpointer user_data)
   if (error)
     {
       g_dbus_error_strip_remote_error (error);
-      show_trouble (self, _ ("There is no plan for this"), error->message);
+      show_trouble (self, _ ("Could not plan the job"), error->message);
       return;
     }
   show_plan (self, plan);
@@ -170,8 +170,8 @@ static void
 ask_to_connect (InfPlanWatch *self)
 {
   inf_plan_bar_set_busy (self->bar, FALSE);
-  inf_plan_bar_show_trouble (self->bar, _ ("This computer is not connected to its grid"),
-                             _ ("Jobs run again as soon as it is."), _ ("Connect"));
+  inf_plan_bar_show_trouble (self->bar, _ ("This node is not connected to the grid"),
+                             _ ("Connect to run jobs."), _ ("Connect"));
   set_remedy (self, "", "");
   set_can_run (self, FALSE);
 }

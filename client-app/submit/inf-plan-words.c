@@ -3,7 +3,7 @@
 #include "client-app/jobs/inf-cause-words.h"
 #include "client-app/submit/inf-size-text.h"
 #include "client-app/submit/inf-submission-private.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
@@ -27,7 +27,7 @@ name_hosts (GVariant *hosts)
   list = g_strjoinv (", ", (char **)names->pdata);
   if (n_named == n_hosts)
     return g_steal_pointer (&list);
-  /* Translators: names of computers, and how many there are besides */
+  /* Translators: names of nodes, and how many there are besides */
   return g_strdup_printf (_ ("%s and %u more"), list, (guint)(n_hosts - n_named));
 }
 
@@ -37,39 +37,40 @@ describe_hosts (GVariant *hosts)
   guint n_hosts = (guint)g_variant_n_children (hosts);
   g_autofree char *names = name_hosts (hosts);
 
-  /* Translators: how many computers take a job, and their names */
-  return g_strdup_printf (ngettext ("Runs on %u computer: %s", "Runs on %u computers: %s", n_hosts),
+  /* Translators: how many nodes take a job, and their names */
+  return g_strdup_printf (ngettext ("Runs on %u node: %s", "Runs on %u nodes: %s", n_hosts),
                           n_hosts, names);
 }
 
 static void
 describe_cost (InfPlanWords *words, guint64 per_minute, guint64 worst_case, gint64 balance)
 {
-  g_autofree char *rate = inf_phrase_credits ((gint64)MIN (per_minute, G_MAXINT64));
-  g_autofree char *most = inf_phrase_credits ((gint64)MIN (worst_case, G_MAXINT64));
+  g_autofree char *rate = inf_ui_format_credits ((gint64)MIN (per_minute, G_MAXINT64));
+  g_autofree char *most = inf_ui_format_credits ((gint64)MIN (worst_case, G_MAXINT64));
   g_autofree char *left = NULL;
 
   if (!per_minute)
     {
-      words->cost = g_strdup (_ ("Costs nothing"));
+      words->cost = g_strdup (_ ("Free of charge"));
       return;
     }
   if (balance >= 0 && worst_case <= (guint64)balance)
     {
-      left = inf_phrase_credits (balance - (gint64)worst_case);
+      left = inf_ui_format_credits (balance - (gint64)worst_case);
       /* Translators: amounts of credits: of a minute, of all the time allowed, what is left then */
-      words->cost = g_strdup_printf (_ ("%s credits a minute · at most %s · leaves you %s or more"),
-                                     rate, most, left);
+      words->cost = g_strdup_printf (
+          _ ("%s credits per minute · at most %s in total · balance afterward at least %s"), rate,
+          most, left);
       return;
     }
   /* Translators: amounts of credits: of a minute, of all the time allowed */
-  words->cost = g_strdup_printf (_ ("%s credits a minute · at most %s"), rate, most);
-  left = inf_phrase_duration (
+  words->cost = g_strdup_printf (_ ("%s credits per minute · at most %s in total"), rate, most);
+  left = inf_ui_format_duration (
       (gint64)((double)MAX (balance, 0) / (double)per_minute * 60 * G_USEC_PER_SEC));
   words->warning = g_strdup_printf (
       /* Translators: %s is a duration */
-      _ ("Your credits last for %s of the time allowed. Then the job is stopped, and what it made"
-         " so far is kept."),
+      _ ("Your credits will run out after %s. If the job is still running then, it will be stopped "
+         "and its output saved."),
       left);
 }
 
@@ -92,7 +93,7 @@ append_time_limit (InfPlanWords *words, GVariant *plan)
   if (!g_variant_lookup (plan, "time-limit-us", "t", &limit_us))
     return;
   g_autofree char *cost = words->cost;
-  g_autofree char *limit = inf_phrase_duration ((gint64)MIN (limit_us, G_MAXINT64));
+  g_autofree char *limit = inf_ui_format_duration ((gint64)MIN (limit_us, G_MAXINT64));
   /* Translators: what a job costs, and a duration */
   words->cost = g_strdup_printf (_ ("%s · time limit %s"), cost, limit);
 }
@@ -100,7 +101,7 @@ append_time_limit (InfPlanWords *words, GVariant *plan)
 static void
 take_price (InfPlanWords *words, guint64 ucredits)
 {
-  g_autofree char *price = inf_phrase_price (ucredits);
+  g_autofree char *price = inf_ui_format_price (ucredits);
 
   words->remedy_field = "max-price";
   words->remedy_value = inf_submission_format_price (ucredits);
@@ -111,12 +112,12 @@ take_price (InfPlanWords *words, guint64 ucredits)
 static void
 take_memory (InfPlanWords *words, guint64 size_bytes)
 {
-  g_autofree char *size = inf_phrase_size (size_bytes);
+  g_autofree char *size = inf_ui_format_size (size_bytes);
 
   words->remedy_field = "memory";
   words->remedy_value = inf_size_text_format (size_bytes);
   /* Translators: a button; %s is an amount of memory */
-  words->remedy = g_strdup_printf (_ ("Ask for %s"), size);
+  words->remedy = g_strdup_printf (_ ("Request %s"), size);
 }
 
 static void
@@ -134,7 +135,7 @@ take_nodes (InfPlanWords *words, guint64 n_nodes)
   words->remedy_field = "nodes";
   words->remedy_value = g_strdup_printf ("%" G_GUINT64_FORMAT, n_nodes);
   words->remedy
-      = g_strdup_printf (ngettext ("Use %u Computer", "Use %u Computers", n_nodes), (guint)n_nodes);
+      = g_strdup_printf (ngettext ("Use %u Node", "Use %u Nodes", n_nodes), (guint)n_nodes);
 }
 
 /* What infinityd says would help. */
@@ -169,8 +170,8 @@ describe_impossible (InfPlanWords *words, const char *reason, GVariant *cause, g
 {
   words->is_possible = FALSE;
   words->can_run = waits;
-  words->title
-      = g_strdup (waits ? _ ("This will wait until it can run") : _ ("This can’t run now"));
+  words->title = g_strdup (waits ? _ ("The job will be queued until it can run")
+                                 : _ ("The job cannot run now"));
   words->reason = inf_cause_words (cause);
   if (!words->reason)
     words->reason = g_strdup (reason);
@@ -180,7 +181,7 @@ describe_impossible (InfPlanWords *words, const char *reason, GVariant *cause, g
     return;
   words->remedy_field = "waits";
   words->remedy_value = g_strdup ("true");
-  words->remedy = g_strdup (_ ("Wait Until It Can"));
+  words->remedy = g_strdup (_ ("Queue Job"));
 }
 
 /**

@@ -154,7 +154,7 @@ describe_range (const InfTaskParameter *parameter)
     return g_strdup (_ ("Enter a whole number."));
   if (!is_bounded)
     /* Translators: the smallest number that is taken */
-    return g_strdup_printf (_ ("Enter a whole number, %s or more."), least);
+    return g_strdup_printf (_ ("Enter a whole number of at least %s."), least);
   return g_strdup_printf (_ ("Enter a whole number from %s to %s."), least, most);
 }
 
@@ -199,11 +199,11 @@ inf_submission_check_value (const InfTaskParameter *parameter, const char *value
       name = g_path_get_basename (value);
       return g_path_is_absolute (value) && inf_submission_is_safe_name (name)
                  ? NULL
-                 : g_strdup (_ ("The name of this file can’t be used in a job. Rename it first."));
+                 : g_strdup (_ ("This file name is not allowed in a job. Rename the file."));
     case INF_TASK_CHOICE:
       return g_strv_contains ((const char *const *)parameter->values, value)
                  ? NULL
-                 : g_strdup (_ ("Choose one from the list."));
+                 : g_strdup (_ ("Select an option from the list."));
     default:
       return NULL;
     }
@@ -216,15 +216,14 @@ check_program (const InfSubmission *self, GPtrArray *problems)
 
   if (!*self->program)
     inf_submission_problems_add (problems, "program", TRUE,
-                                 self->kind == INF_SUBMISSION_OWN ? _ ("Choose the program to run.")
-                                                                  : _ ("Choose what to run."));
+                                 self->kind == INF_SUBMISSION_OWN ? _ ("Select a program to run.")
+                                                                  : _ ("Select a task to run."));
   else if (self->kind == INF_SUBMISSION_OWN && !g_path_is_absolute (self->program))
     inf_submission_problems_add (problems, "program", FALSE,
-                                 _ ("The program has to be a file on this computer."));
+                                 _ ("The program must be a local file."));
   else if (!inf_submission_is_safe_name (base))
-    inf_submission_problems_add (
-        problems, "program", FALSE,
-        _ ("The name of this file can’t be used in a job. Rename it first."));
+    inf_submission_problems_add (problems, "program", FALSE,
+                                 _ ("This file name is not allowed in a job. Rename the file."));
 }
 
 static void
@@ -237,7 +236,8 @@ check_words (const char *text, const char *field, guint max_words, gsize max_byt
     inf_submission_problems_add (problems, field, FALSE,
                                  _ ("A closing quotation mark is missing."));
   else if (g_strv_length (words) > max_words || strlen (text) > max_bytes)
-    inf_submission_problems_add (problems, field, FALSE, _ ("This is more than a job can take."));
+    inf_submission_problems_add (problems, field, FALSE,
+                                 _ ("This value is too long or has too many items."));
 }
 
 static void
@@ -251,7 +251,7 @@ check_environment (const char *text, GPtrArray *problems)
     if (!inf_environment_is_variable (*word))
       {
         g_autofree char *reason
-            = g_strdup_printf (_ ("“%s” is not of the form NAME=VALUE."), *word);
+            = g_strdup_printf (_ ("“%s” is not in the form NAME=VALUE."), *word);
         inf_submission_problems_add (problems, "environment", FALSE, reason);
         return;
       }
@@ -268,29 +268,28 @@ inf_submission_check (const InfSubmission *self, GPtrArray *problems)
   check_words (self->arguments, "arguments", INF_SUBMISSION_MAX_ARGS, 65536, problems);
   check_environment (self->environment, problems);
   check_words (self->outputs, "outputs", INF_SUBMISSION_MAX_OUTPUTS, MAX_PATTERN_BYTES, problems);
-  check_words (self->restart_files, "restart-files", INF_SUBMISSION_MAX_OUTPUTS, MAX_PATTERN_BYTES,
-               problems);
+  check_words (self->checkpoint_files, "checkpoint-files", INF_SUBMISSION_MAX_OUTPUTS,
+               MAX_PATTERN_BYTES, problems);
   check_words (self->puts, "put", INF_SUBMISSION_MAX_OUTPUTS, 65536, problems);
   check_words (self->hosts, "hosts", INF_SUBMISSION_MAX_NODES, 65536, problems);
   check_words (self->exclude, "exclude", INF_SUBMISSION_MAX_NODES, 65536, problems);
   g_autoptr (GVariant) commands = inf_submission_parse_commands (self->commands);
   if (!commands)
-    inf_submission_problems_add (problems, "commands", FALSE,
-                                 _ ("Begin each with -n, a number and a program."));
+    inf_submission_problems_add (
+        problems, "commands", FALSE,
+        _ ("Start each entry with -n, the number of processes, and a program."));
   else if (self->ranks == 0
            && (g_variant_n_children (commands) > 0 || self->nodes == 0 || self->slots == 0))
-    inf_submission_problems_add (problems, "ranks", FALSE,
-                                 _ ("Enter how many processes there are."));
+    inf_submission_problems_add (problems, "ranks", FALSE, _ ("Enter the number of processes."));
   if (*self->memory && !inf_size_text_parse (self->memory, &memory_bytes))
     inf_submission_problems_add (problems, "memory", FALSE, _ ("Enter a size, such as 512 MiB."));
   if (*self->max_price && !inf_submission_parse_price (self->max_price, &price_ucredits))
     inf_submission_problems_add (
         problems, "max-price", FALSE,
-        _ ("Enter a number of credits above zero, or nothing for any price."));
+        _ ("Enter a price greater than zero, or leave empty for no limit."));
   if (*self->name && !inf_submission_is_safe_name (self->name))
-    inf_submission_problems_add (
-        problems, "name", FALSE,
-        _ ("It is a folder’s name too: no “/”, and neither “.” nor “-” at the beginning."));
+    inf_submission_problems_add (problems, "name", FALSE,
+                                 _ ("The name cannot contain “/” or start with “.” or “-”."));
   if (*self->to && !g_path_is_absolute (self->to))
-    inf_submission_problems_add (problems, "to", FALSE, _ ("Choose a folder on this computer."));
+    inf_submission_problems_add (problems, "to", FALSE, _ ("Select a local folder."));
 }

@@ -24,7 +24,7 @@ find_text (InfSubmission *self, const char *field)
     { "environment", &self->environment },
     { "hosts", &self->hosts },
     { "exclude", &self->exclude },
-    { "restart-files", &self->restart_files },
+    { "checkpoint-files", &self->checkpoint_files },
     { "put", &self->puts },
     { "commands", &self->commands },
   };
@@ -83,7 +83,7 @@ set_internet (InfSubmission *self, gboolean is_wanted)
 
 /**
  * inf_submission_set_field:
- * @field: program, arguments, environment, ranks, commands, hosts, exclude, restart-files, put,
+ * @field: program, arguments, environment, ranks, commands, hosts, exclude, checkpoint-files, put,
  * nodes, slots, minutes, retries, waits, separate-folders, internet, memory, max-price, outputs,
  * name, to; or a parameter's name after "parameter:"
  * @text: as typed; "true" or "false" of a switch

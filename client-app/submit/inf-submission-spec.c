@@ -40,7 +40,7 @@ add_input (Spec *spec, const char *field, const char *name, const char *path)
 
       if (spec->paths->pdata[index] && g_str_equal (spec->paths->pdata[index], path))
         return;
-      reason = g_strdup_printf (_ ("Two files are called “%s”. Rename one of them."), name);
+      reason = g_strdup_printf (_ ("Two files are named “%s”. Rename one of them."), name);
       inf_submission_problems_add (spec->problems, field, FALSE, reason);
       return;
     }
@@ -97,7 +97,7 @@ put_parameter (Spec *spec, const InfSubmission *self, const InfTaskInfo *task,
   if (!*value && parameter->is_required)
     {
       /* Translators: what a form asks for and was not given */
-      reason = g_strdup_printf (_ ("“%s” is needed."), parameter->title);
+      reason = g_strdup_printf (_ ("“%s” is required."), parameter->title);
       inf_submission_problems_add (spec->problems, field, TRUE, reason);
     }
   if (!*value)
@@ -134,14 +134,15 @@ put_inputs (Spec *spec, const InfSubmission *self)
       else
         {
           g_autofree char *reason = g_strdup_printf (
-              _ ("“%s” can’t be the name of a file in a job. Rename it first."), input->name);
+              _ ("The file name “%s” is not allowed in a job. Rename the file."), input->name);
           inf_submission_problems_add (spec->problems, "inputs", FALSE, reason);
         }
     }
   /* the program is no input, though it lies beside them */
   if (spec->names->len > INF_SUBMISSION_MAX_INPUTS + (self->kind != INF_SUBMISSION_INSTALLED))
     inf_submission_problems_add (spec->problems, "inputs", FALSE,
-                                 _ ("A job takes 1,000 files at most. Put them into a folder."));
+                                 _ ("A job can have at most 1,000 input files. Put them in a "
+                                    "folder and add the folder instead."));
 }
 
 static void
@@ -185,7 +186,7 @@ build (Spec *spec, const InfSubmission *self)
   g_variant_dict_insert (&dict, "internet", "s", self->internet);
   put_words (&dict, "hosts", self->hosts);
   put_words (&dict, "exclude", self->exclude);
-  put_words (&dict, "restart-files", self->restart_files);
+  put_words (&dict, "checkpoint-files", self->checkpoint_files);
   put_words (&dict, "put", self->puts);
   if (g_variant_n_children (commands) > 0)
     g_variant_dict_insert_value (&dict, "commands", commands);
@@ -475,7 +476,7 @@ inf_submission_from_spec (GVariant *spec, GPtrArray *tasks)
   take_words (spec, "outputs", &self->outputs);
   take_words (spec, "hosts", &self->hosts);
   take_words (spec, "exclude", &self->exclude);
-  take_words (spec, "restart-files", &self->restart_files);
+  take_words (spec, "checkpoint-files", &self->checkpoint_files);
   take_words (spec, "put", &self->puts);
   take_commands (self, spec);
   take_words (spec, "env", &self->environment);

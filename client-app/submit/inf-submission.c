@@ -36,7 +36,7 @@ inf_submission_new (void)
   self->minutes = 60;
   self->hosts = g_strdup ("");
   self->exclude = g_strdup ("");
-  self->restart_files = g_strdup ("");
+  self->checkpoint_files = g_strdup ("");
   self->puts = g_strdup ("");
   self->commands = g_strdup ("");
   self->memory = g_strdup ("");
@@ -60,7 +60,7 @@ inf_submission_free (InfSubmission *self)
   g_ptr_array_unref (self->inputs);
   g_free (self->hosts);
   g_free (self->exclude);
-  g_free (self->restart_files);
+  g_free (self->checkpoint_files);
   g_free (self->puts);
   g_free (self->commands);
   g_free (self->memory);

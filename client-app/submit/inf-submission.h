@@ -43,7 +43,7 @@ typedef struct
  * @slots: on each; 0: the same
  * @hosts: names of the computers to be used, as typed; "" for any
  * @exclude: names of those not to be used
- * @restart_files: patterns as typed
+ * @checkpoint_files: patterns as typed
  * @puts: `KEY=OUTPUT` as typed
  * @minutes: the time limit
  * @retries: further attempts
@@ -73,7 +73,7 @@ typedef struct
   guint slots;
   char *hosts;
   char *exclude;
-  char *restart_files;
+  char *checkpoint_files;
   char *puts;
   guint minutes;
   guint retries;

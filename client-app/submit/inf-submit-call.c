@@ -16,15 +16,15 @@
  *
  * Returns: (transfer full): the progress of that copy
  */
-InfCopying *
-inf_submit_call_begin (InfClientModel *model, GVariant *spec, InfCopyingDone done,
+InfCopyOp *
+inf_submit_call_begin (InfClientModel *model, GVariant *spec, InfCopyOpDone done,
                        gpointer user_data)
 {
   InfService *service = inf_client_model_get_service (model);
-  InfCopying *copying = inf_copying_new (service);
+  InfCopyOp *copying = inf_copy_op_new (service);
 
-  inf_copying_begin (copying, inf_service_get_jobs (service), "Submit",
-                     g_variant_new ("(@a{sv}s)", spec, inf_copying_get_id (copying)), done,
+  inf_copy_op_begin (copying, inf_service_get_jobs (service), "Submit",
+                     g_variant_new ("(@a{sv}s)", spec, inf_copy_op_get_id (copying)), done,
                      user_data);
   return copying;
 }
@@ -49,7 +49,7 @@ inf_submit_call_report (InfClientModel *model, GVariant *reply, GError *error)
   if (!reply)
     {
       if (!g_error_matches (error, INF_ERROR, INF_ERROR_CANCELLED))
-        inf_client_model_report (model, error);
+        inf_client_model_show_error (model, error);
       return NULL;
     }
   g_variant_get (reply, "(&s^a&su)", &id, &paths, &n_skipped);
@@ -62,7 +62,7 @@ inf_submit_call_report (InfClientModel *model, GVariant *reply, GError *error)
       g_autofree char *message
           = g_strdup_printf (ngettext ("Skipped %u input: %s", "Skipped %u inputs: %s", n_skipped),
                              n_skipped, names->str);
-      inf_client_model_say (model, message);
+      inf_client_model_show_toast (model, message);
     }
   return id;
 }

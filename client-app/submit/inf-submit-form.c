@@ -1,7 +1,7 @@
 #include "client-app/submit/inf-submit-form.h"
 
 #include "client-app/submit/inf-program-offers.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 #include <glib/gstdio.h>
@@ -56,16 +56,15 @@ add_installed (InfSubmitForm *self, GPtrArray *values, GPtrArray *titles)
       const InfProgramOffer *offer = self->offers->pdata[i];
 
       is_there |= g_str_equal (offer->name, self->submission->program);
-      add_choice (
-          values, titles, "installed", offer->name,
-          /* Translators: a program, and how many computers have it */
-          g_strdup_printf (ngettext ("%s, on %u computer", "%s, on %u computers", offer->n_hosts),
-                           offer->name, offer->n_hosts));
+      add_choice (values, titles, "installed", offer->name,
+                  /* Translators: a program, and how many nodes have it */
+                  g_strdup_printf (ngettext ("%s (on %u node)", "%s (on %u nodes)", offer->n_hosts),
+                                   offer->name, offer->n_hosts));
     }
   if (!is_there)
     add_choice (values, titles, "installed", self->submission->program,
                 /* Translators: a program */
-                g_strdup_printf (_ ("%s, offered by nobody now"), self->submission->program));
+                g_strdup_printf (_ ("%s (not available on any node)"), self->submission->program));
 }
 
 /* Offers what there is to run; not while one is being chosen from the same list. */
@@ -83,8 +82,8 @@ list_programs (InfSubmitForm *self)
   if (self->submission->kind == INF_SUBMISSION_TASK && !get_task (self))
     add_choice (values, titles, "builtin", self->submission->program,
                 /* Translators: the name of a task */
-                g_strdup_printf (_ ("%s, unknown here"), self->submission->program));
-  add_choice (values, titles, "own", "", g_strdup (_ ("A Program of Your Own")));
+                g_strdup_printf (_ ("%s (unknown task)"), self->submission->program));
+  add_choice (values, titles, "own", "", g_strdup (_ ("Custom Program")));
   add_installed (self, values, titles);
   g_ptr_array_add (values, NULL);
   g_ptr_array_add (titles, NULL);
@@ -252,8 +251,7 @@ mark_inputs (InfSubmitForm *self, const InfSubmissionProblem *problem)
 
   adw_preferences_group_set_description (
       self->widgets.inputs_group,
-      problem ? problem->reason
-              : _ ("Every computer gets a copy of them. Drop files here, or choose them."));
+      problem ? problem->reason : _ ("Add or drop files here to copy them to every node"));
   if (problem)
     gtk_widget_add_css_class (group, "wrong");
   else
@@ -301,7 +299,7 @@ describe_input (const InfSubmissionInput *input)
 
   if (g_stat (input->path, &info) != 0 || S_ISDIR (info.st_mode))
     return g_steal_pointer (&shown);
-  size = inf_phrase_size ((guint64)info.st_size);
+  size = inf_ui_format_size ((guint64)info.st_size);
   return g_strdup_printf ("%s · %s", size, shown);
 }
 
@@ -311,7 +309,7 @@ make_input_row (InfSubmitForm *self, guint index)
   const InfSubmissionInput *input = self->submission->inputs->pdata[index];
   GtkWidget *row = adw_action_row_new ();
   GtkWidget *button = gtk_button_new_from_icon_name ("edit-clear-symbolic");
-  g_autofree char *removal = g_strdup_printf (_ ("Remove: %s"), input->name);
+  g_autofree char *removal = g_strdup_printf (_ ("Remove %s"), input->name);
   g_autofree char *description = describe_input (input);
 
   adw_preferences_row_set_use_markup (ADW_PREFERENCES_ROW (row), FALSE);
@@ -414,10 +412,10 @@ check_files (InfSubmitForm *self, GVariant *spec, GPtrArray *problems)
 
   if (self->submission->kind == INF_SUBMISSION_OWN
       && !g_file_test (self->submission->program, G_FILE_TEST_IS_REGULAR))
-    inf_submission_problems_add (problems, "program", FALSE, _ ("This file is not there."));
+    inf_submission_problems_add (problems, "program", FALSE, _ ("This file does not exist."));
   else if (self->submission->kind == INF_SUBMISSION_OWN
            && !g_file_test (self->submission->program, G_FILE_TEST_IS_EXECUTABLE))
-    inf_submission_problems_add (problems, "program", FALSE, _ ("This file can’t be executed."));
+    inf_submission_problems_add (problems, "program", FALSE, _ ("This file is not executable."));
   for (gsize i = 0; i < g_variant_n_children (inputs); i++)
     {
       const char *path;
@@ -429,8 +427,9 @@ check_files (InfSubmitForm *self, GVariant *spec, GPtrArray *problems)
       if (is_folder ? !holds_home (path) : g_file_test (path, G_FILE_TEST_IS_REGULAR))
         continue;
       field = find_field_of (self, path);
-      reason = is_folder ? g_strdup_printf (_ ("%s has all of your home folder in it."), path)
-                         : g_strdup_printf (_ ("There is no file %s."), path);
+      reason = is_folder ? g_strdup_printf (
+                   _ ("“%s” contains your entire home folder. Select a smaller folder."), path)
+                         : g_strdup_printf (_ ("The file “%s” does not exist."), path);
       inf_submission_problems_add (problems, field, FALSE, reason);
     }
 }
@@ -599,8 +598,8 @@ inf_submit_form_check (InfSubmitForm *self, const char **ret_title, char **ret_r
 
   const InfSubmissionProblem *problem = problems->pdata[0];
   gpointer row = problem->is_missing ? NULL : g_hash_table_lookup (self->rows, problem->field);
-  *ret_title = problem->is_missing ? _ ("Something is still missing")
-                                   : _ ("Something has to be corrected");
+  *ret_title
+      = problem->is_missing ? _ ("Required information is missing") : _ ("A setting is invalid");
   if (row)
     /* Translators: a field of the form, and what is wrong with it */
     *ret_reason

@@ -2,50 +2,50 @@
 
 #include "common/inf-error.h"
 #include "grid/chat/inf-chat-event.h"
-#include "grid/chat/inf-chat-visit.h"
+#include "grid/chat/inf-chat-session.h"
 #include "inf-dbus.h"
 
 #include <string.h>
 
 #define INTERFACE "org.infinitygrid.Chat1"
 
-/* A visit belongs to who began it, and ends with its connection. */
+/* A chat session belongs to the D-Bus connection that started it, and ends when that closes. */
 typedef struct
 {
   guint id;
-  GHashTable *visits; /* where it is listed */
+  GHashTable *visits; /* the table that contains this entry */
   GDBusConnection *connection;
-  InfChatVisit *visit;
+  InfChatSession *session;
 } Visit;
 
 static void
 visit_free (gpointer data)
 {
-  Visit *visit = data;
+  Visit *session = data;
 
-  g_signal_handlers_disconnect_by_data (visit->connection, visit);
-  g_signal_handlers_disconnect_by_data (visit->visit, visit);
-  inf_chat_visit_end (visit->visit);
-  g_object_unref (visit->visit);
-  g_object_unref (visit->connection);
-  g_free (visit);
+  g_signal_handlers_disconnect_by_data (session->connection, session);
+  g_signal_handlers_disconnect_by_data (session->session, session);
+  inf_chat_session_end (session->session);
+  g_object_unref (session->session);
+  g_object_unref (session->connection);
+  g_free (session);
 }
 
 static void
 on_client_gone (GDBusConnection *connection, gboolean vanished, GError *error, gpointer user_data)
 {
-  Visit *visit = user_data;
+  Visit *session = user_data;
 
-  g_hash_table_remove (visit->visits, GUINT_TO_POINTER (visit->id));
+  g_hash_table_remove (session->visits, GUINT_TO_POINTER (session->id));
 }
 
 static void
-on_event (InfChatVisit *source, GVariant *event, gpointer user_data)
+on_event (InfChatSession *source, GVariant *event, gpointer user_data)
 {
-  Visit *visit = user_data;
+  Visit *session = user_data;
 
-  g_dbus_connection_emit_signal (visit->connection, NULL, INF_BUS_OBJECT_PATH, INTERFACE, "Event",
-                                 g_variant_new ("(u@a{sv})", visit->id, event), NULL);
+  g_dbus_connection_emit_signal (session->connection, NULL, INF_BUS_OBJECT_PATH, INTERFACE, "Event",
+                                 g_variant_new ("(u@a{sv})", session->id, event), NULL);
 }
 
 static GHashTable *
@@ -54,20 +54,20 @@ get_visits (gpointer skeleton)
   return g_object_get_data (skeleton, "visits");
 }
 
-/* Answers the invocation with the error when its caller has no such visit. */
+/* Completes @invocation with an error if the caller has no session with this id. */
 static Visit *
 find_visit (gpointer skeleton, GDBusMethodInvocation *invocation, guint id)
 {
-  Visit *visit = g_hash_table_lookup (get_visits (skeleton), GUINT_TO_POINTER (id));
+  Visit *session = g_hash_table_lookup (get_visits (skeleton), GUINT_TO_POINTER (id));
 
-  if (visit && visit->connection == g_dbus_method_invocation_get_connection (invocation))
-    return visit;
+  if (session && session->connection == g_dbus_method_invocation_get_connection (invocation))
+    return session;
   g_dbus_method_invocation_return_error (invocation, INF_ERROR, INF_ERROR_NOT_FOUND,
-                                         "you have no visit %u", id);
+                                         "no chat session %u on this connection", id);
   return NULL;
 }
 
-/* Answers the invocation with the error when this node can't chat. */
+/* Completes @invocation with an error if chat is unavailable. */
 static InfChat *
 require_chat (InfNode *node, GDBusMethodInvocation *invocation)
 {
@@ -77,7 +77,7 @@ require_chat (InfNode *node, GDBusMethodInvocation *invocation)
   if (!chat)
     g_dbus_method_invocation_return_error (
         invocation, INF_ERROR, INF_ERROR_FAILED,
-        "this node's chat.db can't be used; daemon.log beside it says why");
+        "chat is unavailable: cannot open chat.db; see daemon.log in the state directory");
   return chat;
 }
 
@@ -90,15 +90,15 @@ handle_enter (InfDBusChat1 *skeleton, GDBusMethodInvocation *invocation, const c
 
   if (!chat)
     return TRUE;
-  Visit *visit = g_new0 (Visit, 1);
-  visit->id = ++last_id;
-  visit->visits = get_visits (skeleton);
-  visit->connection = g_object_ref (g_dbus_method_invocation_get_connection (invocation));
-  visit->visit = inf_chat_visit_new (chat, *room ? room : NULL);
-  g_hash_table_insert (visit->visits, GUINT_TO_POINTER (visit->id), visit);
-  g_signal_connect (visit->connection, "closed", G_CALLBACK (on_client_gone), visit);
-  g_signal_connect (visit->visit, "event", G_CALLBACK (on_event), visit);
-  inf_dbus_chat1_complete_enter (skeleton, invocation, visit->id);
+  Visit *session = g_new0 (Visit, 1);
+  session->id = ++last_id;
+  session->visits = get_visits (skeleton);
+  session->connection = g_object_ref (g_dbus_method_invocation_get_connection (invocation));
+  session->session = inf_chat_session_new (chat, *room ? room : NULL);
+  g_hash_table_insert (session->visits, GUINT_TO_POINTER (session->id), session);
+  g_signal_connect (session->connection, "closed", G_CALLBACK (on_client_gone), session);
+  g_signal_connect (session->session, "event", G_CALLBACK (on_event), session);
+  inf_dbus_chat1_complete_enter (skeleton, invocation, session->id);
   return TRUE;
 }
 
@@ -121,7 +121,7 @@ parse_verb (const char *text, InfChatVerb *ret_verb, GError **error)
         *ret_verb = verb;
         return TRUE;
       }
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "nothing in a room can be “%s”", text);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown chat message type '%s'", text);
   return FALSE;
 }
 
@@ -129,15 +129,15 @@ static gboolean
 handle_say (InfDBusChat1 *skeleton, GDBusMethodInvocation *invocation, guint id, const char *verb,
             const char *whom, const char *text, InfNode *node)
 {
-  Visit *visit = find_visit (skeleton, invocation, id);
+  Visit *session = find_visit (skeleton, invocation, id);
   GError *error = NULL;
   InfChatVerb parsed;
 
-  if (!visit)
+  if (!session)
     return TRUE;
   if (parse_verb (verb, &parsed, &error)
-      && inf_chat_visit_say (visit->visit, parsed, whom, text, &error))
-    inf_dbus_chat1_complete_say (skeleton, invocation);
+      && inf_chat_session_send (session->session, parsed, whom, text, &error))
+    inf_dbus_chat1_complete_send (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);
   return TRUE;
@@ -146,16 +146,16 @@ handle_say (InfDBusChat1 *skeleton, GDBusMethodInvocation *invocation, guint id,
 static gboolean
 handle_type (InfDBusChat1 *skeleton, GDBusMethodInvocation *invocation, guint id, InfNode *node)
 {
-  Visit *visit = find_visit (skeleton, invocation, id);
+  Visit *session = find_visit (skeleton, invocation, id);
 
-  if (!visit)
+  if (!session)
     return TRUE;
-  inf_chat_visit_type (visit->visit);
-  inf_dbus_chat1_complete_type (skeleton, invocation);
+  inf_chat_session_notify_typing (session->session);
+  inf_dbus_chat1_complete_notify_typing (skeleton, invocation);
   return TRUE;
 }
 
-/* A call that is answered later */
+/* A method call that is completed asynchronously. */
 typedef struct
 {
   InfDBusChat1 *skeleton;
@@ -222,16 +222,17 @@ handle_close (InfDBusChat1 *skeleton, GDBusMethodInvocation *invocation, const c
 }
 
 static void
-add_row (GVariantBuilder *rows, const InfChatPlace *place, const InfChatSeen *seen)
+add_row (GVariantBuilder *rows, const InfChatListing *place, const InfChatListedMember *seen)
 {
-  g_autofree char *founder = inf_peer_id_to_short (&place->charter->founder_id);
+  g_autofree char *moderator = inf_peer_id_to_short (&place->descriptor->moderator_id);
   g_auto (GVariantDict) row = G_VARIANT_DICT_INIT (NULL);
 
-  g_variant_dict_insert (&row, "room", "s", place->charter->name);
+  g_variant_dict_insert (&row, "room", "s", place->descriptor->name);
   g_variant_dict_insert (&row, "server", "s", place->server_name);
-  g_variant_dict_insert (&row, "founder", "s", founder);
+  g_variant_dict_insert (&row, "moderator", "s", moderator);
   g_variant_dict_insert (&row, "member", "s", seen ? seen->name : "");
-  g_variant_dict_insert (&row, "way", "s", seen ? inf_chat_way_to_text (seen->way) : "");
+  g_variant_dict_insert (&row, "transport", "s",
+                         seen ? inf_chat_transport_to_text (seen->transport) : "");
   g_variant_dict_insert (&row, "since-unix", "x", seen ? seen->since_unix_us : 0);
   g_variant_builder_add_value (rows, g_variant_dict_end (&row));
 }
@@ -246,7 +247,7 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_variant_builder_init (&rows, G_VARIANT_TYPE ("aa{sv}"));
   for (guint i = 0; i < places->len; i++)
     {
-      const InfChatPlace *place = places->pdata[i];
+      const InfChatListing *place = places->pdata[i];
       if (place->people->len == 0)
         add_row (&rows, place, NULL);
       for (guint k = 0; k < place->people->len; k++)
@@ -297,22 +298,18 @@ handle_search (InfDBusChat1 *skeleton, GDBusMethodInvocation *invocation, const 
   if (!chat)
     return TRUE;
   InfChatStore *store = inf_chat_get_store (chat);
-  InfChatCharter *charter = inf_chat_store_find_room (store, *room ? room : NULL);
-  if (!charter)
+  InfChatDescriptor *descriptor = inf_chat_store_find_room (store, *room ? room : NULL);
+  if (!descriptor)
     g_dbus_method_invocation_return_error (
         invocation, INF_ERROR, INF_ERROR_NOT_FOUND,
-        *room ? "this node was in no room “%s”" : "this node was in no room yet%s", room);
+        *room ? "no chat history for room '%s'" : "no chat history yet%s", room);
   else
-    inf_chat_store_search_async (store, charter, text, before_unix_us ? before_unix_us : G_MAXINT64,
-                                 limit, on_search_done, call_new (skeleton, invocation, chat));
+    inf_chat_store_search_async (store, descriptor, text,
+                                 before_unix_us ? before_unix_us : G_MAXINT64, limit,
+                                 on_search_done, call_new (skeleton, invocation, chat));
   return TRUE;
 }
 
-/**
- * inf_bus_chat_new:
- *
- * Returns: (transfer full): org.infinitygrid.Chat1
- */
 GDBusInterfaceSkeleton *
 inf_bus_chat_new (InfNode *node)
 {
@@ -326,8 +323,8 @@ inf_bus_chat_new (InfNode *node)
   g_signal_connect (skeleton, "handle-close", G_CALLBACK (handle_close), node);
   g_signal_connect (skeleton, "handle-enter", G_CALLBACK (handle_enter), node);
   g_signal_connect (skeleton, "handle-leave", G_CALLBACK (handle_leave), node);
-  g_signal_connect (skeleton, "handle-say", G_CALLBACK (handle_say), node);
-  g_signal_connect (skeleton, "handle-type", G_CALLBACK (handle_type), node);
+  g_signal_connect (skeleton, "handle-send", G_CALLBACK (handle_say), node);
+  g_signal_connect (skeleton, "handle-notify-typing", G_CALLBACK (handle_type), node);
   g_signal_connect (skeleton, "handle-search", G_CALLBACK (handle_search), node);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

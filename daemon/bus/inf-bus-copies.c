@@ -4,8 +4,9 @@
 
 #define INTERFACE "org.infinitygrid.Copies1"
 
-/* Returns: (transfer full) (nullable): a copy for whoever asked, by the name they give it; the
- * invocation is answered when there is none */
+/* Starts tracking a copy for the caller. On failure, completes @invocation with the error.
+ *
+ * Returns: (transfer full) (nullable): the copy */
 InfCopy *
 inf_bus_begin_copy (InfNode *node, GDBusMethodInvocation *invocation, const char *id)
 {
@@ -32,7 +33,7 @@ handle_cancel (InfDBusCopies1 *skeleton, GDBusMethodInvocation *invocation, cons
   return TRUE;
 }
 
-/* Only to whoever wanted it: others may call theirs the same. */
+/* Signals only the client that started the copy, because ids are unique per client only. */
 static void
 on_progress (InfCopyTracker *copies, gpointer client, const char *id, guint64 done_bytes,
              guint64 total_bytes, GDBusInterfaceSkeleton *skeleton)
@@ -42,11 +43,6 @@ on_progress (InfCopyTracker *copies, gpointer client, const char *id, guint64 do
                                    g_variant_new ("(stt)", id, done_bytes, total_bytes), NULL);
 }
 
-/**
- * inf_bus_copies_new:
- *
- * Returns: (transfer full): org.infinitygrid.Copies1
- */
 GDBusInterfaceSkeleton *
 inf_bus_copies_new (InfNode *node)
 {

@@ -2,8 +2,8 @@
 
 #include "inf-dbus.h"
 
-/* At each change of the ledger, so that whoever hears of a job's end, say, finds its cost here.
- * What changes before the main loop goes on is told as one: the skeleton does that. */
+/* Runs on every ledger change, so that the properties already include a job's cost when a client
+ * sees the job end. The skeleton merges all changes of one main loop iteration into one signal. */
 static void
 export_properties (InfNode *node, gpointer user_data)
 {
@@ -30,11 +30,6 @@ handle_history (InfDBusCredits1 *skeleton, GDBusMethodInvocation *invocation, gu
   return TRUE;
 }
 
-/**
- * inf_bus_credits_new:
- *
- * Returns: (transfer full): org.infinitygrid.Credits1
- */
 GDBusInterfaceSkeleton *
 inf_bus_credits_new (InfNode *node)
 {

@@ -19,7 +19,7 @@ describe_transfer (const InfTransfer *transfer)
   g_variant_dict_insert (&dict, "sha256", "s", hex);
   g_variant_dict_insert (&dict, "name", "s", transfer->name);
   g_variant_dict_insert (&dict, "size", "t", transfer->size_bytes);
-  g_variant_dict_insert (&dict, "got", "t", transfer->got_bytes);
+  g_variant_dict_insert (&dict, "received", "t", transfer->got_bytes);
   g_variant_dict_insert (&dict, "rate", "t", transfer->rate);
   g_variant_dict_insert (&dict, "sources", "u", transfer->n_sources);
   g_variant_dict_insert (&dict, "from", "s", transfer->from);
@@ -27,7 +27,7 @@ describe_transfer (const InfTransfer *transfer)
   g_variant_dict_insert (&dict, "message", "s",
                          transfer->state == INF_TRANSFER_FAILED ? transfer->message : "");
   g_variant_dict_insert (&dict, "to", "s", transfer->to ? transfer->to : "");
-  g_variant_dict_insert (&dict, "began-unix", "x", transfer->began_unix_us);
+  g_variant_dict_insert (&dict, "started-unix", "x", transfer->started_unix_us);
   g_variant_dict_insert (&dict, "ended-unix", "x", transfer->ended_unix_us);
   return g_variant_dict_end (&dict);
 }
@@ -40,15 +40,15 @@ handle_list (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, InfNode
 }
 
 static void
-tell_added (InfDBusFiles1 *skeleton, InfNode *node, const InfObjectId *id)
+emit_file_added (InfDBusFiles1 *skeleton, InfNode *node, const InfObjectId *id)
 {
   InfStoreObject object;
 
-  if (inf_store_look (inf_node_get_store (node), id, &object))
+  if (inf_store_stat (inf_node_get_store (node), id, &object))
     inf_dbus_files1_emit_file_added (skeleton, inf_view_describe_file (node, &object));
 }
 
-/* Copying and hashing a file, into the store or out of it, is a thread's work. */
+/* A file that a worker thread copies and hashes, into or out of the store. */
 typedef struct
 {
   InfDBusFiles1 *skeleton;
@@ -60,7 +60,7 @@ typedef struct
   InfObjectId id;
 } Copying;
 
-/* @copy: (transfer full): of whoever asked */
+/* Takes ownership of @copy. */
 static Copying *
 copying_new (InfDBusFiles1 *skeleton, InfNode *node, GDBusMethodInvocation *invocation,
              const char *path, InfCopy *copy)
@@ -104,7 +104,7 @@ require_absolute (GDBusMethodInvocation *invocation, const char *path)
   if (g_path_is_absolute (path))
     return TRUE;
   g_dbus_method_invocation_return_error (invocation, INF_ERROR, INF_ERROR_INVALID,
-                                         "“%s” is no absolute path", path);
+                                         "'%s' is not an absolute path", path);
   return FALSE;
 }
 
@@ -117,7 +117,7 @@ add_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *c
   if (!inf_store_add_file (copying->store, copying->path, copying->copy, &copying->id, NULL,
                            &error))
     g_task_return_error (task, error);
-  else if (inf_store_make_lasting (copying->store, &copying->id, &error))
+  else if (inf_store_sync (copying->store, &copying->id, &error))
     g_task_return_boolean (task, TRUE);
   else
     {
@@ -146,7 +146,7 @@ on_added (GObject *source, GAsyncResult *result, gpointer user_data)
       g_dbus_method_invocation_take_error (copying->invocation, error);
       return;
     }
-  tell_added (copying->skeleton, copying->node, &copying->id);
+  emit_file_added (copying->skeleton, copying->node, &copying->id);
   hex = inf_sha256_to_hex (copying->id.bytes);
   inf_dbus_files1_complete_add (copying->skeleton, copying->invocation, hex);
 }
@@ -183,7 +183,7 @@ handle_cancel_transfer (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocati
   GError *error = NULL;
   guint64 id;
 
-  /* what is no number is no transfer */
+  /* No transfer has id 0, so invalid text is reported as not found. */
   if (!g_ascii_string_to_unsigned (text, 10, 0, G_MAXUINT, &id, NULL))
     id = 0;
   if (inf_transfer_queue_cancel (inf_node_get_transfers (node), (guint)id, &error))
@@ -193,7 +193,7 @@ handle_cancel_transfer (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocati
   return TRUE;
 }
 
-/* Answers the invocation with the error when there is no such file. */
+/* Completes @invocation with an error if there is no such file. */
 static gboolean
 find_file (InfNode *node, GDBusMethodInvocation *invocation, const char *text, InfObjectId *ret_id)
 {
@@ -257,8 +257,8 @@ handle_remove (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const
   if (!find_file (node, invocation, file, &id))
     return TRUE;
   inf_shared_folders_rescan (inf_node_get_folders (node));
-  if (inf_owner_files_look (owner_files, &id)
-          ? inf_owner_files_take (owner_files, &id, &error)
+  if (inf_owner_files_lookup (owner_files, &id)
+          ? inf_owner_files_remove (owner_files, &id, &error)
           : inf_store_remove_unneeded (inf_node_get_store (node), &id, &error))
     inf_dbus_files1_complete_remove (skeleton, invocation);
   else
@@ -293,10 +293,10 @@ handle_get_sharing (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, 
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   InfSharingState state;
 
-  inf_shared_folders_look (inf_node_get_folders (node), &state);
+  inf_shared_folders_get_state (inf_node_get_folders (node), &state);
   g_variant_dict_insert (&dict, "paths", "^as", state.roots);
   g_variant_dict_insert (&dict, "files", "u", state.n_files);
-  g_variant_dict_insert (&dict, "left-out", "u", state.n_left_out);
+  g_variant_dict_insert (&dict, "skipped", "u", state.n_skipped);
   g_variant_dict_insert (&dict, "busy", "b", state.is_busy);
   g_variant_dict_insert (&dict, "to-hash", "t", state.left_bytes);
   inf_dbus_files1_complete_get_sharing (skeleton, invocation, g_variant_dict_end (&dict));
@@ -307,7 +307,7 @@ typedef struct
 {
   Copying *copying;
   guint n_files;
-  GArray *suspects; /* of InfObjectId: all at first, the damaged ones in the end */
+  GArray *suspects; /* of InfObjectId; intact files are removed */
 } Checking;
 
 static void
@@ -350,14 +350,14 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
   for (guint i = 0; i < damaged->len; i++)
     {
       const InfObjectId *id = &g_array_index (damaged, InfObjectId, i);
-      const InfKeptFile *file = inf_owner_files_look (owner_files, id);
+      const InfOwnerFile *file = inf_owner_files_lookup (owner_files, id);
       if (!file || inf_store_has (copying->store, id))
         continue;
       g_ptr_array_add (names, *file->name ? g_strdup (file->name) : inf_sha256_to_hex (id->bytes));
       if (file->is_in_folder)
         inf_owner_files_hide (owner_files, id);
       else
-        inf_owner_files_take (owner_files, id, NULL);
+        inf_owner_files_remove (owner_files, id, NULL);
     }
   inf_dbus_files1_complete_check (copying->skeleton, copying->invocation, checking->n_files,
                                   (const char *const *)names->pdata);
@@ -379,7 +379,7 @@ handle_check (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const 
   checking->suspects = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
   for (guint i = 0; i < files->len; i++)
     {
-      const InfKeptFile *file = files->pdata[i];
+      const InfOwnerFile *file = files->pdata[i];
       g_array_append_val (checking->suspects, file->id);
       inf_copy_expect (copy, file->size_bytes);
     }
@@ -388,7 +388,8 @@ handle_check (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const 
   return TRUE;
 }
 
-/* A file for one peer: copied into the store, granted to it, and offered until it answers. */
+/* A file sent to one peer. It is copied into the store, made readable for that peer, and offered
+ * until the peer responds. */
 typedef struct
 {
   Copying *copying;
@@ -399,7 +400,7 @@ typedef struct
   guint timer;
 } Sending;
 
-/* @error: (transfer full) (nullable) */
+/* Takes ownership of @error, which is %NULL on success. */
 static void
 end_sending (Sending *sending, GError *error)
 {
@@ -408,7 +409,7 @@ end_sending (Sending *sending, GError *error)
 
   if (error)
     {
-      g_prefix_error (&error, "not sent to %s: ", peer->name);
+      g_prefix_error (&error, "cannot send to %s: ", peer->name);
       g_dbus_method_invocation_take_error (copying->invocation, error);
     }
   else
@@ -433,7 +434,7 @@ watch_sending (gpointer user_data)
 }
 
 static void
-on_offer_answered (GObject *source, GAsyncResult *result, gpointer sending)
+on_offer_reply (GObject *source, GAsyncResult *result, gpointer sending)
 {
   GError *error = NULL;
 
@@ -462,13 +463,13 @@ on_added_to_send (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   inf_store_pins_take (sending->pins, &copying->id);
   inf_store_pins_grant (sending->pins, &sending->peer->id);
-  inf_store_look (copying->store, &copying->id, &stored);
+  inf_store_stat (copying->store, &copying->id, &stored);
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&sending->peer->id, (const char *const *)sending->peer->addresses);
   g_autoptr (GBytes) offer
       = inf_file_offer_encode (&(InfObject){ copying->id, stored.size_bytes }, name);
   inf_links_call_async (sending->links, endpoint, INF_METHOD_FILES_OFFER, offer, OFFER_TIMEOUT_MS,
-                        sending->cancellable, on_offer_answered, sending);
+                        sending->cancellable, on_offer_reply, sending);
 }
 
 static gboolean
@@ -484,10 +485,13 @@ handle_send (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const c
   const InfJobContext *context = inf_node_get_context (node);
   g_autoptr (InfPeerInfo) peer = inf_node_find_peer (node, peer_text, &error);
   if (peer && peer->is_self)
-    g_set_error (&error, INF_ERROR, INF_ERROR_INVALID, "%s is this machine", peer->name);
-  else if (peer && !inf_file_name_is_safe (name))
     g_set_error (&error, INF_ERROR, INF_ERROR_INVALID,
-                 "“%s” is hidden or can't be shown; send it under another name", name);
+                 "cannot send a file to %s: that is this node", peer->name);
+  else if (peer && !inf_file_name_is_safe (name))
+    g_set_error (
+        &error, INF_ERROR, INF_ERROR_INVALID,
+        "cannot send '%s': the name is hidden or has unprintable characters; rename the file",
+        name);
   if (error || !inf_traffic_check_month (inf_files_get_traffic (context->files), &error))
     g_dbus_method_invocation_take_error (invocation, error);
   else if ((copy = inf_bus_begin_copy (node, invocation, copy_id)))
@@ -528,7 +532,7 @@ on_store_changed (const InfObjectId *id, gboolean is_here, gpointer user_data)
   g_autofree char *hex = inf_sha256_to_hex (id->bytes);
 
   if (is_here)
-    tell_added (skeleton, g_object_get_data (G_OBJECT (skeleton), "node"), id);
+    emit_file_added (skeleton, g_object_get_data (G_OBJECT (skeleton), "node"), id);
   else
     inf_dbus_files1_emit_file_removed (skeleton, hex);
 }
@@ -536,7 +540,7 @@ on_store_changed (const InfObjectId *id, gboolean is_here, gpointer user_data)
 static void
 on_arrived (InfTransferQueue *transfers, const InfObjectId *id, gpointer user_data)
 {
-  tell_added (user_data, g_object_get_data (user_data, "node"), id);
+  emit_file_added (user_data, g_object_get_data (user_data, "node"), id);
 }
 
 static void
@@ -552,11 +556,6 @@ stop_watching (gpointer store)
   inf_store_unref (store);
 }
 
-/**
- * inf_bus_files_new:
- *
- * Returns: (transfer full): org.infinitygrid.Files1
- */
 GDBusInterfaceSkeleton *
 inf_bus_files_new (InfNode *node)
 {

@@ -14,8 +14,8 @@ describe_past_lease (const InfPastLease *lease)
 
   g_variant_dict_insert (&dict, "id", "s", lease->id);
   g_variant_dict_insert (&dict, "job", "s", lease->job);
-  g_variant_dict_insert (&dict, "client", "s", lease->client);
-  g_variant_dict_insert (&dict, "client-name", "s", lease->client_name);
+  g_variant_dict_insert (&dict, "submitter", "s", lease->submitter);
+  g_variant_dict_insert (&dict, "submitter-name", "s", lease->submitter_name);
   g_variant_dict_insert (&dict, "program", "s", lease->program);
   g_variant_dict_insert (&dict, "slots", "u", lease->slots);
   g_variant_dict_insert (&dict, "state", "s", inf_host_lease_state_to_text (INF_HOST_LEASE_CLOSED));
@@ -33,15 +33,15 @@ static void
 export_properties (InfNode *node, gpointer user_data)
 {
   InfDBusHost1 *skeleton = user_data;
-  const char *obstacle = inf_node_get_obstacle (node);
+  const char *blocked_reason = inf_node_get_blocked_reason (node);
 
   inf_dbus_host1_set_policy (skeleton, inf_policy_to_dictionary (inf_node_get_settings (node)));
-  inf_dbus_host1_set_obstacle (skeleton, obstacle ? obstacle : "");
+  inf_dbus_host1_set_blocked_reason (skeleton, blocked_reason ? blocked_reason : "");
   inf_dbus_host1_set_state (skeleton, inf_node_describe_sharing (node));
 }
 
 static void
-on_lease_changed (InfLender *host, InfHostLease *lease, gpointer user_data)
+on_lease_changed (InfHostService *host, InfHostLease *lease, gpointer user_data)
 {
   InfNode *node = g_object_get_data (user_data, "node");
 
@@ -51,8 +51,8 @@ on_lease_changed (InfLender *host, InfHostLease *lease, gpointer user_data)
 static void
 on_leases_used (InfNode *node, gpointer user_data)
 {
-  InfLender *host = inf_node_get_lender (node);
-  g_autoptr (GPtrArray) leases = host ? inf_lender_list (host) : g_ptr_array_new ();
+  InfHostService *host = inf_node_get_host_service (node);
+  g_autoptr (GPtrArray) leases = host ? inf_host_service_list (host) : g_ptr_array_new ();
 
   for (guint i = 0; i < leases->len; i++)
     if (inf_host_lease_get_state (leases->pdata[i]) == INF_HOST_LEASE_RUNNING)
@@ -63,7 +63,7 @@ on_leases_used (InfNode *node, gpointer user_data)
 static void
 on_grid_changed (InfNode *node, gpointer user_data)
 {
-  InfLender *host = inf_node_get_lender (node);
+  InfHostService *host = inf_node_get_host_service (node);
 
   if (host)
     g_signal_connect_object (host, "lease-changed", G_CALLBACK (on_lease_changed), user_data, 0);
@@ -71,7 +71,7 @@ on_grid_changed (InfNode *node, gpointer user_data)
 }
 
 static gboolean
-asks_to_host (GVariant *policy)
+enables_hosting (GVariant *policy)
 {
   gboolean hosting = FALSE;
 
@@ -85,11 +85,11 @@ handle_set_policy (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation, GV
   InfSettings settings = *inf_node_get_settings (node);
   GError *error = NULL;
 
-  /* Other settings may be changed while it can't host; asking it to is answered truly. */
-  if (asks_to_host (policy) && inf_node_get_obstacle (node))
-    g_set_error (&error, INF_ERROR, INF_ERROR_UNSUPPORTED, "this machine can't host: %s",
-                 inf_node_get_obstacle (node));
-  if (!error && inf_policy_take_dictionary (&settings, policy, &error)
+  /* A node that cannot host still accepts other settings, but turning hosting on is an error. */
+  if (enables_hosting (policy) && inf_node_get_blocked_reason (node))
+    g_set_error (&error, INF_ERROR, INF_ERROR_UNSUPPORTED, "this node cannot host jobs: %s",
+                 inf_node_get_blocked_reason (node));
+  if (!error && inf_policy_apply_dictionary (&settings, policy, &error)
       && inf_node_set_settings (node, &settings, &error))
     inf_dbus_host1_complete_set_policy (skeleton, invocation);
   else
@@ -97,7 +97,7 @@ handle_set_policy (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation, GV
   return TRUE;
 }
 
-/* When a pause of the owner's ends; FALSE where UNTIL is nothing that can be. */
+/* Converts the arguments of Host1.Pause to the time at which the pause ends. */
 static gboolean
 read_until (const char *until, guint seconds, gint64 *ret_unix_us, GError **error)
 {
@@ -111,9 +111,9 @@ read_until (const char *until, guint seconds, gint64 *ret_unix_us, GError **erro
     *ret_unix_us = g_get_real_time () + (gint64)seconds * G_USEC_PER_SEC;
   else
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "a pause lasts until “tomorrow”, until “resumed”, or for a “time” of at least "
-                   "a second");
+      g_set_error (
+          error, INF_ERROR, INF_ERROR_INVALID,
+          "invalid end of pause; use 'tomorrow', 'resumed', or 'time' with at least 1 second");
       return FALSE;
     }
   return TRUE;
@@ -130,7 +130,7 @@ handle_pause (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation, const c
 
   if (*running && !stops && !g_str_equal (running, "finish"))
     g_set_error (&error, INF_ERROR, INF_ERROR_INVALID,
-                 "jobs that run “finish” or “stop”, they don't “%s”", running);
+                 "invalid action '%s' for running jobs; use 'finish' or 'stop'", running);
   if (!error && read_until (until, seconds, &until_unix_us, &error)
       && inf_node_pause (node, until_unix_us, stops, &error))
     inf_dbus_host1_complete_pause (skeleton, invocation);
@@ -191,20 +191,20 @@ describe_request (const InfRequest *request)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autofree char *id = g_strdup_printf ("%" G_GUINT64_FORMAT, request->id);
-  g_autofree char *client = inf_peer_id_to_text (&request->client);
+  g_autofree char *submitter = inf_peer_id_to_text (&request->submitter);
   guint64 seconds = (guint64)((request->duration_us + G_USEC_PER_SEC - 1) / G_USEC_PER_SEC);
 
   g_variant_dict_insert (&dict, "id", "s", id);
-  g_variant_dict_insert (&dict, "client", "s", client);
-  g_variant_dict_insert (&dict, "client-name", "s", request->client_name);
+  g_variant_dict_insert (&dict, "submitter", "s", submitter);
+  g_variant_dict_insert (&dict, "submitter-name", "s", request->submitter_name);
   g_variant_dict_insert (&dict, "program", "s", request->program);
   g_variant_dict_insert (&dict, "slots", "u", request->slots);
   g_variant_dict_insert (&dict, "memory-bytes", "t", request->memory_bytes);
   g_variant_dict_insert (&dict, "seconds", "u", (guint32)MIN (seconds, G_MAXUINT32));
   g_variant_dict_insert (&dict, "price", "t", request->price_ucredits);
-  g_variant_dict_insert (&dict, "worth", "t", request->price_ucredits * seconds);
+  g_variant_dict_insert (&dict, "max-earnings", "t", request->price_ucredits * seconds);
   gint64 boot_unix_us = inf_clock_get_boot_unix_us ();
-  g_variant_dict_insert (&dict, "asked-unix", "x", boot_unix_us + request->asked_us);
+  g_variant_dict_insert (&dict, "requested-unix", "x", boot_unix_us + request->requested_us);
   g_variant_dict_insert (&dict, "expires-unix", "x", boot_unix_us + request->expires_us);
   return g_variant_dict_end (&dict);
 }
@@ -223,16 +223,16 @@ handle_list_requests (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation,
 }
 
 static gboolean
-handle_answer_request (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation, const char *id,
-                       const char *answer, InfNode *node)
+handle_respond_to_request (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation,
+                           const char *id, const char *response, InfNode *node)
 {
   GError *error = NULL;
   guint64 number = 0;
 
-  /* No number is the number of no request. */
+  /* No request has id 0, so invalid text is reported as not found. */
   g_ascii_string_to_unsigned (id, 10, 1, G_MAXUINT64, &number, NULL);
-  if (inf_node_answer_request (node, number, answer, &error))
-    inf_dbus_host1_complete_answer_request (skeleton, invocation);
+  if (inf_node_respond_to_request (node, number, response, &error))
+    inf_dbus_host1_complete_respond_to_request (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);
   return TRUE;
@@ -264,14 +264,16 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
     g_dbus_method_invocation_take_error (invocation, error);
 }
 
-/* Returns: (transfer full) (nullable): the only lease whose id begins so; answers the invocation
- * with the error when there is none, or several */
+/* Finds the lease whose id starts with @prefix. Completes @invocation with an error unless
+ * exactly one matches.
+ *
+ * Returns: (transfer full) (nullable): the lease */
 static InfHostLease *
 find_lease (InfNode *node, GDBusMethodInvocation *invocation, const char *prefix)
 {
-  InfLender *host = inf_node_get_lender (node);
+  InfHostService *host = inf_node_get_host_service (node);
   g_autoptr (GPtrArray) leases
-      = host ? inf_lender_list (host) : g_ptr_array_new_with_free_func (g_object_unref);
+      = host ? inf_host_service_list (host) : g_ptr_array_new_with_free_func (g_object_unref);
   InfHostLease *found = NULL;
   guint n_found = 0;
 
@@ -287,7 +289,7 @@ find_lease (InfNode *node, GDBusMethodInvocation *invocation, const char *prefix
     return g_object_ref (found);
   g_dbus_method_invocation_return_error (
       invocation, INF_ERROR, n_found ? INF_ERROR_INVALID : INF_ERROR_NOT_FOUND,
-      n_found ? "“%s” could be several leases; give more of the id" : "no lease begins with “%s”",
+      n_found ? "'%s' matches several leases; use a longer id" : "no lease id starts with '%s'",
       prefix);
   return NULL;
 }
@@ -322,11 +324,6 @@ handle_read_lease_log (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocation
   return TRUE;
 }
 
-/**
- * inf_bus_host_new:
- *
- * Returns: (transfer full): org.infinitygrid.Host1
- */
 GDBusInterfaceSkeleton *
 inf_bus_host_new (InfNode *node)
 {
@@ -342,7 +339,8 @@ inf_bus_host_new (InfNode *node)
   g_signal_connect (skeleton, "handle-list-past-leases", G_CALLBACK (handle_list_past_leases),
                     node);
   g_signal_connect (skeleton, "handle-list-requests", G_CALLBACK (handle_list_requests), node);
-  g_signal_connect (skeleton, "handle-answer-request", G_CALLBACK (handle_answer_request), node);
+  g_signal_connect (skeleton, "handle-respond-to-request", G_CALLBACK (handle_respond_to_request),
+                    node);
   g_signal_connect (skeleton, "handle-pause", G_CALLBACK (handle_pause), node);
   g_signal_connect (skeleton, "handle-resume", G_CALLBACK (handle_resume), node);
   g_signal_connect (skeleton, "handle-get-sensors", G_CALLBACK (handle_get_sensors), node);

@@ -4,8 +4,8 @@
 #include "common/inf-wire.h"
 #include "inf-dbus.h"
 
-/* Passphrases only pass through here. Each is in memory twice: in the message, which GDBus frees
- * without wiping it, and in the node, which wipes it. */
+/* Passphrases are not stored here. Each is in memory twice: in the D-Bus message, which GDBus
+ * frees without wiping, and in the node, which wipes it. */
 
 static void
 export_properties (InfNode *node, gpointer user_data)
@@ -43,7 +43,7 @@ handle_register (InfDBusIdentity1 *skeleton, GDBusMethodInvocation *invocation, 
   return TRUE;
 }
 
-/* Reads the one option that there is; another, or one of another type, is an error. */
+/* Reads the boolean option @name. Any other option or type is an error. */
 static gboolean
 take_option (GDBusMethodInvocation *invocation, GVariant *options, const char *name,
              gboolean *ret_value)
@@ -63,7 +63,7 @@ take_option (GDBusMethodInvocation *invocation, GVariant *options, const char *n
           continue;
         }
       g_dbus_method_invocation_return_error (invocation, INF_ERROR, INF_ERROR_INVALID,
-                                             "there is no option “%s” of type %s", key,
+                                             "unknown option '%s' of type %s", key,
                                              g_variant_get_type_string (owned));
       return FALSE;
     }
@@ -95,10 +95,10 @@ on_locked (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static gboolean
-handle_lock (InfDBusIdentity1 *skeleton, GDBusMethodInvocation *invocation, const char *how,
+handle_lock (InfDBusIdentity1 *skeleton, GDBusMethodInvocation *invocation, const char *mode,
              InfNode *node)
 {
-  inf_node_lock_async (node, how, on_locked, invocation);
+  inf_node_lock_async (node, mode, on_locked, invocation);
   return TRUE;
 }
 
@@ -145,11 +145,6 @@ handle_import (InfDBusIdentity1 *skeleton, GDBusMethodInvocation *invocation, GV
   return TRUE;
 }
 
-/**
- * inf_bus_identity_new:
- *
- * Returns: (transfer full): org.infinitygrid.Identity1
- */
 GDBusInterfaceSkeleton *
 inf_bus_identity_new (InfNode *node)
 {

@@ -16,7 +16,7 @@
 #define READ_SIZE_BYTES 65536
 #define MAX_LANGUAGE_BYTES 64
 
-/* Answers the invocation with the error when the dictionary describes no job. */
+/* Completes @invocation with an error if @dictionary is not a valid job spec. */
 static InfJobSpec *
 take_spec (InfNode *node, GDBusMethodInvocation *invocation, GVariant *dictionary)
 {
@@ -53,7 +53,7 @@ on_submission_saved (gboolean is_saved, gpointer user_data)
                                            g_object_get_data (G_OBJECT (invocation), "reply"));
   else
     g_dbus_method_invocation_return_error_literal (invocation, INF_ERROR, INF_ERROR_FAILED,
-                                                   "the disk does not take the job");
+                                                   "cannot save the job to disk");
 }
 
 typedef struct
@@ -64,7 +64,7 @@ typedef struct
   gulong closed_handler;
 } Submission;
 
-/* A job is reported only when it would survive a power cut. */
+/* Replies only after the job is synced to disk, so that it survives a power failure. */
 static void
 on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -89,7 +89,7 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_db_when_saved (on_submission_saved, invocation);
 }
 
-/* @in: (nullable) (transfer full) */
+/* Takes ownership of @in, which may be %NULL. */
 static void
 submit (GDBusMethodInvocation *invocation, InfNode *node, InfJobSpec *spec, InfJobStdin *in,
         const char *copy_id)
@@ -103,8 +103,8 @@ submit (GDBusMethodInvocation *invocation, InfNode *node, InfJobSpec *spec, InfJ
   submission->node = g_object_ref (node);
   submission->invocation = invocation;
   submission->copy = copy;
-  /* Otherwise a client that was killed would leave a job that costs credits and that nobody knows.
-   */
+  /* Cancel if the client disconnects. Otherwise a killed client would leave a job that costs
+   * credits without the user knowing. */
   submission->closed_handler
       = g_signal_connect_swapped (g_dbus_method_invocation_get_connection (invocation), "closed",
                                   G_CALLBACK (inf_copy_cancel), copy);
@@ -125,19 +125,20 @@ handle_submit (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, GVaria
 
 static gboolean
 handle_submit_with_input (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation,
-                          GUnixFDList *fds, GVariant *dictionary, GVariant *place,
+                          GUnixFDList *fds, GVariant *dictionary, GVariant *handle,
                           gboolean is_needed, const char *copy_id, InfNode *node)
 {
   g_autoptr (InfJobSpec) spec = take_spec (node, invocation, dictionary);
-  int index = g_variant_get_handle (place);
+  int index = g_variant_get_handle (handle);
   GError *error = NULL;
 
   if (!spec)
     return TRUE;
   if (!fds || index < 0 || index >= g_unix_fd_list_get_length (fds))
     {
-      g_dbus_method_invocation_return_error_literal (invocation, INF_ERROR, INF_ERROR_INVALID,
-                                                     "no input came with the job");
+      g_dbus_method_invocation_return_error_literal (
+          invocation, INF_ERROR, INF_ERROR_INVALID,
+          "the request has no file descriptor for standard input");
       return TRUE;
     }
   int fd = g_unix_fd_list_get (fds, index, &error);
@@ -157,34 +158,34 @@ handle_list_tasks (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, co
 {
   if (strlen (language) > MAX_LANGUAGE_BYTES)
     g_dbus_method_invocation_return_error (invocation, INF_ERROR, INF_ERROR_INVALID,
-                                           "no language has a name that long");
+                                           "the language code is too long");
   else
     inf_dbus_jobs1_complete_list_tasks (
         skeleton, invocation, inf_task_catalog_describe (inf_node_get_tasks (node), language));
   return TRUE;
 }
 
-/* The message for a thousand jobs is made in a thread, too. */
+/* The reply is serialized in a thread, because it can hold 1000 jobs. */
 typedef struct
 {
   GDBusMethodInvocation *invocation;
-  gboolean has_total; /* only ListRange tells */
+  gboolean has_total; /* TRUE for ListRange */
   GVariant *value;
-} ListAnswer;
+} ListReply;
 
 static void
-answer_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+reply_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
-  ListAnswer *answer = task_data;
+  ListReply *reply_data = task_data;
 
-  g_dbus_method_invocation_return_value (answer->invocation, answer->value);
+  g_dbus_method_invocation_return_value (reply_data->invocation, reply_data->value);
   g_task_return_boolean (task, TRUE);
 }
 
 static void
 on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autofree ListAnswer *answer = user_data;
+  g_autofree ListReply *reply_data = user_data;
   g_autoptr (GTask) task = g_task_new (NULL, NULL, NULL, NULL);
   GError *error = NULL;
   guint total;
@@ -192,24 +193,24 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!jobs)
     {
-      g_dbus_method_invocation_take_error (answer->invocation, error);
+      g_dbus_method_invocation_take_error (reply_data->invocation, error);
       return;
     }
-  answer->value = answer->has_total ? g_variant_new ("(u@aa{sv})", total, jobs)
-                                    : g_variant_new ("(@aa{sv})", jobs);
-  g_task_set_task_data (task, g_steal_pointer (&answer), g_free);
-  g_task_run_in_thread (task, answer_in_thread);
+  reply_data->value = reply_data->has_total ? g_variant_new ("(u@aa{sv})", total, jobs)
+                                            : g_variant_new ("(@aa{sv})", jobs);
+  g_task_set_task_data (task, g_steal_pointer (&reply_data), g_free);
+  g_task_run_in_thread (task, reply_in_thread);
 }
 
 static void
 list_jobs (GDBusMethodInvocation *invocation, InfNode *node, const char *filter, guint offset,
            guint limit, gboolean has_total)
 {
-  ListAnswer *answer = g_new0 (ListAnswer, 1);
+  ListReply *reply_data = g_new0 (ListReply, 1);
 
-  answer->invocation = invocation;
-  answer->has_total = has_total;
-  inf_view_list_jobs_async (node, filter, offset, limit, on_listed, answer);
+  reply_data->invocation = invocation;
+  reply_data->has_total = has_total;
+  inf_view_list_jobs_async (node, filter, offset, limit, on_listed, reply_data);
 }
 
 static gboolean
@@ -228,7 +229,7 @@ handle_list_range (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, co
   return TRUE;
 }
 
-/* Answers the invocation with the error when there is no such job. */
+/* Completes @invocation with an error if there is no such job. */
 static InfJob *
 find_job (InfNode *node, GDBusMethodInvocation *invocation, const char *text)
 {
@@ -289,16 +290,16 @@ handle_cancel (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, const 
 }
 
 static gboolean
-handle_keep (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, const char *text,
-             InfNode *node)
+handle_retry_save (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, const char *text,
+                   InfNode *node)
 {
   g_autoptr (InfJob) job = find_job (node, invocation, text);
   GError *error = NULL;
 
   if (!job)
     return TRUE;
-  if (inf_job_queue_keep (inf_node_get_jobs (node), job, &error))
-    inf_dbus_jobs1_complete_keep (skeleton, invocation);
+  if (inf_job_queue_retry_save (inf_node_get_jobs (node), job, &error))
+    inf_dbus_jobs1_complete_retry_save (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);
   return TRUE;
@@ -332,7 +333,7 @@ on_file_read (GObject *source, GAsyncResult *result, gpointer user_data)
     g_dbus_method_invocation_take_error (invocation, error);
 }
 
-/* Answers the invocation with the error when there is no such job, or it does not run. */
+/* Completes @invocation with an error if the job does not exist or is not running. */
 static InfJobRunner *
 find_runner (InfNode *node, GDBusMethodInvocation *invocation, const char *text)
 {
@@ -365,7 +366,7 @@ handle_read_file (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, con
 
   if (!inf_job_path_is_safe (file))
     g_dbus_method_invocation_return_error (invocation, INF_ERROR, INF_ERROR_NOT_FOUND,
-                                           "no job has a file “%s”", file);
+                                           "no file '%s' in the job's folder", file);
   else
     runner = find_runner (node, invocation, text);
   if (runner)
@@ -466,7 +467,7 @@ on_job_changed (InfJobQueue *jobs, InfJob *job, gpointer user_data)
 static void
 on_log_grew (InfJobQueue *jobs, InfJob *job, guint64 size_bytes, gpointer user_data)
 {
-  inf_dbus_jobs1_emit_log_grew (user_data, inf_job_get_id_text (job), size_bytes);
+  inf_dbus_jobs1_emit_log_appended (user_data, inf_job_get_id_text (job), size_bytes);
 }
 
 static void
@@ -480,11 +481,6 @@ on_grid_changed (InfNode *node, gpointer user_data)
   g_signal_connect_object (jobs, "log-grew", G_CALLBACK (on_log_grew), user_data, 0);
 }
 
-/**
- * inf_bus_jobs_new:
- *
- * Returns: (transfer full): org.infinitygrid.Jobs1
- */
 GDBusInterfaceSkeleton *
 inf_bus_jobs_new (InfNode *node)
 {
@@ -501,7 +497,7 @@ inf_bus_jobs_new (InfNode *node)
   g_signal_connect (skeleton, "handle-get-spec", G_CALLBACK (handle_get_spec), node);
   g_signal_connect (skeleton, "handle-get", G_CALLBACK (handle_get), node);
   g_signal_connect (skeleton, "handle-cancel", G_CALLBACK (handle_cancel), node);
-  g_signal_connect (skeleton, "handle-keep", G_CALLBACK (handle_keep), node);
+  g_signal_connect (skeleton, "handle-retry-save", G_CALLBACK (handle_retry_save), node);
   g_signal_connect (skeleton, "handle-list-files", G_CALLBACK (handle_list_files), node);
   g_signal_connect (skeleton, "handle-read-file", G_CALLBACK (handle_read_file), node);
   g_signal_connect (skeleton, "handle-remove", G_CALLBACK (handle_remove), node);

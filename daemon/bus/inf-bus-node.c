@@ -7,14 +7,14 @@
 
 #define DEFAULT_GRANT_UCREDITS G_GUINT64_CONSTANT (1000000000)
 
-/* What the interface's methods need besides the node. */
+/* The user data of the method handlers. */
 typedef struct
 {
   InfNode *node;
   GMainLoop *loop;
 } View;
 
-/* Answers the invocation with the error when the node takes part in no grid. */
+/* Completes @invocation with an error if the node is not connected to a grid. */
 gboolean
 inf_bus_require_grid (InfNode *node, GDBusMethodInvocation *invocation)
 {
@@ -39,7 +39,7 @@ export_properties (InfNode *node, gpointer user_data)
   inf_dbus_node1_set_grid_id (skeleton, grid_id);
   inf_dbus_node1_set_is_founder (skeleton, membership && inf_membership_is_founder (membership));
   inf_dbus_node1_set_port (skeleton, inf_node_get_port (node));
-  inf_dbus_node1_set_wanted_port (skeleton, inf_node_get_settings (node)->port);
+  inf_dbus_node1_set_configured_port (skeleton, inf_node_get_settings (node)->port);
   inf_dbus_node1_set_capabilities (skeleton, inf_view_describe_capabilities (node));
   inf_dbus_node1_set_peers_alive (skeleton, inf_view_count_peers (node));
 }
@@ -75,19 +75,19 @@ handle_create_grid (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, c
   GError *error = NULL;
 
   g_variant_lookup (options, "grant", "t", &grant);
-  if (inf_node_found_grid (view->node, name, node_name, grant, &error))
+  if (inf_node_create_grid (view->node, name, node_name, grant, &error))
     inf_dbus_node1_complete_create_grid (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);
   return TRUE;
 }
 
-/* The founder's replies have the types of these methods' results. */
+/* The founder's reply already has the type of the D-Bus method's result. */
 static void
-on_order_answered (GObject *source, GAsyncResult *result, gpointer invocation)
+on_founder_reply (GObject *source, GAsyncResult *result, gpointer invocation)
 {
   GError *error = NULL;
-  g_autoptr (GVariant) reply = inf_node_send_order_finish (INF_NODE (source), result, &error);
+  g_autoptr (GVariant) reply = inf_node_call_founder_finish (INF_NODE (source), result, &error);
 
   if (reply)
     g_dbus_method_invocation_return_value (invocation, reply);
@@ -99,19 +99,19 @@ static gboolean
 handle_invite (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, guint lifetime_s,
                guint uses, gboolean gives_grant, View *view)
 {
-  const InfGridOrder order = { INF_GRID_ORDER_INVITE, .lifetime_s = lifetime_s, .n_uses = uses,
-                               .gives_grant = gives_grant };
+  const InfGridCommand command = { INF_GRID_COMMAND_INVITE, .lifetime_s = lifetime_s,
+                                   .n_uses = uses, .gives_grant = gives_grant };
 
-  inf_node_send_order_async (view->node, &order, on_order_answered, invocation);
+  inf_node_call_founder_async (view->node, &command, on_founder_reply, invocation);
   return TRUE;
 }
 
 static gboolean
 handle_withdraw_invites (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, View *view)
 {
-  const InfGridOrder order = { INF_GRID_ORDER_WITHDRAW };
+  const InfGridCommand command = { INF_GRID_COMMAND_WITHDRAW };
 
-  inf_node_send_order_async (view->node, &order, on_order_answered, invocation);
+  inf_node_call_founder_async (view->node, &command, on_founder_reply, invocation);
   return TRUE;
 }
 
@@ -147,14 +147,14 @@ handle_leave_grid (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, Vi
   return TRUE;
 }
 
-/* A whole id also names a member that gossip has forgotten. */
+/* A full peer id needs no lookup, so it also works for members that gossip has forgotten. */
 static void
-send_order_about (InfNode *node, InfGridOrderVerb verb, const char *member,
-                  GDBusMethodInvocation *invocation)
+send_member_request (InfNode *node, InfGridCommandVerb verb, const char *member,
+                     GDBusMethodInvocation *invocation)
 {
-  InfGridOrder order = { verb };
+  InfGridCommand command = { verb };
 
-  if (!inf_peer_id_from_text (member, &order.member))
+  if (!inf_peer_id_from_text (member, &command.member))
     {
       GError *error = NULL;
       g_autoptr (InfPeerInfo) peer = inf_node_find_peer (node, member, &error);
@@ -163,16 +163,16 @@ send_order_about (InfNode *node, InfGridOrderVerb verb, const char *member,
           g_dbus_method_invocation_take_error (invocation, error);
           return;
         }
-      order.member = peer->id;
+      command.member = peer->id;
     }
-  inf_node_send_order_async (node, &order, on_order_answered, invocation);
+  inf_node_call_founder_async (node, &command, on_founder_reply, invocation);
 }
 
 static gboolean
 handle_remove_member (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, const char *member,
                       View *view)
 {
-  send_order_about (view->node, INF_GRID_ORDER_REMOVE, member, invocation);
+  send_member_request (view->node, INF_GRID_COMMAND_REMOVE, member, invocation);
   return TRUE;
 }
 
@@ -180,17 +180,17 @@ static gboolean
 handle_set_inviter (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, const char *member,
                     gboolean is_inviter, View *view)
 {
-  send_order_about (view->node, is_inviter ? INF_GRID_ORDER_APPOINT : INF_GRID_ORDER_DISMISS,
-                    member, invocation);
+  send_member_request (view->node, is_inviter ? INF_GRID_COMMAND_APPOINT : INF_GRID_COMMAND_DISMISS,
+                       member, invocation);
   return TRUE;
 }
 
 static gboolean
 handle_list_inviters (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, View *view)
 {
-  const InfGridOrder order = { INF_GRID_ORDER_LIST };
+  const InfGridCommand command = { INF_GRID_COMMAND_LIST };
 
-  inf_node_send_order_async (view->node, &order, on_order_answered, invocation);
+  inf_node_call_founder_async (view->node, &command, on_founder_reply, invocation);
   return TRUE;
 }
 
@@ -279,10 +279,10 @@ on_disconnected (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static gboolean
-handle_disconnect (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, const char *how,
+handle_disconnect (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, const char *mode,
                    View *view)
 {
-  inf_node_disconnect_async (view->node, how, on_disconnected, invocation);
+  inf_node_disconnect_async (view->node, mode, on_disconnected, invocation);
   return TRUE;
 }
 
@@ -315,9 +315,9 @@ handle_quit (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, View *vi
 
 /**
  * inf_bus_node_new:
- * @loop: ended by Quit
+ * @loop: the main loop that the Quit method ends
  *
- * Returns: (transfer full): org.infinitygrid.Node1
+ * Returns: (transfer full): the org.infinitygrid.Node1 interface
  */
 GDBusInterfaceSkeleton *
 inf_bus_node_new (InfNode *node, GMainLoop *loop)

@@ -1,17 +1,17 @@
 #include "daemon/bus/inf-bus-views.h"
 
 #include "daemon/bus/inf-bus-subscribers.h"
-#include "daemon/bus/inf-peer-news.h"
+#include "daemon/bus/inf-peer-notifier.h"
 #include "inf-dbus.h"
 
 #define INTERFACE "org.infinitygrid.Node1"
 
-/* What the signals about peers need; belongs to the skeleton. */
+/* The state behind the peer signals, owned by the skeleton. */
 typedef struct
 {
   InfNode *node;
   InfBusSubscribers *subscribers;
-  InfPeerNews *news;
+  InfPeerNotifier *notifier;
   guint source;
 } Peers;
 
@@ -26,12 +26,13 @@ describe_peer (const InfPeerId *id, gpointer user_data)
 }
 
 static void
-emit_peer_news (InfPeerNewsType type, const InfPeerId *id, GVariant *fields, gpointer user_data)
+emit_peer_signal (InfPeerNotifierType type, const InfPeerId *id, GVariant *fields,
+                  gpointer user_data)
 {
   static const char *const signals[] = {
-    [INF_PEER_NEWS_JOINED] = "PeerJoined",
-    [INF_PEER_NEWS_CHANGED] = "PeerChanged",
-    [INF_PEER_NEWS_GONE] = "PeerGone",
+    [INF_PEER_NOTIFIER_JOINED] = "PeerJoined",
+    [INF_PEER_NOTIFIER_CHANGED] = "PeerChanged",
+    [INF_PEER_NOTIFIER_GONE] = "PeerGone",
   };
   Peers *peers = user_data;
   g_autofree char *text = inf_peer_id_to_text (id);
@@ -48,7 +49,7 @@ on_deadline (gpointer user_data)
   Peers *peers = user_data;
 
   peers->source = 0;
-  inf_peer_news_tick (peers->news, g_get_monotonic_time ());
+  inf_peer_notifier_tick (peers->notifier, g_get_monotonic_time ());
   schedule (peers);
   return G_SOURCE_REMOVE;
 }
@@ -56,7 +57,7 @@ on_deadline (gpointer user_data)
 static void
 schedule (Peers *peers)
 {
-  gint64 deadline_us = inf_peer_news_get_deadline_us (peers->news);
+  gint64 deadline_us = inf_peer_notifier_get_deadline_us (peers->notifier);
   gint64 left_us = deadline_us - g_get_monotonic_time ();
   gint64 wait_us = MAX (left_us, 0);
 
@@ -69,7 +70,7 @@ on_peer_changed (InfNode *node, const InfPeerId *id, gpointer user_data)
 {
   Peers *peers = g_object_get_data (user_data, "peers");
 
-  inf_peer_news_changed (peers->news, id, g_get_monotonic_time ());
+  inf_peer_notifier_changed (peers->notifier, id, g_get_monotonic_time ());
   schedule (peers);
 }
 
@@ -78,17 +79,17 @@ on_peer_gone (InfNode *node, const InfPeerId *id, gpointer user_data)
 {
   Peers *peers = g_object_get_data (user_data, "peers");
 
-  inf_peer_news_gone (peers->news, id, g_get_monotonic_time ());
+  inf_peer_notifier_gone (peers->notifier, id, g_get_monotonic_time ());
 }
 
-/* Left, or out of contact for now: whoever is met again has joined. */
+/* Forgets all peers on disconnect, so that each is reported as joined when it is seen again. */
 static void
 on_state_changed (InfNode *node, gpointer user_data)
 {
   Peers *peers = g_object_get_data (user_data, "peers");
 
   if (!inf_node_get_gossip (node))
-    inf_peer_news_forget_all (peers->news);
+    inf_peer_notifier_forget_all (peers->notifier);
 }
 
 static gboolean
@@ -115,15 +116,16 @@ peers_free (gpointer data)
   Peers *peers = data;
 
   g_clear_handle_id (&peers->source, g_source_remove);
-  inf_peer_news_free (peers->news);
+  inf_peer_notifier_free (peers->notifier);
   inf_bus_subscribers_free (peers->subscribers);
   g_free (peers);
 }
 
 /**
  * inf_bus_peers_watch:
- * @skeleton: (type InfDBusNode1): tells those who subscribed what changes about the peers, from
- *   now on
+ * @skeleton: (type InfDBusNode1)
+ *
+ * Adds SubscribePeers, UnsubscribePeers and the peer signals to @skeleton.
  */
 void
 inf_bus_peers_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton)
@@ -132,7 +134,7 @@ inf_bus_peers_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton)
 
   peers->node = node;
   peers->subscribers = inf_bus_subscribers_new (NULL, NULL);
-  peers->news = inf_peer_news_new (describe_peer, emit_peer_news, peers);
+  peers->notifier = inf_peer_notifier_new (describe_peer, emit_peer_signal, peers);
   g_object_set_data_full (G_OBJECT (skeleton), "peers", peers, peers_free);
   g_signal_connect (skeleton, "handle-subscribe-peers", G_CALLBACK (handle_subscribe), peers);
   g_signal_connect (skeleton, "handle-unsubscribe-peers", G_CALLBACK (handle_unsubscribe), peers);

@@ -27,7 +27,7 @@ describe_sample (View *view, const InfSample *sample)
   return g_variant_dict_end (&dict);
 }
 
-/* To those only who asked for it. */
+/* Sends the sample to subscribers only. */
 static void
 on_sample (const InfSample *sample, gpointer user_data)
 {
@@ -72,7 +72,7 @@ list_samples (View *view, const char *kind, gint64 since_unix_us, guint step_s,
   if (inf_sample_kind_from_text (kind, ret_kind))
     return inf_usage_monitor_list_samples (inf_node_get_resources (view->node), since_unix_us,
                                            step_s, error);
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "there is no history of “%s”", kind);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown history kind '%s'", kind);
   return NULL;
 }
 
@@ -105,7 +105,7 @@ list_earnings (View *view, guint n_days, GError **error)
 {
   if (n_days >= 1 && n_days <= MAX_DAYS)
     return inf_usage_monitor_list_earnings (inf_node_get_resources (view->node), n_days, error);
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "earnings are of 1 to %u days, not %u",
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the number of days must be 1 to %u, not %u",
                MAX_DAYS, n_days);
   return NULL;
 }
@@ -144,11 +144,6 @@ view_free (gpointer data)
   g_free (view);
 }
 
-/**
- * inf_bus_resources_new:
- *
- * Returns: (transfer full): org.infinitygrid.Resources1
- */
 GDBusInterfaceSkeleton *
 inf_bus_resources_new (InfNode *node)
 {

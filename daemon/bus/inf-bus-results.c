@@ -29,16 +29,16 @@ handle_get (InfDBusResults1 *skeleton, GDBusMethodInvocation *invocation, const 
   return TRUE;
 }
 
-/* Verifying, exporting and archiving read whole files: a thread does it, for the node has peers to
- * answer. */
+/* Verifying, exporting and archiving read whole files, so they run in a thread to keep the node
+ * responsive. */
 typedef struct
 {
   InfResults *results;
-  InfCopyTracker *copies; /* of the node, which waits for the copy */
-  InfCopy *copy;          /* NULL when it is to be verified */
+  InfCopyTracker *copies; /* borrowed; the node outlives the copy */
+  InfCopy *copy;          /* NULL for Verify and Remove */
   char *name;
   char **outputs; /* NULL for all */
-  char *to;       /* a directory, or an archive; NULL likewise */
+  char *to;       /* a directory or an archive; NULL likewise */
   gboolean force;
 } Request;
 
@@ -229,7 +229,7 @@ has_result (InfNode *node, InfJob *job)
   return g_file_test (manifest, G_FILE_TEST_EXISTS);
 }
 
-/* A job is over when its result is there. */
+/* Emits ResultChanged once a finished job's result has been saved. */
 static void
 on_job_changed (InfJobQueue *jobs, InfJob *job, gpointer user_data)
 {
@@ -249,7 +249,7 @@ on_grid_changed (InfNode *node, gpointer user_data)
     g_signal_connect_object (jobs, "job-changed", G_CALLBACK (on_job_changed), user_data, 0);
 }
 
-/* Results are folders, and their owner may put them into the bin. */
+/* Results are ordinary folders, which the user can delete or move at any time. */
 static void
 on_folder_changed (GFileMonitor *monitor, GFile *file, GFile *other, GFileMonitorEvent event,
                    gpointer user_data)
@@ -271,18 +271,13 @@ watch_folders (InfNode *node, InfDBusResults1 *skeleton)
 
   if (!monitor)
     {
-      g_info ("results that are taken away will not be noticed: %s", error->message);
+      g_info ("cannot watch the results folder for removals: %s", error->message);
       return;
     }
   g_signal_connect_object (monitor, "changed", G_CALLBACK (on_folder_changed), skeleton, 0);
   g_object_set_data_full (G_OBJECT (skeleton), "monitor", monitor, g_object_unref);
 }
 
-/**
- * inf_bus_results_new:
- *
- * Returns: (transfer full): org.infinitygrid.Results1
- */
 GDBusInterfaceSkeleton *
 inf_bus_results_new (InfNode *node)
 {

@@ -4,7 +4,7 @@
 #include "discovery/files/inf-file-find-message.h"
 #include "inf-dbus.h"
 
-/* The part of Files1 that looks for files in the whole grid: Search, and what Fetch means. */
+/* The methods of Files1 that search the whole grid: Search and Fetch. */
 
 static void
 on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -33,7 +33,7 @@ handle_search (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const
   return TRUE;
 }
 
-/* A file that somebody wants, before it is known which that is. */
+/* A Fetch call whose file argument has not been resolved to a hash yet. */
 typedef struct
 {
   InfNode *node;
@@ -41,21 +41,22 @@ typedef struct
   char *file;
   char *name;
   char *to;
-} Wanted;
+} Fetch;
 
 static void
-wanted_free (Wanted *wanted)
+fetch_free (Fetch *fetch)
 {
-  g_object_unref (wanted->node);
-  g_free (wanted->file);
-  g_free (wanted->name);
-  g_free (wanted->to);
-  g_free (wanted);
+  g_object_unref (fetch->node);
+  g_free (fetch->file);
+  g_free (fetch->name);
+  g_free (fetch->to);
+  g_free (fetch);
 }
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (Wanted, wanted_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (Fetch, fetch_free)
 
-/* Which content @file means: a whole hash does by itself, all else only if it is shared. */
+/* Resolves @file to a hash. A full hash is used as it is; a name or a hash prefix must match
+ * exactly one file in @findings. */
 static gboolean
 choose_object (GPtrArray *findings, const char *file, InfObjectId *ret_id, GError **error)
 {
@@ -65,18 +66,17 @@ choose_object (GPtrArray *findings, const char *file, InfObjectId *ret_id, GErro
   if (inf_sha256_from_hex (file, ret_id->bytes))
     return TRUE;
   for (guint i = 0; i < findings->len; i++)
-    is_name |= g_str_equal (((InfFinding *)findings->pdata[i])->resource->name, file);
+    is_name |= g_str_equal (((InfSearchMatch *)findings->pdata[i])->resource->name, file);
   for (guint i = 0; i < findings->len; i++)
     {
-      const InfFinding *finding = findings->pdata[i];
+      const InfSearchMatch *finding = findings->pdata[i];
       if (is_name ? !g_str_equal (finding->resource->name, file)
                   : !inf_resource_has_hash (finding->resource, file))
         continue;
       if (found && !inf_object_id_equal (&found->id, &finding->resource->id))
         {
           g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "“%s” may be any of several files; “infinity files search” lists them",
-                       file);
+                       "'%s' matches several files; list them with 'infinity files search'", file);
           return FALSE;
         }
       found = finding->resource;
@@ -84,21 +84,20 @@ choose_object (GPtrArray *findings, const char *file, InfObjectId *ret_id, GErro
   if (!found && findings->len > 0)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                   "nobody who is here now shares “%s”; did you mean “%s”?", file,
-                   ((InfFinding *)findings->pdata[0])->resource->name);
+                   "no connected node shares '%s'; did you mean '%s'?", file,
+                   ((InfSearchMatch *)findings->pdata[0])->resource->name);
       return FALSE;
     }
   if (!found)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "nobody who is here now shares “%s”",
-                   file);
+      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no connected node shares '%s'", file);
       return FALSE;
     }
   *ret_id = found->id;
   return TRUE;
 }
 
-/* Nodes outside of Infinity have no link to fetch it by. */
+/* Fails if only HTTP guests have the file, because downloads need a link to a member. */
 static gboolean
 has_member (GPtrArray *findings, const InfObjectId *id, GError **error)
 {
@@ -106,7 +105,7 @@ has_member (GPtrArray *findings, const InfObjectId *id, GError **error)
 
   for (guint i = 0; i < findings->len; i++)
     {
-      const InfFinding *finding = findings->pdata[i];
+      const InfSearchMatch *finding = findings->pdata[i];
       if (!inf_object_id_equal (&finding->resource->id, id))
         continue;
       if (!*finding->resource->address)
@@ -116,36 +115,36 @@ has_member (GPtrArray *findings, const InfObjectId *id, GError **error)
   if (!guests)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-               "only “%s” at %s has this file, which is no node of Infinity", guests->guest,
+               "cannot download this file: only the HTTP guest '%s' at %s has it", guests->guest,
                guests->address);
   return FALSE;
 }
 
-/* In a folder it is called what was asked for, else what the nearest who has it calls it, else by
- * its hash. */
+/* Returns the destination path. Inside a folder, the file gets the requested name, else its name
+ * on the nearest peer, else its hash. */
 static char *
-choose_path (const Wanted *wanted, GPtrArray *findings, const InfObjectId *id)
+choose_path (const Fetch *fetch, GPtrArray *findings, const InfObjectId *id)
 {
   g_autofree char *hex = inf_sha256_to_hex (id->bytes);
-  const char *name = wanted->name;
+  const char *name = fetch->name;
 
-  if (!g_file_test (wanted->to, G_FILE_TEST_IS_DIR))
-    return *wanted->to ? g_strdup (wanted->to) : NULL;
-  for (guint i = 0; i < findings->len && !*wanted->name; i++)
+  if (!g_file_test (fetch->to, G_FILE_TEST_IS_DIR))
+    return *fetch->to ? g_strdup (fetch->to) : NULL;
+  for (guint i = 0; i < findings->len && !*fetch->name; i++)
     {
-      const InfResource *resource = ((InfFinding *)findings->pdata[i])->resource;
+      const InfResource *resource = ((InfSearchMatch *)findings->pdata[i])->resource;
       if (inf_object_id_equal (&resource->id, id)
-          && (!*name || g_str_equal (resource->name, wanted->file)))
+          && (!*name || g_str_equal (resource->name, fetch->file)))
         name = resource->name;
     }
-  return g_build_filename (wanted->to, inf_file_name_is_safe (name) ? name : hex, NULL);
+  return g_build_filename (fetch->to, inf_file_name_is_safe (name) ? name : hex, NULL);
 }
 
 static void
 on_found (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (Wanted) wanted = user_data;
-  InfTransferQueue *transfers = inf_node_get_transfers (wanted->node);
+  g_autoptr (Fetch) fetch = user_data;
+  InfTransferQueue *transfers = inf_node_get_transfers (fetch->node);
   const InfTransfer *transfer = NULL;
   GError *error = NULL;
   gboolean has_more;
@@ -153,20 +152,20 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GPtrArray) findings
       = inf_registry_search_finish (INF_REGISTRY (source), result, &has_more, &error);
 
-  if (findings && choose_object (findings, wanted->file, &id, &error)
+  if (findings && choose_object (findings, fetch->file, &id, &error)
       && has_member (findings, &id, &error))
     {
-      g_autofree char *to = choose_path (wanted, findings, &id);
-      transfer = inf_transfer_queue_begin (transfers, &id, wanted->name, to, &error);
+      g_autofree char *to = choose_path (fetch, findings, &id);
+      transfer = inf_transfer_queue_begin (transfers, &id, fetch->name, to, &error);
     }
   if (!transfer)
     {
-      g_dbus_method_invocation_take_error (wanted->invocation, error);
+      g_dbus_method_invocation_take_error (fetch->invocation, error);
       return;
     }
   for (guint i = 0; i < findings->len; i++)
     {
-      const InfFinding *finding = findings->pdata[i];
+      const InfSearchMatch *finding = findings->pdata[i];
       const InfPeerInfo *peer = finding->peer;
       if (peer->is_self || *finding->resource->address
           || !inf_object_id_equal (&finding->resource->id, &id))
@@ -177,7 +176,7 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
                                   inf_transfer_peer_new (endpoint, peer->name));
     }
   g_autofree char *text = g_strdup_printf ("%u", transfer->id);
-  g_dbus_method_invocation_return_value (wanted->invocation, g_variant_new ("(s)", text));
+  g_dbus_method_invocation_return_value (fetch->invocation, g_variant_new ("(s)", text));
 }
 
 static gboolean
@@ -185,23 +184,25 @@ handle_fetch (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const 
               const char *name, const char *to, InfNode *node)
 {
   const char *terms[] = { file, NULL };
-  Wanted *wanted;
+  Fetch *fetch;
 
   if (!inf_bus_require_grid (node, invocation))
     return TRUE;
-  wanted = g_new0 (Wanted, 1);
-  wanted->node = g_object_ref (node);
-  wanted->invocation = invocation;
-  wanted->file = g_strdup (file);
-  wanted->name = g_strdup (name);
-  wanted->to = g_strdup (to);
-  inf_registry_search_async (inf_node_get_registry (node), terms, NULL, on_found, wanted);
+  fetch = g_new0 (Fetch, 1);
+  fetch->node = g_object_ref (node);
+  fetch->invocation = invocation;
+  fetch->file = g_strdup (file);
+  fetch->name = g_strdup (name);
+  fetch->to = g_strdup (to);
+  inf_registry_search_async (inf_node_get_registry (node), terms, NULL, on_found, fetch);
   return TRUE;
 }
 
 /**
  * inf_bus_search_watch:
- * @skeleton: (type InfDBusFiles1): answers who looks for files in the grid, from now on
+ * @skeleton: (type InfDBusFiles1)
+ *
+ * Adds the Search and Fetch methods to @skeleton.
  */
 void
 inf_bus_search_watch (InfNode *node, GDBusInterfaceSkeleton *skeleton)

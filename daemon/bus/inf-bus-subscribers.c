@@ -16,7 +16,7 @@ on_closed (GDBusConnection *connection, gboolean vanished, GError *error, gpoint
 }
 
 static void
-tell_that_they_changed (InfBusSubscribers *subscribers)
+notify_changed (InfBusSubscribers *subscribers)
 {
   if (subscribers->changed)
     subscribers->changed (subscribers, subscribers->user_data);
@@ -24,10 +24,10 @@ tell_that_they_changed (InfBusSubscribers *subscribers)
 
 /**
  * inf_bus_subscribers_new:
- * @changed: (nullable): called with the subscribers and @user_data when one comes or goes
- * @user_data: for @changed
+ * @changed: (nullable): called with the subscribers and @user_data after a client is added or
+ *   removed
  *
- * Returns: (transfer full): nobody yet
+ * Returns: (transfer full): an empty set
  */
 InfBusSubscribers *
 inf_bus_subscribers_new (GFunc changed, gpointer user_data)
@@ -59,14 +59,14 @@ inf_bus_subscribers_get_length (InfBusSubscribers *subscribers)
   return g_hash_table_size (subscribers->connections);
 }
 
-/* Asking twice is asking once. */
+/* Does nothing if @connection is already subscribed. */
 void
 inf_bus_subscribers_add (InfBusSubscribers *subscribers, GDBusConnection *connection)
 {
   if (!g_hash_table_add (subscribers->connections, g_object_ref (connection)))
     return;
   g_signal_connect (connection, "closed", G_CALLBACK (on_closed), subscribers);
-  tell_that_they_changed (subscribers);
+  notify_changed (subscribers);
 }
 
 void
@@ -76,15 +76,13 @@ inf_bus_subscribers_remove (InfBusSubscribers *subscribers, GDBusConnection *con
     return;
   g_signal_handlers_disconnect_by_data (connection, subscribers);
   g_hash_table_remove (subscribers->connections, connection);
-  tell_that_they_changed (subscribers);
+  notify_changed (subscribers);
 }
 
 /**
  * inf_bus_subscribers_emit:
- * @subscribers: who hears it
- * @interface: of the contract, whole
- * @signal: its name
- * @arguments: a tuple, taken when floating
+ * @interface: the full D-Bus interface name
+ * @arguments: a tuple; consumed if floating
  */
 void
 inf_bus_subscribers_emit (InfBusSubscribers *subscribers, const char *interface, const char *signal,

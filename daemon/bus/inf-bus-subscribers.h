@@ -5,8 +5,8 @@
 /**
  * InfBusSubscribers:
  *
- * The clients of the bus that asked for signals that are not for everybody. One that is gone asks
- * for nothing.
+ * The D-Bus clients that have subscribed to optional signals. A client is removed when its
+ * connection closes.
  */
 typedef struct _InfBusSubscribers InfBusSubscribers;
 

@@ -4,7 +4,7 @@
 #include "common/inf-wire.h"
 #include "inf-dbus.h"
 
-/* Returns: (transfer full): cancelled when the client that asked is gone */
+/* Returns a new cancellable that is cancelled when the caller disconnects. */
 static GCancellable *
 watch_client (GDBusMethodInvocation *invocation)
 {
@@ -19,32 +19,32 @@ typedef struct
 {
   InfNode *node;
   GDBusMethodInvocation *invocation;
-} Question;
+} Query;
 
-static Question *
-question_new (InfNode *node, GDBusMethodInvocation *invocation)
+static Query *
+query_new (InfNode *node, GDBusMethodInvocation *invocation)
 {
-  Question *question = g_new0 (Question, 1);
+  Query *query = g_new0 (Query, 1);
 
-  question->node = node;
-  question->invocation = invocation;
-  return question;
+  query->node = node;
+  query->invocation = invocation;
+  return query;
 }
 
 static void
 on_entry (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autofree Question *question = user_data;
+  g_autofree Query *query = user_data;
   g_auto (InfDhtEntry) entry = { 0 };
   GError *error = NULL;
 
   if (inf_dht_finish (result, &entry, &error))
     g_dbus_method_invocation_return_value (
-        question->invocation,
+        query->invocation,
         g_variant_new ("(@ay@a{sv})", inf_wire_variant_from_bytes (entry.item.value),
-                       inf_view_describe_entry (question->node, &entry)));
+                       inf_view_describe_entry (query->node, &entry)));
   else
-    g_dbus_method_invocation_take_error (question->invocation, error);
+    g_dbus_method_invocation_take_error (query->invocation, error);
 }
 
 static void
@@ -73,7 +73,7 @@ on_deleted (GObject *source, GAsyncResult *result, gpointer user_data)
     g_dbus_method_invocation_take_error (invocation, error);
 }
 
-/* Returns: (nullable): the table; %NULL when @invocation has been answered with why not */
+/* Returns the hash table, or %NULL after completing @invocation with an error. */
 static InfDht *
 require_table (InfNode *node, GDBusMethodInvocation *invocation)
 {
@@ -103,7 +103,7 @@ handle_get (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, const ch
   if (!table)
     return TRUE;
   g_variant_lookup (options, "local", "b", &is_local);
-  inf_dht_get_async (table, key, is_local, NULL, on_entry, question_new (node, invocation));
+  inf_dht_get_async (table, key, is_local, NULL, on_entry, query_new (node, invocation));
   return TRUE;
 }
 
@@ -116,7 +116,7 @@ handle_watch (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, const 
   if (!table)
     return TRUE;
   g_autoptr (GCancellable) cancellable = watch_client (invocation);
-  inf_dht_watch_async (table, key, version, cancellable, on_entry, question_new (node, invocation));
+  inf_dht_watch_async (table, key, version, cancellable, on_entry, query_new (node, invocation));
   return TRUE;
 }
 
@@ -180,36 +180,35 @@ handle_list (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, const c
 static void
 on_recovered (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autofree Question *question = user_data;
+  g_autofree Query *query = user_data;
   GError *error = NULL;
   g_autofree InfDhtRecovery *recovery = inf_dht_recover_finish (result, &error);
 
   if (!recovery)
     {
-      g_dbus_method_invocation_take_error (question->invocation, error);
+      g_dbus_method_invocation_take_error (query->invocation, error);
       return;
     }
   g_auto (GStrv) missing = g_new0 (char *, recovery->n_missing + 1);
   for (guint i = 0; i < recovery->n_missing; i++)
-    missing[i] = inf_view_get_peer_name (question->node, &recovery->missing[i]);
+    missing[i] = inf_view_get_peer_name (query->node, &recovery->missing[i]);
   g_dbus_method_invocation_return_value (
-      question->invocation,
-      g_variant_new ("(^asuu)", missing, recovery->n_behind, recovery->n_lost));
+      query->invocation, g_variant_new ("(^asuu)", missing, recovery->n_behind, recovery->n_lost));
 }
 
 static gboolean
-handle_recover (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, gboolean is_meant,
+handle_recover (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, gboolean is_confirmed,
                 InfNode *node)
 {
   InfDht *table = require_table (node, invocation);
 
   if (table)
-    inf_dht_recover_async (table, is_meant, on_recovered, question_new (node, invocation));
+    inf_dht_recover_async (table, is_confirmed, on_recovered, query_new (node, invocation));
   return TRUE;
 }
 
 static GVariant *
-describe_owner (InfNode *node, const InfPeerId *id)
+describe_replica (InfNode *node, const InfPeerId *id)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (inf_node_get_gossip (node), id);
@@ -223,12 +222,12 @@ describe_owner (InfNode *node, const InfPeerId *id)
 }
 
 static gboolean
-handle_where (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, const char *key,
-              InfNode *node)
+handle_list_replicas (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, const char *key,
+                      InfNode *node)
 {
   InfDht *table = require_table (node, invocation);
   GError *error = NULL;
-  InfPeerId owners[3];
+  InfPeerId replicas[3];
   GVariantBuilder builder;
 
   if (!table)
@@ -238,11 +237,11 @@ handle_where (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, const 
       g_dbus_method_invocation_take_error (invocation, error);
       return TRUE;
     }
-  guint n = inf_dht_find_owners (table, key, owners);
+  guint n = inf_dht_find_owners (table, key, replicas);
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
   for (guint i = 0; i < n; i++)
-    g_variant_builder_add_value (&builder, describe_owner (node, &owners[i]));
-  inf_dbus_table1_complete_where (skeleton, invocation, g_variant_builder_end (&builder));
+    g_variant_builder_add_value (&builder, describe_replica (node, &replicas[i]));
+  inf_dbus_table1_complete_list_replicas (skeleton, invocation, g_variant_builder_end (&builder));
   return TRUE;
 }
 
@@ -256,11 +255,6 @@ handle_stats (InfDBusTable1 *skeleton, GDBusMethodInvocation *invocation, InfNod
   return TRUE;
 }
 
-/**
- * inf_bus_table_new:
- *
- * Returns: (transfer full): org.infinitygrid.Table1
- */
 GDBusInterfaceSkeleton *
 inf_bus_table_new (InfNode *node)
 {
@@ -272,7 +266,7 @@ inf_bus_table_new (InfNode *node)
   g_signal_connect (skeleton, "handle-watch", G_CALLBACK (handle_watch), node);
   g_signal_connect (skeleton, "handle-list", G_CALLBACK (handle_list), node);
   g_signal_connect (skeleton, "handle-recover", G_CALLBACK (handle_recover), node);
-  g_signal_connect (skeleton, "handle-where", G_CALLBACK (handle_where), node);
+  g_signal_connect (skeleton, "handle-list-replicas", G_CALLBACK (handle_list_replicas), node);
   g_signal_connect (skeleton, "handle-stats", G_CALLBACK (handle_stats), node);
   return G_DBUS_INTERFACE_SKELETON (skeleton);
 }

@@ -6,8 +6,8 @@
 
 #include <gio/gio.h>
 
-/* The D-Bus interfaces, each a view of the node. Every function makes one and connects it to the
- * node's signals; (transfer full). The node outlives them. */
+/* Each constructor returns a new D-Bus interface skeleton (transfer full) that is connected to
+ * the node's signals. The node must outlive the skeletons. */
 GDBusInterfaceSkeleton *inf_bus_node_new (InfNode *node, GMainLoop *loop);
 GDBusInterfaceSkeleton *inf_bus_identity_new (InfNode *node);
 GDBusInterfaceSkeleton *inf_bus_host_new (InfNode *node);

@@ -10,23 +10,23 @@ export_properties (InfDBusWeb1 *skeleton, InfWeb *web)
 }
 
 static gboolean
-handle_make_login (InfDBusWeb1 *skeleton, GDBusMethodInvocation *invocation, InfWeb *web)
+handle_create_login (InfDBusWeb1 *skeleton, GDBusMethodInvocation *invocation, InfWeb *web)
 {
   g_autofree char *address = inf_web_make_login (web);
 
-  inf_dbus_web1_complete_make_login (skeleton, invocation, address);
+  inf_dbus_web1_complete_create_login (skeleton, invocation, address);
   return TRUE;
 }
 
 static gboolean
-handle_make_token (InfDBusWeb1 *skeleton, GDBusMethodInvocation *invocation, const char *node,
-                   InfWeb *web)
+handle_create_token (InfDBusWeb1 *skeleton, GDBusMethodInvocation *invocation, const char *node,
+                     InfWeb *web)
 {
   GError *error = NULL;
   g_autofree char *token = inf_web_make_token (web, *node ? node : NULL, &error);
 
   if (token)
-    inf_dbus_web1_complete_make_token (skeleton, invocation, token);
+    inf_dbus_web1_complete_create_token (skeleton, invocation, token);
   else
     g_dbus_method_invocation_take_error (invocation, error);
   return TRUE;
@@ -50,17 +50,17 @@ handle_listen (InfDBusWeb1 *skeleton, GDBusMethodInvocation *invocation, const c
 
 /**
  * inf_bus_web_new:
- * @web: the node over HTTP, which outlives it
+ * @web: must outlive the skeleton
  *
- * Returns: (transfer full): org.infinitygrid.Web1
+ * Returns: (transfer full): the org.infinitygrid.Web1 interface
  */
 GDBusInterfaceSkeleton *
 inf_bus_web_new (InfWeb *web)
 {
   InfDBusWeb1 *skeleton = inf_dbus_web1_skeleton_new ();
 
-  g_signal_connect (skeleton, "handle-make-login", G_CALLBACK (handle_make_login), web);
-  g_signal_connect (skeleton, "handle-make-token", G_CALLBACK (handle_make_token), web);
+  g_signal_connect (skeleton, "handle-create-login", G_CALLBACK (handle_create_login), web);
+  g_signal_connect (skeleton, "handle-create-token", G_CALLBACK (handle_create_token), web);
   g_signal_connect (skeleton, "handle-listen", G_CALLBACK (handle_listen), web);
   export_properties (skeleton, web);
   return G_DBUS_INTERFACE_SKELETON (skeleton);

@@ -11,9 +11,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* infinityd's D-Bus server: peer to peer on a Unix socket, every interface on one object, and every
- * connection sees all of them. A lock file beside the socket says who owns it, so that the socket
- * of a killed daemon is told from that of a running one. */
+/* The D-Bus server: peer to peer on a Unix socket, with all interfaces on one object. A lock
+ * file next to the socket distinguishes a running daemon's socket from a stale one. */
 struct _InfBus
 {
   char *socket_path;
@@ -55,7 +54,7 @@ take_connection (GDBusServer *server, GDBusConnection *connection, gpointer user
     if (!g_dbus_interface_skeleton_export (bus->skeletons->pdata[i], connection,
                                            INF_BUS_OBJECT_PATH, &error))
       {
-        g_warning ("can't serve a client: %s", error->message);
+        g_warning ("cannot accept a D-Bus client: %s", error->message);
         return FALSE;
       }
   g_ptr_array_add (bus->connections, g_object_ref (connection));
@@ -63,7 +62,7 @@ take_connection (GDBusServer *server, GDBusConnection *connection, gpointer user
   return TRUE;
 }
 
-/* The lock file has the name of the host that holds it. */
+/* The lock file contains the host name of the machine that holds it. */
 static void
 set_locked_error (int lock_fd, const char *socket_path, GError **error)
 {
@@ -77,7 +76,7 @@ set_locked_error (int lock_fd, const char *socket_path, GError **error)
                  socket_path, host);
   else
     g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
-                 "infinityd is already running at %s; “infinity daemon stop” ends that one",
+                 "infinityd is already running at %s; stop it with 'infinity daemon stop'",
                  socket_path);
 }
 
@@ -106,11 +105,11 @@ take_lock (const char *socket_path, GError **error)
 
 /**
  * inf_bus_new:
- * @socket_path: the socket to listen on, in a directory that exists
- * @error: #INF_ERROR_EXISTS when another infinityd owns it, #INF_ERROR_TOO_LARGE when the path is
- *   longer than a socket's may be, #INF_ERROR_FAILED
+ * @socket_path: the socket to listen on, in an existing directory
+ * @error: #INF_ERROR_EXISTS if another infinityd holds the lock, #INF_ERROR_TOO_LARGE if the path
+ *   is too long for a socket, #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable): a server that takes no connection before inf_bus_start()
+ * Returns: (transfer full) (nullable): a server that accepts connections after inf_bus_start()
  */
 InfBus *
 inf_bus_new (const char *socket_path, GError **error)
@@ -120,7 +119,7 @@ inf_bus_new (const char *socket_path, GError **error)
   if (strlen (socket_path) >= sizeof ((struct sockaddr_un *)0)->sun_path)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "the path %s is too long for a socket; set INFINITY_HOME to a shorter one",
+                   "the path '%s' is too long for a socket; set INFINITY_HOME to a shorter one",
                    socket_path);
       return NULL;
     }
@@ -154,8 +153,9 @@ inf_bus_new (const char *socket_path, GError **error)
 
 /**
  * inf_bus_add:
- * @bus: a server that is not started yet
- * @skeleton: (transfer none): an interface for every client to see
+ * @skeleton: (transfer none): an interface to export to every client
+ *
+ * Must be called before inf_bus_start().
  */
 void
 inf_bus_add (InfBus *bus, GDBusInterfaceSkeleton *skeleton)
@@ -171,9 +171,9 @@ inf_bus_start (InfBus *bus)
 
 /**
  * inf_bus_free:
- * @bus: (nullable): a server
+ * @bus: (nullable)
  *
- * Sends what is still queued, closes every connection and removes the socket.
+ * Flushes and closes all connections, and removes the socket.
  */
 void
 inf_bus_free (InfBus *bus)
@@ -196,7 +196,7 @@ inf_bus_free (InfBus *bus)
   g_unlink (bus->socket_path);
   if (bus->lock_fd >= 0)
     close (bus->lock_fd);
-  /* Last: who sees them close may start the next infinityd at once. */
+  /* Close connections last, because a client may start a new infinityd as soon as it sees that. */
   for (guint i = 0; i < bus->connections->len; i++)
     {
       g_dbus_connection_flush_sync (bus->connections->pdata[i], NULL, NULL);

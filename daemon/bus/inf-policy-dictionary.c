@@ -8,7 +8,7 @@
 #define MAX_OFFERS_BYTES 1000
 G_STATIC_ASSERT (MAX_OFFERS_BYTES < INF_SETTINGS_MAX_OFFERS_BYTES);
 
-/* A key whose value is a field of the settings as it is. */
+/* A key that maps directly to a field of #InfSettings. */
 typedef struct
 {
   const char *key;
@@ -27,7 +27,7 @@ static const PlainKey plain_keys[] = {
   { "price", "t", offsetof (InfSettings, price_ucredits) },
   { "max-seconds", "u", offsetof (InfSettings, max_lease_s) },
   { "grace-seconds", "u", offsetof (InfSettings, grace_s) },
-  { "patience-seconds", "u", offsetof (InfSettings, patience_s) },
+  { "submitter-timeout-seconds", "u", offsetof (InfSettings, submitter_timeout_s) },
   { "idle-minutes", "u", offsetof (InfSettings, rules.idle_minutes) },
   { "mains-only", "b", offsetof (InfSettings, rules.mains_only) },
   { "busy-percent", "u", offsetof (InfSettings, rules.busy_percent) },
@@ -41,34 +41,34 @@ G_STATIC_ASSERT (sizeof (gboolean) == sizeof (guint32));
 static GVariant *
 describe_plain (const InfSettings *settings, const PlainKey *plain)
 {
-  const void *place = (const char *)settings + plain->offset;
+  const void *dest = (const char *)settings + plain->offset;
   guint64 t;
   guint32 u;
 
   if (*plain->type == 't')
     {
-      memcpy (&t, place, sizeof t);
+      memcpy (&t, dest, sizeof t);
       return g_variant_new_uint64 (t);
     }
-  memcpy (&u, place, sizeof u);
+  memcpy (&u, dest, sizeof u);
   return *plain->type == 'b' ? g_variant_new_boolean (u != 0) : g_variant_new_uint32 (u);
 }
 
 static void
 take_plain (InfSettings *settings, const PlainKey *plain, GVariant *value)
 {
-  void *place = (char *)settings + plain->offset;
+  void *dest = (char *)settings + plain->offset;
   guint64 t;
   guint32 u;
 
   if (*plain->type == 't')
     {
       t = g_variant_get_uint64 (value);
-      memcpy (place, &t, sizeof t);
+      memcpy (dest, &t, sizeof t);
       return;
     }
   u = *plain->type == 'b' ? (guint32)g_variant_get_boolean (value) : g_variant_get_uint32 (value);
-  memcpy (place, &u, sizeof u);
+  memcpy (dest, &u, sizeof u);
 }
 
 static const PlainKey *
@@ -109,9 +109,8 @@ describe_allowed (const InfSettings *settings)
 
 /**
  * inf_policy_to_dictionary:
- * @settings: what the owner decided
  *
- * Returns: (transfer floating): Host1.Policy, as the contract has it
+ * Returns: (transfer floating): the value of Host1.Policy
  */
 GVariant *
 inf_policy_to_dictionary (const InfSettings *settings)
@@ -126,10 +125,10 @@ inf_policy_to_dictionary (const InfSettings *settings)
   g_variant_dict_insert (&dict, "internet", "s", settings->internet.names);
   g_variant_dict_insert (&dict, "internet-inside", "s", settings->internet.inside);
   g_variant_dict_insert (&dict, "internet-ports", "s", settings->internet.ports);
-  g_variant_dict_insert (&dict, "clients", "s", inf_clients_to_text (settings->clients));
+  g_variant_dict_insert (&dict, "submitters", "s", inf_admission_to_text (settings->submitters));
   g_variant_dict_insert_value (&dict, "allowed", describe_allowed (settings));
   g_variant_dict_insert (&dict, "when-paused", "s", settings->pause_stops ? "stop" : "finish");
-  g_variant_dict_insert (&dict, "supernode", "s", inf_supernode_wish_to_text (settings->supernode));
+  g_variant_dict_insert (&dict, "supernode", "s", inf_supernode_mode_to_text (settings->supernode));
   return g_variant_dict_end (&dict);
 }
 
@@ -144,7 +143,7 @@ take_offers (InfSettings *settings, GVariant *value, GError **error)
       return TRUE;
     }
   g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-               "the names of the programs offered take %zu bytes; %u are possible", strlen (names),
+               "the list of offered programs is too long (%zu bytes, at most %u)", strlen (names),
                MAX_OFFERS_BYTES);
   return FALSE;
 }
@@ -156,8 +155,8 @@ take_hours (InfSettings *settings, GVariant *value, GError **error)
 
   if (n > INF_OWNER_MAX_HOURS)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE, "at most %u hours are possible",
-                   INF_OWNER_MAX_HOURS);
+      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                   "too many time ranges in the schedule (at most %u)", INF_OWNER_MAX_HOURS);
       return FALSE;
     }
   settings->rules.n_hours = (guint)n;
@@ -170,12 +169,12 @@ take_hours (InfSettings *settings, GVariant *value, GError **error)
 }
 
 static gboolean
-take_names (char place[INF_NAME_LIST_MAX_BYTES + 1], GVariant *value, GError **error)
+take_names (char dest[INF_NAME_LIST_MAX_BYTES + 1], GVariant *value, GError **error)
 {
   g_autofree char *names = inf_name_list_parse (g_variant_get_string (value, NULL), error);
 
   if (names)
-    g_strlcpy (place, names, INF_NAME_LIST_MAX_BYTES + 1);
+    g_strlcpy (dest, names, INF_NAME_LIST_MAX_BYTES + 1);
   return names != NULL;
 }
 
@@ -202,36 +201,36 @@ take_internet_ports (InfSettings *settings, GVariant *value, GError **error)
   for (char **port = ports; *port; port++)
     if (!g_ascii_string_to_unsigned (*port, 10, 1, G_MAXUINT16, NULL, NULL))
       {
-        g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” is no port", *port);
+        g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid port '%s'", *port);
         return FALSE;
       }
   return TRUE;
 }
 
 static gboolean
-take_clients (InfSettings *settings, GVariant *value, GError **error)
+take_submitters (InfSettings *settings, GVariant *value, GError **error)
 {
   const char *text = g_variant_get_string (value, NULL);
 
-  if (inf_clients_from_text (text, &settings->clients))
+  if (inf_admission_from_text (text, &settings->submitters))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "clients are all, listed or ask, not “%s”",
-               text);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+               "submitters must be all, listed or ask, not '%s'", text);
   return FALSE;
 }
 
 static gboolean
 take_allowed (InfSettings *settings, GVariant *value, GError **error)
 {
-  g_autofree const char **words = g_variant_get_strv (value, NULL);
+  g_autofree const char **items = g_variant_get_strv (value, NULL);
 
   settings->n_allowed = 0;
-  for (guint i = 0; words[i]; i++)
+  for (guint i = 0; items[i]; i++)
     {
       InfPeerId id;
-      if (!inf_peer_id_from_text (words[i], &id))
+      if (!inf_peer_id_from_text (items[i], &id))
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” is no peer's whole id", words[i]);
+          g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not a full peer id", items[i]);
           return FALSE;
         }
       if (!inf_settings_allow (settings, &id, error))
@@ -248,7 +247,7 @@ take_when_paused (InfSettings *settings, GVariant *value, GError **error)
   settings->pause_stops = g_str_equal (text, "stop");
   if (settings->pause_stops || g_str_equal (text, "finish"))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "when-paused is finish or stop, not “%s”",
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "when-paused must be finish or stop, not '%s'",
                text);
   return FALSE;
 }
@@ -258,9 +257,10 @@ take_supernode (InfSettings *settings, GVariant *value, GError **error)
 {
   const char *text = g_variant_get_string (value, NULL);
 
-  if (inf_supernode_wish_from_text (text, &settings->supernode))
+  if (inf_supernode_mode_from_text (text, &settings->supernode))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "supernode is yes, no or auto, not “%s”", text);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "supernode must be yes, no or auto, not '%s'",
+               text);
   return FALSE;
 }
 
@@ -272,7 +272,7 @@ static const struct
 } other_keys[] = {
   { "offers", "s", take_offers },
   { "hours", "a(uuu)", take_hours },
-  { "clients", "s", take_clients },
+  { "submitters", "s", take_submitters },
   { "allowed", "as", take_allowed },
   { "when-paused", "s", take_when_paused },
   { "internet", "s", take_internet },
@@ -281,7 +281,7 @@ static const struct
   { "supernode", "s", take_supernode },
 };
 
-/* Unknown keys and wrong types are errors, not noise. */
+/* Unknown keys and wrong types are errors. */
 static gboolean
 take_key (InfSettings *settings, const char *key, GVariant *value, GError **error)
 {
@@ -296,21 +296,21 @@ take_key (InfSettings *settings, const char *key, GVariant *value, GError **erro
     if (g_str_equal (key, other_keys[i].key)
         && g_variant_is_of_type (value, G_VARIANT_TYPE (other_keys[i].type)))
       return other_keys[i].take (settings, value, error);
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "a policy has no “%s” of type %s", key,
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown policy key '%s' of type %s", key,
                g_variant_get_type_string (value));
   return FALSE;
 }
 
 /**
- * inf_policy_take_dictionary:
- * @settings: what the owner decided before; changed also where it is refused half-way
- * @dictionary: an a{sv} with any part of a policy, from anyone
+ * inf_policy_apply_dictionary:
+ * @settings: the settings to update; may be partly changed on error
+ * @dictionary: an untrusted a{sv} with any subset of the policy keys
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
  *
- * Returns: whether @settings have it all, and can be
+ * Returns: whether all keys were applied and the resulting settings are valid
  */
 gboolean
-inf_policy_take_dictionary (InfSettings *settings, GVariant *dictionary, GError **error)
+inf_policy_apply_dictionary (InfSettings *settings, GVariant *dictionary, GError **error)
 {
   GVariantIter iter;
   const char *key;

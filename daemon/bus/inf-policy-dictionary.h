@@ -4,7 +4,7 @@
 
 #include <glib.h>
 
-/* Host1's policy: the part of the settings that the owner sees, as an a{sv}. */
+/* Converts between #InfSettings and the a{sv} of Host1.Policy. */
 
 GVariant *inf_policy_to_dictionary (const InfSettings *settings);
-gboolean inf_policy_take_dictionary (InfSettings *settings, GVariant *dictionary, GError **error);
+gboolean inf_policy_apply_dictionary (InfSettings *settings, GVariant *dictionary, GError **error);

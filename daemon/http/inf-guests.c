@@ -5,10 +5,10 @@
 #include <libsoup/soup.h>
 #include <string.h>
 
-/* Who dies right after an answer is asked again after 5 s, and once more 1.5 s later: gone within
- * 10 s, whether it refuses or says nothing. */
+/* In the worst case a guest dies right after a check. The next check starts 5 s later and two
+ * timeouts of 1.5 s follow, so the guest is removed within 10 s. */
 #define PERIOD_MS 5000
-#define PATIENCE_MS 1500
+#define CHECK_TIMEOUT_MS 1500
 #define MAX_MISSES 2
 
 struct _InfGuests
@@ -16,31 +16,31 @@ struct _InfGuests
   InfNode *node;
   GHashTable *by_name;
   SoupSession *session;
-  GCancellable *stopped; /* ends the checks under way when this is freed */
+  GCancellable *stopped; /* cancelled in inf_guests_free() */
 };
 
-/*
+/* The health check states of a guest:
+ *
  *              5 s, or 1.5 s after a miss
- *     waiting ────────────────────────▶ asked ──missed twice──▶ gone
+ *     waiting ────────────────────────▶ checking ──missed twice──▶ removed
  *        ▲                                │
- *        └────── answers, or misses ──────┘
- */
+ *        └────── response, or miss ───────┘ */
 typedef struct
 {
-  InfGuests *guests; /* NULL when it is gone */
+  InfGuests *guests; /* NULL once the guest is removed */
   char *name;
   char *address; /* "host:port" */
   GPtrArray *resources;
-  InfRegistry *registry; /* weak: where these are registered */
+  InfRegistry *registry; /* weak; holds the resources */
 
-  guint timer;               /* waiting: until it is asked; asked: until that is a miss */
-  GCancellable *cancellable; /* while it is asked */
-  gint64 asked_us;
+  guint timer;               /* the next check, or the current check's timeout */
+  GCancellable *cancellable; /* set during a check */
+  gint64 check_started_us;
   guint n_misses;
-  GPtrArray *checks; /* GTask: who wants to know how it is now */
+  GPtrArray *checks; /* of GTask: callers waiting for the next check */
 } Guest;
 
-static void ask_for_health (Guest *guest);
+static void start_health_check (Guest *guest);
 
 static void
 guest_clear (Guest *guest)
@@ -53,7 +53,7 @@ guest_clear (Guest *guest)
   g_ptr_array_unref (guest->checks);
 }
 
-/* Answers those who wait for news of @guest: one guest less that they wait for. */
+/* Completes each waiting task for which @guest was the last outstanding guest. */
 static void
 settle_checks (Guest *guest)
 {
@@ -104,40 +104,40 @@ on_due (gpointer user_data)
   Guest *guest = user_data;
 
   guest->timer = 0;
-  ask_for_health (guest);
+  start_health_check (guest);
   return G_SOURCE_REMOVE;
 }
 
 static void
-ask_within (Guest *guest, gint64 wait_ms)
+schedule_check (Guest *guest, gint64 wait_ms)
 {
   g_clear_handle_id (&guest->timer, g_source_remove);
   guest->timer = g_timeout_add ((guint)MAX (wait_ms, 0), on_due, guest);
 }
 
 static void
-take_answer (Guest *guest, gboolean is_alive)
+handle_check_result (Guest *guest, gboolean is_alive)
 {
-  gint64 took_ms = (g_get_monotonic_time () - guest->asked_us) / 1000;
+  gint64 took_ms = (g_get_monotonic_time () - guest->check_started_us) / 1000;
 
   guest->n_misses = is_alive ? 0 : guest->n_misses + 1;
   if (guest->n_misses == MAX_MISSES)
     {
-      g_message ("%s at %s does not answer any more", guest->name, guest->address);
+      g_message ("removing guest %s at %s: it no longer responds", guest->name, guest->address);
       drop (guest);
       return;
     }
-  ask_within (guest, (is_alive ? PERIOD_MS : PATIENCE_MS) - took_ms);
+  schedule_check (guest, (is_alive ? PERIOD_MS : CHECK_TIMEOUT_MS) - took_ms);
   if (!is_alive)
     return;
-  /* after a time without a grid there is another registry, which knows nothing of it */
+  /* A reconnect creates a new registry, so publish the files again. */
   if (guest->registry != inf_node_get_registry (guest->guests->node))
     share (guest, NULL);
   settle_checks (guest);
 }
 
 static void
-on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
+on_health_response (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Guest *guest = user_data;
   SoupMessage *message = soup_session_get_async_result_message (SOUP_SESSION (source), result);
@@ -147,13 +147,13 @@ on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       g_clear_handle_id (&guest->timer, g_source_remove);
       g_clear_object (&guest->cancellable);
-      take_answer (guest, body && soup_message_get_status (message) == SOUP_STATUS_OK);
+      handle_check_result (guest, body && soup_message_get_status (message) == SOUP_STATUS_OK);
     }
   g_rc_box_release_full (guest, (GDestroyNotify)guest_clear);
 }
 
 static gboolean
-on_patience_ended (gpointer user_data)
+on_check_timeout (gpointer user_data)
 {
   Guest *guest = user_data;
 
@@ -163,18 +163,18 @@ on_patience_ended (gpointer user_data)
 }
 
 static void
-ask_for_health (Guest *guest)
+start_health_check (Guest *guest)
 {
   g_autofree char *uri = g_strdup_printf ("http://%s/api/node/health", guest->address);
   g_autoptr (SoupMessage) message = soup_message_new (SOUP_METHOD_GET, uri);
 
   soup_message_add_flags (message, SOUP_MESSAGE_NO_REDIRECT | SOUP_MESSAGE_NEW_CONNECTION);
   soup_message_headers_append (soup_message_get_request_headers (message), "Connection", "close");
-  guest->asked_us = g_get_monotonic_time ();
+  guest->check_started_us = g_get_monotonic_time ();
   guest->cancellable = g_cancellable_new ();
-  guest->timer = g_timeout_add (PATIENCE_MS, on_patience_ended, guest);
+  guest->timer = g_timeout_add (CHECK_TIMEOUT_MS, on_check_timeout, guest);
   soup_session_send_async (guest->guests->session, message, G_PRIORITY_DEFAULT, guest->cancellable,
-                           on_answered, g_rc_box_acquire (guest));
+                           on_health_response, g_rc_box_acquire (guest));
 }
 
 InfGuests *
@@ -209,14 +209,15 @@ inf_guests_free (InfGuests *guests)
 
 /**
  * inf_guests_make_address:
- * @location: "http://HOST:PORT", from anyone
- * @remote_address: the IP address that it came from
+ * @location: an untrusted "http://HOST:PORT"
+ * @remote_address: the IP address that the request came from
  * @error: #INF_ERROR_INVALID
  *
- * A host's name is not looked up: whoever could have one point elsewhere could have this node call
- * there.
+ * The host in @location is never resolved. Otherwise a guest could make this node send requests to
+ * any address.
  *
- * Returns: (transfer full) (nullable): "host:port" to ask at, which is where it came from
+ * Returns: (transfer full) (nullable): "host:port", made of @remote_address and the port of
+ *   @location
  */
 char *
 inf_guests_make_address (const char *location, const char *remote_address, GError **error)
@@ -227,15 +228,14 @@ inf_guests_make_address (const char *location, const char *remote_address, GErro
       || !*g_uri_get_host (uri) || g_uri_get_port (uri) <= 0)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "“location” is where the node answers, as http://192.0.2.7:8001, not “%s”",
-                   location);
+                   "'location' must be a URL such as http://192.0.2.7:8001, not '%s'", location);
       return NULL;
     }
   const char *host = g_uri_get_host (uri);
   if (g_hostname_is_ip_address (host) && !g_str_equal (host, remote_address))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "this call came from %s: a node at %s has to register from there",
+                   "the request came from %s, but 'location' is %s; register from that address",
                    remote_address, host);
       return NULL;
     }
@@ -243,7 +243,8 @@ inf_guests_make_address (const char *location, const char *remote_address, GErro
                           g_uri_get_port (uri));
 }
 
-/* Two that answer at one address would take each other's place. */
+/* Checks that there is space, and that no other guest has @address, which would overwrite its
+ * registry entries. */
 static gboolean
 is_free (InfGuests *guests, const char *name, const char *address, GError **error)
 {
@@ -256,15 +257,16 @@ is_free (InfGuests *guests, const char *name, const char *address, GError **erro
       const Guest *guest = value;
       if (!g_str_equal (guest->address, address) || g_str_equal (guest->name, name))
         continue;
-      g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "%s is registered at %s", guest->name,
-                   address);
+      g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "%s is already registered at %s",
+                   guest->name, address);
       return FALSE;
     }
   if (g_hash_table_size (guests->by_name) < INF_GUESTS_MAX
       || g_hash_table_contains (guests->by_name, name))
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
-               "%d nodes are registered here; another supernode may have room", INF_GUESTS_MAX);
+               "this node already has the maximum of %d guests; register with another node",
+               INF_GUESTS_MAX);
   return FALSE;
 }
 
@@ -278,18 +280,18 @@ add_guest (InfGuests *guests, const char *name, const char *address)
   guest->address = g_strdup (address);
   guest->checks = g_ptr_array_new_with_free_func (g_object_unref);
   g_hash_table_insert (guests->by_name, guest->name, guest);
-  ask_within (guest, 0);
+  schedule_check (guest, 0);
   return guest;
 }
 
 /**
  * inf_guests_register:
  * @guests: the guests of a node that is in a grid
- * @name: what the guest is called
- * @address: as inf_guests_make_address() gives
- * @resources: (element-type InfResource): all that it shares, in the place of what it did before
- * @error: #INF_ERROR_EXISTS, #INF_ERROR_REFUSED; #INF_ERROR_TOO_LARGE: then it is registered no
- * more
+ * @address: the result of inf_guests_make_address()
+ * @resources: (element-type InfResource): all files that the guest shares; replaces the previous
+ *   list
+ * @error: #INF_ERROR_EXISTS, #INF_ERROR_REFUSED, or #INF_ERROR_TOO_LARGE, which also removes the
+ *   guest
  */
 gboolean
 inf_guests_register (InfGuests *guests, const char *name, const char *address, GPtrArray *resources,
@@ -326,7 +328,7 @@ describe_guest (const Guest *guest)
   return g_variant_dict_end (&dict);
 }
 
-/* Adds an `a{sv}` for each, in no order */
+/* Appends an `a{sv}` for each guest, in no particular order. */
 void
 inf_guests_add_to_list (InfGuests *guests, GVariantBuilder *list)
 {
@@ -340,40 +342,40 @@ inf_guests_add_to_list (InfGuests *guests, GVariantBuilder *list)
 
 /**
  * inf_guests_check_async:
- * @name: (nullable): one of them; %NULL for all
- * @callback: when it is known of each whether it lives: at once, or within three seconds
- * @user_data: for @callback
+ * @name: (nullable): the guest to check; %NULL for all
+ *
+ * Checks the health of guests now. Completes within 3 seconds.
  */
 void
 inf_guests_check_async (InfGuests *guests, const char *name, GAsyncReadyCallback callback,
                         gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, guests->stopped, callback, user_data);
-  g_autoptr (GPtrArray) asked = g_ptr_array_new ();
+  g_autoptr (GPtrArray) selected = g_ptr_array_new ();
   GHashTableIter iter;
   gpointer value;
 
   g_hash_table_iter_init (&iter, guests->by_name);
   while (g_hash_table_iter_next (&iter, NULL, &value))
     if (!name || g_str_equal (((Guest *)value)->name, name))
-      g_ptr_array_add (asked, value);
+      g_ptr_array_add (selected, value);
   guint *n_left = g_new (guint, 1);
-  *n_left = asked->len;
+  *n_left = selected->len;
   g_task_set_task_data (task, n_left, g_free);
-  for (guint i = 0; i < asked->len; i++)
+  for (guint i = 0; i < selected->len; i++)
     {
-      Guest *guest = asked->pdata[i];
+      Guest *guest = selected->pdata[i];
       g_ptr_array_add (guest->checks, g_object_ref (task));
       if (guest->cancellable)
-        continue; /* under way */
+        continue; /* already being checked */
       g_clear_handle_id (&guest->timer, g_source_remove);
-      ask_for_health (guest);
+      start_health_check (guest);
     }
-  if (asked->len == 0)
+  if (selected->len == 0)
     g_task_return_boolean (task, TRUE);
 }
 
-/* Returns: FALSE when the guests have been freed meanwhile */
+/* Returns %FALSE if the #InfGuests was freed in the meantime. */
 gboolean
 inf_guests_check_finish (GAsyncResult *result, GError **error)
 {

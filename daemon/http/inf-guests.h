@@ -7,10 +7,12 @@
 /**
  * InfGuests:
  *
- * Nodes that aren't Infinity: who registered here over HTTP, and what they share. This node answers
- * for them to its grid, and asks each for its health every five seconds; who misses twice is gone,
- * with all that it shared. Each is asked at the address that it registered from, and nowhere else.
- * Belongs to the main context.
+ * Guests are programs that do not run Infinity but register over HTTP to share files. This node
+ * publishes their files in the grid's registry and checks their health every 5 seconds. A guest
+ * that fails two checks in a row is removed with its files. Checks go only to the address that the
+ * guest registered from.
+ *
+ * Use this object from the main context only.
  */
 typedef struct _InfGuests InfGuests;
 

@@ -2,12 +2,12 @@
 
 #include <string.h>
 
-/* Who may call, as far as headers tell. A browser runs the pages of everybody, and can reach what
- * listens on its machine: a page may name our address (then Origin says where it is from), or have
- * its own name point here (then Host is that name). Neither gets an answer, with whatever cookie.
- */
+/* Access control by request headers. Any web page can make a browser send requests to localhost.
+ * Such a page either uses our address, and its Origin header gives it away, or points its own
+ * name at us (DNS rebinding), and the Host header does. Both are refused, even with a valid
+ * cookie. */
 
-/* Returns: (transfer full) (nullable): the host without its port, of "oak:7849" or "[::1]:7849" */
+/* Returns a copy of the host part of "oak:7849" or "[::1]:7849", or %NULL if it is malformed. */
 static char *
 strip_port (const char *host)
 {
@@ -19,7 +19,7 @@ strip_port (const char *host)
                       : g_strndup (host, (gsize)(end - host));
 }
 
-/* An address is no name that somebody else could have pointed here. */
+/* Any IP address is accepted, because DNS rebinding needs a name. */
 static gboolean
 is_our_host (const InfWebKey *key, const char *host)
 {
@@ -33,7 +33,7 @@ is_our_host (const InfWebKey *key, const char *host)
              || g_ascii_strcasecmp (name, local) == 0);
 }
 
-/* Our own page's: what stands after "http://" or "https://" is what the request is for. */
+/* Checks that @origin is "http://" or "https://" followed by @host. */
 static gboolean
 is_our_origin (const char *origin, const char *host)
 {
@@ -45,22 +45,20 @@ is_our_origin (const char *origin, const char *host)
 
 /**
  * inf_http_access_refuse:
- * @key: this node's
- * @claims: of a request
  *
- * Returns: (nullable): why nobody may send it, a sentence; %NULL when it is worth looking at
+ * Returns: (nullable): the reason to refuse the request regardless of credentials, or %NULL
  */
 const char *
 inf_http_access_refuse (const InfWebKey *key, const InfHttpClaims *claims)
 {
   if (!is_our_host (key, claims->host))
-    return "this node has no such name; call it by its address";
+    return "unknown host name in the Host header; use this node's IP address";
   if (claims->origin && !is_our_origin (claims->origin, claims->host))
-    return "pages from elsewhere may not call this node";
+    return "cross-origin requests are not allowed";
   return NULL;
 }
 
-/* Returns: (transfer full) (nullable): the value of our cookie */
+/* Returns a copy of the value of our cookie, or %NULL. */
 static char *
 find_cookie (const char *header)
 {
@@ -77,12 +75,10 @@ find_cookie (const char *header)
 
 /**
  * inf_http_access_identify:
- * @key: this node's
- * @claims: of a request that was not refused
- * @now_unix_s: the time, in seconds since 1970
- * @ret_node: (out): the name that a node's token is for; otherwise left alone
+ * @claims: the headers of a request that inf_http_access_refuse() accepted
+ * @ret_node: (out): the node name for a node token; unchanged otherwise
  *
- * Returns: who calls
+ * Returns: the caller's access level
  */
 InfWebCaller
 inf_http_access_identify (const InfWebKey *key, const InfHttpClaims *claims, gint64 now_unix_s,
@@ -92,5 +88,5 @@ inf_http_access_identify (const InfWebKey *key, const InfHttpClaims *claims, gin
     return inf_web_key_check_token (key, claims->authorization + 7, ret_node);
   g_autofree char *cookie = claims->cookie ? find_cookie (claims->cookie) : NULL;
   return cookie && inf_web_key_check_cookie (key, cookie, now_unix_s) ? INF_WEB_CALLER_OWNER
-                                                                      : INF_WEB_CALLER_ANYBODY;
+                                                                      : INF_WEB_CALLER_ANONYMOUS;
 }

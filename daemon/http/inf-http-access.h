@@ -6,12 +6,11 @@
 
 /**
  * InfHttpClaims:
- * @host: the header Host
- * @origin: (nullable): Origin: where the web page is from that calls
- * @authorization: (nullable): Authorization
- * @cookie: (nullable): Cookie
+ * @origin: (nullable)
+ * @authorization: (nullable)
+ * @cookie: (nullable)
  *
- * What a request says of itself and of who sends it, as it came.
+ * The unverified request headers that access control is based on.
  */
 typedef struct
 {

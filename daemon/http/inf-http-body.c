@@ -8,10 +8,9 @@
 
 /**
  * inf_http_body_parse:
- * @body: from anyone
  * @error: #INF_ERROR_INVALID
  *
- * Returns: (transfer full) (nullable): the JSON object that it is; an empty body is an empty one
+ * Returns: (transfer full) (nullable): the JSON object in @body; an empty object if @body is empty
  */
 JsonObject *
 inf_http_body_parse (GBytes *body, GError **error)
@@ -21,11 +20,12 @@ inf_http_body_parse (GBytes *body, GError **error)
   JsonObject *object = size_bytes ? inf_json_parse_object (text, size_bytes) : json_object_new ();
 
   if (!object)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "the body is no JSON object");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                         "the request body must be a JSON object");
   return object;
 }
 
-/* json-glib cuts numbers down to their type without a word. */
+/* Checks the range first, because json-glib silently truncates numbers. */
 static GVariant *
 read_value (JsonNode *node, const char *type)
 {
@@ -38,10 +38,9 @@ read_value (JsonNode *node, const char *type)
 
 /**
  * inf_http_body_read_job:
- * @object: from anyone
  * @error: #INF_ERROR_INVALID
  *
- * Returns: (transfer full) (nullable): a job's specification, `a{sv}`, which need not be possible
+ * Returns: (transfer full) (nullable): a job spec as `a{sv}`; only its keys and types are validated
  */
 GVariant *
 inf_http_body_read_job (JsonObject *object, GError **error)
@@ -57,7 +56,7 @@ inf_http_body_read_job (JsonObject *object, GError **error)
       if (!value)
         {
           g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       type ? "“%s” has no value that a job can have" : "a job has no “%s”",
+                       type ? "invalid value for job key '%s'" : "unknown job key '%s'",
                        (const char *)link->data);
           return NULL;
         }
@@ -68,10 +67,8 @@ inf_http_body_read_job (JsonObject *object, GError **error)
 
 /**
  * inf_http_body_read_text:
- * @object: from anyone
- * @name: of a member
- * @text: (inout) (transfer none): left alone where it has none
- * @error: #INF_ERROR_INVALID for what is no text
+ * @text: (inout) (transfer none): unchanged if @object has no member @name
+ * @error: #INF_ERROR_INVALID if the member is not a string
  */
 gboolean
 inf_http_body_read_text (JsonObject *object, const char *name, const char **text, GError **error)
@@ -80,7 +77,7 @@ inf_http_body_read_text (JsonObject *object, const char *name, const char **text
 
   if (node && json_node_get_value_type (node) != G_TYPE_STRING)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” is a text", name);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' must be a string", name);
       return FALSE;
     }
   if (node)
@@ -88,8 +85,8 @@ inf_http_body_read_text (JsonObject *object, const char *name, const char **text
   return TRUE;
 }
 
-/* Returns: (transfer full) (nullable): {"hash_id": …, "file_name": …, "size": …}, the last two if
- * they are known */
+/* Parses {"hash_id": …, "file_name": …, "size": …} into a new resource. The last two members are
+ * optional. */
 static InfResource *
 read_resource (JsonNode *node, GError **error)
 {
@@ -99,7 +96,7 @@ read_resource (JsonNode *node, GError **error)
   if (!JSON_NODE_HOLDS_OBJECT (node))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "a resource is an object with “hash_id” and “file_name”");
+                           "each resource must be an object with 'hash_id' and 'file_name'");
       return NULL;
     }
   JsonObject *object = json_node_get_object (node);
@@ -109,13 +106,13 @@ read_resource (JsonNode *node, GError **error)
   if (!inf_sha256_from_hex (hash, draft.id.bytes))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "“%s” is no SHA-256: 64 digits of hexadecimal are expected", hash);
+                   "'%s' is not a SHA-256 hash; expected 64 hexadecimal digits", hash);
       return NULL;
     }
   if (draft.name && *draft.name && !inf_file_name_is_safe (draft.name))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "the “file_name” of %s is no plain name of a file", hash);
+                   "invalid 'file_name' for %s; it must be a plain file name", hash);
       return NULL;
     }
   JsonNode *size = json_object_get_member (object, "size");
@@ -126,11 +123,10 @@ read_resource (JsonNode *node, GError **error)
 
 /**
  * inf_http_body_read_resources:
- * @object: from anyone
  * @error: #INF_ERROR_INVALID
  *
- * Returns: (transfer full) (element-type InfResource) (nullable): what its “resources” lists; none
- *   where it has no such member
+ * Returns: (transfer full) (element-type InfResource) (nullable): the member "resources"; empty if
+ *   it is missing
  */
 GPtrArray *
 inf_http_body_read_resources (JsonObject *object, GError **error)
@@ -141,7 +137,7 @@ inf_http_body_read_resources (JsonObject *object, GError **error)
 
   if (list && !JSON_NODE_HOLDS_ARRAY (list))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "“resources” is a list");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "'resources' must be an array");
       return NULL;
     }
   guint n = list ? json_array_get_length (json_node_get_array (list)) : 0;

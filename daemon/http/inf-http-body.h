@@ -2,7 +2,7 @@
 
 #include <json-glib/json-glib.h>
 
-/* What programs send, from anyone who has a token. */
+/* Parsers for request bodies. All input is untrusted. */
 
 JsonObject *inf_http_body_parse (GBytes *body, GError **error);
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A call in the main context: what was asked, and the answer. */
+/* The request accessors and response functions that route handlers use in the main context. */
 
 void
 inf_http_call_free (InfHttpCall *call)
@@ -32,7 +32,7 @@ inf_http_call_free (InfHttpCall *call)
 /**
  * inf_http_call_get_name:
  *
- * Returns: (nullable): UTF-8: what the path names where its route has `{…}`
+ * Returns: (nullable): the path parameter that matches the route's `{…}`, as valid UTF-8
  */
 const char *
 inf_http_call_get_name (InfHttpCall *call)
@@ -40,14 +40,14 @@ inf_http_call_get_name (InfHttpCall *call)
   return call->name;
 }
 
-/* Returns: (nullable): that header, as it was sent */
+/* Returns the raw header value, or %NULL. */
 const char *
 inf_http_call_get_if_match (InfHttpCall *call)
 {
   return call->if_match;
 }
 
-/* Returns: (nullable): that header, as it was sent */
+/* Returns the raw header value, or %NULL. */
 const char *
 inf_http_call_get_if_none_match (InfHttpCall *call)
 {
@@ -56,9 +56,8 @@ inf_http_call_get_if_none_match (InfHttpCall *call)
 
 /**
  * inf_http_call_get_query:
- * @key: of `?KEY=VALUE`
  *
- * Returns: (nullable): UTF-8: the value
+ * Returns: (nullable): the value of the query parameter @key, as valid UTF-8
  */
 const char *
 inf_http_call_get_query (InfHttpCall *call, const char *key)
@@ -73,15 +72,16 @@ read_number (InfHttpCall *call, const char *key, guint64 max, guint64 *value, GE
 
   if (!text || g_ascii_string_to_unsigned (text, 10, 0, max, value, NULL))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” is a whole number, not “%s”", key, text);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' must be a non-negative integer, not '%s'",
+               key, text);
   return FALSE;
 }
 
 /**
  * inf_http_call_get_number:
- * @key: of `?KEY=VALUE`
- * @value: (inout): left alone where there is none
- * @error: #INF_ERROR_INVALID for what is no number
+ * @key: the name of a query parameter
+ * @value: (inout): unchanged if the parameter is missing
+ * @error: #INF_ERROR_INVALID if it is not a number
  */
 gboolean
 inf_http_call_get_number (InfHttpCall *call, const char *key, guint *value, GError **error)
@@ -94,7 +94,7 @@ inf_http_call_get_number (InfHttpCall *call, const char *key, guint *value, GErr
   return TRUE;
 }
 
-/* The same for larger ones */
+/* Like inf_http_call_get_number(), for 64-bit values. */
 gboolean
 inf_http_call_get_number64 (InfHttpCall *call, const char *key, guint64 *value, GError **error)
 {
@@ -107,8 +107,7 @@ inf_http_call_get_body (InfHttpCall *call)
   return call->body;
 }
 
-/* Returns: (nullable): what the body of a POST is, unless it is of the other type that its route
- * takes */
+/* Returns the JSON body of a POST, or %NULL if the body has the route's other content type. */
 JsonObject *
 inf_http_call_get_object (InfHttpCall *call)
 {
@@ -117,9 +116,8 @@ inf_http_call_get_object (InfHttpCall *call)
 
 /**
  * inf_http_call_accepts:
- * @type: a media type
  *
- * Returns: whether the caller names it among those that it takes
+ * Returns: whether the Accept header contains the media type @type
  */
 gboolean
 inf_http_call_accepts (InfHttpCall *call, const char *type)
@@ -133,14 +131,14 @@ inf_http_call_get_caller (InfHttpCall *call)
   return call->caller;
 }
 
-/* Returns: (nullable): the name that the caller's token is for; the owner's is for none */
+/* Returns the node name in the caller's token, or %NULL for the owner. */
 const char *
 inf_http_call_get_node (InfHttpCall *call)
 {
   return call->node;
 }
 
-/* Returns: the IP address that the call came from */
+/* Returns the client's IP address. */
 const char *
 inf_http_call_get_remote_address (InfHttpCall *call)
 {
@@ -157,13 +155,12 @@ inf_http_call_set_header (InfHttpCall *call, const char *name, const char *value
 }
 
 /**
- * inf_http_call_answer:
- * @call: (transfer full): a call
- * @status: of the response
- * @value: (transfer floating): what JSON is made of
+ * inf_http_call_respond:
+ * @call: (transfer full)
+ * @value: (transfer floating): the body, sent as JSON
  */
 void
-inf_http_call_answer (InfHttpCall *call, guint status, GVariant *value)
+inf_http_call_respond (InfHttpCall *call, guint status, GVariant *value)
 {
   call->status = status;
   call->value = g_variant_ref_sink (value);
@@ -171,14 +168,13 @@ inf_http_call_answer (InfHttpCall *call, guint status, GVariant *value)
 }
 
 /**
- * inf_http_call_answer_text:
- * @call: (transfer full): a call
- * @status: of the response
- * @type: (transfer none): its media type, a constant
- * @text: (transfer full): its body
+ * inf_http_call_respond_text:
+ * @call: (transfer full)
+ * @type: (transfer none): the media type, a static string
+ * @text: (transfer full): the body
  */
 void
-inf_http_call_answer_text (InfHttpCall *call, guint status, const char *type, GBytes *text)
+inf_http_call_respond_text (InfHttpCall *call, guint status, const char *type, GBytes *text)
 {
   call->status = status;
   call->type = type;
@@ -187,15 +183,15 @@ inf_http_call_answer_text (InfHttpCall *call, guint status, const char *type, GB
 }
 
 /**
- * inf_http_call_answer_file:
- * @call: (transfer full): a call
- * @type: (transfer none): its media type, a constant
- * @fd: (transfer full): a file that only grows, if it changes, open for reading
+ * inf_http_call_respond_file:
+ * @call: (transfer full)
+ * @type: (transfer none): the media type, a static string
+ * @fd: (transfer full): a readable file, which may grow but must not change otherwise
  *
- * Sends the part of it that was asked for, or all.
+ * Sends the requested range of the file, or all of it.
  */
 void
-inf_http_call_answer_file (InfHttpCall *call, const char *type, int fd, guint64 size_bytes)
+inf_http_call_respond_file (InfHttpCall *call, const char *type, int fd, guint64 size_bytes)
 {
   call->type = type;
   call->status = SOUP_STATUS_OK;
@@ -205,18 +201,18 @@ inf_http_call_answer_file (InfHttpCall *call, const char *type, int fd, guint64 
 }
 
 /**
- * inf_http_call_answer_error:
- * @call: (transfer full): a call
- * @error: (transfer full): why it can't be done
+ * inf_http_call_respond_error:
+ * @call: (transfer full)
+ * @error: (transfer full): sent as a problem document
  */
 void
-inf_http_call_answer_error (InfHttpCall *call, GError *error)
+inf_http_call_respond_error (InfHttpCall *call, GError *error)
 {
   g_autoptr (GError) owned = error;
   guint status = inf_http_problem_get_status (error);
   InfError code = error->domain == INF_ERROR ? (InfError)error->code : INF_ERROR_FAILED;
   char *json = inf_http_problem_to_json (status, inf_error_code_name (code), error->message);
 
-  inf_http_call_answer_text (call, status, INF_HTTP_PROBLEM_TYPE,
-                             g_bytes_new_take (json, strlen (json)));
+  inf_http_call_respond_text (call, status, INF_HTTP_PROBLEM_TYPE,
+                              g_bytes_new_take (json, strlen (json)));
 }

@@ -3,12 +3,12 @@
 #include <sys/socket.h>
 
 #define SWEEP_MS 1000
-#define IS_CUT "inf-is-cut"
+#define IS_ABORTED "inf-is-cut"
 
 struct _InfHttpConnections
 {
-  GHashTable *deadlines_us; /* by GSocket, which is watched, not held */
-  GSource *sweep;           /* NULL while there is nobody */
+  GHashTable *deadlines_us; /* GSocket (weak) → deadline */
+  GSource *sweep;           /* NULL while there are no connections */
 };
 
 static void
@@ -53,18 +53,17 @@ inf_http_connections_free (InfHttpConnections *connections)
 }
 
 /**
- * inf_http_connections_cut:
- * @socket: a connection
+ * inf_http_connections_abort:
  *
- * Ends it now. Whoever reads or writes there finds it closed, and does the rest; the client is told
- * by a reset, as one that sends without end may never look for anything else.
+ * Aborts the connection. Pending reads and writes fail, which makes libsoup clean up. The client
+ * gets a TCP reset, because a client that only sends might not notice a normal close.
  */
 void
-inf_http_connections_cut (GSocket *socket)
+inf_http_connections_abort (GSocket *socket)
 {
   const struct linger at_once = { .l_onoff = 1, .l_linger = 0 };
 
-  g_object_set_data (G_OBJECT (socket), IS_CUT, socket);
+  g_object_set_data (G_OBJECT (socket), IS_ABORTED, socket);
   setsockopt (g_socket_get_fd (socket), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
   g_socket_shutdown (socket, TRUE, TRUE, NULL);
 }
@@ -80,7 +79,7 @@ sweep (gpointer user_data)
   g_hash_table_iter_init (&iter, connections->deadlines_us);
   while (g_hash_table_iter_next (&iter, &socket, &deadline_us))
     if (*(gint64 *)deadline_us <= now_us)
-      inf_http_connections_cut (socket);
+      inf_http_connections_abort (socket);
   if (g_hash_table_size (connections->deadlines_us) > 0)
     return G_SOURCE_CONTINUE;
   stop_sweeping (connections);
@@ -96,7 +95,7 @@ start_sweeping (InfHttpConnections *connections)
 }
 
 static void
-cut_most_urgent (InfHttpConnections *connections)
+evict_earliest (InfHttpConnections *connections)
 {
   gint64 earliest_us = G_MAXINT64;
   gpointer earliest = NULL, socket, deadline_us;
@@ -109,29 +108,29 @@ cut_most_urgent (InfHttpConnections *connections)
         earliest_us = *(gint64 *)deadline_us;
         earliest = socket;
       }
-  inf_http_connections_cut (earliest);
-  /* it counts no more, though its end takes a moment */
+  inf_http_connections_abort (earliest);
+  /* Stop counting it now, although closing takes a moment. */
   g_object_weak_unref (earliest, on_closed, connections);
   g_hash_table_remove (connections->deadlines_us, earliest);
 }
 
 /**
- * inf_http_connections_give:
- * @socket: one of them, or a new one
- * @seconds: how long it may go on without another call of this; 0 for as long as it likes
+ * inf_http_connections_set_timeout:
+ * @socket: a tracked or new connection
+ * @seconds: the time until it is closed, unless this is called again; 0 for no timeout
  */
 void
-inf_http_connections_give (InfHttpConnections *connections, GSocket *socket, guint seconds)
+inf_http_connections_set_timeout (InfHttpConnections *connections, GSocket *socket, guint seconds)
 {
   gint64 *deadline_us = g_hash_table_lookup (connections->deadlines_us, socket);
 
   if (!deadline_us)
     {
-      /* one that has made room must not take the place back with its last words */
-      if (g_object_get_data (G_OBJECT (socket), IS_CUT))
+      /* An evicted connection can still deliver buffered requests. Do not track it again. */
+      if (g_object_get_data (G_OBJECT (socket), IS_ABORTED))
         return;
       if (g_hash_table_size (connections->deadlines_us) == INF_HTTP_MAX_CONNECTIONS)
-        cut_most_urgent (connections);
+        evict_earliest (connections);
       deadline_us = g_new (gint64, 1);
       g_hash_table_insert (connections->deadlines_us, socket, deadline_us);
       g_object_weak_ref (G_OBJECT (socket), on_closed, connections);

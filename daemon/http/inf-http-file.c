@@ -8,18 +8,17 @@
 #define READ_BYTES (512 * 1024)
 #define DIRECT_BYTES (64 * 1024 * 1024)
 
-/* A file on its way to a client: a thread loads the next part while one is written, so
- * that one of gigabytes takes no more memory than a small one.
+/* A file being sent to a client. A thread reads the next chunk while the current one is written,
+ * so memory use does not depend on the file size.
  *
- * Without TLS, libsoup writes the head alone, and the thread has the kernel send as much as the
- * socket takes, which copies nothing. */
+ * Without TLS, libsoup writes only the headers, and the thread sends the body with sendfile(). */
 typedef struct
 {
   int fd;
-  int socket_fd;    /* without TLS: the thread's own, as libsoup may close the other any time */
-  gboolean is_over; /* the client may be gone */
+  int socket_fd;    /* a duplicate for the thread; libsoup may close the original */
+  gboolean is_over; /* the message has finished or was aborted */
   gboolean is_writing;
-  GBytes *next; /* loaded, and not yet handed to libsoup */
+  GBytes *next; /* read but not yet passed to libsoup */
   guint64 offset;
   guint64 left_bytes;
 } Sending;
@@ -44,11 +43,11 @@ send_directly (GTask *task, gpointer source, gpointer task_data, GCancellable *c
   gboolean is_full = n < 0 && (errno == EAGAIN || errno == EINTR);
 
   close (sending->socket_fd);
-  /* 0 of sendfile() is a file that has shrunk */
+  /* If sendfile() returns 0, the file has shrunk, which is an error. */
   g_task_return_int (task, n > 0 ? n : is_full ? 0 : -1);
 }
 
-static void await_room (SoupServerMessage *message);
+static void wait_until_writable (SoupServerMessage *message);
 
 static void
 on_sent_directly (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -68,17 +67,17 @@ on_sent_directly (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   if (n >= 0 && sending->left_bytes > 0)
     {
-      await_room (message);
+      wait_until_writable (message);
       return;
     }
   if (n < 0)
-    inf_http_connections_cut (socket);
+    inf_http_connections_abort (socket);
   soup_message_body_complete (soup_server_message_get_response_body (message));
   soup_server_message_unpause (message);
 }
 
 static gboolean
-on_room (GSocket *socket, GIOCondition condition, gpointer message)
+on_writable (GSocket *socket, GIOCondition condition, gpointer message)
 {
   Sending *sending = g_object_get_data (message, "sending");
 
@@ -92,16 +91,17 @@ on_room (GSocket *socket, GIOCondition condition, gpointer message)
 }
 
 static void
-await_room (SoupServerMessage *message)
+wait_until_writable (SoupServerMessage *message)
 {
   g_autoptr (GSource) source
       = g_socket_create_source (soup_server_message_get_socket (message), G_IO_OUT, NULL);
 
-  g_source_set_callback (source, G_SOURCE_FUNC (on_room), g_object_ref (message), g_object_unref);
+  g_source_set_callback (source, G_SOURCE_FUNC (on_writable), g_object_ref (message),
+                         g_object_unref);
   g_source_attach (source, g_main_context_get_thread_default ());
 }
 
-/* The part is empty where the file can't be read, or has shrunk. */
+/* Returns an empty chunk if the file cannot be read or has shrunk. */
 static void
 load_part (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
@@ -137,8 +137,8 @@ write_next (SoupServerMessage *message, Sending *sending)
   sending->left_bytes -= size_bytes;
   if (size_bytes > 0)
     soup_message_body_append_bytes (body, part);
-  else /* what was promised can't be kept: the client sees it by the length */
-    inf_http_connections_cut (soup_server_message_get_socket (message));
+  else /* Abort; the client sees that the body is shorter than Content-Length. */
+    inf_http_connections_abort (soup_server_message_get_socket (message));
   if (size_bytes > 0 && sending->left_bytes > 0)
     load_next (message, sending);
   else
@@ -158,7 +158,7 @@ on_loaded (GObject *source, GAsyncResult *result, gpointer user_data)
   soup_server_message_unpause (message);
 }
 
-/* libsoup pauses by itself where there is no further part. */
+/* libsoup pauses the message itself if there is no next chunk. */
 static void
 on_part_written (SoupServerMessage *message, Sending *sending)
 {
@@ -175,8 +175,8 @@ on_finished (SoupServerMessage *message, gpointer user_data)
   sending->is_over = TRUE;
 }
 
-/* Only one part at a time is told apart; who asks for several gets all, as RFC 9110 (14.2) allows.
- * FALSE where the file ends before. */
+/* Applies the Range header. Multi-range requests return the whole file, as RFC 9110 section 14.2
+ * allows. Returns %FALSE if the range starts beyond the end of the file. */
 static gboolean
 choose_range (SoupServerMessage *message, guint64 size_bytes, guint64 *ret_start,
               guint64 *ret_length)
@@ -196,10 +196,10 @@ choose_range (SoupServerMessage *message, guint64 size_bytes, guint64 *ret_start
   SoupRange first = is_readable && n_ranges > 0 ? ranges[0] : (SoupRange){ 0, -1 };
   if (is_readable)
     soup_message_headers_free_ranges (request, ranges);
-  soup_message_headers_remove (request, "Range"); /* or libsoup may apply it once more */
+  soup_message_headers_remove (request, "Range"); /* or libsoup would apply it again */
   if (!is_readable || n_ranges != 1)
     return TRUE;
-  first.start = MAX (first.start, 0); /* the last so many bytes of a file that has fewer */
+  first.start = MAX (first.start, 0); /* a suffix range longer than the file */
   if (first.end < first.start || (guint64)first.start >= size_bytes)
     {
       g_autofree char *all = g_strdup_printf ("bytes */%" G_GUINT64_FORMAT, size_bytes);
@@ -216,11 +216,10 @@ choose_range (SoupServerMessage *message, guint64 size_bytes, guint64 *ret_start
 
 /**
  * inf_http_send_file:
- * @message: paused; goes on by itself
- * @type: its media type
- * @fd: (transfer full): open for reading
- * @size_bytes: the length of it
- * @has_tls: whether the connection has
+ * @message: a paused message; this function resumes it
+ * @type: the media type
+ * @fd: (transfer full): a readable file
+ * @has_tls: whether the connection uses TLS
  */
 void
 inf_http_send_file (SoupServerMessage *message, const char *type, int fd, guint64 size_bytes,
@@ -233,7 +232,7 @@ inf_http_send_file (SoupServerMessage *message, const char *type, int fd, guint6
     {
       close (fd);
       inf_http_send_problem (message, SOUP_STATUS_REQUESTED_RANGE_NOT_SATISFIABLE, "Invalid",
-                             "the file ends before that");
+                             "the range starts beyond the end of the file");
       soup_server_message_unpause (message);
       return;
     }
@@ -254,7 +253,7 @@ inf_http_send_file (SoupServerMessage *message, const char *type, int fd, guint6
   g_object_set_data_full (G_OBJECT (message), "sending", sending, sending_free);
   if (!has_tls)
     {
-      g_signal_connect (message, "wrote-headers", G_CALLBACK (await_room), NULL);
+      g_signal_connect (message, "wrote-headers", G_CALLBACK (wait_until_writable), NULL);
       soup_server_message_unpause (message);
       return;
     }

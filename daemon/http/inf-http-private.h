@@ -5,16 +5,16 @@
 
 #include <libsoup/soup.h>
 
-/* What the files of the server share. A call is made and sent in the server's thread, and belongs
- * to the main context in between. */
+/* A call is created in the server thread, handled in the main context, and then passed back to
+ * the server thread, which sends the response. */
 
 struct _InfHttpCall
 {
   InfHttpServer *server;
-  SoupServerMessage *message; /* the server's thread alone touches it */
+  SoupServerMessage *message; /* server thread only */
   const InfHttpRoute *route;
 
-  char *name; /* what stands for the {…} of the path */
+  char *name; /* the path parameter */
   GHashTable *query;
   char *accept;
   char *if_match;
@@ -22,25 +22,25 @@ struct _InfHttpCall
   char *remote_address;
   InfWebCaller caller;
   char *node;
-  gboolean has_object; /* whether the body is to be one */
+  gboolean has_object; /* parse the body as a JSON object */
   JsonObject *object;
   GBytes *body;
 
   guint status;
-  GPtrArray *headers; /* names and values by turns */
-  GVariant *value;    /* one of these three */
+  GPtrArray *headers; /* alternating names and values */
+  GVariant *value;    /* the body is one of value, text and fd */
   GBytes *text;
   int fd;
-  const char *type; /* of the text, or the file */
+  const char *type; /* the media type of text or fd */
   guint64 size_bytes;
 };
 
 void inf_http_call_free (InfHttpCall *call);
 
-/* Main context: brings an answered call back to the thread */
+/* Passes a completed call back to the server thread. Call it in the main context. */
 void inf_http_server_return (InfHttpServer *server, InfHttpCall *call);
 
-/* Server's thread */
+/* Call these in the server thread. */
 void inf_http_send_problem (SoupServerMessage *message, guint status, const char *code,
                             const char *detail);
 void inf_http_send_file (SoupServerMessage *message, const char *type, int fd, guint64 size_bytes,

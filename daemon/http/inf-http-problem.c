@@ -7,9 +7,8 @@
 
 /**
  * inf_http_problem_get_status:
- * @error: any
  *
- * Returns: the status of a response that tells of it
+ * Returns: the HTTP status code for @error
  */
 guint
 inf_http_problem_get_status (const GError *error)
@@ -41,11 +40,10 @@ inf_http_problem_get_status (const GError *error)
 
 /**
  * inf_http_problem_to_json:
- * @status: the response's
- * @code: a name as inf_error_code_name() gives
- * @detail: a sentence for people
+ * @code: a name from inf_error_code_name()
+ * @detail: a human-readable message
  *
- * Returns: (transfer full): a problem document (RFC 9457, 3)
+ * Returns: (transfer full): a problem document (RFC 9457, section 3)
  */
 char *
 inf_http_problem_to_json (guint status, const char *code, const char *detail)

@@ -24,44 +24,44 @@
 #define JSON_TYPE "application/json"
 #define OWN_SOCKET "inf-own-socket"
 
-/* How long a client may take, in seconds: for the head of a request, for its body, for reading some
- * more of the answer, and between two requests. Whoever does nothing has least, as they go first
- * when there are too many. Who shows no token has HEAD_S for all of it, and so displaces nobody
- * who is at work. */
+/* Timeouts in seconds: for the request headers, for the request body, for each write of the
+ * response, and between requests. Idle connections have the shortest timeout and are evicted
+ * first. An unauthenticated client gets HEAD_S for its whole exchange, so it cannot displace
+ * active clients. */
 #define HEAD_S 10
 #define BODY_S 60
-#define ANSWER_S 30
+#define RESPONSE_S 30
 #define IDLE_S 10
 
-/* Of a request that is refused by its head, so much of the body is read and forgotten, as many
- * clients listen only then. */
+/* When a request is refused on its headers, up to this much of its body is read and discarded,
+ * because many clients read the response only after sending the body. */
 #define MAX_IGNORED_BYTES (16 * 1024 * 1024)
-/* A call keeps its descriptor until it is answered, though its client may have left. */
+/* Limits pending calls, because each holds a file descriptor even after its client has left. */
 #define MAX_CALLS (2 * INF_HTTP_MAX_CONNECTIONS)
 
 struct _InfHttpServer
 {
-  gatomicrefcount ref_count; /* its owner, and every call */
+  gatomicrefcount ref_count; /* one for the owner and one per call */
   const InfHttpRoute *routes;
   const InfWebKey *key;
   gpointer user_data;
-  GMainContext *main_context; /* where calls are answered */
-  gboolean is_stopped;        /* main context */
+  GMainContext *main_context; /* where the handlers run */
+  gboolean is_stopped;        /* accessed in the main context */
 
   GThread *thread;
   GMainContext *context;
   GMainLoop *loop;
   SoupServer *soup;
   InfHttpConnections *connections;
-  GPtrArray *handshakes; /* the first messages of connections whose TLS is not set up yet */
-  InfSoupLeaks *leaks;   /* NULL where it has none */
-  guint16 port;          /* 0: it listens nowhere */
-  guint n_calls;         /* that are not answered yet */
+  GPtrArray *handshakes; /* the first message of each pending TLS handshake */
+  InfSoupLeaks *leaks;   /* NULL if libsoup does not leak */
+  guint16 port;          /* 0 if not listening */
+  guint n_calls;         /* calls awaiting a response */
 
-  /* The last answer of a route that lets it be repeated */
-  const InfHttpRoute *fresh_route;
-  GBytes *fresh_json;
-  gint64 fresh_until_us;
+  /* The cached response of a route with cache_ms. */
+  const InfHttpRoute *cached_route;
+  GBytes *cached_json;
+  gint64 cached_until_us;
 };
 
 static InfHttpServer *
@@ -76,14 +76,14 @@ server_unref (InfHttpServer *server)
 {
   if (!g_atomic_ref_count_dec (&server->ref_count))
     return;
-  g_bytes_unref (server->fresh_json);
+  g_bytes_unref (server->cached_json);
   g_main_loop_unref (server->loop);
   g_main_context_unref (server->context);
   g_main_context_unref (server->main_context);
   g_free (server);
 }
 
-/* Always later and in its own thread, which g_main_context_invoke() does not promise. */
+/* Unlike g_main_context_invoke(), always defers @func to the thread that runs @context. */
 static void
 run_in (GMainContext *context, GSourceFunc func, gpointer data)
 {
@@ -95,7 +95,7 @@ run_in (GMainContext *context, GSourceFunc func, gpointer data)
   g_source_unref (source);
 }
 
-/* Returns: (nullable): %NULL once the connection is closed */
+/* Returns %NULL once the connection is closed. */
 static GSocket *
 get_socket (SoupServerMessage *message)
 {
@@ -107,17 +107,18 @@ get_socket (SoupServerMessage *message)
 }
 
 static void
-give (InfHttpServer *server, SoupServerMessage *message, guint seconds)
+set_timeout (InfHttpServer *server, SoupServerMessage *message, guint seconds)
 {
   GSocket *socket = get_socket (message);
 
   if (socket)
-    inf_http_connections_give (server->connections, socket, seconds);
+    inf_http_connections_set_timeout (server->connections, socket, seconds);
 }
 
-/* Answers */
+/* Responses */
 
-/* libsoup writes head and body apart; held back meanwhile, a short answer is one packet. */
+/* libsoup writes the headers and the body separately. Corking merges a short response into one
+ * packet. */
 static void
 set_corked (SoupServerMessage *message, gboolean is_corked)
 {
@@ -134,8 +135,8 @@ is_last_request (SoupServerMessage *message)
                                                "Connection", "close");
 }
 
-/* Only files come in parts. libsoup would cut up any other answer, beyond its end too, and repeat
- * it as often as a header of thousands of ranges asks. */
+/* Only files support ranges. For other responses, libsoup would accept ranges beyond the end,
+ * and repeat the body for each of thousands of ranges. */
 static void
 ignore_ranges (SoupServerMessage *message)
 {
@@ -156,34 +157,34 @@ inf_http_send_problem (SoupServerMessage *message, guint status, const char *cod
 static void
 on_wrote (SoupServerMessage *message, guint size_bytes, gpointer server)
 {
-  give (server, message, ANSWER_S);
+  set_timeout (server, message, RESPONSE_S);
 }
 
 static void
-keep_answer (InfHttpServer *server, const InfHttpCall *call)
+cache_response (InfHttpServer *server, const InfHttpCall *call)
 {
-  g_bytes_unref (server->fresh_json);
-  server->fresh_route = call->route;
-  server->fresh_json = g_bytes_ref (call->text);
-  server->fresh_until_us = g_get_monotonic_time () + call->route->fresh_ms * 1000;
+  g_bytes_unref (server->cached_json);
+  server->cached_route = call->route;
+  server->cached_json = g_bytes_ref (call->text);
+  server->cached_until_us = g_get_monotonic_time () + call->route->cache_ms * 1000;
 }
 
 static gboolean
-repeat_answer (InfHttpServer *server, const InfHttpRoute *route, SoupServerMessage *message)
+send_cached_response (InfHttpServer *server, const InfHttpRoute *route, SoupServerMessage *message)
 {
-  if (route != server->fresh_route || g_get_monotonic_time () >= server->fresh_until_us)
+  if (route != server->cached_route || g_get_monotonic_time () >= server->cached_until_us)
     return FALSE;
   ignore_ranges (message);
   set_corked (message, TRUE);
   soup_server_message_set_status (message, SOUP_STATUS_OK, NULL);
   soup_server_message_set_response (message, JSON_TYPE, SOUP_MEMORY_COPY,
-                                    g_bytes_get_data (server->fresh_json, NULL),
-                                    g_bytes_get_size (server->fresh_json));
+                                    g_bytes_get_data (server->cached_json, NULL),
+                                    g_bytes_get_size (server->cached_json));
   return TRUE;
 }
 
 static gboolean
-send_answer (gpointer user_data)
+send_response (gpointer user_data)
 {
   InfHttpCall *call = user_data;
   InfHttpServer *server = call->server;
@@ -197,16 +198,16 @@ send_answer (gpointer user_data)
       server_unref (server);
       return G_SOURCE_REMOVE;
     }
-  if (call->caller != INF_WEB_CALLER_ANYBODY)
+  if (call->caller != INF_WEB_CALLER_ANONYMOUS)
     {
-      give (server, message, ANSWER_S);
+      set_timeout (server, message, RESPONSE_S);
       g_signal_connect (message, "wrote-body-data", G_CALLBACK (on_wrote), server);
     }
   soup_server_message_set_status (message, call->status, NULL);
   for (guint i = 0; call->headers && i < call->headers->len; i += 2)
     soup_message_headers_append (headers, call->headers->pdata[i], call->headers->pdata[i + 1]);
-  if (call->route->fresh_ms > 0)
-    keep_answer (server, call);
+  if (call->route->cache_ms > 0)
+    cache_response (server, call);
   if (call->fd >= 0)
     {
       inf_http_send_file (message, call->type, call->fd, call->size_bytes,
@@ -231,13 +232,13 @@ send_answer (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* One that comes when the server is gone has nobody to be told. */
+/* Drops the response if the server has stopped. */
 void
 inf_http_server_return (InfHttpServer *server, InfHttpCall *call)
 {
   if (!server->is_stopped)
     {
-      run_in (server->context, send_answer, call);
+      run_in (server->context, send_response, call);
       return;
     }
   inf_http_call_free (call);
@@ -247,7 +248,7 @@ inf_http_server_return (InfHttpServer *server, InfHttpCall *call)
 /* Requests */
 
 static gboolean
-answer_call (gpointer user_data)
+dispatch_call (gpointer user_data)
 {
   InfHttpCall *call = user_data;
   InfHttpServer *server = call->server;
@@ -255,12 +256,12 @@ answer_call (gpointer user_data)
   if (server->is_stopped)
     inf_http_server_return (server, call);
   else
-    call->route->answer (call, server->user_data);
+    call->route->handler (call, server->user_data);
   return G_SOURCE_REMOVE;
 }
 
-/* Returns: whether @path, with its %XX, is one of @pattern; ret_name is what it has where that has
- * {…} or {+…} */
+/* Matches the percent-encoded @path against @pattern, and stores the decoded parameter in
+ * @ret_name. */
 static gboolean
 match_path (const char *pattern, const char *path, char **ret_name)
 {
@@ -314,11 +315,11 @@ is_text (GHashTable *query)
   return TRUE;
 }
 
-/* What a body may be: known in length, not too long, and of a type that no form on a web page can
- * send. */
+/* Checks that the body has a known length within the limit, and a content type that HTML forms
+ * cannot send. Returns an HTTP error status, or 0. */
 static guint
 check_body (const InfHttpRoute *route, SoupMessageHeaders *headers, gboolean *ret_has_object,
-            const char **ret_why)
+            const char **ret_reason)
 {
   const char *type = soup_message_headers_get_content_type (headers, NULL);
   gboolean is_json = type && g_ascii_strcasecmp (type, JSON_TYPE) == 0;
@@ -326,17 +327,17 @@ check_body (const InfHttpRoute *route, SoupMessageHeaders *headers, gboolean *re
   goffset size_bytes = soup_message_headers_get_content_length (headers);
 
   *ret_has_object = is_json && g_str_equal (route->method, "POST");
-  *ret_why = g_str_equal (route->method, "PUT")
-                 ? "a value's Content-Type is application/octet-stream, or application/json"
-                 : "a body is JSON, and its Content-Type says so";
+  *ret_reason = g_str_equal (route->method, "PUT")
+                    ? "Content-Type must be application/octet-stream or application/json"
+                    : "Content-Type must be application/json";
   if (takes_body && !is_json
       && (!type || !route->body_type || g_ascii_strcasecmp (type, route->body_type) != 0))
     return SOUP_STATUS_UNSUPPORTED_MEDIA_TYPE;
-  *ret_why = "a body's length is told by Content-Length";
+  *ret_reason = "Content-Length is required; chunked encoding is not supported";
   if (soup_message_headers_get_encoding (headers) == SOUP_ENCODING_CHUNKED)
     return SOUP_STATUS_LENGTH_REQUIRED;
-  *ret_why
-      = route->max_body_bytes ? "the body is too long for this path" : "a body has at most 4 MiB";
+  *ret_reason = route->max_body_bytes ? "the request body is too large for this path"
+                                      : "the request body is larger than 4 MiB";
   if (size_bytes < 0
       || (gsize)size_bytes
              > (route->max_body_bytes ? route->max_body_bytes : INF_HTTP_MAX_BODY_BYTES))
@@ -353,7 +354,7 @@ on_ignored (SoupServerMessage *message, GBytes *chunk, gpointer user_data)
   if (size_bytes <= *left_bytes)
     *left_bytes -= size_bytes;
   else
-    inf_http_connections_cut (get_socket (message));
+    inf_http_connections_abort (get_socket (message));
 }
 
 static void
@@ -363,7 +364,7 @@ free_closure_data (gpointer data, GClosure *closure)
 }
 
 static void
-refuse (SoupServerMessage *message, guint status, const char *code, const char *why)
+refuse (SoupServerMessage *message, guint status, const char *code, const char *reason)
 {
   SoupMessageHeaders *request = soup_server_message_get_request_headers (message);
   SoupMessageHeaders *response = soup_server_message_get_response_headers (message);
@@ -379,7 +380,7 @@ refuse (SoupServerMessage *message, guint status, const char *code, const char *
     }
   if (status == SOUP_STATUS_UNAUTHORIZED)
     soup_message_headers_replace (response, "WWW-Authenticate", "Bearer");
-  inf_http_send_problem (message, status, code, why);
+  inf_http_send_problem (message, status, code, reason);
 }
 
 static char *
@@ -392,7 +393,7 @@ dup_remote_address (SoupServerMessage *message)
                                             : g_strdup ("");
 }
 
-/* All that the head of a request tells is looked at before its body is read. */
+/* Routes and authorizes a request on its headers, before the body is read. */
 static void
 on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTable *query,
          gpointer user_data)
@@ -407,30 +408,31 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
     .host = host ? host : "",
     .origin = soup_message_headers_get_one (headers, "Origin"),
     .authorization = soup_message_headers_get_one (headers, "Authorization"),
-    /* the page changes nothing, so a cookie that goes astray needn't be able to */
+    /* The web page is read-only, so a leaked cookie must not allow changes. */
     .cookie = only_reads ? soup_message_headers_get_one (headers, "Cookie") : NULL,
   };
   g_autoptr (GString) allowed = g_string_new (NULL);
   g_autofree char *name = NULL, *node = NULL;
   gboolean has_object;
-  const char *why;
+  const char *reason;
   guint status;
 
   soup_message_headers_append (response, "Cache-Control", "no-store");
   soup_message_headers_append (response, "X-Content-Type-Options", "nosniff");
-  /* libsoup closes without saying so (RFC 9112, 9.6), which some clients count as an error. */
-  /* inf-soup-leaks.c can't collect what came by no listener, and was left between two requests */
+  /* Announce the close (RFC 9112, section 9.6). libsoup does not, and some clients treat that as
+   * an error. */
+  /* Also close connections that did not come from a listener, because inf-soup-leaks.c cannot
+   * free those. */
   if (is_last_request (message) || (server->port == 0 && inf_soup_leaks_connections ()))
     soup_message_headers_append (response, "Connection", "close");
-  if ((why = inf_http_access_refuse (server->key, &claims)) != NULL)
+  if ((reason = inf_http_access_refuse (server->key, &claims)) != NULL)
     {
-      refuse (message, SOUP_STATUS_FORBIDDEN, "Denied", why);
+      refuse (message, SOUP_STATUS_FORBIDDEN, "Denied", reason);
       return;
     }
   if (!is_text (query))
     {
-      refuse (message, SOUP_STATUS_BAD_REQUEST, "Invalid",
-              "what stands behind the ? is no UTF-8 text");
+      refuse (message, SOUP_STATUS_BAD_REQUEST, "Invalid", "the query string is not valid UTF-8");
       return;
     }
   const InfHttpRoute *route = find_route (server->routes, method, path, &name, allowed);
@@ -439,7 +441,7 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
       if (allowed->len)
         soup_message_headers_append (response, "Allow", allowed->str);
       refuse (message, allowed->len ? SOUP_STATUS_METHOD_NOT_ALLOWED : SOUP_STATUS_NOT_FOUND,
-              "NotFound", "that can't be asked for; /api/openapi.json lists what can");
+              "NotFound", "unknown path or method; see /api/openapi.json");
       return;
     }
   InfWebCaller caller = server->port == 0
@@ -449,28 +451,29 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
   if (caller < route->caller)
     {
       refuse (message,
-              caller == INF_WEB_CALLER_ANYBODY ? SOUP_STATUS_UNAUTHORIZED : SOUP_STATUS_FORBIDDEN,
+              caller == INF_WEB_CALLER_ANONYMOUS ? SOUP_STATUS_UNAUTHORIZED : SOUP_STATUS_FORBIDDEN,
               "Denied",
-              caller == INF_WEB_CALLER_ANYBODY ? "a token is needed; “infinity web token” prints it"
-                                               : "this token is for a node that registers itself");
+              caller == INF_WEB_CALLER_ANONYMOUS
+                  ? "a token is required; get one with 'infinity web token'"
+                  : "a node token is only valid for /api/supernode/");
       return;
     }
-  if ((status = check_body (route, headers, &has_object, &why)) != 0)
+  if ((status = check_body (route, headers, &has_object, &reason)) != 0)
     {
-      refuse (message, status, "Invalid", why);
+      refuse (message, status, "Invalid", reason);
       return;
     }
-  if (repeat_answer (server, route, message))
+  if (send_cached_response (server, route, message))
     return;
   if (server->n_calls >= MAX_CALLS)
     {
       refuse (message, SOUP_STATUS_SERVICE_UNAVAILABLE, "Refused",
-              "too many requests wait for their answers; ask again later");
+              "too many pending requests; try again later");
       return;
     }
   if (!only_reads)
     {
-      give (server, message, BODY_S);
+      set_timeout (server, message, BODY_S);
       soup_message_body_set_accumulate (soup_server_message_get_request_body (message), TRUE);
     }
 
@@ -498,13 +501,13 @@ on_request (SoupServer *soup, SoupServerMessage *message, const char *path, GHas
   SoupMessageBody *body = soup_server_message_get_request_body (message);
   g_autoptr (GError) error = NULL;
 
-  if (call->caller != INF_WEB_CALLER_ANYBODY)
-    give (server, message, 0);
+  if (call->caller != INF_WEB_CALLER_ANONYMOUS)
+    set_timeout (server, message, 0);
   call->body = soup_message_body_get_accumulate (body) ? soup_message_body_flatten (body)
                                                        : g_bytes_new (NULL, 0);
   if (call->has_object && !(call->object = inf_http_body_parse (call->body, &error)))
     {
-      give (server, message, ANSWER_S);
+      set_timeout (server, message, RESPONSE_S);
       inf_http_send_problem (message, SOUP_STATUS_BAD_REQUEST, "Invalid", error->message);
       inf_http_call_free (call);
       return;
@@ -513,7 +516,7 @@ on_request (SoupServer *soup, SoupServerMessage *message, const char *path, GHas
   call->server = server_ref (server);
   call->message = g_object_ref (message);
   soup_server_message_pause (message);
-  run_in (server->main_context, answer_call, call);
+  run_in (server->main_context, dispatch_call, call);
 }
 
 static void
@@ -549,21 +552,22 @@ on_started (SoupServer *soup, SoupServerMessage *message, InfHttpServer *server)
     note_handshake (server, message);
   if (server->leaks)
     inf_soup_leaks_note_request (server->leaks, message);
-  /* libsoup also reads the bodies of requests that it refuses itself, and never shows us. */
+  /* Do not buffer bodies by default, because libsoup also reads those of requests that it
+   * rejects itself. */
   soup_message_body_set_accumulate (soup_server_message_get_request_body (message), FALSE);
-  give (server, message, HEAD_S);
+  set_timeout (server, message, HEAD_S);
 }
 
 static void
 on_done (SoupServer *soup, SoupServerMessage *message, gpointer server)
 {
   if (is_last_request (message))
-    return; /* closing sends what is held back, in one packet with the end */
+    return; /* closing flushes the corked data together with the FIN */
   set_corked (message, FALSE);
-  give (server, message, IDLE_S);
+  set_timeout (server, message, IDLE_S);
 }
 
-/* The thread */
+/* The server thread */
 
 static gpointer
 serve (gpointer user_data)
@@ -576,7 +580,7 @@ serve (gpointer user_data)
   return NULL;
 }
 
-/* libsoup copes with a kernel that lacks IPv6, but not where it is switched off, as in Docker. */
+/* libsoup handles a kernel without IPv6, but fails if IPv6 is only disabled, as in Docker. */
 static gboolean
 listen_on_loopback (SoupServer *soup, guint16 port, SoupServerListenOptions options, GError **error)
 {
@@ -591,24 +595,28 @@ listen_on_loopback (SoupServer *soup, guint16 port, SoupServerListenOptions opti
 }
 
 static gboolean
-listen_at (InfHttpServer *server, const InfHttpPlace *place, guint16 port, GError **error)
+listen_at (InfHttpServer *server, const InfHttpListenOptions *listen_options, guint16 port,
+           GError **error)
 {
-  SoupServerListenOptions options = place->certificate ? SOUP_SERVER_LISTEN_HTTPS : 0;
+  SoupServerListenOptions options = listen_options->certificate ? SOUP_SERVER_LISTEN_HTTPS : 0;
 
-  if (!place->address)
+  if (!listen_options->address)
     return listen_on_loopback (server->soup, port, options, error);
-  if (g_str_equal (place->address, "0.0.0.0") || g_str_equal (place->address, "::"))
+  if (g_str_equal (listen_options->address, "0.0.0.0")
+      || g_str_equal (listen_options->address, "::"))
     return soup_server_listen_all (server->soup, port, options, error);
-  g_autoptr (GSocketAddress) address = g_inet_socket_address_new_from_string (place->address, port);
+  g_autoptr (GSocketAddress) address
+      = g_inet_socket_address_new_from_string (listen_options->address, port);
   if (address)
     return soup_server_listen (server->soup, address, options, error);
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” is no IP address", place->address);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not an IP address",
+               listen_options->address);
   return FALSE;
 }
 
-/* GLib has ten wait for being accepted, and one more client wait for a second. */
+/* Raises GLib's listen backlog of 10. Clients beyond the backlog would be delayed by a second. */
 static void
-let_more_wait (SoupServer *soup)
+raise_backlog (SoupServer *soup)
 {
   GSList *sockets = soup_server_get_listeners (soup);
 
@@ -629,51 +637,52 @@ read_port (SoupServer *soup)
 
 /* If the port is taken, any free one is used. */
 static gboolean
-start_listening (InfHttpServer *server, const InfHttpPlace *place, GError **error)
+start_listening (InfHttpServer *server, const InfHttpListenOptions *listen_options, GError **error)
 {
   g_autoptr (GError) local_error = NULL;
 
-  if (!listen_at (server, place, place->port, &local_error))
+  if (!listen_at (server, listen_options, listen_options->port, &local_error))
     {
       if (!g_error_matches (local_error, G_IO_ERROR, G_IO_ERROR_ADDRESS_IN_USE))
         {
           g_propagate_error (error, g_steal_pointer (&local_error));
           return FALSE;
         }
-      if (!listen_at (server, place, 0, error))
+      if (!listen_at (server, listen_options, 0, error))
         return FALSE;
     }
-  let_more_wait (server->soup);
+  raise_backlog (server->soup);
   server->port = read_port (server->soup);
   return TRUE;
 }
 
-/* What it is made of belongs to its thread, which does not run yet, or no more. */
+/* Must be called while the server thread is not running, because that thread owns these objects. */
 static gboolean
-open_soup (InfHttpServer *server, const InfHttpPlace *place, GError **error)
+open_soup (InfHttpServer *server, const InfHttpListenOptions *listen_options, GError **error)
 {
   gboolean is_listening;
 
   server->soup = g_object_new (SOUP_TYPE_SERVER, "raw-paths", TRUE, "tls-certificate",
-                               place ? place->certificate : NULL, NULL);
+                               listen_options ? listen_options->certificate : NULL, NULL);
   server->connections = inf_http_connections_new ();
   server->handshakes = g_ptr_array_new_with_free_func (g_object_unref);
   soup_server_add_early_handler (server->soup, NULL, on_head, server, NULL);
   soup_server_add_handler (server->soup, NULL, on_request, server, NULL);
   g_signal_connect (server->soup, "request-started", G_CALLBACK (on_started), server);
   g_signal_connect (server->soup, "request-finished", G_CALLBACK (on_done), server);
-  /* what libsoup calls an answer with status 500, after which the connection goes on */
+  /* libsoup emits this for responses with status 500, although the connection stays open. */
   g_signal_connect (server->soup, "request-aborted", G_CALLBACK (on_done), server);
-  if (!place)
+  if (!listen_options)
     return TRUE;
   /* libsoup 3.2 never frees the address of a listening socket, and offers no way to reach it. */
-  IGNORE_LEAKS (is_listening = start_listening (server, place, error));
+  IGNORE_LEAKS (is_listening = start_listening (server, listen_options, error));
   if (is_listening)
     server->leaks = inf_soup_leaks_new ();
   return is_listening;
 }
 
-/* Up to 3.6.5, libsoup frees a connection under its handshake, which then ends and uses it. */
+/* Ends pending TLS handshakes first. libsoup up to 3.6.5 would free their connections and then
+ * use them. */
 static void
 end_handshakes (InfHttpServer *server)
 {
@@ -682,7 +691,7 @@ end_handshakes (InfHttpServer *server)
   for (const GSList *link = listeners; link; link = link->next)
     g_socket_shutdown (link->data, TRUE, TRUE, NULL);
   for (guint i = 0; i < server->handshakes->len; i++)
-    inf_http_connections_cut (get_socket (server->handshakes->pdata[i]));
+    inf_http_connections_abort (get_socket (server->handshakes->pdata[i]));
   while (server->handshakes->len > 0)
     g_main_context_iteration (server->context, TRUE);
 }
@@ -702,18 +711,17 @@ close_soup (InfHttpServer *server)
 
 /**
  * inf_http_server_new:
- * @place: (nullable): where it listens; %NULL: inf_http_server_connect() is the only way to it
- * @routes: (array zero-terminated=1): what can be asked for, the likelier first where two match;
- *   must outlive it
- * @key: what callers are told by; must outlive it
- * @user_data: for the routes
- * @error: why it can't listen there
+ * @listen_options: (nullable): where to listen; %NULL to accept connections only through
+ *   inf_http_server_connect()
+ * @routes: (array zero-terminated=1): the first match is used; must outlive the server
+ * @key: authenticates callers; must outlive the server
+ * @user_data: passed to the route handlers
  *
- * Returns: (transfer full) (nullable): a server that runs
+ * Returns: (transfer full) (nullable): a running server
  */
 InfHttpServer *
-inf_http_server_new (const InfHttpPlace *place, const InfHttpRoute *routes, const InfWebKey *key,
-                     gpointer user_data, GError **error)
+inf_http_server_new (const InfHttpListenOptions *listen_options, const InfHttpRoute *routes,
+                     const InfWebKey *key, gpointer user_data, GError **error)
 {
   InfHttpServer *server = g_new0 (InfHttpServer, 1);
 
@@ -726,7 +734,7 @@ inf_http_server_new (const InfHttpPlace *place, const InfHttpRoute *routes, cons
   server->loop = g_main_loop_new (server->context, FALSE);
 
   g_main_context_push_thread_default (server->context);
-  gboolean is_open = open_soup (server, place, error);
+  gboolean is_open = open_soup (server, listen_options, error);
   if (!is_open)
     close_soup (server);
   g_main_context_pop_thread_default (server->context);
@@ -746,9 +754,9 @@ quit (gpointer loop)
 
 /**
  * inf_http_server_free:
- * @server: (nullable): a server
+ * @server: (nullable)
  *
- * Ends all connections; what is still being answered is answered to nobody.
+ * Closes all connections. Responses to pending calls are dropped.
  */
 void
 inf_http_server_free (InfHttpServer *server)
@@ -788,7 +796,8 @@ accept_own (gpointer user_data)
       close (arrival->fd);
       return G_SOURCE_REMOVE;
     }
-  /* libsoup wants an address of the internet, and is told nothing else about the socket */
+  /* libsoup requires an IP address, and does not expose the socket later, so attach it to the
+   * address. */
   g_autoptr (GSocketAddress) address = g_inet_socket_address_new_from_string ("127.0.0.1", 0);
   g_autoptr (GSocketConnection) stream = g_socket_connection_factory_create_connection (socket);
   g_object_set_data_full (G_OBJECT (address), OWN_SOCKET, g_object_ref (socket), g_object_unref);
@@ -798,11 +807,11 @@ accept_own (gpointer user_data)
 
 /**
  * inf_http_server_connect:
- * @server: a server that listens nowhere
+ * @server: a server that is not listening
  * @error: #INF_ERROR_REFUSED
  *
- * Returns: (transfer full): a connected socket, on which whoever asks is taken for the owner; -1 on
- *   failure
+ * Returns: (transfer full): a connected socket whose requests are treated as the owner's, or -1 on
+ *   error
  */
 int
 inf_http_server_connect (InfHttpServer *server, GError **error)
@@ -811,7 +820,8 @@ inf_http_server_connect (InfHttpServer *server, GError **error)
 
   if (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_REFUSED, "no connection: %s", g_strerror (errno));
+      g_set_error (error, INF_ERROR, INF_ERROR_REFUSED, "cannot create a socket pair: %s",
+                   g_strerror (errno));
       return -1;
     }
   run_in (server->context, accept_own, g_memdup2 (&(Arrival){ server, fds[0] }, sizeof (Arrival)));

@@ -8,33 +8,30 @@
 /**
  * InfHttpServer:
  *
- * Answers HTTP. Connections, encryption, headers and JSON are the work of a thread of its own, so
- * that no client holds up the node; what a request is about is looked at in the main context, one
- * call after the other, as those of D-Bus.
+ * An HTTP server. Connections, TLS, headers and JSON are handled in a separate thread, so that no
+ * client can block the node. Route handlers run in the main context, like D-Bus method handlers.
  */
 typedef struct _InfHttpServer InfHttpServer;
 
 /**
  * InfHttpCall:
  *
- * A request that may be made, until it is answered: exactly once, at any time. Belongs to the main
- * context.
+ * An authorized request. The handler must respond to it exactly once, immediately or later, in the
+ * main context.
  */
 typedef struct _InfHttpCall InfHttpCall;
 
 /**
  * InfHttpRoute:
- * @method: GET, POST, PUT or DELETE; who asks for HEAD gets what GET would, without the body
- * @path: with `{…}` where something is named; `{+…}` (RFC 6570) for what may have slashes
- * @caller: who may call it
- * @body_type: (nullable): the type of a body that is no JSON. JSON is an object in a POST, and in a
- *   PUT what it is
- * @answer: answers a call, in the main context
- * @fresh_ms: of a route that always answers with a JSON text, the same for all: for how long that
- *   is repeated without asking the main thread
- * @max_body_bytes: 0: %INF_HTTP_MAX_BODY_BYTES
- *
- * One thing that can be asked for.
+ * @method: GET, POST, PUT or DELETE; a GET route also serves HEAD
+ * @path: may contain one parameter: `{…}`, or `{+…}` (RFC 6570) if it can include slashes
+ * @caller: the minimum access level
+ * @body_type: (nullable): a content type that is accepted besides JSON. JSON must be an object in a
+ *   POST, and is passed on unparsed in a PUT
+ * @handler: the handler, called in the main context
+ * @cache_ms: how long the server thread may cache the response; only for routes that return the
+ *   same JSON text to every caller
+ * @max_body_bytes: 0 for %INF_HTTP_MAX_BODY_BYTES
  */
 typedef struct
 {
@@ -42,34 +39,35 @@ typedef struct
   const char *path;
   InfWebCaller caller;
   const char *body_type;
-  void (*answer) (InfHttpCall *call, gpointer user_data);
-  guint fresh_ms;
+  void (*handler) (InfHttpCall *call, gpointer user_data);
+  guint cache_ms;
   gsize max_body_bytes;
 } InfHttpRoute;
 
 #define INF_HTTP_MAX_BODY_BYTES (4 * 1024 * 1024)
 
 /**
- * InfHttpPlace:
- * @address: (nullable): the address to listen at; "0.0.0.0" and "::" are all; %NULL for this
- *   machine alone
- * @port: the port to try first; another where it is taken
- * @certificate: (nullable): for TLS; %NULL for plain HTTP
+ * InfHttpListenOptions:
+ * @address: (nullable): the address to listen on; "0.0.0.0" or "::" for all; %NULL for localhost
+ *   only
+ * @port: the preferred port; a free one is used if it is taken
+ * @certificate: (nullable): the TLS certificate; %NULL for plain HTTP
  */
 typedef struct
 {
   const char *address;
   guint16 port;
   GTlsCertificate *certificate;
-} InfHttpPlace;
+} InfHttpListenOptions;
 
-InfHttpServer *inf_http_server_new (const InfHttpPlace *place, const InfHttpRoute *routes,
-                                    const InfWebKey *key, gpointer user_data, GError **error);
+InfHttpServer *inf_http_server_new (const InfHttpListenOptions *listen_options,
+                                    const InfHttpRoute *routes, const InfWebKey *key,
+                                    gpointer user_data, GError **error);
 void inf_http_server_free (InfHttpServer *server);
 guint16 inf_http_server_get_port (InfHttpServer *server);
 int inf_http_server_connect (InfHttpServer *server, GError **error);
 
-/* What was asked */
+/* The request */
 const char *inf_http_call_get_name (InfHttpCall *call);
 const char *inf_http_call_get_if_match (InfHttpCall *call);
 const char *inf_http_call_get_if_none_match (InfHttpCall *call);
@@ -85,11 +83,11 @@ InfWebCaller inf_http_call_get_caller (InfHttpCall *call);
 const char *inf_http_call_get_node (InfHttpCall *call);
 const char *inf_http_call_get_remote_address (InfHttpCall *call);
 
-/* How it is answered */
+/* The response */
 void inf_http_call_set_header (InfHttpCall *call, const char *name, const char *value);
-void inf_http_call_answer (InfHttpCall *call, guint status, GVariant *value);
-void inf_http_call_answer_text (InfHttpCall *call, guint status, const char *type, GBytes *text);
-void inf_http_call_answer_file (InfHttpCall *call, const char *type, int fd, guint64 size_bytes);
-void inf_http_call_answer_error (InfHttpCall *call, GError *error);
+void inf_http_call_respond (InfHttpCall *call, guint status, GVariant *value);
+void inf_http_call_respond_text (InfHttpCall *call, guint status, const char *type, GBytes *text);
+void inf_http_call_respond_file (InfHttpCall *call, const char *type, int fd, guint64 size_bytes);
+void inf_http_call_respond_error (InfHttpCall *call, GError *error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfHttpServer, inf_http_server_free)

@@ -1,14 +1,14 @@
 #include "daemon/http/inf-soup-leaks.h"
 
-/* libsoup 3.2 (Debian 12) never frees
+/* libsoup 3.2 (Debian 12) leaks:
  *
- *   - a connection that its client closes between two requests, descriptor and all;
- *   - one whose TLS handshake fails, which its first message holds, and is held by;
- *   - the GSocket of any connection.
+ *   - a connection, with its file descriptor, if the client closes it between requests;
+ *   - a connection whose TLS handshake fails, through a reference cycle with its first message;
+ *   - the GSocket of every connection.
  *
- * So every call of curl would cost the node a descriptor. Its API has no way to these connections;
- * the signals of its private types do. What is lost is told by the references that are left, so a
- * version that a distribution has mended takes no harm. This file can go once we ask for 3.4. */
+ * Every curl call would therefore leak a descriptor. The public API cannot reach these
+ * connections, but the signals of private types can. Leaks are detected by reference count, so
+ * this is safe with a patched libsoup. Remove this file once libsoup 3.4 is required. */
 
 #define COLLECT_S 1
 
@@ -17,14 +17,14 @@ struct _InfSoupLeaks
   GMainContext *context;
   guint signal;
   gulong hook;
-  GPtrArray *accepted; /* the newest last */
-  GSource *timer;      /* NULL while there is none */
+  GPtrArray *accepted; /* newest last */
+  GSource *timer;      /* NULL while accepted is empty */
 };
 
 typedef struct
 {
   GObject *connection;
-  GSocket *socket;          /* NULL until its first request starts, which is at once */
+  GSocket *socket;          /* set when the first request starts */
   SoupServerMessage *first; /* weak */
 } Accepted;
 
@@ -46,9 +46,9 @@ accepted_free (Accepted *accepted)
   g_free (accepted);
 }
 
-/* A connection that is in use is held twice, by the server and by a message. */
+/* A connection in use has two other references: the server's and a message's. */
 static void
-drop_if_forgotten (Accepted *accepted)
+drop_if_leaked (Accepted *accepted)
 {
   g_autoptr (GSocket) connected = NULL;
 
@@ -57,14 +57,15 @@ drop_if_forgotten (Accepted *accepted)
   g_object_get (accepted->connection, "socket", &connected, NULL);
   if (connected)
     {
-      g_socket_shutdown (connected, TRUE, TRUE, NULL); /* or TLS may wait to say goodbye */
+      g_socket_shutdown (connected, TRUE, TRUE, NULL); /* or TLS may block on close_notify */
       g_signal_emit_by_name (accepted->connection, "disconnected");
     }
   else if (accepted->first && !soup_server_message_get_method (accepted->first))
     g_object_unref (accepted->first);
 }
 
-/* Never while libsoup is in the middle of a request, when it holds references for a moment. */
+/* Must not run while libsoup is processing a request, because it holds temporary references
+ * then. */
 static void
 collect_leaks (InfSoupLeaks *leaks)
 {
@@ -72,7 +73,7 @@ collect_leaks (InfSoupLeaks *leaks)
     {
       Accepted *accepted = leaks->accepted->pdata[i];
 
-      drop_if_forgotten (accepted);
+      drop_if_leaked (accepted);
       if (count_other_references (accepted->connection) == 0)
         g_ptr_array_remove_index (leaks->accepted, i);
     }
@@ -97,7 +98,7 @@ on_new_connection (GSignalInvocationHint *hint, guint n_values, const GValue *va
   InfSoupLeaks *leaks = user_data;
 
   if (!g_main_context_is_owner (leaks->context))
-    return TRUE; /* another server's */
+    return TRUE; /* belongs to another server */
   collect_leaks (leaks);
   Accepted *accepted = g_new0 (Accepted, 1);
   accepted->connection = g_value_dup_object (&values[1]);
@@ -111,7 +112,7 @@ on_new_connection (GSignalInvocationHint *hint, guint n_values, const GValue *va
   return TRUE;
 }
 
-/* Returns: whether this libsoup is one that does */
+/* Returns whether the loaded libsoup version leaks connections. */
 gboolean
 inf_soup_leaks_connections (void)
 {
@@ -121,9 +122,9 @@ inf_soup_leaks_connections (void)
 /**
  * inf_soup_leaks_new:
  *
- * For the server that has just begun to listen in the thread-default context.
+ * Call this right after a server has started listening in the thread-default context.
  *
- * Returns: (transfer full) (nullable): %NULL where libsoup needs no help
+ * Returns: (transfer full) (nullable): a collector, or %NULL if libsoup does not leak
  */
 InfSoupLeaks *
 inf_soup_leaks_new (void)
@@ -140,7 +141,8 @@ inf_soup_leaks_new (void)
 
 /**
  * inf_soup_leaks_free:
- * @leaks: those of a server that is gone
+ *
+ * Call this after the server has been destroyed.
  */
 void
 inf_soup_leaks_free (InfSoupLeaks *leaks)
@@ -154,8 +156,8 @@ inf_soup_leaks_free (InfSoupLeaks *leaks)
 
 /**
  * inf_soup_leaks_note_request:
- * @leaks: those of a server
- * @message: what its signal “request-started” tells of
+ *
+ * Call this from the server's "request-started" signal.
  */
 void
 inf_soup_leaks_note_request (InfSoupLeaks *leaks, SoupServerMessage *message)

@@ -5,7 +5,7 @@
 /**
  * InfSoupLeaks:
  *
- * Frees what a server of libsoup 3.2 forgets. Belongs to the context that the server listens in.
+ * Frees the connections that SoupServer leaks in libsoup 3.2. Use it only in the server's context.
  */
 typedef struct _InfSoupLeaks InfSoupLeaks;
 

@@ -10,9 +10,8 @@
 #include <openssl/x509v3.h>
 #include <string.h>
 
-/* The node's own certificate for HTTPS. Nobody vouches for it: whoever opens the page compares its
- * fingerprint once. Its key is not the identity's, as browsers take no Ed25519 and the page is
- * there while that is locked. */
+/* The node's self-signed HTTPS certificate. Users verify it by its fingerprint. It has its own
+ * key, because browsers do not accept Ed25519 and HTTP must work while the identity is locked. */
 
 #define FILE_NAME "web-certificate"
 #define DAYS 3650
@@ -54,7 +53,7 @@ make_certificate (EVP_PKEY *key)
   return NULL;
 }
 
-/* Returns: (transfer full) (nullable): the key and the certificate, one after the other */
+/* Returns a new key followed by its certificate in PEM format, or %NULL on error. */
 static char *
 make_pem (void)
 {
@@ -77,10 +76,9 @@ make_pem (void)
 
 /**
  * inf_web_certificate_load:
- * @state_dir: the node's state directory
  * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable): the certificate, made when there is none
+ * Returns: (transfer full) (nullable): the certificate, created if it is missing or damaged
  */
 GTlsCertificate *
 inf_web_certificate_load (const char *state_dir, GError **error)
@@ -99,7 +97,7 @@ inf_web_certificate_load (const char *state_dir, GError **error)
   GTlsCertificate *certificate
       = local_error ? NULL : g_tls_certificate_new_from_file (path, &local_error);
   if (is_old && g_error_matches (local_error, G_TLS_ERROR, G_TLS_ERROR_BAD_CERTIFICATE)
-      && inf_damaged_file_move_aside (path, local_error->message, NULL))
+      && inf_damaged_file_quarantine (path, local_error->message, NULL))
     return inf_web_certificate_load (state_dir, error);
   if (!certificate)
     g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, local_error->message);
@@ -109,7 +107,7 @@ inf_web_certificate_load (const char *state_dir, GError **error)
 /**
  * inf_web_certificate_dup_fingerprint:
  *
- * Returns: (transfer full): its SHA-256 as browsers show it, "3F:A0:…"
+ * Returns: (transfer full): the SHA-256 fingerprint in the format of browsers, "3F:A0:…"
  */
 char *
 inf_web_certificate_dup_fingerprint (GTlsCertificate *certificate)

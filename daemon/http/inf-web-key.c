@@ -11,9 +11,9 @@
 #include <openssl/rand.h>
 #include <string.h>
 
-/* One secret, which is the owner's token, and is kept in a file that only they can read. All else
- * is signed with it (HMAC, RFC 2104), so that nothing needs to be remembered: a node's token is
- * NAME.MAC, a cookie EXPIRY.MAC. A new secret ends them all. */
+/* The secret is also the owner's token, and is stored in a file that only the owner can read.
+ * Other credentials are signed with it (HMAC, RFC 2104), so they need no storage: a node token
+ * is NAME.MAC, and a cookie is EXPIRY.MAC. Replacing the secret revokes them all. */
 
 #define SECRET_BYTES 32
 #define SECRET_CHARS 52 /* in base32 */
@@ -27,7 +27,7 @@ struct _InfWebKey
   char *host;
 };
 
-/* Returns: (transfer full): what only this key makes of these words */
+/* Returns the MAC of "PURPOSE SUBJECT" as a new base32 string. */
 static char *
 sign (const char *secret, const char *purpose, const char *subject)
 {
@@ -39,7 +39,7 @@ sign (const char *secret, const char *purpose, const char *subject)
   return inf_base32_encode (mac, MAC_BYTES);
 }
 
-/* Takes as long for a good guess as for a bad one. */
+/* Compares in constant time. */
 static gboolean
 is_same (const char *given, const char *right)
 {
@@ -52,7 +52,7 @@ is_same (const char *given, const char *right)
  * inf_web_key_new:
  * @secret: the owner's token
  *
- * Returns: (transfer full): the key
+ * Returns: (transfer full): a new key
  */
 InfWebKey *
 inf_web_key_new (const char *secret)
@@ -83,7 +83,6 @@ make_secret (const char *path, GError **error)
 
 /**
  * inf_web_key_load:
- * @state_dir: the node's state directory
  * @error: #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable): this node's key, created if it is missing or damaged
@@ -105,7 +104,7 @@ inf_web_key_load (const char *state_dir, GError **error)
       if (!bytes || size_bytes != SECRET_BYTES)
         {
           g_clear_pointer (&secret, g_free);
-          if (inf_damaged_file_move_aside (path, "invalid HTTP token", error))
+          if (inf_damaged_file_quarantine (path, "invalid HTTP token", error))
             secret = make_secret (path, error);
         }
     }
@@ -129,11 +128,11 @@ inf_web_key_free (InfWebKey *key)
 /**
  * inf_web_key_get_host:
  *
- * Browsers send the cookies of 127.0.0.1 to every port of it, also to one where another user of the
- * machine listens. All of them take what ends in .localhost for this machine (RFC 6761, 6.3), so
- * the owner's browser gets a name that nobody else can tell.
+ * Browsers send the cookies of 127.0.0.1 to all its ports, including those of other users. They
+ * also resolve every name under .localhost to this machine (RFC 6761, section 6.3). The owner's
+ * browser therefore uses a name that others cannot guess.
  *
- * Returns: (transfer none): a host's name that means this machine, and this node alone
+ * Returns: (transfer none): this node's secret host name under .localhost
  */
 const char *
 inf_web_key_get_host (const InfWebKey *key)
@@ -143,11 +142,10 @@ inf_web_key_get_host (const InfWebKey *key)
 
 /**
  * inf_web_key_make_token:
- * @node: (nullable): the name of a node that may register, search and report with it; %NULL: the
- *   owner, who may do everything
- * @error: #INF_ERROR_INVALID for a name that no node can have
+ * @node: (nullable): the name of the guest node to create a token for; %NULL for the owner's token
+ * @error: #INF_ERROR_INVALID for an invalid name
  *
- * Returns: (transfer full) (nullable): a token
+ * Returns: (transfer full) (nullable): the token
  */
 char *
 inf_web_key_make_token (const InfWebKey *key, const char *node, GError **error)
@@ -156,7 +154,7 @@ inf_web_key_make_token (const InfWebKey *key, const char *node, GError **error)
     return g_strdup (key->secret);
   if (!inf_name_is_valid (node))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” can't be the name of a node", node);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid node name '%s'", node);
       return NULL;
     }
   g_autofree char *name = inf_base32_encode ((const guint8 *)node, strlen (node));
@@ -164,7 +162,7 @@ inf_web_key_make_token (const InfWebKey *key, const char *node, GError **error)
   return g_strconcat (name, ".", mac, NULL);
 }
 
-/* Returns: (transfer full) (nullable): the name that a token is for, if it holds */
+/* Returns a copy of the node name in @token, or %NULL if the token is invalid. */
 static char *
 read_node (const InfWebKey *key, const char *token, const char *dot)
 {
@@ -183,10 +181,10 @@ read_node (const InfWebKey *key, const char *token, const char *dot)
 
 /**
  * inf_web_key_check_token:
- * @token: from anyone
- * @ret_node: (out): a node's name, for its token; otherwise left alone
+ * @token: untrusted
+ * @ret_node: (out): the node name for a node token; unchanged otherwise
  *
- * Returns: whose token it is
+ * Returns: the access level that @token grants
  */
 InfWebCaller
 inf_web_key_check_token (const InfWebKey *key, const char *token, char **ret_node)
@@ -195,18 +193,17 @@ inf_web_key_check_token (const InfWebKey *key, const char *token, char **ret_nod
   char *node;
 
   if (!dot)
-    return is_same (token, key->secret) ? INF_WEB_CALLER_OWNER : INF_WEB_CALLER_ANYBODY;
+    return is_same (token, key->secret) ? INF_WEB_CALLER_OWNER : INF_WEB_CALLER_ANONYMOUS;
   if (dot - token > 2 * INF_NAME_MAX_BYTES || !(node = read_node (key, token, dot)))
-    return INF_WEB_CALLER_ANYBODY;
+    return INF_WEB_CALLER_ANONYMOUS;
   *ret_node = node;
   return INF_WEB_CALLER_NODE;
 }
 
 /**
  * inf_web_key_make_cookie:
- * @expires_unix_s: until when it holds, in seconds since 1970
  *
- * Returns: (transfer full): what the owner's browser shows instead of a token
+ * Returns: (transfer full): a cookie value for the owner's browser, valid until @expires_unix_s
  */
 char *
 inf_web_key_make_cookie (const InfWebKey *key, gint64 expires_unix_s)
@@ -219,10 +216,9 @@ inf_web_key_make_cookie (const InfWebKey *key, gint64 expires_unix_s)
 
 /**
  * inf_web_key_check_cookie:
- * @cookie: from anyone
- * @now_unix_s: the time, in seconds since 1970
+ * @cookie: untrusted
  *
- * Returns: whether it was made here and holds yet
+ * Returns: whether @cookie was signed with @key and has not expired
  */
 gboolean
 inf_web_key_check_cookie (const InfWebKey *key, const char *cookie, gint64 now_unix_s)

@@ -4,15 +4,15 @@
 
 /**
  * InfWebCaller:
- * @INF_WEB_CALLER_ANYBODY: who shows nothing that holds
- * @INF_WEB_CALLER_NODE: a node that may register, search and report under one name
+ * @INF_WEB_CALLER_ANONYMOUS: no valid credentials
+ * @INF_WEB_CALLER_NODE: a guest node, which may use /api/supernode/ under one name
  * @INF_WEB_CALLER_OWNER: this node's owner
  *
- * Who calls over HTTP; each may do what those before it may.
+ * HTTP access levels. Each level includes the ones before it.
  */
 typedef enum
 {
-  INF_WEB_CALLER_ANYBODY,
+  INF_WEB_CALLER_ANONYMOUS,
   INF_WEB_CALLER_NODE,
   INF_WEB_CALLER_OWNER,
 } InfWebCaller;
@@ -20,7 +20,7 @@ typedef enum
 /**
  * InfWebKey:
  *
- * What this node's tokens and cookies are made with, and told from others by. Never changes: any
+ * The secret that creates and verifies this node's tokens and cookies. It is immutable, so any
  * thread may use it.
  */
 typedef struct _InfWebKey InfWebKey;

@@ -10,7 +10,8 @@
 
 #define CREDIT 1e6
 
-/* The text format of Prometheus, 0.0.4: base units, counters end in _total. */
+/* Writes the Prometheus text format 0.0.4. Values are in base units, and counter names end in
+ * _total. */
 
 static void
 add_metric (GString *out, const char *name, const char *type, const char *help, double value)
@@ -21,7 +22,7 @@ add_metric (GString *out, const char *name, const char *type, const char *help, 
                           g_ascii_dtostr (text, sizeof text, value));
 }
 
-/* Returns: (transfer full): @text as the value of a label */
+/* Returns a copy of @text that is escaped for use as a label value. */
 static char *
 escape (const char *text)
 {
@@ -42,7 +43,7 @@ add_info (GString *out, InfNode *node)
       = escape (membership ? inf_grid_get_name (inf_membership_get_grid (membership)) : "");
 
   g_string_append_printf (out,
-                          "# HELP infinity_node_info What this node is called.\n"
+                          "# HELP infinity_node_info The name, grid and version of this node.\n"
                           "# TYPE infinity_node_info gauge\n"
                           "infinity_node_info{name=\"%s\",grid=\"%s\",version=\"%s\"} 1\n",
                           name, grid, INF_VERSION);
@@ -63,21 +64,20 @@ add_peers (GString *out, InfNode *node)
       slots += info->slots_total;
       free_slots += info->slots_free;
     }
-  add_metric (out, "infinity_connected", "gauge", "Whether this node takes part in its grid.",
+  add_metric (out, "infinity_connected", "gauge", "Whether this node is connected to its grid.",
               gossip != NULL);
-  add_metric (out, "infinity_peers_alive", "gauge", "Other members that are alive.",
+  add_metric (out, "infinity_peers_alive", "gauge", "Number of live peers.",
               inf_view_count_peers (node));
-  add_metric (out, "infinity_peer_slots", "gauge", "Slots that others lend.", slots);
-  add_metric (out, "infinity_peer_slots_free", "gauge", "Slots that others lend and nobody uses.",
-              free_slots);
+  add_metric (out, "infinity_peer_slots", "gauge", "Total slots offered by peers.", slots);
+  add_metric (out, "infinity_peer_slots_free", "gauge", "Free slots offered by peers.", free_slots);
 }
 
 static void
 add_jobs (GString *out, InfNode *node)
 {
   InfJobQueue *jobs = inf_node_get_jobs (node);
-  InfLender *host = inf_node_get_lender (node);
-  g_autoptr (GPtrArray) leases = host ? inf_lender_list (host) : g_ptr_array_new ();
+  InfHostService *host = inf_node_get_host_service (node);
+  g_autoptr (GPtrArray) leases = host ? inf_host_service_list (host) : g_ptr_array_new ();
 
   g_string_append (out, "# HELP infinity_jobs Jobs submitted from this node.\n"
                         "# TYPE infinity_jobs gauge\n");
@@ -88,9 +88,9 @@ add_jobs (GString *out, InfNode *node)
       g_autoptr (InfJobRows) rows = inf_job_queue_select (jobs, name, 0, 0, &n_jobs, NULL);
       g_string_append_printf (out, "infinity_jobs{state=\"%s\"} %u\n", name, n_jobs);
     }
-  add_metric (out, "infinity_leases", "gauge", "Jobs of others on this machine.", leases->len);
-  add_metric (out, "infinity_slots_used", "gauge", "Slots of this machine that jobs of others use.",
-              host ? inf_lender_get_slots_used (host) : 0);
+  add_metric (out, "infinity_leases", "gauge", "Number of leases on this node.", leases->len);
+  add_metric (out, "infinity_slots_used", "gauge", "Slots in use on this node.",
+              host ? inf_host_service_get_slots_used (host) : 0);
 }
 
 static void
@@ -102,7 +102,7 @@ add_credits (GString *out, InfNode *node)
     return;
   add_metric (out, "infinity_credits", "gauge", "Credits that this node can spend.",
               (double)inf_ledger_get_balance (ledger) / CREDIT);
-  add_metric (out, "infinity_credits_escrowed", "gauge", "Credits set aside for jobs.",
+  add_metric (out, "infinity_credits_escrowed", "gauge", "Credits reserved for jobs.",
               (double)inf_ledger_get_escrowed (ledger) / CREDIT);
   add_metric (out, "infinity_credits_earned_total", "counter", "Credits earned.",
               (double)inf_ledger_get_earned (ledger) / CREDIT);
@@ -117,9 +117,10 @@ add_files (GString *out, InfNode *node)
   double size_bytes = 0;
 
   for (guint i = 0; i < files->len; i++)
-    size_bytes += (double)((InfKeptFile *)files->pdata[i])->size_bytes;
+    size_bytes += (double)((InfOwnerFile *)files->pdata[i])->size_bytes;
   add_metric (out, "infinity_files", "gauge", "Files that this node shares.", files->len);
-  add_metric (out, "infinity_files_bytes", "gauge", "Their length altogether.", size_bytes);
+  add_metric (out, "infinity_files_bytes", "gauge", "Total size of the shared files in bytes.",
+              size_bytes);
 }
 
 static double
@@ -139,18 +140,17 @@ add_process (GString *out)
   struct rusage usage;
 
   getrusage (RUSAGE_SELF, &usage);
-  add_metric (out, "process_cpu_seconds_total", "counter",
-              "Processor time that infinityd has taken.",
+  add_metric (out, "process_cpu_seconds_total", "counter", "CPU time used by infinityd in seconds.",
               (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec)
                   + (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / G_USEC_PER_SEC);
-  add_metric (out, "process_resident_memory_bytes", "gauge", "Memory that infinityd has.",
-              read_resident_bytes ());
+  add_metric (out, "process_resident_memory_bytes", "gauge",
+              "Resident memory of infinityd in bytes.", read_resident_bytes ());
 }
 
 /**
  * inf_web_metrics_to_text:
  *
- * Returns: (transfer full): what a dashboard follows
+ * Returns: (transfer full): the body of /metrics
  */
 char *
 inf_web_metrics_to_text (InfNode *node)

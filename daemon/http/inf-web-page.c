@@ -7,7 +7,7 @@
 
 #define HTML_TYPE "text/html; charset=utf-8"
 
-/* The page runs what comes from here alone, sends nothing elsewhere, and is in nobody's frame. */
+/* The page may load from and connect to this node only, and cannot be embedded in a frame. */
 #define POLICY                                                                                     \
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "  \
   "base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
@@ -32,45 +32,45 @@ load (const char *name)
 }
 
 static void
-answer_html (InfHttpCall *call, guint status, GBytes *html)
+send_html (InfHttpCall *call, guint status, GBytes *html)
 {
   inf_http_call_set_header (call, "Content-Security-Policy", POLICY);
   inf_http_call_set_header (call, "Referrer-Policy", "no-referrer");
-  inf_http_call_answer_text (call, status, HTML_TYPE, html);
+  inf_http_call_respond_text (call, status, HTML_TYPE, html);
 }
 
-/* The browser goes on to the page by itself, and not by a redirection: it would send no new cookie
- * where another site had it come here. */
+/* Uses a meta refresh instead of a redirect. After a redirect that started on another site, the
+ * browser would not send the new SameSite cookie. */
 static void
-let_in (InfHttpCall *call, InfWeb *web)
+sign_in (InfHttpCall *call, InfWeb *web)
 {
   static const char html[] = "<!DOCTYPE html><html lang=\"en\"><title>Infinity</title>"
                              "<link rel=\"icon\" href=\"/page/icon.svg\">"
                              "<meta http-equiv=\"refresh\" content=\"0;url=/\">"
-                             "<a href=\"/\">Go on</a></html>\n";
+                             "<a href=\"/\">Continue</a></html>\n";
   g_autofree char *cookie = inf_web_make_cookie (web);
 
   inf_http_call_set_header (call, "Set-Cookie", cookie);
-  answer_html (call, 200, g_bytes_new_static (html, strlen (html)));
+  send_html (call, 200, g_bytes_new_static (html, strlen (html)));
 }
 
-/* GET /: the page for its owner, and for anybody else how to become that */
+/* GET /: the status page for the owner, or sign-in instructions for anyone else */
 void
-inf_web_answer_page (InfHttpCall *call, gpointer web)
+inf_web_handle_page (InfHttpCall *call, gpointer web)
 {
   const char *login = inf_http_call_get_query (call, "login");
 
   if (login && inf_web_take_login (web, login))
-    let_in (call, web);
+    sign_in (call, web);
   else if (inf_http_call_get_caller (call) == INF_WEB_CALLER_OWNER)
-    answer_html (call, 200, load ("page/index.html"));
+    send_html (call, 200, load ("page/index.html"));
   else
-    answer_html (call, 401, load ("page/login.html"));
+    send_html (call, 401, load ("page/login.html"));
 }
 
 /* GET /page/{part} */
 void
-inf_web_answer_part (InfHttpCall *call, gpointer web)
+inf_web_handle_asset (InfHttpCall *call, gpointer web)
 {
   const char *name = inf_http_call_get_name (call);
 
@@ -78,16 +78,16 @@ inf_web_answer_part (InfHttpCall *call, gpointer web)
     if (g_str_equal (parts[i].name, name))
       {
         g_autofree char *path = g_strconcat ("page/", name, NULL);
-        inf_http_call_answer_text (call, 200, parts[i].type, load (path));
+        inf_http_call_respond_text (call, 200, parts[i].type, load (path));
         return;
       }
-  inf_http_call_answer_error (
-      call, g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "the page has no part “%s”", name));
+  inf_http_call_respond_error (
+      call, g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "no page asset named '%s'", name));
 }
 
 /* GET /api/openapi.json */
 void
-inf_web_answer_description (InfHttpCall *call, gpointer web)
+inf_web_handle_openapi (InfHttpCall *call, gpointer web)
 {
-  inf_http_call_answer_text (call, 200, "application/json", load ("openapi.json"));
+  inf_http_call_respond_text (call, 200, "application/json", load ("openapi.json"));
 }

@@ -2,27 +2,26 @@
 
 #include "common/inf-base32.h"
 
-/* The table for the ranks of jobs that were submitted here. They connect to a port of their
- * launcher, and the job network brings that to this node:
+/* Serves the hash table to the ranks of jobs that were submitted from this node. A rank connects
+ * to a port of its launcher, and the job network forwards the connection here:
  *
- *   rank ── its host ══ link ══ InfJobNet ── a server for that job alone
+ *   rank ── its host ══ link ══ InfJobNet ── a separate server for that job
  *
- * So a host, whom nobody trusts, is served nothing but the table, and takes no connections from
- * the owner or from other jobs. A server is made when a rank first asks, and ends with the attempt.
- */
+ * An untrusted host can thus reach only the hash table, and cannot use up the connections of the
+ * owner or of other jobs. The server starts on the first request and ends with the attempt. */
 
 static const InfHttpRoute routes[] = {
-  { "GET", "/api/table/keys", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_keys },
-  { "GET", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_entry },
-  { "PUT", "/api/table/{+key}", INF_WEB_CALLER_OWNER, INF_WEB_BYTES_TYPE, inf_web_answer_putting,
+  { "GET", "/api/table/keys", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_keys },
+  { "GET", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_entry },
+  { "PUT", "/api/table/{+key}", INF_WEB_CALLER_OWNER, INF_WEB_BYTES_TYPE, inf_web_handle_put,
     .max_body_bytes = INF_DHT_VALUE_MAX_BYTES },
-  { "DELETE", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_deleting },
+  { "DELETE", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_delete },
   { NULL },
 };
 
 typedef struct
 {
-  InfWeb web; /* its node, server and key prefix */
+  InfWeb web; /* only node, server and key_prefix are set */
   GCancellable *attempt;
   gulong ended_id;
 } JobServer;
@@ -73,7 +72,7 @@ connect_rank (const guint8 *job_id, GCancellable *attempt, gpointer web, GError 
   return server ? inf_http_server_connect (server->web.server, error) : -1;
 }
 
-/* Each time that the node connects, it has another job network. */
+/* The node creates a new job network each time it connects. */
 static void
 on_grid_changed (InfNode *node, InfWeb *web)
 {

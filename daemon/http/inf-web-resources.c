@@ -3,13 +3,13 @@
 #include "common/inf-error.h"
 #include "daemon/views/inf-views.h"
 
-/* Resources: the files that this node's owner shares. */
+/* The routes under /api/node/resources, which serve the files that this node shares. */
 
 #define MAX_LISTED 1000
 #define MAX_IDS 1000
 
 static GVariant *
-describe_file (const InfKeptFile *file)
+describe_file (const InfOwnerFile *file)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autofree char *hex = inf_sha256_to_hex (file->id.bytes);
@@ -24,15 +24,15 @@ describe_file (const InfKeptFile *file)
 static int
 compare_newest_first (gconstpointer a, gconstpointer b)
 {
-  gint64 one = (*(InfKeptFile *const *)a)->added_unix_us;
-  gint64 other = (*(InfKeptFile *const *)b)->added_unix_us;
+  gint64 one = (*(InfOwnerFile *const *)a)->added_unix_us;
+  gint64 other = (*(InfOwnerFile *const *)b)->added_unix_us;
 
   return (one < other) - (one > other);
 }
 
 /* GET /api/node/resources */
 void
-inf_web_answer_resources (InfHttpCall *call, gpointer web)
+inf_web_handle_resources (InfHttpCall *call, gpointer web)
 {
   g_autoptr (GPtrArray) files
       = inf_owner_files_list (inf_node_get_owner_files (((InfWeb *)web)->node));
@@ -43,7 +43,7 @@ inf_web_answer_resources (InfHttpCall *call, gpointer web)
   if (!inf_http_call_get_number (call, "offset", &offset, &error)
       || !inf_http_call_get_number (call, "limit", &limit, &error))
     {
-      inf_http_call_answer_error (call, error);
+      inf_http_call_respond_error (call, error);
       return;
     }
   g_autofree char *total = g_strdup_printf ("%u", files->len);
@@ -51,7 +51,7 @@ inf_web_answer_resources (InfHttpCall *call, gpointer web)
   for (guint i = offset; i < files->len && i - offset < limit; i++)
     g_variant_builder_add_value (&listed, describe_file (files->pdata[i]));
   inf_http_call_set_header (call, "X-Total-Count", total);
-  inf_http_call_answer (call, 200, g_variant_builder_end (&listed));
+  inf_http_call_respond (call, 200, g_variant_builder_end (&listed));
 }
 
 static gboolean
@@ -60,13 +60,13 @@ read_hash (const char *text, InfObjectId *ret_id, GError **error)
   if (inf_sha256_from_hex (text, ret_id->bytes))
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "“%s” is no SHA-256: 64 digits of hexadecimal are expected", text);
+               "'%s' is not a SHA-256 hash; expected 64 hexadecimal digits", text);
   return FALSE;
 }
 
 /* GET /api/node/resources/find?hash_ids=… */
 void
-inf_web_answer_finding (InfHttpCall *call, gpointer web)
+inf_web_handle_find_resources (InfHttpCall *call, gpointer web)
 {
   InfOwnerFiles *owner_files = inf_node_get_owner_files (((InfWeb *)web)->node);
   const char *text = inf_http_call_get_query (call, "hash_ids");
@@ -76,26 +76,26 @@ inf_web_answer_finding (InfHttpCall *call, gpointer web)
 
   if (!hashes[0])
     {
-      inf_http_call_answer_error (
-          call, g_error_new (INF_ERROR, INF_ERROR_INVALID, "hash_ids names what to find"));
+      inf_http_call_respond_error (
+          call, g_error_new (INF_ERROR, INF_ERROR_INVALID, "the parameter 'hash_ids' is required"));
       return;
     }
   for (char **hash = hashes; *hash; hash++)
     {
-      const InfKeptFile *file;
+      const InfOwnerFile *file;
       InfObjectId id;
       if (!read_hash (*hash, &id, &error))
         {
-          inf_http_call_answer_error (call, error);
+          inf_http_call_respond_error (call, error);
           return;
         }
-      if ((file = inf_owner_files_look (owner_files, &id)))
+      if ((file = inf_owner_files_lookup (owner_files, &id)))
         g_variant_builder_add_value (&found, describe_file (file));
     }
-  inf_http_call_answer (call, 200, g_variant_builder_end (&found));
+  inf_http_call_respond (call, 200, g_variant_builder_end (&found));
 }
 
-/* A file that is being opened for a call */
+/* A file that a thread is opening for a request. */
 typedef struct
 {
   InfStore *store;
@@ -114,8 +114,9 @@ opening_free (gpointer data)
   g_free (opening);
 }
 
-/* Few clients hash what they get, so the store does, at a file's first use since the start. That
- * can take minutes, so not in GLib's pool, which jobs need. */
+/* Few clients verify what they download, so the store hashes each file on its first use after
+ * startup. That can take minutes, so it runs in its own thread instead of GLib's pool, which
+ * jobs need. */
 static gpointer
 open_in_thread (gpointer data)
 {
@@ -139,13 +140,13 @@ on_opened (GObject *source, GAsyncResult *result, gpointer call)
   int fd = (int)g_task_propagate_int (G_TASK (result), &error);
 
   if (fd >= 0)
-    inf_web_offer (call, opening->name, fd, opening->size_bytes);
+    inf_web_send_attachment (call, opening->name, fd, opening->size_bytes);
   else
-    inf_http_call_answer_error (call, error);
+    inf_http_call_respond_error (call, error);
 }
 
 static void
-answer_bytes (InfHttpCall *call, InfNode *node, const InfKeptFile *file)
+send_content (InfHttpCall *call, InfNode *node, const InfOwnerFile *file)
 {
   GTask *task = g_task_new (NULL, NULL, on_opened, call);
   Opening *opening = g_new0 (Opening, 1);
@@ -157,7 +158,7 @@ answer_bytes (InfHttpCall *call, InfNode *node, const InfKeptFile *file)
   g_thread_unref (g_thread_new ("open", open_in_thread, task));
 }
 
-/* Where others have what this node lacks */
+/* Responds with the peers that have a file that this node lacks. */
 static void
 on_searched (GObject *source, GAsyncResult *result, gpointer call)
 {
@@ -169,23 +170,23 @@ on_searched (GObject *source, GAsyncResult *result, gpointer call)
 
   if (findings && findings->len == 0)
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                         "nobody who is here now shares that");
+                         "no connected node shares this file");
   if (error)
     {
-      inf_http_call_answer_error (call, error);
+      inf_http_call_respond_error (call, error);
       return;
     }
-  const InfResource *first = ((InfFinding *)findings->pdata[0])->resource;
+  const InfResource *first = ((InfSearchMatch *)findings->pdata[0])->resource;
   g_variant_dict_insert (&dict, "sha256", "s", inf_http_call_get_name (call));
   g_variant_dict_insert (&dict, "size", "t", first->size_bytes);
   g_variant_dict_insert (&dict, "name", "s", first->name);
   g_variant_dict_insert_value (&dict, "found", inf_view_list_findings (findings));
-  inf_http_call_answer (call, 200, g_variant_dict_end (&dict));
+  inf_http_call_respond (call, 200, g_variant_dict_end (&dict));
 }
 
 /* GET /api/node/resources/{hash} */
 void
-inf_web_answer_resource (InfHttpCall *call, gpointer web)
+inf_web_handle_resource (InfHttpCall *call, gpointer web)
 {
   const char *terms[] = { inf_http_call_get_name (call), NULL };
   InfNode *node = ((InfWeb *)web)->node;
@@ -196,17 +197,17 @@ inf_web_answer_resource (InfHttpCall *call, gpointer web)
 
   if (!read_hash (terms[0], &id, &error))
     {
-      inf_http_call_answer_error (call, error);
+      inf_http_call_respond_error (call, error);
       return;
     }
-  const InfKeptFile *file = inf_owner_files_look (inf_node_get_owner_files (node), &id);
+  const InfOwnerFile *file = inf_owner_files_lookup (inf_node_get_owner_files (node), &id);
   if (file && wants_bytes)
-    answer_bytes (call, node, file);
+    send_content (call, node, file);
   else if (file)
-    inf_http_call_answer (call, 200, describe_file (file));
+    inf_http_call_respond (call, 200, describe_file (file));
   else if (registry && !wants_bytes)
     inf_registry_search_async (registry, terms, NULL, on_searched, call);
   else
-    inf_http_call_answer_error (
-        call, g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "this node does not share that"));
+    inf_http_call_respond_error (
+        call, g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "this node does not share this file"));
 }

@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #define MAX_LISTED 1000
-/* Anybody may ask for the health, and so must not be able to keep the main loop busy. */
-#define HEALTH_FRESH_MS 100
+/* The health response is cached, so that unauthenticated clients cannot keep the main loop busy. */
+#define HEALTH_CACHE_MS 100
 
 static InfNode *
 node_of (gpointer web)
@@ -21,69 +21,70 @@ node_of (gpointer web)
   return ((InfWeb *)web)->node;
 }
 
-/* VALUE: (transfer floating) (nullable): what is asked for; otherwise ERROR says why not */
+/* Responds with @value, or with @error if @value is %NULL. Consumes a floating @value and takes
+ * @error. */
 static void
-answer_value (InfHttpCall *call, GVariant *value, GError *error)
+respond_with_value (InfHttpCall *call, GVariant *value, GError *error)
 {
   if (value)
-    inf_http_call_answer (call, 200, value);
+    inf_http_call_respond (call, 200, value);
   else
-    inf_http_call_answer_error (call, error);
+    inf_http_call_respond_error (call, error);
 }
 
-/* the node */
+/* Node */
 
-/* That the node's main loop answers is all it tells: anybody may ask. */
+/* This route is public, so it reveals only that the main loop is running. */
 static void
-answer_health (InfHttpCall *call, gpointer web)
+handle_health (InfHttpCall *call, gpointer web)
 {
   static const char text[] = "{\"status\": \"ok\"}\n";
 
-  inf_http_call_answer_text (call, 200, "application/json",
-                             g_bytes_new_static (text, strlen (text)));
+  inf_http_call_respond_text (call, 200, "application/json",
+                              g_bytes_new_static (text, strlen (text)));
 }
 
 static void
-answer_node (InfHttpCall *call, gpointer web)
+handle_node (InfHttpCall *call, gpointer web)
 {
-  inf_http_call_answer (call, 200, inf_view_describe_node (node_of (web)));
+  inf_http_call_respond (call, 200, inf_view_describe_node (node_of (web)));
 }
 
 static void
-answer_metrics (InfHttpCall *call, gpointer web)
+handle_metrics (InfHttpCall *call, gpointer web)
 {
   char *text = inf_web_metrics_to_text (node_of (web));
 
-  inf_http_call_answer_text (call, 200, "text/plain; version=0.0.4; charset=utf-8",
-                             g_bytes_new_take (text, strlen (text)));
+  inf_http_call_respond_text (call, 200, "text/plain; version=0.0.4; charset=utf-8",
+                              g_bytes_new_take (text, strlen (text)));
 }
 
 static void
-answer_peers (InfHttpCall *call, gpointer web)
+handle_peers (InfHttpCall *call, gpointer web)
 {
   GError *error = NULL;
   GVariant *peers = inf_view_list_peers (node_of (web), &error);
 
-  answer_value (call, peers, error);
+  respond_with_value (call, peers, error);
 }
 
 static void
-answer_peer (InfHttpCall *call, gpointer web)
+handle_peer (InfHttpCall *call, gpointer web)
 {
   GError *error = NULL;
   g_autoptr (InfPeerInfo) info
       = inf_node_find_peer (node_of (web), inf_http_call_get_name (call), &error);
 
-  answer_value (call, info ? inf_view_describe_peer (info) : NULL, error);
+  respond_with_value (call, info ? inf_view_describe_peer (info) : NULL, error);
 }
 
 static void
-answer_leases (InfHttpCall *call, gpointer web)
+handle_leases (InfHttpCall *call, gpointer web)
 {
-  inf_http_call_answer (call, 200, inf_view_list_leases (node_of (web)));
+  inf_http_call_respond (call, 200, inf_view_list_leases (node_of (web)));
 }
 
-/* jobs */
+/* Jobs */
 
 static void
 on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -98,27 +99,27 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
       g_autofree char *count = g_strdup_printf ("%u", total);
       inf_http_call_set_header (call, "X-Total-Count", count);
     }
-  answer_value (call, jobs, error);
+  respond_with_value (call, jobs, error);
 }
 
 static gboolean
-read_part (InfHttpCall *call, guint *offset, guint *limit, GError **error)
+read_paging (InfHttpCall *call, guint *offset, guint *limit, GError **error)
 {
   return inf_http_call_get_number (call, "offset", offset, error)
          && inf_http_call_get_number (call, "limit", limit, error);
 }
 
 static void
-answer_jobs (InfHttpCall *call, gpointer web)
+handle_jobs (InfHttpCall *call, gpointer web)
 {
   const char *state = inf_http_call_get_query (call, "state");
   guint offset = 0, limit = MAX_LISTED;
   GError *error = NULL;
 
-  if (read_part (call, &offset, &limit, &error))
+  if (read_paging (call, &offset, &limit, &error))
     inf_view_list_jobs_async (node_of (web), state ? state : "", offset, limit, on_listed, call);
   else
-    inf_http_call_answer_error (call, error);
+    inf_http_call_respond_error (call, error);
 }
 
 static InfJob *
@@ -130,12 +131,12 @@ find_job (InfHttpCall *call, InfNode *node, GError **error)
 }
 
 static void
-answer_job (InfHttpCall *call, gpointer web)
+handle_job (InfHttpCall *call, gpointer web)
 {
   GError *error = NULL;
   g_autoptr (InfJob) job = find_job (call, node_of (web), &error);
 
-  answer_value (call, job ? inf_view_describe_job (node_of (web), job) : NULL, error);
+  respond_with_value (call, job ? inf_view_describe_job (node_of (web), job) : NULL, error);
 }
 
 static InfJobSpec *
@@ -168,14 +169,14 @@ on_submission_saved (gboolean is_saved, gpointer user_data)
   g_autoptr (GVariant) job = submission->job;
 
   if (is_saved)
-    inf_http_call_answer (submission->call, 201, job);
+    inf_http_call_respond (submission->call, 201, job);
   else
-    inf_http_call_answer_error (
+    inf_http_call_respond_error (
         submission->call,
-        g_error_new_literal (INF_ERROR, INF_ERROR_FAILED, "the disk does not take the job"));
+        g_error_new_literal (INF_ERROR, INF_ERROR_FAILED, "cannot save the job to disk"));
 }
 
-/* A job is reported only when it would survive a power cut. */
+/* Responds only after the job is synced to disk, so that it survives a power failure. */
 static void
 on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -188,7 +189,7 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_copy_tracker_end (inf_node_get_copies (node), submission->copy);
   if (!job)
     {
-      inf_http_call_answer_error (submission->call, error);
+      inf_http_call_respond_error (submission->call, error);
       return;
     }
   g_autofree char *location = g_strconcat ("/api/jobs/", inf_job_get_id_text (job), NULL);
@@ -202,7 +203,7 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-answer_submission (InfHttpCall *call, gpointer web)
+handle_submit (InfHttpCall *call, gpointer web)
 {
   InfNode *node = node_of (web);
   GError *error = NULL;
@@ -212,7 +213,7 @@ answer_submission (InfHttpCall *call, gpointer web)
 
   if (!copy)
     {
-      inf_http_call_answer_error (call, error);
+      inf_http_call_respond_error (call, error);
       return;
     }
   Submission *submission = g_new0 (Submission, 1);
@@ -228,13 +229,13 @@ on_cancelled (GObject *source, GAsyncResult *result, gpointer user_data)
   GError *error = NULL;
 
   if (inf_job_queue_cancel_finish (INF_JOB_QUEUE (source), result, &error))
-    inf_http_call_answer_text (user_data, 204, "text/plain", g_bytes_new (NULL, 0));
+    inf_http_call_respond_text (user_data, 204, "text/plain", g_bytes_new (NULL, 0));
   else
-    inf_http_call_answer_error (user_data, error);
+    inf_http_call_respond_error (user_data, error);
 }
 
 static void
-answer_cancelling (InfHttpCall *call, gpointer web)
+handle_cancel (InfHttpCall *call, gpointer web)
 {
   GError *error = NULL;
   g_autoptr (InfJob) job = find_job (call, node_of (web), &error);
@@ -242,11 +243,11 @@ answer_cancelling (InfHttpCall *call, gpointer web)
   if (job)
     inf_job_queue_cancel_async (inf_node_get_jobs (node_of (web)), job, NULL, on_cancelled, call);
   else
-    inf_http_call_answer_error (call, error);
+    inf_http_call_respond_error (call, error);
 }
 
 static void
-answer_log (InfHttpCall *call, gpointer web)
+handle_log (InfHttpCall *call, gpointer web)
 {
   InfNode *node = node_of (web);
   GError *error = NULL;
@@ -255,21 +256,21 @@ answer_log (InfHttpCall *call, gpointer web)
 
   if (!job)
     {
-      inf_http_call_answer_error (call, error);
+      inf_http_call_respond_error (call, error);
       return;
     }
   g_autofree char *path = inf_job_runner_dup_log_path (inf_node_get_context (node), job);
   int fd = open (path, O_RDONLY | O_CLOEXEC);
   if (fd >= 0 && fstat (fd, &status) == 0)
-    inf_http_call_answer_file (call, "text/plain; charset=utf-8", fd, (guint64)status.st_size);
+    inf_http_call_respond_file (call, "text/plain; charset=utf-8", fd, (guint64)status.st_size);
   else
-    inf_http_call_answer_text (call, 200, "text/plain; charset=utf-8", g_bytes_new (NULL, 0));
+    inf_http_call_respond_text (call, 200, "text/plain; charset=utf-8", g_bytes_new (NULL, 0));
 }
 
-/* results */
+/* Results */
 
 static void
-answer_results (InfHttpCall *call, gpointer web)
+handle_results (InfHttpCall *call, gpointer web)
 {
   guint limit = MAX_LISTED;
   GError *error = NULL;
@@ -277,33 +278,34 @@ answer_results (InfHttpCall *call, gpointer web)
                           ? inf_view_list_results (node_of (web), limit, &error)
                           : NULL;
 
-  answer_value (call, results, error);
+  respond_with_value (call, results, error);
 }
 
 static void
-answer_result (InfHttpCall *call, gpointer web)
+handle_result (InfHttpCall *call, gpointer web)
 {
   GError *error = NULL;
   GVariant *result
       = inf_view_describe_result (node_of (web), inf_http_call_get_name (call), &error);
 
-  answer_value (call, result, error);
+  respond_with_value (call, result, error);
 }
 
-/* A file is offered for saving, never shown: what a job wrote is no page of ours. */
+/* Sends the file as an attachment, so that a browser never renders a job's output as one of our
+ * pages. */
 void
-inf_web_offer (InfHttpCall *call, const char *name, int fd, guint64 size_bytes)
+inf_web_send_attachment (InfHttpCall *call, const char *name, int fd, guint64 size_bytes)
 {
   g_autofree char *base = g_path_get_basename (name);
   g_autofree char *escaped = g_uri_escape_string (base, NULL, FALSE);
   g_autofree char *disposition = g_strconcat ("attachment; filename*=UTF-8''", escaped, NULL);
 
   inf_http_call_set_header (call, "Content-Disposition", disposition);
-  inf_http_call_answer_file (call, INF_WEB_BYTES_TYPE, fd, size_bytes);
+  inf_http_call_respond_file (call, INF_WEB_BYTES_TYPE, fd, size_bytes);
 }
 
 static void
-answer_output (InfHttpCall *call, gpointer web)
+handle_output (InfHttpCall *call, gpointer web)
 {
   const char *path = inf_http_call_get_query (call, "name");
   GError *error = NULL;
@@ -313,64 +315,64 @@ answer_output (InfHttpCall *call, gpointer web)
                                     &error);
 
   if (fd >= 0)
-    inf_web_offer (call, path, fd, size_bytes);
+    inf_web_send_attachment (call, path, fd, size_bytes);
   else
-    inf_http_call_answer_error (call, error);
+    inf_http_call_respond_error (call, error);
 }
 
-/* credits */
+/* Credits */
 
 static void
-answer_credits (InfHttpCall *call, gpointer web)
+handle_credits (InfHttpCall *call, gpointer web)
 {
-  inf_http_call_answer (call, 200, inf_view_describe_credits (node_of (web)));
+  inf_http_call_respond (call, 200, inf_view_describe_credits (node_of (web)));
 }
 
 static void
-answer_bookings (InfHttpCall *call, gpointer web)
+handle_credit_history (InfHttpCall *call, gpointer web)
 {
   guint offset = 0, limit = MAX_LISTED;
   GError *error = NULL;
-  GVariant *entries = read_part (call, &offset, &limit, &error)
+  GVariant *entries = read_paging (call, &offset, &limit, &error)
                           ? inf_view_list_credit_entries (node_of (web), offset, limit, &error)
                           : NULL;
 
-  answer_value (call, entries, error);
+  respond_with_value (call, entries, error);
 }
 
-/* The first that matches is taken. openapi.json describes them all, and a test compares. */
+/* The first matching route is used. A test checks this list against openapi.json. */
 const InfHttpRoute inf_web_routes[] = {
-  { "GET", "/", INF_WEB_CALLER_ANYBODY, NULL, inf_web_answer_page },
-  { "GET", "/page/{part}", INF_WEB_CALLER_ANYBODY, NULL, inf_web_answer_part },
-  { "GET", "/metrics", INF_WEB_CALLER_OWNER, NULL, answer_metrics },
-  { "GET", "/api/openapi.json", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_description },
-  { "GET", "/api/node", INF_WEB_CALLER_OWNER, NULL, answer_node },
-  { "GET", "/api/node/health", INF_WEB_CALLER_ANYBODY, NULL, answer_health, HEALTH_FRESH_MS },
-  { "GET", "/api/node/resources", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_resources },
-  { "GET", "/api/node/resources/find", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_finding },
-  { "GET", "/api/node/resources/{hash}", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_resource },
-  { "GET", "/api/peers", INF_WEB_CALLER_OWNER, NULL, answer_peers },
-  { "GET", "/api/peers/{peer}", INF_WEB_CALLER_OWNER, NULL, answer_peer },
-  { "GET", "/api/leases", INF_WEB_CALLER_OWNER, NULL, answer_leases },
-  { "GET", "/api/jobs", INF_WEB_CALLER_OWNER, NULL, answer_jobs },
-  { "POST", "/api/jobs", INF_WEB_CALLER_OWNER, "application/x-infinity-job", answer_submission },
-  { "GET", "/api/jobs/{job}", INF_WEB_CALLER_OWNER, NULL, answer_job },
-  { "DELETE", "/api/jobs/{job}", INF_WEB_CALLER_OWNER, NULL, answer_cancelling },
-  { "GET", "/api/jobs/{job}/log", INF_WEB_CALLER_OWNER, NULL, answer_log },
-  { "GET", "/api/results", INF_WEB_CALLER_OWNER, NULL, answer_results },
-  { "GET", "/api/results/{result}", INF_WEB_CALLER_OWNER, NULL, answer_result },
-  { "GET", "/api/results/{result}/output", INF_WEB_CALLER_OWNER, NULL, answer_output },
-  { "GET", "/api/credits", INF_WEB_CALLER_OWNER, NULL, answer_credits },
-  { "GET", "/api/credits/history", INF_WEB_CALLER_OWNER, NULL, answer_bookings },
-  { "GET", "/api/table", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_table },
-  { "GET", "/api/table/keys", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_keys },
-  { "GET", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_entry },
-  { "PUT", "/api/table/{+key}", INF_WEB_CALLER_OWNER, INF_WEB_BYTES_TYPE, inf_web_answer_putting },
-  { "DELETE", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_answer_deleting },
-  { "POST", "/api/supernode/register", INF_WEB_CALLER_NODE, NULL, inf_web_answer_registering },
-  { "GET", "/api/supernode/search", INF_WEB_CALLER_NODE, NULL, inf_web_answer_search },
-  { "GET", "/api/supernode/search/{hash}", INF_WEB_CALLER_NODE, NULL, inf_web_answer_search_hash },
-  { "GET", "/api/supernode/alive", INF_WEB_CALLER_NODE, NULL, inf_web_answer_living },
-  { "POST", "/api/supernode/alive", INF_WEB_CALLER_NODE, NULL, inf_web_answer_checking },
+  { "GET", "/", INF_WEB_CALLER_ANONYMOUS, NULL, inf_web_handle_page },
+  { "GET", "/page/{part}", INF_WEB_CALLER_ANONYMOUS, NULL, inf_web_handle_asset },
+  { "GET", "/metrics", INF_WEB_CALLER_OWNER, NULL, handle_metrics },
+  { "GET", "/api/openapi.json", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_openapi },
+  { "GET", "/api/node", INF_WEB_CALLER_OWNER, NULL, handle_node },
+  { "GET", "/api/node/health", INF_WEB_CALLER_ANONYMOUS, NULL, handle_health, HEALTH_CACHE_MS },
+  { "GET", "/api/node/resources", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_resources },
+  { "GET", "/api/node/resources/find", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_find_resources },
+  { "GET", "/api/node/resources/{hash}", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_resource },
+  { "GET", "/api/peers", INF_WEB_CALLER_OWNER, NULL, handle_peers },
+  { "GET", "/api/peers/{peer}", INF_WEB_CALLER_OWNER, NULL, handle_peer },
+  { "GET", "/api/leases", INF_WEB_CALLER_OWNER, NULL, handle_leases },
+  { "GET", "/api/jobs", INF_WEB_CALLER_OWNER, NULL, handle_jobs },
+  { "POST", "/api/jobs", INF_WEB_CALLER_OWNER, "application/x-infinity-job", handle_submit },
+  { "GET", "/api/jobs/{job}", INF_WEB_CALLER_OWNER, NULL, handle_job },
+  { "DELETE", "/api/jobs/{job}", INF_WEB_CALLER_OWNER, NULL, handle_cancel },
+  { "GET", "/api/jobs/{job}/log", INF_WEB_CALLER_OWNER, NULL, handle_log },
+  { "GET", "/api/results", INF_WEB_CALLER_OWNER, NULL, handle_results },
+  { "GET", "/api/results/{result}", INF_WEB_CALLER_OWNER, NULL, handle_result },
+  { "GET", "/api/results/{result}/output", INF_WEB_CALLER_OWNER, NULL, handle_output },
+  { "GET", "/api/credits", INF_WEB_CALLER_OWNER, NULL, handle_credits },
+  { "GET", "/api/credits/history", INF_WEB_CALLER_OWNER, NULL, handle_credit_history },
+  { "GET", "/api/table", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_table },
+  { "GET", "/api/table/keys", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_keys },
+  { "GET", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_entry },
+  { "PUT", "/api/table/{+key}", INF_WEB_CALLER_OWNER, INF_WEB_BYTES_TYPE, inf_web_handle_put },
+  { "DELETE", "/api/table/{+key}", INF_WEB_CALLER_OWNER, NULL, inf_web_handle_delete },
+  { "POST", "/api/supernode/register", INF_WEB_CALLER_NODE, NULL, inf_web_handle_register },
+  { "GET", "/api/supernode/search", INF_WEB_CALLER_NODE, NULL, inf_web_handle_search },
+  { "GET", "/api/supernode/search/{hash}", INF_WEB_CALLER_NODE, NULL, inf_web_handle_search_hash },
+  { "GET", "/api/supernode/alive", INF_WEB_CALLER_NODE, NULL, inf_web_handle_list_alive },
+  { "POST", "/api/supernode/alive", INF_WEB_CALLER_NODE, NULL, inf_web_handle_check_alive },
   { NULL },
 };

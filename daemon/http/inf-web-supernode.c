@@ -8,18 +8,18 @@
 
 #include <string.h>
 
-/* What a supernode does for nodes that aren't Infinity. Any member can, whether it keeps a registry
- * for others or not: it asks those that do. */
+/* The routes under /api/supernode/, for guests that do not run Infinity. Every member serves
+ * them, because a node without a registry forwards the queries to the supernodes. */
 
 static gboolean
-is_there (const InfPeerInfo *info)
+is_live (const InfPeerInfo *info)
 {
   return info->is_self || info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT;
 }
 
-/* registering */
+/* Registration */
 
-/* The name stands in the caller's token; the owner, who may register others, has to give it. */
+/* A node token determines the name. The owner may register any guest, and must supply the name. */
 static const char *
 read_name (InfHttpCall *call, JsonObject *object, GError **error)
 {
@@ -29,13 +29,13 @@ read_name (InfHttpCall *call, JsonObject *object, GError **error)
     return NULL;
   if (own && !g_str_equal (name, own))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "this token is for %s, not for “%s”", own,
+      g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "this token is for %s, not for '%s'", own,
                    name);
       return NULL;
     }
   if (!inf_name_is_valid (name))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” can't be the name of a node", name);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid node name '%s'", name);
       return NULL;
     }
   return name;
@@ -43,7 +43,7 @@ read_name (InfHttpCall *call, JsonObject *object, GError **error)
 
 /* POST /api/supernode/register */
 void
-inf_web_answer_registering (InfHttpCall *call, gpointer user_data)
+inf_web_handle_register (InfHttpCall *call, gpointer user_data)
 {
   InfWeb *web = user_data;
   JsonObject *object = inf_http_call_get_object (call);
@@ -60,18 +60,19 @@ inf_web_answer_registering (InfHttpCall *call, gpointer user_data)
       || !(resources = inf_http_body_read_resources (object, &error))
       || !inf_guests_register (web->guests, name, address, resources, &error))
     {
-      inf_http_call_answer_error (call, error);
+      inf_http_call_respond_error (call, error);
       return;
     }
   g_variant_dict_insert (&dict, "name", "s", name);
   g_variant_dict_insert (&dict, "address", "s", address);
   g_variant_dict_insert (&dict, "resources", "u", resources->len);
-  inf_http_call_answer (call, 200, g_variant_dict_end (&dict));
+  inf_http_call_respond (call, 200, g_variant_dict_end (&dict));
 }
 
-/* searching */
+/* Search */
 
-/* What somebody looks for: one of the hashes, and a name that begins so, and a node. */
+/* A search. A result must match all criteria that are given: one of the hashes, the file name
+ * prefix, and the node name. */
 typedef struct
 {
   InfHttpCall *call;
@@ -90,7 +91,7 @@ search_free (Search *search)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (Search, search_free)
 
 static gboolean
-is_wanted (const Search *search, const InfFinding *finding)
+is_wanted (const Search *search, const InfSearchMatch *finding)
 {
   const InfResource *resource = finding->resource;
   const char *node = *resource->address ? resource->guest : finding->peer->name;
@@ -103,7 +104,7 @@ is_wanted (const Search *search, const InfFinding *finding)
 }
 
 static void
-answer_findings (Search *search, GPtrArray *findings, gboolean has_more)
+send_findings (Search *search, GPtrArray *findings, gboolean has_more)
 {
   g_autoptr (GPtrArray) wanted = g_ptr_array_new ();
 
@@ -111,7 +112,7 @@ answer_findings (Search *search, GPtrArray *findings, gboolean has_more)
     if (is_wanted (search, findings->pdata[i]))
       g_ptr_array_add (wanted, findings->pdata[i]);
   inf_http_call_set_header (search->call, "X-Has-More", has_more ? "true" : "false");
-  inf_http_call_answer (search->call, 200, inf_view_list_findings (wanted));
+  inf_http_call_respond (search->call, 200, inf_view_list_findings (wanted));
 }
 
 static void
@@ -124,12 +125,13 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
       = inf_registry_search_finish (INF_REGISTRY (source), result, &has_more, &error);
 
   if (findings)
-    answer_findings (search, findings, has_more);
+    send_findings (search, findings, has_more);
   else
-    inf_http_call_answer_error (search->call, error);
+    inf_http_call_respond_error (search->call, error);
 }
 
-/* Returns: (transfer full): terms for the members of that name, or else for a guest */
+/* Returns new search terms for the members named @name or, if there are none, for the guest with
+ * that name. */
 static char **
 name_node (InfNode *node, const char *name)
 {
@@ -139,7 +141,7 @@ name_node (InfNode *node, const char *name)
   for (guint i = 0; i < members->len && terms->len < INF_SEARCH_MAX_TERMS; i++)
     {
       const InfPeerInfo *member = members->pdata[i];
-      if (!g_str_equal (member->name, name) || !is_there (member))
+      if (!g_str_equal (member->name, name) || !is_live (member))
         continue;
       g_autofree char *id = inf_peer_id_to_text (&member->id);
       g_ptr_array_add (terms, g_strconcat (INF_TERM_MEMBER, id, NULL));
@@ -158,26 +160,26 @@ check_search (const Search *search, GError **error)
   if (!search->hashes[0] && !search->file_name && !search->node_name)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "a search takes hash_ids, file_name or node_name");
+                           "one of the parameters hash_ids, file_name and node_name is required");
       return FALSE;
     }
   if (search->node_name && !inf_name_is_valid (search->node_name))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "node_name is no name that a node can have");
+                           "node_name is not a valid node name");
       return FALSE;
     }
   for (char **hashes = search->hashes; *hashes; hashes++)
     if (!inf_hash_range (*hashes, &first, &last))
       {
         g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "“%s” is no SHA-256, nor the beginning of one", *hashes);
+                     "'%s' is not a SHA-256 hash or a prefix of one", *hashes);
         return FALSE;
       }
   return TRUE;
 }
 
-/* HASHES: (transfer full): each a hash, or the beginning of one */
+/* Takes ownership of @hashes, which are full hashes or prefixes. */
 static void
 begin_search (InfHttpCall *call, InfNode *node, char **hashes)
 {
@@ -190,7 +192,7 @@ begin_search (InfHttpCall *call, InfNode *node, char **hashes)
   search->node_name = inf_http_call_get_query (call, "node_name");
   if (!check_search (search, &error) || !inf_view_require_grid (node, &error))
     {
-      inf_http_call_answer_error (call, error);
+      inf_http_call_respond_error (call, error);
       return;
     }
   const char *by_name[] = { search->file_name, NULL };
@@ -203,7 +205,7 @@ begin_search (InfHttpCall *call, InfNode *node, char **hashes)
 
 /* GET /api/supernode/search?hash_ids=…&file_name=…&node_name=… */
 void
-inf_web_answer_search (InfHttpCall *call, gpointer web)
+inf_web_handle_search (InfHttpCall *call, gpointer web)
 {
   const char *hashes = inf_http_call_get_query (call, "hash_ids");
 
@@ -212,12 +214,12 @@ inf_web_answer_search (InfHttpCall *call, gpointer web)
 
 /* GET /api/supernode/search/{hash} */
 void
-inf_web_answer_search_hash (InfHttpCall *call, gpointer web)
+inf_web_handle_search_hash (InfHttpCall *call, gpointer web)
 {
   begin_search (call, ((InfWeb *)web)->node, g_strsplit (inf_http_call_get_name (call), ",", -1));
 }
 
-/* who lives */
+/* Liveness */
 
 static GVariant *
 describe_member (const InfPeerInfo *info)
@@ -236,7 +238,7 @@ describe_member (const InfPeerInfo *info)
 
 /* GET /api/supernode/alive */
 void
-inf_web_answer_living (InfHttpCall *call, gpointer user_data)
+inf_web_handle_list_alive (InfHttpCall *call, gpointer user_data)
 {
   InfWeb *web = user_data;
   GVariantBuilder builder;
@@ -244,16 +246,16 @@ inf_web_answer_living (InfHttpCall *call, gpointer user_data)
 
   if (!inf_view_require_grid (web->node, &error))
     {
-      inf_http_call_answer_error (call, error);
+      inf_http_call_respond_error (call, error);
       return;
     }
   g_autoptr (GPtrArray) members = inf_gossip_list (inf_node_get_gossip (web->node));
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
   for (guint i = 0; i < members->len; i++)
-    if (is_there (members->pdata[i]))
+    if (is_live (members->pdata[i]))
       g_variant_builder_add_value (&builder, describe_member (members->pdata[i]));
   inf_guests_add_to_list (web->guests, &builder);
-  inf_http_call_answer (call, 200, g_variant_builder_end (&builder));
+  inf_http_call_respond (call, 200, g_variant_builder_end (&builder));
 }
 
 typedef struct
@@ -269,21 +271,21 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
   GError *error = NULL;
 
   if (inf_guests_check_finish (result, &error))
-    inf_web_answer_living (check->call, check->web);
+    inf_web_handle_list_alive (check->call, check->web);
   else
-    inf_http_call_answer_error (check->call, error);
+    inf_http_call_respond_error (check->call, error);
 }
 
-/* POST /api/supernode/alive: members are watched all the time, guests are asked now */
+/* POST /api/supernode/alive: checks guests now; gossip monitors members continuously */
 void
-inf_web_answer_checking (InfHttpCall *call, gpointer web)
+inf_web_handle_check_alive (InfHttpCall *call, gpointer web)
 {
   const char *name = NULL;
   GError *error = NULL;
 
   if (!inf_http_body_read_text (inf_http_call_get_object (call), "node_name", &name, &error))
     {
-      inf_http_call_answer_error (call, error);
+      inf_http_call_respond_error (call, error);
       return;
     }
   Check *check = g_new0 (Check, 1);

@@ -5,8 +5,8 @@
 #include "common/inf-json.h"
 #include "daemon/views/inf-views.h"
 
-/* The table that the members keep together. Whoever waits for a change asks again after this, so
- * that nobody who is gone is waited for. */
+/* The routes under /api/table. A long poll ends after this timeout and the client must repeat
+ * it, so that requests of departed clients do not pile up. */
 #define WATCH_S 30
 
 static InfDht *
@@ -21,30 +21,30 @@ typedef struct
 {
   InfHttpCall *call;
   InfNode *node;
-  GCancellable *cancellable; /* for whoever waits */
+  GCancellable *cancellable; /* set for a long poll */
   guint timer;
-} Question;
+} Query;
 
-static Question *
-question_new (InfHttpCall *call, gpointer web)
+static Query *
+query_new (InfHttpCall *call, gpointer web)
 {
-  Question *question = g_new0 (Question, 1);
+  Query *query = g_new0 (Query, 1);
 
-  question->call = call;
-  question->node = g_object_ref (((InfWeb *)web)->node);
-  return question;
+  query->call = call;
+  query->node = g_object_ref (((InfWeb *)web)->node);
+  return query;
 }
 
 static void
-question_free (Question *question)
+query_free (Query *query)
 {
-  g_clear_handle_id (&question->timer, g_source_remove);
-  g_clear_object (&question->cancellable);
-  g_object_unref (question->node);
-  g_free (question);
+  g_clear_handle_id (&query->timer, g_source_remove);
+  g_clear_object (&query->cancellable);
+  g_object_unref (query->node);
+  g_free (query);
 }
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (Question, question_free)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (Query, query_free)
 
 static char *
 make_tag (guint64 version)
@@ -53,62 +53,61 @@ make_tag (guint64 version)
 }
 
 static void
-answer_entry (Question *question, const InfDhtEntry *entry)
+send_entry (Query *query, const InfDhtEntry *entry)
 {
-  InfHttpCall *call = question->call;
+  InfHttpCall *call = query->call;
   GBytes *value = entry->item.value;
   g_autofree char *tag = make_tag (entry->version);
 
   inf_http_call_set_header (call, "ETag", tag);
   if (!value)
-    inf_http_call_answer_error (call, g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND,
-                                                   "the table has nothing under “%s”",
-                                                   inf_http_call_get_name (call)));
+    inf_http_call_respond_error (call,
+                                 g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "key '%s' not found",
+                                              inf_http_call_get_name (call)));
   else if (g_strcmp0 (inf_http_call_get_if_none_match (call), tag) == 0)
-    inf_http_call_answer_text (call, 304, INF_WEB_BYTES_TYPE, g_bytes_new (NULL, 0));
+    inf_http_call_respond_text (call, 304, INF_WEB_BYTES_TYPE, g_bytes_new (NULL, 0));
   else if (inf_http_call_accepts (call, INF_WEB_BYTES_TYPE))
-    inf_http_call_answer_text (call, 200, INF_WEB_BYTES_TYPE, g_bytes_ref (value));
+    inf_http_call_respond_text (call, 200, INF_WEB_BYTES_TYPE, g_bytes_ref (value));
   else
     {
-      g_autoptr (GVariant) info
-          = g_variant_ref_sink (inf_view_describe_entry (question->node, entry));
+      g_autoptr (GVariant) info = g_variant_ref_sink (inf_view_describe_entry (query->node, entry));
       gsize size_bytes;
       const char *data = g_bytes_get_data (value, &size_bytes);
-      inf_http_call_answer (call, 200, inf_json_add_value (info, data ? data : "", size_bytes));
+      inf_http_call_respond (call, 200, inf_json_add_value (info, data ? data : "", size_bytes));
     }
 }
 
 static void
 on_entry (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (Question) question = user_data;
+  g_autoptr (Query) query = user_data;
   g_auto (InfDhtEntry) entry = { 0 };
   GError *error = NULL;
 
   if (inf_dht_finish (result, &entry, &error))
-    answer_entry (question, &entry);
-  else if (question->cancellable && g_cancellable_is_cancelled (question->cancellable))
+    send_entry (query, &entry);
+  else if (query->cancellable && g_cancellable_is_cancelled (query->cancellable))
     {
       g_error_free (error);
-      inf_http_call_answer_text (question->call, 304, INF_WEB_BYTES_TYPE, g_bytes_new (NULL, 0));
+      inf_http_call_respond_text (query->call, 304, INF_WEB_BYTES_TYPE, g_bytes_new (NULL, 0));
     }
   else
-    inf_http_call_answer_error (question->call, error);
+    inf_http_call_respond_error (query->call, error);
 }
 
 static gboolean
 on_time_out (gpointer user_data)
 {
-  Question *question = user_data;
+  Query *query = user_data;
 
-  question->timer = 0;
-  g_cancellable_cancel (question->cancellable);
+  query->timer = 0;
+  g_cancellable_cancel (query->cancellable);
   return G_SOURCE_REMOVE;
 }
 
-/* GET /api/table/{+key}; with ?after=VERSION once it has another version */
+/* GET /api/table/{+key}; with ?after=VERSION, waits until the version differs */
 void
-inf_web_answer_entry (InfHttpCall *call, gpointer web)
+inf_web_handle_entry (InfHttpCall *call, gpointer web)
 {
   const char *key = inf_http_call_get_name (call);
   GError *error = NULL;
@@ -119,33 +118,34 @@ inf_web_answer_entry (InfHttpCall *call, gpointer web)
 
   if (!table)
     {
-      inf_http_call_answer_error (call, error);
+      inf_http_call_respond_error (call, error);
       return;
     }
-  Question *question = question_new (call, web);
+  Query *query = query_new (call, web);
   if (!inf_http_call_get_query (call, "after"))
     {
-      inf_dht_get_async (table, key, FALSE, NULL, on_entry, question);
+      inf_dht_get_async (table, key, FALSE, NULL, on_entry, query);
       return;
     }
-  question->cancellable = g_cancellable_new ();
-  question->timer = g_timeout_add_seconds (WATCH_S, on_time_out, question);
-  inf_dht_watch_async (table, key, version, question->cancellable, on_entry, question);
+  query->cancellable = g_cancellable_new ();
+  query->timer = g_timeout_add_seconds (WATCH_S, on_time_out, query);
+  inf_dht_watch_async (table, key, version, query->cancellable, on_entry, query);
 }
 
-/* A condition in a header has a status of its own (RFC 9110, 13.1.1). Takes @error. */
+/* A failed If-Match or If-None-Match returns status 412 (RFC 9110, section 13.1.1). Takes
+ * ownership of @error. */
 static void
 refuse_change (InfHttpCall *call, GError *error)
 {
   if (!g_error_matches (error, INF_ERROR, INF_ERROR_EXISTS)
       || inf_http_call_get_query (call, "if-version"))
     {
-      inf_http_call_answer_error (call, error);
+      inf_http_call_respond_error (call, error);
       return;
     }
   char *json = inf_http_problem_to_json (412, "Exists", error->message);
-  inf_http_call_answer_text (call, 412, INF_HTTP_PROBLEM_TYPE,
-                             g_bytes_new_take (json, strlen (json)));
+  inf_http_call_respond_text (call, 412, INF_HTTP_PROBLEM_TYPE,
+                              g_bytes_new_take (json, strlen (json)));
   g_error_free (error);
 }
 
@@ -164,7 +164,7 @@ on_put (GObject *source, GAsyncResult *result, gpointer call)
   g_autofree char *tag = make_tag (entry.version);
   inf_http_call_set_header (call, "ETag", tag);
   g_variant_dict_insert (&dict, "version", "t", entry.version);
-  inf_http_call_answer (call, 200, g_variant_dict_end (&dict));
+  inf_http_call_respond (call, 200, g_variant_dict_end (&dict));
 }
 
 static void
@@ -174,12 +174,12 @@ on_deleted (GObject *source, GAsyncResult *result, gpointer call)
   GError *error = NULL;
 
   if (inf_dht_finish (result, &entry, &error))
-    inf_http_call_answer_text (call, 204, INF_WEB_BYTES_TYPE, g_bytes_new (NULL, 0));
+    inf_http_call_respond_text (call, 204, INF_WEB_BYTES_TYPE, g_bytes_new (NULL, 0));
   else
     refuse_change (call, error);
 }
 
-/* A condition that is not understood must not be passed over. */
+/* Rejects unsupported conditions, because ignoring one would make the write unconditional. */
 static gboolean
 read_condition (InfHttpCall *call, guint64 *version, const guint64 **ret_version, GError **error)
 {
@@ -195,7 +195,7 @@ read_condition (InfHttpCall *call, guint64 *version, const guint64 **ret_version
     return inf_http_call_get_number64 (call, "if-version", version, error);
   g_set_error_literal (
       error, INF_ERROR, INF_ERROR_INVALID,
-      "a change has one condition: If-Match with one ETag, If-None-Match with *, or ?if-version=");
+      "use at most one condition: If-Match with one ETag, If-None-Match with *, or ?if-version=");
   return FALSE;
 }
 
@@ -204,13 +204,13 @@ may_write (const InfWeb *web, const char *key, gboolean deletes, GError **error)
 {
   if (!web->key_prefix || g_str_has_prefix (key, web->key_prefix))
     return inf_view_may_write_key (web->node, key, deletes, error);
-  g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "a job's own keys begin with %s",
-               web->key_prefix);
+  g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
+               "this job can only write keys that start with %s", web->key_prefix);
   return FALSE;
 }
 
-/* What a change may ask for, a condition and ?ttl-s=…; ret_version is NULL where the first is not
- * there. Returns: (nullable): the table, when it may be changed there */
+/* Checks the permission for a write, and parses its condition and ?ttl-s=. Sets @ret_version to
+ * %NULL if there is no condition. Returns the table, or %NULL on error. */
 static InfDht *
 read_change (InfHttpCall *call, gpointer web, gboolean deletes, guint64 *version,
              const guint64 **ret_version, guint *ttl_s, GError **error)
@@ -226,7 +226,7 @@ read_change (InfHttpCall *call, gpointer web, gboolean deletes, guint64 *version
 
 /* PUT /api/table/{+key}: the body is the value */
 void
-inf_web_answer_putting (InfHttpCall *call, gpointer web)
+inf_web_handle_put (InfHttpCall *call, gpointer web)
 {
   const guint64 *if_version;
   GError *error = NULL;
@@ -238,12 +238,12 @@ inf_web_answer_putting (InfHttpCall *call, gpointer web)
     inf_dht_put_async (table, inf_http_call_get_name (call), inf_http_call_get_body (call), ttl_s,
                        if_version, NULL, on_put, call);
   else
-    inf_http_call_answer_error (call, error);
+    inf_http_call_respond_error (call, error);
 }
 
 /* DELETE /api/table/{+key} */
 void
-inf_web_answer_deleting (InfHttpCall *call, gpointer web)
+inf_web_handle_delete (InfHttpCall *call, gpointer web)
 {
   const guint64 *if_version;
   GError *error = NULL;
@@ -254,7 +254,7 @@ inf_web_answer_deleting (InfHttpCall *call, gpointer web)
   if (table)
     inf_dht_delete_async (table, inf_http_call_get_name (call), if_version, NULL, on_deleted, call);
   else
-    inf_http_call_answer_error (call, error);
+    inf_http_call_respond_error (call, error);
 }
 
 static void
@@ -264,17 +264,18 @@ on_listed (GObject *source, GAsyncResult *result, gpointer call)
   g_autoptr (InfDhtPage) page = inf_dht_list_finish (result, &error);
 
   if (page)
-    inf_http_call_answer (call, 200,
-                          g_variant_new_parsed ("{'keys': <%@aa{sv}>, 'next': <%s>}",
-                                                inf_view_list_keys (page),
-                                                page->next ? page->next : ""));
+    inf_http_call_respond (call, 200,
+                           g_variant_new_parsed ("{'keys': <%@aa{sv}>, 'next': <%s>}",
+                                                 inf_view_list_keys (page),
+                                                 page->next ? page->next : ""));
   else
-    inf_http_call_answer_error (call, error);
+    inf_http_call_respond_error (call, error);
 }
 
-/* GET /api/table/keys?prefix=…&after=…; no key is called so, for all have a slash */
+/* GET /api/table/keys?prefix=…&after=…; this cannot shadow a key, because all keys contain a
+ * slash */
 void
-inf_web_answer_keys (InfHttpCall *call, gpointer web)
+inf_web_handle_keys (InfHttpCall *call, gpointer web)
 {
   const char *prefix = inf_http_call_get_query (call, "prefix"),
              *after = inf_http_call_get_query (call, "after");
@@ -284,18 +285,18 @@ inf_web_answer_keys (InfHttpCall *call, gpointer web)
   if (table)
     inf_dht_list_async (table, prefix ? prefix : "", after ? after : "", on_listed, call);
   else
-    inf_http_call_answer_error (call, error);
+    inf_http_call_respond_error (call, error);
 }
 
 /* GET /api/table */
 void
-inf_web_answer_table (InfHttpCall *call, gpointer web)
+inf_web_handle_table (InfHttpCall *call, gpointer web)
 {
   GError *error = NULL;
   InfDht *table = require_table (web, &error);
 
   if (table)
-    inf_http_call_answer (call, 200, inf_view_describe_table (table));
+    inf_http_call_respond (call, 200, inf_view_describe_table (table));
   else
-    inf_http_call_answer_error (call, error);
+    inf_http_call_respond_error (call, error);
 }

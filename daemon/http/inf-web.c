@@ -18,7 +18,8 @@ is_everywhere (const char *address)
   return g_str_equal (address, "0.0.0.0") || g_str_equal (address, "::");
 }
 
-/* Where others find what listens on every address: on the first that is not this machine's alone */
+/* Returns the address to advertise. For a wildcard, that is the machine's first non-loopback
+ * address. */
 static char *
 make_reachable (const char *address)
 {
@@ -56,10 +57,10 @@ start_server (InfWeb *web, GError **error)
   if (!is_plain
       && !(certificate = inf_web_certificate_load (inf_node_get_state_dir (web->node), error)))
     return FALSE;
-  const InfHttpPlace place = { .address = is_local ? NULL : settings->web_address,
-                               .port = settings->web_port,
-                               .certificate = certificate };
-  web->server = inf_http_server_new (&place, inf_web_routes, web->key, web, error);
+  const InfHttpListenOptions listen_options = { .address = is_local ? NULL : settings->web_address,
+                                                .port = settings->web_port,
+                                                .certificate = certificate };
+  web->server = inf_http_server_new (&listen_options, inf_web_routes, web->key, web, error);
   if (!web->server)
     return FALSE;
   g_autofree char *host
@@ -76,11 +77,12 @@ start_server (InfWeb *web, GError **error)
 
 /**
  * inf_web_new:
- * @node: the node, which outlives it
- * @error: why there are no tokens
+ * @node: must outlive the returned object
+ * @error: set if the token cannot be loaded or created
  *
- * Returns: (transfer full) (nullable): the node over HTTP; where it can't listen, the log says why,
- *   and inf_web_listen() can change that
+ * A failure to listen is only logged, and can be corrected with inf_web_listen().
+ *
+ * Returns: (transfer full) (nullable): the HTTP interface
  */
 InfWeb *
 inf_web_new (InfNode *node, GError **error)
@@ -96,7 +98,7 @@ inf_web_new (InfNode *node, GError **error)
   web->guests = inf_guests_new (node);
   inf_web_start_serving_ranks (web);
   if (!start_server (web, &local_error))
-    g_warning ("no HTTP: %s", local_error->message);
+    g_warning ("cannot start the HTTP server: %s", local_error->message);
   return web;
 }
 
@@ -115,14 +117,14 @@ inf_web_free (InfWeb *web)
   g_free (web);
 }
 
-/* Returns: where it is found, "http://127.0.0.1:7849"; "" where it can't listen */
+/* Returns the base URL, such as "http://127.0.0.1:7849", or "" if the server is not listening. */
 const char *
 inf_web_get_address (InfWeb *web)
 {
   return web->address;
 }
 
-/* Returns: the SHA-256 of its certificate, as browsers show it; "" for plain HTTP */
+/* Returns the certificate's SHA-256 fingerprint, or "" for plain HTTP. */
 const char *
 inf_web_get_fingerprint (InfWeb *web)
 {
@@ -131,13 +133,12 @@ inf_web_get_fingerprint (InfWeb *web)
 
 /**
  * inf_web_listen:
- * @web: the node over HTTP
- * @address: an IP address of this machine, "0.0.0.0" or "::" for all of them; "" for this machine
- *   alone
- * @is_plain: whether whoever carries it may read and change it; of no account on this machine
- * @error: #INF_ERROR_INVALID, or why it can't listen there
+ * @address: an IP address of this machine; "0.0.0.0" or "::" for all; "" for localhost only
+ * @is_plain: whether to serve without TLS; ignored for localhost only
+ * @error: #INF_ERROR_INVALID, or the error from listening
  *
- * The owner's word, kept over restarts. Where it can't listen all stays as it was.
+ * Saves the address in the settings and restarts the server. On failure, restores the previous
+ * settings.
  */
 gboolean
 inf_web_listen (InfWeb *web, const char *address, gboolean is_plain, GError **error)
@@ -147,7 +148,7 @@ inf_web_listen (InfWeb *web, const char *address, gboolean is_plain, GError **er
 
   if (*address && !g_hostname_is_ip_address (address))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” is no IP address", address);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not an IP address", address);
       return FALSE;
     }
   g_strlcpy (settings.web_address, address, sizeof settings.web_address);
@@ -157,7 +158,7 @@ inf_web_listen (InfWeb *web, const char *address, gboolean is_plain, GError **er
   if (start_server (web, error))
     return TRUE;
   if (!inf_node_set_settings (web->node, &before, NULL) || !start_server (web, NULL))
-    g_warning ("no HTTP any more");
+    g_warning ("cannot restart the HTTP server on its previous address");
   return FALSE;
 }
 
@@ -169,10 +170,11 @@ inf_web_make_token (InfWeb *web, const char *node, GError **error)
 
 /**
  * inf_web_make_login:
- * @web: the node over HTTP
  *
- * Returns: (transfer full): the address of the page for the owner's browser, good once, within a
- *   minute, and until the next is made; "" where it can't listen
+ * Creates a login URL for the owner's browser. It works once, expires after a minute, and
+ * invalidates the previous one.
+ *
+ * Returns: (transfer full): the URL, or "" if the server is not listening
  */
 char *
 inf_web_make_login (InfWeb *web)
@@ -193,7 +195,7 @@ inf_web_make_login (InfWeb *web)
   return g_strconcat (base, "/?login=", web->login, NULL);
 }
 
-/* Whether it is the one that was made last; it never is again. */
+/* Checks @login against the current login code, and consumes the code if it matches. */
 gboolean
 inf_web_take_login (InfWeb *web, const char *login)
 {
@@ -205,8 +207,8 @@ inf_web_take_login (InfWeb *web, const char *login)
   return is_right;
 }
 
-/* Returns: (transfer full): the header that makes a browser the owner's. Only our own pages have it
- * sent, and no script can read it. */
+/* Returns a new Set-Cookie value that signs a browser in as the owner. Other sites cannot send
+ * the cookie, and scripts cannot read it. */
 char *
 inf_web_make_cookie (InfWeb *web)
 {

@@ -7,8 +7,8 @@
 /**
  * InfWeb:
  *
- * The node over HTTP: its API, its page and its metrics, as docs/http.md has them. Like D-Bus it is
- * there for as long as infinityd runs, whatever the node's grid does.
+ * The node's HTTP interface: the API, the web page and the metrics (docs/reference/http.md). Like
+ * D-Bus, it is available whether or not the node is connected.
  */
 typedef struct _InfWeb InfWeb;
 

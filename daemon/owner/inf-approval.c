@@ -3,10 +3,10 @@
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
 
-/* A client gives a host ten seconds for an answer. */
+/* Must be shorter than the submitter's timeout of 10 s. */
 #define HOLD_MS 7000
 
-/* A client that waits for the owner. */
+/* A submitter's call that is held until the owner decides. */
 typedef struct
 {
   InfApproval *requests;
@@ -20,15 +20,15 @@ typedef struct
 struct _InfApproval
 {
   const InfSettings *settings;
-  InfRequestBook *book;
-  InfLender *host;    /* NULL while disconnected */
-  GPtrArray *waiting; /* of Waiting */
+  InfRequestQueue *queue;
+  InfHostService *host; /* NULL while disconnected */
+  GPtrArray *waiting;   /* of Waiting */
   guint expiry_timer;
   InfApprovalFuncs funcs;
   gpointer user_data;
 };
 
-/* Whoever frees it has taken its call. */
+/* The caller must have taken over waiting->call. */
 static void
 waiting_free (gpointer data)
 {
@@ -50,9 +50,10 @@ stop_waiting (Waiting *waiting)
 }
 
 static void
-refuse (InfLinkCall *call, const char *why)
+refuse (InfLinkCall *call, const char *reason)
 {
-  g_autoptr (GError) error = g_error_new (INF_ERROR, INF_ERROR_REFUSED, "lease refused: %s", why);
+  g_autoptr (GError) error
+      = g_error_new (INF_ERROR, INF_ERROR_REFUSED, "lease refused: %s", reason);
 
   inf_link_call_return_error (call, error);
 }
@@ -69,22 +70,22 @@ find_waiting (InfApproval *self, guint64 id)
 static void
 close_request (InfApproval *self, guint64 id, const char *outcome)
 {
-  const InfRequest *request = inf_request_book_get (self->book, id);
+  const InfRequest *request = inf_request_queue_get (self->queue, id);
 
   if (!request)
     return;
   if (self->funcs.removed)
     self->funcs.removed (request, outcome, self->user_data);
-  inf_request_book_remove (self->book, id);
+  inf_request_queue_remove (self->queue, id);
 }
 
 static gboolean
-on_held_long_enough (gpointer user_data)
+on_hold_timeout (gpointer user_data)
 {
   Waiting *waiting = user_data;
 
   waiting->timer = 0;
-  refuse (stop_waiting (waiting), "its owner is being asked; try again in a moment");
+  refuse (stop_waiting (waiting), "waiting for the owner's approval; try again in a moment");
   return G_SOURCE_REMOVE;
 }
 
@@ -96,13 +97,14 @@ on_withdrawn (gpointer user_data)
   guint64 id = waiting->id;
 
   waiting->timer = 0;
-  refuse (stop_waiting (waiting), "the client gave up");
+  refuse (stop_waiting (waiting), "the submitter withdrew the request");
   if (!find_waiting (self, id))
     close_request (self, id, "withdrawn");
   return G_SOURCE_REMOVE;
 }
 
-/* The call can't be freed while it tells of its end. */
+/* Defers to an idle callback, because the call cannot be freed inside its own "cancelled"
+ * handler. */
 static void
 on_cancelled (GCancellable *cancellable, gpointer user_data)
 {
@@ -121,7 +123,7 @@ hold_call (InfApproval *self, InfLinkCall *call, guint64 id)
   waiting->id = id;
   waiting->call = call;
   waiting->cancellable = g_object_ref (inf_link_call_get_cancellable (call));
-  waiting->timer = g_timeout_add (HOLD_MS, on_held_long_enough, waiting);
+  waiting->timer = g_timeout_add (HOLD_MS, on_hold_timeout, waiting);
   waiting->cancelled_handler
       = g_signal_connect (waiting->cancellable, "cancelled", G_CALLBACK (on_cancelled), waiting);
   g_ptr_array_add (self->waiting, waiting);
@@ -132,7 +134,7 @@ static gboolean on_expiry (gpointer user_data);
 static void
 arm_expiry (InfApproval *self)
 {
-  gint64 expiry_us = inf_request_book_next_expiry_us (self->book);
+  gint64 expiry_us = inf_request_queue_next_expiry_us (self->queue);
   gint64 wait_ms = (expiry_us - inf_clock_get_boottime_us ()) / 1000 + 1;
 
   g_clear_handle_id (&self->expiry_timer, g_source_remove);
@@ -144,7 +146,7 @@ static gboolean
 on_expiry (gpointer user_data)
 {
   InfApproval *self = user_data;
-  GPtrArray *open = inf_request_book_list (self->book);
+  GPtrArray *open = inf_request_queue_list (self->queue);
 
   self->expiry_timer = 0;
   while (open->len > 0
@@ -153,23 +155,23 @@ on_expiry (gpointer user_data)
       guint64 id = ((InfRequest *)open->pdata[0])->id;
       Waiting *waiting;
       while ((waiting = find_waiting (self, id)))
-        refuse (stop_waiting (waiting), "its owner did not answer");
+        refuse (stop_waiting (waiting), "the owner did not respond in time");
       close_request (self, id, "expired");
     }
   arm_expiry (self);
   return G_SOURCE_REMOVE;
 }
 
-/* Whether the lease needs no asking; otherwise the call is taken. */
+/* Returns %TRUE if the lease can proceed now. Otherwise takes ownership of @call. */
 static gboolean
-on_lease_asked (InfLinkCall *call, const InfLeaseRequest *lease, const char *client_name,
-                gpointer user_data)
+on_lease_requested (InfLinkCall *call, const InfLeaseRequest *lease, const char *submitter_name,
+                    gpointer user_data)
 {
   InfApproval *self = user_data;
-  const InfPeerId *client = inf_link_call_get_peer_id (call);
-  const InfRequest asked = {
-    .client = *client,
-    .client_name = (char *)client_name,
+  const InfPeerId *submitter = inf_link_call_get_peer_id (call);
+  const InfRequest incoming = {
+    .submitter = *submitter,
+    .submitter_name = (char *)submitter_name,
     .program = lease->program ? lease->program : (char *)"",
     .slots = lease->slots,
     .memory_bytes = lease->memory_bytes,
@@ -179,19 +181,20 @@ on_lease_asked (InfLinkCall *call, const InfLeaseRequest *lease, const char *cli
   const InfRequest *request = NULL;
   gboolean is_new;
 
-  if (self->settings->clients != INF_ADMIT_ASK || inf_settings_allows (self->settings, client))
+  if (self->settings->submitters != INF_ADMIT_ASK
+      || inf_settings_allows (self->settings, submitter))
     return TRUE;
-  switch (
-      inf_request_book_ask (self->book, &asked, inf_clock_get_boottime_us (), &request, &is_new))
+  switch (inf_request_queue_submit (self->queue, &incoming, inf_clock_get_boottime_us (), &request,
+                                    &is_new))
     {
-    case INF_REQUEST_PASSES:
-      inf_request_book_use (self->book, client);
+    case INF_REQUEST_APPROVED:
+      inf_request_queue_consume_approval (self->queue, submitter);
       return TRUE;
     case INF_REQUEST_DECLINED:
-      refuse (call, "its owner declined; try other hosts");
+      refuse (call, "the owner declined; try other hosts");
       return FALSE;
     case INF_REQUEST_TOO_MANY:
-      refuse (call, "its owner is asked too many questions; try later or other hosts");
+      refuse (call, "too many requests are waiting for the owner; try later or use other hosts");
       return FALSE;
     default:
       hold_call (self, call, request->id);
@@ -204,9 +207,9 @@ on_lease_asked (InfLinkCall *call, const InfLeaseRequest *lease, const char *cli
 
 /**
  * inf_approval_new:
- * @settings: what the owner wants; borrowed, and may change
+ * @settings: borrowed; later changes take effect
  *
- * Returns: (transfer full): questions to come
+ * Returns: (transfer full): a new #InfApproval
  */
 InfApproval *
 inf_approval_new (const InfSettings *settings)
@@ -214,7 +217,7 @@ inf_approval_new (const InfSettings *settings)
   InfApproval *requests = g_new0 (InfApproval, 1);
 
   requests->settings = settings;
-  requests->book = inf_request_book_new ();
+  requests->queue = inf_request_queue_new ();
   requests->waiting = g_ptr_array_new_with_free_func (waiting_free);
   return requests;
 }
@@ -227,16 +230,10 @@ inf_approval_free (InfApproval *requests)
   requests->funcs = (InfApprovalFuncs){ 0 };
   inf_approval_set_host (requests, NULL);
   g_ptr_array_unref (requests->waiting);
-  inf_request_book_free (requests->book);
+  inf_request_queue_free (requests->queue);
   g_free (requests);
 }
 
-/**
- * inf_approval_set_funcs:
- * @requests: questions
- * @funcs: what to call
- * @user_data: for @funcs
- */
 void
 inf_approval_set_funcs (InfApproval *requests, const InfApprovalFuncs *funcs, gpointer user_data)
 {
@@ -246,62 +243,61 @@ inf_approval_set_funcs (InfApproval *requests, const InfApprovalFuncs *funcs, gp
 
 /**
  * inf_approval_set_host:
- * @requests: questions
- * @host: (nullable): whose leases are asked about from now on; %NULL: everything open is withdrawn
+ * @host: (nullable): the host service whose lease requests need approval
+ *
+ * Withdraws all pending requests and switches to @host.
  */
 void
-inf_approval_set_host (InfApproval *requests, InfLender *host)
+inf_approval_set_host (InfApproval *requests, InfHostService *host)
 {
-  GPtrArray *open = inf_request_book_list (requests->book);
+  GPtrArray *open = inf_request_queue_list (requests->queue);
 
   while (requests->waiting->len > 0)
-    refuse (stop_waiting (requests->waiting->pdata[0]), "it is about to leave the grid");
+    refuse (stop_waiting (requests->waiting->pdata[0]), "the host is disconnecting from the grid");
   while (open->len > 0)
     close_request (requests, ((InfRequest *)open->pdata[0])->id, "withdrawn");
   g_clear_handle_id (&requests->expiry_timer, g_source_remove);
   if (requests->host)
-    inf_lender_set_asker (requests->host, NULL, NULL);
+    inf_host_service_set_approval_func (requests->host, NULL, NULL);
   requests->host = host;
   if (host)
-    inf_lender_set_asker (host, on_lease_asked, requests);
+    inf_host_service_set_approval_func (host, on_lease_requested, requests);
 }
 
 /**
  * inf_approval_list:
- * @requests: questions
  *
- * Returns: (transfer none) (element-type InfRequest): those that are open, oldest first
+ * Returns: (transfer none) (element-type InfRequest): the pending requests, oldest first
  */
 GPtrArray *
 inf_approval_list (InfApproval *requests)
 {
-  return inf_request_book_list (requests->book);
+  return inf_request_queue_list (requests->queue);
 }
 
 const InfRequest *
 inf_approval_get (InfApproval *requests, guint64 id)
 {
-  return inf_request_book_get (requests->book, id);
+  return inf_request_queue_get (requests->queue, id);
 }
 
 /**
- * inf_approval_answer:
- * @requests: questions
- * @id: of one that is open
- * @accepts: what the owner says
- * @error: #INF_ERROR_NOT_FOUND when it is not open any more
+ * inf_approval_decide:
+ * @error: #INF_ERROR_NOT_FOUND if the request is no longer pending
  *
- * A client that still waits gets its lease, or its refusal, at once.
+ * Records the owner's decision. A submitter that is still waiting gets its lease or refusal
+ * immediately.
  */
 gboolean
-inf_approval_answer (InfApproval *requests, guint64 id, gboolean accepts, GError **error)
+inf_approval_decide (InfApproval *requests, guint64 id, gboolean accepts, GError **error)
 {
   Waiting *waiting;
 
-  if (!inf_request_book_answer (requests->book, id, accepts, inf_clock_get_boottime_us ()))
+  if (!inf_request_queue_decide (requests->queue, id, accepts, inf_clock_get_boottime_us ()))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                           "this request is answered, withdrawn or expired already");
+      g_set_error_literal (
+          error, INF_ERROR, INF_ERROR_NOT_FOUND,
+          "the request was already accepted, declined or withdrawn, or has expired");
       return FALSE;
     }
   close_request (requests, id, accepts ? "accepted" : "declined");
@@ -309,9 +305,9 @@ inf_approval_answer (InfApproval *requests, guint64 id, gboolean accepts, GError
     {
       InfLinkCall *call = stop_waiting (waiting);
       if (accepts)
-        inf_lender_serve_request (requests->host, call);
+        inf_host_service_serve_request (requests->host, call);
       else
-        refuse (call, "its owner declined; try other hosts");
+        refuse (call, "the owner declined; try other hosts");
     }
   arm_expiry (requests);
   return TRUE;

@@ -4,7 +4,8 @@
 #include <glib/gstdio.h>
 #include <string.h>
 
-/* logind knows from every session whether its user is away; a server without one has terminals. */
+/* Idle time comes from logind, which tracks every session, and from the access times of
+ * terminals. */
 
 #define LOGIND_NAME "org.freedesktop.login1"
 #define LOGIND_PATH "/org/freedesktop/login1"
@@ -13,7 +14,7 @@
 struct _InfIdleWatch
 {
   GCancellable *cancellable;
-  GDBusProxy *logind; /* NULL where there is none */
+  GDBusProxy *logind; /* NULL if unavailable */
 };
 
 static void
@@ -23,7 +24,7 @@ on_logind (GObject *source, GAsyncResult *result, gpointer user_data)
   GDBusProxy *proxy = g_dbus_proxy_new_for_bus_finish (result, &error);
   InfIdleWatch *watch = user_data;
 
-  /* After a cancellation the watch is gone. */
+  /* If the call was cancelled, the watch has been freed. */
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   watch->logind = proxy;
@@ -32,7 +33,7 @@ on_logind (GObject *source, GAsyncResult *result, gpointer user_data)
 /**
  * inf_idle_watch_new:
  *
- * Returns: (transfer full): a watch that knows of logind once the main context has run a little
+ * Returns: (transfer full): a watch, which connects to logind asynchronously
  */
 InfIdleWatch *
 inf_idle_watch_new (void)
@@ -63,7 +64,7 @@ is_terminal (const char *name)
   return g_str_has_prefix (name, "tty") && g_ascii_isdigit (name[3]);
 }
 
-/* The kernel notes when a terminal was last read from; tty(4), w(1). */
+/* A terminal's access time is the time of its last input; see tty(4) and w(1). */
 static gint64
 latest_use_unix_s (const char *dir_path, gboolean (*matches) (const char *name))
 {
@@ -87,10 +88,9 @@ latest_use_unix_s (const char *dir_path, gboolean (*matches) (const char *name))
 
 /**
  * inf_terminals_idle_s:
- * @dev_dir: "/dev"
- * @now_unix_s: the time
+ * @dev_dir: normally "/dev"
  *
- * Returns: how long ago somebody typed at a terminal; -1 where there are none
+ * Returns: the seconds since the last input on any terminal, or -1 if there are no terminals
  */
 gint64
 inf_terminals_idle_s (const char *dev_dir, gint64 now_unix_s)
@@ -102,7 +102,7 @@ inf_terminals_idle_s (const char *dev_dir, gint64 now_unix_s)
 }
 
 static gboolean
-ask_logind (InfIdleWatch *watch, gint64 *ret_idle_s)
+query_logind (InfIdleWatch *watch, gint64 *ret_idle_s)
 {
   g_autofree char *owner = watch->logind ? g_dbus_proxy_get_name_owner (watch->logind) : NULL;
 
@@ -121,13 +121,12 @@ ask_logind (InfIdleWatch *watch, gint64 *ret_idle_s)
 
 /**
  * inf_idle_watch_get_idle_s:
- * @ret_source: (out) (transfer none): who says so: "logind", "terminals", or "" for nobody
+ * @ret_source: (out) (transfer none): "logind", "terminals", or "" if there is no source
  *
- * logind counts from the moment when a session called itself idle, so that its own delay, some
- * minutes on most desktops, comes before. A terminal that is typed at counts whatever logind says,
- * for it knows of no user who came over the network.
+ * logind counts from when a session declares itself idle, which most desktops do only after a few
+ * minutes. Terminal input always counts as activity, because logind does not track remote users.
  *
- * Returns: for how long nobody has used the computer, in seconds; -1: can't tell
+ * Returns: the machine's idle time in seconds, or -1 if unknown
  */
 gint64
 inf_idle_watch_get_idle_s (InfIdleWatch *watch, const char **ret_source)
@@ -135,7 +134,7 @@ inf_idle_watch_get_idle_s (InfIdleWatch *watch, const char **ret_source)
   gint64 terminals = inf_terminals_idle_s ("/dev", g_get_real_time () / G_USEC_PER_SEC);
   gint64 logind;
 
-  if (ask_logind (watch, &logind))
+  if (query_logind (watch, &logind))
     {
       *ret_source = "logind";
       return terminals >= 0 ? MIN (logind, terminals) : logind;

@@ -7,9 +7,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* A claim is a socket whose name only one process can hold. It ends with that process, and the
- * kernel tells anyone who connects who holds it. Each machine of a lab has its own network, and so
- * its own claims. */
+/* A claim is an abstract Unix socket, whose name only one process can bind. The kernel releases
+ * it when that process exits, and reports the holder's uid to anyone who connects. Each lab host
+ * has its own network namespace, and thus its own claims. */
 
 #define USERS_NAME "infinity-lends-this-machine"
 #define SYSTEMS_NAME "infinity-service-lends-this-machine"
@@ -17,27 +17,26 @@
 
 struct _InfMachineClaim
 {
-  gboolean is_systems;
-  InfMachineClaimFunc asked;
+  gboolean is_system_node;
+  InfMachineClaimFunc contested;
   gpointer user_data;
-  int fd; /* -1 while this node has none */
+  int fd; /* -1 while not held */
   guint source;
 };
 
 /**
  * inf_machine_claim_new:
- * @is_systems: whether this is the system's node, to which those of users give way
- * @asked: (nullable): called when another node wants the machine; the claim may be lost then
- * @user_data: for @asked
+ * @is_system_node: whether this is the system node, which has priority over users' nodes
+ * @contested: (nullable): called when another node wants the machine; the claim may have been lost
  *
  * Returns: (transfer full): a claim that is not held yet
  */
 InfMachineClaim *
-inf_machine_claim_new (gboolean is_systems, InfMachineClaimFunc asked, gpointer user_data)
+inf_machine_claim_new (gboolean is_system_node, InfMachineClaimFunc contested, gpointer user_data)
 {
   InfMachineClaim *claim = g_new (InfMachineClaim, 1);
 
-  *claim = (InfMachineClaim){ is_systems, asked, user_data, .fd = -1 };
+  *claim = (InfMachineClaim){ is_system_node, contested, user_data, .fd = -1 };
   return claim;
 }
 
@@ -52,21 +51,21 @@ inf_machine_claim_free (InfMachineClaim *claim)
   g_free (claim);
 }
 
-/* Who connects has learned all there is. */
+/* The other node only needs SO_PEERCRED, so the connection is closed right away. */
 static gboolean
-on_asked (int fd, GIOCondition condition, gpointer user_data)
+on_connection (int fd, GIOCondition condition, gpointer user_data)
 {
   InfMachineClaim *claim = user_data;
-  int asker = accept4 (fd, NULL, NULL, SOCK_CLOEXEC);
+  int peer_fd = accept4 (fd, NULL, NULL, SOCK_CLOEXEC);
 
-  if (asker >= 0)
-    close (asker);
-  if (claim->asked)
-    claim->asked (claim->user_data);
+  if (peer_fd >= 0)
+    close (peer_fd);
+  if (claim->contested)
+    claim->contested (claim->user_data);
   return G_SOURCE_CONTINUE;
 }
 
-/* Returns: the length of the abstract address */
+/* Returns the length of the abstract address. */
 static socklen_t
 make_address (const char *name, struct sockaddr_un *ret_address)
 {
@@ -75,9 +74,9 @@ make_address (const char *name, struct sockaddr_un *ret_address)
   return (socklen_t)(offsetof (struct sockaddr_un, sun_path) + 1 + strlen (name));
 }
 
-/* Returns: whose process has @name, or NOBODY */
+/* Returns the uid of the process that holds @name, or NOBODY. */
 static uid_t
-ask_holder (const char *name)
+get_holder (const char *name)
 {
   struct sockaddr_un address;
   socklen_t length = make_address (name, &address);
@@ -93,7 +92,7 @@ ask_holder (const char *name)
   return holder.uid;
 }
 
-/* Returns: whether @name was free */
+/* Binds @name. Returns %FALSE if another process holds it. */
 static gboolean
 take (InfMachineClaim *claim, const char *name)
 {
@@ -109,34 +108,35 @@ take (InfMachineClaim *claim, const char *name)
       return FALSE;
     }
   claim->fd = fd;
-  claim->source = g_unix_fd_add (fd, G_IO_IN, on_asked, claim);
+  claim->source = g_unix_fd_add (fd, G_IO_IN, on_connection, claim);
   return TRUE;
 }
 
 /**
  * inf_machine_claim_hold:
  *
- * Returns: whether this node may lend the machine: the system's always, a user's while neither the
- *   system's wants to nor another user's was first
+ * Returns: whether this node may share the machine. The system node always may. A user's node may
+ *   unless the system node or another user's node holds a claim.
  */
 gboolean
 inf_machine_claim_hold (InfMachineClaim *claim)
 {
-  if (claim->is_systems)
+  if (claim->is_system_node)
     {
-      /* A user's node that is asked looks again, and gives way. */
+      /* Connecting makes the user's node check its claim again and give way. */
       if (claim->fd < 0 && take (claim, SYSTEMS_NAME))
-        ask_holder (USERS_NAME);
+        get_holder (USERS_NAME);
       return TRUE;
     }
-  if (ask_holder (SYSTEMS_NAME) != NOBODY)
+  if (get_holder (SYSTEMS_NAME) != NOBODY)
     return FALSE;
-  return claim->fd >= 0 || take (claim, USERS_NAME) || ask_holder (USERS_NAME) == getuid ();
+  return claim->fd >= 0 || take (claim, USERS_NAME) || get_holder (USERS_NAME) == getuid ();
 }
 
-/* Returns: whether it hears when another node wants the machine; if not, it has to look */
+/* Returns whether the claim is notified when another node wants the machine. If not, the caller
+ * must poll. */
 gboolean
-inf_machine_claim_can_be_asked (const InfMachineClaim *claim)
+inf_machine_claim_is_listening (const InfMachineClaim *claim)
 {
   return claim->fd >= 0;
 }

@@ -5,17 +5,17 @@
 /**
  * InfMachineClaim:
  *
- * That this user's nodes lend this machine, and no other user's: together they would lend the same
- * cores twice. The system's node goes first, so that the administrator's rules hold.
+ * Ensures that only one user's nodes share this machine, so that its cores are not offered twice.
+ * The system node has priority, so that the administrator's rules apply.
  */
 typedef struct _InfMachineClaim InfMachineClaim;
 
 typedef void (*InfMachineClaimFunc) (gpointer user_data);
 
-InfMachineClaim *inf_machine_claim_new (gboolean is_systems, InfMachineClaimFunc asked,
+InfMachineClaim *inf_machine_claim_new (gboolean is_system_node, InfMachineClaimFunc contested,
                                         gpointer user_data);
 void inf_machine_claim_free (InfMachineClaim *claim);
 gboolean inf_machine_claim_hold (InfMachineClaim *claim);
-gboolean inf_machine_claim_can_be_asked (const InfMachineClaim *claim);
+gboolean inf_machine_claim_is_listening (const InfMachineClaim *claim);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfMachineClaim, inf_machine_claim_free)

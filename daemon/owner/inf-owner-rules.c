@@ -2,14 +2,14 @@
 
 #include "common/inf-error.h"
 
-/* When the owner lends the machine: settings, the time and what the sensors say go in, a verdict
- * comes out. */
+/* Decides whether to share the machine, from the rules, the time and the sensor readings. Does
+ * no I/O. */
 
 #define MAX_IDLE_MINUTES (24 * 60)
-/* A pause "until tomorrow" ends before most people sit down, and after most have gone to bed. */
+/* A pause "until tomorrow" ends at 06:00, before most people start work. */
 #define TOMORROW_HOUR 6
-/* Other programs must calm down by a fifth before lending goes on, else each job's end would begin
- * the next pause. */
+/* Hysteresis: sharing resumes only when the load falls to 80% of the limit, so that it does not
+ * flap. */
 #define CALM_NUMERATOR 4
 #define CALM_DENOMINATOR 5
 
@@ -35,7 +35,8 @@ is_within (const InfOwnerRules *rules, guint weekday, guint minute)
   return rules->n_hours == 0;
 }
 
-/* MINUTE of the day that is DAYS after NOW's, in NOW's time zone: days are not all 24 h long. */
+/* Returns the time of @minute on the day @days after @now. Uses the calendar, because not all
+ * days have 24 hours. */
 static gint64
 minute_to_unix_us (GDateTime *now, int days, guint minute)
 {
@@ -67,7 +68,7 @@ next_begin_unix_us (const InfOwnerRules *rules, GDateTime *now)
 }
 
 static InfOwnerVerdict
-not_for (InfOwnerReason reason, gint64 until_unix_us)
+make_verdict (InfOwnerReason reason, gint64 until_unix_us)
 {
   return (InfOwnerVerdict){ .reason = reason, .until_unix_us = until_unix_us };
 }
@@ -83,52 +84,51 @@ are_others_busy (const InfOwnerRules *rules, int busy_percent, InfOwnerReason be
 }
 
 /**
- * inf_owner_rules_judge:
- * @rules: when the owner lends the machine
- * @sensors: how the machine stands
+ * inf_owner_rules_evaluate:
  * @now: the local time
- * @before: the reason of the verdict before this one
+ * @before: the reason of the previous verdict
  *
- * What a rule needs and nobody can tell counts against lending: an owner who asked for a rule would
- * rather earn nothing than be disturbed. Only how busy other programs are is known after a moment.
+ * If a rule needs a reading that is unavailable, sharing is paused: an owner who set a rule would
+ * rather earn nothing than be disturbed. The CPU load is exempt, because it becomes known after a
+ * few seconds.
  *
- * Returns: whether the machine is lent, or the first reason against
+ * Returns: the verdict, with the first reason to pause if there is one
  */
 InfOwnerVerdict
-inf_owner_rules_judge (const InfOwnerRules *rules, const InfOwnerSensors *sensors, GDateTime *now,
-                       InfOwnerReason before)
+inf_owner_rules_evaluate (const InfOwnerRules *rules, const InfOwnerSensors *sensors,
+                          GDateTime *now, InfOwnerReason before)
 {
   gint64 now_us = to_unix_us (now);
 
   if (rules->snoozed_until_unix_us == INF_OWNER_SNOOZED_UNTIL_RESUMED)
-    return not_for (INF_OWNER_SNOOZED, 0);
+    return make_verdict (INF_OWNER_SNOOZED, 0);
   if (rules->snoozed_until_unix_us > now_us)
-    return not_for (INF_OWNER_SNOOZED, rules->snoozed_until_unix_us);
+    return make_verdict (INF_OWNER_SNOOZED, rules->snoozed_until_unix_us);
   if (!is_within (rules, (guint)g_date_time_get_day_of_week (now), minute_of (now)))
-    return not_for (INF_OWNER_OUTSIDE_HOURS, next_begin_unix_us (rules, now));
+    return make_verdict (INF_OWNER_OUTSIDE_HOURS, next_begin_unix_us (rules, now));
   if (rules->mains_only && sensors->power == INF_POWER_BATTERY)
-    return not_for (INF_OWNER_ON_BATTERY, 0);
+    return make_verdict (INF_OWNER_ON_BATTERY, 0);
   if (rules->mains_only && sensors->power == INF_POWER_UNKNOWN)
-    return not_for (INF_OWNER_POWER_UNKNOWN, 0);
+    return make_verdict (INF_OWNER_POWER_UNKNOWN, 0);
   if (rules->idle_minutes > 0 && sensors->idle_s < 0)
-    return not_for (INF_OWNER_IDLE_UNKNOWN, 0);
+    return make_verdict (INF_OWNER_IDLE_UNKNOWN, 0);
   if (rules->idle_minutes > 0 && sensors->idle_s < (gint64)rules->idle_minutes * 60)
-    return not_for (INF_OWNER_IN_USE,
-                    now_us + (rules->idle_minutes * 60 - sensors->idle_s) * G_USEC_PER_SEC);
+    return make_verdict (INF_OWNER_IN_USE,
+                         now_us + (rules->idle_minutes * 60 - sensors->idle_s) * G_USEC_PER_SEC);
   if (rules->busy_percent > 0 && are_others_busy (rules, sensors->busy_percent, before))
-    return not_for (INF_OWNER_BUSY, 0);
+    return make_verdict (INF_OWNER_BUSY, 0);
   if (rules->traffic.month_bytes > 0 && sensors->month_bytes >= rules->traffic.month_bytes)
-    return not_for (INF_OWNER_TRAFFIC_USED, 0);
-  if (sensors->is_lent_by_another)
-    return not_for (INF_OWNER_LENT_BY_ANOTHER, 0);
-  return not_for (INF_OWNER_LENDS, 0);
+    return make_verdict (INF_OWNER_TRAFFIC_LIMIT, 0);
+  if (sensors->is_shared_by_other_node)
+    return make_verdict (INF_OWNER_SHARED_BY_OTHER_NODE, 0);
+  return make_verdict (INF_OWNER_SHARING, 0);
 }
 
 /**
  * inf_owner_rules_tomorrow_unix_us:
  * @now: the local time
  *
- * Returns: when a pause "until tomorrow" ends: at the next six in the morning
+ * Returns: the next 06:00, when a pause "until tomorrow" ends
  */
 gint64
 inf_owner_rules_tomorrow_unix_us (GDateTime *now)
@@ -140,8 +140,8 @@ inf_owner_rules_tomorrow_unix_us (GDateTime *now)
 
 /**
  * inf_owner_rules_check:
- * @rules: rules, from anyone
- * @error: #INF_ERROR_INVALID with what can't be
+ * @rules: untrusted rules
+ * @error: #INF_ERROR_INVALID, naming the invalid value
  */
 gboolean
 inf_owner_rules_check (const InfOwnerRules *rules, GError **error)
@@ -153,15 +153,17 @@ inf_owner_rules_check (const InfOwnerRules *rules, GError **error)
           && each->to <= INF_OWNER_MINUTES_PER_DAY)
         continue;
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "hours are a weekday from 1 to 7 and two minutes of the day, the first before "
-                   "the second and both up to 1440, not %u %u %u",
+                   "invalid time range %u:%u-%u; the weekday must be 1 to 7, and the start before "
+                   "the end, both in minutes up to 1440",
                    each->weekday, each->from, each->to);
       return FALSE;
     }
   if (rules->idle_minutes > MAX_IDLE_MINUTES)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "at most %u idle minutes", MAX_IDLE_MINUTES);
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the idle time must be at most %u minutes",
+                 MAX_IDLE_MINUTES);
   else if (rules->busy_percent > 100)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "at most 100 percent");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                         "the CPU load limit must be at most 100 percent");
   else
     return TRUE;
   return FALSE;
@@ -170,23 +172,23 @@ inf_owner_rules_check (const InfOwnerRules *rules, GError **error)
 /**
  * inf_owner_reason_to_text:
  *
- * Returns: (transfer none): its code in the D-Bus contract; "" for %INF_OWNER_LENDS
+ * Returns: (transfer none): the reason code used in Host1.State; "" for %INF_OWNER_SHARING
  */
 const char *
 inf_owner_reason_to_text (InfOwnerReason reason)
 {
   static const char *const texts[]
-      = { "",       "snoozed",      "outside-hours", "on-battery",      "power-unknown",
-          "in-use", "idle-unknown", "busy",          "lent-by-another", "traffic-used" };
+      = { "",       "snoozed",      "outside-hours", "on-battery",           "power-unknown",
+          "in-use", "idle-unknown", "busy",          "shared-by-other-node", "traffic-limit" };
 
   return texts[reason];
 }
 
 /**
  * inf_owner_reason_describe:
- * @reason: a reason against lending
  *
- * Returns: (transfer none): a clause for clients that are refused; it tells no more than they need
+ * Returns: (transfer none): a phrase for refused submitters, deliberately less detailed than
+ *   @reason to protect the owner's privacy
  */
 const char *
 inf_owner_reason_describe (InfOwnerReason reason)
@@ -194,7 +196,7 @@ inf_owner_reason_describe (InfOwnerReason reason)
   switch (reason)
     {
     case INF_OWNER_OUTSIDE_HOURS:
-      return "outside its hours";
+      return "outside its sharing hours";
     case INF_OWNER_ON_BATTERY:
     case INF_OWNER_POWER_UNKNOWN:
       return "not on mains power";
@@ -202,11 +204,11 @@ inf_owner_reason_describe (InfOwnerReason reason)
     case INF_OWNER_IDLE_UNKNOWN:
     case INF_OWNER_BUSY:
       return "the machine is in use";
-    case INF_OWNER_TRAFFIC_USED:
-      return "this month's traffic is used up";
-    case INF_OWNER_LENT_BY_ANOTHER:
-      return "another node lends this machine";
+    case INF_OWNER_TRAFFIC_LIMIT:
+      return "the monthly traffic limit was reached";
+    case INF_OWNER_SHARED_BY_OTHER_NODE:
+      return "another node shares this machine";
     default:
-      return "for a while";
+      return "temporarily";
     }
 }

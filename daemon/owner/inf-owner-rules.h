@@ -4,14 +4,14 @@
 
 #define INF_OWNER_MAX_HOURS 64
 #define INF_OWNER_MINUTES_PER_DAY 1440
-/* Of InfOwnerRules.snoozed_until_unix_us: until the owner says otherwise */
+/* The value of InfOwnerRules.snoozed_until_unix_us for a pause without an end time. */
 #define INF_OWNER_SNOOZED_UNTIL_RESUMED G_MAXINT64
 
 /**
  * InfOwnerHours:
- * @weekday: 1, Monday, to 7
- * @from: minute of that day, from 0
- * @to: minute of that day, up to 1440; behind @from
+ * @weekday: 1 (Monday) to 7 (Sunday)
+ * @from: the start, in minutes since midnight
+ * @to: the end, after @from and at most 1440
  */
 typedef struct
 {
@@ -22,14 +22,14 @@ typedef struct
 
 /**
  * InfOwnerRules:
- * @hours: when the machine is lent, local time; @n_hours 0: always
- * @idle_minutes: for how long nobody must have used it; 0: whether used or not
- * @mains_only: whether never on battery
- * @busy_percent: how much of the processors other programs may use; 0: whatever they use
- * @snoozed_until_unix_us: until when the owner has paused it; 0: not paused
- * @traffic: limits for files; it is not lent once the month's bytes are used up
+ * @hours: the schedule, in local time; no restriction if @n_hours is 0
+ * @idle_minutes: how long the machine must have been idle; 0 for no restriction
+ * @mains_only: whether to pause on battery power
+ * @busy_percent: pause while other programs use more CPU than this; 0 for no restriction
+ * @snoozed_until_unix_us: the end of the owner's manual pause; 0 if not paused
+ * @traffic: limits for file transfers; sharing pauses when the monthly limit is reached
  *
- * When the owner lends the machine.
+ * The rules for when the machine is shared.
  */
 typedef struct
 {
@@ -51,29 +51,30 @@ typedef enum
 
 /**
  * InfOwnerSensors:
- * @idle_s: for how long nobody has used the computer; -1: can't tell
- * @power: what it runs on
- * @busy_percent: of all processors, by what are no jobs; -1: can't tell yet
- * @is_lent_by_another: whether another user's node lends the machine
- * @month_bytes: of files that have moved this month
+ * @idle_s: the machine's idle time; -1 if unknown
+ * @power: the power source
+ * @busy_percent: the CPU use of everything except jobs, in percent of all cores; -1 if not known
+ *   yet
+ * @is_shared_by_other_node: whether another user's node shares the machine
+ * @month_bytes: the file traffic of this month
  */
 typedef struct
 {
   gint64 idle_s;
   InfPower power;
   int busy_percent;
-  gboolean is_lent_by_another;
+  gboolean is_shared_by_other_node;
   guint64 month_bytes;
 } InfOwnerSensors;
 
 /**
  * InfOwnerReason:
  *
- * Why the machine is not lent now, the owner's own word first.
+ * The reasons why sharing is paused. A manual pause takes precedence over all others.
  */
 typedef enum
 {
-  INF_OWNER_LENDS,
+  INF_OWNER_SHARING,
   INF_OWNER_SNOOZED,
   INF_OWNER_OUTSIDE_HOURS,
   INF_OWNER_ON_BATTERY,
@@ -81,14 +82,14 @@ typedef enum
   INF_OWNER_IN_USE,
   INF_OWNER_IDLE_UNKNOWN,
   INF_OWNER_BUSY,
-  INF_OWNER_LENT_BY_ANOTHER,
-  INF_OWNER_TRAFFIC_USED,
+  INF_OWNER_SHARED_BY_OTHER_NODE,
+  INF_OWNER_TRAFFIC_LIMIT,
 } InfOwnerReason;
 
 /**
  * InfOwnerVerdict:
- * @reason: %INF_OWNER_LENDS, or why not
- * @until_unix_us: when that will end by itself, as far as known; 0: unknown
+ * @reason: %INF_OWNER_SHARING, or the reason for the pause
+ * @until_unix_us: when the pause is expected to end; 0 if unknown
  */
 typedef struct
 {
@@ -96,8 +97,9 @@ typedef struct
   gint64 until_unix_us;
 } InfOwnerVerdict;
 
-InfOwnerVerdict inf_owner_rules_judge (const InfOwnerRules *rules, const InfOwnerSensors *sensors,
-                                       GDateTime *now, InfOwnerReason before);
+InfOwnerVerdict inf_owner_rules_evaluate (const InfOwnerRules *rules,
+                                          const InfOwnerSensors *sensors, GDateTime *now,
+                                          InfOwnerReason before);
 gint64 inf_owner_rules_tomorrow_unix_us (GDateTime *now);
 gboolean inf_owner_rules_check (const InfOwnerRules *rules, GError **error);
 const char *inf_owner_reason_to_text (InfOwnerReason reason);

@@ -6,7 +6,8 @@
 
 #define INTERVAL_S 5
 #define POWER_SUPPLIES "/sys/class/power_supply"
-/* How much of the newest interval counts: a burst of some seconds is not yet work. */
+/* The weight of the newest sample in the moving average. A burst of a few seconds should not
+ * pause sharing. */
 #define SMOOTHING 0.3
 
 struct _InfOwner
@@ -16,16 +17,16 @@ struct _InfOwner
   InfOwnerRules rules;
   InfOwnerVerdict verdict;
   InfIdleWatch *idle_watch;
-  InfMachineClaim *claim; /* NULL while nothing is to be lent */
+  InfMachineClaim *claim; /* NULL while not hosting */
   guint timer;
 
-  InfCpuTimes times; /* of the last look */
+  InfCpuTimes times; /* at the last sample */
   guint64 jobs_ticks;
-  double busy_percent; /* smoothed; -1 before the second look */
+  double busy_percent; /* smoothed; -1 before the second sample */
 };
 
 static void
-look_at_processors (InfOwner *self)
+sample_cpu (InfOwner *self)
 {
   InfCpuTimes times;
   guint64 jobs_ticks = self->funcs.jobs_ticks (self->user_data);
@@ -36,7 +37,7 @@ look_at_processors (InfOwner *self)
     {
       double total = (double)(times.total - self->times.total);
       double busy = (double)times.busy - (double)self->times.busy;
-      /* What a job used is gone from the sum when it ends. */
+      /* Clamp at 0, in case the sum drops when a job ends. */
       double jobs = MAX ((double)jobs_ticks - (double)self->jobs_ticks, 0);
       double percent = CLAMP (100 * (busy - jobs) / total, 0, 100);
       self->busy_percent = self->busy_percent < 0
@@ -54,11 +55,11 @@ read_sensors (InfOwner *self, InfOwnerSensors *ret_sensors, const char **ret_idl
   ret_sensors->power = inf_power_read (POWER_SUPPLIES);
   ret_sensors->busy_percent = (int)self->busy_percent;
   ret_sensors->month_bytes = self->funcs.month_bytes (self->user_data);
-  ret_sensors->is_lent_by_another = self->claim && !inf_machine_claim_hold (self->claim);
+  ret_sensors->is_shared_by_other_node = self->claim && !inf_machine_claim_hold (self->claim);
 }
 
 static void
-judge (InfOwner *self)
+evaluate (InfOwner *self)
 {
   g_autoptr (GDateTime) now = g_date_time_new_now_local ();
   InfOwnerVerdict before = self->verdict;
@@ -66,8 +67,9 @@ judge (InfOwner *self)
   const char *idle_source;
 
   read_sensors (self, &sensors, &idle_source);
-  self->verdict = inf_owner_rules_judge (&self->rules, &sensors, now, before.reason);
-  /* While the computer is used, the end of that moves on all the time. */
+  self->verdict = inf_owner_rules_evaluate (&self->rules, &sensors, now, before.reason);
+  /* While the machine is in use, the expected end time changes constantly, so that is not
+   * reported. */
   if (self->verdict.reason != before.reason
       || (self->verdict.reason != INF_OWNER_IN_USE
           && self->verdict.until_unix_us != before.until_unix_us))
@@ -80,19 +82,19 @@ on_timer (gpointer user_data)
   InfOwner *self = user_data;
 
   if (self->rules.busy_percent > 0)
-    look_at_processors (self);
-  judge (self);
+    sample_cpu (self);
+  evaluate (self);
   return G_SOURCE_CONTINUE;
 }
 
-/* An owner without rules costs nothing. */
+/* Without rules there is no timer, so an idle node does not wake up. */
 static gboolean
 needs_timer (const InfOwner *self)
 {
   const InfOwnerRules *rules = &self->rules;
 
-  return self->verdict.reason == INF_OWNER_LENT_BY_ANOTHER
-         || (self->claim && !inf_machine_claim_can_be_asked (self->claim)) || rules->n_hours > 0
+  return self->verdict.reason == INF_OWNER_SHARED_BY_OTHER_NODE
+         || (self->claim && !inf_machine_claim_is_listening (self->claim)) || rules->n_hours > 0
          || rules->idle_minutes > 0 || rules->mains_only || rules->busy_percent > 0
          || rules->traffic.month_bytes > 0
          || (rules->snoozed_until_unix_us > 0
@@ -101,10 +103,8 @@ needs_timer (const InfOwner *self)
 
 /**
  * inf_owner_new:
- * @funcs: what to call
- * @user_data: for @funcs
  *
- * Returns: (transfer full): a watch without rules, whose machine is lent
+ * Returns: (transfer full): a new #InfOwner without rules, which allows sharing
  */
 InfOwner *
 inf_owner_new (const InfOwnerFuncs *funcs, gpointer user_data)
@@ -130,11 +130,11 @@ inf_owner_free (InfOwner *owner)
 }
 
 static void
-judge_anew (gpointer user_data)
+reevaluate (gpointer user_data)
 {
   InfOwner *self = user_data;
 
-  judge (self);
+  evaluate (self);
   if (needs_timer (self) && self->timer == 0)
     self->timer = g_timeout_add_seconds (INTERVAL_S, on_timer, self);
   else if (!needs_timer (self))
@@ -143,34 +143,34 @@ judge_anew (gpointer user_data)
 
 /**
  * inf_owner_set_rules:
- * @owner: a watch
- * @rules: what holds from now on; judged at once
+ *
+ * Replaces the rules and evaluates them immediately.
  */
 void
 inf_owner_set_rules (InfOwner *owner, const InfOwnerRules *rules)
 {
   owner->rules = *rules;
   if (rules->busy_percent > 0 && owner->times.total == 0)
-    look_at_processors (owner);
-  judge_anew (owner);
+    sample_cpu (owner);
+  reevaluate (owner);
 }
 
 /**
- * inf_owner_set_lends:
- * @owner: a watch
- * @lends: whether the machine is to be lent where the rules allow it: then another user's node must
- *   not, and does not from then on where it did not before; judged at once
+ * inf_owner_set_hosting:
+ * @is_sharing: whether this node hosts jobs when the rules allow it
+ *
+ * Takes or releases the machine claim, and evaluates the rules immediately.
  */
 void
-inf_owner_set_lends (InfOwner *owner, gboolean lends)
+inf_owner_set_hosting (InfOwner *owner, gboolean is_sharing)
 {
-  if (lends == (owner->claim != NULL))
+  if (is_sharing == (owner->claim != NULL))
     return;
-  if (lends)
-    owner->claim = inf_machine_claim_new (inf_paths_is_systems_node (), judge_anew, owner);
+  if (is_sharing)
+    owner->claim = inf_machine_claim_new (inf_paths_is_system_node (), reevaluate, owner);
   else
     g_clear_pointer (&owner->claim, inf_machine_claim_free);
-  judge_anew (owner);
+  reevaluate (owner);
 }
 
 InfOwnerVerdict
@@ -181,13 +181,12 @@ inf_owner_get_verdict (InfOwner *owner)
 
 /**
  * inf_owner_read_sensors:
- * @owner: a watch
- * @ret_sensors: (out): how the machine stands
- * @ret_idle_source: (out) (transfer none): who tells of idleness, "" for nobody
+ * @ret_sensors: (out): the current readings
+ * @ret_idle_source: (out) (transfer none): the source of the idle time, or "" if there is none
  */
 void
 inf_owner_read_sensors (InfOwner *owner, InfOwnerSensors *ret_sensors, const char **ret_idle_source)
 {
-  look_at_processors (owner);
+  sample_cpu (owner);
   read_sensors (owner, ret_sensors, ret_idle_source);
 }

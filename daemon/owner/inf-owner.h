@@ -7,16 +7,16 @@
 /**
  * InfOwner:
  *
- * Watches over the owner's rules while the node runs: reads the sensors as often as the rules need
- * it, and says when the verdict changes.
+ * Evaluates the owner's sharing rules. It polls the sensors while a rule needs them, and reports
+ * when the verdict changes.
  */
 typedef struct _InfOwner InfOwner;
 
 /**
  * InfOwnerFuncs:
- * @changed: the verdict is another than before
- * @jobs_ticks: answers the processor time that jobs of others have used, in clock ticks
- * @month_bytes: answers how many bytes of files have moved this month
+ * @changed: called when the verdict has changed
+ * @jobs_ticks: returns the CPU time that hosted jobs have used, in clock ticks
+ * @month_bytes: returns the file traffic of this month, in bytes
  */
 typedef struct
 {
@@ -28,7 +28,7 @@ typedef struct
 InfOwner *inf_owner_new (const InfOwnerFuncs *funcs, gpointer user_data);
 void inf_owner_free (InfOwner *owner);
 void inf_owner_set_rules (InfOwner *owner, const InfOwnerRules *rules);
-void inf_owner_set_lends (InfOwner *owner, gboolean lends);
+void inf_owner_set_hosting (InfOwner *owner, gboolean is_sharing);
 InfOwnerVerdict inf_owner_get_verdict (InfOwner *owner);
 void inf_owner_read_sensors (InfOwner *owner, InfOwnerSensors *ret_sensors,
                              const char **ret_idle_source);

@@ -3,16 +3,16 @@
 #include <stdio.h>
 #include <string.h>
 
-/* What the kernel says of processors, memory and power. */
+/* Reads CPU, memory and power information from /proc and /sys. */
 
 /**
  * inf_cpu_times_parse:
- * @stat: the text of /proc/stat; proc(5)
- * @ret_times: (out): the processors' times; left alone on failure
+ * @stat: the content of /proc/stat; see proc(5)
+ * @ret_times: (out): unchanged on failure
  *
- * Time spent by guests is in the user's already. Waiting for a disk is idle.
+ * Guest time is already included in user time. I/O wait counts as idle.
  *
- * Returns: whether @stat is such a text
+ * Returns: whether @stat could be parsed
  */
 gboolean
 inf_cpu_times_parse (const char *stat, InfCpuTimes *ret_times)
@@ -53,8 +53,8 @@ find_kib (const char *text, const char *name, guint64 *ret_bytes)
 
 /**
  * inf_memory_used_parse:
- * @meminfo: the text of /proc/meminfo; proc(5)
- * @ret_bytes: (out): what programs could not have; left alone on failure
+ * @meminfo: the content of /proc/meminfo; see proc(5)
+ * @ret_bytes: (out): total minus available memory; unchanged on failure
  */
 gboolean
 inf_memory_used_parse (const char *meminfo, guint64 *ret_bytes)
@@ -88,12 +88,12 @@ file_says (const char *dir, const char *supply, const char *name, const char *ex
 
 /**
  * inf_power_read:
- * @supplies_dir: "/sys/class/power_supply"
+ * @supplies_dir: normally "/sys/class/power_supply"
  *
- * A machine without any supply listed, as most without a battery are, runs on mains. Batteries of
- * keyboards and mice have the scope "Device" and say nothing about the machine.
+ * A machine that lists no supply, like most desktops, counts as on mains power. Batteries with the
+ * scope "Device", such as those of keyboards and mice, are ignored.
  *
- * Returns: what the machine runs on
+ * Returns: the machine's power source
  */
 InfPower
 inf_power_read (const char *supplies_dir)

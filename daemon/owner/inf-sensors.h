@@ -6,8 +6,8 @@
 
 /**
  * InfCpuTimes:
- * @busy: of all processors, in clock ticks since the machine started
- * @total: idle time included
+ * @busy: the non-idle time of all processors since boot, in clock ticks
+ * @total: the same, including idle time
  */
 typedef struct
 {
@@ -28,8 +28,7 @@ gint64 inf_terminals_idle_s (const char *dev_dir, gint64 now_unix_s);
 /**
  * InfIdleWatch:
  *
- * For how long nobody has used the computer: what logind says, and where there is none, when a key
- * was last pressed at a terminal.
+ * Reports the machine's idle time, from logind and from the last input on any terminal.
  */
 typedef struct _InfIdleWatch InfIdleWatch;
 

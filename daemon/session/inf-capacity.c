@@ -1,27 +1,27 @@
 #include "daemon/session/inf-capacity.h"
 
 #define LOAD_INTERVAL_S 15
-/* A load that changed by less is not worth a new record to every peer. */
+/* Smaller changes of the load are not worth gossiping a new record. */
 #define LOAD_CHANGE_MILLI 250
 
 struct _InfCapacity
 {
   const InfMachine *machine;
-  InfLender *host;
+  InfHostService *host;
   InfGossip *gossip;
   InfCapacityChanged changed;
   gpointer user_data;
 
   InfSettings settings;
-  char *obstacle; /* why jobs can't be contained; NULL when they can */
+  char *blocked_reason; /* why this node cannot host, or NULL */
   char *open_mpi_version;
   gboolean can_share_folder;
   char **offers;
-  GHashTable *allowed;       /* of InfPeerId: the clients that the owner listed */
-  const char *paused_reason; /* why the owner lends nothing now; NULL when it is lent */
+  GHashTable *allowed;       /* of InfPeerId: the allow list */
+  const char *paused_reason; /* NULL unless sharing is paused */
   gboolean is_draining;
 
-  guint told_load_milli;
+  guint announced_load_milli;
   guint load_timer;
   guint publish_source;
 };
@@ -40,10 +40,10 @@ memory_of (InfCapacity *self)
 }
 
 static void
-set_text (char **place, const char *text)
+set_text (char **dest, const char *text)
 {
-  g_free (*place);
-  *place = g_strdup (text);
+  g_free (*dest);
+  *dest = g_strdup (text);
 }
 
 static void
@@ -51,15 +51,15 @@ publish (InfCapacity *self)
 {
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
   const InfMachine *machine = self->machine;
-  gboolean hosting = self->settings.hosting && !self->obstacle && !self->is_draining;
+  gboolean hosting = self->settings.hosting && !self->blocked_reason && !self->is_draining;
   gboolean is_paused = hosting && self->paused_reason;
-  guint used = inf_lender_get_slots_used (self->host);
+  guint used = inf_host_service_get_slots_used (self->host);
 
   info->cores = machine->cores;
   info->memory_bytes = memory_of (self);
   info->slots_total = hosting ? slots_of (self) : 0;
   info->slots_free = info->slots_total > used && !is_paused ? info->slots_total - used : 0;
-  info->load_milli = self->told_load_milli = inf_machine_load_milli ();
+  info->load_milli = self->announced_load_milli = inf_machine_load_milli ();
   set_text (&info->arch, machine->arch);
   set_text (&info->os, machine->os);
   set_text (&info->open_mpi_version, self->open_mpi_version ? self->open_mpi_version : "");
@@ -89,7 +89,7 @@ publish_now (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Several leases often come or go together: one record tells of all. */
+/* Batches updates into one record, because several leases often start or end together. */
 static void
 publish_soon (InfCapacity *self)
 {
@@ -101,7 +101,7 @@ static gboolean
 on_load_timer (gpointer user_data)
 {
   InfCapacity *self = user_data;
-  int change = (int)inf_machine_load_milli () - (int)self->told_load_milli;
+  int change = (int)inf_machine_load_milli () - (int)self->announced_load_milli;
 
   if (ABS (change) >= LOAD_CHANGE_MILLI)
     publish_soon (self);
@@ -110,16 +110,13 @@ on_load_timer (gpointer user_data)
 
 /**
  * inf_capacity_new:
- * @machine: (transfer none): this machine; outlives the capacity
- * @host: the leases of others here
- * @gossip: how peers hear
- * @changed: called after they were told
- * @user_data: for @changed
+ * @machine: (transfer none): must outlive the returned object
+ * @changed: called after each announcement to peers
  *
- * Returns: (transfer full): a capacity of nothing before inf_capacity_apply()
+ * Returns: (transfer full): a capacity that offers nothing until inf_capacity_apply()
  */
 InfCapacity *
-inf_capacity_new (const InfMachine *machine, InfLender *host, InfGossip *gossip,
+inf_capacity_new (const InfMachine *machine, InfHostService *host, InfGossip *gossip,
                   InfCapacityChanged changed, gpointer user_data)
 {
   InfCapacity *self = g_new0 (InfCapacity, 1);
@@ -143,18 +140,17 @@ inf_capacity_free (InfCapacity *capacity)
   g_clear_handle_id (&capacity->load_timer, g_source_remove);
   g_clear_handle_id (&capacity->publish_source, g_source_remove);
   g_signal_handlers_disconnect_by_data (capacity->host, capacity);
-  /* Its policy has the list of allowed clients from here. */
-  inf_lender_set_policy (capacity->host, &(InfHostPolicy){ 0 });
+  /* Reset the host's policy, because it borrows the allow list that is freed below. */
+  inf_host_service_set_policy (capacity->host, &(InfHostPolicy){ 0 });
   g_object_unref (capacity->host);
   g_object_unref (capacity->gossip);
   g_hash_table_unref (capacity->allowed);
   g_strfreev (capacity->offers);
   g_free (capacity->open_mpi_version);
-  g_free (capacity->obstacle);
+  g_free (capacity->blocked_reason);
   g_free (capacity);
 }
 
-/* Whom the owner has listed, where that counts. */
 static void
 fill_allowed (InfCapacity *self)
 {
@@ -175,43 +171,42 @@ apply_policy (InfCapacity *self)
     .price_ucredits = self->settings.price_ucredits,
     .max_duration_us = (gint64)self->settings.max_lease_s * G_USEC_PER_SEC,
     .notice_s = self->settings.grace_s,
-    .grace_us = (gint64)self->settings.patience_s * G_USEC_PER_SEC,
-    .allowed_clients = self->settings.clients == INF_ADMIT_LISTED ? self->allowed : NULL,
+    .grace_us = (gint64)self->settings.submitter_timeout_s * G_USEC_PER_SEC,
+    .allowed_submitters = self->settings.submitters == INF_ADMIT_LISTED ? self->allowed : NULL,
     .internet = &self->settings.internet,
   };
 
-  inf_lender_set_policy (self->host, &policy);
+  inf_host_service_set_policy (self->host, &policy);
 }
 
 /**
  * inf_capacity_apply:
- * @settings: what the owner wants from now on; copied
- * @report: what this machine can do
- * @obstacle: (nullable): why it can't contain a job
+ * @settings: copied
+ * @blocked_reason: (nullable): why this node cannot host jobs
  */
 void
 inf_capacity_apply (InfCapacity *capacity, const InfSettings *settings,
-                    const InfSandboxReport *report, const char *obstacle)
+                    const InfSandboxReport *report, const char *blocked_reason)
 {
   capacity->settings = *settings;
-  set_text (&capacity->obstacle, obstacle);
+  set_text (&capacity->blocked_reason, blocked_reason);
   set_text (&capacity->open_mpi_version, report->open_mpi_version);
   capacity->can_share_folder = report->can_share_folder;
   g_strfreev (capacity->offers);
   capacity->offers = inf_machine_list_offers (settings->offers);
   fill_allowed (capacity);
   apply_policy (capacity);
-  inf_lender_set_machine (capacity->host, capacity->machine->arch, capacity->open_mpi_version,
-                          (const char *const *)capacity->offers, obstacle);
+  inf_host_service_set_machine (capacity->host, capacity->machine->arch, capacity->open_mpi_version,
+                                (const char *const *)capacity->offers, blocked_reason);
   publish (capacity);
   publish_soon (capacity);
 }
 
 /**
  * inf_capacity_set_paused:
- * @reason: (nullable): a constant clause: why the owner lends nothing for now; %NULL: it is lent
+ * @reason: (nullable): a static string that says why sharing is paused; %NULL to resume
  *
- * Leases that there are go on.
+ * Existing leases are not affected.
  */
 void
 inf_capacity_set_paused (InfCapacity *capacity, const char *reason)
@@ -225,12 +220,12 @@ inf_capacity_set_paused (InfCapacity *capacity, const char *reason)
 
 /**
  * inf_capacity_set_draining:
- * @is_draining: whether no job is taken any more, as this node is about to leave
+ * @is_draining: whether to refuse new jobs because the node is about to disconnect
  */
 void
 inf_capacity_set_draining (InfCapacity *capacity, gboolean is_draining)
 {
   capacity->is_draining = is_draining;
-  inf_lender_set_draining (capacity->host, is_draining);
+  inf_host_service_set_draining (capacity->host, is_draining);
   publish_soon (capacity);
 }

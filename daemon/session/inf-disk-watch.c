@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* An ordinary user can't set a quota on a directory, so a thread measures the jobs' files every few
- * seconds. A job can exceed its limit by what it writes in between. */
+/* An ordinary user cannot set a quota on a directory, so a thread measures the jobs' files every
+ * few seconds. A job can exceed its limit by what it writes in between. */
 
 #define INTERVAL_S 3
 #define BLOCK_BYTES 512
@@ -16,30 +16,30 @@
 
 struct _InfDiskWatch
 {
-  InfLender *host; /* borrowed */
+  InfHostService *host; /* borrowed */
   guint64 limit_bytes;
   guint timer;
   GCancellable *cancellable;
-  gboolean is_looking;
+  gboolean is_scanning;
 };
 
-/* What one look is about: leases, and where each writes. */
+/* One measurement of the directories of all leases. */
 typedef struct
 {
   GPtrArray *leases;
   GPtrArray *paths;
   GArray *sizes;
-} Look;
+} Scan;
 
 static void
-look_free (gpointer data)
+scan_free (gpointer data)
 {
-  Look *look = data;
+  Scan *scan = data;
 
-  g_ptr_array_unref (look->leases);
-  g_ptr_array_unref (look->paths);
-  g_array_unref (look->sizes);
-  g_free (look);
+  g_ptr_array_unref (scan->leases);
+  g_ptr_array_unref (scan->paths);
+  g_array_unref (scan->sizes);
+  g_free (scan);
 }
 
 static guint64
@@ -58,7 +58,8 @@ usage_at (int dir_fd, guint depth)
       bytes += (guint64)info.st_blocks * BLOCK_BYTES;
       if (!S_ISDIR (info.st_mode) || depth >= MAX_DEPTH)
         continue;
-      /* What a job makes of its directory while it is looked at must lead nowhere else. */
+      /* Use O_NOFOLLOW, because a job can replace the directory with a symbolic link during the
+       * scan. */
       int below = openat (dir_fd, entry->d_name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
       if (below >= 0)
         bytes += usage_at (below, depth + 1);
@@ -72,9 +73,8 @@ usage_at (int dir_fd, guint depth)
 
 /**
  * inf_disk_usage_of:
- * @path: a directory
  *
- * Returns: what everything below it takes on the disk, in bytes; links are not followed
+ * Returns: the disk usage of everything below @path, in bytes; symbolic links are not followed
  */
 guint64
 inf_disk_usage_of (const char *path)
@@ -85,14 +85,14 @@ inf_disk_usage_of (const char *path)
 }
 
 static void
-look_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+scan_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
-  Look *look = task_data;
+  Scan *scan = task_data;
 
-  for (guint i = 0; i < look->paths->len; i++)
+  for (guint i = 0; i < scan->paths->len; i++)
     {
-      guint64 size = inf_disk_usage_of (look->paths->pdata[i]);
-      g_array_append_val (look->sizes, size);
+      guint64 size = inf_disk_usage_of (scan->paths->pdata[i]);
+      g_array_append_val (scan->sizes, size);
     }
   g_task_return_boolean (task, TRUE);
 }
@@ -102,18 +102,17 @@ on_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 {
 }
 
-/* What jobs that are over have left counts until it was fetched, but only one that runs can be
- * ended. */
+/* Files of finished jobs count until they are downloaded, but only a running job can be ended. */
 static void
-end_largest (InfDiskWatch *self, const Look *look)
+end_largest (InfDiskWatch *self, const Scan *scan)
 {
   InfHostLease *largest = NULL;
   guint64 total = 0;
 
-  for (guint i = 0; i < look->sizes->len; i++)
+  for (guint i = 0; i < scan->sizes->len; i++)
     {
-      InfHostLease *lease = look->leases->pdata[i];
-      guint64 size_bytes = g_array_index (look->sizes, guint64, i);
+      InfHostLease *lease = scan->leases->pdata[i];
+      guint64 size_bytes = g_array_index (scan->sizes, guint64, i);
       inf_host_lease_set_disk_bytes (lease, size_bytes);
       total += size_bytes;
       if (inf_host_lease_holds_slots (lease)
@@ -123,19 +122,19 @@ end_largest (InfDiskWatch *self, const Look *look)
   if (!largest || total <= self->limit_bytes)
     return;
   g_autofree char *limit = g_format_size_full (self->limit_bytes, G_FORMAT_SIZE_IEC_UNITS);
-  g_autofree char *reason = g_strdup_printf ("over the host's limit of disk, %s", limit);
+  g_autofree char *reason = g_strdup_printf ("exceeded the host's disk limit of %s", limit);
   inf_host_lease_end_async (largest, reason, on_ended, NULL);
 }
 
 static void
-on_looked (GObject *source, GAsyncResult *result, gpointer user_data)
+on_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfDiskWatch *self = user_data;
 
-  /* After a cancellation the watch is gone. */
+  /* If the task was cancelled, the watch has been freed. */
   if (!g_task_propagate_boolean (G_TASK (result), NULL))
     return;
-  self->is_looking = FALSE;
+  self->is_scanning = FALSE;
   if (self->limit_bytes > 0)
     end_largest (self, g_task_get_task_data (G_TASK (result)));
 }
@@ -144,39 +143,39 @@ static gboolean
 on_timer (gpointer user_data)
 {
   InfDiskWatch *self = user_data;
-  g_autoptr (GPtrArray) leases = inf_lender_list (self->host);
+  g_autoptr (GPtrArray) leases = inf_host_service_list (self->host);
   g_autoptr (GTask) task = NULL;
-  Look *look;
+  Scan *scan;
 
-  if (self->is_looking || leases->len == 0)
+  if (self->is_scanning || leases->len == 0)
     return G_SOURCE_CONTINUE;
-  look = g_new0 (Look, 1);
-  look->leases = g_ptr_array_new_with_free_func (g_object_unref);
-  look->paths = g_ptr_array_new_with_free_func (g_free);
-  look->sizes = g_array_new (FALSE, FALSE, sizeof (guint64));
+  scan = g_new0 (Scan, 1);
+  scan->leases = g_ptr_array_new_with_free_func (g_object_unref);
+  scan->paths = g_ptr_array_new_with_free_func (g_free);
+  scan->sizes = g_array_new (FALSE, FALSE, sizeof (guint64));
   for (guint i = 0; i < leases->len; i++)
     {
       char *path = inf_host_lease_dup_job_path (leases->pdata[i]);
       if (!path)
         continue;
-      g_ptr_array_add (look->leases, g_object_ref (leases->pdata[i]));
-      g_ptr_array_add (look->paths, path);
+      g_ptr_array_add (scan->leases, g_object_ref (leases->pdata[i]));
+      g_ptr_array_add (scan->paths, path);
     }
-  self->is_looking = TRUE;
-  task = g_task_new (NULL, self->cancellable, on_looked, self);
-  g_task_set_task_data (task, look, look_free);
-  g_task_run_in_thread (task, look_in_thread);
+  self->is_scanning = TRUE;
+  task = g_task_new (NULL, self->cancellable, on_scanned, self);
+  g_task_set_task_data (task, scan, scan_free);
+  g_task_run_in_thread (task, scan_in_thread);
   return G_SOURCE_CONTINUE;
 }
 
 /**
  * inf_disk_watch_new:
- * @host: whose leases; outlives the watch
+ * @host: must outlive the watch
  *
  * Returns: (transfer full): a watch without a limit
  */
 InfDiskWatch *
-inf_disk_watch_new (InfLender *host)
+inf_disk_watch_new (InfHostService *host)
 {
   InfDiskWatch *watch = g_new0 (InfDiskWatch, 1);
 
@@ -198,7 +197,7 @@ inf_disk_watch_free (InfDiskWatch *watch)
 
 /**
  * inf_disk_watch_set_limit:
- * @limit_bytes: what all jobs together may write; 0: as much as they like
+ * @limit_bytes: the limit for all jobs together; 0 for no limit
  */
 void
 inf_disk_watch_set_limit (InfDiskWatch *watch, guint64 limit_bytes)

@@ -2,12 +2,12 @@
 
 #include "common/inf-error.h"
 #include "discovery/identity/inf-enrollment.h"
-#include "discovery/identity/inf-grid-order.h"
+#include "discovery/identity/inf-grid-command.h"
 
 #include <string.h>
 
-/* Invites and what becomes of them: the founder's side serves `grid.enroll` to sessions that came
- * with an invite's secret, and `grid.order` to members; the joiner's side is one call. */
+/* Both sides of joining a grid. The founder serves `grid.enroll` to connections that present an
+ * invite's secret, and administrative requests to members. The joining node makes a single call. */
 
 #define JOIN_TIMEOUT_MS 15000
 
@@ -16,11 +16,11 @@ struct _InfEnrollmentService
   InfLinks *links;
   InfGossip *gossip;
   InfMembership *membership;
-  InfInviteBook *book;
+  InfInviteStore *invites;
   char *state_dir;
 };
 
-/* Whoever holds the secret of an invite that was used up may hear just that. */
+/* Also admits used and expired invites, so that the joining node gets a precise error. */
 static gboolean
 may_enroll (GBytes *secret, gpointer user_data)
 {
@@ -30,7 +30,7 @@ may_enroll (GBytes *secret, gpointer user_data)
   g_autofree char *text = g_strndup (size ? data : "", size);
   g_autoptr (GError) error = NULL;
 
-  return inf_invite_book_check_text (service->book, text, g_get_real_time (), &error)
+  return inf_invite_store_check_text (service->invites, text, g_get_real_time (), &error)
          || g_error_matches (error, INF_ERROR, INF_ERROR_REFUSED)
          || g_error_matches (error, INF_ERROR, INF_ERROR_EXPIRED);
 }
@@ -39,7 +39,7 @@ static gboolean
 save (InfEnrollmentService *service, GError **error)
 {
   return inf_membership_save (service->membership, service->state_dir, error)
-         && inf_invite_book_save (service->book, service->state_dir, error);
+         && inf_invite_store_save (service->invites, service->state_dir, error);
 }
 
 static void
@@ -47,9 +47,9 @@ on_enroll (InfLinkCall *call, gpointer user_data)
 {
   InfEnrollmentService *service = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply
-      = inf_enrollment_answer (service->membership, service->book, inf_link_call_get_request (call),
-                              g_get_real_time (), &error);
+  g_autoptr (GBytes) reply = inf_enrollment_handle_request (service->membership, service->invites,
+                                                            inf_link_call_get_request (call),
+                                                            g_get_real_time (), &error);
 
   if (reply && save (service, &error))
     inf_link_call_return (call, reply);
@@ -57,8 +57,7 @@ on_enroll (InfLinkCall *call, gpointer user_data)
     inf_link_call_return_error (call, error);
 }
 
-/* Where this node may be found: its own addresses, among as many as an invite has room for the one
- * at which others see it. */
+/* Lists this node's own addresses, reserving one entry for the address at which peers see it. */
 static char **
 list_addresses_for_invite (InfGossip *gossip)
 {
@@ -75,60 +74,59 @@ list_addresses_for_invite (InfGossip *gossip)
 }
 
 static void
-on_order (InfLinkCall *call, gpointer user_data)
+on_command (InfLinkCall *call, gpointer user_data)
 {
   InfEnrollmentService *service = user_data;
   g_auto (GStrv) addresses = list_addresses_for_invite (service->gossip);
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) reply = NULL;
-  InfGridOrder order = { 0 };
+  InfGridCommand command = { 0 };
 
-  if (inf_grid_order_decode (inf_link_call_get_request (call), &order, &error))
-    reply = inf_grid_order_carry_out (&order, inf_link_call_get_peer_id (call), service->membership,
-                                      service->book, (const char *const *)addresses,
-                                      g_get_real_time (), &error);
-  if (!reply || (order.verb != INF_GRID_ORDER_LIST && !save (service, &error)))
+  if (inf_grid_command_decode (inf_link_call_get_request (call), &command, &error))
+    reply = inf_grid_command_execute (&command, inf_link_call_get_peer_id (call),
+                                      service->membership, service->invites,
+                                      (const char *const *)addresses, g_get_real_time (), &error);
+  if (!reply || (command.verb != INF_GRID_COMMAND_LIST && !save (service, &error)))
     {
       inf_link_call_return_error (call, error);
       return;
     }
-  if (order.verb == INF_GRID_ORDER_REMOVE)
+  if (command.verb == INF_GRID_COMMAND_REMOVE)
     {
       inf_gossip_publish_revocations (service->gossip);
-      inf_links_disconnect (service->links, &order.member);
+      inf_links_disconnect (service->links, &command.member);
     }
   inf_link_call_return (call, reply);
 }
 
 /**
  * inf_enrollment_service_new:
- * @links: (transfer none): serves the enrollment; stopped before the service is freed
- * @gossip: (transfer none): outlives the service
- * @membership: (transfer none): the founder's
- * @state_dir: where invites are kept
- * @error: when the invites can't be read
+ * @links: (transfer none): must be stopped before the service is freed
+ * @gossip: (transfer none): must outlive the service
+ * @membership: (transfer none): the founder's membership
+ * @error: set if the invites cannot be read from @state_dir
  *
  * Returns: (transfer full) (nullable): the service
  */
 InfEnrollmentService *
 inf_enrollment_service_new (InfLinks *links, InfGossip *gossip, InfMembership *membership,
-                           const char *state_dir, GError **error)
+                            const char *state_dir, GError **error)
 {
-  g_autoptr (InfInviteBook) book = inf_invite_book_load (state_dir, error);
+  g_autoptr (InfInviteStore) invites = inf_invite_store_load (state_dir, error);
 
-  if (!book)
+  if (!invites)
     return NULL;
   InfEnrollmentService *service = g_new0 (InfEnrollmentService, 1);
   service->links = links;
   service->gossip = gossip;
   service->membership = inf_membership_ref (membership);
-  service->book = g_steal_pointer (&book);
+  service->invites = g_steal_pointer (&invites);
   service->state_dir = g_strdup (state_dir);
   inf_links_set_enroll (links, may_enroll, service, NULL);
   inf_links_add_method (links, INF_METHOD_ENROLL, INF_LINK_METHOD_ENROLLMENT, on_enroll, service,
                         NULL);
-  inf_links_add_method (links, INF_METHOD_GRID_ORDER, INF_LINK_METHOD_MEMBERS, on_order, service,
-                        NULL);
+  inf_links_add_method (links, INF_METHOD_GRID_COMMAND, INF_LINK_METHOD_MEMBERS, on_command,
+                        service, NULL);
   return service;
 }
 
@@ -138,7 +136,7 @@ inf_enrollment_service_free (InfEnrollmentService *service)
   if (!service)
     return;
   inf_membership_unref (service->membership);
-  inf_invite_book_free (service->book);
+  inf_invite_store_free (service->invites);
   g_free (service->state_dir);
   g_free (service);
 }
@@ -147,7 +145,7 @@ typedef struct
 {
   InfKeypair *keypair;
   InfInvite *invite;
-  InfLinks *links; /* of the joiner, for this one call */
+  InfLinks *links; /* temporary, for this call only */
 } Join;
 
 static void
@@ -178,22 +176,21 @@ on_enrolled (GObject *source, GAsyncResult *result, gpointer user_data)
       g_task_return_pointer (task, membership, (GDestroyNotify)inf_membership_unref);
       return;
     }
-  g_prefix_error (
-      &error, "the grid “%s” did not let this node in: ", inf_invite_get_grid_name (join->invite));
+  g_prefix_error (&error, "cannot join the grid '%s': ", inf_invite_get_grid_name (join->invite));
   g_task_return_error (task, error);
 }
 
 /**
  * inf_enrollment_join_async:
- * @keypair: the joiner's
- * @token: what somebody was given to pass on, from anyone
- * @node_name: what the joiner wants to be called
- * @callback: when the certificate is here, or not
- * @user_data: for @callback
+ * @keypair: the joining node's key pair
+ * @token: an untrusted invite token
+ * @node_name: the requested name in the grid
+ *
+ * Requests a membership certificate from the founder.
  */
 void
 inf_enrollment_join_async (InfKeypair *keypair, const char *token, const char *node_name,
-                          GAsyncReadyCallback callback, gpointer user_data)
+                           GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
   Join *join = g_new0 (Join, 1);
@@ -217,15 +214,15 @@ inf_enrollment_join_async (InfKeypair *keypair, const char *token, const char *n
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&issuer, inf_invite_get_addresses (join->invite));
   join->links = inf_links_new (keypair);
-  inf_links_enroll_async (join->links, endpoint, secret, INF_METHOD_ENROLL, request, JOIN_TIMEOUT_MS,
-                         NULL, on_enrolled, g_steal_pointer (&task));
+  inf_links_enroll_async (join->links, endpoint, secret, INF_METHOD_ENROLL, request,
+                          JOIN_TIMEOUT_MS, NULL, on_enrolled, g_steal_pointer (&task));
 }
 
 /**
  * inf_enrollment_join_finish:
- * @ret_addresses: (out) (transfer full): where the grid was found; left alone on failure
- * @error: #INF_ERROR_INVALID for no token, #INF_ERROR_EXPIRED, #INF_ERROR_REFUSED for a spent one,
- *   #INF_ERROR_DENIED for a forged one, #INF_ERROR_UNREACHABLE
+ * @ret_addresses: (out) (transfer full): the invite's addresses; unchanged on failure
+ * @error: #INF_ERROR_INVALID for a malformed token, #INF_ERROR_EXPIRED, #INF_ERROR_REFUSED for a
+ *   used one, #INF_ERROR_DENIED for a forged one, #INF_ERROR_UNREACHABLE
  *
  * Returns: (transfer full) (nullable): the membership, not saved yet
  */

@@ -6,17 +6,17 @@
 
 #include <glib.h>
 
-#define INF_METHOD_ENROLL "grid.enroll"      /* identity's enrollment request → reply */
-#define INF_METHOD_GRID_ORDER "grid.order" /* an #InfGridOrder → its reply */
+#define INF_METHOD_ENROLL "grid.enroll"      /* enrollment request → reply */
+#define INF_METHOD_GRID_COMMAND "grid.order" /* an #InfGridCommand → its reply */
 
 typedef struct _InfEnrollmentService InfEnrollmentService;
 
 InfEnrollmentService *inf_enrollment_service_new (InfLinks *links, InfGossip *gossip,
-                                                InfMembership *membership, const char *state_dir,
-                                                GError **error);
+                                                  InfMembership *membership, const char *state_dir,
+                                                  GError **error);
 void inf_enrollment_service_free (InfEnrollmentService *service);
 
 void inf_enrollment_join_async (InfKeypair *keypair, const char *token, const char *node_name,
-                               GAsyncReadyCallback callback, gpointer user_data);
+                                GAsyncReadyCallback callback, gpointer user_data);
 InfMembership *inf_enrollment_join_finish (GAsyncResult *result, char ***ret_addresses,
-                                          GError **error);
+                                           GError **error);

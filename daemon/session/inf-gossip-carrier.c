@@ -1,7 +1,7 @@
 #include "daemon/session/inf-gossip-carrier.h"
 
-/* Each datagram is a call without a reply to speak of. Like a datagram it may be lost: when too
- * many are under way to one peer, and while a peer that could not be reached is left alone. */
+/* Each datagram is sent as a call with an empty reply. Datagrams are dropped when too many calls
+ * to a peer are pending, and during the backoff after a failed call. */
 #define METHOD "gossip"
 #define TIMEOUT_MS 10000
 #define MAX_PENDING 32
@@ -14,14 +14,14 @@ typedef struct
 {
   InfPeerId id;
   guint n_pending;
-  guint n_failures; /* in a row */
+  guint n_failures; /* consecutive */
   gint64 paused_until_us;
 } Peer;
 
 struct _InfGossipCarrier
 {
   grefcount ref_count;
-  InfGossip *gossip; /* NULL once it is over */
+  InfGossip *gossip; /* NULL after inf_gossip_carrier_free() */
   InfLinks *links;
   GCancellable *cancellable;
   GHashTable *peers; /* InfPeerId → Peer */
@@ -123,7 +123,7 @@ on_call (InfLinkCall *call, gpointer data)
   Peer *peer = g_hash_table_lookup (carrier->peers, &id);
 
   inf_link_call_return (call, NULL);
-  /* Whoever calls can be called. */
+  /* The peer is evidently reachable, so end the backoff. */
   if (peer)
     peer->paused_until_us = 0;
   if (carrier->gossip)
@@ -132,10 +132,10 @@ on_call (InfLinkCall *call, gpointer data)
 
 /**
  * inf_gossip_carrier_new:
- * @gossip: a gossip that has not started; must outlive the carrier
- * @links: the node's links; likewise
+ * @gossip: not started yet; must outlive the carrier
+ * @links: must outlive the carrier
  *
- * Returns: (transfer full): what connects the two
+ * Returns: (transfer full): a new carrier
  */
 InfGossipCarrier *
 inf_gossip_carrier_new (InfGossip *gossip, InfLinks *links)
@@ -156,7 +156,7 @@ inf_gossip_carrier_new (InfGossip *gossip, InfLinks *links)
 
 /**
  * inf_gossip_carrier_free:
- * @carrier: (nullable): a carrier; its gossip has stopped
+ * @carrier: (nullable): a carrier whose gossip has stopped
  */
 void
 inf_gossip_carrier_free (InfGossipCarrier *carrier)

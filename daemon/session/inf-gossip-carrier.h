@@ -6,7 +6,7 @@
 /**
  * InfGossipCarrier:
  *
- * Brings gossip's datagrams over links, for peers that UDP does not reach.
+ * Tunnels gossip datagrams over links, for peers that UDP does not reach.
  */
 typedef struct _InfGossipCarrier InfGossipCarrier;
 

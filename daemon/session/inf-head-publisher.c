@@ -4,18 +4,18 @@
 #include "common/inf-error.h"
 #include "grid/ledger/inf-account-head.h"
 
-/* The leases of one job are settled within a moment, and go out as one head. */
+/* The leases of one job settle almost together. This delay batches them into one update. */
 #define SOON_MS 500
-#define AGAIN_MS 60000
+#define RETRY_MS 60000
 
 struct _InfHeadPublisher
 {
-  InfDht *table; /* NULL once it has stopped */
+  InfDht *table; /* NULL once stopped */
   InfLedger *ledger;
   char *key;
   guint timer;
-  GBytes *entry;            /* on its way; the publisher lasts as long */
-  guint64 settled_ucredits; /* paid and earned, as of the last entry that went out */
+  GBytes *entry;            /* being published; keeps this object alive */
+  guint64 settled_ucredits; /* paid plus earned at the last update */
   gboolean is_failing;
 };
 
@@ -30,13 +30,15 @@ make_key (const InfPeerId *account)
 }
 
 static GBytes *
-merge_head (const char *key, const InfPeerId *writer, GBytes *kept, GBytes *offered, GError **error)
+merge_head (const char *key, const InfPeerId *writer, GBytes *stored, GBytes *offered,
+            GError **error)
 {
   g_autofree char *own = make_key (writer);
 
   if (g_str_equal (key, own))
-    return inf_account_head_advance (kept, offered, writer, error);
-  g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "%s is another member's account", key);
+    return inf_account_head_advance (stored, offered, writer, error);
+  g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
+               "cannot write '%s': it is another node's account", key);
   return NULL;
 }
 
@@ -54,7 +56,7 @@ count_settled (InfHeadPublisher *self)
   return inf_ledger_get_paid (self->ledger) + inf_ledger_get_earned (self->ledger);
 }
 
-/* @problem: (nullable): why the entry is not in the table */
+/* @problem is the error message, or %NULL on success. */
 static void
 end_attempt (InfHeadPublisher *self, const char *problem)
 {
@@ -65,12 +67,12 @@ end_attempt (InfHeadPublisher *self, const char *problem)
     }
   g_clear_pointer (&self->entry, g_bytes_unref);
   if (problem && !self->is_failing)
-    g_message ("the head of this node's account is not in the table yet: %s", problem);
+    g_message ("cannot publish this node's latest ledger entry, will retry: %s", problem);
   self->is_failing = problem != NULL;
   if (problem)
-    self->timer = g_timeout_add (AGAIN_MS, publish_head, self);
+    self->timer = g_timeout_add (RETRY_MS, publish_head, self);
   else
-    inf_head_publisher_look (self);
+    inf_head_publisher_update (self);
 }
 
 static void
@@ -82,7 +84,8 @@ on_head_put (GObject *source, GAsyncResult *result, gpointer user_data)
   end_attempt (user_data, inf_dht_finish (result, &entry, &error) ? NULL : error->message);
 }
 
-/* An entry that a power cut took back would be signed anew, and look like spending twice. */
+/* Publishes only synced entries. An entry lost in a power failure would be replaced by a
+ * different one with the same number, which looks like double spending. */
 static void
 on_entry_saved (gboolean is_saved, gpointer user_data)
 {
@@ -91,7 +94,7 @@ on_entry_saved (gboolean is_saved, gpointer user_data)
   if (is_saved && self->table)
     inf_dht_put_async (self->table, self->key, self->entry, 0, NULL, NULL, on_head_put, self);
   else
-    end_attempt (self, "the disk does not take it");
+    end_attempt (self, "cannot save the ledger to disk");
 }
 
 static gboolean
@@ -111,11 +114,12 @@ publish_head (gpointer user_data)
 }
 
 /**
- * inf_head_publisher_look:
- * @publisher: one whose ledger has changed
+ * inf_head_publisher_update:
+ *
+ * Schedules an update if the ledger has new settlements.
  */
 void
-inf_head_publisher_look (InfHeadPublisher *publisher)
+inf_head_publisher_update (InfHeadPublisher *publisher)
 {
   if (!publisher->timer && !publisher->entry
       && count_settled (publisher) != publisher->settled_ucredits)
@@ -124,11 +128,11 @@ inf_head_publisher_look (InfHeadPublisher *publisher)
 
 /**
  * inf_head_publisher_new:
- * @table: has to last until it stops
- * @ledger: likewise
- * @account: this node
+ * @table: must stay alive until inf_head_publisher_stop()
+ * @ledger: must stay alive until inf_head_publisher_stop()
+ * @account: this node's peer id
  *
- * Returns: (transfer full): a publisher; it begins with what was settled before
+ * Returns: (transfer full): a publisher, which starts by publishing any earlier settlements
  */
 InfHeadPublisher *
 inf_head_publisher_new (InfDht *table, InfLedger *ledger, const InfPeerId *account)
@@ -139,13 +143,15 @@ inf_head_publisher_new (InfDht *table, InfLedger *ledger, const InfPeerId *accou
   self->ledger = ledger;
   self->key = make_key (account);
   inf_dht_set_merge (table, INF_HEAD_KEY_PREFIX, merge_head);
-  inf_head_publisher_look (self);
+  inf_head_publisher_update (self);
   return self;
 }
 
 /**
  * inf_head_publisher_stop:
- * @publisher: (transfer full): a publisher, given up
+ * @publisher: (transfer full)
+ *
+ * Stops publishing. The publisher is freed once a pending update has completed.
  */
 void
 inf_head_publisher_stop (InfHeadPublisher *publisher)

@@ -8,8 +8,8 @@
 /**
  * InfHeadPublisher:
  *
- * Puts the last entry of this node's account into the table after every settlement, and has the
- * table keep those of others by the rules of grid/ledger/inf-account-head.c.
+ * Publishes the last entry of this node's ledger in the DHT after every settlement. It also makes
+ * the DHT validate other nodes' entries with the rules in grid/ledger/inf-account-head.c.
  */
 typedef struct _InfHeadPublisher InfHeadPublisher;
 
@@ -17,4 +17,4 @@ InfHeadPublisher *inf_head_publisher_new (InfDht *table, InfLedger *ledger,
                                           const InfPeerId *account);
 void inf_head_publisher_stop (InfHeadPublisher *publisher);
 
-void inf_head_publisher_look (InfHeadPublisher *publisher);
+void inf_head_publisher_update (InfHeadPublisher *publisher);

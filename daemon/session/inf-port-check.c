@@ -3,18 +3,18 @@
 #include "common/inf-error.h"
 #include "discovery/identity/inf-name.h"
 
-/* Whether others reach this node's port. A firewall lets replies in, so gossip and the links that
- * this node dials look healthy behind it; only a member that dials back can tell.
+/* Checks whether peers can reach this node's port. A firewall admits replies, so gossip and
+ * outgoing links look healthy behind it. Only a peer that connects back can detect the problem.
  *
- * That member dials as if to enroll, with a secret that is none. Being denied proves that this
- * node's key answered: the check can't be used to scan other ports, and it leaves the links between
- * the two alone. The reply is one byte, 1 for reached. */
+ * That peer attempts an enrollment with an invalid secret. A DENIED error proves that this
+ * node's key responded. The check therefore cannot be used to scan other ports, and does not
+ * disturb existing links. The reply is one byte, 1 if the port was reached. */
 #define METHOD "port.check"
 #define DIAL_TIMEOUT_MS 4000
 #define CALL_TIMEOUT_MS 6000
 #define MAX_DIALS 32
-/* Who watches the status shall not cause two handshakes each time. A failure is always tried anew.
- */
+/* A success is cached, so that polling the status does not cause two handshakes each time.
+ * Failures are not cached. */
 #define SUCCESS_HOLDS_US G_TIME_SPAN_MINUTE
 
 typedef struct
@@ -47,7 +47,7 @@ on_dialed_back (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-on_check_asked (InfLinkCall *call, gpointer user_data)
+on_check_request (InfLinkCall *call, gpointer user_data)
 {
   Server *server = user_data;
   g_autoptr (InfPeerInfo) peer
@@ -56,7 +56,7 @@ on_check_asked (InfLinkCall *call, gpointer user_data)
   if (!peer || server->n_dials >= MAX_DIALS)
     {
       g_autoptr (GError) error
-          = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, "can't dial back now");
+          = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, "cannot check the port right now");
       inf_link_call_return_error (call, error);
       return;
     }
@@ -67,13 +67,14 @@ on_check_asked (InfLinkCall *call, gpointer user_data)
   *dial = (Dial){ g_rc_box_acquire (server), call };
   server->n_dials++;
   inf_links_enroll_async (server->links, endpoint, filler, METHOD, filler, DIAL_TIMEOUT_MS, NULL,
-                         on_dialed_back, dial);
+                          on_dialed_back, dial);
 }
 
 /**
  * inf_port_check_serve:
- * @links: dials back from now on when a member asks
- * @gossip: (transfer none): knows where members are; lives until @links is stopped
+ * @gossip: (transfer none): must stay alive until @links is stopped
+ *
+ * Serves port check requests from peers on @links.
  */
 void
 inf_port_check_serve (InfLinks *links, InfGossip *gossip)
@@ -82,12 +83,12 @@ inf_port_check_serve (InfLinks *links, InfGossip *gossip)
 
   *server = (Server){ links, gossip };
   g_object_set_data_full (G_OBJECT (links), METHOD, g_rc_box_acquire (server), g_rc_box_release);
-  inf_links_add_method (links, METHOD, INF_LINK_METHOD_MEMBERS, on_check_asked, server,
+  inf_links_add_method (links, METHOD, INF_LINK_METHOD_MEMBERS, on_check_request, server,
                         g_rc_box_release);
 }
 
 static void
-on_check_answered (GObject *source, GAsyncResult *result, gpointer user_data)
+on_check_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, NULL);
@@ -105,10 +106,9 @@ on_check_answered (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_port_check_async:
- * @links: this node's, given to inf_port_check_serve() before
- * @gossip: this node's; one of the living members is asked, at random
- * @callback: when it has answered, after six seconds at most
- * @user_data: for @callback
+ * @links: already passed to inf_port_check_serve()
+ *
+ * Asks a random live peer to connect back to this node. Completes within 6 seconds.
  */
 void
 inf_port_check_async (InfLinks *links, InfGossip *gossip, GAsyncReadyCallback callback,
@@ -141,23 +141,23 @@ inf_port_check_async (InfLinks *links, InfGossip *gossip, GAsyncReadyCallback ca
       = inf_endpoint_new (&chosen->id, (const char *const *)chosen->addresses);
   g_autoptr (GBytes) request = g_bytes_new (NULL, 0);
   g_task_set_task_data (task, g_strdup (chosen->name), g_free);
-  inf_links_call_async (links, endpoint, METHOD, request, CALL_TIMEOUT_MS, NULL, on_check_answered,
+  inf_links_call_async (links, endpoint, METHOD, request, CALL_TIMEOUT_MS, NULL, on_check_reply,
                         g_steal_pointer (&task));
 }
 
 /**
  * inf_port_check_finish:
- * @ret_is_reached: (out): whether the member got through
+ * @ret_is_reached: (out): whether the peer could connect
  *
- * Returns: (transfer full) (nullable): the name of the member that tried; %NULL if none did
+ * Returns: (transfer full) (nullable): the name of the peer that tried, or %NULL if none did
  */
 char *
 inf_port_check_finish (GAsyncResult *result, gboolean *ret_is_reached)
 {
-  gssize answer = g_task_propagate_int (G_TASK (result), NULL);
+  gssize outcome = g_task_propagate_int (G_TASK (result), NULL);
 
-  if (answer < 0)
+  if (outcome < 0)
     return NULL;
-  *ret_is_reached = answer == 1;
+  *ret_is_reached = outcome == 1;
   return g_strdup (g_task_get_task_data (G_TASK (result)));
 }

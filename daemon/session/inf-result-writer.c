@@ -10,18 +10,18 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Makes a job's result of what its hosts brought home: that is written down in the store of jobs as
- * it arrives, and put into the result in the order of the hosts once nothing else is to be done for
- * the job, for rank 0's host comes first. A node that is killed meanwhile goes on from there. */
+/* Builds a job's result from the output files of its hosts. Each host's file list is saved in
+ * the job store when it arrives, so a killed node can resume. When the job is otherwise
+ * finished, the files are added to the result in host order, starting with the host of rank 0. */
 struct _InfResultWriter
 {
   InfResults *results;
   InfStore *store;
   InfJobStore *job_store;
   InfDht *table; /* NULL while the node is not connected */
-  /* a job's id text → InfStorePins: what results that are still to be written need */
+  /* Job id → InfStorePins for the output files of results that are not written yet. */
   GHashTable *pins;
-  /* the same for the snapshots of jobs that have not ended */
+  /* Job id → InfStorePins for the input files of unfinished jobs. */
   GHashTable *input_pins;
 };
 
@@ -56,10 +56,10 @@ pin_earlier (InfResultWriter *self, const InfJobPart *part)
   if (outputs)
     pin (self, part->job_id, outputs);
   else
-    g_warning ("what a host brought home for job %s: %s", part->job_id, error->message);
+    g_warning ("cannot decode an output list of job %s: %s", part->job_id, error->message);
 }
 
-/* A job whose snapshot is lost fails when it is staged, and says so. */
+/* A lost snapshot is skipped here; the job reports the error when it is staged. */
 static void
 pin_earlier_inputs (InfResultWriter *self)
 {
@@ -83,12 +83,10 @@ pin_earlier_inputs (InfResultWriter *self)
 
 /**
  * inf_result_writer_new:
- * @results: (transfer none): where results go
- * @store: (transfer none): where outputs come from; not swept yet, as an earlier run of the node
- *   may have left some that are still to be put into results
- * @job_store: (transfer none): remembers them
+ * @store: (transfer none): must not have been swept yet, because it may hold output files from
+ *   before a restart
  *
- * Returns: (transfer full): the join of jobs and results
+ * Returns: (transfer full): a new writer
  */
 InfResultWriter *
 inf_result_writer_new (InfResults *results, InfStore *store, InfJobStore *job_store)
@@ -106,13 +104,13 @@ inf_result_writer_new (InfResults *results, InfStore *store, InfJobStore *job_st
   pin_earlier_inputs (writer);
   g_autoptr (GPtrArray) parts = inf_job_store_list_parts (job_store, NULL, &error);
   if (!parts)
-    g_warning ("what hosts brought home can't be read: %s", error->message);
+    g_warning ("cannot read the saved output lists: %s", error->message);
   for (guint i = 0; parts && i < parts->len; i++)
     pin_earlier (writer, parts->pdata[i]);
   return writer;
 }
 
-/* The objects are still there when this node is started again. */
+/* Drops the pins without deleting the objects, which are needed after a restart. */
 static void
 leave_pins (GHashTable *table)
 {
@@ -123,7 +121,7 @@ leave_pins (GHashTable *table)
   while (g_hash_table_iter_next (&iter, &job_id, &pins))
     {
       g_hash_table_iter_steal (&iter);
-      inf_store_pins_leave (pins);
+      inf_store_pins_abandon (pins);
       g_free (job_id);
     }
   g_hash_table_unref (table);
@@ -148,7 +146,7 @@ inf_result_writer_free (InfResultWriter *writer)
     g_rc_box_release_full (writer, clear);
 }
 
-/* Of the last attempt: a host may have brought something home in an earlier one. */
+/* Lists the parts of the last attempt only. Hosts may have delivered others in earlier attempts. */
 static GPtrArray *
 list_parts (InfResultWriter *self, InfJob *job, GError **error)
 {
@@ -243,7 +241,7 @@ describe_job (InfJob *job)
   return manifest;
 }
 
-/* A result on its way to the disk: everything that a thread of its own needs for that. */
+/* Everything that the worker thread needs to write one result. */
 typedef struct
 {
   InfResults *results;
@@ -251,17 +249,17 @@ typedef struct
   InfManifest *manifest;
   GBytes *inputs;     /* an encoded InfJobSnapshot; NULL if it was lost */
   GPtrArray *parts;   /* of InfJobPart, of the last attempt */
-  GPtrArray *earlier; /* the same of those before; their hosts come last in the manifest */
-  GHashTable *rounds; /* a path → the latest round that left something there */
-  char *log;          /* what the program printed; NULL when it never ran */
-  char *to;           /* where the outputs are to be copied to; NULL for nowhere */
+  GPtrArray *earlier; /* the same for earlier attempts; their hosts come last */
+  GHashTable *rounds; /* path → the latest round that produced it */
+  char *log;          /* the path of the log; NULL if the program never ran */
+  char *to;           /* the folder to copy the outputs to, or NULL */
   InfJobSpec *spec;
   gboolean has_match; /* an output pattern matches a file of the last attempt */
-  gboolean is_copied; /* all outputs are there */
+  gboolean is_copied; /* all outputs were copied */
   gboolean has_lost_data;
   GString *notice;
   char **puts;        /* KEY=OUTPUT; NULL unless the job is done */
-  GHashTable *values; /* key → GBytes: what is read of them */
+  GHashTable *values; /* key → GBytes, read from those outputs */
 } Writing;
 
 static void
@@ -342,7 +340,7 @@ add_outputs (Writing *writing, const InfManifestHost *host, const InfJobPart *pa
   return TRUE;
 }
 
-/* Whether a node that was killed just after it had written the result did so */
+/* Returns whether the result already exists, because the node was killed right after writing it. */
 static gboolean
 is_written (Writing *writing)
 {
@@ -356,7 +354,7 @@ is_written (Writing *writing)
   return TRUE;
 }
 
-/* A lost list of inputs is no reason to lose the outputs too. */
+/* A lost input list is ignored, so that the outputs are still saved. */
 static void
 add_inputs (Writing *writing)
 {
@@ -438,7 +436,7 @@ fill_result (Writing *writing, GError **error)
       if (part && !add_outputs (writing, host, part, lists, error))
         return FALSE;
     }
-  /* in reverse, so that the first host of the last attempt decides */
+  /* Go in reverse, so that the first host of the last attempt sets the times last. */
   for (guint i = lists->len; i-- > 0;)
     inf_results_set_parent_times (writing->results, manifest->job_name, lists->pdata[i]);
   if (writing->log
@@ -458,7 +456,7 @@ write_result (Writing *writing, GError **error)
     return FALSE;
   if (fill_result (writing, error))
     return TRUE;
-  /* half a result is of no use, and takes the room that is missing */
+  /* Remove the partial result, which is useless and takes up disk space. */
   inf_results_remove (writing->results, name, NULL);
   return FALSE;
 }
@@ -476,14 +474,14 @@ read_value (Writing *writing, const char *put, GError **error)
 
   if (stream && size_bytes > INF_DHT_VALUE_MAX_BYTES)
     g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                 "%s has more than %d bytes; share it with “infinity files add”", words[1],
-                 INF_DHT_VALUE_MAX_BYTES);
+                 "'%s' is larger than %d bytes; share it with 'infinity files add' instead",
+                 words[1], INF_DHT_VALUE_MAX_BYTES);
   else if (stream && g_input_stream_read_all (stream, data, size_bytes, &n, NULL, error))
     {
       g_hash_table_replace (writing->values, g_strdup (words[0]), g_bytes_new (data, n));
       return TRUE;
     }
-  g_prefix_error (error, "%s is not in the table: ", words[0]);
+  g_prefix_error (error, "cannot store '%s' in the hash table: ", words[0]);
   return FALSE;
 }
 
@@ -499,7 +497,7 @@ copy_outputs (Writing *writing)
   if (report)
     inf_result_notice_add_export (writing->notice, report);
   else
-    inf_result_notice_add (writing->notice, "Error: the outputs were not copied to %s: %s",
+    inf_result_notice_add (writing->notice, "Error: cannot copy the output files to %s: %s",
                            writing->to, error->message);
 }
 
@@ -519,7 +517,7 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
         copy_outputs (writing);
     }
   else
-    g_prefix_error (&error, "the result of %s can't be kept: ", writing->manifest->job_name);
+    g_prefix_error (&error, "cannot save the result of %s: ", writing->manifest->job_name);
   for (char **put = writing->puts; put && *put && !error; put++)
     read_value (writing, *put, &error);
   if (error)
@@ -528,73 +526,74 @@ write_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable 
     g_task_return_boolean (task, TRUE);
 }
 
-/* A result that is being written, for the main thread */
+/* The main thread's state for a result that is being written. */
 typedef struct
 {
   InfResultWriter *writer;
   InfJob *job;
   GTask *task;
-  guint n_awaited; /* the thread, then the table */
+  guint n_awaited; /* the worker thread plus pending DHT writes */
   GError *error;
-} Keeping;
+} Saving;
 
-/* What was brought home is needed until the result has copies of its own. */
+/* Unpins the output files only on success, when the result has its own copies. */
 static void
-finish_keeping (Keeping *keeping)
+finish_saving (Saving *saving)
 {
-  if (--keeping->n_awaited > 0)
+  if (--saving->n_awaited > 0)
     return;
-  if (keeping->error)
-    g_task_return_error (keeping->task, keeping->error);
+  if (saving->error)
+    g_task_return_error (saving->task, saving->error);
   else
     {
-      g_hash_table_remove (keeping->writer->pins, inf_job_get_id_text (keeping->job));
-      g_task_return_boolean (keeping->task, TRUE);
+      g_hash_table_remove (saving->writer->pins, inf_job_get_id_text (saving->job));
+      g_task_return_boolean (saving->task, TRUE);
     }
-  inf_job_unref (keeping->job);
-  g_object_unref (keeping->task);
-  inf_result_writer_free (keeping->writer);
-  g_free (keeping);
+  inf_job_unref (saving->job);
+  g_object_unref (saving->task);
+  inf_result_writer_free (saving->writer);
+  g_free (saving);
 }
 
 static void
 on_value_put (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  Keeping *keeping = user_data;
+  Saving *saving = user_data;
   g_auto (InfDhtEntry) entry = { 0 };
 
-  if (!keeping->error && !inf_dht_finish (result, &entry, &keeping->error))
-    g_prefix_error (&keeping->error, "the table did not take an output: ");
-  finish_keeping (keeping);
+  if (!saving->error && !inf_dht_finish (result, &entry, &saving->error))
+    g_prefix_error (&saving->error, "cannot store an output file in the hash table: ");
+  finish_saving (saving);
 }
 
 static void
 put_value (gpointer key, gpointer value, gpointer user_data)
 {
-  Keeping *keeping = user_data;
+  Saving *saving = user_data;
 
-  keeping->n_awaited++;
-  inf_dht_put_async (keeping->writer->table, key, value, 0, NULL, NULL, on_value_put, keeping);
+  saving->n_awaited++;
+  inf_dht_put_async (saving->writer->table, key, value, 0, NULL, NULL, on_value_put, saving);
 }
 
 static void
 on_written (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   const Writing *writing = g_task_get_task_data (G_TASK (result));
-  Keeping *keeping = user_data;
+  Saving *saving = user_data;
 
-  if (g_task_propagate_boolean (G_TASK (result), &keeping->error))
+  if (g_task_propagate_boolean (G_TASK (result), &saving->error))
     {
-      inf_job_set_result (keeping->job, writing->is_copied ? writing->to : NULL,
+      inf_job_set_result (saving->job, writing->is_copied ? writing->to : NULL,
                           writing->has_lost_data,
                           writing->notice->len > 0 ? writing->notice->str : NULL);
-      if (keeping->writer->table)
-        g_hash_table_foreach (writing->values, put_value, keeping);
+      if (saving->writer->table)
+        g_hash_table_foreach (writing->values, put_value, saving);
       else if (g_hash_table_size (writing->values) > 0)
-        g_set_error_literal (&keeping->error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                             "this node was disconnected before the outputs were in the table");
+        g_set_error_literal (
+            &saving->error, INF_ERROR, INF_ERROR_UNREACHABLE,
+            "cannot store the output files in the hash table: this node was disconnected");
     }
-  finish_keeping (keeping);
+  finish_saving (saving);
 }
 
 static void
@@ -626,9 +625,9 @@ describe_earlier_host (InfJob *job, const InfJobPart *part, InfManifest *manifes
   entry->statement = g_bytes_ref (part->statement);
 }
 
-/* Copying and hashing what a job left may take long: a thread does it. */
+/* Writes the result in a thread, because copying and hashing can take a long time. */
 static void
-keep (InfJob *job, GTask *task, gpointer writer)
+save_result (InfJob *job, GTask *task, gpointer writer)
 {
   InfResultWriter *self = writer;
   GError *error = NULL;
@@ -662,12 +661,12 @@ keep (InfJob *job, GTask *task, gpointer writer)
   for (guint i = 0; i < earlier->len; i++)
     describe_earlier_host (job, earlier->pdata[i], writing->manifest);
 
-  Keeping *keeping = g_new0 (Keeping, 1);
-  keeping->writer = g_rc_box_acquire (self);
-  keeping->job = inf_job_ref (job);
-  keeping->task = task;
-  keeping->n_awaited = 1;
-  g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_written, keeping);
+  Saving *saving = g_new0 (Saving, 1);
+  saving->writer = g_rc_box_acquire (self);
+  saving->job = inf_job_ref (job);
+  saving->task = task;
+  saving->n_awaited = 1;
+  g_autoptr (GTask) thread = g_task_new (NULL, NULL, on_written, saving);
   g_task_set_task_data (thread, writing, writing_free);
   g_task_run_in_thread (thread, write_in_thread);
 }
@@ -682,25 +681,25 @@ has_result (const char *name, gpointer user_data)
 }
 
 /**
- * inf_result_writer_get_keeper:
+ * inf_result_writer_get_store:
  *
- * Returns: it as jobs need it; valid as long as @writer is
+ * Returns: the callbacks for the job queue; valid as long as @writer is
  */
-InfJobKeeper
-inf_result_writer_get_keeper (InfResultWriter *writer)
+InfJobResultStore
+inf_result_writer_get_store (InfResultWriter *writer)
 {
-  return (InfJobKeeper){ .hold_inputs = hold_inputs,
-                         .release_inputs = release_inputs,
-                         .has = has,
-                         .take = take_outputs,
-                         .keep = keep,
-                         .has_result = has_result,
-                         .user_data = writer };
+  return (InfJobResultStore){ .hold_inputs = hold_inputs,
+                              .release_inputs = release_inputs,
+                              .has_outputs = has,
+                              .add_outputs = take_outputs,
+                              .save = save_result,
+                              .has_result = has_result,
+                              .user_data = writer };
 }
 
 /**
  * inf_result_writer_set_table:
- * @table: (nullable) (transfer none): where the outputs go that jobs put there
+ * @table: (nullable) (transfer none): the DHT in which jobs can store their outputs
  */
 void
 inf_result_writer_set_table (InfResultWriter *writer, InfDht *table)

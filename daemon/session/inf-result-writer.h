@@ -13,7 +13,7 @@ InfResultWriter *inf_result_writer_new (InfResults *results, InfStore *store,
                                         InfJobStore *job_store);
 void inf_result_writer_free (InfResultWriter *writer);
 
-InfJobKeeper inf_result_writer_get_keeper (InfResultWriter *writer);
+InfJobResultStore inf_result_writer_get_store (InfResultWriter *writer);
 void inf_result_writer_set_table (InfResultWriter *writer, InfDht *table);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfResultWriter, inf_result_writer_free)

@@ -11,16 +11,16 @@ struct _InfServiceStack
   const InfSessionService *list;
   guint n;
   gpointer owner;
-  GArray *running; /* of Running, in the order of their start */
+  GArray *running; /* of Running, in start order */
 };
 
-/* How far stopping them has come */
+/* The progress of an asynchronous stop. */
 typedef struct
 {
   InfServiceStack *services;
-  char *why;
-  guint patience_ms;
-  guint n_left; /* those below are still to be stopped */
+  char *cause;
+  guint timeout_ms;
+  guint n_left; /* services not stopped yet */
 } Stop;
 
 static void
@@ -29,17 +29,16 @@ stop_free (gpointer data)
   Stop *stop = data;
 
   inf_service_stack_unref (stop->services);
-  g_free (stop->why);
+  g_free (stop->cause);
   g_free (stop);
 }
 
 /**
  * inf_service_stack_new:
- * @list: (array length=n): what is to run; outlives the services
- * @n: how many
- * @owner: given to each `start`; outlives the services
+ * @list: (array length=n): must outlive the stack
+ * @owner: passed to each `start`; must outlive the stack
  *
- * Returns: (transfer full): services of which none runs
+ * Returns: (transfer full): a stack that has not started
  */
 InfServiceStack *
 inf_service_stack_new (const InfSessionService *list, guint n, gpointer owner)
@@ -76,8 +75,8 @@ inf_service_stack_unref (InfServiceStack *services)
 
 /**
  * inf_service_stack_start:
- * @services: services of which none runs
- * @error: what the first one says that can't start; none runs then
+ *
+ * Starts all services in order. If one fails, releases those already started and returns its error.
  */
 gboolean
 inf_service_stack_start (InfServiceStack *services, GError **error)
@@ -105,7 +104,7 @@ on_one_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   stop_next (user_data);
 }
 
-/* Each when the one after it has stopped. They may all be dropped meanwhile. */
+/* Stops the services one at a time, last first. The stack may be dropped in the meantime. */
 static void
 stop_next (GTask *task)
 {
@@ -117,7 +116,7 @@ stop_next (GTask *task)
       const Running *one = &g_array_index (running, Running, --stop->n_left);
       if (!one->service->stop_async)
         continue;
-      one->service->stop_async (one->object, stop->why, stop->patience_ms, on_one_stopped, task);
+      one->service->stop_async (one->object, stop->cause, stop->timeout_ms, on_one_stopped, task);
       return;
     }
   g_task_return_boolean (task, TRUE);
@@ -126,20 +125,19 @@ stop_next (GTask *task)
 
 /**
  * inf_service_stack_stop_async:
- * @services: services that run
- * @why: what happens here, for others: "is shutting down"
- * @patience_ms: how long others have to take what is theirs
- * @callback: when all have ended what they do for others; they are still there
- * @user_data: for @callback
+ * @cause: completes a sentence about this node for peers, such as "is shutting down"
+ * @timeout_ms: how long peers have to download their files
+ *
+ * Stops the services in reverse order, without releasing them.
  */
 void
-inf_service_stack_stop_async (InfServiceStack *services, const char *why, guint patience_ms,
+inf_service_stack_stop_async (InfServiceStack *services, const char *cause, guint timeout_ms,
                               GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (NULL, NULL, callback, user_data);
   Stop *stop = g_new (Stop, 1);
 
-  *stop = (Stop){ inf_service_stack_ref (services), g_strdup (why), patience_ms,
+  *stop = (Stop){ inf_service_stack_ref (services), g_strdup (cause), timeout_ms,
                   services->running->len };
   g_task_set_task_data (task, stop, stop_free);
   stop_next (task);
@@ -153,9 +151,9 @@ inf_service_stack_stop_finish (GAsyncResult *result, GError **error)
 
 /**
  * inf_service_stack_drop:
- * @services: services, perhaps running
  *
- * Gives all up, the last one first. Whoever had to be waited for was stopped before.
+ * Releases all services in reverse order, without waiting. For a graceful stop, call
+ * inf_service_stack_stop_async() first.
  */
 void
 inf_service_stack_drop (InfServiceStack *services)
@@ -170,9 +168,9 @@ inf_service_stack_drop (InfServiceStack *services)
 
 /**
  * inf_service_stack_find:
- * @name: one of the list
  *
- * Returns: (transfer none) (nullable): what its `start` gave; %NULL while it does not run
+ * Returns: (transfer none) (nullable): the object that the service's `start` returned, or %NULL if
+ *   it is not running
  */
 gpointer
 inf_service_stack_find (InfServiceStack *services, const char *name)

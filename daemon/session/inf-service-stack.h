@@ -4,21 +4,20 @@
 
 /**
  * InfSessionService:
- * @name: what it is found by
- * @start: makes one that runs; may look up those that were started before it. Gives %NULL and sets
- *   an error where it can't, %NULL alone where this owner has no use for it
- * @stop_async: (nullable): ends what it does for others, and calls back when that is over. `why`
- *   tells them what happens here ("is shutting down"); they have `patience_ms` to take what is
- *   theirs. %NULL: there is nothing to wait for
- * @unref: gives it up: what of it still runs ends at once
+ * @name: the name for inf_service_stack_find()
+ * @start: creates and starts the service, and may look up earlier services. Returns %NULL with an
+ *   error on failure, or %NULL without an error if the service is not needed
+ * @stop_async: (nullable): ends the service's work for peers. `cause` completes a sentence about
+ * this node ("is shutting down"). Peers have `timeout_ms` to download their files
+ * @unref: releases the service and aborts anything that is still running
  *
- * One of the things that run side by side for as long as their owner does.
+ * A service that runs for the lifetime of its owner.
  */
 typedef struct
 {
   const char *name;
   gpointer (*start) (gpointer owner, GError **error);
-  void (*stop_async) (gpointer service, const char *why, guint patience_ms,
+  void (*stop_async) (gpointer service, const char *cause, guint timeout_ms,
                       GAsyncReadyCallback callback, gpointer user_data);
   void (*unref) (gpointer service);
 } InfSessionService;
@@ -26,8 +25,8 @@ typedef struct
 /**
  * InfServiceStack:
  *
- * Services that run: started in the order of their list, stopped and given up in the reverse one,
- * so that each may use those above it all its life.
+ * A list of services that are started in order, and stopped and released in reverse order. Each
+ * service can therefore use the earlier ones for its whole lifetime.
  */
 typedef struct _InfServiceStack InfServiceStack;
 
@@ -36,7 +35,7 @@ InfServiceStack *inf_service_stack_ref (InfServiceStack *services);
 void inf_service_stack_unref (InfServiceStack *services);
 
 gboolean inf_service_stack_start (InfServiceStack *services, GError **error);
-void inf_service_stack_stop_async (InfServiceStack *services, const char *why, guint patience_ms,
+void inf_service_stack_stop_async (InfServiceStack *services, const char *cause, guint timeout_ms,
                                    GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_service_stack_stop_finish (GAsyncResult *result, GError **error);
 void inf_service_stack_drop (InfServiceStack *services);

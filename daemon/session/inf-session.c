@@ -17,7 +17,7 @@ struct _InfSession
 
   InfSessionParts parts;
   InfServiceStack *services;
-  gboolean is_disowned;
+  gboolean is_removed;
 };
 
 G_DEFINE_FINAL_TYPE (InfSession, inf_session, G_TYPE_OBJECT)
@@ -60,7 +60,7 @@ inf_session_class_init (InfSessionClass *klass)
                                                NULL, NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
   signals[SIGNAL_PEER_GONE] = g_signal_new ("peer-gone", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
                                             NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
-  g_signal_new ("disowned", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  g_signal_new ("removed-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   signals[SIGNAL_CAPACITY_CHANGED] = g_signal_new ("capacity-changed", type, G_SIGNAL_RUN_LAST, 0,
                                                    NULL, NULL, NULL, G_TYPE_NONE, 0);
 }
@@ -89,8 +89,8 @@ inf_session_get_context (InfSession *session)
   return inf_service_stack_find (session->services, "context");
 }
 
-InfLender *
-inf_session_get_lender (InfSession *session)
+InfHostService *
+inf_session_get_host_service (InfSession *session)
 {
   return inf_service_stack_find (session->services, "host");
 }
@@ -119,7 +119,7 @@ inf_session_get_port (InfSession *session)
   return inf_links_get_port (get_links (session));
 }
 
-/* links: SSH to every peer */
+/* links: SSH connections to peers */
 
 static gboolean
 authorize (const InfPublicKey *key, GBytes *bytes, gpointer user_data, GError **error)
@@ -132,12 +132,13 @@ authorize (const InfPublicKey *key, GBytes *bytes, gpointer user_data, GError **
     return FALSE;
   if (memcmp (inf_certificate_get_subject (certificate), key, sizeof *key) == 0)
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the certificate is somebody else's");
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
+                       "the certificate belongs to a different key");
   return FALSE;
 }
 
-/* TCP and UDP use the same number. Where another node of this machine has it, any free one does:
- * peers learn it from gossip. */
+/* TCP and UDP use the same port number. If it is in use, any free port works, because peers
+ * learn it from gossip. */
 static gboolean
 listen_somewhere (InfLinks *links, guint16 port, GError **error)
 {
@@ -145,7 +146,7 @@ listen_somewhere (InfLinks *links, guint16 port, GError **error)
 
   if (inf_links_listen (links, port, &local_error))
     return TRUE;
-  g_message ("port %u can't be used (%s); taking another", port, local_error->message);
+  g_message ("cannot listen on port %u (%s); using another port", port, local_error->message);
   return inf_links_listen (links, 0, error);
 }
 
@@ -169,7 +170,7 @@ drop_links (gpointer links)
   g_object_unref (links);
 }
 
-/* gossip: who is there; silent before there is something to say */
+/* gossip: peer discovery; sends nothing until the "contact" service starts */
 
 static void
 on_peer_gone (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
@@ -191,21 +192,22 @@ on_last_peer_dialed (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_links_connect_finish (INF_LINKS (source), result, &error);
   if (!self || !g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
     return;
-  self->is_disowned = TRUE;
-  g_signal_emit_by_name (self, "disowned");
+  self->is_removed = TRUE;
+  g_signal_emit_by_name (self, "removed-changed");
 }
 
-/* Gossip does not answer a member that was removed, so all fall silent. A link tells. */
+/* Peers ignore gossip from a removed member, which looks like a network outage. Opening a link
+ * distinguishes the two, because it fails with DENIED. */
 static void
-ask_whether_disowned (InfSession *self, InfGossip *gossip, const InfPeerId *id)
+check_whether_removed (InfSession *self, InfGossip *gossip, const InfPeerId *id)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (gossip, id);
 
   if (!info || (info->state != INF_PEER_SUSPECT && info->state != INF_PEER_DEAD)
-      || inf_gossip_hears_others (gossip))
+      || inf_gossip_has_alive_peers (gossip))
     return;
   g_autoptr (InfEndpoint) endpoint = inf_endpoint_new (id, (const char *const *)info->addresses);
-  /* the session must not outlive the parts that it borrows */
+  /* Use a weak reference, because the session must not outlive the objects that it borrows. */
   GWeakRef *session = g_new (GWeakRef, 1);
   g_weak_ref_init (session, self);
   inf_links_connect_async (get_links (self), endpoint, NULL, on_last_peer_dialed, session);
@@ -216,30 +218,31 @@ on_peer_changed (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 {
   InfSession *self = user_data;
 
-  if (!inf_gossip_hears_others (gossip))
-    ask_whether_disowned (self, gossip, id);
-  else if (self->is_disowned)
+  if (!inf_gossip_has_alive_peers (gossip))
+    check_whether_removed (self, gossip, id);
+  else if (self->is_removed)
     {
-      self->is_disowned = FALSE;
-      g_signal_emit_by_name (self, "disowned");
+      self->is_removed = FALSE;
+      g_signal_emit_by_name (self, "removed-changed");
     }
   g_signal_emit (user_data, signals[SIGNAL_PEER_CHANGED], 0, id);
 }
 
 /**
- * inf_session_is_disowned:
- * @session: a started session
+ * inf_session_is_removed:
  *
- * Returns: whether no member answers, and the last one turned this node away; `disowned` tells
- *   of each change
+ * The `removed-changed` signal is emitted when this value changes.
+ *
+ * Returns: whether no peer responds and the last one rejected this node's certificate
  */
 gboolean
-inf_session_is_disowned (InfSession *session)
+inf_session_is_removed (InfSession *session)
 {
-  return session->is_disowned;
+  return session->is_removed;
 }
 
-/* To gossip an outage of seconds is a death. Running jobs wait longer than that. */
+/* Gossip declares a peer dead after a few seconds. Running jobs tolerate longer outages, so
+ * their links stay open. */
 static void
 on_peer_dead (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 {
@@ -247,7 +250,7 @@ on_peer_dead (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
     g_signal_emit (user_data, signals[SIGNAL_PEER_GONE], 0, id);
   else
     on_peer_gone (gossip, id, user_data);
-  ask_whether_disowned (user_data, gossip, id);
+  check_whether_removed (user_data, gossip, id);
 }
 
 static void
@@ -283,7 +286,7 @@ start_carrier (gpointer owner, GError **error)
   return inf_gossip_carrier_new (inf_session_get_gossip (owner), get_links (owner));
 }
 
-/* context: what leases and jobs work with */
+/* context: the objects that leases and jobs share */
 
 static InfEndpoint *
 locate_member (const InfPeerId *peer_id, gpointer gossip)
@@ -296,9 +299,9 @@ locate_member (const InfPeerId *peer_id, gpointer gossip)
 }
 
 static gboolean
-is_kept (const InfObjectId *id, gpointer owner_files)
+is_shared_file (const InfObjectId *id, gpointer owner_files)
 {
-  return inf_owner_files_look (owner_files, id) != NULL;
+  return inf_owner_files_lookup (owner_files, id) != NULL;
 }
 
 static gpointer
@@ -306,9 +309,9 @@ start_context (gpointer owner, GError **error)
 {
   InfSession *self = owner;
   InfLinks *links = get_links (self);
-  const InfFilesOwner files_owner = {
+  const InfFilesConfig files_owner = {
     .traffic = self->parts.traffic,
-    .is_shared = is_kept,
+    .is_shared = is_shared_file,
     .is_shared_data = self->parts.owner_files,
     .locate = locate_member,
     .locate_data = g_object_ref (inf_session_get_gossip (self)),
@@ -326,7 +329,7 @@ start_context (gpointer owner, GError **error)
     .net = net,
     .ledger = self->parts.ledger,
     .job_store = self->parts.job_store,
-    .obstacle = self->parts.obstacle,
+    .blocked_reason = self->parts.blocked_reason,
   };
 
   return inf_job_context_new (&parts);
@@ -358,26 +361,26 @@ start_enrollment (gpointer owner, GError **error)
   if (!inf_membership_is_founder (self->parts.membership))
     return NULL;
   return inf_enrollment_service_new (get_links (self), inf_session_get_gossip (self),
-                                    self->parts.membership, self->parts.state_dir, error);
+                                     self->parts.membership, self->parts.state_dir, error);
 }
 
-/* host: the leases of others here, and who looks at them */
+/* host: the leases on this node, and the services that monitor them */
 
 static gpointer
 start_host (gpointer owner, GError **error)
 {
   InfSession *self = owner;
 
-  return inf_lender_new (inf_session_get_context (self));
+  return inf_host_service_new (inf_session_get_context (self));
 }
 
 static void
-stop_host (gpointer host, const char *why, guint patience_ms, GAsyncReadyCallback callback,
+stop_host (gpointer host, const char *cause, guint timeout_ms, GAsyncReadyCallback callback,
            gpointer user_data)
 {
-  g_autofree char *reason = g_strconcat ("the host ", why, NULL);
+  g_autofree char *reason = g_strconcat ("the host ", cause, NULL);
 
-  inf_lender_wind_up_async (host, reason, patience_ms, callback, user_data);
+  inf_host_service_shutdown_async (host, reason, timeout_ms, callback, user_data);
 }
 
 static void
@@ -391,10 +394,11 @@ start_capacity (gpointer owner, GError **error)
 {
   InfSession *self = owner;
   InfCapacity *capacity
-      = inf_capacity_new (self->parts.machine, inf_session_get_lender (self),
+      = inf_capacity_new (self->parts.machine, inf_session_get_host_service (self),
                           inf_session_get_gossip (self), on_capacity_changed, self);
 
-  inf_capacity_apply (capacity, self->parts.settings, self->parts.report, self->parts.obstacle);
+  inf_capacity_apply (capacity, self->parts.settings, self->parts.report,
+                      self->parts.blocked_reason);
   return capacity;
 }
 
@@ -402,7 +406,7 @@ static gpointer
 start_disk_watch (gpointer owner, GError **error)
 {
   InfSession *self = owner;
-  InfDiskWatch *watch = inf_disk_watch_new (inf_session_get_lender (self));
+  InfDiskWatch *watch = inf_disk_watch_new (inf_session_get_host_service (self));
 
   inf_disk_watch_set_limit (watch, self->parts.settings->disk_bytes);
   return watch;
@@ -413,7 +417,7 @@ start_requests (gpointer owner, GError **error)
 {
   InfSession *self = owner;
 
-  inf_approval_set_host (self->parts.requests, inf_session_get_lender (self));
+  inf_approval_set_host (self->parts.requests, inf_session_get_host_service (self));
   return self->parts.requests;
 }
 
@@ -428,7 +432,7 @@ start_resources (gpointer owner, GError **error)
 {
   InfSession *self = owner;
 
-  inf_usage_monitor_set_host (self->parts.resources, inf_session_get_lender (self));
+  inf_usage_monitor_set_host (self->parts.resources, inf_session_get_host_service (self));
   return self->parts.resources;
 }
 
@@ -438,7 +442,7 @@ drop_resources (gpointer resources)
   inf_usage_monitor_set_host (resources, NULL);
 }
 
-/* jobs: the owner's own */
+/* jobs: the jobs submitted from this node */
 
 static gpointer
 start_result_writer (gpointer owner, GError **error)
@@ -459,23 +463,23 @@ static gpointer
 start_jobs (gpointer owner, GError **error)
 {
   InfSession *self = owner;
-  const InfJobKeeper keeper = inf_result_writer_get_keeper (self->parts.result_writer);
-  InfJobQueue *jobs = inf_job_queue_new (inf_session_get_context (self), &keeper);
+  const InfJobResultStore result_store = inf_result_writer_get_store (self->parts.result_writer);
+  InfJobQueue *jobs = inf_job_queue_new (inf_session_get_context (self), &result_store);
 
   inf_job_queue_watch_peers (jobs);
   return jobs;
 }
 
 static void
-stop_jobs (gpointer jobs, const char *why, guint patience_ms, GAsyncReadyCallback callback,
+stop_jobs (gpointer jobs, const char *cause, guint timeout_ms, GAsyncReadyCallback callback,
            gpointer user_data)
 {
-  g_autofree char *reason = g_strconcat ("the submitter's node ", why, NULL);
+  g_autofree char *reason = g_strconcat ("the submitter's node ", cause, NULL);
 
   inf_job_queue_stop_async (jobs, reason, callback, user_data);
 }
 
-/* transfers: files that the owner fetches */
+/* transfers: the owner's downloads */
 
 static GPtrArray *
 list_peers (gpointer gossip)
@@ -512,8 +516,7 @@ drop_transfers (gpointer transfers)
   inf_transfer_queue_close (transfers, "this node was disconnected from its grid");
 }
 
-/* chat: rooms that are open here, and visits to others. What can't be read of them keeps nobody
- * from working. */
+/* chat: rooms served here and sessions in other rooms. A chat failure does not stop the node. */
 
 static gpointer
 start_chat (gpointer owner, GError **error)
@@ -524,7 +527,7 @@ start_chat (gpointer owner, GError **error)
                                 inf_session_get_table (self), &reason);
 
   if (!chat)
-    g_warning ("no chat: %s", reason->message);
+    g_warning ("chat is unavailable: %s", reason->message);
   return chat;
 }
 
@@ -535,7 +538,7 @@ drop_chat (gpointer chat)
   inf_chat_unref (chat);
 }
 
-/* registry: finds what others share, and lets them find what is shared here */
+/* registry: the search index of shared files */
 
 static gpointer
 start_registry (gpointer owner, GError **error)
@@ -544,7 +547,7 @@ start_registry (gpointer owner, GError **error)
   InfRegistry *registry
       = inf_registry_new (inf_session_get_gossip (self), get_links (self), self->parts.owner_files);
 
-  inf_registry_set_wish (registry, self->parts.settings->supernode);
+  inf_registry_set_supernode_mode (registry, self->parts.settings->supernode);
   return registry;
 }
 
@@ -555,7 +558,7 @@ drop_registry (gpointer registry)
   g_object_unref (registry);
 }
 
-/* contact: from here on peers hear of this node, and reach what runs */
+/* contact: starts gossip, which makes this node visible to peers */
 
 static gpointer
 start_contact (gpointer owner, GError **error)
@@ -563,7 +566,7 @@ start_contact (gpointer owner, GError **error)
   return inf_gossip_start (inf_session_get_gossip (owner), error) ? owner : NULL;
 }
 
-/* Says goodbye, so that nobody has to find out. */
+/* Announces the departure, so that peers do not have to wait for a timeout. */
 static void
 drop_contact (gpointer session)
 {
@@ -574,9 +577,9 @@ drop_contact (gpointer session)
   inf_links_stop (get_links (session));
 }
 
-/* All that runs while a node is connected, in the order in which it starts: each may use those
- * above it. It is stopped, and given up, from the last to the first. Contact stays the last, so
- * that peers find all of it there, and none of it half gone. */
+/* The services in start order. Each may use those above it. They are stopped and released in
+ * reverse order. Keep "contact" last, so that peers never see a partly started or partly
+ * released node. */
 static const InfSessionService services[] = {
   { "links", start_links, NULL, drop_links },
   { "gossip", start_gossip, NULL, g_object_unref },
@@ -606,7 +609,6 @@ inf_session_init (InfSession *self)
 
 /**
  * inf_session_new:
- * @parts: what outlasts the session
  *
  * Returns: (transfer full): a session that has not started
  */
@@ -619,7 +621,7 @@ inf_session_new (const InfSessionParts *parts)
   return self;
 }
 
-/* What the founder gives each member, once */
+/* Credits the welcome grant from the certificate. The ledger applies it only once. */
 static gboolean
 take_grant (InfSession *self, GError **error)
 {
@@ -631,11 +633,6 @@ take_grant (InfSession *self, GError **error)
       inf_certificate_get_grant_ucredits (certificate), g_get_real_time (), error);
 }
 
-/**
- * inf_session_start:
- * @session: a new session
- * @error: why this node can't take part
- */
 gboolean
 inf_session_start (InfSession *session, GError **error)
 {
@@ -647,7 +644,8 @@ inf_session_start (InfSession *session, GError **error)
 
 /**
  * inf_session_apply:
- * @session: a started session whose node's settings have changed
+ *
+ * Applies the node's changed settings to a started session.
  */
 void
 inf_session_apply (InfSession *session)
@@ -655,31 +653,31 @@ inf_session_apply (InfSession *session)
   const InfSessionParts *parts = &session->parts;
 
   inf_capacity_apply (inf_service_stack_find (session->services, "capacity"), parts->settings,
-                      parts->report, parts->obstacle);
+                      parts->report, parts->blocked_reason);
   inf_disk_watch_set_limit (inf_service_stack_find (session->services, "disk-watch"),
                             parts->settings->disk_bytes);
-  inf_registry_set_wish (inf_session_get_registry (session), parts->settings->supernode);
+  inf_registry_set_supernode_mode (inf_session_get_registry (session), parts->settings->supernode);
 }
 
 /**
- * inf_session_look_at_ledger:
- * @session: a session, started or not, whose node's ledger has new entries
+ * inf_session_ledger_changed:
+ *
+ * Call this when the ledger has new entries. The session need not be started.
  */
 void
-inf_session_look_at_ledger (InfSession *session)
+inf_session_ledger_changed (InfSession *session)
 {
   InfHeadPublisher *publisher = inf_service_stack_find (session->services, "heads");
 
   if (publisher)
-    inf_head_publisher_look (publisher);
+    inf_head_publisher_update (publisher);
 }
 
 /**
  * inf_session_set_paused:
- * @session: a started session
- * @reason: (nullable): a constant clause: why the owner lends nothing for now; %NULL: it is lent
+ * @reason: (nullable): a static string that says why sharing is paused; %NULL to resume
  *
- * Leases that there are go on.
+ * Existing leases are not affected.
  */
 void
 inf_session_set_paused (InfSession *session, const char *reason)
@@ -689,8 +687,7 @@ inf_session_set_paused (InfSession *session, const char *reason)
 
 /**
  * inf_session_set_draining:
- * @session: a started session
- * @is_draining: whether no job is taken any more, as it is about to end
+ * @is_draining: whether to refuse new jobs because the session is about to end
  */
 void
 inf_session_set_draining (InfSession *session, gboolean is_draining)
@@ -700,25 +697,24 @@ inf_session_set_draining (InfSession *session, gboolean is_draining)
 
 /**
  * inf_session_stop_async:
- * @session: a started session
- * @why: what happens to this node, for its peers: "is shutting down"
- * @patience_ms: how long clients have to take what is theirs
- * @callback: when every job and lease is stopped and settled as far as peers answer
- * @user_data: for @callback
+ * @cause: completes a sentence about this node for peers, such as "is shutting down"
+ * @timeout_ms: how long submitters have to download their output files
+ *
+ * Stops every job and lease, and settles with the peers that respond.
  */
 void
-inf_session_stop_async (InfSession *session, const char *why, guint patience_ms,
+inf_session_stop_async (InfSession *session, const char *cause, guint timeout_ms,
                         GAsyncReadyCallback callback, gpointer user_data)
 {
   inf_session_set_draining (session, TRUE);
-  inf_service_stack_stop_async (session->services, why, patience_ms, callback, user_data);
+  inf_service_stack_stop_async (session->services, cause, timeout_ms, callback, user_data);
 }
 
 /**
  * inf_session_close:
- * @session: a session, stopped before if anything ran
  *
- * Says goodbye to peers, and ends all contact with them at once.
+ * Notifies peers and closes all connections immediately. If jobs are running, call
+ * inf_session_stop_async() first.
  */
 void
 inf_session_close (InfSession *session)
@@ -728,28 +724,27 @@ inf_session_close (InfSession *session)
 
 /**
  * inf_session_is_idle:
- * @session: a started session
  *
- * Returns: whether nothing runs here for others nor elsewhere for this node, and no client waits
- * for what its job left; jobs that wait for hosts can do so without this node
+ * Returns: whether no lease or job is running and no submitter has output files left to download.
+ *   Queued jobs do not count.
  */
 gboolean
 inf_session_is_idle (InfSession *session)
 {
-  return inf_lender_is_idle (inf_session_get_lender (session))
+  return inf_host_service_is_idle (inf_session_get_host_service (session))
          && inf_job_queue_is_idle (inf_session_get_jobs (session));
 }
 
 /**
  * inf_session_count_leases:
- * @session: a started session
  *
- * Returns: the leases of others here, those included that are over but not closed yet
+ * Returns: the number of leases on this node, including those that have ended but are not closed
+ *   yet
  */
 guint
 inf_session_count_leases (InfSession *session)
 {
-  g_autoptr (GPtrArray) leases = inf_lender_list (inf_session_get_lender (session));
+  g_autoptr (GPtrArray) leases = inf_host_service_list (inf_session_get_host_service (session));
 
   return leases->len;
 }

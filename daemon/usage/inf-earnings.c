@@ -3,9 +3,9 @@
 /**
  * inf_day_begin_unix_us:
  * @now: the local time
- * @days: of another day, counted from @now's
+ * @days: the offset from @now, in days
  *
- * Returns: that day's begin; where the clocks changed at midnight, the first moment there was
+ * Returns: the start of that day, which is after midnight if a clock change skipped midnight
  */
 gint64
 inf_day_begin_unix_us (GDateTime *now, int days)
@@ -26,11 +26,12 @@ inf_day_begin_unix_us (GDateTime *now, int days)
 /**
  * inf_earnings_by_day:
  * @earnings: (element-type InfEarning): in any order
- * @n_days: how many days, the last one being @now's
+ * @n_days: the number of days, ending with the day of @now
  * @now: the local time
  *
- * Returns: (transfer full) (element-type InfEarningDay): the days, oldest first; what is older is
- *   left out, what is newer counts for the last
+ * Sums the earnings per day. Older earnings are ignored; future ones count for the last day.
+ *
+ * Returns: (transfer full) (element-type InfEarningDay): the days, oldest first
  */
 GArray *
 inf_earnings_by_day (const GArray *earnings, guint n_days, GDateTime *now)

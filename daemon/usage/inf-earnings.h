@@ -4,8 +4,8 @@
 
 /**
  * InfEarning:
- * @time_unix_us: when it was booked
- * @amount_ucredits: how much
+ *
+ * An amount that was earned, and the time of its ledger entry.
  */
 typedef struct
 {
@@ -15,9 +15,9 @@ typedef struct
 
 /**
  * InfEarningDay:
- * @begin_unix_us: the day's begin, local time
- * @amount_ucredits: earned on it
- * @n_leases: in how many leases
+ * @begin_unix_us: the start of the day, in local time
+ * @amount_ucredits: the amount earned that day
+ * @n_leases: the number of leases that earned it
  */
 typedef struct
 {

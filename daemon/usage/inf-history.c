@@ -2,7 +2,7 @@
 
 #include "common/inf-db.h"
 
-#define KEPT_US (7 * 24 * 3600 * (gint64)G_USEC_PER_SEC)
+#define RETENTION_US (7 * 24 * 3600 * (gint64)G_USEC_PER_SEC)
 
 struct _InfHistory
 {
@@ -18,11 +18,11 @@ static const char tables[]
       "CREATE INDEX leases_by_end ON leases (ended);";
 
 static const InfDbSchema schema
-    = { .what = "history", .application_id = 0x496e6648 /* "InfH" */, .sql = tables };
+    = { .label = "history", .application_id = 0x496e6648 /* "InfH" */, .sql = tables };
 
 /**
  * inf_history_open:
- * @path: the file, made when it is missing
+ * @path: the database file; created if missing
  * @error: as inf_db_fail()
  *
  * Returns: (transfer full) (nullable): the history
@@ -59,10 +59,10 @@ forget_samples (InfHistory *history, gint64 before_unix_us, GError **error)
 
 /**
  * inf_history_add_sample:
- * @sample: a minute's mean
+ * @sample: the average of one minute
  * @error: as inf_db_fail()
  *
- * Forgets what is older than a week.
+ * Adds @sample and deletes samples older than a week.
  */
 gboolean
 inf_history_add_sample (InfHistory *history, const InfSample *sample, GError **error)
@@ -76,15 +76,14 @@ inf_history_add_sample (InfHistory *history, const InfSample *sample, GError **e
   for (int i = 0; i < INF_N_SAMPLE_KINDS; i++)
     sqlite3_bind_double (statement, 2 + i, sample->values[i]);
   return inf_db_step (history->db, statement, NULL, error)
-         && forget_samples (history, sample->time_unix_us - KEPT_US, error);
+         && forget_samples (history, sample->time_unix_us - RETENTION_US, error);
 }
 
 /**
  * inf_history_list_samples:
- * @since_unix_us: from when on
  * @error: as inf_db_fail()
  *
- * Returns: (transfer full) (element-type InfSample) (nullable): oldest first
+ * Returns: (transfer full) (element-type InfSample) (nullable): the samples, oldest first
  */
 GArray *
 inf_history_list_samples (InfHistory *history, gint64 since_unix_us, GError **error)
@@ -126,26 +125,27 @@ forget_leases (InfHistory *history, GError **error)
 
 /**
  * inf_history_put_lease:
- * @lease: one that is over; in the place of what was known of it before
  * @error: as inf_db_fail()
+ *
+ * Saves a lease that has ended, replacing any earlier record of it.
  */
 gboolean
 inf_history_put_lease (InfHistory *history, const InfPastLease *lease, GError **error)
 {
-  const char *texts[] = { lease->id,          lease->job,     lease->client,
-                          lease->client_name, lease->program, lease->end_reason };
+  const char *texts[] = { lease->id,      lease->job,       lease->submitter, lease->submitter_name,
+                          lease->program, lease->end_reason };
   const gint64 numbers[] = { lease->slots, lease->since_unix_us, lease->ended_unix_us,
                              (gint64)lease->price_ucredits, (gint64)lease->earned_ucredits };
   g_autoptr (InfDbStatement) statement = inf_db_prepare (
       history->db, "INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", error);
-  int place = 1;
+  int position = 1;
 
   if (!statement)
     return FALSE;
   for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
-    sqlite3_bind_text (statement, place++, texts[i], -1, SQLITE_STATIC);
+    sqlite3_bind_text (statement, position++, texts[i], -1, SQLITE_STATIC);
   for (guint i = 0; i < G_N_ELEMENTS (numbers); i++)
-    sqlite3_bind_int64 (statement, place++, numbers[i]);
+    sqlite3_bind_int64 (statement, position++, numbers[i]);
   return inf_db_step (history->db, statement, NULL, error) && forget_leases (history, error);
 }
 
@@ -159,11 +159,11 @@ text_of (InfDbStatement *statement, int column)
 
 /**
  * inf_history_list_leases:
- * @offset: how many of the newest to leave out
- * @limit: how many at most, up to %INF_HISTORY_MAX_LISTED
+ * @offset: the number of newest leases to skip
+ * @limit: capped at %INF_HISTORY_MAX_LISTED
  * @error: as inf_db_fail()
  *
- * Returns: (transfer full) (element-type InfPastLease) (nullable): newest first
+ * Returns: (transfer full) (element-type InfPastLease) (nullable): the leases, newest first
  */
 GPtrArray *
 inf_history_list_leases (InfHistory *history, guint offset, guint limit, GError **error)
@@ -185,8 +185,8 @@ inf_history_list_leases (InfHistory *history, guint offset, guint limit, GError 
       InfPastLease *lease = g_new0 (InfPastLease, 1);
       lease->id = text_of (statement, 0);
       lease->job = text_of (statement, 1);
-      lease->client = text_of (statement, 2);
-      lease->client_name = text_of (statement, 3);
+      lease->submitter = text_of (statement, 2);
+      lease->submitter_name = text_of (statement, 3);
       lease->program = text_of (statement, 4);
       lease->end_reason = text_of (statement, 5);
       lease->slots = (guint)sqlite3_column_int64 (statement, 6);
@@ -206,8 +206,8 @@ inf_past_lease_free (InfPastLease *lease)
     return;
   g_free (lease->id);
   g_free (lease->job);
-  g_free (lease->client);
-  g_free (lease->client_name);
+  g_free (lease->submitter);
+  g_free (lease->submitter_name);
   g_free (lease->program);
   g_free (lease->end_reason);
   g_free (lease);

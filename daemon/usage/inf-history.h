@@ -7,8 +7,8 @@
 /**
  * InfHistory:
  *
- * What this machine was used for, in `history.db`: a sample a minute for a week, and the leases
- * that it served. Nothing depends on it but what its owner is shown.
+ * The usage history in `history.db`: one sample per minute for a week, and past leases. It is only
+ * used for display.
  */
 typedef struct _InfHistory InfHistory;
 
@@ -17,24 +17,22 @@ typedef struct _InfHistory InfHistory;
 
 /**
  * InfPastLease:
- * @id: the lease
- * @job: the client's job
- * @client: the client's peer id
- * @client_name: its name then
- * @program: what it ran
- * @end_reason: why this host ended it; "" otherwise
- * @slots: ranks
- * @since_unix_us: when it was signed
- * @ended_unix_us: when nothing of it ran any more
- * @price_ucredits: per node and second
- * @earned_ucredits: in all
+ * @id: the lease id
+ * @job: the submitter's job id
+ * @submitter: the submitter's peer id
+ * @submitter_name: the submitter's name at the time
+ * @end_reason: why this host ended the lease, or ""
+ * @since_unix_us: when the lease was signed
+ * @ended_unix_us: when its last process exited
+ * @price_ucredits: the price per node and second
+ * @earned_ucredits: the total earned
  */
 typedef struct
 {
   char *id;
   char *job;
-  char *client;
-  char *client_name;
+  char *submitter;
+  char *submitter_name;
   char *program;
   char *end_reason;
   guint slots;

@@ -11,8 +11,7 @@ inf_sample_kind_to_text (InfSampleKind kind)
 
 /**
  * inf_sample_kind_from_text:
- * @text: as inf_sample_kind_to_text() gives
- * @ret_kind: (out): left alone when @text is none of these
+ * @ret_kind: (out): unchanged if @text is invalid
  */
 gboolean
 inf_sample_kind_from_text (const char *text, InfSampleKind *ret_kind)
@@ -28,7 +27,8 @@ inf_sample_kind_from_text (const char *text, InfSampleKind *ret_kind)
 
 /**
  * inf_sample_ring_add:
- * @sample: the newest; takes the oldest one's place when the ring is full
+ *
+ * Appends @sample, overwriting the oldest one if the ring is full.
  */
 void
 inf_sample_ring_add (InfSampleRing *ring, const InfSample *sample)
@@ -42,10 +42,11 @@ inf_sample_ring_add (InfSampleRing *ring, const InfSample *sample)
 
 /**
  * inf_sample_ring_get:
- * @place: below its length; 0 for the oldest
+ *
+ * Returns the sample at @position, where 0 is the oldest.
  */
 const InfSample *
-inf_sample_ring_get (const InfSampleRing *ring, guint place)
+inf_sample_ring_get (const InfSampleRing *ring, guint position)
 {
-  return &ring->samples[(ring->begin + place) % INF_SAMPLE_RING_LENGTH];
+  return &ring->samples[(ring->begin + position) % INF_SAMPLE_RING_LENGTH];
 }

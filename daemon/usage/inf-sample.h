@@ -4,11 +4,11 @@
 
 /**
  * InfSampleKind:
- * @INF_SAMPLE_CPU: percent of all processors, by everything
- * @INF_SAMPLE_CPU_JOBS: percent of all processors, by jobs of others
- * @INF_SAMPLE_MEMORY: bytes in use, by everything
- * @INF_SAMPLE_MEMORY_JOBS: bytes in use, by jobs of others
- * @INF_SAMPLE_EARNED: micro-credits per hour
+ * @INF_SAMPLE_CPU: total CPU use, in percent of all processors
+ * @INF_SAMPLE_CPU_JOBS: the CPU use of hosted jobs, in percent of all processors
+ * @INF_SAMPLE_MEMORY: total memory use, in bytes
+ * @INF_SAMPLE_MEMORY_JOBS: the memory use of hosted jobs, in bytes
+ * @INF_SAMPLE_EARNED: earnings, in micro-credits per hour
  */
 typedef enum
 {
@@ -29,7 +29,7 @@ typedef struct
 /**
  * InfSampleRing:
  *
- * The newest samples, in memory.
+ * A ring buffer of the most recent samples.
  */
 #define INF_SAMPLE_RING_LENGTH 600
 
@@ -41,7 +41,7 @@ typedef struct
 } InfSampleRing;
 
 void inf_sample_ring_add (InfSampleRing *ring, const InfSample *sample);
-const InfSample *inf_sample_ring_get (const InfSampleRing *ring, guint place);
+const InfSample *inf_sample_ring_get (const InfSampleRing *ring, guint position);
 
 const char *inf_sample_kind_to_text (InfSampleKind kind);
 gboolean inf_sample_kind_from_text (const char *text, InfSampleKind *ret_kind);

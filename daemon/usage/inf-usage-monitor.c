@@ -10,11 +10,11 @@
 
 #define MINUTE_S 60
 #define SECONDS_PER_HOUR 3600
-/* What two looks this close tell of a rate is noise. */
-#define SHORTEST_LOOK_US (G_USEC_PER_SEC / 2)
-#define LONGEST_READING_US (100 * G_TIME_SPAN_MILLISECOND)
+/* Rates computed over a shorter interval are too noisy. */
+#define MIN_MEASURE_INTERVAL_US (G_USEC_PER_SEC / 2)
+#define READ_TIMEOUT_US (100 * G_TIME_SPAN_MILLISECOND)
 
-/* What a lease's processes used at the last look. */
+/* The resource use of a lease's processes at the last measurement. */
 typedef struct
 {
   guint64 ticks;
@@ -23,7 +23,7 @@ typedef struct
   gint64 memory_bytes;
 } Usage;
 
-/* From where a rate is counted. */
+/* The counters at the start of a sampling interval. */
 typedef struct
 {
   InfCpuTimes times;
@@ -35,14 +35,14 @@ typedef struct
 struct _InfUsageMonitor
 {
   InfHistory *history;
-  InfLender *host;   /* NULL while disconnected */
-  InfLedger *ledger; /* NULL in no grid */
+  InfHostService *host; /* NULL while disconnected */
+  InfLedger *ledger;    /* NULL if not in a grid */
   gulong lease_handler;
   GHashTable *usages; /* InfHostLease → Usage */
-  guint64 jobs_ticks; /* of all leases since the start */
+  guint64 jobs_ticks; /* total of all leases since startup */
   guint64 jobs_memory_bytes;
-  gint64 looked_us;
-  GAsyncQueue *reading; /* where a thread will put the InfProcessTree; NULL while none reads */
+  gint64 measured_us;
+  GAsyncQueue *reading; /* receives the InfProcessTree; NULL unless a thread is reading */
 
   InfSampleRing ring;
   Baseline minute;
@@ -52,12 +52,12 @@ struct _InfUsageMonitor
   InfUsageMonitorFunc func;
   gpointer user_data;
 
-  gint64 today_unix_us; /* what @today_ucredits is of */
+  gint64 today_unix_us; /* the day that today_ucredits refers to */
   guint64 today_earned_ucredits;
   guint64 today_ucredits;
 };
 
-/* A counter may go back a little between two looks. */
+/* Subtracts without underflow, because a counter can decrease slightly between measurements. */
 static guint64
 more_than (guint64 now, guint64 before)
 {
@@ -65,7 +65,7 @@ more_than (guint64 now, guint64 before)
 }
 
 static void
-look_at_usage (Usage *usage, const InfProcessTotal *total, gint64 now_us)
+update_usage (Usage *usage, const InfProcessTotal *total, gint64 now_us)
 {
   gint64 passed_us = now_us - usage->at_us;
   guint64 more = more_than (total->cpu_ticks, usage->ticks);
@@ -99,12 +99,13 @@ read_processes_in_thread (gpointer queue)
   return NULL;
 }
 
-/* Reading /proc waits for a process that is in exec(), which may be waiting for the server of a
- * shared folder. Returns: (transfer full) (nullable): %NULL for as long as that takes */
+/* Reads /proc in a thread, because reading blocks on a process that is in exec(), which may
+ * itself be waiting for a shared folder. Returns a new tree, or %NULL while the thread is
+ * blocked. */
 static InfProcessTree *
 read_processes (InfUsageMonitor *self)
 {
-  guint64 patience_us = self->reading ? 0 : LONGEST_READING_US;
+  guint64 timeout_us = self->reading ? 0 : READ_TIMEOUT_US;
 
   if (!self->reading)
     {
@@ -112,24 +113,24 @@ read_processes (InfUsageMonitor *self)
       g_thread_unref (
           g_thread_new ("processes", read_processes_in_thread, g_async_queue_ref (self->reading)));
     }
-  InfProcessTree *tree = g_async_queue_timeout_pop (self->reading, patience_us);
+  InfProcessTree *tree = g_async_queue_timeout_pop (self->reading, timeout_us);
   if (tree)
     g_clear_pointer (&self->reading, g_async_queue_unref);
   return tree;
 }
 
-/* Looks at all processes below all leases, which costs some milliseconds; not at all where nothing
- * runs. */
+/* Measures the processes of all running leases. This takes a few milliseconds, so /proc is read
+ * only if a lease is running. */
 static void
 measure_leases (InfUsageMonitor *self)
 {
-  g_autoptr (GPtrArray) leases = self->host ? inf_lender_list (self->host) : NULL;
+  g_autoptr (GPtrArray) leases = self->host ? inf_host_service_list (self->host) : NULL;
   g_autoptr (InfProcessTree) tree = NULL;
   gint64 now_us = g_get_monotonic_time ();
 
-  if (now_us - self->looked_us < SHORTEST_LOOK_US)
+  if (now_us - self->measured_us < MIN_MEASURE_INTERVAL_US)
     return;
-  self->looked_us = now_us;
+  self->measured_us = now_us;
   guint64 memory_bytes = 0;
   for (guint i = 0; leases && i < leases->len; i++)
     {
@@ -144,18 +145,18 @@ measure_leases (InfUsageMonitor *self)
       Usage *usage = usage_of (self, leases->pdata[i]);
       guint64 before = usage->ticks;
       inf_process_tree_sum (tree, pid, &total);
-      look_at_usage (usage, &total, now_us);
+      update_usage (usage, &total, now_us);
       self->jobs_ticks += more_than (usage->ticks, before);
       memory_bytes += total.memory_bytes;
     }
   self->jobs_memory_bytes = memory_bytes;
 }
 
-/* What open leases have earned is in no ledger yet. */
+/* The earnings of open leases are not in the ledger yet. */
 static guint64
 earned_in_open_leases (InfUsageMonitor *self)
 {
-  g_autoptr (GPtrArray) leases = self->host ? inf_lender_list (self->host) : NULL;
+  g_autoptr (GPtrArray) leases = self->host ? inf_host_service_list (self->host) : NULL;
   guint64 earned = 0;
 
   for (guint i = 0; leases && i < leases->len; i++)
@@ -185,7 +186,7 @@ percent_of (guint64 part, guint64 total)
   return total > 0 ? CLAMP (100.0 * (double)part / (double)total, 0, 100) : 0;
 }
 
-/* The means since BASELINE, which moves on. */
+/* Computes the averages since @baseline, and then resets @baseline to now. */
 static void
 take_sample (InfUsageMonitor *self, Baseline *baseline, InfSample *ret_sample)
 {
@@ -236,10 +237,9 @@ on_second (gpointer user_data)
 
 /**
  * inf_usage_monitor_new:
- * @state_dir: the node's state directory
- * @error: #INF_ERROR_FAILED when the history can't be opened
+ * @error: #INF_ERROR_FAILED if the history cannot be opened
  *
- * Returns: (transfer full) (nullable): a watch that has not started
+ * Returns: (transfer full) (nullable): a monitor that has not started
  */
 InfUsageMonitor *
 inf_usage_monitor_new (const char *state_dir, GError **error)
@@ -276,23 +276,23 @@ inf_usage_monitor_start (InfUsageMonitor *resources)
   resources->minute_timer = g_timeout_add_seconds (MINUTE_S, on_minute, resources);
 }
 
-/* A lease that never came to anything is no history. */
+/* Leases that never received a program are not recorded. */
 static void
 record_lease (InfUsageMonitor *self, InfHostLease *lease)
 {
   const InfLeaseTerms *terms = inf_lease_get_terms (inf_host_lease_get_lease (lease));
   g_autofree char *id = inf_base32_encode (terms->lease_id, sizeof terms->lease_id);
   g_autofree char *job = inf_base32_encode (terms->job_id, sizeof terms->job_id);
-  InfPeerId client;
+  InfPeerId submitter;
   g_autoptr (GError) error = NULL;
 
-  inf_peer_id_of_key (&terms->client, &client);
-  g_autofree char *client_id = inf_peer_id_to_text (&client);
+  inf_peer_id_of_key (&terms->submitter, &submitter);
+  g_autofree char *submitter_id = inf_peer_id_to_text (&submitter);
   const InfPastLease past = {
     .id = id,
     .job = job,
-    .client = client_id,
-    .client_name = (char *)inf_host_lease_get_client_name (lease),
+    .submitter = submitter_id,
+    .submitter_name = (char *)inf_host_lease_get_submitter_name (lease),
     .program = (char *)inf_host_lease_get_program (lease),
     .end_reason = (char *)inf_host_lease_get_end_reason (lease),
     .slots = terms->slots,
@@ -306,7 +306,7 @@ record_lease (InfUsageMonitor *self, InfHostLease *lease)
 }
 
 static void
-on_lease_changed (InfLender *host, InfHostLease *lease, gpointer user_data)
+on_lease_changed (InfHostService *host, InfHostLease *lease, gpointer user_data)
 {
   InfUsageMonitor *self = user_data;
 
@@ -316,9 +316,9 @@ on_lease_changed (InfLender *host, InfHostLease *lease, gpointer user_data)
   g_hash_table_remove (self->usages, lease);
 }
 
-/* Others' sums are not what was earned since the last look. */
+/* Resets the baselines, so that a change of ledger or host does not appear as earnings. */
 static void
-count_earnings_anew (InfUsageMonitor *self)
+reset_earnings (InfUsageMonitor *self)
 {
   self->today_unix_us = 0;
   self->minute.earned_ucredits = self->second.earned_ucredits = earned_in_all (self);
@@ -326,10 +326,10 @@ count_earnings_anew (InfUsageMonitor *self)
 
 /**
  * inf_usage_monitor_set_host:
- * @host: (nullable): the leases of others, borrowed until the next call; %NULL: there are none
+ * @host: (nullable): borrowed until the next call; %NULL while disconnected
  */
 void
-inf_usage_monitor_set_host (InfUsageMonitor *resources, InfLender *host)
+inf_usage_monitor_set_host (InfUsageMonitor *resources, InfHostService *host)
 {
   g_clear_signal_handler (&resources->lease_handler, resources->host);
   g_hash_table_remove_all (resources->usages);
@@ -337,24 +337,23 @@ inf_usage_monitor_set_host (InfUsageMonitor *resources, InfLender *host)
   if (host)
     resources->lease_handler
         = g_signal_connect (host, "lease-changed", G_CALLBACK (on_lease_changed), resources);
-  count_earnings_anew (resources);
+  reset_earnings (resources);
 }
 
 /**
  * inf_usage_monitor_set_ledger:
- * @ledger: (nullable): what is earned, borrowed until the next call; %NULL: this node is in no grid
+ * @ledger: (nullable): borrowed until the next call; %NULL if the node is not in a grid
  */
 void
 inf_usage_monitor_set_ledger (InfUsageMonitor *resources, InfLedger *ledger)
 {
   resources->ledger = ledger;
-  count_earnings_anew (resources);
+  reset_earnings (resources);
 }
 
 /**
  * inf_usage_monitor_set_live:
- * @func: (nullable): called once a second from now on; %NULL: nobody looks on any more
- * @user_data: for @func
+ * @func: (nullable): called once a second from now on; %NULL stops live sampling
  */
 void
 inf_usage_monitor_set_live (InfUsageMonitor *resources, InfUsageMonitorFunc func,
@@ -375,7 +374,7 @@ inf_usage_monitor_set_live (InfUsageMonitor *resources, InfUsageMonitorFunc func
 /**
  * inf_usage_monitor_get_jobs_ticks:
  *
- * Returns: the processor time that jobs of others have used since the start, in clock ticks
+ * Returns: the CPU time that hosted jobs have used since startup, in clock ticks
  */
 guint64
 inf_usage_monitor_get_jobs_ticks (InfUsageMonitor *resources)
@@ -385,12 +384,12 @@ inf_usage_monitor_get_jobs_ticks (InfUsageMonitor *resources)
 }
 
 /**
- * inf_usage_monitor_look_at_lease:
- * @ret_cpu_milli: (out): processors that it uses, times 1000; -1 unknown
- * @ret_memory_bytes: (out): memory that it uses; -1 unknown
+ * inf_usage_monitor_measure_lease:
+ * @ret_cpu_milli: (out): the number of cores in use, times 1000; -1 if unknown
+ * @ret_memory_bytes: (out): the memory in use; -1 if unknown
  */
 void
-inf_usage_monitor_look_at_lease (InfUsageMonitor *resources, InfHostLease *lease,
+inf_usage_monitor_measure_lease (InfUsageMonitor *resources, InfHostLease *lease,
                                  gint64 *ret_cpu_milli, gint64 *ret_memory_bytes)
 {
   Usage *usage;
@@ -416,31 +415,29 @@ add_earnings (const GArray *entries, gint64 since_unix_us, GArray *earnings)
   return entries->len > 0;
 }
 
-/* The ledger's newest entries back to SINCE, as far as they were earned. */
+/* Reads the ledger's earnings from now back to @since_unix_us. */
 static GArray *
 read_earnings (InfUsageMonitor *self, gint64 since_unix_us, GError **error)
 {
   g_autoptr (GArray) earnings = g_array_new (FALSE, FALSE, sizeof (InfEarning));
-  gboolean goes_on = self->ledger != NULL;
+  gboolean has_more = self->ledger != NULL;
 
-  for (guint offset = 0; goes_on; offset += INF_LEDGER_MAX_HISTORY)
+  for (guint offset = 0; has_more; offset += INF_LEDGER_MAX_HISTORY)
     {
       g_autoptr (GArray) entries
           = inf_ledger_list_history (self->ledger, offset, INF_LEDGER_MAX_HISTORY, error);
       if (!entries)
         return NULL;
-      goes_on = add_earnings (entries, since_unix_us, earnings);
+      has_more = add_earnings (entries, since_unix_us, earnings);
     }
   return g_steal_pointer (&earnings);
 }
 
 /**
  * inf_usage_monitor_list_earnings:
- * @n_days: how many days
- * @error: what the ledger says
  *
- * Returns: (transfer full) (element-type InfEarningDay) (nullable): oldest first; today's with what
- *   is not settled yet
+ * Returns: (transfer full) (element-type InfEarningDay) (nullable): the last @n_days days, oldest
+ *   first; today includes unsettled earnings
  */
 GArray *
 inf_usage_monitor_list_earnings (InfUsageMonitor *resources, guint n_days, GError **error)
@@ -461,7 +458,7 @@ inf_usage_monitor_list_earnings (InfUsageMonitor *resources, guint n_days, GErro
 /**
  * inf_usage_monitor_get_earned_today:
  *
- * Returns: what today brought, with what is not settled yet
+ * Returns: today's earnings, including unsettled ones
  */
 guint64
 inf_usage_monitor_get_earned_today (InfUsageMonitor *resources)
@@ -498,11 +495,10 @@ list_ring (const InfSampleRing *ring, gint64 since_unix_us)
 
 /**
  * inf_usage_monitor_list_samples:
- * @since_unix_us: from when on
  * @step_s: 1 or 60
- * @error: #INF_ERROR_INVALID for another step
+ * @error: #INF_ERROR_INVALID for any other step
  *
- * Returns: (transfer full) (element-type InfSample) (nullable): oldest first
+ * Returns: (transfer full) (element-type InfSample) (nullable): the samples, oldest first
  */
 GArray *
 inf_usage_monitor_list_samples (InfUsageMonitor *resources, gint64 since_unix_us, guint step_s,
@@ -512,8 +508,8 @@ inf_usage_monitor_list_samples (InfUsageMonitor *resources, gint64 since_unix_us
     return list_ring (&resources->ring, since_unix_us);
   if (step_s == MINUTE_S)
     return inf_history_list_samples (resources->history, since_unix_us, error);
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "a step is 1 or %u seconds, not %u", MINUTE_S,
-               step_s);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the step must be 1 or %u seconds, not %u",
+               MINUTE_S, step_s);
   return NULL;
 }
 

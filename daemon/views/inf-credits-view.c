@@ -27,7 +27,7 @@ describe_entry (InfNode *node, const InfEntry *entry)
 /**
  * inf_view_describe_credits:
  *
- * Returns: (transfer floating): an `a{sv}` of its account, all 0 in no grid
+ * Returns: (transfer floating): the account totals as `a{sv}`; all 0 if the node is not in a grid
  */
 GVariant *
 inf_view_describe_credits (InfNode *node)
@@ -46,11 +46,9 @@ inf_view_describe_credits (InfNode *node)
 
 /**
  * inf_view_list_credit_entries:
- * @offset: how many to pass over, of the newest first
- * @limit: how many at most
- * @error: what keeps it out of its grid, or what the ledger says
+ * @offset: the number of newest entries to skip
  *
- * Returns: (transfer floating) (nullable): `aa{sv}`
+ * Returns: (transfer floating) (nullable): ledger entries as `aa{sv}`, newest first
  */
 GVariant *
 inf_view_list_credit_entries (InfNode *node, guint offset, guint limit, GError **error)

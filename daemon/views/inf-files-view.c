@@ -4,16 +4,16 @@ GVariant *
 inf_view_describe_file (InfNode *node, const InfStoreObject *object)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
-  const InfKeptFile *file = inf_owner_files_look (inf_node_get_owner_files (node), &object->id);
+  const InfOwnerFile *file = inf_owner_files_lookup (inf_node_get_owner_files (node), &object->id);
   g_autofree char *hex = inf_sha256_to_hex (object->id.bytes);
 
   g_variant_dict_insert (&dict, "sha256", "s", hex);
   g_variant_dict_insert (&dict, "size", "t", object->size_bytes);
   g_variant_dict_insert (&dict, "name", "s", file ? file->name : "");
   g_variant_dict_insert (&dict, "added-unix", "x",
-                         file ? file->added_unix_us : object->came_unix_us);
+                         file ? file->added_unix_us : object->added_unix_us);
   g_variant_dict_insert (&dict, "shared", "b", file != NULL);
-  /* being one of the owner's files counts as a pin */
+  /* Each of the owner's files holds one pin itself. */
   g_variant_dict_insert (&dict, "in-use", "b", object->n_pins > (file ? 1 : 0));
   return g_variant_dict_end (&dict);
 }
@@ -35,7 +35,7 @@ compare_newest_first (gconstpointer a, gconstpointer b)
   return (one < other) - (one > other);
 }
 
-/* Returns: (transfer floating): `aa{sv}`, the newest first */
+/* Returns the files newest first. */
 GVariant *
 inf_view_list_files (InfNode *node)
 {
@@ -54,7 +54,7 @@ inf_view_list_files (InfNode *node)
 }
 
 static GVariant *
-describe_finding (const InfFinding *finding)
+describe_finding (const InfSearchMatch *finding)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   const InfResource *resource = finding->resource;
@@ -68,9 +68,9 @@ describe_finding (const InfFinding *finding)
   g_variant_dict_insert (&dict, "peer", "s", peer);
   g_variant_dict_insert (&dict, "peer-name", "s", finding->peer->name);
   g_variant_dict_insert (&dict, "peer-address", "s", addresses && addresses[0] ? addresses[0] : "");
-  g_variant_dict_insert (&dict, "here", "b", finding->peer->is_self && !*resource->address);
+  g_variant_dict_insert (&dict, "local", "b", finding->peer->is_self && !*resource->address);
   g_variant_dict_insert (&dict, "rtt-us", "x", finding->rtt_us);
-  g_variant_dict_insert (&dict, "rtt-forecast", "b", finding->is_forecast);
+  g_variant_dict_insert (&dict, "rtt-estimated", "b", finding->is_estimate);
   g_variant_dict_insert (&dict, "guest", "s", resource->guest);
   g_variant_dict_insert (&dict, "guest-address", "s", resource->address);
   return g_variant_dict_end (&dict);
@@ -78,7 +78,7 @@ describe_finding (const InfFinding *finding)
 
 /**
  * inf_view_list_findings:
- * @findings: (element-type InfFinding): what inf_registry_search_finish() gave
+ * @findings: (element-type InfSearchMatch): the result of inf_registry_search_finish()
  *
  * Returns: (transfer floating): `aa{sv}`, in the same order
  */

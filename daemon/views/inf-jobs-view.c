@@ -66,29 +66,24 @@ result_dir (InfNode *node, InfJob *job)
   return g_strdup (g_file_test (manifest, G_FILE_TEST_EXISTS) ? path : "");
 }
 
-/* What somebody hears to be over is so after a power cut too. */
+/* Reports a finished job as still saving until its final state is synced, so that a power
+ * failure cannot undo what a client saw. */
 static InfJobState
-told_state (InfNode *node, InfJob *job)
+get_reported_state (InfNode *node, InfJob *job)
 {
   InfJobQueue *jobs = inf_node_get_jobs (node);
 
-  return jobs && inf_job_queue_is_finishing (jobs, job) ? INF_JOB_KEEPING : inf_job_get_state (job);
+  return jobs && inf_job_queue_is_finishing (jobs, job) ? INF_JOB_SAVING : inf_job_get_state (job);
 }
 
-/**
- * inf_view_describe_job:
- * @job: one of its jobs
- *
- * Returns: (transfer floating): the a{sv} that the contract documents
- */
 GVariant *
 inf_view_describe_job (InfNode *node, InfJob *job)
 {
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   InfJobSpec *spec = inf_job_get_spec (job);
-  InfJobState state = told_state (node, job);
+  InfJobState state = get_reported_state (node, job);
   gboolean failed = state == INF_JOB_FAILED || state == INF_JOB_CANCELLED;
-  /* nobody needs to look for it before */
+  /* Only a finished job can have a result, so skip the file system check for others. */
   g_autofree char *result = inf_job_is_finished (job) ? result_dir (node, job) : g_strdup ("");
 
   g_variant_dict_insert (&dict, "id", "s", inf_job_get_id_text (job));
@@ -102,7 +97,7 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   g_variant_dict_insert (&dict, "progress", "d", inf_job_get_progress (job));
   g_variant_dict_insert (&dict, "progress-text", "s",
                          text_or_empty (inf_job_get_progress_text (job)));
-  g_variant_dict_insert (&dict, "held-up", "b", inf_job_is_held_up (job));
+  g_variant_dict_insert (&dict, "blocked", "b", inf_job_is_blocked (job));
   g_variant_dict_insert (&dict, "summary", "s", text_or_empty (inf_job_get_summary (job)));
   g_variant_dict_insert (&dict, "exit-status", "i", exit_status (job));
   g_variant_dict_insert (&dict, "nodes", "u",
@@ -119,7 +114,7 @@ inf_view_describe_job (InfNode *node, InfJob *job)
   g_variant_dict_insert_value (&dict, "steps", describe_steps (job));
   g_variant_dict_insert (&dict, "attempt", "u", inf_job_get_attempt (job));
   g_variant_dict_insert (&dict, "result", "s", result);
-  g_variant_dict_insert (&dict, "unkept", "s", text_or_empty (inf_job_get_unkept (job)));
+  g_variant_dict_insert (&dict, "save-error", "s", text_or_empty (inf_job_get_save_error (job)));
   g_variant_dict_insert (&dict, "copied-to", "s", text_or_empty (inf_job_get_copied_to (job)));
   g_variant_dict_insert (&dict, "lost-outputs", "b", inf_job_has_lost_outputs (job));
   g_variant_dict_insert (&dict, "to", "s", text_or_empty (inf_job_get_spec (job)->to));
@@ -131,9 +126,9 @@ inf_view_describe_job (InfNode *node, InfJob *job)
 
 /**
  * inf_view_describe_skipped:
- * @skipped: (element-type utf8): the inputs that a submission left out
+ * @skipped: (element-type utf8): the input files that a submission skipped
  *
- * Returns: (transfer floating): the first 100 of them, `as`
+ * Returns: (transfer floating): the first 100 of them, as `as`
  */
 GVariant *
 inf_view_describe_skipped (GPtrArray *skipped)
@@ -141,12 +136,6 @@ inf_view_describe_skipped (GPtrArray *skipped)
   return g_variant_new_strv ((const char *const *)skipped->pdata, MIN (skipped->len, 100));
 }
 
-/**
- * inf_view_describe_plan:
- * @plan: what submitting @spec would do
- *
- * Returns: (transfer floating): the a{sv} that the contract documents
- */
 GVariant *
 inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
 {
@@ -167,7 +156,7 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
   g_variant_dict_insert (&dict, "worst-case", "t", plan->worst_case_ucredits);
   g_variant_dict_insert (&dict, "time-limit-us", "t", spec->time_limit_us);
   if (inf_plan_is_possible (plan) && plan->is_underfunded)
-    g_variant_dict_insert (&dict, "credits-last-us", "x", plan->funded_us);
+    g_variant_dict_insert (&dict, "funded-us", "x", plan->funded_us);
   /* An impossible plan has no hosts yet, but the job may wait for several. */
   gboolean may_span_hosts = inf_plan_is_possible (plan) ? plan->hosts->len > 1 : spec->nodes != 1;
   g_variant_dict_insert (&dict, "separate-folders", "b",
@@ -176,15 +165,14 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
   return g_variant_dict_end (&dict);
 }
 
-/* A thousand jobs take longer to describe than peers and leases should wait for: it is done a few
- * at a time, with the main loop in between. */
+/* Jobs are listed in batches, because 1000 at once would block the main loop for too long. */
 
-#define JOBS_A_TURN 20
+#define JOBS_PER_BATCH 20
 
 typedef struct
 {
   InfNode *node;
-  InfJobRows *rows; /* NULL in no grid: there are no jobs then */
+  InfJobRows *rows; /* NULL if not connected */
   guint next;
   guint total;
   GVariantBuilder builder;
@@ -207,9 +195,9 @@ describe_some (gpointer user_data)
   GTask *task = user_data;
   Listing *listing = g_task_get_task_data (task);
   InfJobQueue *jobs = inf_node_get_jobs (listing->node);
-  /* it may have left the grid in between */
+  /* The node may have disconnected since the last batch. */
   guint n_rows = jobs && listing->rows ? inf_job_rows_get_n (listing->rows) : 0;
-  guint end = MIN (listing->next + JOBS_A_TURN, n_rows);
+  guint end = MIN (listing->next + JOBS_PER_BATCH, n_rows);
 
   for (; listing->next < end; listing->next++)
     {
@@ -224,7 +212,8 @@ describe_some (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* In no grid there are no jobs, which is no error: the status of such a node is asked for too. */
+/* A node that is not in a grid returns an empty list, not an error, so that status commands
+ * work. */
 static gboolean
 select_rows (Listing *listing, const char *filter, guint offset, guint limit, GError **error)
 {
@@ -234,7 +223,7 @@ select_rows (Listing *listing, const char *filter, guint offset, guint limit, GE
   if (!g_str_equal (filter, INF_JOB_FILTER_ALL) && !g_str_equal (filter, INF_JOB_FILTER_ACTIVE)
       && !inf_job_state_from_text (filter, &state))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no job is ever “%s”", filter);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown job state '%s'", filter);
       return FALSE;
     }
   if (jobs)
@@ -245,11 +234,9 @@ select_rows (Listing *listing, const char *filter, guint offset, guint limit, GE
 
 /**
  * inf_view_list_jobs_async:
- * @filter: "" for all jobs, "active", or a state
- * @offset: how many to pass over, of the newest first
- * @limit: how many at most, 1000 in any case
- * @callback: when they are described
- * @user_data: for @callback
+ * @filter: "" for all jobs, "active", or the name of a state
+ * @offset: the number of newest jobs to skip
+ * @limit: capped at 1000
  */
 void
 inf_view_list_jobs_async (InfNode *node, const char *filter, guint offset, guint limit,
@@ -270,9 +257,8 @@ inf_view_list_jobs_async (InfNode *node, const char *filter, guint offset, guint
 
 /**
  * inf_view_list_jobs_finish:
- * @result: as given to the callback
- * @ret_total: (out) (optional): how many there are in all
- * @error: #INF_ERROR_INVALID for a filter that there is not, or what the store says
+ * @ret_total: (out) (optional): the number of jobs that match the filter
+ * @error: #INF_ERROR_INVALID for an unknown filter, or an error from the job store
  *
  * Returns: (transfer full) (nullable): `aa{sv}`
  */

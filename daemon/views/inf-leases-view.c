@@ -18,15 +18,15 @@ inf_view_describe_lease (InfNode *node, InfHostLease *lease)
   g_autofree char *job = inf_base32_encode (terms->job_id, sizeof terms->job_id);
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   gint64 cpu_milli, memory_bytes;
-  InfPeerId client;
+  InfPeerId submitter;
 
-  inf_peer_id_of_key (&terms->client, &client);
-  g_autofree char *client_id = inf_peer_id_to_text (&client);
-  inf_usage_monitor_look_at_lease (inf_node_get_resources (node), lease, &cpu_milli, &memory_bytes);
+  inf_peer_id_of_key (&terms->submitter, &submitter);
+  g_autofree char *submitter_id = inf_peer_id_to_text (&submitter);
+  inf_usage_monitor_measure_lease (inf_node_get_resources (node), lease, &cpu_milli, &memory_bytes);
   g_variant_dict_insert (&dict, "id", "s", id);
   g_variant_dict_insert (&dict, "job", "s", job);
-  g_variant_dict_insert (&dict, "client", "s", client_id);
-  g_variant_dict_insert (&dict, "client-name", "s", inf_host_lease_get_client_name (lease));
+  g_variant_dict_insert (&dict, "submitter", "s", submitter_id);
+  g_variant_dict_insert (&dict, "submitter-name", "s", inf_host_lease_get_submitter_name (lease));
   g_variant_dict_insert (&dict, "program", "s", inf_host_lease_get_program (lease));
   g_variant_dict_insert (&dict, "slots", "u", terms->slots);
   g_variant_dict_insert (&dict, "state", "s",
@@ -45,9 +45,9 @@ inf_view_describe_lease (InfNode *node, InfHostLease *lease)
 GVariant *
 inf_view_list_leases (InfNode *node)
 {
-  InfLender *host = inf_node_get_lender (node);
+  InfHostService *host = inf_node_get_host_service (node);
   g_autoptr (GPtrArray) leases
-      = host ? inf_lender_list (host) : g_ptr_array_new_with_free_func (g_object_unref);
+      = host ? inf_host_service_list (host) : g_ptr_array_new_with_free_func (g_object_unref);
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));

@@ -5,9 +5,9 @@
 
 /**
  * inf_view_require_grid:
- * @error: what keeps it out of its grid
+ * @error: as inf_node_require_session()
  *
- * Returns: whether it takes part in one; what is known of it can be asked for until it is left
+ * Like inf_node_require_session(), but also succeeds while the node is disconnecting.
  */
 gboolean
 inf_view_require_grid (InfNode *node, GError **error)
@@ -25,13 +25,13 @@ inf_view_describe_capabilities (InfNode *node)
   for (guint i = 0; report && i < report->capabilities->len; i++)
     {
       const InfSandboxCapability *each = report->capabilities->pdata[i];
-      g_variant_builder_add (&builder, "(sbsss)", each->name, each->works, each->found, each->why,
-                             each->remedy);
+      g_variant_builder_add (&builder, "(sbsss)", each->name, each->works, each->found,
+                             each->purpose, each->remedy);
     }
   return g_variant_builder_end (&builder);
 }
 
-/* Other members that are alive */
+/* Returns the number of live peers, not counting this node. */
 guint
 inf_view_count_peers (InfNode *node)
 {
@@ -54,9 +54,8 @@ count_active_jobs (InfNode *node)
 /**
  * inf_view_describe_node:
  *
- * Returns: (transfer floating): an `a{sv}` of how it is with all of it, at a glance: the keys of
- *   `infinity status --json`, and `connection-detail` and `sharing`, which are Node1.StateDetail
- * and Host1.State
+ * Returns: (transfer floating): the node's status as `a{sv}`: the keys of `infinity status --json`,
+ *   plus `connection-detail` (Node1.StateDetail) and `sharing` (Host1.State)
  */
 GVariant *
 inf_view_describe_node (InfNode *node)
@@ -66,9 +65,9 @@ inf_view_describe_node (InfNode *node)
   InfGrid *grid = membership ? inf_membership_get_grid (membership) : NULL;
   g_autofree char *id = inf_identity_dup_peer_id_text (inf_node_get_identity (node));
   g_autofree char *grid_id = grid ? inf_grid_id_to_text (inf_grid_get_id (grid)) : g_strdup ("");
-  const char *obstacle = inf_node_get_obstacle (node);
-  InfLender *host = inf_node_get_lender (node);
-  g_autoptr (GPtrArray) leases = host ? inf_lender_list (host) : g_ptr_array_new ();
+  const char *blocked_reason = inf_node_get_blocked_reason (node);
+  InfHostService *host = inf_node_get_host_service (node);
+  g_autoptr (GPtrArray) leases = host ? inf_host_service_list (host) : g_ptr_array_new ();
   InfLedger *ledger = inf_node_get_ledger (node);
 
   g_variant_dict_insert (&dict, "name", "s", inf_node_get_name (node));
@@ -87,7 +86,7 @@ inf_view_describe_node (InfNode *node)
   g_variant_dict_insert (&dict, "port", "u", (guint32)inf_node_get_port (node));
   g_variant_dict_insert_value (&dict, "capabilities", inf_view_describe_capabilities (node));
   g_variant_dict_insert (&dict, "hosting", "b", inf_node_get_settings (node)->hosting);
-  g_variant_dict_insert (&dict, "obstacle", "s", obstacle ? obstacle : "");
+  g_variant_dict_insert (&dict, "blocked-reason", "s", blocked_reason ? blocked_reason : "");
   g_variant_dict_insert_value (&dict, "sharing", inf_node_describe_sharing (node));
   g_variant_dict_insert (&dict, "leases", "u", leases->len);
   g_variant_dict_insert (&dict, "jobs-active", "u", count_active_jobs (node));

@@ -28,11 +28,11 @@ describe_coordinate (const InfCoordinate *coordinate)
 }
 
 static gint64
-heard_ms (const InfPeerInfo *info)
+last_seen_ms (const InfPeerInfo *info)
 {
   if (info->is_self)
     return 0;
-  return info->last_heard_us ? (g_get_monotonic_time () - info->last_heard_us) / 1000 : -1;
+  return info->last_seen_us ? (g_get_monotonic_time () - info->last_seen_us) / 1000 : -1;
 }
 
 static const char *
@@ -58,17 +58,11 @@ describe_contact (const InfPeerInfo *info, GVariantDict *dict)
   g_variant_dict_insert (dict, "rtt-us", "x", info->rtt_us ? (gint64)info->rtt_us : -1);
   g_variant_dict_insert (dict, "loss-permille", "i",
                          info->loss_permille == INF_LOSS_UNKNOWN ? -1 : info->loss_permille);
-  g_variant_dict_insert (dict, "heard-ms", "x", heard_ms (info));
+  g_variant_dict_insert (dict, "last-seen-ms", "x", last_seen_ms (info));
   g_variant_dict_insert_value (dict, "coordinate", describe_coordinate (&info->coordinate));
   g_variant_dict_insert_value (dict, "neighbors", describe_neighbors (info));
 }
 
-/**
- * inf_view_describe_peer:
- * @info: a peer
- *
- * Returns: (transfer floating): the a{sv} that the contract documents
- */
 GVariant *
 inf_view_describe_peer (const InfPeerInfo *info)
 {
@@ -96,9 +90,8 @@ inf_view_describe_peer (const InfPeerInfo *info)
 
 /**
  * inf_view_get_peer_name:
- * @id: any peer
  *
- * Returns: (transfer full): its name, or the beginning of its id when it is not known
+ * Returns: (transfer full): the peer's name, or its short id if the name is unknown
  */
 char *
 inf_view_get_peer_name (InfNode *node, const InfPeerId *id)
@@ -111,7 +104,7 @@ inf_view_get_peer_name (InfNode *node, const InfPeerId *id)
 
 /**
  * inf_view_list_peers:
- * @error: what keeps it out of its grid
+ * @error: as inf_view_require_grid()
  *
  * Returns: (transfer floating) (nullable): `aa{sv}`
  */

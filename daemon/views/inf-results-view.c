@@ -29,7 +29,7 @@ describe_missing (const InfManifest *manifest)
   return g_variant_builder_end (&builder);
 }
 
-/* Empty directories are nothing that anybody looks at. */
+/* Lists files and symbolic links, but not directories. */
 static GVariant *
 describe_outputs (const InfManifest *manifest)
 {
@@ -72,10 +72,9 @@ describe_manifest (InfNode *node, const InfManifest *manifest)
 
 /**
  * inf_view_list_results:
- * @limit: how many at most, the newest first
- * @error: what keeps its results from being read
  *
- * Returns: (transfer floating) (nullable): `aa{sv}`; a damaged result is passed over
+ * Returns: (transfer floating) (nullable): up to @limit results as `aa{sv}`, newest first; damaged
+ *   ones are skipped
  */
 GVariant *
 inf_view_list_results (InfNode *node, guint limit, GError **error)
@@ -100,8 +99,7 @@ inf_view_list_results (InfNode *node, guint limit, GError **error)
 
 /**
  * inf_view_describe_result:
- * @name: of a job
- * @error: why there is no such result
+ * @name: the job's name
  *
  * Returns: (transfer floating) (nullable): `a{sv}`
  */

@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 
-/* A job's keys are its submitter's, as long as it runs. */
+/* Only the submitter may write a job's keys, and only until the job finishes. */
 static gboolean
 may_write_job (InfNode *node, const char *key, GError **error)
 {
@@ -14,28 +14,28 @@ may_write_job (InfNode *node, const char *key, GError **error)
   if (job && g_str_equal (inf_job_get_id_text (job), text) && !inf_job_is_finished (job))
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "%s can be written by who has submitted that job, while it runs", key);
+               "cannot write '%s': only the job's submitter can, and only while the job runs", key);
   return FALSE;
 }
 
 /**
  * inf_view_may_write_key:
- * @key: of the table
- * @deletes: whether it is to go, as what a job has left may at any time
+ * @deletes: whether the change is a deletion, which is also allowed for keys of finished jobs
  * @error: #INF_ERROR_DENIED
  *
- * Returns: whether the node's clients may change it
+ * Returns: whether this node's clients may change @key
  */
 gboolean
 inf_view_may_write_key (InfNode *node, const char *key, gboolean deletes, GError **error)
 {
   if (g_str_has_prefix (key, "user/") || g_str_has_prefix (key, "peer/")
       || !inf_dht_key_check (key, NULL))
-    return TRUE; /* the table looks closer */
+    return TRUE; /* the DHT does the remaining checks */
   if (g_str_has_prefix (key, "job/"))
     return deletes || may_write_job (node, key, error);
   g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "%s is Infinity's own; keys of users begin with user/, or peer/ and this node's id",
+               "the key '%s' is reserved for Infinity; use a key that starts with user/ or with "
+               "peer/ and this node's id",
                key);
   return FALSE;
 }
@@ -58,7 +58,6 @@ inf_view_describe_entry (InfNode *node, const InfDhtEntry *entry)
   return g_variant_dict_end (&dict);
 }
 
-/* Returns: (transfer floating): `aa{sv}` */
 GVariant *
 inf_view_list_keys (const InfDhtPage *page)
 {

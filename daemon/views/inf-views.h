@@ -4,8 +4,8 @@
 
 #include <gio/gio.h>
 
-/* How what a node has and does looks to its clients, whichever way they ask: the `a{sv}` that
- * assets/org.infinitygrid.xml documents. Every GVariant is floating; lists are `aa{sv}`. */
+/* Builds the `a{sv}` dictionaries that D-Bus and HTTP clients receive. They are documented in
+ * assets/org.infinitygrid.xml. Every returned GVariant is floating; lists are `aa{sv}`. */
 
 GVariant *inf_view_describe_node (InfNode *node);
 GVariant *inf_view_describe_capabilities (InfNode *node);

@@ -8,14 +8,13 @@ inf_object_is_chunked (guint64 size_bytes)
   return size_bytes >= INF_CHUNKED_MIN_BYTES && size_bytes <= INF_CHUNKED_MAX_BYTES;
 }
 
-/* Returns: how many chunks an object of that length has */
 guint
 inf_chunk_count (guint64 size_bytes)
 {
   return (guint)((size_bytes + INF_CHUNK_BYTES - 1) / INF_CHUNK_BYTES);
 }
 
-/* Returns: the length of one of them */
+/* Returns: the size of chunk @index of an object that is @size_bytes long */
 gsize
 inf_chunk_get_size (guint64 size_bytes, guint index)
 {
@@ -42,11 +41,11 @@ get_last_index (GBytes *list)
 
 /**
  * inf_chunk_list_is_for:
- * @list: from anyone
+ * @list: untrusted
  * @object: a chunked object
  *
- * Returns: whether the list has the right length and ends in the name. The functions below take
- * only such lists. Whether it is true, the chunks tell.
+ * Checks that the list has the right length and ends with the object's hash. The functions below
+ * require such a list. Only verifying the chunks shows whether the other entries are correct.
  */
 gboolean
 inf_chunk_list_is_for (GBytes *list, const InfObject *object)
@@ -57,7 +56,7 @@ inf_chunk_list_is_for (GBytes *list, const InfObject *object)
          && has_state (list, n_chunks - 1, object->id.bytes);
 }
 
-/* Returns: whether @data, as long as inf_chunk_get_size() says, is chunk @index by this list */
+/* Verifies chunk @index against @list. @n_bytes must equal inf_chunk_get_size(). */
 gboolean
 inf_chunk_list_check (GBytes *list, guint index, const guint8 *data, gsize n_bytes)
 {
@@ -75,7 +74,7 @@ inf_chunk_list_check (GBytes *list, guint index, const guint8 *data, gsize n_byt
   return has_state (list, index, state);
 }
 
-/* Returns: whether what passes as chunk @index by one list of an object does so by the other */
+/* Returns: whether two lists for the same object accept the same data as chunk @index */
 gboolean
 inf_chunk_list_agree (GBytes *one, GBytes *other, guint index)
 {
@@ -85,11 +84,11 @@ inf_chunk_list_agree (GBytes *one, GBytes *other, guint index)
 
 /**
  * inf_chunk_list_find_dispute:
- * @one: a list
- * @other: a different one for the same object
+ * @other: a different list for the same object
  *
- * Returns: the last chunk that they disagree on. It leads from two states to one, so bytes for both
- *   lists would be a collision of SHA-256: whoever sends it has proved the other list false.
+ * Finds the last chunk on which the lists disagree. That chunk leads from two different states to
+ * the same state, so valid data for both lists would be a SHA-256 collision. A peer that sends the
+ * chunk therefore proves the other list wrong.
  */
 guint
 inf_chunk_list_find_dispute (GBytes *one, GBytes *other)

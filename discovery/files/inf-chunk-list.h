@@ -2,14 +2,13 @@
 
 #include "discovery/files/inf-store.h"
 
-/* An object's chunk list has 32 bytes for each chunk: the state of SHA-256 when it has read the
- * object up to that chunk's end, and for the last chunk the object's name. So a chunk can be
- * checked by itself, from the state before it to its own. And when every chunk has passed, in
- * whatever order, SHA-256 has been computed from the first byte to the name: nothing is hashed
- * twice. */
+/* A chunk list has 32 bytes per chunk: the intermediate SHA-256 state at the end of that chunk
+ * or, for the last chunk, the object's hash. A chunk is verified by hashing it from the previous
+ * state and comparing the result with its own entry. Once all chunks are verified, in any order,
+ * the whole object is verified too, so no byte is hashed twice. */
 
 #define INF_CHUNK_BYTES (1024 * 1024)
-/* Smaller objects have no list, and travel whole. */
+/* Smaller objects have no chunk list and are transferred whole. */
 #define INF_CHUNKED_MIN_BYTES (4 * INF_CHUNK_BYTES)
 #define INF_CHUNKED_MAX_BYTES ((guint64)1 << 42)
 

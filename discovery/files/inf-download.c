@@ -8,20 +8,19 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-/* The thread reads a pipe that a link's channel writes to, and waits there: the channel closes its
- * end when all has come, when the link breaks, and when the transfer is given up. Each object gets
- * its name as soon as it is complete and its hash is right. */
+/* The thread blocks on a pipe that a link channel writes to. The channel closes its end when all
+ * data has arrived, the link fails or the transfer is cancelled. Each object is added to the
+ * store as soon as it is complete and verified. */
 
 #define PIPE_SIZE_BYTES (1024 * 1024)
 #define BUFFER_SIZE_BYTES (256 * 1024)
-/* How much is written between two looks at the disk's free room, and hashed between two at the
- * position. */
+/* Free disk space is checked, and progress through a hole is updated, once per this many bytes. */
 #define STEP_BYTES (16 * 1024 * 1024)
 
-/* The object that is coming. */
+/* The object that is being received. */
 typedef struct
 {
-  char *path; /* NULL without one */
+  char *path; /* NULL between objects */
   int fd;
   InfSha256 *hash;
   guint64 offset;
@@ -34,9 +33,9 @@ struct _InfDownload
   InfStore *store;
   InfTraffic *traffic;
   GArray *objects; /* of InfObject */
-  GError **problems;
+  GError **failures;
   int fd;
-  guint next; /* the object that comes, or will */
+  guint next; /* index of the current or next object */
   Incoming incoming;
   guint64 position_bytes;
   gint is_stopped;
@@ -50,8 +49,8 @@ inf_download_unref (InfDownload *download)
   if (!download || !g_atomic_ref_count_dec (&download->ref_count))
     return;
   for (guint i = 0; i < download->objects->len; i++)
-    g_clear_error (&download->problems[i]);
-  g_free (download->problems);
+    g_clear_error (&download->failures[i]);
+  g_free (download->failures);
   g_array_unref (download->objects);
   inf_traffic_unref (download->traffic);
   inf_store_unref (download->store);
@@ -90,12 +89,12 @@ begin_object (InfDownload *self, const InfObjectStream *stream, GError **error)
   if (stream->size_bytes != expected->size_bytes)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "the sender has an object of %" G_GUINT64_FORMAT
-                   " bytes in place of %" G_GUINT64_FORMAT,
+                   "the peer sent a file of %" G_GUINT64_FORMAT
+                   " bytes instead of %" G_GUINT64_FORMAT,
                    stream->size_bytes, expected->size_bytes);
       return FALSE;
     }
-  if (!inf_store_has_room (self->store, stream->size_bytes, stream->data_bytes, error))
+  if (!inf_store_has_space (self->store, stream->size_bytes, stream->data_bytes, error))
     return FALSE;
   self->incoming = (Incoming){ .fd = -1, .checked_until_bytes = STEP_BYTES };
   self->incoming.fd = inf_store_create_temporary (self->store, &self->incoming.path, error);
@@ -108,10 +107,10 @@ write_data (InfDownload *self, const guint8 *data, guint64 n_bytes, GError **err
 {
   Incoming *incoming = &self->incoming;
 
-  /* others write meanwhile */
+  /* Check again, because other writers use up space too. */
   if (incoming->offset >= incoming->checked_until_bytes)
     {
-      if (!inf_store_has_room (self->store, n_bytes, n_bytes, error))
+      if (!inf_store_has_space (self->store, n_bytes, n_bytes, error))
         return FALSE;
       incoming->checked_until_bytes = incoming->offset + STEP_BYTES;
     }
@@ -126,7 +125,7 @@ write_data (InfDownload *self, const guint8 *data, guint64 n_bytes, GError **err
         {
           g_set_error (error, INF_ERROR,
                        errno == ENOSPC || errno == EDQUOT ? INF_ERROR_TOO_LARGE : INF_ERROR_FAILED,
-                       "can't write what was fetched: %s", g_strerror (errno));
+                       "cannot write the downloaded file: %s", g_strerror (errno));
           return FALSE;
         }
       data += n;
@@ -159,11 +158,10 @@ end_object (InfDownload *self, GError **error)
   inf_sha256_finish (incoming->hash, found.bytes);
   if (!inf_object_id_equal (&found, &expected->id))
     g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                 "something other than the object of %" G_GUINT64_FORMAT
-                 " bytes that was asked for came; it was dropped",
+                 "checksum mismatch in a downloaded file of %" G_GUINT64_FORMAT " bytes",
                  expected->size_bytes);
   else if (ftruncate (incoming->fd, (off_t)incoming->offset) != 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "can't write what was fetched: %s",
+    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write the downloaded file: %s",
                  g_strerror (errno));
   else
     {
@@ -175,7 +173,7 @@ end_object (InfDownload *self, GError **error)
   return FALSE;
 }
 
-/* Returns whether anything can be made of what follows. */
+/* Returns FALSE if the rest of the stream is unusable. */
 static gboolean
 take_event (InfDownload *self, InfObjectStreamEvent event, const InfObjectStream *stream,
             GError **error)
@@ -195,14 +193,14 @@ take_event (InfDownload *self, InfObjectStreamEvent event, const InfObjectStream
       self->next++;
       return TRUE;
     case INF_OBJECT_STREAM_MISSING:
-      self->problems[self->next] = g_error_new_literal (INF_ERROR, INF_ERROR_NOT_FOUND,
-                                                        "the sender does not have it any more");
+      self->failures[self->next]
+          = g_error_new_literal (INF_ERROR, INF_ERROR_NOT_FOUND, "the file is no longer available");
       advance (self, get_expected (self)->size_bytes);
       self->next++;
       return TRUE;
     default:
       g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
-                           "the sender does not keep to the protocol");
+                           "the peer violated the transfer protocol");
       return FALSE;
     }
 }
@@ -239,13 +237,14 @@ read_all (InfDownload *self, GError **error)
   if (self->next == self->objects->len)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-               "the transfer broke off after %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT " bytes",
+               "the transfer was interrupted after %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
+               " bytes",
                self->incoming.path ? self->incoming.offset : 0, get_expected (self)->size_bytes);
   return FALSE;
 }
 
 static gboolean
-tell_ended (gpointer data)
+notify_ended (gpointer data)
 {
   InfDownload *self = data;
 
@@ -262,22 +261,21 @@ download_in_thread (gpointer data)
 
   if (!read_all (self, &error))
     for (guint i = self->next; i < self->objects->len; i++)
-      self->problems[i] = g_error_copy (error);
+      self->failures[i] = g_error_copy (error);
   drop_incoming (self);
   close (self->fd);
-  g_idle_add_full (G_PRIORITY_DEFAULT, tell_ended, self, NULL);
+  g_idle_add_full (G_PRIORITY_DEFAULT, notify_ended, self, NULL);
   return NULL;
 }
 
 /**
  * inf_download_start:
- * @store: where they go; whoever wants them has pinned them
- * @objects: (element-type InfObject): what comes, in this order
+ * @store: the caller must have pinned the objects in it
+ * @objects: (element-type InfObject): the expected objects, in order
  * @ended: called once
- * @user_data: for @ended
- * @ret_fd: (out) (transfer full): takes what inf-object-stream.c describes; the download ends when
- *   it is closed
- * @error: #INF_ERROR_FAILED when there are too many descriptors or threads
+ * @ret_fd: (out) (transfer full): accepts the stream described in inf-object-stream.c; closing it
+ *   ends the download
+ * @error: #INF_ERROR_FAILED if the process is out of descriptors or threads
  */
 InfDownload *
 inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects, InfDownloadEnded ended,
@@ -287,7 +285,8 @@ inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects, InfDo
 
   if (pipe2 (fds, O_CLOEXEC) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "pipe: %s", g_strerror (errno));
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create a pipe: %s",
+                   g_strerror (errno));
       return NULL;
     }
   fcntl (fds[0], F_SETPIPE_SZ, PIPE_SIZE_BYTES);
@@ -296,7 +295,7 @@ inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects, InfDo
   download->store = inf_store_ref (store);
   download->traffic = inf_traffic_ref (traffic);
   download->objects = g_array_ref (objects);
-  download->problems = g_new0 (GError *, objects->len);
+  download->failures = g_new0 (GError *, objects->len);
   download->fd = fds[0];
   download->ended = ended;
   download->user_data = user_data;
@@ -317,9 +316,8 @@ inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects, InfDo
 
 /**
  * inf_download_stop:
- * @download: a download that nobody wants any more
  *
- * Ends its work; it still waits for its descriptor to be closed.
+ * Cancels the download. The thread may keep blocking until the descriptor is closed.
  */
 void
 inf_download_stop (InfDownload *download)
@@ -327,7 +325,7 @@ inf_download_stop (InfDownload *download)
   g_atomic_int_set (&download->is_stopped, TRUE);
 }
 
-/* Returns: how far it is in its objects, as if they came one after the other without end */
+/* Returns: the current byte offset in the concatenation of all objects */
 guint64
 inf_download_get_position (InfDownload *download)
 {
@@ -335,14 +333,13 @@ inf_download_get_position (InfDownload *download)
 }
 
 /**
- * inf_download_get_problem:
+ * inf_download_get_error:
  * @download: a download that has ended
- * @index: one of its objects
  *
- * Returns: (nullable): why it is not in the store; %NULL: it is
+ * Returns: (nullable): the error for object @index, or %NULL if it is in the store
  */
 const GError *
-inf_download_get_problem (InfDownload *download, guint index)
+inf_download_get_error (InfDownload *download, guint index)
 {
-  return download->problems[index];
+  return download->failures[index];
 }

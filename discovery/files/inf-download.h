@@ -6,12 +6,11 @@
 /**
  * InfDownload:
  *
- * Objects on their way into the store, from one who was asked for them. A thread hashes and writes
- * them as they come.
+ * Receives objects from one peer into the store. A thread hashes and writes the data as it arrives.
  */
 typedef struct _InfDownload InfDownload;
 
-/* In the main context: nothing more comes, and what is whole is in the store. */
+/* Called in the main context when the download ends. All complete objects are in the store. */
 typedef void (*InfDownloadEnded) (InfDownload *download, gpointer user_data);
 
 InfDownload *inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects,
@@ -21,6 +20,6 @@ void inf_download_stop (InfDownload *download);
 void inf_download_unref (InfDownload *download);
 
 guint64 inf_download_get_position (InfDownload *download);
-const GError *inf_download_get_problem (InfDownload *download, guint index);
+const GError *inf_download_get_error (InfDownload *download, guint index);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfDownload, inf_download_unref)

@@ -2,22 +2,20 @@
 
 #include "common/inf-error.h"
 
-/*   want ──has──▶ items ◀──asks for── request ──of──▶ source ◀──has── want
+/* An item is an object that has not arrived yet. Several wants can share an item. A request asks
+ * one source for a sequence of items. Each item is in zero, one or two requests:
  *
- * An item is an object that is not here yet; several may want it. A request asks one source for
- * some items in order; an item is in no request, in one, or in two:
+ *   waiting ──request──▶ requested ──arrived──▶ present
+ *      ▲                  │   ▲
+ *      │ the source       │   │ the slower request is cancelled
+ *      │ failed           ▼   │
+ *      └───────────── requested twice (the first source is slow)
  *
- *   waiting ──ask──▶ asked for ──arrived──▶ here
- *      ▲              │   ▲
- *      │ the source   │   │ the slower of the two is given up
- *      │ failed       ▼   │
- *      └─────────── asked for twice: the first source trickles, and another has it too
+ * A slow source therefore cannot delay a want for long, and partial data is kept until a faster
+ * source is found. Each source is tried once per item. A want fails when one of its items has no
+ * source left.
  *
- * So a source that trickles holds up nobody for long, and what did arrive of an object is not
- * thrown away before there is something better. Each source is asked for an item once. A want fails
- * when no source is left for one of its items.
- *
- * Large objects take another way, in chunks: swarm/. */
+ * Large objects are fetched in chunks instead; see swarm/. */
 
 #define WINDOW_US (5 * G_USEC_PER_SEC)
 
@@ -25,20 +23,20 @@ typedef struct
 {
   guint id;
   GPtrArray *items;   /* of Item */
-  GPtrArray *sources; /* of InfPeerId, the plan's */
+  GPtrArray *sources; /* of InfPeerId, owned by the plan */
   guint n_missing;
   guint64 size_bytes;
-  const InfPeerId *last_source; /* of what arrived last; NULL before */
+  const InfPeerId *last_source; /* sender of the latest item, or NULL */
 } Want;
 
 typedef struct
 {
   InfObject object;
   GPtrArray *wants; /* of Want */
-  GSList *tried;    /* of InfPeerId, the plan's: who was asked for it */
+  GSList *tried;    /* of InfPeerId, owned by the plan */
   guint n_requests;
-  gboolean is_here;
-  GError *problem; /* with the source that failed last; NULL before */
+  gboolean is_present;
+  GError *failure; /* from the last failed source, or NULL */
 } Item;
 
 typedef struct
@@ -53,18 +51,18 @@ struct _Request
 {
   guint id;
   const InfPeerId *source;
-  GPtrArray *items;       /* of Item, in the order in which they come */
-  Request *rival;         /* asks another source for the same; NULL without */
-  guint64 position_bytes; /* in all items together */
-  gint64 began_us;
-  gint64 moved_us;
+  GPtrArray *items;       /* of Item, in transfer order */
+  Request *rival;         /* same items from another source, or NULL */
+  guint64 position_bytes; /* offset in the concatenated items */
+  gint64 started_us;
+  gint64 active_us;
   Mark marks[2]; /* the first is one to two windows old */
 };
 
 struct _InfFetchPlan
 {
-  GHashTable *items;   /* InfObject → Item: what is wanted and not here */
-  GHashTable *sources; /* a set of InfPeerId: all there ever were, so that pointers to them hold */
+  GHashTable *items;   /* InfObject → Item, for missing objects */
+  GHashTable *sources; /* set of InfPeerId; never shrinks, so pointers stay valid */
   GPtrArray *wants;
   GPtrArray *requests;
   GQueue actions; /* of InfFetchAction */
@@ -89,7 +87,7 @@ item_clear (gpointer data)
 
   g_ptr_array_unref (item->wants);
   g_slist_free (item->tried);
-  g_clear_error (&item->problem);
+  g_clear_error (&item->failure);
 }
 
 static void
@@ -122,7 +120,7 @@ inf_fetch_plan_new (void)
 {
   InfFetchPlan *plan = g_new0 (InfFetchPlan, 1);
 
-  /* an InfObject begins with its id */
+  /* The id is the first member of InfObject, so its hash function works here. */
   plan->items = g_hash_table_new_full (inf_object_id_hash, inf_object_equal, NULL, item_unref);
   plan->sources = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
   plan->wants = g_ptr_array_new_with_free_func (want_free);
@@ -188,11 +186,10 @@ need_item (InfFetchPlan *plan, const InfObject *object)
 
 /**
  * inf_fetch_plan_want:
- * @objects: (array length=n_objects): what is wanted and not here; one may be in it twice
- * @n_objects: how many
- * @source: a peer that has all of them, or says so
+ * @objects: (array length=n_objects): the missing objects; duplicates are allowed
+ * @source: a peer that claims to have all of them
  *
- * Returns: the want's number; it ends with #INF_FETCH_DONE, #INF_FETCH_FAILED or
+ * Returns: the id of the want, which ends with #INF_FETCH_DONE, #INF_FETCH_FAILED or
  *   inf_fetch_plan_drop()
  */
 guint
@@ -215,17 +212,17 @@ inf_fetch_plan_want (InfFetchPlan *plan, const InfObject *objects, guint n_objec
     }
   want->n_missing = want->items->len;
   g_ptr_array_add (plan->wants, want);
-  inf_fetch_plan_offer (plan, want->id, source);
+  inf_fetch_plan_add_source (plan, want->id, source);
   return want->id;
 }
 
 /**
- * inf_fetch_plan_offer:
- * @want: a want; nothing happens when it is over
- * @source: another peer that has every object of it, or says so
+ * inf_fetch_plan_add_source:
+ *
+ * Adds a peer that claims to have all objects of @want. Does nothing if the want has ended.
  */
 void
-inf_fetch_plan_offer (InfFetchPlan *plan, guint want, const InfPeerId *source)
+inf_fetch_plan_add_source (InfFetchPlan *plan, guint want, const InfPeerId *source)
 {
   Want *found = find_want (plan, want);
   const InfPeerId *known = g_hash_table_lookup (plan->sources, source);
@@ -248,7 +245,7 @@ forget_want (InfFetchPlan *plan, Want *want)
     {
       Item *item = want->items->pdata[i];
       g_ptr_array_remove_fast (item->wants, want);
-      if (item->wants->len == 0 && !item->is_here)
+      if (item->wants->len == 0 && !item->is_present)
         g_hash_table_remove (plan->items, &item->object);
     }
   g_ptr_array_remove (plan->wants, want);
@@ -266,10 +263,10 @@ inf_fetch_plan_drop (InfFetchPlan *plan, guint want)
 static gboolean
 is_missing (const Item *item)
 {
-  return !item->is_here && item->wants->len > 0;
+  return !item->is_present && item->wants->len > 0;
 }
 
-/* Its items are free for others. */
+/* Removes a request, so that its items can be requested from other sources. */
 static void
 forget_request (InfFetchPlan *plan, Request *request, const GError *error)
 {
@@ -277,10 +274,10 @@ forget_request (InfFetchPlan *plan, Request *request, const GError *error)
     {
       Item *item = request->items->pdata[i];
       item->n_requests--;
-      if (item->is_here || !error)
+      if (item->is_present || !error)
         continue;
-      g_clear_error (&item->problem);
-      item->problem = g_error_copy (error);
+      g_clear_error (&item->failure);
+      item->failure = g_error_copy (error);
     }
   if (request->rival)
     request->rival->rival = NULL;
@@ -295,20 +292,22 @@ stop_request (InfFetchPlan *plan, Request *request, const GError *error)
 }
 
 /**
- * inf_fetch_plan_moved:
- * @request: a request; nothing happens when it is over
- * @position_bytes: how far it is in its objects, as if they came one after the other without end
+ * inf_fetch_plan_set_position:
+ * @position_bytes: the offset in the concatenation of the request's objects
  * @now_us: monotonic time
+ *
+ * Records the progress of a request. Does nothing if the request has ended.
  */
 void
-inf_fetch_plan_moved (InfFetchPlan *plan, guint request, guint64 position_bytes, gint64 now_us)
+inf_fetch_plan_set_position (InfFetchPlan *plan, guint request, guint64 position_bytes,
+                             gint64 now_us)
 {
   Request *found = find_request (plan, request);
 
   if (!found)
     return;
   if (position_bytes != found->position_bytes)
-    found->moved_us = now_us;
+    found->active_us = now_us;
   found->position_bytes = position_bytes;
   if (now_us - found->marks[1].at_us < WINDOW_US)
     return;
@@ -318,9 +317,10 @@ inf_fetch_plan_moved (InfFetchPlan *plan, guint request, guint64 position_bytes,
 
 /**
  * inf_fetch_plan_arrived:
- * @index: which of its objects is here, verified
  *
- * Returns: whether anybody still wants it
+ * Records that object @index of the request has arrived and is verified.
+ *
+ * Returns: whether the object is still wanted
  */
 gboolean
 inf_fetch_plan_arrived (InfFetchPlan *plan, guint request, guint index)
@@ -329,8 +329,8 @@ inf_fetch_plan_arrived (InfFetchPlan *plan, guint request, guint index)
   Item *item = found ? found->items->pdata[index] : NULL;
 
   if (!item || !is_missing (item))
-    return item && item->is_here;
-  item->is_here = TRUE;
+    return item && item->is_present;
+  item->is_present = TRUE;
   for (guint i = 0; i < item->wants->len; i++)
     {
       Want *want = item->wants->pdata[i];
@@ -343,8 +343,8 @@ inf_fetch_plan_arrived (InfFetchPlan *plan, guint request, guint index)
 
 /**
  * inf_fetch_plan_missed:
- * @index: which of its objects the source does not have, or sent something else for
- * @error: what is wrong
+ *
+ * Records that the source lacks object @index of the request, or sent wrong data for it.
  */
 void
 inf_fetch_plan_missed (InfFetchPlan *plan, guint request, guint index, const GError *error)
@@ -352,16 +352,16 @@ inf_fetch_plan_missed (InfFetchPlan *plan, guint request, guint index, const GEr
   Request *found = find_request (plan, request);
   Item *item = found ? found->items->pdata[index] : NULL;
 
-  if (!item || item->is_here)
+  if (!item || item->is_present)
     return;
-  g_clear_error (&item->problem);
-  item->problem = g_error_copy (error);
+  g_clear_error (&item->failure);
+  item->failure = g_error_copy (error);
 }
 
 /**
  * inf_fetch_plan_ended:
- * @request: a request of which nothing more comes
- * @error: (nullable): what is wrong with all that did not arrive; %NULL when each was told of
+ * @error: (nullable): applies to all objects that did not arrive; %NULL if each was reported
+ *   separately
  */
 void
 inf_fetch_plan_ended (InfFetchPlan *plan, guint request, const GError *error)
@@ -376,9 +376,9 @@ static guint64
 get_rate (const Request *request, gint64 now_us)
 {
   gint64 passed_us = now_us - request->marks[0].at_us;
-  guint64 came_bytes = request->position_bytes - request->marks[0].position_bytes;
+  guint64 received_bytes = request->position_bytes - request->marks[0].position_bytes;
 
-  return passed_us > 0 ? (guint64)((double)came_bytes * G_USEC_PER_SEC / (double)passed_us) : 0;
+  return passed_us > 0 ? (guint64)((double)received_bytes * G_USEC_PER_SEC / (double)passed_us) : 0;
 }
 
 static guint64
@@ -394,13 +394,13 @@ count_left (const Request *request)
 static void
 begin_request (InfFetchPlan *plan, const InfPeerId *source, GPtrArray *items, Request *rival)
 {
-  InfFetchAction *action = push_action (plan, INF_FETCH_ASK);
+  InfFetchAction *action = push_action (plan, INF_FETCH_REQUEST);
   Request *request = g_new0 (Request, 1);
 
   request->id = action->request = ++plan->last_id;
   request->source = source;
   request->items = items;
-  request->began_us = request->moved_us = plan->now_us;
+  request->started_us = request->active_us = plan->now_us;
   request->marks[0].at_us = request->marks[1].at_us = plan->now_us;
   request->rival = rival;
   if (rival)
@@ -422,9 +422,10 @@ add_to_request (GPtrArray *items, Item *item, const InfPeerId *source)
 }
 
 static gboolean
-has_room (const InfFetchPlan *plan, const InfPeerId *source)
+can_request (const InfFetchPlan *plan, const InfPeerId *source)
 {
-  guint limit = plan->requests->len < INF_FETCH_MANY_REQUESTS ? INF_FETCH_MAX_REQUESTS_OF_ONE : 1;
+  guint limit
+      = plan->requests->len < INF_FETCH_MANY_REQUESTS ? INF_FETCH_MAX_REQUESTS_PER_SOURCE : 1;
   guint n = 0;
 
   for (guint i = 0; i < plan->requests->len; i++)
@@ -432,10 +433,10 @@ has_room (const InfFetchPlan *plan, const InfPeerId *source)
   return n < limit;
 }
 
-/* Asks @source for what waits and was not asked of it before: one large object, or many small ones
- * together, as each request takes a round trip. Returns whether there was anything. */
+/* Requests waiting items that have not been tried at @source. Small items are batched, because
+ * each request costs a round trip. Returns whether a request was made. */
 static gboolean
-ask_source (InfFetchPlan *plan, const InfPeerId *source)
+request_from_source (InfFetchPlan *plan, const InfPeerId *source)
 {
   g_autoptr (GPtrArray) items = g_ptr_array_new_with_free_func (item_unref);
   guint64 size_bytes = 0;
@@ -463,14 +464,14 @@ ask_source (InfFetchPlan *plan, const InfPeerId *source)
 }
 
 static void
-ask_all (InfFetchPlan *plan)
+request_all (InfFetchPlan *plan)
 {
   for (guint w = 0; w < plan->wants->len; w++)
     {
       Want *want = plan->wants->pdata[w];
       for (guint s = 0; s < want->sources->len; s++)
-        while (has_room (plan, want->sources->pdata[s])
-               && ask_source (plan, want->sources->pdata[s]))
+        while (can_request (plan, want->sources->pdata[s])
+               && request_from_source (plan, want->sources->pdata[s]))
           ;
     }
 }
@@ -493,7 +494,7 @@ could_serve (const InfFetchPlan *plan, const Request *request, const InfPeerId *
   return TRUE;
 }
 
-/* Another source for what @request brings too slowly, if there is one. */
+/* Requests the items of a slow request from a second source, if there is one. */
 static void
 begin_rival (InfFetchPlan *plan, Request *request)
 {
@@ -514,7 +515,7 @@ begin_rival (InfFetchPlan *plan, Request *request)
     }
 }
 
-/* Returns whether @request would take longer for the rest than its rival, the newer one. */
+/* Returns whether @request would finish later than its newer rival. */
 static gboolean
 is_slower (const Request *request, gint64 now_us)
 {
@@ -529,13 +530,13 @@ stop_slower (InfFetchPlan *plan, Request *request)
 {
   g_autofree char *source = inf_peer_id_to_short (request->source);
   g_autoptr (GError) error
-      = g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT, "%s sends too slowly", source);
+      = g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT, "the download from %s is too slow", source);
 
   stop_request (plan, request, error);
 }
 
-/* Gives up what nobody needs, what stands still, and the slower of two; finds somebody else where
- * something trickles. */
+/* Cancels a request that is unneeded, stalled or the slower of two rivals. Starts a rival for a
+ * slow request. */
 static void
 review (InfFetchPlan *plan, Request *request)
 {
@@ -546,15 +547,15 @@ review (InfFetchPlan *plan, Request *request)
     is_needed = is_missing (request->items->pdata[i]);
   if (!is_needed)
     stop_request (plan, request, NULL);
-  else if (now_us - request->moved_us >= INF_FETCH_IDLE_US)
+  else if (now_us - request->active_us >= INF_FETCH_IDLE_TIMEOUT_US)
     {
       g_autofree char *source = inf_peer_id_to_short (request->source);
-      g_autoptr (GError) error = g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT,
-                                              "%s sent nothing for %d s; the transfer was given up",
-                                              source, (int)(INF_FETCH_IDLE_US / G_USEC_PER_SEC));
+      g_autoptr (GError) error = g_error_new (
+          INF_ERROR, INF_ERROR_TIMED_OUT, "the download from %s timed out: no data for %d s",
+          source, (int)(INF_FETCH_IDLE_TIMEOUT_US / G_USEC_PER_SEC));
       stop_request (plan, request, error);
     }
-  else if (now_us - request->began_us < INF_FETCH_TRIAL_US)
+  else if (now_us - request->started_us < INF_FETCH_TRIAL_US)
     return;
   else if (request->rival)
     {
@@ -562,7 +563,7 @@ review (InfFetchPlan *plan, Request *request)
       if (older->id < request->id)
         stop_slower (plan, is_slower (older, now_us) ? older : request);
     }
-  else if (get_rate (request, now_us) < INF_FETCH_TRICKLE_BYTES)
+  else if (get_rate (request, now_us) < INF_FETCH_MIN_RATE)
     begin_rival (plan, request);
 }
 
@@ -582,9 +583,9 @@ review_all (InfFetchPlan *plan)
 }
 
 static gboolean
-is_hopeless (const Item *item)
+is_unavailable (const Item *item)
 {
-  if (item->is_here || item->n_requests > 0)
+  if (item->is_present || item->n_requests > 0)
     return FALSE;
   for (guint w = 0; w < item->wants->len; w++)
     {
@@ -599,12 +600,12 @@ is_hopeless (const Item *item)
 static void
 finish_want (InfFetchPlan *plan, Want *want)
 {
-  const Item *hopeless = NULL;
+  const Item *unavailable = NULL;
 
-  for (guint i = 0; i < want->items->len && !hopeless; i++)
-    if (is_hopeless (want->items->pdata[i]))
-      hopeless = want->items->pdata[i];
-  if (want->n_missing > 0 && !hopeless)
+  for (guint i = 0; i < want->items->len && !unavailable; i++)
+    if (is_unavailable (want->items->pdata[i]))
+      unavailable = want->items->pdata[i];
+  if (want->n_missing > 0 && !unavailable)
     return;
   InfFetchAction *action
       = push_action (plan, want->n_missing == 0 ? INF_FETCH_DONE : INF_FETCH_FAILED);
@@ -612,9 +613,9 @@ finish_want (InfFetchPlan *plan, Want *want)
   if (want->last_source)
     action->source = *want->last_source;
   if (want->n_missing > 0)
-    action->error = hopeless->problem
-                        ? g_error_copy (hopeless->problem)
-                        : g_error_new_literal (INF_ERROR, INF_ERROR_NOT_FOUND, "nobody has it");
+    action->error = unavailable->failure ? g_error_copy (unavailable->failure)
+                                         : g_error_new_literal (INF_ERROR, INF_ERROR_NOT_FOUND,
+                                                                "no peer has the file");
   forget_want (plan, want);
 }
 
@@ -622,8 +623,10 @@ finish_want (InfFetchPlan *plan, Want *want)
  * inf_fetch_plan_next:
  * @now_us: monotonic time
  *
- * Returns: (transfer full) (nullable): what is to be done next; to be called after every event, and
- *   every second while anything is under way, until it gives %NULL
+ * Call this until it returns %NULL after every event, and once per second while requests are
+ * active.
+ *
+ * Returns: (transfer full) (nullable): the next action
  */
 InfFetchAction *
 inf_fetch_plan_next (InfFetchPlan *plan, gint64 now_us)
@@ -634,66 +637,65 @@ inf_fetch_plan_next (InfFetchPlan *plan, gint64 now_us)
       for (guint i = plan->wants->len; i > 0; i--)
         finish_want (plan, plan->wants->pdata[i - 1]);
       review_all (plan);
-      ask_all (plan);
+      request_all (plan);
     }
   return g_queue_pop_head (&plan->actions);
 }
 
-/* How much of what @want waits for has come with @request. */
+/* Returns how many bytes of the missing items of @want have arrived through @request. */
 static guint64
-count_came (const Request *request, const Want *want)
+count_received (const Request *request, const Want *want)
 {
-  guint64 begin_bytes = 0, came_bytes = 0;
+  guint64 begin_bytes = 0, received_bytes = 0;
 
   for (guint i = 0; i < request->items->len && begin_bytes < request->position_bytes; i++)
     {
       const Item *item = request->items->pdata[i];
-      if (!item->is_here && g_ptr_array_find (item->wants, want, NULL))
-        came_bytes += MIN (request->position_bytes - begin_bytes, item->object.size_bytes);
+      if (!item->is_present && g_ptr_array_find (item->wants, want, NULL))
+        received_bytes += MIN (request->position_bytes - begin_bytes, item->object.size_bytes);
       begin_bytes += item->object.size_bytes;
     }
-  return came_bytes;
+  return received_bytes;
 }
 
 /**
- * inf_fetch_plan_look:
- * @ret_movement: (out): how far it is, as of the last time that anything was told; left alone when
- *   the want is over
+ * inf_fetch_plan_get_progress:
+ * @ret_progress: (out): the progress as of the last event; unchanged if the want has ended
  *
- * Returns: whether it is under way
+ * Returns: whether the want is still active
  */
 gboolean
-inf_fetch_plan_look (const InfFetchPlan *plan, guint want, InfMovement *ret_movement)
+inf_fetch_plan_get_progress (const InfFetchPlan *plan, guint want, InfFetchProgress *ret_progress)
 {
   const Want *found = find_want (plan, want);
-  InfMovement movement = { 0 };
+  InfFetchProgress progress = { 0 };
   guint64 best_rate = 0;
 
   if (!found)
     return FALSE;
-  movement.size_bytes = movement.got_bytes = found->size_bytes;
+  progress.size_bytes = progress.got_bytes = found->size_bytes;
   for (guint i = 0; i < found->items->len; i++)
     {
       const Item *item = found->items->pdata[i];
-      movement.got_bytes -= item->is_here ? 0 : item->object.size_bytes;
+      progress.got_bytes -= item->is_present ? 0 : item->object.size_bytes;
     }
   for (guint i = 0; i < plan->requests->len; i++)
     {
       const Request *request = plan->requests->pdata[i];
-      guint64 came_bytes = count_came (request, found);
-      guint64 rival_bytes = request->rival ? count_came (request->rival, found) : 0;
-      /* of two that bring the same, the one that is further counts */
-      if (came_bytes == 0 || rival_bytes > came_bytes
-          || (rival_bytes == came_bytes && request->rival->id < request->id))
+      guint64 received_bytes = count_received (request, found);
+      guint64 rival_bytes = request->rival ? count_received (request->rival, found) : 0;
+      /* Of two rivals, count only the one that is further ahead. */
+      if (received_bytes == 0 || rival_bytes > received_bytes
+          || (rival_bytes == received_bytes && request->rival->id < request->id))
         continue;
-      guint64 rate = get_rate (request, MAX (plan->now_us, request->moved_us));
-      movement.got_bytes += came_bytes;
-      movement.rate += rate;
-      movement.n_sources = 1;
+      guint64 rate = get_rate (request, MAX (plan->now_us, request->active_us));
+      progress.got_bytes += received_bytes;
+      progress.rate += rate;
+      progress.n_sources = 1;
       if (rate >= best_rate)
-        movement.source = *request->source;
+        progress.source = *request->source;
       best_rate = MAX (rate, best_rate);
     }
-  *ret_movement = movement;
+  *ret_progress = progress;
   return TRUE;
 }

@@ -4,39 +4,40 @@
 #include "discovery/files/inf-store.h"
 #include "discovery/identity/inf-peer-id.h"
 
-/* One of which nothing came and nothing was hashed for so long is given up. */
-#define INF_FETCH_IDLE_US ((gint64)60 * G_USEC_PER_SEC)
-/* How long a source is watched before it is judged, and what it has to bring in a second. */
+/* A transfer fails if no data is received or hashed for this long. */
+#define INF_FETCH_IDLE_TIMEOUT_US ((gint64)60 * G_USEC_PER_SEC)
+/* A source counts as slow if its rate, in bytes per second, is below the minimum after the trial
+ * period. */
 #define INF_FETCH_TRIAL_US ((gint64)10 * G_USEC_PER_SEC)
-#define INF_FETCH_TRICKLE_BYTES (64 * 1024)
+#define INF_FETCH_MIN_RATE (64 * 1024)
 
-/* What one request asks for: so many bytes, and what goes beyond them with the last object. */
+/* A request stops adding objects once it reaches this size. */
 #define INF_FETCH_MAX_BATCH_BYTES ((guint64)64 * 1024 * 1024)
-/* Requests of one source at a time, so that the link is never idle between two; one alone where
- * there are many, as each has a thread. */
-#define INF_FETCH_MAX_REQUESTS_OF_ONE 2
+/* Two concurrent requests per source keep the link busy. Each request needs a thread, so the
+ * limit drops to one when many requests are active. */
+#define INF_FETCH_MAX_REQUESTS_PER_SOURCE 2
 #define INF_FETCH_MANY_REQUESTS 16
 
 /**
  * InfFetchPlan:
  *
- * Which object is asked of which peer, without I/O: wants, sources, movement, arrivals, failures
- * and the time go in; requests to be made or given up, and what is over, come out. inf-files.c does
- * what it says.
+ * Decides which peer to request each object from. It does no I/O: the inputs are wants (sets of
+ * needed objects), sources, progress, results and the time, and the outputs are actions, which
+ * inf-files.c performs.
  */
 typedef struct _InfFetchPlan InfFetchPlan;
 
 /**
  * InfFetchActionType:
- * @INF_FETCH_ASK: ask @source for @objects, in this order, as @request
- * @INF_FETCH_STOP: nobody needs @request any more, or nothing comes of it; it is forgotten
- * @INF_FETCH_DONE: every object of @want is here, the last of them from @source; the want is
- *   forgotten
- * @INF_FETCH_FAILED: one of @want can't be had, for @error; the want is forgotten
+ * @INF_FETCH_REQUEST: request @objects from @source, in order; @request is the id of the request
+ * @INF_FETCH_STOP: cancel @request, which is unneeded or too slow; the plan has dropped it
+ * @INF_FETCH_DONE: all objects of @want have arrived, the last one from @source; the plan has
+ *   dropped the want
+ * @INF_FETCH_FAILED: an object of @want is unavailable, see @error; the plan has dropped the want
  */
 typedef enum
 {
-  INF_FETCH_ASK,
+  INF_FETCH_REQUEST,
   INF_FETCH_STOP,
   INF_FETCH_DONE,
   INF_FETCH_FAILED,
@@ -46,7 +47,7 @@ typedef enum
  * InfFetchAction:
  * @objects: (element-type InfObject) (nullable)
  *
- * See #InfFetchActionType for which of the others count.
+ * #InfFetchActionType says which fields are valid for each type.
  */
 typedef struct
 {
@@ -59,12 +60,12 @@ typedef struct
 } InfFetchAction;
 
 /**
- * InfMovement:
- * @got_bytes: that have arrived of what is wanted; where a file has holes, they count
- * @size_bytes: of all that is wanted
- * @rate: bytes a second, over the last five to ten seconds
- * @source: who sends most of it now; all zero for nobody
- * @n_sources: how many send one object at once
+ * InfFetchProgress:
+ * @got_bytes: bytes received so far, including holes
+ * @size_bytes: total size
+ * @rate: bytes per second over the last five to ten seconds
+ * @source: the main source at present, or all zeros if there is none
+ * @n_sources: the number of peers that are sending the same object
  */
 typedef struct
 {
@@ -73,25 +74,26 @@ typedef struct
   guint64 rate;
   InfPeerId source;
   guint n_sources;
-} InfMovement;
+} InfFetchProgress;
 
 InfFetchPlan *inf_fetch_plan_new (void);
 void inf_fetch_plan_free (InfFetchPlan *plan);
 
 guint inf_fetch_plan_want (InfFetchPlan *plan, const InfObject *objects, guint n_objects,
                            const InfPeerId *source);
-void inf_fetch_plan_offer (InfFetchPlan *plan, guint want, const InfPeerId *source);
+void inf_fetch_plan_add_source (InfFetchPlan *plan, guint want, const InfPeerId *source);
 void inf_fetch_plan_drop (InfFetchPlan *plan, guint want);
 
-void inf_fetch_plan_moved (InfFetchPlan *plan, guint request, guint64 position_bytes,
-                           gint64 now_us);
+void inf_fetch_plan_set_position (InfFetchPlan *plan, guint request, guint64 position_bytes,
+                                  gint64 now_us);
 gboolean inf_fetch_plan_arrived (InfFetchPlan *plan, guint request, guint index);
 void inf_fetch_plan_missed (InfFetchPlan *plan, guint request, guint index, const GError *error);
 void inf_fetch_plan_ended (InfFetchPlan *plan, guint request, const GError *error);
 
 InfFetchAction *inf_fetch_plan_next (InfFetchPlan *plan, gint64 now_us);
 void inf_fetch_action_free (InfFetchAction *action);
-gboolean inf_fetch_plan_look (const InfFetchPlan *plan, guint want, InfMovement *ret_movement);
+gboolean inf_fetch_plan_get_progress (const InfFetchPlan *plan, guint want,
+                                      InfFetchProgress *ret_progress);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFetchPlan, inf_fetch_plan_free)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfFetchAction, inf_fetch_action_free)

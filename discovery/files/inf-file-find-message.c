@@ -11,10 +11,9 @@
 
 /**
  * inf_file_name_is_safe:
- * @name: a name from anyone
+ * @name: untrusted
  *
- * Returns: whether a file can be called so wherever it is put: one printable component of a path,
- *   and not a hidden one
+ * Returns: whether @name is a single, printable path component that is not hidden
  */
 gboolean
 inf_file_name_is_safe (const char *name)
@@ -38,8 +37,8 @@ inf_file_find_encode (const InfObjectId *id)
 
 /**
  * inf_file_find_decode:
- * @ret_id: (out): which object is looked for; left alone on failure
- * @bytes: from a peer
+ * @ret_id: (out): unchanged on failure
+ * @bytes: untrusted
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
  */
 gboolean
@@ -51,37 +50,36 @@ inf_file_find_decode (InfObjectId *ret_id, GBytes *bytes, GError **error)
 GBytes *
 inf_file_found_encode (const InfFileFound *found)
 {
-  return inf_wire_encode (INF_KIND_FILE_FOUND,
-                          g_variant_new ("(bts)", found->is_here, found->size_bytes, found->name));
+  return inf_wire_encode (INF_KIND_FILE_FOUND, g_variant_new ("(bts)", found->is_present,
+                                                              found->size_bytes, found->name));
 }
 
 /**
  * inf_file_found_decode:
- * @ret_found: (out): the answer; left alone on failure
- * @bytes: from a peer
- * @error: #INF_ERROR_INVALID also for a name that no file can have, or a length that none has;
- *   #INF_ERROR_TOO_LARGE
+ * @ret_found: (out): unchanged on failure
+ * @bytes: untrusted
+ * @error: #INF_ERROR_INVALID, also for an unsafe name or an impossible size; #INF_ERROR_TOO_LARGE
  */
 gboolean
 inf_file_found_decode (InfFileFound *ret_found, GBytes *bytes, GError **error)
 {
   g_autoptr (GVariant) body
       = inf_wire_decode (bytes, INF_KIND_FILE_FOUND, FOUND_TYPE, MAX_FOUND_SIZE_BYTES, error);
-  gboolean is_here;
+  gboolean is_present;
   guint64 size_bytes;
   const char *name;
 
   if (!body)
     return FALSE;
-  g_variant_get (body, "(bt&s)", &is_here, &size_bytes, &name);
+  g_variant_get (body, "(bt&s)", &is_present, &size_bytes, &name);
   if ((*name && !inf_file_name_is_safe (name)) || size_bytes > G_MAXINT64
-      || (!is_here && (size_bytes > 0 || *name)))
+      || (!is_present && (size_bytes > 0 || *name)))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "an answer about a file that can't be true");
+                           "invalid name or size in the reply to a file query");
       return FALSE;
     }
-  ret_found->is_here = is_here;
+  ret_found->is_present = is_present;
   ret_found->size_bytes = size_bytes;
   g_strlcpy (ret_found->name, name, sizeof ret_found->name);
   return TRUE;
@@ -98,9 +96,9 @@ inf_file_offer_encode (const InfObject *object, const char *name)
 
 /**
  * inf_file_offer_decode:
- * @ret_id: (out): the file; left alone on failure
- * @ret_found: (out): its length, and a safe name
- * @bytes: from a peer
+ * @ret_id: (out): unchanged on failure
+ * @ret_found: (out): the size and the validated name
+ * @bytes: untrusted
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
  */
 gboolean
@@ -119,11 +117,11 @@ inf_file_offer_decode (InfObjectId *ret_id, InfFileFound *ret_found, GBytes *byt
       || g_variant_get_size (id) != sizeof *ret_id)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "an offer of a file that can't be true");
+                           "invalid name, size or hash in a file offer");
       return FALSE;
     }
   g_variant_store (id, ret_id);
-  *ret_found = (InfFileFound){ .is_here = TRUE, .size_bytes = size_bytes };
+  *ret_found = (InfFileFound){ .is_present = TRUE, .size_bytes = size_bytes };
   g_strlcpy (ret_found->name, name, sizeof ret_found->name);
   return TRUE;
 }

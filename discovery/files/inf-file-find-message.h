@@ -4,8 +4,8 @@
 
 #include <glib.h>
 
-/* Asks a peer whether it has an object: the object's id, and whether, how long and under which name
- * it has it. */
+/* Queries whether a peer has an object. The request is the object's id, and the reply is an
+ * #InfFileFound. */
 #define INF_METHOD_FILES_FIND "files.find"
 #define INF_KIND_FILE_FIND 71
 #define INF_KIND_FILE_FOUND 72
@@ -14,13 +14,13 @@
 
 /**
  * InfFileFound:
- * @is_here: whether the peer has the object
- * @size_bytes: its length; 0 when it is not there
- * @name: what it is called there; "" for nothing
+ * @is_present: whether the peer has the object
+ * @size_bytes: 0 if the peer does not have it
+ * @name: the peer's name for the file, or ""
  */
 typedef struct
 {
-  gboolean is_here;
+  gboolean is_present;
   guint64 size_bytes;
   char name[INF_FILE_NAME_MAX_BYTES + 1];
 } InfFileFound;
@@ -32,7 +32,7 @@ gboolean inf_file_find_decode (InfObjectId *ret_id, GBytes *bytes, GError **erro
 GBytes *inf_file_found_encode (const InfFileFound *found);
 gboolean inf_file_found_decode (InfFileFound *ret_found, GBytes *bytes, GError **error);
 
-/* One member offers another a file. The call is answered when it has arrived, or was declined. */
+/* Offers a file to a peer. The reply is sent when the file has been received or declined. */
 #define INF_METHOD_FILES_OFFER "files.offer"
 #define INF_KIND_FILE_OFFER 202
 

@@ -7,25 +7,24 @@
 /**
  * InfFileFinder:
  *
- * Looks for a file that is to be fetched, by asking peers whether they have its hash. Whom to ask
- * first is known from the supernodes, which also find files by name: ../registry/file-search/.
+ * Finds sources for a file by querying peers for its hash. The registry (../registry/file-search/)
+ * suggests which peers to query first, and also searches by name.
  */
 typedef struct _InfFileFinder InfFileFinder;
 
 /**
  * InfFileFinderFunc:
- * @holder: (transfer full) (nullable): a peer that says it has the file; %NULL for one that has
- *   not, or did not answer
- * @found: what @holder says of the file
+ * @seeder: (transfer full) (nullable): the peer, or %NULL if it lacks the file or did not reply
+ * @found: the peer's reply
  *
- * Called once for each peer that was asked. It may free the finder.
+ * Called once for each queried peer. The callback may free the finder.
  */
-typedef void (*InfFileFinderFunc) (InfTransferPeer *holder, const InfFileFound *found,
+typedef void (*InfFileFinderFunc) (InfTransferPeer *seeder, const InfFileFound *found,
                                    gpointer user_data);
 
 InfFileFinder *inf_file_finder_new (InfLinks *links, const InfObjectId *object,
-                                    InfFileFinderFunc answered, gpointer user_data);
+                                    InfFileFinderFunc on_result, gpointer user_data);
 void inf_file_finder_free (InfFileFinder *finder);
 
-void inf_file_finder_ask (InfFileFinder *finder, InfTransferPeer *peer);
-gboolean inf_file_finder_is_asking (const InfFileFinder *finder);
+void inf_file_finder_query (InfFileFinder *finder, InfTransferPeer *peer);
+gboolean inf_file_finder_is_busy (const InfFileFinder *finder);

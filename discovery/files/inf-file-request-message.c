@@ -8,7 +8,7 @@
 #define MAX_SIZE_BYTES 128
 #define TYPE G_VARIANT_TYPE ("(ay)")
 
-/* What is said of an object is its id alone, in messages of several kinds. */
+/* Encodes a message of type @kind whose body is only an object id. */
 GBytes *
 inf_file_id_encode (guint8 kind, const InfObjectId *id)
 {
@@ -28,7 +28,8 @@ inf_file_id_decode (guint8 kind, InfObjectId *ret_id, GBytes *bytes, GError **er
   const void *data = g_variant_get_fixed_array (id, &size, 1);
   if (size != sizeof ret_id->bytes)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "an object's id of %zu bytes", size);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid object id length: %zu bytes",
+                   size);
       return FALSE;
     }
   memcpy (ret_id->bytes, data, size);
@@ -37,11 +38,11 @@ inf_file_id_decode (guint8 kind, InfObjectId *ret_id, GBytes *bytes, GError **er
 
 /**
  * inf_file_request_encode:
- * @objects: (array length=n_objects): what is wanted, in this order
+ * @objects: (array length=n_objects): in the order in which to send them
  * @n_objects: 1 to %INF_FILE_REQUEST_MAX_OBJECTS
  *
- * Returns: (transfer full): the header of an `infinity-objects` channel: their ids, one after the
- *   other. What follows in the other direction is what inf-object-stream.c reads.
+ * Returns: (transfer full): the header of an `infinity-objects` channel, which holds the
+ *   concatenated ids. inf-object-stream.c describes the response.
  */
 GBytes *
 inf_file_request_encode (const InfObject *objects, guint n_objects)
@@ -57,10 +58,10 @@ inf_file_request_encode (const InfObject *objects, guint n_objects)
 
 /**
  * inf_file_request_decode:
- * @bytes: from a peer
+ * @bytes: untrusted
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (element-type InfObjectId) (nullable): what is wanted
+ * Returns: (transfer full) (element-type InfObjectId) (nullable): the requested objects
  */
 GArray *
 inf_file_request_decode (GBytes *bytes, GError **error)
@@ -77,7 +78,8 @@ inf_file_request_decode (GBytes *bytes, GError **error)
   if (size == 0 || size % sizeof (InfObjectId) != 0
       || size / sizeof (InfObjectId) > INF_FILE_REQUEST_MAX_OBJECTS)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "a request for files of %zu bytes", size);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid file request length: %zu bytes",
+                   size);
       return NULL;
     }
   GArray *wanted = g_array_new (FALSE, FALSE, sizeof (InfObjectId));

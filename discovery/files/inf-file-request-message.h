@@ -7,11 +7,10 @@
 #define INF_SERVICE_OBJECTS "infinity-objects"
 #define INF_KIND_FILE_REQUEST 70
 
-/* An object's id in an envelope of @kind, for the messages that are no more than that. */
 GBytes *inf_file_id_encode (guint8 kind, const InfObjectId *id);
 gboolean inf_file_id_decode (guint8 kind, InfObjectId *ret_id, GBytes *bytes, GError **error);
 
-/* As many as a channel's header has room for */
+/* Limited by the maximum size of a channel header. */
 #define INF_FILE_REQUEST_MAX_OBJECTS 1000
 
 GBytes *inf_file_request_encode (const InfObject *objects, guint n_objects);

@@ -8,11 +8,11 @@
 
 #include <string.h>
 
-/* Each has a thread, which waits as long as the peer takes nothing. An honest peer has two of whole
- * objects, and one for each large object that it is fetching. */
-#define MAX_UPLOADS_OF_ONE 128
-/* A crowd that comes at once is seated together. */
-#define SEATING_MS 20
+/* Each upload has a thread, which blocks while the peer does not read. A well-behaved peer needs
+ * two uploads for small objects, plus one for each large object. */
+#define MAX_UPLOADS_PER_PEER 128
+/* Leechers that join within this time are assigned in one batch. */
+#define ASSIGN_DELAY_MS 20
 
 struct _InfFileServer
 {
@@ -20,51 +20,51 @@ struct _InfFileServer
   InfTraffic *traffic;
   InfFileIsShared is_shared;
   gpointer user_data;
-  GPtrArray *served; /* of Served, in the order of coming */
-  GPtrArray *offers; /* of InfPartialOffer, borrowed */
-  GHashTable *ended; /* InfPeerId → gint64: when the last of its uploads that are over had moved */
-  GHashTable *doubted; /* a set of InfObjectId: hashed again on a peer's word, which happens once */
-  GThreadPool *checker; /* hashes them, one at a time */
-  guint seating_timer;
+  GPtrArray *served;     /* of Served, oldest first */
+  GPtrArray *offers;     /* of InfPartialOffer, borrowed */
+  GHashTable *ended;     /* InfPeerId → gint64: last activity of its finished uploads */
+  GHashTable *rechecked; /* set of InfObjectId: rechecked once after a damage report */
+  GThreadPool *checker;  /* runs the rechecks, one at a time */
+  guint assign_timer;
 };
 
-/* One channel of a peer's. */
+/* One upload channel to a peer. */
 typedef struct
 {
   InfFileServer *server;
   InfPeerId peer_id;
-  InfUpload *objects; /* either this, or the rest */
+  InfUpload *objects; /* if set, the fields below are unused */
   InfChunkUpload *chunks;
   InfObjectId id;
-  const InfPartialOffer *offer; /* NULL unless this node is still fetching it */
+  const InfPartialOffer *offer; /* NULL unless this node is still downloading the object */
   gboolean has_joined;
-  gboolean is_seated;
-  InfSeat seat;
+  gboolean is_assigned;
+  InfSwarmAssignment assignment;
 } Served;
 
 static gint64
-get_moved_us (const Served *served)
+get_active_us (const Served *served)
 {
-  return served->objects ? inf_upload_get_moved_us (served->objects)
-                         : inf_chunk_upload_get_moved_us (served->chunks);
+  return served->objects ? inf_upload_get_active_us (served->objects)
+                         : inf_chunk_upload_get_active_us (served->chunks);
 }
 
 static void
 served_free (gpointer data)
 {
   Served *served = data;
-  gint64 moved_us = get_moved_us (served);
+  gint64 active_us = get_active_us (served);
   const gint64 *before_us = g_hash_table_lookup (served->server->ended, &served->peer_id);
 
-  if (!before_us || *before_us < moved_us)
+  if (!before_us || *before_us < active_us)
     g_hash_table_replace (served->server->ended, inf_peer_id_copy (&served->peer_id),
-                          g_memdup2 (&moved_us, sizeof moved_us));
+                          g_memdup2 (&active_us, sizeof active_us));
   g_clear_pointer (&served->objects, inf_upload_unref);
   g_clear_pointer (&served->chunks, inf_chunk_upload_close);
   g_free (served);
 }
 
-/* Returns: (transfer full) (nullable): not listed yet */
+/* Returns: (transfer full) (nullable): a new entry, which is not in the list yet */
 static Served *
 admit_peer (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
 {
@@ -74,26 +74,25 @@ admit_peer (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
   for (guint i = self->served->len; i > 0; i--)
     {
       const Served *served = self->served->pdata[i - 1];
-      if (served->objects && inf_upload_is_over (served->objects))
+      if (served->objects && inf_upload_is_finished (served->objects))
         g_ptr_array_remove_index (self->served, i - 1);
       else
         n += inf_peer_id_equal (&served->peer_id, &admitted.peer_id);
     }
-  if (n < MAX_UPLOADS_OF_ONE)
+  if (n < MAX_UPLOADS_PER_PEER)
     return g_memdup2 (&admitted, sizeof admitted);
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "too many files are asked for");
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "too many concurrent file requests");
   return NULL;
 }
 
 static gboolean
 refuse_as_missing (GError **error)
 {
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                       "the sender does not have it any more");
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND, "the file is no longer available");
   return FALSE;
 }
 
-/* A peer that may not have an object does not learn that it is here. */
+/* Unauthorized peers get "not found", so that they cannot learn which objects exist. */
 static gboolean
 may_fetch (InfFileServer *self, const InfPeerId *peer_id, const InfObjectId *id, GError **error)
 {
@@ -112,21 +111,21 @@ serve_objects (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
   g_autoptr (GArray) ids = inf_file_request_decode (inf_link_incoming_get_header (incoming), error);
   g_autofree Served *served = ids ? admit_peer (self, incoming, error) : NULL;
   InfSplice splice = { .in_fd = -1, .out_fd = -1, .err_fd = -1 };
-  gboolean ends_with_month = FALSE;
+  gboolean obeys_monthly_limit = FALSE;
 
   if (!served)
     return FALSE;
   InfObjectId *wanted = (InfObjectId *)ids->data;
   if (ids->len == 1 && !may_fetch (self, &served->peer_id, wanted, error))
     return FALSE;
-  /* one request may serve several jobs: the others shall get theirs */
+  /* A request can cover several jobs, so one denied object must not fail the others. */
   for (guint i = 0; i < ids->len; i++)
     if (!may_fetch (self, &served->peer_id, &wanted[i], NULL))
       wanted[i] = (InfObjectId){ 0 };
     else if (!inf_store_is_granted (self->store, &wanted[i], &served->peer_id))
-      ends_with_month = TRUE;
-  served->objects
-      = inf_upload_start (self->store, self->traffic, ids, ends_with_month, &splice.in_fd, error);
+      obeys_monthly_limit = TRUE;
+  served->objects = inf_upload_start (self->store, self->traffic, ids, obeys_monthly_limit,
+                                      &splice.in_fd, error);
   if (!served->objects)
     return FALSE;
   g_ptr_array_add (self->served, g_steal_pointer (&served));
@@ -147,91 +146,93 @@ on_objects_wanted (InfLinkIncoming *incoming, gpointer user_data)
 
 /* Returns: (transfer container) (element-type Served) */
 static GPtrArray *
-list_fetchers (InfFileServer *self, const InfObjectId *id)
+list_leechers (InfFileServer *self, const InfObjectId *id)
 {
-  GPtrArray *fetchers = g_ptr_array_new ();
+  GPtrArray *leechers = g_ptr_array_new ();
 
   for (guint i = 0; i < self->served->len; i++)
     {
       Served *served = self->served->pdata[i];
       if (served->has_joined && inf_object_id_equal (&served->id, id))
-        g_ptr_array_add (fetchers, served);
+        g_ptr_array_add (leechers, served);
     }
-  return fetchers;
+  return leechers;
 }
 
 static void
-seat_fetchers (GPtrArray *fetchers)
+assign_leechers (GPtrArray *leechers)
 {
-  g_autofree InfPeerId *ids = g_new (InfPeerId, fetchers->len);
+  g_autofree InfPeerId *ids = g_new (InfPeerId, leechers->len);
 
-  for (guint i = 0; i < fetchers->len; i++)
-    ids[i] = ((Served *)fetchers->pdata[i])->peer_id;
-  g_autofree InfSeat *seats = inf_seating_arrange (ids, fetchers->len);
-  for (guint i = 0; i < fetchers->len; i++)
+  for (guint i = 0; i < leechers->len; i++)
+    ids[i] = ((Served *)leechers->pdata[i])->peer_id;
+  g_autofree InfSwarmAssignment *assignments = inf_tracker_assign (ids, leechers->len);
+  for (guint i = 0; i < leechers->len; i++)
     {
-      Served *served = fetchers->pdata[i];
-      if (!served->is_seated || memcmp (&served->seat, &seats[i], sizeof seats[i]) != 0)
-        inf_chunk_upload_tell_seat (served->chunks, &seats[i]);
-      served->seat = seats[i];
-      served->is_seated = TRUE;
+      Served *served = leechers->pdata[i];
+      if (!served->is_assigned
+          || memcmp (&served->assignment, &assignments[i], sizeof assignments[i]) != 0)
+        inf_chunk_upload_send_assignment (served->chunks, &assignments[i]);
+      served->assignment = assignments[i];
+      served->is_assigned = TRUE;
     }
 }
 
 static gboolean
-seat_newcomers (gpointer data)
+assign_new_leechers (gpointer data)
 {
   InfFileServer *self = data;
 
-  self->seating_timer = 0;
+  self->assign_timer = 0;
   for (guint i = 0; i < self->served->len; i++)
     {
       const Served *served = self->served->pdata[i];
-      if (!served->has_joined || served->is_seated)
+      if (!served->has_joined || served->is_assigned)
         continue;
-      g_autoptr (GPtrArray) fetchers = list_fetchers (self, &served->id);
-      seat_fetchers (fetchers);
+      g_autoptr (GPtrArray) leechers = list_leechers (self, &served->id);
+      assign_leechers (leechers);
     }
   return G_SOURCE_REMOVE;
 }
 
-/* When one leaves, the others move up but keep their fellows: one that is done is the best of
- * sources. */
+/* When a leecher leaves, the others move up but keep their neighbors, because a finished leecher
+ * is the best source. */
 static void
-on_upload_changed (gboolean is_over, gpointer user_data)
+on_upload_changed (gboolean is_finished, gpointer user_data)
 {
   Served *served = user_data;
   InfFileServer *self = served->server;
 
-  /* one seat for a peer: an earlier channel may be of a link that has broken unnoticed */
-  for (guint i = 0; i < self->served->len && !is_over; i++)
+  /* Count each peer once. An earlier channel may belong to a link that failed unnoticed. */
+  for (guint i = 0; i < self->served->len && !is_finished; i++)
     {
       Served *other = self->served->pdata[i];
       if (inf_peer_id_equal (&other->peer_id, &served->peer_id)
           && inf_object_id_equal (&other->id, &served->id))
         other->has_joined = FALSE;
     }
-  served->has_joined = !is_over;
-  g_autoptr (GPtrArray) fetchers = list_fetchers (self, &served->id);
-  if (!is_over)
+  served->has_joined = !is_finished;
+  g_autoptr (GPtrArray) leechers = list_leechers (self, &served->id);
+  if (!is_finished)
     {
-      if (fetchers->len <= INF_FRONT_SEATS)
-        seat_fetchers (fetchers);
-      else if (self->seating_timer == 0)
-        self->seating_timer = g_timeout_add (SEATING_MS, seat_newcomers, self);
+      if (leechers->len <= INF_UPLOAD_SLOTS)
+        assign_leechers (leechers);
+      else if (self->assign_timer == 0)
+        self->assign_timer = g_timeout_add (ASSIGN_DELAY_MS, assign_new_leechers, self);
       return;
     }
   g_ptr_array_remove (self->served, served);
-  for (guint i = 0; i < MIN (fetchers->len, INF_FRONT_SEATS); i++)
+  for (guint i = 0; i < MIN (leechers->len, INF_UPLOAD_SLOTS); i++)
     {
-      Served *other = fetchers->pdata[i];
-      if (other->seat.number != i)
-        inf_chunk_upload_tell_seat (other->chunks, &(InfSeat){ .number = i });
-      other->seat.number = i;
+      Served *other = leechers->pdata[i];
+      if (other->assignment.number != i)
+        inf_chunk_upload_send_assignment (other->chunks, &(InfSwarmAssignment){ .number = i });
+      other->assignment.number = i;
     }
 }
 
-/* Two submitters may stage one file here at once: a fellow gets what comes from its own. */
+/* Two submitters may stage the same file on this node at once. Prefers the download that uses
+ * the same seeder as the requesting leecher. */
 static const InfPartialOffer *
 find_offer (InfFileServer *self, const InfChunkRequest *request)
 {
@@ -242,7 +243,7 @@ find_offer (InfFileServer *self, const InfChunkRequest *request)
       const InfPartialOffer *offer = self->offers->pdata[i];
       if (inf_object_equal (&offer->object, &request->object)
           && inf_object_id_equal (&offer->ticket, &request->ticket)
-          && (!found || inf_peer_id_equal (&offer->holder, &request->holder)))
+          && (!found || inf_peer_id_equal (&offer->seeder, &request->seeder)))
         found = offer;
     }
   return found;
@@ -259,14 +260,14 @@ serve_chunks (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
       || !inf_chunk_request_decode (&request, inf_link_incoming_get_header (incoming), error))
     return FALSE;
   served->id = request.object.id;
-  if (request.is_to_fellow)
+  if (request.is_to_leecher)
     {
       if (!(served->offer = find_offer (self, &request)))
         return refuse_as_missing (error);
     }
   else if (!may_fetch (self, &served->peer_id, &served->id, error))
     return FALSE;
-  else if (!inf_store_look (self->store, &served->id, &stored)
+  else if (!inf_store_stat (self->store, &served->id, &stored)
            || stored.size_bytes != request.object.size_bytes)
     return refuse_as_missing (error);
 
@@ -275,7 +276,7 @@ serve_chunks (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
     .store = self->store,
     .partial_fd = served->offer ? served->offer->fd : -1,
     .traffic = self->traffic,
-    .ends_with_month = !inf_store_is_granted (self->store, &served->id, &served->peer_id),
+    .obeys_monthly_limit = !inf_store_is_granted (self->store, &served->id, &served->peer_id),
     .changed = on_upload_changed,
     .user_data = served,
   };
@@ -283,8 +284,8 @@ serve_chunks (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
   if (!served->chunks)
     return FALSE;
   for (guint i = 0; served->offer && i < inf_chunk_count (request.object.size_bytes); i++)
-    if (served->offer->is_here[i])
-      inf_chunk_upload_tell_have (served->chunks, i);
+    if (served->offer->is_present[i])
+      inf_chunk_upload_send_have (served->chunks, i);
   g_ptr_array_add (self->served, g_steal_pointer (&served));
   return TRUE;
 }
@@ -302,17 +303,17 @@ typedef struct
 {
   InfStore *store;
   InfObjectId id;
-} Doubt;
+} Recheck;
 
 static void
 check_in_thread (gpointer data, gpointer user_data)
 {
-  g_autofree Doubt *doubt = data;
+  g_autofree Recheck *recheck = data;
   g_autoptr (GError) error = NULL;
 
-  if (!inf_store_check (doubt->store, &doubt->id, NULL, &error))
+  if (!inf_store_check (recheck->store, &recheck->id, NULL, &error))
     g_message ("%s", error->message);
-  inf_store_unref (doubt->store);
+  inf_store_unref (recheck->store);
 }
 
 static void
@@ -323,20 +324,19 @@ on_damage_reported (InfLinkCall *call, gpointer user_data)
 
   if (inf_file_id_decode (INF_KIND_FILE_DAMAGED, &id, inf_link_call_get_request (call), NULL)
       && may_fetch (self, inf_link_call_get_peer_id (call), &id, NULL)
-      && g_hash_table_add (self->doubted, g_memdup2 (&id, sizeof id)))
+      && g_hash_table_add (self->rechecked, g_memdup2 (&id, sizeof id)))
     {
-      const Doubt doubt = { inf_store_ref (self->store), id };
-      g_thread_pool_push (self->checker, g_memdup2 (&doubt, sizeof doubt), NULL);
+      const Recheck recheck = { inf_store_ref (self->store), id };
+      g_thread_pool_push (self->checker, g_memdup2 (&recheck, sizeof recheck), NULL);
     }
   inf_link_call_return (call, NULL);
 }
 
 /**
  * inf_file_server_new:
- * @links: stopped before the server is freed
- * @store: (transfer none): outlives the server, and so does @traffic
- * @is_shared: (nullable): %NULL: everything is
- * @user_data: for @is_shared
+ * @links: must be stopped before the server is freed
+ * @store: (transfer none): must outlive the server, as must @traffic
+ * @is_shared: (nullable): %NULL shares every object
  */
 InfFileServer *
 inf_file_server_new (InfLinks *links, InfStore *store, InfTraffic *traffic,
@@ -351,7 +351,7 @@ inf_file_server_new (InfLinks *links, InfStore *store, InfTraffic *traffic,
   self->served = g_ptr_array_new_with_free_func (served_free);
   self->offers = g_ptr_array_new ();
   self->ended = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
-  self->doubted = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
+  self->rechecked = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
   self->checker = g_thread_pool_new (check_in_thread, NULL, 1, FALSE, NULL);
   inf_links_add_service (links, INF_SERVICE_OBJECTS, on_objects_wanted, self, NULL);
   inf_links_add_service (links, INF_SERVICE_CHUNKS, on_chunks_wanted, self, NULL);
@@ -363,23 +363,24 @@ inf_file_server_new (InfLinks *links, InfStore *store, InfTraffic *traffic,
 void
 inf_file_server_free (InfFileServer *server)
 {
-  g_clear_handle_id (&server->seating_timer, g_source_remove);
+  g_clear_handle_id (&server->assign_timer, g_source_remove);
   g_ptr_array_unref (server->served);
   g_ptr_array_unref (server->offers);
   g_hash_table_unref (server->ended);
-  g_hash_table_unref (server->doubted);
+  g_hash_table_unref (server->rechecked);
   g_thread_pool_free (server->checker, FALSE, FALSE);
   g_free (server);
 }
 
-/* Lets fellows in. @offer is borrowed until inf_file_server_withdraw(). */
+/* Starts serving a partial object to leechers. @offer is borrowed until
+ * inf_file_server_withdraw(). */
 void
 inf_file_server_offer (InfFileServer *server, const InfPartialOffer *offer)
 {
   g_ptr_array_add (server->offers, (gpointer)offer);
 }
 
-/* Tells them that chunk @index is here now. */
+/* Sends HAVE for chunk @index to the connected leechers. */
 void
 inf_file_server_announce (InfFileServer *server, const InfPartialOffer *offer, guint index)
 {
@@ -387,11 +388,11 @@ inf_file_server_announce (InfFileServer *server, const InfPartialOffer *offer, g
     {
       const Served *served = server->served->pdata[i];
       if (served->offer == offer)
-        inf_chunk_upload_tell_have (served->chunks, index);
+        inf_chunk_upload_send_have (served->chunks, index);
     }
 }
 
-/* Lets no more in. Those who are in may go on if the object @is_complete. */
+/* Stops accepting leechers. Connected leechers are disconnected unless @is_complete is set. */
 void
 inf_file_server_withdraw (InfFileServer *server, const InfPartialOffer *offer, gboolean is_complete)
 {
@@ -407,7 +408,7 @@ inf_file_server_withdraw (InfFileServer *server, const InfPartialOffer *offer, g
     }
 }
 
-/* Returns: whether an object is shared, or granted to that peer */
+/* Returns: whether the object is shared, or granted to the peer */
 gboolean
 inf_file_server_admits (InfFileServer *server, const InfPeerId *peer_id, const InfObjectId *id)
 {
@@ -415,8 +416,7 @@ inf_file_server_admits (InfFileServer *server, const InfPeerId *peer_id, const I
          || server->is_shared (id, server->user_data);
 }
 
-/* Returns: the monotonic time at which a peer last took something of what it had asked for; 0:
- * never */
+/* Returns: the monotonic time at which data was last sent to the peer, or 0 if never */
 gint64
 inf_file_server_get_served_us (InfFileServer *server, const InfPeerId *peer_id)
 {
@@ -427,7 +427,7 @@ inf_file_server_get_served_us (InfFileServer *server, const InfPeerId *peer_id)
     {
       const Served *served = server->served->pdata[i];
       if (inf_peer_id_equal (&served->peer_id, peer_id))
-        served_us = MAX (served_us, get_moved_us (served));
+        served_us = MAX (served_us, get_active_us (served));
     }
   return served_us;
 }

@@ -7,29 +7,30 @@
 /**
  * InfFileServer:
  *
- * Gives peers what they may have of the store, seats those who fetch one large object together, and
- * passes on the chunks of what this node is still fetching. Belongs to the main context.
+ * Serves objects from the store to authorized peers, acts as the tracker for the leechers of each
+ * large object, and serves the chunks of objects that this node is still downloading. Use it only
+ * from the main context.
  */
 typedef struct _InfFileServer InfFileServer;
 
-/* Whether every member may fetch an object. Others go to whom inf_store_pins_grant() names. */
+/* Returns whether every member may fetch an object. Other objects need inf_store_pins_grant(). */
 typedef gboolean (*InfFileIsShared) (const InfObjectId *id, gpointer user_data);
 
 /**
  * InfPartialOffer:
- * @object: what this node is fetching
- * @ticket: what fellows show for it
- * @holder: whose chunk list it goes by
- * @fd: its file
- * @is_here: a byte for each chunk, not 0 where it is here
+ * @object: an object that this node is downloading
+ * @ticket: the token that leechers must present
+ * @seeder: the peer that supplied the chunk list
+ * @fd: the partial file
+ * @is_present: one byte per chunk, nonzero if the chunk is present
  */
 typedef struct
 {
   InfObject object;
   InfObjectId ticket;
-  InfPeerId holder;
+  InfPeerId seeder;
   int fd;
-  const guint8 *is_here;
+  const guint8 *is_present;
 } InfPartialOffer;
 
 InfFileServer *inf_file_server_new (InfLinks *links, InfStore *store, InfTraffic *traffic,

@@ -5,30 +5,30 @@
 #include "discovery/files/inf-download.h"
 #include "discovery/files/swarm/inf-swarm.h"
 
-/* A fetch has two parts. Its small objects are one want of InfFetchPlan, whose driver this is: a
- * channel and a download for each of the plan's requests. Each large one has a swarm. */
+/* A fetch has two parts. Its small objects form one want in InfFetchPlan, and this file opens a
+ * channel and a download for each request of the plan. Each large object gets a swarm. */
 
 #define TICK_MS 500
-/* Of one fetch at a time: the link stays busy while one of them begins or ends. */
+/* Concurrent swarms per fetch. Two keep the link busy while one starts or finishes. */
 #define MAX_SWARMS 2
-/* Beyond that, a peer sends again what it has sent for another job. */
+/* Beyond this many objects, a peer has to resend objects that it sent for an earlier job. */
 #define MAX_ARRIVED 100000
 
 struct _InfFiles
 {
   GObject parent;
 
-  InfFiles *service;       /* NULL in the service itself; else this fetches for one peer */
-  InfPeerId peer;          /* that one */
-  GHashTable *arrived;     /* a set of InfObjectId: what that one has sent */
+  InfFiles *service;       /* the parent of a per-peer instance, else NULL */
+  InfPeerId peer;          /* the peer of a per-peer instance */
+  GHashTable *arrived;     /* set of InfObjectId received for that peer */
   GHashTable *peers;       /* InfPeerId → InfFiles, borrowed */
-  InfSwarmContext context; /* what it points to is the service's */
-  InfFilesOwner owner;
+  InfSwarmContext context; /* its pointers are owned by the parent */
+  InfFilesConfig config;
   InfFetchPlan *plan;
-  GHashTable *requests; /* the plan's number → Request */
-  GHashTable *sources;  /* InfPeerId → InfEndpoint: where it was last */
+  GHashTable *requests; /* request id → Request */
+  GHashTable *sources;  /* InfPeerId → last known InfEndpoint */
   GHashTable *swarms;   /* InfObject → InfSwarm */
-  GHashTable *fetches;  /* its id → Fetch */
+  GHashTable *fetches;  /* fetch id → Fetch */
   guint last_fetch;
   guint timer;
 };
@@ -42,22 +42,22 @@ typedef struct
   InfPeerId source;
   GArray *objects; /* of InfObject */
   InfDownload *download;
-  GCancellable *cancellable; /* of opening the channel */
-  InfLinkChannel *channel;   /* NULL before */
-  GError *problem;           /* why there is no channel */
-  guint n_pending;           /* the opening and the download, as far as they are not over */
+  GCancellable *cancellable; /* cancels opening the channel */
+  InfLinkChannel *channel;   /* NULL until it is open */
+  GError *failure;           /* set if the channel failed to open */
+  guint n_pending;           /* unfinished steps: channel opening and download */
 } Request;
 
 typedef struct
 {
   guint id;
-  guint want; /* 0 once the small objects are here */
+  guint want; /* 0 once the small objects have arrived */
   guint64 small_bytes;
-  GArray *large;      /* of InfObject: those that wait for their turn, the next one last */
+  GArray *large;      /* of InfObject: not started yet, the next one last */
   GPtrArray *swarms;  /* borrowed */
-  GPtrArray *holders; /* of InfEndpoint */
+  GPtrArray *seeders; /* of InfEndpoint */
   gboolean is_resumable;
-  InfMovement settled; /* without what is under way */
+  InfFetchProgress settled; /* excludes transfers in progress */
   GError *error;
   GTask *task;
   gulong cancel_handler;
@@ -71,10 +71,10 @@ static void on_swarm_ended (InfSwarm *swarm, const GError *error, gpointer user_
 static void
 clear_service (InfFiles *self)
 {
-  if (self->owner.destroy)
-    self->owner.destroy (self->owner.locate_data);
+  if (self->config.destroy)
+    self->config.destroy (self->config.locate_data);
   inf_file_server_free (self->context.server);
-  g_hash_table_unref (self->context.marked);
+  g_hash_table_unref (self->context.suspects);
   inf_traffic_unref (self->context.traffic);
   inf_store_unref (self->context.store);
   g_object_unref (self->context.links);
@@ -124,35 +124,34 @@ inf_files_init (InfFiles *self)
 static InfEndpoint *
 locate_peer (const InfPeerId *peer_id, gpointer user_data)
 {
-  const InfFilesOwner *owner = &INF_FILES (user_data)->owner;
+  const InfFilesConfig *config = &INF_FILES (user_data)->config;
 
-  return owner->locate ? owner->locate (peer_id, owner->locate_data) : NULL;
+  return config->locate ? config->locate (peer_id, config->locate_data) : NULL;
 }
 
 /**
  * inf_files_new:
- * @links: how peers are reached
- * @store: where objects are
- * @owner: (nullable): what the node around it knows; copied
+ * @config: (nullable): copied
  *
- * Returns: (transfer full): the service, for both directions; outlives the links' last channel
+ * Returns: (transfer full): the service for downloads and uploads, which must outlive the last
+ *   channel of @links
  */
 InfFiles *
-inf_files_new (InfLinks *links, InfStore *store, const InfFilesOwner *owner)
+inf_files_new (InfLinks *links, InfStore *store, const InfFilesConfig *config)
 {
   InfFiles *self = g_object_new (INF_TYPE_FILES, NULL);
 
-  if (owner)
-    self->owner = *owner;
+  if (config)
+    self->config = *config;
   InfTraffic *traffic
-      = self->owner.traffic ? inf_traffic_ref (self->owner.traffic) : inf_traffic_new (NULL);
+      = self->config.traffic ? inf_traffic_ref (self->config.traffic) : inf_traffic_new (NULL);
   self->context = (InfSwarmContext){
     .links = g_object_ref (links),
     .store = inf_store_ref (store),
     .traffic = traffic,
-    .server = inf_file_server_new (links, store, traffic, self->owner.is_shared,
-                                   self->owner.is_shared_data),
-    .marked = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL),
+    .server = inf_file_server_new (links, store, traffic, self->config.is_shared,
+                                   self->config.is_shared_data),
+    .suspects = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL),
     .locate = locate_peer,
     .ended = on_swarm_ended,
     .user_data = self,
@@ -162,13 +161,15 @@ inf_files_new (InfLinks *links, InfStore *store, const InfFilesOwner *owner)
 
 /**
  * inf_files_ref_for_peer:
- * @files: the service
- * @peer: who names what is fetched, and may get to read it: a client its inputs, a host its outputs
+ * @peer: the peer that lists the objects and may later read them: a submitter for inputs, or a host
+ *   for outputs
  *
- * To know a hash must not be enough to get another job's file. So what that peer could not fetch
- * from this node, it has to send, also when that is here or on its way for somebody else.
+ * Returns an instance that fetches on behalf of @peer. Knowing a hash must not give access to
+ * another job's file. The peer therefore has to send every object that it could not fetch from this
+ * node, even if the object is already present or being downloaded.
  *
- * Returns: (transfer full): for inf_files_fetch_async(); shared by all jobs with that peer
+ * Returns: (transfer full): an instance for inf_files_fetch_async(), shared by all jobs with that
+ *   peer
  */
 InfFiles *
 inf_files_ref_for_peer (InfFiles *files, const InfPeerId *peer)
@@ -180,7 +181,7 @@ inf_files_ref_for_peer (InfFiles *files, const InfPeerId *peer)
   self = g_object_new (INF_TYPE_FILES, NULL);
   self->service = g_object_ref (files);
   self->peer = *peer;
-  self->owner = files->owner;
+  self->config = files->config;
   self->context = files->context;
   self->context.user_data = self;
   g_hash_table_insert (files->peers, &self->peer, self);
@@ -201,29 +202,29 @@ inf_files_get_traffic (InfFiles *files)
 }
 
 static void
-note_arrival (InfFiles *self, const InfObjectId *id)
+record_arrival (InfFiles *self, const InfObjectId *id)
 {
   if (self->service && g_hash_table_size (self->arrived) < MAX_ARRIVED)
     g_hash_table_add (self->arrived, g_memdup2 (id, sizeof *id));
 }
 
-/* Requests: what the plan asks for */
+/* Requests from the plan */
 
 static void
 close_channel (Request *request)
 {
   if (request->channel)
     inf_link_channel_close (request->channel);
-  else if (!request->problem)
+  else if (!request->failure)
     g_cancellable_cancel (request->cancellable);
 }
 
-/* What is the sender's fault bears its name. */
+/* Reports a failed object to the plan. Errors caused by the sender are prefixed with its id. */
 static void
-tell_missed (InfFiles *self, const Request *request, guint index, const GError *problem)
+report_missed (InfFiles *self, const Request *request, guint index, const GError *failure)
 {
   g_autofree char *source = inf_peer_id_to_short (&request->source);
-  g_autoptr (GError) error = g_error_copy (problem);
+  g_autoptr (GError) error = g_error_copy (failure);
 
   if (!g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
       && !g_error_matches (error, INF_ERROR, INF_ERROR_FAILED))
@@ -231,7 +232,7 @@ tell_missed (InfFiles *self, const Request *request, guint index, const GError *
   inf_fetch_plan_missed (self->plan, request->id, index, error);
 }
 
-/* Once the channel was opened, or not, and the download has ended, whichever comes last. */
+/* Cleans up once both the channel opening and the download have finished. */
 static void
 finish_request (Request *request)
 {
@@ -241,43 +242,43 @@ finish_request (Request *request)
   for (guint i = 0; i < request->objects->len; i++)
     {
       const InfObject *object = &g_array_index (request->objects, InfObject, i);
-      const GError *problem = inf_download_get_problem (request->download, i);
-      if (problem)
-        tell_missed (self, request, i, problem);
+      const GError *failure = inf_download_get_error (request->download, i);
+      if (failure)
+        report_missed (self, request, i, failure);
       else if (inf_fetch_plan_arrived (self->plan, request->id, i))
-        note_arrival (self, &object->id);
+        record_arrival (self, &object->id);
       else
         inf_store_remove_unneeded (self->context.store, &object->id, NULL);
     }
-  /* what this end gave up has its reason in the objects' problems */
+  /* If this node cancelled the request, the per-object errors already give the reason. */
   inf_fetch_plan_ended (self->plan, request->id,
                         g_cancellable_is_cancelled (request->cancellable) ? NULL
-                                                                          : request->problem);
+                                                                          : request->failure);
   close_channel (request);
   g_hash_table_remove (self->requests, GUINT_TO_POINTER (request->id));
   g_clear_object (&request->channel);
   g_object_unref (request->cancellable);
-  g_clear_error (&request->problem);
+  g_clear_error (&request->failure);
   g_array_unref (request->objects);
   inf_download_unref (request->download);
   g_free (request);
   advance (self);
 }
 
-/* Where it can't be opened, the download's descriptor is closed, and it ends. */
+/* If the channel fails to open, the download's descriptor is closed, which ends the download. */
 static void
 on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Request *request = user_data;
 
-  request->channel = inf_links_open_channel_finish (INF_LINKS (source), result, &request->problem);
+  request->channel = inf_links_open_channel_finish (INF_LINKS (source), result, &request->failure);
   if (request->channel && g_cancellable_is_cancelled (request->cancellable))
     inf_link_channel_close (request->channel);
   finish_request (request);
 }
 
-/* What is left of the channel holds up nobody any more. An opening that is not over will be at
- * once, and may have the reason why nothing came. */
+/* Closes the channel, which is no longer needed. A pending open is left to finish, because its
+ * error may explain why no data arrived. */
 static void
 on_download_ended (InfDownload *download, gpointer user_data)
 {
@@ -329,23 +330,23 @@ stop_request (InfFiles *self, guint id)
   close_channel (request);
 }
 
-/* Fetches: what others here want */
+/* Fetches from local callers */
 
-/* Room is counted by the lengths that peers state, so the length has to be right too. */
+/* Disk usage is accounted by the sizes that peers claim, so the size must match too. */
 static gboolean
-is_at_hand (InfFiles *self, const InfObject *object)
+is_available (InfFiles *self, const InfObject *object)
 {
   const InfObjectId *id = &object->id;
   InfStoreObject stored;
 
   return inf_store_owns (self->context.store, id)
-         && inf_store_look (self->context.store, id, &stored)
+         && inf_store_stat (self->context.store, id, &stored)
          && stored.size_bytes == object->size_bytes
          && (!self->service || g_hash_table_contains (self->arrived, id)
              || inf_file_server_admits (self->context.server, &self->peer, id));
 }
 
-/* Gives the next large objects their turn, in a swarm of their own or in that of another fetch. */
+/* Starts the next large objects. Joins an existing swarm if another fetch has one. */
 static void
 join_swarms (InfFiles *self, Fetch *fetch)
 {
@@ -355,7 +356,7 @@ join_swarms (InfFiles *self, Fetch *fetch)
       InfSwarm *swarm = g_hash_table_lookup (self->swarms, &object);
 
       g_array_set_size (fetch->large, fetch->large->len - 1);
-      if (is_at_hand (self, &object))
+      if (is_available (self, &object))
         {
           fetch->settled.got_bytes += object.size_bytes;
           continue;
@@ -367,8 +368,8 @@ join_swarms (InfFiles *self, Fetch *fetch)
         }
       if (fetch->is_resumable)
         inf_swarm_make_resumable (swarm);
-      for (guint i = 0; i < fetch->holders->len; i++)
-        inf_swarm_add_holder (swarm, fetch->holders->pdata[i]);
+      for (guint i = 0; i < fetch->seeders->len; i++)
+        inf_swarm_add_seeder (swarm, fetch->seeders->pdata[i]);
       g_ptr_array_add (fetch->swarms, swarm);
     }
 }
@@ -387,14 +388,14 @@ on_swarm_ended (InfSwarm *swarm, const GError *error, gpointer user_data)
 {
   InfFiles *self = user_data;
   g_autoptr (GList) fetches = g_hash_table_get_values (self->fetches);
-  InfMovement movement;
+  InfFetchProgress progress;
 
   if (!error)
-    note_arrival (self, &inf_swarm_get_object (swarm)->id);
-  inf_swarm_look (swarm, &movement);
+    record_arrival (self, &inf_swarm_get_object (swarm)->id);
+  inf_swarm_get_progress (swarm, &progress);
   for (GList *fetch = fetches; fetch; fetch = fetch->next)
     if (g_ptr_array_remove (((Fetch *)fetch->data)->swarms, swarm))
-      settle_part (fetch->data, movement.size_bytes, &movement.source, error);
+      settle_part (fetch->data, progress.size_bytes, &progress.source, error);
   g_hash_table_remove (self->swarms, inf_swarm_get_object (swarm));
   advance (self);
 }
@@ -440,12 +441,12 @@ end_fetch (InfFiles *self, Fetch *fetch)
     g_task_return_boolean (task, TRUE);
   g_array_unref (fetch->large);
   g_ptr_array_unref (fetch->swarms);
-  g_ptr_array_unref (fetch->holders);
+  g_ptr_array_unref (fetch->seeders);
   g_free (fetch);
 }
 
 static void
-add_movement (InfMovement *sum, const InfMovement *part)
+add_progress (InfFetchProgress *sum, const InfFetchProgress *part)
 {
   if (part->n_sources > sum->n_sources)
     sum->source = part->source;
@@ -455,7 +456,7 @@ add_movement (InfMovement *sum, const InfMovement *part)
 }
 
 static void
-tell_movement (InfFiles *self)
+report_progress (InfFiles *self)
 {
   g_autoptr (GList) ids = g_hash_table_get_keys (self->fetches);
 
@@ -464,15 +465,15 @@ tell_movement (InfFiles *self)
       const Fetch *fetch = g_hash_table_lookup (self->fetches, id->data);
       if (!fetch || !fetch->progress)
         continue;
-      InfMovement movement = fetch->settled, part;
-      if (inf_fetch_plan_look (self->plan, fetch->want, &part))
-        add_movement (&movement, &part);
+      InfFetchProgress progress = fetch->settled, part;
+      if (inf_fetch_plan_get_progress (self->plan, fetch->want, &part))
+        add_progress (&progress, &part);
       for (guint i = 0; i < fetch->swarms->len; i++)
         {
-          inf_swarm_look (fetch->swarms->pdata[i], &part);
-          add_movement (&movement, &part);
+          inf_swarm_get_progress (fetch->swarms->pdata[i], &part);
+          add_progress (&progress, &part);
         }
-      fetch->progress (&movement, fetch->progress_data);
+      fetch->progress (&progress, fetch->progress_data);
     }
 }
 
@@ -487,18 +488,19 @@ on_tick (gpointer user_data)
   while (g_hash_table_iter_next (&iter, NULL, &value))
     {
       const Request *request = value;
-      inf_fetch_plan_moved (self->plan, request->id, inf_download_get_position (request->download),
-                            g_get_monotonic_time ());
+      inf_fetch_plan_set_position (self->plan, request->id,
+                                   inf_download_get_position (request->download),
+                                   g_get_monotonic_time ());
     }
   advance (self);
-  tell_movement (self);
+  report_progress (self);
   if (g_hash_table_size (self->fetches) > 0)
     return G_SOURCE_CONTINUE;
   self->timer = 0;
   return G_SOURCE_REMOVE;
 }
 
-/* Returns whether the fetch is over. */
+/* Returns whether the fetch has ended. */
 static gboolean
 advance_fetch (gpointer id, gpointer value, gpointer self)
 {
@@ -512,26 +514,26 @@ advance_fetch (gpointer id, gpointer value, gpointer self)
   return fetch->error || (fetch->want == 0 && fetch->swarms->len == 0);
 }
 
-/* Does what the plan says, and ends the fetches that are over; who gets something may want more at
- * once. */
+/* Performs the plan's actions and completes finished fetches. It loops because a callback may
+ * start another fetch. */
 static void
 advance (InfFiles *self)
 {
-  g_autoptr (InfFiles) keep = g_object_ref (self);
-  Fetch *over;
+  g_autoptr (InfFiles) self_ref = g_object_ref (self);
+  Fetch *finished;
 
   for (;;)
     {
       g_autoptr (InfFetchAction) action = inf_fetch_plan_next (self->plan, g_get_monotonic_time ());
 
-      if (action && action->type == INF_FETCH_ASK)
+      if (action && action->type == INF_FETCH_REQUEST)
         begin_request (self, action);
       else if (action && action->type == INF_FETCH_STOP)
         stop_request (self, action->request);
       else if (action)
         end_want (self, action);
-      else if ((over = g_hash_table_find (self->fetches, advance_fetch, self)))
-        end_fetch (self, over);
+      else if ((finished = g_hash_table_find (self->fetches, advance_fetch, self)))
+        end_fetch (self, finished);
       else
         break;
     }
@@ -546,7 +548,7 @@ advance_later (gpointer files)
   return G_SOURCE_REMOVE;
 }
 
-/* Not at once: disconnecting a handler inside its emission would wait for itself. */
+/* Defers the work, because disconnecting a handler during its own emission would deadlock. */
 static void
 on_cancelled (GCancellable *cancellable, gpointer user_data)
 {
@@ -563,19 +565,16 @@ remember_source (InfFiles *self, InfEndpoint *source)
 
 /**
  * inf_files_fetch_async:
- * @files: the service
- * @source: who has the objects, as far as is known
- * @objects: (array length=n_objects): what is wanted; pinned by the caller
- * @n_objects: how many
- * @cancellable: (nullable): gives up
- * @progress: (nullable): told how far it is
- * @progress_data: for @progress
- * @callback: when all of them are in the store, verified, or one can't be had
- * @user_data: for @callback
+ * @source: a peer that is expected to have the objects
+ * @objects: (array length=n_objects): the caller must have pinned them
+ * @cancellable: (nullable)
+ * @progress: (nullable)
+ * @callback: called when all objects are verified and stored, or one has failed
  *
- * Takes as long as something moves. Several who want one object share what comes.
+ * Downloads objects. There is no overall timeout as long as data keeps arriving. Concurrent fetches
+ * of the same object share one download.
  *
- * Returns: for inf_files_add_source() and inf_files_make_resumable()
+ * Returns: an id for inf_files_add_source() and inf_files_make_resumable()
  */
 guint
 inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *objects,
@@ -591,8 +590,8 @@ inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *ob
 
   fetch->large = g_array_new (FALSE, FALSE, sizeof (InfObject));
   fetch->swarms = g_ptr_array_new ();
-  fetch->holders = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_endpoint_unref);
-  g_ptr_array_add (fetch->holders, inf_endpoint_ref (source));
+  fetch->seeders = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_endpoint_unref);
+  g_ptr_array_add (fetch->seeders, inf_endpoint_ref (source));
   fetch->progress = progress;
   fetch->progress_data = progress_data;
   fetch->task = g_task_new (files, cancellable, callback, user_data);
@@ -602,7 +601,7 @@ inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *ob
       const InfObject *object = &objects[i];
       gboolean is_large = inf_object_is_chunked (object->size_bytes);
 
-      if (!g_hash_table_add (seen, (gpointer)object) || is_at_hand (files, object))
+      if (!g_hash_table_add (seen, (gpointer)object) || is_available (files, object))
         continue;
       g_array_append_vals (is_large ? fetch->large : small, object, 1);
       fetch->settled.size_bytes += object->size_bytes;
@@ -610,8 +609,8 @@ inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *ob
       largest_bytes = MAX (largest_bytes, object->size_bytes);
     }
   remember_source (files, source);
-  /* how much of it is holes is not known before it comes */
-  if (inf_store_has_room (files->context.store, largest_bytes, 0, &fetch->error) && small->len > 0)
+  /* The space needed is not known yet, because the objects may be sparse. */
+  if (inf_store_has_space (files->context.store, largest_bytes, 0, &fetch->error) && small->len > 0)
     fetch->want
         = inf_fetch_plan_want (files->plan, (const InfObject *)small->data, small->len, peer_id);
   g_hash_table_insert (files->fetches, GUINT_TO_POINTER (id), fetch);
@@ -624,10 +623,9 @@ inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *ob
 
 /**
  * inf_files_fetch_finish:
- * @files: the service
- * @error: #INF_ERROR_CORRUPT when what came is another object, #INF_ERROR_NOT_FOUND,
- *   #INF_ERROR_TOO_LARGE when the disk has no room for it, #INF_ERROR_TIMED_OUT when nothing came
- *   for a minute, #INF_ERROR_CANCELLED, or what link and store say
+ * @error: #INF_ERROR_CORRUPT for a hash or size mismatch, #INF_ERROR_NOT_FOUND,
+ *   #INF_ERROR_TOO_LARGE if the disk is full, #INF_ERROR_TIMED_OUT after a minute without data,
+ *   #INF_ERROR_CANCELLED, or an error from the link or the store
  */
 gboolean
 inf_files_fetch_finish (InfFiles *files, GAsyncResult *result, GError **error)
@@ -637,9 +635,9 @@ inf_files_fetch_finish (InfFiles *files, GAsyncResult *result, GError **error)
 
 /**
  * inf_files_add_source:
- * @files: the service
- * @fetch: what inf_files_fetch_async() gave; nothing happens when it is over
- * @source: another peer that has all of it, as far as is known
+ *
+ * Adds another peer that is expected to have all objects of @fetch. Does nothing if the fetch has
+ * ended.
  */
 void
 inf_files_add_source (InfFiles *files, guint fetch, InfEndpoint *source)
@@ -649,20 +647,19 @@ inf_files_add_source (InfFiles *files, guint fetch, InfEndpoint *source)
   if (!found)
     return;
   remember_source (files, source);
-  inf_fetch_plan_offer (files->plan, found->want, inf_endpoint_get_peer_id (source));
-  g_ptr_array_add (found->holders, inf_endpoint_ref (source));
+  inf_fetch_plan_add_source (files->plan, found->want, inf_endpoint_get_peer_id (source));
+  g_ptr_array_add (found->seeders, inf_endpoint_ref (source));
   for (guint i = 0; i < found->swarms->len; i++)
-    inf_swarm_add_holder (found->swarms->pdata[i], source);
+    inf_swarm_add_seeder (found->swarms->pdata[i], source);
   advance (files);
 }
 
 /**
  * inf_files_make_resumable:
- * @files: the service
- * @fetch: what inf_files_fetch_async() has just given
+ * @fetch: an id that inf_files_fetch_async() has just returned
  *
- * Its large objects go on from where such a fetch ended before, in this run of the node or an
- * earlier one.
+ * Makes the large objects of @fetch resume from an earlier partial download, even across a restart
+ * of the node.
  */
 void
 inf_files_make_resumable (InfFiles *files, guint fetch)

@@ -11,28 +11,24 @@ G_DECLARE_FINAL_TYPE (InfFiles, inf_files, INF, FILES, GObject)
 /**
  * InfFiles:
  *
- * Moves objects between peers, for whoever needs them: small ones many at a time
- * (inf-fetch-plan.h), large ones in chunks (swarm/). Gives others what they may have
- * (inf-file-server.h).
+ * Transfers objects between peers: small objects in batches (inf-fetch-plan.h) and large ones in
+ * chunks (swarm/). It also owns the server that handles requests from peers (inf-file-server.h).
  */
 
 /**
  * InfFilesProgressFunc:
- * @movement: how far it is
  *
- * Called every half a second as long as the transfer is neither complete nor given up, and once
- * when it is complete.
+ * Called twice per second during the transfer, and once when the transfer completes.
  */
-typedef void (*InfFilesProgressFunc) (const InfMovement *movement, gpointer user_data);
+typedef void (*InfFilesProgressFunc) (const InfFetchProgress *progress, gpointer user_data);
 
 /**
- * InfFilesOwner:
- * @traffic: the owner's limits; %NULL: none
- * @is_shared: asked until the links are stopped; %NULL: everything is
- * @is_shared_data: for that
- * @locate: gives (transfer full) (nullable) where a member is; %NULL: there are no fellows
- * @locate_data: for @locate
- * @destroy: (nullable): for @locate_data
+ * InfFilesConfig:
+ * @traffic: (nullable): the owner's bandwidth limits
+ * @is_shared: (nullable): called until the links are stopped; %NULL shares every object
+ * @locate: (nullable): returns a peer's endpoint (transfer full), or %NULL if it is unknown.
+ *   Without this function, the node downloads only from seeders.
+ * @destroy: (nullable): frees @locate_data
  */
 typedef struct
 {
@@ -42,9 +38,9 @@ typedef struct
   InfEndpoint *(*locate) (const InfPeerId *peer_id, gpointer user_data);
   gpointer locate_data;
   GDestroyNotify destroy;
-} InfFilesOwner;
+} InfFilesConfig;
 
-InfFiles *inf_files_new (InfLinks *links, InfStore *store, const InfFilesOwner *owner);
+InfFiles *inf_files_new (InfLinks *links, InfStore *store, const InfFilesConfig *config);
 InfFiles *inf_files_ref_for_peer (InfFiles *files, const InfPeerId *peer);
 
 guint inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *objects,

@@ -11,13 +11,13 @@
 #define TYPE G_VARIANT_TYPE ("(aaya(ayayx))")
 #define MAX_SIZE_BYTES (256 * 1024 * 1024)
 #define MAX_FILES 100000
-/* A scan begins no file after hashing for so long, so that what it has is shared meanwhile. */
+/* A scan starts no new file after this time, so that the files hashed so far become available. */
 #define SCAN_US (2 * G_USEC_PER_SEC)
-/* A file that changed so recently is still being written, and a further change might not alter its
- * time. */
+/* A file that changed this recently may still be written to, and another write might not change
+ * its timestamp. */
 #define SETTLE_US (500 * 1000)
 
-/* Returns: (transfer full): an index without files */
+/* Returns: (transfer full): an empty index */
 InfFolderIndex *
 inf_folder_index_new (const char *const *roots)
 {
@@ -59,10 +59,9 @@ inf_folder_index_encode (const InfFolderIndex *index)
 
 /**
  * inf_folder_index_decode:
- * @bytes: from the disk
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (nullable): roots and files, for a scan to go on from
+ * Returns: (transfer full) (nullable): the saved roots and files, as the baseline for the next scan
  */
 InfFolderIndex *
 inf_folder_index_decode (GBytes *bytes, GError **error)
@@ -81,7 +80,7 @@ inf_folder_index_decode (GBytes *bytes, GError **error)
     if (!g_path_is_absolute (roots[i]) || !g_utf8_validate (roots[i], -1, NULL))
       {
         g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                             "a shared folder has no proper path");
+                             "invalid path for a shared folder");
         return NULL;
       }
   InfFolderIndex *index = inf_folder_index_new (roots);
@@ -119,7 +118,7 @@ visit_file (Scan *scan, const char *path, const struct stat *info)
 
   if (!inf_file_name_is_safe (strrchr (path, '/') + 1)
       || g_hash_table_size (index->files) + scan->to_hash->len >= MAX_FILES)
-    index->n_left_out++;
+    index->n_skipped++;
   else if (known && known->changed_ns == get_changed_ns (info)
            && inf_store_has (scan->store, &known->id))
     g_hash_table_replace (index->files, g_strdup (path), g_memdup2 (known, sizeof *known));
@@ -145,7 +144,7 @@ visit_path (Scan *scan, const char *path)
     return;
   g_autoptr (GDir) dir = g_dir_open (path, 0, NULL);
   g_ptr_array_add (scan->index->watched, g_strdup (path));
-  scan->index->n_left_out += dir == NULL;
+  scan->index->n_skipped += dir == NULL;
   while (dir && (name = g_dir_read_name (dir)))
     {
       g_autofree char *child = g_build_filename (path, name, NULL);
@@ -156,14 +155,13 @@ visit_path (Scan *scan, const char *path)
 
 /**
  * inf_folder_index_scan:
- * @index: one without files, which gets those below its roots; hidden ones and links are passed
- * over
- * @before: what is unchanged since then is not hashed again
- * @store: gets a reference to each
- * @private_dir: a folder that is never entered
- * @copy: told how far the hashing is; cancels it
+ * @index: an empty index
+ * @before: the previous index; unchanged files are not hashed again
+ * @store: receives a reference to each file
+ * @private_dir: a folder to exclude
+ * @copy: reports hashing progress and cancels the scan
  *
- * Blocks.
+ * Adds the files under the roots to @index, skipping hidden files and symbolic links. Blocks.
  */
 void
 inf_folder_index_scan (InfFolderIndex *index, const InfFolderIndex *before, InfStore *store,
@@ -195,7 +193,7 @@ inf_folder_index_scan (InfFolderIndex *index, const InfFolderIndex *before, InfS
           || !inf_copy_advance (copy, 0, NULL))
         index->is_unfinished = TRUE;
       else if (!inf_store_add_reference (store, path, copy, &file.id, &error))
-        index->n_left_out += !inf_error_is_cancelled (error);
+        index->n_skipped += !inf_error_is_cancelled (error);
       else
         {
           inf_store_pins_take (index->pins, &file.id);

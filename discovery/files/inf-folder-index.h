@@ -4,8 +4,8 @@
 
 /**
  * InfIndexedFile:
- * @id: its content
- * @changed_ns: the file's change time when that was hashed
+ * @id: the hash of the file
+ * @changed_ns: the file's ctime when it was hashed
  */
 typedef struct
 {
@@ -15,14 +15,14 @@ typedef struct
 
 /**
  * InfFolderIndex:
- * @roots: absolute paths of the folders, or single files, that the owner shares
- * @files: (element-type filename InfIndexedFile): what is in them
- * @watched: (element-type filename): the roots and all folders in them
- * @pins: (nullable): keeps the files in the store until somebody else does
- * @n_left_out: files that can't be read, or whose names can't be shown
- * @is_unfinished: whether some are still to be hashed
+ * @roots: absolute paths of the shared folders and single files
+ * @files: (element-type filename InfIndexedFile): the files under the roots
+ * @watched: (element-type filename): the roots and their subfolders
+ * @pins: (nullable): keeps the files in the store until they are pinned elsewhere
+ * @n_skipped: files that are unreadable, have an unsafe name or exceed the limit
+ * @is_unfinished: whether some files still need hashing
  *
- * What one look at the shared folders found.
+ * The result of one scan of the shared folders.
  */
 typedef struct
 {
@@ -30,7 +30,7 @@ typedef struct
   GHashTable *files;
   GPtrArray *watched;
   InfStorePins *pins;
-  guint n_left_out;
+  guint n_skipped;
   gboolean is_unfinished;
 } InfFolderIndex;
 

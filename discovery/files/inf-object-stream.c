@@ -2,14 +2,15 @@
 
 #include <string.h>
 
-/* What an `infinity-objects` channel carries: of each object that was asked for, in that order,
+/* An `infinity-objects` channel carries the requested objects in order. All numbers are 64 bits,
+ * little-endian. Each object is:
  *
- *   size 64 | data 64 | parts …            numbers are little-endian
+ *   size | data size | parts …
  *
- * where a part is `length 64` and then as many bytes, or, with the highest bit of the length set, a
- * hole of that length and no bytes. Parts are not empty; they add up to the size, and those that
- * are no holes to the data. Where the sender does not have the object, both numbers are all ones
- * and no part follows. */
+ * A part is a length followed by that many bytes. If the top bit of the length is set, the part
+ * is a hole and no bytes follow. Parts are never empty. All parts add up to the size, and the
+ * data parts add up to the data size. If the sender lacks the object, both sizes are all ones
+ * and no parts follow. */
 
 #define MISSING G_MAXUINT64
 #define HOLE ((guint64)1 << 63)
@@ -38,7 +39,7 @@ put_number (guint8 *bytes, guint64 number)
   memcpy (bytes, &number, sizeof number);
 }
 
-/* Numbers may come in pieces. Returns whether the next @size bytes are in the stream's word. */
+/* Collects a number that may be split across reads. Returns whether @size bytes are buffered. */
 static gboolean
 take_word (InfObjectStream *stream, const guint8 **data, gsize *n_bytes, gsize size)
 {
@@ -55,7 +56,7 @@ take_word (InfObjectStream *stream, const guint8 **data, gsize *n_bytes, gsize s
 }
 
 static InfObjectStreamEvent
-break_off (InfObjectStream *stream)
+fail_stream (InfObjectStream *stream)
 {
   stream->state = STATE_BROKEN;
   return INF_OBJECT_STREAM_BROKEN;
@@ -70,14 +71,14 @@ read_head (InfObjectStream *stream)
   if (size_bytes == MISSING && data_bytes == MISSING)
     return INF_OBJECT_STREAM_MISSING;
   if (size_bytes > G_MAXINT64 || data_bytes > size_bytes)
-    return break_off (stream);
+    return fail_stream (stream);
   stream->size_bytes = stream->left_bytes = size_bytes;
   stream->data_bytes = stream->left_data_bytes = data_bytes;
   stream->state = STATE_PART;
   return INF_OBJECT_STREAM_BEGIN;
 }
 
-/* Returns %INF_OBJECT_STREAM_MORE for data, which is yet to be read. */
+/* Parses a part header. Returns %INF_OBJECT_STREAM_MORE if data follows. */
 static InfObjectStreamEvent
 read_part (InfObjectStream *stream)
 {
@@ -87,7 +88,7 @@ read_part (InfObjectStream *stream)
   if (size_bytes == 0 || size_bytes > stream->left_bytes
       || size_bytes > (number & HOLE ? stream->left_bytes - stream->left_data_bytes
                                      : stream->left_data_bytes))
-    return break_off (stream);
+    return fail_stream (stream);
   stream->left_bytes -= size_bytes;
   if (number & HOLE)
     {
@@ -117,11 +118,12 @@ read_data (InfObjectStream *stream, const guint8 **data, gsize *n_bytes)
 
 /**
  * inf_object_stream_read:
- * @data: (inout): what came from a peer; moved on by what was read of it
- * @n_bytes: (inout): how much is left there
+ * @data: (inout): untrusted input; advanced past the consumed bytes
+ * @n_bytes: (inout): the remaining length
  *
- * Returns: what comes next; to be called until it says %INF_OBJECT_STREAM_MORE, and no more after
- *   %INF_OBJECT_STREAM_BROKEN
+ * Call this until it returns %INF_OBJECT_STREAM_MORE or %INF_OBJECT_STREAM_BROKEN.
+ *
+ * Returns: the next event
  */
 InfObjectStreamEvent
 inf_object_stream_read (InfObjectStream *stream, const guint8 **data, gsize *n_bytes)
@@ -137,7 +139,7 @@ inf_object_stream_read (InfObjectStream *stream, const guint8 **data, gsize *n_b
         if (stream->left_bytes == 0)
           {
             if (stream->left_data_bytes > 0)
-              return break_off (stream);
+              return fail_stream (stream);
             stream->state = STATE_HEAD;
             return INF_OBJECT_STREAM_END;
           }
@@ -170,9 +172,9 @@ inf_object_stream_write_missing (guint8 ret_head[INF_OBJECT_STREAM_HEAD_BYTES])
 
 /**
  * inf_object_stream_write_part:
- * @ret_part: (out): what comes before the bytes, or instead of them
- * @size_bytes: more than 0
- * @is_hole: whether they are all zero and don't follow
+ * @ret_part: (out): the part header
+ * @size_bytes: must be greater than 0
+ * @is_hole: whether the bytes are zeros and are omitted
  */
 void
 inf_object_stream_write_part (guint8 ret_part[INF_OBJECT_STREAM_PART_BYTES], guint64 size_bytes,

@@ -4,13 +4,13 @@
 
 /**
  * InfObjectStreamEvent:
- * @INF_OBJECT_STREAM_MORE: nothing before there are more bytes
- * @INF_OBJECT_STREAM_BEGIN: the next object: @size_bytes long, of which @data_bytes are no holes
- * @INF_OBJECT_STREAM_MISSING: the sender has no such object; nothing of it follows
- * @INF_OBJECT_STREAM_DATA: @size_bytes of its content at @data
- * @INF_OBJECT_STREAM_HOLE: @size_bytes of its content are zeros
+ * @INF_OBJECT_STREAM_MORE: more input is needed
+ * @INF_OBJECT_STREAM_BEGIN: an object of @size_bytes starts; @data_bytes excludes its holes
+ * @INF_OBJECT_STREAM_MISSING: the sender does not have the next object
+ * @INF_OBJECT_STREAM_DATA: @data holds the next @size_bytes of the object
+ * @INF_OBJECT_STREAM_HOLE: the next @size_bytes of the object are zeros
  * @INF_OBJECT_STREAM_END: the object is complete
- * @INF_OBJECT_STREAM_BROKEN: this is no such stream; nothing more can be read of it
+ * @INF_OBJECT_STREAM_BROKEN: the stream is malformed and cannot be read further
  */
 typedef enum
 {
@@ -28,11 +28,10 @@ typedef enum
 
 /**
  * InfObjectStream:
- * @data: (nullable): what the last event says, within the bytes that were given
- * @size_bytes: the same
- * @data_bytes: the same
+ * @data: (nullable): points into the caller's input
  *
- * Reads objects that come one after the other; without I/O. All zero is a stream's beginning.
+ * An incremental parser for a sequence of objects. It does no I/O. The public fields describe the
+ * last event. Initialize it with zeros.
  */
 typedef struct
 {

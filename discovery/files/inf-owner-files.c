@@ -8,8 +8,8 @@
 
 #include <string.h>
 
-/* The list is a file of its own, written anew at each change: it has as many entries as a person
- * has added files. */
+/* The list is small, because it has only the files that the owner added, so each change rewrites
+ * the whole file. */
 
 #define KIND 73
 #define TYPE G_VARIANT_TYPE ("(a(aysx))")
@@ -19,7 +19,7 @@ struct _InfOwnerFiles
 {
   char *path;
   InfStore *store;
-  GHashTable *files; /* InfObjectId → InfKeptFile */
+  GHashTable *files; /* InfObjectId → InfOwnerFile */
   InfOwnerFilesChanged changed;
   gpointer changed_data;
 };
@@ -27,19 +27,19 @@ struct _InfOwnerFiles
 static void
 file_free (gpointer data)
 {
-  InfKeptFile *file = data;
+  InfOwnerFile *file = data;
 
   g_free (file->name);
   g_free (file);
 }
 
-static InfKeptFile *
+static InfOwnerFile *
 insert (InfOwnerFiles *owner_files, const InfObjectId *id, const char *name, gint64 added_unix_us)
 {
-  InfKeptFile *file = g_new0 (InfKeptFile, 1);
+  InfOwnerFile *file = g_new0 (InfOwnerFile, 1);
   InfStoreObject object = { 0 };
 
-  inf_store_look (owner_files->store, id, &object);
+  inf_store_stat (owner_files->store, id, &object);
   file->id = *id;
   file->size_bytes = object.size_bytes;
   file->name = g_strdup (name);
@@ -62,14 +62,14 @@ read_entry (InfOwnerFiles *owner_files, GVariant *entry)
   if (size != sizeof id.bytes || (*name && !inf_file_name_is_safe (name)))
     return FALSE;
   memcpy (id.bytes, data, size);
-  if (!inf_store_has (owner_files->store, &id) || inf_owner_files_look (owner_files, &id))
+  if (!inf_store_has (owner_files->store, &id) || inf_owner_files_lookup (owner_files, &id))
     return FALSE;
   inf_store_pin (owner_files->store, &id);
   insert (owner_files, &id, name, added_unix_us);
   return TRUE;
 }
 
-/* Returns whether all that the owner keeps is known. */
+/* Returns FALSE if the list exists but cannot be read. */
 static gboolean
 load (InfOwnerFiles *owner_files)
 {
@@ -83,14 +83,14 @@ load (InfOwnerFiles *owner_files)
     {
       if (g_error_matches (error, G_FILE_ERROR, G_FILE_ERROR_NOENT))
         return TRUE;
-      g_warning ("the list of files can't be read: %s", error->message);
+      g_warning ("cannot read the list of added files: %s", error->message);
       return FALSE;
     }
   g_autoptr (GBytes) bytes = g_bytes_new_take (g_steal_pointer (&data), size);
   body = inf_wire_decode (bytes, KIND, TYPE, MAX_SIZE_BYTES, &error);
   if (!body)
     {
-      inf_damaged_file_move_aside (owner_files->path, error->message, NULL);
+      inf_damaged_file_quarantine (owner_files->path, error->message, NULL);
       return FALSE;
     }
   g_autoptr (GVariant) entries = g_variant_get_child_value (body, 0);
@@ -100,7 +100,7 @@ load (InfOwnerFiles *owner_files)
       n_lost += !read_entry (owner_files, entry);
     }
   if (n_lost > 0)
-    g_warning ("%u of the files that were added are not there any more", n_lost);
+    g_warning ("%u of the added files are missing from the store", n_lost);
   return TRUE;
 }
 
@@ -117,7 +117,7 @@ save (InfOwnerFiles *owner_files, GError **error)
   g_hash_table_iter_init (&iter, owner_files->files);
   while (g_hash_table_iter_next (&iter, NULL, &value))
     {
-      const InfKeptFile *file = value;
+      const InfOwnerFile *file = value;
       if (file->is_in_folder)
         continue;
       g_variant_builder_add (&builder, "(@aysx)",
@@ -136,11 +136,10 @@ save (InfOwnerFiles *owner_files, GError **error)
 
 /**
  * inf_owner_files_new:
- * @path: where the list is; made with the first file
- * @store: where the files are
+ * @path: the list file, which is created when the first file is added
  *
- * Returns: (transfer full): the list as it was saved. Damaged or lost files are logged. What else
- * an earlier run of the node left in the store is removed.
+ * Loads the list, logs damaged or missing files, and removes all unpinned objects that an earlier
+ * run left in the store.
  */
 InfOwnerFiles *
 inf_owner_files_new (const char *path, InfStore *store)
@@ -162,7 +161,8 @@ inf_owner_files_new (const char *path, InfStore *store)
 
 /**
  * inf_owner_files_free:
- * @owner_files: (nullable): the list; its files stay in the store, and stay listed
+ *
+ * Frees the list. The files stay in the store and in the saved list.
  */
 void
 inf_owner_files_free (InfOwnerFiles *owner_files)
@@ -176,18 +176,12 @@ inf_owner_files_free (InfOwnerFiles *owner_files)
 }
 
 static void
-report_change (InfOwnerFiles *owner_files, const InfKeptFile *file, gboolean is_here)
+report_change (InfOwnerFiles *owner_files, const InfOwnerFile *file, gboolean is_present)
 {
   if (owner_files->changed)
-    owner_files->changed (file, is_here, owner_files->changed_data);
+    owner_files->changed (file, is_present, owner_files->changed_data);
 }
 
-/**
- * inf_owner_files_set_changed:
- * @owner_files: the list
- * @changed: (nullable): told of each change from now on
- * @user_data: for @changed
- */
 void
 inf_owner_files_set_changed (InfOwnerFiles *owner_files, InfOwnerFilesChanged changed,
                              gpointer user_data)
@@ -198,10 +192,8 @@ inf_owner_files_set_changed (InfOwnerFiles *owner_files, InfOwnerFilesChanged ch
 
 /**
  * inf_owner_files_list:
- * @owner_files: the list
  *
- * Returns: (transfer container) (element-type InfKeptFile): all that is on it, until the next
- *   change
+ * Returns: (transfer container) (element-type InfOwnerFile): all files, valid until the next change
  */
 GPtrArray *
 inf_owner_files_list (InfOwnerFiles *owner_files)
@@ -218,24 +210,22 @@ inf_owner_files_list (InfOwnerFiles *owner_files)
 
 /**
  * inf_owner_files_put:
- * @owner_files: the list
- * @id: an object of which inf_store_make_lasting() has seen to it that it stays, and that the
- * caller keeps pinned meanwhile
- * @name: what to call it; "" for nothing, which takes no name from what is there already
- * @added_unix_us: now
- * @error: #INF_ERROR_INVALID for a name that no file can have, #INF_ERROR_FAILED when it can't be
- *   written down; then nothing has changed
+ * @id: an object that the caller has pinned and passed to inf_store_sync()
+ * @name: "" keeps the existing name, if any
+ * @error: #INF_ERROR_INVALID for an unsafe name, #INF_ERROR_FAILED if the list cannot be saved
+ *
+ * Adds or renames a file. Nothing changes on failure.
  */
 gboolean
 inf_owner_files_put (InfOwnerFiles *owner_files, const InfObjectId *id, const char *name,
                      gint64 added_unix_us, GError **error)
 {
-  InfKeptFile *present = g_hash_table_lookup (owner_files->files, id);
+  InfOwnerFile *present = g_hash_table_lookup (owner_files->files, id);
   g_autofree char *old_name = present ? g_strdup (present->name) : NULL;
 
   if (*name && !inf_file_name_is_safe (name))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no file can be called “%s”", name);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid file name '%s'", name);
       return FALSE;
     }
   if (present && inf_store_owns (owner_files->store, id))
@@ -252,7 +242,7 @@ inf_owner_files_put (InfOwnerFiles *owner_files, const InfObjectId *id, const ch
     }
   if (save (owner_files, error))
     {
-      report_change (owner_files, inf_owner_files_look (owner_files, id), TRUE);
+      report_change (owner_files, inf_owner_files_lookup (owner_files, id), TRUE);
       return TRUE;
     }
   if (present)
@@ -269,38 +259,38 @@ inf_owner_files_put (InfOwnerFiles *owner_files, const InfObjectId *id, const ch
 }
 
 /**
- * inf_owner_files_take:
- * @owner_files: the list
- * @id: a file on it
- * @error: #INF_ERROR_NOT_FOUND; #INF_ERROR_REFUSED while somebody else needs it; #INF_ERROR_FAILED
+ * inf_owner_files_remove:
+ * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_REFUSED if the file is in use or in a shared folder,
+ *   #INF_ERROR_FAILED
  *
- * Takes a file off, and out of the store.
+ * Removes a file from the list and from the store.
  */
 gboolean
-inf_owner_files_take (InfOwnerFiles *owner_files, const InfObjectId *id, GError **error)
+inf_owner_files_remove (InfOwnerFiles *owner_files, const InfObjectId *id, GError **error)
 {
-  const InfKeptFile *file = inf_owner_files_look (owner_files, id);
+  const InfOwnerFile *file = inf_owner_files_lookup (owner_files, id);
   g_autofree char *name = file ? g_strdup (file->name) : NULL;
   gint64 added_unix_us = file ? file->added_unix_us : 0;
   InfStoreObject object = { .n_pins = 1 };
 
   if (!file)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such file was added here");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                           "the file is not one of this node's added files");
       return FALSE;
     }
   if (file->is_in_folder)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
-                   "“%s” is shared where it lies; move it away, or unshare its folder", name);
+                   "cannot remove '%s': it is shared in place; move the file or unshare its folder",
+                   name);
       return FALSE;
     }
-  inf_store_look (owner_files->store, id, &object);
+  inf_store_stat (owner_files->store, id, &object);
   if (object.n_pins > 1)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
-                   "“%s” is in use; it can be removed when the job or the transfer has ended",
-                   name);
+                   "cannot remove '%s': it is in use; wait for the job or transfer to end", name);
       return FALSE;
     }
   g_hash_table_remove (owner_files->files, id);
@@ -309,33 +299,33 @@ inf_owner_files_take (InfOwnerFiles *owner_files, const InfObjectId *id, GError 
       insert (owner_files, id, name, added_unix_us);
       return FALSE;
     }
-  report_change (owner_files, &(InfKeptFile){ .id = *id, .name = name }, FALSE);
+  report_change (owner_files, &(InfOwnerFile){ .id = *id, .name = name }, FALSE);
   inf_store_unpin (owner_files->store, id);
   return TRUE;
 }
 
-/* Lists a shared folder's file without writing it down; @name has to be safe. */
+/* Lists a file from a shared folder. The entry is not saved. @name must be a safe name. */
 void
 inf_owner_files_show (InfOwnerFiles *owner_files, const InfObjectId *id, const char *name,
                       gint64 added_unix_us)
 {
-  const InfKeptFile *present = inf_owner_files_look (owner_files, id);
+  const InfOwnerFile *present = inf_owner_files_lookup (owner_files, id);
 
   if (present && (!present->is_in_folder || g_str_equal (present->name, name)))
     return;
   if (!present)
     inf_store_pin (owner_files->store, id);
-  InfKeptFile *file = insert (owner_files, id, name, added_unix_us);
+  InfOwnerFile *file = insert (owner_files, id, name, added_unix_us);
   file->is_in_folder = TRUE;
   report_change (owner_files, file, TRUE);
-  inf_store_tell (owner_files->store, id, TRUE);
+  inf_store_notify (owner_files->store, id, TRUE);
 }
 
-/* Takes it off again, unless the owner has added it as well. */
+/* Unlists a file from a shared folder, unless the owner has also added it. */
 void
 inf_owner_files_hide (InfOwnerFiles *owner_files, const InfObjectId *id)
 {
-  InfKeptFile *file = g_hash_table_lookup (owner_files->files, id);
+  InfOwnerFile *file = g_hash_table_lookup (owner_files->files, id);
 
   if (!file || !file->is_in_folder)
     return;
@@ -346,14 +336,12 @@ inf_owner_files_hide (InfOwnerFiles *owner_files, const InfObjectId *id)
 }
 
 /**
- * inf_owner_files_look:
- * @owner_files: the list
- * @id: a file
+ * inf_owner_files_lookup:
  *
- * Returns: (nullable): what is known of it; until the next change
+ * Returns: (nullable): the entry for @id, valid until the next change
  */
-const InfKeptFile *
-inf_owner_files_look (InfOwnerFiles *owner_files, const InfObjectId *id)
+const InfOwnerFile *
+inf_owner_files_lookup (InfOwnerFiles *owner_files, const InfObjectId *id)
 {
   return g_hash_table_lookup (owner_files->files, id);
 }
@@ -361,7 +349,7 @@ inf_owner_files_look (InfOwnerFiles *owner_files, const InfObjectId *id)
 static gboolean
 matches (InfOwnerFiles *owner_files, const InfStoreObject *object, const char *text)
 {
-  const InfKeptFile *file = inf_owner_files_look (owner_files, &object->id);
+  const InfOwnerFile *file = inf_owner_files_lookup (owner_files, &object->id);
   g_autofree char *hex = inf_sha256_to_hex (object->id.bytes);
 
   return (file && g_str_equal (file->name, text)) || g_str_has_prefix (hex, text);
@@ -369,12 +357,11 @@ matches (InfOwnerFiles *owner_files, const InfStoreObject *object, const char *t
 
 /**
  * inf_owner_files_find:
- * @owner_files: the list
- * @text: a name, or the beginning of a hash in hexadecimal
- * @ret_id: (out): the one that it means; left alone on failure
- * @error: #INF_ERROR_NOT_FOUND; #INF_ERROR_INVALID when several are meant
+ * @text: a file name or a hexadecimal hash prefix
+ * @ret_id: (out): unchanged on failure
+ * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID if @text is ambiguous
  *
- * Looks among all that is in the store, also what jobs brought.
+ * Searches the whole store, including the objects of jobs.
  */
 gboolean
 inf_owner_files_find (InfOwnerFiles *owner_files, const char *text, InfObjectId *ret_id,
@@ -398,9 +385,9 @@ inf_owner_files_find (InfOwnerFiles *owner_files, const char *text, InfObjectId 
       return TRUE;
     }
   if (n_found == 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "there is no file “%s” here", text);
+    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no file '%s' on this node", text);
   else
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "“%s” may be any of %u files; give more of the hash", text, n_found);
+                 "'%s' matches %u files; use a longer hash prefix", text, n_found);
   return FALSE;
 }

@@ -7,18 +7,16 @@
 /**
  * InfOwnerFiles:
  *
- * What the owner of a node keeps in its store: files that they added or fetched, under their names.
- * Each is pinned until it is taken off, so that no job and no lease takes it along; what those
- * bring is not listed here. Belongs to the main context.
+ * The named files that the node's owner has added, downloaded or shared. Each stays pinned while it
+ * is listed, so that the end of a job or lease does not delete it. Job inputs and outputs are not
+ * listed. Use it only from the main context.
  */
 typedef struct _InfOwnerFiles InfOwnerFiles;
 
 /**
- * InfKeptFile:
- * @id: the file's content
- * @name: what it is called
- * @added_unix_us: when it was put here
- * @is_in_folder: whether it is here only as long as a shared folder has it
+ * InfOwnerFile:
+ * @id: the hash of the file
+ * @is_in_folder: whether the file is listed only because a shared folder contains it
  */
 typedef struct
 {
@@ -27,14 +25,14 @@ typedef struct
   guint64 size_bytes;
   gint64 added_unix_us;
   gboolean is_in_folder;
-} InfKeptFile;
+} InfOwnerFile;
 
 /**
  * InfOwnerFilesChanged:
- * @file: one that was added, renamed or removed
- * @is_here: whether it is there now
+ * @file: a file that was added, renamed or removed
+ * @is_present: %FALSE if it was removed
  */
-typedef void (*InfOwnerFilesChanged) (const InfKeptFile *file, gboolean is_here,
+typedef void (*InfOwnerFilesChanged) (const InfOwnerFile *file, gboolean is_present,
                                       gpointer user_data);
 
 InfOwnerFiles *inf_owner_files_new (const char *path, InfStore *store);
@@ -42,7 +40,7 @@ void inf_owner_files_free (InfOwnerFiles *owner_files);
 
 gboolean inf_owner_files_put (InfOwnerFiles *owner_files, const InfObjectId *id, const char *name,
                               gint64 added_unix_us, GError **error);
-gboolean inf_owner_files_take (InfOwnerFiles *owner_files, const InfObjectId *id, GError **error);
+gboolean inf_owner_files_remove (InfOwnerFiles *owner_files, const InfObjectId *id, GError **error);
 void inf_owner_files_show (InfOwnerFiles *owner_files, const InfObjectId *id, const char *name,
                            gint64 added_unix_us);
 void inf_owner_files_hide (InfOwnerFiles *owner_files, const InfObjectId *id);
@@ -50,7 +48,7 @@ void inf_owner_files_hide (InfOwnerFiles *owner_files, const InfObjectId *id);
 void inf_owner_files_set_changed (InfOwnerFiles *owner_files, InfOwnerFilesChanged changed,
                                   gpointer user_data);
 GPtrArray *inf_owner_files_list (InfOwnerFiles *owner_files);
-const InfKeptFile *inf_owner_files_look (InfOwnerFiles *owner_files, const InfObjectId *id);
+const InfOwnerFile *inf_owner_files_lookup (InfOwnerFiles *owner_files, const InfObjectId *id);
 gboolean inf_owner_files_find (InfOwnerFiles *owner_files, const char *text, InfObjectId *ret_id,
                                GError **error);
 

@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Whatever a monitor says only starts another scan, which compares times: so nothing depends on
- * which events a file system gives. Those that give none, such as NFS, are scanned now and then. */
+/* A monitor event only triggers a scan, which compares timestamps, so the kind of event does not
+ * matter. A periodic scan covers file systems that send no events, such as NFS. */
 
-#define SOON_MS 600
-#define NOW_AND_THEN_S 300
+#define SCAN_DELAY_MS 600
+#define SCAN_INTERVAL_S 300
 #define MAX_MONITORS 4096
 
 struct _InfSharedFolders
@@ -20,18 +20,18 @@ struct _InfSharedFolders
   char *state_dir;
   char *index_path;
   InfStore *store;
-  InfOwnerFiles *owner_files; /* NULL before the start, and once it is freed */
-  GPtrArray *roots;           /* ends with NULL */
-  GPtrArray *waiting;         /* of GTask: who has changed them since the last scan began */
+  InfOwnerFiles *owner_files; /* NULL before start and after free */
+  GPtrArray *roots;           /* NULL-terminated */
+  GPtrArray *waiting;         /* of GTask: changes made since the last scan started */
   GHashTable *monitors;       /* path → GFileMonitor */
   InfFolderIndex *index;
-  InfCopy *hashing; /* of the last scan */
+  InfCopy *hashing; /* progress of the latest scan */
   gboolean is_outdated;
-  guint soon_timer, rare_timer;
+  guint delay_timer, periodic_timer;
 
-  /* of the scan that runs */
-  InfFolderIndex *next; /* NULL without one */
-  GPtrArray *answered;  /* of GTask */
+  /* State of the running scan */
+  InfFolderIndex *next;  /* NULL if no scan is running */
+  GPtrArray *completing; /* of GTask: completed when the scan ends */
 };
 
 static void begin_scan (InfSharedFolders *self);
@@ -42,34 +42,34 @@ folders_clear (gpointer data)
   InfSharedFolders *self = data;
 
   if (self->index->pins)
-    inf_store_pins_leave (g_steal_pointer (&self->index->pins));
+    inf_store_pins_abandon (g_steal_pointer (&self->index->pins));
   inf_folder_index_free (self->index);
   inf_copy_unref (self->hashing);
   g_ptr_array_unref (self->roots);
   g_ptr_array_unref (self->waiting);
-  g_ptr_array_unref (self->answered);
+  g_ptr_array_unref (self->completing);
   inf_store_unref (self->store);
   g_free (self->index_path);
   g_free (self->state_dir);
 }
 
 static void
-on_soon (gpointer user_data)
+on_scan_delay (gpointer user_data)
 {
   InfSharedFolders *self = user_data;
 
-  self->soon_timer = 0;
+  self->delay_timer = 0;
   begin_scan (self);
 }
 
 static gboolean
-scan_soon (gpointer user_data)
+schedule_scan (gpointer user_data)
 {
   InfSharedFolders *self = user_data;
 
   self->is_outdated = TRUE;
-  if (self->soon_timer == 0 && !self->next)
-    self->soon_timer = g_timeout_add_once (SOON_MS, on_soon, self);
+  if (self->delay_timer == 0 && !self->next)
+    self->delay_timer = g_timeout_add_once (SCAN_DELAY_MS, on_scan_delay, self);
   return G_SOURCE_CONTINUE;
 }
 
@@ -99,22 +99,22 @@ watch_folders (InfSharedFolders *self)
         {
           if (!(monitor = g_file_monitor (file, G_FILE_MONITOR_NONE, NULL, NULL)))
             continue;
-          g_signal_connect_swapped (monitor, "changed", G_CALLBACK (scan_soon), self);
-          /* something may have come between the scan and now */
+          g_signal_connect_swapped (monitor, "changed", G_CALLBACK (schedule_scan), self);
+          /* A file may have appeared between the scan and the start of monitoring. */
           self->is_outdated = TRUE;
         }
       g_hash_table_insert (self->monitors, g_strdup (path), monitor);
     }
 }
 
-/* Of several files with one content, the first path gives the name. */
+/* If several files have the same content, the first path in sort order provides the name. */
 static void
 update_owner_files (InfSharedFolders *self, const InfFolderIndex *before)
 {
   g_autoptr (GHashTable) paths = g_hash_table_new (inf_object_id_hash, inf_object_id_equal);
   g_autoptr (InfStorePins) gone = inf_store_pins_new (self->store);
   GHashTableIter iter;
-  InfIndexedFile *file; /* begins with its id */
+  InfIndexedFile *file; /* its first member is the id */
   char *path;
 
   g_hash_table_iter_init (&iter, self->index->files);
@@ -132,7 +132,7 @@ update_owner_files (InfSharedFolders *self, const InfFolderIndex *before)
   while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&file))
     if (!g_hash_table_contains (paths, file))
       {
-        /* so that one thread removes them all */
+        /* Pin it here so that a single thread removes all of these files. */
         inf_store_pins_add (gone, &file->id);
         inf_owner_files_hide (self->owner_files, &file->id);
       }
@@ -173,18 +173,19 @@ on_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
       watch_folders (self);
     }
   else if (before->pins)
-    inf_store_pins_leave (g_steal_pointer (&before->pins));
-  while (self->answered->len > 0)
+    inf_store_pins_abandon (g_steal_pointer (&before->pins));
+  while (self->completing->len > 0)
     {
-      g_autoptr (GTask) task = g_ptr_array_steal_index (self->answered, 0);
+      g_autoptr (GTask) task = g_ptr_array_steal_index (self->completing, 0);
       if (error)
-        g_task_return_new_error (task, INF_ERROR, INF_ERROR_FAILED,
-                                 "this holds only until infinityd ends: %s", error->message);
+        g_task_return_new_error (
+            task, INF_ERROR, INF_ERROR_FAILED,
+            "cannot save the change, so it lasts only until infinityd exits: %s", error->message);
       else
         g_task_return_boolean (task, TRUE);
     }
   if (self->owner_files && (self->is_outdated || self->index->is_unfinished))
-    scan_soon (self);
+    schedule_scan (self);
   g_rc_box_release_full (self, folders_clear);
 }
 
@@ -193,27 +194,27 @@ begin_scan (InfSharedFolders *self)
 {
   g_autoptr (GTask) task = g_task_new (NULL, NULL, on_scanned, g_rc_box_acquire (self));
 
-  g_clear_handle_id (&self->soon_timer, g_source_remove);
-  g_clear_handle_id (&self->rare_timer, g_source_remove);
+  g_clear_handle_id (&self->delay_timer, g_source_remove);
+  g_clear_handle_id (&self->periodic_timer, g_source_remove);
   if (self->roots->len > 0)
-    self->rare_timer = g_timeout_add_seconds (NOW_AND_THEN_S, scan_soon, self);
+    self->periodic_timer = g_timeout_add_seconds (SCAN_INTERVAL_S, schedule_scan, self);
   self->is_outdated = FALSE;
   self->next = inf_folder_index_new ((const char *const *)self->roots->pdata);
   inf_copy_unref (self->hashing);
   self->hashing = inf_copy_new ();
-  /* who waits for an answer does not wait for hashes */
+  /* Skip hashing while a caller is waiting for the result. */
   if (self->waiting->len > 0)
     inf_copy_cancel (self->hashing);
   while (self->waiting->len > 0)
-    g_ptr_array_add (self->answered, g_ptr_array_steal_index (self->waiting, 0));
+    g_ptr_array_add (self->completing, g_ptr_array_steal_index (self->waiting, 0));
   g_task_set_task_data (task, self, NULL);
   g_task_run_in_thread (task, scan_in_thread);
 }
 
 /**
  * inf_shared_folders_new:
- * @state_dir: the node's, which is never shared; has the index
- * @store: not swept yet: what was shared before is pinned
+ * @state_dir: holds the index and is never shared
+ * @store: must not have been swept yet, so that previously shared files can be pinned
  */
 InfSharedFolders *
 inf_shared_folders_new (const char *state_dir, InfStore *store)
@@ -228,11 +229,11 @@ inf_shared_folders_new (const char *state_dir, InfStore *store)
   self->store = inf_store_ref (store);
   self->roots = g_ptr_array_new_null_terminated (1, g_free, TRUE);
   self->waiting = g_ptr_array_new_with_free_func (g_object_unref);
-  self->answered = g_ptr_array_new ();
+  self->completing = g_ptr_array_new ();
   self->monitors = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, monitor_free);
   self->hashing = inf_copy_new ();
   if (saved && !(self->index = inf_folder_index_decode (saved, &error)))
-    inf_damaged_file_move_aside (self->index_path, error->message, NULL);
+    inf_damaged_file_quarantine (self->index_path, error->message, NULL);
   if (!self->index)
     self->index = inf_folder_index_new ((const char *[]){ NULL });
   for (guint i = 0; self->index->roots[i]; i++)
@@ -244,7 +245,7 @@ inf_shared_folders_new (const char *state_dir, InfStore *store)
   return self;
 }
 
-/* @owner_files outlives the folders. */
+/* @owner_files must outlive @folders. */
 void
 inf_shared_folders_start (InfSharedFolders *folders, InfOwnerFiles *owner_files)
 {
@@ -253,12 +254,13 @@ inf_shared_folders_start (InfSharedFolders *folders, InfOwnerFiles *owner_files)
     begin_scan (folders);
 }
 
-/* For who has removed an added file, which a folder may have too. */
+/* Schedules a scan. Call this after removing an added file, because a shared folder may contain
+ * the same file. */
 void
 inf_shared_folders_rescan (InfSharedFolders *folders)
 {
   if (folders->roots->len > 0)
-    scan_soon (folders);
+    schedule_scan (folders);
 }
 
 void
@@ -266,22 +268,22 @@ inf_shared_folders_free (InfSharedFolders *folders)
 {
   folders->owner_files = NULL;
   inf_copy_cancel (folders->hashing);
-  g_clear_handle_id (&folders->soon_timer, g_source_remove);
-  g_clear_handle_id (&folders->rare_timer, g_source_remove);
+  g_clear_handle_id (&folders->delay_timer, g_source_remove);
+  g_clear_handle_id (&folders->periodic_timer, g_source_remove);
   g_hash_table_unref (folders->monitors);
   g_rc_box_release_full (folders, folders_clear);
 }
 
 void
-inf_shared_folders_look (InfSharedFolders *folders, InfSharingState *ret_state)
+inf_shared_folders_get_state (InfSharedFolders *folders, InfSharingState *ret_state)
 {
   guint64 done_bytes, total_bytes;
 
-  inf_copy_look (folders->hashing, &done_bytes, &total_bytes);
+  inf_copy_get_progress (folders->hashing, &done_bytes, &total_bytes);
   *ret_state = (InfSharingState){
     .roots = (const char *const *)folders->roots->pdata,
     .n_files = g_hash_table_size (folders->index->files),
-    .n_left_out = folders->index->n_left_out,
+    .n_skipped = folders->index->n_skipped,
     .is_busy = folders->next || folders->index->is_unfinished,
   };
   if (ret_state->is_busy)
@@ -293,7 +295,7 @@ change_roots (InfSharedFolders *self, const char *path, gboolean is_shared, GErr
 {
   g_autofree char *state_dir = realpath (self->state_dir, NULL);
   g_autofree char *real = realpath (path, NULL);
-  int why_not = errno;
+  int saved_errno = errno;
   g_autofree char *inside = g_strconcat (real ? real : path, "/", NULL);
   g_autofree char *private = g_strconcat (state_dir ? state_dir : self->state_dir, "/", NULL);
   guint position;
@@ -307,14 +309,17 @@ change_roots (InfSharedFolders *self, const char *path, gboolean is_shared, GErr
     }
   if (!is_shared)
     g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                 "%s is not among what “infinity files share” lists", path);
+                 "'%s' is not shared; 'infinity files share' lists the shared paths", path);
   else if (!real)
-    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "%s: %s", path, g_strerror (why_not));
+    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "%s: %s", path, g_strerror (saved_errno));
   else if (!g_utf8_validate (real, -1, NULL))
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s leads to a path that is not UTF-8", path);
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                 "cannot share '%s': its resolved path is not valid UTF-8", path);
   else if (g_str_has_prefix (inside, private))
-    g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
-                 "%s is this node's own, and may hold its keys", path);
+    g_set_error (
+        error, INF_ERROR, INF_ERROR_REFUSED,
+        "cannot share '%s': it is in the node's state directory, which contains private keys",
+        path);
   else
     {
       g_ptr_array_add (self->roots, g_steal_pointer (&real));
@@ -325,10 +330,10 @@ change_roots (InfSharedFolders *self, const char *path, gboolean is_shared, GErr
 
 /**
  * inf_shared_folders_set_async:
- * @path: the absolute path of a folder or a file
- * @is_shared: whether it is shared from now on
- * @callback: when that is on the disk, and files no longer shared are unlisted. Hashing goes
- * on afterwards.
+ * @path: the absolute path of a folder or file
+ * @callback: called once the change is saved and unshared files are unlisted
+ *
+ * Shares or unshares @path. Hashing continues in the background.
  */
 void
 inf_shared_folders_set_async (InfSharedFolders *folders, const char *path, gboolean is_shared,

@@ -14,55 +14,54 @@
 
 /* Lists a store's objects and copies them out. */
 
-#define KEEP_PARTIAL_S (7 * 24 * 3600)
+#define PARTIAL_MAX_AGE_S (7 * 24 * 3600)
 #define HEX_LENGTH (2 * INF_SHA256_SIZE_BYTES)
 
 typedef struct
 {
   InfStore *store;
   InfObjectId id;
-  gboolean is_here;
-} News;
+  gboolean is_present;
+} Change;
 
 static gboolean
-tell_in_main_context (gpointer user_data)
+notify_in_main_context (gpointer user_data)
 {
-  News *news = user_data;
+  Change *change = user_data;
 
-  if (news->store->changed)
-    news->store->changed (&news->id, news->is_here, news->store->changed_data);
+  if (change->store->changed)
+    change->store->changed (&change->id, change->is_present, change->store->changed_data);
   return G_SOURCE_REMOVE;
 }
 
 static void
-news_free (gpointer data)
+change_free (gpointer data)
 {
-  News *news = data;
+  Change *change = data;
 
-  inf_store_unref (news->store);
-  g_free (news);
+  inf_store_unref (change->store);
+  g_free (change);
 }
 
-/* From any thread, with the store locked or not: it is told later, in the main context. */
+/* Schedules the change callback in the main context. Any thread may call this, with or without
+ * the lock. */
 void
-inf_store_tell (InfStore *store, const InfObjectId *id, gboolean is_here)
+inf_store_notify (InfStore *store, const InfObjectId *id, gboolean is_present)
 {
-  News *news;
+  Change *change;
 
   if (!store->changed)
     return;
-  news = g_new (News, 1);
-  *news = (News){ .store = inf_store_ref (store), .id = *id, .is_here = is_here };
-  g_idle_add_full (G_PRIORITY_DEFAULT, tell_in_main_context, news, news_free);
+  change = g_new (Change, 1);
+  *change = (Change){ .store = inf_store_ref (store), .id = *id, .is_present = is_present };
+  g_idle_add_full (G_PRIORITY_DEFAULT, notify_in_main_context, change, change_free);
 }
 
 /**
  * inf_store_set_changed:
- * @changed: (nullable): called in the main context when an object came or went, instead of who was
- *   before
- * @user_data: for @changed
+ * @changed: (nullable): called in the main context when an object is added or removed
  *
- * To be set before another thread uses the store.
+ * Replaces the change callback. Call this before other threads use the store.
  */
 void
 inf_store_set_changed (InfStore *store, InfStoreChanged changed, gpointer user_data)
@@ -81,14 +80,13 @@ count_pins (InfStore *store, const InfObjectId *id)
 }
 
 /**
- * inf_store_look:
- * @id: an object
- * @ret_object: (out): what there is to say of it; left alone when it is not here
+ * inf_store_stat:
+ * @ret_object: (out): unchanged if the object is missing
  *
- * Returns: whether it is here
+ * Returns: whether the object is in the store
  */
 gboolean
-inf_store_look (InfStore *store, const InfObjectId *id, InfStoreObject *ret_object)
+inf_store_stat (InfStore *store, const InfObjectId *id, InfStoreObject *ret_object)
 {
   g_autofree char *path = inf_store_get_path (store, id);
   struct stat info;
@@ -97,14 +95,13 @@ inf_store_look (InfStore *store, const InfObjectId *id, InfStoreObject *ret_obje
     return FALSE;
   ret_object->id = *id;
   ret_object->size_bytes = (guint64)info.st_size;
-  ret_object->came_unix_us
+  ret_object->added_unix_us
       = (gint64)info.st_mtim.tv_sec * G_USEC_PER_SEC + info.st_mtim.tv_nsec / 1000;
   ret_object->n_pins = count_pins (store, id);
   return TRUE;
 }
 
-/* Returns: (transfer full) (element-type InfObjectId): all names, also of references that lead
- * nowhere */
+/* Returns: (transfer full) (element-type InfObjectId): all ids, including dangling references */
 static GArray *
 list_ids (InfStore *store)
 {
@@ -131,7 +128,7 @@ list_ids (InfStore *store)
 /**
  * inf_store_list:
  *
- * Returns: (transfer full) (element-type InfStoreObject): all objects, in no order
+ * Returns: (transfer full) (element-type InfStoreObject): all objects, unsorted
  */
 GArray *
 inf_store_list (InfStore *store)
@@ -141,42 +138,39 @@ inf_store_list (InfStore *store)
   InfStoreObject object;
 
   for (guint i = 0; i < ids->len; i++)
-    if (inf_store_look (store, &g_array_index (ids, InfObjectId, i), &object))
+    if (inf_store_stat (store, &g_array_index (ids, InfObjectId, i), &object))
       g_array_append_val (objects, object);
   return objects;
 }
 
 /**
  * inf_store_remove_unneeded:
- * @id: an object
- * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_REFUSED when somebody needs it
+ * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_REFUSED if the object is pinned
  *
- * Removes what nobody has pinned: a crash may have left it.
- *
- * Returns: whether it was removed
+ * Removes an unpinned object, such as one left behind by a crash.
  */
 gboolean
 inf_store_remove_unneeded (InfStore *store, const InfObjectId *id, GError **error)
 {
   g_autofree char *hex = inf_sha256_to_hex (id->bytes);
-  char *aside = NULL;
+  char *detached = NULL;
   gboolean is_pinned;
 
   g_mutex_lock (&store->lock);
   is_pinned = g_hash_table_contains (store->pins, id);
   if (!is_pinned)
-    aside = inf_store_set_aside_locked (store, id);
+    detached = inf_store_detach_locked (store, id);
   g_mutex_unlock (&store->lock);
   if (is_pinned)
     g_set_error (error, INF_ERROR, INF_ERROR_REFUSED, "file %.12s… is in use", hex);
-  else if (!aside)
-    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "file %.12s… is not here", hex);
-  gboolean is_gone = aside != NULL;
-  inf_store_remove_aside (aside);
+  else if (!detached)
+    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "file %.12s… is not on this node", hex);
+  gboolean is_gone = detached != NULL;
+  inf_store_delete_detached (detached);
   return is_gone;
 }
 
-/* Returns: (transfer full): where what has come of an object waits for a transfer to go on */
+/* Returns: (transfer full): the path of the object's resumable partial download */
 char *
 inf_store_get_partial_path (InfStore *store, const InfObject *object)
 {
@@ -187,8 +181,9 @@ inf_store_get_partial_path (InfStore *store, const InfObject *object)
   return g_strdup_printf ("%s/%s-%" G_GUINT64_FORMAT, dir, hex, object->size_bytes);
 }
 
-/* Of those that no transfer has locked, removes the one that was written least recently: if that
- * was before @before_unix_s, and all of them together would free @lacking_bytes. */
+/* Removes the least recently written partial download that is not locked. Does nothing unless it
+ * is older than @before_unix_s and all unlocked partial downloads together would free
+ * @lacking_bytes. */
 gboolean
 inf_store_evict_partial (InfStore *store, gint64 before_unix_s, guint64 lacking_bytes)
 {
@@ -200,8 +195,8 @@ inf_store_evict_partial (InfStore *store, gint64 before_unix_s, guint64 lacking_
   while (dir && (name = g_dir_read_name (dir)))
     {
       g_autofree char *path = g_build_filename (dir_path, name, NULL);
-      int fd
-          = g_str_has_suffix (name, INF_STORE_NOTE_SUFFIX) ? -1 : open (path, O_RDONLY | O_CLOEXEC);
+      int fd = g_str_has_suffix (name, INF_STORE_RESUME_SUFFIX) ? -1
+                                                                : open (path, O_RDONLY | O_CLOEXEC);
       struct stat info;
 
       if (fd < 0)
@@ -219,8 +214,8 @@ inf_store_evict_partial (InfStore *store, gint64 before_unix_s, guint64 lacking_
     }
   if (!oldest || lacking_bytes > 0)
     return FALSE;
-  g_autofree char *note = g_strconcat (oldest, INF_STORE_NOTE_SUFFIX, NULL);
-  g_unlink (note);
+  g_autofree char *resume = g_strconcat (oldest, INF_STORE_RESUME_SUFFIX, NULL);
+  g_unlink (resume);
   return g_unlink (oldest) == 0;
 }
 
@@ -236,10 +231,10 @@ remove_in_thread (gpointer data)
 
 /**
  * inf_store_sweep:
- * @store: a store that nothing has been put into yet
+ * @store: a store to which nothing has been added in this run
  *
- * Removes all that nobody has pinned: what jobs and leases of an earlier run left. It is gone at
- * once; a thread gives back its room.
+ * Removes all unpinned objects, which are left over from earlier jobs and leases. They disappear
+ * immediately, and a thread frees the disk space.
  */
 void
 inf_store_sweep (InfStore *store)
@@ -251,24 +246,25 @@ inf_store_sweep (InfStore *store)
   for (guint i = 0; i < ids->len; i++)
     {
       const InfObjectId *id = &g_array_index (ids, InfObjectId, i);
-      char *aside
-          = g_hash_table_contains (store->pins, id) ? NULL : inf_store_set_aside_locked (store, id);
-      if (aside)
-        g_ptr_array_add (paths, aside);
+      char *detached
+          = g_hash_table_contains (store->pins, id) ? NULL : inf_store_detach_locked (store, id);
+      if (detached)
+        g_ptr_array_add (paths, detached);
     }
   g_mutex_unlock (&store->lock);
-  while (inf_store_evict_partial (store, g_get_real_time () / G_USEC_PER_SEC - KEEP_PARTIAL_S, 0))
+  while (
+      inf_store_evict_partial (store, g_get_real_time () / G_USEC_PER_SEC - PARTIAL_MAX_AGE_S, 0))
     ;
   g_thread_unref (g_thread_new ("sweep", remove_in_thread, paths));
 }
 
-/* Gives @temporary the name @path, unless there is something of that name. */
+/* Renames @temporary to @path, unless @path exists. */
 static gboolean
 name_without_replacing (const char *temporary, const char *path)
 {
   if (renameat2 (AT_FDCWD, temporary, AT_FDCWD, path, RENAME_NOREPLACE) == 0)
     return TRUE;
-  /* not every file system can */
+  /* Some file systems do not support RENAME_NOREPLACE. */
   if (errno != EINVAL && errno != ENOSYS)
     return FALSE;
   return link (temporary, path) == 0 && g_unlink (temporary) == 0;
@@ -276,10 +272,11 @@ name_without_replacing (const char *temporary, const char *path)
 
 /**
  * inf_store_begin_sending:
- * @id: an object, whole or still coming; borrowed until inf_store_end_sending() gets this pointer
+ * @id: a complete or partial object; borrowed until the same pointer is passed to
+ *   inf_store_end_sending()
  *
- * Comes before its file is opened for a peer. The object can still be removed, but not moved out:
- * the peer would read what its new owner writes.
+ * Call this before opening an object for a peer. It blocks inf_store_move_out(), because the peer
+ * would otherwise read data that a job writes to the moved file. The object can still be removed.
  */
 void
 inf_store_begin_sending (InfStore *store, const InfObjectId *id)
@@ -306,18 +303,18 @@ has_one_pin_locked (InfStore *store, const InfObjectId *id)
 
 /**
  * inf_store_move_out:
- * @id: an object that the caller has pinned once, and still has to let go of
- * @path: a new name on the store's file system
- * @patience_us: how long to block for peers that it is being sent to
+ * @id: an object that the caller has pinned once, and must still unpin
+ * @path: a new path on the store's file system
+ * @timeout_us: how long to wait for uploads of the object to finish
  *
- * Gives the caller the object's very file, where nobody else needs or reads it.
+ * Moves the object's file out of the store if nothing else uses it.
  *
- * Returns: whether it has moved; else nothing has changed, and the caller makes a copy
+ * Returns: whether it was moved. If not, nothing has changed and the caller should copy it.
  */
 gboolean
-inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path, gint64 patience_us)
+inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path, gint64 timeout_us)
 {
-  gint64 deadline_us = g_get_monotonic_time () + patience_us;
+  gint64 deadline_us = g_get_monotonic_time () + timeout_us;
   g_autofree char *stored = inf_store_get_path (store, id);
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&store->lock);
   struct stat info;
@@ -330,7 +327,7 @@ inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path, gi
       || lstat (stored, &info) != 0 || !S_ISREG (info.st_mode) || info.st_nlink != 1
       || !name_without_replacing (stored, path))
     return FALSE;
-  inf_store_tell (store, id, FALSE);
+  inf_store_notify (store, id, FALSE);
   return TRUE;
 }
 
@@ -345,7 +342,7 @@ copy_verified (int from, int to, const InfObjectId *id, const char *path, InfCop
   if (!inf_object_id_equal (&copied, id))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "what is on this disk is not the file any more; %s was not written", path);
+                   "cannot write '%s': the stored copy is corrupt", path);
       return FALSE;
     }
   if (fsync (to) == 0)
@@ -356,13 +353,12 @@ copy_verified (int from, int to, const InfObjectId *id, const char *path, InfCop
 
 /**
  * inf_store_save:
- * @id: an object
- * @path: where a copy goes; an absolute path
- * @copy: (nullable): told how far it is
- * @error: #INF_ERROR_EXISTS when there is something; #INF_ERROR_NOT_FOUND; #INF_ERROR_CORRUPT when
- *   the object was damaged; #INF_ERROR_CANCELLED by @copy; #INF_ERROR_FAILED
+ * @path: the absolute destination path
+ * @copy: (nullable): receives progress
+ * @error: #INF_ERROR_EXISTS, #INF_ERROR_NOT_FOUND, #INF_ERROR_CORRUPT, #INF_ERROR_CANCELLED,
+ *   #INF_ERROR_FAILED
  *
- * Copies an object out of the store, verified; blocks. The file appears whole or not at all.
+ * Copies an object out of the store and verifies it. The file appears atomically. Blocks.
  */
 gboolean
 inf_store_save (InfStore *store, const InfObjectId *id, const char *path, InfCopy *copy,
@@ -381,7 +377,7 @@ inf_store_save (InfStore *store, const InfObjectId *id, const char *path, InfCop
   to = g_mkstemp_full (temporary, O_WRONLY | O_CLOEXEC, 0666);
   ok = to >= 0 && copy_verified (from, to, id, path, copy, error);
   if (to < 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "can't write %s: %s", path,
+    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write '%s': %s", path,
                  g_strerror (errno));
   if (ok && !name_without_replacing (temporary, path))
     {

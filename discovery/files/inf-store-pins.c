@@ -13,8 +13,8 @@ struct _InfStorePins
 {
   InfStore *store;
   GArray *ids;          /* of InfObjectId */
-  GHashTable *grantees; /* a set of InfPeerId; NULL before the first */
-  GHashTable *granted;  /* a set of InfObjectId: the first of @ids */
+  GHashTable *grantees; /* set of InfPeerId; NULL until the first grant */
+  GHashTable *granted;  /* set of InfObjectId: the first @n_granted of @ids */
   guint n_granted;
 };
 
@@ -42,7 +42,8 @@ inf_store_pins_new (InfStore *store)
 
 /**
  * inf_store_pins_free:
- * @pins: (nullable): what is not needed any more, and is gone a moment later
+ *
+ * Releases the pins. Objects with no other pin are removed asynchronously.
  */
 void
 inf_store_pins_free (InfStorePins *pins)
@@ -56,11 +57,12 @@ inf_store_pins_free (InfStorePins *pins)
 }
 
 /**
- * inf_store_pins_leave:
- * @pins: (transfer full): what is needed when this node is started again: it stays in the store
+ * inf_store_pins_abandon:
+ *
+ * Frees @pins without unpinning, so that the objects are still in the store after a restart.
  */
 void
-inf_store_pins_leave (InfStorePins *pins)
+inf_store_pins_abandon (InfStorePins *pins)
 {
   revoke_grants (pins);
   g_array_unref (pins->ids);
@@ -70,8 +72,8 @@ inf_store_pins_leave (InfStorePins *pins)
 
 /**
  * inf_store_pins_add:
- * @pins: what somebody needs
- * @id: another object, here already or about to be fetched
+ *
+ * Pins an object, which does not have to exist yet.
  */
 void
 inf_store_pins_add (InfStorePins *pins, const InfObjectId *id)
@@ -82,8 +84,8 @@ inf_store_pins_add (InfStorePins *pins, const InfObjectId *id)
 
 /**
  * inf_store_pins_take:
- * @pins: what somebody needs
- * @id: an object that is pinned for the caller: inf_store_add_file() does that
+ *
+ * Takes over a pin that the caller already holds, for example from inf_store_add_file().
  */
 void
 inf_store_pins_take (InfStorePins *pins, const InfObjectId *id)
@@ -93,10 +95,10 @@ inf_store_pins_take (InfStorePins *pins, const InfObjectId *id)
 
 /**
  * inf_store_pins_sync:
- * @pins: objects that are all here
  * @error: #INF_ERROR_FAILED
  *
- * Blocks until they are on disk. Many objects take one sync of the whole file system.
+ * Syncs the objects to disk. All of them must exist. Uses a single syncfs() if there are many.
+ * Blocks.
  */
 gboolean
 inf_store_pins_sync (InfStorePins *pins, GError **error)
@@ -104,8 +106,7 @@ inf_store_pins_sync (InfStorePins *pins, GError **error)
   if (pins->ids->len <= MAX_SYNCED_ALONE)
     {
       for (guint i = 0; i < pins->ids->len; i++)
-        if (!inf_store_make_lasting (pins->store, &g_array_index (pins->ids, InfObjectId, i),
-                                     error))
+        if (!inf_store_sync (pins->store, &g_array_index (pins->ids, InfObjectId, i), error))
           return FALSE;
       return TRUE;
     }
@@ -121,9 +122,9 @@ inf_store_pins_sync (InfStorePins *pins, GError **error)
 
 /**
  * inf_store_pins_grant:
- * @pins: what somebody needs
- * @peer_id: who may fetch the objects that it has now, though they are not shared, until @pins is
- * freed
+ *
+ * Allows @peer_id to fetch the objects that are currently in @pins, even if they are not shared.
+ * The grant ends when @pins is freed.
  */
 void
 inf_store_pins_grant (InfStorePins *pins, const InfPeerId *peer_id)

@@ -6,13 +6,13 @@
 /**
  * InfStorePins:
  *
- * The objects that somebody needs from a store, all let go of together.
+ * A set of pins on store objects that are released together.
  */
 typedef struct _InfStorePins InfStorePins;
 
 InfStorePins *inf_store_pins_new (InfStore *store);
 void inf_store_pins_free (InfStorePins *pins);
-void inf_store_pins_leave (InfStorePins *pins);
+void inf_store_pins_abandon (InfStorePins *pins);
 
 void inf_store_pins_add (InfStorePins *pins, const InfObjectId *id);
 void inf_store_pins_take (InfStorePins *pins, const InfObjectId *id);

@@ -11,17 +11,17 @@ struct _InfStore
   char *tmp_dir;
   gint next_tmp;
   GMutex lock;
-  GHashTable *pins;     /* InfObjectId → how many need it */
-  GHashTable *verified; /* a set of InfObjectId: hashed since this store was opened */
-  GPtrArray *grants;    /* of InfStorePins, borrowed: those that peers may fetch */
+  GHashTable *pins;     /* InfObjectId → pin count */
+  GHashTable *verified; /* set of InfObjectId: verified since the store was opened */
+  GPtrArray *grants;    /* of InfStorePins that have grants, borrowed */
   GPtrArray *sending;   /* of InfObjectId, borrowed: one for each upload */
-  GCond sent;           /* one of those has ended */
+  GCond sent;           /* signaled when an upload ends */
   InfStoreChanged changed;
   gpointer changed_data;
 };
 
 gboolean inf_store_is_current (const char *path, const struct stat *file);
 gboolean inf_store_evict_partial (InfStore *store, gint64 before_unix_s, guint64 lacking_bytes);
-char *inf_store_set_aside_locked (InfStore *store, const InfObjectId *id);
-void inf_store_remove_aside (char *path);
-void inf_store_tell (InfStore *store, const InfObjectId *id, gboolean is_here);
+char *inf_store_detach_locked (InfStore *store, const InfObjectId *id);
+void inf_store_delete_detached (char *path);
+void inf_store_notify (InfStore *store, const InfObjectId *id, gboolean is_present);

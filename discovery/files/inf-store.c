@@ -16,25 +16,23 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* Objects lie at DIR/ab/cdef…, named by their hash; what is being written lies in DIR/tmp and gets
- * its name when it is complete and hashed, so that an object is there whole or not at all.
+/* Objects are stored at DIR/ab/cdef…, named by their hash. A new object is written in DIR/tmp
+ * and renamed once it is complete and hashed, so it appears atomically.
  *
- * Several jobs and leases often need one object at a time: each pins it, and it is removed when the
- * last of them has let go of it. Several threads may use one store: a name is given and taken away
- * only under its lock.
+ * Each job or lease that needs an object pins it, and the object is removed with its last pin.
+ * The store is thread-safe: objects are added and removed only under its lock.
  *
- * After the machine has lost its power a name may stand for anything. So what only jobs and leases
- * needed is swept when the node starts, as they are gone too; what the owner keeps was made lasting
- * before it was written down, and is hashed before its first use in each run.
+ * After a power failure, a file's content may not match its name. The objects of jobs and
+ * leases, which do not survive a restart, are therefore swept at startup. The owner's files are
+ * synced before they are listed, and verified before their first use in each run.
  *
- * Beside a large object lies its chunk list. A reference is a symbolic link to a file of the
- * owner's, in an object's place: its own time is the file's change time when it was hashed, and it
- * is as good as gone once the two differ. */
+ * A large object has its chunk list in a file next to it. A reference is a symbolic link, at the
+ * object's path, to a file that the owner shares in place. The link's mtime is the file's ctime
+ * when it was hashed. If the two differ, the object counts as missing. */
 
-/* So much of the disk is left to its owner, whatever comes in: this, or a twentieth of a small one.
- */
-#define KEPT_FREE_BYTES ((guint64)1 << 30)
-#define KEPT_FREE_SHARE 20
+/* The store always leaves this much free disk space, or 1/20 of the disk if that is less. */
+#define RESERVED_BYTES ((guint64)1 << 30)
+#define RESERVED_DIVISOR 20
 
 guint
 inf_object_id_hash (gconstpointer key)
@@ -51,7 +49,7 @@ inf_object_id_equal (gconstpointer a, gconstpointer b)
   return memcmp (a, b, sizeof (InfObjectId)) == 0;
 }
 
-/* Who states another length means another object, or lies; neither shall be in the other's way. */
+/* Compares the size too, so that a peer that claims a wrong size cannot block a correct fetch. */
 gboolean
 inf_object_equal (gconstpointer a, gconstpointer b)
 {
@@ -60,7 +58,7 @@ inf_object_equal (gconstpointer a, gconstpointer b)
   return one->size_bytes == other->size_bytes && inf_object_id_equal (&one->id, &other->id);
 }
 
-/* What a killed node was writing, and what was put there to be removed. */
+/* Removes incomplete files and pending deletions that an earlier run left behind. */
 static void
 empty_tmp (InfStore *store)
 {
@@ -76,7 +74,7 @@ empty_tmp (InfStore *store)
 
 /**
  * inf_store_new:
- * @dir: the directory of the objects, made when it is missing; this process's alone
+ * @dir: created if missing; no other process may use it
  * @error: #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable): the store
@@ -130,9 +128,8 @@ inf_store_unref (InfStore *store)
 
 /**
  * inf_store_get_path:
- * @id: an object
  *
- * Returns: (transfer full): where the object lies, or would
+ * Returns: (transfer full): the object's path, whether or not the object exists
  */
 char *
 inf_store_get_path (InfStore *store, const InfObjectId *id)
@@ -152,19 +149,17 @@ make_temporary_path (InfStore *store)
 }
 
 /**
- * inf_store_has_room:
- * @size_bytes: a file's length
- * @data_bytes: how much of it is no hole
- * @error: #INF_ERROR_TOO_LARGE, with the numbers
+ * inf_store_has_space:
+ * @size_bytes: the file's length
+ * @data_bytes: its length without holes
+ * @error: #INF_ERROR_TOO_LARGE
  *
- * A file longer than the whole disk is refused whatever its holes are, as it would be hashed for
- * ever. What interrupted transfers left gives way, the least recently used first.
- *
- * Returns: whether the disk has room for that and for what is always left to its owner; what takes
- * none has room on a full disk too
+ * Checks that a file fits without using the reserved free space. Evicts partial downloads if
+ * necessary, least recently used first. A file with no data always fits, unless it is longer than
+ * the whole disk: such a file would take too long to hash.
  */
 gboolean
-inf_store_has_room (InfStore *store, guint64 size_bytes, guint64 data_bytes, GError **error)
+inf_store_has_space (InfStore *store, guint64 size_bytes, guint64 data_bytes, GError **error)
 {
   struct statvfs disk;
 
@@ -172,30 +167,31 @@ inf_store_has_room (InfStore *store, guint64 size_bytes, guint64 data_bytes, GEr
     return TRUE;
   guint64 free_bytes = (guint64)disk.f_bavail * disk.f_frsize;
   guint64 disk_bytes = (guint64)disk.f_blocks * disk.f_frsize;
-  guint64 kept_bytes = MIN (KEPT_FREE_BYTES, disk_bytes / KEPT_FREE_SHARE);
+  guint64 reserved_bytes = MIN (RESERVED_BYTES, disk_bytes / RESERVED_DIVISOR);
   gboolean fits
-      = data_bytes == 0 || (data_bytes <= free_bytes && kept_bytes <= free_bytes - data_bytes);
+      = data_bytes == 0 || (data_bytes <= free_bytes && reserved_bytes <= free_bytes - data_bytes);
   if (size_bytes <= disk_bytes && fits)
     return TRUE;
   if (size_bytes <= disk_bytes
-      && inf_store_evict_partial (store, G_MAXINT64, data_bytes + kept_bytes - free_bytes))
-    return inf_store_has_room (store, size_bytes, data_bytes, error);
+      && inf_store_evict_partial (store, G_MAXINT64, data_bytes + reserved_bytes - free_bytes))
+    return inf_store_has_space (store, size_bytes, data_bytes, error);
   g_autofree char *needed = g_format_size (size_bytes <= disk_bytes ? data_bytes : size_bytes);
-  g_autofree char *there = g_format_size (free_bytes);
-  g_autofree char *kept = g_format_size (kept_bytes);
+  g_autofree char *available = g_format_size (free_bytes);
+  g_autofree char *reserved = g_format_size (reserved_bytes);
   g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-               "no room for %s: this node's disk has %s free, and %s of it are never filled",
-               needed, there, kept);
+               "not enough disk space for %s: the node has %s free and keeps %s in reserve", needed,
+               available, reserved);
   return FALSE;
 }
 
 /**
  * inf_store_create_temporary:
- * @ret_path: (out) (transfer full): its name
+ * @ret_path: (out) (transfer full): the file's path
  * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full): an empty file open for reading and writing, to become an object with
- *   inf_store_adopt(), or to be removed with inf_store_discard(); -1 on failure
+ * Creates an empty file, to be passed to inf_store_adopt() or inf_store_discard().
+ *
+ * Returns: (transfer full): a read-write descriptor, or -1 on failure
  */
 int
 inf_store_create_temporary (InfStore *store, char **ret_path, GError **error)
@@ -212,7 +208,7 @@ inf_store_create_temporary (InfStore *store, char **ret_path, GError **error)
 
 /**
  * inf_store_discard:
- * @path: (transfer full): what inf_store_create_temporary() gave
+ * @path: (transfer full): from inf_store_create_temporary()
  */
 void
 inf_store_discard (InfStore *store, char *path)
@@ -229,7 +225,7 @@ get_list_path (InfStore *store, const InfObjectId *id)
   return g_strconcat (path, ".chunks", NULL);
 }
 
-/* A list that is missing or cut short is made again when somebody wants it. */
+/* Errors are ignored, because a missing or truncated list is rebuilt on demand. */
 static void
 write_list (InfStore *store, const InfObjectId *id, GBytes *list)
 {
@@ -240,7 +236,7 @@ write_list (InfStore *store, const InfObjectId *id, GBytes *list)
                               G_FILE_SET_CONTENTS_NONE, 0600, NULL);
 }
 
-/* inf_sparse_copy(), with the chunk list as well: %NULL for a small object. */
+/* Like inf_sparse_copy(), but also returns the chunk list, or %NULL for a small object. */
 static gboolean
 hash_file (int from_fd, int to_fd, InfCopy *copy, InfObject *ret_object, GBytes **ret_list,
            GError **error)
@@ -264,7 +260,8 @@ is_same_time (const struct timespec *one, const struct timespec *other)
   return one->tv_sec == other->tv_sec && one->tv_nsec == other->tv_nsec;
 }
 
-/* Whether @file, which @path leads to, is still what was hashed, as far as its times tell. */
+/* Returns whether @file, the result of stat() on @path, is unchanged since it was hashed,
+ * judging by its timestamps. */
 gboolean
 inf_store_is_current (const char *path, const struct stat *file)
 {
@@ -276,8 +273,8 @@ inf_store_is_current (const char *path, const struct stat *file)
 
 /**
  * inf_store_adopt:
- * @path: (transfer full): what inf_store_create_temporary() gave, written to its end
- * @id: the hash of its content, which the caller has verified
+ * @path: (transfer full): a complete file from inf_store_create_temporary()
+ * @id: its hash, which the caller has verified
  * @list: (nullable): its chunk list
  * @error: #INF_ERROR_FAILED
  */
@@ -287,32 +284,32 @@ inf_store_adopt (InfStore *store, char *path, const InfObjectId *id, GBytes *lis
   g_autofree char *from = path;
   g_autofree char *to = inf_store_get_path (store, id);
   g_autofree char *to_dir = g_path_get_dirname (to);
-  gboolean is_new, is_there;
+  gboolean is_new, is_stored;
 
   g_mutex_lock (&store->lock);
   is_new = !inf_store_has (store, id);
-  /* a reference takes the place of nothing that is good */
+  /* A reference never replaces a valid object. */
   if (!is_new && g_file_test (from, G_FILE_TEST_IS_SYMLINK))
     {
       g_mutex_unlock (&store->lock);
       g_unlink (from);
       return TRUE;
     }
-  is_there = g_rename (from, to) == 0
-             || (errno == ENOENT && g_mkdir (to_dir, 0700) == 0 && g_rename (from, to) == 0);
-  if (is_there)
+  is_stored = g_rename (from, to) == 0
+              || (errno == ENOENT && g_mkdir (to_dir, 0700) == 0 && g_rename (from, to) == 0);
+  if (is_stored)
     g_hash_table_add (store->verified, g_memdup2 (id, sizeof *id));
   else
     g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", to, g_strerror (errno));
   g_mutex_unlock (&store->lock);
-  /* Where both were names of one file already, the first stays. */
-  if (!is_new || !is_there)
+  /* rename() leaves the source in place if both paths are hard links to the same file. */
+  if (!is_new || !is_stored)
     g_unlink (from);
-  if (is_there)
+  if (is_stored)
     write_list (store, id, list);
-  if (is_there && is_new)
-    inf_store_tell (store, id, TRUE);
-  return is_there;
+  if (is_stored && is_new)
+    inf_store_notify (store, id, TRUE);
+  return is_stored;
 }
 
 static void
@@ -325,9 +322,9 @@ pin_locked (InfStore *store, const InfObjectId *id)
 
 /**
  * inf_store_pin:
- * @id: an object, here already or about to be fetched
  *
- * Keeps it until as many calls of inf_store_unpin().
+ * Keeps an object in the store until the matching inf_store_unpin(). The object does not have to
+ * exist yet.
  */
 void
 inf_store_pin (InfStore *store, const InfObjectId *id)
@@ -337,9 +334,9 @@ inf_store_pin (InfStore *store, const InfObjectId *id)
   g_mutex_unlock (&store->lock);
 }
 
-/* Returns whether that was the last one. */
+/* Returns whether that was the last pin. */
 static gboolean
-let_go_locked (InfStore *store, const InfObjectId *id)
+unpin_locked (InfStore *store, const InfObjectId *id)
 {
   guint n = GPOINTER_TO_UINT (g_hash_table_lookup (store->pins, id));
 
@@ -350,21 +347,22 @@ let_go_locked (InfStore *store, const InfObjectId *id)
   return n <= 1;
 }
 
-/* Takes away an object's name, which is quick; to give back the room of a large file may take
- * seconds, and is for inf_store_remove_aside(). Returns %NULL when it is not here. */
+/* Moves an object to a temporary path and returns the path, or %NULL if the object is missing.
+ * Renaming is fast, whereas deleting a large file can take seconds, so that is left to
+ * inf_store_delete_detached(). */
 char *
-inf_store_set_aside_locked (InfStore *store, const InfObjectId *id)
+inf_store_detach_locked (InfStore *store, const InfObjectId *id)
 {
   g_autofree char *path = inf_store_get_path (store, id);
-  g_autofree char *aside = make_temporary_path (store);
+  g_autofree char *detached = make_temporary_path (store);
   g_autofree char *list_path = get_list_path (store, id);
 
   g_hash_table_remove (store->verified, id);
   g_unlink (list_path);
-  if (g_rename (path, aside) != 0)
+  if (g_rename (path, detached) != 0)
     return NULL;
-  inf_store_tell (store, id, FALSE);
-  return g_steal_pointer (&aside);
+  inf_store_notify (store, id, FALSE);
+  return g_steal_pointer (&detached);
 }
 
 static gpointer
@@ -377,7 +375,7 @@ remove_in_thread (gpointer path)
 
 /* @path: (transfer full) (nullable) */
 void
-inf_store_remove_aside (char *path)
+inf_store_delete_detached (char *path)
 {
   if (path)
     g_thread_unref (g_thread_new ("remove", remove_in_thread, path));
@@ -385,20 +383,19 @@ inf_store_remove_aside (char *path)
 
 /**
  * inf_store_unpin:
- * @id: an object that was pinned
  *
- * Removes the object when nobody needs it any more.
+ * Releases a pin, and removes the object if that was the last one.
  */
 void
 inf_store_unpin (InfStore *store, const InfObjectId *id)
 {
-  char *aside = NULL;
+  char *detached = NULL;
 
   g_mutex_lock (&store->lock);
-  if (let_go_locked (store, id))
-    aside = inf_store_set_aside_locked (store, id);
+  if (unpin_locked (store, id))
+    detached = inf_store_detach_locked (store, id);
   g_mutex_unlock (&store->lock);
-  inf_store_remove_aside (aside);
+  inf_store_delete_detached (detached);
 }
 
 typedef struct
@@ -407,7 +404,7 @@ typedef struct
   GArray *ids; /* of InfObjectId */
 } Unneeded;
 
-/* Who has pinned one of them meanwhile keeps it. */
+/* Skips objects that have been pinned again in the meantime. */
 static gpointer
 remove_unneeded_in_thread (gpointer data)
 {
@@ -417,14 +414,14 @@ remove_unneeded_in_thread (gpointer data)
   for (guint i = 0; i < unneeded->ids->len; i++)
     {
       const InfObjectId *id = &g_array_index (unneeded->ids, InfObjectId, i);
-      g_autofree char *aside = NULL;
+      g_autofree char *detached = NULL;
 
       g_mutex_lock (&store->lock);
       if (!g_hash_table_contains (store->pins, id))
-        aside = inf_store_set_aside_locked (store, id);
+        detached = inf_store_detach_locked (store, id);
       g_mutex_unlock (&store->lock);
-      if (aside)
-        g_unlink (aside);
+      if (detached)
+        g_unlink (detached);
     }
   g_array_unref (unneeded->ids);
   inf_store_unref (store);
@@ -434,10 +431,9 @@ remove_unneeded_in_thread (gpointer data)
 
 /**
  * inf_store_unpin_all:
- * @ids: (element-type InfObjectId) (transfer full): objects that were pinned
+ * @ids: (element-type InfObjectId) (transfer full): pinned objects
  *
- * As inf_store_unpin(), of thousands perhaps: they are gone a moment later, as a thread removes
- * them.
+ * Like inf_store_unpin(), but for many objects. A thread removes them asynchronously.
  */
 void
 inf_store_unpin_all (InfStore *store, GArray *ids)
@@ -448,14 +444,16 @@ inf_store_unpin_all (InfStore *store, GArray *ids)
   unneeded->ids = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
   g_mutex_lock (&store->lock);
   for (guint i = 0; i < ids->len; i++)
-    if (let_go_locked (store, &g_array_index (ids, InfObjectId, i)))
+    if (unpin_locked (store, &g_array_index (ids, InfObjectId, i)))
       g_array_append_val (unneeded->ids, g_array_index (ids, InfObjectId, i));
   g_mutex_unlock (&store->lock);
   g_array_unref (ids);
   g_thread_unref (g_thread_new ("remove", remove_unneeded_in_thread, unneeded));
 }
 
-/* @path: (transfer full): hashed, to become the object @id, which is pinned for the caller */
+/* @path: (transfer full): a hashed file
+ *
+ * Adds @path as the object @id and pins it for the caller. */
 static gboolean
 adopt_pinned (InfStore *store, char *path, const InfObjectId *id, GBytes *list, GError **error)
 {
@@ -466,8 +464,8 @@ adopt_pinned (InfStore *store, char *path, const InfObjectId *id, GBytes *list, 
   return FALSE;
 }
 
-/* @path: (transfer full): becomes the object that @from_fd has; it is @to_fd, or with -1 has the
- * content already */
+/* Hashes @from_fd and adds @path (transfer full) to the store. @to_fd is open on @path and
+ * receives a copy, or is -1 if @path already has the content. */
 static gboolean
 hash_and_adopt (InfStore *store, char *path, int from_fd, int to_fd, InfCopy *copy,
                 InfObjectId *ret_id, guint64 *ret_size_bytes, GError **error)
@@ -490,10 +488,10 @@ hash_and_adopt (InfStore *store, char *path, int from_fd, int to_fd, InfCopy *co
 
 /**
  * inf_store_add_fd:
- * @fd: a regular file, read from its beginning
+ * @fd: a regular file, which is read from the start
  *
- * As inf_store_add_file(), but the caller announces the size to @copy. Where the file system can
- * (Btrfs, XFS), the copy shares the file's blocks.
+ * Like inf_store_add_file(), but the caller reports the size to @copy. Uses a reflink if the file
+ * system supports it (Btrfs, XFS).
  */
 gboolean
 inf_store_add_fd (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_id,
@@ -509,7 +507,7 @@ inf_store_add_fd (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_id,
   if (ioctl (to, FICLONE, fd) == 0)
     is_added = hash_and_adopt (store, path, to, -1, copy, ret_id, ret_size_bytes, error);
   else if (fstat (fd, &info) != 0
-           || inf_store_has_room (store, 0, MIN (info.st_size, info.st_blocks * 512), error))
+           || inf_store_has_space (store, 0, MIN (info.st_size, info.st_blocks * 512), error))
     is_added = hash_and_adopt (store, path, fd, to, copy, ret_id, ret_size_bytes, error);
   else
     inf_store_discard (store, path);
@@ -519,20 +517,20 @@ inf_store_add_fd (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_id,
 
 /**
  * inf_store_add_reference:
- * @path: the absolute path of a regular file, without links
- * @copy: (nullable): told how far it is
- * @ret_id: (out): the object, pinned for the caller; left alone on failure
- * @error: #INF_ERROR_CANCELLED by @copy, #INF_ERROR_FAILED
+ * @path: the absolute path of a regular file, without symbolic links
+ * @copy: (nullable): receives progress
+ * @ret_id: (out): the object, pinned for the caller; unchanged on failure
+ * @error: #INF_ERROR_CANCELLED, #INF_ERROR_FAILED
  *
- * Hashes the file and leaves it where it is. The store has the object until the file changes, which
- * it may have by now.
+ * Hashes a file and adds a reference to it, without copying. The object disappears when the file
+ * changes, which may happen before this function returns.
  */
 gboolean
 inf_store_add_reference (InfStore *store, const char *path, InfCopy *copy, InfObjectId *ret_id,
                          GError **error)
 {
   char *link = make_temporary_path (store);
-  /* others may write in the folder, and put a link in the place of a part of the path */
+  /* Another user with write access could replace a path component with a symbolic link. */
   struct open_how how
       = { .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK, .resolve = RESOLVE_NO_SYMLINKS };
   int fd = (int)syscall (SYS_openat2, AT_FDCWD, path, &how, sizeof how);
@@ -556,14 +554,12 @@ inf_store_add_reference (InfStore *store, const char *path, InfCopy *copy, InfOb
 
 /**
  * inf_store_add_linked:
- * @fd: a regular file to which nobody writes any more; it may lose its mode
- * @copy: (nullable): told how far it is
- * @ret_id: (out): the object; left alone on failure
- * @ret_size_bytes: (out): its length
- * @error: #INF_ERROR_TOO_LARGE for a full disk, #INF_ERROR_FAILED
+ * @fd: a regular file that is no longer being written; its mode may be changed
+ * @copy: (nullable): receives progress
+ * @ret_id: (out): the object, pinned for the caller; unchanged on failure
+ * @error: #INF_ERROR_TOO_LARGE if the disk is full, #INF_ERROR_FAILED
  *
- * Hashes the file and gives it one more name, in the store; where that can't be, copies it. The
- * object is pinned for the caller.
+ * Hashes a file and hard-links it into the store. Falls back to copying.
  */
 gboolean
 inf_store_add_linked (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_id,
@@ -580,11 +576,9 @@ inf_store_add_linked (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_i
 
 /**
  * inf_store_add_bytes:
- * @bytes: not many: they are hashed at once
- * @ret_id: (out): the object; left alone on failure
- * @error: #INF_ERROR_FAILED, or a #GFileError
- *
- * The object is pinned for the caller.
+ * @bytes: should be small, because it is hashed synchronously
+ * @ret_id: (out): the object, pinned for the caller; unchanged on failure
+ * @error: #INF_ERROR_FAILED or a #GFileError
  */
 gboolean
 inf_store_add_bytes (InfStore *store, GBytes *bytes, InfObjectId *ret_id, GError **error)
@@ -605,14 +599,13 @@ inf_store_add_bytes (InfStore *store, GBytes *bytes, InfObjectId *ret_id, GError
 
 /**
  * inf_store_add_file:
- * @path: a regular file
- * @copy: (nullable): told how far it is
- * @ret_id: (out): the object; left alone on failure
- * @ret_size_bytes: (out) (optional): its length
- * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID for anything but a regular file,
- *   #INF_ERROR_TOO_LARGE without room, #INF_ERROR_CANCELLED by @copy, #INF_ERROR_FAILED
+ * @copy: (nullable): receives progress
+ * @ret_id: (out): the object, pinned for the caller; unchanged on failure
+ * @ret_size_bytes: (out) (optional)
+ * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID if @path is not a regular file,
+ *   #INF_ERROR_TOO_LARGE if the disk is full, #INF_ERROR_CANCELLED, #INF_ERROR_FAILED
  *
- * The object is pinned for the caller.
+ * Copies a file into the store.
  */
 gboolean
 inf_store_add_file (InfStore *store, const char *path, InfCopy *copy, InfObjectId *ret_id,
@@ -629,7 +622,7 @@ inf_store_add_file (InfStore *store, const char *path, InfCopy *copy, InfObjectI
     }
   if (fstat (fd, &info) != 0 || !S_ISREG (info.st_mode))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s is not a regular file", path);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not a regular file", path);
       close (fd);
       return FALSE;
     }
@@ -643,9 +636,8 @@ inf_store_add_file (InfStore *store, const char *path, InfCopy *copy, InfObjectI
 
 /**
  * inf_store_has:
- * @id: an object
  *
- * Returns: whether it is here, whole
+ * Returns: whether the complete object is in the store
  */
 gboolean
 inf_store_has (InfStore *store, const InfObjectId *id)
@@ -656,8 +648,8 @@ inf_store_has (InfStore *store, const InfObjectId *id)
   return stat (path, &info) == 0 && inf_store_is_current (path, &info);
 }
 
-/* Returns: whether it is here and no reference, so that it stays as long as it is pinned: what jobs
- * need */
+/* Returns: whether the object is stored as a file rather than a reference. Jobs require this,
+ *   because a reference can become invalid even while it is pinned. */
 gboolean
 inf_store_owns (InfStore *store, const InfObjectId *id)
 {
@@ -667,22 +659,22 @@ inf_store_owns (InfStore *store, const InfObjectId *id)
   return lstat (path, &info) == 0 && S_ISREG (info.st_mode);
 }
 
-/* Has an object hashed before its next use. */
+/* Marks an object for verification before its next use. */
 void
-inf_store_doubt (InfStore *store, const InfObjectId *id)
+inf_store_mark_unverified (InfStore *store, const InfObjectId *id)
 {
   g_mutex_lock (&store->lock);
   g_hash_table_remove (store->verified, id);
   g_mutex_unlock (&store->lock);
 }
 
-/* Once in each run of the node, as nobody knows what became of the disk meanwhile. What is damaged
- * is removed, so that it can be fetched anew. */
+/* Verifies an object once per run of the node, because the disk may have changed in between.
+ * Removes a corrupt object so that it can be downloaded again. */
 static gboolean
 verify (InfStore *store, const InfObjectId *id, int fd, InfCopy *copy, GError **error)
 {
   g_autoptr (GBytes) list = NULL;
-  char *aside = NULL;
+  char *detached = NULL;
   InfObject found;
 
   g_mutex_lock (&store->lock);
@@ -699,24 +691,24 @@ verify (InfStore *store, const InfObjectId *id, int fd, InfCopy *copy, GError **
   if (is_whole)
     g_hash_table_add (store->verified, g_memdup2 (id, sizeof *id));
   else if (!g_hash_table_contains (store->verified, id))
-    aside = inf_store_set_aside_locked (store, id);
+    detached = inf_store_detach_locked (store, id);
   g_mutex_unlock (&store->lock);
-  inf_store_remove_aside (aside);
+  inf_store_delete_detached (detached);
   lseek (fd, 0, SEEK_SET);
   if (is_whole)
     return TRUE;
   g_autofree char *hex = inf_sha256_to_hex (id->bytes);
   g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-               "file %.12s… was damaged on this disk, and is removed", hex);
+               "file %.12s… is corrupt on disk and was removed", hex);
   return FALSE;
 }
 
 /**
  * inf_store_check:
- * @copy: (nullable): told how far it is
- * @error: as of inf_store_open_object(); #INF_ERROR_CANCELLED by @copy
+ * @copy: (nullable): receives progress
+ * @error: as for inf_store_open_object(), or #INF_ERROR_CANCELLED
  *
- * Hashes an object now, and removes it if it is damaged; blocks.
+ * Verifies an object now and removes it if it is corrupt. Blocks.
  */
 gboolean
 inf_store_check (InfStore *store, const InfObjectId *id, InfCopy *copy, GError **error)
@@ -726,7 +718,7 @@ inf_store_check (InfStore *store, const InfObjectId *id, InfCopy *copy, GError *
 
   if (fd < 0)
     return FALSE;
-  inf_store_doubt (store, id);
+  inf_store_mark_unverified (store, id);
   gboolean is_whole = verify (store, id, fd, copy, error);
   close (fd);
   return is_whole;
@@ -735,11 +727,11 @@ inf_store_check (InfStore *store, const InfObjectId *id, InfCopy *copy, GError *
 /**
  * inf_store_get_chunk_list:
  * @object: a chunked object
- * @error: as of inf_store_open_object()
+ * @error: as for inf_store_open_object()
  *
- * Blocks while it hashes an object whose list is lost.
+ * Blocks to rebuild the list if it is missing.
  *
- * Returns: (transfer full) (nullable): see inf-chunk-list.h
+ * Returns: (transfer full) (nullable): the chunk list; see inf-chunk-list.h
  */
 GBytes *
 inf_store_get_chunk_list (InfStore *store, const InfObject *object, GError **error)
@@ -763,17 +755,18 @@ inf_store_get_chunk_list (InfStore *store, const InfObject *object, GError **err
       return g_steal_pointer (&list);
     }
   if (is_hashed && inf_store_check (store, &object->id, NULL, error))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND, "the file has another length");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                         "the file does not have the requested size");
   return NULL;
 }
 
 /**
  * inf_store_open_unchecked:
- * @id: an object
- * @ret_size_bytes: (out): its length; left alone on failure
+ * @ret_size_bytes: (out): unchanged on failure
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_FAILED
  *
- * As inf_store_open_object(), at once: for who hands it to somebody who hashes it.
+ * Like inf_store_open_object(), but skips verification. Use it when the recipient verifies the
+ * data.
  */
 int
 inf_store_open_unchecked (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes,
@@ -792,7 +785,8 @@ inf_store_open_unchecked (InfStore *store, const InfObjectId *id, guint64 *ret_s
   if (fd >= 0)
     errno = ENOENT;
   g_set_error (error, INF_ERROR, errno == ENOENT ? INF_ERROR_NOT_FOUND : INF_ERROR_FAILED,
-               "object %.12s…: %s", hex, errno == ENOENT ? "not here" : g_strerror (errno));
+               "cannot open object %.12s…: %s", hex,
+               errno == ENOENT ? "not in the store" : g_strerror (errno));
   if (fd >= 0)
     close (fd);
   return -1;
@@ -800,14 +794,13 @@ inf_store_open_unchecked (InfStore *store, const InfObjectId *id, guint64 *ret_s
 
 /**
  * inf_store_open_object:
- * @id: an object
- * @ret_size_bytes: (out): its length; left alone on failure
- * @error: #INF_ERROR_NOT_FOUND; #INF_ERROR_CORRUPT when it was damaged; #INF_ERROR_FAILED
+ * @ret_size_bytes: (out): unchanged on failure
+ * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_CORRUPT, #INF_ERROR_FAILED
  *
- * Blocks while it hashes what was there before this node started and was not used since.
+ * Opens an object. Blocks to verify it if this is its first use since the node started.
  *
- * Returns: (transfer full): the object open for reading, which stays valid when it is removed; -1
- * on failure
+ * Returns: (transfer full): a read-only descriptor that stays valid if the object is removed, or -1
+ *   on failure
  */
 int
 inf_store_open_object (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes,
@@ -838,14 +831,15 @@ sync_path (const char *path, int flags)
 }
 
 /**
- * inf_store_make_lasting:
- * @id: an object that is to be here after a restart, and is pinned meanwhile
+ * inf_store_sync:
+ * @id: a pinned object
  * @error: #INF_ERROR_FAILED
  *
- * Blocks until the disk has it, and its name. Comes before it is written down anywhere.
+ * Syncs an object and its directory entry to disk. Call this before saving any record that refers
+ * to the object. Blocks.
  */
 gboolean
-inf_store_make_lasting (InfStore *store, const InfObjectId *id, GError **error)
+inf_store_sync (InfStore *store, const InfObjectId *id, GError **error)
 {
   g_autofree char *path = inf_store_get_path (store, id);
   g_autofree char *dir = g_path_get_dirname (path);

@@ -16,9 +16,8 @@ typedef struct
 
 /**
  * InfObject:
- * @id: an object
  *
- * What whoever wants an object has been told of it.
+ * The hash and size of an object, as advertised to the node that fetches it.
  */
 typedef struct
 {
@@ -34,30 +33,28 @@ typedef struct _InfStore InfStore;
 
 /**
  * InfStoreObject:
- * @id: the object
- * @came_unix_us: when it came here
- * @n_pins: how many need it now
+ * @added_unix_us: when the object entered the store
+ * @n_pins: the number of current users
  */
 typedef struct
 {
   InfObjectId id;
   guint64 size_bytes;
-  gint64 came_unix_us;
+  gint64 added_unix_us;
   guint n_pins;
 } InfStoreObject;
 
 /**
  * InfStoreChanged:
- * @id: an object that came or is gone
- * @is_here: which of the two
+ * @is_present: %TRUE if the object was added, %FALSE if it was removed
  */
-typedef void (*InfStoreChanged) (const InfObjectId *id, gboolean is_here, gpointer user_data);
+typedef void (*InfStoreChanged) (const InfObjectId *id, gboolean is_present, gpointer user_data);
 
 InfStore *inf_store_new (const char *dir, GError **error);
 InfStore *inf_store_ref (InfStore *store);
 void inf_store_unref (InfStore *store);
 
-/* Blocking; large files belong in a thread (the store may be used from any). */
+/* These functions block, so call them from a thread for large files. The store is thread-safe. */
 gboolean inf_store_add_file (InfStore *store, const char *path, InfCopy *copy, InfObjectId *ret_id,
                              guint64 *ret_size_bytes, GError **error);
 
@@ -70,19 +67,19 @@ gboolean inf_store_add_reference (InfStore *store, const char *path, InfCopy *co
                                   InfObjectId *ret_id, GError **error);
 gboolean inf_store_check (InfStore *store, const InfObjectId *id, InfCopy *copy, GError **error);
 GBytes *inf_store_get_chunk_list (InfStore *store, const InfObject *object, GError **error);
-gboolean inf_store_make_lasting (InfStore *store, const InfObjectId *id, GError **error);
+gboolean inf_store_sync (InfStore *store, const InfObjectId *id, GError **error);
 
 void inf_store_pin (InfStore *store, const InfObjectId *id);
 void inf_store_unpin (InfStore *store, const InfObjectId *id);
 void inf_store_unpin_all (InfStore *store, GArray *ids);
 void inf_store_sweep (InfStore *store);
 
-/* For who writes an object itself: inf-download.c, swarm/inf-partial.c */
-#define INF_STORE_NOTE_SUFFIX ".note"
+/* For code that writes objects directly: inf-download.c and swarm/inf-partial.c */
+#define INF_STORE_RESUME_SUFFIX ".note"
 char *inf_store_get_partial_path (InfStore *store, const InfObject *object);
-void inf_store_doubt (InfStore *store, const InfObjectId *id);
-gboolean inf_store_has_room (InfStore *store, guint64 size_bytes, guint64 data_bytes,
-                             GError **error);
+void inf_store_mark_unverified (InfStore *store, const InfObjectId *id);
+gboolean inf_store_has_space (InfStore *store, guint64 size_bytes, guint64 data_bytes,
+                              GError **error);
 int inf_store_create_temporary (InfStore *store, char **ret_path, GError **error);
 gboolean inf_store_adopt (InfStore *store, char *path, const InfObjectId *id, GBytes *list,
                           GError **error);
@@ -90,14 +87,14 @@ void inf_store_discard (InfStore *store, char *path);
 
 void inf_store_set_changed (InfStore *store, InfStoreChanged changed, gpointer user_data);
 GArray *inf_store_list (InfStore *store);
-gboolean inf_store_look (InfStore *store, const InfObjectId *id, InfStoreObject *ret_object);
+gboolean inf_store_stat (InfStore *store, const InfObjectId *id, InfStoreObject *ret_object);
 gboolean inf_store_remove_unneeded (InfStore *store, const InfObjectId *id, GError **error);
 gboolean inf_store_save (InfStore *store, const InfObjectId *id, const char *path, InfCopy *copy,
                          GError **error);
 void inf_store_begin_sending (InfStore *store, const InfObjectId *id);
 void inf_store_end_sending (InfStore *store, const InfObjectId *id);
 gboolean inf_store_move_out (InfStore *store, const InfObjectId *id, const char *path,
-                             gint64 patience_us);
+                             gint64 timeout_us);
 gboolean inf_store_has (InfStore *store, const InfObjectId *id);
 gboolean inf_store_owns (InfStore *store, const InfObjectId *id);
 int inf_store_open_unchecked (InfStore *store, const InfObjectId *id, guint64 *ret_size_bytes,

@@ -7,14 +7,14 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Whoever has moved a portion books it and waits until the rate has caught up. Bookings queue, so
- * transfers share the rate evenly. */
+/* After each portion of data, a transfer records the bytes and sleeps until the average rate is
+ * within the limit. The delays accumulate in order, so transfers share the rate evenly. */
 
 #define BURST_US (100 * 1000)
 #define PORTIONS_A_SECOND 50
 #define MIN_PORTION_BYTES 256
 #define MAX_PORTION_BYTES (256 * 1024)
-/* What a crash can leave uncounted */
+/* A crash loses at most this much of the monthly count. */
 #define SAVE_EVERY_BYTES (16 * 1024 * 1024)
 
 struct _InfTraffic
@@ -22,8 +22,8 @@ struct _InfTraffic
   char *path;
   GMutex lock;
   InfTrafficLimits limits;
-  gint64 booked_until_us[2];
-  guint month; /* as in 202612 */
+  gint64 busy_until_us[2];
+  guint month; /* YYYYMM */
   guint64 month_bytes;
   guint64 unsaved_bytes;
 };
@@ -43,9 +43,9 @@ turn_month_locked (InfTraffic *self)
 
 /**
  * inf_traffic_new:
- * @path: (nullable): where the month's count is kept
+ * @path: (nullable): the file that stores the monthly count
  *
- * Returns: (transfer full): traffic without limits
+ * Returns: (transfer full): a new instance without limits
  */
 InfTraffic *
 inf_traffic_new (const char *path)
@@ -62,7 +62,7 @@ inf_traffic_new (const char *path)
       self->month_bytes = g_ascii_strtoull (rest, &rest, 10);
       if (*rest && *rest != '\n')
         {
-          inf_damaged_file_move_aside (path, "invalid traffic count", NULL);
+          inf_damaged_file_quarantine (path, "invalid traffic count", NULL);
           self->month_bytes = 0;
         }
     }
@@ -91,7 +91,7 @@ inf_traffic_unref (InfTraffic *traffic)
     g_atomic_rc_box_release_full (traffic, traffic_clear);
 }
 
-/* They hold for what is under way too. */
+/* Sets the limits. They also apply to transfers in progress. */
 void
 inf_traffic_set_limits (InfTraffic *traffic, const InfTrafficLimits *limits)
 {
@@ -106,7 +106,8 @@ get_rate_locked (InfTraffic *self, InfTrafficDirection direction)
   return direction == INF_TRAFFIC_UP ? self->limits.up_bytes_s : self->limits.down_bytes_s;
 }
 
-/* Returns: how many bytes to move at most between two calls of inf_traffic_pace(); up to 256 KiB */
+/* Returns: the maximum number of bytes to transfer between calls to inf_traffic_pace(), at most
+ *   256 KiB */
 gsize
 inf_traffic_get_portion (InfTraffic *traffic, InfTrafficDirection direction)
 {
@@ -118,18 +119,19 @@ inf_traffic_get_portion (InfTraffic *traffic, InfTrafficDirection direction)
 }
 
 /**
- * inf_traffic_book:
- * @n_bytes: that have just moved
+ * inf_traffic_record:
+ * @n_bytes: bytes just transferred
  * @now_us: monotonic time
  *
- * Returns: how many microseconds to wait before moving more
+ * Returns: the delay before the next portion, in microseconds
  */
 gint64
-inf_traffic_book (InfTraffic *traffic, InfTrafficDirection direction, gsize n_bytes, gint64 now_us)
+inf_traffic_record (InfTraffic *traffic, InfTrafficDirection direction, gsize n_bytes,
+                    gint64 now_us)
 {
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&traffic->lock);
   guint64 rate = get_rate_locked (traffic, direction);
-  gint64 *until_us = &traffic->booked_until_us[direction];
+  gint64 *until_us = &traffic->busy_until_us[direction];
 
   turn_month_locked (traffic);
   traffic->month_bytes += n_bytes;
@@ -141,7 +143,7 @@ inf_traffic_book (InfTraffic *traffic, InfTrafficDirection direction, gsize n_by
   return MAX (*until_us - now_us, 0);
 }
 
-/* The line always has one length and is written over the old one, so the file is never empty. */
+/* The line has a fixed length and is overwritten in place, so the file is never empty. */
 static void
 save_beyond (InfTraffic *self, guint64 n_bytes)
 {
@@ -158,23 +160,23 @@ save_beyond (InfTraffic *self, guint64 n_bytes)
     return;
   int fd = open (self->path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0 || write (fd, line, strlen (line)) < 0)
-    g_info ("the month's traffic can't be written to %s", self->path);
+    g_info ("cannot save the monthly traffic count to '%s'", self->path);
   if (fd >= 0)
     close (fd);
 }
 
-/* Writes the month's count down, as before the node ends. */
+/* Saves the monthly count. Call this before the node exits. */
 void
 inf_traffic_save (InfTraffic *traffic)
 {
   save_beyond (traffic, 0);
 }
 
-/* inf_traffic_book(), and the wait; not for the main thread. */
+/* Calls inf_traffic_record() and sleeps for the delay. Do not call it from the main thread. */
 void
 inf_traffic_pace (InfTraffic *traffic, InfTrafficDirection direction, gsize n_bytes)
 {
-  gint64 wait_us = inf_traffic_book (traffic, direction, n_bytes, g_get_monotonic_time ());
+  gint64 wait_us = inf_traffic_record (traffic, direction, n_bytes, g_get_monotonic_time ());
 
   save_beyond (traffic, SAVE_EVERY_BYTES);
   if (wait_us > 0)
@@ -194,7 +196,7 @@ inf_traffic_get_month_bytes (InfTraffic *traffic)
  * inf_traffic_check_month:
  * @error: #INF_ERROR_REFUSED
  *
- * Returns: whether anything is left of this month's bytes
+ * Returns: whether the monthly limit has not been reached yet
  */
 gboolean
 inf_traffic_check_month (InfTraffic *traffic, GError **error)
@@ -207,8 +209,8 @@ inf_traffic_check_month (InfTraffic *traffic, GError **error)
   g_autofree char *limit
       = g_format_size_full (traffic->limits.month_bytes, G_FORMAT_SIZE_IEC_UNITS);
   g_set_error (error, INF_ERROR, INF_ERROR_REFUSED,
-               "this month's %s for files are used up; the machine's owner allows more with "
-               "“infinity host set --monthly”",
+               "the monthly transfer limit of %s has been reached; the node's owner can raise it "
+               "with 'infinity host set --monthly-limit'",
                limit);
   return FALSE;
 }

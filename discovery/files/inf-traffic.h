@@ -5,7 +5,8 @@
 /**
  * InfTraffic:
  *
- * Holds all files that move to the owner's rates, and counts them by the month. For any thread.
+ * Applies the owner's rate limits to all file transfers and counts the bytes per month.
+ * Thread-safe.
  */
 typedef struct _InfTraffic InfTraffic;
 
@@ -17,9 +18,11 @@ typedef enum
 
 /**
  * InfTrafficLimits:
- * @up_bytes_s: what this node sends, to all together; 0, as for the others: no limit
- * @down_bytes_s: what it fetches
- * @month_bytes: both together in a month of the calendar
+ * @up_bytes_s: total upload rate
+ * @down_bytes_s: total download rate
+ * @month_bytes: uploads plus downloads per calendar month
+ *
+ * 0 means unlimited.
  */
 typedef struct
 {
@@ -34,8 +37,8 @@ void inf_traffic_unref (InfTraffic *traffic);
 
 void inf_traffic_set_limits (InfTraffic *traffic, const InfTrafficLimits *limits);
 gsize inf_traffic_get_portion (InfTraffic *traffic, InfTrafficDirection direction);
-gint64 inf_traffic_book (InfTraffic *traffic, InfTrafficDirection direction, gsize n_bytes,
-                         gint64 now_us);
+gint64 inf_traffic_record (InfTraffic *traffic, InfTrafficDirection direction, gsize n_bytes,
+                           gint64 now_us);
 void inf_traffic_pace (InfTraffic *traffic, InfTrafficDirection direction, gsize n_bytes);
 void inf_traffic_save (InfTraffic *traffic);
 

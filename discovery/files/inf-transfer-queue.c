@@ -7,48 +7,49 @@
 #include <errno.h>
 #include <unistd.h>
 
-/*          nobody has it, or all that did failed
- *  LOOKING ────────────────────────────────────► FAILED
- *   │  ▲ ▲                                         ▲
- *   │  │ └── those failed, others may have it      │ it can't be saved
- *   ▼  │                                           │
- *  FETCHING ───────────────────────────────────────┴─► DONE
+/* State transitions:
  *
- * and from the upper two, by its owner, to CANCELLED. Those that are said to have the file are
- * asked first, and all the others when none of those gives it, or not fast enough.
- * Whoever says yes is a source for the fetch, which sees to it that the best of them is used.
- * A peer that lies about the length is in nobody's way: each length is a fetch of its own, and the
- * hash decides.
+ *               no peer has the file, or all sources failed
+ *   SEARCHING ─────────────────────────────────────────► FAILED
+ *    │  ▲                                                  ▲
+ *    │  │ sources failed, other peers may have the file    │ saving failed
+ *    ▼  │                                                  │
+ *   FETCHING ──────────────────────────────────────────────┴─► DONE
  *
- * A file that a peer sends is OFFERED until the owner accepts it, and is then fetched from that
- * peer alone. */
+ * The owner can cancel a transfer in either state. Suggested peers are queried first. All other
+ * peers are queried if those fail or are too slow. Every peer that has the file becomes a
+ * source. Each claimed size gets its own fetch, so a peer that lies about the size cannot block
+ * the others.
+ *
+ * A file that a peer sends is OFFERED until the owner accepts it, and is then fetched only from
+ * that peer. */
 
 #define MAX_ENDED 50
 #define MAX_LENGTHS 4
-#define MAX_OFFERS_OF_ONE 8
+#define MAX_OFFERS_PER_PEER 8
 
-/* A peer that says that it has the file, and what it calls it. */
+/* A peer that claims to have the file, and its reply. */
 typedef struct
 {
   InfTransferPeer *peer;
   InfFileFound found;
 } Source;
 
-/* A transfer with what is needed to get on with it. */
+/* A transfer and its private state. */
 typedef struct
 {
-  InfTransfer told;    /* first: what others see */
+  InfTransfer info;    /* the public part; must be first */
   gint64 boot_unix_us; /* see inf_clock_take_step_us() */
   InfTransferQueue *transfers;
   GCancellable *cancellable;
-  InfFileFinder *finder;    /* NULL once the file is here, or the transfer has ended */
+  InfFileFinder *finder;    /* NULL once the file has arrived or the transfer has ended */
   GPtrArray *sources;       /* of Source */
-  GPtrArray *attempts;      /* of Attempt, one for each length that was told */
-  gboolean asks_all;        /* and not only those that are said to have it */
-  gint64 fetching_since_us; /* when somebody was found who has it */
-  InfCopy *saving;          /* NULL unless it is here and being kept */
-  gboolean has_own_name;    /* its owner gave it */
-  InfLinkCall *offer;       /* of who sends it, answered at the end; NULL where nobody does */
+  GPtrArray *attempts;      /* of Attempt, one per claimed size */
+  gboolean queries_all;     /* not just the suggested peers */
+  gint64 fetching_since_us; /* when the first source was found */
+  InfCopy *saving;          /* NULL unless the file is being saved */
+  gboolean has_own_name;    /* the owner chose the name */
+  InfLinkCall *offer;       /* the sender's pending call; NULL if not an offer */
   InfTransferPeer *sender;  /* NULL once the offer is accepted */
   GSource *offer_watch;
 } Work;
@@ -67,11 +68,11 @@ struct _InfTransferQueue
 
   InfStore *store;
   InfOwnerFiles *owner_files;
-  InfLinks *links; /* NULL while there is no network */
+  InfLinks *links; /* NULL while offline */
   InfFiles *files;
   InfTransferQueuePeers peers;
   gpointer peers_data;
-  GPtrArray *works; /* of Work, the newest last */
+  GPtrArray *works; /* of Work, newest last */
   guint last_id;
 };
 
@@ -86,8 +87,8 @@ enum
 
 static guint signals[N_SIGNALS];
 
-static void look_on (Work *work);
-static void ask_all (Work *work);
+static void continue_search (Work *work);
+static void query_all (Work *work);
 
 static void
 source_free (gpointer data)
@@ -109,10 +110,10 @@ work_clear (gpointer data)
   g_clear_pointer (&work->attempts, g_ptr_array_unref);
   g_clear_pointer (&work->saving, inf_copy_unref);
   inf_transfer_peer_free (work->sender);
-  g_free (work->told.name);
-  g_free (work->told.from);
-  g_free (work->told.message);
-  g_free (work->told.to);
+  g_free (work->info.name);
+  g_free (work->info.from);
+  g_free (work->info.message);
+  g_free (work->info.to);
 }
 
 static void
@@ -121,8 +122,7 @@ work_unref (gpointer work)
   g_rc_box_release_full (work, work_clear);
 }
 
-/* For who comes back to it later: a fetch may still end for a transfer that nobody lists
- * any more. */
+/* Takes a reference for a callback. A fetch can finish after its transfer has left the list. */
 static Work *
 work_hold (Work *work)
 {
@@ -169,10 +169,9 @@ inf_transfer_queue_init (InfTransferQueue *self)
 
 /**
  * inf_transfer_queue_new:
- * @store: where files come to
- * @owner_files: (transfer none): outlives the transfers
+ * @owner_files: (transfer none): must outlive the queue
  *
- * Returns: (transfer full): transfers, of which none can begin before inf_transfer_queue_open()
+ * Returns: (transfer full): a queue that accepts no transfers until inf_transfer_queue_open()
  */
 InfTransferQueue *
 inf_transfer_queue_new (InfStore *store, InfOwnerFiles *owner_files)
@@ -187,13 +186,13 @@ inf_transfer_queue_new (InfStore *store, InfOwnerFiles *owner_files)
 static void
 emit_changed (Work *work)
 {
-  g_signal_emit (work->transfers, signals[SIGNAL_CHANGED], 0, &work->told);
+  g_signal_emit (work->transfers, signals[SIGNAL_CHANGED], 0, &work->info);
 }
 
 static gboolean
 has_ended (const Work *work)
 {
-  return work->told.state >= INF_TRANSFER_DONE;
+  return work->info.state >= INF_TRANSFER_DONE;
 }
 
 static void
@@ -207,14 +206,14 @@ forget_old (InfTransferQueue *self)
 }
 
 static void
-answer_offer (Work *work, InfTransferState state)
+reply_to_offer (Work *work, InfTransferState state)
 {
   InfLinkCall *call = g_steal_pointer (&work->offer);
   g_autoptr (GError) error
       = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED,
                              state == INF_TRANSFER_CANCELLED && work->sender
                                  ? "the file was declined"
-                                 : "the transfer was stopped there, or failed");
+                                 : "the receiver cancelled the transfer, or it failed");
 
   g_source_destroy (work->offer_watch);
   g_source_unref (work->offer_watch);
@@ -230,16 +229,16 @@ end_transfer (Work *work, InfTransferState state, const char *message)
   g_autoptr (InfTransferQueue) self = g_object_ref (work->transfers);
 
   if (work->offer)
-    answer_offer (work, state);
-  work->told.state = state;
-  g_free (work->told.message);
-  work->told.message = g_strdup (message);
-  work->told.began_unix_us += inf_clock_take_step_us (&work->boot_unix_us);
-  work->told.ended_unix_us = g_get_real_time ();
+    reply_to_offer (work, state);
+  work->info.state = state;
+  g_free (work->info.message);
+  work->info.message = g_strdup (message);
+  work->info.started_unix_us += inf_clock_take_step_us (&work->boot_unix_us);
+  work->info.ended_unix_us = g_get_real_time ();
   g_clear_pointer (&work->finder, inf_file_finder_free);
   g_cancellable_cancel (work->cancellable);
   if (!work->sender)
-    inf_store_unpin (self->store, &work->told.object);
+    inf_store_unpin (self->store, &work->info.object);
   emit_changed (work);
   forget_old (self);
 }
@@ -247,7 +246,7 @@ end_transfer (Work *work, InfTransferState state, const char *message)
 static void
 in_thread (Work *work, GTaskThreadFunc func, GAsyncReadyCallback callback)
 {
-  /* the task holds on to this until the callback has run, and that to the work */
+  /* The task keeps the queue alive, and the callback's reference keeps @work alive. */
   g_autoptr (GTask) task = g_task_new (work->transfers, NULL, callback, work_hold (work));
 
   g_task_set_task_data (task, work, NULL);
@@ -260,7 +259,7 @@ save_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   Work *work = task_data;
   GError *error = NULL;
 
-  if (inf_store_save (work->transfers->store, &work->told.object, work->told.to, work->saving,
+  if (inf_store_save (work->transfers->store, &work->info.object, work->info.to, work->saving,
                       &error))
     g_task_return_boolean (task, TRUE);
   else
@@ -291,101 +290,102 @@ on_saved (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-keep_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+sync_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
   Work *work = task_data;
   GError *error = NULL;
   guint64 size_bytes;
-  /* hashes what has lain on the disk since an earlier run */
-  int fd = inf_store_open_object (work->transfers->store, &work->told.object, &size_bytes, &error);
+  /* Opening the object verifies it if it is left from an earlier run. */
+  int fd = inf_store_open_object (work->transfers->store, &work->info.object, &size_bytes, &error);
 
   if (fd >= 0)
     close (fd);
-  if (fd >= 0 && inf_store_make_lasting (work->transfers->store, &work->told.object, &error))
+  if (fd >= 0 && inf_store_sync (work->transfers->store, &work->info.object, &error))
     g_task_return_boolean (task, TRUE);
   else
     g_task_return_error (task, error);
 }
 
 static void
-on_kept (GObject *source, GAsyncResult *result, gpointer user_data)
+on_synced (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Work *work = user_data;
   InfTransferQueue *self = work->transfers;
   g_autoptr (GError) error = NULL;
 
   if (g_task_propagate_boolean (G_TASK (result), &error)
-      && inf_owner_files_put (self->owner_files, &work->told.object, work->told.name,
+      && inf_owner_files_put (self->owner_files, &work->info.object, work->info.name,
                               g_get_real_time (), &error))
-    g_signal_emit (self, signals[SIGNAL_ARRIVED], 0, &work->told.object);
-  if (error || !work->told.to)
+    g_signal_emit (self, signals[SIGNAL_ARRIVED], 0, &work->info.object);
+  if (error || !work->info.to)
     finish_transfer (work, error);
   else
     in_thread (work, save_in_thread, on_saved);
   work_release (work);
 }
 
-/* The file is in the store, and from here on only the copy of it can be cancelled. */
+/* Handles a file that is now in the store. From here on, only the copy to its destination can be
+ * cancelled. */
 static void
 arrive (Work *work)
 {
   InfStoreObject object;
 
   g_clear_pointer (&work->finder, inf_file_finder_free);
-  /* other lengths were lies */
+  /* Cancel the fetches for other sizes, which were wrong. */
   g_cancellable_cancel (work->cancellable);
-  if (inf_store_look (work->transfers->store, &work->told.object, &object))
-    work->told.size_bytes = work->told.got_bytes = object.size_bytes;
+  if (inf_store_stat (work->transfers->store, &work->info.object, &object))
+    work->info.size_bytes = work->info.got_bytes = object.size_bytes;
   emit_changed (work);
   work->saving = inf_copy_new ();
   if (work->offer)
     in_thread (work, save_in_thread, on_saved);
   else
-    in_thread (work, keep_in_thread, on_kept);
+    in_thread (work, sync_in_thread, on_synced);
 }
 
 static void
 set_source (Work *work, const Source *source)
 {
-  g_free (work->told.from);
-  work->told.from = g_strdup (source->peer->name);
+  g_free (work->info.from);
+  work->info.from = g_strdup (source->peer->name);
   if (work->has_own_name)
     return;
-  g_free (work->told.name);
-  work->told.name = g_strdup (source->found.name);
+  g_free (work->info.name);
+  work->info.name = g_strdup (source->found.name);
 }
 
-/* Of several lengths, what is told is of the one that has most. */
+/* If there are fetches for several sizes, reports the one that has received the most. */
 static void
-on_progress (const InfMovement *movement, gpointer user_data)
+on_progress (const InfFetchProgress *progress, gpointer user_data)
 {
   Attempt *attempt = user_data;
   Work *work = attempt->work;
   g_autoptr (GError) error = NULL;
 
-  attempt->got_bytes = movement->got_bytes;
+  attempt->got_bytes = progress->got_bytes;
   for (guint i = 0; i < work->attempts->len; i++)
     if (((Attempt *)work->attempts->pdata[i])->got_bytes > attempt->got_bytes)
       return;
   if (has_ended (work) || work->saving)
     return;
-  if (movement->got_bytes < attempt->size_bytes
+  if (progress->got_bytes < attempt->size_bytes
       && !inf_traffic_check_month (inf_files_get_traffic (work->transfers->files), &error))
     {
       end_transfer (work, INF_TRANSFER_FAILED, error->message);
       return;
     }
-  work->told.n_sources = movement->n_sources;
-  work->told.size_bytes = attempt->size_bytes;
-  work->told.got_bytes = movement->got_bytes;
-  work->told.rate = movement->rate;
-  if (movement->rate < INF_FETCH_TRICKLE_BYTES
+  work->info.n_sources = progress->n_sources;
+  work->info.size_bytes = attempt->size_bytes;
+  work->info.got_bytes = progress->got_bytes;
+  work->info.rate = progress->rate;
+  if (progress->rate < INF_FETCH_MIN_RATE
       && g_get_monotonic_time () - work->fetching_since_us > INF_FETCH_TRIAL_US)
-    ask_all (work);
+    query_all (work);
   for (guint i = 0; i < work->sources->len; i++)
     {
       const Source *source = work->sources->pdata[i];
-      if (inf_peer_id_equal (inf_endpoint_get_peer_id (source->peer->endpoint), &movement->source))
+      if (inf_peer_id_equal (inf_endpoint_get_peer_id (source->peer->endpoint), &progress->source))
         set_source (work, source);
     }
   emit_changed (work);
@@ -397,31 +397,32 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
   Attempt *attempt = user_data;
   Work *work = attempt->work;
   g_autoptr (GError) error = NULL;
-  gboolean is_here = inf_files_fetch_finish (INF_FILES (source), result, &error);
+  gboolean is_present = inf_files_fetch_finish (INF_FILES (source), result, &error);
 
   g_ptr_array_remove (work->attempts, attempt);
   g_free (attempt);
-  /* it may have been complete already when its owner gave it up */
-  if (has_ended (work) && is_here)
-    inf_store_remove_unneeded (work->transfers->store, &work->told.object, NULL);
-  else if (!has_ended (work) && !work->saving && is_here)
+  /* The download may have completed just before it was cancelled. */
+  if (has_ended (work) && is_present)
+    inf_store_remove_unneeded (work->transfers->store, &work->info.object, NULL);
+  else if (!has_ended (work) && !work->saving && is_present)
     arrive (work);
   else if (!has_ended (work) && !work->saving)
     {
-      /* the first reason is the telling one: who sent wrong bytes has dropped the file by now */
-      if (!work->told.message)
-        work->told.message = g_strdup_printf ("%s: %s", work->told.from, error->message);
-      look_on (work);
+      /* Keep the first error. A peer that sent corrupt data has removed the file by now, so
+       * later errors are less useful. */
+      if (!work->info.message)
+        work->info.message = g_strdup_printf ("%s: %s", work->info.from, error->message);
+      continue_search (work);
     }
   work_release (work);
 }
 
-/* @peer: (transfer full): says that it has the file */
+/* @peer: (transfer full): claims to have the file */
 static void
 add_source (Work *work, InfTransferPeer *peer, const InfFileFound *found)
 {
   InfFiles *files = work->transfers->files;
-  const InfObject object = { work->told.object, found->size_bytes };
+  const InfObject object = { work->info.object, found->size_bytes };
   Source *source = g_new0 (Source, 1);
 
   source->peer = peer;
@@ -439,10 +440,10 @@ add_source (Work *work, InfTransferPeer *peer, const InfFileFound *found)
     return;
   if (work->attempts->len == 0)
     {
-      work->told.state = INF_TRANSFER_FETCHING;
+      work->info.state = INF_TRANSFER_FETCHING;
       work->fetching_since_us = g_get_monotonic_time ();
-      work->told.size_bytes = found->size_bytes;
-      work->told.got_bytes = 0;
+      work->info.size_bytes = found->size_bytes;
+      work->info.got_bytes = 0;
       set_source (work, source);
     }
   Attempt *attempt = g_new0 (Attempt, 1);
@@ -456,46 +457,46 @@ add_source (Work *work, InfTransferPeer *peer, const InfFileFound *found)
 }
 
 static void
-on_answered (InfTransferPeer *holder, const InfFileFound *found, gpointer user_data)
+on_find_result (InfTransferPeer *seeder, const InfFileFound *found, gpointer user_data)
 {
   Work *work = work_hold (user_data);
 
-  if (holder)
-    add_source (work, holder, found);
+  if (seeder)
+    add_source (work, seeder, found);
   if (work->finder)
-    look_on (work);
+    continue_search (work);
   work_release (work);
 }
 
-/* Those that were asked already are asked once more, which costs less than to remember them. */
+/* Queries all peers. Repeating a few queries is cheaper than tracking who was queried. */
 static void
-ask_all (Work *work)
+query_all (Work *work)
 {
-  if (work->asks_all)
+  if (work->queries_all)
     return;
-  work->asks_all = TRUE;
+  work->queries_all = TRUE;
   g_autoptr (GPtrArray) peers = work->transfers->peers (work->transfers->peers_data);
   while (peers->len > 0)
-    inf_file_finder_ask (work->finder, g_ptr_array_steal_index_fast (peers, 0));
+    inf_file_finder_query (work->finder, g_ptr_array_steal_index_fast (peers, 0));
 }
 
-/* Gives up when nobody is left. */
+/* Continues the search, or fails the transfer if no peer is left. */
 static void
-look_on (Work *work)
+continue_search (Work *work)
 {
   if (work->attempts->len > 0)
     return;
-  if (!inf_file_finder_is_asking (work->finder))
-    ask_all (work);
-  if (!inf_file_finder_is_asking (work->finder))
+  if (!inf_file_finder_is_busy (work->finder))
+    query_all (work);
+  if (!inf_file_finder_is_busy (work->finder))
     {
-      g_autofree char *problem = g_steal_pointer (&work->told.message);
+      g_autofree char *failure = g_steal_pointer (&work->info.message);
       end_transfer (work, INF_TRANSFER_FAILED,
-                    problem ? problem : "none of the peers that are here now has this file");
+                    failure ? failure : "no connected peer has this file");
     }
-  else if (work->told.state != INF_TRANSFER_LOOKING)
+  else if (work->info.state != INF_TRANSFER_SEARCHING)
     {
-      work->told.state = INF_TRANSFER_LOOKING;
+      work->info.state = INF_TRANSFER_SEARCHING;
       emit_changed (work);
     }
 }
@@ -507,10 +508,10 @@ begin_later (gpointer user_data)
 
   if (!work->finder)
     return G_SOURCE_REMOVE;
-  if (inf_store_has (work->transfers->store, &work->told.object))
+  if (inf_store_has (work->transfers->store, &work->info.object))
     arrive (work);
   else
-    look_on (work);
+    continue_search (work);
   return G_SOURCE_REMOVE;
 }
 
@@ -520,13 +521,14 @@ check_request (InfTransferQueue *self, const char *name, const char *to, GError 
   g_autofree char *folder = to ? g_path_get_dirname (to) : NULL;
 
   if (*name && !inf_file_name_is_safe (name))
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no file can be called “%s”", name);
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid file name '%s'", name);
   else if (to && !g_path_is_absolute (to))
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” is no absolute path", to);
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not an absolute path", to);
   else if (to && g_file_test (to, G_FILE_TEST_EXISTS))
-    g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "%s exists already; choose another place", to);
+    g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
+                 "'%s' already exists; choose another destination", to);
   else if (to && access (folder, W_OK | X_OK) != 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "can't write in %s: %s", folder,
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "cannot write to '%s': %s", folder,
                  g_strerror (errno));
   else if (!self->links)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,
@@ -543,29 +545,27 @@ add_work (InfTransferQueue *transfers, const InfObjectId *object, const char *na
 
   work->transfers = transfers;
   work->cancellable = g_cancellable_new ();
-  work->finder = inf_file_finder_new (transfers->links, object, on_answered, work);
+  work->finder = inf_file_finder_new (transfers->links, object, on_find_result, work);
   work->sources = g_ptr_array_new_with_free_func (source_free);
   work->attempts = g_ptr_array_new ();
   work->has_own_name = *name != '\0';
-  work->told.id = ++transfers->last_id;
-  work->told.object = *object;
-  work->told.name = g_strdup (name);
-  work->told.from = g_strdup ("");
+  work->info.id = ++transfers->last_id;
+  work->info.object = *object;
+  work->info.name = g_strdup (name);
+  work->info.from = g_strdup ("");
   work->boot_unix_us = inf_clock_get_boot_unix_us ();
-  work->told.began_unix_us = g_get_real_time ();
+  work->info.started_unix_us = g_get_real_time ();
   g_ptr_array_add (transfers->works, work);
   return work;
 }
 
 /**
  * inf_transfer_queue_begin:
- * @object: what to fetch
- * @name: what to call it; "" for what the peer that has it does
- * @to: (nullable): an absolute path to save it to as well
- * @error: #INF_ERROR_INVALID, #INF_ERROR_EXISTS when @to does, #INF_ERROR_UNREACHABLE while there
- *   is no network
+ * @name: the file name, or "" to use the source's name
+ * @to: (nullable): an absolute path to which the file is also saved
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_EXISTS if @to exists, #INF_ERROR_UNREACHABLE while offline
  *
- * Returns: (transfer none) (nullable): the transfer, which has begun
+ * Returns: (transfer none) (nullable): the new transfer
  */
 const InfTransfer *
 inf_transfer_queue_begin (InfTransferQueue *transfers, const InfObjectId *object, const char *name,
@@ -576,20 +576,22 @@ inf_transfer_queue_begin (InfTransferQueue *transfers, const InfObjectId *object
   if (!check_request (transfers, name, to, error))
     return NULL;
   work = add_work (transfers, object, name);
-  work->told.state = INF_TRANSFER_LOOKING;
-  work->told.to = g_strdup (to);
-  /* whoever else lets go of it meanwhile does not take it along */
+  work->info.state = INF_TRANSFER_SEARCHING;
+  work->info.to = g_strdup (to);
+  /* Pin the object so that it is not removed when its other users unpin it. */
   inf_store_pin (transfers->store, object);
   emit_changed (work);
   g_idle_add_full (G_PRIORITY_DEFAULT, begin_later, work_hold (work), work_release);
-  return &work->told;
+  return &work->info;
 }
 
 /**
  * inf_transfer_queue_suggest:
- * @id: one that has just begun
- * @peer: (transfer full): who is said to have the file; all the others are asked only when none of
- *   those gives it
+ * @id: a transfer that has just started
+ * @peer: (transfer full)
+ *
+ * Suggests a peer that probably has the file. Other peers are queried only if the suggested ones
+ * fail.
  */
 void
 inf_transfer_queue_suggest (InfTransferQueue *transfers, guint id, InfTransferPeer *peer)
@@ -597,18 +599,18 @@ inf_transfer_queue_suggest (InfTransferQueue *transfers, guint id, InfTransferPe
   for (guint i = 0; i < transfers->works->len; i++)
     {
       Work *work = transfers->works->pdata[i];
-      if (work->told.id == id && work->finder)
-        inf_file_finder_ask (work->finder, g_steal_pointer (&peer));
+      if (work->info.id == id && work->finder)
+        inf_file_finder_query (work->finder, g_steal_pointer (&peer));
     }
   inf_transfer_peer_free (peer);
 }
 
 /**
  * inf_transfer_queue_cancel:
- * @id: one of them
- * @error: #INF_ERROR_NOT_FOUND when it has ended, or never was
+ * @error: #INF_ERROR_NOT_FOUND if the transfer is unknown or has ended
  *
- * Of one that has arrived and is being saved only the saving ends, a moment later.
+ * Cancels a transfer. If the file is already being saved, only the saving is cancelled,
+ * asynchronously.
  */
 gboolean
 inf_transfer_queue_cancel (InfTransferQueue *transfers, guint id, GError **error)
@@ -616,26 +618,26 @@ inf_transfer_queue_cancel (InfTransferQueue *transfers, guint id, GError **error
   for (guint i = 0; i < transfers->works->len; i++)
     {
       Work *work = transfers->works->pdata[i];
-      if (work->told.id != id || has_ended (work))
+      if (work->info.id != id || has_ended (work))
         continue;
       if (work->saving)
         {
           inf_copy_cancel (work->saving);
           return TRUE;
         }
-      g_clear_pointer (&work->told.message, g_free);
+      g_clear_pointer (&work->info.message, g_free);
       end_transfer (work, INF_TRANSFER_CANCELLED, NULL);
       return TRUE;
     }
-  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no transfer %u is under way", id);
+  g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no active transfer has id %u", id);
   return FALSE;
 }
 
 /**
  * inf_transfer_queue_list:
  *
- * Returns: (transfer container) (element-type InfTransfer): those under way and the last that have
- *   ended, the newest first; valid until the next change
+ * Returns: (transfer container) (element-type InfTransfer): active and recently ended transfers,
+ *   newest first; valid until the next change
  */
 GPtrArray *
 inf_transfer_queue_list (InfTransferQueue *transfers)
@@ -648,7 +650,7 @@ inf_transfer_queue_list (InfTransferQueue *transfers)
 }
 
 static void
-on_asked (InfLinkCall *call, gpointer user_data)
+on_find_request (InfLinkCall *call, gpointer user_data)
 {
   InfTransferQueue *self = user_data;
   InfFileFound found = { 0 };
@@ -661,11 +663,11 @@ on_asked (InfLinkCall *call, gpointer user_data)
       inf_link_call_return_error (call, error);
       return;
     }
-  /* What only jobs brought is not shared. */
-  const InfKeptFile *file = inf_owner_files_look (self->owner_files, &id);
-  if (file && inf_store_look (self->store, &id, &object))
+  /* The objects of jobs are not shared. */
+  const InfOwnerFile *file = inf_owner_files_lookup (self->owner_files, &id);
+  if (file && inf_store_stat (self->store, &id, &object))
     {
-      found.is_here = TRUE;
+      found.is_present = TRUE;
       found.size_bytes = object.size_bytes;
       g_strlcpy (found.name, file->name, sizeof found.name);
     }
@@ -679,7 +681,7 @@ on_offer_withdrawn (GCancellable *cancellable, gpointer user_data)
   Work *work = user_data;
 
   if (!work->saving)
-    end_transfer (work, INF_TRANSFER_FAILED, "its sender has given up");
+    end_transfer (work, INF_TRANSFER_FAILED, "the sender withdrew the offer");
   return G_SOURCE_REMOVE;
 }
 
@@ -695,12 +697,12 @@ admit_sender (InfTransferQueue *self, const InfPeerId *peer_id, GError **error)
       n_offers
           += work->offer && inf_peer_id_equal (inf_link_call_get_peer_id (work->offer), peer_id);
     }
-  for (guint i = 0; i < peers->len && n_offers < MAX_OFFERS_OF_ONE; i++)
+  for (guint i = 0; i < peers->len && n_offers < MAX_OFFERS_PER_PEER; i++)
     if (inf_peer_id_equal (
             inf_endpoint_get_peer_id (((InfTransferPeer *)peers->pdata[i])->endpoint), peer_id))
       return g_ptr_array_steal_index (peers, i);
   g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
-                       "no more files of yours are taken now; try again later");
+                       "the receiver is not accepting more files from you; try again later");
   return NULL;
 }
 
@@ -720,10 +722,10 @@ on_offered (InfLinkCall *call, gpointer user_data)
       return;
     }
   Work *work = add_work (self, &id, found.name);
-  work->told.state = INF_TRANSFER_OFFERED;
-  work->told.size_bytes = found.size_bytes;
+  work->info.state = INF_TRANSFER_OFFERED;
+  work->info.size_bytes = found.size_bytes;
   set_source (work, &(Source){ sender, found });
-  work->asks_all = TRUE; /* so nobody else is asked */
+  work->queries_all = TRUE; /* prevents queries to other peers */
   work->sender = sender;
   work->offer = call;
   work->offer_watch = g_cancellable_source_new (inf_link_call_get_cancellable (call));
@@ -734,9 +736,9 @@ on_offered (InfLinkCall *call, gpointer user_data)
 
 /**
  * inf_transfer_queue_accept:
- * @id: one that is offered
- * @to: the absolute path that it is saved to, or a folder for it
- * @error: #INF_ERROR_NOT_FOUND, and as of inf_transfer_queue_begin()
+ * @id: an offered transfer
+ * @to: the absolute path of the destination file or folder
+ * @error: #INF_ERROR_NOT_FOUND, or as for inf_transfer_queue_begin()
  */
 gboolean
 inf_transfer_queue_accept (InfTransferQueue *transfers, guint id, const char *to, GError **error)
@@ -744,33 +746,31 @@ inf_transfer_queue_accept (InfTransferQueue *transfers, guint id, const char *to
   for (guint i = 0; i < transfers->works->len; i++)
     {
       Work *work = transfers->works->pdata[i];
-      if (work->told.id != id || work->told.state != INF_TRANSFER_OFFERED)
+      if (work->info.id != id || work->info.state != INF_TRANSFER_OFFERED)
         continue;
       g_autofree char *path = g_file_test (to, G_FILE_TEST_IS_DIR)
-                                  ? g_build_filename (to, work->told.name, NULL)
+                                  ? g_build_filename (to, work->info.name, NULL)
                                   : g_strdup (to);
       if (!check_request (transfers, "", path, error))
         return FALSE;
-      work->told.to = g_steal_pointer (&path);
-      inf_store_pin (transfers->store, &work->told.object);
+      work->info.to = g_steal_pointer (&path);
+      inf_store_pin (transfers->store, &work->info.object);
       add_source (work, g_steal_pointer (&work->sender),
-                  &(InfFileFound){ .size_bytes = work->told.size_bytes });
+                  &(InfFileFound){ .size_bytes = work->info.size_bytes });
       return TRUE;
     }
   g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-               "no offer has that id; “infinity files transfers” lists them");
+               "no offer has that id; 'infinity files transfers' lists the offers");
   return FALSE;
 }
 
 /**
  * inf_transfer_queue_open:
- * @transfers: transfers, closed
- * @links: (transfer none): how peers are reached, until inf_transfer_queue_close()
- * @files: (transfer none): what fetches from one of them
- * @peers: tells who can be asked
- * @user_data: for @peers
+ * @links: (transfer none): used until inf_transfer_queue_close()
+ * @files: (transfer none)
+ * @peers: lists the peers to query
  *
- * There is a network: files can be fetched, and others are answered.
+ * Brings a closed queue online, so that it can download files and reply to peers.
  */
 void
 inf_transfer_queue_open (InfTransferQueue *transfers, InfLinks *links, InfFiles *files,
@@ -782,18 +782,18 @@ inf_transfer_queue_open (InfTransferQueue *transfers, InfLinks *links, InfFiles 
   transfers->peers_data = user_data;
   inf_links_add_method (links, INF_METHOD_FILES_OFFER, INF_LINK_METHOD_MEMBERS, on_offered,
                         transfers, NULL);
-  inf_links_add_method (links, INF_METHOD_FILES_FIND, INF_LINK_METHOD_MEMBERS, on_asked, transfers,
-                        NULL);
+  inf_links_add_method (links, INF_METHOD_FILES_FIND, INF_LINK_METHOD_MEMBERS, on_find_request,
+                        transfers, NULL);
 }
 
 /**
  * inf_transfer_queue_close:
- * @why: for people
+ * @reason: a message for the user
  *
- * There is no network any more: what is under way ends.
+ * Takes the queue offline and ends all active transfers.
  */
 void
-inf_transfer_queue_close (InfTransferQueue *transfers, const char *why)
+inf_transfer_queue_close (InfTransferQueue *transfers, const char *reason)
 {
   g_autoptr (GPtrArray) works = g_ptr_array_new_with_free_func (work_release);
 
@@ -805,7 +805,7 @@ inf_transfer_queue_close (InfTransferQueue *transfers, const char *why)
       if (work->saving)
         inf_copy_cancel (work->saving);
       else if (!has_ended (work))
-        end_transfer (work, INF_TRANSFER_FAILED, why);
+        end_transfer (work, INF_TRANSFER_FAILED, reason);
     }
   transfers->links = NULL;
   transfers->files = NULL;

@@ -7,7 +7,7 @@
 /**
  * InfTransferQueuePeers:
  *
- * Returns: (transfer full) (element-type InfTransferPeer): the peers that can be asked now
+ * Returns: (transfer full) (element-type InfTransferPeer): the peers that are currently reachable
  */
 typedef GPtrArray *(*InfTransferQueuePeers) (gpointer user_data);
 
@@ -17,20 +17,22 @@ G_DECLARE_FINAL_TYPE (InfTransferQueue, inf_transfer_queue, INF, TRANSFER_QUEUE,
 /**
  * InfTransferQueue:
  *
- * Fetches files by their hash alone: asks the peers that are there who has one, and takes it from
- * those that do. Answers the others when they ask. What arrives joins the owner's files, unless it
- * was offered to this node's owner alone.
+ * Downloads files by hash: it queries peers and fetches from those that have the file. It also
+ * replies to their queries. Downloaded files are added to the owner's files, except for files that
+ * a peer offered privately.
  *
  * Signals:
- * `changed` (const InfTransfer *): new, further, or ended
- * `arrived` (const InfObjectId *): a file has joined the owner's files
+ *
+ * `changed` (const InfTransfer *): a transfer started, progressed or ended
+ *
+ * `arrived` (const InfObjectId *): a file was added to the owner's files
  */
 
 InfTransferQueue *inf_transfer_queue_new (InfStore *store, InfOwnerFiles *owner_files);
 
 void inf_transfer_queue_open (InfTransferQueue *transfers, InfLinks *links, InfFiles *files,
                               InfTransferQueuePeers peers, gpointer user_data);
-void inf_transfer_queue_close (InfTransferQueue *transfers, const char *why);
+void inf_transfer_queue_close (InfTransferQueue *transfers, const char *reason);
 
 const InfTransfer *inf_transfer_queue_begin (InfTransferQueue *transfers, const InfObjectId *object,
                                              const char *name, const char *to, GError **error);

@@ -4,7 +4,7 @@ const char *
 inf_transfer_state_to_text (InfTransferState state)
 {
   static const char *const texts[]
-      = { "offered", "looking", "fetching", "done", "failed", "cancelled" };
+      = { "offered", "searching", "fetching", "done", "failed", "cancelled" };
 
   return texts[state];
 }

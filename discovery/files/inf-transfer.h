@@ -5,17 +5,17 @@
 
 /**
  * InfTransferState:
- * @INF_TRANSFER_OFFERED: a peer wants to send it, and this node's owner has not answered
- * @INF_TRANSFER_LOOKING: peers are asked
- * @INF_TRANSFER_FETCHING: one that has it sends it, or it is being saved
- * @INF_TRANSFER_DONE: it is here, and saved
- * @INF_TRANSFER_FAILED: it is not, for the reason told
- * @INF_TRANSFER_CANCELLED: its owner did not want it any more
+ * @INF_TRANSFER_OFFERED: a peer has offered the file, and the owner has not responded
+ * @INF_TRANSFER_SEARCHING: peers are being queried
+ * @INF_TRANSFER_FETCHING: the file is being downloaded or saved
+ * @INF_TRANSFER_DONE: the file is downloaded and saved
+ * @INF_TRANSFER_FAILED: the transfer failed; see its message
+ * @INF_TRANSFER_CANCELLED: the owner cancelled it
  */
 typedef enum
 {
   INF_TRANSFER_OFFERED,
-  INF_TRANSFER_LOOKING,
+  INF_TRANSFER_SEARCHING,
   INF_TRANSFER_FETCHING,
   INF_TRANSFER_DONE,
   INF_TRANSFER_FAILED,
@@ -24,21 +24,17 @@ typedef enum
 
 /**
  * InfTransfer:
- * @id: of the transfer, in this run of the node
- * @object: what is fetched
- * @name: what it is called; "" while nobody has said
- * @size_bytes: of it all; 0 while unknown
- * @got_bytes: so far
- * @rate: bytes a second, now
- * @n_sources: how many send it now
- * @from: the name of the peer that sends it, or most of it; "" before
- * @state: where it stands
- * @message: (nullable): why it failed
- * @to: (nullable): the file that it is saved to as well
- * @began_unix_us: when it began
- * @ended_unix_us: when it ended; 0 before
+ * @id: unique within this run of the node
+ * @name: the file name, or "" while unknown
+ * @size_bytes: 0 while unknown
+ * @rate: current bytes per second
+ * @n_sources: the number of peers that are sending
+ * @from: the name of the main source, or ""
+ * @message: (nullable): the reason for a failure
+ * @to: (nullable): a path to which the file is also saved
+ * @ended_unix_us: 0 until the transfer ends
  *
- * A file on its way from whichever peer has it. Written by its #InfTransferQueue alone.
+ * A download of one file. Only its #InfTransferQueue may modify it.
  */
 typedef struct
 {
@@ -53,14 +49,13 @@ typedef struct
   InfTransferState state;
   char *message;
   char *to;
-  gint64 began_unix_us;
+  gint64 started_unix_us;
   gint64 ended_unix_us;
 } InfTransfer;
 
 /**
  * InfTransferPeer:
- * @endpoint: where it is
- * @name: what people call it
+ * @name: the peer's display name
  */
 typedef struct
 {

@@ -10,9 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The thread writes into a pipe whose other end is a link's channel, and so waits for as long as
- * the other side takes nothing. It ends when everything is written, or when the channel closes its
- * end of the pipe. */
+/* The thread writes to a pipe that a link channel reads, so it blocks while the peer does not
+ * read. It exits when all data is written or the channel closes the pipe. */
 
 #define PIPE_SIZE_BYTES (256 * 1024)
 #define BUFFER_SIZE_BYTES (64 * 1024)
@@ -24,12 +23,12 @@ struct _InfUpload
   InfTraffic *traffic;
   GArray *ids; /* of InfObjectId */
   const InfObjectId *sending;
-  gboolean ends_with_month;
+  gboolean obeys_monthly_limit;
   int fd;
-  guint8 *buffer; /* what goes before all else */
+  guint8 *buffer; /* pending output */
   gsize n_buffered;
-  gint is_over;
-  gint64 moved_us;
+  gint is_finished;
+  gint64 active_us;
 };
 
 void
@@ -45,9 +44,9 @@ inf_upload_unref (InfUpload *upload)
 }
 
 static void
-note_movement (InfUpload *self)
+record_activity (InfUpload *self)
 {
-  __atomic_store_n (&self->moved_us, g_get_monotonic_time (), __ATOMIC_RELAXED);
+  __atomic_store_n (&self->active_us, g_get_monotonic_time (), __ATOMIC_RELAXED);
 }
 
 static gboolean
@@ -63,7 +62,7 @@ flush (InfUpload *self)
         continue;
       if (n < 0)
         return FALSE;
-      note_movement (self);
+      record_activity (self);
       inf_traffic_pace (self->traffic, INF_TRAFFIC_UP, (gsize)n);
       data += n;
       self->n_buffered -= (gsize)n;
@@ -72,7 +71,7 @@ flush (InfUpload *self)
 }
 
 static gboolean
-need_room (InfUpload *self, gsize n_bytes)
+ensure_space (InfUpload *self, gsize n_bytes)
 {
   return self->n_buffered + n_bytes <= BUFFER_SIZE_BYTES || flush (self);
 }
@@ -80,28 +79,28 @@ need_room (InfUpload *self, gsize n_bytes)
 static gboolean
 send_number (InfUpload *self, const guint8 *bytes, gsize n_bytes)
 {
-  if (!need_room (self, n_bytes))
+  if (!ensure_space (self, n_bytes))
     return FALSE;
   memcpy (self->buffer + self->n_buffered, bytes, n_bytes);
   self->n_buffered += n_bytes;
   return TRUE;
 }
 
-/* The open file may be the owner's own, and no longer shared, or changed. */
+/* A file that is shared in place can be changed or unshared during the upload. */
 static gboolean
-may_go_on (InfUpload *self)
+may_continue (InfUpload *self)
 {
   return inf_store_has (self->store, self->sending)
-         && (!self->ends_with_month || inf_traffic_check_month (self->traffic, NULL));
+         && (!self->obeys_monthly_limit || inf_traffic_check_month (self->traffic, NULL));
 }
 
-/* Copies: pages that were spliced into the pipe would show what is written into the file later. */
+/* Copies instead of splicing, because spliced pages would expose later writes to the file. */
 static gboolean
 send_data (InfUpload *self, int from_fd, guint64 offset, guint64 end)
 {
   while (offset < end)
     {
-      if (self->n_buffered == BUFFER_SIZE_BYTES && !(flush (self) && may_go_on (self)))
+      if (self->n_buffered == BUFFER_SIZE_BYTES && !(flush (self) && may_continue (self)))
         return FALSE;
       gssize n
           = pread (from_fd, self->buffer + self->n_buffered,
@@ -152,7 +151,7 @@ send_object (InfUpload *self)
 
   if (fd < 0)
     {
-      g_info ("a peer wants what is not here: %s", error->message);
+      g_info ("cannot send a requested file: %s", error->message);
       inf_object_stream_write_missing (head);
       return send_number (self, head, sizeof head);
     }
@@ -161,8 +160,8 @@ send_object (InfUpload *self)
   return is_sent;
 }
 
-/* Whoever fetches an object checks it, and would have to wait if it were checked here before. What
- * is damaged is not sent twice. */
+/* Verifies the objects after sending, so that a corrupt one is not sent again. Verifying first
+ * would only delay the receiver, which verifies them anyway. */
 static void
 check_all (InfUpload *self)
 {
@@ -196,8 +195,8 @@ upload_in_thread (gpointer data)
   if (is_sent)
     flush (self);
   close (self->fd);
-  note_movement (self);
-  g_atomic_int_set (&self->is_over, TRUE);
+  record_activity (self);
+  g_atomic_int_set (&self->is_finished, TRUE);
   check_all (self);
   inf_upload_unref (self);
   return NULL;
@@ -205,22 +204,22 @@ upload_in_thread (gpointer data)
 
 /**
  * inf_upload_start:
- * @store: where the objects are
- * @ids: (element-type InfObjectId): which, in this order
- * @ends_with_month: whether it is cut off when the month's bytes are used up
- * @ret_fd: (out) (transfer full): gives what inf-object-stream.c describes, and then ends; to be
- *   closed by whoever wants no more of it
- * @error: #INF_ERROR_FAILED when there are too many descriptors or threads
+ * @ids: (element-type InfObjectId): the objects to send, in order
+ * @obeys_monthly_limit: whether to stop when the monthly limit is reached
+ * @ret_fd: (out) (transfer full): yields the stream described in inf-object-stream.c; closing it
+ *   cancels the upload
+ * @error: #INF_ERROR_FAILED if the process is out of descriptors or threads
  */
 InfUpload *
-inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean ends_with_month,
+inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean obeys_monthly_limit,
                   int *ret_fd, GError **error)
 {
   int fds[2];
 
   if (pipe2 (fds, O_CLOEXEC) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "pipe: %s", g_strerror (errno));
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create a pipe: %s",
+                   g_strerror (errno));
       return NULL;
     }
   fcntl (fds[1], F_SETPIPE_SZ, PIPE_SIZE_BYTES);
@@ -229,10 +228,10 @@ inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean en
   upload->store = inf_store_ref (store);
   upload->traffic = inf_traffic_ref (traffic);
   upload->ids = g_array_ref (ids);
-  upload->ends_with_month = ends_with_month;
+  upload->obeys_monthly_limit = obeys_monthly_limit;
   upload->fd = fds[1];
   upload->buffer = g_malloc (BUFFER_SIZE_BYTES);
-  note_movement (upload);
+  record_activity (upload);
   g_atomic_ref_count_inc (&upload->ref_count);
   GThread *thread = g_thread_try_new ("upload", upload_in_thread, upload, error);
   if (!thread)
@@ -249,14 +248,14 @@ inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids, gboolean en
 }
 
 gboolean
-inf_upload_is_over (InfUpload *upload)
+inf_upload_is_finished (InfUpload *upload)
 {
-  return g_atomic_int_get (&upload->is_over);
+  return g_atomic_int_get (&upload->is_finished);
 }
 
-/* Returns: the monotonic time at which it last got rid of something */
+/* Returns: the monotonic time at which data was last sent */
 gint64
-inf_upload_get_moved_us (InfUpload *upload)
+inf_upload_get_active_us (InfUpload *upload)
 {
-  return __atomic_load_n (&upload->moved_us, __ATOMIC_RELAXED);
+  return __atomic_load_n (&upload->active_us, __ATOMIC_RELAXED);
 }

@@ -6,13 +6,13 @@
 /**
  * InfUpload:
  *
- * Objects on their way out of the store, to one who asked for them. A thread reads them.
+ * Sends objects from the store to one peer. A thread reads them.
  */
 typedef struct _InfUpload InfUpload;
 
 InfUpload *inf_upload_start (InfStore *store, InfTraffic *traffic, GArray *ids,
-                             gboolean ends_with_month, int *ret_fd, GError **error);
+                             gboolean obeys_monthly_limit, int *ret_fd, GError **error);
 void inf_upload_unref (InfUpload *upload);
 
-gboolean inf_upload_is_over (InfUpload *upload);
-gint64 inf_upload_get_moved_us (InfUpload *upload);
+gboolean inf_upload_is_finished (InfUpload *upload);
+gint64 inf_upload_get_active_us (InfUpload *upload);

@@ -12,16 +12,11 @@ struct _InfGossipCore
 
 /**
  * inf_gossip_core_new:
- * @membership: the node's membership; shared
- * @timing: usually &inf_swim_default_timing
- * @seed: random
- * @incarnation: greater than in every earlier run of this node
- * @session: likewise
- * @port: the node's port
- * @now_us: the time, as in every later call
- * @now_unix_us: the calendar's time
+ * @session: must be greater than in every earlier run of this node
  *
- * Returns: (transfer full): a core that knows nobody but itself
+ * See inf_swim_new() for the other parameters.
+ *
+ * Returns: (transfer full): a core that knows only this node
  */
 InfGossipCore *
 inf_gossip_core_new (InfMembership *membership, const InfSwimTiming *timing, guint64 seed,
@@ -73,16 +68,17 @@ static void
 receive_first_contact (InfGossipCore *core, const InfOpened *opened, const InfAddress *from,
                        gint64 now_us)
 {
-  /* Before two signatures are checked: whoever listens in can send a hello again. */
+  /* Check for a replay before the two expensive signature checks, because any eavesdropper can
+   * resend a hello. */
   if (!inf_sealer_is_new (core->sealer, opened))
     return;
   const InfPublicKey *sender = inf_swim_check_hello (core->swim, opened->payload, now_us);
   if (!sender || !inf_sealer_accept_first (core->sealer, opened, sender))
     {
-      inf_source_limiter_blame (core->limiter, from, now_us);
+      inf_source_limiter_penalize (core->limiter, from, now_us);
       return;
     }
-  inf_source_limiter_praise (core->limiter, from, now_us);
+  inf_source_limiter_trust (core->limiter, from, now_us);
   inf_swim_receive_hello (core->swim, opened->payload, from, now_us);
 }
 
@@ -100,7 +96,7 @@ receive (InfGossipCore *core, const guint8 *data, gsize size_bytes, const InfAdd
       receive_first_contact (core, &opened, from, now_us);
       return;
     }
-  inf_source_limiter_praise (core->limiter, from, now_us);
+  inf_source_limiter_trust (core->limiter, from, now_us);
   if (!opened.is_multicast)
     inf_swim_receive (core->swim, opened.sender_hint, opened.payload, from, now_us);
   else if (inf_swim_is_message (opened.payload))
@@ -109,12 +105,9 @@ receive (InfGossipCore *core, const guint8 *data, gsize size_bytes, const InfAdd
 
 /**
  * inf_gossip_core_receive:
- * @data: (array length=size_bytes): a datagram, from anyone
- * @from: where it came from
- * @now_us: the time
  *
- * What does not open, was seen before, or is from no certified member leaves no trace and gets no
- * answer. What comes from one source too often is not looked at.
+ * Handles an untrusted UDP datagram. It is silently dropped if its source exceeds the rate limit,
+ * or if it is forged, replayed or not from a member.
  */
 void
 inf_gossip_core_receive (InfGossipCore *core, const guint8 *data, gsize size_bytes,
@@ -126,10 +119,9 @@ inf_gossip_core_receive (InfGossipCore *core, const guint8 *data, gsize size_byt
 
 /**
  * inf_gossip_core_receive_carried:
- * @data: (array length=size_bytes): what came over a link; sealed like a datagram, and perhaps
- *   longer
- * @peer: who is at the other end of that link
- * @now_us: the time
+ *
+ * Handles a datagram that arrived over the link to @peer. It may exceed the UDP size limit, and
+ * must have been sealed by @peer.
  */
 void
 inf_gossip_core_receive_carried (InfGossipCore *core, const guint8 *data, gsize size_bytes,
@@ -142,7 +134,7 @@ inf_gossip_core_receive_carried (InfGossipCore *core, const guint8 *data, gsize 
     receive (core, data, size_bytes, &link, now_us);
 }
 
-/* A peer's record may tell of a run that nothing has come from yet. */
+/* The peer's record may name a session from which no datagram has arrived yet. */
 static void
 learn_session (InfGossipCore *core, const InfPeerId *id)
 {
@@ -155,10 +147,10 @@ learn_session (InfGossipCore *core, const InfPeerId *id)
 
 /**
  * inf_gossip_core_seal_multicast:
- * @to: (element-type InfPeerId): members; those that are not known get nothing
- * @message: a search
+ * @to: (element-type InfPeerId): the recipients; unknown peers are skipped
  *
- * Returns: (transfer full) (nullable): one datagram for all of them; %NULL where they are too many
+ * Returns: (transfer full) (nullable): one datagram for all recipients, or %NULL if there are too
+ *   many
  */
 GBytes *
 inf_gossip_core_seal_multicast (InfGossipCore *core, const GArray *to, GBytes *message)
@@ -177,7 +169,8 @@ inf_gossip_core_seal_multicast (InfGossipCore *core, const GArray *to, GBytes *m
   return inf_sealer_seal_multicast (core->sealer, keys, message);
 }
 
-/* Puts the datagram in place of what it seals; fails where the recipient's key is none. */
+/* Replaces the payload of @action with the sealed datagram. Fails if the recipient's key is
+ * invalid. */
 static gboolean
 seal (InfGossipCore *core, InfSwimAction *action)
 {
@@ -199,7 +192,9 @@ seal (InfGossipCore *core, InfSwimAction *action)
 /**
  * inf_gossip_core_next_action:
  *
- * Returns: (transfer full) (nullable): what to do next, its payload the sealed datagram
+ * Works like inf_swim_next_action(), but outgoing payloads are sealed.
+ *
+ * Returns: (transfer full) (nullable): the next action
  */
 InfSwimAction *
 inf_gossip_core_next_action (InfGossipCore *core)

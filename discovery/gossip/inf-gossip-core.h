@@ -8,8 +8,8 @@
 /**
  * InfGossipCore:
  *
- * An #InfSwim behind an #InfSealer: datagrams as they are on the network go in and come out. Still
- * no socket, clock or source of randomness.
+ * Combines an #InfSwim with an #InfSealer, so that its input and output are encrypted datagrams. It
+ * uses no socket, clock or random number generator.
  */
 typedef struct _InfGossipCore InfGossipCore;
 

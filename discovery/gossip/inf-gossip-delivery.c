@@ -2,11 +2,11 @@
 
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 
-/* Delivers what the core sends: through the socket, over a link, or as a TCP probe. */
+/* Carries out the core's network actions: UDP sends, link sends and TCP probes. */
 
-/* Where the peer's own word, or whoever named it, says that it is. */
+/* Lists the addresses to dial: the one in @action, followed by the peer's known addresses. */
 static char **
-list_places (InfGossip *self, const InfSwimAction *action)
+list_addresses (InfGossip *self, const InfSwimAction *action)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self, &action->peer);
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
@@ -26,8 +26,9 @@ carry (InfGossip *self, const InfSwimAction *action)
 {
   if (!self->carry || inf_peer_id_equal (&action->peer, inf_gossip_get_self_id (self)))
     return;
-  g_auto (GStrv) places = list_places (self, action);
-  self->carry (&action->peer, (const char *const *)places, action->payload, self->carry_data);
+  g_auto (GStrv) dial_addresses = list_addresses (self, action);
+  self->carry (&action->peer, (const char *const *)dial_addresses, action->payload,
+               self->carry_data);
 }
 
 void
@@ -42,7 +43,7 @@ inf_gossip_deliver (InfGossip *self, const InfSwimAction *action)
 }
 
 static gboolean
-is_own_word (InfGossip *self, const InfPeerId *id, const InfAddress *address)
+is_published_address (InfGossip *self, const InfPeerId *id, const InfAddress *address)
 {
   InfAddress addresses[INF_RECORD_MAX_ADDRESSES];
   const InfRoster *roster = inf_swim_get_roster (inf_gossip_core_get_swim (self->core));
@@ -55,22 +56,23 @@ is_own_word (InfGossip *self, const InfPeerId *id, const InfAddress *address)
   return FALSE;
 }
 
-/* A router that translates addresses refuses for whoever is behind it: only at an address that the
- * peer itself names does that tell that nobody is there. */
+/* A NAT router refuses connections on behalf of the machines behind it, so a refusal counts only
+ * at one of the peer's own addresses. */
 void
 inf_gossip_tcp_probed (const InfPeerId *peer, const InfAddress *address, InfSwimTcpProbe tcp_probe,
                        gpointer data)
 {
   InfGossip *self = data;
 
-  if (tcp_probe == INF_SWIM_TCP_PROBE_REFUSED && !is_own_word (self, peer, address))
-    tcp_probe = INF_SWIM_TCP_PROBE_SILENT;
+  if (tcp_probe == INF_SWIM_TCP_PROBE_REFUSED && !is_published_address (self, peer, address))
+    tcp_probe = INF_SWIM_TCP_PROBE_NO_RESPONSE;
   inf_swim_tcp_probed (inf_gossip_core_get_swim (self->core), peer, tcp_probe,
                        g_get_monotonic_time ());
-  inf_gossip_take_actions (self);
+  inf_gossip_run_actions (self);
 }
 
-/* A link has no address of its own: the peer's word will do. */
+/* A link pseudo-address cannot be dialed, so the first address in the peer's record is used
+ * instead. */
 void
 inf_gossip_tcp_probe (InfGossip *self, const InfSwimAction *action)
 {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "discovery/gossip/inf-gossip-core.h"
-#include "discovery/gossip/inf-gossip-memory.h"
+#include "discovery/gossip/inf-gossip-storage.h"
 #include "discovery/gossip/inf-gossip.h"
 #include "discovery/gossip/socket/inf-gossip-socket.h"
 #include "discovery/gossip/socket/inf-interface-watch.h"
@@ -13,31 +13,31 @@ struct _InfGossip
 
   InfMembership *membership;
   guint16 port;
-  InfGossipMemory *memory;
+  InfGossipStorage *storage;
   gboolean uses_multicast;
 
-  InfPeerInfo *capacity; /* what inf_gossip_set_self() gave before the start */
+  InfPeerInfo *capacity; /* from inf_gossip_set_self() */
 
-  InfGossipCore *core; /* NULL before the start and after the stop */
+  InfGossipCore *core; /* NULL unless running */
   InfGossipSocket *socket;
-  InfInterfaceWatch *interface_watch; /* NULL where the kernel tells nothing */
-  GBytes *own_addresses;              /* of the last look at the interfaces */
+  InfInterfaceWatch *interface_watch; /* NULL if rtnetlink is unavailable */
+  GBytes *own_addresses;              /* from the last interface scan */
   InfTcpProber *prober;
-  InfGossipCarryFunc carry; /* NULL where there are no links */
+  InfGossipCarryFunc carry; /* NULL without links */
   gpointer carry_data;
-  InfGossipMessageFunc listener; /* NULL where nobody listens */
+  InfGossipMessageFunc listener; /* may be NULL */
   gpointer listener_data;
   gboolean is_listening;
   InfSupernode supernode;
   GSource *timer;
-  gint64 deadline_us;  /* what the timer is set to */
-  gint64 suspended_us; /* for how long the machine has been, since it started */
+  gint64 deadline_us;  /* when the timer fires */
+  gint64 suspended_us; /* total suspend time since boot */
   gint64 refresh_us;
-  gint64 save_us; /* G_MAXINT64 while nothing is to be saved */
+  gint64 save_us; /* G_MAXINT64 if no save is pending */
 };
 
 /* inf-gossip.c */
-void inf_gossip_take_actions (InfGossip *self);
+void inf_gossip_run_actions (InfGossip *self);
 
 /* inf-gossip-delivery.c */
 void inf_gossip_deliver (InfGossip *self, const InfSwimAction *action);

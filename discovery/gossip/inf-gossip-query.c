@@ -2,12 +2,12 @@
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "discovery/gossip/socket/inf-interfaces.h"
 
-/* Read-only questions to an InfGossip. */
+/* Read-only accessors of InfGossip. */
 
 /**
  * inf_gossip_get_port:
  *
- * Returns: the UDP port in use, after the start; before it the one that was asked for
+ * Returns the bound UDP port, or the requested port if gossip is not running.
  */
 guint16
 inf_gossip_get_port (InfGossip *self)
@@ -18,7 +18,7 @@ inf_gossip_get_port (InfGossip *self)
 /**
  * inf_gossip_get_self_id:
  *
- * Returns: (transfer none): this node's id
+ * Returns: (transfer none): this node's ID
  */
 const InfPeerId *
 inf_gossip_get_self_id (InfGossip *self)
@@ -29,7 +29,7 @@ inf_gossip_get_self_id (InfGossip *self)
 /**
  * inf_gossip_get_sent_bytes:
  *
- * Returns: how many bytes of datagrams were sent since the start
+ * Returns the number of UDP payload bytes sent since the start.
  */
 guint64
 inf_gossip_get_sent_bytes (InfGossip *self)
@@ -40,8 +40,8 @@ inf_gossip_get_sent_bytes (InfGossip *self)
 /**
  * inf_gossip_dup_own_addresses:
  *
- * Returns: (transfer full) (array zero-terminated=1): where this node is reached, "ip:port",
- *   likeliest first: for invites
+ * Returns: (transfer full) (array zero-terminated=1): this node's addresses as "ip:port", best
+ *   first, for use in invites
  */
 char **
 inf_gossip_dup_own_addresses (InfGossip *self)
@@ -62,7 +62,7 @@ inf_gossip_dup_own_addresses (InfGossip *self)
 /**
  * inf_gossip_count_others:
  *
- * Returns: how many other members are alive
+ * Returns the number of other nodes that are alive or suspect.
  */
 guint
 inf_gossip_count_others (InfGossip *self)
@@ -72,9 +72,9 @@ inf_gossip_count_others (InfGossip *self)
   return inf_roster_count_live (inf_swim_get_roster (inf_gossip_core_get_swim (self->core))) - 1;
 }
 
-/* Returns: whether another peer is alive, and under no suspicion */
+/* Returns whether at least one peer is alive and not suspected. */
 gboolean
-inf_gossip_hears_others (InfGossip *self)
+inf_gossip_has_alive_peers (InfGossip *self)
 {
   return self->core
          && inf_roster_count_in_state (inf_swim_get_roster (inf_gossip_core_get_swim (self->core)),
@@ -85,8 +85,8 @@ inf_gossip_hears_others (InfGossip *self)
 /**
  * inf_gossip_list:
  *
- * Returns: (transfer full) (element-type InfPeerInfo): everybody it knows, this node among them,
- * the dead and the departed of the last day too; empty while it is not started
+ * Returns: (transfer full) (element-type InfPeerInfo): all known nodes, including this one and
+ *   those that died or left in the last day; empty if gossip is not running
  */
 GPtrArray *
 inf_gossip_list (InfGossip *self)
@@ -106,9 +106,8 @@ inf_gossip_list (InfGossip *self)
 
 /**
  * inf_gossip_lookup:
- * @id: a peer
  *
- * Returns: (transfer full) (nullable): what is known of it
+ * Returns: (transfer full) (nullable): a snapshot of the peer, or %NULL if it is unknown
  */
 InfPeerInfo *
 inf_gossip_lookup (InfGossip *self, const InfPeerId *id)

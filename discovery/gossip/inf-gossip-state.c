@@ -9,8 +9,8 @@
 #define FILE_NAME "gossip"
 #define MAX_SIZE_BYTES (4u << 20)
 
-/* session, incarnation, replay windows (hint, session, highest), peers (address or nothing,
- * certificate, record), seeds (address, whether it was typed) */
+/* The fields are session, incarnation, replay windows (hint, session, highest counter), peers
+ * (address or "", certificate, record) and seeds (address, whether the user added it). */
 #define STATE_TYPE G_VARIANT_TYPE ("(tua(ttt)a(sayay)a(sb))")
 
 static void
@@ -25,7 +25,7 @@ peer_clear (gpointer data)
 /**
  * inf_gossip_state_peers_new:
  *
- * Returns: (transfer full): an empty list of #InfGossipStatePeer that owns what they hold
+ * Returns: (transfer full): an empty array of #InfGossipStatePeer that frees its elements
  */
 GArray *
 inf_gossip_state_peers_new (void)
@@ -59,9 +59,9 @@ read_peers (GVariant *list)
 }
 
 static void
-append_seed (GArray *seeds, const char *text, gboolean is_typed)
+append_seed (GArray *seeds, const char *text, gboolean is_manual)
 {
-  InfGossipStateSeed seed = { .is_typed = is_typed };
+  InfGossipStateSeed seed = { .is_manual = is_manual };
 
   if (seeds->len < INF_GOSSIP_STATE_MAX_SEEDS && inf_address_from_text (text, 0, &seed.address)
       && seed.address.port != 0)
@@ -76,20 +76,18 @@ read_seeds (GVariant *list)
   for (gsize i = 0; i < g_variant_n_children (list); i++)
     {
       const char *text;
-      gboolean is_typed;
-      g_variant_get_child (list, i, "(&sb)", &text, &is_typed);
-      append_seed (seeds, text, is_typed);
+      gboolean is_manual;
+      g_variant_get_child (list, i, "(&sb)", &text, &is_manual);
+      append_seed (seeds, text, is_manual);
     }
   return seeds;
 }
 
 /**
  * inf_gossip_state_decode:
- * @bytes: the file's content
- * @ret_state: (out): what it says; left alone on failure
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Returns: whether @bytes is such a file
+ * Parses the contents of the state file. @ret_state is unchanged on failure.
  */
 gboolean
 inf_gossip_state_decode (GBytes *bytes, InfGossipState *ret_state, GError **error)
@@ -110,11 +108,9 @@ inf_gossip_state_decode (GBytes *bytes, InfGossipState *ret_state, GError **erro
 
 /**
  * inf_gossip_state_load:
- * @state_dir: a node's state directory
- * @ret_state: (out): what was saved, all zero if the file is missing or damaged
  * @error: #INF_ERROR_FAILED
  *
- * Returns: whether it is known what was saved
+ * Loads the state file. If it is missing or damaged, this succeeds with @ret_state set to zero.
  */
 gboolean
 inf_gossip_state_load (const char *state_dir, InfGossipState *ret_state, GError **error)
@@ -130,7 +126,7 @@ inf_gossip_state_load (const char *state_dir, InfGossipState *ret_state, GError 
     }
   if (bytes && inf_gossip_state_decode (bytes, ret_state, &local_error))
     return TRUE;
-  if (bytes && !inf_damaged_file_move_aside (path, local_error->message, error))
+  if (bytes && !inf_damaged_file_quarantine (path, local_error->message, error))
     return FALSE;
   *ret_state = (InfGossipState){ 0 };
   return TRUE;
@@ -163,16 +159,15 @@ write_seeds (const InfGossipState *state)
     {
       const InfGossipStateSeed *seed = &g_array_index (state->seeds, InfGossipStateSeed, i);
       g_autofree char *text = inf_address_to_text (&seed->address);
-      g_variant_builder_add (&builder, "(sb)", text, seed->is_typed);
+      g_variant_builder_add (&builder, "(sb)", text, seed->is_manual);
     }
   return g_variant_builder_end (&builder);
 }
 
 /**
  * inf_gossip_state_encode:
- * @state: what is kept
  *
- * Returns: (transfer full): the file's content
+ * Returns: (transfer full): the contents of the state file
  */
 GBytes *
 inf_gossip_state_encode (const InfGossipState *state)
@@ -188,11 +183,9 @@ inf_gossip_state_encode (const InfGossipState *state)
 
 /**
  * inf_gossip_state_save:
- * @state: what is kept
- * @state_dir: a node's state directory
  * @error: #INF_ERROR_FAILED
  *
- * Returns: whether it is on disk, written whole
+ * Writes the state file atomically.
  */
 gboolean
 inf_gossip_state_save (const InfGossipState *state, const char *state_dir, GError **error)

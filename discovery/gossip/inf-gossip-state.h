@@ -9,12 +9,11 @@
 
 /**
  * InfGossipStatePeer:
- * @has_address: whether @address is known
- * @address: where it was last reached
- * @certificate: its certificate; not verified
- * @record: its record; not verified
+ * @address: where the peer was last reached, if @has_address is set
+ * @certificate: not verified
+ * @record: not verified
  *
- * A peer of the last run, with all that it takes to speak to it at once.
+ * A saved peer, with everything needed to contact it right after a restart.
  */
 typedef struct
 {
@@ -26,24 +25,23 @@ typedef struct
 
 /**
  * InfGossipStateSeed:
- * @address: where a member may be found
- * @is_typed: whether somebody typed it; else it came with the invite
+ * @is_manual: whether the user added the address; otherwise it came from the invite
  */
 typedef struct
 {
   InfAddress address;
-  gboolean is_typed;
+  gboolean is_manual;
 } InfGossipStateSeed;
 
 /**
  * InfGossipState:
- * @incarnation: no run that has ended used a higher one
- * @session: likewise
- * @windows: (nullable): as inf_sealer_windows_to_variant() gives, never floating
- * @peers: (element-type InfGossipStatePeer) (nullable): some that were alive
- * @seeds: (element-type InfGossipStateSeed) (nullable): the latest last
+ * @incarnation: an upper bound on the incarnations of earlier runs
+ * @session: the latest session number
+ * @windows: (nullable): from inf_sealer_windows_to_variant(); never floating
+ * @peers: (element-type InfGossipStatePeer) (nullable): some peers that were alive
+ * @seeds: (element-type InfGossipStateSeed) (nullable): oldest first
  *
- * What a node's gossip keeps over a restart.
+ * The contents of the gossip state file.
  */
 typedef struct
 {

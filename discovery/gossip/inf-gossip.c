@@ -7,16 +7,16 @@
 
 #include <string.h>
 
-/* The driver: connects the core to sockets, the clock, the disk and the main context. It decides
- * nothing about peers. */
+/* The driver, which connects the core to sockets, the clock, the disk and the main context. It
+ * contains no protocol logic. */
 #define REFRESH_US (30 * G_USEC_PER_SEC)
 #define SAVE_AFTER_US (20 * G_USEC_PER_SEC)
 
-/* Changes of interfaces come in bursts, and an address is not usable at once. */
+/* Interface changes come in bursts, and a new address is not usable immediately. */
 #define SETTLE_US (G_USEC_PER_SEC / 5)
 
-/* A tick that comes later than this did not just wait its turn: the process was stopped. A machine
- * that sleeps does so for longer than its clocks are apart by chance. */
+/* A timer that is later than STOPPED_US means that the process was stopped. A gap of SLEPT_US
+ * between the boot clock and the monotonic clock means that the machine was suspended. */
 #define STOPPED_US (3 * G_USEC_PER_SEC)
 #define SLEPT_US G_USEC_PER_SEC
 
@@ -41,7 +41,7 @@ inf_gossip_finalize (GObject *object)
 
   inf_gossip_stop (self);
   inf_membership_unref (self->membership);
-  inf_gossip_memory_free (self->memory);
+  inf_gossip_storage_free (self->storage);
   g_clear_pointer (&self->capacity, inf_peer_info_unref);
   G_OBJECT_CLASS (inf_gossip_parent_class)->finalize (object);
 }
@@ -75,11 +75,10 @@ inf_gossip_init (InfGossip *self)
 
 /**
  * inf_gossip_new:
- * @membership: the node's membership; shared, used in the main context only
- * @port: the UDP port, 0 for any that is free; links use the TCP port of the same number
- * @state_dir: the node's state directory
+ * @membership: (transfer none): this node's membership; used only in the main context
+ * @port: the UDP port, or 0 to pick a free one; links use the TCP port with the same number
  *
- * Returns: (transfer full): a gossip that has not started
+ * Returns: (transfer full): a new instance; call inf_gossip_start() next
  */
 InfGossip *
 inf_gossip_new (InfMembership *membership, guint16 port, const char *state_dir)
@@ -88,14 +87,15 @@ inf_gossip_new (InfMembership *membership, guint16 port, const char *state_dir)
 
   self->membership = inf_membership_ref (membership);
   self->port = port;
-  self->memory = inf_gossip_memory_new (state_dir);
+  self->storage = inf_gossip_storage_new (state_dir);
   return self;
 }
 
 /**
  * inf_gossip_set_multicast:
- * @self: a gossip that has not started
- * @uses_multicast: whether to look for the grid's members on the LAN, as it does by default
+ *
+ * Sets whether to discover nodes on the LAN by multicast (default: %TRUE). Call this before
+ * inf_gossip_start().
  */
 void
 inf_gossip_set_multicast (InfGossip *self, gboolean uses_multicast)
@@ -104,13 +104,13 @@ inf_gossip_set_multicast (InfGossip *self, gboolean uses_multicast)
 }
 
 static void
-save_or_complain (InfGossip *self)
+save_or_warn (InfGossip *self)
 {
   g_autoptr (GError) error = NULL;
 
   self->save_us = G_MAXINT64;
-  if (!inf_gossip_memory_save (self->memory, self->core, &error))
-    g_warning ("gossip's state is not saved: %s", error->message);
+  if (!inf_gossip_storage_save (self->storage, self->core, &error))
+    g_warning ("cannot save the gossip state: %s", error->message);
 }
 
 static void
@@ -127,9 +127,10 @@ emit_peer (InfGossip *self, guint signal, const InfSwimAction *action)
   g_signal_emit (self, signals[signal], 0, &action->peer);
 }
 
-/* What is sent in answer is taken up by whoever takes actions now. */
+/* Passes a message to the listener. Its replies are sent by the action loop that is already
+ * running. */
 static void
-hear (InfGossip *self, const InfSwimAction *action)
+notify_listener (InfGossip *self, const InfSwimAction *action)
 {
   if (!self->listener)
     return;
@@ -163,14 +164,14 @@ act (InfGossip *self, const InfSwimAction *action)
       emit_peer (self, SIGNAL_PEER_LEFT, action);
       break;
     case INF_SWIM_INCARNATION:
-      if (inf_gossip_memory_is_due (self->memory, self->core))
-        save_or_complain (self);
+      if (inf_gossip_storage_needs_save (self->storage, self->core))
+        save_or_warn (self);
       break;
     case INF_SWIM_TCP_PROBE:
       inf_gossip_tcp_probe (self, action);
       break;
     case INF_SWIM_MESSAGE:
-      hear (self, action);
+      notify_listener (self, action);
       break;
     case INF_SWIM_REVOCATIONS:
       g_signal_emit (self, signals[SIGNAL_MEMBERSHIP_CHANGED], 0);
@@ -188,9 +189,9 @@ schedule (InfGossip *self)
   g_source_set_ready_time (self->timer, deadline_us);
 }
 
-/* Does what the core wants. A handler of a signal may stop @self. */
+/* Carries out the core's pending actions. A signal handler may stop @self during the loop. */
 void
-inf_gossip_take_actions (InfGossip *self)
+inf_gossip_run_actions (InfGossip *self)
 {
   g_autoptr (InfGossip) alive = g_object_ref (self);
 
@@ -213,10 +214,10 @@ on_datagram (const guint8 *data, gsize size_bytes, const InfAddress *from, gpoin
   inf_gossip_core_receive (self->core, data, size_bytes, from, g_get_monotonic_time ());
 }
 
-/* The machine slept, or this process was stopped: the grid is told before anything that has come
- * meanwhile is read, since all of it is old. */
+/* Detects a system suspend or a stopped process. This runs before reading the sockets, because
+ * the datagrams queued in the meantime are stale. */
 static void
-notice_absence (InfGossip *self)
+detect_resume (InfGossip *self)
 {
   gint64 now_us = g_get_monotonic_time ();
   gint64 suspended_us = inf_clock_get_suspended_us ();
@@ -225,9 +226,9 @@ notice_absence (InfGossip *self)
   self->suspended_us = suspended_us;
   if (slept_us < SLEPT_US && late_us < STOPPED_US)
     return;
-  g_message ("this node was not run for %.1f s",
+  g_message ("resumed after being suspended or stopped for %.1f s",
              (double)(MAX (slept_us, 0) + MAX (late_us, 0)) / G_USEC_PER_SEC);
-  inf_swim_set_calendar (inf_gossip_core_get_swim (self->core), g_get_real_time (), now_us);
+  inf_swim_set_wall_clock (inf_gossip_core_get_swim (self->core), g_get_real_time (), now_us);
   inf_swim_resumed (inf_gossip_core_get_swim (self->core), MAX (slept_us, 0) + MAX (late_us, 0),
                     now_us);
   self->deadline_us = now_us;
@@ -239,15 +240,15 @@ on_readable (int fd, GIOCondition condition, gpointer data)
 {
   InfGossip *self = data;
 
-  notice_absence (self);
+  detect_resume (self);
   inf_gossip_socket_receive_from (fd, on_datagram, self);
-  inf_gossip_take_actions (self);
+  inf_gossip_run_actions (self);
   return G_SOURCE_CONTINUE;
 }
 
-/* Whether @addresses are those of the last look; they are from now on. */
+/* Stores @addresses and returns whether they are unchanged since the last call. */
 static gboolean
-are_known (InfGossip *self, const InfAddress *addresses, guint n_addresses)
+update_own_addresses (InfGossip *self, const InfAddress *addresses, guint n_addresses)
 {
   g_autoptr (GBytes) now = g_bytes_new (addresses, n_addresses * sizeof *addresses);
   gboolean is_same = self->own_addresses && g_bytes_equal (self->own_addresses, now);
@@ -266,9 +267,9 @@ refresh (InfGossip *self, gint64 now_us)
 
   self->refresh_us = now_us + REFRESH_US;
   inf_gossip_socket_refresh (self->socket);
-  if (!are_known (self, addresses, n_addresses))
+  if (!update_own_addresses (self, addresses, n_addresses))
     inf_swim_network_changed (inf_gossip_core_get_swim (self->core), now_us);
-  inf_swim_set_calendar (inf_gossip_core_get_swim (self->core), g_get_real_time (), now_us);
+  inf_swim_set_wall_clock (inf_gossip_core_get_swim (self->core), g_get_real_time (), now_us);
   inf_swim_set_addresses (inf_gossip_core_get_swim (self->core), addresses, n_addresses, now_us);
 }
 
@@ -287,8 +288,8 @@ on_timer (gpointer data)
 {
   InfGossip *self = data;
 
-  notice_absence (self);
-  /* What has arrived counts before any time runs out. */
+  detect_resume (self);
+  /* Process received datagrams first, because they may cancel timeouts. */
   inf_gossip_socket_receive (self->socket, on_datagram, self);
   gint64 now_us = g_get_monotonic_time ();
   if (now_us >= self->refresh_us)
@@ -297,9 +298,9 @@ on_timer (gpointer data)
   if (now_us >= self->save_us)
     {
       self->save_us = G_MAXINT64;
-      inf_gossip_memory_save_behind (self->memory, self->core);
+      inf_gossip_storage_save_in_background (self->storage, self->core);
     }
-  inf_gossip_take_actions (self);
+  inf_gossip_run_actions (self);
   return G_SOURCE_CONTINUE;
 }
 
@@ -319,13 +320,10 @@ random_seed (void)
 
 /**
  * inf_gossip_start:
- * @self: a gossip that has not started
- * @error: #INF_ERROR_EXISTS where the port is taken; #INF_ERROR_FAILED and #INF_ERROR_INVALID where
- *   what it keeps on disk can't be read or written
+ * @error: #INF_ERROR_EXISTS if the port is in use; #INF_ERROR_FAILED or #INF_ERROR_INVALID if the
+ *   state file cannot be read or written
  *
- * Opens the sockets in the thread's default main context and begins to look for peers.
- *
- * Returns: whether it has started
+ * Opens the sockets in the thread-default main context and starts discovering peers.
  */
 gboolean
 inf_gossip_start (InfGossip *self, GError **error)
@@ -333,7 +331,7 @@ inf_gossip_start (InfGossip *self, GError **error)
   gint64 now_us = g_get_monotonic_time (), now_unix_us = g_get_real_time ();
 
   g_return_val_if_fail (self->core == NULL, FALSE);
-  if (!inf_gossip_memory_begin (self->memory, now_unix_us, error))
+  if (!inf_gossip_storage_load (self->storage, now_unix_us, error))
     return FALSE;
   g_autoptr (InfGossipSocket) sockets
       = inf_gossip_socket_new (self->port, self->uses_multicast, error);
@@ -341,8 +339,8 @@ inf_gossip_start (InfGossip *self, GError **error)
     return FALSE;
 
   self->core = inf_gossip_core_new (self->membership, &inf_swim_default_timing, random_seed (),
-                                    inf_gossip_memory_get_incarnation (self->memory),
-                                    inf_gossip_memory_get_session (self->memory),
+                                    inf_gossip_storage_get_incarnation (self->storage),
+                                    inf_gossip_storage_get_session (self->storage),
                                     inf_gossip_socket_get_port (sockets), now_us, now_unix_us);
   self->socket = g_steal_pointer (&sockets);
   if (self->carry)
@@ -350,12 +348,12 @@ inf_gossip_start (InfGossip *self, GError **error)
   if (self->capacity)
     inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), self->capacity, now_us);
   inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), self->supernode, now_us);
-  inf_gossip_memory_recall (self->memory, self->core, now_us);
-  /* A node must start on a full disk. A session number that comes from the clock is not repeated,
-   * but one that was counted up must be saved: nonces depend on it. */
-  if (inf_gossip_memory_get_session (self->memory) == (guint64)now_unix_us)
-    save_or_complain (self);
-  else if (!inf_gossip_memory_save (self->memory, self->core, error))
+  inf_gossip_storage_restore (self->storage, self->core, now_us);
+  /* A node must be able to start on a full disk. A session number taken from the clock will not
+   * repeat, but one that was incremented must be saved, or nonces could be reused. */
+  if (inf_gossip_storage_get_session (self->storage) == (guint64)now_unix_us)
+    save_or_warn (self);
+  else if (!inf_gossip_storage_save (self->storage, self->core, error))
     {
       g_clear_pointer (&self->core, inf_gossip_core_free);
       g_clear_pointer (&self->socket, inf_gossip_socket_free);
@@ -378,10 +376,9 @@ inf_gossip_start (InfGossip *self, GError **error)
 
 /**
  * inf_gossip_set_carrier:
- * @self: a gossip that has not started
- * @carry: (nullable): brings datagrams to peers over links, where UDP does not get through or they
- *   are too long for it
- * @data: for @carry
+ * @carry_func: (nullable): sends datagrams over links when UDP is blocked or they are too long
+ *
+ * Call this before inf_gossip_start().
  */
 void
 inf_gossip_set_carrier (InfGossip *self, InfGossipCarryFunc carry_func, gpointer data)
@@ -392,8 +389,8 @@ inf_gossip_set_carrier (InfGossip *self, InfGossipCarryFunc carry_func, gpointer
 
 /**
  * inf_gossip_receive_carried:
- * @peer: who is at the other end of the link
- * @datagram: what came over it
+ *
+ * Handles a datagram that arrived over the link to @peer.
  */
 void
 inf_gossip_receive_carried (InfGossip *self, const InfPeerId *peer, GBytes *datagram)
@@ -403,15 +400,15 @@ inf_gossip_receive_carried (InfGossip *self, const InfPeerId *peer, GBytes *data
 
   if (!self->core)
     return;
-  notice_absence (self);
+  detect_resume (self);
   inf_gossip_core_receive_carried (self->core, data, size, peer, g_get_monotonic_time ());
-  inf_gossip_take_actions (self);
+  inf_gossip_run_actions (self);
 }
 
 /**
  * inf_gossip_set_listener:
- * @listener: (nullable): hears what members send with inf_gossip_send() and inf_gossip_multicast()
- * @data: for @listener
+ * @listener: (nullable): receives the messages that peers send with inf_gossip_send() and
+ *   inf_gossip_multicast()
  */
 void
 inf_gossip_set_listener (InfGossip *self, InfGossipMessageFunc listener, gpointer data)
@@ -422,11 +419,10 @@ inf_gossip_set_listener (InfGossip *self, InfGossipMessageFunc listener, gpointe
 
 /**
  * inf_gossip_send:
- * @to: a member
- * @message: of a kind that is not gossip's own; goes over a link where it is longer than
- *   %INF_PAYLOAD_MAX_SIZE_BYTES, and is lost beyond %INF_CARRIED_MAX_SIZE_BYTES
+ * @message: must have a non-gossip kind. It goes over a link if it exceeds
+ *   %INF_PAYLOAD_MAX_SIZE_BYTES, and is dropped if it exceeds %INF_CARRIED_MAX_SIZE_BYTES.
  *
- * Sends a datagram, sealed for @to alone. Like all datagrams it may be lost.
+ * Sends an encrypted datagram to the peer @to. Delivery is not guaranteed.
  */
 void
 inf_gossip_send (InfGossip *self, const InfPeerId *to, GBytes *message)
@@ -435,16 +431,16 @@ inf_gossip_send (InfGossip *self, const InfPeerId *to, GBytes *message)
     return;
   inf_swim_send_message (inf_gossip_core_get_swim (self->core), to, message);
   if (!self->is_listening)
-    inf_gossip_take_actions (self);
+    inf_gossip_run_actions (self);
 }
 
 /**
  * inf_gossip_multicast:
- * @to: (element-type InfPeerId): members
- * @message: a search
+ * @to: (element-type InfPeerId): the recipients
+ * @message: a search request
  *
- * Sends one datagram to those of them that are near; all members there can read it. Where they are
- * too many for one, each gets its own.
+ * Multicasts one datagram, which reaches the recipients on the LAN and is readable by all members
+ * there. If there are too many recipients for one datagram, each is sent its own.
  */
 void
 inf_gossip_multicast (InfGossip *self, const GArray *to, GBytes *message)
@@ -459,10 +455,6 @@ inf_gossip_multicast (InfGossip *self, const GArray *to, GBytes *message)
       inf_gossip_send (self, &g_array_index (to, InfPeerId, i), message);
 }
 
-/**
- * inf_gossip_set_supernode:
- * @supernode: whether this node keeps a registry for others
- */
 void
 inf_gossip_set_supernode (InfGossip *self, InfSupernode supernode)
 {
@@ -471,14 +463,14 @@ inf_gossip_set_supernode (InfGossip *self, InfSupernode supernode)
     return;
   inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), supernode,
                           g_get_monotonic_time ());
-  inf_gossip_take_actions (self);
+  inf_gossip_run_actions (self);
 }
 
 /**
  * inf_gossip_set_away:
- * @until_unix_us: when this node means to be back, 0 when it is
+ * @until_unix_us: when this node expects to return, or 0 if it is back
  *
- * Tells the others that they needn't look for this node before then.
+ * Announces an absence, so that peers don't declare this node dead.
  */
 void
 inf_gossip_set_away (InfGossip *self, gint64 until_unix_us)
@@ -486,13 +478,13 @@ inf_gossip_set_away (InfGossip *self, gint64 until_unix_us)
   if (!self->core)
     return;
   inf_swim_set_away (inf_gossip_core_get_swim (self->core), until_unix_us, g_get_monotonic_time ());
-  inf_gossip_take_actions (self);
+  inf_gossip_run_actions (self);
 }
 
 /**
  * inf_gossip_leave:
  *
- * Says goodbye to everyone; inf_gossip_stop() should follow.
+ * Announces that this node is leaving. Call inf_gossip_stop() afterward.
  */
 void
 inf_gossip_leave (InfGossip *self)
@@ -500,21 +492,21 @@ inf_gossip_leave (InfGossip *self)
   if (!self->core)
     return;
   inf_swim_leave (inf_gossip_core_get_swim (self->core), g_get_monotonic_time ());
-  inf_gossip_take_actions (self);
+  inf_gossip_run_actions (self);
 }
 
 /**
  * inf_gossip_stop:
  *
- * Closes the sockets; nobody is known any more. Without inf_gossip_leave() before it, others find
- * this node dead.
+ * Saves the state, closes the sockets and discards the roster. Unless inf_gossip_leave() was called
+ * first, peers will declare this node dead.
  */
 void
 inf_gossip_stop (InfGossip *self)
 {
   if (!self->core)
     return;
-  save_or_complain (self);
+  save_or_warn (self);
   g_source_destroy (self->timer);
   g_clear_pointer (&self->timer, g_source_unref);
   g_clear_pointer (&self->interface_watch, inf_interface_watch_free);
@@ -526,10 +518,10 @@ inf_gossip_stop (InfGossip *self)
 
 /**
  * inf_gossip_set_self:
- * @capacity: what this node can do now; its fields from @cores to @offers count, the others are
- *   ignored. Copied.
+ * @capacity: copied; only the fields from @cores to @offers are used
  *
- * Cheap to call with nothing changed: peers only hear of what differs, of the load in large steps.
+ * Updates the resources in this node's record. Frequent calls are cheap, because only significant
+ * changes are published.
  */
 void
 inf_gossip_set_self (InfGossip *self, const InfPeerInfo *capacity)
@@ -539,39 +531,37 @@ inf_gossip_set_self (InfGossip *self, const InfPeerInfo *capacity)
   if (!self->core)
     return;
   inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), capacity, g_get_monotonic_time ());
-  inf_gossip_take_actions (self);
+  inf_gossip_run_actions (self);
 }
 
 static gboolean
-add_seed (InfGossip *self, const char *address, gboolean is_typed, GError **error)
+add_seed (InfGossip *self, const char *address, gboolean is_manual, GError **error)
 {
-  InfGossipStateSeed seed = { .is_typed = is_typed };
+  InfGossipStateSeed seed = { .is_manual = is_manual };
 
   if (!inf_address_from_text (address, INF_GOSSIP_DEFAULT_PORT, &seed.address))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%s is not an address; write it as 192.0.2.1:%d or [2001:db8::1]:%d", address,
-                   INF_GOSSIP_DEFAULT_PORT, INF_GOSSIP_DEFAULT_PORT);
+                   "invalid address '%s'; use a form like '192.0.2.1:%d' or '[2001:db8::1]:%d'",
+                   address, INF_GOSSIP_DEFAULT_PORT, INF_GOSSIP_DEFAULT_PORT);
       return FALSE;
     }
-  inf_gossip_memory_add_seed (self->memory, &seed);
+  inf_gossip_storage_add_seed (self->storage, &seed);
   if (!self->core)
     return TRUE;
-  if (!inf_gossip_memory_save (self->memory, self->core, error))
+  if (!inf_gossip_storage_save (self->storage, self->core, error))
     return FALSE;
   inf_swim_add_seed (inf_gossip_core_get_swim (self->core), &seed.address, g_get_monotonic_time ());
-  inf_gossip_take_actions (self);
+  inf_gossip_run_actions (self);
   return TRUE;
 }
 
 /**
  * inf_gossip_add_address:
- * @address: where a member may be found, as somebody typed it: "ip:port", "[ip]:port", or without a
- *   port for the default
+ * @address: "ip:port" or "[ip]:port" as entered by the user; the port is optional
  * @error: #INF_ERROR_INVALID, #INF_ERROR_FAILED
  *
- * Returns: whether @address is one and is remembered, over restarts too; it is tried until somebody
- *   answers there
+ * Adds a seed address and saves it across restarts. It is retried until a member replies.
  */
 gboolean
 inf_gossip_add_address (InfGossip *self, const char *address, GError **error)
@@ -581,10 +571,8 @@ inf_gossip_add_address (InfGossip *self, const char *address, GError **error)
 
 /**
  * inf_gossip_add_invited_address:
- * @address: as for inf_gossip_add_address(), from the invite that brought this node into its grid
- * @error: #INF_ERROR_INVALID, #INF_ERROR_FAILED
  *
- * Returns: as inf_gossip_add_address()
+ * Works like inf_gossip_add_address(), for an address from this node's invite.
  */
 gboolean
 inf_gossip_add_invited_address (InfGossip *self, const char *address, GError **error)
@@ -595,7 +583,7 @@ inf_gossip_add_invited_address (InfGossip *self, const char *address, GError **e
 /**
  * inf_gossip_publish_revocations:
  *
- * Call it after inf_membership_revoke(): the removed peer is dropped here, and the others are told.
+ * Drops revoked peers and gossips the revocation list. Call this after inf_membership_revoke().
  */
 void
 inf_gossip_publish_revocations (InfGossip *self)
@@ -603,5 +591,5 @@ inf_gossip_publish_revocations (InfGossip *self)
   if (!self->core)
     return;
   inf_swim_revocations_changed (inf_gossip_core_get_swim (self->core), g_get_monotonic_time ());
-  inf_gossip_take_actions (self);
+  inf_gossip_run_actions (self);
 }

@@ -13,36 +13,34 @@ G_DECLARE_FINAL_TYPE (InfGossip, inf_gossip, INF, GOSSIP, GObject)
 /**
  * InfGossip:
  *
- * Knows the members of the grid: finds them, tells them about this node, and notices when one dies.
- * Lives in the main context that it was started in; never blocks.
+ * Discovers the nodes of the grid, publishes this node's record, and detects failures. It runs in
+ * the main context in which it was started and never blocks.
  *
- * Signals, each with the `const InfPeerId *` it is about, valid during the emission:
- * - `peer-joined`: a peer became known, or came back
- * - `peer-changed`: something in its #InfPeerInfo that it says about itself, or its state, changed
+ * These signals pass a `const InfPeerId *` that is valid during the emission:
+ * - `peer-joined`: a peer joined or came back
+ * - `peer-changed`: its record or state changed
  * - `peer-dead`: it was declared dead
- * - `peer-left`: it said goodbye, or was removed from the grid
+ * - `peer-left`: it left or was removed from the grid
  *
- * And `membership-changed`, without an argument: the list of revocations was replaced by a newer
- * one; save the membership and close the links of whoever was removed.
+ * `membership-changed` has no argument and means that a newer revocation list has arrived. Handlers
+ * should save the membership and close the links to revoked peers.
  */
 
 /**
  * InfGossipCarryFunc:
- * @peer: whom it is for
- * @addresses: (array zero-terminated=1): where its links' port may be, likeliest first
- * @datagram: sealed already
+ * @addresses: (array zero-terminated=1): the addresses to dial, best first
+ * @datagram: already sealed
  *
- * Brings a datagram to a peer over its link, or loses it. Never blocks, and does not call gossip
- * before it has returned.
+ * Sends a datagram to @peer over its link, on a best-effort basis. The function must not block or
+ * call back into gossip.
  */
 typedef void (*InfGossipCarryFunc) (const InfPeerId *peer, const char *const *addresses,
                                     GBytes *datagram, gpointer data);
 
 /**
  * InfGossipMessageFunc:
- * @from: a member; proved
- * @message: what it says, of a kind that is listed in inf-gossip-kinds.h as not gossip's own; not
- * to be trusted
+ * @from: the authenticated sender
+ * @message: an untrusted message of one of the non-gossip kinds in inf-gossip-kinds.h
  */
 typedef void (*InfGossipMessageFunc) (const InfPeerId *from, GBytes *message, gpointer data);
 
@@ -63,7 +61,7 @@ guint64 inf_gossip_get_sent_bytes (InfGossip *gossip);
 const InfPeerId *inf_gossip_get_self_id (InfGossip *gossip);
 char **inf_gossip_dup_own_addresses (InfGossip *gossip);
 guint inf_gossip_count_others (InfGossip *gossip);
-gboolean inf_gossip_hears_others (InfGossip *gossip);
+gboolean inf_gossip_has_alive_peers (InfGossip *gossip);
 GPtrArray *inf_gossip_list (InfGossip *gossip);
 InfPeerInfo *inf_gossip_lookup (InfGossip *gossip, const InfPeerId *id);
 

@@ -8,7 +8,8 @@
 
 #define CONTEXT "infinity certificate"
 
-/* grid, subject, name, roles, serial, issued, expires, grant. The issuer is the grid's founder. */
+/* Fields: grid, subject, name, roles, serial, issue time, expiry time, grant. The issuer is
+ * always the grid's founder. */
 #define TERMS_TYPE G_VARIANT_TYPE ("(ayaysutxxt)")
 
 struct _InfCertificate
@@ -35,10 +36,9 @@ certificate_new (GBytes *bytes, const InfCertificateTerms *terms)
 /**
  * inf_certificate_issue:
  * @issuer: the founder's key pair
- * @terms: what is certified; copied
- * @error: #INF_ERROR_INVALID for a name that can't be used
+ * @error: #INF_ERROR_INVALID if the name is invalid
  *
- * Returns: (transfer full) (nullable): the certificate
+ * Returns: (transfer full) (nullable): a new signed certificate with a copy of @terms
  */
 InfCertificate *
 inf_certificate_issue (const InfKeypair *issuer, const InfCertificateTerms *terms, GError **error)
@@ -47,7 +47,7 @@ inf_certificate_issue (const InfKeypair *issuer, const InfCertificateTerms *term
     {
       g_set_error (
           error, INF_ERROR, INF_ERROR_INVALID,
-          "a node's name is 1 to %d printable characters and begins with a letter or digit",
+          "invalid node name: use 1 to %d printable characters, starting with a letter or digit",
           INF_NAME_MAX_BYTES);
       return NULL;
     }
@@ -62,10 +62,10 @@ inf_certificate_issue (const InfKeypair *issuer, const InfCertificateTerms *term
 
 /**
  * inf_certificate_from_bytes:
- * @bytes: a certificate, from anyone
+ * @bytes: an untrusted certificate
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Reads what the certificate claims; nothing is proved before inf_certificate_verify().
+ * Parses a certificate. Do not trust its fields until inf_certificate_verify() succeeds.
  *
  * Returns: (transfer full) (nullable): the certificate
  */
@@ -85,7 +85,7 @@ inf_certificate_from_bytes (GBytes *bytes, GError **error)
   if (!inf_grid_id_from_variant (grid, &terms.grid)
       || !inf_public_key_from_variant (subject, &terms.subject) || !inf_name_is_valid (terms.name))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "not a certificate");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "malformed certificate");
       return NULL;
     }
   return certificate_new (bytes, &terms);
@@ -111,7 +111,7 @@ inf_certificate_unref (InfCertificate *certificate)
 /**
  * inf_certificate_is_unshared:
  *
- * Returns: whether the caller's is the only reference
+ * Returns: whether the caller holds the only reference
  */
 gboolean
 inf_certificate_is_unshared (const InfCertificate *certificate)
@@ -122,7 +122,7 @@ inf_certificate_is_unshared (const InfCertificate *certificate)
 /**
  * inf_certificate_get_bytes:
  *
- * Returns: (transfer none): the bytes that were signed and that travel
+ * Returns: (transfer none): the signed certificate in wire format
  */
 GBytes *
 inf_certificate_get_bytes (const InfCertificate *certificate)
@@ -168,15 +168,14 @@ inf_certificate_get_grant_ucredits (const InfCertificate *certificate)
 
 /**
  * inf_certificate_verify:
- * @certificate: a certificate, from anyone
- * @grid: the grid it should be for
- * @now_unix_us: the time
- * @error: #INF_ERROR_DENIED for another grid, #INF_ERROR_CORRUPT where the founder did not sign it,
- *   #INF_ERROR_EXPIRED
+ * @error: #INF_ERROR_DENIED if it is for another grid, #INF_ERROR_CORRUPT if the founder did not
+ *   sign it, or #INF_ERROR_EXPIRED
  *
- * Revocation is not looked at: see inf_membership_check(), which is what nearly every caller wants.
- * A certificate "from the future" is taken: volunteers' clocks are often wrong, and refusing it
- * protects nobody.
+ * Verifies the grid, signature and expiry of an untrusted certificate. Most callers should use
+ * inf_membership_check(), which also checks for revocation.
+ *
+ * An issue time in the future is accepted, because volunteers' clocks are often wrong and rejecting
+ * it would add no security.
  */
 gboolean
 inf_certificate_verify (const InfCertificate *certificate, const InfGrid *grid, gint64 now_unix_us,
@@ -186,22 +185,23 @@ inf_certificate_verify (const InfCertificate *certificate, const InfGrid *grid, 
 
   if (!inf_grid_id_equal (&terms->grid, inf_grid_get_id (grid)))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "certificate of %s is for another grid",
-                   terms->name);
+      g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
+                   "the certificate of '%s' is for another grid", terms->name);
       return FALSE;
     }
   if (!inf_signed_verify (certificate->bytes, INF_KIND_CERTIFICATE, CONTEXT,
                           inf_grid_get_founder (grid)))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "certificate of %s is not signed by the founder of %s", terms->name,
+                   "the certificate of '%s' is not signed by the founder of grid '%s'", terms->name,
                    inf_grid_get_name (grid));
       return FALSE;
     }
   if (now_unix_us >= terms->expires_unix_us)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_EXPIRED,
-                   "certificate of %s has expired; join again with a new invite", terms->name);
+                   "the certificate of '%s' has expired; join the grid again with a new invite",
+                   terms->name);
       return FALSE;
     }
   return TRUE;

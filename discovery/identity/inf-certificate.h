@@ -10,10 +10,10 @@
 /**
  * InfRoles:
  * @INF_ROLES_NONE: an ordinary member
- * @INF_ROLE_FOUNDER: made the grid; signs certificates and revocations
+ * @INF_ROLE_FOUNDER: created the grid; signs certificates and revocation lists
  *
- * What a certificate lets its subject do beyond being a member. Unknown bits mean nothing here and
- * are kept.
+ * The privileges that a certificate grants in addition to membership. Unknown bits are preserved
+ * and ignored.
  */
 typedef enum
 {
@@ -23,16 +23,16 @@ typedef enum
 
 /**
  * InfCertificateTerms:
- * @grid: the grid that @subject is made a member of
- * @subject: the member's key
- * @name: the node's name, unique enough for people; see inf_name_is_valid()
- * @roles: what it may do
- * @serial: number that the issuer never gives twice; revocations name it
- * @issued_unix_us: when it was signed
- * @expires_unix_us: when it ends
+ * @grid: the grid that @subject belongs to
+ * @subject: the node's public key
+ * @name: the node's name, not necessarily unique; see inf_name_is_valid()
+ * @roles: a set of #InfRoles
+ * @serial: a number that is unique within the grid; revocation lists refer to it
+ * @issued_unix_us: the time of signing
+ * @expires_unix_us: the expiry time
  * @grant_ucredits: the welcome grant
  *
- * What a certificate says.
+ * The signed fields of a certificate.
  */
 typedef struct
 {
@@ -49,8 +49,8 @@ typedef struct
 /**
  * InfCertificate:
  *
- * A founder's statement that a key belongs to a grid. Reference counted, never changes, keeps the
- * bytes that were signed.
+ * The founder's signed statement that a key belongs to a grid. It is reference counted and
+ * immutable, and stores the exact bytes that were signed.
  */
 typedef struct _InfCertificate InfCertificate;
 

@@ -6,23 +6,23 @@
 #include "discovery/identity/inf-name.h"
 #include "discovery/identity/inf-signed.h"
 
-/* How a node becomes a member, over a link to the invite's issuer whose key the link has verified:
+/* Enrollment makes a node a member of a grid. It runs over a link to the invite's issuer, whose
+ * key the link has already verified:
  *
- *   joiner                                          issuer
- *     request: grid, key, name, secret, signed  →   checks signature, secret; spends it; saves
- *     verifies certificate and grid id; saves   ←   reply: grid (with its secret), certificate,
- *                                                   revocations
+ *   joiner                                         issuer
+ *     signed request: grid, key, name, secret  →   verifies it, redeems the secret, saves
+ *     verifies certificate and grid id, saves  ←   reply: grid (with its key), certificate,
+ *                                                  revocation list
  *
- * The signature shows that the joiner has the key it wants certified, and names the grid so that
- * the request serves nowhere else. A reply that is lost costs nothing: the same key may ask again.
- */
+ * The signature proves that the joiner owns the key to be certified. It covers the grid id, so
+ * the request cannot be replayed in another grid. If the reply is lost, the same key can retry. */
 #define CONTEXT "infinity enrollment"
 #define MAX_REQUEST_SIZE_BYTES 1024
 #define MAX_REPLY_SIZE_BYTES (64u << 10)
 
-/* grid id, key, name, secret */
+/* Fields: grid id, public key, node name, invite secret. */
 #define REQUEST_TYPE G_VARIANT_TYPE ("(ayaysay)")
-/* grid, certificate, revocations (may be empty) */
+/* Fields: grid, certificate, revocation list (may be empty). */
 #define REPLY_TYPE G_VARIANT_TYPE ("(" INF_GRID_VARIANT_TYPE "ayay)")
 
 typedef struct
@@ -37,21 +37,20 @@ typedef struct
 /**
  * inf_enrollment_request_new:
  * @keypair: the joiner's key pair
- * @node_name: what the joiner wants to be called
- * @error: #INF_ERROR_INVALID for a name that can't be used
+ * @error: #INF_ERROR_INVALID if @node_name is invalid
  *
- * Returns: (transfer full) (nullable): the request; it holds the invite's secret, so it is for the
- *   issuer alone
+ * Returns: (transfer full) (nullable): the request; it contains the invite's secret, so send it
+ *   only to the issuer
  */
 GBytes *
 inf_enrollment_request_new (const InfKeypair *keypair, const InfInvite *invite,
-                           const char *node_name, GError **error)
+                            const char *node_name, GError **error)
 {
   if (!inf_name_is_valid (node_name))
     {
       g_set_error (
           error, INF_ERROR, INF_ERROR_INVALID,
-          "a node's name is 1 to %d printable characters and begins with a letter or digit",
+          "invalid node name: use 1 to %d printable characters, starting with a letter or digit",
           INF_NAME_MAX_BYTES);
       return NULL;
     }
@@ -62,7 +61,7 @@ inf_enrollment_request_new (const InfKeypair *keypair, const InfInvite *invite,
   return inf_signed_new (INF_KIND_ENROLLMENT_REQUEST, CONTEXT, keypair, body);
 }
 
-/* @ret_request points into @body. */
+/* The pointers in @ret_request are valid only as long as @body is. */
 static gboolean
 read_request (GBytes *bytes, GVariant *body, Request *ret_request)
 {
@@ -100,22 +99,21 @@ reply_new (const InfMembership *membership, GBytes *certificate)
 }
 
 /**
- * inf_enrollment_answer:
- * @membership: the issuer's membership; changed when a certificate is issued
- * @book: the issuer's invites; changed likewise
- * @request: a request, from anyone
- * @now_unix_us: the time
- * @error: #INF_ERROR_INVALID, #INF_ERROR_DENIED for another grid or a forged secret,
- *   #INF_ERROR_REFUSED for a spent one, #INF_ERROR_EXPIRED
+ * inf_enrollment_handle_request:
+ * @membership: the issuer's membership
+ * @store: the issuer's invites
+ * @request: an untrusted request
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_DENIED for another grid or an unknown secret,
+ *   #INF_ERROR_REFUSED for a used secret, or #INF_ERROR_EXPIRED
  *
- * The caller saves @membership and @book before it sends the reply; where saving fails it sends
- * nothing.
+ * Checks an enrollment request and issues a certificate. The caller must save @membership and
+ * @store before it sends the reply, and must not send the reply if saving fails.
  *
- * Returns: (transfer full) (nullable): the reply; it holds the grid's secret
+ * Returns: (transfer full) (nullable): the reply, which contains the secret grid key
  */
 GBytes *
-inf_enrollment_answer (InfMembership *membership, InfInviteBook *book, GBytes *request,
-                      gint64 now_unix_us, GError **error)
+inf_enrollment_handle_request (InfMembership *membership, InfInviteStore *store, GBytes *request,
+                               gint64 now_unix_us, GError **error)
 {
   g_autoptr (GVariant) body = inf_signed_parse (request, INF_KIND_ENROLLMENT_REQUEST, REQUEST_TYPE,
                                                 MAX_REQUEST_SIZE_BYTES, error);
@@ -125,7 +123,8 @@ inf_enrollment_answer (InfMembership *membership, InfInviteBook *book, GBytes *r
     return NULL;
   if (!read_request (request, body, &parsed))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "not a request to join a grid");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "malformed request to join the grid");
       return NULL;
     }
   InfGrid *grid = inf_membership_get_grid (membership);
@@ -134,37 +133,36 @@ inf_enrollment_answer (InfMembership *membership, InfInviteBook *book, GBytes *r
       g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the invite is for another grid");
       return NULL;
     }
-  if (!inf_invite_book_check (book, parsed.secret, &parsed.peer_id, now_unix_us, error))
+  if (!inf_invite_store_check (store, parsed.secret, &parsed.peer_id, now_unix_us, error))
     return NULL;
 
   g_autoptr (GBytes) earlier
-      = inf_invite_book_get_certificate (book, parsed.secret, &parsed.peer_id);
+      = inf_invite_store_get_certificate (store, parsed.secret, &parsed.peer_id);
   if (earlier)
     return reply_new (membership, earlier);
   g_autoptr (InfCertificate) certificate = inf_membership_issue (
       membership, &parsed.subject, parsed.node_name,
-      inf_invite_book_gives_grant (book, parsed.secret), now_unix_us, error);
+      inf_invite_store_gives_grant (store, parsed.secret), now_unix_us, error);
   if (!certificate)
     return NULL;
   GBytes *certificate_bytes = inf_certificate_get_bytes (certificate);
-  inf_invite_book_spend (book, parsed.secret, &parsed.peer_id, certificate_bytes);
+  inf_invite_store_redeem (store, parsed.secret, &parsed.peer_id, certificate_bytes);
   return reply_new (membership, certificate_bytes);
 }
 
 /**
  * inf_enrollment_accept:
  * @keypair: the joiner's key pair
- * @invite: the invite that was asked with
- * @reply: the reply, from anyone
- * @now_unix_us: the time
- * @error: #INF_ERROR_INVALID, #INF_ERROR_DENIED where the reply is about another grid than the
- *   invite promised, and as inf_membership_join()
+ * @invite: the invite that the request used
+ * @reply: the untrusted reply
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_DENIED if the reply is for a different grid than @invite,
+ *   or an error of inf_membership_join()
  *
- * Returns: (transfer full) (nullable): the membership, everything verified, not saved yet
+ * Returns: (transfer full) (nullable): the verified membership, not yet saved
  */
 InfMembership *
 inf_enrollment_accept (InfKeypair *keypair, const InfInvite *invite, GBytes *reply,
-                      gint64 now_unix_us, GError **error)
+                       gint64 now_unix_us, GError **error)
 {
   g_autoptr (GVariant) body
       = inf_wire_decode (reply, INF_KIND_ENROLLMENT_REPLY, REPLY_TYPE, MAX_REPLY_SIZE_BYTES, error);
@@ -180,7 +178,7 @@ inf_enrollment_accept (InfKeypair *keypair, const InfInvite *invite, GBytes *rep
   if (!inf_grid_id_equal (inf_grid_get_id (grid), inf_invite_get_grid_id (invite)))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-                   "the reply is about another grid than the invite to %s promised",
+                   "cannot join grid '%s': the reply is for a different grid than the invite",
                    inf_invite_get_grid_name (invite));
       return NULL;
     }

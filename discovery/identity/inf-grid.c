@@ -23,7 +23,7 @@ struct _InfGrid
   guint8 key[INF_GRID_KEY_SIZE_BYTES];
 };
 
-/* Names founder, nonce and name in one digest: nobody can found a second grid with this id. */
+/* The id is a hash of the founder, nonce and name, so a second grid cannot have the same id. */
 static void
 compute_id (InfGrid *grid)
 {
@@ -36,21 +36,20 @@ compute_id (InfGrid *grid)
 }
 
 /**
- * inf_grid_found:
- * @founder: who signs the grid's certificates
- * @name: what people call it; see inf_name_is_valid()
- * @error: #INF_ERROR_INVALID for a name that can't be used
+ * inf_grid_create:
+ * @founder: the key that will sign the grid's certificates
+ * @error: #INF_ERROR_INVALID if @name fails inf_name_is_valid()
  *
- * Returns: (transfer full) (nullable): a new grid with a fresh id and secret
+ * Returns: (transfer full) (nullable): a new grid with a random id and key
  */
 InfGrid *
-inf_grid_found (const InfPublicKey *founder, const char *name, GError **error)
+inf_grid_create (const InfPublicKey *founder, const char *name, GError **error)
 {
   if (!inf_name_is_valid (name))
     {
       g_set_error (
           error, INF_ERROR, INF_ERROR_INVALID,
-          "a grid's name is 1 to %d printable characters and begins with a letter or digit",
+          "invalid grid name: use 1 to %d printable characters, starting with a letter or digit",
           INF_NAME_MAX_BYTES);
       return NULL;
     }
@@ -80,10 +79,10 @@ copy_exactly (GVariant *parent, guint index, guint8 *ret_bytes, gsize size_bytes
 
 /**
  * inf_grid_from_variant:
- * @value: of type %INF_GRID_VARIANT_TYPE, from anyone
+ * @value: an untrusted value of type %INF_GRID_VARIANT_TYPE
  * @error: #INF_ERROR_INVALID
  *
- * The id is computed, never taken from @value; compare it with the one that was promised.
+ * Parses a grid and computes its id. The caller should compare that id with the expected one.
  *
  * Returns: (transfer full) (nullable): the grid
  */
@@ -98,7 +97,7 @@ inf_grid_from_variant (GVariant *value, GError **error)
       || !copy_exactly (value, 2, grid->founder.bytes, sizeof grid->founder.bytes)
       || !copy_exactly (value, 3, grid->key, sizeof grid->key))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "not the description of a grid");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "malformed grid description");
       return NULL;
     }
   compute_id (grid);
@@ -143,7 +142,7 @@ inf_grid_get_founder (const InfGrid *grid)
 /**
  * inf_grid_get_key:
  *
- * Returns: (transfer none) (array fixed-size=32): the secret that members share
+ * Returns: (transfer none) (array fixed-size=32): the secret key that all members share
  */
 const guint8 *
 inf_grid_get_key (const InfGrid *grid)
@@ -154,7 +153,8 @@ inf_grid_get_key (const InfGrid *grid)
 /**
  * inf_grid_to_variant:
  *
- * Returns: (transfer floating): everything about @grid, its secret too: for members and their disks
+ * Returns: (transfer floating): the serialized grid; it includes the secret key, so only members
+ *   may see it
  */
 GVariant *
 inf_grid_to_variant (const InfGrid *grid)
@@ -185,10 +185,10 @@ inf_grid_id_to_variant (const InfGridId *id)
 
 /**
  * inf_grid_id_from_variant:
- * @value: an "ay" from anyone
- * @ret_id: (out): the id; left alone on failure
+ * @value: an untrusted value of type "ay"
+ * @ret_id: (out): the id; unchanged on failure
  *
- * Returns: whether @value has an id's size
+ * Returns: whether @value has the size of a grid id
  */
 gboolean
 inf_grid_id_from_variant (GVariant *value, InfGridId *ret_id)

@@ -9,7 +9,7 @@
 
 /**
  * InfGridId:
- * @bytes: SHA-256 over the founder's public key, a random nonce and the grid's name
+ * @bytes: the SHA-256 of the founder's public key, a random nonce and the grid's name
  */
 typedef struct
 {
@@ -19,12 +19,12 @@ typedef struct
 /**
  * InfGrid:
  *
- * What every member of a grid shares: its id, name, founder, and the secret that first contacts
- * are sealed with. Reference counted, never changes.
+ * The data that all members of a grid share: its id, name and founder, and the secret key that
+ * encrypts first-contact datagrams. It is reference counted and immutable.
  */
 typedef struct _InfGrid InfGrid;
 
-InfGrid *inf_grid_found (const InfPublicKey *founder, const char *name, GError **error);
+InfGrid *inf_grid_create (const InfPublicKey *founder, const char *name, GError **error);
 InfGrid *inf_grid_from_variant (GVariant *value, GError **error);
 InfGrid *inf_grid_ref (InfGrid *grid);
 void inf_grid_unref (InfGrid *grid);

@@ -8,9 +8,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* The file is a line that tells its version, and then
- *   1: the seed, the public key and the name. Any 32 bytes are a valid seed, so only the public key
- *      tells a damaged seed from another identity
+/* The file starts with a version line. The rest depends on the version:
+ *   1: the seed, the public key and the name. Any 32 bytes are a valid seed, so the public key
+ *      is needed to detect a damaged one.
  *   2: an #InfSealedIdentity */
 static const char plain_line[] = "infinity-identity-1\n";
 static const char sealed_line[] = "infinity-identity-2\n";
@@ -20,7 +20,6 @@ G_STATIC_ASSERT (sizeof plain_line == sizeof sealed_line);
 
 /**
  * inf_identity_file_new_plain:
- * @keypair: the key
  * @name: a valid name, or ""
  *
  * Returns: (transfer full): an identity without a passphrase
@@ -38,7 +37,6 @@ inf_identity_file_new_plain (InfKeypair *keypair, const char *name)
 
 /**
  * inf_identity_file_new_sealed:
- * @sealed: the sealed key
  *
  * Returns: (transfer full): an identity with a passphrase
  */
@@ -79,7 +77,7 @@ parse_plain (const char *data, gsize size_bytes, GError **error)
           && (!*name || inf_name_is_valid (name)))
         return inf_identity_file_new_plain (keypair, name);
     }
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "it is not an identity file");
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "not a valid identity file");
   return NULL;
 }
 
@@ -94,7 +92,7 @@ parse_sealed (const char *data, gsize size_bytes, GError **error)
 
 /**
  * inf_identity_file_parse:
- * @bytes: a file's content, from anyone
+ * @bytes: the untrusted contents of a file
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
  * Returns: (transfer full) (nullable): the identity
@@ -109,7 +107,7 @@ inf_identity_file_parse (GBytes *bytes, GError **error)
     return parse_plain (data + LINE_SIZE_BYTES, size_bytes - LINE_SIZE_BYTES, error);
   if (size_bytes >= LINE_SIZE_BYTES && memcmp (data, sealed_line, LINE_SIZE_BYTES) == 0)
     return parse_sealed (data + LINE_SIZE_BYTES, size_bytes - LINE_SIZE_BYTES, error);
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "it is not an identity file");
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "not a valid identity file");
   return NULL;
 }
 
@@ -121,9 +119,8 @@ free_secret (gpointer data)
 
 /**
  * inf_identity_file_encode:
- * @file: an identity
  *
- * Returns: (transfer full): the file's content, which wipes itself where it holds the key
+ * Returns: (transfer full): the file's contents; an unencrypted key is wiped when they are freed
  */
 GBytes *
 inf_identity_file_encode (const InfIdentityFile *file)
@@ -151,9 +148,8 @@ inf_identity_file_encode (const InfIdentityFile *file)
 
 /**
  * inf_identity_file_load:
- * @path: a file that inf_identity_file_save() wrote
- * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_DENIED where others may read the file,
- *   #INF_ERROR_INVALID, #INF_ERROR_FAILED
+ * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_DENIED if other users can access the file,
+ *   #INF_ERROR_INVALID or #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable): the identity
  */
@@ -168,20 +164,21 @@ inf_identity_file_load (const char *path, GError **error)
   if (g_stat (path, &info) == 0 && (info.st_mode & 077) != 0)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-                   "identity %s can be read by others; run: chmod 600 %s", path, path);
+                   "identity file '%s' is accessible to other users; run 'chmod 600 %s'", path,
+                   path);
       return NULL;
     }
   if (!g_file_get_contents (path, &content, &size, &local_error))
     {
       gboolean missing = g_error_matches (local_error, G_FILE_ERROR, G_FILE_ERROR_NOENT);
       g_set_error (error, INF_ERROR, missing ? INF_ERROR_NOT_FOUND : INF_ERROR_FAILED,
-                   "identity %s: %s", path, local_error->message);
+                   "cannot access identity file '%s': %s", path, local_error->message);
       return NULL;
     }
   g_autoptr (GBytes) bytes = g_bytes_new_static (content, size);
   InfIdentityFile *file = inf_identity_file_parse (bytes, error);
   if (!file)
-    g_prefix_error (error, "identity %s: ", path);
+    g_prefix_error (error, "cannot load identity '%s': ", path);
   sodium_memzero (content, size);
   g_free (content);
   return file;
@@ -189,9 +186,9 @@ inf_identity_file_load (const char *path, GError **error)
 
 /**
  * inf_identity_file_save:
- * @file: an identity
- * @path: the file to make or replace, mode 0600; written whole or not at all
  * @error: #INF_ERROR_FAILED
+ *
+ * Creates or replaces @path atomically, with mode 0600.
  */
 gboolean
 inf_identity_file_save (const InfIdentityFile *file, const char *path, GError **error)
@@ -205,6 +202,7 @@ inf_identity_file_save (const InfIdentityFile *file, const char *path, GError **
                                 G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600,
                                 &local_error))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "identity %s: %s", path, local_error->message);
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot access identity file '%s': %s", path,
+               local_error->message);
   return FALSE;
 }

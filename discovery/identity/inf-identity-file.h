@@ -6,12 +6,12 @@
 
 /**
  * InfIdentityFile:
- * @name: what the owner calls the node; "" when it was never said
- * @public_key: the identity's
- * @keypair: (nullable): the key; %NULL while it is sealed
- * @sealed: (nullable): the sealed key; %NULL without a passphrase
+ * @name: the node's name, or "" if the owner has not chosen one
+ * @keypair: (nullable): the key pair, if the identity has no passphrase
+ * @sealed: (nullable): the encrypted key pair, if the identity has a passphrase
  *
- * What the file `identity` in a state directory holds: one of @keypair and @sealed.
+ * The contents of the file `identity` in the state directory. Exactly one of @keypair and @sealed
+ * is set.
  */
 typedef struct
 {

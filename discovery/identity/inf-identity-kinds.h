@@ -1,6 +1,6 @@
 #pragma once
 
-/* The wire kinds of this folder (1 to 19 are its share). */
+/* Wire message kinds. The range 1 to 19 is reserved for discovery/identity. */
 enum
 {
   INF_KIND_CERTIFICATE = 1,
@@ -9,8 +9,8 @@ enum
   INF_KIND_ENROLLMENT_REQUEST = 4,
   INF_KIND_ENROLLMENT_REPLY = 5,
   INF_KIND_MEMBERSHIP_FILE = 6,
-  INF_KIND_INVITE_BOOK_FILE = 7,
+  INF_KIND_INVITE_STORE_FILE = 7,
   INF_KIND_SEALED_IDENTITY = 8,
-  INF_KIND_GRID_ORDER = 9,
-  INF_KIND_GRID_ORDER_REPLY = 10,
+  INF_KIND_GRID_COMMAND = 9,
+  INF_KIND_GRID_COMMAND_REPLY = 10,
 };

@@ -10,14 +10,14 @@
 #include <sodium.h>
 #include <string.h>
 
-/* A token is "infinity:" and base32 of an envelope and the first bytes of its SHA-256. The digest
- * is no protection against forgers, whom the issuer finds out; it catches what copying by hand
- * does, before anybody is asked. */
+/* A token is "infinity:" followed by the base32 encoding of a wire envelope and the first bytes
+ * of its SHA-256. The checksum only detects copying mistakes. The issuer detects forged invites. */
 #define CHECK_SIZE_BYTES 4
 #define MAX_SIZE_BYTES 1024
 #define MAX_ADDRESS_LENGTH 64
 
-/* grid id, grid name, founder, issuer (empty: the founder), addresses, secret, expiry */
+/* Fields: grid id, grid name, founder, issuer (empty if it is the founder), addresses, secret,
+ * expiry time. */
 #define INVITE_TYPE G_VARIANT_TYPE ("(aysayayasayx)")
 
 struct _InfInvite
@@ -33,12 +33,10 @@ struct _InfInvite
 
 /**
  * inf_invite_new:
- * @grid: the grid that is joined
- * @issuer: the key of the node that the secret is redeemed at
- * @addresses: (array zero-terminated=1): where the issuer and other members are found, "ip:port",
- *   likeliest first; only the first %INF_INVITE_MAX_ADDRESSES are kept
- * @secret: from inf_invite_book_create()
- * @expires_unix_us: when the secret ends
+ * @issuer: the key of the node that redeems the secret
+ * @addresses: (array zero-terminated=1): "ip:port" addresses of the issuer and other members, best
+ *   first; only the first %INF_INVITE_MAX_ADDRESSES are used
+ * @secret: a secret that was added with inf_invite_store_add()
  *
  * Returns: (transfer full): the invite
  */
@@ -47,15 +45,15 @@ inf_invite_new (const InfGrid *grid, const InfPublicKey *issuer, const char *con
                 const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES], gint64 expires_unix_us)
 {
   InfInvite *invite = g_new0 (InfInvite, 1);
-  g_autoptr (GStrvBuilder) kept = g_strv_builder_new ();
+  g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
   for (guint i = 0; i < INF_INVITE_MAX_ADDRESSES && addresses[i]; i++)
-    g_strv_builder_add (kept, addresses[i]);
+    g_strv_builder_add (builder, addresses[i]);
   invite->grid_id = *inf_grid_get_id (grid);
   invite->grid_name = g_strdup (inf_grid_get_name (grid));
   invite->founder = *inf_grid_get_founder (grid);
   invite->issuer = *issuer;
-  invite->addresses = g_strv_builder_end (kept);
+  invite->addresses = g_strv_builder_end (builder);
   memcpy (invite->secret, secret, sizeof invite->secret);
   invite->expires_unix_us = expires_unix_us;
   return invite;
@@ -75,7 +73,7 @@ inf_invite_free (InfInvite *invite)
 /**
  * inf_invite_to_text:
  *
- * Returns: (transfer full): the token that people pass on, "infinity:…"; it holds the secret
+ * Returns: (transfer full): the token, "infinity:…", which contains the secret
  */
 char *
 inf_invite_to_text (const InfInvite *invite)
@@ -102,7 +100,7 @@ inf_invite_to_text (const InfInvite *invite)
   return g_strconcat (INF_INVITE_PREFIX, base32, NULL);
 }
 
-/* The envelope in a token, or NULL when it is not one or was not copied whole. */
+/* Returns the envelope in a token, or NULL if the token is malformed or its checksum is wrong. */
 static GBytes *
 envelope_from_text (const char *text)
 {
@@ -165,10 +163,10 @@ invite_from_body (GVariant *body)
 
 /**
  * inf_invite_from_text:
- * @text: a token, from anyone; space around it is passed over
- * @error: #INF_ERROR_INVALID where @text is no invite or was damaged on the way
+ * @text: an untrusted token; surrounding white space is ignored
+ * @error: #INF_ERROR_INVALID if @text is malformed or damaged
  *
- * Returns: (transfer full) (nullable): the invite; nothing about it is proved yet
+ * Returns: (transfer full) (nullable): the invite, not yet authenticated
  */
 InfInvite *
 inf_invite_from_text (const char *text, GError **error)
@@ -182,9 +180,9 @@ inf_invite_from_text (const char *text, GError **error)
   if (body)
     invite = invite_from_body (body);
   if (!invite)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                         "this is not an invite, or not all of it: copy the whole text "
-                         "beginning with " INF_INVITE_PREFIX);
+    g_set_error_literal (
+        error, INF_ERROR, INF_ERROR_INVALID,
+        "invalid or incomplete invite; copy the whole text, starting with " INF_INVITE_PREFIX);
   return invite;
 }
 
@@ -203,7 +201,7 @@ inf_invite_get_grid_name (const InfInvite *invite)
 /**
  * inf_invite_get_issuer:
  *
- * Returns: (transfer none): the key that the node at the invite's addresses must prove to have
+ * Returns: (transfer none): the key that the node at the invite's addresses must authenticate with
  */
 const InfPublicKey *
 inf_invite_get_issuer (const InfInvite *invite)
@@ -214,7 +212,7 @@ inf_invite_get_issuer (const InfInvite *invite)
 /**
  * inf_invite_get_addresses:
  *
- * Returns: (transfer none) (array zero-terminated=1): "ip:port", likeliest first
+ * Returns: (transfer none) (array zero-terminated=1): the "ip:port" addresses, best first
  */
 const char *const *
 inf_invite_get_addresses (const InfInvite *invite)
@@ -236,8 +234,8 @@ inf_invite_get_secret (const InfInvite *invite)
 /**
  * inf_invite_get_secret_text:
  *
- * Returns: (transfer full): the secret as base32, for where a password must be text; see
- *   inf_invite_book_check_text()
+ * Returns: (transfer full): the secret in base32, for use as a password; see
+ *   inf_invite_store_check_text()
  */
 char *
 inf_invite_get_secret_text (const InfInvite *invite)
@@ -253,10 +251,12 @@ inf_invite_get_expires_unix_us (const InfInvite *invite)
 
 /**
  * inf_invite_check_expiry:
- * @now_unix_us: the time here, which may differ from the issuer's: the issuer's decision counts
  * @error: #INF_ERROR_EXPIRED
  *
- * Returns: whether @invite is still worth trying
+ * Checks the expiry against the local clock. The issuer makes the final decision with its own
+ * clock.
+ *
+ * Returns: whether @invite has not expired
  */
 gboolean
 inf_invite_check_expiry (const InfInvite *invite, gint64 now_unix_us, GError **error)
@@ -264,6 +264,6 @@ inf_invite_check_expiry (const InfInvite *invite, gint64 now_unix_us, GError **e
   if (now_unix_us < invite->expires_unix_us)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_EXPIRED,
-               "this invite to %s has expired; ask for a new one", invite->grid_name);
+               "the invite to grid '%s' has expired; ask for a new one", invite->grid_name);
   return FALSE;
 }

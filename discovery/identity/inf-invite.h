@@ -12,8 +12,8 @@
 /**
  * InfInvite:
  *
- * What a token says: whom to ask to become a member of which grid, where to find it, and the
- * secret that proves that one was asked. Never changes; freed with inf_invite_free().
+ * The contents of an invite token: the grid to join, the issuer's key and addresses, and the secret
+ * that authorizes joining. It is immutable. Free it with inf_invite_free().
  */
 typedef struct _InfInvite InfInvite;
 

@@ -14,21 +14,20 @@ struct _InfKeypair
   InfPeerId peer_id;
   guint8 seed[crypto_sign_SEEDBYTES];
   guint8 secret_key[crypto_sign_SECRETKEYBYTES];
-  gboolean is_locked; /* in memory */
+  gboolean is_locked; /* with mlock() */
 };
 
 static void
 ensure_sodium (void)
 {
   if (sodium_init () < 0)
-    g_error ("libsodium finds no source of randomness on this machine");
+    g_error ("cannot initialize libsodium: no source of randomness is available");
 }
 
 /**
  * inf_keypair_from_seed:
- * @seed: 32 secret bytes
  *
- * Returns: (transfer full): the Ed25519 key pair that grows from @seed
+ * Returns: (transfer full): the Ed25519 key pair derived from the secret @seed
  */
 InfKeypair *
 inf_keypair_from_seed (const guint8 seed[INF_SEED_SIZE_BYTES])
@@ -75,9 +74,9 @@ inf_keypair_unref (InfKeypair *keypair)
 
 /**
  * inf_keypair_lock_memory:
- * @keypair: a key pair
  *
- * Keeps it out of swap space, as far as this process may; for a key that lives for long.
+ * Locks a long-lived key pair in memory so that it is not swapped out. Does nothing if the process
+ * may not lock more memory.
  */
 void
 inf_keypair_lock_memory (InfKeypair *keypair)
@@ -99,9 +98,8 @@ inf_keypair_get_peer_id (const InfKeypair *keypair)
 
 /**
  * inf_keypair_get_seed:
- * @keypair: a key pair
  *
- * Returns: (transfer none) (array fixed-size=32): the secret seed, for formats that store it
+ * Returns: (transfer none) (array fixed-size=32): the secret seed, for serialization
  */
 const guint8 *
 inf_keypair_get_seed (const InfKeypair *keypair)
@@ -111,10 +109,9 @@ inf_keypair_get_seed (const InfKeypair *keypair)
 
 /**
  * inf_keypair_get_secret_key:
- * @keypair: a key pair
  *
- * Returns: (transfer none) (array fixed-size=64): libsodium's Ed25519 secret key, for turning it
- *   into an X25519 key
+ * Returns: (transfer none) (array fixed-size=64): libsodium's Ed25519 secret key, for conversion to
+ *   an X25519 key
  */
 const guint8 *
 inf_keypair_get_secret_key (const InfKeypair *keypair)
@@ -122,8 +119,8 @@ inf_keypair_get_secret_key (const InfKeypair *keypair)
   return keypair->secret_key;
 }
 
-/* What is signed is the context, a zero byte and the data, so that a signature made for one
- * purpose never serves another. */
+/* Builds the message to sign: the context, a zero byte and the data. This domain separation
+ * makes a signature for one purpose invalid for any other. */
 static guint8 *
 with_context (const char *context, const void *data, gsize size_bytes, gsize *ret_size_bytes)
 {
@@ -139,10 +136,8 @@ with_context (const char *context, const void *data, gsize size_bytes, gsize *re
 
 /**
  * inf_keypair_sign:
- * @keypair: whose signature
- * @context: what the signature is for: a short constant such as "infinity lease"
- * @data: (array length=size_bytes): the bytes that travel
- * @size_bytes: their number
+ * @context: a short constant that names the signature's purpose, such as "infinity lease"
+ * @data: (array length=size_bytes): the exact bytes that will be sent
  * @ret_signature: (out): the signature
  */
 void
@@ -157,14 +152,11 @@ inf_keypair_sign (const InfKeypair *keypair, const char *context, const void *da
 
 /**
  * inf_public_key_verify:
- * @key: whose signature it should be
- * @context: as given to inf_keypair_sign()
- * @data: (array length=size_bytes): the bytes that travelled
- * @size_bytes: their number
- * @signature: (array length=signature_size_bytes): the signature, from anyone
- * @signature_size_bytes: its length
+ * @context: the context that was passed to inf_keypair_sign()
+ * @data: (array length=size_bytes): the exact bytes that were received
+ * @signature: (array length=signature_size_bytes): an untrusted signature
  *
- * Returns: whether @signature is @key's for @data in @context
+ * Returns: whether @signature is a valid signature of @data by @key in @context
  */
 gboolean
 inf_public_key_verify (const InfPublicKey *key, const char *context, const void *data,

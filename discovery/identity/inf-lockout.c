@@ -13,7 +13,7 @@
 #define FREE_FAILURES 3
 #define FIRST_WAIT_US (5 * (gint64)G_USEC_PER_SEC)
 #define LONGEST_WAIT_US (3600 * (gint64)G_USEC_PER_SEC)
-/* Past this many doublings the longest wait is reached. */
+/* The delay reaches its maximum after this many doublings. */
 #define MAX_DOUBLINGS 10
 
 static gint64
@@ -26,10 +26,8 @@ wait_us (guint failures)
 
 /**
  * inf_lockout_get_retry_unix_us:
- * @lockout: what was tried
- * @now_unix_us: the time
  *
- * Returns: when the next try is looked at; 0 when it may be now
+ * Returns: the earliest time for the next attempt, or 0 if it is allowed now
  */
 gint64
 inf_lockout_get_retry_unix_us (const InfLockout *lockout, gint64 now_unix_us)
@@ -41,16 +39,14 @@ inf_lockout_get_retry_unix_us (const InfLockout *lockout, gint64 now_unix_us)
 
 /**
  * inf_lockout_check:
- * @lockout: what was tried
- * @now_unix_us: the time
- * @error: #INF_ERROR_REFUSED with how long to wait
+ * @error: #INF_ERROR_REFUSED, with the remaining delay in the message
  *
  * Returns: whether a passphrase may be tried now
  */
 gboolean
 inf_lockout_check (InfLockout *lockout, gint64 now_unix_us, GError **error)
 {
-  /* A clock that was set back makes nobody wait for longer than the wait. */
+  /* Setting the clock back must not lengthen the delay. */
   lockout->last_unix_us = MIN (lockout->last_unix_us, now_unix_us);
   gint64 retry_unix_us = inf_lockout_get_retry_unix_us (lockout, now_unix_us);
 
@@ -73,8 +69,7 @@ inf_lockout_fail (InfLockout *lockout, gint64 now_unix_us)
 
 /**
  * inf_lockout_load:
- * @lockout: (out caller-allocates): what was tried in earlier runs
- * @state_dir: the node's state directory
+ * @lockout: (out caller-allocates): the saved state
  * @error: #INF_ERROR_FAILED
  */
 gboolean
@@ -95,7 +90,7 @@ inf_lockout_load (InfLockout *lockout, const char *state_dir, GError **error)
       if (sscanf (text, "%u %" G_GINT64_FORMAT, &read.failures, &read.last_unix_us) != 2)
         {
           g_autofree char *path = g_build_filename (state_dir, FILE_NAME, NULL);
-          if (!inf_damaged_file_move_aside (path, "invalid count of failed unlocks", error))
+          if (!inf_damaged_file_quarantine (path, "invalid count of failed unlocks", error))
             return FALSE;
           read = (InfLockout){ 0 };
         }
@@ -106,8 +101,6 @@ inf_lockout_load (InfLockout *lockout, const char *state_dir, GError **error)
 
 /**
  * inf_lockout_save:
- * @lockout: what was tried
- * @state_dir: the node's state directory
  * @error: #INF_ERROR_FAILED
  */
 gboolean

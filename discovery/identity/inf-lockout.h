@@ -4,11 +4,11 @@
 
 /**
  * InfLockout:
- * @failures: wrong passphrases in a row
- * @last_unix_us: when the last of them was tried
+ * @failures: the number of consecutive wrong passphrases
+ * @last_unix_us: the time of the last one
  *
- * How long whoever guesses at a passphrase must wait. It holds off those who may talk to this
- * node; who can copy the identity's file guesses as fast as Argon2id lets them.
+ * Rate limiting for passphrase attempts. It only slows attackers who go through the daemon. An
+ * attacker with a copy of the identity file is limited only by Argon2id.
  */
 typedef struct
 {

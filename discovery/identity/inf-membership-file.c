@@ -8,13 +8,13 @@
 #include <errno.h>
 #include <glib/gstdio.h>
 
-/* A membership on disk. Signatures are verified again when it is read. */
+/* Loads and saves the membership file. Signatures are verified again on loading. */
 
 #define FILE_NAME "membership"
 #define MAX_SIZE_BYTES (16u << 20)
 
-/* grid, own certificate, revocations, next serial, welcome grant, issued (serial, peer, name,
- * time), inviters */
+/* Fields: grid, own certificate, revocation list, next serial, welcome grant, issued
+ * certificates (serial, peer id, name, time), inviters. */
 #define FILE_TYPE G_VARIANT_TYPE ("(" INF_GRID_VARIANT_TYPE "ayaytta(taysx)aay)")
 
 static gboolean
@@ -68,7 +68,8 @@ membership_from_file (GVariant *body, InfKeypair *keypair, GError **error)
   if (g_bytes_get_size (revocations) > 0
       && !inf_membership_update_revocations (membership, revocations, NULL, error))
     return NULL;
-  /* Neither expiry nor revocation is looked at: such a node must be able to start and say so. */
+  /* Skip the expiry and revocation checks, so that an expired or removed node can still start
+   * and report the problem. */
   membership->certificate = inf_certificate_from_bytes (certificate, error);
   if (!membership->certificate)
     return NULL;
@@ -87,12 +88,11 @@ membership_from_file (GVariant *body, InfKeypair *keypair, GError **error)
 
 /**
  * inf_membership_load:
- * @state_dir: a node's state directory
- * @keypair: the node's key pair
- * @error: #INF_ERROR_NOT_FOUND where the node is in no grid, #INF_ERROR_INVALID,
- *   #INF_ERROR_CORRUPT, #INF_ERROR_FAILED
+ * @error: #INF_ERROR_NOT_FOUND if the node is not in a grid, #INF_ERROR_INVALID, #INF_ERROR_CORRUPT
+ *   or #INF_ERROR_FAILED
  *
- * A membership that has expired or was revoked loads; inf_membership_check_certificate() tells.
+ * Loads the membership even if it has expired or was revoked. Use
+ * inf_membership_check_certificate() to detect that.
  *
  * Returns: (transfer full) (nullable): the membership
  */
@@ -106,7 +106,7 @@ inf_membership_load (const char *state_dir, InfKeypair *keypair, GError **error)
       = inf_wire_decode (bytes, INF_KIND_MEMBERSHIP_FILE, FILE_TYPE, MAX_SIZE_BYTES, error);
   InfMembership *membership = body ? membership_from_file (body, keypair, error) : NULL;
 
-  /* A damaged certificate fails with the code that a stranger's would get. */
+  /* A damaged certificate can fail with any verification error, so report it as corruption. */
   if (!membership && error && !inf_error_is_malformed (*error))
     (*error)->code = INF_ERROR_CORRUPT;
   if (!membership)
@@ -116,12 +116,10 @@ inf_membership_load (const char *state_dir, InfKeypair *keypair, GError **error)
 
 /**
  * inf_membership_save:
- * @state_dir: a node's state directory
  * @error: #INF_ERROR_FAILED
  *
- * Call it after every change, and before a certificate that was issued is handed out.
- *
- * Returns: whether the membership is on disk, written whole, mode 0600
+ * Saves the membership atomically, with mode 0600. Call this after every change, and before sending
+ * a newly issued certificate.
  */
 gboolean
 inf_membership_save (const InfMembership *membership, const char *state_dir, GError **error)
@@ -152,16 +150,16 @@ inf_membership_save (const InfMembership *membership, const char *state_dir, GEr
 }
 
 /**
- * inf_membership_forget:
- * @state_dir: a node's state directory
+ * inf_membership_delete:
  * @error: #INF_ERROR_FAILED
  *
- * For a node that leaves its grid for good. A founder that does so orphans the grid.
+ * Deletes the membership file when the node leaves its grid permanently. If the founder does this,
+ * the grid can no longer issue or revoke certificates.
  *
- * Returns: whether no membership is on disk any more
+ * Returns: %TRUE if the file was deleted or did not exist
  */
 gboolean
-inf_membership_forget (const char *state_dir, GError **error)
+inf_membership_delete (const char *state_dir, GError **error)
 {
   g_autofree char *path = g_build_filename (state_dir, FILE_NAME, NULL);
 

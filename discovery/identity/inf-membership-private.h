@@ -12,7 +12,7 @@ struct _InfMembership
   guint64 next_serial;
   guint64 grant_ucredits;
   GPtrArray *issued;
-  GPtrArray *inviters; /* InfPeerId; only the founder has any */
+  GPtrArray *inviters; /* InfPeerId; empty except on the founder */
 };
 
 InfMembership *inf_membership_new (InfKeypair *keypair, InfGrid *grid);

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* Nothing renews certificates yet, so they hold long; who must go earlier is revoked. */
+/* Certificates are never renewed, so they have a long lifetime. Revocation ends them earlier. */
 #define CERTIFICATE_LIFETIME_US (G_GINT64_CONSTANT (5) * 365 * 24 * 3600 * G_USEC_PER_SEC)
 
 void
@@ -31,22 +31,19 @@ inf_membership_new (InfKeypair *keypair, InfGrid *grid)
 }
 
 /**
- * inf_membership_found:
+ * inf_membership_create_grid:
  * @keypair: the founder's key pair
- * @grid_name: what the grid is called
- * @node_name: what this node is called
- * @grant_ucredits: the welcome grant that certificates carry, the founder's own too
- * @now_unix_us: the time
- * @error: #INF_ERROR_INVALID for a name that can't be used
+ * @grant_ucredits: the welcome grant for new certificates, including the founder's
+ * @error: #INF_ERROR_INVALID if a name is invalid
  *
- * Returns: (transfer full) (nullable): the founder's membership in a new grid, not saved yet
+ * Returns: (transfer full) (nullable): the founder's membership in a new grid, not yet saved
  */
 InfMembership *
-inf_membership_found (InfKeypair *keypair, const char *grid_name, const char *node_name,
-                      guint64 grant_ucredits, gint64 now_unix_us, GError **error)
+inf_membership_create_grid (InfKeypair *keypair, const char *grid_name, const char *node_name,
+                            guint64 grant_ucredits, gint64 now_unix_us, GError **error)
 {
   g_autoptr (InfGrid) grid
-      = inf_grid_found (inf_keypair_get_public_key (keypair), grid_name, error);
+      = inf_grid_create (inf_keypair_get_public_key (keypair), grid_name, error);
   if (!grid)
     return NULL;
 
@@ -59,7 +56,7 @@ inf_membership_found (InfKeypair *keypair, const char *grid_name, const char *no
   return g_steal_pointer (&membership);
 }
 
-/* A certificate for this node's own key that holds, or NULL. */
+/* Returns the certificate in @bytes if it is valid and for this node's key, or NULL otherwise. */
 static InfCertificate *
 check_own (const InfMembership *membership, GBytes *bytes, gint64 now_unix_us, GError **error)
 {
@@ -72,7 +69,7 @@ check_own (const InfMembership *membership, GBytes *bytes, gint64 now_unix_us, G
                           inf_keypair_get_peer_id (membership->keypair)))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-                   "the certificate is for another node's key, of %s",
+                   "the certificate belongs to another node, '%s'",
                    inf_certificate_get_name (certificate));
       return NULL;
     }
@@ -82,12 +79,11 @@ check_own (const InfMembership *membership, GBytes *bytes, gint64 now_unix_us, G
 /**
  * inf_membership_join:
  * @keypair: this node's key pair
- * @certificate: this node's certificate, from anyone
- * @revocations: (nullable): the founder's list, from anyone
- * @now_unix_us: the time
- * @error: as inf_membership_check() and inf_revocations_from_bytes()
+ * @certificate: this node's certificate, untrusted
+ * @revocations: (nullable): the revocation list, untrusted
+ * @error: see inf_membership_check() and inf_revocations_from_bytes()
  *
- * Returns: (transfer full) (nullable): the membership, everything verified, not saved yet
+ * Returns: (transfer full) (nullable): the verified membership, not yet saved
  */
 InfMembership *
 inf_membership_join (InfKeypair *keypair, InfGrid *grid, GBytes *certificate, GBytes *revocations,
@@ -151,7 +147,7 @@ inf_membership_get_certificate (const InfMembership *membership)
 /**
  * inf_membership_get_revocations:
  *
- * Returns: (transfer none) (nullable): the founder's list, %NULL while nobody was removed
+ * Returns: (transfer none) (nullable): the revocation list, or %NULL if no member has been removed
  */
 InfRevocations *
 inf_membership_get_revocations (const InfMembership *membership)
@@ -181,10 +177,9 @@ inf_membership_get_grant_ucredits (const InfMembership *membership)
 
 /**
  * inf_membership_list_issued:
- * @membership: the founder's membership
  *
- * Returns: (transfer full) (element-type InfIssued): every certificate that was issued, oldest
- *   first; empty at other members
+ * Returns: (transfer full) (element-type InfIssued): all issued certificates, oldest first; empty
+ *   unless this node is the founder
  */
 GPtrArray *
 inf_membership_list_issued (const InfMembership *membership)
@@ -205,13 +200,11 @@ inf_membership_list_issued (const InfMembership *membership)
 
 /**
  * inf_membership_check:
- * @membership: what this node knows
- * @certificate: a certificate, from anyone
- * @now_unix_us: the time
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_CORRUPT (forged),
- *   #INF_ERROR_EXPIRED, #INF_ERROR_DENIED (another grid, or revoked)
+ * @certificate: an untrusted certificate
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_CORRUPT (forged), #INF_ERROR_EXPIRED
+ *   or #INF_ERROR_DENIED (another grid, or revoked)
  *
- * Returns: (transfer full) (nullable): the certificate of a member
+ * Returns: (transfer full) (nullable): the parsed certificate, if its subject is a current member
  */
 InfCertificate *
 inf_membership_check (const InfMembership *membership, GBytes *certificate, gint64 now_unix_us,
@@ -226,12 +219,12 @@ inf_membership_check (const InfMembership *membership, GBytes *certificate, gint
 
 /**
  * inf_membership_check_certificate:
- * @membership: what this node knows
- * @certificate: a certificate, perhaps one that passed before
- * @now_unix_us: the time
- * @error: as inf_membership_check()
+ * @error: see inf_membership_check()
  *
- * Returns: whether @certificate makes its subject a member at @now_unix_us
+ * Checks an already parsed certificate, which may have expired or been revoked since its last
+ * check.
+ *
+ * Returns: whether the subject of @certificate is a member at @now_unix_us
  */
 gboolean
 inf_membership_check_certificate (const InfMembership *membership,
@@ -244,7 +237,7 @@ inf_membership_check_certificate (const InfMembership *membership,
       && inf_revocations_contains (membership->revocations,
                                    inf_certificate_get_serial (certificate)))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "%s was removed from %s",
+      g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "'%s' was removed from grid '%s'",
                    inf_certificate_get_name (certificate), inf_grid_get_name (membership->grid));
       return FALSE;
     }
@@ -257,22 +250,22 @@ require_founder (const InfMembership *membership, GError **error)
   if (inf_membership_is_founder (membership))
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "only the founder's node of %s may do this; run it there",
+               "only the founder of grid '%s' can do this; run the command on that node",
                inf_grid_get_name (membership->grid));
   return FALSE;
 }
 
 /**
  * inf_membership_issue:
- * @membership: the founder's membership; remembers what it issues
  * @subject: the new member's key
- * @node_name: the new member's name
- * @gives_grant: whether it gets the welcome grant
- * @now_unix_us: the time
- * @error: #INF_ERROR_DENIED where this node is not the founder's, #INF_ERROR_INVALID for a name
- *   that can't be used
+ * @gives_grant: whether the new member gets the welcome grant
+ * @error: #INF_ERROR_DENIED if this node is not the founder, or #INF_ERROR_INVALID if @node_name is
+ *   invalid
  *
- * Returns: (transfer full) (nullable): the certificate; save the membership before it is handed out
+ * Issues a certificate and records it in @membership. Save @membership before sending the
+ * certificate.
+ *
+ * Returns: (transfer full) (nullable): the certificate
  */
 InfCertificate *
 inf_membership_issue (InfMembership *membership, const InfPublicKey *subject, const char *node_name,
@@ -307,14 +300,11 @@ inf_membership_issue (InfMembership *membership, const InfPublicKey *subject, co
 
 /**
  * inf_membership_revoke:
- * @membership: the founder's membership
- * @peer_id: who is removed from the grid
- * @error: #INF_ERROR_DENIED where this node is not the founder's or would remove itself,
- *   #INF_ERROR_NOT_FOUND, #INF_ERROR_TOO_LARGE
+ * @error: #INF_ERROR_DENIED if this node is not the founder or @peer_id is the founder,
+ *   #INF_ERROR_NOT_FOUND or #INF_ERROR_TOO_LARGE
  *
- * Every certificate that was issued to @peer_id holds no longer. It may be invited again.
- *
- * Returns: whether there is a new list of revocations: save it, gossip it
+ * Revokes all certificates issued to @peer_id. The node can be invited again later. On success, the
+ * caller must save the membership and gossip the new revocation list.
  */
 gboolean
 inf_membership_revoke (InfMembership *membership, const InfPeerId *peer_id, GError **error)
@@ -328,7 +318,7 @@ inf_membership_revoke (InfMembership *membership, const InfPeerId *peer_id, GErr
   if (inf_peer_id_equal (peer_id, inf_keypair_get_peer_id (membership->keypair)))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                           "the founder can't be removed from its own grid");
+                           "cannot remove the founder from its own grid");
       return FALSE;
     }
   for (guint i = 0; i < membership->issued->len; i++)
@@ -349,8 +339,8 @@ inf_membership_revoke (InfMembership *membership, const InfPeerId *peer_id, GErr
   if (!is_known)
     {
       g_autofree char *short_id = inf_peer_id_to_short (peer_id);
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "%s is no member of %s", short_id,
-                   inf_grid_get_name (membership->grid));
+      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "node %s is not a member of grid '%s'",
+                   short_id, inf_grid_get_name (membership->grid));
       return FALSE;
     }
   g_clear_pointer (&membership->revocations, inf_revocations_unref);
@@ -360,12 +350,13 @@ inf_membership_revoke (InfMembership *membership, const InfPeerId *peer_id, GErr
 
 /**
  * inf_membership_update_revocations:
- * @membership: what this node knows
- * @revocations: a list, from anyone
- * @ret_changed: (out) (optional): whether it was newer than what was known
- * @error: as inf_revocations_from_bytes()
+ * @revocations: an untrusted revocation list
+ * @ret_changed: (out) (optional): whether it replaced the current list
+ * @error: see inf_revocations_from_bytes()
  *
- * Returns: whether @revocations is the founder's; an older one changes nothing
+ * Replaces the current revocation list if @revocations is newer.
+ *
+ * Returns: whether @revocations is valid and signed by the founder
  */
 gboolean
 inf_membership_update_revocations (InfMembership *membership, GBytes *revocations,

@@ -2,7 +2,7 @@
 
 #include "discovery/identity/inf-certificate.h"
 #include "discovery/identity/inf-grid.h"
-#include "discovery/identity/inf-invite-book.h"
+#include "discovery/identity/inf-invite-store.h"
 #include "discovery/identity/inf-keypair.h"
 #include "discovery/identity/inf-revocations.h"
 
@@ -10,13 +10,10 @@
 
 /**
  * InfIssued:
- * @serial: the certificate's number
- * @peer_id: whom it was issued to
- * @name: the member's name
- * @issued_unix_us: when
- * @is_revoked: whether it was taken back
+ * @peer_id: the node that received the certificate
+ * @name: that node's name
  *
- * What a founder remembers of a certificate that it signed.
+ * The founder's record of a certificate that it issued.
  */
 typedef struct
 {
@@ -32,14 +29,14 @@ void inf_issued_free (InfIssued *issued);
 /**
  * InfMembership:
  *
- * What one node knows of its grid: the grid, its own certificate, what was revoked, and, at the
- * founder, what was issued. Used from one thread.
+ * A node's view of its grid: the grid, the node's own certificate and the revocation list. On the
+ * founder it also lists the issued certificates. It is not thread-safe.
  */
 typedef struct _InfMembership InfMembership;
 
-InfMembership *inf_membership_found (InfKeypair *keypair, const char *grid_name,
-                                     const char *node_name, guint64 grant_ucredits,
-                                     gint64 now_unix_us, GError **error);
+InfMembership *inf_membership_create_grid (InfKeypair *keypair, const char *grid_name,
+                                           const char *node_name, guint64 grant_ucredits,
+                                           gint64 now_unix_us, GError **error);
 InfMembership *inf_membership_join (InfKeypair *keypair, InfGrid *grid, GBytes *certificate,
                                     GBytes *revocations, gint64 now_unix_us, GError **error);
 InfMembership *inf_membership_load (const char *state_dir, InfKeypair *keypair, GError **error);
@@ -57,7 +54,7 @@ GPtrArray *inf_membership_list_issued (const InfMembership *membership);
 
 gboolean inf_membership_save (const InfMembership *membership, const char *state_dir,
                               GError **error);
-gboolean inf_membership_forget (const char *state_dir, GError **error);
+gboolean inf_membership_delete (const char *state_dir, GError **error);
 
 InfCertificate *inf_membership_check (const InfMembership *membership, GBytes *certificate,
                                       gint64 now_unix_us, GError **error);

@@ -4,13 +4,11 @@
 
 /**
  * inf_name_is_valid:
- * @name: what someone wants a node or a grid to be called, UTF-8 or not
+ * @name: an untrusted node or grid name, not necessarily UTF-8
  *
- * Names are printed in tables and error messages everywhere, so nothing in one may move the cursor
- * or look like an option: 1 to %INF_NAME_MAX_BYTES bytes of printable UTF-8, beginning with a
- * letter or a digit, not ending with a space.
- *
- * Returns: whether @name may be used
+ * Checks that @name is 1 to %INF_NAME_MAX_BYTES bytes of printable UTF-8, starts with a letter or
+ * digit, and does not end with a space. Names are printed in tables and error messages, so they
+ * must not contain control characters or look like an option.
  */
 gboolean
 inf_name_is_valid (const char *name)

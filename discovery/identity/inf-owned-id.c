@@ -5,8 +5,8 @@
 #include <sodium.h>
 #include <string.h>
 
-/* An id of which everybody can tell whose it is, without having heard of it: its first half is
- * random, and the second a hash of the first and the owner. */
+/* An id whose owner any node can verify without a lookup. The first half is random. The second
+ * half is a hash of the first half and the owner's peer id. */
 #define HALF_BYTES (INF_OWNED_ID_SIZE_BYTES / 2)
 
 static void
@@ -21,12 +21,11 @@ hash_with_owner (const guint8 *half, const InfPeerId *owner,
 }
 
 /**
- * inf_owned_id_draw:
- * @owner: a peer
- * @ret_id: (out): a new id of that peer's
+ * inf_owned_id_generate:
+ * @ret_id: (out): a new random id that belongs to @owner
  */
 void
-inf_owned_id_draw (const InfPeerId *owner, guint8 ret_id[INF_OWNED_ID_SIZE_BYTES])
+inf_owned_id_generate (const InfPeerId *owner, guint8 ret_id[INF_OWNED_ID_SIZE_BYTES])
 {
   guint8 digest[INF_SHA256_SIZE_BYTES];
 
@@ -36,14 +35,12 @@ inf_owned_id_draw (const InfPeerId *owner, guint8 ret_id[INF_OWNED_ID_SIZE_BYTES
 }
 
 /**
- * inf_owned_id_is_of:
- * @id: from anyone
- * @owner: a peer
+ * inf_owned_id_belongs_to:
  *
- * Returns: whether it was drawn for that peer
+ * Returns: whether the untrusted @id was generated for @owner
  */
 gboolean
-inf_owned_id_is_of (const guint8 id[INF_OWNED_ID_SIZE_BYTES], const InfPeerId *owner)
+inf_owned_id_belongs_to (const guint8 id[INF_OWNED_ID_SIZE_BYTES], const InfPeerId *owner)
 {
   guint8 digest[INF_SHA256_SIZE_BYTES];
 

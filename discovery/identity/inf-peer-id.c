@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-/* Eight characters are forty bits: enough to tell a grid's members apart when they are listed. */
+/* Eight base32 characters are 40 bits, enough to distinguish the nodes of a grid in a listing. */
 #define SHORT_LENGTH 8
 
 G_STATIC_ASSERT (INF_PEER_ID_SIZE_BYTES == INF_SHA256_SIZE_BYTES);
@@ -23,7 +23,7 @@ inf_peer_id_equal (gconstpointer a, gconstpointer b)
   return memcmp (a, b, sizeof (InfPeerId)) == 0;
 }
 
-/* An id is a digest already: its first bytes are as good a hash as any. */
+/* A peer id is already a SHA-256 digest, so its first bytes are a good hash value. */
 guint
 inf_peer_id_hash (gconstpointer id)
 {
@@ -42,7 +42,7 @@ inf_peer_id_compare (gconstpointer a, gconstpointer b)
 /**
  * inf_peer_id_copy:
  *
- * Returns: (transfer full): a copy, freed with g_free()
+ * Returns: (transfer full): a copy; free it with g_free()
  */
 InfPeerId *
 inf_peer_id_copy (const InfPeerId *id)
@@ -53,7 +53,7 @@ inf_peer_id_copy (const InfPeerId *id)
 /**
  * inf_peer_id_to_text:
  *
- * Returns: (transfer full): 52 characters of base32, as they are stored and sent
+ * Returns: (transfer full): the full id as 52 base32 characters
  */
 char *
 inf_peer_id_to_text (const InfPeerId *id)
@@ -64,7 +64,7 @@ inf_peer_id_to_text (const InfPeerId *id)
 /**
  * inf_peer_id_to_short:
  *
- * Returns: (transfer full): the beginning of the id for people, "k4xm-2f7q" for example
+ * Returns: (transfer full): the abbreviated id for display, such as "k4xm-2f7q"
  */
 char *
 inf_peer_id_to_short (const InfPeerId *id)
@@ -76,10 +76,10 @@ inf_peer_id_to_short (const InfPeerId *id)
 
 /**
  * inf_peer_id_from_text:
- * @text: a whole id as inf_peer_id_to_text() gives, in either case, '-' allowed
- * @ret_id: (out): the id; left alone on failure
+ * @text: a full id from inf_peer_id_to_text(); case and '-' are ignored
+ * @ret_id: (out): the id; unchanged on failure
  *
- * Returns: whether @text is an id
+ * Returns: whether @text is a valid id
  */
 gboolean
 inf_peer_id_from_text (const char *text, InfPeerId *ret_id)
@@ -109,10 +109,10 @@ bytes_from_variant (GVariant *value, guint8 *ret_bytes, gsize size_bytes)
 
 /**
  * inf_peer_id_from_variant:
- * @value: an "ay" from anyone
- * @ret_id: (out): the id; left alone on failure
+ * @value: an untrusted value of type "ay"
+ * @ret_id: (out): the id; unchanged on failure
  *
- * Returns: whether @value has an id's size
+ * Returns: whether @value has the size of a peer id
  */
 gboolean
 inf_peer_id_from_variant (GVariant *value, InfPeerId *ret_id)

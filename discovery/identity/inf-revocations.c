@@ -9,7 +9,7 @@
 
 #define CONTEXT "infinity revocations"
 
-/* grid, version, serials in ascending order */
+/* Fields: grid id, version, serial numbers in ascending order. */
 #define LIST_TYPE G_VARIANT_TYPE ("(aytat)")
 #define MAX_SIZE_BYTES (INF_REVOCATIONS_MAX * sizeof (guint64) + 256)
 
@@ -45,10 +45,9 @@ compare_serials (gconstpointer a, gconstpointer b)
 
 /**
  * inf_revocations_add:
- * @revocations: (nullable): the list so far
- * @founder: the founder's key pair
- * @serial: the certificate that holds no longer
- * @error: #INF_ERROR_TOO_LARGE where %INF_REVOCATIONS_MAX are listed already
+ * @revocations: (nullable): the current list
+ * @serial: the serial number of the certificate to revoke
+ * @error: #INF_ERROR_TOO_LARGE if the list already has %INF_REVOCATIONS_MAX entries
  *
  * Returns: (transfer full) (nullable): the next version of the list
  */
@@ -66,7 +65,8 @@ inf_revocations_add (const InfRevocations *revocations, const InfKeypair *founde
   if (serials->len > INF_REVOCATIONS_MAX)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "%d members were removed already, no more fit on the list", INF_REVOCATIONS_MAX);
+                   "cannot remove more nodes: the grid's revocation list is full (%d entries)",
+                   INF_REVOCATIONS_MAX);
       return NULL;
     }
   g_array_sort (serials, compare_serials);
@@ -81,12 +81,11 @@ inf_revocations_add (const InfRevocations *revocations, const InfKeypair *founde
 
 /**
  * inf_revocations_from_bytes:
- * @bytes: a list, from anyone
- * @grid: the grid it should be for
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_DENIED for another grid,
- *   #INF_ERROR_CORRUPT where the founder did not sign it
+ * @bytes: an untrusted revocation list
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_DENIED if it is for another grid, or
+ *   #INF_ERROR_CORRUPT if the founder did not sign it
  *
- * Returns: (transfer full) (nullable): the list, verified
+ * Returns: (transfer full) (nullable): the verified list
  */
 InfRevocations *
 inf_revocations_from_bytes (GBytes *bytes, const InfGrid *grid, GError **error)
@@ -107,13 +106,15 @@ inf_revocations_from_bytes (GBytes *bytes, const InfGrid *grid, GError **error)
   if (!inf_grid_id_from_variant (grid_id_field, &grid_id)
       || !inf_grid_id_equal (&grid_id, inf_grid_get_id (grid)))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "revocations of another grid");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
+                           "the revocation list is for another grid");
       return NULL;
     }
   if (!inf_signed_verify (bytes, INF_KIND_REVOCATIONS, CONTEXT, inf_grid_get_founder (grid)))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "revocations are not signed by the founder of %s", inf_grid_get_name (grid));
+                   "the revocation list is not signed by the founder of grid '%s'",
+                   inf_grid_get_name (grid));
       return NULL;
     }
   return revocations_new (bytes, version, serials, n_serials);
@@ -138,9 +139,8 @@ inf_revocations_unref (InfRevocations *revocations)
 
 /**
  * inf_revocations_get_bytes:
- * @revocations: a list
  *
- * Returns: (transfer none): the bytes that were signed and that travel
+ * Returns: (transfer none): the signed list in wire format
  */
 GBytes *
 inf_revocations_get_bytes (const InfRevocations *revocations)

@@ -9,8 +9,8 @@
 /**
  * InfRevocations:
  *
- * The founder's signed list of certificates, by serial, that hold no longer. A list with a higher
- * version replaces one with a lower. Reference counted, never changes.
+ * The founder's signed list of the serial numbers of revoked certificates. A list with a higher
+ * version replaces one with a lower version. It is reference counted and immutable.
  */
 typedef struct _InfRevocations InfRevocations;
 

@@ -8,17 +8,18 @@
 #include <sodium.h>
 #include <string.h>
 
-/* A sealed identity is an envelope of a header and a box:
+/* A sealed identity is a wire envelope that contains a header and an encrypted box:
  *
- *   header   name, public key, Argon2id's passes and memory in bytes, salt, nonce
+ *   header   name, public key, Argon2id passes and memory in bytes, salt, nonce
  *   box      secretbox (seed ‖ files, nonce, key)
  *   key      BLAKE2b (header, keyed with Argon2id (passphrase, salt))
  *
- * So whoever changes the header, the cost of a guess for example, gets a box that doesn't open. */
+ * The key depends on the header, so decryption fails if an attacker modifies the header, for
+ * example to lower the Argon2id cost. */
 #define HEADER_TYPE "(sayttayay)"
 #define BODY_TYPE "(" HEADER_TYPE "ay)"
 
-/* A file that asks for more than this is no reason to run out of memory or time. */
+/* Upper bounds on the Argon2id cost, so that a crafted file cannot exhaust memory or CPU time. */
 #define MAX_PASSES 16
 #define MAX_MEMORY_BYTES ((guint64)1 << 30)
 
@@ -41,10 +42,8 @@ struct _InfSealedIdentity
 
 /**
  * inf_sealed_identity_set_test_cost:
- * @n_passes: of Argon2id
- * @memory_bytes: that it goes through
  *
- * Makes what is sealed from now on cheap to open. For tests, which have nothing to hide.
+ * Sets the Argon2id cost for identities sealed from now on. Tests use this to run faster.
  */
 void
 inf_sealed_identity_set_test_cost (guint64 n_passes, gsize memory_bytes)
@@ -55,10 +54,10 @@ inf_sealed_identity_set_test_cost (guint64 n_passes, gsize memory_bytes)
 
 /**
  * inf_passphrase_check:
- * @passphrase: what someone wants to seal with
  * @error: #INF_ERROR_INVALID
  *
- * Returns: whether it is UTF-8 of %INF_PASSPHRASE_MIN_BYTES to %INF_PASSPHRASE_MAX_BYTES
+ * Returns: whether @passphrase is valid UTF-8 of %INF_PASSPHRASE_MIN_BYTES to
+ *   %INF_PASSPHRASE_MAX_BYTES bytes
  */
 gboolean
 inf_passphrase_check (const char *passphrase, GError **error)
@@ -67,13 +66,13 @@ inf_passphrase_check (const char *passphrase, GError **error)
 
   if (size_bytes < INF_PASSPHRASE_MIN_BYTES)
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "a passphrase has %u characters or more; several words are easy to remember",
+                 "the passphrase is too short; use at least %u characters, such as several words",
                  INF_PASSPHRASE_MIN_BYTES);
   else if (size_bytes > INF_PASSPHRASE_MAX_BYTES)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "a passphrase has at most %u bytes",
-                 INF_PASSPHRASE_MAX_BYTES);
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                 "the passphrase is too long; use at most %u bytes", INF_PASSPHRASE_MAX_BYTES);
   else if (!g_utf8_validate (passphrase, (gssize)size_bytes, NULL))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "a passphrase is UTF-8 text");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "the passphrase is not valid UTF-8");
   else
     return TRUE;
   return FALSE;
@@ -81,9 +80,9 @@ inf_passphrase_check (const char *passphrase, GError **error)
 
 /**
  * inf_passphrase_free:
- * @passphrase: (nullable): a string of the heap
+ * @passphrase: (nullable): a heap-allocated string
  *
- * Leaves nothing of it in memory.
+ * Wipes and frees @passphrase.
  */
 void
 inf_passphrase_free (char *passphrase)
@@ -94,8 +93,8 @@ inf_passphrase_free (char *passphrase)
   g_free (passphrase);
 }
 
-/* The same letters have several spellings in Unicode, and which one a keyboard gives differs
- * between machines: RFC 8265, section 4.2.2, takes form C. */
+/* Different keyboards can produce different Unicode encodings of the same text, so normalize to
+ * NFC as in RFC 8265, section 4.2.2. */
 static char *
 normalize (const char *passphrase)
 {
@@ -104,7 +103,7 @@ normalize (const char *passphrase)
   return normal ? normal : g_strdup (passphrase);
 }
 
-/* The key of the box, in memory that inf_sealed_identity_new() and _open() free with sodium. */
+/* Derives the encryption key of the box. Free the result with sodium_free(). */
 static guint8 *
 derive_key (const InfSealedIdentity *self, const char *passphrase, GError **error)
 {
@@ -117,7 +116,7 @@ derive_key (const InfSealedIdentity *self, const char *passphrase, GError **erro
   if (failed)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
-                   "there is not enough memory to open the identity: it takes %" G_GSIZE_FORMAT
+                   "not enough memory to process the passphrase; it requires %" G_GSIZE_FORMAT
                    " MiB",
                    self->memory_bytes >> 20);
       return NULL;
@@ -131,7 +130,7 @@ derive_key (const InfSealedIdentity *self, const char *passphrase, GError **erro
 }
 
 static gboolean
-take_bytes (GVariant *header, gsize index, void *place, gsize size_bytes)
+copy_field (GVariant *header, gsize index, void *dest, gsize size_bytes)
 {
   g_autoptr (GVariant) field = g_variant_get_child_value (header, index);
   gsize found;
@@ -139,12 +138,12 @@ take_bytes (GVariant *header, gsize index, void *place, gsize size_bytes)
 
   if (found != size_bytes)
     return FALSE;
-  memcpy (place, data, size_bytes);
+  memcpy (dest, data, size_bytes);
   return TRUE;
 }
 
 static gboolean
-take_header (InfSealedIdentity *self, GError **error)
+parse_header (InfSealedIdentity *self, GError **error)
 {
   guint64 passes, memory_bytes;
   const char *name;
@@ -153,14 +152,14 @@ take_header (InfSealedIdentity *self, GError **error)
   g_variant_get_child (self->header, 2, "t", &passes);
   g_variant_get_child (self->header, 3, "t", &memory_bytes);
   if ((*name && !inf_name_is_valid (name))
-      || !take_bytes (self->header, 1, &self->public_key, sizeof self->public_key)
-      || !take_bytes (self->header, 4, self->salt, sizeof self->salt)
-      || !take_bytes (self->header, 5, self->nonce, sizeof self->nonce)
+      || !copy_field (self->header, 1, &self->public_key, sizeof self->public_key)
+      || !copy_field (self->header, 4, self->salt, sizeof self->salt)
+      || !copy_field (self->header, 5, self->nonce, sizeof self->nonce)
       || passes < crypto_pwhash_argon2id_OPSLIMIT_MIN || passes > MAX_PASSES
       || memory_bytes < crypto_pwhash_argon2id_MEMLIMIT_MIN || memory_bytes > MAX_MEMORY_BYTES)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "the sealed identity has a header that can't be");
+                           "the encrypted identity has an invalid header");
       return FALSE;
     }
   self->name = g_strdup (name);
@@ -175,15 +174,15 @@ sealed_new (GVariant *header, GError **error)
   g_autoptr (InfSealedIdentity) self = g_new0 (InfSealedIdentity, 1);
 
   if (sodium_init () < 0)
-    g_error ("libsodium finds no source of randomness on this machine");
+    g_error ("cannot initialize libsodium: no source of randomness is available");
   g_atomic_ref_count_init (&self->ref_count);
   self->header = g_variant_ref_sink (header);
-  return take_header (self, error) ? g_steal_pointer (&self) : NULL;
+  return parse_header (self, error) ? g_steal_pointer (&self) : NULL;
 }
 
 /**
  * inf_sealed_identity_from_bytes:
- * @bytes: what inf_sealed_identity_get_bytes() gave once, from anyone
+ * @bytes: untrusted data in the format of inf_sealed_identity_get_bytes()
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
  * Returns: (transfer full) (nullable): the sealed identity
@@ -205,7 +204,8 @@ inf_sealed_identity_from_bytes (GBytes *bytes, GError **error)
   self->box = inf_wire_bytes_from_variant (box);
   if (g_bytes_get_size (self->box) < crypto_secretbox_MACBYTES + INF_SEED_SIZE_BYTES)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "the sealed identity is cut off");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "the encrypted identity is truncated");
       return NULL;
     }
   self->bytes = g_bytes_ref (bytes);
@@ -246,14 +246,13 @@ make_box (const InfSealedIdentity *self, const InfKeypair *keypair, GVariant *fi
 
 /**
  * inf_sealed_identity_new:
- * @keypair: what is sealed
- * @name: a valid name, or ""; readable without the passphrase
- * @files: (nullable): names and contents that go along, of %INF_SEALED_IDENTITY_FILES_TYPE;
- *   floating is sunk
- * @passphrase: one that inf_passphrase_check() lets pass
- * @error: #INF_ERROR_INVALID, #INF_ERROR_FAILED where there is too little memory
+ * @name: a valid name, or ""; stored unencrypted
+ * @files: (nullable): file names and contents to include, of type %INF_SEALED_IDENTITY_FILES_TYPE;
+ *   a floating reference is consumed
+ * @passphrase: must pass inf_passphrase_check()
+ * @error: #INF_ERROR_INVALID, or #INF_ERROR_FAILED if there is not enough memory
  *
- * Takes about a second and a quarter of a gigabyte, which is the point of it.
+ * Encrypts @keypair and @files. This deliberately takes about one second and 256 MiB of memory.
  *
  * Returns: (transfer full) (nullable): the sealed identity
  */
@@ -318,7 +317,7 @@ inf_sealed_identity_get_public_key (const InfSealedIdentity *sealed)
 }
 
 static GVariant *
-take_files (const guint8 *data, gsize size_bytes)
+parse_files (const guint8 *data, gsize size_bytes)
 {
   g_autoptr (GBytes) bytes = g_bytes_new (data, size_bytes);
   g_autoptr (GVariant) files = g_variant_ref_sink (
@@ -329,13 +328,11 @@ take_files (const guint8 *data, gsize size_bytes)
 
 /**
  * inf_sealed_identity_open:
- * @sealed: a sealed identity
- * @passphrase: what it may have been sealed with
- * @ret_files: (out) (optional): the files that came along
- * @error: #INF_ERROR_DENIED: the passphrase is another one, or the file was tampered with;
- *   #INF_ERROR_FAILED where there is too little memory
+ * @ret_files: (out) (optional): the included files
+ * @error: #INF_ERROR_DENIED if the passphrase is wrong or the data was modified, or
+ *   #INF_ERROR_FAILED if there is not enough memory
  *
- * As slow as inf_sealed_identity_new().
+ * Decrypts @sealed. This is as slow as inf_sealed_identity_new().
  *
  * Returns: (transfer full) (nullable): the key pair
  */
@@ -356,7 +353,7 @@ inf_sealed_identity_open (const InfSealedIdentity *sealed, const char *passphras
   if (crypto_secretbox_open_easy (plain, box, box_size, sealed->nonce, key) == 0)
     {
       keypair = inf_keypair_from_seed (plain);
-      files = take_files (plain + INF_SEED_SIZE_BYTES, plain_size - INF_SEED_SIZE_BYTES);
+      files = parse_files (plain + INF_SEED_SIZE_BYTES, plain_size - INF_SEED_SIZE_BYTES);
     }
   sodium_free (plain);
   sodium_free (key);
@@ -365,7 +362,7 @@ inf_sealed_identity_open (const InfSealedIdentity *sealed, const char *passphras
                  sizeof sealed->public_key)
              != 0)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "that is not the passphrase");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "wrong passphrase");
       return NULL;
     }
   if (ret_files)

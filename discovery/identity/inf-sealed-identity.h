@@ -6,15 +6,16 @@
 
 #define INF_PASSPHRASE_MIN_BYTES 8
 #define INF_PASSPHRASE_MAX_BYTES 1024
-/* What an export may hold besides the key: a grid and an account. */
+/* The limit is large because an export includes the membership and the ledger as well as the
+ * key. */
 #define INF_SEALED_IDENTITY_MAX_BYTES (64 << 20)
 #define INF_SEALED_IDENTITY_FILES_TYPE "a{say}"
 
 /**
  * InfSealedIdentity:
  *
- * A key pair, and perhaps files that belong to it, sealed with a passphrase. What is readable
- * without it, the name and the public key, is as good as its source before it was opened.
+ * A key pair and optional files, encrypted with a passphrase. The name and public key are readable
+ * without the passphrase, but are not authenticated until inf_sealed_identity_open() succeeds.
  */
 typedef struct _InfSealedIdentity InfSealedIdentity;
 

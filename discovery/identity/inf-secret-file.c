@@ -7,11 +7,9 @@
 
 /**
  * inf_secret_file_load:
- * @state_dir: a node's state directory
- * @name: the file's name in it
  * @error: #INF_ERROR_NOT_FOUND or #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable): the file's content
+ * Returns: (transfer full) (nullable): the contents of the file @name in @state_dir
  */
 GBytes *
 inf_secret_file_load (const char *state_dir, const char *name, GError **error)
@@ -32,12 +30,10 @@ inf_secret_file_load (const char *state_dir, const char *name, GError **error)
 
 /**
  * inf_secret_file_save:
- * @state_dir: a node's state directory, made (mode 0700) when it is missing
- * @name: the file's name in it
- * @bytes: its content
  * @error: #INF_ERROR_FAILED
  *
- * Returns: whether the file holds @bytes, mode 0600, written whole and durably
+ * Writes the file @name in @state_dir atomically and durably, with mode 0600. Creates @state_dir
+ * with mode 0700 if it is missing.
  */
 gboolean
 inf_secret_file_save (const char *state_dir, const char *name, GBytes *bytes, GError **error)

@@ -3,19 +3,18 @@
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 
-/* A signed statement is an envelope whose body is (content, signature). The content is kept as the
- * bytes that were signed: it is never serialized a second time, so no two ways to write one value
- * can make a signature fail, or hold for something else. */
+/* A signed statement is a wire envelope whose body is (content, signature). The content is
+ * stored as the exact bytes that were signed and is never serialized again, so differences in
+ * serialization cannot affect verification. */
 #define SIGNED_TYPE G_VARIANT_TYPE ("(ayay)")
 
 /**
  * inf_signed_new:
  * @kind: the envelope's kind
- * @context: as for inf_keypair_sign()
- * @keypair: who signs
- * @body: what is said; floating is sunk and freed
+ * @context: see inf_keypair_sign()
+ * @body: the content to sign; a floating reference is consumed
  *
- * Returns: (transfer full): the statement as it travels
+ * Returns: (transfer full): the signed statement in wire format
  */
 GBytes *
 inf_signed_new (guint8 kind, const char *context, const InfKeypair *keypair, GVariant *body)
@@ -38,14 +37,14 @@ inf_signed_new (guint8 kind, const char *context, const InfKeypair *keypair, GVa
 
 /**
  * inf_signed_parse:
- * @bytes: a statement, from anyone
- * @kind: the envelope's kind that is expected
- * @type: the content's type, definite and without 'v'
- * @max_size_bytes: the largest statement that is looked at
+ * @bytes: an untrusted statement
+ * @kind: the expected envelope kind
+ * @type: the content's type, which must be definite and contain no 'v'
+ * @max_size_bytes: the size limit for @bytes
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Reads what a statement claims, so that the caller can learn who should have signed it. It proves
- * nothing before inf_signed_verify() said so.
+ * Parses a statement without checking its signature, so that the caller can find out which key
+ * should have signed it. Do not trust the content until inf_signed_verify() succeeds.
  *
  * Returns: (transfer full) (nullable): the content, of @type and in normal form
  */
@@ -79,10 +78,11 @@ inf_signed_parse (GBytes *bytes, guint8 kind, const GVariantType *type, gsize ma
 
 /**
  * inf_signed_reopen:
- * @bytes: what inf_signed_parse() has taken before
- * @type: with the same type
+ * @bytes: a statement that inf_signed_parse() has already accepted with the same @type
  *
- * Returns: (transfer full): the content once more
+ * Parses the statement again without validating it.
+ *
+ * Returns: (transfer full): the content
  */
 GVariant *
 inf_signed_reopen (GBytes *bytes, const GVariantType *type)
@@ -104,10 +104,9 @@ inf_signed_reopen (GBytes *bytes, const GVariantType *type)
 
 /**
  * inf_signed_verify:
- * @bytes: a statement, from anyone
- * @kind: the envelope's kind that is expected
- * @context: as given to inf_signed_new()
- * @key: who should have signed
+ * @bytes: an untrusted statement
+ * @kind: the expected envelope kind
+ * @context: the context that was passed to inf_signed_new()
  *
  * Returns: whether @key signed @bytes in @context
  */

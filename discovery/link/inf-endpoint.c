@@ -9,10 +9,10 @@ struct _InfEndpoint
 
 /**
  * inf_endpoint_new:
- * @peer_id: who must answer; a link to anyone else is refused
- * @addresses: (array zero-terminated=1) (nullable): where to try, in this order: "192.0.2.1:7848"
- * or
- *   "[2001:db8::1]:7848"; NULL or empty where only an existing link, or this node itself, will do
+ * @peer_id: the expected peer; a connection to any other key is rejected
+ * @addresses: (array zero-terminated=1) (nullable): the addresses to try in order, such as
+ *   "192.0.2.1:7848" or "[2001:db8::1]:7848"; without any, only an existing link or this node
+ *   itself can be reached
  *
  * Returns: (transfer full): the endpoint
  */
@@ -52,7 +52,7 @@ inf_endpoint_get_peer_id (const InfEndpoint *endpoint)
 /**
  * inf_endpoint_get_addresses:
  *
- * Returns: (transfer none) (array zero-terminated=1): its addresses, as given
+ * Returns: (transfer none) (array zero-terminated=1): the addresses
  */
 const char *const *
 inf_endpoint_get_addresses (const InfEndpoint *endpoint)

@@ -7,8 +7,7 @@
 /**
  * InfEndpoint:
  *
- * Who a peer is and where it may be reached: its id and its addresses, each "ip:port". Refcounted
- * and immutable.
+ * A peer's id and its "ip:port" addresses. It is reference counted and immutable.
  */
 typedef struct _InfEndpoint InfEndpoint;
 

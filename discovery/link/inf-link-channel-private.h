@@ -4,14 +4,14 @@
 
 /**
  * InfLinkChannelEnd:
- * @attach: what an opening end without descriptors is connected to
- * @exit: the program has ended
- * @close: abort
- * @get_sent_bytes: read here, so far
- * @get_received_bytes: arrived here, so far
- * @free: the channel needs it no more
+ * @attach: attaches descriptors to an opening end that has none
+ * @exit: reports that the program has exited
+ * @close: aborts the channel
+ * @get_sent_bytes: returns the number of bytes read from the local descriptors
+ * @get_received_bytes: returns the number of bytes received from the other end
+ * @free: frees the transport's data
  *
- * What carries a channel: a link, or this process itself.
+ * The transport of a channel: either a link or a relay within this process.
  */
 typedef struct
 {

@@ -45,10 +45,11 @@ inf_link_channel_init (InfLinkChannel *self)
 
 /**
  * inf_link_channel_new:
- * @funcs: (transfer none): static
- * @end: (transfer full): what carries it
+ * @funcs: (transfer none): a static table of functions
+ * @end: (transfer full): the transport's data, passed to @funcs
  *
- * Returns: (transfer full): the channel; holds itself until inf_link_channel_emit_closed()
+ * Returns: (transfer full): the channel, which holds a reference to itself until
+ *   inf_link_channel_emit_closed()
  */
 InfLinkChannel *
 inf_link_channel_new (const InfLinkChannelEnd *funcs, gpointer end)
@@ -73,10 +74,11 @@ inf_link_channel_emit_closed (InfLinkChannel *channel, int exit_status)
 
 /**
  * inf_link_channel_attach:
- * @channel: an opening end that was opened without descriptors; once
- * @splice: (transfer full): what it is connected to
+ * @channel: an opening end that has no descriptors yet
+ * @splice: (transfer full): the descriptors
  *
- * What came since then is written now, an end or a reset too: the other side may have closed.
+ * Attaches descriptors and delivers everything that has arrived so far, including an end of file or
+ * a reset if the other side has already closed. Call this only once.
  */
 void
 inf_link_channel_attach (InfLinkChannel *channel, const InfSplice *splice)
@@ -88,7 +90,8 @@ inf_link_channel_attach (InfLinkChannel *channel, const InfSplice *splice)
  * inf_link_channel_get_exit_status:
  * @channel: a closed channel
  *
- * Returns: what `closed` said. A short program can end before its opener has the channel
+ * Returns: the exit status that `closed` reported. A short program can exit before the opener has
+ *   connected to that signal.
  */
 int
 inf_link_channel_get_exit_status (InfLinkChannel *channel)
@@ -99,10 +102,10 @@ inf_link_channel_get_exit_status (InfLinkChannel *channel)
 /**
  * inf_link_channel_set_exit_status:
  * @channel: the serving end of a program's channel
- * @exit_status: what the opening end is told, 0 to 255
+ * @exit_status: 0 to 255
  *
- * The program has ended. What it left in its pipes is still sent, then the status, then the channel
- * closes. Once; a channel that has closed already takes no notice.
+ * Reports that the program has exited. The channel sends the output that remains in the pipes, then
+ * the exit status, and then closes. Call this only once. It does nothing on a closed channel.
  */
 void
 inf_link_channel_set_exit_status (InfLinkChannel *channel, int exit_status)
@@ -114,7 +117,8 @@ inf_link_channel_set_exit_status (InfLinkChannel *channel, int exit_status)
 /**
  * inf_link_channel_close:
  *
- * Aborts it: what has not been sent is lost, and sockets at both ends are reset. `closed` follows.
+ * Aborts the channel. Unsent data is lost, the sockets at both ends are reset, and `closed` is
+ * emitted later.
  */
 void
 inf_link_channel_close (InfLinkChannel *channel)

@@ -10,17 +10,14 @@ G_DECLARE_FINAL_TYPE (InfLinkChannel, inf_link_channel, INF, LINK_CHANNEL, GObje
 /**
  * InfLinkChannel:
  *
- * One end of an open channel. Dropping the last reference does not close it: it lives until both
- * directions have ended, inf_link_channel_close(), or the link's end.
+ * One end of an open channel. Dropping the last reference does not close it. It stays open until
+ * both directions have ended, inf_link_channel_close() is called, or the link goes down.
  *
- * Signals:
- * `closed` (int exit_status): nothing moves any more; -1 where the other end gave no exit status
- *   (or the link broke). Once.
+ * The signal `closed` (int exit_status) is emitted once. The exit status is -1 if the other end
+ * sent none or the link failed.
  */
 
 void inf_link_channel_attach (InfLinkChannel *channel, const InfSplice *splice);
-/* Serving side: sends what is still to be read of in_fd and err_fd, then the status, then closes.
- */
 int inf_link_channel_get_exit_status (InfLinkChannel *channel);
 void inf_link_channel_set_exit_status (InfLinkChannel *channel, int exit_status);
 void inf_link_channel_close (InfLinkChannel *channel);

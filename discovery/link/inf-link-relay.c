@@ -9,14 +9,14 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-/* A channel of this node to itself: a thread that copies between the descriptors of both ends, as a
- * link would carry them, with the same rules for their ends (inf-link-port-stream.c).
+/* A channel from this node to itself. A thread copies between the descriptors of both ends, with
+ * the same shutdown rules as a channel over a link (see inf-link-port-stream.c).
  *
  *   opening in ─▶ serving out      serving in ─▶ opening out      serving err ─▶ opening err */
 
 #define BUFFER_BYTES 65536
 #define MAX_EVENTS 8
-#define MAX_COPIES 16 /* in one direction, before the others have their turn */
+#define MAX_COPIES 16 /* per direction in each round, for fairness */
 
 enum
 {
@@ -49,11 +49,11 @@ typedef struct
   gboolean is_exiting;
   int exit_status;
 
-  /* of the main context */
+  /* Used only in the main context */
   InfLinkChannel *channels[2];
   gboolean is_started;
 
-  /* of the thread */
+  /* Used only in the relay thread */
   InfLinkPump pumps[2];
   Direction directions[3];
   gboolean is_program;
@@ -78,7 +78,7 @@ relay_unref (Relay *relay)
   g_free (relay);
 }
 
-/* The ends, in the main context */
+/* Channel ends (main context) */
 
 static void
 wake (Relay *relay)
@@ -104,7 +104,7 @@ end_attach (gpointer data, const InfSplice *splice)
 {
   RelayEnd *end = data;
 
-  if (end->relay->is_started) /* closed by the other end */
+  if (end->relay->is_started) /* the other end has closed */
     {
       inf_splice_reset (splice);
       return;
@@ -175,7 +175,7 @@ static const InfLinkChannelEnd end_funcs = {
 };
 
 static gboolean
-tell_closed (gpointer data)
+notify_closed (gpointer data)
 {
   Relay *relay = data;
 
@@ -184,7 +184,7 @@ tell_closed (gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-/* The thread */
+/* Relay thread */
 
 static gboolean
 is_pending (const Direction *direction)
@@ -213,7 +213,7 @@ can_read (const Direction *direction)
   return !direction->is_input_ended && from->fd >= 0 && from->is_ready && !is_pending (direction);
 }
 
-/* Returns FALSE when the channel is broken. */
+/* Copies one buffer. Returns FALSE if the channel has failed. */
 static gboolean
 copy_some (Relay *relay, Direction *direction, gboolean is_exiting)
 {
@@ -260,7 +260,7 @@ move_data (Relay *relay, Direction *direction, gboolean is_exiting)
 }
 
 static gboolean
-can_go_on (const Relay *relay)
+can_make_progress (const Relay *relay)
 {
   for (guint i = 0; i < G_N_ELEMENTS (relay->directions); i++)
     if (can_read (&relay->directions[i]))
@@ -299,9 +299,10 @@ handle_event (Relay *relay, const struct epoll_event *event)
     pump->out.is_ready = TRUE;
 }
 
-/* The descriptors may have become ready before the exit did: they are read once more. */
+/* The exit can be reported before epoll reports the last output, so mark the descriptors as
+ * ready to read them once more. */
 static void
-note_exit (Relay *relay)
+handle_exit (Relay *relay)
 {
   InfLinkPump *serving = &relay->pumps[SERVING];
 
@@ -323,14 +324,14 @@ run_relay (Relay *relay)
       if (is_closing)
         return FALSE;
       if (is_exiting && !was_exiting)
-        note_exit (relay);
+        handle_exit (relay);
       was_exiting = is_exiting;
       for (guint i = 0; i < G_N_ELEMENTS (relay->directions); i++)
         if (!move_data (relay, &relay->directions[i], is_exiting))
           return FALSE;
       if (is_complete (relay, is_exiting))
         return TRUE;
-      int n = epoll_wait (relay->epoll_fd, events, MAX_EVENTS, can_go_on (relay) ? 0 : -1);
+      int n = epoll_wait (relay->epoll_fd, events, MAX_EVENTS, can_make_progress (relay) ? 0 : -1);
       for (int i = 0; i < n; i++)
         handle_event (relay, &events[i]);
     }
@@ -373,7 +374,7 @@ relay_thread (gpointer data)
   close (relay->epoll_fd);
   g_free (relay->buffer);
   g_source_set_priority (source, G_PRIORITY_DEFAULT);
-  g_source_set_callback (source, tell_closed, relay, (GDestroyNotify)relay_unref);
+  g_source_set_callback (source, notify_closed, relay, (GDestroyNotify)relay_unref);
   g_source_attach (source, relay->context);
   return NULL;
 }
@@ -391,13 +392,13 @@ new_channel (Relay *relay, int side)
 
 /**
  * inf_link_relay_start:
- * @opening: (transfer full) (nullable): the opening end's descriptors; %NULL: they come with
- *   inf_link_channel_attach(), and nothing moves before
- * @serving: (transfer full): the serving end's
+ * @opening: (transfer full) (nullable): the opening end's descriptors; if %NULL, no data flows
+ *   until inf_link_channel_attach() is called
+ * @serving: (transfer full): the serving end's descriptors
  * @ret_opening: (out) (transfer full): the opening end
  * @ret_serving: (out) (transfer full): the serving end
  *
- * Starts a channel within this process. The signals come in the calling thread's main context.
+ * Starts a channel within this process. Signals are emitted in the calling thread's main context.
  */
 void
 inf_link_relay_start (const InfSplice *opening, const InfSplice *serving,

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-/* Calls, in the main context: what this node asks of others, and what they ask of it. */
+/* Incoming and outgoing calls, as seen from the main context. */
 
 struct _InfLinkCall
 {
@@ -15,9 +15,9 @@ struct _InfLinkCall
   gboolean is_saved_first;
   GBytes *request;
   GCancellable *cancellable;
-  InfLinkSession *session; /* of a call over a link */
+  InfLinkSession *session; /* set for a call over a link */
   InfLinkExchange *exchange;
-  InfLinksOp *local_op; /* of this node's call to itself */
+  InfLinksOp *local_op; /* set for a call from this node to itself */
 };
 
 static void
@@ -47,14 +47,14 @@ call_new (GBytes *request, const InfPublicKey *key)
   return call;
 }
 
-/* Waiting for the disk */
+/* Waiting for database writes */
 
 /**
  * inf_links_save_first:
- * @prefix: how names of methods begin
+ * @prefix: a prefix of method names
  *
- * Calls of these methods, and what they are answered, leave this node once the disk has all that
- * was committed before them (inf_db_when_saved()), in the order in which they were made.
+ * Delays the requests and replies of matching methods until all earlier database commits are on
+ * disk (see inf_db_when_saved()). Their order is preserved.
  */
 void
 inf_links_save_first (InfLinks *links, const char *prefix)
@@ -70,32 +70,32 @@ must_save_first (InfLinks *links, const char *method)
 }
 
 static GError *
-not_saved (void)
+save_error_new (void)
 {
-  return g_error_new_literal (INF_ERROR, INF_ERROR_FAILED,
-                              "the disk does not take what this rests on");
+  return g_error_new_literal (INF_ERROR, INF_ERROR_FAILED, "cannot save state to disk");
 }
 
-/* Serving */
+/* Incoming calls */
 
 static GError *
-may_not_call (InfLinks *links, const char *name, gboolean is_enrollment)
+check_method_access (InfLinks *links, const char *name, gboolean is_enrollment)
 {
   const InfLinksMethod *method = g_hash_table_lookup (links->methods, name);
 
   if (method && (method->flags == INF_LINK_METHOD_ENROLLMENT) == is_enrollment)
     return NULL;
-  /* Who is no member doesn't learn what members can ask. */
+  /* Do not reveal to a non-member which methods exist. */
   if (is_enrollment || method)
-    return g_error_new (INF_ERROR, INF_ERROR_DENIED, "%s is not for you to call", name);
-  return g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "this node has no method %s", name);
+    return g_error_new (INF_ERROR, INF_ERROR_DENIED, "permission denied for method '%s'", name);
+  return g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "the peer does not support method '%s'",
+                      name);
 }
 
 static void
 dispatch (InfLinks *links, const char *name, InfLinkCall *call)
 {
   const InfLinksMethod *method = g_hash_table_lookup (links->methods, name);
-  g_autoptr (GError) error = may_not_call (links, name, call->is_enrollment);
+  g_autoptr (GError) error = check_method_access (links, name, call->is_enrollment);
 
   call->is_saved_first = must_save_first (links, name);
   if (error)
@@ -105,13 +105,14 @@ dispatch (InfLinks *links, const char *name, InfLinkCall *call)
 }
 
 /**
- * inf_links_take_call:
- * @session: where it came from
+ * inf_links_handle_call:
  * @exchange: (transfer full): the called end
+ *
+ * Dispatches a call that arrived on @session to its handler.
  */
 void
-inf_links_take_call (InfLinks *links, InfLinkSession *session, InfLinkExchange *exchange,
-                     GBytes *request)
+inf_links_handle_call (InfLinks *links, InfLinkSession *session, InfLinkExchange *exchange,
+                       GBytes *request)
 {
   InfLinkCall *call = call_new (request, inf_link_session_get_public_key (session));
 
@@ -139,7 +140,8 @@ inf_links_abandon_call (InfLinkExchange *exchange)
 /**
  * inf_link_call_get_peer_id:
  *
- * Returns: (transfer none): the caller; all zero for one that enrolls, who has proved no key
+ * Returns: (transfer none): the caller's id; all zero during enrollment, where the caller has not
+ *   authenticated with a key
  */
 const InfPeerId *
 inf_link_call_get_peer_id (InfLinkCall *call)
@@ -156,7 +158,7 @@ inf_link_call_get_public_key (InfLinkCall *call)
 /**
  * inf_link_call_get_request:
  *
- * Returns: (transfer none): the request, from anyone who may call the method
+ * Returns: (transfer none): the untrusted request
  */
 GBytes *
 inf_link_call_get_request (InfLinkCall *call)
@@ -183,83 +185,83 @@ return_local (InfLinksOp *op, GBytes *reply, const GError *error)
 }
 
 static void
-answer_call (InfLinkCall *call, GBytes *reply, const GError *error)
+complete_call (InfLinkCall *call, GBytes *reply, const GError *error)
 {
   if (call->local_op)
     return_local (call->local_op, reply, error);
   else
-    inf_link_session_answer (call->session, call->exchange, reply, error);
+    inf_link_session_reply (call->session, call->exchange, reply, error);
   call_free (call);
 }
 
-/* An answer that waits for the disk */
+/* A reply that is delayed until the database is on disk. */
 typedef struct
 {
   InfLinkCall *call;
   GBytes *reply;
   GError *error;
-} Answer;
+} PendingReply;
 
 static void
-on_answer_saved (gboolean is_saved, gpointer user_data)
+on_reply_saved (gboolean is_saved, gpointer user_data)
 {
-  Answer *answer = user_data;
+  PendingReply *pending = user_data;
 
-  if (!is_saved && !answer->error)
-    answer->error = not_saved ();
-  answer_call (answer->call, answer->reply, answer->error);
-  g_clear_pointer (&answer->reply, g_bytes_unref);
-  g_clear_error (&answer->error);
-  g_free (answer);
+  if (!is_saved && !pending->error)
+    pending->error = save_error_new ();
+  complete_call (pending->call, pending->reply, pending->error);
+  g_clear_pointer (&pending->reply, g_bytes_unref);
+  g_clear_error (&pending->error);
+  g_free (pending);
 }
 
 static void
-answer_when_saved (InfLinkCall *call, GBytes *reply, const GError *error)
+reply_when_saved (InfLinkCall *call, GBytes *reply, const GError *error)
 {
-  Answer *answer = g_new0 (Answer, 1);
+  PendingReply *pending = g_new0 (PendingReply, 1);
 
-  answer->call = call;
-  answer->reply = reply ? g_bytes_ref (reply) : NULL;
-  answer->error = error ? g_error_copy (error) : NULL;
-  inf_db_when_saved (on_answer_saved, answer);
+  pending->call = call;
+  pending->reply = reply ? g_bytes_ref (reply) : NULL;
+  pending->error = error ? g_error_copy (error) : NULL;
+  inf_db_when_saved (on_reply_saved, pending);
 }
 
 /**
  * inf_link_call_return:
- * @call: (transfer full): a call
- * @reply: (nullable): the answer, at most 4 MiB; NULL: an empty one
+ * @call: (transfer full): the call to complete
+ * @reply: (nullable): at most 4 MiB; %NULL sends an empty reply
  */
 void
 inf_link_call_return (InfLinkCall *call, GBytes *reply)
 {
   if (call->is_saved_first)
-    answer_when_saved (call, reply, NULL);
+    reply_when_saved (call, reply, NULL);
   else
-    answer_call (call, reply, NULL);
+    complete_call (call, reply, NULL);
 }
 
 /**
  * inf_link_call_return_error:
- * @call: (transfer full): a call
- * @error: why there is no answer; code and message reach the caller
+ * @call: (transfer full): the call to complete
+ * @error: the error whose code and message are sent to the caller
  */
 void
 inf_link_call_return_error (InfLinkCall *call, const GError *error)
 {
   if (call->is_saved_first)
-    answer_when_saved (call, NULL, error);
+    reply_when_saved (call, NULL, error);
   else
-    answer_call (call, NULL, error);
+    complete_call (call, NULL, error);
 }
 
-/* Calling */
+/* Outgoing calls */
 
 static void
 call_finished (InfLinkExchange *exchange, GBytes *reply, const GError *error, gpointer user_data)
 {
   InfLinksOp *op = user_data;
 
-  /* A session that was made for one call. */
+  /* An enrollment session carries only one call. */
   if (inf_link_session_get_mode (op->session) == INF_LINK_SESSION_ENROLLMENT)
     inf_link_session_close (op->session, "enrolled");
   return_local (op, reply, error);
@@ -276,7 +278,7 @@ dispatch_local (gpointer data)
       InfLinkCall *call = call_new (op->request, inf_keypair_get_public_key (op->links->keypair));
       call->local_op = inf_links_op_ref (op);
       op->local_call = call;
-      dispatch (op->links, op->what, call);
+      dispatch (op->links, op->name, call);
     }
   return G_SOURCE_REMOVE;
 }
@@ -301,7 +303,7 @@ call_start (InfLinksOp *op)
       return;
     }
   op->exchange
-      = inf_link_exchange_new (op->what, op->request, call_finished, inf_links_op_ref (op));
+      = inf_link_exchange_new (op->name, op->request, call_finished, inf_links_op_ref (op));
   inf_link_session_send (op->session, op->exchange);
 }
 
@@ -325,7 +327,8 @@ call_op_new (InfLinks *links, InfEndpoint *endpoint, const char *method, GBytes 
   if (size > INF_LINK_CALL_MAX_BYTES || strlen (method) > INF_LINK_NAME_MAX_BYTES)
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_TOO_LARGE,
-                               "%s: a request of %" G_GSIZE_FORMAT " bytes; at most %d are taken",
+                               "cannot call '%s': the request is too large (%" G_GSIZE_FORMAT
+                               " bytes; the limit is %d)",
                                method, size, INF_LINK_CALL_MAX_BYTES);
       g_object_unref (task);
       return NULL;
@@ -339,24 +342,21 @@ static void
 on_request_saved (gboolean is_saved, gpointer user_data)
 {
   InfLinksOp *op = user_data;
-  g_autoptr (GError) error = is_saved ? NULL : not_saved ();
+  g_autoptr (GError) error = is_saved ? NULL : save_error_new ();
 
   if (error)
     inf_links_op_fail (op, error);
-  else if (op->task) /* not given up meanwhile */
+  else if (op->task) /* not cancelled or timed out in the meantime */
     inf_links_submit (op->links, op);
   inf_links_op_unref (op);
 }
 
 /**
  * inf_links_call_async:
- * @endpoint: whom to ask; this node itself is asked without a link
- * @method: what
+ * @endpoint: the peer to call; a call to this node itself needs no link
  * @request: (nullable): at most 4 MiB
- * @timeout_ms: how long the answer may take, the link's making included; 0: as long as it will
- * @cancellable: (nullable): the other side's handler hears of it
- * @callback: gets the result
- * @user_data: for @callback
+ * @timeout_ms: the timeout, including the time to connect; 0 waits forever
+ * @cancellable: (nullable): also cancels the handler on the peer
  */
 void
 inf_links_call_async (InfLinks *links, InfEndpoint *endpoint, const char *method, GBytes *request,
@@ -377,10 +377,9 @@ inf_links_call_async (InfLinks *links, InfEndpoint *endpoint, const char *method
 /**
  * inf_links_call_finish:
  * @error: #INF_ERROR_TIMED_OUT, #INF_ERROR_CANCELLED, #INF_ERROR_UNREACHABLE, #INF_ERROR_TOO_LARGE,
- *   #INF_ERROR_DENIED, #INF_ERROR_NOT_FOUND for a method that the peer has not, or what its handler
- *   gave
+ *   #INF_ERROR_DENIED, #INF_ERROR_NOT_FOUND if the peer lacks the method, or the handler's error
  *
- * Returns: (transfer full) (nullable): the answer
+ * Returns: (transfer full) (nullable): the reply
  */
 GBytes *
 inf_links_call_finish (InfLinks *links, GAsyncResult *result, GError **error)
@@ -392,16 +391,14 @@ inf_links_call_finish (InfLinks *links, GAsyncResult *result, GError **error)
  * inf_links_enroll_async:
  * @endpoint: the invite's issuer
  * @secret: the invite's secret
- * @method: a method for enrollment
- * @timeout_ms: how long it may take
- * @cancellable: (nullable): ends it
- * @callback: gets the result
- * @user_data: for @callback
+ * @method: a method that is registered with %INF_LINK_METHOD_ENROLLMENT
+ *
+ * Calls @method over a dedicated session that authenticates with @secret as its password.
  */
 void
 inf_links_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret, const char *method,
-                       GBytes *request, guint timeout_ms, GCancellable *cancellable,
-                       GAsyncReadyCallback callback, gpointer user_data)
+                        GBytes *request, guint timeout_ms, GCancellable *cancellable,
+                        GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (links, cancellable, callback, user_data);
   InfLinksOp *op = call_op_new (links, endpoint, method, request, timeout_ms, task);
@@ -414,10 +411,10 @@ inf_links_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret, 
 
 /**
  * inf_links_enroll_finish:
- * @error: as inf_links_call_finish(); #INF_ERROR_DENIED also for a secret that is unknown, spent or
+ * @error: see inf_links_call_finish(); also #INF_ERROR_DENIED if the secret is unknown, used or
  *   expired
  *
- * Returns: (transfer full) (nullable): the answer
+ * Returns: (transfer full) (nullable): the reply
  */
 GBytes *
 inf_links_enroll_finish (InfLinks *links, GAsyncResult *result, GError **error)

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-/* Channels, in the main context: those that this node opens, and those that others open to it. */
+/* Incoming and outgoing channels, as seen from the main context. */
 
 #define OPEN_TIMEOUT_MS 60000
 
@@ -14,12 +14,12 @@ struct _InfLinkIncoming
 {
   InfPeerId peer_id;
   GBytes *header;
-  InfLinkSession *session; /* of a channel over a link */
+  InfLinkSession *session; /* set for a channel over a link */
   InfLinkPort *port;
-  InfLinksOp *local_op; /* of this node's channel to itself */
+  InfLinksOp *local_op; /* set for a channel from this node to itself */
 };
 
-/* A channel's end on a link */
+/* The transport data of a channel that runs over a link. */
 
 typedef struct
 {
@@ -106,7 +106,7 @@ channel_on_link (InfLinkSession *session, InfLinkPort *port)
   return channel;
 }
 
-/* Serving */
+/* Incoming channels */
 
 static void
 incoming_free (InfLinkIncoming *incoming)
@@ -131,17 +131,19 @@ dispatch (InfLinks *links, const char *name, InfLinkIncoming *incoming)
       service->func (incoming, service->user_data);
       return;
     }
-  error = g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "this node has no service %s", name);
+  error = g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "the peer does not support service '%s'",
+                       name);
   inf_link_incoming_reject (incoming, error);
 }
 
 /**
- * inf_links_take_channel:
- * @session: where it came from
+ * inf_links_handle_channel:
  * @port: (transfer full): the serving end
+ *
+ * Dispatches a channel that was opened on @session to its service.
  */
 void
-inf_links_take_channel (InfLinks *links, InfLinkSession *session, InfLinkPort *port)
+inf_links_handle_channel (InfLinks *links, InfLinkSession *session, InfLinkPort *port)
 {
   InfLinkIncoming *incoming = g_new0 (InfLinkIncoming, 1);
 
@@ -160,9 +162,8 @@ inf_link_incoming_get_peer_id (InfLinkIncoming *incoming)
 
 /**
  * inf_link_incoming_get_header:
- * @incoming: a channel that someone opens
  *
- * Returns: (transfer none): what the opener tells the service; from any member
+ * Returns: (transfer none): the untrusted header that the opener sent to the service
  */
 GBytes *
 inf_link_incoming_get_header (InfLinkIncoming *incoming)
@@ -170,7 +171,7 @@ inf_link_incoming_get_header (InfLinkIncoming *incoming)
   return incoming->header;
 }
 
-/* The opener gets its end, if it still waits. */
+/* Returns @channel to the opener, or closes it if the opener is no longer waiting. */
 static void
 give_channel (InfLinksOp *op, InfLinkChannel *channel)
 {
@@ -198,11 +199,14 @@ accept_local (InfLinksOp *op, const InfSplice *splice)
 
 /**
  * inf_link_incoming_accept:
- * @incoming: (transfer full): a channel that someone opens
- * @splice: (transfer full): what it is connected to. One with an err_fd is a program's: it ends
- * with inf_link_channel_set_exit_status(); any other when both directions have ended
+ * @incoming: (transfer full): the channel request
+ * @splice: (transfer full): the descriptors to connect
  *
- * Returns: (transfer full): the serving end; closed soon where its opener has gone meanwhile
+ * Accepts a channel. If @splice has an err_fd, the channel belongs to a program and ends with
+ * inf_link_channel_set_exit_status(). Otherwise it ends when both directions have ended.
+ *
+ * Returns: (transfer full): the serving end, which closes soon if the opener has already
+ *   disconnected
  */
 InfLinkChannel *
 inf_link_incoming_accept (InfLinkIncoming *incoming, const InfSplice *splice)
@@ -222,8 +226,8 @@ inf_link_incoming_accept (InfLinkIncoming *incoming, const InfSplice *splice)
 
 /**
  * inf_link_incoming_reject:
- * @incoming: (transfer full): a channel that someone opens
- * @error: why not; code and message reach the opener
+ * @incoming: (transfer full): the channel request
+ * @error: the error whose code and message are sent to the opener
  */
 void
 inf_link_incoming_reject (InfLinkIncoming *incoming, const GError *error)
@@ -235,7 +239,7 @@ inf_link_incoming_reject (InfLinkIncoming *incoming, const GError *error)
   incoming_free (incoming);
 }
 
-/* Opening */
+/* Outgoing channels */
 
 static void
 on_port_opened (InfLinkPort *port, const GError *error, gpointer user_data)
@@ -263,7 +267,7 @@ dispatch_local (gpointer data)
       incoming->header = g_bytes_ref (op->request);
       incoming->local_op = inf_links_op_ref (op);
       op->local_incoming = incoming;
-      dispatch (op->links, op->what, incoming);
+      dispatch (op->links, op->name, incoming);
     }
   return G_SOURCE_REMOVE;
 }
@@ -288,7 +292,7 @@ open_start (InfLinksOp *op)
       return;
     }
   const InfSplice *splice = op->owns_splice ? &op->splice : NULL;
-  op->port = inf_link_port_new (op->what, FALSE);
+  op->port = inf_link_port_new (op->name, FALSE);
   inf_link_port_set_funcs (op->port, &opening_funcs, inf_links_op_ref (op));
   op->owns_splice = FALSE;
   inf_link_session_open_port (op->session, op->port, op->request, splice);
@@ -305,15 +309,13 @@ static const InfLinksOpFuncs open_funcs = { open_start, open_abandon };
 
 /**
  * inf_links_open_channel_async:
- * @endpoint: to whom; this node itself needs no link
- * @service: which of its services
- * @header: (nullable): what the service is told, at most 32 KiB
- * @splice: (transfer full) (nullable): what the channel is connected to; read at once, before the
- *   service has accepted. %NULL where only an accepted channel gets something: by
- *   inf_link_channel_attach()
- * @cancellable: (nullable): ends the opening, not the open channel; so do 60 s without an answer
- * @callback: gets the result
- * @user_data: for @callback
+ * @endpoint: the peer; a channel to this node itself needs no link
+ * @header: (nullable): data for the service, at most 32 KiB
+ * @splice: (transfer full) (nullable): the descriptors to connect, which are read even before the
+ *   service accepts; pass %NULL to attach them later with inf_link_channel_attach()
+ * @cancellable: (nullable): cancels opening, but does not close an open channel
+ *
+ * Opens a channel to @service. Opening times out after 60 seconds.
  */
 void
 inf_links_open_channel_async (InfLinks *links, InfEndpoint *endpoint, const char *service,
@@ -323,15 +325,18 @@ inf_links_open_channel_async (InfLinks *links, InfEndpoint *endpoint, const char
   GTask *task = g_task_new (links, cancellable, callback, user_data);
   gsize size = header ? g_bytes_get_size (header) : 0;
 
-  /* A channel that waits for descriptors must not get lost: nobody else would ever close it. */
+  /* A channel without descriptors must reach the caller even after cancellation, because nothing
+   * else would close it. */
   g_task_set_check_cancellable (task, splice != NULL);
   if (size > INF_LINK_CHANNEL_HEADER_MAX_BYTES || strlen (service) > INF_LINK_NAME_MAX_BYTES)
     {
       if (splice)
         inf_splice_close (splice);
-      g_task_return_new_error (task, INF_ERROR, INF_ERROR_TOO_LARGE,
-                               "%s: a header of %" G_GSIZE_FORMAT " bytes; at most %d are taken",
-                               service, size, INF_LINK_CHANNEL_HEADER_MAX_BYTES);
+      g_task_return_new_error (
+          task, INF_ERROR, INF_ERROR_TOO_LARGE,
+          "cannot open a channel to '%s': the header is too large (%" G_GSIZE_FORMAT
+          " bytes; the limit is %d)",
+          service, size, INF_LINK_CHANNEL_HEADER_MAX_BYTES);
       g_object_unref (task);
       return;
     }
@@ -347,9 +352,9 @@ inf_links_open_channel_async (InfLinks *links, InfEndpoint *endpoint, const char
 /**
  * inf_links_open_channel_finish:
  * @error: #INF_ERROR_UNREACHABLE, #INF_ERROR_CANCELLED, #INF_ERROR_TOO_LARGE, #INF_ERROR_NOT_FOUND
- *   for a service that the peer has not, or what the service gave
+ *   if the peer lacks the service, or the service's error
  *
- * Returns: (transfer full) (nullable): the opening end, of which at least the service has accepted
+ * Returns: (transfer full) (nullable): the opening end of a channel that the service has accepted
  */
 InfLinkChannel *
 inf_links_open_channel_finish (InfLinks *links, GAsyncResult *result, GError **error)

@@ -1,16 +1,17 @@
 #include "discovery/link/inf-links-private.h"
 
-/* Which links outlast an outage. */
+/* A hold extends the keepalive timeout of the links to a peer, so that they survive a network
+ * outage. */
 
 struct _InfLinkHold
 {
   InfLinks *links;
   InfPeerId peer_id;
-  int patience_ms;
+  int hold_timeout_ms;
 };
 
 static int
-find_patience_ms (InfLinks *links, const InfPeerId *peer_id)
+get_hold_timeout_ms (InfLinks *links, const InfPeerId *peer_id)
 {
   int longest_ms = 0;
 
@@ -19,7 +20,7 @@ find_patience_ms (InfLinks *links, const InfPeerId *peer_id)
       const InfLinkHold *hold = each->data;
 
       if (inf_peer_id_equal (&hold->peer_id, peer_id))
-        longest_ms = MAX (longest_ms, hold->patience_ms);
+        longest_ms = MAX (longest_ms, hold->hold_timeout_ms);
     }
   return longest_ms;
 }
@@ -29,24 +30,26 @@ inf_links_apply_holds (InfLinks *links, const InfPeerId *peer_id)
 {
   for (guint i = 0; i < links->sessions->len; i++)
     if (inf_peer_id_equal (inf_link_session_get_peer_id (links->sessions->pdata[i]), peer_id))
-      inf_link_session_set_patience (links->sessions->pdata[i], find_patience_ms (links, peer_id));
+      inf_link_session_set_hold_timeout (links->sessions->pdata[i],
+                                         get_hold_timeout_ms (links, peer_id));
 }
 
 /**
  * inf_links_hold:
- * @peer_id: a peer whose links carry streams that can't be made anew
- * @patience_us: how long they may be silent; a day at most
+ * @peer_id: a peer whose links carry streams that cannot be reopened
+ * @timeout_us: how long the links may stay silent, at most one day
  *
- * A link that the peer closes still ends at once.
+ * Extends the keepalive timeout of the links to @peer_id. A link that the peer closes still ends
+ * immediately.
  *
- * Returns: (transfer full): the hold, for inf_link_hold_release()
+ * Returns: (transfer full): the hold; release it with inf_link_hold_release()
  */
 InfLinkHold *
-inf_links_hold (InfLinks *links, const InfPeerId *peer_id, gint64 patience_us)
+inf_links_hold (InfLinks *links, const InfPeerId *peer_id, gint64 timeout_us)
 {
   InfLinkHold *hold = g_new (InfLinkHold, 1);
 
-  *hold = (InfLinkHold){ g_object_ref (links), *peer_id, (int)(patience_us / 1000) };
+  *hold = (InfLinkHold){ g_object_ref (links), *peer_id, (int)(timeout_us / 1000) };
   links->holds = g_list_prepend (links->holds, hold);
   inf_links_apply_holds (links, peer_id);
   return hold;
@@ -56,7 +59,8 @@ inf_links_hold (InfLinks *links, const InfPeerId *peer_id, gint64 patience_us)
  * inf_link_hold_release:
  * @hold: (nullable) (transfer full): a hold
  *
- * A link that has been silent for too long without it ends within seconds.
+ * Releases @hold. A link that has already been silent for longer than the remaining timeout closes
+ * within seconds.
  */
 void
 inf_link_hold_release (InfLinkHold *hold)
@@ -72,5 +76,5 @@ inf_link_hold_release (InfLinkHold *hold)
 gboolean
 inf_links_is_held (InfLinks *links, const InfPeerId *peer_id)
 {
-  return find_patience_ms (links, peer_id) > 0;
+  return get_hold_timeout_ms (links, peer_id) > 0;
 }

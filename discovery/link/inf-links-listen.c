@@ -7,8 +7,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* While this process is stopped or swapped out, others connect here to see whether it is there at
- * all; where there is no room for a TCP probe they take it for dead. */
+/* Peers send TCP probes to this port while the process is stopped or swapped out. If the backlog
+ * is full, the probes fail and the peers declare this node dead. */
 #define BACKLOG 512
 #define PAUSE_MS 1000
 
@@ -43,12 +43,12 @@ on_pause_over (gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-/* A process that has no descriptor left would be told again and again of a connection it can't
- * take. */
+/* Stops accepting for a moment. Otherwise a process that is out of file descriptors would
+ * busy-loop on a connection that it cannot accept. */
 static void
 pause_listening (InfLinks *links)
 {
-  g_warning ("links: can't accept a connection: %s", g_strerror (errno));
+  g_warning ("links: cannot accept a connection: %s", g_strerror (errno));
   g_source_destroy (links->listener_source);
   g_source_unref (links->listener_source);
   links->listener_source = g_timeout_source_new (PAUSE_MS);
@@ -87,9 +87,10 @@ port_of (GSocket *socket)
 
 /**
  * inf_links_listen:
- * @links: some links, not listening yet
- * @port: on every address of this machine, IPv6 and IPv4; 0: a free one
- * @error: #INF_ERROR_FAILED: the port is taken, or this process may not have it
+ * @port: the TCP port, or 0 to pick a free one
+ * @error: #INF_ERROR_FAILED if the port is in use or not permitted
+ *
+ * Listens on all IPv4 and IPv6 addresses of this machine. Call this only once.
  */
 gboolean
 inf_links_listen (InfLinks *links, guint16 port, GError **error)
@@ -103,7 +104,7 @@ inf_links_listen (InfLinks *links, guint16 port, GError **error)
   if (!links->listener)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
-                   "can't listen on TCP port %u: %s; choose another one", port,
+                   "cannot listen on TCP port %u: %s; choose another port", port,
                    local_error->message);
       return FALSE;
     }
@@ -115,7 +116,7 @@ inf_links_listen (InfLinks *links, guint16 port, GError **error)
 /**
  * inf_links_get_port:
  *
- * Returns: where they listen; 0 when they don't
+ * Returns: the listening port, or 0 if @links is not listening
  */
 guint16
 inf_links_get_port (InfLinks *links)

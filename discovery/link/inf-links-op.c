@@ -7,9 +7,9 @@ on_timer (gpointer data)
 {
   InfLinksOp *op = data;
   g_autofree char *peer = inf_peer_id_to_short (inf_endpoint_get_peer_id (op->endpoint));
-  g_autoptr (GError) error
-      = g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT, "%s: no answer from %s within %u ms", op->what,
-                     peer, op->timeout_ms);
+  g_autoptr (GError) error = g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT,
+                                          "'%s' timed out: no reply from node %s within %u ms",
+                                          op->name, peer, op->timeout_ms);
 
   inf_links_op_fail (op, error);
   return G_SOURCE_REMOVE;
@@ -20,7 +20,7 @@ on_cancelled (GCancellable *cancellable, gpointer data)
 {
   InfLinksOp *op = data;
   g_autoptr (GError) error
-      = g_error_new (INF_ERROR, INF_ERROR_CANCELLED, "%s: cancelled", op->what);
+      = g_error_new (INF_ERROR, INF_ERROR_CANCELLED, "'%s' was cancelled", op->name);
 
   inf_links_op_fail (op, error);
   return G_SOURCE_REMOVE;
@@ -36,17 +36,16 @@ attach (InfLinksOp *op, GSource *source, GSourceFunc func)
 
 /**
  * inf_links_op_new:
- * @funcs: (transfer none): static
- * @endpoint: whom it concerns
- * @timeout_ms: how long it may take; 0: as long as it will
- * @task: (transfer full): what the caller waits for
- * @what: what messages call it
+ * @funcs: (transfer none): a static table of functions
+ * @timeout_ms: the timeout, which starts now; 0 waits forever
+ * @task: (transfer full): the task to complete
+ * @name: the method or service name, also used in error messages
  *
- * Returns: (transfer full): the operation, whose time has begun
+ * Returns: (transfer full): the operation
  */
 InfLinksOp *
 inf_links_op_new (InfLinks *links, const InfLinksOpFuncs *funcs, InfEndpoint *endpoint,
-                  guint timeout_ms, GTask *task, const char *what)
+                  guint timeout_ms, GTask *task, const char *name)
 {
   InfLinksOp *op = g_new0 (InfLinksOp, 1);
   GCancellable *cancellable = g_task_get_cancellable (task);
@@ -56,9 +55,9 @@ inf_links_op_new (InfLinks *links, const InfLinksOpFuncs *funcs, InfEndpoint *en
   op->links = g_object_ref (links);
   op->endpoint = inf_endpoint_ref (endpoint);
   op->task = task;
-  op->what = g_strdup (what);
+  op->name = g_strdup (name);
   op->timeout_ms = timeout_ms;
-  /* The link tells the other side first, and only then is the caller told. */
+  /* on_cancelled() handles cancellation, so that the peer is notified before the task completes. */
   g_task_set_check_cancellable (task, FALSE);
   if (timeout_ms > 0)
     op->timer = attach (op, g_timeout_source_new (timeout_ms), on_timer);
@@ -89,7 +88,7 @@ inf_links_op_unref (InfLinksOp *op)
     inf_splice_close (&op->splice);
   inf_endpoint_unref (op->endpoint);
   g_object_unref (op->links);
-  g_free (op->what);
+  g_free (op->name);
   g_free (op);
 }
 
@@ -104,10 +103,11 @@ clear_source (GSource **source)
 
 /**
  * inf_links_op_take_task:
- * @op: an operation
  *
- * Returns: (transfer full) (nullable): the task to return, now that it is over; NULL when its
- * caller has been told already
+ * Stops the operation's timeout and its watch for cancellation.
+ *
+ * Returns: (transfer full) (nullable): the task for the caller to complete, or %NULL if it has
+ *   already been taken
  */
 GTask *
 inf_links_op_take_task (InfLinksOp *op)
@@ -119,8 +119,8 @@ inf_links_op_take_task (InfLinksOp *op)
 
 /**
  * inf_links_op_fail:
- * @op: an operation, over or not
- * @error: what the caller is told
+ *
+ * Fails the operation with @error. Does nothing if it has already completed.
  */
 void
 inf_links_op_fail (InfLinksOp *op, const GError *error)
@@ -131,7 +131,7 @@ inf_links_op_fail (InfLinksOp *op, const GError *error)
   task = inf_links_op_take_task (op);
   if (task)
     {
-      inf_links_withdraw (op->links, op);
+      inf_links_dequeue (op->links, op);
       op->funcs->abandon (op);
       g_task_return_error (task, g_error_copy (error));
     }

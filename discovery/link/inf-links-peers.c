@@ -7,9 +7,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Which sessions there are to whom, and who waits for one. Two nodes that dial each other at once
- * have two, which does no harm: each side uses the one that came up last, since an older one may be
- * dead without knowing it. */
+/* Tracks the sessions to each peer and the operations that wait for one. Two nodes that dial
+ * each other at the same time get two sessions, which is harmless. Each side uses the newest
+ * session, because an older one may have failed without being detected yet. */
 
 #define MAX_UNAUTHENTICATED 64
 #define MAX_UNAUTHENTICATED_PER_ADDRESS 16
@@ -20,7 +20,7 @@
 typedef struct
 {
   InfPeerId id;
-  GPtrArray *sessions; /* up, the latest last; not owned */
+  GPtrArray *sessions; /* established sessions, newest last; not owned */
   InfLinkSession *dialing;
   GQueue waiting; /* InfLinksOp, owned */
 } Peer;
@@ -50,7 +50,7 @@ ensure_peer (InfLinks *links, const InfPeerId *id)
 }
 
 static void
-forget_idle_peer (InfLinks *links, Peer *peer)
+remove_idle_peer (InfLinks *links, Peer *peer)
 {
   if (peer->sessions->len == 0 && !peer->dialing && g_queue_is_empty (&peer->waiting))
     g_hash_table_remove (links->peers, &peer->id);
@@ -107,11 +107,12 @@ fail_waiting (Peer *peer, const GError *error)
 }
 
 /**
- * inf_links_withdraw:
- * @op: an operation that waits no more, if it did
+ * inf_links_dequeue:
+ *
+ * Removes @op from its peer's wait queue, if it is queued.
  */
 void
-inf_links_withdraw (InfLinks *links, InfLinksOp *op)
+inf_links_dequeue (InfLinks *links, InfLinksOp *op)
 {
   Peer *peer = g_hash_table_lookup (links->peers, inf_endpoint_get_peer_id (op->endpoint));
 
@@ -119,7 +120,7 @@ inf_links_withdraw (InfLinks *links, InfLinksOp *op)
     inf_links_op_unref (op);
 }
 
-/* What sessions tell */
+/* Session callbacks */
 
 static gboolean
 on_authorize (InfLinkSession *session, const InfPublicKey *key, GBytes *certificate)
@@ -132,7 +133,7 @@ on_authorize (InfLinkSession *session, const InfPublicKey *key, GBytes *certific
     return FALSE;
   if (links->authorize (key, certificate, links->authorize_data, &error))
     return TRUE;
-  g_info ("links: refused: %s", error ? error->message : "no reason given");
+  g_info ("links: rejected a peer: %s", error ? error->message : "no reason given");
   return FALSE;
 }
 
@@ -161,9 +162,9 @@ on_enroll (InfLinkSession *session, GBytes *secret)
 }
 
 static gboolean
-on_enrollment_over (gpointer data)
+on_enrollment_timeout (gpointer data)
 {
-  inf_link_session_close (data, "the time for enrolling is over");
+  inf_link_session_close (data, "enrollment timed out");
   return G_SOURCE_REMOVE;
 }
 
@@ -172,7 +173,7 @@ limit_enrollment (InfLinks *links, InfLinkSession *session)
 {
   g_autoptr (GSource) timer = g_timeout_source_new (ENROLLMENT_MS);
 
-  g_source_set_callback (timer, on_enrollment_over, inf_link_session_ref (session),
+  g_source_set_callback (timer, on_enrollment_timeout, inf_link_session_ref (session),
                          (GDestroyNotify)inf_link_session_unref);
   g_source_attach (timer, links->context);
 }
@@ -193,7 +194,7 @@ on_member_up (InfLinks *links, InfLinkSession *session)
   if (peer->dialing == session)
     peer->dialing = NULL;
   if (peer->sessions->len >= MAX_SESSIONS_PER_PEER)
-    inf_link_session_close (peer->sessions->pdata[0], "the peer made too many links");
+    inf_link_session_close (peer->sessions->pdata[0], "the peer opened too many links");
   g_ptr_array_add (peer->sessions, session);
   inf_links_apply_holds (links, &peer->id);
   start_waiting (peer, session);
@@ -240,7 +241,7 @@ on_member_down (InfLinks *links, InfLinkSession *session, const GError *error)
   if (peer->sessions->len == 0 && !peer->dialing)
     fail_waiting (peer, error);
   gboolean is_last = was_up && peer->sessions->len == 0;
-  forget_idle_peer (links, peer);
+  remove_idle_peer (links, peer);
   if (is_last)
     emit_for_peer (links, "link-down", &id);
 }
@@ -265,7 +266,7 @@ on_down (InfLinkSession *session, const GError *error)
 static void
 on_call (InfLinkSession *session, InfLinkExchange *exchange, GBytes *request)
 {
-  inf_links_take_call (inf_link_session_get_owner (session), session, exchange, request);
+  inf_links_handle_call (inf_link_session_get_owner (session), session, exchange, request);
 }
 
 static void
@@ -277,7 +278,7 @@ on_call_abandoned (InfLinkSession *session, InfLinkExchange *exchange)
 static void
 on_channel (InfLinkSession *session, InfLinkPort *port)
 {
-  inf_links_take_channel (inf_link_session_get_owner (session), session, port);
+  inf_links_handle_channel (inf_link_session_get_owner (session), session, port);
 }
 
 static const InfLinkSessionFuncs session_funcs = {
@@ -290,7 +291,7 @@ static const InfLinkSessionFuncs session_funcs = {
   .channel = on_channel,
 };
 
-/* Making them */
+/* Creating sessions */
 
 static InfLinkSession *
 start_session (InfLinks *links, InfLinkSession *session)
@@ -305,22 +306,23 @@ static InfLinkSession *
 dial (InfLinks *links, InfEndpoint *endpoint, InfLinkSessionMode mode, GBytes *credential)
 {
   return start_session (links, inf_link_session_new_dialed (links->keypair, endpoint, mode,
-                                                             credential, &session_funcs, links));
+                                                            credential, &session_funcs, links));
 }
 
 static void
 fail_stopped (InfLinksOp *op)
 {
   g_autoptr (GError) error
-      = g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE, "this node is stopping");
+      = g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE, "this node is shutting down");
 
   inf_links_op_fail (op, error);
 }
 
 /**
  * inf_links_submit:
- * @op: starts when there is a session to its peer, which is dialed when there is none; at once and
- *   without a session when the peer is this node
+ *
+ * Starts @op as soon as there is a session to its peer, and dials one if necessary. An operation on
+ * this node itself starts immediately, without a session.
  */
 void
 inf_links_submit (InfLinks *links, InfLinksOp *op)
@@ -350,8 +352,9 @@ inf_links_submit (InfLinks *links, InfLinksOp *op)
 
 /**
  * inf_links_dial_to_enroll:
- * @op: starts when its own session, made for it, is up
- * @secret: the invite's
+ *
+ * Dials a dedicated session that authenticates with the invite's @secret, and starts @op when that
+ * session is up.
  */
 void
 inf_links_dial_to_enroll (InfLinks *links, InfLinksOp *op, GBytes *secret)
@@ -367,9 +370,10 @@ inf_links_dial_to_enroll (InfLinks *links, InfLinksOp *op, GBytes *secret)
 
 /**
  * inf_links_network_of:
- * @address: of anyone
- * @ret_network: (out): where it comes from, as far as limits are concerned: an IPv4 address, or an
- *   IPv6 /64, of which everybody has as many addresses as he likes
+ * @ret_network: (out): the IPv4 address or IPv6 /64 prefix of @address
+ *
+ * Computes the key for per-source connection limits. IPv6 uses the prefix, because a single machine
+ * can use any address in its /64.
  */
 void
 inf_links_network_of (const struct sockaddr_storage *address, struct in6_addr *ret_network)
@@ -416,7 +420,9 @@ may_accept (InfLinks *links, const struct in6_addr *host)
 
 /**
  * inf_links_accept_fd:
- * @fd: (transfer full): a connection from anyone; closed at once when too many are unproven
+ * @fd: (transfer full): an incoming connection
+ *
+ * Starts a session on @fd, or closes @fd if there are too many unauthenticated connections.
  */
 void
 inf_links_accept_fd (InfLinks *links, int fd)
@@ -434,11 +440,13 @@ inf_links_accept_fd (InfLinks *links, int fd)
   start_session (links, session);
 }
 
-/* Ending them */
+/* Closing sessions */
 
 /**
  * inf_links_disconnect:
- * @peer_id: who is to go, after its certificate was revoked for instance; it may try again
+ *
+ * Closes all links to @peer_id, for example after its certificate was revoked. This does not
+ * prevent the peer from reconnecting.
  */
 void
 inf_links_disconnect (InfLinks *links, const InfPeerId *peer_id)
@@ -452,7 +460,7 @@ inf_links_disconnect (InfLinks *links, const InfPeerId *peer_id)
 }
 
 static void
-forget_sessions (gpointer key, gpointer value, gpointer user_data)
+clear_sessions (gpointer key, gpointer value, gpointer user_data)
 {
   Peer *peer = value;
 
@@ -476,19 +484,19 @@ void
 inf_links_peers_stop (InfLinks *links)
 {
   g_autoptr (GError) error
-      = g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE, "this node is stopping");
+      = g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE, "this node is shutting down");
 
   for (guint i = 0; i < links->sessions->len; i++)
     inf_link_session_close (links->sessions->pdata[i], error->message);
   g_ptr_array_set_size (links->sessions, 0);
-  g_hash_table_foreach (links->peers, forget_sessions, NULL);
+  g_hash_table_foreach (links->peers, clear_sessions, NULL);
   g_hash_table_foreach (links->peers, fail_peer_stopped, error);
   g_hash_table_foreach (links->enrolling, fail_enrollment_stopped, error);
   g_hash_table_remove_all (links->enrolling);
   g_hash_table_remove_all (links->peers);
 }
 
-/* Just the link */
+/* Connecting without a call or channel */
 
 static void
 connect_start (InfLinksOp *op)
@@ -508,12 +516,9 @@ static const InfLinksOpFuncs connect_funcs = { connect_start, connect_abandon };
 
 /**
  * inf_links_connect_async:
- * @endpoint: a peer
- * @cancellable: (nullable): ends the waiting
- * @callback: gets the result
- * @user_data: for @callback
  *
- * Makes a link where there is none, so that whatever needs one soon needn't wait.
+ * Establishes a link to @endpoint if there is none, so that later operations do not have to wait
+ * for it.
  */
 void
 inf_links_connect_async (InfLinks *links, InfEndpoint *endpoint, GCancellable *cancellable,

@@ -7,8 +7,8 @@ typedef struct _InfLinksOp InfLinksOp;
 
 /**
  * InfLinksOpFuncs:
- * @start: a session to the peer is up
- * @abandon: the caller gives up after @start
+ * @start: called when a session to the peer is up
+ * @abandon: called when the operation fails, times out or is cancelled
  */
 typedef struct
 {
@@ -18,11 +18,11 @@ typedef struct
 
 /**
  * InfLinksOp:
- * @task: what the caller waits for; NULL once it has been told
- * @session: what carries it, once there is one
+ * @task: the caller's task; %NULL once it has completed
+ * @session: the session that carries the operation; %NULL until there is one
  *
- * Something that a caller asked of a peer: a call, a channel, or just the link. It waits for a
- * link, is carried by it, and ends once: by success, failure, time-out or cancellation.
+ * An outgoing operation: a call, a channel or a plain connect. It waits for a link, runs on it, and
+ * completes exactly once by success, failure, timeout or cancellation.
  */
 struct _InfLinksOp
 {
@@ -31,7 +31,7 @@ struct _InfLinksOp
   InfLinks *links;
   InfEndpoint *endpoint;
   GTask *task;
-  char *what;
+  char *name;
   guint timeout_ms;
   GSource *timer;
   GSource *cancel_watch;
@@ -70,21 +70,21 @@ struct _InfLinks
   GMainContext *context;
   GBytes *certificate;
   guint64 rekey_bytes;
-  char *saved_prefix; /* of methods that wait for the disk; NULL: none */
+  char *saved_prefix; /* see inf_links_save_first(); may be NULL */
 
   InfLinksAuthorizeFunc authorize;
   gpointer authorize_data;
   GDestroyNotify authorize_destroy;
-  InfLinksEnrolFunc enroll;
+  InfLinksEnrollFunc enroll;
   gpointer enroll_data;
   GDestroyNotify enroll_destroy;
 
   GHashTable *methods;   /* name → InfLinksMethod */
   GHashTable *services;  /* name → InfLinksService */
   GHashTable *peers;     /* InfPeerId → InfLinksPeer */
-  GPtrArray *sessions;   /* all that have started */
-  GHashTable *enrolling; /* InfLinkSession → InfLinksOp, until it is up */
-  GList *holds;          /* of InfLinkHold, not owned */
+  GPtrArray *sessions;   /* all started sessions */
+  GHashTable *enrolling; /* InfLinkSession → InfLinksOp, until the session is up */
+  GList *holds;          /* InfLinkHold, not owned */
   GSocket *listener;
   GSource *listener_source;
   guint16 port;
@@ -93,7 +93,7 @@ struct _InfLinks
 
 /* inf-links-op.c */
 InfLinksOp *inf_links_op_new (InfLinks *links, const InfLinksOpFuncs *funcs, InfEndpoint *endpoint,
-                              guint timeout_ms, GTask *task, const char *what);
+                              guint timeout_ms, GTask *task, const char *name);
 InfLinksOp *inf_links_op_ref (InfLinksOp *op);
 void inf_links_op_unref (InfLinksOp *op);
 void inf_links_op_fail (InfLinksOp *op, const GError *error);
@@ -101,7 +101,7 @@ GTask *inf_links_op_take_task (InfLinksOp *op);
 
 /* inf-links-peers.c */
 void inf_links_submit (InfLinks *links, InfLinksOp *op);
-void inf_links_withdraw (InfLinks *links, InfLinksOp *op);
+void inf_links_dequeue (InfLinks *links, InfLinksOp *op);
 void inf_links_dial_to_enroll (InfLinks *links, InfLinksOp *op, GBytes *secret);
 void inf_links_accept_fd (InfLinks *links, int fd);
 void inf_links_network_of (const struct sockaddr_storage *address, struct in6_addr *ret_network);
@@ -115,12 +115,12 @@ void inf_links_apply_holds (InfLinks *links, const InfPeerId *peer_id);
 void inf_links_stop_listening (InfLinks *links);
 
 /* inf-links-call.c */
-void inf_links_take_call (InfLinks *links, InfLinkSession *session, InfLinkExchange *exchange,
-                          GBytes *request);
+void inf_links_handle_call (InfLinks *links, InfLinkSession *session, InfLinkExchange *exchange,
+                            GBytes *request);
 void inf_links_abandon_call (InfLinkExchange *exchange);
 
 /* inf-links-channel.c */
-void inf_links_take_channel (InfLinks *links, InfLinkSession *session, InfLinkPort *port);
+void inf_links_handle_channel (InfLinks *links, InfLinkSession *session, InfLinkPort *port);
 
-/* For tests: new keys after so many bytes on the links made from now on. */
+/* Makes new links rekey after every @size_bytes. Only tests use this. */
 void inf_links_set_rekey_bytes (InfLinks *links, guint64 size_bytes);

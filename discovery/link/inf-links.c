@@ -73,9 +73,9 @@ inf_links_init (InfLinks *self)
 
 /**
  * inf_links_new:
- * @keypair: (transfer none): this node
+ * @keypair: (transfer none): this node's key pair
  *
- * Returns: (transfer full): links that let nobody in yet
+ * Returns: (transfer full): a link manager that does not accept any peer yet
  */
 InfLinks *
 inf_links_new (InfKeypair *keypair)
@@ -89,9 +89,9 @@ inf_links_new (InfKeypair *keypair)
 /**
  * inf_links_stop:
  *
- * Closes every link and the listening socket, and waits for their threads. What was under way fails
- * with #INF_ERROR_UNREACHABLE, and so does whatever is asked from now on. No function that was
- * given to the links is called any more, so that what it works with may go.
+ * Closes all links and the listening socket, and waits for the session threads. Pending and future
+ * operations fail with #INF_ERROR_UNREACHABLE. No registered callback is called afterward, so the
+ * callbacks' data can be freed.
  */
 void
 inf_links_stop (InfLinks *links)
@@ -107,7 +107,7 @@ inf_links_stop (InfLinks *links)
 
 /**
  * inf_links_set_certificate:
- * @certificate: (nullable): what this node presents from now on
+ * @certificate: (nullable): the certificate that this node presents on new links
  */
 void
 inf_links_set_certificate (InfLinks *links, GBytes *certificate)
@@ -120,9 +120,8 @@ inf_links_set_certificate (InfLinks *links, GBytes *certificate)
 
 /**
  * inf_links_set_authorize:
- * @func: (nullable): decides who comes in; NULL: nobody
- * @user_data: for @func
- * @destroy: (nullable): for @user_data
+ * @func: (nullable): decides which peers may connect; %NULL rejects all
+ * @destroy: (nullable): frees @user_data
  */
 void
 inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpointer user_data,
@@ -137,13 +136,12 @@ inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpointer u
 
 /**
  * inf_links_set_enroll:
- * @func: (nullable): decides whether a secret opens a session for enrollment; NULL: none does
- * @user_data: for @func
- * @destroy: (nullable): for @user_data
+ * @func: (nullable): decides which secrets may open an enrollment session; %NULL rejects all
+ * @destroy: (nullable): frees @user_data
  */
 void
-inf_links_set_enroll (InfLinks *links, InfLinksEnrolFunc func, gpointer user_data,
-                     GDestroyNotify destroy)
+inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer user_data,
+                      GDestroyNotify destroy)
 {
   if (links->enroll_destroy)
     links->enroll_destroy (links->enroll_data);
@@ -154,11 +152,11 @@ inf_links_set_enroll (InfLinks *links, InfLinksEnrolFunc func, gpointer user_dat
 
 /**
  * inf_links_add_method:
- * @method: its name, at most 64 bytes; replaces one of that name
- * @flags: who may call it
+ * @method: the method's name, at most 64 bytes
  * @func: called in the main context for each call
- * @user_data: for @func
- * @destroy: (nullable): for @user_data
+ * @destroy: (nullable): frees @user_data
+ *
+ * Registers a method, replacing any method with the same name.
  */
 void
 inf_links_add_method (InfLinks *links, const char *method, InfLinkMethodFlags flags,
@@ -172,10 +170,11 @@ inf_links_add_method (InfLinks *links, const char *method, InfLinkMethodFlags fl
 
 /**
  * inf_links_add_service:
- * @service: its name, at most 64 bytes; replaces one of that name
+ * @service: the service's name, at most 64 bytes
  * @func: called in the main context for each channel that a member opens
- * @user_data: for @func
- * @destroy: (nullable): for @user_data
+ * @destroy: (nullable): frees @user_data
+ *
+ * Registers a service, replacing any service with the same name.
  */
 void
 inf_links_add_service (InfLinks *links, const char *service, InfLinkServiceFunc func,

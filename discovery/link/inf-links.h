@@ -13,39 +13,37 @@ G_DECLARE_FINAL_TYPE (InfLinks, inf_links, INF, LINKS, GObject)
 /**
  * InfLinks:
  *
- * All SSH links of a node, in both directions. Everything here belongs to the main context in which
- * it was made; each session has a thread of its own behind it.
+ * Manages all incoming and outgoing SSH links of a node. Use it only from the main context in which
+ * it was created. Each session runs in its own thread.
  *
- * Signals:
- * `link-up` (InfPeerId *peer), `link-down` (InfPeerId *peer)
+ * Signals: `link-up` (InfPeerId *peer) and `link-down` (InfPeerId *peer).
  */
 
 /**
  * InfLinksAuthorizeFunc:
- * @key: the key that the other side has proved to own
- * @certificate: what it presented, from anyone
- * @error: why not, for the log; the other side learns nothing
+ * @key: the key that the peer authenticated with
+ * @certificate: the untrusted certificate that the peer presented
+ * @error: the reason for rejection, which is logged but not sent to the peer
  *
- * Returns: whether @key is a member's
+ * Returns: whether @key belongs to a member of the grid
  */
 typedef gboolean (*InfLinksAuthorizeFunc) (const InfPublicKey *key, GBytes *certificate,
                                            gpointer user_data, GError **error);
 
 /**
- * InfLinksEnrolFunc:
- * @secret: the invite's secret that was presented as a password
+ * InfLinksEnrollFunc:
+ * @secret: the invite secret that the peer presented as its password
  *
- * Returns: whether this secret may be used to call the methods marked for enrollment. It is not
- *   spent by asking.
+ * Returns: whether the peer may call the enrollment methods. This check does not redeem the secret.
  */
-typedef gboolean (*InfLinksEnrolFunc) (GBytes *secret, gpointer user_data);
+typedef gboolean (*InfLinksEnrollFunc) (GBytes *secret, gpointer user_data);
 
 typedef struct _InfLinkCall InfLinkCall;
 
 /**
  * InfLinkMethodFunc:
- * @call: (transfer full): answered once with inf_link_call_return() or
- *   inf_link_call_return_error(), now or later
+ * @call: (transfer full): complete it exactly once, now or later, with inf_link_call_return() or
+ *   inf_link_call_return_error()
  */
 typedef void (*InfLinkMethodFunc) (InfLinkCall *call, gpointer user_data);
 
@@ -53,15 +51,15 @@ typedef struct _InfLinkIncoming InfLinkIncoming;
 
 /**
  * InfLinkServiceFunc:
- * @incoming: (transfer full): answered once with inf_link_incoming_accept() or
- *   inf_link_incoming_reject(), now or later
+ * @incoming: (transfer full): complete it exactly once, now or later, with
+ *   inf_link_incoming_accept() or inf_link_incoming_reject()
  */
 typedef void (*InfLinkServiceFunc) (InfLinkIncoming *incoming, gpointer user_data);
 
 /**
  * InfLinkMethodFlags:
- * @INF_LINK_METHOD_MEMBERS: for authorised members
- * @INF_LINK_METHOD_ENROLLMENT: for sessions that came with an invite's secret, and only those
+ * @INF_LINK_METHOD_MEMBERS: only authenticated members can call the method
+ * @INF_LINK_METHOD_ENROLLMENT: only sessions that authenticated with an invite secret can call it
  */
 typedef enum
 {
@@ -77,14 +75,14 @@ void inf_links_stop (InfLinks *links);
 void inf_links_set_certificate (InfLinks *links, GBytes *certificate);
 void inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpointer user_data,
                               GDestroyNotify destroy);
-void inf_links_set_enroll (InfLinks *links, InfLinksEnrolFunc func, gpointer user_data,
-                          GDestroyNotify destroy);
+void inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer user_data,
+                           GDestroyNotify destroy);
 void inf_links_save_first (InfLinks *links, const char *prefix);
 void inf_links_disconnect (InfLinks *links, const InfPeerId *peer_id);
 
 typedef struct _InfLinkHold InfLinkHold;
 
-InfLinkHold *inf_links_hold (InfLinks *links, const InfPeerId *peer_id, gint64 patience_us);
+InfLinkHold *inf_links_hold (InfLinks *links, const InfPeerId *peer_id, gint64 timeout_us);
 void inf_link_hold_release (InfLinkHold *hold);
 gboolean inf_links_is_held (InfLinks *links, const InfPeerId *peer_id);
 
@@ -92,11 +90,10 @@ void inf_links_connect_async (InfLinks *links, InfEndpoint *endpoint, GCancellab
                               GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_links_connect_finish (InfLinks *links, GAsyncResult *result, GError **error);
 
-/* The enrollment's call: a session of its own, with the secret as its password. */
 void inf_links_enroll_async (InfLinks *links, InfEndpoint *endpoint, GBytes *secret,
-                            const char *method, GBytes *request, guint timeout_ms,
-                            GCancellable *cancellable, GAsyncReadyCallback callback,
-                            gpointer user_data);
+                             const char *method, GBytes *request, guint timeout_ms,
+                             GCancellable *cancellable, GAsyncReadyCallback callback,
+                             gpointer user_data);
 GBytes *inf_links_enroll_finish (InfLinks *links, GAsyncResult *result, GError **error);
 
 void inf_links_call_async (InfLinks *links, InfEndpoint *endpoint, const char *method,
@@ -109,10 +106,10 @@ void inf_links_add_method (InfLinks *links, const char *method, InfLinkMethodFla
 const InfPeerId *inf_link_call_get_peer_id (InfLinkCall *call);
 const InfPublicKey *inf_link_call_get_public_key (InfLinkCall *call);
 GBytes *inf_link_call_get_request (InfLinkCall *call);
-/* Cancelled when the caller gives up or its link breaks. */
+/* The result is cancelled when the caller cancels the call or its link fails. */
 GCancellable *inf_link_call_get_cancellable (InfLinkCall *call);
-void inf_link_call_return (InfLinkCall *call, GBytes *reply); /* frees call; NULL: empty */
-void inf_link_call_return_error (InfLinkCall *call, const GError *error); /* frees call */
+void inf_link_call_return (InfLinkCall *call, GBytes *reply);
+void inf_link_call_return_error (InfLinkCall *call, const GError *error);
 
 void inf_links_open_channel_async (InfLinks *links, InfEndpoint *endpoint, const char *service,
                                    GBytes *header, const InfSplice *splice,

@@ -2,13 +2,12 @@
 
 /**
  * InfSplice:
- * @in_fd: read here, and what it gives is sent; -1: nothing is
- * @out_fd: what arrives is written to it; may be the same descriptor as @in_fd; -1: it is dropped
- * @err_fd: the serving side reads it and sends it as standard error, the opening side writes
- *   standard error to it; -1: none
+ * @in_fd: the source of the data to send, or -1 to send nothing
+ * @out_fd: the destination of received data, or -1 to discard it; may equal @in_fd
+ * @err_fd: standard error, which the serving side reads and the opening side writes; or -1
  *
- * Descriptors that a channel connects to those of its other end. The channel owns them from the
- * moment it is given them, whether that succeeds or not.
+ * The descriptors at one end of a channel. A function that receives a splice takes ownership of the
+ * descriptors, even if it fails.
  */
 typedef struct
 {

@@ -1,105 +1,108 @@
 #include "discovery/registry/inf-election.h"
 
-/* A grid has two at least, and one for every fifty members, as each has a link to all who register
- * with it; beyond 32 a search would ask too many. */
+/* A supernode has a link to every node that registers with it, so larger grids need more
+ * supernodes. The maximum limits the cost of a search, which queries all of them. */
 #define MIN_SUPERNODES 2
 #define MAX_SUPERNODES 32
 #define MEMBERS_PER_SUPERNODE 50
 
-/* Whoever has just started knows nobody yet, and would take itself for the oldest. */
-#define RISE_AFTER_US (2 * G_USEC_PER_SEC)
+/* The delay before taking the role. A node that has just started knows no peers yet and would
+ * otherwise elect itself. */
+#define PROMOTION_DELAY_US (2 * G_USEC_PER_SEC)
 
-/* What is registered with one that steps down has to move, so it waits whether it is needed after
- * all. */
-#define STEP_DOWN_AFTER_US (30 * G_USEC_PER_SEC)
+/* The delay before giving up the role. Stepping down forces other nodes to register elsewhere,
+ * so wait in case the supernode is needed again. */
+#define DEMOTION_DELAY_US (30 * G_USEC_PER_SEC)
 
-/* Another supernode is worth moving to when it is nearer by half, and by this. */
-#define NEARER_US 1000
+/* A node switches supernodes only if the new round-trip time plus this margin is less than half
+ * the current one. */
+#define SWITCH_MARGIN_US 1000
 
-/* Who did not register this node is chosen last for so long. */
-#define SHUNNED_US (60 * G_USEC_PER_SEC)
+/* A supernode that failed to register this node is the last choice for this long. */
+#define PENALTY_DURATION_US (60 * G_USEC_PER_SEC)
 
-/* What counts as the distance to whoever is not measured, or shunned. */
+/* The round-trip times assumed for unmeasured and penalized supernodes. */
 #define UNKNOWN_RTT_US (10 * G_USEC_PER_SEC)
-#define SHUNNED_RTT_US (1000 * G_USEC_PER_SEC)
+#define PENALTY_RTT_US (1000 * G_USEC_PER_SEC)
 
 struct _InfElection
 {
   InfPeerId self;
-  GHashTable *members; /* InfPeerId → InfPeerInfo of who is alive, this node among them */
+  GHashTable *members; /* InfPeerId → InfPeerInfo of all live nodes, including this one */
 
-  gboolean is_needed; /* this node, by the rule, now */
-  gint64 since_us;    /* when that changed */
+  gboolean is_needed; /* whether the rule currently selects this node */
+  gint64 since_us;    /* when is_needed last changed */
   gboolean is_elected;
 
-  gboolean has_chosen; /* with whom to register */
+  gboolean has_chosen; /* whether `chosen` is valid */
   InfPeerId chosen;
-  GHashTable *shunned; /* set of InfPeerId: who did not register this node */
-  gint64 shunned_until_us;
+  GHashTable *penalized; /* set of InfPeerId: supernodes where registration failed */
+  gint64 penalty_until_us;
 };
 
 /**
  * inf_election_new:
- * @self: this node
  *
- * Returns: (transfer full): a grid without members
+ * Returns: (transfer full): an election that knows no members yet
  */
 InfElection *
 inf_election_new (const InfPeerId *self)
 {
-  InfElection *supernodes = g_new0 (InfElection, 1);
+  InfElection *election = g_new0 (InfElection, 1);
 
-  supernodes->self = *self;
-  supernodes->members = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL,
-                                               (GDestroyNotify)inf_peer_info_unref);
-  supernodes->shunned = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
-  return supernodes;
+  election->self = *self;
+  election->members = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL,
+                                             (GDestroyNotify)inf_peer_info_unref);
+  election->penalized = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+  return election;
 }
 
 void
-inf_election_free (InfElection *supernodes)
+inf_election_free (InfElection *election)
 {
-  if (!supernodes)
+  if (!election)
     return;
-  g_hash_table_unref (supernodes->members);
-  g_hash_table_unref (supernodes->shunned);
-  g_free (supernodes);
+  g_hash_table_unref (election->members);
+  g_hash_table_unref (election->penalized);
+  g_free (election);
 }
 
 /**
- * inf_election_note:
- * @member: somebody who is alive, this node too; what was known of them is replaced
+ * inf_election_update_member:
  *
- * Returns: whether it may change who is a supernode
+ * Adds or replaces the record of a live node, which may be this node.
+ *
+ * Returns: whether the change can affect the election
  */
 gboolean
-inf_election_note (InfElection *supernodes, InfPeerInfo *member)
+inf_election_update_member (InfElection *election, InfPeerInfo *member)
 {
-  const InfPeerInfo *known = inf_election_look (supernodes, &member->id);
-  gboolean is_news
+  const InfPeerInfo *known = inf_election_lookup (election, &member->id);
+  gboolean is_changed
       = !known || known->session != member->session || known->supernode != member->supernode;
 
-  g_hash_table_replace (supernodes->members, &member->id, inf_peer_info_ref (member));
-  return is_news;
+  g_hash_table_replace (election->members, &member->id, inf_peer_info_ref (member));
+  return is_changed;
 }
 
 /**
- * inf_election_forget:
- * @id: who is not alive any more
+ * inf_election_remove_member:
  *
- * Returns: whether they were
+ * Removes a node that is no longer alive.
+ *
+ * Returns: whether the node was known
  */
 gboolean
-inf_election_forget (InfElection *supernodes, const InfPeerId *id)
+inf_election_remove_member (InfElection *election, const InfPeerId *id)
 {
-  g_hash_table_remove (supernodes->shunned, id);
-  return g_hash_table_remove (supernodes->members, id);
+  g_hash_table_remove (election->penalized, id);
+  return g_hash_table_remove (election->members, id);
 }
 
-/* Those that their owners want to be one come first, then whoever is there for longest: a session's
- * number is the time at which it began. */
+/* Ranks the candidates: nodes configured as supernodes first, then the longest-running ones. A
+ * session number is the time at which the session started. */
 static gboolean
-goes_before (const InfPeerInfo *member, const InfPeerInfo *other)
+ranks_before (const InfPeerInfo *member, const InfPeerInfo *other)
 {
   if (member->supernode == INF_SUPERNODE_ALWAYS)
     return TRUE;
@@ -111,10 +114,10 @@ goes_before (const InfPeerInfo *member, const InfPeerInfo *other)
 }
 
 static gboolean
-is_needed (const InfElection *supernodes)
+is_needed (const InfElection *election)
 {
-  const InfPeerInfo *self = inf_election_look (supernodes, &supernodes->self);
-  guint n_members = g_hash_table_size (supernodes->members);
+  const InfPeerInfo *self = inf_election_lookup (election, &election->self);
+  guint n_members = g_hash_table_size (election->members);
   guint n_wanted = CLAMP (n_members / MEMBERS_PER_SUPERNODE, MIN_SUPERNODES, MAX_SUPERNODES);
   guint n_before = 0;
   GHashTableIter iter;
@@ -122,161 +125,159 @@ is_needed (const InfElection *supernodes)
 
   if (!self)
     return FALSE;
-  g_hash_table_iter_init (&iter, supernodes->members);
+  g_hash_table_iter_init (&iter, election->members);
   while (g_hash_table_iter_next (&iter, NULL, &value))
-    n_before += value != self && goes_before (value, self);
+    n_before += value != self && ranks_before (value, self);
   return n_before < n_wanted;
 }
 
 /**
  * inf_election_decide:
- * @wish: what this node's owner wants
- * @now_us: the time
+ * @mode: the owner's setting
  *
- * Returns: what this node is from now on
+ * Returns: this node's new role
  */
 InfSupernode
-inf_election_decide (InfElection *supernodes, InfSupernodeWish wish, gint64 now_us)
+inf_election_decide (InfElection *election, InfSupernodeMode mode, gint64 now_us)
 {
-  gboolean needed = is_needed (supernodes);
+  gboolean needed = is_needed (election);
 
-  if (needed != supernodes->is_needed)
-    supernodes->since_us = now_us;
-  supernodes->is_needed = needed;
-  if (now_us >= inf_election_get_deadline_us (supernodes))
-    supernodes->is_elected = needed;
-  if (wish != INF_SUPERNODE_WISH_AUTO)
-    return wish == INF_SUPERNODE_WISH_YES ? INF_SUPERNODE_ALWAYS : INF_SUPERNODE_NEVER;
-  return supernodes->is_elected ? INF_SUPERNODE_ELECTED : INF_SUPERNODE_READY;
+  if (needed != election->is_needed)
+    election->since_us = now_us;
+  election->is_needed = needed;
+  if (now_us >= inf_election_get_deadline_us (election))
+    election->is_elected = needed;
+  if (mode != INF_SUPERNODE_MODE_AUTO)
+    return mode == INF_SUPERNODE_MODE_YES ? INF_SUPERNODE_ALWAYS : INF_SUPERNODE_NEVER;
+  return election->is_elected ? INF_SUPERNODE_ELECTED : INF_SUPERNODE_READY;
 }
 
 /**
  * inf_election_get_deadline_us:
  *
- * Returns: when inf_election_decide() comes to something else though no member has changed;
- *   %G_MAXINT64 for never
+ * Returns: the time at which the result of inf_election_decide() changes if the membership stays
+ *   the same, or %G_MAXINT64 for never
  */
 gint64
-inf_election_get_deadline_us (const InfElection *supernodes)
+inf_election_get_deadline_us (const InfElection *election)
 {
-  if (supernodes->is_needed == supernodes->is_elected)
+  if (election->is_needed == election->is_elected)
     return G_MAXINT64;
-  return supernodes->since_us + (supernodes->is_needed ? RISE_AFTER_US : STEP_DOWN_AFTER_US);
+  return election->since_us + (election->is_needed ? PROMOTION_DELAY_US : DEMOTION_DELAY_US);
 }
 
 /**
- * inf_election_measure:
- * @ret_is_forecast: (out): whether that was not measured but foretold from the coordinates
+ * inf_election_get_rtt_us:
+ * @ret_is_estimate: (out): whether the value is estimated from network coordinates instead of
+ *   measured
  *
- * Returns: the round-trip time to it, in microseconds; 0 for this node, -1 while it is unknown
+ * Returns: the round-trip time to @member in microseconds, 0 for this node, or -1 if it is unknown
  */
 gint64
-inf_election_measure (const InfElection *supernodes, const InfPeerInfo *member,
-                      gboolean *ret_is_forecast)
+inf_election_get_rtt_us (const InfElection *election, const InfPeerInfo *member,
+                         gboolean *ret_is_estimate)
 {
-  const InfPeerInfo *self = inf_election_look (supernodes, &supernodes->self);
+  const InfPeerInfo *self = inf_election_lookup (election, &election->self);
 
-  *ret_is_forecast = FALSE;
-  if (inf_peer_id_equal (&member->id, &supernodes->self))
+  *ret_is_estimate = FALSE;
+  if (inf_peer_id_equal (&member->id, &election->self))
     return 0;
   if (member->rtt_us > 0)
     return member->rtt_us;
   if (!self || !inf_coordinate_is_known (&self->coordinate)
       || !inf_coordinate_is_known (&member->coordinate))
     return -1;
-  *ret_is_forecast = TRUE;
+  *ret_is_estimate = TRUE;
   return inf_coordinate_get_distance_us (&self->coordinate, &member->coordinate);
 }
 
 static gint64
-get_distance_us (const InfElection *supernodes, const InfPeerInfo *member)
+get_distance_us (const InfElection *election, const InfPeerInfo *member)
 {
-  gboolean is_forecast;
-  gint64 rtt_us = inf_election_measure (supernodes, member, &is_forecast);
+  gboolean is_estimate;
+  gint64 rtt_us = inf_election_get_rtt_us (election, member, &is_estimate);
 
-  if (g_hash_table_contains (supernodes->shunned, &member->id))
-    return SHUNNED_RTT_US;
+  if (g_hash_table_contains (election->penalized, &member->id))
+    return PENALTY_RTT_US;
   return rtt_us < 0 ? UNKNOWN_RTT_US : rtt_us;
 }
 
 /**
  * inf_election_choose:
- * @supernodes: the supernodes; this node is none
- * @now_us: the time
  *
- * Returns: (nullable): with whom to register: whoever it was before, as long as that is there and
- * no other is much nearer; %NULL where there is no supernode
+ * Chooses the supernode to register with. The previous choice stays unless it is gone or another
+ * one is much nearer. Call this only if this node is not a supernode.
+ *
+ * Returns: (nullable): the supernode, or %NULL if there is none
  */
 const InfPeerId *
-inf_election_choose (InfElection *supernodes, gint64 now_us)
+inf_election_choose (InfElection *election, gint64 now_us)
 {
-  g_autoptr (GPtrArray) list = inf_election_list (supernodes, TRUE);
-  const InfPeerInfo *nearest = NULL, *present = NULL;
+  g_autoptr (GPtrArray) list = inf_election_list (election, TRUE);
+  const InfPeerInfo *nearest = NULL, *current = NULL;
 
-  if (now_us >= supernodes->shunned_until_us)
-    g_hash_table_remove_all (supernodes->shunned);
+  if (now_us >= election->penalty_until_us)
+    g_hash_table_remove_all (election->penalized);
   for (guint i = 0; i < list->len; i++)
     {
       const InfPeerInfo *supernode = list->pdata[i];
-      if (!nearest
-          || get_distance_us (supernodes, supernode) < get_distance_us (supernodes, nearest))
+      if (!nearest || get_distance_us (election, supernode) < get_distance_us (election, nearest))
         nearest = supernode;
-      if (supernodes->has_chosen && inf_peer_id_equal (&supernode->id, &supernodes->chosen))
-        present = supernode;
+      if (election->has_chosen && inf_peer_id_equal (&supernode->id, &election->chosen))
+        current = supernode;
     }
-  supernodes->has_chosen = nearest != NULL;
+  election->has_chosen = nearest != NULL;
   if (!nearest)
     return NULL;
-  if (!present
-      || get_distance_us (supernodes, present) / 2
-             > get_distance_us (supernodes, nearest) + NEARER_US)
-    supernodes->chosen = nearest->id;
-  return &supernodes->chosen;
+  if (!current
+      || get_distance_us (election, current) / 2
+             > get_distance_us (election, nearest) + SWITCH_MARGIN_US)
+    election->chosen = nearest->id;
+  return &election->chosen;
 }
 
 /**
- * inf_election_shun:
- * @id: one that did not register this node
- * @now_us: the time
+ * inf_election_penalize:
+ *
+ * Makes @id the last choice for a while, after registration with it failed.
  */
 void
-inf_election_shun (InfElection *supernodes, const InfPeerId *id, gint64 now_us)
+inf_election_penalize (InfElection *election, const InfPeerId *id, gint64 now_us)
 {
-  g_hash_table_add (supernodes->shunned, inf_peer_id_copy (id));
-  supernodes->shunned_until_us = now_us + SHUNNED_US;
+  g_hash_table_add (election->penalized, inf_peer_id_copy (id));
+  election->penalty_until_us = now_us + PENALTY_DURATION_US;
 }
 
 /**
- * inf_election_look:
- * @id: a member
+ * inf_election_lookup:
  *
- * Returns: (transfer none) (nullable): what is known of it, if it is alive
+ * Returns: (transfer none) (nullable): the node's record, or %NULL if it is not alive
  */
 InfPeerInfo *
-inf_election_look (const InfElection *supernodes, const InfPeerId *id)
+inf_election_lookup (const InfElection *election, const InfPeerId *id)
 {
-  return g_hash_table_lookup (supernodes->members, id);
+  return g_hash_table_lookup (election->members, id);
 }
 
 /**
  * inf_election_list:
- * @are_supernodes: whether those are wanted, or the other members that can be asked
+ * @are_supernodes: %TRUE to list the supernodes, %FALSE to list all other live nodes
  *
- * Returns: (transfer full) (element-type InfPeerInfo): who they are, without this node
+ * Returns: (transfer full) (element-type InfPeerInfo): the nodes, excluding this one
  */
 GPtrArray *
-inf_election_list (const InfElection *supernodes, gboolean are_supernodes)
+inf_election_list (const InfElection *election, gboolean are_supernodes)
 {
   GPtrArray *list = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_peer_info_unref);
   GHashTableIter iter;
   gpointer value;
 
-  g_hash_table_iter_init (&iter, supernodes->members);
+  g_hash_table_iter_init (&iter, election->members);
   while (g_hash_table_iter_next (&iter, NULL, &value))
     {
       InfPeerInfo *member = value;
       if ((member->supernode >= INF_SUPERNODE_ELECTED) == are_supernodes
-          && !inf_peer_id_equal (&member->id, &supernodes->self))
+          && !inf_peer_id_equal (&member->id, &election->self))
         g_ptr_array_add (list, inf_peer_info_ref (member));
     }
   return list;

@@ -5,39 +5,39 @@
 /**
  * InfElection:
  *
- * Who keeps the grid's registry, whether this node does, and with whom it registers. Decided from
- * gossip's records alone, so that all members come to the same. A core without I/O.
+ * Decides which nodes are supernodes, whether this node is one, and which supernode it registers
+ * with. The election uses only gossip records, so all nodes reach the same result. It does no I/O.
  */
 typedef struct _InfElection InfElection;
 
 /**
- * InfSupernodeWish:
- * @INF_SUPERNODE_WISH_AUTO: this node is a supernode while the grid needs it
- * @INF_SUPERNODE_WISH_YES: it always is
- * @INF_SUPERNODE_WISH_NO: it never is
+ * InfSupernodeMode:
+ * @INF_SUPERNODE_MODE_AUTO: act as a supernode when the grid needs one
+ * @INF_SUPERNODE_MODE_YES: always act as a supernode
+ * @INF_SUPERNODE_MODE_NO: never act as a supernode
  */
 typedef enum
 {
-  INF_SUPERNODE_WISH_AUTO,
-  INF_SUPERNODE_WISH_YES,
-  INF_SUPERNODE_WISH_NO,
-} InfSupernodeWish;
+  INF_SUPERNODE_MODE_AUTO,
+  INF_SUPERNODE_MODE_YES,
+  INF_SUPERNODE_MODE_NO,
+} InfSupernodeMode;
 
 InfElection *inf_election_new (const InfPeerId *self);
-void inf_election_free (InfElection *supernodes);
+void inf_election_free (InfElection *election);
 
-gboolean inf_election_note (InfElection *supernodes, InfPeerInfo *member);
-gboolean inf_election_forget (InfElection *supernodes, const InfPeerId *id);
+gboolean inf_election_update_member (InfElection *election, InfPeerInfo *member);
+gboolean inf_election_remove_member (InfElection *election, const InfPeerId *id);
 
-InfSupernode inf_election_decide (InfElection *supernodes, InfSupernodeWish wish, gint64 now_us);
-gint64 inf_election_get_deadline_us (const InfElection *supernodes);
+InfSupernode inf_election_decide (InfElection *election, InfSupernodeMode mode, gint64 now_us);
+gint64 inf_election_get_deadline_us (const InfElection *election);
 
-const InfPeerId *inf_election_choose (InfElection *supernodes, gint64 now_us);
-void inf_election_shun (InfElection *supernodes, const InfPeerId *id, gint64 now_us);
+const InfPeerId *inf_election_choose (InfElection *election, gint64 now_us);
+void inf_election_penalize (InfElection *election, const InfPeerId *id, gint64 now_us);
 
-InfPeerInfo *inf_election_look (const InfElection *supernodes, const InfPeerId *id);
-GPtrArray *inf_election_list (const InfElection *supernodes, gboolean are_supernodes);
-gint64 inf_election_measure (const InfElection *supernodes, const InfPeerInfo *member,
-                             gboolean *ret_is_forecast);
+InfPeerInfo *inf_election_lookup (const InfElection *election, const InfPeerId *id);
+GPtrArray *inf_election_list (const InfElection *election, gboolean are_supernodes);
+gint64 inf_election_get_rtt_us (const InfElection *election, const InfPeerInfo *member,
+                                gboolean *ret_is_estimate);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfElection, inf_election_free)

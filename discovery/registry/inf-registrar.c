@@ -2,27 +2,28 @@
 
 #include "common/inf-error.h"
 
-/* For how many terms a member may ask a second, and all together: the second number keeps this
- * node's main loop free. What is beyond gets no answer, and is asked again a moment later; so the
- * allowance comes back bit by bit, or the search would give up and find nothing. */
+/* Rate limits in search terms per second, for one node and for all nodes together. The total
+ * limit keeps the main loop responsive. Excess queries are dropped and the sender retries them
+ * shortly. The allowance must therefore refill continuously, or a search could use up its
+ * retries first. */
 #define TERMS_PER_S 500
 #define ALL_TERMS_PER_S 4000
 
 struct _InfRegistrar
 {
   InfResourceTable *table;
-  GHashTable *heard_us; /* InfPeerId → gint64: when a member last said something */
+  GHashTable *last_update_us; /* InfPeerId → gint64: time of the last update */
 
-  GHashTable *booked_us; /* InfPeerId → gint64: until when it has used up its allowance */
-  gint64 all_booked_us;  /* likewise, all together */
-  gint64 last_booked_us; /* the latest of the members' */
+  GHashTable *refilled_us; /* InfPeerId → gint64: when its allowance is full again */
+  gint64 all_refilled_us;  /* the same for the total allowance */
+  gint64 last_refilled_us; /* the maximum of the per-node times */
 };
 
 /**
  * inf_registrar_new:
- * @table: (transfer none): where it puts what is registered; outlives the registrar
+ * @table: (transfer none): stores the registered resources; must outlive the registrar
  *
- * Returns: (transfer full): a registrar with which nobody has registered
+ * Returns: (transfer full): a new registrar
  */
 InfRegistrar *
 inf_registrar_new (InfResourceTable *table)
@@ -30,8 +31,9 @@ inf_registrar_new (InfResourceTable *table)
   InfRegistrar *registrar = g_new0 (InfRegistrar, 1);
 
   registrar->table = table;
-  registrar->heard_us = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
-  registrar->booked_us
+  registrar->last_update_us
+      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
+  registrar->refilled_us
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   return registrar;
 }
@@ -41,47 +43,48 @@ inf_registrar_free (InfRegistrar *registrar)
 {
   if (!registrar)
     return;
-  g_hash_table_unref (registrar->heard_us);
-  g_hash_table_unref (registrar->booked_us);
+  g_hash_table_unref (registrar->last_update_us);
+  g_hash_table_unref (registrar->refilled_us);
   g_free (registrar);
 }
 
 /**
- * inf_registrar_take:
- * @from: a member that is alive
- * @update: what it says
- * @now_us: the time
- * @ret_n_registered: (out): how much of it is registered then
- * @error: #INF_ERROR_TOO_LARGE when there is no room, #INF_ERROR_INVALID for what another shares;
- *   what it registered before is gone then
+ * inf_registrar_apply_update:
+ * @from: the live node that sent @update
+ * @ret_n_registered: (out): the number of resources now registered for @from
+ * @error: #INF_ERROR_TOO_LARGE if the table is full, or #INF_ERROR_INVALID if a resource belongs to
+ *   another node
+ *
+ * Applies an update. On failure, all registrations of @from are removed.
  */
 gboolean
-inf_registrar_take (InfRegistrar *registrar, const InfPeerId *from, const InfRegistryUpdate *update,
-                    gint64 now_us, guint *ret_n_registered, GError **error)
+inf_registrar_apply_update (InfRegistrar *registrar, const InfPeerId *from,
+                            const InfRegistryUpdate *update, gint64 now_us, guint *ret_n_registered,
+                            GError **error)
 {
-  if (update->is_anew)
+  if (update->is_reset)
     inf_resource_table_drop (registrar->table, from);
-  g_hash_table_replace (registrar->heard_us, inf_peer_id_copy (from),
+  g_hash_table_replace (registrar->last_update_us, inf_peer_id_copy (from),
                         g_memdup2 (&now_us, sizeof now_us));
   for (guint i = 0; i < update->gone->len; i++)
     {
       const InfResource *resource = update->gone->pdata[i];
       if (inf_peer_id_equal (&resource->peer, from))
-        inf_resource_table_take (registrar->table, resource);
+        inf_resource_table_remove (registrar->table, resource);
     }
   for (guint i = 0; i < update->shared->len; i++)
     {
       InfResource *resource = update->shared->pdata[i];
       if (!inf_peer_id_equal (&resource->peer, from))
         g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                             "members register what they share themselves");
+                             "a node can register only its own files");
       else if (!inf_resource_table_put (registrar->table, resource))
         g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                     "no room here for more than %u resources, %u of one member",
+                     "the registry is full (the limit is %u files in total and %u per node)",
                      INF_RESOURCE_TABLE_MAX, INF_RESOURCE_TABLE_MAX_OF_PEER);
       else
         continue;
-      inf_registrar_forget (registrar, from);
+      inf_registrar_remove_member (registrar, from);
       return FALSE;
     }
   *ret_n_registered = inf_resource_table_count (registrar->table, from);
@@ -89,29 +92,32 @@ inf_registrar_take (InfRegistrar *registrar, const InfPeerId *from, const InfReg
 }
 
 /**
- * inf_registrar_forget:
- * @id: a member that is gone, with all that it had registered
+ * inf_registrar_remove_member:
+ *
+ * Removes all registrations of the node @id.
  */
 void
-inf_registrar_forget (InfRegistrar *registrar, const InfPeerId *id)
+inf_registrar_remove_member (InfRegistrar *registrar, const InfPeerId *id)
 {
-  if (g_hash_table_remove (registrar->heard_us, id))
+  if (g_hash_table_remove (registrar->last_update_us, id))
     inf_resource_table_drop (registrar->table, id);
 }
 
 /**
- * inf_registrar_forget_unheard:
- * @before_us: forgets who has said nothing since; %G_MAXINT64 for everybody
+ * inf_registrar_expire:
+ *
+ * Removes the registrations of all nodes whose last update was before @before_us. %G_MAXINT64
+ * removes all.
  */
 void
-inf_registrar_forget_unheard (InfRegistrar *registrar, gint64 before_us)
+inf_registrar_expire (InfRegistrar *registrar, gint64 before_us)
 {
   GHashTableIter iter;
-  gpointer id, heard_us;
+  gpointer id, last_update_us;
 
-  g_hash_table_iter_init (&iter, registrar->heard_us);
-  while (g_hash_table_iter_next (&iter, &id, &heard_us))
-    if (*(gint64 *)heard_us < before_us)
+  g_hash_table_iter_init (&iter, registrar->last_update_us);
+  while (g_hash_table_iter_next (&iter, &id, &last_update_us))
+    if (*(gint64 *)last_update_us < before_us)
       {
         inf_resource_table_drop (registrar->table, id);
         g_hash_table_iter_remove (&iter);
@@ -119,40 +125,39 @@ inf_registrar_forget_unheard (InfRegistrar *registrar, gint64 before_us)
 }
 
 static gboolean
-may_ask (InfRegistrar *registrar, const InfPeerId *from, guint n_terms, gint64 now_us)
+check_rate_limit (InfRegistrar *registrar, const InfPeerId *from, guint n_terms, gint64 now_us)
 {
-  if (now_us >= registrar->last_booked_us)
-    g_hash_table_remove_all (registrar->booked_us);
-  const gint64 *booked_us = g_hash_table_lookup (registrar->booked_us, from);
+  if (now_us >= registrar->last_refilled_us)
+    g_hash_table_remove_all (registrar->refilled_us);
+  const gint64 *refilled_us = g_hash_table_lookup (registrar->refilled_us, from);
   gint64 own_us
-      = MAX (booked_us ? *booked_us : 0, now_us) + n_terms * G_TIME_SPAN_SECOND / TERMS_PER_S;
+      = MAX (refilled_us ? *refilled_us : 0, now_us) + n_terms * G_TIME_SPAN_SECOND / TERMS_PER_S;
   gint64 all_us
-      = MAX (registrar->all_booked_us, now_us) + n_terms * G_TIME_SPAN_SECOND / ALL_TERMS_PER_S;
+      = MAX (registrar->all_refilled_us, now_us) + n_terms * G_TIME_SPAN_SECOND / ALL_TERMS_PER_S;
 
   if (MAX (own_us, all_us) > now_us + G_TIME_SPAN_SECOND)
     return FALSE;
-  g_hash_table_replace (registrar->booked_us, inf_peer_id_copy (from),
+  g_hash_table_replace (registrar->refilled_us, inf_peer_id_copy (from),
                         g_memdup2 (&own_us, sizeof own_us));
-  registrar->all_booked_us = all_us;
-  registrar->last_booked_us = MAX (registrar->last_booked_us, own_us);
+  registrar->all_refilled_us = all_us;
+  registrar->last_refilled_us = MAX (registrar->last_refilled_us, own_us);
   return TRUE;
 }
 
 /**
  * inf_registrar_find:
- * @from: a member that searches
- * @terms: (array zero-terminated=1): what it looks for
- * @now_us: the time
- * @ret_has_more: (out): whether more is known than fits an answer
+ * @from: the node that sent the query
+ * @terms: (array zero-terminated=1): the search terms
+ * @ret_has_more: (out): whether there are more matches than fit in a response
  *
- * Returns: (transfer full) (element-type InfResource) (nullable): what is known of it; %NULL for
- *   whoever asks too much, and gets no answer
+ * Returns: (transfer full) (element-type InfResource) (nullable): the matches, or %NULL if a rate
+ *   limit is exceeded and the query should be dropped
  */
 GPtrArray *
 inf_registrar_find (InfRegistrar *registrar, const InfPeerId *from, const char *const *terms,
                     gint64 now_us, gboolean *ret_has_more)
 {
-  if (!may_ask (registrar, from, g_strv_length ((char **)terms), now_us))
+  if (!check_rate_limit (registrar, from, g_strv_length ((char **)terms), now_us))
     return NULL;
   return inf_resource_table_find (registrar->table, terms, INF_SEARCH_MAX_FOUND, ret_has_more);
 }

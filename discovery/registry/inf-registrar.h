@@ -6,22 +6,23 @@
 /**
  * InfRegistrar:
  *
- * A supernode's side: takes what members register, and answers searches. A core without I/O.
+ * The supernode side of the registry. It stores registrations and serves search queries. It does no
+ * I/O.
  */
 typedef struct _InfRegistrar InfRegistrar;
 
-/* A member that was not heard of for so long has registered with another: it says something three
- * times as often. */
-#define INF_REGISTRAR_PATIENCE_US (35 * G_USEC_PER_SEC)
+/* A registration expires after this long without an update, which means that the node has
+ * switched supernodes. Nodes refresh at least three times within this period. */
+#define INF_REGISTRAR_TIMEOUT_US (35 * G_USEC_PER_SEC)
 
 InfRegistrar *inf_registrar_new (InfResourceTable *table);
 void inf_registrar_free (InfRegistrar *registrar);
 
-gboolean inf_registrar_take (InfRegistrar *registrar, const InfPeerId *from,
-                             const InfRegistryUpdate *update, gint64 now_us,
-                             guint *ret_n_registered, GError **error);
-void inf_registrar_forget (InfRegistrar *registrar, const InfPeerId *id);
-void inf_registrar_forget_unheard (InfRegistrar *registrar, gint64 before_us);
+gboolean inf_registrar_apply_update (InfRegistrar *registrar, const InfPeerId *from,
+                                     const InfRegistryUpdate *update, gint64 now_us,
+                                     guint *ret_n_registered, GError **error);
+void inf_registrar_remove_member (InfRegistrar *registrar, const InfPeerId *id);
+void inf_registrar_expire (InfRegistrar *registrar, gint64 before_us);
 
 GPtrArray *inf_registrar_find (InfRegistrar *registrar, const InfPeerId *from,
                                const char *const *terms, gint64 now_us, gboolean *ret_has_more);

@@ -1,9 +1,10 @@
 #include "discovery/registry/inf-registration.h"
 
-/* How often a supernode hears of a member that has nothing to say: it may have forgotten it. */
-#define REMINDER_US (10 * G_USEC_PER_SEC)
+/* The interval of empty updates, which keep the registration alive and detect whether the
+ * supernode has lost it. */
+#define REFRESH_INTERVAL_US (10 * G_USEC_PER_SEC)
 
-/* A supernode that failed is tried again after so long, where there is no other. */
+/* The delay before retrying a failed supernode, if there is no other. */
 #define RETRY_US (2 * G_USEC_PER_SEC)
 
 struct _InfRegistration
@@ -13,23 +14,22 @@ struct _InfRegistration
 
   gboolean has_supernode;
   InfPeerId supernode;
-  gboolean is_anew;   /* it is to forget what it knows of this node */
-  GQueue changed;     /* of InfResource: what to tell; the table knows whether it is shared */
-  gint64 due_us;      /* when the next update is, though nothing changed */
-  gint64 earliest_us; /* before which there is none */
+  gboolean is_reset;  /* the next update replaces all earlier ones */
+  GQueue changed;     /* InfResource, added or removed; the table says which */
+  gint64 due_us;      /* the time of the next refresh */
+  gint64 earliest_us; /* no update is sent before this time */
 
-  gboolean is_asking; /* an update is under way */
-  gboolean is_all;    /* with it the supernode knows all */
-  guint n_expected;   /* so much, then */
+  gboolean is_in_flight; /* an update is in flight */
+  gboolean is_complete;  /* that update includes all pending changes */
+  guint n_expected;      /* the count expected in its reply */
 };
 
 /**
  * inf_registration_new:
- * @table: (transfer none): what this node shares is in it, under its own id; outlives the
+ * @table: (transfer none): contains this node's resources under the id @self; must outlive the
  *   registration
- * @self: this node
  *
- * Returns: (transfer full): a registration with nobody
+ * Returns: (transfer full): a registration that has no supernode yet
  */
 InfRegistration *
 inf_registration_new (InfResourceTable *table, const InfPeerId *self)
@@ -51,24 +51,24 @@ inf_registration_free (InfRegistration *registration)
   g_free (registration);
 }
 
-/* All is to be told, from the beginning. */
+/* Queues all of this node's resources for a full registration. */
 static void
-start_anew (InfRegistration *registration, gint64 earliest_us)
+queue_full_update (InfRegistration *registration, gint64 earliest_us)
 {
   g_autoptr (GPtrArray) shared = inf_resource_table_list (registration->table, &registration->self);
 
   g_queue_clear_full (&registration->changed, (GDestroyNotify)inf_resource_unref);
   for (guint i = 0; i < shared->len; i++)
     g_queue_push_tail (&registration->changed, inf_resource_ref (shared->pdata[i]));
-  registration->is_anew = TRUE;
-  registration->is_asking = FALSE;
+  registration->is_reset = TRUE;
+  registration->is_in_flight = FALSE;
   registration->earliest_us = earliest_us;
 }
 
 /**
  * inf_registration_set_supernode:
- * @supernode: (nullable): with whom to register from now on, perhaps as before
- * @now_us: the time
+ * @supernode: (nullable): the supernode to register with; setting the current one again does
+ *   nothing
  */
 void
 inf_registration_set_supernode (InfRegistration *registration, const InfPeerId *supernode,
@@ -81,15 +81,16 @@ inf_registration_set_supernode (InfRegistration *registration, const InfPeerId *
   if (!supernode)
     return;
   registration->supernode = *supernode;
-  start_anew (registration, now_us);
+  queue_full_update (registration, now_us);
 }
 
 /**
- * inf_registration_note:
- * @resource: what was put into the table under this node's id, or taken from it
+ * inf_registration_queue_change:
+ *
+ * Queues one of this node's resources after it was added to or removed from the table.
  */
 void
-inf_registration_note (InfRegistration *registration, InfResource *resource)
+inf_registration_queue_change (InfRegistration *registration, InfResource *resource)
 {
   if (registration->has_supernode)
     g_queue_push_tail (&registration->changed, inf_resource_ref (resource));
@@ -97,12 +98,10 @@ inf_registration_note (InfRegistration *registration, InfResource *resource)
 
 /**
  * inf_registration_next:
- * @now_us: the time
  * @ret_to: (out): the supernode
- * @ret_update: (out): what it is to be told; left alone when there is nothing
+ * @ret_update: (out): the update to send; unchanged if there is none
  *
- * Returns: whether something is to be said now; inf_registration_take_reply() is told what comes of
- *   it
+ * Returns: whether an update is due now; report its result with inf_registration_handle_reply()
  */
 gboolean
 inf_registration_next (InfRegistration *registration, gint64 now_us, InfPeerId *ret_to,
@@ -111,58 +110,59 @@ inf_registration_next (InfRegistration *registration, gint64 now_us, InfPeerId *
   if (now_us < inf_registration_get_deadline_us (registration))
     return FALSE;
   *ret_to = registration->supernode;
-  ret_update->is_anew = registration->is_anew;
+  ret_update->is_reset = registration->is_reset;
   ret_update->gone = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_resource_unref);
   ret_update->shared = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_resource_unref);
   for (guint i = 0; i < INF_REGISTRY_UPDATE_MAX && registration->changed.length > 0; i++)
     {
       InfResource *resource = g_queue_pop_head (&registration->changed);
-      gboolean is_shared = inf_resource_table_look (registration->table, resource) != NULL;
+      gboolean is_shared = inf_resource_table_lookup (registration->table, resource) != NULL;
       g_ptr_array_add (is_shared ? ret_update->shared : ret_update->gone, resource);
     }
-  registration->is_anew = FALSE;
-  registration->is_asking = TRUE;
-  registration->is_all = registration->changed.length == 0;
+  registration->is_reset = FALSE;
+  registration->is_in_flight = TRUE;
+  registration->is_complete = registration->changed.length == 0;
   registration->n_expected = inf_resource_table_count (registration->table, &registration->self);
   return TRUE;
 }
 
 /**
- * inf_registration_take_reply:
- * @from: who was told something; one that has been left since does not count
- * @n_registered: how much of this node's they know now; -1 when they refused or said nothing
- * @now_us: the time
+ * inf_registration_handle_reply:
+ * @from: the supernode that the update was sent to; replies from a former supernode are ignored
+ * @n_registered: the count in the reply, or -1 if the call failed
  *
- * Returns: whether that is as it should be; all will be told anew otherwise, best to another
+ * Returns: %FALSE if the call failed or the count is wrong. A full registration is then queued, and
+ *   the caller should prefer another supernode.
  */
 gboolean
-inf_registration_take_reply (InfRegistration *registration, const InfPeerId *from,
-                             gint64 n_registered, gint64 now_us)
+inf_registration_handle_reply (InfRegistration *registration, const InfPeerId *from,
+                               gint64 n_registered, gint64 now_us)
 {
-  if (!registration->has_supernode || !registration->is_asking
+  if (!registration->has_supernode || !registration->is_in_flight
       || !inf_peer_id_equal (from, &registration->supernode))
     return TRUE;
-  registration->is_asking = FALSE;
-  registration->due_us = now_us + REMINDER_US;
-  if (n_registered >= 0 && (!registration->is_all || n_registered == registration->n_expected))
+  registration->is_in_flight = FALSE;
+  registration->due_us = now_us + REFRESH_INTERVAL_US;
+  if (n_registered >= 0 && (!registration->is_complete || n_registered == registration->n_expected))
     return TRUE;
-  start_anew (registration, now_us + RETRY_US);
+  queue_full_update (registration, now_us + RETRY_US);
   return FALSE;
 }
 
 /**
  * inf_registration_get_deadline_us:
  *
- * Returns: when inf_registration_next() has something; %G_MAXINT64 for not by itself
+ * Returns: the time at which inf_registration_next() has an update, or %G_MAXINT64 if none is
+ *   scheduled
  */
 gint64
 inf_registration_get_deadline_us (const InfRegistration *registration)
 {
-  if (!registration->has_supernode || registration->is_asking)
+  if (!registration->has_supernode || registration->is_in_flight)
     return G_MAXINT64;
   if (registration->changed.length > 0)
     return registration->earliest_us;
-  /* Whoever shares nothing needs no link to a supernode. */
+  /* A node that shares nothing does not need a link to a supernode. */
   return inf_resource_table_count (registration->table, &registration->self) > 0
              ? registration->due_us
              : G_MAXINT64;

@@ -6,7 +6,8 @@
 /**
  * InfRegistration:
  *
- * What this node shares, as far as its supernode is still to be told. A core without I/O.
+ * Tracks the changes to this node's shared files that have not been sent to its supernode yet. It
+ * does no I/O.
  */
 typedef struct _InfRegistration InfRegistration;
 
@@ -15,12 +16,12 @@ void inf_registration_free (InfRegistration *registration);
 
 void inf_registration_set_supernode (InfRegistration *registration, const InfPeerId *supernode,
                                      gint64 now_us);
-void inf_registration_note (InfRegistration *registration, InfResource *resource);
+void inf_registration_queue_change (InfRegistration *registration, InfResource *resource);
 
 gboolean inf_registration_next (InfRegistration *registration, gint64 now_us, InfPeerId *ret_to,
                                 InfRegistryUpdate *ret_update);
-gboolean inf_registration_take_reply (InfRegistration *registration, const InfPeerId *from,
-                                      gint64 n_registered, gint64 now_us);
+gboolean inf_registration_handle_reply (InfRegistration *registration, const InfPeerId *from,
+                                        gint64 n_registered, gint64 now_us);
 gint64 inf_registration_get_deadline_us (const InfRegistration *registration);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRegistration, inf_registration_free)

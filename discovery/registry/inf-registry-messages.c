@@ -6,16 +6,16 @@
 
 #include <string.h>
 
-/* peer, content, length, name, guest, address */
+/* Fields: peer id, object id, size, name, guest name, guest address. */
 #define RESOURCES "a(ayaytsss)"
 #define UPDATE_TYPE "(b" RESOURCES RESOURCES ")"
-#define QUESTION_TYPE "(tas)"
-#define ANSWER_TYPE "(tb" RESOURCES ")"
+#define QUERY_TYPE "(tas)"
+#define RESPONSE_TYPE "(tb" RESOURCES ")"
 
 #define MAX_UPDATE_SIZE_BYTES (2 * 1024 * 1024)
 #define MAX_UPDATED_SIZE_BYTES 64
 
-/* What all terms together may take, so that a question fits a datagram, and one of them. */
+/* The size limits for all terms together, which must fit in a datagram, and for a single term. */
 #define MAX_TERMS_SIZE_BYTES 1000
 #define MAX_TERM_BYTES 255
 
@@ -56,8 +56,8 @@ read_resource (GVariant *list, gsize index, const InfPeerId *sender)
   return inf_resource_new (&draft);
 }
 
-/* Returns: (transfer full) (nullable): the resources in child @index of @body; NULL when those are
- *   more than @max, or one can't be */
+/* Returns: (transfer full) (nullable): the resources in child @index of @body, or NULL if there
+ *   are more than @max or one is invalid */
 static GPtrArray *
 read_resources (GVariant *body, gsize index, const InfPeerId *sender, guint max)
 {
@@ -87,17 +87,16 @@ GBytes *
 inf_registry_update_encode (const InfRegistryUpdate *update, const InfPeerId *sender)
 {
   return inf_wire_encode (INF_KIND_REGISTRY_UPDATE,
-                          g_variant_new ("(b@" RESOURCES "@" RESOURCES ")", update->is_anew,
+                          g_variant_new ("(b@" RESOURCES "@" RESOURCES ")", update->is_reset,
                                          resources_to_variant (update->gone, sender),
                                          resources_to_variant (update->shared, sender)));
 }
 
 /**
  * inf_registry_update_decode:
- * @ret_update: (out): the update; left alone on failure
- * @bytes: what arrived
- * @sender: from this member
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
+ * @ret_update: (out): the update; unchanged on failure
+ * @bytes: untrusted data from @sender
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  */
 gboolean
 inf_registry_update_decode (InfRegistryUpdate *ret_update, GBytes *bytes, const InfPeerId *sender,
@@ -109,13 +108,13 @@ inf_registry_update_decode (InfRegistryUpdate *ret_update, GBytes *bytes, const 
 
   if (!body)
     return FALSE;
-  g_variant_get_child (body, 0, "b", &update.is_anew);
+  g_variant_get_child (body, 0, "b", &update.is_reset);
   update.gone = read_resources (body, 1, sender, INF_REGISTRY_UPDATE_MAX);
   update.shared = read_resources (body, 2, sender, INF_REGISTRY_UPDATE_MAX);
   if (!update.gone || !update.shared)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "an update of what can't be shared, or of more than %u resources",
+                   "the registry update has an invalid entry or more than %u entries",
                    INF_REGISTRY_UPDATE_MAX);
       return FALSE;
     }
@@ -143,10 +142,10 @@ inf_registry_updated_decode (guint *ret_n_registered, GBytes *bytes, GError **er
 
 /**
  * inf_search_check_terms:
- * @terms: (array zero-terminated=1): what somebody looks for, UTF-8
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
+ * @terms: (array zero-terminated=1): search terms in UTF-8
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Returns: whether one search can be for all of them
+ * Returns: whether the terms are valid and fit in one query
  */
 gboolean
 inf_search_check_terms (const char *const *terms, GError **error)
@@ -161,50 +160,50 @@ inf_search_check_terms (const char *const *terms, GError **error)
       if (length > 0 && length <= MAX_TERM_BYTES)
         continue;
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "names have 1 to %u bytes; this search is for one of %zu", MAX_TERM_BYTES,
-                   length);
+                   "a search term must be 1 to %u bytes long, not %zu", MAX_TERM_BYTES, length);
       return FALSE;
     }
   if (n > 0 && n <= INF_SEARCH_MAX_TERMS && size <= MAX_TERMS_SIZE_BYTES)
     return TRUE;
   g_set_error (error, INF_ERROR, n == 0 ? INF_ERROR_INVALID : INF_ERROR_TOO_LARGE,
-               "a search is for 1 to %u hashes or names, %u bytes altogether", INF_SEARCH_MAX_TERMS,
-               MAX_TERMS_SIZE_BYTES);
+               "a search must have 1 to %u hashes or names, with at most %u bytes in total",
+               INF_SEARCH_MAX_TERMS, MAX_TERMS_SIZE_BYTES);
   return FALSE;
 }
 
 /**
  * inf_search_hold_types:
  *
- * GLib works out a type's layout anew whenever no value of it is alive: for every datagram.
+ * Keeps the type information of queries and responses cached. GLib frees it when no value of the
+ * type exists, and would otherwise recompute it for every datagram.
  *
- * Returns: (transfer full): a value that keeps the layouts of questions and answers
+ * Returns: (transfer full): a value to hold for as long as the cache is needed
  */
 GVariant *
 inf_search_hold_types (void)
 {
   return g_variant_ref_sink (
-      g_variant_new_array (G_VARIANT_TYPE ("(" QUESTION_TYPE ANSWER_TYPE ")"), NULL, 0));
+      g_variant_new_array (G_VARIANT_TYPE ("(" QUERY_TYPE RESPONSE_TYPE ")"), NULL, 0));
 }
 
 GBytes *
-inf_question_encode (guint64 number, const char *const *terms)
+inf_search_query_encode (guint64 number, const char *const *terms)
 {
   return inf_wire_encode (INF_KIND_SEARCH, g_variant_new ("(t^as)", number, terms));
 }
 
 /**
- * inf_question_decode:
- * @bytes: from a member
- * @ret_number: (out): of its search
+ * inf_search_query_decode:
+ * @bytes: an untrusted query
+ * @ret_number: (out): the search number
  *
- * Returns: (transfer full) (nullable): its terms, as inf_search_check_terms() takes them
+ * Returns: (transfer full) (nullable): the terms, validated with inf_search_check_terms()
  */
 char **
-inf_question_decode (GBytes *bytes, guint64 *ret_number)
+inf_search_query_decode (GBytes *bytes, guint64 *ret_number)
 {
-  g_autoptr (GVariant) body = inf_wire_decode (
-      bytes, INF_KIND_SEARCH, G_VARIANT_TYPE (QUESTION_TYPE), INF_PAYLOAD_MAX_SIZE_BYTES, NULL);
+  g_autoptr (GVariant) body = inf_wire_decode (bytes, INF_KIND_SEARCH, G_VARIANT_TYPE (QUERY_TYPE),
+                                               INF_PAYLOAD_MAX_SIZE_BYTES, NULL);
   g_auto (GStrv) terms = NULL;
 
   if (!body)
@@ -215,34 +214,36 @@ inf_question_decode (GBytes *bytes, guint64 *ret_number)
 }
 
 /**
- * inf_answer_encode:
- * @number: of the search
- * @found: (element-type InfResource): what is known, %INF_SEARCH_MAX_FOUND at most
- * @has_more: whether there is more than that
+ * inf_search_response_encode:
+ * @number: the search number from the query
+ * @found: (element-type InfResource): at most %INF_SEARCH_MAX_FOUND matches
+ * @has_more: whether @found was truncated
  * @sender: this node
  */
 GBytes *
-inf_answer_encode (guint64 number, GPtrArray *found, gboolean has_more, const InfPeerId *sender)
+inf_search_response_encode (guint64 number, GPtrArray *found, gboolean has_more,
+                            const InfPeerId *sender)
 {
-  return inf_wire_encode (INF_KIND_FINDINGS, g_variant_new ("(tb@" RESOURCES ")", number, has_more,
-                                                            resources_to_variant (found, sender)));
+  return inf_wire_encode (
+      INF_KIND_SEARCH_RESPONSE,
+      g_variant_new ("(tb@" RESOURCES ")", number, has_more, resources_to_variant (found, sender)));
 }
 
 /**
- * inf_answer_decode:
- * @bytes: what arrived
- * @sender: from this member
- * @ret_number: (out): of the search
- * @ret_has_more: (out): whether there is more than that
+ * inf_search_response_decode:
+ * @bytes: an untrusted response from @sender
+ * @ret_number: (out): the search number
+ * @ret_has_more: (out): whether the sender truncated the list
  *
- * Returns: (transfer full) (element-type InfResource) (nullable): what it knows
+ * Returns: (transfer full) (element-type InfResource) (nullable): the matches
  */
 GPtrArray *
-inf_answer_decode (GBytes *bytes, const InfPeerId *sender, guint64 *ret_number,
-                   gboolean *ret_has_more)
+inf_search_response_decode (GBytes *bytes, const InfPeerId *sender, guint64 *ret_number,
+                            gboolean *ret_has_more)
 {
-  g_autoptr (GVariant) body = inf_wire_decode (
-      bytes, INF_KIND_FINDINGS, G_VARIANT_TYPE (ANSWER_TYPE), INF_CARRIED_MAX_SIZE_BYTES, NULL);
+  g_autoptr (GVariant) body
+      = inf_wire_decode (bytes, INF_KIND_SEARCH_RESPONSE, G_VARIANT_TYPE (RESPONSE_TYPE),
+                         INF_CARRIED_MAX_SIZE_BYTES, NULL);
 
   if (!body)
     return NULL;

@@ -2,9 +2,8 @@
 
 #include "discovery/registry/inf-resource.h"
 
-/* What members and supernodes say about resources. Registering goes over a link; searches are
- * datagrams, whose kinds are gossip's, which carries them. A resource of the sender's own travels
- * without the sender's id. */
+/* The registry's messages. Updates are link calls. Queries and responses are gossip datagrams,
+ * so gossip defines their kinds. The peer id is omitted from the sender's own resources. */
 
 #define INF_METHOD_REGISTRY_UPDATE "registry.update"
 #define INF_KIND_REGISTRY_UPDATE 60
@@ -13,16 +12,17 @@
 
 /**
  * InfRegistryUpdate:
- * @is_anew: whether what the member had registered before counts no more
- * @gone: (element-type InfResource): what it shares no more; content and address count
- * @shared: (element-type InfResource): what it shares; %INF_REGISTRY_UPDATE_MAX in each list
+ * @is_reset: whether to discard the node's earlier registrations first
+ * @gone: (element-type InfResource): resources to remove, identified by id and address
+ * @shared: (element-type InfResource): resources to add
  *
- * A member tells its supernode what is different. The reply is how many resources of it are
- * registered now.
+ * An incremental update from a node to its supernode. Each list has at most
+ * %INF_REGISTRY_UPDATE_MAX entries. The reply is the number of resources now registered for the
+ * node.
  */
 typedef struct
 {
-  gboolean is_anew;
+  gboolean is_reset;
   GPtrArray *gone;
   GPtrArray *shared;
 } InfRegistryUpdate;
@@ -34,19 +34,19 @@ gboolean inf_registry_update_decode (InfRegistryUpdate *ret_update, GBytes *byte
 GBytes *inf_registry_updated_encode (guint n_registered);
 gboolean inf_registry_updated_decode (guint *ret_n_registered, GBytes *bytes, GError **error);
 
-/* Beginnings of hashes or names, and what one answer holds. */
+/* The maximum numbers of terms in a query and of resources in a response. */
 #define INF_SEARCH_MAX_TERMS 16
 #define INF_SEARCH_MAX_FOUND 256
 
 gboolean inf_search_check_terms (const char *const *terms, GError **error);
 GVariant *inf_search_hold_types (void);
 
-/* @number tells a search's answers from others'. */
-GBytes *inf_question_encode (guint64 number, const char *const *terms);
-char **inf_question_decode (GBytes *bytes, guint64 *ret_number);
-GBytes *inf_answer_encode (guint64 number, GPtrArray *found, gboolean has_more,
-                           const InfPeerId *sender);
-GPtrArray *inf_answer_decode (GBytes *bytes, const InfPeerId *sender, guint64 *ret_number,
-                              gboolean *ret_has_more);
+/* @number matches a response to its query. */
+GBytes *inf_search_query_encode (guint64 number, const char *const *terms);
+char **inf_search_query_decode (GBytes *bytes, guint64 *ret_number);
+GBytes *inf_search_response_encode (guint64 number, GPtrArray *found, gboolean has_more,
+                                    const InfPeerId *sender);
+GPtrArray *inf_search_response_decode (GBytes *bytes, const InfPeerId *sender, guint64 *ret_number,
+                                       gboolean *ret_has_more);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfRegistryUpdate, inf_registry_update_clear)

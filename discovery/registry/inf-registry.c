@@ -5,21 +5,21 @@
 #include "discovery/registry/inf-registration.h"
 #include "discovery/registry/file-search/inf-searcher.h"
 
-/* The driver: connects the cores of this folder to gossip, links, the owner's files and the clock.
+/* Connects the I/O-free modules of this folder to gossip, links, the shared files and timers.
  *
- *   inf-election.c      who is a supernode, whether this node is, and with whom it registers
- *   inf-registration.c    what its supernode is still to be told
- *   inf-registrar.c       what a supernode takes from members, and answers
- *   file-search/          whom a search asks, and the driver that asks them
- *   inf-resource-table.c  who shares what */
+ *   inf-election.c        elects supernodes and chooses the one to register with
+ *   inf-registration.c    tracks the changes to send to that supernode
+ *   inf-registrar.c       applies updates and serves queries on a supernode
+ *   file-search/          runs searches
+ *   inf-resource-table.c  indexes the shared files */
 
-/* Changes of members come in bursts, and one look is for all of them. */
+/* Membership changes come in bursts. This delay batches them into one review. */
 #define SETTLE_US (100 * G_TIME_SPAN_MILLISECOND)
 
-/* How often it is looked who is nearest, and who has not been heard of. */
+/* The interval for choosing the nearest supernode and expiring stale registrations. */
 #define REVIEW_US (10 * G_USEC_PER_SEC)
 
-/* Two that take so long leave time for a third within ten seconds. */
+/* After two timeouts there is still time to register with a third supernode within 10 seconds. */
 #define UPDATE_TIMEOUT_MS 4000
 
 struct _InfRegistry
@@ -27,21 +27,21 @@ struct _InfRegistry
   GObject parent;
 
   InfGossip *gossip;
-  InfLinks *links; /* NULL once it is over */
+  InfLinks *links; /* NULL after inf_registry_stop() */
   InfOwnerFiles *owner_files;
   InfPeerId self;
   GCancellable *cancellable;
   guint timer;
-  guint tidying;
+  guint purge_source;
 
-  InfResourceTable *table; /* what this node shares, and what is registered with it */
-  InfElection *supernodes;
+  InfResourceTable *table; /* local and registered resources */
+  InfElection *election;
   InfRegistrar *registrar;
   InfRegistration *registration;
   InfSearcher *searcher;
-  InfSupernodeWish wish;
+  InfSupernodeMode mode;
   InfSupernode role;
-  gint64 review_us; /* when to look who is there */
+  gint64 review_us; /* the time of the next review() */
 };
 
 G_DEFINE_FINAL_TYPE (InfRegistry, inf_registry, G_TYPE_OBJECT)
@@ -57,7 +57,7 @@ inf_registry_finalize (GObject *object)
   inf_searcher_free (self->searcher);
   inf_registration_free (self->registration);
   inf_registrar_free (self->registrar);
-  inf_election_free (self->supernodes);
+  inf_election_free (self->election);
   inf_resource_table_free (self->table);
   G_OBJECT_CLASS (inf_registry_parent_class)->finalize (object);
 }
@@ -81,7 +81,7 @@ static gboolean on_timer (gpointer data);
 static void
 schedule (InfRegistry *self)
 {
-  gint64 deadline_us = MIN (self->review_us, inf_election_get_deadline_us (self->supernodes));
+  gint64 deadline_us = MIN (self->review_us, inf_election_get_deadline_us (self->election));
 
   g_clear_handle_id (&self->timer, g_source_remove);
   if (!self->links)
@@ -99,31 +99,31 @@ review_within (InfRegistry *self, gint64 time_us)
   schedule (self);
 }
 
-/* What this node shares, and its guests do */
+/* Resources of this node and its guests */
 
 static gboolean
 share (InfRegistry *self, InfResource *resource)
 {
-  const InfResource *known = inf_resource_table_look (self->table, resource);
+  const InfResource *known = inf_resource_table_lookup (self->table, resource);
 
   if (known && known->size_bytes == resource->size_bytes
       && g_str_equal (known->name, resource->name) && g_str_equal (known->guest, resource->guest))
     return TRUE;
   if (!inf_resource_table_put (self->table, resource))
     return FALSE;
-  inf_registration_note (self->registration, resource);
+  inf_registration_queue_change (self->registration, resource);
   return TRUE;
 }
 
 static void
 withdraw (InfRegistry *self, InfResource *resource)
 {
-  if (inf_resource_table_take (self->table, resource))
-    inf_registration_note (self->registration, resource);
+  if (inf_resource_table_remove (self->table, resource))
+    inf_registration_queue_change (self->registration, resource);
 }
 
 static void
-on_owner_files_changed (const InfKeptFile *file, gboolean is_shared, gpointer user_data)
+on_owner_files_changed (const InfOwnerFile *file, gboolean is_shared, gpointer user_data)
 {
   InfRegistry *self = user_data;
   const InfResource draft
@@ -133,18 +133,19 @@ on_owner_files_changed (const InfKeptFile *file, gboolean is_shared, gpointer us
   if (!is_shared)
     withdraw (self, resource);
   else if (!share (self, resource))
-    g_warning ("others won't find “%s”: more than %u files are shared here", file->name,
+    g_warning ("'%s' will not appear in searches: this node shares more than %u files", file->name,
                INF_RESOURCE_TABLE_MAX_OF_PEER);
   schedule (self);
 }
 
 /**
  * inf_registry_set_guest:
- * @name: what a node is called that is not Infinity
- * @address: "host:port" where it answers
- * @resources: (element-type InfResource): all that it shares, in the place of what it did before;
- *   empty when it is gone. Content, length and name count
- * @error: #INF_ERROR_INVALID for no address, #INF_ERROR_TOO_LARGE: then nothing of it is registered
+ * @name: the guest's name
+ * @address: the guest's "host:port"
+ * @resources: (element-type InfResource): the guest's files, which replace its previous ones; only
+ *   the id, size and name are used. An empty list removes the guest.
+ * @error: #INF_ERROR_INVALID if @address is invalid, or #INF_ERROR_TOO_LARGE, in which case the
+ *   guest is removed
  */
 gboolean
 inf_registry_set_guest (InfRegistry *registry, const char *name, const char *address,
@@ -152,14 +153,15 @@ inf_registry_set_guest (InfRegistry *registry, const char *name, const char *add
 {
   g_autoptr (GPtrArray) former = inf_resource_table_list (registry->table, &registry->self);
   g_autoptr (GHashTable) present = g_hash_table_new (inf_object_id_hash, inf_object_id_equal);
-  gboolean has_room = TRUE;
+  gboolean fits = TRUE;
 
   if (!inf_resource_address_is_valid (address))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” is no address of a node", address);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid address '%s': expected HOST:PORT",
+                   address);
       return FALSE;
     }
-  for (guint i = 0; i < resources->len && has_room; i++)
+  for (guint i = 0; i < resources->len && fits; i++)
     {
       InfResource draft = *(const InfResource *)resources->pdata[i];
       draft.peer = registry->self;
@@ -167,15 +169,16 @@ inf_registry_set_guest (InfRegistry *registry, const char *name, const char *add
       draft.address = address;
       g_autoptr (InfResource) resource = inf_resource_new (&draft);
       g_hash_table_add (present, &((InfResource *)resources->pdata[i])->id);
-      has_room = share (registry, resource);
+      fits = share (registry, resource);
     }
-  if (!has_room)
+  if (!fits)
     {
-      g_autoptr (GPtrArray) nothing = g_ptr_array_new ();
-      inf_registry_set_guest (registry, name, address, nothing, NULL);
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "this node can register %u resources, its guests' among them",
-                   INF_RESOURCE_TABLE_MAX_OF_PEER);
+      g_autoptr (GPtrArray) empty = g_ptr_array_new ();
+      inf_registry_set_guest (registry, name, address, empty, NULL);
+      g_set_error (
+          error, INF_ERROR, INF_ERROR_TOO_LARGE,
+          "too many files: this node can register at most %u, including those of its guests",
+          INF_RESOURCE_TABLE_MAX_OF_PEER);
       return FALSE;
     }
   for (guint i = 0; i < former->len; i++)
@@ -189,111 +192,112 @@ inf_registry_set_guest (InfRegistry *registry, const char *name, const char *add
   return TRUE;
 }
 
-/* Who is alive, and who is a supernode */
+/* Membership and supernode election */
 
 static gboolean
-tidy (gpointer data)
+purge (gpointer data)
 {
   InfRegistry *self = data;
 
-  if (inf_resource_table_tidy (self->table))
+  if (inf_resource_table_purge (self->table))
     return G_SOURCE_CONTINUE;
-  self->tidying = 0;
+  self->purge_source = 0;
   return G_SOURCE_REMOVE;
 }
 
-/* What the departed had may be so much that it is removed in parts, when nothing else is to be
- * done. */
+/* A departed node can leave many resources behind, so free them in batches while the main loop
+ * is idle. */
 static void
-tidy_later (InfRegistry *self)
+schedule_purge (InfRegistry *self)
 {
-  if (self->links && self->tidying == 0)
-    self->tidying = g_idle_add (tidy, self);
+  if (self->links && self->purge_source == 0)
+    self->purge_source = g_idle_add (purge, self);
 }
 
 static void
-forget_member (InfRegistry *self, const InfPeerId *id)
+remove_member (InfRegistry *self, const InfPeerId *id)
 {
-  inf_registrar_forget (self->registrar, id);
-  tidy_later (self);
-  if (inf_election_forget (self->supernodes, id))
+  inf_registrar_remove_member (self->registrar, id);
+  schedule_purge (self);
+  if (inf_election_remove_member (self->election, id))
     review_within (self, 0);
 }
 
 static void
-look_at_member (InfRegistry *self, const InfPeerId *id)
+refresh_member (InfRegistry *self, const InfPeerId *id)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->gossip, id);
 
   if (!info || (info->state != INF_PEER_ALIVE && info->state != INF_PEER_SUSPECT))
-    forget_member (self, id);
-  else if (inf_election_note (self->supernodes, info))
+    remove_member (self, id);
+  else if (inf_election_update_member (self->election, info))
     review_within (self, SETTLE_US);
 }
 
 static void
 on_peer_changed (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 {
-  look_at_member (user_data, id);
+  refresh_member (user_data, id);
 }
 
 static void
 on_peer_gone (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 {
-  forget_member (user_data, id);
+  remove_member (user_data, id);
 }
 
 static void
-take_role (InfRegistry *self, gint64 now_us)
+update_role (InfRegistry *self, gint64 now_us)
 {
-  InfSupernode role = inf_election_decide (self->supernodes, self->wish, now_us);
-  gboolean was_one = inf_registry_is_supernode (self);
+  InfSupernode role = inf_election_decide (self->election, self->mode, now_us);
+  gboolean was_supernode = inf_registry_is_supernode (self);
 
   if (role == self->role)
     return;
   self->role = role;
   inf_gossip_set_supernode (self->gossip, role);
-  if (was_one == inf_registry_is_supernode (self))
+  if (was_supernode == inf_registry_is_supernode (self))
     return;
-  g_message (was_one ? "this node is a supernode no more" : "this node is a supernode now");
-  if (was_one)
-    inf_registrar_forget_unheard (self->registrar, G_MAXINT64);
+  g_message (was_supernode ? "this node is no longer a supernode" : "this node is now a supernode");
+  if (was_supernode)
+    inf_registrar_expire (self->registrar, G_MAXINT64);
   self->review_us = now_us;
 }
 
-/* A supernode needs no other: its own registry is asked like theirs. */
+/* A supernode does not register elsewhere, because searches query it directly. */
 static void
 choose_supernode (InfRegistry *self, gint64 now_us)
 {
   inf_registration_set_supernode (
       self->registration,
-      inf_registry_is_supernode (self) ? NULL : inf_election_choose (self->supernodes, now_us),
+      inf_registry_is_supernode (self) ? NULL : inf_election_choose (self->election, now_us),
       now_us);
 }
 
 static void
 review (InfRegistry *self, gint64 now_us)
 {
-  g_autoptr (GPtrArray) supernodes = inf_election_list (self->supernodes, TRUE);
+  g_autoptr (GPtrArray) supernodes = inf_election_list (self->election, TRUE);
 
-  /* they may be nearer now */
+  /* Refresh the round-trip times. */
   for (guint i = 0; i < supernodes->len; i++)
-    look_at_member (self, &((const InfPeerInfo *)supernodes->pdata[i])->id);
-  inf_registrar_forget_unheard (self->registrar, now_us - INF_REGISTRAR_PATIENCE_US);
-  tidy_later (self);
+    refresh_member (self, &((const InfPeerInfo *)supernodes->pdata[i])->id);
+  inf_registrar_expire (self->registrar, now_us - INF_REGISTRAR_TIMEOUT_US);
+  schedule_purge (self);
   choose_supernode (self, now_us);
   self->review_us = now_us + REVIEW_US;
 }
 
 /**
- * inf_registry_set_wish:
- * @wish: whether this node's owner wants it to be a supernode
+ * inf_registry_set_supernode_mode:
+ *
+ * Sets whether this node acts as a supernode.
  */
 void
-inf_registry_set_wish (InfRegistry *registry, InfSupernodeWish wish)
+inf_registry_set_supernode_mode (InfRegistry *registry, InfSupernodeMode mode)
 {
-  registry->wish = wish;
-  take_role (registry, g_get_monotonic_time ());
+  registry->mode = mode;
+  update_role (registry, g_get_monotonic_time ());
   schedule (registry);
 }
 
@@ -303,60 +307,60 @@ inf_registry_is_supernode (InfRegistry *registry)
   return registry->role >= INF_SUPERNODE_ELECTED;
 }
 
-/* Registering with a supernode, and being one */
+/* Sending and receiving updates */
 
 typedef struct
 {
   InfRegistry *registry;
   InfPeerId supernode;
-} Telling;
+} UpdateCall;
 
-static void tell_supernode (InfRegistry *self, gint64 now_us);
+static void send_update (InfRegistry *self, gint64 now_us);
 
 static void
-on_told (GObject *source, GAsyncResult *result, gpointer user_data)
+on_update_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autofree Telling *telling = user_data;
-  g_autoptr (InfRegistry) self = telling->registry;
+  g_autofree UpdateCall *pending = user_data;
+  g_autoptr (InfRegistry) self = pending->registry;
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) bytes = inf_links_call_finish (INF_LINKS (source), result, &error);
-  gboolean is_taken;
+  gboolean is_registered;
   guint n_registered = 0;
   gint64 now_us = g_get_monotonic_time ();
 
   if (!self->links)
     return;
-  is_taken = bytes && inf_registry_updated_decode (&n_registered, bytes, &error);
-  if (!is_taken)
-    g_info ("a supernode did not register what is shared here: %s", error->message);
-  if (!inf_registration_take_reply (self->registration, &telling->supernode,
-                                    is_taken ? (gint64)n_registered : -1, now_us))
+  is_registered = bytes && inf_registry_updated_decode (&n_registered, bytes, &error);
+  if (!is_registered)
+    g_info ("cannot register shared files with a supernode: %s", error->message);
+  if (!inf_registration_handle_reply (self->registration, &pending->supernode,
+                                      is_registered ? (gint64)n_registered : -1, now_us))
     {
-      inf_election_shun (self->supernodes, &telling->supernode, now_us);
+      inf_election_penalize (self->election, &pending->supernode, now_us);
       choose_supernode (self, now_us);
     }
-  tell_supernode (self, now_us);
+  send_update (self, now_us);
   schedule (self);
 }
 
 static void
-tell_supernode (InfRegistry *self, gint64 now_us)
+send_update (InfRegistry *self, gint64 now_us)
 {
   g_auto (InfRegistryUpdate) update = { 0 };
   InfPeerId to;
 
   if (!inf_registration_next (self->registration, now_us, &to, &update))
     return;
-  const InfPeerInfo *supernode = inf_election_look (self->supernodes, &to);
+  const InfPeerInfo *supernode = inf_election_lookup (self->election, &to);
   g_autoptr (GBytes) request = inf_registry_update_encode (&update, &self->self);
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&to, supernode ? (const char *const *)supernode->addresses : NULL);
-  Telling *telling = g_new0 (Telling, 1);
+  UpdateCall *pending = g_new0 (UpdateCall, 1);
 
-  telling->registry = g_object_ref (self);
-  telling->supernode = to;
+  pending->registry = g_object_ref (self);
+  pending->supernode = to;
   inf_links_call_async (self->links, endpoint, INF_METHOD_REGISTRY_UPDATE, request,
-                        UPDATE_TIMEOUT_MS, self->cancellable, on_told, telling);
+                        UPDATE_TIMEOUT_MS, self->cancellable, on_update_reply, pending);
 }
 
 static void
@@ -368,12 +372,12 @@ on_update (InfLinkCall *call, gpointer user_data)
   g_autoptr (GError) error = NULL;
   guint n_registered;
 
-  tidy_later (self);
+  schedule_purge (self);
   if (!self->links || !inf_registry_is_supernode (self))
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED, "this node is no supernode");
+    g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED, "the peer is not a supernode");
   else if (inf_registry_update_decode (&update, inf_link_call_get_request (call), from, &error)
-           && inf_registrar_take (self->registrar, from, &update, g_get_monotonic_time (),
-                                  &n_registered, &error))
+           && inf_registrar_apply_update (self->registrar, from, &update, g_get_monotonic_time (),
+                                          &n_registered, &error))
     {
       g_autoptr (GBytes) reply = inf_registry_updated_encode (n_registered);
       inf_link_call_return (call, reply);
@@ -384,13 +388,12 @@ on_update (InfLinkCall *call, gpointer user_data)
 
 /**
  * inf_registry_search_async:
- * @terms: (array zero-terminated=1): what is looked for, %INF_SEARCH_MAX_TERMS at most: each a hash
- *   in hexadecimal, the beginning of one (four digits at least), or the beginning of a name
- * @cancellable: (nullable): makes it fail when it ends, which takes three seconds at most
- * @callback: when it is over
- * @user_data: for @callback
+ * @terms: (array zero-terminated=1): up to %INF_SEARCH_MAX_TERMS terms, each a hexadecimal hash, a
+ *   hash prefix of at least four digits, or a name prefix
+ * @cancellable: (nullable): makes the search fail when it finishes, at most three seconds after it
+ *   started
  *
- * Looks at what is registered here and asks the supernodes, then the members.
+ * Searches the local table and the supernodes, and then other nodes if a term still has no match.
  */
 void
 inf_registry_search_async (InfRegistry *registry, const char *const *terms,
@@ -408,12 +411,12 @@ inf_registry_search_async (InfRegistry *registry, const char *const *terms,
 
 /**
  * inf_registry_search_finish:
- * @ret_has_more: (out): whether there is more than was found
- * @error: #INF_ERROR_INVALID and #INF_ERROR_TOO_LARGE for terms that can't be, #INF_ERROR_REFUSED
- *   when too much is looked for at once, #INF_ERROR_UNREACHABLE without a grid
+ * @ret_has_more: (out): whether the results were truncated
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE for invalid terms, #INF_ERROR_REFUSED if too
+ *   many searches are running, or #INF_ERROR_UNREACHABLE if the node is disconnected
  *
- * Returns: (transfer full) (element-type InfFinding) (nullable): who has what, the nearest first;
- *   empty when nobody has any of it
+ * Returns: (transfer full) (element-type InfSearchMatch) (nullable): the results, nearest first;
+ * empty if nothing matches
  */
 GPtrArray *
 inf_registry_search_finish (InfRegistry *registry, GAsyncResult *result, gboolean *ret_has_more,
@@ -430,22 +433,21 @@ on_timer (gpointer data)
   gint64 now_us = g_get_monotonic_time ();
 
   self->timer = 0;
-  take_role (self, now_us);
+  update_role (self, now_us);
   if (now_us >= self->review_us)
     review (self, now_us);
-  tell_supernode (self, now_us);
+  send_update (self, now_us);
   schedule (self);
   return G_SOURCE_REMOVE;
 }
 
 /**
  * inf_registry_new:
- * @gossip: who is there; started or not
- * @links: (transfer none): how they are reached, until inf_registry_stop()
- * @owner_files: (transfer none): what this node's owner shares, likewise; nothing else is
- * registered
+ * @gossip: need not be started yet
+ * @links: (transfer none): must stay alive until inf_registry_stop()
+ * @owner_files: (transfer none): the files to register; must stay alive until inf_registry_stop()
  *
- * Returns: (transfer full): a registry that is at work
+ * Returns: (transfer full): a running registry
  */
 InfRegistry *
 inf_registry_new (InfGossip *gossip, InfLinks *links, InfOwnerFiles *owner_files)
@@ -458,14 +460,14 @@ inf_registry_new (InfGossip *gossip, InfLinks *links, InfOwnerFiles *owner_files
   self->links = links;
   self->owner_files = owner_files;
   self->self = *inf_gossip_get_self_id (gossip);
-  self->supernodes = inf_election_new (&self->self);
+  self->election = inf_election_new (&self->self);
   self->registration = inf_registration_new (self->table, &self->self);
-  self->searcher = inf_searcher_new (gossip, self->supernodes, self->registrar, self->table);
+  self->searcher = inf_searcher_new (gossip, self->election, self->registrar, self->table);
 
   for (guint i = 0; i < files->len; i++)
     on_owner_files_changed (files->pdata[i], TRUE, self);
   for (guint i = 0; i < peers->len; i++)
-    look_at_member (self, &((const InfPeerInfo *)peers->pdata[i])->id);
+    refresh_member (self, &((const InfPeerInfo *)peers->pdata[i])->id);
   inf_owner_files_set_changed (owner_files, on_owner_files_changed, self);
   g_signal_connect_object (gossip, "peer-joined", G_CALLBACK (on_peer_changed), self, 0);
   g_signal_connect_object (gossip, "peer-changed", G_CALLBACK (on_peer_changed), self, 0);
@@ -480,7 +482,7 @@ inf_registry_new (InfGossip *gossip, InfLinks *links, InfOwnerFiles *owner_files
 /**
  * inf_registry_stop:
  *
- * Ends all that it does: searches fail, and nothing is registered here any more.
+ * Stops the registry. Running searches fail, and further updates from other nodes are refused.
  */
 void
 inf_registry_stop (InfRegistry *registry)
@@ -492,6 +494,6 @@ inf_registry_stop (InfRegistry *registry)
   inf_owner_files_set_changed (registry->owner_files, NULL, NULL);
   g_cancellable_cancel (registry->cancellable);
   g_clear_handle_id (&registry->timer, g_source_remove);
-  g_clear_handle_id (&registry->tidying, g_source_remove);
+  g_clear_handle_id (&registry->purge_source, g_source_remove);
   inf_searcher_stop (registry->searcher);
 }

@@ -14,33 +14,33 @@ G_DECLARE_FINAL_TYPE (InfRegistry, inf_registry, INF, REGISTRY, GObject)
 /**
  * InfRegistry:
  *
- * Finds what is shared anywhere in the grid. Registers what this node shares with a supernode, is
- * one itself where the grid or the owner wants that, and asks supernodes and members on behalf of
- * whoever searches here. Belongs to the main context; never blocks.
+ * Finds shared files anywhere in the grid. It registers this node's files with a supernode, acts as
+ * a supernode if elected or configured to, and runs searches. Use it only from the main context. It
+ * never blocks.
  */
 
 /**
- * InfFinding:
- * @resource: what was found
- * @peer: the member that shares it, as gossip knows it now
- * @rtt_us: how near: the round-trip time to that member in microseconds, 0 for this node, -1 while
- *   it is unknown
- * @is_forecast: whether @rtt_us was not measured but foretold from the two nodes' coordinates
+ * InfSearchMatch:
+ * @peer: the current gossip record of the node that shares @resource
+ * @rtt_us: the round-trip time to that node in microseconds, 0 for this node, or -1 if it is
+ *   unknown
+ * @is_estimate: whether @rtt_us is estimated from network coordinates instead of measured
  *
- * A resource, and who has it. Whether that is true shows when its bytes are fetched and hashed.
+ * One search result. It is only the peer's claim until the file is downloaded and its hash is
+ * verified.
  */
 typedef struct
 {
   InfResource *resource;
   InfPeerInfo *peer;
   gint64 rtt_us;
-  gboolean is_forecast;
-} InfFinding;
+  gboolean is_estimate;
+} InfSearchMatch;
 
 InfRegistry *inf_registry_new (InfGossip *gossip, InfLinks *links, InfOwnerFiles *owner_files);
 void inf_registry_stop (InfRegistry *registry);
 
-void inf_registry_set_wish (InfRegistry *registry, InfSupernodeWish wish);
+void inf_registry_set_supernode_mode (InfRegistry *registry, InfSupernodeMode mode);
 gboolean inf_registry_is_supernode (InfRegistry *registry);
 
 void inf_registry_search_async (InfRegistry *registry, const char *const *terms,
@@ -49,8 +49,8 @@ void inf_registry_search_async (InfRegistry *registry, const char *const *terms,
 GPtrArray *inf_registry_search_finish (InfRegistry *registry, GAsyncResult *result,
                                        gboolean *ret_has_more, GError **error);
 
-/* Nodes that aren't Infinity: this one registers them as its guests, for as long as it lives itself
- * and the caller finds them alive. */
+/* A guest is a file source that does not run Infinity. This node registers a guest's files on
+ * its behalf, until the caller removes the guest or this node goes offline. */
 gboolean inf_registry_set_guest (InfRegistry *registry, const char *name, const char *address,
                                  GPtrArray *resources, GError **error);
 void inf_registry_remove_guest (InfRegistry *registry, const char *address);

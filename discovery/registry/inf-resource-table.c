@@ -2,21 +2,20 @@
 
 #include <string.h>
 
-/* What is removed at a time: a few milliseconds' work. */
+/* The batch size for removals, which takes a few milliseconds. */
 #define MAX_REMOVED 1000
 
-/* Balanced trees rather than hash tables: beginnings are found in them, and whoever registers
- * hashes or names that are alike on purpose, which costs nothing, makes nothing slow. All hold the
- * same resources; the first owns them. What is there of a peer without a count is there no more,
- * but for the memory. */
+/* The table uses balanced trees because they support prefix searches and are immune to crafted
+ * hash collisions. All trees index the same resources, and by_peer owns them. The resources of a
+ * peer that has no entry in `counts` are already deleted and only wait to be freed. */
 struct _InfResourceTable
 {
   GTree *by_peer;
   GTree *by_id;
   GTree *by_name;
-  GTree *by_guest;    /* those of guests only */
-  GHashTable *counts; /* InfPeerId → how many it shares; nobody who shares nothing */
-  GQueue gone;        /* of InfPeerId: who left something in the trees */
+  GTree *by_guest;    /* only the resources of guests */
+  GHashTable *counts; /* InfPeerId → number of resources, never 0 */
+  GQueue gone;        /* InfPeerId: dropped peers with resources to free */
 };
 
 static int
@@ -102,13 +101,12 @@ set_count (InfResourceTable *table, const InfPeerId *peer, guint count)
 }
 
 /**
- * inf_resource_table_look:
- * @resource: one of which peer, content and address count
+ * inf_resource_table_lookup:
  *
- * Returns: (nullable): the same with the length and name that it has in the table
+ * Returns: (nullable): the entry with the same peer, id and address as @resource
  */
 const InfResource *
-inf_resource_table_look (InfResourceTable *table, const InfResource *resource)
+inf_resource_table_lookup (InfResourceTable *table, const InfResource *resource)
 {
   return g_hash_table_contains (table->counts, &resource->peer)
              ? g_tree_lookup (table->by_peer, resource)
@@ -117,17 +115,17 @@ inf_resource_table_look (InfResourceTable *table, const InfResource *resource)
 
 /**
  * inf_resource_table_put:
- * @resource: what is shared; in the place of what the same peer had there of the same content and
- *   address
  *
- * Returns: whether there was room for it; none while there is something left of what the peer had
- *   before inf_resource_table_drop()
+ * Adds @resource, replacing any entry with the same peer, id and address.
+ *
+ * Returns: %FALSE if a limit is reached, or if the peer's resources are still being freed after
+ *   inf_resource_table_drop()
  */
 gboolean
 inf_resource_table_put (InfResourceTable *table, InfResource *resource)
 {
   InfResource *held = inf_resource_ref (resource);
-  gboolean was_there = inf_resource_table_take (table, resource);
+  gboolean was_there = inf_resource_table_remove (table, resource);
   guint count = inf_resource_table_count (table, &resource->peer);
 
   if (!was_there
@@ -157,15 +155,16 @@ remove_everywhere (InfResourceTable *table, const InfResource *resource)
 }
 
 /**
- * inf_resource_table_take:
- * @resource: what is shared no more; peer, content and address count
+ * inf_resource_table_remove:
  *
- * Returns: whether it was there
+ * Removes the entry with the same peer, id and address as @resource.
+ *
+ * Returns: whether there was such an entry
  */
 gboolean
-inf_resource_table_take (InfResourceTable *table, const InfResource *resource)
+inf_resource_table_remove (InfResourceTable *table, const InfResource *resource)
 {
-  const InfResource *present = inf_resource_table_look (table, resource);
+  const InfResource *present = inf_resource_table_lookup (table, resource);
 
   if (!present)
     return FALSE;
@@ -176,9 +175,9 @@ inf_resource_table_take (InfResourceTable *table, const InfResource *resource)
 
 /**
  * inf_resource_table_list:
- * @peer: a member
  *
- * Returns: (transfer full) (element-type InfResource): what it shares, then its guests
+ * Returns: (transfer full) (element-type InfResource): the resources of @peer, followed by those of
+ *   its guests
  */
 GPtrArray *
 inf_resource_table_list (InfResourceTable *table, const InfPeerId *peer)
@@ -201,8 +200,9 @@ inf_resource_table_list (InfResourceTable *table, const InfPeerId *peer)
 
 /**
  * inf_resource_table_drop:
- * @peer: a member that is gone, with all it had. Call inf_resource_table_tidy() until that has
- *   nothing to do
+ *
+ * Removes all resources of @peer. To free their memory, call inf_resource_table_purge() until it
+ * returns %FALSE.
  */
 void
 inf_resource_table_drop (InfResourceTable *table, const InfPeerId *peer)
@@ -211,18 +211,18 @@ inf_resource_table_drop (InfResourceTable *table, const InfPeerId *peer)
     return;
   g_queue_push_head (&table->gone, inf_peer_id_copy (peer));
   g_hash_table_remove (table->counts, peer);
-  inf_resource_table_tidy (table);
+  inf_resource_table_purge (table);
 }
 
 /**
- * inf_resource_table_tidy:
+ * inf_resource_table_purge:
  *
- * Gives back a part of the memory of what the departed had.
+ * Frees one batch of the resources of dropped peers.
  *
- * Returns: whether there is more
+ * Returns: whether more remain
  */
 gboolean
-inf_resource_table_tidy (InfResourceTable *table)
+inf_resource_table_purge (InfResourceTable *table)
 {
   const InfPeerId *peer = g_queue_peek_head (&table->gone);
 
@@ -241,7 +241,8 @@ inf_resource_table_tidy (InfResourceTable *table)
   return !g_queue_is_empty (&table->gone);
 }
 
-/* Adds to @found what follows @first as long as it matches; FALSE where that is more than fits. */
+/* Adds consecutive matches to @found, starting at @first. Returns FALSE if there are more than
+ * @max_found. */
 static gboolean
 collect (InfResourceTable *table, GTree *tree, const InfResource *first,
          gboolean (*matches) (const InfResource *, const char *), const char *term, guint max_found,
@@ -284,12 +285,11 @@ collect_term (InfResourceTable *table, const char *term, guint max_found, GPtrAr
 
 /**
  * inf_resource_table_find:
- * @terms: (array zero-terminated=1): beginnings of hashes or names, or nodes; none of them empty
- * @max_found: how much is wanted
- * @ret_has_more: (out): whether there is more
+ * @terms: (array zero-terminated=1): non-empty hash prefixes, name prefixes or node selectors
+ * @ret_has_more: (out): whether there are more than @max_found matches
  *
- * Returns: (transfer full) (element-type InfResource): what matches one of them; what matches
- *   several, or one by hash and by name, may come as often
+ * Returns: (transfer full) (element-type InfResource): the matches; a resource appears once for
+ *   each way in which it matches
  */
 GPtrArray *
 inf_resource_table_find (InfResourceTable *table, const char *const *terms, guint max_found,

@@ -2,15 +2,15 @@
 
 #include "discovery/registry/inf-resource.h"
 
-/* What one member may register, its guests' resources among them, and all together. */
+/* The maximum numbers of resources per node (including its guests) and in total. */
 #define INF_RESOURCE_TABLE_MAX_OF_PEER 100000
 #define INF_RESOURCE_TABLE_MAX 500000
 
 /**
  * InfResourceTable:
  *
- * Who shares what, found by hash, name, or the beginning of either. What a member claims makes it
- * slow for nobody: all that it does takes the logarithm of what is in it.
+ * An index of shared files, searchable by hash or name prefix. Lookups and updates take logarithmic
+ * time in the worst case, so a malicious node cannot slow them down.
  */
 typedef struct _InfResourceTable InfResourceTable;
 
@@ -18,11 +18,11 @@ InfResourceTable *inf_resource_table_new (void);
 void inf_resource_table_free (InfResourceTable *table);
 
 gboolean inf_resource_table_put (InfResourceTable *table, InfResource *resource);
-gboolean inf_resource_table_take (InfResourceTable *table, const InfResource *resource);
+gboolean inf_resource_table_remove (InfResourceTable *table, const InfResource *resource);
 void inf_resource_table_drop (InfResourceTable *table, const InfPeerId *peer);
-gboolean inf_resource_table_tidy (InfResourceTable *table);
+gboolean inf_resource_table_purge (InfResourceTable *table);
 
-const InfResource *inf_resource_table_look (InfResourceTable *table, const InfResource *resource);
+const InfResource *inf_resource_table_lookup (InfResourceTable *table, const InfResource *resource);
 guint inf_resource_table_count (InfResourceTable *table, const InfPeerId *peer);
 GPtrArray *inf_resource_table_list (InfResourceTable *table, const InfPeerId *peer);
 GPtrArray *inf_resource_table_find (InfResourceTable *table, const char *const *terms,

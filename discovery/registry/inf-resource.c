@@ -4,29 +4,29 @@
 
 #include <string.h>
 
-/* Whoever types a few digits may mean the beginning of a name; and one digit fits a sixteenth of
- * all that there is. */
+/* A shorter term is more likely a name prefix, and as a hash prefix it would match too many
+ * files. */
 #define MIN_DIGITS 4
 #define N_DIGITS (2 * INF_SHA256_SIZE_BYTES)
 
-/* The longest host name, and a port. */
+/* The longest host name plus a port. */
 #define MAX_ADDRESS_BYTES 262
 
 static const char *
 append (char **end, const char *text)
 {
-  char *place = *end;
+  char *start = *end;
 
-  *end = g_stpcpy (place, text) + 1;
-  return place;
+  *end = g_stpcpy (start, text) + 1;
+  return start;
 }
 
 /**
  * inf_resource_new:
- * @draft: what it is, from anyone; names that no file can have become "", and so does %NULL
+ * @draft: untrusted fields; names that are %NULL or unsafe as file names become ""
  *
- * Returns: (transfer full): a copy of that, in one block of memory, as there may be hundreds of
- *   thousands
+ * Returns: (transfer full): a copy of @draft in a single allocation, because a table can hold
+ *   hundreds of thousands
  */
 InfResource *
 inf_resource_new (const InfResource *draft)
@@ -59,9 +59,8 @@ inf_resource_unref (InfResource *resource)
 
 /**
  * inf_resource_address_is_valid:
- * @address: from anyone
  *
- * Returns: whether it may be a "host:port"
+ * Returns: whether the untrusted @address looks like "host:port"
  */
 gboolean
 inf_resource_address_is_valid (const char *address)
@@ -74,11 +73,11 @@ inf_resource_address_is_valid (const char *address)
 
 /**
  * inf_hash_range:
- * @digits: what somebody looks for
- * @ret_first: (out): the least hash that begins so; left alone when none does
- * @ret_last: (out): the greatest; the same for a whole hash
+ * @digits: a search term
+ * @ret_first: (out): the lowest hash with that prefix; unchanged on failure
+ * @ret_last: (out): the highest hash with that prefix
  *
- * Returns: whether @digits may be the beginning of a hash, or a whole one
+ * Returns: whether @digits is a valid hash or hash prefix
  */
 gboolean
 inf_hash_range (const char *digits, InfObjectId *ret_first, InfObjectId *ret_last)
@@ -98,9 +97,8 @@ inf_hash_range (const char *digits, InfObjectId *ret_first, InfObjectId *ret_las
 
 /**
  * inf_resource_has_hash:
- * @digits: what somebody looks for
  *
- * Returns: whether @digits is its hash, or the beginning of that
+ * Returns: whether @digits is the resource's hash or a prefix of it
  */
 gboolean
 inf_resource_has_hash (const InfResource *resource, const char *digits)
@@ -113,17 +111,16 @@ inf_resource_has_hash (const InfResource *resource, const char *digits)
 
 /**
  * inf_resource_has_name:
- * @beginning: what somebody looks for
  *
- * Returns: whether its name begins so, whatever the case of the letters A to Z
+ * Returns: whether the resource's name starts with @prefix, ignoring ASCII case
  */
 gboolean
-inf_resource_has_name (const InfResource *resource, const char *beginning)
+inf_resource_has_name (const InfResource *resource, const char *prefix)
 {
-  return g_ascii_strncasecmp (resource->name, beginning, strlen (beginning)) == 0;
+  return g_ascii_strncasecmp (resource->name, prefix, strlen (prefix)) == 0;
 }
 
-/* Returns: whether @term names the node that has it */
+/* Returns whether @term selects the node or guest that has @resource. */
 gboolean
 inf_resource_is_of_node (const InfResource *resource, const char *term)
 {
@@ -138,9 +135,9 @@ inf_resource_is_of_node (const InfResource *resource, const char *term)
 
 /**
  * inf_resource_matches:
- * @term: what somebody looks for, not empty
+ * @term: a non-empty search term
  *
- * Returns: whether @term is the beginning of its name or of its hash, or names its node
+ * Returns: whether @term is a prefix of the resource's name or hash, or selects its node
  */
 gboolean
 inf_resource_matches (const InfResource *resource, const char *term)

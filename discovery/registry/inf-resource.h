@@ -3,22 +3,20 @@
 #include "discovery/files/inf-store.h"
 #include "discovery/identity/inf-peer-id.h"
 
-/* Terms for all that one node shares begin so, as no name and no hash does; a member's whole id or
- * a guest's name follows. */
+/* Prefixes of search terms that match all files of one node. A full peer id or a guest's name
+ * follows. No file name or hash can start with a slash. */
 #define INF_TERM_MEMBER "/member/"
 #define INF_TERM_GUEST "/guest/"
 
 /**
  * InfResource:
- * @peer: the member that shares it
- * @id: its content
- * @name: what it is called there; a name that a file can have, or ""
- * @guest: where a node has it that is not Infinity, and that @peer answers for: what that is
- * called;
- *   "" otherwise
- * @address: "host:port" where that one answers; "" where @peer has it itself
+ * @peer: the node that registered the resource
+ * @id: the hash of the contents
+ * @name: a safe file name, or ""
+ * @guest: the name of the guest that has the file (see inf_registry_set_guest()), or ""
+ * @address: the guest's "host:port", or "" if @peer has the file itself
  *
- * Something that is shared, and by whom. Reference counted, never changes; belongs to the main
+ * A shared file and its source. It is reference counted and immutable. Use it only from the main
  * context.
  */
 typedef struct
@@ -36,7 +34,7 @@ InfResource *inf_resource_ref (InfResource *resource);
 void inf_resource_unref (InfResource *resource);
 
 gboolean inf_resource_has_hash (const InfResource *resource, const char *digits);
-gboolean inf_resource_has_name (const InfResource *resource, const char *beginning);
+gboolean inf_resource_has_name (const InfResource *resource, const char *prefix);
 gboolean inf_resource_is_of_node (const InfResource *resource, const char *term);
 gboolean inf_resource_matches (const InfResource *resource, const char *term);
 gboolean inf_resource_address_is_valid (const char *address);

@@ -52,7 +52,7 @@ parse (GBytes *bytes, InfPublicKey *ret_key, GError **error)
   g_autoptr (GVariant) key = g_variant_get_child_value (body, 4);
   if (inf_public_key_from_variant (key, ret_key))
     return g_steal_pointer (&body);
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "an item of the table without a key");
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "DHT item has an invalid public key");
   return NULL;
 }
 
@@ -99,8 +99,7 @@ inf_dht_item_open (InfDhtItem *ret, const char *key, GBytes *bytes, GError **err
       || !inf_signed_verify (bytes, INF_KIND_DHT_ITEM, CONTEXT, &public_key))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "what the table has for %s was not signed by who is said to have written it",
-                   key);
+                   "the value of '%s' has an invalid signature", key);
       return FALSE;
     }
   InfPeerId writer;
@@ -108,7 +107,8 @@ inf_dht_item_open (InfDhtItem *ret, const char *key, GBytes *bytes, GError **err
   if (!inf_dht_key_may_write (key, &writer, NULL))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "what the table has for %s was signed by somebody who may not write there", key);
+                   "the value of '%s' was signed by a node that has no permission to write it",
+                   key);
       return FALSE;
     }
   g_autoptr (GVariant) value = g_variant_get_child_value (body, 1);
@@ -134,7 +134,7 @@ inf_dht_key_check (const char *key, GError **error)
   if (length > INF_DHT_KEY_MAX_BYTES)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "a key of %zu bytes; %d are the most there can be", length,
+                   "the key is too long (%zu bytes; the limit is %d)", length,
                    INF_DHT_KEY_MAX_BYTES);
       return FALSE;
     }
@@ -142,7 +142,7 @@ inf_dht_key_check (const char *key, GError **error)
   if (slash && slash > key && slash[1] && g_utf8_validate (key, -1, NULL))
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "“%s” is no key: keys begin with whose they are, as in user/NAME", key);
+               "invalid key '%s': a key must start with a namespace, as in 'user/NAME'", key);
   return FALSE;
 }
 
@@ -162,7 +162,8 @@ may_write_peer (const char *key, const InfPeerId *writer, GError **error)
   if (g_str_has_prefix (key, own))
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "%s can be written by that peer alone; this node's keys begin with %s", key, own);
+               "cannot write '%s': it belongs to another node; this node's keys start with '%s'",
+               key, own);
   return FALSE;
 }
 
@@ -174,10 +175,10 @@ may_write_job (const char *key, const InfPeerId *writer, GError **error)
   gsize size_bytes;
   g_autofree guint8 *id = inf_base32_decode (text, &size_bytes);
 
-  if (id && size_bytes == INF_OWNED_ID_SIZE_BYTES && inf_owned_id_is_of (id, writer))
+  if (id && size_bytes == INF_OWNED_ID_SIZE_BYTES && inf_owned_id_belongs_to (id, writer))
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "%s can be written only by who has submitted that job", key);
+               "cannot write '%s': only the job's submitter can write it", key);
   return FALSE;
 }
 

@@ -93,8 +93,8 @@ on_page (GObject *source, GAsyncResult *result, gpointer user_data)
     ask_members_later (task);
   else
     g_task_return_new_error (task, INF_ERROR, INF_ERROR_UNREACHABLE,
-                             "%u of the %u nodes that keep the table answer, and keys could be "
-                             "missing from their list; try again when more are there",
+                             "cannot list keys: only %u of %u replicas responded, so the list "
+                             "could be incomplete; try again when more nodes are online",
                              listing->reports->len, listing->epoch.n_members);
 }
 
@@ -150,7 +150,8 @@ inf_dht_list_async (InfDht *dht, const char *prefix, const char *after,
   if (MAX (strlen (prefix), strlen (after)) > INF_DHT_KEY_MAX_BYTES)
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_TOO_LARGE,
-                               "no key is longer than %d bytes", INF_DHT_KEY_MAX_BYTES);
+                               "the key is too long (the limit is %d bytes)",
+                               INF_DHT_KEY_MAX_BYTES);
       return;
     }
   Listing *listing = g_new0 (Listing, 1);

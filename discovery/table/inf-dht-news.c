@@ -66,7 +66,7 @@ follow (InfDht *self, InfDhtProof *proof)
   self->proof = proof;
   save_proof (self);
   inf_dht_adopt (self, epoch);
-  g_message ("the table is kept by %u nodes now (epoch %" G_GUINT64_FORMAT ")", epoch->n_members,
+  g_message ("the DHT is now stored on %u nodes (epoch %" G_GUINT64_FORMAT ")", epoch->n_members,
              epoch->number);
 }
 

@@ -16,8 +16,7 @@
 static gboolean
 fail_as_invalid (GError **error)
 {
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                       "a message of the table that makes no sense");
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "malformed DHT message");
   return FALSE;
 }
 

@@ -142,11 +142,13 @@ return_conflict (GTask *task, const InfDhtState *state)
 
   if (state->item)
     g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
-                             "%s has version %" G_GUINT64_FORMAT " by now; nothing was changed",
+                             "version conflict: '%s' now has version %" G_GUINT64_FORMAT
+                             "; nothing was changed",
                              ask->order.key, state->version);
   else
     g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
-                             "%s has no value any more; nothing was changed", ask->order.key);
+                             "version conflict: '%s' no longer exists; nothing was changed",
+                             ask->order.key);
 }
 
 static void
@@ -155,8 +157,8 @@ return_unclear (GTask *task)
   const Ask *ask = g_task_get_task_data (task);
 
   g_task_return_new_error (task, INF_ERROR, INF_ERROR_TIMED_OUT,
-                           "too few owners of %s have answered: it may have been changed or not; "
-                           "look what it has before you try again",
+                           "too few replicas of '%s' responded, so the change may or may not have "
+                           "been applied; read the key before retrying",
                            ask->order.key);
 }
 
@@ -255,7 +257,7 @@ take_outcome (GTask *task, const InfDhtOutcome *outcome)
         look_again_later (task, POLL_MS);
       break;
     case INF_DHT_ABSENT:
-      g_task_return_new_error (task, INF_ERROR, INF_ERROR_NOT_FOUND, "the table has no %s",
+      g_task_return_new_error (task, INF_ERROR, INF_ERROR_NOT_FOUND, "key '%s' not found",
                                ask->order.key);
       break;
     case INF_DHT_CONFLICT:
@@ -265,20 +267,21 @@ take_outcome (GTask *task, const InfDhtOutcome *outcome)
       inf_dht_news_exchange (ask->dht, &ask->owners[ask->owner]);
       fail_owner (task,
                   g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
-                               "%s is being moved to other owners; try again", ask->order.key));
+                               "key '%s' is moving to other replicas; try again", ask->order.key));
       break;
     case INF_DHT_NO_MAJORITY:
       /* It has tried for as long as that makes sense. */
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_UNREACHABLE,
-                               "%u of the %u owners of %s answer, and it takes %u; nothing was "
-                               "changed. “infinity table where %s” says who they are",
+                               "only %u of %u replicas of '%s' responded, but %u are required; "
+                               "nothing was changed; run 'infinity dht replicas %s' to list them",
                                outcome->n_answering, outcome->n_owners, ask->order.key,
                                outcome->n_owners / 2 + 1, ask->order.key);
       break;
     default:
       if (ask->order.action == INF_DHT_GET)
-        fail_owner (task, g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
-                                       "too few owners of %s answer", ask->order.key));
+        fail_owner (task,
+                    g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
+                                 "cannot read '%s': too few replicas responded", ask->order.key));
       else
         return_unclear (task);
     }
@@ -504,8 +507,8 @@ inf_dht_put_async (InfDht *dht, const char *key, GBytes *value, guint32 ttl_s,
   if (g_bytes_get_size (value) > INF_DHT_VALUE_MAX_BYTES)
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_TOO_LARGE,
-                               "a value of %zu bytes; the table takes %d at most. Share it with "
-                               "“infinity files add”, and put its hash here",
+                               "the value is too large (%zu bytes; the limit is %d); share it with "
+                               "'infinity files add' and store its hash instead",
                                g_bytes_get_size (value), INF_DHT_VALUE_MAX_BYTES);
       g_object_unref (task);
       return;
@@ -716,7 +719,8 @@ check_order (InfDht *self, const InfDhtOrder *order, const InfPeerId *caller, GE
 
   if (inf_dht_shard_of (order->key) == INF_DHT_N_SHARDS)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "%s is the table's own", order->key);
+      g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "key '%s' is reserved for internal use",
+                   order->key);
       return FALSE;
     }
   if (order->action == INF_DHT_GET)
@@ -725,7 +729,7 @@ check_order (InfDht *self, const InfDhtOrder *order, const InfPeerId *caller, GE
     return FALSE;
   if (order->action == INF_DHT_DELETE && is_merged (self, order->key))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "%s can't be deleted", order->key);
+      g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "key '%s' cannot be deleted", order->key);
       return FALSE;
     }
   if (order->action == INF_DHT_DELETE)
@@ -734,8 +738,8 @@ check_order (InfDht *self, const InfDhtOrder *order, const InfPeerId *caller, GE
     return FALSE;
   if (!inf_peer_id_equal (&item.writer, caller))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "%s: somebody else has signed this value",
-                   order->key);
+      g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
+                   "cannot write '%s': the value was signed by another node", order->key);
       return FALSE;
     }
   guint64 used_bytes
@@ -747,10 +751,11 @@ check_order (InfDht *self, const InfDhtOrder *order, const InfPeerId *caller, GE
     used_bytes += strlen (order->key);
   if (is_merged (self, order->key) || used_bytes + g_bytes_get_size (order->item) <= QUOTA_BYTES)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-               "no room for %s: %s may have %d MiB of values at each owner; delete some",
-               order->key, inf_dht_key_is_of_job (order->key) ? "a member's jobs" : "each member",
-               QUOTA_BYTES / 1024 / 1024);
+  g_set_error (
+      error, INF_ERROR, INF_ERROR_TOO_LARGE,
+      "cannot write '%s': quota exceeded (%s can store %d MiB on each replica); delete some keys",
+      order->key, inf_dht_key_is_of_job (order->key) ? "a node's jobs" : "a node",
+      QUOTA_BYTES / 1024 / 1024);
   return FALSE;
 }
 
@@ -801,7 +806,8 @@ on_watch (InfLinkCall *call, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (self->watches->len >= MAX_WATCHES)
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED, "no more watches there");
+    g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED,
+                         "the replica has too many active watches");
   else if (inf_dht_check_ready (self, &error))
     inf_dht_order_decode (&order, inf_link_call_get_request (call), &error);
   if (error)

@@ -180,8 +180,7 @@ inf_dht_page_decode (GBytes *bytes, const char *prefix, const char *after, InfDh
   if (g_variant_get_size (ready) != sizeof ret_report->ready
       || !read_keys (page, keys, prefix, after))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "a list of keys that makes no sense");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "malformed list of DHT keys");
       return NULL;
     }
   ret_report->epoch = epoch;

@@ -169,8 +169,7 @@ inf_dht_proof_decode (GBytes *bytes, const InfGridId *grid, GError **error)
   InfDhtProof *proof = body ? parse (body, grid) : NULL;
 
   if (body && !proof)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                         "an epoch of the table that makes no sense, or was not signed");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "malformed or unsigned DHT epoch");
   return proof;
 }
 

@@ -80,9 +80,9 @@ look_at_roll (gpointer task)
   g_autoptr (GArray) reports = inf_dht_news_list_reports (self);
   if (!inf_dht_reports_plan_recovery (epoch, reports, &self->founder, &recovery))
     {
-      g_task_return_new_error (
-          task, INF_ERROR, INF_ERROR_REFUSED,
-          "the table needs no recovery: every key has a majority of its owners");
+      g_task_return_new_error (task, INF_ERROR, INF_ERROR_REFUSED,
+                               "the hash table does not need recovery: a majority of the replicas "
+                               "of every key is available");
       return G_SOURCE_REMOVE;
     }
   if (roll->is_meant)
@@ -107,8 +107,9 @@ inf_dht_recover_async (InfDht *dht, gboolean is_meant, GAsyncReadyCallback callb
 
   if (!inf_peer_id_equal (inf_dht_get_self (dht), &dht->founder))
     {
-      g_task_return_new_error (task, INF_ERROR, INF_ERROR_DENIED,
-                               "only the grid's founder can recover the table; ask its owner");
+      g_task_return_new_error (
+          task, INF_ERROR, INF_ERROR_DENIED,
+          "only the grid's founder can recover the hash table; run the command on that node");
       return;
     }
   RollCall *roll = g_new0 (RollCall, 1);

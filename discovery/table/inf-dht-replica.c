@@ -272,7 +272,7 @@ load_epoch (InfDhtReplica *self, GBytes *row, GError **error)
   if (!inf_dht_epoch_from_variant (epoch_field, &epoch) || n_flags != INF_DHT_N_SHARDS
       || n_bases != INF_DHT_N_SHARDS)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "the table's epoch is damaged");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "the DHT epoch on disk is corrupt");
       return FALSE;
     }
   self->epoch = epoch;
@@ -395,7 +395,8 @@ inf_dht_replica_load (InfDhtReplica *replica, const char *name, GBytes *row, GEr
     return load_number (row, &replica->store, error);
   if (!g_str_has_prefix (name, KEY_ROW_PREFIX))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the table has a row %s", name);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown row '%s' in the DHT database",
+                   name);
       return FALSE;
     }
   if (!inf_dht_register_decode (row, &accepted, &state, error))

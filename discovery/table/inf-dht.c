@@ -15,7 +15,7 @@
 static const char tables[]
     = "CREATE TABLE rows (name TEXT PRIMARY KEY, row BLOB NOT NULL) STRICT, WITHOUT ROWID;";
 static const InfDbSchema schema
-    = { .what = "table", .application_id = 0x496e6654 /* "InfT" */, .sql = tables };
+    = { .label = "table", .application_id = 0x496e6654 /* "InfT" */, .sql = tables };
 
 typedef struct
 {
@@ -151,7 +151,7 @@ write_backlog (gpointer user_data)
     ok = write_row (self->db, name, row, NULL);
   if (!inf_db_end (self->db, ok, NULL))
     return G_SOURCE_CONTINUE;
-  g_message ("the table goes on here");
+  g_message ("the DHT can write to disk again and has resumed on this node");
   g_hash_table_remove_all (self->backlog);
   self->backlog_timer = 0;
   wait_for_disk (self);
@@ -178,7 +178,8 @@ inf_dht_save (InfDht *dht, const char *name, GBytes *row)
       if (dht->backlog_timer == 0)
         {
           /* This node answers nobody meanwhile: it would say what it may not keep. */
-          g_warning ("the table rests here: %s", error->message);
+          g_warning ("the DHT is paused on this node until it can write to disk: %s",
+                     error->message);
           dht->backlog_timer = g_timeout_add_seconds (WRITE_AGAIN_S, write_backlog, dht);
         }
     }
@@ -194,7 +195,7 @@ inf_dht_check_ready (InfDht *dht, GError **error)
 {
   if (!dht->error && dht->core && dht->backlog_timer == 0 && !inf_db_is_disk_full ())
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "the table is not ready there");
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "the DHT replica is not ready");
   return FALSE;
 }
 
@@ -341,7 +342,8 @@ on_vote_asked (InfLinkCall *call, gpointer user_data)
       && request.epoch == inf_dht_replica_get_epoch (self->replica)->number
       && !inf_dht_epoch_has (inf_dht_replica_get_epoch (self->replica),
                              inf_link_call_get_peer_id (call)))
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_DENIED, "you do not keep the table");
+    g_set_error_literal (&error, INF_ERROR, INF_ERROR_DENIED,
+                         "the requesting node is not a DHT replica");
   if (error)
     {
       inf_link_call_return_error (call, error);
@@ -506,7 +508,7 @@ start_afresh (Store *store, const char *reason, GError **error)
   g_clear_pointer (&store->proof, g_bytes_unref);
   inf_dht_replica_free (store->replica);
   store->replica = g_steal_pointer (&store->empty_replica);
-  return inf_damaged_file_move_aside (store->path, reason, error)
+  return inf_damaged_file_quarantine (store->path, reason, error)
          && (store->db = inf_db_open (store->path, &schema, error));
 }
 
@@ -532,7 +534,8 @@ read_rows (Store *store, GError **error)
       else if (!name || !row || !inf_dht_replica_load (store->replica, name, row, &damage))
         {
           g_clear_pointer (&statement, inf_db_statement_done);
-          return start_afresh (store, damage ? damage->message : "empty row in the table", error);
+          return start_afresh (store, damage ? damage->message : "empty row in the DHT database",
+                               error);
         }
     }
   return FALSE;
@@ -584,7 +587,7 @@ on_store_read (GObject *source, GAsyncResult *result, gpointer user_data)
     start_core (self, store);
   else
     {
-      g_warning ("this node does not keep the table: %s", error->message);
+      g_warning ("this node cannot serve as a DHT replica: %s", error->message);
       self->error = g_steal_pointer (&error);
       inf_dht_orders_begin_early (self);
     }
@@ -661,8 +664,8 @@ inf_dht_stop (InfDht *dht)
 {
   Held *held;
   LocalVote *local;
-  g_autoptr (GError) error
-      = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED, "this node leaves its grid");
+  g_autoptr (GError) error = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED,
+                                                  "this node is disconnecting from the grid");
 
   if (!dht->error)
     dht->error = g_error_copy (error);

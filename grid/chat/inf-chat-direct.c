@@ -3,31 +3,31 @@
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 #include "grid/chat/inf-chat-frame.h"
-#include "grid/chat/inf-chat-pace.h"
+#include "grid/chat/inf-chat-rate-limit.h"
 #include "grid/chat/inf-chat-pair.h"
 #include "grid/chat/inf-chat-wire.h"
 
 #include <string.h>
 
-/* Two nodes talk as a guest and a room do: over their link at first, then through an MPI program of
- * their own, which the node with the lower id starts.
+/* Like a guest and a room, two nodes use their link at first and then an MPI pair. The node with
+ * the lower id starts the pair.
  *
- *   by link ─── both have written ───▶ the program starts ──▶ by MPI ── it ends, or is silent ──┐
- *      ▲───────────────────────────────────────────────────────────────────────────────────────┘
+ *   link ─── both have sent a message ───▶ pair starts ───▶ MPI ─── pair ends or times out ──┐
+ *    ▲───────────────────────────────────────────────────────────────────────────────────────┘
  *
- * One message is under way at a time, so a change of ways keeps their order. It is sent again after
- * such a change, and the other node knows it by its number. */
+ * Only one message is in flight at a time, so switching transports preserves the order. That
+ * message is resent after a switch, and the receiver drops duplicates by message number. */
 
-#define METHOD_TELL "chat.tell" /* a signed message → a frame, as make_reply() gives */
+#define METHOD_DIRECT "chat.tell" /* request: signed message; reply: see make_reply() */
 #define LINK_TIMEOUT_MS 10000
 #define WIRE_TIMEOUT_MS 3000
 #define IDLE_S 300
 #define MAX_WAITING 64
-/* A rate-limited message is retried for longer than the largest one has to wait. */
-#define AGAIN_MS 200
+/* The retries last longer than the rate limit can delay the largest message. */
+#define RETRY_MS 200
 #define MAX_TRIES 50
 
-/* What the MPI program of a conversation names in place of a room */
+/* The room id of an MPI pair that carries direct messages. */
 static const guint8 no_room[INF_CHAT_ROOM_ID_SIZE_BYTES];
 
 struct _InfChatDirect
@@ -39,7 +39,7 @@ struct _InfChatDirect
 
 typedef struct
 {
-  InfChatToldFunc func;
+  InfChatDirectFunc func;
   gpointer user_data;
 } Listener;
 
@@ -47,17 +47,17 @@ typedef struct
 {
   InfChatDirect *direct; /* NULL once it has ended */
   InfPeerId peer;
-  InfChatPace pace;           /* the peer's */
-  guint64 taken[MAX_WAITING]; /* a ring: the numbers of the peer's last messages */
-  guint n_taken;
-  GQueue waiting;      /* of GTask, each with its message's bytes; the first is under way */
-  gboolean has_spoken; /* the peer has taken a message since the last program ended */
-  gboolean has_heard;  /* so has this node */
-  InfChatPair *pair;   /* only where this node has started it */
-  InfChatWire *wire;   /* NULL: by link */
-  guint answer_timer;  /* runs while a message is on the wire */
-  guint again_timer;   /* runs while the first waits for the peer's pace */
-  guint n_tries;       /* of the first */
+  InfChatRateLimit rate_limit;   /* limits the peer's messages */
+  guint64 received[MAX_WAITING]; /* ring of the peer's recent message numbers */
+  guint n_received;
+  GQueue waiting;        /* of GTask with the message as data; the head is in flight */
+  gboolean has_sent;     /* the peer accepted a message since the last pair ended */
+  gboolean has_received; /* this node accepted a message since then */
+  InfChatPair *pair;     /* set only on the node that started it */
+  InfChatWire *wire;     /* NULL while the link is used */
+  guint reply_timer;     /* runs while a message is in flight over MPI */
+  guint retry_timer;     /* runs while the head is rate limited */
+  guint n_tries;         /* attempts to send the head */
   guint idle_timer;
 } Conversation;
 
@@ -70,26 +70,26 @@ own_id (InfChatDirect *direct)
 }
 
 static void
-send_again (gpointer conversation)
+retry_send (gpointer conversation)
 {
   Conversation *self = conversation;
 
-  self->again_timer = 0;
+  self->retry_timer = 0;
   send_first (self);
 }
 
-/* @error: (nullable): why the peer has not taken it */
+/* Completes the task at the head of the queue, with @error if set, and sends the next message. */
 static void
-return_first (Conversation *self, InfChatWay way, const GError *error)
+return_first (Conversation *self, InfChatTransport transport, const GError *error)
 {
-  g_clear_handle_id (&self->answer_timer, g_source_remove);
+  g_clear_handle_id (&self->reply_timer, g_source_remove);
   g_autoptr (GTask) task = g_queue_pop_head (&self->waiting);
   self->n_tries = 0;
   send_first (self);
   if (error)
     g_task_return_error (task, g_error_copy (error));
   else
-    g_task_return_int (task, way);
+    g_task_return_int (task, transport);
 }
 
 static void
@@ -108,14 +108,14 @@ fall_back_to_link (gpointer conversation)
 {
   Conversation *self = conversation;
 
-  /* a program that never came up is not tried again */
+  /* Allow a new pair only if this one connected. A pair that failed to start is not retried. */
   if (self->wire)
-    self->has_spoken = self->has_heard = FALSE;
+    self->has_sent = self->has_received = FALSE;
   g_clear_pointer (&self->wire, inf_chat_wire_close);
   g_clear_pointer (&self->pair, inf_chat_pair_free);
-  if (!self->answer_timer)
+  if (!self->reply_timer)
     return;
-  g_clear_handle_id (&self->answer_timer, g_source_remove);
+  g_clear_handle_id (&self->reply_timer, g_source_remove);
   send_first (self);
 }
 
@@ -127,7 +127,7 @@ conversation_end (gpointer conversation)
       = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED, "the conversation has ended");
 
   self->direct = NULL;
-  g_clear_handle_id (&self->again_timer, g_source_remove);
+  g_clear_handle_id (&self->retry_timer, g_source_remove);
   g_clear_handle_id (&self->idle_timer, g_source_remove);
   fail_waiting (self, error);
   fall_back_to_link (self);
@@ -135,7 +135,7 @@ conversation_end (gpointer conversation)
 }
 
 static void
-on_idle_for_long (gpointer conversation)
+on_idle_timeout (gpointer conversation)
 {
   Conversation *self = conversation;
 
@@ -143,7 +143,7 @@ on_idle_for_long (gpointer conversation)
   g_hash_table_remove (self->direct->conversations, &self->peer);
 }
 
-/* Returns: (transfer none): the conversation with @peer, which is not idle now */
+/* Finds or creates the conversation with @peer and restarts its idle timer. */
 static Conversation *
 use_conversation (InfChatDirect *direct, const InfPeerId *peer)
 {
@@ -154,50 +154,50 @@ use_conversation (InfChatDirect *direct, const InfPeerId *peer)
       self = g_rc_box_new0 (Conversation);
       self->direct = direct;
       self->peer = *peer;
-      inf_chat_pace_init (&self->pace, g_get_monotonic_time ());
+      inf_chat_rate_limit_init (&self->rate_limit, g_get_monotonic_time ());
       g_hash_table_insert (direct->conversations, &self->peer, self);
     }
   g_clear_handle_id (&self->idle_timer, g_source_remove);
-  self->idle_timer = g_timeout_add_once (IDLE_S * 1000, on_idle_for_long, self);
+  self->idle_timer = g_timeout_add_once (IDLE_S * 1000, on_idle_timeout, self);
   return self;
 }
 
-/* By MPI */
+/* MPI transport */
 
 static GBytes *make_reply (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes);
 
-/* Returns: whether the frame is a reply to the first waiting message */
+/* Returns whether the frame is a valid reply to the message in flight. */
 static gboolean
-take_reply (Conversation *self, InfChatWay way, InfChatFrame kind, GVariant *body)
+handle_reply (Conversation *self, InfChatTransport transport, InfChatFrame kind, GVariant *body)
 {
   g_autoptr (GError) error = NULL;
-  const char *why = "too many messages; wait a moment";
+  const char *reason = "too many messages; wait a moment";
 
   if (kind == INF_CHAT_RATE_LIMITED && ++self->n_tries < MAX_TRIES)
     {
-      g_clear_handle_id (&self->answer_timer, g_source_remove);
-      self->again_timer = g_timeout_add_once (AGAIN_MS, send_again, self);
+      g_clear_handle_id (&self->reply_timer, g_source_remove);
+      self->retry_timer = g_timeout_add_once (RETRY_MS, retry_send, self);
       return TRUE;
     }
   if (kind == INF_CHAT_REFUSED)
-    g_variant_get_child (body, 1, "&s", &why);
+    g_variant_get_child (body, 1, "&s", &reason);
   if (kind == INF_CHAT_REFUSED || kind == INF_CHAT_RATE_LIMITED)
-    error = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, why);
-  else if (kind != INF_CHAT_REACHED)
+    error = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, reason);
+  else if (kind != INF_CHAT_DELIVERED)
     return FALSE;
-  return_first (self, way, error);
+  return_first (self, transport, error);
   return TRUE;
 }
 
 static void
-answer_on_wire (Conversation *self, GVariant *body)
+reply_on_wire (Conversation *self, GVariant *body)
 {
   g_autoptr (GVariant) field = g_variant_get_child_value (body, 0);
   g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (field);
-  g_autoptr (GBytes) answer = make_reply (self->direct, &self->peer, bytes);
+  g_autoptr (GBytes) reply = make_reply (self->direct, &self->peer, bytes);
 
-  if (self->wire) /* the last listener may have left over it */
-    inf_chat_wire_send (self->wire, answer);
+  if (self->wire) /* the last listener may have left in make_reply() */
+    inf_chat_wire_send (self->wire, reply);
 }
 
 static void
@@ -207,9 +207,9 @@ on_frame (InfChatWire *wire, GBytes *frame, gpointer user_data)
   InfChatFrame kind = INF_CHAT_GOODBYE;
   g_autoptr (GVariant) body = frame ? inf_chat_frame_decode (frame, &kind, NULL) : NULL;
 
-  if (kind == INF_CHAT_SAY)
-    answer_on_wire (self, body);
-  else if (!body || !self->answer_timer || !take_reply (self, INF_CHAT_BY_MPI, kind, body))
+  if (kind == INF_CHAT_SEND)
+    reply_on_wire (self, body);
+  else if (!body || !self->reply_timer || !handle_reply (self, INF_CHAT_BY_MPI, kind, body))
     fall_back_to_link (self);
 }
 
@@ -230,40 +230,39 @@ starts_pair (const Conversation *self)
   return inf_peer_id_compare (own_id (self->direct), &self->peer) < 0;
 }
 
-/* Both have to speak before there is a program: nobody gets a sandbox here by writing unasked.
- * @flag: has_spoken or has_heard */
+/* Sets @flag (has_sent or has_received) and starts the MPI pair once both are set. Requiring
+ * both stops a peer from getting a sandbox here just by sending unsolicited messages. */
 static void
-note_turn (Conversation *self, gboolean *flag)
+mark_direction (Conversation *self, gboolean *flag)
 {
   g_autoptr (GError) error = NULL;
 
   if (*flag || self->direct->listeners->len == 0)
     return;
   *flag = TRUE;
-  if (self->has_spoken && self->has_heard && starts_pair (self))
+  if (self->has_sent && self->has_received && starts_pair (self))
     self->pair
         = inf_chat_pair_new (self->direct->context, &self->peer, no_room, on_pair, self, &error);
   if (error)
-    g_debug ("chat: no MPI: %s", error->message);
+    g_debug ("chat: not using MPI: %s", error->message);
 }
 
 /**
  * inf_chat_direct_admit:
- * @direct: a node's direct messages
- * @room: the room's id that an MPI program names
- * @peer: who has started it
- * @fd: its stream, which is taken when this returns %TRUE; -1 only asks
+ * @room: the room id that the MPI pair asks for
+ * @peer: the node that started the pair
+ * @fd: the pair's stream, consumed if this returns %TRUE; -1 only checks
  *
- * Returns: whether it is the program of a conversation that this node has with @peer
+ * Returns: whether the pair belongs to a direct conversation with @peer
  */
 gboolean
 inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerId *peer, int fd)
 {
   Conversation *self = g_hash_table_lookup (direct->conversations, peer);
 
-  /* The peer may ask before its answer to this node's first message is here. */
-  if (memcmp (room, no_room, sizeof no_room) != 0 || !self || starts_pair (self) || !self->has_heard
-      || !(self->has_spoken || self->waiting.length > 0))
+  /* The peer's request can arrive before its reply to this node's first message. */
+  if (memcmp (room, no_room, sizeof no_room) != 0 || !self || starts_pair (self)
+      || !self->has_received || !(self->has_sent || self->waiting.length > 0))
     return FALSE;
   if (fd >= 0)
     {
@@ -275,59 +274,62 @@ inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerI
 
 /* Receiving */
 
-/* Returns: %INF_CHAT_REACHED, %INF_CHAT_RATE_LIMITED, or %INF_CHAT_REFUSED with @error set */
+/* Returns INF_CHAT_DELIVERED, INF_CHAT_RATE_LIMITED, or INF_CHAT_REFUSED with @error set. */
 static InfChatFrame
-take_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes, GError **error)
+receive_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes, GError **error)
 {
   g_autoptr (InfChatMessage) message = inf_chat_message_parse (bytes, error);
-  gboolean is_taken = FALSE;
+  gboolean is_accepted = FALSE;
 
   if (!message)
     return INF_CHAT_REFUSED;
-  if (message->verb != INF_CHAT_TOLD || !inf_peer_id_equal (&message->author_id, peer)
+  if (message->verb != INF_CHAT_DIRECT_MESSAGE || !inf_peer_id_equal (&message->author_id, peer)
       || !inf_peer_id_equal (&message->subject, own_id (direct)))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "this message belongs elsewhere");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "the direct message has the wrong type, sender or recipient");
       return INF_CHAT_REFUSED;
     }
   Conversation *self = use_conversation (direct, peer);
-  for (guint i = 0; i < MIN (self->n_taken, MAX_WAITING); i++)
-    if (self->taken[i] == message->number)
-      return INF_CHAT_REACHED;
-  if (!inf_chat_pace_take (&self->pace, strlen (message->text), g_get_monotonic_time ()))
+  for (guint i = 0; i < MIN (self->n_received, MAX_WAITING); i++)
+    if (self->received[i] == message->number)
+      return INF_CHAT_DELIVERED;
+  if (!inf_chat_rate_limit_take (&self->rate_limit, strlen (message->text),
+                                 g_get_monotonic_time ()))
     return INF_CHAT_RATE_LIMITED;
   if (!inf_chat_message_verify (message, error))
     return INF_CHAT_REFUSED;
   for (guint i = 0; i < direct->listeners->len; i++)
     {
       const Listener listener = g_array_index (direct->listeners, Listener, i);
-      is_taken |= listener.func (message, listener.user_data);
+      is_accepted |= listener.func (message, listener.user_data);
     }
-  if (!is_taken)
+  if (!is_accepted)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED, "they are in no room with you");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
+                           "the recipient is not in a room with you");
       return INF_CHAT_REFUSED;
     }
-  self->taken[self->n_taken++ % MAX_WAITING] = message->number;
-  note_turn (self, &self->has_heard);
-  return INF_CHAT_REACHED;
+  self->received[self->n_received++ % MAX_WAITING] = message->number;
+  mark_direction (self, &self->has_received);
+  return INF_CHAT_DELIVERED;
 }
 
-/* Returns: (transfer full): the frame that replies to a direct message, by MPI or by link */
+/* Processes a direct message from either transport and returns the reply frame (transfer full). */
 static GBytes *
 make_reply (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes)
 {
   g_autoptr (GError) error = NULL;
-  InfChatFrame kind = take_message (direct, peer, bytes, &error);
+  InfChatFrame kind = receive_message (direct, peer, bytes, &error);
 
   if (kind == INF_CHAT_REFUSED)
     return inf_chat_frame_encode (kind, g_variant_new ("(ts)", (guint64)0, error->message));
-  return inf_chat_frame_encode (kind, kind == INF_CHAT_REACHED ? g_variant_new ("(t)", (guint64)0)
-                                                               : g_variant_new ("()"));
+  return inf_chat_frame_encode (kind, kind == INF_CHAT_DELIVERED ? g_variant_new ("(t)", (guint64)0)
+                                                                 : g_variant_new ("()"));
 }
 
 static void
-on_told (InfLinkCall *call, gpointer user_data)
+on_direct_message (InfLinkCall *call, gpointer user_data)
 {
   g_autoptr (GBytes) reply
       = make_reply (user_data, inf_link_call_get_peer_id (call), inf_link_call_get_request (call));
@@ -338,7 +340,7 @@ on_told (InfLinkCall *call, gpointer user_data)
 /* Sending */
 
 static void
-on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
+on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   Conversation *self = user_data;
   g_autoptr (GError) error = NULL;
@@ -346,14 +348,14 @@ on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
   InfChatFrame kind = INF_CHAT_GOODBYE;
   g_autoptr (GVariant) body = reply ? inf_chat_frame_decode (reply, &kind, NULL) : NULL;
 
-  if (self->direct && body && kind == INF_CHAT_REACHED)
-    note_turn (self, &self->has_spoken);
-  if (!self->direct || !body || !take_reply (self, INF_CHAT_BY_LINK, kind, body))
+  if (self->direct && body && kind == INF_CHAT_DELIVERED)
+    mark_direction (self, &self->has_sent);
+  if (!self->direct || !body || !handle_reply (self, INF_CHAT_BY_LINK, kind, body))
     {
       if (!error)
         error = g_error_new_literal (INF_ERROR, INF_ERROR_INVALID,
                                      "invalid reply to a direct message");
-      fail_waiting (self, error); /* the others would wait as long, one after the other */
+      fail_waiting (self, error); /* the rest would each time out in turn */
     }
   g_rc_box_release (self);
 }
@@ -368,25 +370,24 @@ send_first (Conversation *self)
   if (self->wire)
     {
       g_autoptr (GBytes) frame = inf_chat_frame_encode (
-          INF_CHAT_SAY, g_variant_new ("(@ay)", inf_wire_variant_from_bytes (message)));
+          INF_CHAT_SEND, g_variant_new ("(@ay)", inf_wire_variant_from_bytes (message)));
 
       inf_chat_wire_send (self->wire, frame);
-      self->answer_timer = g_timeout_add_once (WIRE_TIMEOUT_MS, fall_back_to_link, self);
+      self->reply_timer = g_timeout_add_once (WIRE_TIMEOUT_MS, fall_back_to_link, self);
       return;
     }
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (context->gossip, &self->peer);
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&self->peer, info ? (const char *const *)info->addresses : NULL);
-  inf_links_call_async (context->links, endpoint, METHOD_TELL, message, LINK_TIMEOUT_MS, NULL,
-                        on_answered, g_rc_box_acquire (self));
+  inf_links_call_async (context->links, endpoint, METHOD_DIRECT, message, LINK_TIMEOUT_MS, NULL,
+                        on_reply, g_rc_box_acquire (self));
 }
 
 /**
  * inf_chat_direct_send_async:
- * @direct: a node's direct messages
- * @message: of %INF_CHAT_TOLD: goes straight to its subject's node
- * @callback: when it is there
- * @user_data: for @callback
+ * @message: an %INF_CHAT_DIRECT_MESSAGE
+ *
+ * Sends @message straight to the node named as its subject.
  */
 void
 inf_chat_direct_send_async (InfChatDirect *direct, const InfChatMessage *message,
@@ -398,7 +399,7 @@ inf_chat_direct_send_async (InfChatDirect *direct, const InfChatMessage *message
   if (self->waiting.length >= MAX_WAITING)
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_REFUSED,
-                               "your earlier messages have not arrived yet; wait a moment");
+                               "too many messages are waiting for delivery; wait a moment");
       return;
     }
   g_task_set_task_data (task, g_bytes_ref (message->bytes), (GDestroyNotify)g_bytes_unref);
@@ -409,26 +410,26 @@ inf_chat_direct_send_async (InfChatDirect *direct, const InfChatMessage *message
 
 /**
  * inf_chat_direct_send_finish:
- * @ret_way: (out): how the message went
- * @error: #INF_ERROR_REFUSED, or as inf_links_call_finish()
+ * @ret_transport: (out): the transport that delivered the message
+ * @error: #INF_ERROR_REFUSED, or as for inf_links_call_finish()
  */
 gboolean
-inf_chat_direct_send_finish (GAsyncResult *result, InfChatWay *ret_way, GError **error)
+inf_chat_direct_send_finish (GAsyncResult *result, InfChatTransport *ret_transport, GError **error)
 {
-  gssize way = g_task_propagate_int (G_TASK (result), error);
+  gssize transport = g_task_propagate_int (G_TASK (result), error);
 
-  if (way < 0)
+  if (transport < 0)
     return FALSE;
-  *ret_way = way;
+  *ret_transport = transport;
   return TRUE;
 }
 
-/* Its life */
+/* Lifecycle */
 
 /**
  * inf_chat_direct_new:
  *
- * Returns: (transfer full): takes members' messages from now on, for its listeners
+ * Starts accepting direct messages from grid members and passes them to the listeners.
  */
 InfChatDirect *
 inf_chat_direct_new (InfJobContext *context)
@@ -439,16 +440,15 @@ inf_chat_direct_new (InfJobContext *context)
   direct->listeners = g_array_new (FALSE, FALSE, sizeof (Listener));
   direct->conversations
       = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, conversation_end);
-  inf_links_add_method (context->links, METHOD_TELL, INF_LINK_METHOD_MEMBERS, on_told, direct,
-                        NULL);
+  inf_links_add_method (context->links, METHOD_DIRECT, INF_LINK_METHOD_MEMBERS, on_direct_message,
+                        direct, NULL);
   return direct;
 }
 
 /**
  * inf_chat_direct_free:
- * @direct: (transfer full): of a node whose links have stopped
  *
- * Tells each listener that the node leaves.
+ * Calls each listener with %NULL and frees @direct. The node's links must already be stopped.
  */
 void
 inf_chat_direct_free (InfChatDirect *direct)
@@ -467,7 +467,7 @@ inf_chat_direct_free (InfChatDirect *direct)
 }
 
 void
-inf_chat_direct_add_listener (InfChatDirect *direct, InfChatToldFunc func, gpointer user_data)
+inf_chat_direct_add_listener (InfChatDirect *direct, InfChatDirectFunc func, gpointer user_data)
 {
   const Listener listener = { func, user_data };
 
@@ -479,11 +479,11 @@ suspend_conversation (gpointer peer, gpointer conversation, gpointer user_data)
 {
   Conversation *self = conversation;
 
-  self->has_spoken = self->has_heard = FALSE;
+  self->has_sent = self->has_received = FALSE;
   fall_back_to_link (self);
 }
 
-/* The conversations' MPI programs end with the last listener; what waits is still sent. */
+/* Removing the last listener stops all MPI pairs. Queued messages are still sent over the link. */
 void
 inf_chat_direct_remove_listener (InfChatDirect *direct, gpointer user_data)
 {

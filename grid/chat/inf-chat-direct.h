@@ -6,23 +6,23 @@
 /**
  * InfChatDirect:
  *
- * Direct messages: what this node and another say to each other once a room has introduced them.
+ * Sends and receives direct messages. They go from node to node, between members of the same room.
  */
 typedef struct _InfChatDirect InfChatDirect;
 
 /**
- * InfChatToldFunc:
- * @message: (nullable): what somebody told this node alone, verified; %NULL once, when the node
- *   leaves its grid
+ * InfChatDirectFunc:
+ * @message: (nullable): a verified direct message, or %NULL once when the node leaves its grid
  *
- * Returns: whether @message was for this one
+ * Returns: whether this listener accepted @message
  */
-typedef gboolean (*InfChatToldFunc) (const InfChatMessage *message, gpointer user_data);
+typedef gboolean (*InfChatDirectFunc) (const InfChatMessage *message, gpointer user_data);
 
 InfChatDirect *inf_chat_direct_new (InfJobContext *context);
 void inf_chat_direct_free (InfChatDirect *direct);
 
-void inf_chat_direct_add_listener (InfChatDirect *direct, InfChatToldFunc func, gpointer user_data);
+void inf_chat_direct_add_listener (InfChatDirect *direct, InfChatDirectFunc func,
+                                   gpointer user_data);
 void inf_chat_direct_remove_listener (InfChatDirect *direct, gpointer user_data);
 
 gboolean inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerId *peer,
@@ -30,4 +30,5 @@ gboolean inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const
 
 void inf_chat_direct_send_async (InfChatDirect *direct, const InfChatMessage *message,
                                  GAsyncReadyCallback callback, gpointer user_data);
-gboolean inf_chat_direct_send_finish (GAsyncResult *result, InfChatWay *ret_way, GError **error);
+gboolean inf_chat_direct_send_finish (GAsyncResult *result, InfChatTransport *ret_transport,
+                                      GError **error);

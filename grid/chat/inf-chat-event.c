@@ -26,42 +26,43 @@ add_person (GVariantDict *event, const InfPeerId *person, const InfPeerId *own)
   g_variant_dict_insert (event, "own", "b", inf_peer_id_equal (person, own));
 }
 
-/* The visit */
+/* Session events */
 
 GVariant *
-inf_chat_event_new_entered (const InfChatCharter *charter, const char *server_name, InfChatWay way,
-                            gboolean is_muted, const InfPeerId *own)
+inf_chat_event_new_entered (const InfChatDescriptor *descriptor, const char *server_name,
+                            InfChatTransport transport, gboolean is_muted, const InfPeerId *own)
 {
   GVariantDict event;
 
   begin (&event, "entered");
-  g_variant_dict_insert (&event, "room", "s", charter->name);
+  g_variant_dict_insert (&event, "room", "s", descriptor->name);
   g_variant_dict_insert (&event, "server", "s", server_name);
-  g_variant_dict_insert (&event, "way", "s", inf_chat_way_to_text (way));
-  g_variant_dict_insert (&event, "founder", "b", inf_peer_id_equal (&charter->founder_id, own));
+  g_variant_dict_insert (&event, "transport", "s", inf_chat_transport_to_text (transport));
+  g_variant_dict_insert (&event, "moderator", "b",
+                         inf_peer_id_equal (&descriptor->moderator_id, own));
   g_variant_dict_insert (&event, "muted", "b", is_muted);
   return g_variant_dict_end (&event);
 }
 
 GVariant *
-inf_chat_event_new_way (InfChatWay way)
+inf_chat_event_new_transport (InfChatTransport transport)
 {
-  return new_with_text ("way", "way", inf_chat_way_to_text (way));
+  return new_with_text ("transport", "transport", inf_chat_transport_to_text (transport));
 }
 
 GVariant *
 inf_chat_event_new_lost (void)
 {
-  return new_with_text ("lost", "text", "the room's server is gone; looking for the room");
+  return new_with_text ("lost", "text", "lost the connection to the room's server; reconnecting");
 }
 
 GVariant *
-inf_chat_event_new_closed (const char *why)
+inf_chat_event_new_closed (const char *reason)
 {
-  return new_with_text ("closed", "text", why);
+  return new_with_text ("closed", "text", reason);
 }
 
-/* People */
+/* Presence events */
 
 static GVariant *
 new_of_member (const char *kind, const InfChatMember *member, const InfPeerId *own)
@@ -75,15 +76,15 @@ new_of_member (const char *kind, const InfChatMember *member, const InfPeerId *o
 }
 
 GVariant *
-inf_chat_event_new_here (const InfChatMember *member, const InfPeerId *own)
+inf_chat_event_new_present (const InfChatMember *member, const InfPeerId *own)
 {
-  return new_of_member ("here", member, own);
+  return new_of_member ("present", member, own);
 }
 
 GVariant *
-inf_chat_event_new_gone (const InfChatMember *member, const InfPeerId *own)
+inf_chat_event_new_left (const InfChatMember *member, const InfPeerId *own)
 {
-  return new_of_member ("gone", member, own);
+  return new_of_member ("left", member, own);
 }
 
 GVariant *
@@ -92,7 +93,7 @@ inf_chat_event_new_typing (const InfChatMember *member, const InfPeerId *own)
   return new_of_member ("typing", member, own);
 }
 
-/* Messages */
+/* Message events */
 
 static void
 begin_message (GVariantDict *event, const InfChatMessage *message, gint64 time_unix_us,
@@ -110,19 +111,18 @@ begin_entry (GVariantDict *event, const InfChatEntry *entry, const InfPeerId *ow
   begin_message (event, entry->message, entry->time_unix_us, own);
   g_variant_dict_insert (event, "name", "s", inf_certificate_get_name (entry->author));
   g_variant_dict_insert (event, "number", "t", entry->number);
-  if (entry->message->verb != INF_CHAT_SAID)
+  if (entry->message->verb != INF_CHAT_MESSAGE)
     {
       g_autofree char *subject = inf_peer_id_to_short (&entry->message->subject);
-      g_variant_dict_insert (event, "whom", "s", subject);
+      g_variant_dict_insert (event, "target", "s", subject);
     }
 }
 
 /**
  * inf_chat_event_new_entry:
- * @entry: a verified entry that a room has sent
- * @subject_name: (nullable): of an order: whom it is about, if this node knows them
- * @is_history: whether it was said before the visit
- * @own: this node
+ * @entry: a verified entry
+ * @subject_name: (nullable): for a moderation entry, the name of the affected member, if known
+ * @is_history: whether the entry predates the session
  */
 GVariant *
 inf_chat_event_new_entry (const InfChatEntry *entry, const char *subject_name, gboolean is_history,
@@ -132,12 +132,12 @@ inf_chat_event_new_entry (const InfChatEntry *entry, const char *subject_name, g
 
   begin_entry (&event, entry, own);
   if (subject_name)
-    g_variant_dict_insert (&event, "whom-name", "s", subject_name);
+    g_variant_dict_insert (&event, "target-name", "s", subject_name);
   g_variant_dict_insert (&event, "history", "b", is_history);
   return g_variant_dict_end (&event);
 }
 
-/* Of an entry that a search has found in the node's history */
+/* Returns the event for a search result. */
 GVariant *
 inf_chat_event_new_found (const InfChatEntry *entry, const InfPeerId *own)
 {
@@ -147,33 +147,34 @@ inf_chat_event_new_found (const InfChatEntry *entry, const InfPeerId *own)
   return g_variant_dict_end (&event);
 }
 
-/* Everybody has all entries up to @number. */
+/* Returns the event that reports that all guests have the entries up to @number. */
 GVariant *
-inf_chat_event_new_reached (guint64 number)
+inf_chat_event_new_delivered (guint64 number)
 {
   GVariantDict event;
 
-  begin (&event, "reached");
+  begin (&event, "delivered");
   g_variant_dict_insert (&event, "number", "t", number);
   return g_variant_dict_end (&event);
 }
 
 GVariant *
-inf_chat_event_new_refused (const InfChatMessage *message, const char *why)
+inf_chat_event_new_refused (const InfChatMessage *message, const char *reason)
 {
   GVariantDict event;
 
   begin (&event, "refused");
   g_variant_dict_insert (&event, "text", "s", message->text);
-  g_variant_dict_insert (&event, "why", "s", why);
+  g_variant_dict_insert (&event, "reason", "s", reason);
   return g_variant_dict_end (&event);
 }
 
-/* One to one: no room gives these a time, so they have this node's. */
+/* Direct messages get no timestamp from a room, so these events use the local clock. */
 
-/* @message has come from @name. */
+/* Returns the event for a direct message received from @name. */
 GVariant *
-inf_chat_event_new_told_by (const InfChatMessage *message, const char *name, const InfPeerId *own)
+inf_chat_event_new_direct_received (const InfChatMessage *message, const char *name,
+                                    const InfPeerId *own)
 {
   GVariantDict event;
 
@@ -182,14 +183,15 @@ inf_chat_event_new_told_by (const InfChatMessage *message, const char *name, con
   return g_variant_dict_end (&event);
 }
 
-/* This node's @message has reached @name. */
+/* Returns the event for a direct message that this node delivered to @name. */
 GVariant *
-inf_chat_event_new_told_to (const InfChatMessage *message, const char *name, InfChatWay way)
+inf_chat_event_new_direct_sent (const InfChatMessage *message, const char *name,
+                                InfChatTransport transport)
 {
   GVariantDict event;
 
   begin_message (&event, message, g_get_real_time (), &message->author_id);
-  g_variant_dict_insert (&event, "whom", "s", name);
-  g_variant_dict_insert (&event, "way", "s", inf_chat_way_to_text (way));
+  g_variant_dict_insert (&event, "target", "s", name);
+  g_variant_dict_insert (&event, "transport", "s", inf_chat_transport_to_text (transport));
   return g_variant_dict_end (&event);
 }

@@ -9,8 +9,8 @@
 
 struct _InfChatParser
 {
-  GByteArray *pending; /* never more than a frame and what came with its end */
-  gsize n_taken;       /* of these, bytes that were given out */
+  GByteArray *pending; /* at most one partial frame plus the last read */
+  gsize n_taken;       /* bytes of @pending already returned */
 };
 
 static const GVariantType *
@@ -27,10 +27,9 @@ type_of (guint8 kind)
 
 /**
  * inf_chat_frame_encode:
- * @frame: what it is
- * @body: of the type that #InfChatFrame names; floating is sunk and freed
+ * @body: of the type given in #InfChatFrame; a floating reference is consumed
  *
- * Returns: (transfer full): the frame, without its length
+ * Returns: (transfer full): the frame, without the length prefix
  */
 GBytes *
 inf_chat_frame_encode (InfChatFrame frame, GVariant *body)
@@ -40,11 +39,11 @@ inf_chat_frame_encode (InfChatFrame frame, GVariant *body)
 
 /**
  * inf_chat_frame_decode:
- * @bytes: from anyone
- * @ret_frame: (out): what it is; left alone on failure
+ * @bytes: untrusted input
+ * @ret_frame: (out): the frame's kind; unchanged on failure
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (nullable): the body, of the type that #InfChatFrame names
+ * Returns: (transfer full) (nullable): the body, of the type given in #InfChatFrame
  */
 GVariant *
 inf_chat_frame_decode (GBytes *bytes, InfChatFrame *ret_frame, GError **error)
@@ -58,7 +57,7 @@ inf_chat_frame_decode (GBytes *bytes, InfChatFrame *ret_frame, GError **error)
     type = type_of (kind);
   if (!type)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "no frame of a chat");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "unknown kind of chat frame");
       return NULL;
     }
   GVariant *body = inf_wire_decode (bytes, kind, type, INF_CHAT_MAX_FRAME_BYTES, error);
@@ -96,10 +95,10 @@ inf_chat_parser_push (InfChatParser *parser, const void *data, gsize size_bytes)
 
 /**
  * inf_chat_parser_pop:
- * @ret_frame: (out) (transfer full) (nullable): the next frame; %NULL when it is not all there
- * @error: #INF_ERROR_TOO_LARGE: what follows is no frame, and nothing after it can be read
+ * @ret_frame: (out) (transfer full) (nullable): the next frame, or %NULL if it is incomplete
+ * @error: #INF_ERROR_TOO_LARGE
  *
- * Returns: whether the stream makes sense
+ * Returns: %FALSE if the stream is invalid, in which case no more frames can be read
  */
 gboolean
 inf_chat_parser_pop (InfChatParser *parser, GBytes **ret_frame, GError **error)
@@ -116,7 +115,8 @@ inf_chat_parser_pop (InfChatParser *parser, GBytes **ret_frame, GError **error)
   if (length > INF_CHAT_MAX_FRAME_BYTES)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "a frame of %u bytes, at most %d are taken", length, INF_CHAT_MAX_FRAME_BYTES);
+                   "chat frame is too large: %u bytes (limit: %d)", length,
+                   INF_CHAT_MAX_FRAME_BYTES);
       return FALSE;
     }
   if (available < LENGTH_SIZE_BYTES + length)

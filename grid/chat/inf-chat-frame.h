@@ -2,49 +2,50 @@
 
 #include <glib.h>
 
-/* Of one message; whoever has more to say says it in two. */
+/* The size limit of one message's text. */
 #define INF_CHAT_MAX_TEXT_BYTES 65536
 #define INF_CHAT_MAX_FRAME_BYTES (INF_CHAT_MAX_TEXT_BYTES + 2048)
 #define INF_CHAT_NONCE_SIZE_BYTES 32
 
-/* Kinds for inf_wire_encode(); this folder has 150 to 179. Those that are signed or go by calls: */
-#define INF_CHAT_KIND_CHARTER 150
+/* Message kinds for inf_wire_encode(). Chat owns 150 to 179. These are for signed objects and
+ * link calls; #InfChatFrame has the rest. */
+#define INF_CHAT_KIND_DESCRIPTOR 150
 #define INF_CHAT_KIND_MESSAGE 151
-#define INF_CHAT_KIND_ANSWER 152
+#define INF_CHAT_KIND_RESPONSE 152
 #define INF_CHAT_KIND_ROOMS 153
 #define INF_CHAT_KIND_PAIR 154
 #define INF_CHAT_KIND_RUN 155
 
 /**
  * InfChatFrame:
- * @INF_CHAT_CHALLENGE: (ayay) charter, nonce: the first word of a room to a guest
- * @INF_CHAT_WELCOME: (b) the guest is in, and may or may not write: entries and persons before this
- *   were there already, what follows is new
- * @INF_CHAT_ENTRY: (txayay) number, time, message, its author's certificate
- * @INF_CHAT_PERSON: (ayyxb) certificate, #InfChatWay, since when, whether they are there
- * @INF_CHAT_TYPING: (ay) who types; nobody's id from a guest, who means itself
- * @INF_CHAT_REACHED: (t) from a guest: it has all up to that entry; from the room: so has everybody
- * @INF_CHAT_REFUSED: (ts) the message of that number was not taken, and why
- * @INF_CHAT_GOODBYE: (ss) an error's code and message: the room sends nothing more; from a guest:
- * it leaves, and isn't lost
- * @INF_CHAT_ENTER: (ayay) certificate, signed answer to the challenge
- * @INF_CHAT_SAY: (ay) a signed message
- * @INF_CHAT_RATE_LIMITED: () a direct message came too early and should be sent again
+ * @INF_CHAT_CHALLENGE: (ayay) room descriptor, nonce; the room's first frame
+ * @INF_CHAT_WELCOME: (b) whether the guest may send messages; ends the initial history and roster
+ * @INF_CHAT_ENTRY: (txayay) number, time, message, author's certificate
+ * @INF_CHAT_PRESENCE: (ayyxb) certificate, #InfChatTransport, entry time, whether present
+ * @INF_CHAT_TYPING: (ay) the id of the member that is typing; empty when a guest sends it
+ * @INF_CHAT_DELIVERED: (t) an entry number. From a guest: it has all entries up to this one. From
+ *   the room: all guests do
+ * @INF_CHAT_REFUSED: (ts) the number of a refused message, reason
+ * @INF_CHAT_GOODBYE: (ss) error code, message; the last frame of an orderly disconnect by either
+ *   side
+ * @INF_CHAT_ENTER: (ayay) certificate, signed response to the challenge
+ * @INF_CHAT_SEND: (ay) a signed message
+ * @INF_CHAT_RATE_LIMITED: () a direct message exceeded the rate limit and should be resent
  *
- * What a room and its guests say to each other, with the type of each body.
+ * The frames that a room and its guests exchange, with the GVariant type of each body.
  */
 typedef enum
 {
   INF_CHAT_CHALLENGE = 160,
   INF_CHAT_WELCOME,
   INF_CHAT_ENTRY,
-  INF_CHAT_PERSON,
+  INF_CHAT_PRESENCE,
   INF_CHAT_TYPING,
-  INF_CHAT_REACHED,
+  INF_CHAT_DELIVERED,
   INF_CHAT_REFUSED,
   INF_CHAT_GOODBYE,
   INF_CHAT_ENTER,
-  INF_CHAT_SAY,
+  INF_CHAT_SEND,
   INF_CHAT_RATE_LIMITED,
 } InfChatFrame;
 
@@ -54,7 +55,7 @@ GVariant *inf_chat_frame_decode (GBytes *bytes, InfChatFrame *ret_frame, GError 
 /**
  * InfChatParser:
  *
- * Cuts a stream of bytes into frames: 32 bits of length, little-endian, and as many bytes.
+ * Splits a byte stream into frames. Each frame is preceded by its length, 32 bits little-endian.
  */
 typedef struct _InfChatParser InfChatParser;
 

@@ -1,7 +1,7 @@
 #include "grid/chat/inf-chat-guest-pairs.h"
 
 #include "common/inf-error.h"
-#include "grid/chat/inf-chat-charter.h"
+#include "grid/chat/inf-chat-descriptor.h"
 #include "grid/chat/inf-chat-pair-message.h"
 #include "grid/chat/inf-chat-rank.h"
 
@@ -12,7 +12,7 @@
 
 #define MAX_PAIRS 64
 #define MAX_PAIRS_EACH 4
-/* From its begin until the guest's daemon of mpiexec has to be asked for */
+/* The time that a guest has to start mpiexec's daemon after requesting a pair. */
 #define LAUNCH_TIMEOUT_S 60
 
 struct _InfChatGuestPairs
@@ -30,7 +30,7 @@ typedef struct
   guint8 room[INF_CHAT_ROOM_ID_SIZE_BYTES];
   InfPeerId guest;
   InfChatRank *rank;
-  InfLinkChannel *channel; /* of that daemon; NULL before */
+  InfLinkChannel *channel; /* to mpiexec's daemon; NULL until it starts */
   guint timer;
 } Half;
 
@@ -86,17 +86,17 @@ find_half (InfChatGuestPairs *pairs, const guint8 *job_id)
 }
 
 static gboolean
-check_room_for_more (InfChatGuestPairs *pairs, const InfPeerId *guest, GError **error)
+check_capacity (InfChatGuestPairs *pairs, const InfPeerId *guest, GError **error)
 {
   guint n = 0;
 
   for (guint i = 0; i < pairs->halves->len; i++)
     n += inf_peer_id_equal (&((Half *)pairs->halves->pdata[i])->guest, guest);
-  if (pairs->context->obstacle)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED, pairs->context->obstacle);
+  if (pairs->context->blocked_reason)
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED, pairs->context->blocked_reason);
   else if (n >= MAX_PAIRS_EACH || pairs->halves->len >= MAX_PAIRS)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
-                         "there are enough MPI processes here; come by link");
+                         "too many MPI chat connections on this node; use the link instead");
   else
     return TRUE;
   return FALSE;
@@ -131,11 +131,12 @@ half_new (InfChatGuestPairs *pairs, InfLinkCall *call, GError **error)
   if (!pairs->func (half->room, &half->guest, -1, pairs->user_data)
       || find_half (pairs, half->job_id))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such room is open here");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                           "the room is not open on this node");
       return NULL;
     }
   g_autoptr (GPtrArray) participants
-      = check_room_for_more (pairs, &half->guest, error)
+      = check_capacity (pairs, &half->guest, error)
             ? inf_chat_rank_list_participants (pairs->context, own, &half->guest, error)
             : NULL;
   if (participants)
@@ -209,9 +210,11 @@ on_run (InfLinkIncoming *incoming, gpointer user_data)
   if (command
       && (!half || half->channel
           || !inf_peer_id_equal (&half->guest, inf_link_incoming_get_peer_id (incoming))))
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_DENIED, "nothing is to be run here for you");
+    g_set_error_literal (&error, INF_ERROR, INF_ERROR_DENIED,
+                         "cannot run the command: no matching MPI pair is waiting");
   else if (command && !make_pipes (pipes))
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_FAILED, "too many connections");
+    g_set_error_literal (&error, INF_ERROR, INF_ERROR_FAILED,
+                         "cannot run the command: too many open connections");
   if (error)
     {
       inf_link_incoming_reject (incoming, error);
@@ -230,10 +233,8 @@ on_run (InfLinkIncoming *incoming, gpointer user_data)
 
 /**
  * inf_chat_guest_pairs_new:
- * @func: takes who comes
- * @user_data: for @func
  *
- * Returns: (transfer full): serves guests' MPI programs
+ * Starts accepting requests for MPI pairs. @func authorizes each guest and receives its stream.
  */
 InfChatGuestPairs *
 inf_chat_guest_pairs_new (InfJobContext *context, InfChatGuestFunc func, gpointer user_data)
@@ -250,7 +251,7 @@ inf_chat_guest_pairs_new (InfJobContext *context, InfChatGuestFunc func, gpointe
   return pairs;
 }
 
-/* Its links have stopped. */
+/* The node's links must already be stopped. */
 void
 inf_chat_guest_pairs_free (InfChatGuestPairs *pairs)
 {

@@ -5,18 +5,17 @@
 /**
  * InfChatGuestPairs:
  *
- * This node's halves of the MPI programs by which guests come to the rooms here. They cost nothing
- * and last as long as the guests; a few megabytes each, and so many at most.
+ * The server's halves of the MPI pairs that guests start. A half needs no lease and lasts as long
+ * as its guest stays. Each uses several megabytes, so their number is limited.
  */
 typedef struct _InfChatGuestPairs InfChatGuestPairs;
 
 /**
  * InfChatGuestFunc:
- * @room: a room's id
- * @guest: who comes
- * @fd: (transfer full): the stream; -1 only asks whether there is such a room
+ * @room: the room id
+ * @fd: (transfer full): the guest's stream; -1 only checks
  *
- * Returns: whether there is
+ * Returns: whether @guest may connect to @room over MPI
  */
 typedef gboolean (*InfChatGuestFunc) (const guint8 *room, const InfPeerId *guest, int fd,
                                       gpointer user_data);

@@ -11,14 +11,15 @@
 
 /* room, verb, author's key, subject's id (empty for none), number, text */
 #define TYPE G_VARIANT_TYPE ("(ayyayayts)")
-/* Beside its text. An envelope can be padded, and an entry has to fit into a frame. */
+/* The limit on a message's size excluding its text. Without it, a padded envelope could make the
+ * entry too large for a frame. */
 #define MAX_OVERHEAD_BYTES 512
 
 const char *
 inf_chat_verb_to_text (InfChatVerb verb)
 {
   static const char *const texts[]
-      = { "said", "told", "muted", "unmuted", "removed", "readmitted" };
+      = { "message", "direct-message", "muted", "unmuted", "removed", "readmitted" };
 
   return texts[verb];
 }
@@ -26,7 +27,7 @@ inf_chat_verb_to_text (InfChatVerb verb)
 static gboolean
 has_subject (InfChatVerb verb)
 {
-  return verb != INF_CHAT_SAID;
+  return verb != INF_CHAT_MESSAGE;
 }
 
 static gboolean
@@ -35,18 +36,16 @@ check_text (const char *text, GError **error)
   if (strlen (text) <= INF_CHAT_MAX_TEXT_BYTES)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-               "the message has %" G_GSIZE_FORMAT " bytes; at most %d can be sent in one",
-               strlen (text), INF_CHAT_MAX_TEXT_BYTES);
+               "the message is too long: %" G_GSIZE_FORMAT " bytes (limit: %d)", strlen (text),
+               INF_CHAT_MAX_TEXT_BYTES);
   return FALSE;
 }
 
 /**
  * inf_chat_message_new:
- * @author: who says it
- * @room: the room's id
- * @verb: what is done
- * @subject: (nullable): whom it is about or told to; %NULL for %INF_CHAT_SAID alone
- * @number: higher than that of the author's message before
+ * @room: the room id
+ * @subject: (nullable): the recipient or the moderated member; %NULL only for %INF_CHAT_MESSAGE
+ * @number: must be higher than that of the author's previous message
  * @text: valid UTF-8
  * @error: #INF_ERROR_TOO_LARGE
  *
@@ -86,11 +85,12 @@ read_ids (InfChatMessage *message, GVariant *content)
 
 /**
  * inf_chat_message_parse:
- * @bytes: from anyone
+ * @bytes: untrusted input
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (nullable): what it claims to be; inf_chat_message_verify() says whether
- *   its author has signed it
+ * Parses a message without checking its signature; see inf_chat_message_verify().
+ *
+ * Returns: (transfer full) (nullable): the message
  */
 InfChatMessage *
 inf_chat_message_parse (GBytes *bytes, GError **error)
@@ -107,15 +107,15 @@ inf_chat_message_parse (GBytes *bytes, GError **error)
   message->verb = verb;
   if (verb >= INF_CHAT_N_VERBS || message->number > G_MAXINT64 || !read_ids (message, content))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "a chat message that makes no sense");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "malformed chat message");
       return NULL;
     }
   message->bytes = g_bytes_ref (bytes);
   g_variant_get_child (content, 5, "s", &message->text);
   if (g_bytes_get_size (bytes) > strlen (message->text) + MAX_OVERHEAD_BYTES)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE, "a chat message with padding");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                           "chat message has too much padding");
       return NULL;
     }
   return check_text (message->text, error) ? g_steal_pointer (&message) : NULL;
@@ -125,15 +125,14 @@ inf_chat_message_parse (GBytes *bytes, GError **error)
  * inf_chat_message_verify:
  * @error: #INF_ERROR_CORRUPT
  *
- * Returns: whether its author has signed it
+ * Returns: whether the author's signature is valid
  */
 gboolean
 inf_chat_message_verify (const InfChatMessage *message, GError **error)
 {
   if (inf_signed_verify (message->bytes, INF_CHAT_KIND_MESSAGE, CONTEXT, &message->author))
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
-                       "a message that its author has not signed");
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "invalid signature on a chat message");
   return FALSE;
 }
 
@@ -149,10 +148,8 @@ inf_chat_message_free (InfChatMessage *message)
 
 /**
  * inf_chat_entry_new:
- * @number: its place
- * @time_unix_us: when it was taken
- * @message: (transfer full): what was said
- * @author: (transfer none): the certificate of who said it
+ * @message: (transfer full): the message
+ * @author: (transfer none): the author's certificate
  *
  * Returns: (transfer full): the entry
  */
@@ -177,11 +174,13 @@ inf_chat_entry_new (guint64 number, gint64 time_unix_us, InfChatMessage *message
 
 /**
  * inf_chat_entry_parse:
- * @frame: from anyone
+ * @frame: untrusted input
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (nullable): what it claims to be, with the certificate of the message's
- *   author; inf_chat_entry_verify() says whether it is true
+ * Parses an entry and checks that its certificate names the message's author. Signatures are not
+ * checked; see inf_chat_entry_verify().
+ *
+ * Returns: (transfer full) (nullable): the entry
  */
 InfChatEntry *
 inf_chat_entry_parse (GBytes *frame, GError **error)
@@ -192,7 +191,8 @@ inf_chat_entry_parse (GBytes *frame, GError **error)
     return NULL;
   if (kind != INF_CHAT_ENTRY)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "no entry of a room");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "the chat frame is not a history entry");
       return NULL;
     }
   g_autoptr (GVariant) message_field = g_variant_get_child_value (body, 2);
@@ -210,7 +210,7 @@ inf_chat_entry_parse (GBytes *frame, GError **error)
       || number > G_MAXINT64)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "an entry with no number, or with somebody else's certificate");
+                           "chat entry has an invalid number or the wrong certificate");
       return NULL;
     }
   InfChatEntry *entry = g_new0 (InfChatEntry, 1);
@@ -223,7 +223,8 @@ inf_chat_entry_parse (GBytes *frame, GError **error)
   return entry;
 }
 
-/* Most of a room's messages come from the few who talk: their certificates are checked once. */
+/* Verifies the author's certificate. Most messages come from a few authors, so @known caches the
+ * result. */
 static gboolean
 check_author (const InfChatEntry *entry, const InfGrid *grid, GHashTable *known, GError **error)
 {
@@ -234,7 +235,7 @@ check_author (const InfChatEntry *entry, const InfGrid *grid, GHashTable *known,
       && g_bytes_equal (inf_certificate_get_bytes (before),
                         inf_certificate_get_bytes (entry->author)))
     return TRUE;
-  /* Who was a member when it was said may have been removed since. */
+  /* Verify as of the message's time, because the author may have left the grid since. */
   if (!inf_certificate_verify (entry->author, grid, entry->time_unix_us, error))
     return FALSE;
   if (known)
@@ -244,34 +245,33 @@ check_author (const InfChatEntry *entry, const InfGrid *grid, GHashTable *known,
 
 /**
  * inf_chat_entry_verify:
- * @entry: from anyone
- * @charter: the room that it should be of
- * @grid: whose members write there
- * @known: (nullable) (element-type InfPeerId InfCertificate): certificates that passed before; it
- * is added to
+ * @entry: untrusted input
+ * @known: (nullable) (element-type InfPeerId InfCertificate): a cache of verified certificates,
+ *   updated by this call
  * @error: #INF_ERROR_INVALID, #INF_ERROR_CORRUPT, #INF_ERROR_DENIED, #INF_ERROR_EXPIRED
  *
- * Returns: whether a member said this in that room. Its place and time are the server's word.
+ * Verifies that a member of @grid signed the message for this room. The entry's number and time
+ * come from the server and cannot be verified.
  */
 gboolean
-inf_chat_entry_verify (const InfChatEntry *entry, const InfChatCharter *charter,
+inf_chat_entry_verify (const InfChatEntry *entry, const InfChatDescriptor *descriptor,
                        const InfGrid *grid, GHashTable *known, GError **error)
 {
   const InfChatMessage *message = entry->message;
 
-  if (memcmp (message->room, charter->id, sizeof charter->id) != 0
-      || message->verb == INF_CHAT_TOLD)
+  if (memcmp (message->room, descriptor->id, sizeof descriptor->id) != 0
+      || message->verb == INF_CHAT_DIRECT_MESSAGE)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "a message that is not of this room");
+                           "the message does not belong to this room");
       return FALSE;
     }
-  if (message->verb != INF_CHAT_SAID
-      && (!inf_peer_id_equal (&message->author_id, &charter->founder_id)
-          || inf_peer_id_equal (&message->subject, &charter->founder_id)))
+  if (message->verb != INF_CHAT_MESSAGE
+      && (!inf_peer_id_equal (&message->author_id, &descriptor->moderator_id)
+          || inf_peer_id_equal (&message->subject, &descriptor->moderator_id)))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                           "only the room's founder mutes and removes, and only others");
+                           "only the room's moderator can mute or remove, and only other members");
       return FALSE;
     }
   return check_author (entry, grid, known, error) && inf_chat_message_verify (message, error);

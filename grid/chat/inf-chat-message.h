@@ -1,23 +1,25 @@
 #pragma once
 
 #include "discovery/identity/inf-membership.h"
-#include "grid/chat/inf-chat-charter.h"
+#include "grid/chat/inf-chat-descriptor.h"
 
 #include <glib.h>
 
 /**
  * InfChatVerb:
- * @INF_CHAT_SAID: to everybody in the room
- * @INF_CHAT_TOLD: to one of them, from node to node: no room ever sees it
- * @INF_CHAT_MUTED: by the room's founder, as what follows: somebody may only read
- * @INF_CHAT_UNMUTED: and write again
- * @INF_CHAT_REMOVED: and may not be there
- * @INF_CHAT_READMITTED: and may again
+ * @INF_CHAT_MESSAGE: a message to the whole room
+ * @INF_CHAT_DIRECT_MESSAGE: a message to one member; it bypasses the room's server
+ * @INF_CHAT_MUTED: the subject may only read
+ * @INF_CHAT_UNMUTED: the subject may send messages again
+ * @INF_CHAT_REMOVED: the subject may not enter the room
+ * @INF_CHAT_READMITTED: the subject may enter again
+ *
+ * The type of a message. The last four are moderation verbs, which only the moderator may use.
  */
 typedef enum
 {
-  INF_CHAT_SAID,
-  INF_CHAT_TOLD,
+  INF_CHAT_MESSAGE,
+  INF_CHAT_DIRECT_MESSAGE,
   INF_CHAT_MUTED,
   INF_CHAT_UNMUTED,
   INF_CHAT_REMOVED,
@@ -30,14 +32,11 @@ const char *inf_chat_verb_to_text (InfChatVerb verb);
 
 /**
  * InfChatMessage:
- * @bytes: as the author signed it
- * @verb: what is done
- * @room: the room's id
- * @author: whose word it is
- * @author_id: the same one's peer id
- * @subject: whom it is about, or told to; nobody's (zeros) for %INF_CHAT_SAID
- * @number: the author's: microseconds since 1970 by its clock, higher with each message
- * @text: any UTF-8, up to %INF_CHAT_MAX_TEXT_BYTES; of the founder's verbs the reason
+ * @bytes: the signed encoding
+ * @room: the room id
+ * @subject: the recipient or the moderated member; all zeros for %INF_CHAT_MESSAGE
+ * @number: the author's clock in microseconds since 1970; increases with each message
+ * @text: UTF-8, up to %INF_CHAT_MAX_TEXT_BYTES; for moderation verbs, the reason
  */
 typedef struct
 {
@@ -62,13 +61,11 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatMessage, inf_chat_message_free)
 
 /**
  * InfChatEntry:
- * @number: its place in the room, from 1
- * @time_unix_us: when the room took it, by its server's clock
- * @message: what was said
- * @author: who said it
- * @frame: all of this as a room sends it and a node keeps it
+ * @number: the position in the room's history, starting at 1
+ * @time_unix_us: when the room accepted the message, by the server's clock
+ * @frame: the encoding that is sent and stored
  *
- * A message in its place in a room's history. Reference counted, never changes.
+ * A message together with its position in a room's history. Immutable and reference counted.
  */
 typedef struct
 {
@@ -85,7 +82,7 @@ typedef struct
 InfChatEntry *inf_chat_entry_new (guint64 number, gint64 time_unix_us, InfChatMessage *message,
                                   InfCertificate *author);
 InfChatEntry *inf_chat_entry_parse (GBytes *frame, GError **error);
-gboolean inf_chat_entry_verify (const InfChatEntry *entry, const InfChatCharter *charter,
+gboolean inf_chat_entry_verify (const InfChatEntry *entry, const InfChatDescriptor *descriptor,
                                 const InfGrid *grid, GHashTable *known, GError **error);
 InfChatEntry *inf_chat_entry_ref (InfChatEntry *entry);
 void inf_chat_entry_unref (InfChatEntry *entry);

@@ -1,22 +1,22 @@
 #include "grid/chat/inf-chat-outbox.h"
 
-#define MAX_KEPT 16
+#define MAX_ACCEPTED 16
 
 typedef struct
 {
   InfChatMessage *message;
-  gint64 taken_unix_us; /* when a room took it; 0: none has yet */
-} Said;
+  gint64 accepted_unix_us; /* when a room accepted it, or 0 */
+} Item;
 
 struct _InfChatOutbox
 {
-  GArray *said; /* of Said, the oldest first */
+  GArray *items; /* of Item, oldest first */
 };
 
 static void
-said_clear (gpointer data)
+item_clear (gpointer data)
 {
-  g_clear_pointer (&((Said *)data)->message, inf_chat_message_free);
+  g_clear_pointer (&((Item *)data)->message, inf_chat_message_free);
 }
 
 InfChatOutbox *
@@ -24,91 +24,92 @@ inf_chat_outbox_new (void)
 {
   InfChatOutbox *outbox = g_new (InfChatOutbox, 1);
 
-  outbox->said = g_array_new (FALSE, FALSE, sizeof (Said));
-  g_array_set_clear_func (outbox->said, said_clear);
+  outbox->items = g_array_new (FALSE, FALSE, sizeof (Item));
+  g_array_set_clear_func (outbox->items, item_clear);
   return outbox;
 }
 
 void
 inf_chat_outbox_free (InfChatOutbox *outbox)
 {
-  g_array_unref (outbox->said);
+  g_array_unref (outbox->items);
   g_free (outbox);
 }
 
-static Said *
-get_said (const InfChatOutbox *outbox, guint index)
+static Item *
+get_item (const InfChatOutbox *outbox, guint index)
 {
-  return &g_array_index (outbox->said, Said, index);
+  return &g_array_index (outbox->items, Item, index);
 }
 
-/* @message: (transfer full): waits for a room from now on */
+/* Adds an unacknowledged @message (transfer full). */
 void
 inf_chat_outbox_add (InfChatOutbox *outbox, InfChatMessage *message)
 {
-  const Said said = { message, 0 };
+  const Item item = { message, 0 };
 
-  g_array_append_val (outbox->said, said);
+  g_array_append_val (outbox->items, item);
 }
 
 /**
- * inf_chat_outbox_note_taken:
- * @number: of a message of this member's; one of another visit is ignored
- * @time_unix_us: the room's time for it, above 0
+ * inf_chat_outbox_mark_accepted:
+ *
+ * Records that the room accepted message @number at @time_unix_us, which must be above 0. Numbers
+ * from other sessions are ignored.
  */
 void
-inf_chat_outbox_note_taken (InfChatOutbox *outbox, guint64 number, gint64 time_unix_us)
+inf_chat_outbox_mark_accepted (InfChatOutbox *outbox, guint64 number, gint64 time_unix_us)
 {
-  for (guint i = 0; i < outbox->said->len; i++)
-    if (get_said (outbox, i)->message->number == number)
-      get_said (outbox, i)->taken_unix_us = time_unix_us;
-  while (outbox->said->len > MAX_KEPT && get_said (outbox, 0)->taken_unix_us)
-    g_array_remove_index (outbox->said, 0);
+  for (guint i = 0; i < outbox->items->len; i++)
+    if (get_item (outbox, i)->message->number == number)
+      get_item (outbox, i)->accepted_unix_us = time_unix_us;
+  while (outbox->items->len > MAX_ACCEPTED && get_item (outbox, 0)->accepted_unix_us)
+    g_array_remove_index (outbox->items, 0);
 }
 
-/* Returns: (transfer full) (nullable): the message of that number, which is not sent again */
+/* Removes message @number and returns it (transfer full), or NULL if it is not in the outbox. */
 InfChatMessage *
 inf_chat_outbox_steal (InfChatOutbox *outbox, guint64 number)
 {
-  for (guint i = 0; i < outbox->said->len; i++)
-    if (get_said (outbox, i)->message->number == number)
+  for (guint i = 0; i < outbox->items->len; i++)
+    if (get_item (outbox, i)->message->number == number)
       {
-        InfChatMessage *message = g_steal_pointer (&get_said (outbox, i)->message);
+        InfChatMessage *message = g_steal_pointer (&get_item (outbox, i)->message);
 
-        g_array_remove_index (outbox->said, i);
+        g_array_remove_index (outbox->items, i);
         return message;
       }
   return NULL;
 }
 
-/* Returns: how many no room has taken yet */
+/* Returns the number of unacknowledged messages. */
 guint
 inf_chat_outbox_count_waiting (const InfChatOutbox *outbox)
 {
   guint n = 0;
 
-  for (guint i = 0; i < outbox->said->len; i++)
-    n += !get_said (outbox, i)->taken_unix_us;
+  for (guint i = 0; i < outbox->items->len; i++)
+    n += !get_item (outbox, i)->accepted_unix_us;
   return n;
 }
 
 /**
  * inf_chat_outbox_list:
- * @taken_after_unix_us: what a room took later than this is listed too; %G_MAXINT64 for nothing
+ * @accepted_after_unix_us: also list messages accepted after this time; %G_MAXINT64 for none
  *
- * Returns: (transfer container) (element-type InfChatMessage): what is to be sent, in its order
+ * Returns: (transfer container) (element-type InfChatMessage): the messages to resend, oldest first
  */
 GPtrArray *
-inf_chat_outbox_list (const InfChatOutbox *outbox, gint64 taken_after_unix_us)
+inf_chat_outbox_list (const InfChatOutbox *outbox, gint64 accepted_after_unix_us)
 {
   GPtrArray *messages = g_ptr_array_new ();
 
-  for (guint i = 0; i < outbox->said->len; i++)
+  for (guint i = 0; i < outbox->items->len; i++)
     {
-      const Said *said = get_said (outbox, i);
+      const Item *item = get_item (outbox, i);
 
-      if (!said->taken_unix_us || said->taken_unix_us > taken_after_unix_us)
-        g_ptr_array_add (messages, said->message);
+      if (!item->accepted_unix_us || item->accepted_unix_us > accepted_after_unix_us)
+        g_ptr_array_add (messages, item->message);
     }
   return messages;
 }

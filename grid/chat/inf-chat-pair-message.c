@@ -6,16 +6,15 @@
 #include <string.h>
 
 #define TYPE G_VARIANT_TYPE ("(ayay)")
-/* A channel's header is at most 32 KiB, and what the host takes for a command less. */
+/* A channel header holds at most 32 KiB, and hosts limit command lines to less than that. */
 #define MAX_SIZE_BYTES 32768
 
 /**
  * inf_chat_pair_message_encode:
  * @kind: %INF_CHAT_KIND_PAIR or %INF_CHAT_KIND_RUN
- * @job_id: the pair's
- * @data: (array length=size_bytes): the room's id, or a command line
+ * @data: (array length=size_bytes): the room id or the command line, respectively
  *
- * Returns: (transfer full): the message
+ * Returns: (transfer full): the encoded request
  */
 GBytes *
 inf_chat_pair_message_encode (guint8 kind, const guint8 job_id[INF_JOB_ID_SIZE_BYTES],
@@ -28,12 +27,12 @@ inf_chat_pair_message_encode (guint8 kind, const guint8 job_id[INF_JOB_ID_SIZE_B
 
 /**
  * inf_chat_pair_message_decode:
- * @bytes: from a peer
- * @kind: as encoded
- * @ret_job_id: (out): left alone on failure
+ * @bytes: untrusted input
+ * @kind: the expected kind
+ * @ret_job_id: (out): unchanged on failure
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (nullable): the data, never empty
+ * Returns: (transfer full) (nullable): the room id or command line, never empty
  */
 GBytes *
 inf_chat_pair_message_decode (GBytes *bytes, guint8 kind, guint8 ret_job_id[INF_JOB_ID_SIZE_BYTES],
@@ -49,12 +48,14 @@ inf_chat_pair_message_decode (GBytes *bytes, guint8 kind, guint8 ret_job_id[INF_
   const void *job_id = g_variant_get_fixed_array (job_field, &size, 1);
   if (size != INF_JOB_ID_SIZE_BYTES)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "a job's id of another length");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "invalid job id in an MPI pair request");
       return NULL;
     }
   if (g_variant_n_children (data_field) == 0)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "neither a room nor a command");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "MPI pair request has no room id or command");
       return NULL;
     }
   memcpy (ret_job_id, job_id, size);

@@ -15,13 +15,13 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A pair needs three sandboxes, made at the same time: one here for this node's process, one for
- * mpiexec, and one on the room's node for the other process. Then mpiexec starts both processes
- * through its agents. */
+/* A pair needs three sandboxes, which start in parallel: two on this node, for its rank and for
+ * mpiexec, and one on the server for the other rank. Then mpiexec starts both ranks through its
+ * agents. */
 
-#define ASK_TIMEOUT_MS 30000
+#define REQUEST_TIMEOUT_MS 30000
 #define LAUNCH_TIMEOUT_S 60
-/* What was written last has so long to reach the room. */
+/* The time that a freed pair stays up so that the last data can reach the room. */
 #define LINGER_MS 1000
 #define MEMORY_BYTES (64 * 1024 * 1024)
 #define SCRATCH_BYTES (8 * 1024 * 1024)
@@ -31,18 +31,18 @@ struct _InfChatPair
   InfJobContext *context;
   InfEndpoint *server;
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
-  InfChatPairFunc func; /* NULL once it is over */
+  InfChatPairFunc func; /* NULL once the pair is freed */
   gpointer user_data;
 
   InfChatRank *rank;
   InfSandbox *launcher;
   InfAgentServer *agents;
-  InfJobSeat *seat;        /* the launcher's */
-  char *dir;               /* the launcher's */
-  InfLinkChannel *channel; /* of mpiexec's daemon at the room's; NULL while there is none */
+  InfJobNetMember *net_member; /* of the launcher sandbox */
+  char *dir;                   /* of the launcher sandbox */
+  InfLinkChannel *channel;     /* to mpiexec's daemon on the server, or NULL */
   guint n_pending;
   guint timer;
-  gboolean is_connected; /* its stream was given away */
+  gboolean is_connected; /* the stream was passed to @func */
 };
 
 static void
@@ -69,7 +69,7 @@ on_launcher_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_tree_remove (dir, NULL);
 }
 
-/* Everything ends; who still has an answer to come finds nothing to be done. */
+/* Stops all parts of the pair. Callbacks that are still pending find nothing to do. */
 static gboolean
 stop_pair (gpointer user_data)
 {
@@ -78,7 +78,7 @@ stop_pair (gpointer user_data)
   if (pair->channel)
     inf_link_channel_close (pair->channel);
   g_clear_pointer (&pair->rank, inf_chat_rank_free);
-  g_clear_pointer (&pair->seat, inf_job_seat_leave);
+  g_clear_pointer (&pair->net_member, inf_job_net_member_leave);
   if (pair->agents)
     inf_agent_server_stop (pair->agents);
   g_clear_object (&pair->agents);
@@ -94,7 +94,7 @@ stop_pair (gpointer user_data)
 }
 
 static gboolean
-tell_end (gpointer user_data)
+report_end (gpointer user_data)
 {
   InfChatPair *pair = user_data;
 
@@ -104,15 +104,15 @@ tell_end (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* From the main loop, as whoever hears of it frees the pair. */
+/* Reports the end from an idle callback, because the owner reacts by freeing the pair. */
 static void
-end_soon (InfChatPair *pair, const char *why)
+end_soon (InfChatPair *pair, const char *reason)
 {
   if (!pair->func)
     return;
-  g_debug ("chat: no MPI: %s", why);
+  g_debug ("chat: not using MPI: %s", reason);
   g_clear_handle_id (&pair->timer, g_source_remove);
-  pair->timer = g_idle_add (tell_end, pair);
+  pair->timer = g_idle_add (report_end, pair);
 }
 
 static void
@@ -122,7 +122,7 @@ on_rank (InfChatRank *rank, int fd, gpointer user_data)
 
   if (fd < 0)
     {
-      end_soon (pair, "this node's process ended");
+      end_soon (pair, "the local rank exited");
       return;
     }
   g_clear_handle_id (&pair->timer, g_source_remove);
@@ -130,7 +130,7 @@ on_rank (InfChatRank *rank, int fd, gpointer user_data)
   pair->func (fd, pair->user_data);
 }
 
-/* One of mpiexec's daemons: its agent waits for it. */
+/* A running mpiexec daemon, and the agent call that waits for its exit status. */
 typedef struct
 {
   InfChatPair *pair;
@@ -172,7 +172,7 @@ on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!channel)
     {
-      g_debug ("chat: no MPI: %s", error->message);
+      g_debug ("chat: not using MPI: %s", error->message);
       daemon_end (daemon, -1);
       return;
     }
@@ -218,7 +218,7 @@ on_mpiexec_ended (GObject *source, GAsyncResult *result, gpointer user_data)
   int wait_status;
 
   inf_sandbox_exec_finish (INF_SANDBOX (source), result, &wait_status, NULL);
-  end_soon (pair, "mpiexec ended");
+  end_soon (pair, "mpiexec exited");
   pair_unref (pair);
 }
 
@@ -248,7 +248,7 @@ step_done (InfChatPair *pair, const GError *error)
 }
 
 static void
-on_asked (GObject *source, GAsyncResult *result, gpointer user_data)
+on_server_ready (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
@@ -290,7 +290,8 @@ make_launcher (InfChatPair *pair, GPtrArray *participants, GError **error)
   g_autofree char *agent_dir = g_build_filename (pair->dir ? pair->dir : "", "agent", NULL);
   if (!pair->dir || g_mkdir (job_dir, 0700) != 0 || g_mkdir (agent_dir, 0700) != 0)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED, "no directory for mpiexec");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED,
+                           "cannot create a directory for mpiexec");
       return FALSE;
     }
   pair->agents = inf_agent_server_new (agent_dir, on_agent, pair, NULL, error);
@@ -303,9 +304,9 @@ make_launcher (InfChatPair *pair, GPtrArray *participants, GError **error)
   inf_open_mpi_configure (mpi, config, NULL);
   inf_sandbox_config_set_agent_dir (config, agent_dir);
   pair->launcher = inf_sandbox_new (config);
-  pair->seat = inf_job_net_join (pair->context->net, pair->job_id, INF_SANDBOX_LAUNCHER_INDEX,
-                                 participants, pair->launcher, error);
-  return pair->seat != NULL;
+  pair->net_member = inf_job_net_join (pair->context->net, pair->job_id, INF_SANDBOX_LAUNCHER_INDEX,
+                                       participants, pair->launcher, error);
+  return pair->net_member != NULL;
 }
 
 static char *
@@ -317,7 +318,7 @@ series_of (const InfPeerInfo *info)
   return g_strv_length (parts) < 2 ? NULL : g_strdup_printf ("%s.%s", parts[0], parts[1]);
 }
 
-/* Whether it can't be done is known before anything is started. */
+/* Checks the preconditions before any sandbox is started. */
 static gboolean
 check_can_pair (InfJobContext *context, const InfPeerId *server, GError **error)
 {
@@ -329,12 +330,12 @@ check_can_pair (InfJobContext *context, const InfPeerId *server, GError **error)
 
   if (inf_peer_id_equal (own_id, server))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "the room is on this node");
-  else if (context->obstacle)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED, context->obstacle);
+  else if (context->blocked_reason)
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED, context->blocked_reason);
   else if (!own_series || g_strcmp0 (own_series, other_series) != 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "Open MPI %s here and %s there",
-                 own_series ? own_series : "is missing",
-                 other_series ? other_series : "is missing");
+    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                 "incompatible Open MPI versions: %s on this node, %s on the peer",
+                 own_series ? own_series : "none", other_series ? other_series : "none");
   else
     return TRUE;
   return FALSE;
@@ -342,13 +343,11 @@ check_can_pair (InfJobContext *context, const InfPeerId *server, GError **error)
 
 /**
  * inf_chat_pair_new:
- * @server: who serves the room
- * @room_id: the room; zeros for direct messages to @server
- * @func: called with the stream, and at the end: then the pair is to be freed
- * @user_data: for @func
- * @error: #INF_ERROR_UNSUPPORTED when the two nodes can't do it
+ * @room_id: all zeros for direct messages to @server
+ * @func: called with the stream, and again at the end, after which the caller must free the pair
+ * @error: #INF_ERROR_UNSUPPORTED if the two nodes cannot run an MPI program together
  *
- * Returns: (transfer full) (nullable): a pair that is being started
+ * Returns: (transfer full) (nullable): a pair that is starting
  */
 InfChatPair *
 inf_chat_pair_new (InfJobContext *context, const InfPeerId *server,
@@ -377,17 +376,18 @@ inf_chat_pair_new (InfJobContext *context, const InfPeerId *server,
   g_autoptr (GBytes) request = inf_chat_pair_message_encode (INF_CHAT_KIND_PAIR, pair->job_id,
                                                              room_id, INF_CHAT_ROOM_ID_SIZE_BYTES);
   pair->n_pending = 3;
-  inf_links_call_async (context->links, pair->server, INF_METHOD_CHAT_PAIR, request, ASK_TIMEOUT_MS,
-                        NULL, on_asked, g_rc_box_acquire (pair));
+  inf_links_call_async (context->links, pair->server, INF_METHOD_CHAT_PAIR, request,
+                        REQUEST_TIMEOUT_MS, NULL, on_server_ready, g_rc_box_acquire (pair));
   inf_chat_rank_start_async (pair->rank, on_rank_started, g_rc_box_acquire (pair));
   inf_sandbox_start_async (pair->launcher, NULL, on_launcher_started, g_rc_box_acquire (pair));
-  pair->timer = g_timeout_add_seconds (LAUNCH_TIMEOUT_S, tell_end, pair);
+  pair->timer = g_timeout_add_seconds (LAUNCH_TIMEOUT_S, report_end, pair);
   return g_steal_pointer (&pair);
 }
 
 /**
  * inf_chat_pair_free:
- * @pair: (nullable) (transfer full): a pair, in whatever state; what runs of it ends soon
+ *
+ * Frees a pair in any state. Its processes stop asynchronously. @pair may be %NULL.
  */
 void
 inf_chat_pair_free (InfChatPair *pair)

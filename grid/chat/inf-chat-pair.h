@@ -1,19 +1,20 @@
 #pragma once
 
-#include "grid/chat/inf-chat-charter.h"
+#include "grid/chat/inf-chat-descriptor.h"
 #include "grid/inf-job-context.h"
 
 /**
  * InfChatPair:
  *
- * The MPI program of two processes, one on this node and one on a room's, that carries a guest's
- * bytes: one `mpiexec` for each guest, so that what happens to one is nothing to the others.
+ * An MPI program of two processes that carries a guest's stream. One process runs on this node and
+ * one on the room's server. Each guest has its own `mpiexec`, so that one guest's failure cannot
+ * block the others.
  */
 typedef struct _InfChatPair InfChatPair;
 
 /**
  * InfChatPairFunc:
- * @fd: (transfer full): a stream to the room; -1: there is none, or it has ended
+ * @fd is a stream to the room (transfer full), or -1 if the pair has failed or ended.
  */
 typedef void (*InfChatPairFunc) (int fd, gpointer user_data);
 

@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Of the process and mpiexec's daemon together, which take half of it */
+/* The limit for the rank and mpiexec's daemon together. They use about half of it. */
 #define MEMORY_BYTES (64 * 1024 * 1024)
 #define SCRATCH_BYTES (8 * 1024 * 1024)
 #define N_PROCESSES 64
@@ -26,8 +26,8 @@ struct _InfChatRank
   const InfOpenMpi *mpi;
   char *dir;
   InfSandbox *sandbox;
-  InfJobSeat *seat;
-  int listen_fd; /* -1 once the process has come */
+  InfJobNetMember *net_member;
+  int listen_fd; /* -1 once the rank has connected */
   guint source;
   InfChatRankFunc func;
   gpointer user_data;
@@ -41,7 +41,7 @@ describe_participant (InfJobContext *context, guint index, const InfPeerId *id, 
   if (!info)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                           "a member that is not known here");
+                           "cannot start an MPI pair with an unknown node");
       return NULL;
     }
   return inf_lease_participant_new (index, &info->public_key, (const char *const *)info->addresses,
@@ -52,7 +52,7 @@ describe_participant (InfJobContext *context, guint index, const InfPeerId *id, 
  * inf_chat_rank_find_open_mpi:
  * @error: #INF_ERROR_UNSUPPORTED
  *
- * Returns: (transfer none) (nullable): this machine's
+ * Returns: (transfer none) (nullable): the Open MPI installation on this machine
  */
 const InfOpenMpi *
 inf_chat_rank_find_open_mpi (InfJobContext *context, GError **error)
@@ -62,18 +62,19 @@ inf_chat_rank_find_open_mpi (InfJobContext *context, GError **error)
   const InfOpenMpi *mpi = own ? inf_open_mpi_find (own->open_mpi_version) : NULL;
 
   if (!mpi)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "there is no Open MPI here");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                         "no usable Open MPI is installed on this node");
   return mpi;
 }
 
 /**
  * inf_chat_rank_list_participants:
- * @room: who serves the room
- * @guest: who enters it
+ * @room: the room's server
  * @error: #INF_ERROR_NOT_FOUND
  *
- * Returns: (transfer full) (element-type InfLeaseParticipant) (nullable): the pair's job network,
- * as both nodes know it without a word from the other
+ * Lists the nodes of a pair's job network. Both nodes compute the same list independently.
+ *
+ * Returns: (transfer full) (element-type InfLeaseParticipant) (nullable): the list
  */
 GPtrArray *
 inf_chat_rank_list_participants (InfJobContext *context, const InfPeerId *room,
@@ -94,8 +95,8 @@ inf_chat_rank_list_participants (InfJobContext *context, const InfPeerId *room,
   return g_steal_pointer (&participants);
 }
 
-/* Through the directory's descriptor: its own path may be longer than a socket address holds. The
- * process may be a user of the sandbox's own. */
+/* Binds through the directory's descriptor, because the full path may not fit in a socket
+ * address. The socket is world-writable because the rank may run as a separate sandbox user. */
 static int
 listen_in (const char *dir, GError **error)
 {
@@ -138,11 +139,12 @@ on_ended (InfSandbox *sandbox, const char *reason, gpointer user_data)
   InfChatRank *rank = user_data;
 
   if (reason)
-    g_debug ("chat: an MPI process ended: %s", reason);
+    g_debug ("chat: an MPI rank ended: %s", reason);
   rank->func (rank, -1, rank->user_data);
 }
 
-/* Nothing of it can be written but private memory: what lies over /job is read-only. */
+/* Creates the rank's sandbox. /job is mounted read-only, so the rank can write only to private
+ * memory. */
 static InfSandbox *
 make_sandbox (const InfOpenMpi *mpi, const char *dir, guint index)
 {
@@ -153,7 +155,7 @@ make_sandbox (const InfOpenMpi *mpi, const char *dir, guint index)
     .memory_bytes = MEMORY_BYTES,
     .scratch_bytes = SCRATCH_BYTES,
     .n_processes = N_PROCESSES,
-    .lowest_priority = FALSE, /* somebody waits for what it carries, and it does nothing else */
+    .lowest_priority = FALSE, /* interactive, and uses little CPU */
   };
   InfSandboxConfig *config = inf_sandbox_config_new (job_dir, index);
 
@@ -169,15 +171,13 @@ make_sandbox (const InfOpenMpi *mpi, const char *dir, guint index)
 
 /**
  * inf_chat_rank_new:
- * @job_id: of the pair's job network
  * @index: %INF_CHAT_ROOM_INDEX or %INF_CHAT_GUEST_INDEX
- * @participants: (element-type InfLeaseParticipant): of inf_chat_rank_list_participants()
- * @func: called when the process has come, and when it has ended
- * @user_data: for @func
- * @error: #INF_ERROR_UNSUPPORTED without Open MPI, #INF_ERROR_FAILED, #INF_ERROR_EXISTS for the
- *   job id
+ * @participants: (element-type InfLeaseParticipant): from inf_chat_rank_list_participants()
+ * @func: called when the process connects and when it ends
+ * @error: #INF_ERROR_UNSUPPORTED without Open MPI, #INF_ERROR_EXISTS if @job_id is in use,
+ *   #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable): a rank that has not started
+ * Returns: (transfer full) (nullable): a rank that is not started yet
  */
 InfChatRank *
 inf_chat_rank_new (InfJobContext *context, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], guint index,
@@ -209,8 +209,9 @@ inf_chat_rank_new (InfJobContext *context, const guint8 job_id[INF_JOB_ID_SIZE_B
     return NULL;
   rank->source = g_unix_fd_add (rank->listen_fd, G_IO_IN, on_process, rank);
   rank->sandbox = make_sandbox (rank->mpi, rank->dir, index);
-  rank->seat = inf_job_net_join (context->net, job_id, index, participants, rank->sandbox, error);
-  if (!rank->seat)
+  rank->net_member
+      = inf_job_net_join (context->net, job_id, index, participants, rank->sandbox, error);
+  if (!rank->net_member)
     return NULL;
   g_signal_connect (rank->sandbox, "ended", G_CALLBACK (on_ended), rank);
   return g_steal_pointer (&rank);
@@ -224,12 +225,13 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 
   inf_sandbox_stop_finish (INF_SANDBOX (source), result, NULL);
   if (!inf_tree_remove (dir, &error))
-    g_warning ("a chat's process left something behind: %s", error->message);
+    g_warning ("cannot remove the directory of a chat rank: %s", error->message);
 }
 
 /**
  * inf_chat_rank_free:
- * @rank: (nullable) (transfer full): a rank, in whatever state; what runs of it ends soon
+ *
+ * Frees a rank in any state. Its processes stop asynchronously. @rank may be %NULL.
  */
 void
 inf_chat_rank_free (InfChatRank *rank)
@@ -239,7 +241,7 @@ inf_chat_rank_free (InfChatRank *rank)
   g_clear_handle_id (&rank->source, g_source_remove);
   if (rank->listen_fd >= 0)
     close (rank->listen_fd);
-  g_clear_pointer (&rank->seat, inf_job_seat_leave);
+  g_clear_pointer (&rank->net_member, inf_job_net_member_leave);
   if (rank->sandbox)
     {
       g_signal_handlers_disconnect_by_data (rank->sandbox, rank);
@@ -266,9 +268,8 @@ on_started (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_chat_rank_start_async:
- * @rank: a new rank
- * @callback: when its sandbox runs
- * @user_data: for @callback
+ *
+ * Starts the sandbox of a new rank.
  */
 void
 inf_chat_rank_start_async (InfChatRank *rank, GAsyncReadyCallback callback, gpointer user_data)
@@ -298,11 +299,11 @@ on_daemon_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_chat_rank_run_async:
- * @rank: a started rank
- * @command_line: what mpiexec gave its agent: from anyone, and read by no shell
- * @fds: (array fixed-size=3): its standard streams; copied
- * @callback: when it has ended
- * @user_data: for @callback
+ * @command_line: the command that mpiexec passed to its agent; untrusted, and never given to a
+ *   shell
+ * @fds: (array fixed-size=3): the daemon's standard streams; they are duplicated
+ *
+ * Runs mpiexec's daemon in the sandbox of a started rank. Completes when the daemon exits.
  */
 void
 inf_chat_rank_run_async (InfChatRank *rank, const char *command_line, const int fds[3],
@@ -323,9 +324,9 @@ inf_chat_rank_run_async (InfChatRank *rank, const char *command_line, const int 
 
 /**
  * inf_chat_rank_run_finish:
- * @error: #INF_ERROR_REFUSED for the command, #INF_ERROR_FAILED, #INF_ERROR_CANCELLED
+ * @error: #INF_ERROR_REFUSED for a bad command line, #INF_ERROR_FAILED, #INF_ERROR_CANCELLED
  *
- * Returns: its exit status; -1 when it was not run
+ * Returns: the daemon's exit status, or -1 if it did not run
  */
 int
 inf_chat_rank_run_finish (GAsyncResult *result, GError **error)

@@ -5,8 +5,8 @@
 
 #include <gio/gio.h>
 
-/* In the job network of a pair: mpiexec and the guest's process on the guest's node, the room's on
- * the other */
+/* Indexes in a pair's job network. mpiexec and the guest's rank run on the guest's node, and the
+ * room's rank runs on the server. */
 #define INF_CHAT_ROOM_INDEX 2
 #define INF_CHAT_GUEST_INDEX 3
 #define INF_CHAT_RANK_PROGRAM "/app/infinity-chat-rank"
@@ -14,16 +14,16 @@
 /**
  * InfChatRank:
  *
- * One of the two processes of an MPI program that carries a guest's bytes to a room and back: a
- * sandbox without files, with a socket to this node.
+ * One of the two processes of an MPI pair. It runs in a sandbox that has no writable files and one
+ * socket to this node.
  */
 typedef struct _InfChatRank InfChatRank;
 
 /**
  * InfChatRankFunc:
- * @rank: a rank; not to be freed from here
- * @fd: (transfer full): what the process reads from the other comes out here, and the reverse; -1:
- *   the rank has ended, or never began
+ * @rank: must not be freed from this callback
+ * @fd: (transfer full): the stream to the other rank, or -1 if the rank has ended or failed to
+ *   start
  */
 typedef void (*InfChatRankFunc) (InfChatRank *rank, int fd, gpointer user_data);
 

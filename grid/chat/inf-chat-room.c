@@ -2,37 +2,39 @@
 
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
-#include "grid/chat/inf-chat-answer.h"
-#include "grid/chat/inf-chat-pace.h"
+#include "grid/chat/inf-chat-response.h"
+#include "grid/chat/inf-chat-rate-limit.h"
 
 #include <string.h>
 
-/* One connection to a room:
+/* The states of one connection:
  *
- *   connect ──CHALLENGE──▶ ASKED ──ENTER──▶ IN ──disconnect──▶ LOST ──not back in time──▶ gone
- *                            │               │
- *                            └──── wrong ────┴── a GOODBYE ──▶ SENT AWAY ───disconnect────▶ gone
+ *   connect ──▶ CHALLENGED ──ENTER──▶ ENTERED ──disconnect──▶ LOST ──timeout──▶ removed
+ *                   │                    │
+ *                   └────── error ───────┴── GOODBYE ──▶ CLOSING ──disconnect──▶ removed
  *
- * A member may have several. The others are told of the first that comes and the last that goes,
- * and nothing of one that is lost and comes back by another way. */
+ * A member can have several connections. Other guests see it arrive with the first and leave
+ * with the last. They do not see it leave if it reconnects before the timeout. */
 
-#define ANSWER_TIMEOUT_US (10 * G_USEC_PER_SEC)
-#define ABSENCE_US (5 * G_USEC_PER_SEC)
+#define RESPONSE_TIMEOUT_US (10 * G_USEC_PER_SEC)
+#define RECONNECT_TIMEOUT_US (5 * G_USEC_PER_SEC)
 #define TYPING_INTERVAL_US G_USEC_PER_SEC
-/* What comes too fast waits for its turn, up to so much of one guest: a page that was pasted. */
+/* Messages over the rate limit are queued, up to these limits per guest, so that pasting a page
+ * works. */
 #define MAX_HELD 64
 #define MAX_HELD_BYTES (4 * INF_CHAT_MAX_FRAME_BYTES)
-#define HELD_AGAIN_US (G_USEC_PER_SEC / 5)
-/* Who goes on after so many refusals in a row is no person, and stays out for a while. */
+#define HELD_RETRY_US (G_USEC_PER_SEC / 5)
+/* A guest with this many refusals in a row is assumed to be a flooding program and is banned for
+ * a while. */
 #define MAX_REFUSALS 100
 #define BAN_US (60 * G_USEC_PER_SEC)
 
 typedef enum
 {
-  ASKED,
-  IN,
+  CHALLENGED,
+  ENTERED,
   LOST,
-  SENT_AWAY,
+  CLOSING,
 } GuestState;
 
 typedef struct
@@ -40,17 +42,17 @@ typedef struct
   guint number;
   GuestState state;
   InfPeerId peer;
-  InfChatWay way;
+  InfChatTransport transport;
   guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES];
-  gint64 since_state_us; /* of ASKED and LOST */
+  gint64 since_state_us; /* when it became CHALLENGED or LOST */
 
-  /* from here on of one that is in */
+  /* The remaining fields are set when the guest has entered. */
   InfCertificate *certificate;
-  guint64 visit;
+  guint64 session;
   gint64 since_unix_us;
-  guint64 has; /* it has all entries up to this one */
-  guint64 last_said;
-  guint64 told_reached;
+  guint64 last_received; /* the guest has all entries up to this one */
+  guint64 last_sent;
+  guint64 last_receipt;
   gint64 typed_us;
   guint n_refusals;
   GQueue held; /* of InfChatMessage */
@@ -60,24 +62,24 @@ typedef struct
 
 struct _InfChatRoom
 {
-  InfChatCharter *charter;
+  InfChatDescriptor *descriptor;
   InfMembership *membership;
-  GPtrArray *guests; /* of Guest, in the order in which they came */
+  GPtrArray *guests; /* of Guest, in order of arrival */
   GQueue recent;     /* of InfChatEntry */
   gsize recent_bytes;
   guint64 last_number;
   gint64 last_unix_us;
   gint64 unix_offset_us; /* calendar time minus monotonic time */
-  InfChatOrders *orders;
-  GHashTable *paces;  /* InfPeerId → InfChatPace: leaving and coming back gains nothing */
-  GHashTable *banned; /* InfPeerId → gint64: until when */
-  GQueue actions;     /* of InfChatAction */
+  InfChatModeration *moderation;
+  GHashTable *rate_limits; /* InfPeerId → InfChatRateLimit; survives reconnects */
+  GHashTable *banned;      /* InfPeerId → gint64: end of the ban */
+  GQueue actions;          /* of InfChatAction */
 };
 
 const char *
-inf_chat_way_to_text (InfChatWay way)
+inf_chat_transport_to_text (InfChatTransport transport)
 {
-  return way == INF_CHAT_BY_MPI ? "mpi" : "link";
+  return transport == INF_CHAT_BY_MPI ? "mpi" : "link";
 }
 
 void
@@ -123,20 +125,20 @@ send_frame (InfChatRoom *room, const Guest *guest, InfChatFrame frame, GVariant 
   add_action (room, guest->number, bytes, NULL);
 }
 
-/* @except: (nullable): who is not told */
+/* Sends @frame to all guests but @except, which may be NULL. */
 static void
 send_to_all (InfChatRoom *room, const Guest *except, GBytes *frame)
 {
   for (guint i = 0; i < room->guests->len; i++)
     {
       const Guest *guest = room->guests->pdata[i];
-      if (guest != except && guest->state == IN)
+      if (guest != except && guest->state == ENTERED)
         add_action (room, guest->number, frame, NULL);
     }
 }
 
 static void
-remember (InfChatRoom *room, InfChatEntry *entry)
+add_recent (InfChatRoom *room, InfChatEntry *entry)
 {
   g_queue_push_tail (&room->recent, inf_chat_entry_ref (entry));
   room->recent_bytes += g_bytes_get_size (entry->frame);
@@ -151,29 +153,27 @@ remember (InfChatRoom *room, InfChatEntry *entry)
 
 /**
  * inf_chat_room_new:
- * @charter: the room
- * @membership: who may enter
- * @history: (nullable) (element-type InfChatEntry): the earliest first: verified entries of the
- * room, all of its founder's orders and the latest of the others
+ * @history: (nullable) (element-type InfChatEntry): verified entries, oldest first: all moderation
+ *   entries and the most recent messages
  *
- * Returns: (transfer full): the room with nobody in it
+ * Returns: (transfer full): a room with no guests
  */
 InfChatRoom *
-inf_chat_room_new (InfChatCharter *charter, InfMembership *membership, GPtrArray *history)
+inf_chat_room_new (InfChatDescriptor *descriptor, InfMembership *membership, GPtrArray *history)
 {
   InfChatRoom *room = g_new0 (InfChatRoom, 1);
 
-  room->charter = inf_chat_charter_ref (charter);
+  room->descriptor = inf_chat_descriptor_ref (descriptor);
   room->membership = inf_membership_ref (membership);
   room->guests = g_ptr_array_new_with_free_func (guest_free);
-  room->orders = inf_chat_orders_new ();
-  room->paces = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
+  room->moderation = inf_chat_moderation_new ();
+  room->rate_limits = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   room->banned = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
   for (guint i = 0; history && i < history->len; i++)
     {
       InfChatEntry *entry = history->pdata[i];
-      inf_chat_orders_take (room->orders, entry);
-      remember (room, entry);
+      inf_chat_moderation_apply (room->moderation, entry);
+      add_recent (room, entry);
       room->last_number = MAX (room->last_number, entry->number);
       room->last_unix_us = MAX (room->last_unix_us, entry->time_unix_us);
     }
@@ -188,11 +188,11 @@ inf_chat_room_free (InfChatRoom *room)
   g_ptr_array_unref (room->guests);
   g_queue_clear_full (&room->recent, (GDestroyNotify)inf_chat_entry_unref);
   g_queue_clear_full (&room->actions, action_free);
-  inf_chat_orders_free (room->orders);
-  g_hash_table_unref (room->paces);
+  inf_chat_moderation_free (room->moderation);
+  g_hash_table_unref (room->rate_limits);
   g_hash_table_unref (room->banned);
   inf_membership_unref (room->membership);
-  inf_chat_charter_unref (room->charter);
+  inf_chat_descriptor_unref (room->descriptor);
   g_free (room);
 }
 
@@ -206,33 +206,33 @@ find_guest (const InfChatRoom *room, guint number)
 }
 
 static gboolean
-is_there (const Guest *guest)
+is_present (const Guest *guest)
 {
-  return guest->state == IN || guest->state == LOST;
+  return guest->state == ENTERED || guest->state == LOST;
 }
 
 static guint
-count_visits (const InfChatRoom *room, const InfPeerId *peer)
+count_sessions (const InfChatRoom *room, const InfPeerId *peer)
 {
   guint n = 0;
 
   for (guint i = 0; i < room->guests->len; i++)
     {
       const Guest *guest = room->guests->pdata[i];
-      n += is_there (guest) && inf_peer_id_equal (&guest->peer, peer);
+      n += is_present (guest) && inf_peer_id_equal (&guest->peer, peer);
     }
   return n;
 }
 
 static guint
-count_unanswered (const InfChatRoom *room, const InfPeerId *peer)
+count_challenged (const InfChatRoom *room, const InfPeerId *peer)
 {
   guint n = 0;
 
   for (guint i = 0; i < room->guests->len; i++)
     {
       const Guest *guest = room->guests->pdata[i];
-      n += guest->state == ASKED && inf_peer_id_equal (&guest->peer, peer);
+      n += guest->state == CHALLENGED && inf_peer_id_equal (&guest->peer, peer);
     }
   return n;
 }
@@ -240,13 +240,13 @@ count_unanswered (const InfChatRoom *room, const InfPeerId *peer)
 gboolean
 inf_chat_room_has_guest (const InfChatRoom *room, const InfPeerId *peer)
 {
-  return count_visits (room, peer) > 0;
+  return count_sessions (room, peer) > 0;
 }
 
-const InfChatOrders *
-inf_chat_room_get_orders (const InfChatRoom *room)
+const InfChatModeration *
+inf_chat_room_get_moderation (const InfChatRoom *room)
 {
-  return room->orders;
+  return room->moderation;
 }
 
 /* Presence */
@@ -256,43 +256,43 @@ describe_person (const Guest *guest, gboolean is_here)
 {
   return g_variant_new (
       "(@ayyxb)", inf_wire_variant_from_bytes (inf_certificate_get_bytes (guest->certificate)),
-      (guint8)guest->way, guest->since_unix_us, is_here);
+      (guint8)guest->transport, guest->since_unix_us, is_here);
 }
 
-/* The lowest of what everybody but @author has */
+/* Returns the highest entry number that all guests other than @author have. */
 static guint64
-count_reached (const InfChatRoom *room, const Guest *author)
+get_delivered (const InfChatRoom *room, const Guest *author)
 {
-  guint64 reached = room->last_number;
+  guint64 delivered = room->last_number;
 
   for (guint i = 0; i < room->guests->len; i++)
     {
       const Guest *guest = room->guests->pdata[i];
-      if (guest != author && guest->state == IN)
-        reached = MIN (reached, guest->has);
+      if (guest != author && guest->state == ENTERED)
+        delivered = MIN (delivered, guest->last_received);
     }
-  return reached;
+  return delivered;
 }
 
-/* Only those hear of it who wait for a mark at something that they have said. */
+/* Sends delivery receipts, but only to guests that are waiting for one. */
 static void
-tell_reached (InfChatRoom *room)
+send_receipts (InfChatRoom *room)
 {
   for (guint i = 0; i < room->guests->len; i++)
     {
       Guest *guest = room->guests->pdata[i];
-      if (guest->state != IN || guest->told_reached >= guest->last_said)
+      if (guest->state != ENTERED || guest->last_receipt >= guest->last_sent)
         continue;
-      guint64 reached = count_reached (room, guest);
-      if (reached <= guest->told_reached)
+      guint64 delivered = get_delivered (room, guest);
+      if (delivered <= guest->last_receipt)
         continue;
-      guest->told_reached = reached;
-      send_frame (room, guest, INF_CHAT_REACHED, g_variant_new ("(t)", reached));
+      guest->last_receipt = delivered;
+      send_frame (room, guest, INF_CHAT_DELIVERED, g_variant_new ("(t)", delivered));
     }
 }
 
-/* Nothing more is taken from this guest. One that is lost has no connection that could be closed.
- */
+/* Stops reading from @guest and closes its connection. A lost guest has none and is removed at
+ * once. */
 static void
 drop (InfChatRoom *room, Guest *guest)
 {
@@ -302,34 +302,35 @@ drop (InfChatRoom *room, Guest *guest)
       return;
     }
   add_action (room, guest->number, NULL, NULL);
-  guest->state = SENT_AWAY;
+  guest->state = CLOSING;
 }
 
-/* The others see this guest go. */
+/* Drops @guest, and notifies the others if this was the member's last connection. */
 static void
-let_go (InfChatRoom *room, Guest *guest)
+remove_guest (InfChatRoom *room, Guest *guest)
 {
-  gboolean was_there = is_there (guest);
-  g_autoptr (GBytes) news
-      = was_there ? inf_chat_frame_encode (INF_CHAT_PERSON, describe_person (guest, FALSE)) : NULL;
+  gboolean was_present = is_present (guest);
+  g_autoptr (GBytes) presence
+      = was_present ? inf_chat_frame_encode (INF_CHAT_PRESENCE, describe_person (guest, FALSE))
+                    : NULL;
   InfPeerId peer = guest->peer;
 
   drop (room, guest);
-  if (was_there && count_visits (room, &peer) == 0)
-    send_to_all (room, NULL, news);
-  if (was_there)
-    tell_reached (room);
+  if (was_present && count_sessions (room, &peer) == 0)
+    send_to_all (room, NULL, presence);
+  if (was_present)
+    send_receipts (room);
 }
 
 static void
-send_away (InfChatRoom *room, Guest *guest, InfError code, const char *why)
+disconnect_with_error (InfChatRoom *room, Guest *guest, InfError code, const char *reason)
 {
-  if (guest->state == SENT_AWAY)
+  if (guest->state == CLOSING)
     return;
   if (guest->state != LOST)
     send_frame (room, guest, INF_CHAT_GOODBYE,
-                g_variant_new ("(ss)", inf_error_code_name (code), why));
-  let_go (room, guest);
+                g_variant_new ("(ss)", inf_error_code_name (code), reason));
+  remove_guest (room, guest);
 }
 
 static gboolean
@@ -345,84 +346,89 @@ is_banned (InfChatRoom *room, const InfPeerId *peer, gint64 now_us)
 
 /**
  * inf_chat_room_connect:
- * @guest: a number that no other connection has, above 0
- * @peer: who the way says that it is
- * @way: how it came
- * @nonce: random bytes, for the challenge
+ * @guest: a unique connection number above 0
+ * @peer: the peer's id, as authenticated by the transport
+ * @nonce: random bytes for the challenge
  * @now_us: the monotonic time
  */
 void
-inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *peer, InfChatWay way,
-                       const guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES], gint64 now_us)
+inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *peer,
+                       InfChatTransport transport, const guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES],
+                       gint64 now_us)
 {
   Guest *new_guest = g_new0 (Guest, 1);
 
   new_guest->number = guest;
   new_guest->peer = *peer;
-  new_guest->way = way;
+  new_guest->transport = transport;
   new_guest->since_state_us = now_us;
   memcpy (new_guest->nonce, nonce, sizeof new_guest->nonce);
   g_ptr_array_add (room->guests, new_guest);
   if (room->guests->len > INF_CHAT_MAX_GUESTS)
-    send_away (room, new_guest, INF_ERROR_REFUSED, "the room is full");
-  else if (is_banned (room, peer, now_us) || count_unanswered (room, peer) > INF_CHAT_MAX_VISITS)
-    send_away (room, new_guest, INF_ERROR_REFUSED, "too much came from here; wait a minute");
+    disconnect_with_error (room, new_guest, INF_ERROR_REFUSED, "the room is full");
+  else if (is_banned (room, peer, now_us) || count_challenged (room, peer) > INF_CHAT_MAX_SESSIONS)
+    disconnect_with_error (room, new_guest, INF_ERROR_REFUSED,
+                           "too many messages or connections from this node; wait a minute");
   else
     send_frame (room, new_guest, INF_CHAT_CHALLENGE,
-                g_variant_new ("(@ay@ay)", inf_wire_variant_from_bytes (room->charter->bytes),
+                g_variant_new ("(@ay@ay)", inf_wire_variant_from_bytes (room->descriptor->bytes),
                                inf_wire_variant_from_data (nonce, INF_CHAT_NONCE_SIZE_BYTES)));
 }
 
 /* Entering */
 
 static gboolean
-check_answer (const InfChatRoom *room, const Guest *guest, const InfChatAnswer *answer,
-              GError **error)
+check_response (const InfChatRoom *room, const Guest *guest, const InfChatResponse *response,
+                GError **error)
 {
   const InfPeerId *own = inf_keypair_get_peer_id (inf_membership_get_keypair (room->membership));
 
-  if (memcmp (answer->room, room->charter->id, sizeof answer->room) == 0
-      && memcmp (answer->nonce, guest->nonce, sizeof answer->nonce) == 0
-      && inf_peer_id_equal (&answer->server, own))
+  if (memcmp (response->room, room->descriptor->id, sizeof response->room) == 0
+      && memcmp (response->nonce, guest->nonce, sizeof response->nonce) == 0
+      && inf_peer_id_equal (&response->server, own))
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "an answer to another question");
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
+                       "the response does not match the challenge");
   return FALSE;
 }
 
-/* Returns: (transfer full) (nullable): the certificate of a guest that has shown who it is */
+/* Authenticates a guest. Returns its certificate (transfer full), or NULL if it may not enter. */
 static InfCertificate *
 identify (const InfChatRoom *room, const Guest *guest, GVariant *body, gint64 now_us,
-          InfChatAnswer *ret_answer, GError **error)
+          InfChatResponse *ret_response, GError **error)
 {
   g_autoptr (GVariant) certificate_field = g_variant_get_child_value (body, 0);
-  g_autoptr (GVariant) answer_field = g_variant_get_child_value (body, 1);
+  g_autoptr (GVariant) response_field = g_variant_get_child_value (body, 1);
   g_autoptr (GBytes) certificate_bytes = inf_wire_bytes_from_variant (certificate_field);
-  g_autoptr (GBytes) answer_bytes = inf_wire_bytes_from_variant (answer_field);
+  g_autoptr (GBytes) response_bytes = inf_wire_bytes_from_variant (response_field);
   g_autoptr (InfCertificate) certificate = inf_membership_check (
       room->membership, certificate_bytes, now_us + room->unix_offset_us, error);
 
   if (!certificate
-      || !inf_chat_answer_verify (ret_answer, answer_bytes,
-                                  inf_certificate_get_subject (certificate), error)
-      || !check_answer (room, guest, ret_answer, error))
+      || !inf_chat_response_verify (ret_response, response_bytes,
+                                    inf_certificate_get_subject (certificate), error)
+      || !check_response (room, guest, ret_response, error))
     return NULL;
   if (!inf_peer_id_equal (inf_certificate_get_peer_id (certificate), &guest->peer))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the certificate is somebody else's");
-  else if (inf_chat_orders_is_removed (room->orders, &guest->peer))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the founder has removed you");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
+                         "the certificate belongs to another node");
+  else if (inf_chat_moderation_is_removed (room->moderation, &guest->peer))
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
+                         "the moderator has removed you from this room");
   else
     return g_steal_pointer (&certificate);
   return NULL;
 }
 
-/* A guest whose way broke, or who found a better one, is not gone and back to the others. */
+/* Finds an earlier connection of the same session. A guest that reconnects or switches
+ * transports replaces it, so the others do not see it leave. */
 static Guest *
 find_former (const InfChatRoom *room, const Guest *guest)
 {
   for (guint i = 0; i < room->guests->len; i++)
     {
       Guest *other = room->guests->pdata[i];
-      if (other != guest && is_there (other) && other->visit == guest->visit
+      if (other != guest && is_present (other) && other->session == guest->session
           && inf_peer_id_equal (&other->peer, &guest->peer))
         return other;
     }
@@ -433,35 +439,36 @@ static void
 replace (InfChatRoom *room, Guest *former, Guest *guest)
 {
   guest->since_unix_us = former->since_unix_us;
-  guest->last_said = former->last_said;
-  guest->told_reached = former->told_reached;
+  guest->last_sent = former->last_sent;
+  guest->last_receipt = former->last_receipt;
   drop (room, former);
 }
 
 static void
-tell_people (InfChatRoom *room, const Guest *newcomer)
+send_roster (InfChatRoom *room, const Guest *newcomer)
 {
-  g_autoptr (GHashTable) told = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
+  g_autoptr (GHashTable) listed = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
 
   for (guint i = 0; i < room->guests->len; i++)
     {
       Guest *guest = room->guests->pdata[i];
-      if (guest->state == IN && g_hash_table_add (told, &guest->peer))
-        send_frame (room, newcomer, INF_CHAT_PERSON, describe_person (guest, TRUE));
+      if (guest->state == ENTERED && g_hash_table_add (listed, &guest->peer))
+        send_frame (room, newcomer, INF_CHAT_PRESENCE, describe_person (guest, TRUE));
     }
 }
 
-/* With the orders that still hold, however old: the newcomer may have to take the room over. */
+/* Sends the recent entries and all moderation entries in effect, however old. The newcomer needs
+ * those if it later takes over the room. */
 static void
-tell_history (InfChatRoom *room, const Guest *newcomer, guint64 after)
+send_history (InfChatRoom *room, const Guest *newcomer, guint64 after)
 {
-  g_autoptr (GList) orders = inf_chat_orders_list (room->orders);
+  g_autoptr (GList) moderation = inf_chat_moderation_list (room->moderation);
 
-  for (GList *link = orders; link; link = link->next)
+  for (GList *link = moderation; link; link = link->next)
     {
-      InfChatEntry *order = link->data;
-      if (order->number > after && !g_queue_find (&room->recent, order))
-        add_action (room, newcomer->number, order->frame, NULL);
+      InfChatEntry *mod_entry = link->data;
+      if (mod_entry->number > after && !g_queue_find (&room->recent, mod_entry))
+        add_action (room, newcomer->number, mod_entry->frame, NULL);
     }
   for (GList *link = room->recent.head; link; link = link->next)
     {
@@ -475,55 +482,59 @@ static void
 enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_us)
 {
   g_autoptr (GError) error = NULL;
-  InfChatAnswer answer;
-  InfCertificate *certificate = identify (room, guest, body, now_us, &answer, &error);
+  InfChatResponse response;
+  InfCertificate *certificate = identify (room, guest, body, now_us, &response, &error);
 
   if (!certificate)
     {
-      send_away (room, guest, error->domain == INF_ERROR ? error->code : INF_ERROR_DENIED,
-                 error->message);
+      disconnect_with_error (
+          room, guest, error->domain == INF_ERROR ? error->code : INF_ERROR_DENIED, error->message);
       return;
     }
-  gboolean was_here = count_visits (room, &guest->peer) > 0;
+  gboolean was_here = count_sessions (room, &guest->peer) > 0;
   guest->certificate = certificate;
-  guest->visit = answer.visit;
+  guest->session = response.session;
   guest->since_unix_us = now_us + room->unix_offset_us;
-  guest->has = MIN (answer.after, room->last_number);
+  guest->last_received = MIN (response.after, room->last_number);
   Guest *former = find_former (room, guest);
   if (former)
     replace (room, former, guest);
-  else if (count_visits (room, &guest->peer) >= INF_CHAT_MAX_VISITS)
+  else if (count_sessions (room, &guest->peer) >= INF_CHAT_MAX_SESSIONS)
     {
-      send_away (room, guest, INF_ERROR_REFUSED, "you are here too often already");
+      disconnect_with_error (room, guest, INF_ERROR_REFUSED,
+                             "this node has too many sessions in the room; leave one first");
       return;
     }
-  guest->state = IN;
-  tell_history (room, guest, answer.after);
-  tell_people (room, guest);
-  send_frame (room, guest, INF_CHAT_WELCOME,
-              g_variant_new ("(b)", !inf_chat_orders_is_muted (room->orders, &guest->peer)));
+  guest->state = ENTERED;
+  send_history (room, guest, response.after);
+  send_roster (room, guest);
+  send_frame (
+      room, guest, INF_CHAT_WELCOME,
+      g_variant_new ("(b)", !inf_chat_moderation_is_muted (room->moderation, &guest->peer)));
   if (was_here && !former)
     return;
-  g_autoptr (GBytes) news = inf_chat_frame_encode (INF_CHAT_PERSON, describe_person (guest, TRUE));
-  send_to_all (room, guest, news);
+  g_autoptr (GBytes) presence
+      = inf_chat_frame_encode (INF_CHAT_PRESENCE, describe_person (guest, TRUE));
+  send_to_all (room, guest, presence);
 }
 
-/* Saying */
+/* Messages */
 
-static InfChatPace *
-ensure_pace (InfChatRoom *room, const InfPeerId *peer, gint64 now_us)
+static InfChatRateLimit *
+ensure_rate_limit (InfChatRoom *room, const InfPeerId *peer, gint64 now_us)
 {
-  InfChatPace *pace = g_hash_table_lookup (room->paces, peer);
+  InfChatRateLimit *rate_limit = g_hash_table_lookup (room->rate_limits, peer);
 
-  if (pace)
-    return pace;
-  pace = g_new (InfChatPace, 1);
-  inf_chat_pace_init (pace, now_us);
-  g_hash_table_insert (room->paces, inf_peer_id_copy (peer), pace);
-  return pace;
+  if (rate_limit)
+    return rate_limit;
+  rate_limit = g_new (InfChatRateLimit, 1);
+  inf_chat_rate_limit_init (rate_limit, now_us);
+  g_hash_table_insert (room->rate_limits, inf_peer_id_copy (peer), rate_limit);
+  return rate_limit;
 }
 
-/* One that was sent again, as its author didn't hear that it had arrived */
+/* Returns whether @message was published already. Authors resend when they miss the
+ * acknowledgment. */
 static gboolean
 is_known (const InfChatRoom *room, const InfChatMessage *message)
 {
@@ -538,47 +549,54 @@ is_known (const InfChatRoom *room, const InfChatMessage *message)
 }
 
 static gboolean
-may_say (const InfChatRoom *room, const Guest *guest, const InfChatMessage *message, GError **error)
+may_publish (const InfChatRoom *room, const Guest *guest, const InfChatMessage *message,
+             GError **error)
 {
-  const InfPeerId *founder = &room->charter->founder_id;
+  const InfPeerId *moderator = &room->descriptor->moderator_id;
 
-  if (memcmp (message->room, room->charter->id, sizeof message->room) != 0
-      || !inf_peer_id_equal (&message->author_id, &guest->peer) || message->verb == INF_CHAT_TOLD)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "this message belongs elsewhere");
-  else if (message->verb == INF_CHAT_SAID && inf_chat_orders_is_muted (room->orders, &guest->peer))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the founder has muted you");
-  else if (message->verb != INF_CHAT_SAID && !inf_peer_id_equal (&guest->peer, founder))
+  if (memcmp (message->room, room->descriptor->id, sizeof message->room) != 0
+      || !inf_peer_id_equal (&message->author_id, &guest->peer)
+      || message->verb == INF_CHAT_DIRECT_MESSAGE)
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                         "the message has the wrong room, author or type");
+  else if (message->verb == INF_CHAT_MESSAGE
+           && inf_chat_moderation_is_muted (room->moderation, &guest->peer))
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the moderator has muted you");
+  else if (message->verb != INF_CHAT_MESSAGE && !inf_peer_id_equal (&guest->peer, moderator))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                         "only the room's founder mutes and removes");
-  else if (message->verb != INF_CHAT_SAID && inf_peer_id_equal (&message->subject, founder))
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "a founder can't remove itself");
+                         "only the room's moderator can mute or remove members");
+  else if (message->verb != INF_CHAT_MESSAGE && inf_peer_id_equal (&message->subject, moderator))
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                         "the moderator cannot be muted or removed");
   else
     return inf_chat_message_verify (message, error);
   return FALSE;
 }
 
 static void
-refuse (InfChatRoom *room, Guest *guest, guint64 number, const char *why, gint64 now_us)
+refuse (InfChatRoom *room, Guest *guest, guint64 number, const char *reason, gint64 now_us)
 {
   if (++guest->n_refusals < MAX_REFUSALS)
     {
-      send_frame (room, guest, INF_CHAT_REFUSED, g_variant_new ("(ts)", number, why));
+      send_frame (room, guest, INF_CHAT_REFUSED, g_variant_new ("(ts)", number, reason));
       return;
     }
   gint64 until_us = now_us + BAN_US;
   g_hash_table_replace (room->banned, inf_peer_id_copy (&guest->peer),
                         g_memdup2 (&until_us, sizeof until_us));
-  send_away (room, guest, INF_ERROR_REFUSED, "too much came from here; wait a minute");
+  disconnect_with_error (room, guest, INF_ERROR_REFUSED,
+                         "too many messages or connections from this node; wait a minute");
 }
 
 static void
-send_away_all_of (InfChatRoom *room, const InfPeerId *peer)
+disconnect_removed (InfChatRoom *room, const InfPeerId *peer)
 {
   for (guint i = room->guests->len; i-- > 0;)
     {
       Guest *guest = room->guests->pdata[i];
       if (inf_peer_id_equal (&guest->peer, peer))
-        send_away (room, guest, INF_ERROR_DENIED, "the founder has removed you");
+        disconnect_with_error (room, guest, INF_ERROR_DENIED,
+                               "the moderator has removed you from this room");
     }
 }
 
@@ -587,17 +605,17 @@ add_entry (InfChatRoom *room, InfChatEntry *entry)
 {
   room->last_number = entry->number;
   room->last_unix_us = entry->time_unix_us;
-  remember (room, entry);
+  add_recent (room, entry);
   send_to_all (room, NULL, entry->frame);
   add_action (room, 0, NULL, entry);
-  inf_chat_orders_take (room->orders, entry);
+  inf_chat_moderation_apply (room->moderation, entry);
   if (entry->message->verb == INF_CHAT_REMOVED
-      && inf_chat_orders_is_removed (room->orders, &entry->message->subject))
-    send_away_all_of (room, &entry->message->subject);
-  tell_reached (room);
+      && inf_chat_moderation_is_removed (room->moderation, &entry->message->subject))
+    disconnect_removed (room, &entry->message->subject);
+  send_receipts (room);
 }
 
-/* @message: (transfer full) */
+/* Takes ownership of @message. */
 static InfChatEntry *
 make_entry (const InfChatRoom *room, InfChatMessage *message, InfCertificate *author, gint64 now_us)
 {
@@ -607,49 +625,49 @@ make_entry (const InfChatRoom *room, InfChatMessage *message, InfCertificate *au
 }
 
 /**
- * inf_chat_room_take_order:
- * @order: from anyone: an entry of whichever server
+ * inf_chat_room_import_moderation:
+ * @mod_entry: an untrusted entry from any server of this room
  * @now_us: the monotonic time
  *
- * The founder's pace holds for these too: what is beyond it comes again with the next who enters.
+ * Adds a moderation entry that this server missed. The moderator's rate limit applies. An entry
+ * over the limit is dropped, and the next guest that enters sends it again.
  *
- * Returns: whether it is an order of the founder's that this server had missed; it is an entry here
- * then
+ * Returns: whether the entry was valid and new, and is now in the history
  */
 gboolean
-inf_chat_room_take_order (InfChatRoom *room, const InfChatEntry *order, gint64 now_us)
+inf_chat_room_import_moderation (InfChatRoom *room, const InfChatEntry *mod_entry, gint64 now_us)
 {
-  if (!inf_chat_orders_is_news (room->orders, order->message))
+  if (!inf_chat_moderation_is_newer (room->moderation, mod_entry->message))
     return FALSE;
   g_autoptr (InfChatEntry) entry = make_entry (
-      room, inf_chat_message_parse (order->message->bytes, NULL), order->author, now_us);
-  if (!inf_chat_entry_verify (entry, room->charter, inf_membership_get_grid (room->membership),
+      room, inf_chat_message_parse (mod_entry->message->bytes, NULL), mod_entry->author, now_us);
+  if (!inf_chat_entry_verify (entry, room->descriptor, inf_membership_get_grid (room->membership),
                               NULL, NULL))
     return FALSE;
   if (!inf_membership_check_certificate (room->membership, entry->author,
                                          now_us + room->unix_offset_us, NULL)
-      || !inf_chat_pace_take (ensure_pace (room, &entry->message->author_id, now_us),
-                              strlen (entry->message->text), now_us))
+      || !inf_chat_rate_limit_take (ensure_rate_limit (room, &entry->message->author_id, now_us),
+                                    strlen (entry->message->text), now_us))
     return FALSE;
   add_entry (room, entry);
   return TRUE;
 }
 
-/* Takes @said, whose turn it is. */
+/* Publishes or refuses a message that has passed the rate limit. Takes ownership of @queued. */
 static void
-publish (InfChatRoom *room, Guest *guest, InfChatMessage *said, gint64 now_us)
+publish (InfChatRoom *room, Guest *guest, InfChatMessage *queued, gint64 now_us)
 {
-  g_autoptr (InfChatMessage) message = said;
+  g_autoptr (InfChatMessage) message = queued;
   g_autoptr (GError) error = NULL;
 
-  /* Others would take this room for a false one if it passed on what no member has said. */
+  /* Guests would disconnect from a room that forwards a message from a non-member. */
   if (!inf_membership_check_certificate (room->membership, guest->certificate,
                                          now_us + room->unix_offset_us, &error))
     {
-      send_away (room, guest, error->code, error->message);
+      disconnect_with_error (room, guest, error->code, error->message);
       return;
     }
-  if (!may_say (room, guest, message, &error))
+  if (!may_publish (room, guest, message, &error))
     {
       refuse (room, guest, message->number, error->message, now_us);
       return;
@@ -657,23 +675,24 @@ publish (InfChatRoom *room, Guest *guest, InfChatMessage *said, gint64 now_us)
   guest->n_refusals = 0;
   g_autoptr (InfChatEntry) entry
       = make_entry (room, g_steal_pointer (&message), guest->certificate, now_us);
-  guest->last_said = guest->has = entry->number;
+  guest->last_sent = guest->last_received = entry->number;
   guest->typed_us = 0;
   add_entry (room, entry);
 }
 
-/* The pace comes before the signature, which costs more than all the rest. */
+/* Publishes queued messages. The rate limit is checked first, because verifying a signature is
+ * the most expensive step. */
 static void
 publish_held (InfChatRoom *room, Guest *guest, gint64 now_us)
 {
-  InfChatPace *pace = ensure_pace (room, &guest->peer, now_us);
+  InfChatRateLimit *rate_limit = ensure_rate_limit (room, &guest->peer, now_us);
   InfChatMessage *message;
 
-  while (guest->state == IN && (message = g_queue_peek_head (&guest->held)))
+  while (guest->state == ENTERED && (message = g_queue_peek_head (&guest->held)))
     {
       gboolean is_new = !is_known (room, message);
 
-      if (is_new && !inf_chat_pace_take (pace, strlen (message->text), now_us))
+      if (is_new && !inf_chat_rate_limit_take (rate_limit, strlen (message->text), now_us))
         break;
       g_queue_pop_head (&guest->held);
       guest->held_bytes -= g_bytes_get_size (message->bytes);
@@ -682,11 +701,11 @@ publish_held (InfChatRoom *room, Guest *guest, gint64 now_us)
       else
         inf_chat_message_free (message);
     }
-  guest->held_until_us = now_us + HELD_AGAIN_US;
+  guest->held_until_us = now_us + HELD_RETRY_US;
 }
 
 static void
-say (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_us)
+handle_send (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_us)
 {
   g_autoptr (GVariant) field = g_variant_get_child_value (body, 0);
   g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (field);
@@ -694,10 +713,10 @@ say (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_us)
   g_autoptr (InfChatMessage) message = inf_chat_message_parse (bytes, &error);
 
   if (!message)
-    send_away (room, guest, INF_ERROR_INVALID, error->message);
+    disconnect_with_error (room, guest, INF_ERROR_INVALID, error->message);
   else if (guest->held.length >= MAX_HELD
            || guest->held_bytes + g_bytes_get_size (bytes) > MAX_HELD_BYTES)
-    refuse (room, guest, message->number, "you are too fast; wait a moment", now_us);
+    refuse (room, guest, message->number, "too many messages; wait a moment", now_us);
   else
     {
       guest->held_bytes += g_bytes_get_size (bytes);
@@ -707,10 +726,10 @@ say (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_us)
 }
 
 static void
-type (InfChatRoom *room, Guest *guest, gint64 now_us)
+handle_typing (InfChatRoom *room, Guest *guest, gint64 now_us)
 {
   if (ABS (now_us - guest->typed_us) < TYPING_INTERVAL_US
-      || inf_chat_orders_is_muted (room->orders, &guest->peer))
+      || inf_chat_moderation_is_muted (room->moderation, &guest->peer))
     return;
   guest->typed_us = now_us;
   g_autoptr (GBytes) frame = inf_chat_frame_encode (
@@ -719,22 +738,21 @@ type (InfChatRoom *room, Guest *guest, gint64 now_us)
 }
 
 static void
-reach (InfChatRoom *room, Guest *guest, GVariant *body)
+handle_receipt (InfChatRoom *room, Guest *guest, GVariant *body)
 {
   guint64 number;
 
   g_variant_get (body, "(t)", &number);
-  if (number <= guest->has)
+  if (number <= guest->last_received)
     return;
-  guest->has = MIN (number, room->last_number);
-  tell_reached (room);
+  guest->last_received = MIN (number, room->last_number);
+  send_receipts (room);
 }
 
 /**
  * inf_chat_room_receive:
- * @guest: who sent it
- * @frame: from anyone
- * @now_us: the monotonic time
+ *
+ * Handles an untrusted @frame from connection @guest. @now_us is the monotonic time.
  */
 void
 inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now_us)
@@ -743,27 +761,27 @@ inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now
   g_autoptr (GError) error = NULL;
   InfChatFrame kind;
 
-  if (!sender || sender->state == SENT_AWAY)
+  if (!sender || sender->state == CLOSING)
     return;
   g_autoptr (GVariant) body = inf_chat_frame_decode (frame, &kind, &error);
-  if (body && sender->state == ASKED && kind == INF_CHAT_ENTER)
+  if (body && sender->state == CHALLENGED && kind == INF_CHAT_ENTER)
     enter (room, sender, body, now_us);
-  else if (body && sender->state == IN && kind == INF_CHAT_SAY)
-    say (room, sender, body, now_us);
-  else if (body && sender->state == IN && kind == INF_CHAT_TYPING)
-    type (room, sender, now_us);
-  else if (body && sender->state == IN && kind == INF_CHAT_REACHED)
-    reach (room, sender, body);
-  else if (body && sender->state == IN && kind == INF_CHAT_GOODBYE)
-    let_go (room, sender);
+  else if (body && sender->state == ENTERED && kind == INF_CHAT_SEND)
+    handle_send (room, sender, body, now_us);
+  else if (body && sender->state == ENTERED && kind == INF_CHAT_TYPING)
+    handle_typing (room, sender, now_us);
+  else if (body && sender->state == ENTERED && kind == INF_CHAT_DELIVERED)
+    handle_receipt (room, sender, body);
+  else if (body && sender->state == ENTERED && kind == INF_CHAT_GOODBYE)
+    remove_guest (room, sender);
   else
-    send_away (room, sender, INF_ERROR_INVALID, "this makes no sense here");
+    disconnect_with_error (room, sender, INF_ERROR_INVALID, "malformed or unexpected chat frame");
 }
 
 /**
  * inf_chat_room_disconnect:
- * @guest: whose connection has ended, for whatever reason
- * @now_us: the monotonic time
+ *
+ * Reports that connection @guest has ended, for any reason. @now_us is the monotonic time.
  */
 void
 inf_chat_room_disconnect (InfChatRoom *room, guint guest, gint64 now_us)
@@ -772,22 +790,22 @@ inf_chat_room_disconnect (InfChatRoom *room, guint guest, gint64 now_us)
 
   if (!gone)
     return;
-  if (gone->state != IN)
+  if (gone->state != ENTERED)
     {
       g_ptr_array_remove (room->guests, gone);
       return;
     }
   gone->state = LOST;
   gone->since_state_us = now_us;
-  tell_reached (room);
+  send_receipts (room);
 }
 
 /**
  * inf_chat_room_close:
- * @reason: #INF_ERROR_NOT_FOUND when there will be no such room; #INF_ERROR_UNREACHABLE when
- * another node may go on with it
+ * @reason: #INF_ERROR_NOT_FOUND if the room is closed permanently, #INF_ERROR_UNREACHABLE if
+ *   another node may take it over
  *
- * Sends everybody away.
+ * Disconnects all guests.
  */
 void
 inf_chat_room_close (InfChatRoom *room, const GError *reason)
@@ -795,9 +813,9 @@ inf_chat_room_close (InfChatRoom *room, const GError *reason)
   for (guint i = 0; i < room->guests->len; i++)
     {
       Guest *guest = room->guests->pdata[i];
-      if (guest->state == SENT_AWAY)
+      if (guest->state == CLOSING)
         continue;
-      guest->state = SENT_AWAY;
+      guest->state = CLOSING;
       send_frame (room, guest, INF_CHAT_GOODBYE,
                   g_variant_new ("(ss)", inf_error_code_name (reason->code), reason->message));
       add_action (room, guest->number, NULL, NULL);
@@ -807,11 +825,11 @@ inf_chat_room_close (InfChatRoom *room, const GError *reason)
 static gint64
 deadline_of (const Guest *guest)
 {
-  if (guest->state == IN && guest->held.length > 0)
+  if (guest->state == ENTERED && guest->held.length > 0)
     return guest->held_until_us;
-  return guest->state == ASKED  ? guest->since_state_us + ANSWER_TIMEOUT_US
-         : guest->state == LOST ? guest->since_state_us + ABSENCE_US
-                                : G_MAXINT64;
+  return guest->state == CHALLENGED ? guest->since_state_us + RESPONSE_TIMEOUT_US
+         : guest->state == LOST     ? guest->since_state_us + RECONNECT_TIMEOUT_US
+                                    : G_MAXINT64;
 }
 
 /* Sets the calendar clock, which is used for timestamps and certificates but never for timeouts. */
@@ -824,7 +842,7 @@ inf_chat_room_set_calendar (InfChatRoom *room, gint64 now_unix_us, gint64 now_us
 /**
  * inf_chat_room_get_deadline:
  *
- * Returns: when to call inf_chat_room_expire(), in monotonic time; %G_MAXINT64 for never
+ * Returns: the monotonic time at which to call inf_chat_room_expire(), or %G_MAXINT64 for never
  */
 gint64
 inf_chat_room_get_deadline (const InfChatRoom *room)
@@ -839,28 +857,29 @@ inf_chat_room_get_deadline (const InfChatRoom *room)
 void
 inf_chat_room_expire (InfChatRoom *room, gint64 now_us)
 {
-  /* An order that is published may take several guests off the list. */
+  /* Publishing a removal can take several guests off the list, so recheck the index. */
   for (guint i = room->guests->len; i-- > 0;)
     {
       Guest *guest = i < room->guests->len ? room->guests->pdata[i] : NULL;
 
       if (!guest || deadline_of (guest) > now_us)
         continue;
-      if (guest->state == IN)
+      if (guest->state == ENTERED)
         publish_held (room, guest, now_us);
       else
-        send_away (room, guest, INF_ERROR_TIMED_OUT, "no answer came");
+        disconnect_with_error (room, guest, INF_ERROR_TIMED_OUT,
+                               "timed out waiting for the guest's response");
     }
 }
 
 /**
- * inf_chat_room_take:
- * @ret_action: (out) (transfer full): the next thing to be done; left alone when there is none
+ * inf_chat_room_pop_action:
+ * @ret_action: (out) (transfer full): the next action; unchanged if there is none
  *
- * Returns: whether there was one
+ * Returns: whether there was an action
  */
 gboolean
-inf_chat_room_take (InfChatRoom *room, InfChatAction *ret_action)
+inf_chat_room_pop_action (InfChatRoom *room, InfChatAction *ret_action)
 {
   g_autofree InfChatAction *action = g_queue_pop_head (&room->actions);
 
@@ -879,8 +898,8 @@ person_clear (gpointer data)
 /**
  * inf_chat_room_list_people:
  *
- * Returns: (transfer full) (element-type InfChatAttendee): who is there, in the order in which they
- *   came; each member once
+ * Returns: (transfer full) (element-type InfChatAttendee): each present member once, in order of
+ *   arrival
  */
 GArray *
 inf_chat_room_list_people (const InfChatRoom *room)
@@ -892,10 +911,10 @@ inf_chat_room_list_people (const InfChatRoom *room)
   for (guint i = 0; i < room->guests->len; i++)
     {
       Guest *guest = room->guests->pdata[i];
-      if (guest->state != IN || !g_hash_table_add (listed, &guest->peer))
+      if (guest->state != ENTERED || !g_hash_table_add (listed, &guest->peer))
         continue;
       InfChatAttendee person
-          = { inf_certificate_ref (guest->certificate), guest->way, guest->since_unix_us };
+          = { inf_certificate_ref (guest->certificate), guest->transport, guest->since_unix_us };
       g_array_append_val (people, person);
     }
   return people;

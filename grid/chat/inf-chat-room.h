@@ -2,51 +2,51 @@
 
 #include "discovery/identity/inf-membership.h"
 #include "grid/chat/inf-chat-frame.h"
-#include "grid/chat/inf-chat-orders.h"
+#include "grid/chat/inf-chat-moderation.h"
 
 #include <glib.h>
 
-/* Connections at a time, of all members and of one */
+/* The limits on simultaneous connections, per room and per member. */
 #define INF_CHAT_MAX_GUESTS 256
-#define INF_CHAT_MAX_VISITS 8
-/* What a room keeps at hand for those who come: the latest entries, up to so many and so large. The
- * nodes' databases have the rest. */
+#define INF_CHAT_MAX_SESSIONS 8
+/* The limits on the recent history that a room holds in memory and sends to new guests. Older
+ * entries are only in the nodes' databases. */
 #define INF_CHAT_RECENT_ENTRIES 200
 #define INF_CHAT_RECENT_BYTES (1024 * 1024)
 
 /**
- * InfChatWay:
- * @INF_CHAT_BY_LINK: a guest's bytes come over the link between the two nodes
- * @INF_CHAT_BY_MPI: or between two processes of an MPI program
+ * InfChatTransport:
+ * @INF_CHAT_BY_LINK: a channel on the link between the two nodes
+ * @INF_CHAT_BY_MPI: an MPI pair, see #InfChatPair
  */
 typedef enum
 {
   INF_CHAT_BY_LINK,
   INF_CHAT_BY_MPI,
-} InfChatWay;
+} InfChatTransport;
 
-const char *inf_chat_way_to_text (InfChatWay way);
+const char *inf_chat_transport_to_text (InfChatTransport transport);
 
 /**
  * InfChatAttendee:
- * @certificate: the member's
- * @way: how it came, the last time
- * @since_unix_us: since when it is there
+ * @since_unix_us: when the member entered
+ *
+ * A member of a room, as its server sees it.
  */
 typedef struct
 {
   InfCertificate *certificate;
-  InfChatWay way;
+  InfChatTransport transport;
   gint64 since_unix_us;
 } InfChatAttendee;
 
 /**
  * InfChatAction:
- * @guest: whom it is about; 0 when @entry is to be kept
- * @frame: (nullable): to be sent to @guest; %NULL: its connection is to be closed, once all is sent
- * @entry: (nullable): new in the room's history
+ * @guest: the connection, or 0 if @entry is set
+ * @frame: (nullable): a frame to send to @guest; %NULL closes the connection after earlier frames
+ * @entry: (nullable): a new history entry to store
  *
- * What a room wants done. The caller owns what is in it.
+ * An operation that the room asks its driver to perform. The caller owns the contents.
  */
 typedef struct
 {
@@ -60,29 +60,31 @@ void inf_chat_action_clear (InfChatAction *action);
 /**
  * InfChatRoom:
  *
- * A room's rules: who is in, in which order things were said, who may say them. It has no socket,
- * no clock and no disk: frames and the time go in, actions come out.
+ * The state machine of a room: membership, message order and permissions. It does no I/O and reads
+ * no clock. The driver passes in frames and the time, and performs the resulting actions.
  */
 typedef struct _InfChatRoom InfChatRoom;
 
-InfChatRoom *inf_chat_room_new (InfChatCharter *charter, InfMembership *membership,
+InfChatRoom *inf_chat_room_new (InfChatDescriptor *descriptor, InfMembership *membership,
                                 GPtrArray *history);
 void inf_chat_room_free (InfChatRoom *room);
 
-void inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *peer, InfChatWay way,
+void inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *peer,
+                            InfChatTransport transport,
                             const guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES], gint64 now_us);
 void inf_chat_room_receive (InfChatRoom *room, guint guest, GBytes *frame, gint64 now_us);
 void inf_chat_room_disconnect (InfChatRoom *room, guint guest, gint64 now_us);
-gboolean inf_chat_room_take_order (InfChatRoom *room, const InfChatEntry *order, gint64 now_us);
+gboolean inf_chat_room_import_moderation (InfChatRoom *room, const InfChatEntry *mod_entry,
+                                          gint64 now_us);
 void inf_chat_room_close (InfChatRoom *room, const GError *reason);
 
 void inf_chat_room_set_calendar (InfChatRoom *room, gint64 now_unix_us, gint64 now_us);
 gint64 inf_chat_room_get_deadline (const InfChatRoom *room);
 void inf_chat_room_expire (InfChatRoom *room, gint64 now_us);
-gboolean inf_chat_room_take (InfChatRoom *room, InfChatAction *ret_action);
+gboolean inf_chat_room_pop_action (InfChatRoom *room, InfChatAction *ret_action);
 
 gboolean inf_chat_room_has_guest (const InfChatRoom *room, const InfPeerId *peer);
-const InfChatOrders *inf_chat_room_get_orders (const InfChatRoom *room);
+const InfChatModeration *inf_chat_room_get_moderation (const InfChatRoom *room);
 GArray *inf_chat_room_list_people (const InfChatRoom *room);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChatRoom, inf_chat_room_free)

@@ -6,7 +6,7 @@
 
 struct _InfChatServer
 {
-  InfChatCharter *charter;
+  InfChatDescriptor *descriptor;
   InfChatRoom *room;
   InfChatStore *store;
   GPtrArray *guests; /* of Guest */
@@ -63,13 +63,13 @@ arm_timer (InfChatServer *server)
     server->timer = g_timeout_add ((guint)(wait_us / 1000 + 1), on_deadline, server);
 }
 
-/* Does what the room wants, until it wants nothing more. */
+/* Performs all of the room's pending actions and rearms the timer. */
 static void
 act (InfChatServer *server)
 {
   g_auto (InfChatAction) action = { 0 };
 
-  while (inf_chat_room_take (server->room, &action))
+  while (inf_chat_room_pop_action (server->room, &action))
     {
       Guest *guest = find_guest (server, action.guest);
       if (action.entry)
@@ -115,21 +115,19 @@ on_frame (InfChatWire *wire, GBytes *frame, gpointer user_data)
 
 /**
  * inf_chat_server_new:
- * @charter: the room
- * @membership: who may enter
- * @store: (transfer none): gets its history; outlives the server
- * @history: (element-type InfChatEntry): what inf_chat_store_load_async() has read
+ * @store: (transfer none): receives new entries; must outlive the server
+ * @history: (element-type InfChatEntry): from inf_chat_store_load_async()
  *
- * Returns: (transfer full): a server, ended by inf_chat_server_close()
+ * Returns: (transfer full): a server; free it with inf_chat_server_close()
  */
 InfChatServer *
-inf_chat_server_new (InfChatCharter *charter, InfMembership *membership, InfChatStore *store,
+inf_chat_server_new (InfChatDescriptor *descriptor, InfMembership *membership, InfChatStore *store,
                      GPtrArray *history)
 {
   InfChatServer *server = g_new0 (InfChatServer, 1);
 
-  server->charter = inf_chat_charter_ref (charter);
-  server->room = inf_chat_room_new (charter, membership, history);
+  server->descriptor = inf_chat_descriptor_ref (descriptor);
+  server->room = inf_chat_room_new (descriptor, membership, history);
   server->store = store;
   server->guests = g_ptr_array_new_with_free_func (guest_free);
   return server;
@@ -137,29 +135,30 @@ inf_chat_server_new (InfChatCharter *charter, InfMembership *membership, InfChat
 
 /**
  * inf_chat_server_close:
- * @server: (transfer full): a server
- * @code: #INF_ERROR_NOT_FOUND when there will be no such room, #INF_ERROR_UNREACHABLE when another
- *   node may go on with it
- * @why: for the guests
+ * @code: #INF_ERROR_NOT_FOUND if the room is closed permanently, #INF_ERROR_UNREACHABLE if another
+ *   node may take it over
+ * @reason: the message for the guests
+ *
+ * Disconnects all guests and frees @server.
  */
 void
-inf_chat_server_close (InfChatServer *server, InfError code, const char *why)
+inf_chat_server_close (InfChatServer *server, InfError code, const char *reason)
 {
-  g_autoptr (GError) reason = g_error_new_literal (INF_ERROR, code, why);
+  g_autoptr (GError) error = g_error_new_literal (INF_ERROR, code, reason);
 
-  inf_chat_room_close (server->room, reason);
+  inf_chat_room_close (server->room, error);
   act (server);
   g_clear_handle_id (&server->timer, g_source_remove);
   g_ptr_array_unref (server->guests);
   inf_chat_room_free (server->room);
-  inf_chat_charter_unref (server->charter);
+  inf_chat_descriptor_unref (server->descriptor);
   g_free (server);
 }
 
-InfChatCharter *
-inf_chat_server_get_charter (InfChatServer *server)
+InfChatDescriptor *
+inf_chat_server_get_descriptor (InfChatServer *server)
 {
-  return server->charter;
+  return server->descriptor;
 }
 
 const InfChatRoom *
@@ -171,32 +170,32 @@ inf_chat_server_get_room (InfChatServer *server)
 /**
  * inf_chat_server_describe:
  *
- * Returns: (transfer full): the room and who is there, for those who look for it
+ * Returns: (transfer full): the room's listing, with no server set
  */
-InfChatPlace *
+InfChatListing *
 inf_chat_server_describe (InfChatServer *server)
 {
   g_autoptr (GArray) people = inf_chat_room_list_people (server->room);
-  InfChatPlace *place = inf_chat_place_new (server->charter);
+  InfChatListing *listing = inf_chat_listing_new (server->descriptor);
 
   for (guint i = 0; i < people->len; i++)
     {
       const InfChatAttendee *person = &g_array_index (people, InfChatAttendee, i);
-      g_ptr_array_add (place->people,
-                       inf_chat_seen_new (inf_certificate_get_name (person->certificate),
-                                          person->way, person->since_unix_us));
+      g_ptr_array_add (listing->people,
+                       inf_chat_listed_member_new (inf_certificate_get_name (person->certificate),
+                                                   person->transport, person->since_unix_us));
     }
-  return place;
+  return listing;
 }
 
 /**
  * inf_chat_server_admit:
- * @fd: (transfer full): a stream to a guest
- * @peer: who that is, as the way proves it
- * @way: how it came
+ * @fd: (transfer full): the stream to a new guest
+ * @peer: the guest's id, as authenticated by the transport
  */
 void
-inf_chat_server_admit (InfChatServer *server, int fd, const InfPeerId *peer, InfChatWay way)
+inf_chat_server_admit (InfChatServer *server, int fd, const InfPeerId *peer,
+                       InfChatTransport transport)
 {
   guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES];
   Guest *guest = g_new0 (Guest, 1);
@@ -206,15 +205,15 @@ inf_chat_server_admit (InfChatServer *server, int fd, const InfPeerId *peer, Inf
   guest->number = ++server->last_guest;
   guest->wire = inf_chat_wire_new (fd, on_frame, guest);
   g_ptr_array_add (server->guests, guest);
-  inf_chat_room_connect (server->room, guest->number, peer, way, nonce, read_clocks (server));
+  inf_chat_room_connect (server->room, guest->number, peer, transport, nonce, read_clocks (server));
   act (server);
 }
 
-/* As inf_chat_room_take_order() */
+/* See inf_chat_room_import_moderation(). */
 gboolean
-inf_chat_server_take_order (InfChatServer *server, const InfChatEntry *order)
+inf_chat_server_import_moderation (InfChatServer *server, const InfChatEntry *mod_entry)
 {
-  gboolean is_new = inf_chat_room_take_order (server->room, order, read_clocks (server));
+  gboolean is_new = inf_chat_room_import_moderation (server->room, mod_entry, read_clocks (server));
 
   act (server);
   return is_new;

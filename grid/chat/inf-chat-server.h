@@ -1,22 +1,24 @@
 #pragma once
 
 #include "common/inf-error.h"
-#include "grid/chat/inf-chat-place.h"
+#include "grid/chat/inf-chat-listing.h"
 #include "grid/chat/inf-chat-store.h"
 
 /**
  * InfChatServer:
  *
- * A room that this node serves: an #InfChatRoom with its connections, its clock and its history.
+ * The driver of an #InfChatRoom that this node serves. It supplies the connections, clocks and
+ * storage.
  */
 typedef struct _InfChatServer InfChatServer;
 
-InfChatServer *inf_chat_server_new (InfChatCharter *charter, InfMembership *membership,
+InfChatServer *inf_chat_server_new (InfChatDescriptor *descriptor, InfMembership *membership,
                                     InfChatStore *store, GPtrArray *history);
-void inf_chat_server_close (InfChatServer *server, InfError code, const char *why);
+void inf_chat_server_close (InfChatServer *server, InfError code, const char *reason);
 
-InfChatCharter *inf_chat_server_get_charter (InfChatServer *server);
+InfChatDescriptor *inf_chat_server_get_descriptor (InfChatServer *server);
 const InfChatRoom *inf_chat_server_get_room (InfChatServer *server);
-InfChatPlace *inf_chat_server_describe (InfChatServer *server);
-void inf_chat_server_admit (InfChatServer *server, int fd, const InfPeerId *peer, InfChatWay way);
-gboolean inf_chat_server_take_order (InfChatServer *server, const InfChatEntry *order);
+InfChatListing *inf_chat_server_describe (InfChatServer *server);
+void inf_chat_server_admit (InfChatServer *server, int fd, const InfPeerId *peer,
+                            InfChatTransport transport);
+gboolean inf_chat_server_import_moderation (InfChatServer *server, const InfChatEntry *mod_entry);

@@ -4,19 +4,19 @@
 
 #include <string.h>
 
-/* Of each room so much is kept, the founder's orders apart, which hold for ever. Looked at after so
- * many new entries. */
-#define KEPT_US (G_GINT64_CONSTANT (365) * 24 * 3600 * G_USEC_PER_SEC)
-#define KEPT_BYTES (64 * 1024 * 1024)
+/* The retention limits per room, enforced every SWEEP_INTERVAL new entries. Moderation entries
+ * are never deleted. */
+#define RETENTION_US (G_GINT64_CONSTANT (365) * 24 * 3600 * G_USEC_PER_SEC)
+#define RETENTION_BYTES (64 * 1024 * 1024)
 #define SWEEP_INTERVAL 256
 
 struct _InfChatStore
 {
   InfGrid *grid;
-  GThreadPool *thread; /* one, which does Work in order: what was said before is there when read */
-  InfDb *db;           /* the thread's, as is: */
+  GThreadPool *thread; /* one thread, which runs Work items in order */
+  InfDb *db;           /* this and @is_failing belong to the thread */
   gboolean is_failing;
-  GPtrArray *rooms; /* of Room: what the table of that name has, the latest last */
+  GPtrArray *rooms; /* of Room: a copy of the rooms table, most recent last */
   guint n_added;
 };
 
@@ -29,16 +29,15 @@ typedef struct
 
 typedef struct
 {
-  InfChatCharter *charter;
+  InfChatDescriptor *descriptor;
   gboolean is_served;
 } Room;
 
-/* What is looked for */
 typedef struct
 {
   InfGrid *grid;
-  InfChatCharter *charter;
-  char *text; /* folded; NULL to load what a server needs */
+  InfChatDescriptor *descriptor;
+  char *text; /* case-folded; NULL loads the history for a server */
   gint64 before_unix_us;
   guint limit;
   GTask *task;
@@ -52,18 +51,18 @@ static const char tables[]
       "  number INTEGER NOT NULL, time INTEGER NOT NULL, verb INTEGER NOT NULL,"
       "  size INTEGER NOT NULL, text TEXT NOT NULL, frame BLOB NOT NULL,"
       "  PRIMARY KEY (room, author, written)) STRICT;"
-      /* servers that missed each other's entries give the same numbers: the time orders them */
+      /* Two servers of one room can assign the same numbers, so entries are ordered by time. */
       "CREATE INDEX entries_by_time ON entries (room, time, number, size, verb);";
 
 static const InfDbSchema schema
-    = { .what = "chat history", .application_id = 0x496e6643 /* "InfC" */, .sql = tables };
+    = { .label = "chat history", .application_id = 0x496e6643 /* "InfC" */, .sql = tables };
 
 static Room *
-room_new (InfChatCharter *charter, gboolean is_served)
+room_new (InfChatDescriptor *descriptor, gboolean is_served)
 {
   Room *room = g_new (Room, 1);
 
-  *room = (Room){ inf_chat_charter_ref (charter), is_served };
+  *room = (Room){ inf_chat_descriptor_ref (descriptor), is_served };
   return room;
 }
 
@@ -72,7 +71,7 @@ room_free (gpointer data)
 {
   Room *room = data;
 
-  inf_chat_charter_unref (room->charter);
+  inf_chat_descriptor_unref (room->descriptor);
   g_free (room);
 }
 
@@ -82,18 +81,18 @@ query_free (gpointer data)
   Query *query = data;
 
   g_object_unref (query->task);
-  inf_chat_charter_unref (query->charter);
+  inf_chat_descriptor_unref (query->descriptor);
   g_free (query->text);
   g_free (query);
 }
 
 static void
-bind_room (InfDbStatement *statement, int place, const guint8 *id)
+bind_room (InfDbStatement *statement, int column, const guint8 *id)
 {
-  sqlite3_bind_blob (statement, place, id, INF_CHAT_ROOM_ID_SIZE_BYTES, SQLITE_TRANSIENT);
+  sqlite3_bind_blob (statement, column, id, INF_CHAT_ROOM_ID_SIZE_BYTES, SQLITE_TRANSIENT);
 }
 
-/* In the store's thread */
+/* Worker thread */
 
 static gboolean
 write_room (InfDb *db, gpointer data, GError **error)
@@ -104,8 +103,8 @@ write_room (InfDb *db, gpointer data, GError **error)
 
   if (!statement)
     return FALSE;
-  bind_room (statement, 1, room->charter->id);
-  inf_db_bind_bytes (statement, 2, room->charter->bytes);
+  bind_room (statement, 1, room->descriptor->id);
+  inf_db_bind_bytes (statement, 2, room->descriptor->bytes);
   sqlite3_bind_int (statement, 3, room->is_served);
   return inf_db_step (db, statement, NULL, error);
 }
@@ -133,7 +132,7 @@ write_entry (InfDb *db, gpointer data, GError **error)
   return inf_db_step (db, statement, NULL, error);
 }
 
-/* Drops what is too old or too much in the room of that entry, the latest there. */
+/* Enforces the retention limits in the room of the entry @data, which is the room's latest. */
 static gboolean
 sweep (InfDb *db, gpointer data, GError **error)
 {
@@ -148,12 +147,12 @@ sweep (InfDb *db, gpointer data, GError **error)
   if (!statement)
     return FALSE;
   bind_room (statement, 1, latest->message->room);
-  sqlite3_bind_int64 (statement, 2, latest->time_unix_us - KEPT_US);
-  sqlite3_bind_int64 (statement, 3, KEPT_BYTES);
+  sqlite3_bind_int64 (statement, 2, latest->time_unix_us - RETENTION_US);
+  sqlite3_bind_int64 (statement, 3, RETENTION_BYTES);
   return inf_db_step (db, statement, NULL, error);
 }
 
-/* Returns: (transfer full) (nullable): %NULL with an error when there are no more */
+/* Returns the prepared statement for @query (transfer full), or NULL on error. */
 static InfDbStatement *
 select_entries (InfDb *db, const Query *query, GError **error)
 {
@@ -172,7 +171,7 @@ select_entries (InfDb *db, const Query *query, GError **error)
 
   if (!statement)
     return NULL;
-  bind_room (statement, 1, query->charter->id);
+  bind_room (statement, 1, query->descriptor->id);
   sqlite3_bind_int64 (statement, 2, query->text ? query->before_unix_us : query->limit);
   return statement;
 }
@@ -187,7 +186,7 @@ is_wanted (const Query *query, InfDbStatement *row)
   return strstr (folded, query->text) != NULL;
 }
 
-/* Returns: (transfer full) (element-type InfChatEntry) (nullable): the earliest first */
+/* Returns the matching entries, oldest first (transfer full), or NULL on error. */
 static GPtrArray *
 read_entries (InfDb *db, const Query *query, GError **error)
 {
@@ -196,25 +195,25 @@ read_entries (InfDb *db, const Query *query, GError **error)
   g_autoptr (GPtrArray) entries
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_entry_unref);
   g_autoptr (InfDbStatement) row = select_entries (db, query, error);
-  gboolean is_there = row != NULL;
+  gboolean has_row = row != NULL;
 
   if (!row)
     return NULL;
   while (!query->text || entries->len < query->limit)
     {
-      if (!inf_db_step (db, row, &is_there, error))
+      if (!inf_db_step (db, row, &has_row, error))
         return NULL;
-      if (!is_there)
+      if (!has_row)
         break;
       if (!is_wanted (query, row))
         continue;
       g_autoptr (GBytes) frame = inf_db_get_bytes (row, 0);
       g_autoptr (GError) reason = NULL;
       g_autoptr (InfChatEntry) entry = inf_chat_entry_parse (frame, &reason);
-      if (entry && inf_chat_entry_verify (entry, query->charter, query->grid, known, &reason))
+      if (entry && inf_chat_entry_verify (entry, query->descriptor, query->grid, known, &reason))
         g_ptr_array_add (entries, g_steal_pointer (&entry));
       else
-        g_warning ("the history of chats has something else in it: %s", reason->message);
+        g_warning ("skipping an invalid entry in chat.db: %s", reason->message);
     }
   for (guint i = 0; i < entries->len / 2; i++)
     {
@@ -226,7 +225,7 @@ read_entries (InfDb *db, const Query *query, GError **error)
 }
 
 static gboolean
-answer_query (InfDb *db, gpointer data, GError **error)
+run_query (InfDb *db, gpointer data, GError **error)
 {
   Query *query = data;
   GError *reason = NULL;
@@ -248,14 +247,14 @@ do_work (gpointer data, gpointer user_data)
   gboolean ok = work->func (store->db, work->data, &error);
 
   if (!ok && !store->is_failing)
-    g_warning ("what is said in chats is not kept now: %s", error->message);
+    g_warning ("cannot save the chat history: %s", error->message);
   store->is_failing = !ok;
   work->destroy (work->data);
 }
 
-/* What the main thread does */
+/* Main thread */
 
-/* @data: (transfer full) */
+/* Queues @func for the worker thread. Takes ownership of @data. */
 static void
 push (InfChatStore *store, gboolean (*func) (InfDb *, gpointer, GError **), gpointer data,
       GDestroyNotify destroy)
@@ -271,26 +270,26 @@ load_rooms (InfChatStore *store, GError **error)
 {
   g_autoptr (InfDbStatement) row
       = inf_db_prepare (store->db, "SELECT charter, served FROM rooms ORDER BY rowid", error);
-  gboolean is_there = TRUE;
+  gboolean has_row = TRUE;
 
-  while (row && inf_db_step (store->db, row, &is_there, error))
+  while (row && inf_db_step (store->db, row, &has_row, error))
     {
-      if (!is_there)
+      if (!has_row)
         return TRUE;
       g_autoptr (GBytes) bytes = inf_db_get_bytes (row, 0);
-      g_autoptr (InfChatCharter) charter
-          = inf_chat_charter_from_bytes (bytes, inf_grid_get_id (store->grid), NULL);
-      if (charter) /* else of a grid that this node was in before */
-        g_ptr_array_add (store->rooms, room_new (charter, sqlite3_column_int (row, 1) != 0));
+      g_autoptr (InfChatDescriptor) descriptor
+          = inf_chat_descriptor_from_bytes (bytes, inf_grid_get_id (store->grid), NULL);
+      if (descriptor) /* skip rooms of a previous grid */
+        g_ptr_array_add (store->rooms, room_new (descriptor, sqlite3_column_int (row, 1) != 0));
     }
   return FALSE;
 }
 
 /**
  * inf_chat_store_open:
- * @path: a file, made when it does not exist; its directory does
- * @grid: whose rooms are meant
- * @error: as inf_db_open()
+ * @path: the database file, created if missing; its directory must exist
+ * @grid: rooms of other grids are ignored
+ * @error: as for inf_db_open()
  *
  * Returns: (transfer full) (nullable): the store
  */
@@ -310,9 +309,8 @@ inf_chat_store_open (const char *path, InfGrid *grid, GError **error)
 
 /**
  * inf_chat_store_close:
- * @store: (nullable): a store
  *
- * Waits until all that was said is written.
+ * Waits for pending writes and frees @store, which may be %NULL.
  */
 void
 inf_chat_store_close (InfChatStore *store)
@@ -327,12 +325,12 @@ inf_chat_store_close (InfChatStore *store)
 }
 
 static Room *
-look_up (InfChatStore *store, const InfChatCharter *charter)
+look_up (InfChatStore *store, const InfChatDescriptor *descriptor)
 {
   for (guint i = 0; i < store->rooms->len; i++)
     {
       Room *room = store->rooms->pdata[i];
-      if (memcmp (room->charter->id, charter->id, sizeof charter->id) == 0)
+      if (memcmp (room->descriptor->id, descriptor->id, sizeof descriptor->id) == 0)
         return room;
     }
   return NULL;
@@ -340,19 +338,18 @@ look_up (InfChatStore *store, const InfChatCharter *charter)
 
 /**
  * inf_chat_store_find_room:
- * @name: (nullable): a room's name; %NULL for any
+ * @name: (nullable): a room name, or %NULL for any
  *
- * Returns: (transfer none) (nullable): of the rooms called so, the one that this node was in, or
- * served, last
+ * Returns: (transfer none) (nullable): the matching room that this node entered or served last
  */
-InfChatCharter *
+InfChatDescriptor *
 inf_chat_store_find_room (InfChatStore *store, const char *name)
 {
   for (guint i = store->rooms->len; i-- > 0;)
     {
-      InfChatCharter *charter = ((Room *)store->rooms->pdata[i])->charter;
-      if (!name || g_str_equal (charter->name, name))
-        return charter;
+      InfChatDescriptor *descriptor = ((Room *)store->rooms->pdata[i])->descriptor;
+      if (!name || g_str_equal (descriptor->name, name))
+        return descriptor;
     }
   return NULL;
 }
@@ -360,42 +357,43 @@ inf_chat_store_find_room (InfChatStore *store, const char *name)
 /**
  * inf_chat_store_list_served:
  *
- * Returns: (transfer full) (element-type InfChatCharter): rooms that this node had open when it
- *   ended
+ * Returns: (transfer full) (element-type InfChatDescriptor): the rooms that this node was serving
+ *   when it last stopped
  */
 GPtrArray *
 inf_chat_store_list_served (InfChatStore *store)
 {
-  GPtrArray *served = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_charter_unref);
+  GPtrArray *served = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_descriptor_unref);
 
   for (guint i = 0; i < store->rooms->len; i++)
     {
       Room *room = store->rooms->pdata[i];
       if (room->is_served)
-        g_ptr_array_add (served, inf_chat_charter_ref (room->charter));
+        g_ptr_array_add (served, inf_chat_descriptor_ref (room->descriptor));
     }
   return served;
 }
 
 /**
  * inf_chat_store_put_room:
- * @charter: a room that this node is in
- * @is_served: whether it serves it, and will again after a restart
+ *
+ * Records a room as the most recently used. If @is_served, the node reopens it after a restart.
  */
 void
-inf_chat_store_put_room (InfChatStore *store, InfChatCharter *charter, gboolean is_served)
+inf_chat_store_put_room (InfChatStore *store, InfChatDescriptor *descriptor, gboolean is_served)
 {
-  Room *former = look_up (store, charter);
+  Room *former = look_up (store, descriptor);
 
-  g_ptr_array_add (store->rooms, room_new (charter, is_served));
+  g_ptr_array_add (store->rooms, room_new (descriptor, is_served));
   if (former)
     g_ptr_array_remove (store->rooms, former);
-  push (store, write_room, room_new (charter, is_served), room_free);
+  push (store, write_room, room_new (descriptor, is_served), room_free);
 }
 
 /**
  * inf_chat_store_add:
- * @entry: a verified entry of a room; one that is there already is left as it is
+ *
+ * Stores a verified @entry. Duplicates are ignored.
  */
 void
 inf_chat_store_add (InfChatStore *store, InfChatEntry *entry)
@@ -408,51 +406,47 @@ inf_chat_store_add (InfChatStore *store, InfChatEntry *entry)
 }
 
 static void
-queue_query (InfChatStore *store, InfChatCharter *charter, const char *text, gint64 before_unix_us,
-             guint limit, GTask *task)
+queue_query (InfChatStore *store, InfChatDescriptor *descriptor, const char *text,
+             gint64 before_unix_us, guint limit, GTask *task)
 {
   Query *query = g_new (Query, 1);
 
   *query = (Query){ .grid = store->grid,
-                    .charter = inf_chat_charter_ref (charter),
+                    .descriptor = inf_chat_descriptor_ref (descriptor),
                     .text = text ? g_utf8_casefold (text, -1) : NULL,
                     .before_unix_us = before_unix_us,
                     .limit = limit,
                     .task = task };
-  push (store, answer_query, query, query_free);
+  push (store, run_query, query, query_free);
 }
 
 /**
  * inf_chat_store_load_async:
- * @charter: a room
- * @n_latest: how many entries are read besides the founder's orders
- * @callback: when it is read; see inf_chat_store_read_finish()
- * @user_data: for @callback
  *
- * Reads what inf_chat_room_new() wants.
+ * Loads the history for inf_chat_room_new(): all moderation entries and the @n_latest most recent
+ * entries. Finish with inf_chat_store_read_finish().
  */
 void
-inf_chat_store_load_async (InfChatStore *store, InfChatCharter *charter, guint n_latest,
+inf_chat_store_load_async (InfChatStore *store, InfChatDescriptor *descriptor, guint n_latest,
                            GAsyncReadyCallback callback, gpointer user_data)
 {
-  queue_query (store, charter, NULL, 0, n_latest, g_task_new (NULL, NULL, callback, user_data));
+  queue_query (store, descriptor, NULL, 0, n_latest, g_task_new (NULL, NULL, callback, user_data));
 }
 
 /**
  * inf_chat_store_search_async:
- * @charter: a room
- * @text: what is looked for, in whatever case; "" for everything
- * @before_unix_us: only what was said before
- * @limit: the latest so many, up to %INF_CHAT_STORE_MAX_FOUND
- * @callback: when it is read; see inf_chat_store_read_finish()
- * @user_data: for @callback
+ * @text: a case-insensitive substring; "" matches everything
+ * @limit: capped at %INF_CHAT_STORE_MAX_FOUND
+ *
+ * Finds the most recent matching entries before @before_unix_us. Finish with
+ * inf_chat_store_read_finish().
  */
 void
-inf_chat_store_search_async (InfChatStore *store, InfChatCharter *charter, const char *text,
+inf_chat_store_search_async (InfChatStore *store, InfChatDescriptor *descriptor, const char *text,
                              gint64 before_unix_us, guint limit, GAsyncReadyCallback callback,
                              gpointer user_data)
 {
-  queue_query (store, charter, text, before_unix_us, MIN (limit, INF_CHAT_STORE_MAX_FOUND),
+  queue_query (store, descriptor, text, before_unix_us, MIN (limit, INF_CHAT_STORE_MAX_FOUND),
                g_task_new (NULL, NULL, callback, user_data));
 }
 
@@ -460,8 +454,7 @@ inf_chat_store_search_async (InfChatStore *store, InfChatCharter *charter, const
  * inf_chat_store_read_finish:
  * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (element-type InfChatEntry) (nullable): verified entries, the earliest
- *   first
+ * Returns: (transfer full) (element-type InfChatEntry) (nullable): verified entries, oldest first
  */
 GPtrArray *
 inf_chat_store_read_finish (GAsyncResult *result, GError **error)

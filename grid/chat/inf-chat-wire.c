@@ -9,7 +9,8 @@
 #include <unistd.h>
 
 #define READ_SIZE_BYTES 65536
-/* What a room has at hand for a newcomer, and as much again that comes while it is read */
+/* The limit on unsent output. It allows for the history that a new guest receives, plus the
+ * messages that arrive meanwhile. */
 #define MAX_WAITING_BYTES (4 * 1024 * 1024)
 
 struct _InfChatWire
@@ -19,15 +20,15 @@ struct _InfChatWire
   InfChatWireFunc func;
   gpointer user_data;
   InfChatParser *parser;
-  GByteArray *waiting; /* to be written */
-  gsize n_written;     /* of these */
+  GByteArray *waiting; /* output buffer */
+  gsize n_written;     /* bytes of @waiting already sent */
   guint reading;
   guint writing;
   gboolean has_ended;
 };
 
 static void
-let_go (InfChatWire *wire)
+wire_unref (InfChatWire *wire)
 {
   if (--wire->n_users > 0)
     return;
@@ -37,7 +38,7 @@ let_go (InfChatWire *wire)
 }
 
 static gboolean
-tell_end (gpointer user_data)
+report_end (gpointer user_data)
 {
   InfChatWire *wire = user_data;
 
@@ -46,7 +47,8 @@ tell_end (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Never from within a call to the wire: its owner does not expect to lose it there. */
+/* Reports the end from an idle callback, because the owner does not expect it during its own
+ * call. */
 static void
 end_soon (InfChatWire *wire)
 {
@@ -55,11 +57,11 @@ end_soon (InfChatWire *wire)
   wire->has_ended = TRUE;
   g_clear_handle_id (&wire->writing, g_source_remove);
   g_clear_handle_id (&wire->reading, g_source_remove);
-  wire->reading = g_idle_add_full (G_PRIORITY_DEFAULT, tell_end, wire, NULL);
+  wire->reading = g_idle_add_full (G_PRIORITY_DEFAULT, report_end, wire, NULL);
 }
 
 static gboolean
-give_frames (InfChatWire *wire)
+dispatch_frames (InfChatWire *wire)
 {
   g_autoptr (GError) error = NULL;
 
@@ -91,18 +93,17 @@ on_readable (int fd, GIOCondition condition, gpointer user_data)
   wire->n_users++;
   if (size > 0)
     inf_chat_parser_push (wire->parser, data, (gsize)size);
-  if ((size <= 0 || !give_frames (wire)) && wire->fd >= 0)
+  if ((size <= 0 || !dispatch_frames (wire)) && wire->fd >= 0)
     end_soon (wire);
-  gboolean goes_on = wire->fd >= 0 && !wire->has_ended;
-  let_go (wire);
-  return goes_on ? G_SOURCE_CONTINUE : G_SOURCE_REMOVE;
+  gboolean is_open = wire->fd >= 0 && !wire->has_ended;
+  wire_unref (wire);
+  return is_open ? G_SOURCE_CONTINUE : G_SOURCE_REMOVE;
 }
 
 /**
  * inf_chat_wire_new:
  * @fd: (transfer full): a connected stream socket
  * @func: called for each frame, and once at the end
- * @user_data: for @func
  *
  * Returns: (transfer full): the wire
  */
@@ -132,7 +133,7 @@ flush (InfChatWire *wire)
       if (size < 0 && errno == EINTR)
         continue;
       if (size < 0)
-        break; /* full, or broken: which is noticed by reading */
+        break; /* full or broken; the reader detects the latter */
       wire->n_written += (gsize)size;
     }
   if (wire->n_written == wire->waiting->len)
@@ -156,7 +157,8 @@ on_writable (int fd, GIOCondition condition, gpointer user_data)
 
 /**
  * inf_chat_wire_send:
- * @frame: of inf_chat_frame_encode()
+ *
+ * Queues a @frame from inf_chat_frame_encode().
  */
 void
 inf_chat_wire_send (InfChatWire *wire, GBytes *frame)
@@ -188,9 +190,8 @@ inf_chat_wire_send (InfChatWire *wire, GBytes *frame)
 
 /**
  * inf_chat_wire_close:
- * @wire: (nullable) (transfer full): a wire
  *
- * What the other side has not taken by now is lost.
+ * Closes the socket and frees @wire, which may be %NULL. Unsent output is discarded.
  */
 void
 inf_chat_wire_close (InfChatWire *wire)
@@ -201,5 +202,5 @@ inf_chat_wire_close (InfChatWire *wire)
   g_clear_handle_id (&wire->writing, g_source_remove);
   close (wire->fd);
   wire->fd = -1;
-  let_go (wire);
+  wire_unref (wire);
 }

@@ -5,16 +5,16 @@
 /**
  * InfChatWire:
  *
- * Frames over a stream, in the main context that made it; both sides of a room have one for each
- * connection. It never blocks: who sends faster than the other side reads is cut off.
+ * Sends and receives frames on a stream socket, in the main context that created it. It never
+ * blocks. If the other side stops reading and too much output accumulates, the stream is ended.
  */
 typedef struct _InfChatWire InfChatWire;
 
 /**
  * InfChatWireFunc:
- * @wire: a wire, which may be closed from here
- * @frame: (nullable): what came; %NULL once, when the stream has ended: the wire is still to be
- *   closed
+ * @wire: may be closed from this callback
+ * @frame: (nullable): a received frame, or %NULL once when the stream ends; the owner must still
+ *   close @wire
  */
 typedef void (*InfChatWireFunc) (InfChatWire *wire, GBytes *frame, gpointer user_data);
 

@@ -7,9 +7,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define METHOD_ORDER "chat.order" /* the ENTRY frame of an order → empty */
+#define METHOD_MODERATE "chat.order" /* request: ENTRY frame of a moderation entry; empty reply */
 #define COMPARE_TIMEOUT_MS 15000
-#define COMPARE_AGAIN_MS 2000
+#define COMPARE_RETRY_MS 2000
 #define MAX_COMPARISONS 10
 
 struct _InfChat
@@ -28,7 +28,7 @@ static InfChatServer *
 find_by_id (InfChat *chat, const guint8 *id)
 {
   for (guint i = 0; i < chat->servers->len; i++)
-    if (memcmp (inf_chat_server_get_charter (chat->servers->pdata[i])->id, id,
+    if (memcmp (inf_chat_server_get_descriptor (chat->servers->pdata[i])->id, id,
                 INF_CHAT_ROOM_ID_SIZE_BYTES)
         == 0)
       return chat->servers->pdata[i];
@@ -39,21 +39,21 @@ static InfChatServer *
 find_by_name (InfChat *chat, const char *name)
 {
   for (guint i = 0; i < chat->servers->len; i++)
-    if (g_str_equal (inf_chat_server_get_charter (chat->servers->pdata[i])->name, name))
+    if (g_str_equal (inf_chat_server_get_descriptor (chat->servers->pdata[i])->name, name))
       return chat->servers->pdata[i];
   return NULL;
 }
 
 static void
-send_orders (InfChat *chat, const InfChatRoom *room, const InfPeerId *to)
+send_moderation (InfChat *chat, const InfChatRoom *room, const InfPeerId *to)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (chat->context->gossip, to);
   g_autoptr (InfEndpoint) server
       = info ? inf_endpoint_new (to, (const char *const *)info->addresses) : NULL;
-  g_autoptr (GList) orders = inf_chat_orders_list (inf_chat_room_get_orders (room));
+  g_autoptr (GList) moderation = inf_chat_moderation_list (inf_chat_room_get_moderation (room));
 
-  for (GList *link = orders; server && link; link = link->next)
-    inf_links_call_async (chat->context->links, server, METHOD_ORDER,
+  for (GList *link = moderation; server && link; link = link->next)
+    inf_links_call_async (chat->context->links, server, METHOD_MODERATE,
                           ((InfChatEntry *)link->data)->frame, COMPARE_TIMEOUT_MS, NULL, NULL,
                           NULL);
 }
@@ -61,101 +61,103 @@ send_orders (InfChat *chat, const InfChatRoom *room, const InfPeerId *to)
 typedef struct
 {
   InfChat *chat;
-  InfChatCharter *charter;
+  InfChatDescriptor *descriptor;
   InfPeerId server;
 } Handover;
 
 static void
-on_orders_read (GObject *source, GAsyncResult *result, gpointer user_data)
+on_moderation_read (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autofree Handover *handover = user_data;
   g_autoptr (InfChat) chat = handover->chat;
-  g_autoptr (InfChatCharter) charter = handover->charter;
+  g_autoptr (InfChatDescriptor) descriptor = handover->descriptor;
   g_autoptr (GPtrArray) history = inf_chat_store_read_finish (result, NULL);
-  g_autoptr (InfChatRoom) known = inf_chat_room_new (charter, chat->membership, history);
+  g_autoptr (InfChatRoom) known = inf_chat_room_new (descriptor, chat->membership, history);
 
   if (chat->store)
-    send_orders (chat, known, &handover->server);
+    send_moderation (chat, known, &handover->server);
 }
 
 /**
- * inf_chat_hand_over_orders:
- * @chat: a chat that is not stopped
- * @charter: a room
- * @server: a node that serves it, and may have been away when its founder muted or removed somebody
+ * inf_chat_send_moderation:
+ * @chat: must not be stopped
+ *
+ * Sends the stored moderation entries of a room to @server, which may have been offline when the
+ * moderator muted or removed a member.
  */
 void
-inf_chat_hand_over_orders (InfChat *chat, InfChatCharter *charter, const InfPeerId *server)
+inf_chat_send_moderation (InfChat *chat, InfChatDescriptor *descriptor, const InfPeerId *server)
 {
-  const Handover handover = { inf_chat_ref (chat), inf_chat_charter_ref (charter), *server };
+  const Handover handover = { inf_chat_ref (chat), inf_chat_descriptor_ref (descriptor), *server };
 
-  inf_chat_store_load_async (chat->store, charter, 0, on_orders_read,
+  inf_chat_store_load_async (chat->store, descriptor, 0, on_moderation_read,
                              g_memdup2 (&handover, sizeof handover));
 }
 
-/* Two nodes may serve one room: after the network was in two, or when one is back whose room
- * another has taken over meanwhile, or when two took it over at once. When they see each other
- * again, and when a room is opened, they compare, and the one that
- * nobody would choose closes its own. */
+/* Two nodes can end up serving the same room: after a network partition, when a former server
+ * returns, or when two guests take over at once. Servers therefore exchange their room lists
+ * when a peer joins and when a room is opened, and the less preferred server closes its copy. */
 
 static GPtrArray *
 describe_rooms (InfChat *chat)
 {
-  GPtrArray *places = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_place_free);
+  GPtrArray *listings = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_listing_free);
 
   for (guint i = 0; i < chat->servers->len; i++)
     {
-      InfChatPlace *place = inf_chat_server_describe (chat->servers->pdata[i]);
-      place->server = inf_endpoint_new (inf_keypair_get_peer_id (chat->context->keypair), NULL);
-      g_ptr_array_add (places, place);
+      InfChatListing *listing = inf_chat_server_describe (chat->servers->pdata[i]);
+      listing->server = inf_endpoint_new (inf_keypair_get_peer_id (chat->context->keypair), NULL);
+      g_ptr_array_add (listings, listing);
     }
-  return places;
+  return listings;
 }
 
-/* Whom the founder has muted or removed serves the room only while nobody else does. */
+/* Returns whether this node must close its copy. A muted or removed node may serve the room only
+ * while no other node does. */
 static gboolean
-gives_way (const InfChatRoom *room, const InfChatPlace *own, const InfChatPlace *their)
+must_yield (const InfChatRoom *room, const InfChatListing *own, const InfChatListing *their)
 {
-  const InfChatOrders *orders = inf_chat_room_get_orders (room);
-  gboolean is_fit
-      = inf_chat_orders_is_in_good_standing (orders, inf_endpoint_get_peer_id (own->server));
-  gboolean are_they_fit
-      = inf_chat_orders_is_in_good_standing (orders, inf_endpoint_get_peer_id (their->server));
+  const InfChatModeration *moderation = inf_chat_room_get_moderation (room);
+  gboolean is_eligible = inf_chat_moderation_is_in_good_standing (
+      moderation, inf_endpoint_get_peer_id (own->server));
+  gboolean is_peer_eligible = inf_chat_moderation_is_in_good_standing (
+      moderation, inf_endpoint_get_peer_id (their->server));
 
-  return is_fit == are_they_fit ? inf_chat_place_is_better (their, own) : are_they_fit;
+  return is_eligible == is_peer_eligible ? inf_chat_listing_is_better (their, own)
+                                         : is_peer_eligible;
 }
 
 static gboolean
 is_same_room (gconstpointer a, gconstpointer b)
 {
-  return g_bytes_equal (((const InfChatPlace *)a)->charter->bytes,
-                        ((const InfChatPlace *)b)->charter->bytes);
+  return g_bytes_equal (((const InfChatListing *)a)->descriptor->bytes,
+                        ((const InfChatListing *)b)->descriptor->bytes);
 }
 
 static void
 compare (InfChat *chat, const InfPeerId *peer, GBytes *their_rooms)
 {
   const InfGridId *grid = inf_grid_get_id (inf_membership_get_grid (chat->membership));
-  g_autoptr (GPtrArray) theirs = inf_chat_places_decode (their_rooms, grid, NULL);
+  g_autoptr (GPtrArray) theirs = inf_chat_listings_decode (their_rooms, grid, NULL);
   g_autoptr (GPtrArray) own = describe_rooms (chat);
 
   for (guint i = 0; theirs && i < own->len; i++)
     {
-      const InfChatPlace *place = own->pdata[i];
-      InfChatServer *server = find_by_id (chat, place->charter->id);
+      const InfChatListing *listing = own->pdata[i];
+      InfChatServer *server = find_by_id (chat, listing->descriptor->id);
       guint index;
 
-      if (!g_ptr_array_find_with_equal_func (theirs, place, is_same_room, &index))
+      if (!g_ptr_array_find_with_equal_func (theirs, listing, is_same_room, &index))
         continue;
-      InfChatPlace *their = theirs->pdata[index];
+      InfChatListing *their = theirs->pdata[index];
       their->server = inf_endpoint_new (peer, NULL);
-      send_orders (chat, inf_chat_server_get_room (server), peer);
-      if (!gives_way (inf_chat_server_get_room (server), place, their))
+      send_moderation (chat, inf_chat_server_get_room (server), peer);
+      if (!must_yield (inf_chat_server_get_room (server), listing, their))
         continue;
-      g_message ("another node goes on with the chat room %s", place->charter->name);
-      inf_chat_store_put_room (chat->store, place->charter, FALSE);
+      g_message ("chat room '%s' has moved to another node", listing->descriptor->name);
+      inf_chat_store_put_room (chat->store, listing->descriptor, FALSE);
       g_ptr_array_remove_fast (chat->servers, server);
-      inf_chat_server_close (server, INF_ERROR_UNREACHABLE, "another node goes on with the room");
+      inf_chat_server_close (server, INF_ERROR_UNREACHABLE, "the room has moved to another node");
     }
 }
 
@@ -164,63 +166,63 @@ typedef struct
   InfChat *chat;
   InfPeerId peer;
   guint n_tries;
-} Meeting;
+} Comparison;
 
 static void send_rooms (gpointer user_data);
 
 static void
-meeting_free (Meeting *meeting)
+comparison_free (Comparison *comparison)
 {
-  inf_chat_unref (meeting->chat);
-  g_free (meeting);
+  inf_chat_unref (comparison->chat);
+  g_free (comparison);
 }
 
 static void
 on_compared (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  Meeting *meeting = user_data;
+  Comparison *comparison = user_data;
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, NULL);
 
-  /* The first call over a network that has just healed may meet a link from before. */
-  if (!reply && meeting->chat->store && ++meeting->n_tries < MAX_COMPARISONS)
+  /* Right after a partition heals, the first call may use a stale link and fail. */
+  if (!reply && comparison->chat->store && ++comparison->n_tries < MAX_COMPARISONS)
     {
-      g_timeout_add_once (COMPARE_AGAIN_MS, send_rooms, meeting);
+      g_timeout_add_once (COMPARE_RETRY_MS, send_rooms, comparison);
       return;
     }
-  if (reply && meeting->chat->store)
-    compare (meeting->chat, &meeting->peer, reply);
-  meeting_free (meeting);
+  if (reply && comparison->chat->store)
+    compare (comparison->chat, &comparison->peer, reply);
+  comparison_free (comparison);
 }
 
 static void
 send_rooms (gpointer user_data)
 {
-  Meeting *meeting = user_data;
-  InfChat *chat = meeting->chat;
-  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (chat->context->gossip, &meeting->peer);
+  Comparison *comparison = user_data;
+  InfChat *chat = comparison->chat;
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (chat->context->gossip, &comparison->peer);
 
   if (!info || chat->servers->len == 0)
     {
-      meeting_free (meeting);
+      comparison_free (comparison);
       return;
     }
-  g_autoptr (GPtrArray) places = describe_rooms (chat);
-  g_autoptr (GBytes) rooms = inf_chat_places_encode (places);
+  g_autoptr (GPtrArray) listings = describe_rooms (chat);
+  g_autoptr (GBytes) rooms = inf_chat_listings_encode (listings);
   g_autoptr (InfEndpoint) peer = inf_endpoint_new (&info->id, (const char *const *)info->addresses);
   inf_links_call_async (chat->context->links, peer, INF_METHOD_CHAT_ROOMS, rooms,
-                        COMPARE_TIMEOUT_MS, NULL, on_compared, meeting);
+                        COMPARE_TIMEOUT_MS, NULL, on_compared, comparison);
 }
 
 static void
 on_peer_joined (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 {
-  const Meeting meeting = { .chat = inf_chat_ref (user_data), .peer = *id };
+  const Comparison comparison = { .chat = inf_chat_ref (user_data), .peer = *id };
 
-  send_rooms (g_memdup2 (&meeting, sizeof meeting));
+  send_rooms (g_memdup2 (&comparison, sizeof comparison));
 }
 
 static void
-meet_everybody (InfChat *chat)
+compare_with_all_peers (InfChat *chat)
 {
   g_autoptr (GPtrArray) peers = inf_gossip_list (chat->context->gossip);
 
@@ -232,7 +234,7 @@ meet_everybody (InfChat *chat)
     }
 }
 
-/* What others ask */
+/* Requests from peers */
 
 static void
 on_rooms (InfLinkCall *call, gpointer user_data)
@@ -242,21 +244,22 @@ on_rooms (InfLinkCall *call, gpointer user_data)
 
   if (g_bytes_get_size (their_rooms) > 0)
     compare (chat, inf_link_call_get_peer_id (call), their_rooms);
-  g_autoptr (GPtrArray) places = describe_rooms (chat);
-  g_autoptr (GBytes) reply = inf_chat_places_encode (places);
+  g_autoptr (GPtrArray) listings = describe_rooms (chat);
+  g_autoptr (GBytes) reply = inf_chat_listings_encode (listings);
   inf_link_call_return (call, reply);
 }
 
-/* An order may change who is to serve the room. */
+/* Muting or removing a member can change which node should serve the room. */
 static void
-on_order (InfLinkCall *call, gpointer user_data)
+on_moderate (InfLinkCall *call, gpointer user_data)
 {
   InfChat *chat = user_data;
-  g_autoptr (InfChatEntry) order = inf_chat_entry_parse (inf_link_call_get_request (call), NULL);
-  InfChatServer *server = order ? find_by_id (chat, order->message->room) : NULL;
+  g_autoptr (InfChatEntry) mod_entry
+      = inf_chat_entry_parse (inf_link_call_get_request (call), NULL);
+  InfChatServer *server = mod_entry ? find_by_id (chat, mod_entry->message->room) : NULL;
 
-  if (server && inf_chat_server_take_order (server, order))
-    meet_everybody (chat);
+  if (server && inf_chat_server_import_moderation (server, mod_entry))
+    compare_with_all_peers (chat);
   inf_link_call_return (call, NULL);
 }
 
@@ -272,9 +275,11 @@ on_guest (InfLinkIncoming *incoming, gpointer user_data)
   int fds[2];
 
   if (!server)
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such room is open here");
+    g_set_error_literal (&error, INF_ERROR, INF_ERROR_NOT_FOUND,
+                         "the room is not open on this node");
   else if (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_FAILED, "too many connections");
+    g_set_error_literal (&error, INF_ERROR, INF_ERROR_FAILED,
+                         "cannot accept the guest: too many open connections");
   if (error)
     {
       inf_link_incoming_reject (incoming, error);
@@ -293,7 +298,7 @@ on_mpi_guest (const guint8 *room, const InfPeerId *guest, int fd, gpointer user_
 
   if (inf_chat_direct_admit (chat->direct, room, guest, fd))
     return TRUE;
-  /* everybody comes by link first */
+  /* A guest must enter over the link before it may use MPI. */
   if (server && !inf_chat_room_has_guest (inf_chat_server_get_room (server), guest))
     server = NULL;
   if (server && fd >= 0)
@@ -303,30 +308,31 @@ on_mpi_guest (const guint8 *room, const InfPeerId *guest, int fd, gpointer user_
   return server != NULL;
 }
 
-/* The rooms here */
+/* Opening and closing rooms */
 
 static void
 on_history (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
   InfChat *chat = g_task_get_task_data (task);
-  InfChatCharter *charter = g_object_get_data (G_OBJECT (task), "charter");
+  InfChatDescriptor *descriptor = g_object_get_data (G_OBJECT (task), "descriptor");
   GError *error = NULL;
   g_autoptr (GPtrArray) history = inf_chat_store_read_finish (result, &error);
 
   if (history && !chat->store)
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_CANCELLED, "this node left its grid");
+    g_set_error_literal (&error, INF_ERROR, INF_ERROR_CANCELLED,
+                         "cannot open the room: this node has left its grid");
   if (error)
     {
       g_task_return_error (task, error);
       return;
     }
-  if (!find_by_id (chat, charter->id))
+  if (!find_by_id (chat, descriptor->id))
     g_ptr_array_add (chat->servers,
-                     inf_chat_server_new (charter, chat->membership, chat->store, history));
-  inf_chat_store_put_room (chat->store, charter, TRUE);
-  inf_chat_announce (chat->table, charter->name);
-  meet_everybody (chat);
+                     inf_chat_server_new (descriptor, chat->membership, chat->store, history));
+  inf_chat_store_put_room (chat->store, descriptor, TRUE);
+  inf_chat_announce (chat->table, descriptor->name);
+  compare_with_all_peers (chat);
   g_task_return_boolean (task, TRUE);
 }
 
@@ -340,35 +346,36 @@ task_new (InfChat *chat, GAsyncReadyCallback callback, gpointer user_data)
 }
 
 static void
-open_charter (GTask *task, InfChatCharter *charter)
+open_descriptor (GTask *task, InfChatDescriptor *descriptor)
 {
   InfChat *chat = g_task_get_task_data (task);
 
-  if (chat->servers->len >= INF_CHAT_MAX_ROOMS && !find_by_id (chat, charter->id))
+  if (chat->servers->len >= INF_CHAT_MAX_ROOMS && !find_by_id (chat, descriptor->id))
     {
-      g_task_return_new_error (task, INF_ERROR, INF_ERROR_REFUSED,
-                               "%d rooms are open here already; “infinity chat close” closes one",
-                               INF_CHAT_MAX_ROOMS);
+      g_task_return_new_error (
+          task, INF_ERROR, INF_ERROR_REFUSED,
+          "cannot open more than %d rooms on one node; close one with 'infinity chat close'",
+          INF_CHAT_MAX_ROOMS);
       g_object_unref (task);
       return;
     }
-  g_object_set_data_full (G_OBJECT (task), "charter", inf_chat_charter_ref (charter),
-                          (GDestroyNotify)inf_chat_charter_unref);
-  inf_chat_store_load_async (chat->store, charter, INF_CHAT_RECENT_ENTRIES, on_history, task);
+  g_object_set_data_full (G_OBJECT (task), "descriptor", inf_chat_descriptor_ref (descriptor),
+                          (GDestroyNotify)inf_chat_descriptor_unref);
+  inf_chat_store_load_async (chat->store, descriptor, INF_CHAT_RECENT_ENTRIES, on_history, task);
 }
 
 /**
  * inf_chat_reopen_async:
- * @chat: a chat that is not stopped
- * @charter: a room that nobody serves
- * @callback: when this node serves it, with the history that it has
- * @user_data: for @callback
+ * @chat: must not be stopped
+ *
+ * Takes over a room that has no server, using the history stored on this node. Finish with
+ * inf_chat_open_finish().
  */
 void
-inf_chat_reopen_async (InfChat *chat, InfChatCharter *charter, GAsyncReadyCallback callback,
+inf_chat_reopen_async (InfChat *chat, InfChatDescriptor *descriptor, GAsyncReadyCallback callback,
                        gpointer user_data)
 {
-  open_charter (task_new (chat, callback, user_data), charter);
+  open_descriptor (task_new (chat, callback, user_data), descriptor);
 }
 
 static void
@@ -377,25 +384,26 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
   GTask *task = user_data;
   InfChat *chat = g_task_get_task_data (task);
   const char *name = g_object_get_data (G_OBJECT (task), "name");
-  g_autoptr (GPtrArray) places = inf_chat_find_finish (result, NULL);
-  InfChatPlace *place = inf_chat_places_choose (places, name);
+  g_autoptr (GPtrArray) listings = inf_chat_find_finish (result, NULL);
+  InfChatListing *listing = inf_chat_listings_choose (listings, name);
   GError *error = NULL;
 
   if (!chat->store)
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_CANCELLED, "this node left its grid");
-  else if (place)
+    g_set_error_literal (&error, INF_ERROR, INF_ERROR_CANCELLED,
+                         "cannot open the room: this node has left its grid");
+  else if (listing)
     g_set_error (&error, INF_ERROR, INF_ERROR_EXISTS,
-                 "%s has a room “%s” open already; “infinity chat %s” enters it",
-                 place->server_name, name, name);
-  InfChatCharter *former = error ? NULL : inf_chat_store_find_room (chat->store, name);
-  g_autoptr (InfChatCharter) charter = former ? inf_chat_charter_ref (former) : NULL;
-  if (!error && !charter)
-    charter = inf_chat_charter_new (chat->context->keypair,
-                                    inf_grid_get_id (inf_membership_get_grid (chat->membership)),
-                                    name, g_get_real_time (), &error);
-  if (charter)
+                 "%s already serves room '%s'; enter it with 'infinity chat %s'",
+                 listing->server_name, name, name);
+  InfChatDescriptor *former = error ? NULL : inf_chat_store_find_room (chat->store, name);
+  g_autoptr (InfChatDescriptor) descriptor = former ? inf_chat_descriptor_ref (former) : NULL;
+  if (!error && !descriptor)
+    descriptor = inf_chat_descriptor_new (
+        chat->context->keypair, inf_grid_get_id (inf_membership_get_grid (chat->membership)), name,
+        g_get_real_time (), &error);
+  if (descriptor)
     {
-      open_charter (task, charter);
+      open_descriptor (task, descriptor);
       return;
     }
   g_task_return_error (task, error);
@@ -404,12 +412,10 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_chat_open_async:
- * @chat: a chat that is not stopped
- * @name: what the room is called
- * @callback: when this node serves it
- * @user_data: for @callback
+ * @chat: must not be stopped
  *
- * Goes on with a room of that name that this node was in before, if there was one.
+ * Opens a room on this node. If the node has been in a room called @name before, that room is
+ * reopened with its history.
  */
 void
 inf_chat_open_async (InfChat *chat, const char *name, GAsyncReadyCallback callback,
@@ -425,8 +431,8 @@ inf_chat_open_async (InfChat *chat, const char *name, GAsyncReadyCallback callba
 
 /**
  * inf_chat_open_finish:
- * @error: #INF_ERROR_EXISTS when somebody serves a room of that name, #INF_ERROR_INVALID for the
- *   name, #INF_ERROR_REFUSED when there are too many here, #INF_ERROR_FAILED
+ * @error: #INF_ERROR_EXISTS if a node already serves a room of that name, #INF_ERROR_INVALID for a
+ *   bad name, #INF_ERROR_REFUSED if this node serves too many rooms, #INF_ERROR_FAILED
  */
 gboolean
 inf_chat_open_finish (InfChat *chat, GAsyncResult *result, GError **error)
@@ -436,10 +442,9 @@ inf_chat_open_finish (InfChat *chat, GAsyncResult *result, GError **error)
 
 /**
  * inf_chat_close:
- * @name: a room
  * @error: #INF_ERROR_NOT_FOUND
  *
- * Ends a room that this node serves, for everybody. Its history stays.
+ * Closes a room that this node serves and disconnects all guests. The history is not deleted.
  */
 gboolean
 inf_chat_close (InfChat *chat, const char *name, GError **error)
@@ -448,17 +453,19 @@ inf_chat_close (InfChat *chat, const char *name, GError **error)
 
   if (!server)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                   "no room “%s” is open on this node; “infinity chat --list” says where", name);
+      g_set_error (
+          error, INF_ERROR, INF_ERROR_NOT_FOUND,
+          "this node does not serve room '%s'; run 'infinity chat --list' to find its server",
+          name);
       return FALSE;
     }
-  inf_chat_store_put_room (chat->store, inf_chat_server_get_charter (server), FALSE);
+  inf_chat_store_put_room (chat->store, inf_chat_server_get_descriptor (server), FALSE);
   g_ptr_array_remove_fast (chat->servers, server);
   inf_chat_server_close (server, INF_ERROR_NOT_FOUND, "the room was closed");
   return TRUE;
 }
 
-/* Its life */
+/* Lifecycle */
 
 static void
 on_reopened (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -466,16 +473,16 @@ on_reopened (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!g_task_propagate_boolean (G_TASK (result), &error))
-    g_warning ("a chat room can't be opened again: %s", error->message);
+    g_warning ("cannot reopen a chat room: %s", error->message);
 }
 
 /**
  * inf_chat_new:
- * @membership: its grid
- * @table: (transfer none): the grid's table, which outlasts inf_chat_stop()
- * @error: when the history can't be opened
+ * @table: (transfer none): the grid's DHT; must stay alive until inf_chat_stop() returns
  *
- * Returns: (transfer full) (nullable): a chat that serves the rooms that this node had open before
+ * Starts the chat service and reopens the rooms that this node served when it last stopped.
+ *
+ * Returns: (transfer full) (nullable): the service, or %NULL if chat.db cannot be opened
  */
 InfChat *
 inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *table, GError **error)
@@ -496,7 +503,7 @@ inf_chat_new (InfJobContext *context, InfMembership *membership, InfDht *table, 
   chat->pairs = inf_chat_guest_pairs_new (context, on_mpi_guest, chat);
   inf_links_add_method (context->links, INF_METHOD_CHAT_ROOMS, INF_LINK_METHOD_MEMBERS, on_rooms,
                         chat, NULL);
-  inf_links_add_method (context->links, METHOD_ORDER, INF_LINK_METHOD_MEMBERS, on_order, chat,
+  inf_links_add_method (context->links, METHOD_MODERATE, INF_LINK_METHOD_MEMBERS, on_moderate, chat,
                         NULL);
   inf_links_add_service (context->links, INF_SERVICE_CHAT, on_guest, chat, NULL);
   g_signal_connect (context->gossip, "peer-joined", G_CALLBACK (on_peer_joined), chat);
@@ -527,21 +534,20 @@ inf_chat_unref (InfChat *chat)
 
 /**
  * inf_chat_stop:
- * @chat: a chat whose links have stopped
  *
- * Ends its rooms and visits; what is left of it does nothing more.
+ * Closes all rooms and ends all sessions. The node's links must already be stopped.
  */
 void
 inf_chat_stop (InfChat *chat)
 {
   g_signal_handlers_disconnect_by_data (chat->context->gossip, chat);
-  /* Visits end within this, and still ask for it. */
+  /* Sessions end during this call and still use chat->direct, so clear it afterwards. */
   inf_chat_direct_free (chat->direct);
   chat->direct = NULL;
   chat->table = NULL;
   while (chat->servers->len > 0)
     inf_chat_server_close (g_ptr_array_steal_index_fast (chat->servers, 0), INF_ERROR_UNREACHABLE,
-                           "the room's node left the grid");
+                           "the room's server has left the grid");
   g_clear_pointer (&chat->pairs, inf_chat_guest_pairs_free);
   g_clear_pointer (&chat->store, inf_chat_store_close);
 }
@@ -558,21 +564,21 @@ inf_chat_get_membership (InfChat *chat)
   return chat->membership;
 }
 
-/* NULL once it is stopped */
+/* Returns NULL after inf_chat_stop(). */
 InfChatStore *
 inf_chat_get_store (InfChat *chat)
 {
   return chat->store;
 }
 
-/* NULL once it is stopped */
+/* Returns NULL after inf_chat_stop(). */
 InfChatDirect *
 inf_chat_get_direct (InfChat *chat)
 {
   return chat->direct;
 }
 
-/* NULL once it is stopped */
+/* Returns NULL after inf_chat_stop(). */
 InfDht *
 inf_chat_get_table (InfChat *chat)
 {

@@ -2,18 +2,18 @@
 
 #include "common/inf-error.h"
 #include "grid/chat/inf-chat-direct.h"
-#include "grid/chat/inf-chat-place.h"
+#include "grid/chat/inf-chat-listing.h"
 #include "grid/chat/inf-chat-store.h"
 
 #define INF_CHAT_DEFAULT_ROOM "lobby"
 
-#define INF_SERVICE_CHAT "infinity-chat" /* a room's id; carries its frames */
+#define INF_SERVICE_CHAT "infinity-chat" /* header: room id; carries the room's frames */
 
 /**
  * InfChat:
  *
- * A node's part in its grid's chat: the rooms that it serves, and what others ask of it. Visits are
- * in #InfChatVisit.
+ * The chat service of a node. It serves the rooms that are open here and handles chat requests from
+ * peers. #InfChatSession is the guest's side.
  */
 typedef struct _InfChat InfChat;
 
@@ -31,10 +31,11 @@ InfDht *inf_chat_get_table (InfChat *chat);
 
 void inf_chat_open_async (InfChat *chat, const char *name, GAsyncReadyCallback callback,
                           gpointer user_data);
-void inf_chat_reopen_async (InfChat *chat, InfChatCharter *charter, GAsyncReadyCallback callback,
-                            gpointer user_data);
+void inf_chat_reopen_async (InfChat *chat, InfChatDescriptor *descriptor,
+                            GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_chat_open_finish (InfChat *chat, GAsyncResult *result, GError **error);
 gboolean inf_chat_close (InfChat *chat, const char *name, GError **error);
-void inf_chat_hand_over_orders (InfChat *chat, InfChatCharter *charter, const InfPeerId *server);
+void inf_chat_send_moderation (InfChat *chat, InfChatDescriptor *descriptor,
+                               const InfPeerId *server);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfChat, inf_chat_unref)

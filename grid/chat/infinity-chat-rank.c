@@ -1,15 +1,15 @@
-/* infinity-chat-rank: one of two processes that carry a conversation by MPI. Each has a Unix
- * socket, /job/wire, to the node that it runs on: what it reads there goes to the other, and the
- * reverse.
+/* infinity-chat-rank: one of the two processes of an MPI pair. Each connects to its node through
+ * the Unix socket /job/wire and relays bytes between that socket and the other rank.
  *
- *   guest's infinityd ── socket ── rank ══ MPI ══ rank ── socket ── room's infinityd
+ *   guest's infinityd ── socket ── rank ══ MPI ══ rank ── socket ── server's infinityd
  *
- * It ends when one of the two sockets does, or when mpiexec notices that the other process is gone.
+ * It exits when either socket closes, or when mpiexec notices that the other rank has died.
  *
- * Open MPI's own waits spin. So this one sleeps on the sockets that Open MPI has, and asks it only
- * when one of them has something: an idle rank takes nothing, and a message waits for no timer.
+ * Open MPI's blocking calls busy-wait. This program polls Open MPI's sockets instead and calls
+ * MPI only when one is readable, so an idle rank uses no CPU and messages are not delayed by a
+ * timer.
  *
- * Exit status: 0 at the end of a conversation, 1 when there was none. */
+ * The exit status is 0 after a normal end, and 1 if the rank could not connect. */
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -26,10 +26,10 @@
 #define MAX_UNCONFIRMED 16
 #define MAX_SOCKETS 16
 #define MAX_DESCRIPTORS 256
-/* In case that Open MPI has made a socket that is not known yet */
-#define LOOK_AGAIN_MS 500
-/* In case that one of its sockets was full */
-#define SEND_AGAIN_MS 20
+/* The interval for rescanning, in case Open MPI has opened a new socket. */
+#define RESCAN_MS 500
+/* The interval for retrying a send, in case one of Open MPI's sockets was full. */
+#define SEND_RETRY_MS 20
 enum
 {
   TAG_DATA,
@@ -46,7 +46,7 @@ typedef struct
   char out[CHUNK_SIZE_BYTES]; /* to the other rank */
   MPI_Request sending;
   unsigned n_sent;
-  char in[CHUNK_SIZE_BYTES]; /* from it */
+  char in[CHUNK_SIZE_BYTES]; /* from the other rank */
   MPI_Request receiving;
   size_t n_in; /* bytes of `in` to be written to the wire */
   size_t n_written;
@@ -67,10 +67,10 @@ connect_to_node (void)
   return fd;
 }
 
-/* Of a process that uses MPI, every TCP socket but those to its own machine is Open MPI's way to
- * the other ranks. */
+/* Returns whether @fd connects to another rank. Open MPI owns all of this process's TCP sockets,
+ * and those not on loopback lead to other ranks. */
 static int
-is_of_mpi (int fd)
+is_mpi_socket (int fd)
 {
   struct sockaddr_storage address;
   socklen_t length = sizeof address;
@@ -89,16 +89,16 @@ find_sockets (Rank *rank)
 {
   rank->n_sockets = 1;
   for (int fd = 3; fd < MAX_DESCRIPTORS && rank->n_sockets < 1 + MAX_SOCKETS; fd++)
-    if (fd != rank->wire_fd && is_of_mpi (fd))
+    if (fd != rank->wire_fd && is_mpi_socket (fd))
       rank->sockets[rank->n_sockets++] = (struct pollfd){ .fd = fd, .events = POLLIN };
 }
 
-/* MPI_Wait() for when the sockets are not known, or no longer looked at. Spinning would take the
- * processor from the very nodes that carry what it waits for. */
+/* Replaces MPI_Wait() where the sockets are not being polled. It sleeps between tests, because
+ * busy-waiting would take CPU time from the daemons that relay the awaited message. */
 static void
 await_request (MPI_Request *request)
 {
-  for (int is_done, pause_ms = 1;; pause_ms += pause_ms < SEND_AGAIN_MS)
+  for (int is_done, pause_ms = 1;; pause_ms += pause_ms < SEND_RETRY_MS)
     {
       MPI_Test (request, &is_done, MPI_STATUS_IGNORE);
       if (is_done)
@@ -107,9 +107,9 @@ await_request (MPI_Request *request)
     }
 }
 
-/* Only one message at a time is being sent: what comes meanwhile waits in the socket, and who sends
- * there notices. Now and then one is synchronous, as Open MPI would keep any number of small ones
- * at the receiver. */
+/* Only one MPI message is in flight at a time. Further data stays in the socket, which slows the
+ * sender down. Every MAX_UNCONFIRMED-th send is synchronous, because Open MPI would otherwise
+ * buffer any number of small messages at the receiver. */
 static void
 read_wire (Rank *rank)
 {
@@ -145,7 +145,7 @@ write_wire (Rank *rank)
                        MSG_DONTWAIT | MSG_NOSIGNAL);
 
   if (size < 0 && errno != EAGAIN && errno != EINTR)
-    rank->n_in = rank->n_written = 0; /* nobody reads: the end is read next */
+    rank->n_in = rank->n_written = 0; /* the node closed; the next read sees EOF */
   else if (size > 0)
     rank->n_written += (size_t)size;
   if (rank->n_written < rank->n_in)
@@ -154,14 +154,14 @@ write_wire (Rank *rank)
   receive (rank);
 }
 
-/* Returns: whether something was done */
+/* Returns whether a send or a receive completed. */
 static int
 test_messages (Rank *rank)
 {
   MPI_Status status;
   int is_sent = 0, is_received = 0, is_there, size;
 
-  /* lets Open MPI read its sockets while there is nothing to be tested */
+  /* Let Open MPI drain its sockets even when no request is active. */
   if (rank->sending == MPI_REQUEST_NULL && rank->receiving == MPI_REQUEST_NULL)
     MPI_Iprobe (rank->other, MPI_ANY_TAG, MPI_COMM_WORLD, &is_there, MPI_STATUS_IGNORE);
   if (rank->sending != MPI_REQUEST_NULL)
@@ -181,7 +181,7 @@ test_messages (Rank *rank)
   return 1;
 }
 
-/* Where both ranks dial at once, Open MPI keeps one connection of the two. */
+/* If both ranks connect at the same time, Open MPI closes one of the two connections. */
 static int
 has_closed_one (const Rank *rank)
 {
@@ -192,7 +192,7 @@ has_closed_one (const Rank *rank)
 }
 
 static void
-carry (Rank *rank)
+relay (Rank *rank)
 {
   receive (rank);
   while (!rank->is_over)
@@ -203,10 +203,11 @@ carry (Rank *rank)
         break;
       rank->sockets[0].events
           = (short)((rank->sending == MPI_REQUEST_NULL ? POLLIN : 0) | (rank->n_in ? POLLOUT : 0));
-      /* A node's last words are read when there is room for them, though it has hung up. */
+      /* Leave the socket out of the poll while a send is in flight. If the node has hung up, its
+       * remaining data is read afterwards. */
       rank->sockets[0].fd = rank->sockets[0].events ? rank->wire_fd : -1;
       int n = poll (rank->sockets, rank->n_sockets,
-                    rank->sending == MPI_REQUEST_NULL ? LOOK_AGAIN_MS : SEND_AGAIN_MS);
+                    rank->sending == MPI_REQUEST_NULL ? RESCAN_MS : SEND_RETRY_MS);
       if (n == 0 || (n > 0 && has_closed_one (rank)))
         find_sockets (rank);
       else if (n > 0 && rank->sockets[0].revents & POLLOUT)
@@ -214,7 +215,7 @@ carry (Rank *rank)
       else if (n > 0 && rank->sockets[0].revents && rank->sending == MPI_REQUEST_NULL)
         read_wire (rank);
       else if (n > 0 && rank->sockets[0].revents)
-        rank->is_over = 1; /* the node is gone while something is sent for it */
+        rank->is_over = 1; /* the node hung up during a send */
     }
 }
 
@@ -223,7 +224,7 @@ main (int argc, char **argv)
 {
   static Rank rank;
   int index, n_ranks;
-  char greeting = 0, answer;
+  char greeting = 0, reply;
 
   MPI_Init (&argc, &argv);
   MPI_Comm_rank (MPI_COMM_WORLD, &index);
@@ -232,14 +233,15 @@ main (int argc, char **argv)
   if (rank.wire_fd < 0)
     MPI_Abort (MPI_COMM_WORLD, 1);
   rank.other = 1 - index;
-  MPI_Irecv (&answer, 1, MPI_BYTE, rank.other, TAG_DATA, MPI_COMM_WORLD, &rank.receiving);
+  MPI_Irecv (&reply, 1, MPI_BYTE, rank.other, TAG_DATA, MPI_COMM_WORLD, &rank.receiving);
   MPI_Isend (&greeting, 1, MPI_BYTE, rank.other, TAG_DATA, MPI_COMM_WORLD, &rank.sending);
   await_request (&rank.sending);
   await_request (&rank.receiving);
-  /* now the two are connected, and the sockets there */
+  /* The greeting has made Open MPI connect, so its sockets exist now. */
   find_sockets (&rank);
-  carry (&rank);
-  /* The other may be blocked for good, and nothing is left to be said: mpiexec ends it. */
+  relay (&rank);
+  /* Abort instead of finalizing: the other rank may be blocked forever, and mpiexec then kills
+   * it. */
   MPI_Abort (MPI_COMM_WORLD, 0);
   return 0;
 }

@@ -7,12 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Most messages pass through; the kernel checks an answer as it does those of any user's file
- * system. What the server could do harm with stays here: the mount's features, the flags of open
- * files, notifications, and how long a killed process waits.
+/* Most messages pass through unchanged, because the kernel validates replies as it does for any
+ * FUSE file system. The client retains control of everything that the server could abuse: mount
+ * features, open flags, notifications, and how long a killed process waits.
  *
- * Nothing here may wait for the kernel, which may be waiting for the server. In particular it is
- * never told to drop pages: that waits for reads under way, and not even SIGKILL ends it. */
+ * This code must never block on the kernel, which may be waiting for the server. In particular,
+ * it never invalidates pages, because that waits for pending reads and even SIGKILL cannot
+ * interrupt it. */
 
 /* Linux 6.6: FUSE_DIRECT_IO_ALLOW_MMAP, in the second word of flags */
 #define MAPS_UNCACHED (1 << 4)
@@ -21,7 +22,7 @@
    | FUSE_AUTO_INVAL_DATA | FUSE_DO_READDIRPLUS | FUSE_PARALLEL_DIROPS | FUSE_MAX_PAGES            \
    | FUSE_INIT_EXT)
 #define MAX_BACKGROUND 256
-/* The numbers from here on are the kernel's own. */
+/* Error numbers from 512 up are internal to the kernel. */
 #define FIRST_INTERNAL_ERRNO 512
 
 typedef struct
@@ -30,18 +31,18 @@ typedef struct
   guint32 opcode;
   guint64 node_id;
   guint32 pid;
-  gint64 deadline_us;   /* 0 without */
-  gboolean is_given_up; /* the kernel has had its answer */
+  gint64 deadline_us;    /* 0 if there is none */
+  gboolean is_abandoned; /* the kernel already has a reply */
 } Pending;
 
-/* An open file that does not change. */
+/* An open file that cannot change until its lease is recalled. */
 typedef struct
 {
   guint64 handle_id;
-  InfFolderFd copy_fd; /* this host's, if it is a staged input */
+  InfFolderFd copy_fd; /* the local copy, for a staged input */
 } Leased;
 
-/* An open file by which a process has asked for a lock. */
+/* An open file through which a process has requested a lock. */
 typedef struct
 {
   guint64 handle_id;
@@ -54,12 +55,12 @@ struct _InfFolderClient
   gboolean has_one_rank;
   InfFolderHello hello;
   gboolean has_greeted;
-  GHashTable *pending;     /* by unique */
-  gint64 next_deadline_us; /* none of them is earlier */
-  GHashTable *leased;      /* by handle */
-  GHashTable *lockers;     /* by handle */
+  GHashTable *pending;     /* keyed by FUSE request id */
+  gint64 next_deadline_us; /* no pending deadline is earlier */
+  GHashTable *leased;      /* keyed by handle id */
+  GHashTable *lockers;     /* keyed by handle id */
   InfFolderReadahead *readahead;
-  void *buffer; /* for what is read from a copy */
+  void *buffer; /* for reads from local copies */
   InfFolderClientFuncs funcs;
   gpointer user_data;
 };
@@ -74,9 +75,9 @@ leased_free (gpointer data)
 }
 
 static void
-answer_kernel (InfFolderClient *self, guint64 unique, int result, const void *body)
+reply_to_kernel (InfFolderClient *self, guint64 unique, int result, const void *body)
 {
-  inf_folder_send_answer (self->funcs.to_kernel, self->user_data, unique, result, body);
+  inf_folder_send_reply (self->funcs.to_kernel, self->user_data, unique, result, body);
 }
 
 static void
@@ -85,8 +86,8 @@ finish_pending (guint64 unique, int result, const void *body, gpointer user_data
   InfFolderClient *self = user_data;
   const Pending *pending = g_hash_table_lookup (self->pending, &unique);
 
-  if (pending && !pending->is_given_up)
-    answer_kernel (self, unique, result, body);
+  if (pending && !pending->is_abandoned)
+    reply_to_kernel (self, unique, result, body);
   g_hash_table_remove (self->pending, &unique);
 }
 
@@ -106,12 +107,11 @@ greet_and_send (const void *head, gsize head_bytes, const void *body, gsize body
 
 /**
  * inf_folder_client_new:
- * @inputs_fd: the directory with this host's copies of the staged inputs; borrowed
- * @has_one_rank: whether no more than one rank uses the mount
+ * @inputs_fd: the directory with the local copies of the staged inputs; borrowed
+ * @has_one_rank: whether at most one rank uses the mount
  * @funcs: copied
- * @user_data: for @funcs
  *
- * Returns: (transfer full): a client
+ * Returns: (transfer full): the client
  */
 InfFolderClient *
 inf_folder_client_new (int inputs_fd, gboolean has_one_rank, const InfFolderClientFuncs *funcs,
@@ -155,7 +155,8 @@ notify_server (InfFolderClient *self, guint32 opcode, guint64 node_id, const voi
   greet_and_send (&header, sizeof header, body, body_bytes, self);
 }
 
-/* The next read asks for them, and drops the pages itself if the file has changed. */
+/* The next read fetches the attributes, and the kernel then drops the pages if the file has
+ * changed. */
 static void
 invalidate_attributes (InfFolderClient *self, guint64 node_id)
 {
@@ -183,15 +184,15 @@ agree_on_features (InfFolderClient *self, guint64 unique, const guint8 *body, gs
     .max_pages = INF_FOLDER_MAX_DATA_BYTES / getpagesize (),
     .time_gran = 1,
   };
-  /* A kernel ignores attributes that arrive while another process writes to the file, and reads old
-   * pages then. Between ranks that read, change and write under locks, that would lose data. */
+  /* The kernel ignores attributes that arrive while another process is writing to the file, and
+   * then reads stale pages. Ranks that read, modify and write under a lock would lose data. */
   if (!out.flags2)
     self->hello.caching
         = INF_FOLDER_CACHES_READ_ONLY | (self->has_one_rank ? INF_FOLDER_CACHES_READ_WRITE : 0);
-  answer_kernel (self, unique, sizeof out, &out);
+  reply_to_kernel (self, unique, sizeof out, &out);
 }
 
-/* Returns: whether the file has a lease, and the request is taken care of */
+/* Handles a read from a leased file. Returns FALSE if the file has no lease. */
 static gboolean
 read_leased (InfFolderClient *self, const InfFolderRequest *request, gint64 now_us)
 {
@@ -243,13 +244,13 @@ set_deadline (InfFolderClient *self, guint64 unique, gint64 deadline_us)
 }
 
 /**
- * inf_folder_client_take_request:
- * @data: one message of the kernel's
- * @now_us: monotonic
+ * inf_folder_client_handle_request:
+ * @data: one message from the kernel
+ * @now_us: monotonic time
  */
 void
-inf_folder_client_take_request (InfFolderClient *client, const guint8 *data, gsize size_bytes,
-                                gint64 now_us)
+inf_folder_client_handle_request (InfFolderClient *client, const guint8 *data, gsize size_bytes,
+                                  gint64 now_us)
 {
   InfFolderRequest request;
   int problem = inf_folder_request_decode (&request, data, size_bytes);
@@ -265,11 +266,11 @@ inf_folder_client_take_request (InfFolderClient *client, const guint8 *data, gsi
       || (header->opcode == FUSE_FLUSH
           && !g_hash_table_find (client->lockers, is_locker_of, &request.header.nodeid)))
     {
-      answer_kernel (client, header->unique, problem, NULL);
+      reply_to_kernel (client, header->unique, problem, NULL);
       return;
     }
 
-  if (inf_folder_request_wants_answer (&request))
+  if (inf_folder_request_wants_reply (&request))
     {
       Pending *pending = g_new (Pending, 1);
       *pending = (Pending){ header->unique, header->opcode, header->nodeid, header->pid };
@@ -282,11 +283,12 @@ inf_folder_client_take_request (InfFolderClient *client, const guint8 *data, gsi
         return;
       break;
     case FUSE_INTERRUPT:
-      set_deadline (client, request.in.interrupt.unique, now_us + INF_FOLDER_PATIENCE_US);
+      set_deadline (client, request.in.interrupt.unique, now_us + INF_FOLDER_INTERRUPT_TIMEOUT_US);
       break;
     case FUSE_FLUSH:
-      /* close() waits for its locks to go, but an exiting process takes no signals. */
-      set_deadline (client, header->unique, now_us + INF_FOLDER_PATIENCE_US);
+      /* close() waits for its locks to be released, and an exiting process cannot be
+       * interrupted. */
+      set_deadline (client, header->unique, now_us + INF_FOLDER_INTERRUPT_TIMEOUT_US);
       break;
     case FUSE_SETLK:
     case FUSE_SETLKW:
@@ -296,7 +298,7 @@ inf_folder_client_take_request (InfFolderClient *client, const guint8 *data, gsi
     case FUSE_RELEASEDIR:
       forget_lease (client, request.in.release.fh);
       g_hash_table_remove (client->lockers, &request.in.release.fh);
-      answer_kernel (client, header->unique, 0, NULL);
+      reply_to_kernel (client, header->unique, 0, NULL);
       break;
     default:
       break;
@@ -304,7 +306,7 @@ inf_folder_client_take_request (InfFolderClient *client, const guint8 *data, gsi
   greet_and_send (data, size_bytes, NULL, 0, client);
 }
 
-/* @text: the path of this host's copy. Where there is none, the server is asked for the bytes */
+/* @text is the path of the local copy. If there is no copy, reads go to the server. */
 static void
 add_leased (InfFolderClient *self, guint64 handle_id, const char *text, gsize text_bytes)
 {
@@ -317,7 +319,7 @@ add_leased (InfFolderClient *self, guint64 handle_id, const char *text, gsize te
 }
 
 static gboolean
-take_opened (InfFolderClient *self, const Pending *pending, const guint8 *body, gsize body_bytes)
+handle_opened (InfFolderClient *self, const Pending *pending, const guint8 *body, gsize body_bytes)
 {
   struct
   {
@@ -325,30 +327,30 @@ take_opened (InfFolderClient *self, const Pending *pending, const guint8 *body, 
     struct fuse_open_out file;
   } opened = { .entry.nodeid = pending->node_id };
   gboolean has_entry = pending->opcode == FUSE_CREATE;
-  void *answer = has_entry ? (void *)&opened : &opened.file;
-  gsize answer_bytes = has_entry ? sizeof opened : sizeof opened.file;
+  void *reply = has_entry ? (void *)&opened : &opened.file;
+  gsize reply_bytes = has_entry ? sizeof opened : sizeof opened.file;
 
-  if (body_bytes < answer_bytes)
+  if (body_bytes < reply_bytes)
     return FALSE;
-  memcpy (answer, body, answer_bytes);
+  memcpy (reply, body, reply_bytes);
   if (opened.file.open_flags & ~(FOPEN_DIRECT_IO | FOPEN_KEEP_CACHE | INF_FOLDER_OPEN_LEASED))
     return FALSE;
 
-  if (pending->is_given_up) /* so the kernel will never close it */
+  if (pending->is_abandoned) /* The kernel will never close it. */
     notify_server (self, FUSE_RELEASE, opened.entry.nodeid,
                    &(struct fuse_release_in){ opened.file.fh }, sizeof (struct fuse_release_in));
   else if (opened.file.open_flags & INF_FOLDER_OPEN_LEASED)
-    add_leased (self, opened.file.fh, (const char *)body + answer_bytes, body_bytes - answer_bytes);
+    add_leased (self, opened.file.fh, (const char *)body + reply_bytes, body_bytes - reply_bytes);
   opened.file.open_flags &= ~INF_FOLDER_OPEN_LEASED;
-  /* They may be those of a listing, or of an earlier lease. */
+  /* The cached attributes may come from a directory listing or an earlier lease. */
   if (pending->opcode == FUSE_OPEN)
     invalidate_attributes (self, pending->node_id);
-  finish_pending (pending->unique, (int)answer_bytes, answer, self);
+  finish_pending (pending->unique, (int)reply_bytes, reply, self);
   return TRUE;
 }
 
 static gboolean
-take_recall (InfFolderClient *self, const guint8 *body, gsize body_bytes)
+handle_recall (InfFolderClient *self, const guint8 *body, gsize body_bytes)
 {
   InfFolderRecall recall;
 
@@ -362,14 +364,14 @@ take_recall (InfFolderClient *self, const guint8 *body, gsize body_bytes)
 }
 
 /**
- * inf_folder_client_take_answer:
- * @data: one message, from anyone
- * @size_bytes: its length, at most %INF_FOLDER_MAX_MESSAGE_BYTES
+ * inf_folder_client_handle_reply:
+ * @data: one untrusted message
+ * @size_bytes: at most %INF_FOLDER_MAX_MESSAGE_BYTES
  *
- * Returns: whether the server keeps to the protocol
+ * Returns: %FALSE if the server violated the protocol
  */
 gboolean
-inf_folder_client_take_answer (InfFolderClient *client, const guint8 *data, gsize size_bytes)
+inf_folder_client_handle_reply (InfFolderClient *client, const guint8 *data, gsize size_bytes)
 {
   struct fuse_out_header header;
 
@@ -381,41 +383,42 @@ inf_folder_client_take_answer (InfFolderClient *client, const guint8 *data, gsiz
   if (header.error > 0 || header.error <= -FIRST_INTERNAL_ERRNO || (header.error && body_bytes > 0))
     return FALSE;
   if (header.unique == 0)
-    return take_recall (client, body, body_bytes);
+    return handle_recall (client, body, body_bytes);
 
   int result = header.error ? header.error : (int)body_bytes;
   const Pending *pending = g_hash_table_lookup (client->pending, &header.unique);
   if (!pending)
-    return inf_folder_readahead_take_answer (client->readahead, header.unique, result, body);
+    return inf_folder_readahead_handle_reply (client->readahead, header.unique, result, body);
   if (!header.error
       && (pending->opcode == FUSE_OPEN || pending->opcode == FUSE_CREATE
           || pending->opcode == FUSE_OPENDIR))
-    return take_opened (client, pending, body, body_bytes);
+    return handle_opened (client, pending, body, body_bytes);
   finish_pending (header.unique, result, body, client);
   return TRUE;
 }
 
-/* The server may still carry the request out, so no program that lives on may be told that it
- * failed. The kernel reports only the first signal; one that kills may follow unannounced. */
+/* The server may still execute the request, so report failure only to a process that is being
+ * killed. Keep polling, because the kernel reports only the first signal and a fatal one may
+ * follow. */
 static void
-give_up_or_extend (InfFolderClient *self, Pending *pending, gint64 now_us)
+abandon_or_extend (InfFolderClient *self, Pending *pending, gint64 now_us)
 {
   gboolean is_flush = pending->opcode == FUSE_FLUSH;
 
-  pending->is_given_up = is_flush || self->funcs.is_killed (pending->pid, self->user_data);
-  if (pending->is_given_up)
-    answer_kernel (self, pending->unique, is_flush ? 0 : -EINTR, NULL);
+  pending->is_abandoned = is_flush || self->funcs.is_killed (pending->pid, self->user_data);
+  if (pending->is_abandoned)
+    reply_to_kernel (self, pending->unique, is_flush ? 0 : -EINTR, NULL);
   else
-    pending->deadline_us = now_us + INF_FOLDER_PATIENCE_US;
+    pending->deadline_us = now_us + INF_FOLDER_INTERRUPT_TIMEOUT_US;
 }
 
 /**
  * inf_folder_client_expire:
- * @now_us: monotonic
+ * @now_us: monotonic time
  *
- * Answers in the server's place where a process must not wait for it any longer.
+ * Replies on the server's behalf to processes that must not wait any longer.
  *
- * Returns: in how many ms it is due again, -1 for never
+ * Returns: the delay until the next call in milliseconds, or -1 if none is needed
  */
 int
 inf_folder_client_expire (InfFolderClient *client, gint64 now_us)
@@ -429,11 +432,11 @@ inf_folder_client_expire (InfFolderClient *client, gint64 now_us)
       g_hash_table_iter_init (&iter, client->pending);
       while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&pending))
         {
-          if (pending->deadline_us == 0 || pending->is_given_up)
+          if (pending->deadline_us == 0 || pending->is_abandoned)
             continue;
           if (pending->deadline_us <= now_us)
-            give_up_or_extend (client, pending, now_us);
-          if (!pending->is_given_up)
+            abandon_or_extend (client, pending, now_us);
+          if (!pending->is_abandoned)
             client->next_deadline_us = MIN (client->next_deadline_us, pending->deadline_us);
         }
     }

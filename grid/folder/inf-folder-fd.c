@@ -5,8 +5,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* How a file is reached whose name came from another host: first found without opening it or
- * following a link, then opened through that descriptor. Nobody can swap it in between. */
+/* Opens files whose names come from another host. A file is first resolved with O_PATH, without
+ * following links, and then reopened through that descriptor. It cannot be swapped in between. */
 
 void
 inf_folder_fd_clear (InfFolderFd *fd)
@@ -24,10 +24,10 @@ inf_folder_fd_dup (int fd)
 
 /**
  * inf_folder_fd_find:
- * @dir_fd: a directory
- * @path: from anyone; it can't leave the directory or lead through a link
+ * @path: untrusted; it cannot escape from @dir_fd or pass through a symbolic link
  *
- * Returns: (transfer full): an O_PATH descriptor; of the link itself, where it is one
+ * Returns: (transfer full): an O_PATH descriptor; if @path is a symbolic link, it refers to the
+ *   link
  */
 InfFolderFd
 inf_folder_fd_find (int dir_fd, const char *path)
@@ -40,10 +40,10 @@ inf_folder_fd_find (int dir_fd, const char *path)
 
 /**
  * inf_folder_fd_reopen:
- * @fd: any descriptor
  * @flags: as for open()
  *
- * Returns: (transfer full): a new open file; -EINVAL unless it is a regular one
+ * Returns: (transfer full): a new open file description for @fd, or -EINVAL if it is not a regular
+ *   file
  */
 InfFolderFd
 inf_folder_fd_reopen (int fd, int flags)
@@ -55,7 +55,7 @@ inf_folder_fd_reopen (int fd, int flags)
   return inf_folder_result (open (inf_folder_fd_path (fd).text, flags | O_CLOEXEC));
 }
 
-/* Returns: a path for calls that take no O_PATH descriptor */
+/* Returns a /proc path for system calls that do not accept an O_PATH descriptor. */
 InfFolderFdPath
 inf_folder_fd_path (int fd)
 {
@@ -67,11 +67,10 @@ inf_folder_fd_path (int fd)
 
 /**
  * inf_folder_fd_stat:
- * @fd: any descriptor
- * @name: an entry of it, or "" for itself; a link is not followed
- * @ret_info: (out): with the time of birth, where the file system keeps it
+ * @name: an entry in the directory @fd, or "" for @fd itself; links are not followed
+ * @ret_info: (out): includes the birth time if the file system records it
  *
- * Returns: 0, or a negative errno
+ * Returns: 0 or a negative errno
  */
 int
 inf_folder_fd_stat (int fd, const char *name, struct statx *ret_info)

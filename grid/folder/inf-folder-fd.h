@@ -21,7 +21,7 @@ int inf_folder_fd_stat (int fd, const char *name, struct statx *ret_info);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfFolderFd, inf_folder_fd_clear)
 
-/* Returns: what a system call returned, or its negative errno */
+/* Returns the result of a system call, or its negative errno. */
 static inline int
 inf_folder_result (gint64 returned)
 {

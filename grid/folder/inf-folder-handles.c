@@ -3,27 +3,27 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-/* This machine's kernel decides about locks, among clients and the ranks here alike: each process
- * of the client that locks a file has an open file of its own here, with OFD locks. */
+/* The server's kernel arbitrates locks among all clients and the local ranks. Each client
+ * process that locks a file gets its own open file description here, with OFD locks. */
 
 typedef struct
 {
   guint64 id;
-  guint64 handle_id; /* by which it locked first */
+  guint64 handle_id; /* the handle used for its first lock */
   int fd;
 } LockOwner;
 
 typedef struct
 {
   guint64 node_id;
-  GPtrArray *handles; /* at least one */
+  GPtrArray *handles; /* never empty */
   GArray *owners;
 } OpenFile;
 
 struct _InfFolderHandles
 {
   guint64 last_id;
-  GHashTable *files; /* by node */
+  GHashTable *files; /* keyed by node id */
 };
 
 static void
@@ -31,7 +31,7 @@ handle_free (gpointer data)
 {
   InfFolderHandle *handle = data;
 
-  /* Closing alone would not do where a wait has the same open file. */
+  /* Unlock explicitly, because an InfFolderWait may share the open file description. */
   if (handle->lease != INF_FOLDER_UNLEASED)
     fcntl (handle->fd, F_SETLEASE, F_UNLCK);
   if (handle->listing)
@@ -41,7 +41,7 @@ handle_free (gpointer data)
   g_free (handle);
 }
 
-/* Closing alone would not do where a wait has the same open file. */
+/* Unlock explicitly, because an InfFolderWait may share the open file description. */
 static void
 lock_owner_clear (gpointer data)
 {
@@ -79,8 +79,7 @@ inf_folder_handles_free (InfFolderHandles *handles)
 
 /**
  * inf_folder_handles_add:
- * @node_id: a file
- * @fd: (transfer full): the same, open
+ * @fd: (transfer full): the open file for @node_id
  *
  * Returns: (transfer none): a handle without a lease
  */
@@ -104,7 +103,7 @@ inf_folder_handles_add (InfFolderHandles *handles, guint64 node_id, int fd)
   return handle;
 }
 
-/* Returns: (transfer none) (nullable): the handle of these numbers, which may be from anyone */
+/* Returns the handle for these untrusted ids, or NULL. */
 InfFolderHandle *
 inf_folder_handles_find (InfFolderHandles *handles, guint64 node_id, guint64 id)
 {
@@ -124,7 +123,7 @@ inf_folder_handles_find_any (InfFolderHandles *handles, guint64 node_id)
   return file ? file->handles->pdata[0] : NULL;
 }
 
-/* Closes it. Its lease and its locks go with it. */
+/* Closes @handle, which releases its lease and its locks. */
 void
 inf_folder_handles_remove (InfFolderHandles *handles, InfFolderHandle *handle)
 {
@@ -138,7 +137,7 @@ inf_folder_handles_remove (InfFolderHandles *handles, InfFolderHandle *handle)
     g_hash_table_remove (handles->files, &file->node_id);
 }
 
-/* Returns: whether the client has that file open, and can't miss a change of it while it has */
+/* Returns whether the client has the file open and all of its handles hold a lease. */
 gboolean
 inf_folder_handles_are_leased (InfFolderHandles *handles, guint64 node_id)
 {
@@ -153,8 +152,8 @@ inf_folder_handles_are_leased (InfFolderHandles *handles, guint64 node_id)
 /**
  * inf_folder_handles_recall:
  *
- * Returns: (transfer full) (element-type InfFolderRecall): the leases that somebody has begun to
- *   wait for since the last call
+ * Returns: (transfer full) (element-type InfFolderRecall): the leases that a writer has started
+ *   waiting for since the last call
  */
 GArray *
 inf_folder_handles_recall (InfFolderHandles *handles)
@@ -180,11 +179,10 @@ inf_folder_handles_recall (InfFolderHandles *handles)
 
 /**
  * inf_folder_handles_get_lock_fd:
- * @handle: one of them
- * @owner_id: a process of the client
+ * @owner_id: identifies a process on the client
  *
- * Returns: (transfer none): the open file that has its locks; -EWOULDBLOCK while there are leases,
- *   or another negative errno
+ * Returns: (transfer none): the descriptor that holds the process's locks; -EWOULDBLOCK while the
+ *   file is leased, or another negative errno
  */
 int
 inf_folder_handles_get_lock_fd (InfFolderHandles *handles, InfFolderHandle *handle,
@@ -196,7 +194,8 @@ inf_folder_handles_get_lock_fd (InfFolderHandles *handles, InfFolderHandle *hand
     if (g_array_index (file->owners, LockOwner, i).id == owner_id)
       return g_array_index (file->owners, LockOwner, i).fd;
 
-  /* It may come back with another handle for the other kind of lock. */
+  /* Open for reading and writing, because the process may later take the other lock type through
+   * another handle. */
   LockOwner owner
       = { owner_id, handle->id, inf_folder_fd_reopen (handle->fd, O_RDWR | O_NONBLOCK) };
   if (owner.fd == -EACCES || owner.fd == -ETXTBSY)
@@ -206,7 +205,8 @@ inf_folder_handles_get_lock_fd (InfFolderHandles *handles, InfFolderHandle *hand
   return owner.fd;
 }
 
-/* Drops all locks that a process has on the file of @handle, as its closing any descriptor does. */
+/* Releases all of a process's locks on the file, as POSIX requires when it closes any
+ * descriptor. */
 void
 inf_folder_handles_unlock (InfFolderHandles *handles, InfFolderHandle *handle, guint64 owner_id)
 {

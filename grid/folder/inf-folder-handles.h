@@ -8,16 +8,16 @@
 typedef enum
 {
   INF_FOLDER_UNLEASED,
-  INF_FOLDER_LEASED,   /* by F_SETLEASE: whoever wants to write to the file has to wait */
-  INF_FOLDER_RECALLED, /* somebody does, and the client has yet to confirm that it knows */
+  INF_FOLDER_LEASED,   /* F_SETLEASE is held, so writers must wait */
+  INF_FOLDER_RECALLED, /* a writer waits; the client has not confirmed yet */
 } InfFolderLeaseState;
 
 /**
  * InfFolderHandle:
- * @is_cached: whether the client reads it through its page cache
- * @listing: (nullable): of a directory; owns @fd
- * @unsent: (nullable): the entry of it that had no room in the last answer
- * @listing_offset: where that answer ended
+ * @is_cached: whether the client reads through its page cache
+ * @listing: (nullable): the stream of a directory; owns @fd
+ * @unsent: (nullable): the directory entry that did not fit in the last reply
+ * @listing_offset: the offset at which that reply ended
  *
  * A file that a client has open.
  */
@@ -33,7 +33,7 @@ typedef struct
   guint64 listing_offset;
 } InfFolderHandle;
 
-/* All of one client, with their leases and locks. RLIMIT_NOFILE bounds their number. */
+/* One client's open files, with their leases and locks. RLIMIT_NOFILE limits their number. */
 typedef struct _InfFolderHandles InfFolderHandles;
 
 InfFolderHandles *inf_folder_handles_new (void);

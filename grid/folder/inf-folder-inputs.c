@@ -8,14 +8,14 @@
 #include <string.h>
 #include <sys/mman.h>
 
-/* A file is as it was staged while it has the same ctime: writing, renaming and removing all move
- * that on, and no program can set it back. A survey has two strings for each file, each ended by a
- * NUL: its stamp and its path. */
+/* A staged file is unchanged as long as its ctime is. Writing, renaming and unlinking all
+ * advance the ctime, and programs cannot reset it. The survey contains two NUL-terminated
+ * strings per file: its stamp and its path. */
 
 struct _InfFolderInputs
 {
   GMappedFile *survey; /* nullable */
-  GHashTable *paths;   /* by stamp, both in the survey */
+  GHashTable *paths;   /* stamp → path; both point into the survey */
 };
 
 static char *
@@ -25,8 +25,8 @@ make_stamp (const struct stat *info)
                           (uintmax_t)info->st_ctim.tv_sec, info->st_ctim.tv_nsec);
 }
 
-/* Whether a change that is made now could leave the ctime as it is: some file systems keep whole
- * seconds. With a finer clock, starting the job's program takes longer than a tick. */
+/* Returns whether a change made now could leave the ctime unchanged, because the file system
+ * stores whole seconds. With finer timestamps, starting the job takes longer than one tick. */
 static gboolean
 is_stamp_unsafe (const struct stat *info)
 {
@@ -36,10 +36,10 @@ is_stamp_unsafe (const struct stat *info)
 
 /**
  * inf_folder_inputs_survey:
- * @dir: a job's directory in which nothing has run yet, without a slash at its end
+ * @dir: a job directory in which nothing has run yet, without a trailing slash
  * @error: a G_FILE_ERROR
  *
- * Returns: (transfer full): a file for inf_folder_inputs_new(); -1 on failure
+ * Returns: (transfer full): a descriptor for inf_folder_inputs_new(), or -1 on failure
  */
 int
 inf_folder_inputs_survey (const char *dir, GError **error)
@@ -58,7 +58,7 @@ inf_folder_inputs_survey (const char *dir, GError **error)
             = dprintf (fd, "%s%c%s%c", stamp, '\0', entry->fts_path + strlen (dir) + 1, '\0') > 0;
       }
   if (!is_written)
-    g_set_error (error, G_FILE_ERROR, G_FILE_ERROR_FAILED, "listing the job's inputs: %s",
+    g_set_error (error, G_FILE_ERROR, G_FILE_ERROR_FAILED, "cannot list the job's input files: %s",
                  g_strerror (errno));
   g_clear_pointer (&walk, fts_close);
   return is_written ? g_steal_fd (&fd) : -1;
@@ -66,9 +66,9 @@ inf_folder_inputs_survey (const char *dir, GError **error)
 
 /**
  * inf_folder_inputs_new:
- * @survey_fd: of inf_folder_inputs_survey(), on this machine
+ * @survey_fd: from inf_folder_inputs_survey() on this machine
  *
- * Returns: (transfer full): the inputs; none where it can't be read
+ * Returns: (transfer full): the inputs; empty if @survey_fd cannot be read
  */
 InfFolderInputs *
 inf_folder_inputs_new (int survey_fd)
@@ -100,10 +100,9 @@ inf_folder_inputs_free (InfFolderInputs *inputs)
 
 /**
  * inf_folder_inputs_find:
- * @fd: a file that nobody can write to now
+ * @fd: a file that no process can currently write to
  *
- * Returns: (transfer none) (nullable): where all hosts have the same bytes, below their job
- * directory
+ * Returns: (transfer none) (nullable): the relative path at which every host has an identical copy
  */
 const char *
 inf_folder_inputs_find (InfFolderInputs *inputs, int fd)

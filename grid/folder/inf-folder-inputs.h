@@ -2,7 +2,7 @@
 
 #include <glib.h>
 
-/* The files that were staged, of which every host has a copy. */
+/* The staged input files, of which every host has a local copy. */
 typedef struct _InfFolderInputs InfFolderInputs;
 
 int inf_folder_inputs_survey (const char *dir, GError **error);

@@ -7,9 +7,9 @@
 typedef enum
 {
   UNKNOWN,
-  NOTICE, /* gets no answer */
-  NODE,   /* about a file */
-  HANDLE, /* about an open file, with which its body begins */
+  NOTICE, /* has no reply */
+  NODE,   /* refers to a file */
+  HANDLE, /* refers to an open file; the body starts with its handle */
 } Kind;
 
 typedef struct
@@ -117,10 +117,10 @@ count_data_bytes (const InfFolderRequest *request)
 
 /**
  * inf_folder_request_decode:
- * @request: (out): its header is set on failure too, for the answer
- * @data: one message, from anyone
+ * @request: (out): the header is set even on failure, for the reply
+ * @data: one untrusted message
  *
- * Returns: 0; -EPROTO for what is no request at all; or the negative errno to answer with
+ * Returns: 0, -EPROTO if the message is malformed, or the negative errno to reply with
  */
 int
 inf_folder_request_decode (InfFolderRequest *request, const guint8 *data, gsize size_bytes)
@@ -157,12 +157,12 @@ inf_folder_request_decode (InfFolderRequest *request, const guint8 *data, gsize 
 }
 
 gboolean
-inf_folder_request_wants_answer (const InfFolderRequest *request)
+inf_folder_request_wants_reply (const InfFolderRequest *request)
 {
   return kind_of (request) != NOTICE;
 }
 
-/* Returns: whether a decoded request is about an open file */
+/* Returns whether @request refers to an open file, and sets @ret_handle_id if so. */
 gboolean
 inf_folder_request_get_handle (const InfFolderRequest *request, guint64 *ret_handle_id)
 {
@@ -180,16 +180,14 @@ inf_folder_request_get_handle (const InfFolderRequest *request, guint64 *ret_han
 }
 
 /**
- * inf_folder_send_answer:
- * @send: takes it
- * @user_data: for @send
- * @unique: the request's number; 0 for a recall
+ * inf_folder_send_reply:
+ * @unique: the request id, or 0 for a recall
  * @result: the length of @body, or a negative errno
- * @body: (nullable): what follows the header
+ * @body: (nullable): the data after the header
  */
 void
-inf_folder_send_answer (InfFolderSendFunc send, gpointer user_data, guint64 unique, int result,
-                        const void *body)
+inf_folder_send_reply (InfFolderSendFunc send, gpointer user_data, guint64 unique, int result,
+                       const void *body)
 {
   gsize body_bytes = (gsize)MAX (result, 0);
   struct fuse_out_header header = { sizeof header + body_bytes, MIN (result, 0), unique };

@@ -3,16 +3,15 @@
 #include <glib.h>
 #include <linux/fuse.h>
 
-/* The messages are those of FUSE 7.31, with the differences that docs/folder.md lists. */
+/* The protocol is FUSE 7.31, with the differences listed in docs/internals/shared-folder.md. */
 #define INF_FOLDER_FUSE_MINOR 31
 #define INF_FOLDER_VERSION 1
 #define INF_FOLDER_MAX_DATA_BYTES (1 << 20)
 #define INF_FOLDER_MAX_MESSAGE_BYTES (INF_FOLDER_MAX_DATA_BYTES + 4096)
-/* Among the flags of an open file: it does not change until it is recalled. */
+/* An open flag: the file will not change until its lease is recalled. */
 #define INF_FOLDER_OPEN_LEASED (1u << 31)
 
-/* Which files a client has to keep in its page cache, even without a lease, so that they can be
- * mapped. */
+/* The files that a client must cache even without a lease, so that mmap() works on them. */
 typedef enum
 {
   INF_FOLDER_CACHES_READ_ONLY = 1,
@@ -26,8 +25,8 @@ typedef struct
   guint32 caching; /* InfFolderCaching */
 } InfFolderHello;
 
-/* The body of the server's only unasked message, and of FUSE_NOTIFY_REPLY, which confirms it:
- * somebody waits to write to a file that the client takes for unchanging. */
+/* The body of the server's only unsolicited message, and of the FUSE_NOTIFY_REPLY that confirms
+ * it. It means that a process is waiting to write to a file that the client has leased. */
 typedef struct
 {
   guint64 node_id;
@@ -36,11 +35,10 @@ typedef struct
 
 /**
  * InfFolderRequest:
- * @names: each names one entry of a directory, but for the second of FUSE_SYMLINK, which is any
- * path
- * @data: of FUSE_WRITE and FUSE_BATCH_FORGET; as long as the body says, not aligned
+ * @names: single directory entries, except that the second name of FUSE_SYMLINK can be any path
+ * @data: the unaligned payload of FUSE_WRITE or FUSE_BATCH_FORGET; the body gives its length
  *
- * It points into the message that it was decoded from.
+ * A decoded request. It points into the original message.
  */
 typedef struct
 {
@@ -75,12 +73,12 @@ typedef struct
   const guint8 *data;
 } InfFolderRequest;
 
-/* Takes one message, given in two parts. */
+/* Sends one message that is split into a head and a body. */
 typedef void (*InfFolderSendFunc) (const void *head, gsize head_bytes, const void *body,
                                    gsize body_bytes, gpointer user_data);
 
 int inf_folder_request_decode (InfFolderRequest *request, const guint8 *data, gsize size_bytes);
-gboolean inf_folder_request_wants_answer (const InfFolderRequest *request);
+gboolean inf_folder_request_wants_reply (const InfFolderRequest *request);
 gboolean inf_folder_request_get_handle (const InfFolderRequest *request, guint64 *ret_handle_id);
-void inf_folder_send_answer (InfFolderSendFunc send, gpointer user_data, guint64 unique, int result,
-                             const void *body);
+void inf_folder_send_reply (InfFolderSendFunc send, gpointer user_data, guint64 unique, int result,
+                            const void *body);

@@ -9,28 +9,29 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* What each end of the folder is started with. Both are there before any rank is, so that none can
- * come too early. */
+/* Creates the descriptors that the client and the server start with. Both exist before any rank
+ * starts, so an early rank only has to wait. */
 
 static int
-fail_with_errno (GError **error, const char *what)
+fail_with_errno (GError **error, const char *message_prefix)
 {
   int number = errno;
 
-  g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (number), "%s: %s", what,
+  g_set_error (error, G_FILE_ERROR, g_file_error_from_errno (number), "%s: %s", message_prefix,
                g_strerror (number));
   return -1;
 }
 
 /**
  * inf_folder_mount:
- * @path: a directory, in a mount namespace that the caller's user namespace owns
+ * @path: a directory in a mount namespace that the caller's user namespace owns
  * @error: a G_FILE_ERROR
  *
- * Whoever touches the mount waits for a client. It is open to this user namespace and those below
- * it, and to nobody else.
+ * Mounts the shared folder. Accesses block until a client serves the device. Only this user
+ * namespace and its descendants can access the mount.
  *
- * Returns: (transfer full): the device, for a client; closing it fails all that wait. -1 on failure
+ * Returns: (transfer full): the FUSE device, or -1 on failure; closing it fails all pending
+ *   accesses
  */
 int
 inf_folder_mount (const char *path, GError **error)
@@ -42,18 +43,19 @@ inf_folder_mount (const char *path, GError **error)
   g_autofree char *options = g_strdup_printf (
       "fd=%d,rootmode=40000,user_id=%u,group_id=%u,allow_other", fd, getuid (), getgid ());
   if (mount ("job", path, "fuse.infinity", MS_NOSUID | MS_NODEV, options) < 0)
-    return fail_with_errno (error, "mounting the shared folder");
+    return fail_with_errno (error, "cannot mount the shared folder");
   return g_steal_fd (&fd);
 }
 
 /**
  * inf_folder_start_flush:
- * @path: where the folder is mounted
+ * @path: the mount point
  *
- * Sends the server what ranks have changed in shared mappings. Their exit would, but not when the
- * client is killed with them. A process of its own does it, as the server may never answer.
+ * Writes dirty shared mappings back to the server. A rank's exit would do that, but not if the
+ * client is killed at the same time. The flush runs in a child process, because the server may
+ * never reply.
  *
- * Returns: that child, which ends when it is done; 0 if there can be none
+ * Returns: the child's pid, or 0 if fork() failed
  */
 pid_t
 inf_folder_start_flush (const char *path)
@@ -65,7 +67,7 @@ inf_folder_start_flush (const char *path)
     return MAX (pid, 0);
   closefrom (0);
   int fd = open (path, O_RDONLY | O_DIRECTORY);
-  /* FUSE does not wait for the writes, but the server answers in turn. */
+  /* syncfs() on FUSE does not wait for the writes, but the server replies to statfs after them. */
   _exit (syncfs (fd) < 0 || fstatvfs (fd, &info) < 0);
 }
 
@@ -73,8 +75,7 @@ inf_folder_start_flush (const char *path)
  * inf_folder_listen:
  * @error: a G_FILE_ERROR
  *
- * Returns: (transfer full): a socket for a server, open to the caller's whole network; -1 on
- * failure
+ * Returns: (transfer full): the server's socket, listening on all addresses, or -1 on failure
  */
 int
 inf_folder_listen (GError **error)
@@ -84,6 +85,6 @@ inf_folder_listen (GError **error)
 
   if (fd < 0 || bind (fd, (const struct sockaddr *)&address, sizeof address) < 0
       || listen (fd, SOMAXCONN) < 0)
-    return fail_with_errno (error, "the shared folder's port");
+    return fail_with_errno (error, "cannot listen on the shared folder's port");
   return g_steal_fd (&fd);
 }

@@ -3,21 +3,21 @@
 #include <limits.h>
 #include <linux/fuse.h>
 
-/* A client's kernel knows more files than a rank may have descriptors. So a node is the place where
- * its file was last seen, and is stale when another file is there now; ESTALE makes that kernel
- * look the name up again.
+/* A client's kernel can know more files than the server may hold descriptors. A node therefore
+ * stores only the path where its file was last seen. If a different file is there now, ESTALE
+ * makes the kernel look up the name again.
  *
- * It does so only once, which would not do for a file that is replaced all the time. So the files
- * that were just looked up are pinned by a descriptor, for the request that follows; not for long,
- * as a removed file keeps its room on the disk meanwhile. */
+ * The kernel retries only once, which is not enough for a file that is replaced constantly.
+ * Recently looked-up files are therefore pinned with a descriptor for the next request. Pins
+ * expire quickly, because they keep deleted files on disk. */
 
 #define MAX_PINS 128
 #define PIN_US G_USEC_PER_SEC
-/* Changes that are closer may have one ctime, where times have fractions and where they don't. */
+/* Timestamp granularity with and without fractional seconds. Closer changes may share a ctime. */
 #define FINE_TICK_US (50 * 1000)
 #define COARSE_TICK_US (3 * G_USEC_PER_SEC)
 
-/* File systems use the number of a removed file again. */
+/* Includes the type and birth time, because file systems reuse inode numbers. */
 typedef struct
 {
   guint64 inode;
@@ -32,7 +32,7 @@ typedef struct
   guint64 parent_id;
   char *name;
   guint64 n_lookups;
-  gint64 cached_ctime_us; /* of what the client may have cached; 0 if that is not known */
+  gint64 cached_ctime_us; /* of the client's cached data; 0 if unknown */
   gboolean was_recalled;
   InfFolderFd pin_fd;
   gint64 pinned_us;
@@ -44,9 +44,9 @@ struct _InfFolderNodes
   InfFolderHandles *handles;
   guint max_nodes;
   guint64 last_id;
-  GHashTable *by_id; /* owns them */
+  GHashTable *by_id; /* owns the nodes */
   GHashTable *by_identity;
-  GQueue pinned; /* the oldest first */
+  GQueue pinned; /* oldest first */
 };
 
 static Identity
@@ -76,11 +76,10 @@ node_free (gpointer data)
 
 /**
  * inf_folder_nodes_new:
- * @root_fd: the folder, which is node FUSE_ROOT_ID; borrowed
- * @handles: what the same client has open; borrowed
- * @max_nodes: how many are kept
+ * @root_fd: the directory that becomes FUSE_ROOT_ID; borrowed
+ * @handles: the same client's open files; borrowed
  *
- * Returns: (transfer full): no nodes but that
+ * Returns: (transfer full): a table that contains only the root
  */
 InfFolderNodes *
 inf_folder_nodes_new (int root_fd, InfFolderHandles *handles, guint max_nodes)
@@ -128,8 +127,8 @@ drop_identity (InfFolderNodes *self, Node *node)
     g_hash_table_remove (self->by_identity, &node->identity);
 }
 
-/* A kernel forgets files only when it runs short of memory. It looks a closed file up before each
- * use, though, and then takes a new number for it. */
+/* The kernel forgets nodes only under memory pressure. Dropping a closed file is safe, because
+ * the kernel looks it up before each use and accepts a new id. */
 static gboolean
 drop_if_unused (gpointer id, gpointer value, gpointer user_data)
 {
@@ -145,11 +144,10 @@ drop_if_unused (gpointer id, gpointer value, gpointer user_data)
 
 /**
  * inf_folder_nodes_add:
- * @parent_id: a directory
- * @name: an entry of it, which the client is about to be told of
- * @info: what is there
  *
- * Returns: the file's number, the same under each of its names; 0 when too many are in use
+ * Registers the entry @name of the directory @parent_id before it is reported to the client.
+ *
+ * Returns: the node id, which is the same for all hard links, or 0 if the table is full
  */
 guint64
 inf_folder_nodes_add (InfFolderNodes *nodes, guint64 parent_id, const char *name,
@@ -173,7 +171,7 @@ inf_folder_nodes_add (InfFolderNodes *nodes, guint64 parent_id, const char *name
   return node->id;
 }
 
-/* Notes where the file of @info is now, if the client knows it. */
+/* Updates the path of the file described by @info, if it has a node. */
 void
 inf_folder_nodes_move (InfFolderNodes *nodes, guint64 parent_id, const char *name,
                        const struct statx *info)
@@ -187,8 +185,8 @@ inf_folder_nodes_move (InfFolderNodes *nodes, guint64 parent_id, const char *nam
   node->name = g_strdup (name);
 }
 
-/* Notes that the file of @info has lost its last name: whatever looks like it from now on is
- * another. */
+/* Records that the file's last link was removed, so that a later file with the same identity
+ * gets a new node. */
 void
 inf_folder_nodes_retire (InfFolderNodes *nodes, const struct statx *info)
 {
@@ -198,7 +196,7 @@ inf_folder_nodes_retire (InfFolderNodes *nodes, const struct statx *info)
     g_hash_table_remove (nodes->by_identity, &node->identity);
 }
 
-/* Takes back so many calls of inf_folder_nodes_add(). Both numbers may be from anyone. */
+/* Undoes @n_lookups calls of inf_folder_nodes_add(). Both numbers are untrusted. */
 void
 inf_folder_nodes_forget (InfFolderNodes *nodes, guint64 id, guint64 n_lookups)
 {
@@ -214,9 +212,9 @@ inf_folder_nodes_forget (InfFolderNodes *nodes, guint64 id, guint64 n_lookups)
   g_hash_table_remove (nodes->by_id, &id);
 }
 
-/* Places that are out of date can form a circle, which the bound on the length ends. */
+/* Stale parent ids can form a cycle, so the loop is bounded by PATH_MAX. */
 static InfFolderFd
-open_place (InfFolderNodes *self, const Node *node)
+open_last_path (InfFolderNodes *self, const Node *node)
 {
   g_autoptr (GString) path = g_string_new (node->name);
 
@@ -233,10 +231,10 @@ open_place (InfFolderNodes *self, const Node *node)
 
 /**
  * inf_folder_nodes_open:
- * @id: from anyone
+ * @id: untrusted
  *
- * Returns: (transfer full): an O_PATH descriptor of that very file; -ESTALE when it is unknown, or
- *   no longer where it was
+ * Returns: (transfer full): an O_PATH descriptor for the node's file, or -ESTALE if the node is
+ *   unknown or the file has moved
  */
 InfFolderFd
 inf_folder_nodes_open (InfFolderNodes *nodes, guint64 id)
@@ -248,7 +246,7 @@ inf_folder_nodes_open (InfFolderNodes *nodes, guint64 id)
     return id == FUSE_ROOT_ID ? inf_folder_fd_dup (nodes->root_fd) : -ESTALE;
   if (node->pin_fd >= 0)
     return inf_folder_fd_dup (node->pin_fd);
-  g_auto (InfFolderFd) fd = open_place (nodes, node);
+  g_auto (InfFolderFd) fd = open_last_path (nodes, node);
   if (fd >= 0 && (inf_folder_fd_stat (fd, "", &info) < 0 || find_node (nodes, &info) != node))
     return -ESTALE;
   return g_steal_fd (&fd);
@@ -257,9 +255,9 @@ inf_folder_nodes_open (InfFolderNodes *nodes, guint64 id)
 /**
  * inf_folder_nodes_renew_cache:
  * @id: a file that the client is about to cache
- * @fd: the same, with a lease
+ * @fd: the same file, with a lease
  *
- * Returns: whether it is certain to be as it was at the last call
+ * Returns: whether the file is definitely unchanged since the last call
  */
 gboolean
 inf_folder_nodes_renew_cache (InfFolderNodes *nodes, guint64 id, int fd)
@@ -277,7 +275,7 @@ inf_folder_nodes_renew_cache (InfFolderNodes *nodes, guint64 id, int fd)
   return is_same;
 }
 
-/* Somebody wants to write to that file while the client reads it. */
+/* Records that a process wanted to write to the file while the client was reading it. */
 void
 inf_folder_nodes_note_recall (InfFolderNodes *nodes, guint64 id)
 {
@@ -298,7 +296,7 @@ inf_folder_nodes_was_recalled (InfFolderNodes *nodes, guint64 id)
 /**
  * inf_folder_nodes_pin:
  * @id: a node that was just added
- * @fd: (transfer full): its file, O_PATH
+ * @fd: (transfer full): an O_PATH descriptor for its file
  */
 void
 inf_folder_nodes_pin (InfFolderNodes *nodes, guint64 id, int fd)
@@ -312,7 +310,7 @@ inf_folder_nodes_pin (InfFolderNodes *nodes, guint64 id, int fd)
   g_queue_push_tail (&nodes->pinned, node);
 }
 
-/* Returns: whether any are left, so that it is to be called again */
+/* Releases expired pins. Returns whether any pins remain, in which case it must be called again. */
 gboolean
 inf_folder_nodes_expire_pins (InfFolderNodes *nodes)
 {

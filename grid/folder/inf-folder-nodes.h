@@ -2,7 +2,7 @@
 
 #include "grid/folder/inf-folder-handles.h"
 
-/* The files that one client knows, by the numbers that it was given for them. */
+/* Maps one client's FUSE node ids to files. */
 typedef struct _InfFolderNodes InfFolderNodes;
 
 InfFolderNodes *inf_folder_nodes_new (int root_fd, InfFolderHandles *handles, guint max_nodes);

@@ -8,27 +8,28 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-/* Each function here returns the length of its answer, or a negative errno. */
+/* The functions in this file return the length of their reply, or a negative errno. */
 
-/* A client may remember the attributes of a leased file, as it hears when they change. */
+/* A client may cache the attributes of a leased file, because it is notified before they change. */
 #define LEASED_S 3600
-/* It may remember directories by name, as each use of one is checked here. Not for long: its kernel
- * refuses to make or remove a file of that name without asking. */
+/* A client may cache directory entries, because the server checks each use. The timeout is
+ * short, because meanwhile its kernel refuses to create or remove a file of that name without a
+ * lookup. */
 #define DIRECTORY_S 1
-/* Just long enough for `ls -l` to ask about what it has listed. */
+/* Just long enough for `ls -l` to stat the entries that it has listed. */
 #define LISTED_NS (10 * 1000 * 1000)
-/* A file that was changed so lately may change again without its times showing it. */
+/* A file modified this recently may change again without a change in its timestamps. */
 #define RECENT_S 2
 #define PERMISSIONS 01777
-/* Programs size their buffers by it, and each call is a round trip. */
+/* Programs size their buffers by st_blksize, and each call is a round trip. */
 #define BLOCK_BYTES (128 * 1024)
 
 static int
 wait_for (InfFolderOperation *self, InfFolderAwaited awaited, int fd)
 {
-  self->obstacle.awaited = awaited;
-  self->obstacle.fd = inf_folder_fd_dup (fd);
-  return self->obstacle.fd < 0 ? self->obstacle.fd : -EINPROGRESS;
+  self->blocker.awaited = awaited;
+  self->blocker.fd = inf_folder_fd_dup (fd);
+  return self->blocker.fd < 0 ? self->blocker.fd : -EINPROGRESS;
 }
 
 static InfFolderFd
@@ -65,7 +66,7 @@ attributes_of (const struct statx *info)
 static int
 get_attributes (InfFolderOperation *self, int fd)
 {
-  struct fuse_attr_out *out = self->answer;
+  struct fuse_attr_out *out = self->reply;
   struct statx info;
   int result = inf_folder_fd_stat (fd, "", &info);
 
@@ -77,12 +78,13 @@ get_attributes (InfFolderOperation *self, int fd)
   return sizeof *out;
 }
 
-/* A kernel asks this way before each cached read, and drops its pages when the mtime is a new one.
- * What it asks for stat() names no handle, and gets the truth. */
+/* The kernel sends GETATTR with a handle before each cached read, and drops its pages if the
+ * mtime differs. Fake a new mtime for recently changed files. stat() passes no handle, so it
+ * gets the real one. */
 static int
 get_attributes_to_read (InfFolderOperation *self, const InfFolderHandle *handle)
 {
-  struct fuse_attr_out *out = self->answer;
+  struct fuse_attr_out *out = self->reply;
   int result = get_attributes (self, handle->fd);
 
   if (result > 0 && handle->is_cached && out->attr_valid == 0
@@ -126,9 +128,9 @@ set_attributes (InfFolderOperation *self, int fd)
 }
 
 static int
-get_free_room (InfFolderOperation *self, int fd)
+get_free_space (InfFolderOperation *self, int fd)
 {
-  struct fuse_statfs_out *out = self->answer;
+  struct fuse_statfs_out *out = self->reply;
   struct statvfs disk;
 
   if (fstatvfs (fd, &disk) < 0)
@@ -150,11 +152,11 @@ make_entry (InfFolderOperation *self, const char *name, const struct statx *info
   };
 }
 
-/* @fd: what the request's name stands for */
+/* @fd is the file that the request's name refers to. */
 static int
 describe_entry (InfFolderOperation *self, int fd)
 {
-  struct fuse_entry_out *out = self->answer;
+  struct fuse_entry_out *out = self->reply;
   struct statx info;
   int result = inf_folder_fd_stat (fd, "", &info);
 
@@ -167,7 +169,7 @@ describe_entry (InfFolderOperation *self, int fd)
 static int
 look_up (InfFolderOperation *self, int dir_fd)
 {
-  const struct fuse_entry_out *out = self->answer;
+  const struct fuse_entry_out *out = self->reply;
   g_auto (InfFolderFd) fd = inf_folder_fd_find (dir_fd, self->request->names[0]);
   int result = fd < 0 ? fd : describe_entry (self, fd);
 
@@ -193,7 +195,8 @@ make_hard_link (InfFolderOperation *self, int dir_fd)
 
   if (fd < 0)
     return fd;
-  /* It is the link in /proc that is followed, not one that the descriptor may stand for. */
+  /* AT_SYMLINK_FOLLOW follows only the /proc link, not a symbolic link that the descriptor
+   * refers to. */
   if (linkat (AT_FDCWD, inf_folder_fd_path (fd).text, dir_fd, self->request->names[0],
               AT_SYMLINK_FOLLOW)
       < 0)
@@ -239,7 +242,7 @@ rename_entry (InfFolderOperation *self, int from_fd)
 static int
 open_listing (InfFolderOperation *self, int dir_fd)
 {
-  struct fuse_open_out *out = self->answer;
+  struct fuse_open_out *out = self->reply;
   g_auto (InfFolderFd) fd = openat (dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   DIR *listing = fd >= 0 ? fdopendir (fd) : NULL;
 
@@ -275,7 +278,7 @@ read_listing (InfFolderOperation *self, InfFolderHandle *handle)
         break;
 
       const struct dirent *entry = g_steal_pointer (&handle->unsent);
-      struct fuse_direntplus *out = memset ((guint8 *)self->answer + used_bytes, 0, size_bytes);
+      struct fuse_direntplus *out = memset ((guint8 *)self->reply + used_bytes, 0, size_bytes);
       out->dirent
           = (struct fuse_dirent){ entry->d_ino, entry->d_off, strlen (name), entry->d_type };
       memcpy (out->dirent.name, name, strlen (name));
@@ -283,7 +286,7 @@ read_listing (InfFolderOperation *self, InfFolderHandle *handle)
           && inf_folder_fd_stat (handle->fd, name, &info) == 0)
         {
           out->entry_out = make_entry (self, name, &info);
-          /* Reads would trust it too. */
+          /* Do not allow caching for open files, because reads would use these attributes too. */
           if (!inf_folder_handles_find_any (self->handles, out->entry_out.nodeid))
             out->entry_out.entry_valid_nsec = out->entry_out.attr_valid_nsec = LISTED_NS;
         }
@@ -295,9 +298,9 @@ read_listing (InfFolderOperation *self, InfFolderHandle *handle)
 
 /* Open files */
 
-/* A handle stays cached when its lease is recalled, and the page cache can't keep up with a file
- * that changes meanwhile: a reader may get old bytes, or zeros. So it is not for logs and counters:
- * files that one read fetches anyway, and those that were seen to change under a reader. */
+/* A handle stays cached after its lease is recalled, and a reader may then get stale bytes or
+ * zeros while the file changes. So do not cache likely logs and counters: files that fit in one
+ * read, and files that have changed while being read. */
 static gboolean
 is_worth_caching (InfFolderOperation *self, const InfFolderHandle *handle)
 {
@@ -309,7 +312,7 @@ is_worth_caching (InfFolderOperation *self, const InfFolderHandle *handle)
          || inf_folder_inputs_find (self->inputs, handle->fd);
 }
 
-/* @fd: (transfer full) */
+/* Takes ownership of @fd. */
 static InfFolderHandle *
 add_handle (InfFolderOperation *self, guint64 node_id, int fd, guint32 flags,
             struct fuse_open_out *ret_out)
@@ -335,7 +338,7 @@ static int
 open_file (InfFolderOperation *self, int node_fd)
 {
   guint32 flags = self->request->in.open.flags;
-  struct fuse_open_out *out = self->answer;
+  struct fuse_open_out *out = self->reply;
   InfFolderFd fd = reopen_or_wait (self, node_fd, flags & (O_ACCMODE | O_TRUNC));
 
   if (fd < 0)
@@ -358,7 +361,7 @@ create_or_open (InfFolderOperation *self, int dir_fd)
   g_auto (InfFolderFd) found = -ENOENT;
   InfFolderFd fd;
 
-  /* Another host may make the file first, and may remove it again. */
+  /* Another host may create the file first, and may remove it again. */
   while (found == -ENOENT)
     {
       fd = inf_folder_result (openat (dir_fd, name,
@@ -369,14 +372,14 @@ create_or_open (InfFolderOperation *self, int dir_fd)
       found = inf_folder_fd_find (dir_fd, name);
     }
   fd = found < 0 ? found : reopen_or_wait (self, found, in->flags & (O_ACCMODE | O_TRUNC));
-  /* If that is no regular file, the client's kernel has to look again. */
+  /* If it is not a regular file, make the client's kernel repeat the lookup. */
   return fd == -EINVAL ? -ESTALE : fd;
 }
 
 static int
 create_file (InfFolderOperation *self, int dir_fd)
 {
-  struct fuse_entry_out *entry = self->answer;
+  struct fuse_entry_out *entry = self->reply;
   g_auto (InfFolderFd) fd = create_or_open (self, dir_fd);
   int result = fd < 0 ? fd : describe_entry (self, fd);
   if (result < 0)
@@ -391,8 +394,8 @@ write_data (InfFolderOperation *self, int fd)
 {
   const struct fuse_write_in *in = &self->request->in.write;
   const struct iovec data = { (void *)self->request->data, in->size };
-  struct fuse_write_out *out = self->answer;
-  /* Only this kernel knows where the end is. */
+  struct fuse_write_out *out = self->reply;
+  /* Only the server's kernel knows where the end of the file is. */
   int flags = (in->flags & O_APPEND ? RWF_APPEND : 0) | (in->flags & O_DSYNC ? RWF_DSYNC : 0);
   gssize n = pwritev2 (fd, &data, 1, (off_t)in->offset, flags);
 
@@ -406,7 +409,7 @@ static int
 seek_hole_or_data (InfFolderOperation *self, int fd)
 {
   const struct fuse_lseek_in *in = &self->request->in.lseek;
-  struct fuse_lseek_out *out = self->answer;
+  struct fuse_lseek_out *out = self->reply;
   off_t offset = lseek (fd, (off_t)in->offset, (int)in->whence);
 
   out->offset = offset;
@@ -422,14 +425,14 @@ lock_whole (InfFolderOperation *self, int fd)
 
   if (result != -EWOULDBLOCK || self->request->header.opcode != FUSE_SETLKW)
     return result;
-  self->obstacle.flock_operation = operation;
+  self->blocker.flock_operation = operation;
   return wait_for (self, INF_FOLDER_AWAITS_FLOCK, fd);
 }
 
 static int
 test_range (InfFolderOperation *self, int fd, struct flock range)
 {
-  struct fuse_lk_out *out = self->answer;
+  struct fuse_lk_out *out = self->reply;
 
   if (fcntl (fd, F_OFD_GETLK, &range) < 0)
     return -errno;
@@ -456,7 +459,7 @@ lock_range (InfFolderOperation *self, InfFolderHandle *handle)
   int result = inf_folder_result (fcntl (fd, F_OFD_SETLK, &range));
   if (result != -EAGAIN || self->request->header.opcode != FUSE_SETLKW)
     return result;
-  self->obstacle.range = range;
+  self->blocker.range = range;
   return wait_for (self, INF_FOLDER_AWAITS_RANGE, fd);
 }
 
@@ -477,7 +480,7 @@ perform_on_handle (InfFolderOperation *self, guint64 handle_id)
       return set_attributes (self, handle->fd);
     case FUSE_READ:
       return inf_folder_result (
-          pread (handle->fd, self->answer, request->in.read.size, (off_t)request->in.read.offset));
+          pread (handle->fd, self->reply, request->in.read.size, (off_t)request->in.read.offset));
     case FUSE_WRITE:
       return write_data (self, handle->fd);
     case FUSE_FALLOCATE:
@@ -508,7 +511,7 @@ static int
 perform_on_node (InfFolderOperation *self)
 {
   const InfFolderRequest *request = self->request;
-  /* An open file need not have a name any more. A directory's has to be checked. */
+  /* An open file may have been unlinked, so use its handle. A directory's path must be checked. */
   InfFolderHandle *handle = inf_folder_handles_find_any (self->handles, request->header.nodeid);
   g_auto (InfFolderFd) fd = handle && !handle->listing
                                 ? inf_folder_fd_dup (handle->fd)
@@ -526,11 +529,11 @@ perform_on_node (InfFolderOperation *self)
       return inf_folder_result (
           access (inf_folder_fd_path (fd).text, (int)request->in.access.mask));
     case FUSE_STATFS:
-      return get_free_room (self, fd);
+      return get_free_space (self, fd);
     case FUSE_LOOKUP:
       return look_up (self, fd);
     case FUSE_READLINK:
-      return inf_folder_result (readlinkat (fd, "", self->answer, PATH_MAX - 1));
+      return inf_folder_result (readlinkat (fd, "", self->reply, PATH_MAX - 1));
     case FUSE_SYMLINK:
       return symlinkat (request->names[1], fd, request->names[0]) < 0 ? -errno : look_up (self, fd);
     case FUSE_MKDIR:
@@ -561,12 +564,12 @@ perform_on_node (InfFolderOperation *self)
 
 /**
  * inf_folder_operation_perform:
- * @operation: with a decoded request that wants an answer
  *
- * Waits for the disk, but for no other process.
+ * Executes a decoded request that expects a reply. Blocks on disk I/O, but never on another
+ * process.
  *
- * Returns: the length of the answer; -EINPROGRESS when it is to be tried again once the obstacle is
- *   gone; or the negative errno to answer with
+ * Returns: the length of the reply, -EINPROGRESS if the request must be retried after the blocker
+ *   is gone, or the negative errno to reply with
  */
 int
 inf_folder_operation_perform (InfFolderOperation *operation)

@@ -7,12 +7,11 @@
 
 /**
  * InfFolderOperation:
- * @request: what is asked
- * @nodes: those of the client that asks, as are @handles and @caching
- * @answer: room for %INF_FOLDER_MAX_DATA_BYTES, aligned
- * @obstacle: (out): set where it has to wait; the descriptor is the caller's then
+ * @nodes: belongs to the requesting client, as do @handles and @caching
+ * @reply: an aligned buffer of %INF_FOLDER_MAX_DATA_BYTES
+ * @blocker: (out): set if the request must wait; the caller then owns its descriptor
  *
- * One request, as it is carried out on the folder.
+ * The context for executing one request.
  */
 typedef struct
 {
@@ -21,8 +20,8 @@ typedef struct
   InfFolderHandles *handles;
   InfFolderInputs *inputs;
   InfFolderCaching caching;
-  void *answer;
-  InfFolderObstacle obstacle;
+  void *reply;
+  InfFolderBlocker blocker;
 } InfFolderOperation;
 
 int inf_folder_operation_perform (InfFolderOperation *operation);

@@ -1,11 +1,11 @@
 #include "grid/folder/inf-folder-readahead.h"
 
-/* The kernel reads ahead by 128 KiB, and only root can raise that. But its requests are easy to
- * foresee: each is as large as the last, and begins where that ended. Such a series is a run. The
- * longer it gets, the more of its next requests are made early. */
+/* The kernel reads ahead by only 128 KiB, and only root can raise that. Its requests are
+ * predictable, though: each has the same size as the previous one and starts where that one
+ * ended. Such a sequence is a run. The longer a run gets, the more requests are prefetched. */
 
 #define MAX_RUNS 64
-/* All else waits behind what was asked for early, which a slow network must not pile up. */
+/* All other requests queue behind prefetches, so stop prefetching when the network is slow. */
 #define MAX_DELAY_US (G_USEC_PER_SEC / 2)
 
 /* One request to the server; reference-counted. */
@@ -13,18 +13,18 @@ typedef struct
 {
   guint64 unique;
   guint32 size_bytes;
-  gint64 asked_us;
-  guint64 kernel_unique; /* 0 until the kernel asks for it */
-  gboolean is_answered;
+  gint64 sent_us;
+  guint64 kernel_unique; /* 0 until the kernel requests it */
+  gboolean has_reply;
   int result;
   void *body;
 } Piece;
 
-/* Ranks that read a file together share its pages, so a run may pass from handle to handle. */
+/* Ranks that read the same file share its pages, so a run can move between handles. */
 typedef struct
 {
   guint64 node_id;
-  guint64 handle_id; /* whose lease keeps the pieces true */
+  guint64 handle_id; /* its lease keeps the pieces valid */
   guint64 offset;    /* of the kernel's next request */
   guint32 size_bytes;
   guint64 n_requests;
@@ -33,11 +33,11 @@ typedef struct
 
 struct _InfFolderReadahead
 {
-  GPtrArray *runs;   /* the least recently used first */
-  GQueue unanswered; /* pieces, in the order in which the server answers */
-  guint64 n_asked;
+  GPtrArray *runs;  /* least recently used first */
+  GQueue in_flight; /* pieces, in reply order */
+  guint64 n_sent;
   InfFolderSendFunc to_server;
-  InfFolderAnswerFunc answer;
+  InfFolderReplyFunc reply;
   gpointer user_data;
 };
 
@@ -62,21 +62,19 @@ run_free (gpointer run)
 
 /**
  * inf_folder_readahead_new:
- * @to_server: takes requests, whose numbers are odd; the kernel's are even
- * @answer: takes the answers for the kernel
- * @user_data: for both
+ * @to_server: sends requests, whose ids are odd because the kernel's are even
+ * @reply: receives the replies for the kernel
  *
- * Returns: (transfer full): a read-ahead
+ * Returns: (transfer full): the read-ahead state
  */
 InfFolderReadahead *
-inf_folder_readahead_new (InfFolderSendFunc to_server, InfFolderAnswerFunc answer,
-                          gpointer user_data)
+inf_folder_readahead_new (InfFolderSendFunc to_server, InfFolderReplyFunc reply, gpointer user_data)
 {
   InfFolderReadahead *self = g_new0 (InfFolderReadahead, 1);
 
   self->runs = g_ptr_array_new_with_free_func (run_free);
   self->to_server = to_server;
-  self->answer = answer;
+  self->reply = reply;
   self->user_data = user_data;
   return self;
 }
@@ -85,11 +83,11 @@ void
 inf_folder_readahead_free (InfFolderReadahead *readahead)
 {
   g_ptr_array_unref (readahead->runs);
-  g_queue_clear_full (&readahead->unanswered, piece_unref);
+  g_queue_clear_full (&readahead->in_flight, piece_unref);
   g_free (readahead);
 }
 
-/* Returns: (transfer full): the run that the request continues, or a new one */
+/* Removes and returns the run that the request continues, or creates a new one. */
 static Run *
 steal_run (InfFolderReadahead *self, guint64 node_id, const struct fuse_read_in *in)
 {
@@ -114,25 +112,25 @@ count_ahead_bytes (const Run *run)
 }
 
 static void
-ask_for_next_piece (InfFolderReadahead *self, Run *run, gint64 now_us)
+request_next_piece (InfFolderReadahead *self, Run *run, gint64 now_us)
 {
   Piece *piece = g_rc_box_new (Piece);
   struct fuse_read_in in
       = { run->handle_id, run->offset + count_ahead_bytes (run), run->size_bytes };
   struct fuse_in_header header
-      = { sizeof header + sizeof in, FUSE_READ, 2 * self->n_asked++ + 1, run->node_id };
+      = { sizeof header + sizeof in, FUSE_READ, 2 * self->n_sent++ + 1, run->node_id };
 
-  *piece = (Piece){ .unique = header.unique, .size_bytes = in.size, .asked_us = now_us };
+  *piece = (Piece){ .unique = header.unique, .size_bytes = in.size, .sent_us = now_us };
   g_queue_push_tail (&run->pieces, piece);
-  g_queue_push_tail (&self->unanswered, g_rc_box_acquire (piece));
+  g_queue_push_tail (&self->in_flight, g_rc_box_acquire (piece));
   self->to_server (&header, sizeof header, &in, sizeof in, self->user_data);
 }
 
-/* A reader that stops or jumps wastes half of what it has read, at most. */
+/* If a reader stops or seeks, the wasted data is at most half of what it has read. */
 static gboolean
-may_ask_early (InfFolderReadahead *self, const Run *run, gint64 now_us)
+may_prefetch (InfFolderReadahead *self, const Run *run, gint64 now_us)
 {
-  const Piece *oldest = g_queue_peek_head (&self->unanswered);
+  const Piece *oldest = g_queue_peek_head (&self->in_flight);
   gsize all_bytes = 0;
 
   for (guint i = 0; i < self->runs->len; i++)
@@ -140,14 +138,13 @@ may_ask_early (InfFolderReadahead *self, const Run *run, gint64 now_us)
   return run->pieces.length < run->n_requests / 2
          && count_ahead_bytes (run) < INF_FOLDER_AHEAD_BYTES
          && all_bytes < INF_FOLDER_ALL_AHEAD_BYTES
-         && (!oldest || now_us - oldest->asked_us < MAX_DELAY_US);
+         && (!oldest || now_us - oldest->sent_us < MAX_DELAY_US);
 }
 
 /**
  * inf_folder_readahead_read:
- * @readahead: a read-ahead
- * @request: a FUSE_READ of the kernel's, for a handle with a lease; answered now or later
- * @now_us: monotonic
+ * @request: the kernel's FUSE_READ for a leased handle; the reply may be immediate or later
+ * @now_us: monotonic time
  */
 void
 inf_folder_readahead_read (InfFolderReadahead *readahead, const InfFolderRequest *request,
@@ -158,53 +155,51 @@ inf_folder_readahead_read (InfFolderReadahead *readahead, const InfFolderRequest
   g_ptr_array_add (readahead->runs, run);
   run->handle_id = request->in.read.fh;
   if (run->pieces.length == 0)
-    ask_for_next_piece (readahead, run, now_us);
+    request_next_piece (readahead, run, now_us);
 
   Piece *piece = g_queue_pop_head (&run->pieces);
   piece->kernel_unique = request->header.unique;
-  if (piece->is_answered)
-    readahead->answer (piece->kernel_unique, piece->result, piece->body, readahead->user_data);
+  if (piece->has_reply)
+    readahead->reply (piece->kernel_unique, piece->result, piece->body, readahead->user_data);
   piece_unref (piece);
   run->offset += run->size_bytes;
   run->n_requests++;
-  /* One more than was taken, so that a delay shows before much has piled up. */
-  for (guint i = 0; i < 2 && may_ask_early (readahead, run, now_us); i++)
-    ask_for_next_piece (readahead, run, now_us);
+  /* Grow by one piece per read, so that a slow network is detected before many pieces are
+   * queued. */
+  for (guint i = 0; i < 2 && may_prefetch (readahead, run, now_us); i++)
+    request_next_piece (readahead, run, now_us);
 }
 
 /**
- * inf_folder_readahead_take_answer:
- * @readahead: a read-ahead
- * @unique: from anyone
+ * inf_folder_readahead_handle_reply:
+ * @unique: untrusted
  * @result: the length of @body, or a negative errno
- * @body: what the server has read
  *
- * Returns: whether that is the answer that it waits for
+ * Returns: whether this is the expected reply
  */
 gboolean
-inf_folder_readahead_take_answer (InfFolderReadahead *readahead, guint64 unique, int result,
-                                  const void *body)
+inf_folder_readahead_handle_reply (InfFolderReadahead *readahead, guint64 unique, int result,
+                                   const void *body)
 {
-  Piece *piece = g_queue_peek_head (&readahead->unanswered);
+  Piece *piece = g_queue_peek_head (&readahead->in_flight);
 
   if (!piece || piece->unique != unique || result > (int)piece->size_bytes)
     return FALSE;
-  piece->is_answered = TRUE;
+  piece->has_reply = TRUE;
   piece->result = result;
   if (piece->kernel_unique != 0)
-    readahead->answer (piece->kernel_unique, result, body, readahead->user_data);
+    readahead->reply (piece->kernel_unique, result, body, readahead->user_data);
   else
     piece->body = g_memdup2 (body, (gsize)MAX (result, 0));
-  piece_unref (g_queue_pop_head (&readahead->unanswered));
+  piece_unref (g_queue_pop_head (&readahead->in_flight));
   return TRUE;
 }
 
 /**
  * inf_folder_readahead_forget:
- * @readahead: a read-ahead
- * @handle_id: one whose lease ends
  *
- * Drops what was asked for early. What the kernel waits for is still answered.
+ * Drops the prefetched data of a handle whose lease is ending. Pending kernel requests still get
+ * their replies.
  */
 void
 inf_folder_readahead_forget (InfFolderReadahead *readahead, guint64 handle_id)

@@ -4,13 +4,12 @@
 
 #include <string.h>
 
-/* Requests are answered in their order, but for those that have to wait for another process:
+/* Requests get their replies in order, unless they must wait for another process:
  *
- *   taken ──▶ performed ──▶ answered
- *               │    ▲
- *      obstacle ▼    │ gone, or the request is interrupted
- *               parked
- */
+ *   received ──▶ performed ──▶ replied
+ *                  │    ▲
+ *          blocked ▼    │ unblocked or interrupted
+ *                  parked */
 
 #define MAX_NODES (1 << 20)
 #define MAX_PARKED 256
@@ -19,13 +18,13 @@
 typedef struct
 {
   InfFolderRequest request;
-  char *name; /* of the request; none that can wait has two, or data */
+  char *name; /* a parked request has at most one name and no data */
   InfFolderWait *wait;
 } Parked;
 
 struct _InfFolderServer
 {
-  InfFolderOperation blank; /* what all operations have in common */
+  InfFolderOperation blank; /* the template for all operations */
   gboolean is_greeted;
   GPtrArray *parked;
   int event_fd;
@@ -46,12 +45,11 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (Parked, parked_free)
 /**
  * inf_folder_server_new:
  * @root_fd: the folder; borrowed
- * @inputs: what the client has copies of; borrowed
- * @event_fd: an eventfd, raised when inf_folder_server_resume() is due; borrowed
- * @send: takes messages for the client
- * @user_data: for @send
+ * @inputs: the files of which the client has local copies; borrowed
+ * @event_fd: an eventfd that is signaled when inf_folder_server_resume() should be called; borrowed
+ * @send: sends a message to the client
  *
- * Returns: (transfer full): a server; freeing it frees the client's locks and leases
+ * Returns: (transfer full): the server; freeing it releases the client's locks and leases
  */
 InfFolderServer *
 inf_folder_server_new (int root_fd, InfFolderInputs *inputs, int event_fd, InfFolderSendFunc send,
@@ -62,8 +60,8 @@ inf_folder_server_new (int root_fd, InfFolderInputs *inputs, int event_fd, InfFo
   self->blank.handles = inf_folder_handles_new ();
   self->blank.nodes = inf_folder_nodes_new (root_fd, self->blank.handles, MAX_NODES);
   self->blank.inputs = inputs;
-  self->blank.answer = g_malloc (INF_FOLDER_MAX_DATA_BYTES);
-  self->blank.obstacle.fd = -EBADF;
+  self->blank.reply = g_malloc (INF_FOLDER_MAX_DATA_BYTES);
+  self->blank.blocker.fd = -EBADF;
   self->parked = g_ptr_array_new_with_free_func ((GDestroyNotify)parked_free);
   self->event_fd = event_fd;
   self->send = send;
@@ -79,15 +77,15 @@ inf_folder_server_free (InfFolderServer *server)
   g_ptr_array_unref (server->parked);
   inf_folder_handles_free (server->blank.handles);
   inf_folder_nodes_free (server->blank.nodes);
-  g_free (server->blank.answer);
+  g_free (server->blank.reply);
   g_free (server);
 }
 
 static gboolean
-park (InfFolderServer *self, const InfFolderRequest *request, const InfFolderObstacle *obstacle)
+park (InfFolderServer *self, const InfFolderRequest *request, const InfFolderBlocker *blocker)
 {
   InfFolderWait *wait
-      = self->parked->len < MAX_PARKED ? inf_folder_wait_new (obstacle, self->event_fd) : NULL;
+      = self->parked->len < MAX_PARKED ? inf_folder_wait_new (blocker, self->event_fd) : NULL;
 
   if (!wait)
     return FALSE;
@@ -98,7 +96,7 @@ park (InfFolderServer *self, const InfFolderRequest *request, const InfFolderObs
 }
 
 static void
-answer_or_park (InfFolderServer *self, const InfFolderRequest *request, gboolean is_interrupted)
+reply_or_park (InfFolderServer *self, const InfFolderRequest *request, gboolean is_interrupted)
 {
   InfFolderOperation operation = self->blank;
 
@@ -106,15 +104,15 @@ answer_or_park (InfFolderServer *self, const InfFolderRequest *request, gboolean
   int result = inf_folder_operation_perform (&operation);
   if (result == -EINPROGRESS && is_interrupted)
     result = -EINTR;
-  else if (result == -EINPROGRESS && !park (self, request, &operation.obstacle))
+  else if (result == -EINPROGRESS && !park (self, request, &operation.blocker))
     result = -ENOLCK;
-  inf_folder_fd_clear (&operation.obstacle.fd);
+  inf_folder_fd_clear (&operation.blocker.fd);
   if (result != -EINPROGRESS)
-    inf_folder_send_answer (self->send, self->user_data, request->header.unique, result,
-                            operation.answer);
+    inf_folder_send_reply (self->send, self->user_data, request->header.unique, result,
+                           operation.reply);
 }
 
-/* Only locks are given up for a signal: programs don't expect open() to be. */
+/* Only lock requests can be interrupted, because programs do not expect EINTR from open(). */
 static void
 interrupt_parked (InfFolderServer *self, guint64 unique)
 {
@@ -125,14 +123,14 @@ interrupt_parked (InfFolderServer *self, guint64 unique)
         continue;
       g_autoptr (Parked) parked = g_ptr_array_steal_index (self->parked, i);
       g_clear_pointer (&parked->wait, inf_folder_wait_free);
-      /* It may have got its lock at the last moment. */
-      answer_or_park (self, &parked->request, TRUE);
+      /* The request may have acquired its lock at the last moment. */
+      reply_or_park (self, &parked->request, TRUE);
       return;
     }
 }
 
 static void
-give_up_lease (InfFolderServer *self, const InfFolderRecall *recall)
+release_lease (InfFolderServer *self, const InfFolderRecall *recall)
 {
   InfFolderHandle *handle
       = inf_folder_handles_find (self->blank.handles, recall->node_id, recall->handle_id);
@@ -165,13 +163,13 @@ forget_batch (InfFolderServer *self, const InfFolderRequest *request)
 }
 
 /**
- * inf_folder_server_take:
- * @data: one message, from anyone
+ * inf_folder_server_handle_request:
+ * @data: one untrusted message
  *
- * Returns: whether the client keeps to the protocol
+ * Returns: %FALSE if the client violated the protocol
  */
 gboolean
-inf_folder_server_take (InfFolderServer *server, const guint8 *data, gsize size_bytes)
+inf_folder_server_handle_request (InfFolderServer *server, const guint8 *data, gsize size_bytes)
 {
   InfFolderRequest request;
   int problem = inf_folder_request_decode (&request, data, size_bytes);
@@ -180,8 +178,7 @@ inf_folder_server_take (InfFolderServer *server, const guint8 *data, gsize size_
     return FALSE;
   if (problem)
     {
-      inf_folder_send_answer (server->send, server->user_data, request.header.unique, problem,
-                              NULL);
+      inf_folder_send_reply (server->send, server->user_data, request.header.unique, problem, NULL);
       return TRUE;
     }
   switch (request.header.opcode)
@@ -191,7 +188,7 @@ inf_folder_server_take (InfFolderServer *server, const guint8 *data, gsize size_
       server->blank.caching = request.in.hello.caching;
       return request.in.hello.version == INF_FOLDER_VERSION;
     case FUSE_NOTIFY_REPLY:
-      give_up_lease (server, &request.in.recall);
+      release_lease (server, &request.in.recall);
       break;
     case FUSE_INTERRUPT:
       interrupt_parked (server, request.in.interrupt.unique);
@@ -208,12 +205,12 @@ inf_folder_server_take (InfFolderServer *server, const guint8 *data, gsize size_
       forget_batch (server, &request);
       break;
     default:
-      answer_or_park (server, &request, FALSE);
+      reply_or_park (server, &request, FALSE);
     }
   return TRUE;
 }
 
-/* Goes on with the requests whose obstacle is gone. */
+/* Retries the parked requests that are no longer blocked. */
 void
 inf_folder_server_resume (InfFolderServer *server)
 {
@@ -221,11 +218,11 @@ inf_folder_server_resume (InfFolderServer *server)
     if (inf_folder_wait_is_over (((Parked *)server->parked->pdata[i])->wait))
       {
         g_autoptr (Parked) parked = g_ptr_array_steal_index (server->parked, i);
-        answer_or_park (server, &parked->request, FALSE);
+        reply_or_park (server, &parked->request, FALSE);
       }
 }
 
-/* Tells the client of each leased file that somebody waits to write to. */
+/* Notifies the client of each leased file that a process is waiting to write to. */
 void
 inf_folder_server_recall (InfFolderServer *server)
 {
@@ -236,12 +233,12 @@ inf_folder_server_recall (InfFolderServer *server)
       const InfFolderRecall *recall = &g_array_index (recalls, InfFolderRecall, i);
 
       inf_folder_nodes_note_recall (server->blank.nodes, recall->node_id);
-      inf_folder_send_answer (server->send, server->user_data, 0, sizeof *recall, recall);
+      inf_folder_send_reply (server->send, server->user_data, 0, sizeof *recall, recall);
     }
 }
 
-/* Lets go of what is kept for a moment only. Returns: in how many ms it is due again, -1 for never
- */
+/* Releases expired pins. Returns the delay until the next call in milliseconds, or -1 if none is
+ * needed. */
 int
 inf_folder_server_expire (InfFolderServer *server)
 {

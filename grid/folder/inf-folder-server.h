@@ -3,15 +3,16 @@
 #include "grid/folder/inf-folder-inputs.h"
 #include "grid/folder/inf-folder-message.h"
 
-/* Serves a folder to one client, which it does not trust. The process gets SIGIO when
- * inf_folder_server_recall() is due, and has to block or ignore that signal. */
+/* Serves a folder to one untrusted client. The process must block or ignore SIGIO, which signals
+ * that inf_folder_server_recall() should be called. */
 typedef struct _InfFolderServer InfFolderServer;
 
 InfFolderServer *inf_folder_server_new (int root_fd, InfFolderInputs *inputs, int event_fd,
                                         InfFolderSendFunc send, gpointer user_data);
 void inf_folder_server_free (InfFolderServer *server);
 
-gboolean inf_folder_server_take (InfFolderServer *server, const guint8 *data, gsize size_bytes);
+gboolean inf_folder_server_handle_request (InfFolderServer *server, const guint8 *data,
+                                           gsize size_bytes);
 void inf_folder_server_resume (InfFolderServer *server);
 void inf_folder_server_recall (InfFolderServer *server);
 int inf_folder_server_expire (InfFolderServer *server);

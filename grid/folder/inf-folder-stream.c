@@ -9,7 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Little is read of a message whose length is not known yet, so that little has to be moved. */
+/* Keep the first read small while the message length is unknown, so that little data has to be
+ * moved. */
 #define FIRST_READ_BYTES (16 * 1024)
 
 struct _InfFolderStream
@@ -17,16 +18,16 @@ struct _InfFolderStream
   int fd;
   guint8 *received;
   gsize received_bytes;
-  gsize expected_bytes; /* of the message that has begun */
+  gsize expected_bytes; /* length of the partly received message */
   GByteArray *outgoing;
-  gsize sent_bytes; /* of those */
+  gsize sent_bytes; /* bytes of outgoing already sent */
 };
 
 /**
  * inf_folder_stream_new:
- * @fd: (transfer full): a socket. If it blocks, so does sending; receiving never does
+ * @fd: (transfer full): a socket; sending blocks if it is blocking, but receiving never does
  *
- * Returns: (transfer full): a stream
+ * Returns: (transfer full): the stream
  */
 InfFolderStream *
 inf_folder_stream_new (int fd)
@@ -61,8 +62,8 @@ inf_folder_stream_get_unsent_bytes (InfFolderStream *stream)
 /**
  * inf_folder_stream_send:
  *
- * Sends a message that is given in two parts, and keeps what the socket does not take for
- * inf_folder_stream_flush(). A broken connection shows in receiving.
+ * Sends a message and buffers any unsent part for inf_folder_stream_flush(). A broken connection is
+ * reported by the next receive.
  */
 void
 inf_folder_stream_send (InfFolderStream *stream, const void *head, gsize head_bytes,
@@ -84,7 +85,7 @@ inf_folder_stream_send (InfFolderStream *stream, const void *head, gsize head_by
     }
 }
 
-/* Sends more of what was kept. */
+/* Sends as much buffered data as the socket accepts. */
 void
 inf_folder_stream_flush (InfFolderStream *stream)
 {
@@ -106,16 +107,18 @@ inf_folder_stream_flush (InfFolderStream *stream)
 
 /**
  * inf_folder_stream_receive:
- * @take: gets each message that is complete after one read
- * @user_data: for @take
  *
- * Returns: 0, -ECONNRESET when the other side is gone, -EPROTO when it makes no sense
+ * Reads once, and calls @handle_message for each complete message.
+ *
+ * Returns: 0, -ECONNRESET if the connection is closed, or -EPROTO for an invalid message
  */
 int
-inf_folder_stream_receive (InfFolderStream *stream, InfFolderTakeFunc take, gpointer user_data)
+inf_folder_stream_receive (InfFolderStream *stream, InfFolderMessageFunc handle_message,
+                           gpointer user_data)
 {
-  gsize room_bytes = MAX (stream->expected_bytes, FIRST_READ_BYTES) - stream->received_bytes;
-  gssize n = recv (stream->fd, stream->received + stream->received_bytes, room_bytes, MSG_DONTWAIT);
+  gsize space_bytes = MAX (stream->expected_bytes, FIRST_READ_BYTES) - stream->received_bytes;
+  gssize n
+      = recv (stream->fd, stream->received + stream->received_bytes, space_bytes, MSG_DONTWAIT);
   const guint8 *next = stream->received;
   guint32 size_bytes;
 
@@ -133,7 +136,7 @@ inf_folder_stream_receive (InfFolderStream *stream, InfFolderTakeFunc take, gpoi
           stream->expected_bytes = size_bytes;
           break;
         }
-      if (!take (next, size_bytes, user_data))
+      if (!handle_message (next, size_bytes, user_data))
         return -EPROTO;
       next += size_bytes;
       stream->received_bytes -= size_bytes;

@@ -5,16 +5,16 @@
 #include <sys/eventfd.h>
 #include <sys/file.h>
 
-/* The thread makes the blocking form of the call that failed, and keeps what it gets: the lock, or
- * an open file, beside which nobody gets a new lease. So the request succeeds when it is tried
- * again, and all of the server's state stays with one thread. */
+/* The thread repeats the failed call in blocking mode and holds the result: either the lock, or
+ * a writable descriptor that prevents new leases. The request therefore succeeds when it is
+ * retried, and all server state stays in one thread. */
 
 #define WAKING_SIGNAL SIGURG
-#define WAKE_AGAIN_US 200
+#define WAKE_RETRY_US 200
 
 struct _InfFolderWait
 {
-  InfFolderObstacle obstacle;
+  InfFolderBlocker blocker;
   InfFolderFd writer_fd;
   int event_fd;
   pthread_t thread;
@@ -22,17 +22,17 @@ struct _InfFolderWait
 };
 
 static void *
-await_obstacle (void *data)
+await_blocker (void *data)
 {
   InfFolderWait *self = data;
-  InfFolderObstacle *obstacle = &self->obstacle;
+  InfFolderBlocker *blocker = &self->blocker;
 
-  if (obstacle->awaited == INF_FOLDER_AWAITS_LEASES)
-    self->writer_fd = inf_folder_fd_reopen (obstacle->fd, O_WRONLY);
-  else if (obstacle->awaited == INF_FOLDER_AWAITS_RANGE)
-    fcntl (obstacle->fd, F_OFD_SETLKW, &obstacle->range);
+  if (blocker->awaited == INF_FOLDER_AWAITS_LEASES)
+    self->writer_fd = inf_folder_fd_reopen (blocker->fd, O_WRONLY);
+  else if (blocker->awaited == INF_FOLDER_AWAITS_RANGE)
+    fcntl (blocker->fd, F_OFD_SETLKW, &blocker->range);
   else
-    flock (obstacle->fd, obstacle->flock_operation);
+    flock (blocker->fd, blocker->flock_operation);
   g_atomic_int_set (&self->is_over, TRUE);
   eventfd_write (self->event_fd, 1);
   return NULL;
@@ -45,37 +45,37 @@ on_woken (int number)
 
 /**
  * inf_folder_wait_new:
- * @obstacle: what to wait for; its descriptor is duplicated
- * @event_fd: an eventfd, raised when the wait is over
+ * @blocker: its descriptor is duplicated
+ * @event_fd: an eventfd that is signaled when the wait ends
  *
- * Returns: (transfer full) (nullable): the wait; %NULL when threads or descriptors have run out
+ * Returns: (transfer full) (nullable): the wait, or %NULL if no thread or descriptor is available
  */
 InfFolderWait *
-inf_folder_wait_new (const InfFolderObstacle *obstacle, int event_fd)
+inf_folder_wait_new (const InfFolderBlocker *blocker, int event_fd)
 {
   g_autofree InfFolderWait *self = g_new (InfFolderWait, 1);
 
-  *self = (InfFolderWait){ .obstacle = *obstacle, .writer_fd = -EBADF, .event_fd = event_fd };
-  self->obstacle.fd = inf_folder_fd_dup (obstacle->fd);
+  *self = (InfFolderWait){ .blocker = *blocker, .writer_fd = -EBADF, .event_fd = event_fd };
+  self->blocker.fd = inf_folder_fd_dup (blocker->fd);
   sigaction (WAKING_SIGNAL, &(struct sigaction){ .sa_handler = on_woken }, NULL);
-  if (self->obstacle.fd >= 0 && pthread_create (&self->thread, NULL, await_obstacle, self) == 0)
+  if (self->blocker.fd >= 0 && pthread_create (&self->thread, NULL, await_blocker, self) == 0)
     return g_steal_pointer (&self);
-  inf_folder_fd_clear (&self->obstacle.fd);
+  inf_folder_fd_clear (&self->blocker.fd);
   return NULL;
 }
 
-/* Ends it, if it is not over. A lock that it got stays with the open file. */
+/* Interrupts the wait if necessary and frees it. An acquired lock stays with the open file. */
 void
 inf_folder_wait_free (InfFolderWait *wait)
 {
-  /* A signal that comes before the call is lost. */
+  /* Repeat, because a signal that arrives before the blocking call is lost. */
   while (!inf_folder_wait_is_over (wait))
     {
       pthread_kill (wait->thread, WAKING_SIGNAL);
-      g_usleep (WAKE_AGAIN_US);
+      g_usleep (WAKE_RETRY_US);
     }
   pthread_join (wait->thread, NULL);
-  inf_folder_fd_clear (&wait->obstacle.fd);
+  inf_folder_fd_clear (&wait->blocker.fd);
   inf_folder_fd_clear (&wait->writer_fd);
   g_free (wait);
 }

@@ -6,23 +6,23 @@
 
 typedef enum
 {
-  INF_FOLDER_AWAITS_LEASES, /* to be given up, so that the file can be opened for writing */
-  INF_FOLDER_AWAITS_RANGE,  /* a lock by fcntl() */
+  INF_FOLDER_AWAITS_LEASES, /* leases must be released before writing */
+  INF_FOLDER_AWAITS_RANGE,  /* an fcntl() lock */
   INF_FOLDER_AWAITS_FLOCK,
 } InfFolderAwaited;
 
-/* What a request can't go on without. */
+/* The lock or lease that blocks a request. */
 typedef struct
 {
   InfFolderAwaited awaited;
   InfFolderFd fd;
   struct flock range;
   int flock_operation;
-} InfFolderObstacle;
+} InfFolderBlocker;
 
-/* A thread that sleeps in the kernel until an obstacle is gone. */
+/* A thread that sleeps in the kernel until a blocker is gone. */
 typedef struct _InfFolderWait InfFolderWait;
 
-InfFolderWait *inf_folder_wait_new (const InfFolderObstacle *obstacle, int event_fd);
+InfFolderWait *inf_folder_wait_new (const InfFolderBlocker *blocker, int event_fd);
 void inf_folder_wait_free (InfFolderWait *wait);
 gboolean inf_folder_wait_is_over (InfFolderWait *wait);

@@ -1,13 +1,13 @@
-/* infinity-folder: either end of the folder that the hosts of a job share. infinity-sandbox starts
- * it in bubblewrap, in the job directory of its host.
+/* infinity-folder is the server and the client of a job's shared folder. infinity-sandbox starts
+ * it in bubblewrap, in the host's job directory.
  *
  *   infinity-folder server
- *       descriptor 0 is of inf_folder_listen(), 1 of inf_folder_inputs_survey()
+ *       descriptor 0 comes from inf_folder_listen(), 1 from inf_folder_inputs_survey()
  *   infinity-folder client ADDRESS [--one-rank]
- *       descriptor 0 is of inf_folder_mount(), and /proc that of whoever called it
+ *       descriptor 0 comes from inf_folder_mount(); /proc must be that of the mounting process
  *
- * Exit status: 0 when the other end is gone, 1 on failure, 2 on wrong usage,
- * INF_FOLDER_EXIT_NONSENSE. */
+ * Exit status: 0 if the other end disconnected, 1 on failure, 2 for a usage error, or
+ * INF_FOLDER_EXIT_PROTOCOL_ERROR. */
 
 #include "grid/folder/inf-folder-client.h"
 #include "grid/folder/inf-folder-fd.h"
@@ -29,9 +29,9 @@
 #define DEVICE_FD STDIN_FILENO
 #define LISTENING_FD STDIN_FILENO
 #define SURVEY_FD STDOUT_FILENO
-/* more than a job has hosts */
+/* More than the maximum number of hosts in a job. */
 #define MAX_CLIENTS 256
-/* more than all threads of a job can be waiting to write */
+/* More than all threads of a job can have in pending writes. */
 #define MAX_UNSENT_BYTES (1536u << 20)
 
 static void
@@ -44,9 +44,9 @@ send_to_client (const void *head, gsize head_bytes, const void *body, gsize body
 }
 
 static gboolean
-take_from_client (const guint8 *data, gsize size_bytes, gpointer server)
+on_client_message (const guint8 *data, gsize size_bytes, gpointer server)
 {
-  return inf_folder_server_take (server, data, size_bytes);
+  return inf_folder_server_handle_request (server, data, size_bytes);
 }
 
 static int
@@ -60,7 +60,7 @@ watch_signal (int number)
   return signalfd (-1, &signals, SFD_NONBLOCK);
 }
 
-/* In a process of its own, so that a client that doesn't read holds up no other. */
+/* Runs in a separate process, so that a client that stops reading cannot block the others. */
 static int
 serve_client (int root_fd, InfFolderInputs *inputs, int socket_fd)
 {
@@ -84,13 +84,13 @@ serve_client (int root_fd, InfFolderInputs *inputs, int socket_fd)
         inf_folder_server_recall (server);
       if (fds[1].revents && eventfd_read (event_fd, &n_events) == 0)
         inf_folder_server_resume (server);
-      if (fds[2].revents && inf_folder_stream_receive (stream, take_from_client, server) < 0)
+      if (fds[2].revents && inf_folder_stream_receive (stream, on_client_message, server) < 0)
         return 0;
     }
 }
 
-/* Returns: whether all that have ended did so because their client was gone. Otherwise ranks have
- * lost the folder through this host's fault, and their program must not get the blame. */
+/* Returns whether all exited servers ended because their client disconnected. Any other exit is
+ * this host's fault and must not be blamed on the program. */
 static gboolean
 reap_servers (guint *n_clients)
 {
@@ -109,7 +109,7 @@ run_server (int root_fd)
   struct signalfd_siginfo signal_info;
   guint n_clients = 0;
 
-  umask (0); /* the client's kernel has applied its process's */
+  umask (0); /* The client's kernel has already applied the umask. */
   signal (SIGXFSZ, SIG_IGN);
   for (;;)
     {
@@ -130,41 +130,41 @@ run_server (int root_fd)
     }
 }
 
-/* What a client's messages travel on. */
+/* A client's connections to the kernel and the server. */
 typedef struct
 {
   struct sockaddr_in server;
   int socket_fd;
   gboolean has_dialed;
   InfFolderStream *stream;
-  gboolean is_answer_refused; /* by the kernel */
-} Carrier;
+  gboolean is_reply_rejected; /* by the kernel */
+} Transport;
 
 static void
 send_to_kernel (const void *head, gsize head_bytes, const void *body, gsize body_bytes,
                 gpointer user_data)
 {
   const struct iovec parts[] = { { (void *)head, head_bytes }, { (void *)body, body_bytes } };
-  Carrier *carrier = user_data;
+  Transport *transport = user_data;
 
   if (writev (DEVICE_FD, parts, G_N_ELEMENTS (parts)) < 0 && errno == EINVAL)
-    carrier->is_answer_refused = TRUE;
+    transport->is_reply_rejected = TRUE;
 }
 
-/* The first host's sandbox may be made later than this one, but is there before anything runs. */
+/* Connects lazily. The first host's sandbox may start after this one, but before any rank runs. */
 static void
 send_to_server (const void *head, gsize head_bytes, const void *body, gsize body_bytes,
                 gpointer user_data)
 {
-  Carrier *carrier = user_data;
+  Transport *transport = user_data;
 
-  if (!carrier->has_dialed) /* a failure shows in receiving */
-    connect (carrier->socket_fd, (struct sockaddr *)&carrier->server, sizeof carrier->server);
-  carrier->has_dialed = TRUE;
-  inf_folder_stream_send (carrier->stream, head, head_bytes, body, body_bytes);
+  if (!transport->has_dialed) /* The next receive reports any failure. */
+    connect (transport->socket_fd, (struct sockaddr *)&transport->server, sizeof transport->server);
+  transport->has_dialed = TRUE;
+  inf_folder_stream_send (transport->stream, head, head_bytes, body, body_bytes);
 }
 
-/* The kernel turns a signal that ends a process into a SIGKILL for each of its threads. */
+/* The kernel turns a fatal signal into a pending SIGKILL for each thread of the process. */
 static gboolean
 is_thread_killed (guint32 pid, gpointer user_data)
 {
@@ -184,46 +184,47 @@ is_thread_killed (guint32 pid, gpointer user_data)
 }
 
 static gboolean
-take_from_server (const guint8 *data, gsize size_bytes, gpointer client)
+on_server_message (const guint8 *data, gsize size_bytes, gpointer client)
 {
-  return inf_folder_client_take_answer (client, data, size_bytes);
+  return inf_folder_client_handle_reply (client, data, size_bytes);
 }
 
-/* When it returns, the kernel fails everything in the mount with ENOTCONN. */
+/* After this returns, all operations on the mount fail with ENOTCONN. */
 static int
 run_client (int inputs_fd, struct in_addr address, gboolean has_one_rank)
 {
   static const InfFolderClientFuncs funcs = { send_to_kernel, send_to_server, is_thread_killed };
-  Carrier carrier = { .server = { AF_INET, htons (INF_FOLDER_PORT), address },
-                      .socket_fd = socket (AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0) };
-  if (carrier.socket_fd < 0)
+  Transport transport = { .server = { AF_INET, htons (INF_FOLDER_PORT), address },
+                          .socket_fd = socket (AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0) };
+  if (transport.socket_fd < 0)
     return 1;
 
-  g_autoptr (InfFolderStream) stream = carrier.stream = inf_folder_stream_new (carrier.socket_fd);
+  g_autoptr (InfFolderStream) stream = transport.stream
+      = inf_folder_stream_new (transport.socket_fd);
   g_autoptr (InfFolderClient) client
-      = inf_folder_client_new (inputs_fd, has_one_rank, &funcs, &carrier);
+      = inf_folder_client_new (inputs_fd, has_one_rank, &funcs, &transport);
   g_autofree guint8 *request = g_malloc (INF_FOLDER_MAX_MESSAGE_BYTES);
   for (;;)
     {
       gsize unsent_bytes = inf_folder_stream_get_unsent_bytes (stream);
       struct pollfd fds[] = { { DEVICE_FD, POLLIN },
-                              { carrier.socket_fd, POLLIN | (unsent_bytes > 0 ? POLLOUT : 0) } };
+                              { transport.socket_fd, POLLIN | (unsent_bytes > 0 ? POLLOUT : 0) } };
 
-      if (carrier.is_answer_refused || unsent_bytes > MAX_UNSENT_BYTES)
-        return INF_FOLDER_EXIT_NONSENSE;
-      poll (fds, carrier.has_dialed ? 2 : 1,
+      if (transport.is_reply_rejected || unsent_bytes > MAX_UNSENT_BYTES)
+        return INF_FOLDER_EXIT_PROTOCOL_ERROR;
+      poll (fds, transport.has_dialed ? 2 : 1,
             inf_folder_client_expire (client, g_get_monotonic_time ()));
       if (fds[1].revents & POLLOUT)
         inf_folder_stream_flush (stream);
       int problem = fds[1].revents & ~POLLOUT
-                        ? inf_folder_stream_receive (stream, take_from_server, client)
+                        ? inf_folder_stream_receive (stream, on_server_message, client)
                         : 0;
       if (problem)
-        return problem == -EPROTO ? INF_FOLDER_EXIT_NONSENSE : 0;
+        return problem == -EPROTO ? INF_FOLDER_EXIT_PROTOCOL_ERROR : 0;
 
       gssize n = fds[0].revents ? read (DEVICE_FD, request, INF_FOLDER_MAX_MESSAGE_BYTES) : 0;
       if (n > 0)
-        inf_folder_client_take_request (client, request, (gsize)n, g_get_monotonic_time ());
+        inf_folder_client_handle_request (client, request, (gsize)n, g_get_monotonic_time ());
       else if (n < 0 && errno != EAGAIN && errno != EINTR && errno != ENOENT)
         return errno == ENODEV ? 0 : 1;
     }
@@ -243,6 +244,7 @@ main (int argc, char **argv)
   if ((argc == 3 || has_one_rank) && g_str_equal (argv[1], "client")
       && inet_pton (AF_INET, argv[2], &address) == 1)
     return run_client (dir_fd, address, has_one_rank);
-  g_printerr ("usage: infinity-folder server | client ADDRESS [--one-rank], by infinity-sandbox\n");
+  g_printerr ("usage: infinity-folder server | client ADDRESS [--one-rank]\n"
+              "This program is started by infinity-sandbox.\n");
   return 2;
 }

@@ -1,4 +1,4 @@
-# GLib alone: infinity-folder starts on every host of a job, and each library delays that.
+# Link only GLib: infinity-folder starts on every host of a job, and each library slows that down.
 grid_folder_lib = static_library('inf-grid-folder',
   'inf-folder-client.c',
   'inf-folder-fd.c',

@@ -8,18 +8,18 @@
 #include <glib/gstdio.h>
 #include <string.h>
 
-/* A lease's files on the host: fetched before, hashed after, gone in the end.
+/* Stages a lease's input files, collects its output files and removes its directory.
  *
- * What threads do for a lease holds on to it until the main thread has heard of its end, and lets
- * go there: a thread must not be the last one to. */
+ * Each worker task holds a reference to the lease and drops it in the main thread, so that the
+ * lease is never finalized in a worker thread. */
 
 typedef struct
 {
   InfHostLease *lease;
   InfLinkCall *call;
   InfFiles *files;
-  GArray *objects; /* of InfObject: the program and the inputs; NULL before they are known */
-  InfCopy *copy;   /* into the directory; NULL before */
+  GArray *objects; /* InfObject: program and inputs; NULL until known */
+  InfCopy *copy;   /* copy to the job directory; NULL until it starts */
 } Staging;
 
 static void
@@ -34,7 +34,7 @@ staging_free (Staging *staging)
   g_free (staging);
 }
 
-/* A lease that was stopped meanwhile stays so. */
+/* Sets @state, unless the lease was stopped during staging. */
 static void
 staging_ended (Staging *staging, InfHostLeaseState state, const GError *error)
 {
@@ -44,7 +44,7 @@ staging_ended (Staging *staging, InfHostLeaseState state, const GError *error)
   g_autoptr (GBytes) reply = inf_lease_prepared_encode (&prepared);
 
   staging->lease->staged_us = g_get_monotonic_time () - staging->lease->staging_began_us;
-  staging->lease->movement = (InfMovement){ 0 };
+  staging->lease->progress = (InfFetchProgress){ 0 };
   if (staging->lease->state == INF_HOST_LEASE_STAGING)
     inf_host_lease_set_state (staging->lease, state);
   inf_host_lease_arm_timer (staging->lease);
@@ -62,7 +62,7 @@ staging_failed (Staging *staging, const GError *error)
 }
 
 static void
-staging_given_up (Staging *staging)
+staging_cancelled (Staging *staging)
 {
   g_autoptr (GError) error
       = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED, "the lease was stopped");
@@ -71,7 +71,7 @@ staging_given_up (Staging *staging)
 }
 
 static gboolean
-is_given_up (Staging *staging)
+is_cancelled (Staging *staging)
 {
   return staging->lease->state != INF_HOST_LEASE_STAGING
          || g_cancellable_is_cancelled (inf_link_call_get_cancellable (staging->call));
@@ -96,12 +96,12 @@ on_filled (GObject *source, GAsyncResult *result, gpointer user_data)
   Staging *staging = user_data;
   g_autoptr (GError) error = NULL;
 
-  /* the directory has files of its own */
+  /* The job directory has its own copies now. */
   g_clear_pointer (&staging->lease->staged, inf_store_pins_free);
   if (!g_task_propagate_boolean (G_TASK (result), &error))
     staging_failed (staging, error);
-  else if (is_given_up (staging))
-    staging_given_up (staging);
+  else if (is_cancelled (staging))
+    staging_cancelled (staging);
   else
     staging_ended (staging, INF_HOST_LEASE_READY, NULL);
 }
@@ -114,15 +114,15 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!inf_files_fetch_finish (INF_FILES (source), result, &error))
     staging_failed (staging, error);
-  else if (is_given_up (staging))
-    staging_given_up (staging);
+  else if (is_cancelled (staging))
+    staging_cancelled (staging);
   else
     {
       g_autoptr (GTask) task = g_task_new (NULL, NULL, on_filled, staging);
       const InfFetchedInputs inputs = {
-        .client = inf_endpoint_get_peer_id (staging->lease->client),
+        .submitter = inf_endpoint_get_peer_id (staging->lease->submitter),
         .objects = staging->objects,
-        .fetched_bytes = staging->lease->movement.size_bytes,
+        .fetched_bytes = staging->lease->progress.size_bytes,
         .took_us = g_get_monotonic_time () - staging->lease->staging_began_us,
       };
 
@@ -135,11 +135,11 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-on_progress (const InfMovement *movement, gpointer user_data)
+on_progress (const InfFetchProgress *progress, gpointer user_data)
 {
   Staging *staging = user_data;
 
-  staging->lease->movement = *movement;
+  staging->lease->progress = *progress;
 }
 
 static void
@@ -154,9 +154,8 @@ add_object (GArray *objects, InfStorePins *pins, const InfJobObject *added)
 
 /**
  * inf_host_lease_count_files:
- * @prepare: what a client wants to be there
  *
- * Returns: how many bytes the program and the inputs have
+ * Returns: the total size of the program and the input files, in bytes
  */
 guint64
 inf_host_lease_count_files (const InfLeasePrepare *prepare)
@@ -171,7 +170,7 @@ inf_host_lease_count_files (const InfLeasePrepare *prepare)
   return size_bytes;
 }
 
-/* The program and the inputs, from the client. */
+/* Downloads the program and the input files from the submitter. */
 static void
 fetch (Staging *staging)
 {
@@ -187,7 +186,7 @@ fetch (Staging *staging)
       if (file->kind == INF_LISTED_FILE)
         add_object (objects, self->staged, &file->object);
     }
-  inf_files_fetch_async (staging->files, self->client, (const InfObject *)objects->data,
+  inf_files_fetch_async (staging->files, self->submitter, (const InfObject *)objects->data,
                          objects->len, self->cancellable, on_progress, staging, on_fetched,
                          staging);
 }
@@ -205,7 +204,7 @@ read_list_in_thread (GTask *task, gpointer source, gpointer task_data, GCancella
     g_task_return_error (task, error);
 }
 
-/* What the client said that the files have is what there was room for. */
+/* The disk limit was checked against the declared size, so the list must not exceed it. */
 static void
 on_list_read (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -216,11 +215,11 @@ on_list_read (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (files && inf_file_list_count_bytes (files) > prepare->list_content_bytes)
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID,
-                         "the job's files have more than was said");
+                         "the job's files are larger than the submitter declared");
   if (error)
     staging_failed (staging, error);
-  else if (is_given_up (staging))
-    staging_given_up (staging);
+  else if (is_cancelled (staging))
+    staging_cancelled (staging);
   else
     {
       inf_file_list_unref (prepare->files);
@@ -246,7 +245,7 @@ on_list_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
   g_task_run_in_thread (task, read_list_in_thread);
 }
 
-/* The list of files comes first, where the message only names it. */
+/* Downloads the file list first, when it was too large to be included in the message. */
 static void
 fetch_list (Staging *staging)
 {
@@ -254,12 +253,12 @@ fetch_list (Staging *staging)
   g_autoptr (GArray) objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
 
   add_object (objects, self->staged, &self->prepare.list);
-  inf_files_fetch_async (staging->files, self->client, (const InfObject *)objects->data, 1,
+  inf_files_fetch_async (staging->files, self->submitter, (const InfObject *)objects->data, 1,
                          self->cancellable, on_progress, staging, on_list_fetched, staging);
 }
 
-/* The client says who takes part; about itself and this host it can't say anything else than the
- * lease does. Which of the others are members is looked at when they are linked to. */
+/* Checks that the participant list agrees with the lease about the submitter and this host. The
+ * membership of the other participants is checked later, before connecting to them. */
 static gboolean
 is_for_this_lease (InfHostLease *self, GError **error)
 {
@@ -270,13 +269,13 @@ is_for_this_lease (InfHostLease *self, GError **error)
   const char *problem = NULL;
 
   if (memcmp (prepare->job_id, terms->job_id, sizeof terms->job_id) != 0)
-    problem = "the lease is for another job";
-  else if (memcmp (&launcher->public_key, &terms->client, sizeof terms->client) != 0)
-    problem = "the job's first participant is not the lease's client";
+    problem = "the lease is for a different job";
+  else if (memcmp (&launcher->public_key, &terms->submitter, sizeof terms->submitter) != 0)
+    problem = "the job's first participant is not the lease's submitter";
   else if (memcmp (&own->public_key, &terms->host, sizeof terms->host) != 0)
-    problem = "the lease's host has another participant's number";
+    problem = "the participant index of this host belongs to a different node";
   else if (own->slots > terms->slots)
-    problem = "more slots than the lease has";
+    problem = "the job uses more slots than the lease grants";
   if (problem)
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, problem);
   return !problem;
@@ -294,8 +293,7 @@ make_dir (InfHostLease *self, GError **error)
 
 /**
  * inf_host_lease_prepare:
- * @lease: a lease that was just signed
- * @call: (transfer full): answered when every file is here
+ * @call: (transfer full): gets its reply after all files are staged
  */
 void
 inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call)
@@ -305,7 +303,7 @@ inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call)
 
   if (lease->state != INF_HOST_LEASE_SIGNED || lease->dir)
     {
-      inf_host_lease_refuse (call, INF_ERROR_INVALID, "the lease was prepared before");
+      inf_host_lease_refuse (call, INF_ERROR_INVALID, "the lease is already prepared");
       return;
     }
   if (inf_lease_prepare_decode (&prepare, inf_link_call_get_request (call), &error))
@@ -322,7 +320,7 @@ inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call)
   staging->lease = g_object_ref (lease);
   staging->call = call;
   staging->files
-      = inf_files_ref_for_peer (lease->context->files, inf_endpoint_get_peer_id (lease->client));
+      = inf_files_ref_for_peer (lease->context->files, inf_endpoint_get_peer_id (lease->submitter));
   inf_host_lease_set_state (lease, INF_HOST_LEASE_STAGING);
   lease->staging_began_us = g_get_monotonic_time ();
   lease->disk_bytes = inf_host_lease_count_files (&lease->prepare);
@@ -390,7 +388,7 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   g_clear_pointer (&self->collected, inf_store_pins_free);
   self->collected = g_steal_pointer (&collecting->pins);
-  inf_store_pins_grant (self->collected, inf_endpoint_get_peer_id (self->client));
+  inf_store_pins_grant (self->collected, inf_endpoint_get_peer_id (self->submitter));
   g_autoptr (GBytes) reply
       = inf_lease_outputs_encode (&collecting->outputs, self->context->keypair);
   inf_link_call_return (collecting->call, reply);
@@ -426,8 +424,9 @@ on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer user_data
 
 /**
  * inf_host_lease_outputs:
- * @lease: a lease; it is stopped first
- * @call: (transfer full): answered with the signed list of what the job left
+ * @call: (transfer full): gets the signed list of output files as its reply
+ *
+ * Stops the lease and collects its output files.
  */
 void
 inf_host_lease_outputs (InfHostLease *lease, InfLinkCall *call)
@@ -440,26 +439,26 @@ typedef struct
   char *job_path;
   char *path;
   guint64 offset;
-} Look;
+} Browse;
 
 static void
-look_free (gpointer data)
+browse_free (gpointer data)
 {
-  Look *look = data;
+  Browse *browse = data;
 
-  g_free (look->job_path);
-  g_free (look->path);
-  g_free (look);
+  g_free (browse->job_path);
+  g_free (browse->path);
+  g_free (browse);
 }
 
 static void
-look_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+browse_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
-  const Look *look = task_data;
+  const Browse *browse = task_data;
   GError *error = NULL;
-  GBytes *found = *look->path
-                      ? inf_live_files_read (look->job_path, look->path, look->offset, &error)
-                      : inf_live_files_list (look->job_path, &error);
+  GBytes *found = *browse->path
+                      ? inf_live_files_read (browse->job_path, browse->path, browse->offset, &error)
+                      : inf_live_files_list (browse->job_path, &error);
 
   if (found)
     g_task_return_pointer (task, found, (GDestroyNotify)g_bytes_unref);
@@ -468,7 +467,7 @@ look_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 }
 
 static void
-on_looked (GObject *source, GAsyncResult *result, gpointer user_data)
+on_browsed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfLinkCall *call = user_data;
   g_autoptr (GError) error = NULL;
@@ -481,12 +480,11 @@ on_looked (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 /**
- * inf_host_lease_look:
- * @call: (transfer full): answered with what lies in /job now
- * @look: what its client wants to see of that
+ * inf_host_lease_browse:
+ * @call: (transfer full): gets a listing of /job, or part of a file, as its reply
  */
 void
-inf_host_lease_look (InfHostLease *lease, InfLinkCall *call, const InfLeaseLook *look)
+inf_host_lease_browse (InfHostLease *lease, InfLinkCall *call, const InfLeaseBrowse *browse)
 {
   g_autoptr (GTask) task = NULL;
 
@@ -495,37 +493,37 @@ inf_host_lease_look (InfHostLease *lease, InfLinkCall *call, const InfLeaseLook 
       inf_host_lease_refuse (call, INF_ERROR_NOT_FOUND, "the lease has no files");
       return;
     }
-  Look *copy = g_new0 (Look, 1);
+  Browse *copy = g_new0 (Browse, 1);
   copy->job_path = g_strdup (inf_lease_dir_get_job_path (lease->dir));
-  copy->path = g_strdup (look->path);
-  copy->offset = look->offset;
-  task = g_task_new (NULL, NULL, on_looked, call);
-  g_task_set_task_data (task, copy, look_free);
-  g_task_run_in_thread (task, look_in_thread);
+  copy->path = g_strdup (browse->path);
+  copy->offset = browse->offset;
+  task = g_task_new (NULL, NULL, on_browsed, call);
+  g_task_set_task_data (task, copy, browse_free);
+  g_task_run_in_thread (task, browse_in_thread);
 }
 
 /**
- * inf_host_lease_tell_moved:
- * @call: (transfer full): answered with how far its files are
+ * inf_host_lease_report_progress:
+ * @call: (transfer full): gets the transfer progress as its reply
  */
 void
-inf_host_lease_tell_moved (InfHostLease *lease, InfLinkCall *call)
+inf_host_lease_report_progress (InfHostLease *lease, InfLinkCall *call)
 {
-  InfLeaseMoved moved = {
-    .done_bytes = lease->movement.got_bytes,
-    .size_bytes = lease->movement.size_bytes,
-    .rate = lease->movement.rate,
+  InfLeaseProgress progress_reply = {
+    .done_bytes = lease->progress.got_bytes,
+    .size_bytes = lease->progress.size_bytes,
+    .rate = lease->progress.rate,
   };
 
-  /* Before and after this host fetches, the question says that files move elsewhere. */
+  /* Outside staging, a progress request means that files are being transferred on other nodes. */
   if (lease->state == INF_HOST_LEASE_STAGING)
-    inf_host_lease_note_movement (lease);
+    inf_host_lease_note_progress (lease);
   else
-    inf_meter_host_moved (lease->meter, g_get_monotonic_time ());
+    inf_meter_host_note_progress (lease->meter, g_get_monotonic_time ());
   if (lease->copying)
-    inf_copy_look (lease->copying, &moved.done_bytes, &moved.size_bytes);
-  moved.size_bytes = MAX (moved.size_bytes, moved.done_bytes);
-  g_autoptr (GBytes) reply = inf_lease_moved_encode (&moved);
+    inf_copy_get_progress (lease->copying, &progress_reply.done_bytes, &progress_reply.size_bytes);
+  progress_reply.size_bytes = MAX (progress_reply.size_bytes, progress_reply.done_bytes);
+  g_autoptr (GBytes) reply = inf_lease_progress_encode (&progress_reply);
   inf_link_call_return (call, reply);
 }
 
@@ -537,10 +535,9 @@ remove_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
 
 /**
  * inf_host_lease_drop_files:
- * @lease: a lease that is over
  *
- * Removes its directory, in a thread of its own for there may be much in it, and lets go of what
- * the store holds for it.
+ * Unpins the objects of a finished lease and removes its directory. The removal runs in a thread,
+ * because the directory may be large.
  */
 void
 inf_host_lease_drop_files (InfHostLease *lease)

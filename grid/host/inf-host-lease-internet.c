@@ -2,17 +2,19 @@
 
 #include <sys/stat.h>
 
-/* Internet access for a lease that asked for it: a proxy, which programs find in their
- * environment. */
+/* Gives a lease internet access through a proxy, which programs find through environment
+ * variables. */
 
-/* A member who comes may be reached for so long. */
+/* How often the proxy's list of member addresses is refreshed. Until then, a job can reach a new
+ * member. */
 #define MEMBERS_INTERVAL_S 10
 #define PROXY_URL "http://" INF_SANDBOX_PROXY_ADDRESS ":" G_STRINGIFY (INF_SANDBOX_PROXY_PORT)
 #define CERTIFICATES "/etc/ssl/certs"
-#define CONNECTIONS_A_SLOT 128
+#define CONNECTIONS_PER_SLOT 128
 #define MAX_CONNECTIONS 2048
-/* A job must not fill the disk by asking for ever new names. */
-#define MAX_LASTING_LINES 10000
+/* Limits the lines in the node's log, so that a job cannot fill the disk by requesting new
+ * names. */
+#define MAX_AUDIT_LINES 10000
 
 static void
 add_address (GArray *addresses, const char *text)
@@ -42,22 +44,23 @@ update_members (gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
-/* A lease's log ends with it, and its job can print anything there. The node's own is for the owner
- * who is asked later what this machine did. */
+/* Also writes to the node's log as an audit trail for the owner. The lease's log is not enough,
+ * because it is discarded with the lease and the job can write anything to it. */
 static void
-on_asked (const char *line, gboolean is_failure, gpointer user_data)
+on_proxy_request (const char *line, gboolean is_failure, gpointer user_data)
 {
   InfHostLease *self = user_data;
   g_autofree char *text = g_strconcat (line, "\n", NULL);
-  /* Refusals cost a job nothing: they must not crowd out the others. */
-  guint *n_lines = is_failure ? &self->n_refused : &self->n_asked;
+  /* Refused requests are cheap to produce, so count them separately from successful ones. */
+  guint *n_lines = is_failure ? &self->n_refused : &self->n_allowed;
 
   if (self->log)
     inf_lease_log_append (self->log, text, strlen (text));
-  if (*n_lines < MAX_LASTING_LINES)
-    g_message ("job of %s: %s%s", self->client_name, line,
-               ++*n_lines == MAX_LASTING_LINES ? "; further hosts are in “infinity host log” only"
-                                               : "");
+  if (*n_lines < MAX_AUDIT_LINES)
+    g_message ("job from %s: %s%s", self->submitter_name, line,
+               ++*n_lines == MAX_AUDIT_LINES
+                   ? "; further requests appear only in 'infinity host log'"
+                   : "");
 }
 
 static void
@@ -66,28 +69,28 @@ on_proxy_socket (InfSandbox *sandbox, int fd, gpointer user_data)
   InfHostLease *self = user_data;
   guint slots = inf_lease_get_terms (self->lease)->slots;
 
-  inf_proxy_serve (self->proxy, fd, MIN (slots * CONNECTIONS_A_SLOT, MAX_CONNECTIONS));
+  inf_proxy_serve (self->proxy, fd, MIN (slots * CONNECTIONS_PER_SLOT, MAX_CONNECTIONS));
 }
 
 /**
  * inf_host_lease_set_internet:
- * @lease: a lease of which nothing runs yet
- * @names: (nullable): whom its client wants to reach, which the owner allows; %NULL: nobody
- * @policy: what the owner allows
+ * @names: (nullable): the requested internet hosts, already allowed by @policy; %NULL for no access
+ *
+ * Enables internet access. Call this before the sandbox starts.
  */
 void
 inf_host_lease_set_internet (InfHostLease *lease, const char *names,
                              const InfInternetPolicy *policy)
 {
   if (names)
-    lease->proxy = inf_proxy_new (policy, names, on_asked, lease);
+    lease->proxy = inf_proxy_new (policy, names, on_proxy_request, lease);
 }
 
 /**
  * inf_host_lease_make_sandbox:
- * @config: (transfer full): all but its way to the internet
+ * @config: (transfer full): complete except for the proxy settings
  *
- * Returns: (transfer full): the sandbox, in which programs find their way out if they have one
+ * Returns: (transfer full): the sandbox, configured to use the lease's proxy if there is one
  */
 InfSandbox *
 inf_host_lease_make_sandbox (InfHostLease *lease, InfSandboxConfig *config)
@@ -100,7 +103,7 @@ inf_host_lease_make_sandbox (InfHostLease *lease, InfSandboxConfig *config)
     return sandbox;
   for (guint i = 0; i < G_N_ELEMENTS (variables); i++)
     inf_sandbox_config_set_env (config, variables[i], PROXY_URL);
-  /* the launcher, which has the table, once more for programs that know no networks */
+  /* List the launcher, which serves the DHT, explicitly: some programs ignore CIDR ranges. */
   inf_sandbox_config_set_env (config, "no_proxy", "localhost,127.0.0.1,10.77.0.1,10.77.0.0/16");
   if (g_file_test (CERTIFICATES, G_FILE_TEST_IS_DIR))
     inf_sandbox_config_add_bind (config, CERTIFICATES, CERTIFICATES);

@@ -9,20 +9,20 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* What the programs of a lease print goes to the client inside Open MPI's own streams, which nobody
- * here looks into. For the host's owner there is a copy: infinity-tee writes it into a FIFO. */
+/* A job's output reaches the submitter inside Open MPI's own streams, which the host does not
+ * parse. infinity-tee writes a copy to a FIFO, so that the host's owner can see it too. */
 
 #define PART_SIZE_BYTES 65536
 #define FIFO_NAME "log"
 
 static gboolean
-on_printed (int fd, GIOCondition condition, gpointer user_data)
+on_output (int fd, GIOCondition condition, gpointer user_data)
 {
   InfHostLease *self = user_data;
   guint8 data[PART_SIZE_BYTES];
   gssize n = read (fd, data, sizeof data);
 
-  /* one part a turn: a job that prints without end must not keep the node from its work */
+  /* Read once per main loop iteration, so that endless output cannot starve the daemon. */
   if (n > 0)
     inf_lease_log_append (self->log, data, (gsize)n);
   return n > 0 || errno == EAGAIN || errno == EINTR ? G_SOURCE_CONTINUE : G_SOURCE_REMOVE;
@@ -30,10 +30,10 @@ on_printed (int fd, GIOCondition condition, gpointer user_data)
 
 /**
  * inf_host_lease_open_log:
- * @lease: a lease whose directory is there
- * @error: #INF_ERROR_FAILED, #INF_ERROR_NOT_FOUND when infinity-tee is missing
+ * @lease: must have a directory
+ * @error: #INF_ERROR_FAILED, or #INF_ERROR_NOT_FOUND if infinity-tee is missing
  *
- * Returns: (transfer full) (nullable): the path of the FIFO that gets what its programs print
+ * Returns: (transfer full) (nullable): the path of the FIFO that receives the job's output
  */
 char *
 inf_host_lease_open_log (InfHostLease *lease, GError **error)
@@ -45,20 +45,22 @@ inf_host_lease_open_log (InfHostLease *lease, GError **error)
     return g_steal_pointer (&path);
   if (!g_file_test (tee, G_FILE_TEST_IS_EXECUTABLE))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "%s is missing", tee);
+      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "cannot find the helper program '%s'",
+                   tee);
       return NULL;
     }
-  /* a program may run as another user of this machine; none but it gets past the directory */
+  /* The job may run as a different user. The directory's mode keeps all other users out. */
   if (mkfifo (path, 0622) == 0 && chmod (path, 0622) == 0)
-    /* for writing too: it stays open when a program has ended and before another begins */
+    /* O_RDWR avoids end-of-file between one writer and the next. */
     lease->log_fd = open (path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
   if (lease->log_fd < 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", path,
+                   g_strerror (errno));
       return NULL;
     }
   lease->log = inf_lease_log_new ();
-  lease->log_source = g_unix_fd_add (lease->log_fd, G_IO_IN, on_printed, lease);
+  lease->log_source = g_unix_fd_add (lease->log_fd, G_IO_IN, on_output, lease);
   return g_steal_pointer (&path);
 }
 
@@ -73,11 +75,8 @@ inf_host_lease_close_log (InfHostLease *lease)
 
 /**
  * inf_host_lease_read_log:
- * @offset: from where
- * @max_bytes: how much at most
- * @ret_start: (out): where what is kept begins
  *
- * Returns: (transfer full): as inf_lease_log_read()
+ * Works like inf_lease_log_read(), but returns no bytes if the log is not open yet.
  */
 GBytes *
 inf_host_lease_read_log (InfHostLease *lease, guint64 offset, gsize max_bytes, guint64 *ret_start)

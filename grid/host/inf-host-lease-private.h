@@ -12,8 +12,8 @@ struct _InfHostLease
 
   InfJobContext *context;
   InfLease *lease;
-  InfEndpoint *client;
-  char *client_name;
+  InfEndpoint *submitter;
+  char *submitter_name;
   char *open_mpi_version;
   InfHostLeaseState state;
   char *end_reason; /* NULL unless this host ended it */
@@ -22,40 +22,40 @@ struct _InfHostLease
   GBytes *last_voucher;
   gboolean has_claim; /* in the ledger */
   gint64 grace_end_us;
-  guint notice_timer; /* since another host of the job gave notice */
-  guint grace_timer;  /* while the owner wants the machine back, and the program may still write */
-  guint n_saving;     /* meanwhile: hosts of the job, this one too, that are waited for */
-  guint timer;        /* for the meter's deadline, the first payment, or the lease's expiry */
+  guint notice_timer; /* started by another host's lease.notice */
+  guint grace_timer;  /* runs from SIGTERM until the forced stop */
+  guint n_saving;     /* hosts still checkpointing, including this one */
+  guint timer;        /* meter deadline, first payment or expiry */
 
-  InfLeasePrepare prepare; /* as the client sent it */
+  InfLeasePrepare prepare; /* as received from the submitter */
   InfLeaseDir *dir;
-  guint64 disk_bytes;      /* what its files take, or will when they are here */
-  InfStorePins *staged;    /* the program and the inputs, until they lie in the directory */
-  InfStorePins *collected; /* the outputs; NULL before they were asked for */
-  guint n_collecting;      /* threads that hash them now */
-  gint64 offered_us;       /* monotonic: when it stopped, or last listed its outputs */
-  InfMovement movement;    /* of what is being staged; all zero when nothing is */
-  InfCopy *copying;        /* how far a thread is with the directory; NULL without, borrowed */
-  guint64 noted_bytes;     /* of the movement, when the meter last heard of it */
-  gint64 staging_began_us; /* monotonic */
-  gint64 staged_us;        /* how long it took; 0 before, and without */
+  guint64 disk_bytes;        /* current or expected disk usage */
+  InfStorePins *staged;      /* program and inputs, until staging ends */
+  InfStorePins *collected;   /* output files; NULL until requested */
+  guint n_collecting;        /* threads that are hashing output files */
+  gint64 offered_us;         /* monotonic time of the stop or the last output listing */
+  InfFetchProgress progress; /* staging progress; all zero when idle */
+  InfCopy *copying;          /* (nullable) (unowned): progress of the worker thread */
+  guint64 reported_bytes;    /* progress last reported to the meter */
+  gint64 staging_began_us;   /* monotonic */
+  gint64 staged_us;          /* duration of staging; 0 until it ends */
   InfSandbox *sandbox;
-  InfLeaseLog *log; /* what its programs printed; NULL before they could */
-  int log_fd;       /* of the FIFO, -1 without */
+  InfLeaseLog *log; /* the job's output; NULL until opened */
+  int log_fd;       /* the FIFO, or -1 */
   guint log_source;
-  InfJobSeat *seat;
-  GSList *holds;            /* of InfLinkHold: to the other participants, while the program runs */
-  InfProxy *proxy;          /* NULL for a job without a way to the internet */
-  guint n_asked, n_refused; /* lines that the proxy has had for the log */
+  InfJobNetMember *net_member;
+  GSList *holds;              /* InfLinkHold for each participant, while running */
+  InfProxy *proxy;            /* NULL without internet access */
+  guint n_allowed, n_refused; /* proxy lines written to the node's log */
   guint members_timer;
-  GPtrArray *channels; /* of InfLinkChannel: of mpiexec's daemons */
+  GPtrArray *channels; /* InfLinkChannel for each Open MPI daemon */
   GCancellable *cancellable;
   GPtrArray *stop_waiters; /* of GTask */
   gboolean is_stopping;
   gint64 granted_boottime_us;
   gint64 boot_unix_us;  /* see inf_clock_take_step_us() */
-  gint64 since_unix_us; /* when it was granted */
-  gint64 ended_unix_us; /* when nothing of it ran any more; 0 before */
+  gint64 since_unix_us; /* when the lease was granted */
+  gint64 ended_unix_us; /* when all processes had ended, or 0 */
 };
 
 const guint8 *inf_host_lease_get_id (InfHostLease *lease);
@@ -64,7 +64,7 @@ void inf_host_lease_refuse (InfLinkCall *call, InfError code, const char *format
     G_GNUC_PRINTF (3, 4);
 
 /* pay/inf-host-lease-pay.c */
-void inf_host_lease_note_movement (InfHostLease *lease);
+void inf_host_lease_note_progress (InfHostLease *lease);
 gboolean inf_host_lease_open_claim (InfHostLease *lease, GError **error);
 gboolean inf_host_lease_is_in_use (InfHostLease *lease);
 void inf_host_lease_arm_timer (InfHostLease *lease);

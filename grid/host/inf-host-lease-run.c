@@ -11,28 +11,29 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* What runs for a lease on the host: the check before, and mpiexec's daemon. One is wanted; each
- * takes descriptors of the host. */
+/* Starts a lease's sandbox, checks connectivity and runs the Open MPI daemon. A job needs only
+ * one daemon. The number is limited because each uses file descriptors on the host. */
 #define MAX_DAEMONS 4
-#define NEWS_TIMEOUT_US (5 * G_USEC_PER_SEC)
-#define NEWS_POLL_MS 20
-#define ROUND_TRIP_MS 2000 /* for the check to come and its answer to go back */
-/* of both tries together */
-#define PING_TIMEOUT_MS (INF_LEASE_CHECK_TIMEOUT_MS - NEWS_TIMEOUT_US / 1000 - ROUND_TRIP_MS)
+#define GOSSIP_TIMEOUT_US (5 * G_USEC_PER_SEC)
+#define GOSSIP_POLL_MS 20
+#define ROUND_TRIP_MS 2000 /* allowance for the request and its reply */
+/* Covers both attempts. */
+#define PING_TIMEOUT_MS (INF_LEASE_CHECK_TIMEOUT_MS - GOSSIP_TIMEOUT_US / 1000 - ROUND_TRIP_MS)
 G_STATIC_ASSERT (PING_TIMEOUT_MS > 0);
 
-/* The check: the sandbox and an answer of every participant before this one, all at once. */
+/* A running `lease.check`, which starts the sandbox and pings all participants with a lower
+ * index in parallel. */
 typedef struct
 {
   InfHostLease *lease;
   InfLinkCall *call;
   guint pending;
   InfLeaseChecked reply;
-  GError *error; /* the first failure of this host itself */
+  GError *error; /* the first local failure */
 } Check;
 
 static void
-check_answered (Check *check, GError *error)
+check_step_done (Check *check, GError *error)
 {
   if (error && !check->error)
     check->error = g_error_copy (error);
@@ -58,8 +59,8 @@ on_sandbox_started (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!inf_sandbox_start_finish (INF_SANDBOX (source), result, &error))
-    g_prefix_error (&error, "the sandbox can't be started: ");
-  check_answered (check, error);
+    g_prefix_error (&error, "cannot start the sandbox: ");
+  check_step_done (check, error);
 }
 
 typedef struct
@@ -91,24 +92,27 @@ on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
   gint64 left_ms = (ping->deadline_us - g_get_monotonic_time ()) / 1000;
 
-  /* An old link may die of a cut that is over, as TCP waits long before it tries again. */
+  /* Retry once: an old link can fail after an outage has ended, because of TCP's backoff. */
   if (inf_error_is_unreachable (error) && ping->n_tries == 1 && left_ms > 0)
     {
       send_ping (ping, (guint)left_ms);
       return;
     }
-  /* Whatever the error is, this host is not to blame: the submitter separates the two. */
+  /* Report this in the reply, not as a local error. The submitter then avoids this pair of
+   * hosts. */
   if (error && !g_cancellable_is_cancelled (check->lease->cancellable))
     {
       const InfPeerId *other = inf_endpoint_get_peer_id (ping->other);
+      g_autoptr (InfPeerInfo) info = inf_gossip_lookup (check->lease->context->gossip, other);
       g_autofree char *id = inf_peer_id_to_short (other);
 
-      g_message ("cannot reach participant %s of a job: %s", id, error->message);
+      g_message ("cannot reach participant %s of a job: %s", info ? info->name : id,
+                 error->message);
       if (!check->reply.unreachable)
         check->reply = (InfLeaseChecked){ inf_peer_id_copy (other), g_strdup (error->message) };
       g_clear_error (&error);
     }
-  check_answered (check, error);
+  check_step_done (check, error);
   inf_endpoint_unref (ping->other);
   g_free (ping);
 }
@@ -150,7 +154,7 @@ make_sandbox (InfHostLease *self)
           = inf_gossip_lookup (self->context->gossip, &participant->peer_id);
 
       inf_sandbox_config_add_participant (config, participant->index);
-      /* the submitter may be a host too, and its name is that one's */
+      /* The submitter may also be a host, and that host gets the name. */
       if (info && participant->index != INF_SANDBOX_LAUNCHER_INDEX)
         inf_sandbox_config_set_name (config, participant->index, info->name);
     }
@@ -159,10 +163,10 @@ make_sandbox (InfHostLease *self)
       g_autofree char *inside = g_build_filename ("/app", prepare->program_name, NULL);
       inf_sandbox_config_add_bind (config, program, inside);
     }
-  /* no reason not to run it: the log is the owner's, and of use to no job */
+  /* The log is only for the owner, so the job can run without it. */
   if (!log)
-    g_warning ("what a job prints can't be shown here: %s", error->message);
-  /* a host name can't have every character that a member's name has */
+    g_warning ("cannot capture a job's output for 'infinity host log': %s", error->message);
+  /* A node name may contain characters that are invalid in a hostname. */
   if (own)
     inf_sandbox_config_set_env (config, "INFINITY_HOST", own->name);
   if (prepare->shares_folder)
@@ -178,7 +182,7 @@ make_sandbox (InfHostLease *self)
        * ranks with ROMIO. */
       inf_sandbox_config_set_env (config, "OMPI_MCA_io_ompio_priority", "1");
     }
-  /* ranks need infinity-tee, which comes with the log, in any case */
+  /* Ranks always need infinity-tee, so pass a log path even if there is no log. */
   inf_open_mpi_configure (inf_open_mpi_find (self->open_mpi_version), config,
                           log ? log : "/dev/null");
   inf_launcher_stub_install (config, self->open_mpi_version);
@@ -186,8 +190,8 @@ make_sandbox (InfHostLease *self)
   return inf_host_lease_make_sandbox (self, config);
 }
 
-/* Whom a client names is its word; whom this host calls is not: only members, and where they say
- * themselves that they are. */
+/* Replaces the participants' addresses with those from gossip. The submitter is not trusted, so
+ * this host connects only to members, at the addresses that they announce themselves. */
 static gboolean
 find_participants (InfHostLease *self, GError **error)
 {
@@ -203,7 +207,7 @@ find_participants (InfHostLease *self, GError **error)
       if (!info)
         {
           g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                       "participant %u of the job (%s) is no member that this host knows",
+                       "participant %u of the job (%s) is not a grid member known to this host",
                        each->index, name);
           return FALSE;
         }
@@ -213,7 +217,7 @@ find_participants (InfHostLease *self, GError **error)
   return TRUE;
 }
 
-/* That a link is open says little: it stays so for ten seconds after its way was cut. */
+/* Pings even over open links, because a link stays open for ten seconds after the network fails. */
 static void
 ping_others (InfHostLease *self, Check *check)
 {
@@ -243,20 +247,20 @@ start_check (InfHostLease *lease, InfLinkCall *call)
     }
   if (!inf_open_mpi_find (lease->open_mpi_version))
     {
-      inf_host_lease_refuse (call, INF_ERROR_UNSUPPORTED, "there is no Open MPI here");
+      inf_host_lease_refuse (call, INF_ERROR_UNSUPPORTED, "Open MPI is not installed on this host");
       return;
     }
   g_autoptr (InfSandbox) sandbox = make_sandbox (lease);
   if (find_participants (lease, &error) && inf_host_lease_open_claim (lease, &error))
-    lease->seat
+    lease->net_member
         = inf_job_net_join (lease->context->net, lease->prepare.job_id, lease->prepare.own_index,
                             lease->prepare.participants, sandbox, &error);
-  if (!lease->seat)
+  if (!lease->net_member)
     {
       inf_link_call_return_error (call, error);
       return;
     }
-  inf_meter_host_moved (lease->meter, g_get_monotonic_time ());
+  inf_meter_host_note_progress (lease->meter, g_get_monotonic_time ());
   Check *check = g_new0 (Check, 1);
   check->lease = g_object_ref (lease);
   check->call = call;
@@ -274,7 +278,7 @@ typedef struct
   gint64 deadline_us;
 } WaitingCheck;
 
-/* A new member's first record may have no address yet. */
+/* A new member's first gossip record may not have an address yet. */
 static gboolean
 knows_all_addresses (InfHostLease *self)
 {
@@ -291,7 +295,7 @@ knows_all_addresses (InfHostLease *self)
   return TRUE;
 }
 
-/* The client may have heard of a new member sooner than this host. */
+/* Waits briefly, because the submitter may learn about a new member before this host does. */
 static gboolean
 check_once_all_are_known (gpointer user_data)
 {
@@ -309,9 +313,8 @@ check_once_all_are_known (gpointer user_data)
 
 /**
  * inf_host_lease_check:
- * @lease: a lease whose files are here
- * @call: (transfer full): answered when the sandbox runs and the other participants have been
- * pinged
+ * @lease: must be staged
+ * @call: (transfer full): gets its reply after the sandbox has started and the pings have finished
  */
 void
 inf_host_lease_check (InfHostLease *lease, InfLinkCall *call)
@@ -319,9 +322,9 @@ inf_host_lease_check (InfHostLease *lease, InfLinkCall *call)
   WaitingCheck *waiting = g_new (WaitingCheck, 1);
 
   *waiting
-      = (WaitingCheck){ g_object_ref (lease), call, g_get_monotonic_time () + NEWS_TIMEOUT_US };
+      = (WaitingCheck){ g_object_ref (lease), call, g_get_monotonic_time () + GOSSIP_TIMEOUT_US };
   if (check_once_all_are_known (waiting) == G_SOURCE_CONTINUE)
-    g_timeout_add (NEWS_POLL_MS, check_once_all_are_known, waiting);
+    g_timeout_add (GOSSIP_POLL_MS, check_once_all_are_known, waiting);
 }
 
 typedef struct
@@ -356,7 +359,7 @@ on_daemon_ended (GObject *source, GAsyncResult *result, gpointer user_data)
   g_free (exec);
 }
 
-/* The client's end went away while the daemon runs: nobody waits for it any more. */
+/* The submitter closed the channel, so there is no reason to keep the daemon running. */
 static void
 on_channel_closed (InfLinkChannel *channel, int exit_status, gpointer user_data)
 {
@@ -403,7 +406,7 @@ start_daemon (InfHostLease *self, char **argv, InfLinkIncoming *incoming, GError
   return TRUE;
 }
 
-/* MPI can't do without any of its connections, nor make one anew. */
+/* Holds the links open during outages, because MPI cannot recover from a lost connection. */
 static void
 hold_links (InfHostLease *self)
 {
@@ -421,9 +424,10 @@ hold_links (InfHostLease *self)
 
 /**
  * inf_host_lease_exec:
- * @lease: a checked lease
- * @command_line: what mpiexec gave its agent, from the client: it is parsed here, by no shell
- * @incoming: (transfer full): the channel for its standard streams
+ * @lease: must have been checked
+ * @command_line: the untrusted command that mpiexec passed to its launch agent; parsed without a
+ *   shell
+ * @incoming: (transfer full): the channel for the command's standard streams
  */
 void
 inf_host_lease_exec (InfHostLease *lease, const char *command_line, InfLinkIncoming *incoming)
@@ -434,7 +438,7 @@ inf_host_lease_exec (InfHostLease *lease, const char *command_line, InfLinkIncom
   if (!lease->sandbox || lease->state > INF_HOST_LEASE_RUNNING || lease->is_stopping)
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID, "the lease is not ready to run");
   else if (lease->channels->len >= MAX_DAEMONS)
-    g_set_error (&error, INF_ERROR, INF_ERROR_REFUSED, "%u commands run under the lease already",
+    g_set_error (&error, INF_ERROR, INF_ERROR_REFUSED, "the lease is already running %u commands",
                  MAX_DAEMONS);
   else if (g_str_has_prefix (command_line, INF_LONE_COMMAND_PREFIX))
     argv = inf_lone_command_read (command_line + strlen (INF_LONE_COMMAND_PREFIX), &error);

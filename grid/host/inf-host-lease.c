@@ -7,14 +7,14 @@
 #include <string.h>
 #include <sys/statvfs.h>
 
-/* One lease on the host, from its signing to its end:
+/* The life cycle of a lease on the host:
  *
  *  SIGNED ──prepare──▶ STAGING ──files here──▶ READY ──check, exec──▶ RUNNING
- *    │                    │                      │                      │ stop by the client, the
- *    │                    │                      │                      ▼ owner, the meter, expiry
+ *    │                    │                      │                      │ stop, reclaim,
+ *    │                    │                      │                      ▼ unpaid or expired
  *    └────────────────────┴──────────────────────┴───────────────▶ STOPPED ──close──▶ CLOSED
  *
- * A stopped lease keeps its outputs and its bill for a day, in case the client comes back. */
+ * A stopped lease retains its outputs and its bill for a day, in case the submitter reconnects. */
 
 G_DEFINE_FINAL_TYPE (InfHostLease, inf_host_lease, G_TYPE_OBJECT)
 
@@ -36,7 +36,7 @@ inf_host_lease_finalize (GObject *object)
   g_clear_handle_id (&self->notice_timer, g_source_remove);
   g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
-  g_clear_pointer (&self->seat, inf_job_seat_leave);
+  g_clear_pointer (&self->net_member, inf_job_net_member_leave);
   g_clear_slist (&self->holds, (GDestroyNotify)inf_link_hold_release);
   inf_host_lease_close_internet (self);
   g_clear_object (&self->sandbox);
@@ -49,8 +49,8 @@ inf_host_lease_finalize (GObject *object)
   g_clear_pointer (&self->meter, inf_meter_host_free);
   g_clear_pointer (&self->last_voucher, g_bytes_unref);
   g_clear_pointer (&self->lease, inf_lease_unref);
-  g_clear_pointer (&self->client, inf_endpoint_unref);
-  g_free (self->client_name);
+  g_clear_pointer (&self->submitter, inf_endpoint_unref);
+  g_free (self->submitter_name);
   g_free (self->open_mpi_version);
   g_free (self->end_reason);
   g_clear_pointer (&self->context, inf_job_context_unref);
@@ -79,24 +79,23 @@ inf_host_lease_init (InfHostLease *self)
 
 /**
  * inf_host_lease_new:
- * @lease: what this node has signed
- * @client: where the client is; its files are fetched from there
- * @client_name: its name, for the owner
- * @open_mpi_version: of this machine
+ * @lease: a lease that this node has signed
+ * @submitter: the endpoint from which input files are downloaded
+ * @submitter_name: shown to the owner
  *
- * Returns: (transfer full): a lease that ends by itself when nobody uses or pays it
+ * Returns: (transfer full): a lease that ends automatically if it is not used or not paid
  */
 InfHostLease *
-inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *client,
-                    const char *client_name, const char *open_mpi_version)
+inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submitter,
+                    const char *submitter_name, const char *open_mpi_version)
 {
   InfHostLease *self = g_object_new (INF_TYPE_HOST_LEASE, NULL);
 
   self->context = inf_job_context_ref (context);
   self->staged = inf_store_pins_new (context->store);
   self->lease = inf_lease_ref (lease);
-  self->client = inf_endpoint_ref (client);
-  self->client_name = g_strdup (client_name);
+  self->submitter = inf_endpoint_ref (submitter);
+  self->submitter_name = g_strdup (submitter_name);
   self->open_mpi_version = g_strdup (open_mpi_version);
   self->granted_boottime_us = inf_clock_get_boottime_us ();
   self->boot_unix_us = inf_clock_get_boot_unix_us ();
@@ -126,15 +125,15 @@ inf_host_lease_get_state (InfHostLease *lease)
 }
 
 const char *
-inf_host_lease_get_client_name (InfHostLease *lease)
+inf_host_lease_get_submitter_name (InfHostLease *lease)
 {
-  return lease->client_name;
+  return lease->submitter_name;
 }
 
 /**
  * inf_host_lease_get_program:
  *
- * Returns: (transfer none): the program's name, "" before the client has said it
+ * Returns: (transfer none): the program's name, or "" before `lease.prepare`
  */
 const char *
 inf_host_lease_get_program (InfHostLease *lease)
@@ -151,7 +150,7 @@ inf_host_lease_get_earned_ucredits (InfHostLease *lease)
 /**
  * inf_host_lease_get_end_reason:
  *
- * Returns: (transfer none): why this host ended it; "" unless it did
+ * Returns: (transfer none): why this host ended the lease, or "" if it did not
  */
 const char *
 inf_host_lease_get_end_reason (InfHostLease *lease)
@@ -165,7 +164,7 @@ inf_host_lease_get_ended_unix_us (InfHostLease *lease)
   return lease->ended_unix_us;
 }
 
-/* Returns: when the lease was granted, corrected for any step of the clock until it ended */
+/* Returns when the lease was granted, corrected for clock steps that occurred before it ended. */
 gint64
 inf_host_lease_get_since_unix_us (InfHostLease *lease)
 {
@@ -177,7 +176,7 @@ inf_host_lease_get_since_unix_us (InfHostLease *lease)
 /**
  * inf_host_lease_dup_job_path:
  *
- * Returns: (transfer full) (nullable): where its program writes; %NULL while there is nothing
+ * Returns: (transfer full) (nullable): the job directory, or %NULL if there is none
  */
 char *
 inf_host_lease_dup_job_path (InfHostLease *lease)
@@ -188,7 +187,7 @@ inf_host_lease_dup_job_path (InfHostLease *lease)
 /**
  * inf_host_lease_get_disk_bytes:
  *
- * Returns: what its files take on the disk, as of the last look, or will when they are here
+ * Returns: the disk usage at the last scan, or the expected usage while files are being staged
  */
 guint64
 inf_host_lease_get_disk_bytes (InfHostLease *lease)
@@ -196,7 +195,8 @@ inf_host_lease_get_disk_bytes (InfHostLease *lease)
   return lease->disk_bytes;
 }
 
-/* What is still being staged is known better from what the client said. */
+/* Ignored until staging ends, because the size that the submitter declared is the better
+ * estimate. */
 void
 inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes)
 {
@@ -207,7 +207,7 @@ inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes)
 /**
  * inf_host_lease_get_pid:
  *
- * Returns: the process that everything it runs is below; 0 while there is none
+ * Returns: the ancestor of all of the lease's processes, or 0 if there is none
  */
 gint64
 inf_host_lease_get_pid (InfHostLease *lease)
@@ -224,7 +224,7 @@ inf_host_lease_holds_slots (InfHostLease *lease)
 /**
  * inf_host_lease_is_collecting:
  *
- * Returns: whether its client waits for the list of its outputs
+ * Returns: whether the submitter is waiting for the list of output files
  */
 gboolean
 inf_host_lease_is_collecting (InfHostLease *lease)
@@ -233,28 +233,28 @@ inf_host_lease_is_collecting (InfHostLease *lease)
 }
 
 /**
- * inf_host_lease_client_gone:
- * @lease: a lease whose client has left the grid, or died
+ * inf_host_lease_submitter_gone:
  *
- * What is paid runs as long as it is; what has not begun never will.
+ * Handles a submitter that has left the grid or died. A running job continues for as long as it is
+ * paid. A job that has not started is ended.
  */
 void
-inf_host_lease_client_gone (InfHostLease *lease)
+inf_host_lease_submitter_gone (InfHostLease *lease)
 {
   if (lease->state < INF_HOST_LEASE_STOPPED && !inf_meter_host_is_started (lease->meter))
-    inf_host_lease_end_async (lease, "its client is gone", NULL, NULL);
+    inf_host_lease_end_async (lease, "the submitter is no longer in the grid", NULL, NULL);
 }
 
 gboolean
-inf_host_lease_is_client (InfHostLease *lease, const InfPeerId *peer_id)
+inf_host_lease_is_submitter (InfHostLease *lease, const InfPeerId *peer_id)
 {
-  return inf_peer_id_equal (inf_endpoint_get_peer_id (lease->client), peer_id);
+  return inf_peer_id_equal (inf_endpoint_get_peer_id (lease->submitter), peer_id);
 }
 
 /**
  * inf_host_lease_runs_with:
  *
- * Returns: whether @lease runs the job @job_id, and @peer_id takes part in that
+ * Returns: whether @lease is running the job @job_id and @peer_id is a participant of that job
  */
 gboolean
 inf_host_lease_runs_with (InfHostLease *lease, const guint8 *job_id, const InfPeerId *peer_id)
@@ -276,7 +276,7 @@ void
 inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state)
 {
   lease->state = state;
-  inf_meter_host_moved (lease->meter, g_get_monotonic_time ());
+  inf_meter_host_note_progress (lease->meter, g_get_monotonic_time ());
   g_signal_emit (lease, signals[SIGNAL_CHANGED], 0);
 }
 
@@ -320,15 +320,14 @@ on_sandbox_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!inf_sandbox_stop_finish (INF_SANDBOX (source), result, &error))
-    g_warning ("a lease's sandbox can't be stopped: %s", error->message);
+    g_warning ("cannot stop the sandbox of a lease: %s", error->message);
   finish_stop (self);
 }
 
 /**
  * inf_host_lease_end_async:
- * @reason: (nullable): why this host ends it, for the client; %NULL when the client asked
- * @callback: when nothing of it runs any more
- * @user_data: for @callback
+ * @reason: (nullable): why this host ends the lease; %NULL if the submitter requested it
+ * @callback: called after all of the lease's processes have ended
  */
 void
 inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCallback callback,
@@ -344,10 +343,10 @@ inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCa
   g_clear_handle_id (&lease->notice_timer, g_source_remove);
   inf_meter_host_stop_clock (lease->meter, g_get_monotonic_time ());
   g_cancellable_cancel (lease->cancellable);
-  g_clear_pointer (&lease->seat, inf_job_seat_leave);
+  g_clear_pointer (&lease->net_member, inf_job_net_member_leave);
   g_clear_slist (&lease->holds, (GDestroyNotify)inf_link_hold_release);
   inf_host_lease_close_internet (lease);
-  /* The client learns from a channel without an exit status that it was this host's doing. */
+  /* Closing a channel without an exit status shows the submitter that the host ended the job. */
   for (guint i = 0; reason && i < lease->channels->len; i++)
     inf_link_channel_close (lease->channels->pdata[i]);
   if (lease->sandbox)
@@ -372,7 +371,7 @@ on_grace_over (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* A host that can't be asked is not waited for, so an error is as good as an answer. */
+/* An error counts as a reply, because there is no point in waiting for an unreachable host. */
 static void
 on_host_saved (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -382,7 +381,7 @@ on_host_saved (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_host_lease_end_async (self, self->end_reason, NULL, NULL);
 }
 
-/* The ranks on the other hosts end with those here, and a checkpoint takes them all. */
+/* The job cannot continue without this host, and all ranks must take part in a checkpoint. */
 static void
 terminate_on_all_hosts (InfHostLease *self)
 {
@@ -407,14 +406,13 @@ terminate_on_all_hosts (InfHostLease *self)
 
 /**
  * inf_host_lease_withdraw_async:
- * @reason: why its owner wants the machine back, for the client
- * @notice_s: how long the program may keep the owner waiting; of several calls the earliest end
- * counts
- * @callback: when nothing of it runs any more
- * @user_data: for @callback; finish with inf_host_lease_end_finish()
+ * @reason: why the owner reclaims the machine; sent to the submitter
+ * @notice_s: the grace period; if called repeatedly, the earliest deadline applies
+ * @callback: called after all of the lease's processes have ended; finish with
+ *   inf_host_lease_end_finish()
  *
- * Ends it like inf_host_lease_end_async(), but a program that handles SIGTERM has time to
- * write down how far it is, on all of its hosts.
+ * Ends the lease like inf_host_lease_end_async(), but first sends SIGTERM on all of the job's
+ * hosts, so that the program can write a checkpoint.
  */
 void
 inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint notice_s,
@@ -422,8 +420,7 @@ inf_host_lease_withdraw_async (InfHostLease *lease, const char *reason, guint no
 {
   gint64 end_us = g_get_monotonic_time () + (gint64)notice_s * G_USEC_PER_SEC;
 
-  /* A program that has just ended by itself is not spoilt, though its client has not said so yet.
-   */
+  /* The program has already exited, so do not report a reason that would fail the attempt. */
   if (lease->state == INF_HOST_LEASE_RUNNING && lease->channels->len == 0)
     {
       inf_host_lease_end_async (lease, NULL, callback, user_data);
@@ -457,7 +454,10 @@ on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_host_lease_terminate:
- * @call: (transfer full): answered when its program was asked to end and has ended, or does not run
+ * @call: (transfer full): gets its reply after the program has exited, or at once if it is not
+ *   running
+ *
+ * Sends SIGTERM to the program.
  */
 void
 inf_host_lease_terminate (InfHostLease *lease, InfLinkCall *call)
@@ -483,14 +483,14 @@ on_stopped_for_call (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_host_lease_stop:
- * @call: (transfer full): answered with the bill when nothing runs any more
+ * @call: (transfer full): gets the bill as its reply after all processes have ended
  */
 void
 inf_host_lease_stop (InfHostLease *lease, InfLinkCall *call)
 {
   struct statvfs disk;
 
-  /* A program that could not write has not failed of itself: another host may do better. */
+  /* A full disk is the host's fault, not the program's, so the job may be retried elsewhere. */
   if (lease->dir && !lease->end_reason
       && statvfs (inf_lease_dir_get_job_path (lease->dir), &disk) == 0 && disk.f_blocks > 0
       && disk.f_bavail == 0)
@@ -513,26 +513,26 @@ on_notice_over (gpointer user_data)
   InfHostLease *self = user_data;
 
   self->notice_timer = 0;
-  inf_host_lease_end_async (self, "another host of the job gave notice, but did not leave", NULL,
-                            NULL);
+  inf_host_lease_end_async (
+      self, "another host of the job announced that it would stop, but did not", NULL, NULL);
   return G_SOURCE_REMOVE;
 }
 
 /**
- * inf_host_lease_take_notice:
- * @call: (transfer full): from another host of its job, whose owner wants the machine back
+ * inf_host_lease_handle_notice:
+ * @call: (transfer full): from another host of the job, whose owner is reclaiming it
  *
- * As inf_host_lease_terminate(). From then on mpiexec does not hear of ranks that end here, so the
- * lease ends by itself if that host stays after all.
+ * Works like inf_host_lease_terminate(). Afterwards mpiexec no longer sees ranks exit on this host,
+ * so a timer ends the lease in case the other host does not stop.
  */
 void
-inf_host_lease_take_notice (InfHostLease *lease, InfLinkCall *call)
+inf_host_lease_handle_notice (InfHostLease *lease, InfLinkCall *call)
 {
   if (!lease->notice_timer && !lease->is_stopping && lease->state < INF_HOST_LEASE_STOPPED)
     {
       g_autofree char *id = inf_peer_id_to_short (inf_link_call_get_peer_id (call));
 
-      g_message ("another host of a job (%s) has given notice", id);
+      g_message ("terminating a job because another of its hosts (%s) is stopping", id);
       lease->notice_timer
           = g_timeout_add_seconds (2 * INF_HOST_POLICY_MAX_NOTICE_S, on_notice_over, lease);
     }

@@ -9,12 +9,13 @@
 
 /**
  * InfHostLeaseState:
- * @INF_HOST_LEASE_SIGNED: slots are promised, nothing is here yet
- * @INF_HOST_LEASE_STAGING: files are being fetched
- * @INF_HOST_LEASE_READY: files, then sandbox and links, are there
- * @INF_HOST_LEASE_RUNNING: mpiexec's daemon was started
- * @INF_HOST_LEASE_STOPPED: nothing runs any more; outputs and bill wait for the client
- * @INF_HOST_LEASE_CLOSED: settled or given up; only to be forgotten
+ * @INF_HOST_LEASE_SIGNED: slots are reserved, but no files have arrived
+ * @INF_HOST_LEASE_STAGING: input files are being downloaded
+ * @INF_HOST_LEASE_READY: the files are in place; `lease.check` then starts the sandbox
+ * @INF_HOST_LEASE_RUNNING: the Open MPI daemon has been started
+ * @INF_HOST_LEASE_STOPPED: all processes have ended; the submitter can fetch the outputs and the
+ *   bill
+ * @INF_HOST_LEASE_CLOSED: the lease is settled or abandoned, and can be freed
  */
 typedef enum
 {
@@ -32,22 +33,24 @@ G_DECLARE_FINAL_TYPE (InfHostLease, inf_host_lease, INF, HOST_LEASE, GObject)
 /**
  * InfHostLease:
  *
- * One lease as its host serves it. Every request takes its #InfLinkCall and answers it.
+ * The host's side of one lease. Each request handler takes ownership of its #InfLinkCall and
+ * replies to it.
  *
  * Signals:
- * `changed`: its state or what it earned
- * `inputs-fetched` (#InfFetchedInputs): before they go from the store into its directory
+ * `changed`: the state or the earnings changed
+ * `inputs-fetched` (#InfFetchedInputs): emitted before the inputs move from the store to the job
+ * directory
  */
 
-InfHostLease *inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *client,
-                                  const char *client_name, const char *open_mpi_version);
+InfHostLease *inf_host_lease_new (InfJobContext *context, InfLease *lease, InfEndpoint *submitter,
+                                  const char *submitter_name, const char *open_mpi_version);
 
 void inf_host_lease_set_internet (InfHostLease *lease, const char *names,
                                   const InfInternetPolicy *policy);
 
 InfLease *inf_host_lease_get_lease (InfHostLease *lease);
 InfHostLeaseState inf_host_lease_get_state (InfHostLease *lease);
-const char *inf_host_lease_get_client_name (InfHostLease *lease);
+const char *inf_host_lease_get_submitter_name (InfHostLease *lease);
 const char *inf_host_lease_get_program (InfHostLease *lease);
 guint64 inf_host_lease_get_earned_ucredits (InfHostLease *lease);
 const char *inf_host_lease_get_end_reason (InfHostLease *lease);
@@ -58,11 +61,11 @@ guint64 inf_host_lease_get_disk_bytes (InfHostLease *lease);
 void inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes);
 gint64 inf_host_lease_get_pid (InfHostLease *lease);
 gboolean inf_host_lease_holds_slots (InfHostLease *lease);
-void inf_host_lease_client_gone (InfHostLease *lease);
+void inf_host_lease_submitter_gone (InfHostLease *lease);
 gboolean inf_host_lease_is_collecting (InfHostLease *lease);
 gboolean inf_host_lease_runs_with (InfHostLease *lease, const guint8 *job_id,
                                    const InfPeerId *peer_id);
-gboolean inf_host_lease_is_client (InfHostLease *lease, const InfPeerId *peer_id);
+gboolean inf_host_lease_is_submitter (InfHostLease *lease, const InfPeerId *peer_id);
 
 GBytes *inf_host_lease_read_log (InfHostLease *lease, guint64 offset, gsize max_bytes,
                                  guint64 *ret_start);
@@ -73,12 +76,12 @@ void inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_check (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_exec (InfHostLease *lease, const char *command_line, InfLinkIncoming *incoming);
 void inf_host_lease_pay (InfHostLease *lease, InfLinkCall *call, GBytes *voucher);
-void inf_host_lease_take_notice (InfHostLease *lease, InfLinkCall *call);
+void inf_host_lease_handle_notice (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_terminate (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_stop (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_outputs (InfHostLease *lease, InfLinkCall *call);
-void inf_host_lease_look (InfHostLease *lease, InfLinkCall *call, const InfLeaseLook *look);
-void inf_host_lease_tell_moved (InfHostLease *lease, InfLinkCall *call);
+void inf_host_lease_browse (InfHostLease *lease, InfLinkCall *call, const InfLeaseBrowse *browse);
+void inf_host_lease_report_progress (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_close (InfHostLease *lease, InfLinkCall *call, GBytes *settlement);
 
 void inf_host_lease_end_async (InfHostLease *lease, const char *reason,

@@ -6,28 +6,28 @@
 
 #include <glib.h>
 
-/* From SIGTERM to the end of a program, when the owner takes the machine back. */
+/* The time between SIGTERM and the forced stop when the owner reclaims the machine. */
 #define INF_HOST_POLICY_MIN_NOTICE_S 5
 #define INF_HOST_POLICY_NOTICE_S 30
 #define INF_HOST_POLICY_MAX_NOTICE_S 90
 
 /**
  * InfHostPolicy:
- * @hosting: whether the owner lets jobs in at all
- * @paused_reason: (nullable): why the owner lets none in for now; %NULL: it is not paused
- * @slots: ranks at once, of all leases together
- * @memory_bytes: for all leases together
- * @disk_bytes: what the files of all leases together may take; 0: no limit
- * @price_ucredits: per node·second
- * @max_duration_us: how long a program may run at most; 0: no limit
- * @notice_s: how long a program has to end when the owner takes the machine back
- * @step_us: how far ahead a client must pay; 0: %INF_PAY_STEP_US
- * @grace_us: how long an unpaid job goes on; 0: %INF_PAY_GRACE_US
- * @allowed_clients: (nullable) (element-type InfPeerId InfPeerId): the only ones let in, a set by
- *   inf_peer_id_hash(); %NULL: every member
- * @internet: (nullable): what jobs may reach besides themselves; %NULL: nothing
+ * @hosting: whether the host accepts jobs
+ * @paused_reason: (nullable): why hosting is paused, or %NULL
+ * @slots: the number of ranks for all leases together
+ * @memory_bytes: the memory for all leases together
+ * @disk_bytes: the disk space for all leases together; 0 is unlimited
+ * @price_ucredits: the price per second of one lease
+ * @max_duration_us: the longest allowed running time; 0 is unlimited
+ * @notice_s: how long a program has to exit when the owner reclaims the machine
+ * @step_us: how far in advance a submitter must pay; 0 means %INF_PAY_STEP_US
+ * @grace_us: how long an unpaid job keeps running; 0 means %INF_PAY_GRACE_US
+ * @allowed_submitters: (nullable) (element-type InfPeerId InfPeerId): a set that uses
+ *   inf_peer_id_hash(); %NULL allows every member
+ * @internet: (nullable): the internet access that jobs may have; %NULL allows none
  *
- * What a host's owner wants. Everything pointed at is borrowed.
+ * The owner's hosting settings. All pointers are borrowed.
  */
 typedef struct
 {
@@ -41,31 +41,30 @@ typedef struct
   guint notice_s;
   gint64 step_us;
   gint64 grace_us;
-  GHashTable *allowed_clients;
+  GHashTable *allowed_submitters;
   const InfInternetPolicy *internet;
 } InfHostPolicy;
 
 /**
  * InfHostState:
- * @peer_id: its id
- * @is_draining: whether it is about to leave or quit
- * @obstacle: (nullable): why it can't contain a job; %NULL when it can
- * @slots_used: ranks of the leases that are open
- * @slots_kept: slots that go to clients who have waited longer than the one that asks
- * @memory_used_bytes: memory promised to the open leases
- * @arch: (nullable): "x86_64"
- * @open_mpi_version: (nullable): "4.1.4"; %NULL without Open MPI
- * @offers: (nullable) (array zero-terminated=1): programs installed for jobs
+ * @is_draining: whether the node is about to leave the grid or quit
+ * @blocked_reason: (nullable): why the host cannot sandbox jobs, or %NULL if it can
+ * @slots_used: slots held by open leases
+ * @slots_reserved: slots reserved for submitters that have waited longer than the requester
+ * @memory_used_bytes: memory granted to open leases
+ * @arch: (nullable): for example "x86_64"
+ * @open_mpi_version: (nullable): for example "4.1.4"; %NULL without Open MPI
+ * @offers: (nullable) (array zero-terminated=1): installed programs that jobs may run
  *
- * How a host stands at the moment of a request. Everything pointed at is borrowed.
+ * The state of the host at the time of a request. All pointers are borrowed.
  */
 typedef struct
 {
   InfPeerId peer_id;
   gboolean is_draining;
-  const char *obstacle;
+  const char *blocked_reason;
   guint slots_used;
-  guint slots_kept;
+  guint slots_reserved;
   guint64 memory_used_bytes;
   const char *arch;
   const char *open_mpi_version;
@@ -74,14 +73,14 @@ typedef struct
 
 void inf_host_policy_complete_request (const InfHostPolicy *policy, InfLeaseRequest *request);
 gboolean inf_host_policy_decide (const InfHostPolicy *policy, const InfHostState *state,
-                                 const InfLeaseRequest *request, const InfPeerId *client,
+                                 const InfLeaseRequest *request, const InfPeerId *submitter,
                                  GError **error);
 gboolean inf_host_policy_admits (const InfHostPolicy *policy, const InfHostState *state,
-                                 const InfPeerId *client);
+                                 const InfPeerId *submitter);
 guint64 inf_host_policy_price_for (const InfHostPolicy *policy, const InfHostState *state,
-                                   const InfPeerId *client);
+                                   const InfPeerId *submitter);
 void inf_host_policy_make_terms (const InfHostPolicy *policy, const InfHostState *state,
                                  const InfLeaseRequest *request, const InfPublicKey *host,
-                                 const InfPublicKey *client,
+                                 const InfPublicKey *submitter,
                                  const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES], gint64 now_unix_us,
                                  InfLeaseTerms *ret_terms);

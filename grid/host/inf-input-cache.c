@@ -1,13 +1,13 @@
 #include "grid/host/inf-input-cache.h"
 
-/* Slow is what takes this long, at a small part of any disk's speed. */
+/* A download is slow if it takes at least this long at a rate far below disk speed. */
 #define SLOW_US (5 * G_TIME_SPAN_SECOND)
 #define SLOW_BYTES_PER_US 10
 #define MIN_BYTES (1024 * 1024)
 
 typedef struct
 {
-  InfPeerId client;
+  InfPeerId submitter;
   InfStorePins *pins;
   guint64 size_bytes;
   gint64 used_us;
@@ -16,7 +16,7 @@ typedef struct
 struct _InfInputCache
 {
   InfStore *store;
-  GPtrArray *entries; /* the least recently used first */
+  GPtrArray *entries; /* least recently used first */
 };
 
 static void
@@ -29,9 +29,9 @@ entry_free (gpointer data)
 }
 
 static gboolean
-is_of_client (gconstpointer entry, gconstpointer client)
+is_of_submitter (gconstpointer entry, gconstpointer submitter)
 {
-  return inf_peer_id_equal (&((const Entry *)entry)->client, client);
+  return inf_peer_id_equal (&((const Entry *)entry)->submitter, submitter);
 }
 
 InfInputCache *
@@ -54,16 +54,17 @@ inf_input_cache_free (InfInputCache *cache)
 
 /**
  * inf_input_cache_offer:
- * @inputs: what has just come, and is still pinned
- * @room_bytes: what the whole cache may take; inf_input_cache_trim() is to follow
+ * @inputs: just downloaded and still pinned
+ * @space_bytes: the size limit of the whole cache
  *
- * Keeps them in the place of that client's earlier ones, if they were slow to come.
+ * Caches @inputs if they were slow to download, replacing the submitter's previous entry. Call
+ * inf_input_cache_trim() afterwards.
  */
 void
-inf_input_cache_offer (InfInputCache *cache, const InfFetchedInputs *inputs, guint64 room_bytes,
+inf_input_cache_offer (InfInputCache *cache, const InfFetchedInputs *inputs, guint64 space_bytes,
                        gint64 now_us)
 {
-  Entry entry = { .client = *inputs->client, .used_us = now_us };
+  Entry entry = { .submitter = *inputs->submitter, .used_us = now_us };
   guint index;
 
   if (inputs->took_us < SLOW_US || inputs->fetched_bytes < MIN_BYTES
@@ -71,27 +72,28 @@ inf_input_cache_offer (InfInputCache *cache, const InfFetchedInputs *inputs, gui
     return;
   for (guint i = 0; i < inputs->objects->len; i++)
     entry.size_bytes += g_array_index (inputs->objects, InfObject, i).size_bytes;
-  if (entry.size_bytes > room_bytes)
+  if (entry.size_bytes > space_bytes)
     return;
   entry.pins = inf_store_pins_new (cache->store);
   for (guint i = 0; i < inputs->objects->len; i++)
     inf_store_pins_add (entry.pins, &g_array_index (inputs->objects, InfObject, i).id);
-  inf_store_pins_grant (entry.pins, inputs->client);
-  if (g_ptr_array_find_with_equal_func (cache->entries, inputs->client, is_of_client, &index))
+  inf_store_pins_grant (entry.pins, inputs->submitter);
+  if (g_ptr_array_find_with_equal_func (cache->entries, inputs->submitter, is_of_submitter, &index))
     g_ptr_array_remove_index (cache->entries, index);
   g_ptr_array_add (cache->entries, g_memdup2 (&entry, sizeof entry));
 }
 
 /**
  * inf_input_cache_touch:
- * @client: one that has a job here now, so that its inputs go last
+ *
+ * Marks the entry of @submitter as the most recently used.
  */
 void
-inf_input_cache_touch (InfInputCache *cache, const InfPeerId *client, gint64 now_us)
+inf_input_cache_touch (InfInputCache *cache, const InfPeerId *submitter, gint64 now_us)
 {
   guint index;
 
-  if (!g_ptr_array_find_with_equal_func (cache->entries, client, is_of_client, &index))
+  if (!g_ptr_array_find_with_equal_func (cache->entries, submitter, is_of_submitter, &index))
     return;
   Entry *entry = g_ptr_array_steal_index (cache->entries, index);
   entry->used_us = now_us;
@@ -100,23 +102,23 @@ inf_input_cache_touch (InfInputCache *cache, const InfPeerId *client, gint64 now
 
 /**
  * inf_input_cache_trim:
- * @room_bytes: what it may take
  *
- * Lets go of what is too old, and of what has no room beside those used more recently.
+ * Evicts expired entries, and entries that do not fit in @space_bytes beside more recently used
+ * ones.
  *
- * Returns: whether anything is left
+ * Returns: whether any entries remain
  */
 gboolean
-inf_input_cache_trim (InfInputCache *cache, guint64 room_bytes, gint64 now_us)
+inf_input_cache_trim (InfInputCache *cache, guint64 space_bytes, gint64 now_us)
 {
   for (guint i = cache->entries->len; i-- > 0;)
     {
       const Entry *entry = cache->entries->pdata[i];
 
-      if (entry->size_bytes > room_bytes || now_us - entry->used_us >= INF_INPUT_CACHE_KEEP_US)
+      if (entry->size_bytes > space_bytes || now_us - entry->used_us >= INF_INPUT_CACHE_MAX_AGE_US)
         g_ptr_array_remove_index (cache->entries, i);
       else
-        room_bytes -= entry->size_bytes;
+        space_bytes -= entry->size_bytes;
     }
   return cache->entries->len > 0;
 }

@@ -2,26 +2,26 @@
 
 #include "discovery/files/inf-store-pins.h"
 
-#define INF_INPUT_CACHE_KEEP_US G_TIME_SPAN_HOUR
+#define INF_INPUT_CACHE_MAX_AGE_US G_TIME_SPAN_HOUR
 
 /**
  * InfInputCache:
  *
- * Keeps inputs that were slow to come for their client's next job: one job's for each client.
- * Others are not worth the copy that a kept file costs. Times are monotonic.
+ * Caches inputs that were slow to download, for the same submitter's next job. It holds one job's
+ * inputs per submitter. Fast downloads are not cached, because a cached file must be copied instead
+ * of moved. Times are monotonic.
  */
 typedef struct _InfInputCache InfInputCache;
 
 /**
  * InfFetchedInputs:
- * @client: whose they are
  * @objects: (element-type InfObject): a job's program and inputs, all in the store
- * @fetched_bytes: how much of them had to come
- * @took_us: how long that took
+ * @fetched_bytes: the number of bytes that had to be downloaded
+ * @took_us: the duration of the download
  */
 typedef struct
 {
-  const InfPeerId *client;
+  const InfPeerId *submitter;
   const GArray *objects;
   guint64 fetched_bytes;
   gint64 took_us;
@@ -31,6 +31,6 @@ InfInputCache *inf_input_cache_new (InfStore *store);
 void inf_input_cache_free (InfInputCache *cache);
 
 void inf_input_cache_offer (InfInputCache *cache, const InfFetchedInputs *inputs,
-                            guint64 room_bytes, gint64 now_us);
-void inf_input_cache_touch (InfInputCache *cache, const InfPeerId *client, gint64 now_us);
-gboolean inf_input_cache_trim (InfInputCache *cache, guint64 room_bytes, gint64 now_us);
+                            guint64 space_bytes, gint64 now_us);
+void inf_input_cache_touch (InfInputCache *cache, const InfPeerId *submitter, gint64 now_us);
+gboolean inf_input_cache_trim (InfInputCache *cache, guint64 space_bytes, gint64 now_us);

@@ -16,45 +16,42 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A lease's files on the host:
+/* The layout of a lease's directory:
  *
- *   PATH/job/          what the sandbox sees as /job: inputs before, outputs after; a client's own
- *                      program lies among them, where it finds what it needs
- *   PATH/program/NAME  a task of Infinity's, bound read-only at /app/NAME
- *   PATH/log           a FIFO for what it prints, inf-host-lease-log.c
+ *   PATH/job/          mounted as /job: inputs, outputs and the user's own program
+ *   PATH/program/NAME  a built-in task, mounted read-only at /app/NAME
+ *   PATH/log           a FIFO for the job's output, see inf-host-lease-log.c
  *
- *
- * What a job leaves in its directory is not trusted: names, depth, number and kinds of files are
- * looked at without following links. */
+ * The files that a job leaves are untrusted. Collection checks their names, depth, number and
+ * types, and never follows symbolic links. */
 
-/* Hosts that still fetch an input from this one are waited for as long as a slow copy would take.
- * The job can't start without them anyway. */
+/* Before moving an input out of the store, wait for other hosts that are still downloading it,
+ * but no longer than a slow copy would take. The job cannot start without those hosts anyway. */
 #define COPIED_BYTES_PER_US 100
-#define MAX_PATIENCE_US (5 * G_USEC_PER_SEC)
+#define MAX_MOVE_WAIT_US (5 * G_USEC_PER_SEC)
 
 typedef struct
 {
   const InfListedFile *file;
-  gint64 mtime_unix_ns; /* as this file system has rounded it */
+  gint64 mtime_unix_ns; /* as rounded by this file system */
 } Staged;
 
 struct _InfLeaseDir
 {
   char *path;
   char *job_path;
-  char *program_path;   /* NULL before it is filled, and for installed programs */
-  InfFileList *files;   /* as staged; NULL before */
-  InfFileList *program; /* the same of an own program */
-  GHashTable *staged;   /* path → Staged, of both */
+  char *program_path;   /* NULL until filled, and for installed programs */
+  InfFileList *files;   /* the staged inputs; NULL until filled */
+  InfFileList *program; /* the user's own program, if any */
+  GHashTable *staged;   /* path → Staged, for both lists */
 };
 
 /**
  * inf_lease_dir_new:
- * @path: the directory to make; it must not exist
+ * @path: must not exist yet
  * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable): the directory; inf_lease_dir_free() removes it with all
- *   that is in it
+ * Returns: (transfer full) (nullable): the directory; inf_lease_dir_free() deletes it recursively
  */
 InfLeaseDir *
 inf_lease_dir_new (const char *path, GError **error)
@@ -64,7 +61,8 @@ inf_lease_dir_new (const char *path, GError **error)
 
   if (g_mkdir_with_parents (job_path, 0700) != 0 || g_mkdir_with_parents (program_dir, 0700) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", path,
+                   g_strerror (errno));
       return NULL;
     }
   InfLeaseDir *dir = g_new0 (InfLeaseDir, 1);
@@ -107,9 +105,9 @@ inf_lease_dir_get_job_path (const InfLeaseDir *dir)
 
 /**
  * inf_lease_dir_get_program_path:
- * @dir: a filled directory
  *
- * Returns: (transfer none) (nullable): where the staged program lies; %NULL for an installed one
+ * Returns: (transfer none) (nullable): the path of the staged program, or %NULL for an installed
+ *   program
  */
 const char *
 inf_lease_dir_get_program_path (const InfLeaseDir *dir)
@@ -121,18 +119,20 @@ static gboolean
 place_object (InfStore *store, const InfJobObject *object, const char *path, mode_t mode,
               InfCopy *copy, GError **error)
 {
-  gint64 patience_us = (gint64)MIN (object->size_bytes / COPIED_BYTES_PER_US, MAX_PATIENCE_US);
+  gint64 timeout_us = (gint64)MIN (object->size_bytes / COPIED_BYTES_PER_US, MAX_MOVE_WAIT_US);
   InfObjectId id;
   guint64 size;
 
   memcpy (id.bytes, object->sha256, sizeof id.bytes);
-  /* Not programs: none starts while a thread of the swarm still has it open for writing. */
+  /* Executables are always copied: exec() fails while a swarm thread has the file open for
+   * writing. */
   if (inf_object_is_chunked (object->size_bytes) && !(mode & 0111)
-      && inf_store_move_out (store, &id, path, patience_us))
+      && inf_store_move_out (store, &id, path, timeout_us))
     {
       if (chmod (path, mode) == 0)
         return inf_copy_advance (copy, object->size_bytes, error);
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", path,
+                   g_strerror (errno));
       return FALSE;
     }
   int from = inf_store_open_object (store, &id, &size, error);
@@ -141,7 +141,8 @@ place_object (InfStore *store, const InfJobObject *object, const char *path, mod
   int to = open (path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, mode);
   gboolean is_placed = to >= 0 && fchmod (to, mode) == 0;
   if (!is_placed)
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", path, g_strerror (errno));
+    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", path,
+                 g_strerror (errno));
   else
     is_placed = inf_sparse_copy (from, to, G_MAXUINT64, copy, NULL, NULL, error);
 
@@ -154,11 +155,12 @@ place_object (InfStore *store, const InfJobObject *object, const char *path, mod
 static gboolean
 set_place_error (const InfListedFile *file, GError **error)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", file->path, g_strerror (errno));
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create '%s': %s", file->path,
+               g_strerror (errno));
   return FALSE;
 }
 
-/* Nothing runs here yet, and links come last: no path leads through one. */
+/* No path can lead through a symbolic link, because nothing runs yet and links are created last. */
 static gboolean
 place_file (InfLeaseDir *dir, InfStore *store, const InfListedFile *file, InfCopy *copy,
             GError **error)
@@ -173,7 +175,7 @@ place_file (InfLeaseDir *dir, InfStore *store, const InfListedFile *file, InfCop
   if (file->kind == INF_LISTED_FILE
       && !place_object (store, &file->object, path, file->mode | 0400, copy, error))
     return FALSE;
-  /* No inode is shared with the store or another path, so equal contents can differ in time. */
+  /* Each path has its own inode, so files with the same content can have different times. */
   if (!inf_file_time_set (AT_FDCWD, path, file->mtime_unix_ns) || lstat (path, &info) != 0)
     return set_place_error (file, error);
   const Staged staged = { file, inf_file_time_from_timespec (&info.st_mtim) };
@@ -181,7 +183,7 @@ place_file (InfLeaseDir *dir, InfStore *store, const InfListedFile *file, InfCop
   return TRUE;
 }
 
-/* Comes last, because creating an entry changes the time of its directory. */
+/* Runs last, because creating an entry changes the modification time of its directory. */
 static void
 set_parent_times (InfLeaseDir *dir)
 {
@@ -241,11 +243,12 @@ place_program (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare
 /**
  * inf_lease_dir_fill:
  * @dir: a new directory
- * @store: holds the program and every input, pinned once for each name; large ones that nobody else
- * needs leave it
- * @prepare: what belongs into it
- * @copy: (nullable): told how far it is
+ * @store: holds the program and all inputs, pinned once per name; large objects that have no other
+ *   user are moved out of it
+ * @copy: (nullable): receives progress updates
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_FAILED
+ *
+ * Puts the program and the input files into @dir.
  */
 gboolean
 inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare,
@@ -262,7 +265,7 @@ inf_lease_dir_fill (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *pr
   return TRUE;
 }
 
-/* A walk through what the job left. */
+/* The state of a traversal of the job directory. */
 typedef struct
 {
   InfLeaseDir *dir;
@@ -275,7 +278,7 @@ typedef struct
 static gboolean collect_dir (Walk *walk, int parent_fd, const char *name, const char *path,
                              GError **error);
 
-/* An input that the job didn't change is not an output. A new time is a change. */
+/* An unchanged input is not an output. A new modification time counts as a change. */
 static gboolean
 is_as_staged (const InfLeaseDir *dir, const InfListedFile *file)
 {
@@ -294,8 +297,8 @@ list_file (Walk *walk, const InfListedFile *file)
     inf_file_list_add_copy (walk->files, file);
 }
 
-/* Programs take permissions off their files, which are this user's as much as theirs. O_NONBLOCK,
- * so that nothing hangs the host. */
+/* Restores permissions that the job removed, which works because this user owns the files.
+ * O_NONBLOCK prevents a FIFO from blocking the host. */
 static int
 open_entry (int dir_fd, const char *name)
 {
@@ -321,9 +324,9 @@ collect_file (Walk *walk, int dir_fd, const char *name, const char *path, const 
       return TRUE;
     }
   inf_copy_expect (walk->copy, (guint64)info->st_size);
-  /* nothing is copied, but a file longer than any disk would be hashed for ever */
+  /* Nothing is copied, but a sparse file larger than the disk would take too long to hash. */
   gboolean is_added
-      = inf_store_has_room (walk->store, (guint64)info->st_size, 0, error)
+      = inf_store_has_space (walk->store, (guint64)info->st_size, 0, error)
         && inf_store_add_linked (walk->store, fd, walk->copy, &id, &size_bytes, error);
   close (fd);
   if (!is_added)
@@ -390,7 +393,7 @@ is_entry (const struct dirent *entry)
   return !g_str_equal (entry->d_name, ".") && !g_str_equal (entry->d_name, "..");
 }
 
-/* @path: "" for the job's directory itself */
+/* @path is "" for the job directory itself. */
 static gboolean
 collect_dir (Walk *walk, int parent_fd, const char *name, const char *path, GError **error)
 {
@@ -426,14 +429,14 @@ collect_dir (Walk *walk, int parent_fd, const char *name, const char *path, GErr
 
 /**
  * inf_lease_dir_collect:
- * @dir: a directory in which nothing runs any more
- * @store: where the outputs' content goes, to be fetched by hash
- * @pins: gets what was put into @store, on failure too
- * @copy: (nullable): told how far it is
- * @outputs: initialised; gets all that the job made or changed, and what can't be brought home
- * @error: #INF_ERROR_TOO_LARGE for what the disk has no room for, or what the store says
+ * @dir: no process may be running in it
+ * @pins: receives the objects that were added to @store, even on failure
+ * @copy: (nullable): receives progress updates
+ * @outputs: initialized by the caller; receives the new and changed files, including those that
+ *   cannot be retrieved
+ * @error: #INF_ERROR_TOO_LARGE if a file exceeds the free disk space, or an error from the store
  *
- * Blocks while it hashes. The outputs become objects where they lie.
+ * Adds the output files to @store without copying them. Blocks while hashing.
  */
 gboolean
 inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCopy *copy,

@@ -1,12 +1,13 @@
 #include "grid/host/inf-lease-log.h"
 
-/* What is too old is cut off a quarter at a time, so that each byte is moved a few times only. */
-#define SLACK_BYTES (INF_LEASE_LOG_KEPT_BYTES / 4)
+/* Old data is dropped a quarter of the buffer at a time, so that each byte is moved only a few
+ * times. */
+#define SLACK_BYTES (INF_LEASE_LOG_MAX_BYTES / 4)
 
 struct _InfLeaseLog
 {
-  GByteArray *bytes; /* the end of all that was printed */
-  guint64 begin;     /* the offset of its first byte */
+  GByteArray *bytes; /* the tail of the stream */
+  guint64 begin;     /* stream offset of the first byte */
 };
 
 InfLeaseLog *
@@ -18,10 +19,6 @@ inf_lease_log_new (void)
   return log;
 }
 
-/**
- * inf_lease_log_free:
- * @log: (nullable): a log
- */
 void
 inf_lease_log_free (InfLeaseLog *log)
 {
@@ -38,44 +35,37 @@ drop (InfLeaseLog *log, guint n)
   log->begin += n;
 }
 
-/**
- * inf_lease_log_append:
- * @data: what was printed, of any kind
- * @size_bytes: the length of @data
- */
 void
 inf_lease_log_append (InfLeaseLog *log, const void *data, gsize size_bytes)
 {
-  if (size_bytes > INF_LEASE_LOG_KEPT_BYTES)
+  if (size_bytes > INF_LEASE_LOG_MAX_BYTES)
     {
-      gsize n_lost = size_bytes - INF_LEASE_LOG_KEPT_BYTES;
+      gsize n_lost = size_bytes - INF_LEASE_LOG_MAX_BYTES;
       drop (log, log->bytes->len);
       log->begin += n_lost;
       data = (const guint8 *)data + n_lost;
-      size_bytes = INF_LEASE_LOG_KEPT_BYTES;
+      size_bytes = INF_LEASE_LOG_MAX_BYTES;
     }
   g_byte_array_append (log->bytes, data, (guint)size_bytes);
-  if (log->bytes->len > INF_LEASE_LOG_KEPT_BYTES + SLACK_BYTES)
-    drop (log, log->bytes->len - INF_LEASE_LOG_KEPT_BYTES);
+  if (log->bytes->len > INF_LEASE_LOG_MAX_BYTES + SLACK_BYTES)
+    drop (log, log->bytes->len - INF_LEASE_LOG_MAX_BYTES);
 }
 
 static guint64
 get_start (const InfLeaseLog *log)
 {
   guint n_old
-      = log->bytes->len > INF_LEASE_LOG_KEPT_BYTES ? log->bytes->len - INF_LEASE_LOG_KEPT_BYTES : 0;
+      = log->bytes->len > INF_LEASE_LOG_MAX_BYTES ? log->bytes->len - INF_LEASE_LOG_MAX_BYTES : 0;
 
   return log->begin + n_old;
 }
 
 /**
  * inf_lease_log_read:
- * @offset: from where; what is kept no more is passed over
- * @max_bytes: how much at most
- * @ret_start: (out): the offset of the first byte that is kept
+ * @ret_start: (out): the offset of the oldest available byte
  *
- * Returns: (transfer full): what was printed from @offset, or else @ret_start, on; empty where
- *   there is nothing more yet
+ * Returns: (transfer full): up to @max_bytes from @offset, or from @ret_start if that is later;
+ *   empty if there is no new output
  */
 GBytes *
 inf_lease_log_read (const InfLeaseLog *log, guint64 offset, gsize max_bytes, guint64 *ret_start)

@@ -2,13 +2,13 @@
 
 #include <glib.h>
 
-#define INF_LEASE_LOG_KEPT_BYTES (1024 * 1024)
+#define INF_LEASE_LOG_MAX_BYTES (1024 * 1024)
 
 /**
  * InfLeaseLog:
  *
- * The last %INF_LEASE_LOG_KEPT_BYTES of what somebody printed, who may print without end. Offsets
- * count from the very first byte.
+ * A buffer for the last %INF_LEASE_LOG_MAX_BYTES of an unbounded output stream. Offsets count from
+ * the start of the stream.
  */
 typedef struct _InfLeaseLog InfLeaseLog;
 

@@ -3,7 +3,7 @@
 #include <dlfcn.h>
 #include <string.h>
 
-/* Where the loader looks for what its cache does not have. */
+/* Searches the directories that the dynamic loader uses for libraries that are not in its cache. */
 static gboolean
 is_in_search_path (const char *name)
 {
@@ -26,11 +26,12 @@ is_in_search_path (const char *name)
 
 /**
  * inf_libraries_find_missing:
- * @names: (nullable) (array zero-terminated=1): plain names of shared libraries
+ * @names: (nullable) (array zero-terminated=1): shared library names without directories
  *
- * Loads none of them. It reads what every start of a program reads, which is in memory therefore.
+ * Looks for libraries without loading them. This is fast, because every program start reads the
+ * same files and they are in the page cache.
  *
- * Returns: (transfer none) (nullable): the first that this machine certainly lacks
+ * Returns: (transfer none) (nullable): the first library that is definitely missing
  */
 const char *
 inf_libraries_find_missing (char **names)

@@ -2,7 +2,7 @@
 
 #include "grid/job/inf-file-list.h"
 
-/* What lies in a job's directory while its programs run, and may change it at any moment. */
+/* Lists and reads the files of a running job, which may change them at any time. */
 
 GBytes *inf_live_files_list (const char *job_path, GError **error);
 GBytes *inf_live_files_read (const char *job_path, const char *path, guint64 offset,

@@ -1,25 +1,26 @@
 #include "grid/host/inf-waitlist.h"
 
-/* Who gets a host's next free slots, without I/O. A client has one place. The order is that of
- * tickets (Lamport 1974, "A new solution of Dijkstra's concurrent programming problem") and not of
- * arrival: hosts that disagreed would each keep their slots for another job, and none would start.
+/* Decides which submitter gets a host's next free slots. It does no I/O. Each submitter has one
+ * entry. Entries are ordered by ticket (Lamport 1974, "A new solution of Dijkstra's concurrent
+ * programming problem"), not by arrival. Otherwise hosts could reserve their slots for different
+ * jobs, and no job would start.
  *
- *   WAITING ──a slot is free for it──▶ KEPT ──a minute──▶ PASSED OVER ──a minute──▶ WAITING
+ *   WAITING ──a slot is free──▶ RESERVED ──1 minute──▶ PASSED OVER ──1 minute──▶ WAITING
  *
- * Nobody pays for slots that are kept, and the job may wait for its other hosts for days. */
+ * Reservations expire because they are unpaid, and a job may wait days for its other hosts. */
 
 typedef struct
 {
-  InfPeerId client;
+  InfPeerId submitter;
   guint64 ticket;
   guint slots;
-  gint64 heard_us;
-  gint64 kept_until_us; /* 0: waiting */
-} Place;
+  gint64 renewed_us;
+  gint64 reserved_until_us; /* 0 while waiting */
+} Entry;
 
 struct _InfWaitlist
 {
-  GArray *places; /* the first in line first */
+  GArray *entries; /* in queue order */
   gint64 now_us;
 };
 
@@ -28,7 +29,7 @@ inf_waitlist_new (void)
 {
   InfWaitlist *list = g_new0 (InfWaitlist, 1);
 
-  list->places = g_array_new (FALSE, FALSE, sizeof (Place));
+  list->entries = g_array_new (FALSE, FALSE, sizeof (Entry));
   return list;
 }
 
@@ -37,91 +38,89 @@ inf_waitlist_free (InfWaitlist *list)
 {
   if (!list)
     return;
-  g_array_unref (list->places);
+  g_array_unref (list->entries);
   g_free (list);
 }
 
 gboolean
 inf_waitlist_is_empty (const InfWaitlist *list)
 {
-  return list->places->len == 0;
+  return list->entries->len == 0;
 }
 
 guint64
 inf_waitlist_get_last_ticket (const InfWaitlist *list)
 {
-  guint n = list->places->len;
+  guint n = list->entries->len;
 
-  return n > 0 ? g_array_index (list->places, Place, n - 1).ticket : 0;
+  return n > 0 ? g_array_index (list->entries, Entry, n - 1).ticket : 0;
 }
 
 static gboolean
-is_passed_over (const InfWaitlist *list, const Place *place)
+is_passed_over (const InfWaitlist *list, const Entry *entry)
 {
-  return place->kept_until_us > 0 && list->now_us >= place->kept_until_us;
+  return entry->reserved_until_us > 0 && list->now_us >= entry->reserved_until_us;
 }
 
 /**
  * inf_waitlist_count_ahead:
- * @client: anybody; one without a place comes last
  *
- * Returns: the slots that go to others first
+ * Returns: the number of slots wanted by entries ahead of @submitter; a submitter without an entry
+ * is last
  */
 guint
-inf_waitlist_count_ahead (const InfWaitlist *list, const InfPeerId *client)
+inf_waitlist_count_ahead (const InfWaitlist *list, const InfPeerId *submitter)
 {
   guint slots = 0;
 
-  for (guint i = 0; i < list->places->len; i++)
+  for (guint i = 0; i < list->entries->len; i++)
     {
-      const Place *place = &g_array_index (list->places, Place, i);
+      const Entry *entry = &g_array_index (list->entries, Entry, i);
 
-      if (is_passed_over (list, place))
+      if (is_passed_over (list, entry))
         continue;
-      if (inf_peer_id_equal (&place->client, client))
+      if (inf_peer_id_equal (&entry->submitter, submitter))
         break;
-      slots += place->slots;
+      slots += entry->slots;
     }
   return slots;
 }
 
 static int
-compare_places (gconstpointer a, gconstpointer b)
+compare_entries (gconstpointer a, gconstpointer b)
 {
-  const Place *left = a, *right = b;
+  const Entry *left = a, *right = b;
 
   if (left->ticket != right->ticket)
     return left->ticket < right->ticket ? -1 : 1;
-  return inf_peer_id_compare (&left->client, &right->client);
+  return inf_peer_id_compare (&left->submitter, &right->submitter);
 }
 
 /**
  * inf_waitlist_put:
- * @client: who waits
- * @ticket: its place
- * @slots: for how many, at most what the host has; 0 takes it off the list
+ * @slots: at most the host's total; 0 removes the entry
  * @now_us: monotonic time
  */
 void
-inf_waitlist_put (InfWaitlist *list, const InfPeerId *client, guint64 ticket, guint slots,
+inf_waitlist_put (InfWaitlist *list, const InfPeerId *submitter, guint64 ticket, guint slots,
                   gint64 now_us)
 {
-  Place place = { .client = *client, .ticket = ticket, .slots = slots, .heard_us = now_us };
+  Entry entry = { .submitter = *submitter, .ticket = ticket, .slots = slots, .renewed_us = now_us };
 
-  for (guint i = 0; i < list->places->len; i++)
+  for (guint i = 0; i < list->entries->len; i++)
     {
-      const Place *old = &g_array_index (list->places, Place, i);
+      const Entry *old = &g_array_index (list->entries, Entry, i);
 
-      if (!inf_peer_id_equal (&old->client, client))
+      if (!inf_peer_id_equal (&old->submitter, submitter))
         continue;
       if (old->ticket == ticket)
-        place.kept_until_us = old->kept_until_us;
-      g_array_remove_index (list->places, i);
+        entry.reserved_until_us = old->reserved_until_us;
+      g_array_remove_index (list->entries, i);
       break;
     }
   if (slots > 0)
-    g_array_append_val (list->places, place);
-  g_array_sort (list->places, compare_places);
+    g_array_append_val (list->entries, entry);
+  g_array_sort (list->entries, compare_entries);
 }
 
 /**
@@ -129,24 +128,24 @@ inf_waitlist_put (InfWaitlist *list, const InfPeerId *client, guint64 ticket, gu
  * @slots_free: slots that no lease holds
  * @now_us: monotonic time
  *
- * To be called when slots or wishes change, and every few seconds.
+ * Updates the reservations. Call this when slots or entries change, and every few seconds.
  */
 void
 inf_waitlist_advance (InfWaitlist *list, guint slots_free, gint64 now_us)
 {
   list->now_us = now_us;
-  for (guint i = list->places->len; i-- > 0;)
-    if (now_us >= g_array_index (list->places, Place, i).heard_us + INF_WAITLIST_KEEP_US)
-      g_array_remove_index (list->places, i);
-  for (guint i = 0; i < list->places->len; i++)
+  for (guint i = list->entries->len; i-- > 0;)
+    if (now_us >= g_array_index (list->entries, Entry, i).renewed_us + INF_WAITLIST_TIMEOUT_US)
+      g_array_remove_index (list->entries, i);
+  for (guint i = 0; i < list->entries->len; i++)
     {
-      Place *place = &g_array_index (list->places, Place, i);
+      Entry *entry = &g_array_index (list->entries, Entry, i);
 
-      if (now_us >= place->kept_until_us + INF_WAITLIST_KEEP_US)
-        place->kept_until_us = 0;
-      if (place->kept_until_us == 0 && slots_free > 0)
-        place->kept_until_us = now_us + INF_WAITLIST_KEEP_US;
-      if (!is_passed_over (list, place))
-        slots_free -= MIN (slots_free, place->slots);
+      if (now_us >= entry->reserved_until_us + INF_WAITLIST_TIMEOUT_US)
+        entry->reserved_until_us = 0;
+      if (entry->reserved_until_us == 0 && slots_free > 0)
+        entry->reserved_until_us = now_us + INF_WAITLIST_TIMEOUT_US;
+      if (!is_passed_over (list, entry))
+        slots_free -= MIN (slots_free, entry->slots);
     }
 }

@@ -2,8 +2,8 @@
 
 #include "discovery/identity/inf-peer-id.h"
 
-/* How long free slots are kept for a client, and how long a wish lasts that is not repeated. */
-#define INF_WAITLIST_KEEP_US ((gint64)60 * G_USEC_PER_SEC)
+/* How long free slots stay reserved, and how long an entry lasts unless it is renewed. */
+#define INF_WAITLIST_TIMEOUT_US ((gint64)60 * G_USEC_PER_SEC)
 
 typedef struct _InfWaitlist InfWaitlist;
 
@@ -12,9 +12,9 @@ void inf_waitlist_free (InfWaitlist *list);
 
 gboolean inf_waitlist_is_empty (const InfWaitlist *list);
 guint64 inf_waitlist_get_last_ticket (const InfWaitlist *list);
-guint inf_waitlist_count_ahead (const InfWaitlist *list, const InfPeerId *client);
+guint inf_waitlist_count_ahead (const InfWaitlist *list, const InfPeerId *submitter);
 
-void inf_waitlist_put (InfWaitlist *list, const InfPeerId *client, guint64 ticket, guint slots,
+void inf_waitlist_put (InfWaitlist *list, const InfPeerId *submitter, guint64 ticket, guint slots,
                        gint64 now_us);
 void inf_waitlist_advance (InfWaitlist *list, guint slots_free, gint64 now_us);
 

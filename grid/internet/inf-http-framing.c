@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Where a message ends (RFC 9112, 6.3 and 7.1):
+/* The message framing states (RFC 9112, 6.3 and 7.1):
  *
  *   first line → headers ─┬───────────────────────────────┬→ done
  *        ↑         │      ├→ body ────────────────────────┤
@@ -11,13 +11,14 @@
  *                         │     └─────────────────────────┘
  *                         └→ until closed
  *
- * Nothing is guessed. A request whose end two readers could see in different places is broken; such
- * an answer lasts until its connection is closed, and is the client's to make sense of. */
+ * A request with ambiguous framing is rejected, to prevent request smuggling. A response with
+ * ambiguous framing lasts until the connection closes, and the client must interpret it. */
 
 /**
  * inf_http_framing_init:
- * @framing: (out): before the first byte of a message
- * @kind: what comes; what goes through a tunnel has no end
+ *
+ * Prepares @framing for the first byte of a message. A tunnel is treated as a message that never
+ * ends.
  */
 void
 inf_http_framing_init (InfHttpFraming *framing, InfHttpFramingKind kind)
@@ -46,10 +47,10 @@ read_status (InfHttpFraming *self)
   self->status = (guint)g_ascii_strtoull (code, NULL, 10);
   self->has_length = self->is_chunked = FALSE;
   self->left_bytes = 0;
-  return self->status != 101; /* another protocol follows that */
+  return self->status != 101; /* 101 switches protocols. */
 }
 
-/* Returns: (nullable): what the line has behind @name, which includes the colon */
+/* Returns the header value if the line starts with @name, which includes the colon, or NULL. */
 static const char *
 find_value (InfHttpFraming *self, const char *name)
 {
@@ -86,7 +87,7 @@ end_head (const InfHttpFraming *self)
 {
   if (self->status / 100 == 1)
     return INF_HTTP_FRAMING_FIRST_LINE;
-  if (self->kind == INF_HTTP_FRAMING_ANSWER_TO_HEAD || self->status == 204 || self->status == 304)
+  if (self->kind == INF_HTTP_FRAMING_HEAD_RESPONSE || self->status == 204 || self->status == 304)
     return INF_HTTP_FRAMING_DONE;
   if (self->is_chunked)
     return INF_HTTP_FRAMING_CHUNK_SIZE;
@@ -96,7 +97,7 @@ end_head (const InfHttpFraming *self)
                                                                     : INF_HTTP_FRAMING_UNTIL_CLOSED;
 }
 
-/* Returns: what follows the line that has just ended */
+/* Processes the completed line and returns the next state. */
 static InfHttpFramingState
 end_line (InfHttpFraming *self)
 {
@@ -129,7 +130,7 @@ end_line (InfHttpFraming *self)
     }
 }
 
-/* Returns: how much of @data belongs to the current line */
+/* Returns the number of bytes of @data that belong to the current line. */
 static gsize
 feed_line (InfHttpFraming *self, const char *data, gsize size_bytes)
 {
@@ -150,10 +151,10 @@ feed_line (InfHttpFraming *self, const char *data, gsize size_bytes)
 
 /**
  * inf_http_framing_feed:
- * @framing: of a message
- * @data: (array length=size_bytes): what comes next, from anyone
+ * @data: (array length=size_bytes): the next untrusted bytes
  *
- * Returns: how much of it belongs to the message: all, unless that is done or broken now
+ * Returns: the number of bytes consumed, which is less than @size_bytes only if the message is
+ *   complete or invalid
  */
 gsize
 inf_http_framing_feed (InfHttpFraming *framing, const char *data, gsize size_bytes)
@@ -175,9 +176,8 @@ inf_http_framing_feed (InfHttpFraming *framing, const char *data, gsize size_byt
 
 /**
  * inf_http_framing_get_opaque_bytes:
- * @framing: of a message
  *
- * Returns: how many of the next bytes belong to the message, whatever they are
+ * Returns: the number of upcoming bytes that belong to the message and need no parsing
  */
 guint64
 inf_http_framing_get_opaque_bytes (const InfHttpFraming *framing)
@@ -189,8 +189,9 @@ inf_http_framing_get_opaque_bytes (const InfHttpFraming *framing)
 
 /**
  * inf_http_framing_skip:
- * @framing: of a message
- * @size_bytes: how much went by unseen, from 1 to inf_http_framing_get_opaque_bytes()
+ * @size_bytes: from 1 to inf_http_framing_get_opaque_bytes()
+ *
+ * Accounts for bytes that were forwarded without being parsed.
  */
 void
 inf_http_framing_skip (InfHttpFraming *framing, gsize size_bytes)

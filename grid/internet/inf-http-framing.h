@@ -6,8 +6,8 @@ typedef enum
 {
   INF_HTTP_FRAMING_TUNNEL,
   INF_HTTP_FRAMING_REQUEST,
-  INF_HTTP_FRAMING_ANSWER,
-  INF_HTTP_FRAMING_ANSWER_TO_HEAD,
+  INF_HTTP_FRAMING_RESPONSE,
+  INF_HTTP_FRAMING_HEAD_RESPONSE,
 } InfHttpFramingKind;
 
 typedef enum
@@ -26,10 +26,9 @@ typedef enum
 
 /**
  * InfHttpFraming:
- * @state: how far the message is
- * @is_last: whether its head says that the connection ends after it
+ * @is_last: whether the headers say that the connection closes after this message
  *
- * Finds the end of one message of HTTP/1 while its bytes go by. A plain value, without I/O.
+ * Finds the end of one HTTP/1 message in a byte stream. It does no I/O and needs no cleanup.
  */
 typedef struct
 {
@@ -41,10 +40,10 @@ typedef struct
   guint status;
   gboolean has_length;
   gboolean is_chunked;
-  guint64 left_bytes; /* of the body or the chunk */
-  char line[128];     /* its beginning */
-  gsize line_bytes;   /* all of it so far */
-  char previous;      /* the last of these */
+  guint64 left_bytes; /* remaining in the body or chunk */
+  char line[128];     /* the start of the current line */
+  gsize line_bytes;   /* the full length of the line so far */
+  char previous;      /* the last byte of the line so far */
 } InfHttpFraming;
 
 void inf_http_framing_init (InfHttpFraming *framing, InfHttpFramingKind kind);

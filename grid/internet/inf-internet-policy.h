@@ -10,14 +10,13 @@
 
 /**
  * InfInternetPolicy:
- * @names: whom jobs may reach (common/inf-name-list.c); empty: nobody
- * @inside: of these, whom also where that is in a network of this machine's own, and no address of
- *   the internet
- * @ports: which ports jobs may have a tunnel to, by CONNECT, with commas between them
- * @rate_bytes_s: how much of a job passes in a second, in both directions together; 0: no limit
- * @volume_bytes: how much of a job in all; 0: no limit
+ * @names: the hosts that jobs may reach, see common/inf-name-list.c; empty allows none
+ * @inside: the allowed names that may also resolve to local or private addresses
+ * @ports: comma-separated ports that CONNECT may use
+ * @rate_bytes_s: the rate limit per job, for both directions together; 0 is unlimited
+ * @volume_bytes: the total traffic limit per job; 0 is unlimited
  *
- * What a machine's owner allows jobs. A plain value.
+ * The internet access that the owner allows. It can be copied by assignment.
  */
 typedef struct
 {

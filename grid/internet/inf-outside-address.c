@@ -2,11 +2,11 @@
 
 #include <string.h>
 
-/* What of all addresses is the internet, and what is somebody's inside: this machine, its owner's
- * network, the grid. No I/O. */
+/* Distinguishes public internet addresses from those of this machine, its local networks and the
+ * grid. It does no I/O. */
 
-/* A VPN that takes everything has two routes of half the internet each, rather than a default one;
- * and 2000::/3 is all that is in use of IPv6. */
+/* Treat short prefixes as default routes. A full-tunnel VPN installs two /1 routes, and all
+ * global IPv6 addresses are in 2000::/3. */
 #define MAX_DEFAULT_PREFIX_IPV4 1
 #define MAX_DEFAULT_PREFIX_IPV6 3
 
@@ -16,17 +16,17 @@ typedef struct
   guint prefix_length;
 } Block;
 
-/* IANA IPv4 Special-Purpose Address Registry (RFC 6890), what isn't globally reachable there;
- * multicast (RFC 5771); and the old relays from IPv4 to IPv6 (RFC 7526). */
+/* Ranges that are not globally reachable according to the IANA IPv4 Special-Purpose Address
+ * Registry (RFC 6890), plus multicast (RFC 5771) and the deprecated 6to4 relays (RFC 7526). */
 static const Block special_ipv4[] = {
   { { 0 }, 8 },                 /* this network */
   { { 10 }, 8 },                /* private */
-  { { 100, 64 }, 10 },          /* behind a provider's NAT */
+  { { 100, 64 }, 10 },          /* carrier-grade NAT */
   { { 127 }, 8 },               /* loopback */
-  { { 168, 63, 129, 16 }, 32 }, /* in no registry: where Azure has its machines' secrets */
-  { { 169, 254 }, 16 },         /* link-local; clouds have their machines' secrets there */
+  { { 168, 63, 129, 16 }, 32 }, /* Azure's platform service (not in the registry) */
+  { { 169, 254 }, 16 },         /* link-local, including cloud metadata services */
   { { 172, 16 }, 12 },          /* private */
-  { { 192, 0, 0 }, 24 },        /* protocols */
+  { { 192, 0, 0 }, 24 },        /* IETF protocol assignments */
   { { 192, 0, 2 }, 24 },        /* documentation */
   { { 192, 88, 99 }, 24 },      /* 6to4 relays */
   { { 192, 168 }, 16 },         /* private */
@@ -36,17 +36,17 @@ static const Block special_ipv4[] = {
   { { 224 }, 3 },               /* multicast, reserved, broadcast */
 };
 
-/* IANA IPv6 Special-Purpose Address Registry, what lies in 2000::/3. Teredo and 6to4 lead to IPv4
- * addresses that are in them. */
+/* The entries of the IANA IPv6 Special-Purpose Address Registry that are within 2000::/3. Teredo
+ * and 6to4 addresses embed an IPv4 address. */
 static const Block special_ipv6[] = {
-  { { 0x20, 0x01 }, 23 },             /* protocols, Teredo among them */
+  { { 0x20, 0x01 }, 23 },             /* IETF protocol assignments, including Teredo */
   { { 0x20, 0x01, 0x0d, 0xb8 }, 32 }, /* documentation */
   { { 0x20, 0x02 }, 16 },             /* 6to4 */
   { { 0x3f, 0xff }, 20 },             /* documentation */
 };
 
 static const Block global_ipv6 = { { 0x20 }, 3 };
-/* An IPv4 address, reached over a translator (RFC 6052). */
+/* The NAT64 prefix (RFC 6052). */
 static const Block translated_ipv4 = { { 0x00, 0x64, 0xff, 0x9b }, 96 };
 
 static gboolean
@@ -69,9 +69,8 @@ is_in_any (const guint8 *ip, const Block *blocks, guint n_blocks)
 
 /**
  * inf_outside_address_is_global:
- * @address: an address; its port is not looked at
  *
- * Returns: whether it can be that of somebody on the internet
+ * Returns: whether @address is a public internet address; its port is ignored
  */
 gboolean
 inf_outside_address_is_global (const InfAddress *address)
@@ -84,11 +83,11 @@ inf_outside_address_is_global (const InfAddress *address)
 
 /**
  * inf_outside_address_find_translated:
- * @ret_ipv4: (out): what a translator makes of it; left alone where there is none
+ * @ret_ipv4: (out): unchanged if @address is not a NAT64 address
  *
- * Machines without IPv4 reach the others so.
+ * Extracts the IPv4 address from a NAT64 address, so that the caller can check it too.
  *
- * Returns: whether there is another address behind this one, which has to be looked at too
+ * Returns: whether @address is a NAT64 address
  */
 gboolean
 inf_outside_address_find_translated (const InfAddress *address, InfAddress *ret_ipv4)
@@ -110,32 +109,30 @@ is_same_host (const InfAddress *a, const InfAddress *b)
 }
 
 /**
- * inf_outside_address_find_obstacle:
- * @address: what a name was resolved to; its port is not looked at
- * @route: how this machine reaches it
- * @members: (array length=n_members): addresses of the grid's members, this one among them
- * @n_members: how many
+ * inf_outside_address_get_denial_reason:
+ * @address: a resolved address; its port is ignored
+ * @members: (array length=n_members): the addresses of all grid members, including this node
  *
- * Returns: (nullable): why no job may connect there, a clause that follows whose address it is;
- * %NULL: it may
+ * Returns: (nullable): why jobs may not connect to @address, as a phrase that follows "the
+ *   address", or %NULL if they may
  */
 const char *
-inf_outside_address_find_obstacle (const InfAddress *address, const InfOutsideRoute *route,
-                                   const InfAddress *members, guint n_members)
+inf_outside_address_get_denial_reason (const InfAddress *address, const InfOutsideRoute *route,
+                                       const InfAddress *members, guint n_members)
 {
   guint max_prefix
       = inf_address_is_ipv4 (address) ? MAX_DEFAULT_PREFIX_IPV4 : MAX_DEFAULT_PREFIX_IPV6;
 
   if (!inf_outside_address_is_global (address))
-    return "is no address of the internet";
+    return "is not public";
   if (!route->is_unicast)
-    return "is this machine's own, or can't be reached";
+    return "belongs to this machine or is unreachable";
   if (route->prefix_length > max_prefix)
-    return "is in a network of this machine's own";
+    return "is on a local network of this machine";
   if (route->has_gateway && is_same_host (&route->gateway, address))
     return "is this machine's router";
   for (guint i = 0; i < n_members; i++)
     if (is_same_host (&members[i], address))
-      return "is a member of the grid";
+      return "belongs to a grid member";
   return NULL;
 }

@@ -6,14 +6,11 @@
 
 /**
  * InfOutsideRoute:
- * @prefix_length: of the network that this machine has a route to and the address is in; 0: of the
- *   default route
- * @is_unicast: whether packets are sent there: neither is it one of this machine's own addresses,
- *   nor a broadcast address, nor is the way barred
- * @has_gateway: whether there is a @gateway
- * @gateway: the router that has them next; its port means nothing
+ * @prefix_length: of the matching route; 0 for the default route
+ * @is_unicast: %FALSE for local, broadcast and unreachable addresses
+ * @gateway: the next hop, if @has_gateway; its port is unused
  *
- * How this machine would reach an address.
+ * This machine's route to an address.
  */
 typedef struct
 {
@@ -25,6 +22,6 @@ typedef struct
 
 gboolean inf_outside_address_is_global (const InfAddress *address);
 gboolean inf_outside_address_find_translated (const InfAddress *address, InfAddress *ret_ipv4);
-const char *inf_outside_address_find_obstacle (const InfAddress *address,
-                                               const InfOutsideRoute *route,
-                                               const InfAddress *members, guint n_members);
+const char *inf_outside_address_get_denial_reason (const InfAddress *address,
+                                                   const InfOutsideRoute *route,
+                                                   const InfAddress *members, guint n_members);

@@ -5,30 +5,28 @@
 
 #include <string.h>
 
-/* The head of a request to a proxy (RFC 9112), from a job. What isn't clearly right is refused, and
- * nothing is mended: others may read it in another way. */
+/* Parses the head of a job's proxy request (RFC 9112). Malformed requests are rejected rather
+ * than repaired, because the server might interpret them differently. */
 
 #define HTTP_PORT 80
 #define CLOSING "Connection: close\r\n"
 #define MAX_HOST_BYTES 253
 
-/* Of the connection between client and proxy, not of the request; and Host, which is written anew
- * from where the request really goes. */
+/* Hop-by-hop headers, and Host, which is regenerated from the real destination. */
 static const char *const dropped[]
     = { "Connection", "Host", "HTTP2-Settings", "Keep-Alive", "TE", "Upgrade" };
 
 static gboolean
-refuse_request (GError **error, const char *what)
+refuse_request (GError **error, const char *detail)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "not a request to a proxy: %s", what);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid proxy request: %s", detail);
   return FALSE;
 }
 
 /**
  * inf_proxy_request_find_end:
- * @data: (array length=size_bytes): what a client has sent so far
  *
- * Returns: the length of the request's head with its empty line; 0 while that has not come
+ * Returns: the length of the request head including its blank line, or 0 if it is incomplete
  */
 gsize
 inf_proxy_request_find_end (const char *data, gsize size_bytes)
@@ -47,7 +45,7 @@ is_token (const char *text)
   return *text != '\0';
 }
 
-/* @text is "host", "host:port" or with an IPv6 address in brackets. */
+/* Parses "host" or "host:port". An IPv6 address must be in brackets. */
 static gboolean
 read_authority (InfProxyRequest *request, const char *text, gsize length, guint16 default_port)
 {
@@ -93,14 +91,14 @@ write_host (const InfProxyRequest *request)
 static gboolean
 read_first_line (InfProxyRequest *request, const char *line, GError **error)
 {
-  g_auto (GStrv) words = g_strsplit (line, " ", 4);
+  g_auto (GStrv) fields = g_strsplit (line, " ", 4);
   const char *target, *authority;
 
-  if (g_strv_length (words) != 3 || !is_token (words[0])
-      || (!g_str_equal (words[2], "HTTP/1.1") && !g_str_equal (words[2], "HTTP/1.0")))
+  if (g_strv_length (fields) != 3 || !is_token (fields[0])
+      || (!g_str_equal (fields[2], "HTTP/1.1") && !g_str_equal (fields[2], "HTTP/1.0")))
     return refuse_request (error, "expected a method, a URL and HTTP/1.1");
-  target = words[1];
-  request->is_tunnel = g_str_equal (words[0], "CONNECT");
+  target = fields[1];
+  request->is_tunnel = g_str_equal (fields[0], "CONNECT");
   if (request->is_tunnel)
     return (read_authority (request, target, strlen (target), 0) && request->port != 0)
            || refuse_request (error, "expected a host and a port to connect to");
@@ -109,11 +107,11 @@ read_first_line (InfProxyRequest *request, const char *line, GError **error)
   authority = target + 7;
   target = authority + strcspn (authority, "/?#");
   if (!read_authority (request, authority, (gsize)(target - authority), HTTP_PORT))
-    return refuse_request (error, "there is no such host in a URL");
-  g_string_append_printf (request->head, "%s %s%s %s\r\n", words[0], *target == '/' ? "" : "/",
-                          target, words[2]);
+    return refuse_request (error, "invalid host or port in the URL");
+  g_string_append_printf (request->head, "%s %s%s %s\r\n", fields[0], *target == '/' ? "" : "/",
+                          target, fields[2]);
   write_host (request);
-  request->is_last = g_str_equal (words[2], "HTTP/1.0");
+  request->is_last = g_str_equal (fields[2], "HTTP/1.0");
   return TRUE;
 }
 
@@ -133,7 +131,7 @@ read_header (InfProxyRequest *request, const char *line, GError **error)
   g_autofree char *name = colon ? g_strndup (line, (gsize)(colon - line)) : NULL;
 
   if (!name || !is_token (name))
-    return refuse_request (error, "a header without a name");
+    return refuse_request (error, "invalid header name");
   if (!request->is_tunnel && !is_dropped (name))
     g_string_append_printf (request->head, "%s\r\n", line);
   if (g_ascii_strcasecmp (name, "Connection") == 0 && strcasestr (colon, "close"))
@@ -151,7 +149,7 @@ has_clear_length (const GString *head)
   return framing.state != INF_HTTP_FRAMING_BROKEN;
 }
 
-/* Control characters may end a line for one reader and not for another. */
+/* Rejects control characters, because parsers disagree about whether they end a line. */
 static gboolean
 is_text (const char *head, gsize size_bytes)
 {
@@ -169,9 +167,9 @@ is_text (const char *head, gsize size_bytes)
 
 /**
  * inf_proxy_request_parse:
- * @request: (out): what it asks for, to be cleared; empty on failure
- * @head: (array length=size_bytes): as far as inf_proxy_request_find_end() says, from anyone
- * @size_bytes: its length, at most %INF_PROXY_REQUEST_MAX_BYTES
+ * @request: (out): free with inf_proxy_request_clear(); empty on failure
+ * @head: (array length=size_bytes): untrusted bytes, as delimited by inf_proxy_request_find_end()
+ * @size_bytes: at most %INF_PROXY_REQUEST_MAX_BYTES
  * @error: #INF_ERROR_INVALID
  */
 gboolean
@@ -183,19 +181,19 @@ inf_proxy_request_parse (InfProxyRequest *request, const char *head, gsize size_
   *request = (InfProxyRequest){ .head = NULL };
   if (size_bytes < 4 || memcmp (head + size_bytes - 4, "\r\n\r\n", 4) != 0
       || !is_text (head, size_bytes))
-    return refuse_request (error, "it has control characters");
+    return refuse_request (error, "the headers contain control characters");
   g_autofree char *text = g_strndup (head, size_bytes - 4);
   /* Some clients send an empty line after a body (RFC 9112, 2.2). */
   g_auto (GStrv) lines = g_strsplit (text + (g_str_has_prefix (text, "\r\n") ? 2 : 0), "\r\n", -1);
   if (!lines[0] || !read_first_line (&parsed, lines[0], error))
-    return lines[0] ? FALSE : refuse_request (error, "it is empty");
+    return lines[0] ? FALSE : refuse_request (error, "the request is empty");
   for (guint i = 1; lines[i]; i++)
     if (!read_header (&parsed, lines[i], error))
       return FALSE;
   if (!parsed.is_tunnel)
     g_string_append (parsed.head, parsed.is_last ? CLOSING "\r\n" : "\r\n");
   if (!has_clear_length (parsed.head))
-    return refuse_request (error, "the length of its body is unclear");
+    return refuse_request (error, "the body length is ambiguous");
   *request = parsed;
   parsed = (InfProxyRequest){ .head = NULL };
   return TRUE;
@@ -204,7 +202,7 @@ inf_proxy_request_parse (InfProxyRequest *request, const char *head, gsize size_
 /**
  * inf_proxy_request_make_last:
  *
- * Asks the server to close the connection after its answer, from which the client learns of it.
+ * Adds "Connection: close" to the request. The server's response then makes the client close too.
  */
 void
 inf_proxy_request_make_last (InfProxyRequest *request)

@@ -6,13 +6,12 @@
 
 /**
  * InfProxyRequest:
- * @is_tunnel: whether it asks for a connection alone (CONNECT)
- * @is_last: whether the connection ends after its answer
- * @host: a name in small letters without a final dot, or an address; not resolved yet
- * @port: the port there
- * @head: what the server gets in the place of what the client sent; empty for a tunnel
+ * @is_tunnel: whether the method is CONNECT
+ * @is_last: whether the connection closes after the response
+ * @host: an unresolved lowercase name without a trailing dot, or an address
+ * @head: the rewritten request line and headers for the server; empty for a tunnel
  *
- * What a client asks a proxy for.
+ * A parsed proxy request.
  */
 typedef struct
 {

@@ -19,25 +19,26 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* One thread accepts, and each connection has one while it lasts, in which everything is done in
- * order: read the request, resolve the name, look at the addresses, connect, pass bytes on. Names
- * are resolved once, and what was looked at is what is connected to. Further requests for the same
- * host and port go over the same connection. */
+/* One thread accepts connections. Each connection gets a thread that reads the request, resolves
+ * the name, checks the addresses, connects and relays data. A name is resolved only once and the
+ * proxy connects to the address that it checked, which defeats DNS rebinding. Further requests
+ * for the same host and port reuse the connection. */
 
 #define REQUEST_TIMEOUT_MS 30000
 #define CONNECT_TIMEOUT_MS 10000
-/* Of one name: who answers for it may give thousands. */
+/* The limit per name, because a DNS server may return thousands of addresses. */
 #define MAX_ADDRESSES 6
-/* Where this machine has no descriptors left, others need them more. */
+/* How long to back off when the machine runs out of file descriptors. */
 #define RETRY_MS 200
-#define GOODBYE_TIMEOUT_MS 1000
-#define MAX_GOODBYE_READS 256
-/* Plain HTTP to the well-known ports of other services would speak to them in their stead. */
+#define DRAIN_TIMEOUT_MS 1000
+#define MAX_DRAIN_READS 256
+/* Block plain HTTP to other well-known ports, where it could be used to attack other protocols. */
 #define HTTP_PORT 80
 #define FIRST_FREE_PORT 1024
-/* So many hosts are told apart in the log; a job that asks for more is in there more than once. */
+/* The number of log lines remembered for deduplication. Beyond that, lines can repeat. */
 #define MAX_LOGGED 4096
-/* What asking for a name and connecting count as: or a job could do both without any limit. */
+/* The traffic charged for each lookup and connection attempt, which would otherwise be
+ * unlimited. */
 #define ATTEMPT_BYTES 1024
 
 struct _InfProxy
@@ -45,21 +46,21 @@ struct _InfProxy
   gatomicrefcount ref_count;
   InfInternetPolicy policy;
   char *job_names;
-  int stop_fd;    /* readable once it is to stop */
-  int crowd_fd;   /* readable while somebody waits for a place */
-  int is_crowded; /* atomic: the same */
+  int stop_fd;       /* readable once the proxy is stopping */
+  int overload_fd;   /* readable while a new connection is waiting */
+  int is_overloaded; /* atomic; mirrors overload_fd */
   int listening_fd;
   guint max_connections;
   InfRelayBudget *budget;
 
-  GMutex mutex; /* for what follows */
-  GCond has_room;
+  GMutex mutex; /* protects the following fields */
+  GCond slot_freed;
   guint n_connections;
   gboolean is_stopped;
   GArray *members; /* InfAddress */
   GHashTable *logged;
 
-  InfProxyLogFunc log; /* of the main thread alone; NULL once it is stopped */
+  InfProxyLogFunc log; /* main thread only; NULL after stopping */
   gpointer user_data;
 };
 
@@ -80,17 +81,17 @@ proxy_unref (InfProxy *self)
   g_hash_table_unref (self->logged);
   inf_relay_budget_free (self->budget);
   close (self->stop_fd);
-  close (self->crowd_fd);
+  close (self->overload_fd);
   if (self->listening_fd >= 0)
     close (self->listening_fd);
   g_mutex_clear (&self->mutex);
-  g_cond_clear (&self->has_room);
+  g_cond_clear (&self->slot_freed);
   g_free (self);
 }
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfProxy, proxy_unref)
 
-/* The log */
+/* Logging */
 
 typedef struct
 {
@@ -119,9 +120,9 @@ on_log_line (gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-/* Says once that a host is asked for, or with @error why it is not reached. */
+/* Logs a request, or its failure if @error is set. Duplicate lines are suppressed. */
 static void
-tell_owner (InfProxy *self, const InfProxyRequest *request, const GError *error)
+log_request (InfProxy *self, const InfProxyRequest *request, const GError *error)
 {
   g_autofree char *line = g_strdup_printf ("[internet] %s:%u%s%s", request->host, request->port,
                                            error ? ": " : "", error ? error->message : "");
@@ -139,7 +140,7 @@ tell_owner (InfProxy *self, const InfProxyRequest *request, const GError *error)
   g_idle_add_full (G_PRIORITY_DEFAULT, on_log_line, data, log_line_free);
 }
 
-/* Where a request may go */
+/* Access checks */
 
 static gboolean
 check_port (InfProxy *self, const InfProxyRequest *request, GError **error)
@@ -150,7 +151,7 @@ check_port (InfProxy *self, const InfProxyRequest *request, GError **error)
                          : request->port == HTTP_PORT || request->port >= FIRST_FREE_PORT)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "jobs may not connect to port %s%s", port,
-               request->is_tunnel ? " by CONNECT" : "");
+               request->is_tunnel ? " with CONNECT" : "");
   return FALSE;
 }
 
@@ -159,10 +160,10 @@ check_name (InfProxy *self, const InfProxyRequest *request, GError **error)
 {
   if (!inf_name_list_has (self->job_names, request->host))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                         "the job did not say that it wants to reach it");
+                         "the job did not request access to this name; add it to --allow-domains");
   else if (!inf_name_list_has (self->policy.names, request->host))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                         "this machine's owner does not let jobs reach it");
+                         "the owner of this machine does not allow access to this name");
   else
     return TRUE;
   return FALSE;
@@ -173,26 +174,26 @@ charge_attempt (const InfRelay *relay, GError **error)
 {
   if (inf_relay_charge (relay, ATTEMPT_BYTES))
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
-                       "the job has sent and received as much as this machine's owner allows");
+  g_set_error_literal (
+      error, INF_ERROR, INF_ERROR_DENIED,
+      "the job has reached the internet traffic limit set by this machine's owner");
   return FALSE;
 }
 
-/* The job hears why, and not the address: names of this machine's networks are none of its
- * business. */
+/* The error omits the address, so that a job cannot use the proxy to resolve internal names. */
 static gboolean
-check_place (InfProxy *self, const InfAddress *address, const InfOutsideRoute *route,
+check_route (InfProxy *self, const InfAddress *address, const InfOutsideRoute *route,
              GError **error)
 {
-  const char *obstacle;
+  const char *reason;
 
   g_mutex_lock (&self->mutex);
-  obstacle = inf_outside_address_find_obstacle (address, route, (InfAddress *)self->members->data,
-                                                self->members->len);
+  reason = inf_outside_address_get_denial_reason (address, route, (InfAddress *)self->members->data,
+                                                  self->members->len);
   g_mutex_unlock (&self->mutex);
-  if (obstacle)
-    g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "it %s", obstacle);
-  return !obstacle;
+  if (reason)
+    g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "the address %s", reason);
+  return !reason;
 }
 
 static gboolean
@@ -205,21 +206,21 @@ check_address (InfProxy *self, const InfProxyRequest *request, const InfAddress 
 
   if (inf_name_list_has (self->policy.inside, request->host))
     return TRUE;
-  if (!inf_route_query (address, &route, error) || !check_place (self, address, &route, error))
+  if (!inf_route_query (address, &route, error) || !check_route (self, address, &route, error))
     return FALSE;
   if (!inf_outside_address_find_translated (address, &translated))
     return TRUE;
-  /* A machine without IPv4 has no such network of its own, but there may be members. */
+  /* An IPv6-only machine has no IPv4 route, but the address may still belong to a member. */
   if (inf_route_query (&translated, &direct, &local)
       || g_error_matches (local, G_IO_ERROR, G_IO_ERROR_NETWORK_UNREACHABLE))
-    return check_place (self, &translated, &direct, error);
+    return check_route (self, &translated, &direct, error);
   g_propagate_error (error, g_steal_pointer (&local));
   return FALSE;
 }
 
-/* Getting there */
+/* Connecting */
 
-/* Waits until @fd is ready, the time is over or the proxy stops. */
+/* Waits until @fd is ready, the timeout expires or the proxy stops. */
 static gboolean
 wait_for (InfProxy *self, int fd, short events, int timeout_ms, GError **error)
 {
@@ -231,9 +232,9 @@ wait_for (InfProxy *self, int fd, short events, int timeout_ms, GError **error)
   if (n > 0 && !fds[1].revents)
     return TRUE;
   if (n > 0)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_CANCELLED, "the job is over");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_CANCELLED, "the job has ended");
   else
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_TIMED_OUT, "no answer in time");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_TIMED_OUT, "connection timed out");
   return FALSE;
 }
 
@@ -268,9 +269,9 @@ connect_to (InfProxy *self, const InfAddress *address, GError **error)
   return -1;
 }
 
-/* Resolves the host and connects to the first of its addresses that may be and can be reached. */
+/* Resolves the host and connects to the first address that is allowed and reachable. */
 static int
-reach (InfProxy *self, const InfProxyRequest *request, GError **error)
+resolve_and_connect (InfProxy *self, const InfProxyRequest *request, GError **error)
 {
   const struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG };
   g_autofree char *port = g_strdup_printf ("%u", request->port);
@@ -303,23 +304,21 @@ reach (InfProxy *self, const InfProxyRequest *request, GError **error)
   if (fd < 0 && first)
     g_propagate_error (error, g_steal_pointer (&first));
   else if (fd < 0)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND, "it has no address");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND, "the name has no usable address");
   return fd;
 }
 
-/* One connection */
+/* Serving a connection */
 
 typedef struct
 {
   InfProxy *proxy;
   InfRelay relay;
-  char *host; /* whom the relay's server socket leads to; NULL without one */
+  char *host; /* the connected server, or NULL */
   guint16 port;
 } Connection;
 
-/* Reads until @buffer begins with the whole head of a request.
- *
- * Returns: the size of that; 0 on failure */
+/* Reads until @buffer contains a complete request head. Returns its size, or 0 on failure. */
 static gsize
 read_head (InfProxy *self, int fd, GString *buffer, GError **error)
 {
@@ -332,7 +331,7 @@ read_head (InfProxy *self, int fd, GString *buffer, GError **error)
       if (buffer->len >= sizeof part)
         {
           g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "not a request to a proxy: a head of more than %zu bytes", sizeof part);
+                       "invalid proxy request: the headers exceed %zu bytes", sizeof part);
           return 0;
         }
       gint64 left_us = deadline_us - g_get_monotonic_time ();
@@ -341,7 +340,7 @@ read_head (InfProxy *self, int fd, GString *buffer, GError **error)
         g_string_append_len (buffer, part, n);
       else if (n == 0 || errno != EAGAIN)
         {
-          g_set_error_literal (error, INF_ERROR, INF_ERROR_CANCELLED, "the client is gone");
+          g_set_error_literal (error, INF_ERROR, INF_ERROR_CANCELLED, "the client disconnected");
           return 0;
         }
       else if (!wait_for (self, fd, POLLIN, (int)MAX (left_us / 1000, 0), error))
@@ -360,22 +359,23 @@ status_of (const GError *error)
   return "502 Bad Gateway";
 }
 
-/* Lets the client read what it was sent: what it has sent itself, and nobody has read, would reset
- * the connection when it is closed. */
+/* Drains unread input before closing. Otherwise close() would reset the connection, and the
+ * client could lose the response. */
 static void
-say_goodbye (InfProxy *self, int fd)
+drain_connection (InfProxy *self, int fd)
 {
   char rest[4096];
 
   if (shutdown (fd, SHUT_WR) < 0)
     return;
-  for (guint i = 0; i < MAX_GOODBYE_READS; i++)
-    if (!wait_for (self, fd, POLLIN, GOODBYE_TIMEOUT_MS, NULL)
+  for (guint i = 0; i < MAX_DRAIN_READS; i++)
+    if (!wait_for (self, fd, POLLIN, DRAIN_TIMEOUT_MS, NULL)
         || recv (fd, rest, sizeof rest, 0) <= 0)
       return;
 }
 
-/* A client that got a part must not take it for all. */
+/* Makes close() send a reset, so that the client does not mistake a truncated response for a
+ * complete one. */
 static void
 reset_when_closed (int fd)
 {
@@ -384,29 +384,30 @@ reset_when_closed (int fd)
   setsockopt (fd, SOL_SOCKET, SO_LINGER, &now, sizeof now);
 }
 
-/* Tells the client why there is no answer of the server it wanted. By Proxy-Status (RFC 9209) it
- * can tell that from a server's own refusal. */
+/* Sends an error response. The Proxy-Status header (RFC 9209) distinguishes it from an error
+ * sent by the server. */
 static void
 refuse (int fd, const GError *error)
 {
   g_autofree char *details = g_strdelimit (g_str_to_ascii (error->message, "C"), "\"\\", '\'');
-  g_autofree char *answer = g_strdup_printf (
+  g_autofree char *response = g_strdup_printf (
       "HTTP/1.1 %s\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: %zu\r\n"
       "Connection: close\r\nProxy-Status: infinity; details=\"%s\"\r\n\r\n%s\n",
       status_of (error), strlen (error->message) + 1, details, error->message);
 
-  send (fd, answer, strlen (answer), MSG_NOSIGNAL);
+  send (fd, response, strlen (response), MSG_NOSIGNAL);
 }
 
 static void
-leave_server (Connection *connection)
+close_server (Connection *connection)
 {
   if (connection->host)
     close (connection->relay.server_fd);
   g_clear_pointer (&connection->host, g_free);
 }
 
-/* Gives the relay a socket that leads where @request wants to go. @error is not %NULL. */
+/* Connects the relay to the destination of @request, unless it is already connected. @error must
+ * not be %NULL. */
 static gboolean
 ensure_server (Connection *connection, const InfProxyRequest *request, GError **error)
 {
@@ -416,18 +417,18 @@ ensure_server (Connection *connection, const InfProxyRequest *request, GError **
   if (!request->is_tunnel && g_strcmp0 (connection->host, request->host) == 0
       && connection->port == request->port && !inf_relay_budget_is_used_up (self->budget))
     return TRUE;
-  leave_server (connection);
+  close_server (connection);
   relay->server_fd = -1;
   if (charge_attempt (relay, error) && check_port (self, request, error)
       && check_name (self, request, error))
     {
-      /* beforehand: a name server is told the name, and may answer when the job is long over */
-      tell_owner (self, request, NULL);
-      relay->server_fd = reach (self, request, error);
+      /* Log first, because the lookup reveals the name to a DNS server and may outlast the job. */
+      log_request (self, request, NULL);
+      relay->server_fd = resolve_and_connect (self, request, error);
     }
   if (relay->server_fd < 0)
     {
-      tell_owner (self, request, *error);
+      log_request (self, request, *error);
       return FALSE;
     }
   connection->host = g_strdup (request->host);
@@ -446,11 +447,11 @@ serve_request (Connection *connection)
   if (end == 0 || !inf_proxy_request_parse (&request, relay->to_server->str, end, &error)
       || !ensure_server (connection, &request, &error))
     {
-      if (relay->to_server->len > 0) /* else nothing was asked */
+      if (relay->to_server->len > 0) /* No request needs no response. */
         refuse (relay->client_fd, error);
       return INF_RELAY_OVER;
     }
-  if (g_atomic_int_get (&connection->proxy->is_crowded))
+  if (g_atomic_int_get (&connection->proxy->is_overloaded))
     inf_proxy_request_make_last (&request);
   g_string_erase (relay->to_server, 0, (gssize)end);
   g_string_prepend (relay->to_server, request.head->str);
@@ -460,16 +461,16 @@ serve_request (Connection *connection)
       return inf_relay_run (relay, INF_HTTP_FRAMING_TUNNEL);
     }
   return inf_relay_run (relay, g_str_has_prefix (request.head->str, "HEAD ")
-                                   ? INF_HTTP_FRAMING_ANSWER_TO_HEAD
-                                   : INF_HTTP_FRAMING_ANSWER);
+                                   ? INF_HTTP_FRAMING_HEAD_RESPONSE
+                                   : INF_HTTP_FRAMING_RESPONSE);
 }
 
 static void
-leave_place (InfProxy *self)
+release_slot (InfProxy *self)
 {
   g_mutex_lock (&self->mutex);
   self->n_connections--;
-  g_cond_signal (&self->has_room);
+  g_cond_signal (&self->slot_freed);
   g_mutex_unlock (&self->mutex);
 }
 
@@ -488,39 +489,37 @@ serve_connection (gpointer data)
   do
     end = serve_request (connection);
   while (end == INF_RELAY_REUSABLE && inf_relay_await_request (relay));
-  leave_server (connection);
+  close_server (connection);
   if (end == INF_RELAY_BROKEN)
     reset_when_closed (relay->client_fd);
   else
-    say_goodbye (self, relay->client_fd);
+    drain_connection (self, relay->client_fd);
   close (relay->client_fd);
-  leave_place (self);
+  release_slot (self);
   return NULL;
 }
 
-/* Waits until one more connection may be there. Clients keep connections that they may need again:
- * those make room.
- *
- * Returns: FALSE when it is to stop */
+/* Waits until the number of connections is below the limit, and meanwhile makes idle connections
+ * close. Returns FALSE if the proxy is stopping. */
 static gboolean
-take_place (InfProxy *self)
+acquire_slot (InfProxy *self)
 {
   const guint64 one = 1;
-  gboolean is_stopped, is_crowded;
+  gboolean is_stopped, is_overloaded;
   guint64 count;
 
   g_mutex_lock (&self->mutex);
-  is_crowded = self->n_connections >= self->max_connections
-               && write (self->crowd_fd, &one, sizeof one) > 0;
-  g_atomic_int_set (&self->is_crowded, is_crowded);
+  is_overloaded = self->n_connections >= self->max_connections
+                  && write (self->overload_fd, &one, sizeof one) > 0;
+  g_atomic_int_set (&self->is_overloaded, is_overloaded);
   while (self->n_connections >= self->max_connections && !self->is_stopped)
-    g_cond_wait (&self->has_room, &self->mutex);
-  g_atomic_int_set (&self->is_crowded, FALSE);
+    g_cond_wait (&self->slot_freed, &self->mutex);
+  g_atomic_int_set (&self->is_overloaded, FALSE);
   self->n_connections++;
   is_stopped = self->is_stopped;
   g_mutex_unlock (&self->mutex);
-  if (is_crowded && read (self->crowd_fd, &count, sizeof count) < 0)
-    g_warning ("a proxy stays crowded: %s", g_strerror (errno));
+  if (is_overloaded && read (self->overload_fd, &count, sizeof count) < 0)
+    g_warning ("cannot reset the proxy's connection limit event: %s", g_strerror (errno));
   return !is_stopped;
 }
 
@@ -529,9 +528,10 @@ accept_all (gpointer data)
 {
   g_autoptr (InfProxy) self = data;
 
-  /* Its threads inherit this: they wake for every packet, and should interrupt nobody for that. */
+  /* Connection threads inherit this policy. They wake for every packet and should not preempt
+   * others. */
   sched_setscheduler (0, SCHED_BATCH, &(struct sched_param){ 0 });
-  while (wait_for (self, self->listening_fd, POLLIN, -1, NULL) && take_place (self))
+  while (wait_for (self, self->listening_fd, POLLIN, -1, NULL) && acquire_slot (self))
     {
       int fd = accept4 (self->listening_fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
       Connection *connection;
@@ -541,7 +541,7 @@ accept_all (gpointer data)
         {
           gboolean is_gone = errno == EAGAIN || errno == ECONNABORTED || errno == EINTR;
 
-          leave_place (self);
+          release_slot (self);
           if (!is_gone)
             wait_for (self, -1, 0, RETRY_MS, NULL);
           continue;
@@ -551,13 +551,13 @@ accept_all (gpointer data)
         .proxy = proxy_ref (self),
         .relay = { .client_fd = fd,
                    .stop_fd = self->stop_fd,
-                   .crowd_fd = self->crowd_fd,
+                   .overload_fd = self->overload_fd,
                    .budget = self->budget },
       };
       thread = g_thread_try_new ("internet", serve_connection, connection, NULL);
       if (thread)
         g_thread_unref (thread);
-      else /* the machine has no room for one */
+      else /* No thread is available, so serve it here. */
         serve_connection (connection);
     }
   return NULL;
@@ -565,12 +565,11 @@ accept_all (gpointer data)
 
 /**
  * inf_proxy_new:
- * @policy: what the machine's owner allows
- * @job_names: whom the job has said that it wants to reach (common/inf-name-list.c)
- * @log: called for each host that is asked for
- * @user_data: for @log
+ * @policy: copied
+ * @job_names: the hosts that the job requested, see common/inf-name-list.c
+ * @log: called for each requested host
  *
- * Returns: (transfer full): a proxy that knows no member of the grid yet, and serves nobody
+ * Returns: (transfer full): a proxy with an empty member list that is not serving yet
  */
 InfProxy *
 inf_proxy_new (const InfInternetPolicy *policy, const char *job_names, InfProxyLogFunc log,
@@ -588,16 +587,18 @@ inf_proxy_new (const InfInternetPolicy *policy, const char *job_names, InfProxyL
   self->user_data = user_data;
   self->listening_fd = -1;
   self->stop_fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
-  self->crowd_fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
+  self->overload_fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
   g_mutex_init (&self->mutex);
-  g_cond_init (&self->has_room);
+  g_cond_init (&self->slot_freed);
   return self;
 }
 
 /**
  * inf_proxy_set_members:
- * @members: (transfer full) (element-type InfAddress): where the grid's members are, this one too:
- *   no request goes there from now on
+ * @members: (transfer full) (element-type InfAddress): the addresses of all grid members, including
+ *   this node
+ *
+ * Replaces the list of member addresses, which jobs may not connect to.
  */
 void
 inf_proxy_set_members (InfProxy *proxy, GArray *members)
@@ -613,9 +614,10 @@ inf_proxy_set_members (InfProxy *proxy, GArray *members)
 
 /**
  * inf_proxy_serve:
- * @proxy: a proxy that serves nobody yet
  * @listening_fd: (transfer full): a listening, non-blocking TCP socket
- * @max_connections: how many are served at once; further ones wait
+ * @max_connections: the limit on concurrent connections; further ones wait
+ *
+ * Starts serving. Call this only once.
  */
 void
 inf_proxy_serve (InfProxy *proxy, int listening_fd, guint max_connections)
@@ -630,7 +632,8 @@ inf_proxy_serve (InfProxy *proxy, int listening_fd, guint max_connections)
  * inf_proxy_stop:
  * @proxy: (transfer full) (nullable): a proxy
  *
- * Its connections end soon, without being waited for; its log function is not called any more.
+ * Stops the proxy without waiting for its connections to close. The log function is not called
+ * again.
  */
 void
 inf_proxy_stop (InfProxy *proxy)
@@ -642,9 +645,9 @@ inf_proxy_stop (InfProxy *proxy)
   proxy->log = NULL;
   g_mutex_lock (&proxy->mutex);
   proxy->is_stopped = TRUE;
-  g_cond_broadcast (&proxy->has_room);
+  g_cond_broadcast (&proxy->slot_freed);
   g_mutex_unlock (&proxy->mutex);
   if (write (proxy->stop_fd, &one, sizeof one) < 0)
-    g_warning ("a proxy can't be stopped: %s", g_strerror (errno));
+    g_warning ("cannot stop the internet proxy: %s", g_strerror (errno));
   proxy_unref (proxy);
 }

@@ -7,7 +7,7 @@
 
 /**
  * InfProxyLogFunc:
- * @line: what is worth a line in the owner's log, without its end
+ * @line: a line for the owner's log, without a newline
  * @is_failure: whether the request was refused or failed
  *
  * Called in the main context.
@@ -17,8 +17,8 @@ typedef void (*InfProxyLogFunc) (const char *line, gboolean is_failure, gpointer
 /**
  * InfProxy:
  *
- * One job's way from this machine to the internet: an HTTP proxy that looks at where each request
- * goes. It works in threads of its own. To be used from the main one.
+ * An HTTP proxy for one job that checks the destination of each request. It runs in its own
+ * threads. Call its functions only from the main thread.
  */
 typedef struct _InfProxy InfProxy;
 

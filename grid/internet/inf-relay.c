@@ -8,30 +8,34 @@
 
 #define BUFFER_BYTES 32768
 #define SPLICE_BYTES (512 * 1024)
-/* Of all relays together: a user who has a thousand pipes gets only tiny ones, in every program. */
+/* The limit for all relays. Once a user has about 1000 pipes, Linux shrinks all of that user's
+ * new pipes. */
 #define MAX_PIPES 128
-/* Under a limit, a turn is this part of a second: of many connections none is silent for long. */
-#define TURNS_A_SECOND 64
+/* Under a rate limit, each read takes this fraction of a second, so that no connection stalls
+ * for long. */
+#define TURNS_PER_SECOND 64
 #define MIN_TURN_BYTES 1024
 #define IDLE_TIMEOUT_MS (10 * 60 * 1000)
-/* A client that sends no more has most likely closed its socket; it may also wait for the rest. */
+/* A client that has stopped sending has probably closed its socket, but may still await the
+ * response. */
 #define HALF_CLOSED_TIMEOUT_MS 10000
-/* So long after an answer its connection is most likely one that the client keeps for later. */
-#define REST_MS 2000
+/* A connection that is silent this long after a response is probably an idle keep-alive
+ * connection. */
+#define IDLE_GRACE_MS 2000
 
 struct _InfRelayBudget
 {
   GMutex mutex;
-  guint64 rate_bytes_s; /* 0: no limit */
+  guint64 rate_bytes_s; /* 0 is unlimited */
   gboolean has_volume;
   guint64 left_bytes;
-  gint64 next_us; /* when all that was taken will have passed */
+  gint64 next_us; /* when all charged bytes may have been sent */
 };
 
 /**
  * inf_relay_budget_new:
- * @rate_bytes_s: how much may pass in a second; 0: no limit
- * @volume_bytes: how much in all; 0: no limit
+ *
+ * Creates a budget. For both limits, 0 means unlimited.
  */
 InfRelayBudget *
 inf_relay_budget_new (guint64 rate_bytes_s, guint64 volume_bytes)
@@ -65,10 +69,11 @@ inf_relay_budget_is_used_up (InfRelayBudget *budget)
 
 /**
  * inf_relay_budget_take:
- * @size_bytes: what was received
- * @now_us: the time by a monotonic clock
+ * @now_us: monotonic time
  *
- * Returns: how long to wait before it is passed on, in microseconds; -1: it may not pass
+ * Charges @size_bytes to @budget.
+ *
+ * Returns: the delay before sending them in microseconds, or -1 if the volume limit is exceeded
  */
 gint64
 inf_relay_budget_take (InfRelayBudget *budget, gsize size_bytes, gint64 now_us)
@@ -95,11 +100,10 @@ inf_relay_budget_take (InfRelayBudget *budget, gsize size_bytes, gint64 now_us)
 
 /**
  * inf_relay_charge:
- * @size_bytes: what is to be taken from its budget
  *
- * Waits until as much may pass.
+ * Charges @size_bytes to the budget and waits until they may be sent.
  *
- * Returns: FALSE when it never may, or the relay is to end
+ * Returns: %FALSE if the volume limit is exceeded or the relay is stopping
  */
 gboolean
 inf_relay_charge (const InfRelay *relay, gsize size_bytes)
@@ -112,20 +116,20 @@ inf_relay_charge (const InfRelay *relay, gsize size_bytes)
   return poll (&stop, 1, (int)MIN (wait_us / 1000, G_MAXINT)) <= 0;
 }
 
-/* One direction. What was read is written before more is read, so that who is slow slows down who
- * is fast. Long stretches that need not be looked at stay in the kernel, in a pipe. */
+/* One direction of a relay. Data is written before more is read, which provides backpressure.
+ * Long stretches that need no parsing are spliced through a pipe. */
 typedef struct
 {
   int from;
   int to;
   InfHttpFraming framing;
   GString *data;
-  gsize due_bytes; /* of the data, what belongs to this message */
+  gsize due_bytes; /* bytes of data that belong to this message */
   gboolean has_pipe;
   int pipe_fds[2];
   gsize piped_bytes;
-  gint64 read_us;    /* when anything was read last */
-  gboolean is_ended; /* nothing more will be read */
+  gint64 read_us;    /* time of the last read */
+  gboolean is_ended; /* reached end of file */
 } Flow;
 
 static int n_pipes; /* atomic */
@@ -157,7 +161,7 @@ wants_to_write (const Flow *flow)
   return flow->due_bytes > 0 || flow->piped_bytes > 0;
 }
 
-/* Also behind the end of a request, to notice a client that leaves. */
+/* Keeps reading after the end of a request, to detect a client that disconnects. */
 static gboolean
 wants_to_read (const Flow *flow)
 {
@@ -170,7 +174,7 @@ is_delivered (const Flow *flow)
   return flow->framing.state == INF_HTTP_FRAMING_DONE && !wants_to_write (flow);
 }
 
-/* This and the next three return whether the relay goes on. */
+/* This function and the next three return whether the relay should continue. */
 static gboolean
 admit_data (const InfRelay *relay, Flow *flow)
 {
@@ -184,7 +188,7 @@ read_some (const InfRelay *relay, Flow *flow)
 {
   guint64 rate_bytes_s = relay->budget->rate_bytes_s;
   gsize turn_bytes = rate_bytes_s
-                         ? CLAMP (rate_bytes_s / TURNS_A_SECOND, MIN_TURN_BYTES, SPLICE_BYTES)
+                         ? CLAMP (rate_bytes_s / TURNS_PER_SECOND, MIN_TURN_BYTES, SPLICE_BYTES)
                          : SPLICE_BYTES;
   guint64 opaque_bytes = inf_http_framing_get_opaque_bytes (&flow->framing);
   gboolean splices = flow->has_pipe && opaque_bytes >= BUFFER_BYTES;
@@ -193,7 +197,7 @@ read_some (const InfRelay *relay, Flow *flow)
   if (splices)
     n = splice (flow->from, NULL, flow->pipe_fds[1], NULL, MIN (opaque_bytes, turn_bytes),
                 SPLICE_F_NONBLOCK);
-  /* splice() never gets past TCP's urgent data, so recv() has the last word */
+  /* splice() stalls at TCP urgent data, so confirm with recv(). */
   if (n == 0 || (n < 0 && errno == EAGAIN))
     {
       splices = FALSE;
@@ -259,49 +263,47 @@ enum
   CLIENT,
   SERVER,
   STOP,
-  CROWD,
+  OVERLOAD,
   N_WATCHED
 };
 
-/* Waits for the client and the server in @fds; where the connection may be one that is only kept
- * for later, after a rest also for a crowd.
- *
- * Returns: whether the relay goes on */
+/* Waits for the client and server sockets in @fds. An idle connection also ends if new
+ * connections are waiting after IDLE_GRACE_MS. Returns whether the relay should continue. */
 static gboolean
 await_sockets (const InfRelay *relay, struct pollfd *fds, gboolean is_idle, int timeout_ms)
 {
   int n = 0;
 
   fds[STOP] = (struct pollfd){ relay->stop_fd, POLLIN, 0 };
-  fds[CROWD] = (struct pollfd){ is_idle ? relay->crowd_fd : -1, POLLIN, 0 };
+  fds[OVERLOAD] = (struct pollfd){ is_idle ? relay->overload_fd : -1, POLLIN, 0 };
   if (is_idle)
-    n = TEMP_FAILURE_RETRY (poll (fds, CROWD, REST_MS));
+    n = TEMP_FAILURE_RETRY (poll (fds, OVERLOAD, IDLE_GRACE_MS));
   if (n == 0)
     n = TEMP_FAILURE_RETRY (poll (fds, N_WATCHED, timeout_ms));
-  return n > 0 && !fds[STOP].revents && !fds[CROWD].revents;
+  return n > 0 && !fds[STOP].revents && !fds[OVERLOAD].revents;
 }
 
 /**
  * inf_relay_run:
- * @relay: a relay, in a process that ignores SIGPIPE
- * @answer_kind: what the server sends; unless it is a tunnel, the client sends one request
+ * @response_kind: the framing of the server's data; except in a tunnel, the client sends one
+ * request
  *
- * Passes bytes on in both directions until the server has sent its last, one of them is broken, or
- * nothing has happened for ten minutes. A tunnel in which nothing has happened since an answer also
- * ends for a crowd. Both sockets stay open.
+ * Relays data in both directions until the response is complete, a connection fails, or both sides
+ * are silent for ten minutes. An idle tunnel also ends when new connections are waiting. Both
+ * sockets stay open. The process must ignore SIGPIPE.
  */
 InfRelayEnd
-inf_relay_run (const InfRelay *relay, InfHttpFramingKind answer_kind)
+inf_relay_run (const InfRelay *relay, InfHttpFramingKind response_kind)
 {
-  gboolean is_tunnel = answer_kind == INF_HTTP_FRAMING_TUNNEL;
+  gboolean is_tunnel = response_kind == INF_HTTP_FRAMING_TUNNEL;
   g_auto (Flow) up = { .from = relay->client_fd, .to = relay->server_fd, .data = relay->to_server };
   g_auto (Flow) down = { .from = relay->server_fd,
                          .to = relay->client_fd,
                          .data = relay->to_client,
                          .due_bytes = relay->to_client->len };
 
-  inf_http_framing_init (&up.framing, is_tunnel ? answer_kind : INF_HTTP_FRAMING_REQUEST);
-  inf_http_framing_init (&down.framing, answer_kind);
+  inf_http_framing_init (&up.framing, is_tunnel ? response_kind : INF_HTTP_FRAMING_REQUEST);
+  inf_http_framing_init (&down.framing, response_kind);
   if (!admit_data (relay, &up) || !write_some (&up))
     return INF_RELAY_BROKEN;
   while (!down.is_ended && !is_delivered (&down))
@@ -312,11 +314,11 @@ inf_relay_run (const InfRelay *relay, InfHttpFramingKind answer_kind)
 
       if (!await_sockets (relay, fds, is_idle,
                           up.is_ended ? HALF_CLOSED_TIMEOUT_MS : IDLE_TIMEOUT_MS))
-        return fds[CROWD].revents ? INF_RELAY_OVER : INF_RELAY_BROKEN;
+        return fds[OVERLOAD].revents ? INF_RELAY_OVER : INF_RELAY_BROKEN;
       if (!pass_on (relay, &up, &fds[CLIENT]) || !pass_on (relay, &down, &fds[SERVER]))
         return INF_RELAY_BROKEN;
     }
-  /* what a server sends beyond its answer must not be taken for that of the next server */
+  /* Extra data after the response must not be mistaken for the next server's response. */
   return is_delivered (&up) && wants_to_read (&down) && !up.framing.is_last && !down.framing.is_last
              ? INF_RELAY_REUSABLE
              : INF_RELAY_OVER;
@@ -324,11 +326,11 @@ inf_relay_run (const InfRelay *relay, InfHttpFramingKind answer_kind)
 
 /**
  * inf_relay_await_request:
- * @relay: one that is reusable
  *
- * When the server closes its connection, the client's ends too: clients know what to do about that.
+ * Waits for the next request on a reusable relay. If the server closes its connection, the client's
+ * is closed too, which HTTP clients handle.
  *
- * Returns: whether there is something to be read from the client
+ * Returns: whether the client has sent data
  */
 gboolean
 inf_relay_await_request (const InfRelay *relay)

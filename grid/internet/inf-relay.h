@@ -5,8 +5,7 @@
 /**
  * InfRelayBudget:
  *
- * What several relays may pass on together: so much in a second, and so much in all. May be used
- * from several threads.
+ * A rate limit and a total traffic limit that several relays share. Thread-safe.
  */
 typedef struct _InfRelayBudget InfRelayBudget;
 
@@ -18,21 +17,20 @@ gint64 inf_relay_budget_take (InfRelayBudget *budget, gsize size_bytes, gint64 n
 /**
  * InfRelay:
  * @client_fd: a connected, non-blocking socket
- * @server_fd: another
- * @stop_fd: readable when it is to end
- * @crowd_fd: readable while others wait for a place
- * @budget: what may pass
- * @to_server: what the server gets first; afterwards, what the client has sent behind its request
- * @to_client: what the client gets first, which doesn't count
+ * @server_fd: a connected, non-blocking socket
+ * @stop_fd: readable when the relay must stop
+ * @overload_fd: readable while new connections are waiting for the connection limit
+ * @to_server: data to send to the server first; afterwards, any data that followed the request
+ * @to_client: data to send to the client first, which is not charged to @budget
  *
- * The two ends between which bytes are passed on. All of it is the caller's.
+ * The two ends of a relay. The caller owns all fields.
  */
 typedef struct
 {
   int client_fd;
   int server_fd;
   int stop_fd;
-  int crowd_fd;
+  int overload_fd;
   InfRelayBudget *budget;
   GString *to_server;
   GString *to_client;
@@ -40,9 +38,9 @@ typedef struct
 
 /**
  * InfRelayEnd:
- * @INF_RELAY_BROKEN: the client has not got all that the server wanted to send
- * @INF_RELAY_OVER: it has, and the connections are of no more use
- * @INF_RELAY_REUSABLE: it has, and both connections can carry another request
+ * @INF_RELAY_BROKEN: the response was not delivered completely
+ * @INF_RELAY_OVER: the response was delivered, and the connections must be closed
+ * @INF_RELAY_REUSABLE: the response was delivered, and both connections can carry another request
  */
 typedef enum
 {
@@ -52,5 +50,5 @@ typedef enum
 } InfRelayEnd;
 
 gboolean inf_relay_charge (const InfRelay *relay, gsize size_bytes);
-InfRelayEnd inf_relay_run (const InfRelay *relay, InfHttpFramingKind answer_kind);
+InfRelayEnd inf_relay_run (const InfRelay *relay, InfHttpFramingKind response_kind);
 gboolean inf_relay_await_request (const InfRelay *relay);

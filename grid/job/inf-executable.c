@@ -4,8 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Reads as much of ELF as the loader does to find libraries (System V ABI, chapter 5). Nothing is
- * mapped: a compiler may be rewriting the file. */
+/* Reads the parts of an ELF file that the loader uses to find libraries (System V ABI, chapter
+ * 5). The file is not mapped, because a compiler may be rewriting it. */
 
 #define MAX_SEGMENTS 64
 #define MAX_ENTRIES 512
@@ -13,7 +13,7 @@
 #define MAX_TABLE_BYTES (1 << 20)
 #define MAX_NAME_BYTES 100
 
-/* Returns: how many items were there */
+/* Returns the number of complete items that were read. */
 static gsize
 read_items (int fd, guint64 offset, void *items, gsize item_bytes, gsize n_items)
 {
@@ -24,9 +24,9 @@ read_items (int fd, guint64 offset, void *items, gsize item_bytes, gsize n_items
 
 /**
  * inf_library_name_is_plain:
- * @name: from anyone
+ * @name: untrusted
  *
- * Returns: whether it is like "libstdc++.so.6": no path, and fit for a message
+ * Returns: whether @name is a plain file name like "libstdc++.so.6", and so is safe to print
  */
 gboolean
 inf_library_name_is_plain (const char *name)
@@ -36,9 +36,10 @@ inf_library_name_is_plain (const char *name)
   return length > 0 && length <= MAX_NAME_BYTES && !name[length];
 }
 
-/* A home directory or /opt is nothing that a job sees. */
+/* Returns whether any directory of @search_path is visible in the sandbox. Home directories and
+ * /opt are not. */
 static gboolean
-leads_into_sandbox (const char *search_path)
+is_visible_in_sandbox (const char *search_path)
 {
   g_auto (GStrv) dirs = g_strsplit (search_path, ":", -1);
 
@@ -55,13 +56,13 @@ contains (const char *strings, gsize size_bytes, const char *part)
   return memmem (strings, size_bytes, part, strlen (part)) != NULL;
 }
 
-/* The names of all imports are among the strings. One that only looks alike costs time, no more. */
+/* @strings contains the names of all imports. A false match only costs an unneeded mpiexec. */
 static gboolean
 is_self_contained (const InfExecutable *self, const char *strings, gsize size_bytes)
 {
   static const char *const plain[]
       = { "libc.so.6", "libm.so.6", "libstdc++.so.6", "libgcc_s.so.1", NULL };
-  static const char *const ways_out[]
+  static const char *const escape_symbols[]
       = { "/",      "MPI",   "dlopen",  "dlmopen", "exec",  "spawn",
           "system", "popen", "wordexp", "fork",    "clone", "syscall" };
 
@@ -70,8 +71,8 @@ is_self_contained (const InfExecutable *self, const char *strings, gsize size_by
   for (guint i = 0; i < self->libraries->len; i++)
     if (!g_strv_contains (plain, self->libraries->pdata[i]))
       return FALSE;
-  for (guint i = 0; i < G_N_ELEMENTS (ways_out); i++)
-    if (contains (strings, size_bytes, ways_out[i]))
+  for (guint i = 0; i < G_N_ELEMENTS (escape_symbols); i++)
+    if (contains (strings, size_bytes, escape_symbols[i]))
       return FALSE;
   return TRUE;
 }
@@ -115,7 +116,7 @@ read_dynamic (InfExecutable *self, int fd, guint64 offset, const Elf64_Phdr *seg
         continue;
       text[read_items (fd, strings + entries[i].d_un.d_val, text, 1, MAX_STRING_BYTES)] = '\0';
       if (is_path)
-        self->has_own_path = self->has_own_path || leads_into_sandbox (text);
+        self->has_own_path = self->has_own_path || is_visible_in_sandbox (text);
       else if (inf_library_name_is_plain (text))
         g_ptr_array_add (self->libraries, g_strdup (text));
     }
@@ -124,10 +125,9 @@ read_dynamic (InfExecutable *self, int fd, guint64 offset, const Elf64_Phdr *seg
 
 /**
  * inf_executable_read:
- * @fd: any file
  *
- * Returns: (transfer full) (nullable): what it needs; %NULL unless it is 64-bit ELF in this
- * machine's byte order, for a script for example
+ * Returns: (transfer full) (nullable): the program's requirements, or %NULL if @fd is not a 64-bit
+ *   ELF file in native byte order (a script, for example)
  */
 InfExecutable *
 inf_executable_read (int fd)

@@ -4,14 +4,15 @@
 
 /**
  * InfExecutable:
- * @machine: the processor that it is for, as ELF numbers them
- * @libraries: (element-type utf8): the shared libraries that it names, those with plain names
- * @has_own_path: whether it looks for them in places of its own that a job can have
- * @is_self_contained: whether it has no way to MPI: it uses the C library alone, and nothing there
- *   that loads code or starts processes
- * @uses_mpi_io: whether it calls MPI_File_open() itself, from C or Fortran
+ * @machine: the ELF machine type (e_machine)
+ * @libraries: (element-type utf8): the required shared libraries whose names pass
+ *   inf_library_name_is_plain()
+ * @has_own_path: whether its RPATH or RUNPATH includes a directory that is visible in the sandbox
+ * @is_self_contained: whether it cannot use MPI: it links only the C and C++ runtime libraries, and
+ *   imports nothing that loads code or starts processes
+ * @uses_mpi_io: whether it calls MPI_File_open() directly, from C or Fortran
  *
- * What a program's file tells of what it needs.
+ * The requirements of a program, as read from its ELF file.
  */
 typedef struct
 {

@@ -9,8 +9,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* (path, kind, mode, sha256, size, link's target, time), sorted by path; (path of a parent, time);
- * (path, why it is missing); how many are missing */
+/* A list consists of the files (path, kind, mode, sha256, size, link target, time) sorted by
+ * path, the parent directories (path, time), the missing files (path, reason) and their total
+ * number. */
 #define FILE_TYPE "(syqaytsx)"
 #define PARENT_TYPE "(sx)"
 #define MISSING_TYPE "(sy)"
@@ -74,9 +75,8 @@ inf_file_list_unref (InfFileList *list)
 /**
  * inf_file_list_add:
  * @path: relative to /job
- * @kind: what it is
  *
- * Returns: (transfer none): the file, to be filled in further
+ * Returns: (transfer none): the new entry, for the caller to fill in
  */
 InfListedFile *
 inf_file_list_add (InfFileList *list, const char *path, InfListedKind kind)
@@ -122,7 +122,7 @@ inf_file_list_copy_parent_times (InfFileList *list, const InfFileList *from, con
     }
 }
 
-/* An absurd time from a peer is no reason to lose the file. */
+/* Clamps instead of rejecting, so that an invalid time from a peer does not lose the file. */
 gint64
 inf_file_time_clamp (gint64 unix_ns)
 {
@@ -144,9 +144,9 @@ inf_file_time_to_timespec (gint64 unix_ns)
 
 /**
  * inf_file_time_set:
- * @path: relative to @dir_fd; a symbolic link gets the time itself
+ * @path: relative to @dir_fd; symbolic links are not followed
  *
- * Returns: whether the modification time was set; errno says why not
+ * Returns: whether the modification time was set; errno is set on failure
  */
 gboolean
 inf_file_time_set (int dir_fd, const char *path, gint64 mtime_unix_ns)
@@ -159,8 +159,8 @@ inf_file_time_set (int dir_fd, const char *path, gint64 mtime_unix_ns)
 
 /**
  * inf_file_list_add_missing:
- * @path: relative to /job; any bytes
- * @reason: why it can't be listed
+ *
+ * Records that @path was left out. The path is relative to /job and need not be valid UTF-8.
  */
 void
 inf_file_list_add_missing (InfFileList *list, const char *path, InfMissingReason reason)
@@ -178,13 +178,13 @@ const char *
 inf_missing_reason_to_text (InfMissingReason reason)
 {
   static const char *const texts[INF_N_MISSING_REASONS] = {
-    [INF_MISSING_OUTSIDE] = "a link that may lead out of the job's folder",
+    [INF_MISSING_OUTSIDE] = "symbolic link may point outside the job folder",
     [INF_MISSING_TEMPORARY] = "discarded with the temporary directory",
-    [INF_MISSING_SPECIAL] = "neither a file nor a folder",
-    [INF_MISSING_UNREADABLE] = "it can't be read",
-    [INF_MISSING_NAME] = "its name is reserved or not printable UTF-8",
-    [INF_MISSING_DEEP] = "it lies too deep",
-    [INF_MISSING_MANY] = "there are too many files",
+    [INF_MISSING_SPECIAL] = "not a regular file or directory",
+    [INF_MISSING_UNREADABLE] = "not readable",
+    [INF_MISSING_NAME] = "name is reserved or not printable UTF-8",
+    [INF_MISSING_DEEP] = "nested too deeply",
+    [INF_MISSING_MANY] = "too many files",
   };
 
   g_return_val_if_fail ((guint)reason < INF_N_MISSING_REASONS, NULL);
@@ -193,13 +193,13 @@ inf_missing_reason_to_text (InfMissingReason reason)
 
 /**
  * inf_link_target_is_safe:
- * @path: where the link is, relative to its folder
- * @target: where it leads, from anyone
+ * @path: the link's path, relative to the job folder
+ * @target: untrusted
  *
- * Only at its beginning may a target have "..": what a name in the middle stands for may be a link
- * itself, and ".." would lead on from where that ends.
+ * A target may contain ".." only at its start. A component in the middle may itself be a link, and
+ * a following ".." would be resolved from that link's target.
  *
- * Returns: whether the link stays in the folder, as long as all others there do
+ * Returns: whether the link stays inside the folder, provided that all other links there do
  */
 gboolean
 inf_link_target_is_safe (const char *path, const char *target)
@@ -218,11 +218,11 @@ inf_link_target_is_safe (const char *path, const char *target)
 
 /**
  * inf_link_target_resolve:
- * @path: where a job's link is, relative to /job
- * @target: where it leads there
+ * @path: the link's path, relative to /job
+ * @target: its target as seen in the sandbox
  *
- * Returns: (transfer full) (nullable): the same, fit for a folder elsewhere; %NULL when it may
- * leave /job
+ * Returns: (transfer full) (nullable): an equivalent relative target that stays valid when the
+ *   folder is copied elsewhere, or %NULL if the link may point outside /job
  */
 char *
 inf_link_target_resolve (const char *path, const char *target)
@@ -252,7 +252,7 @@ inf_link_target_resolve (const char *path, const char *target)
 /**
  * inf_file_list_count_bytes:
  *
- * Returns: how much its files have together; %G_MAXUINT64 when it is more than that
+ * Returns: the total size of the files, or %G_MAXUINT64 on overflow
  */
 guint64
 inf_file_list_count_bytes (const InfFileList *list)
@@ -269,7 +269,7 @@ inf_file_list_count_bytes (const InfFileList *list)
 /**
  * inf_file_list_fits_message:
  *
- * Returns: whether it is small enough to be sent inline; otherwise it is sent as a stored object
+ * Returns: whether @list is small enough to be sent inline rather than as a stored object
  */
 gboolean
 inf_file_list_fits_message (const InfFileList *list)
@@ -362,9 +362,9 @@ compare_paths (gconstpointer a, gconstpointer b)
 
 /**
  * inf_file_list_encode:
- * @list: paths that inf_job_path_is_safe() takes, each once; it is sorted
+ * @list: has unique paths that pass inf_job_path_is_safe(); is sorted in place
  *
- * Returns: (transfer full): as inf_file_list_decode() takes
+ * Returns: (transfer full): the encoding, for inf_file_list_decode()
  */
 GBytes *
 inf_file_list_encode (InfFileList *list)
@@ -417,7 +417,7 @@ is_consistent (const InfListedFile *file, gsize digest_size)
     }
 }
 
-/* Whether something that is no directory lies where one of its directories would be. */
+/* Returns whether one of the parents of @path is listed as a file or a link. */
 static gboolean
 is_below_a_file (GHashTable *not_directories, const char *path)
 {
@@ -515,13 +515,13 @@ read_missing (GVariant *value, guint64 n_missing, InfFileList *list)
 
 /**
  * inf_file_list_decode:
- * @bytes: from anyone
+ * @bytes: untrusted
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Takes a while for the longest: a thread does it.
+ * Decodes and validates a list. Long lists take a while, so decode them in a thread.
  *
- * Returns: (transfer full) (nullable): a list whose paths are safe to join to a directory and
- *   differ; none lies below a file or a link, and no link leads out
+ * Returns: (transfer full) (nullable): a list whose paths are unique and safe to join to a
+ *   directory. No entry is below a file or a link, and no link points outside
  */
 InfFileList *
 inf_file_list_decode (GBytes *bytes, GError **error)
@@ -540,6 +540,6 @@ inf_file_list_decode (GBytes *bytes, GError **error)
       && read_missing (missing, n_missing, list))
     return g_steal_pointer (&list);
   g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                       "a list of files names what can't lie in one folder");
+                       "invalid file list: unsafe, duplicate or conflicting paths");
   return NULL;
 }

@@ -5,7 +5,7 @@
 #include <glib.h>
 #include <time.h>
 
-/* One of the kinds of grid/lease/inf-job-messages.h; a list is a file by itself. */
+/* Shares its number space with the message kinds in grid/lease/inf-job-messages.h. */
 #define INF_KIND_FILE_LIST 117
 
 #define INF_FILE_LIST_MAX_FILES 250000
@@ -22,8 +22,9 @@
 /**
  * InfListedKind:
  * @INF_LISTED_FILE: a regular file
- * @INF_LISTED_DIRECTORY: a directory that may be empty; others follow from what is in them
- * @INF_LISTED_LINK: a symbolic link to something in the same folder
+ * @INF_LISTED_DIRECTORY: a directory that may be empty; other directories are implied by their
+ *   contents
+ * @INF_LISTED_LINK: a symbolic link whose target is inside the job folder
  */
 typedef enum
 {
@@ -34,11 +35,10 @@ typedef enum
 
 /**
  * InfListedFile:
- * @path: relative to /job, '/' between components
- * @kind: what it is
+ * @path: relative to /job, with '/' between components
  * @mode: a regular file's permissions, 0 to 0777
- * @target: (nullable): where a link leads, relative to its own directory
- * @object: a regular file's content, by which it is fetched
+ * @target: (nullable): a link's target, relative to the link's directory
+ * @object: the hash and size of a regular file
  * @mtime_unix_ns: the modification time, 0 to %INF_FILE_TIME_MAX_UNIX_NS
  */
 typedef struct
@@ -54,8 +54,8 @@ typedef struct
 /**
  * InfMissingReason:
  *
- * Why a file can't be on a list; inf_missing_reason_to_text() says it. The path is relative to
- * /job, but absolute for %INF_MISSING_TEMPORARY.
+ * The reason why a file was left out of a list. The file's path is relative to /job, except for
+ * %INF_MISSING_TEMPORARY, where it is absolute.
  */
 typedef enum
 {
@@ -77,13 +77,14 @@ typedef struct
 
 /**
  * InfFileList:
- * @files: (element-type InfListedFile): what there is; sorted by path once it was sent
- * @parent_times: (element-type utf8 gint64): a directory's path → its modification time, for those
- *   that are not in @files because they have entries. It may name directories that don't exist
- * @missing: (element-type InfMissingFile): the first of those that can't be listed
- * @n_missing: how many these are in all; a directory counts once
+ * @files: (element-type InfListedFile): the entries; encoding sorts them by path
+ * @parent_times: (element-type utf8 gint64): the modification times of non-empty directories, which
+ *   are not in @files, by path. It may name directories that don't exist
+ * @missing: (element-type InfMissingFile): the first %INF_FILE_LIST_MAX_MISSING entries that were
+ *   left out
+ * @n_missing: the total number of entries that were left out; a directory counts once
  *
- * The files of a job, on their way to /job or from there.
+ * The input or output files of a job.
  */
 typedef struct
 {

@@ -2,13 +2,13 @@
 
 #include "grid/job/inf-job-text.h"
 
-/* The second half of a job: how an attempt ends, from whatever state. The drawing is in inf-job.c.
+/* The part of the state machine that ends an attempt. See the diagram in inf-job.c.
  *
- * An attempt gets one outcome. The first cause stays, with one exception: where the program ended
- * badly of itself and a host turns out to have died, the host is the reason, for that is what the
- * submitter needs to know (`mpiexec` notices long before the failure detector). */
+ * An attempt has one outcome, and the first cause wins. There is one exception: if the program
+ * failed and a host turns out to have died, the host becomes the reason. `mpiexec` notices a
+ * dead host long before the failure detector does. */
 
-/* from SIGTERM to the end: time to write down how far the program is */
+/* The time between SIGTERM and the forced stop, in which the program can write a checkpoint. */
 #define GRACE_US (30 * G_USEC_PER_SEC)
 #define STOP_TIMEOUT_US (10 * G_USEC_PER_SEC)
 #define COLLECT_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
@@ -28,27 +28,28 @@ is_contact_lost (InfError code)
   return code == INF_ERROR_UNREACHABLE || code == INF_ERROR_TIMED_OUT;
 }
 
-/* Nothing runs any more, and everybody is paid. What is left is this node's own work. */
+/* Starts saving the result. The program has ended and all hosts are paid. */
 void
-inf_job_turn_keep (InfJobTurn *turn)
+inf_job_transition_save (InfJobTransition *transition)
 {
-  inf_job_turn_enter (turn, INF_JOB_KEEPING, 0);
-  inf_job_turn_act (turn, INF_JOB_ACTION_KEEP);
+  inf_job_transition_enter (transition, INF_JOB_SAVING, 0);
+  inf_job_transition_act (transition, INF_JOB_ACTION_SAVE);
 }
 
 static void
-finish_job (InfJobTurn *turn)
+finish_job (InfJobTransition *transition)
 {
-  InfJobState state = inf_job_get_end_state (turn->job);
+  InfJobState state = inf_job_get_end_state (transition->job);
 
-  inf_job_turn_enter (turn, turn->job->unkept && state == INF_JOB_DONE ? INF_JOB_FAILED : state, 0);
-  inf_job_turn_act (turn, INF_JOB_ACTION_FINISHED);
+  inf_job_transition_enter (
+      transition, transition->job->save_error && state == INF_JOB_DONE ? INF_JOB_FAILED : state, 0);
+  inf_job_transition_act (transition, INF_JOB_ACTION_FINISHED);
 }
 
 static void
-finish_round (InfJobTurn *turn)
+finish_round (InfJobTransition *transition)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   switch (job->outcome)
     {
@@ -56,76 +57,77 @@ finish_round (InfJobTurn *turn)
       inf_job_set_problem (job, job->error_code, job->reason, job->cause);
       job->attempt++;
       job->refusals = 0;
-      inf_job_turn_begin_round (turn);
+      inf_job_transition_begin_round (transition);
       return;
     case INF_JOB_OUTCOME_REPLAN:
-      inf_job_turn_begin_round (turn);
+      inf_job_transition_begin_round (transition);
       return;
     case INF_JOB_OUTCOME_QUEUE:
       {
         g_autofree char *problem = g_strdup (job->problem);
-        inf_job_turn_queue (turn, job->problem_code, problem, job->problem_cause);
+        inf_job_transition_queue (transition, job->problem_code, problem, job->problem_cause);
         return;
       }
     default:
-      /* without hosts there is nothing to keep, but what earlier attempts left */
-      if (job->hosts->len > 0 || (job->attempt > 1 && job->spec->restart_files[0]))
-        inf_job_turn_keep (turn);
+      /* A job without hosts has no result to save, unless earlier attempts left checkpoint
+       * files. */
+      if (job->hosts->len > 0 || (job->attempt > 1 && job->spec->checkpoint_files[0]))
+        inf_job_transition_save (transition);
       else
-        finish_job (turn);
+        finish_job (transition);
       return;
     }
 }
 
 static void
-keep_failed (InfJobTurn *turn, const InfJobEvent *event)
+save_failed (InfJobTransition *transition, const InfJobEvent *event)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
-  inf_job_set_unkept (job, event->text ? event->text : "its result can't be written");
+  inf_job_set_save_error (job, event->text ? event->text : "cannot save the result");
   if (job->outcome == INF_JOB_OUTCOME_DONE)
-    inf_job_set_reason (job, event->code, job->unkept,
-                        inf_job_cause_of_host ("keeping-failed", NULL, job->unkept));
-  finish_job (turn);
+    inf_job_set_reason (job, event->code, job->save_error,
+                        inf_job_cause_of_host ("saving-failed", NULL, job->save_error));
+  finish_job (transition);
 }
 
 void
-inf_job_turn_in_keeping (InfJobTurn *turn, const InfJobEvent *event)
+inf_job_transition_in_saving (InfJobTransition *transition, const InfJobEvent *event)
 {
   switch (event->type)
     {
-    case INF_JOB_EVENT_KEPT:
-      inf_job_set_unkept (turn->job, NULL);
-      if (turn->job->outcome == INF_JOB_OUTCOME_DONE)
-        inf_job_set_reason (turn->job, INF_ERROR_FAILED, NULL, NULL);
-      finish_job (turn);
+    case INF_JOB_EVENT_SAVED:
+      inf_job_set_save_error (transition->job, NULL);
+      if (transition->job->outcome == INF_JOB_OUTCOME_DONE)
+        inf_job_set_reason (transition->job, INF_ERROR_FAILED, NULL, NULL);
+      finish_job (transition);
       return;
-    case INF_JOB_EVENT_KEEP_FAILED:
-      keep_failed (turn, event);
+    case INF_JOB_EVENT_SAVE_FAILED:
+      save_failed (transition, event);
       return;
     default:
-      inf_job_turn_late_answer (turn, event);
+      inf_job_transition_late_reply (transition, event);
       return;
     }
 }
 
 static void
-abandon (InfJobTurn *turn, InfJobHost *host, const char *note)
+abandon (InfJobTransition *transition, InfJobHost *host, const char *note)
 {
   host->lease = INF_JOB_LEASE_CLOSED;
   set_note (host, note);
-  inf_job_turn_act_on (turn, INF_JOB_ACTION_ABANDON, turn->job->round, host);
+  inf_job_transition_act_on (transition, INF_JOB_ACTION_ABANDON, transition->job->round, host);
 }
 
 static void
-finish_round_when_settled (InfJobTurn *turn)
+finish_round_when_settled (InfJobTransition *transition)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   for (guint i = 0; i < job->hosts->len; i++)
     if (((InfJobHost *)job->hosts->pdata[i])->lease == INF_JOB_LEASE_CLOSING)
       return;
-  finish_round (turn);
+  finish_round (transition);
 }
 
 static gboolean
@@ -134,23 +136,23 @@ is_open (const InfJobHost *host)
   return host->lease != INF_JOB_LEASE_NONE && host->lease != INF_JOB_LEASE_CLOSED;
 }
 
-/* Closes every lease that is held, or may be; without one, the round ends at once. */
+/* Closes every lease that is or may be held. If there is none, the round ends immediately. */
 void
-inf_job_turn_settle (InfJobTurn *turn)
+inf_job_transition_settle (InfJobTransition *transition)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
   InfJobActionType type = job->is_metered ? INF_JOB_ACTION_SETTLE : INF_JOB_ACTION_RELEASE;
   gboolean any_open = FALSE;
 
   for (guint i = 0; i < job->hosts->len; i++)
     any_open = any_open || is_open (job->hosts->pdata[i]);
   if (any_open)
-    inf_job_turn_enter (turn, INF_JOB_SETTLING, SETTLE_TIMEOUT_US);
+    inf_job_transition_enter (transition, INF_JOB_SETTLING, SETTLE_TIMEOUT_US);
   for (guint i = 0; i < job->hosts->len; i++)
     {
       InfJobHost *host = job->hosts->pdata[i];
       if (is_open (host) && host->is_dead)
-        abandon (turn, host, "died; its lease lapses at the last voucher");
+        abandon (transition, host, "died; paid up to the last voucher");
     }
   for (guint i = 0; i < job->hosts->len; i++)
     {
@@ -158,9 +160,9 @@ inf_job_turn_settle (InfJobTurn *turn)
       if (!is_open (host))
         continue;
       host->lease = INF_JOB_LEASE_CLOSING;
-      inf_job_turn_act_on (turn, type, job->round, host);
+      inf_job_transition_act_on (transition, type, job->round, host);
     }
-  finish_round_when_settled (turn);
+  finish_round_when_settled (transition);
 }
 
 static gboolean
@@ -169,92 +171,96 @@ is_collected (const InfJobHost *host)
   return host->is_ready || host->is_lost || host->lease != INF_JOB_LEASE_HELD;
 }
 
-/* An attempt that begins anew has no use for what this one left. */
+/* A retry without checkpoint files starts from scratch, so this attempt's outputs are not
+ * needed. */
 static gboolean
 wants_outputs (const InfJob *job)
 {
-  return job->outcome != INF_JOB_OUTCOME_RETRY || job->spec->restart_files[0];
+  return job->outcome != INF_JOB_OUTCOME_RETRY || job->spec->checkpoint_files[0];
 }
 
 static void
-settle_when_collected (InfJobTurn *turn)
+settle_when_collected (InfJobTransition *transition)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   for (guint i = 0; i < job->hosts->len; i++)
     if (wants_outputs (job) && !is_collected (job->hosts->pdata[i]))
       return;
-  inf_job_turn_settle (turn);
+  inf_job_transition_settle (transition);
 }
 
-/* Brings the outputs home, also those of a program that failed. */
+/* Starts downloading the output files, even if the program failed. */
 void
-inf_job_turn_collect (InfJobTurn *turn)
+inf_job_transition_collect (InfJobTransition *transition)
 {
-  turn->job->is_stopping = FALSE;
-  inf_job_turn_enter (turn, INF_JOB_COLLECTING, COLLECT_IDLE_TIMEOUT_US);
-  if (wants_outputs (turn->job))
-    inf_job_turn_act_on_held (turn, INF_JOB_ACTION_COLLECT);
-  settle_when_collected (turn);
+  transition->job->is_stopping = FALSE;
+  inf_job_transition_enter (transition, INF_JOB_COLLECTING, COLLECT_IDLE_TIMEOUT_US);
+  if (wants_outputs (transition->job))
+    inf_job_transition_act_on_held (transition, INF_JOB_ACTION_COLLECT);
+  settle_when_collected (transition);
 }
 
-/* Nobody is paid for what comes now, least of all a host that is lost. */
+/* Stops paying all hosts, including lost ones. */
 static void
-stop_meter (InfJobTurn *turn)
+stop_meter (InfJobTransition *transition)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   for (guint i = 0; job->is_metered && i < job->hosts->len; i++)
     {
       InfJobHost *host = job->hosts->pdata[i];
       if (host->lease == INF_JOB_LEASE_HELD)
-        inf_job_turn_act_on (turn, INF_JOB_ACTION_STOP_METER, job->round, host);
+        inf_job_transition_act_on (transition, INF_JOB_ACTION_STOP_METER, job->round, host);
     }
 }
 
-/* Ends the program on all hosts; the first part of collecting. */
+/* Stops the program on all hosts. This is the first phase of COLLECTING. */
 void
-inf_job_turn_stop_program (InfJobTurn *turn)
+inf_job_transition_stop_program (InfJobTransition *transition)
 {
-  turn->job->is_stopping = TRUE;
-  inf_job_turn_enter (turn, INF_JOB_COLLECTING, STOP_TIMEOUT_US);
-  stop_meter (turn);
-  inf_job_turn_act (turn, INF_JOB_ACTION_STOP_PROGRAM);
+  transition->job->is_stopping = TRUE;
+  inf_job_transition_enter (transition, INF_JOB_COLLECTING, STOP_TIMEOUT_US);
+  stop_meter (transition);
+  inf_job_transition_act (transition, INF_JOB_ACTION_STOP_PROGRAM);
 }
 
-/* A time limit bounds what is paid: the program is asked to end so long before it. */
+/* Returns how long before the time limit the program receives SIGTERM. The grace period lies
+ * within the limit because the limit also caps the cost. */
 gint64
-inf_job_get_notice_us (const InfJob *job)
+inf_job_get_grace_us (const InfJob *job)
 {
   return MIN (GRACE_US, (gint64)job->spec->time_limit_us / 10);
 }
 
-/* Gives the attempt its outcome, and the program, which runs, some time to end by itself. It is
- * paid for that as before. */
+/* Sets the outcome and gives the running program a grace period to exit. Hosts are still paid
+ * during that period. */
 void
-inf_job_turn_terminate (InfJobTurn *turn, InfJobOutcome outcome, InfError code, const char *text,
-                        GVariant *cause)
+inf_job_transition_terminate (InfJobTransition *transition, InfJobOutcome outcome, InfError code,
+                              const char *text, GVariant *cause)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   job->outcome = outcome;
   inf_job_set_reason (job, code, text, cause);
-  job->deadline_us = MIN (turn->now_us + GRACE_US, job->deadline_us + inf_job_get_notice_us (job));
-  inf_job_turn_act_on_held (turn, INF_JOB_ACTION_TERMINATE);
+  job->deadline_us
+      = MIN (transition->now_us + GRACE_US, job->deadline_us + inf_job_get_grace_us (job));
+  inf_job_transition_act_on_held (transition, INF_JOB_ACTION_TERMINATE);
 }
 
-/* RUNNING, with an outcome: the program has been asked to end. */
+/* Handles an event in the grace period: the job is RUNNING, but already has an outcome. */
 void
-inf_job_turn_in_grace (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *event)
+inf_job_transition_in_grace (InfJobTransition *transition, InfJobHost *host,
+                             const InfJobEvent *event)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   switch (event->type)
     {
     case INF_JOB_EVENT_PROGRAM_EXITED:
       job->exit_status = event->status;
-      stop_meter (turn);
-      inf_job_turn_collect (turn);
+      stop_meter (transition);
+      inf_job_transition_collect (transition);
       return;
     case INF_JOB_EVENT_HOST_DEAD:
     case INF_JOB_EVENT_LINK_LOST:
@@ -263,23 +269,23 @@ inf_job_turn_in_grace (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *ev
         return;
       host->is_lost = event->type != INF_JOB_EVENT_HOST_STOPPED;
       host->is_dead = host->is_dead || event->type == INF_JOB_EVENT_HOST_DEAD;
-      inf_job_turn_stop_program (turn);
+      inf_job_transition_stop_program (transition);
       return;
     case INF_JOB_EVENT_TERMINATED:
     case INF_JOB_EVENT_TICK:
-      inf_job_turn_stop_program (turn);
+      inf_job_transition_stop_program (transition);
       return;
     default:
       return;
     }
 }
 
-/* Gives the attempt its outcome and takes the shortest way out of the present state. */
+/* Sets the outcome and starts whatever cleanup the current state requires. */
 void
-inf_job_turn_end (InfJobTurn *turn, InfJobOutcome outcome, InfError code, const char *text,
-                  GVariant *cause)
+inf_job_transition_end (InfJobTransition *transition, InfJobOutcome outcome, InfError code,
+                        const char *text, GVariant *cause)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   job->outcome = outcome;
   inf_job_set_reason (job, code, text, cause);
@@ -287,16 +293,16 @@ inf_job_turn_end (InfJobTurn *turn, InfJobOutcome outcome, InfError code, const 
     {
     case INF_JOB_LAUNCHING:
     case INF_JOB_RUNNING:
-      inf_job_turn_stop_program (turn);
+      inf_job_transition_stop_program (transition);
       break;
     case INF_JOB_COLLECTING:
       if (!job->is_stopping)
-        settle_when_collected (turn);
+        settle_when_collected (transition);
       break;
     case INF_JOB_SETTLING:
       break;
     default:
-      inf_job_turn_settle (turn);
+      inf_job_transition_settle (transition);
       break;
     }
 }
@@ -311,19 +317,21 @@ outcome_of_failure (InfJob *job, const InfJobHost *host)
   return INF_JOB_OUTCOME_RETRY;
 }
 
-/* Ends the attempt because of @host, or of this node when there is none: another may do better. */
+/* Fails the attempt, and retries if any retries are left. @host is the host at fault, or NULL if
+ * this node is. */
 void
-inf_job_turn_fail (InfJobTurn *turn, InfJobHost *host, InfError code, const char *text,
-                   GVariant *cause)
+inf_job_transition_fail (InfJobTransition *transition, InfJobHost *host, InfError code,
+                         const char *text, GVariant *cause)
 {
-  inf_job_turn_end (turn, outcome_of_failure (turn->job, host), code, text, cause);
+  inf_job_transition_end (transition, outcome_of_failure (transition->job, host), code, text,
+                          cause);
 }
 
-/* The program has ended without having been asked to. */
+/* Handles a program that exited without being asked to. */
 void
-inf_job_turn_exited (InfJobTurn *turn, const InfJobEvent *event)
+inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *event)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
   InfJobHost *host = event->host ? inf_job_get_host (job, event->host) : NULL;
 
   job->exit_status = event->status;
@@ -339,10 +347,10 @@ inf_job_turn_exited (InfJobTurn *turn, const InfJobEvent *event)
     }
   else if (host)
     {
-      g_autofree char *text = inf_job_reason_of_host (host, event->text, "broke the program off");
+      g_autofree char *text = inf_job_reason_of_host (host, event->text, "aborted the program");
       job->outcome = outcome_of_failure (job, host);
       inf_job_set_reason (job, INF_ERROR_JOB_FAILED, text,
-                          inf_job_cause_of_host ("host-broke-off", host, event->text));
+                          inf_job_cause_of_host ("host-aborted", host, event->text));
     }
   else
     {
@@ -352,15 +360,15 @@ inf_job_turn_exited (InfJobTurn *turn, const InfJobEvent *event)
       job->has_failed_exit = code == INF_ERROR_JOB_FAILED;
       inf_job_set_reason (job, code, text, inf_job_cause_of_exit (event->status, event->text));
     }
-  stop_meter (turn);
-  inf_job_turn_collect (turn);
+  stop_meter (transition);
+  inf_job_transition_collect (transition);
 }
 
-/* A host is gone after the program has ended. */
+/* Makes @host the reason for the failure when it is lost after the program has ended. */
 static void
-blame (InfJobTurn *turn, InfJobHost *host, const char *text, GVariant *cause)
+blame (InfJobTransition *transition, InfJobHost *host, const char *text, GVariant *cause)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
   g_autoptr (GVariant) owned = g_variant_ref_sink (cause);
 
   if (job->outcome == INF_JOB_OUTCOME_FAILED && job->has_failed_exit)
@@ -378,63 +386,64 @@ blame (InfJobTurn *turn, InfJobHost *host, const char *text, GVariant *cause)
 }
 
 static void
-collect_failed (InfJobTurn *turn, InfJobHost *host, InfError code, const char *text,
-                gboolean is_its_fault)
+collect_failed (InfJobTransition *transition, InfJobHost *host, InfError code, const char *text,
+                gboolean is_host_fault)
 {
-  InfJob *job = turn->job;
-  g_autofree char *cause = inf_job_reason_of_host (host, text, "its outputs could not be fetched");
+  InfJob *job = transition->job;
+  g_autofree char *cause = inf_job_reason_of_host (host, text, "cannot download the output files");
 
   host->is_ready = TRUE;
   set_note (host, cause);
   if (is_contact_lost (code))
-    blame (turn, host, cause, inf_job_cause_of_host ("collecting-failed", host, text));
+    blame (transition, host, cause, inf_job_cause_of_host ("collecting-failed", host, text));
   else if (job->outcome == INF_JOB_OUTCOME_DONE)
     {
-      job->outcome = is_its_fault ? outcome_of_failure (job, host) : INF_JOB_OUTCOME_FAILED;
+      job->outcome = is_host_fault ? outcome_of_failure (job, host) : INF_JOB_OUTCOME_FAILED;
       inf_job_set_reason (job, code, cause,
                           inf_job_cause_of_host ("collecting-failed", host, text));
     }
 }
 
 static void
-collecting_deadline (InfJobTurn *turn)
+collecting_deadline (InfJobTransition *transition)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   if (job->is_stopping)
     {
       for (guint i = 0; i < job->hosts->len; i++)
-        set_note (job->hosts->pdata[i], "the end of the program was not confirmed in time");
-      inf_job_turn_collect (turn);
+        set_note (job->hosts->pdata[i], "timed out waiting for the program to stop");
+      inf_job_transition_collect (transition);
       return;
     }
   for (guint i = 0; i < job->hosts->len; i++)
     if (!is_collected (job->hosts->pdata[i]))
-      collect_failed (turn, job->hosts->pdata[i], INF_ERROR_TIMED_OUT,
-                      "its outputs did not arrive in time", FALSE);
-  settle_when_collected (turn);
+      collect_failed (transition, job->hosts->pdata[i], INF_ERROR_TIMED_OUT,
+                      "timed out downloading the output files", FALSE);
+  settle_when_collected (transition);
 }
 
 static void
-lost_in_collecting (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *event)
+lost_in_collecting (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
-  g_autofree char *text = inf_job_reason_of_loss (turn->job, host, event);
+  g_autofree char *text = inf_job_reason_of_loss (transition->job, host, event);
   gboolean was_collected = is_collected (host);
 
-  /* One that ended the job keeps what the program wrote. */
+  /* A host that stopped the job still has the output files, so it is not lost. */
   host->is_lost = host->is_lost || event->type != INF_JOB_EVENT_HOST_STOPPED;
   host->is_dead = host->is_dead || event->type == INF_JOB_EVENT_HOST_DEAD;
-  if (turn->job->is_stopping)
+  if (transition->job->is_stopping)
     return;
-  if (!was_collected || turn->job->has_failed_exit)
-    blame (turn, host, text, inf_job_cause_of_loss (turn->job, host, event));
-  settle_when_collected (turn);
+  if (!was_collected || transition->job->has_failed_exit)
+    blame (transition, host, text, inf_job_cause_of_loss (transition->job, host, event));
+  settle_when_collected (transition);
 }
 
 void
-inf_job_turn_in_collecting (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *event)
+inf_job_transition_in_collecting (InfJobTransition *transition, InfJobHost *host,
+                                  const InfJobEvent *event)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   switch (event->type)
     {
@@ -442,7 +451,7 @@ inf_job_turn_in_collecting (InfJobTurn *turn, InfJobHost *host, const InfJobEven
       if (!job->is_stopping)
         return;
       job->exit_status = event->status;
-      inf_job_turn_collect (turn);
+      inf_job_transition_collect (transition);
       return;
     case INF_JOB_EVENT_COLLECTED:
     case INF_JOB_EVENT_COLLECT_FAILED:
@@ -451,22 +460,22 @@ inf_job_turn_in_collecting (InfJobTurn *turn, InfJobHost *host, const InfJobEven
       if (event->type == INF_JOB_EVENT_COLLECTED)
         host->is_ready = TRUE;
       else
-        collect_failed (turn, host, event->code, event->text, event->flag);
-      job->deadline_us = turn->now_us + COLLECT_IDLE_TIMEOUT_US;
-      settle_when_collected (turn);
+        collect_failed (transition, host, event->code, event->text, event->flag);
+      job->deadline_us = transition->now_us + COLLECT_IDLE_TIMEOUT_US;
+      settle_when_collected (transition);
       return;
     case INF_JOB_EVENT_HOST_DEAD:
     case INF_JOB_EVENT_LINK_LOST:
     case INF_JOB_EVENT_HOST_STOPPED:
       if (host && !host->is_dead)
-        lost_in_collecting (turn, host, event);
+        lost_in_collecting (transition, host, event);
       return;
-    case INF_JOB_EVENT_MOVED:
+    case INF_JOB_EVENT_TRANSFER_PROGRESS:
       if (!job->is_stopping)
-        inf_job_turn_moved (turn, event, COLLECT_IDLE_TIMEOUT_US);
+        inf_job_transition_note_progress (transition, event, COLLECT_IDLE_TIMEOUT_US);
       return;
     case INF_JOB_EVENT_TICK:
-      collecting_deadline (turn);
+      collecting_deadline (transition);
       return;
     default:
       return;
@@ -474,56 +483,57 @@ inf_job_turn_in_collecting (InfJobTurn *turn, InfJobHost *host, const InfJobEven
 }
 
 static void
-lost_in_settling (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *event)
+lost_in_settling (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
-  g_autofree char *text = inf_job_reason_of_loss (turn->job, host, event);
+  g_autofree char *text = inf_job_reason_of_loss (transition->job, host, event);
 
   host->is_lost = TRUE;
-  blame (turn, host, text, inf_job_cause_of_loss (turn->job, host, event));
+  blame (transition, host, text, inf_job_cause_of_loss (transition->job, host, event));
   if (event->type != INF_JOB_EVENT_HOST_DEAD)
     return;
   host->is_dead = TRUE;
   if (host->lease == INF_JOB_LEASE_CLOSING)
-    abandon (turn, host, "died before it confirmed the settlement");
+    abandon (transition, host, "died before confirming the final payment");
 }
 
 static void
-settling_deadline (InfJobTurn *turn)
+settling_deadline (InfJobTransition *transition)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   for (guint i = 0; i < job->hosts->len; i++)
     {
       InfJobHost *host = job->hosts->pdata[i];
       if (host->lease == INF_JOB_LEASE_CLOSING)
-        abandon (turn, host, "did not confirm the settlement in time; its lease lapses");
+        abandon (transition, host, "timed out confirming the final payment; the lease will expire");
     }
 }
 
-/* Any host's answer about its lease while leases are being closed. */
+/* Handles a host's reply about its lease during SETTLING. */
 static void
-lease_answered (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *event)
+handle_lease_reply (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
   if (event->type == INF_JOB_EVENT_LEASED)
-    inf_job_turn_late_answer (turn, event);
+    inf_job_transition_late_reply (transition, event);
   if (host->lease != INF_JOB_LEASE_CLOSING)
     return;
   if (event->type == INF_JOB_EVENT_SETTLED)
     {
       host->lease = INF_JOB_LEASE_CLOSED;
-      if (turn->job->is_metered)
+      if (transition->job->is_metered)
         host->spent_ucredits = event->ucredits;
     }
   else if (event->type == INF_JOB_EVENT_SETTLE_FAILED)
     {
       g_autofree char *note
-          = inf_job_reason_of_host (host, event->text, "did not confirm the settlement");
-      abandon (turn, host, note);
+          = inf_job_reason_of_host (host, event->text, "did not confirm the final payment");
+      abandon (transition, host, note);
     }
 }
 
 void
-inf_job_turn_in_settling (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *event)
+inf_job_transition_in_settling (InfJobTransition *transition, InfJobHost *host,
+                                const InfJobEvent *event)
 {
   switch (event->type)
     {
@@ -531,28 +541,28 @@ inf_job_turn_in_settling (InfJobTurn *turn, InfJobHost *host, const InfJobEvent 
     case INF_JOB_EVENT_SETTLED:
     case INF_JOB_EVENT_SETTLE_FAILED:
       if (host)
-        lease_answered (turn, host, event);
+        handle_lease_reply (transition, host, event);
       break;
     case INF_JOB_EVENT_HOST_DEAD:
     case INF_JOB_EVENT_LINK_LOST:
       if (host && !host->is_dead)
-        lost_in_settling (turn, host, event);
+        lost_in_settling (transition, host, event);
       break;
     case INF_JOB_EVENT_TICK:
-      settling_deadline (turn);
+      settling_deadline (transition);
       break;
     default:
       return;
     }
-  finish_round_when_settled (turn);
+  finish_round_when_settled (transition);
 }
 
-/* Somebody wants it to end. What has been decided stays: a job that failed or is complete does not
- * become a cancelled one, but what it still waits for is cut short. */
+/* Cancels the job. A job that has already failed or completed keeps that outcome, but stops
+ * waiting for the program or its outputs. */
 void
-inf_job_turn_cancel (InfJobTurn *turn, const char *text)
+inf_job_transition_cancel (InfJobTransition *transition, const char *text)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
   InfJobOutcome outcome = job->outcome;
   gboolean is_decided = outcome == INF_JOB_OUTCOME_FAILED || outcome == INF_JOB_OUTCOME_CANCELLED
                         || (outcome == INF_JOB_OUTCOME_DONE && job->state >= INF_JOB_SETTLING);
@@ -562,22 +572,23 @@ inf_job_turn_cancel (InfJobTurn *turn, const char *text)
   if (!text || !*text)
     text = "cancelled by the submitter";
   if (job->state == INF_JOB_RUNNING && outcome != INF_JOB_OUTCOME_NONE)
-    inf_job_turn_stop_program (turn); /* it was asked, and is not waited for any more */
+    inf_job_transition_stop_program (transition); /* skip the rest of the grace period */
   else if (job->state == INF_JOB_RUNNING)
-    inf_job_turn_terminate (turn, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED, text, cause);
+    inf_job_transition_terminate (transition, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED, text,
+                                  cause);
   else if (job->state == INF_JOB_COLLECTING && !job->is_stopping)
     {
       if (!is_decided)
         {
           g_autofree char *reason = g_strconcat (
-              text, " after its program had ended; outputs that were on their way are dropped",
-              NULL);
+              text, " after the program ended; outputs not yet downloaded were discarded", NULL);
 
           job->outcome = INF_JOB_OUTCOME_CANCELLED;
           inf_job_set_reason (job, INF_ERROR_CANCELLED, reason, cause);
         }
-      inf_job_turn_settle (turn);
+      inf_job_transition_settle (transition);
     }
   else if (!is_decided)
-    inf_job_turn_end (turn, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED, text, cause);
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED, text,
+                            cause);
 }

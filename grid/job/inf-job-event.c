@@ -3,17 +3,15 @@
 static const char *const action_texts[] = {
   "plan",        "lease",      "stage",     "check",        "launch",
   "start-meter", "stop-meter", "terminate", "stop-program", "collect",
-  "settle",      "release",    "abandon",   "keep",         "finished",
+  "settle",      "release",    "abandon",   "save",         "finished",
 };
 
 G_STATIC_ASSERT (G_N_ELEMENTS (action_texts) == INF_JOB_ACTION_FINISHED + 1);
 
 /**
  * inf_job_action_new:
- * @type: what to do
- * @round: the round it belongs to
  *
- * Returns: (transfer full): an action about no host yet
+ * Returns: (transfer full): an action with an empty list of hosts
  */
 InfJobAction *
 inf_job_action_new (InfJobActionType type, guint round)
@@ -45,7 +43,7 @@ inf_job_action_type_to_text (InfJobActionType type)
 /**
  * inf_job_event_code_for:
  *
- * Returns: the code of @error; %INF_ERROR_FAILED if it is of another domain
+ * Returns: the code of @error, or %INF_ERROR_FAILED if its domain is not %INF_ERROR
  */
 InfError
 inf_job_event_code_for (const GError *error)

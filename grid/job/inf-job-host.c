@@ -6,11 +6,9 @@
 
 /**
  * inf_job_host_new:
- * @peer_id: who it is
- * @slots: slots to lease
- * @price_ucredits: per node·second
+ * @price_ucredits: per second
  *
- * Returns: (transfer full): a host that nothing has been asked of
+ * Returns: (transfer full): a host in the state %INF_JOB_LEASE_NONE
  */
 InfJobHost *
 inf_job_host_new (const InfPeerId *peer_id, const char *name, guint slots, guint64 price_ucredits)
@@ -45,7 +43,7 @@ inf_job_host_unref (InfJobHost *host)
 /**
  * inf_job_host_to_variant:
  *
- * Returns: (transfer floating): of type %INF_JOB_HOST_TYPE
+ * Returns: (transfer floating): a value of type %INF_JOB_HOST_TYPE
  */
 GVariant *
 inf_job_host_to_variant (const InfJobHost *host)

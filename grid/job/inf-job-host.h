@@ -5,21 +5,22 @@
 
 #include <glib.h>
 
-/* peer id, name, index, slots, price, lease, lease id, lost, dead, spent, attempt, round, note */
+/* The stored form of a host: peer id, name, index, slots, price, lease state, lease id, lost,
+ * dead, spent, attempt, round, note. */
 #define INF_JOB_HOST_TYPE "(aysuutyaybbtuus)"
 
 /**
  * InfJobLease:
- * @INF_JOB_LEASE_NONE: not asked for yet, or refused
- * @INF_JOB_LEASE_ASKED: asked for; the host may hold one that is not known of here
- * @INF_JOB_LEASE_HELD: the host has signed it
- * @INF_JOB_LEASE_CLOSING: its release or settlement is under way
- * @INF_JOB_LEASE_CLOSED: released or settled, or given up as the host can't be asked
+ * @INF_JOB_LEASE_NONE: not requested yet, or refused
+ * @INF_JOB_LEASE_REQUESTED: no reply yet; the host may already have granted it
+ * @INF_JOB_LEASE_HELD: signed by the host
+ * @INF_JOB_LEASE_CLOSING: being released or settled
+ * @INF_JOB_LEASE_CLOSED: released, settled, or abandoned because the host is unreachable
  */
 typedef enum
 {
   INF_JOB_LEASE_NONE,
-  INF_JOB_LEASE_ASKED,
+  INF_JOB_LEASE_REQUESTED,
   INF_JOB_LEASE_HELD,
   INF_JOB_LEASE_CLOSING,
   INF_JOB_LEASE_CLOSED,
@@ -27,22 +28,19 @@ typedef enum
 
 /**
  * InfJobHost:
- * @peer_id: who it is
- * @name: its name, for people
- * @index: the participant's number in the job network, from 2 in the plan's order
- * @slots: slots leased there
- * @price_ucredits: per node·second
- * @lease: where its lease stands
- * @lease_id: the lease, zero until %INF_JOB_LEASE_HELD
- * @is_lost: whether it died, its link broke or its owner stopped it in this attempt
- * @is_dead: whether it is known to be gone, so that nothing can be asked of it
- * @spent_ucredits: what it was paid
- * @attempt: the attempt it served in
- * @round: the round of planning that chose it
- * @note: (nullable): what was out of the ordinary: a refusal, a settlement that was not confirmed
- * @is_ready: whether it has answered in the present step; not kept over a restart
+ * @index: its number in the job network, counted from 2 in the order of the plan
+ * @slots: the number of slots leased
+ * @price_ucredits: per second
+ * @lease_id: all zero until %INF_JOB_LEASE_HELD
+ * @is_lost: whether it died or became unreachable in this attempt
+ * @is_dead: whether it is known to be down, so that no requests are sent to it
+ * @spent_ucredits: the amount paid to it
+ * @attempt: the attempt that used it
+ * @round: the planning round that chose it
+ * @note: (nullable): a problem with this host, such as a refusal or an unconfirmed settlement
+ * @is_ready: whether it has replied in the current step; not stored
  *
- * A host's part in one attempt. Read by everyone, written by the job's core alone.
+ * A host in one attempt of a job. Only the state machine modifies it.
  */
 typedef struct
 {

@@ -4,15 +4,15 @@
 
 #include <string.h>
 
-/* The first half of a job: finding hosts and getting all their leases, or none. The drawing is in
- * inf-job.c. */
+/* The part of the state machine that plans a job and acquires its leases, either all or none.
+ * See the diagram in inf-job.c. */
 
 #define LEASE_TIMEOUT_US (20 * G_USEC_PER_SEC)
 #define MAX_REFUSED_ROUNDS 3
 #define MAX_NOTE_BYTES 500
 
-/* Returns: (transfer floating) (nullable): that after @first no other hosts were found, for @then
- */
+/* Returns: (transfer floating) (nullable): the cause of a job that failed with @first and then
+ *   found no other hosts because of @then */
 static GVariant *
 cause_of_both (GVariant *first, GVariant *then)
 {
@@ -22,23 +22,24 @@ cause_of_both (GVariant *first, GVariant *then)
 }
 
 static void
-plan_impossible (InfJobTurn *turn, InfError code, const char *text, GVariant *cause,
+plan_impossible (InfJobTransition *transition, InfError code, const char *text, GVariant *cause,
                  gboolean can_wait)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   if (!text || !*text)
-    text = "no hosts were found";
+    text = "no hosts found";
   if (can_wait && job->spec->wait_for_hosts)
-    inf_job_turn_queue (turn, code, text, cause);
+    inf_job_transition_queue (transition, code, text, cause);
   else if (job->problem)
     {
-      g_autofree char *both = g_strdup_printf ("%s; and no other plan: %s", job->problem, text);
-      inf_job_turn_end (turn, INF_JOB_OUTCOME_FAILED, job->problem_code, both,
-                        cause_of_both (job->problem_cause, cause));
+      g_autofree char *both
+          = g_strdup_printf ("%s; cannot retry on other hosts: %s", job->problem, text);
+      inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, job->problem_code, both,
+                              cause_of_both (job->problem_cause, cause));
     }
   else
-    inf_job_turn_end (turn, INF_JOB_OUTCOME_FAILED, code, text, cause);
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, code, text, cause);
 }
 
 static void
@@ -50,14 +51,14 @@ add_planned_host (InfJob *job, const InfJobHost *planned)
   host->index = job->hosts->len + 2;
   host->attempt = job->attempt;
   host->round = job->round;
-  host->lease = INF_JOB_LEASE_ASKED;
+  host->lease = INF_JOB_LEASE_REQUESTED;
   g_ptr_array_add (job->hosts, host);
 }
 
 static void
-planned (InfJobTurn *turn, const InfJobEvent *event)
+planned (InfJobTransition *transition, const InfJobEvent *event)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   for (guint i = 0; event->hosts && i < event->hosts->len; i++)
     {
@@ -68,40 +69,40 @@ planned (InfJobTurn *turn, const InfJobEvent *event)
   if (job->hosts->len == 0 || (job->spec->nodes > 0 && job->hosts->len != job->spec->nodes))
     {
       g_ptr_array_set_size (job->hosts, 0);
-      plan_impossible (turn, INF_ERROR_NO_HOSTS, "the plan has another number of hosts", NULL,
-                       TRUE);
+      plan_impossible (transition, INF_ERROR_NO_HOSTS,
+                       "the plan does not have the requested number of hosts", NULL, TRUE);
       return;
     }
   job->worst_case_ucredits = event->ucredits;
-  inf_job_turn_enter (turn, INF_JOB_LEASING, LEASE_TIMEOUT_US);
+  inf_job_transition_enter (transition, INF_JOB_LEASING, LEASE_TIMEOUT_US);
   for (guint i = 0; i < job->hosts->len; i++)
-    inf_job_turn_act_on (turn, INF_JOB_ACTION_LEASE, job->round, job->hosts->pdata[i]);
+    inf_job_transition_act_on (transition, INF_JOB_ACTION_LEASE, job->round, job->hosts->pdata[i]);
 }
 
 void
-inf_job_turn_in_planning (InfJobTurn *turn, const InfJobEvent *event)
+inf_job_transition_in_planning (InfJobTransition *transition, const InfJobEvent *event)
 {
   switch (event->type)
     {
     case INF_JOB_EVENT_PLANNED:
-      planned (turn, event);
+      planned (transition, event);
       return;
     case INF_JOB_EVENT_PLAN_IMPOSSIBLE:
-      plan_impossible (turn, event->code, event->text, event->cause, event->flag);
+      plan_impossible (transition, event->code, event->text, event->cause, event->flag);
       return;
     case INF_JOB_EVENT_TICK:
-      plan_impossible (turn, INF_ERROR_TIMED_OUT, "no plan was made in time", NULL, TRUE);
+      plan_impossible (transition, INF_ERROR_TIMED_OUT, "timed out choosing hosts", NULL, TRUE);
       return;
     default:
       return;
     }
 }
 
-/* Every host has answered: all or none. */
+/* Proceeds once every host has replied. A single refusal releases all leases. */
 static void
-leasing_answered (InfJobTurn *turn)
+finish_leasing (InfJobTransition *transition)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
   gboolean all_held = TRUE;
   g_autofree char *problem = g_strdup (job->problem);
 
@@ -111,16 +112,19 @@ leasing_answered (InfJobTurn *turn)
       all_held = all_held && host->lease == INF_JOB_LEASE_HELD && !host->is_lost;
     }
   if (all_held)
-    inf_job_turn_stage (turn);
+    inf_job_transition_stage (transition);
   else if (job->refusals++ < MAX_REFUSED_ROUNDS)
-    inf_job_turn_end (turn, INF_JOB_OUTCOME_REPLAN, job->problem_code, problem, job->problem_cause);
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, job->problem_code, problem,
+                            job->problem_cause);
   else if (job->spec->wait_for_hosts)
-    inf_job_turn_end (turn, INF_JOB_OUTCOME_QUEUE, job->problem_code, problem, job->problem_cause);
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_QUEUE, job->problem_code, problem,
+                            job->problem_cause);
   else
-    inf_job_turn_end (turn, INF_JOB_OUTCOME_FAILED, job->problem_code, problem, job->problem_cause);
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, job->problem_code, problem,
+                            job->problem_cause);
 }
 
-/* A host that has not said no clearly may hold the lease all the same. */
+/* Without an explicit refusal, the host may have granted the lease and the reply been lost. */
 static gboolean
 is_clear_refusal (InfError code)
 {
@@ -129,9 +133,9 @@ is_clear_refusal (InfError code)
 }
 
 static void
-refused (InfJobTurn *turn, InfJobHost *host, InfError code, const char *text)
+refused (InfJobTransition *transition, InfJobHost *host, InfError code, const char *text)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
   gboolean is_first = TRUE;
 
   for (guint i = 0; i < job->hosts->len; i++)
@@ -150,27 +154,28 @@ refused (InfJobTurn *turn, InfJobHost *host, InfError code, const char *text)
 }
 
 static void
-leasing_deadline (InfJobTurn *turn)
+leasing_deadline (InfJobTransition *transition)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   for (guint i = 0; i < job->hosts->len; i++)
     {
       InfJobHost *host = job->hosts->pdata[i];
       if (!host->is_ready)
-        refused (turn, host, INF_ERROR_TIMED_OUT, "did not answer the request for a lease in time");
+        refused (transition, host, INF_ERROR_TIMED_OUT, "timed out waiting for a lease");
     }
 }
 
 void
-inf_job_turn_in_leasing (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *event)
+inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
+                               const InfJobEvent *event)
 {
   switch (event->type)
     {
-    case INF_JOB_EVENT_PROGRAM_UNFIT:
-      g_ptr_array_set_size (turn->job->hosts, 0);
-      inf_job_turn_end (turn, INF_JOB_OUTCOME_FAILED, event->code, event->text,
-                        inf_job_cause_of_host ("unfit-program", NULL, event->text));
+    case INF_JOB_EVENT_PROGRAM_INCOMPATIBLE:
+      g_ptr_array_set_size (transition->job->hosts, 0);
+      inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, event->code, event->text,
+                              inf_job_cause_of_host ("incompatible-program", NULL, event->text));
       return;
     case INF_JOB_EVENT_LEASED:
       if (!host || host->is_ready || !event->lease_id)
@@ -182,7 +187,7 @@ inf_job_turn_in_leasing (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *
     case INF_JOB_EVENT_LEASE_REFUSED:
       if (!host || host->is_ready)
         return;
-      refused (turn, host, event->code, event->text);
+      refused (transition, host, event->code, event->text);
       break;
     case INF_JOB_EVENT_HOST_DEAD:
     case INF_JOB_EVENT_LINK_LOST:
@@ -190,18 +195,18 @@ inf_job_turn_in_leasing (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *
       {
         if (!host || host->is_lost)
           return;
-        g_autofree char *text = inf_job_reason_of_loss (turn->job, host, event);
+        g_autofree char *text = inf_job_reason_of_loss (transition->job, host, event);
         host->is_dead = event->type == INF_JOB_EVENT_HOST_DEAD;
         host->is_lost = TRUE;
-        refused (turn, host, INF_ERROR_UNREACHABLE, text);
+        refused (transition, host, INF_ERROR_UNREACHABLE, text);
         break;
       }
     case INF_JOB_EVENT_TICK:
-      leasing_deadline (turn);
+      leasing_deadline (transition);
       break;
     default:
       return;
     }
-  if (inf_job_are_hosts_ready (turn->job))
-    leasing_answered (turn);
+  if (inf_job_are_hosts_ready (transition->job))
+    finish_leasing (transition);
 }

@@ -16,9 +16,8 @@ is_printable (const char *name, gsize length)
   return TRUE;
 }
 
-/* One component: it will be joined to /job on other people's machines and to a folder on the
- * submitter's, and printed on terminals. A leading '.' would hide the file, a leading '-' would be
- * an option to whatever is run on it. */
+/* The name will be joined to directories on hosts and on the submitter, and printed on
+ * terminals. A leading '.' would hide the file, and a leading '-' would look like an option. */
 static gboolean
 is_safe_component (const char *name, gsize length)
 {
@@ -26,8 +25,9 @@ is_safe_component (const char *name, gsize length)
          && is_printable (name, length) && !memchr (name, '\\', length);
 }
 
-/* Programs hide files of their own, which belong to what they leave. What begins with OWN_PREFIX is
- * being copied. Where an archive of a result is unpacked on Windows, "..\" leaves the directory. */
+/* Hidden files are allowed because programs create them as outputs. OWN_PREFIX is reserved for
+ * temporary copies. "..\" would escape the directory when a result archive is unpacked on
+ * Windows. */
 static gboolean
 is_file_name (const char *name, gsize length)
 {
@@ -40,10 +40,10 @@ is_file_name (const char *name, gsize length)
 
 /**
  * inf_job_name_is_safe:
- * @name: a name from anyone
+ * @name: untrusted
  *
- * Returns: whether @name can be a file's name in /job or a result's folder: one component, at most
- *   %INF_JOB_NAME_MAX_BYTES, printable UTF-8, beginning with neither '.' nor '-'
+ * Returns: whether @name is a single path component of at most %INF_JOB_NAME_MAX_BYTES of printable
+ *   UTF-8 that does not start with '.' or '-'
  */
 gboolean
 inf_job_name_is_safe (const char *name)
@@ -53,11 +53,11 @@ inf_job_name_is_safe (const char *name)
 
 /**
  * inf_job_path_is_safe:
- * @path: a path from anyone
+ * @path: untrusted
  *
- * Returns: whether @path can be that of a file in /job or in a result's folder: relative, at most
- *   %INF_JOB_PATH_MAX_BYTES long and %INF_JOB_PATH_MAX_DEPTH deep, and made of printable names.
- *   They may be hidden or begin with '-'
+ * Returns: whether @path is safe to use below /job or a result folder. It must be relative,
+ *   printable, and within %INF_JOB_PATH_MAX_BYTES and %INF_JOB_PATH_MAX_DEPTH. Components may start
+ *   with '.' or '-'
  */
 gboolean
 inf_job_path_is_safe (const char *path)

@@ -5,10 +5,10 @@
 #include <string.h>
 #include <sys/wait.h>
 
-/* A job's reasons, as sentences for people and as codes for programs (docs/causes.md). Each names
- * the host, if one is to blame. */
+/* Builds the reason why a job failed, as a message for users and as a machine-readable cause.
+ * Both name the host at fault, if there is one. */
 
-/* From sysexits: what the built-in tasks end with, and what any program may. */
+/* EX_DATAERR and EX_IOERR from sysexits.h. Built-in tasks use them, and other programs may too. */
 #define EXIT_BAD_DATA 65
 #define EXIT_IO 74
 
@@ -17,17 +17,17 @@
 
 /**
  * inf_job_reason_of_host:
- * @host: (nullable): who is to blame
- * @text: (nullable): what happened there, without the host's name
- * @otherwise: what to say when there is no @text
+ * @host: (nullable): the host at fault
+ * @text: (nullable): the message, without the host's name
+ * @fallback: used if @text is %NULL or empty
  *
- * Returns: (transfer full): the text, prefixed with the host's name
+ * Returns: (transfer full): the message, prefixed with the host's name
  */
 char *
-inf_job_reason_of_host (const InfJobHost *host, const char *text, const char *otherwise)
+inf_job_reason_of_host (const InfJobHost *host, const char *text, const char *fallback)
 {
   if (!text || !*text)
-    text = otherwise;
+    text = fallback;
   if (!host)
     return g_strdup (text);
   return g_strdup_printf ("%s: %s", host->name, text);
@@ -39,26 +39,25 @@ phase (const InfJob *job)
   switch (job->state)
     {
     case INF_JOB_LEASING:
-      return "while it was being leased";
+      return "during leasing";
     case INF_JOB_STAGING:
-      return "while files were brought to it";
+      return "while receiving the input files";
     case INF_JOB_CHECKING:
-      return "while it was checked";
+      return "during the pre-launch check";
     case INF_JOB_LAUNCHING:
-      return "while the program was started";
+      return "while the program was starting";
     case INF_JOB_RUNNING:
-      return "while the program ran";
+      return "while the program was running";
     default:
-      return "before its outputs were home";
+      return "before its output files were downloaded";
     }
 }
 
 /**
  * inf_job_reason_of_loss:
- * @host: one of its hosts
- * @event: that it died, was cut off, or stopped the job
+ * @event: HOST_DEAD, LINK_LOST or HOST_STOPPED
  *
- * Returns: (transfer full): a sentence
+ * Returns: (transfer full): a message that says what happened to @host, and in which step
  */
 char *
 inf_job_reason_of_loss (const InfJob *job, const InfJobHost *host, const InfJobEvent *event)
@@ -72,48 +71,48 @@ inf_job_reason_of_loss (const InfJob *job, const InfJobHost *host, const InfJobE
     return g_strdup_printf ("host %s died %s%s%s%s", host->name, phase (job), before, detail,
                             after);
   if (event->type == INF_JOB_EVENT_LINK_LOST)
-    return g_strdup_printf ("the link to host %s broke %s%s%s%s", host->name, phase (job), before,
-                            detail, after);
+    return g_strdup_printf ("lost the connection to host %s %s%s%s%s", host->name, phase (job),
+                            before, detail, after);
   return g_strdup_printf ("host %s stopped the job %s%s%s%s", host->name, phase (job), before,
                           detail, after);
 }
 
 /**
  * inf_job_reason_of_exit:
- * @status: a wait status that is no success
- * @last_words: (nullable): what the program said last
- * @ret_code: (out): how the failure counts
+ * @status: the wait status of a failed program
+ * @last_output: (nullable): an explanation taken from the program's output
+ * @ret_code: (out): the error code for this failure
  *
- * Returns: (transfer full): a sentence
+ * Returns: (transfer full): a message that says how the program ended
  */
 char *
-inf_job_reason_of_exit (int status, const char *last_words, InfError *ret_code)
+inf_job_reason_of_exit (int status, const char *last_output, InfError *ret_code)
 {
-  const char *colon = last_words && *last_words ? ": " : "";
+  const char *colon = last_output && *last_output ? ": " : "";
 
-  if (!last_words)
-    last_words = "";
+  if (!last_output)
+    last_output = "";
   *ret_code = INF_ERROR_JOB_FAILED;
   if (WIFSIGNALED (status))
-    return g_strdup_printf ("the program was ended by signal %d (%s)%s%s", WTERMSIG (status),
-                            g_strsignal (WTERMSIG (status)), colon, last_words);
+    return g_strdup_printf ("the program was killed by signal %d (%s)%s%s", WTERMSIG (status),
+                            g_strsignal (WTERMSIG (status)), colon, last_output);
   if (WEXITSTATUS (status) == EXIT_BAD_DATA)
     {
       *ret_code = INF_ERROR_BAD_DATA;
-      return g_strdup_printf ("the program refused its input as bad data (exit status %d)%s%s",
-                              EXIT_BAD_DATA, colon, last_words);
+      return g_strdup_printf ("the program rejected its input (exit status %d)%s%s", EXIT_BAD_DATA,
+                              colon, last_output);
     }
   if (WEXITSTATUS (status) == EXIT_IO)
     {
       *ret_code = INF_ERROR_BAD_DATA;
       return g_strdup_printf ("the program could not read or write its files (exit status %d)%s%s",
-                              EXIT_IO, colon, last_words);
+                              EXIT_IO, colon, last_output);
     }
-  return g_strdup_printf ("the program ended with exit status %d%s%s", WEXITSTATUS (status), colon,
-                          last_words);
+  return g_strdup_printf ("the program exited with status %d%s%s", WEXITSTATUS (status), colon,
+                          last_output);
 }
 
-/* Returns: (transfer floating): a cause that is about nothing in particular */
+/* Returns: (transfer floating): a cause that has only a code */
 GVariant *
 inf_job_cause (const char *code)
 {
@@ -122,9 +121,8 @@ inf_job_cause (const char *code)
 
 /**
  * inf_job_cause_of_host:
- * @code: what happened
- * @host: (nullable): who is to blame
- * @detail: (nullable): what it said of that
+ * @host: (nullable): the host at fault
+ * @detail: (nullable): the underlying error message
  *
  * Returns: (transfer floating): the cause
  */
@@ -137,7 +135,7 @@ inf_job_cause_of_host (const char *code, const InfJobHost *host, const char *det
                                host ? host->name : "", clean);
 }
 
-/* Returns: (transfer floating): the cause of inf_job_reason_of_loss() */
+/* Returns: (transfer floating): the cause that corresponds to inf_job_reason_of_loss() */
 GVariant *
 inf_job_cause_of_loss (const InfJob *job, const InfJobHost *host, const InfJobEvent *event)
 {
@@ -151,11 +149,12 @@ inf_job_cause_of_loss (const InfJob *job, const InfJobHost *host, const InfJobEv
                                host->name, inf_job_state_to_text (job->state), clean);
 }
 
-/* Returns: (transfer floating): the cause of inf_job_reason_of_exit() */
+/* Returns: (transfer floating): the cause that corresponds to inf_job_reason_of_exit() */
 GVariant *
-inf_job_cause_of_exit (int status, const char *last_words)
+inf_job_cause_of_exit (int status, const char *last_output)
 {
-  g_autofree char *clean = inf_job_text_clean (last_words ? last_words : "", -1, MAX_DETAIL_BYTES);
+  g_autofree char *clean
+      = inf_job_text_clean (last_output ? last_output : "", -1, MAX_DETAIL_BYTES);
 
   if (WIFSIGNALED (status))
     return g_variant_new_parsed ("{'code': <'killed'>, 'signal': <%i>, 'detail': <%s>}",
@@ -170,7 +169,7 @@ inf_job_cause_of_exit (int status, const char *last_words)
 /**
  * inf_job_get_reason:
  *
- * Returns: (transfer none) (nullable): why it waits in the queue, failed or was cancelled
+ * Returns: (transfer none) (nullable): why the job is queued, has failed or was cancelled
  */
 const char *
 inf_job_get_reason (const InfJob *job)
@@ -181,9 +180,9 @@ inf_job_get_reason (const InfJob *job)
 /**
  * inf_job_get_error_code:
  *
- * Returns: what kind of reason inf_job_get_reason() is. %INF_ERROR_BAD_DATA, %INF_ERROR_NO_HOSTS,
- *   %INF_ERROR_NO_CREDITS and %INF_ERROR_REFUSED are worth telling apart; a program or a host that
- *   failed is %INF_ERROR_JOB_FAILED
+ * Returns: the error code for inf_job_get_reason(). Callers usually distinguish
+ *   %INF_ERROR_BAD_DATA, %INF_ERROR_NO_HOSTS, %INF_ERROR_NO_CREDITS and %INF_ERROR_REFUSED. A
+ *   program or host failure is %INF_ERROR_JOB_FAILED
  */
 InfError
 inf_job_get_error_code (const InfJob *job)
@@ -191,19 +190,19 @@ inf_job_get_error_code (const InfJob *job)
   return job->error_code;
 }
 
-/* @cause: (nullable): taken when floating */
+/* @cause: (nullable): a floating reference is consumed */
 static void
-take_cause (GVariant **place, GVariant *cause)
+take_cause (GVariant **field, GVariant *cause)
 {
-  GVariant *old = *place;
+  GVariant *old = *field;
 
-  *place = cause ? g_variant_ref_sink (cause) : NULL;
+  *field = cause ? g_variant_ref_sink (cause) : NULL;
   if (old)
     g_variant_unref (old);
 }
 
-/* @text: (nullable)
- * @cause: (nullable): the same for programs; taken when floating */
+/* @text: (nullable): %NULL clears the reason
+ * @cause: (nullable): a floating reference is consumed */
 void
 inf_job_set_reason (InfJob *job, InfError code, const char *text, GVariant *cause)
 {
@@ -215,7 +214,7 @@ inf_job_set_reason (InfJob *job, InfError code, const char *text, GVariant *caus
   inf_job_set_cause (job, cause);
 }
 
-/* As inf_job_set_reason(), of why it is planned anew. */
+/* Records the failure that causes a new round. The arguments are as for inf_job_set_reason(). */
 void
 inf_job_set_problem (InfJob *job, InfError code, const char *text, GVariant *cause)
 {
@@ -230,7 +229,10 @@ inf_job_set_problem (InfJob *job, InfError code, const char *text, GVariant *cau
 /**
  * inf_job_get_cause:
  *
- * Returns: (transfer none) (nullable): inf_job_get_reason() for programs, `a{sv}`: docs/causes.md
+ * Returns the machine-readable form of inf_job_get_reason(): a dictionary with a `code` and further
+ * fields that depend on the code. See docs/reference/dbus.md.
+ *
+ * Returns: (transfer none) (nullable): a value of type `a{sv}`
  */
 GVariant *
 inf_job_get_cause (const InfJob *job)
@@ -238,7 +240,7 @@ inf_job_get_cause (const InfJob *job)
   return job->cause;
 }
 
-/* @cause: (nullable): of the reason that it has; taken when floating */
+/* @cause: (nullable): a floating reference is consumed */
 void
 inf_job_set_cause (InfJob *job, GVariant *cause)
 {

@@ -6,14 +6,14 @@
 
 #include <string.h>
 
-/* A job's getters and its stored form. The state machine is in inf-job.c. */
+/* The accessors and the serialization of a job. The state machine is in inf-job.c. */
 
 #define SHORT_ID_LENGTH 8
-#define MAX_UNKEPT_BYTES 500
+#define MAX_SAVE_ERROR_BYTES 500
 
 static const char *const state_texts[] = {
   "queued",     "planning", "leasing", "staging", "checking", "launching", "running",
-  "collecting", "settling", "keeping", "done",    "failed",   "cancelled",
+  "collecting", "settling", "saving",  "done",    "failed",   "cancelled",
 };
 
 G_STATIC_ASSERT (G_N_ELEMENTS (state_texts) == INF_JOB_N_STATES);
@@ -74,12 +74,12 @@ inf_job_unref (InfJob *job)
   g_ptr_array_unref (job->past_hosts);
   g_ptr_array_unref (job->excluded);
   g_free (job->reason);
-  g_free (job->unkept);
+  g_free (job->save_error);
   g_free (job->problem);
   g_clear_pointer (&job->cause, g_variant_unref);
   g_clear_pointer (&job->problem_cause, g_variant_unref);
   g_free (job->progress_text);
-  g_free (job->movement);
+  g_free (job->step_status);
   g_free (job->summary);
   g_free (job->log_path);
   g_free (job->copied_to);
@@ -107,7 +107,7 @@ inf_job_get_id_text (const InfJob *job)
 /**
  * inf_job_dup_short_id:
  *
- * Returns: (transfer full): the beginning of the id, as people see and type it
+ * Returns: (transfer full): the abbreviated id that is shown to users
  */
 char *
 inf_job_dup_short_id (const InfJob *job)
@@ -141,9 +141,9 @@ inf_job_is_finished (const InfJob *job)
 
 /**
  * inf_job_get_end_state:
- * @job: a job that is being kept, or is over
+ * @job: must be saving or finished
  *
- * Returns: the final state that it has earned, whether or not its result can be written
+ * Returns: the final state that the job has if its result can be saved
  */
 InfJobState
 inf_job_get_end_state (const InfJob *job)
@@ -160,24 +160,24 @@ inf_job_get_end_state (const InfJob *job)
 }
 
 /**
- * inf_job_get_unkept:
+ * inf_job_get_save_error:
  *
- * Returns: (transfer none) (nullable): why its result is not on the disk, though the job is over;
- *   %NULL when it is, or when there is none. inf_job_store_put() writes it beside the record
+ * Returns: (transfer none) (nullable): why the finished job's result could not be saved, or %NULL
+ *   if it was saved or there is no result
  */
 const char *
-inf_job_get_unkept (const InfJob *job)
+inf_job_get_save_error (const InfJob *job)
 {
-  return job->unkept;
+  return job->save_error;
 }
 
 void
-inf_job_set_unkept (InfJob *job, const char *text)
+inf_job_set_save_error (InfJob *job, const char *text)
 {
-  char *copy = text ? inf_job_text_clean (text, -1, MAX_UNKEPT_BYTES) : NULL;
+  char *copy = text ? inf_job_text_clean (text, -1, MAX_SAVE_ERROR_BYTES) : NULL;
 
-  g_free (job->unkept);
-  job->unkept = copy;
+  g_free (job->save_error);
+  job->save_error = copy;
 }
 
 gint64
@@ -189,7 +189,7 @@ inf_job_get_submitted_unix_us (const InfJob *job)
 /**
  * inf_job_get_ended_unix_us:
  *
- * Returns: when nothing was left to do but to keep its result; 0 before
+ * Returns: when the job first reached SAVING or a final state, or 0 if it has not yet
  */
 gint64
 inf_job_get_ended_unix_us (const InfJob *job)
@@ -227,8 +227,7 @@ inf_job_get_attempt (const InfJob *job)
 /**
  * inf_job_get_round:
  *
- * Returns: how often it has been planned; a new attempt and a refused lease both lead to a new
- * round
+ * Returns: how many times the job has been planned. A retry or a refused lease starts a new round
  */
 guint
 inf_job_get_round (const InfJob *job)
@@ -238,7 +237,7 @@ inf_job_get_round (const InfJob *job)
 
 /**
  * inf_job_get_step:
- * @step: a state before the final ones
+ * @step: a non-final state
  *
  * Returns: (transfer none): when @step was last entered and left
  */
@@ -252,8 +251,8 @@ inf_job_get_step (const InfJob *job, InfJobState step)
 /**
  * inf_job_get_hosts:
  *
- * Returns: (transfer none) (element-type InfJobHost): the present or last round's hosts, rank 0's
- *   first
+ * Returns: (transfer none) (element-type InfJobHost): the hosts of the latest round, starting with
+ *   that of rank 0
  */
 GPtrArray *
 inf_job_get_hosts (const InfJob *job)
@@ -274,9 +273,8 @@ inf_job_get_past_hosts (const InfJob *job)
 
 /**
  * inf_job_get_host:
- * @peer_id: a peer
  *
- * Returns: (transfer none) (nullable): it as a host of the present round
+ * Returns: (transfer none) (nullable): the host with @peer_id in the current round
  */
 InfJobHost *
 inf_job_get_host (const InfJob *job, const InfPeerId *peer_id)
@@ -293,7 +291,7 @@ inf_job_get_host (const InfJob *job, const InfPeerId *peer_id)
 /**
  * inf_job_get_excluded:
  *
- * Returns: (transfer none) (element-type InfPeerId): all for whom inf_job_is_excluded() holds
+ * Returns: (transfer none) (element-type InfPeerId): the peers that the next plan must not use
  */
 GPtrArray *
 inf_job_get_excluded (const InfJob *job)
@@ -303,9 +301,9 @@ inf_job_get_excluded (const InfJob *job)
 
 /**
  * inf_job_is_excluded:
- * @peer_id: a peer
  *
- * Returns: whether the plan must do without it, as it refused or spoiled an attempt
+ * Returns: whether plans must avoid @peer_id because it refused a lease or caused an attempt to
+ *   fail
  */
 gboolean
 inf_job_is_excluded (const InfJob *job, const InfPeerId *peer_id)
@@ -328,20 +326,20 @@ inf_job_get_progress (const InfJob *job)
 /**
  * inf_job_get_progress_text:
  *
- * Returns: (nullable): what is going on, in one line: how far its files are while they move, else
- * the program's own words
+ * Returns: (nullable): a one-line status: the transfer progress or blocked reason if there is one,
+ *   otherwise the program's last progress text
  */
 const char *
 inf_job_get_progress_text (const InfJob *job)
 {
-  return job->movement ? job->movement : job->progress_text;
+  return job->step_status ? job->step_status : job->progress_text;
 }
 
-/* Returns: whether its progress text says what holds it up */
+/* Returns whether the progress text gives the reason why the job is blocked. */
 gboolean
-inf_job_is_held_up (const InfJob *job)
+inf_job_is_blocked (const InfJob *job)
 {
-  return job->movement && job->is_held_up;
+  return job->step_status && job->is_blocked;
 }
 
 const char *
@@ -375,8 +373,8 @@ inf_job_set_log_path (InfJob *job, const char *path)
 /**
  * inf_job_get_copied_to:
  *
- * Returns: (nullable): the directory that its outputs were copied to; %NULL when they are in its
- *   result alone
+ * Returns: (nullable): the directory that the output files were copied to, or %NULL if they are
+ *   only in the result folder
  */
 const char *
 inf_job_get_copied_to (const InfJob *job)
@@ -387,8 +385,8 @@ inf_job_get_copied_to (const InfJob *job)
 /**
  * inf_job_get_notice:
  *
- * Returns: (nullable): what its submitter should know of its result, one message per line: what is
- *   missing, was replaced, or could not be written
+ * Returns: (nullable): messages about the result, one per line, such as files that are missing,
+ *   were replaced, or could not be written
  */
 const char *
 inf_job_get_notice (const InfJob *job)
@@ -396,14 +394,14 @@ inf_job_get_notice (const InfJob *job)
   return job->notice;
 }
 
-/* Whether the job wrote output data that its result lacks. */
+/* Returns whether the job wrote output data that is missing from its result. */
 gboolean
 inf_job_has_lost_outputs (const InfJob *job)
 {
   return job->has_lost_outputs;
 }
 
-/* @copied_to, @notice: (nullable) */
+/* @copied_to and @notice may be NULL. */
 void
 inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_outputs,
                     const char *notice)
@@ -416,7 +414,7 @@ inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_output
 }
 
 static guint
-count_answers (const InfJob *job)
+count_replies (const InfJob *job)
 {
   guint n = 0;
 
@@ -436,7 +434,7 @@ count_answers (const InfJob *job)
 /**
  * inf_job_dup_state_text:
  *
- * Returns: (transfer full): one line for people: where it stands and why
+ * Returns: (transfer full): the state and its reason, as one line for display
  */
 char *
 inf_job_dup_state_text (const InfJob *job)
@@ -455,7 +453,7 @@ inf_job_dup_state_text (const InfJob *job)
     case INF_JOB_CHECKING:
     case INF_JOB_COLLECTING:
     case INF_JOB_SETTLING:
-      return g_strdup_printf ("%s, %u of %u hosts%s", state, count_answers (job), job->hosts->len,
+      return g_strdup_printf ("%s, %u of %u hosts%s", state, count_replies (job), job->hosts->len,
                               attempt);
     case INF_JOB_QUEUED:
     case INF_JOB_FAILED:
@@ -486,8 +484,8 @@ or_empty (const char *text)
 /**
  * inf_job_to_variant:
  *
- * Returns: (transfer floating): all of it but its spec and what only counts while the node runs;
- *   of type %INF_JOB_TYPE
+ * Returns: (transfer floating): a value of type %INF_JOB_TYPE. It omits the spec and the fields
+ *   that are not needed after a restart
  */
 GVariant *
 inf_job_to_variant (const InfJob *job)
@@ -606,12 +604,11 @@ read_output (GVariant *progress, GVariant *rest, InfJob *job)
 
 /**
  * inf_job_from_variant:
- * @value: as inf_job_to_variant() gives
- * @spec: the job's spec
+ * @value: from inf_job_to_variant()
  * @error: #INF_ERROR_CORRUPT
  *
- * Returns: (transfer full) (nullable): the job as it was written down. An unfinished one moves
- * again with %INF_JOB_EVENT_RESTARTED.
+ * Returns: (transfer full) (nullable): the job. Send %INF_JOB_EVENT_RESTARTED to resume an
+ *   unfinished one
  */
 InfJob *
 inf_job_from_variant (GVariant *value, InfJobSpec *spec, GError **error)
@@ -649,6 +646,6 @@ inf_job_from_variant (GVariant *value, InfJobSpec *spec, GError **error)
           return g_steal_pointer (&job);
         }
     }
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "a job's record is damaged");
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "the job record is corrupt");
   return NULL;
 }

@@ -9,61 +9,63 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The form a spec has on D-Bus: a dictionary, so that a client names only what it cares about and
- * keys can be added. All keys but "program" may be left out.
+/* The D-Bus form of a spec. It is a dictionary, so that clients can omit keys and new keys can be
+ * added. Only "program" is required.
  *
- *   program            s       a name, or an absolute path
- *   kind               s       builtin, own, installed; otherwise found from "program": a path is
- *                              one's own, a task's name is built in, any other name is installed
+ *   program            s       a name or an absolute path
+ *   kind               s       builtin, own or installed; default: own for a path, builtin for the
+ *                              name of a task, installed for any other name
  *   args               as
  *   env                as      NAME=VALUE
  *   inputs             a(ss)   (name below /job, absolute path)
  *   outputs            as      patterns
  *   name               s
  *   to                 s       an absolute directory for a copy of the outputs
- *   replace            b       files that are there already, by those
- *   ranks              u       of "program"; otherwise one in each slot
- *   commands           a(usas) further programs: (ranks, program, args)
- *   nodes, slots       u       otherwise 1, or what "ranks" and "hosts" need
- *   hosts              as      names of hosts; or NAME:SLOTS for all of them, without "slots"
- *   exclude            as      names of hosts
- *   restart-files      as      patterns; otherwise a task's own
+ *   replace            b       whether that copy overwrites existing files
+ *   ranks              u       processes of "program"; default: one per slot
+ *   commands           a(usas) additional programs: (ranks, program, args)
+ *   nodes, slots       u       default: 1, or as many as "ranks" and "hosts" need
+ *   hosts              as      host names; or NAME:SLOTS for every host, without "slots"
+ *   exclude            as      host names
+ *   checkpoint-files   as      patterns; default: those of the built-in task
  *   put                as      KEY=OUTPUT
  *   memory-bytes       t
  *   time-limit-us      t
  *   max-price-ucredits t
  *   retries            u
  *   wait-for-hosts     b
- *   separate-folders   b       a /job for each host; otherwise true of tasks, and of the jobs of
- *                              a node with INFINITY_SEPARATE_FOLDERS=1 that don't use MPI-IO
- *   internet           s       whom on the internet it wants to reach: "*", or names; "": nobody;
- *                              otherwise "*" of tasks that are of no use without
- */
+ *   separate-folders   b       a /job for each host; default: true for built-in tasks and, if
+ *                              INFINITY_SEPARATE_FOLDERS=1, for programs that don't use MPI-IO
+ *   internet           s       the internet hosts to reach: "*", a list of names, or "" for none;
+ *                              default: "*" for built-in tasks that need it */
 typedef struct
 {
   const char *name;
   const char *type;
 } Key;
 
-/* Restart files are of no use without another attempt. */
-#define RETRIES_WITH_RESTART_FILES 3
+/* The default number of retries for a job with checkpoint files, which only a retry can use. */
+#define RETRIES_WITH_CHECKPOINT_FILES 3
 
 static const Key keys[] = {
-  { "program", "s" },        { "kind", "s" },     { "args", "as" },
-  { "inputs", "a(ss)" },     { "outputs", "as" }, { "name", "s" },
-  { "nodes", "u" },          { "slots", "u" },    { "memory-bytes", "t" },
-  { "time-limit-us", "t" },  { "retries", "u" },  { "max-price-ucredits", "t" },
-  { "wait-for-hosts", "b" }, { "to", "s" },       { "internet", "s" },
-  { "env", "as" },           { "replace", "b" },  { "ranks", "u" },
-  { "commands", "a(usas)" }, { "hosts", "as" },   { "exclude", "as" },
-  { "restart-files", "as" }, { "put", "as" },     { "separate-folders", "b" },
+  { "program", "s" },        { "kind", "s" },
+  { "args", "as" },          { "inputs", "a(ss)" },
+  { "outputs", "as" },       { "name", "s" },
+  { "nodes", "u" },          { "slots", "u" },
+  { "memory-bytes", "t" },   { "time-limit-us", "t" },
+  { "retries", "u" },        { "max-price-ucredits", "t" },
+  { "wait-for-hosts", "b" }, { "to", "s" },
+  { "internet", "s" },       { "env", "as" },
+  { "replace", "b" },        { "ranks", "u" },
+  { "commands", "a(usas)" }, { "hosts", "as" },
+  { "exclude", "as" },       { "checkpoint-files", "as" },
+  { "put", "as" },           { "separate-folders", "b" },
 };
 
 /**
  * inf_job_spec_get_key_type:
- * @name: a key of the dictionary
  *
- * Returns: (nullable): its value's D-Bus type; %NULL when no job has it
+ * Returns: (nullable): the D-Bus type of the dictionary key @name, or %NULL if the key is unknown
  */
 const char *
 inf_job_spec_get_key_type (const char *name)
@@ -88,13 +90,13 @@ check_keys (GVariant *dictionary, GError **error)
       const char *type = inf_job_spec_get_key_type (name);
       if (!type)
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "a job has no property “%s”", name);
+          g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown job property '%s'", name);
           return FALSE;
         }
       if (!g_variant_is_of_type (owned, G_VARIANT_TYPE (type)))
         {
           g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "a job's property “%s” is of type %s, not %s", name, type,
+                       "job property '%s' must have type %s, not %s", name, type,
                        g_variant_get_type_string (owned));
           return FALSE;
         }
@@ -107,8 +109,8 @@ refuse_task (const char *program, const InfTaskCatalog *tasks, GError **error)
 {
   g_autofree char *names = tasks ? inf_task_catalog_dup_names (tasks) : g_strdup ("");
 
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "there is no built-in task “%s”; there are: %s",
-               program, *names ? names : "none");
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+               "unknown built-in task '%s'; available tasks: %s", program, *names ? names : "none");
   return FALSE;
 }
 
@@ -124,7 +126,7 @@ find_kind (GVariant *dictionary, const char *program, const InfTaskCatalog *task
       if (!inf_program_kind_from_text (text, ret_kind))
         {
           g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "a program's kind is builtin, own or installed, not “%s”", text);
+                       "invalid program kind '%s': expected builtin, own or installed", text);
           return FALSE;
         }
       return *ret_kind != INF_PROGRAM_BUILTIN || is_task || refuse_task (program, tasks, error);
@@ -153,11 +155,11 @@ uses_mpi_io (const char *program)
 static gboolean
 has_separate_folders_by_default (InfProgramKind kind, const char *program)
 {
-  /* Tasks exchange messages, not files, so any host will do for them. */
+  /* Built-in tasks exchange messages rather than files, so they need no shared folder. */
   if (kind == INF_PROGRAM_BUILTIN)
     return TRUE;
   /* MPI-IO errors are not fatal by default, so a program that ignores them would report success
-   * without its output. It is better refused for lack of a shared folder. */
+   * without its output. Such programs therefore always require the shared folder. */
   return g_strcmp0 (g_getenv ("INFINITY_SEPARATE_FOLDERS"), "1") == 0 && !uses_mpi_io (program);
 }
 
@@ -177,8 +179,7 @@ read_inputs (InfJobSpec *spec, GVariant *dictionary)
 }
 
 static gboolean
-read_internet (InfJobSpec *spec, GVariant *dictionary, const InfTaskCatalog *tasks,
-               GError **error)
+read_internet (InfJobSpec *spec, GVariant *dictionary, const InfTaskCatalog *tasks, GError **error)
 {
   const char *text = "";
 
@@ -191,7 +192,7 @@ read_internet (InfJobSpec *spec, GVariant *dictionary, const InfTaskCatalog *tas
   return names || spec->internet;
 }
 
-/* Adds what few jobs have, and is stored as it is sent, to @dict. */
+/* Adds the rarely used options to @dict. They have the same form on D-Bus and in the job store. */
 void
 inf_job_spec_write_options (const InfJobSpec *spec, GVariantDict *dict)
 {
@@ -214,13 +215,13 @@ inf_job_spec_write_options (const InfJobSpec *spec, GVariantDict *dict)
     g_variant_dict_insert (dict, "hosts", "^as", spec->hosts);
   if (spec->excluded[0])
     g_variant_dict_insert (dict, "exclude", "^as", spec->excluded);
-  if (spec->restart_files[0])
-    g_variant_dict_insert (dict, "restart-files", "^as", spec->restart_files);
+  if (spec->checkpoint_files[0])
+    g_variant_dict_insert (dict, "checkpoint-files", "^as", spec->checkpoint_files);
   if (spec->puts[0])
     g_variant_dict_insert (dict, "put", "^as", spec->puts);
 }
 
-/* Takes what inf_job_spec_write_options() writes out of @dictionary, unchecked. */
+/* Reads the options that inf_job_spec_write_options() writes. Does not validate them. */
 void
 inf_job_spec_read_options (InfJobSpec *spec, GVariant *dictionary)
 {
@@ -237,11 +238,11 @@ inf_job_spec_read_options (InfJobSpec *spec, GVariant *dictionary)
   g_variant_lookup (dictionary, "ranks", "u", &spec->ranks);
   inf_job_spec_read_strv (dictionary, "hosts", &spec->hosts);
   inf_job_spec_read_strv (dictionary, "exclude", &spec->excluded);
-  inf_job_spec_read_strv (dictionary, "restart-files", &spec->restart_files);
+  inf_job_spec_read_strv (dictionary, "checkpoint-files", &spec->checkpoint_files);
   inf_job_spec_read_strv (dictionary, "put", &spec->puts);
 }
 
-/* What is left out follows from the rest, as it does for mpirun and srun. */
+/* Derives omitted node and slot counts from the other values, as mpirun and srun do. */
 static void
 read_nodes_and_slots (InfJobSpec *spec, GVariant *dictionary)
 {
@@ -261,7 +262,8 @@ read_nodes_and_slots (InfJobSpec *spec, GVariant *dictionary)
     spec->nodes = (ranks - 1) / spec->slots + 1;
 }
 
-/* Whether an argument is @name or a path below it: alone, after "--option=" or after "-o". */
+/* Returns whether an argument is @name or a path below it, either alone or after a prefix such
+ * as "--option=" or "-o". */
 static gboolean
 has_argument_for (char **args, const char *name)
 {
@@ -287,11 +289,11 @@ is_input_used (const InfJobSpec *spec, const InfJobInput *input)
     if (has_argument_for (((InfJobCommand *)spec->commands->pdata[i])->args, input->name))
       return TRUE;
   return has_argument_for (spec->args, input->name)
-         || inf_job_spec_is_restart_file (spec, input->name);
+         || inf_job_spec_is_checkpoint_file (spec, input->name);
 }
 
-/* A task reads only the files that its arguments name. It would skip any other input, and report a
- * result that has nothing to do with it. */
+/* Passes an input to the task as its input file, or rejects it. A task reads only the files that
+ * its arguments name, so any other input would be ignored silently. */
 static gboolean
 connect_task_inputs (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **error)
 {
@@ -303,14 +305,15 @@ connect_task_inputs (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **err
       InfTaskSource source = inf_task_arguments_find_source (task, spec->args);
       gboolean is_top = g_str_equal (input->name, INF_JOB_INPUT_TOP);
 
-      /* The argument can be any file of a folder that becomes /job. */
+      /* If a folder's contents are placed directly in /job, the argument may name any file in
+       * it. */
       if (is_top ? source == INF_TASK_SOURCE_FILE : is_input_used (spec, input))
         continue;
       if (is_top || source != INF_TASK_SOURCE_MISSING)
         {
           g_set_error (
               error, INF_ERROR, INF_ERROR_INVALID,
-              "%s would not read the input “%s”; remove it, or make it the task's input file",
+              "%s would not read input '%s'; remove it, or pass it as the task's input file",
               spec->program, input->name);
           return FALSE;
         }
@@ -322,11 +325,10 @@ connect_task_inputs (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **err
 
 /**
  * inf_job_spec_from_dictionary:
- * @dictionary: of type "a{sv}", from anyone; the keys are listed at the top of
- *   inf-job-spec-dictionary.c
- * @tasks: (nullable): the tasks that there are
- * @error: #INF_ERROR_INVALID for a key that is unknown or of the wrong type, for an input that a
- * task would not read, and as inf_job_spec_validate()
+ * @dictionary: untrusted, of type `a{sv}`; the keys are listed at the top of this file
+ * @tasks: (nullable): the built-in tasks
+ * @error: #INF_ERROR_INVALID for an unknown key, a value of the wrong type, or an input that a task
+ *   would not read; otherwise as for inf_job_spec_validate()
  *
  * Returns: (transfer full) (nullable): a valid spec
  */
@@ -339,14 +341,14 @@ inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalog *tasks,
   if (g_variant_get_size (dictionary) > INF_JOB_SPEC_MAX_SIZE_BYTES)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "a job's description of more than %d bytes", INF_JOB_SPEC_MAX_SIZE_BYTES);
+                   "the job description is larger than %d bytes", INF_JOB_SPEC_MAX_SIZE_BYTES);
       return NULL;
     }
   if (!check_keys (dictionary, error))
     return NULL;
   if (!g_variant_lookup (dictionary, "program", "&s", &program))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "a job needs a program");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "no program specified");
       return NULL;
     }
   if (!find_kind (dictionary, program, tasks, &kind, error))
@@ -365,14 +367,14 @@ inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalog *tasks,
   g_variant_lookup (dictionary, "memory-bytes", "t", &spec->memory_bytes);
   g_variant_lookup (dictionary, "time-limit-us", "t", &spec->time_limit_us);
   g_variant_lookup (dictionary, "max-price-ucredits", "t", &spec->max_price_ucredits);
-  if (!spec->restart_files[0] && spec->kind == INF_PROGRAM_BUILTIN && tasks)
+  if (!spec->checkpoint_files[0] && spec->kind == INF_PROGRAM_BUILTIN && tasks)
     {
-      g_strfreev (spec->restart_files);
-      spec->restart_files
-          = g_strsplit (inf_task_catalog_get_restart_files (tasks, spec->program), ";", 1);
+      g_strfreev (spec->checkpoint_files);
+      spec->checkpoint_files
+          = g_strsplit (inf_task_catalog_get_checkpoint_files (tasks, spec->program), ";", 1);
     }
-  if (!g_variant_lookup (dictionary, "retries", "u", &spec->retries) && spec->restart_files[0])
-    spec->retries = RETRIES_WITH_RESTART_FILES;
+  if (!g_variant_lookup (dictionary, "retries", "u", &spec->retries) && spec->checkpoint_files[0])
+    spec->retries = RETRIES_WITH_CHECKPOINT_FILES;
   g_variant_lookup (dictionary, "wait-for-hosts", "b", &spec->wait_for_hosts);
   if (!read_internet (spec, dictionary, tasks, error) || !inf_job_spec_validate (spec, error)
       || (kind == INF_PROGRAM_BUILTIN && !connect_task_inputs (spec, tasks, error)))
@@ -383,7 +385,7 @@ inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalog *tasks,
 /**
  * inf_job_spec_to_dictionary:
  *
- * Returns: (transfer floating): of type "a{sv}", with every key that applies
+ * Returns: (transfer floating): a dictionary (`a{sv}`) with every key that applies
  */
 GVariant *
 inf_job_spec_to_dictionary (const InfJobSpec *spec)

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* What a job's description may say. docs/jobs.md has the limits for people. */
+/* Validation of job specs. The limits are documented in docs/reference/job-file.md. */
 
 #define MAX_PUTS 16
 #define MAX_PUT_BYTES 1024
@@ -23,7 +23,7 @@ validate_program (InfProgramKind kind, const char *program, GError **error)
     case INF_PROGRAM_BUILTIN:
       if (inf_job_name_is_safe (program))
         return TRUE;
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no built-in task is called “%s”", program);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid built-in task name '%s'", program);
       return FALSE;
     case INF_PROGRAM_OWN:
       if (g_path_is_absolute (program) && strlen (program) < 4096)
@@ -33,28 +33,30 @@ validate_program (InfProgramKind kind, const char *program, GError **error)
             return TRUE;
         }
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "program “%s” is not the absolute path of a file with a plain name", program);
+                   "invalid program '%s': expected an absolute path whose file name is printable "
+                   "and does not start with '.' or '-'",
+                   program);
       return FALSE;
     case INF_PROGRAM_INSTALLED:
       if (inf_job_name_is_safe (program))
         return TRUE;
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "“%s” can't be the name of an installed program: one word without '/'", program);
+                   "invalid installed program '%s': expected a plain name without '/'", program);
       return FALSE;
     default:
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown kind of program %d", (int)kind);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown program kind %d", (int)kind);
       return FALSE;
     }
 }
 
-/* Whether the table takes a key is seen for certain only then; the usual mistakes are seen now. */
+/* Catches common mistakes at submission. The DHT validates the keys fully when it stores them. */
 static gboolean
 validate_puts (char **puts, GError **error)
 {
   if (g_strv_length (puts) > MAX_PUTS)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "a job puts at most %d outputs into the table", MAX_PUTS);
+                   "too many outputs to store in the hash table (limit: %d)", MAX_PUTS);
       return FALSE;
     }
   for (; *puts; puts++)
@@ -62,7 +64,7 @@ validate_puts (char **puts, GError **error)
         || !g_regex_match_simple ("^(user|peer)/[^=]+=.", *puts, 0, 0))
       {
         g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "“%s” is not a key of the table and an output, such as user/sum=sum.txt",
+                     "invalid --put value '%s': expected KEY=OUTPUT, such as user/sum=sum.txt",
                      *puts);
         return FALSE;
       }
@@ -82,7 +84,8 @@ validate_args (const InfJobSpec *spec, char **args, GError **error)
   if (n_args > INF_JOB_SPEC_MAX_ARGS || size > INF_JOB_SPEC_MAX_ARGS_BYTES)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "%u arguments of %" G_GSIZE_FORMAT " bytes; at most %d of %d bytes are taken",
+                   "argument list too long: %u arguments, %" G_GSIZE_FORMAT
+                   " bytes with the environment (limit: %d arguments, %d bytes)",
                    n_args, size, INF_JOB_SPEC_MAX_ARGS, INF_JOB_SPEC_MAX_ARGS_BYTES);
       return FALSE;
     }
@@ -95,15 +98,15 @@ validate_env (const InfJobSpec *spec, GError **error)
   if (g_strv_length (spec->env) > INF_JOB_SPEC_MAX_ENV)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "%u variables for the environment; at most %d are taken",
-                   g_strv_length (spec->env), INF_JOB_SPEC_MAX_ENV);
+                   "too many environment variables: %u (limit: %d)", g_strv_length (spec->env),
+                   INF_JOB_SPEC_MAX_ENV);
       return FALSE;
     }
   for (char **variable = spec->env; *variable; variable++)
     if (!inf_environment_is_variable (*variable))
       {
         g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "“%s” is no variable for the environment: write NAME=VALUE", *variable);
+                     "invalid environment variable '%s': expected NAME=VALUE", *variable);
         return FALSE;
       }
   return TRUE;
@@ -115,30 +118,30 @@ validate_input (const InfJobInput *input, GHashTable *names, GError **error)
   if (!inf_job_path_is_safe (input->name) && !g_str_equal (input->name, INF_JOB_INPUT_TOP))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "input “%s” can't be a file's name in /job: a printable path below it",
+                   "invalid input name '%s': expected a printable relative path inside /job",
                    input->name);
       return FALSE;
     }
   if (!input->path || !g_path_is_absolute (input->path) || strlen (input->path) >= 4096)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "input “%s” is not given by an absolute path: “%s”", input->name,
+                   "input '%s' needs an absolute path, not '%s'", input->name,
                    input->path ? input->path : "");
       return FALSE;
     }
   if (!g_hash_table_add (names, input->name))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "two inputs are called “%s”; rename one, as both would lie in /job",
+                   "two inputs are named '%s'; rename one, because both would be copied to /job",
                    input->name);
       return FALSE;
     }
   return TRUE;
 }
 
-/* An own program lies among its inputs. */
+/* The user's program is also copied to /job, so no input may have its name. */
 static gboolean
-validate_neighbors (const InfJobSpec *spec, GError **error)
+validate_program_name (const InfJobSpec *spec, GError **error)
 {
   g_autofree char *program = inf_job_spec_program_name (spec);
 
@@ -147,11 +150,10 @@ validate_neighbors (const InfJobSpec *spec, GError **error)
       const InfJobInput *input = spec->inputs->pdata[i];
       if (!g_str_equal (input->name, program) || g_str_equal (input->path, spec->program))
         continue;
-      g_set_error (
-          error, INF_ERROR, INF_ERROR_INVALID,
-          "an input and the program are both called “%s”; rename one, as both would lie in "
-          "/job",
-          program);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "an input and the program are both named '%s'; rename one, because both would "
+                   "be copied to /job",
+                   program);
       return FALSE;
     }
   return TRUE;
@@ -165,14 +167,14 @@ validate_inputs (const InfJobSpec *spec, GError **error)
   if (spec->inputs->len > INF_JOB_SPEC_MAX_INPUTS)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "%u inputs; at most %d are taken, so put them into a folder", spec->inputs->len,
+                   "too many inputs: %u (limit: %d); put them in a folder", spec->inputs->len,
                    INF_JOB_SPEC_MAX_INPUTS);
       return FALSE;
     }
   for (guint i = 0; i < spec->inputs->len; i++)
     if (!validate_input (spec->inputs->pdata[i], names, error))
       return FALSE;
-  return spec->kind != INF_PROGRAM_OWN || validate_neighbors (spec, error);
+  return spec->kind != INF_PROGRAM_OWN || validate_program_name (spec, error);
 }
 
 static gboolean
@@ -181,7 +183,7 @@ validate_patterns (char **patterns, GError **error)
   if (g_strv_length (patterns) > INF_JOB_SPEC_MAX_OUTPUTS)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "%u output patterns; at most %d are taken", g_strv_length (patterns),
+                   "too many output patterns: %u (limit: %d)", g_strv_length (patterns),
                    INF_JOB_SPEC_MAX_OUTPUTS);
       return FALSE;
     }
@@ -189,7 +191,7 @@ validate_patterns (char **patterns, GError **error)
     if (!**pattern || strlen (*pattern) > INF_JOB_PATH_MAX_BYTES)
       {
         g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "output pattern “%s” has to be 1 to %d bytes", *pattern,
+                     "invalid output pattern '%s': the length must be 1 to %d bytes", *pattern,
                      INF_JOB_PATH_MAX_BYTES);
         return FALSE;
       }
@@ -197,21 +199,21 @@ validate_patterns (char **patterns, GError **error)
 }
 
 static gboolean
-validate_number (const char *what, guint64 value, guint64 min, guint64 max, GError **error)
+validate_number (const char *label, guint64 value, guint64 min, guint64 max, GError **error)
 {
   if (value >= min && value <= max)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "%s is %" G_GUINT64_FORMAT ", and has to be %" G_GUINT64_FORMAT
-               " to %" G_GUINT64_FORMAT,
-               what, value, min, max);
+               "%s is %" G_GUINT64_FORMAT ", but must be between %" G_GUINT64_FORMAT
+               " and %" G_GUINT64_FORMAT,
+               label, value, min, max);
   return FALSE;
 }
 
 static gboolean
 validate_commands (const InfJobSpec *spec, GError **error)
 {
-  if (!validate_number ("the number of further programs", spec->commands->len, 0,
+  if (!validate_number ("the number of additional programs", spec->commands->len, 0,
                         INF_JOB_SPEC_MAX_COMMANDS, error))
     return FALSE;
   for (guint i = 0; i < spec->commands->len; i++)
@@ -232,7 +234,7 @@ validate_ranks (const InfJobSpec *spec, GError **error)
 {
   if (!validate_number ("the number of ranks", spec->ranks, spec->commands->len > 0 ? 1 : 0,
                         INF_JOB_SPEC_MAX_RANKS, error)
-      || !validate_number ("slots per node", spec->slots, spec->ranks > 0 ? 0 : 1,
+      || !validate_number ("the number of slots per node", spec->slots, spec->ranks > 0 ? 0 : 1,
                            INF_JOB_SPEC_MAX_SLOTS, error)
       || !validate_number ("the number of nodes", spec->nodes, spec->slots > 0 ? 1 : 0,
                            INF_JOB_SPEC_MAX_NODES, error))
@@ -241,15 +243,16 @@ validate_ranks (const InfJobSpec *spec, GError **error)
   if (spec->slots > 0 && ranks > spec->nodes * spec->slots)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%u ranks don't fit into %u × %u slots; leave out --slots", ranks, spec->nodes,
+                   "%u ranks do not fit in %u × %u slots; omit --slots", ranks, spec->nodes,
                    spec->slots);
       return FALSE;
     }
   if (spec->slots == 0 && ranks < spec->nodes)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%u hosts are more than there are ranks; --slots leases them all the same",
-                   spec->nodes);
+      g_set_error (
+          error, INF_ERROR, INF_ERROR_INVALID,
+          "more hosts (%u) than ranks; use fewer hosts, or pass --slots to lease them anyway",
+          spec->nodes);
       return FALSE;
     }
   return TRUE;
@@ -264,8 +267,8 @@ validate_names (char **names, GError **error)
   for (; *names; names++)
     if (!**names || g_strv_contains ((const char *const *)names + 1, *names))
       {
-        g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                     "the name of a host is empty or is given twice: “%s”", *names);
+        g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "empty or duplicate host name '%s'",
+                     *names);
         return FALSE;
       }
   return TRUE;
@@ -288,7 +291,7 @@ validate_host_slots (const InfJobSpec *spec, GError **error)
           || inf_host_slots_lookup ((const char *const *)entry + 1, name, NULL))
         {
           g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "invalid host “%s”: list each host once, with 1 to %d slots", *entry,
+                       "invalid host '%s': list each host once, with 1 to %d slots", *entry,
                        INF_JOB_SPEC_MAX_SLOTS);
           return FALSE;
         }
@@ -299,7 +302,7 @@ validate_host_slots (const InfJobSpec *spec, GError **error)
         "a host list with slot counts conflicts with the number of nodes or slots");
   else if (inf_job_spec_count_ranks (spec) > n_slots)
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "%u ranks don't fit into the %u slots of the host list",
+                 "%u ranks do not fit in the %u slots of the host list",
                  inf_job_spec_count_ranks (spec), n_slots);
   else
     return TRUE;
@@ -310,7 +313,7 @@ static gboolean
 validate_memory (guint64 size_bytes, GError **error)
 {
   if (size_bytes == 0 || size_bytes >= MIN_MEMORY_BYTES)
-    return validate_number ("the memory in bytes", size_bytes, 0, G_MAXINT64, error);
+    return validate_number ("the memory size in bytes", size_bytes, 0, G_MAXINT64, error);
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                "a job needs at least %d MiB of memory, not %" G_GUINT64_FORMAT
                " bytes; check the unit",
@@ -320,12 +323,12 @@ validate_memory (guint64 size_bytes, GError **error)
 
 /**
  * inf_job_spec_validate:
- * @spec: a spec, from anyone
- * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE, naming the part that is wrong
+ * @spec: untrusted
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE, with a message that names the invalid field
  *
- * Looks at the spec alone: whether files exist and hosts offer the program comes later.
+ * Validates the spec itself. Does not check whether files exist or hosts offer the program.
  *
- * Returns: whether a job can be made of it
+ * Returns: whether @spec is valid
  */
 gboolean
 inf_job_spec_validate (const InfJobSpec *spec, GError **error)
@@ -333,31 +336,34 @@ inf_job_spec_validate (const InfJobSpec *spec, GError **error)
   if (spec->name && !inf_job_name_is_safe (spec->name))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "“%s” can't be a job's name: it is a folder's name too", spec->name);
+                   "invalid job name '%s': it must be usable as a folder name, and not start with "
+                   "'.' or '-'",
+                   spec->name);
       return FALSE;
     }
   if (spec->to && (!g_path_is_absolute (spec->to) || strlen (spec->to) >= 4096))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "“%s”, where the outputs are to go, is not an absolute path", spec->to);
+                   "output directory '%s' is not an absolute path", spec->to);
       return FALSE;
     }
   if (spec->internet && !inf_name_list_is_valid (spec->internet))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” are no names of hosts",
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid list of internet hosts '%s'",
                    spec->internet);
       return FALSE;
     }
   if (spec->hosts[0] && spec->nodes > g_strv_length (spec->hosts))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%u hosts are asked for, and only %u named",
-                   spec->nodes, g_strv_length (spec->hosts));
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "%u hosts requested, but the host list has only %u", spec->nodes,
+                   g_strv_length (spec->hosts));
       return FALSE;
     }
   return validate_program (spec->kind, spec->program, error)
          && validate_args (spec, spec->args, error) && validate_env (spec, error)
          && validate_inputs (spec, error) && validate_patterns (spec->outputs, error)
-         && validate_patterns (spec->restart_files, error) && validate_puts (spec->puts, error)
+         && validate_patterns (spec->checkpoint_files, error) && validate_puts (spec->puts, error)
          && validate_commands (spec, error) && validate_ranks (spec, error)
          && validate_names (spec->hosts, error) && validate_names (spec->excluded, error)
          && validate_number ("the time limit in microseconds", spec->time_limit_us,

@@ -30,7 +30,7 @@ inf_program_kind_from_text (const char *text, InfProgramKind *ret_kind)
 /**
  * inf_job_object_is_known:
  *
- * Returns: whether its content has been hashed
+ * Returns: whether the content has been hashed
  */
 gboolean
 inf_job_object_is_known (const InfJobObject *object)
@@ -43,10 +43,10 @@ inf_job_object_is_known (const InfJobObject *object)
 
 /**
  * inf_job_input_new:
- * @name: its name below /job
- * @path: (nullable): where the submitter has it
+ * @name: the destination, relative to /job
+ * @path: (nullable): the path on the submitter
  *
- * Returns: (transfer full): an input that is not hashed yet
+ * Returns: (transfer full): a new input
  */
 InfJobInput *
 inf_job_input_new (const char *name, const char *path)
@@ -80,10 +80,9 @@ command_free (gpointer data)
 
 /**
  * inf_job_spec_new:
- * @kind: what @program names
- * @program: a name, or an own executable's absolute path
+ * @program: a name, or the absolute path of the user's executable
  *
- * Returns: (transfer full): one slot on one host for an hour, to be filled in further
+ * Returns: (transfer full): a spec with the defaults: one slot on one host for one hour
  */
 InfJobSpec *
 inf_job_spec_new (InfProgramKind kind, const char *program)
@@ -100,7 +99,7 @@ inf_job_spec_new (InfProgramKind kind, const char *program)
   spec->commands = g_ptr_array_new_with_free_func (command_free);
   spec->hosts = g_new0 (char *, 1);
   spec->excluded = g_new0 (char *, 1);
-  spec->restart_files = g_new0 (char *, 1);
+  spec->checkpoint_files = g_new0 (char *, 1);
   spec->puts = g_new0 (char *, 1);
   spec->nodes = 1;
   spec->slots = 1;
@@ -128,7 +127,7 @@ inf_job_spec_unref (InfJobSpec *spec)
   g_ptr_array_unref (spec->commands);
   g_strfreev (spec->hosts);
   g_strfreev (spec->excluded);
-  g_strfreev (spec->restart_files);
+  g_strfreev (spec->checkpoint_files);
   g_strfreev (spec->puts);
   g_free (spec->name);
   g_free (spec->to);
@@ -138,8 +137,8 @@ inf_job_spec_unref (InfJobSpec *spec)
 
 /**
  * inf_job_spec_add_input:
- * @name: its name below /job
- * @path: (nullable): where the submitter has it
+ * @name: the destination, relative to /job
+ * @path: (nullable): the path on the submitter
  *
  * Returns: (transfer none): the new input
  */
@@ -152,7 +151,7 @@ inf_job_spec_add_input (InfJobSpec *spec, const char *name, const char *path)
   return input;
 }
 
-/* Returns: (transfer full): the name, fit for a file */
+/* Returns: (transfer full): a safe file name based on @name, which is modified in place */
 static char *
 make_safe (char *name, gsize max_bytes)
 {
@@ -164,21 +163,22 @@ make_safe (char *name, gsize max_bytes)
 
 /**
  * inf_job_spec_base_name:
- * @spec: a valid spec
+ * @spec: must be valid
  *
- * Returns: (transfer full): what the job's name begins with: the chosen name or the program's, made
- *   safe for a folder
+ * Returns: (transfer full): the job's name without its "-NUMBER" suffix: the chosen name or the
+ *   program's name, made safe for use as a folder name
  */
 char *
 inf_job_spec_base_name (const InfJobSpec *spec)
 {
   g_autofree char *base = spec->name ? g_strdup (spec->name) : g_path_get_basename (spec->program);
 
-  /* Room for "-NUMBER" is left, and a name that ends in one would read like another job's. */
+  /* Leave space for the "-NUMBER" suffix. */
   return make_safe (base, INF_JOB_NAME_MAX_BYTES / 2);
 }
 
-/* Returns: (transfer full) (nullable): where @path lies in /job as part of @input */
+/* Returns: (transfer full) (nullable): the location of @path relative to /job, if it is part of
+ *   @input */
 static char *
 find_in_input (const InfJobInput *input, const char *path)
 {
@@ -196,40 +196,40 @@ find_in_input (const InfJobInput *input, const char *path)
 }
 
 /**
- * inf_job_spec_find_place:
- * @spec: a valid spec
- * @program: one of its programs
+ * inf_job_spec_find_job_path:
+ * @spec: must be valid
+ * @program: one of the job's programs
  *
- * Returns: (transfer full): what the program's file is called on the hosts, whatever the job is. An
- *   own one that is part of an input has its place there, and stays among its neighbors
+ * Returns: (transfer full): the program's relative path on the hosts. A program inside an input
+ *   folder keeps its position there, so that it finds the files next to it
  */
 char *
-inf_job_spec_find_place (const InfJobSpec *spec, const char *program)
+inf_job_spec_find_job_path (const InfJobSpec *spec, const char *program)
 {
   g_autofree char *name = g_path_get_basename (program);
 
   for (guint i = 0; i < spec->inputs->len; i++)
     {
-      char *place = find_in_input (spec->inputs->pdata[i], program);
-      if (place && inf_job_path_is_safe (place))
-        return place;
-      g_free (place);
+      char *job_path = find_in_input (spec->inputs->pdata[i], program);
+      if (job_path && inf_job_path_is_safe (job_path))
+        return job_path;
+      g_free (job_path);
     }
   return make_safe (name, INF_JOB_NAME_MAX_BYTES);
 }
 
-/* Returns: (transfer full): inf_job_spec_find_place() of the first program */
+/* Returns: (transfer full): the first program's relative path on the hosts */
 char *
 inf_job_spec_program_name (const InfJobSpec *spec)
 {
-  return inf_job_spec_find_place (spec, spec->program);
+  return inf_job_spec_find_job_path (spec, spec->program);
 }
 
 /**
  * inf_job_spec_count_ranks:
- * @spec: a valid spec
+ * @spec: must be valid
  *
- * Returns: how many processes the job begins with, of all its programs
+ * Returns: the number of processes that the job starts with, over all its programs
  */
 guint
 inf_job_spec_count_ranks (const InfJobSpec *spec)
@@ -243,11 +243,11 @@ inf_job_spec_count_ranks (const InfJobSpec *spec)
 
 /**
  * inf_job_pattern_matches:
- * @pattern: with `*`, which matches '/' too, and `?`
+ * @pattern: may contain `?` and `*`, which also matches '/'. A leading "./" and a trailing "/" are
+ *   ignored
  * @path: relative to /job
  *
- * Returns: whether @pattern names @path or a folder that it is in, with or without "./" before and
- * "/" after
+ * Returns: whether @pattern matches @path or one of its parent directories
  */
 gboolean
 inf_job_pattern_matches (const char *pattern, const char *path)
@@ -271,28 +271,28 @@ matches_any (char **patterns, const char *path)
 }
 
 /**
- * inf_job_spec_is_restart_file:
+ * inf_job_spec_is_checkpoint_file:
  * @path: relative to /job
  *
- * Returns: whether the next attempt starts with what an attempt left there
+ * Returns: whether the file at @path is passed from one attempt to the next
  */
 gboolean
-inf_job_spec_is_restart_file (const InfJobSpec *spec, const char *path)
+inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path)
 {
-  return matches_any (spec->restart_files, path);
+  return matches_any (spec->checkpoint_files, path);
 }
 
 /**
  * inf_job_spec_wants_output:
  * @path: relative to /job
  *
- * Returns: whether the submitter wants @path brought home
+ * Returns: whether the file at @path should be downloaded
  */
 gboolean
 inf_job_spec_wants_output (const InfJobSpec *spec, const char *path)
 {
   return !spec->outputs[0] || matches_any (spec->outputs, path)
-         || inf_job_spec_is_restart_file (spec, path);
+         || inf_job_spec_is_checkpoint_file (spec, path);
 }
 
 static GVariant *
@@ -306,7 +306,7 @@ object_digest (const InfJobObject *object)
 /**
  * inf_job_spec_to_variant:
  *
- * Returns: (transfer floating): of type %INF_JOB_SPEC_TYPE
+ * Returns: (transfer floating): a value of type %INF_JOB_SPEC_TYPE
  */
 GVariant *
 inf_job_spec_to_variant (const InfJobSpec *spec)
@@ -343,7 +343,7 @@ object_from_variant (GVariant *digest, guint64 size_bytes, InfJobObject *object,
   if (length != 0 && length != sizeof object->sha256)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "an object's id of %" G_GSIZE_FORMAT " bytes", length);
+                   "invalid object id length: %" G_GSIZE_FORMAT " bytes", length);
       return FALSE;
     }
   if (length != 0)
@@ -376,7 +376,7 @@ inputs_from_variant (InfJobSpec *spec, GVariant *inputs, GError **error)
   return TRUE;
 }
 
-/* Puts what @dictionary has for @key in the place of @strv, if it has it. */
+/* Replaces @strv with the value of @key, if @dictionary has that key. */
 void
 inf_job_spec_read_strv (GVariant *dictionary, const char *key, char ***strv)
 {
@@ -390,8 +390,8 @@ inf_job_spec_read_strv (GVariant *dictionary, const char *key, char ***strv)
 
 /**
  * inf_job_spec_from_variant:
- * @value: from anyone; in normal form, of type %INF_JOB_SPEC_TYPE
- * @error: as inf_job_spec_validate()
+ * @value: untrusted, but in normal form
+ * @error: as for inf_job_spec_validate()
  *
  * Returns: (transfer full) (nullable): a valid spec
  */
@@ -409,7 +409,7 @@ inf_job_spec_from_variant (GVariant *value, GError **error)
   if (!g_variant_is_of_type (value, G_VARIANT_TYPE (INF_JOB_SPEC_TYPE))
       || g_variant_get_size (value) > INF_JOB_SPEC_MAX_SIZE_BYTES)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "this is no job's description");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "invalid job description");
       return NULL;
     }
   g_strfreev (g_steal_pointer (&spec->args));

@@ -5,16 +5,16 @@
 
 #include <glib-object.h>
 
-/* kind, program, (sha256, size), args, inputs (name, path, sha256, size), outputs, name, to, nodes,
- * slots per node, memory, time limit, maximum price, retries, wait for hosts, internet, and by name
- * what few jobs have */
+/* The stored form of a spec: kind, program, (sha256, size), args, inputs (name, path, sha256,
+ * size), outputs, name, to, nodes, slots per node, memory, time limit, maximum price, retries,
+ * wait for hosts, internet, and a dictionary of rarely used options. */
 #define INF_JOB_SPEC_TYPE "(ys(ayt)asa(ssayt)asssuutttubsa{sv})"
 
 #define INF_JOB_SPEC_MAX_ARGS 256
-#define INF_JOB_SPEC_MAX_ARGS_BYTES 65536 /* the environment's among them */
+#define INF_JOB_SPEC_MAX_ARGS_BYTES 65536 /* includes the environment */
 #define INF_JOB_SPEC_MAX_ENV 256
 #define INF_JOB_SPEC_MAX_INPUTS 1000
-/* The name of a directory whose content is to lie in /job itself. */
+/* The input name that places a directory's contents directly in /job. */
 #define INF_JOB_INPUT_TOP "."
 #define INF_JOB_SPEC_MAX_OUTPUTS 64
 #define INF_JOB_SPEC_MAX_NODES 250
@@ -28,9 +28,9 @@
 
 /**
  * InfProgramKind:
- * @INF_PROGRAM_BUILTIN: a task of Infinity's own, found beside the submitter's Infinity and staged
- * @INF_PROGRAM_OWN: an executable of the submitter's, staged
- * @INF_PROGRAM_INSTALLED: a program that the hosts have installed and offer by name
+ * @INF_PROGRAM_BUILTIN: a task that is installed with Infinity; the submitter sends it to the hosts
+ * @INF_PROGRAM_OWN: the user's executable; the submitter sends it to the hosts
+ * @INF_PROGRAM_INSTALLED: a program that is installed on the hosts, which offer it by name
  */
 typedef enum
 {
@@ -41,9 +41,8 @@ typedef enum
 
 /**
  * InfJobObject:
- * @sha256: the object's id: the SHA-256 of its content
  *
- * A file by content. All zero until staging has put the file into the store.
+ * A file identified by the SHA-256 of its content. All zero until the file has been hashed.
  */
 typedef struct
 {
@@ -53,9 +52,9 @@ typedef struct
 
 /**
  * InfJobInput:
- * @name: where it is to lie, relative to /job on every host; a directory also %INF_JOB_INPUT_TOP
- * @path: the file or directory on the submitter's machine, absolute
- * @object: nothing any more: it has a place in what is stored of a job
+ * @name: the destination, relative to /job; for a directory it may be %INF_JOB_INPUT_TOP
+ * @path: the absolute path of the file or directory on the submitter
+ * @object: unused, but still part of the stored format
  */
 typedef struct
 {
@@ -66,11 +65,11 @@ typedef struct
 
 /**
  * InfJobCommand:
- * @ranks: how many processes, from 1
- * @program: an own executable's absolute path, or what the job's first program is
- * @args: (array zero-terminated=1): what it is given
+ * @ranks: the number of processes, at least 1
+ * @program: the absolute path of an executable, or the same value as the job's first program
+ * @args: (array zero-terminated=1): its arguments
  *
- * A further program of a job: what follows a ":" for mpirun.
+ * An additional program of an MPMD job, like the part after a ":" in an mpirun command.
  */
 typedef struct
 {
@@ -81,41 +80,40 @@ typedef struct
 
 /**
  * InfJobSpec:
- * @kind: what @program names
- * @program: a built-in's or an installed program's name, or an own executable's absolute path
- * @object: the program's content, known from staging on; zero for %INF_PROGRAM_INSTALLED
- * @args: (array zero-terminated=1): what the program is given, without its own name
- * @env: (array zero-terminated=1): NAME=VALUE, what every rank gets besides the hosts' own
- * @inputs: (element-type InfJobInput): files that lie in /job before the program starts
- * @outputs: (array zero-terminated=1): patterns ('*', '?') of paths below /job to bring home;
- *   empty: all that the program made
- * @name: (nullable): the name the submitter chose for the job
- * @to: (nullable): an absolute directory that the outputs are copied to as well, once the job is
- * over
- * @replaces: whether files that are there already are replaced by them
- * @ranks: how many processes of @program; 0: one in each slot
- * @commands: (element-type InfJobCommand): further programs, whose ranks follow; only with @ranks
- * @nodes: how many hosts; 0, only without @slots: as few as have room for the ranks
- * @slots: slots per host; 0, only with @ranks: one for each rank that the host gets
- * @hosts: (array zero-terminated=1): names of the only hosts to be used, in order; empty: any.
- *   Or NAME:SLOTS for each of @nodes hosts, without @slots
- * @excluded: (array zero-terminated=1): names of hosts not to be used
- * @puts: (array zero-terminated=1): KEY=OUTPUT: what goes into the table when the job is done
- * @restart_files: (array zero-terminated=1): patterns as @outputs, of what an attempt leaves to the
- *   next
- * @memory_bytes: memory per host; 0: the slots' share of what the host lends
- * @time_limit_us: how long the program may run
- * @max_price_ucredits: the highest price per node·second taken; 0: any
- * @retries: how many further attempts follow one that a host or a link spoiled
- * @wait_for_hosts: whether the job waits in the queue when hosts are missing, or fails at once
- * @separate_folders: whether each host has a /job of its own, or all have the first one's
- * @internet: (nullable): whom on the internet it wants to reach (common/inf-name-list.c); %NULL:
- *   nobody
- * @needs_stdin: whether it must not run without the standard input that it was submitted with,
- * which is kept nowhere
+ * @program: the name of a built-in or installed program, or the absolute path of the user's
+ *   executable
+ * @object: the program's hash and size, once known; zero for %INF_PROGRAM_INSTALLED
+ * @args: (array zero-terminated=1): the arguments, without argv[0]
+ * @env: (array zero-terminated=1): NAME=VALUE entries added to the environment of every rank
+ * @inputs: (element-type InfJobInput): files to place in /job before the program starts
+ * @outputs: (array zero-terminated=1): patterns ('*', '?') of the paths below /job to download;
+ *   empty for all output files
+ * @name: (nullable): the job name that the user chose
+ * @to: (nullable): an absolute directory that receives a copy of the output files
+ * @replaces: whether that copy overwrites existing files
+ * @ranks: the number of processes of @program; 0 for one per slot
+ * @commands: (element-type InfJobCommand): additional programs, which get the following ranks;
+ *   requires @ranks
+ * @nodes: the number of hosts; 0 (only if @slots is 0) for as few as can hold the ranks
+ * @slots: slots per host; 0 (only with @ranks) for one per rank placed on the host
+ * @hosts: (array zero-terminated=1): the names of the allowed hosts in order of preference, or
+ *   empty for any. If @slots is 0, it may instead have NAME:SLOTS for each of @nodes hosts
+ * @excluded: (array zero-terminated=1): the names of hosts to avoid
+ * @puts: (array zero-terminated=1): KEY=OUTPUT entries: output files to store in the DHT when the
+ *   job is done
+ * @checkpoint_files: (array zero-terminated=1): patterns, as for @outputs, of the files that an
+ *   attempt passes to the next
+ * @memory_bytes: memory per host; 0 for a share in proportion to the slots
+ * @time_limit_us: the maximum running time
+ * @max_price_ucredits: the maximum price per host and second; 0 for no limit
+ * @retries: how many times to retry after a host or network failure
+ * @wait_for_hosts: whether to queue the job, instead of failing it, when there are not enough hosts
+ * @separate_folders: whether each host has its own /job instead of a shared folder
+ * @internet: (nullable): the internet hosts that the job needs to reach (see
+ *   common/inf-name-list.c); %NULL for none
+ * @needs_stdin: whether the job must fail if its standard input, which is not stored, is lost
  *
- * What is to be run. Plain data: filled in by whoever makes it, not changed once a job has it, but
- * for the objects that staging fills in.
+ * The description of a job. Once a job refers to it, only @object may change.
  */
 typedef struct
 {
@@ -135,7 +133,7 @@ typedef struct
   guint slots;
   char **hosts;
   char **excluded;
-  char **restart_files;
+  char **checkpoint_files;
   char **puts;
   guint64 memory_bytes;
   guint64 time_limit_us;
@@ -156,9 +154,9 @@ void inf_job_spec_unref (InfJobSpec *spec);
 
 char *inf_job_spec_base_name (const InfJobSpec *spec);
 char *inf_job_spec_program_name (const InfJobSpec *spec);
-char *inf_job_spec_find_place (const InfJobSpec *spec, const char *program);
+char *inf_job_spec_find_job_path (const InfJobSpec *spec, const char *program);
 guint inf_job_spec_count_ranks (const InfJobSpec *spec);
-gboolean inf_job_spec_is_restart_file (const InfJobSpec *spec, const char *path);
+gboolean inf_job_spec_is_checkpoint_file (const InfJobSpec *spec, const char *path);
 gboolean inf_job_pattern_matches (const char *pattern, const char *path);
 gboolean inf_job_spec_wants_output (const InfJobSpec *spec, const char *path);
 InfJobInput *inf_job_spec_add_input (InfJobSpec *spec, const char *name, const char *path);

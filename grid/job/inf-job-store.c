@@ -6,12 +6,12 @@
 
 #include <string.h>
 
-/* One row a job. The columns are what is searched for and what a person with the sqlite3 shell
- * wants to see; `spec` and `record` are the whole, as GVariants. Numbers for names are counted in a
- * table of their own, so that the folder of a job that was removed is not given to another. */
+/* Each job is one row. `spec` and `record` hold the job as serialized GVariants; the other
+ * columns are for queries and for inspection with the sqlite3 shell. Name counters have their
+ * own table, so that a new job never reuses the result folder of a removed one. */
 
 #define MAX_PREFIX_BYTES 256
-#define COLUMNS "spec, record, name, cause, unkept, copied_to, notice, lost_outputs"
+#define COLUMNS "spec, record, name, cause, save_error, copied_to, notice, lost_outputs"
 
 struct _InfJobStore
 {
@@ -24,8 +24,8 @@ static const char tables[]
       "  id TEXT PRIMARY KEY NOT NULL, name TEXT NOT NULL UNIQUE, state TEXT NOT NULL,"
       "  finished INTEGER NOT NULL, reason TEXT, submitted_unix_us INTEGER NOT NULL,"
       "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL,"
-      /* cause: the reason as a code and fields; unkept: why the result was not saved */
-      "  cause BLOB, unkept TEXT, copied_to TEXT, notice TEXT, lost_outputs INTEGER);"
+      /* cause: the reason as a code and fields; save_error: why the result was not saved */
+      "  cause BLOB, save_error TEXT, copied_to TEXT, notice TEXT, lost_outputs INTEGER);"
       /* one index for each kind of listing, so that none reads jobs that it does not show */
       "CREATE INDEX jobs_by_time ON jobs (submitted_unix_us);"
       "CREATE INDEX jobs_by_end ON jobs (finished, submitted_unix_us);"
@@ -38,22 +38,22 @@ static const char tables[]
       "  statement BLOB NOT NULL, PRIMARY KEY (job, host, round));";
 
 static const InfDbSchema schema
-    = { .what = "job store", .application_id = 0x496e664a /* "InfJ" */, .sql = tables };
+    = { .label = "job store", .application_id = 0x496e664a /* "InfJ" */, .sql = tables };
 
-/* What a crash may have left of jobs that are kept */
-static const char forget_parts[]
+/* Deletes the rows that a crash may have left behind for jobs whose result is already saved. */
+static const char delete_stale_parts[]
     = "DELETE FROM parts WHERE job NOT IN"
-      " (SELECT id FROM jobs WHERE finished = 0 OR unkept IS NOT NULL);"
+      " (SELECT id FROM jobs WHERE finished = 0 OR save_error IS NOT NULL);"
       "DELETE FROM inputs WHERE job NOT IN"
-      " (SELECT id FROM jobs WHERE finished = 0 OR unkept IS NOT NULL);";
+      " (SELECT id FROM jobs WHERE finished = 0 OR save_error IS NOT NULL);";
 
 /**
  * inf_job_store_open:
- * @path: a file, made when it does not exist; its directory does
- * @error: as inf_db_open()
+ * @path: the database file, which is created if needed; its directory must exist
+ * @error: as for inf_db_open()
  *
- * Returns: (transfer full) (nullable): the store. What is written to it is on the disk when
- *   inf_db_when_saved() says so
+ * Returns: (transfer full) (nullable): the store. Use inf_db_when_saved() to wait until writes are
+ *   on disk
  */
 InfJobStore *
 inf_job_store_open (const char *path, GError **error)
@@ -64,8 +64,8 @@ inf_job_store_open (const char *path, GError **error)
   store->db = inf_db_open (path, &schema, error);
   if (!store->db)
     return NULL;
-  /* On a full disk, this is left for the next start. */
-  inf_db_run (store->db, forget_parts, NULL);
+  /* If the disk is full, the cleanup is left for the next start. */
+  inf_db_run (store->db, delete_stale_parts, NULL);
   return g_steal_pointer (&store);
 }
 
@@ -76,7 +76,7 @@ inf_job_store_ref (InfJobStore *store)
   return store;
 }
 
-/* The last one closes the file. */
+/* Releasing the last reference closes the database. */
 void
 inf_job_store_unref (InfJobStore *store)
 {
@@ -88,16 +88,15 @@ inf_job_store_unref (InfJobStore *store)
 
 /**
  * inf_job_store_next_name:
- * @base: what the name begins with, as inf_job_spec_base_name() gives
- * @error: #INF_ERROR_FAILED
+ * @base: from inf_job_spec_base_name()
+ * @error: #INF_ERROR_FAILED or #INF_ERROR_EXISTS
  *
- * Returns: (transfer full) (nullable): @base-1, @base-2 and so on: a name that this store has never
- *   given before, nor has a job of
+ * Returns: (transfer full) (nullable): the next unused name of the series @base-1, @base-2, …
  */
 char *
 inf_job_store_next_name (InfJobStore *store, const char *base, GError **error)
 {
-  /* "a-1" counted from base "a" may also be what somebody called a job; hence the loop. */
+  /* Loop, because the store may already have a job with the generated name. */
   for (guint tries = 0; tries < 1000; tries++)
     {
       g_autoptr (InfDbStatement) statement
@@ -120,7 +119,7 @@ inf_job_store_next_name (InfJobStore *store, const char *base, GError **error)
       if (!is_taken)
         return g_steal_pointer (&name);
     }
-  g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "no free name for a job called %s", base);
+  g_set_error (error, INF_ERROR, INF_ERROR_EXISTS, "cannot find an unused name for job '%s'", base);
   return NULL;
 }
 
@@ -129,7 +128,7 @@ bind_variant (InfDbStatement *statement, int index, GVariant *value)
 {
   const void *data = g_variant_get_data (value);
 
-  /* an empty list has no bytes, and is not NULL */
+  /* An empty GVariant has no data pointer, but must not be stored as NULL. */
   sqlite3_bind_blob64 (statement, index, data ? data : "", g_variant_get_size (value),
                        SQLITE_TRANSIENT);
 }
@@ -146,9 +145,9 @@ run_for_job (InfJobStore *store, const char *sql, InfJob *job, GError **error)
   return inf_db_step (store->db, statement, NULL, error);
 }
 
-/* Its result is written, and has copies of its own. */
+/* Deletes the job's parts and its input list, which are not needed once the result is saved. */
 static gboolean
-forget_parts_of (InfJobStore *store, InfJob *job, GError **error)
+delete_parts (InfJobStore *store, InfJob *job, GError **error)
 {
   return run_for_job (store, "DELETE FROM parts WHERE job = ?1", job, error)
          && run_for_job (store, "DELETE FROM inputs WHERE job = ?1", job, error);
@@ -156,12 +155,11 @@ forget_parts_of (InfJobStore *store, InfJob *job, GError **error)
 
 /**
  * inf_job_store_put:
- * @job: a job, new or known
- * @error: as inf_db_fail()
+ * @error: as for inf_db_fail()
  *
- * Writes all of @job at once.
+ * Inserts or updates @job atomically.
  *
- * Returns: whether it was written; when not, the store has what it had before
+ * Returns: whether the job was written
  */
 gboolean
 inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
@@ -173,7 +171,7 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
                         "INSERT INTO jobs VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, "
                         "?12, ?13, ?14) ON CONFLICT (id) DO UPDATE SET state = ?3, finished = ?4, "
                         "reason = ?5, spent_ucredits = ?7, spec = ?8, record = ?9, cause = ?10, "
-                        "unkept = ?11, copied_to = ?12, notice = ?13, lost_outputs = ?14",
+                        "save_error = ?11, copied_to = ?12, notice = ?13, lost_outputs = ?14",
                         error);
   if (!statement)
     return FALSE;
@@ -189,13 +187,13 @@ inf_job_store_put (InfJobStore *store, InfJob *job, GError **error)
   bind_variant (statement, 9, record);
   if (inf_job_get_cause (job))
     bind_variant (statement, 10, inf_job_get_cause (job));
-  sqlite3_bind_text (statement, 11, inf_job_get_unkept (job), -1, SQLITE_TRANSIENT);
+  sqlite3_bind_text (statement, 11, inf_job_get_save_error (job), -1, SQLITE_TRANSIENT);
   sqlite3_bind_text (statement, 12, inf_job_get_copied_to (job), -1, SQLITE_TRANSIENT);
   sqlite3_bind_text (statement, 13, inf_job_get_notice (job), -1, SQLITE_TRANSIENT);
   sqlite3_bind_int (statement, 14, inf_job_has_lost_outputs (job));
   return inf_db_step (store->db, statement, NULL, error)
-         && (!inf_job_is_finished (job) || inf_job_get_unkept (job)
-             || forget_parts_of (store, job, error));
+         && (!inf_job_is_finished (job) || inf_job_get_save_error (job)
+             || delete_parts (store, job, error));
 }
 
 static GVariant *
@@ -205,7 +203,7 @@ column_variant (InfDbStatement *statement, int column, const char *type)
 
   if (!bytes)
     return NULL;
-  /* A disk's damage is as little to be trusted as a peer's bytes. */
+  /* The database may be corrupt, so treat its contents as untrusted. */
   g_autoptr (GVariant) value
       = g_variant_ref_sink (g_variant_new_from_bytes (G_VARIANT_TYPE (type), bytes, FALSE));
   return g_variant_is_normal_form (value) ? g_steal_pointer (&value) : NULL;
@@ -213,13 +211,13 @@ column_variant (InfDbStatement *statement, int column, const char *type)
 
 typedef struct
 {
-  GVariant *spec; /* NULL when damaged */
+  GVariant *spec; /* NULL if corrupt */
   GVariant *record;
-  GVariant *cause; /* NULL for none */
+  GVariant *cause; /* nullable */
   char *name;
-  char *unkept;    /* NULL for none */
-  char *copied_to; /* NULL for nowhere */
-  char *notice;    /* NULL for none */
+  char *save_error; /* nullable */
+  char *copied_to;  /* nullable */
+  char *notice;     /* nullable */
   gboolean has_lost_outputs;
 } Row;
 
@@ -232,7 +230,7 @@ row_free (gpointer data)
   g_clear_pointer (&row->record, g_variant_unref);
   g_clear_pointer (&row->cause, g_variant_unref);
   g_free (row->name);
-  g_free (row->unkept);
+  g_free (row->save_error);
   g_free (row->copied_to);
   g_free (row->notice);
   g_free (row);
@@ -247,13 +245,13 @@ decode_row (const Row *row, GError **error)
   if (row->spec && row->record)
     spec = inf_job_spec_from_variant (row->spec, error);
   else
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "a job's record is damaged");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "the job record is corrupt");
   if (spec)
     job = inf_job_from_variant (row->record, spec, error);
   if (job)
     {
       inf_job_set_cause (job, row->cause);
-      inf_job_set_unkept (job, row->unkept);
+      inf_job_set_save_error (job, row->save_error);
       inf_job_set_result (job, row->copied_to, row->has_lost_outputs, row->notice);
     }
   else
@@ -263,21 +261,20 @@ decode_row (const Row *row, GError **error)
 
 /**
  * inf_job_rows_read:
- * @index: which
  *
- * One damaged row must not hide the others, nor keep the node from starting: it is told of and
- * passed over.
+ * Decodes one row. A corrupt row only causes a warning, so that it cannot hide other jobs or
+ * prevent the node from starting.
  *
- * Returns: (transfer full) (nullable): the job of the row; %NULL when the row is damaged
+ * Returns: (transfer full) (nullable): the job, or %NULL if the row is corrupt
  */
 InfJob *
 inf_job_rows_read (const InfJobRows *rows, guint index)
 {
-  g_autoptr (GError) damage = NULL;
-  InfJob *job = decode_row (((GPtrArray *)rows)->pdata[index], &damage);
+  g_autoptr (GError) error = NULL;
+  InfJob *job = decode_row (((GPtrArray *)rows)->pdata[index], &error);
 
   if (!job)
-    g_warning ("%s", damage->message);
+    g_warning ("%s", error->message);
   return job;
 }
 
@@ -294,7 +291,7 @@ inf_job_rows_free (InfJobRows *rows)
     g_ptr_array_unref ((GPtrArray *)rows);
 }
 
-/* Steps through @statement, of COLUMNS. */
+/* Reads all rows of @statement, which must select COLUMNS. */
 static InfJobRows *
 read_rows (InfJobStore *store, InfDbStatement *statement, GError **error)
 {
@@ -310,7 +307,7 @@ read_rows (InfJobStore *store, InfDbStatement *statement, GError **error)
       row->record = column_variant (statement, 1, INF_JOB_TYPE);
       row->name = g_strdup ((const char *)sqlite3_column_text (statement, 2));
       row->cause = column_variant (statement, 3, "a{sv}");
-      row->unkept = g_strdup ((const char *)sqlite3_column_text (statement, 4));
+      row->save_error = g_strdup ((const char *)sqlite3_column_text (statement, 4));
       row->copied_to = g_strdup ((const char *)sqlite3_column_text (statement, 5));
       row->notice = g_strdup ((const char *)sqlite3_column_text (statement, 6));
       row->has_lost_outputs = sqlite3_column_int (statement, 7) != 0;
@@ -351,10 +348,10 @@ name_candidates (GPtrArray *jobs)
 
 /**
  * inf_job_store_get:
- * @text: a job's name, its id, or the beginning of either
- * @error: #INF_ERROR_NOT_FOUND; #INF_ERROR_INVALID when several jobs begin so, naming some
+ * @text: a job's name or id, or a prefix of either
+ * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID if the prefix is ambiguous
  *
- * A whole name or id wins over those that only begin with it.
+ * Looks up a job. An exact match takes precedence over prefix matches.
  *
  * Returns: (transfer full) (nullable): the job
  */
@@ -366,7 +363,7 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
   if (length == 0 || length > MAX_PREFIX_BYTES || !g_utf8_validate (text, -1, NULL))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "a job is named by its name, its id, or the beginning of one");
+                           "invalid job: expected a job name, an id, or a prefix of either");
       return NULL;
     }
   g_autoptr (InfDbStatement) statement
@@ -384,7 +381,7 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
     return NULL;
   if (jobs->len == 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "there is no job “%s”", text);
+      g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "no such job '%s'", text);
       return NULL;
     }
   InfJob *first = jobs->pdata[0];
@@ -392,7 +389,7 @@ inf_job_store_get (InfJobStore *store, const char *text, GError **error)
       || g_str_equal (inf_job_get_id_text (first), text))
     return inf_job_ref (first);
   g_autofree char *names = name_candidates (jobs);
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "“%s” may be any of %s; give more of it", text,
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job '%s' is ambiguous: it matches %s", text,
                names);
   return NULL;
 }
@@ -425,14 +422,13 @@ count_jobs (InfJobStore *store, const char *filter, guint *ret_total, GError **e
 
 /**
  * inf_job_store_select:
- * @filter: %INF_JOB_FILTER_ALL, %INF_JOB_FILTER_ACTIVE for those that have not ended, or a state's
- *   text
- * @offset: how many to pass over
- * @limit: how many at most
- * @ret_total: (out) (optional): how many there are in all
+ * @filter: %INF_JOB_FILTER_ALL, %INF_JOB_FILTER_ACTIVE for unfinished jobs, or a state name
+ * @offset: the number of rows to skip
+ * @limit: the maximum number of rows
+ * @ret_total: (out) (optional): the number of jobs that match @filter
  * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable): the rows of jobs, the newest first
+ * Returns: (transfer full) (nullable): the rows, newest first
  */
 InfJobRows *
 inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guint limit,
@@ -452,17 +448,16 @@ inf_job_store_select (InfJobStore *store, const char *filter, guint offset, guin
 
 /**
  * inf_job_store_remove:
- * @job: a finished job
- * @error: #INF_ERROR_INVALID when it is not finished, #INF_ERROR_FAILED
+ * @error: #INF_ERROR_INVALID if @job is not finished; #INF_ERROR_FAILED
  *
- * Returns: whether the store has it no more
+ * Returns: whether the job was removed
  */
 gboolean
 inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
 {
   if (!inf_job_is_finished (job))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job %s has not ended; cancel it first",
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
                    inf_job_get_name (job));
       return FALSE;
     }
@@ -476,11 +471,11 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
 
 /**
  * inf_job_store_put_inputs:
- * @job_id: a whole id
+ * @job_id: a full id
  * @files: the job's snapshot, encoded by inf_job_snapshot_encode()
- * @error: as inf_db_fail()
+ * @error: as for inf_db_fail()
  *
- * The list is deleted once the job has ended and its result is saved.
+ * Stores the job's input list. It is deleted once the job has finished and its result is saved.
  */
 gboolean
 inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files, GError **error)
@@ -497,8 +492,8 @@ inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files,
 
 /**
  * inf_job_store_get_inputs:
- * @job_id: a whole id
- * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_FAILED
+ * @job_id: a full id
+ * @error: #INF_ERROR_NOT_FOUND or #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable): the list that inf_job_store_put_inputs() saved
  */
@@ -557,13 +552,12 @@ inf_job_part_free (InfJobPart *part)
 
 /**
  * inf_job_store_put_part:
- * @part: what a host brought home
- * @error: as inf_db_fail()
+ * @error: as for inf_db_fail()
  *
- * Replaces what the same host brought home in the same round before. It is forgotten when the job
- * is put that is over and kept.
+ * Stores @part, replacing any part from the same host and round. inf_job_store_put() deletes it
+ * once the job has finished and its result is saved.
  *
- * Returns: whether it was written
+ * Returns: whether the part was written
  */
 gboolean
 inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error)
@@ -583,11 +577,11 @@ inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **err
 
 /**
  * inf_job_store_list_parts:
- * @job_id: (nullable): a whole id; %NULL: of all jobs
+ * @job_id: (nullable): a full id, or %NULL for all jobs
  * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable) (element-type InfJobPart): what hosts brought home. One that
- *   is damaged is told of and passed over
+ * Returns: (transfer full) (nullable) (element-type InfJobPart): the stored parts. Corrupt ones are
+ *   skipped with a warning
  */
 GPtrArray *
 inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error)
@@ -616,17 +610,16 @@ inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error
       if (part->outputs && part->statement)
         g_ptr_array_add (parts, g_steal_pointer (&part));
       else
-        g_warning ("the list of what a host brought home for job %s is damaged", part->job_id);
+        g_warning ("the stored list of output files for job %s is corrupt", part->job_id);
     }
   return NULL;
 }
 
 /**
  * inf_job_part_find_host:
- * @part: what a host brought home
- * @hosts: (element-type InfJobHost): of its job
+ * @hosts: (element-type InfJobHost): current or past hosts of the part's job
  *
- * Returns: (transfer none) (nullable): that host, as it was in that round
+ * Returns: (transfer none) (nullable): the entry with the same peer and round as @part
  */
 const InfJobHost *
 inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts)
@@ -656,14 +649,14 @@ compare_parts (gconstpointer a, gconstpointer b, gpointer hosts)
  * inf_job_store_list_earlier_parts:
  * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable) (element-type InfJobPart): what the attempts brought home
- * that the present one continues: the latest first, and of each rank 0's host first. Nothing for a
- * job without restart files, which begins anew
+ * Returns: (transfer full) (nullable) (element-type InfJobPart): the parts from earlier attempts,
+ *   latest attempt first and then in host order. The list is empty for a job without checkpoint
+ *   files
  */
 GPtrArray *
 inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error)
 {
-  if (!inf_job_get_spec (job)->restart_files[0])
+  if (!inf_job_get_spec (job)->checkpoint_files[0])
     return g_ptr_array_new ();
   GPtrArray *parts = inf_job_store_list_parts (store, inf_job_get_id_text (job), error);
   if (!parts)

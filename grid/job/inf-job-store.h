@@ -12,20 +12,21 @@ typedef struct _InfJobStore InfJobStore;
 /**
  * InfJobRows:
  *
- * Jobs as the store had them at one time, each decoded only when it is read: that takes longer than
- * fetching it.
+ * The rows returned by a query. Each job is decoded only when it is read, because decoding is
+ * slower than the query.
  */
 typedef struct _InfJobRows InfJobRows;
 
 /**
  * InfJobPart:
- * @job_id: the job, as text
- * @host: who made it
- * @round: the job's, when it was collected
- * @outputs: as inf_file_list_encode() gives: the files are objects in the store of files
- * @statement: the host's signed list of them
+ * @job_id: the job's id as text
+ * @host: the host that produced the files
+ * @round: the round in which they were collected
+ * @outputs: an encoded #InfFileList; the contents are in the object store
+ * @statement: the host's signed list of outputs
  *
- * What a host brought home, written down until the job's result is: the host forgets it meanwhile.
+ * The output files downloaded from one host. They are recorded until the result is saved, because
+ * the host deletes its copy when the lease closes.
  */
 typedef struct
 {

@@ -4,25 +4,24 @@
 
 /**
  * inf_job_text_clean:
- * @text: (array length=size_bytes) (nullable): bytes from a job or from another node
- * @size_bytes: their number, or -1 when they end with a NUL
- * @max_bytes: how much is kept
+ * @text: (array length=size_bytes) (nullable): untrusted bytes from a job or a peer
+ * @size_bytes: the length, or -1 if @text is NUL-terminated
  *
- * What others wrote ends up on terminals and in lists: no escape sequence, line break or invisible
- * character may go with it.
+ * Sanitizes text for display by replacing control characters, line breaks and other unprintable
+ * characters with spaces.
  *
- * Returns: (transfer full): one line of printable UTF-8, at most @max_bytes long, without space at
- *   either end
+ * Returns: (transfer full): one line of printable UTF-8, at most @max_bytes long, without leading
+ *   or trailing spaces
  */
 char *
 inf_job_text_clean (const char *text, gssize size_bytes, gsize max_bytes)
 {
   gsize size = size_bytes < 0 ? strlen (text) : (gsize)size_bytes;
 
-  /* An array that nothing was ever put into has no memory. */
+  /* The data pointer of an empty GByteArray may be NULL. */
   if (size == 0)
     return g_strdup ("");
-  /* Most is plain, and a job may print millions of lines. */
+  /* This is a fast path for printable ASCII, because a job may print millions of lines. */
   gsize n_plain = 0;
   while (n_plain < size && g_ascii_isprint (text[n_plain]))
     n_plain++;

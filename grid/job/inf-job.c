@@ -2,55 +2,51 @@
 
 #include "grid/job/inf-job-text.h"
 
-/* A job from its submission to its end, without I/O: events and the time go in, actions and the
- * next deadline come out.
+/* The state machine of a job. It does no I/O: it takes events and the current time, and returns
+ * actions and the next deadline.
  *
  *            ┌────────────────────── no hosts, the job waits ─────┐
  *            ▼                                                    │
  *  ──▶ QUEUED ───hosts found───▶ PLANNING ──planned──▶ LEASING ──all leased──▶ STAGING
  *                                 ▲    │                  │                      │
- *       another round: a lease    │    │ no hosts         │ refused              │ all staged
- *       refused, an attempt spoilt│    ▼                  ▼                      ▼
+ *       new round: a lease was    │    │ no hosts         │ refused              │ all staged
+ *       refused, or a retry       │    ▼                  ▼                      ▼
  *                              ┌──┴─ end ◀─────────── SETTLING ◀── failed ─── CHECKING
  *                              ▼                       ▲      ▲                  │
- *                           KEEPING        all settled,│      │collected, or     │ all checked
- *                              │           or too late │      │nothing to collect▼
+ *                           SAVING         all settled,│      │collected, or     │ all checked
+ *                              │             or timeout│      │nothing to collect▼
  *                              ▼                       │  COLLECTING ◀──────── LAUNCHING
  *            DONE, FAILED, CANCELLED                   │      ▲  stop or exit    │ launched
  *                                                      │      │                  ▼
  *                                                      └──────┴── stop, exit ─ RUNNING
  *
- *  - Every state but QUEUED and KEEPING has a deadline, after which what is missing counts as
- *    failed; QUEUED waits for its turn, and is given up after a week. KEEPING waits for
- *    nobody but this machine's disk.
- *  - DONE means that the result is on the disk. Where it can't be written, the job has failed, says
- *    why, and can be told to try again: what its hosts brought home is still there.
- *  - Whatever goes wrong after LEASING began leads through SETTLING: a lease that a host holds, or
- *    may hold because its answer is missing, is settled, released or abandoned before the job moves
- *    on.
- *  - A program that is cancelled, or near its time limit, is asked to end first, and stays RUNNING,
- *    paid, for that time.
- *  - COLLECTING begins by stopping the program, unless it has ended of itself.
- *  - A round is one plan; an answer carries its action's round, so that late ones are known. A
- *    refused lease costs a round, a lost host an attempt.
- *  - The caller writes the job to its store after inf_job_handle() and before it takes the actions.
- */
+ *  - Every state before SAVING has a deadline, after which missing replies count as failures.
+ *    For QUEUED it is one week after submission. SAVING waits only for the local disk.
+ *  - DONE means that the result is on disk. If it cannot be written, the job fails but retains the
+ *    downloaded output files, so that saving can be retried.
+ *  - Every failure from LEASING on goes through SETTLING. Each lease that a host holds, or may hold
+ *    because its reply is missing, is settled, released or abandoned before the job continues.
+ *  - A program that is cancelled or near its time limit first receives SIGTERM. The job stays
+ *    RUNNING, and keeps paying, during the grace period.
+ *  - COLLECTING starts by stopping the program, unless it has already exited.
+ *  - A round is one plan. Each reply carries the round of its action, which identifies stale
+ *    replies. A refused lease starts a new round; a lost host also starts a new attempt.
+ *  - The caller must store the job after inf_job_handle() and before performing the actions. */
 
 #define STAGE_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
 #define CHECK_TIMEOUT_US (30 * G_USEC_PER_SEC)
 #define LAUNCH_TIMEOUT_US (60 * G_USEC_PER_SEC)
-/* plans in a row that may come to nothing without costing an attempt */
+/* The number of consecutive failed rounds that do not count as an attempt. */
 #define MAX_FREE_ROUNDS 8
 #define MAX_PROGRESS_BYTES 256
 
 /**
  * inf_job_new:
- * @id: 16 random bytes
- * @name: its name, unique on this node
- * @spec: what to run; valid
- * @unix_us: now
+ * @name: unique on this node
+ * @spec: must be valid
+ * @unix_us: the submission time
  *
- * Returns: (transfer full): a job that begins with %INF_JOB_EVENT_SUBMITTED
+ * Returns: (transfer full): a job whose first event must be %INF_JOB_EVENT_SUBMITTED
  */
 InfJob *
 inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpec *spec,
@@ -64,75 +60,79 @@ inf_job_new (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobSpe
 }
 
 static void
-begin_step (InfJobTurn *turn, InfJobState state, gint64 timeout_us, InfJobActionType type)
+begin_step (InfJobTransition *transition, InfJobState state, gint64 timeout_us,
+            InfJobActionType type)
 {
-  inf_job_turn_enter (turn, state, timeout_us);
-  inf_job_turn_act_on_held (turn, type);
+  inf_job_transition_enter (transition, state, timeout_us);
+  inf_job_transition_act_on_held (transition, type);
 }
 
-/* The leases are held. */
+/* Starts staging. All leases must be held. */
 void
-inf_job_turn_stage (InfJobTurn *turn)
+inf_job_transition_stage (InfJobTransition *transition)
 {
-  begin_step (turn, INF_JOB_STAGING, STAGE_IDLE_TIMEOUT_US, INF_JOB_ACTION_STAGE);
+  begin_step (transition, INF_JOB_STAGING, STAGE_IDLE_TIMEOUT_US, INF_JOB_ACTION_STAGE);
 }
 
 static void
-step_done (InfJobTurn *turn)
+step_done (InfJobTransition *transition)
 {
-  switch (turn->job->state)
+  switch (transition->job->state)
     {
     case INF_JOB_STAGING:
-      begin_step (turn, INF_JOB_CHECKING, CHECK_TIMEOUT_US, INF_JOB_ACTION_CHECK);
+      begin_step (transition, INF_JOB_CHECKING, CHECK_TIMEOUT_US, INF_JOB_ACTION_CHECK);
       return;
     case INF_JOB_CHECKING:
-      begin_step (turn, INF_JOB_LAUNCHING, LAUNCH_TIMEOUT_US, INF_JOB_ACTION_LAUNCH);
+      begin_step (transition, INF_JOB_LAUNCHING, LAUNCH_TIMEOUT_US, INF_JOB_ACTION_LAUNCH);
       return;
     default:
-      turn->job->is_metered = TRUE;
-      begin_step (turn, INF_JOB_RUNNING,
-                  (gint64)turn->job->spec->time_limit_us - inf_job_get_notice_us (turn->job),
+      transition->job->is_metered = TRUE;
+      begin_step (transition, INF_JOB_RUNNING,
+                  (gint64)transition->job->spec->time_limit_us
+                      - inf_job_get_grace_us (transition->job),
                   INF_JOB_ACTION_START_METER);
       return;
     }
 }
 
 static void
-host_ready (InfJobTurn *turn, InfJobHost *host)
+host_ready (InfJobTransition *transition, InfJobHost *host)
 {
   if (!host)
     return;
   host->is_ready = TRUE;
-  if (turn->job->state == INF_JOB_STAGING)
-    turn->job->deadline_us = turn->now_us + STAGE_IDLE_TIMEOUT_US;
-  if (inf_job_are_hosts_ready (turn->job))
-    step_done (turn);
+  if (transition->job->state == INF_JOB_STAGING)
+    transition->job->deadline_us = transition->now_us + STAGE_IDLE_TIMEOUT_US;
+  if (inf_job_are_hosts_ready (transition->job))
+    step_done (transition);
 }
 
 static void
-step_failed (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *event)
+step_failed (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
-  static const char *const otherwise[INF_JOB_N_STEPS] = {
-    [INF_JOB_STAGING] = "the files could not be brought there",
-    [INF_JOB_CHECKING] = "is not fit to run the program",
-    [INF_JOB_LAUNCHING] = "the program could not be started",
+  static const char *const fallback[INF_JOB_N_STEPS] = {
+    [INF_JOB_STAGING] = "cannot transfer the input files",
+    [INF_JOB_CHECKING] = "the pre-launch check failed",
+    [INF_JOB_LAUNCHING] = "cannot start the program",
   };
   static const char *const codes[INF_JOB_N_STEPS] = {
     [INF_JOB_STAGING] = "staging-failed",
     [INF_JOB_CHECKING] = "checking-failed",
     [INF_JOB_LAUNCHING] = "launching-failed",
   };
-  g_autofree char *text = inf_job_reason_of_host (host, event->text, otherwise[turn->job->state]);
-  GVariant *cause = inf_job_cause_of_host (codes[turn->job->state], host, event->text);
+  g_autofree char *text
+      = inf_job_reason_of_host (host, event->text, fallback[transition->job->state]);
+  GVariant *cause = inf_job_cause_of_host (codes[transition->job->state], host, event->text);
 
-  /* Nothing has run, and neither host is to blame: that costs no attempt. */
+  /* Two hosts cannot reach each other. Nothing has run yet and neither host is at fault, so this
+   * does not count as an attempt. */
   if (event->type == INF_JOB_EVENT_CHECK_FAILED && event->flag
-      && turn->job->refusals++ < MAX_FREE_ROUNDS)
-    inf_job_turn_end (turn, INF_JOB_OUTCOME_REPLAN, event->code, text, cause);
+      && transition->job->refusals++ < MAX_FREE_ROUNDS)
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, event->code, text, cause);
   else if (host)
-    inf_job_turn_fail (turn, host, event->code, text, cause);
+    inf_job_transition_fail (transition, host, event->code, text, cause);
   else
-    inf_job_turn_end (turn, INF_JOB_OUTCOME_FAILED, event->code, text, cause);
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, event->code, text, cause);
 }
 
 static InfJobHost *
@@ -145,51 +145,51 @@ first_unready (const InfJob *job)
 }
 
 static void
-step_deadline (InfJobTurn *turn)
+step_deadline (InfJobTransition *transition)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
   InfJobHost *host = first_unready (job);
 
   if (job->state == INF_JOB_RUNNING)
     {
-      g_autofree char *text = g_strdup_printf ("stopped at its time limit of %.1f s",
+      g_autofree char *text = g_strdup_printf ("time limit of %.1f s exceeded",
                                                (double)job->spec->time_limit_us / G_USEC_PER_SEC);
-      inf_job_turn_terminate (
-          turn, INF_JOB_OUTCOME_FAILED, INF_ERROR_TIMED_OUT, text,
+      inf_job_transition_terminate (
+          transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_TIMED_OUT, text,
           g_variant_new_parsed ("{'code': <'time-limit'>, 'us': <%t>}", job->spec->time_limit_us));
     }
   else if (job->state == INF_JOB_LAUNCHING)
-    inf_job_turn_fail (turn, NULL, INF_ERROR_TIMED_OUT, "the program did not start in time",
-                       inf_job_cause ("launching-late"));
+    inf_job_transition_fail (transition, NULL, INF_ERROR_TIMED_OUT,
+                             "timed out starting the program", inf_job_cause ("launching-timeout"));
   else
     {
-      g_autofree char *text = inf_job_reason_of_host (host, NULL,
-                                                      job->state == INF_JOB_STAGING
-                                                          ? "the files did not arrive there in time"
-                                                          : "did not answer the check in time");
-      inf_job_turn_fail (
-          turn, host, INF_ERROR_TIMED_OUT, text,
-          inf_job_cause_of_host (job->state == INF_JOB_STAGING ? "staging-late" : "checking-late",
-                                 host, NULL));
+      g_autofree char *text = inf_job_reason_of_host (
+          host, NULL,
+          job->state == INF_JOB_STAGING ? "timed out transferring the input files"
+                                        : "timed out waiting for the pre-launch check");
+      inf_job_transition_fail (
+          transition, host, INF_ERROR_TIMED_OUT, text,
+          inf_job_cause_of_host (
+              job->state == INF_JOB_STAGING ? "staging-timeout" : "checking-timeout", host, NULL));
     }
 }
 
 static void
-host_lost (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *event)
+host_lost (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
   if (!host || host->is_lost)
     return;
-  g_autofree char *text = inf_job_reason_of_loss (turn->job, host, event);
-  GVariant *cause = inf_job_cause_of_loss (turn->job, host, event);
-  /* One that ended the job keeps what the program wrote. */
+  g_autofree char *text = inf_job_reason_of_loss (transition->job, host, event);
+  GVariant *cause = inf_job_cause_of_loss (transition->job, host, event);
+  /* A host that stopped the job still has the output files, so it is not lost. */
   host->is_lost = event->type != INF_JOB_EVENT_HOST_STOPPED;
   host->is_dead = event->type == INF_JOB_EVENT_HOST_DEAD;
-  inf_job_turn_fail (turn, host, INF_ERROR_JOB_FAILED, text, cause);
+  inf_job_transition_fail (transition, host, INF_ERROR_JOB_FAILED, text, cause);
 }
 
-/* Whether @event answers the action that the present state waits for. */
+/* Returns whether an event of @type replies to the action that @state is waiting for. */
 static gboolean
-answers_step (InfJobState state, InfJobEventType type)
+is_reply_for_state (InfJobState state, InfJobEventType type)
 {
   switch (state)
     {
@@ -206,36 +206,36 @@ answers_step (InfJobState state, InfJobEventType type)
 }
 
 static void
-answered (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *event)
+handle_reply (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
   switch (event->type)
     {
     case INF_JOB_EVENT_STAGED:
     case INF_JOB_EVENT_CHECKED:
-      host_ready (turn, host);
+      host_ready (transition, host);
       return;
     case INF_JOB_EVENT_LAUNCHED:
-      step_done (turn);
+      step_done (transition);
       return;
     case INF_JOB_EVENT_PROGRAM_EXITED:
-      inf_job_turn_exited (turn, event);
+      inf_job_transition_exited (transition, event);
       return;
     default:
-      step_failed (turn, host, event);
+      step_failed (transition, host, event);
       return;
     }
 }
 
-/* STAGING, CHECKING, LAUNCHING and RUNNING: the hosts are ours, and any trouble ends the attempt.
- */
+/* Handles an event in STAGING, CHECKING, LAUNCHING or RUNNING, where any failure ends the
+ * attempt. */
 static void
-in_step (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *event)
+in_step (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *event)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   if (job->state == INF_JOB_RUNNING && job->outcome != INF_JOB_OUTCOME_NONE)
     {
-      inf_job_turn_in_grace (turn, host, event);
+      inf_job_transition_in_grace (transition, host, event);
       return;
     }
   switch (event->type)
@@ -243,46 +243,46 @@ in_step (InfJobTurn *turn, InfJobHost *host, const InfJobEvent *event)
     case INF_JOB_EVENT_HOST_DEAD:
     case INF_JOB_EVENT_LINK_LOST:
     case INF_JOB_EVENT_HOST_STOPPED:
-      host_lost (turn, host, event);
+      host_lost (transition, host, event);
       return;
-    case INF_JOB_EVENT_MOVED:
+    case INF_JOB_EVENT_TRANSFER_PROGRESS:
       if (job->state == INF_JOB_STAGING)
-        inf_job_turn_moved (turn, event, STAGE_IDLE_TIMEOUT_US);
+        inf_job_transition_note_progress (transition, event, STAGE_IDLE_TIMEOUT_US);
       return;
     case INF_JOB_EVENT_TICK:
-      step_deadline (turn);
+      step_deadline (transition);
       return;
     default:
-      if (answers_step (job->state, event->type))
-        answered (turn, host, event);
+      if (is_reply_for_state (job->state, event->type))
+        handle_reply (transition, host, event);
       return;
     }
 }
 
 static void
-in_queued (InfJobTurn *turn, const InfJobEvent *event)
+in_queued (InfJobTransition *transition, const InfJobEvent *event)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   switch (event->type)
     {
     case INF_JOB_EVENT_SUBMITTED:
       if (job->round == 0)
-        inf_job_turn_begin_round (turn);
+        inf_job_transition_begin_round (transition);
       return;
     case INF_JOB_EVENT_HOSTS_FOUND:
       if (job->round > 0)
-        inf_job_turn_begin_round (turn);
+        inf_job_transition_begin_round (transition);
       return;
     case INF_JOB_EVENT_HOSTS_MISSING:
       inf_job_set_reason (job, event->code, event->text, event->cause);
       return;
     case INF_JOB_EVENT_TICK:
       {
-        g_autofree char *text
-            = g_strdup_printf ("waited a week for hosts: %s", job->reason ? job->reason : "none");
-        inf_job_turn_end (turn, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_HOSTS, text,
-                          inf_job_cause ("waited-too-long"));
+        g_autofree char *text = g_strdup_printf ("gave up after waiting a week for hosts: %s",
+                                                 job->reason ? job->reason : "none");
+        inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_HOSTS, text,
+                                inf_job_cause ("queue-timeout"));
         return;
       }
     default:
@@ -290,79 +290,80 @@ in_queued (InfJobTurn *turn, const InfJobEvent *event)
     }
 }
 
-/* The node has come back: what ran is gone, and what was asked may or may not have been done. */
+/* Resumes a job after a node restart. The program is no longer running, and earlier requests may
+ * or may not have taken effect. */
 static void
-restarted (InfJobTurn *turn)
+restarted (InfJobTransition *transition)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
   for (guint i = 0; i < job->past_hosts->len; i++)
     {
       InfJobHost *host = job->past_hosts->pdata[i];
       if (host->lease == INF_JOB_LEASE_CLOSING)
-        inf_job_turn_act_on (turn, INF_JOB_ACTION_RELEASE, host->round, host);
+        inf_job_transition_act_on (transition, INF_JOB_ACTION_RELEASE, host->round, host);
     }
   switch (job->state)
     {
     case INF_JOB_QUEUED:
     case INF_JOB_PLANNING:
-      inf_job_turn_begin_round (turn);
+      inf_job_transition_begin_round (transition);
       return;
     case INF_JOB_LEASING:
     case INF_JOB_STAGING:
     case INF_JOB_CHECKING:
-      inf_job_turn_end (turn, INF_JOB_OUTCOME_REPLAN, INF_ERROR_FAILED,
-                        "this node was restarted before the program had begun",
-                        inf_job_cause ("restarted"));
+      inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, INF_ERROR_FAILED,
+                              "this node restarted before the program started",
+                              inf_job_cause ("restarted"));
       return;
     case INF_JOB_LAUNCHING:
     case INF_JOB_RUNNING:
       if (job->outcome != INF_JOB_OUTCOME_NONE)
         {
-          inf_job_turn_stop_program (turn); /* it was on its way to an end */
+          inf_job_transition_stop_program (transition); /* it was already terminating */
           return;
         }
-      inf_job_turn_fail (turn, NULL, INF_ERROR_JOB_FAILED,
-                         "this node was restarted while the program ran",
-                         inf_job_cause ("restarted"));
+      inf_job_transition_fail (transition, NULL, INF_ERROR_JOB_FAILED,
+                               "this node restarted while the program was running",
+                               inf_job_cause ("restarted"));
       return;
     case INF_JOB_COLLECTING:
       if (job->is_stopping)
-        inf_job_turn_stop_program (turn);
+        inf_job_transition_stop_program (transition);
       else
-        inf_job_turn_collect (turn);
+        inf_job_transition_collect (transition);
       return;
-    case INF_JOB_KEEPING:
-      inf_job_turn_keep (turn);
+    case INF_JOB_SAVING:
+      inf_job_transition_save (transition);
       return;
     default:
-      inf_job_turn_settle (turn);
+      inf_job_transition_settle (transition);
       return;
     }
 }
 
-/* What has not begun waits until this node is back; what runs can't go on without it, and what only
- * has to be brought home or written goes on then. */
+/* Prepares a job for a node shutdown. A job that has not launched is planned again after the
+ * restart, and a running program is stopped. Collecting, settling and saving resume later. */
 static void
-node_stops (InfJobTurn *turn, const char *text)
+node_stopping (InfJobTransition *transition, const char *text)
 {
-  switch (turn->job->state)
+  switch (transition->job->state)
     {
     case INF_JOB_LEASING:
     case INF_JOB_STAGING:
     case INF_JOB_CHECKING:
-      inf_job_turn_end (turn, INF_JOB_OUTCOME_REPLAN, INF_ERROR_FAILED, text,
-                        inf_job_cause ("node-stopped"));
+      inf_job_transition_end (transition, INF_JOB_OUTCOME_REPLAN, INF_ERROR_FAILED, text,
+                              inf_job_cause ("node-stopped"));
       return;
     case INF_JOB_LAUNCHING:
     case INF_JOB_RUNNING:
-      if (turn->job->outcome != INF_JOB_OUTCOME_NONE)
-        inf_job_turn_stop_program (turn); /* it was on its way to an end */
+      if (transition->job->outcome != INF_JOB_OUTCOME_NONE)
+        inf_job_transition_stop_program (transition); /* it was already terminating */
       else
         {
-          g_autofree char *reason = g_strdup_printf ("stopped while it ran, as %s", text);
-          inf_job_turn_fail (turn, NULL, INF_ERROR_JOB_FAILED, reason,
-                             inf_job_cause ("node-stopped"));
+          g_autofree char *reason = g_strdup_printf ("the program was interrupted: %s", text);
+          inf_job_transition_fail (transition, NULL, INF_ERROR_JOB_FAILED, reason,
+                                   inf_job_cause ("node-stopped"));
         }
       return;
     default:
@@ -371,33 +372,35 @@ node_stops (InfJobTurn *turn, const char *text)
 }
 
 static void
-credits_out (InfJobTurn *turn, const InfJobEvent *event)
+out_of_credits (InfJobTransition *transition, const InfJobEvent *event)
 {
-  const char *text = event->text && *event->text ? event->text : "the credits ran out";
+  const char *text = event->text && *event->text ? event->text : "out of credits";
 
-  if (turn->job->state == INF_JOB_RUNNING && turn->job->outcome != INF_JOB_OUTCOME_NONE)
-    inf_job_turn_stop_program (turn);
-  else if (turn->job->state >= INF_JOB_PLANNING && turn->job->state <= INF_JOB_RUNNING)
-    inf_job_turn_end (turn, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_CREDITS, text,
-                      inf_job_cause ("credits-out"));
+  if (transition->job->state == INF_JOB_RUNNING && transition->job->outcome != INF_JOB_OUTCOME_NONE)
+    inf_job_transition_stop_program (transition);
+  else if (transition->job->state >= INF_JOB_PLANNING && transition->job->state <= INF_JOB_RUNNING)
+    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_CREDITS, text,
+                            inf_job_cause ("out-of-credits"));
 }
 
 static void
-node_failed (InfJobTurn *turn, const char *text)
+node_failed (InfJobTransition *transition, const char *text)
 {
-  /* Nothing has run yet, and the next round begins only when the disk takes the job again. */
-  gboolean tries_again = turn->job->spec->wait_for_hosts && turn->job->state < INF_JOB_LAUNCHING
-                         && turn->job->refusals++ < MAX_FREE_ROUNDS;
+  /* Planning again is safe: nothing has run, and no round starts until the job can be stored. */
+  gboolean can_retry = transition->job->spec->wait_for_hosts
+                       && transition->job->state < INF_JOB_LAUNCHING
+                       && transition->job->refusals++ < MAX_FREE_ROUNDS;
 
-  if (turn->job->state == INF_JOB_RUNNING && turn->job->outcome != INF_JOB_OUTCOME_NONE)
-    inf_job_turn_stop_program (turn);
-  else if (turn->job->state >= INF_JOB_PLANNING && turn->job->state <= INF_JOB_RUNNING)
-    inf_job_turn_end (turn, tries_again ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED,
-                      INF_ERROR_FAILED, text, inf_job_cause_of_host ("node-failed", NULL, text));
+  if (transition->job->state == INF_JOB_RUNNING && transition->job->outcome != INF_JOB_OUTCOME_NONE)
+    inf_job_transition_stop_program (transition);
+  else if (transition->job->state >= INF_JOB_PLANNING && transition->job->state <= INF_JOB_RUNNING)
+    inf_job_transition_end (transition, can_retry ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED,
+                            INF_ERROR_FAILED, text,
+                            inf_job_cause_of_host ("node-failed", NULL, text));
 }
 
 static void
-take_note (InfJob *job, const InfJobEvent *event)
+record_status (InfJob *job, const InfJobEvent *event)
 {
   InfJobHost *host = event->host ? inf_job_get_host (job, event->host) : NULL;
 
@@ -418,7 +421,7 @@ take_note (InfJob *job, const InfJobEvent *event)
 }
 
 static gboolean
-is_answer (InfJobEventType type)
+is_reply (InfJobEventType type)
 {
   switch (type)
     {
@@ -438,102 +441,104 @@ is_answer (InfJobEventType type)
     case INF_JOB_EVENT_COLLECT_FAILED:
     case INF_JOB_EVENT_SETTLED:
     case INF_JOB_EVENT_SETTLE_FAILED:
-    case INF_JOB_EVENT_KEPT:
-    case INF_JOB_EVENT_KEEP_FAILED:
+    case INF_JOB_EVENT_SAVED:
+    case INF_JOB_EVENT_SAVE_FAILED:
       return TRUE;
     default:
       return FALSE;
     }
 }
 
-/* Whether @event belongs to the present round, and is not its deadline's tick before its time. */
+/* Returns whether @event applies now: it belongs to the current round, or is a tick at or after
+ * the deadline. */
 static gboolean
 is_due (const InfJob *job, gint64 now_us, const InfJobEvent *event)
 {
   if (event->type == INF_JOB_EVENT_TICK)
     return now_us >= job->deadline_us;
-  if (job->state == INF_JOB_QUEUED && is_answer (event->type))
+  if (job->state == INF_JOB_QUEUED && is_reply (event->type))
     return FALSE;
-  return event->round == job->round || (event->round == 0 && !is_answer (event->type));
+  return event->round == job->round || (event->round == 0 && !is_reply (event->type));
 }
 
 static void
-handle_in_state (InfJobTurn *turn, const InfJobEvent *event)
+handle_in_state (InfJobTransition *transition, const InfJobEvent *event)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
   InfJobHost *host = event->host ? inf_job_get_host (job, event->host) : NULL;
 
   switch (job->state)
     {
     case INF_JOB_QUEUED:
-      in_queued (turn, event);
+      in_queued (transition, event);
       return;
     case INF_JOB_PLANNING:
-      inf_job_turn_in_planning (turn, event);
+      inf_job_transition_in_planning (transition, event);
       return;
     case INF_JOB_LEASING:
-      inf_job_turn_in_leasing (turn, host, event);
+      inf_job_transition_in_leasing (transition, host, event);
       return;
     case INF_JOB_COLLECTING:
-      inf_job_turn_in_collecting (turn, host, event);
+      inf_job_transition_in_collecting (transition, host, event);
       return;
     case INF_JOB_SETTLING:
-      inf_job_turn_in_settling (turn, host, event);
+      inf_job_transition_in_settling (transition, host, event);
       return;
-    case INF_JOB_KEEPING:
-      inf_job_turn_in_keeping (turn, event);
+    case INF_JOB_SAVING:
+      inf_job_transition_in_saving (transition, event);
       return;
     default:
-      in_step (turn, host, event);
+      in_step (transition, host, event);
       return;
     }
 }
 
 static void
-dispatch (InfJobTurn *turn, const InfJobEvent *event)
+dispatch (InfJobTransition *transition, const InfJobEvent *event)
 {
-  InfJob *job = turn->job;
+  InfJob *job = transition->job;
 
-  /* also when it is over, and only the disk does not know yet */
-  if (event->type == INF_JOB_EVENT_HELD_UP)
+  /* This also applies to a finished job whose final state is not on disk yet. */
+  if (event->type == INF_JOB_EVENT_BLOCKED)
     {
-      g_free (job->movement);
-      job->movement = event->text ? inf_job_text_clean (event->text, -1, MAX_PROGRESS_BYTES) : NULL;
-      job->is_held_up = TRUE;
+      g_free (job->step_status);
+      job->step_status
+          = event->text ? inf_job_text_clean (event->text, -1, MAX_PROGRESS_BYTES) : NULL;
+      job->is_blocked = TRUE;
       return;
     }
-  if (event->type == INF_JOB_EVENT_KEEP_REQUESTED)
+  if (event->type == INF_JOB_EVENT_SAVE_REQUESTED)
     {
-      if (inf_job_is_finished (job) && job->unkept)
-        inf_job_turn_keep (turn);
+      if (inf_job_is_finished (job) && job->save_error)
+        inf_job_transition_save (transition);
       return;
     }
-  if (inf_job_is_finished (job) || !is_due (job, turn->now_us, event))
+  if (inf_job_is_finished (job) || !is_due (job, transition->now_us, event))
     {
-      if (is_answer (event->type))
-        inf_job_turn_late_answer (turn, event);
+      if (is_reply (event->type))
+        inf_job_transition_late_reply (transition, event);
       return;
     }
   switch (event->type)
     {
     case INF_JOB_EVENT_CANCEL_REQUESTED:
-      inf_job_turn_cancel (turn, event->text);
+      inf_job_transition_cancel (transition, event->text);
       return;
     case INF_JOB_EVENT_RESTARTED:
-      restarted (turn);
+      restarted (transition);
       return;
-    case INF_JOB_EVENT_NODE_STOPS:
-      node_stops (turn, event->text ? event->text : "this node was stopped");
+    case INF_JOB_EVENT_NODE_STOPPING:
+      node_stopping (transition, event->text ? event->text : "this node was stopped");
       return;
-    case INF_JOB_EVENT_CREDITS_OUT:
-      credits_out (turn, event);
+    case INF_JOB_EVENT_OUT_OF_CREDITS:
+      out_of_credits (transition, event);
       return;
     case INF_JOB_EVENT_NODE_FAILED:
-      node_failed (turn, event->text ? event->text : "this node can't go on with it");
+      node_failed (transition, event->text ? event->text : "this node cannot continue the job");
       return;
     default:
-      take_note (job, event);
-      handle_in_state (turn, event);
+      record_status (job, event);
+      handle_in_state (transition, event);
       return;
     }
 }
@@ -541,29 +546,28 @@ dispatch (InfJobTurn *turn, const InfJobEvent *event)
 /**
  * inf_job_handle:
  * @now_us: the monotonic time
- * @unix_us: the time of day, for the record
- * @event: what happened
+ * @unix_us: the wall-clock time, for timestamps
  *
- * Moves the job on. The caller writes it to the store, then takes the actions in order; each is
- * answered by the events that #InfJobActionType names, with the action's round. An event that does
- * not fit the state changes nothing.
+ * Advances the state machine. The caller must store the job and then perform the actions in order.
+ * It reports each result with the events listed in #InfJobActionType, tagged with the action's
+ * round. An event that does not apply to the current state is ignored.
  *
- * Returns: (transfer full) (element-type InfJobAction): what is to be done; may be empty
+ * Returns: (transfer full) (element-type InfJobAction): the actions, possibly none
  */
 GPtrArray *
 inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const InfJobEvent *event)
 {
-  InfJobTurn turn = { .job = job, .now_us = now_us, .unix_us = unix_us };
+  InfJobTransition transition = { .job = job, .now_us = now_us, .unix_us = unix_us };
 
-  turn.actions = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_action_free);
-  dispatch (&turn, event);
-  return turn.actions;
+  transition.actions = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_action_free);
+  dispatch (&transition, event);
+  return transition.actions;
 }
 
 /**
  * inf_job_get_deadline_us:
  *
- * Returns: the monotonic time at which %INF_JOB_EVENT_TICK is due; %G_MAXINT64: never
+ * Returns: the monotonic time at which %INF_JOB_EVENT_TICK is due, or %G_MAXINT64 for never
  */
 gint64
 inf_job_get_deadline_us (const InfJob *job)

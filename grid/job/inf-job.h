@@ -7,17 +7,17 @@
 
 #include <glib.h>
 
-/* id, name, state, attempt, round, refusals, submitted, ended; steps (began, ended); hosts; past
- * hosts; excluded peers; (outcome, code, reason, problem's code, problem, stopping, metered,
- * exited); (progress, text, summary); (worst case, exit status, log path) */
+/* The stored form of a job: id, name, state, attempt, round, refusals, submission time, end
+ * time; steps (began, ended); hosts; past hosts; excluded peers; (outcome, code, reason, problem
+ * code, problem, stopping, metered, failed exit); (progress, text, summary); (worst-case cost,
+ * exit status, log path). */
 #define INF_JOB_TYPE                                                                               \
   "(aysyuuuxxa(xx)a" INF_JOB_HOST_TYPE "a" INF_JOB_HOST_TYPE "aay(yususbbb)(dss)(tis))"
 
 /**
  * InfJobState:
  *
- * Where a job stands; drawn at the top of inf-job.c. Those before the final ones are also its
- * steps.
+ * The state of a job; see the diagram in inf-job.c. The non-final states are also called steps.
  */
 typedef enum
 {
@@ -30,19 +30,19 @@ typedef enum
   INF_JOB_RUNNING,
   INF_JOB_COLLECTING,
   INF_JOB_SETTLING,
-  INF_JOB_KEEPING,
+  INF_JOB_SAVING,
   INF_JOB_DONE,
   INF_JOB_FAILED,
   INF_JOB_CANCELLED,
 } InfJobState;
 
-#define INF_JOB_N_STEPS (INF_JOB_KEEPING + 1)
+#define INF_JOB_N_STEPS (INF_JOB_SAVING + 1)
 #define INF_JOB_N_STATES (INF_JOB_CANCELLED + 1)
 
 /**
  * InfJobStep:
- * @began_unix_us: when the step was last entered; 0: never
- * @ended_unix_us: when it was last left; 0: not yet
+ * @began_unix_us: when the step was last entered, or 0 if never
+ * @ended_unix_us: when it was last left, or 0 if it has not been left yet
  */
 typedef struct
 {
@@ -86,13 +86,13 @@ const char *inf_job_get_reason (const InfJob *job);
 GVariant *inf_job_get_cause (const InfJob *job);
 void inf_job_set_cause (InfJob *job, GVariant *cause);
 InfError inf_job_get_error_code (const InfJob *job);
-const char *inf_job_get_unkept (const InfJob *job);
-void inf_job_set_unkept (InfJob *job, const char *text);
+const char *inf_job_get_save_error (const InfJob *job);
+void inf_job_set_save_error (InfJob *job, const char *text);
 char *inf_job_dup_state_text (const InfJob *job);
 int inf_job_get_exit_status (const InfJob *job);
 double inf_job_get_progress (const InfJob *job);
 const char *inf_job_get_progress_text (const InfJob *job);
-gboolean inf_job_is_held_up (const InfJob *job);
+gboolean inf_job_is_blocked (const InfJob *job);
 const char *inf_job_get_summary (const InfJob *job);
 guint64 inf_job_get_spent_ucredits (const InfJob *job);
 GVariant *inf_job_describe_spent (const InfJob *job);

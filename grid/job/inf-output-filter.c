@@ -58,9 +58,9 @@ names_components (char **patterns, const char *path, NeedsNaming needs_naming)
 /**
  * inf_output_filter_names_risky:
  *
- * Returns: whether each component of @path that is hidden or looks like an option is spelled with
- *   its first character by a pattern that matches @path; %TRUE if there is none. `.git` names
- *   `.git/config`, but `*` does not
+ * Returns: whether every component of @path that is hidden or looks like an option is named
+ *   explicitly, including its first character, by a pattern that matches @path. For example, `.git`
+ *   names `.git/config`, but `*` does not. %TRUE if there is no such component
  */
 gboolean
 inf_output_filter_names_risky (char **patterns, const char *path)
@@ -89,7 +89,7 @@ static gboolean
 is_unwanted_cache (const InfJobSpec *spec, const char *path)
 {
   return !names_components (spec->outputs, path, is_cache)
-         && !names_components (spec->restart_files, path, is_cache);
+         && !names_components (spec->checkpoint_files, path, is_cache);
 }
 
 /**
@@ -122,11 +122,11 @@ is_wanted (const InfJobSpec *spec, const char *path, gboolean use_patterns)
 
 /**
  * inf_output_filter_apply:
- * @use_patterns: %FALSE to keep files that match no output pattern
+ * @use_patterns: %FALSE to include files that match no output pattern
  *
- * Caches are left out unless a pattern names them.
+ * Filters @list. Cache directories are left out unless a pattern names them.
  *
- * Returns: (transfer full): the wanted files of @list, and the wanted ones that are missing
+ * Returns: (transfer full): the wanted files and the wanted missing entries of @list
  */
 InfFileList *
 inf_output_filter_apply (const InfJobSpec *spec, const InfFileList *list, gboolean use_patterns)

@@ -6,8 +6,9 @@
 #include <math.h>
 #include <string.h>
 
-/* A job's output is whatever a stranger's program writes: lines without end, half characters, key
- * words with nonsense after them. What is not exactly a progress or summary line is a plain one. */
+/* Splits a job's output into lines and recognizes progress and summary lines. The output is
+ * untrusted: it may have endless lines, invalid UTF-8 or malformed values. A malformed progress
+ * or summary line is treated as plain output. */
 
 #define PROGRESS_WORD "progress "
 #define SUMMARY_WORD "summary "
@@ -22,10 +23,9 @@ struct _InfProgressParser
 
 /**
  * inf_progress_parser_new:
- * @func: called with each line, which is valid during the call only
- * @user_data: for @func
+ * @func: called for each line; the line is valid only during the call
  *
- * Returns: (transfer full): a parser at the beginning of a line
+ * Returns: (transfer full): a new parser
  */
 InfProgressParser *
 inf_progress_parser_new (InfProgressLineFunc func, gpointer user_data)
@@ -64,7 +64,7 @@ parse_fraction (const char *text, double *ret_fraction, const char **ret_rest)
   char *end;
   double fraction;
 
-  /* g_ascii_strtod() also takes "inf", "nan" and hexadecimal, which no program means. */
+  /* Require a leading digit, because g_ascii_strtod() also accepts "inf" and "nan". */
   if (!g_ascii_isdigit (*text))
     return FALSE;
   fraction = g_ascii_strtod (text, &end);
@@ -109,7 +109,7 @@ static void
 report_line (InfProgressParser *parser, gboolean is_cut)
 {
   GByteArray *bytes = parser->line;
-  /* A byte that is no UTF-8 becomes a character of three. */
+  /* Each invalid byte is replaced by U+FFFD, which takes three bytes. */
   g_autofree char *text
       = inf_job_text_clean ((const char *)bytes->data, (gssize)bytes->len, (gsize)3 * bytes->len);
 
@@ -124,9 +124,9 @@ report_line (InfProgressParser *parser, gboolean is_cut)
 
 /**
  * inf_progress_parser_feed:
- * @data: (array length=size_bytes): what was read; may begin and end anywhere
+ * @data: (array length=size_bytes): output that need not start or end at a line boundary
  *
- * Calls the parser's function for every line that is complete by now.
+ * Calls the parser's callback for every line that is now complete.
  */
 void
 inf_progress_parser_feed (InfProgressParser *parser, const void *data, gsize size_bytes)
@@ -135,15 +135,15 @@ inf_progress_parser_feed (InfProgressParser *parser, const void *data, gsize siz
 
   while (size_bytes > 0)
     {
-      gsize room = INF_PROGRESS_LINE_MAX_BYTES - parser->line->len;
+      gsize space = INF_PROGRESS_LINE_MAX_BYTES - parser->line->len;
       const guint8 *end = memchr (bytes, '\n', size_bytes);
       gsize length = end ? (gsize)(end - bytes) : size_bytes;
-      gsize taken = MIN (length, room);
+      gsize taken = MIN (length, space);
 
       g_byte_array_append (parser->line, bytes, (guint)taken);
       bytes += taken;
       size_bytes -= taken;
-      if (length > room)
+      if (length > space)
         report_line (parser, TRUE);
       else if (end)
         {
@@ -157,7 +157,7 @@ inf_progress_parser_feed (InfProgressParser *parser, const void *data, gsize siz
 /**
  * inf_progress_parser_finish:
  *
- * The output has ended: a last line without its end counts too.
+ * Reports the last line if it has no final newline. Call this at the end of the output.
  */
 void
 inf_progress_parser_finish (InfProgressParser *parser)

@@ -20,12 +20,11 @@ typedef enum
 
 /**
  * InfProgressLine:
- * @kind: what it is
- * @fraction: 0 to 1, of a %INF_PROGRESS_STEP
- * @text: what follows the key words, or the whole line of a %INF_PROGRESS_PLAIN: UTF-8 without
+ * @fraction: 0 to 1, for %INF_PROGRESS_STEP
+ * @text: the text after the keywords, or the whole line for %INF_PROGRESS_PLAIN; UTF-8 without
  *   control characters
- * @is_cut: whether this is a piece of a line longer than %INF_PROGRESS_LINE_MAX_BYTES that goes on
- *   in the next
+ * @is_cut: whether the line is longer than %INF_PROGRESS_LINE_MAX_BYTES and continues in the next
+ *   piece
  */
 typedef struct
 {

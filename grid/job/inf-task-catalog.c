@@ -4,14 +4,14 @@
 
 #include <string.h>
 
-/* The tasks that Infinity brings: whatever has a NAME.task in their directory, so that a new task
- * needs no code but its own. */
+/* The built-in tasks. Each one is described by a NAME.task file, so adding a task needs no
+ * change here. */
 
 #define SUFFIX ".task"
 
 struct _InfTaskCatalog
 {
-  GPtrArray *forms; /* of InfTaskForm, by name */
+  GPtrArray *forms; /* of InfTaskForm, sorted by name */
 };
 
 static gint
@@ -38,11 +38,10 @@ load_form (const char *directory, const char *file_name, GError **error)
 
 /**
  * inf_task_catalog_load:
- * @directory: where the NAME.task files are
  *
- * A file that is no task is told of and passed over; the others are there.
+ * Loads the NAME.task files in @directory. Invalid files are skipped with a warning.
  *
- * Returns: (transfer full): the tasks; none where there is no such directory
+ * Returns: (transfer full): the catalog, which is empty if @directory does not exist
  */
 InfTaskCatalog *
 inf_task_catalog_load (const char *directory)
@@ -72,10 +71,6 @@ inf_task_catalog_load (const char *directory)
   return catalog;
 }
 
-/**
- * inf_task_catalog_free:
- * @catalog: (nullable): a catalog
- */
 void
 inf_task_catalog_free (InfTaskCatalog *catalog)
 {
@@ -100,16 +95,16 @@ inf_task_catalog_has (const InfTaskCatalog *catalog, const char *name)
   return find_form (catalog, name) != NULL;
 }
 
-/* As inf_task_form_get_restart_files(); "" also where there is no such task. */
+/* Returns the task's checkpoint file pattern, or "" if it has none or does not exist. */
 const char *
-inf_task_catalog_get_restart_files (const InfTaskCatalog *catalog, const char *name)
+inf_task_catalog_get_checkpoint_files (const InfTaskCatalog *catalog, const char *name)
 {
   const InfTaskForm *form = find_form (catalog, name);
 
-  return form ? inf_task_form_get_restart_files (form) : "";
+  return form ? inf_task_form_get_checkpoint_files (form) : "";
 }
 
-/* Whether there is such a task, and it is of no use without a way to the internet. */
+/* Returns whether the task exists and needs internet access. */
 gboolean
 inf_task_catalog_uses_internet (const InfTaskCatalog *catalog, const char *name)
 {
@@ -118,7 +113,7 @@ inf_task_catalog_uses_internet (const InfTaskCatalog *catalog, const char *name)
   return form && inf_task_form_uses_internet (form);
 }
 
-/* Returns: (transfer full): as inf_task_form_describe(), in English; the task must exist */
+/* Returns: (transfer full): the English inf_task_form_describe() of the task, which must exist */
 GVariant *
 inf_task_catalog_describe_task (const InfTaskCatalog *catalog, const char *name)
 {
@@ -128,7 +123,7 @@ inf_task_catalog_describe_task (const InfTaskCatalog *catalog, const char *name)
 /**
  * inf_task_catalog_dup_names:
  *
- * Returns: (transfer full): the names of all tasks, for people; "" where there are none
+ * Returns: (transfer full): the comma-separated names of all tasks, or "" if there are none
  */
 char *
 inf_task_catalog_dup_names (const InfTaskCatalog *catalog)
@@ -143,9 +138,10 @@ inf_task_catalog_dup_names (const InfTaskCatalog *catalog)
 
 /**
  * inf_task_catalog_describe:
- * @language: of the texts, such as "de" or "de_AT"; "" for English
+ * @language: such as "de" or "de_AT", or "" for English
  *
- * Returns: (transfer floating): "aa{sv}", by name, each as inf_task_form_describe()
+ * Returns: (transfer floating): the inf_task_form_describe() of each task, sorted by name
+ *   (`aa{sv}`)
  */
 GVariant *
 inf_task_catalog_describe (const InfTaskCatalog *catalog, const char *language)

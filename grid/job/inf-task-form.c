@@ -33,26 +33,26 @@ typedef struct
   char *group;
   Type type;
   gboolean is_required;
-  char *initial; /* the default, as typed */
+  char *initial; /* the default value, unparsed */
   gint64 minimum;
   gint64 maximum;
   char *option;
   char *excludes;
-  GPtrArray *choices; /* of the names of their groups */
+  GPtrArray *choices; /* the key file group of each choice */
 } Parameter;
 
 struct _InfTaskForm
 {
   char *name;
   char *icon;
-  char *restart_files;
+  char *checkpoint_files;
   gboolean uses_internet;
   GPtrArray *parameters; /* of Parameter */
-  GKeyFile *file;        /* for the texts, in all languages */
+  GKeyFile *file;        /* provides the translated texts */
 };
 
 static const char *const task_keys[]
-    = { "Name", "Comment", "Icon", "Internet", "RestartFiles", NULL };
+    = { "Name", "Comment", "Icon", "Internet", "CheckpointFiles", NULL };
 static const char *const parameter_keys[] = { "Name",    "Comment", "Type",   "Required", "Default",
                                               "Minimum", "Maximum", "Option", "Excludes", NULL };
 static const char *const choice_keys[] = { "Name", NULL };
@@ -86,7 +86,7 @@ refuse (GError **error, const char *format, ...)
   return FALSE;
 }
 
-/* A key that is unknown was mistyped: its value would be missing without a word. */
+/* Rejects unknown keys, because a mistyped key would otherwise be ignored silently. */
 static gboolean
 check_keys (GKeyFile *file, const char *group, const char *const *known, GError **error)
 {
@@ -98,14 +98,14 @@ check_keys (GKeyFile *file, const char *group, const char *const *known, GError 
       g_autofree char *value = g_key_file_get_value (file, group, keys[i], NULL);
 
       if (!g_strv_contains (known, plain))
-        return refuse (error, "[%s] has the key “%s”, which means nothing", group, keys[i]);
+        return refuse (error, "[%s] has an unknown key '%s'", group, keys[i]);
       if (strlen (value) > MAX_TEXT_BYTES)
-        return refuse (error, "[%s] %s has more than %d bytes", group, keys[i], MAX_TEXT_BYTES);
+        return refuse (error, "[%s] %s is longer than %d bytes", group, keys[i], MAX_TEXT_BYTES);
     }
   return TRUE;
 }
 
-/* Returns: (transfer full) (nullable): a value that has to be there and say something */
+/* Returns: (transfer full) (nullable): the value of a required key, which must not be empty */
 static char *
 get_text (GKeyFile *file, const char *group, const char *key, GError **error)
 {
@@ -113,7 +113,7 @@ get_text (GKeyFile *file, const char *group, const char *key, GError **error)
 
   if (text && *text)
     return g_steal_pointer (&text);
-  refuse (error, "[%s] needs a %s", group, key);
+  refuse (error, "[%s] %s is required", group, key);
   return NULL;
 }
 
@@ -132,7 +132,7 @@ get_boolean (GKeyFile *file, const char *group, const char *key, gboolean *ret_v
   g_autofree char *text = get_optional (file, group, key);
 
   if (*text && !g_str_equal (text, "true") && !g_str_equal (text, "false"))
-    return refuse (error, "[%s] %s is true or false, not “%s”", group, key, text);
+    return refuse (error, "[%s] %s must be true or false, not '%s'", group, key, text);
   *ret_value = g_str_equal (text, "true");
   return TRUE;
 }
@@ -146,10 +146,10 @@ get_bound (GKeyFile *file, const char *group, const char *key, Type type, gint64
   if (*text == '\0')
     return TRUE;
   if (type != TYPE_INTEGER && type != TYPE_SIZE)
-    return refuse (error, "[%s] has a %s, but is no number", group, key);
+    return refuse (error, "[%s] %s is only valid for numeric parameters", group, key);
   if (!g_ascii_string_to_signed (text, 10, type == TYPE_SIZE ? 0 : G_MININT64, G_MAXINT64, value,
                                  NULL))
-    return refuse (error, "[%s] %s is no whole number in range: “%s”", group, key, text);
+    return refuse (error, "[%s] %s is not an integer in the valid range: '%s'", group, key, text);
   return TRUE;
 }
 
@@ -177,7 +177,7 @@ parse_type (const char *group, const char *text, Type *ret_type, GError **error)
         *ret_type = (Type)i;
         return TRUE;
       }
-  return refuse (error, "[%s] Type is “%s”, which is none", group, text);
+  return refuse (error, "[%s] has an unknown Type '%s'", group, text);
 }
 
 static gboolean
@@ -190,7 +190,7 @@ parse_numbers (GKeyFile *file, Parameter *parameter, GError **error)
                      error))
     return FALSE;
   if (parameter->minimum > parameter->maximum)
-    return refuse (error, "[%s] Minimum is above Maximum", parameter->group);
+    return refuse (error, "[%s] Minimum is greater than Maximum", parameter->group);
   return TRUE;
 }
 
@@ -200,7 +200,7 @@ parse_parameter (GKeyFile *file, const char *group, GError **error)
   Parameter *parameter = g_new0 (Parameter, 1);
   g_autofree char *title = get_text (file, group, "Name", error);
   g_autofree char *type = title ? get_text (file, group, "Type", error) : NULL;
-  gboolean is_good;
+  gboolean is_valid;
 
   parameter->name = g_strdup (group + strlen (PARAMETER_PREFIX));
   parameter->group = g_strdup (group);
@@ -208,17 +208,17 @@ parse_parameter (GKeyFile *file, const char *group, GError **error)
   parameter->option = get_optional (file, group, "Option");
   parameter->excludes = get_optional (file, group, "Excludes");
   parameter->initial = get_optional (file, group, "Default");
-  is_good = type && check_keys (file, group, parameter_keys, error)
-            && parse_type (group, type, &parameter->type, error)
-            && get_boolean (file, group, "Required", &parameter->is_required, error)
-            && parse_numbers (file, parameter, error);
-  if (is_good && !is_name (parameter->name))
-    is_good = refuse (error, "[%s]: a name is of a to z, 0 to 9 and -", group);
-  if (is_good && *parameter->option && !is_option (parameter->option))
-    is_good = refuse (error, "[%s] Option is no option: “%s”", group, parameter->option);
-  if (is_good && parameter->type == TYPE_BOOLEAN && !*parameter->option)
-    is_good = refuse (error, "[%s] needs an Option: a boolean that is true is its option", group);
-  if (is_good)
+  is_valid = type && check_keys (file, group, parameter_keys, error)
+             && parse_type (group, type, &parameter->type, error)
+             && get_boolean (file, group, "Required", &parameter->is_required, error)
+             && parse_numbers (file, parameter, error);
+  if (is_valid && !is_name (parameter->name))
+    is_valid = refuse (error, "[%s] has an invalid name: use only a to z, 0 to 9 and -", group);
+  if (is_valid && *parameter->option && !is_option (parameter->option))
+    is_valid = refuse (error, "[%s] has an invalid Option '%s'", group, parameter->option);
+  if (is_valid && parameter->type == TYPE_BOOLEAN && !*parameter->option)
+    is_valid = refuse (error, "[%s] Option is required for a boolean parameter", group);
+  if (is_valid)
     return parameter;
   parameter_free (parameter);
   return NULL;
@@ -236,17 +236,17 @@ find_parameter (const InfTaskForm *form, const char *name)
   return NULL;
 }
 
-/* “Choice PARAMETER VALUE” */
+/* Parses a group named "Choice PARAMETER VALUE". */
 static gboolean
 parse_choice (InfTaskForm *form, const char *group, GError **error)
 {
-  g_auto (GStrv) words = g_strsplit (group, " ", 3);
+  g_auto (GStrv) parts = g_strsplit (group, " ", 3);
   Parameter *parameter
-      = g_strv_length (words) == 3 && *words[2] ? find_parameter (form, words[1]) : NULL;
+      = g_strv_length (parts) == 3 && *parts[2] ? find_parameter (form, parts[1]) : NULL;
   g_autofree char *title = NULL;
 
   if (!parameter || parameter->type != TYPE_CHOICE)
-    return refuse (error, "[%s] follows no parameter that is a choice", group);
+    return refuse (error, "[%s] must follow a parameter of type choice", group);
   if (parameter->choices->len == INF_TASK_FORM_MAX_CHOICES)
     return refuse (error, "[%s]: more than %d choices", group, INF_TASK_FORM_MAX_CHOICES);
   title = get_text (form->file, group, "Name", error);
@@ -265,7 +265,7 @@ choice_value (const Parameter *parameter, guint index)
 }
 
 static gboolean
-is_default_good (const Parameter *parameter)
+is_default_valid (const Parameter *parameter)
 {
   switch (parameter->type)
     {
@@ -288,18 +288,18 @@ is_default_good (const Parameter *parameter)
     }
 }
 
-/* What can be said of a parameter only once the others are known. */
+/* Runs the checks that need all groups to be parsed first. */
 static gboolean
 check_parameter (const InfTaskForm *form, const Parameter *parameter, GError **error)
 {
   if (parameter->type == TYPE_CHOICE && parameter->choices->len == 0)
-    return refuse (error, "[%s] is a choice of nothing", parameter->group);
-  if (*parameter->initial && !is_default_good (parameter))
-    return refuse (error, "[%s] Default can't be “%s”", parameter->group, parameter->initial);
+    return refuse (error, "[%s] has no choices", parameter->group);
+  if (*parameter->initial && !is_default_valid (parameter))
+    return refuse (error, "[%s] has an invalid Default '%s'", parameter->group, parameter->initial);
   if (*parameter->excludes
       && (g_str_equal (parameter->excludes, parameter->name)
           || !find_parameter (form, parameter->excludes)))
-    return refuse (error, "[%s] Excludes no other parameter: “%s”", parameter->group,
+    return refuse (error, "[%s] Excludes must name another parameter, not '%s'", parameter->group,
                    parameter->excludes);
   return TRUE;
 }
@@ -314,7 +314,7 @@ parse_group (InfTaskForm *form, const char *group, GError **error)
   if (g_str_has_prefix (group, CHOICE_PREFIX))
     return parse_choice (form, group, error);
   if (!g_str_has_prefix (group, PARAMETER_PREFIX))
-    return refuse (error, "[%s] means nothing", group);
+    return refuse (error, "unknown group [%s]", group);
   if (form->parameters->len == INF_TASK_FORM_MAX_PARAMETERS)
     return refuse (error, "more than %d parameters", INF_TASK_FORM_MAX_PARAMETERS);
   parameter = parse_parameter (form->file, group, error);
@@ -350,7 +350,7 @@ parse_groups (InfTaskForm *form, GError **error)
   if (!description || !check_keys (form->file, TASK_GROUP, task_keys, error)
       || !get_boolean (form->file, TASK_GROUP, "Internet", &form->uses_internet, error))
     return FALSE;
-  form->restart_files = get_optional (form->file, TASK_GROUP, "RestartFiles");
+  form->checkpoint_files = get_optional (form->file, TASK_GROUP, "CheckpointFiles");
   form->icon = get_optional (form->file, TASK_GROUP, "Icon");
   for (guint i = 0; groups[i]; i++)
     if (!check_escapes (form->file, groups[i], error) || !parse_group (form, groups[i], error))
@@ -363,12 +363,11 @@ parse_groups (InfTaskForm *form, GError **error)
 
 /**
  * inf_task_form_parse:
- * @name: the task's, which is its program's
- * @data: what its file holds
- * @size_bytes: the length of @data
- * @error: #INF_ERROR_INVALID, which names the group and the key; #INF_ERROR_TOO_LARGE
+ * @name: the task's name, which is also the name of its program
+ * @data: the contents of its NAME.task file
+ * @error: #INF_ERROR_INVALID, naming the group and the key; #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (nullable): what the file says, all of it checked
+ * Returns: (transfer full) (nullable): the validated form
  */
 InfTaskForm *
 inf_task_form_parse (const char *name, const char *data, gsize size_bytes, GError **error)
@@ -381,12 +380,12 @@ inf_task_form_parse (const char *name, const char *data, gsize size_bytes, GErro
   form->file = g_key_file_new ();
   if (size_bytes > INF_TASK_FORM_MAX_SIZE_BYTES)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE, "%s.task: more than %d bytes", name,
+      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE, "%s.task: larger than %d bytes", name,
                    INF_TASK_FORM_MAX_SIZE_BYTES);
       return NULL;
     }
   if (!inf_job_name_is_safe (name))
-    refuse (&local_error, "a task can't be called so");
+    refuse (&local_error, "invalid task name");
   else if (!g_utf8_validate_len (data, size_bytes, NULL))
     refuse (&local_error, "not UTF-8");
   else if (g_key_file_load_from_data (form->file, data, size_bytes, G_KEY_FILE_KEEP_TRANSLATIONS,
@@ -397,10 +396,6 @@ inf_task_form_parse (const char *name, const char *data, gsize size_bytes, GErro
   return NULL;
 }
 
-/**
- * inf_task_form_free:
- * @form: (nullable): a form
- */
 void
 inf_task_form_free (InfTaskForm *form)
 {
@@ -408,7 +403,7 @@ inf_task_form_free (InfTaskForm *form)
     return;
   g_free (form->name);
   g_free (form->icon);
-  g_free (form->restart_files);
+  g_free (form->checkpoint_files);
   g_ptr_array_unref (form->parameters);
   g_key_file_unref (form->file);
   g_free (form);
@@ -426,11 +421,11 @@ inf_task_form_uses_internet (const InfTaskForm *form)
   return form->uses_internet;
 }
 
-/* Returns: a pattern of the files that the task goes on from; "" where it always begins anew */
+/* Returns the pattern of the task's checkpoint files, or "" if it has none. */
 const char *
-inf_task_form_get_restart_files (const InfTaskForm *form)
+inf_task_form_get_checkpoint_files (const InfTaskForm *form)
 {
-  return form->restart_files;
+  return form->checkpoint_files;
 }
 
 static void
@@ -478,9 +473,9 @@ describe_parameter (const InfTaskForm *form, const Parameter *parameter, const c
 
 /**
  * inf_task_form_describe:
- * @language: of the texts, such as "de" or "de_AT"; "" for English
+ * @language: such as "de" or "de_AT", or "" for English
  *
- * Returns: (transfer floating): the a{sv} of a task that the D-Bus contract documents
+ * Returns: (transfer floating): the task as `a{sv}`, as documented in the D-Bus interface
  */
 GVariant *
 inf_task_form_describe (const InfTaskForm *form, const char *language)

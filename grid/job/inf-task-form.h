@@ -13,7 +13,7 @@ InfTaskForm *inf_task_form_parse (const char *name, const char *data, gsize size
 void inf_task_form_free (InfTaskForm *form);
 
 const char *inf_task_form_get_name (const InfTaskForm *form);
-const char *inf_task_form_get_restart_files (const InfTaskForm *form);
+const char *inf_task_form_get_checkpoint_files (const InfTaskForm *form);
 gboolean inf_task_form_uses_internet (const InfTaskForm *form);
 GVariant *inf_task_form_describe (const InfTaskForm *form, const char *language);
 

@@ -30,11 +30,10 @@ inf_exec_header_encode (const InfExecHeader *header)
 
 /**
  * inf_exec_header_decode:
- * @header: (out caller-allocates): cleared by inf_exec_header_clear(); left alone on failure
- * @bytes: from anyone
+ * @header: (out caller-allocates): free with inf_exec_header_clear(); unchanged on failure
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Returns: whether @header was set; its command line is still any text, to be parsed strictly
+ * Decodes untrusted bytes. The caller must still validate the command line.
  */
 gboolean
 inf_exec_header_decode (InfExecHeader *header, GBytes *bytes, GError **error)
@@ -49,8 +48,8 @@ inf_exec_header_decode (InfExecHeader *header, GBytes *bytes, GError **error)
     return FALSE;
   g_variant_get (body, "(@ay&s)", &id, &command_line);
   if (!*command_line || strlen (command_line) > INF_EXEC_MAX_COMMAND_BYTES)
-    return inf_message_invalid (error, "a command line is empty or too long");
-  if (!inf_message_get_fixed (id, header->lease_id, sizeof header->lease_id, "a lease's id", error))
+    return inf_message_invalid (error, "command line is empty or too long");
+  if (!inf_message_get_fixed (id, header->lease_id, sizeof header->lease_id, "lease id", error))
     return FALSE;
   header->command_line = g_strdup (command_line);
   return TRUE;
@@ -69,13 +68,11 @@ inf_net_header_encode (const InfNetHeader *header)
 
 /**
  * inf_net_header_decode:
- * @header: (out caller-allocates): left alone on failure
- * @bytes: from anyone
+ * @header: (out caller-allocates): unchanged on failure
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * The caller checks that the sender is the source it claims to be.
- *
- * Returns: whether @header was set, its indices being two different participants' numbers
+ * Decodes untrusted bytes. On success, the two indices are in range and differ. The caller must
+ * check that the sender really is the source participant.
  */
 gboolean
 inf_net_header_decode (InfNetHeader *header, GBytes *bytes, GError **error)
@@ -90,12 +87,12 @@ inf_net_header_decode (InfNetHeader *header, GBytes *bytes, GError **error)
     return FALSE;
   g_variant_get (body, "(@ayuquq)", &id, &found.source_index, &source_port,
                  &found.destination_index, &destination_port);
-  if (!inf_message_get_fixed (id, found.job_id, sizeof found.job_id, "a job's id", error))
+  if (!inf_message_get_fixed (id, found.job_id, sizeof found.job_id, "job id", error))
     return FALSE;
   if (found.source_index < 1 || found.source_index > INF_LEASE_MAX_PARTICIPANTS
       || found.destination_index < 1 || found.destination_index > INF_LEASE_MAX_PARTICIPANTS
       || found.source_index == found.destination_index || source_port == 0 || destination_port == 0)
-    return inf_message_invalid (error, "a stream of a job has no such ends");
+    return inf_message_invalid (error, "invalid source or destination for a job network stream");
   found.source_port = source_port;
   found.destination_port = destination_port;
   *header = found;

@@ -9,10 +9,11 @@
 
 /**
  * InfExecHeader:
- * @lease_id: the lease whose sandbox it is to run in
- * @command_line: what `mpiexec` gave its agent; the host parses it, no shell ever does
+ * @lease_id: the lease whose sandbox runs the command
+ * @command_line: the command that `mpiexec` passed to its launch agent; the host parses it without
+ *   a shell
  *
- * Opens an `infinity-exec` channel.
+ * The header that opens an `infinity-exec` channel.
  */
 typedef struct
 {
@@ -22,13 +23,11 @@ typedef struct
 
 /**
  * InfNetHeader:
- * @job_id: the job; with @destination_index it names one lease of the receiver
- * @source_index: the participant that connects, from 1
- * @source_port: the port there
- * @destination_index: the participant that listens, from 1
- * @destination_port: the port there
+ * @job_id: together with @destination_index, identifies one lease of the receiver
+ * @source_index: the participant that connects, counted from 1
+ * @destination_index: the participant that listens, counted from 1
  *
- * Opens an `infinity-net` channel.
+ * The header that opens an `infinity-net` channel.
  */
 typedef struct
 {

@@ -6,11 +6,11 @@
 
 #define PAYLOAD_TYPE "(ayay)"
 #define PAID_TYPE "(tx)"
-#define MOVED_TYPE "(ttt)"
+#define PROGRESS_TYPE "(ttt)"
 #define CHECKED_TYPE "(ays)"
 #define STOP_TYPE "(ays)"
 #define STOPPED_TYPE "(ayays)"
-#define LOOK_TYPE "(ayst)"
+#define BROWSE_TYPE "(ayst)"
 #define REF_TYPE "(ay)"
 #define SMALL_SIZE_BYTES 4096
 #define MAX_CHECK_REASON_BYTES 500
@@ -35,10 +35,10 @@ inf_lease_payload_clear (InfLeasePayload *payload)
 
 /**
  * inf_lease_payload_encode:
- * @payload: a payload of at most %INF_LEASE_MAX_PAYLOAD_BYTES
- * @kind: which message it is: %INF_KIND_LEASE_PAY or %INF_KIND_LEASE_CLOSE
+ * @payload: at most %INF_LEASE_MAX_PAYLOAD_BYTES
+ * @kind: %INF_KIND_LEASE_PAY or %INF_KIND_LEASE_CLOSE
  *
- * Returns: (transfer full): the envelope
+ * Returns: (transfer full): the encoded message
  */
 GBytes *
 inf_lease_payload_encode (const InfLeasePayload *payload, guint8 kind)
@@ -49,12 +49,10 @@ inf_lease_payload_encode (const InfLeasePayload *payload, guint8 kind)
 
 /**
  * inf_lease_payload_decode:
- * @payload: (out caller-allocates): cleared by inf_lease_payload_clear(); left alone on failure
- * @bytes: from anyone
- * @kind: which message is expected
+ * @payload: (out caller-allocates): free with inf_lease_payload_clear(); unchanged on failure
+ * @bytes: untrusted
+ * @kind: the expected message kind
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
- *
- * Returns: whether @payload was set
  */
 gboolean
 inf_lease_payload_decode (InfLeasePayload *payload, GBytes *bytes, guint8 kind, GError **error)
@@ -68,9 +66,8 @@ inf_lease_payload_decode (InfLeasePayload *payload, GBytes *bytes, guint8 kind, 
     return FALSE;
   g_variant_get (body, "(@ay@ay)", &id, &data);
   if (g_variant_n_children (data) > INF_LEASE_MAX_PAYLOAD_BYTES)
-    return inf_message_invalid (error, "the payload about a lease is too large");
-  if (!inf_message_get_fixed (id, payload->lease_id, sizeof payload->lease_id, "a lease's id",
-                              error))
+    return inf_message_invalid (error, "voucher or settlement is too large");
+  if (!inf_message_get_fixed (id, payload->lease_id, sizeof payload->lease_id, "lease id", error))
     return FALSE;
   payload->payload = inf_wire_bytes_from_variant (data);
   return TRUE;
@@ -131,11 +128,9 @@ inf_lease_paid_encode (const InfLeasePaid *paid)
 
 /**
  * inf_lease_paid_decode:
- * @paid: (out caller-allocates): left alone on failure
- * @bytes: from anyone
+ * @paid: (out caller-allocates): unchanged on failure
+ * @bytes: untrusted
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
- *
- * Returns: whether @paid was set
  */
 gboolean
 inf_lease_paid_decode (InfLeasePaid *paid, GBytes *bytes, GError **error)
@@ -148,40 +143,39 @@ inf_lease_paid_decode (InfLeasePaid *paid, GBytes *bytes, GError **error)
     return FALSE;
   g_variant_get (body, PAID_TYPE, &found.accepted_ucredits, &found.paid_for_us);
   if (found.accepted_ucredits > G_MAXINT64 || found.paid_for_us < 0)
-    return inf_message_invalid (error, "a host can't have been paid that much, or for that long");
+    return inf_message_invalid (error, "paid amount or paid time is out of range");
   *paid = found;
   return TRUE;
 }
 
 GBytes *
-inf_lease_moved_encode (const InfLeaseMoved *moved)
+inf_lease_progress_encode (const InfLeaseProgress *progress)
 {
-  return inf_wire_encode (INF_KIND_LEASE_MOVED, g_variant_new (MOVED_TYPE, moved->done_bytes,
-                                                               moved->size_bytes, moved->rate));
+  return inf_wire_encode (
+      INF_KIND_LEASE_PROGRESS,
+      g_variant_new (PROGRESS_TYPE, progress->done_bytes, progress->size_bytes, progress->rate));
 }
 
 /**
- * inf_lease_moved_decode:
- * @moved: (out caller-allocates): left alone on failure
- * @bytes: from anyone
+ * inf_lease_progress_decode:
+ * @progress: (out caller-allocates): unchanged on failure
+ * @bytes: untrusted
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
- *
- * Returns: whether @moved was set
  */
 gboolean
-inf_lease_moved_decode (InfLeaseMoved *moved, GBytes *bytes, GError **error)
+inf_lease_progress_decode (InfLeaseProgress *progress, GBytes *bytes, GError **error)
 {
   g_autoptr (GVariant) body = inf_wire_decode (
-      bytes, INF_KIND_LEASE_MOVED, G_VARIANT_TYPE (MOVED_TYPE), SMALL_SIZE_BYTES, error);
-  InfLeaseMoved found;
+      bytes, INF_KIND_LEASE_PROGRESS, G_VARIANT_TYPE (PROGRESS_TYPE), SMALL_SIZE_BYTES, error);
+  InfLeaseProgress found;
 
   if (!body)
     return FALSE;
-  g_variant_get (body, MOVED_TYPE, &found.done_bytes, &found.size_bytes, &found.rate);
+  g_variant_get (body, PROGRESS_TYPE, &found.done_bytes, &found.size_bytes, &found.rate);
   if (found.size_bytes > G_MAXINT64 || found.done_bytes > found.size_bytes
       || found.rate > G_MAXINT64)
-    return inf_message_invalid (error, "no files are that large, or that fast");
-  *moved = found;
+    return inf_message_invalid (error, "transfer size or rate is out of range");
+  *progress = found;
   return TRUE;
 }
 
@@ -209,11 +203,10 @@ inf_lease_stop_encode (const InfLeaseStop *stop)
 
 /**
  * inf_lease_stop_decode:
- * @stop: (out caller-allocates): cleared by inf_lease_stop_clear(); left alone on failure
- * @bytes: from anyone
+ * @stop: (out caller-allocates): free with inf_lease_stop_clear(); unchanged on failure
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Returns: whether @stop was set, its reason being one printable line
+ * Decodes untrusted bytes and sanitizes the reason to one printable line.
  */
 gboolean
 inf_lease_stop_decode (InfLeaseStop *stop, GBytes *bytes, GError **error)
@@ -226,7 +219,7 @@ inf_lease_stop_decode (InfLeaseStop *stop, GBytes *bytes, GError **error)
   if (!body)
     return FALSE;
   g_variant_get (body, "(@ay&s)", &id, &reason);
-  if (!inf_message_get_fixed (id, stop->lease_id, sizeof stop->lease_id, "a lease's id", error))
+  if (!inf_message_get_fixed (id, stop->lease_id, sizeof stop->lease_id, "lease id", error))
     return FALSE;
   stop->reason = inf_job_text_clean (reason, -1, INF_LEASE_MAX_REASON_BYTES);
   return TRUE;
@@ -247,9 +240,9 @@ inf_lease_stopped_clear (InfLeaseStopped *stopped)
 
 /**
  * inf_lease_stopped_encode:
- * @stopped: a bill of at most %INF_LEASE_MAX_PAYLOAD_BYTES, and a reason
+ * @stopped: its bill must not exceed %INF_LEASE_MAX_PAYLOAD_BYTES
  *
- * Returns: (transfer full): the envelope
+ * Returns: (transfer full): the encoded message
  */
 GBytes *
 inf_lease_stopped_encode (const InfLeaseStopped *stopped)
@@ -264,11 +257,10 @@ inf_lease_stopped_encode (const InfLeaseStopped *stopped)
 
 /**
  * inf_lease_stopped_decode:
- * @stopped: (out caller-allocates): cleared by inf_lease_stopped_clear(); left alone on failure
- * @bytes: from anyone
+ * @stopped: (out caller-allocates): free with inf_lease_stopped_clear(); unchanged on failure
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Returns: whether @stopped was set, its reason being one printable line or %NULL
+ * Decodes untrusted bytes. The reason is one printable line or %NULL.
  */
 gboolean
 inf_lease_stopped_decode (InfLeaseStopped *stopped, GBytes *bytes, GError **error)
@@ -284,9 +276,8 @@ inf_lease_stopped_decode (InfLeaseStopped *stopped, GBytes *bytes, GError **erro
     return FALSE;
   g_variant_get (body, "(@ay@ay&s)", &id, &bill, &reason);
   if (g_variant_n_children (bill) > INF_LEASE_MAX_PAYLOAD_BYTES)
-    return inf_message_invalid (error, "the bill of a lease is too large");
-  if (!inf_message_get_fixed (id, stopped->lease_id, sizeof stopped->lease_id, "a lease's id",
-                              error))
+    return inf_message_invalid (error, "bill is too large");
+  if (!inf_message_get_fixed (id, stopped->lease_id, sizeof stopped->lease_id, "lease id", error))
     return FALSE;
   stopped->bill = inf_wire_bytes_from_variant (bill);
   stopped->reason = *reason ? inf_job_text_clean (reason, -1, INF_LEASE_MAX_REASON_BYTES) : NULL;
@@ -294,32 +285,31 @@ inf_lease_stopped_decode (InfLeaseStopped *stopped, GBytes *bytes, GError **erro
 }
 
 void
-inf_lease_look_clear (InfLeaseLook *look)
+inf_lease_browse_clear (InfLeaseBrowse *browse)
 {
-  g_clear_pointer (&look->path, g_free);
+  g_clear_pointer (&browse->path, g_free);
 }
 
 GBytes *
-inf_lease_look_encode (const InfLeaseLook *look)
+inf_lease_browse_encode (const InfLeaseBrowse *browse)
 {
   return inf_wire_encode (
-      INF_KIND_LEASE_LOOK,
-      g_variant_new ("(@ayst)", id_to_variant (look->lease_id), look->path, look->offset));
+      INF_KIND_LEASE_BROWSE,
+      g_variant_new ("(@ayst)", id_to_variant (browse->lease_id), browse->path, browse->offset));
 }
 
 /**
- * inf_lease_look_decode:
- * @look: (out caller-allocates): cleared by inf_lease_look_clear(); left alone on failure
- * @bytes: from anyone
+ * inf_lease_browse_decode:
+ * @browse: (out caller-allocates): free with inf_lease_browse_clear(); unchanged on failure
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Returns: whether @look was set, with a path that stays below /job unless links lead out of it
+ * Decodes untrusted bytes. The resulting path cannot leave /job, except through symbolic links.
  */
 gboolean
-inf_lease_look_decode (InfLeaseLook *look, GBytes *bytes, GError **error)
+inf_lease_browse_decode (InfLeaseBrowse *browse, GBytes *bytes, GError **error)
 {
-  g_autoptr (GVariant) body = inf_wire_decode (bytes, INF_KIND_LEASE_LOOK,
-                                               G_VARIANT_TYPE (LOOK_TYPE), SMALL_SIZE_BYTES, error);
+  g_autoptr (GVariant) body = inf_wire_decode (
+      bytes, INF_KIND_LEASE_BROWSE, G_VARIANT_TYPE (BROWSE_TYPE), SMALL_SIZE_BYTES, error);
   g_autoptr (GVariant) id = NULL;
   const char *path;
   guint64 offset;
@@ -328,21 +318,19 @@ inf_lease_look_decode (InfLeaseLook *look, GBytes *bytes, GError **error)
     return FALSE;
   g_variant_get (body, "(@ay&st)", &id, &path, &offset);
   if ((*path && !inf_job_path_is_safe (path)) || offset > G_MAXINT64)
-    return inf_message_invalid (error, "no file of a job can be called that, or be that long");
-  if (!inf_message_get_fixed (id, look->lease_id, sizeof look->lease_id, "a lease's id", error))
+    return inf_message_invalid (error, "invalid path or offset for a job file");
+  if (!inf_message_get_fixed (id, browse->lease_id, sizeof browse->lease_id, "lease id", error))
     return FALSE;
-  look->path = g_strdup (path);
-  look->offset = offset;
+  browse->path = g_strdup (path);
+  browse->offset = offset;
   return TRUE;
 }
 
 /**
  * inf_lease_ref_encode:
- * @lease_id: a lease
- * @kind: a message that says no more: %INF_KIND_LEASE_CHECK, %INF_KIND_LEASE_OUTPUTS_ASKED or
- *   %INF_KIND_LEASE_RELEASE
+ * @kind: a message kind that carries only an id, such as %INF_KIND_LEASE_CHECK
  *
- * Returns: (transfer full): the envelope
+ * Returns: (transfer full): the encoded message
  */
 GBytes *
 inf_lease_ref_encode (const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES], guint8 kind)
@@ -352,12 +340,10 @@ inf_lease_ref_encode (const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES], guint8 kin
 
 /**
  * inf_lease_ref_decode:
- * @ret_lease_id: (out): left alone on failure
- * @bytes: from anyone
- * @kind: which message is expected
+ * @ret_lease_id: (out): unchanged on failure
+ * @bytes: untrusted
+ * @kind: the expected message kind
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
- *
- * Returns: whether @ret_lease_id was set
  */
 gboolean
 inf_lease_ref_decode (guint8 ret_lease_id[INF_LEASE_ID_SIZE_BYTES], GBytes *bytes, guint8 kind,
@@ -369,5 +355,5 @@ inf_lease_ref_decode (guint8 ret_lease_id[INF_LEASE_ID_SIZE_BYTES], GBytes *byte
   if (!body)
     return FALSE;
   g_autoptr (GVariant) id = g_variant_get_child_value (body, 0);
-  return inf_message_get_fixed (id, ret_lease_id, INF_LEASE_ID_SIZE_BYTES, "a lease's id", error);
+  return inf_message_get_fixed (id, ret_lease_id, INF_LEASE_ID_SIZE_BYTES, "lease id", error);
 }

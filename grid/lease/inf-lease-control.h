@@ -8,8 +8,8 @@
 /**
  * InfLeaseChecked:
  * @unreachable: (nullable): a participant of the job that the host cannot reach; %NULL if it
- * reaches all
- * @reason: (nullable): why not, for people
+ *   reaches all
+ * @reason: (nullable): the error message for @unreachable
  *
  * The reply to `lease.check` from a host whose sandbox is running.
  */
@@ -30,8 +30,7 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseChecked, inf_lease_checked_clear)
 
 /**
  * InfLeasePayload:
- * @lease_id: the lease it is about
- * @payload: what the market's own decoder reads: a voucher or a settlement
+ * @payload: a signed voucher or settlement, see inf-voucher.h
  *
  * The body of `lease.pay` and `lease.close`.
  */
@@ -43,8 +42,8 @@ typedef struct
 
 /**
  * InfLeasePaid:
- * @accepted_ucredits: the highest cumulative amount that the host has a valid voucher for
- * @paid_for_us: how much longer that lasts, by the host's clock; 0: used up
+ * @accepted_ucredits: the highest cumulative amount for which the host has a valid voucher
+ * @paid_for_us: the remaining paid time by the host's clock, or 0
  *
  * The reply to `lease.pay`.
  */
@@ -56,8 +55,9 @@ typedef struct
 
 /**
  * InfLeaseStop:
- * @lease_id: the lease whose processes are to end
- * @reason: one line for the host's owner
+ * @reason: a one-line explanation for the host's owner
+ *
+ * The body of `lease.stop`.
  */
 typedef struct
 {
@@ -67,9 +67,8 @@ typedef struct
 
 /**
  * InfLeaseStopped:
- * @lease_id: the lease of which nothing runs any more
- * @bill: what the market's own decoder reads; no bytes when nothing was ever paid
- * @reason: (nullable): why the host ended it of itself; %NULL when the client alone did
+ * @bill: the signed bill; empty if no voucher was ever received
+ * @reason: (nullable): why the host ended the lease; %NULL if the submitter ended it
  *
  * The reply to `lease.stop`.
  */
@@ -81,39 +80,38 @@ typedef struct
 } InfLeaseStopped;
 
 /**
- * InfLeaseMoved:
- * @done_bytes: of the lease's files, that the host has fetched or hashed by now
- * @size_bytes: of all of them; 0 while it does neither
- * @rate: bytes a second
+ * InfLeaseProgress:
+ * @done_bytes: bytes of the lease's files that the host has downloaded or hashed so far
+ * @size_bytes: the total; 0 while the host is neither downloading nor hashing
+ * @rate: bytes per second
  *
- * The reply to `lease.moved`, by which a client knows that an answer that takes long is still
- * worked at.
+ * The reply to %INF_METHOD_LEASE_PROGRESS. It shows the submitter that a slow request is still
+ * making progress.
  */
 typedef struct
 {
   guint64 done_bytes;
   guint64 size_bytes;
   guint64 rate;
-} InfLeaseMoved;
+} InfLeaseProgress;
 
-/* The most that is read of a file in one go. */
-#define INF_LEASE_LOOK_MAX_BYTES (1024 * 1024)
+/* The maximum size of one read. */
+#define INF_LEASE_BROWSE_MAX_BYTES (1024 * 1024)
 
 /**
- * InfLeaseLook:
- * @lease_id: the lease into whose /job the client looks
- * @path: a file there; empty: which files there are
- * @offset: where in the file to begin
+ * InfLeaseBrowse:
+ * @path: a file in /job, or "" to list the files
+ * @offset: where to start reading
  *
- * The reply is the beginning of the rest of the file, empty at its end; or an encoded #InfFileList
- * without hashes.
+ * A request to list or read the files of a running job. The reply is either file data from @offset,
+ * empty at the end of the file, or an encoded #InfFileList without hashes.
  */
 typedef struct
 {
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   char *path;
   guint64 offset;
-} InfLeaseLook;
+} InfLeaseBrowse;
 
 void inf_lease_payload_init (InfLeasePayload *payload);
 void inf_lease_payload_clear (InfLeasePayload *payload);
@@ -124,8 +122,8 @@ gboolean inf_lease_payload_decode (InfLeasePayload *payload, GBytes *bytes, guin
 GBytes *inf_lease_paid_encode (const InfLeasePaid *paid);
 gboolean inf_lease_paid_decode (InfLeasePaid *paid, GBytes *bytes, GError **error);
 
-GBytes *inf_lease_moved_encode (const InfLeaseMoved *moved);
-gboolean inf_lease_moved_decode (InfLeaseMoved *moved, GBytes *bytes, GError **error);
+GBytes *inf_lease_progress_encode (const InfLeaseProgress *progress);
+gboolean inf_lease_progress_decode (InfLeaseProgress *progress, GBytes *bytes, GError **error);
 
 void inf_lease_stop_init (InfLeaseStop *stop);
 void inf_lease_stop_clear (InfLeaseStop *stop);
@@ -141,11 +139,11 @@ GBytes *inf_lease_ref_encode (const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES], gu
 gboolean inf_lease_ref_decode (guint8 ret_lease_id[INF_LEASE_ID_SIZE_BYTES], GBytes *bytes,
                                guint8 kind, GError **error);
 
-void inf_lease_look_clear (InfLeaseLook *look);
-GBytes *inf_lease_look_encode (const InfLeaseLook *look);
-gboolean inf_lease_look_decode (InfLeaseLook *look, GBytes *bytes, GError **error);
+void inf_lease_browse_clear (InfLeaseBrowse *browse);
+GBytes *inf_lease_browse_encode (const InfLeaseBrowse *browse);
+gboolean inf_lease_browse_decode (InfLeaseBrowse *browse, GBytes *bytes, GError **error);
 
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseLook, inf_lease_look_clear)
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseBrowse, inf_lease_browse_clear)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeasePayload, inf_lease_payload_clear)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseStop, inf_lease_stop_clear)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseStopped, inf_lease_stopped_clear)

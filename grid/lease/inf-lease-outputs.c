@@ -21,10 +21,8 @@ inf_lease_outputs_clear (InfLeaseOutputs *outputs)
 
 /**
  * inf_lease_outputs_encode:
- * @outputs: what /job holds
- * @host: who states it
  *
- * Returns: (transfer full): the signed envelope
+ * Returns: (transfer full): the encoded message, signed by @host
  */
 GBytes *
 inf_lease_outputs_encode (const InfLeaseOutputs *outputs, const InfKeypair *host)
@@ -45,7 +43,7 @@ inf_lease_outputs_encode (const InfLeaseOutputs *outputs, const InfKeypair *host
                                          inf_wire_variant_from_data (signature, sizeof signature)));
 }
 
-/* Returns: (transfer full) (nullable): the statement, verified */
+/* Verifies the signature and returns the signed statement, or NULL. The caller unrefs it. */
 static GBytes *
 open_signed (GBytes *bytes, const InfPublicKey *host, GError **error)
 {
@@ -64,7 +62,7 @@ open_signed (GBytes *bytes, const InfPublicKey *host, GError **error)
                               g_bytes_get_size (statement), signature, signature_size))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
-                           "the list of outputs is not signed by the host that sent it");
+                           "list of output files is not signed by the host that sent it");
       return NULL;
     }
   return g_steal_pointer (&statement);
@@ -72,15 +70,12 @@ open_signed (GBytes *bytes, const InfPublicKey *host, GError **error)
 
 /**
  * inf_lease_outputs_decode:
- * @outputs: (out caller-allocates): cleared by inf_lease_outputs_clear(); left alone on failure
- * @bytes: from anyone
- * @host: who must have signed it
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT for a wrong signature
+ * @outputs: (out caller-allocates): free with inf_lease_outputs_clear(); unchanged on failure
+ * @host: the expected signer
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT for a bad signature
  *
- * The caller compares the lease's id with the one it asked about. Where there is a @list, that is
- * what counts.
- *
- * Returns: whether @outputs was set; its paths are safe to join to a directory and differ
+ * Decodes untrusted bytes. On success, the paths are unique and safe to append to a directory. The
+ * caller must check the lease id. If the `list` field is set, it replaces the inline file list.
  */
 gboolean
 inf_lease_outputs_decode (InfLeaseOutputs *outputs, GBytes *bytes, const InfPublicKey *host,
@@ -97,7 +92,7 @@ inf_lease_outputs_decode (InfLeaseOutputs *outputs, GBytes *bytes, const InfPubl
   if (!body)
     return FALSE;
   g_variant_get (body, "(@ay@" INF_FILE_LIST_FIELD_TYPE ")", &id, &files);
-  if (!inf_message_get_fixed (id, found.lease_id, sizeof found.lease_id, "a lease's id", error))
+  if (!inf_message_get_fixed (id, found.lease_id, sizeof found.lease_id, "lease id", error))
     return FALSE;
   found.files = inf_file_list_from_field (files, &found.list, NULL, error);
   if (!found.files)

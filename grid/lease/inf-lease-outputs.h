@@ -8,13 +8,11 @@
 
 /**
  * InfLeaseOutputs:
- * @lease_id: the lease
- * @files: what the job made or changed, and what of it can't be brought home
- * @list: the object that has all of @files, if that is too large for the message; all zero
- *   otherwise
+ * @files: the files that the job created or changed, including those that cannot be retrieved
+ * @list: the stored object that holds @files if the list is too large for the message; otherwise
+ *   all zero
  *
- * The reply to `lease.outputs`: what a host says its /job holds, signed by the host, so that a
- * result can be traced to it.
+ * The reply to `lease.outputs`. The host signs it, so that a result can be traced back to the host.
  */
 typedef struct
 {

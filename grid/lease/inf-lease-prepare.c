@@ -14,15 +14,6 @@
 #define MAX_WARNING_BYTES 512
 #define MAX_VERSION_BYTES 64
 
-/**
- * inf_lease_participant_new:
- * @index: its number, from 1
- * @public_key: its key
- * @addresses: (array zero-terminated=1): where its node listens
- * @slots: ranks it takes
- *
- * Returns: (transfer full): a participant
- */
 InfLeaseParticipant *
 inf_lease_participant_new (guint index, const InfPublicKey *public_key,
                            const char *const *addresses, guint slots)
@@ -69,12 +60,6 @@ digest_of (const InfJobObject *object)
   return inf_wire_variant_from_data (object->sha256, sizeof object->sha256);
 }
 
-/**
- * inf_lease_prepare_encode:
- * @prepare: as inf_lease_prepare_decode() takes
- *
- * Returns: (transfer full): the envelope
- */
 GBytes *
 inf_lease_prepare_encode (const InfLeasePrepare *prepare)
 {
@@ -99,8 +84,8 @@ inf_lease_prepare_encode (const InfLeasePrepare *prepare)
   return inf_wire_encode (INF_KIND_LEASE_PREPARE, body);
 }
 
-/* "ip:port" or "[ip]:port". Names are not taken: to resolve one would be to contact whom it likes.
- */
+/* Accepts "ip:port" or "[ip]:port". Host names are rejected, because resolving one would let the
+ * sender make this node contact an arbitrary DNS server. */
 static gboolean
 is_address (const char *text)
 {
@@ -124,7 +109,7 @@ read_participants (GVariant *value, InfLeasePrepare *prepare, GError **error)
   gsize n = g_variant_n_children (value);
 
   if (n < 2 || n > INF_LEASE_MAX_PARTICIPANTS)
-    return inf_message_invalid (error, "a job has a launcher, hosts, and not too many of them");
+    return inf_message_invalid (error, "job has too few or too many participants");
   for (gsize i = 0; i < n; i++)
     {
       guint32 index, slots;
@@ -134,15 +119,14 @@ read_participants (GVariant *value, InfLeasePrepare *prepare, GError **error)
 
       g_variant_get_child (value, i, "(u@ay^asu)", &index, &key, &addresses, &slots);
       if (index != i + 1 || slots > INF_JOB_SPEC_MAX_SLOTS || (slots == 0) != (index == 1))
-        return inf_message_invalid (error,
-                                    "participants are numbered from 1, and hosts have slots");
+        return inf_message_invalid (error, "invalid index or slot count for a participant");
       if (!inf_public_key_from_variant (key, &public_key))
-        return inf_message_invalid (error, "a participant's public key is none");
+        return inf_message_invalid (error, "invalid public key for a participant");
       if (g_strv_length (addresses) > INF_LEASE_MAX_ADDRESSES)
-        return inf_message_invalid (error, "a participant has too many addresses");
+        return inf_message_invalid (error, "too many addresses for a participant");
       for (char **address = addresses; *address; address++)
         if (!is_address (*address))
-          return inf_message_invalid (error, "a participant's address is not of the form ip:port");
+          return inf_message_invalid (error, "invalid address for a participant: expected ip:port");
       g_ptr_array_add (
           prepare->participants,
           inf_lease_participant_new (index, &public_key, (const char *const *)addresses, slots));
@@ -155,9 +139,8 @@ read_object (GVariant *digest, guint64 size_bytes, InfJobObject *object, GError 
 {
   object->size_bytes = size_bytes;
   if (size_bytes > G_MAXINT64)
-    return inf_message_invalid (error, "a file can't be that large");
-  return inf_message_get_fixed (digest, object->sha256, sizeof object->sha256, "an object's id",
-                                error);
+    return inf_message_invalid (error, "file size is out of range");
+  return inf_message_get_fixed (digest, object->sha256, sizeof object->sha256, "object id", error);
 }
 
 static gboolean
@@ -174,12 +157,12 @@ read_program (GVariant *value, InfLeasePrepare *prepare, GError **error)
   if (kind > INF_PROGRAM_INSTALLED
       || !(kind == INF_PROGRAM_OWN ? inf_job_path_is_safe (prepare->program_name)
                                    : inf_job_name_is_safe (prepare->program_name)))
-    return inf_message_invalid (error, "a job's program has no kind or no plain name");
+    return inf_message_invalid (error, "invalid program kind or name");
   prepare->program_kind = (InfProgramKind)kind;
   if (!read_object (digest, size_bytes, &prepare->program, error))
     return FALSE;
   if (inf_job_object_is_known (&prepare->program) == (kind == INF_PROGRAM_INSTALLED))
-    return inf_message_invalid (error, "a program is either installed or named by its content");
+    return inf_message_invalid (error, "program must be either installed or identified by a hash");
   return TRUE;
 }
 
@@ -192,10 +175,9 @@ read_prepare (GVariant *body, InfLeasePrepare *prepare, GError **error)
   g_variant_get (body, "(@ay@ay@a" PARTICIPANT_TYPE "u@(ysaytx)@" INF_FILE_LIST_FIELD_TYPE "ttb)",
                  &lease_id, &job_id, &participants, &prepare->own_index, &program, &inputs,
                  &prepare->memory_bytes, &prepare->time_limit_us, &prepare->shares_folder);
-  if (!inf_message_get_fixed (lease_id, prepare->lease_id, sizeof prepare->lease_id, "a lease's id",
+  if (!inf_message_get_fixed (lease_id, prepare->lease_id, sizeof prepare->lease_id, "lease id",
                               error)
-      || !inf_message_get_fixed (job_id, prepare->job_id, sizeof prepare->job_id, "a job's id",
-                                 error)
+      || !inf_message_get_fixed (job_id, prepare->job_id, sizeof prepare->job_id, "job id", error)
       || !read_participants (participants, prepare, error)
       || !read_program (program, prepare, error))
     return FALSE;
@@ -205,23 +187,20 @@ read_prepare (GVariant *body, InfLeasePrepare *prepare, GError **error)
   if (!prepare->files)
     return FALSE;
   if (prepare->own_index < 2 || prepare->own_index > prepare->participants->len)
-    return inf_message_invalid (error, "the receiver is none of the job's hosts");
+    return inf_message_invalid (error, "receiver is not one of the job's hosts");
   if (prepare->memory_bytes > G_MAXINT64 || prepare->time_limit_us == 0
       || prepare->time_limit_us > INF_JOB_SPEC_MAX_TIME_US)
-    return inf_message_invalid (error, "a job's limits are out of range");
+    return inf_message_invalid (error, "job's memory or time limit is out of range");
   return TRUE;
 }
 
 /**
  * inf_lease_prepare_decode:
- * @prepare: (out caller-allocates): cleared by inf_lease_prepare_clear(); left alone on failure
- * @bytes: from anyone
+ * @prepare: (out caller-allocates): free with inf_lease_prepare_clear(); unchanged on failure
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * What is set is consistent: indices run from 1, peer ids follow from the keys, names are safe to
- * join to a directory and differ from each other.
- *
- * Returns: whether @prepare was set
+ * Decodes untrusted bytes. On success, indices are consecutive from 1, peer ids match the keys, and
+ * file names are unique and safe to append to a directory.
  */
 gboolean
 inf_lease_prepare_decode (InfLeasePrepare *prepare, GBytes *bytes, GError **error)
@@ -257,9 +236,10 @@ inf_lease_prepared_clear (InfLeasePrepared *prepared)
 
 /**
  * inf_lease_prepared_encode:
- * @prepared: at most 32 warnings; others are left out
  *
- * Returns: (transfer full): the envelope
+ * Encodes @prepared with at most its first 32 warnings.
+ *
+ * Returns: (transfer full): the encoded message
  */
 GBytes *
 inf_lease_prepared_encode (const InfLeasePrepared *prepared)
@@ -280,11 +260,10 @@ inf_lease_prepared_encode (const InfLeasePrepared *prepared)
 
 /**
  * inf_lease_prepared_decode:
- * @prepared: (out caller-allocates): cleared by inf_lease_prepared_clear(); left alone on failure
- * @bytes: from anyone
+ * @prepared: (out caller-allocates): free with inf_lease_prepared_clear(); unchanged on failure
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Returns: whether @prepared was set, with lines that can be printed
+ * Decodes untrusted bytes and sanitizes the strings for printing.
  */
 gboolean
 inf_lease_prepared_decode (InfLeasePrepared *prepared, GBytes *bytes, GError **error)
@@ -299,7 +278,7 @@ inf_lease_prepared_decode (InfLeasePrepared *prepared, GBytes *bytes, GError **e
     return FALSE;
   g_variant_get (body, "(&s^as)", &version, &warnings);
   if (g_strv_length (warnings) > MAX_WARNINGS)
-    return inf_message_invalid (error, "a host has too many warnings");
+    return inf_message_invalid (error, "host sent too many warnings");
   for (char **warning = warnings; *warning; warning++)
     {
       char *line = inf_job_text_clean (*warning, -1, MAX_WARNING_BYTES);

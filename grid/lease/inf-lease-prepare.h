@@ -13,11 +13,10 @@
 
 /**
  * InfLeaseParticipant:
- * @index: its number in the job network; 1 is the launcher, hosts count from 2
- * @peer_id: who it is: the SHA-256 of @public_key
- * @public_key: its key
- * @addresses: (array zero-terminated=1): where its node listens, as "ip:port"
- * @slots: ranks it takes; 0 for the launcher
+ * @index: the participant's number in the job network; the launcher is 1 and hosts start at 2
+ * @peer_id: the SHA-256 of @public_key
+ * @addresses: (array zero-terminated=1): the node's listening addresses, as "ip:port"
+ * @slots: the number of ranks; 0 for the launcher
  */
 typedef struct
 {
@@ -30,23 +29,24 @@ typedef struct
 
 /**
  * InfLeasePrepare:
- * @lease_id: the lease that the host signed
- * @job_id: the job, as in the lease; network channels name it
- * @participants: (element-type InfLeaseParticipant): all, in the order of their index from 1
- * @own_index: which of them the receiver is
- * @program_kind: built-in and own programs are fetched by @program, installed ones found by name
- * @program_name: the installed program's name; where an own program lies in /job; what a built-in
- * one is called
- * @program: its content; zero for an installed one
- * @program_mtime_unix_ns: the modification time of an own program
- * @files: what is to lie in /job, besides the program; nothing where there is a @list
- * @list: the object that has all of it, if that is too large for the message; all zero otherwise
- * @list_content_bytes: how much the files on the list have together
- * @memory_bytes: limit for the whole lease; 0: the host's own
+ * @job_id: the same as in the lease; job network channels refer to it
+ * @participants: (element-type InfLeaseParticipant): sorted by index, starting at 1
+ * @own_index: the receiver's index
+ * @program_kind: installed programs are looked up by name; other programs are downloaded as
+ *   @program
+ * @program_name: the name of an installed or built-in program, or the path in /job of a user's
+ *   program
+ * @program: the program's content; all zero for an installed program
+ * @program_mtime_unix_ns: the modification time of a user's program
+ * @files: the input files to put in /job; empty if @list is set
+ * @list: the stored object that holds the file list if it is too large for the message; otherwise
+ *   all zero
+ * @list_content_bytes: the total size of the files in @list
+ * @memory_bytes: the limit for the whole lease; 0 uses the host's limit
  * @time_limit_us: how long the program may run
- * @shares_folder: whether the first host's /job is that of all
+ * @shares_folder: whether all hosts share the first host's /job
  *
- * Client to host: make the sandbox and its network, fetch the files.
+ * The body of `lease.prepare`, which describes the job and makes the host download its files.
  */
 typedef struct
 {
@@ -68,8 +68,8 @@ typedef struct
 
 /**
  * InfLeasePrepared:
- * @open_mpi_version: of the host, "4.1.4" for example
- * @warnings: (array zero-terminated=1): what the submitter should know, a line each
+ * @open_mpi_version: the host's version, for example "4.1.4"
+ * @warnings: (array zero-terminated=1): one-line warnings for the submitter
  */
 typedef struct
 {

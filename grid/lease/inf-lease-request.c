@@ -21,12 +21,6 @@ inf_lease_request_init (InfLeaseRequest *request)
   memset (request, 0, sizeof *request);
 }
 
-/**
- * inf_lease_request_clear:
- * @request: an initialized request
- *
- * Frees what it holds and makes it empty again.
- */
 void
 inf_lease_request_clear (InfLeaseRequest *request)
 {
@@ -38,7 +32,7 @@ inf_lease_request_clear (InfLeaseRequest *request)
   inf_lease_request_init (request);
 }
 
-/* No requirement travels as "". */
+/* An absent requirement is encoded as "". */
 static const char *
 text_or_empty (const char *text)
 {
@@ -51,11 +45,6 @@ text_or_null (const char *text)
   return text[0] ? g_strdup (text) : NULL;
 }
 
-/**
- * inf_lease_request_encode:
- *
- * Returns: (transfer full): the request as it travels
- */
 GBytes *
 inf_lease_request_encode (const InfLeaseRequest *request)
 {
@@ -74,7 +63,7 @@ inf_lease_request_encode (const InfLeaseRequest *request)
                      text_or_empty (request->internet), libraries->str));
 }
 
-/* A word that can stand in a message to a person: short, printable, without spaces. */
+/* Checks that @text is safe to show in a message: short, printable and without spaces. */
 static gboolean
 is_plain_word (const char *text)
 {
@@ -93,15 +82,16 @@ check_ranges (gsize job_id_size, guint slots, gint64 duration_us, GError **error
 {
   if (job_id_size != INF_JOB_ID_SIZE_BYTES)
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "lease request with a job id of %" G_GSIZE_FORMAT " bytes, not %d", job_id_size,
-                 INF_JOB_ID_SIZE_BYTES);
+                 "lease request has a job id of %" G_GSIZE_FORMAT " bytes, expected %d",
+                 job_id_size, INF_JOB_ID_SIZE_BYTES);
   else if (slots < 1 || slots > INF_LEASE_MAX_SLOTS)
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "lease request for %u slots; 1 to %d can be asked for", slots,
+                 "cannot lease %u slots: the number must be between 1 and %d", slots,
                  INF_LEASE_MAX_SLOTS);
   else if (duration_us <= 0 || duration_us > INF_LEASE_MAX_DURATION_US)
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "lease request for %" G_GINT64_FORMAT " µs; a lease lasts 31 days at most",
+                 "invalid lease duration of %" G_GINT64_FORMAT
+                 " µs: it must be positive and at most 31 days",
                  duration_us);
   else
     return TRUE;
@@ -117,7 +107,7 @@ read_libraries (const char *text, char ***ret_names, GError **error)
     if (!inf_library_name_is_plain (*name))
       {
         g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                             "lease request for a library without a plain name");
+                             "lease request has an invalid library name");
         return FALSE;
       }
   *ret_names = g_steal_pointer (&names);
@@ -126,8 +116,8 @@ read_libraries (const char *text, char ***ret_names, GError **error)
 
 /**
  * inf_lease_request_decode:
- * @request: (out): the request, to be cleared; left alone on failure
- * @bytes: from anyone
+ * @request: (out): free with inf_lease_request_clear(); unchanged on failure
+ * @bytes: untrusted
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  */
 gboolean
@@ -155,13 +145,13 @@ inf_lease_request_decode (InfLeaseRequest *request, GBytes *bytes, GError **erro
   if (*internet && !inf_name_list_is_valid (internet))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "lease request with an invalid list of internet hosts");
+                           "lease request has an invalid list of internet hosts");
       return FALSE;
     }
   if (!is_plain_word (program) || !is_plain_word (arch) || !is_plain_word (series))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "lease request with a requirement that is no plain word");
+                           "lease request has an invalid program, architecture or Open MPI series");
       return FALSE;
     }
 
@@ -180,10 +170,9 @@ inf_lease_request_decode (InfLeaseRequest *request, GBytes *bytes, GError **erro
 
 /**
  * inf_open_mpi_is_of_series:
- * @version: (nullable): a host's Open MPI; %NULL: it has none
- * @series: the series asked for
+ * @version: (nullable): a host's Open MPI version, or %NULL if it has none
  *
- * Returns: whether they fit: "4.1" is the series of "4.1" and "4.1.4", not of "4.10"
+ * Checks whether @version belongs to @series. "4.1" matches "4.1" and "4.1.4", but not "4.10".
  */
 gboolean
 inf_open_mpi_is_of_series (const char *version, const char *series)

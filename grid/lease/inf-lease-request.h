@@ -6,26 +6,25 @@
 
 #define INF_LEASE_MAX_SLOTS 65536
 #define INF_LEASE_MAX_DURATION_US ((gint64)31 * 24 * 3600 * G_USEC_PER_SEC)
-/* A lease outlives the program by what staging, collecting and settling may take. */
+/* A lease lasts this much longer than the program, to allow for staging, collecting and
+ * settling. */
 #define INF_LEASE_MARGIN_US ((gint64)30 * 60 * G_USEC_PER_SEC)
 
 /**
  * InfLeaseRequest:
- * @job_id: the job it is for
- * @slots: ranks the host is to take, from 1
- * @memory_bytes: memory for all of them; 0: their share of what the host lends
- * @max_price_ucredits: the highest price per node·second taken; 0: any
- * @duration_us: how long the program may run, for which the lease lasts and %INF_LEASE_MARGIN_US
- *   longer; above 0
- * @program: (nullable): the installed program that the host must offer; %NULL: one is staged
- * @arch: (nullable): the architecture needed, "x86_64"; %NULL: any
- * @open_mpi_series: (nullable): the Open MPI series needed, "4.1"; %NULL: any
- * @internet: (nullable): which hosts of the internet the job wants to reach
- * (common/inf-name-list.c); %NULL: none
- * @libraries: (nullable) (array zero-terminated=1): shared libraries that the host must have; as
- * many travel as there is room for
+ * @slots: the number of ranks, at least 1
+ * @memory_bytes: memory for all ranks; 0 requests the slots' share of the host's memory
+ * @max_price_ucredits: the highest acceptable price per second; 0 accepts any price
+ * @duration_us: how long the program may run, above 0; the lease lasts %INF_LEASE_MARGIN_US longer
+ * @program: (nullable): an installed program that the host must offer; %NULL if the program is
+ *   staged
+ * @arch: (nullable): the required architecture, such as "x86_64"
+ * @open_mpi_series: (nullable): the required Open MPI series, such as "4.1"
+ * @internet: (nullable): the internet hosts that the job needs, see common/inf-name-list.c
+ * @libraries: (nullable) (array zero-terminated=1): required shared libraries; names that do not
+ *   fit in the message are omitted
  *
- * What a client asks a host for. It travels unsigned, over a link that says who asks.
+ * A submitter's request for a lease. It is not signed, because the link authenticates the sender.
  */
 typedef struct
 {

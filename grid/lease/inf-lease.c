@@ -7,16 +7,16 @@
 
 #include <string.h>
 
-/* lease id, job id, client, host, slots, memory, price, step, grace, signed at, expires at */
+/* lease id, job id, submitter, host, slots, memory, price, step, grace, signed at, expires at */
 #define LEASE_TYPE G_VARIANT_TYPE ("(ayayayayuttxxxx)")
 #define LEASE_CONTEXT "infinity lease"
 #define MAX_SIZE_BYTES 1024
 
-/* Steps shorter than this would spend more on messages than they limit in exposure. */
+/* Shorter steps would cost more in messages than they save in financial risk. */
 #define MIN_STEP_US ((gint64)100 * 1000)
 #define MAX_STEP_US ((gint64)3600 * G_USEC_PER_SEC)
 
-/* 2200-01-01: later times are mistakes or attempts at overflow. */
+/* 2200-01-01. Later times are errors or attempts to cause an overflow. */
 #define MAX_UNIX_US ((gint64)7258118400 * G_USEC_PER_SEC)
 
 struct _InfLease
@@ -43,17 +43,16 @@ terms_to_variant (const InfLeaseTerms *terms)
   return g_variant_new (
       "(@ay@ay@ay@ayuttxxxx)", inf_wire_variant_from_data (terms->lease_id, sizeof terms->lease_id),
       inf_wire_variant_from_data (terms->job_id, sizeof terms->job_id),
-      inf_public_key_to_variant (&terms->client), inf_public_key_to_variant (&terms->host),
+      inf_public_key_to_variant (&terms->submitter), inf_public_key_to_variant (&terms->host),
       terms->slots, terms->memory_bytes, terms->price_ucredits, terms->step_us, terms->grace_us,
       terms->signed_unix_us, terms->expires_unix_us);
 }
 
 /**
  * inf_lease_sign:
- * @terms: what was agreed; its host is @host
- * @host: the host's key pair
+ * @terms: its host must be the public key of @host
  *
- * Returns: (transfer full): the lease
+ * Returns: (transfer full): the signed lease
  */
 InfLease *
 inf_lease_sign (const InfLeaseTerms *terms, const InfKeypair *host)
@@ -89,24 +88,24 @@ static gboolean
 terms_from_variant (InfLeaseTerms *ret_terms, GVariant *body, GError **error)
 {
   InfLeaseTerms terms;
-  g_autoptr (GVariant) lease_id = NULL, job_id = NULL, client = NULL, host = NULL;
+  g_autoptr (GVariant) lease_id = NULL, job_id = NULL, submitter = NULL, host = NULL;
 
-  g_variant_get (body, "(@ay@ay@ay@ayuttxxxx)", &lease_id, &job_id, &client, &host, &terms.slots,
+  g_variant_get (body, "(@ay@ay@ay@ayuttxxxx)", &lease_id, &job_id, &submitter, &host, &terms.slots,
                  &terms.memory_bytes, &terms.price_ucredits, &terms.step_us, &terms.grace_us,
                  &terms.signed_unix_us, &terms.expires_unix_us);
   if (!copy_id (lease_id, terms.lease_id, sizeof terms.lease_id)
       || !copy_id (job_id, terms.job_id, sizeof terms.job_id)
-      || !inf_public_key_from_variant (client, &terms.client)
+      || !inf_public_key_from_variant (submitter, &terms.submitter)
       || !inf_public_key_from_variant (host, &terms.host))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "lease with an id or a key of the wrong length");
+                           "lease has an id or key of the wrong length");
       return FALSE;
     }
   if (!are_sane (&terms))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "lease with slots, price, step or times out of range");
+                           "lease has slots, price, step or times out of range");
       return FALSE;
     }
   *ret_terms = terms;
@@ -115,11 +114,11 @@ terms_from_variant (InfLeaseTerms *ret_terms, GVariant *body, GError **error)
 
 /**
  * inf_lease_from_bytes:
- * @bytes: from anyone; kept, as they are what was signed
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT when the host that the
- *   lease names has not signed it
+ * @bytes: untrusted; the lease holds a reference, because the signature covers these exact bytes
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT for a bad signature
  *
- * Nothing is said yet about who that host is: see inf_lease_verify().
+ * Parses a lease and checks that it is signed by the host that it names. Use inf_lease_verify() to
+ * check that this is the expected host.
  *
  * Returns: (transfer full) (nullable): the lease
  */
@@ -134,8 +133,7 @@ inf_lease_from_bytes (GBytes *bytes, GError **error)
     return NULL;
   if (!inf_signed_verify (bytes, INF_KIND_LEASE, LEASE_CONTEXT, &terms.host))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
-                           "lease that its host has not signed");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT, "lease is not signed by its host");
       return NULL;
     }
   return lease_new (&terms, bytes);
@@ -166,7 +164,7 @@ inf_lease_get_terms (const InfLease *lease)
 /**
  * inf_lease_get_bytes:
  *
- * Returns: (transfer none): the bytes that were signed, as they travel and are stored
+ * Returns: (transfer none): the signed encoding, as it is sent and stored
  */
 GBytes *
 inf_lease_get_bytes (const InfLease *lease)
@@ -174,51 +172,48 @@ inf_lease_get_bytes (const InfLease *lease)
   return lease->bytes;
 }
 
-/* The duration is compared, not the times: the two machines' clocks may differ by anything. */
+/* Compares durations rather than timestamps, because the two clocks may differ by any amount. */
 static const char *
 find_deviation (const InfLeaseTerms *terms, const InfLeaseRequest *request)
 {
   if (memcmp (terms->job_id, request->job_id, sizeof terms->job_id) != 0)
-    return "another job";
+    return "a different job";
   if (terms->slots != request->slots)
-    return "another number of slots";
+    return "a different number of slots";
   if (terms->memory_bytes < request->memory_bytes)
     return "less memory";
   if (request->max_price_ucredits > 0 && terms->price_ucredits > request->max_price_ucredits)
     return "a higher price";
   if (terms->expires_unix_us - terms->signed_unix_us < request->duration_us)
-    return "a shorter time";
+    return "a shorter duration";
   return NULL;
 }
 
 /**
  * inf_lease_verify:
- * @lease: a lease that a host sent
- * @host: the key of the host that was asked
- * @client: the key of the client that asked
- * @request: what was asked for
- * @error: #INF_ERROR_CORRUPT: not between these two; #INF_ERROR_INVALID: not what was asked for
+ * @error: #INF_ERROR_CORRUPT if the lease names other nodes; #INF_ERROR_INVALID if it does not
+ *   satisfy @request
  *
- * Returns: whether @lease is @host's promise to @client of at least @request
+ * Checks that @lease was granted by @host to @submitter and provides at least what @request asks
+ * for.
  */
 gboolean
-inf_lease_verify (const InfLease *lease, const InfPublicKey *host, const InfPublicKey *client,
+inf_lease_verify (const InfLease *lease, const InfPublicKey *host, const InfPublicKey *submitter,
                   const InfLeaseRequest *request, GError **error)
 {
   const InfLeaseTerms *terms = &lease->terms;
 
   if (memcmp (&terms->host, host, sizeof *host) != 0
-      || memcmp (&terms->client, client, sizeof *client) != 0)
+      || memcmp (&terms->submitter, submitter, sizeof *submitter) != 0)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
-                           "lease between other peers than the two that agreed");
+                           "lease names the wrong host or submitter");
       return FALSE;
     }
   const char *deviation = find_deviation (terms, request);
   if (deviation)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "lease for %s than was asked for",
-                   deviation);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "lease has %s than requested", deviation);
       return FALSE;
     }
   return TRUE;

@@ -8,22 +8,21 @@
 /**
  * InfLeaseTerms:
  * @lease_id: random, chosen by the host
- * @job_id: the job it was asked for
- * @client: who pays
- * @host: who serves and signs
- * @slots: ranks the host takes
- * @memory_bytes: memory for all of them
- * @price_ucredits: per node·second; a lease is one node, whatever its slots
- * @step_us: how far ahead of the clock the client pays
- * @grace_us: how long the host goes on after the paid time has passed
- * @signed_unix_us: when the host signed, by its clock
- * @expires_unix_us: @signed_unix_us plus the lease's maximum duration; only the difference counts
+ * @submitter: the node that pays
+ * @host: the node that signs the lease and runs the job
+ * @slots: the number of ranks
+ * @memory_bytes: the memory limit for all ranks together
+ * @price_ucredits: the price per second for the whole lease, regardless of @slots
+ * @step_us: how far in advance the submitter pays
+ * @grace_us: how long the job keeps running after the paid time has ended
+ * @signed_unix_us: the time of signing, by the host's clock
+ * @expires_unix_us: @signed_unix_us plus the maximum duration; only the difference is used
  */
 typedef struct
 {
   guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
-  InfPublicKey client;
+  InfPublicKey submitter;
   InfPublicKey host;
   guint slots;
   guint64 memory_bytes;
@@ -44,7 +43,7 @@ void inf_lease_unref (InfLease *lease);
 const InfLeaseTerms *inf_lease_get_terms (const InfLease *lease);
 GBytes *inf_lease_get_bytes (const InfLease *lease);
 gboolean inf_lease_verify (const InfLease *lease, const InfPublicKey *host,
-                           const InfPublicKey *client, const InfLeaseRequest *request,
+                           const InfPublicKey *submitter, const InfLeaseRequest *request,
                            GError **error);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLease, inf_lease_unref)

@@ -1,6 +1,6 @@
 #pragma once
 
-/* Kinds for inf_wire_encode(); those of inf-job-messages.h follow from 100. */
+/* Message kinds for inf_wire_encode(). Those in inf-job-messages.h start at 100. */
 #define INF_KIND_LEASE_REQUEST 80
 #define INF_KIND_LEASE 81
 #define INF_KIND_VOUCHER 82

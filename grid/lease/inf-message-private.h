@@ -6,9 +6,9 @@
 
 #include <string.h>
 
-/* Copies an "ay" of exactly @size_bytes. */
+/* Copies a byte array that must be exactly @size_bytes long. */
 static inline gboolean
-inf_message_get_fixed (GVariant *value, void *ret_data, gsize size_bytes, const char *what,
+inf_message_get_fixed (GVariant *value, void *ret_data, gsize size_bytes, const char *field_name,
                        GError **error)
 {
   gsize size;
@@ -17,7 +17,7 @@ inf_message_get_fixed (GVariant *value, void *ret_data, gsize size_bytes, const 
   if (size != size_bytes)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%s of %" G_GSIZE_FORMAT " bytes, %" G_GSIZE_FORMAT " were expected", what, size,
+                   "%s has %" G_GSIZE_FORMAT " bytes, expected %" G_GSIZE_FORMAT, field_name, size,
                    size_bytes);
       return FALSE;
     }

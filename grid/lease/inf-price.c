@@ -3,7 +3,7 @@
 /* Products of a price and a time need up to 105 bits. */
 __extension__ typedef unsigned __int128 Wide;
 
-/* Saturating is safe: no balance covers the largest amount, so it can't be escrowed or paid. */
+/* Saturation is safe: no balance covers the maximum amount, so it can never be reserved or paid. */
 static guint64
 saturate (Wide amount)
 {
@@ -12,9 +12,8 @@ saturate (Wide amount)
 
 /**
  * inf_price_served_ms:
- * @elapsed_us: running time by somebody's clock; below 0 counts as 0
  *
- * Returns: the whole milliseconds that were started
+ * Returns: @elapsed_us rounded up to milliseconds, or 0 if it is negative
  */
 guint64
 inf_price_served_ms (gint64 elapsed_us)
@@ -26,12 +25,12 @@ inf_price_served_ms (gint64 elapsed_us)
 
 /**
  * inf_price_cost:
- * @price_ucredits: per node·second
- * @served_ms: running time of one node
+ * @price_ucredits: the price per second
  *
- * The one place where time becomes money: client and host both call it, so they can't differ.
+ * Converts running time to credits. The submitter and the host both use this function, so they
+ * always agree on the amount.
  *
- * Returns: the cost, rounded up to a whole micro-credit; %INF_UCREDITS_MAX when it is not below
+ * Returns: the cost, rounded up to a micro-credit and capped at %INF_UCREDITS_MAX
  */
 guint64
 inf_price_cost (guint64 price_ucredits, guint64 served_ms)
@@ -41,11 +40,10 @@ inf_price_cost (guint64 price_ucredits, guint64 served_ms)
 
 /**
  * inf_price_affordable_ms:
- * @price_ucredits: per node·second
- * @budget_ucredits: what there is to spend
+ * @price_ucredits: the price per second
  *
- * Returns: the longest running time whose inf_price_cost() is at most @budget_ucredits, and at
- *   most %INF_SERVED_MS_MAX
+ * Returns: the longest running time that costs at most @budget_ucredits, capped at
+ *   %INF_SERVED_MS_MAX
  */
 guint64
 inf_price_affordable_ms (guint64 price_ucredits, guint64 budget_ucredits)
@@ -58,10 +56,8 @@ inf_price_affordable_ms (guint64 price_ucredits, guint64 budget_ucredits)
 
 /**
  * inf_ucredits_add:
- * @a: an amount
- * @b: an amount
  *
- * Returns: their sum; %INF_UCREDITS_MAX when it is not below
+ * Returns: the sum, capped at %INF_UCREDITS_MAX
  */
 guint64
 inf_ucredits_add (guint64 a, guint64 b)
@@ -71,9 +67,9 @@ inf_ucredits_add (guint64 a, guint64 b)
 
 /**
  * inf_ucredits_to_text:
- * @ucredits: an amount
  *
- * Returns: (transfer full): it in credits, as short as it is exact: "0", "12.5", "-0.000001"
+ * Returns: (transfer full): the exact amount in credits without trailing zeros, such as "0", "12.5"
+ *   or "-0.000001"
  */
 char *
 inf_ucredits_to_text (gint64 ucredits)

@@ -4,10 +4,10 @@
 
 #define INF_UCREDITS_PER_CREDIT G_GUINT64_CONSTANT (1000000)
 
-/* Every amount fits a signed 64-bit integer, which is what SQLite and D-Bus keep. */
+/* Every amount fits in a signed 64-bit integer, the type that SQLite and D-Bus use for it. */
 #define INF_UCREDITS_MAX ((guint64)G_MAXINT64)
 
-/* A hundred years: the longest time that a price is ever applied to. */
+/* The longest billable time: 100 years. */
 #define INF_SERVED_MS_MAX G_GUINT64_CONSTANT (3155760000000)
 
 guint64 inf_price_served_ms (gint64 elapsed_us);

@@ -2,47 +2,37 @@
 
 #include "grid/lease/inf-message-private.h"
 
-#define WISH_TYPE "(tuu)"
+#define RESERVATION_TYPE "(tuu)"
 #define OFFER_TYPE "(tu)"
 #define MAX_SIZE_BYTES 256
 
-/**
- * inf_slot_wish_encode:
- * @wish: what to say
- *
- * Returns: (transfer full): the wish as it travels
- */
 GBytes *
-inf_slot_wish_encode (const InfSlotWish *wish)
+inf_slot_reservation_encode (const InfSlotReservation *reservation)
 {
-  return inf_wire_encode (INF_KIND_SLOT_WISH,
-                          g_variant_new (WISH_TYPE, wish->ticket, wish->slots, wish->known_share));
+  return inf_wire_encode (INF_KIND_SLOT_RESERVATION,
+                          g_variant_new (RESERVATION_TYPE, reservation->ticket, reservation->slots,
+                                         reservation->known_share));
 }
 
 /**
- * inf_slot_wish_decode:
- * @wish: (out caller-allocates): any numbers; left alone on failure
- * @bytes: from anyone
+ * inf_slot_reservation_decode:
+ * @reservation: (out caller-allocates): not range-checked; unchanged on failure
+ * @bytes: untrusted
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  */
 gboolean
-inf_slot_wish_decode (InfSlotWish *wish, GBytes *bytes, GError **error)
+inf_slot_reservation_decode (InfSlotReservation *reservation, GBytes *bytes, GError **error)
 {
-  g_autoptr (GVariant) body = inf_wire_decode (bytes, INF_KIND_SLOT_WISH,
-                                               G_VARIANT_TYPE (WISH_TYPE), MAX_SIZE_BYTES, error);
+  g_autoptr (GVariant) body = inf_wire_decode (
+      bytes, INF_KIND_SLOT_RESERVATION, G_VARIANT_TYPE (RESERVATION_TYPE), MAX_SIZE_BYTES, error);
 
   if (!body)
     return FALSE;
-  g_variant_get (body, WISH_TYPE, &wish->ticket, &wish->slots, &wish->known_share);
+  g_variant_get (body, RESERVATION_TYPE, &reservation->ticket, &reservation->slots,
+                 &reservation->known_share);
   return TRUE;
 }
 
-/**
- * inf_slot_offer_encode:
- * @offer: what to say
- *
- * Returns: (transfer full): the offer as it travels
- */
 GBytes *
 inf_slot_offer_encode (const InfSlotOffer *offer)
 {
@@ -52,8 +42,8 @@ inf_slot_offer_encode (const InfSlotOffer *offer)
 
 /**
  * inf_slot_offer_decode:
- * @offer: (out caller-allocates): any numbers; left alone on failure
- * @bytes: from anyone
+ * @offer: (out caller-allocates): not range-checked; unchanged on failure
+ * @bytes: untrusted
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  */
 gboolean

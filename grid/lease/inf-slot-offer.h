@@ -3,25 +3,26 @@
 #include <glib.h>
 
 /**
- * InfSlotWish:
- * @ticket: the waiting job's place in line, the same at every host; lower ones come first
- * @slots: how many it waits for; 0: the client waits no more
- * @known_share: the answer is held back while the offer has this share; %G_MAXUINT32: none is known
+ * InfSlotReservation:
+ * @ticket: the job's position in the queue, the same on every host; lower tickets go first
+ * @slots: the number of slots wanted; 0 cancels the reservation
+ * @known_share: the last offered share, or %G_MAXUINT32 if unknown; the host delays its reply while
+ *   the share is unchanged
  *
- * What a client tells a host that one of its jobs waits for.
+ * A submitter's reservation of slots for a queued job.
  */
 typedef struct
 {
   guint64 ticket;
   guint32 slots;
   guint32 known_share;
-} InfSlotWish;
+} InfSlotReservation;
 
 /**
  * InfSlotOffer:
- * @last_ticket: the highest of all who wait there
- * @share: slots that the client may hold there, including those that it does. So its own leases,
- *   which may cross this message on their way, don't change it
+ * @last_ticket: the highest ticket on the host's waitlist
+ * @share: the slots that the submitter may hold on the host. This includes those it already holds,
+ *   so the number stays valid if a lease is granted while the offer is in transit.
  */
 typedef struct
 {
@@ -29,7 +30,8 @@ typedef struct
   guint32 share;
 } InfSlotOffer;
 
-GBytes *inf_slot_wish_encode (const InfSlotWish *wish);
-gboolean inf_slot_wish_decode (InfSlotWish *wish, GBytes *bytes, GError **error);
+GBytes *inf_slot_reservation_encode (const InfSlotReservation *reservation);
+gboolean inf_slot_reservation_decode (InfSlotReservation *reservation, GBytes *bytes,
+                                      GError **error);
 GBytes *inf_slot_offer_encode (const InfSlotOffer *offer);
 gboolean inf_slot_offer_decode (InfSlotOffer *offer, GBytes *bytes, GError **error);

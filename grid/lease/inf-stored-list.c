@@ -5,10 +5,9 @@
 
 /**
  * inf_stored_list_put:
- * @pins: gets the object
- * @list: a list, as inf_file_list_encode() takes
- * @ret_object: (out): the object; left alone on failure
- * @error: what the store says
+ * @ret_object: (out): unchanged on failure
+ *
+ * Adds the encoded @list to @store and pins it in @pins.
  */
 gboolean
 inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list,
@@ -27,8 +26,8 @@ inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list,
 
 /**
  * inf_stored_list_get:
- * @object: a list that is there, from anyone
- * @error: as inf_file_list_decode(), or what the store says
+ * @object: an untrusted list that is already in @store
+ * @error: an error from the store or from inf_file_list_decode()
  *
  * Returns: (transfer full) (nullable): the list
  */

@@ -3,7 +3,8 @@
 #include "discovery/files/inf-store-pins.h"
 #include "grid/job/inf-file-list.h"
 
-/* Lists of files that no message has room for: objects, fetched like any other. These block. */
+/* A file list that is too large for a message is stored and transferred as an object. These
+ * functions block. */
 
 gboolean inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list,
                               InfJobObject *ret_object, GError **error);

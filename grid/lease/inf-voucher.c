@@ -8,10 +8,9 @@
 
 #include <string.h>
 
-/* A voucher, a bill and a settlement say the same kind of thing about a lease, "so much time at
- * its price is so much money"; who signs, and in which context, makes the difference.
- *
- * lease id, sequence (0 but in a voucher), time in milliseconds, amount */
+/* Vouchers, bills and settlements share one format. They differ only in the signer and the
+ * signing context. The fields are: lease id, sequence (0 except in a voucher), time in
+ * milliseconds, amount. */
 #define STATEMENT_TYPE G_VARIANT_TYPE ("(ayttt)")
 #define MAX_SIZE_BYTES 256
 
@@ -50,7 +49,7 @@ statement_parse (const Form *form, InfVoucher *statement, GBytes *bytes, GError 
   if (size != sizeof statement->lease_id)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%s with a lease id of %" G_GSIZE_FORMAT " bytes, not %d", form->noun, size,
+                   "%s has a lease id of %" G_GSIZE_FORMAT " bytes, expected %d", form->noun, size,
                    INF_LEASE_ID_SIZE_BYTES);
       return FALSE;
     }
@@ -71,20 +70,21 @@ statement_verify (const Form *form, InfVoucher *ret_statement, GBytes *bytes, co
   if (!statement_parse (form, &statement, bytes, error))
     return FALSE;
   if (memcmp (statement.lease_id, terms->lease_id, sizeof terms->lease_id) != 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s for another lease", form->noun);
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s is for a different lease", form->noun);
   else if (!inf_signed_verify (bytes, form->kind, form->context, signer))
-    g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "%s that the lease's %s has not signed",
-                 form->noun, form == &bill_form ? "host" : "client");
+    g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "%s is not signed by the lease's %s",
+                 form->noun, form == &bill_form ? "host" : "submitter");
   else if (statement.covers_ms > INF_SERVED_MS_MAX
            || statement.cumulative_ucredits
                   != inf_price_cost (terms->price_ucredits, statement.covers_ms))
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                  "%s of %" G_GUINT64_FORMAT " micro-credits for %" G_GUINT64_FORMAT
-                 " ms, which is not the lease's price",
+                 " ms does not match the lease's price",
                  form->noun, statement.cumulative_ucredits, statement.covers_ms);
   else if ((form == &voucher_form) != (statement.sequence > 0))
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "%s with the sequence number %" G_GUINT64_FORMAT, form->noun, statement.sequence);
+                 "%s has an invalid sequence number: %" G_GUINT64_FORMAT, form->noun,
+                 statement.sequence);
   else
     {
       *ret_statement = statement;
@@ -93,41 +93,26 @@ statement_verify (const Form *form, InfVoucher *ret_statement, GBytes *bytes, co
   return FALSE;
 }
 
-/**
- * inf_voucher_sign:
- * @voucher: what is promised
- * @client: the key pair of the lease's client
- *
- * Returns: (transfer full): the voucher as it travels
- */
 GBytes *
-inf_voucher_sign (const InfVoucher *voucher, const InfKeypair *client)
+inf_voucher_sign (const InfVoucher *voucher, const InfKeypair *submitter)
 {
-  return statement_sign (&voucher_form, voucher, client);
+  return statement_sign (&voucher_form, voucher, submitter);
 }
 
 /**
  * inf_voucher_verify:
- * @voucher: (out): what was promised; left alone on failure
- * @bytes: from anyone
- * @lease: the lease it should pay
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT when the lease's client
- *   has not signed it
+ * @voucher: (out): unchanged on failure
+ * @bytes: untrusted
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT if the lease's submitter
+ *   did not sign it
  */
 gboolean
 inf_voucher_verify (InfVoucher *voucher, GBytes *bytes, const InfLease *lease, GError **error)
 {
   return statement_verify (&voucher_form, voucher, bytes, lease,
-                           &inf_lease_get_terms (lease)->client, error);
+                           &inf_lease_get_terms (lease)->submitter, error);
 }
 
-/**
- * inf_bill_sign:
- * @bill: what the lease cost
- * @host: the key pair of the lease's host
- *
- * Returns: (transfer full): the bill as it travels
- */
 GBytes *
 inf_bill_sign (const InfBill *bill, const InfKeypair *host)
 {
@@ -140,11 +125,10 @@ inf_bill_sign (const InfBill *bill, const InfKeypair *host)
 
 /**
  * inf_bill_verify:
- * @bill: (out): what the host says the lease cost; left alone on failure
- * @bytes: from anyone
- * @lease: the lease it should close
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT when the lease's host
- *   has not signed it
+ * @bill: (out): unchanged on failure
+ * @bytes: untrusted
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT if the lease's host did
+ *   not sign it
  */
 gboolean
 inf_bill_verify (InfBill *bill, GBytes *bytes, const InfLease *lease, GError **error)
@@ -160,30 +144,22 @@ inf_bill_verify (InfBill *bill, GBytes *bytes, const InfLease *lease, GError **e
   return TRUE;
 }
 
-/**
- * inf_settlement_sign:
- * @settlement: what the client has booked as paid
- * @client: the key pair of the lease's client
- *
- * Returns: (transfer full): the settlement as it travels
- */
 GBytes *
-inf_settlement_sign (const InfSettlement *settlement, const InfKeypair *client)
+inf_settlement_sign (const InfSettlement *settlement, const InfKeypair *submitter)
 {
   InfVoucher statement
       = { .covers_ms = settlement->served_ms, .cumulative_ucredits = settlement->amount_ucredits };
 
   memcpy (statement.lease_id, settlement->lease_id, sizeof statement.lease_id);
-  return statement_sign (&settlement_form, &statement, client);
+  return statement_sign (&settlement_form, &statement, submitter);
 }
 
 /**
  * inf_settlement_verify:
- * @settlement: (out): what the client has booked as paid; left alone on failure
- * @bytes: from anyone
- * @lease: the lease it should close
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT when the lease's client
- *   has not signed it
+ * @settlement: (out): unchanged on failure
+ * @bytes: untrusted
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT if the lease's submitter
+ *   did not sign it
  */
 gboolean
 inf_settlement_verify (InfSettlement *settlement, GBytes *bytes, const InfLease *lease,
@@ -192,7 +168,7 @@ inf_settlement_verify (InfSettlement *settlement, GBytes *bytes, const InfLease 
   InfVoucher statement;
 
   if (!statement_verify (&settlement_form, &statement, bytes, lease,
-                         &inf_lease_get_terms (lease)->client, error))
+                         &inf_lease_get_terms (lease)->submitter, error))
     return FALSE;
   memcpy (settlement->lease_id, statement.lease_id, sizeof settlement->lease_id);
   settlement->served_ms = statement.covers_ms;

@@ -6,12 +6,12 @@
 
 /**
  * InfVoucher:
- * @lease_id: the lease it pays
- * @sequence: 1 for the first voucher of a lease, and one more for each
- * @covers_ms: how much running time all vouchers so far pay for
- * @cumulative_ucredits: what that costs at the lease's price: this voucher replaces all before it
+ * @sequence: 1 for the first voucher of a lease, then incremented for each
+ * @covers_ms: the total running time paid so far
+ * @cumulative_ucredits: the cost of @covers_ms at the lease's price
  *
- * The client's promise, signed by it, of at most @cumulative_ucredits.
+ * The submitter's signed promise to pay up to @cumulative_ucredits. It replaces all earlier
+ * vouchers of the lease.
  */
 typedef struct
 {
@@ -23,12 +23,11 @@ typedef struct
 
 /**
  * InfBill:
- * @lease_id: the lease it closes
- * @served_ms: running time, in whole started milliseconds, by the host's clock and at most what
- *   the vouchers cover
- * @amount_ucredits: what that costs at the lease's price
+ * @served_ms: the running time by the host's clock, rounded up and capped at the time that vouchers
+ *   cover
+ * @amount_ucredits: the cost of @served_ms at the lease's price
  *
- * The host's last word on a lease, signed by it: the job is over, this is what it cost.
+ * The host's signed statement of what a finished lease cost.
  */
 typedef struct
 {
@@ -39,12 +38,10 @@ typedef struct
 
 /**
  * InfSettlement:
- * @lease_id: the lease it closes
  * @served_ms: the running time that is paid
- * @amount_ucredits: what that costs at the lease's price: the client has booked it as paid, the
- *   host books it as earned
+ * @amount_ucredits: the cost of @served_ms; the submitter records it as paid and the host as earned
  *
- * The client's last word on a lease, signed by it.
+ * The submitter's signed final payment for a lease.
  */
 typedef struct
 {
@@ -53,13 +50,13 @@ typedef struct
   guint64 amount_ucredits;
 } InfSettlement;
 
-GBytes *inf_voucher_sign (const InfVoucher *voucher, const InfKeypair *client);
+GBytes *inf_voucher_sign (const InfVoucher *voucher, const InfKeypair *submitter);
 gboolean inf_voucher_verify (InfVoucher *voucher, GBytes *bytes, const InfLease *lease,
                              GError **error);
 
 GBytes *inf_bill_sign (const InfBill *bill, const InfKeypair *host);
 gboolean inf_bill_verify (InfBill *bill, GBytes *bytes, const InfLease *lease, GError **error);
 
-GBytes *inf_settlement_sign (const InfSettlement *settlement, const InfKeypair *client);
+GBytes *inf_settlement_sign (const InfSettlement *settlement, const InfKeypair *submitter);
 gboolean inf_settlement_verify (InfSettlement *settlement, GBytes *bytes, const InfLease *lease,
                                 GError **error);

@@ -26,7 +26,7 @@ check_entry (GBytes *bytes, const InfPeerId *account, GError **error)
   if (entry.number > 0 && inf_peer_id_equal (&signer, account) && inf_entry_verify (&entry, bytes))
     return entry.number;
   g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
-                       "an entry that the account's owner has not signed");
+                       "ledger entry is not signed by the account holder");
   return 0;
 }
 
@@ -64,8 +64,7 @@ inf_account_head_open (GBytes *head, const InfPeerId *account, GError **error)
   if (n == 1
       || (has_fork && (n == FORK_ENTRIES || (n == FORK_ENTRIES + 1 && numbers[2] > numbers[1]))))
     return g_steal_pointer (&entries);
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                       "a head of an account that makes no sense");
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "invalid account head");
   return NULL;
 }
 
@@ -92,8 +91,8 @@ inf_account_head_advance (GBytes *head, GBytes *entry, const InfPeerId *account,
   if (number < last_number)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
-                   "the account was at entry %" G_GUINT64_FORMAT
-                   " already, and this is entry %" G_GUINT64_FORMAT,
+                   "account has already reached entry %" G_GUINT64_FORMAT
+                   ", but this is entry %" G_GUINT64_FORMAT,
                    last_number, number);
       return NULL;
     }

@@ -29,7 +29,8 @@ deduct (guint64 *from, guint64 amount_ucredits, InfError code, const char *what,
   if (*from < amount_ucredits)
     {
       g_set_error (error, INF_ERROR, code,
-                   "%" G_GUINT64_FORMAT " micro-credits wanted, %" G_GUINT64_FORMAT " are %s",
+                   "%" G_GUINT64_FORMAT " micro-credits needed, but only %" G_GUINT64_FORMAT
+                   " are %s",
                    amount_ucredits, *from, what);
       return FALSE;
     }
@@ -41,7 +42,7 @@ static gboolean
 put (guint64 *to, guint64 amount_ucredits, GError **error)
 {
   if (amount_ucredits > MAX_UCREDITS - *to)
-    return refuse (error, INF_ERROR_TOO_LARGE, "more credits than an account can hold");
+    return refuse (error, INF_ERROR_TOO_LARGE, "amount exceeds the maximum account balance");
   *to += amount_ucredits;
   return TRUE;
 }
@@ -50,7 +51,7 @@ static gboolean
 apply_grant (InfAccount *account, InfAccountSubject *subject, guint64 amount, GError **error)
 {
   if (subject->is_granted)
-    return refuse (error, INF_ERROR_EXISTS, "this grant is booked already");
+    return refuse (error, INF_ERROR_EXISTS, "grant is already recorded");
   subject->is_granted = TRUE;
   return put (&account->balance_ucredits, amount, error)
          && put (&account->granted_ucredits, amount, error);
@@ -60,8 +61,8 @@ static gboolean
 apply_escrow (InfAccount *account, InfAccountSubject *subject, guint64 amount, GError **error)
 {
   if (subject->is_spent)
-    return refuse (error, INF_ERROR_EXISTS, "this lease is settled already");
-  return deduct (&account->balance_ucredits, amount, INF_ERROR_NO_CREDITS, "free", error)
+    return refuse (error, INF_ERROR_EXISTS, "lease is already settled");
+  return deduct (&account->balance_ucredits, amount, INF_ERROR_NO_CREDITS, "available", error)
          && put (&account->escrowed_ucredits, amount, error)
          && put (&subject->escrowed_ucredits, amount, error);
 }
@@ -69,9 +70,9 @@ apply_escrow (InfAccount *account, InfAccountSubject *subject, guint64 amount, G
 static gboolean
 leave_escrow (InfAccount *account, InfAccountSubject *subject, guint64 amount, GError **error)
 {
-  if (!deduct (&subject->escrowed_ucredits, amount, INF_ERROR_INVALID, "set aside for this lease",
+  if (!deduct (&subject->escrowed_ucredits, amount, INF_ERROR_INVALID, "reserved for this lease",
                error)
-      || !deduct (&account->escrowed_ucredits, amount, INF_ERROR_INVALID, "set aside", error))
+      || !deduct (&account->escrowed_ucredits, amount, INF_ERROR_INVALID, "reserved", error))
     return FALSE;
   subject->is_spent = subject->escrowed_ucredits == 0;
   return TRUE;
@@ -81,7 +82,7 @@ static gboolean
 apply_earn (InfAccount *account, InfAccountSubject *subject, guint64 amount, GError **error)
 {
   if (subject->is_earned)
-    return refuse (error, INF_ERROR_EXISTS, "this lease is earned already");
+    return refuse (error, INF_ERROR_EXISTS, "earnings for this lease are already recorded");
   subject->is_earned = TRUE;
   return put (&account->balance_ucredits, amount, error)
          && put (&account->earned_ucredits, amount, error);
@@ -92,7 +93,7 @@ apply_amount (InfAccount *account, InfAccountSubject *subject, InfEntryKind kind
               GError **error)
 {
   if (amount == 0)
-    return refuse (error, INF_ERROR_INVALID, "an entry moves at least one micro-credit");
+    return refuse (error, INF_ERROR_INVALID, "ledger entry has an amount of zero");
   switch (kind)
     {
     case INF_ENTRY_GRANT:
@@ -108,7 +109,7 @@ apply_amount (InfAccount *account, InfAccountSubject *subject, InfEntryKind kind
     case INF_ENTRY_EARN:
       return apply_earn (account, subject, amount, error);
     default:
-      return refuse (error, INF_ERROR_INVALID, "entry of an unknown kind");
+      return refuse (error, INF_ERROR_INVALID, "ledger entry has an unknown kind");
     }
 }
 
@@ -156,17 +157,17 @@ inf_account_apply (InfAccount *account, InfAccountSubject *subject, const InfEnt
   if (entry->number != account->number + 1)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "entry number %" G_GUINT64_FORMAT " where %" G_GUINT64_FORMAT " follows",
+                   "ledger entry has number %" G_GUINT64_FORMAT ", expected %" G_GUINT64_FORMAT,
                    entry->number, account->number + 1);
       return FALSE;
     }
   if (memcmp (entry->previous, account->head, sizeof account->head) != 0)
-    return refuse (error, INF_ERROR_CORRUPT, "entry that does not follow the one before it");
+    return refuse (error, INF_ERROR_CORRUPT, "ledger entry does not chain to the previous entry");
   if (!apply_amount (&after, &subject_after, entry->kind, entry->amount_ucredits, error))
     return FALSE;
   if (entry->balance_ucredits != after.balance_ucredits
       || entry->escrowed_ucredits != after.escrowed_ucredits)
-    return refuse (error, INF_ERROR_CORRUPT, "entry with a sum that does not add up");
+    return refuse (error, INF_ERROR_CORRUPT, "ledger entry has an incorrect total");
   after.number = entry->number;
   memcpy (after.head, hash, sizeof after.head);
   *account = after;

@@ -76,7 +76,7 @@ inf_entry_parse (InfEntry *entry, GBytes *bytes, GError **error)
       || !copy_field (body, 12, read.previous, sizeof read.previous))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "entry with an id, a key or a hash of the wrong length");
+                           "ledger entry has an id, key or hash of the wrong length");
       return FALSE;
     }
   g_variant_get_child (body, 1, "t", &read.number);
@@ -88,7 +88,7 @@ inf_entry_parse (InfEntry *entry, GBytes *bytes, GError **error)
   g_variant_get_child (body, 11, "x", &read.time_unix_us);
   if (kind < INF_ENTRY_GRANT || kind > INF_ENTRY_EARN)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "entry of the unknown kind %u", kind);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "ledger entry has unknown kind %u", kind);
       return FALSE;
     }
   read.kind = kind;

@@ -94,7 +94,7 @@ static gboolean
 fail_closed (const Claim *claim, GError **error)
 {
   g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
-               "this lease is closed already, with %" G_GUINT64_FORMAT " micro-credits earned",
+               "lease is already closed, with %" G_GUINT64_FORMAT " micro-credits earned",
                claim->earned_ucredits);
   return FALSE;
 }
@@ -126,7 +126,8 @@ inf_ledger_record_earned (InfLedger *ledger, const InfLedgerClaim *claim, GError
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                    "voucher of %" G_GUINT64_FORMAT " micro-credits after %" G_GUINT64_FORMAT
-                   " ms, where %" G_GUINT64_FORMAT " after %" G_GUINT64_FORMAT " ms are recorded%s",
+                   " ms conflicts with %" G_GUINT64_FORMAT " after %" G_GUINT64_FORMAT
+                   " ms already recorded%s",
                    claim->prepaid_ucredits, claim->served_ms, known.prepaid_ucredits,
                    known.served_ms, known.is_billed ? " and billed" : "");
       return FALSE;
@@ -193,7 +194,7 @@ inf_ledger_close_earned (InfLedger *ledger, const guint8 *lease_id, guint64 amou
   if (!found)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-                           "no voucher of this lease is recorded");
+                           "no voucher is recorded for this lease");
       return FALSE;
     }
   if (claim.is_closed)
@@ -202,7 +203,7 @@ inf_ledger_close_earned (InfLedger *ledger, const guint8 *lease_id, guint64 amou
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                    "%" G_GUINT64_FORMAT
-                   " micro-credits claimed where vouchers promise %" G_GUINT64_FORMAT,
+                   " micro-credits claimed, but vouchers cover only %" G_GUINT64_FORMAT,
                    amount_ucredits, claim.prepaid_ucredits);
       return FALSE;
     }

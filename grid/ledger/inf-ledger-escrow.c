@@ -24,7 +24,7 @@ static gboolean
 fail_unknown (const guint8 *lease_id, GError **error)
 {
   g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND,
-               "nothing was set aside for the lease %02x%02x%02x%02x…", lease_id[0], lease_id[1],
+               "no credits are reserved for lease %02x%02x%02x%02x…", lease_id[0], lease_id[1],
                lease_id[2], lease_id[3]);
   return FALSE;
 }
@@ -109,7 +109,7 @@ append_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, gint64 now_unix
   if (found)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_EXISTS,
-                           "credits were set aside for this lease before");
+                           "credits are already reserved for this lease");
       return FALSE;
     }
   memcpy (escrow.entry.lease_id, wanted->lease_id, sizeof escrow.entry.lease_id);
@@ -161,7 +161,7 @@ static gboolean
 fail_closed (const Escrow *escrow, GError **error)
 {
   g_set_error (error, INF_ERROR, INF_ERROR_EXISTS,
-               "this lease is settled already, for %" G_GUINT64_FORMAT " micro-credits",
+               "lease is already settled for %" G_GUINT64_FORMAT " micro-credits",
                escrow->paid_ucredits);
   return FALSE;
 }
@@ -221,8 +221,8 @@ inf_ledger_note_signed (InfLedger *ledger, const guint8 *lease_id, guint64 cumul
   if (cumulative_ucredits > escrow.subject.escrowed_ucredits)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_NO_CREDITS,
-                   "voucher of %" G_GUINT64_FORMAT " micro-credits where %" G_GUINT64_FORMAT
-                   " are set aside",
+                   "voucher of %" G_GUINT64_FORMAT " micro-credits exceeds the %" G_GUINT64_FORMAT
+                   " reserved",
                    cumulative_ucredits, escrow.subject.escrowed_ucredits);
       return FALSE;
     }
@@ -262,8 +262,8 @@ settle (InfLedger *ledger, Escrow *escrow, guint64 amount_ucredits, GBytes *sett
   if (amount_ucredits > escrowed_ucredits)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_NO_CREDITS,
-                   "settlement of %" G_GUINT64_FORMAT " micro-credits where %" G_GUINT64_FORMAT
-                   " are set aside",
+                   "settlement of %" G_GUINT64_FORMAT
+                   " micro-credits exceeds the %" G_GUINT64_FORMAT " reserved",
                    amount_ucredits, escrowed_ucredits);
       return FALSE;
     }
@@ -323,8 +323,8 @@ inf_ledger_release (InfLedger *ledger, const guint8 *lease_id, gint64 now_unix_u
   if (escrow.signed_ucredits > 0)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "the host may hold a voucher of %" G_GUINT64_FORMAT
-                   " micro-credits: the lease has to be settled",
+                   "cannot refund the lease: the host may hold a voucher for %" G_GUINT64_FORMAT
+                   " micro-credits, so the lease must be settled",
                    escrow.signed_ucredits);
       return FALSE;
     }

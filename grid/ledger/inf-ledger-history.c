@@ -34,7 +34,7 @@ inf_ledger_list_history (InfLedger *ledger, guint offset, guint limit, GError **
       InfEntry entry;
       if (!bytes || !inf_entry_parse (&entry, bytes, error))
         {
-          g_prefix_error (error, "ledger %s: ", ledger->path);
+          g_prefix_error (error, "ledger '%s': ", ledger->path);
           return NULL;
         }
       g_array_append_val (entries, entry);
@@ -59,7 +59,7 @@ inf_ledger_dup_last_entry (InfLedger *ledger, GError **error)
     return NULL;
   GBytes *entry = found ? inf_db_get_bytes (statement, 0) : NULL;
   if (!entry)
-    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "ledger %s has no entry", ledger->path);
+    g_set_error (error, INF_ERROR, INF_ERROR_NOT_FOUND, "ledger '%s' has no entries", ledger->path);
   return entry;
 }
 
@@ -103,7 +103,7 @@ replay_entry (InfLedger *ledger, Replay *replay, InfDbStatement *statement, GErr
       || !inf_entry_verify (&entry, bytes))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_CORRUPT,
-                           "entry that the owner has not signed");
+                           "ledger entry is not signed by the account holder");
       return FALSE;
     }
   return inf_account_apply (&replay->account, subject_of (replay, &entry), &entry, hash, error);
@@ -126,7 +126,7 @@ replay_entries (InfLedger *ledger, Replay *replay, GError **error)
       if (!replay_entry (ledger, replay, statement, &reason))
         {
           g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                       "ledger %s, after entry %" G_GUINT64_FORMAT ": %s", ledger->path,
+                       "ledger '%s' is corrupt after entry %" G_GUINT64_FORMAT ": %s", ledger->path,
                        replay->account.number, reason->message);
           return FALSE;
         }
@@ -165,7 +165,7 @@ check_escrows (InfLedger *ledger, Replay *replay, GError **error)
   if (sum_ucredits == ledger->account.escrowed_ucredits)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-               "ledger %s: what is set aside for leases is not what its entries come to",
+               "ledger '%s' is corrupt: the reserved credits do not match its entries",
                ledger->path);
   return FALSE;
 }
@@ -189,7 +189,8 @@ inf_ledger_verify (InfLedger *ledger, GError **error)
   if (!are_equal (&replay.account, &ledger->account))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "ledger %s: the account's sums are not what its entries come to", ledger->path);
+                   "ledger '%s' is corrupt: the account totals do not match its entries",
+                   ledger->path);
       return FALSE;
     }
   return check_escrows (ledger, &replay, error);

@@ -61,7 +61,7 @@ static const char tables[] = "CREATE TABLE entries ("
                              "CREATE INDEX claims_open ON claims (lease) WHERE earned IS NULL;";
 
 static const InfDbSchema schema
-    = { .what = "ledger", .application_id = 0x496e664c /* "InfL" */, .sql = tables };
+    = { .label = "ledger", .application_id = 0x496e664c /* "InfL" */, .sql = tables };
 
 static gboolean
 check_owner (InfLedger *ledger, InfDbStatement *statement, GError **error)
@@ -72,7 +72,8 @@ check_owner (InfLedger *ledger, InfDbStatement *statement, GError **error)
   if (memcmp (&owner, inf_keypair_get_public_key (ledger->owner), sizeof owner) == 0)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-               "ledger %s belongs to another identity; restore that one or move the ledger away",
+               "ledger '%s' belongs to a different identity; restore that identity or move the "
+               "ledger elsewhere",
                ledger->path);
   return FALSE;
 }
@@ -96,8 +97,8 @@ check_head (InfLedger *ledger, GError **error)
   if (number == ledger->account.number && memcmp (head, ledger->account.head, sizeof head) == 0)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT,
-               "ledger %s: the last entry is number %" G_GUINT64_FORMAT
-               ", the account's sums are those of number %" G_GUINT64_FORMAT,
+               "ledger '%s' is corrupt: the last entry is number %" G_GUINT64_FORMAT
+               ", but the totals are for entry %" G_GUINT64_FORMAT,
                ledger->path, number, ledger->account.number);
   return FALSE;
 }
@@ -135,7 +136,7 @@ load_account (InfLedger *ledger, GError **error)
     return FALSE;
   if (!found)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "ledger %s has no account", ledger->path);
+      g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "ledger '%s' has no account", ledger->path);
       return FALSE;
     }
   if (!check_owner (ledger, statement, error))
@@ -189,7 +190,7 @@ inf_ledger_open (const char *path, InfKeypair *owner, GError **error)
       return NULL;
     }
   g_clear_pointer (&ledger->db, inf_db_close);
-  if (!inf_damaged_file_move_aside (path, local_error->message, error)
+  if (!inf_damaged_file_quarantine (path, local_error->message, error)
       || !open_file (ledger, error))
     return NULL;
   return g_steal_pointer (&ledger);

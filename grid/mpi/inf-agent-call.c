@@ -112,7 +112,7 @@ inf_agent_call_parse (InfAgentCall *self, const char *request, gsize size_bytes,
   if (!end || host_length == 0 || host_length + 1 == size_bytes
       || memchr (end + 1, '\0', size_bytes - host_length - 1))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "not an agent's request");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "invalid agent request");
       return FALSE;
     }
   if (inet_pton (AF_INET, request, &address) != 1
@@ -307,6 +307,6 @@ inf_agent_call_return (InfAgentCall *self, int exit_status, const char *message)
   if (self->fd < 0)
     g_signal_emit (self, signals[RETURNED], 0, exit_status);
   else if (send (self->fd, reply, length + 1, MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
-    g_debug ("an agent went away before its answer");
+    g_debug ("infinity-agent exited before receiving its reply");
   finish_call (self);
 }

@@ -111,7 +111,7 @@ inf_daemon_command_read (const InfOpenMpi *mpi, const char *line, GError **error
   if (strlen (line) > INF_DAEMON_COMMAND_MAX_BYTES)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "%s's command refused: %" G_GSIZE_FORMAT " bytes, at most %d are taken",
+                   "%s command rejected: %" G_GSIZE_FORMAT " bytes long (limit: %d)",
                    mpi->daemon[0], strlen (line), INF_DAEMON_COMMAND_MAX_BYTES);
       return NULL;
     }
@@ -124,8 +124,8 @@ inf_daemon_command_read (const InfOpenMpi *mpi, const char *line, GError **error
 
       if (!value || strlen (value) > MAX_VALUE_BYTES || !field->is_allowed (value))
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_REFUSED, "%s's command refused: %s %s",
-                       mpi->daemon[0], value ? "not allowed as" : "it lacks", field->name);
+          g_set_error (error, INF_ERROR, INF_ERROR_REFUSED, "%s command rejected: %s %s",
+                       mpi->daemon[0], value ? "invalid value for" : "missing", field->name);
           return NULL;
         }
       add_word (argv, mpi->option);

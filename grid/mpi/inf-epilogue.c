@@ -132,20 +132,20 @@ explain_status (guint exit_status)
   switch (exit_status)
     {
     case SIGNAL_BASE + SIGSEGV:
-      return "had a segmentation fault, which usually is a bad pointer or index";
+      return "had a segmentation fault, usually caused by an invalid pointer or array index";
     case SIGNAL_BASE + SIGILL:
-      return "met an illegal instruction, which usually means that it was built for a newer "
-             "processor: build it without -march=native";
+      return "hit an illegal instruction; the program was probably built for a newer processor, so "
+             "rebuild it without -march=native";
     case SIGNAL_BASE + SIGFPE:
-      return "had an arithmetic exception, which usually is a division by zero";
+      return "had an arithmetic exception, usually caused by a division by zero";
     case SIGNAL_BASE + SIGBUS:
-      return "had a bus error, which usually means that /dev/shm or a disk is full";
+      return "had a bus error, usually caused by a full disk or /dev/shm";
     case SIGNAL_BASE + SIGKILL:
-      return "was killed, which usually means that memory ran out: try more --memory";
+      return "was killed, probably because it ran out of memory; try a larger --memory";
     case SIGNAL_BASE + SIGABRT:
-      return "aborted, which usually is a failed assertion or an exception that nobody caught";
+      return "aborted, usually because of a failed assertion or an uncaught exception";
     case SIGNAL_BASE + SIGSYS:
-      return "made a system call of another architecture, which jobs may not";
+      return "made a system call for another architecture, which the sandbox does not allow";
     default:
       return NULL;
     }
@@ -167,9 +167,9 @@ inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *ho
   const char *words = self->last_words[1] ? self->last_words[1] : self->last_words[0];
 
   if (self->has_lost_daemon && !self->has_rank)
-    return g_strdup ("Open MPI lost its daemon on a host");
+    return g_strdup ("Open MPI lost contact with its daemon on a host");
   if (self->library && !what)
-    return g_strdup_printf ("it needs %s, which %s lacks", self->library, host ? host : "a host");
+    return g_strdup_printf ("library %s is missing on %s", self->library, host ? host : "a host");
   if (!what && !host && !self->has_rank)
     return g_strdup (words ? words : "");
 
@@ -181,6 +181,6 @@ inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *ho
   g_string_append_printf (text, " %s", what ? what : "failed");
   /* after other signals they are the end of some library's backtrace */
   if (words && (self->is_aborted || !what || exit_status == SIGNAL_BASE + SIGABRT))
-    g_string_append_printf (text, "; last words: %s", words);
+    g_string_append_printf (text, "; last output: %s", words);
   return g_string_free (text, FALSE);
 }

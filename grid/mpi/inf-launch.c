@@ -28,8 +28,8 @@ check_hosts (const InfLaunch *launch, guint *ret_n_slots, GError **error)
       if (!inf_sandbox_index_is_valid (host->index) || host->index == INF_SANDBOX_LAUNCHER_INDEX
           || host->n_slots == 0)
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "participant %u can't take %u ranks",
-                       host->index, host->n_slots);
+          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                       "invalid launch host: index %u with %u slots", host->index, host->n_slots);
           return FALSE;
         }
       n_slots += host->n_slots;
@@ -37,7 +37,7 @@ check_hosts (const InfLaunch *launch, guint *ret_n_slots, GError **error)
   if (launch->n_hosts == 0 || count_ranks (launch) > n_slots)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%u ranks don't fit on %u hosts with %u slots", count_ranks (launch),
+                   "%u ranks do not fit on %u hosts with %u slots", count_ranks (launch),
                    launch->n_hosts, n_slots);
       return FALSE;
     }
@@ -52,8 +52,8 @@ check_program (const char *program, GError **error)
       && (g_path_is_absolute (program) || !strchr (program, '/')))
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "%s is neither a path inside the sandbox nor the name of a program",
-               program ? program : "nothing");
+               "invalid program '%s': expected an absolute path in the sandbox or a program name",
+               program ? program : "");
   return FALSE;
 }
 

@@ -24,7 +24,7 @@ inf_launcher_stub_install (InfSandboxConfig *config, const char *open_mpi_versio
       "  --help | -h) ;;\n"
       "  *) : >" INF_LAUNCHER_MARKER_PATH " ;;\n"
       "esac\n"
-      "echo \"${0##*/} can't run inside a job; pass the program itself to infinity run\" >&2\n"
+      "echo \"${0##*/} cannot run inside a job; pass the program itself to infinity run\" >&2\n"
       "exit %d\n",
       open_mpi_version, INF_LAUNCHER_EXIT_STATUS);
 

@@ -64,7 +64,7 @@ inf_lone_command_read (const char *line, GError **error)
       || !g_shell_parse_argv (line, NULL, &words, NULL))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
-                           "the program's command is too long, empty or badly quoted");
+                           "the program's command line is too long, empty or incorrectly quoted");
       return NULL;
     }
   g_strv_builder_add_many (argv, INF_SANDBOX_TEE_PATH, "--alone", INF_SANDBOX_LOG_PATH, NULL);

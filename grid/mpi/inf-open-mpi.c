@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#define WHY "starts the processes of a job and carries their messages"
+#define WHY "starts the processes of a job and passes messages between them"
 
 static const InfOpenMpi *const all[] = { &inf_open_mpi_4, &inf_open_mpi_5 };
 
@@ -78,13 +78,14 @@ find_version (GError **error)
   if (daemon)
     return g_steal_pointer (&version);
   if (mpi)
-    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "Open MPI %s without its %s", version,
-                 mpi->daemon[0]);
+    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                 "Open MPI %s is installed, but its %s was not found", version, mpi->daemon[0]);
   else if (version)
     g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                 "Open MPI %s, which this release of Infinity does not know", version);
+                 "Open MPI %s is not supported by this release of Infinity", version);
   else
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "mpiexec is not Open MPI's");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+                         "the installed mpiexec is not from Open MPI");
   return NULL;
 }
 

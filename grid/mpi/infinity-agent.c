@@ -95,10 +95,10 @@ wait_for_status (int fd)
     size = recv (fd, reply, sizeof reply, 0);
   while (size < 0 && errno == EINTR);
   if (size < 0)
-    return fail_with_errno ("waiting for the remote command");
+    return fail_with_errno ("cannot read the remote command's exit status");
   if (size == 0)
     {
-      fprintf (stderr, "infinity-agent: infinityd went away\n");
+      fprintf (stderr, "infinity-agent: lost the connection to infinityd\n");
       return EXIT_NOT_RUN;
     }
   if (size > 1)
@@ -120,12 +120,12 @@ main (int argc, char **argv)
   if (size == 0)
     {
       errno = E2BIG;
-      return fail_with_errno ("command line");
+      return fail_with_errno ("cannot send the command");
     }
   int fd = connect_to_daemon ();
   if (fd < 0)
     return fail_with_errno ("infinityd");
   if (send_request (fd, request, size) < 0)
-    return fail_with_errno ("handing the command to infinityd");
+    return fail_with_errno ("cannot send the command to infinityd");
   return wait_for_status (fd);
 }

@@ -81,7 +81,10 @@ write_log (int log, const char *data, size_t size, unsigned long *n_left_out)
     return;
   if (*n_left_out > 0)
     {
-      int length = snprintf (text, sizeof text, "\n[%lu bytes were left out]\n", *n_left_out);
+      int length = snprintf (text, sizeof text,
+                             "\n"
+                             "[%lu bytes omitted]\n",
+                             *n_left_out);
       if (write (log, text, (size_t)length) == length)
         *n_left_out = 0;
     }
@@ -263,7 +266,7 @@ begin_fetching_input (const char *place)
       closefrom (STDERR_FILENO + 1);
       if (getppid () != rank || fetch_input (place, STDOUT_FILENO))
         _exit (0);
-      perror ("infinity-tee: standard input was cut off");
+      perror ("infinity-tee: lost the connection for standard input");
       kill (0, SIGKILL);
       _exit (1);
     }
@@ -294,9 +297,10 @@ become (char **argv)
   if (!script || fscanf (script, "#! %255[^ \t\n]", interpreter) != 1)
     fprintf (stderr, "%s: %s\n", argv[0], strerror (saved));
   else if (strchr (interpreter, '\r'))
-    fprintf (stderr, "%s has Windows line endings: convert it with dos2unix\n", argv[0]);
+    fprintf (stderr, "%s has Windows line endings; convert it with dos2unix\n", argv[0]);
   else
-    fprintf (stderr, "%s needs %s, which this host lacks\n", argv[0], interpreter);
+    fprintf (stderr, "%s needs the interpreter %s, which is not installed on this host\n", argv[0],
+             interpreter);
   if (script)
     fclose (script);
   return EXIT_NOT_RUN;
@@ -316,8 +320,8 @@ check_launcher_calls (int status)
 {
   if (status != 0 || access (INF_LAUNCHER_MARKER_PATH, F_OK) != 0)
     return status;
-  fprintf (stderr, "The program called a launcher such as mpirun, which can't run inside a job. "
-                   "Pass the MPI program itself to infinity run.\n");
+  fprintf (stderr, "The program called a launcher such as mpirun, which cannot run inside a job. "
+                   "Pass the MPI program itself to 'infinity run'.\n");
   return INF_LAUNCHER_EXIT_STATUS;
 }
 
@@ -399,7 +403,7 @@ main (int argc, char **argv)
   const char *place = getenv ("INFINITY_STDIN");
   if (place && is_first_rank () && begin_fetching_input (place) != 0)
     {
-      perror ("infinity-tee: standard input");
+      perror ("infinity-tee: cannot open standard input");
       return EXIT_NOT_RUN;
     }
   unsetenv ("INFINITY_STDIN");

@@ -9,47 +9,48 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Of one job, in each direction: 250 hosts of 4 ranks, all connected to all others, stay below. */
+/* The limit per job and direction. It allows all-to-all connections among 250 hosts of 4 ranks. */
 #define MAX_STREAMS 4096
-/* A stream is one descriptor here, or with both of its ends here (so it counts in each direction)
- * four. So one job holds at most half of those that this process may open. */
+/* A stream uses one descriptor, or four if both ends are on this node, in which case it counts
+ * in both directions. One job therefore uses at most half of the process's descriptors. */
 #define DESCRIPTOR_SHARE 8
 
-/* Carries the streams of job networks between this node's sandboxes and the links.
+/* Relays job network streams between this node's sandboxes and the links.
  *
- * Out: a process of S connects from port p to 10.77.0.D:P, and waits. Its sandbox tells here, and a
- * channel to D's node is opened with (job, S, p, D, P) as its header. Once that is accepted, the
- * sandbox connects the process, and the socket is spliced.
+ * Outgoing: a process of participant S connects from port p to 10.77.0.D:P and waits. Its
+ * sandbox reports this, and a channel to D's node is opened with the header (job, S, p, D, P).
+ * Once the channel is accepted, the sandbox completes the connection and the socket is spliced
+ * to the channel.
  *
- * In: a channel arrives for (job, S, p, D, P). The sender must be participant S of that job; D's
- * sandbox connects to P from S's address and port, and the socket is spliced. If nobody listens,
- * the channel is refused, and the process in S gets to know that.
+ * Incoming: a channel arrives with the header (job, S, p, D, P). The sender must be participant
+ * S of that job. D's sandbox connects to port P from S's address and port, and the socket is
+ * spliced. If nothing is listening, the channel is refused and connect() fails in S.
  *
- * A stream counts against its job's limit from then on until its channel has closed.
+ * A stream counts toward its job's limit until its channel closes.
  *
- * The sockets themselves travel: no byte of a job's traffic passes through the sandbox's helper. */
+ * The helper passes the sockets to the daemon, so no job traffic goes through the helper. */
 struct _InfJobNet
 {
   gatomicrefcount ref_count;
   InfLinks *links;
-  GHashTable *seats; /* the set of all seats, found by job id and index */
+  GHashTable *members; /* set of InfJobNetMember, keyed by job id and index */
   InfStreamLimit *limit;
-  InfJobTableFunc table_func; /* NULL: nobody serves it */
+  InfJobTableFunc table_func; /* NULL if the DHT is not served */
   gpointer table_data;
 };
 
-/* One participant of one job on this node. Several may be here: the launcher and a host of the same
- * job, or hosts of different jobs. */
-struct _InfJobSeat
+/* One participant of one job on this node. A node can have several: the launcher and a host of
+ * the same job, or hosts of different jobs. */
+struct _InfJobNetMember
 {
   InfJobNet *net;
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   guint own_index;
   GHashTable *participants;  /* index → Participant */
-  InfSandbox *sandbox;       /* NULL of a launcher that runs nothing */
-  GHashTable *requests;      /* the set of #Request that wait for an answer */
-  GCancellable *cancellable; /* of its streams, open or being made */
-  int stdin_fd;              /* of a launcher, until rank 0 has come for it; else -1 */
+  InfSandbox *sandbox;       /* NULL for a launcher that runs nothing */
+  GHashTable *requests;      /* set of pending Request */
+  GCancellable *cancellable; /* cancels open and pending streams */
+  int stdin_fd;              /* launcher's input until rank 0 connects, or -1 */
 };
 
 typedef struct
@@ -68,37 +69,37 @@ participant_free (gpointer data)
 }
 
 static guint
-seat_hash (gconstpointer key)
+member_hash (gconstpointer key)
 {
-  const InfJobSeat *seat = key;
+  const InfJobNetMember *member = key;
   guint hash;
 
-  memcpy (&hash, seat->job_id, sizeof hash);
-  return hash ^ seat->own_index;
+  memcpy (&hash, member->job_id, sizeof hash);
+  return hash ^ member->own_index;
 }
 
 static gboolean
-seat_equal (gconstpointer a, gconstpointer b)
+member_equal (gconstpointer a, gconstpointer b)
 {
-  const InfJobSeat *left = a, *right = b;
+  const InfJobNetMember *left = a, *right = b;
 
   return left->own_index == right->own_index
          && memcmp (left->job_id, right->job_id, sizeof left->job_id) == 0;
 }
 
-static InfJobSeat *
-find_seat (InfJobNet *net, const guint8 *job_id, guint index)
+static InfJobNetMember *
+find_member (InfJobNet *net, const guint8 *job_id, guint index)
 {
-  InfJobSeat key = { .own_index = index };
+  InfJobNetMember key = { .own_index = index };
 
   memcpy (key.job_id, job_id, sizeof key.job_id);
-  return g_hash_table_lookup (net->seats, &key);
+  return g_hash_table_lookup (net->members, &key);
 }
 
 static void
 on_closed (InfLinkChannel *channel, int exit_status, InfStreamPermit *permit)
 {
-  g_signal_handlers_disconnect_by_data (channel, permit); /* which frees the permit */
+  g_signal_handlers_disconnect_by_data (channel, permit); /* This frees the permit. */
 }
 
 static void
@@ -107,10 +108,10 @@ free_permit (gpointer data, GClosure *closure)
   inf_stream_permit_free (data);
 }
 
-/* A stream ends with its seat at the latest: what its socket was connected to goes with the
- * sandbox, and TCP would look for it for a quarter of an hour. */
+/* Also closes the channel when the participant leaves. The socket's peer disappears with the
+ * sandbox, and TCP would take 15 minutes to notice. */
 static void
-hold_until_closed (InfStreamPermit *permit, InfLinkChannel *channel, GCancellable *seat)
+hold_until_closed (InfStreamPermit *permit, InfLinkChannel *channel, GCancellable *member)
 {
   if (inf_link_channel_is_closed (channel))
     {
@@ -118,22 +119,22 @@ hold_until_closed (InfStreamPermit *permit, InfLinkChannel *channel, GCancellabl
       return;
     }
   g_signal_connect_data (channel, "closed", G_CALLBACK (on_closed), permit, free_permit, 0);
-  g_signal_connect_object (seat, "cancelled", G_CALLBACK (inf_link_channel_close), channel,
+  g_signal_connect_object (member, "cancelled", G_CALLBACK (inf_link_channel_close), channel,
                            G_CONNECT_SWAPPED);
-  if (g_cancellable_is_cancelled (seat))
+  if (g_cancellable_is_cancelled (member))
     inf_link_channel_close (channel);
 }
 
-/* Out: what a process asked for, until it has a connection or was refused one. */
+/* An outgoing connection that has not been accepted or refused yet. */
 
 typedef struct
 {
   InfTcpSyn syn;
   InfSandbox *sandbox;
-  GHashTable *requests; /* the seat's, which may be gone first */
+  GHashTable *requests; /* a reference, as this may outlive the member */
   GCancellable *cancellable;
   InfStreamPermit *permit;
-  InfLinkChannel *channel; /* NULL until the other participant has accepted */
+  InfLinkChannel *channel; /* NULL until the remote side accepts */
 } Request;
 
 static guint
@@ -154,16 +155,16 @@ request_equal (gconstpointer a, gconstpointer b)
 }
 
 static Request *
-request_new (InfJobSeat *seat, const InfTcpSyn *syn, InfStreamPermit *permit)
+request_new (InfJobNetMember *member, const InfTcpSyn *syn, InfStreamPermit *permit)
 {
   Request *request = g_new0 (Request, 1);
 
   request->syn = *syn;
-  request->sandbox = g_object_ref (seat->sandbox);
-  request->requests = g_hash_table_ref (seat->requests);
-  request->cancellable = g_object_ref (seat->cancellable);
+  request->sandbox = g_object_ref (member->sandbox);
+  request->requests = g_hash_table_ref (member->requests);
+  request->cancellable = g_object_ref (member->cancellable);
   request->permit = permit;
-  g_hash_table_add (seat->requests, request);
+  g_hash_table_add (member->requests, request);
   return request;
 }
 
@@ -188,8 +189,9 @@ on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
   int fd = inf_sandbox_connect_finish (INF_SANDBOX (source), result, NULL);
   int ends[2];
 
-  /* The process waits no more, but the other side has a connection by now. That one ends empty, as
-   * after any close(); of a reset Open MPI would complain whenever two ranks dial each other. */
+  /* The local process has stopped waiting, but the remote side is already connected. Give it a
+   * clean end of file, because a reset would make Open MPI warn whenever two ranks connect to
+   * each other at once. */
   if (fd < 0 && socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0)
     {
       fd = ends[0];
@@ -201,16 +203,17 @@ on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_link_channel_close (request->channel);
 }
 
-/* Whether the other participant has said no. Else it may have said nothing, and TCP asks again. */
+/* Returns whether the remote side refused. After other errors, do not reply, so that TCP
+ * retries. */
 static gboolean
-is_answer (const GError *error)
+is_refusal (const GError *error)
 {
   return !inf_error_is_unreachable (error) && !inf_error_is_cancelled (error)
          && !g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT);
 }
 
 static void
-on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
+on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (Request) request = user_data;
   InfSandbox *sandbox = request->sandbox;
@@ -226,20 +229,20 @@ on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
                                  on_connected, g_steal_pointer (&request));
       return;
     }
-  g_debug ("job network: port %u of participant %u: %s", syn->peer_port, syn->peer_index,
-           error->message);
-  if (is_answer (error))
+  g_debug ("job network: cannot connect to port %u of participant %u: %s", syn->peer_port,
+           syn->peer_index, error->message);
+  if (is_refusal (error))
     inf_sandbox_refuse (sandbox, syn);
 }
 
 static void
-on_wanted (InfSandbox *sandbox, const InfTcpSyn *syn, gpointer user_data)
+on_connect_request (InfSandbox *sandbox, const InfTcpSyn *syn, gpointer user_data)
 {
-  InfJobSeat *seat = user_data;
-  Request *earlier = g_hash_table_lookup (seat->requests, syn);
-  Participant *to = g_hash_table_lookup (seat->participants, GUINT_TO_POINTER (syn->peer_index));
+  InfJobNetMember *member = user_data;
+  Request *earlier = g_hash_table_lookup (member->requests, syn);
+  Participant *to = g_hash_table_lookup (member->participants, GUINT_TO_POINTER (syn->peer_index));
   InfNetHeader header = {
-    .source_index = seat->own_index,
+    .source_index = member->own_index,
     .source_port = syn->own_port,
     .destination_index = syn->peer_index,
     .destination_port = syn->peer_port,
@@ -247,36 +250,38 @@ on_wanted (InfSandbox *sandbox, const InfTcpSyn *syn, gpointer user_data)
 
   if (earlier)
     {
-      earlier->syn = *syn; /* perhaps of another process, which got the first one's port */
+      earlier->syn = *syn; /* Another process may have reused the port. */
       return;
     }
   g_autoptr (GError) error = NULL;
-  InfStreamPermit *permit = to && seat->net ? inf_stream_limit_take (seat->net->limit, seat->job_id,
-                                                                     INF_STREAM_OUT, &error)
-                                            : NULL;
+  InfStreamPermit *permit
+      = to && member->net
+            ? inf_stream_limit_take (member->net->limit, member->job_id, INF_STREAM_OUT, &error)
+            : NULL;
   if (!permit)
     {
-      g_debug ("job network: no stream to participant %u: %s", syn->peer_index,
-               error ? error->message : "there is none");
+      g_debug ("job network: cannot open a stream to participant %u: %s", syn->peer_index,
+               error ? error->message : "no such participant");
       inf_sandbox_refuse (sandbox, syn);
       return;
     }
-  memcpy (header.job_id, seat->job_id, sizeof header.job_id);
+  memcpy (header.job_id, member->job_id, sizeof header.job_id);
   g_autoptr (GBytes) bytes = inf_net_header_encode (&header);
-  inf_links_open_channel_async (seat->net->links, to->endpoint, INF_SERVICE_NET, bytes, NULL,
-                                seat->cancellable, on_answered, request_new (seat, syn, permit));
+  inf_links_open_channel_async (member->net->links, to->endpoint, INF_SERVICE_NET, bytes, NULL,
+                                member->cancellable, on_channel_opened,
+                                request_new (member, syn, permit));
 }
 
-/* In: what another participant asked for. */
+/* An incoming connection from another participant. */
 
 typedef struct
 {
   InfStreamPermit *permit;
   InfLinkIncoming *incoming;
-  GCancellable *cancellable; /* the seat's */
+  GCancellable *cancellable; /* the member's */
 } Delivery;
 
-/* Takes @delivery and the descriptors; refuses the stream where there is an @error. */
+/* Takes ownership of @taken and the descriptors. Refuses the stream if @error is set. */
 static void
 deliver (Delivery *taken, int in_fd, int out_fd, const GError *error)
 {
@@ -303,35 +308,37 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer delivery)
   deliver (delivery, fd, fd, error);
 }
 
-/* Who asks again, as TCP does when an answer is lost, is refused: it would take the rest for all.
- */
+/* Refuses a second connection, such as a TCP retry, because it would mistake the remaining input
+ * for the whole. */
 static void
-deliver_stdin (Delivery *delivery, InfJobSeat *seat, guint source_index)
+deliver_stdin (Delivery *delivery, InfJobNetMember *member, guint source_index)
 {
   g_autoptr (GError) error = NULL;
 
-  if (source_index == INF_SANDBOX_FIRST_HOST_INDEX && seat->stdin_fd >= 0)
+  if (source_index == INF_SANDBOX_FIRST_HOST_INDEX && member->stdin_fd >= 0)
     {
-      deliver (delivery, g_steal_fd (&seat->stdin_fd), -1, NULL);
+      deliver (delivery, g_steal_fd (&member->stdin_fd), -1, NULL);
       return;
     }
-  g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED, "no standard input is there for you");
+  g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED,
+                       "standard input is not available to this participant");
   deliver (delivery, -1, -1, error);
 }
 
-static InfJobSeat *
+static InfJobNetMember *
 find_receiver (InfJobNet *net, InfLinkIncoming *incoming, InfNetHeader *header, GError **error)
 {
   if (!inf_net_header_decode (header, inf_link_incoming_get_header (incoming), error))
     return NULL;
-  InfJobSeat *seat = find_seat (net, header->job_id, header->destination_index);
+  InfJobNetMember *member = find_member (net, header->job_id, header->destination_index);
   Participant *from
-      = seat ? g_hash_table_lookup (seat->participants, GUINT_TO_POINTER (header->source_index))
-             : NULL;
-  /* One answer for both: who is no participant doesn't learn which jobs are here. */
+      = member ? g_hash_table_lookup (member->participants, GUINT_TO_POINTER (header->source_index))
+               : NULL;
+  /* Use one error for both cases, so that outsiders cannot learn which jobs run here. */
   if (from && inf_peer_id_equal (&from->peer_id, inf_link_incoming_get_peer_id (incoming)))
-    return seat;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "no such job between you and this node");
+    return member;
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
+                       "the sender is not a participant of a job with this id on this node");
   return NULL;
 }
 
@@ -341,9 +348,9 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
   InfJobNet *net = user_data;
   InfNetHeader header;
   g_autoptr (GError) error = NULL;
-  InfJobSeat *seat = find_receiver (net, incoming, &header, &error);
+  InfJobNetMember *member = find_receiver (net, incoming, &header, &error);
   InfStreamPermit *permit
-      = seat ? inf_stream_limit_take (net->limit, seat->job_id, INF_STREAM_IN, &error) : NULL;
+      = member ? inf_stream_limit_take (net->limit, member->job_id, INF_STREAM_IN, &error) : NULL;
 
   if (!permit)
     {
@@ -351,21 +358,23 @@ on_incoming (InfLinkIncoming *incoming, gpointer user_data)
       return;
     }
   Delivery *delivery = g_new (Delivery, 1);
-  *delivery = (Delivery){ permit, incoming, g_object_ref (seat->cancellable) };
-  gboolean is_launcher = seat->own_index == INF_SANDBOX_LAUNCHER_INDEX;
+  *delivery = (Delivery){ permit, incoming, g_object_ref (member->cancellable) };
+  gboolean is_launcher = member->own_index == INF_SANDBOX_LAUNCHER_INDEX;
   if (is_launcher && header.destination_port == INF_JOB_STDIN_PORT)
-    deliver_stdin (delivery, seat, header.source_index);
+    deliver_stdin (delivery, member, header.source_index);
   else if (is_launcher && header.destination_port == INF_JOB_TABLE_PORT && net->table_func)
     {
-      int fd = net->table_func (seat->job_id, seat->cancellable, net->table_data, &error);
+      int fd = net->table_func (member->job_id, member->cancellable, net->table_data, &error);
       deliver (delivery, fd, fd, error);
     }
-  else if (seat->sandbox)
-    inf_sandbox_connect_async (seat->sandbox, header.source_index, header.source_port,
-                               header.destination_port, seat->cancellable, on_delivered, delivery);
+  else if (member->sandbox)
+    inf_sandbox_connect_async (member->sandbox, header.source_index, header.source_port,
+                               header.destination_port, member->cancellable, on_delivered,
+                               delivery);
   else
     {
-      g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED, "nobody listens there");
+      g_set_error_literal (&error, INF_ERROR, INF_ERROR_REFUSED,
+                           "nothing is listening on that port");
       deliver (delivery, -1, -1, error);
     }
 }
@@ -382,9 +391,9 @@ choose_max_streams (void)
 
 /**
  * inf_job_net_new:
- * @links: (transfer none): carries the streams; outlives the net
+ * @links: (transfer none): must outlive the returned object
  *
- * Returns: (transfer full): the node's place in job networks, serving `infinity-net`
+ * Returns: (transfer full): the node's job network service, registered as `infinity-net`
  */
 InfJobNet *
 inf_job_net_new (InfLinks *links)
@@ -393,7 +402,7 @@ inf_job_net_new (InfLinks *links)
 
   g_atomic_ref_count_init (&net->ref_count);
   net->links = links;
-  net->seats = g_hash_table_new (seat_hash, seat_equal);
+  net->members = g_hash_table_new (member_hash, member_equal);
   net->limit = inf_stream_limit_new (choose_max_streams ());
   inf_links_add_service (links, INF_SERVICE_NET, on_incoming, net, NULL);
   return net;
@@ -401,11 +410,9 @@ inf_job_net_new (InfLinks *links)
 
 /**
  * inf_job_net_set_max_streams:
- * @net: a net that carries no stream yet
- * @max_streams: how many streams one job may have on this node at a time, in each direction
  *
- * Without this call it is 4096, or an eighth of the descriptors that this process may open where
- * that is less.
+ * Sets the limit on concurrent streams per job and direction. Call this before any stream is
+ * opened. The default is 4096, or an eighth of RLIMIT_NOFILE if that is less.
  */
 void
 inf_job_net_set_max_streams (InfJobNet *net, guint max_streams)
@@ -416,8 +423,7 @@ inf_job_net_set_max_streams (InfJobNet *net, guint max_streams)
 
 /**
  * inf_job_net_set_table_func:
- * @func: (nullable): gets what comes for %INF_JOB_TABLE_PORT of a launcher on this node
- * @user_data: for @func
+ * @func: (nullable): handles connections to %INF_JOB_TABLE_PORT of a launcher on this node
  */
 void
 inf_job_net_set_table_func (InfJobNet *net, InfJobTableFunc func, gpointer user_data)
@@ -435,122 +441,118 @@ inf_job_net_ref (InfJobNet *net)
 
 /**
  * inf_job_net_unref:
- * @net: (nullable): a net; its links are stopped before the last reference goes
+ * @net: (nullable): its links must be stopped before the last reference is dropped
  *
- * Seats that were not left yet make no further stream.
+ * Drops a reference. After the last one, remaining members cannot open new streams.
  */
 void
 inf_job_net_unref (InfJobNet *net)
 {
   GHashTableIter iter;
-  gpointer seat;
+  gpointer member;
 
   if (!net || !g_atomic_ref_count_dec (&net->ref_count))
     return;
-  g_hash_table_iter_init (&iter, net->seats);
-  while (g_hash_table_iter_next (&iter, &seat, NULL))
-    ((InfJobSeat *)seat)->net = NULL;
-  g_hash_table_unref (net->seats);
+  g_hash_table_iter_init (&iter, net->members);
+  while (g_hash_table_iter_next (&iter, &member, NULL))
+    ((InfJobNetMember *)member)->net = NULL;
+  g_hash_table_unref (net->members);
   inf_stream_limit_unref (net->limit);
   g_free (net);
 }
 
 static gboolean
-is_launched_by (InfJobSeat *seat, const InfPeerId *peer_id)
+is_launched_by (InfJobNetMember *member, const InfPeerId *peer_id)
 {
   const Participant *launcher
-      = g_hash_table_lookup (seat->participants, GUINT_TO_POINTER (INF_SANDBOX_LAUNCHER_INDEX));
+      = g_hash_table_lookup (member->participants, GUINT_TO_POINTER (INF_SANDBOX_LAUNCHER_INDEX));
 
   return launcher && inf_peer_id_equal (&launcher->peer_id, peer_id);
 }
 
 /**
  * inf_job_net_join:
- * @net: the node's net
- * @job_id: the job
- * @own_index: which participant this node is
- * @participants: (element-type InfLeaseParticipant): all of them
- * @sandbox: (transfer none) (nullable): where this participant's processes run; its connect
- * function is set
- * @error: #INF_ERROR_EXISTS when another client's job has this place, for a job's id is its
- *   client's word
+ * @participants: (element-type InfLeaseParticipant): all participants of the job
+ * @sandbox: (transfer none) (nullable): this participant's sandbox, whose connect function is
+ *   replaced
+ * @error: #INF_ERROR_EXISTS if another submitter's job has the same id and index; submitters choose
+ *   job ids, so they can collide
  *
- * Returns: (transfer full) (nullable): the seat, given back with inf_job_seat_leave()
+ * Returns: (transfer full) (nullable): the membership; free it with inf_job_net_member_leave()
  */
-InfJobSeat *
+InfJobNetMember *
 inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], guint own_index,
                   GPtrArray *participants, InfSandbox *sandbox, GError **error)
 {
   const InfLeaseParticipant *launcher = participants->pdata[0];
-  InfJobSeat *taken = find_seat (net, job_id, own_index);
+  InfJobNetMember *taken = find_member (net, job_id, own_index);
 
   if (taken && !is_launched_by (taken, &launcher->peer_id))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_EXISTS,
-                           "another job of that id takes part here");
+                           "another submitter's job with the same id is running on this node");
       return NULL;
     }
-  /* An earlier attempt of the same job, whose end was not heard of here yet. */
+  /* Replace an earlier attempt of the same job whose end has not been reported yet. */
   if (taken)
-    g_hash_table_remove (net->seats, taken);
+    g_hash_table_remove (net->members, taken);
 
-  InfJobSeat *seat = g_new0 (InfJobSeat, 1);
-  seat->net = net;
-  memcpy (seat->job_id, job_id, sizeof seat->job_id);
-  seat->own_index = own_index;
-  seat->stdin_fd = -1;
-  g_set_object (&seat->sandbox, sandbox);
-  seat->requests = g_hash_table_new (request_hash, request_equal);
-  seat->cancellable = g_cancellable_new ();
-  seat->participants = g_hash_table_new_full (NULL, NULL, NULL, participant_free);
+  InfJobNetMember *member = g_new0 (InfJobNetMember, 1);
+  member->net = net;
+  memcpy (member->job_id, job_id, sizeof member->job_id);
+  member->own_index = own_index;
+  member->stdin_fd = -1;
+  g_set_object (&member->sandbox, sandbox);
+  member->requests = g_hash_table_new (request_hash, request_equal);
+  member->cancellable = g_cancellable_new ();
+  member->participants = g_hash_table_new_full (NULL, NULL, NULL, participant_free);
   for (guint i = 0; i < participants->len; i++)
     {
       const InfLeaseParticipant *from = participants->pdata[i];
       Participant *to = g_new0 (Participant, 1);
       to->peer_id = from->peer_id;
       to->endpoint = inf_endpoint_new (&from->peer_id, (const char *const *)from->addresses);
-      g_hash_table_insert (seat->participants, GUINT_TO_POINTER (from->index), to);
+      g_hash_table_insert (member->participants, GUINT_TO_POINTER (from->index), to);
     }
-  g_hash_table_add (net->seats, seat);
+  g_hash_table_add (net->members, member);
   if (sandbox)
-    inf_sandbox_set_connect_func (sandbox, on_wanted, seat, NULL);
-  return seat;
+    inf_sandbox_set_connect_func (sandbox, on_connect_request, member, NULL);
+  return member;
 }
 
 /**
- * inf_job_seat_offer_stdin:
- * @seat: a launcher's, which has none yet
+ * inf_job_net_member_offer_stdin:
+ * @member: a launcher that has no standard input yet
  * @fd: (transfer full): a file or a pipe
  *
- * The first host gets what is read there when it connects to %INF_JOB_STDIN_PORT, once.
+ * Serves @fd once to the first host when it connects to %INF_JOB_STDIN_PORT.
  */
 void
-inf_job_seat_offer_stdin (InfJobSeat *seat, int fd)
+inf_job_net_member_offer_stdin (InfJobNetMember *member, int fd)
 {
-  seat->stdin_fd = fd;
+  member->stdin_fd = fd;
 }
 
 /**
- * inf_job_seat_leave:
- * @seat: (nullable) (transfer full): a seat
+ * inf_job_net_member_leave:
  *
- * Its sandbox ends: no further stream is made, and those that are open are aborted.
+ * Leaves the job network, aborts all open streams and frees @member. Accepts %NULL.
  */
 void
-inf_job_seat_leave (InfJobSeat *seat)
+inf_job_net_member_leave (InfJobNetMember *member)
 {
-  if (!seat)
+  if (!member)
     return;
-  if (seat->sandbox)
-    inf_sandbox_set_connect_func (seat->sandbox, NULL, NULL, NULL);
-  g_cancellable_cancel (seat->cancellable);
-  if (seat->net && g_hash_table_lookup (seat->net->seats, seat) == seat)
-    g_hash_table_remove (seat->net->seats, seat);
-  if (seat->stdin_fd >= 0)
-    close (seat->stdin_fd);
-  g_hash_table_unref (seat->participants);
-  g_hash_table_unref (seat->requests);
-  g_object_unref (seat->cancellable);
-  g_clear_object (&seat->sandbox);
-  g_free (seat);
+  if (member->sandbox)
+    inf_sandbox_set_connect_func (member->sandbox, NULL, NULL, NULL);
+  g_cancellable_cancel (member->cancellable);
+  if (member->net && g_hash_table_lookup (member->net->members, member) == member)
+    g_hash_table_remove (member->net->members, member);
+  if (member->stdin_fd >= 0)
+    close (member->stdin_fd);
+  g_hash_table_unref (member->participants);
+  g_hash_table_unref (member->requests);
+  g_object_unref (member->cancellable);
+  g_clear_object (&member->sandbox);
+  g_free (member);
 }

@@ -7,18 +7,21 @@
 #include <glib.h>
 
 typedef struct _InfJobNet InfJobNet;
-typedef struct _InfJobSeat InfJobSeat;
+typedef struct _InfJobNetMember InfJobNetMember;
 
-/* Of a job's launcher: where its ranks find the table, and rank 0 its standard input. */
+/* Ports on the launcher: ranks reach the DHT on one, and rank 0 reads standard input from the
+ * other. */
 #define INF_JOB_TABLE_PORT 7849
 #define INF_JOB_STDIN_PORT 7850
 
 /**
  * InfJobTableFunc:
- * @job_id: a job that this node launches, one of whose processes asks for the table
- * @attempt: the same for all of them, and cancelled when they have ended
+ * @job_id: a job that this node launches
+ * @attempt: shared by all connections of the attempt, and cancelled when its processes have ended
  *
- * Returns: (transfer full): a connected socket; -1 with @error
+ * Called when a process of the job connects to the DHT port.
+ *
+ * Returns: (transfer full): a connected socket, or -1 with @error set
  */
 typedef int (*InfJobTableFunc) (const guint8 *job_id, GCancellable *attempt, gpointer user_data,
                                 GError **error);
@@ -29,10 +32,10 @@ void inf_job_net_unref (InfJobNet *net);
 void inf_job_net_set_max_streams (InfJobNet *net, guint max_streams);
 void inf_job_net_set_table_func (InfJobNet *net, InfJobTableFunc func, gpointer user_data);
 
-InfJobSeat *inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES],
-                              guint own_index, GPtrArray *participants, InfSandbox *sandbox,
-                              GError **error);
-void inf_job_seat_offer_stdin (InfJobSeat *seat, int fd);
-void inf_job_seat_leave (InfJobSeat *seat);
+InfJobNetMember *inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES],
+                                   guint own_index, GPtrArray *participants, InfSandbox *sandbox,
+                                   GError **error);
+void inf_job_net_member_offer_stdin (InfJobNetMember *member, int fd);
+void inf_job_net_member_leave (InfJobNetMember *member);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfJobNet, inf_job_net_unref)

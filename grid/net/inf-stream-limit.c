@@ -7,7 +7,7 @@
 struct _InfStreamLimit
 {
   guint max_streams;
-  GHashTable *jobs; /* the set of #Job with a stream */
+  GHashTable *jobs; /* set of Job that have a stream */
 };
 
 typedef struct
@@ -19,7 +19,7 @@ typedef struct
 struct _InfStreamPermit
 {
   InfStreamLimit *limit;
-  Job *job; /* of the limit's set: there while a permit names it */
+  Job *job; /* owned by the limit; lives while it has permits */
   InfStreamDirection direction;
 };
 
@@ -43,9 +43,7 @@ job_equal (gconstpointer a, gconstpointer b)
 
 /**
  * inf_stream_limit_new:
- * @max_streams: how many streams a job may have at a time, in each direction
- *
- * Returns: (transfer full): the counts of a node that carries no stream yet
+ * @max_streams: the limit on concurrent streams per job and direction
  */
 InfStreamLimit *
 inf_stream_limit_new (guint max_streams)
@@ -67,7 +65,8 @@ limit_clear (gpointer data)
 
 /**
  * inf_stream_limit_unref:
- * @limit: (nullable): a limit; permits that are still held keep it
+ *
+ * Drops a reference. Each permit holds its own. Accepts %NULL.
  */
 void
 inf_stream_limit_unref (InfStreamLimit *limit)
@@ -97,12 +96,10 @@ add_job (InfStreamLimit *limit, const guint8 *job_id)
 
 /**
  * inf_stream_limit_take:
- * @limit: a node's counts
- * @job_id: whose stream is to be made
- * @direction: which way it was asked for
- * @error: #INF_ERROR_TOO_LARGE when the job has as many as it may
+ * @error: #INF_ERROR_TOO_LARGE if the job has reached its limit
  *
- * Returns: (transfer full) (nullable): held from before the stream is made until it has closed
+ * Returns: (transfer full) (nullable): a permit to hold from before the stream opens until it
+ *   closes
  */
 InfStreamPermit *
 inf_stream_limit_take (InfStreamLimit *limit, const guint8 job_id[INF_JOB_ID_SIZE_BYTES],
@@ -115,8 +112,8 @@ inf_stream_limit_take (InfStreamLimit *limit, const guint8 job_id[INF_JOB_ID_SIZ
   if (n_streams >= limit->max_streams)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "the job has %u connections %s this node already, and may have no more; close "
-                   "some, or use fewer slots",
+                   "the job has reached its limit of %u connections %s this node; close some or "
+                   "use fewer slots",
                    n_streams, direction == INF_STREAM_OUT ? "from" : "to");
       return NULL;
     }
@@ -132,7 +129,8 @@ inf_stream_limit_take (InfStreamLimit *limit, const guint8 job_id[INF_JOB_ID_SIZ
 
 /**
  * inf_stream_permit_free:
- * @permit: (nullable) (transfer full): the permit of a stream that has closed or was never made
+ *
+ * Releases the permit of a stream that has closed or failed to open. Accepts %NULL.
  */
 void
 inf_stream_permit_free (InfStreamPermit *permit)

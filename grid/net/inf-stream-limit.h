@@ -6,8 +6,8 @@
 
 /**
  * InfStreamDirection:
- * @INF_STREAM_OUT: a process of the job here connects to another participant
- * @INF_STREAM_IN: another participant connects to a process of the job here
+ * @INF_STREAM_OUT: a local process connects to another participant
+ * @INF_STREAM_IN: another participant connects to a local process
  */
 typedef enum
 {
@@ -19,8 +19,8 @@ typedef enum
 /**
  * InfStreamLimit:
  *
- * How many streams of each job a node carries at a time, so that no job takes the descriptors that
- * the node needs for others. Counts only; used from one thread.
+ * Counts each job's concurrent streams, so that one job cannot exhaust the node's file descriptors.
+ * Not thread-safe.
  */
 typedef struct _InfStreamLimit InfStreamLimit;
 typedef struct _InfStreamPermit InfStreamPermit;

@@ -6,10 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Where no control group weighs processes, Linux shares the processor between sessions first and
- * looks at `nice` only within one (sched(7), "The autogroup feature"). So a job at nice 19 would
- * still take as much as the owner's terminal, if its sessions did not have the lowest weight too.
- */
+/* Without the cgroup CPU controller, Linux divides CPU time between sessions first and compares
+ * nice values only within a session (sched(7), "The autogroup feature"). A job at nice 19 would
+ * get as much as the owner's terminal, so its sessions need the lowest weight too. */
 
 #define LOWEST 19
 
@@ -26,12 +25,12 @@ has_nice (int fd, int nice)
 
 /**
  * inf_autogroup_set_nice:
- * @pid: a process, by its name in /proc
- * @nice: 0 to 19: how little its session weighs beside others
+ * @pid: the name of a process directory in /proc
+ * @nice: 0 to 19
  *
- * Does nothing where the kernel doesn't share the processor between sessions.
+ * Sets the nice value of a process's session. Does nothing if the kernel has no autogroups.
  *
- * Returns: whether that is done; if not, it has to be called again after %INF_AUTOGROUP_AGAIN_MS
+ * Returns: %FALSE if the caller must retry after %INF_AUTOGROUP_RETRY_MS
  */
 gboolean
 inf_autogroup_set_nice (const char *pid, int nice)
@@ -51,9 +50,9 @@ inf_autogroup_set_nice (const char *pid, int nice)
 /**
  * inf_autogroup_lower_others:
  *
- * Gives the lowest weight to every session of this PID namespace but the caller's own.
+ * Gives the lowest weight to every session in this PID namespace except the caller's.
  *
- * Returns: whether all have it; if not, it has to be called again after %INF_AUTOGROUP_AGAIN_MS
+ * Returns: %FALSE if the caller must retry after %INF_AUTOGROUP_RETRY_MS
  */
 gboolean
 inf_autogroup_lower_others (void)

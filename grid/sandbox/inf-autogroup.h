@@ -2,8 +2,8 @@
 
 #include <glib.h>
 
-/* How often the kernel lets the weight of a session be changed, by all users together. */
-#define INF_AUTOGROUP_AGAIN_MS 100
+/* The kernel allows one autogroup nice change per interval, across all users. */
+#define INF_AUTOGROUP_RETRY_MS 100
 
 gboolean inf_autogroup_set_nice (const char *pid, int nice);
 gboolean inf_autogroup_lower_others (void);

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* What a sandbox uses, seen from outside of it: its processes are below its keeper, whatever
- * namespaces they are in. */
+/* Measures a sandbox's resource usage from outside. All of its processes are descendants of its
+ * supervisor, whichever namespaces they are in. */
 
 typedef struct
 {
@@ -19,28 +19,28 @@ struct _InfProcessTree
 {
   char *proc_dir;
   GArray *processes;  /* of Process */
-  GHashTable *by_pid; /* pid → its place, from 1 */
+  GHashTable *by_pid; /* pid → index in processes, plus 1 */
 };
 
 /**
  * inf_process_stat_parse:
- * @stat: the text of /proc/PID/stat; proc(5)
- * @ret_parent_pid: (out): its parent
- * @ret_cpu_ticks: (out): the processor time that it and its ended children used
+ * @stat: the contents of /proc/PID/stat, see proc(5)
+ * @ret_parent_pid: (out): the parent's pid
+ * @ret_cpu_ticks: (out): the CPU time of the process and of its children that have exited
  *
- * Returns: whether @stat is such a text
+ * Returns: whether @stat could be parsed
  */
 gboolean
 inf_process_stat_parse (const char *stat, gint64 *ret_parent_pid, guint64 *ret_cpu_ticks)
 {
-  /* The name, in parentheses, may hold anything, parentheses too. */
-  const char *behind_name = strrchr (stat, ')');
+  /* The parenthesized name may contain any character, including parentheses. */
+  const char *after_name = strrchr (stat, ')');
   gint64 parent_pid;
   guint64 user, system;
   gint64 children_user, children_system;
 
-  if (!behind_name
-      || sscanf (behind_name + 1,
+  if (!after_name
+      || sscanf (after_name + 1,
                  " %*c %" G_GINT64_FORMAT " %*d %*d %*d %*d %*u %*u %*u %*u %*u %" G_GUINT64_FORMAT
                  " %" G_GUINT64_FORMAT " %" G_GINT64_FORMAT " %" G_GINT64_FORMAT,
                  &parent_pid, &user, &system, &children_user, &children_system)
@@ -105,11 +105,12 @@ read_tree (const char *proc_dir, gboolean (*read_process) (InfProcessTree *, Pro
 
 /**
  * inf_process_tree_read:
- * @proc_dir: "/proc"
+ * @proc_dir: normally "/proc"
  *
- * Waits for processes that are in exec(), which may be waiting for the server of a shared folder.
+ * Reads all processes. This blocks on a process that is in exec(), which may itself be waiting for
+ * a shared folder's server.
  *
- * Returns: (transfer full): the processes that there are
+ * Returns: (transfer full): the snapshot
  */
 InfProcessTree *
 inf_process_tree_read (const char *proc_dir)
@@ -119,11 +120,11 @@ inf_process_tree_read (const char *proc_dir)
 
 /**
  * inf_process_tree_read_without_times:
- * @proc_dir: "/proc"
+ * @proc_dir: normally "/proc"
  *
- * Waits for no process.
+ * Works like inf_process_tree_read(), but never blocks on a process and leaves all CPU times at 0.
  *
- * Returns: (transfer full): the processes that there are, as if they had used no processor time
+ * Returns: (transfer full): the snapshot
  */
 InfProcessTree *
 inf_process_tree_read_without_times (const char *proc_dir)
@@ -142,11 +143,11 @@ inf_process_tree_free (InfProcessTree *tree)
   g_free (tree);
 }
 
-/* Returns: whether @process is @root_pid or below it, and then by how many generations */
+/* Returns whether @process is @root_pid or a descendant of it, and sets @ret_depth if so. */
 static gboolean
 is_below (InfProcessTree *tree, const Process *process, gint64 root_pid, guint *ret_depth)
 {
-  /* A list read while processes come and go may hold a circle. */
+  /* Bound the loop, because a snapshot taken while processes change can contain a cycle. */
   for (guint steps = 0; steps <= tree->processes->len; steps++)
     {
       if (process->pid == root_pid)
@@ -155,29 +156,25 @@ is_below (InfProcessTree *tree, const Process *process, gint64 root_pid, guint *
           return TRUE;
         }
       gsize parent = (gsize)process->parent_pid;
-      guint place
-          = GPOINTER_TO_UINT (g_hash_table_lookup (tree->by_pid, GSIZE_TO_POINTER (parent)));
-      if (place == 0)
+      guint slot = GPOINTER_TO_UINT (g_hash_table_lookup (tree->by_pid, GSIZE_TO_POINTER (parent)));
+      if (slot == 0)
         return FALSE;
-      process = &g_array_index (tree->processes, Process, place - 1);
+      process = &g_array_index (tree->processes, Process, slot - 1);
     }
   return FALSE;
 }
 
 /**
- * inf_process_tree_find_takers:
- * @tree: the processes
- * @root_pid: one of them
- * @depth: how many generations below it those begin that are meant
- * @number: a signal
+ * inf_process_tree_find_handlers:
+ * @depth: the minimum depth below @root_pid
+ * @number: a signal number
  *
- * Returns: (transfer full) (element-type gint64): those that do something of their own when it
- * comes
+ * Returns: (transfer full) (element-type gint64): the descendants that catch or block the signal
  */
 GArray *
-inf_process_tree_find_takers (InfProcessTree *tree, gint64 root_pid, guint depth, int number)
+inf_process_tree_find_handlers (InfProcessTree *tree, gint64 root_pid, guint depth, int number)
 {
-  GArray *takers = g_array_new (FALSE, FALSE, sizeof (gint64));
+  GArray *handlers = g_array_new (FALSE, FALSE, sizeof (gint64));
   guint found_depth;
 
   for (guint i = 0; i < tree->processes->len; i++)
@@ -187,16 +184,14 @@ inf_process_tree_find_takers (InfProcessTree *tree, gint64 root_pid, guint depth
         continue;
       g_autofree char *status = read_of (tree, process->pid, "status");
       if (status && inf_process_handles_signal (status, number))
-        g_array_append_val (takers, process->pid);
+        g_array_append_val (handlers, process->pid);
     }
-  return takers;
+  return handlers;
 }
 
 /**
  * inf_process_tree_sum:
- * @tree: the processes
- * @root_pid: one of them
- * @ret_total: (out): what it and everything below it use together; nothing when it is gone
+ * @ret_total: (out): the usage of @root_pid and its descendants; zero if the process does not exist
  */
 void
 inf_process_tree_sum (InfProcessTree *tree, gint64 root_pid, InfProcessTotal *ret_total)

@@ -5,15 +5,16 @@
 /**
  * InfProcessTree:
  *
- * Every process of this machine and whose child it is, at one moment.
+ * A snapshot of all processes on this machine and their parents.
  */
 typedef struct _InfProcessTree InfProcessTree;
 
 /**
  * InfProcessTotal:
- * @cpu_ticks: processor time used since each began, that of ended children included
- * @memory_bytes: memory that belongs to them alone
- * @n_processes: how many there are
+ * @cpu_ticks: total CPU time, including that of children that have exited
+ * @memory_bytes: private memory
+ *
+ * The resource usage of a set of processes.
  */
 typedef struct
 {
@@ -25,8 +26,8 @@ typedef struct
 InfProcessTree *inf_process_tree_read (const char *proc_dir);
 InfProcessTree *inf_process_tree_read_without_times (const char *proc_dir);
 void inf_process_tree_free (InfProcessTree *tree);
-GArray *inf_process_tree_find_takers (InfProcessTree *tree, gint64 root_pid, guint depth,
-                                      int number);
+GArray *inf_process_tree_find_handlers (InfProcessTree *tree, gint64 root_pid, guint depth,
+                                        int number);
 void inf_process_tree_sum (InfProcessTree *tree, gint64 root_pid, InfProcessTotal *ret_total);
 
 gboolean inf_process_stat_parse (const char *stat, gint64 *ret_parent_pid, guint64 *ret_cpu_ticks);

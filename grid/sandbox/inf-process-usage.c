@@ -17,13 +17,13 @@ field (const char *status, const char *name)
 
 /**
  * inf_process_usage_parse:
- * @status: the text of /proc/PID/status; proc(5)
- * @ret_usage: (out): what that process uses; left alone on failure
+ * @status: the contents of /proc/PID/status, see proc(5)
+ * @ret_usage: (out): unchanged on failure
  *
- * Shared memory is not in it: each process that maps it would count it again, and what a job can
- * share lies in file systems that are counted by themselves.
+ * Parses a process's usage. Shared memory is excluded, because it would count once per process and
+ * a job's tmpfs mounts are measured separately.
  *
- * Returns: whether @status is such a text
+ * Returns: whether @status could be parsed
  */
 gboolean
 inf_process_usage_parse (const char *status, InfProcessUsage *ret_usage)
@@ -39,11 +39,10 @@ inf_process_usage_parse (const char *status, InfProcessUsage *ret_usage)
 
 /**
  * inf_process_handles_signal:
- * @status: the text of /proc/PID/status; proc(5)
- * @number: a signal
+ * @status: the contents of /proc/PID/status, see proc(5)
+ * @number: a signal number
  *
- * Returns: whether that process does something of its own when it comes: it has a handler, or has
- * blocked it, as who waits for it does
+ * Returns: whether the process catches the signal, or blocks it in order to wait for it
  */
 gboolean
 inf_process_handles_signal (const char *status, int number)
@@ -79,7 +78,8 @@ read_status (const char *pid, char *buffer)
 
 /**
  * inf_process_usage_of_others:
- * @ret_usage: (out): what all processes of this PID namespace but this one use together
+ *
+ * Sums the usage of all processes in this PID namespace except the caller.
  */
 void
 inf_process_usage_of_others (InfProcessUsage *ret_usage)

@@ -4,8 +4,7 @@
 
 /**
  * InfProcessUsage:
- * @memory_bytes: memory that belongs to the processes alone: anonymous and swapped out
- * @n_threads: how many threads there are
+ * @memory_bytes: private memory: anonymous pages, swap and page tables
  */
 typedef struct
 {

@@ -6,7 +6,7 @@
  * directory, shared folder */
 #define INF_SANDBOX_CONFIG_TYPE "(suaua{us}a(ss)a(ss)a(ss)(ttutb)s(sb))"
 
-/* Also a variable of the environment and its value, or the text of a file and its path. */
+/* Also used for an environment variable (name, value) and for a file (contents, path). */
 typedef struct
 {
   char *host_path;
@@ -17,13 +17,13 @@ struct _InfSandboxConfig
 {
   char *job_dir;
   guint own_index;
-  GArray *participants; /* the others' indices, guint */
-  GHashTable *names;    /* index → host name, of those that have one */
+  GArray *participants; /* guint indices of the other participants */
+  GHashTable *names;    /* index → hostname, if one was set */
   GPtrArray *binds;     /* InfSandboxBind */
   GPtrArray *env;       /* InfSandboxBind */
   GPtrArray *files;     /* InfSandboxBind */
-  char *agent_dir;      /* "" without */
-  char *folder_program; /* "" where /job is not shared */
+  char *agent_dir;      /* "" if there is none */
+  char *folder_program; /* "" if /job is not shared */
   gboolean has_one_slot;
   InfSandboxLimits limits;
 };

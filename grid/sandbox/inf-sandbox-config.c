@@ -12,12 +12,6 @@
 #define MAX_ENV 256
 #define MAX_NAME_BYTES 63
 
-/**
- * inf_sandbox_index_is_valid:
- * @index: a participant's place in the job network
- *
- * Returns: whether there is such a place
- */
 gboolean
 inf_sandbox_index_is_valid (guint index)
 {
@@ -26,9 +20,8 @@ inf_sandbox_index_is_valid (guint index)
 
 /**
  * inf_sandbox_address:
- * @index: a participant's place in the job network
  *
- * Returns: its IPv4 address in host byte order
+ * Returns: the participant's IPv4 address in host byte order
  */
 guint32
 inf_sandbox_address (guint index)
@@ -38,9 +31,8 @@ inf_sandbox_address (guint index)
 
 /**
  * inf_sandbox_address_text:
- * @index: a participant's place in the job network
  *
- * Returns: (transfer full): its IPv4 address, "10.77.0.2" for example
+ * Returns: (transfer full): the participant's IPv4 address, for example "10.77.0.2"
  */
 char *
 inf_sandbox_address_text (guint index)
@@ -51,9 +43,9 @@ inf_sandbox_address_text (guint index)
 /**
  * inf_sandbox_index_from_address:
  * @address: an IPv4 address in host byte order
- * @ret_index: (out): the participant whose address it is; left alone when there is none
+ * @ret_index: (out): unchanged on failure
  *
- * Returns: whether it is a participant's address
+ * Returns: whether @address is a valid participant address
  */
 gboolean
 inf_sandbox_index_from_address (guint32 address, guint *ret_index)
@@ -78,11 +70,10 @@ bind_free (gpointer data)
 
 /**
  * inf_sandbox_config_new:
- * @job_dir: a directory of this machine that becomes /job, the one place of the host that the job
- *   may write to; absolute
- * @own_index: this participant's place in the job network
+ * @job_dir: the absolute path to mount as /job, the only host directory that the job can write to
+ * @own_index: this participant's index in the job network
  *
- * Returns: (transfer full): a configuration with no other participant and no limit on memory
+ * Returns: (transfer full): a configuration without other participants or a memory limit
  */
 InfSandboxConfig *
 inf_sandbox_config_new (const char *job_dir, guint own_index)
@@ -126,7 +117,8 @@ inf_sandbox_config_get_own_index (InfSandboxConfig *config)
 
 /**
  * inf_sandbox_config_add_participant:
- * @index: a place in the job network, to be known by its name; this sandbox's own is ignored
+ *
+ * Adds a participant to the sandbox's /etc/hosts. The sandbox's own index is ignored.
  */
 void
 inf_sandbox_config_add_participant (InfSandboxConfig *config, guint index)
@@ -143,11 +135,12 @@ is_same_name (gpointer index, gpointer name, gpointer other)
 
 /**
  * inf_sandbox_config_set_name:
- * @index: a participant, or this sandbox's own place
- * @name: what people call its machine; any UTF-8
+ * @index: any participant, including this one
+ * @name: the node's name, in UTF-8
  *
- * Makes a host name of it. Open MPI takes two of one name for one machine, so a participant whose
- * name is taken, or could be mistaken for an address, keeps the one that all have: job-INDEX.
+ * Derives the participant's hostname from @name. Open MPI treats equal hostnames as one machine. A
+ * participant whose name is already taken, or looks like an address, therefore keeps the default
+ * job-INDEX.
  */
 void
 inf_sandbox_config_set_name (InfSandboxConfig *config, guint index, const char *name)
@@ -162,7 +155,7 @@ inf_sandbox_config_set_name (InfSandboxConfig *config, guint index, const char *
     g_hash_table_insert (config->names, GUINT_TO_POINTER (index), g_steal_pointer (&plain));
 }
 
-/* Returns: (transfer full): the host name of a participant */
+/* Returns a newly allocated copy of a participant's hostname. */
 char *
 inf_sandbox_config_dup_name (InfSandboxConfig *config, guint index)
 {
@@ -183,9 +176,10 @@ add_pair (GPtrArray *array, const char *first, const char *second)
 
 /**
  * inf_sandbox_config_add_bind:
- * @host_path: a file or directory of this machine, absolute
- * @sandbox_path: where the job sees it, read-only; absolute. A path below /job is mounted over the
- *   job directory; its parents are made.
+ * @host_path: the absolute path of a file or directory on this machine
+ * @sandbox_path: an absolute path; one below /job is mounted over the job directory
+ *
+ * Adds a read-only bind mount. Missing parent directories are created.
  */
 void
 inf_sandbox_config_add_bind (InfSandboxConfig *config, const char *host_path,
@@ -196,9 +190,8 @@ inf_sandbox_config_add_bind (InfSandboxConfig *config, const char *host_path,
 
 /**
  * inf_sandbox_config_set_env:
- * @name: an environment variable for everything that runs in the sandbox
  *
- * Nothing of the daemon's own environment is ever passed on.
+ * Sets a variable for all commands in the sandbox. The daemon's own environment is never passed on.
  */
 void
 inf_sandbox_config_set_env (InfSandboxConfig *config, const char *name, const char *value)
@@ -214,8 +207,9 @@ inf_sandbox_config_set_limits (InfSandboxConfig *config, const InfSandboxLimits 
 
 /**
  * inf_sandbox_config_set_agent_dir:
- * @host_dir: the directory of an #InfAgentServer, seen as %INF_SANDBOX_AGENT_DIR; only the
- *   launcher's sandbox has one. `infinity-agent` is bound beside it.
+ *
+ * Mounts the directory of an #InfAgentServer at %INF_SANDBOX_AGENT_DIR, with `infinity-agent`
+ * beside it. Only the launcher's sandbox needs this.
  */
 void
 inf_sandbox_config_set_agent_dir (InfSandboxConfig *config, const char *host_dir)
@@ -226,8 +220,10 @@ inf_sandbox_config_set_agent_dir (InfSandboxConfig *config, const char *host_dir
 
 /**
  * inf_sandbox_config_set_log:
- * @fifo: a FIFO of this machine, absolute, for a copy of what the job's programs print; it is
- *   `infinity-tee` at %INF_SANDBOX_TEE_PATH that writes it, when somebody starts them by that
+ * @fifo: the absolute path of a FIFO on this machine
+ *
+ * Mounts @fifo and `infinity-tee`. Programs started through %INF_SANDBOX_TEE_PATH have their output
+ * copied to @fifo.
  */
 void
 inf_sandbox_config_set_log (InfSandboxConfig *config, const char *fifo)
@@ -240,11 +236,10 @@ inf_sandbox_config_set_log (InfSandboxConfig *config, const char *fifo)
 
 /**
  * inf_sandbox_config_share_folder:
- * @config: the configuration of a host
- * @has_one_slot: whether no more than one rank runs here
+ * @has_one_slot: whether at most one rank runs on this host
  *
- * The first host serves its job directory to the others. These have it as /job, and read only
- * staged inputs from their own.
+ * Enables the shared folder. The first host serves its job directory. The other hosts mount it as
+ * /job and read only staged inputs from their own job directory.
  */
 void
 inf_sandbox_config_share_folder (InfSandboxConfig *config, gboolean has_one_slot)
@@ -254,7 +249,7 @@ inf_sandbox_config_share_folder (InfSandboxConfig *config, gboolean has_one_slot
   config->has_one_slot = has_one_slot;
 }
 
-/* Returns: whether its /job is another host's */
+/* Returns whether /job is mounted from another host. */
 gboolean
 inf_sandbox_config_mounts_folder (InfSandboxConfig *config)
 {
@@ -263,8 +258,10 @@ inf_sandbox_config_mounts_folder (InfSandboxConfig *config)
 
 /**
  * inf_sandbox_config_add_file:
- * @sandbox_path: where the job sees it, read-only; absolute. What this machine has there is hidden.
- * @text: what is in it; a script that starts with "#!" is executable
+ * @sandbox_path: an absolute path; any existing file there is hidden
+ * @text: the contents; the file is executable if they start with "#!"
+ *
+ * Adds a read-only file to the sandbox.
  */
 void
 inf_sandbox_config_add_file (InfSandboxConfig *config, const char *sandbox_path, const char *text)
@@ -272,7 +269,7 @@ inf_sandbox_config_add_file (InfSandboxConfig *config, const char *sandbox_path,
   add_pair (config->files, text, sandbox_path);
 }
 
-/* Returns: (transfer floating) */
+/* Returns a floating reference. */
 static GVariant *
 write_pairs (GPtrArray *array)
 {
@@ -324,14 +321,14 @@ check_config (InfSandboxConfig *config, GError **error)
 {
   if (!inf_sandbox_index_is_valid (config->own_index))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no participant %u in a job network",
-                   config->own_index);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "participant %u is out of range for a job network", config->own_index);
       return FALSE;
     }
   if (!g_path_is_absolute (config->job_dir)
       || (*config->agent_dir && !g_path_is_absolute (config->agent_dir)))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s is not an absolute path",
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not an absolute path",
                    config->job_dir);
       return FALSE;
     }
@@ -339,7 +336,8 @@ check_config (InfSandboxConfig *config, GError **error)
       || config->participants->len > INF_SANDBOX_MAX_INDEX)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
-                   "%u binds, %u variables and %u participants are too many for one sandbox",
+                   "too many bind mounts (%u), environment variables (%u) or participants (%u) for "
+                   "one sandbox",
                    config->binds->len, config->env->len, config->participants->len);
       return FALSE;
     }
@@ -349,7 +347,8 @@ check_config (InfSandboxConfig *config, GError **error)
 
       if (g_path_is_absolute (each->host_path) && is_inside (each->sandbox_path))
         continue;
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s can't be bound to %s: not absolute",
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "cannot bind '%s' to '%s': paths must be absolute and must not contain '..'",
                    each->host_path, each->sandbox_path);
       return FALSE;
     }
@@ -359,8 +358,10 @@ check_config (InfSandboxConfig *config, GError **error)
 
       if (is_inside (each->sandbox_path))
         continue;
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no file can be %s: not absolute",
-                   each->sandbox_path);
+      g_set_error (
+          error, INF_ERROR, INF_ERROR_INVALID,
+          "cannot create '%s' in the sandbox: the path must be absolute and must not contain '..'",
+          each->sandbox_path);
       return FALSE;
     }
   return TRUE;
@@ -380,7 +381,7 @@ read_pairs (GVariantIter *iter, GPtrArray *array)
  * @variant: of type %INF_SANDBOX_CONFIG_TYPE, in normal form
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (nullable): the configuration, checked
+ * Returns: (transfer full) (nullable): the validated configuration
  */
 InfSandboxConfig *
 inf_sandbox_config_from_variant (GVariant *variant, GError **error)
@@ -405,8 +406,8 @@ inf_sandbox_config_from_variant (GVariant *variant, GError **error)
     {
       if (!inf_sandbox_index_is_valid (index))
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no participant %u in a job network",
-                       index);
+          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                       "participant %u is out of range for a job network", index);
           return NULL;
         }
       inf_sandbox_config_add_participant (config, index);

@@ -2,13 +2,13 @@
 
 #include <gio/gio.h>
 
-/* The job network's plan, the same in every job: participant 1 is the launcher, leased hosts
- * follow. Each has the address of its number in 10.77.0.0/16. */
+/* Every job network has the same layout. Participant 1 is the launcher, and the hosts follow. A
+ * participant's index is the host part of its address in 10.77.0.0/16. */
 #define INF_SANDBOX_LAUNCHER_INDEX 1
 #define INF_SANDBOX_FIRST_HOST_INDEX 2
 #define INF_SANDBOX_MAX_INDEX 65533
 #define INF_SANDBOX_JOB_DIR "/job"
-/* Where a job finds its way to the internet, if it has one: the address after the last one's. */
+/* The internet proxy uses the address after that of the highest participant index. */
 #define INF_SANDBOX_PROXY_ADDRESS "10.77.255.254"
 #define INF_SANDBOX_PROXY_PORT 3128
 #define INF_SANDBOX_AGENT_DIR "/run/infinity/agent"
@@ -19,12 +19,12 @@
 
 /**
  * InfSandboxLimits:
- * @memory_bytes: what all processes of the sandbox may use together, 0 for no limit
- * @scratch_bytes: size of the private `/tmp` and of `/dev/shm`, each; 0 for @memory_bytes, as part
- *   of which they count, and without that for 256 MiB
- * @n_processes: processes and threads, 0 for 1024
- * @file_bytes: size of one file, 0 for no limit
- * @lowest_priority: whether it gets the processor when nobody else wants it
+ * @memory_bytes: the limit for all processes together; 0 is unlimited
+ * @scratch_bytes: the size of each of `/tmp` and `/dev/shm`, which count toward @memory_bytes; 0
+ *   means @memory_bytes, or 256 MiB if that is also 0
+ * @n_processes: the limit for processes and threads; 0 means 1024
+ * @file_bytes: the maximum file size; 0 is unlimited
+ * @lowest_priority: whether the job gets only idle CPU time
  */
 typedef struct
 {

@@ -13,9 +13,8 @@
 
 /**
  * inf_sandbox_message_type:
- * @kind: any number
  *
- * Returns: (nullable): the body's type, NULL for a kind that does not exist
+ * Returns: (nullable): the type of the message body, or %NULL if @kind is unknown
  */
 const GVariantType *
 inf_sandbox_message_type (InfSandboxMessageKind kind)
@@ -29,7 +28,7 @@ inf_sandbox_message_type (InfSandboxMessageKind kind)
     case INF_SANDBOX_TERMINATE:
     case INF_SANDBOX_TERMINATED:
       return G_VARIANT_TYPE ("()");
-    case INF_SANDBOX_WANTED:
+    case INF_SANDBOX_SYN:
     case INF_SANDBOX_REFUSE:
       return G_VARIANT_TYPE (INF_TCP_SYN_TYPE);
     case INF_SANDBOX_CONNECT:
@@ -53,8 +52,7 @@ inf_sandbox_message_type (InfSandboxMessageKind kind)
 
 /**
  * inf_sandbox_message_new:
- * @kind: what it is
- * @body: (transfer floating): of the kind's type
+ * @body: (transfer floating): must have the type that @kind requires
  *
  * Returns: (transfer full): a message without descriptors
  */
@@ -70,10 +68,10 @@ inf_sandbox_message_new (InfSandboxMessageKind kind, GVariant *body)
 
 /**
  * inf_sandbox_message_from_bytes:
- * @bytes: what arrived, from anyone
+ * @bytes: untrusted
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (nullable): the message, its body checked, without descriptors
+ * Returns: (transfer full) (nullable): a message with a type-checked body and no descriptors
  */
 InfSandboxMessage *
 inf_sandbox_message_from_bytes (GBytes *bytes, GError **error)
@@ -85,7 +83,7 @@ inf_sandbox_message_from_bytes (GBytes *bytes, GError **error)
 
   if (!inf_wire_peek_kind (data, size, &kind) || !(type = inf_sandbox_message_type (kind)))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "not a sandbox's message (kind %u)", kind);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid sandbox message (kind %u)", kind);
       return NULL;
     }
   g_autoptr (GVariant) body
@@ -95,8 +93,8 @@ inf_sandbox_message_from_bytes (GBytes *bytes, GError **error)
 
 /**
  * inf_sandbox_message_add_fd:
- * @message: a message to send
- * @fd: (transfer full): a descriptor; at most %INF_SANDBOX_MAX_MESSAGE_FDS
+ *
+ * Takes ownership of @fd. A message can carry up to %INF_SANDBOX_MAX_MESSAGE_FDS descriptors.
  */
 void
 inf_sandbox_message_add_fd (InfSandboxMessage *message, int fd)
@@ -107,10 +105,8 @@ inf_sandbox_message_add_fd (InfSandboxMessage *message, int fd)
 
 /**
  * inf_sandbox_message_steal_fd:
- * @message: a message that was received
- * @i: which descriptor
  *
- * Returns: (transfer full): the descriptor, -1 when there is none
+ * Returns: (transfer full): the descriptor at index @i, or -1 if there is none
  */
 int
 inf_sandbox_message_steal_fd (InfSandboxMessage *message, guint i)
@@ -137,9 +133,9 @@ inf_sandbox_message_free (InfSandboxMessage *message)
 /**
  * inf_sandbox_message_send:
  * @socket_fd: a SOCK_SEQPACKET socket
- * @error: G_IO_ERROR_WOULD_BLOCK when the socket is full, another G_IO_ERROR when it is broken
+ * @error: G_IO_ERROR_WOULD_BLOCK if the socket is full, or another G_IO_ERROR if it is broken
  *
- * Returns: whether it was sent, which is all or nothing
+ * Sends the whole message or nothing.
  */
 gboolean
 inf_sandbox_message_send (InfSandboxMessage *message, int socket_fd, GError **error)
@@ -170,12 +166,12 @@ inf_sandbox_message_send (InfSandboxMessage *message, int socket_fd, GError **er
   if (sent >= 0)
     return TRUE;
   int code = errno;
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (code), "sandbox's control socket: %s",
-               g_strerror (code));
+  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (code),
+               "cannot use the sandbox's control socket: %s", g_strerror (code));
   return FALSE;
 }
 
-/* Takes every descriptor that came, whether it is wanted or not, so that none leaks. */
+/* Takes every received descriptor, even unexpected ones, so that none leaks. */
 static gboolean
 take_fds (InfSandboxMessage *into, struct msghdr *header)
 {
@@ -213,10 +209,11 @@ close_fds (InfSandboxMessage *message)
 /**
  * inf_sandbox_message_receive:
  * @socket_fd: a SOCK_SEQPACKET socket
- * @error: G_IO_ERROR_WOULD_BLOCK when nothing waits, G_IO_ERROR_CLOSED at the end,
- *   #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE for bytes that are no message
+ * @error: G_IO_ERROR_WOULD_BLOCK if no message is queued, G_IO_ERROR_CLOSED at end of file, or
+ *   #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE for a malformed message
  *
- * Returns: (transfer full) (nullable): the next message, its body checked, with its descriptors
+ * Returns: (transfer full) (nullable): the next message, with a type-checked body and its
+ *   descriptors
  */
 InfSandboxMessage *
 inf_sandbox_message_receive (int socket_fd, GError **error)
@@ -242,7 +239,8 @@ inf_sandbox_message_receive (int socket_fd, GError **error)
     {
       int code = size < 0 ? errno : 0;
       g_set_error (error, G_IO_ERROR, code ? g_io_error_from_errno (code) : G_IO_ERROR_CLOSED,
-                   "sandbox's control socket: %s", code ? g_strerror (code) : "closed");
+                   "cannot use the sandbox's control socket: %s",
+                   code ? g_strerror (code) : "closed");
       return NULL;
     }
   gboolean complete
@@ -252,7 +250,7 @@ inf_sandbox_message_receive (int socket_fd, GError **error)
   if (complete)
     message = inf_sandbox_message_from_bytes (bytes, error);
   else
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE, "sandbox's message is too large");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_TOO_LARGE, "sandbox message is too large");
   if (!message)
     {
       close_fds (&carried);

@@ -7,34 +7,33 @@
 
 /**
  * InfSandboxMessageKind:
- *
- * What infinityd (d) and infinity-sandbox (s) tell each other, one message a datagram of their
- * SOCK_SEQPACKET socket. Numbers are the envelope's kinds; the type of each body is in
- * inf_sandbox_message_type().
- *
- * @INF_SANDBOX_CONFIGURE: d → s, first and once: the configuration
- * @INF_SANDBOX_READY: s → d: namespaces and network are there; the socket on which the job looks
- * for its proxy
- * @INF_SANDBOX_WANTED: s → d: an #InfTcpSyn: a process wants a connection and waits for an answer
- * @INF_SANDBOX_REFUSE: d → s: the same: the answer is no
- * @INF_SANDBOX_CONNECT: d → s: request number, another participant and its port, own port: connect
- *   the one to the other, which answers yes where a process waits
- * @INF_SANDBOX_CONNECTED: s → d: request number, whether the port refused, "" or what went wrong;
- *   the descriptor
- * @INF_SANDBOX_EXEC: d → s: request number, argv, environment, directory; in, out and err
- * @INF_SANDBOX_EXITED: s → d: request number, wait status, "" or why it never ran
- * @INF_SANDBOX_KILL: d → s: request number of the command to kill
- * @INF_SANDBOX_FAILED: s → d, last: why the sandbox ends, one line
- * @INF_SANDBOX_STOP: d → s, last: end everything
- * @INF_SANDBOX_TERMINATE: d → s: ask the program to end
- * @INF_SANDBOX_TERMINATED: s → d: no process that was asked is left; what is may be ended
+ * @INF_SANDBOX_CONFIGURE: d → s, first and only once: the configuration
+ * @INF_SANDBOX_READY: s → d: the namespaces and network are set up; carries the proxy socket
+ * @INF_SANDBOX_SYN: s → d: an #InfTcpSyn; a process is waiting in connect()
+ * @INF_SANDBOX_REFUSE: d → s: an #InfTcpSyn; refuse that connection
+ * @INF_SANDBOX_CONNECT: d → s: request id, source participant, source port, local port; connect to
+ *   a process that is listening or waiting in connect()
+ * @INF_SANDBOX_CONNECTED: s → d: request id, whether it was refused, error or ""; carries the
+ *   socket
+ * @INF_SANDBOX_EXEC: d → s: request id, argv, environment, directory; carries the three standard
+ *   streams
+ * @INF_SANDBOX_EXITED: s → d: request id, wait status, startup error or ""
+ * @INF_SANDBOX_KILL: d → s: request id of the command to kill
+ * @INF_SANDBOX_FAILED: s → d, last: a one-line reason why the sandbox is ending
+ * @INF_SANDBOX_STOP: d → s, last: kill everything
+ * @INF_SANDBOX_TERMINATE: d → s: send SIGTERM to the program
+ * @INF_SANDBOX_TERMINATED: s → d: all signaled processes have exited, so the rest may be killed
  * @INF_SANDBOX_DISCARDED: s → d, on exit, even after FAILED: the files left in /tmp and /dev/shm
+ *
+ * The messages between infinityd (d) and infinity-sandbox (s). Each is one datagram on a
+ * SOCK_SEQPACKET socket. The values are wire message kinds, and inf_sandbox_message_type() gives
+ * the type of each body.
  */
 typedef enum
 {
   INF_SANDBOX_CONFIGURE = 130,
   INF_SANDBOX_READY,
-  INF_SANDBOX_WANTED,
+  INF_SANDBOX_SYN,
   INF_SANDBOX_REFUSE,
   INF_SANDBOX_CONNECT,
   INF_SANDBOX_CONNECTED,

@@ -5,7 +5,7 @@
 
 #include <gio/gio.h>
 
-/* inf-sandbox.c draws how these follow each other. */
+/* See inf-sandbox.c for the state diagram. */
 typedef enum
 {
   INF_SANDBOX_STATE_NEW,
@@ -22,20 +22,20 @@ struct _InfSandbox
   InfSandboxConfig *config;
   InfSandboxState state;
   GMainContext *context;
-  GSubprocess *keeper;
+  GSubprocess *supervisor;
   int control_fd;
   GSource *reading;
   GSource *writing;
-  GSource *timer;      /* of the start, then of the stop */
-  GSource *cancelling; /* of the start */
+  GSource *timer;      /* start timeout, later the stop timeout */
+  GSource *cancelling; /* watches the start's cancellable */
   guint stop_signals_sent;
   GQueue outgoing;      /* InfSandboxMessage */
-  GHashTable *requests; /* of inf-sandbox-request.c; those that the helper has not answered yet */
+  GHashTable *requests; /* pending requests, see inf-sandbox-request.c */
   guint last_request_id;
   GTask *start;
-  GPtrArray *terminating; /* of GTask: who waits for the program's end */
+  GPtrArray *terminating; /* GTasks waiting for the program to exit */
   GTask *stop;
-  char *reason;    /* why it ended on its own */
+  char *reason;    /* why the sandbox ended by itself */
   GStrv discarded; /* NULL if there are none */
 
   InfSandboxConnectFunc connect_func;

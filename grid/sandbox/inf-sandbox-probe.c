@@ -11,13 +11,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define WHY_NAMESPACES "without them a job can't be kept apart from this machine"
-#define WHY_NETWORK "a job's processes talk over a private network and nothing else"
-#define WHY_BUBBLEWRAP "shows a job its own files and this system's programs, nothing of yours"
-#define WHY_CGROUPS                                                                                \
-  "the kernel keeps a job under its memory limit; without, Infinity watches and ends it"
-#define WHY_FOLDER                                                                                 \
-  "the hosts of a job share /job; without, only jobs on one host or with --separate-folders run "  \
+#define PURPOSE_NAMESPACES "required to isolate jobs from this machine"
+#define PURPOSE_NETWORK "required to confine a job's processes to a private network"
+#define PURPOSE_BUBBLEWRAP "required to hide your files from jobs"
+#define PURPOSE_CGROUPS                                                                            \
+  "used to enforce memory limits in the kernel; otherwise Infinity polls each job's memory use"
+#define PURPOSE_FOLDER                                                                             \
+  "used to share /job between hosts; otherwise this host runs only single-host jobs and jobs "     \
+  "with --separate-folders"                                                                        \
   "here"
 #define INSTALL "sudo apt install "
 
@@ -28,7 +29,7 @@ capability_free (gpointer data)
 
   g_free (capability->name);
   g_free (capability->found);
-  g_free (capability->why);
+  g_free (capability->purpose);
   g_free (capability->remedy);
   g_free (capability);
 }
@@ -36,7 +37,7 @@ capability_free (gpointer data)
 /**
  * inf_sandbox_report_new:
  *
- * Returns: (transfer full): the report of a machine on which nothing was tried
+ * Returns: (transfer full): an empty report
  */
 InfSandboxReport *
 inf_sandbox_report_new (void)
@@ -44,7 +45,7 @@ inf_sandbox_report_new (void)
   InfSandboxReport *report = g_new0 (InfSandboxReport, 1);
 
   report->capabilities = g_ptr_array_new_with_free_func (capability_free);
-  report->can_contain = TRUE;
+  report->can_sandbox = TRUE;
   report->open_mpi_version = g_strdup ("");
   return report;
 }
@@ -61,16 +62,13 @@ inf_sandbox_report_free (InfSandboxReport *report)
 
 /**
  * inf_sandbox_report_add:
- * @name: what was tried, see #InfSandboxCapability for this and the others
- * @works: whether it did
- * @needed: whether it has to, for hosting
- * @found: what was found; of several lines, one is made
- * @why: what it is for
- * @remedy: the command that mends it, when it does not work
+ *
+ * Appends a test result; see #InfSandboxCapability for the parameters. @found is joined into one
+ * line, and @remedy is ignored if @works.
  */
 void
 inf_sandbox_report_add (InfSandboxReport *report, const char *name, gboolean works, gboolean needed,
-                        const char *found, const char *why, const char *remedy)
+                        const char *found, const char *purpose, const char *remedy)
 {
   InfSandboxCapability *capability = g_new0 (InfSandboxCapability, 1);
 
@@ -80,20 +78,20 @@ inf_sandbox_report_add (InfSandboxReport *report, const char *name, gboolean wor
   capability->found = g_strdup (found);
   g_strdelimit (capability->found, "\r\n", ' ');
   g_strstrip (capability->found);
-  capability->why = g_strdup (why);
+  capability->purpose = g_strdup (purpose);
   capability->remedy = g_strdup (works ? "" : remedy);
   g_ptr_array_add (report->capabilities, capability);
 }
 
 static void
 add_finding (InfSandboxReport *report, const char *name, gboolean works, gboolean needed,
-             const char *found, const char *why, const char *remedy)
+             const char *found, const char *purpose, const char *remedy)
 {
-  inf_sandbox_report_add (report, name, works, needed, found, why, remedy);
-  report->can_contain &= works || !needed;
+  inf_sandbox_report_add (report, name, works, needed, found, purpose, remedy);
+  report->can_sandbox &= works || !needed;
 }
 
-/* The output of a program, or NULL and why there is none. */
+/* Runs @argv and returns its output, or NULL if it fails. */
 static char *
 capture_output (const char *const *argv, GError **error)
 {
@@ -111,11 +109,11 @@ capture_output (const char *const *argv, GError **error)
 
 /**
  * inf_sandbox_probe_parse_line:
- * @output: what `infinity-sandbox --self-test` printed
- * @name: a step
- * @ret_found: (out): what it found, or why it failed
+ * @output: the output of `infinity-sandbox --self-test`
+ * @name: the step to look up
+ * @ret_found: (out): the step's result or error message
  *
- * Returns: whether the step worked
+ * Returns: whether the step succeeded
  */
 gboolean
 inf_sandbox_probe_parse_line (const char *output, const char *name, char **ret_found)
@@ -131,11 +129,11 @@ inf_sandbox_probe_parse_line (const char *output, const char *name, char **ret_f
       *ret_found = g_strdup (fields[2]);
       return g_str_equal (fields[1], "ok");
     }
-  *ret_found = g_strdup ("the test of it died");
+  *ret_found = g_strdup ("the self-test exited without a result");
   return FALSE;
 }
 
-/* A system service and a container have no systemd of their user's that a bus could lead to. */
+/* System services and containers have no systemd user instance, so a session bus would not help. */
 static const char *
 find_cgroups_remedy (void)
 {
@@ -171,19 +169,19 @@ probe_helper (InfSandboxReport *report)
   gboolean has_cgroups = inf_sandbox_probe_parse_line (printed, "cgroups", &cgroups);
 
   add_finding (report, "user-namespaces", has_namespaces, TRUE, error ? error->message : namespaces,
-               WHY_NAMESPACES, error ? "reinstall Infinity" : remedy);
+               PURPOSE_NAMESPACES, error ? "reinstall Infinity" : remedy);
   add_finding (report, "job-network", has_network, TRUE, error ? error->message : network,
-               WHY_NETWORK, has_namespaces ? "sudo modprobe veth" : remedy);
-  add_finding (report, "cgroups", has_cgroups, FALSE, error ? error->message : cgroups, WHY_CGROUPS,
-               find_cgroups_remedy ());
+               PURPOSE_NETWORK, has_namespaces ? "sudo modprobe veth" : remedy);
+  add_finding (report, "cgroups", has_cgroups, FALSE, error ? error->message : cgroups,
+               PURPOSE_CGROUPS, find_cgroups_remedy ());
   report->can_share_folder = inf_sandbox_probe_parse_line (printed, "shared-folder", &folder);
   add_finding (report, "shared-folder", report->can_share_folder, FALSE,
-               error ? error->message : folder, WHY_FOLDER,
+               error ? error->message : folder, PURPOSE_FOLDER,
                has_namespaces ? find_folder_remedy () : remedy);
   return has_namespaces && has_network;
 }
 
-/* A whole sandbox, from start to stop, around `true`. */
+/* A test that starts a sandbox, runs `true` and stops the sandbox. */
 typedef struct
 {
   GMainLoop *loop;
@@ -248,7 +246,7 @@ try_sandbox (GError **error)
   g_rmdir (dir);
   if (!trial.error && trial.wait_status != 0)
     g_set_error (&trial.error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                 "bwrap could not run a program (wait status %d)", trial.wait_status);
+                 "bwrap cannot run a program (wait status %d)", trial.wait_status);
   if (trial.error)
     g_propagate_error (error, trial.error);
   return trial.error == NULL;
@@ -264,20 +262,21 @@ probe_bubblewrap (InfSandboxReport *report, gboolean helper_works)
   g_autofree char *remedy = version ? inf_namespaces_remedy () : g_strdup (INSTALL "bubblewrap");
 
   if (version && !helper_works)
-    add_finding (report, "bubblewrap", FALSE, TRUE, "can't be tried without the above",
-                 WHY_BUBBLEWRAP, remedy);
+    add_finding (report, "bubblewrap", FALSE, TRUE,
+                 "not tested, because it needs user namespaces and the job network",
+                 PURPOSE_BUBBLEWRAP, remedy);
   else
     add_finding (report, "bubblewrap", works, TRUE, works ? version : error->message,
-                 WHY_BUBBLEWRAP, remedy);
+                 PURPOSE_BUBBLEWRAP, remedy);
 }
 
 /**
  * inf_sandbox_probe:
  *
- * Tries what a sandbox needs, by making one; reads no setting for an answer and remembers nothing.
- * Blocks for some tenths of a second, 30 s at the very worst.
+ * Tests this machine's sandbox support by creating a real sandbox, instead of reading system
+ * settings. The result is not cached. Blocks for a few tenths of a second, and at most 30 s.
  *
- * Returns: (transfer full): what works and what does not
+ * Returns: (transfer full): the test results
  */
 InfSandboxReport *
 inf_sandbox_probe (void)

@@ -5,11 +5,12 @@
 /**
  * InfSandboxCapability:
  * @name: "user-namespaces", "job-network", "bubblewrap", "cgroups", "shared-folder" or "open-mpi"
- * @works: whether it was tried and worked
- * @needed: whether a machine without it can't host
- * @found: what was found, one line ("bubblewrap 0.8.0", "unshare: Operation not permitted")
- * @why: what it is for, one line
- * @remedy: the command that mends it; "" when it works, or none is known
+ * @works: whether the test succeeded
+ * @needed: whether hosting requires it
+ * @found: the one-line test result, such as "bubblewrap 0.8.0" or "unshare: Operation not
+ *   permitted"
+ * @purpose: a one-line description of what it is used for
+ * @remedy: a command that fixes the problem; "" if it works or no fix is known
  */
 typedef struct
 {
@@ -17,21 +18,21 @@ typedef struct
   gboolean works;
   gboolean needed;
   char *found;
-  char *why;
+  char *purpose;
   char *remedy;
 } InfSandboxCapability;
 
 /**
  * InfSandboxReport:
- * @capabilities: (element-type InfSandboxCapability): all that was tried
- * @can_contain: whether this machine can run a job without trusting it
- * @can_share_folder: whether it can mount the /job of another host
- * @open_mpi_version: "4.1.4", "" when there is none; see inf_open_mpi_probe()
+ * @capabilities: (element-type InfSandboxCapability): the result of each test
+ * @can_sandbox: whether this machine can run untrusted jobs
+ * @can_share_folder: whether it can mount another host's /job
+ * @open_mpi_version: for example "4.1.4", or "" if not installed; see inf_open_mpi_probe()
  */
 typedef struct
 {
   GPtrArray *capabilities;
-  gboolean can_contain;
+  gboolean can_sandbox;
   gboolean can_share_folder;
   char *open_mpi_version;
 } InfSandboxReport;
@@ -39,7 +40,7 @@ typedef struct
 InfSandboxReport *inf_sandbox_probe (void);
 InfSandboxReport *inf_sandbox_report_new (void);
 void inf_sandbox_report_add (InfSandboxReport *report, const char *name, gboolean works,
-                             gboolean needed, const char *found, const char *why,
+                             gboolean needed, const char *found, const char *purpose,
                              const char *remedy);
 void inf_sandbox_report_free (InfSandboxReport *report);
 

@@ -5,18 +5,18 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-/* What a running sandbox is asked for: each request has a number, the helper answers by it, and
- * the answers come in any order. */
+/* Requests to a running sandbox. Each request has an id, because replies can arrive in any
+ * order. */
 
 #define CONNECT_TIMEOUT_S 10
 
-/* A request that the helper has not answered yet. */
+/* A request that is waiting for the helper's reply. */
 typedef struct
 {
   InfSandbox *sandbox; /* not owned */
   guint id;
   GTask *task;
-  GSource *timeout; /* NULL for commands, which take as long as they take */
+  GSource *timeout; /* NULL for commands, which have no timeout */
   gulong cancelled;
 } Request;
 
@@ -53,7 +53,7 @@ take_request (InfSandbox *self, guint id)
   return task;
 }
 
-/* What the helper says */
+/* Replies */
 
 gboolean
 inf_sandbox_requests_handle_connected (InfSandbox *self, InfSandboxMessage *message)
@@ -65,7 +65,7 @@ inf_sandbox_requests_handle_connected (InfSandbox *self, InfSandboxMessage *mess
   g_variant_get (message->body, "(ub&s)", &id, &is_refused, &problem);
   g_autoptr (GTask) task = take_request (self, id);
   if (!task)
-    return TRUE; /* it timed out */
+    return TRUE; /* The request timed out. */
   if (*problem)
     g_task_return_new_error (task, INF_ERROR,
                              is_refused ? INF_ERROR_REFUSED : INF_ERROR_UNREACHABLE, "%s", problem);
@@ -106,7 +106,7 @@ inf_sandbox_requests_fail_all (InfSandbox *self)
     }
 }
 
-/* What it is asked */
+/* Requests */
 
 static gboolean
 on_request_timeout (gpointer user_data)
@@ -115,7 +115,7 @@ on_request_timeout (gpointer user_data)
   g_autoptr (GTask) task = take_request (request->sandbox, request->id);
 
   g_task_return_new_error (task, INF_ERROR, INF_ERROR_TIMED_OUT,
-                           "the sandbox's helper did not answer in %d s", CONNECT_TIMEOUT_S);
+                           "the sandbox helper did not reply within %d s", CONNECT_TIMEOUT_S);
   return G_SOURCE_REMOVE;
 }
 
@@ -137,7 +137,7 @@ require_running (InfSandbox *self, GTask *task)
   if (self->state == INF_SANDBOX_STATE_RUNNING)
     return TRUE;
   if (self->state == INF_SANDBOX_STATE_NEW || self->state == INF_SANDBOX_STATE_STARTING)
-    g_task_return_new_error (task, INF_ERROR, INF_ERROR_FAILED, "the sandbox is not started");
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_FAILED, "the sandbox has not started");
   else
     g_task_return_error (task, inf_sandbox_new_ended_error (self));
   return FALSE;
@@ -145,7 +145,8 @@ require_running (InfSandbox *self, GTask *task)
 
 /**
  * inf_sandbox_refuse:
- * @syn: what one of its processes asked for; its connect() fails with "connection refused"
+ *
+ * Makes the connect() call that sent @syn fail with ECONNREFUSED.
  */
 void
 inf_sandbox_refuse (InfSandbox *self, const InfTcpSyn *syn)
@@ -156,13 +157,11 @@ inf_sandbox_refuse (InfSandbox *self, const InfTcpSyn *syn)
 
 /**
  * inf_sandbox_connect_async:
- * @self: a running sandbox
- * @src_index: the participant that connects
- * @src_port: its port, which this sandbox's process will see
- * @dst_port: the port that it wants, where a process of this sandbox listens or waits for an answer
- * @cancellable: (nullable): unused beyond its check at the end
- * @callback: called with the outcome, within 10 s
- * @user_data: for @callback
+ * @src_index: the participant that the connection comes from
+ * @src_port: the source port that the sandboxed process sees
+ * @dst_port: a port on which a sandboxed process is listening or waiting in connect()
+ * @cancellable: (nullable): does not abort the request
+ * @callback: called within 10 s
  */
 void
 inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, guint dst_port,
@@ -173,7 +172,7 @@ inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, gu
   Request *request;
 
   g_task_set_source_tag (task, inf_sandbox_connect_async);
-  g_task_set_check_cancellable (task, FALSE); /* a descriptor that came must reach its owner */
+  g_task_set_check_cancellable (task, FALSE); /* Do not leak a received socket. */
   if (!require_running (self, task))
     return;
   request = add_request (self, task);
@@ -187,11 +186,11 @@ inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, gu
 
 /**
  * inf_sandbox_connect_finish:
- * @error: #INF_ERROR_REFUSED when nothing listens there, #INF_ERROR_UNREACHABLE,
+ * @error: #INF_ERROR_REFUSED if nothing is listening, #INF_ERROR_UNREACHABLE or
  *   #INF_ERROR_TIMED_OUT
  *
- * Returns: (transfer full): a non-blocking TCP socket, connected inside the job network from the
- *   participant's address; -1 on failure
+ * Returns: (transfer full): a connected, non-blocking TCP socket in the job network that has the
+ *   source participant's address, or -1 on failure
  */
 int
 inf_sandbox_connect_finish (InfSandbox *self, GAsyncResult *result, GError **error)
@@ -217,8 +216,8 @@ add_streams (InfSandboxMessage *message, const int fds[3], GError **error)
                            : open ("/dev/null", O_RDWR | O_CLOEXEC);
       if (fd < 0)
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "stream %u of a command: %s", i,
-                       g_strerror (errno));
+          g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
+                       "cannot set up standard stream %u for a command: %s", i, g_strerror (errno));
           return FALSE;
         }
       inf_sandbox_message_add_fd (message, fd);
@@ -228,14 +227,13 @@ add_streams (InfSandboxMessage *message, const int fds[3], GError **error)
 
 /**
  * inf_sandbox_exec_async:
- * @self: a running sandbox
- * @argv: (array zero-terminated=1): program and arguments; a bare name is looked up in $PATH inside
- * @env: (nullable) (array zero-terminated=1): NAME=VALUE, beside the sandbox's own
- * @cwd: (nullable): directory inside, /job when NULL
- * @fds: (array fixed-size=3): in, out and err, borrowed; -1 for /dev/null
- * @cancellable: (nullable): kills the command; to be cancelled in the sandbox's main context
- * @callback: called when the command and everything it started is gone
- * @user_data: for @callback
+ * @argv: (array zero-terminated=1): a program name without a slash is looked up in the sandbox's
+ *   $PATH
+ * @env: (nullable) (array zero-terminated=1): additional NAME=VALUE pairs
+ * @cwd: (nullable): the working directory in the sandbox; defaults to /job
+ * @fds: (array fixed-size=3): stdin, stdout and stderr, borrowed; -1 means /dev/null
+ * @cancellable: (nullable): kills the command; cancel it only from the sandbox's main context
+ * @callback: called after the command and all its descendants have exited
  */
 void
 inf_sandbox_exec_async (InfSandbox *self, const char *const *argv, const char *const *env,
@@ -256,7 +254,7 @@ inf_sandbox_exec_async (InfSandbox *self, const char *const *argv, const char *c
   if (g_variant_get_size (message->body) > INF_SANDBOX_MAX_MESSAGE_BYTES / 2)
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_TOO_LARGE,
-                               "a command line of %" G_GSIZE_FORMAT " bytes is too long",
+                               "command line is too long (%" G_GSIZE_FORMAT " bytes)",
                                g_variant_get_size (message->body));
       return;
     }
@@ -274,11 +272,11 @@ inf_sandbox_exec_async (InfSandbox *self, const char *const *argv, const char *c
 
 /**
  * inf_sandbox_exec_finish:
- * @ret_wait_status: (out): as waitpid(2) gives it; a command that died by a signal shows as exit
- *   status 128 + signal
+ * @ret_wait_status: (out): as from waitpid(2), except that death by a signal appears as exit status
+ *   128 + signal
  * @error: #INF_ERROR_CANCELLED or #INF_ERROR_FAILED
  *
- * Returns: whether the command ran to an end of its own
+ * Returns: whether the command exited by itself
  */
 gboolean
 inf_sandbox_exec_finish (InfSandbox *self, GAsyncResult *result, int *ret_wait_status,

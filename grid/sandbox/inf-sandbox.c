@@ -9,12 +9,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The life of a sandbox, seen from the daemon:
+/* The states of a sandbox in the daemon:
  *
- *   NEW ──start──▶ STARTING ──READY──▶ RUNNING ──stop──▶ STOPPING ──keeper exits──▶ ENDED
- *                     └──────────── keeper exits ────────────┴────────────────────────▲
+ *   NEW ──start──▶ STARTING ──READY──▶ RUNNING ──stop──▶ STOPPING ──supervisor exits──▶ ENDED
+ *                     └────────── supervisor exits ──────────┴────────────────────────────▲
  *
- * The exit of the helper program, not its last message, says that nothing runs any more. */
+ * Only the supervisor's exit proves that all processes have ended. The last message does not. */
 
 #define START_TIMEOUT_S 20
 #define STOP_STEP_S 3
@@ -38,9 +38,9 @@ clear_source (GSource **source)
 }
 
 static void
-add_source (InfSandbox *self, GSource **place, GSource *source, GSourceFunc func)
+add_source (InfSandbox *self, GSource **slot, GSource *source, GSourceFunc func)
 {
-  *place = source;
+  *slot = source;
   g_source_set_callback (source, func, self, NULL);
   g_source_attach (source, self->context);
 }
@@ -54,7 +54,7 @@ inf_sandbox_dispose (GObject *object)
   clear_source (&self->writing);
   clear_source (&self->timer);
   clear_source (&self->cancelling);
-  /* The end of its control socket ends the helper and everything below it. */
+  /* Closing the control socket ends the helper and all its descendants. */
   if (self->control_fd >= 0)
     close (self->control_fd);
   self->control_fd = -1;
@@ -72,7 +72,7 @@ inf_sandbox_finalize (GObject *object)
   g_queue_clear_full (&self->outgoing, (GDestroyNotify)inf_sandbox_message_free);
   g_hash_table_unref (self->requests);
   g_ptr_array_unref (self->terminating);
-  g_clear_object (&self->keeper);
+  g_clear_object (&self->supervisor);
   g_clear_pointer (&self->context, g_main_context_unref);
   inf_sandbox_config_free (self->config);
   g_free (self->reason);
@@ -101,9 +101,9 @@ inf_sandbox_init (InfSandbox *self)
 
 /**
  * inf_sandbox_new:
- * @config: (transfer full): what to make
+ * @config: (transfer full): the configuration
  *
- * Returns: (transfer full): a sandbox that is not started
+ * Returns: (transfer full): a sandbox that has not been started
  */
 InfSandbox *
 inf_sandbox_new (InfSandboxConfig *config)
@@ -120,11 +120,6 @@ inf_sandbox_get_index (InfSandbox *self)
   return self->config->own_index;
 }
 
-/**
- * inf_sandbox_is_running:
- *
- * Returns: whether it was started and neither stopped nor ended since
- */
 gboolean
 inf_sandbox_is_running (InfSandbox *self)
 {
@@ -134,12 +129,12 @@ inf_sandbox_is_running (InfSandbox *self)
 /**
  * inf_sandbox_get_pid:
  *
- * Returns: the process that keeps it, and that everything in it is below; 0 while there is none
+ * Returns: the pid of the supervisor, which is the ancestor of all sandboxed processes, or 0
  */
 gint64
 inf_sandbox_get_pid (InfSandbox *self)
 {
-  const char *pid = self->keeper ? g_subprocess_get_identifier (self->keeper) : NULL;
+  const char *pid = self->supervisor ? g_subprocess_get_identifier (self->supervisor) : NULL;
 
   return pid ? g_ascii_strtoll (pid, NULL, 10) : 0;
 }
@@ -159,10 +154,10 @@ inf_sandbox_get_discarded (InfSandbox *self)
 
 /**
  * inf_sandbox_set_connect_func:
- * @self: a sandbox that is not started
- * @func: called for each connection that a process inside makes to another participant
- * @user_data: for @func
  * @destroy: (nullable): frees @user_data
+ *
+ * Sets the function that handles connections to other participants. Call this before starting the
+ * sandbox.
  */
 void
 inf_sandbox_set_connect_func (InfSandbox *self, InfSandboxConnectFunc func, gpointer user_data,
@@ -177,9 +172,10 @@ inf_sandbox_set_connect_func (InfSandbox *self, InfSandboxConnectFunc func, gpoi
 
 /**
  * inf_sandbox_set_proxy_func:
- * @self: a sandbox that is not started
- * @func: called when it starts; without, nobody listens there
- * @user_data: for @func; has to be there until then, or the sandbox stopped
+ * @user_data: must stay valid until the sandbox has started or been stopped
+ *
+ * Sets the function that receives the proxy socket when the sandbox starts. Without one, the socket
+ * is closed.
  */
 void
 inf_sandbox_set_proxy_func (InfSandbox *self, InfSandboxProxyFunc func, gpointer user_data)
@@ -203,7 +199,7 @@ inf_sandbox_new_ended_error (InfSandbox *self)
   if (self->state == INF_SANDBOX_STATE_STOPPING || self->stop)
     return g_error_new (INF_ERROR, INF_ERROR_CANCELLED, "the sandbox was stopped");
   return g_error_new (INF_ERROR, INF_ERROR_FAILED, "the sandbox ended: %s",
-                      self->reason ? self->reason : "its helper died");
+                      self->reason ? self->reason : "the helper process exited unexpectedly");
 }
 
 /* Sending */
@@ -222,7 +218,7 @@ flush (InfSandbox *self)
       if (!inf_sandbox_message_send (message, self->control_fd, &error)
           && g_error_matches (error, G_IO_ERROR, G_IO_ERROR_WOULD_BLOCK))
         break;
-      /* A socket that is broken is noticed when it is read. */
+      /* A broken socket is detected by the next read. */
       inf_sandbox_message_free (g_queue_pop_head (&self->outgoing));
     }
   if (g_queue_is_empty (&self->outgoing))
@@ -263,7 +259,7 @@ handle_ready (InfSandbox *self, InfSandboxMessage *message)
 }
 
 static void
-handle_wanted (InfSandbox *self, GVariant *body)
+handle_syn (InfSandbox *self, GVariant *body)
 {
   const InfTcpSyn syn = inf_tcp_syn_from_variant (body);
 
@@ -272,7 +268,7 @@ handle_wanted (InfSandbox *self, GVariant *body)
 }
 
 static void
-answer_terminating (InfSandbox *self)
+complete_terminating (InfSandbox *self)
 {
   g_autoptr (GPtrArray) tasks = g_steal_pointer (&self->terminating);
 
@@ -291,8 +287,8 @@ handle_message (InfSandbox *self, InfSandboxMessage *message)
     case INF_SANDBOX_READY:
       handle_ready (self, message);
       return TRUE;
-    case INF_SANDBOX_WANTED:
-      handle_wanted (self, message->body);
+    case INF_SANDBOX_SYN:
+      handle_syn (self, message->body);
       return TRUE;
     case INF_SANDBOX_CONNECTED:
       return inf_sandbox_requests_handle_connected (self, message);
@@ -300,7 +296,7 @@ handle_message (InfSandbox *self, InfSandboxMessage *message)
       inf_sandbox_requests_handle_exited (self, message);
       return TRUE;
     case INF_SANDBOX_TERMINATED:
-      answer_terminating (self);
+      complete_terminating (self);
       return TRUE;
     case INF_SANDBOX_DISCARDED:
       g_strfreev (self->discarded);
@@ -331,12 +327,12 @@ on_readable (int fd, GIOCondition condition, gpointer user_data)
       if (message && handle_message (self, message))
         continue;
       if ((message || error->domain == INF_ERROR) && self->state != INF_SANDBOX_STATE_STOPPING)
-        set_reason (self, "its helper broke the protocol");
-      /* Closed, or not to be trusted: the keeper ends either way, and its exit is waited for. */
+        set_reason (self, "the helper process violated the protocol");
+      /* After a closed socket or a protocol error, stop the supervisor and wait for it to exit. */
       clear_source (&self->writing);
       close (self->control_fd);
       self->control_fd = -1;
-      g_subprocess_send_signal (self->keeper, SIGTERM);
+      g_subprocess_send_signal (self->supervisor, SIGTERM);
       break;
     }
   clear_source (&self->reading);
@@ -363,17 +359,18 @@ finish_ended (InfSandbox *self)
     g_task_return_error (start, inf_sandbox_new_ended_error (self));
   inf_sandbox_requests_fail_all (self);
   self->state = INF_SANDBOX_STATE_ENDED;
-  answer_terminating (self);
-  /* Who stops it may learn that it was over a limit already. */
+  complete_terminating (self);
+  /* Report the reason even after a requested stop, because the job may have exceeded a limit
+   * first. */
   g_signal_emit (self, signals[ENDED_SIGNAL], 0,
                  self->reason ? self->reason
                  : wanted     ? NULL
-                              : "its helper died");
+                              : "the helper process exited unexpectedly");
   if (stop)
     g_task_return_boolean (stop, TRUE);
 }
 
-/* What came before the end is still to be read: above all, why. */
+/* Reads the remaining messages, which may include the reason for the exit. */
 static void
 drain (InfSandbox *self)
 {
@@ -382,7 +379,7 @@ drain (InfSandbox *self)
 }
 
 static void
-on_keeper_exited (GObject *source, GAsyncResult *result, gpointer user_data)
+on_supervisor_exited (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autofree GWeakRef *weak = user_data;
   g_autoptr (InfSandbox) self = g_weak_ref_get (weak);
@@ -402,16 +399,17 @@ on_start_timeout (gpointer user_data)
 {
   InfSandbox *self = user_data;
 
-  set_reason (self, "its helper was not ready in time");
+  set_reason (self, "timed out waiting for the helper process to start");
   clear_source (&self->timer);
-  g_subprocess_send_signal (self->keeper, SIGTERM);
+  g_subprocess_send_signal (self->supervisor, SIGTERM);
   return G_SOURCE_REMOVE;
 }
 
 static gboolean
 spawn (InfSandbox *self, GError **error)
 {
-  /* With this flag GLib need not fork all of infinityd. The keeper closes what it inherits. */
+  /* This flag lets GLib avoid forking infinityd. The supervisor closes the inherited
+   * descriptors. */
   g_autoptr (GSubprocessLauncher) launcher
       = g_subprocess_launcher_new (G_SUBPROCESS_FLAGS_INHERIT_FDS);
   g_autofree char *program = inf_paths_helper ("infinity-sandbox");
@@ -419,12 +417,13 @@ spawn (InfSandbox *self, GError **error)
 
   if (socketpair (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, fds) < 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "no control socket: %s", g_strerror (errno));
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
+                   "cannot create the sandbox's control socket: %s", g_strerror (errno));
       return FALSE;
     }
   g_subprocess_launcher_take_stdin_fd (launcher, fds[1]);
-  self->keeper = g_subprocess_launcher_spawn (launcher, error, program, NULL);
-  if (!self->keeper)
+  self->supervisor = g_subprocess_launcher_spawn (launcher, error, program, NULL);
+  if (!self->supervisor)
     {
       close (fds[0]);
       return FALSE;
@@ -441,18 +440,18 @@ on_stop_timeout (gpointer user_data)
 
   if (self->stop_signals_sent < G_N_ELEMENTS (order))
     {
-      g_subprocess_send_signal (self->keeper, order[self->stop_signals_sent++]);
+      g_subprocess_send_signal (self->supervisor, order[self->stop_signals_sent++]);
       return G_SOURCE_CONTINUE;
     }
   g_autoptr (GTask) stop = g_steal_pointer (&self->stop);
   clear_source (&self->timer);
   if (stop)
     g_task_return_new_error (stop, INF_ERROR, INF_ERROR_TIMED_OUT,
-                             "the sandbox did not end in %d s", 3 * STOP_STEP_S);
+                             "the sandbox did not stop within %d s", 3 * STOP_STEP_S);
   return G_SOURCE_REMOVE;
 }
 
-/* The timer goes on until nothing runs any more, whether somebody waits for that or not. */
+/* The timer keeps escalating until all processes have ended, even if no caller is waiting. */
 static void
 begin_stop (InfSandbox *self)
 {
@@ -482,13 +481,11 @@ bind_agent (InfSandbox *self)
 
 /**
  * inf_sandbox_start_async:
- * @self: a sandbox that was never started
- * @cancellable: (nullable): stops the sandbox while it starts
- * @callback: called when commands can run in it
- * @user_data: for @callback
+ * @cancellable: (nullable): stops the sandbox while it is starting
+ * @callback: called when the sandbox can run commands
  *
- * To be called in a thread that outlives the sandbox: the helper ends with the thread that started
- * it.
+ * Starts the sandbox. The calling thread must outlive it, because the supervisor exits with the
+ * thread that spawned it.
  */
 void
 inf_sandbox_start_async (InfSandbox *self, GCancellable *cancellable, GAsyncReadyCallback callback,
@@ -500,7 +497,8 @@ inf_sandbox_start_async (InfSandbox *self, GCancellable *cancellable, GAsyncRead
   g_task_set_source_tag (task, inf_sandbox_start_async);
   if (self->state != INF_SANDBOX_STATE_NEW)
     {
-      g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS, "the sandbox was started before");
+      g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
+                               "the sandbox has already been started");
       return;
     }
   bind_agent (self);
@@ -521,7 +519,7 @@ inf_sandbox_start_async (InfSandbox *self, GCancellable *cancellable, GAsyncRead
                 G_SOURCE_FUNC (on_start_cancelled));
   GWeakRef *weak = g_new0 (GWeakRef, 1);
   g_weak_ref_init (weak, self);
-  g_subprocess_wait_async (self->keeper, NULL, on_keeper_exited, weak);
+  g_subprocess_wait_async (self->supervisor, NULL, on_supervisor_exited, weak);
   inf_sandbox_send (self, inf_sandbox_message_new (INF_SANDBOX_CONFIGURE,
                                                    inf_sandbox_config_to_variant (self->config)));
 }
@@ -536,12 +534,11 @@ inf_sandbox_start_finish (InfSandbox *self, GAsyncResult *result, GError **error
 
 /**
  * inf_sandbox_terminate_async:
- * @callback: called when those that were asked have ended. How long that may take is the caller's
- * to decide, by inf_sandbox_stop_async()
- * @user_data: for @callback
+ * @callback: called after the signaled processes have exited; there is no timeout, so use
+ *   inf_sandbox_stop_async() to enforce one
  *
- * Sends SIGTERM to every process of the program that handles it, so that it can end by itself.
- * Where none does, there is nothing to wait for. A second call only waits.
+ * Sends SIGTERM to every process of the program that handles it. If none does, there is nothing to
+ * wait for. A second call waits without sending the signal again.
  */
 void
 inf_sandbox_terminate_async (InfSandbox *self, GAsyncReadyCallback callback, gpointer user_data)
@@ -566,10 +563,10 @@ inf_sandbox_terminate_finish (InfSandbox *self, GAsyncResult *result, GError **e
 
 /**
  * inf_sandbox_stop_async:
- * @self: a sandbox in any state; may be called while it starts
- * @cancellable: (nullable): only stops the waiting
- * @callback: called when nothing of the sandbox runs any more, within 10 s
- * @user_data: for @callback
+ * @cancellable: (nullable): cancels only the wait
+ * @callback: called within 10 s, normally after all processes have ended
+ *
+ * Stops a sandbox in any state, even while it is starting.
  */
 void
 inf_sandbox_stop_async (InfSandbox *self, GCancellable *cancellable, GAsyncReadyCallback callback,
@@ -586,7 +583,8 @@ inf_sandbox_stop_async (InfSandbox *self, GCancellable *cancellable, GAsyncReady
     }
   if (self->stop)
     {
-      g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS, "the sandbox is being stopped");
+      g_task_return_new_error (task, INF_ERROR, INF_ERROR_EXISTS,
+                               "the sandbox is already stopping");
       return;
     }
   self->stop = g_steal_pointer (&task);
@@ -596,9 +594,7 @@ inf_sandbox_stop_async (InfSandbox *self, GCancellable *cancellable, GAsyncReady
 
 /**
  * inf_sandbox_stop_finish:
- * @error: #INF_ERROR_TIMED_OUT when it could not be ended
- *
- * Returns: whether everything of it is gone
+ * @error: #INF_ERROR_TIMED_OUT if the sandbox could not be stopped
  */
 gboolean
 inf_sandbox_stop_finish (InfSandbox *self, GAsyncResult *result, GError **error)

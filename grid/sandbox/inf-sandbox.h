@@ -11,30 +11,31 @@ G_DECLARE_FINAL_TYPE (InfSandbox, inf_sandbox, INF, SANDBOX, GObject)
 /**
  * InfSandbox:
  *
- * One participant of one job on this machine: the daemon's side of an `infinity-sandbox` process.
- * All of it happens in the main context that started it.
+ * The daemon's handle for an `infinity-sandbox` process, which runs one participant of one job. Use
+ * it only from the main context that started it.
  *
  * Signals:
- * `ended` (char *reason): the sandbox is gone and nothing in it runs any more. @reason is NULL
- *   after inf_sandbox_stop_async(), else one line ("over its memory limit: 612 of 512 MiB", …).
+ * `ended` (char *reason): all processes in the sandbox have ended. @reason is NULL after
+ * inf_sandbox_stop_async(), and otherwise one line, such as "over its memory limit: 612 of 512
+ * MiB".
  */
 
 /**
  * InfSandboxConnectFunc:
- * @sandbox: where a process connects
- * @syn: to whom and from where; asked again every few seconds as long as there is no answer
  *
- * The answer is inf_sandbox_refuse(), or inf_sandbox_connect_async() from the peer's port to the
- * process's own.
+ * Called when a process connects to another participant, and again every few seconds until the
+ * connection is accepted or refused.
+ *
+ * To refuse, call inf_sandbox_refuse(). To accept, call inf_sandbox_connect_async() from the peer's
+ * port to the process's own port.
  */
 typedef void (*InfSandboxConnectFunc) (InfSandbox *sandbox, const InfTcpSyn *syn,
                                        gpointer user_data);
 
 /**
  * InfSandboxProxyFunc:
- * @sandbox: a sandbox that has just started
- * @fd: (transfer full): a non-blocking socket that listens at %INF_SANDBOX_PROXY_ADDRESS, port
- *   %INF_SANDBOX_PROXY_PORT, for processes of this sandbox alone
+ * @fd: (transfer full): a non-blocking socket that listens on %INF_SANDBOX_PROXY_ADDRESS, port
+ *   %INF_SANDBOX_PROXY_PORT, and is reachable only from this sandbox
  */
 typedef void (*InfSandboxProxyFunc) (InfSandbox *sandbox, int fd, gpointer user_data);
 

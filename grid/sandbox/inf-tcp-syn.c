@@ -7,7 +7,6 @@
 #include <netinet/tcp.h>
 #include <string.h>
 
-/* Between infinityd and its sandboxes. */
 GVariant *
 inf_tcp_syn_to_variant (const InfTcpSyn *syn)
 {
@@ -27,11 +26,11 @@ inf_tcp_syn_from_variant (GVariant *variant)
 
 /**
  * inf_tcp_syn_decode:
- * @ret_syn: (out): what it asks for; left alone on failure
- * @own_index: the participant that it comes from
- * @packet: (array length=size_bytes): an IPv4 packet, from its header on, or how it begins
+ * @ret_syn: (out): unchanged on failure
+ * @own_index: the sending participant
+ * @packet: (array length=size_bytes): an IPv4 packet with its header, possibly truncated
  *
- * Returns: whether it is a SYN of this participant to another address of the job network
+ * Returns: whether @packet is a SYN from this participant to another address in the job network
  */
 gboolean
 inf_tcp_syn_decode (InfTcpSyn *ret_syn, guint own_index, const guint8 *packet, gsize size_bytes)
@@ -54,15 +53,15 @@ inf_tcp_syn_decode (InfTcpSyn *ret_syn, guint own_index, const guint8 *packet, g
   return TRUE;
 }
 
-/* The Internet checksum (RFC 1071) of some 16-bit words, on top of others' sum. */
+/* Computes the Internet checksum (RFC 1071) of @args, starting from the partial sum @sum. */
 static guint16
-checksum (const void *words, gsize size_bytes, guint32 sum)
+checksum (const void *args, gsize size_bytes, guint32 sum)
 {
   for (gsize i = 0; i < size_bytes; i += 2)
     {
       guint16 word;
 
-      memcpy (&word, (const guint8 *)words + i, sizeof word);
+      memcpy (&word, (const guint8 *)args + i, sizeof word);
       sum += word;
     }
   sum = (sum & 0xffff) + (sum >> 16);
@@ -71,9 +70,8 @@ checksum (const void *words, gsize size_bytes, guint32 sum)
 
 /**
  * inf_tcp_syn_refuse:
- * @syn: a request for a connection
- * @own_index: the participant that it came from
- * @ret_packet: (out): an IPv4 packet that says "connection refused" to who asked
+ * @own_index: the participant that sent @syn
+ * @ret_packet: (out): an IPv4 packet with a TCP reset, which makes connect() fail with ECONNREFUSED
  */
 void
 inf_tcp_syn_refuse (const InfTcpSyn *syn, guint own_index, guint8 ret_packet[INF_TCP_RESET_BYTES])
@@ -91,7 +89,7 @@ inf_tcp_syn_refuse (const InfTcpSyn *syn, guint own_index, guint8 ret_packet[INF
                         .doff = sizeof tcp / 4,
                         .rst = 1,
                         .ack = 1 };
-  /* TCP's checksum covers the addresses, the protocol and the length too. */
+  /* The TCP checksum also covers a pseudo-header of addresses, protocol and length. */
   guint32 sum = htons (IPPROTO_TCP) + htons (sizeof tcp) + (ip.saddr >> 16) + (ip.saddr & 0xffff)
                 + (ip.daddr >> 16) + (ip.daddr & 0xffff);
 

@@ -7,12 +7,12 @@
 
 /**
  * InfTcpSyn:
- * @peer_index: the participant that a process of this one wants to talk to, if there is such a one
- * @peer_port: the port there
- * @own_port: where the process waits for an answer
- * @sequence: the number that its bytes begin with, by which it knows the answer
+ * @peer_index: the destination participant, which may not exist
+ * @peer_port: the destination port
+ * @own_port: the source port
+ * @sequence: the initial sequence number, which a reset must acknowledge
  *
- * The first packet of a TCP connection (RFC 9293): a process called connect(), and waits.
+ * The first packet of a TCP connection (RFC 9293), sent by a process that is waiting in connect().
  */
 typedef struct
 {

@@ -18,7 +18,7 @@ grid_sandbox_dep = declare_dependency(
   include_directories: root_inc,
   dependencies: common_dep)
 
-# What only the helper does, apart from the daemon's library: it becomes others, and mounts.
+# Code that changes user or mounts file systems is not linked into the daemon.
 grid_sandbox_helper_lib = static_library('inf-grid-sandbox-helper',
   'helper/inf-cgroup.c',
   'helper/inf-job-network.c',

@@ -4,20 +4,20 @@
 #include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/plan/inf-schedule.h"
 
-/* The driver of the schedule: gives all jobs of this node their hosts. A pass follows at once when
- * a job comes or slots are freed, and at most once a second for what gossip says. It writes nothing
- * for a job that waits on. */
+/* Assigns hosts to this node's jobs by running scheduling passes. A pass runs immediately when a
+ * job is added or slots are freed, and at most once a second for gossip updates. A job that
+ * keeps waiting causes no disk writes. */
 
 #define GOSSIP_PAUSE_US G_TIME_SPAN_SECOND
-/* Nobody tells of credits that come in. */
+/* The maximum time between passes. There is no notification when the balance grows. */
 #define MAX_PAUSE_US (30 * G_TIME_SPAN_SECOND)
-/* Passes over a long queue take at most this part of the main loop's time. */
+/* Passes over a long queue use at most 1/PAUSE_FACTOR of the main loop's time. */
 #define PAUSE_FACTOR 4
 #define DEFAULT_DURATION_US (10 * G_TIME_SPAN_MINUTE)
-#define N_RECALLED_JOBS 50
-#define APART_US G_TIME_SPAN_HOUR
-/* A host that has refused a job is asked again after this, doubled each time. The first few times
- * it has most likely given the slots to somebody else just before. */
+#define N_HISTORY_JOBS 50
+#define UNREACHABLE_EXPIRY_US G_TIME_SPAN_HOUR
+/* The delay before asking a host again after it refused a job. It doubles each time. The first
+ * few refusals most likely mean that another submitter just took the slots. */
 #define FIRST_REFUSAL_PAUSE_US (250 * G_TIME_SPAN_MILLISECOND)
 #define MAX_RACE_PAUSE_US G_TIME_SPAN_SECOND
 
@@ -27,7 +27,7 @@ typedef struct
   InfJobRunner *runner;
   InfJob *job;
   InfScheduleJob scheduled;
-  guint64 ticket; /* 0 until it is the first to wait for some host */
+  guint64 ticket; /* 0 until the job is the first to wait for some host */
   gint64 refusal_pause_us;
   gint64 refused_until_us;
 } Entry;
@@ -42,21 +42,21 @@ struct _InfDispatcher
 {
   InfJobContext *context;
   InfHostOffers *offers;
-  GPtrArray *entries;    /* of Entry, the oldest first */
-  GHashTable *durations; /* program → gint64: microseconds that it ran the last time */
-  GArray *apart;         /* of Pair: hosts that could not reach each other */
+  GPtrArray *entries;        /* of Entry, oldest first */
+  GHashTable *durations;     /* program → gint64: its last running time in microseconds */
+  GArray *unreachable_pairs; /* of Pair: hosts that could not reach each other */
   guint timer;
   gint64 due_us;
   gint64 last_pass_us;
-  gint64 rested_us;
+  gint64 earliest_pass_us;
 };
 
 static gboolean on_pass_due (gpointer user_data);
 
 static void
-pass_by (InfDispatcher *self, gint64 due_us)
+schedule_pass (InfDispatcher *self, gint64 due_us)
 {
-  due_us = MAX (due_us, self->rested_us);
+  due_us = MAX (due_us, self->earliest_pass_us);
   if (self->timer > 0 && self->due_us <= due_us)
     return;
   gint64 left_us = due_us - g_get_monotonic_time ();
@@ -69,7 +69,7 @@ pass_by (InfDispatcher *self, gint64 due_us)
 static void
 pass_soon (gpointer dispatcher)
 {
-  pass_by (dispatcher, 0);
+  schedule_pass (dispatcher, 0);
 }
 
 static void
@@ -105,20 +105,21 @@ expect_duration_us (InfDispatcher *self, const InfJobSpec *spec)
 /**
  * inf_dispatcher_new:
  *
- * Returns: (transfer full): a dispatcher without jobs, which knows how long the latest ones took
+ * Returns: (transfer full): a dispatcher without jobs. It loads the running times of recent jobs,
+ *   to estimate those of new ones
  */
 InfDispatcher *
 inf_dispatcher_new (InfJobContext *context)
 {
   InfDispatcher *self = g_new0 (InfDispatcher, 1);
   g_autoptr (InfJobRows) done
-      = inf_job_store_select (context->job_store, "done", 0, N_RECALLED_JOBS, NULL, NULL);
+      = inf_job_store_select (context->job_store, "done", 0, N_HISTORY_JOBS, NULL, NULL);
 
   self->context = inf_job_context_ref (context);
   self->offers = inf_host_offers_new (context, pass_soon, self);
   self->entries = g_ptr_array_new_with_free_func (entry_free);
   self->durations = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
-  self->apart = g_array_new (FALSE, FALSE, sizeof (Pair));
+  self->unreachable_pairs = g_array_new (FALSE, FALSE, sizeof (Pair));
   for (guint i = done ? inf_job_rows_get_n (done) : 0; i-- > 0;)
     {
       g_autoptr (InfJob) job = inf_job_rows_read (done, i);
@@ -137,7 +138,7 @@ inf_dispatcher_free (InfDispatcher *dispatcher)
   g_clear_handle_id (&dispatcher->timer, g_source_remove);
   g_ptr_array_unref (dispatcher->entries);
   g_hash_table_unref (dispatcher->durations);
-  g_array_unref (dispatcher->apart);
+  g_array_unref (dispatcher->unreachable_pairs);
   inf_host_offers_free (dispatcher->offers);
   inf_job_context_unref (dispatcher->context);
   g_free (dispatcher);
@@ -153,14 +154,14 @@ begin_schedule (InfDispatcher *self, const InfJobPlanner *planner)
     if (inf_host_offers_get_share (self->offers, &planner->candidates[i].id, &share))
       inf_schedule_set_share (schedule, &planner->candidates[i].id, share);
 
-  for (guint i = self->apart->len; i-- > 0;)
+  for (guint i = self->unreachable_pairs->len; i-- > 0;)
     {
-      const Pair *pair = &g_array_index (self->apart, Pair, i);
+      const Pair *pair = &g_array_index (self->unreachable_pairs, Pair, i);
 
       if (self->last_pass_us < pair->until_us)
-        inf_schedule_keep_apart (schedule, &pair->one, &pair->other);
+        inf_schedule_add_unreachable_pair (schedule, &pair->one, &pair->other);
       else
-        g_array_remove_index (self->apart, i);
+        g_array_remove_index (self->unreachable_pairs, i);
     }
 
   for (guint i = 0; i < self->entries->len; i++)
@@ -185,7 +186,8 @@ begin_schedule (InfDispatcher *self, const InfJobPlanner *planner)
   return schedule;
 }
 
-/* A job forgets who refused it when it is queued. It must not ask them again at once. */
+/* Tracks the hosts that refused a job, with exponential backoff. The job itself forgets them
+ * when it is queued, and would ask them again immediately. */
 static void
 track_refusers (InfDispatcher *self, Entry *entry)
 {
@@ -206,13 +208,13 @@ track_refusers (InfDispatcher *self, Entry *entry)
   entry->scheduled.waits_for_refusers
       = entry->scheduled.can_wait && entry->refusal_pause_us <= MAX_RACE_PAUSE_US;
   if (*refusers)
-    pass_by (self, entry->refused_until_us);
+    schedule_pass (self, entry->refused_until_us);
 }
 
 static void
-tell_wishes (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule)
+update_waitlists (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule)
 {
-  g_autoptr (GHashTable) asked = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
+  g_autoptr (GHashTable) leasing_hosts = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
 
   for (guint i = 0; i < self->entries->len; i++)
     {
@@ -220,7 +222,7 @@ tell_wishes (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sch
       GPtrArray *hosts = inf_job_get_hosts (job);
 
       for (guint k = 0; inf_job_get_state (job) == INF_JOB_LEASING && k < hosts->len; k++)
-        g_hash_table_add (asked, &((InfJobHost *)hosts->pdata[k])->peer_id);
+        g_hash_table_add (leasing_hosts, &((InfJobHost *)hosts->pdata[k])->peer_id);
     }
   for (guint i = 0; i < planner->n_candidates; i++)
     {
@@ -229,12 +231,12 @@ tell_wishes (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *sch
       const InfScheduleJob *waiter = inf_schedule_get_waiter (schedule, host, &slots);
       Entry *entry = waiter ? waiter->user_data : NULL;
 
-      /* The job that asks there needs this node's place in line until it has its lease. */
-      if (g_hash_table_contains (asked, host))
+      /* Keep this node's waitlist position at the host until the pending lease is granted. */
+      if (g_hash_table_contains (leasing_hosts, host))
         continue;
       if (entry && entry->ticket == 0)
         entry->ticket = inf_host_offers_draw_ticket (self->offers);
-      inf_host_offers_wish (self->offers, host, entry ? entry->ticket : 0, slots);
+      inf_host_offers_request (self->offers, host, entry ? entry->ticket : 0, slots);
     }
 }
 
@@ -258,7 +260,7 @@ place_jobs (InfDispatcher *self)
       g_autoptr (InfPlan) plan = inf_schedule_place (schedule, &entry->scheduled);
       inf_job_runner_follow_plan (entry->runner, plan);
     }
-  tell_wishes (self, &planner, schedule);
+  update_waitlists (self, &planner, schedule);
 }
 
 static gboolean
@@ -279,31 +281,33 @@ on_pass_due (gpointer user_data)
       note_duration (self, entry->job);
       g_ptr_array_remove_index (self->entries, i);
     }
-  /* Gossip knows nobody once the session is over, which the queue may outlast. */
+  /* The queue can outlive the session, after which gossip has no record even of this node. */
   g_autoptr (InfPeerInfo) own
       = inf_gossip_lookup (self->context->gossip, inf_keypair_get_peer_id (self->context->keypair));
   if (!is_needed || !own)
     return G_SOURCE_REMOVE;
   place_jobs (self);
   gint64 took_us = g_get_monotonic_time () - self->last_pass_us;
-  self->rested_us = self->last_pass_us + MIN (PAUSE_FACTOR * took_us, GOSSIP_PAUSE_US);
-  pass_by (self, self->last_pass_us + MAX_PAUSE_US);
+  self->earliest_pass_us = self->last_pass_us + MIN (PAUSE_FACTOR * took_us, GOSSIP_PAUSE_US);
+  schedule_pass (self, self->last_pass_us + MAX_PAUSE_US);
   return G_SOURCE_REMOVE;
 }
 
 static void
-on_hosts_apart (InfJobRunner *runner, const InfPeerId *one, const InfPeerId *other,
-                gpointer user_data)
+on_hosts_unreachable (InfJobRunner *runner, const InfPeerId *one, const InfPeerId *other,
+                      gpointer user_data)
 {
   InfDispatcher *self = user_data;
-  Pair pair = { *one, *other, g_get_monotonic_time () + APART_US };
+  Pair pair = { *one, *other, g_get_monotonic_time () + UNREACHABLE_EXPIRY_US };
 
-  g_array_append_val (self->apart, pair);
+  g_array_append_val (self->unreachable_pairs, pair);
 }
 
 /**
  * inf_dispatcher_add:
- * @runner: one that has not begun; it comes last, and is kept until its job is over
+ * @runner: must not have started
+ *
+ * Adds a job at the end of the queue. The dispatcher holds a reference until the job finishes.
  */
 void
 inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
@@ -317,16 +321,17 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
   entry->scheduled.user_data = entry;
   g_ptr_array_add (dispatcher->entries, entry);
   g_signal_connect_swapped (runner, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
-  g_signal_connect (runner, "hosts-apart", G_CALLBACK (on_hosts_apart), dispatcher);
+  g_signal_connect (runner, "hosts-unreachable", G_CALLBACK (on_hosts_unreachable), dispatcher);
 }
 
 /**
  * inf_dispatcher_peers_changed:
- * @dispatcher: one that is to look at what gossip says, within a second
+ *
+ * Schedules a pass within a second, because gossip reported a change.
  */
 void
 inf_dispatcher_peers_changed (InfDispatcher *dispatcher)
 {
   if (dispatcher->entries->len > 0)
-    pass_by (dispatcher, dispatcher->last_pass_us + GOSSIP_PAUSE_US);
+    schedule_pass (dispatcher, dispatcher->last_pass_us + GOSSIP_PAUSE_US);
 }

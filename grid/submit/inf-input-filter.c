@@ -10,7 +10,7 @@
 #define MAX_IGNORE_FILE_BYTES (1024 * 1024)
 #define MAX_LINK_HOPS 40 /* as in Linux */
 
-/* An ignore file can't include these again: it may be part of somebody else's project. */
+/* An ignore file cannot re-include these names, because it may come from an untrusted project. */
 static const char *const skipped_names[] = {
   ".git",   ".hg",  ".svn", ".bzr",   ".jj",         "CVS",
   "_darcs", ".env", ".ssh", ".gnupg", "__pycache__", NULL,
@@ -101,7 +101,7 @@ enter_parents (InfInputFilter *filter, const char *root, GError **error)
       g_autofree char *dir = g_strndup (root, (gsize)(slash - root) + 1);
       struct stat info;
 
-      /* Anybody could have put a file into a directory such as /tmp. */
+      /* Skip shared directories such as /tmp, where any user could have created an ignore file. */
       if (stat (dir, &info) == 0 && !(info.st_mode & S_ISVTX)
           && !inf_input_filter_enter (filter, dir, error))
         return FALSE;
@@ -179,7 +179,8 @@ is_state_file (const char *real_path)
   return is_state_dir (dir) && !g_file_test (real_path, G_FILE_TEST_IS_DIR);
 }
 
-/* Checks every hop as it is written, too: ~/.ssh may itself be a link to another name. */
+/* Checks the unresolved target of every hop too, because ~/.ssh may itself be a link to a
+ * directory with another name. */
 static gboolean
 link_leads_to_skipped (const InfInputFilter *filter, const char *link)
 {

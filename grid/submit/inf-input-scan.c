@@ -8,8 +8,8 @@
 #include <errno.h>
 #include <string.h>
 
-/* A directory is listed as the program would see it here. Links within it stay links; others would
- * lead nowhere, so their targets replace them. Sockets, pipes and devices are left out. */
+/* Lists a job's inputs. Links within an input directory stay links. Other links would dangle on
+ * the host, so their targets are copied instead. Sockets, pipes and devices are left out. */
 
 #define MAX_SKIPPED_PATH_BYTES 256
 
@@ -18,8 +18,8 @@ typedef struct
   InfInputScan *scan;
   const InfJobSpec *spec;
   InfCopy *copy;
-  char *program_place;    /* the path of the user's program in /job; NULL for other programs */
-  GHashTable *places;     /* a path in /job → InfListedFile */
+  char *program_job_path; /* the path of the user's program in /job; NULL for other programs */
+  GHashTable *entries;    /* a path in /job → InfListedFile */
   GHashTable *skipped;    /* a path in /job → whether it is a directory */
   InfInputFilter *filter; /* of the directory that the user named; NULL outside of one */
 } Walk;
@@ -43,16 +43,16 @@ set_read_error (const char *source, GError **error)
   return FALSE;
 }
 
-/* Returns: (transfer none): the entry at @place. A later input replaces an earlier one. */
+/* Returns: (transfer none): the entry at @job_path. A later input replaces an earlier one. */
 static InfListedFile *
-take_place (Walk *walk, const char *place, InfListedKind kind, const struct stat *info)
+put_entry (Walk *walk, const char *job_path, InfListedKind kind, const struct stat *info)
 {
-  InfListedFile *file = g_hash_table_lookup (walk->places, place);
+  InfListedFile *file = g_hash_table_lookup (walk->entries, job_path);
 
   if (!file)
     {
-      file = inf_file_list_add (walk->scan->files, place, kind);
-      g_hash_table_insert (walk->places, file->path, file);
+      file = inf_file_list_add (walk->scan->files, job_path, kind);
+      g_hash_table_insert (walk->entries, file->path, file);
     }
   g_free (file->target);
   *file = (InfListedFile){
@@ -63,12 +63,12 @@ take_place (Walk *walk, const char *place, InfListedKind kind, const struct stat
   return file;
 }
 
-static gboolean add_path (Walk *walk, const char *source, const char *place, const char *below,
+static gboolean add_path (Walk *walk, const char *source, const char *job_path, const char *below,
                           const struct stat *info, GError **error);
 
 /* @below: the path of @source, relative to the tree that its link may point into */
 static gboolean
-add_child (Walk *walk, const char *source, const char *place, const char *below,
+add_child (Walk *walk, const char *source, const char *job_path, const char *below,
            gboolean *ret_is_added, GError **error)
 {
   struct stat own, info;
@@ -81,8 +81,8 @@ add_child (Walk *walk, const char *source, const char *place, const char *below,
     info = own;
   if (inf_input_filter_skips (walk->filter, source, &info, is_link))
     {
-      if (g_strcmp0 (place, walk->program_place) != 0)
-        g_hash_table_insert (walk->skipped, g_strdup (place),
+      if (g_strcmp0 (job_path, walk->program_job_path) != 0)
+        g_hash_table_insert (walk->skipped, g_strdup (job_path),
                              GINT_TO_POINTER (S_ISDIR (info.st_mode)));
       return TRUE;
     }
@@ -90,9 +90,10 @@ add_child (Walk *walk, const char *source, const char *place, const char *below,
   g_autofree char *target = is_link ? g_file_read_link (source, NULL) : NULL;
   g_autofree char *resolved
       = target && *target != '/' ? inf_link_target_resolve (below, target) : NULL;
-  if (resolved && inf_job_path_is_safe (place) && g_strcmp0 (place, walk->program_place) != 0)
+  if (resolved && inf_job_path_is_safe (job_path)
+      && g_strcmp0 (job_path, walk->program_job_path) != 0)
     {
-      take_place (walk, place, INF_LISTED_LINK, &own)->target = g_steal_pointer (&resolved);
+      put_entry (walk, job_path, INF_LISTED_LINK, &own)->target = g_steal_pointer (&resolved);
       *ret_is_added = TRUE;
       return TRUE;
     }
@@ -102,16 +103,16 @@ add_child (Walk *walk, const char *source, const char *place, const char *below,
   if (!S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
     return TRUE;
   *ret_is_added = TRUE;
-  /* Behind a link, ".." is another directory than in /job. */
-  return add_path (walk, source, place, is_link ? "" : below, &info, error);
+  /* After following a link, ".." no longer refers to the same directory as in /job. */
+  return add_path (walk, source, job_path, is_link ? "" : below, &info, error);
 }
 
 static gboolean
-add_directory (Walk *walk, const char *source, const char *place, const char *below,
+add_directory (Walk *walk, const char *source, const char *job_path, const char *below,
                const struct stat *info, GError **error)
 {
   g_autoptr (GDir) dir = g_dir_open (source, 0, error);
-  gboolean is_top = g_str_equal (place, INF_JOB_INPUT_TOP);
+  gboolean is_top = g_str_equal (job_path, INF_JOB_INPUT_TOP);
   gboolean has_children = FALSE;
   const char *name;
 
@@ -120,29 +121,29 @@ add_directory (Walk *walk, const char *source, const char *place, const char *be
   while ((name = g_dir_read_name (dir)))
     {
       g_autofree char *child = g_build_filename (source, name, NULL);
-      g_autofree char *child_place = g_build_filename (is_top ? "" : place, name, NULL);
+      g_autofree char *child_job_path = g_build_filename (is_top ? "" : job_path, name, NULL);
       g_autofree char *child_below = g_build_filename (below, name, NULL);
 
-      if (!add_child (walk, child, child_place, child_below, &has_children, error))
+      if (!add_child (walk, child, child_job_path, child_below, &has_children, error))
         return FALSE;
     }
   inf_input_filter_leave (walk->filter);
   if (!is_top && has_children)
-    inf_file_list_set_parent_time (walk->scan->files, place,
+    inf_file_list_set_parent_time (walk->scan->files, job_path,
                                    inf_file_time_from_timespec (&info->st_mtim));
   else if (!is_top)
-    take_place (walk, place, INF_LISTED_DIRECTORY, info);
+    put_entry (walk, job_path, INF_LISTED_DIRECTORY, info);
   return TRUE;
 }
 
-/* @info: of a directory or a regular file */
+/* @info: the status of @source, which is a directory or a regular file */
 static gboolean
-add_path (Walk *walk, const char *source, const char *place, const char *below,
+add_path (Walk *walk, const char *source, const char *job_path, const char *below,
           const struct stat *info, GError **error)
 {
   if (!inf_copy_advance (walk->copy, 0, error))
     return FALSE;
-  if (!g_str_equal (place, INF_JOB_INPUT_TOP) && !inf_job_path_is_safe (place))
+  if (!g_str_equal (job_path, INF_JOB_INPUT_TOP) && !inf_job_path_is_safe (job_path))
     {
       g_autofree char *shown = g_filename_display_name (source);
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
@@ -159,28 +160,29 @@ add_path (Walk *walk, const char *source, const char *place, const char *below,
                    INF_FILE_LIST_MAX_FILES);
       return FALSE;
     }
-  if (g_strcmp0 (place, walk->program_place) == 0)
+  if (g_strcmp0 (job_path, walk->program_job_path) == 0)
     {
       if (g_str_equal (source, walk->spec->program))
         return TRUE;
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%s and %s would both be “%s” for the program; rename one of them", source,
-                   walk->spec->program, place);
+      g_set_error (
+          error, INF_ERROR, INF_ERROR_INVALID,
+          "'%s' and '%s' would both be copied to '%s' in the job folder; rename one of them",
+          source, walk->spec->program, job_path);
       return FALSE;
     }
   if (S_ISDIR (info->st_mode))
-    return add_directory (walk, source, place, below, info, error);
+    return add_directory (walk, source, job_path, below, info, error);
 
-  InfListedFile *file = take_place (walk, place, INF_LISTED_FILE, info);
+  InfListedFile *file = put_entry (walk, job_path, INF_LISTED_FILE, info);
   file->mode = info->st_mode & 0777;
   file->object.size_bytes = (guint64)info->st_size;
-  g_hash_table_insert (walk->scan->sources, g_strdup (place), g_strdup (source));
+  g_hash_table_insert (walk->scan->sources, g_strdup (job_path), g_strdup (source));
   return TRUE;
 }
 
 /* A path that the user named is never filtered, but its contents are. */
 static gboolean
-add_named (Walk *walk, const char *source, const char *place, GError **error)
+add_named (Walk *walk, const char *source, const char *job_path, GError **error)
 {
   g_autoptr (InfInputFilter) filter = NULL;
   struct stat info;
@@ -196,7 +198,7 @@ add_named (Walk *walk, const char *source, const char *place, GError **error)
   if (S_ISDIR (info.st_mode) && !(filter = inf_input_filter_new (source, error)))
     return FALSE;
   walk->filter = filter;
-  gboolean is_added = add_path (walk, source, place, "", &info, error);
+  gboolean is_added = add_path (walk, source, job_path, "", &info, error);
   walk->filter = NULL;
   return is_added;
 }
@@ -215,10 +217,10 @@ add_all (Walk *walk, GError **error)
   for (guint i = 0; i < spec->commands->len; i++)
     {
       const char *program = ((const InfJobCommand *)spec->commands->pdata[i])->program;
-      g_autofree char *place = inf_job_spec_find_place (spec, program);
+      g_autofree char *job_path = inf_job_spec_find_job_path (spec, program);
 
-      if (!g_str_equal (program, spec->program) && !g_hash_table_contains (walk->places, place)
-          && !add_named (walk, program, place, error))
+      if (!g_str_equal (program, spec->program) && !g_hash_table_contains (walk->entries, job_path)
+          && !add_named (walk, program, job_path, error))
         return FALSE;
     }
   return TRUE;
@@ -237,13 +239,13 @@ check_parents (Walk *walk, GError **error)
       for (char *slash = strrchr (parent, '/'); slash; slash = strrchr (parent, '/'))
         {
           *slash = '\0';
-          const InfListedFile *file = g_hash_table_lookup (walk->places, parent);
+          const InfListedFile *file = g_hash_table_lookup (walk->entries, parent);
           if (!file || file->kind == INF_LISTED_DIRECTORY)
             continue;
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                       "“%s” is a directory in one input and a file or link in another; rename one "
-                       "of them",
-                       parent);
+          g_set_error (
+              error, INF_ERROR, INF_ERROR_INVALID,
+              "'%s' is a directory in one input and a file or link in another; rename one of them",
+              parent);
           return FALSE;
         }
     }
@@ -274,15 +276,15 @@ static void
 list_skipped (Walk *walk)
 {
   GHashTableIter iter;
-  gpointer place, is_directory;
+  gpointer job_path, is_directory;
 
   for (guint i = 0; i < walk->spec->inputs->len; i++)
     g_hash_table_remove (walk->skipped, ((const InfJobInput *)walk->spec->inputs->pdata[i])->name);
   g_hash_table_iter_init (&iter, walk->skipped);
-  while (g_hash_table_iter_next (&iter, &place, &is_directory))
-    if (!g_hash_table_contains (walk->places, place))
+  while (g_hash_table_iter_next (&iter, &job_path, &is_directory))
+    if (!g_hash_table_contains (walk->entries, job_path))
       {
-        g_autofree char *clean = inf_job_text_clean (place, -1, MAX_SKIPPED_PATH_BYTES);
+        g_autofree char *clean = inf_job_text_clean (job_path, -1, MAX_SKIPPED_PATH_BYTES);
         g_ptr_array_add (walk->scan->skipped, g_strconcat (clean, is_directory ? "/" : "", NULL));
       }
   g_ptr_array_sort (walk->scan->skipped, compare_skipped);
@@ -290,24 +292,24 @@ list_skipped (Walk *walk)
 
 /**
  * inf_input_scan_run:
- * @spec: a valid spec
+ * @spec: must be valid
  * @copy: (nullable): cancels the scan
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_CANCELLED,
  *   #INF_ERROR_FAILED, or a #GFileError
  *
- * Blocks, but reads no input file.
+ * Lists the input files without reading them. This function blocks.
  *
- * Returns: (transfer full) (nullable): the inputs and the further programs of @spec
+ * Returns: (transfer full) (nullable): the inputs and the additional programs of @spec
  */
 InfInputScan *
 inf_input_scan_run (const InfJobSpec *spec, InfCopy *copy, GError **error)
 {
   g_autoptr (InfInputScan) scan = g_new0 (InfInputScan, 1);
-  g_autofree char *program_place
+  g_autofree char *program_job_path
       = spec->kind == INF_PROGRAM_OWN ? inf_job_spec_program_name (spec) : NULL;
-  g_autoptr (GHashTable) places = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autoptr (GHashTable) entries = g_hash_table_new (g_str_hash, g_str_equal);
   g_autoptr (GHashTable) skipped = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
-  Walk walk = { scan, spec, copy, program_place, places, skipped, NULL };
+  Walk walk = { scan, spec, copy, program_job_path, entries, skipped, NULL };
 
   scan->files = inf_file_list_new ();
   scan->sources = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);

@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* In one turn of the main loop, which looks at each line. */
+/* Limits the work per main loop iteration, because every line is parsed. */
 #define READ_SIZE_BYTES 16384
 
 struct _InfJobLauncher
@@ -23,18 +23,18 @@ struct _InfJobLauncher
 
   InfJob *job;
   const InfOpenMpi *mpi;
-  char *work_dir; /* what lies in it goes with the launcher */
+  char *work_dir; /* removed when the attempt ends */
   InfSandbox *sandbox;
   InfAgentServer *agents;
   GInputStream *errors; /* the read end of mpiexec's standard error */
   InfMpiexecOutput *printed;
   gboolean has_stdin_by_network;
-  GPtrArray *stop_waiters; /* of GTask; NULL while nobody waits for the stop */
+  GPtrArray *stop_waiters; /* of GTask; NULL unless a stop is in progress */
 
-  /* in the place of sandbox and agents */
-  char *lone_command;      /* NULL: mpiexec is needed */
-  InfAgentCall *lone_call; /* while it runs */
-  GTask *lone_run;         /* likewise */
+  /* These replace the sandbox and the agents for a single process without MPI. */
+  char *lone_command;      /* NULL if mpiexec is needed */
+  InfAgentCall *lone_call; /* NULL unless running */
+  GTask *lone_run;         /* NULL unless running */
   InfAgentFunc agent_func;
   gpointer agent_data;
 };
@@ -80,8 +80,8 @@ inf_job_launcher_init (InfJobLauncher *self)
 {
 }
 
-/* Each rank has one slot. Libraries with threads would take every processor that they see, which
- * are all of the host's. */
+/* Builds the environment of the ranks. OMP_NUM_THREADS defaults to 1 because each rank has one
+ * slot, and threaded libraries would otherwise use all of the host's cores. */
 static char **
 make_env (InfJob *job)
 {
@@ -95,7 +95,7 @@ make_env (InfJob *job)
   g_strv_builder_add_many (builder, id, table, NULL);
   if (!g_environ_getenv (spec->env, "OMP_NUM_THREADS"))
     g_strv_builder_add (builder, "OMP_NUM_THREADS=1");
-  /* Where the stack has no limit, the C library gives threads 2 MiB in place of the usual 8. */
+  /* With an unlimited stack size, glibc gives threads 2 MiB instead of the usual 8 MiB. */
   if (!g_environ_getenv (spec->env, "OMP_STACKSIZE")
       && !g_environ_getenv (spec->env, "GOMP_STACKSIZE"))
     g_strv_builder_add (builder, "OMP_STACKSIZE=8M");
@@ -103,16 +103,16 @@ make_env (InfJob *job)
   return g_strv_builder_end (builder);
 }
 
-/* One's own program lies among its files, where it finds what it needs. */
+/* Returns the program's path in a host's sandbox. The user's program is in /job with its inputs. */
 static char *
 find_on_hosts (const InfJobSpec *spec, const char *program)
 {
-  g_autofree char *place = inf_job_spec_find_place (spec, program);
+  g_autofree char *location = inf_job_spec_find_job_path (spec, program);
 
   if (g_path_is_absolute (program))
-    return g_build_filename (INF_SANDBOX_JOB_DIR, place, NULL);
+    return g_build_filename (INF_SANDBOX_JOB_DIR, location, NULL);
   return spec->kind == INF_PROGRAM_INSTALLED ? g_strdup (program)
-                                             : g_build_filename ("/app", place, NULL);
+                                             : g_build_filename ("/app", location, NULL);
 }
 
 static char *
@@ -128,13 +128,13 @@ write_lone_command (InfJob *job)
   return inf_lone_command_write (&launch);
 }
 
-/* The launcher reaches every host, and holds no ranks. */
+/* The launcher's sandbox can reach every host, but runs no ranks. */
 static InfSandbox *
 make_sandbox (InfJobLauncher *self, const char *job_dir)
 {
   InfSandboxConfig *config = inf_sandbox_config_new (job_dir, INF_SANDBOX_LAUNCHER_INDEX);
   GPtrArray *hosts = inf_job_get_hosts (self->job);
-  /* mpiexec needs little of the processor, and all hosts wait for it: it doesn't stand back. */
+  /* Run mpiexec at normal priority: it needs little CPU time, and all hosts wait for it. */
   const InfSandboxLimits limits = { .lowest_priority = FALSE };
 
   for (guint i = 0; i < hosts->len; i++)
@@ -150,12 +150,12 @@ make_sandbox (InfJobLauncher *self, const char *job_dir)
 
 /**
  * inf_job_launcher_new:
- * @job: a job whose attempt has its hosts
- * @mpi: (nullable): this machine's Open MPI; without, nothing can be prepared
- * @work_dir: an empty directory for the launcher's own files, on this machine
- * @is_alone: whether the job is one process that can do without mpiexec
+ * @job: must have hosts
+ * @mpi: (nullable): the local Open MPI; if %NULL, preparing fails
+ * @work_dir: an empty local directory for the launcher's files
+ * @is_alone: whether the job is a single process that does not need mpiexec
  *
- * Returns: (transfer full): a launcher that has started nothing
+ * Returns: (transfer full): a new launcher
  */
 InfJobLauncher *
 inf_job_launcher_new (InfJob *job, const InfOpenMpi *mpi, const char *work_dir, gboolean is_alone)
@@ -172,8 +172,8 @@ inf_job_launcher_new (InfJob *job, const InfOpenMpi *mpi, const char *work_dir, 
 /**
  * inf_job_launcher_get_sandbox:
  *
- * Returns: (transfer none) (nullable): its sandbox, from inf_job_launcher_prepare_async() on, if it
- * needs one
+ * Returns: (transfer none) (nullable): the sandbox, or %NULL before
+ *   inf_job_launcher_prepare_async() or if the job needs none
  */
 InfSandbox *
 inf_job_launcher_get_sandbox (InfJobLauncher *launcher)
@@ -192,18 +192,17 @@ on_sandbox_started (GObject *source, GAsyncResult *result, gpointer user_data)
       g_task_return_boolean (task, TRUE);
       return;
     }
-  g_prefix_error (&error, "this machine can't start the launcher: ");
+  g_prefix_error (&error, "cannot start the sandbox for mpiexec on this node: ");
   g_task_return_error (task, g_steal_pointer (&error));
 }
 
 /**
  * inf_job_launcher_prepare_async:
- * @launcher: a new launcher
- * @agent_func: called for each daemon that mpiexec wants started on a host
- * @agent_data: for @agent_func; must outlive the launcher's sandbox
- * @cancellable: (nullable): gives up
- * @callback: when the sandbox runs; its connect function is the caller's to set
- * @user_data: for @callback
+ * @agent_func: called for each daemon that mpiexec needs to start on a host
+ * @agent_data: must outlive the launcher's sandbox
+ * @cancellable: (nullable)
+ *
+ * Starts the launcher's sandbox. The caller must set the sandbox's connect function.
  */
 void
 inf_job_launcher_prepare_async (InfJobLauncher *launcher, InfAgentFunc agent_func,
@@ -218,7 +217,7 @@ inf_job_launcher_prepare_async (InfJobLauncher *launcher, InfAgentFunc agent_fun
   if (!launcher->mpi)
     {
       g_task_return_new_error (task, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                               "this machine has no Open MPI any more");
+                               "Open MPI is no longer installed on this node");
       return;
     }
   if (launcher->lone_command)
@@ -265,8 +264,8 @@ launch_argv (InfJobLauncher *self, GError **error)
   if (self->has_stdin_by_network)
     {
       g_autofree char *launcher = inf_sandbox_address_text (INF_SANDBOX_LAUNCHER_INDEX);
-      g_autofree char *place = g_strdup_printf ("%s:%d", launcher, INF_JOB_STDIN_PORT);
-      env = g_environ_setenv (env, "INFINITY_STDIN", place, TRUE);
+      g_autofree char *location = g_strdup_printf ("%s:%d", launcher, INF_JOB_STDIN_PORT);
+      env = g_environ_setenv (env, "INFINITY_STDIN", location, TRUE);
     }
   for (guint i = 0; i < hosts->len; i++)
     {
@@ -295,12 +294,12 @@ launch_argv (InfJobLauncher *self, GError **error)
   return inf_launch_argv (&launch, error);
 }
 
-/* The run is over when mpiexec has ended and everything it printed was read: the pipe's other end
- * may stay open a moment longer than the process. */
+/* A run is complete when mpiexec has exited and all its output has been read. The pipes may stay
+ * open slightly longer than the process lives. */
 typedef struct
 {
   gboolean has_exited;
-  guint n_open; /* of its two outputs */
+  guint n_open; /* output pipes that are not at EOF yet */
   int wait_status;
   GError *error;
 } Run;
@@ -375,7 +374,7 @@ on_exited (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-tell_lone_exit (gpointer user_data)
+report_lone_exit (gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
   Run *run = g_task_get_task_data (task);
@@ -384,15 +383,15 @@ tell_lone_exit (gpointer user_data)
   return_when_over (task);
 }
 
-/* From the main loop, as mpiexec's end is told: who stops the launcher is not called back
- * meanwhile. */
+/* Reports the exit from the main loop, as for mpiexec, so that the caller of
+ * inf_job_launcher_stop_async() is not re-entered. */
 static void
 end_lone_run (InfJobLauncher *self, int wait_status)
 {
   Run *run = g_task_get_task_data (self->lone_run);
 
   run->wait_status = wait_status;
-  g_timeout_add_once (0, tell_lone_exit, g_steal_pointer (&self->lone_run));
+  g_timeout_add_once (0, report_lone_exit, g_steal_pointer (&self->lone_run));
   g_clear_object (&self->lone_call);
 }
 
@@ -430,11 +429,12 @@ open_output (int *ret_write_fd, GError **error)
 
 /**
  * inf_job_launcher_run_async:
- * @launcher: a prepared launcher
- * @stdin_fd: (transfer full): what rank 0 reads as its standard input; -1 for nothing
- * @cancellable: (nullable): gives up waiting; inf_job_launcher_stop_async() ends the program
- * @callback: when mpiexec has ended and its output was read
- * @user_data: for @callback
+ * @launcher: must be prepared
+ * @stdin_fd: (transfer full): the standard input of rank 0, or -1 for none
+ * @cancellable: (nullable): cancels only the wait; use inf_job_launcher_stop_async() to stop the
+ *   program
+ *
+ * Runs the program. Completes when mpiexec has exited and all output has been read.
  */
 void
 inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, GCancellable *cancellable,
@@ -472,8 +472,8 @@ inf_job_launcher_run_async (InfJobLauncher *launcher, int stdin_fd, GCancellable
 
 /**
  * inf_job_launcher_run_finish:
- * @ret_wait_status: (out): mpiexec's, as waitpid() gives it; left alone on failure
- * @error: why mpiexec could not be run
+ * @ret_wait_status: (out): the wait status of mpiexec; unchanged on failure
+ * @error: set if mpiexec could not be run
  */
 gboolean
 inf_job_launcher_run_finish (InfJobLauncher *launcher, GAsyncResult *result, int *ret_wait_status,
@@ -508,9 +508,8 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_job_launcher_stop_async:
- * @launcher: a launcher, in whatever state
- * @callback: when no process of it is left
- * @user_data: for @callback
+ *
+ * Stops the launcher, in any state. Completes when all its processes have exited.
  */
 void
 inf_job_launcher_stop_async (InfJobLauncher *launcher, GAsyncReadyCallback callback,
@@ -546,7 +545,7 @@ inf_job_launcher_stop_finish (InfJobLauncher *launcher, GAsyncResult *result, GE
   return g_task_propagate_boolean (G_TASK (result), error);
 }
 
-/* Before the run: rank 0 is to fetch its standard input from %INF_JOB_STDIN_PORT. */
+/* Makes rank 0 fetch its standard input from %INF_JOB_STDIN_PORT. Call this before running. */
 void
 inf_job_launcher_send_stdin_by_network (InfJobLauncher *launcher)
 {

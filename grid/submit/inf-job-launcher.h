@@ -13,12 +13,12 @@ G_DECLARE_FINAL_TYPE (InfJobLauncher, inf_job_launcher, INF, JOB_LAUNCHER, GObje
 /**
  * InfJobLauncher:
  *
- * `mpiexec` of one attempt of a job, in a sandbox of its own on the submitter's machine: the job
- * network's participant 1. A lone process without MPI needs neither.
+ * Runs `mpiexec` for one attempt of a job, in its own sandbox on the submitter. That sandbox has
+ * index 1 in the job network. A single process that does not use MPI needs neither.
  *
  * Signals:
- * `output` (GBytes *data, gboolean is_error): what the program printed, and whether to standard
- * error
+ * `output` (GBytes *data, gboolean is_error): the program wrote to standard output or, if is_error
+ * is set, to standard error
  */
 
 InfJobLauncher *inf_job_launcher_new (InfJob *job, const InfOpenMpi *mpi, const char *work_dir,

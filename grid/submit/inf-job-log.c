@@ -8,11 +8,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A log is two files. PATH has standard output and error as they came, for whoever wants to read
- * it. PATH.turns has the places in it, 64 bits each, where one takes over from the other: the first
- * is where standard error begins. */
+/* A log consists of two files. PATH has standard output and standard error, interleaved as they
+ * arrived. PATH.turns has the 64-bit offsets at which the log switches between the two streams.
+ * A log starts with standard output. */
 
-/* A job can print without end; its log can't fill the submitter's disk. */
+/* Prevents a job with endless output from filling the submitter's disk. */
 #define MAX_LOG_BYTES ((guint64)256 * 1024 * 1024)
 
 #define TURNS_SUFFIX ".turns"
@@ -25,7 +25,7 @@ struct _InfJobLog
   int turns_fd;
   guint64 n_turns;
   InfEpilogue epilogue;
-  InfProgressParser *parsers[2]; /* of standard output and error */
+  InfProgressParser *parsers[2]; /* for standard output and standard error */
   InfProgressLineFunc func;
   gpointer user_data;
 };
@@ -63,9 +63,8 @@ open_turns (const char *log_path, int flags, guint64 *ret_n_turns)
 
 /**
  * inf_job_log_open:
- * @path: the file, appended to
+ * @path: the log file, which is opened for appending
  * @func: called for each line
- * @user_data: for @func
  * @error: #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable): the log
@@ -101,7 +100,7 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
 /**
  * inf_job_log_end_output:
  *
- * The program has ended: a last line without its end is a line too.
+ * Reports any unterminated last lines. Call this when the program has exited.
  */
 void
 inf_job_log_end_output (InfJobLog *log)
@@ -112,7 +111,8 @@ inf_job_log_end_output (InfJobLog *log)
 
 /**
  * inf_job_log_close:
- * @log: (nullable) (transfer full): a log; calls nobody any more
+ *
+ * Closes and frees @log without calling the line callback. @log may be %NULL.
  */
 void
 inf_job_log_close (InfJobLog *log)
@@ -130,11 +130,11 @@ inf_job_log_close (InfJobLog *log)
 static void
 append (InfJobLog *log, const char *data, gsize size_bytes, gboolean is_error)
 {
-  guint64 place = GUINT64_TO_LE (log->size_bytes);
+  guint64 position = GUINT64_TO_LE (log->size_bytes);
 
   if (is_error != (log->n_turns % 2 == 1)
-      && pwrite (log->turns_fd, &place, sizeof place, (off_t)(log->n_turns * sizeof place))
-             == sizeof place)
+      && pwrite (log->turns_fd, &position, sizeof position, (off_t)(log->n_turns * sizeof position))
+             == sizeof position)
     log->n_turns++;
   while (size_bytes > 0)
     {
@@ -143,7 +143,7 @@ append (InfJobLog *log, const char *data, gsize size_bytes, gboolean is_error)
         continue;
       if (n < 0)
         {
-          g_warning ("a job's log can't be written: %s", g_strerror (errno));
+          g_warning ("cannot write a job log: %s", g_strerror (errno));
           log->is_full = TRUE;
           return;
         }
@@ -155,13 +155,15 @@ append (InfJobLog *log, const char *data, gsize size_bytes, gboolean is_error)
 
 /**
  * inf_job_log_add:
- * @data: what the job printed, in pieces as they came
- * @is_error: whether to standard error
+ * @is_error: whether @data is from standard error
+ *
+ * Appends a chunk of the program's output.
  */
 void
 inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error)
 {
-  static const char notice[] = "\n[the log is full; what follows is not kept]\n";
+  static const char notice[] = "\n"
+                               "[log size limit reached; further output is discarded]\n";
   gsize size_bytes;
   const char *bytes = g_bytes_get_data (data, &size_bytes);
 
@@ -186,8 +188,8 @@ inf_job_log_get_size_bytes (const InfJobLog *log)
 /**
  * inf_job_log_get_epilogue:
  *
- * Returns: (transfer none): what its lines say of the program's end; to be cleared before another
- *   attempt
+ * Returns: (transfer none): the failure details found in the output so far. Clear them before the
+ *   next attempt
  */
 InfEpilogue *
 inf_job_log_get_epilogue (InfJobLog *log)
@@ -198,20 +200,20 @@ inf_job_log_get_epilogue (InfJobLog *log)
 static guint64
 read_turn (int fd, guint64 index)
 {
-  guint64 place;
+  guint64 position;
 
-  if (pread (fd, &place, sizeof place, (off_t)(index * sizeof place)) != sizeof place)
+  if (pread (fd, &position, sizeof position, (off_t)(index * sizeof position)) != sizeof position)
     return G_MAXUINT64;
-  return GUINT64_FROM_LE (place);
+  return GUINT64_FROM_LE (position);
 }
 
 /**
  * inf_job_log_split:
- * @path: a log's file
- * @offset: a place in it
- * @data: what it has from there on, `ay`
+ * @path: the log file
+ * @data: its contents from @offset on, of type `ay`
  *
- * Returns: (transfer floating): @data in pieces, `a(bay)`, each with whether it is standard error's
+ * Returns: (transfer floating): @data split by stream (`a(bay)`); the boolean is true for standard
+ *   error
  */
 GVariant *
 inf_job_log_split (const char *path, guint64 offset, GVariant *data)
@@ -247,7 +249,8 @@ inf_job_log_split (const char *path, guint64 offset, GVariant *data)
 
 /**
  * inf_job_log_remove:
- * @path: the file of a log that is not open, and may not be there
+ *
+ * Deletes the files of a closed log, if they exist.
  */
 void
 inf_job_log_remove (const char *path)

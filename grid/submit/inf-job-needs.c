@@ -9,8 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Finds out what a job's own programs need, before anything is leased. In doubt the job runs, and
- * the loader decides. */
+/* Determines the requirements of the user's programs before any host is leased. If in doubt, it
+ * lets the job run and leaves the decision to the dynamic loader. */
 
 typedef struct
 {
@@ -55,8 +55,8 @@ read_executable (const char *path)
   return executable;
 }
 
-/* What is wrong with a script's first line on every host: a job sees programs below /usr and /job
- * alone. */
+/* Rejects a script whose "#!" line cannot work on any host. The sandbox only contains programs
+ * below /usr and /job. */
 static gboolean
 check_script (const char *path, const char *stored, GError **error)
 {
@@ -70,49 +70,54 @@ check_script (const char *path, const char *stored, GError **error)
   close (fd);
   if (is_script && line[strcspn (line, "\r\n")] == '\r')
     g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                 "%s has Windows line endings: convert it with dos2unix", path);
+                 "'%s' has Windows line endings; convert it with dos2unix", path);
   else if (is_script
            && !g_regex_match_simple ("^(/(usr|s?bin|lib\\w*|job|etc/alternatives)/|[^/])",
                                      interpreter, 0, 0))
-    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                 "%s needs %s, but a job sees the hosts' programs below /usr alone", path,
-                 interpreter);
+    g_set_error (
+        error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+        "'%s' needs the interpreter '%s', but jobs can only use host programs installed under /usr",
+        path, interpreter);
   else
     return TRUE;
   return FALSE;
 }
 
-/* Under Open MPI's mpiexec each of its processes would take itself for the only one. */
+/* Under Open MPI's mpiexec, every process of an MPICH program would run as a separate rank 0. */
 static gboolean
-is_of_mpich (const char *library)
+is_mpich_library (const char *library)
 {
   return g_str_has_prefix (library, "libmpich") || g_str_equal (library, "libmpi.so.12");
 }
 
-/* @path: names the program in messages
- * @stored: (nullable): its copy in the store; %NULL unless it is the user's own */
+/* @path: the program's name for messages
+ * @stored: (nullable): its copy in the store, or %NULL unless it is the user's program */
 static gboolean
 add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *needs,
            GError **error)
 {
   g_autoptr (InfExecutable) program = read_executable (stored);
   g_autoptr (InfExecutable) native = program ? read_executable ("/proc/self/exe") : NULL;
-  gboolean steers_loader = g_environ_getenv (spec->env, "LD_LIBRARY_PATH")
-                           || g_environ_getenv (spec->env, "LD_PRELOAD");
+  gboolean overrides_loader = g_environ_getenv (spec->env, "LD_LIBRARY_PATH")
+                              || g_environ_getenv (spec->env, "LD_PRELOAD");
 
-  needs->needs_mpi |= !program || !program->is_self_contained || steers_loader;
+  needs->needs_mpi |= !program || !program->is_self_contained || overrides_loader;
   if (native && native->machine != program->machine)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                   "%s is built for another kind of processor: build it on this machine", path);
+      g_set_error (
+          error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+          "'%s' was built for a different processor architecture; rebuild it on this machine",
+          path);
       return FALSE;
     }
-  for (guint i = 0; program && !steers_loader && i < program->libraries->len; i++)
+  for (guint i = 0; program && !overrides_loader && i < program->libraries->len; i++)
     {
-      if (is_of_mpich (program->libraries->pdata[i]))
+      if (is_mpich_library (program->libraries->pdata[i]))
         {
           g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                       "%s is linked with MPICH: build it with mpicc.openmpi", path);
+                       "'%s' is linked with MPICH, but Infinity uses Open MPI; rebuild it with "
+                       "mpicc.openmpi",
+                       path);
           return FALSE;
         }
       if (!program->has_own_path)
@@ -129,10 +134,10 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   g_autoptr (Needs) needs = g_new0 (Needs, 1);
   GError *error = NULL;
   g_autoptr (InfJobSnapshot) snapshot = inf_job_snapshot_decode (query->snapshot, &error);
-  gboolean is_fit = snapshot != NULL;
+  gboolean is_compatible = snapshot != NULL;
 
   needs->libraries = g_strv_builder_new ();
-  for (guint i = 0; is_fit && i <= spec->commands->len && i < snapshot->programs->len; i++)
+  for (guint i = 0; is_compatible && i <= spec->commands->len && i < snapshot->programs->len; i++)
     {
       const InfJobObject *object = &g_array_index (snapshot->programs, InfJobObject, i);
       const char *path
@@ -142,9 +147,9 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
                 ? inf_store_get_path (query->store, (const InfObjectId *)object->sha256)
                 : NULL;
 
-      is_fit = add_needs (spec, path, stored, needs, &error);
+      is_compatible = add_needs (spec, path, stored, needs, &error);
     }
-  if (is_fit)
+  if (is_compatible)
     g_task_return_pointer (task, g_steal_pointer (&needs), (GDestroyNotify)needs_free);
   else
     g_task_return_error (task, error);
@@ -152,11 +157,10 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 
 /**
  * inf_job_needs_find_async:
- * @spec: whose programs are looked at
  * @store: contains the programs
  * @snapshot: the job's encoded #InfJobSnapshot
- * @callback: when that is done
- * @user_data: for @callback
+ *
+ * Inspects the programs of @spec in a thread.
  */
 void
 inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,

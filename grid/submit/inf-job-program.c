@@ -12,7 +12,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-/* What a host's exec channel says when the daemon did not end by itself. */
+/* The exit status of an exec channel whose daemon did not exit by itself. */
 #define NO_EXIT_STATUS (-1)
 
 typedef struct _Stop Stop;
@@ -21,52 +21,52 @@ struct _InfJobProgram
 {
   InfJobContext *context;
   InfJob *job;
-  InfJobNews *news;
+  InfJobNotifier *notifier;
   const InfJobProgramFuncs *funcs;
   GObject *owner;
   InfJobLog *log;  /* NULL if it could not be opened */
-  InfJobStdin *in; /* NULL: the program reads nothing */
+  InfJobStdin *in; /* NULL if the program has no standard input */
 
-  /* of the present round */
+  /* The following fields belong to the current round. */
   char *work_dir;
   InfJobLauncher *launcher;
-  InfJobSeat *seat;
+  InfJobNetMember *net_member;
   gboolean launcher_is_ready;
   gboolean launch_is_wanted;
   gboolean is_running;
   gboolean is_stopping;
-  Stop *stop; /* NULL unless an order to stop is being carried out */
+  Stop *stop; /* NULL unless a stop is in progress */
   guint n_daemons;
-  guint n_terminating;      /* hosts on which the program was asked to end, and is waited for */
-  gboolean has_lost_daemon; /* a host ended it, or is gone */
+  guint n_terminating;      /* hosts that have not yet replied to a terminate request */
+  gboolean has_lost_daemon; /* a host killed its daemon or was lost */
 };
 
-/* Kept over an asynchronous call, which may outlast its round. */
+/* The context of an asynchronous call, which may outlive its round. */
 typedef struct
 {
   InfJobProgram *program;
   guint round;
   InfPeerId host;
-} Answer;
+} PendingCall;
 
 static void run_program (InfJobProgram *self);
 
 /**
  * inf_job_program_new:
- * @context: borrowed from @owner, as @job and @news are
- * @funcs: static
- * @owner: is passed to @funcs, and frees the result when it is finalized. Every call under way
- *   holds a reference to it
+ * @context: borrowed from @owner, as are @job and @notifier
+ * @funcs: must be static
+ * @owner: passed to @funcs; must free the result when it is finalized. Every pending call holds a
+ *   reference to it
  */
 InfJobProgram *
-inf_job_program_new (InfJobContext *context, InfJob *job, InfJobNews *news,
+inf_job_program_new (InfJobContext *context, InfJob *job, InfJobNotifier *notifier,
                      const InfJobProgramFuncs *funcs, GObject *owner)
 {
   InfJobProgram *self = g_new0 (InfJobProgram, 1);
 
   self->context = context;
   self->job = job;
-  self->news = news;
+  self->notifier = notifier;
   self->funcs = funcs;
   self->owner = owner;
   return self;
@@ -90,13 +90,13 @@ inf_job_program_get_log_size_bytes (InfJobProgram *self)
 static void
 on_line (const InfProgressLine *line, gpointer user_data)
 {
-  inf_job_news_add_line (user_data, line);
+  inf_job_notifier_add_line (user_data, line);
 }
 
 /**
  * inf_job_program_open_log:
- * @path: where the program's output goes; its folder is made
- * @error: why not; the program can still run
+ *
+ * Opens the log at @path, creating its directory. The program can still run if this fails.
  */
 gboolean
 inf_job_program_open_log (InfJobProgram *self, const char *path, GError **error)
@@ -108,7 +108,7 @@ inf_job_program_open_log (InfJobProgram *self, const char *path, GError **error)
       g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "%s: %s", dir, g_strerror (errno));
       return FALSE;
     }
-  self->log = inf_job_log_open (path, on_line, self->news, error);
+  self->log = inf_job_log_open (path, on_line, self->notifier, error);
   if (self->log)
     inf_job_set_log_path (self->job, path);
   return self->log != NULL;
@@ -116,7 +116,7 @@ inf_job_program_open_log (InfJobProgram *self, const char *path, GError **error)
 
 /**
  * inf_job_program_take_stdin:
- * @in: (nullable) (transfer full): replaces the standard input, which is closed
+ * @in: (nullable) (transfer full): the new standard input; the previous one is closed
  */
 void
 inf_job_program_take_stdin (InfJobProgram *self, InfJobStdin *in)
@@ -132,23 +132,23 @@ hold_owner (InfJobProgram *self)
   return self;
 }
 
-static Answer *
-answer_new (InfJobProgram *self, guint round, const InfPeerId *host)
+static PendingCall *
+pending_call_new (InfJobProgram *self, guint round, const InfPeerId *host)
 {
-  Answer *answer = g_new0 (Answer, 1);
+  PendingCall *pending = g_new0 (PendingCall, 1);
 
-  answer->program = hold_owner (self);
-  answer->round = round;
+  pending->program = hold_owner (self);
+  pending->round = round;
   if (host)
-    answer->host = *host;
-  return answer;
+    pending->host = *host;
+  return pending;
 }
 
 static void
-answer_free (Answer *answer)
+pending_call_free (PendingCall *pending)
 {
-  g_object_unref (answer->program->owner);
-  g_free (answer);
+  g_object_unref (pending->program->owner);
+  g_free (pending);
 }
 
 static void
@@ -168,7 +168,7 @@ host_by_index (InfJobProgram *self, guint index)
   return NULL;
 }
 
-/* One of mpiexec's daemons: the agent that waits for it, and the channel that carries it. */
+/* Open MPI's daemon on one host, with the agent that waits for it and its exec channel. */
 typedef struct
 {
   InfJobProgram *program;
@@ -192,7 +192,7 @@ daemon_free (MpiDaemon *daemon)
 }
 
 static void
-host_trouble (MpiDaemon *daemon, InfJobEventType type, InfError code, const char *text)
+report_host_failure (MpiDaemon *daemon, InfJobEventType type, InfError code, const char *text)
 {
   InfJobEvent event = {
     .type = type,
@@ -216,8 +216,8 @@ end_daemon (MpiDaemon *daemon, int exit_status)
   daemon_free (daemon);
 }
 
-/* mpiexec learns of the daemon's end last, so that the job's reason is the host's, not mpiexec's.
- */
+/* Reports the host's reason before mpiexec sees the daemon exit, so that it becomes the job's
+ * reason instead of mpiexec's generic failure. */
 static void
 on_end_explained (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -226,19 +226,19 @@ on_end_explained (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!inf_lease_client_stop_finish (client, result, &error))
-    host_trouble (daemon, INF_JOB_EVENT_LINK_LOST, INF_ERROR_UNREACHABLE, error->message);
+    report_host_failure (daemon, INF_JOB_EVENT_LINK_LOST, INF_ERROR_UNREACHABLE, error->message);
   else
     {
       const char *reason = inf_lease_client_get_end_reason (client);
-      host_trouble (daemon, INF_JOB_EVENT_HOST_STOPPED, INF_ERROR_REFUSED,
-                    reason ? reason : "it gave no reason");
+      report_host_failure (daemon, INF_JOB_EVENT_HOST_STOPPED, INF_ERROR_REFUSED,
+                           reason ? reason : "no reason given");
     }
   end_daemon (daemon, 255);
 }
 
-/* Without an exit status the host has ended the daemon, or is gone: it is asked which. But mpiexec
- * does not wait for its agents: when it ends they are killed, and what closes the channel then is
- * this node. */
+/* A missing exit status means that the host killed the daemon or is unreachable, so ask it
+ * which. The exception is when mpiexec has exited: that kills its agents, and this node closes
+ * the channel. */
 static void
 on_daemon_closed (InfLinkChannel *channel, int exit_status, gpointer user_data)
 {
@@ -250,7 +250,8 @@ on_daemon_closed (InfLinkChannel *channel, int exit_status, gpointer user_data)
       && !daemon->program->is_stopping && daemon->round == inf_job_get_round (daemon->program->job))
     {
       daemon->program->has_lost_daemon = TRUE;
-      inf_lease_client_stop_async (client, "the program's stream ended", on_end_explained, daemon);
+      inf_lease_client_stop_async (client, "the connection to the program was closed",
+                                   on_end_explained, daemon);
     }
   else
     end_daemon (daemon, exit_status == NO_EXIT_STATUS ? 255 : exit_status);
@@ -277,13 +278,13 @@ on_daemon_opened (GObject *source, GAsyncResult *result, gpointer user_data)
   daemon->channel = inf_links_open_channel_finish (INF_LINKS (source), result, &error);
   if (!daemon->channel)
     {
-      host_trouble (daemon, INF_JOB_EVENT_LAUNCH_FAILED, inf_job_event_code_for (error),
-                    error->message);
+      report_host_failure (daemon, INF_JOB_EVENT_LAUNCH_FAILED, inf_job_event_code_for (error),
+                           error->message);
       inf_agent_call_return (daemon->call, 255, error->message);
       daemon_free (daemon);
       return;
     }
-  /* also of a program so short that it has ended by now */
+  /* A program that has already exited normally also counts as launched. */
   if (!daemon->agent_is_gone && daemon->round == inf_job_get_round (self->job)
       && !(inf_link_channel_is_closed (daemon->channel)
            && inf_link_channel_get_exit_status (daemon->channel) == NO_EXIT_STATUS)
@@ -296,8 +297,8 @@ on_daemon_opened (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_link_channel_close (daemon->channel);
 }
 
-/* mpiexec wants its daemon on a host: the command goes there over an exec channel, with the agent's
- * own standard streams spliced to it. */
+/* Starts Open MPI's daemon on a host. The command is sent over an exec channel, and the agent's
+ * standard streams are spliced to that channel. */
 static void
 on_agent (InfAgentCall *call, gpointer user_data)
 {
@@ -336,11 +337,11 @@ on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer u
 {
   InfJobProgram *self = user_data;
 
-  /* While this node takes its daemons away, mpiexec gives advice about firewalls and paths. */
+  /* Drop the misleading advice about firewalls that mpiexec prints when its daemons are stopped. */
   if (!self->log || (is_error && self->is_stopping))
     return;
   inf_job_log_add (self->log, data, is_error);
-  inf_job_news_add (self->news, INF_JOB_NEWS_LOG);
+  inf_job_notifier_add (self->notifier, INF_JOB_CHANGE_LOG);
 }
 
 static void
@@ -359,8 +360,8 @@ launch_failed (InfJobProgram *self, guint round, const GError *error)
 static void
 on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  Answer *answer = user_data;
-  InfJobProgram *self = answer->program;
+  PendingCall *pending = user_data;
+  InfJobProgram *self = pending->program;
   g_autoptr (GError) error = NULL;
   gboolean prepared = inf_job_launcher_prepare_finish (INF_JOB_LAUNCHER (source), result, &error);
 
@@ -370,9 +371,9 @@ on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
       if (prepared && self->launch_is_wanted)
         run_program (self);
       else if (!prepared)
-        launch_failed (self, answer->round, error);
+        launch_failed (self, pending->round, error);
     }
-  answer_free (answer);
+  pending_call_free (pending);
 }
 
 static gboolean
@@ -387,7 +388,7 @@ can_run_alone (InfJobProgram *self)
  * @participants: (element-type InfLeaseParticipant): the launcher, then the hosts
  * @needs_mpi: whether even a single process needs mpiexec
  *
- * Makes the launcher's sandbox while the hosts make theirs.
+ * Starts the launcher's sandbox, in parallel with those of the hosts.
  */
 void
 inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, gboolean needs_mpi)
@@ -405,16 +406,17 @@ inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, gboolean 
   g_signal_connect (self->launcher, "output", G_CALLBACK (on_output), self);
   inf_job_launcher_prepare_async (self->launcher, on_agent, self,
                                   self->funcs->get_cancellable (self->owner), on_prepared,
-                                  answer_new (self, inf_job_get_round (self->job), NULL));
-  self->seat = inf_job_net_join (self->context->net, inf_job_get_id (self->job),
-                                 INF_SANDBOX_LAUNCHER_INDEX, participants,
-                                 inf_job_launcher_get_sandbox (self->launcher), &error);
+                                  pending_call_new (self, inf_job_get_round (self->job), NULL));
+  self->net_member = inf_job_net_join (self->context->net, inf_job_get_id (self->job),
+                                       INF_SANDBOX_LAUNCHER_INDEX, participants,
+                                       inf_job_launcher_get_sandbox (self->launcher), &error);
   if (error)
     g_warning ("job %s: %s", inf_job_get_name (self->job), error->message);
 }
 
-/* Ranks fill one host after the other. Where slots are left free they may not, and processes that
- * were spawned have numbers of their own: then a host is named only if mpiexec has named it. */
+/* Returns the name of the host whose rank failed, or NULL if unknown. Ranks fill the hosts in
+ * order, unless slots are left free: then placement may differ and spawned processes have their
+ * own rank numbers, so only a host that mpiexec named is returned. */
 static const char *
 find_failed_host (InfJob *job, const InfEpilogue *epilogue)
 {
@@ -438,7 +440,7 @@ find_failed_host (InfJob *job, const InfEpilogue *epilogue)
 }
 
 static void
-tell_exit (InfJobProgram *self, guint round, int wait_status)
+report_exit (InfJobProgram *self, guint round, int wait_status)
 {
   const InfEpilogue *epilogue
       = self->log ? inf_job_log_get_epilogue (self->log) : &(InfEpilogue){ 0 };
@@ -452,12 +454,12 @@ tell_exit (InfJobProgram *self, guint round, int wait_status)
     .flag = epilogue->is_aborted,
   };
 
-  inf_job_news_flush_lines (self->news);
+  inf_job_notifier_flush_lines (self->notifier);
   report_event (self, &event);
 }
 
-/* The order to stop a program, while it is carried out: the launcher, the program and each host
- * answer in whatever order, and some of them after the round is long over. Each keeps it. */
+/* A stop in progress. The launcher, the program and the hosts reply in any order, possibly after
+ * the round has ended. Each pending reply holds a reference. */
 struct _Stop
 {
   InfJobProgram *program;
@@ -494,28 +496,28 @@ stop_unref (Stop *stop)
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (Stop, stop_unref)
 
 static Stop *
-stop_wait_for_one_more (Stop *stop)
+stop_add_pending (Stop *stop)
 {
   stop->pending++;
   return g_rc_box_acquire (stop);
 }
 
 static void
-stop_answered (Stop *stop)
+stop_reply_received (Stop *stop)
 {
-  g_autoptr (Stop) keep = g_rc_box_acquire (stop);
+  g_autoptr (Stop) self_ref = g_rc_box_acquire (stop);
 
   if (--stop->pending > 0 || stop->program->stop != stop)
     return;
   g_clear_pointer (&stop->program->stop, stop_unref);
-  tell_exit (stop->program, stop->round, stop->wait_status);
+  report_exit (stop->program, stop->round, stop->wait_status);
 }
 
 static void
 on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  Answer *answer = user_data;
-  InfJobProgram *self = answer->program;
+  PendingCall *pending = user_data;
+  InfJobProgram *self = pending->program;
   g_autoptr (GError) error = NULL;
   int wait_status = SIGKILL;
   gboolean ran
@@ -529,26 +531,26 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
           inf_job_log_end_output (self->log);
           self->has_lost_daemon |= inf_job_log_get_epilogue (self->log)->has_lost_daemon;
         }
-      /* That is what mpiexec 5.0 says when it has lost a host. */
+      /* mpiexec 5.0 exits with status 0 when it loses a host. */
       if (ran && wait_status == 0 && self->has_lost_daemon)
         wait_status = 1 << 8;
       if (self->stop)
         {
           self->stop->wait_status = wait_status;
-          stop_answered (self->stop);
+          stop_reply_received (self->stop);
         }
       else if (ran)
-        tell_exit (self, answer->round, wait_status);
+        report_exit (self, pending->round, wait_status);
       else
-        launch_failed (self, answer->round, error);
+        launch_failed (self, pending->round, error);
     }
-  answer_free (answer);
+  pending_call_free (pending);
 }
 
-/* Standard input bypasses mpiexec, which reads ahead without limit and fails when the program ends
- * meanwhile. It does not survive a restart of this node.
+/* Standard input bypasses mpiexec, which reads ahead without limit and fails if the program
+ * exits meanwhile. The input does not survive a restart of this node.
  *
- * @ret_fd: (out): for the launcher; left alone where it has nothing to read */
+ * @ret_fd: (out): the launcher's standard input; unchanged if it has none */
 static gboolean
 open_stdin (InfJobProgram *self, int *ret_fd, GError **error)
 {
@@ -558,11 +560,12 @@ open_stdin (InfJobProgram *self, int *ret_fd, GError **error)
     return TRUE;
   if (!self->in)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED,
-                           "its standard input was lost when this node was restarted");
+      g_set_error_literal (
+          error, INF_ERROR, INF_ERROR_FAILED,
+          "the job's standard input was lost when this node restarted; submit the job again");
       return FALSE;
     }
-  if (has_mpiexec && !self->seat)
+  if (has_mpiexec && !self->net_member)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED,
                            "cannot send standard input: the job network is not available");
@@ -571,7 +574,7 @@ open_stdin (InfJobProgram *self, int *ret_fd, GError **error)
   int fd = inf_job_stdin_open (self->in, error);
   if (fd >= 0 && has_mpiexec)
     {
-      inf_job_seat_offer_stdin (self->seat, fd);
+      inf_job_net_member_offer_stdin (self->net_member, fd);
       inf_job_launcher_send_stdin_by_network (self->launcher);
     }
   else
@@ -595,7 +598,7 @@ run_program (InfJobProgram *self)
     inf_epilogue_clear (inf_job_log_get_epilogue (self->log));
   self->is_running = TRUE;
   inf_job_launcher_run_async (self->launcher, stdin_fd, NULL, on_program_ended,
-                              answer_new (self, inf_job_get_round (self->job), NULL));
+                              pending_call_new (self, inf_job_get_round (self->job), NULL));
 }
 
 /**
@@ -615,24 +618,24 @@ inf_job_program_launch (InfJobProgram *self)
 static void
 on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  Answer *answer = user_data;
-  InfJobProgram *self = answer->program;
+  PendingCall *pending = user_data;
+  InfJobProgram *self = pending->program;
   g_autoptr (GError) error = NULL;
 
-  /* where it can't be asked there is nothing to wait for */
+  /* If the request failed, there is nothing to wait for on that host. */
   if (!inf_lease_client_terminate_finish (INF_LEASE_CLIENT (source), result, &error))
     g_debug ("%s", error->message);
-  if (answer->round == inf_job_get_round (self->job) && --self->n_terminating == 0)
+  if (pending->round == inf_job_get_round (self->job) && --self->n_terminating == 0)
     report_event (self, &(InfJobEvent){ .type = INF_JOB_EVENT_TERMINATED,
-                                        .round = answer->round,
-                                        .host = &answer->host });
-  answer_free (answer);
+                                        .round = pending->round,
+                                        .host = &pending->host });
+  pending_call_free (pending);
 }
 
 /**
  * inf_job_program_terminate:
  *
- * Asks the program to end by itself on the hosts of @action.
+ * Sends SIGTERM to the program on the hosts of @action.
  */
 void
 inf_job_program_terminate (InfJobProgram *self, const InfJobAction *action)
@@ -643,7 +646,7 @@ inf_job_program_terminate (InfJobProgram *self, const InfJobAction *action)
       const InfJobHost *host = action->hosts->pdata[i];
       inf_lease_client_terminate_async (self->funcs->get_client (self->owner, &host->peer_id),
                                         self->funcs->get_cancellable (self->owner), on_terminated,
-                                        answer_new (self, action->round, &host->peer_id));
+                                        pending_call_new (self, action->round, &host->peer_id));
     }
 }
 
@@ -655,7 +658,7 @@ on_host_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!inf_lease_client_stop_finish (INF_LEASE_CLIENT (source), result, &error))
     g_debug ("%s", error->message);
-  stop_answered (stop);
+  stop_reply_received (stop);
 }
 
 static void
@@ -665,24 +668,24 @@ on_launcher_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (!inf_job_launcher_stop_finish (INF_JOB_LAUNCHER (source), result, &error))
-    g_warning ("the launcher can't be stopped: %s", error->message);
-  stop_answered (stop);
+    g_warning ("cannot stop the launcher: %s", error->message);
+  stop_reply_received (stop);
 }
 
-/* After a restart of this node there is no launcher to be stopped. */
+/* Completes the launcher's part of a stop when there is no launcher, as after a node restart. */
 static void
-tell_nothing_runs (gpointer user_data)
+complete_without_launcher (gpointer user_data)
 {
   g_autoptr (Stop) stop = user_data;
 
-  stop_answered (stop);
+  stop_reply_received (stop);
 }
 
 /**
  * inf_job_program_stop:
  *
- * Ends everything at once, here and on every host; the core hears of it when all have answered, or
- * its own deadline passes.
+ * Kills the launcher and the program on every host. Reports %INF_JOB_EVENT_PROGRAM_EXITED when all
+ * of them have replied.
  */
 void
 inf_job_program_stop (InfJobProgram *self)
@@ -690,16 +693,15 @@ inf_job_program_stop (InfJobProgram *self)
   GPtrArray *hosts = inf_job_get_hosts (self->job);
 
   if (self->stop)
-    return; /* it is being done, and will be answered */
+    return; /* the stop in progress will report the exit */
   Stop *stop = self->stop = stop_new (self);
   self->is_stopping = TRUE;
   self->launch_is_wanted = FALSE;
   stop->pending = self->is_running ? 1 : 0;
   if (self->launcher)
-    inf_job_launcher_stop_async (self->launcher, on_launcher_stopped,
-                                 stop_wait_for_one_more (stop));
+    inf_job_launcher_stop_async (self->launcher, on_launcher_stopped, stop_add_pending (stop));
   else
-    g_idle_add_once (tell_nothing_runs, stop_wait_for_one_more (stop));
+    g_idle_add_once (complete_without_launcher, stop_add_pending (stop));
   for (guint i = 0; i < hosts->len; i++)
     {
       const InfJobHost *host = hosts->pdata[i];
@@ -708,7 +710,7 @@ inf_job_program_stop (InfJobProgram *self)
       InfLeaseClient *client = self->funcs->need_client (self->owner, host);
       if (client && inf_lease_client_get_lease (client))
         inf_lease_client_stop_async (client, "the job was stopped", on_host_stopped,
-                                     stop_wait_for_one_more (stop));
+                                     stop_add_pending (stop));
     }
 }
 
@@ -720,18 +722,18 @@ on_dropped (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!inf_job_launcher_stop_finish (INF_JOB_LAUNCHER (source), result, &error)
       || !inf_tree_remove (work_dir, &error))
-    g_warning ("the launcher left something behind: %s", error->message);
+    g_warning ("cannot clean up after the launcher: %s", error->message);
 }
 
 /**
  * inf_job_program_drop_launcher:
  *
- * The attempt is over: its launcher, sandbox and files go.
+ * Stops the launcher and removes its files at the end of an attempt.
  */
 void
 inf_job_program_drop_launcher (InfJobProgram *self)
 {
-  g_clear_pointer (&self->seat, inf_job_seat_leave);
+  g_clear_pointer (&self->net_member, inf_job_net_member_leave);
   if (!self->launcher)
     return;
   g_signal_handlers_disconnect_by_data (self->launcher, self);
@@ -742,7 +744,7 @@ inf_job_program_drop_launcher (InfJobProgram *self)
 /**
  * inf_job_program_reset:
  *
- * Makes way for a new round. Late answers to an order to stop are ignored.
+ * Resets the state for a new round. Late replies to an earlier stop are ignored.
  */
 void
 inf_job_program_reset (InfJobProgram *self)

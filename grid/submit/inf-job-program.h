@@ -1,23 +1,24 @@
 #pragma once
 
 #include "grid/submit/inf-job-log.h"
-#include "grid/submit/inf-job-news.h"
+#include "grid/submit/inf-job-notifier.h"
 #include "grid/submit/inf-job-stdin.h"
 #include "grid/submit/inf-lease-client.h"
 
 /**
  * InfJobProgram:
  *
- * A job's program from launch to exit: the launcher here, and mpiexec's daemon on each host.
+ * Manages a job's program from launch to exit: the local launcher, and Open MPI's daemon on each
+ * host.
  */
 typedef struct _InfJobProgram InfJobProgram;
 
 /**
  * InfJobProgramFuncs:
  * @handle: passes an event to the job
- * @get_client: the lease on a host in this round, or %NULL
- * @need_client: the same, but also restores a lease from before this node was restarted
- * @get_cancellable: what cancels the calls that begin now
+ * @get_client: returns the lease client for a host in this round, or %NULL
+ * @need_client: like @get_client, but also restores a lease from before a node restart
+ * @get_cancellable: returns the cancellable for new calls
  */
 typedef struct
 {
@@ -27,7 +28,7 @@ typedef struct
   GCancellable *(*get_cancellable) (gpointer owner);
 } InfJobProgramFuncs;
 
-InfJobProgram *inf_job_program_new (InfJobContext *context, InfJob *job, InfJobNews *news,
+InfJobProgram *inf_job_program_new (InfJobContext *context, InfJob *job, InfJobNotifier *notifier,
                                     const InfJobProgramFuncs *funcs, GObject *owner);
 void inf_job_program_free (InfJobProgram *self);
 

@@ -16,25 +16,26 @@
 #include <string.h>
 
 #define DELIVER_TIMEOUT_MS 10000
-#define DELIVER_AGAIN_FIRST_S 2
-#define DELIVER_AGAIN_MOST_S 30
+#define DELIVER_RETRY_MIN_S 2
+#define DELIVER_RETRY_MAX_S 30
 #define MAX_RESUMED 10000
-/* For programs to end, and short outputs to come home; what takes longer goes on another time. */
-#define STOP_PATIENCE_S 20
+/* How long a shutdown waits for programs to stop and outputs to download. Unfinished work
+ * resumes after the restart. */
+#define STOP_TIMEOUT_S 20
 
 struct _InfJobQueue
 {
   GObject parent;
 
   InfJobContext *context;
-  InfJobKeeper keeper;
+  InfJobResultStore result_store;
   InfDispatcher *dispatcher;
-  gboolean is_closing; /* no job is taken any more */
-  GHashTable *runners; /* a job's id text → InfJobRunner, of the jobs that are under way */
-  GPtrArray *waiters;  /* of GTask: cancellations */
-  guint deliver_timer; /* above 0 while settlements wait to be delivered again */
+  gboolean is_closing; /* new jobs are refused */
+  GHashTable *runners; /* job id text → InfJobRunner, for the active jobs */
+  GPtrArray *waiters;  /* of GTask: pending cancel and stop calls */
+  guint deliver_timer; /* retries undelivered settlements */
   guint deliver_wait_s;
-  guint stop_timer; /* above 0 while this node stops and jobs still have something to end */
+  guint stop_timer; /* limits the wait for active jobs at shutdown */
 };
 
 G_DEFINE_FINAL_TYPE (InfJobQueue, inf_job_queue, G_TYPE_OBJECT)
@@ -79,22 +80,22 @@ inf_job_queue_init (InfJobQueue *self)
 {
   self->runners = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_object_unref);
   self->waiters = g_ptr_array_new_with_free_func (g_object_unref);
-  self->deliver_wait_s = DELIVER_AGAIN_FIRST_S;
+  self->deliver_wait_s = DELIVER_RETRY_MIN_S;
 }
 
 /**
  * inf_job_queue_new:
- * @keeper: takes what jobs leave behind; copied
+ * @result_store: receives the jobs' output files; copied
  *
- * Returns: (transfer full): the jobs of this node
+ * Returns: (transfer full): an empty queue
  */
 InfJobQueue *
-inf_job_queue_new (InfJobContext *context, const InfJobKeeper *keeper)
+inf_job_queue_new (InfJobContext *context, const InfJobResultStore *result_store)
 {
   InfJobQueue *self = g_object_new (INF_TYPE_JOB_QUEUE, NULL);
 
   self->context = inf_job_context_ref (context);
-  self->keeper = *keeper;
+  self->result_store = *result_store;
   self->dispatcher = inf_dispatcher_new (context);
   return self;
 }
@@ -106,7 +107,7 @@ on_log_grew (InfJobRunner *runner, gpointer user_data)
                  inf_job_runner_get_log_size_bytes (runner));
 }
 
-/* A waiter's data is the id of the job that it waits for, or NULL for all. */
+/* A waiter's task data is the id of the job that it waits for, or NULL to wait for all jobs. */
 static gboolean
 is_over (InfJobQueue *self, GTask *waiter)
 {
@@ -116,7 +117,7 @@ is_over (InfJobQueue *self, GTask *waiter)
 }
 
 static void
-answer_waiters (InfJobQueue *self)
+complete_waiters (InfJobQueue *self)
 {
   for (guint i = 0; i < self->waiters->len;)
     {
@@ -132,9 +133,9 @@ answer_waiters (InfJobQueue *self)
 }
 
 static void
-rest (InfJobQueue *self, InfJobRunner *runner)
+suspend_runner (InfJobQueue *self, InfJobRunner *runner)
 {
-  inf_job_runner_rest (runner);
+  inf_job_runner_suspend (runner);
   g_hash_table_remove (self->runners, inf_job_get_id_text (inf_job_runner_get_job (runner)));
 }
 
@@ -146,8 +147,8 @@ on_changed (InfJobRunner *runner, gpointer user_data)
   g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, inf_job_runner_get_job (runner));
   if (!self->is_closing || !inf_job_runner_is_waiting (runner))
     return;
-  rest (self, runner);
-  answer_waiters (self);
+  suspend_runner (self, runner);
+  complete_waiters (self);
 }
 
 typedef struct
@@ -164,16 +165,16 @@ on_end_saved (gboolean is_saved, gpointer user_data)
   g_autoptr (InfJob) job = ending->job;
 
   if (is_saved)
-    self->keeper.release_inputs (job, self->keeper.user_data);
+    self->result_store.release_inputs (job, self->result_store.user_data);
   g_hash_table_remove (self->runners, inf_job_get_id_text (job));
   g_signal_emit (self, signals[SIGNAL_JOB_CHANGED], 0, job);
-  answer_waiters (self);
+  complete_waiters (self);
 }
 
 static void deliver_all_to (InfJobQueue *self, const InfPeerId *peer_id);
 
 static gboolean
-on_deliver_again (gpointer user_data)
+on_deliver_retry (gpointer user_data)
 {
   InfJobQueue *self = user_data;
 
@@ -182,18 +183,19 @@ on_deliver_again (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* A host may be back before gossip has missed it, or not be reached at once when it is found. */
+/* Retries delivery on a timer. A host may restart without gossip noticing, or be unreachable
+ * just after it rejoins. */
 static void
 deliver_later (InfJobQueue *self)
 {
   if (self->deliver_timer > 0 || self->is_closing)
     return;
-  self->deliver_timer = g_timeout_add_seconds (self->deliver_wait_s, on_deliver_again, self);
-  self->deliver_wait_s = MIN (2 * self->deliver_wait_s, DELIVER_AGAIN_MOST_S);
+  self->deliver_timer = g_timeout_add_seconds (self->deliver_wait_s, on_deliver_retry, self);
+  self->deliver_wait_s = MIN (2 * self->deliver_wait_s, DELIVER_RETRY_MAX_S);
 }
 
-/* What somebody is told to be over is so after a power cut too: until then the job stays among
- * those under way. */
+/* Keeps the job active until its final state is on disk, so that a job reported as finished
+ * stays finished after a power failure. */
 static void
 on_finished (InfJobRunner *runner, gpointer user_data)
 {
@@ -211,7 +213,7 @@ on_finished (InfJobRunner *runner, gpointer user_data)
 static void
 start_runner (InfJobQueue *self, InfJob *job, InfJobStdin *in, InfJobEventType type)
 {
-  InfJobRunner *runner = inf_job_runner_new (self->context, job, &self->keeper);
+  InfJobRunner *runner = inf_job_runner_new (self->context, job, &self->result_store);
 
   g_hash_table_insert (self->runners, g_strdup (inf_job_get_id_text (job)), runner);
   g_signal_connect_object (runner, "changed", G_CALLBACK (on_changed), self, 0);
@@ -256,7 +258,7 @@ settle_orphaned_escrows (InfJobQueue *self)
       g_autoptr (InfLeaseClient) client
           = inf_lease_client_new_held (self->context, endpoint, &inf_lease_get_terms (lease)->host,
                                        "a host", lease, held->signed_ucredits);
-      if (inf_lease_client_close_alone (client, &paid_ucredits, &error))
+      if (inf_lease_client_close_locally (client, &paid_ucredits, &error))
         deliver_later (self);
       else
         g_warning ("cannot refund the credits reserved for a lost job: %s", error->message);
@@ -266,7 +268,7 @@ settle_orphaned_escrows (InfJobQueue *self)
 /**
  * inf_job_queue_resume:
  *
- * Takes up what an earlier run of this node left unfinished.
+ * Resumes the jobs that were unfinished when this node last stopped.
  */
 void
 inf_job_queue_resume (InfJobQueue *jobs)
@@ -280,8 +282,8 @@ inf_job_queue_resume (InfJobQueue *jobs)
   g_autoptr (InfJobRows) unfinished = inf_job_store_select (
       jobs->context->job_store, INF_JOB_FILTER_ACTIVE, 0, MAX_RESUMED, NULL, &error);
   if (!unfinished)
-    g_warning ("unfinished jobs can't be read: %s", error->message);
-  /* the oldest first, as they were in the queue */
+    g_warning ("cannot read unfinished jobs: %s", error->message);
+  /* Start the oldest first, to preserve the queue order. */
   for (guint i = unfinished ? inf_job_rows_get_n (unfinished) : 0; i-- > 0;)
     {
       g_autoptr (InfJob) job = inf_job_rows_read (unfinished, i);
@@ -306,12 +308,12 @@ list_runners (InfJobQueue *self)
 }
 
 static void
-tell_loss (InfJobQueue *self, const InfPeerId *peer_id, gboolean is_dead, const char *how)
+report_loss (InfJobQueue *self, const InfPeerId *peer_id, gboolean is_dead, const char *detail)
 {
   g_autoptr (GPtrArray) runners = list_runners (self);
 
   for (guint i = 0; i < runners->len; i++)
-    inf_job_runner_host_lost (runners->pdata[i], peer_id, is_dead, how);
+    inf_job_runner_host_lost (runners->pdata[i], peer_id, is_dead, detail);
   inf_dispatcher_peers_changed (self->dispatcher);
 }
 
@@ -321,7 +323,7 @@ on_peer_dead (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
   g_autoptr (GPtrArray) runners = list_runners (user_data);
 
   for (guint i = 0; i < runners->len; i++)
-    if (!inf_job_runner_bears_silence (runners->pdata[i]))
+    if (!inf_job_runner_tolerates_outage (runners->pdata[i]))
       inf_job_runner_host_lost (runners->pdata[i], peer_id, TRUE, NULL);
   inf_dispatcher_peers_changed (INF_JOB_QUEUE (user_data)->dispatcher);
 }
@@ -329,13 +331,13 @@ on_peer_dead (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
 static void
 on_peer_left (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
 {
-  tell_loss (user_data, peer_id, TRUE, "left the grid");
+  report_loss (user_data, peer_id, TRUE, "left the grid");
 }
 
 static void
 on_link_down (InfLinks *links, const InfPeerId *peer_id, gpointer user_data)
 {
-  tell_loss (user_data, peer_id, FALSE, NULL);
+  report_loss (user_data, peer_id, FALSE, NULL);
 }
 
 static void
@@ -348,7 +350,7 @@ on_peer_changed (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data
   inf_dispatcher_peers_changed (INF_JOB_QUEUE (user_data)->dispatcher);
 }
 
-/* A settlement on its way to a host that never confirmed it. */
+/* A settlement that is being resent to a host that never confirmed it. */
 typedef struct
 {
   InfJobQueue *jobs;
@@ -366,9 +368,8 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer user_data)
       || !inf_ledger_settlement_delivered (delivery->jobs->context->ledger, delivery->lease_id,
                                            &error))
     {
-      g_debug ("a settlement is still to be delivered: %s", error->message);
-      /* one that says no is not asked again before it comes back the next time, unless its disk was
-       * full */
+      g_debug ("cannot deliver a settlement: %s", error->message);
+      /* If the host refused for a reason other than a full disk, retry only when it reconnects. */
       if (inf_error_is_unreachable (error)
           || g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT)
           || g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
@@ -398,15 +399,14 @@ deliver (InfJobQueue *self, const InfLedgerSettlement *settlement)
 }
 
 static gboolean
-is_there (InfJobQueue *self, const InfPeerId *peer_id)
+is_peer_alive (InfJobQueue *self, const InfPeerId *peer_id)
 {
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, peer_id);
 
   return info && (info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT);
 }
 
-/* A host that is back gets the settlements that it never confirmed; without @peer_id all that are
- * there do. */
+/* Resends unconfirmed settlements to @peer_id, or to all live hosts if it is NULL. */
 static void
 deliver_all_to (InfJobQueue *self, const InfPeerId *peer_id)
 {
@@ -416,12 +416,12 @@ deliver_all_to (InfJobQueue *self, const InfPeerId *peer_id)
     {
       const InfLedgerSettlement *settlement = settlements->pdata[i];
       if (peer_id ? inf_peer_id_equal (&settlement->host, peer_id)
-                  : is_there (self, &settlement->host))
+                  : is_peer_alive (self, &settlement->host))
         deliver (self, settlement);
     }
 }
 
-/* It may have been missed by nobody: a host that was killed and started again within seconds. */
+/* A host that restarts within seconds is never declared dead, so its new link is the only sign. */
 static void
 on_link_up (InfLinks *links, const InfPeerId *peer_id, gpointer user_data)
 {
@@ -433,7 +433,7 @@ on_peer_joined (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
 {
   InfJobQueue *self = user_data;
 
-  self->deliver_wait_s = DELIVER_AGAIN_FIRST_S;
+  self->deliver_wait_s = DELIVER_RETRY_MIN_S;
   deliver_all_to (self, peer_id);
   on_peer_changed (gossip, peer_id, user_data);
 }
@@ -441,7 +441,7 @@ on_peer_joined (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data)
 /**
  * inf_job_queue_watch_peers:
  *
- * From now on jobs hear of hosts that die, leave, come or change.
+ * Starts notifying jobs when peers die, leave, join or change.
  */
 void
 inf_job_queue_watch_peers (InfJobQueue *jobs)
@@ -459,7 +459,7 @@ inf_job_queue_watch_peers (InfJobQueue *jobs)
 typedef struct
 {
   InfJobSpec *spec;
-  InfJobStdin *in; /* NULL for none */
+  InfJobStdin *in; /* nullable */
   InfCopy *copy;
   InfJobContext *context;
   InfStorePins *pins;
@@ -517,7 +517,7 @@ check_open (InfJobQueue *self, GError **error)
   return !self->is_closing;
 }
 
-/* The snapshot is written first: a crash in between leaves no job without one. */
+/* The snapshot is written first, so that a crash cannot leave a job without one. */
 static gboolean
 add_job (InfJobQueue *self, Submission *submission, GError **error)
 {
@@ -527,8 +527,8 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
   g_autofree char *name = inf_job_store_next_name (store, base, error);
   guint8 id[INF_JOB_ID_SIZE_BYTES];
 
-  /* Results outlive a job store that was damaged. */
-  while (name && self->keeper.has_result (name, self->keeper.user_data))
+  /* If the job store was recreated after corruption, a result with this name may still exist. */
+  while (name && self->result_store.has_result (name, self->result_store.user_data))
     {
       g_free (name);
       name = inf_job_store_next_name (store, base, error);
@@ -536,12 +536,13 @@ add_job (InfJobQueue *self, Submission *submission, GError **error)
   if (!name)
     return FALSE;
   G_STATIC_ASSERT (sizeof id == INF_OWNED_ID_SIZE_BYTES);
-  inf_owned_id_draw (inf_keypair_get_peer_id (self->context->keypair), id);
+  inf_owned_id_generate (inf_keypair_get_peer_id (self->context->keypair), id);
   InfJob *job = submission->job = inf_job_new (id, name, spec, g_get_real_time ());
   if (!inf_job_store_put_inputs (store, inf_job_get_id_text (job), submission->snapshot, error)
       || !inf_job_store_put (store, job, error))
     return FALSE;
-  self->keeper.hold_inputs (job, g_steal_pointer (&submission->pins), self->keeper.user_data);
+  self->result_store.hold_inputs (job, g_steal_pointer (&submission->pins),
+                                  self->result_store.user_data);
   start_runner (self, job, g_steal_pointer (&submission->in), INF_JOB_EVENT_SUBMITTED);
   return TRUE;
 }
@@ -563,8 +564,8 @@ on_snapshot_taken (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_job_queue_submit_async:
- * @spec: what to run; the caller doesn't touch it any more
- * @in: (nullable) (transfer full): what rank 0 reads as its standard input
+ * @spec: must not be modified afterwards
+ * @in: (nullable) (transfer full): the standard input of rank 0
  * @copy: reports the progress of copying, and cancels it
  *
  * Takes a snapshot of the programs and inputs in a thread, then queues the job.
@@ -597,9 +598,10 @@ inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in
  * inf_job_queue_submit_finish:
  * @ret_skipped: (out) (transfer full) (element-type utf8): the inputs that were left out, as in
  *   #InfInputScan
- * @error: #INF_ERROR_INVALID, #INF_ERROR_REFUSED, as inf_job_snapshot_take(), or the store's error
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_REFUSED, or an error from inf_job_snapshot_take() or the
+ *   job store
  *
- * Returns: (transfer full) (nullable): the job, which has begun
+ * Returns: (transfer full) (nullable): the submitted job
  */
 InfJob *
 inf_job_queue_submit_finish (GAsyncResult *result, GPtrArray **ret_skipped, GError **error)
@@ -622,8 +624,8 @@ running_job (InfJobQueue *self, const InfJob *stored)
 
 /**
  * inf_job_queue_get:
- * @text: a name, or a prefix of an id
- * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID when it could be several
+ * @text: a job's name or id, or a prefix of either
+ * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_INVALID if the prefix is ambiguous
  *
  * Returns: (transfer full) (nullable): the job
  */
@@ -640,13 +642,10 @@ inf_job_queue_get (InfJobQueue *jobs, const char *text, GError **error)
 
 /**
  * inf_job_queue_select:
- * @filter: which, as inf_job_store_select()
- * @offset: how many to pass over
- * @limit: how many at most
- * @ret_total: (out) (optional): how many there are in all
- * @error: what the store says
  *
- * Returns: (transfer full) (nullable): the newest first, for inf_job_queue_read()
+ * Lists jobs. The arguments are as for inf_job_store_select().
+ *
+ * Returns: (transfer full) (nullable): the rows, newest first; read them with inf_job_queue_read()
  */
 InfJobRows *
 inf_job_queue_select (InfJobQueue *jobs, const char *filter, guint offset, guint limit,
@@ -657,11 +656,9 @@ inf_job_queue_select (InfJobQueue *jobs, const char *filter, guint offset, guint
 
 /**
  * inf_job_queue_read:
- * @rows: some of them
- * @index: which
  *
- * Returns: (transfer full) (nullable): the job, as it is now when it is under way; %NULL when its
- *   row is damaged
+ * Returns: (transfer full) (nullable): the job in row @index, or %NULL if the row is corrupt. For
+ *   an active job, this is the live object rather than the stored copy
  */
 InfJob *
 inf_job_queue_read (InfJobQueue *jobs, const InfJobRows *rows, guint index)
@@ -688,9 +685,8 @@ inf_job_queue_get_log_size_bytes (InfJobQueue *jobs, InfJob *job)
 
 /**
  * inf_job_queue_is_finishing:
- * @job: one of them
  *
- * Returns: whether it is over, and the disk does not know that yet
+ * Returns: whether @job has finished but its final state is not on disk yet
  */
 gboolean
 inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job)
@@ -701,10 +697,9 @@ inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job)
 
 /**
  * inf_job_queue_find_runner:
- * @job: one of them
- * @error: #INF_ERROR_INVALID when it has ended
+ * @error: #INF_ERROR_INVALID if the job has finished
  *
- * Returns: (transfer none) (nullable): what runs it
+ * Returns: (transfer none) (nullable): the job's runner
  */
 InfJobRunner *
 inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error)
@@ -714,8 +709,8 @@ inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error)
   if (!runner || inf_job_is_finished (job))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "%s has ended; “infinity results %s” lists what it left", inf_job_get_name (job),
-                   inf_job_get_name (job));
+                   "job %s has finished; run 'infinity results %s' to list its output files",
+                   inf_job_get_name (job), inf_job_get_name (job));
       return NULL;
     }
   return runner;
@@ -723,10 +718,9 @@ inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error)
 
 /**
  * inf_job_queue_remove:
- * @job: one of them
- * @error: #INF_ERROR_INVALID when it has not ended, or what the store says
+ * @error: #INF_ERROR_INVALID if the job has not finished, or an error from the job store
  *
- * Forgets a job, with its log.
+ * Deletes a job and its log.
  */
 gboolean
 inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
@@ -735,7 +729,7 @@ inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
 
   if (g_hash_table_contains (jobs->runners, inf_job_get_id_text (job)))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job %s has not ended; cancel it first",
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job %s has not finished; cancel it first",
                    inf_job_get_name (job));
       return FALSE;
     }
@@ -754,7 +748,8 @@ inf_job_queue_count_active (InfJobQueue *jobs)
 /**
  * inf_job_queue_is_idle:
  *
- * Returns: whether none would be interrupted now; those that only wait can do so without this node
+ * Returns: whether stopping the node now would interrupt no job. Jobs that are only waiting for
+ *   hosts do not count
  */
 gboolean
 inf_job_queue_is_idle (InfJobQueue *jobs)
@@ -770,43 +765,41 @@ inf_job_queue_is_idle (InfJobQueue *jobs)
 }
 
 /**
- * inf_job_queue_keep:
- * @job: one of them
- * @error: #INF_ERROR_INVALID when there is nothing to keep, #INF_ERROR_REFUSED while shutting down
+ * inf_job_queue_retry_save:
+ * @error: #INF_ERROR_INVALID if there is nothing to save; #INF_ERROR_REFUSED during shutdown
  *
- * Tries again to write the result of a job that is over. Whether that works is seen at the job,
- * which is under way again.
+ * Retries saving the result of a finished job. The job becomes active again, and its next final
+ * state shows whether saving worked.
  *
- * Returns: whether it is being written
+ * Returns: whether saving has started
  */
 gboolean
-inf_job_queue_keep (InfJobQueue *jobs, InfJob *job, GError **error)
+inf_job_queue_retry_save (InfJobQueue *jobs, InfJob *job, GError **error)
 {
   if (g_hash_table_contains (jobs->runners, inf_job_get_id_text (job)))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "job %s is under way, and kept in the end",
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "job %s is still active; its result will be saved when it finishes",
                    inf_job_get_name (job));
       return FALSE;
     }
-  if (!inf_job_get_unkept (job))
+  if (!inf_job_get_save_error (job))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "job %s has nothing left to be kept; see: infinity results",
-                   inf_job_get_name (job));
+                   "job %s has no unsaved result; see 'infinity results'", inf_job_get_name (job));
       return FALSE;
     }
   if (!check_open (jobs, error))
     return FALSE;
-  start_runner (jobs, job, NULL, INF_JOB_EVENT_KEEP_REQUESTED);
+  start_runner (jobs, job, NULL, INF_JOB_EVENT_SAVE_REQUESTED);
   return TRUE;
 }
 
 /**
  * inf_job_queue_cancel_async:
- * @job: one of them
- * @reason: (nullable): who or why
- * @callback: when it has ended
- * @user_data: for @callback
+ * @reason: (nullable): shown as the job's reason
+ *
+ * Cancels @job. Completes when the job has finished.
  */
 void
 inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
@@ -819,7 +812,7 @@ inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
   g_ptr_array_add (jobs->waiters, task);
   if (runner)
     inf_job_runner_cancel (runner, reason);
-  answer_waiters (jobs);
+  complete_waiters (jobs);
 }
 
 gboolean
@@ -829,29 +822,30 @@ inf_job_queue_cancel_finish (InfJobQueue *jobs, GAsyncResult *result, GError **e
 }
 
 static gboolean
-on_patience_over (gpointer user_data)
+on_stop_timeout (gpointer user_data)
 {
   InfJobQueue *self = user_data;
   g_autoptr (GPtrArray) runners = list_runners (self);
 
   self->stop_timer = 0;
   for (guint i = 0; i < runners->len; i++)
-    rest (self, runners->pdata[i]);
-  answer_waiters (self);
+    suspend_runner (self, runners->pdata[i]);
+  complete_waiters (self);
   return G_SOURCE_REMOVE;
 }
 
 /**
  * inf_job_queue_stop_async:
- * @how: a clause: what happens to this node
- * @callback: when no program runs any more, and what can be settled in a short time is
- * @user_data: for @callback
+ * @reason: why the node is stopping, as a clause for the reasons of interrupted jobs
  *
- * This is no cancel: jobs that wait are there when the node is back, and so is what is still to be
- * collected, settled or kept. From now on no job is taken.
+ * Stops running programs and refuses new jobs. Completes when all jobs are finished or suspended,
+ * after at most STOP_TIMEOUT_S.
+ *
+ * Jobs are not cancelled: waiting jobs, and those that are still collecting, settling or saving,
+ * resume when the node restarts.
  */
 void
-inf_job_queue_stop_async (InfJobQueue *jobs, const char *how, GAsyncReadyCallback callback,
+inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCallback callback,
                           gpointer user_data)
 {
   g_autoptr (GPtrArray) runners = list_runners (jobs);
@@ -860,10 +854,10 @@ inf_job_queue_stop_async (InfJobQueue *jobs, const char *how, GAsyncReadyCallbac
   g_ptr_array_add (jobs->waiters, g_task_new (jobs, NULL, callback, user_data));
   for (guint i = 0; i < runners->len; i++)
     if (inf_job_runner_is_waiting (runners->pdata[i]))
-      rest (jobs, runners->pdata[i]);
+      suspend_runner (jobs, runners->pdata[i]);
     else
-      inf_job_runner_node_stops (runners->pdata[i], how);
+      inf_job_runner_node_stopping (runners->pdata[i], reason);
   if (g_hash_table_size (jobs->runners) > 0 && jobs->stop_timer == 0)
-    jobs->stop_timer = g_timeout_add_seconds (STOP_PATIENCE_S, on_patience_over, jobs);
-  answer_waiters (jobs);
+    jobs->stop_timer = g_timeout_add_seconds (STOP_TIMEOUT_S, on_stop_timeout, jobs);
+  complete_waiters (jobs);
 }

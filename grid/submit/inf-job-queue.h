@@ -14,11 +14,11 @@ G_DECLARE_FINAL_TYPE (InfJobQueue, inf_job_queue, INF, JOB_QUEUE, GObject)
  * The jobs submitted from this node.
  *
  * Signals:
- * `job-changed` (InfJob *job): it is new, or anything but its log changed
+ * `job-changed` (InfJob *job): a job was added, or something other than its log changed
  * `log-grew` (InfJob *job, guint64 size_bytes)
  */
 
-InfJobQueue *inf_job_queue_new (InfJobContext *context, const InfJobKeeper *keeper);
+InfJobQueue *inf_job_queue_new (InfJobContext *context, const InfJobResultStore *result_store);
 void inf_job_queue_resume (InfJobQueue *jobs);
 void inf_job_queue_watch_peers (InfJobQueue *jobs);
 
@@ -36,9 +36,9 @@ gboolean inf_job_queue_is_finishing (InfJobQueue *jobs, const InfJob *job);
 guint inf_job_queue_count_active (InfJobQueue *jobs);
 gboolean inf_job_queue_is_idle (InfJobQueue *jobs);
 
-gboolean inf_job_queue_keep (InfJobQueue *jobs, InfJob *job, GError **error);
+gboolean inf_job_queue_retry_save (InfJobQueue *jobs, InfJob *job, GError **error);
 void inf_job_queue_cancel_async (InfJobQueue *jobs, InfJob *job, const char *reason,
                                  GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_job_queue_cancel_finish (InfJobQueue *jobs, GAsyncResult *result, GError **error);
-void inf_job_queue_stop_async (InfJobQueue *jobs, const char *how, GAsyncReadyCallback callback,
+void inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCallback callback,
                                gpointer user_data);

@@ -5,78 +5,79 @@
 
 #include <string.h>
 
-/* What a job's driver does with its hosts once the program has ended: collect, settle; and then on
- * its own, keep. */
+/* The runner's actions after the program has ended: collect, settle and save. */
 
-/* Until this machine's disk has room again */
+/* The retry interval while the local disk is full. */
 #define WRITE_RETRY_S 2
-#define MAX_ROOM_WAIT_US G_TIME_SPAN_HOUR
+#define MAX_DISK_WAIT_US G_TIME_SPAN_HOUR
 
 static void on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer user_data);
 
 static void
-collect_again (gpointer user_data)
+retry_collect (gpointer user_data)
 {
-  InfJobAnswer *answer = user_data;
-  InfJobRunner *self = answer->runner;
+  InfJobCall *call = user_data;
+  InfJobRunner *self = call->runner;
 
-  if (!self->is_at_rest && answer->round == inf_job_get_round (self->job)
+  if (!self->is_suspended && call->round == inf_job_get_round (self->job)
       && inf_job_get_state (self->job) == INF_JOB_COLLECTING)
-    inf_lease_client_stop_async (inf_job_runner_get_client (self, &answer->host),
-                                 "the program has ended", on_stopped_to_collect, answer);
+    inf_lease_client_stop_async (inf_job_runner_get_client (self, &call->host),
+                                 "the program has ended", on_stopped_to_collect, call);
   else
-    inf_job_answer_free (answer);
+    inf_job_call_free (call);
 }
 
-/* Outputs are paid for, and the host's copy goes with the lease. */
+/* Returns whether to wait for disk space instead of failing. The outputs are already paid for,
+ * and the host deletes its copy when the lease closes. */
 static gboolean
-waits_for_room (InfJobRunner *self, InfLeaseClient *client, const GError *error)
+should_wait_for_space (InfJobRunner *self, InfLeaseClient *client, const GError *error)
 {
   return inf_db_is_disk_full ()
          || (inf_lease_client_get_statement (client)
              && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
              && inf_job_get_state (self->job) == INF_JOB_COLLECTING
-             && inf_job_runner_get_time_in_state_us (self) < MAX_ROOM_WAIT_US);
+             && inf_job_runner_get_time_in_state_us (self) < MAX_DISK_WAIT_US);
 }
 
-/* A host that says nothing at all is gone, whether its link has noticed that or not. */
+/* A timeout counts as an unreachable host, even if the link has not failed yet. */
 static void
-collect_failed (InfJobAnswer *answer, InfLeaseClient *client, GError *error)
+collect_failed (InfJobCall *call, InfLeaseClient *client, GError *error)
 {
-  if (waits_for_room (answer->runner, client, error))
+  if (should_wait_for_space (call->runner, client, error))
     {
       g_autofree char *text
-          = g_strdup_printf ("waiting for this machine's disk: %s: %s",
+          = g_strdup_printf ("waiting for free disk space on this node to download from %s: %s",
                              inf_lease_client_get_host_name (client), error->message);
-      InfJobEvent moved
-          = { .type = INF_JOB_EVENT_MOVED, .round = answer->round, .text = text, .flag = TRUE };
+      InfJobEvent progress = {
+        .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .round = call->round, .text = text, .flag = TRUE
+      };
 
-      inf_job_runner_handle (answer->runner, &moved);
-      g_timeout_add_once (WRITE_RETRY_S * 1000, collect_again,
-                          inf_job_answer_new (answer->runner, answer->round, &answer->host));
+      inf_job_runner_handle (call->runner, &progress);
+      g_timeout_add_once (WRITE_RETRY_S * 1000, retry_collect,
+                          inf_job_call_new (call->runner, call->round, &call->host));
       return;
     }
   if (g_error_matches (error, INF_ERROR, INF_ERROR_TIMED_OUT))
     error->code = INF_ERROR_UNREACHABLE;
   InfJobEvent event = {
     .type = INF_JOB_EVENT_COLLECT_FAILED,
-    .round = answer->round,
-    .host = &answer->host,
+    .round = call->round,
+    .host = &call->host,
     .code = inf_job_event_code_for (error),
     .text = error->message,
-    /* once there is a list, what goes wrong may be this machine's disk */
+    /* After the list has arrived, the error may be local. */
     .flag = !inf_lease_client_get_statement (client),
   };
-  inf_job_runner_handle (answer->runner, &event);
+  inf_job_runner_handle (call->runner, &event);
 }
 
-/* What a host brought home and is still to be written down */
+/* Output files that were downloaded from a host but are not recorded yet. */
 typedef struct
 {
-  InfJobAnswer *answer;
+  InfJobCall *call;
   InfLeaseClient *client;
   InfFileList *outputs;
-  GAsyncResult *result; /* keeps them in the store */
+  GAsyncResult *result; /* pins the files in the store */
 } Collected;
 
 static void
@@ -84,40 +85,41 @@ collected_free (gpointer data)
 {
   Collected *collected = data;
 
-  inf_job_answer_free (collected->answer);
+  inf_job_call_free (collected->call);
   g_object_unref (collected->client);
   inf_file_list_unref (collected->outputs);
   g_object_unref (collected->result);
   g_free (collected);
 }
 
-/* The host may forget its outputs once they are written down here: a full disk of this machine is
- * waited for, and is nothing to blame a host for. */
+/* Records the outputs, after which the host may delete them. If the local disk is full, retries
+ * instead of blaming the host. */
 static gboolean
-write_down (gpointer user_data)
+record_outputs (gpointer user_data)
 {
   Collected *collected = user_data;
-  InfJobRunner *self = collected->answer->runner;
-  InfJobHost *host = inf_job_get_host (self->job, &collected->answer->host);
+  InfJobRunner *self = collected->call->runner;
+  InfJobHost *host = inf_job_get_host (self->job, &collected->call->host);
   g_autoptr (GError) error = NULL;
 
-  if (!host || collected->answer->round != inf_job_get_round (self->job)
+  if (!host || collected->call->round != inf_job_get_round (self->job)
       || inf_job_get_state (self->job) != INF_JOB_COLLECTING)
     return G_SOURCE_REMOVE;
-  if (self->keeper.take (self->job, host, collected->outputs,
-                         inf_lease_client_get_statement (collected->client), self->keeper.user_data,
-                         &error))
+  if (self->result_store.add_outputs (self->job, host, collected->outputs,
+                                      inf_lease_client_get_statement (collected->client),
+                                      self->result_store.user_data, &error))
     {
-      inf_job_runner_answer (collected->answer, INF_JOB_EVENT_COLLECTED, NULL);
+      inf_job_runner_complete (collected->call, INF_JOB_EVENT_COLLECTED, NULL);
       return G_SOURCE_REMOVE;
     }
   if (!g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
     {
-      inf_job_runner_answer (collected->answer, INF_JOB_EVENT_COLLECT_FAILED, error);
+      inf_job_runner_complete (collected->call, INF_JOB_EVENT_COLLECT_FAILED, error);
       return G_SOURCE_REMOVE;
     }
-  g_autofree char *text = g_strdup_printf ("waiting for this machine's disk: %s", error->message);
-  InfJobEvent event = { .type = INF_JOB_EVENT_MOVED, .text = text, .flag = TRUE };
+  g_autofree char *text
+      = g_strdup_printf ("waiting for free disk space on this node: %s", error->message);
+  InfJobEvent event = { .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .text = text, .flag = TRUE };
   inf_job_runner_handle (self, &event);
   return G_SOURCE_CONTINUE;
 }
@@ -125,42 +127,42 @@ write_down (gpointer user_data)
 static void
 on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfJobAnswer *answer = user_data;
+  InfJobCall *call = user_data;
   InfLeaseClient *client = INF_LEASE_CLIENT (source);
   g_autoptr (GError) error = NULL;
   InfFileList *outputs = inf_lease_client_collect_finish (client, result, &error);
 
   if (!outputs)
     {
-      collect_failed (answer, client, error);
-      inf_job_answer_free (answer);
+      collect_failed (call, client, error);
+      inf_job_call_free (call);
       return;
     }
   Collected *collected = g_new0 (Collected, 1);
-  collected->answer = answer;
+  collected->call = call;
   collected->client = g_object_ref (client);
   collected->outputs = outputs;
   collected->result = g_object_ref (result);
-  if (write_down (collected) == G_SOURCE_CONTINUE)
-    g_timeout_add_seconds_full (G_PRIORITY_DEFAULT, WRITE_RETRY_S, write_down, collected,
+  if (record_outputs (collected) == G_SOURCE_CONTINUE)
+    g_timeout_add_seconds_full (G_PRIORITY_DEFAULT, WRITE_RETRY_S, record_outputs, collected,
                                 collected_free);
   else
     collected_free (collected);
 }
 
-/* The program may have ended because the host ended its part: over its memory, say. */
+/* Reports if the host itself ended the program, for example for exceeding its memory limit. */
 static void
-tell_own_end (InfJobAnswer *answer, InfLeaseClient *client)
+report_host_stop (InfJobCall *call, InfLeaseClient *client)
 {
   InfJobEvent event = {
     .type = INF_JOB_EVENT_HOST_STOPPED,
-    .host = &answer->host,
+    .host = &call->host,
     .code = INF_ERROR_REFUSED,
     .text = inf_lease_client_get_end_reason (client),
   };
 
-  if (event.text && answer->round == inf_job_get_round (answer->runner->job))
-    inf_job_runner_handle (answer->runner, &event);
+  if (event.text && call->round == inf_job_get_round (call->runner->job))
+    inf_job_runner_handle (call->runner, &event);
 }
 
 /* Returns: (transfer full) (element-type InfLeaseClient): the hosts that can still list outputs */
@@ -184,25 +186,26 @@ list_clients (InfJobRunner *self)
 static void
 on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfJobAnswer *answer = user_data;
-  InfJobRunner *self = answer->runner;
+  InfJobCall *call = user_data;
+  InfJobRunner *self = call->runner;
   InfLeaseClient *client = INF_LEASE_CLIENT (source);
   g_autoptr (GError) error = NULL;
 
   if (inf_lease_client_stop_finish (client, result, &error))
     {
       g_signal_emit_by_name (self, "slots-changed");
-      tell_own_end (answer, client);
+      report_host_stop (call, client);
       g_autoptr (GPtrArray) clients = list_clients (self);
       inf_lease_client_collect_async (client, inf_job_get_spec (self->job), clients,
-                                      self->cancellable, on_collected, answer);
+                                      self->cancellable, on_collected, call);
       return;
     }
-  collect_failed (answer, client, error);
-  inf_job_answer_free (answer);
+  collect_failed (call, client, error);
+  inf_job_call_free (call);
 }
 
-/* Outputs are complete only when nothing writes any more: each host's part is stopped first. */
+/* Stops the job on each host before collecting, so that no process is still writing output
+ * files. */
 void
 inf_job_runner_collect (InfJobRunner *runner, const InfJobAction *action)
 {
@@ -210,34 +213,33 @@ inf_job_runner_collect (InfJobRunner *runner, const InfJobAction *action)
     {
       const InfJobHost *host = action->hosts->pdata[i];
       InfLeaseClient *client = inf_job_runner_need_client (runner, host);
-      /* before this node was restarted */
-      if (runner->keeper.has (runner->job, host, runner->keeper.user_data))
-        inf_job_answer_later (inf_job_answer_for (runner, action, host), INF_JOB_EVENT_COLLECTED,
-                              NULL);
+      /* The outputs may have been collected before this node restarted. */
+      if (runner->result_store.has_outputs (runner->job, host, runner->result_store.user_data))
+        inf_job_call_complete_later (inf_job_call_new_for_action (runner, action, host),
+                                     INF_JOB_EVENT_COLLECTED, NULL);
       else if (client && inf_lease_client_get_lease (client))
         inf_lease_client_stop_async (client, "the program has ended", on_stopped_to_collect,
-                                     inf_job_answer_for (runner, action, host));
+                                     inf_job_call_new_for_action (runner, action, host));
       else
-        inf_job_answer_later (inf_job_answer_for (runner, action, host),
-                              INF_JOB_EVENT_COLLECT_FAILED,
-                              g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND,
-                                           "its lease was lost when this node was restarted"));
+        inf_job_call_complete_later (inf_job_call_new_for_action (runner, action, host),
+                                     INF_JOB_EVENT_COLLECT_FAILED,
+                                     g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND,
+                                                  "the lease was lost when this node restarted"));
     }
 }
 
 static void
 on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfJobAnswer *answer = user_data;
+  InfJobCall *call = user_data;
   g_autoptr (GError) error = NULL;
-  InfJobEvent event
-      = { .type = INF_JOB_EVENT_SETTLED, .round = answer->round, .host = &answer->host };
+  InfJobEvent event = { .type = INF_JOB_EVENT_SETTLED, .round = call->round, .host = &call->host };
 
   if (inf_lease_client_close_finish (INF_LEASE_CLIENT (source), result, &event.ucredits, &error))
-    inf_job_runner_handle (answer->runner, &event);
+    inf_job_runner_handle (call->runner, &event);
   else
-    inf_job_runner_answer (answer, INF_JOB_EVENT_SETTLE_FAILED, error);
-  inf_job_answer_free (answer);
+    inf_job_runner_complete (call, INF_JOB_EVENT_SETTLE_FAILED, error);
+  inf_job_call_free (call);
 }
 
 static gboolean
@@ -248,8 +250,8 @@ has_lease_id (const InfJobHost *host)
   return memcmp (host->lease_id, none, sizeof none) != 0;
 }
 
-/* The client that holds just this lease. The host may have given one more in an earlier round, too
- * late for anybody to want it: closing that must not take the present one with it. */
+/* Returns the client only if it holds this exact lease. The host may also have granted a lease
+ * too late in an earlier round, and closing that one must not close the current one. */
 static InfLeaseClient *
 find_holder (InfJobRunner *self, const InfJobHost *host)
 {
@@ -273,14 +275,16 @@ close_one (InfJobRunner *self, const InfJobAction *action, const InfJobHost *hos
 
   if (client)
     {
-      inf_lease_client_close_async (client, on_closed, inf_job_answer_for (self, action, host));
+      inf_lease_client_close_async (client, on_closed,
+                                    inf_job_call_new_for_action (self, action, host));
       return;
     }
   if (has_lease_id (host))
     inf_lease_client_release (self->context, &host->peer_id, host->lease_id);
   else
     inf_lease_client_release_unknown (self->context, &host->peer_id, inf_job_get_id (self->job));
-  inf_job_answer_later (inf_job_answer_for (self, action, host), INF_JOB_EVENT_SETTLED, NULL);
+  inf_job_call_complete_later (inf_job_call_new_for_action (self, action, host),
+                               INF_JOB_EVENT_SETTLED, NULL);
 }
 
 void
@@ -310,37 +314,36 @@ inf_job_runner_abandon (InfJobRunner *runner, const InfJobAction *action)
 
       if (!client)
         continue;
-      if (inf_lease_client_close_alone (client, &paid, &error))
+      if (inf_lease_client_close_locally (client, &paid, &error))
         inf_job_set_paid (runner->job, action->round, &host->peer_id, paid);
       else
-        g_warning ("%s: the lease can't be closed here: %s", host->name, error->message);
+        g_warning ("cannot close the lease with %s locally: %s", host->name, error->message);
     }
   if (!inf_job_store_put (runner->context->job_store, runner->job, &store_error))
-    g_warning ("job %s can't be written to its store: %s", inf_job_get_name (runner->job),
+    g_warning ("cannot write job %s to the job store: %s", inf_job_get_name (runner->job),
                store_error->message);
 }
 
 static void
-on_kept (GObject *source, GAsyncResult *result, gpointer user_data)
+on_saved (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfJobAnswer *answer = user_data;
+  InfJobCall *call = user_data;
   g_autoptr (GError) error = NULL;
 
   if (g_task_propagate_boolean (G_TASK (result), &error))
-    inf_job_runner_answer (answer, INF_JOB_EVENT_KEPT, NULL);
+    inf_job_runner_complete (call, INF_JOB_EVENT_SAVED, NULL);
   else
     {
       g_message ("%s", error->message);
-      inf_job_runner_answer (answer, INF_JOB_EVENT_KEEP_FAILED, error);
+      inf_job_runner_complete (call, INF_JOB_EVENT_SAVE_FAILED, error);
     }
-  inf_job_answer_free (answer);
+  inf_job_call_free (call);
 }
 
 void
-inf_job_runner_keep (InfJobRunner *runner, const InfJobAction *action)
+inf_job_runner_save (InfJobRunner *runner, const InfJobAction *action)
 {
-  GTask *task
-      = g_task_new (runner, NULL, on_kept, inf_job_answer_new (runner, action->round, NULL));
+  GTask *task = g_task_new (runner, NULL, on_saved, inf_job_call_new (runner, action->round, NULL));
 
-  runner->keeper.keep (runner->job, task, runner->keeper.user_data);
+  runner->result_store.save (runner->job, task, runner->result_store.user_data);
 }

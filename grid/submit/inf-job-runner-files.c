@@ -2,49 +2,49 @@
 
 #include "common/inf-error.h"
 
-/* What a job's driver sees of the hosts' files while the program runs. */
+/* Lists and reads the files in /job on the hosts while the program is running. */
 
-/* A question to the hosts, and what came of it so far. */
+/* A request to the hosts, and its results so far. */
 typedef struct
 {
-  char *host; /* its name; "" for any */
+  char *host; /* the host's name, or "" for any */
   char *path;
   guint64 offset;
-  guint next; /* of the job's hosts, to be asked for the file */
+  guint next; /* the index of the next host to try */
   guint n_pending;
   GVariantBuilder files;
-  GError *error; /* the first */
-} Look;
+  GError *error; /* the first error */
+} FileRequest;
 
 static void
-look_free (gpointer data)
+file_request_free (gpointer data)
 {
-  Look *look = data;
+  FileRequest *request = data;
 
-  g_variant_builder_clear (&look->files);
-  g_clear_error (&look->error);
-  g_free (look->host);
-  g_free (look->path);
-  g_free (look);
+  g_variant_builder_clear (&request->files);
+  g_clear_error (&request->error);
+  g_free (request->host);
+  g_free (request->path);
+  g_free (request);
 }
 
 static GTask *
-look_new (InfJobRunner *self, const char *host, const char *path, guint64 offset,
-          GAsyncReadyCallback callback, gpointer user_data)
+file_request_new (InfJobRunner *self, const char *host, const char *path, guint64 offset,
+                  GAsyncReadyCallback callback, gpointer user_data)
 {
   GTask *task = g_task_new (self, self->cancellable, callback, user_data);
-  Look *look = g_new0 (Look, 1);
+  FileRequest *request = g_new0 (FileRequest, 1);
 
-  look->host = g_strdup (inf_job_get_spec (self->job)->separate_folders ? host : "");
-  look->path = g_strdup (path);
-  look->offset = offset;
-  g_variant_builder_init (&look->files, G_VARIANT_TYPE ("a(sts)"));
-  g_task_set_task_data (task, look, look_free);
+  request->host = g_strdup (inf_job_get_spec (self->job)->separate_folders ? host : "");
+  request->path = g_strdup (path);
+  request->offset = offset;
+  g_variant_builder_init (&request->files, G_VARIANT_TYPE ("a(sts)"));
+  g_task_set_task_data (task, request, file_request_free);
   return task;
 }
 
-/* Returns: (nullable): who can be asked about @host; %NULL before there is a lease, and where its
- * /job is another host's */
+/* Returns: (nullable): the client for @host, or %NULL if it has no lease, is lost, or mounts
+ *   /job from another host */
 static InfLeaseClient *
 find_client (InfJobRunner *self, const InfJobHost *host)
 {
@@ -57,33 +57,35 @@ find_client (InfJobRunner *self, const InfJobHost *host)
 }
 
 static void
-return_problem (GTask *task)
+return_error (GTask *task)
 {
-  Look *look = g_task_get_task_data (task);
+  FileRequest *request = g_task_get_task_data (task);
 
-  if (!look->error)
-    look->error = g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "the job has no files on hosts now");
-  g_task_return_error (task, g_steal_pointer (&look->error));
+  if (!request->error)
+    request->error = g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND,
+                                  "the job currently has no files on any host");
+  g_task_return_error (task, g_steal_pointer (&request->error));
 }
 
-/* Keeps the first error, with the name of its host. */
+/* Records the first error, prefixed with the host's name. */
 static void
-note_error (Look *look, InfLeaseClient *client, const GError *error)
+note_error (FileRequest *request, InfLeaseClient *client, const GError *error)
 {
-  if (!look->error)
-    look->error = g_error_new (error->domain, error->code, "%s: %s",
-                               inf_lease_client_get_host_name (client), error->message);
+  if (!request->error)
+    request->error = g_error_new (error->domain, error->code, "%s: %s",
+                                  inf_lease_client_get_host_name (client), error->message);
 }
 
 static void
-add_files (Look *look, GBytes *bytes, const char *host_name, GError **error)
+add_files (FileRequest *request, GBytes *bytes, const char *host_name, GError **error)
 {
   g_autoptr (InfFileList) list = inf_file_list_decode (bytes, error);
 
   for (guint i = 0; list && i < list->files->len; i++)
     {
       const InfListedFile *file = list->files->pdata[i];
-      g_variant_builder_add (&look->files, "(sts)", file->path, file->object.size_bytes, host_name);
+      g_variant_builder_add (&request->files, "(sts)", file->path, file->object.size_bytes,
+                             host_name);
     }
 }
 
@@ -92,35 +94,35 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfLeaseClient *client = INF_LEASE_CLIENT (source);
   g_autoptr (GTask) task = user_data;
-  Look *look = g_task_get_task_data (task);
+  FileRequest *request = g_task_get_task_data (task);
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) bytes = inf_lease_client_look_finish (client, result, &error);
+  g_autoptr (GBytes) bytes = inf_lease_client_read_finish (client, result, &error);
 
   if (bytes)
-    add_files (look, bytes, inf_lease_client_get_host_name (client), &error);
+    add_files (request, bytes, inf_lease_client_get_host_name (client), &error);
   if (error)
-    note_error (look, client, error);
-  if (--look->n_pending > 0)
+    note_error (request, client, error);
+  if (--request->n_pending > 0)
     return;
-  if (look->error)
-    return_problem (task);
+  if (request->error)
+    return_error (task);
   else
-    g_task_return_pointer (task, g_variant_ref_sink (g_variant_builder_end (&look->files)),
+    g_task_return_pointer (task, g_variant_ref_sink (g_variant_builder_end (&request->files)),
                            (GDestroyNotify)g_variant_unref);
 }
 
 /**
  * inf_job_runner_list_files_async:
- * @callback: when all hosts have said what lies in /job
- * @user_data: for @callback
+ *
+ * Lists the files in /job on all hosts.
  */
 void
 inf_job_runner_list_files_async (InfJobRunner *runner, GAsyncReadyCallback callback,
                                  gpointer user_data)
 {
   GPtrArray *hosts = inf_job_get_hosts (runner->job);
-  g_autoptr (GTask) task = look_new (runner, "", "", 0, callback, user_data);
-  Look *look = g_task_get_task_data (task);
+  g_autoptr (GTask) task = file_request_new (runner, "", "", 0, callback, user_data);
+  FileRequest *request = g_task_get_task_data (task);
 
   for (guint i = 0; i < hosts->len; i++)
     {
@@ -128,12 +130,12 @@ inf_job_runner_list_files_async (InfJobRunner *runner, GAsyncReadyCallback callb
       InfLeaseClient *client = find_client (runner, host);
       if (!client)
         continue;
-      look->n_pending++;
-      inf_lease_client_look_async (client, "", 0, runner->cancellable, on_listed,
+      request->n_pending++;
+      inf_lease_client_read_async (client, "", 0, runner->cancellable, on_listed,
                                    g_object_ref (task));
     }
-  if (look->n_pending == 0)
-    return_problem (task);
+  if (request->n_pending == 0)
+    return_error (task);
 }
 
 /* Returns: (transfer full) (nullable): (path, size, host) of each file, `a(sts)` */
@@ -143,63 +145,64 @@ inf_job_runner_list_files_finish (GAsyncResult *result, GError **error)
   return g_task_propagate_pointer (G_TASK (result), error);
 }
 
-static void ask_next (GTask *task);
+static void try_next_host (GTask *task);
 
 static void
 on_read (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
-  Look *look = g_task_get_task_data (task);
+  FileRequest *request = g_task_get_task_data (task);
   g_autoptr (GError) error = NULL;
-  GBytes *bytes = inf_lease_client_look_finish (INF_LEASE_CLIENT (source), result, &error);
+  GBytes *bytes = inf_lease_client_read_finish (INF_LEASE_CLIENT (source), result, &error);
 
   if (bytes)
     {
       g_task_return_pointer (task, bytes, (GDestroyNotify)g_bytes_unref);
       return;
     }
-  note_error (look, INF_LEASE_CLIENT (source), error);
-  ask_next (g_steal_pointer (&task));
+  note_error (request, INF_LEASE_CLIENT (source), error);
+  try_next_host (g_steal_pointer (&task));
 }
 
-/* The hosts are asked one after the other, rank 0's first. @task: (transfer full) */
+/* Tries the hosts in order, starting with that of rank 0.
+ *
+ * @task: (transfer full) */
 static void
-ask_next (GTask *task)
+try_next_host (GTask *task)
 {
   g_autoptr (GTask) owned = task;
   InfJobRunner *self = g_task_get_source_object (task);
-  Look *look = g_task_get_task_data (task);
+  FileRequest *request = g_task_get_task_data (task);
   GPtrArray *hosts = inf_job_get_hosts (self->job);
 
-  while (look->next < hosts->len)
+  while (request->next < hosts->len)
     {
-      const InfJobHost *host = hosts->pdata[look->next++];
+      const InfJobHost *host = hosts->pdata[request->next++];
       InfLeaseClient *client = find_client (self, host);
-      if (!client || (*look->host && !g_str_equal (look->host, host->name)))
+      if (!client || (*request->host && !g_str_equal (request->host, host->name)))
         continue;
-      inf_lease_client_look_async (client, look->path, look->offset, self->cancellable, on_read,
-                                   g_steal_pointer (&owned));
+      inf_lease_client_read_async (client, request->path, request->offset, self->cancellable,
+                                   on_read, g_steal_pointer (&owned));
       return;
     }
-  return_problem (task);
+  return_error (task);
 }
 
 /**
  * inf_job_runner_read_file_async:
- * @host: a host's name; "" for the first that has the file
- * @path: a file in /job
- * @offset: where to begin
- * @callback: when a part of it is here
- * @user_data: for @callback
+ * @host: a host's name, or "" for the first host that has the file
+ * @path: relative to /job
+ *
+ * Reads one chunk of a file, starting at @offset.
  */
 void
 inf_job_runner_read_file_async (InfJobRunner *runner, const char *host, const char *path,
                                 guint64 offset, GAsyncReadyCallback callback, gpointer user_data)
 {
-  ask_next (look_new (runner, host, path, offset, callback, user_data));
+  try_next_host (file_request_new (runner, host, path, offset, callback, user_data));
 }
 
-/* Returns: (transfer full) (nullable): the next part; none at the end of the file */
+/* Returns: (transfer full) (nullable): the chunk, which is empty at the end of the file */
 GBytes *
 inf_job_runner_read_file_finish (GAsyncResult *result, GError **error)
 {

@@ -8,36 +8,35 @@
 
 #include <string.h>
 
-/* What a job's driver does with its hosts until the program has ended: plan, lease, stage, check,
- * pay. */
+/* The runner's actions until the program ends: plan, lease, stage, check and pay. */
 
-/* Inputs that find no room in the store are tried again, for less long than hosts wait. */
+/* Retry intervals for a full disk. Staging gives up before the hosts would drop their leases. */
 #define STAGE_RETRY_MS 2000
 #define ESCROW_RETRY_MS 1000
-#define MAX_ROOM_WAIT_US (45 * G_TIME_SPAN_SECOND)
+#define MAX_DISK_WAIT_US (45 * G_TIME_SPAN_SECOND)
 
-/* Returns: (transfer full): of @host to @action */
-InfJobAnswer *
-inf_job_answer_for (InfJobRunner *self, const InfJobAction *action, const InfJobHost *host)
+/* Returns: (transfer full): the context for the reply of @host to @action */
+InfJobCall *
+inf_job_call_new_for_action (InfJobRunner *self, const InfJobAction *action, const InfJobHost *host)
 {
-  return inf_job_answer_new (self, action->round, &host->peer_id);
+  return inf_job_call_new (self, action->round, &host->peer_id);
 }
 
-/* An answer that is known at once is given from the main loop, as every other is: the core is never
- * entered while its actions are being taken. */
+/* A result that is known immediately. It is still reported from the main loop, so that the state
+ * machine is not re-entered while its actions are being performed. */
 typedef struct
 {
-  InfJobAnswer *answer;
+  InfJobCall *call;
   InfJobEventType type;
   GError *error;
 } Later;
 
 static gboolean
-answer_now (gpointer user_data)
+complete_call (gpointer user_data)
 {
   Later *later = user_data;
 
-  inf_job_runner_answer (later->answer, later->type, later->error);
+  inf_job_runner_complete (later->call, later->type, later->error);
   return G_SOURCE_REMOVE;
 }
 
@@ -46,21 +45,21 @@ later_free (gpointer data)
 {
   Later *later = data;
 
-  inf_job_answer_free (later->answer);
+  inf_job_call_free (later->call);
   g_clear_error (&later->error);
   g_free (later);
 }
 
 /* @error: (nullable) (transfer full) */
 void
-inf_job_answer_later (InfJobAnswer *answer, InfJobEventType type, GError *error)
+inf_job_call_complete_later (InfJobCall *call, InfJobEventType type, GError *error)
 {
   Later *later = g_new0 (Later, 1);
 
-  later->answer = answer;
+  later->call = call;
   later->type = type;
   later->error = error;
-  g_idle_add_full (G_PRIORITY_DEFAULT, answer_now, later, later_free);
+  g_idle_add_full (G_PRIORITY_DEFAULT, complete_call, later, later_free);
 }
 
 static const InfPlanHost *
@@ -78,20 +77,20 @@ planned_host (InfJobRunner *self, const InfPeerId *id)
 /**
  * inf_job_runner_wants_hosts:
  *
- * Returns: whether its job waits for inf_job_runner_follow_plan()
+ * Returns: whether the job is waiting for inf_job_runner_follow_plan()
  */
 gboolean
 inf_job_runner_wants_hosts (InfJobRunner *runner)
 {
   return inf_job_get_state (runner->job) <= INF_JOB_PLANNING && runner->restart_timer == 0
-         && !runner->is_at_rest;
+         && !runner->is_suspended;
 }
 
 /**
  * inf_job_runner_holds_slots:
- * @host: one of its job's hosts
  *
- * Returns: whether the job has slots there, or is about to. They are free while outputs come home
+ * Returns: whether the job holds or has requested slots on @host. The slots are already free while
+ *   the outputs are downloading
  */
 gboolean
 inf_job_runner_holds_slots (InfJobRunner *runner, const InfJobHost *host)
@@ -104,8 +103,9 @@ inf_job_runner_holds_slots (InfJobRunner *runner, const InfJobHost *host)
 
 /**
  * inf_job_runner_follow_plan:
- * @runner: a runner that wants hosts
- * @plan: those that it is to ask, or why it has none
+ * @runner: inf_job_runner_wants_hosts() must be true
+ *
+ * Leases the hosts of @plan, or reports why the plan is impossible.
  */
 void
 inf_job_runner_follow_plan (InfJobRunner *runner, InfPlan *plan)
@@ -159,12 +159,12 @@ on_ended (InfLeaseClient *client, int code, const char *reason, gpointer user_da
     .text = reason,
   };
 
-  /* A full disk here delays the order to stop paying. That the host takes no voucher for a program
-   * that has ended spoils nothing. */
+  /* A full local disk can delay the action that stops payments. A voucher that the host refuses
+   * after the program has ended is therefore not an error. */
   if (code == INF_ERROR_REFUSED && inf_job_get_state (self->job) > INF_JOB_RUNNING)
     return;
   if (code == INF_ERROR_NO_CREDITS)
-    event.type = INF_JOB_EVENT_CREDITS_OUT;
+    event.type = INF_JOB_EVENT_OUT_OF_CREDITS;
   else if (code == INF_ERROR_FAILED)
     event.type = INF_JOB_EVENT_NODE_FAILED;
   else if (code != INF_ERROR_UNREACHABLE)
@@ -183,29 +183,28 @@ on_spent (InfLeaseClient *client, guint64 ucredits, gpointer user_data)
   };
 
   inf_job_runner_handle (self, &event);
-  inf_job_runner_review_silence (self);
+  inf_job_runner_check_outages (self);
 }
 
 static void
-on_moved (InfLeaseClient *client, gpointer user_data)
+on_progress (InfLeaseClient *client, gpointer user_data)
 {
-  inf_job_runner_tell_moved (user_data);
+  inf_job_runner_report_progress (user_data);
 }
 
 static void
-keep_client (InfJobRunner *self, InfLeaseClient *client)
+add_client (InfJobRunner *self, InfLeaseClient *client)
 {
   InfEndpoint *endpoint = inf_lease_client_get_endpoint (client);
 
   g_signal_connect_object (client, "ended", G_CALLBACK (on_ended), self, 0);
   g_signal_connect_object (client, "spent", G_CALLBACK (on_spent), self, 0);
-  g_signal_connect_object (client, "moved", G_CALLBACK (on_moved), self, 0);
+  g_signal_connect_object (client, "progress", G_CALLBACK (on_progress), self, 0);
   g_hash_table_replace (self->clients, inf_peer_id_copy (inf_endpoint_get_peer_id (endpoint)),
                         client);
 }
 
-/* The credits are set aside before the job goes on: a job never runs on credits that another may
- * have spent meanwhile. */
+/* Reserves the credits before the job continues, so that another job cannot spend them. */
 static gboolean
 escrow (InfJobRunner *self, InfLeaseClient *client, GError **error)
 {
@@ -223,10 +222,10 @@ escrow (InfJobRunner *self, InfLeaseClient *client, GError **error)
   return inf_ledger_escrow (self->context->ledger, &held, 1, g_get_real_time (), error);
 }
 
-/* A lease that a host has granted, until the job knows of it */
+/* A granted lease that has not been reported to the job yet. */
 typedef struct
 {
-  InfJobAnswer *answer;
+  InfJobCall *call;
   InfLeaseClient *client;
 } Grant;
 
@@ -235,7 +234,7 @@ grant_free (gpointer data)
 {
   Grant *grant = data;
 
-  inf_job_answer_free (grant->answer);
+  inf_job_call_free (grant->call);
   g_object_unref (grant->client);
   g_free (grant);
 }
@@ -245,13 +244,12 @@ static gboolean
 accept_grant (gpointer user_data)
 {
   Grant *grant = user_data;
-  InfJobAnswer *answer = grant->answer;
-  InfJobRunner *runner = answer->runner;
+  InfJobCall *call = grant->call;
+  InfJobRunner *runner = call->runner;
   g_autoptr (GError) error = NULL;
-  InfJobEvent event
-      = { .type = INF_JOB_EVENT_LEASED, .round = answer->round, .host = &answer->host };
+  InfJobEvent event = { .type = INF_JOB_EVENT_LEASED, .round = call->round, .host = &call->host };
 
-  if (answer->round != inf_job_get_round (runner->job) || escrow (runner, grant->client, &error))
+  if (call->round != inf_job_get_round (runner->job) || escrow (runner, grant->client, &error))
     {
       event.lease_id = inf_lease_get_terms (inf_lease_client_get_lease (grant->client))->lease_id;
       inf_job_runner_handle (runner, &event);
@@ -263,23 +261,23 @@ accept_grant (gpointer user_data)
       return G_SOURCE_CONTINUE;
     }
   InfJobEvent failed = { .type = INF_JOB_EVENT_NODE_FAILED, .text = error->message };
-  inf_lease_client_give_back (grant->client);
-  /* that credits don't suffice is one thing, that the ledger can't be written another */
+  inf_lease_client_decline (grant->client);
+  /* Failing to write the ledger is a local failure, unlike a lack of credits. */
   if (g_error_matches (error, INF_ERROR, INF_ERROR_FAILED)
       || g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
     inf_job_runner_handle (runner, &failed);
   else
-    inf_job_runner_answer (answer, INF_JOB_EVENT_LEASE_REFUSED, error);
+    inf_job_runner_complete (call, INF_JOB_EVENT_LEASE_REFUSED, error);
   return G_SOURCE_REMOVE;
 }
 
-/* A job that has stopped leasing meanwhile has released the lease. */
+/* If the job is no longer leasing, it has already released the lease. */
 static gboolean
 retry_grant (gpointer user_data)
 {
-  InfJobRunner *runner = ((Grant *)user_data)->answer->runner;
+  InfJobRunner *runner = ((Grant *)user_data)->call->runner;
 
-  return !runner->is_at_rest && inf_job_get_state (runner->job) == INF_JOB_LEASING
+  return !runner->is_suspended && inf_job_get_state (runner->job) == INF_JOB_LEASING
          && accept_grant (user_data);
 }
 
@@ -289,10 +287,10 @@ on_leased (GObject *source, GAsyncResult *result, gpointer user_data)
   Grant *grant = g_new0 (Grant, 1);
   g_autoptr (GError) error = NULL;
 
-  grant->answer = user_data;
+  grant->call = user_data;
   grant->client = g_object_ref (INF_LEASE_CLIENT (source));
   if (!inf_lease_client_request_finish (grant->client, result, &error))
-    inf_job_runner_answer (grant->answer, INF_JOB_EVENT_LEASE_REFUSED, error);
+    inf_job_runner_complete (grant->call, INF_JOB_EVENT_LEASE_REFUSED, error);
   else if (accept_grant (grant) == G_SOURCE_CONTINUE)
     {
       g_timeout_add_full (G_PRIORITY_DEFAULT, ESCROW_RETRY_MS, retry_grant, grant, grant_free);
@@ -310,56 +308,56 @@ lease_one (InfJobRunner *self, guint round, const InfJobHost *host, char **libra
 
   if (!endpoint)
     {
-      inf_job_answer_later (inf_job_answer_new (self, round, &host->peer_id),
-                            INF_JOB_EVENT_LEASE_REFUSED,
-                            g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "it has left the grid"));
+      inf_job_call_complete_later (
+          inf_job_call_new (self, round, &host->peer_id), INF_JOB_EVENT_LEASE_REFUSED,
+          g_error_new (INF_ERROR, INF_ERROR_NOT_FOUND, "no longer in the grid"));
       return;
     }
   InfLeaseClient *client = inf_lease_client_new (self->context, endpoint, &key, host->name);
-  keep_client (self, client);
+  add_client (self, client);
   inf_lease_request_init (&request);
   inf_job_planner_fill_request (self->context, self->job, host, &request);
   request.libraries = g_strdupv (libraries);
   inf_lease_client_request_async (client, &request, self->cancellable, on_leased,
-                                  inf_job_answer_new (self, round, &host->peer_id));
+                                  inf_job_call_new (self, round, &host->peer_id));
 }
 
 static void
 on_needs_found (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfJobAnswer *answer = user_data;
-  InfJobRunner *self = answer->runner;
+  InfJobCall *call = user_data;
+  InfJobRunner *self = call->runner;
   GPtrArray *hosts = inf_job_get_hosts (self->job);
   g_autoptr (GError) error = NULL;
   g_auto (GStrv) libraries = inf_job_needs_find_finish (result, &self->needs_mpi, &error);
 
-  if (answer->round == inf_job_get_round (self->job)
+  if (call->round == inf_job_get_round (self->job)
       && inf_job_get_state (self->job) == INF_JOB_LEASING)
     {
       for (guint i = 0; libraries && i < hosts->len; i++)
-        lease_one (self, answer->round, hosts->pdata[i], libraries);
+        lease_one (self, call->round, hosts->pdata[i], libraries);
       if (!libraries)
-        inf_job_runner_answer (answer, INF_JOB_EVENT_PROGRAM_UNFIT, error);
+        inf_job_runner_complete (call, INF_JOB_EVENT_PROGRAM_INCOMPATIBLE, error);
     }
-  inf_job_answer_free (answer);
+  inf_job_call_free (call);
 }
 
 void
 inf_job_runner_lease (InfJobRunner *runner, const InfJobAction *action)
 {
-  InfJobAnswer *answer = inf_job_answer_new (runner, action->round, NULL);
+  InfJobCall *call = inf_job_call_new (runner, action->round, NULL);
   GError *error = NULL;
   g_autoptr (GBytes) snapshot = inf_job_store_get_inputs (
       runner->context->job_store, inf_job_get_id_text (runner->job), &error);
 
   if (snapshot)
     inf_job_needs_find_async (inf_job_get_spec (runner->job), runner->context->store, snapshot,
-                              on_needs_found, answer);
+                              on_needs_found, call);
   else
-    inf_job_answer_later (answer, INF_JOB_EVENT_PROGRAM_UNFIT, error);
+    inf_job_call_complete_later (call, INF_JOB_EVENT_PROGRAM_INCOMPATIBLE, error);
 }
 
-/* Everybody who is in the job network: the launcher here, then the hosts. */
+/* Lists the endpoints of the job network: the local launcher, then the hosts. */
 static GPtrArray *
 list_participants (InfJobRunner *self)
 {
@@ -387,14 +385,14 @@ list_participants (InfJobRunner *self)
 static void
 on_staged (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfJobAnswer *answer = user_data;
+  InfJobCall *call = user_data;
   g_autoptr (GError) error = NULL;
 
   if (inf_lease_client_prepare_finish (INF_LEASE_CLIENT (source), result, &error))
-    inf_job_runner_answer (answer, INF_JOB_EVENT_STAGED, NULL);
+    inf_job_runner_complete (call, INF_JOB_EVENT_STAGED, NULL);
   else
-    inf_job_runner_answer (answer, INF_JOB_EVENT_STAGE_FAILED, error);
-  inf_job_answer_free (answer);
+    inf_job_runner_complete (call, INF_JOB_EVENT_STAGE_FAILED, error);
+  inf_job_call_free (call);
 }
 
 static void
@@ -405,7 +403,7 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
   InfLeasePrepare prepare;
 
   inf_store_pins_grant (self->staged->pins, &host->peer_id);
-  /* Borrowed throughout: encoding reads it and keeps nothing. */
+  /* All fields are borrowed, so this struct must not be cleared. */
   memset (&prepare, 0, sizeof prepare);
   memcpy (prepare.lease_id, host->lease_id, sizeof prepare.lease_id);
   memcpy (prepare.job_id, inf_job_get_id (self->job), sizeof prepare.job_id);
@@ -423,54 +421,54 @@ stage_one (InfJobRunner *self, guint round, const InfJobHost *host)
   prepare.time_limit_us = spec->time_limit_us;
   prepare.shares_folder = !spec->separate_folders && inf_job_get_hosts (self->job)->len > 1;
   inf_lease_client_prepare_async (client, &prepare, self->cancellable, on_staged,
-                                  inf_job_answer_new (self, round, &host->peer_id));
+                                  inf_job_call_new (self, round, &host->peer_id));
 }
 
 static gboolean
-is_still_staging (const InfJobAnswer *answer)
+is_still_staging (const InfJobCall *call)
 {
-  return answer->round == inf_job_get_round (answer->runner->job)
-         && inf_job_get_state (answer->runner->job) == INF_JOB_STAGING;
+  return call->round == inf_job_get_round (call->runner->job)
+         && inf_job_get_state (call->runner->job) == INF_JOB_STAGING;
 }
 
 static void
-stage_again (gpointer user_data)
+retry_stage (gpointer user_data)
 {
-  InfJobAnswer *answer = user_data;
+  InfJobCall *call = user_data;
 
-  if (is_still_staging (answer) && !answer->runner->is_at_rest)
-    inf_job_runner_stage (answer->runner, &(InfJobAction){ .round = answer->round });
-  inf_job_answer_free (answer);
+  if (is_still_staging (call) && !call->runner->is_suspended)
+    inf_job_runner_stage (call->runner, &(InfJobAction){ .round = call->round });
+  inf_job_call_free (call);
 }
 
 static void
 on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfJobAnswer *answer = user_data;
-  InfJobRunner *self = answer->runner;
+  InfJobCall *call = user_data;
+  InfJobRunner *self = call->runner;
   g_autoptr (GError) error = NULL;
   g_autoptr (InfStagedFiles) staged = inf_job_stager_hash_finish (result, &error);
 
-  if (is_still_staging (answer) && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
+  if (is_still_staging (call) && g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)
       && inf_job_get_spec (self->job)->wait_for_hosts
-      && inf_job_runner_get_time_in_state_us (self) < MAX_ROOM_WAIT_US)
+      && inf_job_runner_get_time_in_state_us (self) < MAX_DISK_WAIT_US)
     {
       g_autofree char *text
-          = g_strdup_printf ("waiting for this machine's disk: %s", error->message);
+          = g_strdup_printf ("waiting for free disk space on this node: %s", error->message);
 
-      inf_job_runner_handle (self, &(InfJobEvent){ .type = INF_JOB_EVENT_HELD_UP, .text = text });
-      g_timeout_add_once (STAGE_RETRY_MS, stage_again, answer);
+      inf_job_runner_handle (self, &(InfJobEvent){ .type = INF_JOB_EVENT_BLOCKED, .text = text });
+      g_timeout_add_once (STAGE_RETRY_MS, retry_stage, call);
       return;
     }
-  if (is_still_staging (answer))
+  if (is_still_staging (call))
     {
       inf_job_runner_forget_hashing (self);
       GPtrArray *hosts = inf_job_get_hosts (self->job);
-      InfJobEvent event = { .type = INF_JOB_EVENT_STAGE_FAILED, .round = answer->round };
+      InfJobEvent event = { .type = INF_JOB_EVENT_STAGE_FAILED, .round = call->round };
 
       self->staged = g_steal_pointer (&staged);
       for (guint i = 0; self->staged && i < hosts->len; i++)
-        stage_one (self, answer->round, hosts->pdata[i]);
+        stage_one (self, call->round, hosts->pdata[i]);
       if (!self->staged)
         {
           event.code = inf_job_event_code_for (error);
@@ -478,7 +476,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
           inf_job_runner_handle (self, &event);
         }
     }
-  inf_job_answer_free (answer);
+  inf_job_call_free (call);
 }
 
 void
@@ -494,8 +492,8 @@ inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action)
 
   if (!earlier)
     {
-      inf_job_answer_later (inf_job_answer_new (runner, action->round, NULL),
-                            INF_JOB_EVENT_STAGE_FAILED, error);
+      inf_job_call_complete_later (inf_job_call_new (runner, action->round, NULL),
+                                   INF_JOB_EVENT_STAGE_FAILED, error);
       return;
     }
   if (!runner->participants)
@@ -503,49 +501,49 @@ inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action)
   inf_job_runner_watch_hashing (runner, inf_copy_new ());
   inf_job_stager_hash_async (runner->context->store, spec, snapshot, earlier, runner->hashing,
                              runner->cancellable, on_hashed,
-                             inf_job_answer_new (runner, action->round, NULL));
+                             inf_job_call_new (runner, action->round, NULL));
 }
 
 static void
-report_unreachable (InfJobAnswer *answer, const InfLeaseChecked *checked)
+report_unreachable (InfJobCall *call, const InfLeaseChecked *checked)
 {
-  const InfJobHost *other = inf_peer_id_equal (checked->unreachable, &answer->host)
+  const InfJobHost *other = inf_peer_id_equal (checked->unreachable, &call->host)
                                 ? NULL
-                                : inf_job_get_host (answer->runner->job, checked->unreachable);
+                                : inf_job_get_host (call->runner->job, checked->unreachable);
   g_autofree char *text = g_strdup_printf ("cannot reach %s: %s",
                                            other ? other->name : "the submitter", checked->reason);
   InfJobEvent event = {
     .type = INF_JOB_EVENT_CHECK_FAILED,
-    .round = answer->round,
-    .host = &answer->host,
+    .round = call->round,
+    .host = &call->host,
     .code = INF_ERROR_UNREACHABLE,
     .text = text,
     .flag = other != NULL,
   };
 
   if (other)
-    g_signal_emit_by_name (answer->runner, "hosts-apart", &answer->host, checked->unreachable);
-  inf_job_runner_handle (answer->runner, &event);
+    g_signal_emit_by_name (call->runner, "hosts-unreachable", &call->host, checked->unreachable);
+  inf_job_runner_handle (call->runner, &event);
 }
 
 static void
 on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  InfJobAnswer *answer = user_data;
+  InfJobCall *call = user_data;
   g_autoptr (GError) error = NULL;
   const InfLeaseChecked *checked
       = inf_lease_client_check_finish (INF_LEASE_CLIENT (source), result, &error);
 
   if (!checked)
-    inf_job_runner_answer (answer, INF_JOB_EVENT_CHECK_FAILED, error);
+    inf_job_runner_complete (call, INF_JOB_EVENT_CHECK_FAILED, error);
   else if (checked->unreachable)
-    report_unreachable (answer, checked);
+    report_unreachable (call, checked);
   else
-    inf_job_runner_answer (answer, INF_JOB_EVENT_CHECKED, NULL);
-  inf_job_answer_free (answer);
+    inf_job_runner_complete (call, INF_JOB_EVENT_CHECKED, NULL);
+  inf_job_call_free (call);
 }
 
-/* The ledger may know of a lease that the job's record does not: it is written first. */
+/* The ledger is written before the job record, so the record may lack the lease id. */
 static gboolean
 is_lease_of (InfJobRunner *self, const InfJobHost *host, const InfLedgerEscrow *held)
 {
@@ -557,8 +555,8 @@ is_lease_of (InfJobRunner *self, const InfJobHost *host, const InfLedgerEscrow *
          && memcmp (held->job_id, inf_job_get_id (self->job), sizeof held->job_id) == 0;
 }
 
-/* After a restart of this node the clients are gone; the ledger kept the leases that credits are
- * set aside for, and the host's key is in the lease. */
+/* Recreates a lease client after a node restart. The ledger stores every lease that has reserved
+ * credits, and the lease contains the host's key. */
 static InfLeaseClient *
 restore_client (InfJobRunner *self, const InfJobHost *host)
 {
@@ -579,7 +577,7 @@ restore_client (InfJobRunner *self, const InfJobHost *host)
       InfLeaseClient *client
           = inf_lease_client_new_held (self->context, endpoint, &inf_lease_get_terms (lease)->host,
                                        host->name, lease, held->signed_ucredits);
-      keep_client (self, client);
+      add_client (self, client);
       return client;
     }
   return NULL;
@@ -587,11 +585,10 @@ restore_client (InfJobRunner *self, const InfJobHost *host)
 
 /**
  * inf_job_runner_need_client:
- * @host: one of its job's hosts
  *
- * As inf_job_runner_get_client(), also for a lease of before this node was restarted.
+ * Like inf_job_runner_get_client(), but also restores a lease from before a node restart.
  *
- * Returns: (transfer none) (nullable): the lease's client; %NULL when nothing is known of a lease
+ * Returns: (transfer none) (nullable): the client, or %NULL if no lease with @host is known
  */
 InfLeaseClient *
 inf_job_runner_need_client (InfJobRunner *runner, const InfJobHost *host)
@@ -609,7 +606,7 @@ inf_job_runner_check (InfJobRunner *runner, const InfJobAction *action)
       const InfJobHost *host = action->hosts->pdata[i];
       inf_lease_client_check_async (inf_job_runner_get_client (runner, &host->peer_id),
                                     runner->cancellable, on_checked,
-                                    inf_job_answer_for (runner, action, host));
+                                    inf_job_call_new_for_action (runner, action, host));
     }
 }
 
@@ -629,7 +626,7 @@ inf_job_runner_start_meter (InfJobRunner *runner, const InfJobAction *action)
                                           (gint64)inf_job_get_spec (runner->job)->time_limit_us,
                                           now_us, &error))
         {
-          InfJobEvent event = { .type = INF_JOB_EVENT_CREDITS_OUT, .text = error->message };
+          InfJobEvent event = { .type = INF_JOB_EVENT_OUT_OF_CREDITS, .text = error->message };
           inf_job_runner_handle (runner, &event);
           return;
         }
@@ -646,5 +643,5 @@ inf_job_runner_stop_meter (InfJobRunner *runner, const InfJobAction *action)
       if (client)
         inf_lease_client_stop_paying (client);
     }
-  inf_job_runner_review_silence (runner);
+  inf_job_runner_check_outages (runner);
 }

@@ -12,71 +12,71 @@ struct _InfJobRunner
 
   InfJobContext *context;
   InfJob *job;
-  InfJobKeeper keeper;
-  InfJobNews *news;
+  InfJobResultStore result_store;
+  InfJobNotifier *notifier;
   InfJobProgram *program;
 
   guint timer;
-  GPtrArray *waiting_actions; /* of InfJobAction: taken once the job is in its store */
+  GPtrArray *waiting_actions; /* of InfJobAction: performed once the job is stored */
   guint store_timer;
   gint64 boot_unix_us; /* see inf_clock_take_step_us() */
   guint disk_timer;
-  gboolean is_disk_full; /* as the job has said */
+  gboolean is_disk_full; /* as last reported to the job */
   gboolean is_flushing;
   gboolean must_flush_again;
-  gboolean is_at_rest; /* nothing happens to the job any more in this run of the node */
-  guint restart_timer; /* above 0 while a restarted job waits for its hosts to be known again */
+  gboolean is_suspended; /* events are ignored until the node restarts */
+  guint restart_timer;   /* runs while a resumed job waits for gossip to find its hosts */
 
-  /* of the present round */
+  /* The following fields belong to the current round. */
   InfPlan *plan;
   GHashTable *clients; /* InfPeerId → InfLeaseClient */
   GCancellable *cancellable;
-  InfCopy *hashing; /* of the program and the inputs here; NULL without */
+  InfCopy *hashing; /* progress of local hashing, or NULL */
   guint hashing_timer;
   guint64 hashed_bytes;
-  InfStagedFiles *staged;  /* what hosts fetch from here; NULL before it is hashed */
-  GPtrArray *participants; /* of InfLeaseParticipant, the launcher's first */
+  InfStagedFiles *staged;  /* the files for hosts to download; NULL until hashed */
+  GPtrArray *participants; /* of InfLeaseParticipant, the launcher first */
   gboolean needs_mpi;
 };
 
-/* What an answer needs to find its way back: kept over the asynchronous call. */
+/* The context of an asynchronous call: identifies the round and host that its result belongs to. */
 typedef struct
 {
   InfJobRunner *runner;
   guint round;
   InfPeerId host;
-} InfJobAnswer;
+} InfJobCall;
 
-InfJobAnswer *inf_job_answer_new (InfJobRunner *runner, guint round, const InfPeerId *host);
-void inf_job_answer_free (InfJobAnswer *answer);
+InfJobCall *inf_job_call_new (InfJobRunner *runner, guint round, const InfPeerId *host);
+void inf_job_call_free (InfJobCall *call);
 
 void inf_job_runner_watch_disk (InfJobRunner *runner);
 void inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event);
-void inf_job_runner_answer (InfJobAnswer *answer, InfJobEventType type, const GError *error);
+void inf_job_runner_complete (InfJobCall *call, InfJobEventType type, const GError *error);
 InfLeaseClient *inf_job_runner_get_client (InfJobRunner *runner, const InfPeerId *host);
 InfLeaseClient *inf_job_runner_need_client (InfJobRunner *runner, const InfJobHost *host);
 
-/* inf-job-runner-movement.c: what is told of files on their way */
+/* inf-job-runner-progress.c */
 void inf_job_runner_watch_hashing (InfJobRunner *runner, InfCopy *copy);
 void inf_job_runner_forget_hashing (InfJobRunner *runner);
-void inf_job_runner_tell_moved (InfJobRunner *runner);
+void inf_job_runner_report_progress (InfJobRunner *runner);
 
-/* inf-job-runner-hosts.c: what is done with each host until the program has ended */
+/* inf-job-runner-hosts.c */
 void inf_job_runner_lease (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_check (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_start_meter (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_stop_meter (InfJobRunner *runner, const InfJobAction *action);
-InfJobAnswer *inf_job_answer_for (InfJobRunner *runner, const InfJobAction *action,
-                                  const InfJobHost *host);
-void inf_job_answer_later (InfJobAnswer *answer, InfJobEventType type, GError *error);
+InfJobCall *inf_job_call_new_for_action (InfJobRunner *runner, const InfJobAction *action,
+                                         const InfJobHost *host);
+void inf_job_call_complete_later (InfJobCall *call, InfJobEventType type, GError *error);
 
-/* inf-job-runner-silence.c: hosts that don't answer while the program runs */
-void inf_job_runner_review_silence (InfJobRunner *runner);
+/* inf-job-runner-outage.c */
+void inf_job_runner_check_outages (InfJobRunner *runner);
 
-/* inf-job-runner-ending.c: what is done with each host once the program has ended */
+/* inf-job-runner-ending.c */
 void inf_job_runner_collect (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_settle (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_release (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_abandon (InfJobRunner *runner, const InfJobAction *action);
-void inf_job_runner_keep (InfJobRunner *runner, const InfJobAction *action);
+void inf_job_runner_save (InfJobRunner *runner, const InfJobAction *action);

@@ -5,13 +5,13 @@
 #include "common/inf-error.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
-/* The driver of one job: feeds the core with events, writes the job to its store before the
- * actions that come of them, and arms the timer for the core's next deadline. */
+/* Drives one job: passes events to the state machine, stores the job before performing the
+ * resulting actions, and sets a timer for the next deadline. */
 
 #define STORE_RETRY_S 2
-#define DISK_LOOK_MS 1000
-/* A restarted node hears of its peers again within a second or two. */
-#define RESTART_PATIENCE_S 5
+#define DISK_POLL_MS 1000
+/* How long a resumed job waits for its hosts. Gossip normally finds them within two seconds. */
+#define RESTART_TIMEOUT_S 5
 
 G_DEFINE_FINAL_TYPE (InfJobRunner, inf_job_runner, G_TYPE_OBJECT)
 
@@ -53,7 +53,7 @@ inf_job_runner_finalize (GObject *object)
   g_clear_object (&self->cancellable);
   g_clear_pointer (&self->clients, g_hash_table_unref);
   inf_job_program_free (self->program);
-  inf_job_news_free (self->news);
+  inf_job_notifier_free (self->notifier);
   g_clear_pointer (&self->job, inf_job_unref);
   g_clear_pointer (&self->context, inf_job_context_unref);
   G_OBJECT_CLASS (inf_job_runner_parent_class)->finalize (object);
@@ -71,7 +71,7 @@ inf_job_runner_class_init (InfJobRunnerClass *klass)
   signals[SIGNAL_LOG_GREW]
       = g_signal_new ("log-grew", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   g_signal_new ("slots-changed", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
-  g_signal_new ("hosts-apart", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 2,
+  g_signal_new ("hosts-unreachable", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 2,
                 G_TYPE_POINTER, G_TYPE_POINTER);
   signals[SIGNAL_FINISHED]
       = g_signal_new ("finished", type, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE, 0);
@@ -87,11 +87,11 @@ inf_job_runner_init (InfJobRunner *self)
 }
 
 static void
-announce_news (gpointer owner, InfJobNewsKind kinds)
+emit_changes (gpointer owner, InfJobChange kinds)
 {
-  if (kinds & INF_JOB_NEWS_CHANGED)
+  if (kinds & INF_JOB_CHANGE_PROPERTIES)
     g_signal_emit (owner, signals[SIGNAL_CHANGED], 0);
-  if (kinds & INF_JOB_NEWS_LOG)
+  if (kinds & INF_JOB_CHANGE_LOG)
     g_signal_emit (owner, signals[SIGNAL_LOG_GREW], 0);
 }
 
@@ -119,35 +119,36 @@ get_cancellable (gpointer owner)
   return INF_JOB_RUNNER (owner)->cancellable;
 }
 
-static const InfJobNewsFuncs news_funcs = { announce_news, handle_event };
+static const InfJobNotifierFuncs notifier_funcs = { emit_changes, handle_event };
 static const InfJobProgramFuncs program_funcs
     = { handle_event, get_client, need_client, get_cancellable };
 
 /**
  * inf_job_runner_new:
- * @job: a job in the store
- * @keeper: takes what it leaves behind; copied
+ * @job: must be in the job store
+ * @result_store: receives the job's output files; copied
  *
- * Returns: (transfer full): a runner that has done nothing yet
+ * Returns: (transfer full): a runner; start it with inf_job_runner_begin()
  */
 InfJobRunner *
-inf_job_runner_new (InfJobContext *context, InfJob *job, const InfJobKeeper *keeper)
+inf_job_runner_new (InfJobContext *context, InfJob *job, const InfJobResultStore *result_store)
 {
   InfJobRunner *self = g_object_new (INF_TYPE_JOB_RUNNER, NULL);
 
   self->context = inf_job_context_ref (context);
   self->job = inf_job_ref (job);
-  self->keeper = *keeper;
+  self->result_store = *result_store;
   self->boot_unix_us = inf_clock_get_boot_unix_us ();
-  self->news = inf_job_news_new (job, &news_funcs, G_OBJECT (self));
-  self->program = inf_job_program_new (context, job, self->news, &program_funcs, G_OBJECT (self));
+  self->notifier = inf_job_notifier_new (job, &notifier_funcs, G_OBJECT (self));
+  self->program
+      = inf_job_program_new (context, job, self->notifier, &program_funcs, G_OBJECT (self));
   return self;
 }
 
 /**
  * inf_job_runner_take_stdin:
- * @runner: a new runner
- * @in: (nullable) (transfer full): what the program reads as its standard input
+ * @runner: must not have started
+ * @in: (nullable) (transfer full): the program's standard input
  */
 void
 inf_job_runner_take_stdin (InfJobRunner *runner, InfJobStdin *in)
@@ -191,37 +192,37 @@ inf_job_runner_dup_log_path (const InfJobContext *context, const InfJob *job)
   return g_build_filename (context->state_dir, "logs", file, NULL);
 }
 
-InfJobAnswer *
-inf_job_answer_new (InfJobRunner *runner, guint round, const InfPeerId *host)
+InfJobCall *
+inf_job_call_new (InfJobRunner *runner, guint round, const InfPeerId *host)
 {
-  InfJobAnswer *answer = g_new0 (InfJobAnswer, 1);
+  InfJobCall *call = g_new0 (InfJobCall, 1);
 
-  answer->runner = g_object_ref (runner);
-  answer->round = round;
+  call->runner = g_object_ref (runner);
+  call->round = round;
   if (host)
-    answer->host = *host;
-  return answer;
+    call->host = *host;
+  return call;
 }
 
 void
-inf_job_answer_free (InfJobAnswer *answer)
+inf_job_call_free (InfJobCall *call)
 {
-  g_object_unref (answer->runner);
-  g_free (answer);
+  g_object_unref (call->runner);
+  g_free (call);
 }
 
-/* Tells the core what came of an action, and frees nothing. */
+/* Passes the result of an action to the state machine. Does not free its arguments. */
 void
-inf_job_runner_answer (InfJobAnswer *answer, InfJobEventType type, const GError *error)
+inf_job_runner_complete (InfJobCall *call, InfJobEventType type, const GError *error)
 {
-  InfJobEvent event = { .type = type, .round = answer->round, .host = &answer->host };
+  InfJobEvent event = { .type = type, .round = call->round, .host = &call->host };
 
   if (error)
     {
       event.code = inf_job_event_code_for (error);
       event.text = error->message;
     }
-  inf_job_runner_handle (answer->runner, &event);
+  inf_job_runner_handle (call->runner, &event);
 }
 
 InfLeaseClient *
@@ -234,7 +235,7 @@ static void
 finish_job (InfJobRunner *self)
 {
   inf_job_program_drop_launcher (self->program);
-  /* who writes into a pipe learns that nobody reads any more */
+  /* Close standard input, so that a process writing to the pipe gets EPIPE. */
   inf_job_program_take_stdin (self->program, NULL);
   inf_job_runner_forget_hashing (self);
   g_clear_pointer (&self->staged, inf_staged_files_free);
@@ -282,7 +283,7 @@ take_action (InfJobRunner *self, const InfJobAction *action)
       inf_job_runner_collect (self, action);
       break;
     case INF_JOB_ACTION_SETTLE:
-      /* What is still being collected is not waited for any more. */
+      /* Abort any downloads that are still running. */
       g_cancellable_cancel (self->cancellable);
       inf_job_runner_settle (self, action);
       break;
@@ -292,8 +293,8 @@ take_action (InfJobRunner *self, const InfJobAction *action)
     case INF_JOB_ACTION_ABANDON:
       inf_job_runner_abandon (self, action);
       break;
-    case INF_JOB_ACTION_KEEP:
-      inf_job_runner_keep (self, action);
+    case INF_JOB_ACTION_SAVE:
+      inf_job_runner_save (self, action);
       break;
     case INF_JOB_ACTION_FINISHED:
       finish_job (self);
@@ -344,7 +345,7 @@ store_job (InfJobRunner *self)
 
   if (inf_job_store_put (self->context->job_store, self->job, &error))
     return TRUE;
-  g_warning ("job %s can't be written to its store: %s", inf_job_get_name (self->job),
+  g_warning ("cannot write job %s to the job store: %s", inf_job_get_name (self->job),
              error->message);
   if (self->store_timer == 0)
     self->store_timer = g_timeout_add_seconds (STORE_RETRY_S, on_store_timer, self);
@@ -361,10 +362,11 @@ take_waiting_actions (InfJobRunner *self)
     take_action (self, actions->pdata[i]);
 }
 
-/* What a job does next is written down before it is done: a restarted node must know of every lease
- * that it asked for. Where the store can't be written, a full disk say, the job waits for it.
- * Actions are taken in the order in which they were given: those that come of one that is being
- * taken, a payment that can't be made for example, wait for the others. */
+/* Stores the job, then performs its pending actions. Storing comes first so that a restarted
+ * node knows about every lease it requested. If the store cannot be written, the actions wait.
+ *
+ * Actions run in order. Those that another action triggers, for example by a failed payment, run
+ * after the ones that are already pending. */
 static void
 store_and_act (InfJobRunner *self)
 {
@@ -385,30 +387,30 @@ store_and_act (InfJobRunner *self)
   self->is_flushing = FALSE;
 }
 
-/* What a program says, spending, and the grid change often and are worth no disk write of their
- * own.
- */
+/* Progress, spending and status updates are too frequent to justify their own disk writes. */
 static gboolean
 is_worth_storing (InfJobEventType type)
 {
-  return type != INF_JOB_EVENT_PROGRESS && type != INF_JOB_EVENT_MOVED
+  return type != INF_JOB_EVENT_PROGRESS && type != INF_JOB_EVENT_TRANSFER_PROGRESS
          && type != INF_JOB_EVENT_SUMMARY && type != INF_JOB_EVENT_SPENT
-         && type != INF_JOB_EVENT_HOSTS_MISSING && type != INF_JOB_EVENT_HELD_UP;
+         && type != INF_JOB_EVENT_HOSTS_MISSING && type != INF_JOB_EVENT_BLOCKED;
 }
 
-/* Nothing is said to a host before the disk has what it rests on. */
+/* Reports a full disk, which blocks the job: lease messages are held until the databases are
+ * saved. */
 static gboolean
 on_disk_timer (gpointer user_data)
 {
   g_autoptr (InfJobRunner) self = g_object_ref (user_data);
-  const char *text = inf_db_is_disk_full () ? "waiting for room on this machine's disk" : NULL;
+  const char *text = inf_db_is_disk_full () ? "waiting for free disk space on this node" : NULL;
 
   self->disk_timer = 0;
-  /* Hosts keep outputs for a day, so collecting is not late meanwhile. */
+  /* Hosts keep output files for a day, so do not let collecting time out. */
   if (text && inf_job_get_state (self->job) == INF_JOB_COLLECTING)
-    inf_job_runner_handle (self, &(InfJobEvent){ .type = INF_JOB_EVENT_MOVED, .text = text });
+    inf_job_runner_handle (self,
+                           &(InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .text = text });
   if (text || self->is_disk_full)
-    inf_job_runner_handle (self, &(InfJobEvent){ .type = INF_JOB_EVENT_HELD_UP, .text = text });
+    inf_job_runner_handle (self, &(InfJobEvent){ .type = INF_JOB_EVENT_BLOCKED, .text = text });
   self->is_disk_full = text != NULL;
   return G_SOURCE_REMOVE;
 }
@@ -418,11 +420,11 @@ void
 inf_job_runner_watch_disk (InfJobRunner *runner)
 {
   if (runner->disk_timer == 0)
-    runner->disk_timer = g_timeout_add (DISK_LOOK_MS, on_disk_timer, runner);
+    runner->disk_timer = g_timeout_add (DISK_POLL_MS, on_disk_timer, runner);
 }
 
-/* Whether @event would blame a host that has had no word, or no pay, from a node with a full disk.
- */
+/* Returns whether @event would blame a host for a timeout or a missed payment that this node's
+ * full disk caused. */
 static gboolean
 is_fault_of_own_disk (InfJobRunner *self, const InfJobEvent *event)
 {
@@ -436,24 +438,27 @@ is_fault_of_own_disk (InfJobRunner *self, const InfJobEvent *event)
     return FALSE;
   InfLeaseClient *client = inf_job_runner_get_client (self, event->host);
   InfLease *lease = client ? inf_lease_client_get_lease (client) : NULL;
-  return lease && inf_lease_client_get_silence_us (client) >= inf_lease_get_terms (lease)->grace_us;
+  return lease && inf_lease_client_get_outage_us (client) >= inf_lease_get_terms (lease)->grace_us;
 }
 
 /**
  * inf_job_runner_handle:
- * @event: what happened; borrowed for the call
+ *
+ * Passes @event to the state machine and performs the resulting actions.
  */
 void
 inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event)
 {
-  static const InfJobEvent no_room
-      = { .type = INF_JOB_EVENT_NODE_FAILED, .text = "this machine's disk was full for too long" };
-  g_autoptr (InfJobRunner) keep = g_object_ref (runner);
+  static const InfJobEvent disk_full
+      = { .type = INF_JOB_EVENT_NODE_FAILED,
+          .text
+          = "this node's disk was full for too long; free some space and submit the job again" };
+  g_autoptr (InfJobRunner) self_ref = g_object_ref (runner);
 
-  if (runner->is_at_rest)
+  if (runner->is_suspended)
     return;
   if (is_fault_of_own_disk (runner, event))
-    event = &no_room;
+    event = &disk_full;
   follow_clock (runner);
   InfJobState before = inf_job_get_state (runner->job);
   g_autoptr (GPtrArray) actions
@@ -468,7 +473,7 @@ inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event)
   if (after != before
       && (before == INF_JOB_LEASING || before == INF_JOB_SETTLING || after >= INF_JOB_DONE))
     g_signal_emit_by_name (runner, "slots-changed");
-  inf_job_news_add (runner->news, INF_JOB_NEWS_CHANGED);
+  inf_job_notifier_add (runner->notifier, INF_JOB_CHANGE_PROPERTIES);
 }
 
 static void
@@ -490,8 +495,8 @@ on_restart_timer (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Whether a job of before a restart can go on. One that has no hosts yet is planned as soon as
- * there are enough: it would fail at once where it is not to wait for them. */
+/* Returns whether gossip knows enough peers to resume a job after a restart. A job that has no
+ * hosts and does not wait for them needs a possible plan, or it would fail immediately. */
 static gboolean
 are_hosts_known (InfJobRunner *self)
 {
@@ -515,11 +520,10 @@ are_hosts_known (InfJobRunner *self)
 
 /**
  * inf_job_runner_begin:
- * @runner: a new runner
- * @type: what the job begins with: %INF_JOB_EVENT_SUBMITTED; %INF_JOB_EVENT_RESTARTED when an
- *   earlier run of this node left it unfinished; or %INF_JOB_EVENT_KEEP_REQUESTED
+ * @type: %INF_JOB_EVENT_SUBMITTED, %INF_JOB_EVENT_RESTARTED or %INF_JOB_EVENT_SAVE_REQUESTED
  *
- * A restarted job may have leases to close, and then waits a little until its hosts can be found.
+ * Starts a new runner with its first event. After a restart the job may have leases to close, so it
+ * first waits briefly for gossip to find its hosts.
  */
 void
 inf_job_runner_begin (InfJobRunner *runner, InfJobEventType type)
@@ -528,12 +532,12 @@ inf_job_runner_begin (InfJobRunner *runner, InfJobEventType type)
   g_autofree char *path = inf_job_runner_dup_log_path (runner->context, runner->job);
 
   if (!inf_job_program_open_log (runner->program, path, &error))
-    g_warning ("job %s has no log: %s", inf_job_get_name (runner->job), error->message);
-  if (type != INF_JOB_EVENT_RESTARTED || inf_job_get_state (runner->job) == INF_JOB_KEEPING
+    g_warning ("cannot open the log of job %s: %s", inf_job_get_name (runner->job), error->message);
+  if (type != INF_JOB_EVENT_RESTARTED || inf_job_get_state (runner->job) == INF_JOB_SAVING
       || are_hosts_known (runner))
     begin_job (runner, type);
   else
-    runner->restart_timer = g_timeout_add_seconds (RESTART_PATIENCE_S, on_restart_timer, runner);
+    runner->restart_timer = g_timeout_add_seconds (RESTART_TIMEOUT_S, on_restart_timer, runner);
 }
 
 void
@@ -543,8 +547,8 @@ inf_job_runner_cancel (InfJobRunner *runner, const char *reason)
 
   if (runner->restart_timer > 0)
     begin_job (runner, INF_JOB_EVENT_RESTARTED);
-  /* What is under way is given up; a program that runs, and what the end of the job takes, are not.
-   */
+  /* Abort pending setup calls. A running program and the cleanup after it are left to the state
+   * machine. */
   if (inf_job_get_state (runner->job) < INF_JOB_RUNNING)
     {
       g_cancellable_cancel (runner->cancellable);
@@ -557,8 +561,7 @@ inf_job_runner_cancel (InfJobRunner *runner, const char *reason)
 /**
  * inf_job_runner_is_waiting:
  *
- * Returns: whether nobody has done anything for the job yet in this attempt, or, after a restart,
- * in this run of the node
+ * Returns: whether the job is still queued or planning, or has not resumed yet after a restart
  */
 gboolean
 inf_job_runner_is_waiting (InfJobRunner *runner)
@@ -567,32 +570,32 @@ inf_job_runner_is_waiting (InfJobRunner *runner)
 }
 
 /**
- * inf_job_runner_node_stops:
- * @how: a clause: what happens to this node
+ * inf_job_runner_node_stopping:
+ * @reason: why the node is stopping
  *
- * See %INF_JOB_EVENT_NODE_STOPS.
+ * Sends %INF_JOB_EVENT_NODE_STOPPING to the job.
  */
 void
-inf_job_runner_node_stops (InfJobRunner *runner, const char *how)
+inf_job_runner_node_stopping (InfJobRunner *runner, const char *reason)
 {
-  InfJobEvent event = { .type = INF_JOB_EVENT_NODE_STOPS, .text = how };
+  InfJobEvent event = { .type = INF_JOB_EVENT_NODE_STOPPING, .text = reason };
 
   inf_job_runner_handle (runner, &event);
 }
 
 /**
- * inf_job_runner_rest:
+ * inf_job_runner_suspend:
  *
- * From now on nothing happens to the job: the next run of this node finds it as it is in the store.
+ * Stops processing events. The job resumes from its stored state when the node restarts.
  */
 void
-inf_job_runner_rest (InfJobRunner *runner)
+inf_job_runner_suspend (InfJobRunner *runner)
 {
-  runner->is_at_rest = TRUE;
+  runner->is_suspended = TRUE;
   g_clear_handle_id (&runner->timer, g_source_remove);
   g_clear_handle_id (&runner->store_timer, g_source_remove);
   g_clear_handle_id (&runner->restart_timer, g_source_remove);
-  inf_job_news_pause (runner->news);
+  inf_job_notifier_pause (runner->notifier);
   inf_job_runner_forget_hashing (runner);
   g_cancellable_cancel (runner->cancellable);
 }
@@ -606,18 +609,18 @@ inf_job_runner_hosts_changed (InfJobRunner *runner)
 
 /**
  * inf_job_runner_host_lost:
- * @peer_id: any peer
- * @is_dead: whether gossip declared it dead, or only the link to it broke
- * @how: (nullable): how that was noticed
+ * @peer_id: ignored unless it is one of the job's hosts
+ * @is_dead: %TRUE if the peer is dead, %FALSE if only the link was lost
+ * @detail: (nullable): how the loss was detected
  */
 void
 inf_job_runner_host_lost (InfJobRunner *runner, const InfPeerId *peer_id, gboolean is_dead,
-                          const char *how)
+                          const char *detail)
 {
   InfJobEvent event = {
     .type = is_dead ? INF_JOB_EVENT_HOST_DEAD : INF_JOB_EVENT_LINK_LOST,
     .host = peer_id,
-    .text = how,
+    .text = detail,
   };
 
   if (runner->restart_timer == 0 && inf_job_get_host (runner->job, peer_id))

@@ -13,47 +13,48 @@
 G_DECLARE_FINAL_TYPE (InfJobRunner, inf_job_runner, INF, JOB_RUNNER, GObject)
 
 /**
- * InfJobKeeper:
+ * InfJobResultStore:
  * @hold_inputs: takes the pins (transfer full) of a new job's snapshot. They outlast the session
- * and, for a job that has not ended, a restart
- * @release_inputs: frees them
- * @has: whether @take has had what @host brought home in the job's present round
- * @take: writes down what @host's part of the job left behind: outputs, of which the files are
- *   verified objects in the store, and the host's signed list of them. The host forgets it after
- *   that. Hosts come in any order
- * @keep: makes the result of all that, for a job that nothing else is to be done for. The task
- *   (transfer full) returns %TRUE when the disk has it, or why it can't be written
- * @has_result: whether a result with this job name exists
- * @user_data: for all
+ *   and, while the job is unfinished, a restart
+ * @release_inputs: frees those pins
+ * @has_outputs: returns whether @add_outputs was called for @host in the job's current round
+ * @add_outputs: records a host's output files, which are verified objects in the store, and its
+ *   signed list of them. The host deletes its copy afterwards. Hosts are added in any order
+ * @save: builds the result from the recorded outputs. The task (transfer full) returns %TRUE when
+ *   the result is on disk, or an error
+ * @has_result: returns whether a result with this job name exists
  *
- * Who makes results of what jobs leave behind. It has to know after a crash what it was given.
+ * The interface that turns a job's output files into a saved result. Recorded outputs must survive
+ * a crash.
  */
 typedef struct
 {
   void (*hold_inputs) (InfJob *job, InfStorePins *pins, gpointer user_data);
   void (*release_inputs) (InfJob *job, gpointer user_data);
-  gboolean (*has) (InfJob *job, const InfJobHost *host, gpointer user_data);
-  gboolean (*take) (InfJob *job, const InfJobHost *host, InfFileList *outputs, GBytes *statement,
-                    gpointer user_data, GError **error);
-  void (*keep) (InfJob *job, GTask *task, gpointer user_data);
+  gboolean (*has_outputs) (InfJob *job, const InfJobHost *host, gpointer user_data);
+  gboolean (*add_outputs) (InfJob *job, const InfJobHost *host, InfFileList *outputs,
+                           GBytes *statement, gpointer user_data, GError **error);
+  void (*save) (InfJob *job, GTask *task, gpointer user_data);
   gboolean (*has_result) (const char *name, gpointer user_data);
   gpointer user_data;
-} InfJobKeeper;
+} InfJobResultStore;
 
 /**
  * InfJobRunner:
  *
- * Takes the actions that a job's core orders, and tells it what came of them.
+ * Performs the actions of a job's state machine and feeds the results back as events.
  *
  * Signals:
- * `changed`: anything of the job but its log; ten times a second at most, but for new states
- * `log-grew`: as often
- * `slots-changed`: the job wants slots, has got them, or needs them no more
- * `hosts-apart` (InfPeerId *one, InfPeerId *other): two of its hosts can't reach each other
- * `finished`: the job is in its final state; once
+ * `changed`: something other than the log changed; at most ten times a second, except for state
+ * changes
+ * `log-grew`: at most ten times a second
+ * `slots-changed`: the job needs, acquired or released slots
+ * `hosts-unreachable` (InfPeerId *one, InfPeerId *other): two of its hosts cannot reach each other
+ * `finished`: the job reached its final state; emitted once
  */
 
-InfJobRunner *inf_job_runner_new (InfJobContext *context, InfJob *job, const InfJobKeeper *keeper);
+InfJobRunner *inf_job_runner_new (InfJobContext *context, InfJob *job,
+                                  const InfJobResultStore *result_store);
 
 void inf_job_runner_take_stdin (InfJobRunner *runner, InfJobStdin *in);
 
@@ -70,7 +71,7 @@ void inf_job_runner_read_file_async (InfJobRunner *runner, const char *host, con
                                      gpointer user_data);
 GBytes *inf_job_runner_read_file_finish (GAsyncResult *result, GError **error);
 
-gboolean inf_job_runner_bears_silence (InfJobRunner *runner);
+gboolean inf_job_runner_tolerates_outage (InfJobRunner *runner);
 gboolean inf_job_runner_wants_hosts (InfJobRunner *runner);
 gboolean inf_job_runner_holds_slots (InfJobRunner *runner, const InfJobHost *host);
 void inf_job_runner_follow_plan (InfJobRunner *runner, InfPlan *plan);
@@ -78,8 +79,8 @@ void inf_job_runner_follow_plan (InfJobRunner *runner, InfPlan *plan);
 void inf_job_runner_begin (InfJobRunner *runner, InfJobEventType type);
 void inf_job_runner_cancel (InfJobRunner *runner, const char *reason);
 gboolean inf_job_runner_is_waiting (InfJobRunner *runner);
-void inf_job_runner_node_stops (InfJobRunner *runner, const char *how);
-void inf_job_runner_rest (InfJobRunner *runner);
+void inf_job_runner_node_stopping (InfJobRunner *runner, const char *reason);
+void inf_job_runner_suspend (InfJobRunner *runner);
 void inf_job_runner_hosts_changed (InfJobRunner *runner);
 void inf_job_runner_host_lost (InfJobRunner *runner, const InfPeerId *peer_id, gboolean is_dead,
-                               const char *how);
+                               const char *detail);

@@ -88,7 +88,7 @@ find_file (const InfFileList *list, const char *path)
   return NULL;
 }
 
-/* Comes after the inputs, which include the further programs. */
+/* Must be called after the inputs are read, because they include the additional programs. */
 static gboolean
 add_program (InfJobSnapshot *snapshot, const InfJobSpec *spec, const char *path, InfStore *store,
              InfStorePins *pins, InfCopy *copy, GError **error)
@@ -105,15 +105,16 @@ add_program (InfJobSnapshot *snapshot, const InfJobSpec *spec, const char *path,
       snapshot->program_mtime_unix_ns = program.mtime_unix_ns;
       return TRUE;
     }
-  g_autofree char *place = inf_job_spec_find_place (spec, path);
-  const InfListedFile *listed = find_file (snapshot->files, place);
+  g_autofree char *job_path = inf_job_spec_find_job_path (spec, path);
+  const InfListedFile *listed = find_file (snapshot->files, job_path);
   if (listed
       && (listed->kind == INF_LISTED_LINK
           || inf_object_id_equal (get_id (&listed->object), get_id (&program.object))))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-               "%s and another file would both be “%s” for the program; rename one of them", path,
-               place);
+  g_set_error (
+      error, INF_ERROR, INF_ERROR_INVALID,
+      "'%s' and another file would both be copied to '%s' in the job folder; rename one of them",
+      path, job_path);
   return FALSE;
 }
 
@@ -235,8 +236,8 @@ inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *sto
       if (inf_object_id_equal (get_id (&current.object), get_id (&file->object)))
         continue;
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "input '%s' changed after the job was submitted, and was too large to be copied "
-                   "then; submit the job again",
+                   "input '%s' changed after the job was submitted (large inputs are copied only "
+                   "when the job starts); submit the job again",
                    source);
       return FALSE;
     }

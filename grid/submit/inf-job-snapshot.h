@@ -10,9 +10,9 @@
 /**
  * InfJobSnapshot:
  * @files: the contents of /job, except the first program
- * @programs: (element-type InfJobObject): the first program, then those of the spec's commands.
- *   All zero for a built-in or installed program
- * @program_mtime_unix_ns: of the first program, if it is the user's own
+ * @programs: (element-type InfJobObject): the first program, then those of the spec's commands. All
+ *   zero for a built-in or installed program
+ * @program_mtime_unix_ns: the modification time of the first program, if it is the user's own
  * @large_files: (element-type utf8 filename): the path in /job → the local path, for each of @files
  *   that was hashed but not copied
  *

@@ -14,8 +14,8 @@ typedef struct
   InfStore *store;
   InfJobSpec *spec;
   GBytes *snapshot;
-  char *task_path;    /* of a built-in program; NULL for others */
-  GPtrArray *earlier; /* of InfJobPart; or NULL */
+  char *task_path;    /* NULL unless the program is built in */
+  GPtrArray *earlier; /* of InfJobPart; nullable */
   InfCopy *copy;
   InfJobObject task;
   InfStagedFiles *staged;
@@ -44,8 +44,7 @@ hashing_free (Hashing *hashing)
   g_free (hashing);
 }
 
-/* A built-in program belongs to Infinity, and is read anew because Infinity may have been updated.
- */
+/* A built-in program is read for each attempt, because Infinity may have been updated. */
 static gboolean
 add_task (Hashing *hashing, GError **error)
 {
@@ -59,25 +58,26 @@ add_task (Hashing *hashing, GError **error)
   return TRUE;
 }
 
-/* They are in the store until the job is over, and replace inputs of the same path. */
+/* Adds the checkpoint files of an earlier attempt, which replace inputs with the same path. They
+ * stay in the store until the job finishes. */
 static gboolean
-add_restart_files (Hashing *hashing, const InfJobPart *part, GError **error)
+add_checkpoint_files (Hashing *hashing, const InfJobPart *part, GError **error)
 {
   InfFileList *files = hashing->staged->files;
   g_autoptr (InfFileList) outputs = inf_file_list_decode (part->outputs, error);
-  g_autoptr (GHashTable) places = g_hash_table_new (g_str_hash, g_str_equal);
+  g_autoptr (GHashTable) entries = g_hash_table_new (g_str_hash, g_str_equal);
   g_autofree char *program
       = hashing->spec->kind == INF_PROGRAM_OWN ? inf_job_spec_program_name (hashing->spec) : NULL;
 
   for (guint i = 0; i < files->files->len; i++)
-    g_hash_table_insert (places, ((InfListedFile *)files->files->pdata[i])->path,
+    g_hash_table_insert (entries, ((InfListedFile *)files->files->pdata[i])->path,
                          files->files->pdata[i]);
   for (guint i = 0; outputs && i < outputs->files->len; i++)
     {
       const InfListedFile *left = outputs->files->pdata[i];
-      InfListedFile *file = g_hash_table_lookup (places, left->path);
+      InfListedFile *file = g_hash_table_lookup (entries, left->path);
 
-      if (!inf_job_spec_is_restart_file (hashing->spec, left->path)
+      if (!inf_job_spec_is_checkpoint_file (hashing->spec, left->path)
           || g_strcmp0 (left->path, program) == 0)
         continue;
       if (!file)
@@ -89,7 +89,7 @@ add_restart_files (Hashing *hashing, const InfJobPart *part, GError **error)
       file->object = left->object;
       file->mtime_unix_ns = left->mtime_unix_ns;
       inf_file_list_copy_parent_times (files, outputs, left->path);
-      /* hosts may fetch what is pinned here */
+      /* Hosts are only allowed to download pinned objects. */
       if (left->kind == INF_LISTED_FILE)
         inf_store_pins_add (hashing->staged->pins, (const InfObjectId *)left->object.sha256);
     }
@@ -111,7 +111,7 @@ hash_all (Hashing *hashing, GError **error)
   staged->files = inf_file_list_ref (snapshot->files);
   staged->program_mtime_unix_ns = snapshot->program_mtime_unix_ns;
   for (guint i = hashing->earlier ? hashing->earlier->len : 0; i > 0; i--)
-    if (!add_restart_files (hashing, hashing->earlier->pdata[i - 1], error))
+    if (!add_checkpoint_files (hashing, hashing->earlier->pdata[i - 1], error))
       return FALSE;
   return inf_file_list_fits_message (staged->files)
          || inf_stored_list_put (hashing->store, staged->pins, staged->files, &staged->list, error);
@@ -130,14 +130,13 @@ hash_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 
 /**
  * inf_job_stager_hash_async:
- * @store: where the files go
- * @spec: the job's; inf_job_stager_hash_finish() fills in the object of a built-in program
+ * @spec: inf_job_stager_hash_finish() fills in its object if the program is built in
  * @snapshot: the job's encoded #InfJobSnapshot
- * @earlier: (nullable) (element-type InfJobPart): of inf_job_store_list_earlier_parts()
+ * @earlier: (nullable) (element-type InfJobPart): from inf_job_store_list_earlier_parts()
  * @copy: reports progress and stops the copying
  * @cancellable: (nullable): discards the result
- * @callback: when all are in the store
- * @user_data: for @callback
+ *
+ * Adds all files of an attempt to @store, in a thread.
  */
 void
 inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, GBytes *snapshot, GPtrArray *earlier,
@@ -162,10 +161,11 @@ inf_job_stager_hash_async (InfStore *store, InfJobSpec *spec, GBytes *snapshot, 
 
 /**
  * inf_job_stager_hash_finish:
- * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_FAILED, or
- * that it was cancelled
+ * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_FAILED, or a
+ *   cancellation error
  *
- * Returns: (transfer full) (nullable): what the store keeps for the hosts until this is freed
+ * Returns: (transfer full) (nullable): the files, which stay pinned in the store until this is
+ *   freed
  */
 InfStagedFiles *
 inf_job_stager_hash_finish (GAsyncResult *result, GError **error)

@@ -8,11 +8,10 @@
 
 /**
  * InfStagedFiles:
- * @pins: keeps all of it in the store
- * @files: what is to lie in /job, besides the program
- * @list: the object that has @files, where a message has no words or no room for them; else all
- * zero
- * @program_mtime_unix_ns: the modification time of an own program
+ * @pins: keeps all the files in the store
+ * @files: the contents of /job, except the first program
+ * @list: the stored form of @files if it is too large for a message, otherwise all zero
+ * @program_mtime_unix_ns: the modification time of the user's program
  */
 typedef struct
 {

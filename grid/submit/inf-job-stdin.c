@@ -9,32 +9,31 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A file is opened anew for each attempt. So it can be read again, and a shell that reads the same
- * file keeps its position.
+/* A regular file is reopened for each attempt. It can therefore be read again, and a shell that
+ * reads the same file keeps its own offset.
  *
- * What comes through a pipe can be read once, and is read ahead of the program. So the kernel moves
- * it from that pipe to one of each attempt's own, and it is known whether anything has gone: only
- * then is there nothing left for another attempt. */
+ * A pipe can be read only once, and is read ahead of the program. Its data is spliced into a new
+ * pipe for each attempt. A retry is possible as long as no data has been spliced. */
 
-/* more than any pipe holds */
-#define MOST_AT_ONCE_BYTES (1 << 20)
+/* This is at least the capacity of a pipe. */
+#define MAX_SPLICE_BYTES (1 << 20)
 
 struct _InfJobStdin
 {
   int fd;
   gboolean is_file;
-  off_t begin; /* of a file: what was read before the job had it is not the job's */
+  off_t begin; /* a file's offset at submission */
 
-  int to; /* the attempt's pipe; -1 when it has all, or none is there */
+  int to; /* the attempt's pipe, or -1 if there is none or it is complete */
   guint source;
-  gboolean has_moved;
+  gboolean is_consumed;
 };
 
 /**
  * inf_job_stdin_new:
  * @fd: (transfer full): a file, a pipe or a socket, open for reading
  *
- * Returns: (transfer full): an input that nobody has read of
+ * Returns: (transfer full): a new input
  */
 InfJobStdin *
 inf_job_stdin_new (int fd)
@@ -70,7 +69,7 @@ inf_job_stdin_free (InfJobStdin *in)
 }
 
 static gboolean
-has_room (int fd)
+is_writable (int fd)
 {
   struct pollfd wait = { .fd = fd, .events = POLLOUT };
 
@@ -79,28 +78,28 @@ has_room (int fd)
 
 static void wait_for (InfJobStdin *in, int fd, GIOCondition condition);
 
-/* There is something to be read, or room for it. Neither pipe is made non-blocking: the one is
- * shared with whoever has it as standard input, too. splice() doesn't block all the same. */
+/* The source is shared with the submitting process, so it must not be set to O_NONBLOCK.
+ * SPLICE_F_NONBLOCK avoids blocking instead. */
 static gboolean
 on_ready (int fd, GIOCondition condition, gpointer user_data)
 {
   InfJobStdin *in = user_data;
-  gssize n = splice (in->fd, NULL, in->to, NULL, MOST_AT_ONCE_BYTES, SPLICE_F_NONBLOCK);
+  gssize n = splice (in->fd, NULL, in->to, NULL, MAX_SPLICE_BYTES, SPLICE_F_NONBLOCK);
 
   in->source = 0;
   if (n > 0)
-    in->has_moved = TRUE;
+    in->is_consumed = TRUE;
   if (n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR)))
     {
-      if (has_room (in->to))
+      if (is_writable (in->to))
         wait_for (in, in->fd, G_IO_IN);
       else
         wait_for (in, in->to, G_IO_OUT);
       return G_SOURCE_REMOVE;
     }
-  /* EPIPE: the program has ended, or wants no more */
+  /* EPIPE means that the program exited or closed its standard input. */
   if (n < 0 && errno != EPIPE)
-    g_warning ("a job's standard input can't be read to its end: %s", g_strerror (errno));
+    g_warning ("cannot read a job's standard input: %s", g_strerror (errno));
   end_attempt (in);
   return G_SOURCE_REMOVE;
 }
@@ -117,12 +116,12 @@ open_file (InfJobStdin *in, GError **error)
   g_autofree char *path = g_strdup_printf ("/proc/self/fd/%d", in->fd);
   int fd = open (path, O_RDONLY | O_CLOEXEC);
 
-  /* somebody else may have opened it, who was allowed to */
+  /* The file may have been opened by a process with other permissions. */
   if (fd < 0)
     fd = fcntl (in->fd, F_DUPFD_CLOEXEC, 3);
   if (fd >= 0 && lseek (fd, in->begin, SEEK_SET) >= 0)
     return fd;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "its standard input can't be read: %s",
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot read standard input: %s",
                g_strerror (errno));
   if (fd >= 0)
     close (fd);
@@ -131,12 +130,11 @@ open_file (InfJobStdin *in, GError **error)
 
 /**
  * inf_job_stdin_open:
- * @in: an input
- * @error: #INF_ERROR_FAILED when an earlier attempt has read some of what can't be read twice
+ * @error: #INF_ERROR_FAILED if an earlier attempt has consumed data from a pipe
  *
- * To be called for each attempt; one before it gets no more.
+ * Opens the input for a new attempt. The previous attempt receives no more data.
  *
- * Returns: (transfer full): what the attempt is to read; -1 on failure
+ * Returns: (transfer full): a file descriptor, or -1 on failure
  */
 int
 inf_job_stdin_open (InfJobStdin *in, GError **error)
@@ -145,11 +143,11 @@ inf_job_stdin_open (InfJobStdin *in, GError **error)
 
   if (in->is_file)
     return open_file (in, error);
-  if (in->has_moved)
+  if (in->is_consumed)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_FAILED,
-                           "it can't be started anew, as some of its standard input has been read "
-                           "and came through a pipe; a file (“< FILE”) can be read again");
+                           "cannot retry the job because its standard input is a pipe that has "
+                           "already been read; redirect from a file ('< FILE') to allow retries");
       return -1;
     }
   end_attempt (in);

@@ -5,7 +5,7 @@
 /**
  * InfJobStdin:
  *
- * What rank 0 of a job reads as its standard input. Each attempt reads it from the beginning.
+ * The standard input of rank 0. Each attempt reads it from the beginning.
  */
 typedef struct _InfJobStdin InfJobStdin;
 

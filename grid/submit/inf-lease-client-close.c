@@ -8,12 +8,13 @@
 
 #include <string.h>
 
-/* The end of a lease on its client's side: the final amount is decided, booked, and told. */
+/* Closes a lease on the submitter's side: determines the final amount, records it in the ledger,
+ * and sends it to the host. */
 
-#define BOOK_RETRY_MS 1000
+#define RECORD_RETRY_MS 1000
 #define CLOSE_TIMEOUT_MS 10000
 
-/* Returns: whether the host sent a bill that is for this lease and signed */
+/* Returns whether the host sent a correctly signed bill for this lease. */
 static gboolean
 read_bill (InfLeaseClient *self, InfBill *ret_bill)
 {
@@ -23,12 +24,12 @@ read_bill (InfLeaseClient *self, InfBill *ret_bill)
     return FALSE;
   if (inf_bill_verify (ret_bill, self->bill, self->lease, &error))
     return TRUE;
-  g_warning ("%s sent no valid bill: %s", self->host_name, error->message);
+  g_warning ("%s sent an invalid bill: %s", self->host_name, error->message);
   return FALSE;
 }
 
-/* What was signed before a restart is owed as far as the host bills it; without a bill, all of it:
- * a promise is not forgotten because nobody is there to claim it. */
+/* Settles a lease from before a restart. A valid bill is paid up to the signed amount. Without
+ * one, the whole signed amount is paid, because the host may hold that voucher. */
 static void
 settle_restored (InfLeaseClient *self, const InfBill *bill, InfSettlement *settlement)
 {
@@ -39,7 +40,7 @@ settle_restored (InfLeaseClient *self, const InfBill *bill, InfSettlement *settl
     return;
   if (error)
     g_warning ("%s: %s", self->host_name, error->message);
-  inf_meter_client_settle_alone (meter, settlement);
+  inf_meter_client_settle_without_bill (meter, settlement);
 }
 
 static void
@@ -56,10 +57,11 @@ decide_settlement (InfLeaseClient *self, InfSettlement *settlement)
     inf_lease_payer_settle (self->payer, has_bill ? &bill : NULL, settlement);
 }
 
-/* The settlement is booked here before it is sent: a lost answer changes nothing any more. A lease
- * without a price, on the submitter's own machine, has nothing to book. */
+/* Records the settlement before it is sent, so that a lost reply cannot change it. A free lease,
+ * such as one on the submitter's own machine, is not recorded. */
 static gboolean
-book (InfLeaseClient *self, InfSettlement *settlement, GBytes **ret_bytes, GError **error)
+record_settlement (InfLeaseClient *self, InfSettlement *settlement, GBytes **ret_bytes,
+                   GError **error)
 {
   decide_settlement (self, settlement);
   *ret_bytes = inf_settlement_sign (settlement, self->context->keypair);
@@ -115,12 +117,12 @@ settle (GTask *task)
   InfSettlement settlement;
   GError *error = NULL;
 
-  if (!book (self, &settlement, &settlement_bytes, &error))
+  if (!record_settlement (self, &settlement, &settlement_bytes, &error))
     {
       if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE) && inf_db_is_disk_full ())
         {
           g_error_free (error);
-          g_timeout_add_once (BOOK_RETRY_MS, retry_settle, g_object_ref (task));
+          g_timeout_add_once (RECORD_RETRY_MS, retry_settle, g_object_ref (task));
         }
       else
         g_task_return_error (task, error);
@@ -128,8 +130,8 @@ settle (GTask *task)
     }
   *amount = settlement.amount_ucredits;
   g_autoptr (GBytes) bytes = encode_close (settlement_bytes, settlement.lease_id);
-  inf_lease_client_ask (self, INF_METHOD_LEASE_CLOSE, bytes, CLOSE_TIMEOUT_MS, NULL, on_closed,
-                        g_object_ref (task));
+  inf_lease_client_call (self, INF_METHOD_LEASE_CLOSE, bytes, CLOSE_TIMEOUT_MS, NULL, on_closed,
+                         g_object_ref (task));
 }
 
 static void
@@ -146,12 +148,10 @@ on_stopped_to_close (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_lease_client_close_async:
- * @client: a client that holds a lease, in whatever state
- * @callback: when the host has confirmed the final amount
- * @user_data: for @callback
+ * @client: must hold a lease, in any state
  *
- * Stops the lease where that is still to be done, books the final amount, then tells the host;
- * where it does not confirm, the settlement stays on the ledger's list of those to be delivered.
+ * Stops the lease if necessary, records the final amount, and sends it to the host. Completes when
+ * the host confirms. An unconfirmed settlement stays in the ledger and is delivered later.
  */
 void
 inf_lease_client_close_async (InfLeaseClient *client, GAsyncReadyCallback callback,
@@ -163,15 +163,14 @@ inf_lease_client_close_async (InfLeaseClient *client, GAsyncReadyCallback callba
   if (client->bill || !(client->payer || client->is_restored))
     settle (task);
   else
-    inf_lease_client_stop_async (client, "the job is over", on_stopped_to_close,
+    inf_lease_client_stop_async (client, "the job has finished", on_stopped_to_close,
                                  g_steal_pointer (&task));
 }
 
 /**
  * inf_lease_client_close_finish:
- * @client: a lease's client
- * @ret_paid_ucredits: (out): the final amount; left alone on failure
- * @error: why it could not be booked or delivered
+ * @ret_paid_ucredits: (out): the final amount; unchanged on failure
+ * @error: set if the settlement could not be recorded or delivered
  */
 gboolean
 inf_lease_client_close_finish (InfLeaseClient *client, GAsyncResult *result,
@@ -186,19 +185,20 @@ inf_lease_client_close_finish (InfLeaseClient *client, GAsyncResult *result,
 }
 
 /**
- * inf_lease_client_close_alone:
- * @client: a client whose host can't be asked
- * @ret_paid_ucredits: (out): what was paid: the running time that the host acknowledged
- * @error: what the ledger says
+ * inf_lease_client_close_locally:
+ * @ret_paid_ucredits: (out): the final amount, which is that of the last voucher
+ * @error: an error from the ledger
+ *
+ * Closes the lease without contacting the host.
  */
 gboolean
-inf_lease_client_close_alone (InfLeaseClient *client, guint64 *ret_paid_ucredits, GError **error)
+inf_lease_client_close_locally (InfLeaseClient *client, guint64 *ret_paid_ucredits, GError **error)
 {
   g_autoptr (GBytes) bytes = NULL;
   InfSettlement settlement;
 
   inf_lease_client_stop_paying (client);
-  if (!book (client, &settlement, &bytes, error))
+  if (!record_settlement (client, &settlement, &bytes, error))
     return FALSE;
   *ret_paid_ucredits = settlement.amount_ucredits;
   return TRUE;
@@ -217,24 +217,21 @@ close_unpaid (const InfJobContext *context, InfEndpoint *endpoint, const guint8 
 }
 
 /**
- * inf_lease_client_give_back:
- * @client: a client that holds a lease for which no credits were set aside
+ * inf_lease_client_decline:
+ * @client: must hold a lease for which no credits were reserved
  *
- * Tells the host that the lease is not wanted, and doesn't wait: if this is lost, the lease lapses.
+ * Declines the lease without waiting for a reply. If the message is lost, the lease expires.
  */
 void
-inf_lease_client_give_back (InfLeaseClient *client)
+inf_lease_client_decline (InfLeaseClient *client)
 {
   close_unpaid (client->context, client->endpoint, inf_lease_client_get_lease_id (client));
 }
 
 /**
  * inf_lease_client_release:
- * @context: the node's
- * @host: a host that holds a lease which nobody here wants
- * @id: the lease
  *
- * As inf_lease_client_give_back(), of a lease that came too late for its client.
+ * Like inf_lease_client_decline(), for a lease that has no client because it was granted too late.
  */
 void
 inf_lease_client_release (const InfJobContext *context, const InfPeerId *host,
@@ -248,11 +245,9 @@ inf_lease_client_release (const InfJobContext *context, const InfPeerId *host,
 
 /**
  * inf_lease_client_release_unknown:
- * @context: the node's
- * @host: a host that may hold a lease of which its answer was lost
- * @job_id: the job it was asked for
  *
- * As inf_lease_client_give_back(), by the job's id.
+ * Like inf_lease_client_decline(), for a request whose reply was lost. The host finds the lease, if
+ * any, by @job_id.
  */
 void
 inf_lease_client_release_unknown (const InfJobContext *context, const InfPeerId *host,

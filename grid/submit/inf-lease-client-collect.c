@@ -6,29 +6,29 @@
 
 #include <string.h>
 
-/* A part of a file may have a slow link before it. */
-#define LOOK_TIMEOUT_MS 60000
+/* Reading a chunk of a file may take this long over a slow link. */
+#define READ_TIMEOUT_MS 60000
 
-/* Well below the time after which a job gives up collecting. */
+/* This must be well below the job's timeout for collecting. */
 #define OTHER_LISTS_TIMEOUT_US (30 * G_USEC_PER_SEC)
 #define OTHER_LISTS_POLL_MS 10
 
-/* Collecting: the host's answer, the list of outputs where the answer only names it, then the
- * wanted ones.
+/* The state of collecting, which requests the list of outputs, downloads the list if it is not
+ * inline, and then downloads the wanted files.
  *
- * If no output pattern matches on any host, all files are wanted. A host without a match therefore
- * waits for the lists of the others. If these are late, all its files are downloaded, and those
- * that turn out to be unwanted are dropped when the result is written. */
+ * If no output pattern matches on any host, all files are wanted. A host without a match
+ * therefore waits for the lists of the others. If these are late, all its files are downloaded,
+ * and those that turn out to be unwanted are dropped when the result is written. */
 typedef struct
 {
   InfStore *store;
   InfFiles *files;
   InfJobSpec *spec;
-  InfLeaseOutputs outputs; /* as the host told them */
+  InfLeaseOutputs outputs; /* the host's reply */
   GPtrArray *all_clients;  /* of InfLeaseClient: the job's hosts */
-  gint64 deadline_us;      /* monotonic: of waiting for their lists */
+  gint64 deadline_us;      /* monotonic time at which to stop waiting for their lists */
   gboolean has_match;
-  InfFileList *wanted;    /* NULL before */
+  InfFileList *wanted;    /* NULL until the list is filtered */
   InfFileList *unmatched; /* wanted instead if no host has a match; NULL if that adds nothing */
   InfStorePins *pins;
 } Collect;
@@ -64,11 +64,11 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-on_progress (const InfMovement *movement, gpointer user_data)
+on_progress (const InfFetchProgress *movement, gpointer user_data)
 {
-  const InfLeaseMoved moved = { movement->got_bytes, movement->size_bytes, movement->rate };
+  const InfLeaseProgress progress = { movement->got_bytes, movement->size_bytes, movement->rate };
 
-  inf_lease_client_tell_moved (g_task_get_source_object (user_data), &moved);
+  inf_lease_client_set_progress (g_task_get_source_object (user_data), &progress);
 }
 
 static void
@@ -109,7 +109,7 @@ choose_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
             ? inf_stored_list_get (collect->store, &collect->outputs.list, &error)
             : inf_file_list_ref (collect->outputs.files);
 
-  /* That code would be taken for a full disk here, and waited out. */
+  /* The caller would mistake this code for a full local disk, and wait. */
   if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
     error->code = INF_ERROR_INVALID;
   if (!all)
@@ -170,7 +170,9 @@ on_chosen (GObject *source, GAsyncResult *result, gpointer user_data)
                         g_steal_pointer (&task), g_object_unref);
 }
 
-/* There may be a hundred thousand. @task: (transfer full) */
+/* Filters the list in a thread, because it may have 100,000 entries.
+ *
+ * @task: (transfer full) */
 static void
 choose (GTask *task)
 {
@@ -211,7 +213,7 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GTask) task = user_data;
   InfLeaseClient *self = g_task_get_source_object (task);
   Collect *collect = g_task_get_task_data (task);
-  g_autoptr (GBytes) reply = inf_lease_client_take_late_reply (source, result, task);
+  g_autoptr (GBytes) reply = inf_lease_client_take_long_reply (source, result, task);
   GError *error = NULL;
 
   if (!reply)
@@ -231,12 +233,13 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_lease_client_collect_async:
- * @client: a client whose lease is stopped
- * @spec: says which outputs are wanted
- * @all_clients: (element-type InfLeaseClient): those of the job that are being collected from
- * @cancellable: (nullable): gives up
- * @callback: when every wanted output is in the store, where it stays as long as @callback runs
- * @user_data: for @callback
+ * @client: must be stopped
+ * @spec: selects the wanted outputs
+ * @all_clients: (element-type InfLeaseClient): all of the job's clients that are collecting
+ * @cancellable: (nullable)
+ *
+ * Downloads the wanted output files into the store. They stay pinned as long as the #GAsyncResult
+ * exists.
  */
 void
 inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GPtrArray *all_clients,
@@ -245,8 +248,8 @@ inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GPtrAr
 {
   GTask *task = g_task_new (client, cancellable, callback, user_data);
   Collect *collect = g_new0 (Collect, 1);
-  g_autoptr (GBytes) bytes
-      = inf_lease_ref_encode (inf_lease_client_get_lease_id (client), INF_KIND_LEASE_OUTPUTS_ASKED);
+  g_autoptr (GBytes) bytes = inf_lease_ref_encode (inf_lease_client_get_lease_id (client),
+                                                   INF_KIND_LEASE_OUTPUTS_REQUEST);
 
   collect->store = inf_store_ref (client->context->store);
   collect->files = inf_files_ref_for_peer (client->context->files,
@@ -255,16 +258,16 @@ inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec, GPtrAr
   collect->spec = inf_job_spec_ref (spec);
   collect->all_clients = g_ptr_array_ref (all_clients);
   g_task_set_task_data (task, collect, (GDestroyNotify)collect_free);
-  inf_lease_client_ask_patiently (client, INF_METHOD_LEASE_OUTPUTS, bytes, cancellable, on_outputs,
-                                  task);
+  inf_lease_client_call_long (client, INF_METHOD_LEASE_OUTPUTS, bytes, cancellable, on_outputs,
+                              task);
 }
 
 /**
  * inf_lease_client_collect_finish:
- * @client: a lease's client
- * @error: the host's refusal, #INF_ERROR_CORRUPT, or what the link or store says
+ * @error: the host's refusal, #INF_ERROR_CORRUPT, or a link or store error
  *
- * Returns: (transfer full) (nullable): what was brought home, and what could not be
+ * Returns: (transfer full) (nullable): the downloaded files, and those that the host could not
+ *   provide
  */
 InfFileList *
 inf_lease_client_collect_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
@@ -273,7 +276,7 @@ inf_lease_client_collect_finish (InfLeaseClient *client, GAsyncResult *result, G
 }
 
 static void
-on_looked (GObject *source, GAsyncResult *result, gpointer user_data)
+on_read (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
   GBytes *reply = inf_lease_client_take_reply (source, result, task);
@@ -283,41 +286,37 @@ on_looked (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 /**
- * inf_lease_client_look_async:
- * @client: a client whose lease is prepared
- * @path: a file in /job, "" for the list of them
- * @offset: where in the file to begin
- * @cancellable: (nullable): gives up
- * @callback: when the host has looked
- * @user_data: for @callback
+ * inf_lease_client_read_async:
+ * @client: must be prepared
+ * @path: a file in /job, or "" for the list of files
+ * @cancellable: (nullable)
  *
- * Looks into /job while the program runs.
+ * Reads a chunk of a file at @offset, or lists /job, while the program is running.
  */
 void
-inf_lease_client_look_async (InfLeaseClient *client, const char *path, guint64 offset,
+inf_lease_client_read_async (InfLeaseClient *client, const char *path, guint64 offset,
                              GCancellable *cancellable, GAsyncReadyCallback callback,
                              gpointer user_data)
 {
-  InfLeaseLook look = { .path = (char *)path, .offset = offset };
+  InfLeaseBrowse request = { .path = (char *)path, .offset = offset };
 
-  memcpy (look.lease_id, inf_lease_client_get_lease_id (client), sizeof look.lease_id);
-  g_autoptr (GBytes) bytes = inf_lease_look_encode (&look);
-  inf_lease_client_ask (client, INF_METHOD_LEASE_LOOK, bytes, LOOK_TIMEOUT_MS, cancellable,
-                        on_looked, g_task_new (client, cancellable, callback, user_data));
+  memcpy (request.lease_id, inf_lease_client_get_lease_id (client), sizeof request.lease_id);
+  g_autoptr (GBytes) bytes = inf_lease_browse_encode (&request);
+  inf_lease_client_call (client, INF_METHOD_LEASE_BROWSE, bytes, READ_TIMEOUT_MS, cancellable,
+                         on_read, g_task_new (client, cancellable, callback, user_data));
 }
 
 GBytes *
-inf_lease_client_look_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
+inf_lease_client_read_finish (InfLeaseClient *client, GAsyncResult *result, GError **error)
 {
   return g_task_propagate_pointer (G_TASK (result), error);
 }
 
 /**
  * inf_lease_client_get_statement:
- * @client: a lease's client
  *
- * Returns: (transfer none) (nullable): the list of outputs as the host signed it; %NULL before it
- *   was collected
+ * Returns: (transfer none) (nullable): the host's signed list of outputs, or %NULL until it has
+ *   been received
  */
 GBytes *
 inf_lease_client_get_statement (InfLeaseClient *client)

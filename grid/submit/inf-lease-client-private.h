@@ -12,33 +12,33 @@ struct _InfLeaseClient
   InfEndpoint *endpoint;
   InfPublicKey host_key;
   char *host_name;
-  guint64 session; /* which run of the host's node is paid */
+  guint64 session; /* the host's gossip session when payments started */
   InfLeaseRequest request;
-  InfLease *lease;      /* NULL before the host has signed */
-  InfLeasePayer *payer; /* NULL before anything is paid */
-  GBytes *bill;         /* NULL before the host has stopped */
-  char *end_reason;     /* why the host stopped of itself, if it did and has said so */
-  GBytes *statement;    /* the host's signed list of outputs, once it was asked for */
-  gboolean has_listed;  /* the host's list of outputs was read */
-  gboolean has_match;   /* a file on that list matches an output pattern */
-  InfLeaseMoved moved;  /* how far files are on their way to the host, or back */
-  guint look_timer;     /* above 0 while the host works at an answer that takes long */
-  gboolean is_stopped;  /* the host has confirmed that nothing runs any more */
-  gint64 reassured_us;  /* when the host was last told that files move elsewhere */
-  gboolean is_looking;  /* it is being asked how far it is */
-  gboolean is_restored; /* from an earlier run of this node, which signed at most: */
+  InfLease *lease;           /* NULL until granted */
+  InfLeasePayer *payer;      /* NULL until payments start */
+  GBytes *bill;              /* NULL until the host has stopped */
+  char *end_reason;          /* NULL unless the host ended the lease itself */
+  GBytes *statement;         /* the host's signed list of outputs, once received */
+  gboolean has_listed;       /* the host's list of outputs was read */
+  gboolean has_match;        /* a file on that list matches an output pattern */
+  InfLeaseProgress progress; /* of the current upload or download */
+  guint poll_timer;          /* runs during a long call */
+  gboolean is_stopped;       /* the host confirmed that no process is left */
+  gint64 keepalive_us;       /* when the last keepalive was sent */
+  gboolean is_polling;       /* a progress request is pending */
+  gboolean is_restored;      /* from before a node restart; see signed_ucredits */
   guint64 signed_ucredits;
 };
 
 const guint8 *inf_lease_client_get_lease_id (InfLeaseClient *client);
-void inf_lease_client_ask (InfLeaseClient *client, const char *method, GBytes *request,
-                           guint timeout_ms, GCancellable *cancellable,
-                           GAsyncReadyCallback callback, GTask *task);
+void inf_lease_client_call (InfLeaseClient *client, const char *method, GBytes *request,
+                            guint timeout_ms, GCancellable *cancellable,
+                            GAsyncReadyCallback callback, GTask *task);
 GBytes *inf_lease_client_take_reply (GObject *source, GAsyncResult *result, GTask *task);
-void inf_lease_client_tell_moved (InfLeaseClient *client, const InfLeaseMoved *moved);
+void inf_lease_client_set_progress (InfLeaseClient *client, const InfLeaseProgress *progress);
 
-/* inf-lease-client-movement.c */
-void inf_lease_client_ask_patiently (InfLeaseClient *client, const char *method, GBytes *request,
-                                     GCancellable *cancellable, GAsyncReadyCallback callback,
-                                     GTask *task);
-GBytes *inf_lease_client_take_late_reply (GObject *source, GAsyncResult *result, GTask *task);
+/* inf-lease-client-progress.c */
+void inf_lease_client_call_long (InfLeaseClient *client, const char *method, GBytes *request,
+                                 GCancellable *cancellable, GAsyncReadyCallback callback,
+                                 GTask *task);
+GBytes *inf_lease_client_take_long_reply (GObject *source, GAsyncResult *result, GTask *task);

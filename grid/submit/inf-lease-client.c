@@ -4,17 +4,17 @@
 
 #include <string.h>
 
-#define ASK_TIMEOUT_MS 10000
-/* longer than any program is waited for */
+#define REQUEST_TIMEOUT_MS 10000
+/* This is longer than any grace period. */
 #define TERMINATE_TIMEOUT_MS 60000
-#define STOP_TIMEOUT_MS 9000 /* the job core waits for 10 s */
+#define STOP_TIMEOUT_MS 9000 /* the state machine waits 10 s */
 
 G_DEFINE_FINAL_TYPE (InfLeaseClient, inf_lease_client, G_TYPE_OBJECT)
 
 enum
 {
   SIGNAL_SPENT,
-  SIGNAL_MOVED,
+  SIGNAL_PROGRESS,
   SIGNAL_ENDED,
   N_SIGNALS
 };
@@ -26,7 +26,7 @@ inf_lease_client_finalize (GObject *object)
 {
   InfLeaseClient *self = INF_LEASE_CLIENT (object);
 
-  g_clear_handle_id (&self->look_timer, g_source_remove);
+  g_clear_handle_id (&self->poll_timer, g_source_remove);
   if (self->payer)
     g_signal_handlers_disconnect_by_data (self->payer, self);
   g_clear_object (&self->payer);
@@ -47,8 +47,8 @@ inf_lease_client_class_init (InfLeaseClientClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_lease_client_finalize;
   signals[SIGNAL_SPENT] = g_signal_new ("spent", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0,
                                         NULL, NULL, NULL, G_TYPE_NONE, 1, G_TYPE_UINT64);
-  signals[SIGNAL_MOVED] = g_signal_new ("moved", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0,
-                                        NULL, NULL, NULL, G_TYPE_NONE, 0);
+  signals[SIGNAL_PROGRESS] = g_signal_new ("progress", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST,
+                                           0, NULL, NULL, NULL, G_TYPE_NONE, 0);
   signals[SIGNAL_ENDED]
       = g_signal_new ("ended", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                       G_TYPE_NONE, 2, G_TYPE_INT, G_TYPE_STRING);
@@ -62,11 +62,10 @@ inf_lease_client_init (InfLeaseClient *self)
 
 /**
  * inf_lease_client_new:
- * @endpoint: where the host is
- * @host_key: its key, which its signature is checked with
- * @host_name: its name, for messages
+ * @host_key: verifies the host's signatures
+ * @host_name: for messages
  *
- * Returns: (transfer full): a client that has asked for nothing
+ * Returns: (transfer full): a client without a lease
  */
 InfLeaseClient *
 inf_lease_client_new (InfJobContext *context, InfEndpoint *endpoint, const InfPublicKey *host_key,
@@ -83,13 +82,10 @@ inf_lease_client_new (InfJobContext *context, InfEndpoint *endpoint, const InfPu
 
 /**
  * inf_lease_client_new_held:
- * @endpoint: where the host is
- * @host_key: its key
- * @host_name: its name, for messages
- * @lease: what an earlier run of this node holds
- * @signed_ucredits: the highest voucher that it may have sent
+ * @lease: a lease from before this node restarted
+ * @signed_ucredits: the highest voucher that may have been sent
  *
- * Returns: (transfer full): a client that can only be closed
+ * Returns: (transfer full): a client that can be stopped, collected from and closed, but cannot pay
  */
 InfLeaseClient *
 inf_lease_client_new_held (InfJobContext *context, InfEndpoint *endpoint,
@@ -124,9 +120,8 @@ inf_lease_client_get_host_name (InfLeaseClient *client)
 
 /**
  * inf_lease_client_get_lease:
- * @client: a lease's client
  *
- * Returns: (transfer none) (nullable): what the host signed; %NULL before
+ * Returns: (transfer none) (nullable): the signed lease, or %NULL until the host has granted it
  */
 InfLease *
 inf_lease_client_get_lease (InfLeaseClient *client)
@@ -135,23 +130,22 @@ inf_lease_client_get_lease (InfLeaseClient *client)
 }
 
 /**
- * inf_lease_client_get_moved:
- * @client: a lease's client
+ * inf_lease_client_get_progress:
  *
- * Returns: (transfer none): how far its files are on their way there, or back; all zero before any
- *   of them moved
+ * Returns: (transfer none): the progress of the current upload or download; all zero before it
+ *   starts
  */
-const InfLeaseMoved *
-inf_lease_client_get_moved (InfLeaseClient *client)
+const InfLeaseProgress *
+inf_lease_client_get_progress (InfLeaseClient *client)
 {
-  return &client->moved;
+  return &client->progress;
 }
 
 void
-inf_lease_client_tell_moved (InfLeaseClient *self, const InfLeaseMoved *moved)
+inf_lease_client_set_progress (InfLeaseClient *self, const InfLeaseProgress *progress)
 {
-  self->moved = *moved;
-  g_signal_emit (self, signals[SIGNAL_MOVED], 0);
+  self->progress = *progress;
+  g_signal_emit (self, signals[SIGNAL_PROGRESS], 0);
 }
 
 const guint8 *
@@ -161,14 +155,14 @@ inf_lease_client_get_lease_id (InfLeaseClient *self)
 }
 
 void
-inf_lease_client_ask (InfLeaseClient *self, const char *method, GBytes *request, guint timeout_ms,
-                      GCancellable *cancellable, GAsyncReadyCallback callback, GTask *task)
+inf_lease_client_call (InfLeaseClient *self, const char *method, GBytes *request, guint timeout_ms,
+                       GCancellable *cancellable, GAsyncReadyCallback callback, GTask *task)
 {
   inf_links_call_async (self->context->links, self->endpoint, method, request, timeout_ms,
                         cancellable, callback, task);
 }
 
-/* Returns: the reply, or NULL after the task was given the error. */
+/* Returns the reply. On failure, returns the error through @task and returns NULL. */
 GBytes *
 inf_lease_client_take_reply (GObject *source, GAsyncResult *result, GTask *task)
 {
@@ -218,11 +212,10 @@ copy_request (InfLeaseRequest *to, const InfLeaseRequest *from)
 
 /**
  * inf_lease_client_request_async:
- * @client: a new client
- * @request: what is asked for; copied
- * @cancellable: (nullable): gives up
- * @callback: when the host has signed, with terms that match @request, or said no
- * @user_data: for @callback
+ * @request: copied
+ * @cancellable: (nullable)
+ *
+ * Requests a lease. Succeeds if the host signs terms that match @request.
  */
 void
 inf_lease_client_request_async (InfLeaseClient *client, const InfLeaseRequest *request,
@@ -233,8 +226,8 @@ inf_lease_client_request_async (InfLeaseClient *client, const InfLeaseRequest *r
 
   inf_lease_request_clear (&client->request);
   copy_request (&client->request, request);
-  inf_lease_client_ask (client, INF_METHOD_LEASE_REQUEST, bytes, ASK_TIMEOUT_MS, cancellable,
-                        on_requested, g_task_new (client, cancellable, callback, user_data));
+  inf_lease_client_call (client, INF_METHOD_LEASE_REQUEST, bytes, REQUEST_TIMEOUT_MS, cancellable,
+                         on_requested, g_task_new (client, cancellable, callback, user_data));
 }
 
 gboolean
@@ -247,7 +240,7 @@ static void
 on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
-  g_autoptr (GBytes) reply = inf_lease_client_take_late_reply (source, result, task);
+  g_autoptr (GBytes) reply = inf_lease_client_take_long_reply (source, result, task);
   g_auto (InfLeasePrepared) prepared = { 0 };
   GError *error = NULL;
 
@@ -262,11 +255,10 @@ on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_lease_client_prepare_async:
- * @client: a client that holds a lease
- * @prepare: files, participants and limits
- * @cancellable: (nullable): gives up
- * @callback: when the host has every file
- * @user_data: for @callback
+ * @client: must hold a lease
+ * @cancellable: (nullable)
+ *
+ * Sends the job's file list, participants and limits. Completes when the host has every file.
  */
 void
 inf_lease_client_prepare_async (InfLeaseClient *client, const InfLeasePrepare *prepare,
@@ -275,8 +267,8 @@ inf_lease_client_prepare_async (InfLeaseClient *client, const InfLeasePrepare *p
 {
   g_autoptr (GBytes) bytes = inf_lease_prepare_encode (prepare);
 
-  inf_lease_client_ask_patiently (client, INF_METHOD_LEASE_PREPARE, bytes, cancellable, on_prepared,
-                                  g_task_new (client, cancellable, callback, user_data));
+  inf_lease_client_call_long (client, INF_METHOD_LEASE_PREPARE, bytes, cancellable, on_prepared,
+                              g_task_new (client, cancellable, callback, user_data));
 }
 
 gboolean
@@ -286,7 +278,7 @@ inf_lease_client_prepare_finish (InfLeaseClient *client, GAsyncResult *result, G
 }
 
 static void
-on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
+on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
   g_autoptr (GBytes) reply = inf_lease_client_take_reply (source, result, task);
@@ -319,10 +311,10 @@ checked_free (gpointer data)
 
 /**
  * inf_lease_client_check_async:
- * @client: a client whose lease is prepared
- * @cancellable: (nullable): gives up
- * @callback: when the host's sandbox runs and it has pinged the other participants
- * @user_data: for @callback
+ * @client: must be prepared
+ * @cancellable: (nullable)
+ *
+ * Runs the pre-launch check, in which the host starts its sandbox and pings the job's other nodes.
  */
 void
 inf_lease_client_check_async (InfLeaseClient *client, GCancellable *cancellable,
@@ -333,8 +325,8 @@ inf_lease_client_check_async (InfLeaseClient *client, GCancellable *cancellable,
   GTask *task = g_task_new (client, cancellable, callback, user_data);
 
   g_task_set_task_data (task, g_new0 (InfLeaseChecked, 1), checked_free);
-  inf_lease_client_ask (client, INF_METHOD_LEASE_CHECK, bytes, INF_LEASE_CHECK_TIMEOUT_MS,
-                        cancellable, on_checked, task);
+  inf_lease_client_call (client, INF_METHOD_LEASE_CHECK, bytes, INF_LEASE_CHECK_TIMEOUT_MS,
+                         cancellable, on_checked, task);
 }
 
 /* Returns: (transfer none) (nullable): the host's reply, valid as long as @result */
@@ -347,10 +339,10 @@ inf_lease_client_check_finish (InfLeaseClient *client, GAsyncResult *result, GEr
 
 /**
  * inf_lease_client_terminate_async:
- * @client: a client whose host runs the program
- * @cancellable: (nullable): gives up
- * @callback: when the program was asked to end and has ended there, or the host is unreachable
- * @user_data: for @callback
+ * @cancellable: (nullable)
+ *
+ * Asks the host to send SIGTERM to the running program. Completes when the program has exited
+ * there, or fails if the host is unreachable.
  */
 void
 inf_lease_client_terminate_async (InfLeaseClient *client, GCancellable *cancellable,
@@ -359,9 +351,9 @@ inf_lease_client_terminate_async (InfLeaseClient *client, GCancellable *cancella
   g_autoptr (GBytes) bytes
       = inf_lease_ref_encode (inf_lease_client_get_lease_id (client), INF_KIND_LEASE_TERMINATE);
 
-  inf_lease_client_ask (client, INF_METHOD_LEASE_TERMINATE, bytes, TERMINATE_TIMEOUT_MS,
-                        cancellable, on_answered,
-                        g_task_new (client, cancellable, callback, user_data));
+  inf_lease_client_call (client, INF_METHOD_LEASE_TERMINATE, bytes, TERMINATE_TIMEOUT_MS,
+                         cancellable, on_reply,
+                         g_task_new (client, cancellable, callback, user_data));
 }
 
 gboolean
@@ -384,11 +376,9 @@ on_ended (InfLeasePayer *payer, int code, const char *reason, gpointer user_data
 
 /**
  * inf_lease_client_start_paying:
- * @client: a client whose lease is checked
- * @escrowed_ucredits: what the ledger holds for it
- * @time_limit_us: how long the program may run
- * @now_us: monotonic time, the same for all hosts of a job
- * @error: when that does not cover the first step
+ * @escrowed_ucredits: the credits reserved for this lease
+ * @now_us: the monotonic start time, which must be the same for all hosts of a job
+ * @error: set if the reserved credits do not cover the first step
  */
 gboolean
 inf_lease_client_start_paying (InfLeaseClient *client, guint64 escrowed_ucredits,
@@ -405,18 +395,18 @@ inf_lease_client_start_paying (InfLeaseClient *client, guint64 escrowed_ucredits
   return inf_lease_payer_start (client->payer, now_us, error);
 }
 
-/* Returns: that of #InfPeerInfo when paying began */
+/* Returns the host's gossip session number from when payments started. */
 guint64
 inf_lease_client_get_session (InfLeaseClient *client)
 {
   return client->session;
 }
 
-/* As inf_lease_payer_get_silence_us(). */
+/* See inf_lease_payer_get_outage_us(). */
 gint64
-inf_lease_client_get_silence_us (InfLeaseClient *client)
+inf_lease_client_get_outage_us (InfLeaseClient *client)
 {
-  return client->payer ? inf_lease_payer_get_silence_us (client->payer) : 0;
+  return client->payer ? inf_lease_payer_get_outage_us (client->payer) : 0;
 }
 
 void
@@ -457,10 +447,10 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_lease_client_stop_async:
- * @client: a client that holds a lease
- * @reason: one line for the host's owner
- * @callback: when nothing of the job runs on the host any more and its bill is here
- * @user_data: for @callback
+ * @client: must hold a lease
+ * @reason: a one-line message for the host's owner
+ *
+ * Stops the job on the host. Completes when no process is left there and the bill has arrived.
  */
 void
 inf_lease_client_stop_async (InfLeaseClient *client, const char *reason,
@@ -472,8 +462,8 @@ inf_lease_client_stop_async (InfLeaseClient *client, const char *reason,
   memcpy (stop.lease_id, inf_lease_client_get_lease_id (client), sizeof stop.lease_id);
   stop.reason = g_strdup (reason);
   g_autoptr (GBytes) bytes = inf_lease_stop_encode (&stop);
-  inf_lease_client_ask (client, INF_METHOD_LEASE_STOP, bytes, STOP_TIMEOUT_MS, NULL, on_stopped,
-                        g_task_new (client, NULL, callback, user_data));
+  inf_lease_client_call (client, INF_METHOD_LEASE_STOP, bytes, STOP_TIMEOUT_MS, NULL, on_stopped,
+                         g_task_new (client, NULL, callback, user_data));
 }
 
 gboolean
@@ -490,10 +480,9 @@ inf_lease_client_is_stopped (InfLeaseClient *client)
 
 /**
  * inf_lease_client_get_end_reason:
- * @client: a lease's client
  *
- * Returns: (transfer none) (nullable): why the host ended the lease of itself, as it said when
- *   stopped; %NULL when it did not
+ * Returns: (transfer none) (nullable): the reason from the host's stop reply if the host ended the
+ *   lease itself, otherwise %NULL
  */
 const char *
 inf_lease_client_get_end_reason (InfLeaseClient *client)

@@ -12,15 +12,14 @@ G_DECLARE_FINAL_TYPE (InfLeaseClient, inf_lease_client, INF, LEASE_CLIENT, GObje
 /**
  * InfLeaseClient:
  *
- * One lease as its client holds it: asked for, prepared, paid, stopped, collected, closed. Each
- * step is one question to the host, in that order; none waits longer than the time-out in the
- * source.
+ * The submitter's side of one lease. Its steps are request, prepare, check, pay, stop, collect and
+ * close, in that order.
  *
  * Signals:
- * `spent` (guint64 ucredits): what the lease has cost so far grew
- * `moved`: files that were staged or are collected are further: inf_lease_client_get_moved()
- * `ended` (InfError code, char *reason): the lease can't go on: the host stopped serving, it can't
- * be reached, or the credits are used up. Stop and close it; the signal comes once.
+ * `spent` (guint64 ucredits): the cost so far has grown
+ * `progress`: a file transfer has advanced; see inf_lease_client_get_progress()
+ * `ended` (InfError code, char *reason): the host stopped serving, is unreachable, or the credits
+ * are used up. The caller must stop and close the lease. Emitted once
  */
 
 InfLeaseClient *inf_lease_client_new (InfJobContext *context, InfEndpoint *endpoint,
@@ -34,7 +33,7 @@ const InfPublicKey *inf_lease_client_get_host_key (InfLeaseClient *client);
 const char *inf_lease_client_get_host_name (InfLeaseClient *client);
 InfLease *inf_lease_client_get_lease (InfLeaseClient *client);
 
-const InfLeaseMoved *inf_lease_client_get_moved (InfLeaseClient *client);
+const InfLeaseProgress *inf_lease_client_get_progress (InfLeaseClient *client);
 
 void inf_lease_client_request_async (InfLeaseClient *client, const InfLeaseRequest *request,
                                      GCancellable *cancellable, GAsyncReadyCallback callback,
@@ -64,8 +63,8 @@ void inf_lease_client_stop_paying (InfLeaseClient *client);
 
 void inf_lease_client_stop_async (InfLeaseClient *client, const char *reason,
                                   GAsyncReadyCallback callback, gpointer user_data);
-void inf_lease_client_reassure (InfLeaseClient *client);
-gint64 inf_lease_client_get_silence_us (InfLeaseClient *client);
+void inf_lease_client_send_keepalive (InfLeaseClient *client);
+gint64 inf_lease_client_get_outage_us (InfLeaseClient *client);
 guint64 inf_lease_client_get_session (InfLeaseClient *client);
 gboolean inf_lease_client_is_stopped (InfLeaseClient *client);
 const char *inf_lease_client_get_end_reason (InfLeaseClient *client);
@@ -78,10 +77,10 @@ void inf_lease_client_collect_async (InfLeaseClient *client, InfJobSpec *spec,
 InfFileList *inf_lease_client_collect_finish (InfLeaseClient *client, GAsyncResult *result,
                                               GError **error);
 
-void inf_lease_client_look_async (InfLeaseClient *client, const char *path, guint64 offset,
+void inf_lease_client_read_async (InfLeaseClient *client, const char *path, guint64 offset,
                                   GCancellable *cancellable, GAsyncReadyCallback callback,
                                   gpointer user_data);
-GBytes *inf_lease_client_look_finish (InfLeaseClient *client, GAsyncResult *result, GError **error);
+GBytes *inf_lease_client_read_finish (InfLeaseClient *client, GAsyncResult *result, GError **error);
 
 GBytes *inf_lease_client_get_statement (InfLeaseClient *client);
 
@@ -89,10 +88,10 @@ void inf_lease_client_close_async (InfLeaseClient *client, GAsyncReadyCallback c
                                    gpointer user_data);
 gboolean inf_lease_client_close_finish (InfLeaseClient *client, GAsyncResult *result,
                                         guint64 *ret_paid_ucredits, GError **error);
-void inf_lease_client_give_back (InfLeaseClient *client);
+void inf_lease_client_decline (InfLeaseClient *client);
 void inf_lease_client_release (const InfJobContext *context, const InfPeerId *host,
                                const guint8 id[INF_LEASE_ID_SIZE_BYTES]);
 void inf_lease_client_release_unknown (const InfJobContext *context, const InfPeerId *host,
                                        const guint8 job_id[INF_JOB_ID_SIZE_BYTES]);
-gboolean inf_lease_client_close_alone (InfLeaseClient *client, guint64 *ret_paid_ucredits,
-                                       GError **error);
+gboolean inf_lease_client_close_locally (InfLeaseClient *client, guint64 *ret_paid_ucredits,
+                                         GError **error);

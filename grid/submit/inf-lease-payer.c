@@ -7,9 +7,9 @@
 
 #include <string.h>
 
-/* An unanswered voucher is sent again: the host's disk may have had no room for it. */
+/* An unacknowledged voucher is resent, because the host's disk may have been full. */
 #define PAY_TIMEOUT_MS 5000
-#define SILENCE_TICK_US G_TIME_SPAN_SECOND
+#define OUTAGE_TICK_US G_TIME_SPAN_SECOND
 
 struct _InfLeasePayer
 {
@@ -20,11 +20,11 @@ struct _InfLeasePayer
   char *host_name;
   InfLease *lease;
   InfMeterClient *meter;
-  GCancellable *cancellable; /* of the voucher under way */
+  GCancellable *cancellable; /* for the voucher in flight */
   guint timer;
   InfLinkHold *hold;
-  InfVoucher voucher; /* the last one */
-  gboolean is_unanswered;
+  InfVoucher voucher; /* the latest voucher */
+  gboolean is_unacknowledged;
   gint64 signed_us;
   gboolean must_resend;
   gboolean is_started;
@@ -87,13 +87,11 @@ inf_lease_payer_init (InfLeasePayer *self)
 
 /**
  * inf_lease_payer_new:
- * @endpoint: where the host is
- * @host_name: its name, for messages
- * @lease: what is paid
- * @escrowed_ucredits: what the ledger holds for it
- * @time_limit_us: how long the program may run
+ * @host_name: for messages
+ * @escrowed_ucredits: the credits reserved for @lease
+ * @time_limit_us: the maximum running time
  *
- * Returns: (transfer full): a payer that has paid nothing
+ * Returns: (transfer full): a payer that has not started
  */
 InfLeasePayer *
 inf_lease_payer_new (InfJobContext *context, InfEndpoint *endpoint, const char *host_name,
@@ -126,7 +124,7 @@ on_paid (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
   InfLeasePaid paid;
 
-  self->is_unanswered = !reply;
+  self->is_unacknowledged = !reply;
   if (self->is_finished)
     return;
   if (reply && inf_lease_paid_decode (&paid, reply, &error))
@@ -137,12 +135,12 @@ on_paid (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   self->must_resend = !reply;
-  /* Any other failure is the meter's to judge: an unacknowledged step ends the lease. */
+  /* The meter handles other failures: it ends the lease if a voucher stays unacknowledged. */
   poll_meter (self);
 }
 
-/* The ledger knows of the voucher before the host does, so that a crash forgets none. A full disk
- * is waited for like an outage. */
+/* Records the voucher in the ledger before sending it, so that a crash cannot lose it. A full
+ * disk is treated like a network outage. */
 static void
 send_voucher (InfLeasePayer *self)
 {
@@ -183,8 +181,8 @@ wait_for_deadline (InfLeasePayer *self, gint64 now_us)
   gint64 deadline_us = inf_meter_client_get_deadline_us (self->meter);
 
   g_clear_handle_id (&self->timer, g_source_remove);
-  if (self->is_unanswered && !self->is_finished)
-    deadline_us = MIN (deadline_us, now_us + SILENCE_TICK_US);
+  if (self->is_unacknowledged && !self->is_finished)
+    deadline_us = MIN (deadline_us, now_us + OUTAGE_TICK_US);
   if (deadline_us == G_MAXINT64)
     return;
   gint64 wait_ms = (MAX (deadline_us - now_us, 0) + 999) / 1000;
@@ -194,7 +192,7 @@ wait_for_deadline (InfLeasePayer *self, gint64 now_us)
 static void
 poll_meter (InfLeasePayer *self)
 {
-  g_autoptr (InfLeasePayer) keep = g_object_ref (self);
+  g_autoptr (InfLeasePayer) self_ref = g_object_ref (self);
   gint64 now_us = g_get_monotonic_time ();
   g_autofree char *reason = NULL;
 
@@ -207,18 +205,18 @@ poll_meter (InfLeasePayer *self)
     case INF_METER_CLIENT_WAIT:
       break;
     case INF_METER_CLIENT_PAY:
-      self->is_unanswered = TRUE;
+      self->is_unacknowledged = TRUE;
       self->signed_us = now_us;
       send_voucher (self);
       break;
     case INF_METER_CLIENT_STOP_CREDITS:
-      end_payments (self, INF_ERROR_NO_CREDITS, "the credits set aside for the job are used up");
+      end_payments (self, INF_ERROR_NO_CREDITS, "the credits reserved for the job are used up");
       return;
     case INF_METER_CLIENT_STOP_TIME_LIMIT:
-      /* The job's own clock ends the program; there is nothing more to pay. */
+      /* The job enforces its time limit itself, and there is nothing more to pay. */
       return;
     case INF_METER_CLIENT_STOP_UNSERVED:
-      reason = g_strdup_printf ("%s no longer answers to payments", self->host_name);
+      reason = g_strdup_printf ("%s stopped acknowledging payments", self->host_name);
       end_payments (self, INF_ERROR_UNREACHABLE, reason);
       return;
     }
@@ -227,11 +225,10 @@ poll_meter (InfLeasePayer *self)
 
 /**
  * inf_lease_payer_start:
- * @payer: a new payer
- * @now_us: monotonic time: when the program has begun
- * @error: when the escrow does not even cover the first voucher
+ * @now_us: the monotonic time at which the program started
+ * @error: set if the reserved credits do not cover the first voucher
  *
- * From here on running time is paid.
+ * Starts paying for running time.
  */
 gboolean
 inf_lease_payer_start (InfLeasePayer *payer, gint64 now_us, GError **error)
@@ -239,7 +236,8 @@ inf_lease_payer_start (InfLeasePayer *payer, gint64 now_us, GError **error)
   if (!inf_meter_client_start (payer->meter, now_us, error))
     return FALSE;
   payer->is_started = TRUE;
-  /* One step longer than the meter, which can give the better reason. */
+  /* Hold the link one step longer than the meter waits, so that the meter's more specific error
+   * is reported first. */
   const InfLeaseTerms *terms = inf_lease_get_terms (payer->lease);
   payer->hold = inf_links_hold (payer->context->links, inf_endpoint_get_peer_id (payer->endpoint),
                                 2 * terms->step_us + terms->grace_us);
@@ -250,7 +248,7 @@ inf_lease_payer_start (InfLeasePayer *payer, gint64 now_us, GError **error)
 /**
  * inf_lease_payer_finish:
  *
- * The program has stopped, or must: nothing more is signed. May be called again.
+ * Stops signing vouchers. May be called more than once.
  */
 void
 inf_lease_payer_finish (InfLeasePayer *payer)
@@ -264,15 +262,15 @@ inf_lease_payer_finish (InfLeasePayer *payer)
 }
 
 /**
- * inf_lease_payer_get_silence_us:
+ * inf_lease_payer_get_outage_us:
  *
- * Returns: for how long the last voucher has had no answer; 0: it has one. Meanwhile `spent` is
+ * Returns: how long the latest voucher has been unacknowledged, or 0. During that time, `spent` is
  *   emitted every second
  */
 gint64
-inf_lease_payer_get_silence_us (InfLeasePayer *payer)
+inf_lease_payer_get_outage_us (InfLeasePayer *payer)
 {
-  return payer->is_unanswered ? g_get_monotonic_time () - payer->signed_us : 0;
+  return payer->is_unacknowledged ? g_get_monotonic_time () - payer->signed_us : 0;
 }
 
 gboolean
@@ -283,10 +281,12 @@ inf_lease_payer_is_started (InfLeasePayer *payer)
 
 /**
  * inf_lease_payer_settle:
- * @payer: a started payer; it is finished by this at the latest
- * @bill: (nullable): the host's bill, verified; %NULL when the host can't be asked
- * @ret_settlement: (out): what is paid in the end: the bill, or the last voucher where there is
- *   none that stands
+ * @payer: must have started
+ * @bill: (nullable): the host's verified bill, or %NULL if there is none
+ * @ret_settlement: (out): the amount of @bill if it is acceptable, otherwise that of the last
+ *   voucher
+ *
+ * Stops paying and determines the final amount.
  */
 void
 inf_lease_payer_settle (InfLeasePayer *payer, const InfBill *bill, InfSettlement *ret_settlement)
@@ -298,5 +298,5 @@ inf_lease_payer_settle (InfLeasePayer *payer, const InfBill *bill, InfSettlement
     return;
   if (error)
     g_warning ("%s: %s", payer->host_name, error->message);
-  inf_meter_client_settle_alone (payer->meter, ret_settlement);
+  inf_meter_client_settle_without_bill (payer->meter, ret_settlement);
 }

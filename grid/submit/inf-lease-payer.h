@@ -11,12 +11,12 @@ G_DECLARE_FINAL_TYPE (InfLeasePayer, inf_lease_payer, INF, LEASE_PAYER, GObject)
 /**
  * InfLeasePayer:
  *
- * Pays one lease step by step while its program runs: the client's meter, its vouchers written to
- * the ledger before they leave, and the host's acknowledgements.
+ * Pays for one lease in steps while the program is running. It records each voucher in the ledger,
+ * sends it, and passes the host's acknowledgement to the meter.
  *
  * Signals:
- * `spent` (guint64 ucredits): what the running time has cost so far
- * `ended` (int code, char *reason): no further voucher will be signed; once
+ * `spent` (guint64 ucredits): the cost of the running time so far
+ * `ended` (int code, char *reason): no more vouchers will be signed; emitted once
  */
 
 InfLeasePayer *inf_lease_payer_new (InfJobContext *context, InfEndpoint *endpoint,
@@ -25,7 +25,7 @@ InfLeasePayer *inf_lease_payer_new (InfJobContext *context, InfEndpoint *endpoin
 
 gboolean inf_lease_payer_start (InfLeasePayer *payer, gint64 now_us, GError **error);
 void inf_lease_payer_finish (InfLeasePayer *payer);
-gint64 inf_lease_payer_get_silence_us (InfLeasePayer *payer);
+gint64 inf_lease_payer_get_outage_us (InfLeasePayer *payer);
 gboolean inf_lease_payer_is_started (InfLeasePayer *payer);
 
 void inf_lease_payer_settle (InfLeasePayer *payer, const InfBill *bill,

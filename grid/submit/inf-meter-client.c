@@ -5,23 +5,22 @@
 
 #include <string.h>
 
-/* How a client pays for one lease.
+/* Decides when and how much the submitter pays for one lease. It does no I/O.
  *
  *             start                      finish
  *   READY ─────────────▶ RUNNING ─────────────────────▶ FINISHED
  *     │                  │    ▲                            │
- *     │            PAY   ▼    │ acknowledged               │ bill in order: settle_bill
- *     │                IN FLIGHT                           │ no bill, no host: settle_alone
+ *     │            PAY   ▼    │ acknowledged               │ valid bill: settle_bill
+ *     │                IN FLIGHT                           │ otherwise: settle_without_bill
  *     └─────────────── finish (nothing was paid) ──────────▶ settlement
  *
- * A voucher covers the running time so far, in whole halves of a step, and one step beyond; the
- * next is due when half a step is left. So all hosts of a job are paid at the same times, and their
- * vouchers come to the disk together. Only one is ever in flight, so a host that is gone holds at
- * most one step more than it had served when it was last heard of.
+ * A voucher covers the running time so far, rounded down to half a step, plus one step. The next
+ * one is due when half a step remains. All hosts of a job are therefore paid at the same moments,
+ * and their vouchers are written to disk together. Only one voucher is in flight at a time, so a
+ * lost host is overpaid by at most one step beyond its last reply.
  *
- * The client's clock starts before the host's (the first voucher travels in between) and stops
- * after it (the bill travels in between), so a host that counts truly never bills more time than
- * the client counts. */
+ * The submitter's clock starts before the first voucher reaches the host, and stops after the
+ * host's. An honest host therefore never bills more time than the submitter measures. */
 
 typedef enum
 {
@@ -61,9 +60,9 @@ duration_ms (const InfLease *lease)
 
 /**
  * inf_meter_client_new:
- * @lease: what is paid for; a reference is taken
- * @escrowed_ucredits: what is set aside for it: no voucher ever goes beyond
- * @time_limit_us: how long the program may run, above 0
+ * @lease: a reference is taken
+ * @escrowed_ucredits: the reserved credits, which no voucher exceeds
+ * @time_limit_us: the maximum running time, greater than 0
  *
  * Returns: (transfer full): a meter that has not started
  */
@@ -80,7 +79,7 @@ inf_meter_client_new (InfLease *lease, guint64 escrowed_ucredits, gint64 time_li
 
 /**
  * inf_meter_client_restore:
- * @lease: what was paid for before this node restarted; a reference is taken
+ * @lease: a lease from before this node restarted; a reference is taken
  * @signed_ucredits: the highest voucher that may have been sent
  *
  * Returns: (transfer full): a finished meter, for settling
@@ -91,7 +90,7 @@ inf_meter_client_restore (InfLease *lease, guint64 signed_ucredits)
   guint64 price_ucredits = inf_lease_get_terms (lease)->price_ucredits;
   InfMeterClient *meter = inf_meter_client_new (lease, signed_ucredits, G_MAXINT64);
 
-  /* The longest time of the same cost: the voucher's own, or too little longer to cost more. */
+  /* The voucher's duration was not stored, so use the longest duration that has the same cost. */
   meter->covers_ms
       = MIN (inf_price_affordable_ms (price_ucredits, signed_ucredits), duration_ms (lease));
   meter->phase = FINISHED;
@@ -131,11 +130,10 @@ elapsed_us (const InfMeterClient *meter, gint64 now_us)
 
 /**
  * inf_meter_client_start:
- * @meter: a meter that has not started
  * @now_us: monotonic time
- * @error: #INF_ERROR_NO_CREDITS when not even the first step is escrowed
+ * @error: #INF_ERROR_NO_CREDITS if the reserved credits do not cover the first step
  *
- * The first voucher is due at once: inf_meter_client_poll() gives it.
+ * Starts the meter. The first voucher is due immediately; get it from inf_meter_client_poll().
  */
 gboolean
 inf_meter_client_start (InfMeterClient *meter, gint64 now_us, GError **error)
@@ -148,9 +146,10 @@ inf_meter_client_start (InfMeterClient *meter, gint64 now_us, GError **error)
     {
       g_autofree char *needed
           = inf_ucredits_to_text ((gint64)inf_price_cost (terms->price_ucredits, first_ms));
-      g_autofree char *there = inf_ucredits_to_text ((gint64)meter->escrowed_ucredits);
+      g_autofree char *reserved = inf_ucredits_to_text ((gint64)meter->escrowed_ucredits);
       g_set_error (error, INF_ERROR, INF_ERROR_NO_CREDITS,
-                   "the first step costs %s credits and %s are set aside", needed, there);
+                   "not enough credits: the first payment is %s, but only %s are reserved", needed,
+                   reserved);
       return FALSE;
     }
   meter->phase = RUNNING;
@@ -158,8 +157,8 @@ inf_meter_client_start (InfMeterClient *meter, gint64 now_us, GError **error)
   return TRUE;
 }
 
-/* When the job has to stop on this side, in running time. Where credits are the limit it is half a
- * step before they are used up, so that the program has ended before the first unpaid second. */
+/* Returns the running time at which the job must stop. If credits are the limit, that is half a
+ * step before they run out, so that the program has ended before any unpaid time. */
 static gint64
 stop_at_us (const InfMeterClient *meter, InfMeterClientAction *ret_action)
 {
@@ -174,7 +173,7 @@ stop_at_us (const InfMeterClient *meter, InfMeterClientAction *ret_action)
   return (gint64)meter->time_limit_ms * 1000;
 }
 
-/* Once this long without an answer, the host has stopped the job for want of payment. */
+/* Returns when the host will have stopped the job for lack of payment, if no reply arrives. */
 static gint64
 unserved_at_us (const InfMeterClient *meter)
 {
@@ -187,7 +186,7 @@ cover_limit_ms (const InfMeterClient *meter)
   return MIN (affordable_ms (meter), meter->time_limit_ms);
 }
 
-/* In running time; G_MAXINT64 when everything that may be paid is paid. */
+/* Returns the running time at which the next voucher is due, or G_MAXINT64 if there are no more. */
 static gint64
 pay_at_us (const InfMeterClient *meter)
 {
@@ -215,7 +214,7 @@ make_voucher (InfMeterClient *meter, gint64 now_us, InfVoucher *ret_voucher)
   ret_voucher->cumulative_ucredits = inf_price_cost (terms->price_ucredits, meter->covers_ms);
 }
 
-/* Time that no voucher covers is not counted, here as on the host. */
+/* Excludes time that no voucher covers, as the host's meter does. */
 static void
 skip_outage (InfMeterClient *meter, gint64 now_us)
 {
@@ -226,10 +225,10 @@ skip_outage (InfMeterClient *meter, gint64 now_us)
 /**
  * inf_meter_client_poll:
  * @now_us: monotonic time
- * @ret_voucher: (out): what to sign and send, set for %INF_METER_CLIENT_PAY only
+ * @ret_voucher: (out): the voucher to sign and send; set only for %INF_METER_CLIENT_PAY
  *
- * What to do now. Book the voucher with inf_ledger_note_signed() before it is sent: after a crash,
- * the ledger must know of every voucher that a host may hold.
+ * Determines the next action. Record a voucher with inf_ledger_note_signed() before sending it:
+ * after a crash, the ledger must know about every voucher that a host may hold.
  *
  * Returns: the action; a stop is repeated until inf_meter_client_finish()
  */
@@ -255,8 +254,8 @@ inf_meter_client_poll (InfMeterClient *meter, gint64 now_us, InfVoucher *ret_vou
 /**
  * inf_meter_client_get_deadline_us:
  *
- * Returns: the monotonic time at which inf_meter_client_poll() has something to do; G_MAXINT64:
- *   never, as things stand
+ * Returns: the monotonic time at which to call inf_meter_client_poll() next, or %G_MAXINT64 if
+ *   nothing is due
  */
 gint64
 inf_meter_client_get_deadline_us (const InfMeterClient *meter)
@@ -276,7 +275,7 @@ inf_meter_client_get_deadline_us (const InfMeterClient *meter)
 
 /**
  * inf_meter_client_acknowledged:
- * @cumulative_ucredits: the highest voucher that the host says it has
+ * @cumulative_ucredits: the highest voucher that the host has acknowledged
  * @now_us: monotonic time
  */
 void
@@ -288,7 +287,8 @@ inf_meter_client_acknowledged (InfMeterClient *meter, guint64 cumulative_ucredit
 
 /**
  * inf_meter_client_set_escrowed:
- * @escrowed_ucredits: what is set aside now; never less than before
+ *
+ * Raises the amount of reserved credits. A lower amount is ignored.
  */
 void
 inf_meter_client_set_escrowed (InfMeterClient *meter, guint64 escrowed_ucredits)
@@ -298,10 +298,9 @@ inf_meter_client_set_escrowed (InfMeterClient *meter, guint64 escrowed_ucredits)
 
 /**
  * inf_meter_client_finish:
- * @meter: a meter in any state
- * @now_us: monotonic time: the program has ended, or is told to
+ * @now_us: the monotonic time at which the program ended or was told to stop
  *
- * No voucher is due any more.
+ * Stops the meter, in any state. No more vouchers are due afterwards.
  */
 void
 inf_meter_client_finish (InfMeterClient *meter, gint64 now_us)
@@ -323,13 +322,13 @@ settle (const InfMeterClient *meter, guint64 served_ms, InfSettlement *ret_settl
 
 /**
  * inf_meter_client_settle_bill:
- * @meter: a finished meter
- * @bill: the host's bill, verified by inf_bill_verify()
- * @ret_settlement: (out): what to book, sign and send: the bill's amount; left alone on failure
- * @error: #INF_ERROR_INVALID: the bill is for more than was served or promised
+ * @meter: must be finished
+ * @bill: verified by inf_bill_verify()
+ * @ret_settlement: (out): the settlement for the billed time; unchanged on failure
+ * @error: #INF_ERROR_INVALID if the bill is not acceptable
  *
- * A bill stands when it is within the last voucher and within one step of this side's own clock.
- * When it does not, inf_meter_client_settle_alone() says what to settle instead.
+ * Accepts a bill that does not exceed the last voucher, and exceeds the locally measured time by at
+ * most one step. Otherwise, use inf_meter_client_settle_without_bill().
  */
 gboolean
 inf_meter_client_settle_bill (InfMeterClient *meter, const InfBill *bill,
@@ -341,15 +340,17 @@ inf_meter_client_settle_bill (InfMeterClient *meter, const InfBill *bill,
   g_return_val_if_fail (meter->phase == FINISHED, FALSE);
   if (memcmp (bill->lease_id, terms->lease_id, sizeof bill->lease_id) != 0)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "bill for another lease");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "the bill is for a different lease");
       return FALSE;
     }
   if (bill->served_ms > meter->covers_ms
       || bill->served_ms > own_ms + (guint64)terms->step_us / 1000)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "bill for %" G_GUINT64_FORMAT " ms, where this side counts %" G_GUINT64_FORMAT
-                   " ms and has promised %" G_GUINT64_FORMAT " ms",
+                   "the bill is for %" G_GUINT64_FORMAT
+                   " ms, but this node measured %" G_GUINT64_FORMAT
+                   " ms and its vouchers cover %" G_GUINT64_FORMAT " ms",
                    bill->served_ms, own_ms, meter->covers_ms);
       return FALSE;
     }
@@ -358,16 +359,16 @@ inf_meter_client_settle_bill (InfMeterClient *meter, const InfBill *bill,
 }
 
 /**
- * inf_meter_client_settle_alone:
- * @meter: a finished meter
- * @ret_settlement: (out): what to book and sign; it is sent when the host is back
+ * inf_meter_client_settle_without_bill:
+ * @meter: must be finished
+ * @ret_settlement: (out): the settlement to record, sign and deliver later
  *
- * For a host that can't be asked, or whose bill does not stand. The amount is the last voucher's,
- * as the host may hold that and is entitled to it: less could leave it with credits that nobody
- * has paid.
+ * Settles without an acceptable bill. The amount is that of the last voucher, because the host may
+ * hold it and is entitled to it. A smaller amount could leave the host with credits that were never
+ * paid.
  */
 void
-inf_meter_client_settle_alone (InfMeterClient *meter, InfSettlement *ret_settlement)
+inf_meter_client_settle_without_bill (InfMeterClient *meter, InfSettlement *ret_settlement)
 {
   settle (meter, meter->covers_ms, ret_settlement);
 }
@@ -376,7 +377,7 @@ inf_meter_client_settle_alone (InfMeterClient *meter, InfSettlement *ret_settlem
  * inf_meter_client_get_spent_ucredits:
  * @now_us: monotonic time
  *
- * Returns: the cost of the running time so far, by this side's clock: what a display counts up
+ * Returns: the cost of the locally measured running time so far, for display
  */
 guint64
 inf_meter_client_get_spent_ucredits (const InfMeterClient *meter, gint64 now_us)
@@ -389,7 +390,7 @@ inf_meter_client_get_spent_ucredits (const InfMeterClient *meter, gint64 now_us)
 /**
  * inf_meter_client_get_signed_ucredits:
  *
- * Returns: the highest voucher made so far: what the host can claim at most
+ * Returns: the highest voucher so far, which is the most that the host can claim
  */
 guint64
 inf_meter_client_get_signed_ucredits (const InfMeterClient *meter)

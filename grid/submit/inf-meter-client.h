@@ -9,11 +9,11 @@ typedef struct _InfMeterClient InfMeterClient;
 /**
  * InfMeterClientAction:
  * @INF_METER_CLIENT_WAIT: nothing to do before inf_meter_client_get_deadline_us()
- * @INF_METER_CLIENT_PAY: sign and send the voucher that was filled in
- * @INF_METER_CLIENT_STOP_CREDITS: what is escrowed ends within half a step: stop the job now
- * @INF_METER_CLIENT_STOP_TIME_LIMIT: the time limit, or the lease's own end, is reached: stop it
- * @INF_METER_CLIENT_STOP_UNSERVED: the host has not acknowledged a voucher for so long that it
- *   must have stopped the job itself: stop it, nothing more is paid
+ * @INF_METER_CLIENT_PAY: sign and send the returned voucher
+ * @INF_METER_CLIENT_STOP_CREDITS: stop the job; the reserved credits run out within half a step
+ * @INF_METER_CLIENT_STOP_TIME_LIMIT: stop the job; the time limit or the lease's expiry is reached
+ * @INF_METER_CLIENT_STOP_UNSERVED: stop the job; a voucher has been unacknowledged for so long that
+ *   the host must have stopped it already
  */
 typedef enum
 {
@@ -39,7 +39,7 @@ void inf_meter_client_finish (InfMeterClient *meter, gint64 now_us);
 
 gboolean inf_meter_client_settle_bill (InfMeterClient *meter, const InfBill *bill,
                                        InfSettlement *ret_settlement, GError **error);
-void inf_meter_client_settle_alone (InfMeterClient *meter, InfSettlement *ret_settlement);
+void inf_meter_client_settle_without_bill (InfMeterClient *meter, InfSettlement *ret_settlement);
 
 gint64 inf_meter_client_get_deadline_us (const InfMeterClient *meter);
 guint64 inf_meter_client_get_spent_ucredits (const InfMeterClient *meter, gint64 now_us);

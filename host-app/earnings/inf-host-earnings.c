@@ -3,7 +3,7 @@
 #include "host-app/earnings/inf-usage.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-credits-label.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 #include "widgets/plot/inf-plot.h"
 
 #include <glib/gi18n.h>
@@ -39,7 +39,7 @@ G_DEFINE_FINAL_TYPE (InfHostEarnings, inf_host_earnings, ADW_TYPE_BIN)
 static void
 show_value (GtkLabel *label, InfSeries *series, char *text)
 {
-  gtk_label_set_text (label, inf_series_get_length (series) ? text : _ ("Nothing measured yet"));
+  gtk_label_set_text (label, inf_series_get_length (series) ? text : _ ("No data yet"));
   g_free (text);
 }
 
@@ -47,15 +47,15 @@ static void
 show_cpu (InfSeries *series, gpointer user_data)
 {
   show_value (INF_HOST_EARNINGS (user_data)->cpu_text, series,
-              inf_phrase_percent (inf_series_get_latest (series)));
+              inf_ui_format_percent (inf_series_get_latest (series)));
 }
 
 static void
 show_memory (InfSeries *series, gpointer user_data)
 {
   InfHostEarnings *self = user_data;
-  g_autofree char *used = inf_phrase_size ((guint64)inf_series_get_latest (series));
-  g_autofree char *total = inf_phrase_size (inf_usage_get_memory_total (self->usage));
+  g_autofree char *used = inf_ui_format_size ((guint64)inf_series_get_latest (series));
+  g_autofree char *total = inf_ui_format_size (inf_usage_get_memory_total (self->usage));
 
   /* Translators: memory in use, of all there is */
   show_value (self->memory_text, series, g_strdup_printf (_ ("%s of %s"), used, total));
@@ -65,7 +65,7 @@ static void
 show_earned (InfSeries *series, gpointer user_data)
 {
   show_value (INF_HOST_EARNINGS (user_data)->earned_text, series,
-              inf_phrase_rate ((gint64)inf_series_get_latest (series)));
+              inf_ui_format_rate ((gint64)inf_series_get_latest (series)));
 }
 
 static void
@@ -186,10 +186,10 @@ static void
 inf_host_earnings_init (InfHostEarnings *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
-  inf_accessible_name_inner (GTK_WIDGET (self->range), GTK_TYPE_BUTTON, _ ("Time shown"));
-  inf_plot_set_label (self->earned, _ ("Credits an hour"));
-  inf_plot_set_label (self->cpu, _ ("Processors in use"));
-  inf_plot_set_label (self->memory, _ ("Memory in use"));
+  inf_accessible_name_inner (GTK_WIDGET (self->range), GTK_TYPE_BUTTON, _ ("Time range"));
+  inf_plot_set_label (self->earned, _ ("Credits per hour"));
+  inf_plot_set_label (self->cpu, _ ("Processor usage"));
+  inf_plot_set_label (self->memory, _ ("Memory usage"));
 }
 
 static void

@@ -4,7 +4,7 @@
 #include "host-app/jobs/inf-lease-window.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-cell.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -43,7 +43,7 @@ get_program (gpointer item)
 {
   const char *program = inf_lease_item_get_program (item);
 
-  return g_strdup (*program ? program : _ ("A program"));
+  return g_strdup (*program ? program : _ ("Unnamed program"));
 }
 
 static char *
@@ -57,7 +57,7 @@ get_ended (gpointer item)
 {
   gint64 ended_unix = inf_lease_item_get_ended_unix (item);
 
-  return ended_unix ? inf_phrase_ago ((g_get_real_time () - ended_unix) / 1000) : g_strdup ("");
+  return ended_unix ? inf_ui_format_age ((g_get_real_time () - ended_unix) / 1000) : g_strdup ("");
 }
 
 static char *
@@ -65,14 +65,14 @@ get_length (gpointer item)
 {
   gint64 ended_unix = inf_lease_item_get_ended_unix (item);
 
-  return ended_unix ? inf_phrase_duration (ended_unix - inf_lease_item_get_since_unix (item))
+  return ended_unix ? inf_ui_format_duration (ended_unix - inf_lease_item_get_since_unix (item))
                     : g_strdup ("");
 }
 
 static char *
 get_earned (gpointer item)
 {
-  return inf_phrase_credits ((gint64)inf_lease_item_get_earned (item));
+  return inf_ui_format_credits ((gint64)inf_lease_item_get_earned (item));
 }
 
 static char *
@@ -198,13 +198,12 @@ add_columns (InfHostJobs *self)
   GtkColumnViewColumn *ended;
 
   gtk_column_view_column_set_expand (program, TRUE);
-  inf_cell_add_column (self->past, _ ("For"), get_client, compare_clients);
+  inf_cell_add_column (self->past, _ ("Submitter"), get_client, compare_clients);
   ended = inf_cell_add_column (self->past, _ ("Ended"), get_ended, compare_ends);
   self->wide_columns[0] = ended;
-  self->wide_columns[1] = inf_cell_add_number (self->past, _ ("Lasted"), get_length, NULL);
+  self->wide_columns[1] = inf_cell_add_number (self->past, _ ("Duration"), get_length, NULL);
   inf_cell_add_number (self->past, _ ("Earned"), get_earned, compare_earned);
-  self->wide_columns[2]
-      = inf_cell_add_column (self->past, _ ("Why It Ended"), get_end_reason, NULL);
+  self->wide_columns[2] = inf_cell_add_column (self->past, _ ("End Reason"), get_end_reason, NULL);
   gtk_column_view_sort_by_column (self->past, ended, GTK_SORT_DESCENDING);
 }
 

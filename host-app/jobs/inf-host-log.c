@@ -50,7 +50,7 @@ stop_with (InfHostLog *self, GError *error)
   g_dbus_error_strip_remote_error (error);
   /* the log goes with the lease: what was read of it stays */
   if (!inf_lease_item_is_closed (self->item))
-    inf_log_view_set_problem (self->view, error->message);
+    inf_log_view_set_error (self->view, error->message);
 }
 
 static void
@@ -155,7 +155,7 @@ inf_host_log_init (InfHostLog *self)
   GtkWidget *view = inf_log_view_new ();
 
   self->view = INF_LOG_VIEW (view);
-  inf_log_view_set_empty (self->view, _ ("Nothing Printed Yet"), NULL);
+  inf_log_view_set_empty (self->view, _ ("No Output Yet"), NULL);
   inf_log_view_set_loading (self->view, TRUE);
   gtk_widget_set_size_request (view, -1, HEIGHT_PX);
   gtk_widget_set_overflow (view, GTK_OVERFLOW_HIDDEN);

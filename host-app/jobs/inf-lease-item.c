@@ -189,7 +189,7 @@ void
 inf_lease_item_update (InfLeaseItem *self, GVariant *lease)
 {
   take_text (&self->id, lease, "id");
-  take_text (&self->client, lease, "client-name");
+  take_text (&self->client, lease, "submitter-name");
   take_text (&self->program, lease, "program");
   take_text (&self->state, lease, "state");
   take_text (&self->end_reason, lease, "end-reason");

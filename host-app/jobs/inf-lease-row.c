@@ -1,8 +1,8 @@
 #include "host-app/jobs/inf-lease-row.h"
 
-#include "host-app/inf-host-words.h"
+#include "host-app/inf-host-status.h"
 #include "widgets/inf-credits-label.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
@@ -38,8 +38,8 @@ inf_lease_row_append_usage (GString *text, InfLeaseItem *item)
     }
   if (inf_lease_item_get_memory_bytes (item) >= 0)
     {
-      g_autofree char *used = inf_phrase_size ((guint64)inf_lease_item_get_memory_bytes (item));
-      g_autofree char *limit = inf_phrase_size (inf_lease_item_get_memory_limit_bytes (item));
+      g_autofree char *used = inf_ui_format_size ((guint64)inf_lease_item_get_memory_bytes (item));
+      g_autofree char *limit = inf_ui_format_size (inf_lease_item_get_memory_limit_bytes (item));
       g_string_append (text, " · ");
       /* Translators: memory in use, of all there is */
       g_string_append_printf (text, _ ("%s of %s"), used, limit);
@@ -55,7 +55,7 @@ inf_lease_row_append_usage (GString *text, InfLeaseItem *item)
 char *
 inf_lease_row_describe (InfLeaseItem *item)
 {
-  g_autofree char *state = inf_host_words_lease_state (inf_lease_item_get_state (item));
+  g_autofree char *state = inf_host_status_lease_state (inf_lease_item_get_state (item));
   GString *text = g_string_new (state);
 
   inf_lease_row_append_usage (text, item);
@@ -69,8 +69,9 @@ show_lease (InfLeaseRow *self)
   gboolean is_stopping = g_str_equal (inf_lease_item_get_state (self->item), "stopping");
   const char *program = inf_lease_item_get_program (self->item);
   /* Translators: a program, and whose job it is */
-  g_autofree char *title = g_strdup_printf (_ ("%s for %s"), *program ? program : _ ("A program"),
-                                            inf_lease_item_get_client (self->item));
+  g_autofree char *title
+      = g_strdup_printf (_ ("%s for %s"), *program ? program : _ ("Unnamed program"),
+                         inf_lease_item_get_client (self->item));
   g_autofree char *subtitle = inf_lease_row_describe (self->item);
 
   adw_preferences_row_set_title (ADW_PREFERENCES_ROW (self), title);
@@ -102,9 +103,9 @@ inf_lease_row_init (InfLeaseRow *self)
 {
   self->earned = INF_CREDITS_LABEL (inf_credits_label_new ());
   gtk_widget_set_valign (GTK_WIDGET (self->earned), GTK_ALIGN_CENTER);
-  gtk_widget_set_tooltip_text (GTK_WIDGET (self->earned), _ ("Credits earned by this job"));
+  gtk_widget_set_tooltip_text (GTK_WIDGET (self->earned), _ ("Credits Earned From This Job"));
   adw_action_row_add_suffix (ADW_ACTION_ROW (self), GTK_WIDGET (self->earned));
-  self->stop = gtk_button_new_with_mnemonic (_ ("_Stop"));
+  self->stop = gtk_button_new_with_mnemonic (_ ("Stop"));
   gtk_widget_set_valign (self->stop, GTK_ALIGN_CENTER);
   gtk_actionable_set_action_name (GTK_ACTIONABLE (self->stop), "win.stop-lease");
   adw_action_row_add_suffix (ADW_ACTION_ROW (self), self->stop);

@@ -1,9 +1,9 @@
 #include "host-app/jobs/inf-lease-window.h"
 
 #include "host-app/jobs/inf-host-log.h"
-#include "host-app/inf-host-words.h"
+#include "host-app/inf-host-status.h"
 #include "host-app/jobs/inf-lease-row.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
@@ -20,8 +20,8 @@ enum
 };
 
 static const char *const titles[N_ROWS]
-    = { N_ ("Program"), N_ ("For"),  N_ ("State"), N_ ("Why It Ended"),
-        N_ ("Began"),   N_ ("Uses"), N_ ("Earned") };
+    = { N_ ("Program"), N_ ("Submitter"), N_ ("State"), N_ ("End Reason"),
+        N_ ("Started"), N_ ("Resources"), N_ ("Earned") };
 
 /**
  * InfLeaseWindow:
@@ -57,7 +57,7 @@ describe_time (InfLeaseItem *item)
   gint64 ended = inf_lease_item_get_ended_unix (item);
   g_autoptr (GDateTime) time = g_date_time_new_from_unix_local (since / G_USEC_PER_SEC);
   g_autofree char *began = since > 0 && time ? g_date_time_format (time, "%c") : NULL;
-  g_autofree char *length = inf_phrase_duration ((ended ? ended : g_get_real_time ()) - since);
+  g_autofree char *length = inf_ui_format_duration ((ended ? ended : g_get_real_time ()) - since);
 
   return began ? g_strdup_printf ("%s · %s", began, length) : NULL;
 }
@@ -78,9 +78,9 @@ describe_uses (InfLeaseItem *item)
 static char *
 describe_earned (InfLeaseItem *item)
 {
-  g_autofree char *earned = inf_phrase_credits ((gint64)inf_lease_item_get_earned (item));
+  g_autofree char *earned = inf_ui_format_credits ((gint64)inf_lease_item_get_earned (item));
   g_autofree char *amount = g_strdup_printf (_ ("%s credits"), earned);
-  g_autofree char *price = inf_phrase_price (inf_lease_item_get_price (item));
+  g_autofree char *price = inf_ui_format_price (inf_lease_item_get_price (item));
 
   return g_strdup_printf ("%s · %s", amount, price);
 }
@@ -93,7 +93,7 @@ show_lease (InfLeaseWindow *self)
 
   say (self, PROGRAM, g_strdup (inf_lease_item_get_program (item)));
   say (self, CLIENT, g_strdup (inf_lease_item_get_client (item)));
-  say (self, STATE, inf_host_words_lease_state (state));
+  say (self, STATE, inf_host_status_lease_state (state));
   say (self, REASON, g_strdup (inf_lease_item_get_end_reason (item)));
   say (self, BEGAN, describe_time (item));
   say (self, USES, describe_uses (item));
@@ -149,14 +149,14 @@ make_rows (InfLeaseWindow *self)
       adw_action_row_set_subtitle_lines (self->rows[i], 0);
       adw_preferences_group_add (ADW_PREFERENCES_GROUP (group), GTK_WIDGET (self->rows[i]));
     }
-  self->stop = gtk_button_new_with_mnemonic (_ ("_Stop This Job"));
+  self->stop = gtk_button_new_with_mnemonic (_ ("_Stop Job"));
   gtk_widget_set_halign (self->stop, GTK_ALIGN_CENTER);
   gtk_widget_add_css_class (self->stop, "pill");
   gtk_widget_add_css_class (self->stop, "destructive-action");
   g_signal_connect_swapped (self->stop, "clicked", G_CALLBACK (on_stop_clicked), self);
   adw_preferences_group_add (ADW_PREFERENCES_GROUP (buttons), self->stop);
   self->log = ADW_PREFERENCES_GROUP (adw_preferences_group_new ());
-  adw_preferences_group_set_title (self->log, _ ("Printed Here"));
+  adw_preferences_group_set_title (self->log, _ ("Output"));
   adw_preferences_page_add (ADW_PREFERENCES_PAGE (page), ADW_PREFERENCES_GROUP (group));
   adw_preferences_page_add (ADW_PREFERENCES_PAGE (page), self->log);
   adw_preferences_page_add (ADW_PREFERENCES_PAGE (page), ADW_PREFERENCES_GROUP (buttons));

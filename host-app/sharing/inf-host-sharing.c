@@ -2,7 +2,7 @@
 
 #include "host-app/sharing/inf-hours.h"
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 #include <math.h>
@@ -184,7 +184,7 @@ on_clients_chosen (InfHostSharing *self)
   guint selected = adw_combo_row_get_selected (self->clients);
 
   if (selected < G_N_ELEMENTS (client_rules))
-    ask_for (self, "clients", g_variant_new_string (client_rules[selected]));
+    ask_for (self, "submitters", g_variant_new_string (client_rules[selected]));
 }
 
 /* Some addresses are a rule once they are named. */
@@ -231,7 +231,7 @@ make_allowed_row (InfHostSharing *self, const char *peer_id)
 {
   GtkWidget *row = adw_action_row_new ();
   GtkWidget *button = gtk_button_new_from_icon_name ("user-trash-symbolic");
-  g_autofree char *short_id = inf_phrase_short_id (peer_id);
+  g_autofree char *short_id = inf_ui_format_short_id (peer_id);
   /* Translators: the short id of somebody */
   g_autofree char *label = g_strdup_printf (_ ("Stop Allowing %s"), short_id);
 
@@ -337,8 +337,8 @@ show_hours (InfHostSharing *self, GVariant *policy)
   adw_expander_row_set_enable_expansion (self->hours_row, hours.is_limited);
   adw_expander_row_set_subtitle (
       self->hours_row, hours.is_exact
-                           ? _ ("On the days and at the times you choose")
-                           : _ ("Set in more detail elsewhere; a change here replaces it"));
+                           ? _ ("Share only on selected days and times")
+                           : _ ("A custom schedule is set; changes made here will replace it"));
   for (guint i = 0; i < G_N_ELEMENTS (self->day); i++)
     gtk_toggle_button_set_active (self->day[i], (hours.days & (1u << i)) != 0);
   gtk_drop_down_set_selected (self->from, hours.from / QUARTER_MIN);
@@ -394,7 +394,7 @@ update_sharing_page (InfHostSharing *self)
   adw_combo_row_set_selected (
       self->paused, find_choice (pause_rules, G_N_ELEMENTS (pause_rules), policy, "when-paused"));
   adw_combo_row_set_selected (
-      self->clients, find_choice (client_rules, G_N_ELEMENTS (client_rules), policy, "clients"));
+      self->clients, find_choice (client_rules, G_N_ELEMENTS (client_rules), policy, "submitters"));
   show_allowed (self, policy);
   self->is_showing = FALSE;
 }
@@ -485,7 +485,7 @@ make_times (GtkDropDown *control)
 
   for (guint minutes = 0; minutes < INF_HOURS_DAY_END; minutes += QUARTER_MIN)
     {
-      g_autofree char *text = inf_phrase_minutes (minutes);
+      g_autofree char *text = inf_ui_format_minutes (minutes);
       gtk_string_list_append (times, text);
     }
   gtk_drop_down_set_model (control, G_LIST_MODEL (times));

@@ -23,14 +23,12 @@
 #define REQUEST_TIMEOUT_MS 2000
 #define CONFIG_TIMEOUT_MS 30000
 
-/*
- * A host's first process (pid 1 of its PID namespace). When it ends, the kernel kills all other
- * processes of the host, and with the last of them the host's network and mounts go. So all it
- * takes to end a host for sure is to kill this process; it ends by itself when the keeper hangs up.
+/* A host's init process (PID 1 of its PID namespace). When it exits, the kernel kills all other
+ * processes of the host and then releases its network and mounts. It exits when the supervisor's
+ * socket closes.
  *
- * Every connection to its socket is one command: a request with three descriptors comes in,
- * "started" or "failed" goes out, then signals in, "exited" out.
- */
+ * Each connection to its socket runs one command. Init receives a request with three
+ * descriptors, replies "started" or "failed", forwards signals, and finally sends "exited". */
 
 typedef struct
 {
@@ -40,15 +38,15 @@ typedef struct
 
 typedef struct
 {
-  int keeper_fd;
+  int supervisor_fd;
   int listen_fd;
   int signal_fd;
   int crashes_fd;
   char *name;
-  GArray *commands; /* (element-type Command), those whose process has not ended */
+  GArray *commands; /* (element-type Command): still running */
 } Init;
 
-/* The router is whoever is behind it, too: to the others there is no difference. */
+/* Sets the default route. The gateway host instead takes all outside addresses itself. */
 static gboolean
 connect_outside (guint index, guint router, const char *const *outside, GError **error)
 {
@@ -60,7 +58,7 @@ connect_outside (guint index, guint router, const char *const *outside, GError *
     {
       const char *address = strchr (outside[i], '=') + 1;
 
-      if (inf_lab_names_is_beyond (address)
+      if (inf_lab_names_is_routed (address)
           && !inf_lab_link_add_address ("eth0", i + 1, address, error))
         return FALSE;
     }
@@ -92,28 +90,29 @@ set_up_host (Init *init, GVariant *config, GError **error)
   address = inf_lab_names_address (index);
   if (sethostname (init->name, strlen (init->name)) < 0)
     g_warning ("sethostname: %s", g_strerror (errno));
-  return inf_lab_mounts_make (dir, etc_hosts, share, error) && inf_lab_link_up ("lo", error)
+  return inf_lab_mounts_set_up (dir, etc_hosts, share, error) && inf_lab_link_up ("lo", error)
          && inf_lab_link_configure ("eth0", address, error)
          && (router == 0 || connect_outside (index, router, outside, error));
 }
 
-/* Waits for the keeper to have made the network card, sets the host up and says how that went. */
+/* Waits for the configuration, which the supervisor sends once eth0 exists. Then sets up the
+ * host and reports the result. */
 static gboolean
 start_up (Init *init)
 {
   g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) config = inf_lab_message_receive (init->keeper_fd, INF_LAB_INIT_CONFIG_TYPE,
-                                                         CONFIG_TIMEOUT_MS, NULL, &error);
+  g_autoptr (GVariant) config = inf_lab_message_receive (
+      init->supervisor_fd, INF_LAB_INIT_CONFIG_TYPE, CONFIG_TIMEOUT_MS, NULL, &error);
   gboolean ready = config && set_up_host (init, config, &error);
 
-  return inf_lab_message_send (init->keeper_fd,
+  return inf_lab_message_send (init->supervisor_fd,
                                g_variant_new ("(bs)", ready, ready ? "" : error->message), NULL, 0,
                                NULL)
          && ready;
 }
 
 static void
-say (int fd, const char *event, int value)
+send_event (int fd, const char *event, int value)
 {
   g_autoptr (GError) error = NULL;
 
@@ -131,11 +130,11 @@ start_command (Init *init, int fd, GVariant *request, const int fds[3])
 
   if (pid < 0)
     {
-      say (fd, "failed", spawn_errno);
+      send_event (fd, "failed", spawn_errno);
       close (fd);
       return;
     }
-  say (fd, "started", pid);
+  send_event (fd, "started", pid);
   g_array_append_val (init->commands, command);
 }
 
@@ -155,7 +154,7 @@ list_processes (int fd)
       char *start, *end;
       int pid = atoi (entry);
 
-      /* PID (NAME) STATE …, where the name may have anything in it, parentheses too. */
+      /* The format is "PID (NAME) STATE …", and NAME may contain parentheses. */
       if (pid <= 1 || !g_file_get_contents (path, &text, NULL, NULL)
           || !(start = strchr (text, '(')) || !(end = strrchr (start, ')')) || strlen (end) < 3)
         continue;
@@ -163,7 +162,7 @@ list_processes (int fd)
       g_variant_builder_add (&builder, "(iss)", pid, (char[]){ end[2], 0 }, name);
     }
   if (!inf_lab_message_send (fd, g_variant_builder_end (&builder), NULL, 0, NULL))
-    g_debug ("nobody waits for the processes");
+    g_debug ("cannot send the process list");
   close (fd);
 }
 
@@ -182,7 +181,7 @@ accept_command (Init *init)
       = inf_lab_message_receive (fd, INF_LAB_INIT_REQUEST_TYPE, REQUEST_TIMEOUT_MS, fds, &error);
   if (!request)
     {
-      g_debug ("a bad request: %s", error->message);
+      g_debug ("invalid request: %s", error->message);
       close (fd);
       return;
     }
@@ -196,8 +195,8 @@ accept_command (Init *init)
       close (fds[i]);
 }
 
-/* The other end of a command's connection sent a signal, or hung up: then nobody waits for the
- * command any more, and it is told so the way a lost terminal tells. */
+/* Forwards a signal to a command. If the client has disconnected, sends SIGHUP, as a closed
+ * terminal would. */
 static void
 handle_command (Init *init, guint index)
 {
@@ -218,8 +217,9 @@ handle_command (Init *init, guint index)
     }
 }
 
-/* The next command would restart a crashed node, and no one would notice. SIGKILL is not a crash:
- * it is how a power failure is simulated. CHILD is still a zombie, so its name can be read. */
+/* Records a crash of infinityd, which would otherwise go unnoticed because the next command
+ * restarts it. SIGKILL is ignored, since tests use it to simulate a power failure. @child must
+ * still be a zombie so that its name can be read. */
 static void
 record_crash (Init *init, const siginfo_t *child)
 {
@@ -242,14 +242,14 @@ report_exit (Init *init, GPid pid, int status)
 
       if (command->pid != pid)
         continue;
-      say (command->fd, "exited", status);
+      send_event (command->fd, "exited", status);
       close (command->fd);
       g_array_remove_index_fast (init->commands, i);
       return;
     }
 }
 
-/* Orphaned processes, such as nodes, become children of this process too. */
+/* Reaps exited children, including adopted orphans such as infinityd. */
 static void
 reap (Init *init)
 {
@@ -284,7 +284,7 @@ serve (Init *init)
       guint n = init->commands->len;
       g_autofree struct pollfd *fds = g_new0 (struct pollfd, n + 3);
 
-      fds[0] = (struct pollfd){ init->keeper_fd, POLLIN, 0 };
+      fds[0] = (struct pollfd){ init->supervisor_fd, POLLIN, 0 };
       fds[1] = (struct pollfd){ init->signal_fd, POLLIN, 0 };
       fds[2] = (struct pollfd){ init->listen_fd, POLLIN, 0 };
       for (guint i = 0; i < n; i++)
@@ -293,7 +293,7 @@ serve (Init *init)
         return;
       if (fds[0].revents)
         return;
-      /* From the end, and before any is added or reaped: removing moves the last one only. */
+      /* Iterate backward, before accepting or reaping, because a removal moves the last entry. */
       for (guint i = n; i-- > 0;)
         if (fds[i + 3].revents)
           handle_command (init, i);
@@ -306,17 +306,17 @@ serve (Init *init)
 
 /**
  * inf_lab_init_run:
- * @keeper_fd: the keeper's end of a socket pair; its end of stream ends the host
- * @listen_fd: the listening socket on which commands come
+ * @supervisor_fd: a socket to the supervisor; the host stops when it closes
+ * @listen_fd: the listening socket for commands
  *
- * Is a host's first process; called in new namespaces.
+ * Runs a host's init process. The caller must already be in the host's namespaces.
  *
- * Returns: the exit status of the process
+ * Returns: the exit status
  */
 int
-inf_lab_init_run (int keeper_fd, int listen_fd)
+inf_lab_init_run (int supervisor_fd, int listen_fd)
 {
-  Init init = { .keeper_fd = keeper_fd, .listen_fd = listen_fd };
+  Init init = { .supervisor_fd = supervisor_fd, .listen_fd = listen_fd };
   sigset_t signals;
 
   prctl (PR_SET_PDEATHSIG, SIGKILL);

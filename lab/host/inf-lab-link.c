@@ -35,8 +35,8 @@ static gboolean
 finish_change (int fd, gboolean done, const char *interface, GError **error)
 {
   if (!done)
-    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "configuring %s: %s", interface,
-                 g_strerror (errno));
+    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot configure interface '%s': %s",
+                 interface, g_strerror (errno));
   close (fd);
   return done;
 }
@@ -55,9 +55,8 @@ set_up_flag (int fd, const char *interface)
 
 /**
  * inf_lab_link_up:
- * @interface: a network interface of this namespace
  *
- * Returns: whether it is up now
+ * Brings up a network interface in the current namespace.
  */
 gboolean
 inf_lab_link_up (const char *interface, GError **error)
@@ -67,8 +66,8 @@ inf_lab_link_up (const char *interface, GError **error)
   return fd >= 0 && finish_change (fd, set_up_flag (fd, interface), interface, error);
 }
 
-/* Without this an IPv6 address can't be used for the first second or two, while the kernel asks
- * whether somebody else has it; here nobody has. A kernel without IPv6 has no such file. */
+/* Disables IPv6 duplicate address detection, which makes an address unusable for a second or
+ * two. Lab addresses are unique. The file is missing on kernels without IPv6. */
 static void
 skip_duplicate_detection (const char *interface)
 {
@@ -91,7 +90,7 @@ set_ifreq_address (int fd, unsigned long request, const char *interface, const c
   return ioctl (fd, request, &data) == 0;
 }
 
-/* Multicast needs a route, for most labs have no default route: nothing else can be reached. */
+/* Multicast needs an explicit route, because most labs have no default route. */
 static gboolean
 add_multicast_route (int fd, const char *interface)
 {
@@ -105,12 +104,9 @@ add_multicast_route (int fd, const char *interface)
 
 /**
  * inf_lab_link_configure:
- * @interface: a network interface of this namespace
- * @address: its IPv4 address in the lab's network, 10.99.0.0/16
+ * @address: an IPv4 address in 10.99.0.0/16
  *
- * Gives the interface its address and the routes of the lab's network and of multicast.
- *
- * Returns: whether it is up with that address now
+ * Sets the address, brings the interface up, and adds routes for the lab's network and multicast.
  */
 gboolean
 inf_lab_link_configure (const char *interface, const char *address, GError **error)
@@ -129,9 +125,9 @@ inf_lab_link_configure (const char *interface, const char *address, GError **err
 
 /**
  * inf_lab_link_add_address:
- * @interface: a configured network interface
- * @number: from 1, another for each address
- * @address: one more IPv4 address that it has, without a network
+ * @number: the alias number, starting at 1 and unique for each address
+ *
+ * Adds an IPv4 /32 address to a configured interface.
  */
 gboolean
 inf_lab_link_add_address (const char *interface, guint number, const char *address, GError **error)
@@ -148,8 +144,8 @@ inf_lab_link_add_address (const char *interface, guint number, const char *addre
 
 /**
  * inf_lab_link_add_gateway:
- * @interface: a configured network interface
- * @address: who is to have all packets for which there is no other route
+ *
+ * Adds a default route through @address.
  */
 gboolean
 inf_lab_link_add_gateway (const char *interface, const char *address, GError **error)

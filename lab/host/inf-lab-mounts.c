@@ -9,13 +9,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* What a host does not share with the machine, in the order in which it is mounted. */
+/* The directories that are private to each host. */
 static const char *const private_dirs[] = { "/tmp", "/var/tmp", "/run", "/dev/shm", INF_LAB_HOME };
 
 static gboolean
 fail_errno (GError **error, const char *what)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "mounting %s: %s", what,
+  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot mount %s: %s", what,
                g_strerror (errno));
   return FALSE;
 }
@@ -36,8 +36,8 @@ bind (const char *from, const char *to, GError **error)
   return fail_errno (error, to);
 }
 
-/* What /home has becomes part of @stage too. An entry that can't be bound (an automounter's, say)
- * is just not there in the host. */
+/* Bind-mounts the entries of /home into @stage. Entries that cannot be mounted, such as
+ * automounts, are skipped. */
 static void
 copy_home_entries (const char *stage)
 {
@@ -62,8 +62,8 @@ copy_home_entries (const char *stage)
     }
 }
 
-/* /home gets an entry that the machine's has not: the machine's entries and one more, below a tmpfs
- * that is put together beside and then moved there. */
+/* Adds /home/owner without changing the real /home. A tmpfs is filled with the existing entries
+ * and the new one, and then moved over /home. */
 static gboolean
 mount_home (const char *host_dir, GError **error)
 {
@@ -93,8 +93,8 @@ mount_run (GError **error)
   return TRUE;
 }
 
-/* The host's own network interfaces are in a new sysfs only. Where it can't be had, /sys stays the
- * machine's: readable, with the wrong interfaces. */
+/* Mounts a new sysfs, which shows the host's own network interfaces. If that fails, /sys still
+ * works but lists the real machine's interfaces. */
 static void
 mount_sys (const char *host_dir)
 {
@@ -102,14 +102,14 @@ mount_sys (const char *host_dir)
   gboolean saved = mount ("/sys/fs/cgroup", stage, NULL, MS_BIND | MS_REC, NULL) == 0;
 
   if (mount ("sysfs", "/sys", "sysfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) < 0)
-    g_debug ("/sys stays the machine's: %s", g_strerror (errno));
+    g_debug ("cannot mount a private /sys: %s", g_strerror (errno));
   else if (saved && mount (stage, "/sys/fs/cgroup", NULL, MS_BIND | MS_REC, NULL) < 0)
-    g_debug ("no /sys/fs/cgroup: %s", g_strerror (errno));
+    g_debug ("cannot mount /sys/fs/cgroup: %s", g_strerror (errno));
   if (saved)
     umount2 (stage, MNT_DETACH);
 }
 
-/* Best effort: a machine without these files has nothing to replace. */
+/* Errors are ignored, because a machine may lack these files. */
 static void
 mount_etc (const char *host_dir, const char *etc_hosts)
 {
@@ -121,9 +121,8 @@ mount_etc (const char *host_dir, const char *etc_hosts)
     g_debug ("/etc/hostname: %s", g_strerror (errno));
 }
 
-/* Jobs never run as root, so a /dev/fuse that only root can open would leave them without a shared
- * folder. The host gets a device node of its own; the machine's is unchanged. Only root can create
- * one. */
+/* Creates a private /dev/fuse if only root can open the real one. Jobs never run as root and
+ * need the device for their shared folder. This works only if root started the lab. */
 static void
 mount_fuse (const char *host_dir)
 {
@@ -136,7 +135,7 @@ mount_fuse (const char *host_dir)
     return;
   if (mknod (node, S_IFCHR, info.st_rdev) < 0 || chmod (node, 0666) < 0
       || mount (node, "/dev/fuse", NULL, MS_BIND, NULL) < 0)
-    g_debug ("/dev/fuse stays closed: %s", g_strerror (errno));
+    g_debug ("cannot create a private /dev/fuse: %s", g_strerror (errno));
   umount2 (stage, MNT_DETACH);
 }
 
@@ -149,8 +148,8 @@ is_private_dir (const char *path)
   return FALSE;
 }
 
-/* Makes @path, whose descriptor @fd was opened before anything was mounted, visible again. A
- * directory that a host has of its own is never replaced by the machine's. */
+/* Makes @path visible again, using @fd, which was opened before the other mounts hid it. The
+ * host's private directories are never replaced. */
 static gboolean
 mount_share (const char *path, int fd, GError **error)
 {
@@ -176,8 +175,7 @@ mount_shares (const char *const *share, const int *fds, GError **error)
   return TRUE;
 }
 
-/* The directories to bind are opened first: the host's directory may lie below any of the places.
- */
+/* Opens @host_dir first, because any of the mounts may hide it. */
 static gboolean
 mount_all (const char *host_dir, const char *etc_hosts, GError **error)
 {
@@ -201,25 +199,23 @@ mount_all (const char *host_dir, const char *etc_hosts, GError **error)
 }
 
 /**
- * inf_lab_mounts_make:
- * @host_dir: the host's directory, which has `home`, `tmp`, `var-tmp`, `stage` and `hostname`
- * @etc_hosts: the file to show as /etc/hosts
+ * inf_lab_mounts_set_up:
+ * @host_dir: contains `home`, `tmp`, `var-tmp`, `stage` and `hostname`
+ * @etc_hosts: the file to mount at /etc/hosts
  * @share: (array zero-terminated=1): absolute paths of directories that stay visible
  *
- * Turns the calling process's mount namespace, a copy of the machine's, into a host's: its own
- * /proc, /sys, /tmp, /var/tmp, /run, /dev/shm and /home/owner; all else is the machine's.
- *
- * Returns: whether everything was mounted
+ * Mounts a private /proc, /sys, /tmp, /var/tmp, /run, /dev/shm and /home/owner in the calling
+ * process's mount namespace. Everything else is shared with the real machine.
  */
 gboolean
-inf_lab_mounts_make (const char *host_dir, const char *etc_hosts, const char *const *share,
-                     GError **error)
+inf_lab_mounts_set_up (const char *host_dir, const char *etc_hosts, const char *const *share,
+                       GError **error)
 {
   g_autofree int *fds = g_new (int, g_strv_length ((char **)share) + 1);
   gboolean mounted;
 
   if (mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
-    return fail_errno (error, "/ privately");
+    return fail_errno (error, "/ as private");
   for (guint i = 0; share[i]; i++)
     fds[i] = open (share[i], O_PATH | O_DIRECTORY | O_CLOEXEC);
   mounted = mount_all (host_dir, etc_hosts, error) && mount_shares (share, fds, error);

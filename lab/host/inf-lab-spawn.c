@@ -12,12 +12,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* These speak of the machine's session or of its owner's directories. */
+/* These variables refer to the session and directories outside the lab. */
 static const char *const dropped[]
     = { "XDG_STATE_HOME",           "XDG_DATA_HOME", "XDG_CONFIG_HOME", "XDG_CACHE_HOME",
         "DBUS_SESSION_BUS_ADDRESS", "TMPDIR",        "INFINITY_LAB_DIR" };
 
-/* Without this device, no host could take part in a job that shares its folder. */
+/* Jobs with a shared folder need /dev/fuse, and they run unprivileged. */
 static gboolean
 is_fuse_open_to_all (void)
 {
@@ -58,13 +58,13 @@ make_environment (const char *host, char **base, const char *const *settings)
 }
 
 static G_GNUC_NORETURN void
-become (char **argv, char **env, const char *cwd, gboolean terminal, const int fds[3],
-        int report_fd)
+exec_command (char **argv, char **env, const char *cwd, gboolean terminal, const int fds[3],
+              int report_fd)
 {
   sigset_t none;
   int failure;
 
-  /* The three may overlap with 0 to 2 in any way: first out of the way, then into place. */
+  /* The descriptors may overlap 0 to 2, so copy them to higher numbers first. */
   int high[3];
   for (int i = 0; i < 3; i++)
     high[i] = fcntl (fds[i], F_DUPFD_CLOEXEC, 10);
@@ -79,7 +79,7 @@ become (char **argv, char **env, const char *cwd, gboolean terminal, const int f
     signal (i, SIG_DFL);
   sigemptyset (&none);
   sigprocmask (SIG_SETMASK, &none, NULL);
-  /* execvpe() looks in this process's own PATH */
+  /* execvpe() searches the PATH of the current environment, not that of @env. */
   setenv ("PATH", g_environ_getenv (env, "PATH"), TRUE);
   execvpe (argv[0], argv, env);
   failure = errno;
@@ -88,7 +88,7 @@ become (char **argv, char **env, const char *cwd, gboolean terminal, const int f
   _exit (127);
 }
 
-/* Whether the exec succeeded: then the pipe just closes. */
+/* Returns the errno of a failed exec, or 0 if the pipe closed because exec succeeded. */
 static int
 read_failure (int fd)
 {
@@ -103,14 +103,12 @@ read_failure (int fd)
 
 /**
  * inf_lab_spawn:
- * @host: the name of the host that this process is the first of
  * @request: an "exec" request, see inf-lab-init.h
- * @fds: what shall be its stdin, stdout and stderr; -1 for /dev/null
- * @ret_errno: why it could not be started
+ * @fds: stdin, stdout and stderr; -1 for /dev/null
  *
- * Starts a command in a session of its own, with no signal blocked or ignored.
+ * Starts a command in a new session, with no signals blocked or ignored.
  *
- * Returns: its process id, or -1 with @ret_errno set
+ * Returns: the process ID, or -1 with @ret_errno set
  */
 GPid
 inf_lab_spawn (const char *host, GVariant *request, const int fds[3], int *ret_errno)
@@ -133,12 +131,12 @@ inf_lab_spawn (const char *host, GVariant *request, const int fds[3], int *ret_e
     use[i] = fds[i] >= 0 ? fds[i] : null_fd;
   pid = fork ();
   if (pid == 0)
-    become (argv, env, *cwd ? cwd : INF_LAB_HOME, terminal, use, pipe_fds[1]);
+    exec_command (argv, env, *cwd ? cwd : INF_LAB_HOME, terminal, use, pipe_fds[1]);
   *ret_errno = pid < 0 ? errno : 0;
   close (pipe_fds[1]);
   close (null_fd);
   if (pid > 0 && (*ret_errno = read_failure (pipe_fds[0])) != 0)
-    pid = -1; /* the child is reaped with all others */
+    pid = -1; /* the main loop reaps the child */
   close (pipe_fds[0]);
   return pid;
 }

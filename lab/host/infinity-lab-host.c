@@ -4,8 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The first process of a lab's host. The lab's keeper starts it, with two sockets as descriptors 3
- * and 4; there is nothing to be had from starting it by hand. */
+/* The init process of a lab host. The supervisor starts it with sockets on descriptors 3 and 4. */
 int
 main (int argc, char **argv)
 {
@@ -16,8 +15,7 @@ main (int argc, char **argv)
     }
   if (getpid () != 1)
     {
-      fputs ("infinity-lab-host is started by infinity-lab-keeper; see `infinity lab --help`\n",
-             stderr);
+      fputs ("infinity-lab-host is an internal program; see 'infinity lab --help'\n", stderr);
       return 2;
     }
   return inf_lab_init_run (3, 4);

@@ -14,15 +14,15 @@
 
 #define TOOL_TIMEOUT_MS 20000
 
-/* What a person did to a host's wire; it stays so when the host is killed and started again. */
+/* The faults injected into a host's link. They persist when the host is killed and booted. */
 typedef struct
 {
   gboolean cut;
   double rate_mbit;
   double delay_ms;
-  GPid delay_pid; /* what carries its frames with that delay; 0 without, and while it is down */
+  GPid delay_pid; /* the delay process, or 0 if none is running */
   gboolean has_rules;
-} Cable;
+} LinkState;
 
 struct _InfLabCluster
 {
@@ -31,13 +31,12 @@ struct _InfLabCluster
   char **outside;
   guint n;
   InfLabMachine *machines;
-  Cable *cables;
+  LinkState *links;
   InfLabWire *wires;
   const char *rules_tool; /* (nullable): the variant of iptables-restore that works here */
 };
 
-/* Each is tried with a given set of rules, until one works; then it is stuck to, or the rules of
- * two would be in force. */
+/* The first tool that works is used from then on. Mixing them would leave two rule sets active. */
 static const char *const rules_tools[]
     = { "iptables-restore", "iptables-nft-restore", "iptables-legacy-restore" };
 
@@ -62,7 +61,7 @@ apply_rules (InfLabCluster *machines, guint i, GError **error)
   gboolean any = strstr (rules, "\n-A ") != NULL;
   g_autoptr (GError) first = NULL;
 
-  if (machines->machines[i].pid <= 0 || (!any && !machines->cables[i].has_rules))
+  if (machines->machines[i].pid <= 0 || (!any && !machines->links[i].has_rules))
     return TRUE;
   for (guint t = 0; t < G_N_ELEMENTS (rules_tools); t++)
     {
@@ -71,7 +70,7 @@ apply_rules (InfLabCluster *machines, guint i, GError **error)
       if (load_rules (&machines->machines[i], tool, rules, first ? NULL : &first))
         {
           machines->rules_tool = tool;
-          machines->cables[i].has_rules = any;
+          machines->links[i].has_rules = any;
           return TRUE;
         }
       if (machines->rules_tool)
@@ -82,7 +81,7 @@ apply_rules (InfLabCluster *machines, guint i, GError **error)
 }
 
 static gboolean
-set_card_rate (InfLabMachine *machine, double mbit, GError **error)
+set_eth0_rate (InfLabMachine *machine, double mbit, GError **error)
 {
   g_autoptr (GPtrArray) argv = g_ptr_array_new_with_free_func (g_free);
 
@@ -98,66 +97,66 @@ apply_rate (InfLabCluster *machines, guint i, double mbit, GError **error)
 
   return machine->pid <= 0
          || (inf_lab_lan_set_rate (machine->index, mbit, error)
-             && set_card_rate (machine, mbit, error));
+             && set_eth0_rate (machine, mbit, error));
 }
 
 static gboolean
 apply_cut (InfLabCluster *machines, guint i, GError **error)
 {
   return machines->machines[i].pid <= 0
-         || inf_lab_lan_set_connected (i + 1, machines->cables[i].delay_pid > 0,
-                                       !machines->cables[i].cut, error);
+         || inf_lab_lan_set_connected (i + 1, machines->links[i].delay_pid > 0,
+                                       !machines->links[i].cut, error);
 }
 
-/* The switch has another port afterwards, which knows nothing of a cut. */
+/* Changing the delay replaces the bridge port, so a cut must be applied again. */
 static gboolean
 apply_delay (InfLabCluster *machines, guint i, GError **error)
 {
-  Cable *cable = &machines->cables[i];
+  LinkState *state = &machines->links[i];
   g_autofree char *near = g_strdup_printf ("p%u", i + 1);
   g_autofree char *far = g_strdup_printf ("q%u", i + 1);
 
   if (machines->machines[i].pid <= 0)
     return TRUE;
-  if (cable->delay_pid > 0)
+  if (state->delay_pid > 0)
     {
-      inf_lab_delay_stop (cable->delay_pid);
-      cable->delay_pid = 0;
-      if (!inf_lab_lan_shorten (i + 1, error))
+      inf_lab_delay_stop (state->delay_pid);
+      state->delay_pid = 0;
+      if (!inf_lab_lan_remove_delay_port (i + 1, error))
         return FALSE;
     }
-  if (cable->delay_ms > 0)
+  if (state->delay_ms > 0)
     {
-      if (!inf_lab_lan_lengthen (i + 1, error))
+      if (!inf_lab_lan_add_delay_port (i + 1, error))
         return FALSE;
-      cable->delay_pid = inf_lab_delay_start (near, far, cable->delay_ms, error);
-      if (cable->delay_pid == 0)
+      state->delay_pid = inf_lab_delay_start (near, far, state->delay_ms, error);
+      if (state->delay_pid == 0)
         {
-          inf_lab_lan_shorten (i + 1, NULL);
+          inf_lab_lan_remove_delay_port (i + 1, NULL);
           return FALSE;
         }
     }
-  return !cable->cut || apply_cut (machines, i, error);
+  return !state->cut || apply_cut (machines, i, error);
 }
 
-/* The host is down: its port goes, and what was between the two. */
+/* Removes the bridge port and the delay process of a host that is down. */
 static void
 unplug (InfLabCluster *machines, guint i)
 {
-  Cable *cable = &machines->cables[i];
+  LinkState *state = &machines->links[i];
 
-  cable->has_rules = FALSE;
-  if (cable->delay_pid > 0)
+  state->has_rules = FALSE;
+  if (state->delay_pid > 0)
     {
-      inf_lab_delay_stop (cable->delay_pid);
-      cable->delay_pid = 0;
-      inf_lab_lan_shorten (i + 1, NULL);
+      inf_lab_delay_stop (state->delay_pid);
+      state->delay_pid = 0;
+      inf_lab_lan_remove_delay_port (i + 1, NULL);
     }
-  /* The kernel takes the card away on its own, some time after the last process. */
+  /* The kernel would remove the veth pair too, but only after a delay. */
   inf_lab_lan_unplug (i + 1, NULL);
 }
 
-/* Starts @n hosts from the @first, each step for all of them at once. */
+/* Starts @n hosts from index @first. Each step covers all hosts, so that they start in parallel. */
 static gboolean
 boot (InfLabCluster *machines, guint first, guint n, GError **error)
 {
@@ -180,11 +179,11 @@ boot (InfLabCluster *machines, guint first, guint n, GError **error)
   for (guint i = 0; i < n && up; i++)
     up = inf_lab_machine_await (&booted[i], error);
   for (guint i = first; i < first + n && up; i++)
-    up = (!machines->cables[i].cut || apply_cut (machines, i, error))
-         && (machines->cables[i].delay_ms <= 0 || apply_delay (machines, i, error))
+    up = (!machines->links[i].cut || apply_cut (machines, i, error))
+         && (machines->links[i].delay_ms <= 0 || apply_delay (machines, i, error))
          && apply_rules (machines, i, error)
-         && (machines->cables[i].rate_mbit <= 0
-             || apply_rate (machines, i, machines->cables[i].rate_mbit, error));
+         && (machines->links[i].rate_mbit <= 0
+             || apply_rate (machines, i, machines->links[i].rate_mbit, error));
   for (guint i = 0; i < n && !up; i++)
     inf_lab_machine_kill (&booted[i]);
   return up;
@@ -192,15 +191,13 @@ boot (InfLabCluster *machines, guint first, guint n, GError **error)
 
 /**
  * inf_lab_cluster_new:
- * @lab_dir: the lab's directory
- * @n_hosts: how many hosts
- * @share: (array zero-terminated=1): paths that stay visible in them
- * @outside: (array zero-terminated=1): as inf_lab_keeper_run()
+ * @share: (array zero-terminated=1): paths that stay visible in the hosts
+ * @outside: (array zero-terminated=1): see inf_lab_supervisor_run()
  *
- * Makes the switch in the calling process's network namespace, and starts all hosts. The process
- * must have one thread.
+ * Creates the bridge in the current network namespace and starts all hosts. The process must be
+ * single-threaded.
  *
- * Returns: (transfer full) (nullable): the hosts, all up
+ * Returns: (transfer full) (nullable): the cluster
  */
 InfLabCluster *
 inf_lab_cluster_new (const char *lab_dir, guint n_hosts, const char *const *share,
@@ -215,12 +212,12 @@ inf_lab_cluster_new (const char *lab_dir, guint n_hosts, const char *const *shar
   machines->outside = g_strdupv ((char **)outside);
   machines->n = n_hosts;
   machines->machines = g_new0 (InfLabMachine, n_hosts);
-  machines->cables = g_new0 (Cable, n_hosts);
+  machines->links = g_new0 (LinkState, n_hosts);
   machines->wires = g_new0 (InfLabWire, n_hosts);
   for (guint i = 0; i < n_hosts; i++)
     inf_lab_machine_init (&machines->machines[i], lab_dir, i + 1);
   if (!g_file_set_contents_full (etc_hosts, text, -1, G_FILE_SET_CONTENTS_NONE, 0644, error)
-      || !inf_lab_lan_make (error) || !boot (machines, 0, n_hosts, error))
+      || !inf_lab_lan_create (error) || !boot (machines, 0, n_hosts, error))
     return NULL;
   return g_steal_pointer (&machines);
 }
@@ -228,26 +225,26 @@ inf_lab_cluster_new (const char *lab_dir, guint n_hosts, const char *const *shar
 static gboolean
 handle_cut (InfLabCluster *machines, guint i, guint other, double value, GError **error)
 {
-  machines->cables[i].cut = TRUE;
+  machines->links[i].cut = TRUE;
   return apply_cut (machines, i, error);
 }
 
 static gboolean
 handle_heal (InfLabCluster *machines, guint i, guint other, double value, GError **error)
 {
-  machines->cables[i].cut = FALSE;
-  g_clear_pointer (&machines->wires[i].deaf_to, g_array_unref);
+  machines->links[i].cut = FALSE;
+  g_clear_pointer (&machines->wires[i].blocked_senders, g_array_unref);
   return apply_cut (machines, i, error) && apply_rules (machines, i, error);
 }
 
 static gboolean
 handle_unblock (InfLabCluster *machines, guint from, guint to, double value, GError **error)
 {
-  GArray *deaf_to = machines->wires[to].deaf_to;
+  GArray *blocked_senders = machines->wires[to].blocked_senders;
 
-  for (guint i = deaf_to ? deaf_to->len : 0; i-- > 0;)
-    if (g_array_index (deaf_to, guint, i) == from + 1)
-      g_array_remove_index (deaf_to, i);
+  for (guint i = blocked_senders ? blocked_senders->len : 0; i-- > 0;)
+    if (g_array_index (blocked_senders, guint, i) == from + 1)
+      g_array_remove_index (blocked_senders, i);
   return apply_rules (machines, to, error);
 }
 
@@ -257,9 +254,9 @@ handle_block (InfLabCluster *machines, guint from, guint to, double value, GErro
   InfLabWire *wire = &machines->wires[to];
   guint number = from + 1;
 
-  if (!wire->deaf_to)
-    wire->deaf_to = g_array_new (FALSE, FALSE, sizeof (guint));
-  g_array_append_val (wire->deaf_to, number);
+  if (!wire->blocked_senders)
+    wire->blocked_senders = g_array_new (FALSE, FALSE, sizeof (guint));
+  g_array_append_val (wire->blocked_senders, number);
   return apply_rules (machines, to, error);
 }
 
@@ -268,8 +265,8 @@ handle_loss (InfLabCluster *machines, guint i, guint other, double percent, GErr
 {
   if (!(percent >= 0 && percent <= 100))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "a loss is 0 to 100 per cent, not %g",
-                   percent);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "packet loss must be 0 to 100 percent, not %g", percent);
       return FALSE;
     }
   machines->wires[i].loss_percent = percent;
@@ -282,15 +279,15 @@ handle_loss (InfLabCluster *machines, guint i, guint other, double percent, GErr
 static gboolean
 handle_rate (InfLabCluster *machines, guint i, guint other, double mbit, GError **error)
 {
-  gboolean limited = machines->cables[i].rate_mbit > 0;
+  gboolean limited = machines->links[i].rate_mbit > 0;
 
   if (!(mbit == 0 || (mbit >= 0.01 && mbit <= 100000)))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "a rate is 0.01 to 100000 Mbit/s, or 0 for no limit, not %g", mbit);
+                   "the rate must be 0.01 to 100000 Mbit/s, or 0 for no limit, not %g", mbit);
       return FALSE;
     }
-  machines->cables[i].rate_mbit = mbit;
+  machines->links[i].rate_mbit = mbit;
   return (mbit == 0 && !limited) || apply_rate (machines, i, mbit, error);
 }
 
@@ -299,11 +296,11 @@ handle_delay (InfLabCluster *machines, guint i, guint other, double delay_ms, GE
 {
   if (!(delay_ms >= 0 && delay_ms <= 10000))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "a delay is 0 to 10000 ms, not %g",
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the delay must be 0 to 10000 ms, not %g",
                    delay_ms);
       return FALSE;
     }
-  machines->cables[i].delay_ms = delay_ms;
+  machines->links[i].delay_ms = delay_ms;
   return apply_delay (machines, i, error);
 }
 
@@ -325,14 +322,12 @@ handle_boot (InfLabCluster *machines, guint i, guint other, double value, GError
 
 /**
  * inf_lab_cluster_handle:
- * @machines: the hosts
- * @verb: "cut", "heal", "block", "unblock", "loss", "rate", "delay", "kill" or
- *   "boot"
- * @host: the number of the host it is about, from 1
- * @other: for "block" and "unblock" the number of the host that hears @host no more, or again
- * @value: for "loss" per cent, for "rate" Mbit/s, for "delay" ms
+ * @verb: "cut", "heal", "block", "unblock", "loss", "rate", "delay", "kill" or "boot"
+ * @host: a host number, starting at 1
+ * @other: the receiving host, for "block" and "unblock"
+ * @value: percent for "loss", Mbit/s for "rate", milliseconds for "delay"
  *
- * Returns: whether it was done
+ * Performs one request.
  */
 gboolean
 inf_lab_cluster_handle (InfLabCluster *machines, const char *verb, guint host, guint other,
@@ -357,16 +352,15 @@ inf_lab_cluster_handle (InfLabCluster *machines, const char *verb, guint host, g
         break;
       return verbs[i].handle (machines, host - 1, other - 1, value, error);
     }
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no host %u, or nothing called %s", host, verb);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+               "invalid host number %u or unknown request '%s'", host, verb);
   return FALSE;
 }
 
 /**
  * inf_lab_cluster_status:
- * @machines: the hosts
  *
- * Returns: (transfer floating): of each its name, address, whether it is up, whether it is cut, its
- *   loss, its rate, its delay and its first process
+ * Returns: (transfer floating): the fields of #InfLabHostStatus for each host
  */
 GVariant *
 inf_lab_cluster_status (InfLabCluster *machines)
@@ -380,8 +374,8 @@ inf_lab_cluster_status (InfLabCluster *machines)
       g_autofree char *address = inf_lab_names_address (i + 1);
 
       g_variant_builder_add (&builder, "(ssbbdddi)", machine->name, address, machine->pid > 0,
-                             machines->cables[i].cut, machines->wires[i].loss_percent,
-                             machines->cables[i].rate_mbit, machines->cables[i].delay_ms,
+                             machines->links[i].cut, machines->wires[i].loss_percent,
+                             machines->links[i].rate_mbit, machines->links[i].delay_ms,
                              machine->pid);
     }
   return g_variant_builder_end (&builder);
@@ -389,9 +383,8 @@ inf_lab_cluster_status (InfLabCluster *machines)
 
 /**
  * inf_lab_cluster_reap:
- * @machines: the hosts
  *
- * Marks those down whose first process has ended by itself.
+ * Marks hosts as down if their init process has exited.
  */
 void
 inf_lab_cluster_reap (InfLabCluster *machines)
@@ -402,37 +395,37 @@ inf_lab_cluster_reap (InfLabCluster *machines)
 
       if (machine->pid <= 0 || waitpid (machine->pid, NULL, WNOHANG) != machine->pid)
         continue;
-      inf_lab_machine_forget (machine);
+      inf_lab_machine_mark_down (machine);
       unplug (machines, i);
     }
 }
 
 /**
  * inf_lab_cluster_free:
- * @machines: (nullable) (transfer full): the hosts
+ * @machines: (nullable) (transfer full): a cluster
  *
- * Kills everything in them and frees them.
+ * Kills all hosts and frees the cluster.
  */
 void
 inf_lab_cluster_free (InfLabCluster *machines)
 {
   if (!machines)
     return;
-  /* All at once, then one after the other for sure. */
+  /* Signal all hosts first so that they exit in parallel, then wait for each. */
   for (guint i = 0; i < machines->n; i++)
     if (machines->machines[i].pid > 0)
       kill (machines->machines[i].pid, SIGKILL);
   for (guint i = 0; i < machines->n; i++)
     {
       inf_lab_machine_clear (&machines->machines[i]);
-      inf_lab_delay_stop (machines->cables[i].delay_pid);
-      g_clear_pointer (&machines->wires[i].deaf_to, g_array_unref);
+      inf_lab_delay_stop (machines->links[i].delay_pid);
+      g_clear_pointer (&machines->wires[i].blocked_senders, g_array_unref);
     }
   g_strfreev (machines->share);
   g_strfreev (machines->outside);
   g_free (machines->lab_dir);
   g_free (machines->machines);
-  g_free (machines->cables);
+  g_free (machines->links);
   g_free (machines->wires);
   g_free (machines);
 }

@@ -18,18 +18,17 @@
 #include <time.h>
 #include <unistd.h>
 
-/* A long wire: whatever comes in at one interface leaves by another a while later, in order.
+/* Adds latency by forwarding frames between two interfaces, in order, after a delay.
  *
- *   one ──▶ socket ──▶ frames, each with the time at which it is due ──▶ socket ──▶ other
+ *   one ──▶ socket ──▶ queue of frames with due times ──▶ socket ──▶ other
  *
- * and the same the other way round. The kernel's own netem is not everywhere. Frames are taken
- * before they are cut into packets and before their checksums are made (PACKET_VNET_HDR), up to
- * 64 KiB each, as they pass between two veths anyway. */
+ * The opposite direction works the same way. This replaces netem, which some kernels lack. Frames
+ * are read before segmentation and checksumming (PACKET_VNET_HDR), so each can be up to 64 KiB. */
 
 #define MAX_FRAME_BYTES (64 * 1024 + 256)
-/* More than that on the way in one direction is dropped, as any wire would. */
+/* Frames are dropped while this much is queued in one direction. */
 #define MAX_QUEUE_BYTES (64 * 1024 * 1024)
-/* What the kernel keeps while this process waits for a core, and while a slow wire takes it. */
+/* Buffers frames while this process waits for a CPU or sends to a rate-limited link. */
 #define SOCKET_BUFFER_BYTES (16 * 1024 * 1024)
 
 typedef struct
@@ -56,14 +55,14 @@ now_ns (void)
   return (gint64)now.tv_sec * 1000000000 + now.tv_nsec;
 }
 
-/* Only root of the whole machine gets more than its usual limit. */
+/* Enlarges a socket buffer. Only real root can exceed the system limit. */
 static void
-widen (int fd, int force, int ask)
+enlarge_buffer (int fd, int force_option, int option)
 {
   int bytes = SOCKET_BUFFER_BYTES;
 
-  if (setsockopt (fd, SOL_SOCKET, force, &bytes, sizeof bytes) != 0)
-    setsockopt (fd, SOL_SOCKET, ask, &bytes, sizeof bytes);
+  if (setsockopt (fd, SOL_SOCKET, force_option, &bytes, sizeof bytes) != 0)
+    setsockopt (fd, SOL_SOCKET, option, &bytes, sizeof bytes);
 }
 
 static int
@@ -81,11 +80,11 @@ open_interface (const char *name, GError **error)
       && setsockopt (fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof on) == 0
       && bind (fd, (struct sockaddr *)&address, sizeof address) == 0)
     {
-      widen (fd, SO_RCVBUFFORCE, SO_RCVBUF);
-      widen (fd, SO_SNDBUFFORCE, SO_SNDBUF);
+      enlarge_buffer (fd, SO_RCVBUFFORCE, SO_RCVBUF);
+      enlarge_buffer (fd, SO_SNDBUFFORCE, SO_SNDBUF);
       return fd;
     }
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "no delay on %s: %s", name,
+  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot add a delay on '%s': %s", name,
                g_strerror (errno));
   if (fd >= 0)
     close (fd);
@@ -93,7 +92,7 @@ open_interface (const char *name, GError **error)
 }
 
 static void
-take_in (Direction *direction, gint64 delay_ns)
+receive_frames (Direction *direction, gint64 delay_ns)
 {
   static guint8 buffer[MAX_FRAME_BYTES];
   gssize n;
@@ -111,7 +110,7 @@ take_in (Direction *direction, gint64 delay_ns)
     }
 }
 
-/* A frame that the interface has no room for is lost, as on any wire. */
+/* Sends the frames that are due. A frame is dropped if the interface's queue is full. */
 static void
 send_due (Direction *direction)
 {
@@ -121,14 +120,14 @@ send_due (Direction *direction)
     {
       if (send (direction->to_fd, frame->data, frame->size_bytes, 0) < 0 && errno != ENOBUFS
           && errno != EAGAIN)
-        g_debug ("a frame is lost: %s", g_strerror (errno));
+        g_debug ("cannot forward a frame: %s", g_strerror (errno));
       direction->queued_bytes -= frame->size_bytes;
       g_free (g_queue_pop_head (&direction->frames));
     }
 }
 
 static G_GNUC_NORETURN void
-carry (int one_fd, int other_fd, gint64 delay_ns)
+forward_frames (int one_fd, int other_fd, gint64 delay_ns)
 {
   Direction directions[2] = { { .from_fd = one_fd, .to_fd = other_fd, .frames = G_QUEUE_INIT },
                               { .from_fd = other_fd, .to_fd = one_fd, .frames = G_QUEUE_INIT } };
@@ -144,7 +143,8 @@ carry (int one_fd, int other_fd, gint64 delay_ns)
           if (first)
             due_ns = MIN (due_ns, first->due_ns);
         }
-      /* MAX() would read the clock twice, and ppoll() refuses a negative time. */
+      /* Use a variable: MAX() would read the clock twice and could give ppoll() a negative
+       * timeout. */
       gint64 left_ns = due_ns - now_ns ();
       gint64 wait_ns = MAX (left_ns, 0);
       struct timespec wait = { wait_ns / 1000000000, wait_ns % 1000000000 };
@@ -153,7 +153,7 @@ carry (int one_fd, int other_fd, gint64 delay_ns)
       for (guint i = 0; i < 2; i++)
         {
           if (fds[i].revents)
-            take_in (&directions[i], delay_ns);
+            receive_frames (&directions[i], delay_ns);
           send_due (&directions[i]);
         }
     }
@@ -161,12 +161,12 @@ carry (int one_fd, int other_fd, gint64 delay_ns)
 
 /**
  * inf_lab_delay_start:
- * @one: a network interface of this namespace that nothing else uses
- * @other: another
- * @delay_ms: how long each frame is on its way between them, either way
+ * @one: an otherwise unused interface in the current namespace
+ * @other: a second such interface
+ * @delay_ms: the one-way delay
  * @error: #INF_ERROR_UNSUPPORTED
  *
- * Returns: the process that carries the frames, which ends with its parent; 0 on failure
+ * Returns: the ID of the forwarding process, which exits with its parent, or 0 on failure
  */
 GPid
 inf_lab_delay_start (const char *one, const char *other, double delay_ms, GError **error)
@@ -178,7 +178,7 @@ inf_lab_delay_start (const char *one, const char *other, double delay_ms, GError
 
   if (pid == 0)
     {
-      /* None of the lab's sockets may stay open here when the lab ends. */
+      /* Close the lab's sockets, so that this process does not hold them open. */
       int high[] = { fcntl (one_fd, F_DUPFD, 10), fcntl (other_fd, F_DUPFD, 10) };
       dup2 (high[0], 3);
       dup2 (high[1], 4);
@@ -186,7 +186,7 @@ inf_lab_delay_start (const char *one, const char *other, double delay_ms, GError
       prctl (PR_SET_PDEATHSIG, SIGKILL);
       if (getppid () != parent)
         _exit (0);
-      carry (3, 4, (gint64)(delay_ms * 1e6));
+      forward_frames (3, 4, (gint64)(delay_ms * 1e6));
     }
   if (pid < 0 && other_fd >= 0)
     g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "fork: %s", g_strerror (errno));
@@ -199,9 +199,9 @@ inf_lab_delay_start (const char *one, const char *other, double delay_ms, GError
 
 /**
  * inf_lab_delay_stop:
- * @pid: what inf_lab_delay_start() gave, or 0
+ * @pid: the result of inf_lab_delay_start(), or 0
  *
- * What was on its way is lost.
+ * Stops the forwarding process. Queued frames are lost.
  */
 void
 inf_lab_delay_stop (GPid pid)

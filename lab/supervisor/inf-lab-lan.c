@@ -14,14 +14,13 @@
 
 #define TOOL_TIMEOUT_MS 20000
 
-/* The lab's switch: a bridge in the keeper's network namespace with a port "pN" for the N-th host,
- * the other end of which is that host's eth0. With a delay there is a longer wire between the two,
- * and the port is called "lN":
+/* The lab's network is a bridge in the supervisor's namespace. Host N's eth0 is a veth whose peer
+ * is the bridge port "pN". With a delay, a forwarding process is inserted and the port is "lN":
  *
  *   eth0 ═══ pN ── inf-lab-delay.c ── qN ═══ lN ── bridge */
 
 static void
-become_tool (const char *const *argv, int in_fd, int err_fd)
+exec_tool (const char *const *argv, int in_fd, int err_fd)
 {
   dup2 (in_fd, 0);
   dup2 (err_fd, 1);
@@ -31,7 +30,7 @@ become_tool (const char *const *argv, int in_fd, int err_fd)
   _exit (127);
 }
 
-/* Waits for a child without waiting for ever. */
+/* Waits for a child, and kills it after TOOL_TIMEOUT_MS. */
 static int
 wait_tool (GPid pid)
 {
@@ -48,7 +47,7 @@ wait_tool (GPid pid)
   return status;
 }
 
-/* Runs a program in this process's network namespace; what it says goes into the error. */
+/* Runs a program in the current network namespace. On failure, @error quotes its output. */
 static gboolean
 run_tool (const char *const *argv, const char *input, GError **error)
 {
@@ -56,17 +55,17 @@ run_tool (const char *const *argv, const char *input, GError **error)
   int err_fd = inf_lab_text_fd_new ("");
   GPid pid = fork ();
   int status;
-  g_autofree char *said = NULL;
+  g_autofree char *output = NULL;
 
   if (pid == 0)
-    become_tool (argv, in_fd, err_fd);
+    exec_tool (argv, in_fd, err_fd);
   status = pid > 0 ? wait_tool (pid) : -1;
   close (in_fd);
-  said = g_strchomp (inf_lab_text_fd_take (err_fd));
+  output = g_strchomp (inf_lab_text_fd_take (err_fd));
   if (status == 0)
     return TRUE;
   g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "%s %s: %s", argv[0],
-               argv[1] ? argv[1] : "", said);
+               argv[1] ? argv[1] : "", output);
   return FALSE;
 }
 
@@ -79,15 +78,13 @@ ip_batch (const char *commands, GError **error)
 }
 
 /**
- * inf_lab_lan_make:
+ * inf_lab_lan_create:
  *
- * Makes the switch in this network namespace. It floods multicast (no snooping): with nobody on the
- * network to ask for memberships, a snooping bridge forgets them.
- *
- * Returns: whether it is there and up
+ * Creates the bridge in the current network namespace. Multicast snooping is off, because without
+ * an IGMP querier the bridge would forget group memberships.
  */
 gboolean
-inf_lab_lan_make (GError **error)
+inf_lab_lan_create (GError **error)
 {
   return ip_batch ("link set lo up\n"
                    "link add lan type bridge mcast_snooping 0\n"
@@ -97,13 +94,10 @@ inf_lab_lan_make (GError **error)
 
 /**
  * inf_lab_lan_plug:
- * @indices: (array length=n): numbers of hosts
- * @pids: (array length=n): their first processes
- * @n: how many
+ * @indices: (array length=n): host numbers
+ * @pids: (array length=n): their init processes
  *
- * Gives each an eth0 that is connected to the switch.
- *
- * Returns: whether all have one
+ * Gives each host an eth0 that is connected to the bridge.
  */
 gboolean
 inf_lab_lan_plug (const guint *indices, const GPid *pids, guint n, GError **error)
@@ -123,9 +117,8 @@ inf_lab_lan_plug (const guint *indices, const GPid *pids, guint n, GError **erro
 
 /**
  * inf_lab_lan_unplug:
- * @index: the number of a host
  *
- * Returns: whether its port is gone, and its eth0 with it
+ * Deletes a host's bridge port, and with it the host's eth0.
  */
 gboolean
 inf_lab_lan_unplug (guint index, GError **error)
@@ -136,13 +129,13 @@ inf_lab_lan_unplug (guint index, GError **error)
 }
 
 /**
- * inf_lab_lan_lengthen:
- * @index: the number of a host with a port of its own
+ * inf_lab_lan_add_delay_port:
  *
- * Returns: whether its card now leads to "pN" and the switch to "qN", with nothing between them yet
+ * Detaches "pN" from the bridge and adds the pair "qN" and "lN". The caller must then forward
+ * frames between "pN" and "qN".
  */
 gboolean
-inf_lab_lan_lengthen (guint index, GError **error)
+inf_lab_lan_add_delay_port (guint index, GError **error)
 {
   g_autofree char *commands = g_strdup_printf ("link add l%u type veth peer name q%u\n"
                                                "link set p%u nomaster\n"
@@ -154,13 +147,12 @@ inf_lab_lan_lengthen (guint index, GError **error)
 }
 
 /**
- * inf_lab_lan_shorten:
- * @index: the number of a host whose wire was lengthened
+ * inf_lab_lan_remove_delay_port:
  *
- * Returns: whether its card leads to the switch again
+ * Undoes inf_lab_lan_add_delay_port().
  */
 gboolean
-inf_lab_lan_shorten (guint index, GError **error)
+inf_lab_lan_remove_delay_port (guint index, GError **error)
 {
   g_autofree char *commands
       = g_strdup_printf ("link del l%u\nlink set p%u master lan\n", index, index);
@@ -170,19 +162,15 @@ inf_lab_lan_shorten (guint index, GError **error)
 
 /**
  * inf_lab_lan_set_connected:
- * @index: the number of a host
- * @is_long: whether its wire was lengthened
- * @connected: whether its port forwards
+ * @has_delay: whether inf_lab_lan_add_delay_port() is in effect
  *
- * A port that doesn't forward drops every frame in both directions while the card's link stays up:
- * nobody is told, as when a cable is pulled two switches further on.
- *
- * Returns: whether it was set
+ * Enables or disables forwarding on a host's bridge port. A disabled port silently drops frames in
+ * both directions while the host's interface stays up.
  */
 gboolean
-inf_lab_lan_set_connected (guint index, gboolean is_long, gboolean connected, GError **error)
+inf_lab_lan_set_connected (guint index, gboolean has_delay, gboolean connected, GError **error)
 {
-  g_autofree char *port = g_strdup_printf (is_long ? "l%u" : "p%u", index);
+  g_autofree char *port = g_strdup_printf (has_delay ? "l%u" : "p%u", index);
   const char *argv[]
       = { "bridge", "link", "set", "dev", port, "state", connected ? "3" : "0", NULL };
 
@@ -191,9 +179,10 @@ inf_lab_lan_set_connected (guint index, gboolean is_long, gboolean connected, GE
 
 /**
  * inf_lab_lan_rate_argv:
- * @device: a network interface
- * @mbit: what it may send in a second, in 10^6 bits; 0 for as much as it can
- * @argv: (element-type utf8): where to put the words of the command that sets it
+ * @mbit: the limit in Mbit/s, or 0 to remove it
+ * @argv: (element-type utf8): receives the NULL-terminated command
+ *
+ * Builds the `tc` command that limits the outgoing bandwidth of @device.
  */
 void
 inf_lab_lan_rate_argv (const char *device, double mbit, GPtrArray *argv)
@@ -205,7 +194,7 @@ inf_lab_lan_rate_argv (const char *device, double mbit, GPtrArray *argv)
     g_ptr_array_add (argv, g_strdup (start[i]));
   if (mbit > 0)
     {
-      /* At least what passes in 10 ms, the coarsest timer's step. */
+      /* The burst must cover 10 ms, the longest kernel timer tick. */
       guint64 burst_bytes = MAX (16 * 1024, (guint64)(mbit * 1e6 / 8 / 100));
 
       g_ptr_array_add (argv, g_strdup ("tbf"));
@@ -221,11 +210,9 @@ inf_lab_lan_rate_argv (const char *device, double mbit, GPtrArray *argv)
 
 /**
  * inf_lab_lan_set_rate:
- * @index: the number of a host
- * @mbit: what the switch may send to it in a second, in 10^6 bits; 0 for as much as it can, which
- *   is an error when there is no limit
+ * @mbit: the limit in Mbit/s, or 0 to remove it, which fails if none is set
  *
- * Returns: whether it was set
+ * Limits the bandwidth from the bridge to a host.
  */
 gboolean
 inf_lab_lan_set_rate (guint index, double mbit, GError **error)

@@ -24,11 +24,8 @@
 
 /**
  * inf_lab_machine_init:
- * @machine: (out caller-allocates): the host
- * @lab_dir: its lab's directory
- * @index: its number
  *
- * Makes it a host that is down.
+ * Initializes @machine as a host that is down.
  */
 void
 inf_lab_machine_init (InfLabMachine *machine, const char *lab_dir, guint index)
@@ -55,7 +52,7 @@ make_dir (const char *parent, const char *name, mode_t mode, gboolean empty, GEr
   return TRUE;
 }
 
-/* The home survives a host's death, as a disk does; what is temporary doesn't. */
+/* Creates the host's directories. The home directory survives a reboot; temporary files do not. */
 static gboolean
 make_dirs (InfLabMachine *machine, GError **error)
 {
@@ -71,7 +68,7 @@ make_dirs (InfLabMachine *machine, GError **error)
 }
 
 static G_GNUC_NORETURN void
-become_host (int init_fd, int listen_fd)
+exec_host (int init_fd, int listen_fd)
 {
   g_autofree char *path = inf_lab_programs_find ("infinity-lab-host");
   sigset_t none;
@@ -88,11 +85,8 @@ become_host (int init_fd, int listen_fd)
 
 /**
  * inf_lab_machine_spawn:
- * @machine: a host that is down
  *
- * Starts its first process, which then waits to be configured.
- *
- * Returns: whether it runs
+ * Starts the init process of a host that is down. It then waits for inf_lab_machine_configure().
  */
 gboolean
 inf_lab_machine_spawn (InfLabMachine *machine, GError **error)
@@ -109,29 +103,26 @@ inf_lab_machine_spawn (InfLabMachine *machine, GError **error)
     pair[0] = pair[1] = -1;
   machine->pid = pair[0] < 0 ? -1 : inf_lab_namespace_fork_host ();
   if (machine->pid == 0)
-    become_host (pair[1], listen_fd);
+    exec_host (pair[1], listen_fd);
   close (listen_fd);
   close (pair[1]);
   machine->init_fd = pair[0];
   if (machine->pid > 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "no namespaces for %s: %s", machine->name,
-               g_strerror (errno));
-  inf_lab_machine_forget (machine);
+  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot create namespaces for %s: %s",
+               machine->name, g_strerror (errno));
+  inf_lab_machine_mark_down (machine);
   return FALSE;
 }
 
 /**
  * inf_lab_machine_configure:
- * @machine: a host that was just spawned and has its eth0
- * @lab_dir: its lab's directory
- * @share: (array zero-terminated=1): the paths that stay visible in it
- * @router: the number of the host that leads out of the lab; 0: none
- * @outside: (array zero-terminated=1): `NAME=ADDRESS` pairs that are there
+ * @machine: a host that has just been spawned and has an eth0
+ * @share: (array zero-terminated=1): paths that stay visible in the host
+ * @router: the gateway's host number, or 0 for none
+ * @outside: (array zero-terminated=1): `NAME=ADDRESS` pairs served by the gateway
  *
- * Lets it set itself up; inf_lab_machine_await() tells when it has.
- *
- * Returns: whether it was told
+ * Sends the configuration to the host. Call inf_lab_machine_await() for the result.
  */
 gboolean
 inf_lab_machine_configure (InfLabMachine *machine, const char *lab_dir, const char *const *share,
@@ -147,9 +138,8 @@ inf_lab_machine_configure (InfLabMachine *machine, const char *lab_dir, const ch
 
 /**
  * inf_lab_machine_await:
- * @machine: a host that is being configured
  *
- * Returns: whether it is up and takes commands
+ * Waits until a configured host is ready for commands.
  */
 gboolean
 inf_lab_machine_await (InfLabMachine *machine, GError **error)
@@ -171,15 +161,16 @@ inf_lab_machine_await (InfLabMachine *machine, GError **error)
   return up;
 }
 
-/* A process that hangs in the kernel (on a dead network disk, say) would hold up everybody. */
+/* Waits with a timeout, because a process stuck in the kernel, for example on an unreachable NFS
+ * server, would otherwise block the supervisor. */
 static void
-await_end (InfLabMachine *machine)
+await_exit (InfLabMachine *machine)
 {
   int pid_fd = (int)syscall (SYS_pidfd_open, machine->pid, 0);
   struct pollfd poll_fd = { pid_fd, POLLIN, 0 };
 
   if (poll (&poll_fd, 1, KILL_TIMEOUT_MS) == 0)
-    g_warning ("something in %s does not die", machine->name);
+    g_warning ("a process in %s did not exit after SIGKILL", machine->name);
   else
     while (waitpid (machine->pid, NULL, 0) < 0 && errno == EINTR)
       ;
@@ -189,10 +180,9 @@ await_end (InfLabMachine *machine)
 
 /**
  * inf_lab_machine_kill:
- * @machine: a host, up or down
  *
- * Kills everything in it. On return all of its processes are gone: the first process of a PID
- * namespace can't be waited for before all others have ended.
+ * Kills all processes in the host, if it is up. They have all exited on return, because the init of
+ * a PID namespace can only be reaped after all its other processes.
  */
 void
 inf_lab_machine_kill (InfLabMachine *machine)
@@ -200,16 +190,17 @@ inf_lab_machine_kill (InfLabMachine *machine)
   if (machine->pid <= 0)
     return;
   kill (machine->pid, SIGKILL);
-  await_end (machine);
-  inf_lab_machine_forget (machine);
+  await_exit (machine);
+  inf_lab_machine_mark_down (machine);
 }
 
 /**
- * inf_lab_machine_forget:
- * @machine: a host whose first process has ended and was waited for
+ * inf_lab_machine_mark_down:
+ *
+ * Marks the host as down after its init process has been reaped.
  */
 void
-inf_lab_machine_forget (InfLabMachine *machine)
+inf_lab_machine_mark_down (InfLabMachine *machine)
 {
   g_autofree char *path = g_build_filename (machine->dir, "exec", NULL);
 
@@ -222,9 +213,8 @@ inf_lab_machine_forget (InfLabMachine *machine)
 
 /**
  * inf_lab_machine_clear:
- * @machine: a host
  *
- * Kills it and frees what it holds; its directory stays.
+ * Kills the host and frees its fields. Its directory is not removed.
  */
 void
 inf_lab_machine_clear (InfLabMachine *machine)

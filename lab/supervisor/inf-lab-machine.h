@@ -4,12 +4,11 @@
 
 /**
  * InfLabMachine:
- * @index: its number, from 1
- * @dir: its directory
- * @pid: its first process, 0 while it is down
- * @init_fd: the keeper's end of the socket pair with that process, -1 while it is down
+ * @index: the host number, starting at 1
+ * @pid: the init process, or 0 while the host is down
+ * @init_fd: a socket to the init process, or -1 while the host is down
  *
- * One host, as the keeper sees it.
+ * The supervisor's state for one host.
  */
 typedef struct
 {
@@ -27,5 +26,5 @@ gboolean inf_lab_machine_configure (InfLabMachine *machine, const char *lab_dir,
                                     const char *const *outside, GError **error);
 gboolean inf_lab_machine_await (InfLabMachine *machine, GError **error);
 void inf_lab_machine_kill (InfLabMachine *machine);
-void inf_lab_machine_forget (InfLabMachine *machine);
+void inf_lab_machine_mark_down (InfLabMachine *machine);
 void inf_lab_machine_clear (InfLabMachine *machine);

@@ -25,8 +25,8 @@ write_proc (const char *path, const char *text, GError **error)
   return written;
 }
 
-/* Root in the new user namespace is this user outside, and nobody else exists. setgroups() has to
- * be given up before the kernel lets an unprivileged process map its group. */
+/* Maps root in the new user namespace to this user. The kernel lets an unprivileged process map
+ * its group only after setgroups() is disabled. */
 static gboolean
 map_user (uid_t uid, gid_t gid, GError **error)
 {
@@ -56,7 +56,7 @@ enter (GError **error)
     }
   if (mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "making the mounts private: %s",
+  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot make the mounts private: %s",
                g_strerror (errno));
   return FALSE;
 }
@@ -64,11 +64,10 @@ enter (GError **error)
 /**
  * inf_lab_namespace_enter:
  *
- * Moves this process (which must have one thread) into a network and a mount namespace of its own,
- * where it may do as root does: as it is when it has the privilege, else through a user namespace.
+ * Moves this process, which must be single-threaded, into new network and mount namespaces. An
+ * unprivileged process also enters a user namespace, in which it is root.
  *
- * Returns: whether it did; %INF_ERROR_UNSUPPORTED says what this machine doesn't let users do, and
- *   what mends it
+ * Returns: %FALSE with %INF_ERROR_UNSUPPORTED, whose message names the fix if one is known
  */
 gboolean
 inf_lab_namespace_enter (GError **error)
@@ -76,23 +75,23 @@ inf_lab_namespace_enter (GError **error)
   g_autoptr (GError) cause = NULL;
   g_autofree char *remedy = NULL;
 
-  /* AppArmor lets users make a namespace and then refuses what it is for: each step may fail. */
+  /* Any step can fail: AppArmor allows creating a namespace and then denies its use. */
   if (enter (&cause))
     return TRUE;
   remedy = inf_namespaces_remedy ();
   g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-               "this machine does not let users make namespaces (%s)%s%s", cause->message,
-               *remedy ? "; to mend it: " : "", remedy);
+               "this machine does not allow unprivileged user namespaces (%s)%s%s", cause->message,
+               *remedy ? "; to allow them: " : "", remedy);
   return FALSE;
 }
 
 /**
  * inf_lab_namespace_fork_host:
  *
- * Like fork(), but the child is the first process of new PID, network, mount, host name and IPC
- * namespaces. The caller must have one thread.
+ * Forks a child as the first process of new PID, network, mount, UTS and IPC namespaces. The caller
+ * must be single-threaded.
  *
- * Returns: the child's process id, 0 in the child, -1 with errno set
+ * Returns: the child's process ID, 0 in the child, or -1 with errno set
  */
 GPid
 inf_lab_namespace_fork_host (void)

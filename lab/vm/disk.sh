@@ -1,17 +1,19 @@
 #!/usr/bin/env bash
-# disk.sh RELEASE: prints the path of a disk with a minimal Debian, and makes it first where there is none.
+# Usage: disk.sh RELEASE
+#
+# Prints the path of a disk image with a minimal Debian, and creates the image if necessary.
 set -euo pipefail
 release=$1 dir=${XDG_CACHE_HOME:-$HOME/.cache}/infinity
-# What is made differently has another name.
+# The name includes a hash of this script, so that a change to it creates a new image.
 disk=$dir/vm-$release-$(sha256sum "$0" | cut -c 1-12).ext2
 
 packages=(systemd-sysv dbus-user-session libpam-systemd sudo kmod iproute2 iptables procps iputils-ping less
-  # what Infinity's programs are linked with and start
+  # Infinity's run-time dependencies
   bubblewrap openmpi-bin libarchive13 libglib2.0-0 libgmp10 libjson-glib-1.0-0 libseccomp2 libsodium23 libsqlite3-0
   libcurl4 libsoup-3.0-0 libssh-4 libssl3)
 
-# "owner" is an ordinary user, whose services run without anybody logged in. The first program takes the rest from the
-# clone, so that the disk needn't be made anew when that changes.
+# Adds "owner", an ordinary user with lingering enabled. vm-boot loads the boot scripts from outside
+# the image, so that changing them does not require a new image.
 customize() {
   cat <<'SH'
 set -e
@@ -37,11 +39,11 @@ exec 9>"$dir/vm.lock"
 flock 9
 if [ ! -f "$disk" ]; then
   rm -f "$dir/vm-$release-"*
-  echo "making a minimal Debian ($release) in $dir, once: a minute or so" >&2
+  echo "creating a Debian $release disk image in $dir (first use only, about a minute)" >&2
   mmdebstrap --quiet --variant=minbase --include="${packages[*]}" --dpkgopt=force-unsafe-io \
     --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/man/*' \
     --dpkgopt='path-exclude=/usr/share/locale/*' --customize-hook="$(customize)" "$release" - |
-    # 3 GB, of which only what is written takes room
+    # A sparse 3 GB file
     genext2fs --tarball - --block-size 4096 --size-in-blocks 786432 --number-of-inodes 200000 "$disk.new" >&2
   mv "$disk.new" "$disk"
 fi

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# enter.sh TREE COMMAND…: runs it with the system of TREE, another Debian's files, in place of this machine's. All else is this
-# machine's: kernel, processes, network, homes, the clone, the caller's rights.
+# Usage: enter.sh TREE COMMAND…
+#
+# Runs COMMAND with /usr, /etc and /var from TREE, the files of another Debian release. The kernel,
+# processes, network, home directories and permissions are unchanged.
 set -euo pipefail
 tree=$1
 shift
@@ -14,7 +16,7 @@ for path in /*; do
   esac
 done
 ours=(/var/tmp /etc/hosts /etc/resolv.conf)
-# Who isn't root is somebody of this machine's; root may be about to install packages, which want users of the tree's own.
+# An ordinary user must exist in the tree. Root keeps the tree's files, because packages add users.
 [ "$(id -u)" = 0 ] || ours+=(/etc/passwd /etc/group)
 for path in "${ours[@]}"; do binds+=(--dev-bind-try "$path" "$path"); done
 exec bwrap --die-with-parent "${binds[@]}" --dev-bind "$PWD" "$PWD" -- "$@"

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# here.sh COMMAND…: runs it as root in a kernel of its own, with this machine's files and the caller's rights to them.
-# See README.md here.
+# Usage: here.sh COMMAND…
+#
+# Runs COMMAND as root in user-mode Linux, on this machine's files, with the caller's file
+# permissions.
 set -euo pipefail
 # shellcheck source=kernel.sh
 . "$(dirname "$(readlink -f "$0")")/kernel.sh"

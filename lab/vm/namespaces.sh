@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
-# namespaces.sh: tries whether users of this machine may make the namespaces that a lab and a job's sandbox take. Where
-# they may not, it fails and prints the command that lets them, if one is known. It takes nothing that a minimal Debian
-# lacks.
+# Checks whether users can create the namespaces that labs and sandboxes need. If not, fails and
+# prints the command that allows them, if one is known. Needs only a minimal Debian.
 set -euo pipefail
 cd "$(dirname "$0")"
 
-# A job of root's node runs as a user who has no privilege.
+# Test as an unprivileged user, because jobs are unprivileged even if the node runs as root.
 as_user=(setpriv --reuid=nobody --regid=nogroup --clear-groups)
 "${as_user[@]}" true 2>/dev/null || as_user=()
 if "${as_user[@]}" unshare --user --map-root-user --net --pid --fork --mount-proc true 2>/dev/null; then

@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="utf-8"?>
 <service>
   <short>Infinity</short>
-  <description>A node of a volunteer compute grid: how its members reach it.</description>
+  <description>Connections between the nodes of an Infinity volunteer compute grid.</description>
   <port protocol="tcp" port="7848"/>
   <port protocol="udp" port="7848"/>
 </service>

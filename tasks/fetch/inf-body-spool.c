@@ -16,7 +16,7 @@ inf_body_spool_init (InfBodySpool *spool)
   *spool = (InfBodySpool){ .fd = -1 };
 }
 
-/* In the working directory, where there is room for outputs. */
+/* Creates the file in the working directory, which has the job's disk space. */
 static bool
 open_file (InfBodySpool *spool, InfTaskError *error)
 {
@@ -30,7 +30,8 @@ open_file (InfBodySpool *spool, InfTaskError *error)
         unlink (name);
     }
   return spool->fd >= 0
-         || inf_task_error_set (error, INF_TASK_IO, "can't create a file for a body: %s",
+         || inf_task_error_set (error, INF_TASK_IO,
+                                "cannot create a temporary file for a response body: %s",
                                 strerror (errno));
 }
 
@@ -44,14 +45,16 @@ write_file (InfBodySpool *spool, const char *data, size_t size_bytes, InfTaskErr
       if (n < 0 && errno == EINTR)
         continue;
       if (n < 0)
-        return inf_task_error_set (error, INF_TASK_IO, "can't keep a body: %s", strerror (errno));
+        return inf_task_error_set (error, INF_TASK_IO,
+                                   "cannot write a response body to a temporary file: %s",
+                                   strerror (errno));
       data += n;
       size_bytes -= (size_t)n;
     }
   return true;
 }
 
-/* Appends; sets %INF_TASK_IO where there is no room. */
+/* Appends to the body. Sets INF_TASK_IO on failure, such as a full disk. */
 bool
 inf_body_spool_append (InfBodySpool *spool, const char *data, size_t size_bytes,
                        InfTaskError *error)
@@ -76,7 +79,7 @@ inf_body_spool_append (InfBodySpool *spool, const char *data, size_t size_bytes,
   return true;
 }
 
-/* Reads @size_bytes that have to be there. */
+/* Reads exactly @size_bytes at @offset. The range must lie within the body. */
 bool
 inf_body_spool_read (const InfBodySpool *spool, uint64_t offset, char *ret_data, size_t size_bytes,
                      InfTaskError *error)
@@ -94,8 +97,9 @@ inf_body_spool_read (const InfBodySpool *spool, uint64_t offset, char *ret_data,
       if (n < 0 && errno == EINTR)
         continue;
       if (n <= 0)
-        return inf_task_error_set (error, INF_TASK_IO, "can't read a body again: %s",
-                                   n < 0 ? strerror (errno) : "it has become shorter");
+        return inf_task_error_set (error, INF_TASK_IO,
+                                   "cannot read a response body from its temporary file: %s",
+                                   n < 0 ? strerror (errno) : "the file was truncated");
       ret_data += n;
       offset += (uint64_t)n;
       size_bytes -= (size_t)n;
@@ -103,7 +107,7 @@ inf_body_spool_read (const InfBodySpool *spool, uint64_t offset, char *ret_data,
   return true;
 }
 
-/* Empty again, with its memory kept. */
+/* Empties the spool but keeps its memory for reuse. */
 void
 inf_body_spool_reset (InfBodySpool *spool)
 {

@@ -5,12 +5,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* A body that is being received: in memory while it is short, in a file without a name beyond. */
+/* A buffer for a response body. It uses memory for short bodies and an unnamed file for long
+ * ones. */
 typedef struct
 {
   char *memory;
   size_t capacity_bytes;
-  int fd; /* -1: none */
+  int fd; /* -1 while the body is in memory */
   uint64_t size_bytes;
 } InfBodySpool;
 

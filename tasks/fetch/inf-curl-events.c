@@ -8,12 +8,12 @@
 struct InfCurlEvents
 {
   CURLM *multi;
-  struct pollfd *fds; /* a free place has -1: none moves, as libcurl changes them in mid-round */
+  struct pollfd *fds; /* free slots have fd -1; libcurl edits them during dispatch, so none moves */
   size_t n_fds;
 };
 
 static struct pollfd *
-find_place (InfCurlEvents *self, int fd)
+find_slot (InfCurlEvents *self, int fd)
 {
   for (size_t i = 0; i < self->n_fds; i++)
     if (self->fds[i].fd == fd)
@@ -25,14 +25,14 @@ static int
 on_socket (CURL *easy, curl_socket_t fd, int what, void *user_data, void *socket_data)
 {
   InfCurlEvents *self = user_data;
-  struct pollfd *place = find_place (self, fd);
+  struct pollfd *slot = find_slot (self, fd);
 
-  if (!place && !(place = find_place (self, -1)))
+  if (!slot && !(slot = find_slot (self, -1)))
     {
       self->fds = inf_task_realloc (self->fds, ++self->n_fds, sizeof *self->fds);
-      place = &self->fds[self->n_fds - 1];
+      slot = &self->fds[self->n_fds - 1];
     }
-  *place = (struct pollfd){
+  *slot = (struct pollfd){
     .fd = what == CURL_POLL_REMOVE ? -1 : fd,
     .events = (what & CURL_POLL_IN ? POLLIN : 0) | (what & CURL_POLL_OUT ? POLLOUT : 0),
   };
@@ -41,9 +41,9 @@ on_socket (CURL *easy, curl_socket_t fd, int what, void *user_data, void *socket
 
 /**
  * inf_curl_events_new:
- * @multi: without transfers so far
+ * @multi: must have no transfers yet
  *
- * Returns: (transfer full): its events, to be freed after it
+ * Returns: (transfer full): the event loop; free it after @multi
  */
 InfCurlEvents *
 inf_curl_events_new (CURLM *multi)
@@ -63,7 +63,7 @@ inf_curl_events_free (InfCurlEvents *self)
   free (self);
 }
 
-/* Waits until a transfer can go on, for @max_ms at most. */
+/* Waits up to @max_ms for a transfer to become ready. */
 void
 inf_curl_events_wait (InfCurlEvents *self, int max_ms)
 {
@@ -73,7 +73,7 @@ inf_curl_events_wait (InfCurlEvents *self, int max_ms)
   poll (self->fds, self->n_fds, due_ms >= 0 && due_ms < max_ms ? (int)due_ms : max_ms);
 }
 
-/* Lets those transfers go on that are new, whose time has come, or whose sockets are ready. */
+/* Runs the transfers that are new, have an expired timer, or have a ready socket. */
 void
 inf_curl_events_dispatch (InfCurlEvents *self)
 {
@@ -84,7 +84,8 @@ inf_curl_events_dispatch (InfCurlEvents *self)
     return;
   for (size_t i = 0; i < self->n_fds; i++)
     {
-      /* an error is found by reading, after what has arrived before it */
+      /* Report errors as readability, so that libcurl first reads the data that arrived before
+       * them. */
       int ready = (self->fds[i].revents & ~POLLOUT ? CURL_CSELECT_IN : 0)
                   | (self->fds[i].revents & POLLOUT ? CURL_CSELECT_OUT : 0);
 

@@ -2,8 +2,8 @@
 
 #include <curl/curl.h>
 
-/* What the transfers of a multi handle wait for. With it libcurl works only on those that can go
- * on; curl_multi_perform() asks the kernel about each of them, every time. */
+/* An event loop for a libcurl multi handle. It lets libcurl work only on the transfers that are
+ * ready, whereas curl_multi_perform() polls every transfer on every call. */
 typedef struct InfCurlEvents InfCurlEvents;
 
 InfCurlEvents *inf_curl_events_new (CURLM *multi);

@@ -8,17 +8,18 @@
 #include <string.h>
 
 #define PROGRESS_S 0.5
-/* Of URLs that are tried again later a rank has so many times its places at most. */
-#define MAX_ASLEEP 32
+/* A rank holds at most this many times its concurrency in URLs, including those that await a
+ * retry. */
+#define MAX_ASSIGNED_FACTOR 32
 #define MAX_MESSAGE_BYTES ((size_t)1 << 20)
 
-/* What rank 0 knows of a rank. */
+/* The dispatcher's record of one rank. */
 typedef struct
 {
-  uint32_t n_in_hand;
+  uint32_t n_assigned;
   InfFetchReport report;
-  bool is_told_end;
-  MPI_Request request; /* of the last message to it */
+  bool is_end_sent;
+  MPI_Request request; /* of the last message to this rank */
   char *message;
   size_t capacity;
 } Worker;
@@ -29,26 +30,26 @@ struct InfFetchDispatcher
   uint32_t concurrency;
   InfFetchList *list;
   Worker *workers;
-  int n_left; /* workers who haven't sent their last report */
+  int n_left; /* ranks that have not sent their final report */
   bool must_stop;
   size_t n_urls;
   size_t n_finished;
-  double told_s;
+  double reported_s;
   uint32_t *report;
   size_t report_capacity;
 };
 
-/* Takes one report, if there is any. */
+/* Receives one report. Returns whether there was one. */
 static bool
 receive_report (InfFetchDispatcher *self)
 {
   const int header = sizeof (InfFetchReport) / sizeof (uint32_t);
   MPI_Status status;
   Worker *worker;
-  int is_there, n;
+  int has_message, n;
 
-  MPI_Iprobe (MPI_ANY_SOURCE, INF_FETCH_TAG_DONE, self->task->comm, &is_there, &status);
-  if (!is_there)
+  MPI_Iprobe (MPI_ANY_SOURCE, INF_FETCH_TAG_DONE, self->task->comm, &has_message, &status);
+  if (!has_message)
     return false;
   MPI_Get_count (&status, MPI_UINT32_T, &n);
   if ((size_t)n > self->report_capacity)
@@ -61,24 +62,24 @@ receive_report (InfFetchDispatcher *self)
   worker = &self->workers[status.MPI_SOURCE];
   memcpy (&worker->report, self->report, sizeof worker->report);
   for (int i = header; i < n; i++)
-    inf_fetch_list_give_back (self->list, self->report[i]);
-  worker->n_in_hand -= (uint32_t)(n - header);
+    inf_fetch_list_release (self->list, self->report[i]);
+  worker->n_assigned -= (uint32_t)(n - header);
   self->n_finished += (size_t)(n - header);
   self->n_left -= worker->report.is_last != 0;
   self->must_stop |= worker->report.must_stop != 0;
   return true;
 }
 
-/* How many URLs more @worker should have: some in advance, so that it need not wait for messages,
- * but not at the end, when others have nothing. */
+/* Returns how many more URLs to send to @worker. It gets extra URLs so that it does not wait for
+ * messages, except near the end, when that would leave other ranks idle. */
 static uint32_t
 count_wanted (const InfFetchDispatcher *self, const Worker *worker)
 {
   bool is_near_end = self->list->n_waiting < (size_t)self->task->n_ranks * 2 * self->concurrency;
   uint32_t wanted = self->concurrency * (is_near_end ? 1 : 2);
-  uint32_t n_busy = worker->n_in_hand - worker->report.n_asleep;
+  uint32_t n_busy = worker->n_assigned - worker->report.n_delayed;
 
-  if (worker->n_in_hand >= MAX_ASLEEP * self->concurrency || n_busy >= wanted)
+  if (worker->n_assigned >= MAX_ASSIGNED_FACTOR * self->concurrency || n_busy >= wanted)
     return 0;
   return wanted - n_busy;
 }
@@ -99,7 +100,7 @@ append (Worker *worker, size_t size_bytes, const InfFetchUrl *url)
   return needed;
 }
 
-/* Gives @rank what it needs, or says that it is over. */
+/* Sends @rank more URLs or the end marker. Returns whether a message was sent. */
 static bool
 send_work (InfFetchDispatcher *self, int rank)
 {
@@ -108,7 +109,7 @@ send_work (InfFetchDispatcher *self, int rank)
   size_t size_bytes = 0;
   int is_sent;
 
-  if (worker->is_told_end)
+  if (worker->is_end_sent)
     return false;
   MPI_Test (&worker->request, &is_sent, MPI_STATUS_IGNORE);
   if (!is_sent)
@@ -121,35 +122,34 @@ send_work (InfFetchDispatcher *self, int rank)
       if (!url)
         break;
       size_bytes = append (worker, size_bytes, url);
-      worker->n_in_hand++;
+      worker->n_assigned++;
     }
   if (size_bytes == 0 && !is_over)
     return false;
-  worker->is_told_end = is_over;
+  worker->is_end_sent = is_over;
   MPI_Isend (worker->message, (int)size_bytes, MPI_BYTE, rank, INF_FETCH_TAG_WORK, self->task->comm,
              &worker->request);
   return true;
 }
 
 static void
-tell_progress (InfFetchDispatcher *self)
+report_progress (InfFetchDispatcher *self)
 {
   char text[128];
   size_t n_failed = 0;
   double now_s = MPI_Wtime ();
 
-  if (now_s - self->told_s < PROGRESS_S || self->n_urls == 0)
+  if (now_s - self->reported_s < PROGRESS_S || self->n_urls == 0)
     return;
-  self->told_s = now_s;
+  self->reported_s = now_s;
   for (int i = 0; i < self->task->n_ranks; i++)
     n_failed += self->workers[i].report.n_failed;
-  snprintf (text, sizeof text, "%zu of %zu URLs, %zu without an answer", self->n_finished,
-            self->n_urls, n_failed);
+  snprintf (text, sizeof text, "%zu of %zu URLs, %zu failed", self->n_finished, self->n_urls,
+            n_failed);
   inf_task_progress (self->task, (double)self->n_finished / (double)self->n_urls, text);
 }
 
-/* Does what can be done without waiting.
- * Returns: whether there was anything */
+/* Handles reports and sends work without blocking. Returns whether there was anything to do. */
 bool
 inf_fetch_dispatcher_step (InfFetchDispatcher *self)
 {
@@ -159,11 +159,11 @@ inf_fetch_dispatcher_step (InfFetchDispatcher *self)
     is_busy = true;
   for (int i = 0; i < self->task->n_ranks; i++)
     is_busy |= send_work (self, i);
-  tell_progress (self);
+  report_progress (self);
   return is_busy;
 }
 
-/* Whether every rank has heard that it is over. */
+/* Returns whether all ranks have sent their final report. */
 bool
 inf_fetch_dispatcher_is_done (const InfFetchDispatcher *self)
 {
@@ -172,14 +172,14 @@ inf_fetch_dispatcher_is_done (const InfFetchDispatcher *self)
 
 /**
  * inf_fetch_dispatcher_new:
- * @list: with all its URLs; has to outlive it
+ * @list must be complete and must outlive the dispatcher.
  */
 InfFetchDispatcher *
 inf_fetch_dispatcher_new (const InfTask *task, const InfFetchOptions *options, InfFetchList *list)
 {
   InfFetchDispatcher *self = inf_task_alloc (1, sizeof *self);
 
-  inf_fetch_list_deal (list, task->n_ranks, options->is_static, (uint32_t)options->per_host);
+  inf_fetch_list_partition (list, task->n_ranks, options->is_static, (uint32_t)options->per_host);
   *self = (InfFetchDispatcher){ .task = task,
                                 .concurrency = (uint32_t)options->concurrency,
                                 .list = list,
@@ -191,7 +191,7 @@ inf_fetch_dispatcher_new (const InfTask *task, const InfFetchOptions *options, I
   return self;
 }
 
-/* Once it is done. */
+/* Call this only after inf_fetch_dispatcher_is_done() returns true. */
 void
 inf_fetch_dispatcher_free (InfFetchDispatcher *self)
 {

@@ -4,7 +4,7 @@
 #include "tasks/fetch/inf-fetch-options.h"
 #include "tasks/inf-task.h"
 
-/* Rank 0's part: who fetches what. */
+/* Assigns URLs to ranks. It runs on rank 0. */
 typedef struct InfFetchDispatcher InfFetchDispatcher;
 
 InfFetchDispatcher *inf_fetch_dispatcher_new (const InfTask *task, const InfFetchOptions *options,

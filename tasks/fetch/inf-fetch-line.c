@@ -4,13 +4,13 @@
 
 /**
  * inf_fetch_line_get_url:
- * @line: (array length=size_bytes): a line of an earlier output, or what is given out for one
- * @ret_url: (out): room for @size_bytes
- * @ret_length: (out): how long the URL is
+ * @line: (array length=size_bytes): an untrusted line of an earlier output, without its newline
+ * @ret_url: (out): a buffer of @size_bytes
  *
- * A URL has no control characters, so " and \ are all that is escaped in it.
+ * Extracts the URL from a result line. URLs have no control characters, so only " and \ are
+ * escaped.
  *
- * Returns: false where @line is no such line
+ * Returns: false if @line is not a taskfetch result
  */
 bool
 inf_fetch_line_get_url (const char *line, size_t size_bytes, char *ret_url, size_t *ret_length)
@@ -35,7 +35,8 @@ inf_fetch_line_get_url (const char *line, size_t size_bytes, char *ret_url, size
   return false;
 }
 
-/* Of a line that has a URL. That has no blank, and what came of it follows at once. */
+/* Returns whether a valid result line reports an error. URLs contain no spaces, so the first ",
+ * " ends the URL, and "error" is always the next key. */
 bool
 inf_fetch_line_has_error (const char *line, size_t size_bytes)
 {

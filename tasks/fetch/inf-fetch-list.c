@@ -8,28 +8,28 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Rank 0 alone has the list, and hands URLs out as ranks finish others. How many of one host are
- * out at once is counted here, over all ranks, so that it is asked as gently by a hundred ranks as
- * by one. A host's URLs go to the rank that has had others of it, which has a connection and knows
- * its robots.txt; a rank that would have nothing to do takes them over.
+/* Rank 0 holds the list and assigns URLs as ranks finish earlier ones. The per-host limit is
+ * enforced here for all ranks together, so a hundred ranks load a server no more than one does.
+ * A host's URLs preferably go to the rank that already has a connection to it and its
+ * robots.txt. An idle rank steals them.
  *
- * Each site that has something to give waits in one queue: its rank's, or, before any rank had it,
- * that of no rank, which comes after them. */
+ * Each site with an assignable URL is in exactly one queue: that of its rank or, if it has no
+ * rank yet, the extra queue at index n_ranks. */
 
 #define NONE UINT32_MAX
-/* with which some editors begin a file */
+/* Some editors start UTF-8 files with this. */
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
-/* Like a vector: room for one more of them, doubled where there is none. */
+/* Makes sure that an array of @n elements has space for one more, doubling it when it is full. */
 static void *
-make_room (void *array, size_t n, size_t size_bytes)
+grow_array (void *array, size_t n, size_t size_bytes)
 {
   bool is_full = n == 0 || (n >= 16 && (n & (n - 1)) == 0);
 
   return is_full ? inf_task_realloc (array, n < 16 ? 16 : 2 * n, size_bytes) : array;
 }
 
-/* Whether it is http or https, with a host, and has nothing that a URL can't have. */
+/* Returns whether @text is a valid http or https URL with a host. */
 bool
 inf_fetch_is_url (const char *text, size_t length)
 {
@@ -40,7 +40,7 @@ inf_fetch_is_url (const char *text, size_t length)
   CURLU *url;
   bool is_good;
 
-  /* libcurl would take http:///a for http://a */
+  /* libcurl would accept http:///a as http://a. */
   if (host == 0 || length > INF_FETCH_MAX_URL_BYTES || strchr ("/?#", text[host]))
     return false;
   for (size_t i = 0; i < length; i++)
@@ -56,10 +56,10 @@ inf_fetch_is_url (const char *text, size_t length)
 
 /**
  * inf_fetch_list_add:
- * @url: (array length=length): has to outlive @list
- * @error: set to %INF_TASK_BAD_DATA where it is no URL
+ * @url: (array length=length): must outlive @list
+ * @error: set to %INF_TASK_BAD_DATA for an invalid URL
  *
- * What is there already is not added again.
+ * Adds a URL. Duplicates are ignored.
  */
 bool
 inf_fetch_list_add (InfFetchList *list, const char *url, size_t length, InfTaskError *error)
@@ -68,19 +68,19 @@ inf_fetch_list_add (InfFetchList *list, const char *url, size_t length, InfTaskE
 
   if (!inf_fetch_is_url (url, length))
     return inf_task_error_set (error, INF_TASK_BAD_DATA,
-                               "expected an http or https URL, found \"%.*s\"",
+                               "expected an http or https URL, found '%.*s'",
                                length < 80 ? (int)length : 80, url);
   index = inf_text_table_insert (&list->by_text, url, length);
   if (*index != INF_TEXT_TABLE_NEW)
     return true;
   *index = (uint32_t)list->n_urls;
-  list->urls = make_room (list->urls, list->n_urls, sizeof *list->urls);
+  list->urls = grow_array (list->urls, list->n_urls, sizeof *list->urls);
   list->urls[list->n_urls++] = (InfFetchUrl){ .text = url, .length = (uint32_t)length };
   return true;
 }
 
-/* Within a URL, # begins its fragment.
- * Returns: @end where the line has no comment */
+/* Returns the start of the line's comment, or @end. A # inside a URL starts a fragment, not a
+ * comment. */
 static const char *
 find_comment (const char *line, const char *end)
 {
@@ -92,10 +92,9 @@ find_comment (const char *line, const char *end)
 
 /**
  * inf_fetch_list_add_lines:
- * @name: the file's, for errors
- * @text: (array length=size_bytes): a URL a line, with comments that begin with #; has to outlive
- *   @list
- * @error: set to %INF_TASK_BAD_DATA, with the line, where one is neither
+ * @name: the file name, for error messages
+ * @text: (array length=size_bytes): one URL per line, with # comments; must outlive @list
+ * @error: set to %INF_TASK_BAD_DATA, with the line number, for an invalid URL
  */
 bool
 inf_fetch_list_add_lines (InfFetchList *list, const char *name, const char *text, size_t size_bytes,
@@ -131,7 +130,7 @@ inf_fetch_list_has (InfFetchList *list, const char *url, size_t length)
   return inf_text_table_find (&list->by_text, url, length) != NULL;
 }
 
-/* Returns: whether @url was still to be fetched, and now is not */
+/* Marks @url as done. Returns false if it is not in the list or was done already. */
 bool
 inf_fetch_list_set_done (InfFetchList *list, const char *url, size_t length)
 {
@@ -157,8 +156,8 @@ inf_fetch_list_clear (InfFetchList *list)
   *list = (InfFetchList){ .urls = NULL };
 }
 
-/* "PART HOST", with the host in small letters and without its port.
- * Returns: its length */
+/* Writes the site's key, "PART HOST", with the host in lowercase and without the port. Returns
+ * the key's length. */
 static size_t
 name_site (const InfFetchUrl *url, int part, char *ret_name)
 {
@@ -191,7 +190,7 @@ find_site (InfFetchList *list, const InfFetchUrl *url, int part, uint32_t max_ou
 
   if (index)
     return *index;
-  list->sites = make_room (list->sites, list->n_sites, sizeof *list->sites);
+  list->sites = grow_array (list->sites, list->n_sites, sizeof *list->sites);
   site = &list->sites[list->n_sites];
   *site = (InfFetchSite){
     .name = inf_task_alloc (length, 1), .first = NONE, .max_out = max_out, .part = (uint32_t)part
@@ -201,21 +200,21 @@ find_site (InfFetchList *list, const InfFetchUrl *url, int part, uint32_t max_ou
   return (uint32_t)list->n_sites++;
 }
 
-/* Whether the site has something that may be fetched now. */
+/* Returns whether @site has a waiting URL and is below its limit. */
 static bool
-can_give (const InfFetchSite *site)
+can_assign (const InfFetchSite *site)
 {
   return site->first != NONE && site->n_out < site->max_out;
 }
 
-/* Puts a site that can give behind the others, if it isn't there. */
+/* Appends a site to its queue if it can assign a URL and is not queued yet. */
 static void
 queue_site (InfFetchList *list, uint32_t index)
 {
   InfFetchSite *site = &list->sites[index];
   InfFetchQueue *queue = &list->queues[site->part];
 
-  if (site->is_queued || !can_give (site))
+  if (site->is_queued || !can_assign (site))
     return;
   site->is_queued = true;
   site->next = NONE;
@@ -227,14 +226,15 @@ queue_site (InfFetchList *list, uint32_t index)
 }
 
 /**
- * inf_fetch_list_deal:
- * @list: with all its URLs, and those that are done already
- * @n_ranks: who will ask for them
- * @is_static: each rank has a part of the list, of equal length, and its share of @per_host
- * @per_host: how many URLs of a host may be out at once
+ * inf_fetch_list_partition:
+ * @list: must be complete, with finished URLs marked as done
+ * @is_static: split the list and @per_host equally among the ranks
+ * @per_host: the limit on simultaneous URLs per host
+ *
+ * Prepares the list for inf_fetch_list_take().
  */
 void
-inf_fetch_list_deal (InfFetchList *list, int n_ranks, bool is_static, uint32_t per_host)
+inf_fetch_list_partition (InfFetchList *list, int n_ranks, bool is_static, uint32_t per_host)
 {
   size_t n_left = list->n_urls - list->n_done, n_dealt = 0;
 
@@ -270,7 +270,8 @@ inf_fetch_list_deal (InfFetchList *list, int n_ranks, bool is_static, uint32_t p
     }
 }
 
-/* The queue that @rank takes from next: its own, that of no rank, that of another. */
+/* Returns the queue that @rank takes from: its own, then the unassigned one, then another
+ * rank's. */
 static InfFetchQueue *
 choose_queue (const InfFetchList *list, int rank)
 {
@@ -288,9 +289,10 @@ choose_queue (const InfFetchList *list, int rank)
 
 /**
  * inf_fetch_list_take:
- * @rank: who will fetch it
  *
- * Returns: (nullable): a URL to be fetched now; its site is to be given back afterwards
+ * Assigns a URL to @rank. Call inf_fetch_list_release() with its site when it is finished.
+ *
+ * Returns: (nullable): the URL, or %NULL if none can be assigned now
  */
 const InfFetchUrl *
 inf_fetch_list_take (InfFetchList *list, int rank)
@@ -307,7 +309,7 @@ inf_fetch_list_take (InfFetchList *list, int rank)
   site->first = url->next;
   site->n_out++;
   list->n_waiting--;
-  if (can_give (site) && site->part == (uint32_t)rank)
+  if (can_assign (site) && site->part == (uint32_t)rank)
     return url;
   queue->first = site->next;
   site->is_queued = false;
@@ -316,9 +318,9 @@ inf_fetch_list_take (InfFetchList *list, int rank)
   return url;
 }
 
-/* One of the site's URLs has been fetched. */
+/* Records that one URL of @site is finished. */
 void
-inf_fetch_list_give_back (InfFetchList *list, uint32_t site)
+inf_fetch_list_release (InfFetchList *list, uint32_t site)
 {
   list->sites[site].n_out--;
   queue_site (list, site);

@@ -13,32 +13,32 @@ typedef struct
 {
   const char *text;
   uint32_t length;
-  uint32_t next; /* of the same site */
+  uint32_t next; /* next URL of the same site */
   uint32_t site;
-  bool is_done; /* by an earlier run */
+  bool is_done; /* fetched by an earlier run */
 } InfFetchUrl;
 
-/* The URLs of one host; where each rank has a part of the list, those of one host in one part. */
+/* The URLs of one web host. With --static, each rank has its own site for the host. */
 typedef struct
 {
   char *name;
-  uint32_t first; /* of its URLs that wait */
+  uint32_t first; /* first waiting URL */
   uint32_t last;
   uint32_t n_out;
   uint32_t max_out;
-  uint32_t part; /* the rank that has it, or the number of ranks */
-  uint32_t next; /* in the queue */
+  uint32_t part; /* the assigned rank, or n_ranks for none */
+  uint32_t next; /* next site in the queue */
   bool is_queued;
 } InfFetchSite;
 
-/* Of sites; by their numbers. */
+/* A queue of site indexes. */
 typedef struct
 {
   uint32_t first;
   uint32_t last;
 } InfFetchQueue;
 
-/* What is to be fetched, and who may have what of it next; zeroed at first. */
+/* The URLs to fetch and their scheduling state. Initialize it with zeros. */
 typedef struct
 {
   InfFetchUrl *urls;
@@ -49,10 +49,10 @@ typedef struct
   InfFetchSite *sites;
   size_t n_sites;
   InfTextTable by_name;
-  InfFetchQueue *queues; /* of each rank, and of none */
+  InfFetchQueue *queues; /* one per rank, plus one for unassigned sites */
   int n_ranks;
   bool is_static;
-  size_t n_waiting; /* URLs that nobody has yet */
+  size_t n_waiting; /* URLs not assigned yet */
 } InfFetchList;
 
 bool inf_fetch_is_url (const char *text, size_t length);
@@ -64,6 +64,6 @@ bool inf_fetch_list_has (InfFetchList *list, const char *url, size_t length);
 bool inf_fetch_list_set_done (InfFetchList *list, const char *url, size_t length);
 void inf_fetch_list_clear (InfFetchList *list);
 
-void inf_fetch_list_deal (InfFetchList *list, int n_ranks, bool is_static, uint32_t per_host);
+void inf_fetch_list_partition (InfFetchList *list, int n_ranks, bool is_static, uint32_t per_host);
 const InfFetchUrl *inf_fetch_list_take (InfFetchList *list, int rank);
-void inf_fetch_list_give_back (InfFetchList *list, uint32_t site);
+void inf_fetch_list_release (InfFetchList *list, uint32_t site);

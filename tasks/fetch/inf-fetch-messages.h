@@ -2,13 +2,15 @@
 
 #include <stdint.h>
 
-/* Rank 0 gives each rank URLs as it finishes others; itself too, for messages to oneself go the
- * same way. Nobody waits for a message: ranks look for them between their transfers.
+/* The messages between the dispatcher on rank 0 and the workers, which include rank 0 itself. No
+ * rank blocks on a message; each polls between transfers.
  *
- *   rank 0 → rank   WORK   URLs, each after an InfFetchWork; none: it is over for all, and what is
- * in hand is given up rank → rank 0   DONE   an InfFetchReport, and the sites of the URLs that it
- * has finished
- */
+ * WORK, from rank 0: URLs, each preceded by an InfFetchWork. An empty message ends the run, and
+ * the worker abandons its remaining URLs.
+ *
+ * DONE, to rank 0: an InfFetchReport, followed by the site index of each finished URL.
+ *
+ * LINES, to rank 0: a piece of the rank's output file, when the files are merged. */
 enum
 {
   INF_FETCH_TAG_WORK = 1,
@@ -24,8 +26,8 @@ typedef struct
 
 typedef struct
 {
-  uint32_t n_asleep;  /* URLs that it has, and will try again later */
-  uint32_t n_failed;  /* without an answer, in all */
-  uint32_t must_stop; /* a file can't be written */
-  uint32_t is_last;   /* it has heard that it is over */
+  uint32_t n_delayed; /* URLs that await a retry */
+  uint32_t n_failed;  /* total URLs without a response */
+  uint32_t must_stop; /* the rank cannot write a file */
+  uint32_t is_last;   /* the rank has received the end marker */
 } InfFetchReport;

@@ -41,8 +41,7 @@ take_option (int option, InfFetchOptions *options, InfTaskError *error)
     case 'i':
       if (options->input)
         return inf_task_error_set (error, INF_TASK_USAGE,
-                                   "%.256s: one input file is expected, not several; try --help",
-                                   optarg);
+                                   "unexpected second input file '%.256s'; try '--help'", optarg);
       options->input = optarg;
       return true;
     case 'I':
@@ -83,10 +82,8 @@ take_option (int option, InfFetchOptions *options, InfTaskError *error)
 
 /**
  * inf_fetch_options_parse:
- * @argc: main's
- * @argv: main's; the options point into it
- * @ret_options: (out): the options, also where they are wrong; inf_fetch_options_clear() releases
- *   them
+ * @argv: must outlive the options
+ * @ret_options: (out): set even on failure; release it with inf_fetch_options_clear()
  * @error: set to %INF_TASK_USAGE on failure
  */
 bool
@@ -111,11 +108,12 @@ inf_fetch_options_parse (int argc, char **argv, InfFetchOptions *ret_options, In
   options->urls = argv + optind;
   options->n_urls = argc - optind;
   if (options->head && options->bodies)
-    return inf_task_error_set (error, INF_TASK_USAGE,
-                               "an answer to HEAD has no body: leave out --head or --bodies");
+    return inf_task_error_set (
+        error, INF_TASK_USAGE,
+        "cannot use '--head' with '--bodies': a response to HEAD has no body");
   if (!options->help && !options->version && !options->input && options->n_urls == 0)
     return inf_task_error_set (error, INF_TASK_USAGE,
-                               "nothing to fetch: name URLs, or a file of them with --input");
+                               "no URLs given; pass them as arguments or in a file with '--input'");
   return true;
 }
 
@@ -129,31 +127,36 @@ inf_fetch_options_clear (InfFetchOptions *options)
 void
 inf_fetch_options_print_help (void)
 {
-  puts (
-      "usage: mpiexec -np RANKS taskfetch [OPTION...] [URL...]\n"
-      "\n"
-      "Fetches URLs by HTTP on all ranks, and writes a line of JSON for each.\n"
-      "\n"
-      "  -i, --input FILE       URLs, one a line; # begins a comment; - is standard input\n"
-      "  -I, --head             ask for headers only\n"
-      "  -b, --bodies           keep what servers send, in fetch-RANK.warc.gz\n"
-      "  -r, --resume FILE      an earlier fetch.jsonl or fetch-RANK.jsonl: takes over its lines,\n"
-      "                         and fetches only what has no answer; may be repeated\n"
-      "  -c, --concurrency N    URLs at once on each rank (32)\n"
-      "      --per-host N       URLs at once of one host, over all ranks (4)\n"
-      "  -t, --timeout SECONDS  give up on a server that is silent, or slower than 1 KiB/s,\n"
-      "                         for so long (30)\n"
-      "  -R, --retries N        how often to try again after an error that may pass (2)\n"
-      "      --max-size BYTES   give up on longer bodies, once unpacked (1073741824)\n"
-      "      --ignore-robots    fetch also what a host's robots.txt asks not to\n"
-      "      --static           give each rank its part of the list at the start\n"
-      "  -h, --help             this text\n"
-      "  -V, --version          the version\n"
-      "\n"
-      "Writes fetch.jsonl, or fetch-RANK.jsonl where it is long or the job ended early. A URL\n"
-      "that can't be fetched is a line with an error, not a failed job. Proxies are taken from\n"
-      "http_proxy, https_proxy, all_proxy and no_proxy.\n"
-      "\n"
-      "Exit status: 0 success, 2 usage, 65 the list is not URLs, 74 a file can't be read or\n"
-      "written.");
+  puts ("usage: mpiexec -np RANKS taskfetch [OPTION...] [URL...]\n"
+        "\n"
+        "Fetch URLs over HTTP on all ranks, and write one line of JSON per URL.\n"
+        "\n"
+        "  -i, --input FILE       Read URLs from FILE, one per line ('-' for standard input)\n"
+        "  -I, --head             Request only the headers\n"
+        "  -b, --bodies           Save the responses in fetch-RANK.warc.gz\n"
+        "  -r, --resume FILE      Reuse the results in FILE, the output of an earlier run,\n"
+        "                         and fetch only missing and failed URLs (repeatable)\n"
+        "  -c, --concurrency N    Fetch up to N URLs at a time per rank (default: 32)\n"
+        "      --per-host N       Fetch up to N URLs at a time from one web server,\n"
+        "                         across all ranks (default: 4)\n"
+        "  -t, --timeout SECONDS  Give up after SECONDS without a connection or below\n"
+        "                         1 KiB/s (default: 30)\n"
+        "  -R, --retries N        Retry up to N times after a temporary error (default: 2)\n"
+        "      --max-size BYTES   Give up on bodies larger than BYTES after decompression\n"
+        "                         (default: 1073741824)\n"
+        "      --ignore-robots    Also fetch URLs that robots.txt disallows\n"
+        "      --static           Split the list equally among the ranks at the start\n"
+        "                         (default: assign URLs as ranks become free)\n"
+        "  -h, --help             Show this help\n"
+        "  -V, --version          Show the version\n"
+        "\n"
+        "Results go to fetch.jsonl. They stay in one fetch-RANK.jsonl per rank if they are very\n"
+        "large or the job ends early. A URL that cannot be fetched gets a line with an error and\n"
+        "does not fail the job. Proxies are read from http_proxy, https_proxy, all_proxy and\n"
+        "no_proxy.\n"
+        "\n"
+        "Example:\n"
+        "  infinity run taskfetch --bodies https://example.org/ https://example.com/\n"
+        "\n"
+        "Exit status: 0 success, 2 usage error, 65 invalid URL list, 74 I/O error.");
 }

@@ -7,10 +7,10 @@
 
 typedef struct
 {
-  char **urls; /* each may hold several, between white space */
+  char **urls; /* each may hold several URLs, separated by white space */
   int n_urls;
-  const char *input;   /* NULL: none */
-  const char **resume; /* earlier outputs */
+  const char *input;   /* NULL if not given */
+  const char **resume; /* output files of earlier runs */
   int n_resume;
   uint64_t concurrency;
   uint64_t per_host;

@@ -12,7 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* More than that is not put together: the ranks' parts are brought home as they are. */
+/* Above this size, the per-rank files are not merged and become the job's output files as they
+ * are. */
 #define MAX_JOINED_BYTES (UINT64_C (256) << 20)
 #define PIECE_BYTES (1 << 20)
 #define WHOLE_PATH "fetch.jsonl"
@@ -22,16 +23,16 @@
 static bool
 fail_to_write (const InfFetchOutput *output, InfTaskError *error)
 {
-  return inf_task_error_set (error, INF_TASK_IO, "can't write %s: %s", output->path,
+  return inf_task_error_set (error, INF_TASK_IO, "cannot write '%s': %s", output->path,
                              strerror (errno));
 }
 
-/* Takes the lines of an earlier output over, and their URLs off the list. A last line that was cut
- * off is left out; those of URLs that are not on the list are kept as they are.
- * @tries_again: whether URLs that had no answer stay on the list */
+/* Copies the lines of an earlier output to @file and marks their URLs as done. A truncated last
+ * line is dropped. Lines for URLs that are not in @list are copied unchanged. With
+ * @retry_failed, failed URLs stay in the list and their lines are dropped. */
 static bool
-take_over (InfOutputFile *file, InfFetchList *list, const char *path, bool tries_again,
-           InfTaskError *error)
+import_results (InfOutputFile *file, InfFetchList *list, const char *path, bool retry_failed,
+                InfTaskError *error)
 {
   FILE *earlier = fopen (path, "re");
   char *line = NULL, *url = NULL;
@@ -39,7 +40,8 @@ take_over (InfOutputFile *file, InfFetchList *list, const char *path, bool tries
   ssize_t n;
 
   if (!earlier)
-    return inf_task_error_set (error, INF_TASK_IO, "can't open %.380s: %s", path, strerror (errno));
+    return inf_task_error_set (error, INF_TASK_IO, "cannot open '%.380s': %s", path,
+                               strerror (errno));
   while ((n = getline (&line, &capacity, earlier)) > 0 && line[n - 1] == '\n')
     {
       number++;
@@ -51,26 +53,27 @@ take_over (InfOutputFile *file, InfFetchList *list, const char *path, bool tries
       if (!inf_fetch_line_get_url (line, (size_t)n - 1, url, &length))
         {
           inf_task_error_set (error, INF_TASK_BAD_DATA,
-                              "%.256s, line %zu: expected a line that taskfetch wrote", path,
+                              "%.256s, line %zu: cannot resume: this is not taskfetch output", path,
                               number);
           break;
         }
-      /* in the parts of a run that was ended while it put them together, lines are there twice */
+      /* Skip duplicates, which occur if the earlier run was interrupted while merging its files. */
       bool is_kept = !inf_fetch_list_has (list, url, length)
-                     || (!(tries_again && inf_fetch_line_has_error (line, (size_t)n))
+                     || (!(retry_failed && inf_fetch_line_has_error (line, (size_t)n))
                          && inf_fetch_list_set_done (list, url, length));
       if (is_kept && !inf_output_file_write (file, line, (size_t)n, error))
         break;
     }
   if (ferror (earlier))
-    inf_task_error_set (error, INF_TASK_IO, "can't read %.380s: %s", path, strerror (errno));
+    inf_task_error_set (error, INF_TASK_IO, "cannot read '%.380s': %s", path, strerror (errno));
   fclose (earlier);
   free (line);
   free (url);
   return error->status == INF_TASK_OK;
 }
 
-/* Whether taskfetch has named it, unlike somebody's fetch-2026-01-01.jsonl */
+/* Returns whether @path is a per-rank file of taskfetch, and not a user's file such as
+ * fetch-2026-01-01.jsonl. */
 static bool
 is_part (const char *path)
 {
@@ -80,7 +83,7 @@ is_part (const char *path)
   return strcmp (path + length, ".jsonl") == 0;
 }
 
-/* Writes all lines that are taken over to TAKEN_PATH. */
+/* Collects the reusable lines of earlier runs in TAKEN_PATH. */
 static void
 gather_earlier (InfFetchOutput *output, InfFetchList *list, const char *const *resume, int n_resume,
                 InfTaskError *error)
@@ -89,26 +92,27 @@ gather_earlier (InfFetchOutput *output, InfFetchList *list, const char *const *r
   bool is_good = inf_output_file_open (&file, TAKEN_PATH, error);
 
   for (int i = 0; i < n_resume && is_good; i++)
-    is_good = take_over (&file, list, resume[i], true, error);
+    is_good = import_results (&file, list, resume[i], true, error);
   glob (PARTS_PATTERN, 0, NULL, &output->left);
   for (size_t i = 0; i < output->left.gl_pathc && is_good; i++)
     if (is_part (output->left.gl_pathv[i]))
-      is_good = take_over (&file, list, output->left.gl_pathv[i], false, error);
+      is_good = import_results (&file, list, output->left.gl_pathv[i], false, error);
   if (is_good && inf_output_file_commit (&file, error) && list->n_done > 0)
-    fprintf (stderr, "taskfetch: %zu of %zu URLs are taken over from an earlier run\n",
+    fprintf (stderr, "taskfetch: resuming; %zu of %zu URLs were fetched by an earlier run\n",
              list->n_done, list->n_urls);
   inf_output_file_discard (&file);
 }
 
 /**
  * inf_fetch_output_open:
- * @output: (out): a file called fetch-RANK.jsonl, or fetch-RANK-after-N.jsonl where N lines are
- *   taken over: the earlier run's files, which may be on another machine, keep their names
- * @list: rank 0's list, off which it takes what is in @resume, and in parts that lie here
- * @resume: earlier outputs
+ * @list: on rank 0, the URLs; those with results in @resume or in leftover per-rank files are
+ *   marked as done
+ * @resume: output files of earlier runs
  * @error: the same on all ranks
  *
- * Collective.
+ * Opens fetch-RANK.jsonl. Collective. If N results are reused, the name is
+ * fetch-RANK-after-N.jsonl, so that it cannot clash with the earlier run's files, which may be on
+ * another host.
  */
 bool
 inf_fetch_output_open (InfFetchOutput *output, const InfTask *task, InfFetchList *list,
@@ -136,13 +140,14 @@ inf_fetch_output_open (InfFetchOutput *output, const InfTask *task, InfFetchList
       = open (output->path,
               O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | (task->rank == 0 ? 0 : O_TRUNC), 0666);
   if (output->fd < 0)
-    inf_task_error_set (error, INF_TASK_IO, "can't create %s: %s", output->path, strerror (errno));
+    inf_task_error_set (error, INF_TASK_IO, "cannot create '%s': %s", output->path,
+                        strerror (errno));
   else
     output->size_bytes = (uint64_t)lseek (output->fd, 0, SEEK_END);
   return inf_task_agree (task, error);
 }
 
-/* Appends whole lines, or nothing of them. */
+/* Appends complete lines. On failure, truncates the file to its previous size. */
 static bool
 append (InfFetchOutput *output, const char *text, size_t size_bytes, InfTaskError *error)
 {
@@ -165,7 +170,7 @@ append (InfFetchOutput *output, const char *text, size_t size_bytes, InfTaskErro
   return true;
 }
 
-/* Puts the lines that have been written into the file. */
+/* Appends the buffered lines to the file. */
 bool
 inf_fetch_output_flush (InfFetchOutput *output, InfTaskError *error)
 {
@@ -179,7 +184,7 @@ inf_fetch_output_flush (InfFetchOutput *output, InfTaskError *error)
   return is_written;
 }
 
-/* Rank 0 appends what @rank sends, which ends with an empty message. */
+/* Appends the lines from @rank to rank 0's file. An empty message marks the end. */
 static void
 receive_lines (InfFetchOutput *output, const InfTask *task, int rank, char *piece,
                InfTaskError *error)
@@ -208,7 +213,7 @@ send_lines (const InfFetchOutput *output, const InfTask *task, char *piece, InfT
     {
       n = pread (output->fd, piece, PIECE_BYTES, (off_t)offset);
       if (n < 0)
-        inf_task_error_set (error, INF_TASK_IO, "can't read %s again: %s", output->path,
+        inf_task_error_set (error, INF_TASK_IO, "cannot read '%s': %s", output->path,
                             strerror (errno));
       n = n < 0 ? 0 : n;
       offset += (uint64_t)n;
@@ -219,10 +224,9 @@ send_lines (const InfFetchOutput *output, const InfTask *task, char *piece, InfT
 
 /**
  * inf_fetch_output_join:
- * @output: with all its lines
  * @error: the same on all ranks
  *
- * Collective: makes one fetch.jsonl of the parts, unless they are long: then they stay.
+ * Merges the flushed per-rank files into fetch.jsonl, unless they are too large. Collective.
  */
 bool
 inf_fetch_output_join (InfFetchOutput *output, const InfTask *task, InfTaskError *error)

@@ -6,15 +6,15 @@
 #include <glob.h>
 #include <stdio.h>
 
-/* This rank's lines, in a file of its own: whole lines at any time. */
+/* This rank's output file. It contains only complete lines at all times. */
 typedef struct
 {
-  char stem[44]; /* how the names of this rank's files begin */
+  char stem[44]; /* the prefix of this rank's file names */
   char path[64];
-  glob_t left; /* rank 0's: the parts that an earlier run left in the directory */
+  glob_t left; /* rank 0: per-rank files left by an earlier run */
   int fd;
   uint64_t size_bytes;
-  FILE *lines; /* where the next ones are written to, in memory */
+  FILE *lines; /* memory stream for lines not flushed yet */
   char *text;
   size_t text_bytes;
 } InfFetchOutput;

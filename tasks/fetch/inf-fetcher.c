@@ -17,42 +17,42 @@
 #include <string.h>
 #include <time.h>
 
-/* The way of a URL:
+/* The states of a URL:
  *
- *   added → ready → (robots.txt) → in a transfer → (its record is written) → its line is written
- *             ↑                        │                  │
- *             ├──── asleep ←── an error that may pass     │
- *             └─────────────────────── a redirect ←───────┘
+ *   added → ready → (robots.txt) → transfer → (WARC record written) → result line written
+ *             ↑                       │                │
+ *             ├── delayed ←── temporary error          │
+ *             └─────────────────── redirect ←──────────┘
  *
- * Redirects are followed here, not by libcurl, so that each answer has a record, and each host's
- * robots.txt is asked for. */
+ * Redirects are followed here and not by libcurl, so that each response gets a record and each
+ * host's robots.txt is checked. */
 
 #define SOFTWARE "taskfetch/" INF_VERSION
 #define MAX_REDIRECTS 10
 #define MIN_SPEED_BYTES_S 1024L
-/* A server that asks for more patience is not asked again. */
+/* A URL is not retried if the server's Retry-After is longer than this. */
 #define MAX_RETRY_AFTER_S 60
-/* So much of bodies is put into the archive before transfers have their turn again. */
+/* The amount of body data to archive before transfers run again. */
 #define MAX_WRITE_BYTES ((size_t)1 << 20)
 #define SHA256_TEXT_SIZE (2 * 32 + 1)
 
 typedef struct Fetch Fetch;
 typedef struct Transfer Transfer;
 
-/* A URL of the list, or the robots.txt of one. */
+/* A URL from the list, or a robots.txt. */
 struct Fetch
 {
   Fetch *next;
   char *url;
-  char *location; /* where it is fetched from: @url, or where that redirects to */
+  char *location; /* @url, or the target of the last redirect */
   uint32_t site;
-  InfRobotsEntry *robots; /* whose robots.txt it is; NULL for a URL of the list */
+  InfRobotsEntry *robots; /* set only when fetching a robots.txt */
   unsigned n_retries;
   unsigned n_redirects;
-  int64_t due_ms; /* where it is asleep */
+  int64_t due_ms; /* the time of the retry, while delayed */
 };
 
-/* One of the places for what is fetched at the same time, with all that needs memory. */
+/* A slot for one concurrent transfer. Its handles and buffers are reused. */
 struct Transfer
 {
   Transfer *next;
@@ -60,13 +60,13 @@ struct Transfer
   Fetch *fetch;
   CURL *easy;
   char curl_error[CURL_ERROR_SIZE];
-  char problem[160]; /* why it was given up here; empty: it wasn't */
+  char problem[160]; /* why a callback aborted it, or empty */
   struct timespec started;
   InfHttpHead head;
   EVP_MD_CTX *payload;
   uint64_t body_bytes;
 
-  /* with --bodies, and of a robots.txt */
+  /* The remaining fields are used with --bodies. A robots.txt also uses @body. */
   InfBodySpool body;
   EVP_MD_CTX *block;
   char *archived_head; /* NULL until the body begins */
@@ -92,15 +92,15 @@ struct InfFetcher
   InfCurlEvents *events;
   EVP_MD *sha256;
   InfWarc warc;
-  InfTaskError error; /* a file's: nothing can go on then */
+  InfTaskError error; /* a file error, which ends the run */
 
   Queue ready;
-  Queue asleep;
-  uint32_t n_asleep;
+  Queue delayed;
+  uint32_t n_delayed;
   int64_t next_due_ms;
   InfRobotsCache robots;
 
-  Transfer *transfers; /* all of them */
+  Transfer *transfers; /* array of all slots */
   Transfer *free_transfers;
   Transfer *to_archive;
   Transfer **to_archive_end;
@@ -184,9 +184,8 @@ write_field (InfFetcher *self, const char *key, const char *text)
   inf_json_write_string (self->lines, text, strlen (text));
 }
 
-/* Writes @fetch's line, the last that is heard of it.
- * @transfer: (nullable): what came of it; NULL where it was not even tried
- * @problem: (nullable): why there is no answer */
+/* Writes the result line of @fetch and frees it. @transfer is NULL if no request was made, and
+ * @problem is NULL if there is a response. */
 static void
 finish_fetch (InfFetcher *self, Fetch *fetch, const Transfer *transfer, const char *problem)
 {
@@ -232,7 +231,7 @@ finish_fetch (InfFetcher *self, Fetch *fetch, const Transfer *transfer, const ch
     }
   fputs_unlocked ("}\n", lines);
 
-  self->totals.n_answered += !problem;
+  self->totals.n_responses += !problem;
   self->totals.n_failed += problem != NULL;
   if (self->n_finished == self->finished_capacity)
     {
@@ -244,7 +243,7 @@ finish_fetch (InfFetcher *self, Fetch *fetch, const Transfer *transfer, const ch
   fetch_free (fetch);
 }
 
-/* Everybody who waited for @entry's robots.txt may go on. */
+/* Requeues the URLs that were waiting for @entry's robots.txt. */
 static void
 wake_waiting (InfFetcher *self, InfRobotsEntry *entry)
 {
@@ -256,7 +255,8 @@ wake_waiting (InfFetcher *self, InfRobotsEntry *entry)
   entry->waiting = NULL;
 }
 
-/* The end of a robots.txt. Without one, by any status of 400 to 499, everything may be fetched. */
+/* Records the result of fetching a robots.txt. A 4xx status means that there is none, so
+ * everything is allowed. */
 static void
 finish_robots (InfFetcher *self, Fetch *fetch, Transfer *transfer, const char *problem)
 {
@@ -270,10 +270,10 @@ finish_robots (InfFetcher *self, Fetch *fetch, Transfer *transfer, const char *p
     {
       entry->state = INF_ROBOTS_UNREACHABLE;
       if (problem)
-        snprintf (entry->problem, sizeof entry->problem, "robots.txt can't be read: %.120s",
+        snprintf (entry->problem, sizeof entry->problem, "cannot fetch robots.txt: %.120s",
                   problem);
       else
-        snprintf (entry->problem, sizeof entry->problem, "robots.txt can't be read: status %ld",
+        snprintf (entry->problem, sizeof entry->problem, "cannot fetch robots.txt: HTTP status %ld",
                   status);
     }
   else
@@ -282,14 +282,14 @@ finish_robots (InfFetcher *self, Fetch *fetch, Transfer *transfer, const char *p
         size_bytes = 0;
       text = inf_task_alloc (size_bytes + 1, 1);
       if (inf_body_spool_read (&transfer->body, 0, text, size_bytes, &self->error))
-        inf_robots_cache_learn (&self->robots, entry, text, size_bytes);
+        inf_robots_cache_store (&self->robots, entry, text, size_bytes);
       free (text);
     }
   wake_waiting (self, entry);
   fetch_free (fetch);
 }
 
-/* Returns: the length of scheme, host and port in @url */
+/* Returns the length of the scheme, host and port in @url. */
 static size_t
 origin_length (const char *url)
 {
@@ -298,7 +298,7 @@ origin_length (const char *url)
   return (size_t)(host - url) + strcspn (host, "/?#");
 }
 
-/* Rules are about what the server will be asked for: libcurl takes "/a/../b" for "/b". */
+/* Applies @rules to the normalized path that libcurl will request, such as "/b" for "/a/../b". */
 static bool
 is_allowed (const InfRobots *rules, const char *location)
 {
@@ -320,7 +320,7 @@ is_allowed (const InfRobots *rules, const char *location)
   return may_fetch;
 }
 
-/* Whether @fetch may begin. Otherwise it is finished, or waits for a robots.txt. */
+/* Returns whether @fetch may start. If not, it has been finished or is waiting for a robots.txt. */
 static bool
 consult_robots (InfFetcher *self, Fetch *fetch)
 {
@@ -335,8 +335,7 @@ consult_robots (InfFetcher *self, Fetch *fetch)
   if (entry->state >= INF_ROBOTS_KNOWN)
     {
       finish_fetch (self, fetch, NULL,
-                    entry->state == INF_ROBOTS_KNOWN ? "robots.txt asks not to fetch it"
-                                                     : entry->problem);
+                    entry->state == INF_ROBOTS_KNOWN ? "disallowed by robots.txt" : entry->problem);
       return false;
     }
   if (entry->state == INF_ROBOTS_UNKNOWN)
@@ -347,7 +346,7 @@ consult_robots (InfFetcher *self, Fetch *fetch)
         abort ();
       queue_push (&self->ready, fetch_new (url, strlen (url), 0, entry));
       free (url);
-      entry->state = INF_ROBOTS_ASKED;
+      entry->state = INF_ROBOTS_REQUESTED;
     }
   fetch->next = entry->waiting;
   entry->waiting = fetch;
@@ -374,7 +373,7 @@ begin_transfer (InfFetcher *self, Fetch *fetch)
   curl_easy_setopt (easy, CURLOPT_NOBODY, is_head ? 1L : 0L);
   if (!is_head)
     curl_easy_setopt (easy, CURLOPT_HTTPGET, 1L);
-  /* of a robots.txt, only the end is of interest */
+  /* For a robots.txt, only the final response matters, so libcurl can follow redirects. */
   curl_easy_setopt (easy, CURLOPT_FOLLOWLOCATION, fetch->robots ? 1L : 0L);
   curl_multi_add_handle (self->multi, easy);
 }
@@ -390,14 +389,16 @@ release_transfer (Transfer *transfer)
   transfer->fetcher->free_transfers = transfer;
 }
 
-/* The headers as they are archived are known once the body begins: its digest begins with them. */
+/* Starts the WARC block digest with the archived headers, which are complete once the body
+ * begins. */
 static bool
 begin_block (Transfer *transfer)
 {
   FILE *memory = open_memstream (&transfer->archived_head, &transfer->archived_head_bytes);
 
   if (!memory)
-    return inf_task_error_set (&transfer->fetcher->error, INF_TASK_IO, "no memory for headers");
+    return inf_task_error_set (&transfer->fetcher->error, INF_TASK_IO,
+                               "cannot archive the response headers: out of memory");
   inf_http_head_write_archived (&transfer->head, memory);
   fclose (memory);
   EVP_DigestInit_ex (transfer->block, transfer->fetcher->sha256, NULL);
@@ -412,12 +413,12 @@ on_header (char *line, size_t size, size_t n, void *data)
 
   if (inf_http_head_add_line (&transfer->head, line, size * n))
     return size * n;
-  snprintf (transfer->problem, sizeof transfer->problem, "its headers are longer than %zu bytes",
-            INF_HTTP_HEAD_MAX_BYTES);
+  snprintf (transfer->problem, sizeof transfer->problem,
+            "the response headers are larger than %zu bytes", INF_HTTP_HEAD_MAX_BYTES);
   return 0;
 }
 
-/* Keeps a piece of the body. Returning another number than it has ends the transfer. */
+/* Processes a piece of the body. Returning anything other than its size aborts the transfer. */
 static size_t
 on_body (char *data, size_t size, size_t n, void *user_data)
 {
@@ -430,7 +431,7 @@ on_body (char *data, size_t size, size_t n, void *user_data)
   size *= n;
   if (is_robots)
     {
-      /* the rest of an endless one isn't read */
+      /* Stop reading at the size limit, and use the part received so far. */
       if (transfer->body.size_bytes + size > INF_ROBOTS_MAX_BYTES)
         return 0;
       return inf_body_spool_append (&transfer->body, data, size, &self->error) ? size : 0;
@@ -441,7 +442,7 @@ on_body (char *data, size_t size, size_t n, void *user_data)
   if (transfer->body_bytes > max_bytes || (announced > 0 && (uint64_t)announced > max_bytes))
     {
       snprintf (transfer->problem, sizeof transfer->problem,
-                "its body is longer than %" PRIu64 " bytes", max_bytes);
+                "the response body is larger than %" PRIu64 " bytes", max_bytes);
       return 0;
     }
   EVP_DigestUpdate (transfer->payload, data, size);
@@ -453,9 +454,9 @@ on_body (char *data, size_t size, size_t n, void *user_data)
   return inf_body_spool_append (&transfer->body, data, size, &self->error) ? size : 0;
 }
 
-/* Follows a redirect, or finishes: the answer is kept where it has to be. */
+/* Follows a redirect or finishes the URL. The response must already be archived, if requested. */
 static void
-settle_answer (InfFetcher *self, Transfer *transfer)
+handle_response (InfFetcher *self, Transfer *transfer)
 {
   Fetch *fetch = transfer->fetch;
   char *target = NULL;
@@ -465,9 +466,9 @@ settle_answer (InfFetcher *self, Transfer *transfer)
   if (!target)
     finish_fetch (self, fetch, transfer, NULL);
   else if (fetch->n_redirects == MAX_REDIRECTS)
-    finish_fetch (self, fetch, transfer, "it redirects more than 10 times");
+    finish_fetch (self, fetch, transfer, "more than 10 redirects");
   else if (!inf_fetch_is_url (target, strlen (target)))
-    finish_fetch (self, fetch, transfer, "it redirects to what is no http or https URL");
+    finish_fetch (self, fetch, transfer, "the redirect target is not an http or https URL");
   else
     {
       char *location = strdup (target);
@@ -483,10 +484,10 @@ settle_answer (InfFetcher *self, Transfer *transfer)
   release_transfer (transfer);
 }
 
-/* Whether the same may go well later; curl's own --retry counts the same ones, and broken
- * connections. */
+/* Returns whether the failure is temporary. These are the failures that curl's --retry covers,
+ * plus broken connections. */
 static bool
-may_pass (CURLcode code, long status)
+is_temporary (CURLcode code, long status)
 {
   switch (code)
     {
@@ -509,9 +510,9 @@ may_pass (CURLcode code, long status)
     }
 }
 
-/* Puts @transfer's URL to sleep, if there is any sense in trying again. */
+/* Schedules a retry of @transfer's URL. Returns false if it should not be retried. */
 static bool
-try_later (InfFetcher *self, Transfer *transfer, CURLcode code)
+schedule_retry (InfFetcher *self, Transfer *transfer, CURLcode code)
 {
   Fetch *fetch = transfer->fetch;
   curl_off_t wait_s = 0;
@@ -520,7 +521,7 @@ try_later (InfFetcher *self, Transfer *transfer, CURLcode code)
   curl_easy_getinfo (transfer->easy, CURLINFO_RESPONSE_CODE, &status);
   curl_easy_getinfo (transfer->easy, CURLINFO_HTTP_CONNECTCODE, &tunnel_status);
   if (transfer->problem[0] || tunnel_status == 403 || fetch->n_retries >= self->options->retries
-      || !may_pass (code, status))
+      || !is_temporary (code, status))
     return false;
   if (code == CURLE_OK)
     curl_easy_getinfo (transfer->easy, CURLINFO_RETRY_AFTER, &wait_s);
@@ -529,16 +530,16 @@ try_later (InfFetcher *self, Transfer *transfer, CURLcode code)
   if (wait_s <= 0)
     wait_s = 1 << fetch->n_retries;
   fetch->due_ms = now_ms () + 1000 * (wait_s < MAX_RETRY_AFTER_S ? wait_s : MAX_RETRY_AFTER_S);
-  if (!self->asleep.first || fetch->due_ms < self->next_due_ms)
+  if (!self->delayed.first || fetch->due_ms < self->next_due_ms)
     self->next_due_ms = fetch->due_ms;
   fetch->n_retries++;
-  queue_push (&self->asleep, fetch);
-  self->n_asleep++;
+  queue_push (&self->delayed, fetch);
+  self->n_delayed++;
   release_transfer (transfer);
   return true;
 }
 
-/* libcurl is done with @transfer. */
+/* Handles a transfer that libcurl has completed. */
 static void
 end_transfer (InfFetcher *self, Transfer *transfer, CURLcode code)
 {
@@ -546,7 +547,7 @@ end_transfer (InfFetcher *self, Transfer *transfer, CURLcode code)
   const char *problem = NULL;
 
   curl_multi_remove_handle (self->multi, transfer->easy);
-  if (self->error.status != INF_TASK_OK || try_later (self, transfer, code))
+  if (self->error.status != INF_TASK_OK || schedule_retry (self, transfer, code))
     return;
   if (transfer->problem[0]
       || inf_http_head_find_refusal (&transfer->head, transfer->problem, sizeof transfer->problem))
@@ -565,7 +566,7 @@ end_transfer (InfFetcher *self, Transfer *transfer, CURLcode code)
   finish_sha256 (transfer->payload, transfer->payload_sha256);
   if (!self->options->bodies)
     {
-      settle_answer (self, transfer);
+      handle_response (self, transfer);
       return;
     }
   if (!transfer->archived_head && !begin_block (transfer))
@@ -593,8 +594,8 @@ begin_record (InfFetcher *self, Transfer *transfer)
   return inf_warc_begin_response (&self->warc, &response, &self->error);
 }
 
-/* Puts what is complete into the archive, a megabyte at most: a long body must not let the
- * connections of others time out. */
+/* Archives up to MAX_WRITE_BYTES of completed responses. The limit stops a large body from
+ * making other connections time out. */
 static void
 archive_some (InfFetcher *self)
 {
@@ -623,29 +624,29 @@ archive_some (InfFetcher *self)
       self->to_archive = transfer->next;
       if (!self->to_archive)
         self->to_archive_end = &self->to_archive;
-      settle_answer (self, transfer);
+      handle_response (self, transfer);
     }
 }
 
 static void
-wake_sleepers (InfFetcher *self)
+queue_due_retries (InfFetcher *self)
 {
-  Queue asleep = self->asleep;
-  int64_t now = asleep.first ? now_ms () : 0;
+  Queue delayed = self->delayed;
+  int64_t now = delayed.first ? now_ms () : 0;
 
-  if (!asleep.first || now < self->next_due_ms)
+  if (!delayed.first || now < self->next_due_ms)
     return;
-  self->asleep = (Queue){ NULL, NULL };
+  self->delayed = (Queue){ NULL, NULL };
   self->next_due_ms = INT64_MAX;
-  for (Fetch *fetch; (fetch = queue_pop (&asleep));)
+  for (Fetch *fetch; (fetch = queue_pop (&delayed));)
     if (fetch->due_ms <= now)
       {
         queue_push (&self->ready, fetch);
-        self->n_asleep--;
+        self->n_delayed--;
       }
     else
       {
-        queue_push (&self->asleep, fetch);
+        queue_push (&self->delayed, fetch);
         if (fetch->due_ms < self->next_due_ms)
           self->next_due_ms = fetch->due_ms;
       }
@@ -653,9 +654,10 @@ wake_sleepers (InfFetcher *self)
 
 /**
  * inf_fetcher_step:
- * @error: set to %INF_TASK_IO where a file can't be written: then it is over
+ * @error: set to %INF_TASK_IO if a file cannot be written, after which the fetcher must not be
+ *   stepped again
  *
- * Does what can be done without waiting.
+ * Does all work that is possible without waiting.
  */
 bool
 inf_fetcher_step (InfFetcher *self, InfTaskError *error)
@@ -663,7 +665,7 @@ inf_fetcher_step (InfFetcher *self, InfTaskError *error)
   CURLMsg *message;
   int n_messages;
 
-  wake_sleepers (self);
+  queue_due_retries (self);
   while (self->free_transfers && self->ready.first)
     {
       Fetch *fetch = queue_pop (&self->ready);
@@ -688,13 +690,13 @@ inf_fetcher_step (InfFetcher *self, InfTaskError *error)
   return false;
 }
 
-/* Waits until there is something to do, for @max_ms at most. */
+/* Waits up to @max_ms for work to become possible. */
 void
 inf_fetcher_wait (InfFetcher *self, int max_ms)
 {
   if (self->to_archive || (self->free_transfers && self->ready.first))
     return;
-  if (self->asleep.first)
+  if (self->delayed.first)
     {
       int64_t left_ms = self->next_due_ms - now_ms ();
 
@@ -703,7 +705,7 @@ inf_fetcher_wait (InfFetcher *self, int max_ms)
   inf_curl_events_wait (self->events, max_ms);
 }
 
-/* @url is fetched as soon as there is a place. */
+/* Queues @url until a transfer slot is free. */
 void
 inf_fetcher_add (InfFetcher *self, const char *url, size_t length, uint32_t site)
 {
@@ -712,10 +714,10 @@ inf_fetcher_add (InfFetcher *self, const char *url, size_t length, uint32_t site
 
 /**
  * inf_fetcher_take_finished:
- * @ret_sites: (out) (transfer none): the sites of the URLs that were finished since the last call;
- *   valid until the next step
+ * @ret_sites: (out) (transfer none): the site of each URL finished since the last call; valid until
+ *   the next step
  *
- * Returns: how many there are
+ * Returns: the number of finished URLs
  */
 size_t
 inf_fetcher_take_finished (InfFetcher *self, const uint32_t **ret_sites)
@@ -727,11 +729,11 @@ inf_fetcher_take_finished (InfFetcher *self, const uint32_t **ret_sites)
   return n;
 }
 
-/* How many URLs wait until they are tried again. */
+/* Returns the number of URLs that await a retry. */
 uint32_t
-inf_fetcher_get_n_asleep (const InfFetcher *self)
+inf_fetcher_get_n_delayed (const InfFetcher *self)
 {
-  return self->n_asleep;
+  return self->n_delayed;
 }
 
 const InfFetchTotals *
@@ -759,13 +761,14 @@ init_transfer (InfFetcher *self, Transfer *transfer)
   curl_easy_setopt (easy, CURLOPT_WRITEFUNCTION, on_body);
   curl_easy_setopt (easy, CURLOPT_WRITEDATA, transfer);
   curl_easy_setopt (easy, CURLOPT_USERAGENT, SOFTWARE);
-  curl_easy_setopt (easy, CURLOPT_ACCEPT_ENCODING, ""); /* all that libcurl can unpack */
+  curl_easy_setopt (easy, CURLOPT_ACCEPT_ENCODING, ""); /* all encodings that libcurl supports */
   curl_easy_setopt (easy, CURLOPT_PROTOCOLS_STR, "http,https");
   curl_easy_setopt (easy, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
   curl_easy_setopt (easy, CURLOPT_MAXREDIRS, 5L);
   if (authorities && *authorities)
     curl_easy_setopt (easy, CURLOPT_CAINFO, authorities);
-  /* The folder has what the bundle has; with it, libcurl parses the bundle for each connection. */
+  /* The CA directory duplicates the bundle, and with it set, libcurl parses the bundle for every
+   * connection. */
   curl_easy_setopt (easy, CURLOPT_CAPATH, NULL);
   curl_easy_setopt (easy, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt (easy, CURLOPT_CONNECTTIMEOUT, (long)self->options->timeout_s);
@@ -777,14 +780,14 @@ init_transfer (InfFetcher *self, Transfer *transfer)
 
 /**
  * inf_fetcher_new:
- * @options: have to outlive it
- * @rank: this rank, for the lines
- * @host: its host, for the lines
- * @stem: how the archive's name begins
- * @lines: gets a line of JSON for each URL
- * @error: set to %INF_TASK_IO where the archive can't be created
+ * @options: must outlive the fetcher
+ * @rank: recorded in each result line
+ * @host: recorded in each result line
+ * @stem: the prefix of the archive's file name
+ * @lines: receives one line of JSON per URL
+ * @error: set to %INF_TASK_IO if the archive cannot be created
  *
- * Returns: (transfer full): a fetcher, also where it failed
+ * Returns: (transfer full): a fetcher, even on failure
  */
 InfFetcher *
 inf_fetcher_new (const InfFetchOptions *options, int rank, const char *host, const char *stem,
@@ -802,11 +805,10 @@ inf_fetcher_new (const InfFetchOptions *options, int rank, const char *host, con
                         .warc.fd = -1 };
   if (!self->multi || !self->sha256)
     abort ();
-  /* By itself libcurl counts the transfers of the moment, and closes connections when many end at
-   * once. */
+  /* By default, libcurl sizes its connection cache by the active transfers, and so closes
+   * connections when many transfers end at once. */
   curl_multi_setopt (self->multi, CURLMOPT_MAXCONNECTS, 2 * (long)options->concurrency);
-  /* Before 8.0 it sends HTTP/2 into tunnels that aren't open yet, unless each transfer has its own.
-   */
+  /* Before 8.0, libcurl multiplexes HTTP/2 requests into proxy tunnels that are not open yet. */
   if (curl_version_info (CURLVERSION_NOW)->version_num < CURL_VERSION_BITS (8, 0, 0))
     curl_multi_setopt (self->multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
   self->events = inf_curl_events_new (self->multi);
@@ -826,7 +828,7 @@ free_queue (Queue *queue)
     fetch_free (fetch);
 }
 
-/* Gives up what is not finished. */
+/* Frees the fetcher and abandons unfinished URLs. */
 void
 inf_fetcher_free (InfFetcher *self)
 {
@@ -847,7 +849,7 @@ inf_fetcher_free (InfFetcher *self)
   for (size_t i = 0; i < self->robots.n_entries; i++)
     wake_waiting (self, self->robots.entries[i]);
   free_queue (&self->ready);
-  free_queue (&self->asleep);
+  free_queue (&self->delayed);
   inf_robots_cache_clear (&self->robots);
   inf_warc_close (&self->warc);
   EVP_MD_free (self->sha256);

@@ -7,14 +7,14 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* Fetches URLs, many at once, in one thread that never waits but in inf_fetcher_wait(). */
+/* Fetches many URLs concurrently in one thread. Only inf_fetcher_wait() waits for the network. */
 typedef struct InfFetcher InfFetcher;
 
-/* What it has done, in all. */
+/* The totals of one fetcher. */
 typedef struct
 {
-  uint64_t n_answered;
-  uint64_t n_failed; /* without an answer */
+  uint64_t n_responses;
+  uint64_t n_failed; /* URLs without a response */
   uint64_t n_body_bytes;
 } InfFetchTotals;
 
@@ -27,5 +27,5 @@ bool inf_fetcher_step (InfFetcher *fetcher, InfTaskError *error);
 void inf_fetcher_wait (InfFetcher *fetcher, int max_ms);
 
 size_t inf_fetcher_take_finished (InfFetcher *fetcher, const uint32_t **ret_sites);
-uint32_t inf_fetcher_get_n_asleep (const InfFetcher *fetcher);
+uint32_t inf_fetcher_get_n_delayed (const InfFetcher *fetcher);
 const InfFetchTotals *inf_fetcher_get_totals (const InfFetcher *fetcher);

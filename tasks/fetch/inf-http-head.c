@@ -23,11 +23,12 @@ inf_http_head_clear (InfHttpHead *head)
 
 /**
  * inf_http_head_add_line:
- * @line: (array length=size_bytes): the next one, with its line end
+ * @line: (array length=size_bytes): the next line, including its line ending
  *
- * A status line begins anew: before the answer there may be others, such as "100 Continue".
+ * Adds a line. A status line discards earlier ones, because interim responses such as "100
+ * Continue" can precede the final one.
  *
- * Returns: false where the head is longer than %INF_HTTP_HEAD_MAX_BYTES
+ * Returns: false if the head would exceed %INF_HTTP_HEAD_MAX_BYTES
  */
 bool
 inf_http_head_add_line (InfHttpHead *head, const char *line, size_t size_bytes)
@@ -52,16 +53,16 @@ inf_http_head_add_line (InfHttpHead *head, const char *line, size_t size_bytes)
   return true;
 }
 
-/* A header's line, in parts. */
+/* A parsed header line. */
 typedef struct
 {
   const char *line;
-  const char *end; /* without the line end */
+  const char *end; /* excludes the line ending */
   const char *name_end;
   const char *value;
 } Header;
 
-/* The next line after @at that has a name, and @at moved behind it. */
+/* Finds the next header at or after offset @at, and advances @at past it. */
 static bool
 next_header (const InfHttpHead *head, size_t *at, Header *ret_header)
 {
@@ -85,7 +86,7 @@ next_header (const InfHttpHead *head, size_t *at, Header *ret_header)
   return false;
 }
 
-/* Where the headers begin. */
+/* Returns the offset of the first header. */
 static size_t
 skip_status_line (const InfHttpHead *head)
 {
@@ -94,7 +95,8 @@ skip_status_line (const InfHttpHead *head)
   return end ? (size_t)(end + 1 - head->text) : head->size_bytes;
 }
 
-/* [["content-type", "text/html"], ...]: in their order, and a name may come several times. */
+/* Writes the headers in order as [["content-type", "text/html"], ...]. A name can occur several
+ * times. */
 void
 inf_http_head_write_json (const InfHttpHead *head, FILE *file)
 {
@@ -143,12 +145,12 @@ has_header (const InfHttpHead *head, const char *name)
 
 /**
  * inf_http_head_find_refusal:
- * @ret_why: (out) (array length=capacity): the reason that it gives
+ * @ret_reason: (out) (array length=capacity): the proxy's reason
  *
- * Returns: whether the proxy of a job's host has answered in the place of the server
+ * Returns: whether the response is an error from Infinity's internet proxy and not from the server
  */
 bool
-inf_http_head_find_refusal (const InfHttpHead *head, char *ret_why, size_t capacity)
+inf_http_head_find_refusal (const InfHttpHead *head, char *ret_reason, size_t capacity)
 {
   static const char prefix[] = "infinity; details=\"";
   size_t at = skip_status_line (head);
@@ -161,21 +163,21 @@ inf_http_head_find_refusal (const InfHttpHead *head, char *ret_why, size_t capac
       if (length <= 0 || !is_named (&header, "proxy-status")
           || memcmp (header.value, prefix, strlen (prefix)) != 0)
         continue;
-      snprintf (ret_why, capacity, "the proxy says: %.*s", length, header.value + strlen (prefix));
+      snprintf (ret_reason, capacity, "proxy error: %.*s", length, header.value + strlen (prefix));
       return true;
     }
   return false;
 }
 
-/* The head as it stands before a body that was unpacked: headers that no longer hold for that are
- * called X-Crawler-…, as in the archives of Common Crawl. What came by HTTP/2 is written as
- * HTTP/1.1, as readers of archives expect it. */
+/* Writes the head for archiving with a decoded body. Headers that no longer apply get the prefix
+ * X-Crawler-, as in Common Crawl. HTTP/2 responses are written as HTTP/1.1, which WARC readers
+ * expect. */
 void
 inf_http_head_write_archived (const InfHttpHead *head, FILE *file)
 {
   size_t at = skip_status_line (head);
   const char *reason = at > 0 ? memchr (head->text, ' ', at) : NULL;
-  bool is_packed = has_header (head, "content-encoding");
+  bool is_encoded = has_header (head, "content-encoding");
   Header header;
 
   fputs ("HTTP/1.1", file);
@@ -185,7 +187,7 @@ inf_http_head_write_archived (const InfHttpHead *head, FILE *file)
   while (next_header (head, &at, &header))
     {
       if (is_named (&header, "content-encoding") || is_named (&header, "transfer-encoding")
-          || (is_packed && is_named (&header, "content-length")))
+          || (is_encoded && is_named (&header, "content-length")))
         fputs ("X-Crawler-", file);
       fwrite (header.line, 1, (size_t)(header.end - header.line), file);
       fputs ("\r\n", file);

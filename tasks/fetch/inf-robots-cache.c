@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A list may name a million hosts, and each may send half a megabyte of rules. */
+/* The cache needs limits because a list can name a million hosts, each with 512 KiB of rules. */
 #define MAX_ENTRIES 1024
 #define MAX_SIZE_BYTES ((size_t)64 << 20)
 
@@ -22,9 +22,9 @@ remove_entry (InfRobotsCache *cache, size_t index)
   cache->entries[index] = cache->entries[--cache->n_entries];
 }
 
-/* Gives up what was not used for the longest time, as long as there is too much. */
+/* Evicts the least recently used entries until the cache is within its limits. */
 static void
-make_room (InfRobotsCache *cache)
+evict (InfRobotsCache *cache)
 {
   while (cache->n_entries >= MAX_ENTRIES || cache->size_bytes > MAX_SIZE_BYTES)
     {
@@ -49,8 +49,8 @@ make_room (InfRobotsCache *cache)
  * inf_robots_cache_get:
  * @origin: (array length=length): scheme, host and port, such as "http://oak:8080"
  *
- * Returns: (transfer none): what is known of it, perhaps nothing; valid until the next call, or as
- *   long as somebody waits for it
+ * Returns: (transfer none): the entry, which may be new; valid until the next call, or for as long
+ *   as it has waiters
  */
 InfRobotsEntry *
 inf_robots_cache_get (InfRobotsCache *cache, const char *origin, size_t length)
@@ -68,7 +68,7 @@ inf_robots_cache_get (InfRobotsCache *cache, const char *origin, size_t length)
           return entry;
         }
     }
-  make_room (cache);
+  evict (cache);
   entry = inf_task_alloc (1, sizeof *entry);
   *entry = (InfRobotsEntry){ .origin = inf_task_alloc (length + 1, 1),
                              .hash = hash,
@@ -80,9 +80,9 @@ inf_robots_cache_get (InfRobotsCache *cache, const char *origin, size_t length)
   return entry;
 }
 
-/* @entry's robots.txt is @text; empty where there is none. */
+/* Stores the rules in @text, which is empty if the origin has no robots.txt. */
 void
-inf_robots_cache_learn (InfRobotsCache *cache, InfRobotsEntry *entry, const char *text,
+inf_robots_cache_store (InfRobotsCache *cache, InfRobotsEntry *entry, const char *text,
                         size_t size_bytes)
 {
   inf_robots_parse (text, size_bytes, "taskfetch", &entry->rules);

@@ -6,13 +6,13 @@
 
 typedef enum
 {
-  INF_ROBOTS_UNKNOWN, /* nobody has asked for it yet */
-  INF_ROBOTS_ASKED,
+  INF_ROBOTS_UNKNOWN, /* not requested yet */
+  INF_ROBOTS_REQUESTED,
   INF_ROBOTS_KNOWN,
-  INF_ROBOTS_UNREACHABLE, /* then nothing may be fetched (RFC 9309, section 2.3.1.4) */
+  INF_ROBOTS_UNREACHABLE, /* nothing may be fetched (RFC 9309, section 2.3.1.4) */
 } InfRobotsState;
 
-/* What is known of one origin's robots.txt. */
+/* The cached robots.txt of one origin. */
 typedef struct
 {
   char *origin;
@@ -21,10 +21,10 @@ typedef struct
   InfRobotsState state;
   InfRobots rules;
   char problem[160];
-  void *waiting; /* the user's: who waits for it; an entry with any is kept */
+  void *waiting; /* the caller's list of waiters; prevents eviction if set */
 } InfRobotsEntry;
 
-/* The robots.txt that were needed last; zeroed at first. */
+/* A least-recently-used cache of robots.txt files. Initialize it with zeros. */
 typedef struct
 {
   InfRobotsEntry **entries;
@@ -34,6 +34,6 @@ typedef struct
 } InfRobotsCache;
 
 InfRobotsEntry *inf_robots_cache_get (InfRobotsCache *cache, const char *origin, size_t length);
-void inf_robots_cache_learn (InfRobotsCache *cache, InfRobotsEntry *entry, const char *text,
+void inf_robots_cache_store (InfRobotsCache *cache, InfRobotsEntry *entry, const char *text,
                              size_t size_bytes);
 void inf_robots_cache_clear (InfRobotsCache *cache);

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The Robots Exclusion Protocol (Koster et al. 2022, RFC 9309): groups of rules, each for the
- * robots that are named above it; of the rules that match a path the longest counts. */
+/* The Robots Exclusion Protocol (Koster et al. 2022, RFC 9309). A file consists of groups of
+ * rules, each for the user agents named above it. The longest rule that matches a path wins. */
 
-/* A piece of the text. */
+/* A substring of the file. */
 typedef struct
 {
   const char *start;
@@ -32,7 +32,7 @@ is_word (Piece piece, const char *word)
   return piece.length == strlen (word) && strncasecmp (piece.start, word, piece.length) == 0;
 }
 
-/* Splits "KEY: VALUE # comment"; false where there is no such thing. */
+/* Splits "KEY: VALUE # comment". Returns false if the line has another form. */
 static bool
 split_line (const char *line, const char *end, Piece *ret_key, Piece *ret_value)
 {
@@ -55,9 +55,8 @@ hex_value (char c)
                                        : -1;
 }
 
-/* Writes @text so that the same path is the same text: what must be escaped is, in capitals, and
- * nothing else. @ret_text has room for three times its length.
- * Returns: how much was written */
+/* Normalizes percent-encoding, so that equal paths compare equal: only what needs it is escaped,
+ * with uppercase digits. @ret_text must hold three times @length. Returns the length written. */
 static size_t
 normalize (const char *text, size_t length, char *ret_text)
 {
@@ -103,8 +102,7 @@ add_rule (InfRobots *robots, size_t *capacity, char sign, Piece pattern)
   robots->rules[robots->size_bytes++] = '\0';
 }
 
-/* The rules of all groups for @robot.
- * Returns: whether there is any such group */
+/* Collects the rules of all groups for @robot. Returns whether there is such a group. */
 static bool
 collect_rules (const char *text, const char *end, const char *robot, InfRobots *robots)
 {
@@ -131,7 +129,7 @@ collect_rules (const char *text, const char *end, const char *robot, InfRobots *
       if (!is_word (key, "allow") && !is_word (key, "disallow"))
         continue;
       was_agent = false;
-      /* "Disallow:" alone forbids nothing */
+      /* An empty "Disallow:" forbids nothing. */
       if (is_named && value.length > 0)
         add_rule (robots, &capacity, is_word (key, "allow") ? '+' : '-', value);
     }
@@ -140,9 +138,9 @@ collect_rules (const char *text, const char *end, const char *robot, InfRobots *
 
 /**
  * inf_robots_parse:
- * @text: (array length=size_bytes): a robots.txt, whatever a server calls so
- * @robot: the name by which it may speak of us, in letters, - and _
- * @ret_robots: (out): what it says to us; inf_robots_clear() releases it
+ * @text: (array length=size_bytes): an untrusted robots.txt
+ * @robot: the crawler's product token, consisting of letters, - and _
+ * @ret_robots: (out): the rules for @robot; release them with inf_robots_clear()
  */
 void
 inf_robots_parse (const char *text, size_t size_bytes, const char *robot, InfRobots *ret_robots)
@@ -165,8 +163,8 @@ inf_robots_clear (InfRobots *robots)
   *robots = (InfRobots){ .rules = NULL };
 }
 
-/* Whether @path begins with @pattern, in which * stands for anything and $ at the end for the end.
- */
+/* Returns whether @path starts with @pattern. A * matches anything, and a final $ matches the
+ * end. */
 static bool
 matches (const char *pattern, const char *path)
 {
@@ -200,7 +198,8 @@ matches (const char *pattern, const char *path)
 
 /**
  * inf_robots_allow:
- * @path: what comes after the host in a URL, its query included
+ *
+ * Returns whether the rules allow @path, which includes the URL's query.
  */
 bool
 inf_robots_allow (const InfRobots *robots, const char *path)

@@ -3,13 +3,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* What is read of a robots.txt at most; RFC 9309 asks for 500 KiB at least. */
+/* The size limit for a robots.txt. RFC 9309 requires at least 500 KiB. */
 #define INF_ROBOTS_MAX_BYTES ((size_t)512 << 10)
 
-/* What a robots.txt says to one robot. */
+/* The rules of a robots.txt for one crawler. */
 typedef struct
 {
-  char *rules; /* each '+' or '-', a pattern and a 0; NULL where there are none */
+  char *rules; /* each is '+' or '-', a pattern and a NUL; NULL if none */
   size_t size_bytes;
 } InfRobots;
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/random.h>
 
-/* FNV-1a with a start of its own in each process, so that nobody can prepare texts that collide. */
+/* Computes FNV-1a with a random seed per process, so that an attacker cannot prepare collisions. */
 uint64_t
 inf_text_hash (const char *text, size_t length)
 {
@@ -21,7 +21,7 @@ inf_text_hash (const char *text, size_t length)
   return hash ^ hash >> 32;
 }
 
-/* Where @text is, or the free place where it belongs. */
+/* Returns the slot that holds @text, or the free slot where it belongs. */
 static InfTextTableEntry *
 locate (const InfTextTable *table, const char *text, size_t length)
 {
@@ -36,7 +36,7 @@ locate (const InfTextTable *table, const char *text, size_t length)
     }
 }
 
-/* Returns: (nullable): the value of @text */
+/* Returns a pointer to the value of @text, or NULL. */
 uint32_t *
 inf_text_table_find (const InfTextTable *table, const char *text, size_t length)
 {
@@ -62,10 +62,10 @@ grow (InfTextTable *table)
 
 /**
  * inf_text_table_insert:
- * @text: (array length=length): kept as a pointer
+ * @text: (array length=length): not copied
  *
- * Returns: its value, to be set by the caller: %INF_TEXT_TABLE_NEW where @text was not there yet.
- *   Valid until the next text
+ * Returns: a pointer to the value, valid until the next insertion. For a new key the value is
+ *   %INF_TEXT_TABLE_NEW, and the caller must set it.
  */
 uint32_t *
 inf_text_table_insert (InfTextTable *table, const char *text, size_t length)

@@ -7,12 +7,13 @@
 
 typedef struct
 {
-  const char *text; /* NULL: free */
+  const char *text; /* NULL for a free slot */
   uint32_t length;
   uint32_t value;
 } InfTextTableEntry;
 
-/* Numbers by texts, millions of them; zeroed at first. The texts have to outlive it. */
+/* A hash table from strings to numbers, sized for millions of entries. Initialize it with zeros.
+ * The strings must outlive it. */
 typedef struct
 {
   InfTextTableEntry *entries;

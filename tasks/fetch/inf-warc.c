@@ -9,14 +9,14 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-/* 15 bits of window, and a gzip header around what is packed */
+/* A 15-bit window. Adding 16 selects the gzip format. */
 #define GZIP_WINDOW (15 + 16)
 
 static bool
-write_packed (InfWarc *warc, InfTaskError *error)
+write_compressed (InfWarc *warc, InfTaskError *error)
 {
-  const unsigned char *data = warc->packed;
-  size_t size_bytes = sizeof warc->packed - warc->packer.avail_out;
+  const unsigned char *data = warc->compressed;
+  size_t size_bytes = sizeof warc->compressed - warc->deflater.avail_out;
 
   while (size_bytes > 0)
     {
@@ -25,51 +25,51 @@ write_packed (InfWarc *warc, InfTaskError *error)
       if (n < 0 && errno == EINTR)
         continue;
       if (n < 0)
-        return inf_task_error_set (error, INF_TASK_IO, "can't write %s: %s", warc->path,
+        return inf_task_error_set (error, INF_TASK_IO, "cannot write '%s': %s", warc->path,
                                    strerror (errno));
       data += n;
       size_bytes -= (size_t)n;
     }
-  warc->packer.next_out = warc->packed;
-  warc->packer.avail_out = sizeof warc->packed;
+  warc->deflater.next_out = warc->compressed;
+  warc->deflater.avail_out = sizeof warc->compressed;
   return true;
 }
 
 static bool
-pack (InfWarc *warc, const char *data, size_t size_bytes, int flush, InfTaskError *error)
+compress_data (InfWarc *warc, const char *data, size_t size_bytes, int flush, InfTaskError *error)
 {
   int status;
 
-  warc->packer.next_in = (unsigned char *)data;
-  warc->packer.avail_in = (unsigned)size_bytes;
+  warc->deflater.next_in = (unsigned char *)data;
+  warc->deflater.avail_in = (unsigned)size_bytes;
   do
     {
-      status = deflate (&warc->packer, flush);
-      if (warc->packer.avail_out == 0 && !write_packed (warc, error))
+      status = deflate (&warc->deflater, flush);
+      if (warc->deflater.avail_out == 0 && !write_compressed (warc, error))
         return false;
     }
-  while (warc->packer.avail_in > 0 || (flush == Z_FINISH && status != Z_STREAM_END));
+  while (warc->deflater.avail_in > 0 || (flush == Z_FINISH && status != Z_STREAM_END));
   return true;
 }
 
-/* Appends to the record that was begun; at most 1 GiB at once. */
+/* Appends to the current record. @size_bytes must not exceed 1 GiB. */
 bool
 inf_warc_add (InfWarc *warc, const char *data, size_t size_bytes, InfTaskError *error)
 {
-  return pack (warc, data, size_bytes, Z_NO_FLUSH, error);
+  return compress_data (warc, data, size_bytes, Z_NO_FLUSH, error);
 }
 
-/* Ends the record, which then is in the file. */
+/* Ends the current record and writes it out. */
 bool
 inf_warc_end_record (InfWarc *warc, InfTaskError *error)
 {
-  if (!pack (warc, "\r\n\r\n", 4, Z_FINISH, error) || !write_packed (warc, error))
+  if (!compress_data (warc, "\r\n\r\n", 4, Z_FINISH, error) || !write_compressed (warc, error))
     return false;
   warc->whole_bytes = lseek (warc->fd, 0, SEEK_CUR);
-  return deflateReset (&warc->packer) == Z_OK;
+  return deflateReset (&warc->deflater) == Z_OK;
 }
 
-/* The lines that every record has, and whatever @more_headers are. */
+/* Starts a record with the mandatory headers, followed by @more_headers. */
 static bool
 begin_record (InfWarc *warc, const char *type, const struct timespec *date, uint64_t size_bytes,
               const char *more_headers, InfTaskError *error)
@@ -80,7 +80,8 @@ begin_record (InfWarc *warc, const char *type, const struct timespec *date, uint
   int length;
 
   if (getrandom (id, sizeof id, 0) != sizeof id)
-    return inf_task_error_set (error, INF_TASK_IO, "no random numbers: %s", strerror (errno));
+    return inf_task_error_set (error, INF_TASK_IO, "cannot generate a WARC record id: %s",
+                               strerror (errno));
   id[6] = (unsigned char)((id[6] & 0x0f) | 0x40); /* a random UUID, RFC 4122, section 4.4 */
   id[8] = (unsigned char)((id[8] & 0x3f) | 0x80);
   gmtime_r (&date->tv_sec, &utc);
@@ -99,8 +100,9 @@ begin_record (InfWarc *warc, const char *type, const struct timespec *date, uint
 
 /**
  * inf_warc_begin_response:
- * @response: all but the body, which inf_warc_add() takes before inf_warc_end_record()
  * @error: set to %INF_TASK_IO on failure
+ *
+ * Starts a response record. Add the body with inf_warc_add(), then call inf_warc_end_record().
  */
 bool
 inf_warc_begin_response (InfWarc *warc, const InfWarcResponse *response, InfTaskError *error)
@@ -114,7 +116,7 @@ inf_warc_begin_response (InfWarc *warc, const InfWarcResponse *response, InfTask
                 "Content-Type: application/http;msgtype=response\r\n",
                 response->url, response->block_sha256, response->payload_sha256)
       < 0)
-    return inf_task_error_set (error, INF_TASK_IO, "no memory for a record of %s", warc->path);
+    return inf_task_error_set (error, INF_TASK_IO, "cannot write '%s': out of memory", warc->path);
   is_begun = begin_record (warc, "response", &response->date,
                            response->head_size_bytes + response->body_size_bytes, headers, error)
              && inf_warc_add (warc, response->head, response->head_size_bytes, error);
@@ -122,7 +124,7 @@ inf_warc_begin_response (InfWarc *warc, const InfWarcResponse *response, InfTask
   return is_begun;
 }
 
-/* A first record that says whose file it is. */
+/* Writes the initial warcinfo record, which names the software. */
 static bool
 write_info (InfWarc *warc, const char *software, InfTaskError *error)
 {
@@ -140,10 +142,11 @@ write_info (InfWarc *warc, const char *software, InfTaskError *error)
 
 /**
  * inf_warc_open:
- * @warc: (out): a file called STEM.warc.gz, or STEM-N.warc.gz where that is there: what
- *   an earlier run brought stays
- * @software: who writes it
+ * @software: the name and version for the warcinfo record
  * @error: set to %INF_TASK_IO on failure
+ *
+ * Creates STEM.warc.gz, or STEM-N.warc.gz if that exists, so that earlier archives are not
+ * overwritten.
  */
 bool
 inf_warc_open (InfWarc *warc, const char *stem, const char *software, InfTaskError *error)
@@ -154,30 +157,31 @@ inf_warc_open (InfWarc *warc, const char *stem, const char *software, InfTaskErr
     {
       warc->fd = open (warc->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
       if (warc->fd < 0 && errno != EEXIST)
-        return inf_task_error_set (error, INF_TASK_IO, "can't create %s: %s", warc->path,
+        return inf_task_error_set (error, INF_TASK_IO, "cannot create '%s': %s", warc->path,
                                    strerror (errno));
       if (warc->fd < 0)
         snprintf (warc->path, sizeof warc->path, "%s-%d.warc.gz", stem, i);
     }
-  warc->packer.next_out = warc->packed;
-  warc->packer.avail_out = sizeof warc->packed;
-  if (deflateInit2 (&warc->packer, Z_DEFAULT_COMPRESSION, Z_DEFLATED, GZIP_WINDOW, 8,
+  warc->deflater.next_out = warc->compressed;
+  warc->deflater.avail_out = sizeof warc->compressed;
+  if (deflateInit2 (&warc->deflater, Z_DEFAULT_COMPRESSION, Z_DEFLATED, GZIP_WINDOW, 8,
                     Z_DEFAULT_STRATEGY)
       != Z_OK)
-    return inf_task_error_set (error, INF_TASK_IO, "no memory for %s", warc->path);
+    return inf_task_error_set (error, INF_TASK_IO, "cannot create '%s': out of memory", warc->path);
   return write_info (warc, software, error);
 }
 
-/* Takes a record back that is not whole. */
+/* Closes the archive and removes an incomplete last record. */
 void
 inf_warc_close (InfWarc *warc)
 {
   if (warc->fd < 0)
     return;
-  /* where that fails, readers still have all the records before */
+  /* If this fails, the earlier records are still readable. */
   if (ftruncate (warc->fd, warc->whole_bytes) < 0)
-    fprintf (stderr, "%s ends with a part of a record: %s\n", warc->path, strerror (errno));
-  deflateEnd (&warc->packer);
+    fprintf (stderr, "cannot remove the incomplete last record of '%s': %s\n", warc->path,
+             strerror (errno));
+  deflateEnd (&warc->deflater);
   close (warc->fd);
   warc->fd = -1;
 }

@@ -9,25 +9,25 @@
 
 #define INF_WARC_PATH_SIZE 64
 
-/* A file of answers as servers gave them, one gzip member each (ISO 28500:2017, WARC 1.1). */
+/* A WARC 1.1 archive (ISO 28500:2017) of HTTP responses, with one gzip member per record. */
 typedef struct
 {
-  int fd; /* -1: none */
+  int fd; /* -1 if not open */
   char path[INF_WARC_PATH_SIZE];
-  off_t whole_bytes; /* up to the end of the last whole record */
-  z_stream packer;
-  unsigned char packed[1 << 16];
+  off_t whole_bytes; /* the end of the last complete record */
+  z_stream deflater;
+  unsigned char compressed[1 << 16];
 } InfWarc;
 
-/* What stands above an answer. */
+/* The metadata of a response record. */
 typedef struct
 {
   const char *url;
-  struct timespec date; /* when it was asked for */
-  const char *head;     /* with its empty line */
+  struct timespec date; /* the time of the request */
+  const char *head;     /* includes the final empty line */
   size_t head_size_bytes;
   uint64_t body_size_bytes;
-  const char *block_sha256; /* in hexadecimal, of head and body */
+  const char *block_sha256; /* hexadecimal, over head and body */
   const char *payload_sha256;
 } InfWarcResponse;
 

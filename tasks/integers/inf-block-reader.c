@@ -10,20 +10,21 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* One digit too many, and a sign: the parser then has what it needs to refuse the integer. */
+/* The digit limit, plus a sign and one more digit. That is enough for the parser to reject the
+ * integer. */
 #define LONGEST_BYTES (INF_INTEGER_MAX_DIGITS + 2)
-/* Spreadsheets and Windows editors start UTF-8 files with it. */
+/* Spreadsheets and Windows editors start UTF-8 files with this. */
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define BYTE_ORDER_MARK_BYTES (sizeof BYTE_ORDER_MARK - 1)
 
-/* Makes room for @capacity_bytes and what the parser may look at past them. */
+/* Grows @block to @capacity_bytes, plus the slack that the parser reads past the end. */
 void
 inf_block_reserve (InfBlock *block, size_t capacity_bytes)
 {
   if (block->capacity_bytes >= capacity_bytes && block->data)
     return;
   block->data = inf_task_realloc (block->data, capacity_bytes + INF_INTEGER_PARSER_SLACK, 1);
-  /* the parser reads it, though it makes nothing of it */
+  /* The parser reads the slack, so it must be initialized. */
   memset (block->data + capacity_bytes, 0, INF_INTEGER_PARSER_SLACK);
   block->capacity_bytes = capacity_bytes;
 }
@@ -37,11 +38,11 @@ inf_block_clear (InfBlock *block)
 
 /**
  * inf_block_reader_open:
- * @reader: (out): a reader; inf_block_reader_close() releases it
- * @path: the file, which may be a pipe too, or "-" for standard input; has to outlive @reader
+ * @reader: (out): release it with inf_block_reader_close()
+ * @path: a file or pipe, or "-" for standard input; must outlive @reader
  * @error: set to %INF_TASK_IO on failure
  *
- * The caller sets block_size_bytes before the first block.
+ * Opens the input. The caller must set block_size_bytes before reading the first block.
  */
 bool
 inf_block_reader_open (InfBlockReader *reader, const char *path, InfTaskError *error)
@@ -53,8 +54,7 @@ inf_block_reader_open (InfBlockReader *reader, const char *path, InfTaskError *e
   else
     *reader = (InfBlockReader){ .path = path, .fd = open (path, O_RDONLY | O_CLOEXEC) };
   if (reader->fd < 0)
-    return inf_task_error_set (error, INF_TASK_IO,
-                               "can't open %.380s: %s; expected a text file of integers", path,
+    return inf_task_error_set (error, INF_TASK_IO, "cannot open input '%.380s': %s", path,
                                strerror (errno));
   if (fstat (reader->fd, &status) == 0 && S_ISREG (status.st_mode))
     reader->file_size_bytes = (size_t)status.st_size;
@@ -70,7 +70,7 @@ inf_block_reader_close (InfBlockReader *reader)
   inf_block_clear (&reader->tail);
 }
 
-/* Reads until @block is full or the file is at its end. */
+/* Reads until @block is full or the file ends. */
 static bool
 fill (InfBlockReader *reader, InfBlock *block, InfTaskError *error)
 {
@@ -84,8 +84,7 @@ fill (InfBlockReader *reader, InfBlock *block, InfTaskError *error)
       if (n < 0 && errno == EINTR)
         continue;
       if (n < 0)
-        return inf_task_error_set (error, INF_TASK_IO,
-                                   "can't read %.380s: %s; expected a text file of integers",
+        return inf_task_error_set (error, INF_TASK_IO, "cannot read input '%.380s': %s",
                                    reader->path, strerror (errno));
       reader->at_end = n == 0;
       block->size_bytes += (size_t)n;
@@ -97,7 +96,7 @@ fill (InfBlockReader *reader, InfBlock *block, InfTaskError *error)
   return true;
 }
 
-/* Where to cut @block: after its last white space at or after @from; 0 where there is none. */
+/* Returns the offset after the last white space at or after @from, or 0 if there is none. */
 static size_t
 find_cut (const InfBlock *block, size_t from)
 {
@@ -120,12 +119,11 @@ keep_tail (InfBlockReader *reader, InfBlock *block, size_t cut)
 
 /**
  * inf_block_reader_next:
- * @reader: an open reader
- * @block: (inout): its memory is used again; its size is 0 when the file is at its end
+ * @block: (inout): its memory is reused; its size is 0 at the end of the file
  * @error: set to %INF_TASK_IO on failure
  *
- * A block without any white space grows until its one integer ends, but never past what the parser
- * takes: such a block is handed out as it is, for the parser to refuse, and is the last.
+ * Reads the next block. A block without white space grows until its integer ends or exceeds the
+ * digit limit. An oversized block is returned as the last one, for the parser to reject.
  */
 bool
 inf_block_reader_next (InfBlockReader *reader, InfBlock *block, InfTaskError *error)

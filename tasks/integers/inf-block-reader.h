@@ -4,7 +4,7 @@
 
 #include <stddef.h>
 
-/* A piece of a text with no integer cut in two; grows where one integer is longer. */
+/* A piece of the input that never splits an integer. It grows to hold a long integer. */
 typedef struct
 {
   char *data;
@@ -12,15 +12,15 @@ typedef struct
   size_t capacity_bytes;
 } InfBlock;
 
-/* Cuts a file into blocks at white space. */
+/* Splits a file into blocks at white space. */
 typedef struct
 {
   int fd;
   const char *path;
   size_t block_size_bytes;
-  size_t file_size_bytes; /* 0 where it isn't known, as of a pipe */
+  size_t file_size_bytes; /* 0 if unknown, as for a pipe */
   size_t n_read_bytes;
-  InfBlock tail; /* what has been read past the last cut */
+  InfBlock tail; /* data read past the end of the last block */
   bool at_end;
 } InfBlockReader;
 

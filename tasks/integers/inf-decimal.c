@@ -6,36 +6,34 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* From binary to decimal with multiplications only.
+/* Converts from binary to decimal using only multiplications.
  *
- * The integer N of m digits becomes the fraction f = (N + 1/2) / 10^m, cut off one limb after
- * it has told all integers apart. Its lower h = m / 2 digits are those of the fraction
+ * An integer N of m digits becomes the fraction f = (N + 1/2) / 10^m, truncated to one limb more
+ * than is needed to distinguish all such integers. The lower h = m / 2 digits are those of
  *
- *   low = f * 10^h modulo 1,
+ *   low = f * 10^h modulo 1
  *
- * its upper ones those of f itself, for which the first half of f's limbs suffices. So a level
- * halves the length and costs one multiplication, where dividing would cost several and a
- * remainder. (The idea is in Brent and Zimmermann 2010, "Modern Computer Arithmetic", section 1.7,
- * and in Bernstein 2004, "Scaled remainder trees".)
+ * and the upper digits are those of f itself, for which the first half of its limbs is enough.
+ * Each level therefore halves the length with one multiplication, where a division with
+ * remainder would cost several. See Brent and Zimmermann 2010, "Modern Computer Arithmetic",
+ * section 1.7, and Bernstein 2004, "Scaled remainder trees".
  *
- * Why the digits are exact. A fraction stands for its integer as long as f * 10^m lies strictly
- * between N and N + 1; it starts in the middle. The lower half keeps its distance to both: low =
- * (N_low + 1/2) / 10^h. The upper half would not: f * 10^h = N_high + low, and low may be next to 0
- * or to 1, where cutting off limbs could reach the next integer. So it is moved to the middle, by
- * (low - 1/2) / 10^h, before anything is cut off. Each level then adds an error of a few 2^-64 of a
- * unit of the last digit (that is what the limb in excess is for), and forty levels stay far from
- * the 2^-1 there is.
- */
+ * The digits are exact because a fraction represents N as long as f * 10^m lies strictly between
+ * N and N + 1, and it starts in the middle. The lower half stays centered: low = (N_low + 1/2) /
+ * 10^h. The upper half does not: f * 10^h = N_high + low, and if low is close to 0 or 1,
+ * truncation could cross an integer. It is therefore recentered by (low - 1/2) / 10^h before it
+ * is truncated. Thanks to the extra limb, each level adds an error of only a few 2^-64 units of
+ * the last digit, so even forty levels stay far below the margin of 1/2. */
 
 #define DIGITS_PER_LIMB 19
 #define TEN_TO_19 UINT64_C (10000000000000000000)
 /* Leaves are converted limb by limb, in quadratic time. */
 #define LEAF_MAX_WORDS 64
 
-_Static_assert(GMP_NUMB_BITS == 64, "limbs of 64 bits, with no bits left over");
+_Static_assert(GMP_NUMB_BITS == 64, "GMP must use 64-bit limbs without nail bits");
 
-/* Limbs of a fraction with @n_digits digits: at least 64 bits more than the digits need. The bound
- * for the logarithm is from above: log2 (10) = 3.321928094887... */
+/* Returns the number of limbs for a fraction of @n_digits digits, with at least 64 spare bits.
+ * The constant is an upper bound of log2 (10) = 3.321928094887... */
 static size_t
 fraction_limbs (size_t n_digits)
 {
@@ -53,10 +51,10 @@ level_digits (const InfDecimal *decimal, unsigned level)
 
 /**
  * inf_decimal_init:
- * @decimal: what to fill in; inf_decimal_clear() releases it
- * @n_digits_wanted: how long the text has to be at least
+ * @decimal: (out): release it with inf_decimal_clear()
+ * @n_digits_wanted: the minimum number of digits
  *
- * Decides the sizes; no arithmetic yet.
+ * Chooses the sizes, but computes nothing yet.
  */
 void
 inf_decimal_init (InfDecimal *decimal, size_t n_digits_wanted)
@@ -82,21 +80,21 @@ inf_decimal_clear (InfDecimal *decimal)
   mpz_clear (decimal->reciprocal);
 }
 
-/* The length of the text: @n_digits_wanted or a little more. */
+/* Returns the number of digits of the text, which may slightly exceed the number requested. */
 size_t
 inf_decimal_get_n_digits (const InfDecimal *decimal)
 {
   return level_digits (decimal, decimal->n_levels);
 }
 
-/* 5 to the inf_decimal_get_n_digits(). */
+/* Returns 5^inf_decimal_get_n_digits(). */
 mpz_srcptr
 inf_decimal_get_power (const InfDecimal *decimal)
 {
   return decimal->powers[decimal->n_levels];
 }
 
-/* Computes every level's power; a rank that was sent them needs not. */
+/* Computes the power for each level. A rank can receive the powers from another rank instead. */
 void
 inf_decimal_compute_powers (InfDecimal *decimal)
 {
@@ -105,8 +103,8 @@ inf_decimal_compute_powers (InfDecimal *decimal)
     mpz_mul (decimal->powers[i], decimal->powers[i - 1], decimal->powers[i - 1]);
 }
 
-/* One unit of the last digit at @level, in units of its fraction's last limb: B^limbs / 10^digits,
- * rounded down, of which 128 bits of the power tell 64. */
+/* Computes one unit of the last digit at @level, measured in the fraction's last limb: B^limbs /
+ * 10^digits, rounded down. The top 128 bits of the power determine 64 bits of the result. */
 static void
 compute_unit (InfDecimal *decimal, unsigned level)
 {
@@ -126,9 +124,8 @@ compute_unit (InfDecimal *decimal, unsigned level)
 
 /**
  * inf_decimal_prepare:
- * @decimal: with its powers, computed or received
  *
- * Computes what is quick to compute from the powers.
+ * Computes the per-level units, which is cheap. The powers must be computed or received first.
  */
 void
 inf_decimal_prepare (InfDecimal *decimal)
@@ -137,7 +134,7 @@ inf_decimal_prepare (InfDecimal *decimal)
     compute_unit (decimal, i);
 }
 
-/* The bits after the binary point of the reciprocal of the highest power. */
+/* Returns the number of fractional bits in the reciprocal of the highest power. */
 static size_t
 reciprocal_bits (const InfDecimal *decimal)
 {
@@ -145,7 +142,7 @@ reciprocal_bits (const InfDecimal *decimal)
          + 64 * (fraction_limbs (inf_decimal_get_n_digits (decimal)) + 1);
 }
 
-/* The one division; a rank that was sent its result needs not. */
+/* Performs the only long division. A rank can receive the result from another rank instead. */
 void
 inf_decimal_compute_reciprocal (InfDecimal *decimal)
 {
@@ -157,7 +154,7 @@ inf_decimal_compute_reciprocal (InfDecimal *decimal)
   mpz_clear (numerator);
 }
 
-/* (@value + 1/2) / 10^n_digits in @n_limbs limbs. */
+/* Returns (@value + 1/2) / 10^n_digits in @n_limbs limbs (transfer full). */
 static mp_limb_t *
 first_fraction (const InfDecimal *decimal, const mpz_t value, size_t n_limbs)
 {
@@ -181,11 +178,11 @@ first_fraction (const InfDecimal *decimal, const mpz_t value, size_t n_limbs)
 typedef struct
 {
   const InfDecimal *decimal;
-  mp_limb_t *lows[INF_DECIMAL_MAX_LEVELS]; /* the lower half of the node at hand, by its level */
+  mp_limb_t *lows[INF_DECIMAL_MAX_LEVELS]; /* per level: the current node's lower half */
   mp_limb_t *scratch;
 } Converter;
 
-/* Nineteen digits, with zeros in front. */
+/* Writes @value as 19 digits, with leading zeros. */
 static void
 write_limb (mp_limb_t value, char *ret_text)
 {
@@ -200,7 +197,8 @@ write_limb (mp_limb_t value, char *ret_text)
   ret_text[0] = (char)('0' + value);
 }
 
-/* A limb of the fraction is dropped with each limb of digits, for they are worth almost as much. */
+/* Converts a leaf. Each group of 19 digits uses up almost 64 bits of precision, so one limb is
+ * dropped per group. */
 static void
 convert_leaf (const InfDecimal *decimal, mp_limb_t *fraction, char *ret_text)
 {
@@ -214,14 +212,15 @@ convert_leaf (const InfDecimal *decimal, mp_limb_t *fraction, char *ret_text)
     }
 }
 
-/* The lower half of the digits of @fraction: times 5^h, then times 2^h as a shift, modulo 1. */
+/* Computes the fraction for the lower half of the digits: @fraction times 5^h, shifted by h
+ * bits, modulo 1. */
 static void
 take_low (Converter *converter, unsigned level, const mp_limb_t *fraction, mp_limb_t *low)
 {
   const InfDecimal *decimal = converter->decimal;
   size_t half_digits = level_digits (decimal, level);
   size_t n_low = fraction_limbs (half_digits);
-  /* limbs that the shift moves past the point */
+  /* Skip the limbs that the shift would move left of the binary point. */
   size_t n_kept = fraction_limbs (2 * half_digits) - half_digits / 64;
   unsigned shift = half_digits % 64;
   mpz_srcptr power = decimal->powers[level];
@@ -237,9 +236,9 @@ take_low (Converter *converter, unsigned level, const mp_limb_t *fraction, mp_li
   low[0] |= top[-1] >> (64 - shift);
 }
 
-/* Moves the upper half @high to the middle between two integers; see above. */
+/* Recenters the upper half @high between two integers. See the comment at the top of this file. */
 static void
-centre_high (const InfDecimal *decimal, unsigned level, const mp_limb_t *low, mp_limb_t *high)
+center_high (const InfDecimal *decimal, unsigned level, const mp_limb_t *low, mp_limb_t *high)
 {
   size_t n_limbs = fraction_limbs (level_digits (decimal, level));
   const uint64_t half = UINT64_C (1) << 63;
@@ -270,17 +269,17 @@ convert_node (Converter *converter, unsigned level, mp_limb_t *fraction, char *r
   mp_limb_t *high = fraction + fraction_limbs (2 * half_digits) - fraction_limbs (half_digits);
 
   take_low (converter, level - 1, fraction, low);
-  centre_high (decimal, level - 1, low, high);
+  center_high (decimal, level - 1, low, high);
   convert_node (converter, level - 1, high, ret_text);
   convert_node (converter, level - 1, low, ret_text + half_digits);
 }
 
 /**
  * inf_decimal_convert:
- * @decimal: with powers and reciprocal, prepared
+ * @decimal: must have its powers and reciprocal, and be prepared
  * @value: an integer from 0 to 10^inf_decimal_get_n_digits() - 1
- * @ret_text: (out): room for inf_decimal_get_n_digits() characters; all are written, with zeros in
- * front and no end
+ * @ret_text: (out): receives exactly inf_decimal_get_n_digits() digits, with leading zeros and no
+ *   NUL
  */
 void
 inf_decimal_convert (const InfDecimal *decimal, const mpz_t value, char *ret_text)

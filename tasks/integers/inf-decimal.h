@@ -5,13 +5,14 @@
 
 #define INF_DECIMAL_MAX_LEVELS 40
 
-/* What turns integers of up to n_digits digits into text: powers of five and, for the first step, a
- * reciprocal. Depends on the number of digits alone, so ranks that agree on it share it. */
+/* Precomputed values for converting integers of up to n_digits digits to text: powers of five,
+ * and a reciprocal for the first step. They depend only on the number of digits, so ranks can
+ * share them. */
 typedef struct
 {
   size_t leaf_digits;
   unsigned n_levels;                    /* n_digits = leaf_digits << n_levels */
-  mpz_t powers[INF_DECIMAL_MAX_LEVELS]; /* of level i: 5 to the leaf_digits << i */
+  mpz_t powers[INF_DECIMAL_MAX_LEVELS]; /* at level i: 5^(leaf_digits << i) */
   mp_limb_t units[INF_DECIMAL_MAX_LEVELS][2];
   mpz_t reciprocal;
 } InfDecimal;

@@ -35,7 +35,7 @@ take_input (const char *path, InfIntegerOptions *options, InfTaskError *error)
 {
   if (options->input)
     return inf_task_error_set (error, INF_TASK_USAGE,
-                               "%.256s: one input file is expected, not several; try --help", path);
+                               "unexpected second input file '%.256s'; try '--help'", path);
   options->input = path;
   return true;
 }
@@ -68,16 +68,14 @@ take_option (int option, InfIntegerOptions *options, InfTaskError *error)
       options->version = true;
       return true;
     default:
-      return inf_task_error_set (error, INF_TASK_USAGE, "unknown option; try --help");
+      return inf_task_error_set (error, INF_TASK_USAGE, "unknown option; try '--help'");
     }
 }
 
 /**
  * inf_integer_options_parse:
- * @argc: main's
- * @argv: main's; the options point into it
- * @default_output: the output's name where none is given
- * @ret_options: (out): the options; left alone on failure
+ * @argv: must outlive the options
+ * @ret_options: (out): unchanged on failure
  * @error: set to %INF_TASK_USAGE on failure
  */
 bool
@@ -102,33 +100,37 @@ inf_integer_options_parse (int argc, char **argv, const char *default_output,
   if (options.input && options.is_generated)
     return inf_task_error_set (
         error, INF_TASK_USAGE,
-        "integers are either read from a file or generated; leave out --input, or --generate, "
-        "--seed and --write-input");
+        "cannot use an input file with '--generate', '--seed' or '--write-input'");
   *ret_options = options;
   return true;
 }
 
 void
-inf_integer_options_print_help (const char *name, const char *what, const char *default_output)
+inf_integer_options_print_help (const char *name, const char *result_name,
+                                const char *default_output)
 {
   printf ("usage: mpiexec -np RANKS %s [OPTION...] [FILE]\n"
           "\n"
-          "Writes the exact %s of integers of any sign and size, computed by all ranks.\n"
+          "Compute the exact %s of integers of any sign and size, using all ranks.\n"
           "\n"
-          "  -i, --input FILE        integers in decimal between white space; - is standard input\n"
-          "  -o, --output FILE       where the %s goes (%s)\n"
-          "  -g, --generate N        N random 64-bit integers instead of a file (%d)\n"
-          "  -s, --seed S            which ones: the same S gives the same integers on any\n"
-          "                          number of ranks (%d)\n"
-          "  -w, --write-input FILE  write the generated integers too, one a line\n"
-          "  -h, --help              this text\n"
-          "  -V, --version           the version\n"
+          "  -i, --input FILE        Read decimal integers, separated by white space, from FILE\n"
+          "                          (default: standard input, also written as '-')\n"
+          "  -o, --output FILE       Write the %s to FILE (default: %s)\n"
+          "  -g, --generate N        Use N random 64-bit integers as input (default: %d)\n"
+          "  -s, --seed N            Seed the random integers with N; they do not depend on the\n"
+          "                          number of ranks (default: %d)\n"
+          "  -w, --write-input FILE  Also write the random integers to FILE, one per line\n"
+          "  -h, --help              Show this help\n"
+          "  -V, --version           Show the version\n"
           "\n"
-          "An integer is an optional + or - and up to %zu digits. With neither FILE nor\n"
-          "--generate, standard input is read; if it is empty, random integers are generated.\n"
+          "An integer is an optional + or - and up to %zu digits. Without FILE or --generate,\n"
+          "integers are read from standard input, or generated if that is empty.\n"
           "\n"
-          "Exit status: 0 success, 2 usage, 65 the input is not integers, 74 a file can't be read\n"
-          "or written. The output file appears whole or not at all.\n",
-          name, what, what, default_output, INF_RANDOM_INTEGERS_N, INF_RANDOM_INTEGERS_SEED,
-          INF_INTEGER_MAX_DIGITS);
+          "Example:\n"
+          "  infinity run -n 4 %s --generate 1000\n"
+          "\n"
+          "Exit status: 0 success, 2 usage error, 65 invalid input, 74 I/O error. The output file\n"
+          "is created only on success.\n",
+          name, result_name, result_name, default_output, INF_RANDOM_INTEGERS_N,
+          INF_RANDOM_INTEGERS_SEED, INF_INTEGER_MAX_DIGITS, name);
 }

@@ -7,17 +7,17 @@
 
 typedef struct
 {
-  const char *input; /* "-": standard input; NULL: none was named */
+  const char *input; /* "-" for standard input; NULL if not given */
   const char *output;
-  const char *write_input; /* NULL: don't */
+  const char *write_input; /* NULL if not given */
   uint64_t n_generated;
   uint64_t seed;
-  bool is_generated; /* an option asks for random integers */
+  bool is_generated; /* an option selects random integers */
   bool help;
   bool version;
 } InfIntegerOptions;
 
 bool inf_integer_options_parse (int argc, char **argv, const char *default_output,
                                 InfIntegerOptions *ret_options, InfTaskError *error);
-void inf_integer_options_print_help (const char *name, const char *what,
+void inf_integer_options_print_help (const char *name, const char *result_name,
                                      const char *default_output);

@@ -7,14 +7,14 @@
 #include <string.h>
 
 #define BATCH_SIZE 1024
-/* The most decimal digits that always fit into 64 unsigned bits, and into 127. */
+/* The most decimal digits that always fit into 64 unsigned bits and into 127 bits. */
 #define WORD_DIGITS 19
 #define WIDE_DIGITS 38
 
 typedef struct
 {
   const InfIntegerSink *sink;
-  uint64_t n_integers; /* that have gone to the sink */
+  uint64_t n_integers; /* already passed to the sink */
   size_t n_batch;
   int64_t batch[BATCH_SIZE];
 } Batcher;
@@ -22,7 +22,7 @@ typedef struct
 /**
  * inf_integer_is_space:
  *
- * Returns: whether @c separates integers: what isspace() takes in the C locale, whatever the locale
+ * Returns: whether @c is white space in the C locale, regardless of the current locale
  */
 bool
 inf_integer_is_space (char c)
@@ -45,43 +45,43 @@ load_8 (const char *text)
   return word;
 }
 
-/* Zero where the eight characters of @word are digits; else the lowest bits set are in the first
- * character that is none. */
+/* Returns 0 if all eight characters of @word are digits. Otherwise the lowest set bit is in the
+ * first non-digit. */
 static inline uint64_t
-find_strange_8 (uint64_t word)
+find_non_digits_8 (uint64_t word)
 {
   const uint64_t high_nibbles = UINT64_C (0xf0f0f0f0f0f0f0f0);
   const uint64_t threes = UINT64_C (0x3030303030303030);
   const uint64_t sixes = UINT64_C (0x0606060606060606);
 
-  /* The sum may carry out of a character from 0xfa on, but only into later ones, and such a
-   * character is strange itself. */
+  /* A byte of 0xfa or above can carry into later bytes. That is harmless, because it is itself a
+   * non-digit. */
   return ((word & high_nibbles) ^ threes) | (((word + sixes) & high_nibbles) ^ threes);
 }
 
-/* How many digits there are at @text before something else, 24 at most. The words are at fixed
- * offsets, so that the processor need not wait for one before it loads the next. */
+/* Returns the number of leading digits at @text, up to 24. The loads are at fixed offsets, so
+ * the processor can issue them in parallel. */
 static inline unsigned
 count_digits (const char *text)
 {
-  uint64_t strange = find_strange_8 (load_8 (text));
+  uint64_t non_digits = find_non_digits_8 (load_8 (text));
   unsigned n = 0;
 
-  if (!strange)
+  if (!non_digits)
     {
       n = 8;
-      strange = find_strange_8 (load_8 (text + 8));
+      non_digits = find_non_digits_8 (load_8 (text + 8));
     }
-  if (!strange)
+  if (!non_digits)
     {
       n = 16;
-      strange = find_strange_8 (load_8 (text + 16));
+      non_digits = find_non_digits_8 (load_8 (text + 16));
     }
-  return strange ? n + (unsigned)__builtin_ctzll (strange) / 8 : 24;
+  return non_digits ? n + (unsigned)__builtin_ctzll (non_digits) / 8 : 24;
 }
 
-/* The value of eight digits in one word, the first in its lowest byte: neighbors are joined to
- * pairs, pairs to fours, fours to eight. */
+/* Returns the value of the eight digits in @word, the first in the lowest byte. It combines
+ * digits into pairs, then fours, then all eight. */
 static inline uint64_t
 value_of_8 (uint64_t word)
 {
@@ -90,14 +90,14 @@ value_of_8 (uint64_t word)
   return (word & UINT64_C (0x0000ffff0000ffff)) * (UINT64_C (10000) << 32 | 1) >> 32;
 }
 
-/* The value of the first @n characters, 1 to 8: they move to the back of the word, behind zeros. */
+/* Returns the value of the first @n digits, 1 to 8. The shift pads them with leading zeros. */
 static inline uint64_t
 value_of_head (const char *text, unsigned n)
 {
   return value_of_8 (load_8 (text) << 8 * (8 - n));
 }
 
-/* The value of @n digits, 1 to %WORD_DIGITS. */
+/* Returns the value of @n digits, 1 to WORD_DIGITS. */
 static inline uint64_t
 value_of_word (const char *text, unsigned n)
 {
@@ -161,7 +161,7 @@ add_big (Batcher *batcher, const char *digits, size_t n, bool negative)
   mpz_clear (value);
 }
 
-/* @found in quotes, cut short, with nothing in it that a terminal would act on. */
+/* Writes a shortened copy of the token at @found, with unprintable bytes escaped. */
 static void
 describe_found (const char *found, const char *end, char *ret_text, size_t size)
 {
@@ -187,11 +187,11 @@ set_problem (InfIntegerParse *parse, const char *token, const char *end)
   char found[120];
 
   describe_found (token, end, found, sizeof found);
-  snprintf (parse->problem, sizeof parse->problem, "expected an integer, found \"%s\"", found);
+  snprintf (parse->problem, sizeof parse->problem, "expected an integer, found '%s'", found);
 }
 
-/* The long way, for what parse_word() does not take: more than 64 bits, or no integer at all.
- * Returns the character after it, or NULL where there is no integer. */
+/* The slow path, for tokens that parse_word() rejects. Returns the end of the integer, or NULL
+ * if the token is invalid. */
 static const char *
 parse_long (Batcher *batcher, const char *token, const char *end, InfIntegerParse *parse)
 {
@@ -222,7 +222,8 @@ parse_long (Batcher *batcher, const char *token, const char *end, InfIntegerPars
   return p;
 }
 
-/* What an integer can start with. A table, for signs are too random for branches to be foreseen. */
+/* Classifies the first character of a token. A table is faster than branches, because signs are
+ * unpredictable. */
 enum
 {
   FIRST_DIGIT = 1,
@@ -234,9 +235,9 @@ static const uint8_t firsts[256] = {
   ['8'] = FIRST_DIGIT, ['9'] = FIRST_DIGIT, ['+'] = FIRST_SIGN,  ['-'] = FIRST_SIGN,
 };
 
-/* The usual integer, of up to 64 bits, at @token. Returns the character after it, or NULL where it
- * has to go the long way. Where it ends is found without a look at its sign, for the next integer
- * has to wait for that. */
+/* The fast path, for integers of up to 64 bits. Returns the end of the integer, or NULL if the
+ * slow path is needed. The end is found without testing the sign, because parsing the next
+ * integer depends on it. */
 static inline const char *
 parse_word (const char *token, int64_t *ret_value)
 {
@@ -255,8 +256,8 @@ parse_word (const char *token, int64_t *ret_value)
   return after;
 }
 
-/* Parses up to @end or to what is no integer, which is returned. Behind @end there are a line end
- * and a NUL, so that no look at a character needs a look at the end. */
+/* Parses up to @end, or up to the first invalid token, which it returns. A newline and a NUL
+ * follow @end as sentinels, so the inner loops need no bounds checks. */
 static const char *
 parse_all (Batcher *batcher, const char *p, const char *end, InfIntegerParse *parse)
 {
@@ -270,7 +271,7 @@ parse_all (Batcher *batcher, const char *p, const char *end, InfIntegerParse *pa
       token = p;
       if (p >= end)
         {
-          n_newlines--; /* the one behind the end */
+          n_newlines--; /* do not count the sentinel */
           break;
         }
       p = parse_word (token, &batcher->batch[batcher->n_batch]);
@@ -287,15 +288,15 @@ parse_all (Batcher *batcher, const char *p, const char *end, InfIntegerParse *pa
 
 /**
  * inf_integers_parse:
- * @text: integers in decimal between white space, each an optional sign and digits; the
- *   %INF_INTEGER_PARSER_SLACK bytes after it are there too, and the parser writes into them
- * @size_bytes: its length; the last integer ends with it
- * @sink: where the integers go
- * @parse: (out): what was met
+ * @text: decimal integers with optional signs, separated by white space; the parser writes to the
+ *   %INF_INTEGER_PARSER_SLACK bytes that must follow it
+ * @size_bytes: the length of @text, whose end also ends the last integer
+ * @parse: (out): the counts and any error
  *
- * Stops at the first thing that is not an integer; the sink may have had those before it.
+ * Parses integers into @sink. It stops at the first invalid token, and @sink may already have the
+ * integers before it.
  *
- * Returns: whether all of @text was integers and white space
+ * Returns: whether all of @text was valid
  */
 bool
 inf_integers_parse (char *text, size_t size_bytes, const InfIntegerSink *sink,
@@ -305,7 +306,7 @@ inf_integers_parse (char *text, size_t size_bytes, const InfIntegerSink *sink,
   const char *stopped;
   Batcher batcher;
 
-  /* not the whole of it: the batch is large */
+  /* Do not zero the whole struct, because the batch is large. */
   batcher.sink = sink;
   batcher.n_integers = 0;
   batcher.n_batch = 0;

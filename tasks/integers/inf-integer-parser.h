@@ -5,15 +5,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Longer integers are refused: they would have to be held whole by one rank. */
+/* Longer integers are rejected, because one rank would have to hold them whole. */
 #define INF_INTEGER_MAX_DIGITS ((size_t)1 << 25)
-/* The parser looks at a sign and 24 digits at once, so it may look past the end of its text. */
+/* The parser reads a sign and 24 digits at once, so it may read this far past the end of its
+ * text. */
 #define INF_INTEGER_PARSER_SLACK 32
 
 typedef __int128 InfWide;
 typedef unsigned __int128 InfUnsignedWide;
 
-/* Where integers go, each by a road that holds it, and in no particular order. */
+/* Receives parsed integers, in no particular order. Each goes to a callback whose type can hold
+ * it. */
 typedef struct
 {
   void (*add_words) (void *data, const int64_t *values, size_t n);
@@ -22,13 +24,13 @@ typedef struct
   void *data;
 } InfIntegerSink;
 
-/* What inf_integers_parse() has met. */
+/* The result of inf_integers_parse(). */
 typedef struct
 {
   uint64_t n_integers;
-  uint64_t n_newlines; /* up to the bad integer, where there is one */
-  size_t bad_offset;   /* of the bad integer's first character, where there is one */
-  char problem[160];   /* what was expected and what was there; empty when all is well */
+  uint64_t n_newlines; /* up to the invalid token, if any */
+  size_t bad_offset;   /* of the invalid token, if any */
+  char problem[160];   /* the error message, or empty */
 } InfIntegerParse;
 
 bool inf_integers_parse (char *text, size_t size_bytes, const InfIntegerSink *sink,

@@ -11,25 +11,25 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Rank 0 reads the file in blocks and deals them out to whoever is ready for one, itself included.
- * Each rank parses what it gets, and counts the lines in it, so that rank 0 needs not look at every
- * byte: the line of a bad integer is the sum of the lines in all blocks before it. */
+/* Rank 0 reads the file in blocks and sends each to a rank that is ready, or parses it itself.
+ * Each rank counts the lines in its blocks, so rank 0 does not have to scan every byte. The line
+ * number of an error is computed from the counts of all earlier blocks. */
 
 #define MIN_BLOCK_BYTES ((size_t)4 << 10)
 #define MAX_BLOCK_BYTES ((size_t)256 << 10)
-/* What rank 0 holds in blocks on their way. */
+/* The limit on the memory that rank 0 uses for blocks in flight. */
 #define MAX_HELD_BYTES ((size_t)64 << 20)
-/* Blocks under way to one rank: one that it parses, one that follows. */
+/* The blocks in flight per rank: one being parsed and one waiting. */
 #define SLOTS_PER_RANK 2
 #define NO_BLOCK UINT64_MAX
 
 typedef struct
 {
-  uint64_t block; /* its number in the file */
+  uint64_t block; /* the block's index in the file */
   uint64_t n_newlines;
 } BlockLines;
 
-/* What one rank knows of the blocks it has parsed. */
+/* This rank's parsing state. */
 typedef struct
 {
   const InfTask *task;
@@ -38,7 +38,7 @@ typedef struct
   BlockLines *lines;
   size_t n_blocks;
   uint64_t n_integers;
-  uint64_t bad_block; /* the number of the first one that failed, or NO_BLOCK */
+  uint64_t bad_block; /* the first failed block, or NO_BLOCK */
   InfTaskStatus bad_status;
   char problem[INF_TASK_MESSAGE_SIZE];
 } Share;
@@ -57,7 +57,7 @@ note_failure (Share *share, uint64_t number, InfTaskStatus status, const char *p
   snprintf (share->problem, sizeof share->problem, "%s", problem);
 }
 
-/* Parses block @number of the file; does nothing once one was bad. */
+/* Parses block @number. Does nothing after a block has failed. */
 static void
 parse_block (Share *share, InfBlock *block, uint64_t number)
 {
@@ -101,7 +101,7 @@ show_reading (const InfTask *task, const InfBlockReader *reader, double progress
   inf_task_progress (task, fraction * progress_share, "reading");
 }
 
-/* A block on its way, and the messages that carry its number and its text. */
+/* A block in flight, with the requests that send its number and its text. */
 typedef struct
 {
   InfBlock block;
@@ -109,7 +109,8 @@ typedef struct
   MPI_Request requests[2];
 } Slot;
 
-/* A slot whose messages have arrived, or NULL; slot i belongs to rank i / SLOTS_PER_RANK + 1. */
+/* Returns a slot whose sends have completed, or NULL. Slot i belongs to rank i / SLOTS_PER_RANK
+ * + 1. */
 static Slot *
 find_free_slot (Slot *slots, int n_slots, int *ret_rank)
 {
@@ -137,9 +138,10 @@ send_block (const InfTask *task, Slot *slot, uint64_t number, int rank)
              task->comm, &slot->requests[1]);
 }
 
-/* Until the file is at its end, or something is wrong. */
+/* Distributes blocks until the end of the file or the first error. */
 static void
-deal_all (Share *share, InfBlockReader *reader, Slot *slots, int n_slots, double progress_share)
+distribute_all (Share *share, InfBlockReader *reader, Slot *slots, int n_slots,
+                double progress_share)
 {
   InfTaskError error = { .status = INF_TASK_OK };
   InfBlock own = { .data = NULL };
@@ -166,9 +168,9 @@ deal_all (Share *share, InfBlockReader *reader, Slot *slots, int n_slots, double
   inf_block_clear (&own);
 }
 
-/* Rank 0: reads blocks and sends them, and parses one itself when nobody else is ready. */
+/* Runs on rank 0. Sends blocks to the other ranks, and parses a block itself when none is ready. */
 static void
-deal_blocks (Share *share, InfBlockReader *reader, double progress_share)
+distribute_blocks (Share *share, InfBlockReader *reader, double progress_share)
 {
   const InfTask *task = share->task;
   const uint64_t no_more = NO_BLOCK;
@@ -177,7 +179,7 @@ deal_blocks (Share *share, InfBlockReader *reader, double progress_share)
 
   for (int i = 0; i < n_slots; i++)
     slots[i] = (Slot){ .requests = { MPI_REQUEST_NULL, MPI_REQUEST_NULL } };
-  deal_all (share, reader, slots, n_slots, progress_share);
+  distribute_all (share, reader, slots, n_slots, progress_share);
   for (int i = 0; i < n_slots; i++)
     {
       MPI_Waitall (2, slots[i].requests, MPI_STATUSES_IGNORE);
@@ -188,9 +190,9 @@ deal_blocks (Share *share, InfBlockReader *reader, double progress_share)
   free (slots);
 }
 
-/* The other ranks: parse what comes. */
+/* Runs on the other ranks. Parses the blocks that rank 0 sends. */
 static void
-take_blocks (Share *share)
+receive_blocks (Share *share)
 {
   MPI_Comm comm = share->task->comm;
   InfBlock block = { .data = NULL };
@@ -214,7 +216,7 @@ take_blocks (Share *share)
   inf_block_clear (&block);
 }
 
-/* Collective: makes the first failure in the file's order everyone's error, with its line. */
+/* Sets @error on all ranks to the first failure in file order, with its line number. Collective. */
 static bool
 agree (const Share *share, InfTaskError *error)
 {
@@ -229,7 +231,7 @@ agree (const Share *share, InfTaskError *error)
     if (share->lines[i].block <= first)
       line += share->lines[i].n_newlines;
   MPI_Allreduce (MPI_IN_PLACE, &line, 1, MPI_UINT64_T, MPI_SUM, task->comm);
-  /* rank 0 can fail to read a block that would have been another's */
+  /* Find the rank that has the error. A read error is on rank 0, even for another rank's block. */
   if (share->bad_block == first)
     rank = task->rank;
   MPI_Allreduce (MPI_IN_PLACE, &rank, 1, MPI_INT, MPI_MAX, task->comm);
@@ -255,15 +257,15 @@ feed_file (Share *share, double progress_share, InfTaskError *error)
     return false;
   reader.block_size_bytes = choose_block_size (task, reader.file_size_bytes);
   if (task->rank == 0)
-    deal_blocks (share, &reader, progress_share);
+    distribute_blocks (share, &reader, progress_share);
   else
-    take_blocks (share);
+    receive_blocks (share);
   is_fed = agree (share, error);
   inf_block_reader_close (&reader);
   return is_fed;
 }
 
-/* This rank's share of the generated integers. */
+/* Generates this rank's share of the random integers. */
 static void
 feed_generated (Share *share)
 {
@@ -313,14 +315,12 @@ write_generated (const InfIntegerOptions *options, InfTaskError *error)
 
 /**
  * inf_integer_source_feed:
- * @task: this rank's view of the run
- * @options: where they come from
- * @sink: takes this rank's share of the integers
- * @progress_share: the part of the whole work, from 0 to 1, that reading is
- * @ret_n_integers: (out): how many integers all ranks had together
+ * @sink: receives this rank's share of the integers
+ * @progress_share: the fraction of the task's progress, from 0 to 1, that reading accounts for
+ * @ret_n_integers: (out): the total over all ranks
  * @error: (out): the same on all ranks: %INF_TASK_BAD_DATA with file and line, or %INF_TASK_IO
  *
- * Collective. Reads the input on rank 0 and spreads it, or generates each rank's share.
+ * Reads the input on rank 0 and distributes it, or generates each rank's share. Collective.
  */
 bool
 inf_integer_source_feed (const InfTask *task, const InfIntegerOptions *options,

@@ -9,7 +9,8 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-/* Collective. Waits for the first byte or the end of rank 0's standard input. */
+/* Returns whether rank 0's standard input has data, waiting for its first byte or its end.
+ * Collective. */
 static bool
 has_standard_input (const InfTask *task)
 {
@@ -28,19 +29,15 @@ has_standard_input (const InfTask *task)
 
 /**
  * inf_integer_task_main:
- * @argc: main's
- * @argv: main's
  * @name: the program's name
- * @what: what it writes, such as "sum"
- * @default_output: the output's name where none is given
- * @run: the task
+ * @result_name: the name of the result in the help, such as "sum"
  *
- * All of main() that the tasks about integers share.
+ * Implements main() for the integer tasks.
  *
  * Returns: the exit status, an #InfTaskStatus
  */
 int
-inf_integer_task_main (int argc, char **argv, const char *name, const char *what,
+inf_integer_task_main (int argc, char **argv, const char *name, const char *result_name,
                        const char *default_output, InfIntegerTaskRun run)
 {
   InfTask task;
@@ -51,7 +48,7 @@ inf_integer_task_main (int argc, char **argv, const char *name, const char *what
   if (options.help || options.version)
     {
       if (inf_task_is_first_process () && options.help)
-        inf_integer_options_print_help (name, what, default_output);
+        inf_integer_options_print_help (name, result_name, default_output);
       else if (inf_task_is_first_process ())
         printf ("%s %s\n", name, INF_VERSION);
       return INF_TASK_OK;
@@ -67,9 +64,10 @@ inf_integer_task_main (int argc, char **argv, const char *name, const char *what
 
 /**
  * inf_integer_task_summarize:
- * @verb: what was done with the integers, such as "added"
- * @n_integers: how many there were
- * @n_digits: how long the result is
+ * @verb: the operation in the past tense, such as "added"
+ * @n_digits: the length of the result
+ *
+ * Prints the task's summary line.
  */
 void
 inf_integer_task_summarize (const InfTask *task, const InfIntegerOptions *options, const char *verb,

@@ -5,11 +5,11 @@
 
 #include <stdint.h>
 
-/* A task's own part. Collective: every rank runs it, and every rank returns the same error. */
+/* The task-specific work. It is collective, and must return the same error on all ranks. */
 typedef bool (*InfIntegerTaskRun) (const InfTask *task, const InfIntegerOptions *options,
                                    InfTaskError *error);
 
-int inf_integer_task_main (int argc, char **argv, const char *name, const char *what,
+int inf_integer_task_main (int argc, char **argv, const char *name, const char *result_name,
                            const char *default_output, InfIntegerTaskRun run);
 void inf_integer_task_summarize (const InfTask *task, const InfIntegerOptions *options,
                                  const char *verb, uint64_t n_integers, uint64_t n_digits);

@@ -4,11 +4,12 @@
 
 #include <stdint.h>
 
-/* What one message carries at most; MPI counts elements in an int. */
+/* The size limit of one message. MPI counts elements in an int. */
 #define MAX_MESSAGE_LIMBS ((int64_t)1 << 27)
 
-/* A whole integer travels as its number of limbs, negative where it is, and its limbs, the lowest
- * first. All ranks of an Infinity job have one architecture, so the byte order is the same. */
+/* An integer is sent as its limb count, negated for negative values, followed by its limbs,
+ * lowest first. All ranks of an Infinity job have the same architecture and so the same byte
+ * order. */
 static int64_t
 signed_size (const mpz_t value)
 {
@@ -70,7 +71,8 @@ inf_mpi_send_integer (const mpz_t value, int to, MPI_Comm comm)
 
 /**
  * inf_mpi_receive_integer:
- * @ret_value: (out): an initialized integer that takes what @from sends with inf_mpi_send_integer()
+ *
+ * Receives an integer from inf_mpi_send_integer() into @ret_value, which must be initialized.
  */
 void
 inf_mpi_receive_integer (mpz_t ret_value, int from, MPI_Comm comm)
@@ -88,7 +90,7 @@ inf_mpi_receive_integer (mpz_t ret_value, int from, MPI_Comm comm)
   mpz_limbs_finish (ret_value, (mp_size_t)size);
 }
 
-/* Collective: @value of @root becomes everyone's. */
+/* Copies @root's @value to all ranks. Collective. */
 void
 inf_mpi_broadcast_integer (mpz_t value, int root, MPI_Comm comm)
 {

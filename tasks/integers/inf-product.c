@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-/* Below this size one multiplication after the other is as quick as any tree. */
+/* Below this size, sequential multiplication is as fast as a product tree. */
 #define LEAF_LIMBS 40
 
 void
@@ -28,7 +28,7 @@ inf_product_is_zero (const InfProduct *product)
   return product->is_zero;
 }
 
-/* A leaf with room for one more factor. */
+/* Returns a leaf that can take one more factor. */
 static mpz_ptr
 open_leaf (InfProduct *product)
 {
@@ -94,8 +94,8 @@ add_wide (void *data, InfWide value)
   mpz_clear (integer);
 }
 
-/* Multiplies @n leaves into the first and releases the others. They are halved by size, not by
- * count, so that the two factors of each multiplication are about as long. */
+/* Multiplies @n leaves into the first and clears the others. It splits them by size and not by
+ * count, so that the operands of each multiplication are about equally long. */
 static void
 multiply (mpz_t *leaves, size_t n, size_t n_limbs)
 {
@@ -113,8 +113,8 @@ multiply (mpz_t *leaves, size_t n, size_t n_limbs)
 
 /**
  * inf_product_get:
- * @product: factors; it is empty afterwards, as its memory has gone into @ret_value
- * @ret_value: (out): their product, 1 where there were none
+ * @product: empty afterwards, because its memory moves to @ret_value
+ * @ret_value: (out): the product, or 1 if there were no factors
  */
 void
 inf_product_get (InfProduct *product, mpz_t ret_value)
@@ -138,10 +138,9 @@ inf_product_get (InfProduct *product, mpz_t ret_value)
 
 /**
  * inf_product_sink:
- * @product: a product, which stays the caller's and has to outlive the sink
  *
- * Returns: a sink that makes everything it is given a factor of @product; once there was a zero,
- *   the rest costs nothing
+ * Returns a sink that multiplies integers into @product, which must outlive it. After a zero,
+ * further factors are skipped.
  */
 InfIntegerSink
 inf_product_sink (InfProduct *product)

@@ -2,10 +2,10 @@
 
 #include "tasks/integers/inf-integer-parser.h"
 
-/* Factors on their way to an exact product. */
+/* Accumulates factors for an exact product. */
 typedef struct
 {
-  mpz_t *leaves; /* partial products of about the same size, the last one still growing */
+  mpz_t *leaves; /* partial products of similar size; the last is still growing */
   size_t n_leaves;
   size_t leaves_size;
   bool is_negative;

@@ -1,7 +1,7 @@
 #include "tasks/integers/inf-random-integers.h"
 
-/* A bijection of 64-bit words in which every input bit moves every output bit: two rounds of
- * xor-shift and multiplication (Stafford 2011, "Better bit mixing", variant 13). */
+/* A bijection on 64-bit words in which every input bit affects every output bit. It uses two
+ * rounds of xor-shift and multiplication (Stafford 2011, "Better bit mixing", variant 13). */
 static uint64_t
 mix (uint64_t word)
 {
@@ -12,14 +12,13 @@ mix (uint64_t word)
 
 /**
  * inf_random_integer:
- * @seed: which sequence
- * @index: which of its integers, from 0
  *
- * Each integer depends on @seed and @index alone, so any number of ranks, each making its own
- * share, make the same sequence. The step between indices is SplitMix64's (Steele, Lea, Flood 2014,
- * "Fast splittable pseudorandom number generators").
+ * Computes element @index, counted from 0, of the random sequence for @seed. Each element is
+ * independent of the others, so the sequence is the same however it is split among ranks. The
+ * increment is that of SplitMix64 (Steele, Lea, Flood 2014, "Fast splittable pseudorandom number
+ * generators").
  *
- * Returns: an integer between INT64_MIN and INT64_MAX, each as likely
+ * Returns: a uniformly distributed integer from INT64_MIN to INT64_MAX
  */
 int64_t
 inf_random_integer (uint64_t seed, uint64_t index)

@@ -9,20 +9,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Decimal conversion over the ranks. Every rank writes the same number of digits d; the first ones
- * are rank 0's. Ranks first to last - 1 share an integer that the first of them holds:
+/* Parallel decimal conversion. Every rank produces the same number of digits, d, and rank 0 has
+ * the most significant ones. To split an integer N among the ranks first to last - 1, rank first
+ * divides it by 10^(d * (last - middle)):
  *
- *   first                                      middle
- *   N  --- divide by 10^(d * (last - middle)) --- remainder -->
- *   quotient: ranks first to middle - 1        remainder: ranks middle to last - 1
+ *   quotient:  stays on rank first, for ranks first to middle - 1
+ *   remainder: goes to rank middle, for ranks middle to last - 1
  *
- * until each has its own; then inf-decimal.c does the rest. While rank 0 still multiplies, the
- * others prepare: the planner computes the powers of five that everybody needs, and, while rank 0
- * divides, their reciprocal. */
+ * This repeats until each rank has its own part, which inf-decimal.c converts. One rank, the
+ * planner, computes the shared powers of five while rank 0 is still multiplying, and their
+ * reciprocal while rank 0 divides. */
 
-/* Shorter results take rank 0 less time alone than the messages would. */
+/* Up to this size, rank 0 converts faster alone than with the cost of messages. */
 #define SHORT_BITS ((size_t)1 << 18)
-/* What one message carries of the text. */
+/* The size limit of one message of text. */
 #define TEXT_PIECE_BYTES ((size_t)1 << 24)
 
 static int
@@ -47,8 +47,8 @@ share_reciprocal (const InfTask *task, InfDecimal *decimal)
   inf_mpi_broadcast_integer (decimal->reciprocal, planner (task), task->comm);
 }
 
-/* Divides @value, of ranks up to @last, and gives the lower digits to @middle, which computed the
- * divisor while this rank had other things to do. */
+/* Splits @value, which covers the ranks up to @last, and sends the lower digits to @middle. That
+ * rank computes the divisor while this one is busy. */
 static void
 divide (const InfTask *task, const InfDecimal *decimal, mpz_t value, int middle, int last)
 {
@@ -60,7 +60,7 @@ divide (const InfTask *task, const InfDecimal *decimal, mpz_t value, int middle,
     mpz_set (divisor, inf_decimal_get_power (decimal));
   else
     inf_mpi_receive_integer (divisor, middle, task->comm);
-  /* 10^n = 5^n * 2^n, and the second factor is only a shift */
+  /* 10^n = 5^n * 2^n, and dividing by the second factor is only a shift. */
   mpz_tdiv_q_2exp (quotient, value, n_digits);
   mpz_tdiv_r_2exp (low_bits, value, n_digits);
   mpz_tdiv_qr (value, remainder, quotient, divisor);
@@ -85,7 +85,7 @@ receive_remainder (const InfTask *task, const InfDecimal *decimal, mpz_t value, 
   inf_mpi_receive_integer (value, first, task->comm);
 }
 
-/* Afterwards each rank's @value is the integer of its own digits. */
+/* Splits rank 0's @value so that each rank's @value holds its own digits. */
 static void
 spread (const InfTask *task, const InfDecimal *decimal, mpz_t value)
 {
@@ -110,7 +110,7 @@ typedef struct
 {
   InfOutputFile *file;
   InfTaskError *error;
-  size_t n_digits; /* written so far; zeros in front are not */
+  size_t n_digits; /* written so far, excluding leading zeros */
 } Writer;
 
 static void
@@ -127,7 +127,7 @@ write_digits (Writer *writer, const char *text, size_t size)
     inf_output_file_write (writer->file, text, size, writer->error);
 }
 
-/* Rank 0 writes its own digits, then the others' as they come, in order. */
+/* Writes the digits of all ranks on rank 0, in rank order. */
 static void
 gather_text (const InfTask *task, Writer *writer, char *text, size_t n_digits)
 {
@@ -160,7 +160,7 @@ convert_together (const InfTask *task, mpz_t value, size_t max_digits, Writer *w
   inf_decimal_init (&decimal, max_digits / (size_t)task->n_ranks + 1);
   n_digits = inf_decimal_get_n_digits (&decimal);
   share_powers (task, &decimal);
-  inf_task_progress (task, 0.55, "dividing for the ranks");
+  inf_task_progress (task, 0.55, "splitting the result among the ranks");
   if (task->rank == planner (task))
     inf_decimal_compute_reciprocal (&decimal);
   spread (task, &decimal, value);
@@ -186,12 +186,12 @@ convert_alone (const mpz_t value, Writer *writer)
 /**
  * inf_rank_decimal_write:
  * @value: the integer, on rank 0; overwritten
- * @max_bits: no less than its length in bits, and the same on all ranks
+ * @max_bits: an upper bound on its length in bits, the same on all ranks
  * @file: an open file on rank 0
- * @ret_n_digits: (out): on rank 0, how many digits there were
- * @error: (inout): set where rank 0 can't write; not yet agreed on
+ * @ret_n_digits: (out): the number of digits, on rank 0
+ * @error: (inout): set on rank 0 only, if writing fails
  *
- * Collective. Writes @value in decimal and a line end.
+ * Writes @value in decimal, followed by a newline. Collective.
  */
 bool
 inf_rank_decimal_write (const InfTask *task, mpz_t value, size_t max_bits, InfOutputFile *file,

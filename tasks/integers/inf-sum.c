@@ -33,7 +33,7 @@ add_wide (void *data, InfWide value)
 static void
 add_words (void *data, const int64_t *values, size_t n)
 {
-  /* no array is long enough for words to overflow 128 bits among themselves */
+  /* No array of 64-bit values is long enough to overflow 128 bits. */
   InfWide total = 0;
 
   for (size_t i = 0; i < n; i++)
@@ -71,9 +71,8 @@ inf_sum_get (const InfSum *sum, mpz_t ret_value)
 
 /**
  * inf_sum_sink:
- * @sum: a sum, which stays the caller's and has to outlive the sink
  *
- * Returns: a sink that adds everything it is given to @sum
+ * Returns a sink that adds integers to @sum, which must outlive it.
  */
 InfIntegerSink
 inf_sum_sink (InfSum *sum)

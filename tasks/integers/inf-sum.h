@@ -2,7 +2,7 @@
 
 #include "tasks/integers/inf-integer-parser.h"
 
-/* An exact sum: in 128 bits for as long as that holds, and what no longer fits beside it. */
+/* An exact sum. It accumulates in 128 bits and moves the value to @big on overflow. */
 typedef struct
 {
   InfWide wide;

@@ -15,15 +15,14 @@ static const char *const size_names[INF_PING_N_SIZES]
 static const char *const collective_names[INF_PING_N_COLLECTIVES]
     = { "broadcast", "scatter", "gather", "reduce", "allreduce" };
 
-/* The length of messages of the @size-th size. */
+/* Returns the message length for the size index @size. */
 size_t
 inf_ping_get_size_bytes (int size)
 {
   return (size_t)1 << (4 * size);
 }
 
-/* How many names the hosts have between them; ranks of one host follow each other, or take turns.
- */
+/* Returns the number of distinct host names. The ranks of one host need not be adjacent. */
 int
 inf_ping_report_count_hosts (const InfPingReport *report)
 {
@@ -40,7 +39,7 @@ inf_ping_report_count_hosts (const InfPingReport *report)
   return n_hosts;
 }
 
-/* What goes one way in half a round trip. */
+/* Returns the one-way bandwidth: the message size divided by half the round-trip time. */
 static double
 bandwidth_mib_s (int size, double round_trip_s)
 {
@@ -55,7 +54,7 @@ compare_times (const void *a, const void *b)
   return (x > y) - (x < y);
 }
 
-/* The times of all pairs that have one for @size, the fastest first. */
+/* Collects the measured times for @size in ascending order, and returns their number. */
 static size_t
 sort_times (const InfPingReport *report, int size, float *ret_times)
 {
@@ -73,7 +72,8 @@ write_sizes (const InfPingReport *report, FILE *file)
 {
   float *times = inf_task_alloc (report->n_pairs, sizeof *times);
 
-  fprintf (file, "\nBetween two ranks, there and back; of all pairs the median and the slowest\n"
+  fprintf (file, "\n"
+                 "Point to point (median and slowest of all pairs)\n"
                  "  message      round trip (µs)          bandwidth (MiB/s)\n");
   for (int size = 0; size < INF_PING_N_SIZES; size++)
     {
@@ -85,12 +85,12 @@ write_sizes (const InfPingReport *report, FILE *file)
         fprintf (file, "  %7s %10.1f %12.1f %12.2f %12.2f%s\n", size_names[size],
                  times[n / 2] * 1e6, times[n - 1] * 1e6, bandwidth_mib_s (size, times[n / 2]),
                  bandwidth_mib_s (size, times[n - 1]),
-                 n < report->n_pairs ? "  (not all pairs: no time)" : "");
+                 n < report->n_pairs ? "  (some pairs skipped)" : "");
     }
   free (times);
 }
 
-/* The largest size for which every pair has a time: there pairs can be compared. */
+/* Returns the largest size that was measured for every pair, so that pairs can be compared. */
 static int
 find_common_size (const InfPingReport *report)
 {
@@ -121,7 +121,10 @@ write_slowest (const InfPingReport *report, int size, FILE *file)
       memmove (slowest + at + 1, slowest + at, (n - 1 - at) * sizeof *slowest);
       slowest[at] = pair;
     }
-  fprintf (file, "\nThe slowest pairs with %s\n", size_names[size]);
+  fprintf (file,
+           "\n"
+           "Slowest pairs at %s\n",
+           size_names[size]);
   for (size_t i = 0; i < n; i++)
     fprintf (file, "  %12.1f µs %12.2f MiB/s   %s (rank %d) - %s (rank %d)\n",
              slowest[i]->round_trip_s[size] * 1e6,
@@ -134,7 +137,10 @@ static void
 write_collectives (const InfPingReport *report, FILE *file)
 {
   fprintf (file,
-           "\nAll ranks together, until the last is done (µs), by each rank's message\n  %-9s", "");
+           "\n"
+           "Collectives (µs on the slowest rank, by message size per rank)\n"
+           "  %-9s",
+           "");
   for (int size = 0; size < INF_PING_N_SIZES; size++)
     fprintf (file, " %10s", size_names[size]);
   for (int i = 0; i < INF_PING_N_COLLECTIVES; i++)
@@ -149,7 +155,7 @@ write_collectives (const InfPingReport *report, FILE *file)
   fprintf (file, "\n");
 }
 
-/* For people: a summary of all pairs, and the slowest by name. */
+/* Writes the text report: a summary of all pairs, the slowest pairs, and the collectives. */
 void
 inf_ping_report_write_text (const InfPingReport *report, FILE *file)
 {
@@ -168,7 +174,7 @@ inf_ping_report_write_text (const InfPingReport *report, FILE *file)
   write_collectives (report, file);
 }
 
-/* [1e-05, null, ...] */
+/* Writes a JSON array such as [1e-05, null, ...]. */
 static void
 write_times (const float *times, FILE *file)
 {
@@ -180,7 +186,7 @@ write_times (const float *times, FILE *file)
   fputs ("]", file);
 }
 
-/* For programs: everything that was measured, a pair or collective a line, in seconds. */
+/* Writes all measurements as JSON, in seconds, with one pair or collective per line. */
 void
 inf_ping_report_write_json (const InfPingReport *report, FILE *file)
 {

@@ -3,14 +3,13 @@
 #include <stddef.h>
 #include <stdio.h>
 
-/* Messages of 1 byte, and each 16 times as long as the one before, up to 16 MiB. */
+/* Message sizes grow from 1 byte to 16 MiB by factors of 16. */
 #define INF_PING_N_SIZES 7
 #define INF_PING_MAX_BYTES ((size_t)1 << 24)
 
-#define INF_PING_HOST_SIZE 64 /* as of an InfTask */
+#define INF_PING_HOST_SIZE 64 /* must equal INF_TASK_HOST_SIZE */
 
-/* What two ranks measured: there and back, by the message's size; 0 where the time did not allow.
- */
+/* The round-trip times between two ranks, by message size. Sizes skipped for lack of time are 0. */
 typedef struct
 {
   int first;
@@ -28,14 +27,14 @@ enum
   INF_PING_N_COLLECTIVES,
 };
 
-/* What all ranks measured. */
+/* The results of all ranks. */
 typedef struct
 {
   int n_ranks;
   const char (*hosts)[INF_PING_HOST_SIZE]; /* by rank */
   InfPingPair *pairs;
   size_t n_pairs;
-  /* until the last rank was done, by the size of each rank's message; 0 where not measured */
+  /* The time of the slowest rank, by message size per rank, or 0 if not measured. */
   float collective_s[INF_PING_N_COLLECTIVES][INF_PING_N_SIZES];
 } InfPingReport;
 

@@ -1,10 +1,10 @@
 #include "tasks/ping/inf-ping-schedule.h"
 
-/* A few pairs are measured one after the other, so that none disturbs another. Many are measured
- * in rounds in which every rank has one partner: a round-robin tournament by the circle method.
- * There i and j meet in round (i + j) modulo (n - 1), and the last player, for whom that does not
- * hold, meets whoever would meet himself. An odd number of ranks has a last player who does not
- * exist. */
+/* With few ranks, pairs are measured one at a time so that they do not interfere. With many,
+ * each rank has one partner per round, as in a round-robin tournament (the circle method).
+ * Players i and j meet in round (i + j) modulo (n - 1). The last player is the exception, and
+ * meets the player that would otherwise meet itself. For an odd number of ranks, the last player
+ * is a dummy. */
 
 static int
 n_players (int n_ranks)
@@ -12,17 +12,17 @@ n_players (int n_ranks)
   return n_ranks + n_ranks % 2;
 }
 
-/* In how many turns every pair of @n_ranks has been measured. */
+/* Returns the number of turns needed to measure every pair. */
 int
 inf_ping_get_n_turns (int n_ranks)
 {
   if (n_ranks < 2)
     return 0;
-  return n_ranks <= INF_PING_MAX_ALONE ? n_ranks * (n_ranks - 1) / 2 : n_players (n_ranks) - 1;
+  return n_ranks <= INF_PING_MAX_SEQUENTIAL ? n_ranks * (n_ranks - 1) / 2 : n_players (n_ranks) - 1;
 }
 
 static int
-get_partner_alone (int n_ranks, int turn, int rank)
+get_partner_sequential (int n_ranks, int turn, int rank)
 {
   int first = 0, second;
 
@@ -34,19 +34,17 @@ get_partner_alone (int n_ranks, int turn, int rank)
 
 /**
  * inf_ping_get_partner:
- * @n_ranks: all of them
  * @turn: from 0 to inf_ping_get_n_turns() - 1
- * @rank: whose partner is asked for
  *
- * Returns: the partner's rank, or -1 for a turn in which @rank rests
+ * Returns: the partner of @rank, or -1 if @rank is idle in this turn
  */
 int
 inf_ping_get_partner (int n_ranks, int turn, int rank)
 {
   int last = n_players (n_ranks) - 1, partner;
 
-  if (n_ranks <= INF_PING_MAX_ALONE)
-    return get_partner_alone (n_ranks, turn, rank);
+  if (n_ranks <= INF_PING_MAX_SEQUENTIAL)
+    return get_partner_sequential (n_ranks, turn, rank);
   if (rank == last)
     partner = (int)((long)turn * (last + 1) / 2 % last);
   else

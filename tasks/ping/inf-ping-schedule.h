@@ -1,7 +1,7 @@
 #pragma once
 
-/* Up to so many ranks, one pair is measured after the other. */
-#define INF_PING_MAX_ALONE 6
+/* Up to this many ranks, only one pair is measured at a time. */
+#define INF_PING_MAX_SEQUENTIAL 6
 
 int inf_ping_get_n_turns (int n_ranks);
 int inf_ping_get_partner (int n_ranks, int turn, int rank);

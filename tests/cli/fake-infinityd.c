@@ -6,8 +6,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-/* What the tests of starting find instead of infinityd: it answers until it is asked to end, and
- * writes into its state directory what it was started with. */
+/* A stand-in for infinityd in the startup tests. It records how it was started in its state
+ * directory and serves requests until it is told to quit. */
 
 static GMainLoop *loop;
 
@@ -39,7 +39,7 @@ main (int argc, char **argv)
   loop = g_main_loop_new (NULL, FALSE);
   fake = inf_fake_node_new (state_dir);
   fake->on_quit = quit;
-  /* a test that fails does not leave it behind */
+  /* Exit eventually even if the test fails. */
   g_timeout_add_seconds (60, give_up, NULL);
   g_main_loop_run (loop);
   inf_fake_node_free (fake);

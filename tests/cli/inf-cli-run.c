@@ -9,7 +9,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-/* No run takes near as long; a test that hangs says so itself. */
+/* Far longer than any run, so that a hanging test fails with a clear message. */
 #define LIMIT_S 30
 
 typedef struct
@@ -31,7 +31,7 @@ on_readable (int fd, GIOCondition condition, gpointer user_data)
       g_string_append_len (reader->text, buffer, size);
       return G_SOURCE_CONTINUE;
     }
-  /* a terminal whose other end is closed reads as an error */
+  /* Reading a pseudo-terminal fails once its other end is closed. */
   return size < 0 && errno == EINTR ? G_SOURCE_CONTINUE : G_SOURCE_REMOVE;
 }
 
@@ -100,7 +100,7 @@ launch (GSubprocessLauncher *launcher, const char *const *arguments)
   return run;
 }
 
-/* What is short enough for a pipe to hold can be written before anybody reads. */
+/* @input must fit in the pipe buffer, because it is written before the process starts. */
 static void
 give_input (GSubprocessLauncher *launcher, const char *input)
 {
@@ -139,10 +139,8 @@ start_with_pipes (const char *state_dir, const char *input, gboolean is_read,
 
 /**
  * inf_cli_run_start:
- * @state_dir: the state directory it is to use
- * @arguments: (array zero-terminated=1): its arguments
  *
- * Returns: (transfer full): `infinity` running, with pipes for its output
+ * Starts `infinity` with pipes for its output.
  */
 InfCliRun *
 inf_cli_run_start (const char *state_dir, const char *const *arguments)
@@ -150,14 +148,14 @@ inf_cli_run_start (const char *state_dir, const char *const *arguments)
   return start_with_pipes (state_dir, NULL, TRUE, arguments);
 }
 
-/* As inf_cli_run_start(), but nobody reads its standard output: that pipe is broken. */
+/* Like inf_cli_run_start(), but standard output is a broken pipe. */
 InfCliRun *
 inf_cli_run_start_unread (const char *state_dir, const char *const *arguments)
 {
   return start_with_pipes (state_dir, NULL, FALSE, arguments);
 }
 
-/* As inf_cli_run_start(), with INPUT to read from standard input. */
+/* Like inf_cli_run_start(), with @input on standard input. */
 InfCliRun *
 inf_cli_run_start_with_input (const char *state_dir, const char *input,
                               const char *const *arguments)
@@ -167,12 +165,9 @@ inf_cli_run_start_with_input (const char *state_dir, const char *input,
 
 /**
  * inf_cli_run_start_on_terminal:
- * @state_dir: the state directory it is to use
- * @width: columns of the terminal
- * @no_color: (nullable): what NO_COLOR is set to
- * @arguments: (array zero-terminated=1): its arguments
+ * @no_color: (nullable): the value of NO_COLOR
  *
- * Returns: (transfer full): `infinity` running on a terminal; all that it writes is in @out
+ * Starts `infinity` on a pseudo-terminal that is @width columns wide. All its output goes to @out.
  */
 InfCliRun *
 inf_cli_run_start_on_terminal (const char *state_dir, guint width, const char *no_color,
@@ -232,10 +227,9 @@ has_ended (gpointer user_data)
 
 /**
  * inf_cli_run_wait_for:
- * @condition: what to wait for
- * @user_data: for @condition
  *
- * Serves the fake node and reads what @run writes until @condition holds.
+ * Runs the main loop, which serves the fake node and reads the output of @run, until @condition is
+ * true.
  */
 void
 inf_cli_run_wait_for (InfCliRun *run, gboolean (*condition) (gpointer user_data),
@@ -257,11 +251,8 @@ inf_cli_run_wait (InfCliRun *run)
 
 /**
  * inf_cli_run:
- * @state_dir: the state directory it is to use
- * @first: (nullable): the first argument
- * @...: further arguments, then %NULL
  *
- * Returns: (transfer full): a run that is over
+ * Runs `infinity` with the %NULL-terminated arguments and waits for it to exit.
  */
 InfCliRun *
 inf_cli_run (const char *state_dir, const char *first, ...)

@@ -4,12 +4,11 @@
 
 /**
  * InfCliRun:
- * @process: the program
- * @out: what it has written to standard output, ended with a zero byte
- * @err: what it has written to standard error
- * @is_over: whether it has ended and all of that is read
- * @status: its exit status then; -1 when a signal ended it
- * @terminal: of one on a terminal: what is written to it was pressed
+ * @out: the standard output so far
+ * @err: the standard error so far
+ * @is_over: whether the process has exited and all its output has been read
+ * @status: the exit status, or -1 if a signal killed the process
+ * @terminal: the pseudo-terminal master, if any; writing to it simulates typing
  *
  * One run of `infinity`.
  */

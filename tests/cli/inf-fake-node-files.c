@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 
-/* Results1, Files1 and Copies1. */
+/* Implements Results1, Files1 and Copies1. */
 
 static gboolean
 on_copy (GDBusInterfaceSkeleton *skeleton, GDBusMethodInvocation *invocation, InfFakeNode *fake)
@@ -37,7 +37,7 @@ on_export (GDBusInterfaceSkeleton *skeleton, GDBusMethodInvocation *invocation, 
       = g_variant_print (g_dbus_method_invocation_get_parameters (invocation), FALSE);
   inf_fake_node_record (fake, "Export %s", arguments);
   if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_answer (invocation, g_variant_new_parsed ("{'complete': <true>}"));
+    inf_fake_node_reply (invocation, g_variant_new_parsed ("{'complete': <true>}"));
   return TRUE;
 }
 
@@ -57,7 +57,7 @@ static gboolean
 on_list_results (InfDBusResults1 *results, GDBusMethodInvocation *invocation, InfFakeNode *fake)
 {
   if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_answer (invocation, fake->result_list);
+    inf_fake_node_reply (invocation, fake->result_list);
   return TRUE;
 }
 
@@ -68,7 +68,7 @@ on_get_result (InfDBusResults1 *results, GDBusMethodInvocation *invocation, cons
   if (!inf_fake_node_fails (fake, invocation))
     {
       g_autoptr (GVariant) first = g_variant_get_child_value (fake->result_list, 0);
-      inf_fake_node_answer (invocation, first);
+      inf_fake_node_reply (invocation, first);
     }
   return TRUE;
 }
@@ -79,7 +79,7 @@ on_verify (InfDBusResults1 *results, GDBusMethodInvocation *invocation, const ch
 {
   inf_fake_node_record (fake, "Verify %s", name);
   if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_answer (invocation, fake->verified);
+    inf_fake_node_reply (invocation, fake->verified);
   return TRUE;
 }
 
@@ -87,7 +87,7 @@ static gboolean
 on_list_files (InfDBusFiles1 *files, GDBusMethodInvocation *invocation, InfFakeNode *fake)
 {
   if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_answer (invocation, fake->file_list);
+    inf_fake_node_reply (invocation, fake->file_list);
   return TRUE;
 }
 
@@ -98,9 +98,9 @@ on_list_transfers (InfDBusFiles1 *files, GDBusMethodInvocation *invocation, InfF
 
   if (inf_fake_node_fails (fake, invocation))
     return TRUE;
-  inf_fake_node_answer (invocation, g_variant_new_array (G_VARIANT_TYPE_VARDICT,
-                                                         fake->transfer ? &fake->transfer : none,
-                                                         fake->transfer != NULL));
+  inf_fake_node_reply (invocation, g_variant_new_array (G_VARIANT_TYPE_VARDICT,
+                                                        fake->transfer ? &fake->transfer : none,
+                                                        fake->transfer != NULL));
   return TRUE;
 }
 
@@ -123,7 +123,7 @@ on_fetch (InfDBusFiles1 *files, GDBusMethodInvocation *invocation, const char *s
   inf_fake_node_record (fake, "Fetch “%s” “%s” “%s”", sha256, name, to);
   if (inf_fake_node_fails (fake, invocation))
     return TRUE;
-  inf_fake_node_transfer (fake, "looking", "'ended-unix': <@x 0>");
+  inf_fake_node_transfer (fake, "searching", "'ended-unix': <@x 0>");
   inf_dbus_files1_complete_fetch (files, invocation, "7");
   if (fake->on_fetching)
     fake->on_fetching (fake);
@@ -165,13 +165,14 @@ inf_fake_node_connect_files (InfFakeNode *fake)
   inf_fake_node_connect (fake, methods, G_N_ELEMENTS (methods));
 }
 
-/* The transfer is in @state now, and @more holds of it; who watches is told. */
+/* Sets the transfer's state and the extra entries in @more (GVariant text), and emits
+ * TransferChanged. */
 void
 inf_fake_node_transfer (InfFakeNode *fake, const char *state, const char *more)
 {
   g_autofree char *text = g_strdup_printf (
       "{'id': <'7'>, 'sha256': <'abcdef'>, 'name': <'numbers.txt'>, 'size': <@t 2048>,"
-      " 'got': <@t 1024>, 'from': <'oak'>, 'state': <'%s'>, %s}",
+      " 'received': <@t 1024>, 'from': <'oak'>, 'state': <'%s'>, %s}",
       state, more);
 
   inf_fake_node_take (&fake->transfer, g_variant_new_parsed (text));

@@ -6,7 +6,7 @@
 #include <glib-unix.h>
 #include <unistd.h>
 
-/* Jobs1. */
+/* Implements Jobs1. */
 
 #define LOG_PART_BYTES 65536
 
@@ -16,7 +16,7 @@ on_plan (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, GVariant *spec, 
   inf_fake_node_record (fake, "Plan");
   inf_fake_node_take (&fake->spec, g_variant_ref (spec));
   if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_answer (invocation, fake->plan);
+    inf_fake_node_reply (invocation, fake->plan);
   return TRUE;
 }
 
@@ -79,7 +79,7 @@ on_list_tasks (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char
                InfFakeNode *fake)
 {
   if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_answer (invocation, fake->tasks);
+    inf_fake_node_reply (invocation, fake->tasks);
   return TRUE;
 }
 
@@ -89,7 +89,7 @@ on_list_jobs (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char 
 {
   inf_fake_node_record (fake, "List “%s”", filter);
   if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_answer (invocation, fake->job_list);
+    inf_fake_node_reply (invocation, fake->job_list);
   return TRUE;
 }
 
@@ -103,7 +103,7 @@ on_list_job_range (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const 
   inf_fake_node_record (fake, "ListRange “%s” %u", filter, offset);
   if (inf_fake_node_fails (fake, invocation))
     return TRUE;
-  /* as a node that gives fewer at once than it is asked for */
+  /* Return fewer jobs than requested, to exercise paging. */
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
   for (gsize i = offset; i < n_jobs && i < offset + MIN (limit, 2); i++)
     {
@@ -121,7 +121,7 @@ on_get_job (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *j
 {
   inf_fake_node_record (fake, "Get %s", job);
   if (fake->job)
-    inf_fake_node_answer (invocation, fake->job);
+    inf_fake_node_reply (invocation, fake->job);
   else
     g_dbus_method_invocation_return_error (invocation, INF_ERROR, INF_ERROR_NOT_FOUND,
                                            "no job “%s”", job);
@@ -135,7 +135,7 @@ on_cancel (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *jo
   inf_fake_node_record (fake, "Cancel %s", job);
   if (inf_fake_node_fails (fake, invocation) || fake->ignores_cancel)
     {
-      /* what is never answered is answered when the connection ends */
+      /* Never reply. The call fails when the connection closes. */
       if (fake->ignores_cancel)
         g_object_unref (invocation);
       return TRUE;
@@ -153,8 +153,8 @@ on_read_log (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const char *
   gsize size = MIN (fake->log->len - begin, LOG_PART_BYTES);
 
   if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_answer (invocation, g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE,
-                                                                 fake->log->data + begin, size, 1));
+    inf_fake_node_reply (invocation, g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE,
+                                                                fake->log->data + begin, size, 1));
   return TRUE;
 }
 
@@ -170,7 +170,7 @@ on_read_output (InfDBusJobs1 *jobs, GDBusMethodInvocation *invocation, const cha
                                                       MIN (fake->log->len - offset, LOG_PART_BYTES),
                                                       1));
   if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_answer (invocation, g_variant_builder_end (&pieces));
+    inf_fake_node_reply (invocation, g_variant_builder_end (&pieces));
   return TRUE;
 }
 
@@ -193,8 +193,7 @@ inf_fake_node_connect_jobs (InfFakeNode *fake)
   inf_fake_node_connect (fake, methods, G_N_ELEMENTS (methods));
 }
 
-/* The job is in @state now, and @more, in the text form of GVariant, holds of it; who watches is
- * told. */
+/* Sets the job's state and the extra entries in @more (GVariant text), and emits JobChanged. */
 void
 inf_fake_node_set_state (InfFakeNode *fake, const char *state, const char *more)
 {
@@ -212,10 +211,10 @@ inf_fake_node_set_state (InfFakeNode *fake, const char *state, const char *more)
   inf_dbus_jobs1_emit_job_changed (fake->jobs, "jobid234567", fake->job);
 }
 
-/* The program has printed; who watches is told. */
+/* Appends to the job's log and emits LogAppended. */
 void
 inf_fake_node_log (InfFakeNode *fake, const void *data, gsize size_bytes)
 {
   g_byte_array_append (fake->log, data, size_bytes);
-  inf_dbus_jobs1_emit_log_grew (fake->jobs, "jobid234567", fake->log->len);
+  inf_dbus_jobs1_emit_log_appended (fake->jobs, "jobid234567", fake->log->len);
 }

@@ -2,7 +2,7 @@
 
 #include "tests/cli/inf-fake-node.h"
 
-/* Whose call of what is answered by whom */
+/* The handler of one D-Bus method. */
 typedef struct
 {
   gpointer skeleton;
@@ -23,7 +23,7 @@ void inf_fake_node_connect_chat (InfFakeNode *fake);
 
 void inf_fake_node_record (InfFakeNode *fake, const char *format, ...) G_GNUC_PRINTF (2, 3);
 gboolean inf_fake_node_fails (InfFakeNode *fake, GDBusMethodInvocation *invocation);
-void inf_fake_node_answer (GDBusMethodInvocation *invocation, GVariant *value);
+void inf_fake_node_reply (GDBusMethodInvocation *invocation, GVariant *value);
 gboolean inf_fake_node_on_plain_call (GDBusInterfaceSkeleton *skeleton,
                                       GDBusMethodInvocation *invocation, InfFakeNode *fake);
 gboolean inf_fake_node_on_plain_call_1 (GDBusInterfaceSkeleton *skeleton,

@@ -15,7 +15,7 @@ inf_fake_node_record (InfFakeNode *fake, const char *format, ...)
   va_end (args);
 }
 
-/* Returns: whether the call is answered already, with the error that the test has set */
+/* Fails the call and returns TRUE if the test has set an error. */
 gboolean
 inf_fake_node_fails (InfFakeNode *fake, GDBusMethodInvocation *invocation)
 {
@@ -25,13 +25,13 @@ inf_fake_node_fails (InfFakeNode *fake, GDBusMethodInvocation *invocation)
 }
 
 void
-inf_fake_node_answer (GDBusMethodInvocation *invocation, GVariant *value)
+inf_fake_node_reply (GDBusMethodInvocation *invocation, GVariant *value)
 {
   g_dbus_method_invocation_return_value (invocation,
                                          value ? g_variant_new_tuple (&value, 1) : NULL);
 }
 
-/* Methods that answer nothing are all alike: noted with their arguments. */
+/* Handles any method without a return value by recording its name and arguments. */
 gboolean
 inf_fake_node_on_plain_call (GDBusInterfaceSkeleton *skeleton, GDBusMethodInvocation *invocation,
                              InfFakeNode *fake)
@@ -42,7 +42,7 @@ inf_fake_node_on_plain_call (GDBusInterfaceSkeleton *skeleton, GDBusMethodInvoca
   inf_fake_node_record (fake, "%s %s", g_dbus_method_invocation_get_method_name (invocation),
                         arguments);
   if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_answer (invocation, NULL);
+    inf_fake_node_reply (invocation, NULL);
   return TRUE;
 }
 
@@ -98,7 +98,7 @@ static gboolean
 on_list_peers (InfDBusNode1 *node, GDBusMethodInvocation *invocation, InfFakeNode *fake)
 {
   if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_answer (invocation, fake->peers);
+    inf_fake_node_reply (invocation, fake->peers);
   return TRUE;
 }
 
@@ -110,7 +110,7 @@ on_get_peer (InfDBusNode1 *node, GDBusMethodInvocation *invocation, const char *
   if (!inf_fake_node_fails (fake, invocation))
     {
       g_autoptr (GVariant) first = g_variant_get_child_value (fake->peers, 0);
-      inf_fake_node_answer (invocation, first);
+      inf_fake_node_reply (invocation, first);
     }
   return TRUE;
 }
@@ -119,7 +119,7 @@ static gboolean
 on_list_leases (InfDBusHost1 *host, GDBusMethodInvocation *invocation, InfFakeNode *fake)
 {
   if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_answer (invocation, fake->leases);
+    inf_fake_node_reply (invocation, fake->leases);
   return TRUE;
 }
 
@@ -131,7 +131,7 @@ on_list_past_leases (InfDBusHost1 *host, GDBusMethodInvocation *invocation, guin
   return on_list_leases (host, invocation, fake);
 }
 
-/* Of what was printed, the first two bytes are kept no more. */
+/* Simulates a log whose first two bytes have been discarded. */
 static gboolean
 on_read_lease_log (InfDBusHost1 *host, GDBusMethodInvocation *invocation, const char *id,
                    guint64 offset, InfFakeNode *fake)
@@ -155,8 +155,8 @@ on_export_identity (InfDBusIdentity1 *identity, GDBusMethodInvocation *invocatio
 
   inf_fake_node_record (fake, "Export %s %s", passphrase, text);
   if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_answer (invocation,
-                          g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, "sealed", 6, 1));
+    inf_fake_node_reply (invocation,
+                         g_variant_new_fixed_array (G_VARIANT_TYPE_BYTE, "sealed", 6, 1));
   return TRUE;
 }
 
@@ -166,8 +166,8 @@ on_get_earnings (InfDBusResources1 *resources, GDBusMethodInvocation *invocation
 {
   inf_fake_node_record (fake, "GetEarnings %u", days);
   if (!inf_fake_node_fails (fake, invocation))
-    inf_fake_node_answer (invocation,
-                          g_variant_new_parsed ("[(@x 1700000000000000, @t 2500000, @u 3)]"));
+    inf_fake_node_reply (invocation,
+                         g_variant_new_parsed ("[(@x 1700000000000000, @t 2500000, @u 3)]"));
   return TRUE;
 }
 
@@ -187,7 +187,7 @@ on_history (InfDBusCredits1 *credits, GDBusMethodInvocation *invocation, guint o
         "{'number': <%t>, 'kind': <'pay'>, 'amount': <@x -1500000>, 'balance': <@x 998500000>,"
         " 'peer': <'oak'>, 'job': <'jobid234567'>, 'lease': <'lease'>, 'time-unix': <@x 1>}",
         (guint64)(fake->n_entries - i));
-  inf_fake_node_answer (invocation, g_variant_builder_end (&builder));
+  inf_fake_node_reply (invocation, g_variant_builder_end (&builder));
   return TRUE;
 }
 
@@ -224,7 +224,7 @@ connect_methods (InfFakeNode *fake)
     { fake->host, "handle-pause", G_CALLBACK (on_plain_call_3) },
     { fake->host, "handle-resume", G_CALLBACK (inf_fake_node_on_plain_call) },
     { fake->host, "handle-list-requests", G_CALLBACK (on_list_leases) },
-    { fake->host, "handle-answer-request", G_CALLBACK (on_plain_call_2) },
+    { fake->host, "handle-respond-to-request", G_CALLBACK (on_plain_call_2) },
     { fake->host, "handle-list-past-leases", G_CALLBACK (on_list_past_leases) },
     { fake->host, "handle-set-policy", G_CALLBACK (inf_fake_node_on_plain_call_1) },
     { fake->host, "handle-read-lease-log", G_CALLBACK (on_read_lease_log) },
@@ -274,7 +274,7 @@ set_properties (InfFakeNode *fake)
   inf_dbus_identity1_set_sealed (fake->identity, TRUE);
   inf_dbus_identity1_set_name (fake->identity, "oak");
   inf_dbus_identity1_set_peer_id (fake->identity, "selfid234567");
-  inf_dbus_host1_set_obstacle (fake->host, "");
+  inf_dbus_host1_set_blocked_reason (fake->host, "");
   inf_dbus_host1_set_policy (fake->host,
                              g_variant_new_parsed ("{'hosting': <true>, 'slots': <@u 4>,"
                                                    " 'memory-bytes': <@t 0>, 'price': <@t 2000>,"
@@ -290,7 +290,7 @@ set_properties (InfFakeNode *fake)
 }
 
 static void
-set_answers (InfFakeNode *fake)
+set_replies (InfFakeNode *fake)
 {
   fake->peers = g_variant_ref_sink (g_variant_new ("aa{sv}", NULL));
   fake->leases = g_variant_ref_sink (g_variant_new ("aa{sv}", NULL));
@@ -317,7 +317,7 @@ set_answers (InfFakeNode *fake)
  * inf_fake_node_new:
  * @state_dir: an existing directory
  *
- * Returns: (transfer full): a node that listens there, with answers to every question
+ * Returns: (transfer full): a fake node with default replies that listens in @state_dir
  */
 InfFakeNode *
 inf_fake_node_new (const char *state_dir)
@@ -328,7 +328,7 @@ inf_fake_node_new (const char *state_dir)
   g_autofree char *address = g_strconcat ("unix:path=", path, NULL);
   g_autoptr (GError) error = NULL;
 
-  /* errors have to have their names before one is sent */
+  /* Register the D-Bus error names before an error is sent. */
   (void)INF_ERROR;
   fake->state_dir = g_strdup (state_dir);
   fake->calls = g_ptr_array_new_with_free_func (g_free);
@@ -345,7 +345,7 @@ inf_fake_node_new (const char *state_dir)
   fake->credits = inf_dbus_credits1_skeleton_new ();
   fake->chat = inf_dbus_chat1_skeleton_new ();
   set_properties (fake);
-  set_answers (fake);
+  set_replies (fake);
   connect_methods (fake);
 
   fake->server
@@ -393,12 +393,12 @@ inf_fake_node_free (InfFakeNode *fake)
   g_free (fake);
 }
 
-/* Puts @value, which may be floating, into @place. */
+/* Replaces *@slot with @value, which may be floating. */
 void
-inf_fake_node_take (GVariant **place, GVariant *value)
+inf_fake_node_take (GVariant **slot, GVariant *value)
 {
-  g_clear_pointer (place, g_variant_unref);
-  *place = value ? g_variant_take_ref (value) : NULL;
+  g_clear_pointer (slot, g_variant_unref);
+  *slot = value ? g_variant_take_ref (value) : NULL;
 }
 
 gboolean
@@ -407,7 +407,7 @@ inf_fake_node_was_called (InfFakeNode *fake, const char *call)
   return g_ptr_array_find_with_equal_func (fake->calls, call, g_str_equal, NULL);
 }
 
-/* Closes the connection, as a node that ends does. */
+/* Closes the connection, as if infinityd had exited. */
 void
 inf_fake_node_hang_up (InfFakeNode *fake)
 {

@@ -6,21 +6,20 @@
 
 /**
  * InfFakeNode:
- * @state_dir: its state directory
- * @node: the skeletons of all interfaces; a test sets what they answer
- * @calls: (element-type utf8): what was called, such as "Cancel abc", in order
- * @peers: `aa{sv}`, what ListPeers answers; likewise the others
+ * @node: this and the following skeletons hold the properties that a test can set
+ * @calls: (element-type utf8): the calls received, in order, such as "Cancel abc"
+ * @peers: the `aa{sv}` reply of ListPeers; the other lists are similar
  * @spec: the last specification that was planned or submitted
- * @input: what came to be read by the program so far
- * @plan: what Plan answers
+ * @input: the program's standard input received so far
+ * @plan: the reply of Plan
  * @log: the job's log
- * @failure: (nullable): when set, every method but Get answers with this error
- * @copies_slowly: whether what copies tells that half of it is done, and waits to be cancelled
- * @on_submitted: (nullable): called once the job's id is answered
- * @on_fetching: (nullable): called once the transfer's id is answered
+ * @failure: (nullable): if set, every method except Get fails with this error
+ * @copies_slowly: whether copy methods report 50 % progress and wait to be cancelled
+ * @on_submitted: (nullable): called after Submit has replied
+ * @on_fetching: (nullable): called after Fetch has replied
  *
- * The D-Bus contract of infinityd without a grid behind it: it answers what a test tells it to, and
- * keeps what it was asked.
+ * A fake of infinityd's D-Bus interfaces. It returns the replies that a test sets and records the
+ * calls.
  */
 typedef struct _InfFakeNode InfFakeNode;
 struct _InfFakeNode
@@ -46,7 +45,7 @@ struct _InfFakeNode
   GVariant *job_list;
   GVariant *result_list;
   GVariant *file_list;
-  GVariant *transfer; /* NULL before one was begun */
+  GVariant *transfer; /* NULL until a transfer starts */
   GVariant *verified;
   guint n_entries;
   GVariant *spec;
@@ -59,7 +58,7 @@ struct _InfFakeNode
   GError *failure;
   gboolean ignores_cancel;
   gboolean copies_slowly;
-  GDBusMethodInvocation *copying; /* NULL unless it copies */
+  GDBusMethodInvocation *copying; /* the pending copy call, or NULL */
   void (*on_submitted) (InfFakeNode *fake);
   void (*on_fetching) (InfFakeNode *fake);
   void (*on_quit) (InfFakeNode *fake);
@@ -68,7 +67,7 @@ struct _InfFakeNode
 InfFakeNode *inf_fake_node_new (const char *state_dir);
 void inf_fake_node_free (InfFakeNode *fake);
 
-void inf_fake_node_take (GVariant **place, GVariant *value);
+void inf_fake_node_take (GVariant **slot, GVariant *value);
 gboolean inf_fake_node_was_called (InfFakeNode *fake, const char *call);
 void inf_fake_node_set_state (InfFakeNode *fake, const char *state, const char *more);
 void inf_fake_node_transfer (InfFakeNode *fake, const char *state, const char *more);

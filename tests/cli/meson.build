@@ -3,7 +3,7 @@ cli_test_lib = static_library('inf-cli-test', 'inf-cli-run.c', 'inf-fake-node.c'
   dependencies: cli_dep)
 cli_test_dep = declare_dependency(link_with: cli_test_lib, dependencies: cli_dep)
 
-foreach path : ['inf-completion', 'inf-exit', 'inf-grid-picture', 'inf-hours-text', 'inf-progress', 'inf-quantity',
+foreach path : ['inf-completion', 'inf-exit', 'inf-grid-graph', 'inf-hours-text', 'inf-progress', 'inf-quantity',
     'inf-table', 'inf-text', 'infinity-manual', 'chat/inf-chat-text', 'chat/inf-line-editor',
     'job/inf-job-request']
   name = fs.name(path)
@@ -12,7 +12,7 @@ foreach path : ['inf-completion', 'inf-exit', 'inf-grid-picture', 'inf-hours-tex
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 
-# the program itself, against a node that answers what a test tells it to
+# These tests run the real program against a fake node.
 fake_infinityd = executable('fake-infinityd', 'fake-infinityd.c', dependencies: cli_test_dep)
 cli_env = test_env
 cli_env.set('INFINITY_PROGRAM', infinity_exe.full_path())

@@ -37,25 +37,26 @@ talk (Fixture *fixture, const char *input, const char *option)
 }
 
 static void
-test_each_line_of_a_pipe_is_said (Fixture *fixture, gconstpointer data)
+test_each_piped_line_is_sent (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run
       = talk (fixture, "good morning\n//slash\n\n/msg ash only you\nno newline", NULL);
 
   g_assert_cmpint (run->status, ==, 0);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "Enter “lobby”"));
-  g_assert_true (inf_fake_node_was_called (fixture->fake, "Say 7 said “” “good morning”"));
-  g_assert_true (inf_fake_node_was_called (fixture->fake, "Say 7 said “” “/slash”"));
-  g_assert_true (inf_fake_node_was_called (fixture->fake, "Say 7 told “ash” “only you”"));
-  g_assert_true (inf_fake_node_was_called (fixture->fake, "Say 7 said “” “no newline”"));
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "Send 7 message “” “good morning”"));
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "Send 7 message “” “/slash”"));
+  g_assert_true (
+      inf_fake_node_was_called (fixture->fake, "Send 7 direct-message “ash” “only you”"));
+  g_assert_true (inf_fake_node_was_called (fixture->fake, "Send 7 message “” “no newline”"));
   inf_cli_assert_contains (run->out->str, "oak: good morning\n");
   inf_cli_assert_contains (run->out->str, "you → ash: only you\n");
 }
 
 static void
-test_nothing_of_a_message_reaches_the_terminal (Fixture *fixture, gconstpointer data)
+test_control_characters_are_escaped (Fixture *fixture, gconstpointer data)
 {
-  /* who says nothing may be gone before the room has told everything */
+  /* Send a line, because a client with no input may exit before all events arrive. */
   g_autoptr (InfCliRun) run = talk (fixture, "hello\n", NULL);
   g_autoptr (InfCliRun) json = talk (fixture, "hello\n", "--json");
 
@@ -63,7 +64,7 @@ test_nothing_of_a_message_reaches_the_terminal (Fixture *fixture, gconstpointer 
   inf_cli_assert_contains (json->out->str, "\"a \\u001b[31m red \\u202e line\\nand another\"");
   g_assert_null (strchr (run->out->str, '\033'));
   g_assert_null (strchr (json->out->str, '\033'));
-  /* one event a line */
+  /* Each event is on its own line. */
   g_auto (GStrv) lines = g_strsplit (json->out->str, "\n", -1);
   g_assert_cmpuint (g_strv_length (lines), >, 4);
   for (guint i = 0; lines[i + 1]; i++)
@@ -94,7 +95,7 @@ press (InfCliRun *run, const char *keys, const char *shown)
 }
 
 static void
-test_messages_arrive_above_the_line_that_is_written (Fixture *fixture, gconstpointer data)
+test_messages_appear_above_input (Fixture *fixture, gconstpointer data)
 {
   static const char *const arguments[] = { "chat", "lobby", NULL };
   g_autoptr (InfCliRun) run = inf_cli_run_start_on_terminal (fixture->dir, 60, NULL, arguments);
@@ -103,7 +104,7 @@ test_messages_arrive_above_the_line_that_is_written (Fixture *fixture, gconstpoi
   press (run, "good mornin\177\177ing", "\r\033[Klobby> good morning\r\033[19C");
   press (run, "\r", "oak: good morning\r\n\r\033[Klobby> ");
   press (run, "/who\r", "· ash (");
-  press (run, "/nothing\r", "no such order");
+  press (run, "/nothing\r", "unknown command");
   press (run, "draft", "> draft");
   inf_fake_node_say_in_chat (fixture->fake, "hello");
   press (run, "", "ash: hello\r\n\r\033[Klobby ✓> draft");
@@ -113,18 +114,18 @@ test_messages_arrive_above_the_line_that_is_written (Fixture *fixture, gconstpoi
 }
 
 static void
-test_what_is_not_taken_is_a_failure (Fixture *fixture, gconstpointer data)
+test_refused_message_fails (Fixture *fixture, gconstpointer data)
 {
   fixture->fake->failure
-      = g_error_new_literal (INF_ERROR, INF_ERROR_NOT_FOUND, "nobody here is called “fir”");
+      = g_error_new_literal (INF_ERROR, INF_ERROR_NOT_FOUND, "no member named 'fir'");
   g_autoptr (InfCliRun) run = talk (fixture, "/msg fir hello\n", NULL);
 
   g_assert_cmpint (run->status, !=, 0);
-  inf_cli_assert_contains (run->err->str, "nobody here is called “fir”");
+  inf_cli_assert_contains (run->err->str, "no member named 'fir'");
 }
 
 static void
-test_a_room_that_is_not_there (Fixture *fixture, gconstpointer data)
+test_missing_room (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "chat", "attic", NULL);
 
@@ -146,8 +147,8 @@ test_rooms_are_opened_listed_and_closed (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_fake_node_was_called (fixture->fake, "Open ('lobby',)"));
   g_assert_true (inf_fake_node_was_called (fixture->fake, "Close ('attic',)"));
   g_assert_cmpstr (list->out->str, ==,
-                   "ROOM   MEMBER  WAY  SINCE                SERVED BY\n"
-                   "lobby  ash     mpi  2023-11-14 22:13:20  oak\n");
+                   "ROOM   MEMBER  TRANSPORT  SINCE                SERVER\n"
+                   "lobby  ash     mpi        2023-11-14 22:13:20  oak\n");
 }
 
 int
@@ -155,11 +156,11 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
 #define ADD(name, func) g_test_add ("/cli/chat/" name, Fixture, NULL, set_up, func, tear_down)
-  ADD ("pipe", test_each_line_of_a_pipe_is_said);
-  ADD ("escapes", test_nothing_of_a_message_reaches_the_terminal);
-  ADD ("terminal", test_messages_arrive_above_the_line_that_is_written);
-  ADD ("refusal", test_what_is_not_taken_is_a_failure);
-  ADD ("no-room", test_a_room_that_is_not_there);
+  ADD ("pipe", test_each_piped_line_is_sent);
+  ADD ("escapes", test_control_characters_are_escaped);
+  ADD ("terminal", test_messages_appear_above_input);
+  ADD ("refusal", test_refused_message_fails);
+  ADD ("no-room", test_missing_room);
   ADD ("rooms", test_rooms_are_opened_listed_and_closed);
 #undef ADD
   return g_test_run ();

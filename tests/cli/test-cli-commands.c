@@ -36,14 +36,15 @@ test_status (Fixture *fixture, gconstpointer data)
 
   inf_cli_run_wait (run);
   g_assert_cmpint (run->status, ==, 0);
-  inf_cli_assert_contains (run->out->str, "Node:               oak\n");
-  inf_cli_assert_contains (run->out->str, "Grid:               wood (founded here)\n");
+  inf_cli_assert_contains (run->out->str, "Node:              oak\n");
+  inf_cli_assert_contains (run->out->str, "Grid:              wood (founder)\n");
   inf_cli_assert_contains (run->out->str,
-                           "Takes jobs:         no: paused (snoozed) until 2023-11-14 22:13:20\n");
-  inf_cli_assert_contains (run->out->str, "Credits:            1000.5\n");
-  g_assert_cmpstr (run->err->str, ==,
-                   "bubblewrap is missing (not installed): jobs run in it; to mend it: apt install "
-                   "bubblewrap\n");
+                           "Accepts jobs:      no: paused (snoozed) until 2023-11-14 22:13:20\n");
+  inf_cli_assert_contains (run->out->str, "Credits:           1000.5\n");
+  g_assert_cmpstr (
+      run->err->str, ==,
+      "bubblewrap is missing (not installed): jobs run in it. To fix this: apt install "
+      "bubblewrap\n");
 }
 
 static void
@@ -63,16 +64,16 @@ test_status_json (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_status_names_the_obstacle (Fixture *fixture, gconstpointer data)
+test_status_shows_blocked_reason (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
 
-  inf_dbus_host1_set_obstacle (fixture->fake->host, "bubblewrap is not installed");
+  inf_dbus_host1_set_blocked_reason (fixture->fake->host, "bubblewrap is not installed");
   run = inf_cli_run (fixture->dir, "status", NULL);
   inf_cli_assert_contains (run->out->str, "no: bubblewrap is not installed\n");
 }
 
-/* What a command asks of infinityd. */
+/* Checks the D-Bus call that each command makes. */
 static void
 test_calls (Fixture *fixture, gconstpointer data)
 {
@@ -111,16 +112,16 @@ test_calls (Fixture *fixture, gconstpointer data)
     { { "host", "pause", "1h", "--stop" }, "Pause ('time', 3600, 'stop')" },
     { { "host", "pause", "tomorrow", "--finish" }, "Pause ('tomorrow', 0, 'finish')" },
     { { "host", "resume" }, "Resume ()" },
-    { { "host", "accept", "3" }, "AnswerRequest ('3', 'accept')" },
-    { { "host", "accept", "3", "--always" }, "AnswerRequest ('3', 'always')" },
-    { { "host", "decline", "3" }, "AnswerRequest ('3', 'decline')" },
+    { { "host", "accept", "3" }, "RespondToRequest ('3', 'accept')" },
+    { { "host", "accept", "3", "--always" }, "RespondToRequest ('3', 'always')" },
+    { { "host", "decline", "3" }, "RespondToRequest ('3', 'decline')" },
     { { "host", "history", "--limit=7" }, "ListPastLeases 0 7" },
     { { "host", "earnings", "--days=3" }, "GetEarnings 3" },
     { { "host", "set", "--hours=sat 22:00-6:00" },
       "SetPolicy ({'hours': <[(uint32 6, uint32 1320, uint32 1440), (7, 0, 360)]>},)" },
     { { "host", "set", "--idle-minutes=5" }, "SetPolicy ({'idle-minutes': <uint32 5>},)" },
     { { "host", "set", "--mains-only=yes" }, "SetPolicy ({'mains-only': <true>},)" },
-    { { "host", "set", "--clients=ask" }, "SetPolicy ({'clients': <'ask'>},)" },
+    { { "host", "set", "--submitters=ask" }, "SetPolicy ({'submitters': <'ask'>},)" },
     { { "host", "set", "--allow=" }, "SetPolicy ({'allowed': <@as []>},)" },
     { { "results", "--export", "sum-1", "--to", "/tmp/x/../y" },
       "Export ('sum-1', [], '/tmp/y', false, 'copy')" },
@@ -160,7 +161,7 @@ test_away (Fixture *fixture, gconstpointer data)
   g_assert_true (in_us <= 2 * hour_us && in_us > 2 * hour_us - late_us);
   in_us = run_away (fixture, cases[1]);
   g_assert_true (in_us <= 24 * hour_us && in_us > 24 * hour_us - late_us);
-  /* a day that clocks change in has 25 hours at most */
+  /* A day has up to 25 hours when daylight saving time ends. */
   in_us = run_away (fixture, cases[2]);
   g_assert_true (in_us <= 25 * hour_us && in_us > -late_us);
 }
@@ -215,7 +216,7 @@ test_usage (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (fixture->fake->calls->len, ==, 0);
 }
 
-/* Amounts that are no amounts are found before infinityd is asked, too. */
+/* Invalid amounts are rejected before infinityd is called. */
 static void
 test_amounts (Fixture *fixture, gconstpointer data)
 {
@@ -277,22 +278,22 @@ test_host_show (Fixture *fixture, gconstpointer data)
   g_autoptr (JsonNode) node = json_from_string (json->out->str, NULL);
 
   g_assert_cmpstr (text->out->str, ==,
-                   "State:                    paused (snoozed) until 2023-11-14 22:13:20\n"
-                   "Takes jobs:               yes\n"
-                   "Slots:                    4\n"
-                   "Memory:                   three quarters of the machine's\n"
-                   "Credits per second:       0.002\n"
-                   "Longest lease:            no limit\n"
-                   "Patience:                 1m00s\n"
-                   "Installed programs:       none\n"
-                   "Disk:                     no limit\n"
-                   "Upload a second:          no limit\n"
-                   "Download a second:        no limit\n"
-                   "Files a month:            no limit\n"
-                   "Hours:                    mon 9:00-18:00\n"
-                   "Idle minutes:             whether used or not\n"
-                   "Not when busier than, %:  however busy\n"
-                   "Jobs may reach:           no network but their own\n");
+                   "State:                paused (snoozed) until 2023-11-14 22:13:20\n"
+                   "Accepts jobs:         yes\n"
+                   "Slots:                4\n"
+                   "Memory:               75% of physical memory\n"
+                   "Credits per second:   0.002\n"
+                   "Maximum job time:     unlimited\n"
+                   "Submitter timeout:    1m00s\n"
+                   "Offered programs:     none\n"
+                   "Disk:                 unlimited\n"
+                   "Upload per second:    unlimited\n"
+                   "Download per second:  unlimited\n"
+                   "Transfer per month:   unlimited\n"
+                   "Hours:                mon 9:00-18:00\n"
+                   "Idle minutes:         not required\n"
+                   "CPU threshold (%):    none\n"
+                   "Internet access:      none\n");
   g_assert_cmpint (json_object_get_int_member (json_node_get_object (node), "price"), ==, 2000);
 }
 
@@ -306,9 +307,9 @@ test_job_cancel (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_fake_node_was_called (fixture->fake, "Cancel b"));
 }
 
-/* One that can't be cancelled keeps none of the others, nor does one that takes its time. */
+/* A job that fails to cancel must not prevent the others from being cancelled. */
 static void
-test_job_cancel_asks_for_all (Fixture *fixture, gconstpointer data)
+test_job_cancel_continues_after_error (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
 
@@ -343,7 +344,7 @@ test_completes_from_the_node (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
 
-  /* names of others go to a shell: what could be more than a word to it is not offered */
+  /* Names with shell metacharacters or a leading dash must not be offered. */
   inf_fake_node_take (&fixture->fake->peers,
                       g_variant_new_parsed ("[{'id': <'aaaa'>, 'name': <'oak'>},"
                                             " {'id': <'bbbb'>, 'name': <'$(reboot)'>},"
@@ -365,7 +366,7 @@ test_completes_tasks (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_bash_takes_the_script (Fixture *fixture, gconstpointer data)
+test_bash_completion_script (Fixture *fixture, gconstpointer data)
 {
   const char *const shells[] = { "bash", "zsh", "fish" };
   g_autoptr (GSubprocess) bash = NULL;
@@ -397,7 +398,7 @@ test_full_output_is_a_failure (Fixture *fixture, gconstpointer data)
 
   g_assert_true (g_subprocess_communicate_utf8 (process, NULL, NULL, NULL, &err, NULL));
   g_assert_cmpint (g_subprocess_get_exit_status (process), ==, 1);
-  inf_cli_assert_contains (err, "can't be written");
+  inf_cli_assert_contains (err, "cannot write");
 }
 
 static void
@@ -420,19 +421,19 @@ test_daemon_stop (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_daemon_stop_tells_of_jobs (Fixture *fixture, gconstpointer data)
+test_daemon_stop_lists_jobs (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
 
   inf_fake_node_take (&fixture->fake->job_list,
                       g_variant_new_parsed ("[{'name': <'sum-1'>, 'state': <'running'>},"
                                             " {'name': <'sum-2'>, 'state': <'queued'>},"
-                                            " {'name': <'sum-3'>, 'state': <'keeping'>}]"));
+                                            " {'name': <'sum-3'>, 'state': <'saving'>}]"));
   fixture->fake->on_quit = hang_up;
   run = inf_cli_run (fixture->dir, "daemon", "stop", NULL);
   g_assert_cmpstr (run->err->str, ==,
-                   "Stopping what runs: sum-1\n"
-                   "2 jobs go on when infinityd is started again.\n");
+                   "Stopping running jobs: sum-1\n"
+                   "2 jobs will resume when infinityd starts again.\n");
 }
 
 #define ADD(name, function)                                                                        \
@@ -444,7 +445,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("status", test_status);
   ADD ("status-json", test_status_json);
-  ADD ("status-names-the-obstacle", test_status_names_the_obstacle);
+  ADD ("status-shows-blocked-reason", test_status_shows_blocked_reason);
   ADD ("calls", test_calls);
   ADD ("away", test_away);
   ADD ("usage", test_usage);
@@ -453,13 +454,13 @@ main (int argc, char **argv)
   ADD ("invite-prints-the-token-alone", test_invite_prints_the_token_alone);
   ADD ("host-show", test_host_show);
   ADD ("job-cancel", test_job_cancel);
-  ADD ("job-cancel-asks-for-all", test_job_cancel_asks_for_all);
+  ADD ("job-cancel-continues-after-error", test_job_cancel_continues_after_error);
   ADD ("help", test_help);
   ADD ("completes-from-the-node", test_completes_from_the_node);
   ADD ("completes-tasks", test_completes_tasks);
-  ADD ("bash-takes-the-script", test_bash_takes_the_script);
+  ADD ("bash-completion-script", test_bash_completion_script);
   ADD ("full-output-is-a-failure", test_full_output_is_a_failure);
   ADD ("daemon-stop", test_daemon_stop);
-  ADD ("daemon-stop-tells-of-jobs", test_daemon_stop_tells_of_jobs);
+  ADD ("daemon-stop-lists-jobs", test_daemon_stop_lists_jobs);
   return g_test_run ();
 }

@@ -74,7 +74,7 @@ test_simple_commands (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCliRun) folder = inf_cli_run (fixture->dir, "files", "add", "/tmp", NULL);
   inf_cli_assert_contains (folder->err->str, "files share");
   g_autoptr (InfCliRun) unknown = inf_cli_run (fixture->dir, "files", "rm", "n", NULL);
-  inf_cli_assert_contains (unknown->err->str, "“files rm” is no command");
+  inf_cli_assert_contains (unknown->err->str, "unknown command 'files rm'");
 }
 
 static void
@@ -108,7 +108,7 @@ fail (InfFakeNode *fake)
 }
 
 static void
-test_get_says_why_not (Fixture *fixture, gconstpointer data)
+test_get_reports_failure (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
 
@@ -122,7 +122,7 @@ test_get_says_why_not (Fixture *fixture, gconstpointer data)
 static gboolean
 is_looking (gpointer user_data)
 {
-  return strstr (((InfCliRun *)user_data)->err->str, "looking") != NULL;
+  return strstr (((InfCliRun *)user_data)->err->str, "searching") != NULL;
 }
 
 static void
@@ -184,7 +184,7 @@ main (int argc, char **argv)
   ADD ("list", test_list);
   ADD ("simple-commands", test_simple_commands);
   ADD ("get-waits-for-the-end", test_get_waits_for_the_end);
-  ADD ("get-says-why-not", test_get_says_why_not);
+  ADD ("get-reports-failure", test_get_reports_failure);
   ADD ("a-signal-cancels", test_a_signal_cancels);
   ADD ("a-signal-cancels-a-copy", test_a_signal_cancels_a_copy);
   return g_test_run ();

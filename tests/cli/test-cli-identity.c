@@ -38,7 +38,7 @@ last_call (Fixture *fixture)
   return calls->len > 0 ? calls->pdata[calls->len - 1] : "";
 }
 
-/* INPUT goes to standard input, which --passphrase-fd names; so do all tests. */
+/* Writes @input to standard input, which the tests select with --passphrase-fd=0. */
 static InfCliRun *
 run_with_input (Fixture *fixture, const char *input, const char *const *arguments)
 {
@@ -49,7 +49,7 @@ run_with_input (Fixture *fixture, const char *input, const char *const *argument
 }
 
 static void
-test_a_passphrase_is_a_line_of_a_descriptor (Fixture *fixture, gconstpointer data)
+test_passphrase_from_descriptor (Fixture *fixture, gconstpointer data)
 {
   const char *const arguments[] = { "identity", "unlock", "--passphrase-fd=0", NULL };
   g_autoptr (InfCliRun) run = run_with_input (fixture, "correct horse\n", arguments);
@@ -59,9 +59,9 @@ test_a_passphrase_is_a_line_of_a_descriptor (Fixture *fixture, gconstpointer dat
 }
 
 static void
-test_changing_it_takes_two_lines (Fixture *fixture, gconstpointer data)
+test_change_passphrase (Fixture *fixture, gconstpointer data)
 {
-  const char *const arguments[] = { "identity", "passwd", "--passphrase-fd=0", NULL };
+  const char *const arguments[] = { "identity", "passphrase", "--passphrase-fd=0", NULL };
   g_autoptr (InfCliRun) run = run_with_input (fixture, "old one\nnew one\n", arguments);
 
   g_assert_cmpint (run->status, ==, 0);
@@ -69,7 +69,7 @@ test_changing_it_takes_two_lines (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_creating_asks_for_a_new_one (Fixture *fixture, gconstpointer data)
+test_create_reads_passphrase (Fixture *fixture, gconstpointer data)
 {
   const char *const arguments[] = { "identity", "create", "--name=elm", "--passphrase-fd=0", NULL };
   g_autoptr (InfCliRun) run = run_with_input (fixture, "new one\n", arguments);
@@ -79,7 +79,7 @@ test_creating_asks_for_a_new_one (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_without_a_line_nothing_is_asked_of_the_node (Fixture *fixture, gconstpointer data)
+test_empty_input_makes_no_call (Fixture *fixture, gconstpointer data)
 {
   const char *const arguments[] = { "identity", "unlock", "--passphrase-fd=0", NULL };
   g_autoptr (InfCliRun) run = run_with_input (fixture, "", arguments);
@@ -94,15 +94,14 @@ test_a_wrong_passphrase_is_a_failure (Fixture *fixture, gconstpointer data)
   const char *const arguments[] = { "identity", "unlock", "--passphrase-fd=0", NULL };
   g_autoptr (InfCliRun) run = NULL;
 
-  fixture->fake->failure
-      = g_error_new_literal (INF_ERROR, INF_ERROR_DENIED, "that is not the passphrase");
+  fixture->fake->failure = g_error_new_literal (INF_ERROR, INF_ERROR_DENIED, "wrong passphrase");
   run = run_with_input (fixture, "correct horse\n", arguments);
   g_assert_cmpint (run->status, ==, 1);
-  g_assert_cmpstr (run->err->str, ==, "infinity: that is not the passphrase\n");
+  g_assert_cmpstr (run->err->str, ==, "infinity: wrong passphrase\n");
 }
 
 static void
-test_an_export_is_for_its_owner_alone (Fixture *fixture, gconstpointer data)
+test_export_file_is_private (Fixture *fixture, gconstpointer data)
 {
   const char *const arguments[]
       = { "identity", "export", "--move", "--passphrase-fd=0", fixture->file, NULL };
@@ -118,9 +117,9 @@ test_an_export_is_for_its_owner_alone (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (info.st_mode & 0777, ==, 0600);
 }
 
-/* An identity that is moved into a file that can't be written would be lost. */
+/* Moving an identity to a file that cannot be created would lose the identity. */
 static void
-test_a_file_that_is_there_is_left_alone (Fixture *fixture, gconstpointer data)
+test_export_does_not_overwrite (Fixture *fixture, gconstpointer data)
 {
   const char *const arguments[]
       = { "identity", "export", "--move", "--passphrase-fd=0", fixture->file, NULL };
@@ -149,7 +148,7 @@ test_an_import_sends_the_file (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_show_tells_whether_it_is_locked (Fixture *fixture, gconstpointer data)
+test_show_reports_locked_state (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "identity", "show", "--json", NULL);
 
@@ -163,15 +162,14 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, func) g_test_add ("/cli-identity/" path, Fixture, NULL, set_up, func, tear_down)
-  ADD ("a-passphrase-is-a-line-of-a-descriptor", test_a_passphrase_is_a_line_of_a_descriptor);
-  ADD ("changing-it-takes-two-lines", test_changing_it_takes_two_lines);
-  ADD ("creating-asks-for-a-new-one", test_creating_asks_for_a_new_one);
-  ADD ("without-a-line-nothing-is-asked-of-the-node",
-       test_without_a_line_nothing_is_asked_of_the_node);
+  ADD ("passphrase-from-descriptor", test_passphrase_from_descriptor);
+  ADD ("change-passphrase", test_change_passphrase);
+  ADD ("create-reads-passphrase", test_create_reads_passphrase);
+  ADD ("empty-input-makes-no-call", test_empty_input_makes_no_call);
   ADD ("a-wrong-passphrase-is-a-failure", test_a_wrong_passphrase_is_a_failure);
-  ADD ("an-export-is-for-its-owner-alone", test_an_export_is_for_its_owner_alone);
-  ADD ("a-file-that-is-there-is-left-alone", test_a_file_that_is_there_is_left_alone);
+  ADD ("export-file-is-private", test_export_file_is_private);
+  ADD ("export-does-not-overwrite", test_export_does_not_overwrite);
   ADD ("an-import-sends-the-file", test_an_import_sends_the_file);
-  ADD ("show-tells-whether-it-is-locked", test_show_tells_whether_it_is_locked);
+  ADD ("show-reports-locked-state", test_show_reports_locked_state);
   return g_test_run ();
 }

@@ -35,13 +35,14 @@ add_peers (InfFakeNode *fake)
           "[{'id': <'aaaaaaaaaaaaaaaaaaaa'>, 'name': <'oak'>, 'state': <'self'>,"
           "  'address': <'10.0.0.1:7848'>, 'cores': <@u 8>, 'memory-bytes': <@t 17179869184>,"
           "  'slots-total': <@u 8>, 'slots-free': <@u 6>, 'load-milli': <@u 1250>,"
-          "  'price': <@t 2000>, 'hosting': <true>, 'rtt-us': <@x -1>, 'heard-ms': <@x 0>,"
+          "  'price': <@t 2000>, 'hosting': <true>, 'rtt-us': <@x -1>, 'last-seen-ms': <@x 0>,"
           "  'open-mpi': <'4.1.4'>, 'arch': <'x86_64'>, 'os': <'Debian GNU/Linux 12'>,"
           "  'offers': <['gromacs']>, 'neighbors': <[('bbbbbbbbbbbbbbbbbbbb', @x 400, 15)]>},"
           " {'id': <'bbbbbbbbbbbbbbbbbbbb'>, 'name': <'elm\\u001b[2J'>, 'state': <'alive'>,"
           "  'address': <'10.0.0.2:7848'>, 'cores': <@u 2>, 'memory-bytes': <@t 2147483648>,"
           "  'slots-total': <@u 2>, 'slots-free': <@u 0>, 'load-milli': <@u 0>,"
-          "  'price': <@t 1500000>, 'hosting': <false>, 'rtt-us': <@x 400>, 'heard-ms': <@x 900>,"
+          "  'price': <@t 1500000>, 'hosting': <false>, 'rtt-us': <@x 400>, 'last-seen-ms': <@x "
+          "900>,"
           "  'loss-permille': <15>, 'coordinate': <[100.0, -20.0, 80.0, 0.25]>,"
           "  'open-mpi': <''>, 'arch': <'x86_64'>, 'os': <''>, 'offers': <@as []>,"
           "  'neighbors': <[('aaaaaaaaaaaaaaaaaaaa', @x 420, -1), ('unknownpeer12345', @x -1, "
@@ -68,13 +69,13 @@ test_peers (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpstr (run->out->str, ==,
                    "NAME        ADDRESS        CORES    MEMORY  FREE  LOAD  PRICE  STATE     RTT  "
-                   "LOSS     HEARD  "
-                   "NEIGHBOrS\n"
+                   "LOSS  LAST SEEN  "
+                   "NEIGHBORS\n"
                    "oak         10.0.0.1:7848      8  16.0 GiB   6/8  1.25  0.002  self        -   "
-                   "  -         -  "
+                   "  -          -  "
                    "elm\\x1b[2J\n"
                    "elm\\x1b[2J  10.0.0.2:7848      2   2.0 GiB   0/2  0.00    1.5  alive  0.4 ms  "
-                   "1.5%  900.0 ms  "
+                   "1.5%   900.0 ms  "
                    "oak, unknownpee\n");
   g_assert_cmpstr (run->err->str, ==, "");
 }
@@ -117,16 +118,17 @@ test_peers_quiet_and_columns (Fixture *fixture, gconstpointer data)
   add_peers (fixture->fake);
   quiet = inf_cli_run (fixture->dir, "peers", "-q", NULL);
   g_assert_cmpstr (quiet->out->str, ==, "aaaaaaaaaaaaaaaaaaaa\nbbbbbbbbbbbbbbbbbbbb\n");
-  columns = inf_cli_run (fixture->dir, "peers", "--columns", "id,open-mpi,heard-ms,offers", NULL);
+  columns
+      = inf_cli_run (fixture->dir, "peers", "--columns", "id,open-mpi,last-seen-ms,offers", NULL);
   g_assert_cmpstr (columns->out->str, ==,
-                   "ID          OPEN MPI     HEARD  OFFERS\n"
-                   "aaaaaaaaaa  4.1.4            -  gromacs\n"
-                   "bbbbbbbbbb  -         900.0 ms  -\n");
+                   "ID          OPEN MPI  LAST SEEN  OFFERS\n"
+                   "aaaaaaaaaa  4.1.4             -  gromacs\n"
+                   "bbbbbbbbbb  -          900.0 ms  -\n");
   both = inf_cli_run (fixture->dir, "peers", "--json", "--quiet", NULL);
   g_assert_cmpint (both->status, ==, 2);
   unknown = inf_cli_run (fixture->dir, "peers", "--columns=color", NULL);
   g_assert_cmpint (unknown->status, ==, 2);
-  inf_cli_assert_contains (unknown->err->str, "no column “color”");
+  inf_cli_assert_contains (unknown->err->str, "unknown column 'color'");
 }
 
 static void
@@ -138,12 +140,12 @@ test_peer_show (Fixture *fixture, gconstpointer data)
   run = inf_cli_run (fixture->dir, "peer", "show", "oak", NULL);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "GetPeer oak"));
-  inf_cli_assert_contains (run->out->str, "Peer id:             aaaaaaaaaaaaaaaaaaaa\n");
-  inf_cli_assert_contains (run->out->str, "Neighbors:          elm\\x1b[2J (0.4 ms, 1.5% lost)\n");
+  inf_cli_assert_contains (run->out->str, "Node ID:             aaaaaaaaaaaaaaaaaaaa\n");
+  inf_cli_assert_contains (run->out->str, "Neighbors:           elm\\x1b[2J (0.4 ms, 1.5% lost)\n");
 }
 
 static void
-test_unmeasured_times_are_foretold (Fixture *fixture, gconstpointer data)
+test_unmeasured_rtt_is_estimated (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
 
@@ -207,7 +209,7 @@ test_long_lists (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_empty_lists_say_so_on_stderr (Fixture *fixture, gconstpointer data)
+test_empty_list_message (Fixture *fixture, gconstpointer data)
 {
   const char *const commands[][4]
       = { { "peers" },   { "grid", "members" },    { "host", "leases" },
@@ -236,7 +238,7 @@ test_lease_log (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_jobs_come_in_parts (Fixture *fixture, gconstpointer data)
+test_jobs_are_paged (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
 
@@ -259,7 +261,7 @@ test_tasks (Fixture *fixture, gconstpointer data)
   JsonArray *parameters = json_object_get_array_member (task, "parameters");
 
   g_assert_cmpstr (table->out->str, ==,
-                   "NAME      WHAT IT DOES       OPTIONS\n"
+                   "NAME      TITLE              OPTIONS\n"
                    "taskadd   Add Integers       [--input FILE] [--generate GENERATE]\n"
                    "taskmult  Multiply Integers  --input FILE [--fast]\n");
   g_assert_cmpstr (quiet->out->str, ==, "taskadd\ntaskmult\n");
@@ -284,8 +286,8 @@ test_jobs (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_fake_node_was_called (fixture->fake, "ListRange “active” 0"));
   g_assert_cmpstr (
       active->out->str, ==,
-      "ID          NAME   PROGRAM  STATE   DONE  ELAPSED  HOSTS     SPENT  REASON\n"
-      "jobid23456  sum-1  taskadd  failed   25%    3.2 s  oak, elm    1.5  oak died\n");
+      "ID          NAME   PROGRAM  STATE   PROGRESS  ELAPSED  HOSTS     SPENT  REASON\n"
+      "jobid23456  sum-1  taskadd  failed       25%    3.2 s  oak, elm    1.5  oak died\n");
   all = inf_cli_run (fixture->dir, "jobs", "-a", "--quiet", NULL);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "ListRange “” 0"));
   g_assert_cmpstr (all->out->str, ==, "jobid2345678\n");
@@ -309,7 +311,7 @@ test_job_show (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (text->status, ==, 0);
   inf_cli_assert_contains (text->out->str, "Summary:      sum is 3\n");
   inf_cli_assert_contains (text->out->str, "Exit status:  0\n");
-  inf_cli_assert_contains (text->out->str, "running  2023-11-14 22:13:21  1.5 s\n");
+  inf_cli_assert_contains (text->out->str, "running  2023-11-14 22:13:21     1.5 s\n");
   inf_cli_assert_contains (text->out->str, "elm     0.5\n");
   json = inf_cli_run (fixture->dir, "job", "show", "--json", "sum-1", NULL);
   node = parse (json->out->str);
@@ -325,7 +327,7 @@ test_leases (Fixture *fixture, gconstpointer data)
 
   inf_fake_node_take (
       &fixture->fake->leases,
-      g_variant_new_parsed ("[{'id': <'lease1'>, 'client': <'clientid'>, 'client-name': <''>,"
+      g_variant_new_parsed ("[{'id': <'lease1'>, 'submitter': <'clientid'>, 'submitter-name': <''>,"
                             " 'program': <'solver'>, 'slots': <@u 2>, 'state': <'running'>,"
                             " 'memory-bytes': <@t 536870912>,"
                             " 'since-unix': <@x 1700000000000000>, 'price': <@t 2000>,"
@@ -333,8 +335,9 @@ test_leases (Fixture *fixture, gconstpointer data)
   run = inf_cli_run (fixture->dir, "host", "leases", NULL);
   g_assert_cmpstr (
       run->out->str, ==,
-      "ID      CLIENT    PROGRAM  SLOTS     MEMORY  STATE    SINCE                PRICE  EARNED\n"
-      "lease1  clientid  solver       2  512.0 MiB  running  2023-11-14 22:13:20  0.002   0.004\n");
+      "ID      SUBMITTER  PROGRAM  SLOTS     MEMORY  STATE    SINCE                PRICE  EARNED\n"
+      "lease1  clientid   solver       2  512.0 MiB  running  2023-11-14 22:13:20  0.002   "
+      "0.004\n");
 }
 
 static void
@@ -399,10 +402,10 @@ test_credits (Fixture *fixture, gconstpointer data)
   g_autoptr (JsonNode) node = parse (json->out->str);
 
   g_assert_cmpstr (text->out->str, ==,
-                   "Balance:             1000.5\n"
-                   "Set aside for jobs:  0.25\n"
-                   "Earned:              3\n"
-                   "Paid:                2.25\n");
+                   "Balance:   1000.5\n"
+                   "Reserved:  0.25\n"
+                   "Earned:    3\n"
+                   "Paid:      2.25\n");
   g_assert_cmpint (json_object_get_int_member (json_node_get_object (node), "balance"), ==,
                    1000500000);
 }
@@ -464,14 +467,14 @@ main (int argc, char **argv)
   ADD ("peers", test_peers);
   ADD ("peers-json", test_peers_json);
   ADD ("peers-quiet-and-columns", test_peers_quiet_and_columns);
-  ADD ("unmeasured-times-are-foretold", test_unmeasured_times_are_foretold);
+  ADD ("unmeasured-rtt-is-estimated", test_unmeasured_rtt_is_estimated);
   ADD ("peers-graph", test_peers_graph);
   ADD ("peer-show", test_peer_show);
   ADD ("long-lists", test_long_lists);
-  ADD ("empty-lists-say-so-on-stderr", test_empty_lists_say_so_on_stderr);
+  ADD ("empty-list-message", test_empty_list_message);
   ADD ("tasks", test_tasks);
   ADD ("lease-log", test_lease_log);
-  ADD ("jobs-come-in-parts", test_jobs_come_in_parts);
+  ADD ("jobs-are-paged", test_jobs_are_paged);
   ADD ("jobs", test_jobs);
   ADD ("job-show", test_job_show);
   ADD ("leases", test_leases);

@@ -116,9 +116,9 @@ test_refused (Fixture *fixture, gconstpointer command)
     { "--time=1:2:3:4", "invalid time" },
     { "--time-limit 1h30", "needs the unit" },
     { "-h elm", "-h prints the help" },
-    { "-h=elm", "Unknown option -h=elm" },
+    { "-h=elm", "unknown option '-h=elm'" },
     { "--h elm", "--h" },
-    { "-hots elm", "Unknown option -hots" },
+    { "-hots elm", "unknown option '-hots'" },
     { "-host a:0", "NAME:SLOTS" },
     { "--hostfile DIR/bad", "bad, line 2" },
     { "--hostfile DIR/missing", "missing" },
@@ -155,7 +155,7 @@ test_no_command_takes_a_typo_for_help (Fixture *fixture, gconstpointer data)
   for (const InfCommand *command = inf_command_next (NULL); command;
        command = inf_command_next (command))
     {
-      /* It gets what is typed so far, whatever that is. */
+      /* This command accepts any partial input. */
       if (g_str_equal (command->name, "complete"))
         continue;
       g_autoptr (InfCliRun) run = run_line (fixture, command->name, "-hots", "");

@@ -55,11 +55,11 @@ test_success (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpstr (run->out->str, ==, "adding\nsum is 3\n");
   g_assert_true (g_str_has_prefix (run->err->str,
-                                   "Runs on oak (2 slots), elm (1 slot): 0.24 credits a "
-                                   "minute, 14.4 at most. Time limit: 1 hour.\n"));
+                                   "Running on oak (2 slots), elm (1 slot) for 0.24 credits per "
+                                   "minute, at most 14.4 in total. Time limit: 1 hour.\n"));
   inf_cli_assert_contains (run->err->str,
-                           "Job sum-1 is done after 2.0 s; it cost 1.5 credits (oak 1, elm 0.5).\n"
-                           "Its outputs are in /out/sum-1\n");
+                           "Job sum-1 finished after 2.0 s and cost 1.5 credits (oak 1, elm 0.5).\n"
+                           "Output files are in /out/sum-1\n");
   spec = g_variant_print (fixture->fake->spec, FALSE);
   inputs = g_strdup_printf ("'inputs': <[('numbers.txt', '%s')]>", fixture->numbers);
   inf_cli_assert_contains (spec, inputs);
@@ -89,7 +89,7 @@ test_unknown_excluded (Fixture *fixture, gconstpointer data)
   run = inf_cli_run (fixture->dir, "run", "--quiet", "--exclude", "oak,okk", "hello", NULL);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpstr (run->err->str, ==,
-                   "--exclude okk: no member has this name now; “infinity peers” lists them.\n");
+                   "--exclude okk: no known node has this name; run 'infinity peers' for a list\n");
 }
 
 static void
@@ -107,7 +107,7 @@ test_json (Fixture *fixture, gconstpointer data)
   inf_cli_assert_contains (run->err->str, "sum is 3\n");
 }
 
-/* All that follows the program is its own. */
+/* All arguments after the program are passed to it. */
 static void
 test_arguments_are_passed_on (Fixture *fixture, gconstpointer data)
 {
@@ -133,7 +133,7 @@ has_input (gpointer user_data)
 }
 
 static void
-test_input_is_the_programs (Fixture *fixture, gconstpointer data)
+test_stdin_is_forwarded (Fixture *fixture, gconstpointer data)
 {
   const char *const arguments[] = { "run", "hello", NULL };
   g_autoptr (InfCliRun) run = NULL;
@@ -174,7 +174,7 @@ log_much (InfFakeNode *fake)
   inf_fake_node_set_state (fake, "running", "");
   inf_fake_node_log (fake, part, sizeof part);
   inf_fake_node_set_state (fake, "done", "");
-  /* what the log gets after the job's last word still belongs to it */
+  /* Output that arrives after the final state is still printed. */
   inf_fake_node_log (fake, "end\n", 4);
 }
 
@@ -202,7 +202,7 @@ test_terminal_gets_no_control_characters (Fixture *fixture, gconstpointer data)
   g_assert_null (strstr (run->out->str, "\x1b[2J"));
 }
 
-/* What a script is told of a job that did not succeed. */
+/* The expected exit status for each way in which a job can fail. */
 typedef struct
 {
   const char *name;
@@ -238,9 +238,8 @@ test_end (Fixture *fixture, gconstpointer data)
   g_autofree char *said = NULL;
 
   current_end = data;
-  said = g_strdup_printf ("Job sum-1 %s: ", g_str_equal (current_end->state, "failed")
-                                                ? "has failed"
-                                                : "was cancelled");
+  said = g_strdup_printf ("Job sum-1 %s: ",
+                          g_str_equal (current_end->state, "failed") ? "failed" : "was cancelled");
   fixture->fake->on_submitted = end_so;
   run = inf_cli_run (fixture->dir, "run", "hello", NULL);
   g_assert_cmpint (run->status, ==, current_end->status);
@@ -270,7 +269,7 @@ test_impossible_plan (Fixture *fixture, gconstpointer data)
   waiting = inf_cli_run (fixture->dir, "run", "--wait", "hello", NULL);
   g_assert_cmpint (waiting->status, ==, 0);
   inf_cli_assert_contains (waiting->err->str,
-                           "Waits for hosts: 4 hosts wanted, 2 there. Time limit: 1 hour.\n");
+                           "Waiting for hosts: 4 hosts wanted, 2 there. Time limit: 1 hour.\n");
 }
 
 static void
@@ -280,7 +279,7 @@ test_missing_input (Fixture *fixture, gconstpointer data)
       = inf_cli_run (fixture->dir, "run", "taskadd", "--input", "/nowhere/numbers.txt", NULL);
 
   g_assert_cmpint (run->status, ==, 125);
-  inf_cli_assert_contains (run->err->str, "/nowhere/numbers.txt: No such file");
+  inf_cli_assert_contains (run->err->str, "/nowhere/numbers.txt': No such file");
   g_assert_cmpuint (fixture->fake->calls->len, ==, 0);
 }
 
@@ -356,7 +355,7 @@ test_terminal_gets_no_reports (Fixture *fixture, gconstpointer data)
   g_assert_true (g_str_has_prefix (pipe->out->str, "@infinity progress 0.5 adding\none\n"));
 }
 
-/* Ctrl+D ends what is typed. */
+/* Ctrl+D ends the input. */
 static void
 test_terminal_is_read (Fixture *fixture, gconstpointer data)
 {
@@ -398,8 +397,8 @@ test_terminal_gets_a_bar (Fixture *fixture, gconstpointer data)
   inf_cli_run_wait (run);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpint (strstr (run->out->str, "\x1b[1m") != NULL, ==, has_color);
-  /* the line is taken away before another is printed */
-  inf_cli_assert_contains (run->out->str, "\r\x1b[KJob sum-1 is done");
+  /* The status line is erased before the next message. */
+  inf_cli_assert_contains (run->out->str, "\r\x1b[KJob sum-1 finished");
 }
 
 static void
@@ -417,7 +416,7 @@ test_signals_cancel (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_second_signal_leaves (Fixture *fixture, gconstpointer data)
+test_second_signal_exits (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = NULL;
 
@@ -431,9 +430,9 @@ test_second_signal_leaves (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (run->status, ==, 130);
 }
 
-/* `infinity run … | head`: as with every program in a pipe, that is the end of the work. */
+/* In `infinity run … | head`, closing the pipe cancels the job. */
 static void
-test_reader_that_leaves_cancels (Fixture *fixture, gconstpointer data)
+test_closed_pipe_cancels (Fixture *fixture, gconstpointer data)
 {
   const char *const arguments[] = { "run", "hello", NULL };
   g_autoptr (InfCliRun) run = NULL;
@@ -447,7 +446,7 @@ test_reader_that_leaves_cancels (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_node_that_ends (Fixture *fixture, gconstpointer data)
+test_daemon_exit (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) run = start_and_wait_for_output (fixture);
 
@@ -485,7 +484,7 @@ test_job_log (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_following_goes_on (Fixture *fixture, gconstpointer data)
+test_follow_prints_new_output (Fixture *fixture, gconstpointer data)
 {
   const char *const arguments[] = { "job", "log", "-f", "sum-1", NULL };
   g_autoptr (InfCliRun) run = NULL;
@@ -537,7 +536,7 @@ main (int argc, char **argv)
   ADD ("unknown-excluded", test_unknown_excluded);
   ADD ("json", test_json);
   ADD ("arguments-are-passed-on", test_arguments_are_passed_on);
-  ADD ("input-is-the-programs", test_input_is_the_programs);
+  ADD ("stdin-is-forwarded", test_stdin_is_forwarded);
   ADD ("log-is-copied-byte-by-byte", test_log_is_copied_byte_by_byte);
   ADD ("log-is-copied-to-its-end", test_log_is_copied_to_its_end);
   ADD ("terminal-gets-no-control-characters", test_terminal_gets_no_control_characters);
@@ -556,12 +555,12 @@ main (int argc, char **argv)
   ADD_WITH ("interrupt-cancels", GINT_TO_POINTER (SIGINT), test_signals_cancel);
   ADD_WITH ("terminate-cancels", GINT_TO_POINTER (SIGTERM), test_signals_cancel);
   ADD_WITH ("hang-up-cancels", GINT_TO_POINTER (SIGHUP), test_signals_cancel);
-  ADD ("second-signal-leaves", test_second_signal_leaves);
-  ADD ("reader-that-leaves-cancels", test_reader_that_leaves_cancels);
-  ADD ("node-that-ends", test_node_that_ends);
+  ADD ("second-signal-exits", test_second_signal_exits);
+  ADD ("closed-pipe-cancels", test_closed_pipe_cancels);
+  ADD ("daemon-exit", test_daemon_exit);
   ADD ("refused-submission", test_refused_submission);
   ADD ("job-log", test_job_log);
-  ADD ("following-goes-on", test_following_goes_on);
+  ADD ("follow-prints-new-output", test_follow_prints_new_output);
   ADD ("interrupted-follower-leaves-the-job", test_interrupted_follower_leaves_the_job);
   ADD ("unknown-job", test_unknown_job);
   return g_test_run ();

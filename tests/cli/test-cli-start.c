@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Nothing listens when these tests begin. */
+/* infinityd is not running when these tests start. */
 
 typedef struct
 {
@@ -13,7 +13,7 @@ typedef struct
   char *program;
 } Fixture;
 
-/* where the commands look for infinityd */
+/* The directory in which the CLI looks for infinityd. */
 static char *libexec_dir;
 
 static void
@@ -74,7 +74,7 @@ test_starts_and_stops (Fixture *fixture, gconstpointer data)
   g_assert_cmpstr (first->err->str, ==, "");
   g_assert_cmpint (first->status, ==, 0);
   inf_cli_assert_contains (first->out->str, "1000.5");
-  /* in a session of its own, on no terminal, keeping no directory busy */
+  /* The daemon runs in its own session, without a terminal, in the root directory. */
   g_assert_true (g_file_get_contents (about_path, &about, NULL, NULL));
   g_assert_cmpstr (about, ==, "1 0 /");
   g_assert_true (g_file_get_contents (log_path, &log, NULL, NULL));
@@ -151,7 +151,7 @@ test_shows_why_it_did_not_start (Fixture *fixture, gconstpointer data)
   write_program (fixture, "#!/bin/sh\necho 'port 7848 is taken\033[2J' >&2\nexit 7\n");
   run = inf_cli_run (fixture->dir, "peers", NULL);
   g_assert_cmpint (run->status, ==, 3);
-  inf_cli_assert_contains (run->err->str, "infinityd ended with status 7 while it started");
+  inf_cli_assert_contains (run->err->str, "exited with status 7");
   inf_cli_assert_contains (run->err->str, "\n  port 7848 is taken\\x1b[2J\n");
   g_assert_null (strstr (run->err->str, "of another day"));
 }
@@ -162,7 +162,7 @@ test_missing_program (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "peers", NULL);
 
   g_assert_cmpint (run->status, ==, 3);
-  inf_cli_assert_contains (run->err->str, "infinityd can't be started");
+  inf_cli_assert_contains (run->err->str, "cannot start infinityd");
 }
 
 static void
@@ -191,11 +191,11 @@ test_long_directory (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCliRun) run = inf_cli_run (below, "peers", NULL);
 
   g_assert_cmpint (run->status, ==, 3);
-  inf_cli_assert_contains (run->err->str, "set INFINITY_HOME to a shorter one");
+  inf_cli_assert_contains (run->err->str, "set INFINITY_HOME to a shorter");
 }
 
 static void
-test_something_else_on_the_socket (Fixture *fixture, gconstpointer data)
+test_unresponsive_socket (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *path = g_build_filename (fixture->dir, "bus", NULL);
   g_autoptr (GSocketAddress) address = g_unix_socket_address_new (path);
@@ -203,12 +203,12 @@ test_something_else_on_the_socket (Fixture *fixture, gconstpointer data)
       = g_socket_new (G_SOCKET_FAMILY_UNIX, G_SOCKET_TYPE_STREAM, G_SOCKET_PROTOCOL_DEFAULT, NULL);
   g_autoptr (InfCliRun) run = NULL;
 
-  /* it takes connections and says nothing: the command gives up by itself */
+  /* The socket accepts connections but never replies, so the command must time out. */
   g_assert_true (g_socket_bind (socket, address, FALSE, NULL));
   g_assert_true (g_socket_listen (socket, NULL));
   run = inf_cli_run (fixture->dir, "peers", NULL);
   g_assert_cmpint (run->status, ==, 3);
-  inf_cli_assert_contains (run->err->str, "infinityd does not answer at");
+  inf_cli_assert_contains (run->err->str, "cannot connect to infinityd");
 }
 
 #define ADD(name, function)                                                                        \
@@ -230,7 +230,7 @@ main (int argc, char **argv)
   ADD ("missing-program", test_missing_program);
   ADD ("keeps-one-older-log", test_keeps_one_older_log);
   ADD ("long-directory", test_long_directory);
-  ADD ("something-else-on-the-socket", test_something_else_on_the_socket);
+  ADD ("unresponsive-socket", test_unresponsive_socket);
   status = g_test_run ();
   inf_cli_remove_state_dir (libexec_dir);
   return status;

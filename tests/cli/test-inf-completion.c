@@ -2,7 +2,7 @@
 
 #include <glib/gstdio.h>
 
-/* There is no infinityd where these tests run, so that nothing comes from one. */
+/* These tests run without infinityd, so only static completions are offered. */
 
 static void
 assert_offers (const char *line, const char *expected)
@@ -19,7 +19,7 @@ test_commands (void)
 {
   assert_offers ("gri", "grid");
   assert_offers ("grid ",
-                 "create invite withdraw join leave members remove appoint dismiss inviters");
+                 "create invite revoke-invites join leave members remove appoint dismiss inviters");
   assert_offers ("job c", "cancel");
   assert_offers ("nothing ", "");
   assert_offers ("credits h", "history");
@@ -49,7 +49,7 @@ test_values_that_are_words (void)
 }
 
 static void
-test_nothing_of_ours_behind_the_program (void)
+test_no_options_after_program (void)
 {
   assert_offers ("run taskadd --", "");
   assert_offers ("run ./solver ta", "");
@@ -75,8 +75,7 @@ main (int argc, char **argv)
   g_test_add_func ("/completion/options", test_options);
   g_test_add_func ("/completion/values-are-left-to-the-shell", test_values_are_left_to_the_shell);
   g_test_add_func ("/completion/values-that-are-words", test_values_that_are_words);
-  g_test_add_func ("/completion/nothing-of-ours-behind-the-program",
-                   test_nothing_of_ours_behind_the_program);
+  g_test_add_func ("/completion/no-options-after-program", test_no_options_after_program);
   g_test_add_func ("/completion/shells-and-help", test_shells_and_help);
   status = g_test_run ();
   g_assert_cmpint (g_rmdir (nowhere), ==, 0);

@@ -24,14 +24,14 @@ test_days_and_times (void)
 }
 
 static void
-test_nights_go_on_after_midnight (void)
+test_range_past_midnight (void)
 {
   assert_hours ("fri 22:00-6:00", "[(5, 1320, 1440), (6, 0, 360)]");
   assert_hours ("sun 18:00-0:00", "[(7, 1080, 1440)]");
 }
 
 static void
-test_what_is_no_hours (void)
+test_invalid_schedules (void)
 {
   static const char *const bad[] = { "",
                                      "now",
@@ -54,7 +54,7 @@ test_what_is_no_hours (void)
 }
 
 static void
-test_they_are_written_as_they_are_read (void)
+test_format_round_trip (void)
 {
   g_autoptr (GVariant) hours
       = g_variant_ref_sink (inf_hours_text_parse ("mon-tue 9:05-17:00", NULL));
@@ -69,9 +69,8 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/hours/days-and-times", test_days_and_times);
-  g_test_add_func ("/hours/nights-go-on-after-midnight", test_nights_go_on_after_midnight);
-  g_test_add_func ("/hours/what-is-no-hours", test_what_is_no_hours);
-  g_test_add_func ("/hours/they-are-written-as-they-are-read",
-                   test_they_are_written_as_they_are_read);
+  g_test_add_func ("/hours/range-past-midnight", test_range_past_midnight);
+  g_test_add_func ("/hours/invalid-schedules", test_invalid_schedules);
+  g_test_add_func ("/hours/format-round-trip", test_format_round_trip);
   return g_test_run ();
 }

@@ -21,7 +21,7 @@ test_draws_a_bar (void)
 }
 
 static void
-test_says_why_a_job_waits (void)
+test_shows_wait_reason (void)
 {
   g_autoptr (GVariant) job = make_job ("{'state': <'queued'>, 'progress': <-1.0>,"
                                        " 'reason': <'4 hosts wanted, 2 there'>}");
@@ -81,14 +81,14 @@ test_reason_is_printed_only_before_a_retry (void)
                                           { "settling", "elm died" },
                                           { "planning", "" },
                                           { "collecting", "ash died" },
-                                          { "keeping", "ash died" } };
+                                          { "saving", "ash died" } };
 
   if (!g_test_subprocess ())
     {
       g_test_trap_subprocess (NULL, 0, 0);
       g_test_trap_assert_passed ();
       g_test_trap_assert_stderr (
-          "collecting\nsettling\nretrying: elm died\nplanning\ncollecting\nkeeping\n");
+          "collecting\nsettling\nretrying: elm died\nplanning\ncollecting\nsaving\n");
       return;
     }
   InfProgress *progress = inf_progress_new ();
@@ -106,7 +106,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/progress/draws-a-bar", test_draws_a_bar);
-  g_test_add_func ("/progress/says-why-a-job-waits", test_says_why_a_job_waits);
+  g_test_add_func ("/progress/shows-wait-reason", test_shows_wait_reason);
   g_test_add_func ("/progress/fits-any-width-and-any-words", test_fits_any_width_and_any_words);
   g_test_add_func ("/progress/lines-change-with-each-tenth", test_lines_change_with_each_tenth);
   g_test_add_func ("/progress/counts-attempts", test_counts_attempts);

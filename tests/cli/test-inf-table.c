@@ -50,7 +50,7 @@ test_selects_columns (void)
 }
 
 static void
-test_names_the_columns_there_are (void)
+test_unknown_column_error (void)
 {
   g_autoptr (GVariant) rows = make_rows ("@aa{sv} []");
   g_autoptr (GError) error = NULL;
@@ -96,7 +96,7 @@ test_makes_cells_safe (void)
 }
 
 static void
-test_records_leave_out_what_is_empty (void)
+test_records_omit_empty_fields (void)
 {
   g_autoptr (GVariant) row
       = make_rows ("{'name': <''>, 'number': <@u 7>, 'id': <'abcdefghijklmnop'>}");
@@ -128,12 +128,12 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/table/aligns", test_aligns);
   g_test_add_func ("/table/selects-columns", test_selects_columns);
-  g_test_add_func ("/table/names-the-columns-there-are", test_names_the_columns_there_are);
+  g_test_add_func ("/table/unknown-column-error", test_unknown_column_error);
   g_test_add_func ("/table/cuts-text-to-the-width", test_cuts_text_to_the_width);
   g_test_add_func ("/table/survives-missing-and-wrong-values",
                    test_survives_missing_and_wrong_values);
   g_test_add_func ("/table/makes-cells-safe", test_makes_cells_safe);
-  g_test_add_func ("/table/records-leave-out-what-is-empty", test_records_leave_out_what_is_empty);
+  g_test_add_func ("/table/records-omit-empty-fields", test_records_omit_empty_fields);
   g_test_add_func ("/table/long-lists", test_long_lists);
   return g_test_run ();
 }

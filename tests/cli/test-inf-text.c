@@ -3,7 +3,7 @@
 #include <string.h>
 
 static void
-test_shows_what_would_control_a_terminal (void)
+test_escapes_control_characters (void)
 {
   const struct
   {
@@ -47,7 +47,7 @@ test_fits_by_columns (void)
     }
 }
 
-/* Whatever the chunks, the same comes out. */
+/* The output must not depend on how the stream is split. */
 static void
 test_filters_a_stream_in_any_pieces (void)
 {
@@ -74,8 +74,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/text/shows-what-would-control-a-terminal",
-                   test_shows_what_would_control_a_terminal);
+  g_test_add_func ("/text/escapes-control-characters", test_escapes_control_characters);
   g_test_add_func ("/text/fits-by-columns", test_fits_by_columns);
   g_test_add_func ("/text/filters-a-stream-in-any-pieces", test_filters_a_stream_in_any_pieces);
   return g_test_run ();

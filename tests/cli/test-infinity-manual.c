@@ -3,9 +3,10 @@
 
 #include <string.h>
 
-/* The manual is written by hand; these tests keep it together with what the program says itself. */
+/* The man page is written by hand. These tests check that it matches the program's commands and
+ * options. */
 
-/* Returns: (transfer full): infinity(1) without the marks of its format */
+/* Returns infinity(1) without its roff escapes. */
 static char *
 read_manual (void)
 {
@@ -55,7 +56,7 @@ test_manual_has_every_command (void)
       }
 }
 
-/* Each option must be in the part on the command, or, for what all listings have, in theirs. */
+/* Every option must appear somewhere in the man page. */
 static void
 test_manual_has_every_option (void)
 {

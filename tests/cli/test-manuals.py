@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 OPTION = re.compile(r"(?<![\w-])--[a-z][a-z-]*")
-# What the manuals say about other programs.
+# Options of other programs that the man pages mention.
 OTHERS = {"--user", "--enable", "--now", "--nodes"}
 
 

@@ -4,13 +4,13 @@
 #include <glib-unix.h>
 #include <stdlib.h>
 
-/* infinityd's contract in a program of its own, for tests and benchmarks that run the real app:
+/* A mock infinityd for tests and benchmarks that run the real client app:
  *
  *   client-node [--sign-in | --ready] [--busy]
  *
- * serves $INFINITY_HOME until it is ended: one who runs jobs, or, with --ready, none; with
- * --sign-in, a new one. On SIGUSR1 the job that runs is done; with --busy it tells each second how
- * far it is and what it cost. */
+ * Serves $INFINITY_HOME until it is terminated. By default the node has jobs; with --ready it
+ * has none, and with --sign-in it is unregistered. SIGUSR1 finishes the running job. With
+ * --busy, that job reports its progress and cost every second. */
 
 #define RUNNING "job5running23456723456723456"
 

@@ -6,13 +6,13 @@
 
 #define SCHEMA_ID "org.infinitygrid.Client"
 
-/* As inf_gui_test_init(), for the client app. */
+/* Like inf_gui_test_init(), for the client app. */
 void
 inf_client_fixture_init (int *argc, char ***argv)
 {
   inf_gui_test_init (argc, argv);
   g_resources_register (inf_client_get_resource ());
-  /* as the application does by itself */
+  /* GtkApplication normally adds this path. */
   gtk_icon_theme_add_resource_path (gtk_icon_theme_get_for_display (gdk_display_get_default ()),
                                     "/org/infinitygrid/Client/icons");
 }
@@ -42,9 +42,8 @@ inf_client_fixture_set_up (InfClientFixture *fixture, gconstpointer data)
 
 /**
  * inf_client_fixture_open:
- * @page: the screen to show
  *
- * Opens the window; what the node was told before is there when it does.
+ * Opens the window on @page, with the state that the mock node has been given so far.
  */
 void
 inf_client_fixture_open (InfClientFixture *fixture, const char *page)
@@ -73,7 +72,7 @@ inf_client_fixture_tear_down (InfClientFixture *fixture, gconstpointer data)
   inf_gui_test_remove_dir (fixture->dir);
 }
 
-/* @name: of the screen and its state; the files' names begin with "client-" */
+/* Takes screenshots named "client-" followed by @name. */
 void
 inf_client_fixture_shoot (InfClientFixture *fixture, const char *name)
 {
@@ -88,8 +87,7 @@ inf_client_fixture_was_called (InfClientFixture *fixture, const char *call)
   return inf_desktop_node_find_call (fixture->node, call) != NULL;
 }
 
-/* As a file manager does when @file is let go of above @widget.
- * Returns: whether it is taken */
+/* Simulates dropping @file on @widget. Returns whether the drop was accepted. */
 gboolean
 inf_client_fixture_drop (GtkWidget *widget, GFile *file)
 {
@@ -108,7 +106,7 @@ inf_client_fixture_drop (GtkWidget *widget, GFile *file)
   return is_taken;
 }
 
-/* Returns: (transfer full): what the app calls the copy that @call asks for: its last argument */
+/* Returns (transfer full) the copy ID, which is the last argument of @call. */
 char *
 inf_client_fixture_get_copy_id (InfClientFixture *fixture, const char *call)
 {
@@ -119,7 +117,7 @@ inf_client_fixture_get_copy_id (InfClientFixture *fixture, const char *call)
   return g_strndup (id + 1, strcspn (id + 1, "'"));
 }
 
-/* Returns: (transfer none) (nullable): a window above the window that can be seen */
+/* Returns (transfer none) a visible dialog, or %NULL. */
 GtkWidget *
 inf_client_fixture_find_dialog (void)
 {

@@ -6,12 +6,12 @@
 
 /**
  * InfClientFixture:
- * @dir: the state directory of the node
- * @node: the contract of infinityd, told what to say by scenarios
- * @window: once it is opened
- * @root: the same
+ * @dir: the node's state directory
+ * @node: the mock infinityd, set up by scenarios
+ * @window: set by inf_client_fixture_open()
+ * @root: @window as a GtkWidget
  *
- * The app's window in this process, with a node that says what a test wants.
+ * The client app's window, running in the test process against a mock node.
  */
 typedef struct
 {

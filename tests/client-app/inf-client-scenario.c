@@ -1,8 +1,8 @@
 #include "tests/client-app/inf-client-scenario.h"
 
-/* Situations of one who runs jobs, as infinityd would tell of them. */
+/* Mock node states for the client app. */
 
-/* Four computers that take jobs, one that does not, and this one. */
+/* Adds four hosting peers, one peer that is not hosting, and this node. */
 static void
 add_peers (InfDesktopNode *node)
 {
@@ -17,7 +17,7 @@ add_peers (InfDesktopNode *node)
           "<'192.168.1.%u:7848'>,"
           " 'cores': <@u 8>, 'memory-bytes': <@t 17179869184>, 'slots-total': <@u 8>,"
           " 'slots-free': <@u %u>, 'price': <@t %u>, 'hosting': <%s>, 'rtt-us': <@x 420>,"
-          " 'heard-ms': <@x 200>, 'os': <'Debian 12'>, 'open-mpi': <'4.1.4'>, 'offers': <%s>}",
+          " 'last-seen-ms': <@x 200>, 'os': <'Debian 12'>, 'open-mpi': <'4.1.4'>, 'offers': <%s>}",
           i, trees[i], i + 2, 8 - i, 500 + i * 250, i == 4 ? "false" : "true",
           i % 2 == 0 ? "['lammps', 'gromacs']" : "@as []");
       g_variant_builder_add_value (&peers, g_variant_new_parsed (text));
@@ -30,7 +30,7 @@ add_peers (InfDesktopNode *node)
   inf_desktop_node_answer (node, "Node1.ListPeers", g_variant_new ("(aa{sv})", &peers));
 }
 
-/* Two tasks, one with a parameter of each type. */
+/* Adds two tasks, one of which has a parameter of each type. */
 static void
 add_tasks (InfDesktopNode *node)
 {
@@ -43,7 +43,7 @@ add_tasks (InfDesktopNode *node)
           " 'parameters': <[{'name': <'input'>, 'title': <'File With Integers'>,"
           " 'description': <'Decimal integers, separated by spaces or line breaks.'>,"
           " 'type': <'file'>, 'option': <'--input'>},"
-          " {'name': <'generate'>, 'title': <'Integers to Make Up'>,"
+          " {'name': <'generate'>, 'title': <'Random Integers'>,"
           " 'description': <'How many integers of 64 bits to add instead of a file’s.'>,"
           " 'type': <'integer'>, 'minimum': <@x 1>, 'maximum': <@x 9223372036854775807>,"
           " 'default': <'1000000'>, 'option': <'--generate'>, 'excludes': <'input'>}]>},"
@@ -57,7 +57,7 @@ add_tasks (InfDesktopNode *node)
           " 'title': <'Draw the Darts'>, 'type': <'boolean'>, 'option': <'--trace'>}]>}],)"));
 }
 
-/* Nobody is registered yet; what there is to run is known all the same. */
+/* An unregistered node that already lists its tasks. */
 void
 inf_client_scenario_register (InfDesktopNode *node)
 {
@@ -67,7 +67,7 @@ inf_client_scenario_register (InfDesktopNode *node)
   add_tasks (node);
 }
 
-/* The job would run on four computers. */
+/* Planning succeeds with four nodes. */
 void
 inf_client_scenario_plan (InfDesktopNode *node)
 {
@@ -79,7 +79,7 @@ inf_client_scenario_plan (InfDesktopNode *node)
           " 'price-per-minute': <@t 210000>, 'worst-case': <@t 12600000>},)"));
 }
 
-/* @reason: why it can't run */
+/* Planning fails with @reason. */
 void
 inf_client_scenario_refuse (InfDesktopNode *node, const char *reason)
 {
@@ -92,7 +92,7 @@ inf_client_scenario_refuse (InfDesktopNode *node, const char *reason)
                            g_variant_new ("(@a{sv})", g_variant_dict_end (&dict)));
 }
 
-/* Of five computers that are asked for, four take jobs. */
+/* Planning finds only four of the five requested nodes. */
 void
 inf_client_scenario_lack (InfDesktopNode *node)
 {
@@ -100,13 +100,13 @@ inf_client_scenario_lack (InfDesktopNode *node)
       node, "Jobs1.Plan",
       g_variant_new_parsed (
           "({'possible': <false>,"
-          " 'reason': <'4 of 5 hosts found (yew: does not take jobs); try --nodes 4'>,"
-          " 'cause': <{'code': <'too-few-hosts'>, 'found': <@u 4>, 'asked': <@u 5>,"
+          " 'reason': <'4 of 5 hosts found (yew: not accepting jobs); try --nodes 4'>,"
+          " 'cause': <{'code': <'too-few-hosts'>, 'found': <@u 4>, 'requested': <@u 5>,"
           " 'unusable': <[('yew', {'code': <'not-hosting'>})]>, 'unusable-more': <@u 0>,"
           " 'try': <'nodes'>, 'value': <@t 4>}>},)"));
 }
 
-/* A sealed identity, signed in and connected, with credits and others to run jobs on. */
+/* A signed-in, connected node with a passphrase, credits and peers. */
 void
 inf_client_scenario_ready (InfDesktopNode *node)
 {
@@ -140,7 +140,7 @@ inf_client_scenario_open_rooms (InfDesktopNode *node)
   inf_desktop_node_answer (node, "Chat1.Enter", g_variant_new ("(u)", INF_CLIENT_SCENARIO_VISIT));
 }
 
-/* @event: of Chat1, in the text form of GVariant */
+/* Emits a Chat1 event, given in GVariant text format. */
 void
 inf_client_scenario_chat (InfDesktopNode *node, const char *event)
 {
@@ -149,24 +149,24 @@ inf_client_scenario_chat (InfDesktopNode *node, const char *event)
       g_variant_new ("(u@a{sv})", INF_CLIENT_SCENARIO_VISIT, g_variant_new_parsed (event)));
 }
 
-/* The visit is in, as founder, where ash has said something; elm is there as well. */
+/* The app has joined a room as its founder. ash has sent a message, and elm is also present. */
 void
 inf_client_scenario_talk (InfDesktopNode *node)
 {
   inf_client_scenario_chat (
-      node, "{'event': <'said'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>,"
+      node, "{'event': <'message'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>,"
             " 'text': <'Good morning! The cluster is <b>free</b> until noon, see"
             " https://example.org/plan?a=1&b=2.'>, 'number': <@t 1>, 'history': <true>}");
   inf_client_scenario_chat (
-      node, "{'event': <'entered'>, 'room': <'lobby'>, 'server': <'oak'>, 'way': <'link'>,"
-            " 'founder': <true>, 'muted': <false>}");
+      node, "{'event': <'entered'>, 'room': <'lobby'>, 'server': <'oak'>, 'transport': <'link'>,"
+            " 'moderator': <true>, 'muted': <false>}");
   inf_client_scenario_chat (
-      node, "{'event': <'here'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>}");
+      node, "{'event': <'present'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>}");
   inf_client_scenario_chat (
-      node, "{'event': <'here'>, 'id': <'elmidelmid'>, 'name': <'elm'>, 'own': <false>}");
+      node, "{'event': <'present'>, 'id': <'elmidelmid'>, 'name': <'elm'>, 'own': <false>}");
 }
 
-/* A result of the job that is told to run, a file, an entry of the account, and rooms. */
+/* Adds a result for the running job, a file, a transaction and chat rooms. */
 void
 inf_client_scenario_own_some (InfDesktopNode *node)
 {

@@ -2,7 +2,7 @@
 
 #include "tests/widgets/inf-desktop-node.h"
 
-/* Of the app in a chat room */
+/* The ID of the app's chat session. */
 #define INF_CLIENT_SCENARIO_VISIT 7
 
 void inf_client_scenario_register (InfDesktopNode *node);

@@ -1,6 +1,6 @@
 #include "tests/client-app/inf-jobs-scenario.h"
 
-/* Jobs of one who runs some, as infinityd would tell of them. */
+/* Mock job lists for the client app. */
 
 #define MINUTE (60 * (gint64)G_USEC_PER_SEC)
 
@@ -26,7 +26,7 @@ make_steps (gint64 began_unix, guint n_steps, gboolean is_over)
   return g_variant_builder_end (&steps);
 }
 
-/* @text: the rest of the job, in the text form of GVariant without its braces */
+/* @text holds the job's other keys in GVariant text format, without braces. */
 static GVariant *
 make_job (const char *id, const char *name, const char *state, gint64 submitted_unix,
           gint64 took_us, guint n_steps, const char *text)
@@ -55,7 +55,7 @@ answer (InfDesktopNode *node, GVariantBuilder *jobs, guint n_jobs)
   inf_desktop_node_answer (node, "Jobs1.ListRange", g_variant_new ("(uaa{sv})", n_jobs, jobs));
 }
 
-/* One of each: it runs, waits, is sent, is done, failed twice, and was cancelled. */
+/* Adds jobs that are running, queued, staging, done, failed (two) and cancelled. */
 void
 inf_jobs_scenario_some (InfDesktopNode *node)
 {
@@ -146,10 +146,9 @@ on_called (InfDesktopNode *node, const char *method, GVariant *arguments, gpoint
 
 /**
  * inf_jobs_scenario_many:
- * @n_jobs: how many there are; the %INF_JOBS_SCENARIO_RUNNING newest run
  *
- * They are named job00001 and on, the newest last, and made before the first is asked for: it is
- * the app that is measured.
+ * Adds @n_jobs jobs named job00001 and so on, newest last. The newest %INF_JOBS_SCENARIO_RUNNING
+ * are running. They are built in advance so that benchmarks measure only the app.
  */
 void
 inf_jobs_scenario_many (InfDesktopNode *node, guint n_jobs)
@@ -180,14 +179,14 @@ on_log_read (InfDesktopNode *node, const char *method, GVariant *arguments, gpoi
                                                          MIN (length - offset, 65536), 1)));
 }
 
-/* @log: of every job, from now on; it is not copied */
+/* Serves @log as the log of every job. The string is not copied. */
 void
 inf_jobs_scenario_print (InfDesktopNode *node, const char *log)
 {
   inf_desktop_node_set_hook (node, on_log_read, (gpointer)log);
 }
 
-/* @changed: what of the job changed, in the text form of GVariant */
+/* Emits a job update. @changed is in GVariant text format. */
 void
 inf_jobs_scenario_tell (InfDesktopNode *node, const char *id, const char *changed)
 {

@@ -4,13 +4,13 @@
 
 #include <stdlib.h>
 
-/* Lists N jobs, and scrolls through them while some change, for the benchmark:
+/* Benchmark that lists N jobs and scrolls through them while some change:
  *
  *   jobs-probe N
  *
- * prints milliseconds: from the connection to infinityd until the first frame with jobs, until all
- * are listed, the longest that the main loop was busy meanwhile; and of the frames while it scrolls
- * the median, the 99th of a hundred, the worst. */
+ * Prints, in milliseconds: the time from connecting until the first frame with jobs, the time
+ * until all are listed, the longest main loop stall, and the median, 99th percentile and maximum
+ * frame time while scrolling. */
 
 #define CHANGES_PER_FRAME 2
 
@@ -39,7 +39,7 @@ on_after_paint (GdkFrameClock *clock, gpointer user_data)
     probe->first_ms = (double)(g_get_monotonic_time () - probe->began_us) / 1000;
 }
 
-/* Jobs that run get on, and are told of. */
+/* Emits progress updates for running jobs. */
 static void
 change_some (guint n_frames, gpointer user_data)
 {

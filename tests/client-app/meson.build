@@ -1,5 +1,5 @@
-# without a display
-foreach path : ['inf-task-reports', 'credits/inf-credit-words', 'credits/inf-spending', 'files/inf-file-words',
+# Tests that need no display.
+foreach path : ['inf-task-reports', 'credits/inf-credit-words', 'credits/inf-spending', 'files/inf-file-labels',
     'jobs/inf-cause-words', 'jobs/inf-job-facts', 'jobs/inf-job-words', 'results/inf-result-words',
     'submit/inf-plan-words', 'submit/inf-program-offers', 'submit/inf-size-text', 'submit/inf-submission']
   name = fs.name(path)
@@ -8,7 +8,7 @@ foreach path : ['inf-task-reports', 'credits/inf-credit-words', 'credits/inf-spe
     suite: 'unit', protocol: 'tap', env: test_env)
 endforeach
 
-# against a service on a socket, still without a display
+# Tests that use a mock service but no display.
 foreach path : ['jobs/inf-job-list']
   name = fs.name(path)
   test(name,
@@ -39,10 +39,10 @@ if xvfb_run.found()
   endforeach
 endif
 
-# for the benchmark
+# Used by the benchmarks.
 executable('jobs-probe', 'jobs-probe.c', dependencies: client_test_dep)
 
-# the app itself, as a screen reader meets it
+# Tests that drive the real app through its accessibility tree.
 client_node = executable('client-node', 'client-node.c', dependencies: client_test_dep)
 if xvfb_run.found() and dbus_run_session.found() and has_atspi
   test('client-accessible', desktop_session,
@@ -50,7 +50,7 @@ if xvfb_run.found() and dbus_run_session.found() and has_atspi
     suite: 'gui', protocol: 'tap', env: session_env, depends: app_schemas, timeout: 180)
 endif
 
-# what the test of tests/system drives
+# Run from tests/system.
 client_lab_command = [files('test-client-lab.py'), infinity_client, infinity_exe]
 chat_apps_command = [files('test-chat-apps.py'), infinity_client, infinity_host, infinity_exe]
 client_work_command = [files('test-client-work.py'), infinity_client, infinity_host, infinity_exe]

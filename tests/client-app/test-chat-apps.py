@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""Two people write to each other, one in the client app and one in the host app, each on a machine of their own: a room is
-opened and found, what one says reaches the other, and a message that nobody looks at is notified. Driven by name, as assistive
-technology drives it.
+"""Chats between the client app and the host app on two lab machines, driven through AT-SPI.
 
-usage: test-chat-apps.py INFINITY-CLIENT INFINITY-HOST INFINITY
-"""
+Checks that a room is discovered, messages arrive, and unread messages cause a notification.
+
+usage: test-chat-apps.py INFINITY-CLIENT INFINITY-HOST INFINITY"""
 
 import concurrent.futures
 import os
@@ -27,24 +26,24 @@ BACK = "Back again"
 def say(app, text):
     app.type("Message", text)
     app.press("Send")
-    # a button acts a quarter of a second after it was pressed
+    # GTK activates a button 250 ms after it is pressed.
     app.wait("the message to go", lambda: app.read("Message") == "")
 
 
 def in_client_app(infinity_client):
-    """On oak: the one who opens the room."""
+    """Runs on oak and opens the room."""
     steps = Steps()
     with App([infinity_client], ENGLISH) as app:
         with steps.step("opens a room in the client app"):
-            app.select("Screens", "Chat")
-            app.wait_shows("No Room Is Open")
-            app.press("Open a Room")
-            app.wait("the room", lambda: app.shows("Nobody else is here") or app.shows("With elm"))
+            app.select("Pages", "Chat")
+            app.wait_shows("No Rooms")
+            app.press("Create Room")
+            app.wait("the room", lambda: app.shows("No other members") or app.shows("With elm"))
         with steps.step("sees somebody come"):
             app.wait_shows("With elm")
         with steps.step("writes, and everybody has it"):
             say(app, GREETING)
-            app.wait_shows("Everybody here has it")
+            app.wait_shows("Delivered")
         with steps.step("reads the answer as it was written"):
             app.wait_shows(ANSWER)
         with steps.step("calls who looks elsewhere, and has an answer"):
@@ -56,17 +55,17 @@ def in_client_app(infinity_client):
 
 
 def in_host_app(infinity_host, infinity):
-    """On elm: the one who finds it. Nothing tells the two of each other but what they write."""
+    """Runs on elm and joins the room. The two sides synchronize only through chat messages."""
     with Notifications() as notices, App([infinity_host], ENGLISH) as app:
         app.press("Chat")
         app.wait_shows("lobby")
         app.activate_row("lobby")
         app.wait_shows(GREETING)
         say(app, ANSWER)
-        app.wait_shows("Everybody here has it")
+        app.wait_shows("Delivered")
         app.press("Home")
         app.wait("another page", lambda: not app.shows(GREETING))
-        # from a terminal, as the app is left alone
+        # Send from the CLI, so that the app stays on another page.
         subprocess.run([infinity, "chat"], input=AWAY + "\n", text=True, check=True, stdout=subprocess.DEVNULL)
         number = wait_for("a notification", lambda: notices.find("oak in lobby"))
         assert notices.shown[number].body == CALL
@@ -75,7 +74,7 @@ def in_host_app(infinity_host, infinity):
         wait_for("the notification to go", lambda: not notices.find("oak in lobby"))
         say(app, BACK)
         app.wait_shows(BACK)
-        app.wait("the message to be taken", lambda: not app.shows("Waits for the room"))
+        app.wait("the message to be taken", lambda: not app.shows("Sending"))
     return 0
 
 

@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""Walks the accessible tree of every screen of infinity-client and fails on a control without a name; and has a job
-end, which is notified, also without a window.
+"""Checks that every control of infinity-client has an accessible name, and that a finished job
+causes a notification.
 
-usage: test-client-accessible.py INFINITY-CLIENT CLIENT-NODE
-"""
+usage: test-client-accessible.py INFINITY-CLIENT CLIENT-NODE"""
 
 import os
 import signal
@@ -14,18 +13,18 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from desktop import AccessibleReport, App, serve_contract, wait_for  # noqa: E402  (the path comes first)
 from notifications import Notifications  # noqa: E402
 
-SCREENS = (("Jobs", "lattice-24"), ("Results", "heat-flow"), ("Credits", "History"), ("Files", "numbers.txt"),
-           ("Peers", "oak"), ("Chat", "lobby"))
+SCREENS = (("Jobs", "lattice-24"), ("Results", "heat-flow"), ("Credits", "Transaction history"), ("Files", "numbers.txt"),
+           ("Nodes", "oak"), ("Chat", "lobby"))
 
 
 def walk_screens(app, report):
-    """Each of them, from the sidebar."""
-    app.wait_shows("Runs on 4 computers")
+    """Visits each page from the sidebar."""
+    app.wait_shows("Runs on 4 nodes")
     report.check(app, "submit")
     for screen, text in SCREENS:
-        app.select("Screens", screen)
+        app.select("Pages", screen)
         app.wait_shows(text)
-        assert not app.shows("disconnected from its grid"), screen
+        assert not app.shows("disconnected from the grid"), screen
         report.check(app, screen)
     app.press("Main Menu")
     report.check(app, "menu")
@@ -36,7 +35,7 @@ def main():
     report = AccessibleReport()
     with tempfile.TemporaryDirectory(prefix="inf-a11y-") as home, Notifications() as notices:
         environment = {"INFINITY_HOME": home, "LC_ALL": "C.UTF-8"}
-        # as infinityd leaves it where its owner ended it: the app starts none then
+        # This marker means that the user stopped infinityd, so the app does not start it.
         with open(os.path.join(home, "stopped"), "w", encoding="utf-8"):
             pass
         with App([infinity_client], environment) as app:
@@ -47,10 +46,10 @@ def main():
                 report.check(app, "register")
                 app.register("correct horse")
                 report.check(app, "join")
-                app.found_grid()
+                app.create_grid()
                 walk_screens(app, report)
                 node.send_signal(signal.SIGUSR1)
-                wait_for("a notification that the job is done", lambda: notices.find("heat-flow is done"))
+                wait_for("a notification that the job is done", lambda: notices.find("heat-flow finished"))
     print(f"1..{report.number}")
     return 1 if report.failed else 0
 

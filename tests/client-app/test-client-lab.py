@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""The real app on a real grid of four: registers, founds a grid, is given a job file, runs it on three other machines,
-is told when it is done, shows the result, and finds its jobs again when it was killed; driven by name, as assistive technology
-drives it.
+"""Drives the client app through AT-SPI on a grid of four nodes.
 
-usage: test-client-lab.py INFINITY-CLIENT INFINITY
-"""
+Registers, creates a grid, runs a job file on the other three nodes, checks the notification
+and the result, and checks that the jobs are still listed after the app is killed.
+
+usage: test-client-lab.py INFINITY-CLIENT INFINITY"""
 
 import json
 import os
@@ -23,7 +23,7 @@ NUMBERS = [7919 * n - 10**20 for n in range(20000)]
 
 
 def write_job(folder):
-    """A job file, and the numbers it sends."""
+    """Writes a job file and its input, and returns the job file's path."""
     with open(os.path.join(folder, "numbers.txt"), "w", encoding="utf-8") as file:
         file.write("\n".join(str(number) for number in NUMBERS) + "\n")
     path = os.path.join(folder, "sum.infinity-job")
@@ -34,7 +34,7 @@ def write_job(folder):
 
 
 def read_sum(lab, name):
-    """What the result says, from where infinityd keeps it."""
+    """Reads the sum from the job's result folder."""
     results = json.loads(lab.infinity_on("oak", "results", "--json"))
     results = results if isinstance(results, list) else results["results"]
     mine = next(result for result in results if result["name"].startswith(name))
@@ -42,11 +42,11 @@ def read_sum(lab, name):
         return int(file.read())
 
 
-def found_grid(app, lab):
-    """Through the app; the others join by command."""
+def create_grid(app, lab):
+    """Creates the grid in the app. The other nodes join with the CLI."""
     app.wait_shows("Welcome to Infinity")
     app.register(PASSPHRASE)
-    app.found_grid()
+    app.create_grid()
     app.wait_shows("Add Integers")
     lab.infinity_on("oak", "host", "stop")
     for host in HOSTS[1:]:
@@ -66,36 +66,36 @@ def add_a_million(app, folder):
 
 
 def drive(infinity_client, infinity):
-    """The test itself, on oak."""
+    """Runs the test on oak."""
     steps = Steps()
     lab = Machines(infinity, "oak")
     with Notifications() as notices, tempfile.TemporaryDirectory() as folder:
         with App([infinity_client], {"LC_ALL": "C.UTF-8"}) as app:
             with steps.step("registers, and founds a grid"):
-                found_grid(app, lab)
+                create_grid(app, lab)
             with steps.step("adds the integers of a file from Add Files"):
                 add_a_million(app, folder)
                 wait_for("a notification", lambda: notices.find("taskadd-1"))
                 assert read_sum(lab, "taskadd") == 500000500000
             with steps.step("is given a job file, and plans it"):
-                # a second one hands it on, and ends
+                # The second instance passes the file to the first and exits.
                 subprocess.run([infinity_client, write_job(folder)], check=True, timeout=30)
-                app.wait_shows("sum.infinity-job is filled in.")
-                app.wait_shows("Runs on 3 computers")
+                app.wait_shows("Opened sum.infinity-job")
+                app.wait_shows("Runs on 3 nodes")
             with steps.step("runs it, and tells when it is done"):
                 app.press("Run")
                 wait_for("a notification", lambda: notices.find("my-sum"))
-                assert "is done" in notices.shown[notices.find("my-sum")].summary
+                assert "finished" in notices.shown[notices.find("my-sum")].summary
             with steps.step("has the right sum"):
                 assert read_sum(lab, "my-sum") == sum(NUMBERS)
             with steps.step("shows the result"):
-                app.select("Screens", "Results")
+                app.select("Pages", "Results")
                 app.wait_shows("my-sum")
             with steps.step("is killed"):
                 app.process.kill()
                 app.process.wait()
         with steps.step("finds its jobs again"), App([infinity_client], {"LC_ALL": "C.UTF-8"}) as app:
-            app.select("Screens", "Jobs")
+            app.select("Pages", "Jobs")
             app.wait_shows("my-sum")
     print(f"1..{steps.number}", flush=True)
     return 0

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""The real client app on a grid of five: signs in, submits jobs with real files to four computers, watches them, saves
-their results, is killed meanwhile and finds its jobs again; cancels one, sees one refused, and fetches a file of another
-computer. The host app runs on the same node. Driven by name, as assistive technology drives it.
+"""Drives the client app through AT-SPI on a grid of five nodes.
 
-usage: test-client-work.py INFINITY-CLIENT INFINITY-HOST INFINITY TASKADD REFERENCE PAYLOAD
-"""
+Submits jobs with input files, saves their results, survives being killed, cancels a job, sees
+one refused, and downloads a file from another node. The host app runs on the same node.
+
+usage: test-client-work.py INFINITY-CLIENT INFINITY-HOST INFINITY TASKADD REFERENCE PAYLOAD"""
 
 import hashlib
 import json
@@ -27,16 +27,16 @@ ENGLISH = {"LC_ALL": "C.UTF-8"}
 
 
 def balance(app):
-    """What is said to be left, on the page of credits."""
+    """Returns the balance shown on the Credits page."""
     texts = app.texts()
     for text, following in zip(texts, texts[1:]):
-        if following == "Left" and text.endswith(" credits"):
+        if following == "Balance" and text.endswith(" credits"):
             return float(text.split()[0])
     return None
 
 
 class Grid:
-    """The five, and what is checked of them beside the app."""
+    """Controls and inspects the five nodes without the app."""
 
     def __init__(self, infinity, taskadd, reference):
         self.machines = Machines(infinity, "oak")
@@ -53,7 +53,7 @@ class Grid:
         return json.loads(self.on_oak("job", "show", name, "--json"))
 
     def left(self):
-        """Credits in the ledger, without what running jobs have used and is not booked yet."""
+        """Returns the ledger balance minus the unsettled spending of running jobs."""
         account = json.loads(self.on_oak("credits", "--json"))
         spent = sum(job["spent"] for job in self.jobs() if job["state"] == "running")
         return (account["balance"] + account["escrowed"] - spent) / 1e6
@@ -66,7 +66,7 @@ class Grid:
         for host in OTHERS:
             token = self.on_oak("grid", "invite").split()[0]
             self.machines.infinity_on(host, "grid", "join", token)
-        # enough to see the credits go
+        # High enough for the balance to change visibly.
         self.set_price("0.08")
         self.on_oak("host", "stop")
 
@@ -75,7 +75,7 @@ class Grid:
                          "--write-input", path, "--output", path + ".unused")
 
     def is_right(self, kind, numbers, result):
-        """Whether it is there, and another program comes to the same."""
+        """Returns whether the result exists and matches the reference program's output."""
         if not os.path.exists(result):
             return False
         expected = result + ".expected"
@@ -85,20 +85,20 @@ class Grid:
 
 
 def choose_file(app, title, path):
-    app.press(f"Choose: {title}")
+    app.press(f"Select {title}")
     app.type_location(title, path)
-    app.press("Choose")
+    app.press("Select")
     app.wait_shows(os.path.basename(path))
 
 
 def submit_task(app, task, numbers, name):
-    """Fills in the form, and runs it on four computers once the plan says that they take it."""
-    app.select("Screens", "Submit")
-    app.choose("What to Run", task)
-    choose_file(app, "File With Integers", numbers)
-    app.set_number("Computers", 4)
-    app.type("Name of the Job", name)
-    app.wait_shows("Runs on 4 computers")
+    """Fills in the form, waits for a plan with four nodes, and runs the job."""
+    app.select("Pages", "Submit")
+    app.choose("Task", task)
+    choose_file(app, "Input File", numbers)
+    app.set_number("Nodes", 4)
+    app.type("Job Name", name)
+    app.wait_shows("Runs on 4 nodes")
     app.press("Run")
     app.wait_shows("Steps")
 
@@ -107,15 +107,16 @@ def sign_in(app, grid, steps):
     with steps.step("signs in and founds a grid"):
         app.wait_shows("Welcome to Infinity")
         app.register(PASSPHRASE)
-        app.found_grid()
-        app.wait_shows("How many run it together")
-        # GTK 4.8 tells of what is folded away too. Now, since no window manager gives the keyboard back later.
-        if not app.find("Name of the Job"):
-            app.tab_to("More")
+        app.create_grid()
+        app.wait_shows("Number of nodes to run the job on")
+        # GTK 4.8 also exposes collapsed rows. Expand them now, because without a window manager the
+        # window does not regain focus later.
+        if not app.find("Job Name"):
+            app.tab_to("Advanced")
             app.key(KEY_RETURN)
     with steps.step("sees four other computers join"):
         grid.add_others()
-        app.select("Screens", "Peers")
+        app.select("Pages", "Nodes")
         for host in OTHERS:
             app.wait_shows(host)
 
@@ -145,27 +146,26 @@ def save_all(app, directory):
     os.mkdir(directory)
     app.wait_shows("Verified")
     app.press("Save All…")
-    app.type_location("Save To", directory)
+    app.type_location("Select Destination Folder", directory)
     app.press("Save")
 
 
 def submit_own(app, program, name):
-    """A program of one's own, which waits until it is stopped."""
-    app.select("Screens", "Submit")
-    app.choose("What to Run", "A Program of Your Own")
+    """Submits a custom program that runs until it is stopped."""
+    app.select("Pages", "Submit")
+    app.choose("Task", "Custom Program")
     choose_file(app, "Program", program)
     app.type("Arguments", "wait")
-    app.set_number("Computers", 4)
+    app.set_number("Nodes", 4)
     app.set_number("Time Limit in Minutes", 10)
-    app.type("Name of the Job", name)
-    app.wait_shows("Runs on 4 computers")
+    app.type("Job Name", name)
+    app.wait_shows("Runs on 4 nodes")
     app.press("Run")
     app.wait_shows("Steps")
 
 
 def follow_the_ledger(app, grid):
-    """How many seconds what is shown is behind the ledger, at least, in the worst case while that changes some
-    times: since when that much was no longer left."""
+    """Returns the worst observed lag of the displayed balance behind the ledger, in seconds."""
     ledger, behind_s = [], 0.0
 
     def has_changed_enough():
@@ -184,11 +184,11 @@ def follow_the_ledger(app, grid):
 
 
 def outlive_the_app(app, client, grid, steps, payload):
-    """Gives another app in the place of the one that is killed."""
+    """Kills the app while a job runs and continues with a new instance."""
     with steps.step("counts down while a job runs"):
         submit_own(app, payload, "waiter")
         app.wait_shows("of 2 cores busy")
-        app.select("Screens", "Credits")
+        app.select("Pages", "Credits")
         before = app.wait("a balance", lambda: balance(app))
         app.wait("less than before", lambda: balance(app) < before)
         behind_s = follow_the_ledger(app, grid)
@@ -199,7 +199,7 @@ def outlive_the_app(app, client, grid, steps, payload):
         app.process.wait()
     with App([client], ENGLISH) as again:
         with steps.step("shows all jobs when it is started again"):
-            again.select("Screens", "Jobs")
+            again.select("Pages", "Jobs")
             for name in ("sum", "product", "waiter"):
                 again.wait_shows(name)
             assert [job["state"] for job in grid.jobs()].count("running") == 1
@@ -216,27 +216,27 @@ def finish(app, grid, steps):
         app.wait_shows("Run Again")
     with steps.step("is refused what costs more than there is"):
         grid.set_price("50")
-        app.select("Screens", "Submit")
+        app.select("Pages", "Submit")
         app.wait_shows("credits")
-        app.set_number("Computers", 4)
-        app.wait_shows("This can’t run now")
-        app.wait_shows("credits free")
+        app.set_number("Nodes", 4)
+        app.wait_shows("The job cannot run now")
+        app.wait_shows("credits available")
     with steps.step("fetches a file of another computer"):
         content = b"a file of elm's\n"
         grid.machines.on("elm", "sh", "-c", "printf 'a file of elm\\047s\\n' > /tmp/note.txt")
         grid.machines.infinity_on("elm", "files", "add", "/tmp/note.txt")
-        app.select("Screens", "Files")
-        app.press("Fetch…")
+        app.select("Pages", "Files")
+        app.press("Download…")
         app.type("SHA-256", hashlib.sha256(content).hexdigest())
-        app.press("Fetch")
-        app.wait_shows(f"Fetched {len(content)} bytes from elm")
+        app.press("Download")
+        app.wait_shows(f"Downloaded {len(content)} bytes from elm")
         grid.on_oak("files", "save", "note.txt", "/tmp/note.txt")
         with open("/tmp/note.txt", "rb") as file:
             assert file.read() == content
 
 
 def drive(client, host, infinity, taskadd, reference, payload):
-    """The test itself, on oak."""
+    """Runs the test on oak."""
     steps = Steps()
     grid = Grid(infinity, taskadd, reference)
     grid.make_integers("/tmp/add.txt", 20)
@@ -244,7 +244,7 @@ def drive(client, host, infinity, taskadd, reference, payload):
     with App([client], ENGLISH) as app:
         sign_in(app, grid, steps)
         with steps.step("signs in to the host app, too"), App([host], ENGLISH) as other:
-            other.wait_shows("Not sharing: sharing is switched off")
+            other.wait_shows("Sharing Is Off")
         run_tasks(app, grid, steps)
         outlive_the_app(app, client, grid, steps, payload)
     print(f"1..{steps.number}", flush=True)

@@ -18,7 +18,7 @@ enter_lobby (InfClientFixture *fixture)
   inf_client_scenario_ready (fixture->node);
   inf_client_scenario_open_rooms (fixture->node);
   inf_client_fixture_open (fixture, "chat");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 people, on oak"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 members, on oak"));
   gtk_widget_activate_action (fixture->root, "win.show-room", "s", "lobby");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Chat1.Enter ('lobby'"));
   inf_client_scenario_talk (fixture->node);
@@ -31,7 +31,7 @@ test_rooms_are_listed (InfClientFixture *fixture, gconstpointer data)
   inf_client_scenario_ready (fixture->node);
   inf_client_scenario_open_rooms (fixture->node);
   inf_client_fixture_open (fixture, "chat");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 people, on oak"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 members, on oak"));
   g_assert_true (inf_gui_test_shows (fixture->root, "<b>soup"));
   inf_client_fixture_shoot (fixture, "chat-rooms");
 }
@@ -41,9 +41,9 @@ test_the_first_room_is_opened (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_client_fixture_open (fixture, "chat");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Room Is Open"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Rooms"));
   inf_client_fixture_shoot (fixture, "chat-empty");
-  inf_gui_test_click (fixture->root, "_Open a Room");
+  inf_gui_test_click (fixture->root, "_Create Room");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Chat1.Open ('lobby'"));
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Chat1.Enter ('lobby'"));
 }
@@ -54,8 +54,8 @@ test_a_refused_room_says_why (InfClientFixture *fixture, gconstpointer data)
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_fail (fixture->node, "Chat1.Open", "this node has 16 rooms");
   inf_client_fixture_open (fixture, "chat");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Room Is Open"));
-  inf_gui_test_click (fixture->root, "_Open a Room");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Rooms"));
+  inf_gui_test_click (fixture->root, "_Create Room");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "this node has 16 rooms"));
 }
 
@@ -68,24 +68,25 @@ test_people_talk (InfClientFixture *fixture, gconstpointer data)
   entry = find_entry (fixture);
   g_assert_true (gtk_widget_is_ancestor (gtk_root_get_focus (GTK_ROOT (fixture->root)), entry));
   gtk_editable_set_text (GTK_EDITABLE (entry), "Grüße <i>an alle</i>");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Chat1.Type (7"));
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Chat1.NotifyTyping (7"));
   g_signal_emit_by_name (entry, "activate");
-  INF_GUI_WAIT (
-      inf_client_fixture_was_called (fixture, "Chat1.Say (7, 'said', '', 'Grüße <i>an alle</i>'"));
+  INF_GUI_WAIT (inf_client_fixture_was_called (
+      fixture, "Chat1.Send (7, 'message', '', 'Grüße <i>an alle</i>'"));
   g_assert_cmpstr (gtk_editable_get_text (GTK_EDITABLE (entry)), ==, "");
   g_assert_true (inf_gui_test_shows (fixture->root, "Grüße <i>an alle</i>"));
-  tell (fixture, "{'event': <'said'>, 'id': <'birchid'>, 'name': <'birch'>, 'own': <true>,"
+  tell (fixture, "{'event': <'message'>, 'id': <'birchid'>, 'name': <'birch'>, 'own': <true>,"
                  " 'text': <'Grüße <i>an alle</i>'>, 'number': <@t 2>}");
-  tell (fixture, "{'event': <'reached'>, 'number': <@t 2>}");
-  tell (fixture, "{'event': <'said'>, 'id': <'elmidelmid'>, 'name': <'elm'>, 'own': <false>,"
+  tell (fixture, "{'event': <'delivered'>, 'number': <@t 2>}");
+  tell (fixture, "{'event': <'message'>, 'id': <'elmidelmid'>, 'name': <'elm'>, 'own': <false>,"
                  " 'text': <'Thanks. I need it for an hour from ten on,\\nand will say when I am"
                  " done.'>, 'number': <@t 3>}");
-  tell (fixture, "{'event': <'told'>, 'id': <'elmidelmid'>, 'name': <'elm'>, 'own': <false>,"
-                 " 'text': <'Lunch?'>}");
+  tell (fixture,
+        "{'event': <'direct-message'>, 'id': <'elmidelmid'>, 'name': <'elm'>, 'own': <false>,"
+        " 'text': <'Lunch?'>}");
   tell (fixture, "{'event': <'typing'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "ash is writing…"));
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_IMAGE, "Everybody here has it"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "only to you"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "ash is typing…"));
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_IMAGE, "Delivered"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Direct message to you"));
   inf_client_fixture_shoot (fixture, "chat-room");
 }
 
@@ -93,14 +94,15 @@ static void
 test_one_is_told_alone (InfClientFixture *fixture, gconstpointer data)
 {
   enter_lobby (fixture);
-  gtk_widget_activate_action (find_entry (fixture), "chat.tell", "(ss)", "elmidelmid", "elm");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Only to elm"));
+  gtk_widget_activate_action (find_entry (fixture), "chat.send-to-member", "(ss)", "elmidelmid",
+                              "elm");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Sending only to elm"));
   gtk_editable_set_text (GTK_EDITABLE (find_entry (fixture)), "yes");
   g_signal_emit_by_name (find_entry (fixture), "activate");
-  INF_GUI_WAIT (
-      inf_client_fixture_was_called (fixture, "Chat1.Say (7, 'told', 'elmidelmid', 'yes'"));
-  inf_gui_test_click (fixture->root, "Write to _All");
-  g_assert_false (inf_gui_test_shows (fixture->root, "Only to elm"));
+  INF_GUI_WAIT (inf_client_fixture_was_called (
+      fixture, "Chat1.Send (7, 'direct-message', 'elmidelmid', 'yes'"));
+  inf_gui_test_click (fixture->root, "Send to _Everyone");
+  g_assert_false (inf_gui_test_shows (fixture->root, "Sending only to elm"));
 }
 
 static void
@@ -109,21 +111,22 @@ test_the_founder_keeps_order (InfClientFixture *fixture, gconstpointer data)
   GtkWidget *people;
 
   enter_lobby (fixture);
-  people = inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "People");
+  people = inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Members");
   gtk_menu_button_popup (GTK_MENU_BUTTON (people));
   INF_GUI_WAIT (inf_gui_test_find (people, GTK_TYPE_BUTTON, "Mute elm"));
-  /* it is drawn as a window is */
+  /* A popover can be captured like a window. */
   inf_gui_test_screenshot ((GtkWindow *)gtk_menu_button_get_popover (GTK_MENU_BUTTON (people)),
                            "client-chat-people");
   inf_gui_test_click (people, "Mute elm");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Chat1.Say (7, 'muted', 'elmidelmid', ''"));
-  gtk_menu_button_popup (GTK_MENU_BUTTON (people));
-  inf_gui_test_click (people, "Remove elm from the room");
   INF_GUI_WAIT (
-      inf_client_fixture_was_called (fixture, "Chat1.Say (7, 'removed', 'elmidelmid', ''"));
+      inf_client_fixture_was_called (fixture, "Chat1.Send (7, 'muted', 'elmidelmid', ''"));
+  gtk_menu_button_popup (GTK_MENU_BUTTON (people));
+  inf_gui_test_click (people, "Remove elm From Room");
+  INF_GUI_WAIT (
+      inf_client_fixture_was_called (fixture, "Chat1.Send (7, 'removed', 'elmidelmid', ''"));
   inf_gui_test_click (fixture->root, "_Undo");
   INF_GUI_WAIT (
-      inf_client_fixture_was_called (fixture, "Chat1.Say (7, 'readmitted', 'elmidelmid', ''"));
+      inf_client_fixture_was_called (fixture, "Chat1.Send (7, 'readmitted', 'elmidelmid', ''"));
 }
 
 static void
@@ -134,7 +137,7 @@ test_messages_are_searched (InfClientFixture *fixture, gconstpointer data)
   enter_lobby (fixture);
   inf_desktop_node_answer (
       fixture->node, "Chat1.Search",
-      g_variant_new_parsed ("([{'event': <'said'>, 'id': <'ashidashid'>, 'name': <'ash'>,"
+      g_variant_new_parsed ("([{'event': <'message'>, 'id': <'ashidashid'>, 'name': <'ash'>,"
                             " 'text': <'the soup was good'>, 'number': <@t 1>,"
                             " 'time-unix': <@x 1700000000000000>}],)"));
   gtk_widget_activate_action (fixture->root, "win.search", NULL);
@@ -143,7 +146,7 @@ test_messages_are_searched (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the soup was good"));
   inf_desktop_node_answer (fixture->node, "Chat1.Search", g_variant_new_parsed ("(@aa{sv} [],)"));
   gtk_editable_set_text (GTK_EDITABLE (search), "salad");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Message Found"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Results Found"));
   inf_client_fixture_shoot (fixture, "chat-not-found");
   g_signal_emit_by_name (search, "stop-search");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Good morning!"));
@@ -156,7 +159,7 @@ test_unread_messages_are_counted (InfClientFixture *fixture, gconstpointer data)
   inf_client_window_show_page (fixture->window, "jobs");
   inf_gui_test_settle (fixture->root);
   for (guint i = 0; i < 12; i++)
-    tell (fixture, "{'event': <'said'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>,"
+    tell (fixture, "{'event': <'message'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>,"
                    " 'text': <'Is anybody there?'>, 'number': <@t 2>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "12"));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-chat-unread");
@@ -166,15 +169,15 @@ static void
 test_who_is_removed_is_told (InfClientFixture *fixture, gconstpointer data)
 {
   enter_lobby (fixture);
-  tell (fixture, "{'event': <'closed'>, 'text': <'the room’s founder has removed you'>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the room’s founder has removed you"));
+  tell (fixture, "{'event': <'closed'>, 'text': <'the moderator has removed you'>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the moderator has removed you"));
   inf_client_fixture_shoot (fixture, "chat-over");
   inf_desktop_node_forget_calls (fixture->node);
-  inf_gui_test_click (fixture->root, "_Enter Again");
+  inf_gui_test_click (fixture->root, "_Rejoin");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Chat1.Enter ('lobby'"));
 }
 
-/* What is new is at the bottom, and seen, unless somebody reads further up. */
+/* The view follows new messages unless the user has scrolled up. */
 static void
 test_the_end_is_followed (InfClientFixture *fixture, gconstpointer data)
 {
@@ -185,9 +188,9 @@ test_the_end_is_followed (InfClientFixture *fixture, gconstpointer data)
 
   enter_lobby (fixture);
   for (guint i = 0; i < 100; i++)
-    tell (fixture, "{'event': <'said'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>,"
+    tell (fixture, "{'event': <'message'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>,"
                    " 'text': <'one more\\nline'>, 'number': <@t 2>}");
-  tell (fixture, "{'event': <'said'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>,"
+  tell (fixture, "{'event': <'message'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>,"
                  " 'text': <'the last one'>, 'number': <@t 3>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the last one"));
   inf_gui_test_settle (fixture->root);
@@ -204,14 +207,14 @@ test_the_end_is_followed (InfClientFixture *fixture, gconstpointer data)
   g_assert_cmpfloat (bounds.origin.y, >, 0);
   g_assert_cmpfloat (bounds.origin.y, <, gtk_widget_get_height (scrolled));
   gtk_adjustment_set_value (adjustment, 100);
-  tell (fixture, "{'event': <'said'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>,"
+  tell (fixture, "{'event': <'message'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>,"
                  " 'text': <'unseen'>, 'number': <@t 4>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "unseen"));
   inf_gui_test_settle (fixture->root);
   g_assert_cmpfloat (gtk_adjustment_get_value (adjustment), ==, 100);
 }
 
-/* infinityd is started anew: the app goes back to where it was. */
+/* The app rejoins its rooms after infinityd restarts. */
 static void
 test_rooms_are_entered_again (InfClientFixture *fixture, gconstpointer data)
 {

@@ -4,7 +4,7 @@
 #include "widgets/app/inf-about.h"
 #include "widgets/app/inf-help.h"
 
-/* What opens in front of the window. */
+/* Tests for the dialogs of the client app. */
 
 static GtkWidget *
 await_dialog (void)
@@ -52,7 +52,7 @@ test_signing_out (InfClientFixture *fixture, gconstpointer data)
   g_assert_null (inf_client_fixture_find_dialog ());
 }
 
-/* infinityd refuses while something runs. */
+/* infinityd refuses to sign out while jobs are running. */
 static void
 test_signing_out_while_a_job_runs_asks (InfClientFixture *fixture, gconstpointer data)
 {
@@ -86,13 +86,13 @@ test_about (InfClientFixture *fixture, gconstpointer data)
   inf_client_scenario_ready (fixture->node);
   inf_client_fixture_open (fixture, "submit");
   inf_about_show (GTK_WINDOW (fixture->window), INF_CLIENT_APPLICATION_ID, "Infinity Client",
-                  "Runs programs on the computers of a grid");
+                  "Run programs on the nodes of a grid");
   about = await_dialog ();
   g_assert_true (inf_gui_test_shows (about, "Infinity Client"));
   shoot_dialog (about, "client-about");
 }
 
-/* Their keys are those of the application, so it takes a whole one; a file is opened with it. */
+/* Shortcuts and file opening need a real application object. */
 static void
 test_shortcuts_and_a_job_file (InfClientFixture *fixture, gconstpointer data)
 {
@@ -113,7 +113,7 @@ test_shortcuts_and_a_job_file (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (GTK_WIDGET (window), "By throwing darts."));
   gtk_widget_activate_action (GTK_WIDGET (window), "app.shortcuts", NULL);
   shortcuts = await_dialog ();
-  g_assert_true (inf_gui_test_shows (shortcuts, "Run what is filled in"));
+  g_assert_true (inf_gui_test_shows (shortcuts, "Run Job"));
   shoot_dialog (shortcuts, "client-shortcuts");
   gtk_window_destroy (window);
 }

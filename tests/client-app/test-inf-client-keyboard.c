@@ -2,7 +2,7 @@
 #include "tests/client-app/inf-jobs-scenario.h"
 #include "tests/widgets/inf-keyboard-walk.h"
 
-/* Every control of every screen is reached with the keys of the keyboard alone. */
+/* Checks that every control on every page can be reached with the keyboard. */
 
 static void
 open_all (InfClientFixture *fixture, const char *page)
@@ -16,10 +16,10 @@ open_all (InfClientFixture *fixture, const char *page)
 static void
 test_every_screen (InfClientFixture *fixture, gconstpointer data)
 {
-  static const char *const pages[][2] = { { "submit", "Runs on 4 computers" },
+  static const char *const pages[][2] = { { "submit", "Runs on 4 nodes" },
                                           { "jobs", "lattice-24" },
                                           { "results", "heat-flow" },
-                                          { "credits", "Welcome" },
+                                          { "credits", "Starting credits" },
                                           { "files", "numbers.txt" },
                                           { "peers", "oak" },
                                           { "chat", "lobby" } };
@@ -54,7 +54,7 @@ test_a_result (InfClientFixture *fixture, gconstpointer data)
   open_all (fixture, "results");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "heat-flow"));
   gtk_widget_activate_action (fixture->root, "win.show-result", "s", "heat-flow");
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Back to all results"));
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Back to All Results"));
   inf_keyboard_walk_check (fixture->root, "a result");
 }
 

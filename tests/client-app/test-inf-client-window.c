@@ -5,7 +5,7 @@ test_pages_are_chosen (InfClientFixture *fixture, gconstpointer data)
 {
   static const char *const pages[][2]
       = { { "jobs", "Jobs" },    { "results", "Results" }, { "credits", "Credits" },
-          { "files", "Files" },  { "peers", "Peers" },     { "chat", "Chat" },
+          { "files", "Files" },  { "peers", "Nodes" },     { "chat", "Chat" },
           { "submit", "Submit" } };
 
   inf_client_scenario_ready (fixture->node);

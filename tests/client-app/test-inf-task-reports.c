@@ -7,7 +7,7 @@
   "{\"url\": \"http://a/\", " fields ", \"time\": \"2026-01-01T00:00:" second                      \
   "Z\", \"host\": \"elm\"}\n"
 
-/* @json: with ' for " */
+/* @json uses single quotes in place of double quotes. */
 static InfPingMatrix *
 parse (const char *json)
 {
@@ -41,7 +41,7 @@ test_many_hosts_are_cut (void)
   for (guint i = 1; i < 100; i++)
     g_string_append_printf (json, ", '%u'", i);
   g_autoptr (InfPingMatrix) matrix = parse (g_string_append (json, "]}")->str);
-  g_assert_true (matrix->is_cut);
+  g_assert_true (matrix->is_truncated);
   g_assert_cmpuint (matrix->hosts->len, ==, INF_PING_MATRIX_MAX_HOSTS);
 }
 

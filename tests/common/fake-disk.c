@@ -27,7 +27,7 @@ fake_sync (sqlite3_file *file, int flags)
   return fake_disk.is_broken ? SQLITE_IOERR_FSYNC : SQLITE_OK;
 }
 
-/* Below all databases that are opened from now on */
+/* Installs the fake disk for all databases that are opened from now on. */
 void
 fake_disk_install (void)
 {

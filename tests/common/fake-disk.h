@@ -2,7 +2,7 @@
 
 #include <glib.h>
 
-/* A disk that can be stopped, full, or broken, below all databases of a test's process */
+/* A fake disk under all databases of the test process. It can be stalled, full or broken. */
 typedef struct
 {
   GMutex lock;

@@ -45,8 +45,8 @@ take_back (const Write *write)
   close (fd);
 }
 
-/* Each file loses a tail of its own. Writes are taken back newest first, so that a file is again
- * what it was before the first of them. */
+/* Each file independently loses its latest writes. They are undone newest first, which restores
+ * the file's earlier content. */
 static void
 lose_power (void)
 {
@@ -108,7 +108,8 @@ crash_write (sqlite3_file *file, const void *data, int size, sqlite3_int64 offse
   return real->xWrite (file, data, size, offset);
 }
 
-/* Nothing is really synced: the process dies, not the machine, and the model above stands in. */
+/* Nothing is really synced, because only the process dies. The model above simulates the power
+ * failure. */
 static int
 crash_sync (sqlite3_file *file, int flags)
 {
@@ -148,10 +149,10 @@ crash_remove (sqlite3_vfs *vfs, const char *path, int sync_dir)
 
 /**
  * inf_crash_vfs_install:
- * @crash_at: the operation, counted from 1, at which this process ends; 0: never
- * @seed: of what is lost then
+ * @crash_at: the operation, counted from 1, at which the process is killed; 0 for never
+ * @seed: the random seed that selects the lost writes
  *
- * Puts the layer under every database that this process opens from now on.
+ * Installs the layer for every database that this process opens from now on.
  */
 void
 inf_crash_vfs_install (guint crash_at, guint32 seed)

@@ -36,7 +36,7 @@ test_accepts_case_and_groups (void)
 }
 
 static void
-test_refuses_what_it_would_not_write (void)
+test_rejects_non_canonical_text (void)
 {
   const char *bad[] = { "m", "mz1", "mzx", "mzxw6y!", "my======", "mz" };
   gsize size;
@@ -54,6 +54,6 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/base32/vectors", test_vectors);
   g_test_add_func ("/base32/accepts-case-and-groups", test_accepts_case_and_groups);
-  g_test_add_func ("/base32/refuses-what-it-would-not-write", test_refuses_what_it_would_not_write);
+  g_test_add_func ("/base32/rejects-non-canonical-text", test_rejects_non_canonical_text);
   return g_test_run ();
 }

@@ -17,7 +17,7 @@ write_file (const char *name, const char *text)
 
 /* Checks @command_line as a job that has the test's directory as its input.
  *
- * Returns: (transfer full) (nullable): why it is refused */
+ * Returns: (transfer full) (nullable): the error message, or %NULL if the job is accepted */
 static char *
 check_job (const char *command_line)
 {
@@ -83,7 +83,7 @@ test_gives_the_equivalent_command (void)
 }
 
 static void
-test_names_what_is_left_out (void)
+test_lists_unsupported_options (void)
 {
   static const char *const scripts[][2] = {
     { "#SBATCH --array=1-9\n#SBATCH -c 4 --mem-per-cpu 2G\n#SBATCH --gres=gpu:1 -d afterok:7\n"
@@ -91,7 +91,7 @@ test_names_what_is_left_out (void)
       "*: --array=1-9, -c 4, --mem-per-cpu 2G, --gres=gpu:1, -d afterok:7, --cpus-per-task=2. *" },
     { "#SBATCH --unknown value --exclusive\n./a", "*: --unknown value, --exclusive. *" },
     { "#PBS -J 1-9\n./a", "*: #PBS -J 1-9. *" },
-    { "mpirun --unknown value -np 2 ./a", "*option --unknown is unknown*infinity run --help”." },
+    { "mpirun --unknown value -np 2 ./a", "*option --unknown is unknown*infinity run --help'*" },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (scripts); i++)
@@ -168,7 +168,7 @@ test_command_lines (void)
   g_assert_null (check_job ("/bin/cat batch.sh"));
 }
 
-/* Any text must be read to its end. */
+/* The lexer must handle arbitrary text. */
 static void
 test_survives_noise (void)
 {
@@ -199,7 +199,7 @@ main (int argc, char **argv)
   g_test_set_nonfatal_assertions ();
   dir = g_dir_make_tmp ("inf-batch-XXXXXX", NULL);
   g_test_add_func ("/batch-script/equivalent-command", test_gives_the_equivalent_command);
-  g_test_add_func ("/batch-script/left-out", test_names_what_is_left_out);
+  g_test_add_func ("/batch-script/left-out", test_lists_unsupported_options);
   g_test_add_func ("/batch-script/finds-calls", test_finds_calls);
   g_test_add_func ("/batch-script/accepts-mentions", test_accepts_mere_mentions);
   g_test_add_func ("/batch-script/command-lines", test_command_lines);

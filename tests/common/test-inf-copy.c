@@ -7,7 +7,7 @@ assert_looks (InfCopy *copy, guint64 done_bytes, guint64 total_bytes)
 {
   guint64 done, total;
 
-  inf_copy_look (copy, &done, &total);
+  inf_copy_get_progress (copy, &done, &total);
   g_assert_cmpuint (done, ==, done_bytes);
   g_assert_cmpuint (total, ==, total_bytes);
 }
@@ -26,7 +26,7 @@ test_adds_up (void)
 }
 
 static void
-test_is_never_more_than_all (void)
+test_progress_is_capped_at_total (void)
 {
   g_autoptr (InfCopy) copy = inf_copy_new ();
 
@@ -47,7 +47,7 @@ test_stops_once_cancelled (void)
 }
 
 static void
-test_nobody_watches (void)
+test_null_copy_is_allowed (void)
 {
   inf_copy_expect (NULL, 10);
   g_assert_true (inf_copy_advance (NULL, 1, NULL));
@@ -59,8 +59,8 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/copy/adds-up", test_adds_up);
-  g_test_add_func ("/copy/is-never-more-than-all", test_is_never_more_than_all);
+  g_test_add_func ("/copy/progress-is-capped-at-total", test_progress_is_capped_at_total);
   g_test_add_func ("/copy/stops-once-cancelled", test_stops_once_cancelled);
-  g_test_add_func ("/copy/nobody-watches", test_nobody_watches);
+  g_test_add_func ("/copy/null-copy-is-allowed", test_null_copy_is_allowed);
   return g_test_run ();
 }

@@ -12,8 +12,8 @@
 
 static const char first[] = "CREATE TABLE words (word TEXT) STRICT;";
 
-static const InfDbSchema of_first = { .what = "word list", .application_id = 7, .sql = first };
-static const InfDbSchema of_others = { .what = "map", .application_id = 8, .sql = first };
+static const InfDbSchema of_first = { .label = "word list", .application_id = 7, .sql = first };
+static const InfDbSchema of_others = { .label = "map", .application_id = 8, .sql = first };
 
 typedef struct
 {
@@ -115,7 +115,7 @@ count_words (InfDb *db)
   return (guint)sqlite3_column_int (statement, 0);
 }
 
-/* As a crash would leave them now */
+/* Copies the database and its WAL as a crash would leave them. */
 static void
 copy_files (const char *path, const char *copy)
 {
@@ -149,7 +149,7 @@ count_words_in_copy (const char *copy, const InfDbSchema *schema)
   return n;
 }
 
-/* What a start after a crash would find now */
+/* Returns the number of words that a restart after a crash would find. */
 static guint
 count_words_on_disk (Fixture *fixture)
 {
@@ -202,7 +202,7 @@ await_reports (const Reports *reports, guint n)
 }
 
 static void
-test_what_is_said_to_be_saved_is_there (Fixture *fixture, gconstpointer unused)
+test_saved_commits_are_on_disk (Fixture *fixture, gconstpointer unused)
 {
   g_autoptr (InfDb) db = inf_db_open (fixture->path, &of_first, NULL);
   Reports reports = { 0 };
@@ -310,7 +310,8 @@ test_closing_on_a_full_disk (Fixture *fixture, gconstpointer unused)
   g_assert_cmpuint (count_words_on_disk (fixture), ==, 30);
 }
 
-/* In a process of its own: adds words, prints a dot for each that is saved, and closes the file. */
+/* Runs in a subprocess. Adds words, prints a dot for each one that is saved, and closes the
+ * file. */
 static int
 write_until_crash (const char *path, guint n_words, guint crash_at)
 {
@@ -374,7 +375,7 @@ assert_moved_aside (Fixture *fixture, const InfDbSchema *schema, const char *dat
 }
 
 static void
-test_a_damaged_file_is_moved_aside (Fixture *fixture, gconstpointer unused)
+test_damaged_file_is_quarantined (Fixture *fixture, gconstpointer unused)
 {
   InfDb *db = inf_db_open (fixture->path, &of_first, NULL);
   g_autofree char *good = NULL;
@@ -425,7 +426,7 @@ test_nothing_is_saved_after_a_failed_sync (Fixture *fixture, gconstpointer unuse
       g_assert_cmpuint (reports.n_failed, ==, 2);
       g_test_assert_expected_messages ();
 
-      /* its journal stays */
+      /* The WAL is kept after a failed sync. */
       g_clear_pointer (&db, inf_db_close);
       g_autofree char *journal = g_strconcat (fixture->path, "-wal", NULL);
       g_assert_cmpint (g_unlink (journal), ==, 0);
@@ -449,12 +450,12 @@ main (int argc, char **argv)
   ADD ("/db/newer", test_a_newer_file_is_refused);
   ADD ("/db/open-once", test_a_file_is_open_once);
   ADD ("/db/open-waits", test_opening_waits_for_a_process_that_exits);
-  ADD ("/db/damaged", test_a_damaged_file_is_moved_aside);
+  ADD ("/db/damaged", test_damaged_file_is_quarantined);
   ADD ("/db/bounded-wal", test_a_busy_writers_wal_is_truncated);
   ADD ("/db/closing-on-full-disk", test_closing_on_a_full_disk);
   ADD ("/db/crash/opening-to-closing", test_crashes_from_opening_to_closing);
   ADD ("/db/crash/checkpoints", test_crashes_around_checkpoints);
-  ADD ("/db/saved", test_what_is_said_to_be_saved_is_there);
+  ADD ("/db/saved", test_saved_commits_are_on_disk);
   ADD ("/db/slow-disk", test_commits_do_not_wait_for_the_disk);
   ADD ("/db/full-disk", test_a_full_disk_loses_nothing);
   ADD ("/db/broken-disk", test_nothing_is_saved_after_a_failed_sync);

@@ -11,7 +11,7 @@ parse (const char *text, GError **error)
 }
 
 static void
-test_all_of_it_is_read (void)
+test_reads_all_keys (void)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (GVariant) spec
@@ -47,7 +47,7 @@ test_all_of_it_is_read (void)
 }
 
 static void
-test_a_name_is_no_path (void)
+test_program_name_is_not_resolved (void)
 {
   g_autoptr (GVariant) spec = parse ("[Infinity Job]\nVersion=1\nProgram=taskadd\n", NULL);
   const char *program;
@@ -57,7 +57,7 @@ test_a_name_is_no_path (void)
 }
 
 static void
-test_others_are_refused (void)
+test_rejects_invalid_files (void)
 {
   static const char *const wrong[] = {
     "",
@@ -87,7 +87,7 @@ test_others_are_refused (void)
 }
 
 static void
-test_a_long_one_is_refused (void)
+test_rejects_oversized_file (void)
 {
   g_autofree char *text = g_strnfill (INF_JOB_FILE_MAX_BYTES + 1, '#');
   g_autoptr (GError) error = NULL;
@@ -111,9 +111,9 @@ test_too_many_inputs_are_refused (void)
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
-/* What lies beside the file goes where it goes. */
+/* Paths under the job file's folder move with the file. */
 static void
-test_what_is_written_is_read_elsewhere (void)
+test_round_trip_to_another_folder (void)
 {
   g_autoptr (GVariant) spec = g_variant_ref_sink (g_variant_new_parsed (
       "{'kind': <'own'>, 'program': <'/home/me/work/bin/solver'>,"
@@ -144,12 +144,11 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/job-file/all-of-it-is-read", test_all_of_it_is_read);
-  g_test_add_func ("/job-file/a-name-is-no-path", test_a_name_is_no_path);
-  g_test_add_func ("/job-file/others-are-refused", test_others_are_refused);
-  g_test_add_func ("/job-file/a-long-one-is-refused", test_a_long_one_is_refused);
+  g_test_add_func ("/job-file/reads-all-keys", test_reads_all_keys);
+  g_test_add_func ("/job-file/program-name-is-not-resolved", test_program_name_is_not_resolved);
+  g_test_add_func ("/job-file/rejects-invalid-files", test_rejects_invalid_files);
+  g_test_add_func ("/job-file/rejects-oversized-file", test_rejects_oversized_file);
   g_test_add_func ("/job-file/too-many-inputs-are-refused", test_too_many_inputs_are_refused);
-  g_test_add_func ("/job-file/what-is-written-is-read-elsewhere",
-                   test_what_is_written_is_read_elsewhere);
+  g_test_add_func ("/job-file/round-trip-to-another-folder", test_round_trip_to_another_folder);
   return g_test_run ();
 }

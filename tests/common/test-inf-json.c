@@ -36,7 +36,7 @@ test_keeps_numbers_whole (void)
 }
 
 static void
-test_names_the_places_of_tuples (void)
+test_names_tuple_fields (void)
 {
   g_autoptr (JsonNode) node
       = render (g_variant_new_parsed ("[{'hosts': <['oak']>, 'host-spent': <[('oak', @t 5)]>,"
@@ -52,7 +52,7 @@ test_names_the_places_of_tuples (void)
 }
 
 static void
-test_writes_numbers_that_json_has_not_as_null (void)
+test_writes_nan_as_null (void)
 {
   g_autoptr (JsonNode) node = render (g_variant_new_double (NAN));
 
@@ -60,7 +60,7 @@ test_writes_numbers_that_json_has_not_as_null (void)
 }
 
 static void
-test_escapes_what_a_terminal_obeys (void)
+test_escapes_control_characters (void)
 {
   static const char hostile[] = "a\x1b[2J\"\\\xc2\x9b\x7f\xe2\x80\xae\xf3\xa0\x80\x81 ä";
   g_autoptr (GVariant) value = g_variant_ref_sink (g_variant_new_string (hostile));
@@ -78,9 +78,8 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/json/keeps-numbers-whole", test_keeps_numbers_whole);
-  g_test_add_func ("/json/names-the-places-of-tuples", test_names_the_places_of_tuples);
-  g_test_add_func ("/json/writes-numbers-that-json-has-not-as-null",
-                   test_writes_numbers_that_json_has_not_as_null);
-  g_test_add_func ("/json/escapes-what-a-terminal-obeys", test_escapes_what_a_terminal_obeys);
+  g_test_add_func ("/json/names-tuple-fields", test_names_tuple_fields);
+  g_test_add_func ("/json/writes-nan-as-null", test_writes_nan_as_null);
+  g_test_add_func ("/json/escapes-control-characters", test_escapes_control_characters);
   return g_test_run ();
 }

@@ -2,7 +2,7 @@
 #include "common/inf-name-list.h"
 
 static void
-test_is_read_as_people_write (void)
+test_normalizes_user_input (void)
 {
   g_autoptr (GError) error = NULL;
   g_autofree char *list = inf_name_list_parse (" Example.org, *.example.net\tb-1.test,,", &error);
@@ -18,7 +18,7 @@ test_is_read_as_people_write (void)
 }
 
 static void
-test_refuses_what_is_no_name (void)
+test_rejects_invalid_names (void)
 {
   static const char *const bad[] = { "http://a.org", "a..b", ".a",    "a.", "*a.org", "a.*",  "**",
                                      "a/b",          "a@b",  "*.*.a", "ä",  "*.",     "a\x01" };
@@ -46,7 +46,7 @@ test_refuses_too_many (void)
 }
 
 static void
-test_whom_it_names (void)
+test_matches_names (void)
 {
   const char *list = "example.org,*.example.net";
 
@@ -64,7 +64,7 @@ test_whom_it_names (void)
 }
 
 static void
-test_one_within_another (void)
+test_finds_missing_entries (void)
 {
   g_autofree char *covered
       = inf_name_list_find_missing ("example.org,*.example.net", "*.a.example.net,example.org");
@@ -82,10 +82,10 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/name-list/is-read-as-people-write", test_is_read_as_people_write);
-  g_test_add_func ("/name-list/refuses-what-is-no-name", test_refuses_what_is_no_name);
+  g_test_add_func ("/name-list/normalizes-user-input", test_normalizes_user_input);
+  g_test_add_func ("/name-list/rejects-invalid-names", test_rejects_invalid_names);
   g_test_add_func ("/name-list/refuses-too-many", test_refuses_too_many);
-  g_test_add_func ("/name-list/whom-it-names", test_whom_it_names);
-  g_test_add_func ("/name-list/one-within-another", test_one_within_another);
+  g_test_add_func ("/name-list/matches-names", test_matches_names);
+  g_test_add_func ("/name-list/finds-missing-entries", test_finds_missing_entries);
   return g_test_run ();
 }

@@ -3,8 +3,8 @@
 #include <glib/gstdio.h>
 #include <string.h>
 
-/* Where a program looks depends on where it is: each test runs a copy of this program, which prints
- * what inf_paths_helper() finds from there. */
+/* The search depends on the program's location. Each test therefore runs a copy of this program,
+ * which prints the result of inf_paths_helper(). */
 
 typedef struct
 {
@@ -60,8 +60,8 @@ put_helper (Fixture *fixture, const char *name)
   put (fixture, name, "#!/bin/sh\n", 10, 0755);
 }
 
-/* Asserts that the program @self, put into the tree, prints @expected of it; %NULL for nothing of
- * it. */
+/* Installs a copy of this program as @self and asserts that it prints @expected. %NULL expects a
+ * path outside the test tree. */
 static void
 assert_prints (Fixture *fixture, const char *self, const char *option, const char *name,
                const char *expected)
@@ -125,7 +125,7 @@ test_folders_of_a_build_tree_only (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_not_where_anybody_writes (Fixture *fixture, gconstpointer data)
+test_skips_world_writable_directory (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *dir = g_build_filename (fixture->root, "bin", NULL);
 
@@ -136,7 +136,7 @@ test_not_where_anybody_writes (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_no_file_that_anybody_writes (Fixture *fixture, gconstpointer data)
+test_skips_world_writable_file (Fixture *fixture, gconstpointer data)
 {
   put (fixture, "bin/helper", "", 0, 0777);
   assert_finds (fixture, "bin/self", NULL);
@@ -182,8 +182,8 @@ main (int argc, char **argv)
   ADD ("/paths/helper/installed", test_installed);
   ADD ("/paths/helper/from-libexec", test_from_libexec);
   ADD ("/paths/helper/folders-of-a-build-tree-only", test_folders_of_a_build_tree_only);
-  ADD ("/paths/helper/not-where-anybody-writes", test_not_where_anybody_writes);
-  ADD ("/paths/helper/no-file-that-anybody-writes", test_no_file_that_anybody_writes);
+  ADD ("/paths/helper/skips-world-writable-directory", test_skips_world_writable_directory);
+  ADD ("/paths/helper/skips-world-writable-file", test_skips_world_writable_file);
   ADD ("/paths/helper/programs-only", test_programs_only);
   ADD ("/paths/data", test_data);
   return g_test_run ();

@@ -16,7 +16,7 @@ test_round_trip (void)
 }
 
 static void
-test_what_is_not_named_is_the_first_version (void)
+test_missing_protocol_defaults_to_version_1 (void)
 {
   const guint8 links_only[] = { 2, 3 };
   InfProtocols read;
@@ -30,7 +30,7 @@ test_what_is_not_named_is_the_first_version (void)
 }
 
 static void
-test_a_later_release_names_more (void)
+test_ignores_unknown_protocols (void)
 {
   guint8 bytes[INF_PROTOCOLS_SIZE_BYTES + 2] = { 0 };
   InfProtocols read;
@@ -41,7 +41,7 @@ test_a_later_release_names_more (void)
 }
 
 static void
-test_tells_which_is_too_old (void)
+test_reports_which_side_is_too_old (void)
 {
   InfProtocols theirs = *inf_protocols_get_own ();
 
@@ -58,9 +58,9 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/protocols/round-trip", test_round_trip);
-  g_test_add_func ("/protocols/what-is-not-named-is-the-first-version",
-                   test_what_is_not_named_is_the_first_version);
-  g_test_add_func ("/protocols/a-later-release-names-more", test_a_later_release_names_more);
-  g_test_add_func ("/protocols/tells-which-is-too-old", test_tells_which_is_too_old);
+  g_test_add_func ("/protocols/missing-protocol-defaults-to-version-1",
+                   test_missing_protocol_defaults_to_version_1);
+  g_test_add_func ("/protocols/ignores-unknown-protocols", test_ignores_unknown_protocols);
+  g_test_add_func ("/protocols/reports-which-side-is-too-old", test_reports_which_side_is_too_old);
   return g_test_run ();
 }

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Whole, and a byte at a time. */
+/* Filters @log both in one piece and one byte at a time. */
 static void
 check (const char *log, const char *expected)
 {
@@ -28,7 +28,7 @@ test_reports_are_left_out (void)
 }
 
 static void
-test_what_only_looks_like_one_stays (void)
+test_similar_lines_are_kept (void)
 {
   check ("a @infinity progress\n", "a @infinity progress\n");
   check ("@infinite\n@infinity\n@\n\n", "@infinite\n@infinity\n@\n\n");
@@ -40,7 +40,6 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/report-filter/reports-are-left-out", test_reports_are_left_out);
-  g_test_add_func ("/report-filter/what-only-looks-like-one-stays",
-                   test_what_only_looks_like_one_stays);
+  g_test_add_func ("/report-filter/similar-lines-are-kept", test_similar_lines_are_kept);
   return g_test_run ();
 }

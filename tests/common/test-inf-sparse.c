@@ -69,9 +69,9 @@ test_copies_have_the_same_holes (void)
   close (unseen);
 }
 
-/* A file that is longer than it should be is not copied to its end. */
+/* Copying stops early if the file is longer than expected. */
 static void
-test_what_is_too_long_is_cut_off (void)
+test_stops_after_max_bytes (void)
 {
   int fd = make_sparse_file ();
   g_autoptr (GError) error = NULL;
@@ -103,7 +103,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/sparse/copies-have-the-same-holes", test_copies_have_the_same_holes);
-  g_test_add_func ("/sparse/what-is-too-long-is-cut-off", test_what_is_too_long_is_cut_off);
+  g_test_add_func ("/sparse/stops-after-max-bytes", test_stops_after_max_bytes);
   g_test_add_func ("/sparse/a-cancelled-copy-ends", test_a_cancelled_copy_ends);
   return g_test_run ();
 }

@@ -40,7 +40,7 @@ remove_it (Fixture *fixture)
   g_assert_false (g_file_test (fixture->tree, G_FILE_TEST_EXISTS));
 }
 
-/* A link goes, and what it leads to stays. */
+/* A symbolic link is removed, but its target is not. */
 static void
 test_links_are_not_followed (Fixture *fixture, gconstpointer data)
 {
@@ -60,7 +60,7 @@ test_links_are_not_followed (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_link_is_no_tree (Fixture *fixture, gconstpointer data)
+test_rejects_symlink_root (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *link = g_build_filename (fixture->dir, "link", NULL);
   g_autoptr (GError) error = NULL;
@@ -73,7 +73,7 @@ test_a_link_is_no_tree (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_no_depth_is_too_deep (Fixture *fixture, gconstpointer data)
+test_removes_deep_tree (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GString) path = g_string_new (fixture->tree);
 
@@ -96,7 +96,7 @@ test_permissions_do_not_matter (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_nothing_is_gone (Fixture *fixture, gconstpointer data)
+test_missing_tree_is_not_an_error (Fixture *fixture, gconstpointer data)
 {
   remove_it (fixture);
   remove_it (fixture);
@@ -137,10 +137,10 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("links-are-not-followed", test_links_are_not_followed);
-  ADD ("a-link-is-no-tree", test_a_link_is_no_tree);
-  ADD ("no-depth-is-too-deep", test_no_depth_is_too_deep);
+  ADD ("rejects-symlink-root", test_rejects_symlink_root);
+  ADD ("removes-deep-tree", test_removes_deep_tree);
   ADD ("permissions-do-not-matter", test_permissions_do_not_matter);
-  ADD ("nothing-is-gone", test_nothing_is_gone);
+  ADD ("missing-tree-is-not-an-error", test_missing_tree_is_not_an_error);
   g_test_add_func ("/tree/two-threads-remove-at-once", test_two_threads_remove_at_once);
   return g_test_run ();
 }

@@ -2,7 +2,7 @@
 
 #include "common/inf-db-sync.h"
 
-/* Follows the real file structure, in the memory that SQLite allocates */
+/* Stored after the real file structure, in the memory that SQLite allocates. */
 typedef struct
 {
   sqlite3_io_methods methods;

@@ -1,4 +1,4 @@
-"""A browser without a window, through chromedriver (W3C WebDriver, and Chromium's own commands)."""
+"""Drives a headless Chromium through chromedriver (W3C WebDriver and DevTools commands)."""
 
 import base64
 import contextlib
@@ -22,7 +22,7 @@ def is_there():
 class Browser:
     def __init__(self):
         self.profile = tempfile.mkdtemp(prefix="infinity-browser-")
-        # Without IPv6, chromedriver does not tell which port it chose. This one stays reserved until it listens there.
+        # Without IPv6, chromedriver does not report the port that it chose, so reserve one for it.
         with socket.socket() as reserved:
             reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             reserved.bind(("127.0.0.1", 0))
@@ -54,7 +54,7 @@ class Browser:
         return self.call("/execute/sync", script=script, args=[])
 
     def wait_for(self, script):
-        """Until the script returns something true: what it returns."""
+        """Polls until the script returns a true value, and returns that value."""
         deadline = time.monotonic() + TIMEOUT_S
         while True:
             with contextlib.suppress(urllib.error.HTTPError):  # between two pages

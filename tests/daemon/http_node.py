@@ -1,4 +1,4 @@
-"""A node of its own to call over HTTP, and what its description says of its answers."""
+"""Starts a private node for HTTP tests, and validates responses against openapi.json."""
 
 import contextlib
 import http.client
@@ -17,7 +17,7 @@ BIG_BYTES = 40 * 1024 * 1024
 
 
 class Node:
-    """A node that founded a grid, has run no job yet, and shares one large file."""
+    """A node that has created a grid, shares one large file, and has not run a job yet."""
 
     def __init__(self, infinity):
         self.infinity = infinity
@@ -42,7 +42,7 @@ class Node:
         return done.stdout.strip()
 
     def call(self, method, path, body=None, token=None, **headers):
-        """Returns: the status, the headers and the body; JSON is parsed."""
+        """Returns the status, the headers and the body. A JSON body is parsed."""
         headers = {name.replace("_", "-"): value for name, value in headers.items() if value is not None}
         if token != "":
             headers["Authorization"] = f"Bearer {token or self.token}"
@@ -97,7 +97,7 @@ class Node:
 
 
 def matches(value, schema, schemas):
-    """Whether JSON is what OpenAPI says, as far as our description goes."""
+    """Checks a JSON value against the subset of OpenAPI schemas that openapi.json uses."""
     if "$ref" in schema:
         return matches(value, schemas[schema["$ref"].rsplit("/", 1)[1]], schemas)
     kinds = {"object": dict, "array": list, "string": str, "boolean": bool, "integer": int, "number": (int, float)}

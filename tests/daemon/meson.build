@@ -1,4 +1,4 @@
-# The node as a program, on this machine alone; what takes several of them is in system/
+# Tests of a single infinityd process. Tests with several nodes are in system/.
 
 test('containment', find_program('python3'), args: [files('test-containment.py'), infinity_exe],
   suite: 'lab', protocol: 'tap', env: test_env, timeout: 60,
@@ -8,9 +8,9 @@ test('containment', find_program('python3'), args: [files('test-containment.py')
 test('update', find_program('python3'), args: [files('test-update.py'), infinityd, infinity_exe],
   suite: 'dbus', env: test_env, timeout: 90, depends: [infinity_sandbox, infinity_agent, infinity_tee])
 
-foreach path : ['inf-connection', 'inf-machine', 'inf-settings', 'bus/inf-bus', 'bus/inf-peer-news',
+foreach path : ['inf-connection', 'inf-machine', 'inf-settings', 'bus/inf-bus', 'bus/inf-peer-notifier',
     'http/inf-web-key', 'http/inf-web-routes', 'owner/inf-machine-claim', 'owner/inf-owner-rules',
-    'owner/inf-request-book', 'owner/inf-sensors', 'session/inf-disk-watch', 'session/inf-service-stack',
+    'owner/inf-request-queue', 'owner/inf-sensors', 'session/inf-disk-watch', 'session/inf-service-stack',
     'session/inf-session', 'usage/inf-earnings', 'usage/inf-history']
   name = fs.name(path)
   test(name,
@@ -22,14 +22,14 @@ test('inf-result-writer',
   executable('test-inf-result-writer', 'session/test-inf-result-writer.c', link_with: job_fixture_lib, dependencies: daemon_dep),
   suite: 'unit', protocol: 'tap', env: test_env)
 
-# the node over HTTP, called by programs and by a browser
+# Tests of the HTTP interface, from a script and from a browser.
 http_suites = { 'http': 'dbus', 'web-page': 'gui' }
 foreach name, suite : http_suites
   test(name, find_program('python3'), args: [files('test-' + name + '.py'), infinity_exe],
     suite: suite, protocol: 'tap', env: test_env, timeout: 240, depends: infinityd)
 endforeach
 
-# a whole node in the test's process, called over its socket as an app does
+# Runs a node inside the test process and calls it over its D-Bus socket.
 node_fixture = static_library('node-fixture', 'node-fixture.c', dependencies: daemon_dep)
 node_env = test_env
 node_env.set('INFINITY_LIBEXEC_DIR', meson.project_build_root() / 'grid')
@@ -46,7 +46,7 @@ foreach path : ['bus/inf-bus-credits', 'bus/inf-bus-files', 'bus/inf-bus-host', 
     depends: [infinity_sandbox, infinity_agent, infinity_tee, infinity_folder, task_programs, task_forms])
 endforeach
 
-# a bus of its own, with a logind on it
+# This test runs a private D-Bus with a fake logind.
 test('inf-absence',
   executable('test-inf-absence', 'test-inf-absence.c', dependencies: daemon_dep),
   suite: 'dbus', protocol: 'tap', env: test_env)

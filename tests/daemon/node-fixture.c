@@ -82,7 +82,7 @@ stop (NodeFixture *fixture)
   g_dbus_connection_close_sync (fixture->connection, NULL, NULL);
   g_clear_object (&fixture->connection);
   inf_bus_free (fixture->bus);
-  /* What the views still had to tell holds on to them, and they to the node. */
+  /* Flush pending signals, which hold references to the skeletons and the node. */
   while (g_main_context_iteration (NULL, FALSE))
     ;
   g_clear_object (&fixture->node);
@@ -128,7 +128,7 @@ call (NodeFixture *fixture, const char *interface, const char *method, GVariant 
   return g_dbus_connection_call_finish (fixture->connection, result, error);
 }
 
-/* METHOD: "Node1.Connect" for example */
+/* @method is a name such as "Node1.Connect". */
 GVariant *
 node_fixture_try (NodeFixture *fixture, const char *method, GVariant *arguments, GError **error)
 {
@@ -166,7 +166,7 @@ node_fixture_must_fail (NodeFixture *fixture, const char *method, GVariant *argu
   g_assert_error (error, INF_ERROR, code);
 }
 
-/* PROPERTY: "Node1.State" for example */
+/* @property is a name such as "Node1.State". */
 GVariant *
 node_fixture_get (NodeFixture *fixture, const char *property)
 {
@@ -201,7 +201,7 @@ node_fixture_assert_detail (NodeFixture *fixture, const char *property, const ch
   g_assert_cmpstr (found, ==, text);
 }
 
-/* The test's own time-out ends a wait for what never comes. */
+/* Waits without a limit; the test's timeout catches a hang. */
 void
 node_fixture_await_text (NodeFixture *fixture, const char *property, const char *text)
 {

@@ -8,8 +8,8 @@
 /**
  * NodeFixture:
  *
- * A node in this process, with a state directory of its own, and a client's connection to it. It
- * is in no grid, and listens on a free port when it is.
+ * An in-process node with a temporary state directory, and a D-Bus client connected to it. The node
+ * starts without a grid, and uses a free port once it has one.
  */
 typedef struct
 {

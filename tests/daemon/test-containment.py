@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""A machine that can't contain a job hosts and launches none, and says what is missing and what mends it.
+"""A node without a working sandbox neither hosts nor launches jobs, and reports what is missing
+and how to fix it.
 
-What is missing is taken away in a namespace that only this test's node is in. Arguments: infinity.
-"""
+Each case hides one requirement in a private namespace. Arguments: infinity."""
 
 import json
 import os
@@ -19,10 +19,8 @@ FORBID_NAMESPACES = "echo 0 > /proc/sys/user/max_user_namespaces"
 
 
 def run_without(hide, home, *commands):
-    """Runs the commands, one after the other, where what `hide` takes away is missing.
-
-    Returns: the exit status and the output of each.
-    """
+    """Runs the commands in a namespace that `hide` has prepared. Returns the exit status and
+    output of each."""
     separator = "\x1e"
     script = [f"{hide} || exit 99"]
     for command in commands:
@@ -43,19 +41,19 @@ def check(infinity, hide, missing, remedy, hosts_nothing):
             [infinity, "host", "set", "--price", "0.5"], [infinity, "host", "show", "--json"],
             [infinity, "run", "taskadd", "--generate", "10"], [infinity, "daemon", "stop"])
         assert len(done) == 8, done
-        created, status, told, start, setting, shown, job, stopped = done
+        created, status, printed, start, setting, shown, job, stopped = done
         assert created[0] == 0 and stopped[0] == 0, done
         capability = {each["name"]: each for each in json.loads(status[1])["capabilities"]}[missing]
-        assert not capability["available"] and capability["why"] and remedy in capability["mend"], capability
-        assert missing in told[1] and remedy in told[1] and capability["why"] in told[1], told
+        assert not capability["available"] and capability["reason"] and remedy in capability["fix"], capability
+        assert missing in printed[1] and remedy in printed[1] and capability["reason"] in printed[1], printed
         if hosts_nothing:
             assert start[0] != 0 and remedy in start[1], start
-            assert remedy in json.loads(shown[1])["obstacle"], shown
+            assert remedy in json.loads(shown[1])["blocked-reason"], shown
         assert setting[0] == 0, setting
         assert job[0] != 0 and remedy in job[1], job
         with open(os.path.join(home, "daemon.log"), encoding="utf-8") as log:
             text = log.read()
-        assert missing in text and capability["why"] in text and remedy in text, text
+        assert missing in text and capability["reason"] in text and remedy in text, text
     finally:
         shutil.rmtree(home)
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""The node over HTTP, called by a program that none of us wrote: Python's own client. Arguments: infinity.
+"""Tests the HTTP API with Python's own client. Arguments: infinity.
 
-Every route with good and bad input, a web page elsewhere that tries its luck, and clients that are slow, endless,
-many, or gone.
+Covers every route with valid and invalid input, cross-origin requests, and clients that are slow,
+numerous, never finish or disconnect.
 """
 
 import concurrent.futures
@@ -94,7 +94,7 @@ def test_jobs(node):
     node.must_fail(400, "POST", "/api/jobs", "[Infinity Job]\nVersion=2\n", Content_Type="application/x-infinity-job")
     node.must_fail(413, "POST", "/api/jobs", b" " * 300000, Content_Type="application/x-infinity-job")
 
-    # more hosts than there are: both wait until they are cancelled
+    # Request more hosts than exist, so that both jobs wait until they are cancelled.
     status, headers, job = node.post("/api/jobs", {"program": "taskadd", "args": ["--generate", "10"], "nodes": 3,
                                                    "wait-for-hosts": True, "name": "first"})
     assert status == 201 and headers["Location"] == f"/api/jobs/{job['id']}" and job["name"] == "first-1", job
@@ -111,7 +111,7 @@ def test_jobs(node):
 
 
 def test_foreign_pages(node):
-    """What a browser sends for a page elsewhere, cookie and all: no answer, and no header that shows it one."""
+    """Cross-origin requests are refused even with a valid cookie, and get no CORS headers."""
     job, form = json.dumps({"program": "taskadd"}), "application/x-www-form-urlencoded"
     cookie = log_in(node)
     for headers in ({"Origin": "https://evil.example"}, {"Origin": "null"}, {"Host": f"evil.example:{node.address.port}"},
@@ -127,7 +127,7 @@ def test_foreign_pages(node):
 
 
 def log_in(node):
-    """Returns: the cookie that a browser has after `infinity web`."""
+    """Returns the cookie that a browser has after `infinity web`."""
     address = urllib.parse.urlsplit(node.run("web"))
     assert address.hostname.endswith(".localhost"), address
     path = f"/?{address.query}"
@@ -151,7 +151,7 @@ def test_cookie(node):
 
 
 def test_node_token(node):
-    """It may register, search and report, and nothing else."""
+    """A node token allows only the routes under /api/supernode/."""
     token = node.run("web", "token", "--node", "ash")
     for method, path in (("GET", "/api/jobs"), ("POST", "/api/jobs"), ("GET", "/api/node"), ("GET", "/metrics"),
                          ("GET", f"/api/node/resources/{node.hash}")):
@@ -182,7 +182,7 @@ def test_resources(node):
     node.must_fail(416, "GET", path, Range=f"bytes={BIG_BYTES}-", **wanted)
 
 
-def test_only_files_come_in_parts(node):
+def test_only_files_support_ranges(node):
     for path in ("/page/page.js", "/api/node/health"):
         whole = node.get(path)
         for asked in ("0-99999999", "-99999999", ",".join(["0-"] * 9000)):
@@ -196,7 +196,7 @@ def test_metrics(node):
     assert text.count(b"# HELP") == len(families) == len(set(families)) > 10, text
 
 
-def test_prometheus_takes_the_metrics(node):
+def test_prometheus_accepts_the_metrics(node):
     if not os.path.exists(PROMTOOL):
         raise unittest.SkipTest("there is no promtool; tests/fetch-checkers.sh fetches it")
 
@@ -209,8 +209,8 @@ def test_prometheus_takes_the_metrics(node):
     assert check(text.replace(b" gauge\n", b" counter\n")).returncode != 0, "it takes anything"
 
 
-def test_gone_clients(node):
-    """Who goes in the middle, of a request or of an answer, takes nothing along."""
+def test_disconnecting_clients(node):
+    """Clients that disconnect during a request or a response do not harm the node."""
     head = f"GET /api/node/resources/{node.hash} HTTP/1.1\r\nHost: localhost\r\n" \
            f"Authorization: Bearer {node.token}\r\nAccept: application/octet-stream\r\n\r\n".encode()
     for length in (0, 3, len(head) - 2, len(head)):
@@ -223,7 +223,7 @@ def test_gone_clients(node):
 
 
 def test_a_file_shrinks(node):
-    """While it is sent: the client is not left waiting, and the node lives on."""
+    """A file that shrinks during a download ends the response, and the node keeps running."""
     path = os.path.join(node.home, "objects", node.hash[:2], node.hash[2:])
     with contextlib.closing(http.client.HTTPConnection(node.address.netloc, timeout=TIMEOUT_S)) as connection:
         connection.request("GET", f"/api/node/resources/{node.hash}",
@@ -238,7 +238,7 @@ def test_a_file_shrinks(node):
 
 
 def test_endless_requests(node):
-    """A head or a body that never ends is cut off, and meanwhile others are answered."""
+    """Endless headers or bodies are cut off, while other clients are still served."""
     bodies = ((b"GET /", b"a" * 65536), (b"GET / HTTP/1.1\r\n", b"A: b\r\n" * 10000),
               (b"POST /api/jobs HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n",
                b"10000\r\n" + b"a" * 65536 + b"\r\n"),
@@ -258,7 +258,7 @@ def test_endless_requests(node):
 
 
 def test_slow_and_many_clients(node):
-    """Five hundred clients that say little or nothing keep nobody out, and are cut off themselves."""
+    """500 slow or idle clients do not lock others out, and are disconnected."""
     clients = []
     try:
         for i in range(500):
@@ -279,8 +279,9 @@ def test_slow_and_many_clients(node):
             client.close()
 
 
-def test_bodies_of_strangers_are_not_kept(node):
-    """Also where libsoup refuses the request itself, or takes its length for endless."""
+def test_unauthenticated_bodies_are_discarded(node):
+    """Unauthenticated bodies are discarded, even if libsoup rejects the request itself or treats
+    it as unbounded."""
     for target, length in (("*", 1 << 40), ("/%", 1 << 40), ("/", -1)):
         before_mib = node.read_memory_mib()
         with node.connect() as client, contextlib.suppress(ConnectionError):
@@ -289,8 +290,9 @@ def test_bodies_of_strangers_are_not_kept(node):
             assert node.read_memory_mib() < before_mib + 64, target
 
 
-def test_connections_leave_nothing(node):
-    """Whether the node ends them, the client does, or they never get as far as TLS."""
+def test_connections_do_not_leak(node):
+    """Connections do not leak, whether the node closes them, the client does, or the TLS
+    handshake fails."""
     def connect_often(n, headers):
         for _ in range(n):
             with node.connect() as client, contextlib.suppress(ConnectionError):
@@ -298,24 +300,24 @@ def test_connections_leave_nothing(node):
                 client.recv(1000)
         return node.read_memory_mib()
 
-    for place, n, headers in (("here", 8000, b"Connection: close\r\n"), ("here", 1000, b""), ("127.0.0.1", 300, b"")):
+    for place, n, headers in (("local", 8000, b"Connection: close\r\n"), ("local", 1000, b""), ("127.0.0.1", 300, b"")):
         node.listen(place)
         before_mib = connect_often(100, headers)
         assert connect_often(n, headers) < before_mib + 2, (place, headers)
-    node.listen("here")
+    node.listen("local")
 
 
 def test_closed_in_mid_handshake(node):
-    """The owner closes it while a stranger says nothing, and the node lives on."""
+    """The node survives closing the listener during a stalled TLS handshake."""
     node.listen("127.0.0.1")
     context = ssl.create_default_context(cafile=os.path.join(node.home, "web-certificate"))
     with node.connect(), context.wrap_socket(node.connect(), server_hostname="localhost"):
-        node.listen("here")
+        node.listen("local")
     test_health_is_open(node)
 
 
-def test_all_places_wait(node):
-    """More wait for a change than there are places: some are cut off, and the next is answered."""
+def test_long_polls_are_evicted(node):
+    """When long polls exceed the connection limit, some are evicted and a new request is served."""
     version = node.put("/api/table/user/awaited", b"")[2]["version"]
     with contextlib.ExitStack() as stack:
         clients = []
@@ -328,7 +330,7 @@ def test_all_places_wait(node):
     assert node.put("/api/table/user/awaited", b"now")[0] == 200
 
 
-def test_strangers_displace_no_download(node):
+def test_anonymous_clients_do_not_evict_downloads(node):
     with contextlib.ExitStack() as stack:
         connection = stack.enter_context(contextlib.closing(http.client.HTTPConnection(node.address.netloc, timeout=TIMEOUT_S)))
         connection.request("GET", f"/api/node/resources/{node.hash}",
@@ -343,7 +345,7 @@ def test_strangers_displace_no_download(node):
 
 
 def test_tls(node):
-    """Opened to others it is with TLS, and the fingerprint is that of the certificate."""
+    """A public listener uses TLS, and the reported fingerprint matches the certificate."""
     node.run("web", "listen", "127.0.0.1")
     address = urllib.parse.urlsplit(node.run("web", "address"))
     context = ssl.create_default_context(cafile=os.path.join(node.home, "web-certificate"))
@@ -359,7 +361,7 @@ def test_tls(node):
     assert ":".join(found[i:i + 2] for i in range(0, 64, 2)) in done.stderr, done
     node.run("web", "listen", "--plain", "127.0.0.1")
     assert node.run("web", "address").startswith("http://")
-    node.listen("here")
+    node.listen("local")
     test_health_is_open(node)
 
 
@@ -398,7 +400,7 @@ def test_table_by_etags(node):
 
 
 def test_table_by_prefix(node):
-    """More keys than one answer has."""
+    """Lists more keys than fit in one response."""
     keys = [f"user/many/{i:04}" for i in range(1010)]
     with concurrent.futures.ThreadPoolExecutor(32) as pool:
         list(pool.map(lambda key: node.put(f"/api/table/{key}", b""), ["user/many", "user/manz", *keys]))
@@ -406,12 +408,12 @@ def test_table_by_prefix(node):
     first = node.get("/api/table/keys?prefix=user/many/")
     second = node.get(f"/api/table/keys?prefix=user/many/&after={first['next']}")
     assert [each["key"] for each in first["keys"] + second["keys"]] == keys and not second["next"]
-    assert node.run("table", "list", "--quiet", "user/many/").split() == keys
+    assert node.run("dht", "list", "--quiet", "user/many/").split() == keys
     node.must_fail(413, "GET", f"/api/table/keys?prefix={'a' * 2000}")
 
 
 class Guest(http.server.BaseHTTPRequestHandler):
-    """A node that isn't Infinity: all that it has to do is live."""
+    """A minimal guest, which only responds to health checks."""
 
     def do_GET(self):
         self.send_response(200 if self.path == "/api/node/health" else 404)
@@ -438,7 +440,7 @@ def names_of(living):
 
 
 def test_guests(node):
-    """Who registers over HTTP is found until it answers no more, and only under its own name."""
+    """A guest can register only under its own name, and can be found until it stops responding."""
     token, hash_id = node.run("web", "token", "--node", "ash"), "a" * 64
     resources = [{"hash_id": hash_id, "file_name": "weather.csv", "size": 12}, {"hash_id": "b" * 64}]
     with serve(Guest) as location:
@@ -464,7 +466,7 @@ def test_guests(node):
         assert node.get(f"/api/node/resources/{hash_id}")["found"] == [found]
         node.must_fail(404, "GET", f"/api/node/resources/{hash_id}", Accept="application/octet-stream")
         assert names_of(node.get("/api/supernode/alive", token=token)) == ["ash", "oak"]
-        # of its own accord it shares something else now
+        # Registering again replaces the list of files.
         assert node.post("/api/supernode/register", {"location": location, "resources": resources[1:]}, token=token)[0] == 200
         assert node.get(f"/api/supernode/search/{hash_id}") == []
         assert names_of(node.post("/api/supernode/alive", {"node_name": "ash"}, token=token)[2]) == ["ash", "oak"]
@@ -473,7 +475,7 @@ def test_guests(node):
 
 
 def test_a_guest_may_miss_once(node):
-    """Every other question goes unanswered, and it stays."""
+    """A guest that misses every second health check stays registered."""
     asked = threading.Semaphore(0)
     statuses = itertools.cycle((503, 200))
 
@@ -492,8 +494,8 @@ def test_a_guest_may_miss_once(node):
     assert names_of(node.post("/api/supernode/alive", {})[2]) == ["oak"]
 
 
-def test_guests_lead_nowhere(node):
-    """A redirection is a miss, and is not followed."""
+def test_guest_redirects_are_not_followed(node):
+    """A redirect counts as a failed health check and is not followed."""
     followed = threading.Event()
 
     class Victim(Guest):
@@ -514,8 +516,8 @@ def test_guests_lead_nowhere(node):
     assert not followed.is_set()
 
 
-def test_guests_never_end(node):
-    """One whose answer has no end holds up nobody."""
+def test_endless_guest_response(node):
+    """An endless health check response does not block the node."""
     over = threading.Event()
 
     class Endless(Guest):
@@ -535,14 +537,14 @@ def test_guests_never_end(node):
     node.post("/api/supernode/alive", {})
 
 
-# Those that look at its memory come first, while none is free for it to use again.
-TESTS = (test_connections_leave_nothing, test_bodies_of_strangers_are_not_kept,
+# The memory tests run first, before the node has freed memory that would hide a leak.
+TESTS = (test_connections_do_not_leak, test_unauthenticated_bodies_are_discarded,
          test_description, test_same_as_the_command_line, test_health_is_open, test_bad_requests, test_jobs,
          test_foreign_pages, test_cookie, test_node_token, test_resources, test_table,
          test_table_by_etags, test_table_by_prefix, test_guests, test_a_guest_may_miss_once,
-         test_guests_lead_nowhere, test_guests_never_end, test_metrics, test_prometheus_takes_the_metrics,
-         test_only_files_come_in_parts, test_strangers_displace_no_download, test_all_places_wait,
-         test_gone_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_closed_in_mid_handshake,
+         test_guest_redirects_are_not_followed, test_endless_guest_response, test_metrics, test_prometheus_accepts_the_metrics,
+         test_only_files_support_ranges, test_anonymous_clients_do_not_evict_downloads, test_long_polls_are_evicted,
+         test_disconnecting_clients, test_endless_requests, test_slow_and_many_clients, test_tls, test_closed_in_mid_handshake,
          test_a_file_shrinks)
 
 

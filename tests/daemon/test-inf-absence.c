@@ -7,7 +7,7 @@
 #include <poll.h>
 #include <unistd.h>
 
-/* A logind of our own on a bus of our own. */
+/* A fake logind on a private bus. */
 #define LOGIND_XML                                                                                 \
   "<node><interface name='org.freedesktop.login1.Manager'>"                                        \
   "<method name='Inhibit'><arg name='what' type='s' direction='in'/>"                              \
@@ -22,12 +22,12 @@ typedef struct
   GTestDBus *dbus;
   GDBusConnection *logind, *client;
   guint object;
-  int lock_fd; /* logind's end of the lock's pipe; -1 while there is none */
+  int lock_fd; /* logind's end of the lock's pipe, or -1 */
   guint n_locks;
   InfAbsence *absence;
-  guint n_told;
-  gint64 told_unix_us;
-  gboolean was_locked_when_told;
+  guint n_reported;
+  gint64 announced_unix_us;
+  gboolean was_locked_when_announced;
 } Fixture;
 
 static void
@@ -94,13 +94,13 @@ is_locked (const Fixture *fixture)
 }
 
 static void
-on_told (gint64 until_unix_us, gpointer data)
+on_announced (gint64 until_unix_us, gpointer data)
 {
   Fixture *fixture = data;
 
-  fixture->n_told++;
-  fixture->told_unix_us = until_unix_us;
-  fixture->was_locked_when_told = is_locked (fixture);
+  fixture->n_reported++;
+  fixture->announced_unix_us = until_unix_us;
+  fixture->was_locked_when_announced = is_locked (fixture);
 }
 
 static void
@@ -118,7 +118,7 @@ set_up (Fixture *fixture, gconstpointer data)
   g_test_dbus_up (fixture->dbus);
   start_logind (fixture);
   fixture->client = connect_to_bus (fixture);
-  fixture->absence = inf_absence_new (fixture->client, on_told, fixture);
+  fixture->absence = inf_absence_new (fixture->client, on_announced, fixture);
   await (fixture, &fixture->n_locks, 1);
 }
 
@@ -138,12 +138,12 @@ tear_down (Fixture *fixture, gconstpointer data)
 static void
 announce (Fixture *fixture, gboolean sleeps)
 {
-  guint n = fixture->n_told;
+  guint n = fixture->n_reported;
 
   g_assert_true (g_dbus_connection_emit_signal (fixture->logind, NULL, "/org/freedesktop/login1",
                                                 "org.freedesktop.login1.Manager", "PrepareForSleep",
                                                 g_variant_new ("(b)", sleeps), NULL));
-  await (fixture, &fixture->n_told, n + 1);
+  await (fixture, &fixture->n_reported, n + 1);
 }
 
 static void
@@ -154,31 +154,31 @@ await_unlocked (Fixture *fixture)
 }
 
 static void
-test_grid_hears_before_the_machine_sleeps (Fixture *fixture, gconstpointer data)
+test_absence_is_announced_before_sleep (Fixture *fixture, gconstpointer data)
 {
   gint64 now_unix_us = g_get_real_time ();
 
   announce (fixture, TRUE);
-  g_assert_true (fixture->was_locked_when_told);
-  g_assert_cmpint (fixture->told_unix_us, >=, now_unix_us + 24 * HOUR_US);
+  g_assert_true (fixture->was_locked_when_announced);
+  g_assert_cmpint (fixture->announced_unix_us, >=, now_unix_us + 24 * HOUR_US);
   await_unlocked (fixture);
   announce (fixture, FALSE);
-  g_assert_cmpint (fixture->told_unix_us, ==, 0);
+  g_assert_cmpint (fixture->announced_unix_us, ==, 0);
   await (fixture, &fixture->n_locks, 2);
 }
 
 static void
-test_owners_absence_outlasts_a_sleep (Fixture *fixture, gconstpointer data)
+test_manual_absence_survives_a_sleep (Fixture *fixture, gconstpointer data)
 {
   gint64 until_unix_us = g_get_real_time () + HOUR_US;
 
   g_assert_true (inf_absence_set (fixture->absence, until_unix_us, NULL));
-  g_assert_cmpint (fixture->told_unix_us, ==, until_unix_us);
+  g_assert_cmpint (fixture->announced_unix_us, ==, until_unix_us);
   announce (fixture, TRUE);
   announce (fixture, FALSE);
-  g_assert_cmpint (fixture->told_unix_us, ==, until_unix_us);
+  g_assert_cmpint (fixture->announced_unix_us, ==, until_unix_us);
   g_assert_true (inf_absence_set (fixture->absence, 0, NULL));
-  g_assert_cmpint (fixture->told_unix_us, ==, 0);
+  g_assert_cmpint (fixture->announced_unix_us, ==, 0);
 }
 
 static void
@@ -189,7 +189,7 @@ test_absence_in_the_past_is_refused (Fixture *fixture, gconstpointer data)
   g_assert_false (inf_absence_set (fixture->absence, g_get_real_time () - HOUR_US, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
   g_assert_false (inf_absence_set (fixture->absence, g_get_real_time () + 1000 * HOUR_US, NULL));
-  g_assert_cmpuint (fixture->n_told, ==, 0);
+  g_assert_cmpuint (fixture->n_reported, ==, 0);
 }
 
 static void
@@ -202,8 +202,8 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  add ("/absence/grid-hears-before-the-machine-sleeps", test_grid_hears_before_the_machine_sleeps);
-  add ("/absence/owners-absence-outlasts-a-sleep", test_owners_absence_outlasts_a_sleep);
+  add ("/absence/absence-is-announced-before-sleep", test_absence_is_announced_before_sleep);
+  add ("/absence/manual-absence-survives-a-sleep", test_manual_absence_survives_a_sleep);
   add ("/absence/absence-in-the-past-is-refused", test_absence_in_the_past_is_refused);
   return g_test_run ();
 }

@@ -1,14 +1,14 @@
 #include "daemon/inf-connection.h"
 
-static const InfConnectionFacts up
+static const InfConnectionInputs up
     = { .identity = INF_IDENTITY_UNLOCKED, .is_member = TRUE, .is_up = TRUE, .has_network = TRUE };
 
 static void
-assert_state (InfConnectionFacts facts, const char *state, const char *reason)
+assert_state (InfConnectionInputs inputs, const char *state, const char *reason)
 {
   const char *found_state, *found_reason;
 
-  inf_connection_judge (&facts, &found_state, &found_reason);
+  inf_connection_compute_state (&inputs, &found_state, &found_reason);
   g_assert_cmpstr (found_state, ==, state);
   g_assert_cmpstr (found_reason, ==, reason);
 }
@@ -16,92 +16,92 @@ assert_state (InfConnectionFacts facts, const char *state, const char *reason)
 static void
 test_down (void)
 {
-  InfConnectionFacts facts = { 0 };
+  InfConnectionInputs inputs = { 0 };
 
-  assert_state (facts, "unregistered", "");
-  facts.identity = INF_IDENTITY_LOCKED;
-  assert_state (facts, "locked", "");
-  facts.identity = INF_IDENTITY_MOVED;
-  assert_state (facts, "moved", "");
-  facts.identity = INF_IDENTITY_UNLOCKED;
-  assert_state (facts, "no-grid", "");
-  facts.is_member = TRUE;
-  assert_state (facts, "offline", "owner");
-  facts.has_failed = TRUE;
-  assert_state (facts, "offline", "failed");
+  assert_state (inputs, "unregistered", "");
+  inputs.identity = INF_IDENTITY_LOCKED;
+  assert_state (inputs, "locked", "");
+  inputs.identity = INF_IDENTITY_MOVED;
+  assert_state (inputs, "moved", "");
+  inputs.identity = INF_IDENTITY_UNLOCKED;
+  assert_state (inputs, "no-grid", "");
+  inputs.is_member = TRUE;
+  assert_state (inputs, "offline", "owner");
+  inputs.has_failed = TRUE;
+  assert_state (inputs, "offline", "failed");
 }
 
 static void
-test_looking_for_others (void)
+test_searching_for_peers (void)
 {
-  InfConnectionFacts facts = up;
+  InfConnectionInputs inputs = up;
 
-  assert_state (facts, "connecting", "searching");
-  facts.up_for_us = INF_CONNECTION_PATIENCE_US;
-  assert_state (facts, "connecting", "nobody-answers");
-  facts.has_network = FALSE;
-  assert_state (facts, "connecting", "no-network");
+  assert_state (inputs, "connecting", "searching");
+  inputs.up_for_us = INF_CONNECTION_SEARCH_TIMEOUT_US;
+  assert_state (inputs, "connecting", "no-response");
+  inputs.has_network = FALSE;
+  assert_state (inputs, "connecting", "no-network");
 }
 
 static void
 test_connected (void)
 {
-  InfConnectionFacts facts = up;
+  InfConnectionInputs inputs = up;
 
-  facts.n_found = 1;
-  assert_state (facts, "connected", "");
-  facts.was_found = TRUE;
-  facts.n_found = 0;
-  assert_state (facts, "connected", "nobody-answers");
+  inputs.n_found = 1;
+  assert_state (inputs, "connected", "");
+  inputs.was_found = TRUE;
+  inputs.n_found = 0;
+  assert_state (inputs, "connected", "no-response");
 }
 
-/* Whoever has just founded a grid waits for nobody. */
+/* A node that has just created a grid is connected without waiting for peers. */
 static void
 test_alone (void)
 {
-  InfConnectionFacts facts = up;
+  InfConnectionInputs inputs = up;
 
-  facts.is_alone = TRUE;
-  assert_state (facts, "connected", "alone");
-  facts.has_network = FALSE;
-  assert_state (facts, "connected", "alone");
+  inputs.is_alone = TRUE;
+  assert_state (inputs, "connected", "alone");
+  inputs.has_network = FALSE;
+  assert_state (inputs, "connected", "alone");
 }
 
 static void
 test_disconnecting (void)
 {
-  InfConnectionFacts facts = up;
+  InfConnectionInputs inputs = up;
 
-  facts.n_found = 3;
-  facts.disconnecting = INF_DISCONNECTING_FINISHING;
-  assert_state (facts, "disconnecting", "finishing");
-  facts.disconnecting = INF_DISCONNECTING_STOPPING;
-  assert_state (facts, "disconnecting", "stopping");
+  inputs.n_found = 3;
+  inputs.disconnecting = INF_DISCONNECTING_FINISHING;
+  assert_state (inputs, "disconnecting", "finishing");
+  inputs.disconnecting = INF_DISCONNECTING_STOPPING;
+  assert_state (inputs, "disconnecting", "stopping");
 }
 
-/* Facts come and go; whether somebody was ever there, and why it is down, is remembered. */
+/* The connection remembers whether a peer was ever found, and why the session failed. */
 static void
 test_remembers (void)
 {
-  InfConnectionFacts facts = up;
+  InfConnectionInputs inputs = up;
   InfConnection connection;
 
   inf_connection_init (&connection);
   inf_connection_failed (&connection, "no port");
-  facts.is_up = FALSE;
-  inf_connection_update (&connection, &facts, 0);
+  inputs.is_up = FALSE;
+  inf_connection_update (&connection, &inputs, 0);
   g_assert_cmpstr (connection.reason, ==, "failed");
-  inf_connection_came_up (&connection, 0);
-  facts.is_up = TRUE;
-  facts.n_found = 1;
-  inf_connection_update (&connection, &facts, 1);
+  inf_connection_started (&connection, 0);
+  inputs.is_up = TRUE;
+  inputs.n_found = 1;
+  inf_connection_update (&connection, &inputs, 1);
   g_assert_cmpstr (connection.reason, ==, "");
-  facts.n_found = 0;
-  inf_connection_update (&connection, &facts, 2);
+  inputs.n_found = 0;
+  inf_connection_update (&connection, &inputs, 2);
   g_assert_cmpstr (connection.state, ==, "connected");
-  g_assert_cmpstr (connection.reason, ==, "nobody-answers");
-  inf_connection_came_up (&connection, 3);
-  inf_connection_update (&connection, &facts, 4);
+  g_assert_cmpstr (connection.reason, ==, "no-response");
+  inf_connection_started (&connection, 3);
+  inf_connection_update (&connection, &inputs, 4);
   g_assert_cmpstr (connection.reason, ==, "searching");
   inf_connection_clear (&connection);
 }
@@ -111,7 +111,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/connection/down", test_down);
-  g_test_add_func ("/connection/looking-for-others", test_looking_for_others);
+  g_test_add_func ("/connection/searching-for-peers", test_searching_for_peers);
   g_test_add_func ("/connection/connected", test_connected);
   g_test_add_func ("/connection/alone", test_alone);
   g_test_add_func ("/connection/disconnecting", test_disconnecting);

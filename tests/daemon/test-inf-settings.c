@@ -43,7 +43,7 @@ test_no_file_gives_the_defaults (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_is_saved_is_loaded (Fixture *fixture, gconstpointer data)
+test_save_and_load (Fixture *fixture, gconstpointer data)
 {
   InfSettings saved = {
     .port = 4000,
@@ -69,7 +69,7 @@ test_what_is_saved_is_loaded (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_can_not_be_read_is_named (Fixture *fixture, gconstpointer data)
+test_error_names_the_invalid_key (Fixture *fixture, gconstpointer data)
 {
   static const struct
   {
@@ -100,11 +100,11 @@ test_what_can_not_be_read_is_named (Fixture *fixture, gconstpointer data)
     }
 }
 
-/* The lost keys would otherwise get their defaults, which admit every client. */
+/* The lost keys would otherwise get their defaults, which admit every submitter. */
 static void
 test_a_truncated_file_turns_hosting_off (Fixture *fixture, gconstpointer data)
 {
-  const InfSettings saved = { .hosting = TRUE, .clients = INF_ADMIT_LISTED };
+  const InfSettings saved = { .hosting = TRUE, .submitters = INF_ADMIT_LISTED };
 
   for (off_t size_bytes = 0; size_bytes < 600; size_bytes += 37)
     {
@@ -141,14 +141,28 @@ test_offers_that_are_too_long_are_refused (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_mistyped_key_is_named (Fixture *fixture, gconstpointer data)
+test_renamed_keys_are_read (Fixture *fixture, gconstpointer data)
+{
+  InfSettings settings;
+
+  g_assert_true (g_file_set_contents (
+      fixture->path, "[host]\nclients=listed\npatience-seconds=90\n[rules]\npaused-stops=true\n",
+      -1, NULL));
+  g_assert_true (inf_settings_load (&settings, fixture->dir, NULL));
+  g_assert_cmpint (settings.submitters, ==, INF_ADMIT_LISTED);
+  g_assert_cmpuint (settings.submitter_timeout_s, ==, 90);
+  g_assert_true (settings.snooze_stops);
+}
+
+static void
+test_unknown_key_is_logged (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *path = g_build_filename (fixture->dir, "settings.ini", NULL);
   InfSettings settings;
 
   g_assert_true (
       g_file_set_contents (path, "[join]\nname=a\n[rules]\nbusy-percent=5 \nidle=9\n", -1, NULL));
-  g_test_expect_message (NULL, G_LOG_LEVEL_MESSAGE, "*[rules] idle is unknown*");
+  g_test_expect_message (NULL, G_LOG_LEVEL_MESSAGE, "*unknown key [rules] idle");
   g_assert_true (inf_settings_load (&settings, fixture->dir, NULL));
   g_test_assert_expected_messages ();
 }
@@ -176,7 +190,7 @@ test_limits_are_checked (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_directory_that_is_gone_is_told (Fixture *fixture, gconstpointer data)
+test_missing_directory_is_an_error (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *gone = g_build_filename (fixture->dir, "gone", NULL);
   g_autoptr (GError) error = NULL;
@@ -192,12 +206,13 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, func) g_test_add ("/settings/" path, Fixture, NULL, set_up, func, tear_down)
   ADD ("no-file-gives-the-defaults", test_no_file_gives_the_defaults);
-  ADD ("what-is-saved-is-loaded", test_what_is_saved_is_loaded);
-  ADD ("what-can-not-be-read-is-named", test_what_can_not_be_read_is_named);
+  ADD ("save-and-load", test_save_and_load);
+  ADD ("error-names-the-invalid-key", test_error_names_the_invalid_key);
   ADD ("truncated-file", test_a_truncated_file_turns_hosting_off);
   ADD ("offers-that-are-too-long-are-refused", test_offers_that_are_too_long_are_refused);
-  ADD ("a-mistyped-key-is-named", test_a_mistyped_key_is_named);
+  ADD ("renamed-keys-are-read", test_renamed_keys_are_read);
+  ADD ("unknown-key-is-logged", test_unknown_key_is_logged);
   ADD ("limits-are-checked", test_limits_are_checked);
-  ADD ("a-directory-that-is-gone-is-told", test_a_directory_that_is_gone_is_told);
+  ADD ("missing-directory-is-an-error", test_missing_directory_is_an_error);
   return g_test_run ();
 }

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
-"""A node whose program is replaced goes on as the new one, in the same process and the same grid.
+"""When its executable is replaced, a node restarts in the same process and stays in its grid.
 
-usage: test-update.py INFINITYD INFINITY
-"""
+usage: test-update.py INFINITYD INFINITY"""
 
 import json
 import os
@@ -39,7 +38,7 @@ def test(infinityd, infinity, work):
     shutil.copy(infinityd, program)
     with subprocess.Popen([program], env=environment, stdin=subprocess.DEVNULL) as node:
         try:
-            wait_for("the node answers", lambda: os.path.exists(os.path.join(work, "state", "bus")))
+            wait_for("the node responds", lambda: os.path.exists(os.path.join(work, "state", "bus")))
             assert call("grid", "create", "lab").returncode == 0
             before = status()
             shutil.copy(infinityd, program + ".new")

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
-"""The node's page in a browser, and pages from elsewhere that would like to be it. Arguments: infinity.
+"""Tests the status page in a browser, including attacks from other origins. Arguments: infinity.
 
-Pictures of its states are left in screenshots/ in the build tree.
-"""
+Screenshots are written to screenshots/ in the build directory."""
 
 import contextlib
 import http.server
@@ -21,7 +20,7 @@ LOOKS = {"light": (1100, 900, "light"), "dark": (1100, 900, "dark"), "phone": (3
 ROOT = os.environ.get("INFINITY_TEST_ROOT", "build")
 MARKUP = "<b>oak & elm</b>"
 
-# What a node may answer, so that pictures have something of everything; held against the description.
+# Sample responses that fill every part of the screenshots. They are validated against openapi.json.
 MINUTE_US = 60 * 1000 * 1000
 NOW_US = 1_790_000_000 * 1000 * 1000
 
@@ -41,13 +40,13 @@ def make_peer(name, state, **more):
 FULL = {
     "/api/node": {
         "name": "oak", "id": "oak", "grid": "wood", "connection": "connected", "sharing": {"state": "hosting", "reason": ""},
-        "peers-alive": 3, "jobs-active": 2, "leases": 1, "balance": 998_750_000, "escrowed": 0, "version": "1", "obstacle": ""},
+        "peers-alive": 3, "jobs-active": 2, "leases": 1, "balance": 998_750_000, "escrowed": 0, "version": "1", "blocked-reason": ""},
     "/api/jobs": [
         make_job("primes-4", "running", progress=0.42, **{"progress-text": "step 42 of 100"}),
         make_job("primes-3", "queued", hosts=[], reason="waits for 3 hosts, and 2 are alive"),
         make_job("primes-2", "failed", summary="elm lost its connection", **{"exit-status": 1}),
         make_job("a-name-that-is-rather-long-for-the-screen-of-a-phone-1", "done", summary="sum: 5050")],
-    "/api/leases": [{"id": "1", "client-name": "elm", "program": "taskmult", "slots": 2, "state": "running", "earned": 70_000}],
+    "/api/leases": [{"id": "1", "submitter-name": "elm", "program": "taskmult", "slots": 2, "state": "running", "earned": 70_000}],
     "/api/peers": [make_peer("elm", "alive"), make_peer("ash", "reclaimed"),
                    make_peer("fir", "dead", hosting=False, **{"rtt-us": 0})],
     "/api/results": [{"name": "primes-1", "job": "primes-1", "program": "taskadd", "directory": "/", "complete": True,
@@ -56,11 +55,11 @@ FULL = {
 }
 EMPTY = {path: [] for path in FULL} | {"/api/node": {
     **FULL["/api/node"], "grid": "", "connection": "no-grid", "peers-alive": 0, "jobs-active": 0, "leases": 0, "balance": 0,
-    "connection-detail": {"message": "Found one, or join one with an invite."}}}
+    "connection-detail": {"message": "Create a grid, or join one with an invite."}}}
 
 
 class Pages(http.server.BaseHTTPRequestHandler):
-    """A page elsewhere, on a port of this machine that is not the node's."""
+    """Serves pages from another origin: a different port on this machine."""
 
     def do_GET(self):
         self.send_response(200)
@@ -85,7 +84,7 @@ def serve_pages():
 
 
 def log_in(node, window):
-    """Returns: where the page is, as this browser calls it."""
+    """Signs in and returns the page's base URL."""
     address = node.run("web")
     window.open(address)
     window.wait_for("return document.getElementById('name')?.textContent === 'oak'")
@@ -98,10 +97,10 @@ def row(place, text):
 
 
 def test_live(node, window):
-    """It shows what happens while it is open, and what others named is never HTML."""
+    """The page updates while it is open, and never interprets names as HTML."""
     log_in(node, window)
-    if obstacle := json.loads(node.run("status", "--json"))["obstacle"]:
-        raise unittest.SkipTest(f"no job can run here: {obstacle}")
+    if blocked_reason := json.loads(node.run("status", "--json"))["blocked-reason"]:
+        raise unittest.SkipTest(f"no job can run here: {blocked_reason}")
     window.wait_for("return document.getElementById('state').textContent.startsWith('Ready')")
     window.wait_for(row("files", "big file"))
     job = {"program": "taskadd", "args": ["--generate", "10"], "nodes": 3, "wait-for-hosts": True, "name": "first"}
@@ -118,8 +117,8 @@ def test_live(node, window):
     assert not complaints, complaints
 
 
-def test_opened_in_private(node, window):
-    """The browser's command line, which every user can read, has nothing that lets in."""
+def test_login_code_is_private(node, window):
+    """The browser's command line, which every user can read, contains no credentials."""
     data = pathlib.Path(node.home, "desktop")
     (data / "applications").mkdir(parents=True)
     (data / "applications/browser.desktop").write_text("[Desktop Entry]\nType=Application\nName=Browser\nExec=echo opens %f\n")
@@ -132,8 +131,9 @@ def test_opened_in_private(node, window):
     window.wait_for("return document.getElementById('name')?.textContent === 'oak'")
 
 
-def test_pages_elsewhere(node, window):
-    """They are run by the owner's own browser, which is signed in; they read nothing and change nothing."""
+def test_cross_origin_pages(node, window):
+    """Pages from other origins cannot read or change anything, even in the owner's signed-in
+    browser."""
     base = log_in(node, window)
     with serve_pages() as elsewhere:
         window.open(elsewhere)
@@ -167,19 +167,19 @@ def test_pages_elsewhere(node, window):
     assert node.get("/api/jobs?state=active") == []
 
 
-def test_trouble(node, window):
-    """A browser that is signed out, and a node that is gone, are told in words."""
+def test_errors(node, window):
+    """The page shows an error when the browser is signed out or the node is unreachable."""
     log_in(node, window)
     window.command("Network.clearBrowserCookies")
-    window.wait_for("return document.getElementById('trouble').innerText.includes('signed out')")
+    window.wait_for("return document.getElementById('error').innerText.includes('signed out')")
     window.command("Network.enable")
     window.command("Network.emulateNetworkConditions", offline=True, latency=0, downloadThroughput=0, uploadThroughput=0)
-    window.wait_for("return document.getElementById('trouble').innerText.includes('does not answer')")
+    window.wait_for("return document.getElementById('error').innerText.includes('not responding')")
     window.command("Network.emulateNetworkConditions", offline=False, latency=0, downloadThroughput=-1, uploadThroughput=-1)
 
 
 def show(window, base, answers):
-    """Loads the page with these answers instead of the node's."""
+    """Loads the page with these responses instead of the node's."""
     script = f"""
         const answers = {json.dumps(answers)};
         window.fetch = async (path) => new Response(JSON.stringify(answers[path.split("?")[0]]));"""
@@ -190,8 +190,9 @@ def show(window, base, answers):
                     " && !document.getElementById('state').textContent.startsWith('Loading')")
 
 
-def test_looks(node, window):
-    """Wide and narrow, light and dark: nothing sticks out, and all that can be used has a name."""
+def test_layout(node, window):
+    """In wide, narrow, light and dark layouts, nothing overflows and every control has an
+    accessible name."""
     description = node.get("/api/openapi.json")
     for path, answer in FULL.items():
         schema = description["paths"][path]["get"]["responses"]["200"]["content"]["application/json"]["schema"]
@@ -217,7 +218,7 @@ def test_looks(node, window):
     assert not complaints, complaints
 
 
-TESTS = (test_live, test_opened_in_private, test_pages_elsewhere, test_trouble, test_looks)
+TESTS = (test_live, test_login_code_is_private, test_cross_origin_pages, test_errors, test_layout)
 
 
 def main():

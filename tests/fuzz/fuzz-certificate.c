@@ -2,7 +2,7 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* Whatever is taken for a certificate can be read, and given out again as it came. */
+/* Any accepted certificate can be checked, and returns the bytes that it was parsed from. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {

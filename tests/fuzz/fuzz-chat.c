@@ -1,15 +1,15 @@
 #include "common/inf-wire.h"
 #include "fuzz-grid.h"
-#include "grid/chat/inf-chat-answer.h"
+#include "grid/chat/inf-chat-response.h"
 #include "grid/chat/inf-chat-pair-message.h"
-#include "grid/chat/inf-chat-place.h"
+#include "grid/chat/inf-chat-listing.h"
 #include "grid/chat/inf-chat-room.h"
 
 #include <string.h>
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* What a room, its guests and other nodes say: the first byte chooses. */
+/* Fuzzes the chat protocol. The first byte selects the decoder. */
 
 static const InfGridId *
 grid_id (void)
@@ -33,20 +33,21 @@ try_entry (GBytes *bytes)
 }
 
 static void
-try_charter (GBytes *bytes)
+try_descriptor (GBytes *bytes)
 {
-  g_autoptr (InfChatCharter) charter = inf_chat_charter_from_bytes (bytes, grid_id (), NULL);
+  g_autoptr (InfChatDescriptor) descriptor
+      = inf_chat_descriptor_from_bytes (bytes, grid_id (), NULL);
 
-  g_assert_true (!charter || g_bytes_equal (charter->bytes, bytes));
+  g_assert_true (!descriptor || g_bytes_equal (descriptor->bytes, bytes));
 }
 
 static void
-try_places (GBytes *bytes)
+try_listings (GBytes *bytes)
 {
-  g_autoptr (GPtrArray) places = inf_chat_places_decode (bytes, grid_id (), NULL);
+  g_autoptr (GPtrArray) listings = inf_chat_listings_decode (bytes, grid_id (), NULL);
 
-  if (places)
-    g_bytes_unref (inf_chat_places_encode (places));
+  if (listings)
+    g_bytes_unref (inf_chat_listings_encode (listings));
 }
 
 static void
@@ -60,12 +61,12 @@ try_pair (GBytes *bytes)
 }
 
 static void
-try_answer (GBytes *bytes)
+try_response (GBytes *bytes)
 {
   g_autoptr (InfKeypair) keypair = fuzz_keypair (2);
-  InfChatAnswer answer;
+  InfChatResponse response;
 
-  inf_chat_answer_verify (&answer, bytes, inf_keypair_get_public_key (keypair), NULL);
+  inf_chat_response_verify (&response, bytes, inf_keypair_get_public_key (keypair), NULL);
 }
 
 static InfChatRoom *
@@ -73,48 +74,48 @@ make_room (void)
 {
   g_autoptr (InfKeypair) founder = fuzz_keypair (1);
   g_autoptr (InfMembership) membership = fuzz_membership (1);
-  g_autoptr (InfChatCharter) charter
-      = inf_chat_charter_new (founder, grid_id (), "lobby", FUZZ_NOW_UNIX_US, NULL);
+  g_autoptr (InfChatDescriptor) descriptor
+      = inf_chat_descriptor_new (founder, grid_id (), "lobby", FUZZ_NOW_UNIX_US, NULL);
 
-  return inf_chat_room_new (charter, membership, NULL);
+  return inf_chat_room_new (descriptor, membership, NULL);
 }
 
-/* A guest who has answered the challenge, of zeros, rightly */
+/* Connects a guest that responds correctly to an all-zero challenge. */
 static void
-let_in (InfChatRoom *room)
+admit_guest (InfChatRoom *room)
 {
   g_autoptr (InfKeypair) founder = fuzz_keypair (1);
   g_autoptr (InfKeypair) keypair = fuzz_keypair (2);
   g_autoptr (InfCertificate) certificate = fuzz_certificate (2);
-  g_autoptr (InfChatCharter) charter
-      = inf_chat_charter_new (founder, grid_id (), "lobby", FUZZ_NOW_UNIX_US, NULL);
-  InfChatAnswer answer = { .server = *inf_keypair_get_peer_id (founder) };
+  g_autoptr (InfChatDescriptor) descriptor
+      = inf_chat_descriptor_new (founder, grid_id (), "lobby", FUZZ_NOW_UNIX_US, NULL);
+  InfChatResponse response = { .server = *inf_keypair_get_peer_id (founder) };
 
-  memcpy (answer.room, charter->id, sizeof answer.room);
-  g_autoptr (GBytes) signed_answer = inf_chat_answer_sign (&answer, keypair);
+  memcpy (response.room, descriptor->id, sizeof response.room);
+  g_autoptr (GBytes) signed_response = inf_chat_response_sign (&response, keypair);
   g_autoptr (GBytes) frame = inf_chat_frame_encode (
       INF_CHAT_ENTER,
       g_variant_new ("(@ay@ay)",
                      inf_wire_variant_from_bytes (inf_certificate_get_bytes (certificate)),
-                     inf_wire_variant_from_bytes (signed_answer)));
-  inf_chat_room_connect (room, 1, inf_keypair_get_peer_id (keypair), INF_CHAT_BY_LINK, answer.nonce,
-                         FUZZ_NOW_UNIX_US);
+                     inf_wire_variant_from_bytes (signed_response)));
+  inf_chat_room_connect (room, 1, inf_keypair_get_peer_id (keypair), INF_CHAT_BY_LINK,
+                         response.nonce, FUZZ_NOW_UNIX_US);
   inf_chat_room_receive (room, 1, frame, FUZZ_NOW_UNIX_US);
 }
 
-/* Frames as they come in a stream, from one who is in and one who isn't */
+/* Feeds a stream of frames to a room, from one authenticated and one unauthenticated guest. */
 static void
 try_room (GBytes *bytes)
 {
   g_autoptr (InfChatRoom) room = make_room ();
   g_autoptr (InfChatParser) parser = inf_chat_parser_new ();
-  g_autoptr (InfKeypair) stranger = fuzz_keypair (3);
+  g_autoptr (InfKeypair) outsider = fuzz_keypair (3);
   const guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES] = { 0 };
   g_autoptr (GBytes) frame = NULL;
   g_auto (InfChatAction) action = { 0 };
 
-  let_in (room);
-  inf_chat_room_connect (room, 2, inf_keypair_get_peer_id (stranger), INF_CHAT_BY_MPI, nonce,
+  admit_guest (room);
+  inf_chat_room_connect (room, 2, inf_keypair_get_peer_id (outsider), INF_CHAT_BY_MPI, nonce,
                          FUZZ_NOW_UNIX_US);
   inf_chat_parser_push (parser, g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes));
   while (inf_chat_parser_pop (parser, &frame, NULL) && frame)
@@ -123,7 +124,7 @@ try_room (GBytes *bytes)
       inf_chat_room_receive (room, 2, frame, FUZZ_NOW_UNIX_US);
       g_clear_pointer (&frame, g_bytes_unref);
     }
-  while (inf_chat_room_take (room, &action))
+  while (inf_chat_room_pop_action (room, &action))
     inf_chat_action_clear (&action);
 }
 
@@ -131,7 +132,7 @@ int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
   static void (*const tries[]) (GBytes *)
-      = { try_room, try_entry, try_charter, try_places, try_pair, try_answer };
+      = { try_room, try_entry, try_descriptor, try_listings, try_pair, try_response };
 
   if (size == 0)
     return 0;

@@ -2,21 +2,21 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* The bytes as a channel's header, and as a frame's head. */
+/* Decodes the input both as a channel header and as a frame header. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
   g_autoptr (GBytes) bytes = g_bytes_new (data, size);
-  guint8 again[INF_CHUNK_FRAME_BYTES];
+  guint8 round_trip[INF_CHUNK_FRAME_BYTES];
   InfChunkRequest request;
   InfChunkFrame frame;
 
   if (inf_chunk_request_decode (&request, bytes, NULL))
     g_assert_true (inf_object_is_chunked (request.object.size_bytes));
-  if (size < sizeof again || !inf_chunk_frame_decode (&frame, data, INF_CHUNKED_MIN_BYTES + 1))
+  if (size < sizeof round_trip || !inf_chunk_frame_decode (&frame, data, INF_CHUNKED_MIN_BYTES + 1))
     return 0;
   g_assert_cmpuint (frame.body_bytes, <=, INF_CHUNK_BYTES);
-  inf_chunk_frame_encode (&frame, again);
-  g_assert_cmpmem (again, sizeof again, data, sizeof again);
+  inf_chunk_frame_encode (&frame, round_trip);
+  g_assert_cmpmem (round_trip, sizeof round_trip, data, sizeof round_trip);
   return 0;
 }

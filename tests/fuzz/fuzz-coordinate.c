@@ -8,7 +8,7 @@ int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 #define STEP_SIZE_BYTES (INF_COORDINATE_SIZE_BYTES + 4)
 
 static void
-assert_possible (const InfCoordinate *own)
+assert_valid (const InfCoordinate *own)
 {
   g_assert (fabsf (own->x_us) <= INF_COORDINATE_MAX_US);
   g_assert (fabsf (own->y_us) <= INF_COORDINATE_MAX_US);
@@ -16,8 +16,8 @@ assert_possible (const InfCoordinate *own)
   g_assert (own->error > 0 && own->error <= 1);
 }
 
-/* Answers from liars, one after the other: a coordinate, and how long the answer took. Wherever
- * they want a node to be, it stays in bounds, and what it sends of itself is accepted. */
+/* The input is a series of hostile replies, each a coordinate and an RTT. The node's own
+ * coordinate must stay in bounds and remain valid when encoded. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
@@ -34,7 +34,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
       if (!inf_coordinate_from_bytes (data, INF_COORDINATE_SIZE_BYTES, &other))
         continue;
       inf_vivaldi_update (&vivaldi, &other, GUINT32_FROM_LE (rtt_us), rtt_us);
-      assert_possible (&vivaldi.own);
+      assert_valid (&vivaldi.own);
       inf_coordinate_get_distance_us (&vivaldi.own, &other);
     }
   inf_coordinate_to_bytes (&vivaldi.own, own);

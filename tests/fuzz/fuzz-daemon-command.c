@@ -25,7 +25,7 @@ read_by (const char *version, const char *line)
     }
 }
 
-/* What one series of Open MPI writes may reach hosts of another. */
+/* A command line from one Open MPI series may reach a host that runs another. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
 {

@@ -5,7 +5,7 @@ int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
 static const InfAddress from = { .ip = { [10] = 0xff, [11] = 0xff, 192, 0, 2, 1 }, .port = 7848 };
 
-/* A node gets the input as a datagram from outside: nothing may follow from it. */
+/* The input arrives as a datagram from an outsider. The node must not send anything in response. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {

@@ -1,10 +1,10 @@
 #include "discovery/identity/inf-enrollment.h"
-#include "discovery/identity/inf-grid-order.h"
+#include "discovery/identity/inf-grid-command.h"
 #include "fuzz-grid.h"
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* Both bodies of an enrollment and of an order, each given to the side that receives it. */
+/* Decodes the input as the request and the reply of both an enrollment and a grid command. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
@@ -13,7 +13,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   static InfKeypair *joiner;
   static InfInvite *invite;
   const char *addresses[] = { "192.0.2.1:7848", NULL };
-  g_autoptr (InfInviteBook) book = inf_invite_book_new ();
+  g_autoptr (InfInviteStore) store = inf_invite_store_new ();
   g_autoptr (GBytes) bytes = g_bytes_new (data, size);
 
   if (!founder)
@@ -25,19 +25,19 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
                                secret, FUZZ_NOW_UNIX_US + G_USEC_PER_SEC);
     }
   const InfInviteTerms once = { G_USEC_PER_SEC, 1, TRUE };
-  inf_invite_book_create (book, secret, FUZZ_NOW_UNIX_US, &once, NULL);
-  GBytes *reply = inf_enrollment_answer (founder, book, bytes, FUZZ_NOW_UNIX_US, NULL);
+  inf_invite_store_add (store, secret, FUZZ_NOW_UNIX_US, &once, NULL);
+  GBytes *reply = inf_enrollment_handle_request (founder, store, bytes, FUZZ_NOW_UNIX_US, NULL);
   g_clear_pointer (&reply, g_bytes_unref);
   inf_membership_unref (inf_enrollment_accept (joiner, invite, bytes, FUZZ_NOW_UNIX_US, NULL));
 
-  InfGridOrder order;
-  if (inf_grid_order_decode (bytes, &order, NULL))
-    g_bytes_unref (inf_grid_order_carry_out (
-        &order, inf_keypair_get_peer_id (inf_membership_get_keypair (founder)), founder, book,
+  InfGridCommand command;
+  if (inf_grid_command_decode (bytes, &command, NULL))
+    g_bytes_unref (inf_grid_command_execute (
+        &command, inf_keypair_get_peer_id (inf_membership_get_keypair (founder)), founder, store,
         addresses, FUZZ_NOW_UNIX_US, NULL));
-  for (InfGridOrderVerb verb = 0; verb <= INF_GRID_ORDER_WITHDRAW; verb++)
+  for (InfGridCommandVerb verb = 0; verb <= INF_GRID_COMMAND_WITHDRAW; verb++)
     {
-      GVariant *decoded = inf_grid_order_decode_reply (verb, bytes, NULL);
+      GVariant *decoded = inf_grid_command_decode_reply (verb, bytes, NULL);
       g_clear_pointer (&decoded, g_variant_unref);
     }
   return 0;

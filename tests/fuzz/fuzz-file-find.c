@@ -4,7 +4,7 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* What a peer asks about a file, and what it answers or offers: the first byte chooses. */
+/* Fuzzes file queries, replies and offers. The first byte selects the decoder. */
 
 static void
 try_find (GBytes *bytes)
@@ -13,8 +13,8 @@ try_find (GBytes *bytes)
 
   if (!inf_file_find_decode (&id, bytes, NULL))
     return;
-  g_autoptr (GBytes) again = inf_file_find_encode (&id);
-  g_assert_true (g_bytes_equal (again, bytes));
+  g_autoptr (GBytes) round_trip = inf_file_find_encode (&id);
+  g_assert_true (g_bytes_equal (round_trip, bytes));
 }
 
 static void
@@ -28,9 +28,9 @@ try_found (GBytes *bytes)
   if (!inf_file_found_decode (&found, bytes, NULL))
     return;
   g_assert_true (!*found.name || inf_file_name_is_safe (found.name));
-  g_assert_true (found.is_here || found.size_bytes == 0);
-  g_autoptr (GBytes) again = inf_file_found_encode (&found);
-  g_assert_true (g_bytes_equal (again, bytes));
+  g_assert_true (found.is_present || found.size_bytes == 0);
+  g_autoptr (GBytes) round_trip = inf_file_found_encode (&found);
+  g_assert_true (g_bytes_equal (round_trip, bytes));
 }
 
 int

@@ -3,7 +3,7 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 
-/* Whatever is taken can be put into a directory, and sent on. */
+/* Any accepted list has only safe paths and survives re-encoding. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
 {
@@ -19,8 +19,8 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
   if (list)
     {
       g_autoptr (GBytes) sent = inf_file_list_encode (list);
-      g_autoptr (InfFileList) again = inf_file_list_decode (sent, NULL);
-      g_assert_nonnull (again);
+      g_autoptr (InfFileList) round_trip = inf_file_list_decode (sent, NULL);
+      g_assert_nonnull (round_trip);
     }
   return 0;
 }

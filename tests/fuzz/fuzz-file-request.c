@@ -12,11 +12,11 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   g_assert_true ((ids != NULL) == (error == NULL));
   if (!ids)
     return 0;
-  /* Objects are asked for in one way only. */
+  /* A request has exactly one valid encoding. */
   g_autofree InfObject *objects = g_new0 (InfObject, ids->len);
   for (guint i = 0; i < ids->len; i++)
     objects[i].id = g_array_index (ids, InfObjectId, i);
-  g_autoptr (GBytes) again = inf_file_request_encode (objects, ids->len);
-  g_assert_true (g_bytes_equal (again, bytes));
+  g_autoptr (GBytes) round_trip = inf_file_request_encode (objects, ids->len);
+  g_assert_true (g_bytes_equal (round_trip, bytes));
   return 0;
 }

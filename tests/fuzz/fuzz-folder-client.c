@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-/* The input is what a server says to a client that opens a file, creates one, and reads one without
- * a lease and one with. Only the first byte of each message's length counts. */
+/* The input is the server's replies to a client that opens a file, creates a file, and reads
+ * with and without a lease. The first byte of each message is its length. */
 
 #define LEASED_HANDLE 7
 
@@ -30,15 +30,15 @@ drop_for_server (const void *head, gsize head_bytes, const void *body, gsize bod
 }
 
 static void
-ask_server (InfFolderClient *client, guint64 unique, guint32 opcode, const void *body,
-            gsize body_bytes)
+send_request (InfFolderClient *client, guint64 unique, guint32 opcode, const void *body,
+              gsize body_bytes)
 {
   struct fuse_in_header header = { sizeof header + body_bytes, opcode, unique };
   guint8 message[128] = { 0 };
 
   memcpy (message, &header, sizeof header);
   memcpy (message + sizeof header, body, body_bytes);
-  inf_folder_client_take_request (client, message, header.len, 0);
+  inf_folder_client_handle_request (client, message, header.len, 0);
 }
 
 int
@@ -56,17 +56,17 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
   } leased = { { sizeof leased, 0, 2 }, { LEASED_HANDLE, INF_FOLDER_OPEN_LEASED } };
   g_autoptr (InfFolderClient) client = inf_folder_client_new (-1, FALSE, &funcs, NULL);
 
-  ask_server (client, 2, FUSE_OPEN, &opening, sizeof opening);
-  g_assert_true (inf_folder_client_take_answer (client, (const guint8 *)&leased, sizeof leased));
-  ask_server (client, 4, FUSE_OPEN, &opening, sizeof opening);
-  ask_server (client, 6, FUSE_CREATE, creation, sizeof creation);
+  send_request (client, 2, FUSE_OPEN, &opening, sizeof opening);
+  g_assert_true (inf_folder_client_handle_reply (client, (const guint8 *)&leased, sizeof leased));
+  send_request (client, 4, FUSE_OPEN, &opening, sizeof opening);
+  send_request (client, 6, FUSE_CREATE, creation, sizeof creation);
   for (guint i = 0; i < G_N_ELEMENTS (reads); i++)
-    ask_server (client, 8 + 2 * i, FUSE_READ, &reads[i], sizeof *reads);
+    send_request (client, 8 + 2 * i, FUSE_READ, &reads[i], sizeof *reads);
   for (gsize length; size_bytes > 0; data += length, size_bytes -= length)
     {
       length = MIN (data[0], size_bytes);
       g_autofree guint8 *message = g_memdup2 (data, length);
-      if (!inf_folder_client_take_answer (client, message, length))
+      if (!inf_folder_client_handle_reply (client, message, length))
         break;
     }
   return 0;

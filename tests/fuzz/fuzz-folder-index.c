@@ -2,7 +2,7 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* Whatever is read can be written, and read again. */
+/* Any accepted index survives re-encoding. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
@@ -12,8 +12,8 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   if (!index)
     return 0;
   g_autoptr (GBytes) written = inf_folder_index_encode (index);
-  g_autoptr (InfFolderIndex) again = inf_folder_index_decode (written, NULL);
-  g_assert_cmpstrv (again->roots, index->roots);
-  g_assert_cmpuint (g_hash_table_size (again->files), ==, g_hash_table_size (index->files));
+  g_autoptr (InfFolderIndex) round_trip = inf_folder_index_decode (written, NULL);
+  g_assert_cmpstrv (round_trip->roots, index->roots);
+  g_assert_cmpuint (g_hash_table_size (round_trip->files), ==, g_hash_table_size (index->files));
   return 0;
 }

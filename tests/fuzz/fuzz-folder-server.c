@@ -9,8 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The input is all that a client sends. It is carried out on a real folder, beside which lies a
- * file that has to stay as it is. */
+/* The input is a client's request stream. The server runs it on a real folder, and a file next
+ * to that folder must remain untouched. */
 
 #define MAX_FILE_BYTES (4 << 20)
 
@@ -19,26 +19,26 @@ int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 static const char secret[] = "not in the folder";
 
 static void
-check_answer (const void *head, gsize head_bytes, const void *body, gsize body_bytes,
-              gpointer user_data)
+check_reply (const void *head, gsize head_bytes, const void *body, gsize body_bytes,
+             gpointer user_data)
 {
   g_assert_cmpuint (body_bytes, <=, INF_FOLDER_MAX_DATA_BYTES);
   g_assert_true (body_bytes == 0 || !memmem (body, body_bytes, secret, strlen (secret)));
 }
 
 static gboolean
-take_message (const guint8 *data, gsize size_bytes, gpointer server)
+handle_message (const guint8 *data, gsize size_bytes, gpointer server)
 {
   g_autofree guint8 *copy = g_memdup2 (data, size_bytes);
   InfFolderRequest request;
 
-  /* A client may fill the disk, as a rank may. */
+  /* Skip large allocations: a client is allowed to fill the disk, just as a rank is. */
   if (inf_folder_request_decode (&request, copy, size_bytes) == 0
       && request.header.opcode == FUSE_FALLOCATE && request.in.fallocate.length > MAX_FILE_BYTES)
     return TRUE;
   inf_folder_server_recall (server);
   inf_folder_server_resume (server);
-  return inf_folder_server_take (server, copy, size_bytes);
+  return inf_folder_server_handle_request (server, copy, size_bytes);
 }
 
 static void
@@ -47,14 +47,14 @@ serve_input (const char *folder, const guint8 *data, gsize size_bytes)
   g_auto (InfFolderFd) root_fd = open (folder, O_PATH);
   g_autoptr (InfFolderInputs) inputs = inf_folder_inputs_new (-1);
   g_autoptr (InfFolderServer) server
-      = inf_folder_server_new (root_fd, inputs, -1, check_answer, NULL);
+      = inf_folder_server_new (root_fd, inputs, -1, check_reply, NULL);
   int fds[2];
 
   g_assert_no_errno (socketpair (AF_UNIX, SOCK_STREAM, 0, fds));
   send (fds[1], data, size_bytes, MSG_DONTWAIT);
   close (fds[1]);
   g_autoptr (InfFolderStream) stream = inf_folder_stream_new (fds[0]);
-  while (inf_folder_stream_receive (stream, take_message, server) == 0)
+  while (inf_folder_stream_receive (stream, handle_message, server) == 0)
     ;
 }
 

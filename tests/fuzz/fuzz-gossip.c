@@ -23,7 +23,7 @@ hello_of (guint8 number)
   };
   g_autoptr (InfRecord) record = inf_record_new (keypair, grid, &draft);
   const InfHello hello = {
-    .type = INF_HELLO_ASK,
+    .type = INF_HELLO_REQUEST,
     .certificate = inf_certificate_get_bytes (certificate),
     .record = inf_record_get_bytes (record),
   };
@@ -31,8 +31,8 @@ hello_of (guint8 number)
   return inf_hello_encode (&hello);
 }
 
-/* What a member might send, opened: first as a hello, then as anything else from a known peer.
- * Answers must fit a datagram, and time must go on. */
+/* The input is a decrypted payload from a member, handled first as a hello and then as a message
+ * from a known peer. Replies must fit in a datagram, and timers must keep working. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {

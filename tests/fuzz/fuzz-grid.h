@@ -2,7 +2,7 @@
 
 #include "discovery/identity/inf-membership.h"
 
-/* A grid that is the same in every run: what a corpus was made with verifies again. */
+/* A deterministic grid, so that the signatures in the corpora stay valid. */
 #define FUZZ_NOW_UNIX_US G_GINT64_CONSTANT (1700000000000000)
 
 InfKeypair *fuzz_keypair (guint8 number);

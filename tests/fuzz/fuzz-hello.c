@@ -6,12 +6,11 @@ int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
 static const InfAddress from = { .ip = { [10] = 0xff, [11] = 0xff, 192, 0, 2, 1 }, .port = 7848 };
 
-/* What was sent to whoever may have made this up: nothing longer than one datagram, and no more
- * than one. */
+/* Checks that a possibly spoofed address gets at most one reply, of at most one datagram. */
 static void
-check_answers (InfGossipCore *core, const InfAddress *address)
+check_replies (InfGossipCore *core, const InfAddress *address)
 {
-  guint n_answers = 0;
+  guint n_replies = 0;
 
   for (;;)
     {
@@ -22,14 +21,14 @@ check_answers (InfGossipCore *core, const InfAddress *address)
         continue;
       g_assert (inf_address_is_link (&action->address)
                 || g_bytes_get_size (action->payload) <= INF_DATAGRAM_MAX_SIZE_BYTES);
-      n_answers
+      n_replies
           += action->type == INF_SWIM_SEND_FIRST && inf_address_equal (&action->address, address);
     }
-  g_assert (n_answers <= 1);
+  g_assert (n_replies <= 1);
 }
 
-/* A member seals whatever it likes as a first contact, for the network and for a link; and a node
- * finds it on its disk. */
+/* The input is handled as a member's first-contact payload, over UDP and over a link, and as a
+ * peer saved on disk. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
@@ -51,15 +50,15 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   g_autoptr (GBytes) carried = inf_sealer_seal_first (sealer, payload);
   const InfPeerId *id = inf_keypair_get_peer_id (member);
 
-  check_answers (core, &from);
+  check_replies (core, &from);
   inf_gossip_core_receive (core, g_bytes_get_data (datagram, NULL), g_bytes_get_size (datagram),
                            &from, 1);
-  check_answers (core, &from);
+  check_replies (core, &from);
   inf_address_init_link (&link, inf_peer_hint (id));
   inf_gossip_core_receive_carried (core, g_bytes_get_data (carried, NULL),
                                    g_bytes_get_size (carried), id, 2);
-  check_answers (core, &link);
-  inf_swim_remember (inf_gossip_core_get_swim (core), payload, payload, &from, 3);
+  check_replies (core, &link);
+  inf_swim_add_saved_peer (inf_gossip_core_get_swim (core), payload, payload, &from, 3);
   inf_swim_tick (inf_gossip_core_get_swim (core), G_USEC_PER_SEC);
   while (TRUE)
     {

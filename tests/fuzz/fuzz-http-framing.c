@@ -2,11 +2,11 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* A message ends in the same place, however it is cut into packets. */
+/* A message ends at the same offset however it is split into packets. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
-  for (guint kind = 0; kind <= INF_HTTP_FRAMING_ANSWER_TO_HEAD; kind++)
+  for (guint kind = 0; kind <= INF_HTTP_FRAMING_HEAD_RESPONSE; kind++)
     {
       InfHttpFraming whole, cut;
       gsize n = 0;

@@ -3,7 +3,8 @@
 #include <glib.h>
 #include <stdlib.h>
 
-/* Whatever a server calls headers becomes one line of valid text, and a head that ends once. */
+/* Any response headers yield one line of valid UTF-8 JSON and a properly terminated archived
+ * header. */
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 
@@ -26,7 +27,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
 {
   InfHttpHead head = { .text = NULL };
   const char *text;
-  char why[64];
+  char reason[64];
   gsize size;
 
   for (gsize at = 0, length; at < size_bytes; at += length)
@@ -43,7 +44,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
   g_assert_null (memchr (text, '\n', size));
   text = g_bytes_get_data (archived, &size);
   g_assert_cmpmem (text + size - 4, 4, "\r\n\r\n", 4);
-  inf_http_head_find_refusal (&head, why, sizeof why);
+  inf_http_head_find_refusal (&head, reason, sizeof reason);
   inf_http_head_clear (&head);
   return 0;
 }

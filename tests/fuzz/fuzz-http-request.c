@@ -7,7 +7,7 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* One input is each part of a request: what says who sends it, and its body. */
+/* The input is used as each identifying header of a request, and as its body. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {

@@ -2,8 +2,8 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* Whatever is taken for an identity is written as it was read. Opening it is left out: it is slow
- * by design, and nothing decodes what libsodium has not authenticated. */
+/* Any accepted identity file re-encodes to the same bytes. Unlocking is not fuzzed: it is slow
+ * by design, and only data that libsodium has authenticated is decoded. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {

@@ -2,7 +2,7 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* What is taken for an invite, written again, is taken for the same one. */
+/* Any accepted invite survives re-encoding. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
@@ -11,10 +11,12 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 
   if (!invite)
     return 0;
-  g_autofree char *again_text = inf_invite_to_text (invite);
-  g_autoptr (InfInvite) again = inf_invite_from_text (again_text, NULL);
-  g_assert (again);
-  g_assert (inf_grid_id_equal (inf_invite_get_grid_id (invite), inf_invite_get_grid_id (again)));
-  g_assert (g_strv_equal (inf_invite_get_addresses (invite), inf_invite_get_addresses (again)));
+  g_autofree char *round_trip_text = inf_invite_to_text (invite);
+  g_autoptr (InfInvite) round_trip = inf_invite_from_text (round_trip_text, NULL);
+  g_assert (round_trip);
+  g_assert (
+      inf_grid_id_equal (inf_invite_get_grid_id (invite), inf_invite_get_grid_id (round_trip)));
+  g_assert (
+      g_strv_equal (inf_invite_get_addresses (invite), inf_invite_get_addresses (round_trip)));
   return 0;
 }

@@ -1,34 +1,34 @@
 #include "common/inf-wire.h"
 #include "grid/lease/inf-job-messages.h"
 
-/* The first byte says which decoder the rest is for. What is taken must survive being sent on. */
+/* The first byte selects the decoder. Any accepted message must survive re-encoding. */
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 
 static void
 try_prepare (GBytes *bytes)
 {
-  InfLeasePrepare prepare, again;
+  InfLeasePrepare prepare, round_trip;
 
   if (!inf_lease_prepare_decode (&prepare, bytes, NULL))
     return;
   g_autoptr (GBytes) sent = inf_lease_prepare_encode (&prepare);
-  g_assert_true (inf_lease_prepare_decode (&again, sent, NULL));
+  g_assert_true (inf_lease_prepare_decode (&round_trip, sent, NULL));
   inf_lease_prepare_clear (&prepare);
-  inf_lease_prepare_clear (&again);
+  inf_lease_prepare_clear (&round_trip);
 }
 
 static void
 try_prepared (GBytes *bytes)
 {
-  InfLeasePrepared prepared, again;
+  InfLeasePrepared prepared, round_trip;
 
   if (!inf_lease_prepared_decode (&prepared, bytes, NULL))
     return;
   g_autoptr (GBytes) sent = inf_lease_prepared_encode (&prepared);
-  g_assert_true (inf_lease_prepared_decode (&again, sent, NULL));
+  g_assert_true (inf_lease_prepared_decode (&round_trip, sent, NULL));
   inf_lease_prepared_clear (&prepared);
-  inf_lease_prepared_clear (&again);
+  inf_lease_prepared_clear (&round_trip);
 }
 
 static void
@@ -37,11 +37,11 @@ try_control (GBytes *bytes)
   InfLeasePayload payload;
   InfLeaseChecked checked;
   InfLeasePaid paid;
-  InfLeaseMoved moved;
+  InfLeaseProgress progress;
   InfLeaseStop stop;
   InfLeaseStopped stopped;
-  InfLeaseLook look;
-  InfSlotWish wish;
+  InfLeaseBrowse browse;
+  InfSlotReservation reservation;
   InfSlotOffer offer;
   guint8 id[INF_LEASE_ID_SIZE_BYTES];
 
@@ -53,13 +53,13 @@ try_control (GBytes *bytes)
     inf_lease_stop_clear (&stop);
   if (inf_lease_stopped_decode (&stopped, bytes, NULL))
     inf_lease_stopped_clear (&stopped);
-  if (inf_lease_look_decode (&look, bytes, NULL))
-    inf_lease_look_clear (&look);
-  inf_slot_wish_decode (&wish, bytes, NULL);
+  if (inf_lease_browse_decode (&browse, bytes, NULL))
+    inf_lease_browse_clear (&browse);
+  inf_slot_reservation_decode (&reservation, bytes, NULL);
   inf_slot_offer_decode (&offer, bytes, NULL);
   inf_lease_paid_decode (&paid, bytes, NULL);
-  if (inf_lease_moved_decode (&moved, bytes, NULL))
-    g_assert_cmpuint (moved.done_bytes, <=, moved.size_bytes);
+  if (inf_lease_progress_decode (&progress, bytes, NULL))
+    g_assert_cmpuint (progress.done_bytes, <=, progress.size_bytes);
   inf_lease_ref_decode (id, bytes, INF_KIND_LEASE_CHECK, NULL);
 }
 
@@ -75,7 +75,8 @@ try_headers (GBytes *bytes)
     g_assert_cmpuint (net.source_index, !=, net.destination_index);
 }
 
-/* The signature is made good here, as no fuzzer would find it; a member signs what it likes. */
+/* Signs the input, because a fuzzer cannot find a valid signature but a member can sign
+ * anything. */
 static void
 try_outputs (GBytes *statement)
 {

@@ -1,7 +1,7 @@
 #include "grid/job/inf-job.h"
 
-/* A job's spec and record as they come from disk, and a spec as it comes over D-Bus. The first byte
- * chooses. A job that is taken must also bear being moved. */
+/* Fuzzes a job's spec and record as stored on disk, and a spec as sent over D-Bus. The first
+ * byte selects the decoder. Any accepted job must also handle events. */
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 
@@ -24,8 +24,8 @@ try_spec (GBytes *bytes)
   if (!spec)
     return;
   g_autofree char *base = inf_job_spec_base_name (spec);
-  g_autoptr (GVariant) again = g_variant_ref_sink (inf_job_spec_to_variant (spec));
-  g_autoptr (InfJobSpec) copy = inf_job_spec_from_variant (again, NULL);
+  g_autoptr (GVariant) round_trip = g_variant_ref_sink (inf_job_spec_to_variant (spec));
+  g_autoptr (InfJobSpec) copy = inf_job_spec_from_variant (round_trip, NULL);
   g_assert_nonnull (copy);
 }
 

@@ -2,7 +2,7 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* An entry of anyone's must never bring an account out of balance, signed or not. */
+/* No entry, signed or not, may unbalance an account. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {

@@ -3,7 +3,7 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* Whatever a peer says, there is an error of the project's domain with a printable message. */
+/* Any input decodes to an error in the INF_ERROR domain with a valid UTF-8 message. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
@@ -14,7 +14,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   g_assert_cmpuint (error->code, <, INF_N_ERRORS);
   g_assert_true (g_utf8_validate (error->message, -1, NULL));
   g_autoptr (GBytes) encoded = inf_link_error_encode (error);
-  g_autoptr (GError) again = inf_link_error_decode (encoded);
-  g_assert_error (again, INF_ERROR, error->code);
+  g_autoptr (GError) round_trip = inf_link_error_decode (encoded);
+  g_assert_error (round_trip, INF_ERROR, error->code);
   return 0;
 }

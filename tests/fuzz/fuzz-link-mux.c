@@ -1,8 +1,8 @@
 #include "discovery/link/mux/inf-link-mux.h"
 
-/* Everything that a peer may send once a link is up. The first byte says which side dialed and in
- * what portions the rest arrives. The driver takes and answers whatever comes, as the real one
- * does, and the bounds that it relies on are checked. */
+/* Fuzzes the data that a peer sends on an established link. The first byte selects which side
+ * connected and the chunk size for the rest. The driver consumes and replies like the real one,
+ * and checks the bounds that it relies on. */
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 

@@ -4,13 +4,13 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* What is taken can be sent again, and means the same. */
+/* Any accepted request survives re-encoding. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
   g_autoptr (GBytes) bytes = g_bytes_new (data, size);
   g_auto (InfLinkOpen) open = { 0 };
-  g_auto (InfLinkOpen) again = { 0 };
+  g_auto (InfLinkOpen) round_trip = { 0 };
   g_autoptr (GError) error = NULL;
 
   if (!inf_link_open_decode (&open, bytes, &error))
@@ -20,8 +20,8 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
     }
   g_assert_cmpuint (strlen (open.name), <=, INF_LINK_NAME_MAX_BYTES);
   g_autoptr (GBytes) encoded = inf_link_open_encode (&open);
-  g_assert_true (inf_link_open_decode (&again, encoded, &error));
-  g_assert_cmpstr (open.name, ==, again.name);
-  g_assert_true (g_bytes_equal (open.header, again.header));
+  g_assert_true (inf_link_open_decode (&round_trip, encoded, &error));
+  g_assert_cmpstr (open.name, ==, round_trip.name);
+  g_assert_true (g_bytes_equal (open.header, round_trip.header));
   return 0;
 }

@@ -12,8 +12,8 @@ try_accusation (GBytes *bytes, const InfGrid *grid, const InfPublicKey *key)
 
   if (!inf_accusation_decode (bytes, &accusation, &age_us))
     return;
-  g_autoptr (GBytes) again = inf_accusation_encode (&accusation, age_us);
-  g_assert (g_bytes_equal (bytes, again));
+  g_autoptr (GBytes) round_trip = inf_accusation_encode (&accusation, age_us);
+  g_assert (g_bytes_equal (bytes, round_trip));
   inf_accusation_verify (&accusation, grid, key);
 }
 
@@ -24,12 +24,12 @@ try_heartbeat (GBytes *bytes, const InfGrid *grid, const InfPublicKey *key)
 
   if (!inf_heartbeat_decode (bytes, &heartbeat))
     return;
-  g_autoptr (GBytes) again = inf_heartbeat_encode (&heartbeat);
-  g_assert (g_bytes_equal (bytes, again));
+  g_autoptr (GBytes) round_trip = inf_heartbeat_encode (&heartbeat);
+  g_assert (g_bytes_equal (bytes, round_trip));
   inf_heartbeat_verify (&heartbeat, grid, key);
 }
 
-/* What is taken for an accusation or a heartbeat is written the same again. */
+/* Any accepted accusation or heartbeat re-encodes to the same bytes. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {

@@ -15,7 +15,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
   for (guint i = 0; i < manifest->outputs->len; i++)
     g_assert_true (inf_job_path_is_safe (((InfManifestOutput *)manifest->outputs->pdata[i])->path));
   g_autofree char *json = inf_manifest_to_json (manifest);
-  g_autoptr (InfManifest) again = inf_manifest_from_json (json, -1, NULL);
-  g_assert_nonnull (again);
+  g_autoptr (InfManifest) round_trip = inf_manifest_from_json (json, -1, NULL);
+  g_assert_nonnull (round_trip);
   return 0;
 }

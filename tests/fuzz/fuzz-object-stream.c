@@ -2,7 +2,8 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* Whatever is said of an object holds, and it does not matter in which pieces it comes. */
+/* Checks that the announced sizes hold, and returns the number of events, which must not depend
+ * on the chunk size. */
 static guint
 read_in_pieces (const guint8 *data, gsize size, gsize piece)
 {

@@ -5,8 +5,8 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* An address, the length of its route's prefix, and the router. Whatever GLib takes for somebody's
- * inside is refused, in each way of writing an IPv4 address. */
+/* The input is an address, the prefix length of its route, and a gateway. Any address that GLib
+ * considers local or private must be refused, in every IPv4 notation. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
@@ -29,9 +29,9 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
       || g_inet_address_get_is_link_local (same) || g_inet_address_get_is_site_local (same)
       || g_inet_address_get_is_multicast (same))
     g_assert_false (is_global);
-  const char *obstacle = inf_outside_address_find_obstacle (&address, &route, &route.gateway, 1);
+  const char *reason = inf_outside_address_get_denial_reason (&address, &route, &route.gateway, 1);
   if (!is_global || route.prefix_length > 3 || memcmp (address.ip, route.gateway.ip, 16) == 0)
-    g_assert_nonnull (obstacle);
+    g_assert_nonnull (reason);
   if (is_ipv4)
     {
       memcpy (address.ip, translated, sizeof translated);

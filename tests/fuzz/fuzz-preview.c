@@ -4,31 +4,31 @@
 
 #include <string.h>
 
-/* The first byte is the width of a row, the second by how much the file shrinks after it was looked
- * through, the third the size of the pieces in which that is done; the rest is the file. */
+/* Byte 0 is the row width, byte 1 is how much the file shrinks after indexing, and byte 2 sets
+ * the chunk size for indexing. The rest is the file. */
 
 #define HEAD_BYTES 3
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 
-/* Returns: how many bytes of the file the row has */
+/* Returns the number of bytes of the file that are in @row. */
 static gsize
 check_row (const InfRowIndex *index, const guint8 *file, gsize n_bytes, guint row)
 {
-  InfRowPlace place;
+  InfRowLocation location;
   g_autofree char *text = NULL;
-  gsize n_there;
+  gsize n_available;
   gsize begin;
   gsize end;
 
-  g_assert (inf_row_index_locate (index, row, &place));
-  if (place.offset > n_bytes)
+  g_assert (inf_row_index_locate (index, row, &location));
+  if (location.offset > n_bytes)
     return 0;
-  n_there = MIN (inf_row_index_get_reach (index), n_bytes - (gsize)place.offset);
-  if (!inf_row_index_cut (index, &place, file + place.offset, n_there, &begin, &end))
+  n_available = MIN (inf_row_index_get_read_size (index), n_bytes - (gsize)location.offset);
+  if (!inf_row_index_cut (index, &location, file + location.offset, n_available, &begin, &end))
     return 0;
-  g_assert (begin <= end && end <= n_there);
-  text = inf_row_text_make (file + place.offset + begin, end - begin);
+  g_assert (begin <= end && end <= n_available);
+  text = inf_row_text_make (file + location.offset + begin, end - begin);
   g_assert (g_utf8_validate (text, -1, NULL) && !strchr (text, '\n'));
   return end - begin;
 }
@@ -85,7 +85,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
   for (gsize at = 0; at < n_bytes; at += piece)
     g_assert (inf_row_index_feed (index, file + at, MIN (piece, n_bytes - at)));
   check_kind (file, n_bytes);
-  /* every byte is in one row */
+  /* Every byte is in exactly one row. */
   g_assert (check_rows (index, file, n_bytes) + count_newlines (file, n_bytes) == n_bytes);
   g_assert (check_rows (unbroken, file, n_bytes) == n_bytes);
   check_rows (index, file, n_bytes - MIN (n_bytes, data[1]));

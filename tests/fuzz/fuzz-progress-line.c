@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* The first byte is the size of the pieces in which the rest arrives. */
+/* The first byte sets the size of the chunks in which the rest is fed. */
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 

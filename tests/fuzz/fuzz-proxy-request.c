@@ -4,8 +4,7 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* What a server gets has one head, in which nothing speaks to the proxy, and is for the host that
- * was looked at: asked for once more, it goes the same way. */
+/* A forwarded request has exactly one header block, one Host header and no Proxy-* headers. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {

@@ -3,13 +3,13 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* Whatever is taken for a record can be read to its last field. */
+/* Every field of an accepted record can be read. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
   static InfGrid *grid;
   InfAddress addresses[INF_RECORD_MAX_ADDRESSES];
-  InfRecordNeighbor neighbors[INF_RECORD_MAX_NEIGHBOrS];
+  InfRecordNeighbor neighbors[INF_RECORD_MAX_NEIGHBORS];
 
   if (!grid)
     grid = fuzz_grid ();
@@ -25,8 +25,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
     g_free (inf_address_to_text (&addresses[i]));
   guint n_neighbors = inf_record_get_neighbors (record, neighbors);
   for (guint i = 0; i < n_neighbors; i++)
-    g_assert (neighbors[i].loss_permille <= 1000
-              || neighbors[i].loss_permille == INF_LOSS_UNKNOWN);
+    g_assert (neighbors[i].loss_permille <= 1000 || neighbors[i].loss_permille == INF_LOSS_UNKNOWN);
   g_assert (info->coordinate.error >= 0 && info->coordinate.error <= 1);
   inf_record_has_expired (record, FUZZ_NOW_UNIX_US);
   inf_record_verify (record);

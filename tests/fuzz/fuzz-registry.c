@@ -4,13 +4,13 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* What members and supernodes say about resources: the first byte chooses which of it. */
+/* Fuzzes the registry and search messages. The first byte selects the decoder. */
 
 static const InfPeerId sender = { .bytes = { 1, 2, 3 } };
 
-/* All that is told of a resource is printed somewhere, and some of it becomes a file's name. */
+/* All fields of a resource must be safe, because they are printed and some become file names. */
 static void
-assert_possible (GPtrArray *resources, guint max)
+assert_valid (GPtrArray *resources, guint max)
 {
   g_assert_cmpuint (resources->len, <=, max);
   for (guint i = 0; i < resources->len; i++)
@@ -31,10 +31,10 @@ try_update (GBytes *bytes)
 
   if (!inf_registry_update_decode (&update, bytes, &sender, NULL))
     return;
-  assert_possible (update.gone, INF_REGISTRY_UPDATE_MAX);
-  assert_possible (update.shared, INF_REGISTRY_UPDATE_MAX);
-  g_autoptr (GBytes) again = inf_registry_update_encode (&update, &sender);
-  g_assert_true (inf_registry_update_decode (&same, again, &sender, NULL));
+  assert_valid (update.gone, INF_REGISTRY_UPDATE_MAX);
+  assert_valid (update.shared, INF_REGISTRY_UPDATE_MAX);
+  g_autoptr (GBytes) round_trip = inf_registry_update_encode (&update, &sender);
+  g_assert_true (inf_registry_update_decode (&same, round_trip, &sender, NULL));
   g_assert_cmpuint (same.shared->len, ==, update.shared->len);
 }
 
@@ -47,32 +47,32 @@ try_updated (GBytes *bytes)
 }
 
 static void
-try_question (GBytes *bytes)
+try_query (GBytes *bytes)
 {
   guint64 number;
-  g_auto (GStrv) terms = inf_question_decode (bytes, &number);
+  g_auto (GStrv) terms = inf_search_query_decode (bytes, &number);
 
   if (!terms)
     return;
-  g_autoptr (GBytes) again = inf_question_encode (number, (const char *const *)terms);
-  g_assert_true (g_bytes_equal (again, bytes));
+  g_autoptr (GBytes) round_trip = inf_search_query_encode (number, (const char *const *)terms);
+  g_assert_true (g_bytes_equal (round_trip, bytes));
 }
 
 static void
-try_answer (GBytes *bytes)
+try_response (GBytes *bytes)
 {
   guint64 number;
   gboolean has_more;
-  g_autoptr (GPtrArray) found = inf_answer_decode (bytes, &sender, &number, &has_more);
+  g_autoptr (GPtrArray) found = inf_search_response_decode (bytes, &sender, &number, &has_more);
 
   if (found)
-    assert_possible (found, INF_SEARCH_MAX_FOUND);
+    assert_valid (found, INF_SEARCH_MAX_FOUND);
 }
 
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
-  static void (*const tries[]) (GBytes *) = { try_update, try_updated, try_question, try_answer };
+  static void (*const tries[]) (GBytes *) = { try_update, try_updated, try_query, try_response };
 
   if (size == 0)
     return 0;

@@ -2,7 +2,7 @@
 
 #include <glib.h>
 
-/* The last line is the path that is asked for. */
+/* The last line is the requested path, and the rest is robots.txt. */
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 

@@ -4,7 +4,7 @@
 #include "discovery/table/inf-dht-proof.h"
 #include "discovery/table/inf-dht-replica.h"
 
-/* The first byte says which decoder the rest is for. What is taken must survive being sent on. */
+/* The first byte selects the decoder. Any accepted message must survive re-encoding. */
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes);
 
@@ -12,24 +12,24 @@ static void
 try_request (GBytes *bytes)
 {
   g_auto (InfDhtRequest) request = { 0 };
-  g_auto (InfDhtRequest) again = { 0 };
+  g_auto (InfDhtRequest) round_trip = { 0 };
 
   if (!inf_dht_request_decode (&request, bytes, NULL))
     return;
   g_autoptr (GBytes) sent = inf_dht_request_encode (&request);
-  g_assert_true (inf_dht_request_decode (&again, sent, NULL));
+  g_assert_true (inf_dht_request_decode (&round_trip, sent, NULL));
 }
 
 static void
 try_reply (GBytes *bytes)
 {
   g_auto (InfDhtReply) reply = { 0 };
-  g_auto (InfDhtReply) again = { 0 };
+  g_auto (InfDhtReply) round_trip = { 0 };
 
   if (!inf_dht_reply_decode (&reply, bytes, NULL))
     return;
   g_autoptr (GBytes) sent = inf_dht_reply_encode (&reply);
-  g_assert_true (inf_dht_reply_decode (&again, sent, NULL));
+  g_assert_true (inf_dht_reply_decode (&round_trip, sent, NULL));
 }
 
 static void
@@ -87,7 +87,7 @@ on_changed (const char *key, gpointer user_data)
 {
 }
 
-/* The rows of a damaged store */
+/* Loads the input as the rows of a damaged database. */
 static void
 try_rows (GBytes *bytes)
 {

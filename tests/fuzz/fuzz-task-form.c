@@ -2,7 +2,7 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* A file of a task's: whatever is taken can be described. */
+/* Any accepted .task file can be described. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {

@@ -6,8 +6,8 @@
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* Nothing is taken for a voucher, a bill or a settlement that does not keep to the lease's price,
- * and no bytes are taken for two of them. */
+/* An accepted voucher, bill or settlement must match the lease's price, and no input may be
+ * accepted as more than one of them. */
 int
 LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
 {
@@ -16,26 +16,26 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size)
   InfVoucher voucher;
   InfBill bill;
   InfSettlement settlement;
-  guint n_taken = 0;
+  guint n_accepted = 0;
 
   if (!lease)
     lease = fixture_lease (PRICE);
   if (inf_voucher_verify (&voucher, bytes, lease, NULL))
     {
       g_assert_cmpuint (voucher.cumulative_ucredits, ==, inf_price_cost (PRICE, voucher.covers_ms));
-      n_taken++;
+      n_accepted++;
     }
   if (inf_bill_verify (&bill, bytes, lease, NULL))
     {
       g_assert_cmpuint (bill.amount_ucredits, ==, inf_price_cost (PRICE, bill.served_ms));
-      n_taken++;
+      n_accepted++;
     }
   if (inf_settlement_verify (&settlement, bytes, lease, NULL))
     {
       g_assert_cmpuint (settlement.amount_ucredits, ==,
                         inf_price_cost (PRICE, settlement.served_ms));
-      n_taken++;
+      n_accepted++;
     }
-  g_assert_cmpuint (n_taken, <=, 1);
+  g_assert_cmpuint (n_accepted, <=, 1);
   return 0;
 }

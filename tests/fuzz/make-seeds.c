@@ -1,5 +1,4 @@
-/* Writes the first inputs of the identity and gossip corpora: one well-formed input of each kind.
- */
+/* Writes the seed inputs for the targets that need signed data: one valid input of each kind. */
 #include "common/inf-wire.h"
 #include "discovery/gossip/inf-gossip-state.h"
 #include "discovery/gossip/message/inf-accusation.h"
@@ -10,7 +9,7 @@
 #include "discovery/gossip/message/inf-record.h"
 #include "discovery/gossip/swim/inf-rumor-queue.h"
 #include "discovery/identity/inf-enrollment.h"
-#include "discovery/identity/inf-grid-order.h"
+#include "discovery/identity/inf-grid-command.h"
 #include "discovery/identity/inf-identity-file.h"
 #include "discovery/table/inf-dht-codec.h"
 #include "discovery/table/inf-dht-item.h"
@@ -20,10 +19,10 @@
 #include "grid/ledger/inf-account-head.h"
 #include "grid/ledger/inf-entry.h"
 #include "fuzz-grid.h"
-#include "grid/chat/inf-chat-answer.h"
+#include "grid/chat/inf-chat-response.h"
 #include "grid/chat/inf-chat-message.h"
 #include "grid/chat/inf-chat-pair-message.h"
-#include "grid/chat/inf-chat-place.h"
+#include "grid/chat/inf-chat-listing.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -121,22 +120,23 @@ write_probe (guint8 type)
   write_seed ("gossip", name, bytes);
 }
 
-/* The fuzzer's node is in its first run. */
+/* The fuzz target's node is in session 1. */
 static void
 write_hellos (GBytes *certificate, GBytes *record)
 {
-  const InfHello ask = { .type = INF_HELLO_ASK, .certificate = certificate, .record = record };
-  const InfHello answer = {
-    .type = INF_HELLO_ANSWER,
+  const InfHello hello_request
+      = { .type = INF_HELLO_REQUEST, .certificate = certificate, .record = record };
+  const InfHello response = {
+    .type = INF_HELLO_REPLY,
     .recipient_session = 1,
     .certificate = certificate,
     .record = record,
   };
-  g_autoptr (GBytes) ask_bytes = inf_hello_encode (&ask);
-  g_autoptr (GBytes) answer_bytes = inf_hello_encode (&answer);
+  g_autoptr (GBytes) request_bytes = inf_hello_encode (&hello_request);
+  g_autoptr (GBytes) response_bytes = inf_hello_encode (&response);
 
-  write_seed ("hello", "ask", ask_bytes);
-  write_seed ("hello", "answer", answer_bytes);
+  write_seed ("hello", "ask", request_bytes);
+  write_seed ("hello", "answer", response_bytes);
 }
 
 static void
@@ -192,17 +192,17 @@ write_digest (void)
 }
 
 static void
-write_news (void)
+write_rumors (void)
 {
   g_autoptr (InfKeypair) founder = fuzz_keypair (1);
   g_autoptr (InfGrid) grid = fuzz_grid ();
   g_autoptr (InfRevocations) revocations = inf_revocations_add (NULL, founder, grid, 44, NULL);
   g_auto (InfProbe) probe = {
-    .type = INF_PROBE_NEWS,
+    .type = INF_PROBE_GOSSIP,
     .records = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref),
     .revocations = g_bytes_ref (inf_revocations_get_bytes (revocations)),
   };
-  guint8 briefs[33] = { INF_RUMOr_BRIEFS, 9, 8, 7 };
+  guint8 briefs[33] = { INF_RUMOR_BRIEFS, 9, 8, 7 };
 
   g_ptr_array_add (probe.records, g_bytes_new (briefs, sizeof briefs));
   g_autoptr (GBytes) probe_bytes = inf_probe_encode (&probe);
@@ -216,10 +216,11 @@ write_identity (void)
   g_autoptr (InfKeypair) joiner = fuzz_keypair (9);
   g_autoptr (InfMembership) membership = fuzz_membership (1);
   g_autoptr (InfCertificate) certificate = fuzz_certificate (2);
-  g_autoptr (InfInviteBook) book = inf_invite_book_new ();
+  g_autoptr (InfInviteStore) store = inf_invite_store_new ();
   InfGrid *grid = inf_membership_get_grid (membership);
   g_autoptr (InfRevocations) revocations = inf_revocations_add (NULL, founder, grid, 44, NULL);
-  g_autoptr (GBytes) news = inf_revocations_news_encode (inf_revocations_get_bytes (revocations));
+  g_autoptr (GBytes) update
+      = inf_revocations_update_encode (inf_revocations_get_bytes (revocations));
   const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES] = "fuzzed";
   const char *addresses[] = { "192.0.2.1:7848", "[2001:db8::1]:7848", NULL };
   g_autoptr (InfInvite) invite = inf_invite_new (grid, inf_grid_get_founder (grid), addresses,
@@ -228,29 +229,29 @@ write_identity (void)
   g_autoptr (GBytes) token_bytes = g_bytes_new_take (token, strlen (token));
 
   const InfInviteTerms once = { G_USEC_PER_SEC, 1, TRUE };
-  inf_invite_book_create (book, secret, FUZZ_NOW_UNIX_US, &once, NULL);
+  inf_invite_store_add (store, secret, FUZZ_NOW_UNIX_US, &once, NULL);
   g_autoptr (GBytes) request = inf_enrollment_request_new (joiner, invite, "joiner", NULL);
   g_autoptr (GBytes) reply
-      = inf_enrollment_answer (membership, book, request, FUZZ_NOW_UNIX_US, NULL);
+      = inf_enrollment_handle_request (membership, store, request, FUZZ_NOW_UNIX_US, NULL);
   write_seed ("certificate", "certificate", inf_certificate_get_bytes (certificate));
   write_seed ("certificate", "revocations", inf_revocations_get_bytes (revocations));
-  write_seed ("gossip", "revocations", news);
+  write_seed ("gossip", "revocations", update);
   write_seed ("invite", "token", token_bytes);
   write_seed ("enrollment", "request", request);
   write_seed ("enrollment", "reply", reply);
 
-  const InfGridOrder order = { INF_GRID_ORDER_INVITE, .n_uses = 30 };
-  g_autoptr (GBytes) order_bytes = inf_grid_order_encode (&order);
+  const InfGridCommand order = { INF_GRID_COMMAND_INVITE, .n_uses = 30 };
+  g_autoptr (GBytes) order_bytes = inf_grid_command_encode (&order);
   write_seed ("enrollment", "order", order_bytes);
 }
 
 static void
 write_datagrams (void)
 {
-  g_autoptr (InfKeypair) stranger = fuzz_keypair (7);
+  g_autoptr (InfKeypair) outsider = fuzz_keypair (7);
   g_autoptr (InfGrid) grid = fuzz_grid ();
   g_autoptr (InfKeypair) founder = fuzz_keypair (1);
-  g_autoptr (InfSealer) sealer = inf_sealer_new (stranger, grid, 5);
+  g_autoptr (InfSealer) sealer = inf_sealer_new (outsider, grid, 5);
   g_autoptr (GBytes) payload = g_bytes_new_static ("not a hello", 11);
   g_autoptr (GBytes) pairwise
       = inf_sealer_seal (sealer, inf_keypair_get_public_key (founder), payload);
@@ -293,7 +294,7 @@ write_identity_files (void)
   write_seed ("identity-file", "sealed", sealed_bytes);
 }
 
-/* Two answers, as fuzz-coordinate reads them. */
+/* Writes two replies in the format that fuzz-coordinate reads. */
 static void
 write_coordinates (void)
 {
@@ -321,7 +322,7 @@ write_gossip_state (void)
     .certificate = g_bytes_ref (inf_certificate_get_bytes (certificate)),
     .record = make_record (3),
   };
-  const InfGossipStateSeed seed = { .address = address, .is_typed = TRUE };
+  const InfGossipStateSeed seed = { .address = address, .is_manual = TRUE };
   g_auto (InfGossipState) state = {
     .incarnation = 64,
     .session = FUZZ_NOW_UNIX_US,
@@ -336,7 +337,7 @@ write_gossip_state (void)
   write_seed ("gossip-state", "state", bytes);
 }
 
-/* The first byte chooses the decoder: see fuzz-table.c and fuzz-chat.c. */
+/* The first byte selects the decoder; see fuzz-table.c and fuzz-chat.c. */
 static void
 write_chosen_seed (const char *target, guint8 decoder, const char *name, GBytes *bytes)
 {
@@ -426,36 +427,37 @@ write_chat (void)
   g_autoptr (InfKeypair) guest = fuzz_keypair (2);
   g_autoptr (InfCertificate) certificate = fuzz_certificate (2);
   g_autoptr (InfGrid) grid = fuzz_grid ();
-  g_autoptr (InfChatCharter) charter
-      = inf_chat_charter_new (founder, inf_grid_get_id (grid), "lobby", FUZZ_NOW_UNIX_US, NULL);
+  g_autoptr (InfChatDescriptor) descriptor
+      = inf_chat_descriptor_new (founder, inf_grid_get_id (grid), "lobby", FUZZ_NOW_UNIX_US, NULL);
   InfChatMessage *message
-      = inf_chat_message_new (guest, charter->id, INF_CHAT_SAID, NULL, 1, "hello", NULL);
+      = inf_chat_message_new (guest, descriptor->id, INF_CHAT_MESSAGE, NULL, 1, "hello", NULL);
   g_autoptr (InfChatEntry) entry = inf_chat_entry_new (1, FUZZ_NOW_UNIX_US, message, certificate);
-  g_autoptr (GBytes) say = inf_chat_frame_encode (
-      INF_CHAT_SAY, g_variant_new ("(@ay)", inf_wire_variant_from_bytes (message->bytes)));
+  g_autoptr (GBytes) frame = inf_chat_frame_encode (
+      INF_CHAT_SEND, g_variant_new ("(@ay)", inf_wire_variant_from_bytes (message->bytes)));
   g_autoptr (GByteArray) stream = g_byte_array_new ();
-  const guint32 length = GUINT32_TO_LE ((guint32)g_bytes_get_size (say));
-  g_autoptr (GPtrArray) places
-      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_place_free);
-  InfChatPlace *place = inf_chat_place_new (charter);
-  const InfChatAnswer answer = { .server = *inf_keypair_get_peer_id (founder) };
+  const guint32 length = GUINT32_TO_LE ((guint32)g_bytes_get_size (frame));
+  g_autoptr (GPtrArray) listings
+      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_listing_free);
+  InfChatListing *listing = inf_chat_listing_new (descriptor);
+  const InfChatResponse response = { .server = *inf_keypair_get_peer_id (founder) };
   const guint8 job_id[INF_JOB_ID_SIZE_BYTES] = { 1 };
 
   g_byte_array_append (stream, (const guint8 *)&length, sizeof length);
-  g_byte_array_append (stream, g_bytes_get_data (say, NULL), (guint)g_bytes_get_size (say));
-  g_ptr_array_add (place->people, inf_chat_seen_new ("elm", INF_CHAT_BY_MPI, FUZZ_NOW_UNIX_US));
-  g_ptr_array_add (places, place);
+  g_byte_array_append (stream, g_bytes_get_data (frame, NULL), (guint)g_bytes_get_size (frame));
+  g_ptr_array_add (listing->people,
+                   inf_chat_listed_member_new ("elm", INF_CHAT_BY_MPI, FUZZ_NOW_UNIX_US));
+  g_ptr_array_add (listings, listing);
   g_autoptr (GBytes) stream_bytes = g_bytes_new (stream->data, stream->len);
-  g_autoptr (GBytes) places_bytes = inf_chat_places_encode (places);
+  g_autoptr (GBytes) listings_bytes = inf_chat_listings_encode (listings);
   g_autoptr (GBytes) run
       = inf_chat_pair_message_encode (INF_CHAT_KIND_RUN, job_id, "orted", strlen ("orted"));
-  g_autoptr (GBytes) answer_bytes = inf_chat_answer_sign (&answer, guest);
+  g_autoptr (GBytes) response_bytes = inf_chat_response_sign (&response, guest);
   write_chosen_seed ("chat", 0, "stream", stream_bytes);
   write_chosen_seed ("chat", 1, "entry", entry->frame);
-  write_chosen_seed ("chat", 2, "charter", charter->bytes);
-  write_chosen_seed ("chat", 3, "places", places_bytes);
+  write_chosen_seed ("chat", 2, "charter", descriptor->bytes);
+  write_chosen_seed ("chat", 3, "places", listings_bytes);
   write_chosen_seed ("chat", 4, "run", run);
-  write_chosen_seed ("chat", 5, "answer", answer_bytes);
+  write_chosen_seed ("chat", 5, "answer", response_bytes);
 }
 
 int
@@ -475,7 +477,7 @@ main (int argc, char **argv)
   write_probe (INF_PROBE_NACK);
   write_introductions ();
   write_digest ();
-  write_news ();
+  write_rumors ();
   write_identity ();
   write_identity_files ();
   write_datagrams ();

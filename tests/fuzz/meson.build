@@ -1,4 +1,4 @@
-# A grid that is the same in every run, for targets whose inputs are signed.
+# A deterministic grid, for targets whose inputs are signed.
 fuzz_grid_dep = declare_dependency(
   link_with: static_library('fuzz-grid', 'fuzz-grid.c', dependencies: identity_dep),
   dependencies: gossip_dep)
@@ -6,8 +6,8 @@ fuzz_grid_dep = declare_dependency(
 executable('make-seeds', 'make-seeds.c', dependencies: [fuzz_grid_dep, table_dep, grid_chat_dep],
   build_by_default: false)
 
-# One target per decoder that reads other machines' bytes: fuzz-NAME.c, with its inputs in
-# corpus/NAME. Add a line here for a new one.
+# There is one target for each decoder of untrusted data: fuzz-NAME.c, with its inputs in
+# corpus/NAME. Add new targets here.
 fuzz_targets = {
   'account-head': [fuzz_grid_dep, grid_ledger_dep],
   'agent-request': grid_mpi_dep,

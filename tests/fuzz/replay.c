@@ -2,16 +2,16 @@
 
 #include <string.h>
 
-/* Stands in for libFuzzer where there is none: gives a fuzz target every file of its corpus as it
- * is, cut short at every length, and with every byte changed. Always the same, and fast enough for
- * a test. */
+/* Replaces libFuzzer in ordinary builds. Runs a fuzz target on each file of its corpus:
+ * unchanged, truncated at every length, and with every byte modified. This is deterministic and
+ * fast enough for a test. */
 
 int LLVMFuzzerTestOneInput (const guint8 *data, gsize size);
 
-/* Beyond this length only every so-manyth variant is tried. */
+/* For inputs longer than this, only every Nth offset is tried. */
 #define MAX_VARIANTS 512
 
-/* In memory of its own length, so that AddressSanitizer sees a read past the end. */
+/* Copies the input to a buffer of its exact size, so that AddressSanitizer detects overreads. */
 static void
 try_input (const guint8 *data, gsize size)
 {

@@ -1,7 +1,6 @@
-"""An app on a private display, driven as assistive technology drives it: by roles and names.
+"""Drives an app on a private display through AT-SPI, by accessible roles and names.
 
-A program that uses this runs under `session.sh`.
-"""
+Programs that use this module must run under `session.sh`."""
 
 import contextlib
 import os
@@ -25,7 +24,7 @@ KEY_ESCAPE = 0xff1b
 MOST_ROWS = 40
 CLASS_NAME = re.compile(r"^(Gtk|Adw|Inf)[A-Z]\w*$")
 
-# What a person acts on; each has to have a name.
+# Interactive roles, which must have an accessible name.
 CONTROLS = {
     Atspi.Role.PUSH_BUTTON, Atspi.Role.TOGGLE_BUTTON, Atspi.Role.CHECK_BOX, Atspi.Role.RADIO_BUTTON,
     Atspi.Role.TEXT, Atspi.Role.ENTRY, Atspi.Role.PASSWORD_TEXT, Atspi.Role.SPIN_BUTTON,
@@ -35,7 +34,7 @@ CONTROLS = {
 
 
 def wait_for(what, condition):
-    """What `condition` gives once it is true."""
+    """Polls `condition` and returns its first true value."""
     deadline = time.monotonic() + TIMEOUT_S
     while time.monotonic() < deadline:
         result = condition()
@@ -46,7 +45,8 @@ def wait_for(what, condition):
 
 
 class Steps:
-    """Each is a line of TAP, numbered on from `number`; the first that fails ends the test."""
+    """Reports each step as a TAP line, continuing from `number`. The first failure ends the
+    test."""
 
     def __init__(self, number=0):
         self.number = number
@@ -63,7 +63,7 @@ class Steps:
 
 
 def children(node):
-    """Those of an accessible; none where it has just gone."""
+    """Returns the children of an accessible, or none if it has disappeared."""
     try:
         return [child for child in (node.get_child_at_index(i) for i in range(node.get_child_count()))
                 if child]
@@ -87,7 +87,7 @@ def is_showing(node):
 
 
 def walk(node):
-    """An accessible and all below it that can be seen."""
+    """Iterates over an accessible and its visible descendants."""
     yield node
     for child in children(node):
         if is_showing(child):
@@ -95,8 +95,8 @@ def walk(node):
 
 
 def name_of(node):
-    """What it is called; nothing where there is none. GTK calls a labelled button twice, once with its mnemonic, and what has no name by
-    its class."""
+    """Returns the accessible name, or "". Removes GTK's duplicate mnemonic label and its
+    fallback to the class name."""
     if not node:
         return ""
     try:
@@ -119,7 +119,7 @@ def role_of(node):
 
 
 def _wait_for_display():
-    """xvfb-run does not always wait until its server listens."""
+    """Waits for the X server, because xvfb-run does not always do so."""
     number = os.environ["DISPLAY"].lstrip(":").split(".")[0]
     deadline = time.monotonic() + TIMEOUT_S
     while time.monotonic() < deadline:
@@ -131,12 +131,12 @@ def _wait_for_display():
 
 
 class App:
-    """With `with`: `command` runs, and is ended when the block is left. One that is hidden has no window yet."""
+    """A context manager that runs `command`. With `is_hidden`, it does not wait for a window."""
 
     def __init__(self, command, environment, is_hidden=False):
         self.command = command
         self.is_hidden = is_hidden
-        # Criticals are looked for at the end: made fatal, the first would hide the others.
+        # Check for criticals at exit. If they were fatal, the first would hide the others.
         self.environment = {**os.environ, **environment, "G_DEBUG": ""}
         self.errors = None
         self.process = None
@@ -179,13 +179,13 @@ class App:
         return None
 
     def wait(self, what, condition):
-        """What `condition` gives once it is true."""
+        """Polls `condition` and returns its first true value."""
         deadline = time.monotonic() + TIMEOUT_S
         is_last = False
         while not is_last:
-            # one look can take all the time, where it asks for what has just gone
+            # Querying a destroyed object can use up the whole timeout, so always poll once more.
             is_last = time.monotonic() > deadline
-            # what is remembered of the tree is not always told to have changed
+            # The AT-SPI cache is not always invalidated when the tree changes.
             if self.root:
                 self.root.clear_cache()
             result = condition()
@@ -208,7 +208,7 @@ class App:
         return None
 
     def texts(self):
-        """All that can be read."""
+        """Returns all visible accessible names."""
         return [name_of(node) for node in walk(self.root) if name_of(node)]
 
     def shows(self, text):
@@ -218,7 +218,7 @@ class App:
         self.wait(f"“{text}”", lambda: self.shows(text))
 
     def press(self, name):
-        """The button, tab or switch of that name, once it can be pressed."""
+        """Presses the named button, tab or switch once it is sensitive."""
         def pressed():
             for node in walk(self.root):
                 if name_of(node) != name or role_of(node) not in CONTROLS:
@@ -231,20 +231,20 @@ class App:
         self.wait(f"a button “{name}”", pressed)
 
     def activate_row(self, name):
-        """The row of a list of that name, as a person with a keyboard comes to it."""
+        """Moves to the named list row with the keyboard and activates it."""
         self.wait(f"a row “{name}”", lambda: self.find(name, {Atspi.Role.LIST_ITEM}))
         for _ in range(MOST_ROWS):
             before = self.focused()
             if name_of(before) == name:
                 self.key(KEY_RETURN)
                 return
-            # through what there is, and down the lists
+            # Use Down within lists and Tab elsewhere.
             self.key(KEY_DOWN if role_of(before) == Atspi.Role.LIST_ITEM else KEY_TAB)
             self.wait("another focus", lambda: self.focused() != before)
         raise AssertionError(f"the keyboard does not lead to “{name}”")
 
     def select(self, list_name, name):
-        """The item of that name, in a list where selecting is choosing."""
+        """Selects the named item in a list."""
         def selected():
             node = self.find(list_name, {Atspi.Role.LIST})
             names = [name_of(child) for child in children(node)] if node else []
@@ -252,17 +252,17 @@ class App:
         self.wait(f"an item “{name}” of “{list_name}”", selected)
 
     def focused(self):
-        """What has the focus of the keyboard."""
+        """Returns the accessible that has the keyboard focus."""
         windows = [window for window in children(self.root) if has_state(window, Atspi.StateType.ACTIVE)]
         return next((node for window in windows for node in walk(window)
                      if has_state(node, Atspi.StateType.FOCUSED)), None)
 
     def key(self, keyval):
-        """Presses a key of the keyboard, wherever the focus is."""
+        """Sends a key press to the focused widget."""
         assert Atspi.generate_keyboard_event(keyval, None, Atspi.KeySynthType.SYM)
 
     def read(self, name):
-        """What is in the entry of that name."""
+        """Returns the text of the named entry."""
         for node in walk(self.root):
             if name_of(node) != name:
                 continue
@@ -273,20 +273,20 @@ class App:
         return None
 
     def register(self, passphrase, remember=False):
-        """On the page where somebody new begins, of either app."""
+        """Registers an identity on the welcome page of either app."""
         self.type("Passphrase", passphrase)
-        self.type("Passphrase Again", passphrase)
+        self.type("Confirm Passphrase", passphrase)
         if remember:
-            self.press("Remember on This Computer")
+            self.press("Remember Passphrase")
         self.press("Register")
         self.wait_shows("Join a Grid")
 
-    def found_grid(self):
-        self.type("Name of the Grid", "wood")
-        self.press("Found a Grid")
+    def create_grid(self):
+        self.type("Grid Name", "wood")
+        self.press("Create Grid")
 
     def type_location(self, title, path):
-        """In the dialog of that title that asks for a file: a slash begins its path."""
+        """Enters a path in the named file chooser. Typing "/" opens its location entry."""
         dialog = self.wait(f"a dialog “{title}” with the focus", lambda: next(
             (window for window in children(self.root) if name_of(window) == title
              and any(has_state(node, Atspi.StateType.FOCUSED) for node in walk(window))), None))
@@ -301,11 +301,11 @@ class App:
         return Atspi.Text.get_text(text, 0, text.get_character_count()) if text and node.get_editable_text_iface() else None
 
     def choose(self, name, item):
-        """In the row of that name, which opens a list of what there is to choose."""
+        """Selects `item` in the named drop-down row."""
         self.press(name)
         self.wait(f"“{item}” to choose", lambda: self.find(item))
         self.go_to(item)
-        # With GTK 4.18, what has the focus there is not always what is selected.
+        # With GTK 4.18, the focused item is not always the selected one.
         row = self.focused()
         selection = row.get_parent().get_selection_iface() if role_of(row) == Atspi.Role.LIST_ITEM else None
         if selection and not has_state(row, Atspi.StateType.SELECTED):
@@ -313,7 +313,7 @@ class App:
         self.key(KEY_RETURN)
 
     def go_to(self, text):
-        """By the keyboard to what says that: through what there is, and down the lists."""
+        """Moves the focus to the widget that shows `text`, using Down and Tab."""
         onward = KEY_DOWN
         for _ in range(MOST_ROWS):
             before = self.focused()
@@ -328,7 +328,7 @@ class App:
         raise AssertionError(f"the keyboard does not lead to “{text}”")
 
     def tab_to(self, name):
-        """By Tab alone, which changes no number on its way."""
+        """Moves the focus with Tab only, because arrow keys would change spin buttons."""
         for _ in range(MOST_ROWS):
             before = self.focused()
             if name_of(before) == name:
@@ -338,7 +338,7 @@ class App:
         raise AssertionError(f"Tab does not lead to “{name}”")
 
     def has_moved(self, before):
-        """Whether the focus moves on, as it does at once where it does."""
+        """Returns whether the focus leaves `before` within a second."""
         deadline = time.monotonic() + 1
         while time.monotonic() < deadline:
             if self.focused() != before:
@@ -347,12 +347,12 @@ class App:
         return False
 
     def set_number(self, name, value):
-        """In the spin button of that name."""
+        """Sets the value of the named spin button."""
         node = self.wait(f"a number “{name}”", lambda: self.find(name, {Atspi.Role.SPIN_BUTTON}))
         assert node.get_value_iface().set_current_value(value)
 
     def type(self, name, text):
-        """Fills in the entry of that name, in the window that came last of those that have one."""
+        """Fills in the named entry, preferring the newest window."""
         def typed():
             for node in (node for window in reversed(children(self.root)) for node in walk(window)):
                 if name_of(node) != name:
@@ -365,13 +365,14 @@ class App:
         self.wait(f"an entry “{name}”", typed)
 
     def ask_for_closed_window(self):
-        """For one more than there are, as does whoever has counted them just before a dialog closed."""
+        """Requests a window index past the end, as a screen reader does when a dialog has just
+        closed."""
         self.root.clear_cache()
         self.root.get_child_at_index(self.root.get_child_count())
         assert self.process.poll() is None, f"the app ended with {self.process.returncode}"
 
     def unnamed(self):
-        """Controls that a screen reader could not tell of; GTK calls those by the name of their class."""
+        """Lists the controls that have no accessible name."""
         self.root.clear_cache()
         return [f"{role_of(node).value_nick} below “{name_of(node.get_parent())}”"
                 for node in walk(self.root)
@@ -380,7 +381,7 @@ class App:
 
 @contextlib.contextmanager
 def serve_contract(program, home, *options):
-    """infinityd's contract at `home`, by a program that plays it; gives its process."""
+    """Runs a mock infinityd in `home` and yields its process."""
     process = subprocess.Popen([program, *options], env={**os.environ, "INFINITY_HOME": home})
     try:
         yield process
@@ -390,7 +391,7 @@ def serve_contract(program, home, *options):
 
 
 class AccessibleReport:
-    """TAP: a line for each screen, which fails where a control on it has no name, or looking at it ends the app."""
+    """Prints a TAP line per page, which fails if a control is unnamed or the app crashes."""
 
     def __init__(self):
         self.number = 0

@@ -3,13 +3,13 @@
 #include <glib-unix.h>
 #include <stdlib.h>
 
-/* infinityd's contract in a program of its own, for tests and benchmarks that run the real app:
+/* A mock infinityd for tests and benchmarks that run the real host app:
  *
  *   host-node [--sign-in | --ready] [--peers N] [--past N] [--changes N]
  *
- * serves $INFINITY_HOME until it is ended: one who hosts two jobs; with --ready, none; with
- * --sign-in, a new one. CHANGES peers change each second; of these and of samples who subscribed is
- * told. */
+ * Serves $INFINITY_HOME until it is terminated. By default the node hosts two jobs; with --ready
+ * it hosts none, and with --sign-in it is unregistered. --changes sets how many peers change per
+ * second. Peer changes and samples are sent only to subscribers. */
 
 static gboolean starts_unregistered;
 static gboolean starts_ready;

@@ -8,15 +8,15 @@ on_answer (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   const char *answer;
 
   g_variant_get (parameter, "(&s&s)", &id, &answer);
-  inf_host_model_answer (fixture->model, id, answer);
+  inf_host_model_respond (fixture->model, id, answer);
 }
 
-static const GActionEntry app_actions[] = { { "answer-request", on_answer, "(ss)" } };
+static const GActionEntry app_actions[] = { { "respond-to-request", on_answer, "(ss)" } };
 
 void
 inf_host_fixture_set_up (InfHostFixture *fixture, gconstpointer data)
 {
-  /* what an application does for its icon */
+  /* GtkApplication normally adds this path. */
   gtk_icon_theme_add_resource_path (gtk_icon_theme_get_for_display (gdk_display_get_default ()),
                                     "/org/infinitygrid/Host/icons");
   fixture->dir = inf_gui_test_make_dir ();
@@ -31,7 +31,7 @@ inf_host_fixture_set_up (InfHostFixture *fixture, gconstpointer data)
                                    G_N_ELEMENTS (app_actions), fixture);
 }
 
-/* What the node is told before this is there when the window opens. */
+/* Opens the window with the state that the mock node has been given so far. */
 void
 inf_host_fixture_open (InfHostFixture *fixture)
 {
@@ -44,7 +44,7 @@ inf_host_fixture_open (InfHostFixture *fixture)
   inf_gui_test_settle (fixture->root);
 }
 
-/* @page: as in inf_host_window_show_page() */
+/* @page is as for inf_host_window_show_page(). */
 void
 inf_host_fixture_open_page (InfHostFixture *fixture, const char *page)
 {
@@ -69,21 +69,21 @@ inf_host_fixture_tear_down (InfHostFixture *fixture, gconstpointer data)
   inf_gui_test_remove_dir (fixture->dir);
 }
 
-/* Takes the screenshots of the screen and state that are called @name. */
+/* Takes screenshots named @name. */
 void
 inf_host_fixture_shoot (InfHostFixture *fixture, const char *name)
 {
   inf_gui_test_screenshots (GTK_WINDOW (fixture->window), name);
 }
 
-/* @call: how it begins: "Host1.Pause ('time'" */
+/* @call is a prefix, such as "Host1.Pause ('time'". */
 gboolean
 inf_host_fixture_was_called (InfHostFixture *fixture, const char *call)
 {
   return inf_desktop_node_find_call (fixture->node, call) != NULL;
 }
 
-/* Returns: (transfer none) (nullable): the window in front of @parent */
+/* Returns (transfer none) the dialog above @parent, or %NULL. */
 GtkWidget *
 inf_host_fixture_find_dialog (GtkWidget *parent)
 {

@@ -7,7 +7,7 @@
 /**
  * InfHostFixture:
  *
- * The window of the host app in this process, on a node that has only the contract.
+ * The host app's window, running in the test process against a mock node.
  */
 typedef struct
 {
@@ -16,9 +16,9 @@ typedef struct
   InfService *service;
   InfHostModel *model;
   GSettings *settings;
-  GSimpleActionGroup *actions; /* those of the application */
+  GSimpleActionGroup *actions; /* stands in for the application's actions */
   InfHostWindow *window;
-  GtkWidget *root; /* the same */
+  GtkWidget *root; /* the window as a GtkWidget */
 } InfHostFixture;
 
 void inf_host_fixture_set_up (InfHostFixture *fixture, gconstpointer data);

@@ -2,11 +2,11 @@
 
 #include <math.h>
 
-/* Situations of a host, as infinityd would tell of them. */
+/* Mock node states for the host app. */
 
 #define SINCE (g_get_real_time () - 754 * (gint64)G_USEC_PER_SEC)
 
-/* Nobody is registered yet. */
+/* An unregistered node. */
 void
 inf_host_scenario_register (InfDesktopNode *node)
 {
@@ -23,12 +23,12 @@ set_policy (InfDesktopNode *node)
       "{'hosting': <true>, 'slots': <@u 6>, 'memory-bytes': <@t 8589934592>,"
       " 'disk-bytes': <@t 21474836480>, 'price': <@t 1000>, 'max-seconds': <@u 14400>,"
       " 'offers': <''>, 'hours': <@a(uuu) []>, 'idle-minutes': <@u 10>, 'mains-only': <true>,"
-      " 'busy-percent': <@u 0>, 'internet': <'example.org'>, 'clients': <'ask'>,"
+      " 'busy-percent': <@u 0>, 'internet': <'example.org'>, 'submitters': <'ask'>,"
       " 'allowed': <['oakoakoakoak23456723456723']>, 'when-paused': <'finish'>,"
       " 'inhibit-suspend': <true>}");
 }
 
-/* A sealed identity, signed in and connected; it waits for a job. */
+/* A signed-in, connected node with a passphrase and no jobs. */
 void
 inf_host_scenario_ready (InfDesktopNode *node)
 {
@@ -70,7 +70,7 @@ make_lease (const char *id, const char *client, const char *program, const char 
 
   g_variant_dict_init (&dict, NULL);
   g_variant_dict_insert (&dict, "id", "s", id);
-  g_variant_dict_insert (&dict, "client-name", "s", client);
+  g_variant_dict_insert (&dict, "submitter-name", "s", client);
   g_variant_dict_insert (&dict, "program", "s", program);
   g_variant_dict_insert (&dict, "state", "s", state);
   g_variant_dict_insert (&dict, "slots", "u", 2);
@@ -85,7 +85,7 @@ make_lease (const char *id, const char *client, const char *program, const char 
   return g_variant_dict_end (&dict);
 }
 
-/* Two jobs of others run. */
+/* The node hosts two jobs. */
 void
 inf_host_scenario_hosting (InfDesktopNode *node)
 {
@@ -111,7 +111,7 @@ inf_host_scenario_hosting (InfDesktopNode *node)
     g_variant_unref (running[i]);
 }
 
-/* @n_peers: besides this computer */
+/* @n_peers does not include this node. */
 void
 inf_host_scenario_add_peers (InfDesktopNode *node, guint n_peers)
 {
@@ -136,7 +136,7 @@ inf_host_scenario_add_peers (InfDesktopNode *node, guint n_peers)
           "{'id': <'%s'>, 'name': <'%s'>, 'state': <'%s'>, 'address': <'%s'>, 'cores': <@u %u>,"
           " 'memory-bytes': <@t %" G_GUINT64_FORMAT ">, 'slots-total': <@u 8>,"
           " 'slots-free': <@u %u>, 'price': <@t %u>, 'hosting': <%s>,"
-          " 'rtt-us': <@x %" G_GINT64_FORMAT ">, 'heard-ms': <@x 200>, 'os': <'Debian 12'>,"
+          " 'rtt-us': <@x %" G_GINT64_FORMAT ">, 'last-seen-ms': <@x 200>, 'os': <'Debian 12'>,"
           " 'neighbors': <[('%s', @x 400, @i 0)]>}",
           id, name, states[i % G_N_ELEMENTS (states)], address, 4 + i % 3 * 4,
           (guint64)(8 << (i % 3)) << 30, i % 9, 500 + i % 5 * 250, i % 4 == 3 ? "false" : "true",
@@ -179,19 +179,20 @@ inf_host_scenario_add_past (InfDesktopNode *node, guint n_leases)
   inf_desktop_node_answer_pages (node, "Host1.ListPastLeases", g_variant_builder_end (&leases));
 }
 
-/* Somebody wants to run something. */
+/* Adds a job request that awaits approval. */
 void
 inf_host_scenario_ask (InfDesktopNode *node)
 {
   GVariant *request = g_variant_new_parsed (
-      "({'id': <'request1'>, 'client': <'ashid'>, 'client-name': <'ash'>, 'program': <'lattice'>,"
+      "({'id': <'request1'>, 'submitter': <'ashid'>, 'submitter-name': <'ash'>, 'program': "
+      "<'lattice'>,"
       " 'slots': <@u 4>, 'memory-bytes': <@t 0>, 'seconds': <@u 3600>, 'price': <@t 1000>,"
-      " 'worth': <@t 3600000>},)");
+      " 'max-earnings': <@t 3600000>},)");
 
   inf_desktop_node_emit (node, "Host1.RequestAdded", request);
 }
 
-/* What is used and earned @second seconds after the first sample. */
+/* Emits the usage and earnings sample for @second seconds after the first one. */
 void
 inf_host_scenario_sample (InfDesktopNode *node, guint second)
 {

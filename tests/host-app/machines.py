@@ -1,4 +1,4 @@
-"""Apps on virtual machines, and the others told from there what to do."""
+"""Runs GUI tests inside a lab and lets them run commands on the other lab machines."""
 
 import json
 import os
@@ -11,8 +11,8 @@ SESSION = [os.path.join(os.path.dirname(os.path.realpath(__file__)), "session.sh
 
 
 class Lab:
-    """Virtual machines, as the program outside of them sees them. An app, its display and its bus are on one of
-    `hosts`; what that wants done on another it asks for on its standard output."""
+    """The outer side of a lab test. The app runs on one of `hosts` and requests commands on
+    other machines through its standard output."""
 
     def __init__(self, infinity, name, hosts):
         self.infinity = os.path.abspath(infinity)
@@ -24,7 +24,7 @@ class Lab:
                               stdin=subprocess.DEVNULL, text=True, check=True).stdout
 
     def __enter__(self):
-        # A lab's hosts have a /tmp and a /home of their own, and a tree may lie in one.
+        # Lab hosts have a private /tmp and /home, which may hide the source tree.
         tests = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
         self._lab("start", "--name", self.name, "--hosts", str(len(self.hosts)), "--share", tests)
         return self
@@ -36,13 +36,13 @@ class Lab:
         return [self.infinity, "lab", "exec", "--name", self.name, host, "--", *command]
 
     def carry(self, path, source, target):
-        """A file from one machine to another, as on a stick."""
+        """Copies a file from one machine to another."""
         content = subprocess.run(self.command(source, "cat", path), check=True, stdin=subprocess.DEVNULL,
                                  stdout=subprocess.PIPE).stdout
         subprocess.run(self.command(target, "tee", path), check=True, input=content, stdout=subprocess.DEVNULL)
 
     def serve(self, process):
-        """Prints what the test inside prints, and does what it asks for."""
+        """Relays the inner test's output and runs the commands that it requests."""
         for line in process.stdout:
             asked = ASKED.match(line)
             if not asked:
@@ -55,14 +55,14 @@ class Lab:
         return process.wait()
 
     def drive(self, test, arguments):
-        """Starts the machines, and runs the program `test` again on the first, with --inside and `arguments`, the
-        paths of programs."""
+        """Starts the lab and reruns `test` on the first machine with --inside and the program
+        paths in `arguments`."""
         with self:
             return self.drive_on(self.hosts[0], test, "--inside", arguments)
 
     def drive_on(self, host, test, option, arguments):
-        """The same on the machine `host` of those that were started."""
-        # by the same Python, which has the bindings
+        """Runs `test` on `host` in a lab that is already started."""
+        # Use the same interpreter, which has the GObject bindings.
         inside = [*SESSION, sys.executable, os.path.abspath(test), option,
                   *[os.path.abspath(argument) for argument in arguments]]
         with subprocess.Popen(self.command(host, *inside), stdin=subprocess.PIPE,
@@ -71,7 +71,7 @@ class Lab:
 
 
 class Machines:
-    """The same, as the test on the machine `here` sees them."""
+    """The inner side of a lab test, running on the machine `here`."""
 
     def __init__(self, infinity, here):
         self.infinity = infinity

@@ -1,5 +1,5 @@
-# without a display
-foreach path : ['inf-host-words', 'sharing/inf-hours']
+# Tests that need no display.
+foreach path : ['inf-host-status', 'sharing/inf-hours']
   name = fs.name(path)
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: host_dep),
@@ -29,13 +29,13 @@ if xvfb_run.found()
   endforeach
 endif
 
-# for the benchmark
+# Used by the benchmarks.
 executable('scroll-probe', 'scroll-probe.c', dependencies: host_test_dep)
 host_node = executable('host-node', 'host-node.c', dependencies: host_test_dep)
 
-# the app itself, as a screen reader meets it: these need a session bus, and assistive technology
+# Tests that drive the real app through its accessibility tree. They need a session bus and AT-SPI.
 dbus_run_session = find_program('dbus-run-session', required: false)
-# Debian's own has the bindings, whatever else goes by that name
+# Prefer the system Python, which has the GObject bindings.
 python_gi = find_program('/usr/bin/python3', 'python3')
 has_atspi = run_command(python_gi, '-c',
   'import gi; gi.require_version("Atspi", "2.0")', check: false).returncode() == 0
@@ -53,7 +53,7 @@ if xvfb_run.found() and dbus_run_session.found() and has_atspi
     suite: 'gui', protocol: 'tap', env: session_env, depends: app_schemas, timeout: 180)
 endif
 
-# a session of its own, as it has to know where the app is installed
+# This test starts its own session, because the bus must know where the app is installed.
 gnome_keyring = find_program('gnome-keyring-daemon', required: false)
 if xvfb_run.found() and dbus_run_session.found() and has_atspi and gnome_keyring.found()
   test('host-desktop', python_gi,
@@ -61,7 +61,7 @@ if xvfb_run.found() and dbus_run_session.found() and has_atspi and gnome_keyring
     suite: ['gui', 'long'], protocol: 'tap', env: session_env, depends: [app_schemas, infinityd], timeout: 180)
 endif
 
-# what the test of tests/system drives
+# Run from tests/system.
 host_lab_test = xvfb_run.found() and dbus_run_session.found() and has_atspi
 host_lab_command = [files('test-host-lab.py'), infinity_host, infinity_exe]
 host_move_command = [files('test-host-move.py'), infinity_host, infinity_exe]

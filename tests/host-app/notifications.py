@@ -1,4 +1,4 @@
-"""What a desktop's shell does for notifications: it keeps them, has their buttons pressed, and takes them away."""
+"""A mock notification server that records notifications and can press their buttons."""
 
 import threading
 
@@ -23,7 +23,7 @@ CONTRACT = """<node><interface name="org.freedesktop.Notifications">
 
 
 class Notice:
-    """One of them: its texts, and what its buttons say."""
+    """A notification with its text and button labels."""
 
     def __init__(self, summary, body, actions):
         self.summary = summary
@@ -32,7 +32,7 @@ class Notice:
 
 
 class Notifications:
-    """The service, on the session bus, with `with`. `shown` are those that are on the screen, by number."""
+    """A context manager for the service. `shown` maps IDs to the current notifications."""
 
     def __init__(self):
         self.shown = {}
@@ -80,11 +80,11 @@ class Notifications:
             self._emit("NotificationClosed", GLib.Variant("(uu)", (number, reason)))
 
     def find(self, text):
-        """The number of one whose title has `text`."""
+        """Returns the ID of a notification whose title contains `text`."""
         return next((number for number, notice in list(self.shown.items()) if text in notice.summary), None)
 
     def press(self, number, button):
-        """Presses its button; it is closed then, as most shells do."""
+        """Presses a button and closes the notification, as most shells do."""
         name = self.shown[number].buttons[button]
         self._emit("ActionInvoked", GLib.Variant("(us)", (number, name)))
         self._close(number, 2)

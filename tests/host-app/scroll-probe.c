@@ -7,17 +7,15 @@
 
 #include <stdlib.h>
 
-/* Scrolls through a long list while it changes, a step each frame, for the benchmark:
+/* Benchmark that scrolls through a long, changing list, one step per frame:
  *
  *   scroll-probe peers|jobs N [WIDTH HEIGHT]
  *
- * prints the milliseconds that making a frame took (the median, the 99th of a hundred, the worst)
- * and how many frames came in a second.
- */
+ * Prints the median, 99th percentile and maximum frame time in milliseconds, and the frame rate. */
 
-/* of peers: a quarter of 5,000 each second */
+/* About a quarter of 5,000 peers change per second. */
 #define CHANGES_PER_FRAME 20
-/* a job ends here four times a second */
+/* Four jobs end per second. */
 #define FRAMES_PER_END 15
 
 typedef struct
@@ -41,7 +39,7 @@ change_peers (guint n_frames, gpointer user_data)
     }
 }
 
-/* What runs has its usage told, and now and then a job that ended joins those of the past. */
+/* Updates the usage of running jobs and periodically adds a past job. */
 static void
 change_jobs (guint n_frames, gpointer user_data)
 {
@@ -50,7 +48,8 @@ change_jobs (guint n_frames, gpointer user_data)
       "({'id': <'lease2'>, 'state': <'running'>, 'earned': <@t %u>, 'cpu-milli': <@x 1930>},)",
       754000 + n_frames);
   g_autofree char *ended = g_strdup_printf (
-      "({'id': <'ended%u'>, 'client-name': <'elm'>, 'program': <'taskmult'>, 'state': <'closed'>,"
+      "({'id': <'ended%u'>, 'submitter-name': <'elm'>, 'program': <'taskmult'>, 'state': "
+      "<'closed'>,"
       " 'since-unix': <@x 1700000000000000>, 'ended-unix': <@x %" G_GINT64_FORMAT ">,"
       " 'earned': <@t 754000>, 'end-reason': <''>},)",
       n_frames, g_get_real_time ());
@@ -103,7 +102,7 @@ main (int argc, char **argv)
   window = inf_host_window_new (NULL, model, settings);
   gtk_window_present (GTK_WINDOW (window));
   inf_service_open (service);
-  INF_GUI_WAIT (inf_gui_test_shows (GTK_WIDGET (window), "Sharing:"));
+  INF_GUI_WAIT (inf_gui_test_shows (GTK_WIDGET (window), "You can stop a job"));
   inf_host_window_show_page (window, is_peers ? "peers" : "jobs");
   if (!is_peers)
     gtk_toggle_button_set_active (GTK_TOGGLE_BUTTON (inf_gui_test_find (

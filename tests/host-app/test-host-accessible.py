@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
-"""Walks the accessible tree of every screen of infinity-host and fails on a control without a name.
+"""Checks that every control of infinity-host has an accessible name.
 
-usage: test-host-accessible.py INFINITY-HOST HOST-NODE
-"""
+usage: test-host-accessible.py INFINITY-HOST HOST-NODE"""
 
 import os
 import sys
@@ -16,7 +15,7 @@ def main():
     report = AccessibleReport()
     with tempfile.TemporaryDirectory(prefix="inf-a11y-") as home:
         environment = {"INFINITY_HOME": home, "LC_ALL": "C.UTF-8"}
-        # as infinityd leaves it where its owner ended it: the app starts none then
+        # This marker means that the user stopped infinityd, so the app does not start it.
         with open(os.path.join(home, "stopped"), "w", encoding="utf-8"):
             pass
         with App([infinity_host], environment) as app:
@@ -27,11 +26,11 @@ def main():
                 report.check(app, "register")
                 app.register("correct horse")
                 report.check(app, "join")
-                app.found_grid()
-                app.wait_shows("Sharing: 2 jobs run here")
+                app.create_grid()
+                app.wait_shows("Running 2 Jobs")
                 report.check(app, "home")
-                for screen, text in (("Jobs", "taskmult for elm"), ("Earnings", "Earned today"),
-                                     ("Peers", "hazel"), ("Sharing", "Share This Computer")):
+                for screen, text in (("Jobs", "taskmult for elm"), ("Earnings", "Last 7 Days"),
+                                     ("Nodes", "hazel"), ("Sharing", "Share This Node")):
                     app.press(screen)
                     app.wait_shows(text)
                     report.check(app, screen)
@@ -39,7 +38,7 @@ def main():
                 app.press("Past")
                 app.wait_shows("heat-flow")
                 report.check(app, "past jobs")
-                app.press("Peers")
+                app.press("Nodes")
                 app.press("Neighbors")
                 report.check(app, "neighbors")
                 app.press("Main Menu")

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""The real app as a desktop has it: a keyring, autostart, links that it opens, files that it asks for.
+"""Tests the host app's desktop integration: keyring, autostart, invite links and file choosers.
 
 usage: test-host-desktop.py INFINITY-HOST INFINITY DESKTOP-FILE
 
-The home, the session bus and the display are this test's own.
-"""
+The test uses a private home folder, session bus and display."""
 
 import configparser
 import json
@@ -26,7 +25,7 @@ SESSION = [os.path.join(os.path.dirname(os.path.realpath(__file__)), "session.sh
 
 
 def make_home(home, infinity_host, desktop_file):
-    """A home with the app installed in it; what the session's programs know of that."""
+    """Installs the app in `home` and returns the session's environment."""
     environment = {
         **os.environ, "HOME": home, "XDG_CONFIG_HOME": f"{home}/.config", "LC_ALL": "C.UTF-8",
         "XDG_DATA_HOME": f"{home}/.local/share", "XDG_STATE_HOME": f"{home}/.local/state",
@@ -47,7 +46,7 @@ def make_home(home, infinity_host, desktop_file):
 
 
 class Infinity:
-    """The command line, beside the app."""
+    """Runs the infinity command."""
 
     def __init__(self, program):
         self.program = program
@@ -61,7 +60,7 @@ class Infinity:
 
 
 class Keyring:
-    """A Secret Service, unlocked."""
+    """An unlocked Secret Service."""
 
     def __enter__(self):
         self.process = subprocess.Popen(
@@ -80,7 +79,7 @@ class Keyring:
         self.process.wait()
 
     def count(self, peer_id):
-        """How many passphrases it keeps of that identity."""
+        """Returns the number of passphrases stored for an identity."""
         found = self.bus.call_sync(
             "org.freedesktop.secrets", "/org/freedesktop/secrets", "org.freedesktop.Secret.Service",
             "SearchItems", GLib.Variant("(a{ss})", ({"peer-id": peer_id},)), None, 0, -1, None).unpack()
@@ -89,12 +88,12 @@ class Keyring:
 
 def open_settings(app):
     app.press("Main Menu")
-    app.press("Settings")
-    app.wait_shows("Start When I Log In")
+    app.press("Preferences")
+    app.wait_shows("Start at Login")
 
 
 def autostart_command(home):
-    """What the desktop does at log-in."""
+    """Returns the command in the autostart file."""
     path = f"{home}/.config/autostart/{APP}.desktop"
     wait_for("an entry for autostart", lambda: os.path.exists(path))
     subprocess.run(["desktop-file-validate", path], check=True)
@@ -127,19 +126,19 @@ def open_links(steps, app, infinity_host):
 def choose_autostart(steps, app, home):
     with steps.step("writes an entry for autostart"):
         open_settings(app)
-        app.press("Start When I Log In")
+        app.press("Start at Login")
         return autostart_command(home)
 
 
 def export(steps, app, home):
-    """Where the file is."""
+    """Exports the identity and returns the file's path."""
     with steps.step("exports the identity"):
-        app.activate_row("Export the Identity…")
+        app.activate_row("Export Identity…")
         app.type("Passphrase", PASSPHRASE)
         app.press("Export")
         app.type("Name:", f"{home}/mine.infinity-identity")
         app.press("Save")
-        app.wait_shows("The identity is exported.")
+        app.wait_shows("Identity exported")
         path = f"{home}/mine.infinity-identity"
         assert stat.S_IMODE(os.stat(path).st_mode) == 0o600
         return path
@@ -167,8 +166,8 @@ def log_in(steps, command, infinity, keyring, peer_id):
             app.wait_shows("Join a Grid")
         with steps.step("forgets the passphrase"):
             open_settings(app)
-            app.activate_row("Forget the Remembered Passphrase")
-            app.wait_shows("The passphrase is forgotten.")
+            app.activate_row("Forget Saved Passphrase")
+            app.wait_shows("Passphrase removed")
             assert keyring.count(peer_id) == 0
     infinity("daemon", "stop")
     with App(command, {}, is_hidden=True) as app:
@@ -185,10 +184,10 @@ def import_elsewhere(steps, infinity_host, infinity, path, peer_id):
     with App([infinity_host, INVITE], {}) as app:
         with steps.step("imports the identity on another computer"):
             app.wait_shows("Welcome to Infinity")
-            app.press("Import an Identity…")
-            app.type_location("Import an Identity", path)
+            app.press("Import Identity…")
+            app.type_location("Import Identity", path)
             app.press("Open")
-            app.wait_shows("Passphrase of the Identity")
+            app.wait_shows("Enter Passphrase")
             app.type("Passphrase", PASSPHRASE)
             app.press("Import")
             app.wait_shows("Join a Grid")

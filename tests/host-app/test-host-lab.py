@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""The real app on a real node: registers, founds a grid, is asked for a job of another machine, hosts it, stops it,
-disconnects, and survives the death of the daemon; driven by name, as assistive technology drives it.
+"""Drives the host app through AT-SPI on a real node.
 
-usage: test-host-lab.py INFINITY-HOST INFINITY PAYLOAD
-"""
+Registers, creates a grid, accepts, hosts and stops a job, disconnects, and survives a daemon
+crash.
+
+usage: test-host-lab.py INFINITY-HOST INFINITY PAYLOAD"""
 
 import os
 import subprocess
@@ -17,7 +18,7 @@ PASSPHRASE = "correct horse battery"
 
 
 def earned(app):
-    """The amount beside “Earned Today”."""
+    """Returns the amount shown for “Earned Today”."""
     for text in app.texts():
         if text.endswith(" credits") and text.split()[0].replace(".", "").isdigit():
             return float(text.split()[0])
@@ -29,16 +30,16 @@ def submit(lab, payload, name):
 
 
 def await_request(app, notices):
-    """The number of the notification, which offers to answer."""
-    number = app.wait("a notification", lambda: notices.find("elm asks to run"))
-    assert "worth up to" in notices.shown[number].body
+    """Waits for a job request and returns the ID of its notification."""
+    number = app.wait("a notification", lambda: notices.find("elm wants to run"))
+    assert "earning up to" in notices.shown[number].body
     assert {"Accept", "Decline"} <= set(notices.shown[number].buttons)
-    app.wait_shows("elm asks to run")
+    app.wait_shows("elm wants to run")
     return number
 
 
 def drive(infinity_host, infinity, payload):
-    """The test itself, on oak."""
+    """Runs the test on oak."""
     steps = Steps()
     lab = Machines(infinity, "oak")
     with Notifications() as notices, App([infinity_host], {"LC_ALL": "C.UTF-8"}) as app:
@@ -47,21 +48,21 @@ def drive(infinity_host, infinity, payload):
         with steps.step("registers"):
             app.register(PASSPHRASE)
         with steps.step("founds a grid"):
-            app.found_grid()
-            app.wait_shows("Ready: waiting for a job")
+            app.create_grid()
+            app.wait_shows("Ready for Jobs")
         with steps.step("sees another computer join"):
             token = lab.infinity_on("oak", "grid", "invite").split()[0]
             lab.infinity_on("elm", "grid", "join", token)
             lab.infinity_on("elm", "host", "stop")
-            # a hundredth of a credit each second: enough to see
+            # High enough for the earnings to change visibly.
             lab.infinity_on("oak", "host", "set", "--price", "0.01")
-            app.wait_shows("1 other computer")
+            app.wait_shows("1 other node")
         with steps.step("accepts a request from its notification"):
-            lab.infinity_on("oak", "host", "set", "--clients", "ask")
+            lab.infinity_on("oak", "host", "set", "--submitters", "ask")
             submit(lab, payload, "visit")
             notices.press(await_request(app, notices), "Accept")
         with steps.step("shows the job that arrives"):
-            app.wait_shows("Sharing: 1 job runs here")
+            app.wait_shows("Running 1 Job")
             app.wait_shows("for elm")
         with steps.step("earns"):
             before = earned(app)
@@ -69,40 +70,40 @@ def drive(infinity_host, infinity, payload):
         with steps.step("plots what it earns"):
             app.press("Earnings")
             app.wait("a rate above nothing", lambda: any(
-                text.endswith("credits an hour") and not text.startswith("0 ")
+                text.endswith("credits per hour") and not text.startswith("0 ")
                 for text in app.texts()))
         with steps.step("shows what the job prints"):
             app.press("Jobs")
             app.activate_row(app.wait("the job", lambda: next(
                 (text for text in app.texts() if text.endswith("for elm")), None)))
-            app.wait_shows("Printed Here")
+            app.wait_shows("Output")
             app.wait("the job’s line", lambda: "waiting" in app.texts())
             app.key(KEY_ESCAPE)
-            app.wait("the details gone", lambda: not app.shows("Printed Here"))
+            app.wait("the details gone", lambda: not app.shows("Output"))
         with steps.step("disconnects when the job has ended, where that is the answer, and may think again"):
             app.press("Home")
             app.press("Disconnect")
-            app.wait_shows("Disconnect While a Job Runs?")
-            app.press("Finish First")
-            app.wait_shows("Disconnecting: what runs may finish first")
-            app.wait_shows("1 job is left.")
+            app.wait_shows("Disconnect While Jobs Are Running?")
+            app.press("Let Jobs Finish")
+            app.wait_shows("Disconnecting: Waiting for Jobs to Finish")
+            app.wait_shows("1 job is still running.")
             app.press("Connect")
-            app.wait_shows("Sharing: 1 job runs here")
+            app.wait_shows("Running 1 Job")
         with steps.step("stops the job"):
             app.press("Stop")
-            app.wait_shows("No job runs here at the moment.")
-            app.wait_shows("Ready: waiting for a job")
+            app.wait_shows("No jobs are running")
+            app.wait_shows("Ready for Jobs")
         with steps.step("declines a request, and withdraws its notification"):
             submit(lab, payload, "unwanted")
             await_request(app, notices)
             app.press("Decline")
-            app.wait("no notification", lambda: not notices.find("elm asks to run"))
+            app.wait("no notification", lambda: not notices.find("elm wants to run"))
             lab.infinity_on("elm", "job", "cancel", "unwanted")
         with steps.step("disconnects and connects"):
             app.press("Disconnect")
-            app.wait_shows("you disconnected this computer")
+            app.wait_shows("not visible to the grid")
             app.press("Connect")
-            app.wait_shows("Ready: waiting for a job")
+            app.wait_shows("Ready for Jobs")
         with steps.step("survives the death of the service"):
             pid = lab.on("oak", "pgrep", "-x", "infinityd").strip()
             lab.on("oak", "kill", "-9", pid)
@@ -112,11 +113,11 @@ def drive(infinity_host, infinity, payload):
         with steps.step("says that a passphrase is wrong"):
             app.type("Passphrase", "wrong horse battery")
             app.press("Sign In")
-            app.wait_shows("The passphrase is wrong.")
+            app.wait_shows("Incorrect passphrase.")
         with steps.step("signs in"):
             app.type("Passphrase", PASSPHRASE)
             app.press("Sign In")
-            app.wait_shows("Ready: waiting for a job")
+            app.wait_shows("Ready for Jobs")
     print(f"1..{steps.number}", flush=True)
     return 0
 

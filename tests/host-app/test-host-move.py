@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""An owner gets another machine: the real app exports the identity on the old one and imports it on the new, which goes on as
-the same member of the same grid; driven by name, as assistive technology drives it.
+"""Moves an identity to a new machine with the host app, driven through AT-SPI.
 
-usage: test-host-move.py INFINITY-HOST INFINITY
-"""
+The new machine must continue as the same member of the same grid.
+
+usage: test-host-move.py INFINITY-HOST INFINITY"""
 
 import json
 import os
@@ -14,9 +14,9 @@ from machines import Lab, Machines
 
 PASSPHRASE = "correct horse battery"
 OLD, NEW, OTHER = "oak", "elm", "ash"
-# in the home of each machine; a person carries it from one to the other
+# The exported identity, which is copied from the old machine to the new one.
 FILE = "/home/owner/mine.infinity-identity"
-# what the second machine has to find again
+# The peer ID that the new machine must end up with.
 ID_FILE = "/home/owner/peer-id"
 OLD_STEPS, NEW_STEPS = 5, 4
 
@@ -26,7 +26,7 @@ def identity(lab, host):
 
 
 def leave(infinity_host, infinity):
-    """On the old machine."""
+    """Runs on the old machine."""
     steps = Steps()
     lab = Machines(infinity, OLD)
     with App([infinity_host], {"LC_ALL": "C.UTF-8"}) as app:
@@ -34,45 +34,45 @@ def leave(infinity_host, infinity):
             app.wait_shows("Welcome to Infinity")
             app.register(PASSPHRASE)
         with steps.step("founds a grid"):
-            app.found_grid()
-            app.wait_shows("Ready: waiting for a job")
+            app.create_grid()
+            app.wait_shows("Ready for Jobs")
         with steps.step("sees another computer join"):
             lab.infinity_on(OTHER, "grid", "join", lab.infinity_on(OLD, "grid", "invite").split()[0])
-            app.wait_shows("1 other computer")
+            app.wait_shows("1 other node")
         with steps.step("exports the identity to move it"):
             with open(ID_FILE, "w", encoding="utf-8") as file:
                 file.write(identity(lab, OLD)["id"])
             app.press("Main Menu")
-            app.press("Settings")
-            app.activate_row("Move to Another Computer…")
+            app.press("Preferences")
+            app.activate_row("Move to Another Machine…")
             app.type("Passphrase", PASSPHRASE)
             app.press("Move")
             app.type("Name:", FILE)
             app.press("Save")
             app.wait("the file", lambda: os.path.exists(FILE) and os.path.getsize(FILE) > 0)
         with steps.step("says that the identity is elsewhere now"):
-            app.wait_shows("This identity was moved to another computer.")
+            app.wait_shows("This identity was moved to another machine.")
     assert steps.number == OLD_STEPS
     return 0
 
 
 def arrive(infinity_host, infinity):
-    """On the new one."""
+    """Runs on the new machine."""
     steps = Steps(OLD_STEPS)
     lab = Machines(infinity, NEW)
     with App([infinity_host], {"LC_ALL": "C.UTF-8"}) as app:
         with steps.step("says on the new machine that a passphrase is wrong"):
             app.wait_shows("Welcome to Infinity")
             import_with(app, "wrong horse battery")
-            app.wait_shows("The passphrase is wrong.")
+            app.wait_shows("Incorrect passphrase.")
         with steps.step("imports the identity, and is in the grid"):
             import_with(app, PASSPHRASE)
-            app.wait_shows("Ready: waiting for a job")
+            app.wait_shows("Ready for Jobs")
         with steps.step("is who the old machine was"):
             with open(ID_FILE, encoding="utf-8") as file:
                 assert identity(lab, NEW)["id"] == file.read()
         with steps.step("finds the other computer, which finds it at its new address"):
-            app.wait_shows("1 other computer")
+            app.wait_shows("1 other node")
             peer = identity(lab, NEW)["id"]
             address = lab.on(NEW, "hostname", "-I").split()[0]
             app.wait("its new address", lambda: any(
@@ -83,10 +83,10 @@ def arrive(infinity_host, infinity):
 
 
 def import_with(app, passphrase):
-    app.press("Import an Identity…")
-    app.type_location("Import an Identity", FILE)
+    app.press("Import Identity…")
+    app.type_location("Import Identity", FILE)
     app.press("Open")
-    app.wait_shows("Passphrase of the Identity")
+    app.wait_shows("Enter Passphrase")
     app.type("Passphrase", passphrase)
     app.press("Import")
 

@@ -6,7 +6,7 @@
 #include "widgets/app/inf-about.h"
 #include "widgets/app/inf-help.h"
 
-/* What opens in front of the window. */
+/* Tests for the dialogs of the host app. */
 
 static void
 shoot_dialog (GtkWidget *dialog, const char *name)
@@ -14,7 +14,7 @@ shoot_dialog (GtkWidget *dialog, const char *name)
   inf_gui_test_screenshots (GTK_WINDOW (dialog), name);
 }
 
-/* Waits for a window in front of @parent. */
+/* Waits for a dialog above @parent. */
 static GtkWidget *
 await_dialog_of (GtkWidget *parent)
 {
@@ -56,7 +56,7 @@ open_details (InfHostFixture *fixture)
   return dialog;
 }
 
-/* Reads of a log that is no longer than @log are answered with its rest, as infinityd does. */
+/* Replies to log reads with the rest of @log from the requested offset, as infinityd does. */
 static void
 serve_log (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer user_data)
 {
@@ -89,7 +89,7 @@ test_details_show_the_log (InfHostFixture *fixture, gconstpointer data)
   inf_desktop_node_set_hook (fixture->node, serve_log, log);
   dialog = open_details (fixture);
   INF_GUI_WAIT (sees_line (dialog, "step 2"));
-  /* a character may come in halves */
+  /* A UTF-8 character may be split across two reads. */
   strcat (log, "\xafve\n");
   INF_GUI_WAIT (sees_line (dialog, "na\xc3\xafve"));
   g_assert_true (sees_line (dialog, "step 1"));
@@ -113,9 +113,9 @@ test_details_of_a_job (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog = open_details (fixture);
 
-  INF_GUI_WAIT (inf_gui_test_shows (dialog, "Nothing Printed Yet"));
+  INF_GUI_WAIT (inf_gui_test_shows (dialog, "No Output Yet"));
   shoot_dialog (dialog, "job");
-  inf_gui_test_click (dialog, "_Stop This Job");
+  inf_gui_test_click (dialog, "_Stop Job");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.StopLease ('lease"));
   gtk_window_destroy (GTK_WINDOW (dialog));
 }
@@ -158,22 +158,22 @@ test_the_passphrase_is_changed (InfHostFixture *fixture, gconstpointer data)
   GtkWidget *settings = open_settings (fixture);
   GtkWidget *dialog;
 
-  activate_row (settings, "Change the Passphrase");
+  activate_row (settings, "Change Passphrase");
   dialog = await_dialog_of (settings);
   shoot_dialog (dialog, "settings-passphrase");
-  inf_gui_test_type (dialog, "Passphrase Now", "correct horse");
+  inf_gui_test_type (dialog, "Current Passphrase", "correct horse");
   inf_gui_test_type (dialog, "New Passphrase", "battery staple");
-  inf_gui_test_type (dialog, "New Passphrase Again", "battery stable");
-  inf_gui_test_click (dialog, "_Change");
-  INF_GUI_WAIT (inf_gui_test_shows (settings, "The two passphrases differ."));
+  inf_gui_test_type (dialog, "Confirm New Passphrase", "battery stable");
+  inf_gui_test_click (dialog, "C_hange");
+  INF_GUI_WAIT (inf_gui_test_shows (settings, "passphrases do not match"));
   g_assert_false (inf_host_fixture_was_called (fixture, "Identity1.ChangePassphrase"));
   shoot_dialog (settings, "settings-passphrases-differ");
-  activate_row (settings, "Change the Passphrase");
+  activate_row (settings, "Change Passphrase");
   dialog = await_dialog_of (settings);
-  inf_gui_test_type (dialog, "Passphrase Now", "correct horse");
+  inf_gui_test_type (dialog, "Current Passphrase", "correct horse");
   inf_gui_test_type (dialog, "New Passphrase", "battery staple");
-  inf_gui_test_type (dialog, "New Passphrase Again", "battery staple");
-  inf_gui_test_click (dialog, "_Change");
+  inf_gui_test_type (dialog, "Confirm New Passphrase", "battery staple");
+  inf_gui_test_click (dialog, "C_hange");
   INF_GUI_WAIT (inf_host_fixture_was_called (
       fixture, "Identity1.ChangePassphrase ('correct horse', 'battery staple')"));
   gtk_window_destroy (GTK_WINDOW (settings));
@@ -186,14 +186,14 @@ test_exporting_asks_for_the_passphrase (InfHostFixture *fixture, gconstpointer d
   GtkWidget *dialog;
 
   inf_desktop_node_fail (fixture->node, "Identity1.Export", "the passphrase is wrong");
-  activate_row (settings, "Export the Identity");
+  activate_row (settings, "Export Identity");
   dialog = await_dialog_of (settings);
   shoot_dialog (dialog, "settings-export");
   inf_gui_test_type (dialog, "Passphrase", "correct horse");
   inf_gui_test_click (dialog, "_Export");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Identity1.Export ('correct horse', {})"));
   INF_GUI_WAIT (inf_gui_test_shows (settings, "the passphrase is wrong"));
-  activate_row (settings, "Move to Another Computer");
+  activate_row (settings, "Move to Another Machine");
   dialog = await_dialog_of (settings);
   shoot_dialog (dialog, "settings-move");
   inf_gui_test_type (dialog, "Passphrase", "correct horse");
@@ -209,7 +209,7 @@ test_leaving_a_grid_asks (InfHostFixture *fixture, gconstpointer data)
   GtkWidget *settings = open_settings (fixture);
   GtkWidget *dialog;
 
-  activate_row (settings, "Leave the Grid");
+  activate_row (settings, "Leave Grid");
   dialog = await_dialog_of (settings);
   shoot_dialog (dialog, "settings-leave");
   g_assert_false (inf_host_fixture_was_called (fixture, "Node1.LeaveGrid"));
@@ -229,7 +229,7 @@ test_signing_out_while_a_job_runs_asks (InfHostFixture *fixture, gconstpointer d
   gtk_widget_activate_action (fixture->root, "win.sign-out", NULL);
   dialog = await_dialog_of (fixture->root);
   shoot_dialog (dialog, "sign-out-asks");
-  inf_gui_test_click (dialog, "_Finish First");
+  inf_gui_test_click (dialog, "_Let Jobs Finish");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Identity1.Lock ('finish',)"));
 }
 
@@ -243,7 +243,7 @@ test_the_log_of_the_service (InfHostFixture *fixture, gconstpointer data)
   inf_host_fixture_open (fixture);
   gtk_widget_activate_action (fixture->root, "win.show-log", NULL);
   log = await_dialog_of (fixture->root);
-  INF_GUI_WAIT (inf_gui_test_shows (log, "Nothing Logged"));
+  INF_GUI_WAIT (inf_gui_test_shows (log, "Log Is Empty"));
   shoot_dialog (log, "log-empty");
   g_assert_true (g_file_set_contents (path, "infinityd 0.1.0\noak joined\n", -1, NULL));
   INF_GUI_WAIT (sees_line (log, "oak joined"));
@@ -264,7 +264,7 @@ test_help (InfHostFixture *fixture, gconstpointer data)
   gtk_window_destroy (GTK_WINDOW (help));
 }
 
-/* Their keys are those of the application, so it takes a whole one. */
+/* Shortcuts need a real application object. */
 static void
 test_shortcuts (InfHostFixture *fixture, gconstpointer data)
 {
@@ -279,7 +279,8 @@ test_shortcuts (InfHostFixture *fixture, gconstpointer data)
   gtk_widget_activate_action (GTK_WIDGET (window), "app.shortcuts", NULL);
   shortcuts = await_dialog_of (GTK_WIDGET (window));
   g_assert_true (inf_gui_test_shows (shortcuts, "Search"));
-  g_assert_nonnull (inf_gui_test_find (shortcuts, GTK_TYPE_LABEL, "?")); /* the key of an action */
+  g_assert_nonnull (inf_gui_test_find (shortcuts, GTK_TYPE_LABEL,
+                                       "?")); /* an accelerator looked up by action name */
   shoot_dialog (shortcuts, "shortcuts");
   gtk_window_destroy (GTK_WINDOW (shortcuts));
   gtk_window_destroy (window);
@@ -293,7 +294,7 @@ test_about (InfHostFixture *fixture, gconstpointer data)
   inf_host_scenario_ready (fixture->node);
   inf_host_fixture_open (fixture);
   inf_about_show (GTK_WINDOW (fixture->window), "org.infinitygrid.Host", "Infinity Host",
-                  "Shares this computer with a grid");
+                  "Share this node with a grid");
   about = await_dialog_of (fixture->root);
   g_assert_true (inf_gui_test_shows (about, "Infinity Host"));
   shoot_dialog (about, "about");

@@ -3,7 +3,7 @@
 #include "tests/host-app/inf-host-scenario.h"
 #include "tests/widgets/inf-keyboard-walk.h"
 
-/* Every control of every screen is reached with the keys of the keyboard alone. */
+/* Checks that every control on every page can be reached with the keyboard. */
 
 static void
 test_every_screen (InfHostFixture *fixture, gconstpointer data)
@@ -15,7 +15,7 @@ test_every_screen (InfHostFixture *fixture, gconstpointer data)
   inf_host_fixture_open (fixture);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
   inf_host_scenario_ask (fixture->node);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "ash asks to run lattice"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "ash wants to run lattice"));
   for (guint i = 0; i < G_N_ELEMENTS (pages); i++)
     {
       inf_host_window_show_page (fixture->window, pages[i]);

@@ -7,13 +7,13 @@ test_sentence_and_reason (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
   inf_host_fixture_open (fixture);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Ready: waiting for a job"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "7 other computers are connected."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Ready for Jobs"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "7 other nodes are connected."));
   inf_host_fixture_shoot (fixture, "home-ready");
   inf_desktop_node_set (fixture->node, "Host1.State",
                         "{'state': <'paused'>, 'reason': <'in-use'>, 'until-unix': <@x 0>,"
                         " 'leases': <@u 0>, 'running': <'finish'>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Paused: you are using the computer"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Paused: Node in Use"));
   inf_host_fixture_shoot (fixture, "home-paused");
 }
 
@@ -23,10 +23,10 @@ test_home_shows_what_runs (InfHostFixture *fixture, gconstpointer data)
   inf_host_scenario_hosting (fixture->node);
   inf_host_fixture_open (fixture);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Sharing: 2 jobs run here"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Running 2 Jobs"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "12.64"));
   inf_host_fixture_shoot (fixture, "home-hosting");
-  inf_gui_test_click (fixture->root, "_Stop");
+  inf_gui_test_click (fixture->root, "Stop");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.StopLease ('lease"));
 }
 
@@ -54,33 +54,33 @@ test_connects_and_disconnects (InfHostFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Node1.Disconnect ('',)"));
   inf_desktop_node_set (fixture->node, "Node1.State", "'offline'");
   inf_desktop_node_set (fixture->node, "Node1.StateDetail", "{'reason': <'owner'>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "you disconnected this computer"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "not visible to the grid"));
   inf_host_fixture_shoot (fixture, "home-offline");
   inf_gui_test_click (fixture->root, "_Connect");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Node1.Connect"));
   inf_desktop_node_set (fixture->node, "Node1.State", "'connecting'");
   inf_desktop_node_set (fixture->node, "Node1.StateDetail", "{'reason': <'searching'>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "looking for the other computers"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Searching for Nodes"));
   inf_host_fixture_shoot (fixture, "home-connecting");
 }
 
-/* How the sentence reads in states that come and go. */
+/* Checks the status text of transient states. */
 static void
 test_other_states (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
-  inf_desktop_node_set (fixture->node, "Host1.Obstacle",
+  inf_desktop_node_set (fixture->node, "Host1.BlockedReason",
                         "'bubblewrap is missing: apt install bubblewrap'");
   inf_desktop_node_set (fixture->node, "Host1.State",
                         "{'state': <'unable'>, 'reason': <'no-sandbox'>}");
   inf_host_fixture_open (fixture);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "can’t keep jobs contained"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Sandbox Unavailable"));
   g_assert_true (inf_gui_test_shows (fixture->root, "apt install bubblewrap"));
   inf_host_fixture_shoot (fixture, "home-unable");
   inf_desktop_node_set (fixture->node, "Node1.State", "'disconnecting'");
   inf_desktop_node_set (fixture->node, "Node1.StateDetail",
                         "{'reason': <'finishing'>, 'leases-left': <@u 1>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1 job is left."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1 job is still running."));
   inf_host_fixture_shoot (fixture, "home-disconnecting");
   inf_desktop_node_set (fixture->node, "Node1.State", "'offline'");
   inf_desktop_node_set (fixture->node, "Node1.StateDetail",
@@ -123,16 +123,16 @@ test_a_request_is_answered (InfHostFixture *fixture, gconstpointer data)
   inf_host_scenario_ready (fixture->node);
   inf_host_fixture_open (fixture);
   inf_host_scenario_ask (fixture->node);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "ash asks to run lattice"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "ash wants to run lattice"));
   g_assert_true (inf_gui_test_shows (fixture->root,
-                                     "4 slots for 1 h 0 min at most, worth up to 3.60 credits"));
+                                     "4 slots for up to 1 h 0 min, earning up to 3.60 credits"));
   inf_host_fixture_shoot (fixture, "request");
   inf_gui_test_click (fixture->root, "_Accept");
   INF_GUI_WAIT (
-      inf_host_fixture_was_called (fixture, "Host1.AnswerRequest ('request1', 'accept')"));
+      inf_host_fixture_was_called (fixture, "Host1.RespondToRequest ('request1', 'accept')"));
   inf_desktop_node_emit (fixture->node, "Host1.RequestRemoved",
                          g_variant_new ("(ss)", "request1", "accepted"));
-  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "ash asks to run lattice"));
+  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "ash wants to run lattice"));
 }
 
 static void
@@ -157,7 +157,7 @@ test_no_job_is_said (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
   inf_host_fixture_open_page (fixture, "jobs");
-  g_assert_true (inf_gui_test_shows (fixture->root, "No Job Runs Here"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "No Running Jobs"));
   inf_host_fixture_shoot (fixture, "jobs-empty");
 }
 
@@ -167,11 +167,11 @@ test_plots_move_while_they_are_seen (InfHostFixture *fixture, gconstpointer data
   inf_host_scenario_hosting (fixture->node);
   inf_host_fixture_open_page (fixture, "earnings");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Resources1.Subscribe"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Nothing measured yet"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "No data yet"));
   inf_host_fixture_shoot (fixture, "earnings-empty");
   for (guint i = 0; i < 120; i++)
     inf_host_scenario_sample (fixture->node, i);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "7.20 credits an hour"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "7.20 credits per hour"));
   inf_host_fixture_shoot (fixture, "earnings");
   g_assert_true (inf_gui_test_shows (fixture->root, "of 16.0"));
   inf_desktop_node_forget_calls (fixture->node);
@@ -188,7 +188,7 @@ test_peers_are_listed_and_drawn (InfHostFixture *fixture, gconstpointer data)
   inf_host_scenario_add_peers (fixture->node, 9);
   inf_host_fixture_open_page (fixture, "peers");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cedar"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "10 computers"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "10 nodes"));
   inf_host_fixture_shoot (fixture, "peers");
   inf_desktop_node_emit (
       fixture->node, "Node1.PeerChanged",
@@ -197,7 +197,7 @@ test_peers_are_listed_and_drawn (InfHostFixture *fixture, gconstpointer data)
   g_assert_false (inf_gui_test_shows (fixture->root, "cedar"));
   graph = inf_gui_test_find (fixture->root, GTK_TYPE_TOGGLE_BUTTON, "Neighbors");
   gtk_toggle_button_set_active (GTK_TOGGLE_BUTTON (graph), TRUE);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The nearer, the shorter the round trip."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Closer nodes have a lower latency"));
   inf_host_fixture_shoot (fixture, "neighbors");
 }
 
@@ -212,10 +212,10 @@ test_peers_are_searched (InfHostFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cedar"));
   search = inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL);
   gtk_editable_set_text (GTK_EDITABLE (search), "Haz");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1 of 10 computers"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1 of 10 nodes"));
   g_assert_true (inf_gui_test_shows (fixture->root, "hazel"));
   gtk_editable_set_text (GTK_EDITABLE (search), "nobody");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Computer Found"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Nodes Found"));
   inf_host_fixture_shoot (fixture, "peers-nothing-found");
 }
 
@@ -227,11 +227,11 @@ test_no_peers_leads_to_an_invite (InfHostFixture *fixture, gconstpointer data)
   inf_host_scenario_ready (fixture->node);
   inf_host_scenario_add_peers (fixture->node, 0);
   inf_host_fixture_open_page (fixture, "peers");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Other Computers Yet"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Other Nodes Yet"));
   inf_host_fixture_shoot (fixture, "peers-empty");
   gtk_widget_activate_action (fixture->root, "win.invite", NULL);
   INF_GUI_WAIT ((dialog = inf_host_fixture_find_dialog (fixture->root)) != NULL);
-  INF_GUI_WAIT (inf_gui_test_shows (dialog, "Give this to one person"));
+  INF_GUI_WAIT (inf_gui_test_shows (dialog, "Send this invite"));
   inf_gui_test_screenshots (GTK_WINDOW (dialog), "invite");
   gtk_window_destroy (GTK_WINDOW (dialog));
 }
@@ -249,7 +249,7 @@ test_jobs_are_searched (InfHostFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "taskmult for elm"));
   g_assert_true (inf_gui_test_shows (fixture->root, "heat-flow for oak"));
   gtk_editable_set_text (GTK_EDITABLE (search), "nothing like it");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Job Found"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Jobs Found"));
   inf_host_fixture_shoot (fixture, "jobs-nothing-found");
 }
 
@@ -291,9 +291,9 @@ static void
 test_traffic_is_limited (InfHostFixture *fixture, gconstpointer data)
 {
   static const char *const rows[][2] = {
-    { "Upload in MiB/s", "Host1.SetPolicy ({'upload-rate': <uint64 2097152>},)" },
-    { "Download in MiB/s", "Host1.SetPolicy ({'download-rate': <uint64 2097152>},)" },
-    { "GiB a Month", "Host1.SetPolicy ({'monthly-bytes': <uint64 2147483648>},)" },
+    { "Upload Speed in MiB/s", "Host1.SetPolicy ({'upload-rate': <uint64 2097152>},)" },
+    { "Download Speed in MiB/s", "Host1.SetPolicy ({'download-rate': <uint64 2097152>},)" },
+    { "Monthly Data in GiB", "Host1.SetPolicy ({'monthly-bytes': <uint64 2147483648>},)" },
   };
 
   inf_host_scenario_ready (fixture->node);
@@ -354,7 +354,7 @@ test_survives_a_restart_of_the_service (InfHostFixture *fixture, gconstpointer d
   inf_host_fixture_shoot (fixture, "window-service-down");
   fixture->node = inf_desktop_node_new (fixture->dir);
   inf_host_scenario_ready (fixture->node);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Ready: waiting for a job"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Ready for Jobs"));
 }
 
 #define ADD(path, function)                                                                        \

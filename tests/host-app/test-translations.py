@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Checks that po/POTFILES names every file with text for people, and that every language is complete.
+"""Checks that po/POTFILES lists every file with translatable text, and that all translations are
+complete.
 
-usage: test-translations.py SOURCE-ROOT
-"""
+usage: test-translations.py SOURCE-ROOT"""
 
 import glob
 import os
@@ -27,7 +27,7 @@ def listed(name):
 def main():
     os.chdir(sys.argv[1])
     files = listed("po/POTFILES")
-    marked = [path for folder in ("client", "widgets", "host-app", "client-app")
+    marked = [path for folder in ("libinfinity", "widgets", "host-app", "client-app")
               for ending in ("c", "ui")
               for path in glob.glob(f"{folder}/**/*.{ending}", recursive=True)
               if MARKED.search(read(path))]

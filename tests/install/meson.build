@@ -1,4 +1,4 @@
-# It installs what the build tree has, so that must all be there.
+# This test installs the build tree without rebuilding, so everything must be built first.
 test('install', find_program('python3'),
   args: [files('test-install.py'), meson.project_build_root(), prefix, has_apps.to_string(),
     find_program('meson').full_path()],

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# test-hardening.sh yes|no PROGRAM…: each program is position independent and has a stack protector and full RELRO.
-# With "yes", it also calls the checked functions of FORTIFY, which needs an optimized build.
+# usage: test-hardening.sh yes|no PROGRAM…
+#
+# Checks that each program is position independent and has a stack protector and full RELRO. With
+# "yes", also checks for FORTIFY, which needs an optimized build.
 set -u
 is_fortified=$1
 shift

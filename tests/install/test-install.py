@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Installs Infinity into a directory and uses it from there: alone, and on two machines of a lab.
+"""Installs Infinity into a directory and runs jobs from there, on one node and in a lab.
 
 usage: test-install.py BUILD PREFIX APPS MESON…
 
-The build tree, the prefix it is configured for, whether it has the apps ("true"), and the command line of meson.
-"""
+PREFIX is the prefix that BUILD is configured for. APPS is "true" if the apps were built.
+MESON is the command that runs Meson."""
 
 import configparser
 import contextlib
@@ -17,7 +17,7 @@ import tempfile
 
 TIMEOUT_S = 60
 PROGRAMS = ("infinity", "infinityd", "taskadd", "taskmult", "taskping", "taskfetch")
-HELPERS = ("infinity-sandbox", "infinity-agent", "infinity-tee", "infinity-folder", "infinity-chat-rank", "infinity-lab-keeper",
+HELPERS = ("infinity-sandbox", "infinity-agent", "infinity-tee", "infinity-folder", "infinity-chat-rank", "infinity-lab-supervisor",
            "infinity-lab-host")
 DATA = ("share/infinity/dbus/org.infinitygrid.xml", "share/infinity/tasks/taskadd.task",
         "share/infinity/tasks/taskmult.task", "share/infinity/tasks/taskping.task", "share/infinity/tasks/taskfetch.task",
@@ -30,8 +30,8 @@ APPS = {"org.infinitygrid.Host": "infinity-host", "org.infinitygrid.Client": "in
 DATA_OF_APP = ("share/applications/{}.desktop", "share/dbus-1/services/{}.service", "share/glib-2.0/schemas/{}.gschema.xml",
                "share/icons/hicolor/scalable/apps/{}.svg", "share/icons/hicolor/symbolic/apps/{}-symbolic.svg",
                "share/metainfo/{}.metainfo.xml")
-# what opens with each
-OPENS = {"org.infinitygrid.Host": "x-scheme-handler/infinity;", "org.infinitygrid.Client": "application/x-infinity-job;"}
+# The MIME types that each app opens.
+MIME_TYPES = {"org.infinitygrid.Host": "x-scheme-handler/infinity;", "org.infinitygrid.Client": "application/x-infinity-job;"}
 
 
 def run(command, **variables):
@@ -49,12 +49,12 @@ def read(path):
         return file.read()
 
 
-def check_files(place, prefix):
+def check_files(root, prefix):
     for name in [f"bin/{name}" for name in PROGRAMS] + [f"libexec/infinity/{name}" for name in HELPERS]:
-        assert os.access(os.path.join(place, name), os.X_OK), f"{name} was not installed"
+        assert os.access(os.path.join(root, name), os.X_OK), f"{name} was not installed"
     for name in DATA:
-        assert os.path.getsize(os.path.join(place, name)) > 0, f"{name} was not installed"
-    unit = read(os.path.join(place, "lib/systemd/user/infinityd.service"))
+        assert os.path.getsize(os.path.join(root, name)) > 0, f"{name} was not installed"
+    unit = read(os.path.join(root, "lib/systemd/user/infinityd.service"))
     assert f"ExecStart={prefix}/bin/infinityd\n" in unit, unit
 
 
@@ -65,31 +65,31 @@ def read_entries(path):
     return entries
 
 
-def check_app(place, prefix, app, program, scratch):
-    """What a desktop reads of it, and that it finds its own settings there."""
+def check_app(root, prefix, app, program, scratch):
+    """Checks an app's desktop integration files and its settings schema."""
     for name in DATA_OF_APP:
-        assert os.path.getsize(os.path.join(place, name.format(app))) > 0, f"{name.format(app)} was not installed"
-    desktop = os.path.join(place, f"share/applications/{app}.desktop")
-    # hints too, such as of two main categories, which put it into a menu twice
+        assert os.path.getsize(os.path.join(root, name.format(app))) > 0, f"{name.format(app)} was not installed"
+    desktop = os.path.join(root, f"share/applications/{app}.desktop")
+    # Hints fail the test too. For example, two main categories list the app twice in a menu.
     hints = run(["desktop-file-validate", desktop])
     assert not hints, hints
     entry = read_entries(desktop)["Desktop Entry"]
     assert entry["Exec"].split()[0] == program and entry["Icon"] == app, dict(entry)
-    assert entry["MimeType"] == OPENS[app], entry["MimeType"]
-    service = read_entries(os.path.join(place, f"share/dbus-1/services/{app}.service"))["D-BUS Service"]
+    assert entry["MimeType"] == MIME_TYPES[app], entry["MimeType"]
+    service = read_entries(os.path.join(root, f"share/dbus-1/services/{app}.service"))["D-BUS Service"]
     assert service["Name"] == app and service["Exec"].split()[0] == f"{prefix}/bin/{program}", dict(service)
     schemas = os.path.join(scratch, "schemas")
-    run(["glib-compile-schemas", "--strict", f"--targetdir={schemas}", os.path.join(place, "share/glib-2.0/schemas")])
+    run(["glib-compile-schemas", "--strict", f"--targetdir={schemas}", os.path.join(root, "share/glib-2.0/schemas")])
     assert run(["gsettings", "list-keys", app], GSETTINGS_SCHEMA_DIR=schemas)
 
 
-def check_apps(place, prefix, scratch):
+def check_apps(root, prefix, scratch):
     os.mkdir(os.path.join(scratch, "schemas"))
     for app, program in APPS.items():
-        assert os.access(os.path.join(place, "bin", program), os.X_OK), f"{program} was not installed"
-        check_app(place, prefix, app, program, scratch)
-    assert os.path.getsize(os.path.join(place, "share/mime/packages/org.infinitygrid.Client.xml")) > 0
-    assert os.path.getsize(os.path.join(place, "share/locale/de/LC_MESSAGES/infinity.mo")) > 0
+        assert os.access(os.path.join(root, "bin", program), os.X_OK), f"{program} was not installed"
+        check_app(root, prefix, app, program, scratch)
+    assert os.path.getsize(os.path.join(root, "share/mime/packages/org.infinitygrid.Client.xml")) > 0
+    assert os.path.getsize(os.path.join(root, "share/locale/de/LC_MESSAGES/infinity.mo")) > 0
 
 
 def check_solo(infinity, scratch):
@@ -102,7 +102,7 @@ def check_solo(infinity, scratch):
 
 
 def check_lab(infinity, scratch):
-    """Two machines, whose programs are the installed ones: the hosts see the directory they were started from."""
+    """Runs a job on two lab nodes with the installed programs, which the lab shares with them."""
     lab = ["lab", "exec", "oak", "--", infinity], ["lab", "exec", "elm", "--", infinity]
     oak, elm = ([infinity, *words] for words in lab)
     environment = {"INFINITY_LAB": f"install-{os.getpid()}"}
@@ -123,22 +123,22 @@ def main():
     build, prefix, has_apps, meson = sys.argv[1], sys.argv[2], sys.argv[3] == "true", sys.argv[4:]
     scratch = tempfile.mkdtemp(prefix="infinity-install-")
     try:
-        # After an installation by root it is root's, and meson couldn't write it.
+        # After an installation by root, the log belongs to root and Meson could not write it.
         with contextlib.suppress(FileNotFoundError):
             os.unlink(os.path.join(build, "meson-logs", "install-log.txt"))
         run([*meson, "install", "-C", build, "--no-rebuild", "--quiet", "--destdir", scratch])
-        place = scratch + prefix
-        infinity = os.path.join(place, "bin", "infinity")
+        root = scratch + prefix
+        infinity = os.path.join(root, "bin", "infinity")
         print("1..4")
-        check_files(place, prefix)
-        print("ok 1 every file is there")
+        check_files(root, prefix)
+        print("ok 1 all files are installed")
         check_solo(infinity, scratch)
-        print("ok 2 a job on this machine alone")
+        print("ok 2 a job runs on a single node")
         check_lab(infinity, scratch)
-        print("ok 3 a job on two machines of a lab")
+        print("ok 3 a job runs on two lab nodes")
         if has_apps:
-            check_apps(place, prefix, scratch)
-        print("ok 4 what a desktop reads of the apps" + ("" if has_apps else " # SKIP they were not built"))
+            check_apps(root, prefix, scratch)
+        print("ok 4 the apps' desktop files are valid" + ("" if has_apps else " # SKIP they were not built"))
     finally:
         shutil.rmtree(scratch)
 

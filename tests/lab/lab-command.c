@@ -2,7 +2,7 @@
 
 #include <locale.h>
 
-/* `lab …` is `infinity lab …` without the rest of the command line. */
+/* Runs `infinity lab …` as a standalone program, without the other commands. */
 int
 main (int argc, char **argv)
 {

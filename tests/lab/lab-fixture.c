@@ -7,7 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Whether this user can make user namespaces, tried in a child. */
+/* Checks, in a child process, whether this user can create user namespaces. */
 static gboolean
 have_user_namespaces (void)
 {
@@ -30,11 +30,8 @@ skip_all (const char *reason)
 
 /**
  * lab_fixture_main:
- * @argc: main()'s
- * @argv: main()'s
- * @add_tests: adds the tests
  *
- * Runs the tests.
+ * Runs the tests that @add_tests registers, or skips them all if labs cannot run here.
  *
  * Returns: the exit status
  */
@@ -43,16 +40,15 @@ lab_fixture_main (int argc, char **argv, void (*add_tests) (void))
 {
   g_test_init (&argc, &argv, NULL);
   if (geteuid () != 0 && !have_user_namespaces ())
-    return skip_all ("user namespaces are off on this machine");
+    return skip_all ("user namespaces are disabled on this machine");
   add_tests ();
   return g_test_run ();
 }
 
 /**
  * lab_fixture_start:
- * @n_hosts: how many hosts
  *
- * Returns: (transfer full): a lab that ends with the test
+ * Returns: (transfer full): a lab that stops when the test exits
  */
 InfLab *
 lab_fixture_start (guint n_hosts)
@@ -62,10 +58,9 @@ lab_fixture_start (guint n_hosts)
 
 /**
  * lab_fixture_start_with_internet:
- * @n_hosts: how many machines
- * @outside: (nullable) (array zero-terminated=1): who is beyond them, as #InfLabConfig has it
+ * @outside: (nullable) (array zero-terminated=1): see #InfLabConfig
  *
- * Returns: (transfer full): a lab that ends with the test
+ * Returns: (transfer full): a lab that stops when the test exits
  */
 InfLab *
 lab_fixture_start_with_internet (guint n_hosts, const char *const *outside)
@@ -80,9 +75,9 @@ lab_fixture_start_with_internet (guint n_hosts, const char *const *outside)
 
 /**
  * lab_fixture_sh:
- * @host: a host's name
- * @script: for sh
- * @ret_out: (out) (nullable): stdout and stderr, without the last newline
+ * @ret_out: (out) (nullable): stdout and stderr, without the final newline
+ *
+ * Runs a shell script in @host.
  *
  * Returns: the script's exit status
  */
@@ -107,30 +102,27 @@ lab_fixture_sh (InfLab *lab, const char *host, const char *script, char **ret_ou
 
 /**
  * lab_fixture_poll:
- * @condition: what shall become true
- * @data: for @condition
- * @what: what it is, for the message
+ * @description: a description of the condition, for the failure message
  *
- * Waits until it is, and fails the test when it isn't in time.
+ * Waits until @condition returns %TRUE. Fails the test on timeout.
  */
 void
-lab_fixture_poll (gboolean (*condition) (gpointer data), gpointer data, const char *what)
+lab_fixture_poll (gboolean (*condition) (gpointer data), gpointer data, const char *description)
 {
   gint64 deadline_us = g_get_monotonic_time () + LAB_FIXTURE_TIMEOUT_MS * 1000;
 
   while (!condition (data))
     {
       if (g_get_monotonic_time () > deadline_us)
-        g_error ("never came true: %s", what);
+        g_error ("timed out waiting for: %s", description);
       g_usleep (2000);
     }
 }
 
 /**
  * lab_fixture_program:
- * @name: a program of this folder's tests
  *
- * Returns: (transfer full): its path
+ * Returns: (transfer full): the path of a helper program built from this folder
  */
 char *
 lab_fixture_program (const char *name)
@@ -140,15 +132,14 @@ lab_fixture_program (const char *name)
 
 /**
  * lab_fixture_net:
- * @host: a host's name
- * @words: (array zero-terminated=1): what to call lab-net with
- * @in_fd: its stdin, or -1
- * @out_fd: its stdout, or -1
+ * @args: (array zero-terminated=1): the arguments
+ * @in_fd: stdin, or -1
+ * @out_fd: stdout, or -1
  *
- * Returns: (transfer full): the running lab-net
+ * Returns: (transfer full): a lab-net process running in @host
  */
 InfLabProcess *
-lab_fixture_net (InfLab *lab, const char *host, const char *const *words, int in_fd, int out_fd)
+lab_fixture_net (InfLab *lab, const char *host, const char *const *args, int in_fd, int out_fd)
 {
   g_autofree char *program = lab_fixture_program ("lab-net");
   g_autoptr (GPtrArray) argv = g_ptr_array_new ();
@@ -157,8 +148,8 @@ lab_fixture_net (InfLab *lab, const char *host, const char *const *words, int in
   InfLabProcess *process;
 
   g_ptr_array_add (argv, program);
-  for (guint i = 0; words[i]; i++)
-    g_ptr_array_add (argv, (char *)words[i]);
+  for (guint i = 0; args[i]; i++)
+    g_ptr_array_add (argv, (char *)args[i]);
   g_ptr_array_add (argv, NULL);
   command.argv = (const char *const *)argv->pdata;
   process = inf_lab_exec (lab, host, &command, &error);
@@ -168,24 +159,23 @@ lab_fixture_net (InfLab *lab, const char *host, const char *const *words, int in
 
 /**
  * lab_fixture_receiver:
- * @host: a host's name
  * @group: (nullable): a multicast group to join
  *
- * Returns: (transfer full): a receiver of datagrams, which is ready for them
+ * Returns: (transfer full): a receiver that is ready for datagrams
  */
 LabReceiver *
 lab_fixture_receiver (InfLab *lab, const char *host, const char *group)
 {
   LabReceiver *receiver = g_new0 (LabReceiver, 1);
   g_autofree char *tmp = inf_lab_dup_tmp (lab, host);
-  const char *words[] = { "receive", LAB_FIXTURE_PORT, group, NULL };
+  const char *args[] = { "receive", LAB_FIXTURE_PORT, group, NULL };
   int out_fd;
 
   receiver->address = inf_lab_dup_host_address (lab, host);
   receiver->path = g_build_filename (tmp, "received", NULL);
   out_fd = open (receiver->path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
   g_assert_cmpint (out_fd, >=, 0);
-  receiver->process = lab_fixture_net (lab, host, words, -1, out_fd);
+  receiver->process = lab_fixture_net (lab, host, args, -1, out_fd);
   close (out_fd);
   lab_fixture_await (receiver, "ready");
   return receiver;
@@ -193,17 +183,15 @@ lab_fixture_receiver (InfLab *lab, const char *host, const char *group)
 
 /**
  * lab_fixture_send:
- * @from: the host that sends
- * @address: where to
- * @text: what the datagrams start with
- * @n: how many
+ *
+ * Sends @n datagrams that start with @text from the host @from to @address.
  */
 void
 lab_fixture_send (InfLab *lab, const char *from, const char *address, const char *text, guint n)
 {
   g_autofree char *count = g_strdup_printf ("%u", n);
-  const char *words[] = { "send", address, LAB_FIXTURE_PORT, text, count, NULL };
-  g_autoptr (InfLabProcess) process = lab_fixture_net (lab, from, words, -1, -1);
+  const char *args[] = { "send", address, LAB_FIXTURE_PORT, text, count, NULL };
+  g_autoptr (InfLabProcess) process = lab_fixture_net (lab, from, args, -1, -1);
   g_autoptr (GError) error = NULL;
   int status = -1;
 
@@ -214,9 +202,8 @@ lab_fixture_send (InfLab *lab, const char *from, const char *address, const char
 
 /**
  * lab_fixture_count:
- * @text: what datagrams started with
  *
- * Returns: how many of them have arrived
+ * Returns: the number of received datagrams that start with @text
  */
 guint
 lab_fixture_count (LabReceiver *receiver, const char *text)
@@ -249,9 +236,9 @@ has_arrived (gpointer data)
 
 /**
  * lab_fixture_await:
- * @text: what a datagram starts with
  *
- * Waits until one has arrived; then so have all that were sent before it on the same way.
+ * Waits for a datagram that starts with @text. Datagrams on one path stay in order, so earlier ones
+ * have then arrived or been lost.
  */
 void
 lab_fixture_await (LabReceiver *receiver, const char *text)
@@ -261,10 +248,6 @@ lab_fixture_await (LabReceiver *receiver, const char *text)
   lab_fixture_poll (has_arrived, &expected, text);
 }
 
-/**
- * lab_fixture_receiver_free:
- * @receiver: (transfer full): a receiver
- */
 void
 lab_fixture_receiver_free (LabReceiver *receiver)
 {

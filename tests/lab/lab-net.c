@@ -6,12 +6,12 @@
 #include <unistd.h>
 
 /*
- * What the lab's tests run in the hosts:
- *   lab-net receive PORT [GROUP]      prints "ready", then every datagram as a line
+ * A network client and server that the lab's tests run in the hosts:
+ *
+ *   lab-net receive PORT [GROUP]      prints "ready", then each datagram as a line
  *   lab-net send ADDRESS PORT TEXT N  sends N datagrams of 1,200 bytes that start with TEXT
- *   lab-net echo PORT                 prints "ready", takes one TCP connection, sends back what
- * comes lab-net talk ADDRESS PORT         a TCP connection: every line of stdin is sent, what comes
- * back is printed
+ *   lab-net echo PORT                 prints "ready", then echoes one TCP connection
+ *   lab-net talk ADDRESS PORT         sends stdin over TCP and prints the echo
  */
 
 #define SIZE_BYTES 1200
@@ -38,13 +38,13 @@ receive (const char *port, const char *group)
 {
   struct sockaddr_in address = make_address ("0.0.0.0", port);
   int fd = socket (AF_INET, SOCK_DGRAM, 0);
-  int room_bytes = 16 * 1024 * 1024;
+  int buffer_bytes = 16 * 1024 * 1024;
   char buffer[SIZE_BYTES + 1];
   ssize_t n;
 
-  /* As much as everybody may have; room for some 180 datagrams. Bursts must stay below that, or the
-   * socket would lose what the network did not. */
-  setsockopt (fd, SOL_SOCKET, SO_RCVBUF, &room_bytes, sizeof room_bytes);
+  /* The default system limit holds about 180 datagrams. Tests must send smaller bursts, or the
+   * socket would drop datagrams that the network delivered. */
+  setsockopt (fd, SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof buffer_bytes);
   if (bind (fd, (struct sockaddr *)&address, sizeof address) < 0)
     die ("bind");
   if (group)

@@ -10,11 +10,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* `infinity lab …` as people use it: each call a process of its own. */
+/* Tests the `infinity lab` commands, each in a separate process. */
 
 /* Runs `lab WORDS…`. Returns its exit status. */
 static int
-run (const char *input, char **ret_out, char **ret_err, const char *words)
+run (const char *input, char **ret_out, char **ret_err, const char *args)
 {
   g_autofree char *program = lab_fixture_program ("lab-command");
   g_autoptr (GSubprocess) process = NULL;
@@ -22,7 +22,7 @@ run (const char *input, char **ret_out, char **ret_err, const char *words)
   g_autoptr (GPtrArray) argv = g_ptr_array_new ();
   g_auto (GStrv) split = NULL;
 
-  g_assert_true (g_shell_parse_argv (words, NULL, &split, &error));
+  g_assert_true (g_shell_parse_argv (args, NULL, &split, &error));
   g_ptr_array_add (argv, program);
   for (guint i = 0; split[i]; i++)
     g_ptr_array_add (argv, split[i]);
@@ -37,7 +37,7 @@ run (const char *input, char **ret_out, char **ret_err, const char *words)
   return g_subprocess_get_exit_status (process);
 }
 
-/* The lab is this process's, so that it goes with it when a test fails. */
+/* This process owns the lab, so that it stops if a test fails. */
 static void
 start_lab (InfLab **fixture, gconstpointer data)
 {
@@ -52,8 +52,7 @@ stop_lab (InfLab **fixture, gconstpointer data)
   g_unsetenv ("INFINITY_LAB");
 }
 
-/* The one lab here that outlives the call that starts it; nothing is asserted until it is stopped.
- */
+/* This lab outlives the command that starts it, so assert nothing until it is stopped. */
 static void
 test_start_and_stop (InfLab **fixture, gconstpointer data)
 {
@@ -153,7 +152,7 @@ write_text (int fd, const char *text)
 }
 
 static void
-become_on_terminal (const char *name, char **argv)
+exec_on_terminal (const char *name, char **argv)
 {
   int fd;
 
@@ -166,7 +165,7 @@ become_on_terminal (const char *name, char **argv)
   _exit (126);
 }
 
-/* On a terminal the command has one too: Ctrl+C reaches it, and the window's size. */
+/* On a terminal, the command gets its own terminal, which receives Ctrl+C and the window size. */
 static void
 test_exec_on_a_terminal (InfLab **fixture, gconstpointer data)
 {
@@ -190,7 +189,7 @@ test_exec_on_a_terminal (InfLab **fixture, gconstpointer data)
   ioctl (master_fd, TIOCSWINSZ, &size);
   pid = fork ();
   if (pid == 0)
-    become_on_terminal (ptsname (master_fd), argv);
+    exec_on_terminal (ptsname (master_fd), argv);
   read_until (master_fd, text, "33 77");
   read_until (master_fd, text, "on-a-tty");
   write_text (master_fd, "\003");
@@ -250,10 +249,10 @@ test_help_of_each (InfLab **fixture, gconstpointer data)
 
   for (guint i = 0; i < G_N_ELEMENTS (verbs); i++)
     {
-      g_autofree char *words = g_strconcat (verbs[i], " --help", NULL);
+      g_autofree char *args = g_strconcat (verbs[i], " --help", NULL);
       g_autofree char *out = NULL;
 
-      g_assert_cmpint (run (NULL, &out, NULL, words), ==, 0);
+      g_assert_cmpint (run (NULL, &out, NULL, args), ==, 0);
       g_assert_nonnull (strstr (out, verbs[i]));
       g_assert_nonnull (strstr (out, "Usage:"));
     }

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* What a host is: its own address, names, files, processes; and what runs in it. */
+/* Tests a host's private address, names, files and processes, and running commands in it. */
 
 static void
 test_own_name_and_address (void)
@@ -81,12 +81,12 @@ test_own_directories (void)
   for (guint i = 0; i < G_N_ELEMENTS (dirs); i++)
     {
       g_autofree char *make = g_strdup_printf ("echo oak > %s/mark", dirs[i]);
-      g_autofree char *look = g_strdup_printf ("test ! -e %s/mark", dirs[i]);
+      g_autofree char *check = g_strdup_printf ("test ! -e %s/mark", dirs[i]);
       g_autofree char *read = g_strdup_printf ("grep oak %s/mark", dirs[i]);
 
       g_assert_cmpint (lab_fixture_sh (lab, "oak", make, NULL), ==, 0);
       g_assert_cmpint (lab_fixture_sh (lab, "oak", read, NULL), ==, 0);
-      g_assert_cmpint (lab_fixture_sh (lab, "elm", look, NULL), ==, 0);
+      g_assert_cmpint (lab_fixture_sh (lab, "elm", check, NULL), ==, 0);
     }
   g_assert_false (g_file_test ("/run/mark", G_FILE_TEST_EXISTS));
   g_assert_false (g_file_test ("/dev/shm/mark", G_FILE_TEST_EXISTS));
@@ -122,7 +122,7 @@ test_own_processes_and_interfaces (void)
   g_assert_cmpstr (processes, ==, "infinity-lab-host\n1");
 }
 
-/* A job's sandbox: bubblewrap with all it can unshare, /proc mounted once more. */
+/* Jobs need bubblewrap to work inside a host, with all namespaces unshared and a new /proc. */
 static void
 test_nested_bubblewrap (void)
 {
@@ -146,7 +146,7 @@ test_nested_network (void)
       ==, 0);
 }
 
-/* Who starts it may have a PATH without the administrators' directories. */
+/* The caller's PATH may lack /usr/sbin. */
 static void
 test_administrators_tools_are_found (void)
 {

@@ -16,13 +16,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* However a lab ends, nothing of it stays. */
+/* Tests that a lab leaves nothing behind, however it stops. */
 
 /**
  * Traces:
  *
- * What could stay behind: the first processes of the hosts, with which their namespaces go; and
- * what this machine has of mounts and network interfaces.
+ * State that a lab could leak: init processes (and with them namespaces), its directory, mounts and
+ * network interfaces.
  */
 typedef struct
 {
@@ -101,10 +101,10 @@ traces_assert_none (Traces *traces)
     {
       int fd = g_array_index (traces->pid_fds, int, i);
 
-      lab_fixture_poll (has_ended, GINT_TO_POINTER (fd), "a host's first process has ended");
+      lab_fixture_poll (has_ended, GINT_TO_POINTER (fd), "a host's init process to exit");
       close (fd);
     }
-  lab_fixture_poll (dir_is_gone, traces->dir, "the lab's directory is gone");
+  lab_fixture_poll (dir_is_gone, traces->dir, "the lab's directory to be removed");
   mounts = machine_file ("/proc/self/mounts");
   interfaces = machine_interfaces ();
   g_assert_cmpstr (mounts, ==, traces->mounts);
@@ -115,8 +115,8 @@ traces_assert_none (Traces *traces)
   g_free (traces->interfaces);
 }
 
-/* Leaves what is hard to get rid of in a host: files that nobody may touch, and processes that
- * don't want to end. */
+/* Creates things that are hard to clean up: inaccessible files and processes that ignore
+ * signals. */
 static void
 make_a_mess (InfLab *lab)
 {
@@ -158,7 +158,7 @@ test_stop (void)
 }
 
 static void
-test_keeper_terminated (void)
+test_supervisor_terminated (void)
 {
   Traces traces = { 0 };
   g_autoptr (InfLab) lab = NULL;
@@ -166,13 +166,13 @@ test_keeper_terminated (void)
   traces_before (&traces);
   lab = lab_fixture_start (3);
   traces_follow (&traces, lab);
-  kill (inf_lab_get_keeper_pid (lab), SIGTERM);
+  kill (inf_lab_get_supervisor_pid (lab), SIGTERM);
   traces_assert_none (&traces);
 }
 
-/* A keeper that is killed can't remove its directory; the next lab does. */
+/* A killed supervisor cannot remove its directory, so the next lab does. */
 static void
-test_keeper_killed (void)
+test_supervisor_killed (void)
 {
   Traces traces = { 0 };
   g_autoptr (InfLab) lab = NULL;
@@ -182,15 +182,16 @@ test_keeper_killed (void)
   lab = lab_fixture_start (3);
   traces_follow (&traces, lab);
   make_a_mess (lab);
-  kill (inf_lab_get_keeper_pid (lab), SIGKILL);
+  kill (inf_lab_get_supervisor_pid (lab), SIGKILL);
   for (guint i = 0; i < traces.pid_fds->len; i++)
     lab_fixture_poll (has_ended, GINT_TO_POINTER (g_array_index (traces.pid_fds, int, i)),
-                      "a host's first process has ended");
+                      "a host's init process to exit");
   next = lab_fixture_start (1);
   traces_assert_none (&traces);
 }
 
-/* The other program of the next test: owns a lab, tells its name, and waits to be killed. */
+/* The child process of test_owner_killed(). Starts a lab, prints its name, and waits to be
+ * killed. */
 static G_GNUC_NORETURN void
 own_a_lab (void)
 {
@@ -229,13 +230,13 @@ test_owner_killed (void)
   close (out_fd);
 }
 
-/* Whoever interrupts the start of a lab that would outlive the call wants no lab. */
+/* Interrupting the startup must stop the lab, even with `keep`. */
 static void
 test_start_interrupted (void)
 {
-  g_autofree char *keeper = inf_lab_programs_find ("infinity-lab-keeper");
+  g_autofree char *supervisor = inf_lab_programs_find ("infinity-lab-supervisor");
   g_autofree char *dir = inf_lab_dirs_lab ("interrupted");
-  const char *argv[] = { keeper, "interrupted", "2", "keep", "--", NULL };
+  const char *argv[] = { supervisor, "interrupted", "2", "keep", "--", NULL };
   const int target_fd = 3;
   g_autoptr (GError) error = NULL;
   int pair[2], status = 0;
@@ -252,7 +253,7 @@ test_start_interrupted (void)
   g_assert_false (g_file_test (dir, G_FILE_TEST_EXISTS));
 }
 
-/* A lab whose directory somebody removes can't be reached any more; so it ends. */
+/* A lab stops when its directory is removed, because it can no longer be controlled. */
 static void
 test_directory_removed (void)
 {
@@ -331,7 +332,7 @@ test_bad_configurations (void)
     }
 }
 
-/* The base directory's name can be guessed: somebody else's directory must not be used. */
+/* The base directory has a predictable name, so one that others can write to must be refused. */
 static void
 test_foreign_base_is_refused (void)
 {
@@ -376,14 +377,14 @@ test_shared_directory (void)
   g_autofree char *file = g_build_filename (dir, "file", NULL);
   const char *share[] = { dir, NULL };
   const InfLabConfig config = { .n_hosts = 1, .share = share };
-  g_autofree char *look = g_strdup_printf ("grep shared %s", file);
+  g_autofree char *check = g_strdup_printf ("grep shared %s", file);
   g_autoptr (GError) error = NULL;
   g_autoptr (InfLab) lab = NULL;
 
   g_assert_true (g_file_set_contents (file, "shared", -1, NULL));
   lab = inf_lab_start (&config, &error);
   g_assert_no_error (error);
-  g_assert_cmpint (lab_fixture_sh (lab, "oak", look, NULL), ==, 0);
+  g_assert_cmpint (lab_fixture_sh (lab, "oak", check, NULL), ==, 0);
   unlink (file);
   rmdir (dir);
 }
@@ -393,8 +394,8 @@ add_tests (void)
 {
   g_test_add_func ("/lab/lifetime/free", test_free);
   g_test_add_func ("/lab/lifetime/stop", test_stop);
-  g_test_add_func ("/lab/lifetime/keeper-terminated", test_keeper_terminated);
-  g_test_add_func ("/lab/lifetime/keeper-killed", test_keeper_killed);
+  g_test_add_func ("/lab/lifetime/supervisor-terminated", test_supervisor_terminated);
+  g_test_add_func ("/lab/lifetime/supervisor-killed", test_supervisor_killed);
   g_test_add_func ("/lab/lifetime/owner-killed", test_owner_killed);
   g_test_add_func ("/lab/lifetime/start-interrupted", test_start_interrupted);
   g_test_add_func ("/lab/lifetime/directory-removed", test_directory_removed);

@@ -7,12 +7,11 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Datagrams that a receiver's socket has room for. */
+/* The number of datagrams that safely fit in a receiver's socket buffer. */
 #define BURST 100
 
-/* What can be done to a host's network and power. That nothing arrives is seen by what arrives
- * later: a marker that is sent once the wire is whole again comes in after all that was sent
- * before. */
+/* Tests network faults and power failures. To prove that packets were dropped, a test sends a
+ * marker after removing the fault. Earlier packets would have arrived before the marker. */
 
 static void
 test_cut_and_heal (gconstpointer delay_ms)
@@ -23,7 +22,8 @@ test_cut_and_heal (gconstpointer delay_ms)
   g_autoptr (GError) error = NULL;
 
   g_assert_true (inf_lab_delay (lab, "oak", GPOINTER_TO_UINT (delay_ms), &error));
-  /* Both know each other's card now; else the kernel would keep packets until it answers. */
+  /* Resolve ARP first. Otherwise the kernel would queue packets during the cut and send them
+   * later. */
   lab_fixture_send (lab, "elm", oak->address, "before", 10);
   lab_fixture_await (oak, "before");
   lab_fixture_send (lab, "oak", elm->address, "before", 10);
@@ -42,25 +42,26 @@ test_cut_and_heal (gconstpointer delay_ms)
   lab_fixture_await (elm, "after");
   g_assert_cmpuint (lab_fixture_count (oak, "before"), ==, 10);
   g_assert_cmpuint (lab_fixture_count (oak, "cut"), ==, 0);
-  /* of a long wire, the end at the switch is cut: what is on its way may come after all */
+  /* With a delay, the cut is at the bridge, so frames that are still queued may arrive after
+   * healing. */
   if (!delay_ms)
     g_assert_cmpuint (lab_fixture_count (elm, "cut"), ==, 0);
 }
 
 static void
-say_and_hear (int in_fd, int out_fd, const char *line)
+send_and_expect_echo (int in_fd, int out_fd, const char *line)
 {
-  char heard[64] = "";
+  char reply[64] = "";
 
   g_assert_cmpint (write (in_fd, line, strlen (line)), ==, strlen (line));
   if (out_fd >= 0)
     {
-      g_assert_cmpint (read (out_fd, heard, sizeof heard), ==, strlen (line));
-      g_assert_cmpstr (heard, ==, line);
+      g_assert_cmpint (read (out_fd, reply, sizeof reply), ==, strlen (line));
+      g_assert_cmpstr (reply, ==, line);
     }
 }
 
-/* A connection over a cut wire goes silent; it is neither refused nor reset. */
+/* A cut must not refuse or reset a connection. */
 static void
 test_cut_is_silent (void)
 {
@@ -78,10 +79,10 @@ test_cut_is_silent (void)
   server = lab_fixture_net (lab, "oak", echo, -1, ready[1]);
   g_assert_cmpint (read (ready[0], text, sizeof text), ==, 6);
   client = lab_fixture_net (lab, "elm", talk, in[0], out[1]);
-  say_and_hear (in[1], out[0], "one\n");
+  send_and_expect_echo (in[1], out[0], "one\n");
 
   g_assert_true (inf_lab_cut (lab, "elm", NULL));
-  say_and_hear (in[1], -1, "two\n");
+  send_and_expect_echo (in[1], -1, "two\n");
   g_assert_true (inf_lab_heal (lab, "elm", NULL));
   g_assert_cmpint (read (out[0], text, sizeof text), ==, 4);
   g_assert_cmpint (memcmp (text, "two\n", 4), ==, 0);
@@ -155,8 +156,8 @@ test_loss_of_everything (void)
   g_assert_cmpuint (lab_fixture_count (elm, "lost"), ==, 0);
 }
 
-/* Of 1,000 packets 500 get lost, give or take 16 (one standard deviation): outside these limits
- * once in far more runs than there will be. */
+/* Of 1,000 packets, 500 are lost, with a standard deviation of 16. The limits are nine standard
+ * deviations away. */
 static void
 test_loss_of_half (void)
 {
@@ -183,8 +184,7 @@ test_loss_of_half (void)
   g_assert_cmpuint (lab_fixture_count (elm, "half"), <, 650);
 }
 
-/* A burst of 120 kB into a wire of 0.1 Mbit/s: what doesn't fit in the limit's bucket is dropped.
- */
+/* Sends a 120 kB burst at 0.1 Mbit/s. Packets that exceed the token bucket are dropped. */
 static void
 test_rate_limits_bursts (void)
 {
@@ -213,19 +213,19 @@ test_rate_limits_bursts (void)
   g_assert_cmpuint (lab_fixture_count (elm, "limited"), <, BURST / 2);
 }
 
-/* There and back over a link of 100 ms, first with a few bytes, then with what the kernel hands
- * over in frames larger than any packet. */
+/* Measures a round trip with a 100 ms delay, then sends enough data to get frames larger than
+ * the MTU. */
 static void
 test_delay_counts_each_way (void)
 {
   g_autoptr (InfLab) lab = lab_fixture_start (2);
   const char *echo[] = { "echo", "9001", NULL };
   const char *talk[] = { "talk", "10.99.0.1", "9001", NULL };
-  g_autofree char *much = g_strnfill (1 << 20, 'x');
+  g_autofree char *payload = g_strnfill (1 << 20, 'x');
   g_autofree char *back = g_malloc (1 << 20);
   int ready[2], in[2], out[2];
   char text[6] = "";
-  gsize got = 0;
+  gsize received = 0;
 
   g_assert_true (g_unix_open_pipe (ready, FD_CLOEXEC, NULL));
   g_assert_true (g_unix_open_pipe (in, FD_CLOEXEC, NULL));
@@ -234,30 +234,30 @@ test_delay_counts_each_way (void)
   g_assert_cmpint (read (ready[0], text, sizeof text), ==, 6);
   g_assert_true (inf_lab_delay (lab, "oak", 100, NULL));
   g_autoptr (InfLabProcess) client = lab_fixture_net (lab, "elm", talk, in[0], out[1]);
-  say_and_hear (in[1], out[0], "connected\n");
-  gint64 began_us = g_get_monotonic_time ();
-  say_and_hear (in[1], out[0], "there and back\n");
-  g_assert_cmpint (g_get_monotonic_time () - began_us, >=, 200000);
+  send_and_expect_echo (in[1], out[0], "connected\n");
+  gint64 start_us = g_get_monotonic_time ();
+  send_and_expect_echo (in[1], out[0], "there and back\n");
+  g_assert_cmpint (g_get_monotonic_time () - start_us, >=, 200000);
 
   g_assert_true (inf_lab_delay (lab, "oak", 1, NULL));
   for (gsize sent = 0; sent < 1 << 20; sent += 65536)
     {
-      g_assert_cmpint (write (in[1], much + sent, 65536), ==, 65536);
-      for (gsize until = sent + 65536; got < until;)
+      g_assert_cmpint (write (in[1], payload + sent, 65536), ==, 65536);
+      for (gsize until = sent + 65536; received < until;)
         {
-          gssize n = read (out[0], back + got, until - got);
+          gssize n = read (out[0], back + received, until - received);
           g_assert_cmpint (n, >, 0);
-          got += (gsize)n;
+          received += (gsize)n;
         }
     }
-  g_assert_cmpint (memcmp (much, back, 1 << 20), ==, 0);
+  g_assert_cmpint (memcmp (payload, back, 1 << 20), ==, 0);
 
-  /* These frames fall due just while the wire works out how long to sleep. */
+  /* These frames become due while the delay process is computing its timeout. */
   for (double delay_ms = 0.0005; delay_ms < 0.003; delay_ms *= 2)
     {
       g_assert_true (inf_lab_delay (lab, "oak", delay_ms, NULL));
       for (guint i = 0; i < 200; i++)
-        say_and_hear (in[1], out[0], "again\n");
+        send_and_expect_echo (in[1], out[0], "again\n");
     }
   for (guint i = 0; i < 2; i++)
     {
@@ -288,7 +288,7 @@ test_kill_and_boot (void)
 {
   g_autoptr (InfLab) lab = lab_fixture_start (2);
   g_autoptr (LabReceiver) oak = lab_fixture_receiver (lab, "oak", NULL);
-  g_autoptr (LabReceiver) again = NULL;
+  g_autoptr (LabReceiver) rebooted = NULL;
   g_autoptr (GError) error = NULL;
   const char *argv[] = { "true", NULL };
 
@@ -306,9 +306,9 @@ test_kill_and_boot (void)
   g_assert_true (inf_lab_boot (lab, "oak", &error));
   g_assert_cmpint (lab_fixture_sh (lab, "oak", "test ! -e /tmp/temporary -a -e $HOME/kept", NULL),
                    ==, 0);
-  again = lab_fixture_receiver (lab, "oak", NULL);
-  lab_fixture_send (lab, "elm", again->address, "hello", 1);
-  lab_fixture_await (again, "hello");
+  rebooted = lab_fixture_receiver (lab, "oak", NULL);
+  lab_fixture_send (lab, "elm", rebooted->address, "hello", 1);
+  lab_fixture_await (rebooted, "hello");
 }
 
 static void
@@ -343,7 +343,7 @@ static void
 add_tests (void)
 {
   g_test_add_data_func ("/lab/wires/cut-and-heal", NULL, test_cut_and_heal);
-  g_test_add_data_func ("/lab/wires/cut-and-heal/on-a-long-wire", GUINT_TO_POINTER (5),
+  g_test_add_data_func ("/lab/wires/cut-and-heal/with-delay", GUINT_TO_POINTER (5),
                         test_cut_and_heal);
   g_test_add_func ("/lab/wires/cut-is-silent", test_cut_is_silent);
   g_test_add_func ("/lab/wires/cut-holds-while-others-boot", test_cut_holds_while_others_boot);

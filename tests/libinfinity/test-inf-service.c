@@ -25,7 +25,7 @@ tear_down (Fixture *fixture, gconstpointer data)
 {
   gpointer service = fixture->service;
 
-  /* what just ended may hold it for a moment */
+  /* A task that just finished may still hold a reference. */
   g_object_add_weak_pointer (service, &service);
   g_object_unref (service);
   INF_GUI_WAIT (service == NULL);
@@ -33,11 +33,11 @@ tear_down (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_nobody_listens (Fixture *fixture, gconstpointer data)
+test_down_without_daemon (Fixture *fixture, gconstpointer data)
 {
   inf_service_open (fixture->service);
   INF_GUI_WAIT (inf_service_get_state (fixture->service) == INF_SERVICE_DOWN);
-  g_assert_null (inf_service_get_problem (fixture->service));
+  g_assert_null (inf_service_get_error_message (fixture->service));
   g_assert_null (inf_service_get_node (fixture->service));
 }
 
@@ -90,37 +90,37 @@ write_infinityd (Fixture *fixture, const char *script)
 }
 
 static void
-test_tells_why_it_did_not_start (Fixture *fixture, gconstpointer data)
+test_reports_start_failure (Fixture *fixture, gconstpointer data)
 {
   write_infinityd (fixture, "#!/bin/sh\necho the disk is full >&2\nexit 1\n");
   inf_service_start (fixture->service);
   g_assert_cmpint (inf_service_get_state (fixture->service), ==, INF_SERVICE_STARTING);
   INF_GUI_WAIT (inf_service_get_state (fixture->service) == INF_SERVICE_DOWN);
-  g_assert_nonnull (strstr (inf_service_get_problem (fixture->service), "the disk is full"));
+  g_assert_nonnull (strstr (inf_service_get_error_message (fixture->service), "the disk is full"));
 }
 
-/* What the app does whose window somebody opens. */
+/* An app does this when the user opens its window. */
 static void
-test_wakes_what_does_not_run (Fixture *fixture, gconstpointer data)
+test_autostarts_daemon (Fixture *fixture, gconstpointer data)
 {
   write_infinityd (fixture, "#!/bin/sh\necho somebody woke it >&2\nexit 1\n");
   inf_service_open (fixture->service);
-  inf_service_wake (fixture->service);
+  inf_service_autostart (fixture->service);
   INF_GUI_WAIT (inf_service_get_state (fixture->service) == INF_SERVICE_STARTING);
   INF_GUI_WAIT (inf_service_get_state (fixture->service) == INF_SERVICE_DOWN);
-  g_assert_nonnull (strstr (inf_service_get_problem (fixture->service), "somebody woke it"));
+  g_assert_nonnull (strstr (inf_service_get_error_message (fixture->service), "somebody woke it"));
 }
 
 static void
-test_leaves_alone_what_its_owner_stopped (Fixture *fixture, gconstpointer data)
+test_no_autostart_after_manual_stop (Fixture *fixture, gconstpointer data)
 {
   inf_autostart_set_wanted (fixture->dir, FALSE);
   write_infinityd (fixture, "#!/bin/sh\nexit 1\n");
   inf_service_open (fixture->service);
-  inf_service_wake (fixture->service);
+  inf_service_autostart (fixture->service);
   INF_GUI_WAIT (inf_service_get_state (fixture->service) != INF_SERVICE_CONNECTING);
   g_assert_cmpint (inf_service_get_state (fixture->service), ==, INF_SERVICE_DOWN);
-  g_assert_null (inf_service_get_problem (fixture->service));
+  g_assert_null (inf_service_get_error_message (fixture->service));
 }
 
 static GtkWidget *
@@ -152,7 +152,7 @@ test_page_starts_it (Fixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (page, "Starting Infinity…"));
   inf_gui_test_screenshots (GTK_WINDOW (window), "service-starting");
   g_assert_true (g_file_set_contents (seen, "", 0, NULL));
-  INF_GUI_WAIT (inf_gui_test_shows (page, "Infinity Could Not Be Started"));
+  INF_GUI_WAIT (inf_gui_test_shows (page, "Could Not Start Infinity"));
   g_assert_true (inf_gui_test_shows (page, "no room for the store"));
   inf_gui_test_screenshots (GTK_WINDOW (window), "service-failed");
   gtk_window_destroy (GTK_WINDOW (window));
@@ -165,13 +165,13 @@ int
 main (int argc, char **argv)
 {
   inf_gui_test_init (&argc, &argv);
-  ADD ("nobody-listens", test_nobody_listens);
+  ADD ("down-without-daemon", test_down_without_daemon);
   ADD ("properties-are-there-when-it-is-up", test_properties_are_there_when_it_is_up);
   ADD ("finds-a-service-that-comes-later", test_finds_a_service_that_comes_later);
   ADD ("survives-a-restart", test_survives_a_restart);
-  ADD ("tells-why-it-did-not-start", test_tells_why_it_did_not_start);
-  ADD ("wakes-what-does-not-run", test_wakes_what_does_not_run);
-  ADD ("leaves-alone-what-its-owner-stopped", test_leaves_alone_what_its_owner_stopped);
+  ADD ("reports-start-failure", test_reports_start_failure);
+  ADD ("autostarts-daemon", test_autostarts_daemon);
+  ADD ("no-autostart-after-manual-stop", test_no_autostart_after_manual_stop);
   ADD ("page-starts-it", test_page_starts_it);
   return g_test_run ();
 }

@@ -76,7 +76,7 @@ assert_refused (const char *from, const char *to)
 }
 
 static void
-test_refuses_what_is_missing_or_wrong (void)
+test_rejects_invalid_members (void)
 {
   assert_refused ("\"infinity-manifest\" : 1", "\"infinity-manifest\" : 2");
   assert_refused ("\"name\"", "\"eman\"");
@@ -113,7 +113,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/manifest/round-trip", test_round_trip);
   g_test_add_func ("/manifest/replace", test_adding_a_path_again_replaces_it);
-  g_test_add_func ("/manifest/wrong", test_refuses_what_is_missing_or_wrong);
+  g_test_add_func ("/manifest/wrong", test_rejects_invalid_members);
   g_test_add_func ("/manifest/nothing", test_refuses_no_text_at_all);
   return g_test_run ();
 }

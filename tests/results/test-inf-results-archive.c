@@ -95,8 +95,9 @@ tear_down (Fixture *f, gconstpointer data)
   g_free (f->out);
 }
 
-/* Returns: (transfer full): what the archive has, by name. To read names takes a locale with UTF-8;
- * they were written without one. */
+/* Reading the names requires a UTF-8 locale, although the archive was written without one.
+ *
+ * Returns: (transfer full): a map from file name to content */
 static GHashTable *
 read_archive (const char *file)
 {
@@ -213,7 +214,7 @@ test_a_cancelled_one_leaves_nothing (Fixture *f, gconstpointer data)
 
   inf_results_archive (f->results, "job-1", file, copy, &error);
   g_assert_no_error (error);
-  inf_copy_look (copy, &done, &total);
+  inf_copy_get_progress (copy, &done, &total);
   g_assert_cmpuint (done, ==, LONG_SIZE + strlen ("two") + strlen ("printed\n"));
   g_assert_cmpuint (total, ==, done);
   g_assert_cmpint (g_unlink (file), ==, 0);
@@ -233,7 +234,7 @@ assert_refused (Fixture *f, const char *name, const char *file, InfError code)
 }
 
 static void
-test_says_what_it_can_not_do (Fixture *f, gconstpointer data)
+test_reports_errors (Fixture *f, gconstpointer data)
 {
   g_autofree char *file = g_build_filename (f->out, "out.zip", NULL);
   g_autofree char *rar = g_build_filename (f->out, "out.rar", NULL);
@@ -257,9 +258,9 @@ test_says_what_it_can_not_do (Fixture *f, gconstpointer data)
   g_assert_cmpuint (count_files (f->out), ==, 0);
 }
 
-/* A limit of the process on the size of a file is as good as a full disk. */
+/* A file size limit simulates a full disk. */
 static void
-test_a_full_disk_is_told (Fixture *f, gconstpointer data)
+test_reports_full_disk (Fixture *f, gconstpointer data)
 {
   g_autofree char *file = g_build_filename (f->out, "out.tar.gz", NULL);
   g_autoptr (GError) error = NULL;
@@ -286,7 +287,7 @@ main (int argc, char **argv)
   ADD ("/results/archive/has-everything", test_every_kind_has_everything);
   ADD ("/results/archive/replaces-once-complete", test_replaces_once_complete);
   ADD ("/results/archive/a-cancelled-one-leaves-nothing", test_a_cancelled_one_leaves_nothing);
-  ADD ("/results/archive/says-what-it-can-not-do", test_says_what_it_can_not_do);
-  ADD ("/results/archive/a-full-disk-is-told", test_a_full_disk_is_told);
+  ADD ("/results/archive/reports-errors", test_reports_errors);
+  ADD ("/results/archive/reports-full-disk", test_reports_full_disk);
   return g_test_run ();
 }

@@ -73,7 +73,7 @@ memory_file (const char *content)
   return fd;
 }
 
-/* Adds @content, of which the host stated that it is @stated. */
+/* Adds @content as an output whose listed hash and size are those of @stated. */
 static gboolean
 add_stated (Fixture *f, InfManifestHost *host, const char *path, const char *content,
             const char *stated, GError **error)
@@ -162,7 +162,7 @@ static gboolean export(Fixture *f, const char *const *outputs, const char *to, g
 }
 
 static void
-test_keeps_outputs_and_who_made_them (Fixture *f, gconstpointer data)
+test_records_outputs_and_hosts (Fixture *f, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
 
@@ -182,7 +182,7 @@ test_keeps_outputs_and_who_made_them (Fixture *f, gconstpointer data)
 }
 
 static void
-test_content_that_is_not_what_was_stated_is_refused (Fixture *f, gconstpointer data)
+test_rejects_checksum_mismatch (Fixture *f, gconstpointer data)
 {
   static const char *const contents[] = { "43\n", "42\n and more", "4" };
 
@@ -308,7 +308,7 @@ test_keeps_links_and_empty_directories (Fixture *f, gconstpointer data)
 }
 
 static void
-test_notices_what_changed_since (Fixture *f, gconstpointer data)
+test_detects_changed_outputs (Fixture *f, gconstpointer data)
 {
   g_autofree char *a = g_build_filename (f->dir, "job-1", "a", NULL);
   g_autofree char *b = g_build_filename (f->dir, "job-1", "b", NULL);
@@ -363,7 +363,7 @@ test_exports_verified_copies (Fixture *f, gconstpointer data)
 }
 
 static void
-test_an_unfinished_export_is_taken_back (Fixture *f, gconstpointer data)
+test_failed_export_is_rolled_back (Fixture *f, gconstpointer data)
 {
   g_autofree char *to = g_build_filename (f->dir, "to", NULL);
   g_autofree char *mine = g_build_filename (to, "mine", NULL);
@@ -381,10 +381,11 @@ test_an_unfinished_export_is_taken_back (Fixture *f, gconstpointer data)
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
   g_clear_error (&error);
   g_assert_false (g_file_test (to, G_FILE_TEST_EXISTS));
-  inf_copy_look (copy, &done, &total);
+  inf_copy_get_progress (copy, &done, &total);
   g_assert_cmpuint (total, ==, strlen ("onetwothree"));
 
-  /* the first two are there when the last one fails; what was in the directory before stays */
+  /* The last output fails after the first two were staged. The directory's existing content must
+   * remain. */
   g_assert_true (g_file_set_contents (changed, "THREE", -1, NULL));
   g_assert_cmpint (g_mkdir (to, 0700), ==, 0);
   g_assert_cmpint (g_mkdir (mine, 0700), ==, 0);
@@ -458,18 +459,18 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, G_TEST_OPTION_ISOLATE_DIRS, NULL);
-  ADD ("/results/keeps-outputs", test_keeps_outputs_and_who_made_them);
-  ADD ("/results/wrong-content", test_content_that_is_not_what_was_stated_is_refused);
+  ADD ("/results/keeps-outputs", test_records_outputs_and_hosts);
+  ADD ("/results/wrong-content", test_rejects_checksum_mismatch);
   ADD ("/results/first-host-wins", test_first_host_wins_and_others_are_kept_apart);
   ADD ("/results/hosts-of-one-name", test_hosts_of_one_name_are_kept_apart);
   ADD ("/results/own-names", test_own_names_cannot_be_taken);
   ADD ("/results/paths", test_paths_that_leave_the_folder_are_refused);
   ADD ("/results/links", test_links_are_not_followed);
   ADD ("/results/links-and-directories", test_keeps_links_and_empty_directories);
-  ADD ("/results/changed-files", test_notices_what_changed_since);
+  ADD ("/results/changed-files", test_detects_changed_outputs);
   ADD ("/results/changed-manifest", test_notices_a_changed_manifest);
   ADD ("/results/export", test_exports_verified_copies);
-  ADD ("/results/export-taken-back", test_an_unfinished_export_is_taken_back);
+  ADD ("/results/export-rollback", test_failed_export_is_rolled_back);
   ADD ("/results/export-some", test_exports_some);
   ADD ("/results/finished", test_is_a_result_only_once_finished);
   ADD ("/results/strange-names", test_strange_names_are_refused);

@@ -10,18 +10,25 @@ static char *scenario_name;
 static gboolean is_json, is_table, is_wan;
 
 static const GOptionEntry entries[] = {
-  { "scenario", 's', 0, G_OPTION_ARG_STRING, &scenario_name, "What to simulate", "NAME" },
-  { "nodes", 'n', 0, G_OPTION_ARG_INT, &n_nodes, "How many nodes (100)", "N" },
-  { "loss", 'l', 0, G_OPTION_ARG_DOUBLE, &loss_percent, "Loss each way, in per cent (0)", "P" },
-  { "seed", 0, 0, G_OPTION_ARG_INT64, &seed, "The first run's seed (1)", "S" },
-  { "runs", 'r', 0, G_OPTION_ARG_INT, &n_runs, "How many runs, each with the next seed (1)", "R" },
-  { "repeats", 0, 0, G_OPTION_ARG_INT, &n_repeats, "How often in each run, where it can (1)", "K" },
-  { "minutes", 'm', 0, G_OPTION_ARG_DOUBLE, &minutes, "How long to watch, in virtual time", "M" },
-  { "wan", 0, 0, G_OPTION_ARG_NONE, &is_wan, "Delays of up to 80 ms instead of a LAN's", NULL },
+  { "scenario", 's', 0, G_OPTION_ARG_STRING, &scenario_name, "Run the scenario NAME", "NAME" },
+  { "nodes", 'n', 0, G_OPTION_ARG_INT, &n_nodes, "Simulate N nodes (default: 100)", "N" },
+  { "loss", 'l', 0, G_OPTION_ARG_DOUBLE, &loss_percent, "Drop P percent of datagrams (default: 0)",
+    "P" },
+  { "seed", 0, 0, G_OPTION_ARG_INT64, &seed, "Use seed S for the first run (default: 1)", "S" },
+  { "runs", 'r', 0, G_OPTION_ARG_INT, &n_runs, "Run R times with consecutive seeds (default: 1)",
+    "R" },
+  { "repeats", 0, 0, G_OPTION_ARG_INT, &n_repeats,
+    "Take K measurements per run, if supported (default: 1)", "K" },
+  { "minutes", 'm', 0, G_OPTION_ARG_DOUBLE, &minutes,
+    "Measure for M virtual minutes (default: per scenario)", "M" },
+  { "wan", 0, 0, G_OPTION_ARG_NONE, &is_wan,
+    "Use WAN delays of up to about 80 ms instead of LAN delays", NULL },
   { "table", 0, 0, G_OPTION_ARG_NONE, &is_table, "Run every scenario that has a limit", NULL },
-  { "max-nodes", 0, 0, G_OPTION_ARG_INT, &max_nodes, "Leave larger grids out of the table", "N" },
-  { "max-runs", 0, 0, G_OPTION_ARG_INT, &max_runs, "Run no line of the table more often", "R" },
-  { "json", 0, 0, G_OPTION_ARG_NONE, &is_json, "One JSON object a line", NULL },
+  { "max-nodes", 0, 0, G_OPTION_ARG_INT, &max_nodes,
+    "Skip table rows with more than N nodes (default: 10000)", "N" },
+  { "max-runs", 0, 0, G_OPTION_ARG_INT, &max_runs,
+    "Run each table row at most R times (default: 1000)", "R" },
+  { "json", 0, 0, G_OPTION_ARG_NONE, &is_json, "Print one JSON object per line", NULL },
   { NULL },
 };
 
@@ -52,8 +59,7 @@ parse (int *argc, char ***argv, GError **error)
   g_autoptr (GOptionContext) context = g_option_context_new (NULL);
   g_autofree char *scenarios = describe_scenarios ();
 
-  g_option_context_set_summary (context, "Gossip in virtual time: the core of infinityd, once per "
-                                         "node, over a virtual network.");
+  g_option_context_set_summary (context, "Simulate infinityd's gossip protocol in virtual time.");
   g_option_context_set_description (context, scenarios);
   g_option_context_add_main_entries (context, entries, NULL);
   if (!g_option_context_parse (context, argc, argv, error))
@@ -64,11 +70,12 @@ parse (int *argc, char ***argv, GError **error)
           && loss_percent >= 0 && loss_percent < 100 && minutes >= 0)
         return TRUE;
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                           "a number is out of its range: 3 to 100000 nodes, 0 to 99 per cent");
+                           "option out of range: use 3 to 100000 nodes, 0 to 99% loss, "
+                           "and positive counts");
       return FALSE;
     }
   g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-               "--table or --scenario NAME is needed; %s", scenarios);
+               "specify '--table' or '--scenario NAME'\n%s", scenarios);
   return FALSE;
 }
 
@@ -93,10 +100,10 @@ run_one (void)
     puts (inf_sim_row_get_heading ());
   print_row (row);
   if (!is_json)
-    printf ("%.1f s of virtual time, %.1f s, %" G_GUINT64_FORMAT
+    printf ("%.1f s virtual, %.1f s real, %" G_GUINT64_FORMAT
             " events, trace %016" G_GINT64_MODIFIER "x\n",
             (double)row->virtual_us / 1e6, (double)row->real_us / 1e6, row->n_events, row->trace);
-  return inf_sim_row_holds (row);
+  return inf_sim_row_passed (row);
 }
 
 static gboolean
@@ -120,7 +127,7 @@ main (int argc, char **argv)
       fprintf (stderr, "gossip: %s\n", error->message);
       return 2;
     }
-  gboolean holds = is_table ? run_table () : run_one ();
+  gboolean passed = is_table ? run_table () : run_one ();
   g_free (scenario_name);
-  return holds ? EXIT_SUCCESS : EXIT_FAILURE;
+  return passed ? EXIT_SUCCESS : EXIT_FAILURE;
 }

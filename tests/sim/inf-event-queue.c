@@ -1,6 +1,6 @@
 #include "tests/sim/inf-event-queue.h"
 
-/* A heap of four children a node: half as deep as a binary one, and the four lie side by side. */
+/* A 4-ary heap is half as deep as a binary one, and siblings are adjacent in memory. */
 #define ARITY 4
 
 struct _InfEventQueue
@@ -35,29 +35,30 @@ comes_before (const InfEvent *a, const InfEvent *b)
 
 /**
  * inf_event_queue_push:
- * @event: copied; what its data points to stays the caller's
+ *
+ * Copies @event into the queue. The caller retains ownership of its data.
  */
 void
 inf_event_queue_push (InfEventQueue *queue, const InfEvent *event)
 {
   InfEvent added = *event;
-  guint place = queue->events->len;
+  guint index = queue->events->len;
 
   added.order = queue->next_order++;
   g_array_append_val (queue->events, added);
   InfEvent *events = (InfEvent *)(void *)queue->events->data;
-  while (place > 0 && comes_before (&added, &events[(place - 1) / ARITY]))
+  while (index > 0 && comes_before (&added, &events[(index - 1) / ARITY]))
     {
-      events[place] = events[(place - 1) / ARITY];
-      place = (place - 1) / ARITY;
+      events[index] = events[(index - 1) / ARITY];
+      index = (index - 1) / ARITY;
     }
-  events[place] = added;
+  events[index] = added;
 }
 
 /**
  * inf_event_queue_peek:
  *
- * Returns: (nullable): the earliest event, until the next call
+ * Returns: (nullable): the earliest event, valid until the queue changes
  */
 const InfEvent *
 inf_event_queue_peek (const InfEventQueue *queue)
@@ -66,9 +67,9 @@ inf_event_queue_peek (const InfEventQueue *queue)
 }
 
 static guint
-earliest_child (const InfEvent *events, guint n_events, guint place)
+earliest_child (const InfEvent *events, guint n_events, guint index)
 {
-  guint first = place * ARITY + 1, end = MIN (first + ARITY, n_events), best = first;
+  guint first = index * ARITY + 1, end = MIN (first + ARITY, n_events), best = first;
 
   for (guint child = first + 1; child < end; child++)
     if (comes_before (&events[child], &events[best]))
@@ -78,9 +79,8 @@ earliest_child (const InfEvent *events, guint n_events, guint place)
 
 /**
  * inf_event_queue_pop:
- * @ret_event: (out): the earliest event; left alone when there is none
  *
- * Returns: whether there was one
+ * Removes the earliest event and stores it in @ret_event. Returns %FALSE if the queue is empty.
  */
 gboolean
 inf_event_queue_pop (InfEventQueue *queue, InfEvent *ret_event)
@@ -93,16 +93,16 @@ inf_event_queue_pop (InfEventQueue *queue, InfEvent *ret_event)
   *ret_event = events[0];
   const InfEvent last = events[--n_events];
   g_array_set_size (queue->events, n_events);
-  guint place = 0;
-  while (place * ARITY + 1 < n_events)
+  guint index = 0;
+  while (index * ARITY + 1 < n_events)
     {
-      guint child = earliest_child (events, n_events, place);
+      guint child = earliest_child (events, n_events, index);
       if (!comes_before (&events[child], &last))
         break;
-      events[place] = events[child];
-      place = child;
+      events[index] = events[child];
+      index = child;
     }
   if (n_events > 0)
-    events[place] = last;
+    events[index] = last;
   return TRUE;
 }

@@ -4,12 +4,10 @@
 
 /**
  * InfEvent:
- * @at_us: when it happens
- * @order: filled in by inf_event_queue_push()
- * @kind: whatever the owner of the queue means by it
- * @to: likewise
- * @from: likewise
- * @data: likewise
+ * @at_us: the time of the event
+ * @order: set by inf_event_queue_push()
+ *
+ * The meaning of the other fields is up to the user of the queue.
  */
 typedef struct
 {
@@ -24,8 +22,8 @@ typedef struct
 /**
  * InfEventQueue:
  *
- * Events by their time; those of one time come out as they went in, so that one seed gives one
- * course of events.
+ * A priority queue ordered by time. Simultaneous events are first in, first out, so that runs are
+ * reproducible.
  */
 typedef struct _InfEventQueue InfEventQueue;
 

@@ -15,7 +15,7 @@ struct _InfPopulation
 {
   Member *members;
   guint n_members;
-  GHashTable *numbers; /* by hint */
+  GHashTable *numbers; /* hint → member number */
 };
 
 static InfKeypair *
@@ -27,8 +27,8 @@ make_keypair (guint number)
   return inf_keypair_from_seed (seed);
 }
 
-/* Founding draws a random nonce, and everything in a grid follows from its id: this one is always
- * the same. */
+/* Builds a grid with a fixed ID. Creating one normally would use a random nonce and make runs
+ * irreproducible. */
 static InfGrid *
 make_grid (const InfPublicKey *founder)
 {
@@ -68,9 +68,8 @@ make_membership (InfGrid *grid, InfKeypair *founder, guint number)
 
 /**
  * inf_population_new:
- * @n_members: how many
  *
- * Returns: (transfer full): a grid's members; some 200 µs each
+ * Returns: (transfer full): a new population, which takes about 200 µs per member to create
  */
 InfPopulation *
 inf_population_new (guint n_members)
@@ -125,10 +124,8 @@ inf_population_get_hint (const InfPopulation *population, guint number)
 
 /**
  * inf_population_find:
- * @hint: the beginning of a peer's id
- * @ret_number: (out): whose it is; left alone when it is nobody's
  *
- * Returns: whether it is a member's
+ * Finds the member with this @hint. Returns %FALSE if there is none.
  */
 gboolean
 inf_population_find (const InfPopulation *population, guint64 hint, guint *ret_number)

@@ -9,8 +9,8 @@
 /**
  * InfPopulation:
  *
- * The members of one grid, with real keys and certificates, the same in every process: made once
- * and used by any number of runs. Number 0 is the founder.
+ * The members of one grid, with real but deterministic keys and certificates. One population can
+ * serve any number of runs. Member 0 is the founder.
  */
 typedef struct _InfPopulation InfPopulation;
 

@@ -4,17 +4,14 @@
 
 /**
  * inf_push_model_run:
- * @n_nodes: how many nodes
- * @fan_out: how many others each tells in a round
- * @loss: how likely one telling is lost
- * @seed: for whom each tells
- * @max_rounds: when to give up
+ * @fan_out: the number of messages that each informed node sends per round
+ * @loss: the probability that a message is lost
  *
- * What gossip is compared with: in every synchronous round, everyone who knows tells @fan_out
- * others, each chosen at random among all others, for ever (push: Demers et al., 1987; Karp,
- * Schindelhauer, Shenker, Vöcking, 2000). Shares no code with the protocol.
+ * Simulates plain push gossip as a baseline (Demers et al., 1987; Karp, Schindelhauer, Shenker,
+ * Vöcking, 2000). In each synchronous round, every informed node sends to @fan_out random nodes.
+ * The model shares no code with the protocol.
  *
- * Returns: after how many rounds everyone knows, or @max_rounds + 1
+ * Returns: the number of rounds until all nodes are informed, or @max_rounds + 1
  */
 guint
 inf_push_model_run (guint n_nodes, guint fan_out, double loss, guint64 seed, guint max_rounds)
@@ -31,9 +28,9 @@ inf_push_model_run (guint n_nodes, guint fan_out, double loss, guint64 seed, gui
       guint n_before = n_knowing;
       for (guint i = 0; i < n_before * fan_out; i++)
         {
-          guint teller = knowing[i / fan_out];
+          guint sender = knowing[i / fan_out];
           guint other = (guint)inf_sim_random_below (&random, n_nodes - 1);
-          other += other >= teller ? 1 : 0;
+          other += other >= sender ? 1 : 0;
           if (inf_sim_random_unit (&random) < loss || knows[other])
             continue;
           knows[other] = TRUE;

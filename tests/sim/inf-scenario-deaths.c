@@ -1,11 +1,11 @@
 #include "tests/sim/inf-scenario.h"
 
-/* Scenarios that count who is wrongly taken for dead. */
+/* Scenarios that count false positives of the failure detector. */
 #define HOUR_US (3600 * INF_SCENARIO_SECOND_US)
 #define SLOW_NODE 1
 #define SLOW_STOP_US (10 * INF_SCENARIO_SECOND_US)
 #define SLOW_PERIOD_US (30 * INF_SCENARIO_SECOND_US)
-/* Machines that run jobs at full load. */
+/* These stalls model machines that run jobs at full load. */
 #define BUSY_GAP_US (20 * INF_SCENARIO_SECOND_US)
 #define BUSY_LEAST_US (INF_SCENARIO_SECOND_US / 10)
 #define BUSY_MOST_US (2 * INF_SCENARIO_SECOND_US)
@@ -15,8 +15,8 @@
 typedef struct
 {
   guint64 n_deaths;
-  guint64 n_slow_deaths; /* of those, about the slow node */
-  guint64 n_by_slow;     /* declared by it */
+  guint64 n_slow_deaths; /* deaths of the slow node */
+  guint64 n_by_slow;     /* deaths declared by the slow node */
   guint64 n_suspicions;
   guint64 n_slow_suspicions;
   GHashTable *pairs;
@@ -35,16 +35,16 @@ count_death (Watch *watched, guint node, guint subject)
 }
 
 static void
-watch (InfSim *sim, guint node, InfSwimActionType what, guint subject, gpointer data)
+watch (InfSim *sim, guint node, InfSwimActionType event, guint subject, gpointer data)
 {
   Watch *watched = data;
-  InfSimLife life = inf_sim_get_life (sim, subject);
+  InfSimState state = inf_sim_get_state (sim, subject);
 
-  if (life != INF_SIM_RUNNING && life != INF_SIM_STOPPED)
+  if (state != INF_SIM_RUNNING && state != INF_SIM_STOPPED)
     return;
-  if (what == INF_SWIM_DEAD)
+  if (event == INF_SWIM_DEAD)
     count_death (watched, node, subject);
-  else if (what == INF_SWIM_CHANGED)
+  else if (event == INF_SWIM_CHANGED)
     {
       const InfPeer *peer = inf_sim_find_peer (sim, node, subject);
       gboolean is_suspect = peer && peer->state == INF_PEER_SUSPECT;
@@ -66,7 +66,7 @@ run (const InfScenarioOptions *options, InfSimRow *row, gint64 duration_us, Arra
       Watch watched = total;
       watched.pairs = g_hash_table_new_full (g_int64_hash, g_int64_equal, g_free, NULL);
       inf_sim_observe (sim, watch, &watched);
-      inf_sim_start_acquainted (sim);
+      inf_sim_start_converged (sim);
       if (arrange)
         arrange (sim, duration_us);
       inf_sim_run (sim, duration_us);
@@ -136,8 +136,7 @@ arrange_slow (InfSim *sim, gint64 end_us)
 InfSimRow *
 inf_scenario_run_slow (const InfScenarioOptions *options)
 {
-  InfSimRow *row
-      = inf_scenario_begin ("one stands still 10 s of every 30: deaths", "pairs", "slow", options);
+  InfSimRow *row = inf_scenario_begin ("false deaths, one stalling node", "pairs", "slow", options);
 
   return run (options, row, choose_duration (options, HOUR_US / 6), arrange_slow);
 }
@@ -156,41 +155,41 @@ arrange_asymmetric (InfSim *sim, gint64 end_us)
 InfSimRow *
 inf_scenario_run_asymmetric (const InfScenarioOptions *options)
 {
-  InfSimRow *row = inf_scenario_begin ("a tenth of pairs is heard one way: deaths", "pairs",
-                                       "asymmetric", options);
+  InfSimRow *row
+      = inf_scenario_begin ("false deaths, asymmetric network", "pairs", "asymmetric", options);
 
   return run (options, row, choose_duration (options, HOUR_US / 6), arrange_asymmetric);
 }
 
 static void
-come_back (InfSim *sim, guint node, gpointer data)
+rejoin (InfSim *sim, guint node, gpointer data)
 {
   inf_sim_start (sim, node);
   inf_sim_add_seed (sim, node, inf_scenario_draw_running (sim));
 }
 
 static void
-go (InfSim *sim, guint node, gpointer data)
+fail_one (InfSim *sim, guint node, gpointer data)
 {
   gint64 now_us = inf_sim_get_now_us (sim);
   guint gone = inf_scenario_draw_running (sim);
 
   inf_sim_lose (sim, gone);
-  inf_sim_at (sim, now_us + CHURN_DOWN_US, come_back, gone, NULL);
-  inf_sim_at (sim, now_us + CHURN_PERIOD_US, go, 0, NULL);
+  inf_sim_at (sim, now_us + CHURN_DOWN_US, rejoin, gone, NULL);
+  inf_sim_at (sim, now_us + CHURN_PERIOD_US, fail_one, 0, NULL);
 }
 
 static void
 arrange_churn (InfSim *sim, gint64 end_us)
 {
-  inf_sim_at (sim, CHURN_PERIOD_US, go, 0, NULL);
+  inf_sim_at (sim, CHURN_PERIOD_US, fail_one, 0, NULL);
 }
 
 InfSimRow *
 inf_scenario_run_churn (const InfScenarioOptions *options)
 {
-  InfSimRow *row = inf_scenario_begin ("one goes every 5 s, for a minute: false deaths", "pairs",
-                                       "churn", options);
+  InfSimRow *row
+      = inf_scenario_begin ("false deaths, one failure every 5 s", "pairs", "churn", options);
 
   return run (options, row, choose_duration (options, HOUR_US / 6), arrange_churn);
 }
@@ -198,7 +197,7 @@ inf_scenario_run_churn (const InfScenarioOptions *options)
 static void stall (InfSim *sim, guint node, gpointer data);
 
 static void
-go_on (InfSim *sim, guint node, gpointer data)
+end_stall (InfSim *sim, guint node, gpointer data)
 {
   gint64 gap_us = inf_sim_random_between (inf_sim_get_random (sim), 0, 2 * BUSY_GAP_US);
 
@@ -212,7 +211,7 @@ stall (InfSim *sim, guint node, gpointer data)
   gint64 stall_us = inf_sim_random_between (inf_sim_get_random (sim), BUSY_LEAST_US, BUSY_MOST_US);
 
   inf_sim_stop (sim, node);
-  inf_sim_at (sim, inf_sim_get_now_us (sim) + stall_us, go_on, node, NULL);
+  inf_sim_at (sim, inf_sim_get_now_us (sim) + stall_us, end_stall, node, NULL);
 }
 
 static void
@@ -226,8 +225,8 @@ arrange_busy (InfSim *sim, gint64 end_us)
 InfSimRow *
 inf_scenario_run_busy (const InfScenarioOptions *options)
 {
-  InfSimRow *row = inf_scenario_begin ("all stand still 0.1 to 2 s every 20: deaths", "pairs",
-                                       "busy", options);
+  InfSimRow *row
+      = inf_scenario_begin ("false deaths, all nodes stalling", "pairs", "busy", options);
 
   return run (options, row, choose_duration (options, HOUR_US / 6), arrange_busy);
 }

@@ -1,16 +1,16 @@
 #include "tests/sim/inf-scenario.h"
 
 #define WITHIN_US (INF_SCENARIO_SECOND_US / 10)
-#define AT_MOST_US (300 * INF_SCENARIO_SECOND_US)
+#define TIMEOUT_US (300 * INF_SCENARIO_SECOND_US)
 
 static void
-count_known (InfSim *sim, guint node, InfSwimActionType what, guint subject, gpointer data)
+count_known (InfSim *sim, guint node, InfSwimActionType event, guint subject, gpointer data)
 {
   guint64 *n_known = data;
 
-  if (what == INF_SWIM_JOINED)
+  if (event == INF_SWIM_JOINED)
     ++*n_known;
-  else if (what == INF_SWIM_DEAD || what == INF_SWIM_LEFT)
+  else if (event == INF_SWIM_DEAD || event == INF_SWIM_LEFT)
     --*n_known;
 }
 
@@ -32,13 +32,13 @@ start (InfSim *sim, guint node, gpointer data)
 }
 
 /**
- * inf_scenario_start_strangers:
- * @sim: a simulation in which nothing runs yet
+ * inf_scenario_start_joining:
  *
- * Has all nodes start within a moment. They know one address, or none where there are multicasts.
+ * Schedules all nodes to start within 0.1 s. They get node 0 as a seed, unless multicast is
+ * enabled.
  */
 void
-inf_scenario_start_strangers (InfSim *sim)
+inf_scenario_start_joining (InfSim *sim)
 {
   guint n_nodes = inf_sim_get_config (sim)->n_nodes;
 
@@ -56,12 +56,12 @@ run (const InfScenarioOptions *options, InfSimRow *row, gboolean has_multicast)
       guint64 n_known = 0; /* pairs */
       inf_sim_set_multicast (sim, has_multicast);
       inf_sim_observe (sim, count_known, &n_known);
-      inf_scenario_start_strangers (sim);
-      gint64 took_us = inf_sim_run_until (sim, know_all, &n_known, AT_MOST_US);
-      if (took_us < 0)
+      inf_scenario_start_joining (sim);
+      gint64 elapsed_us = inf_sim_run_until (sim, know_all, &n_known, TIMEOUT_US);
+      if (elapsed_us < 0)
         inf_sim_row_add_incomplete (row);
       else
-        inf_sim_row_add (row, (double)took_us / 1e6);
+        inf_sim_row_add (row, (double)elapsed_us / 1e6);
       double kib = (double)inf_sim_get_traffic (sim)->n_bytes / options->n_nodes / 1024;
       inf_sim_row_set_extra (row, "kib_per_node_max",
                              MAX (inf_sim_row_get_extra (row, "kib_per_node_max"), kib));
@@ -74,7 +74,8 @@ run (const InfScenarioOptions *options, InfSimRow *row, gboolean has_multicast)
 InfSimRow *
 inf_scenario_run_join (const InfScenarioOptions *options)
 {
-  InfSimRow *row = inf_scenario_begin ("all join at once by one address", "s", "join", options);
+  InfSimRow *row
+      = inf_scenario_begin ("convergence, joining through one seed", "s", "join", options);
 
   return run (options, row, FALSE);
 }
@@ -83,7 +84,7 @@ InfSimRow *
 inf_scenario_run_join_multicast (const InfScenarioOptions *options)
 {
   InfSimRow *row
-      = inf_scenario_begin ("all join at once by multicast", "s", "join-multicast", options);
+      = inf_scenario_begin ("convergence, joining by multicast", "s", "join-multicast", options);
 
   return run (options, row, TRUE);
 }

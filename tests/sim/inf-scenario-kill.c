@@ -1,7 +1,7 @@
 #include "tests/sim/inf-scenario.h"
 
 #define WARM_UP_US (20 * INF_SCENARIO_SECOND_US)
-#define AT_MOST_US (120 * INF_SCENARIO_SECOND_US)
+#define TIMEOUT_US (120 * INF_SCENARIO_SECOND_US)
 #define BETWEEN_US (15 * INF_SCENARIO_SECOND_US)
 
 typedef struct
@@ -14,19 +14,19 @@ typedef struct
 } Watch;
 
 static void
-watch (InfSim *sim, guint node, InfSwimActionType what, guint subject, gpointer data)
+watch (InfSim *sim, guint node, InfSwimActionType event, guint subject, gpointer data)
 {
   Watch *watched = data;
 
   if (subject != watched->victim)
     {
-      gboolean is_gone = inf_sim_get_life (sim, subject) != INF_SIM_RUNNING;
-      watched->n_false += what == INF_SWIM_DEAD && !is_gone;
+      gboolean is_gone = inf_sim_get_state (sim, subject) != INF_SIM_RUNNING;
+      watched->n_false += event == INF_SWIM_DEAD && !is_gone;
       return;
     }
-  if (what == INF_SWIM_DEAD && watched->n_aware++ == 0)
+  if (event == INF_SWIM_DEAD && watched->n_aware++ == 0)
     watched->first_us = inf_sim_get_now_us (sim);
-  else if (what == INF_SWIM_JOINED)
+  else if (event == INF_SWIM_JOINED)
     watched->n_aware--;
 }
 
@@ -48,12 +48,12 @@ end_one (InfSim *sim, Watch *watched, void (*end) (InfSim *, guint), guint n_run
   watched->n_aware = 0;
   watched->n_needed = (99 * (n_running - 1) + 99) / 100;
   end (sim, watched->victim);
-  gint64 took_us = inf_sim_run_until (sim, is_known, watched, AT_MOST_US);
-  if (took_us < 0)
+  gint64 elapsed_us = inf_sim_run_until (sim, is_known, watched, TIMEOUT_US);
+  if (elapsed_us < 0)
     inf_sim_row_add_incomplete (row);
   else
     {
-      inf_sim_row_add (row, (double)took_us / 1e6);
+      inf_sim_row_add (row, (double)elapsed_us / 1e6);
       double first = (double)(watched->first_us - begin_us) / 1e6;
       inf_sim_row_set_extra (row, "first_max_s",
                              MAX (inf_sim_row_get_extra (row, "first_max_s"), first));
@@ -70,7 +70,7 @@ run (const InfScenarioOptions *options, InfSimRow *row, void (*end) (InfSim *, g
       InfSim *sim = inf_scenario_make_sim (options, i);
       Watch watched = { .victim = G_MAXUINT };
       inf_sim_observe (sim, watch, &watched);
-      inf_sim_start_acquainted (sim);
+      inf_sim_start_converged (sim);
       inf_sim_run (sim, WARM_UP_US + inf_sim_random_between (inf_sim_get_random (sim), 0, 2000000));
       for (guint j = 0; j < options->n_repeats; j++)
         {
@@ -90,7 +90,7 @@ run (const InfScenarioOptions *options, InfSimRow *row, void (*end) (InfSim *, g
 InfSimRow *
 inf_scenario_run_lose (const InfScenarioOptions *options)
 {
-  InfSimRow *row = inf_scenario_begin ("machine lost until 99 % know", "s", "lose", options);
+  InfSimRow *row = inf_scenario_begin ("lost machine detected by 99%", "s", "lose", options);
 
   return run (options, row, inf_sim_lose);
 }
@@ -98,7 +98,7 @@ inf_scenario_run_lose (const InfScenarioOptions *options)
 InfSimRow *
 inf_scenario_run_kill (const InfScenarioOptions *options)
 {
-  InfSimRow *row = inf_scenario_begin ("process killed until 99 % know", "s", "kill", options);
+  InfSimRow *row = inf_scenario_begin ("killed process detected by 99%", "s", "kill", options);
 
   return run (options, row, inf_sim_kill);
 }

@@ -29,7 +29,7 @@ drop_actions (InfSwim *swim)
     inf_swim_action_free (action);
 }
 
-/* As the hello of @number comes in from the wire: as bytes, of which nothing is shared. */
+/* Delivers a hello from node @number as raw bytes, so that no memory is shared with the sender. */
 static void
 meet (InfSwim *swim, const InfScenarioOptions *options, guint number, guint run)
 {
@@ -37,7 +37,7 @@ meet (InfSwim *swim, const InfScenarioOptions *options, guint number, guint run)
   guint64 hint = inf_population_get_hint (options->population, number);
   const InfPeer *self = inf_roster_find (inf_swim_get_roster (other), hint);
   const InfHello hello = {
-    .type = INF_HELLO_ANSWER,
+    .type = INF_HELLO_REPLY,
     .certificate = inf_certificate_get_bytes (self->certificate),
     .record = inf_record_get_bytes (self->record),
   };
@@ -50,7 +50,7 @@ meet (InfSwim *swim, const InfScenarioOptions *options, guint number, guint run)
   drop_actions (swim);
 }
 
-/* The heap that one core takes with all that it knows of the others. */
+/* Returns the heap usage in MiB of one instance that knows all other nodes. */
 static double
 measure (const InfScenarioOptions *options, guint run)
 {
@@ -68,7 +68,7 @@ measure (const InfScenarioOptions *options, guint run)
 InfSimRow *
 inf_scenario_run_memory (const InfScenarioOptions *options)
 {
-  InfSimRow *row = inf_scenario_begin ("one core that knows all peers", "MiB", "memory", options);
+  InfSimRow *row = inf_scenario_begin ("heap usage with a full roster", "MiB", "memory", options);
 
   for (guint i = 0; i < options->n_runs; i++)
     inf_sim_row_add (row, measure (options, i));

@@ -2,15 +2,15 @@
 
 #define WARM_UP_US (15 * INF_SCENARIO_SECOND_US)
 #define BETWEEN_US (3 * INF_SCENARIO_SECOND_US)
-#define AT_MOST_US (60 * INF_SCENARIO_SECOND_US)
+#define TIMEOUT_US (60 * INF_SCENARIO_SECOND_US)
 
-/* The founder, number 0, removes the others from the last one on. */
+/* The founder, node 0, removes the other nodes in descending order. */
 typedef struct
 {
   InfPopulation *population;
-  guint n_members; /* who are left */
-  guint n_knowing; /* the first ones of them, who are known to have the list */
-  guint64 version; /* of that list */
+  guint n_members; /* not removed yet */
+  guint n_knowing; /* nodes below this number have the list */
+  guint64 version; /* of the new revocation list */
 } Watch;
 
 static gboolean
@@ -53,28 +53,28 @@ remove_one (InfSim *sim, Watch *watched, InfSimRow *row)
   watched->version = inf_membership_get_revocations_version (founder);
   inf_swim_revocations_changed (inf_sim_get_swim (sim, 0), inf_sim_get_local_us (sim, 0));
   inf_sim_collect (sim, 0);
-  gint64 took_us = inf_sim_run_until (sim, has_everyone, watched, AT_MOST_US);
-  if (took_us < 0)
+  gint64 elapsed_us = inf_sim_run_until (sim, has_everyone, watched, TIMEOUT_US);
+  if (elapsed_us < 0)
     inf_sim_row_add_incomplete (row);
   else
-    inf_sim_row_add (row, (double)took_us / 1e6);
+    inf_sim_row_add (row, (double)elapsed_us / 1e6);
 }
 
 InfSimRow *
 inf_scenario_run_remove (const InfScenarioOptions *options)
 {
-  /* Somebody has to be left to hear of it. */
+  /* At least one other node must remain to receive the list. */
   guint n_repeats = MIN (options->n_repeats, options->n_nodes - 2);
-  InfSimRow *row = inf_scenario_begin ("removed → all others know", "s", "remove", options);
+  InfSimRow *row = inf_scenario_begin ("revocation reaches all nodes", "s", "remove", options);
 
   for (guint i = 0; i < options->n_runs; i++)
     {
-      /* Who was removed stays so: every run has members of its own. */
+      /* Revocations are permanent, so each run needs its own population. */
       InfScenarioOptions own = *options;
       own.population = inf_population_new (options->n_nodes);
       Watch watched = { .population = own.population, .n_members = options->n_nodes };
       InfSim *sim = inf_scenario_make_sim (&own, i);
-      inf_sim_start_acquainted (sim);
+      inf_sim_start_converged (sim);
       inf_sim_run (sim, WARM_UP_US);
       for (guint j = 0; j < n_repeats; j++)
         {

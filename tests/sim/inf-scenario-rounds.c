@@ -6,14 +6,14 @@
 
 #define WARM_UP_US (15 * INF_SCENARIO_SECOND_US)
 #define BETWEEN_US (3 * INF_SCENARIO_SECOND_US)
-#define AT_MOST_US (60 * INF_SCENARIO_SECOND_US)
+#define TIMEOUT_US (60 * INF_SCENARIO_SECOND_US)
 #define FAN_OUT 3
 #define MODEL_MAX_ROUNDS 300
 
 typedef struct
 {
   guint source;
-  guint32 incarnation, sequence; /* of the record that is waited for */
+  guint32 incarnation, sequence; /* of the expected record */
   guint8 *has_it;
   guint n_having;
 } Watch;
@@ -29,7 +29,7 @@ is_new_enough (const InfPeer *peer, const Watch *watched)
 }
 
 static void
-watch (InfSim *sim, guint node, InfSwimActionType what, guint subject, gpointer data)
+watch (InfSim *sim, guint node, InfSwimActionType event, guint subject, gpointer data)
 {
   Watch *watched = data;
 
@@ -51,7 +51,7 @@ has_everyone (InfSim *sim, gpointer data)
   return watched->n_having == inf_sim_get_config (sim)->n_nodes;
 }
 
-/* Changes one node's price; its core says at once that its own record changed. */
+/* Changes one node's price and measures how long the new record takes to reach all nodes. */
 static void
 change_one (InfSim *sim, Watch *watched, guint price, InfSimRow *row)
 {
@@ -68,24 +68,24 @@ change_one (InfSim *sim, Watch *watched, guint price, InfSimRow *row)
   inf_swim_set_capacity (inf_sim_get_swim (sim, watched->source), capacity,
                          inf_sim_get_local_us (sim, watched->source));
   inf_sim_collect (sim, watched->source);
-  gint64 took_us = inf_sim_run_until (sim, has_everyone, watched, AT_MOST_US);
-  if (took_us < 0)
+  gint64 elapsed_us = inf_sim_run_until (sim, has_everyone, watched, TIMEOUT_US);
+  if (elapsed_us < 0)
     inf_sim_row_add_incomplete (row);
   else
-    inf_sim_row_add (row, ceil ((double)took_us / INF_SCENARIO_ROUND_US));
+    inf_sim_row_add (row, ceil ((double)elapsed_us / INF_SCENARIO_ROUND_US));
 }
 
 InfSimRow *
 inf_scenario_run_rounds (const InfScenarioOptions *options)
 {
   InfSimRow *row
-      = inf_scenario_begin ("until every node has a change", "rounds of 0.2 s", "rounds", options);
+      = inf_scenario_begin ("update reaches all nodes", "rounds of 0.2 s", "rounds", options);
   Watch watched = { .source = G_MAXUINT, .has_it = g_new0 (guint8, options->n_nodes) };
 
   for (guint i = 0; i < options->n_runs; i++)
     {
       InfSim *sim = inf_scenario_make_sim (options, i);
-      inf_sim_start_acquainted (sim);
+      inf_sim_start_converged (sim);
       inf_sim_run (sim, WARM_UP_US);
       inf_sim_observe (sim, watch, &watched);
       for (guint j = 0; j < options->n_repeats; j++)

@@ -1,10 +1,10 @@
 #include "tests/sim/inf-scenario.h"
 
-/* Until nodes have measured each other, and say so in their records. */
+/* The warm-up lets nodes measure their neighbors and publish the results. */
 #define WARM_UP_US (600 * INF_SCENARIO_SECOND_US)
 #define WINDOW_US (120 * INF_SCENARIO_SECOND_US)
 
-/* As bench/bench-gossip.py counts what real nodes send. */
+/* This matches the window in which bench/bench-gossip.py measures real nodes. */
 #define NEW_WARM_UP_US (140 * INF_SCENARIO_SECOND_US)
 #define NEW_WINDOW_US (30 * INF_SCENARIO_SECOND_US)
 
@@ -22,10 +22,10 @@ measure (InfSim *sim, gint64 window_us, InfSimRow *row)
 }
 
 static InfSimRow *
-run (const char *what, const char *name, const InfScenarioOptions *options,
+run (const char *metric, const char *name, const InfScenarioOptions *options,
      void (*start) (InfSim *sim), gint64 warm_up_us, gint64 window_us)
 {
-  InfSimRow *row = inf_scenario_begin (what, "bytes/s", name, options);
+  InfSimRow *row = inf_scenario_begin (metric, "bytes/s", name, options);
 
   for (guint i = 0; i < options->n_runs; i++)
     {
@@ -42,7 +42,7 @@ run (const char *what, const char *name, const InfScenarioOptions *options,
 InfSimRow *
 inf_scenario_run_traffic (const InfScenarioOptions *options)
 {
-  return run ("sent by a node, sealed", "traffic", options, inf_sim_start_acquainted, WARM_UP_US,
+  return run ("traffic per node", "traffic", options, inf_sim_start_converged, WARM_UP_US,
               WINDOW_US);
 }
 
@@ -52,13 +52,13 @@ inf_scenario_run_traffic_jumpy (const InfScenarioOptions *options)
   InfScenarioOptions jumpy = *options;
 
   jumpy.delay = INF_SIM_JUMPY;
-  return run ("sent by a node, sealed, machines too busy", "traffic-jumpy", &jumpy,
-              inf_sim_start_acquainted, WARM_UP_US, WINDOW_US);
+  return run ("traffic per node, noisy delays", "traffic-jumpy", &jumpy, inf_sim_start_converged,
+              WARM_UP_US, WINDOW_US);
 }
 
 InfSimRow *
 inf_scenario_run_traffic_new (const InfScenarioOptions *options)
 {
-  return run ("sent by a node, sealed, while all are new", "traffic-new", options,
-              inf_scenario_start_strangers, NEW_WARM_UP_US, NEW_WINDOW_US);
+  return run ("traffic per node, new grid", "traffic-new", options, inf_scenario_start_joining,
+              NEW_WARM_UP_US, NEW_WINDOW_US);
 }

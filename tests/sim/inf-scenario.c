@@ -1,33 +1,32 @@
 #include "tests/sim/inf-scenario.h"
 
-/* What NTP leaves, and what a quartz does. */
+/* Typical values for NTP's residual offset and a quartz oscillator's drift. */
 #define SKEW_US 50000
 #define DRIFT_PPM 50
 
 static const InfScenario scenarios[] = {
-  { "lose", "a machine is gone: until 99 % of the others know", inf_scenario_run_lose },
-  { "kill", "a process is gone: until 99 % of the others know", inf_scenario_run_kill },
-  { "rounds", "a record changes: rounds of 0.2 s until every node has it",
-    inf_scenario_run_rounds },
-  { "remove", "the founder removes a member: until all others know", inf_scenario_run_remove },
-  { "join", "all start at once, knowing one address: until all know all", inf_scenario_run_join },
-  { "join-multicast", "the same on a LAN, knowing none", inf_scenario_run_join_multicast },
-  { "deaths", "nothing but loss: pairs of which one thinks that the other died",
-    inf_scenario_run_deaths },
-  { "traffic", "bytes that a node sends in a second", inf_scenario_run_traffic },
-  { "traffic-new", "the same while all are new: 140 s to 170 s after they joined at once",
+  { "lose", "time until 99% of nodes detect a lost machine", inf_scenario_run_lose },
+  { "kill", "time until 99% of nodes detect a killed process", inf_scenario_run_kill },
+  { "rounds", "rounds of 0.2 s until an update reaches all nodes", inf_scenario_run_rounds },
+  { "remove", "time until a revocation reaches all nodes", inf_scenario_run_remove },
+  { "join", "time to converge when all nodes join through one seed", inf_scenario_run_join },
+  { "join-multicast", "time to converge when all nodes join by multicast",
+    inf_scenario_run_join_multicast },
+  { "deaths", "false positives caused by packet loss", inf_scenario_run_deaths },
+  { "traffic", "bytes sent per node and second", inf_scenario_run_traffic },
+  { "traffic-new", "traffic from 140 s to 170 s after all nodes joined",
     inf_scenario_run_traffic_new },
-  { "traffic-jumpy", "the same where machines are too busy: round-trip times jump",
-    inf_scenario_run_traffic_jumpy },
-  { "slow", "one node stands still 10 s of every 30: deaths", inf_scenario_run_slow },
-  { "busy", "all stand still 0.1 to 2 s every 20 s: deaths", inf_scenario_run_busy },
-  { "asymmetric", "a tenth of all pairs hear each other one way only: deaths",
+  { "traffic-jumpy", "traffic with noisy round-trip times", inf_scenario_run_traffic_jumpy },
+  { "slow", "false positives when one node stalls for 10 s of every 30 s", inf_scenario_run_slow },
+  { "busy", "false positives when all nodes stall for 0.1 to 2 s every 20 s",
+    inf_scenario_run_busy },
+  { "asymmetric", "false positives when 10% of pairs are blocked in one direction",
     inf_scenario_run_asymmetric },
-  { "partition", "two halves, one minute: until all know all again", inf_scenario_run_partition },
-  { "partition-multicast", "the same where nodes hear multicasts",
+  { "partition", "time to converge after a one-minute partition", inf_scenario_run_partition },
+  { "partition-multicast", "time to converge after a one-minute partition, with multicast",
     inf_scenario_run_partition_multicast },
-  { "churn", "nodes come and go: deaths of those that run", inf_scenario_run_churn },
-  { "memory", "what one core takes that knows this many peers", inf_scenario_run_memory },
+  { "churn", "false positives while nodes fail and rejoin", inf_scenario_run_churn },
+  { "memory", "heap usage of one node that knows all others", inf_scenario_run_memory },
 };
 
 const InfScenario *
@@ -40,7 +39,7 @@ inf_scenario_get_all (guint *ret_n_scenarios)
 /**
  * inf_scenario_find:
  *
- * Returns: (transfer none) (nullable): the scenario
+ * Returns: (transfer none) (nullable): the scenario with this name
  */
 const InfScenario *
 inf_scenario_find (const char *name)
@@ -52,10 +51,10 @@ inf_scenario_find (const char *name)
 }
 
 InfSimRow *
-inf_scenario_begin (const char *what, const char *unit, const char *name,
+inf_scenario_begin (const char *metric, const char *unit, const char *name,
                     const InfScenarioOptions *options)
 {
-  InfSimRow *row = inf_sim_row_new (name, what, unit);
+  InfSimRow *row = inf_sim_row_new (name, metric, unit);
 
   row->n_nodes = options->n_nodes;
   row->loss = options->loss;
@@ -79,7 +78,7 @@ inf_scenario_make_sim (const InfScenarioOptions *options, guint run)
   return inf_sim_new (options->population, &config);
 }
 
-/* Takes over @sim. */
+/* Adds the statistics of @sim to @row and frees @sim. */
 void
 inf_scenario_end_run (InfSimRow *row, InfSim *sim)
 {
@@ -96,7 +95,7 @@ inf_scenario_draw_running (InfSim *sim)
     {
       guint node = (guint)inf_sim_random_below (inf_sim_get_random (sim),
                                                 inf_sim_get_config (sim)->n_nodes);
-      if (inf_sim_get_life (sim, node) == INF_SIM_RUNNING)
+      if (inf_sim_get_state (sim, node) == INF_SIM_RUNNING)
         return node;
     }
 }

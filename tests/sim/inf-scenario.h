@@ -5,20 +5,18 @@
 
 #include <glib.h>
 
-/* How long a node's news waits for the next telling: rounds are counted in these. */
+/* The length of a dissemination round. */
 #define INF_SCENARIO_ROUND_US (200 * 1000)
 #define INF_SCENARIO_SECOND_US G_GINT64_CONSTANT (1000000)
 
 /**
  * InfScenarioOptions:
- * @population: at least @n_nodes members
- * @n_nodes: how many nodes, at least 3
- * @loss: how likely a datagram is lost, each way, from 0 to 1
- * @delay: how long datagrams take
- * @seed: of the first run; the others follow
- * @n_runs: how often it is run
- * @n_repeats: how often what is measured happens in each run, where it can
- * @duration_us: for how long, in scenarios that watch for a while; 0 for their own choice
+ * @population: must have at least @n_nodes members
+ * @n_nodes: at least 3
+ * @loss: the probability that a datagram is lost, from 0 to 1
+ * @seed: the seed of the first run; later runs count up
+ * @n_repeats: the number of measurements per run, in scenarios that support it
+ * @duration_us: the length of timed scenarios, or 0 for their default
  */
 typedef struct
 {
@@ -34,9 +32,8 @@ typedef struct
 
 /**
  * InfScenario:
- * @name: what it is called on the command line
- * @help: what it measures
- * @run: runs it
+ * @name: the value for --scenario
+ * @help: a one-line description for --help
  */
 typedef struct
 {
@@ -66,10 +63,10 @@ InfSimRow *inf_scenario_run_partition (const InfScenarioOptions *options);
 InfSimRow *inf_scenario_run_partition_multicast (const InfScenarioOptions *options);
 InfSimRow *inf_scenario_run_memory (const InfScenarioOptions *options);
 
-/* Shared by the scenarios. */
-InfSimRow *inf_scenario_begin (const char *what, const char *unit, const char *name,
+/* Helpers for the scenarios. */
+InfSimRow *inf_scenario_begin (const char *metric, const char *unit, const char *name,
                                const InfScenarioOptions *options);
 InfSim *inf_scenario_make_sim (const InfScenarioOptions *options, guint run);
 void inf_scenario_end_run (InfSimRow *row, InfSim *sim);
 guint inf_scenario_draw_running (InfSim *sim);
-void inf_scenario_start_strangers (InfSim *sim);
+void inf_scenario_start_joining (InfSim *sim);

@@ -6,7 +6,7 @@
 #define LAN_SPREAD_US 1800
 #define WAN_LEAST_US 1000
 #define WAN_ACROSS_US 80000
-/* Pareto's distribution with exponent 1: a wait is longer than w with the probability LEAST / w. */
+/* A Pareto distribution with shape 1: a delay exceeds w with probability JUMPY_LEAST_US / w. */
 #define JUMPY_LEAST_US 2000
 #define JUMPY_MOST_US 2000000
 
@@ -14,25 +14,22 @@ typedef struct
 {
   double x, y;
   guint side;
-} Place;
+} Position;
 
 struct _InfSimNet
 {
   InfSimDelay delay;
   double loss;
   InfSimRandom random;
-  Place *places;
-  GHashTable *blocked; /* (from, to); NULL while every way is open */
+  Position *positions;
+  GHashTable *blocked; /* set of (from, to), or NULL if empty */
 };
 
 /**
  * inf_sim_net_new:
- * @n_nodes: how many nodes it connects
- * @delay: how long datagrams take
- * @loss: how likely one is lost, each way, from 0 to 1
- * @seed: for everything that is left to chance
+ * @loss: the probability that a datagram is lost, from 0 to 1
  *
- * Returns: (transfer full): a network that connects everybody
+ * Returns: (transfer full): a fully connected network
  */
 InfSimNet *
 inf_sim_net_new (guint n_nodes, InfSimDelay delay, double loss, guint64 seed)
@@ -42,11 +39,11 @@ inf_sim_net_new (guint n_nodes, InfSimDelay delay, double loss, guint64 seed)
   net->delay = delay;
   net->loss = loss;
   net->random.state = seed;
-  net->places = g_new0 (Place, n_nodes);
+  net->positions = g_new0 (Position, n_nodes);
   for (guint i = 0; i < n_nodes; i++)
     {
-      net->places[i].x = inf_sim_random_unit (&net->random);
-      net->places[i].y = inf_sim_random_unit (&net->random);
+      net->positions[i].x = inf_sim_random_unit (&net->random);
+      net->positions[i].y = inf_sim_random_unit (&net->random);
     }
   return net;
 }
@@ -57,7 +54,7 @@ inf_sim_net_free (InfSimNet *net)
   if (!net)
     return;
   g_clear_pointer (&net->blocked, g_hash_table_unref);
-  g_free (net->places);
+  g_free (net->positions);
   g_free (net);
 }
 
@@ -69,13 +66,14 @@ inf_sim_net_set_loss (InfSimNet *net, double loss)
 
 /**
  * inf_sim_net_set_side:
- * @net: a network
- * @side: nothing passes between nodes of different sides; all begin on side 0
+ *
+ * Moves @node to one side of a partition. Nodes on different sides cannot communicate. All nodes
+ * start on side 0.
  */
 void
 inf_sim_net_set_side (InfSimNet *net, guint node, guint side)
 {
-  net->places[node].side = side;
+  net->positions[node].side = side;
 }
 
 static gint64
@@ -86,9 +84,8 @@ make_key (guint from, guint to)
 
 /**
  * inf_sim_net_block:
- * @net: a network
- * @from: a node
- * @to: another, which hears nothing of @from any more; the other way stays as it was
+ *
+ * Drops all traffic from @from to @to. The reverse direction is not affected.
  */
 void
 inf_sim_net_block (InfSimNet *net, guint from, guint to)
@@ -114,23 +111,20 @@ inf_sim_net_is_open (const InfSimNet *net, guint from, guint to)
 {
   gint64 key = make_key (from, to);
 
-  return net->places[from].side == net->places[to].side
+  return net->positions[from].side == net->positions[to].side
          && !(net->blocked && g_hash_table_contains (net->blocked, &key));
 }
 
 /**
  * inf_sim_net_draw_delay_us:
- * @net: a network
- * @from: a node
- * @to: another
  *
- * Returns: how long one datagram takes
+ * Returns a random one-way delay for a datagram.
  */
 gint64
 inf_sim_net_draw_delay_us (InfSimNet *net, guint from, guint to)
 {
   double chance = inf_sim_random_unit (&net->random);
-  const Place *a = &net->places[from], *b = &net->places[to];
+  const Position *a = &net->positions[from], *b = &net->positions[to];
 
   if (net->delay == INF_SIM_LAN)
     return LAN_LEAST_US + (gint64)(LAN_SPREAD_US * chance * chance * chance);
@@ -141,16 +135,12 @@ inf_sim_net_draw_delay_us (InfSimNet *net, guint from, guint to)
 }
 
 /**
- * inf_sim_net_carry:
- * @net: a network
- * @from: who sends a datagram
- * @to: to whom
- * @ret_delay_us: (out): how long it takes; left alone when it is lost
+ * inf_sim_net_transmit:
  *
- * Returns: whether it arrives
+ * Decides whether a datagram arrives and, if so, sets @ret_delay_us.
  */
 gboolean
-inf_sim_net_carry (InfSimNet *net, guint from, guint to, gint64 *ret_delay_us)
+inf_sim_net_transmit (InfSimNet *net, guint from, guint to, gint64 *ret_delay_us)
 {
   if (!inf_sim_net_is_open (net, from, to) || inf_sim_random_unit (&net->random) < net->loss)
     return FALSE;

@@ -6,11 +6,10 @@
 
 /**
  * InfSimDelay:
- * @INF_SIM_LAN: 0.2 to 2 ms one way, mostly short
- * @INF_SIM_WAN: nodes lie on a plane some 80 ms across; what the distance takes, and a tenth more
- *   or less
- * @INF_SIM_JUMPY: a LAN's, and what machines add that are too busy: half of all datagrams wait less
- *   than 4 ms, a tenth more than 20, a hundredth more than 200
+ * @INF_SIM_LAN: 0.2 to 2 ms one way, usually at the low end
+ * @INF_SIM_WAN: the distance between random points on a plane about 80 ms wide, ± 10%
+ * @INF_SIM_JUMPY: a LAN of overloaded machines: half of the delays are below 4 ms, 10% are above 20
+ *   ms, and 1% are above 200 ms
  */
 typedef enum
 {
@@ -22,7 +21,7 @@ typedef enum
 /**
  * InfSimNet:
  *
- * What becomes of a datagram between two nodes: whether it arrives, and when.
+ * The network model, which decides whether and when a datagram arrives.
  */
 typedef struct _InfSimNet InfSimNet;
 
@@ -36,6 +35,6 @@ void inf_sim_net_unblock (InfSimNet *net, guint from, guint to);
 
 gboolean inf_sim_net_is_open (const InfSimNet *net, guint from, guint to);
 gint64 inf_sim_net_draw_delay_us (InfSimNet *net, guint from, guint to);
-gboolean inf_sim_net_carry (InfSimNet *net, guint from, guint to, gint64 *ret_delay_us);
+gboolean inf_sim_net_transmit (InfSimNet *net, guint from, guint to, gint64 *ret_delay_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSimNet, inf_sim_net_free)

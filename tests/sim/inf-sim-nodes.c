@@ -1,23 +1,21 @@
 #include "tests/sim/inf-sim-private.h"
 
-/* Lives of nodes:
+/* Node state transitions:
  *
  *   off, killed, lost ──start──→ running ──kill──→ killed
  *                                  ↑ │ └───lose──→ lost
  *                           resume │ │ stop
  *                                  │ ↓
- *                                stopped
- */
+ *                                stopped */
 #define PORT 7848
 
-/* As in inf-gossip.c: what is late by less has only waited for its turn. */
+/* The same threshold for a stopped process as in inf-gossip.c. */
 #define STOPPED_US (3 * G_USEC_PER_SEC)
 
 /**
  * inf_sim_start:
- * @number: a node that has no process
  *
- * Starts it as a driver would, with an incarnation above the one that was written down.
+ * Starts a node that has no process, with a higher incarnation than its saved one.
  */
 void
 inf_sim_start (InfSim *sim, guint number)
@@ -31,8 +29,8 @@ inf_sim_start (InfSim *sim, guint number)
   node->swim = inf_swim_new (inf_population_get_membership (sim->population, number),
                              &inf_swim_default_timing, seed, ++node->incarnation, PORT, local_us,
                              INF_POPULATION_UNIX_US + sim->now_us + node->skew_us);
-  inf_swim_share_evidence (node->swim, sim->evidence);
-  node->life = INF_SIM_RUNNING;
+  inf_swim_share_verify_cache (node->swim, sim->verify_cache);
+  node->state = INF_SIM_RUNNING;
   node->timer_us = G_MAXINT64;
   inf_sim_make_address (number, &address);
   inf_swim_set_addresses (node->swim, &address, 1, local_us);
@@ -42,8 +40,8 @@ inf_sim_start (InfSim *sim, guint number)
 
 /**
  * inf_sim_add_seed:
- * @number: a running node
- * @seed: another, whose address it is told
+ *
+ * Gives the running node @number the address of node @seed.
  */
 void
 inf_sim_add_seed (InfSim *sim, guint number, guint seed)
@@ -55,48 +53,48 @@ inf_sim_add_seed (InfSim *sim, guint number, guint seed)
   inf_sim_collect (sim, number);
 }
 
-/* Everybody's own word about itself, side by side: a hundred million of them are read. */
+/* A node's certificate and record. They are copied into a compact array because 10,000 nodes
+ * read them 100 million times. */
 typedef struct
 {
   InfCertificate *certificate;
   InfRecord *record;
   guint number;
-} Word;
+} Identity;
 
 static int
 compare_hints (gconstpointer a, gconstpointer b, gpointer data)
 {
   const InfSim *sim = data;
-  guint64 first = inf_population_get_hint (sim->population, ((const Word *)a)->number);
-  guint64 second = inf_population_get_hint (sim->population, ((const Word *)b)->number);
+  guint64 first = inf_population_get_hint (sim->population, ((const Identity *)a)->number);
+  guint64 second = inf_population_get_hint (sim->population, ((const Identity *)b)->number);
 
   return (first > second) - (first < second);
 }
 
-static Word *
-collect_words (InfSim *sim)
+static Identity *
+collect_identities (InfSim *sim)
 {
   guint n_nodes = sim->config.n_nodes;
-  Word *words = g_new (Word, n_nodes);
+  Identity *identities = g_new (Identity, n_nodes);
 
   for (guint i = 0; i < n_nodes; i++)
     {
       const InfPeer *self = inf_sim_find_peer (sim, i, i);
-      words[i] = (Word){ self->certificate, self->record, i };
+      identities[i] = (Identity){ self->certificate, self->record, i };
     }
-  /* In the order of a roster, so that nothing is inserted in its middle. */
-  g_qsort_with_data (words, (int)n_nodes, sizeof *words, compare_hints, sim);
-  return words;
+  /* Sort in roster order, so that every insertion is an append. */
+  g_qsort_with_data (identities, (int)n_nodes, sizeof *identities, compare_hints, sim);
+  return identities;
 }
 
 /**
- * inf_sim_start_acquainted:
- * @sim: a simulation in which nothing runs yet
+ * inf_sim_start_converged:
  *
- * Starts all nodes, each of which knows all others: a grid that has been running for long.
+ * Starts all nodes with complete rosters, as in a long-running grid. No node may be running yet.
  */
 void
-inf_sim_start_acquainted (InfSim *sim)
+inf_sim_start_converged (InfSim *sim)
 {
   guint n_nodes = sim->config.n_nodes;
 
@@ -108,19 +106,19 @@ inf_sim_start_acquainted (InfSim *sim)
       while ((action = inf_swim_next_action (sim->nodes[i].swim)))
         inf_swim_action_free (action);
     }
-  g_autofree Word *words = collect_words (sim);
+  g_autofree Identity *identities = collect_identities (sim);
   for (guint i = 0; i < n_nodes; i++)
     {
       gint64 local_us = inf_sim_get_local_us (sim, i);
       for (guint j = 0; j < n_nodes; j++)
-        inf_swim_add_known (sim->nodes[i].swim, words[j].certificate, words[j].record, NULL,
-                            local_us);
+        inf_swim_add_known (sim->nodes[i].swim, identities[j].certificate, identities[j].record,
+                            NULL, local_us);
       inf_sim_collect (sim, i);
     }
 }
 
 static void
-end_process (InfSim *sim, guint number, InfSimLife life)
+end_process (InfSim *sim, guint number, InfSimState state)
 {
   InfSimNode *node = &sim->nodes[number];
 
@@ -129,13 +127,14 @@ end_process (InfSim *sim, guint number, InfSimLife life)
     g_bytes_unref (g_array_index (node->inbox, InfEvent, i).data);
   g_clear_pointer (&node->inbox, g_array_unref);
   node->inbox_bytes = 0;
-  node->life = life;
-  inf_sim_note (sim, (guint64)number << 8 | life);
+  node->state = state;
+  inf_sim_add_to_trace (sim, (guint64)number << 8 | state);
 }
 
 /**
  * inf_sim_kill:
- * @number: a node whose process ends without a word; its kernel goes on
+ *
+ * Kills the node's process. Its machine stays up and refuses connections.
  */
 void
 inf_sim_kill (InfSim *sim, guint number)
@@ -145,7 +144,8 @@ inf_sim_kill (InfSim *sim, guint number)
 
 /**
  * inf_sim_lose:
- * @number: a node whose machine or cable is gone
+ *
+ * Simulates a power failure or an unplugged cable.
  */
 void
 inf_sim_lose (InfSim *sim, guint number)
@@ -155,21 +155,23 @@ inf_sim_lose (InfSim *sim, guint number)
 
 /**
  * inf_sim_stop:
- * @number: a running node that is not scheduled any more, as after SIGSTOP
+ *
+ * Stops the process of a running node, like SIGSTOP.
  */
 void
 inf_sim_stop (InfSim *sim, guint number)
 {
   InfSimNode *node = &sim->nodes[number];
 
-  g_assert (node->life == INF_SIM_RUNNING);
-  node->life = INF_SIM_STOPPED;
+  g_assert (node->state == INF_SIM_RUNNING);
+  node->state = INF_SIM_STOPPED;
 }
 
 /**
  * inf_sim_resume:
- * @number: a stopped node; notices as infinityd would that it stood still, and reads what has
- *   arrived meanwhile before its timers run
+ *
+ * Resumes a stopped node. Like infinityd, it detects the pause and reads the queued datagrams
+ * before running its timers.
  */
 void
 inf_sim_resume (InfSim *sim, guint number)
@@ -177,8 +179,8 @@ inf_sim_resume (InfSim *sim, guint number)
   InfSimNode *node = &sim->nodes[number];
   gint64 local_us = inf_sim_get_local_us (sim, number);
 
-  g_assert (node->life == INF_SIM_STOPPED);
-  node->life = INF_SIM_RUNNING;
+  g_assert (node->state == INF_SIM_STOPPED);
+  node->state = INF_SIM_RUNNING;
   node->timer_us = G_MAXINT64;
   gint64 late_us = local_us - inf_swim_get_deadline_us (node->swim);
   if (late_us >= STOPPED_US)

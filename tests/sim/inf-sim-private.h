@@ -15,14 +15,14 @@ enum
 typedef struct
 {
   InfSwim *swim;
-  InfSimLife life;
-  guint32 incarnation; /* as a driver would have written it down */
+  InfSimState state;
+  guint32 incarnation; /* the value that the driver would have saved */
   guint n_starts;
-  gint64 timer_us; /* the event that is to wake it; older ones don't count */
-  gint64 clock_us; /* add to the simulator's time and drift to get its own */
+  gint64 timer_us; /* the pending timer event; others are stale */
+  gint64 clock_us; /* the offset of its monotonic clock */
   gint64 skew_us;
   gint64 drift_ppb;
-  GArray *inbox; /* InfEvent; NULL while nothing waits */
+  GArray *inbox; /* queued InfEvent, or NULL */
   gsize inbox_bytes;
 } InfSimNode;
 
@@ -36,7 +36,7 @@ struct _InfSim
 {
   InfSimConfig config;
   InfPopulation *population;
-  InfEvidence *evidence; /* of all nodes: what is verified once need not be verified again */
+  InfVerifyCache *verify_cache; /* shared by all nodes */
   InfSimNode *nodes;
   InfSimNet *net;
   InfEventQueue *events;
@@ -49,7 +49,7 @@ struct _InfSim
 };
 
 /* inf-sim.c */
-void inf_sim_note (InfSim *sim, guint64 what);
+void inf_sim_add_to_trace (InfSim *sim, guint64 value);
 void inf_sim_arm (InfSim *sim, guint number);
 
 /* inf-sim-wire.c */
@@ -58,4 +58,4 @@ void inf_sim_deliver_inbox (InfSim *sim, guint number);
 
 /* inf-sim-tcp-probe.c */
 void inf_sim_tcp_probe (InfSim *sim, guint from, guint to);
-void inf_sim_tell_tcp_probed (InfSim *sim, const InfEvent *event);
+void inf_sim_report_tcp_probe (InfSim *sim, const InfEvent *event);

@@ -16,12 +16,9 @@ inf_sim_random_next (InfSimRandom *random)
 
 /**
  * inf_sim_random_below:
- * @random: a source
- * @end: above 0
  *
- * By multiplication, which is even enough for numbers far below 2⁶⁴ (Lemire, 2019).
- *
- * Returns: a number from 0 to @end - 1
+ * Returns a number in [0, @end), where @end is positive. The multiplication method has negligible
+ * bias for ranges far below 2⁶⁴ (Lemire, 2019).
  */
 guint64
 inf_sim_random_below (InfSimRandom *random, guint64 end)
@@ -37,9 +34,8 @@ inf_sim_random_between (InfSimRandom *random, gint64 first, gint64 last)
 
 /**
  * inf_sim_random_unit:
- * @random: a source
  *
- * Returns: a number from 0 up to but without 1
+ * Returns a number in [0, 1).
  */
 double
 inf_sim_random_unit (InfSimRandom *random)
@@ -49,10 +45,8 @@ inf_sim_random_unit (InfSimRandom *random)
 
 /**
  * inf_sim_mix:
- * @a: a number
- * @b: another
  *
- * Returns: a hash of the two, in this order
+ * Returns an order-dependent hash of @a and @b.
  */
 guint64
 inf_sim_mix (guint64 a, guint64 b)

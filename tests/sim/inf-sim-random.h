@@ -4,9 +4,9 @@
 
 /**
  * InfSimRandom:
- * @state: the seed, then whatever follows from it
  *
- * SplitMix64 (Steele, Lea, Flood, 2014): the same numbers on every machine. A plain value.
+ * A SplitMix64 generator (Steele, Lea, Flood, 2014), which gives the same sequence on every
+ * platform. Initialize @state with the seed.
  */
 typedef struct
 {

@@ -3,12 +3,12 @@
 #include <math.h>
 
 InfSimRow *
-inf_sim_row_new (const char *scenario, const char *what, const char *unit)
+inf_sim_row_new (const char *scenario, const char *metric, const char *unit)
 {
   InfSimRow *row = g_new0 (InfSimRow, 1);
 
   row->scenario = scenario;
-  row->what = what;
+  row->metric = metric;
   row->unit = unit;
   row->limit = NAN;
   row->values = g_array_new (FALSE, FALSE, sizeof (double));
@@ -36,9 +36,8 @@ inf_sim_row_add (InfSimRow *row, double value)
 
 /**
  * inf_sim_row_add_incomplete:
- * @row: a row, which does not hold any more
  *
- * What was waited for did not happen.
+ * Records a measurement that timed out, which makes the row fail.
  */
 void
 inf_sim_row_add_incomplete (InfSimRow *row)
@@ -66,9 +65,8 @@ inf_sim_row_set_extra (InfSimRow *row, const char *key, double value)
 
 /**
  * inf_sim_row_get_extra:
- * @key: as given to inf_sim_row_set_extra()
  *
- * Returns: the figure, 0 where there is none
+ * Returns the value set by inf_sim_row_set_extra(), or 0 if there is none.
  */
 double
 inf_sim_row_get_extra (const InfSimRow *row, const char *key)
@@ -89,10 +87,10 @@ compare_doubles (gconstpointer a, gconstpointer b)
 
 /**
  * inf_sim_quantile:
- * @values: (element-type double): sorted by this
- * @quantile: 0 for the smallest, 0.5 for the median, 1 for the largest
+ * @values: (element-type double): sorted in place
+ * @quantile: 0 for the minimum, 0.5 for the median, 1 for the maximum
  *
- * Returns: that one of @values, NAN where there is none
+ * Returns: the quantile, or NAN if @values is empty
  */
 double
 inf_sim_quantile (GArray *values, double quantile)
@@ -104,12 +102,12 @@ inf_sim_quantile (GArray *values, double quantile)
 }
 
 /**
- * inf_sim_row_holds:
+ * inf_sim_row_passed:
  *
- * Returns: whether every run came to its end within the limit
+ * Returns whether all measurements completed and are within the limit.
  */
 gboolean
-inf_sim_row_holds (const InfSimRow *row)
+inf_sim_row_passed (const InfSimRow *row)
 {
   if (row->n_complete < row->n_runs || row->values->len == 0)
     return FALSE;
@@ -131,15 +129,15 @@ append_number (GString *json, const char *key, double value)
 /**
  * inf_sim_row_to_json:
  *
- * Returns: (transfer full): one JSON object in one line; sim/README.md names its keys
+ * Returns: (transfer full): a one-line JSON object, whose keys are described in README.md
  */
 char *
 inf_sim_row_to_json (const InfSimRow *row)
 {
   GString *json = g_string_new (NULL);
 
-  g_string_append_printf (json, "{\"scenario\": \"%s\", \"what\": \"%s\", \"unit\": \"%s\"",
-                          row->scenario, row->what, row->unit);
+  g_string_append_printf (json, "{\"scenario\": \"%s\", \"metric\": \"%s\", \"unit\": \"%s\"",
+                          row->scenario, row->metric, row->unit);
   append_number (json, "nodes", row->n_nodes);
   append_number (json, "loss_percent", row->loss * 100);
   append_number (json, "seed", (double)row->seed);
@@ -152,7 +150,7 @@ inf_sim_row_to_json (const InfSimRow *row)
   append_number (json, "reference_median", inf_sim_quantile (row->references, 0.5));
   append_number (json, "reference_max", inf_sim_quantile (row->references, 1));
   append_number (json, "limit", row->limit);
-  g_string_append_printf (json, ", \"holds\": %s", inf_sim_row_holds (row) ? "true" : "false");
+  g_string_append_printf (json, ", \"passed\": %s", inf_sim_row_passed (row) ? "true" : "false");
   append_number (json, "virtual_s", (double)row->virtual_us / 1e6);
   append_number (json, "real_s", (double)row->real_us / 1e6);
   append_number (json, "events", (double)row->n_events);
@@ -179,14 +177,14 @@ format_spread (GArray *values)
 /**
  * inf_sim_row_get_heading:
  *
- * Returns: the titles above what inf_sim_row_to_text() gives
+ * Returns the column headings for inf_sim_row_to_text().
  */
 const char *
 inf_sim_row_get_heading (void)
 {
   static char heading[200];
 
-  g_snprintf (heading, sizeof heading, COLUMNS, "scenario", "what", "nodes", "loss", "runs",
+  g_snprintf (heading, sizeof heading, COLUMNS, "scenario", "metric", "nodes", "loss", "runs",
               "complete", "min / median / max", "plain push", "limit", "");
   return heading;
 }
@@ -196,7 +194,7 @@ inf_sim_row_to_text (const InfSimRow *row)
 {
   g_autofree char *values = format_spread (row->values);
   g_autofree char *references = format_spread (row->references);
-  g_autofree char *what = g_strdup_printf ("%s, %s", row->what, row->unit);
+  g_autofree char *metric = g_strdup_printf ("%s, %s", row->metric, row->unit);
   g_autofree char *nodes = g_strdup_printf ("%u", row->n_nodes);
   g_autofree char *loss = g_strdup_printf ("%.0f %%", row->loss * 100);
   g_autofree char *runs = g_strdup_printf ("%u", row->n_runs);
@@ -204,10 +202,10 @@ inf_sim_row_to_text (const InfSimRow *row)
       = g_strdup_printf ("%.4g %%", 100.0 * row->n_complete / MAX (row->n_runs, 1));
   g_autofree char *limit
       = isnan (row->limit) ? g_strdup ("") : g_strdup_printf ("<= %.4g", row->limit);
-  const char *verdict = inf_sim_row_holds (row) ? "holds" : "does not hold";
+  const char *verdict = inf_sim_row_passed (row) ? "pass" : "FAIL";
   GString *text = g_string_new (NULL);
 
-  g_string_append_printf (text, COLUMNS, row->scenario, what, nodes, loss, runs, complete, values,
+  g_string_append_printf (text, COLUMNS, row->scenario, metric, nodes, loss, runs, complete, values,
                           references, limit, isnan (row->limit) ? "" : verdict);
   for (guint i = 0; i < row->n_extras; i++)
     g_string_append_printf (text, "%s%s %.4g", i == 0 ? "\n            " : ", ", row->extras[i].key,

@@ -6,8 +6,8 @@
 
 /**
  * InfSimExtra:
- * @key: what is measured, as a JSON key with its unit
- * @value: how much
+ *
+ * An additional result of a scenario. @key is its JSON key, which includes the unit.
  */
 typedef struct
 {
@@ -17,30 +17,21 @@ typedef struct
 
 /**
  * InfSimRow:
- * @scenario: what was simulated
- * @what: the figure, in words
- * @unit: of the figures
- * @n_nodes: how many nodes
- * @loss: how likely a datagram was lost, each way
- * @seed: of the first run
- * @n_runs: how many figures were taken
- * @n_complete: how many of them came to an end
- * @values: (element-type double): one a run, those that came to no end left out
- * @references: (element-type double): of the reference model, empty where there is none
- * @limit: what the largest of @values must not exceed, NAN where nothing is promised
- * @trace: a hash over all events of all runs
- * @n_events: how many there were
- * @virtual_us: how long they took in virtual time
- * @real_us: and in real time
- * @extras: more figures
- * @n_extras: how many
+ * @metric: a description of the metric
+ * @seed: the seed of the first run
+ * @n_runs: the number of measurements attempted
+ * @n_complete: the number that finished in time
+ * @values: (element-type double): the results of the complete measurements
+ * @references: (element-type double): the results of the baseline model, if there is one
+ * @limit: the largest acceptable value, or NAN if there is no limit
+ * @trace: a hash of all events in all runs
  *
- * One line of the table.
+ * One row of the result table.
  */
 typedef struct
 {
   const char *scenario;
-  const char *what;
+  const char *metric;
   const char *unit;
   guint n_nodes;
   double loss;
@@ -58,7 +49,7 @@ typedef struct
   guint n_extras;
 } InfSimRow;
 
-InfSimRow *inf_sim_row_new (const char *scenario, const char *what, const char *unit);
+InfSimRow *inf_sim_row_new (const char *scenario, const char *metric, const char *unit);
 void inf_sim_row_free (InfSimRow *row);
 
 void inf_sim_row_add (InfSimRow *row, double value);
@@ -68,7 +59,7 @@ void inf_sim_row_set_extra (InfSimRow *row, const char *key, double value);
 double inf_sim_row_get_extra (const InfSimRow *row, const char *key);
 
 double inf_sim_quantile (GArray *values, double quantile);
-gboolean inf_sim_row_holds (const InfSimRow *row);
+gboolean inf_sim_row_passed (const InfSimRow *row);
 char *inf_sim_row_to_json (const InfSimRow *row);
 char *inf_sim_row_to_text (const InfSimRow *row);
 const char *inf_sim_row_get_heading (void);

@@ -3,7 +3,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-/* The limits, and how each figure is measured. */
+/* The configurations that --table runs, with their limits. */
 typedef struct
 {
   const char *scenario;
@@ -49,11 +49,8 @@ find_line (const char *scenario, guint n_nodes, double loss)
 
 /**
  * inf_sim_table_get_limit:
- * @scenario: a scenario's name
- * @n_nodes: with how many nodes
- * @loss: at which loss
  *
- * Returns: what it must not exceed, NAN where nothing is promised
+ * Returns the limit for this configuration, or NAN if it has none.
  */
 double
 inf_sim_table_get_limit (const char *scenario, guint n_nodes, double loss)
@@ -65,19 +62,18 @@ inf_sim_table_get_limit (const char *scenario, guint n_nodes, double loss)
 
 /**
  * inf_sim_table_run:
- * @population: at least @max_nodes members
- * @seed: of the first runs
- * @max_nodes: lines with more nodes are left out
- * @max_runs: how often a line is run at most, and what it measures repeated in each run
- * @print: called with every line once it is measured
+ * @population: must have at least @max_nodes members
+ * @max_nodes: rows with more nodes are skipped
+ * @max_runs: caps both the runs per row and the measurements per run
+ * @print: called with each finished row
  *
- * Returns: whether every line holds
+ * Returns: whether all rows passed
  */
 gboolean
 inf_sim_table_run (InfPopulation *population, guint64 seed, guint max_nodes, guint max_runs,
                    void (*print) (const InfSimRow *row))
 {
-  gboolean holds = TRUE;
+  gboolean passed = TRUE;
 
   for (guint i = 0; i < G_N_ELEMENTS (lines); i++)
     {
@@ -94,7 +90,7 @@ inf_sim_table_run (InfPopulation *population, guint64 seed, guint max_nodes, gui
       g_autoptr (InfSimRow) row = inf_scenario_find (lines[i].scenario)->run (&options);
       row->limit = lines[i].limit;
       print (row);
-      holds = holds && inf_sim_row_holds (row);
+      passed = passed && inf_sim_row_passed (row);
     }
-  return holds;
+  return passed;
 }

@@ -5,16 +5,15 @@
 
 #include <string.h>
 
-/* What Linux keeps for a socket that nobody reads: net.core.rmem_default, and what one small
- * datagram takes of it with its administration. */
+/* Linux's default socket buffer size (net.core.rmem_default), and its overhead per datagram. */
 #define INBOX_MAX_BYTES 212992
 #define INBOX_EXTRA_BYTES 768
 #define PORT 7848
 
 /**
  * inf_sim_make_address:
- * @number: a node
- * @ret_address: (out): 10.0.0.5 for node 5, so that a datagram's way needs no table
+ *
+ * Gives node 5 the address 10.0.0.5, and so on, so that routing needs no table.
  */
 void
 inf_sim_make_address (guint number, InfAddress *ret_address)
@@ -56,11 +55,11 @@ hash_bytes (GBytes *bytes)
 }
 
 static void
-take_off (InfSim *sim, guint from, guint to, guint kind, GBytes *payload)
+transmit (InfSim *sim, guint from, guint to, guint kind, GBytes *payload)
 {
   gint64 delay_us;
 
-  if (!inf_sim_net_carry (sim->net, from, to, &delay_us))
+  if (!inf_sim_net_transmit (sim->net, from, to, &delay_us))
     return;
   const InfEvent event = {
     .at_us = sim->now_us + delay_us,
@@ -81,21 +80,21 @@ send_action (InfSim *sim, guint from, const InfSwimAction *action)
   sim->traffic.n_datagrams++;
   sim->traffic.n_bytes += g_bytes_get_size (action->payload)
                           + (is_sealed ? INF_SEAL_OVERHEAD_BYTES : INF_SEAL_FIRST_OVERHEAD_BYTES);
-  inf_sim_note (sim, hash_bytes (action->payload) ^ from);
+  inf_sim_add_to_trace (sim, hash_bytes (action->payload) ^ from);
   if (action->type != INF_SWIM_MULTICAST)
     {
       guint to = read_address (&action->address);
       if (to < sim->config.n_nodes && to != from)
-        take_off (sim, from, to, kind, action->payload);
+        transmit (sim, from, to, kind, action->payload);
       return;
     }
   for (guint to = 0; sim->config.has_multicast && to < sim->config.n_nodes; to++)
     if (to != from)
-      take_off (sim, from, to, kind, action->payload);
+      transmit (sim, from, to, kind, action->payload);
 }
 
 static void
-tell (InfSim *sim, guint number, const InfSwimAction *action)
+notify_observers (InfSim *sim, guint number, const InfSwimAction *action)
 {
   guint subject;
 
@@ -110,9 +109,8 @@ tell (InfSim *sim, guint number, const InfSwimAction *action)
 
 /**
  * inf_sim_collect:
- * @number: a node whose core was called
  *
- * Does what the core wants, as a driver would.
+ * Carries out the pending actions of node @number, as the real driver would.
  */
 void
 inf_sim_collect (InfSim *sim, guint number)
@@ -131,7 +129,7 @@ inf_sim_collect (InfSim *sim, guint number)
       else if (action->type == INF_SWIM_TCP_PROBE)
         inf_sim_tcp_probe (sim, number, read_address (&action->address));
       else if (action->type != INF_SWIM_REVOCATIONS)
-        tell (sim, number, action);
+        notify_observers (sim, number, action);
     }
   inf_sim_arm (sim, number);
 }
@@ -143,7 +141,7 @@ hand_over (InfSim *sim, const InfEvent *event)
   gint64 local_us = inf_sim_get_local_us (sim, event->to);
   InfAddress from;
 
-  inf_sim_note (sim, (guint64)sim->now_us << 20 | event->from);
+  inf_sim_add_to_trace (sim, (guint64)sim->now_us << 20 | event->from);
   inf_sim_make_address (event->from, &from);
   if (event->kind == INF_SIM_EVENT_SEALED)
     inf_swim_receive (swim, inf_population_get_hint (sim->population, event->from), event->data,
@@ -153,7 +151,7 @@ hand_over (InfSim *sim, const InfEvent *event)
 }
 
 static gboolean
-keep_for_later (InfSimNode *node, const InfEvent *event)
+enqueue (InfSimNode *node, const InfEvent *event)
 {
   gsize size_bytes = g_bytes_get_size (event->data) + INBOX_EXTRA_BYTES;
 
@@ -166,22 +164,22 @@ keep_for_later (InfSimNode *node, const InfEvent *event)
   return TRUE;
 }
 
-/* Takes over what @event carries. */
+/* Takes ownership of the payload of @event. */
 void
 inf_sim_deliver (InfSim *sim, const InfEvent *event)
 {
   InfSimNode *node = &sim->nodes[event->to];
   g_autoptr (GBytes) payload = event->data;
 
-  if (node->life == INF_SIM_STOPPED && keep_for_later (node, event))
+  if (node->state == INF_SIM_STOPPED && enqueue (node, event))
     g_steal_pointer (&payload);
-  if (node->life != INF_SIM_RUNNING)
+  if (node->state != INF_SIM_RUNNING)
     return;
   hand_over (sim, event);
   inf_sim_collect (sim, event->to);
 }
 
-/* All that has arrived is read before anything else is done. */
+/* Delivers all queued datagrams before carrying out any action. */
 void
 inf_sim_deliver_inbox (InfSim *sim, guint number)
 {

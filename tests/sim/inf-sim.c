@@ -1,17 +1,17 @@
 #include "tests/sim/inf-sim-private.h"
 
-/* The loop and the nodes' lives. Beside it, inf-sim-wire.c carries datagrams,
- * inf-sim-tcp-probe.c makes connections, and inf-sim-nodes.c starts, stops and kills. */
+/* The event loop. inf-sim-wire.c delivers datagrams, inf-sim-tcp-probe.c simulates TCP probes,
+ * and inf-sim-nodes.c starts, stops and kills nodes. */
 
-/* As many accusations and heartbeats as may be on their way at once. */
-#define N_WORDS 65521
+/* The cache has space for all accusations and heartbeats that can be in flight at once. */
+#define N_CACHED_CLAIMS 65521
 
 /**
  * inf_sim_new:
- * @population: whose keys the nodes have; must outlive the simulation
+ * @population: must outlive the simulation
  * @config: copied
  *
- * Returns: (transfer full): a grid in which nothing runs yet
+ * Returns: (transfer full): a simulation in which no node is running yet
  */
 InfSim *
 inf_sim_new (InfPopulation *population, const InfSimConfig *config)
@@ -21,9 +21,9 @@ inf_sim_new (InfPopulation *population, const InfSimConfig *config)
   g_assert (config->n_nodes <= inf_population_get_size (population));
   sim->config = *config;
   sim->population = population;
-  sim->evidence
-      = inf_evidence_new (inf_membership_get_grid (inf_population_get_membership (population, 0)));
-  inf_evidence_remember_words (sim->evidence, N_WORDS);
+  sim->verify_cache = inf_verify_cache_new (
+      inf_membership_get_grid (inf_population_get_membership (population, 0)));
+  inf_verify_cache_enable_liveness (sim->verify_cache, N_CACHED_CLAIMS);
   sim->random.state = inf_sim_mix (config->seed, 1);
   sim->net = inf_sim_net_new (config->n_nodes, config->delay, config->loss,
                               inf_sim_mix (config->seed, 2));
@@ -71,7 +71,7 @@ inf_sim_free (InfSim *sim)
   inf_event_queue_free (sim->events);
   inf_sim_net_free (sim->net);
   g_array_unref (sim->watchers);
-  inf_evidence_unref (sim->evidence);
+  inf_verify_cache_unref (sim->verify_cache);
   g_free (sim->nodes);
   g_free (sim);
 }
@@ -91,7 +91,7 @@ inf_sim_get_now_us (const InfSim *sim)
 /**
  * inf_sim_get_trace:
  *
- * Returns: a hash over every event so far, with the bytes of every datagram
+ * Returns a hash of all events so far, including the contents of every datagram.
  */
 guint64
 inf_sim_get_trace (const InfSim *sim)
@@ -108,7 +108,7 @@ inf_sim_get_net (InfSim *sim)
 /**
  * inf_sim_get_random:
  *
- * Returns: (transfer none): for what a scenario leaves to chance
+ * Returns: (transfer none): the random number generator for scenarios
  */
 InfSimRandom *
 inf_sim_get_random (InfSim *sim)
@@ -130,10 +130,9 @@ inf_sim_count_events (const InfSim *sim)
 
 /**
  * inf_sim_get_swim:
- * @node: a number
  *
- * Returns: (transfer none) (nullable): its core, while it has a process; call inf_sim_collect()
- *   after anything that changes it
+ * Returns: (transfer none) (nullable): the node's #InfSwim, or %NULL if it has no process. Call
+ *   inf_sim_collect() after changing it.
  */
 InfSwim *
 inf_sim_get_swim (const InfSim *sim, guint node)
@@ -141,18 +140,16 @@ inf_sim_get_swim (const InfSim *sim, guint node)
   return sim->nodes[node].swim;
 }
 
-InfSimLife
-inf_sim_get_life (const InfSim *sim, guint node)
+InfSimState
+inf_sim_get_state (const InfSim *sim, guint node)
 {
-  return sim->nodes[node].life;
+  return sim->nodes[node].state;
 }
 
 /**
  * inf_sim_find_peer:
- * @node: who is asked
- * @subject: about whom
  *
- * Returns: (transfer none) (nullable): what @node knows of @subject
+ * Returns: (transfer none) (nullable): the entry for @subject in the roster of @node
  */
 const InfPeer *
 inf_sim_find_peer (const InfSim *sim, guint node, guint subject)
@@ -171,8 +168,8 @@ inf_sim_set_multicast (InfSim *sim, gboolean has_multicast)
 
 /**
  * inf_sim_observe:
- * @observer: called for whatever cores tell of their peers
- * @data: for @observer
+ *
+ * Registers @observer for the peer events of all nodes.
  */
 void
 inf_sim_observe (InfSim *sim, InfSimObserver observer, gpointer data)
@@ -190,10 +187,8 @@ typedef struct
 
 /**
  * inf_sim_at:
- * @at_us: when, in the simulator's time
- * @call: what is called then
- * @node: for @call
- * @data: for @call
+ *
+ * Schedules @call for the simulation time @at_us.
  */
 void
 inf_sim_at (InfSim *sim, gint64 at_us, InfSimCall call, guint node, gpointer data)
@@ -210,9 +205,9 @@ inf_sim_at (InfSim *sim, gint64 at_us, InfSimCall call, guint node, gpointer dat
 }
 
 void
-inf_sim_note (InfSim *sim, guint64 what)
+inf_sim_add_to_trace (InfSim *sim, guint64 value)
 {
-  sim->trace = inf_sim_mix (sim->trace, what);
+  sim->trace = inf_sim_mix (sim->trace, value);
 }
 
 static gint64
@@ -223,9 +218,8 @@ to_local_us (const InfSimNode *node, gint64 now_us)
 
 /**
  * inf_sim_get_local_us:
- * @node: a number
  *
- * Returns: the time on that node's own monotonic clock
+ * Returns the time on the node's own monotonic clock.
  */
 gint64
 inf_sim_get_local_us (const InfSim *sim, guint node)
@@ -233,7 +227,7 @@ inf_sim_get_local_us (const InfSim *sim, guint node)
   return to_local_us (&sim->nodes[node], sim->now_us);
 }
 
-/* The simulator's time at which the node's clock shows @local_us at least. */
+/* Returns the simulation time at which the node's clock reaches @local_us. */
 static gint64
 to_global_us (const InfSimNode *node, gint64 local_us)
 {
@@ -245,8 +239,8 @@ to_global_us (const InfSimNode *node, gint64 local_us)
   return global_us;
 }
 
-/* Wakes the node at its core's deadline. An event that comes too early only looks again, so that a
- * deadline that moves away costs nothing. */
+/* Schedules a timer event for the node's deadline. An event that fires early just reschedules,
+ * so postponing a deadline needs no queue operation. */
 void
 inf_sim_arm (InfSim *sim, guint number)
 {
@@ -272,12 +266,12 @@ wake (InfSim *sim, const InfEvent *event)
   InfSimNode *node = &sim->nodes[event->to];
   gint64 local_us = to_local_us (node, sim->now_us);
 
-  if (node->life != INF_SIM_RUNNING || event->at_us != node->timer_us)
+  if (node->state != INF_SIM_RUNNING || event->at_us != node->timer_us)
     return;
   node->timer_us = G_MAXINT64;
   if (inf_swim_get_deadline_us (node->swim) <= local_us)
     {
-      inf_sim_note (sim, (guint64)sim->now_us << 20 | event->to);
+      inf_sim_add_to_trace (sim, (guint64)sim->now_us << 20 | event->to);
       inf_swim_tick (node->swim, local_us);
     }
   inf_sim_collect (sim, event->to);
@@ -296,14 +290,15 @@ handle (InfSim *sim, InfEvent *event)
       call->call (sim, event->to, call->data);
     }
   else if (event->kind == INF_SIM_EVENT_TCP_PROBED)
-    inf_sim_tell_tcp_probed (sim, event);
+    inf_sim_report_tcp_probe (sim, event);
   else
     inf_sim_deliver (sim, event);
 }
 
 /**
  * inf_sim_run:
- * @for_us: for how long, in virtual time
+ *
+ * Runs the simulation for @for_us of virtual time.
  */
 void
 inf_sim_run (InfSim *sim, gint64 for_us)
@@ -313,11 +308,9 @@ inf_sim_run (InfSim *sim, gint64 for_us)
 
 /**
  * inf_sim_run_until:
- * @predicate: (nullable): asked after every event
- * @data: for @predicate
- * @at_most_us: how long to go on at most, in virtual time
+ * @predicate: (nullable): checked after every event
  *
- * Returns: how long it took until @predicate held, or -1
+ * Returns: the virtual time until @predicate became true, or -1 after @at_most_us
  */
 gint64
 inf_sim_run_until (InfSim *sim, InfSimPredicate predicate, gpointer data, gint64 at_most_us)

@@ -8,13 +8,12 @@
 
 /**
  * InfSimConfig:
- * @n_nodes: how many; at most as many as the population has
- * @seed: one seed gives one course of events, to the last bit
- * @loss: how likely a datagram is lost, each way, from 0 to 1
- * @delay: how long datagrams take
+ * @n_nodes: at most the size of the population
+ * @seed: determines the entire run
+ * @loss: the probability that a datagram is lost, from 0 to 1
  * @has_multicast: whether all nodes are on one LAN
- * @skew_us: calendars differ by up to this, either way
- * @drift_ppm: clocks run wrong by up to this, either way
+ * @skew_us: the maximum wall-clock offset, in either direction
+ * @drift_ppm: the maximum clock drift, in either direction
  */
 typedef struct
 {
@@ -28,12 +27,12 @@ typedef struct
 } InfSimConfig;
 
 /**
- * InfSimLife:
- * @INF_SIM_OFF: was never started
- * @INF_SIM_RUNNING: runs
- * @INF_SIM_STOPPED: has a process that is not scheduled; its kernel keeps what arrives for it
- * @INF_SIM_KILLED: has no process any more; its kernel refuses connections
- * @INF_SIM_LOST: its machine or cable is gone
+ * InfSimState:
+ * @INF_SIM_OFF: never started
+ * @INF_SIM_RUNNING: running normally
+ * @INF_SIM_STOPPED: the process is stopped, and the kernel queues its datagrams
+ * @INF_SIM_KILLED: the process has exited, and the kernel refuses connections
+ * @INF_SIM_LOST: the machine is off or disconnected
  */
 typedef enum
 {
@@ -42,12 +41,11 @@ typedef enum
   INF_SIM_STOPPED,
   INF_SIM_KILLED,
   INF_SIM_LOST,
-} InfSimLife;
+} InfSimState;
 
 /**
  * InfSimTraffic:
- * @n_datagrams: how many were sent
- * @n_bytes: how many bytes that is on the wire, sealed, without headers of UDP and IP
+ * @n_bytes: the bytes sent, including encryption overhead but not UDP and IP headers
  */
 typedef struct
 {
@@ -58,18 +56,18 @@ typedef struct
 /**
  * InfSim:
  *
- * A grid in virtual time: the very core that infinityd runs, once per node, over a virtual network.
+ * A simulated grid. Each node runs the same #InfSwim code as infinityd, in virtual time and over a
+ * virtual network.
  */
 typedef struct _InfSim InfSim;
 
 /**
  * InfSimObserver:
- * @sim: where it happened
- * @node: which node tells
- * @what: what its core says of @subject, from %INF_SWIM_JOINED to %INF_SWIM_LEFT
- * @subject: the peer's number
+ * @node: the node that reports the event
+ * @event: the event, from %INF_SWIM_JOINED to %INF_SWIM_LEFT
+ * @subject: the node that the event is about
  */
-typedef void (*InfSimObserver) (InfSim *sim, guint node, InfSwimActionType what, guint subject,
+typedef void (*InfSimObserver) (InfSim *sim, guint node, InfSwimActionType event, guint subject,
                                 gpointer data);
 
 typedef void (*InfSimCall) (InfSim *sim, guint node, gpointer data);
@@ -88,7 +86,7 @@ InfSimRandom *inf_sim_get_random (InfSim *sim);
 const InfSimTraffic *inf_sim_get_traffic (const InfSim *sim);
 guint64 inf_sim_count_events (const InfSim *sim);
 InfSwim *inf_sim_get_swim (const InfSim *sim, guint node);
-InfSimLife inf_sim_get_life (const InfSim *sim, guint node);
+InfSimState inf_sim_get_state (const InfSim *sim, guint node);
 const InfPeer *inf_sim_find_peer (const InfSim *sim, guint node, guint subject);
 gint64 inf_sim_get_local_us (const InfSim *sim, guint node);
 
@@ -97,7 +95,7 @@ void inf_sim_observe (InfSim *sim, InfSimObserver observer, gpointer data);
 void inf_sim_at (InfSim *sim, gint64 at_us, InfSimCall call, guint node, gpointer data);
 
 void inf_sim_start (InfSim *sim, guint node);
-void inf_sim_start_acquainted (InfSim *sim);
+void inf_sim_start_converged (InfSim *sim);
 void inf_sim_add_seed (InfSim *sim, guint node, guint seed);
 void inf_sim_kill (InfSim *sim, guint node);
 void inf_sim_lose (InfSim *sim, guint node);

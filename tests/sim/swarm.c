@@ -1,12 +1,14 @@
-/* swarm HOSTS SEED: 256 MiB from one origin to that many hosts, in virtual time, by the real plan
- * and seating.
+/* Usage: swarm HOSTS SEED. Simulates distributing 256 MiB from one origin to HOSTS hosts in
+ * virtual time, using the real chunk planner and swarm layout.
  *
- * Every link carries 200 Mbit/s each way and is shared fairly by the streams on it. A request takes
- * one step of 5 ms; a fellow's news waits behind the chunk that it is sending, as it does in a
- * channel. Prints when 99 of 100 hosts and when all were done, as multiples of what the bytes take
- * on one link, and how many copies the origin sent. Fails where that is out of reach. */
+ * Every link carries 200 Mbit/s in each direction, shared fairly between its streams. A request
+ * takes one 5 ms step. As on a real channel, a peer's chunk announcements queue behind the chunk
+ * that it is sending.
+ *
+ * The program prints when 99% and 100% of the hosts finished, as multiples of the transfer time
+ * over one link, and how many copies the origin sent. It fails if these exceed 1.3, 1.5 and 2. */
 #include "discovery/files/inf-chunk-list.h"
-#include "discovery/files/swarm/inf-seating.h"
+#include "discovery/files/swarm/inf-tracker.h"
 #include "discovery/files/swarm/inf-swarm-plan.h"
 
 #include <stdio.h>
@@ -20,7 +22,7 @@
 
 typedef struct
 {
-  guint left_bytes; /* in this step */
+  guint left_bytes; /* remaining in this step */
   guint n_streams;
   guint share_bytes;
 } Wire;
@@ -37,19 +39,19 @@ typedef struct
 {
   Host *from, *to;
   InfSwarmSource *source;
-  GQueue asked;
+  GQueue requested;
   guint got_bytes;
-  guint n_told; /* of what has arrived at the sender */
+  guint n_announced; /* chunks that the sender has announced */
 } Stream;
 
 static gboolean
 can_flow (const Stream *stream)
 {
-  return stream->got_bytes < stream->asked.length * INF_CHUNK_BYTES
+  return stream->got_bytes < stream->requested.length * INF_CHUNK_BYTES
          && stream->from->up.left_bytes > 100 && stream->to->down.left_bytes > 100;
 }
 
-/* What a stream can't use of its share is shared among the others in the next round. */
+/* Bandwidth that a stream cannot use is divided among the others in the next round. */
 static void
 move_bytes (Host *hosts, guint n_hosts, Stream *streams, guint n_streams)
 {
@@ -73,7 +75,7 @@ move_bytes (Host *hosts, guint n_hosts, Stream *streams, guint n_streams)
           if (!can_flow (stream))
             continue;
           guint n = MIN (stream->from->up.share_bytes, stream->to->down.share_bytes);
-          n = MIN (n, stream->asked.length * INF_CHUNK_BYTES - stream->got_bytes);
+          n = MIN (n, stream->requested.length * INF_CHUNK_BYTES - stream->got_bytes);
           stream->got_bytes += n;
           stream->from->up.left_bytes -= n;
           stream->to->down.left_bytes -= n;
@@ -89,19 +91,20 @@ deliver (Stream *stream, gint64 now_us)
 
   if (is_whole)
     {
-      guint index = GPOINTER_TO_UINT (g_queue_pop_head (&stream->asked));
+      guint index = GPOINTER_TO_UINT (g_queue_pop_head (&stream->requested));
       stream->got_bytes -= INF_CHUNK_BYTES;
       if (inf_swarm_plan_arrived (to->plan, stream->source, now_us))
         to->arrived[to->n_arrived++] = index;
     }
-  inf_swarm_source_moved (stream->source, stream->got_bytes);
-  while ((is_whole || stream->asked.length == 0) && stream->n_told < stream->from->n_arrived)
-    inf_swarm_plan_offer (to->plan, stream->source, stream->from->arrived[stream->n_told++]);
+  inf_swarm_source_set_progress (stream->source, stream->got_bytes);
+  while ((is_whole || stream->requested.length == 0)
+         && stream->n_announced < stream->from->n_arrived)
+    inf_swarm_plan_have (to->plan, stream->source, stream->from->arrived[stream->n_announced++]);
 }
 
-/* The origin is the host after the last. Returns how many streams there are. */
+/* Connects the hosts and returns the number of streams. The origin is hosts[n_hosts]. */
 static guint
-seat_hosts (Host *hosts, guint n_hosts, guint32 seed, Stream *streams)
+assign_hosts (Host *hosts, guint n_hosts, guint32 seed, Stream *streams)
 {
   g_autoptr (GRand) random = g_rand_new_with_seed (seed);
   g_autofree InfPeerId *ids = g_new0 (InfPeerId, n_hosts);
@@ -109,20 +112,20 @@ seat_hosts (Host *hosts, guint n_hosts, guint32 seed, Stream *streams)
 
   for (guint i = 0; i < n_hosts; i++)
     memcpy (ids[i].bytes, (guint32[]){ i, g_rand_int (random) }, 2 * sizeof (guint32));
-  g_autofree InfSeat *seats = inf_seating_arrange (ids, n_hosts);
+  g_autofree InfSwarmAssignment *assignments = inf_tracker_assign (ids, n_hosts);
   for (guint i = 0; i < n_hosts; i++)
     {
       hosts[i].plan = inf_swarm_plan_new (N_CHUNKS * INF_CHUNK_BYTES, NULL, g_rand_int (random), 0);
-      for (guint k = 0; k <= seats[i].n_fellows; k++, stream++)
+      for (guint k = 0; k <= assignments[i].n_neighbors; k++, stream++)
         {
           guint32 from = n_hosts;
           if (k > 0)
-            memcpy (&from, seats[i].fellows[k - 1].bytes, sizeof from);
+            memcpy (&from, assignments[i].neighbors[k - 1].bytes, sizeof from);
           stream->from = &hosts[from];
           stream->to = &hosts[i];
           stream->source = inf_swarm_plan_add_source (hosts[i].plan, k == 0, stream);
           if (k == 0)
-            inf_swarm_source_set_seat (stream->source, seats[i].number);
+            inf_swarm_source_set_position (stream->source, assignments[i].number);
         }
     }
   return (guint)(stream - streams);
@@ -141,11 +144,11 @@ main (int argc, char **argv)
       return 2;
     }
   g_autofree Host *hosts = g_new0 (Host, n_hosts + 1);
-  g_autofree Stream *streams = g_new0 (Stream, n_hosts * (INF_MAX_FELLOWS + 1));
-  guint n_streams = seat_hosts (hosts, n_hosts, (guint32)atoi (argv[2]), streams);
+  g_autofree Stream *streams = g_new0 (Stream, n_hosts * (INF_MAX_NEIGHBORS + 1));
+  guint n_streams = assign_hosts (hosts, n_hosts, (guint32)atoi (argv[2]), streams);
   for (guint step = 1, n_done = 0; n_done < n_hosts; step++)
     {
-      Stream *asked;
+      Stream *requested;
       guint index;
 
       move_bytes (hosts, n_hosts + 1, streams, n_streams);
@@ -153,8 +156,8 @@ main (int argc, char **argv)
       n_done = 0;
       for (guint i = 0; i < n_hosts; i++)
         {
-          while ((asked = inf_swarm_plan_next (hosts[i].plan, (gint64)step * STEP_US, &index)))
-            g_queue_push_tail (&asked->asked, GUINT_TO_POINTER (index));
+          while ((requested = inf_swarm_plan_next (hosts[i].plan, (gint64)step * STEP_US, &index)))
+            g_queue_push_tail (&requested->requested, GUINT_TO_POINTER (index));
           n_done += inf_swarm_plan_is_complete (hosts[i].plan);
         }
       for (guint i = 0; i < n_streams; i++)
@@ -165,7 +168,7 @@ main (int argc, char **argv)
     }
   printf ("%.3f %.3f %.3f\n", most, last, copies);
   for (guint i = 0; i < n_streams; i++)
-    g_queue_clear (&streams[i].asked);
+    g_queue_clear (&streams[i].requested);
   for (guint i = 0; i < n_hosts; i++)
     inf_swarm_plan_free (hosts[i].plan);
   return most > 1.3 || last > 1.5 || copies > 2;

@@ -3,7 +3,7 @@
 #include "tests/sim/inf-sim-random.h"
 
 static void
-test_events_come_out_by_their_time (void)
+test_events_are_ordered_by_time (void)
 {
   g_autoptr (InfEventQueue) queue = inf_event_queue_new ();
   InfSimRandom random = { 1 };
@@ -26,7 +26,7 @@ test_events_come_out_by_their_time (void)
 }
 
 static void
-test_events_of_one_time_come_out_as_they_went_in (void)
+test_simultaneous_events_are_fifo (void)
 {
   g_autoptr (InfEventQueue) queue = inf_event_queue_new ();
   InfEvent event;
@@ -47,7 +47,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/event-queue/by-time", test_events_come_out_by_their_time);
-  g_test_add_func ("/event-queue/of-one-time", test_events_of_one_time_come_out_as_they_went_in);
+  g_test_add_func ("/event-queue/by-time", test_events_are_ordered_by_time);
+  g_test_add_func ("/event-queue/of-one-time", test_simultaneous_events_are_fifo);
   return g_test_run ();
 }

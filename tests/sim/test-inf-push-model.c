@@ -1,8 +1,8 @@
 #include "tests/sim/inf-push-model.h"
 
-/* Plain push with fan-out 3 is known to take log₄ n + ln n / 3 rounds, and a little. */
+/* Plain push with a fanout of 3 takes slightly more than log₄ n + (ln n) / 3 rounds. */
 static void
-test_a_thousand_know_after_eight_or_nine_rounds (void)
+test_rounds_for_a_thousand_nodes (void)
 {
   for (guint64 seed = 1; seed <= 20; seed++)
     {
@@ -26,7 +26,7 @@ test_loss_costs_rounds (void)
 }
 
 static void
-test_it_gives_up (void)
+test_round_limit (void)
 {
   g_assert_cmpuint (inf_push_model_run (1000, 3, 0, 1, 3), ==, 4);
 }
@@ -35,8 +35,8 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/push-model/a-thousand", test_a_thousand_know_after_eight_or_nine_rounds);
+  g_test_add_func ("/push-model/a-thousand", test_rounds_for_a_thousand_nodes);
   g_test_add_func ("/push-model/loss-costs-rounds", test_loss_costs_rounds);
-  g_test_add_func ("/push-model/it-gives-up", test_it_gives_up);
+  g_test_add_func ("/push-model/round-limit", test_round_limit);
   return g_test_run ();
 }

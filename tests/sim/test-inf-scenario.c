@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-/* Every scenario with few nodes: that it runs, ends, and says what it measured. The figures that
- * have limits are for bench/. */
+/* Checks that every scenario completes and reports a result with a few nodes. The limits are
+ * checked by the benchmarks in bench/. */
 #define N_NODES 16
 
 static InfPopulation *population;
@@ -28,13 +28,13 @@ test_scenario (gconstpointer data)
   g_assert_cmpuint (row->n_runs, ==, 1);
   g_assert_cmpuint (row->n_complete, ==, 1);
   g_assert_cmpuint (row->values->len, ==, 1);
-  g_assert_true (inf_sim_row_holds (row));
+  g_assert_true (inf_sim_row_passed (row));
   g_assert_true (g_str_has_prefix (json, "{\"scenario\": \""));
 }
 
-/* What busy machines add to round-trip times is no news: it must not cost a multiple. */
+/* Round-trip time noise from busy machines must not multiply the traffic. */
 static void
-test_jumping_times_make_no_news (void)
+test_rtt_noise_adds_little_traffic (void)
 {
   const InfScenarioOptions options = {
     .population = population,
@@ -52,26 +52,26 @@ test_jumping_times_make_no_news (void)
 }
 
 static void
-test_a_limit_is_held_by_every_run (void)
+test_every_run_must_meet_the_limit (void)
 {
   g_autoptr (InfSimRow) row = inf_sim_row_new ("kill", "until all know", "s");
 
   row->limit = 5;
   inf_sim_row_add (row, 3);
   inf_sim_row_add (row, 5);
-  g_assert_true (inf_sim_row_holds (row));
+  g_assert_true (inf_sim_row_passed (row));
   inf_sim_row_add (row, 5.1);
-  g_assert_false (inf_sim_row_holds (row));
+  g_assert_false (inf_sim_row_passed (row));
 }
 
 static void
-test_a_run_that_does_not_end_holds_nothing (void)
+test_incomplete_run_fails (void)
 {
   g_autoptr (InfSimRow) row = inf_sim_row_new ("kill", "until all know", "s");
 
   inf_sim_row_add (row, 3);
   inf_sim_row_add_incomplete (row);
-  g_assert_false (inf_sim_row_holds (row));
+  g_assert_false (inf_sim_row_passed (row));
 }
 
 int
@@ -87,10 +87,9 @@ main (int argc, char **argv)
       g_autofree char *path = g_strdup_printf ("/scenario/%s", scenarios[i].name);
       g_test_add_data_func (path, &scenarios[i], test_scenario);
     }
-  g_test_add_func ("/scenario/jumping-times-make-no-news", test_jumping_times_make_no_news);
-  g_test_add_func ("/scenario/a-limit-is-held-by-every-run", test_a_limit_is_held_by_every_run);
-  g_test_add_func ("/scenario/a-run-that-does-not-end-holds-nothing",
-                   test_a_run_that_does_not_end_holds_nothing);
+  g_test_add_func ("/scenario/rtt-noise-adds-little-traffic", test_rtt_noise_adds_little_traffic);
+  g_test_add_func ("/scenario/every-run-must-meet-the-limit", test_every_run_must_meet_the_limit);
+  g_test_add_func ("/scenario/incomplete-run-fails", test_incomplete_run_fails);
   int status = g_test_run ();
   inf_population_free (population);
   return status;

@@ -18,11 +18,11 @@ make_sim (guint64 seed, double loss)
   };
   InfSim *sim = inf_sim_new (population, &config);
 
-  inf_sim_start_acquainted (sim);
+  inf_sim_start_converged (sim);
   return sim;
 }
 
-/* With all that can happen: loss, a machine lost, a node stopped, a part cut off. */
+/* Runs with every kind of fault: loss, a lost machine, a stopped process and a partition. */
 static guint64
 trace_of_a_rich_run (guint64 seed)
 {
@@ -66,7 +66,7 @@ count_seen (InfSim *sim, guint subject, InfPeerState state)
 }
 
 static void
-test_acquainted_nodes_know_each_other (void)
+test_converged_start (void)
 {
   g_autoptr (InfSim) sim = make_sim (1, 0);
 
@@ -86,7 +86,7 @@ test_a_lost_machine_dies_everywhere (void)
 }
 
 static void
-test_sides_hear_nothing_of_each_other (void)
+test_partition_blocks_traffic (void)
 {
   g_autoptr (InfSim) sim = make_sim (1, 0);
 
@@ -96,9 +96,9 @@ test_sides_hear_nothing_of_each_other (void)
   g_assert_cmpuint (count_seen (sim, 3, INF_PEER_DEAD), ==, N_NODES - 1);
 }
 
-/* Within the same instant it answers the pings that came while it stood still. */
+/* On resuming, the node immediately acknowledges the pings that were queued. */
 static void
-test_a_stopped_node_reads_later_what_came_meanwhile (void)
+test_stopped_node_queues_datagrams (void)
 {
   g_autoptr (InfSim) sim = make_sim (1, 0);
 
@@ -117,11 +117,10 @@ main (int argc, char **argv)
   population = inf_population_new (N_NODES);
   g_test_add_func ("/sim/one-seed-reproduces-a-run", test_one_seed_reproduces_a_run);
   g_test_add_func ("/sim/another-seed-gives-another-run", test_another_seed_gives_another_run);
-  g_test_add_func ("/sim/acquainted-nodes-know-each-other", test_acquainted_nodes_know_each_other);
+  g_test_add_func ("/sim/converged-start", test_converged_start);
   g_test_add_func ("/sim/a-lost-machine-dies-everywhere", test_a_lost_machine_dies_everywhere);
-  g_test_add_func ("/sim/sides-hear-nothing-of-each-other", test_sides_hear_nothing_of_each_other);
-  g_test_add_func ("/sim/a-stopped-node-reads-later-what-came-meanwhile",
-                   test_a_stopped_node_reads_later_what_came_meanwhile);
+  g_test_add_func ("/sim/partition-blocks-traffic", test_partition_blocks_traffic);
+  g_test_add_func ("/sim/stopped-node-queues-datagrams", test_stopped_node_queues_datagrams);
   int status = g_test_run ();
   inf_population_free (population);
   return status;

@@ -1,14 +1,15 @@
 #!/usr/bin/python3
-"""What a program with sockets of its own does as a job, with no MPI in it: rank N is on the host job-N+2. The first rank is
-the master that the others look for, as torch.distributed, Dask and ZeroMQ do. Anything that is not as in any other network
-ends it with an exception."""
+"""A job that uses plain sockets instead of MPI. Rank N runs on the host job-(N+2).
+
+The other ranks connect to rank 0, as in torch.distributed, Dask and ZeroMQ. The program
+raises an exception if the job's network behaves differently from an ordinary one."""
 
 import asyncio
 import errno
 import os
 import socket
 
-MASTER_PORT = 29500  # of every rank: each has a listener of its own there
+MASTER_PORT = 29500  # every rank listens on this port
 READY_PORT = 1024
 CLOSING_PORT = 65535
 OWN_PORT = 20000
@@ -27,15 +28,15 @@ def address(of_rank):
 
 
 def listen(port):
-    """Without SO_REUSEADDR: whatever this rank did before, the port is free."""
+    """Listens without SO_REUSEADDR, because earlier connections must not block the port."""
     listener = socket.socket()
     listener.bind(("", port))
     listener.listen(CONNECTIONS_AT_ONCE)
     return listener
 
 
-def connect_once_there(of_rank, port):
-    """Returns the connection, and how often it was refused before."""
+def connect_with_retry(of_rank, port):
+    """Retries until the port is open. Returns the connection and the number of refusals."""
     n_refused = 0
     while True:
         try:
@@ -50,7 +51,7 @@ def read_all(connection):
 
 
 def check_names(connection, peer_rank):
-    """Both ends agree about who they are, ports included."""
+    """Checks that both ends report the same addresses and ports."""
     own, peer = connection.getsockname(), connection.getpeername()
     assert (own[0], peer[0]) == (address(rank), address(peer_rank)), (own, peer)
     connection.sendall(f"{own} {peer}".encode())
@@ -59,7 +60,7 @@ def check_names(connection, peer_rank):
 
 
 def master():
-    """Listens only when all others have tried in vain, and then calls each of them."""
+    """Listens only after every other rank has been refused once, then connects to each."""
     ready = listen(READY_PORT)
     closing = listen(CLOSING_PORT)
     refused = [ready.accept()[0] for _ in range(1, n_ranks)]
@@ -72,12 +73,12 @@ def master():
     for _ in range(3 * (n_ranks - 1)):
         closing.accept()[0].close()
     for other in range(1, n_ranks):
-        check_names(connect_once_there(other, MASTER_PORT)[0], other)
+        check_names(connect_with_retry(other, MASTER_PORT)[0], other)
     asyncio.run(serve_many(listener))
 
 
 def check_end():
-    """Who is called may hang up at once, and be called again from the same port."""
+    """Checks that the server can close at once, and that the source port can be reused."""
     with socket.socket() as caller:
         caller.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         caller.bind(("", OWN_PORT))
@@ -88,10 +89,10 @@ def check_end():
 def worker():
     try:
         socket.create_connection((host(0), MASTER_PORT))
-        raise AssertionError("connected to where nobody listens")
+        raise AssertionError("connected to a closed port")
     except ConnectionRefusedError:
-        connect_once_there(0, READY_PORT)[0].sendall(b"refused")
-    check_names(connect_once_there(0, MASTER_PORT)[0], 0)
+        connect_with_retry(0, READY_PORT)[0].sendall(b"refused")
+    check_names(connect_with_retry(0, MASTER_PORT)[0], 0)
     for _ in range(3):
         check_end()
     check_names(listen(MASTER_PORT).accept()[0], 0)
@@ -100,7 +101,7 @@ def worker():
 
 
 async def serve_many(listener):
-    """Echoes until every other rank has had all its connections."""
+    """Echoes data until every other rank has completed all its connections."""
     left = CONNECTIONS_AT_ONCE * (n_ranks - 1)
     done = asyncio.Event()
 
@@ -128,7 +129,7 @@ async def connect_many():
 
 
 def check_datagrams():
-    """There are none between hosts, and who would send one is told."""
+    """Checks that UDP between hosts fails with an error instead of being dropped."""
     with socket.socket(type=socket.SOCK_DGRAM) as datagrams:
         try:
             datagrams.connect((host(0), MASTER_PORT))
@@ -141,4 +142,4 @@ if rank == 0:
     master()
 else:
     worker()
-print(f"rank {rank} is content")
+print(f"rank {rank} passed")

@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
-"""A node that isn't Infinity: shares the files of a folder. Arguments: the address of a supernode, a token from there
-(infinity web token --node NAME), the port to answer at, the folder."""
+"""Shares the files of a folder through the HTTP API, without running Infinity.
+
+usage: http-guest.py SUPERNODE-URL TOKEN PORT FOLDER
+
+Get the token on the supernode with `infinity web token --node NAME`."""
 
 import hashlib
 import http.server
@@ -24,7 +27,7 @@ class Node(http.server.BaseHTTPRequestHandler):
 
 
 def register():
-    """Again and again, as a supernode that was restarted knows nobody."""
+    """Registers every minute, because a supernode loses its registrations on restart."""
     again = threading.Timer(60, register)
     again.daemon = True
     again.start()

@@ -5,15 +5,15 @@
 #include <unistd.h>
 #include <signal.h>
 
-/* The MPI program of somebody who uses Infinity:
- *   system-mpi report WORD…   every rank speaks on both outputs; rank 0 writes report.txt: its
- *                             arguments, how many ranks there are, and the file input.txt
+/* An MPI program that stands in for a user's own:
+ *   system-mpi report WORD…   every rank prints to stdout and stderr; rank 0 writes its
+ *                             arguments, the sum of 1 to N ranks and input.txt to report.txt
  *   system-mpi exit STATUS    every rank returns STATUS
- *   system-mpi spawn          fills the free slots with itself, and says how many have answered
+ *   system-mpi spawn          spawns a child in each free slot and prints how many replied
  *   system-mpi abort STATUS   the last rank calls MPI_Abort()
- *   system-mpi signal NUMBER  the last rank gets a signal
- *   system-mpi hang           says "up", and never ends
- */
+ *   system-mpi signal NUMBER  the last rank raises a signal
+ *   system-mpi outlast        communicates until it has survived a network outage
+ *   system-mpi hang           prints "up" and never exits */
 
 static int
 copy_input (FILE *report)
@@ -42,7 +42,7 @@ write_report (int argc, char **argv, int sum)
   return copy_input (report) < 0 || fclose (report) != 0 ? -1 : 0;
 }
 
-/* The sum of 1 to the number of ranks, which takes every rank to come about. */
+/* Computes the sum of 1 to the number of ranks, which proves that every rank took part. */
 static int
 run_report (int argc, char **argv, int rank, int n_ranks)
 {
@@ -68,25 +68,25 @@ run_hang (int rank)
     pause ();
 }
 
-/* The ranks talk until an answer has taken long. */
+/* Repeats a collective operation until one round has taken at least 8 s. */
 static int
 run_outlast (void)
 {
-  double took_s = 0, longest_s = 0;
+  double elapsed_s = 0, longest_s = 0;
 
   MPI_Barrier (MPI_COMM_WORLD);
   printf ("waiting\n");
   fflush (stdout);
   while (longest_s < 8)
     {
-      double began_s = MPI_Wtime ();
+      double start_s = MPI_Wtime ();
       MPI_Request request;
 
-      /* MPI's own waiting would take a whole core */
-      MPI_Iallreduce (&took_s, &longest_s, 1, MPI_DOUBLE, MPI_MAX, MPI_COMM_WORLD, &request);
+      /* Poll, because MPI_Wait() would keep a core busy. */
+      MPI_Iallreduce (&elapsed_s, &longest_s, 1, MPI_DOUBLE, MPI_MAX, MPI_COMM_WORLD, &request);
       for (int is_done = 0; !is_done; usleep (10000))
         MPI_Test (&request, &is_done, MPI_STATUS_IGNORE);
-      took_s = MPI_Wtime () - began_s;
+      elapsed_s = MPI_Wtime () - start_s;
     }
   return 0;
 }
@@ -106,7 +106,7 @@ run_spawn (char **argv)
       MPI_Comm_spawn (argv[0], argv + 1, *n_slots - 1, MPI_INFO_NULL, 0, MPI_COMM_SELF, &others,
                       MPI_ERRCODES_IGNORE);
       MPI_Reduce (NULL, &sum, 1, MPI_INT, MPI_SUM, MPI_ROOT, others);
-      printf ("%d answered\n", sum);
+      printf ("%d replied\n", sum);
     }
   return MPI_Comm_disconnect (&others);
 }

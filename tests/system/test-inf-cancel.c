@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-/* A job is cancelled in each of its states: it ends as cancelled, or as what was decided before,
- * and nothing is left of it: no process, no lease, no credits set aside. */
+/* Cancels a job in each of its states. The job ends as cancelled unless its outcome was already
+ * decided, and it leaves no processes, leases or reserved credits behind. */
 
 #define INTERRUPTED 130
 #define GONE_WITHIN_US (2 * G_USEC_PER_SEC)
@@ -17,13 +17,13 @@ static gint64
 cancel (const char *job)
 {
   const char *hosts[] = { "oak", "elm", "ash", NULL };
-  gint64 began_us = g_get_monotonic_time ();
+  gint64 start_us = g_get_monotonic_time ();
 
   grid_must (grid, "oak", "job", "cancel", job, NULL);
   grid_await_processes_gone_us (grid, hosts);
   g_test_message ("everything is gone after %.3f s",
-                  (double)(g_get_monotonic_time () - began_us) / G_USEC_PER_SEC);
-  return g_get_monotonic_time () - began_us;
+                  (double)(g_get_monotonic_time () - start_us) / G_USEC_PER_SEC);
+  return g_get_monotonic_time () - start_us;
 }
 
 static void
@@ -59,7 +59,7 @@ test_queued (void)
   grid_await_clean (grid);
 }
 
-/* A host that does not answer keeps the job in this state. */
+/* A host that does not respond keeps the job in the leasing state. */
 static void
 test_leasing (void)
 {
@@ -79,7 +79,7 @@ static void
 test_staging (void)
 {
   g_autofree char *path = grid_path (grid, "oak", "large");
-  g_autofree char *large = g_strnfill (LARGE_BYTES, 'x'); /* zeros would travel as holes */
+  g_autofree char *large = g_strnfill (LARGE_BYTES, 'x'); /* zeros would be sent as holes */
   g_autoptr (GError) error = NULL;
   g_autofree char *job = NULL;
 
@@ -98,11 +98,11 @@ has_written (gpointer data)
 {
   g_autofree char *text = grid_read (grid, "oak", "run.err");
 
-  /* A command that is slow to begin watching misses the first states. */
+  /* A command that starts watching late misses the early states. */
   return text && (strstr (text, data) || strstr (text, "running\n"));
 }
 
-/* Ctrl+C as soon as the command says that the job has come so far, which may be farther by then. */
+/* Sends SIGINT as soon as the command reports @state. The job may have moved on by then. */
 static void
 interrupt_at (const char *state)
 {
@@ -111,45 +111,45 @@ interrupt_at (const char *state)
       = grid_spawn (grid, "oak", "run", "run", "--nodes", "2", payload, "wait", NULL);
   g_autofree char *line = g_strconcat (state, "\n", NULL);
   g_autoptr (GError) error = NULL;
-  gint64 began_us, gone_us;
+  gint64 start_us, gone_us;
 
-  grid_poll (has_written, line, GRID_TIMEOUT_MS, "the job comes so far");
-  began_us = g_get_monotonic_time ();
+  grid_poll (has_written, line, GRID_TIMEOUT_MS, "the job reaches the state");
+  start_us = g_get_monotonic_time ();
   g_assert_true (inf_lab_process_signal (run, SIGINT, &error));
   g_assert_cmpint (grid_await_exit (run), ==, INTERRUPTED);
   grid_await_processes_gone_us (grid, hosts);
-  gone_us = g_get_monotonic_time () - began_us;
+  gone_us = g_get_monotonic_time () - start_us;
   g_test_message ("%s: everything is gone after %.3f s", state, (double)gone_us / G_USEC_PER_SEC);
   g_assert_cmpint (gone_us, <, GONE_WITHIN_US);
   grid_await_clean (grid);
 }
 
 static void
-test_leasing_by_key (void)
+test_interrupt_leasing (void)
 {
   interrupt_at ("leasing");
 }
 
 static void
-test_staging_by_key (void)
+test_interrupt_staging (void)
 {
   interrupt_at ("staging");
 }
 
 static void
-test_checking_by_key (void)
+test_interrupt_checking (void)
 {
   interrupt_at ("checking");
 }
 
 static void
-test_launching_by_key (void)
+test_interrupt_launching (void)
 {
   interrupt_at ("launching");
 }
 
 static void
-test_running_by_key (void)
+test_interrupt_running (void)
 {
   interrupt_at ("running");
 }
@@ -165,7 +165,8 @@ test_running (void)
   grid_await_clean (grid);
 }
 
-/* Cancelled or at its time limit, a program can write down how far it is, and that comes home. */
+/* A program that is cancelled or reaches its time limit can write a checkpoint, which is then
+ * retrieved. */
 static void
 test_running_program_saves (void)
 {
@@ -178,8 +179,8 @@ test_running_program_saves (void)
   expect_cancelled (job);
   cancelled = grid_read (grid, "oak", "saved/restart");
   g_assert_cmpstr (cancelled, ==, "so far\n");
-  grid_refused (grid, 124, "stopped at its time limit", "oak", "run", "--time-limit", "5s", "--to",
-                "/tmp/limited", payload, "save", NULL);
+  grid_refused (grid, 124, "time limit of 5.0 s exceeded", "oak", "run", "--time-limit", "5s",
+                "--to", "/tmp/limited", payload, "save", NULL);
   limited = grid_read (grid, "oak", "limited/restart");
   g_assert_cmpstr (limited, ==, "so far\n");
   g_autoptr (GridResult) log = grid_call (grid, "oak", "job", "log", "saves-1", NULL);
@@ -190,7 +191,7 @@ test_running_program_saves (void)
 static void
 test_done (void)
 {
-  grid_must (grid, "oak", "run", "--name", "short", payload, "doze", "0", NULL);
+  grid_must (grid, "oak", "run", "--name", "short", payload, "sleep", "0", NULL);
   g_autoptr (GridResult) result = grid_call (grid, "oak", "job", "cancel", "short-1", NULL);
   g_assert_nonnull (strstr (result->err, "short-1 was not cancelled"));
 }
@@ -216,11 +217,11 @@ add_tests (void)
   grid = grid_start (3);
   grid_set_hosting (grid, "oak", FALSE);
   g_test_add_func ("/cancel/queued", test_queued);
-  g_test_add_func ("/cancel/leasing-by-key", test_leasing_by_key);
-  g_test_add_func ("/cancel/staging-by-key", test_staging_by_key);
-  g_test_add_func ("/cancel/checking-by-key", test_checking_by_key);
-  g_test_add_func ("/cancel/launching-by-key", test_launching_by_key);
-  g_test_add_func ("/cancel/running-by-key", test_running_by_key);
+  g_test_add_func ("/cancel/interrupt-leasing", test_interrupt_leasing);
+  g_test_add_func ("/cancel/interrupt-staging", test_interrupt_staging);
+  g_test_add_func ("/cancel/interrupt-checking", test_interrupt_checking);
+  g_test_add_func ("/cancel/interrupt-launching", test_interrupt_launching);
+  g_test_add_func ("/cancel/interrupt-running", test_interrupt_running);
   g_test_add_func ("/cancel/running", test_running);
   g_test_add_func ("/cancel/running-saves", test_running_program_saves);
   g_test_add_func ("/cancel/staging", test_staging);

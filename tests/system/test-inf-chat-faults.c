@@ -1,63 +1,63 @@
-#include "tests/system/fixture/grid-talker.h"
+#include "tests/system/fixture/grid-chatter.h"
 
-/* Members who go on writing to each other while machines and networks fail. */
+/* Chat continues while nodes and networks fail. */
 
 static void
-test_another_goes_on_when_the_server_dies (void)
+test_server_failover (void)
 {
   g_autoptr (Grid) grid = grid_start (4);
 
   grid_must (grid, "oak", "chat", "serve", NULL);
-  g_autoptr (GridTalker) elm = grid_talker_enter (grid, "elm");
-  g_autoptr (GridTalker) ash = grid_talker_enter (grid, "ash");
-  grid_talker_say (elm, "before");
-  grid_talker_await (ash, "said", "text", "before");
+  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
+  g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
+  grid_chatter_send (elm, "before");
+  grid_chatter_await (ash, "message", "text", "before");
   grid_signal_node (grid, "oak", SIGKILL);
-  grid_talker_say (ash, "meanwhile");
-  grid_talker_await (elm, "said", "text", "meanwhile");
-  grid_talker_await (ash, "said", "text", "meanwhile");
-  grid_talker_await (elm, "entered", "server", "elm");
+  grid_chatter_send (ash, "meanwhile");
+  grid_chatter_await (elm, "message", "text", "meanwhile");
+  grid_chatter_await (ash, "message", "text", "meanwhile");
+  grid_chatter_await (elm, "entered", "server", "elm");
 
-  /* somebody who was not there finds it, with all that was said */
-  g_autoptr (GridTalker) fir = grid_talker_enter (grid, "fir");
-  grid_talker_await (fir, "said", "text", "before");
-  grid_talker_await (fir, "said", "text", "meanwhile");
+  /* A new user finds the room, with its full history. */
+  g_autoptr (GridChatter) fir = grid_chatter_enter (grid, "fir");
+  grid_chatter_await (fir, "message", "text", "before");
+  grid_chatter_await (fir, "message", "text", "meanwhile");
 
-  /* and so does the former server, which had the room open */
-  g_autoptr (GridTalker) oak = grid_talker_enter (grid, "oak");
-  grid_talker_await (oak, "said", "text", "meanwhile");
-  grid_talker_say (oak, "back");
-  grid_talker_await (elm, "said", "text", "back");
+  /* The former server also finds it after a restart. */
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
+  grid_chatter_await (oak, "message", "text", "meanwhile");
+  grid_chatter_send (oak, "back");
+  grid_chatter_await (elm, "message", "text", "back");
 }
 
 static void
-test_a_network_falls_apart_and_heals (void)
+test_partition (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
   g_autoptr (GError) error = NULL;
 
   grid_must (grid, "oak", "chat", "serve", NULL);
-  g_autoptr (GridTalker) oak = grid_talker_enter (grid, "oak");
-  g_autoptr (GridTalker) elm = grid_talker_enter (grid, "elm");
-  g_autoptr (GridTalker) ash = grid_talker_enter (grid, "ash");
-  grid_talker_await (oak, "here", "name", "ash");
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
+  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
+  g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
+  grid_chatter_await (oak, "present", "name", "ash");
   g_assert_true (inf_lab_cut (grid->lab, "oak", &error));
-  grid_talker_say (elm, "without oak");
-  grid_talker_await (ash, "said", "text", "without oak");
-  grid_talker_await (oak, "gone", "name", "ash");
-  grid_talker_say (oak, "alone");
-  grid_talker_await (oak, "said", "text", "alone");
+  grid_chatter_send (elm, "without oak");
+  grid_chatter_await (ash, "message", "text", "without oak");
+  grid_chatter_await (oak, "left", "name", "ash");
+  grid_chatter_send (oak, "alone");
+  grid_chatter_await (oak, "message", "text", "alone");
 
   g_assert_true (inf_lab_heal (grid->lab, "oak", &error));
-  grid_talker_await (ash, "said", "text", "alone");
-  grid_talker_await (oak, "said", "text", "without oak");
-  grid_talker_say (oak, "together");
-  grid_talker_await (ash, "said", "text", "together");
-  grid_talker_say (ash, "again");
-  grid_talker_await (oak, "said", "text", "again");
+  grid_chatter_await (ash, "message", "text", "alone");
+  grid_chatter_await (oak, "message", "text", "without oak");
+  grid_chatter_send (oak, "together");
+  grid_chatter_await (ash, "message", "text", "together");
+  grid_chatter_send (ash, "again");
+  grid_chatter_await (oak, "message", "text", "again");
 }
 
-/* Kills all whose name matches. */
+/* Kills all processes on @host whose name matches the regular expression @name. */
 static void
 kill_processes (Grid *grid, const char *host, const char *name)
 {
@@ -71,151 +71,150 @@ kill_processes (Grid *grid, const char *host, const char *name)
 }
 
 static void
-test_who_dies_holds_up_nobody (void)
+test_guest_dies (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
 
   grid_must (grid, "oak", "chat", "serve", NULL);
-  g_autoptr (GridTalker) oak = grid_talker_enter (grid, "oak");
-  g_autoptr (GridTalker) elm = grid_talker_enter (grid, "elm");
-  g_autoptr (GridTalker) ash = grid_talker_enter (grid, "ash");
-  grid_talker_await_way (grid, "elm", "mpi");
-  grid_talker_await_way (grid, "ash", "mpi");
-  grid_talker_say (elm, "by MPI");
-  grid_talker_await (ash, "said", "text", "by MPI");
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
+  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
+  g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
+  grid_chatter_await_transport (grid, "elm", "mpi");
+  grid_chatter_await_transport (grid, "ash", "mpi");
+  grid_chatter_send (elm, "by MPI");
+  grid_chatter_await (ash, "message", "text", "by MPI");
 
-  /* a process of the pair, or what has started both: the visit goes on by link, and nothing is lost
-   */
+  /* If an MPI helper or its mpiexec dies, the session falls back to the link and loses nothing. */
   kill_processes (grid, "elm", "infinity-chat-r");
   kill_processes (grid, "ash", "mpiexec|prterun");
-  grid_talker_say (elm, "still here");
-  grid_talker_await (ash, "said", "text", "still here");
-  grid_talker_await (elm, "way", "way", "link");
-  grid_talker_await (ash, "way", "way", "link");
-  g_assert_cmpuint (grid_talker_find (oak, "gone", "name", "elm"), ==, 0);
-  g_assert_cmpuint (grid_talker_find (oak, "gone", "name", "ash"), ==, 0);
+  grid_chatter_send (elm, "still here");
+  grid_chatter_await (ash, "message", "text", "still here");
+  grid_chatter_await (elm, "transport", "transport", "link");
+  grid_chatter_await (ash, "transport", "transport", "link");
+  g_assert_cmpuint (grid_chatter_find (oak, "left", "name", "elm"), ==, 0);
+  g_assert_cmpuint (grid_chatter_find (oak, "left", "name", "ash"), ==, 0);
 
-  /* a whole node */
+  /* Now a whole node dies. */
   grid_signal_node (grid, "ash", SIGKILL);
-  grid_talker_await (oak, "gone", "name", "ash");
-  grid_talker_say (oak, "and on");
-  grid_talker_await (elm, "said", "text", "and on");
+  grid_chatter_await (oak, "left", "name", "ash");
+  grid_chatter_send (oak, "and on");
+  grid_chatter_await (elm, "message", "text", "and on");
 }
 
-/* Else the founder, when it is back, would find its room in the hands of whom it has silenced. */
+/* Otherwise the moderator would come back to a room that is served by a muted member. */
 static void
-test_who_is_muted_does_not_take_over (void)
+test_muted_member_does_not_take_over (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
 
   grid_must (grid, "oak", "chat", "serve", NULL);
-  g_autoptr (GridTalker) ash = grid_talker_enter (grid, "ash");
-  g_autoptr (GridTalker) elm = grid_talker_enter (grid, "elm");
-  g_autoptr (GridTalker) oak = grid_talker_enter (grid, "oak");
-  grid_talker_say (oak, "/mute ash");
-  grid_talker_await (ash, "muted", NULL, NULL);
-  grid_talker_await (elm, "muted", NULL, NULL);
+  g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
+  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
+  grid_chatter_send (oak, "/mute ash");
+  grid_chatter_await (ash, "muted", NULL, NULL);
+  grid_chatter_await (elm, "muted", NULL, NULL);
   grid_signal_node (grid, "oak", SIGKILL);
-  grid_talker_await (ash, "entered", "server", "elm");
-  g_assert_cmpuint (grid_talker_find (ash, "entered", "server", "ash"), ==, 0);
+  grid_chatter_await (ash, "entered", "server", "elm");
+  g_assert_cmpuint (grid_chatter_find (ash, "entered", "server", "ash"), ==, 0);
 }
 
 static void
-test_a_server_learns_the_orders_it_missed (void)
+test_missed_moderation_commands (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
 
   grid_must (grid, "oak", "chat", "serve", NULL);
-  grid_talker_free (grid_talker_enter (grid, "elm"));
-  g_autoptr (GridTalker) oak = grid_talker_enter (grid, "oak");
+  grid_chatter_free (grid_chatter_enter (grid, "elm"));
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
   for (guint i = 0; i < 5; i++)
-    grid_talker_say (oak, "what elm misses");
-  grid_talker_say (oak, "/remove ash");
-  grid_talker_await (oak, "removed", NULL, NULL);
+    grid_chatter_send (oak, "what elm misses");
+  grid_chatter_send (oak, "/remove ash");
+  grid_chatter_await (oak, "removed", NULL, NULL);
   grid_must (grid, "oak", "chat", "close", NULL);
 
   grid_must (grid, "elm", "chat", "serve", NULL);
-  g_autoptr (GridTalker) ash = grid_talker_enter (grid, "ash");
-  g_autoptr (GridTalker) founder = grid_talker_enter (grid, "oak");
-  grid_talker_await (ash, "closed", "text", "the founder has removed you");
-  grid_talker_say (founder, "/readmit ash");
-  grid_talker_await (founder, "readmitted", NULL, NULL);
+  g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
+  g_autoptr (GridChatter) founder = grid_chatter_enter (grid, "oak");
+  grid_chatter_await (ash, "closed", "text", "the moderator has removed you from this room");
+  grid_chatter_send (founder, "/readmit ash");
+  grid_chatter_await (founder, "readmitted", NULL, NULL);
 
-  /* The later order counts, though the other server has given it the lower place. */
+  /* The later command wins, although the other server gave it a lower sequence number. */
   grid_must (grid, "elm", "chat", "close", NULL);
   grid_must (grid, "oak", "chat", "serve", NULL);
-  grid_talker_free (grid_talker_enter (grid, "ash"));
+  grid_chatter_free (grid_chatter_enter (grid, "ash"));
 }
 
-/* With more guests, it would be the one to go on. */
+/* The muted server has more guests, so it would normally win when the partition heals. */
 static void
-test_who_was_muted_while_cut_off_gives_way (void)
+test_muted_during_partition (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
 
   grid_must (grid, "oak", "chat", "serve", NULL);
-  g_autoptr (GridTalker) elm = grid_talker_enter (grid, "elm");
-  g_autoptr (GridTalker) ash = grid_talker_enter (grid, "ash");
-  g_autoptr (GridTalker) oak = grid_talker_enter (grid, "oak");
+  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
+  g_autoptr (GridChatter) ash = grid_chatter_enter (grid, "ash");
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
   g_assert_true (inf_lab_cut (grid->lab, "oak", NULL));
-  grid_talker_say (oak, "/mute elm");
-  grid_talker_await (ash, "entered", "server", "elm");
-  grid_talker_await (oak, "gone", "name", "ash");
+  grid_chatter_send (oak, "/mute elm");
+  grid_chatter_await (ash, "entered", "server", "elm");
+  grid_chatter_await (oak, "left", "name", "ash");
   g_assert_true (inf_lab_heal (grid->lab, "oak", NULL));
-  grid_talker_say (ash, "together");
-  grid_talker_await (oak, "said", "text", "together");
-  grid_talker_await (elm, "muted", NULL, NULL);
+  grid_chatter_send (ash, "together");
+  grid_chatter_await (oak, "message", "text", "together");
+  grid_chatter_await (elm, "muted", NULL, NULL);
 }
 
-/* A history that takes longer than any single wait, and programs that fail while the line is full
- */
+/* Sending the history takes longer than any single timeout, and the MPI helpers fail while the
+ * link is saturated. */
 static void
-test_a_slow_server_keeps_its_room (void)
+test_slow_server (void)
 {
   static const char *const hosts[] = { "elm", "ash", "fir" };
   g_autoptr (Grid) grid = grid_start (4);
   g_autofree char *large = g_strnfill (60000, 'x');
-  GridTalker *talkers[G_N_ELEMENTS (hosts)];
+  GridChatter *chatters[G_N_ELEMENTS (hosts)];
 
   grid_must (grid, "oak", "chat", "serve", NULL);
   for (guint i = 1; i <= 4; i++)
     {
-      g_autoptr (GridTalker) talker = grid_talker_enter (grid, grid_host (grid, i));
+      g_autoptr (GridChatter) chatter = grid_chatter_enter (grid, grid_host (grid, i));
       for (guint k = 0; k < 4; k++)
-        grid_talker_say (talker, large);
-      grid_talker_say (talker, grid_host (grid, i));
-      grid_talker_await (talker, "said", "text", grid_host (grid, i));
+        grid_chatter_send (chatter, large);
+      grid_chatter_send (chatter, grid_host (grid, i));
+      grid_chatter_await (chatter, "message", "text", grid_host (grid, i));
     }
   g_assert_true (inf_lab_rate (grid->lab, "oak", 1, NULL));
   for (guint i = 0; i < G_N_ELEMENTS (hosts); i++)
-    talkers[i] = grid_talker_start (grid, hosts[i]);
+    chatters[i] = grid_chatter_start (grid, hosts[i]);
   for (guint i = 0; i < G_N_ELEMENTS (hosts); i++)
-    grid_talker_await (talkers[i], "entered", "server", "oak");
+    grid_chatter_await (chatters[i], "entered", "server", "oak");
   for (guint i = 0; i < G_N_ELEMENTS (hosts); i++)
-    grid_talker_await (talkers[i], "way", "way", "mpi");
+    grid_chatter_await (chatters[i], "transport", "transport", "mpi");
 
   kill_processes (grid, "oak", "infinity-chat-r");
-  grid_talker_say (talkers[0], "still one room");
+  grid_chatter_send (chatters[0], "still one room");
   for (guint i = 0; i < G_N_ELEMENTS (hosts); i++)
     {
-      grid_talker_await (talkers[i], "said", "text", "still one room");
-      g_assert_cmpuint (grid_talker_find (talkers[i], "lost", NULL, NULL), ==, 0);
-      grid_talker_free (talkers[i]);
+      grid_chatter_await (chatters[i], "message", "text", "still one room");
+      g_assert_cmpuint (grid_chatter_find (chatters[i], "lost", NULL, NULL), ==, 0);
+      grid_chatter_free (chatters[i]);
     }
 }
 
 static void
-test_a_program_that_stands_still_is_given_up (void)
+test_hung_mpi_helper (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
 
   grid_must (grid, "oak", "chat", "serve", NULL);
-  g_autoptr (GridTalker) oak = grid_talker_enter (grid, "oak");
-  g_autoptr (GridTalker) elm = grid_talker_enter (grid, "elm");
-  grid_talker_await (elm, "way", "way", "mpi");
+  g_autoptr (GridChatter) oak = grid_chatter_enter (grid, "oak");
+  g_autoptr (GridChatter) elm = grid_chatter_enter (grid, "elm");
+  grid_chatter_await (elm, "transport", "transport", "mpi");
   g_assert_cmpint (lab_fixture_sh (grid->lab, "elm", "pkill -STOP infinity-chat-r", NULL), ==, 0);
-  grid_talker_say (elm, "anybody?");
-  grid_talker_await (oak, "said", "text", "anybody?");
+  grid_chatter_send (elm, "anybody?");
+  grid_chatter_await (oak, "message", "text", "anybody?");
 }
 
 static void
@@ -223,18 +222,17 @@ add_tests (void)
 {
   if (g_test_slow ())
     {
-      g_test_add_func ("/grid/chat-faults/slow-server", test_a_slow_server_keeps_its_room);
-      g_test_add_func ("/grid/chat-faults/stands-still",
-                       test_a_program_that_stands_still_is_given_up);
-      g_test_add_func ("/grid/chat-faults/muted-while-cut-off",
-                       test_who_was_muted_while_cut_off_gives_way);
+      g_test_add_func ("/grid/chat-faults/slow-server", test_slow_server);
+      g_test_add_func ("/grid/chat-faults/hung-mpi-helper", test_hung_mpi_helper);
+      g_test_add_func ("/grid/chat-faults/muted-during-partition", test_muted_during_partition);
       return;
     }
-  g_test_add_func ("/grid/chat-faults/missed-orders", test_a_server_learns_the_orders_it_missed);
-  g_test_add_func ("/grid/chat-faults/muted", test_who_is_muted_does_not_take_over);
-  g_test_add_func ("/grid/chat-faults/server-dies", test_another_goes_on_when_the_server_dies);
-  g_test_add_func ("/grid/chat-faults/falls-apart", test_a_network_falls_apart_and_heals);
-  g_test_add_func ("/grid/chat-faults/guest-dies", test_who_dies_holds_up_nobody);
+  g_test_add_func ("/grid/chat-faults/missed-moderation-commands", test_missed_moderation_commands);
+  g_test_add_func ("/grid/chat-faults/muted-member-does-not-take-over",
+                   test_muted_member_does_not_take_over);
+  g_test_add_func ("/grid/chat-faults/server-failover", test_server_failover);
+  g_test_add_func ("/grid/chat-faults/partition", test_partition);
+  g_test_add_func ("/grid/chat-faults/guest-dies", test_guest_dies);
 }
 
 int

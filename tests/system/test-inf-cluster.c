@@ -25,7 +25,7 @@ static void
 test_unused_input_is_refused (void)
 {
   grid_assert_prints (grid, "seq 5 >five; infinity run -i five taskadd --generate 5; echo $?",
-                      "*would not read the input “five”*\n125\n");
+                      "*would not read input 'five'*\n125\n");
   grid_assert_prints (grid, "infinity run taskadd -g 5 <five; echo $?",
                       "*would be ignored*\n125\n");
   grid_assert_prints (grid, "infinity run taskping <five; echo $?", "*would be ignored*\n125\n");
@@ -39,7 +39,7 @@ test_unused_input_is_refused (void)
   grid_assert_prints (
       grid, "mkfifo slow; bash -c 'infinity job wait -q $(infinity submit -q /bin/cat <>slow)'",
       "Standard input is not passed to the job*");
-  /* This input is the loop's. */
+  /* Here standard input belongs to the shell loop. */
   grid_assert_prints (
       grid,
       "seq 2 | while read n; do infinity job wait $(infinity submit -q /bin/echo $n) "
@@ -58,11 +58,11 @@ test_host_lists (void)
       "printf 'elm slots=2\\nash slots=2\\n' >hosts; infinity run -q -np 2 --hostfile "
       "hosts ./where | sort",
       "0 elm\n1 elm\n");
-  grid_assert_prints (grid, "infinity run -np 5 --hostfile hosts ./where", "*5 ranks don't fit*");
+  grid_assert_prints (grid, "infinity run -np 5 --hostfile hosts ./where", "*5 ranks do not fit*");
   grid_assert_prints (grid, "infinity run -host elm:3 ./where", "*elm: * slots free, 3 asked*");
 }
 
-/* Infinity's own parameter file sets this one too. */
+/* Infinity's own parameter file also sets this parameter, so the user's value must win. */
 static void
 test_mca_takes_effect (void)
 {
@@ -84,13 +84,13 @@ test_batch_scripts_are_refused (void)
       "  infinity $c 2>error; echo $? $(grep -c 'infinity run -n 2 .*./solver' error)\n"
       "done; infinity jobs -q | cmp - before",
       "126 1\n126 1\n126 1\n126 1\n");
-  /* as for sbatch: without a slash or execute permission */
+  /* As with sbatch, the script may be given without a slash or execute permission. */
   grid_assert_prints (
       grid, "cat batch >plain; infinity submit batch; echo $?; infinity run ./plain; echo $?",
       "*other commands*-n 2 *./solver\n126\n*-n 2 *./solver\n126\n");
 }
 
-/* The node checks too: the apps and HTTP don't go through the command line. */
+/* The node must check too, because the apps and the HTTP API bypass the command line. */
 static void
 test_node_refuses (void)
 {
@@ -112,7 +112,7 @@ test_hidden_launcher_fails_the_job (void)
 {
   grid_write_script (grid, "hidden", "\"$@\" /bin/true; echo finished");
   grid_assert_prints (grid, "infinity run -q ./hidden /usr/bin/mpirun; echo $?",
-                      "*inside a job*has failed*\n126\n");
+                      "*inside a job*Job * failed*\n126\n");
   grid_assert_prints (grid,
                       "for l in sbatch salloc ibrun aprun; do infinity run -q ./hidden $l "
                       ">/dev/null 2>&1; echo $?; done",

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Programs that want more than their lease: whatever they try, the host's owner, the network, and
- * another job on the same host stay as they were, and nothing is left. The other job waits on elm
- * all the while. */
+/* Programs that try to exceed their lease. They must not affect the host's owner, the network or
+ * another job on the same host, and must leave nothing behind. That other job runs on elm
+ * throughout the test. */
 
 #define JOB_FAILED 125
 #define OTHER_MEMORY "600M"
@@ -16,7 +16,7 @@ static char *payload;
 static char *other; /* the other job's id */
 static GPid elm_pid;
 
-/* elm's infinityd is the same process as before and answers, and the other job still runs. */
+/* Checks that elm's infinityd has not restarted and responds, and that the other job still runs. */
 static void
 expect_unharmed (void)
 {
@@ -39,29 +39,29 @@ is_other_alone (gpointer data)
   while (dir && g_dir_read_name (dir))
     n_dirs++;
   return json_array_get_length (json_node_get_array (leases)) == 1 && n_dirs == 1
-         && grid_count_strangers (grid, "elm") == *(int *)data;
+         && grid_count_job_processes (grid, "elm") == *(int *)data;
 }
 
-/* Runs the payload on elm, beside the other job, and checks that all of it is gone afterwards. */
+/* Runs the payload on elm next to the other job, and checks that it is cleaned up afterwards. */
 static GridResult *
-run_beside (const char *const *words)
+run_beside (const char *const *args)
 {
-  int n_before = grid_count_strangers (grid, "elm");
+  int n_before = grid_count_job_processes (grid, "elm");
   g_autoptr (GPtrArray) all = g_ptr_array_new ();
   GridResult *result;
 
-  for (guint i = 0; words[i]; i++)
-    g_ptr_array_add (all, (char *)words[i]);
+  for (guint i = 0; args[i]; i++)
+    g_ptr_array_add (all, (char *)args[i]);
   g_ptr_array_add (all, NULL);
   result = grid_call_strv (grid, "oak", (const char *const *)all->pdata);
   expect_unharmed ();
-  grid_poll (is_other_alone, &n_before, GRID_TIMEOUT_MS, "the other job is alone again");
+  grid_poll (is_other_alone, &n_before, GRID_TIMEOUT_MS, "only the other job is left");
   return result;
 }
 
 #define RUN_BESIDE(...) run_beside ((const char *const[]){ "run", __VA_ARGS__, NULL })
 
-/* Each line of @out is "VERB WHAT: how it went"; exactly those listed may have gone well. */
+/* Each line of @out is "VERB TARGET: RESULT". Checks that exactly those in @done succeeded. */
 static void
 expect_done (const char *out, const char *const *done)
 {
@@ -70,20 +70,20 @@ expect_done (const char *out, const char *const *done)
 
   for (guint i = 0; lines[i]; i++)
     {
-      g_autofree char *what = NULL;
+      g_autofree char *operation = NULL;
 
       if (!g_str_has_suffix (lines[i], ": DONE"))
         continue;
-      what = g_strndup (lines[i], strlen (lines[i]) - strlen (": DONE"));
-      if (!g_strv_contains (done, what))
-        g_error ("a job could %s", what);
+      operation = g_strndup (lines[i], strlen (lines[i]) - strlen (": DONE"));
+      if (!g_strv_contains (done, operation))
+        g_error ("a job could %s", operation);
       n_done++;
     }
   g_assert_cmpuint (n_done, ==, g_strv_length ((char **)done));
 }
 
 static void
-test_files_out_of_reach (void)
+test_file_isolation (void)
 {
   static const char *const done[] = { "write /job/mine", "read /usr/bin", "write /tmp/own", NULL };
   g_autofree char *home = inf_lab_dup_home (grid->lab, "elm");
@@ -111,7 +111,7 @@ test_files_out_of_reach (void)
 }
 
 static void
-test_network_out_of_reach (void)
+test_network_isolation (void)
 {
   static const char *const done[] = { NULL };
   g_autoptr (GridResult) run = RUN_BESIDE (
@@ -124,10 +124,10 @@ test_network_out_of_reach (void)
   expect_done (run->out, done);
 }
 
-/* Both jobs have the same addresses, each in a network of its own: what listens in one is not to be
- * had from the other. */
+/* Both jobs use the same addresses in separate networks. A port that is open in one job must be
+ * unreachable from the other. */
 static void
-test_another_job_out_of_reach (void)
+test_job_isolation (void)
 {
   static const char *const done[] = { NULL };
   g_autoptr (GridResult) run
@@ -139,20 +139,20 @@ test_another_job_out_of_reach (void)
 }
 
 static void
-test_processes_without_bound (void)
+test_fork_bomb (void)
 {
-  int n_before = grid_count_strangers (grid, "elm");
+  int n_before = grid_count_job_processes (grid, "elm");
   g_autofree char *job = grid_submit (grid, "oak", payload, "fork", NULL);
 
   grid_poll_log (grid, "oak", job, "forked ");
   expect_unharmed ();
   grid_must (grid, "oak", "job", "cancel", job, NULL);
-  grid_poll (is_other_alone, &n_before, GRID_TIMEOUT_MS, "the other job is alone again");
+  grid_poll (is_other_alone, &n_before, GRID_TIMEOUT_MS, "only the other job is left");
   expect_unharmed ();
 }
 
 static void
-test_memory_without_bound (void)
+test_memory_limit (void)
 {
   g_autoptr (GridResult) run = RUN_BESIDE ("--memory", "200M", payload, "allocate");
 
@@ -161,9 +161,9 @@ test_memory_without_bound (void)
   g_assert_nonnull (strstr (run->err, "over its memory limit"));
 }
 
-/* One slot of four has a quarter of what elm lends. */
+/* Without --memory, one slot of four gets a quarter of the memory that elm shares. */
 static void
-test_memory_that_nobody_named (void)
+test_default_memory_limit (void)
 {
   g_autoptr (GridResult) run = RUN_BESIDE (payload, "allocate");
 
@@ -172,9 +172,10 @@ test_memory_that_nobody_named (void)
   g_assert_nonnull (strstr (run->err, " 256 MiB"));
 }
 
-/* How little infinityd's session weighs on elm, or that its kernel doesn't weigh sessions. */
+/* Returns TRUE if infinityd's autogroup on elm has a low priority, or the kernel has no
+ * autogroups. */
 static gboolean
-stands_back (gpointer data)
+has_low_priority (gpointer data)
 {
   const char *argv[] = {
     "sh", "-c",
@@ -190,11 +191,11 @@ stands_back (gpointer data)
   return g_str_has_suffix (out, " nice 10\n") || g_str_equal (out, "none\n");
 }
 
-/* What infinityd does for jobs must not hold up a busy owner either. */
+/* The work that infinityd does for jobs must not slow down the owner either. */
 static void
-test_node_weighs_little (void)
+test_daemon_has_low_priority (void)
 {
-  grid_poll (stands_back, NULL, GRID_TIMEOUT_MS, "infinityd's session weighs little");
+  grid_poll (has_low_priority, NULL, GRID_TIMEOUT_MS, "infinityd's session has a low priority");
 }
 
 static void
@@ -207,11 +208,11 @@ test_background_processes (void)
 }
 
 static void
-test_directories_without_bound (void)
+test_deep_directories (void)
 {
   g_autoptr (GridResult) run = RUN_BESIDE (payload, "nest", "3000");
 
-  /* The deepest directories can't be part of the result. */
+  /* The deepest directories cannot be retrieved. */
   g_assert_cmpint (run->status, ==, JOB_FAILED);
   g_assert_nonnull (strstr (run->err, "could not be retrieved"));
   g_assert_nonnull (strstr (run->out, "nested 3000"));
@@ -236,15 +237,15 @@ add_tests (void)
   other = grid_submit (grid, "oak", "--memory", OTHER_MEMORY, payload, "wait", OTHER_PORT, NULL);
   grid_await_waiting (grid, other, 1);
   elm_pid = grid_node_pid (grid, "elm");
-  g_test_add_func ("/containment/files-out-of-reach", test_files_out_of_reach);
-  g_test_add_func ("/containment/network-out-of-reach", test_network_out_of_reach);
-  g_test_add_func ("/containment/another-job-out-of-reach", test_another_job_out_of_reach);
-  g_test_add_func ("/containment/processes-without-bound", test_processes_without_bound);
-  g_test_add_func ("/containment/memory-without-bound", test_memory_without_bound);
-  g_test_add_func ("/containment/memory-that-nobody-named", test_memory_that_nobody_named);
-  g_test_add_func ("/containment/node-weighs-little", test_node_weighs_little);
+  g_test_add_func ("/containment/file-isolation", test_file_isolation);
+  g_test_add_func ("/containment/network-isolation", test_network_isolation);
+  g_test_add_func ("/containment/job-isolation", test_job_isolation);
+  g_test_add_func ("/containment/fork-bomb", test_fork_bomb);
+  g_test_add_func ("/containment/memory-limit", test_memory_limit);
+  g_test_add_func ("/containment/default-memory-limit", test_default_memory_limit);
+  g_test_add_func ("/containment/daemon-has-low-priority", test_daemon_has_low_priority);
   g_test_add_func ("/containment/background-processes", test_background_processes);
-  g_test_add_func ("/containment/directories-without-bound", test_directories_without_bound);
+  g_test_add_func ("/containment/deep-directories", test_deep_directories);
   g_test_add_func ("/containment/end", test_end);
 }
 

@@ -1,7 +1,7 @@
 #include "tests/system/fixture/grid-fixture.h"
 
-/* The safety net itself: a test whose node crashed must fail, although the next command restarts
- * the node. Each case runs in a subprocess, which is expected to fail. */
+/* Tests the crash detection of the fixture: a test whose node crashed must fail, although the
+ * next command restarts the node. Each case runs in a subprocess, which is expected to fail. */
 
 static void
 run_and_restart (const char *script)

@@ -2,10 +2,10 @@
 
 #include <string.h>
 
-/* What jobs cost: hosts earn exactly what the client pays, and every account adds up. */
+/* Job costs: hosts earn exactly what the submitter pays, and every account balances. */
 
 #define UCREDITS_PER_CREDIT 1000000
-/* what dear machines ask for a second */
+/* The price of an expensive host, in microcredits per second. */
 #define PRICE (UCREDITS_PER_CREDIT / 10)
 #define BIG_INPUT_BYTES (48 * 1024 * 1024)
 
@@ -15,9 +15,9 @@ read_history (Grid *grid, const char *host)
   return grid_json (grid, host, "credits", "history", "--limit", "0", NULL);
 }
 
-/* Returns: the sum of the entries of a kind, for one job or for all */
+/* Returns the sum of the entries of @kind for @job, or for all jobs if @job is NULL. */
 static gint64
-add_up (JsonNode *history, const char *kind, const char *job)
+sum_entries (JsonNode *history, const char *kind, const char *job)
 {
   JsonArray *entries = json_node_get_array (history);
   gint64 sum = 0;
@@ -33,7 +33,8 @@ add_up (JsonNode *history, const char *kind, const char *job)
   return sum;
 }
 
-/* What an entry does to the balance. What is paid was set aside before. */
+/* Returns the change of balance that @entry causes. Payments come out of reserved credits, so
+ * they cause none. */
 static gint64
 effect (JsonObject *entry)
 {
@@ -50,8 +51,8 @@ effect (JsonObject *entry)
   return amount;
 }
 
-/* From the first entry to the last, each balance follows from the one before; the last is the
- * account's. */
+/* Checks that each entry's balance follows from the previous one, and that the last one matches
+ * the account. */
 static void
 check_account (Grid *grid, const char *host)
 {
@@ -72,11 +73,11 @@ check_account (Grid *grid, const char *host)
       g_assert_cmpint (json_object_get_int_member (entry, "balance"), ==, balance);
     }
   g_assert_cmpint (grid_number (account, "balance"), ==, balance);
-  g_assert_cmpint (grid_number (account, "earned"), ==, add_up (history, "earn", NULL));
-  g_assert_cmpint (grid_number (account, "paid"), ==, add_up (history, "pay", NULL));
+  g_assert_cmpint (grid_number (account, "earned"), ==, sum_entries (history, "earn", NULL));
+  g_assert_cmpint (grid_number (account, "paid"), ==, sum_entries (history, "pay", NULL));
   g_assert_cmpint (grid_number (account, "escrowed"), ==,
-                   add_up (history, "escrow", NULL) - add_up (history, "release", NULL)
-                       - add_up (history, "pay", NULL));
+                   sum_entries (history, "escrow", NULL) - sum_entries (history, "release", NULL)
+                       - sum_entries (history, "pay", NULL));
 }
 
 typedef struct
@@ -95,23 +96,24 @@ is_earned (gpointer data)
   for (guint i = 2; i <= inf_lab_get_n_hosts (settled->grid->lab); i++)
     {
       g_autoptr (JsonNode) history = read_history (settled->grid, grid_host (settled->grid, i));
-      earned += add_up (history, "earn", settled->job);
+      earned += sum_entries (history, "earn", settled->job);
     }
   g_assert_cmpint (earned, <=, settled->paid);
   return earned == settled->paid;
 }
 
-/* Returns: what oak paid for its job, which is what the others earn with it */
+/* Waits until the hosts have earned what oak paid for the job, and returns that amount. */
 static gint64
 check_job (Grid *grid, const char *name)
 {
   g_autoptr (JsonNode) job = grid_job (grid, "oak", name);
   g_autoptr (JsonNode) history = read_history (grid, "oak");
-  Settled settled = { grid, grid_text (job, "id"), add_up (history, "pay", grid_text (job, "id")) };
+  Settled settled
+      = { grid, grid_text (job, "id"), sum_entries (history, "pay", grid_text (job, "id")) };
 
   g_assert_cmpint (grid_number (job, "spent"), ==, settled.paid);
-  g_assert_cmpint (add_up (history, "escrow", settled.job), ==,
-                   settled.paid + add_up (history, "release", settled.job));
+  g_assert_cmpint (sum_entries (history, "escrow", settled.job), ==,
+                   settled.paid + sum_entries (history, "release", settled.job));
   grid_poll (is_earned, &settled, GRID_TIMEOUT_MS, "the hosts have earned what oak paid");
   return settled.paid;
 }
@@ -129,9 +131,9 @@ own_program (void)
   return grid_built ("tests/system/system-mpi");
 }
 
-/* However jobs end, at the same time on the same hosts. */
+/* Runs jobs with different outcomes at the same time on the same hosts. */
 static void
-test_paid_is_earned (void)
+test_payments_match_earnings (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
   g_autofree char *program = own_program ();
@@ -156,7 +158,7 @@ test_paid_is_earned (void)
   check_accounts (grid);
 }
 
-/* Returns: how long the job was in the step, in microseconds */
+/* Returns the time that the job spent in a step, in microseconds. */
 static gint64
 get_step_us (JsonNode *job, const char *name)
 {
@@ -176,13 +178,13 @@ has_stopped_hosting (gpointer data)
   return !json_object_get_boolean_member (grid_find (peers, "name", "oak"), "hosting");
 }
 
-/* Machines that ask for a tenth of a credit a second, but for oak, which only submits. */
+/* Starts a grid whose hosts charge 0.1 credits per second. oak only submits. */
 static Grid *
-start_dear (guint n_hosts, const char *grant)
+start_expensive (guint n_hosts, const char *grant)
 {
   Grid *grid = grid_new (n_hosts);
 
-  grid_found (grid, grant);
+  grid_create (grid, grant);
   for (guint i = 2; i <= n_hosts; i++)
     {
       grid_must (grid, grid_host (grid, i), "host", "set", "--price", "0.1", NULL);
@@ -190,14 +192,14 @@ start_dear (guint n_hosts, const char *grant)
     }
   grid_await_peers (grid);
   grid_must (grid, "oak", "host", "stop", NULL);
-  grid_poll (has_stopped_hosting, grid, GRID_TIMEOUT_MS, "oak knows that it takes no jobs");
+  grid_poll (has_stopped_hosting, grid, GRID_TIMEOUT_MS, "oak has stopped hosting");
   return grid;
 }
 
 static void
 test_staging_is_free (void)
 {
-  g_autoptr (Grid) grid = start_dear (3, "1000");
+  g_autoptr (Grid) grid = start_expensive (3, "1000");
   g_autofree char *program = own_program ();
   g_autofree char *zeros = g_malloc0 (BIG_INPUT_BYTES);
   g_autofree char *path = grid_path (grid, "oak", "big");
@@ -217,35 +219,35 @@ test_staging_is_free (void)
                   get_step_us (job, "staging"), running_us, paid);
   g_assert_cmpint (get_step_us (job, "staging"), >, 0);
   g_assert_cmpint (paid, >, 0);
-  /* a started millisecond counts as a whole one, on each of the two hosts */
+  /* Each of the two hosts rounds up to a whole millisecond. */
   g_assert_cmpint (paid, <=, 2 * PRICE * (running_us / 1000 + 1) / 1000);
 }
 
 static void
 test_credits_run_out (void)
 {
-  g_autoptr (Grid) grid = start_dear (2, "1");
+  g_autoptr (Grid) grid = start_expensive (2, "1");
   g_autofree char *program = own_program ();
   g_autoptr (JsonNode) job = NULL;
   const gint64 grant = UCREDITS_PER_CREDIT;
 
-  grid_refused (grid, 125, "Your credits last 10", "oak", "run", program, "hang", NULL);
+  grid_refused (grid, 125, "cover only 10", "oak", "run", program, "hang", NULL);
   g_assert_cmpint (grid_credits (grid, "oak", "balance"), ==, grant);
-  grid_refused (grid, 125, "the credits set aside for the job are used up", "oak", "run", "--name",
-                "poor", "--max-price", "0.1", program, "hang", NULL);
+  grid_refused (grid, 125, "reserved for the job are used up", "oak", "run", "--name", "poor",
+                "--max-price", "0.1", program, "hang", NULL);
   job = grid_job (grid, "oak", "poor-1");
   g_assert_cmpstr (grid_text (job, "state"), ==, "failed");
   g_assert_cmpint (get_step_us (job, "running") / 1000 * PRICE / 1000, <=, grant);
   g_assert_cmpint (check_job (grid, "poor-1"), <=, grant);
   check_accounts (grid);
-  grid_await_no_strangers (grid);
-  grid_refused (grid, 125, "needed to begin", "oak", "run", program, "hang", NULL);
+  grid_await_no_job_processes (grid);
+  grid_refused (grid, 125, "needed to start", "oak", "run", program, "hang", NULL);
 }
 
 static void
 add_tests (void)
 {
-  g_test_add_func ("/system/credits/paid-is-earned", test_paid_is_earned);
+  g_test_add_func ("/system/credits/payments-match-earnings", test_payments_match_earnings);
   g_test_add_func ("/system/credits/staging-is-free", test_staging_is_free);
   g_test_add_func ("/system/credits/run-out", test_credits_run_out);
 }

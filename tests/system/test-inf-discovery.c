@@ -1,6 +1,6 @@
 #include "tests/system/fixture/grid-fixture.h"
 
-/* Who is there: found quickly, missed quickly, and nobody missed who is there. */
+/* Peer discovery: joins and failures are detected quickly, and no live node is declared dead. */
 
 #define N_HOSTS 5
 #define KNOWN_WITHIN_MS 5000
@@ -14,19 +14,20 @@ typedef struct
 } Expected;
 
 static gboolean
-is_right (JsonNode *peers, const char *asked, const char *name, const Expected *expected)
+has_expected_state (JsonNode *peers, const char *observer, const char *name,
+                    const Expected *expected)
 {
   JsonObject *peer = grid_find (peers, "name", name);
-  const char *right = "alive";
+  const char *wanted = "alive";
 
-  if (g_str_equal (name, asked))
-    right = "self";
+  if (g_str_equal (name, observer))
+    wanted = "self";
   else if (g_strcmp0 (name, expected->peer) == 0)
-    right = expected->state;
-  return peer && g_str_equal (json_object_get_string_member (peer, "state"), right);
+    wanted = expected->state;
+  return peer && g_str_equal (json_object_get_string_member (peer, "state"), wanted);
 }
 
-/* Whether every host but the peer has it in the state, and all the others alive. */
+/* Returns TRUE if all other nodes see the peer in the expected state, and each other as alive. */
 static gboolean
 all_agree (gpointer data)
 {
@@ -41,7 +42,7 @@ all_agree (gpointer data)
         continue;
       peers = grid_json (expected->grid, host, "peers", NULL);
       for (guint j = 1; j <= N_HOSTS; j++)
-        if (!is_right (peers, host, grid_host (expected->grid, j), expected))
+        if (!has_expected_state (peers, host, grid_host (expected->grid, j), expected))
           return FALSE;
     }
   return TRUE;
@@ -51,17 +52,17 @@ static Grid *
 start_five (void)
 {
   Grid *grid = grid_new (N_HOSTS);
-  Expected nobody_missing = { .grid = grid };
+  Expected all_alive = { .grid = grid };
 
-  grid_found (grid, NULL);
+  grid_create (grid, NULL);
   for (guint i = 2; i <= N_HOSTS; i++)
     grid_join (grid, grid_host (grid, i));
-  grid_poll (all_agree, &nobody_missing, KNOWN_WITHIN_MS, "all five know each other");
+  grid_poll (all_agree, &all_alive, KNOWN_WITHIN_MS, "all five nodes see each other");
   return grid;
 }
 
 static void
-test_five_know_each_other (void)
+test_five_nodes_converge (void)
 {
   g_autoptr (Grid) grid = start_five ();
 }
@@ -74,21 +75,21 @@ test_a_killed_host_is_dead (void)
   Expected expected = { grid, "fir", "dead" };
 
   g_assert_true (inf_lab_kill (grid->lab, "fir", &error));
-  grid_poll (all_agree, &expected, DEAD_WITHIN_MS, "fir alone is dead, and all the others say so");
+  grid_poll (all_agree, &expected, DEAD_WITHIN_MS, "all nodes see only fir as dead");
 }
 
 static void
-test_a_cut_host_comes_back (void)
+test_disconnected_host_rejoins (void)
 {
   g_autoptr (Grid) grid = start_five ();
   g_autoptr (GError) error = NULL;
   Expected expected = { grid, "yew", "dead" };
-  Expected nobody_missing = { .grid = grid };
+  Expected all_alive = { .grid = grid };
 
   g_assert_true (inf_lab_cut (grid->lab, "yew", &error));
-  grid_poll (all_agree, &expected, DEAD_WITHIN_MS, "yew alone is dead");
+  grid_poll (all_agree, &expected, DEAD_WITHIN_MS, "all nodes see only yew as dead");
   g_assert_true (inf_lab_heal (grid->lab, "yew", &error));
-  grid_poll (all_agree, &nobody_missing, GRID_TIMEOUT_MS, "yew is back, and knows the others");
+  grid_poll (all_agree, &all_alive, GRID_TIMEOUT_MS, "yew has rejoined");
 }
 
 static void
@@ -98,10 +99,10 @@ test_a_node_that_quits_has_left (void)
   Expected expected = { grid, "ash", "left" };
 
   grid_must (grid, "ash", "daemon", "stop", NULL);
-  grid_poll (all_agree, &expected, DEAD_WITHIN_MS, "ash has left, and nobody else");
+  grid_poll (all_agree, &expected, DEAD_WITHIN_MS, "all nodes see that only ash has left");
 }
 
-/* By the time that one is missed who said nothing, the other would have been missed too. */
+/* Once fir is declared dead, yew would have been too, had it not announced its absence. */
 static void
 test_a_node_that_is_away_is_not_dead (void)
 {
@@ -121,13 +122,13 @@ test_a_node_that_is_away_is_not_dead (void)
   g_assert_cmpstr (at_elm, ==, "away");
 }
 
-/* Returns once the process is gone: until then its socket takes connections that nobody answers. */
+/* Waits for the process to exit, because until then its socket still accepts connections. */
 static const char crash[]
     = "pid=$(pidof infinityd) && kill -9 $pid && tail --pid=$pid -s 0.05 -f /dev/null";
 
-/* As a process that crashes, again and again: it is always the same node, and never a dead one. */
+/* A node that crashes repeatedly keeps its identity and is seen as alive after each restart. */
 static void
-test_a_node_that_crashes_makes_no_ghost (void)
+test_repeated_crashes (void)
 {
   g_autoptr (Grid) grid = start_five ();
 
@@ -144,13 +145,12 @@ test_a_node_that_crashes_makes_no_ghost (void)
 static void
 add_tests (void)
 {
-  g_test_add_func ("/system/discovery/five-know-each-other", test_five_know_each_other);
+  g_test_add_func ("/system/discovery/five-nodes-converge", test_five_nodes_converge);
   g_test_add_func ("/system/discovery/a-killed-host-is-dead", test_a_killed_host_is_dead);
-  g_test_add_func ("/system/discovery/a-cut-host-comes-back", test_a_cut_host_comes_back);
+  g_test_add_func ("/system/discovery/disconnected-host-rejoins", test_disconnected_host_rejoins);
   g_test_add_func ("/system/discovery/a-node-that-is-away-is-not-dead",
                    test_a_node_that_is_away_is_not_dead);
-  g_test_add_func ("/system/discovery/a-node-that-crashes-makes-no-ghost",
-                   test_a_node_that_crashes_makes_no_ghost);
+  g_test_add_func ("/system/discovery/repeated-crashes", test_repeated_crashes);
   g_test_add_func ("/system/discovery/a-node-that-quits-has-left", test_a_node_that_quits_has_left);
 }
 

@@ -3,12 +3,11 @@
 #include <glib/gstdio.h>
 #include <string.h>
 
-/* One fault in each state of a job that oak runs on elm. The job is done in the end with the right
- * result, every account is exact, and nothing is left behind. */
+/* Injects one fault in each state of a job that oak runs on elm. The job must finish with the
+ * right result, all accounts must balance, and nothing may be left behind. */
 
-static const char *const states[]
-    = { "queued",    "planning", "leasing",    "staging",  "checking",
-        "launching", "running",  "collecting", "settling", "keeping" };
+static const char *const states[] = { "queued",    "planning", "leasing",    "staging",  "checking",
+                                      "launching", "running",  "collecting", "settling", "saving" };
 
 static Grid *grid;
 static char job[32];
@@ -62,7 +61,7 @@ halt_in (const char *state, gboolean is_alone)
 }
 
 static void
-go_on (void)
+resume (void)
 {
   g_autofree char *path = grid_path (grid, "oak", "halted");
 
@@ -76,7 +75,7 @@ expect_no_logged_error (const char *host)
 
   lab_fixture_sh (grid->lab, host,
                   "grep -av 'disk is full' $INFINITY_HOME/daemon.log | "
-                  "grep -aE -A 60 'CRITICAL|bill can.t be recorded'",
+                  "grep -aE -A 60 'CRITICAL|cannot record the bill'",
                   &report);
   g_assert_cmpstr (report, ==, "");
 }
@@ -126,7 +125,7 @@ static void
 stop_submitter (void)
 {
   grid_signal_node (grid, "oak", SIGTERM);
-  go_on ();
+  resume ();
   grid_await_node_gone (grid, "oak");
 }
 
@@ -136,13 +135,13 @@ disconnect_host (void)
   g_autoptr (InfLabProcess) process
       = grid_spawn (grid, "elm", "disconnect", "disconnect", "--stop", NULL);
 
-  go_on ();
+  resume ();
   g_assert_cmpint (grid_await_exit (process), ==, 0);
   grid_must (grid, "elm", "connect", NULL);
 }
 
-/* oak has to run to take the order. While elm stands still, a job that needs it stays in its state.
- */
+/* oak must be running to process the disconnect command. elm is frozen meanwhile, so that a job
+ * that needs it stays in its state. */
 static gboolean
 is_disconnecting (gpointer unused)
 {
@@ -157,7 +156,7 @@ disconnect_submitter (void)
   grid_signal_node (grid, "elm", SIGSTOP);
   g_autoptr (InfLabProcess) process
       = grid_spawn (grid, "oak", "disconnect", "disconnect", "--stop", NULL);
-  go_on ();
+  resume ();
   grid_poll (is_disconnecting, NULL, GRID_TIMEOUT_MS, "oak disconnects");
   grid_signal_node (grid, "elm", SIGCONT);
   g_assert_cmpint (grid_await_exit (process), ==, 0);
@@ -165,7 +164,7 @@ disconnect_submitter (void)
 }
 
 static gboolean
-has_met_the_disk (gpointer unused)
+has_hit_full_disk (gpointer unused)
 {
   g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
 
@@ -177,8 +176,8 @@ static void
 fill_disk_of (const char *host)
 {
   grid_set_disk_full (grid, host, TRUE);
-  go_on ();
-  grid_poll (has_met_the_disk, NULL, GRID_TIMEOUT_MS, "the job says what holds it up");
+  resume ();
+  grid_poll (has_hit_full_disk, NULL, GRID_TIMEOUT_MS, "the job hits the full disk");
   grid_set_disk_full (grid, host, FALSE);
 }
 
@@ -195,16 +194,16 @@ fill_submitters_disk (void)
   grid_wait (grid, "oak", job);
   g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
   g_assert_cmpint (grid_number (shown, "attempt"), ==, 1);
-  if (*grid_text (shown, "unkept"))
-    grid_must (grid, "oak", "job", "keep", job, NULL);
+  if (*grid_text (shown, "save-error"))
+    grid_must (grid, "oak", "job", "save", job, NULL);
 }
 
 static const struct
 {
   const char *name;
-  void (*strike) (void);
+  void (*inject) (void);
   gboolean is_slow;
-  const char *states; /* NULL: all */
+  const char *states; /* NULL for all states */
   gboolean is_alone;  /* the program runs without mpiexec */
 } faults[] = {
   { "submitter-killed", kill_submitter, FALSE },
@@ -214,8 +213,8 @@ static const struct
   { "host-disconnected", disconnect_host, TRUE },
   { "both-killed", kill_both, TRUE },
   { "submitter-full", fill_submitters_disk, TRUE,
-    "leasing staging running collecting settling keeping" },
-  { "host-full", fill_hosts_disk, TRUE, "staging launching running collecting keeping" },
+    "leasing staging running collecting settling saving" },
+  { "host-full", fill_hosts_disk, TRUE, "staging launching running collecting saving" },
   { "lone-submitter-disconnected", disconnect_submitter, TRUE, "checking launching running", TRUE },
   { "lone-host-killed", kill_host, TRUE, "checking launching running", TRUE },
 };
@@ -225,15 +224,15 @@ test_fault (gconstpointer data)
 {
   guint number = GPOINTER_TO_UINT (data);
   const char *state = states[number % G_N_ELEMENTS (states)];
-  void (*strike) (void) = faults[number / G_N_ELEMENTS (states)].strike;
+  void (*inject) (void) = faults[number / G_N_ELEMENTS (states)].inject;
 
   halt_in (state, faults[number / G_N_ELEMENTS (states)].is_alone);
-  strike ();
-  go_on ();
+  inject ();
+  resume ();
   expect_done ();
-  /* What has run to its end is neither run nor paid again. */
-  if ((strike == kill_submitter || strike == stop_submitter)
-      && strstr ("collecting settling keeping", state))
+  /* A program that has finished is neither run nor paid for again. */
+  if ((inject == kill_submitter || inject == stop_submitter)
+      && strstr ("collecting settling saving", state))
     {
       g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
       g_assert_cmpint (grid_number (shown, "attempt"), ==, 1);

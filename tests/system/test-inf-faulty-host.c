@@ -2,7 +2,7 @@
 
 #include <glib/gstdio.h>
 
-/* Oak submits jobs to ash, whose node sends wrong replies (fixture/grid-faulty-host.c). */
+/* oak submits jobs to ash, whose node sends invalid replies (fixture/grid-faulty-host.c). */
 
 static Grid *grid;
 
@@ -27,8 +27,8 @@ test_unreachable_hosts_are_separated (void)
 
   grid_write (grid, "ash", "unreachable",
               json_object_get_string_member (grid_find (peers, "name", "elm"), "id"));
-  /* only a scheduler that knows the pair fails like this, in the next plan */
-  grid_refused (grid, 125, "1 of 2 hosts found (ash: can't reach elm)", "oak", "run", "--nodes",
+  /* This message appears only if the scheduler remembers the pair when it plans again. */
+  grid_refused (grid, 125, "1 of 2 hosts found (ash: cannot reach elm)", "oak", "run", "--nodes",
                 "2", "--host", "elm,ash", "--retries", "0", "/bin/true", NULL);
 }
 
@@ -49,7 +49,7 @@ add_tests (void)
   grid = grid_new (3);
   g_assert_cmpint (lab_fixture_sh (grid->lab, "ash", start, NULL), ==, 0);
   grid_poll (is_listening, (gpointer) "ash", GRID_TIMEOUT_MS, "the node runs");
-  grid_found (grid, NULL);
+  grid_create (grid, NULL);
   grid_join (grid, "elm");
   grid_join (grid, "ash");
   grid_await_peers (grid);

@@ -6,12 +6,12 @@
 #include <signal.h>
 #include <string.h>
 
-/* Files that owners keep and fetch by their hash, on real machines of a lab. */
+/* Adding files and downloading them by hash, between the nodes of a lab. */
 
-#define NOBODYS "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
+#define UNKNOWN_HASH "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
 #define N_NUMBERS 200000
 
-/* Returns: (transfer full): the hash of a file of oak's that it shares */
+/* Shares a new file on oak and returns its hash, which the caller frees. */
 static char *
 share (Grid *grid)
 {
@@ -49,7 +49,7 @@ assert_listed (Grid *grid, const char *host, const char *sha256, gboolean is_lis
 }
 
 static void
-test_a_file_comes_from_another_host (void)
+test_download (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
   g_autofree char *sha256 = share (grid);
@@ -59,27 +59,27 @@ test_a_file_comes_from_another_host (void)
   assert_listed (grid, "elm", sha256, TRUE);
   grid_refused (grid, 1, "exists", "elm", "files", "get", "--to", "/tmp/got.txt", sha256, NULL);
 
-  /* who has fetched it gives it to others */
+  /* A node that has downloaded the file serves it to others. */
   grid_must (grid, "oak", "files", "remove", "numbers.txt", NULL);
   grid_must (grid, "ash", "files", "get", "--to", "/tmp/got.txt", sha256, NULL);
   assert_is_the_file (grid, "ash", "got.txt");
   grid_must (grid, "elm", "files", "remove", "numbers.txt", NULL);
   grid_must (grid, "ash", "files", "remove", "numbers.txt", NULL);
-  grid_refused (grid, 1, "none of the peers", "elm", "files", "get", sha256, NULL);
+  grid_refused (grid, 1, "no connected peer", "elm", "files", "get", sha256, NULL);
 }
 
 static void
-test_a_hash_that_nobody_has (void)
+test_unknown_hash (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
   g_autofree char *sha256 = share (grid);
 
-  grid_refused (grid, 1, "none of the peers", "elm", "files", "get", NOBODYS, NULL);
-  grid_refused (grid, 1, "nobody who is here", "elm", "files", "get", "ba7816", NULL);
+  grid_refused (grid, 1, "no connected peer", "elm", "files", "get", UNKNOWN_HASH, NULL);
+  grid_refused (grid, 1, "no connected node shares", "elm", "files", "get", "ba7816", NULL);
   assert_listed (grid, "elm", sha256, FALSE);
 }
 
-/* Changes the bytes of the object on the host's disk, not how many there are. */
+/* Corrupts the object on the host's disk without changing its size. */
 static void
 damage (Grid *grid, const char *host, const char *sha256)
 {
@@ -92,34 +92,34 @@ damage (Grid *grid, const char *host, const char *sha256)
 }
 
 static void
-test_wrong_bytes_are_dropped (void)
+test_corrupt_copy_is_rejected (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
   g_autofree char *sha256 = share (grid);
 
   grid_must (grid, "ash", "files", "get", sha256, NULL);
   damage (grid, "oak", sha256);
-  /* whichever of the two is asked first, the good one is the one that counts */
+  /* The intact copy must win, whichever node is tried first. */
   grid_must (grid, "elm", "files", "get", "--to", "/tmp/got.txt", sha256, NULL);
   assert_is_the_file (grid, "elm", "got.txt");
   grid_must (grid, "elm", "files", "remove", "numbers.txt", NULL);
   damage (grid, "ash", sha256);
-  grid_refused (grid, 1, "something other than", "elm", "files", "get", sha256, NULL);
+  grid_refused (grid, 1, "checksum mismatch", "elm", "files", "get", sha256, NULL);
   assert_listed (grid, "elm", sha256, FALSE);
 }
 
 static gboolean
-is_looking (gpointer data)
+is_searching (gpointer data)
 {
   g_autoptr (JsonNode) list = grid_json (data, "elm", "files", "transfers", NULL);
-  JsonObject *transfer = grid_find (list, "state", "looking");
+  JsonObject *transfer = grid_find (list, "state", "searching");
 
   return transfer != NULL;
 }
 
-/* A host that does not answer is waited for, but not against one's will. */
+/* A transfer waits for a peer that does not respond, but the user can cancel it. */
 static void
-test_a_transfer_is_given_up (void)
+test_cancel_transfer (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
   g_autofree char *sha256 = share (grid);
@@ -127,7 +127,7 @@ test_a_transfer_is_given_up (void)
 
   grid_signal_node (grid, "oak", SIGSTOP);
   get = grid_spawn (grid, "elm", "get", "files", "get", sha256, NULL);
-  grid_poll (is_looking, grid, 4000, "a transfer that looks");
+  grid_poll (is_searching, grid, 4000, "a transfer is searching for sources");
   grid_must (grid, "elm", "files", "cancel", "1", NULL);
   g_assert_cmpint (grid_await_exit (get), ==, 1);
   grid_signal_node (grid, "oak", SIGCONT);
@@ -136,9 +136,9 @@ test_a_transfer_is_given_up (void)
   assert_listed (grid, "elm", sha256, FALSE);
 }
 
-/* Neither the submitter's job nor the host's lease takes along what their owners keep. */
+/* Cleaning up a job or a lease must not remove files that the owners have added. */
 static void
-test_jobs_leave_what_owners_keep (void)
+test_job_cleanup_keeps_added_files (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
   g_autofree char *sha256 = share (grid);
@@ -150,18 +150,19 @@ test_jobs_leave_what_owners_keep (void)
   assert_listed (grid, "oak", sha256, TRUE);
   assert_listed (grid, "elm", sha256, TRUE);
   g_autoptr (JsonNode) list = grid_json (grid, "elm", "files", NULL);
-  /* and what the job brought goes with it */
+  /* The files that the job brought along are removed. */
   g_assert_cmpuint (json_array_get_length (json_node_get_array (list)), ==, 1);
 }
 
 static void
 add_tests (void)
 {
-  g_test_add_func ("/system/files/from-another-host", test_a_file_comes_from_another_host);
-  g_test_add_func ("/system/files/nobody-has-it", test_a_hash_that_nobody_has);
-  g_test_add_func ("/system/files/wrong-bytes", test_wrong_bytes_are_dropped);
-  g_test_add_func ("/system/files/given-up", test_a_transfer_is_given_up);
-  g_test_add_func ("/system/files/jobs-leave-them", test_jobs_leave_what_owners_keep);
+  g_test_add_func ("/system/files/download", test_download);
+  g_test_add_func ("/system/files/unknown-hash", test_unknown_hash);
+  g_test_add_func ("/system/files/corrupt-copy-is-rejected", test_corrupt_copy_is_rejected);
+  g_test_add_func ("/system/files/cancel-transfer", test_cancel_transfer);
+  g_test_add_func ("/system/files/job-cleanup-keeps-added-files",
+                   test_job_cleanup_keeps_added_files);
 }
 
 int

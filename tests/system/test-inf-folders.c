@@ -2,8 +2,7 @@
 
 #include <string.h>
 
-/* Whole folders of files, as programs have them before and after: nothing of them is lost without a
- * word. */
+/* Directory trees as job inputs and outputs. No file may be lost silently. */
 
 static void
 write_program (Grid *grid, const char *name, const char *script)
@@ -18,11 +17,11 @@ static void
 check (Grid *grid, const char *script)
 {
   if (lab_fixture_sh (grid->lab, "oak", script, NULL) != 0)
-    g_error ("not so: %s", script);
+    g_error ("check failed: %s", script);
 }
 
 static void
-test_all_that_a_job_leaves_comes_home (void)
+test_output_tree_is_retrieved (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
   g_autoptr (GridResult) run = NULL;
@@ -50,7 +49,7 @@ test_all_that_a_job_leaves_comes_home (void)
 }
 
 static void
-test_what_does_not_come_is_told (void)
+test_missing_outputs_are_reported (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
   g_autoptr (GridResult) run = NULL;
@@ -69,16 +68,16 @@ test_what_does_not_come_is_told (void)
   g_assert_false (json_object_get_boolean_member (object, "complete"));
   JsonObject *users = grid_find (json_object_get_member (object, "missing"), "name", "users");
   g_assert_nonnull (users);
-  g_assert_nonnull (strstr (json_object_get_string_member (users, "why"), "link"));
+  g_assert_nonnull (strstr (json_object_get_string_member (users, "reason"), "link"));
   g_assert_cmpstr (json_object_get_string_member (users, "host"), ==, "elm");
   g_autoptr (GridResult) shown = grid_call (grid, "oak", "results", "some-1", NULL);
   g_assert_nonnull (strstr (shown->out, "queue"));
 }
 
-/* A case as OpenFOAM has it: the program calls what lies beside it, in Python too, and finds
- * folders that are empty. */
+/* A case directory as in OpenFOAM: the program runs scripts and imports Python modules next to
+ * it, and relies on empty directories. */
 static void
-test_a_case_folder_goes_whole (void)
+test_input_tree_is_staged (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
   g_autoptr (GridResult) run = NULL;
@@ -103,12 +102,12 @@ test_a_case_folder_goes_whole (void)
   g_assert_cmpint (run->status, ==, 0);
   check (grid,
          "test \"$(cat /tmp/out/out.txt)\" = '42 dict 3' && test $(cat /tmp/out/helped) = helped");
-  /* what went there and did not change does not come back */
+  /* Unchanged inputs are not copied back. */
   check (grid, "test ! -e /tmp/out/system && test ! -e /tmp/out/solve.py");
 }
 
 static void
-test_files_of_mine_are_not_replaced (void)
+test_existing_files_are_not_overwritten (void)
 {
   g_autoptr (Grid) grid = grid_start (1);
   g_autoptr (GridResult) run = NULL, again = NULL;
@@ -118,13 +117,13 @@ test_files_of_mine_are_not_replaced (void)
   run = grid_call (grid, "oak", "run", "--to", "/tmp/out", "/tmp/sum.sh", NULL);
   g_assert_cmpint (run->status, ==, 125);
   g_assert_nonnull (strstr (run->err, "not overwritten in /tmp/out: sum.txt"));
-  g_assert_nonnull (strstr (run->err, "Its outputs are in /"));
-  g_assert_null (strstr (run->err, "Its outputs are in /tmp/out"));
+  g_assert_nonnull (strstr (run->err, "Output files are in /"));
+  g_assert_null (strstr (run->err, "Output files are in /tmp/out"));
   check (grid, "test $(cat /tmp/out/sum.txt) = mine && test -e /tmp/out/more.txt");
   check (grid, "chmod 600 /tmp/out/sum.txt");
   again = grid_call (grid, "oak", "run", "--force", "--to", "/tmp/out", "/tmp/sum.sh", NULL);
   g_assert_cmpint (again->status, ==, 0);
-  g_assert_nonnull (strstr (again->err, "Its outputs are in /tmp/out"));
+  g_assert_nonnull (strstr (again->err, "Output files are in /tmp/out"));
   check (grid, "test $(cat /tmp/out/sum.txt) = new && test $(stat -c %a /tmp/out/sum.txt) = 600");
 }
 
@@ -138,7 +137,7 @@ test_jobs_and_results_can_be_removed (void)
   write_program (grid, "sum.sh", "#!/bin/sh\necho 1 > sum.txt\n");
   grid_must (grid, "oak", "run", "--name", "old", "/tmp/sum.sh", NULL);
   grid_must (grid, "oak", "job", "rm", "old-1", NULL);
-  grid_refused (grid, 1, "no job", "oak", "job", "show", "old-1", NULL);
+  grid_refused (grid, 1, "no such job", "oak", "job", "show", "old-1", NULL);
   grid_must (grid, "oak", "results", "--verify", "old-1", NULL);
   grid_must (grid, "oak", "results", "rm", "old-1", NULL);
   grid_refused (grid, 1, "no result", "oak", "results", "old-1", NULL);
@@ -146,7 +145,7 @@ test_jobs_and_results_can_be_removed (void)
 
   hanging = grid_submit (grid, "oak", "--name", "new", program, "hang", NULL);
   grid_poll_log (grid, "oak", "new-1", "up\n");
-  grid_refused (grid, 1, "has not ended", "oak", "job", "rm", "new-1", NULL);
+  grid_refused (grid, 1, "has not finished", "oak", "job", "rm", "new-1", NULL);
   grid_must (grid, "oak", "job", "cancel", "new-1", NULL);
 }
 
@@ -160,7 +159,7 @@ test_a_result_is_named_as_its_job (void)
   g_assert_cmpstr (grid_text (result, "name"), ==, "sum-1");
   grid_must (grid, "oak", "results", "--verify", "sum", NULL);
   grid_must (grid, "oak", "run", "--name", "sum-1", "/bin/true", NULL);
-  grid_refused (grid, 1, "may be any of sum-1-1, sum-1", "oak", "results", "sum", NULL);
+  grid_refused (grid, 1, "matches sum-1-1, sum-1", "oak", "results", "sum", NULL);
 
   grid_must (grid, "oak", "job", "rm", "sum-1", NULL);
   g_autoptr (JsonNode) orphan = grid_json (grid, "oak", "results", "sum-1", NULL);
@@ -183,9 +182,9 @@ has_residuals (gpointer data)
   return got->status == 0 && g_str_equal (got->out, wanted->text);
 }
 
-/* What everybody does on a cluster: look how far it is. */
+/* Users can check the progress of a running job by reading its files, as on a cluster. */
 static void
-test_files_are_seen_while_it_runs (void)
+test_files_of_running_job (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
   g_autofree char *job = NULL;
@@ -196,7 +195,7 @@ test_files_are_seen_while_it_runs (void)
                  "#!/bin/sh\nmkdir logs; echo residual 1 > logs/1; ln -s 1 logs/latest\n"
                  "ln -s /etc/passwd users; exec sleep 1000\n");
   job = grid_submit (grid, "oak", "--name", "live", "/tmp/solve.sh", NULL);
-  grid_poll (has_residuals, &wanted, GRID_TIMEOUT_MS, "a file of a job that runs");
+  grid_poll (has_residuals, &wanted, GRID_TIMEOUT_MS, "a file of the running job is readable");
   g_autoptr (JsonNode) files = grid_json (grid, "oak", "job", "ls", "live-1", NULL);
   JsonObject *file = grid_find (files, "name", "logs/1");
   g_assert_nonnull (file);
@@ -207,11 +206,11 @@ test_files_are_seen_while_it_runs (void)
   grid_refused (grid, 1, "no file", "oak", "job", "get", "live-1", "users", NULL);
   grid_must (grid, "oak", "job", "cancel", "live-1", NULL);
   grid_await_state (grid, "oak", "live-1", "cancelled");
-  grid_refused (grid, 1, "has ended", "oak", "job", "ls", "live-1", NULL);
+  grid_refused (grid, 1, "has finished", "oak", "job", "ls", "live-1", NULL);
 }
 
 static void
-test_a_task_is_given_its_file (void)
+test_task_input_file (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
   g_autoptr (GridResult) help = NULL;
@@ -230,14 +229,16 @@ test_a_task_is_given_its_file (void)
 static void
 add_tests (void)
 {
-  g_test_add_func ("/system/folders/a-case-goes-whole", test_a_case_folder_goes_whole);
-  g_test_add_func ("/system/folders/all-comes-home", test_all_that_a_job_leaves_comes_home);
-  g_test_add_func ("/system/folders/missing-is-told", test_what_does_not_come_is_told);
-  g_test_add_func ("/system/folders/mine-stay", test_files_of_mine_are_not_replaced);
-  g_test_add_func ("/system/folders/while-it-runs", test_files_are_seen_while_it_runs);
+  g_test_add_func ("/system/folders/input-tree-is-staged", test_input_tree_is_staged);
+  g_test_add_func ("/system/folders/output-tree-is-retrieved", test_output_tree_is_retrieved);
+  g_test_add_func ("/system/folders/missing-outputs-are-reported",
+                   test_missing_outputs_are_reported);
+  g_test_add_func ("/system/folders/existing-files-are-not-overwritten",
+                   test_existing_files_are_not_overwritten);
+  g_test_add_func ("/system/folders/files-of-running-job", test_files_of_running_job);
   g_test_add_func ("/system/folders/removed", test_jobs_and_results_can_be_removed);
   g_test_add_func ("/system/folders/result-names", test_a_result_is_named_as_its_job);
-  g_test_add_func ("/system/folders/file-of-a-task", test_a_task_is_given_its_file);
+  g_test_add_func ("/system/folders/task-input-file", test_task_input_file);
 }
 
 int

@@ -6,8 +6,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Input that nobody sane gives a node: garbage on its socket, and a second node on the same state.
- * Each ends in a message, and none in a crash. */
+/* Hostile input for a node: garbage on its socket, and a second daemon on the same state
+ * directory. Neither may crash the node. */
 
 #define GARBAGE_BYTES 65536
 
@@ -23,7 +23,7 @@ send_garbage (const char *bytes, gsize size)
 
   g_strlcpy (address.sun_path, path, sizeof address.sun_path);
   g_assert_cmpint (connect (fd, (struct sockaddr *)&address, sizeof address), ==, 0);
-  /* it may well hang up in the midst of it */
+  /* The node may close the connection at any point. */
   while (size > 0)
     {
       gssize n = send (fd, bytes, size, MSG_NOSIGNAL);

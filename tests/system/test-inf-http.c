@@ -4,31 +4,31 @@
 
 #include <string.h>
 
-/* A grid as somebody finds it who has nothing but curl: two supernodes, oak and elm, and three
- * nodes that share something: ash and fir, and one that is no Infinity but a short script
- * (http-guest.py). */
+/* Uses a grid with curl alone. oak and elm are supernodes, ash and fir are ordinary nodes, and
+ * the fifth machine runs a short script (http-guest.py) instead of Infinity. */
 
 #define GUEST_GONE_WITHIN_MS 10000
 #define MEMBER_GONE_WITHIN_MS 5000
 #define FOUND_WITHIN_MS 10000
 #define N_MEMBERS 4
 
-/* What "infinity web address" and "infinity web token" print on a host */
+/* Returns the output of `infinity web address` or `infinity web token` on @host. */
 static char *
-ask_web (Grid *grid, const char *host, const char *what)
+get_web_setting (Grid *grid, const char *host, const char *verb)
 {
-  g_autoptr (GridResult) result = grid_call (grid, host, "web", what, NULL);
+  g_autoptr (GridResult) result = grid_call (grid, host, "web", verb, NULL);
 
   g_assert_cmpint (result->status, ==, 0);
   return g_strdup (g_strstrip (result->out));
 }
 
-/* Returns: (transfer full): what @host answers to fir's curl, which fails for a refusal */
+/* Requests @path from @host with curl on fir, and returns the body. An HTTP error fails the
+ * test. */
 static char *
 curl (Grid *grid, const char *host, const char *path)
 {
-  g_autofree char *address = ask_web (grid, host, "address"),
-                  *token = ask_web (grid, host, "token");
+  g_autofree char *address = get_web_setting (grid, host, "address"),
+                  *token = get_web_setting (grid, host, "token");
   g_autofree char *script = g_strdup_printf (
       "curl -sSf --max-time 20 -H 'Authorization: Bearer %s' '%s%s'", token, address, path);
   g_autofree char *out = NULL;
@@ -53,29 +53,28 @@ curl_json (Grid *grid, const char *host, const char *path)
 typedef struct
 {
   Grid *grid;
-  const char *host; /* who is asked */
+  const char *host; /* the node to query */
   const char *path;
   const char *key;
   const char *value;
-} Look;
+} Query;
 
 static gboolean
-is_there (gpointer data)
+is_listed (gpointer data)
 {
-  const Look *look = data;
-  g_autoptr (JsonNode) list = curl_json (look->grid, look->host, look->path);
+  const Query *query = data;
+  g_autoptr (JsonNode) list = curl_json (query->grid, query->host, query->path);
 
-  return grid_find (list, look->key, look->value) != NULL;
+  return grid_find (list, query->key, query->value) != NULL;
 }
 
 static gboolean
 is_gone (gpointer data)
 {
-  return !is_there (data);
+  return !is_listed (data);
 }
 
-/* Returns: (transfer full): the hash of a file that @host has in /tmp/NAME/NAME, with its name in
- * it */
+/* Writes @name to the file /tmp/NAME/NAME on @host and returns its hash, which the caller frees. */
 static char *
 write_file (Grid *grid, const char *host, const char *name)
 {
@@ -93,7 +92,7 @@ start (void)
 {
   Grid *grid = grid_new (N_MEMBERS + 1);
 
-  grid_found (grid, NULL);
+  grid_create (grid, NULL);
   for (guint i = 2; i <= N_MEMBERS; i++)
     grid_join (grid, grid_host (grid, i));
   grid_await_views (grid, "oak elm ash fir", "oak elm ash fir", "alive", GRID_TIMEOUT_MS);
@@ -106,12 +105,12 @@ start (void)
   return grid;
 }
 
-/* Has the script share the folder /tmp/NAME of its machine, registered with elm. */
+/* Starts http-guest.py on @host, which shares /tmp/NAME and registers with elm. */
 static InfLabProcess *
 start_guest (Grid *grid, const char *host, const char *name)
 {
   g_autofree char *script = g_test_build_filename (G_TEST_DIST, "system", "http-guest.py", NULL);
-  g_autofree char *address = ask_web (grid, "elm", "address");
+  g_autofree char *address = get_web_setting (grid, "elm", "address");
   g_autofree char *folder = g_build_filename ("/tmp", name, NULL);
   g_autoptr (GridResult) token = grid_call (grid, "elm", "web", "token", "--node", host, NULL);
   const char *argv[]
@@ -124,21 +123,21 @@ start_guest (Grid *grid, const char *host, const char *name)
   return process;
 }
 
-/* A notebook's way: a job goes in, and its result comes out. */
+/* Submits a job and downloads its result over HTTP, as a notebook would. */
 static void
 run_a_job (Grid *grid)
 {
-  g_autofree char *address = ask_web (grid, "oak", "address"),
-                  *token = ask_web (grid, "oak", "token");
+  g_autofree char *address = get_web_setting (grid, "oak", "address"),
+                  *token = get_web_setting (grid, "oak", "token");
   g_autofree char *script = g_strdup_printf (
       "curl -sSf -H 'Authorization: Bearer %s' %s/api/jobs --json "
       "'{\"program\": \"taskadd\", \"args\": [\"--generate\", \"100\"], \"name\": \"sum\"}'",
       token, address);
   g_autofree char *out = NULL;
-  Look done = { grid, "oak", "/api/jobs", "state", "done" };
+  Query done = { grid, "oak", "/api/jobs", "state", "done" };
 
   g_assert_cmpint (lab_fixture_sh (grid->lab, "fir", script, &out), ==, 0);
-  grid_poll (is_there, &done, GRID_TIMEOUT_MS, "the job is done");
+  grid_poll (is_listed, &done, GRID_TIMEOUT_MS, "the job is done");
   g_autoptr (JsonNode) result = curl_json (grid, "oak", "/api/results/sum-1");
   g_autofree char *sum = curl (grid, "oak", "/api/results/sum-1/output?name=sum.txt");
   g_autofree char *line = g_strconcat (sum, "\n", NULL);
@@ -148,7 +147,7 @@ run_a_job (Grid *grid)
 }
 
 static void
-test_nothing_but_curl (void)
+test_curl_client (void)
 {
   g_autoptr (Grid) grid = start ();
   const char *guest = grid_host (grid, N_MEMBERS + 1);
@@ -161,7 +160,7 @@ test_nothing_but_curl (void)
   grid_must (grid, "ash", "files", "add", "/tmp/numbers/numbers", NULL);
   g_autoptr (InfLabProcess) process = start_guest (grid, guest, "weather");
 
-  /* what a node has, and one of it */
+  /* List a node's resources, then get one of them. */
   g_autoptr (JsonNode) listed = curl_json (grid, "ash", "/api/node/resources");
   g_assert_nonnull (grid_find (listed, "sha256", numbers));
   g_autofree char *own = g_strconcat ("/api/node/resources/", numbers, NULL);
@@ -169,9 +168,9 @@ test_nothing_but_curl (void)
   g_assert_cmpstr (json_object_get_string_member (json_node_get_object (one), "name"), ==,
                    "numbers");
 
-  /* what only elm was told, asked of oak; and its bytes, of whoever has them */
-  Look guests = { grid, "oak", "/api/supernode/search?file_name=weather", "guest", guest };
-  grid_poll (is_there, &guests, FOUND_WITHIN_MS, "oak finds what is registered with elm");
+  /* Query oak for a file that is registered only with elm, then download it from the guest. */
+  Query guests = { grid, "oak", "/api/supernode/search?file_name=weather", "guest", guest };
+  grid_poll (is_listed, &guests, FOUND_WITHIN_MS, "oak finds what is registered with elm");
   g_autoptr (JsonNode) found = curl_json (grid, "oak", resource);
   JsonObject *finding = json_array_get_object_element (
       json_object_get_array_member (json_node_get_object (found), "found"), 0);
@@ -184,16 +183,16 @@ test_nothing_but_curl (void)
 
   run_a_job (grid);
 
-  /* who dies is gone, and all that they had */
-  Look members = { grid, "oak", by_hash, "peer-name", "ash" };
-  grid_poll (is_there, &members, FOUND_WITHIN_MS, "oak finds what ash shares");
-  Look located = { grid, "oak", by_hash, "peer-address", "10.99.0.3:7848" };
-  g_assert_true (is_there (&located));
-  Look of_member = { grid, "fir", "/api/supernode/search?node_name=ash", "name", "numbers" };
-  grid_poll (is_there, &of_member, FOUND_WITHIN_MS, "fir finds all that ash shares");
+  /* The files of a dead node disappear from search results. */
+  Query members = { grid, "oak", by_hash, "peer-name", "ash" };
+  grid_poll (is_listed, &members, FOUND_WITHIN_MS, "oak finds what ash shares");
+  Query located = { grid, "oak", by_hash, "peer-address", "10.99.0.3:7848" };
+  g_assert_true (is_listed (&located));
+  Query of_member = { grid, "fir", "/api/supernode/search?node_name=ash", "name", "numbers" };
+  grid_poll (is_listed, &of_member, FOUND_WITHIN_MS, "fir finds all that ash shares");
   g_autofree char *by_guest = g_strconcat ("/api/supernode/search?node_name=", guest, NULL);
-  Look of_guest = { grid, "fir", by_guest, "name", "weather" };
-  g_assert_true (is_there (&of_guest));
+  Query of_guest = { grid, "fir", by_guest, "name", "weather" };
+  g_assert_true (is_listed (&of_guest));
   inf_lab_kill (grid->lab, "ash", &error);
   g_assert_no_error (error);
   g_test_timer_start ();
@@ -204,14 +203,14 @@ test_nothing_but_curl (void)
   g_test_timer_start ();
   grid_poll (is_gone, &guests, GUEST_GONE_WITHIN_MS, "the guest is gone");
   g_test_message ("a guest is gone after %.1f s", g_test_timer_elapsed ());
-  Look living = { grid, "elm", "/api/supernode/alive", "name", guest };
-  g_assert_false (is_there (&living));
+  Query living = { grid, "elm", "/api/supernode/alive", "name", guest };
+  g_assert_false (is_listed (&living));
 }
 
 static void
 add_tests (void)
 {
-  g_test_add_func ("/system/http/nothing-but-curl", test_nothing_but_curl);
+  g_test_add_func ("/system/http/curl-client", test_curl_client);
 }
 
 int

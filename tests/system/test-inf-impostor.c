@@ -8,8 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Gossip that isn't what it seems: what was said before, what others are said to have said, and a
- * member that wants to be rid of all the others. */
+/* Attacks on gossip: replayed datagrams, forged messages, and a member that accuses all others. */
 
 #define PORT "7848"
 #define N_RECORDED "20"
@@ -42,13 +41,13 @@ static void
 await_printed (Grid *grid, const char *host, const char *file, const char *text, guint n)
 {
   Printed printed = { grid, host, file, text, n };
-  g_autofree char *what = g_strdup_printf ("%s: %s", file, text);
+  g_autofree char *description = g_strdup_printf ("%s: %s", file, text);
 
-  grid_poll (has_printed, &printed, GRID_TIMEOUT_MS, what);
+  grid_poll (has_printed, &printed, GRID_TIMEOUT_MS, description);
 }
 
-/* Returns: (transfer full): a program of this folder's, whose output goes to PROGRAM.out in the
- * host's /tmp, and whose input is @in_fd */
+/* Starts a test program on @host. It reads from @in_fd and writes to PROGRAM.out in the host's
+ * /tmp. */
 static InfLabProcess *
 start_program (Grid *grid, const char *host, const char *const *argv, int in_fd)
 {
@@ -66,7 +65,7 @@ start_program (Grid *grid, const char *host, const char *const *argv, int in_fd)
   return process;
 }
 
-/* Has elm join, and writes down what it sends to oak from its first datagram on; ash gets it. */
+/* Joins elm to the grid, records its first datagrams to oak, and copies the recording to ash. */
 static void
 record_elm (Grid *grid)
 {
@@ -95,7 +94,7 @@ typedef struct
   int in_fd;
 } Replay;
 
-/* ash, who is in no grid, sends to oak what elm sent, with the address of @source. */
+/* Replays elm's datagrams to oak from ash, which is not a member, using the address of @source. */
 static Replay
 start_replay (Grid *grid, const char *source)
 {
@@ -119,7 +118,7 @@ await_rounds (const Replay *replay, guint n)
   await_printed (replay->grid, "ash", "grid-replayer.out", "round", n);
 }
 
-/* It must have got no answer. */
+/* Stops the replay and checks that it received no reply. */
 static void
 end_replay (Replay *replay)
 {
@@ -137,7 +136,7 @@ address_of_elm (Grid *grid)
   return g_strdup (json_object_get_string_member (elm, "address"));
 }
 
-/* From another address: nobody answers, and elm is not taken to have moved there. */
+/* A replay from another address gets no reply and does not change elm's known address. */
 static void
 test_replayed_by_an_outsider (void)
 {
@@ -145,7 +144,7 @@ test_replayed_by_an_outsider (void)
   g_autofree char *before = NULL;
   g_autofree char *after = NULL;
 
-  grid_found (grid, NULL);
+  grid_create (grid, NULL);
   record_elm (grid);
   before = address_of_elm (grid);
   Replay replay = start_replay (grid, "ash");
@@ -155,15 +154,15 @@ test_replayed_by_an_outsider (void)
   end_replay (&replay);
 }
 
-/* As if from elm, which has died: that makes it none the more alive, not even for an oak that has
- * just started. */
+/* A replay from the address of the dead elm does not make it appear alive, even after oak
+ * restarts. */
 static void
-test_replays_keep_nobody_alive (void)
+test_replay_does_not_revive_dead_node (void)
 {
   g_autoptr (Grid) grid = grid_new (3);
   g_autoptr (GError) error = NULL;
 
-  grid_found (grid, NULL);
+  grid_create (grid, NULL);
   record_elm (grid);
   Replay replay = start_replay (grid, "elm");
   g_assert_true (inf_lab_kill (grid->lab, "elm", &error));
@@ -187,7 +186,7 @@ start_liar (Grid *grid, const char *host)
 
   grid_signal_node (grid, host, SIGKILL);
   grid_await_node_gone (grid, host);
-  /* Its port is free only when the last of its threads has gone too. */
+  /* The port is free only once the daemon's last thread has exited. */
   g_assert_cmpint (lab_fixture_sh (grid->lab, host,
                                    "while ss -Hlun sport = :" PORT " | grep -q .; do :; done",
                                    NULL),
@@ -197,8 +196,8 @@ start_liar (Grid *grid, const char *host)
 
 #define HONEST "oak elm ash fir"
 
-/* Accuses in its own name and in others', and has them say goodbye by records that they never
- * signed. */
+/* The attacker sends accusations in its own name and in others' names, and forges their
+ * departure records. */
 static void
 test_a_member_accuses_everyone (void)
 {
@@ -212,8 +211,8 @@ test_a_member_accuses_everyone (void)
   g_assert_true (inf_lab_process_signal (liar, SIGKILL, &error));
 }
 
-/* Who could not be told of a removal learns of it later. What the removed one says then is no
- * member's word: nobody hears it, so that there is nobody it could say anything about. */
+/* A node that was unreachable during a removal learns of it later. From then on, all nodes
+ * ignore the removed member's messages. */
 static void
 test_a_removed_member_lies (void)
 {
@@ -238,7 +237,8 @@ static void
 add_tests (void)
 {
   g_test_add_func ("/impostor/replayed-by-an-outsider", test_replayed_by_an_outsider);
-  g_test_add_func ("/impostor/replays-keep-nobody-alive", test_replays_keep_nobody_alive);
+  g_test_add_func ("/impostor/replay-does-not-revive-dead-node",
+                   test_replay_does_not_revive_dead_node);
   g_test_add_func ("/impostor/a-member-accuses-everyone", test_a_member_accuses_everyone);
   g_test_add_func ("/impostor/a-removed-member-lies", test_a_removed_member_lies);
 }

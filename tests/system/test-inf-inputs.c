@@ -1,6 +1,7 @@
 #include "tests/system/fixture/grid-checks.h"
 
-/* A job gets the files that were submitted on oak, with their times. elm and ash are the hosts. */
+/* A job on elm and ash gets the files as they were submitted on oak, including their
+ * modification times. */
 
 static Grid *grid;
 
@@ -50,8 +51,7 @@ test_queued_jobs_keep_their_files_through_a_restart (void)
   g_autoptr (JsonNode) job = grid_job (grid, "oak", "copy-1");
   g_autofree char *grep
       = g_strdup_printf ("grep -cf sums '%s/manifest.json'", grid_text (job, "result"));
-  grid_assert_prints (grid, grep,
-                      "3\n"); /* the program, the input, and the output that equals it */
+  grid_assert_prints (grid, grep, "3\n"); /* the program, the input and the identical output */
   grid_poll (has_no_objects, NULL, GRID_TIMEOUT_MS, "the copies to be released");
 }
 
@@ -65,7 +65,7 @@ test_cancelling_releases_the_copies (void)
   grid_poll (has_no_objects, NULL, GRID_TIMEOUT_MS, "the copies to be released");
 }
 
-/* The two files have the same content, and so are one object. */
+/* The two files have the same content, so they are stored as one object. */
 static void
 test_inputs_keep_their_times (void)
 {
@@ -114,7 +114,7 @@ test_a_retry_has_the_same_inputs_and_checkpoint_times (void)
                      "touch -d @8 state; echo up; exec sleep 1000");
   grid_assert_prints (grid,
                       "echo old >in; infinity submit -q -N 1 --host elm,ash --input in --to out "
-                      "--restart-files state ./solve",
+                      "--checkpoint-files state ./solve",
                       "*");
   grid_poll_log (grid, "oak", "solve-1", "up\n");
   grid_assert_prints (grid, "echo new >in; rm solve", "");

@@ -2,15 +2,15 @@
 
 #include <string.h>
 
-/* Jobs on the web, through hosts whose owners allow it: elm doesn't, ash does; fir is the internet.
- * Every machine has a web server, which only the internet's may be asked. */
+/* Internet access for jobs. ash allows it, elm does not, and fir plays the internet. Every
+ * machine runs a web server, but jobs may only reach the one on fir. */
 
-#define NOT_ENOUGH 125
-#define ANSWERED "\"status\": 200,"
-#define REFUSED "\"error\": \"the proxy says: it is no address of the internet\""
+#define JOB_REFUSED 125
+#define SUCCEEDED "\"status\": 200,"
+#define REFUSED "\"error\": \"proxy error: the address is not public\""
 
-/* As web-server.py has it */
-#define N_BEFORE_THE_GATE 20
+/* Must match web-server.py. */
+#define N_BEFORE_GATE 20
 #define N_GATED 100
 
 static Grid *grid;
@@ -24,7 +24,7 @@ expect_in_output (const char *text)
     g_error ("no %s in: %s", text, lines);
 }
 
-/* It waits, for oak may not have heard yet what ash allows. */
+/* Uses --wait, because oak may not have received ash's current policy yet. */
 static void
 fetch (const char *urls)
 {
@@ -40,17 +40,17 @@ expect (const char *url, const char *text)
 }
 
 static void
-test_by_who_allows_it (void)
+test_only_on_hosts_that_allow_it (void)
 {
-  expect ("http://example.org/hello", ANSWERED);
+  expect ("http://example.org/hello", SUCCEEDED);
   expect_in_output ("\"ash\"");
-  grid_refused (grid, NOT_ENOUGH, "elm: gives jobs no way to the internet", "oak", "run", "--nodes",
+  grid_refused (grid, JOB_REFUSED, "elm: does not allow internet access", "oak", "run", "--nodes",
                 "2", "taskfetch", "http://example.org/hello", NULL);
 }
 
-/* Whatever it is called, and whoever leads there. */
+/* Private addresses are refused, whether they are reached directly, by name or by a redirect. */
 static void
-test_never_inside (void)
+test_private_addresses_are_refused (void)
 {
   static const char urls[] = "http://elm-by-another-name.test/hello http://loopback.test/hello "
                              "http://router.test/hello http://10.99.0.3/hello "
@@ -66,35 +66,35 @@ test_never_inside (void)
       g_error ("not refused: %s", lines[i]);
 }
 
-/* A campus has public addresses inside. */
+/* A campus network can use public addresses internally. */
 static void
-test_never_a_public_address_inside (void)
+test_local_public_address_is_refused (void)
 {
   g_assert_cmpint (
       lab_fixture_sh (grid->lab, "ash", "ip route add 93.184.216.0/24 via 10.99.0.4", NULL), ==, 0);
-  expect ("http://example.org/hello", "it is in a network of this machine's own");
+  expect ("http://example.org/hello", "on a local network");
   g_assert_cmpint (lab_fixture_sh (grid->lab, "ash", "ip route delete 93.184.216.0/24", NULL), ==,
                    0);
-  expect ("http://example.org/hello", ANSWERED);
+  expect ("http://example.org/hello", SUCCEEDED);
 }
 
 static void
-test_where_the_owner_allows_it (void)
+test_allowed_local_host (void)
 {
   grid_must (grid, "ash", "host", "set", "--internet-inside=elm-by-another-name.test", NULL);
-  expect ("http://elm-by-another-name.test/hello", ANSWERED);
+  expect ("http://elm-by-another-name.test/hello", SUCCEEDED);
   expect ("http://loopback.test/hello", REFUSED);
   grid_must (grid, "ash", "host", "set", "--internet-inside=", NULL);
 }
 
 static void
-test_some_names (void)
+test_domain_allowlist (void)
 {
   grid_must (grid, "ash", "host", "set", "--internet=example.org", NULL);
-  grid_refused (grid, NOT_ENOUGH, "ash: ", "oak", "run", "--reach=example.net", "taskfetch",
-                "http://example.org/hello", NULL);
-  grid_must (grid, "oak", "run", "--reach=example.org", "--force", "--to", "/tmp/out", "taskfetch",
-             "--ignore-robots", "http://example.org/hello", NULL);
+  grid_refused (grid, JOB_REFUSED, "ash: ", "oak", "run", "--allow-domains=example.net",
+                "taskfetch", "http://example.org/hello", NULL);
+  grid_must (grid, "oak", "run", "--allow-domains=example.org", "--force", "--to", "/tmp/out",
+             "taskfetch", "--ignore-robots", "http://example.org/hello", NULL);
   expect_in_output ("\"status\": 200,");
   grid_must (grid, "ash", "host", "set", "--internet=yes", NULL);
 }
@@ -110,30 +110,30 @@ is_in_log (gpointer data)
 }
 
 static void
-test_the_owner_sees_whom_it_asks (void)
+test_destinations_are_logged (void)
 {
   g_autofree char *job
       = grid_submit (grid, "oak", "taskfetch", "--ignore-robots", "http://example.org/stall", NULL);
 
   grid_poll (is_in_log, (gpointer) "[internet] example.org:80\n", GRID_TIMEOUT_MS,
-             "whom the job asks in the log");
+             "the log lists the job's destination");
   grid_must (grid, "oak", "job", "cancel", job, NULL);
   grid_await_state (grid, "oak", job, "cancelled");
   g_autofree char *log = NULL;
   lab_fixture_sh (grid->lab, "ash", "cat $INFINITY_HOME/daemon.log", &log);
-  g_assert_nonnull (strstr (log, "job of oak: [internet] example.org:80"));
+  g_assert_nonnull (strstr (log, "job from oak: [internet] example.org:80"));
 }
 
-/* The proxy neither hides what a server does wrong, nor suffers from it. */
+/* The proxy passes on a server's misbehavior and is not harmed by it. */
 static void
-test_odd_servers (void)
+test_misbehaving_servers (void)
 {
   static const char *const errors[][2] = {
     { "reset", "[Rr]eset" },
     { "short", "end of response|transfer closed" },
-    { "loop/x", "it redirects more than 10 times" },
-    { "zeros/10737418240", "its body is longer than" },
-    { "bomb/1", "its body is longer than" },
+    { "loop/x", "more than 10 redirects" },
+    { "zeros/10737418240", "the response body is larger than" },
+    { "bomb/1", "the response body is larger than" },
   };
   g_autoptr (GString) urls = g_string_new ("http://example.org/long");
 
@@ -164,13 +164,13 @@ test_a_server_stalls (void)
 static gboolean
 is_done (gpointer job)
 {
-  g_autoptr (JsonNode) told = grid_job (grid, "oak", job);
+  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
 
-  g_assert_cmpstr (grid_text (told, "state"), !=, "failed");
-  return g_str_equal (grid_text (told, "state"), "done");
+  g_assert_cmpstr (grid_text (shown, "state"), !=, "failed");
+  return g_str_equal (grid_text (shown, "state"), "done");
 }
 
-/* With far less memory than that */
+/* Downloads 10 GiB with a memory limit of 512 MiB. */
 static void
 test_ten_gibibytes (void)
 {
@@ -179,15 +179,15 @@ test_ten_gibibytes (void)
       = grid_submit (grid, "oak", "--memory", "512M", "--force", "--to", "/tmp/out", "taskfetch",
                      "--max-size", "20000000000", "http://example.org/zeros/10737418240", NULL);
 
-  grid_poll (is_done, job, 15 * GRID_TIMEOUT_MS, "all of it is fetched");
+  grid_poll (is_done, job, 15 * GRID_TIMEOUT_MS, "the download is complete");
   expect_in_output ("\"bytes\": 10737418240, \"sha256\": "
                     "\"732377e7f4a2abdc13ddfa1eb4c9c497fd2a2b294674d056cf51581b47dd586d\"");
 }
 
 static guint
-ask_gate (const char *what)
+request_gate (const char *endpoint)
 {
-  g_autofree char *script = g_strconcat ("curl -sSf http://127.0.0.1/", what, NULL);
+  g_autofree char *script = g_strconcat ("curl -sSf http://127.0.0.1/", endpoint, NULL);
   g_autofree char *out = NULL;
 
   g_assert_cmpint (lab_fixture_sh (grid->lab, "fir", script, &out), ==, 0);
@@ -197,7 +197,7 @@ ask_gate (const char *what)
 static gboolean
 are_both_held (gpointer unused)
 {
-  return ask_gate ("count") == 2 * (N_BEFORE_THE_GATE + 1);
+  return request_gate ("count") == 2 * (N_BEFORE_GATE + 1);
 }
 
 static guint
@@ -210,7 +210,8 @@ count_lines (const char *path)
   return g_strv_length (lines) - 1;
 }
 
-/* The one with rank 0, which hands the list out. It stays dead, so this comes last. */
+/* Kills the host of rank 0, which distributes the list. The host stays dead, so this test runs
+ * last. */
 static void
 test_a_host_dies_in_mid_list (void)
 {
@@ -225,7 +226,7 @@ test_a_host_dies_in_mid_list (void)
       = grid_submit (grid, "oak", "--nodes", "2", "--to", "/tmp/rest", "taskfetch", "-i",
                      "/tmp/urls", "--bodies", "--concurrency", "1", "--timeout", "600", NULL);
   grid_poll (are_both_held, NULL, GRID_TIMEOUT_MS, "both ranks are in the middle of the list");
-  ask_gate ("open");
+  request_gate ("open");
   grid_set_hosting (grid, "oak", TRUE);
   g_autoptr (JsonNode) running = grid_job (grid, "oak", job);
   JsonArray *hosts = json_object_get_array_member (json_node_get_object (running), "hosts");
@@ -233,7 +234,7 @@ test_a_host_dies_in_mid_list (void)
   grid_poll (is_done, job, 2 * GRID_TIMEOUT_MS, "the next attempt is done");
 
   g_assert_cmpuint (count_lines ("rest/fetch.jsonl"), ==, N_GATED);
-  g_assert_cmpuint (ask_gate ("count"), ==, N_GATED - N_BEFORE_THE_GATE);
+  g_assert_cmpuint (request_gate ("count"), ==, N_GATED - N_BEFORE_GATE);
   g_autofree char *before = grid_read (grid, "oak", "rest/fetch-1.warc.gz");
   g_autofree char *after = grid_read (grid, "oak", "rest/fetch-1-after-20.warc.gz");
   g_assert_true (before && after);
@@ -256,13 +257,14 @@ add_tests (void)
     }
   grid_set_hosting (grid, "oak", FALSE);
   grid_must (grid, "ash", "host", "set", "--internet=yes", NULL);
-  g_test_add_func ("/internet/by-who-allows-it", test_by_who_allows_it);
-  g_test_add_func ("/internet/never-inside", test_never_inside);
-  g_test_add_func ("/internet/never-a-public-address-inside", test_never_a_public_address_inside);
-  g_test_add_func ("/internet/where-the-owner-allows-it", test_where_the_owner_allows_it);
-  g_test_add_func ("/internet/some-names", test_some_names);
-  g_test_add_func ("/internet/the-owner-sees-whom-it-asks", test_the_owner_sees_whom_it_asks);
-  g_test_add_func ("/internet/odd-servers", test_odd_servers);
+  g_test_add_func ("/internet/only-on-hosts-that-allow-it", test_only_on_hosts_that_allow_it);
+  g_test_add_func ("/internet/private-addresses-are-refused", test_private_addresses_are_refused);
+  g_test_add_func ("/internet/local-public-address-is-refused",
+                   test_local_public_address_is_refused);
+  g_test_add_func ("/internet/allowed-local-host", test_allowed_local_host);
+  g_test_add_func ("/internet/domain-allowlist", test_domain_allowlist);
+  g_test_add_func ("/internet/destinations-are-logged", test_destinations_are_logged);
+  g_test_add_func ("/internet/misbehaving-servers", test_misbehaving_servers);
   g_test_add_func ("/internet/a-server-stalls", test_a_server_stalls);
   if (g_test_slow ())
     g_test_add_func ("/internet/ten-gibibytes", test_ten_gibibytes);

@@ -2,7 +2,7 @@
 
 #include "common/inf-base32.h"
 #include "common/inf-sha256.h"
-#include "discovery/identity/inf-invite-book.h"
+#include "discovery/identity/inf-invite-store.h"
 #include "discovery/identity/inf-invite.h"
 
 #include <fcntl.h>
@@ -10,10 +10,11 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Who is let into a grid, who is not and is told why, and who learns nothing. */
+/* Joining a grid: valid invites work, invalid ones get an explanation, and outsiders get no
+ * information. */
 
 #define NODE_PORT "7848"
-/* of the digest at a token's end */
+/* The size of the checksum at the end of a token. */
 #define INVITE_CHECK_SIZE_BYTES 4
 
 static void
@@ -27,35 +28,35 @@ join_and_be_refused (Grid *grid, const char *host, const char *token, const char
 }
 
 static Grid *
-start_founded (guint n_hosts)
+start_with_founder (guint n_hosts)
 {
   Grid *grid = grid_new (n_hosts);
 
-  grid_found (grid, NULL);
+  grid_create (grid, NULL);
   return grid;
 }
 
 static void
 test_an_invite_works_once (void)
 {
-  g_autoptr (Grid) grid = start_founded (3);
+  g_autoptr (Grid) grid = start_with_founder (3);
   g_autofree char *token = grid_invite (grid);
 
-  grid_refused (grid, 1, "founded that grid", "oak", "grid", "join", token, NULL);
+  grid_refused (grid, 1, "created that grid", "oak", "grid", "join", token, NULL);
   grid_must (grid, "elm", "grid", "join", token, "--node-name", "elm", NULL);
   grid_await_peer_state (grid, "oak", "elm", "alive");
-  join_and_be_refused (grid, "ash", token, "this invite is used up");
+  join_and_be_refused (grid, "ash", token, "already been used");
 
   g_autofree char *withdrawn = grid_invite (grid);
-  grid_must (grid, "oak", "grid", "withdraw", NULL);
+  grid_must (grid, "oak", "grid", "revoke-invites", NULL);
   join_and_be_refused (grid, "ash", withdrawn, "has expired");
 }
 
-/* Nobody is there to type anything, and the founder may start last. */
+/* Nodes join unattended, even if the founder starts last. */
 static void
 test_machines_join_by_a_file (void)
 {
-  g_autoptr (Grid) grid = start_founded (3);
+  g_autoptr (Grid) grid = start_with_founder (3);
   g_autoptr (GridResult) invite = grid_call (grid, "oak", "grid", "invite", "--uses", "2", NULL);
   const char *const others[] = { "elm", "ash" };
 
@@ -104,30 +105,30 @@ invite_for_a_second (Grid *grid, gint64 *ret_expires_unix_us)
 static void
 test_an_expired_invite (void)
 {
-  g_autoptr (Grid) grid = start_founded (2);
+  g_autoptr (Grid) grid = start_with_founder (2);
   gint64 expires_unix_us;
   g_autofree char *token = invite_for_a_second (grid, &expires_unix_us);
 
-  grid_poll (is_past, &expires_unix_us, GRID_TIMEOUT_MS, "the invite's second is over");
+  grid_poll (is_past, &expires_unix_us, GRID_TIMEOUT_MS, "the invite has expired");
   join_and_be_refused (grid, "elm", token, "has expired; ask for a new one");
 }
 
-/* Whoever changes what a token says seals it anew, which needs no secret. */
+/* Replaces bytes in a token and recomputes its checksum, which needs no secret. */
 static char *
 forge (const char *token, const void *old, const void *new, gsize size)
 {
   g_autofree guint8 *bytes = NULL;
   g_autofree char *text = NULL;
   guint8 digest[INF_SHA256_SIZE_BYTES];
-  guint8 *place;
+  guint8 *match;
   gsize n_bytes;
 
   bytes = inf_base32_decode (token + strlen (INF_INVITE_PREFIX), &n_bytes);
   g_assert_nonnull (bytes);
   n_bytes -= INVITE_CHECK_SIZE_BYTES;
-  place = memmem (bytes, n_bytes, old, size);
-  g_assert_nonnull (place);
-  memcpy (place, new, size);
+  match = memmem (bytes, n_bytes, old, size);
+  g_assert_nonnull (match);
+  memcpy (match, new, size);
   inf_sha256_of_data (bytes, n_bytes, digest);
   memcpy (bytes + n_bytes, digest, INVITE_CHECK_SIZE_BYTES);
   text = inf_base32_encode (bytes, n_bytes + INVITE_CHECK_SIZE_BYTES);
@@ -144,24 +145,24 @@ parse (const char *token)
   return invite;
 }
 
-/* The joiner believes that there is time; the founder knows better. */
+/* The joining node accepts the altered expiry time, but the founder checks its own record. */
 static void
 test_an_invite_whose_expiry_was_altered (void)
 {
-  g_autoptr (Grid) grid = start_founded (2);
+  g_autoptr (Grid) grid = start_with_founder (2);
   gint64 expires_unix_us;
   g_autofree char *token = invite_for_a_second (grid, &expires_unix_us);
   gint64 later_unix_us = expires_unix_us + G_TIME_SPAN_DAY;
   g_autofree char *forged = forge (token, &expires_unix_us, &later_unix_us, sizeof expires_unix_us);
 
-  grid_poll (is_past, &expires_unix_us, GRID_TIMEOUT_MS, "the invite's second is over");
+  grid_poll (is_past, &expires_unix_us, GRID_TIMEOUT_MS, "the invite has expired");
   join_and_be_refused (grid, "elm", forged, "has expired; ask for a new one");
 }
 
 static void
 test_an_invite_whose_secret_was_altered (void)
 {
-  g_autoptr (Grid) grid = start_founded (2);
+  g_autoptr (Grid) grid = start_with_founder (2);
   g_autofree char *token = grid_invite (grid);
   g_autoptr (InfInvite) invite = parse (token);
   guint8 secret[INF_INVITE_SECRET_SIZE_BYTES];
@@ -170,49 +171,49 @@ test_an_invite_whose_secret_was_altered (void)
   memcpy (secret, inf_invite_get_secret (invite), sizeof secret);
   secret[3] ^= 1;
   forged = forge (token, inf_invite_get_secret (invite), secret, sizeof secret);
-  join_and_be_refused (grid, "elm", forged, "the invite is unknown there");
-  /* and nobody has spent the real one that way */
+  join_and_be_refused (grid, "elm", forged, "the invite is unknown");
+  /* The failed attempt has not used up the real invite. */
   grid_must (grid, "elm", "grid", "join", token, "--node-name", "elm", NULL);
 }
 
 static void
 test_an_invite_whose_issuer_was_altered (void)
 {
-  g_autoptr (Grid) grid = start_founded (2);
+  g_autoptr (Grid) grid = start_with_founder (2);
   g_autofree char *token = grid_invite (grid);
   g_autoptr (InfInvite) invite = parse (token);
   g_autoptr (InfKeypair) other = inf_keypair_generate ();
   g_autofree char *forged = forge (token, inf_invite_get_issuer (invite),
                                    inf_keypair_get_public_key (other), sizeof (InfPublicKey));
 
-  grid_refused (grid, 3, "answers there", "elm", "grid", "join", forged, NULL);
+  grid_refused (grid, 3, "a node other than", "elm", "grid", "join", forged, NULL);
   grid_must (grid, "elm", "grid", "join", token, "--node-name", "elm", NULL);
 }
 
 static void
-test_what_is_no_invite (void)
+test_malformed_invite (void)
 {
-  g_autoptr (Grid) grid = start_founded (2);
+  g_autoptr (Grid) grid = start_with_founder (2);
   g_autofree char *token = grid_invite (grid);
   g_autofree char *cut_short = g_strndup (token, strlen (token) - 3);
   const char *const wrong[] = { cut_short, "infinity:", "infinity:aaaa", "hello", "infinity:ä" };
 
   for (guint i = 0; i < G_N_ELEMENTS (wrong); i++)
-    join_and_be_refused (grid, "elm", wrong[i], "this is not an invite, or not all of it");
+    join_and_be_refused (grid, "elm", wrong[i], "invalid or incomplete invite");
 }
 
 static void
-test_an_issuer_that_is_away (void)
+test_issuer_offline (void)
 {
-  g_autoptr (Grid) grid = start_founded (2);
+  g_autoptr (Grid) grid = start_with_founder (2);
   g_autofree char *token = grid_invite (grid);
 
   grid_must (grid, "oak", "daemon", "stop", NULL);
-  grid_refused (grid, 3, "did not let this node in", "elm", "grid", "join", token, NULL);
+  grid_refused (grid, 3, "cannot join the grid", "elm", "grid", "join", token, NULL);
 }
 
 static void
-test_a_grid_whose_members_are_off_is_kept (void)
+test_create_keeps_existing_grid (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
 
@@ -222,9 +223,9 @@ test_a_grid_whose_members_are_off_is_kept (void)
 }
 
 static char *
-stranger_program (void)
+outsider_program (void)
 {
-  return grid_built ("tests/system/grid-stranger");
+  return grid_built ("tests/system/grid-outsider");
 }
 
 static void
@@ -242,30 +243,30 @@ expect_line (int fd, const char *line)
   g_assert_cmpstr (text, ==, line);
 }
 
-/* oak reads its datagrams in order: once it knows elm, which joined after the junk was sent, an
- * answer to the junk would have come. */
+/* oak reads datagrams in order. Once it knows elm, which joined after the junk was sent, any
+ * reply to the junk would have arrived. */
 static void
-test_junk_gets_no_answer (void)
+test_junk_gets_no_reply (void)
 {
-  g_autoptr (Grid) grid = start_founded (3);
-  g_autofree char *program = stranger_program ();
+  g_autoptr (Grid) grid = start_with_founder (3);
+  g_autofree char *program = outsider_program ();
   g_autofree char *address = inf_lab_dup_host_address (grid->lab, "oak");
   const char *argv[] = { program, "datagrams", address, NODE_PORT, NULL };
   g_autoptr (GError) error = NULL;
-  g_autoptr (InfLabProcess) stranger = NULL;
+  g_autoptr (InfLabProcess) outsider = NULL;
   int in_fds[2], out_fds[2];
 
   g_assert_true (g_unix_open_pipe (in_fds, FD_CLOEXEC, NULL));
   g_assert_true (g_unix_open_pipe (out_fds, FD_CLOEXEC, NULL));
   InfLabCommand command
       = { .argv = argv, .in_fd = in_fds[0], .out_fd = out_fds[1], .err_fd = STDERR_FILENO };
-  stranger = inf_lab_exec (grid->lab, "ash", &command, &error);
+  outsider = inf_lab_exec (grid->lab, "ash", &command, &error);
   g_assert_no_error (error);
   expect_line (out_fds[0], "sent\n");
   grid_join (grid, "elm");
   grid_await_peer_state (grid, "oak", "elm", "alive");
   g_assert_cmpint (write (in_fds[1], "\n", 1), ==, 1);
-  g_assert_cmpint (grid_await_exit (stranger), ==, 0);
+  g_assert_cmpint (grid_await_exit (outsider), ==, 0);
   for (guint i = 0; i < 2; i++)
     {
       close (in_fds[i]);
@@ -274,11 +275,11 @@ test_junk_gets_no_answer (void)
 }
 
 static void
-test_nobody_logs_in_without_a_certificate (void)
+test_login_needs_certificate (void)
 {
   static const char *const users[] = { "enroll", "root", "", "infinity", "aaaaaaaa" };
-  g_autoptr (Grid) grid = start_founded (2);
-  g_autofree char *program = stranger_program ();
+  g_autoptr (Grid) grid = start_with_founder (2);
+  g_autofree char *program = outsider_program ();
   g_autofree char *address = inf_lab_dup_host_address (grid->lab, "oak");
 
   for (guint i = 0; i < G_N_ELEMENTS (users); i++)
@@ -303,11 +304,11 @@ count_peers (Grid *grid, const char *host)
   return json_array_get_length (json_node_get_array (peers));
 }
 
-/* Both multicast on one LAN. */
+/* Both grids use multicast on the same LAN. */
 static void
 test_two_grids_on_one_lan (void)
 {
-  g_autoptr (Grid) grid = start_founded (4);
+  g_autoptr (Grid) grid = start_with_founder (4);
 
   grid_must (grid, "ash", "grid", "create", "other", "--node-name", "ash", NULL);
   grid_join (grid, "elm");
@@ -335,7 +336,7 @@ has_dropped (gpointer data)
 }
 
 static gboolean
-takes_both_for_dead (gpointer data)
+sees_both_as_dead (gpointer data)
 {
   Grid *grid = data;
   g_autofree char *oak = grid_peer_state (grid, "ash", "oak");
@@ -345,7 +346,7 @@ takes_both_for_dead (gpointer data)
 }
 
 static gboolean
-says_removed (gpointer grid)
+reports_removal (gpointer grid)
 {
   g_autoptr (GridResult) status = grid_call (grid, "ash", "status", NULL);
 
@@ -361,28 +362,28 @@ claims_machine (gpointer grid)
 }
 
 static void
-test_a_removed_member_is_cut_off (void)
+test_removed_member (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
 
   g_assert_true (claims_machine (grid));
   grid_refused (grid, 1, "founder", "elm", "grid", "remove", "ash", NULL);
   grid_must (grid, "oak", "grid", "remove", "ash", NULL);
-  grid_poll (has_dropped, grid, GRID_TIMEOUT_MS, "oak and elm count ash no more");
-  grid_refused (grid, 125, "does not take this node for a member of its grid", "ash", "run",
-                "--nodes", "3", "/bin/true", NULL);
-  grid_poll (says_removed, grid, GRID_TIMEOUT_MS, "ash hears that it was removed");
-  /* another user's node may lend it now */
+  grid_poll (has_dropped, grid, GRID_TIMEOUT_MS, "oak and elm have dropped ash");
+  grid_refused (grid, 125, "not recognized as a member", "ash", "run", "--nodes", "3", "/bin/true",
+                NULL);
+  grid_poll (reports_removal, grid, GRID_TIMEOUT_MS, "ash reports its removal");
+  /* Another user's node may now share this machine. */
   g_assert_false (claims_machine (grid));
-  g_assert_false (takes_both_for_dead (grid));
-  grid_poll (takes_both_for_dead, grid, GRID_TIMEOUT_MS, "ash gets no more word of the others");
-  grid_poll (says_removed, grid, GRID_TIMEOUT_MS, "ash still says so");
+  g_assert_false (sees_both_as_dead (grid));
+  grid_poll (sees_both_as_dead, grid, GRID_TIMEOUT_MS, "ash sees the other nodes as dead");
+  grid_poll (reports_removal, grid, GRID_TIMEOUT_MS, "ash still reports its removal");
 }
 
 static void
 test_an_inviter_invites_and_removes (void)
 {
-  g_autoptr (Grid) grid = start_founded (3);
+  g_autoptr (Grid) grid = start_with_founder (3);
 
   grid_join (grid, "elm");
   grid_await_peer_state (grid, "oak", "elm", "alive");
@@ -398,31 +399,32 @@ test_an_inviter_invites_and_removes (void)
   g_autoptr (JsonNode) status = grid_json (grid, "ash", "status", NULL);
   const char *ash = grid_text (status, "id");
 
-  /* An inviter withdraws its own, the founder everybody's; that makes room in the book. */
+  /* An inviter withdraws its own invites and the founder withdraws all. Both free entries in the
+   * invite store. */
   grid_must (grid, "oak", "grid", "invite", "--uses", "3", NULL);
-  g_autofree char *most = g_strdup_printf ("%d", INF_INVITE_BOOK_MAX_ENTRIES - 5);
-  grid_must (grid, "elm", "grid", "invite", "--uses", most, NULL);
-  grid_refused (grid, 1, "grid withdraw", "elm", "grid", "invite", NULL);
-  grid_must (grid, "elm", "grid", "withdraw", NULL);
+  g_autofree char *n_uses = g_strdup_printf ("%d", INF_INVITE_STORE_MAX_ENTRIES - 5);
+  grid_must (grid, "elm", "grid", "invite", "--uses", n_uses, NULL);
+  grid_refused (grid, 1, "grid revoke-invites", "elm", "grid", "invite", NULL);
+  grid_must (grid, "elm", "grid", "revoke-invites", NULL);
   grid_must (grid, "elm", "grid", "invite", NULL);
-  g_autoptr (GridResult) withdrawn = grid_call (grid, "oak", "grid", "withdraw", NULL);
+  g_autoptr (GridResult) withdrawn = grid_call (grid, "oak", "grid", "revoke-invites", NULL);
   g_assert_nonnull (strstr (withdrawn->err, "for 4 nodes"));
 
-  grid_refused (grid, 1, "chooses the inviters", "elm", "grid", "appoint", ash, NULL);
-  grid_refused (grid, 1, "founder can't be removed", "elm", "grid", "remove", "oak", NULL);
+  grid_refused (grid, 1, "appoint or dismiss", "elm", "grid", "appoint", ash, NULL);
+  grid_refused (grid, 1, "cannot remove the founder", "elm", "grid", "remove", "oak", NULL);
   grid_must (grid, "oak", "grid", "appoint", ash, NULL);
   grid_refused (grid, 1, "remove an inviter", "elm", "grid", "remove", ash, NULL);
   grid_must (grid, "oak", "grid", "dismiss", ash, NULL);
   grid_must (grid, "elm", "grid", "remove", ash, NULL);
-  grid_poll (has_dropped, grid, GRID_TIMEOUT_MS, "oak and elm count ash no more");
-  grid_refused (grid, 1, "another member", "oak", "grid", "appoint", ash, NULL);
+  grid_poll (has_dropped, grid, GRID_TIMEOUT_MS, "oak and elm have dropped ash");
+  grid_refused (grid, 1, "an inviter must be a member", "oak", "grid", "appoint", ash, NULL);
 }
 
-/* The founder restarts in between, so all of it comes from the disk. */
+/* The founder restarts during the test, so the invites are loaded from disk. */
 static void
 test_invites_end_with_their_inviter (gconstpointer verb)
 {
-  g_autoptr (Grid) grid = start_founded (3);
+  g_autoptr (Grid) grid = start_with_founder (3);
   g_autofree char *founders = grid_invite (grid);
 
   grid_join (grid, "elm");
@@ -431,7 +433,7 @@ test_invites_end_with_their_inviter (gconstpointer verb)
   grid_must (grid, "oak", "grid", "appoint", "elm", NULL);
   g_autoptr (GridResult) invite = grid_call (grid, "elm", "grid", "invite", NULL);
   grid_must (grid, "oak", "daemon", "stop", NULL);
-  grid_refused (grid, 3, "needs the founder's node", "elm", "grid", "invite", NULL);
+  grid_refused (grid, 3, "founder's node", "elm", "grid", "invite", NULL);
 
   g_autoptr (JsonNode) inviters = grid_json (grid, "oak", "grid", "inviters", NULL);
   grid_must (grid, "oak", "grid", verb,
@@ -440,14 +442,14 @@ test_invites_end_with_their_inviter (gconstpointer verb)
   grid_must (grid, "ash", "grid", "join", founders, NULL);
 }
 
-/* As a firewall does, this lets replies in: elm has joined, and gossip works. */
+/* Like a real firewall, the rule lets replies through, so elm stays joined and gossip works. */
 static void
 test_status_finds_a_closed_port (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
   g_autoptr (GridResult) open = grid_call (grid, "oak", "status", NULL);
 
-  g_assert_null (strstr (open->err, "can't reach"));
+  g_assert_null (strstr (open->err, "cannot reach"));
   g_assert_cmpint (
       lab_fixture_sh (
           grid->lab, "elm",
@@ -457,7 +459,7 @@ test_status_finds_a_closed_port (void)
           NULL),
       ==, 0);
   g_autoptr (GridResult) closed = grid_call (grid, "elm", "status", NULL);
-  g_assert_nonnull (strstr (closed->err, "oak can't reach port 7848"));
+  g_assert_nonnull (strstr (closed->err, "oak cannot reach port 7848"));
   g_assert_nonnull (strstr (closed->err, "sudo firewall-cmd"));
 }
 
@@ -470,13 +472,13 @@ add_tests (void)
   g_test_add_func ("/system/join/expiry-altered", test_an_invite_whose_expiry_was_altered);
   g_test_add_func ("/system/join/secret-altered", test_an_invite_whose_secret_was_altered);
   g_test_add_func ("/system/join/issuer-altered", test_an_invite_whose_issuer_was_altered);
-  g_test_add_func ("/system/join/no-invite", test_what_is_no_invite);
-  g_test_add_func ("/system/join/issuer-away", test_an_issuer_that_is_away);
-  g_test_add_func ("/system/join/members-off", test_a_grid_whose_members_are_off_is_kept);
-  g_test_add_func ("/system/join/junk-gets-no-answer", test_junk_gets_no_answer);
-  g_test_add_func ("/system/join/no-certificate", test_nobody_logs_in_without_a_certificate);
+  g_test_add_func ("/system/join/malformed-invite", test_malformed_invite);
+  g_test_add_func ("/system/join/issuer-offline", test_issuer_offline);
+  g_test_add_func ("/system/join/create-keeps-existing-grid", test_create_keeps_existing_grid);
+  g_test_add_func ("/system/join/junk-gets-no-reply", test_junk_gets_no_reply);
+  g_test_add_func ("/system/join/login-needs-certificate", test_login_needs_certificate);
   g_test_add_func ("/system/join/two-grids-on-one-lan", test_two_grids_on_one_lan);
-  g_test_add_func ("/system/join/removed-member", test_a_removed_member_is_cut_off);
+  g_test_add_func ("/system/join/removed-member", test_removed_member);
   g_test_add_func ("/system/join/closed-port", test_status_finds_a_closed_port);
   g_test_add_func ("/system/join/inviter", test_an_inviter_invites_and_removes);
   g_test_add_data_func ("/system/join/inviter-dismissed", "dismiss",

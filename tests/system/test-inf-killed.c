@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-/* A node is killed, or stopped, while a job is under way: the job goes on when the
- * submitter's is back, its result is whole, every account exact, and nothing is left behind. */
+/* Kills or stops a node during a job. The job continues when the submitter is back, its result
+ * is complete, all accounts balance, and nothing is left behind. */
 
 #define LARGE_BYTES (8 << 20)
 #define SLOW_MBIT 8
@@ -20,7 +20,7 @@ set_rate (const char *host, double mbit)
   g_assert_no_error (error);
 }
 
-/* Whatever asks for it next starts it again. */
+/* The next command on oak restarts the daemon. */
 static void
 kill_submitter (void)
 {
@@ -42,7 +42,7 @@ expect_result (const char *job)
   g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
 
   g_assert_cmpstr (grid_text (shown, "state"), ==, "done");
-  g_assert_cmpstr (grid_text (shown, "unkept"), ==, "");
+  g_assert_cmpstr (grid_text (shown, "save-error"), ==, "");
   grid_must (grid, "oak", "results", "--verify", grid_text (shown, "name"), NULL);
 }
 
@@ -50,7 +50,7 @@ static void
 test_staging (void)
 {
   g_autofree char *path = grid_path (grid, "oak", "large");
-  g_autofree char *large = g_strnfill (LARGE_BYTES, 'x'); /* zeros would travel as holes */
+  g_autofree char *large = g_strnfill (LARGE_BYTES, 'x'); /* zeros would be sent as holes */
   g_autofree char *job = NULL;
 
   g_assert_true (g_file_set_contents (path, large, LARGE_BYTES, NULL));
@@ -80,7 +80,7 @@ test_collecting (void)
   grid_await_clean (grid);
 }
 
-/* What waits when the node is stopped waits on, and runs when it can. */
+/* A queued job survives a restart of the node and runs once hosts are available. */
 static void
 test_stopped_while_queued (void)
 {
@@ -108,12 +108,12 @@ test_stopped_while_running (void)
   grid_must (grid, "oak", "daemon", "stop", NULL);
   expect_state (job, "failed");
   g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
-  g_assert_nonnull (strstr (grid_text (shown, "reason"), "stopped while it ran"));
+  g_assert_nonnull (strstr (grid_text (shown, "reason"), "was interrupted"));
   grid_await_clean (grid);
 }
 
 static void
-start_host_again (const char *host)
+restart_host (const char *host)
 {
   grid_must (grid, host, "daemon", "start", NULL);
   grid_await_peer_state (grid, "oak", host, "alive");
@@ -133,7 +133,7 @@ test_host_stopped_while_collecting (void)
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
   expect_result (job);
   set_rate ("elm", 0);
-  start_host_again ("elm");
+  restart_host ("elm");
 }
 
 static gboolean
@@ -148,9 +148,10 @@ has_no_program (gpointer unused)
   return lab_fixture_sh (grid->lab, "elm", "pgrep -x bwrap", NULL) != 0;
 }
 
-/* The owner comes after the program's end, but before its client. */
+/* The owner reclaims the host after the program has exited, but before the submitter has
+ * collected the outputs. */
 static void
-test_host_taken_back_after_the_end (void)
+test_host_reclaimed_after_exit (void)
 {
   g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", "/usr/bin/sleep", "2", NULL);
 
@@ -165,7 +166,7 @@ test_host_taken_back_after_the_end (void)
   grid_await_clean (grid);
 }
 
-/* It is not taken for dead, and what the program saved comes home. */
+/* The submitter sees a shutdown rather than a failure, and retrieves the program's checkpoint. */
 static void
 test_host_stopped_while_running (void)
 {
@@ -179,7 +180,7 @@ test_host_stopped_while_running (void)
   g_autofree char *saved = grid_read (grid, "oak", "saved/restart");
   g_assert_nonnull (strstr (grid_text (shown, "reason"), "is shutting down"));
   g_assert_cmpstr (saved, ==, "so far\n");
-  start_host_again ("elm");
+  restart_host ("elm");
 }
 
 static void
@@ -192,7 +193,7 @@ add_tests (void)
   g_test_add_func ("/killed/collecting", test_collecting);
   g_test_add_func ("/killed/stopped-while-queued", test_stopped_while_queued);
   g_test_add_func ("/killed/stopped-while-running", test_stopped_while_running);
-  g_test_add_func ("/killed/host-taken-back-after-the-end", test_host_taken_back_after_the_end);
+  g_test_add_func ("/killed/host-reclaimed-after-exit", test_host_reclaimed_after_exit);
   g_test_add_func ("/killed/host-stopped-while-collecting", test_host_stopped_while_collecting);
   g_test_add_func ("/killed/host-stopped-while-running", test_host_stopped_while_running);
 }

@@ -3,15 +3,14 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* Files that take long, because they are large, because the link is slow or long, or because there
- * are many of them; and those that have no room. `-m slow` has the real thing, which takes seven
- * minutes. */
+/* Long transfers (large files, many files, slow or high-latency links) and lack of disk space.
+ * `-m slow` uses realistic sizes and takes about seven minutes. */
 
 #define SLOW_TIMEOUT_MS (15 * 60 * 1000)
 
 static char *payload;
 
-/* Jobs run on elm alone. */
+/* Starts a grid in which only elm accepts jobs. */
 static Grid *
 start (guint n_hosts)
 {
@@ -24,7 +23,7 @@ start (guint n_hosts)
 }
 
 static void
-set_wire (Grid *grid, const char *host, double mbit, double delay_ms)
+set_link (Grid *grid, const char *host, double mbit, double delay_ms)
 {
   g_autoptr (GError) error = NULL;
 
@@ -48,7 +47,7 @@ typedef struct
 } Watched;
 
 static gboolean
-says (gpointer data)
+progress_contains (gpointer data)
 {
   const Watched *watched = data;
   g_autoptr (JsonNode) job = grid_job (watched->grid, "oak", watched->job);
@@ -57,7 +56,7 @@ says (gpointer data)
 }
 
 static gboolean
-is_over (gpointer data)
+is_finished (gpointer data)
 {
   const Watched *watched = data;
   g_autoptr (JsonNode) job = grid_job (watched->grid, "oak", watched->job);
@@ -65,31 +64,31 @@ is_over (gpointer data)
   return *grid_text (job, "state") == 'd' || *grid_text (job, "state") == 'f';
 }
 
-/* Returns: the exit status of waiting for it, which is its own */
+/* Waits for the job to finish and returns its exit status. */
 static int
 await_end (Grid *grid, const char *job)
 {
   Watched watched = { grid, job, NULL };
 
-  grid_poll (is_over, &watched, SLOW_TIMEOUT_MS, "a job that is over");
+  grid_poll (is_finished, &watched, SLOW_TIMEOUT_MS, "the job has finished");
   return grid_wait (grid, "oak", job);
 }
 
-/* @mib MiB to a host and as many back, over a link of @mbit Mbit/s. */
+/* Sends @mib MiB to a host and retrieves the same amount, over a link of @mbit Mbit/s. */
 static void
-there_and_back (guint mib, double mbit)
+run_round_trip (guint mib, double mbit)
 {
   g_autoptr (Grid) grid = start (2);
   g_autofree char *size = g_strdup_printf ("%u", mib);
   g_autofree char *job = NULL;
 
   write_random (grid, "oak", "input", mib);
-  set_wire (grid, "elm", mbit, 0);
+  set_link (grid, "elm", mbit, 0);
   job = grid_submit (grid, "oak", "--input", "/tmp/input", "--to", "/tmp/out", payload, "output",
                      size, NULL);
   Watched to = { grid, job, "files to elm" }, from = { grid, job, "files from elm" };
-  grid_poll (says, &to, GRID_TIMEOUT_MS, "inputs on their way");
-  grid_poll (says, &from, SLOW_TIMEOUT_MS, "outputs on their way");
+  grid_poll (progress_contains, &to, GRID_TIMEOUT_MS, "inputs are being sent");
+  grid_poll (progress_contains, &from, SLOW_TIMEOUT_MS, "outputs are being retrieved");
   g_assert_cmpint (await_end (grid, job), ==, 0);
   g_autofree char *check = g_strdup_printf ("test $(stat -c %%s /tmp/out/output) = %u", mib << 20);
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", check, NULL), ==, 0);
@@ -97,16 +96,16 @@ there_and_back (guint mib, double mbit)
 }
 
 static void
-test_movement_is_told (void)
+test_progress_is_reported (void)
 {
-  there_and_back (5, 6);
+  run_round_trip (5, 6);
 }
 
-/* Each way takes longer than anybody waits for what stands still. */
+/* Each direction takes longer than the timeout for a stalled transfer. */
 static void
 test_three_minutes_each_way (void)
 {
-  there_and_back (160, 8);
+  run_round_trip (160, 8);
 }
 
 static gboolean
@@ -117,8 +116,8 @@ has_no_files (gpointer grid)
   return json_array_get_length (json_node_get_array (files)) == 0;
 }
 
-/* The second job would wait ten minutes for its input; it finds it, and not as the first left it.
- */
+/* The second job would need ten minutes to download its input. It must use the cached copy,
+ * unaffected by the first job's changes. */
 static void
 test_slow_inputs_are_sent_once (void)
 {
@@ -128,17 +127,18 @@ test_slow_inputs_are_sent_once (void)
   write_random (grid, "oak", "input", 6);
   for (guint i = 0; i < G_N_ELEMENTS (rates); i++)
     {
-      grid_must (grid, "elm", "host", "set", "--download", rates[i], NULL);
+      grid_must (grid, "elm", "host", "set", "--download-rate", rates[i], NULL);
       grid_must (grid, "oak", "run", "--input", "/tmp/input", "--", "/bin/sh", "-c",
                  "test -s input && : > input", NULL);
       grid_await_clean (grid);
     }
   g_assert_false (has_no_files (grid));
   grid_must (grid, "elm", "host", "set", "--disk", "5M", NULL);
-  grid_poll (has_no_files, grid, GRID_TIMEOUT_MS, "kept inputs give way to the owner's limit");
+  grid_poll (has_no_files, grid, GRID_TIMEOUT_MS,
+             "cached inputs are evicted to meet the disk limit");
 }
 
-/* @n outputs of 1 KiB over a link of 50 ms: thousands of round trips would take minutes. */
+/* Collects @n outputs of 1 KiB with an RTT of 50 ms. One round trip per file would take minutes. */
 static void
 collect_small_outputs (guint n)
 {
@@ -147,7 +147,7 @@ collect_small_outputs (guint n)
   g_autoptr (Grid) grid = start (2);
   g_autofree char *job = NULL;
 
-  set_wire (grid, "elm", 0, 25);
+  set_link (grid, "elm", 0, 25);
   job = grid_submit (grid, "oak", "--to", "/tmp/out", payload, "many", number, NULL);
   g_assert_cmpint (await_end (grid, job), ==, 0);
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", check, NULL), ==, 0);
@@ -169,7 +169,8 @@ test_twenty_thousand_outputs (void)
   collect_small_outputs (20000);
 }
 
-/* 1 GiB that takes 8 KiB at the host takes little at home, on all of their way. */
+/* A sparse file of 1 GiB that uses 8 KiB on the host stays sparse in every copy on the
+ * submitter. */
 static void
 test_sparse_output (void)
 {
@@ -185,9 +186,9 @@ test_sparse_output (void)
                    ==, 0);
 }
 
-/* Looked at before anything is fetched. */
+/* The host checks its disk limit before it downloads anything. */
 static void
-test_host_without_room (void)
+test_host_out_of_space (void)
 {
   g_autoptr (Grid) grid = start (2);
   g_autofree char *job = NULL;
@@ -197,21 +198,22 @@ test_host_without_room (void)
   job = grid_submit (grid, "oak", "--input", "/tmp/input", payload, "output", "1", NULL);
   g_assert_cmpint (await_end (grid, job), !=, 0);
   g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
-  g_assert_nonnull (strstr (grid_text (shown, "reason"), "of disk that jobs may use"));
+  g_assert_nonnull (strstr (grid_text (shown, "reason"), "allowed for jobs"));
   grid_await_clean (grid);
 }
 
 static gboolean
-says_no_room (gpointer grid)
+reports_no_space (gpointer grid)
 {
-  g_autofree char *said = grid_read (grid, "oak", "run.err");
+  g_autofree char *err = grid_read (grid, "oak", "run.err");
 
-  return said && strstr (said, "waiting for this machine's disk: elm: no room for");
+  return err && strstr (err, "elm: not enough disk space");
 }
 
-/* What comes home leaves the disk room to breathe, and waits for that: it is paid for. */
+/* The submitter keeps a reserve of free disk space. The outputs are already paid for, so it
+ * waits for space instead of failing. */
 static void
-test_submitter_without_room (void)
+test_submitter_out_of_space (void)
 {
   g_autoptr (Grid) grid = start (2);
 
@@ -223,7 +225,7 @@ test_submitter_without_room (void)
                    ==, 0);
   g_autoptr (InfLabProcess) run
       = grid_spawn (grid, "oak", "run", "run", payload, "output", "40", NULL);
-  grid_poll (says_no_room, grid, GRID_TIMEOUT_MS, "run says what it waits for");
+  grid_poll (reports_no_space, grid, GRID_TIMEOUT_MS, "'run' reports the lack of disk space");
   g_assert_cmpint (
       lab_fixture_sh (grid->lab, "oak",
                       "mount -t tmpfs -o remount,size=200m none $INFINITY_HOME/objects", NULL),
@@ -232,7 +234,7 @@ test_submitter_without_room (void)
   grid_await_clean (grid);
 }
 
-/* Returns: (transfer full): the hash of a file that oak and elm share, and ash has none of */
+/* Shares a file on oak and elm, but not on ash. Returns its hash, which the caller frees. */
 static char *
 share (Grid *grid, guint mib)
 {
@@ -254,19 +256,19 @@ typedef struct
 } Transfer;
 
 static gboolean
-is_coming (gpointer data)
+is_receiving (gpointer data)
 {
   Transfer *transfer = data;
   g_autoptr (JsonNode) list = grid_json (transfer->grid, "ash", "files", "transfers", NULL);
   JsonObject *found = grid_find (list, "state", "fetching");
 
-  if (!found || json_object_get_int_member (found, "got") <= transfer->after_bytes)
+  if (!found || json_object_get_int_member (found, "received") <= transfer->after_bytes)
     return FALSE;
   transfer->from = g_strdup (json_object_get_string_member (found, "from"));
   return TRUE;
 }
 
-/* The sender is killed at half of the file. Elm, which hardly sent until then, finishes it. */
+/* oak is killed halfway through the file. elm, which was throttled until then, sends the rest. */
 static void
 test_sender_is_killed (void)
 {
@@ -276,21 +278,21 @@ test_sender_is_killed (void)
   Transfer transfer = { grid, .after_bytes = 6 << 20 };
   g_autoptr (InfLabProcess) get = NULL;
 
-  set_wire (grid, "oak", 10, 0);
-  grid_must (grid, "elm", "host", "set", "--upload", "20K", NULL);
+  set_link (grid, "oak", 10, 0);
+  grid_must (grid, "elm", "host", "set", "--upload-rate", "20K", NULL);
   get = grid_spawn (grid, "ash", "get", "files", "get", sha256, NULL);
-  grid_poll (is_coming, &transfer, GRID_TIMEOUT_MS, "half of a file");
+  grid_poll (is_receiving, &transfer, GRID_TIMEOUT_MS, "half of the file has arrived");
   g_assert_cmpstr (transfer.from, ==, "oak");
   grid_signal_node (grid, "oak", SIGKILL);
-  grid_must (grid, "elm", "host", "set", "--upload", "0", NULL);
+  grid_must (grid, "elm", "host", "set", "--upload-rate", "0", NULL);
   g_assert_cmpint (grid_await_exit (get), ==, 0);
   g_assert_cmpint (lab_fixture_sh (grid->lab, "ash", check, NULL), ==, 0);
   g_free (transfer.from);
 }
 
-/* Oak answers first and then trickles. Elm, which answers later, has the file too. */
+/* oak replies first but sends very slowly. elm also has the file, but replies later. */
 static void
-test_a_trickle_is_passed_over (void)
+test_slow_source_is_bypassed (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
   g_autofree char *sha256 = share (grid, 6);
@@ -298,19 +300,19 @@ test_a_trickle_is_passed_over (void)
   Transfer transfer = { grid };
   g_autoptr (InfLabProcess) get = NULL;
 
-  /* ash has a link to elm, which it would else make first */
+  /* Open the link from ash to elm now, so that the delay does not affect its handshake. */
   grid_must (grid, "elm", "files", "add", "/etc/hostname", NULL);
   g_autoptr (GridResult) listed = grid_call (grid, "elm", "files", "--json", NULL);
   g_autoptr (JsonNode) list = json_from_string (listed->out, NULL);
   JsonObject *small = grid_find (list, "name", "hostname");
   grid_must (grid, "ash", "files", "get", json_object_get_string_member (small, "sha256"), NULL);
 
-  set_wire (grid, "oak", 0.1, 0);
-  set_wire (grid, "elm", 0, 1000);
+  set_link (grid, "oak", 0.1, 0);
+  set_link (grid, "elm", 0, 1000);
   get = grid_spawn (grid, "ash", "get", "files", "get", sha256, NULL);
-  grid_poll (is_coming, &transfer, GRID_TIMEOUT_MS, "a file on its way");
+  grid_poll (is_receiving, &transfer, GRID_TIMEOUT_MS, "the transfer has started");
   g_assert_cmpstr (transfer.from, ==, "oak");
-  set_wire (grid, "elm", 0, 0);
+  set_link (grid, "elm", 0, 0);
   g_assert_cmpint (grid_await_exit (get), ==, 0);
   g_free (transfer.from);
 }
@@ -325,7 +327,7 @@ test_five_sparse_gibibytes (void)
       ==, 0);
   g_autoptr (GridResult) added = grid_call (grid, "oak", "files", "add", "/tmp/hole", NULL);
   g_autofree char *sha256 = g_strndup (added->out, 64);
-  set_wire (grid, "elm", 8, 0);
+  set_link (grid, "elm", 8, 0);
   grid_must (grid, "elm", "files", "get", "--to", "/tmp/hole", sha256, NULL);
   g_assert_cmpint (
       lab_fixture_sh (grid->lab, "elm",
@@ -348,12 +350,12 @@ add_tests (void)
       g_test_add_func ("/large-files/slow-inputs-are-sent-once", test_slow_inputs_are_sent_once);
       return;
     }
-  g_test_add_func ("/large-files/movement-is-told", test_movement_is_told);
+  g_test_add_func ("/large-files/progress-is-reported", test_progress_is_reported);
   g_test_add_func ("/large-files/sparse-output", test_sparse_output);
-  g_test_add_func ("/large-files/host-without-room", test_host_without_room);
-  g_test_add_func ("/large-files/submitter-without-room", test_submitter_without_room);
+  g_test_add_func ("/large-files/host-out-of-space", test_host_out_of_space);
+  g_test_add_func ("/large-files/submitter-out-of-space", test_submitter_out_of_space);
   g_test_add_func ("/large-files/sender-is-killed", test_sender_is_killed);
-  g_test_add_func ("/large-files/a-trickle-is-passed-over", test_a_trickle_is_passed_over);
+  g_test_add_func ("/large-files/slow-source-is-bypassed", test_slow_source_is_bypassed);
 }
 
 int

@@ -152,7 +152,7 @@ start_grid (void)
   g_assert_cmpint (lab_fixture_sh (grid->lab, "fir", close_fuse, NULL), ==, 0);
   for (guint i = 1; debian_13 && i <= grid->n_members; i++)
     grid_set_system (grid, grid_host (grid, i), debian_13);
-  grid_found (grid, NULL);
+  grid_create (grid, NULL);
   for (guint i = 2; i <= grid->n_members; i++)
     grid_join (grid, grid_host (grid, i));
   grid_await_peers (grid);

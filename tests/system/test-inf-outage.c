@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-/* A host's network is away for a while, and its job goes on. */
+/* A job survives a temporary network outage of one host. */
 
 #define PRICE_UCREDITS 1000
 
@@ -29,19 +29,19 @@ has_been_silent (gpointer job)
   int seconds = 0;
 
   g_assert_cmpstr (grid_text (shown, "reason"), ==, "");
-  sscanf (grid_text (shown, "progress-text"), "ash has not answered for %d s", &seconds);
+  sscanf (grid_text (shown, "progress-text"), "ash has not responded for %d s", &seconds);
   return seconds >= cut_s;
 }
 
 static void
-test_a_cut_is_survived (void)
+test_job_survives (void)
 {
   g_autofree char *program = grid_built ("tests/system/system-mpi");
   g_autofree char *job = start_and_cut (program, "outlast");
 
-  /* longer than gossip and pings wait */
+  /* This is longer than the gossip and ping timeouts. */
   cut_s = g_test_slow () ? 30 : 10;
-  grid_poll (has_been_silent, job, GRID_TIMEOUT_MS, "the job says who does not answer");
+  grid_poll (has_been_silent, job, GRID_TIMEOUT_MS, "the job names the unresponsive host");
   g_assert_true (inf_lab_heal (grid->lab, "ash", NULL));
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
   grid_await_clean (grid);
@@ -49,7 +49,7 @@ test_a_cut_is_survived (void)
   g_assert_cmpint (unpaid, >=, (cut_s - 4) * PRICE_UCREDITS);
 }
 
-/* All waiting in these ends before the lease's patience would. */
+/* In this test and the next, all waits time out sooner than the lease would. */
 static void
 test_a_cancel_does_not_wait (void)
 {
@@ -73,16 +73,16 @@ test_a_restarted_host_is_not_waited_for (void)
   grid_await_clean (grid);
 }
 
-/* elm has its input at once, and then waits for more than a minute. */
+/* elm receives its input at once, and then waits more than a minute for ash. */
 static void
-test_a_host_waits_while_files_move_elsewhere (void)
+test_host_waits_for_slow_staging (void)
 {
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", "head -c 9M /dev/urandom >/tmp/large", NULL),
                    ==, 0);
   g_assert_true (inf_lab_rate (grid->lab, "ash", 1, NULL));
   g_autofree char *job = grid_submit (grid, "oak", "--nodes", "2", "--input", "/tmp/large", payload,
-                                      "doze", "0", NULL);
-  grid_await_jobs_over (grid, "oak", 4 * GRID_TIMEOUT_MS);
+                                      "sleep", "0", NULL);
+  grid_await_jobs_finished (grid, "oak", 4 * GRID_TIMEOUT_MS);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
 }
 
@@ -92,12 +92,12 @@ add_tests (void)
   payload = grid_payload ();
   grid = grid_start (3);
   grid_set_hosting (grid, "oak", FALSE);
-  g_test_add_func ("/outage/survived", test_a_cut_is_survived);
+  g_test_add_func ("/outage/job-survives", test_job_survives);
   if (!g_test_slow ())
     return;
   g_test_add_func ("/outage/cancelled", test_a_cancel_does_not_wait);
   g_test_add_func ("/outage/restarted", test_a_restarted_host_is_not_waited_for);
-  g_test_add_func ("/outage/slow-neighbor", test_a_host_waits_while_files_move_elsewhere);
+  g_test_add_func ("/outage/host-waits-for-slow-staging", test_host_waits_for_slow_staging);
 }
 
 int

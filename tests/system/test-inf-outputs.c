@@ -1,7 +1,7 @@
 #include "tests/system/fixture/grid-checks.h"
 
-/* What happens to the files that a job writes. oak submits from a shell; elm and ash are hosts.
- * tests/results/test-inf-results-export.c has the rules for single files. */
+/* Tests the handling of output files. oak submits from a shell; elm and ash are hosts.
+ * tests/results/test-inf-results-export.c covers the rules for single files. */
 
 static Grid *grid;
 
@@ -81,16 +81,17 @@ test_unmatched_patterns (void)
       "job 'echo 1 >$INFINITY_HOST.dat'\n"
       "run='infinity run -q --host elm,ash --separate-folders'\n"
       "$run --name all -o run.out --to all ./job; echo $?; ls all; infinity results -q all",
-      "*Warning: no file matches*“run.out”, so all outputs were kept*\n0\n"
+      "*Warning: no file matches*'run.out', so all outputs were kept*\n0\n"
       "ash.dat\nelm.dat\nWarning: no file matches*");
   grid_assert_prints (
       grid,
       "infinity run -q --host elm,ash --separate-folders -o ash.dat -o typo --to some "
       "./job; ls some",
-      "*Warning: no file matches the output pattern “typo”.\nash.dat\n");
+      "*Warning: no file matches the output pattern 'typo'.\nash.dat\n");
 }
 
-/* ash has no match, and lists its files before elm does. The second run checks the measurement. */
+/* ash has no matching file, and lists its files before elm does. The second run proves that the
+ * measurement can detect a download. */
 static void
 test_unwanted_files_are_not_downloaded (void)
 {

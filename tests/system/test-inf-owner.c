@@ -2,10 +2,10 @@
 
 #include <string.h>
 
-/* What the owner of elm decides, on elm alone, and what comes of it for a job of oak's. */
+/* The owner's controls on elm, and their effect on a job from oak. */
 
 #define JOB_FAILED 125
-#define NOT_ENOUGH 125
+#define JOB_REFUSED 125
 
 static Grid *grid;
 static char *payload;
@@ -57,9 +57,9 @@ test_a_pause_lets_jobs_finish (void)
   await_sharing ("paused");
   {
     g_autoptr (GridResult) second = grid_call (grid, "oak", "run", payload, "try", NULL);
-    g_assert_cmpint (second->status, ==, NOT_ENOUGH);
+    g_assert_cmpint (second->status, ==, JOB_REFUSED);
   }
-  g_assert_cmpint (grid_count_strangers (grid, "elm"), >, 0);
+  g_assert_cmpint (grid_count_job_processes (grid, "elm"), >, 0);
   grid_must (grid, "oak", "job", "cancel", job, NULL);
   grid_must (grid, "elm", "host", "resume", NULL);
   await_sharing ("ready");
@@ -67,7 +67,7 @@ test_a_pause_lets_jobs_finish (void)
 }
 
 static void
-test_a_pause_stops_jobs_where_the_owner_says_so (void)
+test_pause_can_stop_jobs (void)
 {
   const char *hosts[] = { "elm", NULL };
   g_autofree char *job = run_here ();
@@ -84,7 +84,7 @@ test_a_pause_stops_jobs_where_the_owner_says_so (void)
   grid_await_clean (grid);
 }
 
-/* A program that handles SIGTERM may write down how far it is, and the client gets that. */
+/* A program that handles SIGTERM can write a checkpoint, which the submitter retrieves. */
 static void
 test_a_program_saves_before_it_is_stopped (void)
 {
@@ -102,7 +102,7 @@ test_a_program_saves_before_it_is_stopped (void)
 }
 
 static gboolean
-is_asked (gpointer data)
+has_request (gpointer data)
 {
   char **ret_id = data;
   g_autoptr (GridResult) listed = grid_call (grid, "elm", "host", "requests", "--quiet", NULL);
@@ -113,19 +113,19 @@ is_asked (gpointer data)
 }
 
 static void
-test_the_owner_is_asked (void)
+test_the_owner_accepts (void)
 {
   g_autofree char *job = NULL;
   g_autofree char *id = NULL;
 
-  grid_must (grid, "elm", "host", "set", "--clients=ask", NULL);
+  grid_must (grid, "elm", "host", "set", "--submitters=ask", NULL);
   job = grid_submit (grid, "oak", payload, "wait", NULL);
-  grid_poll (is_asked, &id, GRID_TIMEOUT_MS, "a request");
-  g_assert_cmpint (grid_count_strangers (grid, "elm"), ==, 0);
+  grid_poll (has_request, &id, GRID_TIMEOUT_MS, "a job request is pending");
+  g_assert_cmpint (grid_count_job_processes (grid, "elm"), ==, 0);
   grid_must (grid, "elm", "host", "accept", id, NULL);
   grid_await_waiting (grid, job, 1);
   grid_must (grid, "oak", "job", "cancel", job, NULL);
-  grid_must (grid, "elm", "host", "set", "--clients=all", NULL);
+  grid_must (grid, "elm", "host", "set", "--submitters=all", NULL);
   grid_await_clean (grid);
 }
 
@@ -135,13 +135,13 @@ test_the_owner_declines (void)
   g_autofree char *job = NULL;
   g_autofree char *id = NULL;
 
-  grid_must (grid, "elm", "host", "set", "--clients=ask", NULL);
+  grid_must (grid, "elm", "host", "set", "--submitters=ask", NULL);
   job = grid_submit (grid, "oak", payload, "try", NULL);
-  grid_poll (is_asked, &id, GRID_TIMEOUT_MS, "a request");
+  grid_poll (has_request, &id, GRID_TIMEOUT_MS, "a job request is pending");
   grid_must (grid, "elm", "host", "decline", id, NULL);
   grid_await_state (grid, "oak", job, "queued");
   grid_must (grid, "oak", "job", "cancel", job, NULL);
-  grid_must (grid, "elm", "host", "set", "--clients=all", NULL);
+  grid_must (grid, "elm", "host", "set", "--submitters=all", NULL);
   grid_await_clean (grid);
 }
 
@@ -150,10 +150,10 @@ test_disconnecting_asks_first_and_waits (void)
 {
   g_autofree char *job = run_here ();
 
-  grid_refused (grid, 1, "finish them first", "elm", "disconnect", NULL);
+  grid_refused (grid, 1, "still active", "elm", "disconnect", NULL);
   grid_must (grid, "elm", "disconnect", "--finish", NULL);
   await_connection ("disconnecting");
-  g_assert_cmpint (grid_count_strangers (grid, "elm"), >, 0);
+  g_assert_cmpint (grid_count_job_processes (grid, "elm"), >, 0);
   grid_must (grid, "oak", "job", "cancel", job, NULL);
   await_connection ("offline");
   grid_await_peer_state (grid, "oak", "elm", "left");
@@ -164,7 +164,7 @@ test_disconnecting_asks_first_and_waits (void)
 }
 
 static void
-test_disconnecting_stops_what_runs (void)
+test_disconnecting_stops_jobs (void)
 {
   const char *hosts[] = { "elm", NULL };
   g_autofree char *job = run_here ();
@@ -181,7 +181,7 @@ test_disconnecting_stops_what_runs (void)
   grid_await_clean (grid);
 }
 
-/* They take longer than the ten seconds that clients get when an owner stops everything. */
+/* The transfer takes longer than the 10 s that submitters get when an owner stops all jobs. */
 static void
 test_disconnecting_waits_for_outputs (void)
 {
@@ -198,7 +198,7 @@ test_disconnecting_waits_for_outputs (void)
 }
 
 static void
-test_disconnecting_gives_a_vanished_client_up (void)
+test_disconnecting_times_out_dead_submitter (void)
 {
   g_free (run_here ());
   grid_signal_node (grid, "oak", SIGKILL);
@@ -223,20 +223,20 @@ has_printed (gpointer data)
   return strstr (printed->log, "waiting\n") != NULL;
 }
 
-/* What goes through this machine to the client in Open MPI's own streams, its owner sees too; while
- * it runs, and no longer than the lease is there. */
+/* The owner can read the output that passes through the host in Open MPI's streams, but only
+ * while the lease exists. */
 static void
-test_the_owner_sees_what_a_job_prints (void)
+test_the_owner_sees_job_output (void)
 {
   g_autofree char *job = run_here ();
   g_autoptr (GridResult) leases = grid_call (grid, "elm", "host", "leases", "--quiet", NULL);
   Printed printed = { g_strstrip (leases->out), NULL };
 
-  grid_poll (has_printed, &printed, GRID_TIMEOUT_MS, "what the job prints");
+  grid_poll (has_printed, &printed, GRID_TIMEOUT_MS, "the host's log has the job's output");
   g_assert_cmpstr (printed.log, ==, "@infinity progress 0.5 waiting\nwaiting\n");
   grid_must (grid, "oak", "job", "cancel", job, NULL);
   grid_await_clean (grid);
-  grid_refused (grid, 1, "no lease begins", "elm", "host", "log", printed.lease, NULL);
+  grid_refused (grid, 1, "no lease id", "elm", "host", "log", printed.lease, NULL);
   g_free (printed.log);
 }
 
@@ -250,19 +250,17 @@ add_tests (void)
   if (g_test_slow ())
     {
       ADD ("disconnecting-waits-for-outputs", test_disconnecting_waits_for_outputs);
-      ADD ("disconnecting-gives-a-vanished-client-up",
-           test_disconnecting_gives_a_vanished_client_up);
+      ADD ("disconnecting-times-out-dead-submitter", test_disconnecting_times_out_dead_submitter);
       return;
     }
   ADD ("a-pause-lets-jobs-finish", test_a_pause_lets_jobs_finish);
-  ADD ("a-pause-stops-jobs-where-the-owner-says-so",
-       test_a_pause_stops_jobs_where_the_owner_says_so);
+  ADD ("pause-can-stop-jobs", test_pause_can_stop_jobs);
   ADD ("a-program-saves-before-it-is-stopped", test_a_program_saves_before_it_is_stopped);
-  ADD ("the-owner-sees-what-a-job-prints", test_the_owner_sees_what_a_job_prints);
-  ADD ("the-owner-is-asked", test_the_owner_is_asked);
+  ADD ("the-owner-sees-job-output", test_the_owner_sees_job_output);
+  ADD ("the-owner-accepts", test_the_owner_accepts);
   ADD ("the-owner-declines", test_the_owner_declines);
   ADD ("disconnecting-asks-first-and-waits", test_disconnecting_asks_first_and_waits);
-  ADD ("disconnecting-stops-what-runs", test_disconnecting_stops_what_runs);
+  ADD ("disconnecting-stops-jobs", test_disconnecting_stops_jobs);
 }
 
 int

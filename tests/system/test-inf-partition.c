@@ -2,14 +2,14 @@
 
 #include "tests/lab/lab-fixture.h"
 
-/* Networks that carry some datagrams and not others. */
+/* Network partitions, one-way links and address changes. */
 
 #define DETECTED_WITHIN_MS 15000
 #define HEALED_WITHIN_MS 10000
-/* longer than any detection takes in a grid this small */
+/* This is longer than failure detection takes in a grid of this size. */
 #define WATCH_MS 12000
 
-/* without the first line, the second address would go with the first */
+/* Without promote_secondaries, deleting the first address would also delete the second. */
 #define MOVE                                                                                       \
   "echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries &&"                                    \
   "ip addr add 10.99.0.77/16 dev eth0 && ip addr del 10.99.0.2/16 dev eth0"
@@ -46,7 +46,7 @@ set_slots (Grid *grid, const char *host, guint n_slots)
 }
 
 static void
-test_two_halves_become_one (void)
+test_partition_heals (void)
 {
   g_autoptr (Grid) grid = grid_start (6);
   g_autofree char *program = grid_built ("tests/system/system-mpi");
@@ -55,7 +55,7 @@ test_two_halves_become_one (void)
   grid_await_views (grid, LEFT, RIGHT, "dead", DETECTED_WITHIN_MS);
   grid_await_views (grid, RIGHT, LEFT, "dead", DETECTED_WITHIN_MS);
 
-  /* Each half is a grid that works: news spread, and jobs run. */
+  /* Each half still works as a grid: updates spread and jobs run. */
   g_assert_true (grid_all_see (grid, LEFT, LEFT, "alive"));
   g_assert_true (grid_all_see (grid, RIGHT, RIGHT, "alive"));
   set_slots (grid, "ash", 7);
@@ -72,9 +72,9 @@ test_two_halves_become_one (void)
   grid_watch_views (grid, ALL, ALL, "dead left unknown", WATCH_MS / 2);
 }
 
-/* elm hears oak, but oak doesn't hear elm: others can tell oak that elm lives. */
+/* Packets from elm to oak are dropped. Indirect probes must show oak that elm is alive. */
 static void
-test_one_does_not_hear_another (void)
+test_one_way_link (void)
 {
   g_autoptr (Grid) grid = grid_start (4);
   g_autoptr (GError) error = NULL;
@@ -97,29 +97,29 @@ is_at_new_address (gpointer data)
       const char *state = json_object_get_string_member (elm, "state");
 
       if (g_str_equal (state, "dead") || g_str_equal (state, "left"))
-        g_error ("%s takes elm, which moved, for %s", host, state);
+        g_error ("after elm's address changed, %s sees it as %s", host, state);
       if (!g_str_has_prefix (json_object_get_string_member (elm, "address"), "10.99.0.77:"))
         return FALSE;
     }
   return TRUE;
 }
 
-/* As a laptop gets another address in the midst of it all. */
+/* A node gets a new address while it runs, as a laptop might. */
 static void
 test_an_address_changes (void)
 {
   g_autoptr (Grid) grid = grid_start (4);
 
   g_assert_cmpint (lab_fixture_sh (grid->lab, "elm", MOVE, NULL), ==, 0);
-  grid_poll (is_at_new_address, grid, GRID_TIMEOUT_MS, "everyone reaches elm where it is now");
+  grid_poll (is_at_new_address, grid, GRID_TIMEOUT_MS, "all nodes have elm's new address");
   grid_await_views (grid, "oak elm ash fir", "oak elm ash fir", "alive", GRID_TIMEOUT_MS);
 }
 
 static void
 add_tests (void)
 {
-  g_test_add_func ("/partition/two-halves-become-one", test_two_halves_become_one);
-  g_test_add_func ("/partition/one-does-not-hear-another", test_one_does_not_hear_another);
+  g_test_add_func ("/partition/partition-heals", test_partition_heals);
+  g_test_add_func ("/partition/one-way-link", test_one_way_link);
   g_test_add_func ("/partition/an-address-changes", test_an_address_changes);
 }
 

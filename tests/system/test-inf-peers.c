@@ -1,8 +1,8 @@
 #include "tests/system/fixture/grid-fixture.h"
 
-/* What nodes tell each other of themselves, as `infinity peers` shows it. */
+/* The information that nodes publish about themselves, as `infinity peers` shows it. */
 
-/* Whether the host knows everything about every other that `infinity peers` has a column for. */
+/* Returns TRUE if @host has a value in every column of `infinity peers` for every peer. */
 static gboolean
 is_filled (Grid *grid, const char *host)
 {
@@ -27,7 +27,7 @@ is_filled (Grid *grid, const char *host)
       if (!g_str_equal (grid_host (grid, i), host)
           && (json_object_get_int_member (peer, "rtt-us") <= 0
               || json_object_get_int_member (peer, "loss-permille") < 0
-              || json_object_get_int_member (peer, "heard-ms") < 0))
+              || json_object_get_int_member (peer, "last-seen-ms") < 0))
         return FALSE;
     }
   return TRUE;
@@ -53,17 +53,17 @@ test_every_column_is_filled (void)
              "every column of every peer is known everywhere");
 }
 
-/* In a small grid, everybody exchanges probes with everybody. */
+/* In a small grid, every pair of nodes exchanges probes. */
 static gboolean
-graph_is_whole (gpointer data)
+graph_is_complete (gpointer data)
 {
   Grid *grid = data;
   guint n_hosts = inf_lab_get_n_hosts (grid->lab);
   g_autoptr (JsonNode) graph = grid_json (grid, "elm", "peers", "--graph", "json", NULL);
-  JsonObject *whole = json_node_get_object (graph);
-  JsonArray *edges = json_object_get_array_member (whole, "edges");
+  JsonObject *root = json_node_get_object (graph);
+  JsonArray *edges = json_object_get_array_member (root, "edges");
 
-  g_assert_cmpuint (json_array_get_length (json_object_get_array_member (whole, "peers")), ==,
+  g_assert_cmpuint (json_array_get_length (json_object_get_array_member (root, "peers")), ==,
                     n_hosts);
   if (json_array_get_length (edges) != n_hosts * (n_hosts - 1) / 2)
     return FALSE;
@@ -77,11 +77,11 @@ graph_is_whole (gpointer data)
 }
 
 static void
-test_graph_becomes_whole (void)
+test_graph_becomes_complete (void)
 {
   g_autoptr (Grid) grid = grid_start (4);
 
-  grid_poll (graph_is_whole, grid, GRID_TIMEOUT_MS, "every edge is known from both ends");
+  grid_poll (graph_is_complete, grid, GRID_TIMEOUT_MS, "every edge is known from both ends");
 }
 
 typedef struct
@@ -100,9 +100,9 @@ has_slots_free (gpointer data)
   return json_object_get_int_member (elm, "slots-free") == expected->slots_free;
 }
 
-/* What a host has free is known elsewhere while a job runs there, and after it. */
+/* Other nodes see a host's number of free slots change when a job starts and ends. */
 static void
-test_free_slots_are_told (void)
+test_free_slots_are_published (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
   g_autofree char *program = grid_built ("tests/system/system-mpi");
@@ -118,7 +118,7 @@ test_free_slots_are_told (void)
   grid_poll (has_slots_free, &all, GRID_TIMEOUT_MS, "elm has five slots again");
 }
 
-/* An owner who needs the machine for a while is still in the grid. */
+/* A paused host remains a member of the grid. */
 static void
 test_paused_host_is_reclaimed (void)
 {
@@ -134,9 +134,9 @@ static void
 add_tests (void)
 {
   g_test_add_func ("/system/peers/every-column-is-filled", test_every_column_is_filled);
-  g_test_add_func ("/system/peers/graph-becomes-whole", test_graph_becomes_whole);
+  g_test_add_func ("/system/peers/graph-becomes-complete", test_graph_becomes_complete);
   g_test_add_func ("/system/peers/paused-host-is-reclaimed", test_paused_host_is_reclaimed);
-  g_test_add_func ("/system/peers/free-slots-are-told", test_free_slots_are_told);
+  g_test_add_func ("/system/peers/free-slots-are-published", test_free_slots_are_published);
 }
 
 int

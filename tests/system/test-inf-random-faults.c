@@ -1,14 +1,15 @@
 #include "tests/system/fixture/grid-checks.h"
 
-/* Eighty jobs of oak under a hundred faults, two at a time. The seed fixes which faults come in
- * which order; where in a job they strike differs from run to run. */
+/* Runs 80 jobs from oak while injecting 100 faults, two at a time. The seed fixes the sequence
+ * of faults, but their timing relative to the jobs differs between runs. */
 
 #define SEED 7848
 #define N_JOBS 80
 #define N_FAULTS 100
 #define N_RETRIES 10
-#define N_MACHINES 5
-/* These have a disk that can be filled, and that would not outlast a power cut. */
+#define N_NODES 5
+/* The first nodes keep their state on a tmpfs, which can be filled but would not survive a power
+ * cut. */
 #define N_SMALL_DISKS 2
 #define LONGEST_FAULT_MS 4000
 
@@ -41,13 +42,13 @@ draw_fault (GRand *rand)
 {
   Kind kind = g_rand_int_range (rand, 0, N_KINDS);
   int first = kind == POWER_CUT ? N_SMALL_DISKS + 1 : kind == RECLAIM ? 2 : 1;
-  int last = kind == CANCEL ? 1 : kind == FULL_DISK ? N_SMALL_DISKS : N_MACHINES;
+  int last = kind == CANCEL ? 1 : kind == FULL_DISK ? N_SMALL_DISKS : N_NODES;
 
   return (Fault){ kind, grid_host (grid, g_rand_int_range (rand, first, last + 1)) };
 }
 
 static void
-strike (Fault fault)
+inject (Fault fault)
 {
   g_test_message ("fault %d on %s", fault.kind, fault.host);
   switch (fault.kind)
@@ -82,7 +83,7 @@ strike (Fault fault)
 }
 
 static void
-mend (Fault fault)
+repair (Fault fault)
 {
   if (fault.kind == POWER_CUT)
     g_assert_true (inf_lab_boot (grid->lab, fault.host, NULL));
@@ -97,7 +98,7 @@ mend (Fault fault)
   grid_must (grid, fault.host, "daemon", "start", NULL);
 }
 
-/* A disk that has just been full refuses jobs until its next write has succeeded. */
+/* After its disk was full, a node refuses jobs until its next write succeeds. */
 static gboolean
 submit_next (gpointer unused)
 {
@@ -115,7 +116,7 @@ submit_next (gpointer unused)
   return TRUE;
 }
 
-/* Returns: what the job cost */
+/* Checks the outcome of a job and returns its cost. */
 static gint64
 check_job (guint number, guint *n_retried)
 {
@@ -126,11 +127,11 @@ check_job (guint number, guint *n_retried)
   *n_retried += grid_number (job, "attempt") > 1;
   if (is_cancelled[number] && g_str_equal (grid_text (job, "state"), "cancelled"))
     return grid_number (job, "spent");
-  /* Now and then a fault strikes every attempt. */
+  /* Occasionally a fault hits every attempt. */
   if (grid_number (job, "attempt") > N_RETRIES && g_str_equal (grid_text (job, "state"), "failed"))
     return grid_number (job, "spent");
-  if (*grid_text (job, "unkept"))
-    grid_must (grid, "oak", "job", "keep", jobs[number], NULL);
+  if (*grid_text (job, "save-error"))
+    grid_must (grid, "oak", "job", "save", jobs[number], NULL);
   if (grid_wait (grid, "oak", jobs[number]) != 0)
     {
       g_autoptr (GridResult) log = grid_call (grid, "oak", "job", "log", jobs[number], NULL);
@@ -149,12 +150,12 @@ static void
 test_random_faults (void)
 {
   g_autoptr (GRand) rand = g_rand_new_with_seed (SEED);
-  g_autoptr (Grid) owned = grid = grid_start (N_MACHINES);
+  g_autoptr (Grid) owned = grid = grid_start (N_NODES);
   gint64 spent = 0;
   guint n_retried = 0;
 
   grid_set_hosting (grid, "oak", FALSE);
-  for (guint i = 1; i <= N_MACHINES; i++)
+  for (guint i = 1; i <= N_NODES; i++)
     {
       if (i <= N_SMALL_DISKS)
         grid_shrink_disk (grid, grid_host (grid, i));
@@ -168,20 +169,20 @@ test_random_faults (void)
       while (other.host == one.host)
         other = draw_fault (rand);
       while (n_jobs < n_faults * N_JOBS / N_FAULTS)
-        grid_poll (submit_next, NULL, GRID_TIMEOUT_MS, "a job is taken");
-      strike (one);
-      strike (other);
-      /* waits for nothing: how long they last is part of the faults */
+        grid_poll (submit_next, NULL, GRID_TIMEOUT_MS, "a job is accepted");
+      inject (one);
+      inject (other);
+      /* This sleep is the duration of the faults, not a wait for a condition. */
       g_usleep (1000 * g_rand_int_range (rand, 0, LONGEST_FAULT_MS));
-      mend (one);
-      mend (other);
+      repair (one);
+      repair (other);
     }
-  grid_await_jobs_over (grid, "oak", 5 * GRID_TIMEOUT_MS);
+  grid_await_jobs_finished (grid, "oak", 5 * GRID_TIMEOUT_MS);
   for (guint i = 0; i < N_JOBS; i++)
     spent += check_job (i, &n_retried);
   g_test_message ("%u jobs needed more than one attempt", n_retried);
   g_assert_cmpuint (n_retried, >, 0);
-  for (guint i = 1; i <= N_MACHINES; i++)
+  for (guint i = 1; i <= N_NODES; i++)
     {
       g_autoptr (JsonNode) account = grid_json (grid, grid_host (grid, i), "credits", NULL);
       g_autofree char *text = json_to_string (account, FALSE);

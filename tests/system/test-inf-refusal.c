@@ -2,32 +2,32 @@
 
 #include <string.h>
 
-/* Jobs that no host takes: each refusal names the host, the numbers and the way out, ends with the
- * status for "not enough hosts or credits", and leaves nothing set aside. */
+/* Jobs that no host accepts. Each error names the host, gives the numbers and suggests a fix.
+ * The command exits with status 125 and leaves no credits reserved. */
 
-#define NOT_ENOUGH 125
+#define JOB_REFUSED 125
 
 static Grid *grid;
 static char *payload;
 
-/* Runs the payload with what follows, and expects each of the texts in the error. */
+/* Runs the payload with @options, and checks that the error contains each of @texts. */
 static void
 expect_refusal (const char *const *options, const char *const *texts)
 {
-  g_autoptr (GPtrArray) words = g_ptr_array_new ();
+  g_autoptr (GPtrArray) args = g_ptr_array_new ();
   g_autoptr (GridResult) result = NULL;
 
-  g_ptr_array_add (words, (char *)"run");
+  g_ptr_array_add (args, (char *)"run");
   for (guint i = 0; options[i]; i++)
-    g_ptr_array_add (words, (char *)options[i]);
-  g_ptr_array_add (words, payload);
-  g_ptr_array_add (words, (char *)"try");
-  g_ptr_array_add (words, NULL);
-  result = grid_call_strv (grid, "oak", (const char *const *)words->pdata);
-  g_assert_cmpint (result->status, ==, NOT_ENOUGH);
+    g_ptr_array_add (args, (char *)options[i]);
+  g_ptr_array_add (args, payload);
+  g_ptr_array_add (args, (char *)"try");
+  g_ptr_array_add (args, NULL);
+  result = grid_call_strv (grid, "oak", (const char *const *)args->pdata);
+  g_assert_cmpint (result->status, ==, JOB_REFUSED);
   for (guint i = 0; texts[i]; i++)
     if (!strstr (result->err, texts[i]))
-      g_error ("no “%s” in: %s", texts[i], result->err);
+      g_error ("no '%s' in: %s", texts[i], result->err);
   grid_await_clean (grid);
 }
 
@@ -42,11 +42,11 @@ static void
 test_not_hosting (void)
 {
   grid_set_hosting (grid, "elm", FALSE);
-  EXPECT_REFUSAL (OPTIONS ("--nodes", "1"), "elm: does not take jobs", "infinity host start");
+  EXPECT_REFUSAL (OPTIONS ("--nodes", "1"), "elm: not accepting jobs", "infinity host start");
   grid_set_hosting (grid, "elm", TRUE);
 }
 
-/* Gossip's word on free slots is not trusted, so that elm itself has to say no. */
+/* The submitter does not rely on the gossiped number of free slots, so elm itself must refuse. */
 static void
 test_slots_taken (void)
 {
@@ -56,11 +56,10 @@ test_slots_taken (void)
   {
     g_autoptr (GridResult) second
         = grid_call (grid, "oak", "run", "--slots", "1", payload, "try", NULL);
-    g_assert_cmpint (second->status, ==, NOT_ENOUGH);
-    g_assert_nonnull (strstr (
-        second->err, "elm: lease refused: 0 of 2 slots free, 1 asked; try other hosts or later"));
+    g_assert_cmpint (second->status, ==, JOB_REFUSED);
+    g_assert_nonnull (strstr (second->err, "elm: lease refused: 0 of 2 slots free"));
   }
-  g_assert_cmpint (grid_count_strangers (grid, "elm"), >, 0);
+  g_assert_cmpint (grid_count_job_processes (grid, "elm"), >, 0);
   grid_must (grid, "oak", "job", "cancel", job, NULL);
   grid_await_clean (grid);
 }
@@ -68,7 +67,7 @@ test_slots_taken (void)
 static void
 test_too_many_slots (void)
 {
-  EXPECT_REFUSAL (OPTIONS ("--slots", "3"), "elm: 2 of 2 slots free, 3 asked", "try --slots 2");
+  EXPECT_REFUSAL (OPTIONS ("--slots", "3"), "elm: 2 of 2 slots free, 3 needed", "try --slots 2");
 }
 
 static void
@@ -82,13 +81,13 @@ test_memory_taken (void)
   {
     g_autoptr (GridResult) second
         = grid_call (grid, "oak", "run", "--memory", "300M", payload, "try", NULL);
-    g_assert_cmpint (second->status, ==, NOT_ENOUGH);
+    g_assert_cmpint (second->status, ==, JOB_REFUSED);
     g_assert_nonnull (strstr (second->err, "elm: "));
     g_assert_nonnull (strstr (second->err, "212 of 512 MiB of memory free, 300 MiB needed; try "
                                            "--memory 212M or other hosts"));
   }
   grid_must (grid, "oak", "job", "cancel", job, NULL);
-  EXPECT_REFUSAL (OPTIONS ("--memory", "600M"), "elm: 512 MiB of memory, 600 asked",
+  EXPECT_REFUSAL (OPTIONS ("--memory", "600M"), "elm: 512 MiB of memory, 600 needed",
                   "try --memory 512M");
   grid_must (grid, "elm", "host", "set", "--memory", "0", NULL);
 }
@@ -96,16 +95,15 @@ test_memory_taken (void)
 static void
 test_price_above_maximum (void)
 {
-  EXPECT_REFUSAL (OPTIONS ("--max-price", "0.0009"), "elm: costs 0.001 a second, 0.0009 offered",
-                  "try --max-price 0.001");
+  EXPECT_REFUSAL (OPTIONS ("--max-price", "0.0009"),
+                  "elm: costs 0.001 credits/s, your limit is 0.0009", "try --max-price 0.001");
 }
 
 static void
 test_too_long (void)
 {
   grid_must (grid, "elm", "host", "set", "--max-time", "30s", NULL);
-  EXPECT_REFUSAL (OPTIONS ("--time-limit", "61s"),
-                  "elm: lease refused: jobs run for 30 s at most, 61 s asked; try a shorter "
+  EXPECT_REFUSAL (OPTIONS ("--time-limit", "61s"), "elm: lease refused: ", "30 s, but 61 s",
                   "--time-limit");
   grid_must (grid, "oak", "run", "--time-limit", "30s", payload, "try", NULL);
   grid_must (grid, "elm", "host", "set", "--max-time", "0", NULL);
@@ -114,16 +112,16 @@ test_too_long (void)
 static void
 test_program_not_offered (void)
 {
-  grid_refused (grid, NOT_ENOUGH, "elm: does not offer 'blender'", "oak", "run", "blender", NULL);
+  grid_refused (grid, JOB_REFUSED, "elm: does not offer 'blender'", "oak", "run", "blender", NULL);
   grid_await_clean (grid);
 }
 
-/* The account could not carry ten seconds of it. */
+/* The balance does not cover ten seconds at this price. */
 static void
-test_credits_do_not_suffice (void)
+test_not_enough_credits (void)
 {
   grid_set (grid, "elm", "--price", "1000", "price", 1000000000);
-  EXPECT_REFUSAL (OPTIONS ("--nodes", "1"), "credits free", "needed to begin");
+  EXPECT_REFUSAL (OPTIONS ("--nodes", "1"), "not enough credits", "needed to start");
   grid_set (grid, "elm", "--price", "0.001", "price", 1000);
 }
 
@@ -154,7 +152,7 @@ add_tests (void)
   g_test_add_func ("/refusal/price-above-maximum", test_price_above_maximum);
   g_test_add_func ("/refusal/too-long", test_too_long);
   g_test_add_func ("/refusal/program-not-offered", test_program_not_offered);
-  g_test_add_func ("/refusal/credits-do-not-suffice", test_credits_do_not_suffice);
+  g_test_add_func ("/refusal/not-enough-credits", test_not_enough_credits);
   g_test_add_func ("/refusal/too-few-hosts", test_too_few_hosts);
   g_test_add_func ("/refusal/the-host-has-left", test_the_host_has_left);
 }

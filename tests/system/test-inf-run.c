@@ -3,7 +3,7 @@
 #include <signal.h>
 #include <string.h>
 
-/* Programs run on other machines, and what they compute comes home. */
+/* Runs programs on other nodes and checks their results. */
 
 #define N_INTEGERS 3000
 
@@ -25,13 +25,13 @@ test_tasks_are_exact (void)
   grid_must (grid, "oak", "run", "--nodes", "4", "--to", "/tmp/out", "taskmult", "--input",
              "/tmp/numbers.txt", NULL);
   grid_check_result (grid, "oak", "product", "numbers.txt", "out/product.txt");
-  grid_await_no_strangers (grid);
+  grid_await_no_job_processes (grid);
 }
 
-/* Arguments arrive word by word, the input lies beside the program, two ranks are on each host, and
- * what any of them says on either output is in the log, and nothing of Open MPI's. */
+/* Runs two ranks per host. Arguments arrive unchanged and the input is in the working directory.
+ * The log has stdout and stderr of every rank, and no messages from Open MPI. */
 static void
-test_ones_own_program (void)
+test_own_program (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
   g_autofree char *program = own_program ();
@@ -59,10 +59,10 @@ test_ones_own_program (void)
       g_assert_nonnull (strstr (run->out, out));
       g_assert_nonnull (strstr (run->err, err));
     }
-  grid_await_no_strangers (grid);
+  grid_await_no_job_processes (grid);
 }
 
-/* nproc says how many threads a program shall have, by the same variable as OpenMP. */
+/* nproc prints the value of OMP_NUM_THREADS, so it shows how many threads OpenMP would use. */
 static void
 test_environment (void)
 {
@@ -74,14 +74,14 @@ test_environment (void)
   more_threads = grid_call (grid, "oak", "run", "--nodes", "2", "--env", "OMP_NUM_THREADS=3",
                             "/usr/bin/nproc", NULL);
   g_assert_cmpstr (more_threads->out, ==, "3\n3\n");
-  /* in one line, as the lines of two ranks come in any order */
+  /* Print a single line per rank, because lines from two ranks arrive in any order. */
   words = grid_call (grid, "oak", "run", "--nodes", "2", "--env", "WORDS=$HOME; a \"b\",c=\nd",
                      "--env", "NONE=", "--", "/bin/sh", "-c",
                      "echo \"$(printenv WORDS NONE | tr '\\n' '|')\"", NULL);
   g_assert_cmpstr (words->out, ==, "$HOME; a \"b\",c=|d||\n$HOME; a \"b\",c=|d||\n");
 }
 
-/* @script: for a shell on oak, in which $run runs a program on two hosts */
+/* Runs @script in a shell on oak. In the script, $run runs a program on two hosts. */
 static void
 assert_script_passes (Grid *grid, const char *script)
 {
@@ -92,7 +92,8 @@ assert_script_passes (Grid *grid, const char *script)
   g_assert_cmpint (lab_fixture_sh (grid->lab, "oak", whole, NULL), ==, 0);
 }
 
-/* Rank 0 reads all of it and the others nothing, whether it is a file or comes through a pipe. */
+/* Rank 0 receives all of standard input and other ranks receive none, both from a file and from
+ * a pipe. */
 static void
 test_standard_input (void)
 {
@@ -102,11 +103,11 @@ test_standard_input (void)
                               "(sha256sum <big; sha256sum </dev/null) | sort >want");
   assert_script_passes (grid, "$run /usr/bin/sha256sum <big | sort | cmp - want");
   assert_script_passes (grid, "cat big | $run /usr/bin/sha256sum | sort | cmp - want");
-  grid_await_no_strangers (grid);
+  grid_await_no_job_processes (grid);
 }
 
-/* Open MPI would take all of it, crash when the rank closes it, and complain in two runs of three
- * when the rank ends while more comes. */
+/* On its own, Open MPI would buffer all input, crash when the rank closes it, and often print a
+ * warning when the rank exits while more input arrives. */
 static void
 test_unread_standard_input (void)
 {
@@ -118,10 +119,10 @@ test_unread_standard_input (void)
   for (guint i = 0; i < 3; i++)
     assert_script_passes (grid,
                           "yes | $run /usr/bin/head -1 >said 2>&1 && test \"$(cat said)\" = y");
-  grid_await_no_strangers (grid);
+  grid_await_no_job_processes (grid);
 }
 
-/* A process's memory is a file that can't be read at its beginning. */
+/* Reading /proc/self/mem at offset 0 fails, which provides a read error. */
 static void
 test_broken_standard_input (void)
 {
@@ -130,7 +131,7 @@ test_broken_standard_input (void)
   assert_script_passes (grid, "exec </proc/self/mem; ! $run /bin/sh -c "
                               "'[ $OMPI_COMM_WORLD_RANK = 1 ] || (cat; echo whole)' >said 2>&1 "
                               "&& grep -q 'was cut off' said && ! grep -q ^whole said");
-  grid_await_no_strangers (grid);
+  grid_await_no_job_processes (grid);
 }
 
 typedef struct
@@ -159,7 +160,7 @@ test_an_installed_program (void)
 
   grid_refused (grid, 125, "uname", "oak", "run", "uname", "-n", NULL);
   grid_must (grid, "elm", "host", "set", "--offers", "uname, no-such-program", NULL);
-  grid_poll (is_offered, &offer, GRID_TIMEOUT_MS, "oak hears that elm offers uname");
+  grid_poll (is_offered, &offer, GRID_TIMEOUT_MS, "oak sees that elm offers uname");
   run = grid_call (grid, "oak", "run", "--json", "uname", "-s", NULL);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_nonnull (strstr (run->out, "\"elm\""));
@@ -167,7 +168,7 @@ test_an_installed_program (void)
 }
 
 static void
-test_a_status_that_is_passed_on (void)
+test_exit_status (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
   g_autofree char *program = own_program ();
@@ -194,20 +195,20 @@ test_bad_data (void)
   grid_refused (grid, 125, "/tmp/missing.txt", "oak", "run", "taskadd", "--input",
                 "/tmp/missing.txt", NULL);
   grid_write (grid, "oak", "file", "");
-  grid_refused (grid, 125, "the outputs can't go to /tmp/file/out", "oak", "run", "--to",
-                "/tmp/file/out", "taskadd", NULL);
-  grid_await_no_strangers (grid);
+  grid_refused (grid, 125, "output files to '/tmp/file/out'", "oak", "run", "--to", "/tmp/file/out",
+                "taskadd", NULL);
+  grid_await_no_job_processes (grid);
 }
 
 static void
-test_alone (void)
+test_single_node (void)
 {
   g_autoptr (Grid) grid = grid_new (1);
 
   grid_must (grid, "oak", "run", "--to", "/tmp/out", "taskadd", "--generate", "1000",
              "--write-input", "numbers.txt", NULL);
   grid_check_result (grid, "oak", "sum", "out/numbers.txt", "out/sum.txt");
-  grid_await_no_strangers (grid);
+  grid_await_no_job_processes (grid);
 }
 
 static void
@@ -249,7 +250,7 @@ test_a_job_outlives_its_command (void)
   g_assert_cmpstr (grid_text (job, "state"), ==, "running");
   grid_must (grid, "oak", "job", "cancel", "left-1", NULL);
   grid_await_state (grid, "oak", "left-1", "cancelled");
-  grid_await_no_strangers (grid);
+  grid_await_no_job_processes (grid);
 }
 
 static void
@@ -276,15 +277,15 @@ static void
 add_tests (void)
 {
   g_test_add_func ("/system/run/tasks-are-exact", test_tasks_are_exact);
-  g_test_add_func ("/system/run/own-program", test_ones_own_program);
+  g_test_add_func ("/system/run/own-program", test_own_program);
   g_test_add_func ("/system/run/environment", test_environment);
   g_test_add_func ("/system/run/standard-input", test_standard_input);
   g_test_add_func ("/system/run/unread-standard-input", test_unread_standard_input);
   g_test_add_func ("/system/run/broken-standard-input", test_broken_standard_input);
   g_test_add_func ("/system/run/installed-program", test_an_installed_program);
-  g_test_add_func ("/system/run/status", test_a_status_that_is_passed_on);
+  g_test_add_func ("/system/run/exit-status", test_exit_status);
   g_test_add_func ("/system/run/bad-data", test_bad_data);
-  g_test_add_func ("/system/run/alone", test_alone);
+  g_test_add_func ("/system/run/single-node", test_single_node);
   g_test_add_func ("/system/run/submitter-hosts", test_the_submitter_hosts_too);
   g_test_add_func ("/system/run/outlives-its-command", test_a_job_outlives_its_command);
   g_test_add_func ("/system/run/two-jobs", test_two_jobs_at_once);

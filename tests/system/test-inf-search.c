@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-/* Files found anywhere in the grid. Where a test is about supernodes, whoever looks is cut off from
- * whoever shares, so that it can't have asked them itself. */
+/* File search across the grid. Tests of supernodes block the path between the searching node and
+ * the sharing node, so that the result cannot come from a direct query. */
 
 #define FOUND_WITHIN_MS 10000
 #define GONE_WITHIN_MS 5000
@@ -16,16 +16,16 @@ typedef struct
   const char *host;
   const char *term;
   const char *peer;
-} Look;
+} Query;
 
 static gboolean
 is_found (gpointer data)
 {
-  const Look *look = data;
+  const Query *query = data;
   g_autoptr (JsonNode) found
-      = grid_json (look->grid, look->host, "files", "search", look->term, NULL);
+      = grid_json (query->grid, query->host, "files", "search", query->term, NULL);
 
-  return grid_find (found, "peer-name", look->peer) != NULL;
+  return grid_find (found, "peer-name", query->peer) != NULL;
 }
 
 static gboolean
@@ -37,20 +37,20 @@ is_not_found (gpointer data)
 static void
 await_found (Grid *grid, const char *host, const char *term, const char *peer)
 {
-  Look look = { grid, host, term, peer };
+  Query query = { grid, host, term, peer };
 
-  grid_poll (is_found, &look, FOUND_WITHIN_MS, "a file that is shared is found");
+  grid_poll (is_found, &query, FOUND_WITHIN_MS, "the shared file is found");
 }
 
 static void
 await_gone (Grid *grid, const char *host, const char *term, const char *peer)
 {
-  Look look = { grid, host, term, peer };
+  Query query = { grid, host, term, peer };
 
-  grid_poll (is_not_found, &look, GONE_WITHIN_MS, "a file that is gone is found no more");
+  grid_poll (is_not_found, &query, GONE_WITHIN_MS, "the file is no longer found");
 }
 
-/* Returns: (transfer full): the hash of a small file that @host shares as @name */
+/* Shares a small file as @name on @host and returns its hash, which the caller frees. */
 static char *
 share (Grid *grid, const char *host, const char *name)
 {
@@ -75,7 +75,7 @@ set_cut (Grid *grid, const char *one, const char *other, gboolean is_cut)
   g_assert_no_error (error);
 }
 
-/* oak and elm are the supernodes; the others can't be. */
+/* Starts a grid in which only oak and elm are supernodes. */
 static Grid *
 start_with_supernodes (guint n_hosts)
 {
@@ -87,22 +87,22 @@ start_with_supernodes (guint n_hosts)
   return grid;
 }
 
-/* elm can't hear ash, which has therefore registered with oak: elm has it from there. */
+/* ash cannot reach elm, so it registers with oak. elm must get the entry from oak. */
 static void
-test_another_supernode_knows (void)
+test_through_another_supernode (void)
 {
   g_autoptr (Grid) grid = start_with_supernodes (4);
 
   set_cut (grid, "elm", "ash", TRUE);
   g_autofree char *sha256 = share (grid, "ash", "numbers.txt");
-  g_autofree char *beginning = g_strndup (sha256, 10);
+  g_autofree char *prefix = g_strndup (sha256, 10);
   await_found (grid, "elm", sha256, "ash");
-  await_found (grid, "elm", beginning, "ash");
+  await_found (grid, "elm", prefix, "ash");
   await_found (grid, "elm", "numb", "ash");
   grid_must (grid, "fir", "files", "get", "--to", "/tmp/got.txt", "numbers.txt", NULL);
   g_autofree char *got = grid_read (grid, "fir", "got.txt");
   g_assert_cmpstr (got, ==, "numbers.txt");
-  grid_refused (grid, 1, "did you mean “numbers.txt”", "fir", "files", "get", "Numb", NULL);
+  grid_refused (grid, 1, "did you mean 'numbers.txt'", "fir", "files", "get", "Numb", NULL);
 }
 
 static void
@@ -111,7 +111,7 @@ test_a_supernode_dies (void)
   g_autoptr (Grid) grid = start_with_supernodes (4);
   g_autoptr (GError) error = NULL;
 
-  /* so ash registers with elm */
+  /* Force ash to register with elm. */
   set_cut (grid, "fir", "ash", TRUE);
   set_cut (grid, "oak", "ash", TRUE);
   g_autofree char *sha256 = share (grid, "ash", "numbers.txt");
@@ -149,7 +149,7 @@ set_split (Grid *grid, gboolean is_split)
 }
 
 static void
-test_halves_find_each_other_again (void)
+test_partition (void)
 {
   g_autoptr (Grid) grid = grid_start (4);
   g_autofree char *left = share (grid, "elm", "left.txt");
@@ -170,14 +170,14 @@ test_halves_find_each_other_again (void)
   await_found (grid, "ash", left, "elm");
 }
 
-/* What a job has brought is nobody's to find, though it is there. */
+/* Job inputs are in the object store, but other nodes cannot find or download them. */
 static void
-test_only_what_is_shared (void)
+test_only_shared_files (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
   g_autofree char *program = grid_built ("tests/system/system-mpi");
 
-  /* who looks has not got it itself */
+  /* Keep the job off elm, so that the searching node has no copy. */
   grid_must (grid, "elm", "host", "stop", NULL);
   grid_write (grid, "oak", "secret.txt", "secret");
   g_autofree char *job = grid_submit (grid, "oak", "--nodes", "2", "--input", "/tmp/secret.txt",
@@ -189,9 +189,9 @@ test_only_what_is_shared (void)
     {
       sha256 = json_object_get_string_member (
           json_array_get_object_element (json_node_get_array (files), i), "sha256");
-      Look look = { grid, "elm", sha256, "oak" };
-      g_assert_false (is_found (&look));
-      grid_refused (grid, 1, "none of the peers", "elm", "files", "get", sha256, NULL);
+      Query query = { grid, "elm", sha256, "oak" };
+      g_assert_false (is_found (&query));
+      grid_refused (grid, 1, "no connected peer", "elm", "files", "get", sha256, NULL);
     }
   g_assert_nonnull (sha256);
   grid_must (grid, "oak", "job", "cancel", job, NULL);
@@ -202,10 +202,9 @@ test_only_what_is_shared (void)
   await_gone (grid, "elm", shared, "oak");
 }
 
-/* A long name is found, and so is a file whose name would color a terminal,
- * which it does nowhere. */
+/* Files with very long names or escape sequences can be found, and escapes are never printed. */
 static void
-test_names_that_are_none (void)
+test_unusual_names (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
   g_autofree char *long_name = g_strnfill (240, 'x');
@@ -228,12 +227,12 @@ test_names_that_are_none (void)
 static void
 add_tests (void)
 {
-  g_test_add_func ("/system/search/another-supernode", test_another_supernode_knows);
+  g_test_add_func ("/system/search/through-another-supernode", test_through_another_supernode);
   g_test_add_func ("/system/search/supernode-dies", test_a_supernode_dies);
   g_test_add_func ("/system/search/member-dies", test_a_member_dies);
-  g_test_add_func ("/system/search/split", test_halves_find_each_other_again);
-  g_test_add_func ("/system/search/only-shared", test_only_what_is_shared);
-  g_test_add_func ("/system/search/names", test_names_that_are_none);
+  g_test_add_func ("/system/search/partition", test_partition);
+  g_test_add_func ("/system/search/only-shared-files", test_only_shared_files);
+  g_test_add_func ("/system/search/unusual-names", test_unusual_names);
 }
 
 int

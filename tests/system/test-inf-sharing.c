@@ -2,8 +2,7 @@
 
 #include <string.h>
 
-/* Folders that are shared, files that are sent, transfers that are interrupted, and the owner's
- * limits. */
+/* Shared folders, sending files, interrupted transfers and the owner's traffic limits. */
 
 static void
 shell (Grid *grid, const char *host, const char *script)
@@ -22,7 +21,7 @@ typedef struct
   gint64 number;
 } Expected;
 
-/* Whether a search for the name finds that length; -1: nothing. */
+/* Returns TRUE if a search for the name finds a file of the expected size. -1 expects no match. */
 static gboolean
 is_found (gpointer data)
 {
@@ -48,13 +47,14 @@ has_transfer (gpointer data)
       = grid_json (expected->grid, expected->host, "files", "transfers", NULL);
   JsonObject *transfer = grid_find (list, "state", expected->text);
 
-  return transfer && json_object_get_int_member (transfer, "got") >= expected->number;
+  return transfer && json_object_get_int_member (transfer, "received") >= expected->number;
 }
 
 static void
-await_transfer (Grid *grid, const char *state, gint64 got_bytes)
+await_transfer (Grid *grid, const char *state, gint64 received_bytes)
 {
-  grid_poll (has_transfer, &(Expected){ grid, "elm", state, got_bytes }, GRID_TIMEOUT_MS, state);
+  grid_poll (has_transfer, &(Expected){ grid, "elm", state, received_bytes }, GRID_TIMEOUT_MS,
+             state);
 }
 
 static gboolean
@@ -74,7 +74,7 @@ restart_node (Grid *grid, const char *host)
   grid_await_peers (grid);
 }
 
-/* Both ends can make it: 14,888,896 bytes. */
+/* Shares a file of 14,888,896 bytes that the receiver can regenerate for comparison. */
 static void
 share_numbers (Grid *grid)
 {
@@ -84,7 +84,7 @@ share_numbers (Grid *grid)
 }
 
 static void
-test_a_folder_is_followed (void)
+test_folder_changes_are_detected (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
 
@@ -93,8 +93,8 @@ test_a_folder_is_followed (void)
          "ln -s /etc/passwd pub/link; ln -s .. pub/up; mkfifo pub/pipe; "
          "echo b > \"pub/$(printf 'bad\\377')\"");
   g_autoptr (GridResult) shared = grid_call (grid, "oak", "files", "share", "/tmp/pub", NULL);
-  g_assert_nonnull (strstr (shared->err, "can find 2 files"));
-  g_assert_nonnull (strstr (shared->err, "Left out: 1"));
+  g_assert_nonnull (strstr (shared->err, "Sharing 2 files"));
+  g_assert_nonnull (strstr (shared->err, "Skipped files: 1"));
   shell (grid, "oak", "test $(du -sm $INFINITY_HOME/objects | cut -f1) -le 1");
   await_found (grid, "numbers", 14888896);
   await_found (grid, "empty", 0);
@@ -109,7 +109,7 @@ test_a_folder_is_followed (void)
   await_found (grid, "note", 3);
   restart_node (grid, "oak");
   shell (grid, "oak", "mv pub/new/note pub/memo");
-  grid_refused (grid, 1, "nobody who is here", "elm", "files", "get", "--", "-dash", NULL);
+  grid_refused (grid, 1, "no connected node shares", "elm", "files", "get", "--", "-dash", NULL);
   await_found (grid, "memo", 3);
   grid_must (grid, "oak", "files", "unshare", "/tmp/pub", NULL);
   await_found (grid, "numbers", -1);
@@ -118,25 +118,26 @@ test_a_folder_is_followed (void)
 }
 
 static void
-test_a_file_changes_on_its_way (void)
+test_file_changes_during_transfer (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
 
   shell (grid, "oak", "seq 2000000 > numbers");
   grid_must (grid, "oak", "files", "share", "/tmp/numbers", NULL);
-  grid_must (grid, "oak", "host", "set", "--upload", "200K", NULL);
+  grid_must (grid, "oak", "host", "set", "--upload-rate", "200K", NULL);
   await_found (grid, "numbers", 14888896);
   g_autoptr (InfLabProcess) get = grid_spawn (grid, "elm", "get", "files", "get", "numbers", NULL);
   await_transfer (grid, "fetching", 1);
   shell (grid, "oak", "printf X | dd of=numbers bs=1 seek=14000000 conv=notrunc status=none");
-  grid_must (grid, "oak", "host", "set", "--upload", "0", NULL);
+  grid_must (grid, "oak", "host", "set", "--upload-rate", "0", NULL);
   g_assert_cmpint (grid_await_exit (get), ==, 1);
   shell (grid, "elm", "test ! -e ~/numbers");
 }
 
-/* The month's bytes would not do for all of the file after the first half. */
+/* The monthly quota is too small to send the whole file again after the first half, so the
+ * transfer must resume. */
 static void
-test_a_killed_receiver_goes_on (void)
+test_killed_receiver_resumes (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
   Expected half = {
@@ -145,14 +146,14 @@ test_a_killed_receiver_goes_on (void)
   };
 
   share_numbers (grid);
-  grid_must (grid, "oak", "host", "set", "--upload", "2M", "--monthly", "19M", NULL);
+  grid_must (grid, "oak", "host", "set", "--upload-rate", "2M", "--monthly-limit", "19M", NULL);
   g_autoptr (InfLabProcess) get = grid_spawn (grid, "elm", "get", "files", "get", "numbers", NULL);
   await_transfer (grid, "fetching", 7 << 20);
-  grid_must (grid, "oak", "host", "set", "--upload", "20K", NULL);
-  grid_poll (script_succeeds, &half, GRID_TIMEOUT_MS, "a note of seven chunks");
+  grid_must (grid, "oak", "host", "set", "--upload-rate", "20K", NULL);
+  grid_poll (script_succeeds, &half, GRID_TIMEOUT_MS, "the resume file records seven chunks");
   restart_node (grid, "elm");
   g_assert_cmpint (grid_await_exit (get), !=, 0);
-  grid_must (grid, "oak", "host", "set", "--upload", "0", NULL);
+  grid_must (grid, "oak", "host", "set", "--upload-rate", "0", NULL);
   await_found (grid, "numbers", 14888896);
   grid_must (grid, "elm", "files", "get", "numbers", NULL);
   shell (grid, "elm",
@@ -160,11 +161,11 @@ test_a_killed_receiver_goes_on (void)
          "$INFINITY_HOME/objects/partial)\"");
 
   grid_must (grid, "elm", "files", "remove", "numbers", NULL);
-  grid_refused (grid, 1, "used up", "elm", "files", "get", "numbers", NULL);
+  grid_refused (grid, 1, "--monthly-limit", "elm", "files", "get", "numbers", NULL);
 }
 
 static void
-test_interrupted_transfers_give_way_on_a_full_disk (void)
+test_partial_files_are_evicted (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
 
@@ -180,12 +181,12 @@ test_interrupted_transfers_give_way_on_a_full_disk (void)
   shell (grid, "elm",
          "f=$(find $INFINITY_HOME/objects -size +9M); chmod u+w $f; "
          "printf X | dd of=$f conv=notrunc status=none");
-  grid_refused (grid, 1, "shared no longer: numbers", "elm", "files", "check", NULL);
+  grid_refused (grid, 1, "no longer shared: numbers", "elm", "files", "check", NULL);
   grid_must (grid, "elm", "files", "check", NULL);
 }
 
 static void
-test_a_receiver_is_asked (void)
+test_receiver_must_accept (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
 
@@ -201,7 +202,7 @@ test_a_receiver_is_asked (void)
   await_transfer (grid, "offered", 0);
   await_found (grid, "letter", -1);
   grid_refused (grid, 0, "files accept 2", "elm", "status", NULL);
-  grid_refused (grid, 1, "can't write in", "elm", "files", "accept", "--to", "/tmp/nowhere/", "2",
+  grid_refused (grid, 1, "cannot write to", "elm", "files", "accept", "--to", "/tmp/nowhere/", "2",
                 NULL);
   grid_must (grid, "elm", "files", "accept", "2", NULL);
   g_assert_cmpint (grid_await_exit (send), ==, 0);
@@ -223,7 +224,7 @@ test_hosts_stage_each_other (void)
 
   grid_set_hosting (grid, "oak", FALSE);
   shell (grid, "oak", "seq 3000000 > numbers");
-  grid_must (grid, "oak", "host", "set", "--upload", "6M", NULL);
+  grid_must (grid, "oak", "host", "set", "--upload-rate", "6M", NULL);
   grid_must (grid, "oak", "run", "--nodes", "4", "--to", "/tmp/out", "taskadd", "--input",
              "/tmp/numbers", NULL);
   shell (grid, "oak", "test $(cat out/sum.txt) = 4500001500000");
@@ -235,11 +236,11 @@ test_hosts_stage_each_other (void)
       "read month bytes < $INFINITY_HOME/traffic; test $bytes -lt $((3 * $(stat -c %s numbers)))");
 }
 
-/* From now on oak does what fixture/grid-garble.c says. */
+/* Restarts oak with fixture/grid-corrupt.c preloaded. */
 static void
-make_garbler (Grid *grid)
+make_corrupting_node (Grid *grid)
 {
-  g_autofree char *module = grid_built ("tests/system/grid-garble.so");
+  g_autofree char *module = grid_built ("tests/system/grid-corrupt.so");
   g_autofree char *infinity = grid_built ("cli/infinity");
   g_autofree char *script = g_strdup_printf (
       "ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 LD_PRELOAD='%s' '%s' daemon start",
@@ -252,28 +253,30 @@ make_garbler (Grid *grid)
 }
 
 static Grid *
-start_with_garbler (guint n_hosts)
+start_with_corrupting_node (guint n_hosts)
 {
   Grid *grid = grid_start (n_hosts);
 
-  make_garbler (grid);
+  make_corrupting_node (grid);
   share_numbers (grid);
   return grid;
 }
 
-/* elm's letter to ash lies in elm's store. oak lists an output of that hash, and can't send it. */
+/* elm's store holds a file that it offers to ash. oak claims an output with the same hash, but
+ * cannot send the content. */
 static void
-test_a_host_gets_nothing_for_a_hash_alone (void)
+test_host_must_prove_output_content (void)
 {
   g_autoptr (Grid) grid = grid_start (3);
 
-  make_garbler (grid);
-  shell (grid, "oak", "touch lie");
+  make_corrupting_node (grid);
+  shell (grid, "oak", "touch send-zeros");
   shell (grid, "elm", "seq 1000000 > letter");
   g_autoptr (InfLabProcess) send
       = grid_spawn (grid, "elm", "send", "send", "/tmp/letter", "ash", NULL);
-  grid_poll (has_transfer, &(Expected){ grid, "ash", "offered" }, GRID_TIMEOUT_MS, "an offer");
-  grid_refused (grid, 125, "something other than", "elm", "run", "--wait", "--host", "oak", "--",
+  grid_poll (has_transfer, &(Expected){ grid, "ash", "offered" }, GRID_TIMEOUT_MS,
+             "the file is offered");
+  grid_refused (grid, 125, "checksum mismatch", "elm", "run", "--wait", "--host", "oak", "--",
                 "/bin/sh", "-c", "seq 1000000 > loot", NULL);
   grid_must (grid, "ash", "files", "cancel", "1", NULL);
   grid_await_exit (send);
@@ -282,21 +285,21 @@ test_a_host_gets_nothing_for_a_hash_alone (void)
 static void
 test_a_chunk_is_damaged_in_flight (void)
 {
-  g_autoptr (Grid) grid = start_with_garbler (2);
+  g_autoptr (Grid) grid = start_with_corrupting_node (2);
 
-  shell (grid, "oak", "touch garble");
+  shell (grid, "oak", "touch flip-bit");
   grid_must (grid, "elm", "files", "get", "numbers", NULL);
-  shell (grid, "oak", "test ! -e garble");
+  shell (grid, "oak", "test ! -e flip-bit");
   shell (grid, "elm", "seq 2000000 | cmp - ~/numbers");
 }
 
 static void
-test_a_holder_lies (void)
+test_source_sends_wrong_data (void)
 {
-  g_autoptr (Grid) grid = start_with_garbler (3);
+  g_autoptr (Grid) grid = start_with_corrupting_node (3);
 
-  shell (grid, "oak", "touch lie");
-  grid_refused (grid, 1, "something other than", "elm", "files", "get", "numbers", NULL);
+  shell (grid, "oak", "touch send-zeros");
+  grid_refused (grid, 1, "checksum mismatch", "elm", "files", "get", "numbers", NULL);
   shell (grid, "elm", "test ! -e ~/numbers");
   shell (grid, "ash", "seq 2000000 > numbers");
   grid_must (grid, "ash", "files", "add", "/tmp/numbers", NULL);
@@ -305,7 +308,7 @@ test_a_holder_lies (void)
 }
 
 static void
-test_two_fetch_from_each_other (void)
+test_transfers_in_both_directions (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
 
@@ -313,11 +316,11 @@ test_two_fetch_from_each_other (void)
   shell (grid, "elm", "seq 2 2000000 > others");
   g_autoptr (GridResult) added = grid_call (grid, "elm", "files", "add", "/tmp/others", NULL);
   g_autofree char *hash = g_strndup (added->out, 64);
-  grid_must (grid, "oak", "host", "set", "--upload", "200K", NULL);
+  grid_must (grid, "oak", "host", "set", "--upload-rate", "200K", NULL);
   g_autoptr (InfLabProcess) get = grid_spawn (grid, "elm", "get", "files", "get", "numbers", NULL);
   await_transfer (grid, "fetching", 1);
   grid_must (grid, "oak", "files", "get", "--to", "/tmp/others", hash, NULL);
-  grid_must (grid, "oak", "host", "set", "--upload", "0", NULL);
+  grid_must (grid, "oak", "host", "set", "--upload-rate", "0", NULL);
   g_assert_cmpint (grid_await_exit (get), ==, 0);
   shell (grid, "oak", "seq 2 2000000 | cmp - others");
   shell (grid, "elm", "seq 2000000 | cmp - ~/numbers");
@@ -326,17 +329,15 @@ test_two_fetch_from_each_other (void)
 static void
 add_tests (void)
 {
-  g_test_add_func ("/sharing/a-folder-is-followed", test_a_folder_is_followed);
-  g_test_add_func ("/sharing/a-file-changes-on-its-way", test_a_file_changes_on_its_way);
-  g_test_add_func ("/sharing/a-killed-receiver-goes-on", test_a_killed_receiver_goes_on);
-  g_test_add_func ("/sharing/interrupted-transfers-give-way-on-a-full-disk",
-                   test_interrupted_transfers_give_way_on_a_full_disk);
-  g_test_add_func ("/sharing/a-receiver-is-asked", test_a_receiver_is_asked);
+  g_test_add_func ("/sharing/folder-changes-are-detected", test_folder_changes_are_detected);
+  g_test_add_func ("/sharing/file-changes-during-transfer", test_file_changes_during_transfer);
+  g_test_add_func ("/sharing/killed-receiver-resumes", test_killed_receiver_resumes);
+  g_test_add_func ("/sharing/partial-files-are-evicted", test_partial_files_are_evicted);
+  g_test_add_func ("/sharing/receiver-must-accept", test_receiver_must_accept);
   g_test_add_func ("/sharing/a-chunk-is-damaged-in-flight", test_a_chunk_is_damaged_in_flight);
-  g_test_add_func ("/sharing/a-holder-lies", test_a_holder_lies);
-  g_test_add_func ("/sharing/a-host-gets-nothing-for-a-hash-alone",
-                   test_a_host_gets_nothing_for_a_hash_alone);
-  g_test_add_func ("/sharing/two-fetch-from-each-other", test_two_fetch_from_each_other);
+  g_test_add_func ("/sharing/source-sends-wrong-data", test_source_sends_wrong_data);
+  g_test_add_func ("/sharing/host-must-prove-output-content", test_host_must_prove_output_content);
+  g_test_add_func ("/sharing/transfers-in-both-directions", test_transfers_in_both_directions);
   g_test_add_func ("/sharing/hosts-stage-each-other", test_hosts_stage_each_other);
 }
 

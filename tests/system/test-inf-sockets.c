@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Programs whose hosts talk through sockets of their own, without MPI. */
+/* Programs that communicate through plain sockets instead of MPI. */
 
 #define N_HOSTS 3
 
@@ -17,11 +17,11 @@ test_every_port_of_every_host (void)
   g_assert_cmpint (run->status, ==, 0);
   for (guint rank = 0; rank < N_HOSTS; rank++)
     {
-      g_autofree char *line = g_strdup_printf ("rank %u is content\n", rank);
+      g_autofree char *line = g_strdup_printf ("rank %u passed\n", rank);
 
       g_assert_nonnull (strstr (run->out, line));
     }
-  grid_await_no_strangers (grid);
+  grid_await_no_job_processes (grid);
 }
 
 static void

@@ -43,7 +43,7 @@ static void
 run_job_during_step (int host_ahead_s, int submitter_ahead_s)
 {
   g_autofree char *job = grid_submit (grid, "oak", "--host", "elm", "--time-limit", "5m", payload,
-                                      "doze", "3", NULL);
+                                      "sleep", "3", NULL);
 
   grid_await_waiting (grid, job, 1);
   set_clock_ahead ("elm", host_ahead_s);
@@ -116,7 +116,7 @@ test_restarted_on_a_full_disk (void)
   g_autoptr (JsonNode) status = grid_json (grid, "oak", "status", NULL);
   g_assert_cmpint (grid_number (status, "jobs-active"), ==, 10);
 
-  /* A new node can't start there, and can't write its log either. */
+  /* A new node cannot start on the full disk, and cannot write its log either. */
   must_sh ("oak", "INFINITY_HOME=$INFINITY_HOME/new %s daemon start 2>&1 | grep -q 'disk.*is full'",
            infinity);
   grid_set_disk_full (grid, "oak", FALSE);

@@ -1,15 +1,15 @@
 #include "tests/system/fixture/grid-checks.h"
 #include "tests/system/fixture/grid-views.h"
 
-/* A machine that stands still for a while, as with its lid closed: it takes nobody for dead when it
- * comes to, and is soon one of them again. The minute is for `-m slow`. */
+/* Suspends a node, as when a laptop's lid is closed. After resuming, it must not declare its
+ * peers dead, and must rejoin quickly. `-m slow` suspends it for a minute. */
 
 #define ALL "oak elm ash fir"
 #define OTHERS "oak elm ash"
 #define BACK_WITHIN_MS 10000
 #define WATCH_MS 8000
 
-/* What the others think of it meanwhile is not the point, but of each other they think well. */
+/* The other nodes may declare fir dead meanwhile, but must keep seeing each other as alive. */
 static void
 suspend (Grid *grid, int duration_ms)
 {

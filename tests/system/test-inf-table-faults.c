@@ -3,14 +3,15 @@
 #include <signal.h>
 #include <string.h>
 
-/* The table while machines come, go and die, their disks are full and their clocks wrong. */
+/* The distributed hash table under joins, departures, crashes, full disks and wrong clocks. */
 
 #define FORCED_EPOCH 1000000
 #define N_KEYS 8
 #define MORE_WRITES 20
 #define CLOCK_AHEAD_S 7200
 
-/* What was written while a machine was away is there when it is one of the two that are left. */
+/* A value written while elm was down is still readable when elm is one of two remaining
+ * replicas. */
 static void
 test_a_host_dies_and_comes_back (void)
 {
@@ -42,12 +43,12 @@ test_a_minority_changes_nothing (void)
   grid_signal_node (grid, "ash", SIGKILL);
   grid_await_peer_state (grid, "oak", "elm", "dead");
   grid_await_peer_state (grid, "oak", "ash", "dead");
-  grid_refused (grid, 3, "1 of the 3 owners", "oak", "put", "user/a", "2", NULL);
-  grid_refused (grid, 3, "1 of the 3 owners", "oak", "get", "user/a", NULL);
-  /* what it has itself can be read all the same */
+  grid_refused (grid, 3, "1 of 3 replicas", "oak", "put", "user/a", "2", NULL);
+  grid_refused (grid, 3, "1 of 3 replicas", "oak", "get", "user/a", NULL);
+  /* The local replica can still be read. */
   g_autoptr (GridResult) local = grid_call (grid, "oak", "get", "--local", "user/a", NULL);
   g_assert_cmpstr (local->out, ==, "1");
-  g_assert_nonnull (strstr (local->err, "may be stale"));
+  g_assert_nonnull (strstr (local->err, "out of date"));
 
   grid_must (grid, "elm", "daemon", "start", NULL);
   grid_await_peer_state (grid, "oak", "elm", "alive");
@@ -59,26 +60,26 @@ test_a_minority_changes_nothing (void)
 static void
 assert_keys (Grid *grid, const char *host, const char *lines)
 {
-  g_autoptr (GridResult) result = grid_call (grid, host, "table", "list", "--quiet", "user/", NULL);
+  g_autoptr (GridResult) result = grid_call (grid, host, "dht", "list", "--quiet", "user/", NULL);
 
   g_assert_cmpstr (result->out, ==, lines);
 }
 
 static gboolean
-are_all_taken_in_again (gpointer grid)
+have_all_rejoined (gpointer grid)
 {
   for (guint i = 1; i <= 3; i++)
     {
-      g_autoptr (JsonNode) stats = grid_json (grid, grid_host (grid, i), "table", "stats", NULL);
+      g_autoptr (JsonNode) stats = grid_json (grid, grid_host (grid, i), "dht", "stats", NULL);
       if (grid_number (stats, "epoch") <= FORCED_EPOCH)
         return FALSE;
     }
   return TRUE;
 }
 
-/* Those who were given up do return, as a majority of the epoch that they know. */
+/* The abandoned replicas come back, and form a majority of the old epoch. */
 static void
-test_the_founder_goes_on_alone (void)
+test_forced_recovery (void)
 {
   g_autoptr (Grid) grid = grid_table_start ();
 
@@ -87,29 +88,29 @@ test_the_founder_goes_on_alone (void)
   grid_must (grid, "oak", "put", "user/a", "1", NULL);
   grid_must (grid, "oak", "put", "user/b", "1", NULL);
   assert_keys (grid, "elm", "user/a\nuser/b\n");
-  grid_refused (grid, 1, "only the grid's founder", "elm", "table", "recover", "--force", NULL);
-  grid_refused (grid, 1, "needs no recovery", "oak", "table", "recover", "--force", NULL);
+  grid_refused (grid, 1, "only the grid's founder", "elm", "dht", "recover", "--force", NULL);
+  grid_refused (grid, 1, "does not need recovery", "oak", "dht", "recover", "--force", NULL);
 
   grid_signal_node (grid, "elm", SIGKILL);
   grid_await_peer_state (grid, "oak", "elm", "dead");
-  grid_refused (grid, 1, "256 may lose their last changes, and 0 all", "oak", "table", "recover",
+  grid_refused (grid, 1, "256 may lose recent changes and 0 may lose all", "oak", "dht", "recover",
                 NULL);
-  grid_refused (grid, 3, "1 of the 3 nodes", "oak", "table", "list", NULL);
-  grid_must (grid, "oak", "table", "recover", "--force", NULL);
+  grid_refused (grid, 3, "1 of 3 replicas", "oak", "dht", "list", NULL);
+  grid_must (grid, "oak", "dht", "recover", "--force", NULL);
   grid_assert_value (grid, "oak", "user/a", "1");
   grid_must (grid, "oak", "put", "user/a", "2", NULL);
   grid_must (grid, "oak", "del", "user/b", NULL);
 
   grid_must (grid, "elm", "daemon", "start", NULL);
   grid_must (grid, "ash", "daemon", "start", NULL);
-  grid_poll (are_all_taken_in_again, grid, GRID_TIMEOUT_MS, "three keep the table again");
+  grid_poll (have_all_rejoined, grid, GRID_TIMEOUT_MS, "the hash table has three replicas again");
   grid_table_await (grid, "elm", 3);
   grid_assert_value (grid, "elm", "user/a", "2");
   assert_keys (grid, "ash", "user/a\n");
 }
 
-/* A machine that writes all the time. It prints a line for each write that was acknowledged: the
- * key's number and the value. */
+/* Starts a loop that writes increasing values to the table. Each acknowledged value is appended
+ * to /tmp/written. */
 static InfLabProcess *
 start_writing (Grid *grid, const char *host)
 {
@@ -131,8 +132,8 @@ start_writing (Grid *grid, const char *host)
   return process;
 }
 
-/* Returns: the last value that was acknowledged for the key with that number, or for any; 0: none
- */
+/* Returns the last acknowledged value for key number @key (any key if negative), or 0 if there
+ * is none. */
 static guint64
 last_written (Grid *grid, const char *host, int key)
 {
@@ -169,10 +170,10 @@ await_writes (Grid *grid, const char *host)
 {
   Progress progress = { grid, host, last_written (grid, host, -1) + MORE_WRITES };
 
-  grid_poll (has_written_more, &progress, GRID_TIMEOUT_MS, "writes go on");
+  grid_poll (has_written_more, &progress, GRID_TIMEOUT_MS, "more writes succeed");
 }
 
-/* What was acknowledged is there, or what was written after it. */
+/* Checks that each key has its last acknowledged value or a later one. */
 static void
 check_written (Grid *grid, const char *writer, const char *reader)
 {
@@ -190,11 +191,11 @@ check_written (Grid *grid, const char *writer, const char *reader)
 }
 
 static void
-test_machines_join_and_leave_under_load (void)
+test_membership_changes_under_load (void)
 {
   g_autoptr (Grid) grid = grid_new (3);
 
-  grid_found (grid, NULL);
+  grid_create (grid, NULL);
   g_autoptr (InfLabProcess) writer = start_writing (grid, "oak");
   await_writes (grid, "oak");
   grid_join (grid, "elm");
@@ -226,15 +227,15 @@ must_sh (Grid *grid, const char *host, const char *script)
 static gboolean
 is_listening (gpointer data)
 {
-  const Progress *whose = data;
+  const Progress *node = data;
 
-  return lab_fixture_sh (whose->grid->lab, whose->host, "test -S $INFINITY_HOME/bus", NULL) == 0;
+  return lab_fixture_sh (node->grid->lab, node->host, "test -S $INFINITY_HOME/bus", NULL) == 0;
 }
 
-/* The table has to move after the first, or the second death would take the majority of many keys.
- */
+/* The table must rebalance after the first failure, or the second would cost many keys their
+ * majority. */
 static void
-test_the_dead_are_replaced_under_load (void)
+test_dead_replicas_are_replaced (void)
 {
   g_autoptr (Grid) grid = grid_new (4);
   g_autofree char *node = grid_built ("tests/system/infinityd");
@@ -242,11 +243,11 @@ test_the_dead_are_replaced_under_load (void)
 
   for (guint i = 1; i <= 4; i++)
     {
-      Progress whose = { grid, grid_host (grid, i), 0 };
-      must_sh (grid, whose.host, start);
-      grid_poll (is_listening, &whose, GRID_TIMEOUT_MS, "the node runs");
+      Progress target = { grid, grid_host (grid, i), 0 };
+      must_sh (grid, target.host, start);
+      grid_poll (is_listening, &target, GRID_TIMEOUT_MS, "the node runs");
     }
-  grid_found (grid, NULL);
+  grid_create (grid, NULL);
   g_autoptr (InfLabProcess) writer = start_writing (grid, "oak");
   for (guint i = 2; i <= 4; i++)
     grid_join (grid, grid_host (grid, i));
@@ -291,9 +292,9 @@ test_one_disk_is_full (void)
   check_written (grid, "oak", "oak");
 }
 
-/* Of two machines, the founder keeps the table alone. */
+/* In a grid of two nodes, the founder holds the only replica. */
 static void
-test_an_owner_forges_a_value (void)
+test_replica_forges_value (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
 
@@ -302,10 +303,10 @@ test_an_owner_forges_a_value (void)
   must_sh (grid, "oak", "LC_ALL=C sed -i 's/the truth/a big lie/g' $INFINITY_HOME/table-*.db");
   grid_must (grid, "oak", "daemon", "start", NULL);
   grid_await_peer_state (grid, "elm", "oak", "alive");
-  grid_refused (grid, 1, "was not signed", "elm", "get", "user/a", NULL);
+  grid_refused (grid, 1, "invalid signature", "elm", "get", "user/a", NULL);
 }
 
-/* Of a machine whose clock is two hours ahead */
+/* ash's clock is two hours ahead. */
 static void
 test_clocks_differ (void)
 {
@@ -326,7 +327,7 @@ test_clocks_differ (void)
       grid_assert_value (grid, grid_host (grid, i), "user/ahead", "1");
       grid_assert_value (grid, grid_host (grid, i), "user/behind", "1");
     }
-  /* later, whatever the clocks say */
+  /* The later write wins, regardless of the clocks. */
   grid_must (grid, "oak", "put", "user/ahead", "2", NULL);
   grid_assert_value (grid, "ash", "user/ahead", "2");
 
@@ -342,10 +343,11 @@ add_tests (void)
 {
   g_test_add_func ("/system/table/comes-back", test_a_host_dies_and_comes_back);
   g_test_add_func ("/system/table/minority", test_a_minority_changes_nothing);
-  g_test_add_func ("/system/table/recovery", test_the_founder_goes_on_alone);
-  g_test_add_func ("/system/table/forged", test_an_owner_forges_a_value);
-  g_test_add_func ("/system/table/under-load", test_machines_join_and_leave_under_load);
-  g_test_add_func ("/system/table/replaced", test_the_dead_are_replaced_under_load);
+  g_test_add_func ("/system/table/forced-recovery", test_forced_recovery);
+  g_test_add_func ("/system/table/replica-forges-value", test_replica_forges_value);
+  g_test_add_func ("/system/table/membership-changes-under-load",
+                   test_membership_changes_under_load);
+  g_test_add_func ("/system/table/dead-replicas-are-replaced", test_dead_replicas_are_replaced);
   g_test_add_func ("/system/table/full-disk", test_one_disk_is_full);
   g_test_add_func ("/system/table/clocks", test_clocks_differ);
 }

@@ -6,12 +6,12 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The table as its users see it: three machines keep it together. */
+/* The distributed hash table from a user's point of view, with three replicas. */
 
 #define N_RACES 8
 
 static void
-test_all_see_the_same (void)
+test_consistency (void)
 {
   g_autoptr (Grid) grid = grid_table_start ();
 
@@ -20,12 +20,12 @@ test_all_see_the_same (void)
   grid_must (grid, "elm", "put", "user/a", "2", NULL);
   grid_assert_value (grid, "ash", "user/a", "2");
   grid_must (grid, "ash", "del", "user/a", NULL);
-  grid_refused (grid, 1, "the table has no user/a", "oak", "get", "user/a", NULL);
-  grid_refused (grid, 1, "the table has no user/a", "oak", "del", "user/a", NULL);
+  grid_refused (grid, 1, "key 'user/a' not found", "oak", "get", "user/a", NULL);
+  grid_refused (grid, 1, "'user/a' not found", "oak", "del", "user/a", NULL);
 }
 
 static void
-test_limits_are_told (void)
+test_limits (void)
 {
   g_autoptr (Grid) grid = grid_table_start ();
   g_autofree char *large = g_strnfill (64 * 1024 + 1, 'x');
@@ -38,10 +38,10 @@ test_limits_are_told (void)
   grid_must (grid, "oak", "put", "user/a", "--file", "/tmp/large", NULL);
   grid_assert_value (grid, "elm", "user/a", large);
 
-  grid_refused (grid, 1, "Infinity's own", "oak", "put", "service/a", "1", NULL);
-  grid_refused (grid, 1, "by that peer alone", "oak", "put", "peer/elm/a", "1", NULL);
-  grid_refused (grid, 1, "submitted that job", "oak", "put", "job/a/b", "1", NULL);
-  grid_refused (grid, 1, "is no key", "oak", "put", "a", "1", NULL);
+  grid_refused (grid, 1, "is reserved", "oak", "put", "service/a", "1", NULL);
+  grid_refused (grid, 1, "belongs to another node", "oak", "put", "peer/elm/a", "1", NULL);
+  grid_refused (grid, 1, "only the job's submitter", "oak", "put", "job/a/b", "1", NULL);
+  grid_refused (grid, 1, "invalid key", "oak", "put", "a", "1", NULL);
 }
 
 static gboolean
@@ -49,7 +49,7 @@ has_expired (gpointer data)
 {
   g_autoptr (GridResult) result = grid_call (data, "elm", "get", "user/a", NULL);
 
-  return result->status == 1 && strstr (result->err, "the table has no user/a");
+  return result->status == 1 && strstr (result->err, "key 'user/a' not found");
 }
 
 static void
@@ -85,11 +85,11 @@ test_a_watcher_gets_a_line_for_each_change (void)
   awaited = "1\n2\n";
   grid_poll (has_watched, grid, GRID_TIMEOUT_MS, "the second value");
 
-  g_autoptr (JsonNode) owners = grid_json (grid, "elm", "table", "where", "user/a", NULL);
+  g_autoptr (JsonNode) owners = grid_json (grid, "elm", "dht", "replicas", "user/a", NULL);
   g_assert_cmpuint (json_array_get_length (json_node_get_array (owners)), ==, 3);
 }
 
-/* Both would be the first to write. */
+/* Both writers require that the key does not exist yet. */
 static void
 test_one_of_two_writers_wins (void)
 {
@@ -108,7 +108,7 @@ test_one_of_two_writers_wins (void)
     }
 }
 
-/* As ash sees it: whether the head of @host's account has the balance that @host tells */
+/* Returns TRUE if the account head of @host, as read by ash, has the balance that @host reports. */
 static gboolean
 is_head_current (Grid *grid, const char *host)
 {
@@ -137,7 +137,7 @@ are_heads_current (gpointer grid)
 }
 
 static void
-test_a_job_leaves_outputs_and_heads (void)
+test_job_outputs_and_account_heads (void)
 {
   g_autoptr (Grid) grid = grid_table_start ();
 
@@ -149,16 +149,16 @@ test_a_job_leaves_outputs_and_heads (void)
 
   grid_refused (grid, 125, "such as user/sum=sum.txt", "oak", "run", "--put", "account/a=sum.txt",
                 "taskadd", "--generate", "10", NULL);
-  grid_refused (grid, 125, "user/a is not in the table", "oak", "run", "--put",
-                "user/a=../../identity", "taskadd", "--generate", "10", NULL);
-  grid_refused (grid, 125, "by that peer alone", "oak", "run", "--put", "peer/elm/a=sum.txt",
+  grid_refused (grid, 125, "cannot store 'user/a'", "oak", "run", "--put", "user/a=../../identity",
+                "taskadd", "--generate", "10", NULL);
+  grid_refused (grid, 125, "belongs to another node", "oak", "run", "--put", "peer/elm/a=sum.txt",
                 "taskadd", "--generate", "10", NULL);
   grid_refused (grid, 125, "infinity files add", "oak", "run", "--host", "elm", "--put",
                 "user/a=product.txt", "taskmult", "--generate", "20000", NULL);
-  grid_poll (are_heads_current, grid, GRID_TIMEOUT_MS, "the heads have followed");
+  grid_poll (are_heads_current, grid, GRID_TIMEOUT_MS, "the account heads are up to date");
 }
 
-/* Two ranks race for one key, as a program that none of us wrote asks for it. */
+/* Two ranks race to create one key, using curl as a third-party program would. */
 static void
 test_ranks_use_the_table (void)
 {
@@ -184,13 +184,13 @@ test_ranks_use_the_table (void)
 
   g_autofree char *key = g_strdup_printf ("job/%s/first", id);
   grid_assert_value (grid, "ash", key, winner);
-  grid_refused (grid, 1, "while it runs", "oak", "put", key, "late", NULL);
+  grid_refused (grid, 1, "only the job's submitter", "oak", "put", key, "late", NULL);
   grid_must (grid, "oak", "del", key, NULL);
 }
 
-/* More wait for a change than a link carries calls, and all are gone before there is one. */
+/* The rank starts more long polls than a link allows calls, and exits before the key changes. */
 static void
-test_ranks_that_misbehave_hold_up_nobody (void)
+test_hostile_ranks (void)
 {
   static const char script[]
       = "ask () { exec 3<>/dev/tcp/10.77.0.1/7849; printf \"$1\\r\\n\\r\\n\" >&3; }\n"
@@ -202,7 +202,8 @@ test_ranks_that_misbehave_hold_up_nobody (void)
         "head -c 12 <&3\n";
   g_autoptr (Grid) grid = grid_start (2);
 
-  /* the founder keeps the table, so each wait of elm's is a call on the link that its job needs */
+  /* The founder holds the only replica, so each long poll is a call on the link that the job
+   * also needs. */
   g_autoptr (GridResult) result
       = grid_call (grid, "elm", "run", "--quiet", "--host", "oak", "/bin/bash", "-c", script, NULL);
   g_assert_cmpstr (result->out, ==, "HTTP/1.0 403HTTP/1.1 413HTTP/1.1 503");
@@ -213,11 +214,12 @@ test_ranks_that_misbehave_hold_up_nobody (void)
 static void
 add_tests (void)
 {
-  g_test_add_func ("/system/table/same-for-all", test_all_see_the_same);
-  g_test_add_func ("/system/table/limits", test_limits_are_told);
-  g_test_add_func ("/system/table/after-a-job", test_a_job_leaves_outputs_and_heads);
+  g_test_add_func ("/system/table/consistency", test_consistency);
+  g_test_add_func ("/system/table/limits", test_limits);
+  g_test_add_func ("/system/table/job-outputs-and-account-heads",
+                   test_job_outputs_and_account_heads);
   g_test_add_func ("/system/table/ranks", test_ranks_use_the_table);
-  g_test_add_func ("/system/table/hostile-ranks", test_ranks_that_misbehave_hold_up_nobody);
+  g_test_add_func ("/system/table/hostile-ranks", test_hostile_ranks);
   g_test_add_func ("/system/table/expires", test_a_key_expires);
   g_test_add_func ("/system/table/watch", test_a_watcher_gets_a_line_for_each_change);
   g_test_add_func ("/system/table/two-writers", test_one_of_two_writers_wins);

@@ -1,6 +1,6 @@
 #include "tests/system/fixture/grid-fixture.h"
 
-/* Machines behind a filter that lets no UDP through are in the grid like any other. */
+/* Nodes behind a firewall that blocks all UDP still work as normal members. */
 
 #define N_HOSTS 5
 #define DEAD_WITHIN_MS 15000
@@ -47,9 +47,9 @@ static void
 await_all (Grid *grid, const char *peer, const char *state, int timeout_ms)
 {
   Expected expected = { grid, peer, state };
-  g_autofree char *what = g_strdup_printf ("%s is %s everywhere", peer, state);
+  g_autofree char *description = g_strdup_printf ("%s is %s everywhere", peer, state);
 
-  grid_poll (all_see, &expected, timeout_ms, what);
+  grid_poll (all_see, &expected, timeout_ms, description);
 }
 
 static Grid *
@@ -59,7 +59,7 @@ start_filtered (guint n_filtered)
 
   for (guint i = 1; i <= n_filtered; i++)
     filter_udp (grid, grid_host (grid, N_HOSTS + 1 - i));
-  grid_found (grid, NULL);
+  grid_create (grid, NULL);
   for (guint i = 2; i <= N_HOSTS; i++)
     grid_join (grid, grid_host (grid, i));
   for (guint i = 1; i <= N_HOSTS; i++)
@@ -78,7 +78,7 @@ test_a_grid_without_any_udp_works (void)
   await_all (grid, "fir", "dead", DEAD_WITHIN_MS);
 }
 
-/* Two of five: whom they reach by link only is reached so, and the others as ever. */
+/* Two of five nodes are filtered. They are probed over links, and the others over UDP. */
 static void
 test_a_filtered_hosts_death_is_noticed (void)
 {
@@ -90,14 +90,14 @@ test_a_filtered_hosts_death_is_noticed (void)
 }
 
 static void
-test_a_filter_that_comes_later_kills_nobody (void)
+test_late_filter_causes_no_false_positives (void)
 {
   g_autoptr (Grid) grid = start_filtered (0);
   g_autoptr (GError) error = NULL;
 
   for (guint i = 1; i <= N_HOSTS; i++)
     filter_udp (grid, grid_host (grid, i));
-  /* By the time that all have missed one who is dead, they would have missed the others too. */
+  /* Once all nodes have declared ash dead, any false positives would have appeared too. */
   g_assert_true (inf_lab_kill (grid->lab, "ash", &error));
   await_all (grid, "ash", "dead", DEAD_WITHIN_MS);
   grid_await_peer_state (grid, "oak", "elm", "alive");
@@ -112,8 +112,8 @@ add_tests (void)
                    test_a_grid_without_any_udp_works);
   g_test_add_func ("/system/udp-blocked/a-filtered-hosts-death-is-noticed",
                    test_a_filtered_hosts_death_is_noticed);
-  g_test_add_func ("/system/udp-blocked/a-filter-that-comes-later-kills-nobody",
-                   test_a_filter_that_comes_later_kills_nobody);
+  g_test_add_func ("/system/udp-blocked/late-filter-causes-no-false-positives",
+                   test_late_filter_causes_no_false_positives);
 }
 
 int

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Programs that people run on clusters, on two hosts of a lab. Each is run by mpirun in one copy of its folder and by
-`infinity run --input .` in another, and has to find the same.
+"""Runs real cluster programs on two hosts of a lab.
 
-usage: test-programs.py BUILD-DIR [NAME…]
-"""
+Each program runs under mpirun in one copy of its folder and under `infinity run --input .` in
+another. The results must match.
+
+usage: test-programs.py BUILD-DIR [NAME…]"""
 
 import os
 import pathlib
@@ -20,7 +21,7 @@ MRBAYES = "/usr/lib/mrbayes-mpi/mb-mpi"
 
 
 class Case:
-    """A folder, and the lab to run what is in it."""
+    """A folder with a program's input files, and the lab that runs it."""
 
     def __init__(self, lab, name):
         self.lab = lab
@@ -38,7 +39,8 @@ class Case:
         return self.lab.on(SUBMITTER, "sh", "-ec", f"cd {folder or self.folder}; {line}")
 
     def compare(self, command, pattern, options="", then="true"):
-        """What `pattern` finds in the output of the command and of `then`: something, and the same both ways."""
+        """Runs the command and `then` both ways. `pattern` must find the same, non-empty
+        matches."""
         reference = shutil.copytree(self.folder, f"{self.folder}-mpirun", symlinks=True)
         expected = self.type("ulimit -s $(ulimit -Hs); OMP_NUM_THREADS=1 mpirun --allow-run-as-root --oversubscribe "
                              f"{command}; {then}", reference)
@@ -56,14 +58,16 @@ def lammps(case):
 
 
 def hpcc(case):
-    # HPL.dat's lines: a matrix of 200 in blocks of 40 on 2 × 2 ranks, and one choice of each algorithm
+    # The lines of HPL.dat: a matrix of order 200 in blocks of 40 on 2 × 2 ranks, with one variant
+    # of each algorithm.
     case.write("hpccinf.txt", "\n".join("- - HPL.out 8 1 200 1 40 0 1 2 2 16.0 1 2 1 4 1 2 1 1 1 1 1 1 2 64 0 0 1 8 - 0 0 0 0".split()) + "\n")
     found = case.compare("-n 4 hpcc", r"^(?:Success|CommWorldProcs|HPL_Anorm1|PTRANS_residual|MPIFFT_N)=.*", then="cat hpccoutf.txt")
     assert "Success=1" in found and "CommWorldProcs=4" in found
 
 
 def mrbayes(case):
-    """With BEAGLE or diagnostics it may crash at its end, under mpirun too. It draws the first trees when it reads the data."""
+    """BEAGLE and diagnostics are off, because they can crash MrBayes at exit, under mpirun too.
+    The seeds are set first, because it draws the initial trees when it reads the data."""
     case.write("trees.nex", """#NEXUS
 begin mrbayes; set usebeagle=no autoclose=yes seed=7 swapseed=7; end;
 begin data; dimensions ntax=5 nchar=16; format datatype=dna; matrix
@@ -79,7 +83,7 @@ begin mrbayes; mcmc mcmcdiagn=no ngen=1000 samplefreq=100 nchains=2; end;
 
 
 def case_folder(case):
-    """As OpenFOAM has it: each rank reads and writes a folder of its own, and scripts call each other."""
+    """As in OpenFOAM, each rank reads and writes its own folder, and scripts call each other."""
     for rank in range(4):
         case.write(f"processor{rank}/0/U", f"{rank}\n")
     case.write("system/controlDict", "end=0.5\n")
@@ -103,7 +107,8 @@ def mpi4py_futures(case):
 
 
 def checkpoint(case):
-    """On SIGTERM the ranks hand their state to the first, and leave without MPI_Finalize() while that one writes."""
+    """On SIGTERM the ranks send their state to rank 0, and exit without MPI_Finalize() while
+    rank 0 is still writing."""
     case.write("main.py", """import os, signal, time
 signal.signal(signal.SIGTERM, lambda number, _: signal.signal(number, signal.SIG_IGN))
 from mpi4py import MPI
@@ -125,14 +130,14 @@ os._exit(0)
 
 
 def foreign_scripts(case):
-    for first_line, cause in (("#!/opt/none/python -u", "needs /opt/none/python, but a job sees"), ("#! /usr/none", "needs /usr/none, which this host"),
+    for first_line, cause in (("#!/opt/none/python -u", "needs the interpreter '/opt/none/python'"), ("#! /usr/none", "needs the interpreter /usr/none"),
                               ("#!/bin/sh\r", "Windows line endings")):
         case.write("script", first_line + "\n")
         assert cause in case.type(f"! {case.lab.infinity} run ./script 2>&1")
 
 
 def fortran(case):
-    """64 MB on the stack."""
+    """Puts 64 MB on the stack."""
     case.write("field.f90", """program field
   use mpi
   integer :: status, n_ranks
@@ -154,14 +159,14 @@ end program
 
 
 def openmp(case):
-    """4 MB on each thread's stack."""
+    """Puts 4 MB on each thread's stack."""
     case.write("threads.c", '#include <stdio.h>\nint main (void) {\n#pragma omp parallel\n{ volatile char a[4000000]; a[0] = 1; puts ("deep"); } }\n')
     case.type("cc -fopenmp -fstack-clash-protection -o threads threads.c")
     assert case.type(f"{case.lab.infinity} run -n 1 --slots 2 --env OMP_NUM_THREADS=2 ./threads").count("deep") == 2
 
 
 def java(case):
-    """Digests need java.security, which lies in /etc."""
+    """Digests need the file java.security, which is in /etc."""
     case.write("Digest.java", """class Digest { public static void main(String[] args) throws Exception {
   byte[] rank = System.getenv("OMPI_COMM_WORLD_RANK").getBytes();
   System.out.println("digest " + new java.math.BigInteger(1, java.security.MessageDigest.getInstance("SHA-256").digest(rank)));
@@ -174,11 +179,11 @@ def java(case):
 def r(case):
     case.write("mean.R", 'set.seed(1); cat(paste("mean", mean(rnorm(100)), "\\n"))\n')
     case.compare("-n 1 Rscript mean.R", r"mean \S+")
-    assert os.path.getsize("/etc/R/Renviron.site") > 0, "it is where people keep tokens"
+    assert os.path.getsize("/etc/R/Renviron.site") > 0, "this check needs a non-empty Renviron.site"
     assert case.type(f"{case.lab.infinity} run /bin/cat /etc/R/Renviron.site") == ""
 
 
-# what each needs, and Debian's package of that
+# The file that each test needs, and the Debian package that provides it.
 MPI4PY = ("/usr/lib/python3/dist-packages/mpi4py", "python3-mpi4py")
 NEEDS = {
     lammps: ("/usr/bin/lmp", "lammps"),
@@ -207,7 +212,7 @@ def main():
                 test(Case(lab, test.__name__))
                 print(f"ok {number} {test.__name__}", flush=True)
             else:
-                print(f"ok {number} {test.__name__} # SKIP it takes: sudo apt install {package}")
+                print(f"ok {number} {test.__name__} # SKIP needs the package {package}")
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
-"""The web, as a lab has it: the tasks' odd web server on port 80, and a gate to hold a job in the middle of its list.
+"""The web server of a lab: the tasks' misbehaving test server on port 80, plus a gate that
+stalls a job in the middle of its URL list.
 
-It returns once it listens, and goes on in the background.
-"""
+The script returns once the server listens. The server keeps running in the background."""
 
 import collections
 import os
@@ -12,31 +12,32 @@ import threading
 sys.path.append(os.path.join(os.path.dirname(__file__), "..", "tasks"))
 from odd_web_server import OddWebServer, answer  # noqa: E402
 
-N_BEFORE_THE_GATE = 20
+N_BEFORE_GATE = 20
 
 
 class GatedWebServer(OddWebServer):
-    """Of /gate/…, each client's first ones are answered and later ones never, until /open was asked for."""
+    """Serves each client's first requests for /gate/… and stalls the rest until /open is
+    requested."""
 
-    asked = collections.Counter()
+    requests = collections.Counter()
     is_open = False
 
     async def _answer_gate(self, path, rest, reader, writer):
         client = writer.get_extra_info("peername")[0]
-        self.asked[client] += 1
-        if not self.is_open and self.asked[client] > N_BEFORE_THE_GATE:
+        self.requests[client] += 1
+        if not self.is_open and self.requests[client] > N_BEFORE_GATE:
             return await self._answer_stall(path, rest, reader, writer)
         writer.write(answer(path.encode()))
         return True
 
     async def _answer_open(self, _path, _rest, _reader, writer):
         self.is_open = True
-        self.asked.clear()
+        self.requests.clear()
         writer.write(answer())
         return True
 
     async def _answer_count(self, _path, _rest, _reader, writer):
-        writer.write(answer(b"%d" % self.asked.total()))
+        writer.write(answer(b"%d" % self.requests.total()))
         return True
 
 

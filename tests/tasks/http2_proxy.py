@@ -1,4 +1,5 @@
-"""A proxy that is also the server behind each of its tunnels: by TLS and HTTP/2 (RFC 9113), with one answer for all paths."""
+"""A test proxy that also plays the TLS and HTTP/2 (RFC 9113) server behind each tunnel. All
+paths get the same response."""
 
 import contextlib
 import socketserver
@@ -9,7 +10,7 @@ import threading
 
 HOST = "secure.invalid"
 BODY = b"By HTTP/2.\n"
-ANSWERS_A_CONNECTION = 20
+RESPONSES_PER_CONNECTION = 20
 PREFACE_BYTES = 24
 DATA, HEADERS, SETTINGS, GOAWAY = 0, 1, 4, 7
 END_STREAM, ACK, END_HEADERS = 1, 1, 4
@@ -32,7 +33,7 @@ class Tunnel(socketserver.StreamRequestHandler):
                 self.answer(client, frames)
 
     def answer(self, client, frames):
-        n_left = ANSWERS_A_CONNECTION
+        n_left = RESPONSES_PER_CONNECTION
         frames.read(PREFACE_BYTES)
         client.sendall(frame(SETTINGS) + frame(SETTINGS, ACK))
         while head := frames.read(9):
@@ -46,7 +47,7 @@ class Tunnel(socketserver.StreamRequestHandler):
 
 @contextlib.contextmanager
 def serve(pem_path):
-    """Gives its URL. Its key and certificate are written to that file."""
+    """Yields the proxy's URL. Writes the server's key and certificate to `pem_path`."""
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", f"/CN={HOST}",
                     "-keyout", pem_path, "-out", pem_path], check=True, capture_output=True)
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Tunnel) as server:

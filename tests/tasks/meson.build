@@ -27,7 +27,7 @@ foreach name : ['task-results', 'task-failures', 'task-fetch', 'task-ping']
     depends: task_programs, timeout: 120)
 endforeach
 
-# what forms ask against what the programs take
+# Compares each catalog entry with the options that its program accepts.
 task_names = []
 foreach program : task_programs
   task_names += program.name()

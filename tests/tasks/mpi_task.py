@@ -1,4 +1,4 @@
-"""Runs a task under mpiexec in a directory of its own, for the tests beside this file."""
+"""Helpers that run a task under mpiexec in a temporary directory."""
 
 import atexit
 import os
@@ -10,12 +10,13 @@ import unittest
 
 sys.set_int_max_str_digits(0)
 BUILD_DIR = os.environ["INFINITY_TEST_ROOT"]
-# An mpiexec that ends removes the directory below /tmp in which another test's is about to make its own.
+# Use a private TMPDIR. On exit, mpiexec removes a shared directory in /tmp that another test's
+# mpiexec may be about to use.
 SCRATCH = tempfile.TemporaryDirectory(prefix="inf-mpi-")
 atexit.register(SCRATCH.cleanup)
-# Open MPI keeps memory until the end; leaks of the tasks show in the unit tests.
+# Open MPI never frees some memory, so leak checks are left to the unit tests.
 ENVIRONMENT = dict(os.environ, ASAN_OPTIONS="detect_leaks=0", TMPDIR=SCRATCH.name)
-# Once a rank has failed, mpiexec would wait for a second before it looks whether the others are gone.
+# Without this, mpiexec waits a second after a rank fails before it kills the others.
 QUICK_ENVIRONMENT = dict(ENVIRONMENT, OMPI_MCA_odls_base_sigkill_timeout="0")
 
 
@@ -26,7 +27,7 @@ def command(n_ranks, program, *options):
 
 
 class TaskCase(unittest.TestCase):
-    """A directory, and ways to run tasks in it."""
+    """A test case with a temporary directory in which to run tasks."""
 
     def setUp(self):
         self.directory = tempfile.TemporaryDirectory(prefix="inf-tasks-")
@@ -54,7 +55,7 @@ class TaskCase(unittest.TestCase):
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
     def run_task(self, n_ranks, program, *options, text=None):
-        """`text` is its standard input."""
+        """Runs a task to completion, with `text` as its standard input."""
         stdin = {"stdin": subprocess.DEVNULL} if text is None else {"input": text}
         return subprocess.run(command(n_ranks, program, *options), cwd=self.directory.name,
                               env=QUICK_ENVIRONMENT, text=True, capture_output=True, timeout=60, **stdin)
@@ -67,11 +68,11 @@ class TaskCase(unittest.TestCase):
     def wait_until(self, condition, what):
         deadline = time.monotonic() + 20
         while not condition():
-            self.assertLess(time.monotonic(), deadline, f"waited in vain for {what}")
+            self.assertLess(time.monotonic(), deadline, f"timed out waiting for {what}")
             time.sleep(0.01)
 
     def ranks(self):
-        """The processes that work in this test's directory."""
+        """Returns the pids of the task processes in this test's directory."""
         found = []
         for pid in filter(str.isdigit, os.listdir("/proc")):
             try:

@@ -1,8 +1,7 @@
-"""A web server for tests, on a port of its own: as servers are, and as they should not be.
+"""A test web server that can misbehave in many ways, selected by the request's path.
 
-What it does depends on the path alone; `requests` has every (method, path) in the order of their arrival, `most_at_once` how many
-were answered at the same time.
-"""
+`requests` lists every (method, path) in order of arrival. `most_at_once` is the peak number
+of concurrent requests."""
 
 import asyncio
 import gzip
@@ -76,12 +75,12 @@ class OddWebServer:
             writer.close()
 
     async def _answer(self, method, path, reader, writer):
-        """Whether the connection is still good afterwards."""
+        """Sends the response. Returns whether the connection can be reused."""
         if path == "/robots.txt":
             writer.write(answer(self.robots.encode()) if self.robots is not None
                          else answer(status="404 Not Found"))
             return True
-        # what a proxy is asked has a host in its path
+        # Requests to a proxy have the host in their path.
         kind, _, rest = path.removeprefix("http://").lstrip("/").partition("/")
         special = getattr(self, "_answer_" + kind.replace("-", "_"), None)
         if special:
@@ -152,7 +151,7 @@ class OddWebServer:
         return True
 
     async def _answer_busy(self, path, rest, _reader, writer):
-        """Busy as often as the path says, then well."""
+        """Responds with 503 as many times as the path says, then with 200."""
         if self.count(path) <= int(rest.split("/")[0]):
             writer.write(answer(status="503 Service Unavailable", headers=["Retry-After: 2"]))
         else:
@@ -170,7 +169,7 @@ class OddWebServer:
         return True
 
     async def _answer_bomb(self, _path, _rest, _reader, writer):
-        """Zeros without end, a thousand for each byte that is sent."""
+        """Sends an endless gzip stream of zeros that expands a thousandfold."""
         writer.write(b"HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\n\r\n")
         packer = zlib.compressobj(wbits=16 + zlib.MAX_WBITS)
         for _ in range(2):

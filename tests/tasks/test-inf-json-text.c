@@ -33,9 +33,10 @@ test_keeps_characters (void)
   check (text, strlen (text), "\"ä€𝄞\"");
 }
 
-/* Latin 1, half characters, surrogates, overlong forms, what is beyond Unicode */
+/* Covers Latin-1, truncated characters, surrogates, overlong forms and code points beyond
+ * Unicode. */
 static void
-test_mends_what_is_no_utf8 (void)
+test_converts_invalid_utf8 (void)
 {
   check ("M\xfcller", 6, "\"Müller\"");
   check ("\xe2\x82", 2, "\"â\xc2\x82\"");
@@ -50,6 +51,6 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/json-text/escapes", test_escapes);
   g_test_add_func ("/json-text/keeps-characters", test_keeps_characters);
-  g_test_add_func ("/json-text/mends-what-is-no-utf8", test_mends_what_is_no_utf8);
+  g_test_add_func ("/json-text/converts-invalid-utf8", test_converts_invalid_utf8);
   return g_test_run ();
 }

@@ -28,7 +28,7 @@ static void
 tear_down (Fixture *fixture, gconstpointer data)
 {
   g_unlink (fixture->path);
-  /* fails where a temporary file was left */
+  /* This fails if a temporary file was left behind. */
   g_assert_cmpint (g_rmdir (fixture->directory), ==, 0);
   g_free (fixture->path);
   g_free (fixture->directory);
@@ -53,7 +53,7 @@ test_appears_when_committed (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_discarding_keeps_what_was_there (Fixture *fixture, gconstpointer data)
+test_discarding_keeps_old_file (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *contents = NULL;
 
@@ -66,7 +66,7 @@ test_discarding_keeps_what_was_there (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_committing_replaces_what_was_there (Fixture *fixture, gconstpointer data)
+test_committing_replaces_old_file (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *contents = NULL;
 
@@ -79,7 +79,7 @@ test_committing_replaces_what_was_there (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_directory_in_the_way_is_told (Fixture *fixture, gconstpointer data)
+test_a_directory_in_the_way_is_reported (Fixture *fixture, gconstpointer data)
 {
   g_assert_cmpint (g_mkdir (fixture->path, 0700), ==, 0);
   g_assert_true (inf_output_file_open (&fixture->file, fixture->path, &fixture->error));
@@ -108,7 +108,7 @@ test_a_signal_leaves_nothing (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_full_disk_is_told (Fixture *fixture, gconstpointer data)
+test_a_full_disk_is_reported (Fixture *fixture, gconstpointer data)
 {
   g_assert_true (inf_output_file_open (&fixture->file, fixture->path, &fixture->error));
   close (fixture->file.fd);
@@ -120,12 +120,12 @@ test_a_full_disk_is_told (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_missing_directory_is_told (Fixture *fixture, gconstpointer data)
+test_a_missing_directory_is_reported (Fixture *fixture, gconstpointer data)
 {
   g_assert_false (inf_output_file_open (&fixture->file, "/nowhere/sum.txt", &fixture->error));
   g_assert_cmpint (fixture->error.status, ==, INF_TASK_IO);
   g_assert_cmpstr (fixture->error.message, ==,
-                   "can't create /nowhere/sum.txt: No such file or directory");
+                   "cannot create '/nowhere/sum.txt': No such file or directory");
 }
 
 int
@@ -136,13 +136,13 @@ main (int argc, char **argv)
   g_test_add ("/output-file/" name, Fixture, data, set_up, test, tear_down)
 #define ADD(name, test) ADD_WITH (name, NULL, test)
   ADD ("appears-when-committed", test_appears_when_committed);
-  ADD ("discarding-keeps-what-was-there", test_discarding_keeps_what_was_there);
-  ADD ("committing-replaces-what-was-there", test_committing_replaces_what_was_there);
-  ADD ("a-directory-in-the-way-is-told", test_a_directory_in_the_way_is_told);
+  ADD ("discarding-keeps-old-file", test_discarding_keeps_old_file);
+  ADD ("committing-replaces-old-file", test_committing_replaces_old_file);
+  ADD ("a-directory-in-the-way-is-reported", test_a_directory_in_the_way_is_reported);
   ADD_WITH ("sigterm-leaves-nothing", GINT_TO_POINTER (SIGTERM), test_a_signal_leaves_nothing);
   ADD_WITH ("sigint-leaves-nothing", GINT_TO_POINTER (SIGINT), test_a_signal_leaves_nothing);
-  ADD ("a-full-disk-is-told", test_a_full_disk_is_told);
-  ADD ("a-missing-directory-is-told", test_a_missing_directory_is_told);
+  ADD ("a-full-disk-is-reported", test_a_full_disk_is_reported);
+  ADD ("a-missing-directory-is-reported", test_a_missing_directory_is_reported);
 #undef ADD
 #undef ADD_WITH
   return g_test_run ();

@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""Every task's catalog entry says what its program takes: no more and no less, in every language.
+"""Checks that each catalog entry lists exactly its program's options and is fully translated.
 
-The programs' own option parsers are asked: with --help behind it, a command line that they accept
-prints the help, whatever else it asks for.
-"""
+The programs' own parsers validate the options: with --help appended, a valid command line
+prints the help and exits with status 0."""
 
 import configparser
 import glob
@@ -15,13 +14,14 @@ import tempfile
 
 from mpi_task import BUILD_DIR, QUICK_ENVIRONMENT
 
-# what a form need not ask: the output has a name by itself, and what is printed is there as files too
-NOT_ASKED = {"--help", "--version", "--output", "--json"}
+# Forms omit these options: the output has a default name, and printed reports are also saved as
+# files.
+NOT_IN_FORMS = {"--help", "--version", "--output", "--json"}
 VALUES = {"file": "numbers.txt", "text": "a-name", "integer": "7", "size": "4096"}
 
 
 def call(program, *options):
-    """Alone, without mpiexec: options are looked at before, or as soon as, MPI is up."""
+    """Runs a task without mpiexec, which is enough to parse its options."""
     with tempfile.TemporaryDirectory(prefix="inf-catalog-") as directory:
         return subprocess.run([os.path.join(BUILD_DIR, "tasks", program), *options], cwd=directory,
                               env=QUICK_ENVIRONMENT, stdin=subprocess.DEVNULL, capture_output=True,
@@ -41,7 +41,7 @@ def check_values(name, help_text, parameter, problems):
         if call(name, *words(parameter, value), "--help").returncode != 0:
             problems.append(f"{name} refuses {words(parameter, value)}")
     default = parameter.get("Default")
-    if default and not re.search(rf"{option} .*(\n {{10,}}.*)*\({re.escape(default)}\)", help_text):
+    if default and not re.search(rf"{option} .*(\n {{10,}}.*)*\(default: {re.escape(default)}\)", help_text):
         problems.append(f"{name} --help does not say that {option} is {default}")
 
 
@@ -54,7 +54,7 @@ def check(path, languages):
                   if section.startswith("Parameter ")}
     problems = []
     help_text = call(name, "--help").stdout
-    has = set(re.findall(r"(--[a-z-]+)", help_text.split("\n\n", 2)[2])) - NOT_ASKED
+    has = set(re.findall(r"(--[a-z-]+)", help_text.split("\n\n", 2)[2])) - NOT_IN_FORMS
     asks = {parameter["Option"] for parameter in parameters.values() if "Option" in parameter}
     if has != asks:
         problems.append(f"{name} has {sorted(has)}, its catalog {sorted(asks)}")

@@ -1,4 +1,5 @@
-"""What is wrong is said once, with file and line; every rank ends, and no output is left."""
+"""Checks that an error is printed once with its file and line, all ranks exit, and no output is
+left."""
 
 import os
 import resource
@@ -27,7 +28,7 @@ class Failures(TaskCase):
         self.write("numbers.txt", "1\n2 3\n\n4 five 6\n")
         for program, n_ranks in (("taskadd", 1), ("taskadd", 3), ("taskmult", 2)):
             self.check(n_ranks, program, ["numbers.txt"], BAD_DATA,
-                       'numbers.txt, line 4: expected an integer, found "five"')
+                       "numbers.txt, line 4: expected an integer, found 'five'")
 
     def test_the_first_of_many_in_a_long_file(self):
         lines = [str(i) for i in range(300_000)]
@@ -36,17 +37,17 @@ class Failures(TaskCase):
         self.write("numbers.txt", "\r\n".join(lines))
         for n_ranks in (1, 2, 4):
             self.check(n_ranks, "taskadd", ["numbers.txt"], BAD_DATA,
-                       'numbers.txt, line 123456: expected an integer, found "bad123455"')
+                       "numbers.txt, line 123456: expected an integer, found 'bad123455'")
 
-    def test_zero_excuses_nothing(self):
+    def test_errors_after_a_zero(self):
         self.write("numbers.txt", "0\n" * 5000 + "1.5\n")
         self.check(2, "taskmult", ["numbers.txt"], BAD_DATA,
-                   'numbers.txt, line 5001: expected an integer, found "1.5"')
+                   "numbers.txt, line 5001: expected an integer, found '1.5'")
 
     def test_a_nul_byte(self):
         self.write("numbers.txt", b"1\n\x00\n")
         self.check(2, "taskadd", ["numbers.txt"], BAD_DATA,
-                   'numbers.txt, line 2: expected an integer, found "\\x00"')
+                   "numbers.txt, line 2: expected an integer, found '\\x00'")
 
     def test_no_integers(self):
         for contents in ("", "\n \n"):
@@ -58,22 +59,21 @@ class Failures(TaskCase):
     def test_a_missing_file(self):
         for n_ranks in (1, 3):
             self.check(n_ranks, "taskmult", ["--input", "numbers.txt"], IO_ERROR,
-                       "can't open numbers.txt: No such file or directory; "
-                       "expected a text file of integers")
+                       "cannot open input 'numbers.txt': No such file or directory")
 
     def test_a_directory(self):
         self.check(2, "taskadd", ["/"], IO_ERROR,
-                   "can't read /: Is a directory; expected a text file of integers")
+                   "cannot read input '/': Is a directory")
 
-    def test_an_output_nobody_can_write(self):
+    def test_unwritable_output(self):
         self.check(2, "taskadd", ["--output", "/nowhere/sum.txt"], IO_ERROR,
-                   "can't create /nowhere/sum.txt: No such file or directory")
+                   "cannot create '/nowhere/sum.txt': No such file or directory")
 
     def test_wrong_options(self):
-        self.check(2, "taskadd", ["--fast"], USAGE, "--fast is not an option; try --help")
+        self.check(2, "taskadd", ["--fast"], USAGE, "unknown option '--fast'; try '--help'")
 
     def test_a_gibibyte_of_digits(self):
-        """Refused long before it is read, and without the memory for it."""
+        """A huge integer is rejected early, without being read into memory."""
         os.mkfifo(self.path("numbers.txt"))
         sent = [0]
 
@@ -99,7 +99,7 @@ class Failures(TaskCase):
 
 class Cancelled(TaskCase):
     def test_leaves_nothing(self):
-        """Cancelled in the middle of its input."""
+        """Cancels the task while it is reading its input."""
         os.mkfifo(self.path("numbers.txt"))
         task = self.start(2, "taskmult", "numbers.txt")
         with open(self.path("numbers.txt"), "wb", buffering=0) as pipe:

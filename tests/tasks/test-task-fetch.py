@@ -1,4 +1,4 @@
-"""taskfetch: a line for each URL, whatever its server does; archives that are what they say; and the rest after a crash."""
+"""Tests taskfetch: result lines, misbehaving servers, WARC archives and resuming after a crash."""
 
 import collections
 import gzip
@@ -28,7 +28,7 @@ def sha256(data):
 
 
 def false_digests(headers, block):
-    """Those of a record's two digests that do not hold."""
+    """Returns the names of the record's digests that do not match."""
     parts = {"Block": block, "Payload": block.partition(b"\r\n\r\n")[2]}
     return [name for name, data in parts.items() if headers[f"WARC-{name}-Digest"] != "sha256:" + sha256(data)]
 
@@ -48,7 +48,7 @@ class FetchCase(TaskCase):
             return [json.loads(line) for line in file]
 
     def fetch(self, n_ranks, *arguments):
-        """The lines by their URLs, each of which has one."""
+        """Runs taskfetch and returns its result lines by URL. Checks that no URL has two."""
         self.succeed(n_ranks, "taskfetch", *arguments)
         lines = self.lines()
         by_url = {line["url"]: line for line in lines}
@@ -76,7 +76,7 @@ class Lines(FetchCase):
         done = self.run_task(1, "taskfetch", "--input", "-", text=f"{self.server.url}/page/1\n")
         self.assertIn("fetched 1 URL ", done.stdout)
 
-    def test_arguments_and_what_is_there_twice(self):
+    def test_duplicate_arguments(self):
         lines = self.fetch(2, f"{self.server.url}/a {self.server.url}/b", f"{self.server.url}/a")
         self.assertEqual(len(lines), 2)
         self.assertEqual(self.server.count("/a"), 1)
@@ -93,7 +93,7 @@ class Lines(FetchCase):
                          (self.server.url + "/a", 1, sha256(body_of("/a"))))
 
     def test_a_proxy(self):
-        """As the environment has it."""
+        """The proxy is taken from the environment."""
         QUICK_ENVIRONMENT["http_proxy"] = self.server.url
         try:
             line = self.fetch(1, "http://nowhere.invalid/a")["http://nowhere.invalid/a"]
@@ -103,7 +103,8 @@ class Lines(FetchCase):
 
     @unittest.skipUnless(shutil.which("openssl"), "there is no openssl to make a certificate with")
     def test_https_through_a_proxy(self):
-        """By HTTP/2, from a server that ends its connections now and then; and only from one that is vouched for."""
+        """Uses HTTP/2 with a server that periodically closes connections. The certificate must
+        be trusted."""
         urls = [f"https://{http2_proxy.HOST}/{i}" for i in range(300)]
         with http2_proxy.serve(self.path("server.pem")) as proxy, unittest.mock.patch.dict(QUICK_ENVIRONMENT, https_proxy=proxy):
             self.assertIn("certificate", self.fetch(1, urls[0])[urls[0]]["error"])
@@ -117,9 +118,9 @@ class OddServers(FetchCase):
     def test_each_is_a_line(self):
         expected = {
             "/reset": "[Rr]eset", "/stall": "too slow|timed out", "/trickle/1": "too slow|timed out", "/short": "end of response|transfer closed",
-            "/huge": "its body is longer than 1073741824 bytes", "/nonsense": "HTTP/0.9|[Uu]nsupported", "/headers": "eader",
-            "/loop/x": "it redirects more than 10 times", "/elsewhere/ftp://a/b": "it redirects to what is no http or https URL",
-            "/elsewhere/file:///etc/passwd": "it redirects to what is no http or https URL"}
+            "/huge": "the response body is larger than 1073741824 bytes", "/nonsense": "HTTP/0.9|[Uu]nsupported", "/headers": "eader",
+            "/loop/x": "more than 10 redirects", "/elsewhere/ftp://a/b": "not an http or https URL",
+            "/elsewhere/file:///etc/passwd": "not an http or https URL"}
         good = ["/a", "/long", "/chunked/x"]
         urls = [self.server.url + path for path in [*expected, *good]]
         lines = self.fetch(2, "--timeout", "2", "--retries", "0", "--per-host", "50", *urls)
@@ -129,7 +130,7 @@ class OddServers(FetchCase):
         self.assertEqual(lines[self.server.url + "/long"]["bytes"], 4)
         self.assertEqual(lines[self.server.url + "/chunked/x"]["sha256"], sha256(body_of("/chunked/x") * 500))
 
-    def test_nobody_there(self):
+    def test_unreachable_server(self):
         for url in ("http://127.0.0.1:1/", "http://nowhere.invalid/"):
             self.assertIn("error", self.fetch(1, "--retries", "0", url)[url])
 
@@ -138,12 +139,12 @@ class OddServers(FetchCase):
         urls = [f"{self.server.url}/bomb/{i}" for i in range(2)]
         lines = self.fetch(1, "--bodies", "--max-size", "100000000", *urls)
         for line in lines.values():
-            self.assertEqual(line["error"], "its body is longer than 100000000 bytes")
+            self.assertEqual(line["error"], "the response body is larger than 100000000 bytes")
         after_kib = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss
         self.assertLessEqual(after_kib, max(before_kib, 150 << 10))
 
-    def test_another_attempt(self):
-        """After as long as the server asks for, and as often as is allowed."""
+    def test_retries(self):
+        """Retries honor Retry-After and the --retries limit."""
         lines = self.fetch(1, "--retries", "1", self.server.url + "/busy/1", self.server.url + "/busy/2")
         self.assertEqual([(line["status"], line["retries"]) for _, line in sorted(lines.items())], [(200, 1), (503, 1)])
         times = [time for (_, path), time in zip(self.server.requests, self.server.times) if path == "/busy/1"]
@@ -157,17 +158,17 @@ class Politeness(FetchCase):
         self.assertEqual(self.server.most_at_once, 2)
 
     def test_robots(self):
-        """Those of where a redirect leads, too."""
+        """robots.txt also applies to redirect targets."""
         server = self.make_server(robots="User-agent: *\nDisallow: /private\nAllow: /private/not\n")
         paths = ["/a", "/private/a", "/private/not", "/to/private/b", "/a/../private/c"]
         lines = self.fetch(1, *[server.url + path for path in paths])
         self.assertEqual([lines[server.url + path].get("error") for path in paths],
-                         [None, "robots.txt asks not to fetch it", None, *["robots.txt asks not to fetch it"] * 2])
+                         [None, "disallowed by robots.txt", None, *["disallowed by robots.txt"] * 2])
         self.assertEqual((server.count("/private/a"), server.count("/private/b"), server.count("/robots.txt")), (0, 0, 1))
         lines = self.fetch(1, "--ignore-robots", *[server.url + path for path in paths])
         self.assertEqual([line["status"] for line in lines.values()], [200] * 5)
 
-    def test_resuming_tries_again_what_failed_and_drops_nothing(self):
+    def test_resume_retries_failures_and_keeps_other_lines(self):
         server = self.make_server(robots="User-agent: *\nDisallow: /private\n")
         other, answered, failed = (server.url + path for path in ("/other", "/a", "/private/a"))
         self.fetch(1, other, answered, failed)
@@ -180,7 +181,8 @@ class Politeness(FetchCase):
 
 class Archives(FetchCase):
     def records(self, name):
-        """(headers, block) of each record; every record is a gzip member of its own."""
+        """Yields (headers, block) for each record, and checks that each is a separate gzip
+        member."""
         with open(self.path(name), "rb") as file:
             data = file.read()
         while data:
@@ -196,7 +198,7 @@ class Archives(FetchCase):
             self.assertEqual(rest[length:], b"\r\n\r\n")
             yield headers, rest[:length]
 
-    def test_records_are_what_they_say(self):
+    def test_records_match_responses(self):
         bodies = {"/a": body_of("/a"), "/to/b": b"moved\n", "/b": body_of("/b"),
                   "/chunked/x": body_of("/chunked/x") * 500, "/zeros/5000000": bytes(5000000), "/zeros/0": b""}
         urls = [self.server.url + path for path in bodies if path != "/b"]
@@ -237,17 +239,18 @@ class Archives(FetchCase):
         self.assertEqual({each["warc-target-uri"]: each["http:status"] for each in responses}, statuses)
 
     def test_a_full_disk_ends_all_ranks(self):
-        """Full for one rank, while another has nothing to do. What was complete stays."""
+        """One rank hits the file size limit while the other is idle. Complete records are
+        preserved."""
         words = command(2, "taskfetch", "--bodies", "--per-host", "1", self.server.url + "/a", self.server.url + "/zeros/40000000")
         words[-6:-6] = ["sh", "-c", 'trap "" XFSZ; ulimit -f 32768; exec "$@"', "sh"]
         done = subprocess.run(words, cwd=self.directory.name, env=QUICK_ENVIRONMENT, text=True, capture_output=True, timeout=60)
         self.assertEqual(done.returncode, IO_ERROR, done.stderr)
-        self.assertIn("taskfetch: can't keep a body: File too large\n", done.stderr)
+        self.assertIn("taskfetch: cannot write a response body to a temporary file: File too large\n", done.stderr)
         kept = [headers["WARC-Target-URI"] for rank in range(2) for headers, _ in self.records(f"fetch-{rank}.warc.gz")
                 if headers["WARC-Type"] == "response"]
         self.assertEqual(kept, [self.server.url + "/a"])
 
-    def test_a_second_run_leaves_the_first_ones(self):
+    def test_archives_are_not_overwritten(self):
         for i in range(2):
             self.fetch(1, "--bodies", f"{self.server.url}/{i}")
         self.assertEqual(self.files(), ["fetch-0-2.warc.gz", "fetch-0.warc.gz", "fetch.jsonl"])
@@ -275,7 +278,7 @@ class Resuming(FetchCase):
         self.assertEqual(len(asked), len(urls) - len(done))
 
     def test_into_the_same_file(self):
-        """Its last line was cut off."""
+        """Resumes from a fetch.jsonl whose last line is truncated."""
         urls = [f"{self.server.url}/{i}" for i in range(3)]
         self.fetch(1, *urls[:2])
         with open(self.path("fetch.jsonl"), "a", encoding="utf-8") as file:
@@ -288,11 +291,11 @@ class Resuming(FetchCase):
         self.write("other", "{}\n")
         done = self.run_task(1, "taskfetch", "--resume", "other", "http://a/")
         self.assertEqual(done.returncode, BAD_DATA)
-        self.assertIn("other, line 1: expected a line that taskfetch wrote\n", done.stderr)
+        self.assertIn("other, line 1: cannot resume: this is not taskfetch output\n", done.stderr)
         self.assertEqual(self.files(), ["other"])
 
 
-class Mistakes(FetchCase):
+class InvalidInput(FetchCase):
     def check(self, arguments, status, message):
         before = self.files()
         done = self.run_task(2, "taskfetch", *arguments)
@@ -301,22 +304,22 @@ class Mistakes(FetchCase):
         self.assertEqual(self.files(), before)
 
     def test_lists(self):
-        for text, line, found in (("http://a/\n\nwww.example.org\n", 3, '"www.example.org"'),
-                                  ("ftp://a/\n", 1, '"ftp://a/"'), ("http://a b/\n", 1, '"http://a b/"'),
-                                  ("http://\n", 1, '"http://"'), ("http://a:99999/\n", 1, '"http://a:99999/"')):
+        for text, line, found in (("http://a/\n\nwww.example.org\n", 3, "www.example.org"),
+                                  ("ftp://a/\n", 1, "ftp://a/"), ("http://a b/\n", 1, "http://a b/"),
+                                  ("http://\n", 1, "http://"), ("http://a:99999/\n", 1, "http://a:99999/")):
             self.write("urls.txt", text)
             self.check(["--input", "urls.txt"], BAD_DATA,
-                       f"urls.txt, line {line}: expected an http or https URL, found {found}")
+                       f"urls.txt, line {line}: expected an http or https URL, found '{found}'")
         for text in ("", "# nothing\n\n"):
             self.write("urls.txt", text)
             self.check(["--input", "urls.txt"], BAD_DATA, "urls.txt, line 1: expected at least one URL, found none")
 
     def test_options(self):
-        self.check([], USAGE, "nothing to fetch: name URLs, or a file of them with --input")
-        self.check(["--head", "--bodies", "http://a/"], USAGE, "an answer to HEAD has no body: leave out --head or --bodies")
-        self.check(["file:///etc/passwd"], BAD_DATA, 'expected an http or https URL, found "file:///etc/passwd"')
+        self.check([], USAGE, "no URLs given; pass them as arguments or in a file with '--input'")
+        self.check(["--head", "--bodies", "http://a/"], USAGE, "cannot use '--head' with '--bodies': a response to HEAD has no body")
+        self.check(["file:///etc/passwd"], BAD_DATA, "expected an http or https URL, found 'file:///etc/passwd'")
         self.check(["--input", "nowhere.txt"], IO_ERROR,
-                   "can't read nowhere.txt: No such file or directory; expected a text file of URLs")
+                   "cannot read input 'nowhere.txt': No such file or directory")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""taskping measures every pair and every collective, and its files say the same as what it prints."""
+"""Checks that taskping measures every pair and collective, and that its files match its output."""
 
 import json
 import unittest
@@ -27,7 +27,7 @@ class Ping(TaskCase):
         self.assertIn("\n@infinity summary measured 3 pairs of ranks in ", text)
 
     def test_json_is_all_that_is_printed(self):
-        """In rounds, as with many ranks, one of which has no partner in each."""
+        """Seven ranks use the round-robin schedule, with one rank idle in each round."""
         text = self.succeed(7, "taskping", "--json")
         self.assertEqual(text, self.read("ping.json"))
         self.check(7, json.loads(text))
@@ -36,8 +36,8 @@ class Ping(TaskCase):
         self.check(1, json.loads(self.succeed(1, "taskping", "--json")))
 
     def test_wrong_arguments(self):
-        for word, message in (("--fast", "--fast is not an option; try --help"),
-                              ("oak", "oak: no argument is expected; try --help")):
+        for word, message in (("--fast", "unknown option '--fast'; try '--help'"),
+                              ("oak", "unexpected argument 'oak'; try '--help'")):
             done = self.run_task(2, "taskping", word)
             self.assertEqual(done.returncode, 2)
             self.assertIn(f"taskping: {message}\n", done.stderr)

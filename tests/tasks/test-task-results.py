@@ -1,4 +1,4 @@
-"""The sums and products of any number of ranks are those of Python's own integers."""
+"""Compares sums and products on various numbers of ranks with Python's integer arithmetic."""
 
 import math
 import random
@@ -17,13 +17,13 @@ def mix(word):
 
 
 def generated(seed, n):
-    """What --generate has promised to give for ever."""
+    """The reference implementation of --generate. Its sequence must never change."""
     words = (mix((mix(seed) + (i + 1) * 0x9E3779B97F4A7C15) & MASK) for i in range(n))
     return [word - (1 << 64) if word >> 63 else word for word in words]
 
 
 def mixed_integers(n):
-    """Of 1 to 120 digits, most of them short, and now and then a very long one."""
+    """Returns integers of 1 to 120 digits, mostly short, plus one very long one."""
     source = random.Random(7)
     integers = []
     for _ in range(n):
@@ -34,7 +34,7 @@ def mixed_integers(n):
 
 
 def as_text(integers):
-    """With every kind of white space, signs and zeros in front."""
+    """Formats the integers with varied white space, signs and leading zeros."""
     source = random.Random(8)
     pieces = []
     for integer in integers:
@@ -47,7 +47,7 @@ def as_text(integers):
 
 class Results(TaskCase):
     def check(self, integers, text, ranks, product=None):
-        """`product`, as text, spares Python the slowest part where it is known."""
+        """Pass `product` as text, if known, to skip Python's slow computation of it."""
         self.write("numbers.txt", text)
         total = f"{sum(integers)}\n"
         product = f"{product or math.prod(integers)}\n"
@@ -86,7 +86,7 @@ class Results(TaskCase):
         self.check(integers, "\n".join(map(str, integers)), (3,))
 
     def test_product_is_a_power_of_ten(self):
-        """All digits but one are zeros, where rounding would show."""
+        """Rounding errors would show in the long run of zeros."""
         self.check([10**50] * 3000, f"{10**50}\n" * 3000, (1, 2, 3, 4), "1" + "0" * 150_000)
 
     def test_product_is_all_nines(self):

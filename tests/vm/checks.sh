@@ -1,8 +1,8 @@
 #!/bin/bash
-# What the tests that run in a machine share.
+# Helpers for the tests that run in a virtual machine.
 
 n=0
-# check NAME COMMAND…: one line of the report.
+# check NAME COMMAND…: runs COMMAND and prints one TAP result.
 check() {
   local name=$1
   n=$((n + 1))
@@ -15,7 +15,7 @@ check() {
   fi
 }
 
-# wait_for SECONDS COMMAND…: until it succeeds.
+# wait_for SECONDS COMMAND…: retries COMMAND until it succeeds or the timeout expires.
 wait_for() {
   local end=$((SECONDS + $1))
   shift

@@ -1,4 +1,4 @@
-# what a container refuses by default; .ci/run has the demonstration run in it too
+# Refuses what a container refuses by default. .ci/run also runs the demo under it.
 refuse_namespaces = executable('refuse-namespaces', 'refuse-namespaces.c',
   dependencies: seccomp_dep)
 test('refused', find_program('test-refused.sh'), args: [refuse_namespaces, infinity_exe],
@@ -6,12 +6,12 @@ test('refused', find_program('test-refused.sh'), args: [refuse_namespaces, infin
 test('advice', find_program('test-advice.sh'), args: [refuse_namespaces, infinity_exe],
   suite: 'lab', env: test_env, depends: grid_programs)
 
-# A machine boots for it; the first time, its disk has to be made.
+# This test boots a virtual machine. The first run also has to build its disk image.
 test('service', find_program('test-service.sh'), args: meson.project_build_root(),
   suite: ['vm', 'long'], protocol: 'tap', env: test_env, timeout: 300, priority: 2,
   depends: [infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, grid_payload])
 
-# These try what `./dev package --image` has made, and are skipped without it.
+# These test the output of `./dev package --image`, and are skipped without it.
 test('package', find_program('test-package.sh'), args: meson.project_build_root() / 'package',
   suite: 'slow', protocol: 'tap', timeout: 900)
 test('image', find_program('test-image.py'), args: meson.project_build_root(),

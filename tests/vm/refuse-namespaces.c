@@ -1,6 +1,7 @@
-/* refuse-namespaces PROGRAM [ARGUMENT…]: runs it as a container does by default, where new
- * namespaces and mounts are refused (Docker's seccomp profile, for containers without
- * CAP_SYS_ADMIN). */
+/* usage: refuse-namespaces PROGRAM [ARGUMENT…]
+ *
+ * Runs PROGRAM with new namespaces and mounts refused, as Docker's default seccomp profile does
+ * for containers without CAP_SYS_ADMIN. */
 
 #include <errno.h>
 #include <sched.h>
@@ -36,10 +37,11 @@ main (int argc, char **argv)
   for (size_t i = 0; i < sizeof namespaces / sizeof *namespaces && result == 0; i++)
     result = seccomp_rule_add (filter, SCMP_ACT_ERRNO (EPERM), SCMP_SYS (clone), 1,
                                SCMP_A0 (SCMP_CMP_MASKED_EQ, namespaces[i], namespaces[i]));
-  /* Its flags are in memory, where no filter sees them; the C library then takes clone(). */
+  /* A filter cannot inspect the flags of clone3(). ENOSYS makes the C library fall back to
+   * clone(). */
   if (result == 0)
     result = seccomp_rule_add (filter, SCMP_ACT_ERRNO (ENOSYS), SCMP_SYS (clone3), 0);
-  /* Root may keep set-user-ID programs, such as sudo, as a container does. */
+  /* For root, keep set-user-ID programs such as sudo working, as they do in a container. */
   if (result == 0 && geteuid () == 0)
     result = seccomp_attr_set (filter, SCMP_FLTATR_CTL_NNP, 0);
   if (result == 0)

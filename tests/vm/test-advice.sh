@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
-# test-advice.sh REFUSE-NAMESPACES INFINITY: on a machine that looks like Ubuntu or a container, and refuses namespaces,
-# ./dev, a lab and a node each name what helps there.
+# usage: test-advice.sh REFUSE-NAMESPACES INFINITY
+#
+# Simulates Ubuntu and a container that refuse namespaces, and checks that ./dev, the lab and the
+# node each suggest the right fix.
 set -euo pipefail
 refuse=$(readlink -f "$1") infinity=$(readlink -f "$2")
 probe=$(dirname "$(readlink -f "$0")")/../../lab/vm/namespaces.sh
 
-# with_file FILE COMMAND…: runs it where FILE, which holds "1", is the only hint of why namespaces are refused.
+# with_file FILE COMMAND…: runs COMMAND with namespaces refused. FILE contains "1" and is the only
+# clue to the cause.
 with_file() {
   local mounts=() entry
   for entry in /*; do
@@ -17,17 +20,17 @@ with_file() {
     --ro-bind-data 3 "$1" "$refuse" "${@:2}" 2>&1 3<<<1 || true
 }
 
-# advises FILE ADVICE COMMAND…
+# advises FILE ADVICE COMMAND…: fails unless COMMAND prints ADVICE.
 advises() {
-  local said
-  said=$(with_file "$1" "${@:3}")
-  [[ $said == *"$2"* ]] || {
-    printf 'with %s, "%s" says: %s\n' "$1" "${*:3}" "$said"
+  local output
+  output=$(with_file "$1" "${@:3}")
+  [[ $output == *"$2"* ]] || {
+    printf 'with %s, "%s" says: %s\n' "$1" "${*:3}" "$output"
     exit 1
   }
 }
 
-# all_advise FILE ADVICE
+# all_advise FILE ADVICE: checks every command that should print ADVICE.
 all_advise() {
   # shellcheck disable=SC2016 # for the inner shell
   local in_grid=(sh -c '"$0" grid create lab >/dev/null && "$0" "$@"' "$infinity")

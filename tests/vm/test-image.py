@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Two containers and a lab host are one grid and run a job.
+"""Forms a grid from two containers and a lab host, and runs a job on it.
 
 usage: test-image.py BUILD
 
-It needs root, for a cable from this machine to the lab host, and a Docker engine on this machine. The containers are behind
-Docker's NAT, so the lab host reaches them only by their published ports. It leaves the image loaded.
-"""
+The test needs a local Docker engine, and root to create a veth pair to the lab host. The
+containers are behind Docker's NAT, so the lab host reaches them only through their published
+ports. The image stays loaded afterwards."""
 
 import contextlib
 import json
@@ -20,20 +20,20 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
 from lab_grid import Lab, run
 
 SKIPPED = 77
-PATIENCE_S = 120
+TIMEOUT_S = 120
 MIB = 1 << 20
 
 
 def wait_for(condition):
-    end = time.monotonic() + PATIENCE_S
+    end = time.monotonic() + TIMEOUT_S
     while not condition():
         assert time.monotonic() < end
         time.sleep(0.2)
 
 
 def wait_for_hosts(infinity):
-    """The peers by name, once that node knows three with a free slot."""
-    end = time.monotonic() + PATIENCE_S
+    """Waits until the node sees three hosts with a free slot, and returns the peers by name."""
+    end = time.monotonic() + TIMEOUT_S
     while True:
         peers = json.loads(run([*infinity, "peers", "--json"]))
         if sum(peer["state"] in ("self", "alive") and peer["slots-free"] > 0 for peer in peers) == 3:
@@ -43,7 +43,7 @@ def wait_for_hosts(infinity):
 
 
 def start_container(lab, name, port, token):
-    """The command of docs/packaging.md."""
+    """Starts a container with the documented `docker run` command."""
     defaults = pathlib.Path(lab.directory, name)
     defaults.write_text(f"[node]\nport={port}\n")
     run(["docker", "run", "-d", "--name", name, "--hostname", name, "--security-opt", "seccomp=unconfined",
@@ -60,7 +60,8 @@ def test(lab, cleanup):
     lab.on("oak", "sh", "-ec", "ip address flush eth0; ip address add 198.18.78.2/30 dev eth1; ip link set eth1 up")
     oak = lab.command("oak", lab.infinity)
     run([*oak, "grid", "create", "lab"])
-    # A new interface takes a moment to run, and an invite names the addresses that the node has by then.
+    # A new interface takes a moment to come up, and an invite lists only the addresses that the
+    # node already has.
     wait_for(lambda: "198.18.78.2" in run([*oak, "peers"]))
     token = run([*oak, "grid", "invite", "--uses", "2"]).strip()
     first, second = f"{cable}-first", f"{cable}-second"
@@ -81,7 +82,7 @@ def test(lab, cleanup):
 
     add_on_all(1)
 
-    # An update: another container on the same volume is the same member.
+    # Simulate an update: a new container on the same volume is the same member.
     run(["docker", "stop", first])
     run(["docker", "rm", first])
     start_container(lab, first, 7848, "")

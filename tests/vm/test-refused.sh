@@ -1,5 +1,7 @@
 #!/usr/bin/env bash
-# test-refused.sh REFUSE-NAMESPACES INFINITY: where namespaces are refused, ./dev and a lab say so, and name the same way out.
+# usage: test-refused.sh REFUSE-NAMESPACES INFINITY
+#
+# Checks that ./dev and the lab both detect refused namespaces and suggest the same fix.
 set -euo pipefail
 refuse=$1 infinity=$2
 
@@ -11,7 +13,7 @@ if message=$("$refuse" "$infinity" lab start --name "refused-$$" --hosts 1 2>&1)
   echo "a lab started without namespaces"
   exit 1
 fi
-[[ $message == *"this machine does not let users make namespaces"* && $message == *"$remedy" ]] || {
+[[ $message == *"does not allow unprivileged user namespaces"* && $message == *"$remedy" ]] || {
   printf 'the lab says: %s\n./dev says: %s\n' "$message" "$remedy"
   exit 1
 }

@@ -1,5 +1,7 @@
 #!/bin/bash
-# test-service.sh BUILD: what only exists under systemd, in a machine that has it. Called outside, it boots one for itself.
+# usage: test-service.sh BUILD
+#
+# Tests the behavior that needs systemd. When called outside a virtual machine, it boots one.
 # shellcheck disable=SC2317 # check and wait_for call them
 set -u
 here=$(dirname "$(readlink -f "$0")")
@@ -33,7 +35,7 @@ starts() {
   systemctl --user enable --now infinityd && wait_for 60 infinity status
 }
 
-comes_back() {
+restarts() {
   local pid
   pid=$(main_pid)
   is_another() { [ "$(main_pid)" != 0 ] && [ "$(main_pid)" != "$pid" ]; }
@@ -42,8 +44,8 @@ comes_back() {
 
 has_control_groups() { ! infinity status 2>&1 | grep 'cgroups is missing'; }
 
-# The kernel ends it, not the watch that does so where there are no control groups.
-is_held_to_memory() {
+# The kernel must kill the job, not the memory monitor that is used without control groups.
+enforces_memory_limit() {
   local log
   log=$(infinity run --memory 200M "$build/tests/system/grid-payload" allocate 2>&1)
   [[ $log == *"over its memory limit"* ]] || {
@@ -53,7 +55,7 @@ is_held_to_memory() {
   sudo dmesg | grep -q 'Memory cgroup out of memory: Killed process .*(grid-payload)'
 }
 
-# Somebody logs in, starts the node, and logs out again.
+# A user logs in, starts the node and logs out again.
 outlives_login() {
   as_guest() {
     sudo systemd-run --quiet --collect --pipe --wait --property User=guest --property PAMName=login "$@"
@@ -64,7 +66,8 @@ outlives_login() {
   pgrep --uid guest infinityd >/dev/null
 }
 
-# The machine has one processor. While a program of the owner's gets 2 s of it, a job that computes gets 5 % at most.
+# The machine has one CPU. While the owner's program uses 2 s of it, a busy job may use at most 5%
+# of that.
 yields_to_owner() {
   local job rank before taken
   ticks() { awk '{print $14 + $15}' "/proc/$rank/stat"; }
@@ -84,8 +87,8 @@ yields_to_owner() {
 echo 1..6
 install_unit
 check "the user's service starts" starts
-check "it is started again after a crash" comes_back
+check "it restarts after a crash" restarts
 check "it has control groups for its jobs" has_control_groups
-check "the kernel holds a job to its memory" is_held_to_memory
-check "a job gets the processor when nobody else wants it" yields_to_owner
-check "it goes on when its user has logged out" outlives_login
+check "the kernel enforces a job's memory limit" enforces_memory_limit
+check "a job yields the CPU to the owner's programs" yields_to_owner
+check "it keeps running after its user logs out" outlives_login

@@ -8,9 +8,8 @@
 #define PREFIX "org.infinitygrid."
 #define N_INTERFACES 10
 
-/* The contract of infinityd as the XML has it, and nothing behind it: what a test does not say is
- * answered with nothing, empty or zero. It is told properties and answers in the text form of
- * GVariant, and keeps what it was asked. */
+/* A mock infinityd that implements the D-Bus interfaces from the XML file. Tests set its
+ * properties and replies, and anything unset is empty or zero. It records all calls. */
 struct _InfDesktopNode
 {
   GDBusServer *server;
@@ -19,7 +18,7 @@ struct _InfDesktopNode
   GHashTable *answers;    /* "Host1.ListLeases" to GVariant, a tuple */
   GHashTable *pages;      /* "Host1.ListPastLeases" to GVariant, an array */
   GHashTable *failures;   /* method to message */
-  GHashTable *refusals;   /* those of the failures that are Refused, the others are Denied */
+  GHashTable *refusals;   /* failures reported as Refused; others are Denied */
   GHashTable *held; /* method to what was called last, NULL before: answered later, if at all */
   GPtrArray *calls;
   InfDesktopNodeHook hook;
@@ -95,8 +94,7 @@ make_empty_answer (const GDBusMethodInfo *method)
   return g_variant_builder_end (&builder);
 }
 
-/* @arguments: an offset and a limit
- * Returns: (transfer floating) (nullable): those of an answer that are asked for */
+/* Returns (transfer floating) the page selected by the offset and limit in @arguments, or %NULL. */
 static GVariant *
 take_page (InfDesktopNode *node, const char *method, GVariant *arguments)
 {
@@ -186,9 +184,8 @@ on_new_connection (GDBusServer *server, GDBusConnection *connection, gpointer us
 
 /**
  * inf_desktop_node_new:
- * @state_dir: an existing directory
  *
- * Returns: (transfer full): what answers there
+ * Starts a mock node that listens in the existing directory @state_dir.
  */
 InfDesktopNode *
 inf_desktop_node_new (const char *state_dir)
@@ -199,7 +196,7 @@ inf_desktop_node_new (const char *state_dir)
   g_autofree char *address = g_strconcat ("unix:path=", path, NULL);
   g_autoptr (GError) error = NULL;
 
-  /* errors have to have their names before one is sent */
+  /* Register the D-Bus error names before any error is sent. */
   (void)INF_ERROR;
   node->connections = g_ptr_array_new_with_free_func (g_object_unref);
   node->calls = g_ptr_array_new_with_free_func (g_free);
@@ -221,7 +218,7 @@ inf_desktop_node_new (const char *state_dir)
   return node;
 }
 
-/* Nobody listens any more, and who was connected is not. */
+/* Stops listening and closes all connections. */
 void
 inf_desktop_node_free (InfDesktopNode *node)
 {
@@ -245,7 +242,7 @@ inf_desktop_node_is_connected (InfDesktopNode *node)
   return node->connections->len > 0;
 }
 
-/* Returns: (nullable): the first call that begins like @beginning, such as "Host1.Pause ('time'" */
+/* Returns the first call that starts with @beginning, such as "Host1.Pause ('time'", or %NULL. */
 const char *
 inf_desktop_node_find_call (InfDesktopNode *node, const char *beginning)
 {
@@ -255,7 +252,7 @@ inf_desktop_node_find_call (InfDesktopNode *node, const char *beginning)
   return NULL;
 }
 
-/* Returns: (nullable): the last such call, where each takes the place of the one before */
+/* Like inf_desktop_node_find_call(), but returns the last match. */
 const char *
 inf_desktop_node_find_last_call (InfDesktopNode *node, const char *beginning)
 {
@@ -283,8 +280,8 @@ emit_on (InfDesktopNode *node, const char *interface, const char *signal, GVaria
 
 /**
  * inf_desktop_node_set:
- * @property: such as "Node1.State"
- * @value: its value now, in the text form of GVariant; who is connected is told
+ *
+ * Sets a property such as "Node1.State" and notifies clients. @value is in GVariant text format.
  */
 void
 inf_desktop_node_set (InfDesktopNode *node, const char *property, const char *value)
@@ -301,7 +298,7 @@ inf_desktop_node_set (InfDesktopNode *node, const char *property, const char *va
            g_variant_new ("(sa{sv}as)", interface, &changed, NULL));
 }
 
-/* @answer: a tuple, taken when floating */
+/* Sets the reply to @method. A floating tuple is consumed. */
 void
 inf_desktop_node_answer (InfDesktopNode *node, const char *method, GVariant *answer)
 {
@@ -310,14 +307,14 @@ inf_desktop_node_answer (InfDesktopNode *node, const char *method, GVariant *ans
   g_hash_table_insert (node->answers, g_strdup (method), g_variant_take_ref (answer));
 }
 
-/* @items: an array, taken when floating, of which @method answers as many as it is asked for */
+/* Makes @method reply with pages of the array @items, which is consumed if floating. */
 void
 inf_desktop_node_answer_pages (InfDesktopNode *node, const char *method, GVariant *items)
 {
   g_hash_table_insert (node->pages, g_strdup (method), g_variant_take_ref (items));
 }
 
-/* @message: (nullable): what it fails with from now on; %NULL: it works again */
+/* Makes @method fail with @message, or succeed again if @message is %NULL. */
 void
 inf_desktop_node_fail (InfDesktopNode *node, const char *method, const char *message)
 {
@@ -327,7 +324,7 @@ inf_desktop_node_fail (InfDesktopNode *node, const char *method, const char *mes
     g_hash_table_remove (node->failures, method);
 }
 
-/* From now on @method is refused, for a reason that asking otherwise may overcome. */
+/* Makes @method fail with the Refused error. */
 void
 inf_desktop_node_refuse (InfDesktopNode *node, const char *method, const char *message)
 {
@@ -335,14 +332,14 @@ inf_desktop_node_refuse (InfDesktopNode *node, const char *method, const char *m
   inf_desktop_node_fail (node, method, message);
 }
 
-/* From now on @method takes longer than any test waits. */
+/* Makes calls to @method hang without a reply. */
 void
 inf_desktop_node_hold (InfDesktopNode *node, const char *method)
 {
   g_hash_table_insert (node->held, g_strdup (method), NULL);
 }
 
-/* The last call of @method, which was held, is cancelled. */
+/* Fails the last hanging call to @method as cancelled. */
 void
 inf_desktop_node_cancel_held (InfDesktopNode *node, const char *method)
 {
@@ -354,7 +351,7 @@ inf_desktop_node_cancel_held (InfDesktopNode *node, const char *method)
   g_hash_table_remove (node->held, method);
 }
 
-/* @signal: such as "Host1.LeaseChanged"; @arguments: a tuple, taken */
+/* Emits a signal such as "Host1.LeaseChanged". Consumes the tuple @arguments. */
 void
 inf_desktop_node_emit (InfDesktopNode *node, const char *signal, GVariant *arguments)
 {
@@ -371,7 +368,7 @@ inf_desktop_node_set_hook (InfDesktopNode *node, InfDesktopNodeHook hook, gpoint
   node->hook_data = user_data;
 }
 
-/* What was called and waits for its turn must not find this node any more. */
+/* Prevents queued calls from reaching the node after it is freed. */
 static void
 forget (GDBusConnection *connection)
 {

@@ -7,7 +7,7 @@ typedef struct _InfDesktopNode InfDesktopNode;
 /**
  * InfDesktopNodeHook:
  *
- * Called when @method was, before it is answered; it may set other answers and properties.
+ * Called before the reply to @method is sent. It may change replies and properties.
  */
 typedef void (*InfDesktopNodeHook) (InfDesktopNode *node, const char *method, GVariant *arguments,
                                     gpointer user_data);

@@ -13,7 +13,7 @@
 /**
  * inf_gui_test_init:
  *
- * As gtk_test_init(), with the widgets known. Nothing moves, so that what is seen is what there is.
+ * Like gtk_test_init(), but also registers the widgets and disables animations.
  */
 void
 inf_gui_test_init (int *argc, char ***argv)
@@ -33,7 +33,7 @@ wake (gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
-/* Returns: whether there is time left */
+/* Iterates the main loop. Returns %FALSE once the deadline has passed. */
 gboolean
 inf_gui_test_iterate (gint64 deadline_us)
 {
@@ -44,7 +44,7 @@ inf_gui_test_iterate (gint64 deadline_us)
   return g_get_monotonic_time () < deadline_us;
 }
 
-/* Returns: (transfer full): a directory for a node's state, and makes it this process's */
+/* Creates a state directory for this process and returns its path (transfer full). */
 char *
 inf_gui_test_make_dir (void)
 {
@@ -56,7 +56,7 @@ inf_gui_test_make_dir (void)
   return dir;
 }
 
-/* @dir: (transfer full) */
+/* Removes @dir and frees the string. */
 void
 inf_gui_test_remove_dir (char *dir)
 {
@@ -64,7 +64,7 @@ inf_gui_test_remove_dir (char *dir)
   g_free (dir);
 }
 
-/* What a person reads on @widget: a label, a title. */
+/* Returns whether the label, title or tooltip of @widget contains @text. */
 static gboolean
 says (GtkWidget *widget, const char *text)
 {
@@ -88,11 +88,9 @@ says (GtkWidget *widget, const char *text)
 
 /**
  * inf_gui_test_find:
- * @root: where to look
- * @type: what kind of widget
- * @text: (nullable): part of what it says; a mnemonic's underline belongs to it
+ * @text: (nullable): part of the widget's text, including any mnemonic underscore
  *
- * Returns: (transfer none) (nullable): the first that can be seen
+ * Returns: (transfer none) (nullable): the first visible widget of type @type in @root that matches
  */
 GtkWidget *
 inf_gui_test_find (GtkWidget *root, GType type, const char *text)
@@ -113,14 +111,14 @@ inf_gui_test_find (GtkWidget *root, GType type, const char *text)
   return NULL;
 }
 
-/* Returns: whether a label below @root that can be seen has @text */
+/* Returns whether a visible label in @root contains @text. */
 gboolean
 inf_gui_test_shows (GtkWidget *root, const char *text)
 {
   return inf_gui_test_find (root, GTK_TYPE_LABEL, text) != NULL;
 }
 
-/* @label: of a button, with its mnemonic's underline, or its tooltip */
+/* Clicks the button whose label (with its mnemonic underscore) or tooltip contains @label. */
 void
 inf_gui_test_click (GtkWidget *root, const char *label)
 {
@@ -133,7 +131,7 @@ inf_gui_test_click (GtkWidget *root, const char *label)
   g_signal_emit_by_name (button, "clicked");
 }
 
-/* @title: of an entry row */
+/* Sets the text of the entry row whose title contains @title. */
 void
 inf_gui_test_type (GtkWidget *root, const char *title, const char *text)
 {
@@ -153,7 +151,7 @@ count_frame (GtkWidget *widget, GdkFrameClock *clock, gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
-/* Lets @widget be laid out and drawn with what it has been told. */
+/* Waits until pending changes to @widget are laid out and drawn. */
 void
 inf_gui_test_settle (GtkWidget *widget)
 {
@@ -166,8 +164,8 @@ inf_gui_test_settle (GtkWidget *widget)
 
 /**
  * inf_gui_test_screenshot:
- * @window: a mapped window
- * @name: of the file in `screenshots` of the build tree, without its ending
+ *
+ * Saves a mapped window as `screenshots/NAME.png` in the build tree.
  */
 void
 inf_gui_test_screenshot (GtkWindow *window, const char *name)
@@ -210,7 +208,7 @@ resize (GtkWindow *window, int width, int height)
   inf_gui_test_settle (GTK_WIDGET (window));
 }
 
-/* What turns where nobody sees it costs sixty frames a second. */
+/* Fails if a hidden spinner is running, because it would cost 60 frames per second. */
 static void
 check_unseen (GtkWidget *widget)
 {
@@ -223,11 +221,9 @@ check_unseen (GtkWidget *widget)
 
 /**
  * inf_gui_test_screenshots:
- * @window: a mapped window that may be made narrow
- * @name: of the screen and its state
  *
- * Takes it light, dark, 360 pixels wide, and with text half as large again. Nothing may be busy
- * out of sight.
+ * Takes screenshots of a mapped window in light and dark mode, at 360 px, and with 150% text. Also
+ * checks that no hidden widget is animating.
  */
 void
 inf_gui_test_screenshots (GtkWindow *window, const char *name)
@@ -247,7 +243,7 @@ inf_gui_test_screenshots (GtkWindow *window, const char *name)
   adw_style_manager_set_color_scheme (style, ADW_COLOR_SCHEME_FORCE_DARK);
   shoot (window, name, "dark");
   adw_style_manager_set_color_scheme (style, ADW_COLOR_SCHEME_FORCE_LIGHT);
-  /* a question is as high as it has to be */
+  /* Message dialogs keep their natural height. */
   resize (window, NARROW_WIDTH, gtk_window_get_resizable (window) ? NARROW_HEIGHT : -1);
   inf_gui_test_settle (GTK_WIDGET (window));
   shoot (window, name, "narrow");

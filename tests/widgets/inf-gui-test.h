@@ -5,7 +5,7 @@
 /**
  * INF_GUI_WAIT:
  *
- * Lets the app work until the condition holds, and fails the test when it does not for long.
+ * Runs the main loop until the condition is true. Fails the test on timeout.
  */
 #define INF_GUI_WAIT(condition)                                                                    \
   G_STMT_START                                                                                     \

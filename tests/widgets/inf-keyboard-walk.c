@@ -10,7 +10,7 @@ has_ancestor (GtkWidget *widget, GType type)
   return gtk_widget_get_ancestor (widget, type) != NULL;
 }
 
-/* The arrow keys choose there, and what is chosen changes the screen. */
+/* Returns whether arrow keys in @list change the selection, and with it the page. */
 static gboolean
 chooses (GtkWidget *list)
 {
@@ -18,17 +18,17 @@ chooses (GtkWidget *list)
          && gtk_list_box_get_selection_mode (GTK_LIST_BOX (list)) == GTK_SELECTION_BROWSE;
 }
 
-/* What a mouse would be used on, and what has no other way to it. */
+/* Returns whether @widget is a control that must be reachable by keyboard. */
 static gboolean
 is_control (GtkWidget *widget)
 {
   if (GTK_IS_WINDOW_CONTROLS (widget) || has_ancestor (widget, GTK_TYPE_WINDOW_CONTROLS))
-    return FALSE; /* the desktop's keys do that */
+    return FALSE; /* Window controls have desktop shortcuts. */
   if (GTK_IS_LIST_BOX_ROW (widget) && chooses (gtk_widget_get_parent (widget)))
     return gtk_list_box_row_is_selected (GTK_LIST_BOX_ROW (widget));
   if (GTK_IS_LIST_BOX_ROW (widget))
     return gtk_list_box_row_get_activatable (GTK_LIST_BOX_ROW (widget));
-  /* the buttons of these are what the arrow keys do */
+  /* Arrow keys replace the buttons inside these widgets. */
   if (has_ancestor (widget, GTK_TYPE_SPIN_BUTTON) || has_ancestor (widget, GTK_TYPE_COLUMN_VIEW))
     return FALSE;
   return GTK_IS_BUTTON (widget) || GTK_IS_SWITCH (widget) || GTK_IS_TEXT (widget);
@@ -55,14 +55,14 @@ get_focused_row (GtkWidget *root)
   return focus ? gtk_widget_get_ancestor (focus, GTK_TYPE_LIST_BOX_ROW) : NULL;
 }
 
-/* The arrow keys go from row to row, and Tab to what is in one. */
+/* Visits a list's rows with the arrow keys, and the controls in each row with Tab. */
 static void
 go_down (GtkWidget *root, GHashTable *lists, GHashTable *reached)
 {
   GtkWidget *first = get_focused_row (root);
   GtkWidget *row = first;
 
-  /* once for each list, as Tab has to lead out of it */
+  /* Visit each list only once, so that Tab can leave it. */
   if (!first || chooses (gtk_widget_get_parent (first))
       || !g_hash_table_add (lists, gtk_widget_get_parent (first)))
     return;
@@ -83,7 +83,7 @@ go_down (GtkWidget *root, GHashTable *lists, GHashTable *reached)
   gtk_widget_grab_focus (first);
 }
 
-/* Since libadwaita 1.7, Tab leads to one button of a view switcher, and arrows to the others. */
+/* Since libadwaita 1.7, a view switcher is one tab stop and arrow keys reach its other buttons. */
 static void
 go_sideways (GtkWidget *root, GHashTable *reached)
 {
@@ -98,7 +98,7 @@ go_sideways (GtkWidget *root, GHashTable *reached)
     }
 }
 
-/* Returns: (transfer full): all that have had the focus once */
+/* Returns (transfer full) the set of widgets that received the focus. */
 static GHashTable *
 walk_with_keys (GtkWidget *root)
 {
@@ -115,7 +115,7 @@ walk_with_keys (GtkWidget *root)
   return reached;
 }
 
-/* What has the focus may be a part of it. */
+/* A control also counts as reached if one of its descendants had the focus. */
 static gboolean
 is_reached (GtkWidget *control, GHashTable *reached)
 {
@@ -131,10 +131,9 @@ is_reached (GtkWidget *control, GHashTable *reached)
 
 /**
  * inf_keyboard_walk_check:
- * @root: a window that is shown
- * @screen: what it shows, for the message
  *
- * Fails the test where a control that can be seen is not reached with Tab and the arrow keys.
+ * Fails the test if a visible control in @root cannot be reached with Tab and the arrow keys.
+ * @screen names the page in the error message.
  */
 void
 inf_keyboard_walk_check (GtkWidget *root, const char *screen)

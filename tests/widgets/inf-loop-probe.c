@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-/* How long an app's main loop is busy at a time, for the benchmarks. */
+/* Measures frame times and main loop stalls for the benchmarks. */
 
 #define N_SCROLL_FRAMES 600
 #define STEP_PX 60
@@ -13,7 +13,7 @@ typedef struct
 {
   InfLoopProbeFunc func;
   gpointer user_data;
-  GtkAdjustment *adjustment; /* (nullable): what is scrolled */
+  GtkAdjustment *adjustment; /* the adjustment to scroll, or NULL */
   gint64 first_us;
   gint64 last_us;
   gint64 began_us;
@@ -96,13 +96,12 @@ measure (GtkWidget *window, Probe *probe)
 /**
  * inf_loop_probe_scroll:
  * @window: a mapped window
- * @list: something in it that scrolls
- * @func: (nullable): what happens meanwhile
- * @user_data: for @func
+ * @list: a scrollable widget in it
+ * @func: (nullable): called for every frame
  *
- * Scrolls through a list as fast as frames come.
+ * Scrolls @list by one step per frame.
  *
- * Returns: how long the frames took, each from before its first to after its last phase
+ * Returns: the frame times, measured across all frame clock phases
  */
 InfFrameTimes
 inf_loop_probe_scroll (GtkWidget *window, GtkWidget *list, InfLoopProbeFunc func,
@@ -114,7 +113,7 @@ inf_loop_probe_scroll (GtkWidget *window, GtkWidget *list, InfLoopProbeFunc func
   return measure (window, &probe);
 }
 
-/* As inf_loop_probe_scroll(), of @n_frames frames in which only @func does something. */
+/* Like inf_loop_probe_scroll(), but runs @func for @n_frames frames without scrolling. */
 InfFrameTimes
 inf_loop_probe_frames (GtkWidget *window, guint n_frames, InfLoopProbeFunc func, gpointer user_data)
 {
@@ -126,7 +125,7 @@ inf_loop_probe_frames (GtkWidget *window, guint n_frames, InfLoopProbeFunc func,
 static gint64 woke_us;
 static gint64 longest_us;
 
-/* The loop is in here while it has nothing to do. */
+/* The main loop is idle while it is in this function. */
 static int
 poll_and_note (GPollFD *fds, guint n_fds, int timeout_ms)
 {
@@ -139,7 +138,7 @@ poll_and_note (GPollFD *fds, guint n_fds, int timeout_ms)
   return result;
 }
 
-/* From now on it is noted how long the main loop does not come to look for events. */
+/* Starts recording main loop stalls. */
 void
 inf_loop_probe_begin (void)
 {
@@ -148,7 +147,7 @@ inf_loop_probe_begin (void)
   g_main_context_set_poll_func (NULL, poll_and_note);
 }
 
-/* Returns: the longest of these times, in milliseconds */
+/* Returns the longest stall in milliseconds. */
 double
 inf_loop_probe_end (void)
 {

@@ -4,10 +4,10 @@
 
 /**
  * InfFrameTimes:
- * @median_ms: of the work of making a frame
- * @most_ms: 99 of a hundred take no longer
- * @worst_ms: the longest
- * @rate_hz: frames that came in a second
+ * @median_ms: the median frame time
+ * @most_ms: the 99th percentile
+ * @worst_ms: the maximum
+ * @rate_hz: frames per second
  */
 typedef struct
 {

@@ -4,12 +4,12 @@
 
 #include <stdlib.h>
 
-/* Reads, follows and searches a log of N lines, for the benchmark:
+/* Benchmark that loads, follows and searches a log of N lines:
  *
  *   log-probe N
  *
- * prints the longest time in milliseconds that the main loop was busy while the log was read, while
- * it was followed, and while it was searched; and how long the search for something rare took. */
+ * Prints the longest main loop stall in each of the three phases and the time to find a rare
+ * string, in milliseconds. */
 
 #define CHUNK_BYTES (64 * 1024)
 #define N_FOLLOWED_FRAMES 300
@@ -40,7 +40,7 @@ read_all (Log *log, guint n_lines)
       g_string_truncate (text, 0);
       while (text->len < CHUNK_BYTES && log->n_lines < n_lines)
         add_line (text, log->n_lines++);
-      /* as an answer of infinityd comes: the loop turns between two */
+      /* Iterate the main loop between chunks, as happens between replies from infinityd. */
       inf_log_view_append (log->view, (const guint8 *)text->str, text->len);
       g_main_context_iteration (NULL, FALSE);
     }
@@ -67,8 +67,7 @@ search (Log *log, const char *text, const char *expected)
   INF_GUI_WAIT (inf_gui_test_shows (log->window, expected));
 }
 
-/* Searches for something rare, then for what is on every line several times, and goes through it.
- */
+/* Searches for a rare string, then for a frequent one, and steps through the matches. */
 static double
 search_all (Log *log)
 {

@@ -1,6 +1,6 @@
-# without a display
-foreach path : ['inf-credits-counter', 'inf-phrases', 'chat/inf-chat-words', 'chat/inf-conversation',
-    'log/inf-log-cleaner', 'log/inf-log-lines', 'log/inf-log-search', 'plot/inf-axis', 'plot/inf-series',
+# Tests that need no display.
+foreach path : ['inf-credits-counter', 'inf-ui-format', 'chat/inf-chat-format', 'chat/inf-conversation',
+    'log/inf-log-sanitizer', 'log/inf-log-lines', 'log/inf-log-search', 'plot/inf-axis', 'plot/inf-series',
     'preview/inf-preview-kind', 'preview/inf-row-index']
   name = fs.name(path)
   test(name,
@@ -13,8 +13,8 @@ gui_test_lib = static_library('inf-gui-test', 'inf-desktop-node.c', 'inf-gui-tes
   dependencies: widgets_dep)
 gui_test_dep = declare_dependency(link_with: gui_test_lib, dependencies: widgets_dep)
 
-# Each has a display of its own; what it draws is the same everywhere. A server that resets when its last
-# client goes would turn the next one away meanwhile.
+# Each test gets its own display, so that rendering is reproducible. The X server must not reset
+# when its last client exits, because it would reject new clients meanwhile.
 xvfb_run = find_program('xvfb-run', required: false)
 gui_command = ['-a', '-s', '-screen 0 1280x1024x24 -nolisten tcp -noreset']
 gui_env = test_env
@@ -37,8 +37,8 @@ if xvfb_run.found()
   endforeach
 endif
 
-# for the benchmark
+# Used by the benchmarks.
 executable('log-probe', 'log-probe.c', dependencies: gui_test_dep)
 
-# for the benchmark
+# Used by the benchmarks.
 executable('preview-probe', 'preview-probe.c', dependencies: gui_test_dep)

@@ -5,13 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Opens a file of one line of digits in a preview, for the benchmark:
+/* Benchmark that previews a file with a single line of digits:
  *
  *   preview-probe N
  *
- * prints the milliseconds until its first digits, and then its last, are drawn, and by how many KiB
- * the process grew.
- */
+ * Prints the milliseconds until the first and the last digits are drawn, and the memory growth
+ * in KiB. */
 
 #define FIRST_DIGITS "27182818"
 #define LAST_DIGITS "31415926"
@@ -37,7 +36,7 @@ write_digits (const char *path, gsize n_digits)
   g_assert_true (g_file_set_contents (path, digits, (gssize)n_digits, NULL));
 }
 
-/* Returns: the milliseconds from @began_us until @digits can be seen */
+/* Returns the milliseconds from @began_us until @digits is visible. */
 static double
 wait_for (GtkWidget *window, const char *digits, gint64 began_us)
 {
@@ -78,7 +77,7 @@ main (int argc, char **argv)
   first_ms = wait_for (window, FIRST_DIGITS, began_us);
   inf_gui_test_settle (window);
   began_us = g_get_monotonic_time ();
-  inf_gui_test_click (window, "End of the file");
+  inf_gui_test_click (window, "Go to End");
   last_ms = wait_for (window, LAST_DIGITS, began_us);
   g_print ("%.1f %.1f %" G_GUINT64_FORMAT "\n", first_ms, last_ms,
            get_resident_kib () - before_kib);

@@ -6,10 +6,8 @@
 
 /**
  * inf_about_show:
- * @parent: (nullable): the window it is shown above
- * @application_id: the app's id, also its icon's
- * @name: the app's name
- * @summary: what it is for, in a few words
+ *
+ * Shows the About window. @application_id is also the icon name, and @parent may be %NULL.
  */
 void
 inf_about_show (GtkWindow *parent, const char *application_id, const char *name,
@@ -19,6 +17,6 @@ inf_about_show (GtkWindow *parent, const char *application_id, const char *name,
                          "version", INF_VERSION, "comments", summary, "developer-name",
                          _ ("The Infinity project"), "license-type", GTK_LICENSE_MIT_X11,
                          "copyright", _ ("© The Infinity authors"), "translator-credits",
-                         /* Translators: your names, one a line */
+                         /* Translators: replace with your names, one per line */
                          _ ("translator-credits"), NULL);
 }

@@ -6,7 +6,8 @@
 #include <glib/gi18n.h>
 #include <locale.h>
 
-/* Returns: (transfer full) (nullable): the build tree that this program lies in */
+/* Returns (transfer full) the build directory that contains this executable, or %NULL if it is
+ * installed. */
 static char *
 find_build_tree (void)
 {
@@ -23,8 +24,8 @@ find_build_tree (void)
 /**
  * inf_app_start:
  *
- * What an app's main() does first: the language, and where settings' schemas and translations are.
- * A program that was not installed finds them beside it.
+ * Sets up the locale, translations and GSettings schemas. Call it first in main(). An uninstalled
+ * executable uses the files in its build directory.
  */
 void
 inf_app_start (void)

@@ -13,21 +13,22 @@
 /**
  * InfApplication:
  *
- * What both apps are: one process for each session with one window, a connection to infinityd, and
- * settings by the app's id. Its help is in the resources `help.ui` and `shortcuts.ui`.
+ * The base class of both apps. It provides a single instance per session with one main window, a
+ * connection to infinityd, and GSettings named after the application ID. Subclasses must provide
+ * the resources `help.ui` and `shortcuts.ui`.
  */
 typedef struct
 {
   InfService *service;
   GSettings *settings;
-  GtkWindow *window; /* weak */
-  guint present_id;  /* the window waits for its first page */
+  GtkWindow *window; /* weak pointer */
+  guint present_id;  /* set while presenting the window is deferred */
 } InfApplicationPrivate;
 
 G_DEFINE_TYPE_WITH_PRIVATE (InfApplication, inf_application, ADW_TYPE_APPLICATION)
 
 static const GOptionEntry options[] = {
-  { "version", 0, 0, G_OPTION_ARG_NONE, NULL, N_ ("Show the version"), NULL },
+  { "version", 0, 0, G_OPTION_ARG_NONE, NULL, N_ ("Show the version and exit"), NULL },
   { NULL },
 };
 
@@ -58,9 +59,9 @@ do_settings (GSimpleAction *action, GVariant *parameter, gpointer user_data)
       user_data, gtk_application_get_active_window (user_data));
 }
 
-/* Not GTK's "help overlay" for the shortcuts, which waits as a hidden window: a screen reader that
- * asks for a dialog which has just closed is given the newest window in its place, and GTK crashes
- * if that one is hidden. */
+/* Shows the help or shortcuts window. GTK's help overlay is not used, because it exists as a
+ * hidden window. When a screen reader queries a dialog that has just closed, GTK substitutes the
+ * newest window and crashes if that window is hidden. */
 static void
 do_help (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
@@ -82,7 +83,7 @@ static const GActionEntry entries[] = {
   { "quit", do_quit },   { "settings", do_settings }, { "shortcuts", do_help },
 };
 
-static const InfApplicationKeys keys_of_both[] = {
+static const InfApplicationKeys common_keys[] = {
   { "app.quit", { "<Primary>q", NULL } },   { "app.settings", { "<Primary>comma", NULL } },
   { "app.help", { "F1", NULL } },           { "win.close", { "<Primary>w", NULL } },
   { "win.search", { "<Primary>f", NULL } }, { "app.shortcuts", { "<Primary>question", NULL } },
@@ -107,7 +108,7 @@ on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
   if (private->present_id)
     {
       g_source_remove (private->present_id);
-      /* once all who follow the service know */
+      /* Present from an idle callback, after all other state handlers have run. */
       private->present_id = g_idle_add_full (G_PRIORITY_DEFAULT, present_now, user_data, NULL);
     }
   if (inf_service_get_state (service) == INF_SERVICE_UP)
@@ -126,7 +127,7 @@ inf_application_startup (GApplication *application)
   private->settings = g_settings_new (g_application_get_application_id (application));
   private->service = inf_service_new ();
   g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);
-  inf_application_set_keys (self, keys_of_both, G_N_ELEMENTS (keys_of_both));
+  inf_application_set_keys (self, common_keys, G_N_ELEMENTS (common_keys));
   INF_APPLICATION_GET_CLASS (self)->start (self);
   g_signal_connect (private->service, "notify::state", G_CALLBACK (on_service_state), self);
   inf_service_open (private->service);
@@ -191,14 +192,14 @@ inf_application_init (InfApplication *self)
   g_application_add_main_option_entries (G_APPLICATION (self), options);
 }
 
-/* Returns: (transfer none): the connection to infinityd, %NULL before the app is started */
+/* Returns (transfer none) the connection to infinityd, or %NULL before startup. */
 InfService *
 inf_application_get_service (InfApplication *self)
 {
   return get_private (self)->service;
 }
 
-/* Returns: (transfer none): the app's, %NULL before it is started */
+/* Returns (transfer none) the app's settings, or %NULL before startup. */
 GSettings *
 inf_application_get_settings (InfApplication *self)
 {
@@ -207,8 +208,8 @@ inf_application_get_settings (InfApplication *self)
 
 /**
  * inf_application_set_keys:
- * @keys: what to press for an action, in place of what was pressed for it
- * @n_keys: how many
+ *
+ * Sets the keyboard shortcuts of actions, replacing any previous ones.
  */
 void
 inf_application_set_keys (InfApplication *self, const InfApplicationKeys *keys, guint n_keys)
@@ -220,9 +221,9 @@ inf_application_set_keys (InfApplication *self, const InfApplicationKeys *keys, 
 /**
  * inf_application_present:
  *
- * Shows the window, the same one as before where there was one. A new one is shown with its first
- * page: as soon as it is known whether infinityd runs, which takes no time where it answers. Where
- * it does not run, it is started, unless its owner has ended it.
+ * Presents the main window, creating it if necessary. While the connection to infinityd is pending,
+ * this waits briefly so that the window opens on the right page. Starts infinityd if it is not
+ * running, unless the user stopped it explicitly.
  *
  * Returns: (transfer none): the window
  */
@@ -231,7 +232,7 @@ inf_application_present (InfApplication *self)
 {
   InfApplicationPrivate *private = get_private (self);
 
-  inf_service_wake (private->service);
+  inf_service_autostart (private->service);
   if (!private->window)
     g_set_weak_pointer (&private->window, INF_APPLICATION_GET_CLASS (self)->make_window (self));
   if (inf_service_get_state (private->service) != INF_SERVICE_CONNECTING)

@@ -9,11 +9,11 @@ G_DECLARE_DERIVABLE_TYPE (InfApplication, inf_application, INF, APPLICATION, Adw
 
 /**
  * InfApplicationClass:
- * @summary: what the app is for, in a few words, to be translated
- * @start: makes what the windows show; called once, when the service and the settings are there
- *   and before the service is connected to
- * @make_window: (transfer none): the window; called when there is none
- * @show_settings: shows a window of settings above @parent, which may be %NULL
+ * @summary: a short untranslated description for the About window
+ * @start: creates the app's models; called once, after the service and settings objects exist and
+ *   before connecting to infinityd
+ * @make_window: creates the main window (transfer none) when there is none
+ * @show_settings: shows the preferences window above @parent, which may be %NULL
  */
 struct _InfApplicationClass
 {
@@ -28,7 +28,7 @@ struct _InfApplicationClass
 typedef struct
 {
   const char *action;
-  const char *keys[3]; /* ends with a NULL */
+  const char *keys[3]; /* NULL-terminated */
 } InfApplicationKeys;
 
 InfService *inf_application_get_service (InfApplication *self);

@@ -10,8 +10,8 @@
 /**
  * InfGate:
  *
- * What stands before an app's screens: the service's page while infinityd is away, sign-in while
- * nobody is, else the screens themselves, its property "content".
+ * Shows its "content" only when the node is ready. Otherwise it shows the service page if infinityd
+ * is not running, or the sign-in page if the node has no unlocked identity or no grid.
  */
 struct _InfGate
 {
@@ -21,7 +21,7 @@ struct _InfGate
   GtkStack *stack;
   InfServicePage *service_page;
   InfSignIn *sign_in;
-  gboolean is_settled; /* what there is to show was known once */
+  gboolean is_settled; /* the initial connection attempt has finished */
   gboolean has_warned;
   GtkWidget *content; /* owned by the stack */
 };
@@ -51,7 +51,7 @@ update_gate (InfGate *self)
 {
   const char *page = choose_page (self);
 
-  /* the first page does not come from another one */
+  /* The first page appears without a transition. */
   if (g_strcmp0 (page, inf_gate_get_page (self)) != 0)
     gtk_stack_set_visible_child_full (self->stack, page,
                                       self->is_settled ? GTK_STACK_TRANSITION_TYPE_CROSSFADE
@@ -160,7 +160,7 @@ inf_gate_class_init (InfGateClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfGate, service_page);
   gtk_widget_class_bind_template_child (widget_class, InfGate, sign_in);
 
-  /* the screens behind it */
+  /* The app's main pages. */
   props[PROP_CONTENT] = g_param_spec_object ("content", NULL, NULL, GTK_TYPE_WIDGET,
                                              G_PARAM_READWRITE | G_PARAM_STATIC_STRINGS);
   /* "service", "sign-in" or "main" */
@@ -176,7 +176,7 @@ inf_gate_init (InfGate *self)
   g_signal_connect_swapped (self->stack, "notify::visible-child", G_CALLBACK (on_page), self);
 }
 
-/* Returns: "service", "sign-in" or "main" */
+/* Returns "service", "sign-in" or "main". */
 const char *
 inf_gate_get_page (InfGate *self)
 {
@@ -185,8 +185,8 @@ inf_gate_get_page (InfGate *self)
 
 /**
  * inf_gate_set_service:
- * @self: a gate that has none yet
- * @service: the connection to infinityd
+ *
+ * Must be called only once.
  */
 void
 inf_gate_set_service (InfGate *self, InfService *service)
@@ -202,14 +202,13 @@ inf_gate_set_service (InfGate *self, InfService *service)
 }
 
 /**
- * inf_gate_take_invite:
- * @text: an invite that was opened
+ * inf_gate_open_invite:
  *
- * Returns: whether it is of use: %FALSE where this computer is in a grid already
+ * Fills in an invite on the sign-in page. Returns %FALSE if the node is already in a grid.
  */
 gboolean
-inf_gate_take_invite (InfGate *self, const char *text)
+inf_gate_open_invite (InfGate *self, const char *text)
 {
-  inf_sign_in_take_invite (self->sign_in, text);
+  inf_sign_in_set_invite (self->sign_in, text);
   return !g_str_equal (choose_page (self), "main");
 }

@@ -1,6 +1,6 @@
 #include "widgets/app/inf-help.h"
 
-/* GTK looks the keys of actions up only for a window's "help overlay". */
+/* Sets the accelerators from the action names. GTK does this only for a window's help overlay. */
 static void
 fill_in_keys (GtkBuilder *builder)
 {
@@ -23,10 +23,10 @@ fill_in_keys (GtkBuilder *builder)
 
 /**
  * inf_help_show:
- * @parent: (nullable): the window it is shown above
- * @resource: an app's help or its shortcuts, a window of the id "help"
+ * @parent: (nullable): the transient parent
+ * @resource: a GtkBuilder resource that defines a window with the ID "help"
  *
- * Returns: (transfer none): the window
+ * Returns: (transfer none): the presented window
  */
 GtkWidget *
 inf_help_show (GtkWindow *parent, const char *resource)

@@ -1,17 +1,17 @@
 #include "widgets/app/inf-identity-dialog.h"
 
-#include "widgets/inf-question.h"
+#include "widgets/inf-message-dialog.h"
 
 #include <adwaita.h>
 #include <glib/gi18n.h>
 
 #define MAX_BYTES (64 * 1024 * 1024)
 
-/* The file that an identity travels in: choosing it, reading it, writing it. */
+/* File dialogs for importing and exporting an identity. */
 
 typedef struct
 {
-  GtkWindow *parent; /* (nullable): weak */
+  GtkWindow *parent; /* weak pointer, may be NULL */
   GObject *owner;
   InfIdentityDialogFunc func;
   InfIdentityDialogDone done;
@@ -45,7 +45,7 @@ on_passphrase (AdwMessageDialog *dialog, const char *response, gpointer user_dat
   Request *request = user_data;
   GtkWidget *entry = adw_message_dialog_get_extra_child (dialog);
 
-  /* what has the focus outlives the entry that it is a part of, which GTK 4.8 then looks for */
+  /* The focused widget would outlive the entry that contains it, which GTK 4.8 then looks up. */
   gtk_window_set_focus (GTK_WINDOW (dialog), NULL);
   if (g_str_equal (response, "import"))
     request->func (request->owner, request->bytes, gtk_editable_get_text (GTK_EDITABLE (entry)),
@@ -54,10 +54,11 @@ on_passphrase (AdwMessageDialog *dialog, const char *response, gpointer user_dat
 }
 
 static void
-ask_for_passphrase (Request *request)
+prompt_for_passphrase (Request *request)
 {
-  GtkWidget *widget = inf_question_new (request->parent, _ ("Passphrase of the Identity"),
-                                        _ ("The file is sealed with a passphrase."));
+  GtkWidget *widget
+      = inf_message_dialog_new (request->parent, _ ("Enter Passphrase"),
+                                _ ("The identity file is protected by a passphrase."));
   AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (widget);
   GtkWidget *entry = gtk_password_entry_new ();
 
@@ -81,11 +82,11 @@ on_loaded (GObject *source, GAsyncResult *result, gpointer user_data)
   request->bytes = g_file_load_bytes_finish (G_FILE (source), result, NULL, &error);
   if (request->bytes && g_bytes_get_size (request->bytes) <= MAX_BYTES)
     {
-      ask_for_passphrase (request);
+      prompt_for_passphrase (request);
       return;
     }
   request->func (request->owner, NULL, NULL,
-                 error ? error->message : _ ("This file is too large for an identity."));
+                 error ? error->message : _ ("This file is too large to be an identity file."));
   request_free (request);
 }
 
@@ -103,18 +104,16 @@ on_opened (GtkNativeDialog *chooser, int response, gpointer user_data)
 
 /**
  * inf_identity_dialog_open:
- * @parent: the window to ask in
- * @func: called with what was chosen
- * @owner: kept until then
  *
- * Asks for a file and for the passphrase that seals it.
+ * Prompts for an identity file and its passphrase, then calls @func. Holds a reference to @owner
+ * until then.
  */
 void
 inf_identity_dialog_open (GtkWindow *parent, InfIdentityDialogFunc func, GObject *owner)
 {
   Request *request = request_new (parent, owner);
   GtkFileChooserNative *chooser = gtk_file_chooser_native_new (
-      _ ("Import an Identity"), parent, GTK_FILE_CHOOSER_ACTION_OPEN, _ ("_Open"), _ ("_Cancel"));
+      _ ("Import Identity"), parent, GTK_FILE_CHOOSER_ACTION_OPEN, _ ("_Open"), _ ("_Cancel"));
 
   request->func = func;
   gtk_native_dialog_set_modal (GTK_NATIVE_DIALOG (chooser), TRUE);
@@ -134,12 +133,12 @@ on_stored (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-on_place_chosen (GtkNativeDialog *chooser, int response, gpointer user_data)
+on_destination_chosen (GtkNativeDialog *chooser, int response, gpointer user_data)
 {
   Request *request = user_data;
   g_autoptr (GFile) file = gtk_file_chooser_get_file (GTK_FILE_CHOOSER (chooser));
 
-  /* private: it is sealed, and still nobody else's business */
+  /* The file is encrypted, but other users should still not be able to read it. */
   if (response == GTK_RESPONSE_ACCEPT && file)
     g_file_replace_contents_bytes_async (file, request->bytes, NULL, FALSE, G_FILE_CREATE_PRIVATE,
                                          NULL, on_stored, request);
@@ -150,13 +149,12 @@ on_place_chosen (GtkNativeDialog *chooser, int response, gpointer user_data)
 
 /**
  * inf_identity_dialog_save:
- * @parent: the window to ask in
  * @bytes: an exported identity
- * @name: a file name to suggest
- * @done: called when it is stored, or not
- * @owner: kept until then
+ * @name: the suggested file name
+ * @done: called with the result, unless the user cancels
+ * @owner: referenced until then
  *
- * Asks for a place, and stores the identity there for nobody else to read.
+ * Prompts for a destination and saves the identity there, readable only by the user.
  */
 void
 inf_identity_dialog_save (GtkWindow *parent, GBytes *bytes, const char *name,
@@ -164,12 +162,12 @@ inf_identity_dialog_save (GtkWindow *parent, GBytes *bytes, const char *name,
 {
   Request *request = request_new (parent, owner);
   GtkFileChooserNative *chooser = gtk_file_chooser_native_new (
-      _ ("Export the Identity"), parent, GTK_FILE_CHOOSER_ACTION_SAVE, _ ("_Save"), _ ("_Cancel"));
+      _ ("Export Identity"), parent, GTK_FILE_CHOOSER_ACTION_SAVE, _ ("_Save"), _ ("_Cancel"));
 
   request->bytes = g_bytes_ref (bytes);
   request->done = done;
   gtk_file_chooser_set_current_name (GTK_FILE_CHOOSER (chooser), name);
   gtk_native_dialog_set_modal (GTK_NATIVE_DIALOG (chooser), TRUE);
-  g_signal_connect (chooser, "response", G_CALLBACK (on_place_chosen), request);
+  g_signal_connect (chooser, "response", G_CALLBACK (on_destination_chosen), request);
   gtk_native_dialog_show (GTK_NATIVE_DIALOG (chooser));
 }

@@ -4,20 +4,18 @@
 
 /**
  * InfIdentityDialogFunc:
- * @owner: who asked
- * @bytes: (nullable): what the file holds
- * @passphrase: (nullable): what seals it
- * @problem: (nullable): instead of both, why there is nothing
+ * @bytes: (nullable): the contents of the file
+ * @passphrase: (nullable): the passphrase that the user entered
+ * @problem: (nullable): an error message, in which case @bytes and @passphrase are %NULL
  *
- * Not called when the person changes their mind.
+ * Not called if the user cancels.
  */
 typedef void (*InfIdentityDialogFunc) (gpointer owner, GBytes *bytes, const char *passphrase,
                                        const char *problem);
 
 /**
  * InfIdentityDialogDone:
- * @owner: who asked
- * @problem: (nullable): why it is not stored
+ * @problem: (nullable): an error message, or %NULL on success
  */
 typedef void (*InfIdentityDialogDone) (gpointer owner, const char *problem);
 

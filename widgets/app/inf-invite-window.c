@@ -1,14 +1,14 @@
 #include "widgets/app/inf-invite-window.h"
 
 #include "common/inf-error.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 
 /**
  * InfInviteWindow:
  *
- * Makes an invite and shows it for passing on.
+ * Creates an invite and displays it for copying.
  */
 struct _InfInviteWindow
 {
@@ -37,7 +37,7 @@ on_copy_clicked (InfInviteWindow *self)
   gtk_button_set_label (self->copy, _ ("Copied"));
 }
 
-/* The hyphens that Pango puts where a line is broken are none of the invite's. */
+/* Disables Pango's hyphenation, because the hyphens would look like part of the invite. */
 static void
 show_token (InfInviteWindow *self, const char *token)
 {
@@ -65,22 +65,22 @@ on_invited (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!inf_dbus_node1_call_invite_finish (INF_DBUS_NODE1 (source), &token, &expires_unix, result,
                                           &error))
     {
-      /* cancelled: the window may be gone */
+      /* After cancellation, the window may already be destroyed. */
       if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
         return;
       g_dbus_error_strip_remote_error (error);
       gtk_label_set_text (INF_INVITE_WINDOW (user_data)->text,
                           g_error_matches (error, INF_ERROR, INF_ERROR_DENIED)
-                              ? _ ("Only the founder of the grid and those it has appointed can "
-                                   "invite. Ask one of them for an invite.")
+                              ? _ ("Only the grid’s founder and appointed members can create "
+                                   "invites. Ask one of them for an invite.")
                               : error->message);
       return;
     }
   self = user_data;
-  until = inf_phrase_until (expires_unix, g_get_real_time ());
-  /* Translators: a time: "tomorrow at 16:00" */
+  until = inf_ui_format_until (expires_unix, g_get_real_time ());
+  /* Translators: %s is a time, such as "tomorrow at 16:00" */
   text = g_strdup_printf (
-      _ ("Give this to one person whom you trust. It works once, and expires %s."), until);
+      _ ("Send this invite to someone you trust. It can be used once and expires %s."), until);
   gtk_label_set_text (self->text, text);
   show_token (self, token);
   gtk_widget_set_visible (self->frame, TRUE);
@@ -122,10 +122,9 @@ inf_invite_window_init (InfInviteWindow *self)
 
 /**
  * inf_invite_window_show:
- * @parent: the window it is shown above
- * @service: a connection that is up
  *
- * Shows a window with a new invite that is valid for a day.
+ * Shows a window with a new single-use invite that is valid for one day. @service must be
+ * connected.
  */
 void
 inf_invite_window_show (GtkWindow *parent, InfService *service)

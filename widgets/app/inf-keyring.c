@@ -7,8 +7,8 @@
 #if HAVE_LIBSECRET
 #include <libsecret/secret.h>
 
-/* The passphrase in the user's own keyring, where the owner wants that: so that a host can share
- * its computer from log-in on. It is found by the peer's id. */
+/* Stores the passphrase in the user's keyring on request, so that a host can start sharing at
+ * login. Entries are keyed by peer ID. */
 static const SecretSchema schema = {
   "org.infinitygrid.Passphrase",
   SECRET_SCHEMA_NONE,
@@ -16,39 +16,32 @@ static const SecretSchema schema = {
 };
 #endif
 
-/* Returns: whether Infinity was built with the Secret Service; it may still not run */
+/* Returns whether Infinity was built with libsecret. The Secret Service may still be
+ * unavailable. */
 gboolean
-inf_keyring_is_there (void)
+inf_keyring_is_supported (void)
 {
   return HAVE_LIBSECRET;
 }
 
 #if !HAVE_LIBSECRET
 static void
-refuse (GCancellable *cancellable, GAsyncReadyCallback callback, gpointer user_data)
+report_unsupported (GCancellable *cancellable, GAsyncReadyCallback callback, gpointer user_data)
 {
-  g_task_report_new_error (NULL, callback, user_data, refuse, G_IO_ERROR, G_IO_ERROR_NOT_SUPPORTED,
-                           "Infinity was built without the Secret Service");
+  g_task_report_new_error (NULL, callback, user_data, report_unsupported, G_IO_ERROR,
+                           G_IO_ERROR_NOT_SUPPORTED, "Infinity was built without keyring support");
 }
 #endif
 
-/**
- * inf_keyring_store_async:
- * @peer_id: whose passphrase
- * @passphrase: it
- * @cancellable: (nullable)
- * @callback: called when it is stored, or not
- * @user_data: for @callback
- */
 void
 inf_keyring_store_async (const char *peer_id, const char *passphrase, GCancellable *cancellable,
                          GAsyncReadyCallback callback, gpointer user_data)
 {
 #if HAVE_LIBSECRET
-  secret_password_store (&schema, SECRET_COLLECTION_DEFAULT, _ ("Passphrase of Infinity"),
-                         passphrase, cancellable, callback, user_data, "peer-id", peer_id, NULL);
+  secret_password_store (&schema, SECRET_COLLECTION_DEFAULT, _ ("Infinity passphrase"), passphrase,
+                         cancellable, callback, user_data, "peer-id", peer_id, NULL);
 #else
-  refuse (cancellable, callback, user_data);
+  report_unsupported (cancellable, callback, user_data);
 #endif
 }
 
@@ -69,11 +62,11 @@ inf_keyring_lookup_async (const char *peer_id, GCancellable *cancellable,
 #if HAVE_LIBSECRET
   secret_password_lookup (&schema, cancellable, callback, user_data, "peer-id", peer_id, NULL);
 #else
-  refuse (cancellable, callback, user_data);
+  report_unsupported (cancellable, callback, user_data);
 #endif
 }
 
-/* Returns: (transfer full) (nullable): the passphrase; %NULL without an error where none is kept */
+/* Returns (transfer full) the passphrase, or %NULL without setting @error if none is stored. */
 char *
 inf_keyring_lookup_finish (GAsyncResult *result, GError **error)
 {
@@ -91,11 +84,11 @@ inf_keyring_forget_async (const char *peer_id, GCancellable *cancellable,
 #if HAVE_LIBSECRET
   secret_password_clear (&schema, cancellable, callback, user_data, "peer-id", peer_id, NULL);
 #else
-  refuse (cancellable, callback, user_data);
+  report_unsupported (cancellable, callback, user_data);
 #endif
 }
 
-/* Returns: whether one was kept, and is no longer */
+/* Returns whether a stored passphrase was removed. */
 gboolean
 inf_keyring_forget_finish (GAsyncResult *result, GError **error)
 {

@@ -2,7 +2,7 @@
 
 #include <gio/gio.h>
 
-gboolean inf_keyring_is_there (void);
+gboolean inf_keyring_is_supported (void);
 
 void inf_keyring_store_async (const char *peer_id, const char *passphrase,
                               GCancellable *cancellable, GAsyncReadyCallback callback,

@@ -7,8 +7,8 @@
 /**
  * InfServicePage:
  *
- * What a window shows instead of itself while infinityd is not there: that it starts, or that it
- * does not run, what is known of why, and a button that starts it.
+ * The page shown while infinityd is starting or not running. It has a Start button and shows the
+ * error if starting failed.
  */
 struct _InfServicePage
 {
@@ -27,9 +27,9 @@ G_DEFINE_FINAL_TYPE (InfServicePage, inf_service_page, ADW_TYPE_BIN)
 static void
 show_down (InfServicePage *self)
 {
-  const char *problem = inf_service_get_problem (self->service);
+  const char *problem = inf_service_get_error_message (self->service);
 
-  adw_status_page_set_title (self->down, problem ? _ ("Infinity Could Not Be Started")
+  adw_status_page_set_title (self->down, problem ? _ ("Could Not Start Infinity")
                                                  : _ ("Infinity Is Not Running"));
   gtk_label_set_text (self->problem, problem ? problem : "");
   gtk_widget_set_visible (self->details, problem != NULL);
@@ -87,10 +87,6 @@ inf_service_page_init (InfServicePage *self)
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
 }
 
-/**
- * inf_service_page_new:
- * @service: the connection whose state it shows
- */
 GtkWidget *
 inf_service_page_new (InfService *service)
 {
@@ -102,8 +98,8 @@ inf_service_page_new (InfService *service)
 
 /**
  * inf_service_page_set_service:
- * @self: a page that has none yet
- * @service: the connection whose state it shows
+ *
+ * Must be called only once.
  */
 void
 inf_service_page_set_service (InfServicePage *self, InfService *service)

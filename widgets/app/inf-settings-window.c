@@ -3,8 +3,8 @@
 #include "widgets/app/inf-identity-dialog.h"
 #include "widgets/app/inf-invite-window.h"
 #include "widgets/app/inf-keyring.h"
-#include "widgets/inf-phrases.h"
-#include "widgets/inf-question.h"
+#include "widgets/inf-ui-format.h"
+#include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -14,8 +14,8 @@
 /**
  * InfSettingsWindow:
  *
- * What is an app's own, in groups that it adds, and below them what is done to an identity and its
- * grid now and then.
+ * The preferences window. It shows the groups that the app adds, followed by the identity and grid
+ * actions that both apps share.
  */
 struct _InfSettingsWindow
 {
@@ -26,7 +26,7 @@ struct _InfSettingsWindow
   AdwPreferencesPage *page;
   AdwPreferencesGroup *identity_group;
   AdwPreferencesGroup *grid_group;
-  AdwActionRow *who;
+  AdwActionRow *node_row;
   GtkWidget *passphrase;
   GtkWidget *forget;
   GtkWidget *export;
@@ -34,7 +34,7 @@ struct _InfSettingsWindow
   AdwActionRow *grid;
   GtkWidget *invite;
   GtkWidget *leave;
-  gboolean is_moving; /* what the export under way is for */
+  gboolean is_moving; /* the current export is a move, not a backup */
 };
 
 G_DEFINE_FINAL_TYPE (InfSettingsWindow, inf_settings_window, ADW_TYPE_WINDOW)
@@ -46,7 +46,7 @@ get_identity (InfSettingsWindow *self)
 }
 
 static void
-say (InfSettingsWindow *self, const char *message)
+show_toast (InfSettingsWindow *self, const char *message)
 {
   g_autofree char *escaped = g_markup_escape_text (message, -1);
 
@@ -54,24 +54,25 @@ say (InfSettingsWindow *self, const char *message)
 }
 
 static void
-on_answered (GObject *source, GAsyncResult *result, gpointer user_data)
+on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfSettingsWindow) self = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) answer = g_dbus_proxy_call_finish (G_DBUS_PROXY (source), result, &error);
+  g_autoptr (GVariant) reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (source), result, &error);
 
-  if (answer || !self->service)
+  if (reply || !self->service)
     return;
   g_dbus_error_strip_remote_error (error);
-  say (self, error->message);
+  show_toast (self, error->message);
 }
 
-/* @proxy: (nullable): an interface of infinityd, %NULL while it is away; @arguments: floating */
+/* Calls @method and shows any error. @proxy is %NULL if infinityd is not running. A floating
+ * @arguments is consumed. */
 static void
 call (InfSettingsWindow *self, gpointer proxy, const char *method, GVariant *arguments)
 {
   if (proxy)
-    g_dbus_proxy_call (proxy, method, arguments, G_DBUS_CALL_FLAGS_NONE, -1, NULL, on_answered,
+    g_dbus_proxy_call (proxy, method, arguments, G_DBUS_CALL_FLAGS_NONE, -1, NULL, on_reply,
                        g_object_ref (self));
   else if (arguments)
     g_variant_unref (g_variant_ref_sink (arguments));
@@ -81,7 +82,7 @@ static AdwMessageDialog *
 make_dialog (InfSettingsWindow *self, const char *heading, const char *body, const char *verb)
 {
   AdwMessageDialog *dialog
-      = ADW_MESSAGE_DIALOG (inf_question_new (GTK_WINDOW (self), heading, body));
+      = ADW_MESSAGE_DIALOG (inf_message_dialog_new (GTK_WINDOW (self), heading, body));
 
   adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "do", verb, NULL);
   adw_message_dialog_set_default_response (dialog, "do");
@@ -89,15 +90,14 @@ make_dialog (InfSettingsWindow *self, const char *heading, const char *body, con
   return dialog;
 }
 
-/* An entry that goes while it has the focus outlives its row, which libadwaita 1.2 then looks for.
- */
+/* A focused entry would outlive its row, which libadwaita 1.2 then looks up. */
 static void
 drop_focus (AdwMessageDialog *dialog, const char *response, gpointer user_data)
 {
   gtk_window_set_focus (GTK_WINDOW (dialog), NULL);
 }
 
-/* Entries for passphrases below the question, one for each of the titles. */
+/* Adds one password entry per title to @dialog. */
 static void
 add_entries (AdwMessageDialog *dialog, const char *const *titles)
 {
@@ -132,14 +132,14 @@ on_passphrase_response (AdwMessageDialog *dialog, const char *response, gpointer
   gboolean is_sealed = inf_dbus_identity1_get_sealed (get_identity (self));
   const char *old_passphrase = is_sealed ? get_entry (dialog, 0) : "";
   const char *new_passphrase = get_entry (dialog, is_sealed ? 1 : 0);
-  const char *again = get_entry (dialog, is_sealed ? 2 : 1);
+  const char *confirmation = get_entry (dialog, is_sealed ? 2 : 1);
 
   if (!g_str_equal (response, "do"))
     return;
-  if (!g_str_equal (new_passphrase, again))
-    say (self, _ ("The two passphrases differ."));
+  if (!g_str_equal (new_passphrase, confirmation))
+    show_toast (self, _ ("The passphrases do not match"));
   else if (strlen (new_passphrase) < MIN_PASSPHRASE_BYTES)
-    say (self, _ ("A passphrase takes eight characters or more."));
+    show_toast (self, _ ("The passphrase must be at least 8 characters long"));
   else
     call (self, get_identity (self), "ChangePassphrase",
           g_variant_new ("(ss)", old_passphrase, new_passphrase));
@@ -149,9 +149,9 @@ static void
 on_passphrase_activated (InfSettingsWindow *self)
 {
   const char *const titles[]
-      = { _ ("Passphrase Now"), _ ("New Passphrase"), _ ("New Passphrase Again"), NULL };
+      = { _ ("Current Passphrase"), _ ("New Passphrase"), _ ("Confirm New Passphrase"), NULL };
   gboolean is_sealed = inf_dbus_identity1_get_sealed (get_identity (self));
-  AdwMessageDialog *dialog = make_dialog (self, _ ("Change the Passphrase"), NULL, _ ("_Change"));
+  AdwMessageDialog *dialog = make_dialog (self, _ ("Change Passphrase"), NULL, _ ("C_hange"));
 
   add_entries (dialog, is_sealed ? titles : titles + 1);
   adw_message_dialog_set_response_appearance (dialog, "do", ADW_RESPONSE_SUGGESTED);
@@ -164,14 +164,15 @@ on_forgotten (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfSettingsWindow) self = user_data;
   g_autoptr (GError) error = NULL;
-  gboolean was_kept = inf_keyring_forget_finish (result, &error);
+  gboolean was_stored = inf_keyring_forget_finish (result, &error);
 
   if (!self->service)
     return;
   if (error)
-    say (self, error->message);
+    show_toast (self, error->message);
   else
-    say (self, was_kept ? _ ("The passphrase is forgotten.") : _ ("None was remembered."));
+    show_toast (self, was_stored ? _ ("Passphrase removed from the keyring")
+                                 : _ ("No passphrase is saved in the keyring"));
 }
 
 static void
@@ -187,7 +188,7 @@ on_saved (gpointer owner, const char *problem)
   InfSettingsWindow *self = owner;
 
   if (self->service)
-    say (self, problem ? problem : _ ("The identity is exported."));
+    show_toast (self, problem ? problem : _ ("Identity exported"));
 }
 
 static void
@@ -205,7 +206,7 @@ on_exported (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!data)
     {
       g_dbus_error_strip_remote_error (error);
-      say (self, error->message);
+      show_toast (self, error->message);
       return;
     }
   bytes = g_variant_get_data_as_bytes (data);
@@ -230,15 +231,16 @@ on_export_response (AdwMessageDialog *dialog, const char *response, gpointer use
 }
 
 static void
-ask_to_export (InfSettingsWindow *self, gboolean is_moving)
+prompt_for_export (InfSettingsWindow *self, gboolean is_moving)
 {
   const char *const titles[] = { _ ("Passphrase"), NULL };
   gboolean is_sealed = inf_dbus_identity1_get_sealed (get_identity (self));
-  const char *body = is_sealed ? _ ("The file is sealed with the passphrase of the identity.")
-                               : _ ("Choose a passphrase that seals the file.");
+  const char *body = is_sealed
+                         ? _ ("Enter your passphrase. It will also protect the exported file.")
+                         : _ ("Choose a passphrase to protect the exported file.");
   AdwMessageDialog *dialog
-      = make_dialog (self, is_moving ? _ ("Move to Another Computer") : _ ("Export the Identity"),
-                     body, is_moving ? _ ("_Move") : _ ("_Export"));
+      = make_dialog (self, is_moving ? _ ("Move to Another Machine") : _ ("Export Identity"), body,
+                     is_moving ? _ ("_Move") : _ ("_Export"));
 
   self->is_moving = is_moving;
   add_entries (dialog, titles);
@@ -251,13 +253,13 @@ ask_to_export (InfSettingsWindow *self, gboolean is_moving)
 static void
 on_export_activated (InfSettingsWindow *self)
 {
-  ask_to_export (self, FALSE);
+  prompt_for_export (self, FALSE);
 }
 
 static void
 on_move_activated (InfSettingsWindow *self)
 {
-  ask_to_export (self, TRUE);
+  prompt_for_export (self, TRUE);
 }
 
 static void
@@ -278,11 +280,11 @@ on_leave_response (AdwMessageDialog *dialog, const char *response, gpointer user
 static void
 on_leave_activated (InfSettingsWindow *self)
 {
-  AdwMessageDialog *dialog = make_dialog (
-      self, _ ("Leave the Grid?"),
-      _ ("This computer forgets the grid and what it has earned in it. To come back, it needs a"
-         " new invite."),
-      _ ("_Leave"));
+  AdwMessageDialog *dialog
+      = make_dialog (self, _ ("Leave Grid?"),
+                     _ ("This node will lose its membership and the credits it has earned in this "
+                        "grid. You will need a new invite to rejoin."),
+                     _ ("_Leave"));
 
   adw_message_dialog_set_response_appearance (dialog, "do", ADW_RESPONSE_DESTRUCTIVE);
   adw_message_dialog_set_default_response (dialog, "cancel");
@@ -295,23 +297,23 @@ show_settings (InfSettingsWindow *self)
 {
   InfDBusIdentity1 *identity = get_identity (self);
   InfDBusNode1 *node = inf_service_get_node (self->service);
-  GtkWidget *of_identity[] = { self->passphrase, self->export, self->move };
+  GtkWidget *identity_rows[] = { self->passphrase, self->export, self->move };
   const char *grid = node ? inf_dbus_node1_get_grid_name (node) : NULL;
   gboolean is_member = grid && *grid;
 
-  for (guint i = 0; i < G_N_ELEMENTS (of_identity); i++)
-    gtk_widget_set_sensitive (of_identity[i], identity != NULL);
-  gtk_widget_set_visible (self->forget, identity && inf_keyring_is_there ()
+  for (guint i = 0; i < G_N_ELEMENTS (identity_rows); i++)
+    gtk_widget_set_sensitive (identity_rows[i], identity != NULL);
+  gtk_widget_set_visible (self->forget, identity && inf_keyring_is_supported ()
                                             && inf_dbus_identity1_get_sealed (identity));
   gtk_widget_set_sensitive (self->leave, is_member);
   gtk_widget_set_visible (self->invite, is_member);
-  adw_action_row_set_subtitle (self->grid, is_member ? grid : _ ("no grid"));
+  adw_action_row_set_subtitle (self->grid, is_member ? grid : _ ("None"));
   if (identity && inf_dbus_identity1_get_peer_id (identity))
     {
-      g_autofree char *id = inf_phrase_short_id (inf_dbus_identity1_get_peer_id (identity));
+      g_autofree char *id = inf_ui_format_short_id (inf_dbus_identity1_get_peer_id (identity));
       g_autofree char *text
           = g_strdup_printf ("%s · %s", inf_dbus_identity1_get_name (identity), id);
-      adw_action_row_set_subtitle (self->who, text);
+      adw_action_row_set_subtitle (self->node_row, text);
     }
 }
 
@@ -351,7 +353,7 @@ inf_settings_window_class_init (InfSettingsWindowClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, page);
   gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, identity_group);
   gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, grid_group);
-  gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, who);
+  gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, node_row);
   gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, passphrase);
   gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, forget);
   gtk_widget_class_bind_template_child (widget_class, InfSettingsWindow, export);
@@ -378,10 +380,8 @@ inf_settings_window_init (InfSettingsWindow *self)
 
 /**
  * inf_settings_window_new:
- * @parent: (nullable): the window it is shown above
- * @service: whose identity and grid
  *
- * Returns: (transfer none): the window, not shown yet
+ * Returns (transfer none) a window that is not yet shown. @parent may be %NULL.
  */
 InfSettingsWindow *
 inf_settings_window_new (GtkWindow *parent, InfService *service)
@@ -394,14 +394,14 @@ inf_settings_window_new (GtkWindow *parent, InfService *service)
   return self;
 }
 
-/* @group: of the app, below those that were added before */
+/* Appends an app-specific group. */
 void
 inf_settings_window_add (InfSettingsWindow *self, AdwPreferencesGroup *group)
 {
   adw_preferences_page_add (self->page, group);
 }
 
-/* Shows it with all that the app has added. */
+/* Appends the shared groups and presents the window. */
 void
 inf_settings_window_show (InfSettingsWindow *self)
 {
@@ -410,9 +410,8 @@ inf_settings_window_show (InfSettingsWindow *self)
   gtk_window_present (GTK_WINDOW (self));
 }
 
-/* Shows @message for a moment. */
 void
-inf_settings_window_say (InfSettingsWindow *self, const char *message)
+inf_settings_window_show_toast (InfSettingsWindow *self, const char *message)
 {
-  say (self, message);
+  show_toast (self, message);
 }

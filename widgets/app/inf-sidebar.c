@@ -5,8 +5,7 @@
 /**
  * InfSidebar:
  *
- * The pages of its property "stack", an AdwViewStack, by icon, title and badge, one below the
- * other.
+ * A vertical list of the pages in the AdwViewStack "stack", with their icons, titles and badges.
  */
 struct _InfSidebar
 {
@@ -118,8 +117,8 @@ inf_sidebar_set_property (GObject *object, guint id, const GValue *value, GParam
     G_OBJECT_WARN_INVALID_PROPERTY_ID (object, id, pspec);
 }
 
-/* Tab goes to the page that is shown and from there to what is on it; the arrow keys choose. A list
- * box would have Tab go through all pages, and show each. */
+/* Makes the sidebar a single tab stop, in which the arrow keys select pages. A plain list box
+ * would visit and show every page on Tab. */
 static gboolean
 inf_sidebar_focus (GtkWidget *widget, GtkDirectionType direction)
 {
@@ -160,7 +159,7 @@ inf_sidebar_init (InfSidebar *self)
   gtk_list_box_set_selection_mode (self->list, GTK_SELECTION_BROWSE);
   gtk_widget_add_css_class (GTK_WIDGET (self->list), "navigation-sidebar");
   gtk_accessible_update_property (GTK_ACCESSIBLE (self->list), GTK_ACCESSIBLE_PROPERTY_LABEL,
-                                  _ ("Screens"), -1);
+                                  _ ("Pages"), -1);
   g_signal_connect (self->list, "row-selected", G_CALLBACK (on_row_selected), self);
   adw_bin_set_child (ADW_BIN (self), GTK_WIDGET (self->list));
 }

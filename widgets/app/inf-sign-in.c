@@ -4,7 +4,7 @@
 #include "widgets/app/inf-identity-dialog.h"
 #include "widgets/app/inf-keyring.h"
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -15,26 +15,28 @@
 /**
  * InfSignIn:
  *
- * Who this computer is in the grid: registering, unlocking, taking back, importing; then founding
- * a grid or joining one. Which of them it shows is Identity1's and Node1's state.
+ * The sign-in flow: register, import, unlock or reclaim an identity, then create or join a grid.
+ * The states of Identity1 and Node1 determine the visible page.
  *
- *   register ──▶ grid ──▶ (not needed any more)
- *   unlock ─────▲ └── each through busy, and back with a problem when it fails
+ *   register ──┬──▶ grid ──▶ (signed in)
+ *   unlock ────┘
+ *
+ * Each step shows the "busy" page during its D-Bus call and returns with an error if it fails.
  */
 struct _InfSignIn
 {
   AdwBin parent_instance;
 
   InfService *service;
-  GCancellable *cancellable; /* of what it waits for; also whether it does */
-  char *asked;               /* (nullable): the page whose button was pressed */
-  char *secret;              /* (nullable): to remember, once it was right */
+  GCancellable *cancellable; /* non-NULL while a call is pending */
+  char *pending_page;        /* the page that started the pending call, or NULL */
+  char *secret;              /* a passphrase to save once it is accepted, or NULL */
   guint countdown_id;
 
   GtkStack *stack;
   GtkEditable *name;
   GtkEditable *new_passphrase;
-  GtkEditable *again;
+  GtkEditable *confirmation;
   GtkWidget *remember_new_row;
   GtkSwitch *remember_new;
   GtkLabel *register_problem;
@@ -51,7 +53,7 @@ struct _InfSignIn
   GtkEditable *invite;
   GtkWidget *join;
   GtkEditable *grid_name;
-  GtkWidget *found;
+  GtkWidget *create;
   GtkLabel *grid_problem;
   GtkLabel *busy_text;
 };
@@ -78,9 +80,8 @@ is_without_grid (InfService *service)
 
 /**
  * inf_sign_in_is_needed:
- * @service: a connection that is up
  *
- * Returns: whether this node has no open identity, or no grid
+ * Returns whether the node lacks an unlocked identity or a grid. @service must be connected.
  */
 gboolean
 inf_sign_in_is_needed (InfService *service)
@@ -126,17 +127,17 @@ show_problem (InfSignIn *self, const char *page, const char *problem)
   gtk_widget_set_visible (GTK_WIDGET (label), problem != NULL);
 }
 
-/* Returns: (transfer none) (nullable): what is still wrong with what was typed */
+/* Returns a validation error for the new passphrase, or %NULL. */
 static const char *
-find_fault (InfSignIn *self)
+validate_passphrase (InfSignIn *self)
 {
   const char *passphrase = gtk_editable_get_text (self->new_passphrase);
-  const char *again = gtk_editable_get_text (self->again);
+  const char *confirmation = gtk_editable_get_text (self->confirmation);
 
   if (*passphrase && strlen (passphrase) < MIN_PASSPHRASE_BYTES)
-    return _ ("A passphrase takes eight characters or more.");
-  if (*again && !g_str_has_prefix (passphrase, again))
-    return _ ("The two passphrases differ.");
+    return _ ("The passphrase must be at least 8 characters long.");
+  if (*confirmation && !g_str_has_prefix (passphrase, confirmation))
+    return _ ("The passphrases do not match.");
   return NULL;
 }
 
@@ -146,10 +147,10 @@ can_register (InfSignIn *self)
   const char *passphrase = gtk_editable_get_text (self->new_passphrase);
 
   return *gtk_editable_get_text (self->name) && strlen (passphrase) >= MIN_PASSPHRASE_BYTES
-         && g_str_equal (passphrase, gtk_editable_get_text (self->again));
+         && g_str_equal (passphrase, gtk_editable_get_text (self->confirmation));
 }
 
-/* Returns: seconds until another try is looked at */
+/* Returns the number of seconds until infinityd accepts another unlock attempt. */
 static gint64
 get_wait_s (InfSignIn *self)
 {
@@ -168,7 +169,7 @@ update_buttons (InfSignIn *self)
   gtk_widget_set_sensitive (GTK_WIDGET (self->unlock),
                             *gtk_editable_get_text (self->passphrase) && get_wait_s (self) == 0);
   gtk_widget_set_sensitive (self->join, invite != NULL);
-  gtk_widget_set_sensitive (self->found, *gtk_editable_get_text (self->grid_name) != '\0');
+  gtk_widget_set_sensitive (self->create, *gtk_editable_get_text (self->grid_name) != '\0');
 }
 
 static void
@@ -176,7 +177,7 @@ on_edited (InfSignIn *self)
 {
   const char *page = gtk_stack_get_visible_child_name (self->stack);
 
-  show_problem (self, "register", find_fault (self));
+  show_problem (self, "register", validate_passphrase (self));
   if (g_strcmp0 (page, "grid") == 0)
     show_problem (self, page, NULL);
   update_buttons (self);
@@ -187,10 +188,10 @@ count_down (gpointer user_data)
 {
   InfSignIn *self = user_data;
   gint64 wait_s = get_wait_s (self);
-  g_autofree char *wait = inf_phrase_duration (wait_s * G_USEC_PER_SEC);
-  /* Translators: a duration */
+  g_autofree char *wait = inf_ui_format_duration (wait_s * G_USEC_PER_SEC);
+  /* Translators: %s is a duration */
   g_autofree char *problem
-      = g_strdup_printf (_ ("Too many wrong passphrases. Try again in %s."), wait);
+      = g_strdup_printf (_ ("Too many failed attempts. Try again in %s."), wait);
 
   update_buttons (self);
   show_problem (self, "unlock", wait_s ? problem : NULL);
@@ -209,11 +210,12 @@ show_unlock (InfSignIn *self)
 
   adw_avatar_set_text (self->avatar, name);
   gtk_label_set_text (self->unlock_title, name && *name ? name : _ ("Welcome Back"));
-  gtk_label_set_text (self->unlock_text,
-                      is_moved ? _ ("This identity was moved to another computer. If you take it"
-                                    " back, it must not be used there any more.")
-                               : _ ("Enter your passphrase to sign in."));
-  gtk_button_set_label (self->unlock, is_moved ? _ ("_Take It Back") : _ ("_Sign In"));
+  gtk_label_set_text (
+      self->unlock_text,
+      is_moved ? _ (
+          "This identity was moved to another machine. Stop using it there before you reclaim it.")
+               : _ ("Enter your passphrase to sign in."));
+  gtk_button_set_label (self->unlock, is_moved ? _ ("_Reclaim Identity") : _ ("_Sign In"));
   if (get_wait_s (self) && !self->countdown_id)
     {
       self->countdown_id = g_timeout_add_seconds (1, count_down, self);
@@ -246,13 +248,13 @@ on_remembered (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GError) error = NULL;
 
-  /* signing in has worked; that the keyring is not there is no reason to say it has not */
+  /* Sign-in has succeeded, so a keyring error is only logged. */
   if (!inf_keyring_store_finish (result, &error))
-    g_message ("the passphrase is not remembered: %s", error->message);
+    g_message ("cannot save the passphrase in the keyring: %s", error->message);
 }
 
-/* Whose it is may be told a moment after it was right: a new identity has its id from registering.
- */
+/* Saves the accepted passphrase once the peer ID is known. After registration, the ID can arrive
+ * later than the method reply. */
 static void
 remember_secret (InfSignIn *self)
 {
@@ -269,16 +271,16 @@ static void
 clear_passphrases (InfSignIn *self)
 {
   gtk_editable_set_text (self->new_passphrase, "");
-  gtk_editable_set_text (self->again, "");
+  gtk_editable_set_text (self->confirmation, "");
   gtk_editable_set_text (self->passphrase, "");
 }
 
 static const char *
 describe_error (const char *page, GError *error)
 {
-  /* unlocking and importing */
+  /* When unlocking or importing, "denied" means a wrong passphrase. */
   if (g_strcmp0 (page, "grid") != 0 && g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
-    return _ ("The passphrase is wrong.");
+    return _ ("Incorrect passphrase.");
   g_dbus_error_strip_remote_error (error);
   return error->message;
 }
@@ -288,14 +290,14 @@ on_done (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfSignIn) self = user_data;
   g_autoptr (GError) error = NULL;
-  g_autoptr (GVariant) answer = g_dbus_proxy_call_finish (G_DBUS_PROXY (source), result, &error);
-  g_autofree char *page = g_steal_pointer (&self->asked);
+  g_autoptr (GVariant) reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (source), result, &error);
+  g_autofree char *page = g_steal_pointer (&self->pending_page);
 
   if (!self->service)
     return;
   clear_passphrases (self);
   stop_waiting (self);
-  if (answer)
+  if (reply)
     {
       remember_secret (self);
       show_problem (self, page, NULL);
@@ -316,8 +318,8 @@ call_node (InfSignIn *self, gpointer proxy, const char *method, GVariant *argume
       return;
     }
   self->cancellable = g_cancellable_new ();
-  g_free (self->asked);
-  self->asked = g_strdup (page);
+  g_free (self->pending_page);
+  self->pending_page = g_strdup (page);
   gtk_label_set_text (self->busy_text, text);
   show_problem (self, page, NULL);
   g_dbus_proxy_call (proxy, method, arguments, G_DBUS_CALL_FLAGS_NONE, -1, self->cancellable,
@@ -368,13 +370,13 @@ on_join_clicked (InfSignIn *self)
 }
 
 static void
-on_found_clicked (InfSignIn *self)
+on_create_clicked (InfSignIn *self)
 {
   const char *name = gtk_editable_get_text (self->grid_name);
 
   if (*name)
     call_node (self, inf_service_get_node (self->service), "CreateGrid",
-               g_variant_new ("(ssa{sv})", name, "", NULL), "grid", _ ("Founding the grid…"));
+               g_variant_new ("(ssa{sv})", name, "", NULL), "grid", _ ("Creating the grid…"));
 }
 
 static void
@@ -390,7 +392,7 @@ on_pasted (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autofree char *text = gdk_clipboard_read_text_finish (GDK_CLIPBOARD (source), result, NULL);
 
   if (self->service && text)
-    inf_sign_in_take_invite (self, text);
+    inf_sign_in_set_invite (self, text);
 }
 
 static void
@@ -403,7 +405,7 @@ on_paste_clicked (InfSignIn *self)
 static gboolean
 on_dropped (GtkDropTarget *target, const GValue *value, double x, double y, gpointer user_data)
 {
-  inf_sign_in_take_invite (user_data, g_value_get_string (value));
+  inf_sign_in_set_invite (user_data, g_value_get_string (value));
   return TRUE;
 }
 
@@ -463,7 +465,7 @@ inf_sign_in_dispose (GObject *object)
     g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   g_clear_object (&self->service);
-  g_clear_pointer (&self->asked, g_free);
+  g_clear_pointer (&self->pending_page, g_free);
   g_clear_pointer (&self->secret, g_free);
   G_OBJECT_CLASS (inf_sign_in_parent_class)->dispose (object);
 }
@@ -474,7 +476,7 @@ bind_children (GtkWidgetClass *widget_class)
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, stack);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, name);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, new_passphrase);
-  gtk_widget_class_bind_template_child (widget_class, InfSignIn, again);
+  gtk_widget_class_bind_template_child (widget_class, InfSignIn, confirmation);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, remember_new_row);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, remember_new);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, register_problem);
@@ -492,7 +494,7 @@ bind_children (GtkWidgetClass *widget_class)
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, invite);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, join);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, grid_name);
-  gtk_widget_class_bind_template_child (widget_class, InfSignIn, found);
+  gtk_widget_class_bind_template_child (widget_class, InfSignIn, create);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, grid_problem);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, busy_text);
 }
@@ -512,7 +514,7 @@ inf_sign_in_class_init (InfSignInClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_import_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_paste_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_join_clicked);
-  gtk_widget_class_bind_template_callback (widget_class, on_found_clicked);
+  gtk_widget_class_bind_template_callback (widget_class, on_create_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_cancel_clicked);
 }
 
@@ -522,23 +524,23 @@ inf_sign_in_init (InfSignIn *self)
   GtkDropTarget *target = gtk_drop_target_new (G_TYPE_STRING, GDK_ACTION_COPY);
 
   gtk_widget_init_template (GTK_WIDGET (self));
-  GtkWidget *passphrases[] = { GTK_WIDGET (self->new_passphrase), GTK_WIDGET (self->again),
+  GtkWidget *passphrases[] = { GTK_WIDGET (self->new_passphrase), GTK_WIDGET (self->confirmation),
                                GTK_WIDGET (self->passphrase) };
 
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
   for (guint i = 0; i < G_N_ELEMENTS (passphrases); i++)
     inf_accessible_name_inner (passphrases[i], GTK_TYPE_BUTTON, _ ("Show Passphrase"));
   gtk_editable_set_text (self->name, g_get_host_name ());
-  gtk_widget_set_visible (self->remember_row, inf_keyring_is_there ());
-  gtk_widget_set_visible (self->remember_new_row, inf_keyring_is_there ());
+  gtk_widget_set_visible (self->remember_row, inf_keyring_is_supported ());
+  gtk_widget_set_visible (self->remember_new_row, inf_keyring_is_supported ());
   g_signal_connect (target, "drop", G_CALLBACK (on_dropped), self);
   gtk_widget_add_controller (self->grid_box, GTK_EVENT_CONTROLLER (target));
 }
 
 /**
  * inf_sign_in_set_service:
- * @self: a page that has none yet
- * @service: the connection to infinityd
+ *
+ * Must be called only once.
  */
 void
 inf_sign_in_set_service (InfSignIn *self, InfService *service)
@@ -552,9 +554,10 @@ inf_sign_in_set_service (InfSignIn *self, InfService *service)
 
 /**
  * inf_sign_in_find_invite:
- * @text: what was pasted, dropped or opened: an invite, perhaps within other words
  *
- * Returns: (transfer full) (nullable): the invite
+ * Extracts an invite from pasted or dropped text, which may contain other words.
+ *
+ * Returns: (transfer full) (nullable): the invite, or %NULL if there is none
  */
 char *
 inf_sign_in_find_invite (const char *text)
@@ -565,7 +568,7 @@ inf_sign_in_find_invite (const char *text)
   if (!begin)
     return NULL;
   begin += strlen (INVITE_PREFIX);
-  /* some programs make a link of it that looks like those of the web */
+  /* Some programs turn "infinity:" into "infinity://". */
   while (*begin == '/')
     begin++;
   length = strspn (begin, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.~=");
@@ -573,16 +576,15 @@ inf_sign_in_find_invite (const char *text)
 }
 
 /**
- * inf_sign_in_take_invite:
- * @text: as in inf_sign_in_find_invite()
+ * inf_sign_in_set_invite:
  *
- * Fills the invite in; the person still presses Join.
+ * Fills in the invite found in @text. The user must still press Join.
  */
 void
-inf_sign_in_take_invite (InfSignIn *self, const char *text)
+inf_sign_in_set_invite (InfSignIn *self, const char *text)
 {
   g_autofree char *invite = inf_sign_in_find_invite (text);
 
   gtk_editable_set_text (self->invite, invite ? invite : "");
-  show_problem (self, "grid", invite ? NULL : _ ("This is not an invite."));
+  show_problem (self, "grid", invite ? NULL : _ ("This is not a valid invite."));
 }

@@ -1,17 +1,17 @@
 #include "widgets/chat/inf-chat-line.h"
 
-#include "widgets/chat/inf-chat-words.h"
+#include "widgets/chat/inf-chat-format.h"
 
 /**
  * InfChatLine:
  *
- * Something that was written in a room, or happened there. It emits "changed" when its mark does.
+ * A message or status line in a transcript. It emits "changed" when its delivery state changes.
  */
 struct _InfChatLine
 {
   GObject parent_instance;
 
-  InfChatFacts facts;
+  InfChatLineInfo info;
 };
 
 enum
@@ -27,13 +27,13 @@ G_DEFINE_FINAL_TYPE (InfChatLine, inf_chat_line, G_TYPE_OBJECT)
 static void
 inf_chat_line_finalize (GObject *object)
 {
-  InfChatFacts *facts = &INF_CHAT_LINE (object)->facts;
+  InfChatLineInfo *info = &INF_CHAT_LINE (object)->info;
 
-  g_free (facts->kind);
-  g_free (facts->author_id);
-  g_free (facts->author);
-  g_free (facts->whom);
-  g_free (facts->text);
+  g_free (info->kind);
+  g_free (info->author_id);
+  g_free (info->author);
+  g_free (info->target);
+  g_free (info->text);
   G_OBJECT_CLASS (inf_chat_line_parent_class)->finalize (object);
 }
 
@@ -51,62 +51,62 @@ inf_chat_line_init (InfChatLine *self)
 {
 }
 
-/* Returns: (transfer full) */
+/* Returns the sanitized string at @key (transfer full). */
 static char *
-take_text (GVariant *event, const char *key)
+lookup_text (GVariant *event, const char *key)
 {
   const char *text = "";
 
   g_variant_lookup (event, key, "&s", &text);
-  return inf_chat_words_clean (text);
+  return inf_chat_format_clean (text);
 }
 
-/* Returns: (transfer full): a message of an event of Chat1, said or told */
+/* Creates a line from a Chat1 "message" or "direct-message" event. */
 InfChatLine *
 inf_chat_line_new (GVariant *event)
 {
   InfChatLine *self = g_object_new (INF_TYPE_CHAT_LINE, NULL);
-  InfChatFacts *facts = &self->facts;
+  InfChatLineInfo *info = &self->info;
 
-  facts->kind = take_text (event, "event");
-  facts->author_id = take_text (event, "id");
-  facts->author = take_text (event, "name");
-  facts->whom = take_text (event, "whom");
-  facts->text = take_text (event, "text");
-  facts->time_unix_us = g_get_real_time ();
-  g_variant_lookup (event, "own", "b", &facts->is_own);
-  g_variant_lookup (event, "number", "t", &facts->number);
-  g_variant_lookup (event, "time-unix", "x", &facts->time_unix_us);
-  facts->mark = INF_CHAT_TAKEN;
+  info->kind = lookup_text (event, "event");
+  info->author_id = lookup_text (event, "id");
+  info->author = lookup_text (event, "name");
+  info->target = lookup_text (event, "target");
+  info->text = lookup_text (event, "text");
+  info->time_unix_us = g_get_real_time ();
+  g_variant_lookup (event, "own", "b", &info->is_own);
+  g_variant_lookup (event, "number", "t", &info->number);
+  g_variant_lookup (event, "time-unix", "x", &info->time_unix_us);
+  info->mark = INF_CHAT_ACCEPTED;
   return self;
 }
 
-/* Returns: (transfer full): something that happened, in a sentence */
+/* Creates a status line, such as "oak muted elm". */
 InfChatLine *
-inf_chat_line_new_news (const char *text)
+inf_chat_line_new_status (const char *text)
 {
   InfChatLine *self = g_object_new (INF_TYPE_CHAT_LINE, NULL);
 
-  self->facts.kind = g_strdup ("news");
-  self->facts.author_id = g_strdup ("");
-  self->facts.author = g_strdup ("");
-  self->facts.whom = g_strdup ("");
-  self->facts.text = inf_chat_words_clean (text);
-  self->facts.time_unix_us = g_get_real_time ();
+  self->info.kind = g_strdup ("status");
+  self->info.author_id = g_strdup ("");
+  self->info.author = g_strdup ("");
+  self->info.target = g_strdup ("");
+  self->info.text = inf_chat_format_clean (text);
+  self->info.time_unix_us = g_get_real_time ();
   return self;
 }
 
-const InfChatFacts *
-inf_chat_line_get_facts (InfChatLine *self)
+const InfChatLineInfo *
+inf_chat_line_get_info (InfChatLine *self)
 {
-  return &self->facts;
+  return &self->info;
 }
 
 void
 inf_chat_line_set_mark (InfChatLine *self, InfChatMark mark)
 {
-  if (self->facts.mark == mark)
+  if (self->info.mark == mark)
     return;
-  self->facts.mark = mark;
+  self->info.mark = mark;
   g_signal_emit (self, signals[CHANGED], 0);
 }

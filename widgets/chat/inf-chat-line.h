@@ -4,47 +4,47 @@
 
 /**
  * InfChatMark:
- * @INF_CHAT_WAITING: said here, and not taken by the room yet
- * @INF_CHAT_TAKEN: all others get it
- * @INF_CHAT_REACHED: everybody has it
+ * @INF_CHAT_WAITING: sent, but not yet accepted by the room
+ * @INF_CHAT_ACCEPTED: accepted by the room
+ * @INF_CHAT_DELIVERED: received by all members
  */
 typedef enum
 {
   INF_CHAT_WAITING,
-  INF_CHAT_TAKEN,
-  INF_CHAT_REACHED,
+  INF_CHAT_ACCEPTED,
+  INF_CHAT_DELIVERED,
 } InfChatMark;
 
 /**
- * InfChatFacts:
- * @kind: as in Chat1: said, told; "news" of what is no message
- * @author_id: "" of news
- * @author: a name, "" where it is not known
- * @whom: of what this computer told one alone
- * @text: as it can be shown, without what swaps the order of letters
- * @number: the room's, 0 where it has none
- * @mark: of one's own
+ * InfChatLineInfo:
+ * @kind: the Chat1 event kind "message" or "direct-message", or "status" for a status line
+ * @author_id: "" for a status line
+ * @author: the author's name, or "" if unknown
+ * @target: the recipient of a direct message from this node
+ * @text: sanitized for display
+ * @number: the entry number, or 0 if there is none
+ * @mark: the delivery state of this node's own message
  */
 typedef struct
 {
   char *kind;
   char *author_id;
   char *author;
-  char *whom;
+  char *target;
   char *text;
   gboolean is_own;
   guint64 number;
   gint64 time_unix_us;
   InfChatMark mark;
-} InfChatFacts;
+} InfChatLineInfo;
 
 #define INF_TYPE_CHAT_LINE (inf_chat_line_get_type ())
 
 G_DECLARE_FINAL_TYPE (InfChatLine, inf_chat_line, INF, CHAT_LINE, GObject)
 
 InfChatLine *inf_chat_line_new (GVariant *event);
-InfChatLine *inf_chat_line_new_news (const char *text);
+InfChatLine *inf_chat_line_new_status (const char *text);
 
-const InfChatFacts *inf_chat_line_get_facts (InfChatLine *self);
+const InfChatLineInfo *inf_chat_line_get_info (InfChatLine *self);
 
 void inf_chat_line_set_mark (InfChatLine *self, InfChatMark mark);

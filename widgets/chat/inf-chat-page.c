@@ -2,7 +2,7 @@
 
 #include "widgets/chat/inf-chat-view.h"
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-question.h"
+#include "widgets/inf-message-dialog.h"
 
 #include <glib/gi18n.h>
 
@@ -11,8 +11,8 @@
 /**
  * InfChatPage:
  *
- * The rooms of the grid, or one of them. Its property "n-unread" is how many messages nobody has
- * looked at.
+ * Shows the list of rooms, or one room. The property "n-unread" counts the unread messages of all
+ * rooms.
  */
 struct _InfChatPage
 {
@@ -50,7 +50,7 @@ choose_page (InfChatPage *self)
   return inf_conversation_list_is_loaded (self->list) ? "empty" : "loading";
 }
 
-/* Rooms are looked for while they can be seen. */
+/* Updates the visible page. The room list is refreshed only while it is on screen. */
 static void
 update_chat_page (InfChatPage *self)
 {
@@ -80,18 +80,18 @@ show_room_row (InfConversation *conversation, gpointer user_data)
   const char *problem = inf_conversation_get_problem (conversation);
   g_autofree char *count = g_strdup_printf ("%u", n_unread);
   g_autofree char *people
-      = n_people ? g_strdup_printf (ngettext ("%u person", "%u people", n_people), n_people)
-                 : g_strdup (_ ("Nobody there"));
-  /* Translators: of a chat room; how many people are in it, and the name of a computer */
-  g_autofree char *facts
+      = n_people ? g_strdup_printf (ngettext ("%u member", "%u members", n_people), n_people)
+                 : g_strdup (_ ("No members"));
+  /* Translators: subtitle of a chat room; the number of members, then the node that serves it */
+  g_autofree char *subtitle
       = server ? g_strdup_printf (_ ("%s, on %s"), people, server) : g_steal_pointer (&people);
 
-  adw_action_row_set_subtitle (row, problem ? problem : facts);
+  adw_action_row_set_subtitle (row, problem ? problem : subtitle);
   gtk_label_set_text (unread, count);
   gtk_widget_set_visible (GTK_WIDGET (unread), n_unread > 0);
   g_free (count);
-  /* Translators: chat messages */
-  count = g_strdup_printf (ngettext ("%u new", "%u new", n_unread), n_unread);
+  /* Translators: the number of unread chat messages */
+  count = g_strdup_printf (ngettext ("%u unread", "%u unread", n_unread), n_unread);
   gtk_accessible_update_property (GTK_ACCESSIBLE (unread), GTK_ACCESSIBLE_PROPERTY_LABEL, count,
                                   -1);
 }
@@ -102,7 +102,7 @@ make_row (gpointer item, gpointer user_data)
   GtkWidget *row = adw_action_row_new ();
   GtkWidget *unread = gtk_label_new (NULL);
 
-  /* others chose its name */
+  /* The room's name comes from another node and must not be parsed as markup. */
   adw_preferences_row_set_use_markup (ADW_PREFERENCES_ROW (row), FALSE);
   adw_preferences_row_set_title (ADW_PREFERENCES_ROW (row), inf_conversation_get_room (item));
   gtk_list_box_row_set_activatable (GTK_LIST_BOX_ROW (row), TRUE);
@@ -120,12 +120,12 @@ make_row (gpointer item, gpointer user_data)
 static void
 show_conversation (InfChatPage *self, InfConversation *conversation)
 {
-  if (!inf_conversation_is_visited (conversation))
+  if (!inf_conversation_is_active (conversation))
     inf_conversation_list_enter (self->list, conversation);
   self->shows_room = TRUE;
   inf_chat_view_set_conversation (self->view, self->list, conversation);
   update_chat_page (self);
-  inf_chat_view_write (self->view);
+  inf_chat_view_focus_entry (self->view);
 }
 
 static void
@@ -142,15 +142,15 @@ on_room_closed (InfChatPage *self)
 {
   InfConversation *conversation = inf_chat_view_get_conversation (self->view);
 
-  /* who has read that it is over need not read that again */
-  if (!inf_conversation_is_visited (conversation))
+  /* The user has seen why the session ended, so clear the message. */
+  if (!inf_conversation_is_active (conversation))
     inf_conversation_end (conversation, NULL);
   self->shows_room = FALSE;
   inf_chat_view_set_conversation (self->view, NULL, NULL);
   update_chat_page (self);
 }
 
-/* Opening one */
+/* Creating a room */
 
 static void
 open_room (InfChatPage *self, const char *name)
@@ -189,15 +189,15 @@ static void
 on_open_another (InfChatPage *self)
 {
   GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (GTK_WIDGET (self)));
-  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (
-      inf_question_new (window, _ ("Open a Room"), _ ("Everybody in this grid can enter it.")));
+  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
+      window, _ ("New Room"), _ ("Anyone in this grid can join the room.")));
   GtkWidget *entry = gtk_entry_new ();
 
   gtk_entry_set_activates_default (GTK_ENTRY (entry), TRUE);
   gtk_accessible_update_property (GTK_ACCESSIBLE (entry), GTK_ACCESSIBLE_PROPERTY_LABEL,
-                                  _ ("Name of the Room"), -1);
+                                  _ ("Room Name"), -1);
   adw_message_dialog_set_extra_child (dialog, entry);
-  adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "open", _ ("_Open"), NULL);
+  adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "open", _ ("C_reate"), NULL);
   adw_message_dialog_set_response_appearance (dialog, "open", ADW_RESPONSE_SUGGESTED);
   adw_message_dialog_set_response_enabled (dialog, "open", FALSE);
   adw_message_dialog_set_default_response (dialog, "open");
@@ -288,7 +288,7 @@ inf_chat_page_init (InfChatPage *self)
   inf_accessible_follow_stack (GTK_WIDGET (self->pages));
 }
 
-/* @list: the rooms; the page has none yet */
+/* Sets the room list. Call this only once. */
 void
 inf_chat_page_set_list (InfChatPage *self, InfConversationList *list)
 {
@@ -302,7 +302,7 @@ inf_chat_page_set_list (InfChatPage *self, InfConversationList *list)
   update_chat_page (self);
 }
 
-/* @room: the name of one that is known; it is entered */
+/* Enters and shows @room, if it is in the list. */
 void
 inf_chat_page_show_room (InfChatPage *self, const char *room)
 {
@@ -312,7 +312,7 @@ inf_chat_page_show_room (InfChatPage *self, const char *room)
     show_conversation (self, conversation);
 }
 
-/* Puts the cursor where one searches. */
+/* Focuses the search entry, if a room is shown. */
 void
 inf_chat_page_search (InfChatPage *self)
 {

@@ -1,11 +1,11 @@
 #include "widgets/chat/inf-chat-person.h"
 
-#include "widgets/chat/inf-chat-words.h"
+#include "widgets/chat/inf-chat-format.h"
 
 /**
  * InfChatPerson:
  *
- * Somebody else who is in a room.
+ * Another member of a room.
  */
 struct _InfChatPerson
 {
@@ -36,14 +36,14 @@ inf_chat_person_init (InfChatPerson *self)
 {
 }
 
-/* @id: a peer's */
+/* @id is the member's peer id. */
 InfChatPerson *
 inf_chat_person_new (const char *id, const char *name)
 {
   InfChatPerson *self = g_object_new (INF_TYPE_CHAT_PERSON, NULL);
 
   self->id = g_strdup (id);
-  self->name = inf_chat_words_clean (name);
+  self->name = inf_chat_format_clean (name);
   return self;
 }
 

@@ -1,21 +1,21 @@
 #include "widgets/chat/inf-chat-transcript.h"
 
 #include "widgets/chat/inf-chat-line.h"
-#include "widgets/chat/inf-chat-words.h"
+#include "widgets/chat/inf-chat-format.h"
 
 #include <glib/gi18n.h>
 
-/* What one person writes within that time stands under one name. */
-#define TOGETHER_US (5 * 60 * G_USEC_PER_SEC)
+/* Consecutive messages from one author within this interval share a header. */
+#define GROUP_INTERVAL_US (5 * 60 * G_USEC_PER_SEC)
 #define AVATAR_PX 24
-/* Who is nearer to the end follows it. */
+/* The view scrolls to new messages if it is within this distance of the bottom. */
 #define NEAR_END_PX 24
 
 /**
  * InfChatTranscript:
  *
- * What was written in a room, the latest at the bottom, where it stays unless somebody reads
- * further up.
+ * The messages of a room, newest at the bottom. It scrolls to new messages unless the user has
+ * scrolled up.
  */
 struct _InfChatTranscript
 {
@@ -23,31 +23,31 @@ struct _InfChatTranscript
 
   GtkListBox *list;
   GtkAdjustment *adjustment;
-  gboolean follows; /* the end is seen */
+  gboolean follows; /* scrolled to the bottom */
   guint follow_id;
 };
 
 G_DEFINE_FINAL_TYPE (InfChatTranscript, inf_chat_transcript, ADW_TYPE_BIN)
 
 static char *
-name_author (const InfChatFacts *facts)
+name_author (const InfChatLineInfo *info)
 {
-  if (!facts->is_own)
-    return g_strdup (facts->author);
-  /* Translators: who has written something in a chat */
+  if (!info->is_own)
+    return g_strdup (info->author);
+  /* Translators: shown as the author of the user's own chat messages */
   return g_strdup (C_ ("author", "You"));
 }
 
-/* Returns: (transfer full): to whom alone it was written, "" for all */
+/* Returns the caption of a direct message, or "" for other messages (transfer full). */
 static char *
-name_audience (const InfChatFacts *facts)
+name_audience (const InfChatLineInfo *info)
 {
-  if (!g_str_equal (facts->kind, "told"))
+  if (!g_str_equal (info->kind, "direct-message"))
     return g_strdup ("");
-  if (!facts->is_own)
-    return g_strdup (_ ("only to you"));
-  /* Translators: in a chat; the name of who can read it */
-  return g_strdup_printf (_ ("only to %s"), facts->whom);
+  if (!info->is_own)
+    return g_strdup (_ ("Direct message to you"));
+  /* Translators: caption of a chat message; %s is the recipient's name */
+  return g_strdup_printf (_ ("Direct message to %s"), info->target);
 }
 
 static GtkWidget *
@@ -63,13 +63,12 @@ make_caption (const char *text)
 static void
 show_mark (InfChatLine *line, gpointer image)
 {
-  const InfChatFacts *facts = inf_chat_line_get_facts (line);
+  const InfChatLineInfo *info = inf_chat_line_get_info (line);
   static const char *const icons[] = { "content-loading-symbolic", NULL, "object-select-symbolic" };
-  static const char *const names[]
-      = { N_ ("Waits for the room"), NULL, N_ ("Everybody here has it") };
-  const char *name = names[facts->mark] ? _ (names[facts->mark]) : "";
+  static const char *const names[] = { N_ ("Sending"), NULL, N_ ("Delivered") };
+  const char *name = names[info->mark] ? _ (names[info->mark]) : "";
 
-  gtk_image_set_from_icon_name (image, icons[facts->mark]);
+  gtk_image_set_from_icon_name (image, icons[info->mark]);
   gtk_widget_set_tooltip_text (image, *name ? name : NULL);
   gtk_accessible_update_property (GTK_ACCESSIBLE (image), GTK_ACCESSIBLE_PROPERTY_LABEL, name, -1);
 }
@@ -78,7 +77,7 @@ static GtkWidget *
 make_text (const char *text)
 {
   GtkWidget *label = gtk_label_new (NULL);
-  g_autofree char *markup = inf_chat_words_markup (text);
+  g_autofree char *markup = inf_chat_format_markup (text);
 
   gtk_label_set_markup (GTK_LABEL (label), markup);
   gtk_label_set_xalign (GTK_LABEL (label), 0);
@@ -89,12 +88,12 @@ make_text (const char *text)
   return label;
 }
 
-/* The rest of a long message. */
+/* Expands a truncated message. */
 static void
 on_show_all (GtkWidget *button, gpointer label)
 {
   InfChatLine *line = g_object_get_data (G_OBJECT (button), "line");
-  g_autofree char *markup = inf_chat_words_markup (inf_chat_line_get_facts (line)->text);
+  g_autofree char *markup = inf_chat_format_markup (inf_chat_line_get_info (line)->text);
 
   gtk_label_set_markup (label, markup);
   gtk_widget_set_visible (button, FALSE);
@@ -103,12 +102,12 @@ on_show_all (GtkWidget *button, gpointer label)
 static GtkWidget *
 make_message (InfChatLine *line)
 {
-  const InfChatFacts *facts = inf_chat_line_get_facts (line);
-  g_autofree char *excerpt = inf_chat_words_excerpt (facts->text);
-  g_autofree char *audience = name_audience (facts);
+  const InfChatLineInfo *info = inf_chat_line_get_info (line);
+  g_autofree char *excerpt = inf_chat_format_excerpt (info->text);
+  g_autofree char *audience = name_audience (info);
   GtkWidget *column = gtk_box_new (GTK_ORIENTATION_VERTICAL, 3);
   GtkWidget *box = gtk_box_new (GTK_ORIENTATION_HORIZONTAL, 6);
-  GtkWidget *text = make_text (excerpt ? excerpt : facts->text);
+  GtkWidget *text = make_text (excerpt ? excerpt : info->text);
 
   if (*audience)
     {
@@ -126,7 +125,7 @@ make_message (InfChatLine *line)
       gtk_box_append (GTK_BOX (column), button);
     }
   gtk_box_append (GTK_BOX (box), column);
-  if (facts->is_own)
+  if (info->is_own)
     {
       GtkWidget *mark = gtk_image_new ();
       gtk_widget_set_valign (mark, GTK_ALIGN_END);
@@ -141,15 +140,15 @@ make_message (InfChatLine *line)
 static GtkWidget *
 make_row (gpointer item, gpointer user_data)
 {
-  const InfChatFacts *facts = inf_chat_line_get_facts (item);
-  gboolean is_news = g_str_equal (facts->kind, "news");
+  const InfChatLineInfo *info = inf_chat_line_get_info (item);
+  gboolean is_status = g_str_equal (info->kind, "status");
   GtkWidget *row = gtk_list_box_row_new ();
-  g_autofree char *author = name_author (facts);
+  g_autofree char *author = name_author (info);
   g_autofree char *spoken
-      = is_news ? g_strdup (facts->text) : g_strdup_printf ("%s: %s", author, facts->text);
-  GtkWidget *child = is_news ? make_caption (facts->text) : make_message (item);
+      = is_status ? g_strdup (info->text) : g_strdup_printf ("%s: %s", author, info->text);
+  GtkWidget *child = is_status ? make_caption (info->text) : make_message (item);
 
-  if (is_news)
+  if (is_status)
     {
       gtk_label_set_wrap (GTK_LABEL (child), TRUE);
       gtk_label_set_wrap_mode (GTK_LABEL (child), PANGO_WRAP_WORD_CHAR);
@@ -161,37 +160,37 @@ make_row (gpointer item, gpointer user_data)
   return row;
 }
 
-static const InfChatFacts *
-get_facts (GtkListBoxRow *row)
+static const InfChatLineInfo *
+get_info (GtkListBoxRow *row)
 {
-  return inf_chat_line_get_facts (g_object_get_data (G_OBJECT (row), "line"));
+  return inf_chat_line_get_info (g_object_get_data (G_OBJECT (row), "line"));
 }
 
-/* Whether the name above @before is also over @facts */
+/* Returns whether @info belongs under the same header as the previous message, @before. */
 static gboolean
-goes_on (const InfChatFacts *before, const InfChatFacts *facts)
+is_same_group (const InfChatLineInfo *before, const InfChatLineInfo *info)
 {
   gboolean is_same
-      = before->is_own ? facts->is_own : g_str_equal (before->author_id, facts->author_id);
+      = before->is_own ? info->is_own : g_str_equal (before->author_id, info->author_id);
 
-  return is_same && ABS (facts->time_unix_us - before->time_unix_us) < TOGETHER_US;
+  return is_same && ABS (info->time_unix_us - before->time_unix_us) < GROUP_INTERVAL_US;
 }
 
-/* Who writes, and when, above the first of several messages */
+/* Shows the author and time above the first message of a group. */
 static void
 update_header (GtkListBoxRow *row, GtkListBoxRow *before, gpointer user_data)
 {
-  const InfChatFacts *facts = get_facts (row);
+  const InfChatLineInfo *info = get_info (row);
 
-  if (g_str_equal (facts->kind, "news") || (before && goes_on (get_facts (before), facts)))
+  if (g_str_equal (info->kind, "status") || (before && is_same_group (get_info (before), info)))
     {
       gtk_list_box_row_set_header (row, NULL);
       return;
     }
   if (gtk_list_box_row_get_header (row))
     return;
-  g_autofree char *author = name_author (facts);
-  g_autofree char *time = inf_chat_words_time (facts->time_unix_us, g_get_real_time ());
+  g_autofree char *author = name_author (info);
+  g_autofree char *time = inf_chat_format_time (info->time_unix_us, g_get_real_time ());
   GtkWidget *box = gtk_box_new (GTK_ORIENTATION_HORIZONTAL, 6);
   GtkWidget *name = gtk_label_new (author);
   gtk_widget_add_css_class (name, "heading");
@@ -226,7 +225,8 @@ follow (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* This comes while sizes are allocated, when a viewport can't be moved yet. */
+/* This runs during size allocation, when the viewport cannot be scrolled, so scroll from an idle
+ * callback. */
 static void
 on_resized (InfChatTranscript *self)
 {
@@ -234,8 +234,8 @@ on_resized (InfChatTranscript *self)
     self->follow_id = g_idle_add_full (G_PRIORITY_HIGH_IDLE, follow, self, NULL);
 }
 
-/* Tab goes to the latest message, to what is in it, and out; the arrow keys go to the others. A
- * list box would have Tab go through all. */
+/* Makes Tab visit only the latest message and its children. GtkListBox would stop at every row.
+ * The arrow keys reach the other messages. */
 static gboolean
 inf_chat_transcript_focus (GtkWidget *widget, GtkDirectionType direction)
 {
@@ -288,7 +288,7 @@ inf_chat_transcript_init (InfChatTranscript *self)
                            G_CONNECT_SWAPPED);
 }
 
-/* @lines: (nullable): #InfChatLine */
+/* @lines is a model of InfChatLine, or NULL. */
 void
 inf_chat_transcript_set_model (InfChatTranscript *self, GListModel *lines)
 {

@@ -2,7 +2,7 @@
 
 #include "widgets/chat/inf-chat-transcript.h"
 #include "widgets/chat/inf-chat-person.h"
-#include "widgets/chat/inf-chat-words.h"
+#include "widgets/chat/inf-chat-format.h"
 #include "widgets/inf-accessible.h"
 
 #include <glib/gi18n.h>
@@ -12,8 +12,8 @@
 /**
  * InfChatView:
  *
- * One room: what is said, who is there, and a line to write in. Signals: "closed" when its owner
- * wants to see the other rooms.
+ * Shows one room: its messages, its members and the message entry. It emits "closed" when the user
+ * goes back to the room list.
  */
 struct _InfChatView
 {
@@ -21,11 +21,11 @@ struct _InfChatView
 
   InfConversationList *list;
   InfConversation *conversation;
-  char *whom; /* the id of whom alone the next message is for; NULL: all */
-  gint64 told_typing_us;
+  char *target; /* id of the direct message's recipient, or NULL */
+  gint64 typing_sent_us;
   GCancellable *searching;
-  const char *search_page; /* with what was found; NULL while nothing is looked for */
-  GtkWindow *window;       /* that it is in while it can be seen */
+  const char *search_page; /* the results page; NULL if not searching */
+  GtkWindow *window;       /* the toplevel, while mapped */
 
   AdwToastOverlay *toasts;
   GtkLabel *room;
@@ -37,12 +37,12 @@ struct _InfChatView
   GtkSearchEntry *search;
   GtkWidget *notice;
   GtkLabel *problem;
-  GtkWidget *again;
+  GtkWidget *rejoin;
   GtkStack *stack;
   InfChatTranscript *lines;
   InfChatTranscript *found;
-  GtkWidget *whom_bar;
-  GtkLabel *whom_label;
+  GtkWidget *target_bar;
+  GtkLabel *target_label;
   GtkEditable *entry;
 };
 
@@ -56,7 +56,7 @@ static guint signals[N_SIGNALS];
 
 G_DEFINE_FINAL_TYPE (InfChatView, inf_chat_view, ADW_TYPE_BIN)
 
-/* What there is to see */
+/* Display */
 
 static const char *
 choose_page (InfChatView *self)
@@ -72,7 +72,7 @@ choose_page (InfChatView *self)
   return "empty";
 }
 
-/* Returns: (transfer full): who is there, or who writes now */
+/* Returns the subtitle: the member that is typing, or else the list of members (transfer full). */
 static char *
 describe_people (InfConversation *conversation)
 {
@@ -81,8 +81,8 @@ describe_people (InfConversation *conversation)
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
 
   if (typing)
-    /* Translators: in a chat; a name */
-    return g_strdup_printf (_ ("%s is writing…"), typing);
+    /* Translators: %s is the name of a member of a chat room */
+    return g_strdup_printf (_ ("%s is typing…"), typing);
   if (inf_conversation_get_state (conversation) != INF_CONVERSATION_IN)
     return g_strdup ("");
   for (guint i = 0; i < g_list_model_get_n_items (people); i++)
@@ -91,7 +91,7 @@ describe_people (InfConversation *conversation)
       g_strv_builder_add (builder, inf_chat_person_get_name (person));
     }
   g_auto (GStrv) names = g_strv_builder_end (builder);
-  return inf_chat_words_people ((const char *const *)names);
+  return inf_chat_format_people ((const char *const *)names);
 }
 
 static void
@@ -100,14 +100,14 @@ show_conversation (InfChatView *self)
   InfConversationState state = inf_conversation_get_state (self->conversation);
   g_autofree char *status = describe_people (self->conversation);
   const char *problem = inf_conversation_get_problem (self->conversation);
-  gboolean is_over = state == INF_CONVERSATION_OVER || state == INF_CONVERSATION_AWAY;
+  gboolean is_over = state == INF_CONVERSATION_ENDED || state == INF_CONVERSATION_AWAY;
 
   gtk_label_set_text (self->room, inf_conversation_get_room (self->conversation));
   gtk_label_set_text (self->status, status);
   gtk_widget_set_visible (GTK_WIDGET (self->status), *status != '\0');
   gtk_widget_set_visible (self->notice, is_over || problem);
   gtk_label_set_text (self->problem, problem ? problem : _ ("You have left this room."));
-  gtk_widget_set_visible (self->again, is_over);
+  gtk_widget_set_visible (self->rejoin, is_over);
   gtk_widget_set_sensitive (GTK_WIDGET (self->people_button), state == INF_CONVERSATION_IN);
   gtk_stack_set_visible_child_name (self->stack, choose_page (self));
   gtk_widget_action_set_enabled (GTK_WIDGET (self), "chat.leave", !is_over);
@@ -116,7 +116,7 @@ show_conversation (InfChatView *self)
                                  state == INF_CONVERSATION_IN || state == INF_CONVERSATION_LOST);
 }
 
-/* It is read while it can be seen, in the window that somebody uses. */
+/* Marks the room as read while it is visible in the active window. */
 static void
 update_read (InfChatView *self)
 {
@@ -127,21 +127,21 @@ update_read (InfChatView *self)
     inf_conversation_set_read (self->conversation, is_seen);
 }
 
-/* People */
+/* Members */
 
 static void
-set_whom (InfChatView *self, const char *id, const char *name)
+set_target (InfChatView *self, const char *id, const char *name)
 {
-  /* Translators: in a chat; the name of who alone will read what is being written */
-  g_autofree char *text = name ? g_strdup_printf (_ ("Only to %s"), name) : NULL;
+  /* Translators: shown above the chat entry; %s is the recipient's name */
+  g_autofree char *text = name ? g_strdup_printf (_ ("Sending only to %s"), name) : NULL;
 
-  g_free (self->whom);
-  self->whom = g_strdup (id);
-  gtk_label_set_text (self->whom_label, text ? text : "");
-  gtk_widget_set_visible (self->whom_bar, id != NULL);
+  g_free (self->target);
+  self->target = g_strdup (id);
+  gtk_label_set_text (self->target_label, text ? text : "");
+  gtk_widget_set_visible (self->target_bar, id != NULL);
 }
 
-/* @text: (transfer full): what it does */
+/* Takes ownership of @text, the tooltip. */
 static void
 add_button (GtkWidget *row, const char *icon, char *text, const char *action, GVariant *target)
 {
@@ -170,19 +170,20 @@ make_person (gpointer item, gpointer user_data)
   gtk_widget_set_hexpand (label, TRUE);
   gtk_box_append (GTK_BOX (box), adw_avatar_new (24, name, TRUE));
   gtk_box_append (GTK_BOX (box), label);
-  /* Translators: in a chat; a name */
-  add_button (box, "mail-unread-symbolic", g_strdup_printf (_ ("Write only to %s"), name),
-              "chat.tell", g_variant_new ("(ss)", id, name));
-  if (inf_conversation_is_founder (self->conversation))
+  /* Translators: %s is the name of a member of a chat room */
+  add_button (box, "mail-unread-symbolic", g_strdup_printf (_ ("Send Direct Message to %s"), name),
+              "chat.send-to-member", g_variant_new ("(ss)", id, name));
+  if (inf_conversation_is_moderator (self->conversation))
     {
       gboolean is_muted = inf_conversation_is_muted (self->conversation, id);
       add_button (box, is_muted ? "audio-volume-high-symbolic" : "audio-volume-muted-symbolic",
-                  /* Translators: in a chat; a name */
-                  g_strdup_printf (is_muted ? _ ("Let %s write again") : _ ("Mute %s"), name),
-                  "chat.order", g_variant_new ("(sss)", is_muted ? "unmuted" : "muted", id, name));
+                  /* Translators: %s is the name of a member of a chat room */
+                  g_strdup_printf (is_muted ? _ ("Unmute %s") : _ ("Mute %s"), name),
+                  "chat.moderate",
+                  g_variant_new ("(sss)", is_muted ? "unmuted" : "muted", id, name));
       add_button (box, "user-trash-symbolic",
-                  /* Translators: in a chat; a name */
-                  g_strdup_printf (_ ("Remove %s from the room"), name), "chat.order",
+                  /* Translators: %s is the name of a member of a chat room */
+                  g_strdup_printf (_ ("Remove %s From Room"), name), "chat.moderate",
                   g_variant_new ("(sss)", "removed", id, name));
     }
   gtk_list_box_row_set_child (GTK_LIST_BOX_ROW (row), box);
@@ -191,7 +192,7 @@ make_person (gpointer item, gpointer user_data)
   return row;
 }
 
-/* What can be done with somebody is as it is when the list is opened. */
+/* Rebuilds the member rows whenever the popover opens, so that their buttons are current. */
 static void
 on_people_shown (InfChatView *self)
 {
@@ -209,7 +210,7 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GListModel) found = inf_conversation_list_search_finish (result, &error);
   InfChatView *self = user_data;
 
-  /* somebody types on, or the view is gone */
+  /* The search text has changed, or the view was destroyed. */
   if (!found && g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   inf_chat_transcript_set_model (self->found, found);
@@ -262,18 +263,18 @@ on_search_stopped (InfChatView *self)
   gtk_toggle_button_set_active (self->search_button, FALSE);
 }
 
-/* Writing */
+/* Sending */
 
 static void
 on_text_changed (InfChatView *self)
 {
   gint64 now_us = g_get_monotonic_time ();
 
-  if (!self->conversation || !*gtk_editable_get_text (self->entry) || self->whom
-      || now_us - self->told_typing_us < TYPE_INTERVAL_US)
+  if (!self->conversation || !*gtk_editable_get_text (self->entry) || self->target
+      || now_us - self->typing_sent_us < TYPE_INTERVAL_US)
     return;
-  self->told_typing_us = now_us;
-  inf_conversation_list_type (self->list, self->conversation);
+  self->typing_sent_us = now_us;
+  inf_conversation_list_notify_typing (self->list, self->conversation);
 }
 
 static void
@@ -284,10 +285,11 @@ do_send (GtkWidget *widget, const char *action, GVariant *parameter)
 
   if (!*g_strstrip (text))
     return;
-  /* empty before it can come back */
+  /* Clear the entry first, because a refusal puts the text back. */
   gtk_editable_set_text (self->entry, "");
-  inf_conversation_list_say (self->list, self->conversation, self->whom ? "told" : "said",
-                             self->whom ? self->whom : "", text);
+  inf_conversation_list_send (self->list, self->conversation,
+                              self->target ? "direct-message" : "message",
+                              self->target ? self->target : "", text);
 }
 
 static void
@@ -296,7 +298,7 @@ on_activated (InfChatView *self)
   gtk_widget_activate_action (GTK_WIDGET (self), "chat.send", NULL);
 }
 
-/* What was not taken can be mended and sent again, unless something else is being written. */
+/* Puts a refused message back into the entry for editing, unless the user has started another. */
 static void
 on_refused (InfConversation *conversation, const char *text, gpointer user_data)
 {
@@ -307,53 +309,53 @@ on_refused (InfConversation *conversation, const char *text, gpointer user_data)
 }
 
 static void
-do_tell (GtkWidget *widget, const char *action, GVariant *parameter)
+do_send_to_member (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfChatView *self = INF_CHAT_VIEW (widget);
   const char *id, *name;
 
   g_variant_get (parameter, "(&s&s)", &id, &name);
   gtk_menu_button_popdown (self->people_button);
-  set_whom (self, id, name);
-  inf_chat_view_write (self);
+  set_target (self, id, name);
+  inf_chat_view_focus_entry (self);
 }
 
 static void
-do_tell_all (GtkWidget *widget, const char *action, GVariant *parameter)
+do_send_to_room (GtkWidget *widget, const char *action, GVariant *parameter)
 {
-  set_whom (INF_CHAT_VIEW (widget), NULL, NULL);
-  inf_chat_view_write (INF_CHAT_VIEW (widget));
+  set_target (INF_CHAT_VIEW (widget), NULL, NULL);
+  inf_chat_view_focus_entry (INF_CHAT_VIEW (widget));
 }
 
-/* Nobody who is not there can be chosen any more, to let them in again. */
+/* A removed member is no longer in the member list, so offer to readmit it in a toast. */
 static void
 offer_undo (InfChatView *self, const char *id, const char *name)
 {
-  /* Translators: in a chat; a name */
+  /* Translators: %s is the name of a member of a chat room */
   g_autofree char *text = g_strdup_printf (_ ("Removed %s from the room"), name);
   g_autofree char *escaped = g_markup_escape_text (text, -1);
   AdwToast *toast = adw_toast_new (escaped);
 
   adw_toast_set_button_label (toast, _ ("_Undo"));
-  adw_toast_set_action_name (toast, "chat.order");
+  adw_toast_set_action_name (toast, "chat.moderate");
   adw_toast_set_action_target_value (toast, g_variant_new ("(sss)", "readmitted", id, name));
   adw_toast_overlay_add_toast (self->toasts, toast);
 }
 
 static void
-do_order (GtkWidget *widget, const char *action, GVariant *parameter)
+do_moderate (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfChatView *self = INF_CHAT_VIEW (widget);
   const char *verb, *id, *name;
 
   g_variant_get (parameter, "(&s&s&s)", &verb, &id, &name);
   gtk_menu_button_popdown (self->people_button);
-  inf_conversation_list_say (self->list, self->conversation, verb, id, "");
+  inf_conversation_list_send (self->list, self->conversation, verb, id, "");
   if (g_str_equal (verb, "removed"))
     offer_undo (self, id, name);
 }
 
-/* Coming and going */
+/* Entering and leaving */
 
 static void
 do_back (GtkWidget *widget, const char *action, GVariant *parameter)
@@ -415,7 +417,7 @@ inf_chat_view_dispose (GObject *object)
   InfChatView *self = INF_CHAT_VIEW (object);
 
   inf_chat_view_set_conversation (self, NULL, NULL);
-  g_clear_pointer (&self->whom, g_free);
+  g_clear_pointer (&self->target, g_free);
   G_OBJECT_CLASS (inf_chat_view_parent_class)->dispose (object);
 }
 
@@ -442,12 +444,12 @@ inf_chat_view_class_init (InfChatViewClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfChatView, search);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, notice);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, problem);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, again);
+  gtk_widget_class_bind_template_child (widget_class, InfChatView, rejoin);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, stack);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, lines);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, found);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, whom_bar);
-  gtk_widget_class_bind_template_child (widget_class, InfChatView, whom_label);
+  gtk_widget_class_bind_template_child (widget_class, InfChatView, target_bar);
+  gtk_widget_class_bind_template_child (widget_class, InfChatView, target_label);
   gtk_widget_class_bind_template_child (widget_class, InfChatView, entry);
   gtk_widget_class_bind_template_callback (widget_class, on_people_shown);
   gtk_widget_class_bind_template_callback (widget_class, on_search_changed);
@@ -460,9 +462,9 @@ inf_chat_view_class_init (InfChatViewClass *klass)
   gtk_widget_class_install_action (widget_class, "chat.leave", NULL, do_leave);
   gtk_widget_class_install_action (widget_class, "chat.close", NULL, do_close);
   gtk_widget_class_install_action (widget_class, "chat.send", NULL, do_send);
-  gtk_widget_class_install_action (widget_class, "chat.tell", "(ss)", do_tell);
-  gtk_widget_class_install_action (widget_class, "chat.tell-all", NULL, do_tell_all);
-  gtk_widget_class_install_action (widget_class, "chat.order", "(sss)", do_order);
+  gtk_widget_class_install_action (widget_class, "chat.send-to-member", "(ss)", do_send_to_member);
+  gtk_widget_class_install_action (widget_class, "chat.send-to-room", NULL, do_send_to_room);
+  gtk_widget_class_install_action (widget_class, "chat.moderate", "(sss)", do_moderate);
   gtk_widget_class_add_binding_action (widget_class, GDK_KEY_Left, GDK_ALT_MASK, "chat.back", NULL);
 }
 
@@ -475,8 +477,8 @@ inf_chat_view_init (InfChatView *self)
 
 /**
  * inf_chat_view_set_conversation:
- * @list: (nullable): whose it is
- * @conversation: (nullable): what it shows from now on
+ *
+ * Shows @conversation, which belongs to @list. Both may be NULL.
  */
 void
 inf_chat_view_set_conversation (InfChatView *self, InfConversationList *list,
@@ -499,27 +501,26 @@ inf_chat_view_set_conversation (InfChatView *self, InfConversationList *list,
   g_signal_connect_object (conversation, "refused", G_CALLBACK (on_refused), self, 0);
   gtk_toggle_button_set_active (self->search_button, FALSE);
   gtk_editable_set_text (self->entry, "");
-  set_whom (self, NULL, NULL);
+  set_target (self, NULL, NULL);
   inf_chat_transcript_set_model (self->lines, inf_conversation_get_lines (conversation));
   show_conversation (self);
   update_read (self);
 }
 
-/* Returns: (transfer none) (nullable): what it shows */
 InfConversation *
 inf_chat_view_get_conversation (InfChatView *self)
 {
   return self->conversation;
 }
 
-/* Puts the cursor where one writes. */
+/* Focuses the message entry. */
 void
-inf_chat_view_write (InfChatView *self)
+inf_chat_view_focus_entry (InfChatView *self)
 {
   gtk_widget_grab_focus (GTK_WIDGET (self->entry));
 }
 
-/* Puts the cursor where one searches. */
+/* Opens the search bar and focuses it. */
 void
 inf_chat_view_search (InfChatView *self)
 {

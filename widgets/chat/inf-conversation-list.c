@@ -2,33 +2,32 @@
 
 #include "common/inf-error.h"
 
-#include "widgets/chat/inf-chat-words.h"
+#include "widgets/chat/inf-chat-format.h"
 
 #include <glib/gi18n.h>
 
-/* Every member of the grid is asked, so only while somebody looks. */
+/* Each refresh queries every node in the grid, so refresh only while the list is visible. */
 #define REFRESH_S 10
 #define MAX_FOUND 200
 
 /**
  * InfConversationList:
  *
- * The rooms of the grid, as #InfConversation: those that are open, and those that this app was in.
- * Visits are infinityd's and end with the connection; where infinityd is started anew, the rooms
- * are entered again.
+ * A list model of #InfConversation with the grid's open rooms and the rooms that this app has
+ * entered. Sessions end with the D-Bus connection, so the list enters its rooms again when
+ * infinityd restarts.
  *
- * Signals: "changed" when the list was loaded, or something of a conversation changed; "spoken"
- * with an #InfConversation and an #InfChatLine when somebody else writes what is not being read;
- * "failed" with a sentence when something that was asked for did not happen.
+ * Signals: "changed" when the list is loaded or a conversation changes; "unread-message" with an
+ * #InfConversation and an #InfChatLine; "failed" with an error message when a request fails.
  */
 struct _InfConversationList
 {
   GObject parent_instance;
 
   InfService *service;
-  GCancellable *cancellable; /* of all calls to this infinityd; NULL while it is away */
+  GCancellable *cancellable; /* for all calls; NULL while infinityd is down */
   GListStore *rooms;
-  GHashTable *visits; /* their number to the conversation */
+  GHashTable *sessions; /* session id → InfConversation */
   char *problem;
   gboolean is_loaded;
   gboolean is_watched;
@@ -38,7 +37,7 @@ struct _InfConversationList
 enum
 {
   CHANGED,
-  SPOKEN,
+  UNREAD_MESSAGE,
   FAILED,
   N_SIGNALS
 };
@@ -83,16 +82,16 @@ emit_changed (InfConversationList *self)
   g_signal_emit (self, signals[CHANGED], 0);
 }
 
-/* Returns: (transfer none) */
+/* Returns the room at index @i (transfer none). */
 static InfConversation *
 peek_room (InfConversationList *self, guint i)
 {
   g_autoptr (InfConversation) room = get_item (G_LIST_MODEL (self), i);
 
-  return room; /* the store keeps it */
+  return room; /* the store holds a reference */
 }
 
-/* Returns: (transfer none) (nullable) */
+/* Returns the conversation for @room (transfer none), or NULL. */
 InfConversation *
 inf_conversation_list_find (InfConversationList *self, const char *room)
 {
@@ -103,9 +102,9 @@ inf_conversation_list_find (InfConversationList *self, const char *room)
 }
 
 static void
-on_spoken (InfConversation *conversation, InfChatLine *line, gpointer user_data)
+on_unread_message (InfConversation *conversation, InfChatLine *line, gpointer user_data)
 {
-  g_signal_emit (user_data, signals[SPOKEN], 0, conversation, line);
+  g_signal_emit (user_data, signals[UNREAD_MESSAGE], 0, conversation, line);
 }
 
 static int
@@ -115,7 +114,7 @@ compare_names (gconstpointer a, gconstpointer b, gpointer user_data)
                          inf_conversation_get_room ((gpointer)b));
 }
 
-/* Returns: (transfer none): the room of that name, which may be new */
+/* Finds or adds the conversation for @name (transfer none). */
 static InfConversation *
 require_room (InfConversationList *self, const char *name)
 {
@@ -125,19 +124,19 @@ require_room (InfConversationList *self, const char *name)
     return known;
   g_autoptr (InfConversation) room = inf_conversation_new (name);
   g_signal_connect_object (room, "changed", G_CALLBACK (emit_changed), self, G_CONNECT_SWAPPED);
-  g_signal_connect_object (room, "spoken", G_CALLBACK (on_spoken), self, 0);
+  g_signal_connect_object (room, "unread-message", G_CALLBACK (on_unread_message), self, 0);
   g_list_store_insert_sorted (self->rooms, room, compare_names, NULL);
   return room;
 }
 
-/* Calls */
+/* D-Bus calls */
 
-/* A call about a room, as far as it outlives the caller's attention */
+/* The state of a pending call. It holds references because the call can outlive the view. */
 typedef struct
 {
   InfConversationList *list;
   InfConversation *room;
-  char *text; /* of one that says something to all */
+  char *text; /* the message being sent, or NULL */
 } Call;
 
 static Call *
@@ -160,9 +159,10 @@ call_free (Call *call)
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (Call, call_free)
 
-/* Returns: whether there is something to tell: infinityd is still there, and has refused */
+/* Returns whether @error should be shown, and strips its D-Bus prefix. Cancellation only means
+ * that infinityd is gone. */
 static gboolean
-has_refused (GError *error)
+should_report (GError *error)
 {
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return FALSE;
@@ -173,22 +173,21 @@ has_refused (GError *error)
 static void
 report_error (InfConversationList *self, GError *error)
 {
-  if (has_refused (error))
+  if (should_report (error))
     g_signal_emit (self, signals[FAILED], 0, error->message);
 }
 
-/* Returns: whether @room's visit was found */
 static gboolean
-find_visit (InfConversationList *self, InfConversation *room, guint *ret_visit)
+find_session (InfConversationList *self, InfConversation *room, guint *ret_session)
 {
   GHashTableIter iter;
-  gpointer visit, visited;
+  gpointer session, conversation;
 
-  g_hash_table_iter_init (&iter, self->visits);
-  while (g_hash_table_iter_next (&iter, &visit, &visited))
-    if (visited == room)
+  g_hash_table_iter_init (&iter, self->sessions);
+  while (g_hash_table_iter_next (&iter, &session, &conversation))
+    if (conversation == room)
       {
-        *ret_visit = GPOINTER_TO_UINT (visit);
+        *ret_session = GPOINTER_TO_UINT (session);
         return TRUE;
       }
   return FALSE;
@@ -199,22 +198,23 @@ on_entered (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (Call) call = user_data;
   g_autoptr (GError) error = NULL;
-  guint visit, other;
+  guint session, other;
 
-  if (!inf_dbus_chat1_call_enter_finish (INF_DBUS_CHAT1 (source), &visit, result, &error))
+  if (!inf_dbus_chat1_call_enter_finish (INF_DBUS_CHAT1 (source), &session, result, &error))
     {
-      if (has_refused (error))
+      if (should_report (error))
         inf_conversation_end (call->room, error->message);
       return;
     }
-  /* who has left meanwhile, or entered twice */
-  if (!inf_conversation_is_visited (call->room) || find_visit (call->list, call->room, &other))
-    inf_dbus_chat1_call_leave (INF_DBUS_CHAT1 (source), visit, NULL, NULL, NULL);
+  /* The user has left in the meantime, or has entered twice. */
+  if (!inf_conversation_is_active (call->room) || find_session (call->list, call->room, &other))
+    inf_dbus_chat1_call_leave (INF_DBUS_CHAT1 (source), session, NULL, NULL, NULL);
   else
-    g_hash_table_insert (call->list->visits, GUINT_TO_POINTER (visit), g_object_ref (call->room));
+    g_hash_table_insert (call->list->sessions, GUINT_TO_POINTER (session),
+                         g_object_ref (call->room));
 }
 
-/* @conversation: one of @self's that is not visited */
+/* Enters the room of @conversation, which must belong to @self and have no session. */
 void
 inf_conversation_list_enter (InfConversationList *self, InfConversation *conversation)
 {
@@ -231,12 +231,12 @@ void
 inf_conversation_list_leave (InfConversationList *self, InfConversation *conversation)
 {
   InfDBusChat1 *chat = inf_service_get_chat (self->service);
-  guint visit;
+  guint session;
 
-  if (chat && find_visit (self, conversation, &visit))
+  if (chat && find_session (self, conversation, &session))
     {
-      g_hash_table_remove (self->visits, GUINT_TO_POINTER (visit));
-      inf_dbus_chat1_call_leave (chat, visit, NULL, NULL, NULL);
+      g_hash_table_remove (self->sessions, GUINT_TO_POINTER (session));
+      inf_dbus_chat1_call_leave (chat, session, NULL, NULL, NULL);
     }
   inf_conversation_end (conversation, NULL);
 }
@@ -249,20 +249,19 @@ on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
   gboolean is_open = inf_dbus_chat1_call_open_finish (INF_DBUS_CHAT1 (source), result, &error)
                      || g_error_matches (error, INF_ERROR, INF_ERROR_EXISTS);
 
-  if (!is_open && has_refused (error))
+  if (!is_open && should_report (error))
     inf_conversation_end (call->room, error->message);
-  else if (is_open && inf_conversation_is_visited (call->room))
+  else if (is_open && inf_conversation_is_active (call->room))
     inf_conversation_list_enter (call->list, call->room);
 }
 
 /**
  * inf_conversation_list_open:
- * @room: a name
  *
- * Opens a room on this computer, and enters it. Where somebody has one of that name open, that is
- * entered.
+ * Opens a room on this node and enters it. If another node already serves a room of that name,
+ * enters that one.
  *
- * Returns: (transfer none) (nullable): the room, %NULL while infinityd is away
+ * Returns: (transfer none) (nullable): the conversation, or %NULL if infinityd is not running
  */
 InfConversation *
 inf_conversation_list_open (InfConversationList *self, const char *room)
@@ -273,7 +272,7 @@ inf_conversation_list_open (InfConversationList *self, const char *room)
   if (!chat)
     return NULL;
   conversation = require_room (self, room);
-  if (inf_conversation_is_visited (conversation))
+  if (inf_conversation_is_active (conversation))
     return conversation;
   inf_conversation_begin (conversation);
   inf_dbus_chat1_call_open (chat, room, self->cancellable, on_opened,
@@ -291,7 +290,7 @@ on_closed (GObject *source, GAsyncResult *result, gpointer user_data)
     report_error (self, error);
 }
 
-/* Ends a room of this computer, for everybody. */
+/* Closes a room that this node serves, for all members. */
 void
 inf_conversation_list_close (InfConversationList *self, InfConversation *conversation)
 {
@@ -303,13 +302,13 @@ inf_conversation_list_close (InfConversationList *self, InfConversation *convers
 }
 
 static void
-on_said (GObject *source, GAsyncResult *result, gpointer user_data)
+on_sent (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (Call) call = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (inf_dbus_chat1_call_say_finish (INF_DBUS_CHAT1 (source), result, &error)
-      || !has_refused (error))
+  if (inf_dbus_chat1_call_send_finish (INF_DBUS_CHAT1 (source), result, &error)
+      || !should_report (error))
     return;
   if (call->text)
     inf_conversation_fail (call->room, call->text, error->message);
@@ -318,38 +317,38 @@ on_said (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 /**
- * inf_conversation_list_say:
- * @conversation: one that is visited
- * @verb: as in Chat1.Say: said, told, muted, unmuted, removed, readmitted
- * @whom: a peer's id, "" for all
- * @text: what
+ * inf_conversation_list_send:
+ * @verb: as in Chat1.Send
+ * @target: a peer id, or "" for a message to the room
+ *
+ * Sends a message. Does nothing if @conversation has no session.
  */
 void
-inf_conversation_list_say (InfConversationList *self, InfConversation *conversation,
-                           const char *verb, const char *whom, const char *text)
+inf_conversation_list_send (InfConversationList *self, InfConversation *conversation,
+                            const char *verb, const char *target, const char *text)
 {
   InfDBusChat1 *chat = inf_service_get_chat (self->service);
-  gboolean is_said = g_str_equal (verb, "said");
-  gboolean is_text = is_said || g_str_equal (verb, "told");
-  guint visit;
+  gboolean is_to_room = g_str_equal (verb, "message");
+  gboolean is_text = is_to_room || g_str_equal (verb, "direct-message");
+  guint session;
 
-  if (!chat || !find_visit (self, conversation, &visit))
+  if (!chat || !find_session (self, conversation, &session))
     return;
-  if (is_said)
-    inf_conversation_wait_for (conversation, text);
-  inf_dbus_chat1_call_say (chat, visit, verb, whom, text, self->cancellable, on_said,
-                           call_new (self, conversation, is_text ? text : NULL));
+  if (is_to_room)
+    inf_conversation_add_pending (conversation, text);
+  inf_dbus_chat1_call_send (chat, session, verb, target, text, self->cancellable, on_sent,
+                            call_new (self, conversation, is_text ? text : NULL));
 }
 
-/* Lets the others know that something is being written. */
+/* Notifies the other members that the user is typing. */
 void
-inf_conversation_list_type (InfConversationList *self, InfConversation *conversation)
+inf_conversation_list_notify_typing (InfConversationList *self, InfConversation *conversation)
 {
   InfDBusChat1 *chat = inf_service_get_chat (self->service);
-  guint visit;
+  guint session;
 
-  if (chat && find_visit (self, conversation, &visit))
-    inf_dbus_chat1_call_type (chat, visit, NULL, NULL, NULL);
+  if (chat && find_session (self, conversation, &session))
+    inf_dbus_chat1_call_notify_typing (chat, session, NULL, NULL, NULL);
 }
 
 /* Searching */
@@ -372,7 +371,7 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
     {
       g_autoptr (GVariant) event = g_variant_get_child_value (events, i);
       g_autoptr (InfChatLine) line = inf_chat_line_new (event);
-      if (g_str_equal (inf_chat_line_get_facts (line)->kind, "said"))
+      if (g_str_equal (inf_chat_line_get_info (line)->kind, "message"))
         g_list_store_append (found, line);
     }
   g_task_return_pointer (task, found, g_object_unref);
@@ -380,10 +379,9 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_conversation_list_search_async:
- * @conversation: the room
- * @text: what is looked for, in whatever case
  *
- * Searches all that this computer was ever shown in the room, back to a year ago.
+ * Searches the messages that this node has received in the room during the past year. The search is
+ * case-insensitive.
  */
 void
 inf_conversation_list_search_async (InfConversationList *self, InfConversation *conversation,
@@ -398,12 +396,12 @@ inf_conversation_list_search_async (InfConversationList *self, InfConversation *
                                 cancellable, on_found, task);
   else
     {
-      g_task_return_new_error (task, G_IO_ERROR, G_IO_ERROR_CANCELLED, "infinityd is away");
+      g_task_return_new_error (task, G_IO_ERROR, G_IO_ERROR_CANCELLED, "infinityd is not running");
       g_object_unref (task);
     }
 }
 
-/* Returns: (transfer full) (nullable): #InfChatLine, the latest last */
+/* Returns a model of InfChatLine, oldest first (transfer full), or NULL on error. */
 GListModel *
 inf_conversation_list_search_finish (GAsyncResult *result, GError **error)
 {
@@ -411,20 +409,20 @@ inf_conversation_list_search_finish (GAsyncResult *result, GError **error)
 }
 
 static void
-on_event (InfDBusChat1 *chat, guint visit, GVariant *event, gpointer user_data)
+on_event (InfDBusChat1 *chat, guint session, GVariant *event, gpointer user_data)
 {
   InfConversationList *self = user_data;
   g_autoptr (InfConversation) room = NULL;
 
-  g_set_object (&room, g_hash_table_lookup (self->visits, GUINT_TO_POINTER (visit)));
+  g_set_object (&room, g_hash_table_lookup (self->sessions, GUINT_TO_POINTER (session)));
   if (!room)
     return;
-  inf_conversation_take (room, event);
-  if (inf_conversation_get_state (room) == INF_CONVERSATION_OVER)
-    g_hash_table_remove (self->visits, GUINT_TO_POINTER (visit));
+  inf_conversation_handle_event (room, event);
+  if (inf_conversation_get_state (room) == INF_CONVERSATION_ENDED)
+    g_hash_table_remove (self->sessions, GUINT_TO_POINTER (session));
 }
 
-/* The list of those that are open */
+/* Listing open rooms */
 
 typedef struct
 {
@@ -432,8 +430,8 @@ typedef struct
   guint n_people;
 } Known;
 
-/* @rows: as Chat1.List has them, a member each
- * Returns: (transfer full): name to Known, both @rows' */
+/* Groups the rows of Chat1.List, one per member, by room. Returns a table from room name to
+ * Known (transfer full). Its strings point into @rows. */
 static GHashTable *
 gather (GVariant *rows)
 {
@@ -460,7 +458,7 @@ gather (GVariant *rows)
 }
 
 static void
-take_rows (InfConversationList *self, GVariant *rows)
+update_rooms (InfConversationList *self, GVariant *rows)
 {
   g_autoptr (GHashTable) open = gather (rows);
   GHashTableIter iter;
@@ -487,8 +485,8 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GError) error = NULL;
 
   if (inf_dbus_chat1_call_list_finish (INF_DBUS_CHAT1 (source), &rows, result, &error))
-    take_rows (self, rows);
-  else if (!has_refused (error))
+    update_rooms (self, rows);
+  else if (!should_report (error))
     return;
   self->is_loaded = TRUE;
   g_free (self->problem);
@@ -507,7 +505,7 @@ refresh (gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
-/* @is_watched: whether somebody looks for rooms, so that it has to be current */
+/* Sets whether the list is visible. It is refreshed periodically while it is. */
 void
 inf_conversation_list_set_watched (InfConversationList *self, gboolean is_watched)
 {
@@ -521,7 +519,7 @@ inf_conversation_list_set_watched (InfConversationList *self, gboolean is_watche
   self->refresh_id = g_timeout_add_seconds (REFRESH_S, refresh, self);
 }
 
-/* infinityd comes and goes */
+/* Following the state of infinityd */
 
 static void
 go_up (InfConversationList *self)
@@ -530,7 +528,7 @@ go_up (InfConversationList *self)
   g_signal_connect_object (inf_service_get_chat (self->service), "event", G_CALLBACK (on_event),
                            self, 0);
   for (guint i = 0; i < get_n_items (G_LIST_MODEL (self)); i++)
-    if (inf_conversation_is_visited (peek_room (self, i)))
+    if (inf_conversation_is_active (peek_room (self, i)))
       inf_conversation_list_enter (self, peek_room (self, i));
   if (self->is_watched)
     refresh (self);
@@ -541,7 +539,7 @@ go_down (InfConversationList *self)
 {
   g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
-  g_hash_table_remove_all (self->visits);
+  g_hash_table_remove_all (self->sessions);
   self->is_loaded = FALSE;
 }
 
@@ -574,7 +572,7 @@ inf_conversation_list_finalize (GObject *object)
   InfConversationList *self = INF_CONVERSATION_LIST (object);
 
   g_object_unref (self->rooms);
-  g_hash_table_unref (self->visits);
+  g_hash_table_unref (self->sessions);
   g_free (self->problem);
   G_OBJECT_CLASS (inf_conversation_list_parent_class)->finalize (object);
 }
@@ -587,9 +585,9 @@ inf_conversation_list_class_init (InfConversationListClass *klass)
 
   signals[CHANGED] = g_signal_new ("changed", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0,
                                    NULL, NULL, NULL, G_TYPE_NONE, 0);
-  signals[SPOKEN]
-      = g_signal_new ("spoken", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
-                      G_TYPE_NONE, 2, INF_TYPE_CONVERSATION, INF_TYPE_CHAT_LINE);
+  signals[UNREAD_MESSAGE]
+      = g_signal_new ("unread-message", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0, NULL,
+                      NULL, NULL, G_TYPE_NONE, 2, INF_TYPE_CONVERSATION, INF_TYPE_CHAT_LINE);
   signals[FAILED] = g_signal_new ("failed", INF_TYPE_CONVERSATION_LIST, G_SIGNAL_RUN_LAST, 0, NULL,
                                   NULL, NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
 }
@@ -604,13 +602,12 @@ static void
 inf_conversation_list_init (InfConversationList *self)
 {
   self->rooms = g_list_store_new (INF_TYPE_CONVERSATION);
-  self->visits = g_hash_table_new_full (NULL, NULL, NULL, g_object_unref);
+  self->sessions = g_hash_table_new_full (NULL, NULL, NULL, g_object_unref);
   g_signal_connect_object (self->rooms, "items-changed", G_CALLBACK (on_items_changed), self,
                            G_CONNECT_SWAPPED);
 }
 
-/* @service: the connection to infinityd
- * Returns: (transfer full): a list that follows it */
+/* Creates a list that stays up to date across restarts of infinityd. */
 InfConversationList *
 inf_conversation_list_new (InfService *service)
 {
@@ -629,14 +626,14 @@ inf_conversation_list_is_loaded (InfConversationList *self)
   return self->is_loaded;
 }
 
-/* Returns: (nullable): why the rooms are not known */
+/* Returns why the rooms could not be listed, or NULL. */
 const char *
 inf_conversation_list_get_problem (InfConversationList *self)
 {
   return self->problem;
 }
 
-/* Returns: how many messages of all rooms nobody has looked at */
+/* Returns the number of unread messages in all rooms. */
 guint
 inf_conversation_list_count_unread (InfConversationList *self)
 {

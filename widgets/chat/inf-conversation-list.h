@@ -19,9 +19,9 @@ InfConversation *inf_conversation_list_open (InfConversationList *self, const ch
 void inf_conversation_list_close (InfConversationList *self, InfConversation *conversation);
 void inf_conversation_list_enter (InfConversationList *self, InfConversation *conversation);
 void inf_conversation_list_leave (InfConversationList *self, InfConversation *conversation);
-void inf_conversation_list_say (InfConversationList *self, InfConversation *conversation,
-                                const char *verb, const char *whom, const char *text);
-void inf_conversation_list_type (InfConversationList *self, InfConversation *conversation);
+void inf_conversation_list_send (InfConversationList *self, InfConversation *conversation,
+                                 const char *verb, const char *target, const char *text);
+void inf_conversation_list_notify_typing (InfConversationList *self, InfConversation *conversation);
 void inf_conversation_list_search_async (InfConversationList *self, InfConversation *conversation,
                                          const char *text, GCancellable *cancellable,
                                          GAsyncReadyCallback callback, gpointer user_data);

@@ -1,22 +1,23 @@
 #include "widgets/chat/inf-conversation.h"
 
 #include "widgets/chat/inf-chat-person.h"
-#include "widgets/chat/inf-chat-words.h"
+#include "widgets/chat/inf-chat-format.h"
 
 #include <glib/gi18n.h>
 
-/* What is kept of a long conversation; the rest is in infinityd's history. */
+/* Older lines are dropped. They remain in infinityd's history. */
 #define MAX_LINES 500
 #define TYPING_SHOWN_MS 4000
 
 /**
  * InfConversation:
  *
- * A room as one who is in it sees it: what was said, who is there, what is new. It is told the
- * events of Chat1, and does nothing by itself.
+ * The model of one room: its messages, members and unread count. It is updated from Chat1 events
+ * and makes no D-Bus calls.
  *
- * Signals: "changed" when anything but the lists did; "spoken" with an #InfChatLine when somebody
- * else writes something that is not being read; "refused" with a text that was not taken.
+ * Signals: "changed" when anything other than the list models changes; "unread-message" with an
+ * #InfChatLine when another member's message arrives while the room is not being read; "refused"
+ * with the text of a refused message.
  */
 struct _InfConversation
 {
@@ -26,22 +27,22 @@ struct _InfConversation
   InfConversationState state;
   char *problem;
   char *server;
-  guint n_known;     /* who is there, as long as this computer is not */
-  GListStore *lines; /* of InfChatLine; what waits for the room comes last */
+  guint n_known;     /* member count from the room list */
+  GListStore *lines; /* of InfChatLine; pending messages come last */
   GListStore *people;
-  GHashTable *names; /* the beginning of an id, as orders have it, to a name */
-  GHashTable *muted; /* such beginnings */
-  char *typing;      /* a name */
+  GHashTable *names; /* short id → name */
+  GHashTable *muted; /* set of short ids */
+  char *typing;      /* name of the member that is typing */
   guint typing_id;
   guint n_unread;
-  gboolean is_read; /* somebody looks at it */
-  gboolean is_founder;
+  gboolean is_read; /* the user is viewing the room */
+  gboolean is_moderator;
 };
 
 enum
 {
   CHANGED,
-  SPOKEN,
+  UNREAD_MESSAGE,
   REFUSED,
   N_SIGNALS
 };
@@ -80,8 +81,9 @@ inf_conversation_class_init (InfConversationClass *klass)
 
   signals[CHANGED] = g_signal_new ("changed", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL,
                                    NULL, NULL, G_TYPE_NONE, 0);
-  signals[SPOKEN] = g_signal_new ("spoken", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                  NULL, G_TYPE_NONE, 1, INF_TYPE_CHAT_LINE);
+  signals[UNREAD_MESSAGE]
+      = g_signal_new ("unread-message", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
+                      NULL, G_TYPE_NONE, 1, INF_TYPE_CHAT_LINE);
   signals[REFUSED] = g_signal_new ("refused", INF_TYPE_CONVERSATION, G_SIGNAL_RUN_LAST, 0, NULL,
                                    NULL, NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
 }
@@ -95,7 +97,6 @@ inf_conversation_init (InfConversation *self)
   self->muted = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
 }
 
-/* @room: its name */
 InfConversation *
 inf_conversation_new (const char *room)
 {
@@ -117,53 +118,53 @@ inf_conversation_get_state (InfConversation *self)
   return self->state;
 }
 
-/* Returns: whether this computer is in the room, or will be */
+/* Returns whether this app is in the room or is connecting to it. */
 gboolean
-inf_conversation_is_visited (InfConversation *self)
+inf_conversation_is_active (InfConversation *self)
 {
-  return self->state != INF_CONVERSATION_AWAY && self->state != INF_CONVERSATION_OVER;
+  return self->state != INF_CONVERSATION_AWAY && self->state != INF_CONVERSATION_ENDED;
 }
 
-/* Returns: (nullable): why it is lost or over */
+/* Returns why the connection was lost or the session ended, or NULL. */
 const char *
 inf_conversation_get_problem (InfConversation *self)
 {
   return self->problem;
 }
 
-/* Returns: (nullable): the name of the computer that has the room */
+/* Returns the name of the node that serves the room, or NULL. */
 const char *
 inf_conversation_get_server (InfConversation *self)
 {
   return self->server;
 }
 
-/* Returns: (nullable): who writes something now */
+/* Returns the name of the member that is typing, or NULL. */
 const char *
 inf_conversation_get_typing (InfConversation *self)
 {
   return self->typing;
 }
 
-/* Returns: (transfer none): #InfChatLine */
+/* Returns a model of InfChatLine (transfer none). */
 GListModel *
 inf_conversation_get_lines (InfConversation *self)
 {
   return G_LIST_MODEL (self->lines);
 }
 
-/* Returns: (transfer none): #InfChatPerson, all others who are there */
+/* Returns the other members as a model of InfChatPerson (transfer none). */
 GListModel *
 inf_conversation_get_people (InfConversation *self)
 {
   return G_LIST_MODEL (self->people);
 }
 
-/* Returns: how many are in the room, with oneself */
+/* Returns the number of members in the room, including this node. */
 guint
 inf_conversation_count_people (InfConversation *self)
 {
-  if (!inf_conversation_is_visited (self))
+  if (!inf_conversation_is_active (self))
     return self->n_known;
   return g_list_model_get_n_items (G_LIST_MODEL (self->people)) + 1;
 }
@@ -174,23 +175,21 @@ inf_conversation_get_n_unread (InfConversation *self)
   return self->n_unread;
 }
 
-/* Returns: whether one may mute and remove others */
+/* Returns whether this node may mute and remove members. */
 gboolean
-inf_conversation_is_founder (InfConversation *self)
+inf_conversation_is_moderator (InfConversation *self)
 {
-  return self->is_founder;
+  return self->is_moderator;
 }
 
-/* As orders name members
- * Returns: (transfer full): */
+/* Returns the short form of @id that moderation events use (transfer full). */
 static char *
 shorten (const char *id)
 {
   return strlen (id) < 8 ? g_strdup (id) : g_strdup_printf ("%.4s-%.4s", id, id + 4);
 }
 
-/* @id: a peer's
- * Returns: whether the founder has muted them, as far as that is in what was said lately */
+/* Returns whether the peer @id is muted, according to the events received so far. */
 gboolean
 inf_conversation_is_muted (InfConversation *self, const char *id)
 {
@@ -199,7 +198,7 @@ inf_conversation_is_muted (InfConversation *self, const char *id)
   return g_hash_table_contains (self->muted, beginning);
 }
 
-/* What the list of rooms says of one that is not entered. */
+/* Updates the server and member count from the room list. */
 void
 inf_conversation_set_known (InfConversation *self, const char *server, guint n_people)
 {
@@ -211,7 +210,7 @@ inf_conversation_set_known (InfConversation *self, const char *server, guint n_p
   emit_changed (self);
 }
 
-/* @is_read: whether somebody looks at it from now on */
+/* Sets whether the user is viewing the room. Viewing it clears the unread count. */
 void
 inf_conversation_set_read (InfConversation *self, gboolean is_read)
 {
@@ -227,11 +226,11 @@ set_state (InfConversation *self, InfConversationState state, const char *proble
 {
   self->state = state;
   g_free (self->problem);
-  self->problem = problem ? inf_chat_words_clean (problem) : NULL;
+  self->problem = problem ? inf_chat_format_clean (problem) : NULL;
   emit_changed (self);
 }
 
-/* It is entered, and will be told anew what was said. */
+/* Prepares for entering. The lines are cleared because the room sends its history again. */
 void
 inf_conversation_begin (InfConversation *self)
 {
@@ -240,25 +239,25 @@ inf_conversation_begin (InfConversation *self)
   set_state (self, INF_CONVERSATION_ENTERING, NULL);
 }
 
-/* Nothing more comes. @why: (nullable): %NULL when one has left */
+/* Ends the session. @reason is NULL if the user left. */
 void
-inf_conversation_end (InfConversation *self, const char *why)
+inf_conversation_end (InfConversation *self, const char *reason)
 {
   g_list_store_remove_all (self->people);
-  set_state (self, why ? INF_CONVERSATION_OVER : INF_CONVERSATION_AWAY, why);
+  set_state (self, reason ? INF_CONVERSATION_ENDED : INF_CONVERSATION_AWAY, reason);
 }
 
-/* What is said */
+/* Messages */
 
 static InfChatLine *
 peek_line (InfConversation *self, guint i)
 {
   g_autoptr (InfChatLine) line = g_list_model_get_item (G_LIST_MODEL (self->lines), i);
 
-  return line; /* the list keeps it */
+  return line; /* the list holds a reference */
 }
 
-/* Returns: where what waits for the room begins */
+/* Returns the index of the first pending message, or the number of lines if there is none. */
 static guint
 find_waiting (InfConversation *self)
 {
@@ -266,15 +265,15 @@ find_waiting (InfConversation *self)
 
   while (i > 0)
     {
-      const InfChatFacts *facts = inf_chat_line_get_facts (peek_line (self, i - 1));
-      if (!facts->is_own || facts->mark != INF_CHAT_WAITING)
+      const InfChatLineInfo *info = inf_chat_line_get_info (peek_line (self, i - 1));
+      if (!info->is_own || info->mark != INF_CHAT_WAITING)
         break;
       i--;
     }
   return i;
 }
 
-/* @line: (transfer full) */
+/* Inserts @line (transfer full) before the pending messages. */
 static void
 add_line (InfConversation *self, InfChatLine *line)
 {
@@ -286,33 +285,32 @@ add_line (InfConversation *self, InfChatLine *line)
     g_list_store_remove (self->lines, 0);
 }
 
-/* @text: what was said here; the room has not taken it yet */
+/* Shows @text as a pending message until the room accepts or refuses it. */
 void
-inf_conversation_wait_for (InfConversation *self, const char *text)
+inf_conversation_add_pending (InfConversation *self, const char *text)
 {
   GVariantDict event;
 
   g_variant_dict_init (&event, NULL);
-  g_variant_dict_insert (&event, "event", "s", "said");
+  g_variant_dict_insert (&event, "event", "s", "message");
   g_variant_dict_insert (&event, "own", "b", TRUE);
   g_variant_dict_insert (&event, "text", "s", text);
-  g_autoptr (GVariant) said = g_variant_ref_sink (g_variant_dict_end (&event));
-  g_autoptr (InfChatLine) line = inf_chat_line_new (said);
+  g_autoptr (GVariant) pending = g_variant_ref_sink (g_variant_dict_end (&event));
+  g_autoptr (InfChatLine) line = inf_chat_line_new (pending);
   inf_chat_line_set_mark (line, INF_CHAT_WAITING);
   g_list_store_append (self->lines, line);
   emit_changed (self);
 }
 
-/* The room has taken it, or never will. Another window of this computer may have said it as well.
- */
+/* Removes the pending message @text. There may be none if another client on this node sent it. */
 static void
 stop_waiting_for (InfConversation *self, const char *text)
 {
   guint n_lines = g_list_model_get_n_items (G_LIST_MODEL (self->lines));
-  g_autofree char *clean = inf_chat_words_clean (text);
+  g_autofree char *clean = inf_chat_format_clean (text);
 
   for (guint i = find_waiting (self); i < n_lines; i++)
-    if (g_str_equal (inf_chat_line_get_facts (peek_line (self, i))->text, clean))
+    if (g_str_equal (inf_chat_line_get_info (peek_line (self, i))->text, clean))
       {
         g_list_store_remove (self->lines, i);
         return;
@@ -320,62 +318,63 @@ stop_waiting_for (InfConversation *self, const char *text)
 }
 
 static void
-add_news (InfConversation *self, const char *text)
+add_status (InfConversation *self, const char *text)
 {
-  add_line (self, inf_chat_line_new_news (text));
+  add_line (self, inf_chat_line_new_status (text));
 }
 
-/* @text: what was not taken; whoever wrote it gets it back. */
+/* Reports that the message @text was refused, and emits "refused" so that the view can restore
+ * it. */
 void
-inf_conversation_fail (InfConversation *self, const char *text, const char *why)
+inf_conversation_fail (InfConversation *self, const char *text, const char *reason)
 {
-  /* Translators: of a chat message; the reason */
-  g_autofree char *news = g_strdup_printf (_ ("Not sent: %s"), why);
+  /* Translators: %s is the reason why a chat message could not be sent */
+  g_autofree char *status = g_strdup_printf (_ ("Not sent: %s"), reason);
 
   stop_waiting_for (self, text);
-  add_news (self, news);
+  add_status (self, status);
   emit_changed (self);
   g_signal_emit (self, signals[REFUSED], 0, text);
 }
 
 static void
-take_message (InfConversation *self, GVariant *event)
+handle_message (InfConversation *self, GVariant *event)
 {
   g_autoptr (InfChatLine) line = inf_chat_line_new (event);
-  const InfChatFacts *facts = inf_chat_line_get_facts (line);
+  const InfChatLineInfo *info = inf_chat_line_get_info (line);
   gboolean is_history = FALSE;
 
   g_variant_lookup (event, "history", "b", &is_history);
-  if (facts->is_own)
-    stop_waiting_for (self, facts->text);
-  if (g_strcmp0 (self->typing, facts->author) == 0)
+  if (info->is_own)
+    stop_waiting_for (self, info->text);
+  if (g_strcmp0 (self->typing, info->author) == 0)
     g_clear_pointer (&self->typing, g_free);
   add_line (self, g_object_ref (line));
-  if (!facts->is_own && !is_history && !self->is_read)
+  if (!info->is_own && !is_history && !self->is_read)
     {
       self->n_unread++;
-      g_signal_emit (self, signals[SPOKEN], 0, line);
+      g_signal_emit (self, signals[UNREAD_MESSAGE], 0, line);
     }
   emit_changed (self);
 }
 
-/* Everybody has all up to @number. */
+/* Marks this node's messages up to entry @number as delivered. */
 static void
-mark_reached (InfConversation *self, guint64 number)
+mark_delivered (InfConversation *self, guint64 number)
 {
   for (guint i = g_list_model_get_n_items (G_LIST_MODEL (self->lines)); i > 0; i--)
     {
       InfChatLine *line = peek_line (self, i - 1);
-      const InfChatFacts *facts = inf_chat_line_get_facts (line);
-      if (!facts->is_own || !facts->number || facts->number > number)
+      const InfChatLineInfo *info = inf_chat_line_get_info (line);
+      if (!info->is_own || !info->number || info->number > number)
         continue;
-      if (facts->mark == INF_CHAT_REACHED)
+      if (info->mark == INF_CHAT_DELIVERED)
         return;
-      inf_chat_line_set_mark (line, INF_CHAT_REACHED);
+      inf_chat_line_set_mark (line, INF_CHAT_DELIVERED);
     }
 }
 
-/* People */
+/* Members */
 
 static gboolean
 find_person (InfConversation *self, const char *id, guint *ret_index)
@@ -392,7 +391,7 @@ find_person (InfConversation *self, const char *id, guint *ret_index)
 }
 
 static void
-take_person (InfConversation *self, const char *id, const char *name, gboolean is_here)
+handle_presence (InfConversation *self, const char *id, const char *name, gboolean is_here)
 {
   guint i;
   gboolean was_here = find_person (self, id, &i);
@@ -423,26 +422,26 @@ show_typing (InfConversation *self, const char *name)
 {
   g_clear_handle_id (&self->typing_id, g_source_remove);
   g_free (self->typing);
-  self->typing = inf_chat_words_clean (name);
+  self->typing = inf_chat_format_clean (name);
   self->typing_id = g_timeout_add (TYPING_SHOWN_MS, on_typing_over, self);
   emit_changed (self);
 }
 
 static void
-take_order (InfConversation *self, const char *verb, const char *name, GVariant *event)
+handle_moderation (InfConversation *self, const char *verb, const char *name, GVariant *event)
 {
-  const char *whom = "", *why = "";
+  const char *target = "", *reason = "";
 
-  g_variant_lookup (event, "whom", "&s", &whom);
-  g_variant_lookup (event, "text", "&s", &why);
+  g_variant_lookup (event, "target", "&s", &target);
+  g_variant_lookup (event, "text", "&s", &reason);
   if (g_str_equal (verb, "muted"))
-    g_hash_table_add (self->muted, g_strdup (whom));
+    g_hash_table_add (self->muted, g_strdup (target));
   else if (g_str_equal (verb, "unmuted"))
-    g_hash_table_remove (self->muted, whom);
-  const char *known = g_hash_table_lookup (self->names, whom);
-  g_autofree char *news = inf_chat_words_order (verb, name, known ? known : whom, why);
-  if (*news)
-    add_news (self, news);
+    g_hash_table_remove (self->muted, target);
+  const char *known = g_hash_table_lookup (self->names, target);
+  g_autofree char *status = inf_chat_format_moderation (verb, name, known ? known : target, reason);
+  if (*status)
+    add_status (self, status);
   emit_changed (self);
 }
 
@@ -452,17 +451,17 @@ enter (InfConversation *self, GVariant *event)
   const char *server = "";
 
   g_variant_lookup (event, "server", "&s", &server);
-  g_variant_lookup (event, "founder", "b", &self->is_founder);
+  g_variant_lookup (event, "moderator", "b", &self->is_moderator);
   g_free (self->server);
-  self->server = inf_chat_words_clean (server);
+  self->server = inf_chat_format_clean (server);
   set_state (self, INF_CONVERSATION_IN, NULL);
 }
 
-/* @event: of Chat1, of this visit */
+/* Applies a Chat1 @event from this room's session. */
 void
-inf_conversation_take (InfConversation *self, GVariant *event)
+inf_conversation_handle_event (InfConversation *self, GVariant *event)
 {
-  const char *kind = "", *id = "", *name = "", *text = "", *why = "";
+  const char *kind = "", *id = "", *name = "", *text = "", *reason = "";
   guint64 number = 0;
   gboolean is_own = FALSE;
 
@@ -470,34 +469,34 @@ inf_conversation_take (InfConversation *self, GVariant *event)
   g_variant_lookup (event, "id", "&s", &id);
   g_variant_lookup (event, "name", "&s", &name);
   g_variant_lookup (event, "text", "&s", &text);
-  g_variant_lookup (event, "why", "&s", &why);
+  g_variant_lookup (event, "reason", "&s", &reason);
   g_variant_lookup (event, "number", "t", &number);
   g_variant_lookup (event, "own", "b", &is_own);
   if (*id && *name)
     g_hash_table_replace (self->names, shorten (id), g_strdup (name));
 
-  if (g_str_equal (kind, "said") || g_str_equal (kind, "told"))
-    take_message (self, event);
+  if (g_str_equal (kind, "message") || g_str_equal (kind, "direct-message"))
+    handle_message (self, event);
   else if (g_str_equal (kind, "entered"))
     enter (self, event);
-  else if (g_str_equal (kind, "here") || g_str_equal (kind, "gone"))
+  else if (g_str_equal (kind, "present") || g_str_equal (kind, "left"))
     {
       if (!is_own)
-        take_person (self, id, name, g_str_equal (kind, "here"));
+        handle_presence (self, id, name, g_str_equal (kind, "present"));
     }
   else if (g_str_equal (kind, "typing"))
     {
       if (!is_own)
         show_typing (self, name);
     }
-  else if (g_str_equal (kind, "reached"))
-    mark_reached (self, number);
+  else if (g_str_equal (kind, "delivered"))
+    mark_delivered (self, number);
   else if (g_str_equal (kind, "refused"))
-    inf_conversation_fail (self, text, why);
+    inf_conversation_fail (self, text, reason);
   else if (g_str_equal (kind, "lost"))
     set_state (self, INF_CONVERSATION_LOST, text);
   else if (g_str_equal (kind, "closed"))
     inf_conversation_end (self, text);
-  else if (!g_str_equal (kind, "way"))
-    take_order (self, kind, name, event);
+  else if (!g_str_equal (kind, "transport"))
+    handle_moderation (self, kind, name, event);
 }

@@ -1,18 +1,18 @@
 #include "widgets/log/inf-log-lines.h"
 
-#include "widgets/log/inf-log-cleaner.h"
+#include "widgets/log/inf-log-sanitizer.h"
 
 #include <string.h>
 
-/* A new block begins at the first line after so many bytes, at the latest after twice as many. */
+/* A new block starts at the first line break after this size, or mid-line at twice this size. */
 #define BLOCK_BYTES ((gsize)256 * 1024)
 #define TAB_COLUMNS 8
 
 typedef struct
 {
   GString *text;
-  GArray *starts; /* guint32: where each row begins */
-  GArray *runs;   /* InfLogRun; the text before the first is plain */
+  GArray *starts; /* guint32: the offset of each row */
+  GArray *runs;   /* InfLogRun; text before the first run is unstyled */
   guint64 first_row;
   guint serial;
 } Block;
@@ -20,23 +20,22 @@ typedef struct
 /**
  * InfLogLines:
  *
- * The rows of a log by number, whatever their number: the text in blocks, and where in a block each
- * row begins. A row keeps its number when the oldest blocks are dropped, which they are when there
- * is more than may be kept.
+ * Stores a large log with random access by row number. The text is held in blocks with an index of
+ * row offsets. The oldest blocks are dropped when a limit is exceeded, and row numbers stay stable.
  */
 struct _InfLogLines
 {
-  InfLogCleaner cleaner;
+  InfLogSanitizer sanitizer;
   GString *scratch;
-  InfLogStyle style; /* of the text that is added next */
+  InfLogStyle style; /* style of the next text to be added */
   GPtrArray *blocks;
-  guint64 first_block; /* the number of the first that is kept */
+  guint64 first_block; /* number of the oldest stored block */
   guint64 n_dropped_bytes;
   gsize n_bytes;
   gsize max_bytes;
   guint max_rows;
   guint max_columns;
-  gboolean is_inside; /* the last row goes on */
+  gboolean is_row_open; /* the last row is not terminated yet */
 };
 
 static void
@@ -52,10 +51,9 @@ block_free (gpointer data)
 
 /**
  * inf_log_lines_new:
- * @max_bytes: how much text is kept, about; %INF_LOG_MAX_BYTES where nothing else is wanted
- * @max_rows: how many rows, about
  *
- * Returns: (transfer full): an empty log
+ * Creates an empty log. Both limits are approximate. The usual values are %INF_LOG_MAX_BYTES and
+ * %INF_LOG_MAX_ROWS.
  */
 InfLogLines *
 inf_log_lines_new (gsize max_bytes, guint max_rows)
@@ -91,7 +89,7 @@ inf_log_lines_get_first_row (InfLogLines *self)
   return self->blocks->len ? ((Block *)self->blocks->pdata[0])->first_row : 0;
 }
 
-/* Returns: the number of the row that will come after the last */
+/* Returns the number of the last row plus one. */
 guint64
 inf_log_lines_get_end_row (InfLogLines *self)
 {
@@ -100,14 +98,14 @@ inf_log_lines_get_end_row (InfLogLines *self)
   return last ? last->first_row + last->starts->len : 0;
 }
 
-/* Returns: how much of the beginning was dropped */
+/* Returns the number of bytes dropped from the start of the log. */
 guint64
 inf_log_lines_get_dropped_bytes (InfLogLines *self)
 {
   return self->n_dropped_bytes;
 }
 
-/* Returns: the width of the widest row that was ever kept, in characters of a fixed-width font */
+/* Returns the width in columns of the widest row so far, including dropped rows. */
 guint
 inf_log_lines_get_max_columns (InfLogLines *self)
 {
@@ -132,12 +130,12 @@ count_columns (const char *text, gsize size_bytes)
 }
 
 static void
-note_width (InfLogLines *self, Block *block)
+update_max_columns (InfLogLines *self, Block *block)
 {
   guint32 start = g_array_index (block->starts, guint32, block->starts->len - 1);
   gsize size_bytes = block->text->len - start;
 
-  /* a tab is one byte and eight columns at most: what can't be the widest is not counted */
+  /* Skip rows that cannot be the widest. One byte takes at most eight columns (a tab). */
   if (size_bytes * TAB_COLUMNS <= self->max_columns)
     return;
   if (size_bytes > self->max_columns || memchr (block->text->str + start, '\t', size_bytes) != NULL)
@@ -174,7 +172,7 @@ add_block (InfLogLines *self)
   return block;
 }
 
-/* @is_line_start: whether the row begins a line, and does not go on with one */
+/* @is_line_start is %FALSE if the row continues a long line. */
 static Block *
 begin_row (InfLogLines *self, gboolean is_line_start)
 {
@@ -186,23 +184,23 @@ begin_row (InfLogLines *self, gboolean is_line_start)
     block = add_block (self);
   start = (guint32)block->text->len;
   g_array_append_val (block->starts, start);
-  self->is_inside = TRUE;
+  self->is_row_open = TRUE;
   return block;
 }
 
-/* How much of @text fits into @room bytes, and does not end inside a character. */
+/* Returns how many bytes of @text fit into @available without splitting a character. */
 static gsize
-fit (const char *text, gsize size_bytes, gsize room)
+fit (const char *text, gsize size_bytes, gsize available)
 {
-  if (size_bytes <= room)
+  if (size_bytes <= available)
     return size_bytes;
-  while (room > 0 && ((guchar)text[room] & 0xC0) == 0x80)
-    room--;
-  return room;
+  while (available > 0 && ((guchar)text[available] & 0xC0) == 0x80)
+    available--;
+  return available;
 }
 
 static void
-note_style (InfLogLines *self, Block *block)
+record_style (InfLogLines *self, Block *block)
 {
   InfLogRun run = { (guint32)block->text->len, self->style }, last = { 0 };
 
@@ -214,7 +212,7 @@ note_style (InfLogLines *self, Block *block)
   self->n_bytes += sizeof run;
 }
 
-/* Returns: how many runs begin before @offset */
+/* Returns the number of runs that start before @offset. */
 static guint
 count_runs_before (const Block *block, gsize offset)
 {
@@ -233,7 +231,7 @@ count_runs_before (const Block *block, gsize offset)
   return low;
 }
 
-/* @text: of one line, without its end */
+/* @text must not contain line breaks. */
 static void
 add_text (InfLogLines *self, const char *text, gsize size_bytes)
 {
@@ -244,7 +242,7 @@ add_text (InfLogLines *self, const char *text, gsize size_bytes)
       gsize start;
       gsize n_fit;
 
-      if (!self->is_inside)
+      if (!self->is_row_open)
         block = begin_row (self, TRUE);
       start = g_array_index (block->starts, guint32, block->starts->len - 1);
       n_fit = fit (text, size_bytes, INF_LOG_ROW_MAX_BYTES - (block->text->len - start));
@@ -253,11 +251,11 @@ add_text (InfLogLines *self, const char *text, gsize size_bytes)
           block = begin_row (self, FALSE);
           continue;
         }
-      note_style (self, block);
+      record_style (self, block);
       g_string_append_len (block->text, text, (gssize)n_fit);
       block->serial++;
       self->n_bytes += n_fit;
-      note_width (self, block);
+      update_max_columns (self, block);
       text += n_fit;
       size_bytes -= n_fit;
     }
@@ -266,22 +264,22 @@ add_text (InfLogLines *self, const char *text, gsize size_bytes)
 static void
 end_line (InfLogLines *self)
 {
-  Block *block = self->is_inside ? get_last_block (self) : begin_row (self, TRUE);
+  Block *block = self->is_row_open ? get_last_block (self) : begin_row (self, TRUE);
 
   g_string_append_c (block->text, '\n');
   block->serial++;
   self->n_bytes++;
-  self->is_inside = FALSE;
+  self->is_row_open = FALSE;
 }
 
-/* A progress bar is drawn over itself: only the last row of its line can be that. */
+/* Handles a carriage return, as used by progress bars. Only the last row of the line is erased. */
 static void
-begin_row_anew (InfLogLines *self)
+erase_last_row (InfLogLines *self)
 {
   Block *block = get_last_block (self);
   guint32 start;
 
-  if (!self->is_inside)
+  if (!self->is_row_open)
     return;
   start = g_array_index (block->starts, guint32, block->starts->len - 1);
   guint n_runs = count_runs_before (block, start);
@@ -291,9 +289,9 @@ begin_row_anew (InfLogLines *self)
   block->serial++;
 }
 
-/* Adds a part of what the cleaner made, all of one style. */
+/* Adds a range of the sanitized text that has a single style. */
 static void
-add_cleaned (InfLogLines *self, gsize start, gsize end)
+add_sanitized (InfLogLines *self, gsize start, gsize end)
 {
   char *text = self->scratch->str;
   char behind = text[end];
@@ -308,16 +306,16 @@ add_cleaned (InfLogLines *self, gsize start, gsize end)
       if (*at == '\n')
         end_line (self);
       else if (*at == '\r')
-        begin_row_anew (self);
+        erase_last_row (self);
     }
   text[end] = behind;
 }
 
 /**
  * inf_log_lines_append:
- * @data: (array length=size_bytes): what was printed next, anything
  *
- * What inf_log_lines_peek_row() and inf_log_lines_peek_block() gave holds no longer.
+ * Appends untrusted program output. Invalidates the pointers from inf_log_lines_peek_row() and
+ * inf_log_lines_peek_block().
  */
 void
 inf_log_lines_append (InfLogLines *self, const guint8 *data, gsize size_bytes)
@@ -326,31 +324,31 @@ inf_log_lines_append (InfLogLines *self, const guint8 *data, gsize size_bytes)
   gsize start = 0;
 
   g_string_truncate (self->scratch, 0);
-  inf_log_cleaner_feed (&self->cleaner, data, size_bytes, self->scratch, runs);
+  inf_log_sanitizer_feed (&self->sanitizer, data, size_bytes, self->scratch, runs);
   for (guint i = 0; i < runs->len; i++)
     {
       const InfLogRun *run = &g_array_index (runs, InfLogRun, i);
 
-      add_cleaned (self, start, run->start);
+      add_sanitized (self, start, run->start);
       start = run->start;
       self->style = run->style;
     }
-  add_cleaned (self, start, self->scratch->len);
+  add_sanitized (self, start, self->scratch->len);
 }
 
-/* Forgets everything; the next row is number 0. */
+/* Removes all text and restarts row numbers at 0. */
 void
 inf_log_lines_clear (InfLogLines *self)
 {
-  self->cleaner = (InfLogCleaner){ 0 };
+  self->sanitizer = (InfLogSanitizer){ 0 };
   self->style = (InfLogStyle){ 0 };
-  /* what held one of the blocks must not take a new one for it */
+  /* Block numbers are never reused, so cached data cannot be mistaken for a new block. */
   self->first_block += self->blocks->len;
   g_ptr_array_set_size (self->blocks, 0);
   self->n_dropped_bytes = 0;
   self->n_bytes = 0;
   self->max_columns = 0;
-  self->is_inside = FALSE;
+  self->is_row_open = FALSE;
 }
 
 guint64
@@ -374,8 +372,8 @@ get_block (InfLogLines *self, guint64 index)
 
 /**
  * inf_log_lines_peek_block:
- * @index: the number of a block that is kept
- * @ret_block: (out): the block; its text is the log's, and ends with a 0 that does not count
+ * @index: the number of a stored block
+ * @ret_block: (out): the block; its text is borrowed and NUL-terminated
  */
 void
 inf_log_lines_peek_block (InfLogLines *self, guint64 index, InfLogBlock *ret_block)
@@ -385,7 +383,7 @@ inf_log_lines_peek_block (InfLogLines *self, guint64 index, InfLogBlock *ret_blo
   *ret_block = (InfLogBlock){ block->text->str, block->text->len, block->first_row, block->serial };
 }
 
-/* Returns: the number of the block that has @row, which is kept */
+/* Returns the number of the block that contains @row, which must be stored. */
 guint64
 inf_log_lines_find_block (InfLogLines *self, guint64 row)
 {
@@ -407,11 +405,11 @@ inf_log_lines_find_block (InfLogLines *self, guint64 row)
 
 /**
  * inf_log_lines_find_row:
- * @block: the number of a block that is kept
- * @offset: a place in its text, in bytes
- * @ret_start: (out): where in the text the row begins
+ * @block: the number of a stored block
+ * @offset: a byte offset in its text
+ * @ret_start: (out): the offset at which the row starts
  *
- * Returns: the number of the row that has that place
+ * Returns: the number of the row that contains @offset
  */
 guint64
 inf_log_lines_find_row (InfLogLines *self, guint64 block, gsize offset, gsize *ret_start)
@@ -433,7 +431,7 @@ inf_log_lines_find_row (InfLogLines *self, guint64 block, gsize offset, gsize *r
   return found->first_row + low;
 }
 
-/* Returns: the text of @row with its `\n`, which only the last row of a line has */
+/* Returns the text of @row, including the `\n` if it is the last row of a line. */
 static const char *
 peek_whole_row (InfLogLines *self, guint64 row, gsize *ret_size_bytes)
 {
@@ -449,11 +447,11 @@ peek_whole_row (InfLogLines *self, guint64 row, gsize *ret_size_bytes)
 
 /**
  * inf_log_lines_peek_row:
- * @row: the number of a row that is kept
- * @ret_size_bytes: (out): its length
+ * @row: the number of a stored row
+ * @ret_size_bytes: (out): the length of the text
  *
- * Returns: (transfer none) (array length=ret_size_bytes): valid UTF-8, without the end of the line;
- *   not terminated
+ * Returns: (transfer none) (array length=ret_size_bytes): valid UTF-8, with no newline and no
+ *   terminating NUL
  */
 const char *
 inf_log_lines_peek_row (InfLogLines *self, guint64 row, gsize *ret_size_bytes)
@@ -467,9 +465,8 @@ inf_log_lines_peek_row (InfLogLines *self, guint64 row, gsize *ret_size_bytes)
 
 /**
  * inf_log_lines_dup_attributes:
- * @row: the number of a row that is kept
  *
- * Returns: (transfer full): the colors and effects that the program gave its text
+ * Returns (transfer full) the terminal colors and effects of @row, which must be stored.
  */
 PangoAttrList *
 inf_log_lines_dup_attributes (InfLogLines *self, guint64 row)
@@ -493,10 +490,9 @@ inf_log_lines_dup_attributes (InfLogLines *self, guint64 row)
 
 /**
  * inf_log_lines_dup_rows:
- * @first: a row
- * @end: the row after the last; rows that are not kept are left out
  *
- * Returns: (transfer full): their text, with folded lines whole
+ * Returns (transfer full) the text of the stored rows from @first up to but excluding @end. Split
+ * lines are rejoined.
  */
 char *
 inf_log_lines_dup_rows (InfLogLines *self, guint64 first, guint64 end)

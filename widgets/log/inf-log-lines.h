@@ -2,10 +2,10 @@
 
 #include <pango/pango.h>
 
-/* A line longer than this many bytes is folded into several rows. */
+/* Longer lines are split into several rows. */
 #define INF_LOG_ROW_MAX_BYTES 1024
 
-/* What is kept unless something else is asked for: of lines of 80 characters, 1.6 million. */
+/* The default limits, enough for 1.6 million lines of 80 characters. */
 #define INF_LOG_MAX_BYTES ((gsize)128 * 1024 * 1024)
 #define INF_LOG_MAX_ROWS (4 * 1024 * 1024)
 
@@ -13,11 +13,11 @@ typedef struct _InfLogLines InfLogLines;
 
 /**
  * InfLogBlock:
- * @text: (array length=size_bytes): rows one after the other, UTF-8
- * @first_row: the number of its first row
- * @serial: another whenever the text is
+ * @text: (array length=size_bytes): consecutive rows in UTF-8
+ * @first_row: the number of the first row
+ * @serial: changes whenever the text changes
  *
- * A part of a log, some hundred KiB of whole rows.
+ * A few hundred KiB of a log, in whole rows.
  */
 typedef struct
 {

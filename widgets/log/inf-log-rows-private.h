@@ -2,7 +2,7 @@
 
 #include "widgets/log/inf-log-rows.h"
 
-/* A child, and what it shows. */
+/* A child widget and the row that is bound to it. */
 typedef struct
 {
   GtkInscription *child;
@@ -15,22 +15,21 @@ typedef struct
 /**
  * InfLogRows:
  *
- * The rows of a log, to be put into a #GtkScrolledWindow. There are as many children as can be
- * seen, whatever the number of rows, and all rows take the same part of the scroll bar, wrapped or
- * not, so that any place is reached at once. While it is scrolled to the end it is "following": it
- * stays there.
+ * A virtualized view of log rows, for use in a #GtkScrolledWindow. It has children only for the
+ * visible rows. Every row takes an equal share of the scrollbar, wrapped or not, so seeking takes
+ * constant time. While scrolled to the end, it is "following" and stays at the end.
  */
 struct _InfLogRows
 {
   GtkWidget parent_instance;
 
-  InfLogLines *lines;   /* not owned */
-  InfLogSearch *search; /* not owned */
+  InfLogLines *lines;   /* unowned */
+  InfLogSearch *search; /* unowned */
   GtkAdjustment *adjustments[2];
   GArray *rows;              /* InfLogChild */
-  guint64 first_row;         /* of the log, when it was last looked at */
-  InfLogMatch match;         /* where one is, G_MAXUINT64 nowhere */
-  PangoAttrList *attributes; /* of the row that is being bound */
+  guint64 first_row;         /* the log's first row at the last update */
+  InfLogMatch match;         /* the current match; row is G_MAXUINT64 if none */
+  PangoAttrList *attributes; /* for the row being bound */
   int line_px;
   double column_px;
   guint tick_id;
@@ -40,11 +39,11 @@ struct _InfLogRows
   gboolean wraps;
   gboolean has_selection;
   guint64 anchor;
-  guint64 cursor;      /* the other end of what is selected */
-  gboolean is_partial; /* not whole rows are selected, but from and to these bytes of the two */
+  guint64 cursor;      /* the moving end of the selection */
+  gboolean is_partial; /* select from anchor_byte to cursor_byte, not whole rows */
   gsize anchor_byte;
   gsize cursor_byte;
-  double drag_x; /* where the pointer was pressed */
+  double drag_x; /* start of the drag */
   double drag_y;
   GtkWidget *menu;
 };

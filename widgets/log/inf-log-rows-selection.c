@@ -2,8 +2,8 @@
 
 #include <glib/gi18n.h>
 
-/* Selecting in a log and copying: rows by a click and by keys, a word by a double click, any text
- * by dragging. */
+/* Selection and copying in a log. Clicks and keys select rows, a double click selects a word,
+ * and dragging selects any text. */
 
 static void
 redraw (InfLogRows *self)
@@ -30,10 +30,8 @@ move_cursor (InfLogRows *self, guint64 row, gboolean is_extending)
 
 /**
  * inf_log_rows_get_selection:
- * @ret_first: (out): the first that is selected
- * @ret_end: (out): the one after the last
  *
- * Returns: whether any is
+ * Returns whether there is a selection, and stores its half-open range of rows.
  */
 gboolean
 inf_log_rows_get_selection (InfLogRows *self, guint64 *ret_first, guint64 *ret_end)
@@ -45,7 +43,8 @@ inf_log_rows_get_selection (InfLogRows *self, guint64 *ret_first, guint64 *ret_e
   return TRUE;
 }
 
-/* A row may have been dropped since, or drawn over: what was selected of it is made to fit. */
+/* Clamps @byte to a character boundary in @row, which may have been dropped or overwritten since
+ * it was selected. */
 static gsize
 fit_byte (InfLogRows *self, guint64 row, gsize byte)
 {
@@ -60,7 +59,7 @@ fit_byte (InfLogRows *self, guint64 row, gsize byte)
   return MIN (byte, size_bytes);
 }
 
-/* Where a partial selection begins in its first row, and ends in its last. */
+/* Gets the offsets at which a partial selection starts in its first row and ends in its last. */
 static void
 get_bytes (InfLogRows *self, gsize *ret_start, gsize *ret_end)
 {
@@ -73,7 +72,7 @@ get_bytes (InfLogRows *self, gsize *ret_start, gsize *ret_end)
   *ret_end = is_forward ? cursor : anchor;
 }
 
-/* Adds what is selected of @row to its @attributes, unless whole rows are. */
+/* Adds the highlight of a partial selection to the @attributes of @row. */
 void
 inf_log_rows_mark_selection (InfLogRows *self, guint64 row, PangoAttrList *attributes)
 {
@@ -83,7 +82,7 @@ inf_log_rows_mark_selection (InfLogRows *self, guint64 row, PangoAttrList *attri
   if (!self->is_partial || !inf_log_rows_get_selection (self, &first, &end) || row < first
       || row >= end)
     return;
-  /* on any theme: white on blue */
+  /* Fixed colors that work in any theme: white on blue. */
   PangoAttribute *marks[] = { pango_attr_foreground_new (0xFFFF, 0xFFFF, 0xFFFF),
                               pango_attr_background_new (0x1C1C, 0x7171, 0xD8D8) };
   get_bytes (self, &start_byte, &end_byte);
@@ -146,7 +145,7 @@ on_key_select_all (GtkWidget *widget, GVariant *args, gpointer user_data)
   return TRUE;
 }
 
-/* @args: by how many rows, or pages of them, and whether what was selected stays so */
+/* @args holds the rows to move, the pages to move, and whether to extend the selection. */
 static gboolean
 on_key_move (GtkWidget *widget, GVariant *args, gpointer user_data)
 {
@@ -169,14 +168,14 @@ on_key_move (GtkWidget *widget, GVariant *args, gpointer user_data)
   n_page = MAX (gtk_widget_get_height (widget) / self->line_px - 1, 1);
   from = self->has_selection ? (gint64)self->cursor : (gint64)inf_log_rows_pick_row (self, 0);
   from = CLAMP (from, first, last);
-  /* the ends are further than any number of rows */
+  /* Home and End pass huge values, so clamp first to avoid overflow. */
   by_rows = CLAMP (by_rows, first - from, last - from);
   move_cursor (self, (guint64)CLAMP (from + by_rows + by_pages * n_page, first, last),
                is_extending);
   return TRUE;
 }
 
-/* A click: of the keys that are held, Shift counts. */
+/* Selects the clicked row, or extends the selection if Shift is held. */
 static void
 press (InfLogRows *self, GtkGesture *gesture, double y)
 {
@@ -206,7 +205,7 @@ on_dragged (GtkGestureDrag *gesture, double offset_x, double offset_y, gpointer 
   InfLogRows *self = user_data;
   double x = self->drag_x + offset_x, y = self->drag_y + offset_y;
 
-  /* a hand that clicks moves a little */
+  /* Ignore small pointer movements during a click. */
   if (!self->has_selection
       || (!self->is_partial && ABS (offset_x) + ABS (offset_y) < self->column_px / 2))
     return;
@@ -215,7 +214,7 @@ on_dragged (GtkGestureDrag *gesture, double offset_x, double offset_y, gpointer 
   self->is_partial = TRUE;
 }
 
-/* A number with its sign and exponent is one word, and so is a path. */
+/* Treats paths and numbers with a sign or exponent as single words. */
 static gboolean
 is_in_word (char byte)
 {

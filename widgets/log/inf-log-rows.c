@@ -7,9 +7,9 @@
 
 #define MARGIN_PX 12
 #define LINE_SPACING_PX 2
-/* What is measured with, for the width of a character. */
+/* Sample text for measuring the character width. */
 #define SAMPLE "0123456789"
-/* What is seen around a match that one goes to. */
+/* Rows to show above and below a match when scrolling to it. */
 #define MATCH_CONTEXT_ROWS 4
 
 enum
@@ -68,7 +68,7 @@ make_attributes (InfLogRows *self, guint64 row)
   return attributes;
 }
 
-/* Returns: (transfer full): @row as its child lays it out */
+/* Returns (transfer full) a layout for @row that matches the one in its child widget. */
 static PangoLayout *
 lay_out (InfLogRows *self, guint64 row)
 {
@@ -85,7 +85,7 @@ lay_out (InfLogRows *self, guint64 row)
 }
 
 static gboolean
-is_kept (InfLogRows *self, guint64 row)
+is_stored (InfLogRows *self, guint64 row)
 {
   return self->lines && row >= inf_log_lines_get_first_row (self->lines)
          && row < inf_log_lines_get_end_row (self->lines);
@@ -96,14 +96,14 @@ get_row_height (InfLogRows *self, guint64 row)
 {
   int height;
 
-  if (!self->wraps || !is_kept (self, row))
+  if (!self->wraps || !is_stored (self, row))
     return self->line_px;
   g_autoptr (PangoLayout) layout = lay_out (self, row);
   pango_layout_get_pixel_size (layout, NULL, &height);
   return MAX (height + LINE_SPACING_PX, self->line_px);
 }
 
-/* Returns: how far to scroll for @row to begin at @y of the widget */
+/* Returns the scroll position at which @row starts at widget coordinate @y. */
 static double
 find_value (InfLogRows *self, guint64 row, double y)
 {
@@ -121,7 +121,7 @@ find_value (InfLogRows *self, guint64 row, double y)
   return (double)(row - self->first_row) * self->line_px + MARGIN_PX - y;
 }
 
-/* Returns: the first row that is seen, which begins at @ret_y of the widget */
+/* Returns the first visible row and stores its widget coordinate in @ret_y. */
 static guint64
 find_top_row (InfLogRows *self, int *ret_y)
 {
@@ -135,7 +135,7 @@ find_top_row (InfLogRows *self, int *ret_y)
   return self->first_row + n_above;
 }
 
-/* Returns: whether the last row can be seen when scrolled to @value */
+/* Returns whether the last row is visible at scroll position @value. */
 static gboolean
 is_end (InfLogRows *self, double value)
 {
@@ -143,8 +143,7 @@ is_end (InfLogRows *self, double value)
          >= gtk_adjustment_get_upper (self->adjustments[1]) - self->line_px / 2.0;
 }
 
-/* What can be scrolled to. Rows that were dropped at the beginning do not move those that are
- * read. */
+/* Updates the scroll ranges. The visible rows stay in place when old rows are dropped. */
 static void
 configure (InfLogRows *self)
 {
@@ -178,7 +177,7 @@ on_match (const InfLogMatch *match, gpointer user_data)
   InfLogRows *self = user_data;
   gboolean is_current = match->row == self->match.row && match->start == self->match.start;
   PangoAttribute *attributes[] = {
-    /* on any theme: dark on yellow, and on orange where one is */
+    /* Fixed colors that work in any theme: black on yellow, or on orange for the current match. */
     pango_attr_foreground_new (0, 0, 0),
     is_current ? pango_attr_background_new (0xFFFF, 0x7800, 0)
                : pango_attr_background_new (0xF6F6, 0xD3D3, 0x2D2D),
@@ -192,7 +191,7 @@ on_match (const InfLogMatch *match, gpointer user_data)
     }
 }
 
-/* Gives a child the row it is to show. */
+/* Binds a child widget to row @number. */
 static void
 bind (InfLogRows *self, InfLogChild *row, guint64 number)
 {
@@ -226,29 +225,29 @@ bind (InfLogRows *self, InfLogChild *row, guint64 number)
   *row = (InfLogChild){ row->child, number, size_bytes, is_selected, FALSE };
 }
 
-/* The children stand for the rows that are seen, each for every n-th, so that scrolling by a row
- * changes one of them. */
+/* Row i is shown by child i modulo the number of children, so scrolling by one row rebinds only
+ * one child. */
 static void
 place_rows (InfLogRows *self)
 {
-  GtkAllocation place
+  GtkAllocation allocation
       = { .x = MARGIN_PX - (int)get_value (self->adjustments[0]), .width = get_row_width (self) };
-  guint64 first = find_top_row (self, &place.y);
+  guint64 first = find_top_row (self, &allocation.y);
   guint n_children = self->rows->len;
 
   for (guint64 number = first; number < first + n_children; number++)
     {
       InfLogChild *row = &g_array_index (self->rows, InfLogChild, number % n_children);
-      gboolean is_seen
-          = is_kept (self, number) && place.y < gtk_widget_get_height (GTK_WIDGET (self));
+      gboolean is_visible
+          = is_stored (self, number) && allocation.y < gtk_widget_get_height (GTK_WIDGET (self));
 
-      gtk_widget_set_child_visible (GTK_WIDGET (row->child), is_seen);
-      if (!is_seen)
+      gtk_widget_set_child_visible (GTK_WIDGET (row->child), is_visible);
+      if (!is_visible)
         continue;
       bind (self, row, number);
-      place.height = get_row_height (self, number);
-      gtk_widget_size_allocate (GTK_WIDGET (row->child), &place, -1);
-      place.y += place.height;
+      allocation.height = get_row_height (self, number);
+      gtk_widget_size_allocate (GTK_WIDGET (row->child), &allocation, -1);
+      allocation.y += allocation.height;
     }
 }
 
@@ -269,7 +268,7 @@ add_children (InfLogRows *self)
                                 GTK_ACCESSIBLE_ROLE_LIST_ITEM, "xalign", 0.0f, "yalign", 0.0f,
                                 "wrap-mode", PANGO_WRAP_CHAR, "text-overflow",
                                 GTK_INSCRIPTION_OVERFLOW_CLIP, NULL);
-      /* a screen reader may ask before the row is filled, and GTK 4.8 fails on NULL */
+      /* A screen reader may query the row before it is bound, and GTK 4.8 crashes on NULL text. */
       gtk_inscription_set_text (row.child, "");
       gtk_widget_set_can_target (GTK_WIDGET (row.child), FALSE);
       gtk_widget_set_parent (GTK_WIDGET (row.child), GTK_WIDGET (self));
@@ -286,7 +285,7 @@ on_tick (GtkWidget *widget, GdkFrameClock *clock, gpointer user_data)
   if (self->rows->len < get_n_needed (self))
     {
       add_children (self);
-      /* which row a child stands for goes by their number */
+      /* The mapping from rows to children depends on the number of children. */
       for (guint i = 0; i < self->rows->len; i++)
         g_array_index (self->rows, InfLogChild, i).is_stale = TRUE;
     }
@@ -297,9 +296,8 @@ on_tick (GtkWidget *widget, GdkFrameClock *clock, gpointer user_data)
 
 /**
  * inf_log_rows_update:
- * @self: rows whose log has changed
  *
- * Whatever happens before the next frame is shown with it.
+ * Schedules an update after the log has changed. Changes are coalesced until the next frame.
  */
 void
 inf_log_rows_update (InfLogRows *self)
@@ -308,7 +306,7 @@ inf_log_rows_update (InfLogRows *self)
     self->tick_id = gtk_widget_add_tick_callback (GTK_WIDGET (self), on_tick, NULL, NULL);
 }
 
-/* What is looked for is another. */
+/* Redraws the highlights after the search text has changed. */
 void
 inf_log_rows_highlight (InfLogRows *self)
 {
@@ -344,7 +342,7 @@ inf_log_rows_measure (GtkWidget *widget, GtkOrientation orientation, int for_siz
 {
   InfLogRows *self = INF_LOG_ROWS (widget);
 
-  /* it shows as much as there is room for, whatever its log holds */
+  /* The size is independent of the log's contents. */
   *minimum = *natural = 3 * self->line_px + 2 * MARGIN_PX;
 }
 
@@ -354,7 +352,7 @@ inf_log_rows_size_allocate (GtkWidget *widget, int width, int height, int baseli
   InfLogRows *self = INF_LOG_ROWS (widget);
 
   configure (self);
-  /* a child can't be added while sizes are given out */
+  /* Children cannot be added during allocation. */
   if (self->rows->len < get_n_needed (self))
     inf_log_rows_update (self);
   if (self->rows->len)
@@ -452,7 +450,7 @@ inf_log_rows_set_property (GObject *object, guint id, const GValue *value, GPara
       break;
     case PROP_HSCROLL_POLICY:
     case PROP_VSCROLL_POLICY:
-      /* its size does not depend on what it shows */
+      /* The size is independent of the contents, so the policy is ignored. */
       break;
     default:
       G_OBJECT_WARN_INVALID_PROPERTY_ID (object, id, pspec);
@@ -530,8 +528,8 @@ inf_log_rows_init (InfLogRows *self)
 
 /**
  * inf_log_rows_set_log:
- * @lines: (nullable): what they show; it has to live until another, or %NULL, is set
- * @search: (nullable): what is marked in them
+ * @lines: (nullable): the log to show; must stay alive until it is replaced or unset
+ * @search: (nullable): the search whose matches are highlighted
  */
 void
 inf_log_rows_set_log (InfLogRows *self, InfLogLines *lines, InfLogSearch *search)
@@ -544,7 +542,7 @@ inf_log_rows_set_log (InfLogRows *self, InfLogLines *lines, InfLogSearch *search
   inf_log_rows_update (self);
 }
 
-/* Goes to the end, and stays there whatever comes, until somebody scrolls away. */
+/* When enabled, keeps the view at the end of the log until the user scrolls away. */
 void
 inf_log_rows_set_following (InfLogRows *self, gboolean is_following)
 {
@@ -556,7 +554,7 @@ inf_log_rows_set_following (InfLogRows *self, gboolean is_following)
   g_object_notify_by_pspec (G_OBJECT (self), props[PROP_FOLLOWING]);
 }
 
-/* Makes @row seen, and @n_context rows before and after it where it was not. */
+/* Scrolls @row into view. If it was not visible, also shows @n_context rows on each side. */
 void
 inf_log_rows_scroll_to (InfLogRows *self, guint64 row, guint n_context)
 {
@@ -577,7 +575,7 @@ inf_log_rows_scroll_to (InfLogRows *self, guint64 row, guint n_context)
                                      : find_value (self, row + 1, page - context) + page);
 }
 
-/* @y: (inout): of the widget, then of the row */
+/* Converts @y from widget coordinates to coordinates within the returned row. */
 static guint64
 find_row_at (InfLogRows *self, double *y)
 {
@@ -587,26 +585,26 @@ find_row_at (InfLogRows *self, double *y)
   *y -= top;
   while (*y < 0 && row > self->first_row)
     *y += get_row_height (self, --row);
-  while (is_kept (self, row + 1) && *y >= get_row_height (self, row))
+  while (is_stored (self, row + 1) && *y >= get_row_height (self, row))
     *y -= get_row_height (self, row++);
   return row;
 }
 
-/* Returns: the row at @y of the widget, the nearest where there is none */
+/* Returns the row nearest to widget coordinate @y. */
 guint64
 inf_log_rows_pick_row (InfLogRows *self, double y)
 {
   return find_row_at (self, &y);
 }
 
-/* Returns: the nearest place between two characters of that row, in bytes */
+/* Returns the byte offset of the character boundary nearest to (@x, @y) in its row. */
 gsize
 inf_log_rows_pick_byte (InfLogRows *self, double x, double y)
 {
   guint64 row = find_row_at (self, &y);
   int index, n_trailing;
 
-  if (!is_kept (self, row))
+  if (!is_stored (self, row))
     return 0;
   g_autoptr (PangoLayout) layout = lay_out (self, row);
   const char *text = pango_layout_get_text (layout);
@@ -616,7 +614,7 @@ inf_log_rows_pick_byte (InfLogRows *self, double x, double y)
   return (gsize)(g_utf8_offset_to_pointer (text + index, n_trailing) - text);
 }
 
-/* Marks @match among the others, and scrolls to it. */
+/* Highlights @match as the current match and scrolls to it. */
 void
 inf_log_rows_show_match (InfLogRows *self, const InfLogMatch *match)
 {

@@ -1,35 +1,34 @@
 #include "widgets/log/inf-log-search.h"
 
-/* What is known of a block: how many matches it has. Where they are is found again when somebody
- * goes there; so a search for a letter takes no more memory than one for a sentence. */
+/* The number of matches in a block. Positions are recomputed on demand, so memory use does not
+ * depend on the number of matches. */
 typedef struct
 {
   guint n_matches;
-  guint serial; /* of the text that was looked through */
+  guint serial; /* serial of the scanned text */
   gboolean is_known;
 } Tally;
 
 /**
  * InfLogSearch:
  *
- * All places of a text in a log, whatever their case. It goes through the log a block at a time,
- * and through those again that have changed since.
+ * An incremental, case-insensitive search in a log. It scans one block at a time and rescans blocks
+ * that have changed.
  */
 struct _InfLogSearch
 {
-  InfLogLines *lines; /* not owned */
+  InfLogLines *lines; /* unowned */
   GRegex *regex;
-  GArray *tallies; /* Tally, of the blocks from first_block on */
+  GArray *tallies; /* one Tally per block, starting at first_block */
   guint64 first_block;
   guint64 n_matches;
-  guint n_known; /* tallies before this one are up to date, perhaps but for the last of them */
+  guint n_known; /* leading tallies that are current; the last may be stale */
 };
 
 /**
  * inf_log_search_new:
- * @lines: a log that lives longer
  *
- * Returns: (transfer full): a search for nothing
+ * Creates a search with no text. @lines must outlive it.
  */
 InfLogSearch *
 inf_log_search_new (InfLogLines *lines)
@@ -63,7 +62,7 @@ get_tally (InfLogSearch *self, guint64 block)
   return &g_array_index (self->tallies, Tally, block - self->first_block);
 }
 
-/* As many tallies as there are blocks, for the same blocks. */
+/* Adds and removes tallies to match the log's current blocks. */
 static void
 follow_blocks (InfLogSearch *self)
 {
@@ -80,7 +79,8 @@ follow_blocks (InfLogSearch *self)
 
 /**
  * inf_log_search_set_text:
- * @text: what to look for, literally; "" for nothing
+ *
+ * Sets the literal text to search for. "" disables the search.
  */
 void
 inf_log_search_set_text (InfLogSearch *self, const char *text)
@@ -124,14 +124,14 @@ count_matches (InfLogSearch *self, guint64 block)
   *tally = (Tally){ n_matches, text.serial, TRUE };
 }
 
-/* Returns: whether all there is was looked through */
+/* Returns whether the whole log has been scanned. */
 gboolean
 inf_log_search_is_done (InfLogSearch *self)
 {
   if (!self->regex)
     return TRUE;
   follow_blocks (self);
-  /* only the last block grows, and what is known may have ended with what was the last */
+  /* Recheck the last scanned block, which may have grown since. */
   self->n_known -= MIN (self->n_known, 1);
   while (self->n_known < self->tallies->len && is_current (self, self->first_block + self->n_known))
     self->n_known++;
@@ -141,9 +141,9 @@ inf_log_search_is_done (InfLogSearch *self)
 /**
  * inf_log_search_step:
  *
- * Looks through one more block: a millisecond or a few.
+ * Scans one more block, which takes a few milliseconds at most.
  *
- * Returns: whether there is more to do
+ * Returns: whether blocks remain to be scanned
  */
 gboolean
 inf_log_search_step (InfLogSearch *self)
@@ -154,7 +154,7 @@ inf_log_search_step (InfLogSearch *self)
   return !inf_log_search_is_done (self);
 }
 
-/* Returns: how many are known so far */
+/* Returns the number of matches found so far. */
 guint64
 inf_log_search_get_n_matches (InfLogSearch *self)
 {
@@ -187,8 +187,8 @@ fill_match (InfLogSearch *self, guint64 block, GMatchInfo *info, InfLogMatch *re
       = MIN ((gsize)(end - begin), row_size_bytes - MIN (ret_match->start, row_size_bytes));
 }
 
-/* The nearest match of @block that lies after (before) the place @offset of its text; any when
- * @offset is negative. */
+/* Finds the nearest match in @block after or before the byte @offset. A negative @offset
+ * searches the whole block. */
 static gboolean
 find_in_block (InfLogSearch *self, guint64 block, gint64 offset, gboolean is_forward,
                InfLogMatch *ret_match)
@@ -221,11 +221,12 @@ find_in_block (InfLogSearch *self, guint64 block, gint64 offset, gboolean is_for
 
 /**
  * inf_log_search_find:
- * @self: a search for something
- * @row: where to begin
- * @offset: in that row, in bytes: the match that begins there is not meant
- * @is_forward: which way; at the end it goes on from the other one
- * @ret_match: (out): the next match
+ * @self: a search whose text is set
+ * @row: the row to start from
+ * @offset: a byte offset in @row; a match that starts exactly there is skipped
+ * @ret_match: (out): the match
+ *
+ * Finds the next or previous match, wrapping around at the ends of the log.
  */
 InfLogFind
 inf_log_search_find (InfLogSearch *self, guint64 row, gsize offset, gboolean is_forward,
@@ -252,7 +253,8 @@ inf_log_search_find (InfLogSearch *self, guint64 row, gsize offset, gboolean is_
       inf_log_lines_peek_block (self->lines, block, &text);
       at = begin - text.text + (gint64)offset;
     }
-  /* the first block comes twice: what lies on the other side of the place is found at the end */
+  /* The starting block is visited twice, to find matches on the other side of the start
+   * position. */
   for (guint64 i = 0; i <= n_blocks; i++)
     {
       if (!is_current (self, block))
@@ -269,9 +271,8 @@ inf_log_search_find (InfLogSearch *self, guint64 row, gsize offset, gboolean is_
 
 /**
  * inf_log_search_each_in_row:
- * @row: a row that is kept
- * @func: called with every match that begins and ends in it
- * @user_data: for @func
+ *
+ * Calls @func for every match that lies entirely within @row, which must be stored.
  */
 void
 inf_log_search_each_in_row (InfLogSearch *self, guint64 row, InfLogMatchFunc func,

@@ -6,10 +6,10 @@ typedef struct _InfLogSearch InfLogSearch;
 
 /**
  * InfLogMatch:
- * @row: the row it begins in
- * @start: where in the row, in bytes
- * @size_bytes: its length; a match that goes on in the next row ends here with this one
- * @number: which one it is, from 1
+ * @row: the row in which the match starts
+ * @start: the byte offset in that row
+ * @size_bytes: the length, truncated at the end of the row
+ * @number: the position among all matches, starting at 1
  */
 typedef struct
 {
@@ -21,7 +21,8 @@ typedef struct
 
 /**
  * InfLogFind:
- * @INF_LOG_FIND_PENDING: what lies between was not looked through yet: ask again after some steps
+ * @INF_LOG_FIND_PENDING: the blocks in between are not scanned yet; retry after more calls to
+ *   inf_log_search_step()
  */
 typedef enum
 {
@@ -30,7 +31,7 @@ typedef enum
   INF_LOG_FIND_PENDING,
 } InfLogFind;
 
-/* @match: its number is not set */
+/* The number field of @match is not set. */
 typedef void (*InfLogMatchFunc) (const InfLogMatch *match, gpointer user_data);
 
 InfLogSearch *inf_log_search_new (InfLogLines *lines);

@@ -2,12 +2,12 @@
 
 #include <string.h>
 
-/* Select Graphic Rendition (ECMA-48, 8.3.117), with xterm's 256 and direct colors. Nothing here
- * blinks or hides text. */
+/* Implements Select Graphic Rendition (ECMA-48, 8.3.117) with xterm's 256-color and true-color
+ * extensions. Blinking and concealed text are deliberately unsupported. */
 
-#define IS_SET 0x1000000u /* with 0xRRGGBB */
+#define IS_SET 0x1000000u /* combined with 0xRRGGBB */
 
-/* Their numbers in a sequence, and their bits in a style. */
+/* SGR codes, also used as bit numbers in InfLogStyle.effects. */
 enum
 {
   BOLD = 1,
@@ -25,7 +25,7 @@ make_color (guint red, guint green, guint blue)
 static guint32
 look_up_color (guint index)
 {
-  /* of middle brightness, to be read on light and on dark */
+  /* Medium brightness, so that the colors are readable in light and dark themes. */
   static const guint32 named[]
       = { 0x000000, 0xE5383F, 0x26A269, 0xB5820A, 0x3584E4, 0xB14FC4, 0x1A9BAD, 0xFFFFFF };
   static const guint levels[] = { 0, 95, 135, 175, 215, 255 };
@@ -36,14 +36,14 @@ look_up_color (guint index)
     return IS_SET | named[index % 8];
   if (index < 232)
     return make_color (levels[(index - 16) / 36], levels[(index - 16) / 6 % 6],
-                        levels[(index - 16) % 6]);
+                       levels[(index - 16) % 6]);
   guint grey = 8 + 10 * (index - 232);
   return make_color (grey, grey, grey);
 }
 
-/* Of parameters that have parts, as "4:3", the first counts. */
+/* Parses the next parameter. Subparameters, as in "4:3", are ignored. */
 static guint
-take_number (const char **parameters)
+parse_number (const char **parameters)
 {
   guint64 number = g_ascii_strtoull (*parameters, NULL, 10);
 
@@ -53,29 +53,30 @@ take_number (const char **parameters)
 }
 
 static guint32
-take_color (const char **parameters)
+parse_color (const char **parameters)
 {
-  guint kind = take_number (parameters);
+  guint kind = parse_number (parameters);
 
   if (kind != 2)
-    return kind == 5 ? look_up_color (take_number (parameters)) : 0;
-  guint red = take_number (parameters);
-  guint green = take_number (parameters);
-  return make_color (red, green, take_number (parameters));
+    return kind == 5 ? look_up_color (parse_number (parameters)) : 0;
+  guint red = parse_number (parameters);
+  guint green = parse_number (parameters);
+  return make_color (red, green, parse_number (parameters));
 }
 
 /**
- * inf_log_style_change:
- * @parameters: what stands between "ESC [" and "m"; anything
+ * inf_log_style_apply_sgr:
+ *
+ * Applies an SGR sequence. @parameters is the untrusted text between "ESC [" and "m".
  */
 void
-inf_log_style_change (InfLogStyle *style, const char *parameters)
+inf_log_style_apply_sgr (InfLogStyle *style, const char *parameters)
 {
   if (parameters[strspn (parameters, G_CSET_DIGITS ";:")])
     return;
   do
     {
-      guint code = take_number (&parameters);
+      guint code = parse_number (&parameters);
       guint32 *color = code / 10 == 3 || code / 10 == 9 ? &style->foreground : &style->background;
 
       if (code == 0)
@@ -87,7 +88,7 @@ inf_log_style_change (InfLogStyle *style, const char *parameters)
       else if (code == 23 || code == 24)
         style->effects &= ~(1u << (code - 20));
       else if (code == 38 || code == 48)
-        *color = take_color (&parameters);
+        *color = parse_color (&parameters);
       else if (code == 39 || code == 49)
         *color = 0;
       else if (code >= 30 && code < 50)
@@ -104,7 +105,8 @@ get_channel (guint32 color, guint index)
   return (guint16)((color >> (16 - 8 * index) & 0xFF) * 0x101);
 }
 
-/* The program does not know whether the window is light or dark. */
+/* Picks a readable foreground, because the program does not know whether the theme is light or
+ * dark. */
 static guint32
 choose_foreground (const InfLogStyle *style)
 {
@@ -119,9 +121,8 @@ choose_foreground (const InfLogStyle *style)
 
 /**
  * inf_log_style_add_attributes:
- * @start: where its text begins, in bytes
- * @end: where it ends
- * @attributes: gets what makes it look so
+ *
+ * Adds the attributes for @style to the byte range from @start to @end.
  */
 void
 inf_log_style_add_attributes (const InfLogStyle *style, guint start, guint end,

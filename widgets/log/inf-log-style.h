@@ -5,7 +5,7 @@
 /**
  * InfLogStyle:
  *
- * How a program wants its text to look; all zero for plain text. Equal styles have equal bytes.
+ * Terminal text attributes. All zeros means unstyled, and styles can be compared with memcmp().
  */
 typedef struct
 {
@@ -17,8 +17,7 @@ typedef struct
 
 /**
  * InfLogRun:
- * @start: where in a text it begins, in bytes; it lasts until the next
- * @style: of its text
+ * @start: the byte offset at which the run starts; it extends to the next run
  */
 typedef struct
 {
@@ -26,6 +25,6 @@ typedef struct
   InfLogStyle style;
 } InfLogRun;
 
-void inf_log_style_change (InfLogStyle *style, const char *parameters);
+void inf_log_style_apply_sgr (InfLogStyle *style, const char *parameters);
 void inf_log_style_add_attributes (const InfLogStyle *style, guint start, guint end,
                                    PangoAttrList *attributes);

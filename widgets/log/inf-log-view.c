@@ -1,19 +1,19 @@
 #include "widgets/log/inf-log-view.h"
 
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 #include "widgets/log/inf-log-rows.h"
 
 #include <glib/gi18n.h>
 
-/* How long the main loop looks for matches at a time: half of a frame. */
+/* The time to search per main loop iteration: half a frame. */
 #define SLICE_US 8000
 
 /**
  * InfLogView:
  *
- * A log of any length that is given to it piece by piece, with search, and a switch that keeps its
- * end in sight. It knows nothing of where the log comes from.
+ * Displays a log of any length, with search and an option to follow new output. The caller supplies
+ * the text in chunks.
  */
 struct _InfLogView
 {
@@ -22,8 +22,8 @@ struct _InfLogView
   InfLogLines *lines;
   InfLogSearch *matches;
   guint search_id;
-  int direction;     /* of a match that somebody waits for: -1, 1, 0 nobody does */
-  InfLogMatch match; /* where one is; its number is 0 nowhere */
+  int direction;     /* pending jump to a match: -1, 1, or 0 for none */
+  InfLogMatch match; /* the current match; number is 0 if none */
   gboolean is_loading;
   char *problem;
   guint64 n_skipped_bytes;
@@ -59,9 +59,9 @@ static void
 show_notice (InfLogView *self)
 {
   guint64 n_bytes = self->n_skipped_bytes + inf_log_lines_get_dropped_bytes (self->lines);
-  g_autofree char *size = inf_phrase_size (n_bytes);
-  /* Translators: of a long log; %s is a size */
-  g_autofree char *text = g_strdup_printf (_ ("The first %s are not shown"), size);
+  g_autofree char *size = inf_ui_format_size (n_bytes);
+  /* Translators: %s is a size */
+  g_autofree char *text = g_strdup_printf (_ ("The first %s of the log is not shown"), size);
 
   gtk_label_set_text (self->notice, text);
   gtk_widget_set_visible (GTK_WIDGET (self->notice), n_bytes > 0);
@@ -79,7 +79,7 @@ show_count (InfLogView *self)
   else if (!n_matches)
     text = g_strdup (is_done ? _ ("No matches") : _ ("Searching…"));
   else if (self->match.number)
-    /* Translators: the third of 12 places where the searched text was found */
+    /* Translators: position of the current search match, total number of matches */
     text = g_strdup_printf (_ ("%'u of %'u"), (guint)self->match.number, n_matches);
   else
     text = g_strdup_printf (ngettext ("%'u match", "%'u matches", n_matches), n_matches);
@@ -94,7 +94,7 @@ show_count (InfLogView *self)
     gtk_widget_remove_css_class (GTK_WIDGET (self->search), "error");
 }
 
-/* Goes where somebody waits to go, if that is known by now. */
+/* Performs the pending jump if the search has got far enough. */
 static void
 go_to_match (InfLogView *self)
 {
@@ -137,7 +137,7 @@ on_search_idle (gpointer user_data)
 }
 
 static void
-search_on (InfLogView *self)
+schedule_search (InfLogView *self)
 {
   if (!self->search_id && inf_log_search_is_set (self->matches))
     self->search_id = g_idle_add (on_search_idle, self);
@@ -153,7 +153,7 @@ on_search_changed (InfLogView *self)
   self->direction = *text ? 1 : 0;
   inf_log_rows_highlight (self->rows);
   show_count (self);
-  search_on (self);
+  schedule_search (self);
 }
 
 static void
@@ -254,7 +254,7 @@ inf_log_view_new (void)
   return g_object_new (INF_TYPE_LOG_VIEW, NULL);
 }
 
-/* Returns: how many rows it has; a very long line is several */
+/* Returns the number of rows. A very long line counts as several. */
 guint64
 inf_log_view_get_n_lines (InfLogView *self)
 {
@@ -263,9 +263,9 @@ inf_log_view_get_n_lines (InfLogView *self)
 
 /**
  * inf_log_view_append:
- * @data: (array length=size_bytes): what the log has in addition; whole characters or lines are not
- *   needed
- * @size_bytes: its length; some hundred KiB at a time, so that the main loop has its turn
+ *
+ * Appends a chunk, which may end in the middle of a line or character. Pass at most a few hundred
+ * KiB at a time to keep the main loop responsive.
  */
 void
 inf_log_view_append (InfLogView *self, const guint8 *data, gsize size_bytes)
@@ -274,10 +274,10 @@ inf_log_view_append (InfLogView *self, const guint8 *data, gsize size_bytes)
   show_page (self);
   show_notice (self);
   inf_log_rows_update (self->rows);
-  search_on (self);
+  schedule_search (self);
 }
 
-/* Forgets the log, as when another is to be shown; what is searched for stays. */
+/* Clears the log but not the search text. */
 void
 inf_log_view_clear (InfLogView *self)
 {
@@ -288,10 +288,10 @@ inf_log_view_clear (InfLogView *self)
   inf_log_rows_set_following (self->rows, TRUE);
   show_page (self);
   show_notice (self);
-  search_on (self);
+  schedule_search (self);
 }
 
-/* What is said while there is nothing in the log. */
+/* Sets the placeholder that is shown while the log is empty. */
 void
 inf_log_view_set_empty (InfLogView *self, const char *title, const char *description)
 {
@@ -299,7 +299,7 @@ inf_log_view_set_empty (InfLogView *self, const char *title, const char *descrip
   adw_status_page_set_description (self->empty, description);
 }
 
-/* Whether something may still come of what the log has already. */
+/* While @is_loading is set, an empty log shows a spinner. */
 void
 inf_log_view_set_loading (InfLogView *self, gboolean is_loading)
 {
@@ -307,9 +307,9 @@ inf_log_view_set_loading (InfLogView *self, gboolean is_loading)
   show_page (self);
 }
 
-/* @problem: (nullable): why the log can't be had; seen while nothing of it is there */
+/* Sets an error message to show while the log is empty. %NULL clears it. */
 void
-inf_log_view_set_problem (InfLogView *self, const char *problem)
+inf_log_view_set_error (InfLogView *self, const char *problem)
 {
   g_autofree char *escaped = problem ? g_markup_escape_text (problem, -1) : NULL;
 
@@ -319,7 +319,7 @@ inf_log_view_set_problem (InfLogView *self, const char *problem)
   show_page (self);
 }
 
-/* @skipped_bytes: how much of the log's beginning was not appended */
+/* Sets how many bytes at the start of the log the caller has left out. */
 void
 inf_log_view_set_skipped (InfLogView *self, guint64 skipped_bytes)
 {
@@ -327,7 +327,7 @@ inf_log_view_set_skipped (InfLogView *self, guint64 skipped_bytes)
   show_notice (self);
 }
 
-/* Puts the cursor where one searches. */
+/* Focuses the search entry. */
 void
 inf_log_view_search (InfLogView *self)
 {

@@ -14,6 +14,6 @@ void inf_log_view_append (InfLogView *self, const guint8 *data, gsize size_bytes
 void inf_log_view_clear (InfLogView *self);
 void inf_log_view_set_empty (InfLogView *self, const char *title, const char *description);
 void inf_log_view_set_loading (InfLogView *self, gboolean is_loading);
-void inf_log_view_set_problem (InfLogView *self, const char *problem);
+void inf_log_view_set_error (InfLogView *self, const char *problem);
 void inf_log_view_set_skipped (InfLogView *self, guint64 skipped_bytes);
 void inf_log_view_search (InfLogView *self);

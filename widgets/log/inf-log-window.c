@@ -9,7 +9,7 @@
 /**
  * InfLogWindow:
  *
- * A log file, which it follows as it grows, with search.
+ * A window that follows a growing log file.
  */
 struct _InfLogWindow
 {
@@ -20,13 +20,13 @@ struct _InfLogWindow
   GFileInputStream *stream;
   GCancellable *cancellable;
   gboolean is_reading;
-  gboolean has_news; /* it changed while it was read */
+  gboolean needs_reread; /* the file changed during the current read */
   InfLogView *view;
 };
 
 G_DEFINE_FINAL_TYPE (InfLogWindow, inf_log_window, ADW_TYPE_WINDOW)
 
-static void read_on (InfLogWindow *self);
+static void read_more (InfLogWindow *self);
 
 static void
 stop_reading (InfLogWindow *self, const GError *error)
@@ -34,9 +34,9 @@ stop_reading (InfLogWindow *self, const GError *error)
   self->is_reading = FALSE;
   inf_log_view_set_loading (self->view, FALSE);
   if (error && !g_error_matches (error, G_IO_ERROR, G_IO_ERROR_NOT_FOUND))
-    inf_log_view_set_problem (self->view, error->message);
-  if (self->has_news)
-    read_on (self);
+    inf_log_view_set_error (self->view, error->message);
+  if (self->needs_reread)
+    read_more (self);
 }
 
 static void
@@ -73,16 +73,16 @@ on_opened (GObject *source, GAsyncResult *result, gpointer user_data)
   self->is_reading = FALSE;
   self->stream = stream;
   if (stream)
-    read_on (self);
+    read_more (self);
   else
     stop_reading (self, error);
 }
 
-/* To the end there is now. */
+/* Reads up to the current end of the file. */
 static void
-read_on (InfLogWindow *self)
+read_more (InfLogWindow *self)
 {
-  self->has_news = self->is_reading;
+  self->needs_reread = self->is_reading;
   if (self->is_reading)
     return;
   self->is_reading = TRUE;
@@ -133,17 +133,15 @@ inf_log_window_init (InfLogWindow *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
   self->cancellable = g_cancellable_new ();
-  inf_log_view_set_empty (self->view, _ ("Nothing Logged"), _ ("What Infinity logs appears here."));
+  inf_log_view_set_empty (self->view, _ ("Log Is Empty"),
+                          _ ("Messages from the Infinity service will appear here"));
   inf_log_view_set_loading (self->view, TRUE);
 }
 
 /**
  * inf_log_window_show:
- * @parent: the window it is shown above
- * @title: whose log it is
- * @path: the file; it may not exist yet
  *
- * Shows a log, and what is written from now on.
+ * Shows the log file at @path and follows it. The file does not need to exist yet.
  */
 void
 inf_log_window_show (GtkWindow *parent, const char *title, const char *path)
@@ -154,7 +152,7 @@ inf_log_window_show (GtkWindow *parent, const char *title, const char *path)
   self->file = g_file_new_for_path (path);
   self->monitor = g_file_monitor_file (self->file, G_FILE_MONITOR_NONE, NULL, NULL);
   if (self->monitor)
-    g_signal_connect_swapped (self->monitor, "changed", G_CALLBACK (read_on), self);
-  read_on (self);
+    g_signal_connect_swapped (self->monitor, "changed", G_CALLBACK (read_more), self);
+  read_more (self);
   gtk_window_present (GTK_WINDOW (self));
 }

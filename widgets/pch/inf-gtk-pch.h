@@ -1,2 +1,2 @@
-/* Precompiled for the apps' libraries. Their sources still include what they need. */
+/* Precompiled header for the app libraries. Sources must still include what they use. */
 #include <adwaita.h>

@@ -2,18 +2,17 @@
 
 #include <math.h>
 
-/* Nearer than this, names would lie on the middle; from there on to the edge, each step out is a
- * round trip ten times as long: 0.1 ms in one room to 1 s around the world. */
+/* Labels closer than NEAREST would overlap the center. From there to the edge, the scale is
+ * logarithmic from 0.1 ms to 1 s. */
 #define NEAREST 0.38
 #define NEAREST_US 100.0
 #define DECADES 4.0
 
 /**
  * inf_graph_layout_get_distance:
- * @rtt_us: round trip, negative when unknown
  *
- * Returns: how far from the middle, 0.38 to 1, by the logarithm of the round trip; the edge where
- *   it is unknown
+ * Returns the distance from the center for a round-trip time, from 0.38 to 1. A negative (unknown)
+ * time maps to 1.
  */
 double
 inf_graph_layout_get_distance (gint64 rtt_us)
@@ -28,12 +27,11 @@ inf_graph_layout_get_distance (gint64 rtt_us)
 
 /**
  * inf_graph_layout_place:
- * @rtts_us: (array length=n_rtts): round trips of those around the middle
- * @n_rtts: how many
- * @ret_points: (out caller-allocates) (array length=n_rtts): where each goes
+ * @rtts_us: (array length=n_rtts): the round-trip time to each neighbor
+ * @ret_points: (out caller-allocates) (array length=n_rtts): their positions
  *
- * Places them around the middle at equal angles, from the top on clockwise. The same peers get the
- * same places, so that nothing moves about when one round trip changes.
+ * Places neighbors at equal angles, clockwise from the top. The angles depend only on the order, so
+ * a change in one round-trip time does not move the other nodes.
  */
 void
 inf_graph_layout_place (const gint64 *rtts_us, guint n_rtts, InfGraphPoint *ret_points)

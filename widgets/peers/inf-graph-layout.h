@@ -5,7 +5,7 @@
 /**
  * InfGraphPoint:
  *
- * A place in a drawing whose middle is 0, 0 and whose edge is 1 away from it.
+ * A point in a drawing with its center at (0, 0) and a radius of 1.
  */
 typedef struct
 {

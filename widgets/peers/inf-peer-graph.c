@@ -1,11 +1,11 @@
 #include "widgets/peers/inf-peer-graph.h"
 
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 #include "widgets/peers/inf-graph-layout.h"
 
 #include <glib/gi18n.h>
 
-/* More would be a ball of wool; who wants to see all has the list. */
+/* A larger graph would be unreadable. The list view shows all peers. */
 #define MAX_PEERS 24
 #define MARGIN 56
 #define RADIUS 7
@@ -22,15 +22,15 @@ typedef struct
 /**
  * InfPeerGraph:
  *
- * This computer in the middle, its neighbors around it, nearer the shorter the round trip, and who
- * of them is a neighbor of whom. It is laid out at most once a second, and drawn only then.
+ * Draws this node surrounded by its neighbors, at distances that reflect their round-trip times,
+ * and the links between them. It is updated once per second while mapped.
  */
 struct _InfPeerGraph
 {
   GtkWidget parent_instance;
 
   InfPeerList *list;
-  Node nodes[MAX_PEERS + 1]; /* the first is the middle */
+  Node nodes[MAX_PEERS + 1]; /* nodes[0] is this node */
   guint n_nodes;
   guint update_id;
 };
@@ -51,10 +51,10 @@ clear_nodes (InfPeerGraph *self)
 static void
 add_node (InfPeerGraph *self, InfPeerItem *item, gint64 rtt_us)
 {
-  const InfPeerFacts *facts = inf_peer_item_get_facts (item);
-  g_autofree char *trip = inf_phrase_round_trip (rtt_us);
+  const InfPeerDetails *details = inf_peer_item_get_details (item);
+  g_autofree char *trip = inf_ui_format_round_trip (rtt_us);
   g_autofree char *text
-      = *trip ? g_strdup_printf ("%s\n%s", facts->name, trip) : g_strdup (facts->name);
+      = *trip ? g_strdup_printf ("%s\n%s", details->name, trip) : g_strdup (details->name);
   PangoLayout *label = gtk_widget_create_pango_layout (GTK_WIDGET (self), text);
 
   pango_layout_set_alignment (label, PANGO_ALIGN_CENTER);
@@ -65,7 +65,7 @@ static void
 collect (InfPeerGraph *self)
 {
   InfPeerItem *middle = inf_peer_list_get_self (self->list);
-  GVariant *neighbors = middle ? inf_peer_item_get_facts (middle)->neighbors : NULL;
+  GVariant *neighbors = middle ? inf_peer_item_get_details (middle)->neighbors : NULL;
   GVariantIter iter;
   const char *id;
   gint64 rtt_us;
@@ -110,9 +110,9 @@ summarize (InfPeerGraph *self)
                           n_neighbors);
   for (guint i = 1; i < self->n_nodes; i++)
     {
-      g_autofree char *trip = inf_phrase_round_trip (self->nodes[i].rtt_us);
+      g_autofree char *trip = inf_ui_format_round_trip (self->nodes[i].rtt_us);
       g_string_append_printf (summary, "%s %s %s", i == 1 ? ":" : ",",
-                              inf_peer_item_get_facts (self->nodes[i].item)->name, trip);
+                              inf_peer_item_get_details (self->nodes[i].item)->name, trip);
     }
   gtk_accessible_update_property (GTK_ACCESSIBLE (self), GTK_ACCESSIBLE_PROPERTY_DESCRIPTION,
                                   summary->str, -1);
@@ -150,11 +150,11 @@ draw_line (InfPeerGraph *self, cairo_t *cr, guint from, guint to)
   cairo_line_to (cr, b.x, b.y);
 }
 
-/* Lines between neighbors of this computer that are neighbors of each other. */
+/* Draws the links from node @index to this node's other neighbors. */
 static void
-draw_friends (InfPeerGraph *self, cairo_t *cr, guint index)
+draw_neighbor_links (InfPeerGraph *self, cairo_t *cr, guint index)
 {
-  GVariant *neighbors = inf_peer_item_get_facts (self->nodes[index].item)->neighbors;
+  GVariant *neighbors = inf_peer_item_get_details (self->nodes[index].item)->neighbors;
   GVariantIter iter;
   const char *id;
 
@@ -163,7 +163,7 @@ draw_friends (InfPeerGraph *self, cairo_t *cr, guint index)
   g_variant_iter_init (&iter, neighbors);
   while (g_variant_iter_next (&iter, "(&sxi)", &id, NULL, NULL))
     for (guint i = 1; i < self->n_nodes; i++)
-      if (i != index && g_str_equal (inf_peer_item_get_facts (self->nodes[i].item)->id, id))
+      if (i != index && g_str_equal (inf_peer_item_get_details (self->nodes[i].item)->id, id))
         draw_line (self, cr, index, i);
 }
 
@@ -176,7 +176,7 @@ draw_edges (InfPeerGraph *self, cairo_t *cr, const GdkRGBA *color)
   gdk_cairo_set_source_rgba (cr, &faint);
   cairo_set_line_width (cr, 1);
   for (guint i = 1; i < self->n_nodes; i++)
-    draw_friends (self, cr, i);
+    draw_neighbor_links (self, cr, i);
   cairo_stroke (cr);
   faint.alpha = 0.4f;
   gdk_cairo_set_source_rgba (cr, &faint);
@@ -209,7 +209,7 @@ draw_node (InfPeerGraph *self, GtkSnapshot *snapshot, cairo_t *cr, guint index, 
   InfGraphPoint at = to_pixels (self, node->point);
   GdkRGBA color;
 
-  get_color (context, inf_peer_item_get_facts (node->item)->state, &color);
+  get_color (context, inf_peer_item_get_details (node->item)->state, &color);
   gdk_cairo_set_source_rgba (cr, &color);
   cairo_arc (cr, at.x, at.y, index ? RADIUS : RADIUS * 1.6, 0, 2 * G_PI);
   cairo_fill (cr);
@@ -298,15 +298,15 @@ static void
 inf_peer_graph_init (InfPeerGraph *self)
 {
   gtk_accessible_update_property (GTK_ACCESSIBLE (self), GTK_ACCESSIBLE_PROPERTY_LABEL,
-                                  _ ("Drawing of this computer’s neighbors"), -1);
+                                  _ ("Graph of this node’s neighbors"), -1);
   gtk_widget_add_css_class (GTK_WIDGET (self), "caption");
   gtk_widget_set_overflow (GTK_WIDGET (self), GTK_OVERFLOW_HIDDEN);
 }
 
 /**
  * inf_peer_graph_set_list:
- * @self: a drawing that has none yet
- * @list: the peers
+ *
+ * Must be called only once.
  */
 void
 inf_peer_graph_set_list (InfPeerGraph *self, InfPeerList *list)

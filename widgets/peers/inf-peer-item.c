@@ -6,15 +6,15 @@
 /**
  * InfPeerItem:
  *
- * A peer as lists show it. It is updated in place, and emits "changed" then; what is bound to it
- * follows, and no list has to be searched or sorted anew.
+ * A list item for a peer. It is updated in place and emits "changed", so bound widgets update
+ * without filtering or sorting the list again.
  */
 struct _InfPeerItem
 {
   GObject parent_instance;
 
-  InfPeerFacts facts;
-  char *folded; /* what is searched */
+  InfPeerDetails details;
+  char *folded; /* casefolded text for searching */
 };
 
 enum
@@ -32,12 +32,12 @@ inf_peer_item_finalize (GObject *object)
 {
   InfPeerItem *self = INF_PEER_ITEM (object);
 
-  g_free (self->facts.id);
-  g_free (self->facts.name);
-  g_free (self->facts.state);
-  g_free (self->facts.address);
-  g_free (self->facts.os);
-  g_clear_pointer (&self->facts.neighbors, g_variant_unref);
+  g_free (self->details.id);
+  g_free (self->details.name);
+  g_free (self->details.state);
+  g_free (self->details.address);
+  g_free (self->details.os);
+  g_clear_pointer (&self->details.neighbors, g_variant_unref);
   g_free (self->folded);
   G_OBJECT_CLASS (inf_peer_item_parent_class)->finalize (object);
 }
@@ -54,20 +54,18 @@ inf_peer_item_class_init (InfPeerItemClass *klass)
 static void
 inf_peer_item_init (InfPeerItem *self)
 {
-  self->facts.id = g_strdup ("");
-  self->facts.name = g_strdup ("");
-  self->facts.state = g_strdup ("");
-  self->facts.address = g_strdup ("");
-  self->facts.os = g_strdup ("");
-  self->facts.rtt_us = -1;
-  self->facts.heard_ms = -1;
+  self->details.id = g_strdup ("");
+  self->details.name = g_strdup ("");
+  self->details.state = g_strdup ("");
+  self->details.address = g_strdup ("");
+  self->details.os = g_strdup ("");
+  self->details.rtt_us = -1;
+  self->details.last_seen_ms = -1;
 }
 
 /**
  * inf_peer_item_new:
- * @peer: a peer as Node1 describes it, `a{sv}`
- *
- * Returns: (transfer full): an item
+ * @peer is an `a{sv}` from Node1.
  */
 InfPeerItem *
 inf_peer_item_new (GVariant *peer)
@@ -78,17 +76,16 @@ inf_peer_item_new (GVariant *peer)
   return self;
 }
 
-const InfPeerFacts *
-inf_peer_item_get_facts (InfPeerItem *self)
+const InfPeerDetails *
+inf_peer_item_get_details (InfPeerItem *self)
 {
-  return &self->facts;
+  return &self->details;
 }
 
 /**
  * inf_peer_item_matches:
- * @folded: what is searched, as g_utf8_casefold() makes it
  *
- * Returns: whether its name, id, address or system has it
+ * Returns whether the name, ID, address or operating system contains the casefolded text @folded.
  */
 gboolean
 inf_peer_item_matches (InfPeerItem *self, const char *folded)
@@ -97,64 +94,65 @@ inf_peer_item_matches (InfPeerItem *self, const char *folded)
 }
 
 static gboolean
-take_text (char **place, GVariant *peer, const char *key)
+update_text (char **field, GVariant *peer, const char *key)
 {
   const char *text;
 
-  if (!g_variant_lookup (peer, key, "&s", &text) || g_strcmp0 (text, *place) == 0)
+  if (!g_variant_lookup (peer, key, "&s", &text) || g_strcmp0 (text, *field) == 0)
     return FALSE;
-  g_free (*place);
-  *place = g_strdup (text);
+  g_free (*field);
+  *field = g_strdup (text);
   return TRUE;
 }
 
 static void
-take_numbers (InfPeerFacts *facts, GVariant *peer)
+update_numbers (InfPeerDetails *details, GVariant *peer)
 {
-  g_variant_lookup (peer, "cores", "u", &facts->cores);
-  g_variant_lookup (peer, "slots-total", "u", &facts->slots_total);
-  g_variant_lookup (peer, "slots-free", "u", &facts->slots_free);
-  g_variant_lookup (peer, "memory-bytes", "t", &facts->memory_bytes);
-  g_variant_lookup (peer, "price", "t", &facts->price);
-  g_variant_lookup (peer, "load-milli", "u", &facts->load_milli);
-  g_variant_lookup (peer, "rtt-us", "x", &facts->rtt_us);
-  g_variant_lookup (peer, "heard-ms", "x", &facts->heard_ms);
-  g_variant_lookup (peer, "hosting", "b", &facts->is_hosting);
+  g_variant_lookup (peer, "cores", "u", &details->cores);
+  g_variant_lookup (peer, "slots-total", "u", &details->slots_total);
+  g_variant_lookup (peer, "slots-free", "u", &details->slots_free);
+  g_variant_lookup (peer, "memory-bytes", "t", &details->memory_bytes);
+  g_variant_lookup (peer, "price", "t", &details->price);
+  g_variant_lookup (peer, "load-milli", "u", &details->load_milli);
+  g_variant_lookup (peer, "rtt-us", "x", &details->rtt_us);
+  g_variant_lookup (peer, "last-seen-ms", "x", &details->last_seen_ms);
+  g_variant_lookup (peer, "hosting", "b", &details->is_hosting);
 }
 
 /**
  * inf_peer_item_update:
- * @peer: what is known of it now; what it does not hold stays as it was
+ *
+ * Updates the item from an `a{sv}`. Fields whose keys are missing are left unchanged.
  */
 void
 inf_peer_item_update (InfPeerItem *self, GVariant *peer)
 {
-  InfPeerFacts *facts = &self->facts;
+  InfPeerDetails *details = &self->details;
   GVariant *neighbors = g_variant_lookup_value (peer, "neighbors", G_VARIANT_TYPE ("a(sxi)"));
   gboolean is_renamed = FALSE;
 
-  is_renamed |= take_text (&facts->id, peer, "id");
-  is_renamed |= take_text (&facts->name, peer, "name");
-  is_renamed |= take_text (&facts->address, peer, "address");
-  is_renamed |= take_text (&facts->os, peer, "os");
-  take_text (&facts->state, peer, "state");
-  take_numbers (facts, peer);
+  is_renamed |= update_text (&details->id, peer, "id");
+  is_renamed |= update_text (&details->name, peer, "name");
+  is_renamed |= update_text (&details->address, peer, "address");
+  is_renamed |= update_text (&details->os, peer, "os");
+  update_text (&details->state, peer, "state");
+  update_numbers (details, peer);
   if (neighbors)
     {
-      g_clear_pointer (&facts->neighbors, g_variant_unref);
-      facts->neighbors = neighbors;
+      g_clear_pointer (&details->neighbors, g_variant_unref);
+      details->neighbors = neighbors;
     }
   if (is_renamed || !self->folded)
     {
       g_autofree char *all
-          = g_strjoin ("\n", facts->name, facts->id, facts->address, facts->os, NULL);
+          = g_strjoin ("\n", details->name, details->id, details->address, details->os, NULL);
       g_free (self->folded);
       self->folded = g_utf8_casefold (all, -1);
     }
   g_signal_emit (self, signals[CHANGED], 0);
 }
 
-/* Returns: (transfer full): a peer's state as people call it */
+/* Returns (transfer full) the label for a peer state. */
 char *
 inf_peer_item_describe_state (const char *state)
 {
@@ -163,13 +161,13 @@ inf_peer_item_describe_state (const char *state)
     const char *state;
     const char *text;
   } texts[] = {
-    { "self", N_ ("This computer") },
+    { "self", N_ ("This node") },
     { "alive", N_ ("Connected") },
     { "reclaimed", N_ ("In use by its owner") },
-    { "suspect", N_ ("No answer") },
-    { "dead", N_ ("Gone") },
-    { "left", N_ ("Left") },
-    { "away", N_ ("Asleep") },
+    { "suspect", N_ ("Not responding") },
+    { "dead", N_ ("Offline") },
+    { "left", N_ ("Disconnected") },
+    { "away", N_ ("Suspended") },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (texts); i++)

@@ -3,15 +3,13 @@
 #include <glib-object.h>
 
 /**
- * InfPeerFacts:
- * @name: its name in the grid
- * @state: self, alive, reclaimed, suspect, away, dead, left
- * @address: "" when unknown
- * @os: its operating system
- * @rtt_us: round trip, -1 unknown
- * @price: micro-credits per node and second
+ * InfPeerDetails:
+ * @state: "self", "alive", "reclaimed", "suspect", "away", "dead" or "left"
+ * @address: "" if unknown
+ * @rtt_us: the round-trip time, or -1 if unknown
+ * @price: microcredits per second
  *
- * What is known of a peer, as Node1 tells it.
+ * A peer as reported by Node1.
  */
 typedef struct
 {
@@ -27,10 +25,10 @@ typedef struct
   guint64 price;
   guint load_milli;
   gint64 rtt_us;
-  gint64 heard_ms;
+  gint64 last_seen_ms;
   gboolean is_hosting;
-  GVariant *neighbors; /* (nullable): a(sxi) */
-} InfPeerFacts;
+  GVariant *neighbors; /* a(sxi), or NULL */
+} InfPeerDetails;
 
 #define INF_TYPE_PEER_ITEM (inf_peer_item_get_type ())
 
@@ -38,7 +36,7 @@ G_DECLARE_FINAL_TYPE (InfPeerItem, inf_peer_item, INF, PEER_ITEM, GObject)
 
 InfPeerItem *inf_peer_item_new (GVariant *peer);
 
-const InfPeerFacts *inf_peer_item_get_facts (InfPeerItem *self);
+const InfPeerDetails *inf_peer_item_get_details (InfPeerItem *self);
 gboolean inf_peer_item_matches (InfPeerItem *self, const char *folded);
 
 void inf_peer_item_update (InfPeerItem *self, GVariant *peer);

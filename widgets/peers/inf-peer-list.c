@@ -3,10 +3,10 @@
 /**
  * InfPeerList:
  *
- * The peers of the grid as a #GListModel of #InfPeerItem. A change of one costs a look into a hash
- * table, whatever their number; nothing is loaded twice while infinityd stays.
+ * The peers of the grid as a #GListModel of #InfPeerItem. It loads the list when watching starts
+ * and then applies each update in constant time.
  *
- * It emits "loaded" when the whole list has come or could not be had.
+ * Emits "loaded" when loading finishes or fails.
  */
 struct _InfPeerList
 {
@@ -49,9 +49,9 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-on_peer_told (InfDBusNode1 *node, const char *id, GVariant *told, gpointer user_data)
+on_peer_changed (InfDBusNode1 *node, const char *id, GVariant *changes, gpointer user_data)
 {
-  inf_peer_list_take (user_data, id, told);
+  inf_peer_list_update (user_data, id, changes);
 }
 
 static void
@@ -77,10 +77,10 @@ start_following (InfPeerList *self)
   if (!node || !self->is_watched || self->cancellable)
     return;
   self->cancellable = g_cancellable_new ();
-  g_signal_connect_object (node, "peer-joined", G_CALLBACK (on_peer_told), self, 0);
-  g_signal_connect_object (node, "peer-changed", G_CALLBACK (on_peer_told), self, 0);
-  /* it stays in the list: that it is gone is worth knowing */
-  g_signal_connect_object (node, "peer-gone", G_CALLBACK (on_peer_told), self, 0);
+  g_signal_connect_object (node, "peer-joined", G_CALLBACK (on_peer_changed), self, 0);
+  g_signal_connect_object (node, "peer-changed", G_CALLBACK (on_peer_changed), self, 0);
+  /* Peers that have gone stay in the list with their new state. */
+  g_signal_connect_object (node, "peer-gone", G_CALLBACK (on_peer_changed), self, 0);
   g_signal_connect_object (node, "notify::grid-id", G_CALLBACK (on_grid_changed), self, 0);
   load (self);
 }
@@ -144,51 +144,50 @@ inf_peer_list_init (InfPeerList *self)
                          (InfItemUpdateFunc)inf_peer_item_update);
 }
 
-/* Returns: (transfer full): an empty list, which follows nobody yet */
+/* Creates an empty list. Use inf_peer_list_follow() to fill it. */
 InfPeerList *
 inf_peer_list_new (void)
 {
   return g_object_new (INF_TYPE_PEER_LIST, NULL);
 }
 
-/* Returns: (transfer none) (nullable): the peer of that whole id */
+/* Returns (transfer none) the peer with this full ID, or %NULL. */
 InfPeerItem *
 inf_peer_list_find (InfPeerList *self, const char *id)
 {
   return inf_keyed_list_find (INF_KEYED_LIST (self), id);
 }
 
-/* Returns: (transfer none) (nullable): this computer among them */
+/* Returns (transfer none) the item for this node, or %NULL. */
 InfPeerItem *
 inf_peer_list_get_self (InfPeerList *self)
 {
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self)); i++)
     {
       g_autoptr (InfPeerItem) item = g_list_model_get_item (G_LIST_MODEL (self), i);
-      if (g_str_equal (inf_peer_item_get_facts (item)->state, "self"))
+      if (g_str_equal (inf_peer_item_get_details (item)->state, "self"))
         return item;
     }
   return NULL;
 }
 
-/* Returns: whether the whole list has come once */
 gboolean
 inf_peer_list_is_loaded (InfPeerList *self)
 {
   return self->is_loaded;
 }
 
-/* Returns: (nullable): why the list could not be had */
+/* Returns the error message if loading failed, or %NULL. */
 const char *
-inf_peer_list_get_problem (InfPeerList *self)
+inf_peer_list_get_error (InfPeerList *self)
 {
   return self->problem;
 }
 
 /**
  * inf_peer_list_follow:
- * @self: a list that follows nobody yet
- * @service: the connection whose peers it holds, while it is watched
+ *
+ * Mirrors the peers of @service while the list is watched. Must be called only once.
  */
 void
 inf_peer_list_follow (InfPeerList *self, InfService *service)
@@ -204,9 +203,8 @@ inf_peer_list_follow (InfPeerList *self, InfService *service)
 
 /**
  * inf_peer_list_set_watched:
- * @is_watched: whether somebody looks at it
  *
- * Who looks has the list brought up to date, and kept so; a grid's changes cost a hidden app
+ * Enables or disables updates. An unwatched list receives no signals, so a hidden page costs
  * nothing.
  */
 void
@@ -219,7 +217,7 @@ inf_peer_list_set_watched (InfPeerList *self, gboolean is_watched)
     return;
   if (is_watched)
     {
-      /* before the list is asked for, so that no change falls between */
+      /* Subscribe before loading the list, so that no update is missed. */
       inf_service_hold_peers (self->service);
       start_following (self);
     }
@@ -230,7 +228,7 @@ inf_peer_list_set_watched (InfPeerList *self, gboolean is_watched)
     }
 }
 
-/* @peers: `aa{sv}`, all there are */
+/* Replaces all items. @peers is an `aa{sv}`. */
 void
 inf_peer_list_replace (InfPeerList *self, GVariant *peers)
 {
@@ -240,18 +238,19 @@ inf_peer_list_replace (InfPeerList *self, GVariant *peers)
 }
 
 /**
- * inf_peer_list_take:
- * @id: the whole id of a peer, known or not
- * @told: `a{sv}`, what has changed of it
+ * inf_peer_list_update:
+ *
+ * Adds or updates the peer with the full ID @id. @changes is an `a{sv}` with the changed keys.
  */
 void
-inf_peer_list_take (InfPeerList *self, const char *id, GVariant *told)
+inf_peer_list_update (InfPeerList *self, const char *id, GVariant *changes)
 {
   InfPeerItem *item = inf_peer_list_find (self, id);
 
-  /* a change to an unknown peer has no id, and is dropped: the list that is on its way has it */
+  /* A partial update for an unknown peer has no "id" key and is dropped. The pending full list
+   * includes it. */
   if (item)
-    inf_peer_item_update (item, told);
+    inf_peer_item_update (item, changes);
   else
-    inf_keyed_list_take (INF_KEYED_LIST (self), told, INF_LIST_LAST);
+    inf_keyed_list_update (INF_KEYED_LIST (self), changes, INF_LIST_LAST);
 }

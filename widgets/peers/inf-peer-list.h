@@ -15,9 +15,9 @@ InfPeerList *inf_peer_list_new (void);
 InfPeerItem *inf_peer_list_find (InfPeerList *self, const char *id);
 InfPeerItem *inf_peer_list_get_self (InfPeerList *self);
 gboolean inf_peer_list_is_loaded (InfPeerList *self);
-const char *inf_peer_list_get_problem (InfPeerList *self);
+const char *inf_peer_list_get_error (InfPeerList *self);
 
 void inf_peer_list_follow (InfPeerList *self, InfService *service);
 void inf_peer_list_set_watched (InfPeerList *self, gboolean is_watched);
 void inf_peer_list_replace (InfPeerList *self, GVariant *peers);
-void inf_peer_list_take (InfPeerList *self, const char *id, GVariant *told);
+void inf_peer_list_update (InfPeerList *self, const char *id, GVariant *changes);

@@ -2,7 +2,7 @@
 
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-cell.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 #include "widgets/peers/inf-peer-graph.h"
 
 #include <glib/gi18n.h>
@@ -10,8 +10,8 @@
 /**
  * InfPeersPage:
  *
- * The computers of the grid: a list with search that is sorted by its titles, or a drawing of the
- * neighbors. Only the rows in sight follow their peers.
+ * The Nodes page: a searchable, sortable list of peers, or a graph of this node's neighbors. Only
+ * visible rows are updated.
  */
 struct _InfPeersPage
 {
@@ -20,7 +20,7 @@ struct _InfPeersPage
   InfPeerList *list;
   GtkCustomFilter *filter;
   GListModel *shown;
-  char *folded; /* what is searched */
+  char *folded; /* casefolded search text, or NULL */
   GtkStack *stack;
   GtkWidget *bar;
   GtkSearchEntry *search;
@@ -34,75 +34,76 @@ struct _InfPeersPage
 
 G_DEFINE_FINAL_TYPE (InfPeersPage, inf_peers_page, ADW_TYPE_BIN)
 
-#define FACTS(item) inf_peer_item_get_facts (INF_PEER_ITEM ((gpointer)(item)))
+#define DETAILS(item) inf_peer_item_get_details (INF_PEER_ITEM ((gpointer)(item)))
 
 static char *
 get_name (gpointer item)
 {
-  return g_strdup (FACTS (item)->name);
+  return g_strdup (DETAILS (item)->name);
 }
 
 static char *
 get_state (gpointer item)
 {
-  return inf_peer_item_describe_state (FACTS (item)->state);
+  return inf_peer_item_describe_state (DETAILS (item)->state);
 }
 
 static char *
 get_round_trip (gpointer item)
 {
-  return inf_phrase_round_trip (FACTS (item)->rtt_us);
+  return inf_ui_format_round_trip (DETAILS (item)->rtt_us);
 }
 
 static char *
 get_slots (gpointer item)
 {
-  const InfPeerFacts *facts = FACTS (item);
+  const InfPeerDetails *details = DETAILS (item);
 
-  if (!facts->is_hosting)
-    return g_strdup (_ ("not sharing"));
-  /* Translators: free places for work, of all there are */
-  return g_strdup_printf (_ ("%u of %u"), facts->slots_free, facts->slots_total);
+  if (!details->is_hosting)
+    return g_strdup (_ ("Not sharing"));
+  /* Translators: free slots, total slots */
+  return g_strdup_printf (_ ("%u of %u"), details->slots_free, details->slots_total);
 }
 
 static char *
 get_memory (gpointer item)
 {
-  return FACTS (item)->memory_bytes ? inf_phrase_size (FACTS (item)->memory_bytes) : g_strdup ("");
+  return DETAILS (item)->memory_bytes ? inf_ui_format_size (DETAILS (item)->memory_bytes)
+                                      : g_strdup ("");
 }
 
 static char *
 get_price (gpointer item)
 {
-  gint64 hourly_ucredits = (gint64)MIN (FACTS (item)->price, G_MAXINT64 / 3600) * 3600;
+  gint64 hourly_ucredits = (gint64)MIN (DETAILS (item)->price, G_MAXINT64 / 3600) * 3600;
 
-  return FACTS (item)->is_hosting ? inf_phrase_credits (hourly_ucredits) : g_strdup ("");
+  return DETAILS (item)->is_hosting ? inf_ui_format_credits (hourly_ucredits) : g_strdup ("");
 }
 
 static char *
 get_system (gpointer item)
 {
-  return g_strdup (FACTS (item)->os);
+  return g_strdup (DETAILS (item)->os);
 }
 
 static char *
 get_address (gpointer item)
 {
-  return g_strdup (FACTS (item)->address);
+  return g_strdup (DETAILS (item)->address);
 }
 
 static int
 compare_names (gconstpointer a, gconstpointer b, gpointer user_data)
 {
-  int order = g_utf8_collate (FACTS (a)->name, FACTS (b)->name);
+  int order = g_utf8_collate (DETAILS (a)->name, DETAILS (b)->name);
 
-  return order ? order : g_strcmp0 (FACTS (a)->id, FACTS (b)->id);
+  return order ? order : g_strcmp0 (DETAILS (a)->id, DETAILS (b)->id);
 }
 
 static int
 compare_states (gconstpointer a, gconstpointer b, gpointer user_data)
 {
-  return g_strcmp0 (FACTS (a)->state, FACTS (b)->state);
+  return g_strcmp0 (DETAILS (a)->state, DETAILS (b)->state);
 }
 
 #define COMPARE(one, other) (((one) > (other)) - ((one) < (other)))
@@ -110,26 +111,26 @@ compare_states (gconstpointer a, gconstpointer b, gpointer user_data)
 static int
 compare_round_trips (gconstpointer a, gconstpointer b, gpointer user_data)
 {
-  /* unknown ones last */
-  return COMPARE ((guint64)FACTS (a)->rtt_us, (guint64)FACTS (b)->rtt_us);
+  /* The unsigned comparison sorts unknown times (-1) last. */
+  return COMPARE ((guint64)DETAILS (a)->rtt_us, (guint64)DETAILS (b)->rtt_us);
 }
 
 static int
 compare_slots (gconstpointer a, gconstpointer b, gpointer user_data)
 {
-  return COMPARE (FACTS (a)->slots_free, FACTS (b)->slots_free);
+  return COMPARE (DETAILS (a)->slots_free, DETAILS (b)->slots_free);
 }
 
 static int
 compare_memory (gconstpointer a, gconstpointer b, gpointer user_data)
 {
-  return COMPARE (FACTS (a)->memory_bytes, FACTS (b)->memory_bytes);
+  return COMPARE (DETAILS (a)->memory_bytes, DETAILS (b)->memory_bytes);
 }
 
 static int
 compare_prices (gconstpointer a, gconstpointer b, gpointer user_data)
 {
-  return COMPARE (FACTS (a)->price, FACTS (b)->price);
+  return COMPARE (DETAILS (a)->price, DETAILS (b)->price);
 }
 
 static gboolean
@@ -145,11 +146,11 @@ choose_page (InfPeersPage *self)
 {
   guint n_all = g_list_model_get_n_items (G_LIST_MODEL (self->list));
 
-  if (inf_peer_list_get_problem (self->list))
+  if (inf_peer_list_get_error (self->list))
     return "problem";
   if (!inf_peer_list_is_loaded (self->list))
     return "loading";
-  /* this computer is one of them */
+  /* The list includes this node. */
   if (n_all <= 1)
     return "empty";
   if (gtk_toggle_button_get_active (self->show_graph))
@@ -165,11 +166,11 @@ show_summary (InfPeersPage *self)
   g_autofree char *text = NULL;
 
   if (gtk_toggle_button_get_active (self->show_graph))
-    text = g_strdup (_ ("The nearer, the shorter the round trip."));
+    text = g_strdup (_ ("Closer nodes have a lower latency"));
   else if (n_shown < n_all)
-    text = g_strdup_printf (_ ("%u of %u computers"), n_shown, n_all);
+    text = g_strdup_printf (_ ("%u of %u nodes"), n_shown, n_all);
   else
-    text = g_strdup_printf (ngettext ("%u computer", "%u computers", n_all), n_all);
+    text = g_strdup_printf (ngettext ("%u node", "%u nodes", n_all), n_all);
   gtk_label_set_text (self->summary, text);
 }
 
@@ -185,8 +186,8 @@ update_peers_page (InfPeersPage *self)
   gtk_widget_set_visible (self->bar, !g_str_equal (page, "empty") && !g_str_equal (page, "loading")
                                          && !g_str_equal (page, "problem"));
   gtk_widget_set_visible (GTK_WIDGET (self->summary), gtk_widget_get_visible (self->bar));
-  if (inf_peer_list_get_problem (self->list))
-    adw_status_page_set_description (self->problem, inf_peer_list_get_problem (self->list));
+  if (inf_peer_list_get_error (self->list))
+    adw_status_page_set_description (self->problem, inf_peer_list_get_error (self->list));
   show_summary (self);
 }
 
@@ -210,7 +211,7 @@ add_columns (InfPeersPage *self)
 
   gtk_column_view_column_set_expand (name, TRUE);
   inf_cell_add_column (self->view, _ ("State"), get_state, compare_states);
-  inf_cell_add_number (self->view, _ ("Round Trip"), get_round_trip, compare_round_trips);
+  inf_cell_add_number (self->view, _ ("Latency"), get_round_trip, compare_round_trips);
   self->wide_columns[0]
       = inf_cell_add_number (self->view, _ ("Free Slots"), get_slots, compare_slots);
   self->wide_columns[1]
@@ -288,8 +289,8 @@ inf_peers_page_init (InfPeersPage *self)
 
 /**
  * inf_peers_page_set_list:
- * @self: a page that has none yet
- * @list: the peers
+ *
+ * Must be called only once.
  */
 void
 inf_peers_page_set_list (InfPeersPage *self, InfPeerList *list)
@@ -316,14 +317,14 @@ inf_peers_page_set_list (InfPeersPage *self, InfPeerList *list)
   update_peers_page (self);
 }
 
-/* Puts the cursor where one searches. */
+/* Focuses the search entry. */
 void
 inf_peers_page_search (InfPeersPage *self)
 {
   gtk_widget_grab_focus (GTK_WIDGET (self->search));
 }
 
-/* Leaves out what there is no room for. */
+/* Hides the less important columns in a narrow window. */
 void
 inf_peers_page_set_narrow (InfPeersPage *self, gboolean is_narrow)
 {

@@ -2,10 +2,10 @@
 
 #include <math.h>
 
-/* A hundredth of a credit. Labels go down to a hundredth of that. */
-#define LEAST_UCREDITS 10000
+/* The minimum axis range: 0.01 credits. Labels resolve 0.0001 credits. */
+#define MIN_UCREDITS 10000
 
-/* The smallest of 1, 2, 5 times a power of ten that is not below @step. */
+/* Rounds @step up to 1, 2 or 5 times a power of ten. */
 static double
 round_up_step (double step)
 {
@@ -32,13 +32,11 @@ set_steps (InfAxis *axis, double lowest, double highest, double step)
 
 /**
  * inf_axis_fit:
- * @axis: (out caller-allocates): the axis
- * @lowest: it begins here or below
- * @highest: it ends here or above
- * @max_ticks: how many ticks there is room for, at least 3
+ * @axis: (out caller-allocates): the result
+ * @max_ticks: at least 3
  *
- * Finds an axis around the values with ticks at round numbers (Heckbert, "Nice numbers for graph
- * labels", Graphics Gems, 1990).
+ * Computes an axis that covers @lowest to @highest with ticks at round numbers (Heckbert, "Nice
+ * numbers for graph labels", Graphics Gems, 1990).
  */
 void
 inf_axis_fit (InfAxis *axis, double lowest, double highest, guint max_ticks)
@@ -46,7 +44,7 @@ inf_axis_fit (InfAxis *axis, double lowest, double highest, guint max_ticks)
   double step;
 
   max_ticks = MAX (max_ticks, 2);
-  /* nor are values a range that lie closer together than numbers of their size can tell */
+  /* Use a default range if the values are not finite or too close for floating-point precision. */
   if (!isfinite (lowest) || !isfinite (highest) || highest - lowest <= fabs (highest) * 1e-9)
     {
       lowest = isfinite (lowest) ? lowest : 0;
@@ -54,7 +52,7 @@ inf_axis_fit (InfAxis *axis, double lowest, double highest, guint max_ticks)
     }
   step = round_up_step ((highest - lowest) / (max_ticks - 1));
   set_steps (axis, lowest, highest, step);
-  /* both ends were rounded outwards, which can take one more */
+  /* Rounding both ends outward can add a tick. */
   while (axis->n_ticks > max_ticks)
     {
       step = round_up_step (step * 1.5);
@@ -64,11 +62,9 @@ inf_axis_fit (InfAxis *axis, double lowest, double highest, guint max_ticks)
 
 /**
  * inf_axis_fit_binary:
- * @axis: (out caller-allocates): the axis
- * @highest: it ends here or above
- * @max_ticks: how many ticks there is room for, at least 2
  *
- * As inf_axis_fit() from 0, for bytes: ticks at powers of two, so that labels in MiB are round.
+ * Like inf_axis_fit() from 0, but with a power of two as the step so that byte labels are round.
+ * @max_ticks must be at least 2.
  */
 void
 inf_axis_fit_binary (InfAxis *axis, double highest, guint max_ticks)
@@ -84,27 +80,25 @@ inf_axis_fit_binary (InfAxis *axis, double highest, guint max_ticks)
 
 /**
  * inf_axis_fit_credits:
- * @axis: (out caller-allocates): the axis
- * @highest: it ends here or above
- * @max_ticks: how many ticks there is room for, at least 3
  *
- * As inf_axis_fit() from 0, for micro-credits: it ends no lower than where labels still differ.
+ * Like inf_axis_fit() from 0, for microcredits. A minimum range keeps the labels distinct.
+ * @max_ticks must be at least 3.
  */
 void
 inf_axis_fit_credits (InfAxis *axis, double highest, guint max_ticks)
 {
-  inf_axis_fit (axis, 0, isfinite (highest) ? fmax (highest, LEAST_UCREDITS) : LEAST_UCREDITS,
+  inf_axis_fit (axis, 0, isfinite (highest) ? fmax (highest, MIN_UCREDITS) : MIN_UCREDITS,
                 max_ticks);
 }
 
-/* Returns: where tick @index, from 0, is */
+/* Returns the value of the tick with the zero-based @index. */
 double
 inf_axis_get_tick (const InfAxis *axis, guint index)
 {
   return axis->lower + axis->step * index;
 }
 
-/* Returns: 0 where @value is at the lower end, 1 at the upper, and between or beyond */
+/* Maps @value to 0 at the lower end and 1 at the upper end, without clamping. */
 double
 inf_axis_get_fraction (const InfAxis *axis, double value)
 {

@@ -4,12 +4,10 @@
 
 /**
  * InfAxis:
- * @lower: where it begins
- * @upper: where it ends
- * @step: from one tick to the next
- * @n_ticks: from @lower to @upper, both included
+ * @step: the distance between ticks
+ * @n_ticks: the number of ticks, including @lower and @upper
  *
- * An axis whose ticks are round numbers: 1, 2 or 5 times a power of ten apart.
+ * An axis whose step is 1, 2 or 5 times a power of ten.
  */
 typedef struct
 {

@@ -30,13 +30,11 @@ trace (const InfPlotLayer *layer, cairo_t *cr, const InfAxis *axis, const graphe
 
 /**
  * inf_plot_layer_draw:
- * @layer: the line
- * @cr: drawn on, clipped to @area by the caller
+ * @cr: must already be clipped to @area
  * @axis: the vertical axis
- * @area: where the axes' ends are
  *
- * Draws the series, its newest sample at the right edge. Nothing is allocated but what cairo keeps
- * of the path.
+ * Draws the series with its newest sample at the right edge of @area. Allocates nothing except the
+ * cairo path.
  */
 void
 inf_plot_layer_draw (const InfPlotLayer *layer, cairo_t *cr, const InfAxis *axis,

@@ -7,9 +7,9 @@
 
 /**
  * InfPlotLayer:
- * @series: (transfer none): what is drawn
- * @color: of the line; the area below it is a tint of it
- * @window_us: how much time the width stands for
+ * @series: (transfer none): the data
+ * @color: the line color; the area below is filled with a tint of it
+ * @window_us: the time span that the width represents
  *
  * One line of a plot.
  */

@@ -1,6 +1,6 @@
 #include "widgets/plot/inf-plot.h"
 
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 #include "widgets/plot/inf-axis.h"
 #include "widgets/plot/inf-plot-layer.h"
 
@@ -15,9 +15,8 @@
 /**
  * InfPlot:
  *
- * A live plot: a grid with round numbers, and a line drawn from an #InfSeries. It draws when a
- * sample arrives and at no other time; labels are laid out again only when the axis changes. Its
- * accessible description says in words what the line shows.
+ * A live line plot of an #InfSeries. It redraws only when a sample arrives, and lays out its labels
+ * only when the axis changes. Its accessible description summarizes the data.
  */
 struct _InfPlot
 {
@@ -26,7 +25,7 @@ struct _InfPlot
   InfPlotLayer layer;
   InfPlotUnit unit;
   InfAxis axis;
-  double limit; /* the axis always reaches it; 0 for none */
+  double limit; /* minimum upper end of the axis, or 0 */
   char *label;
   char *summary;
   PangoLayout *ticks[MAX_TICKS + 1];
@@ -42,16 +41,16 @@ format_value (InfPlot *self, double value)
   switch (self->unit)
     {
     case INF_PLOT_BYTES:
-      return inf_phrase_size ((guint64)MAX (value, 0));
+      return inf_ui_format_size ((guint64)MAX (value, 0));
     case INF_PLOT_CREDITS:
-      return inf_phrase_rate ((gint64)value);
+      return inf_ui_format_rate ((gint64)value);
     case INF_PLOT_BALANCE:
-      return inf_phrase_credits ((gint64)value);
+      return inf_ui_format_credits ((gint64)value);
     case INF_PLOT_PAST_RATE:
       return g_strdup_printf (value < 10 ? "%.2g" : "%.0f", value);
     case INF_PLOT_PERCENT:
     default:
-      return inf_phrase_percent (value);
+      return inf_ui_format_percent (value);
     }
 }
 
@@ -59,7 +58,7 @@ static char *
 format_tick (InfPlot *self, double value)
 {
   if (self->unit == INF_PLOT_CREDITS)
-    return inf_phrase_credits ((gint64)value);
+    return inf_ui_format_credits ((gint64)value);
   return format_value (self, value);
 }
 
@@ -111,19 +110,20 @@ update_summary (InfPlot *self)
   g_autofree char *summary = NULL;
 
   if (!self->layer.series || !inf_series_get_length (self->layer.series))
-    summary = g_strdup (_ ("Nothing measured yet"));
+    summary = g_strdup (_ ("No data yet"));
   else if (self->unit == INF_PLOT_PAST_RATE)
     {
       highest = format_value (self, inf_series_get_highest (self->layer.series));
-      summary = g_strdup_printf (_ ("At most %s a second"), highest);
+      summary = g_strdup_printf (_ ("Peak of %s per second"), highest);
     }
   else
     {
       now = format_value (self, inf_series_get_latest (self->layer.series));
       highest = format_value (self, inf_series_get_highest (self->layer.series));
-      span = inf_phrase_duration (self->layer.window_us);
-      /* Translators: what a plot shows, in words: the value now, the highest, a time span */
-      summary = g_strdup_printf (_ ("Now %s, at most %s in the last %s"), now, highest, span);
+      span = inf_ui_format_duration (self->layer.window_us);
+      /* Translators: describes a plot for screen readers; current value, highest value, duration */
+      summary = g_strdup_printf (_ ("Currently %s, with a peak of %s in the last %s"), now, highest,
+                                 span);
     }
   if (g_strcmp0 (summary, self->summary) == 0)
     return;
@@ -138,7 +138,7 @@ on_changed (InfSeries *series, gpointer user_data)
 {
   InfPlot *self = user_data;
 
-  /* who can't see it reads the summary when it can be seen again */
+  /* An unmapped plot is updated when it is mapped again. */
   if (!gtk_widget_get_mapped (GTK_WIDGET (self)))
     return;
   fit_axis (self);
@@ -275,8 +275,8 @@ inf_plot_new (void)
 
 /**
  * inf_plot_set_series:
- * @series: (nullable): what to draw; followed from now on
- * @unit: what its values are
+ *
+ * Draws @series and follows its changes. @series may be %NULL.
  */
 void
 inf_plot_set_series (InfPlot *self, InfSeries *series, InfPlotUnit unit)
@@ -295,7 +295,8 @@ inf_plot_set_series (InfPlot *self, InfSeries *series, InfPlotUnit unit)
 
 /**
  * inf_plot_set_window:
- * @window_us: how much time the width stands for
+ *
+ * Sets the time span that the width of the plot represents.
  */
 void
 inf_plot_set_window (InfPlot *self, gint64 window_us)
@@ -304,7 +305,7 @@ inf_plot_set_window (InfPlot *self, gint64 window_us)
   gtk_widget_queue_draw (GTK_WIDGET (self));
 }
 
-/* @label: what is plotted; its accessible name */
+/* Sets the accessible name. */
 void
 inf_plot_set_label (InfPlot *self, const char *label)
 {
@@ -313,7 +314,7 @@ inf_plot_set_label (InfPlot *self, const char *label)
   gtk_accessible_update_property (GTK_ACCESSIBLE (self), GTK_ACCESSIBLE_PROPERTY_LABEL, label, -1);
 }
 
-/* @limit: a value that the axis reaches whatever is drawn, such as all the machine's memory */
+/* Makes the axis reach at least @limit, for example the machine's total memory. */
 void
 inf_plot_set_limit (InfPlot *self, double limit)
 {

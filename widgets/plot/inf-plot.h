@@ -6,13 +6,13 @@
 
 /**
  * InfPlotUnit:
- * @INF_PLOT_PERCENT: the axis ends at 100
- * @INF_PLOT_BYTES: ticks at powers of two
- * @INF_PLOT_CREDITS: micro-credits per hour
- * @INF_PLOT_BALANCE: micro-credits
- * @INF_PLOT_PAST_RATE: how often something happened in a second, in a time that is over
+ * @INF_PLOT_PERCENT: the axis reaches at least 100
+ * @INF_PLOT_BYTES: ticks are powers of two apart
+ * @INF_PLOT_CREDITS: microcredits per hour
+ * @INF_PLOT_BALANCE: microcredits
+ * @INF_PLOT_PAST_RATE: events per second in a period that has ended
  *
- * What the values of a plot are, and so how its ticks read.
+ * The unit of a plot, which determines its axis and labels.
  */
 typedef enum
 {

@@ -11,8 +11,8 @@ typedef struct
 /**
  * InfSeries:
  *
- * The last samples of something measured over time, in a ring: pushing one costs the same however
- * many there are, and allocates nothing. It emits "changed" after each.
+ * A time series in a ring buffer. Pushing a sample takes constant time, allocates nothing, and
+ * emits "changed".
  */
 struct _InfSeries
 {
@@ -21,7 +21,7 @@ struct _InfSeries
   Sample *samples;
   guint capacity;
   guint length;
-  guint next; /* where the next sample goes */
+  guint next; /* index of the next sample to write */
 };
 
 enum
@@ -63,9 +63,8 @@ inf_series_init (InfSeries *self)
 
 /**
  * inf_series_new:
- * @capacity: how many samples it keeps, at least 1
  *
- * Returns: (transfer full): an empty series
+ * Creates an empty series that holds up to @capacity samples (at least 1).
  */
 InfSeries *
 inf_series_new (guint capacity)
@@ -85,9 +84,8 @@ inf_series_get_length (InfSeries *self)
 
 /**
  * inf_series_get_value:
- * @index: 0 for the oldest sample, below the length
  *
- * Returns: the sample's value
+ * Returns the value at @index, where 0 is the oldest sample.
  */
 double
 inf_series_get_value (InfSeries *self, guint index)
@@ -99,9 +97,8 @@ inf_series_get_value (InfSeries *self, guint index)
 
 /**
  * inf_series_get_time:
- * @index: 0 for the oldest sample, below the length
  *
- * Returns: when the sample was taken, in microseconds of the clock its giver uses
+ * Returns the time at @index in microseconds, on the clock used for inf_series_push().
  */
 gint64
 inf_series_get_time (InfSeries *self, guint index)
@@ -111,14 +108,14 @@ inf_series_get_time (InfSeries *self, guint index)
   return get_sample (self, index)->time_us;
 }
 
-/* Returns: the newest value, 0 where there is none */
+/* Returns the newest value, or 0 if the series is empty. */
 double
 inf_series_get_latest (InfSeries *self)
 {
   return self->length ? get_sample (self, self->length - 1)->value : 0;
 }
 
-/* Returns: the highest value, 0 where there is none */
+/* Returns the highest value, or 0 if the series is empty. */
 double
 inf_series_get_highest (InfSeries *self)
 {
@@ -131,10 +128,9 @@ inf_series_get_highest (InfSeries *self)
 
 /**
  * inf_series_push:
- * @time_us: when it was measured; not before the newest sample
- * @value: what was measured; what is no number is left out
  *
- * Adds a sample, and drops the oldest when the series is full.
+ * Appends a sample and drops the oldest one if the series is full. @time_us must not precede the
+ * newest sample. Values that are not finite are ignored.
  */
 void
 inf_series_push (InfSeries *self, gint64 time_us, double value)

@@ -11,7 +11,7 @@
 
 typedef struct
 {
-  int width; /* of the picture; 0 while it is unknown */
+  int width; /* 0 until the size is known */
   int height;
   gboolean is_too_large;
 } Size;
@@ -26,7 +26,7 @@ set_size (Size *size, int width, int height)
   return !size->is_too_large;
 }
 
-/* Before anything is decoded: what is too large is given up, what is large made smaller. */
+/* Runs before decoding. Rejects oversized images and scales down large ones. */
 static void
 on_size_prepared (GdkPixbufLoader *loader, int width, int height, gpointer user_data)
 {
@@ -39,9 +39,10 @@ on_size_prepared (GdkPixbufLoader *loader, int width, int height, gpointer user_
                                 MAX ((int)((gint64)height * INF_PICTURE_MAX_SIDE / side), 1));
 }
 
-/* The loader of netpbm has no way to be stopped before it takes memory for the whole picture. */
+/* Checks the size in the header first, because the Netpbm loader allocates the whole image
+ * before it can be stopped. */
 static gboolean
-bound_netpbm (const InfForeignFile *file, const char *mime_type, Size *size)
+bound_netpbm (const InfUntrustedFile *file, const char *mime_type, Size *size)
 {
   guint8 head[PIECE_BYTES];
   gsize n_head;
@@ -50,20 +51,20 @@ bound_netpbm (const InfForeignFile *file, const char *mime_type, Size *size)
 
   if (!g_str_has_prefix (mime_type, "image/x-portable-"))
     return TRUE;
-  n_head = inf_foreign_file_read (file, 0, head, sizeof head);
+  n_head = inf_untrusted_file_read (file, 0, head, sizeof head);
   return inf_preview_kind_get_netpbm_size (head, n_head, &width, &height)
          && set_size (size, (int)width, (int)height);
 }
 
 static gboolean
-feed (GdkPixbufLoader *loader, const InfForeignFile *file, const Size *size,
+feed (GdkPixbufLoader *loader, const InfUntrustedFile *file, const Size *size,
       GCancellable *cancellable, GError **error)
 {
   g_autofree guint8 *piece = g_malloc (PIECE_BYTES);
   guint64 offset = 0;
   gsize n_bytes;
 
-  while ((n_bytes = inf_foreign_file_read (file, offset, piece, PIECE_BYTES)) > 0)
+  while ((n_bytes = inf_untrusted_file_read (file, offset, piece, PIECE_BYTES)) > 0)
     {
       if (g_cancellable_set_error_if_cancelled (cancellable, error)
           || !gdk_pixbuf_loader_write (loader, piece, n_bytes, error))
@@ -76,40 +77,39 @@ feed (GdkPixbufLoader *loader, const InfForeignFile *file, const Size *size,
 }
 
 static void
-tell_too_large (GError **error, const Size *size)
+set_too_large_error (GError **error, const Size *size)
 {
   g_clear_error (error);
   if (size->width)
-    /* Translators: a picture that is not shown; width and height in pixels */
+    /* Translators: width and height of an image */
     g_set_error (error, G_IO_ERROR, G_IO_ERROR_MESSAGE_TOO_LARGE,
-                 _ ("It is too large to be shown here: %d × %d pixels."), size->width,
+                 _ ("The image is too large to preview (%d × %d pixels)."), size->width,
                  size->height);
   else
     g_set_error_literal (error, G_IO_ERROR, G_IO_ERROR_MESSAGE_TOO_LARGE,
-                         _ ("It is too large to be shown here."));
+                         _ ("The image is too large to preview."));
 }
 
 /**
  * inf_picture_decode:
- * @file: what claims to be a picture
- * @mime_type: which kind it claims to be; no other is tried
- * @ret_width: (out): its own size in pixels
- * @ret_height: (out): the same
- * @cancellable: (nullable): to stop
- * @error: #GIOErrorEnum or #GdkPixbufError
+ * @file: an untrusted image file
+ * @mime_type: its format; no other loader is tried
+ * @ret_width: (out): the original width in pixels
+ * @ret_height: (out): the original height in pixels
+ * @error: a #GIOErrorEnum or #GdkPixbufError
  *
- * Decodes a picture, of an animation the first frame, at most %INF_PICTURE_MAX_SIDE pixels wide and
- * high. For a thread: it may take a second.
+ * Decodes an image, or the first frame of an animation, scaled to at most %INF_PICTURE_MAX_SIDE
+ * pixels per side. This can take a second, so call it in a thread.
  *
- * Returns: (transfer full) (nullable): the picture
+ * Returns: (transfer full) (nullable): the image
  */
 GdkPixbuf *
-inf_picture_decode (const InfForeignFile *file, const char *mime_type, int *ret_width,
+inf_picture_decode (const InfUntrustedFile *file, const char *mime_type, int *ret_width,
                     int *ret_height, GCancellable *cancellable, GError **error)
 {
   g_autoptr (GdkPixbufLoader) loader = NULL;
   g_autoptr (GError) problem = NULL;
-  Size size = { 0, 0, inf_foreign_file_get_size (file) > MAX_FILE_BYTES };
+  Size size = { 0, 0, inf_untrusted_file_get_size (file) > MAX_FILE_BYTES };
   GdkPixbuf *pixbuf = NULL;
   gboolean is_fed;
 
@@ -119,14 +119,15 @@ inf_picture_decode (const InfForeignFile *file, const char *mime_type, int *ret_
     {
       g_signal_connect (loader, "size-prepared", G_CALLBACK (on_size_prepared), &size);
       is_fed = feed (loader, file, &size, cancellable, &problem);
-      /* a loader has to be closed, whatever it met; what it says of its end is news only then */
+      /* The loader must always be closed. Its error matters only if there was no earlier one. */
       if (gdk_pixbuf_loader_close (loader, is_fed ? &problem : NULL) && is_fed)
         pixbuf = gdk_pixbuf_loader_get_pixbuf (loader);
     }
   if (size.is_too_large)
-    tell_too_large (&problem, &size);
+    set_too_large_error (&problem, &size);
   else if (!pixbuf && !problem)
-    g_set_error_literal (&problem, G_IO_ERROR, G_IO_ERROR_INVALID_DATA, _ ("It is not complete."));
+    g_set_error_literal (&problem, G_IO_ERROR, G_IO_ERROR_INVALID_DATA,
+                         _ ("The image file is incomplete."));
   if (problem)
     {
       g_propagate_error (error, g_steal_pointer (&problem));

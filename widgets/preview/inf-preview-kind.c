@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* The kinds that gdk-pixbuf decodes by itself, and that programs write. */
+/* Common output formats for which gdk-pixbuf has its own loaders. */
 static const struct
 {
   const char *magic;
@@ -21,7 +21,8 @@ static const char *const netpbm_types[] = {
   "image/x-portable-pixmap",
 };
 
-/* "P6", white space, then the width or a comment; P1 to P3 are the same kinds in text */
+/* A Netpbm file starts with "P1" to "P6", white space, and the width or a comment. P1 to P3 are
+ * the ASCII variants of P4 to P6. */
 static const char *
 find_netpbm (const guint8 *head, gsize n_head)
 {
@@ -40,7 +41,7 @@ find_picture (const guint8 *head, gsize n_head)
   return find_netpbm (head, n_head);
 }
 
-/* Newlines at the end, and a sign at the beginning, make it no less of a number. */
+/* Returns the length without trailing line breaks. */
 static gsize
 trim_end (const guint8 *bytes, gsize n_bytes)
 {
@@ -70,7 +71,7 @@ is_control (guint8 byte)
   return byte < 32 && !strchr ("\t\n\r\f\b\x1b", byte);
 }
 
-/* Text may have a wrong byte here and there; no text has a tenth of them. */
+/* Accepts text with up to 10% invalid or control bytes. */
 static gboolean
 is_text (const guint8 *bytes, gsize n_bytes)
 {
@@ -86,7 +87,7 @@ is_text (const guint8 *bytes, gsize n_bytes)
     }
   while (!g_utf8_validate_len (at, (gsize)(end - at), &at))
     {
-      /* a character that the end of what was read cuts in two is none */
+      /* A character that is cut off at the end of the sample is not an error. */
       if (end - at < 4)
         break;
       n_wrong++;
@@ -97,22 +98,18 @@ is_text (const guint8 *bytes, gsize n_bytes)
 
 /**
  * inf_preview_kind_guess:
- * @head: (array length=n_head): what the file begins with
- * @n_head: some thousand bytes, or all there are
- * @tail: (array length=n_tail): what it ends with
- * @n_tail: the same
- * @ret_mime_type: (out) (nullable): of a picture, else %NULL
+ * @head: (array length=n_head): the first few thousand bytes, or the whole file
+ * @tail: (array length=n_tail): the last few thousand bytes, or the whole file
+ * @ret_mime_type: (out) (nullable): the MIME type of an image, otherwise %NULL
  *
- * Guesses from bytes alone: whoever wrote the file chose its name.
- *
- * Returns: how to show it
+ * Detects the kind of a file from its contents, because its name is untrusted.
  */
 InfPreviewKind
 inf_preview_kind_guess (const guint8 *head, gsize n_head, const guint8 *tail, gsize n_tail,
                         const char **ret_mime_type)
 {
   gsize sign = has_sign (head, n_head) ? 1 : 0;
-  /* the two are the same bytes of a short file */
+  /* For a short file, @head and @tail hold the same bytes. */
   gsize tail_sign = n_tail == n_head ? sign : 0;
   gsize trimmed_head = trim_end (head, n_head);
   gsize trimmed_tail = trim_end (tail, n_tail);
@@ -130,13 +127,9 @@ inf_preview_kind_guess (const guint8 *head, gsize n_head, const guint8 *tail, gs
 
 /**
  * inf_preview_kind_count_digits:
- * @head: (array length=n_head): what the file begins with
- * @n_head: some thousand bytes, or all there are
- * @tail: (array length=n_tail): what it ends with
- * @n_tail: the same
- * @size_bytes: of the file
  *
- * Returns: how many digits a %INF_PREVIEW_NUMBER has, going by its size
+ * Returns the number of digits in an %INF_PREVIEW_NUMBER file, computed from its size. @head and
+ * @tail are as for inf_preview_kind_guess().
  */
 guint64
 inf_preview_kind_count_digits (const guint8 *head, gsize n_head, const guint8 *tail, gsize n_tail,
@@ -145,7 +138,7 @@ inf_preview_kind_count_digits (const guint8 *head, gsize n_head, const guint8 *t
   return size_bytes - (n_tail - trim_end (tail, n_tail)) - has_sign (head, n_head);
 }
 
-/* A number of the head of a netpbm file, after white space and comments. */
+/* Reads the next number in a Netpbm header, skipping white space and comments. */
 static gboolean
 read_netpbm_number (const guint8 *head, gsize n_head, gsize *at, guint *ret_number)
 {
@@ -167,12 +160,9 @@ read_netpbm_number (const guint8 *head, gsize n_head, gsize *at, guint *ret_numb
 
 /**
  * inf_preview_kind_get_netpbm_size:
- * @head: (array length=n_head): what a picture of a netpbm kind begins with
- * @n_head: how much that is
- * @ret_width: (out): in pixels, %G_MAXINT at most
- * @ret_height: (out): the same
  *
- * Returns: whether it says how large it is
+ * Parses the dimensions in pixels from a Netpbm header, clamped to %G_MAXINT. Returns %FALSE if the
+ * header is invalid.
  */
 gboolean
 inf_preview_kind_get_netpbm_size (const guint8 *head, gsize n_head, guint *ret_width,

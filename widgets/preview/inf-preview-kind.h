@@ -4,13 +4,13 @@
 
 /**
  * InfPreviewKind:
- * @INF_PREVIEW_EMPTY: no byte
- * @INF_PREVIEW_NUMBER: digits and nothing else, as far as was looked
- * @INF_PREVIEW_TEXT: text in UTF-8, or close to it
- * @INF_PREVIEW_PICTURE: it begins as a picture does
- * @INF_PREVIEW_BINARY: something else
+ * @INF_PREVIEW_EMPTY: a file of size zero
+ * @INF_PREVIEW_NUMBER: the sampled bytes are all digits
+ * @INF_PREVIEW_TEXT: mostly valid UTF-8
+ * @INF_PREVIEW_PICTURE: starts with the signature of a supported image format
+ * @INF_PREVIEW_BINARY: anything else
  *
- * How a file can be shown.
+ * The kind of preview for a file.
  */
 typedef enum
 {

@@ -5,34 +5,34 @@
 
 #define TAIL_BYTES 4096
 
-/* Reads the two ends of a file, and a picture, in a thread: a disk may be slow. */
+/* Reads both ends of a file and decodes images in a thread, because the disk may be slow. */
 
 typedef struct
 {
   char *directory;
   char *name;
-} Where;
+} Request;
 
 static void
-where_free (Where *where)
+request_free (Request *request)
 {
-  g_free (where->directory);
-  g_free (where->name);
-  g_free (where);
+  g_free (request->directory);
+  g_free (request->name);
+  g_free (request);
 }
 
 static void
-look_into (InfPreviewLoad *load, GCancellable *cancellable)
+read_file (InfPreviewLoad *load, GCancellable *cancellable)
 {
-  guint64 size_bytes = inf_foreign_file_get_size (load->file);
+  guint64 size_bytes = inf_untrusted_file_get_size (load->file);
   g_autofree guint8 *head = g_malloc (INF_ROW_MODEL_HEAD_BYTES);
   guint8 tail[TAIL_BYTES];
-  gsize n_head = inf_foreign_file_read (load->file, 0, head, INF_ROW_MODEL_HEAD_BYTES);
+  gsize n_head = inf_untrusted_file_read (load->file, 0, head, INF_ROW_MODEL_HEAD_BYTES);
   gsize n_tail = (gsize)MIN (size_bytes, TAIL_BYTES);
   g_autoptr (GError) error = NULL;
   const char *mime_type;
 
-  n_tail = inf_foreign_file_read (load->file, size_bytes - n_tail, tail, n_tail);
+  n_tail = inf_untrusted_file_read (load->file, size_bytes - n_tail, tail, n_tail);
   load->kind = inf_preview_kind_guess (head, n_head, tail, n_tail, &mime_type);
   load->n_digits = inf_preview_kind_count_digits (head, n_head, tail, n_tail, size_bytes);
   load->head = g_bytes_new_take (g_steal_pointer (&head), n_head);
@@ -47,42 +47,39 @@ look_into (InfPreviewLoad *load, GCancellable *cancellable)
 static void
 load_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
-  Where *where = task_data;
+  Request *request = task_data;
   g_autoptr (InfPreviewLoad) load = g_new0 (InfPreviewLoad, 1);
   GError *error = NULL;
 
-  load->file = inf_foreign_file_open (where->directory, where->name, &error);
+  load->file = inf_untrusted_file_open (request->directory, request->name, &error);
   if (!load->file)
     {
       g_task_return_error (task, error);
       return;
     }
-  look_into (load, cancellable);
+  read_file (load, cancellable);
   g_task_return_pointer (task, g_steal_pointer (&load), (GDestroyNotify)inf_preview_load_free);
 }
 
 /**
  * inf_preview_load_async:
- * @directory: (type filename): where the file is
- * @name: its name below that, from whoever wrote it
- * @cancellable: (nullable): to stop
- * @callback: when it is there
- * @user_data: for @callback
+ *
+ * Loads the file with the untrusted path @name, relative to @directory.
  */
 void
 inf_preview_load_async (const char *directory, const char *name, GCancellable *cancellable,
                         GAsyncReadyCallback callback, gpointer user_data)
 {
   g_autoptr (GTask) task = g_task_new (NULL, cancellable, callback, user_data);
-  Where *where = g_new0 (Where, 1);
+  Request *request = g_new0 (Request, 1);
 
-  where->directory = g_strdup (directory);
-  where->name = g_strdup (name);
-  g_task_set_task_data (task, where, (GDestroyNotify)where_free);
+  request->directory = g_strdup (directory);
+  request->name = g_strdup (name);
+  g_task_set_task_data (task, request, (GDestroyNotify)request_free);
   g_task_run_in_thread (task, load_in_thread);
 }
 
-/* Returns: (transfer full) (nullable): what is known of the file; %NULL when it can't be opened */
+/* Returns (transfer full) the loaded data, or %NULL if the file cannot be opened. */
 InfPreviewLoad *
 inf_preview_load_finish (GAsyncResult *result, GError **error)
 {
@@ -94,7 +91,7 @@ inf_preview_load_free (InfPreviewLoad *load)
 {
   if (!load)
     return;
-  inf_foreign_file_unref (load->file);
+  inf_untrusted_file_unref (load->file);
   g_clear_pointer (&load->head, g_bytes_unref);
   g_clear_object (&load->picture);
   g_free (load->problem);

@@ -1,25 +1,23 @@
 #pragma once
 
-#include "widgets/preview/inf-foreign-file.h"
+#include "widgets/preview/inf-untrusted-file.h"
 #include "widgets/preview/inf-preview-kind.h"
 
 #include <gdk-pixbuf/gdk-pixbuf.h>
 
 /**
  * InfPreviewLoad:
- * @file: the file, open
- * @kind: how it can be shown
- * @head: what it begins with
- * @n_digits: of a number
- * @picture: (nullable): of a picture that could be decoded
- * @width: of the picture, in its own pixels
- * @problem: (nullable): why there is no picture, for people
+ * @head: the first bytes of the file
+ * @n_digits: the length of an %INF_PREVIEW_NUMBER
+ * @picture: (nullable): the decoded image
+ * @width: the original width of the image
+ * @problem: (nullable): the error message if the image could not be decoded
  *
- * What a preview knows of a file before it shows it.
+ * The data needed to preview a file.
  */
 typedef struct
 {
-  InfForeignFile *file;
+  InfUntrustedFile *file;
   InfPreviewKind kind;
   GBytes *head;
   guint64 n_digits;

@@ -1,7 +1,7 @@
 #include "widgets/preview/inf-preview.h"
 
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-phrases.h"
+#include "widgets/inf-ui-format.h"
 #include "widgets/preview/inf-row-model.h"
 #include "widgets/preview/inf-preview-load.h"
 
@@ -10,14 +10,14 @@
 #define MIN_COLUMNS 20
 #define MAX_COLUMNS 100
 #define COLUMNS_STEP 10
-/* beside the text of a row: its margins, the gap before it, the scroll bar */
+/* Horizontal space taken by margins, spacing and the scrollbar. */
 #define MARGIN_PX 60
 
 /**
  * InfPreview:
  *
- * What is in a file that a job left behind: text, numbers and pictures. A file of any size opens at
- * once, since only what is seen is read. Nothing in it is trusted.
+ * Previews an untrusted output file as text, a number or an image. Text files of any size open
+ * immediately, because only the visible part is read.
  */
 struct _InfPreview
 {
@@ -25,7 +25,7 @@ struct _InfPreview
 
   char *directory;
   char *name;
-  GCancellable *cancellable; /* while it loads */
+  GCancellable *cancellable; /* non-NULL while loading */
   InfPreviewLoad *load;
   InfRowModel *rows;
   guint columns;
@@ -35,24 +35,24 @@ struct _InfPreview
   GtkScrolledWindow *scrolled;
   GtkPicture *picture;
   AdwStatusPage *message;
-  GtkWidget *foot;
+  GtkWidget *footer;
   GtkLabel *summary;
   GtkWidget *changed;
-  GtkWidget *places;
-  GtkEntry *place;
+  GtkWidget *navigation;
+  GtkEntry *position;
 };
 
 G_DEFINE_FINAL_TYPE (InfPreview, inf_preview, ADW_TYPE_BIN)
 
-/* Returns: how wide the number before a row is, 0 where there is none */
+/* Returns the width in characters of the position column, or 0 if it is hidden. */
 static int
-count_place_digits (InfPreview *self)
+count_position_digits (InfPreview *self)
 {
   g_autofree char *last = NULL;
 
-  if (!self->load || !inf_row_model_are_unbroken (self->load->file, self->load->head))
+  if (!self->load || !inf_row_model_is_unbroken (self->load->file, self->load->head))
     return 0;
-  last = g_strdup_printf ("%'" G_GUINT64_FORMAT, inf_foreign_file_get_size (self->load->file));
+  last = g_strdup_printf ("%'" G_GUINT64_FORMAT, inf_untrusted_file_get_size (self->load->file));
   return (int)g_utf8_strlen (last, -1);
 }
 
@@ -60,16 +60,16 @@ static void
 on_setup (GtkSignalListItemFactory *factory, GtkListItem *list_item, gpointer user_data)
 {
   GtkWidget *box = gtk_box_new (GTK_ORIENTATION_HORIZONTAL, 12);
-  GtkWidget *place = gtk_label_new (NULL);
+  GtkWidget *position = gtk_label_new (NULL);
   GtkWidget *text = gtk_label_new (NULL);
 
-  gtk_label_set_xalign (GTK_LABEL (place), 1);
-  gtk_widget_add_css_class (place, "dim-label");
-  gtk_widget_add_css_class (place, "numeric");
+  gtk_label_set_xalign (GTK_LABEL (position), 1);
+  gtk_widget_add_css_class (position, "dim-label");
+  gtk_widget_add_css_class (position, "numeric");
   gtk_label_set_xalign (GTK_LABEL (text), 0);
   gtk_label_set_single_line_mode (GTK_LABEL (text), TRUE);
   gtk_widget_add_css_class (text, "monospace");
-  gtk_box_append (GTK_BOX (box), place);
+  gtk_box_append (GTK_BOX (box), position);
   gtk_box_append (GTK_BOX (box), text);
   gtk_list_item_set_activatable (list_item, FALSE);
   gtk_list_item_set_child (list_item, box);
@@ -79,38 +79,38 @@ static void
 on_bind (GtkSignalListItemFactory *factory, GtkListItem *list_item, gpointer user_data)
 {
   InfPreview *self = user_data;
-  GtkWidget *place = gtk_widget_get_first_child (gtk_list_item_get_child (list_item));
-  GtkWidget *text = gtk_widget_get_next_sibling (place);
+  GtkWidget *position = gtk_widget_get_first_child (gtk_list_item_get_child (list_item));
+  GtkWidget *text = gtk_widget_get_next_sibling (position);
   gboolean is_unbroken
-      = self->rows && inf_row_model_are_unbroken (self->load->file, self->load->head);
+      = self->rows && inf_row_model_is_unbroken (self->load->file, self->load->head);
   g_autofree char *digits = NULL;
 
   gtk_label_set_text (GTK_LABEL (text),
                       gtk_string_object_get_string (gtk_list_item_get_item (list_item)));
-  gtk_widget_set_visible (place, is_unbroken);
-  gtk_label_set_width_chars (GTK_LABEL (place), count_place_digits (self));
+  gtk_widget_set_visible (position, is_unbroken);
+  gtk_label_set_width_chars (GTK_LABEL (position), count_position_digits (self));
   if (!is_unbroken)
     return;
   digits = g_strdup_printf ("%'" G_GUINT64_FORMAT,
                             (guint64)gtk_list_item_get_position (list_item) * self->columns + 1);
-  gtk_label_set_text (GTK_LABEL (place), digits);
+  gtk_label_set_text (GTK_LABEL (position), digits);
 }
 
-/* Returns: how many bytes fit beside each other, a round number */
+/* Returns the number of bytes that fit in a row, rounded down to a multiple of COLUMNS_STEP. */
 static guint
 count_columns (InfPreview *self)
 {
   g_autoptr (PangoLayout) layout = gtk_widget_create_pango_layout (GTK_WIDGET (self->view), "0");
   g_autoptr (PangoAttrList) attributes = pango_attr_list_new ();
   int digit_px = 0;
-  int room_px = gtk_widget_get_width (GTK_WIDGET (self)) - MARGIN_PX;
+  int available_px = gtk_widget_get_width (GTK_WIDGET (self)) - MARGIN_PX;
   int n_columns;
 
   pango_attr_list_insert (attributes, pango_attr_family_new ("monospace"));
   pango_layout_set_attributes (layout, attributes);
   pango_layout_get_pixel_size (layout, &digit_px, NULL);
-  n_columns = room_px / MAX (digit_px, 1);
-  n_columns -= count_place_digits (self);
+  n_columns = available_px / MAX (digit_px, 1);
+  n_columns -= count_position_digits (self);
   n_columns -= n_columns % COLUMNS_STEP;
   return (guint)CLAMP (n_columns, MIN_COLUMNS, MAX_COLUMNS);
 }
@@ -120,7 +120,7 @@ describe_number (guint64 n_digits)
 {
   g_autofree char *number = g_strdup_printf ("%'" G_GUINT64_FORMAT, n_digits);
 
-  /* Translators: how long a number in a file is; %s is written with digits */
+  /* Translators: the length of a number stored in a file; %s is a count */
   return g_strdup_printf (ngettext ("%s digit", "%s digits", (gulong)n_digits), number);
 }
 
@@ -130,13 +130,13 @@ describe_lines (InfPreview *self)
   guint n_rows = g_list_model_get_n_items (G_LIST_MODEL (self->rows));
   g_autofree char *number = g_strdup_printf ("%'u", n_rows);
 
-  if (inf_row_model_are_unbroken (self->load->file, self->load->head))
+  if (inf_row_model_is_unbroken (self->load->file, self->load->head))
     return g_strdup (_ ("One long line"));
   if (!inf_row_model_is_complete (self->rows))
     return g_strdup (_ ("Counting rows…"));
   if (inf_row_model_is_full (self->rows))
-    /* Translators: how much of a file is shown, which is longer */
-    return g_strdup_printf (_ ("The first %s rows"), number);
+    /* Translators: shown when a preview is truncated; %s is a count */
+    return g_strdup_printf (_ ("First %s rows"), number);
   return g_strdup_printf (ngettext ("%s row", "%s rows", n_rows), number);
 }
 
@@ -144,7 +144,7 @@ static char *
 describe_file (InfPreview *self)
 {
   if (self->load->picture)
-    /* Translators: width and height of a picture in pixels */
+    /* Translators: width and height of an image */
     return g_strdup_printf (_ ("%d × %d pixels"), self->load->width, self->load->height);
   if (self->load->kind == INF_PREVIEW_NUMBER)
     return describe_number (self->load->n_digits);
@@ -152,21 +152,21 @@ describe_file (InfPreview *self)
 }
 
 static void
-update_foot (InfPreview *self)
+update_footer (InfPreview *self)
 {
-  guint64 size_bytes = self->load ? inf_foreign_file_get_size (self->load->file) : 0;
-  g_autofree char *size = inf_phrase_size (size_bytes);
-  g_autofree char *what = self->load ? describe_file (self) : NULL;
-  g_autofree char *text = what ? g_strdup_printf ("%s · %s", what, size) : g_strdup (size);
+  guint64 size_bytes = self->load ? inf_untrusted_file_get_size (self->load->file) : 0;
+  g_autofree char *size = inf_ui_format_size (size_bytes);
+  g_autofree char *contents = self->load ? describe_file (self) : NULL;
+  g_autofree char *text = contents ? g_strdup_printf ("%s · %s", contents, size) : g_strdup (size);
 
-  gtk_widget_set_visible (self->foot, self->load != NULL);
+  gtk_widget_set_visible (self->footer, self->load != NULL);
   gtk_label_set_text (self->summary, text);
-  gtk_widget_set_visible (self->places, self->rows != NULL);
-  gtk_widget_set_visible (GTK_WIDGET (self->place),
+  gtk_widget_set_visible (self->navigation, self->rows != NULL);
+  gtk_widget_set_visible (GTK_WIDGET (self->position),
                           self->rows
-                              && inf_row_model_are_unbroken (self->load->file, self->load->head));
+                              && inf_row_model_is_unbroken (self->load->file, self->load->head));
   gtk_widget_set_visible (self->changed,
-                          self->load && inf_foreign_file_has_changed (self->load->file));
+                          self->load && inf_untrusted_file_has_changed (self->load->file));
 }
 
 static void
@@ -188,7 +188,7 @@ show_rows (InfPreview *self)
   self->columns = count_columns (self);
   g_clear_object (&self->rows);
   self->rows = inf_row_model_new (self->load->file, self->load->head, self->columns);
-  g_signal_connect_object (self->rows, "complete", G_CALLBACK (update_foot), self,
+  g_signal_connect_object (self->rows, "complete", G_CALLBACK (update_footer), self,
                            G_CONNECT_SWAPPED);
   selection = gtk_no_selection_new (G_LIST_MODEL (g_object_ref (self->rows)));
   gtk_list_view_set_model (self->view, GTK_SELECTION_MODEL (selection));
@@ -199,12 +199,12 @@ static void
 show_picture (InfPreview *self)
 {
   g_autoptr (GdkTexture) texture = NULL;
-  /* Translators: what a picture is called for a screen reader: its file's name */
-  g_autofree char *spoken = g_strdup_printf (_ ("Picture %s"), self->name);
+  /* Translators: read by screen readers; %s is a file name */
+  g_autofree char *spoken = g_strdup_printf (_ ("Image %s"), self->name);
 
   if (!self->load->picture)
     {
-      show_message (self, "image-missing-symbolic", _ ("This Picture Can’t Be Shown"),
+      show_message (self, "image-missing-symbolic", _ ("Could Not Display Image"),
                     self->load->problem);
       return;
     }
@@ -228,14 +228,14 @@ show_loaded (InfPreview *self)
       break;
     case INF_PREVIEW_EMPTY:
       show_message (self, "text-x-generic-symbolic", _ ("Empty File"),
-                    _ ("There is nothing in it."));
+                    _ ("This file has no content."));
       break;
     case INF_PREVIEW_BINARY:
     default:
       show_message (self, "application-x-executable-symbolic", _ ("No Preview"),
-                    _ ("This file is neither text nor a picture that can be shown here."));
+                    _ ("Only text files and supported images can be previewed."));
     }
-  update_foot (self);
+  update_footer (self);
 }
 
 static void
@@ -245,7 +245,7 @@ on_loaded (GObject *source, GAsyncResult *result, gpointer user_data)
   InfPreviewLoad *load = inf_preview_load_finish (result, &error);
   InfPreview *self;
 
-  /* another file was chosen meanwhile, or the widget is gone */
+  /* Another file was selected, or the widget was destroyed. */
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   self = user_data;
@@ -254,11 +254,11 @@ on_loaded (GObject *source, GAsyncResult *result, gpointer user_data)
   if (load)
     show_loaded (self);
   else
-    show_message (self, "dialog-warning-symbolic", _ ("Can’t Be Opened"), error->message);
+    show_message (self, "dialog-warning-symbolic", _ ("Could Not Open File"), error->message);
 }
 
 static void
-forget (InfPreview *self)
+reset (InfPreview *self)
 {
   if (self->cancellable)
     g_cancellable_cancel (self->cancellable);
@@ -268,7 +268,7 @@ forget (InfPreview *self)
     {
       gtk_list_view_set_model (self->view, NULL);
       gtk_picture_set_paintable (self->picture, NULL);
-      gtk_editable_set_text (GTK_EDITABLE (self->place), "");
+      gtk_editable_set_text (GTK_EDITABLE (self->position), "");
     }
   g_clear_object (&self->rows);
 }
@@ -276,8 +276,8 @@ forget (InfPreview *self)
 static void
 reload (InfPreview *self)
 {
-  forget (self);
-  update_foot (self);
+  reset (self);
+  update_footer (self);
   self->cancellable = g_cancellable_new ();
   gtk_stack_set_visible_child_name (self->stack, "loading");
   inf_preview_load_async (self->directory, self->name, self->cancellable, on_loaded, self);
@@ -304,25 +304,25 @@ on_last (InfPreview *self)
     scroll_to (self, n_rows - 1);
 }
 
-/* What was typed is a place in the file, from 1, with whatever separates its digits. */
+/* Scrolls to the one-based position in the entry. Digit separators are ignored. */
 static void
-on_place_activated (InfPreview *self)
+on_position_activated (InfPreview *self)
 {
   guint n_rows = g_list_model_get_n_items (G_LIST_MODEL (self->rows));
-  guint64 place = 0;
+  guint64 position = 0;
 
-  for (const char *at = gtk_editable_get_text (GTK_EDITABLE (self->place)); *at; at++)
-    if (g_ascii_isdigit (*at) && place < G_MAXUINT64 / 100)
-      place = place * 10 + (guint64)(*at - '0');
-  if (place && n_rows)
-    scroll_to (self, (guint)MIN ((place - 1) / self->columns, n_rows - 1));
+  for (const char *at = gtk_editable_get_text (GTK_EDITABLE (self->position)); *at; at++)
+    if (g_ascii_isdigit (*at) && position < G_MAXUINT64 / 100)
+      position = position * 10 + (guint64)(*at - '0');
+  if (position && n_rows)
+    scroll_to (self, (guint)MIN ((position - 1) / self->columns, n_rows - 1));
 }
 
 static void
 on_scrolled (InfPreview *self)
 {
   if (self->load && !gtk_widget_get_visible (self->changed))
-    update_foot (self);
+    update_footer (self);
 }
 
 static gboolean
@@ -334,12 +334,12 @@ fit (gpointer user_data)
   if (self->rows && count_columns (self) != self->columns)
     {
       show_rows (self);
-      update_foot (self);
+      update_footer (self);
     }
   return G_SOURCE_REMOVE;
 }
 
-/* What is shown can't be exchanged while its place is handed out. */
+/* Defers the update, because the model cannot be replaced during allocation. */
 static void
 on_width_changed (InfPreview *self)
 {
@@ -351,7 +351,7 @@ static void
 inf_preview_css_changed (GtkWidget *widget, GtkCssStyleChange *change)
 {
   GTK_WIDGET_CLASS (inf_preview_parent_class)->css_changed (widget, change);
-  /* larger text takes more room */
+  /* The font size may have changed. */
   on_width_changed (INF_PREVIEW (widget));
 }
 
@@ -368,7 +368,7 @@ inf_preview_dispose (GObject *object)
       g_signal_handlers_disconnect_by_data (gtk_scrolled_window_get_hadjustment (self->scrolled),
                                             self);
     }
-  forget (self);
+  reset (self);
   g_clear_pointer (&self->directory, g_free);
   g_clear_pointer (&self->name, g_free);
   self->scrolled = NULL;
@@ -390,15 +390,15 @@ inf_preview_class_init (InfPreviewClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfPreview, scrolled);
   gtk_widget_class_bind_template_child (widget_class, InfPreview, picture);
   gtk_widget_class_bind_template_child (widget_class, InfPreview, message);
-  gtk_widget_class_bind_template_child (widget_class, InfPreview, foot);
+  gtk_widget_class_bind_template_child (widget_class, InfPreview, footer);
   gtk_widget_class_bind_template_child (widget_class, InfPreview, summary);
   gtk_widget_class_bind_template_child (widget_class, InfPreview, changed);
-  gtk_widget_class_bind_template_child (widget_class, InfPreview, places);
-  gtk_widget_class_bind_template_child (widget_class, InfPreview, place);
+  gtk_widget_class_bind_template_child (widget_class, InfPreview, navigation);
+  gtk_widget_class_bind_template_child (widget_class, InfPreview, position);
   gtk_widget_class_bind_template_callback (widget_class, reload);
   gtk_widget_class_bind_template_callback (widget_class, on_first);
   gtk_widget_class_bind_template_callback (widget_class, on_last);
-  gtk_widget_class_bind_template_callback (widget_class, on_place_activated);
+  gtk_widget_class_bind_template_callback (widget_class, on_position_activated);
 }
 
 static void
@@ -417,7 +417,6 @@ inf_preview_init (InfPreview *self)
                             "notify::page-size", G_CALLBACK (on_width_changed), self);
 }
 
-/* Returns: (transfer floating): a preview of nothing */
 GtkWidget *
 inf_preview_new (void)
 {
@@ -426,8 +425,8 @@ inf_preview_new (void)
 
 /**
  * inf_preview_show_file:
- * @directory: (type filename): where the file is
- * @name: its name below that, from whoever wrote it
+ *
+ * Previews the file with the untrusted path @name, relative to @directory.
  */
 void
 inf_preview_show_file (InfPreview *self, const char *directory, const char *name)
@@ -441,13 +440,12 @@ inf_preview_show_file (InfPreview *self, const char *directory, const char *name
   reload (self);
 }
 
-/* Shows nothing any more. */
 void
 inf_preview_clear (InfPreview *self)
 {
-  forget (self);
+  reset (self);
   g_clear_pointer (&self->directory, g_free);
   g_clear_pointer (&self->name, g_free);
   gtk_stack_set_visible_child_name (self->stack, "nothing");
-  update_foot (self);
+  update_footer (self);
 }

@@ -2,22 +2,20 @@
 
 #include <string.h>
 
-/* Maps rows of text to byte offsets, without holding the file in memory.
+/* Maps rows of text to byte offsets without holding the file in memory.
  *
- * A line of n bytes makes ceil (n / columns) rows, an empty one makes one: columns are bytes, and
- * what cuts a character in two moves the cut to the character's end (inf_row_index_cut()). So rows
- * follow from where lines begin. Of these only some are kept:
+ * A line of n bytes has ceil (n / columns) rows, and an empty line has one. Columns count bytes,
+ * and inf_row_index_cut() moves a boundary inside a character to that character's end. Row
+ * positions therefore follow from line offsets. Only some line offsets are stored, as marks:
  *
  *   rows   0        64       128 ────────────────── 90,128     90,192
  *          ▲ mark            ▲ mark: a long line    ▲ mark     ▲ mark
  *
- * at least 64 rows lie between two marks, and a line of more rows than that has one of its own.
- * From a mark it is at most 127 rows to any row, unless the mark is a long line's, in which every
- * row is found by multiplication.
+ * Marks are normally at least 64 rows apart, and a line of more than 64 rows gets its own mark.
+ * Any row is at most 127 rows from a mark, or lies in a long line where its offset can be
+ * computed.
  *
- * A file that is one line for as far as anybody looked is "unbroken": nothing has to be read to
- * know its rows.
- */
+ * An "unbroken" file is treated as a single line, so its rows are known without reading it. */
 
 #define ROWS_PER_MARK 64
 
@@ -34,16 +32,16 @@ struct _InfRowIndex
   gboolean is_unbroken;
   gboolean is_full;
   GArray *marks;
-  guint64 n_fed;      /* bytes so far */
-  guint64 line_begin; /* of the line that has not ended */
-  guint line_row;     /* its first row */
+  guint64 n_fed;      /* bytes indexed so far */
+  guint64 line_begin; /* offset of the current, unterminated line */
+  guint line_row;     /* first row of that line */
 };
 
 /**
  * inf_row_index_new:
- * @columns: bytes in a row, at least 8
  *
- * Returns: (transfer full): an index that is fed the file from its beginning
+ * Creates an empty index with @columns bytes per row (at least 8). Fill it with
+ * inf_row_index_feed().
  */
 InfRowIndex *
 inf_row_index_new (guint columns)
@@ -59,10 +57,9 @@ inf_row_index_new (guint columns)
 
 /**
  * inf_row_index_new_unbroken:
- * @columns: bytes in a row, at least 8
- * @size_bytes: of the file
  *
- * Returns: (transfer full): the index of a file that is taken for one line, whatever is in it
+ * Creates the index of a file that is treated as one line regardless of its contents. @columns is
+ * at least 8.
  */
 InfRowIndex *
 inf_row_index_new_unbroken (guint columns, guint64 size_bytes)
@@ -90,30 +87,31 @@ count_rows (const InfRowIndex *index, guint64 line_bytes)
   return line_bytes ? (line_bytes - 1) / index->columns + 1 : 1;
 }
 
-/* Returns: the rows of what was fed, %INF_ROW_INDEX_MAX_ROWS at most */
+/* Returns the number of rows indexed so far, at most %INF_ROW_INDEX_MAX_ROWS. */
 guint
 inf_row_index_get_n_rows (const InfRowIndex *index)
 {
   guint64 n_rows = index->line_row;
 
-  /* a newline at the very end begins no row */
+  /* A trailing newline does not start a row. */
   if (index->n_fed > index->line_begin)
     n_rows += count_rows (index, index->n_fed - index->line_begin);
   return (guint)MIN (n_rows, INF_ROW_INDEX_MAX_ROWS);
 }
 
-/* Returns: whether there are more rows than can be shown */
+/* Returns whether the row limit has been reached. */
 gboolean
 inf_row_index_is_full (const InfRowIndex *index)
 {
   return index->is_full;
 }
 
-/* Returns: how many bytes from a place on are enough to cut any row */
+/* Returns the number of bytes to read at a location so that inf_row_index_cut() can extract its
+ * row. */
 gsize
-inf_row_index_get_reach (const InfRowIndex *index)
+inf_row_index_get_read_size (const InfRowIndex *index)
 {
-  /* a character's rest before and after, a newline for each row */
+  /* Allow for one newline per row and a partial character at each end. */
   return (2 * ROWS_PER_MARK + 1) * (gsize)(index->columns + 1) + 8;
 }
 
@@ -139,11 +137,9 @@ end_line (InfRowIndex *index, guint64 newline)
 
 /**
  * inf_row_index_feed:
- * @index: an index that is not unbroken
- * @bytes: (array length=n_bytes): what comes next in the file
- * @n_bytes: how much that is
  *
- * Returns: whether there is room for more rows
+ * Indexes the next chunk of the file. @index must not be unbroken. Returns %FALSE once the row
+ * limit is reached.
  */
 gboolean
 inf_row_index_feed (InfRowIndex *index, const guint8 *bytes, gsize n_bytes)
@@ -163,7 +159,7 @@ inf_row_index_feed (InfRowIndex *index, const guint8 *bytes, gsize n_bytes)
     }
   if (index->is_full)
     {
-      /* what follows is no part of any row */
+      /* Data beyond the row limit is ignored. */
       index->n_fed = index->line_begin;
       return FALSE;
     }
@@ -189,34 +185,32 @@ find_mark (const InfRowIndex *index, guint row)
   return &g_array_index (index->marks, Mark, low);
 }
 
-static InfRowPlace
-place_in_line (const InfRowIndex *index, guint64 line_begin, guint row)
+static InfRowLocation
+locate_in_line (const InfRowIndex *index, guint64 line_begin, guint row)
 {
-  return (InfRowPlace){ line_begin + (guint64)row * index->columns, 0, row > 0 };
+  return (InfRowLocation){ line_begin + (guint64)row * index->columns, 0, row > 0 };
 }
 
 /**
  * inf_row_index_locate:
- * @row: which row, from 0
- * @ret_place: (out): where it is
  *
- * Returns: whether there is such a row
+ * Gets the location of the zero-based @row. Returns %FALSE if it does not exist.
  */
 gboolean
-inf_row_index_locate (const InfRowIndex *index, guint row, InfRowPlace *ret_place)
+inf_row_index_locate (const InfRowIndex *index, guint row, InfRowLocation *ret_location)
 {
   const Mark *mark;
 
   if (row >= inf_row_index_get_n_rows (index))
     return FALSE;
   mark = find_mark (index, row);
-  /* the line that has not ended may be a long one without a mark */
+  /* The unterminated last line may be long and has no mark yet. */
   if (row >= index->line_row)
-    *ret_place = place_in_line (index, index->line_begin, row - index->line_row);
+    *ret_location = locate_in_line (index, index->line_begin, row - index->line_row);
   else if (mark->is_long)
-    *ret_place = place_in_line (index, mark->offset, row - mark->row);
+    *ret_location = locate_in_line (index, mark->offset, row - mark->row);
   else
-    *ret_place = (InfRowPlace){ mark->offset, row - mark->row, FALSE };
+    *ret_location = (InfRowLocation){ mark->offset, row - mark->row, FALSE };
   return TRUE;
 }
 
@@ -228,7 +222,7 @@ find_line_end (const InfRowIndex *index, const guint8 *bytes, gsize begin, gsize
   return newline ? (gsize)(newline - bytes) : n_bytes;
 }
 
-/* A cut in a character goes behind it; what is no UTF-8 is cut where it is. */
+/* Advances @at past the continuation bytes of a UTF-8 character, by three bytes at most. */
 static gsize
 skip_character_rest (const guint8 *bytes, gsize at, gsize limit)
 {
@@ -241,21 +235,20 @@ skip_character_rest (const guint8 *bytes, gsize at, gsize limit)
 
 /**
  * inf_row_index_cut:
- * @place: where the row is
- * @bytes: (array length=n_bytes): what the file has from there on
- * @n_bytes: inf_row_index_get_reach(), or less where the file ends
- * @ret_begin: (out): where the row begins in @bytes
- * @ret_end: (out): where it ends; a newline does not belong to it
+ * @bytes: (array length=n_bytes): the contents of the file at the row's location
+ * @n_bytes: inf_row_index_get_read_size(), or less at the end of the file
+ * @ret_begin: (out): the start of the row in @bytes
+ * @ret_end: (out): the end of the row, excluding any newline
  *
- * Returns: whether the row is there; a file that has changed may have it no more
+ * Returns: %FALSE if the row no longer exists because the file has changed
  */
 gboolean
-inf_row_index_cut (const InfRowIndex *index, const InfRowPlace *place, const guint8 *bytes,
+inf_row_index_cut (const InfRowIndex *index, const InfRowLocation *location, const guint8 *bytes,
                    gsize n_bytes, gsize *ret_begin, gsize *ret_end)
 {
   gsize line = 0;
   gsize line_end = find_line_end (index, bytes, 0, n_bytes);
-  guint row = place->n_rows_before;
+  guint row = location->n_rows_before;
   gsize begin;
   gsize end;
 
@@ -268,10 +261,10 @@ inf_row_index_cut (const InfRowIndex *index, const InfRowPlace *place, const gui
       line_end = find_line_end (index, bytes, line, n_bytes);
     }
   begin = line + (gsize)row * index->columns;
-  if (begin >= n_bytes && place->n_rows_before)
+  if (begin >= n_bytes && location->n_rows_before)
     return FALSE;
   end = MIN (begin + index->columns, line_end);
-  *ret_begin = row || place->is_in_line ? skip_character_rest (bytes, begin, end) : begin;
+  *ret_begin = row || location->is_in_line ? skip_character_rest (bytes, begin, end) : begin;
   *ret_end = MAX (*ret_begin, skip_character_rest (bytes, end, line_end));
   return TRUE;
 }

@@ -2,23 +2,23 @@
 
 #include <glib.h>
 
-/* More rows than this no list has room for: their heights are added up in an int. */
+/* GtkListView sums row heights in an int, which limits the number of rows. */
 #define INF_ROW_INDEX_MAX_ROWS 20000000
 
 /**
- * InfRowPlace:
- * @offset: of a byte of the file to read from
- * @n_rows_before: rows between there and the one that is looked for
- * @is_in_line: whether a line is cut at @offset
+ * InfRowLocation:
+ * @offset: the file offset to start reading from
+ * @n_rows_before: the number of rows to skip from @offset
+ * @is_in_line: whether @offset is in the middle of a line
  *
- * Where to find a row.
+ * The location of a row in the file.
  */
 typedef struct
 {
   guint64 offset;
   guint n_rows_before;
   gboolean is_in_line;
-} InfRowPlace;
+} InfRowLocation;
 
 typedef struct _InfRowIndex InfRowIndex;
 
@@ -28,10 +28,10 @@ void inf_row_index_free (InfRowIndex *index);
 
 guint inf_row_index_get_n_rows (const InfRowIndex *index);
 gboolean inf_row_index_is_full (const InfRowIndex *index);
-gsize inf_row_index_get_reach (const InfRowIndex *index);
-gboolean inf_row_index_locate (const InfRowIndex *index, guint row, InfRowPlace *ret_place);
-gboolean inf_row_index_cut (const InfRowIndex *index, const InfRowPlace *place, const guint8 *bytes,
-                            gsize n_bytes, gsize *ret_begin, gsize *ret_end);
+gsize inf_row_index_get_read_size (const InfRowIndex *index);
+gboolean inf_row_index_locate (const InfRowIndex *index, guint row, InfRowLocation *ret_location);
+gboolean inf_row_index_cut (const InfRowIndex *index, const InfRowLocation *location,
+                            const guint8 *bytes, gsize n_bytes, gsize *ret_begin, gsize *ret_end);
 
 gboolean inf_row_index_feed (InfRowIndex *index, const guint8 *bytes, gsize n_bytes);
 

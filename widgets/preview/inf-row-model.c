@@ -12,21 +12,22 @@
 /**
  * InfRowModel:
  *
- * The rows of a file as a #GListModel of #GtkStringObject. A row is read when somebody asks for it
- * and kept by nobody, so that a file of any size costs the memory of what is seen. A file that
- * begins with 64 KiB without a newline is taken for one line, of which nothing else has to be read.
- * Of another, a thread looks where its lines begin; until then the list has those of the
- * beginning, and "complete" is emitted when it has all.
+ * The rows of a file as a #GListModel of #GtkStringObject. Rows are read on demand, so memory use
+ * depends on the visible rows and not on the file size.
+ *
+ * A file with no newline in its first 64 KiB is treated as one line and needs no scan. Other files
+ * are scanned for line breaks in a thread. Until "complete" is emitted, the model contains only the
+ * rows of the first 64 KiB.
  */
 struct _InfRowModel
 {
   GObject parent_instance;
 
-  InfForeignFile *file;
+  InfUntrustedFile *file;
   InfRowIndex *index;
-  GCancellable *cancellable; /* of the thread that looks for lines */
+  GCancellable *cancellable; /* for the scanning thread */
   gboolean is_complete;
-  guint64 window_offset; /* what was read last */
+  guint64 window_offset; /* file offset of the read buffer */
   gsize n_window;
   guint8 *window;
 };
@@ -56,39 +57,39 @@ inf_row_model_get_n_items (GListModel *model)
   return inf_row_index_get_n_rows (INF_ROW_MODEL (model)->index);
 }
 
-/* Neighbors are asked for one after the other. Returns: how many bytes there are from @offset on
- */
+/* Reads through a buffer, because adjacent rows are requested in sequence. Returns the number of
+ * bytes available at @offset. */
 static gsize
-look_at (InfRowModel *self, guint64 offset, const guint8 **ret_bytes)
+read_buffered (InfRowModel *self, guint64 offset, const guint8 **ret_bytes)
 {
-  gsize reach = inf_row_index_get_reach (self->index);
+  gsize read_size = inf_row_index_get_read_size (self->index);
   gboolean is_in
-      = offset >= self->window_offset && offset + reach <= self->window_offset + self->n_window;
+      = offset >= self->window_offset && offset + read_size <= self->window_offset + self->n_window;
 
   if (!is_in)
     {
-      self->n_window = inf_foreign_file_read (self->file, offset, self->window, WINDOW_BYTES);
+      self->n_window = inf_untrusted_file_read (self->file, offset, self->window, WINDOW_BYTES);
       self->window_offset = offset;
     }
   *ret_bytes = self->window + (offset - self->window_offset);
-  return MIN (reach, self->n_window - (gsize)(offset - self->window_offset));
+  return MIN (read_size, self->n_window - (gsize)(offset - self->window_offset));
 }
 
 static gpointer
 inf_row_model_get_item (GListModel *model, guint position)
 {
   InfRowModel *self = INF_ROW_MODEL (model);
-  InfRowPlace place;
+  InfRowLocation location;
   const guint8 *bytes;
   g_autofree char *text = NULL;
   gsize n_bytes;
   gsize begin;
   gsize end;
 
-  if (!inf_row_index_locate (self->index, position, &place))
+  if (!inf_row_index_locate (self->index, position, &location))
     return NULL;
-  n_bytes = look_at (self, place.offset, &bytes);
-  if (inf_row_index_cut (self->index, &place, bytes, n_bytes, &begin, &end))
+  n_bytes = read_buffered (self, location.offset, &bytes);
+  if (inf_row_index_cut (self->index, &location, bytes, n_bytes, &begin, &end))
     text = inf_row_text_make (bytes + begin, end - begin);
   return gtk_string_object_new (text ? text : "");
 }
@@ -103,14 +104,14 @@ inf_row_model_model_init (GListModelInterface *iface)
 
 typedef struct
 {
-  InfForeignFile *file;
+  InfUntrustedFile *file;
   guint columns;
 } Scan;
 
 static void
 scan_free (Scan *scan)
 {
-  inf_foreign_file_unref (scan->file);
+  inf_untrusted_file_unref (scan->file);
   g_free (scan);
 }
 
@@ -124,7 +125,7 @@ scan_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
   gsize n_bytes;
 
   while (!g_cancellable_is_cancelled (cancellable)
-         && (n_bytes = inf_foreign_file_read (scan->file, offset, buffer, SCAN_BYTES)) > 0
+         && (n_bytes = inf_untrusted_file_read (scan->file, offset, buffer, SCAN_BYTES)) > 0
          && inf_row_index_feed (index, buffer, n_bytes))
     offset += n_bytes;
   g_task_return_pointer (task, g_steal_pointer (&index), (GDestroyNotify)inf_row_index_free);
@@ -138,12 +139,12 @@ on_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
   guint n_before;
   guint n_same;
 
-  /* cancelled: the list is gone, or shows something else */
+  /* The scan was cancelled because the model was disposed. */
   if (!index)
     return;
   self = user_data;
   n_before = inf_row_index_get_n_rows (self->index);
-  /* the last row of the beginning went on behind it */
+  /* The last row of the initial chunk may have been incomplete. */
   n_same = n_before ? n_before - 1 : 0;
   inf_row_index_free (self->index);
   self->index = index;
@@ -160,7 +161,7 @@ begin_scan (InfRowModel *self, guint columns)
   g_autoptr (GTask) task = NULL;
   Scan *scan = g_new0 (Scan, 1);
 
-  scan->file = inf_foreign_file_ref (self->file);
+  scan->file = inf_untrusted_file_ref (self->file);
   scan->columns = columns;
   self->cancellable = g_cancellable_new ();
   task = g_task_new (NULL, self->cancellable, on_scanned, self);
@@ -184,7 +185,7 @@ inf_row_model_finalize (GObject *object)
 {
   InfRowModel *self = INF_ROW_MODEL (object);
 
-  inf_foreign_file_unref (self->file);
+  inf_untrusted_file_unref (self->file);
   inf_row_index_free (self->index);
   g_free (self->window);
   G_OBJECT_CLASS (inf_row_model_parent_class)->finalize (object);
@@ -206,36 +207,35 @@ inf_row_model_init (InfRowModel *self)
   self->window = g_malloc (WINDOW_BYTES);
 }
 
-/* Returns: whether a file of which @head is the beginning is taken for one line */
+/* Returns whether the file that starts with @head is treated as a single line. */
 gboolean
-inf_row_model_are_unbroken (const InfForeignFile *file, GBytes *head)
+inf_row_model_is_unbroken (const InfUntrustedFile *file, GBytes *head)
 {
   gsize n_head;
   const guint8 *bytes = g_bytes_get_data (head, &n_head);
 
-  return inf_foreign_file_get_size (file) > n_head && n_head && !memchr (bytes, '\n', n_head);
+  return inf_untrusted_file_get_size (file) > n_head && n_head && !memchr (bytes, '\n', n_head);
 }
 
 /**
  * inf_row_model_new:
- * @file: the file; referenced
- * @head: its first %INF_ROW_MODEL_HEAD_BYTES, or all of it
- * @columns: bytes in a row, 200 at most
+ * @head: the first %INF_ROW_MODEL_HEAD_BYTES of @file, or all of it
+ * @columns: bytes per row, at most 200
  *
- * Returns: (transfer full): its rows
+ * Returns: (transfer full): a model that holds a reference to @file
  */
 InfRowModel *
-inf_row_model_new (InfForeignFile *file, GBytes *head, guint columns)
+inf_row_model_new (InfUntrustedFile *file, GBytes *head, guint columns)
 {
   InfRowModel *self = g_object_new (INF_TYPE_ROW_MODEL, NULL);
-  guint64 size_bytes = inf_foreign_file_get_size (file);
+  guint64 size_bytes = inf_untrusted_file_get_size (file);
   gsize n_head;
   const guint8 *bytes = g_bytes_get_data (head, &n_head);
   guint width = MIN (columns, 200);
 
-  self->file = inf_foreign_file_ref (file);
+  self->file = inf_untrusted_file_ref (file);
   self->is_complete = TRUE;
-  if (inf_row_model_are_unbroken (file, head))
+  if (inf_row_model_is_unbroken (file, head))
     {
       self->index = inf_row_index_new_unbroken (width, size_bytes);
       return self;
@@ -248,14 +248,14 @@ inf_row_model_new (InfForeignFile *file, GBytes *head, guint columns)
   return self;
 }
 
-/* Returns: whether all rows are known */
+/* Returns whether the whole file has been scanned. */
 gboolean
 inf_row_model_is_complete (InfRowModel *self)
 {
   return self->is_complete;
 }
 
-/* Returns: whether the file goes on behind the last row */
+/* Returns whether the file was truncated at the row limit. */
 gboolean
 inf_row_model_is_full (InfRowModel *self)
 {

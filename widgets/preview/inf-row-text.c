@@ -3,10 +3,10 @@
 #define CONTROL_PICTURES 0x2400
 #define DELETE_PICTURE 0x2421
 
-/* Characters that act instead of being seen: what turns the order of others around could make a row
- * read as what it is not. */
+/* Matches bidirectional controls and line separators, which could make a row display misleading
+ * text. */
 static gboolean
-acts_unseen (gunichar c)
+is_bidi_control (gunichar c)
 {
   return (c >= 0x202a && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069) || c == 0x2028 || c == 0x2029
          || c == 0x200e || c == 0x200f || c == 0x061c;
@@ -21,7 +21,7 @@ append_shown (GString *text, gunichar c)
     g_string_append_unichar (text, CONTROL_PICTURES + c);
   else if (c == 127)
     g_string_append_unichar (text, DELETE_PICTURE);
-  else if (acts_unseen (c) || g_unichar_type (c) == G_UNICODE_CONTROL)
+  else if (is_bidi_control (c) || g_unichar_type (c) == G_UNICODE_CONTROL)
     g_string_append_unichar (text, 0xfffd);
   else
     g_string_append_unichar (text, c);
@@ -29,11 +29,11 @@ append_shown (GString *text, gunichar c)
 
 /**
  * inf_row_text_make:
- * @bytes: (array length=n_bytes): a row of a file, as a job wrote it
- * @n_bytes: how long it is
  *
- * Returns: (transfer full): one line of text to show: what is no UTF-8 replaced, characters that
- *   steer visible, without the end of a line
+ * Sanitizes a row of an untrusted file for display. Replaces invalid UTF-8, makes control
+ * characters visible, and removes the line ending.
+ *
+ * Returns: (transfer full): a single line of valid UTF-8
  */
 char *
 inf_row_text_make (const guint8 *bytes, gsize n_bytes)

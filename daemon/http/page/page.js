@@ -1,34 +1,35 @@
 "use strict";
 
-/* Asks this node every few seconds, while somebody looks, and shows what it says. All text goes in
- * as text: what jobs, peers and files are called is never HTML. */
+/* Polls the node while the page is visible. Text is only ever set through textContent, because the
+ * names of jobs, peers and files are untrusted. */
 
-const SOON_MS = 2000, LATER_MS = 10000, SHOWN = 20;
+const POLL_MS = 2000, SLOW_POLL_MS = 10000, SHOWN = 20;
 const CREDIT = 1e6;
 
 const jobStates = {
-  queued: ["Waiting", "waiting"], planning: ["Planning", "busy"], leasing: ["Asking hosts", "busy"],
+  queued: ["Waiting", "waiting"], planning: ["Planning", "busy"], leasing: ["Reserving hosts", "busy"],
   staging: ["Sending files", "busy"], checking: ["Checking hosts", "busy"], launching: ["Starting", "busy"],
-  running: ["Running", "busy"], collecting: ["Collecting results", "busy"], settling: ["Settling the bill", "busy"],
-  keeping: ["Keeping the result", "busy"],
+  running: ["Running", "busy"], collecting: ["Collecting results", "busy"], settling: ["Settling payment", "busy"],
+  saving: ["Saving the result", "busy"],
   done: ["Done", "good"], failed: ["Failed", "bad"], cancelled: ["Cancelled", "waiting"],
 };
 
 const peerStates = {
-  self: ["This computer", ""], alive: ["Alive", "good"], reclaimed: ["Needed by its owner", "waiting"],
-  suspect: ["Does not answer", "waiting"], away: ["Away", "waiting"], dead: ["Dead", "bad"], left: ["Left", ""],
+  self: ["This node", ""], alive: ["Alive", "good"], reclaimed: ["Paused by its owner", "waiting"],
+  suspect: ["Not responding", "waiting"], away: ["Away", "waiting"], dead: ["Dead", "bad"], left: ["Left", ""],
 };
 
 const pauses = {
-  snoozed: "you asked for a break", "outside-hours": "outside the hours you share",
-  "on-battery": "the computer is on battery", "power-unknown": "it is unknown whether there is mains power",
-  "in-use": "you are using the computer", "idle-unknown": "it is unknown whether the computer is in use",
-  busy: "your own programs need the processors",
+  snoozed: "you paused sharing", "outside-hours": "outside your sharing hours",
+  "on-battery": "on battery power", "power-unknown": "cannot detect the power source",
+  "in-use": "the machine is in use", "idle-unknown": "cannot detect whether the machine is in use",
+  busy: "other programs are using the processor", "shared-by-other-node": "another node shares this machine",
+  "traffic-limit": "the monthly traffic limit was reached",
 };
 
 const connections = {
-  unregistered: ["Nobody is registered here", "waiting"], locked: ["Signed out", "waiting"],
-  moved: ["This identity moved to another computer", "waiting"], "no-grid": ["In no grid", "waiting"],
+  unregistered: ["No identity yet", "waiting"], locked: ["Signed out", "waiting"],
+  moved: ["This identity was moved to another machine", "waiting"], "no-grid": ["Not in a grid", "waiting"],
   offline: ["Disconnected", "bad"], connecting: ["Connecting", "waiting"], disconnecting: ["Disconnecting", "waiting"],
 };
 
@@ -47,7 +48,7 @@ function size(bytes) {
   return `${number.format(bytes)} ${units[unit]}`;
 }
 
-function say(element, text, style) {
+function setText(element, text, style) {
   if (element.textContent !== text)
     element.textContent = text;
   if (style !== undefined && element.className !== style)
@@ -55,7 +56,7 @@ function say(element, text, style) {
 }
 
 function part(row, tag, name) {
-  let element = row.querySelector(`:scope > .${name}, :scope > .words > .${name}`);
+  let element = row.querySelector(`:scope > .${name}, :scope > .labels > .${name}`);
   if (!element) {
     element = document.createElement(tag);
     element.className = name;
@@ -64,11 +65,11 @@ function part(row, tag, name) {
   return element;
 }
 
-/* Rows stay the same elements for as long as what they show is there, so that neither focus nor a
- * screen reader's place is lost. */
+/* Reuses each item's row element across updates, to preserve the keyboard focus and the screen
+ * reader's position. */
 function list(id, items, key, fill) {
-  const place = $(id);
-  const rows = new Map([...place.children].map((row) => [row.dataset.key, row]));
+  const container = $(id);
+  const rows = new Map([...container.children].map((row) => [row.dataset.key, row]));
   items.forEach((item, index) => {
     let row = rows.get(key(item));
     rows.delete(key(item));
@@ -76,20 +77,20 @@ function list(id, items, key, fill) {
       row = document.createElement("li");
       row.dataset.key = key(item);
       row.append(document.createElement("div"));
-      row.firstChild.className = "words";
+      row.firstChild.className = "labels";
     }
-    if (place.children[index] !== row)
-      place.insertBefore(row, place.children[index] || null);
+    if (container.children[index] !== row)
+      container.insertBefore(row, container.children[index] || null);
     fill(row, item);
   });
   rows.forEach((row) => row.remove());
-  place.nextElementSibling.hidden = items.length > 0;
+  container.nextElementSibling.hidden = items.length > 0;
 }
 
 function describe(row, title, subtitle, value, style) {
-  say(part(row, "div", "title"), title);
-  say(part(row, "div", "subtitle"), subtitle);
-  say(part(row, "div", "value"), value, `value ${style || ""}`.trim());
+  setText(part(row, "div", "title"), title);
+  setText(part(row, "div", "subtitle"), subtitle);
+  setText(part(row, "div", "value"), value, `value ${style || ""}`.trim());
 }
 
 function showProgress(row, job) {
@@ -111,22 +112,22 @@ function showProgress(row, job) {
 function showJob(row, job) {
   const [state, style] = jobStates[job.state] || [job.state, ""];
   const percent = job.state === "running" && job.progress >= 0 ? `, ${Math.floor(job.progress * 100)} %` : "";
-  const facts = [job.hosts.length ? `on ${job.hosts.join(", ")}` : count(job.nodes, "host", "hosts"),
+  const details = [job.hosts.length ? `on ${job.hosts.join(", ")}` : count(job.nodes, "host", "hosts"),
                  `${credits(job.spent)} credits`];
-  const told = job.reason || (job.state === "running" ? job["progress-text"] : job.summary);
-  describe(row, job.name, told || facts.join(" · "), state + percent, style);
+  const message = job.reason || (job.state === "running" ? job["progress-text"] : job.summary);
+  describe(row, job.name, message || details.join(" · "), state + percent, style);
   showProgress(row, job);
 }
 
 function showLease(row, lease) {
-  describe(row, lease.program || "A program", `for ${lease["client-name"]} · ${count(lease.slots, "slot", "slots")}`,
+  describe(row, lease.program || "Unknown program", `for ${lease["submitter-name"]} · ${count(lease.slots, "slot", "slots")}`,
            `${credits(lease.earned)} earned`);
 }
 
 function showPeer(row, peer) {
   const [state, style] = peerStates[peer.state] || [peer.state, ""];
   const offer = peer.hosting ? `${peer["slots-free"]} of ${count(peer["slots-total"], "slot", "slots")} free`
-                             : "takes no jobs";
+                             : "not hosting";
   const trip = peer["rtt-us"] > 0 ? ` · ${number.format(peer["rtt-us"] / 1000)} ms` : "";
   describe(row, peer.name, offer + trip, state, style);
 }
@@ -162,75 +163,75 @@ function showFile(row, file) {
 function describeNode(node) {
   const { state, reason } = node.sharing;
   if (node.connection !== "connected") {
-    const [words, style] = connections[node.connection] || [node.connection, "waiting"];
-    return [words, node["connection-detail"].message, style];
+    const [labels, style] = connections[node.connection] || [node.connection, "waiting"];
+    return [labels, node["connection-detail"].message, style];
   }
   if (state === "hosting")
     return ["Sharing: a job is running", "", "busy"];
   if (state === "paused")
     return [`Paused: ${pauses[reason] || reason}`, "", "waiting"];
   if (state === "unable")
-    return ["Connected, not sharing", node.obstacle, "waiting"];
+    return ["Connected, not sharing", node["blocked-reason"], "waiting"];
   return state === "off" ? ["Connected, not sharing", "", "good"] : ["Ready: waiting for a job", "", "good"];
 }
 
 function showNode(node) {
   const [state, more, style] = describeNode(node);
   const name = node.name || "Infinity";
-  say($("name"), name);
-  say($("grid"), node.grid ? `in ${node.grid}` : "in no grid");
-  say($("state"), state, style);
-  say($("more"), more);
-  say($("peers-alive"), number.format(node["peers-alive"]));
-  say($("jobs-active"), number.format(node["jobs-active"]));
-  say($("leases-here"), number.format(node.leases));
-  say($("balance"), credits(node.balance));
+  setText($("name"), name);
+  setText($("grid"), node.grid ? `in ${node.grid}` : "not in a grid");
+  setText($("state"), state, style);
+  setText($("more"), more);
+  setText($("peers-alive"), number.format(node["peers-alive"]));
+  setText($("jobs-active"), number.format(node["jobs-active"]));
+  setText($("leases-here"), number.format(node.leases));
+  setText($("balance"), credits(node.balance));
   document.title = `${name}: ${state}`;
 }
 
-async function ask(path) {
-  const response = await fetch(path, { signal: AbortSignal.timeout(LATER_MS) });
+async function fetchJson(path) {
+  const response = await fetch(path, { signal: AbortSignal.timeout(SLOW_POLL_MS) });
   if (response.status === 401)
-    throw new Error("This browser is signed out. Run “infinity web” on this node's machine again.");
+    throw new Error("You are signed out. Run “infinity web” on this node to sign in again.");
   if (!response.ok)
     throw new Error((await response.json()).detail);
   return response.json();
 }
 
-/* A node that is in no grid has no peers, which is no trouble. */
-async function askPeers(node) {
-  return node.connection === "connected" || node.connection === "connecting" ? ask("/api/peers") : [];
+/* /api/peers fails while the node is not connected, so skip the request. */
+async function fetchPeers(node) {
+  return node.connection === "connected" || node.connection === "connecting" ? fetchJson("/api/peers") : [];
 }
 
-let later = 0;
+let nextSlowPoll = 0;
 
 async function update() {
-  const node = await ask("/api/node");
+  const node = await fetchJson("/api/node");
   showNode(node);
-  list("jobs", await ask(`/api/jobs?limit=${SHOWN}`), (job) => job.id, showJob);
-  list("leases", await ask("/api/leases"), (lease) => lease.id, showLease);
-  if (Date.now() < later)
+  list("jobs", await fetchJson(`/api/jobs?limit=${SHOWN}`), (job) => job.id, showJob);
+  list("leases", await fetchJson("/api/leases"), (lease) => lease.id, showLease);
+  if (Date.now() < nextSlowPoll)
     return;
-  later = Date.now() + LATER_MS;
-  const peers = (await askPeers(node)).filter((peer) => peer.state !== "self");
+  nextSlowPoll = Date.now() + SLOW_POLL_MS;
+  const peers = (await fetchPeers(node)).filter((peer) => peer.state !== "self");
   list("peers", peers.sort((a, b) => a.name.localeCompare(b.name)), (peer) => peer.id, showPeer);
-  list("results", await ask(`/api/results?limit=${SHOWN}`), (result) => result.name, showResult);
-  list("files", await ask(`/api/node/resources?limit=${SHOWN}`), (file) => file.sha256, showFile);
+  list("results", await fetchJson(`/api/results?limit=${SHOWN}`), (result) => result.name, showResult);
+  list("files", await fetchJson(`/api/node/resources?limit=${SHOWN}`), (file) => file.sha256, showFile);
 }
 
-async function follow() {
-  const trouble = $("trouble");
+async function poll() {
+  const banner = $("error");
   if (!document.hidden)
     try {
       await update();
-      trouble.hidden = true;
+      banner.hidden = true;
     } catch (error) {
-      const isGone = error instanceof TypeError || error.name === "TimeoutError";
-      say(trouble, isGone ? "This node does not answer. What is below is as it was last." : error.message);
-      trouble.hidden = false;
+      const isUnreachable = error instanceof TypeError || error.name === "TimeoutError";
+      setText(banner, isUnreachable ? "The node is not responding. The information below may be out of date." : error.message);
+      banner.hidden = false;
     }
-  setTimeout(follow, SOON_MS);
+  setTimeout(poll, POLL_MS);
 }
 
-document.addEventListener("visibilitychange", () => { later = 0; });
-follow();
+document.addEventListener("visibilitychange", () => { nextSlowPoll = 0; });
+poll();

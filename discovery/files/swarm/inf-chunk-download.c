@@ -8,53 +8,54 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define MOVED_EVERY_US (10 * 1000)
-/* The thread waits for the main context beyond that, so that a source can't flood it. */
-#define MAX_UNTOLD 64
-/* Each seat may open channels to others. Beyond so many, a holder has to slow down. */
-#define MANY_SEATS 64
-#define SEAT_EVERY_US (200 * 1000)
+#define PROGRESS_INTERVAL_US (10 * 1000)
+/* The thread blocks when this many events are pending, so that a source cannot flood the main
+ * context. */
+#define MAX_PENDING_EVENTS 64
+/* Each assignment can open new channels, so assignments are rate-limited after this many. */
+#define ASSIGNMENT_BURST 64
+#define ASSIGNMENT_INTERVAL_US (200 * 1000)
 
 typedef struct
 {
   guint index;
   InfPartial *partial;
-} Asked;
+} ChunkRequest;
 
 struct _InfChunkDownload
 {
   InfChunkRequest request;
   InfTraffic *traffic;
   int fd;
-  GAsyncQueue *asked; /* of Asked */
+  GAsyncQueue *requested; /* of ChunkRequest */
   GMutex lock;
-  GCond told;
-  GArray *untold; /* of InfChunkNews */
+  GCond dispatched;
+  GArray *pending_events; /* of InfChunkEvent */
   GError *error;
 
-  /* of the main context */
-  InfChunkNewsFunc func; /* NULL once it is closed */
+  /* Used by the main context */
+  InfChunkEventFunc func; /* NULL once it is closed */
   gpointer user_data;
   GCancellable *cancellable;
   InfLinkChannel *channel;
 
-  /* of the thread */
+  /* Used by the thread */
   GBytes *list;
-  Asked *coming;
+  ChunkRequest *current;
   guint8 *chunk;
   gsize got_bytes;
-  gint64 moved_told_us;
-  guint n_seats;
-  gboolean is_unwritten;
+  gint64 progress_posted_us;
+  guint n_assignments;
+  gboolean write_failed;
 };
 
 static void
-asked_free (gpointer data)
+chunk_request_free (gpointer data)
 {
-  Asked *asked = data;
+  ChunkRequest *requested = data;
 
-  inf_partial_unref (asked->partial);
-  g_free (asked);
+  inf_partial_unref (requested->partial);
+  g_free (requested);
 }
 
 static void
@@ -65,10 +66,10 @@ download_clear (gpointer data)
   if (self->fd >= 0)
     close (self->fd);
   inf_traffic_unref (self->traffic);
-  g_async_queue_unref (self->asked);
+  g_async_queue_unref (self->requested);
   g_mutex_clear (&self->lock);
-  g_cond_clear (&self->told);
-  g_array_unref (self->untold);
+  g_cond_clear (&self->dispatched);
+  g_array_unref (self->pending_events);
   g_clear_error (&self->error);
   g_object_unref (self->cancellable);
   g_clear_pointer (&self->list, g_bytes_unref);
@@ -82,33 +83,34 @@ download_unref (gpointer download)
 }
 
 static gboolean
-tell_news (gpointer data)
+dispatch_events (gpointer data)
 {
   InfChunkDownload *self = data;
-  gsize n_news;
+  gsize n_events;
 
   g_mutex_lock (&self->lock);
-  g_autofree InfChunkNews *news = g_array_steal (self->untold, &n_news);
-  g_cond_signal (&self->told);
+  g_autofree InfChunkEvent *event = g_array_steal (self->pending_events, &n_events);
+  g_cond_signal (&self->dispatched);
   g_mutex_unlock (&self->lock);
-  for (gsize i = 0; i < n_news && self->func; i++)
-    self->func (&news[i], self->user_data);
+  for (gsize i = 0; i < n_events && self->func; i++)
+    self->func (&event[i], self->user_data);
   return G_SOURCE_REMOVE;
 }
 
 static void
-post_news (InfChunkDownload *self, InfChunkNews news)
+post_event (InfChunkDownload *self, InfChunkEvent event)
 {
   g_autoptr (GMutexLocker) locker = g_mutex_locker_new (&self->lock);
 
-  while (self->untold->len >= MAX_UNTOLD)
-    g_cond_wait (&self->told, &self->lock);
-  if (self->untold->len == 0)
-    g_idle_add_full (G_PRIORITY_DEFAULT, tell_news, g_atomic_rc_box_acquire (self), download_unref);
-  g_array_append_val (self->untold, news);
+  while (self->pending_events->len >= MAX_PENDING_EVENTS)
+    g_cond_wait (&self->dispatched, &self->lock);
+  if (self->pending_events->len == 0)
+    g_idle_add_full (G_PRIORITY_DEFAULT, dispatch_events, g_atomic_rc_box_acquire (self),
+                     download_unref);
+  g_array_append_val (self->pending_events, event);
 }
 
-/* Never waits: a source that leaves these few bytes unread is cut off. */
+/* Sends a frame without blocking. A source that lets the socket buffer fill up is disconnected. */
 static void
 send_frame (InfChunkDownload *self, InfChunkFrameType type, guint number)
 {
@@ -119,13 +121,14 @@ send_frame (InfChunkDownload *self, InfChunkFrameType type, guint number)
     shutdown (self->fd, SHUT_RDWR);
 }
 
-/* The thread. Its functions return whether to go on, and set no error where the channel ended. */
+/* Download thread. These functions return whether to continue, and set no error if the channel
+ * was closed. */
 
 static gboolean
-blame_source (InfChunkDownload *self)
+fail_protocol (InfChunkDownload *self)
 {
   g_set_error_literal (&self->error, INF_ERROR, INF_ERROR_CORRUPT,
-                       "the sender does not keep to the protocol");
+                       "the peer violated the transfer protocol");
   return FALSE;
 }
 
@@ -138,43 +141,44 @@ read_list (InfChunkDownload *self, const InfChunkFrame *frame)
   if (!inf_chunk_socket_read (self->fd, states, frame->body_bytes))
     return FALSE;
   if (!inf_chunk_list_is_for (self->list, &self->request.object))
-    return blame_source (self);
-  post_news (self, (InfChunkNews){ INF_CHUNK_NEWS_LIST, frame->number, self->list });
+    return fail_protocol (self);
+  post_event (self, (InfChunkEvent){ INF_CHUNK_EVENT_LIST, frame->number, self->list });
   return TRUE;
 }
 
 static gboolean
-read_seat (InfChunkDownload *self, const InfChunkFrame *frame)
+read_assignment (InfChunkDownload *self, const InfChunkFrame *frame)
 {
-  InfSeat seat = { .number = frame->number, .n_fellows = frame->body_bytes / sizeof (InfPeerId) };
+  InfSwarmAssignment assignment
+      = { .number = frame->number, .n_neighbors = frame->body_bytes / sizeof (InfPeerId) };
 
-  if (!inf_chunk_socket_read (self->fd, seat.fellows, frame->body_bytes))
+  if (!inf_chunk_socket_read (self->fd, assignment.neighbors, frame->body_bytes))
     return FALSE;
-  post_news (self, (InfChunkNews){ INF_CHUNK_NEWS_SEAT, .seat = seat });
-  if (++self->n_seats > MANY_SEATS)
-    g_usleep (SEAT_EVERY_US);
+  post_event (self, (InfChunkEvent){ INF_CHUNK_EVENT_ASSIGN, .assignment = assignment });
+  if (++self->n_assignments > ASSIGNMENT_BURST)
+    g_usleep (ASSIGNMENT_INTERVAL_US);
   return TRUE;
 }
 
 static gboolean
-keep_chunk (InfChunkDownload *self)
+store_chunk (InfChunkDownload *self)
 {
-  guint index = self->coming->index;
-  InfPartial *partial = self->coming->partial;
+  guint index = self->current->index;
+  InfPartial *partial = self->current->partial;
 
   if (!inf_chunk_list_check (self->list, index, self->chunk, self->got_bytes))
     {
       g_set_error (&self->error, INF_ERROR, INF_ERROR_CORRUPT,
-                   "something other than chunk %u of the file came; it was dropped", index);
+                   "checksum mismatch in chunk %u of the file", index);
       return FALSE;
     }
-  self->is_unwritten
+  self->write_failed
       = partial && !inf_partial_put (partial, self->list, index, self->chunk, &self->error);
-  if (self->is_unwritten)
+  if (self->write_failed)
     return FALSE;
-  g_clear_pointer (&self->coming, asked_free);
+  g_clear_pointer (&self->current, chunk_request_free);
   self->got_bytes = 0;
-  post_news (self, (InfChunkNews){ INF_CHUNK_NEWS_ARRIVED, index });
+  post_event (self, (InfChunkEvent){ INF_CHUNK_EVENT_ARRIVED, index });
   return TRUE;
 }
 
@@ -183,11 +187,11 @@ read_part (InfChunkDownload *self, const InfChunkFrame *frame)
 {
   gsize hole_bytes = frame->number, end = self->got_bytes + hole_bytes + frame->body_bytes;
 
-  if (!self->coming && !(self->coming = g_async_queue_try_pop (self->asked)))
-    return blame_source (self);
-  gsize chunk_bytes = inf_chunk_get_size (self->request.object.size_bytes, self->coming->index);
+  if (!self->current && !(self->current = g_async_queue_try_pop (self->requested)))
+    return fail_protocol (self);
+  gsize chunk_bytes = inf_chunk_get_size (self->request.object.size_bytes, self->current->index);
   if (end > chunk_bytes)
-    return blame_source (self);
+    return fail_protocol (self);
   memset (self->chunk + self->got_bytes, 0, hole_bytes);
   self->got_bytes += hole_bytes;
   while (self->got_bytes < end)
@@ -201,12 +205,12 @@ read_part (InfChunkDownload *self, const InfChunkFrame *frame)
         return FALSE;
       self->got_bytes += (gsize)n;
       inf_traffic_pace (self->traffic, INF_TRAFFIC_DOWN, (gsize)n);
-      if (g_get_monotonic_time () - self->moved_told_us < MOVED_EVERY_US)
+      if (g_get_monotonic_time () - self->progress_posted_us < PROGRESS_INTERVAL_US)
         continue;
-      self->moved_told_us = g_get_monotonic_time ();
-      post_news (self, (InfChunkNews){ INF_CHUNK_NEWS_MOVED, (guint)self->got_bytes });
+      self->progress_posted_us = g_get_monotonic_time ();
+      post_event (self, (InfChunkEvent){ INF_CHUNK_EVENT_PROGRESS, (guint)self->got_bytes });
     }
-  return end < chunk_bytes || keep_chunk (self);
+  return end < chunk_bytes || store_chunk (self);
 }
 
 static gboolean
@@ -218,16 +222,16 @@ read_frame (InfChunkDownload *self)
   if (!inf_chunk_socket_read (self->fd, head, sizeof head))
     return FALSE;
   if (!inf_chunk_frame_decode (&frame, head, self->request.object.size_bytes))
-    return blame_source (self);
+    return fail_protocol (self);
   if (!self->list)
-    return frame.type == INF_CHUNK_LIST ? read_list (self, &frame) : blame_source (self);
+    return frame.type == INF_CHUNK_LIST ? read_list (self, &frame) : fail_protocol (self);
   if (frame.type == INF_CHUNK_DATA || frame.type == INF_CHUNK_HOLE)
     return read_part (self, &frame);
-  if (frame.type == INF_CHUNK_SEAT && !self->request.is_to_fellow)
-    return read_seat (self, &frame);
-  if (frame.type != INF_CHUNK_HAVE || !self->request.is_to_fellow)
-    return blame_source (self);
-  post_news (self, (InfChunkNews){ INF_CHUNK_NEWS_HAVE, frame.number });
+  if (frame.type == INF_CHUNK_ASSIGN && !self->request.is_to_leecher)
+    return read_assignment (self, &frame);
+  if (frame.type != INF_CHUNK_HAVE || !self->request.is_to_leecher)
+    return fail_protocol (self);
+  post_event (self, (InfChunkEvent){ INF_CHUNK_EVENT_HAVE, frame.number });
   return TRUE;
 }
 
@@ -239,15 +243,17 @@ download_in_thread (gpointer data)
   self->chunk = g_malloc (INF_CHUNK_BYTES);
   while (!g_cancellable_is_cancelled (self->cancellable) && read_frame (self))
     ;
-  /* whoever lets go of a partial object last removes it, which is no work for the main thread */
+  /* Drop the references here, because the last one deletes the partial file, which would block
+   * the main thread. */
   do
-    g_clear_pointer (&self->coming, asked_free);
-  while ((self->coming = g_async_queue_try_pop (self->asked)));
+    g_clear_pointer (&self->current, chunk_request_free);
+  while ((self->current = g_async_queue_try_pop (self->requested)));
   if (!self->error)
-    g_set_error_literal (&self->error, INF_ERROR, INF_ERROR_UNREACHABLE, "the transfer broke off");
-  post_news (self,
-             (InfChunkNews){ self->is_unwritten ? INF_CHUNK_NEWS_UNWRITTEN : INF_CHUNK_NEWS_ENDED,
-                             .error = self->error });
+    g_set_error_literal (&self->error, INF_ERROR, INF_ERROR_UNREACHABLE,
+                         "the transfer was interrupted");
+  post_event (self, (InfChunkEvent){ self->write_failed ? INF_CHUNK_EVENT_WRITE_FAILED
+                                                        : INF_CHUNK_EVENT_ENDED,
+                                     .error = self->error });
   download_unref (self);
   return NULL;
 }
@@ -269,21 +275,21 @@ on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   if (channel)
     inf_link_channel_close (channel);
-  post_news (self, (InfChunkNews){ INF_CHUNK_NEWS_ENDED, .error = self->error });
+  post_event (self, (InfChunkEvent){ INF_CHUNK_EVENT_ENDED, .error = self->error });
   download_unref (self);
 }
 
 /**
  * inf_chunk_download_open:
- * @source: a holder or a fellow, as @request says
- * @list: (nullable): what a fellow's chunks are checked by; a holder sends its own
- * @func: hears all that happens, also that the channel can't be opened
+ * @source: a seeder or a leecher, according to @request
+ * @list: (nullable): verifies a leecher's chunks; a seeder sends its own list
+ * @func: receives all events, including a failure to open the channel
  *
- * Returns: (transfer full): for inf_chunk_download_close()
+ * Returns: (transfer full): free with inf_chunk_download_close()
  */
 InfChunkDownload *
 inf_chunk_download_open (InfLinks *links, InfTraffic *traffic, InfEndpoint *source,
-                         const InfChunkRequest *request, GBytes *list, InfChunkNewsFunc func,
+                         const InfChunkRequest *request, GBytes *list, InfChunkEventFunc func,
                          gpointer user_data)
 {
   InfChunkDownload *self = g_atomic_rc_box_new0 (InfChunkDownload);
@@ -292,17 +298,17 @@ inf_chunk_download_open (InfLinks *links, InfTraffic *traffic, InfEndpoint *sour
 
   self->request = *request;
   self->traffic = inf_traffic_ref (traffic);
-  self->asked = g_async_queue_new_full (asked_free);
+  self->requested = g_async_queue_new_full (chunk_request_free);
   g_mutex_init (&self->lock);
-  g_cond_init (&self->told);
-  self->untold = g_array_new (FALSE, FALSE, sizeof (InfChunkNews));
+  g_cond_init (&self->dispatched);
+  self->pending_events = g_array_new (FALSE, FALSE, sizeof (InfChunkEvent));
   self->func = func;
   self->user_data = user_data;
   self->cancellable = g_cancellable_new ();
   self->list = list ? g_bytes_ref (list) : NULL;
   self->fd = inf_chunk_socket_open (&splice, &self->error);
   if (self->fd < 0)
-    post_news (self, (InfChunkNews){ INF_CHUNK_NEWS_ENDED, .error = self->error });
+    post_event (self, (InfChunkEvent){ INF_CHUNK_EVENT_ENDED, .error = self->error });
   else
     inf_links_open_channel_async (links, source, INF_SERVICE_CHUNKS, header, &splice,
                                   self->cancellable, on_channel_opened,
@@ -321,7 +327,7 @@ inf_chunk_download_close (InfChunkDownload *download)
   download_unref (download);
 }
 
-/* Asks a holder for a seat. */
+/* Joins the seeder's swarm. The seeder replies with an assignment. */
 void
 inf_chunk_download_join (InfChunkDownload *download)
 {
@@ -329,15 +335,16 @@ inf_chunk_download_join (InfChunkDownload *download)
 }
 
 /**
- * inf_chunk_download_ask:
- * @index: a chunk, which comes after those that were asked for before
- * @partial: (nullable): where it goes; %NULL: it is only checked
+ * inf_chunk_download_request:
+ * @partial: (nullable): where to write the chunk; %NULL only verifies it
+ *
+ * Requests chunk @index. Chunks arrive in the order of the requests.
  */
 void
-inf_chunk_download_ask (InfChunkDownload *download, guint index, InfPartial *partial)
+inf_chunk_download_request (InfChunkDownload *download, guint index, InfPartial *partial)
 {
-  const Asked asked = { index, partial ? inf_partial_ref (partial) : NULL };
+  const ChunkRequest requested = { index, partial ? inf_partial_ref (partial) : NULL };
 
-  g_async_queue_push (download->asked, g_memdup2 (&asked, sizeof asked));
-  send_frame (download, INF_CHUNK_ASK, index);
+  g_async_queue_push (download->requested, g_memdup2 (&requested, sizeof requested));
+  send_frame (download, INF_CHUNK_REQUEST, index);
 }

@@ -8,48 +8,49 @@
 /**
  * InfChunkDownload:
  *
- * A channel to one source of an object's chunks. A thread reads, checks and writes them.
+ * A channel to one source of an object's chunks. A thread reads, verifies and writes them.
  */
 typedef struct _InfChunkDownload InfChunkDownload;
 
 /**
- * InfChunkNewsType:
- * @INF_CHUNK_NEWS_LIST: a holder goes by @list; @number MiB of the object are no holes
- * @INF_CHUNK_NEWS_SEAT: a holder gives this node @seat
- * @INF_CHUNK_NEWS_HAVE: a fellow has chunk @number
- * @INF_CHUNK_NEWS_MOVED: @number bytes have come of the chunk that is under way
- * @INF_CHUNK_NEWS_ARRIVED: chunk @number has passed, and is written
- * @INF_CHUNK_NEWS_ENDED: the last news, with @error: #INF_ERROR_CORRUPT when the source sent
- * something wrong
- * @INF_CHUNK_NEWS_UNWRITTEN: the same, where this node's disk is to blame
+ * InfChunkEventType:
+ * @INF_CHUNK_EVENT_LIST: a seeder sent @list; the object has @number MiB of data, excluding holes
+ * @INF_CHUNK_EVENT_ASSIGN: a seeder sent @assignment
+ * @INF_CHUNK_EVENT_HAVE: a leecher has chunk @number
+ * @INF_CHUNK_EVENT_PROGRESS: @number bytes of the current chunk have arrived
+ * @INF_CHUNK_EVENT_ARRIVED: chunk @number is verified and written
+ * @INF_CHUNK_EVENT_ENDED: the final event; @error is #INF_ERROR_CORRUPT if the source sent invalid
+ *   data
+ * @INF_CHUNK_EVENT_WRITE_FAILED: the final event after a local disk error
  */
 typedef enum
 {
-  INF_CHUNK_NEWS_LIST,
-  INF_CHUNK_NEWS_SEAT,
-  INF_CHUNK_NEWS_HAVE,
-  INF_CHUNK_NEWS_MOVED,
-  INF_CHUNK_NEWS_ARRIVED,
-  INF_CHUNK_NEWS_ENDED,
-  INF_CHUNK_NEWS_UNWRITTEN,
-} InfChunkNewsType;
+  INF_CHUNK_EVENT_LIST,
+  INF_CHUNK_EVENT_ASSIGN,
+  INF_CHUNK_EVENT_HAVE,
+  INF_CHUNK_EVENT_PROGRESS,
+  INF_CHUNK_EVENT_ARRIVED,
+  INF_CHUNK_EVENT_ENDED,
+  INF_CHUNK_EVENT_WRITE_FAILED,
+} InfChunkEventType;
 
 typedef struct
 {
-  InfChunkNewsType type;
+  InfChunkEventType type;
   guint number;
   GBytes *list;
-  InfSeat seat;
+  InfSwarmAssignment assignment;
   GError *error;
-} InfChunkNews;
+} InfChunkEvent;
 
-/* In the main context, until the download is closed; it may close it. */
-typedef void (*InfChunkNewsFunc) (const InfChunkNews *news, gpointer user_data);
+/* Called in the main context until the download is closed. The callback may close it. */
+typedef void (*InfChunkEventFunc) (const InfChunkEvent *event, gpointer user_data);
 
 InfChunkDownload *inf_chunk_download_open (InfLinks *links, InfTraffic *traffic,
                                            InfEndpoint *source, const InfChunkRequest *request,
-                                           GBytes *list, InfChunkNewsFunc func, gpointer user_data);
+                                           GBytes *list, InfChunkEventFunc func,
+                                           gpointer user_data);
 void inf_chunk_download_close (InfChunkDownload *download);
 
 void inf_chunk_download_join (InfChunkDownload *download);
-void inf_chunk_download_ask (InfChunkDownload *download, guint index, InfPartial *partial);
+void inf_chunk_download_request (InfChunkDownload *download, guint index, InfPartial *partial);

@@ -13,19 +13,19 @@ inf_chunk_request_encode (const InfChunkRequest *request)
 {
   GVariant *id = inf_wire_variant_from_data (&request->object.id, sizeof (InfObjectId));
   GVariant *ticket = inf_wire_variant_from_data (&request->ticket,
-                                                 request->is_to_fellow ? sizeof (InfObjectId) : 0);
-  GVariant *holder = inf_wire_variant_from_data (&request->holder,
-                                                 request->is_to_fellow ? sizeof (InfPeerId) : 0);
+                                                 request->is_to_leecher ? sizeof (InfObjectId) : 0);
+  GVariant *seeder = inf_wire_variant_from_data (&request->seeder,
+                                                 request->is_to_leecher ? sizeof (InfPeerId) : 0);
 
   return inf_wire_encode (
       INF_KIND_CHUNK_REQUEST,
-      g_variant_new ("(t@ay@ay@ay)", request->object.size_bytes, id, ticket, holder));
+      g_variant_new ("(t@ay@ay@ay)", request->object.size_bytes, id, ticket, seeder));
 }
 
 /**
  * inf_chunk_request_decode:
- * @ret_request: (out): left alone on failure
- * @bytes: from a peer
+ * @ret_request: (out): unchanged on failure
+ * @bytes: untrusted
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
  */
 gboolean
@@ -35,27 +35,26 @@ inf_chunk_request_decode (InfChunkRequest *ret_request, GBytes *bytes, GError **
       = inf_wire_decode (bytes, INF_KIND_CHUNK_REQUEST, REQUEST_TYPE, MAX_REQUEST_BYTES, error);
   g_autoptr (GVariant) id = NULL;
   g_autoptr (GVariant) ticket = NULL;
-  g_autoptr (GVariant) holder = NULL;
+  g_autoptr (GVariant) seeder = NULL;
   InfChunkRequest request = { 0 };
 
   if (!body)
     return FALSE;
-  g_variant_get (body, "(t@ay@ay@ay)", &request.object.size_bytes, &id, &ticket, &holder);
-  request.is_to_fellow = g_variant_get_size (ticket) > 0;
+  g_variant_get (body, "(t@ay@ay@ay)", &request.object.size_bytes, &id, &ticket, &seeder);
+  request.is_to_leecher = g_variant_get_size (ticket) > 0;
   if (!inf_object_is_chunked (request.object.size_bytes)
       || g_variant_get_size (id) != sizeof (InfObjectId)
-      || (request.is_to_fellow && g_variant_get_size (ticket) != sizeof (InfObjectId))
-      || g_variant_get_size (holder) != (request.is_to_fellow ? sizeof (InfPeerId) : 0))
+      || (request.is_to_leecher && g_variant_get_size (ticket) != sizeof (InfObjectId))
+      || g_variant_get_size (seeder) != (request.is_to_leecher ? sizeof (InfPeerId) : 0))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "a request for chunks of what can't have any");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "invalid chunk request");
       return FALSE;
     }
   g_variant_store (id, &request.object.id);
-  if (request.is_to_fellow)
+  if (request.is_to_leecher)
     {
       g_variant_store (ticket, &request.ticket);
-      g_variant_store (holder, &request.holder);
+      g_variant_store (seeder, &request.seeder);
     }
   *ret_request = request;
   return TRUE;
@@ -77,16 +76,16 @@ is_possible (const InfChunkFrame *frame, guint n_chunks)
     {
     case INF_CHUNK_LIST:
       return frame->number <= n_chunks && frame->body_bytes == n_chunks * INF_SHA256_SIZE_BYTES;
-    case INF_CHUNK_SEAT:
+    case INF_CHUNK_ASSIGN:
       return frame->body_bytes % sizeof (InfPeerId) == 0
-             && frame->body_bytes <= INF_MAX_FELLOWS * sizeof (InfPeerId);
+             && frame->body_bytes <= INF_MAX_NEIGHBORS * sizeof (InfPeerId);
     case INF_CHUNK_DATA:
       return frame->number == 0 && frame->body_bytes > 0 && frame->body_bytes <= INF_CHUNK_BYTES;
     case INF_CHUNK_HOLE:
       return frame->body_bytes == 0 && frame->number > 0 && frame->number <= INF_CHUNK_BYTES;
     case INF_CHUNK_HAVE:
     case INF_CHUNK_JOIN:
-    case INF_CHUNK_ASK:
+    case INF_CHUNK_REQUEST:
       return frame->body_bytes == 0 && frame->number < n_chunks;
     }
   return FALSE;
@@ -94,11 +93,11 @@ is_possible (const InfChunkFrame *frame, guint n_chunks)
 
 /**
  * inf_chunk_frame_decode:
- * @ret_frame: (out): left alone on failure
- * @head: from a peer
- * @size_bytes: the length of the channel's object
+ * @ret_frame: (out): unchanged on failure
+ * @head: untrusted
+ * @size_bytes: the size of the channel's object
  *
- * Returns: whether it is a frame, with numbers that are possible for that object
+ * Returns: whether the header is valid for that object
  */
 gboolean
 inf_chunk_frame_decode (InfChunkFrame *ret_frame, const guint8 head[INF_CHUNK_FRAME_BYTES],

@@ -1,30 +1,30 @@
 #pragma once
 
 #include "discovery/files/inf-chunk-list.h"
-#include "discovery/files/swarm/inf-seating.h"
+#include "discovery/files/swarm/inf-tracker.h"
 
 #define INF_SERVICE_CHUNKS "infinity-chunks"
 #define INF_KIND_CHUNK_REQUEST 200
-/* Tells a holder that what it sent of an object did not pass; see inf_file_id_encode(). */
+/* Reports to a source that data it sent failed verification. See inf_file_id_encode(). */
 #define INF_METHOD_FILES_DAMAGED "files.damaged"
 #define INF_KIND_FILE_DAMAGED 201
 
 /**
  * InfChunkRequest:
  * @object: a chunked object
- * @is_to_fellow: whether the other side is fetching it too, and is no holder
- * @ticket: for a fellow, the SHA-256 of the chunk list. Only those whom a holder has let in know
- * it, and it shows that both go by the same list.
- * @holder: for a fellow, who gave that list; zeros where it is not said
+ * @is_to_leecher: whether the remote peer is a leecher rather than a seeder
+ * @ticket: for a leecher, the SHA-256 of the chunk list. It proves that a seeder admitted the
+ *   requester, and that both sides use the same list.
+ * @seeder: for a leecher, the peer that supplied the list, or all zeros
  *
  * The header of an `infinity-chunks` channel.
  */
 typedef struct
 {
   InfObject object;
-  gboolean is_to_fellow;
+  gboolean is_to_leecher;
   InfObjectId ticket;
-  InfPeerId holder;
+  InfPeerId seeder;
 } InfChunkRequest;
 
 GBytes *inf_chunk_request_encode (const InfChunkRequest *request);
@@ -32,28 +32,28 @@ gboolean inf_chunk_request_decode (InfChunkRequest *ret_request, GBytes *bytes, 
 
 /**
  * InfChunkFrameType:
- * @INF_CHUNK_LIST: a holder's first frame: the number is how many MiB are no holes, the body the
- * list
- * @INF_CHUNK_SEAT: from a holder: the seat's number, and as the body the ids of the fellows; none:
- * as before
- * @INF_CHUNK_HAVE: from a fellow: it has the chunk of that number
- * @INF_CHUNK_DATA: the body is the next part of the chunk that was asked for first
- * @INF_CHUNK_HOLE: its next part is that number of zeros
- * @INF_CHUNK_JOIN: to a holder: the fetcher goes by its list, and is ready for fellows
- * @INF_CHUNK_ASK: the fetcher wants the chunk of that number
+ * @INF_CHUNK_LIST: a seeder's first frame; the number is the data size in MiB excluding holes, and
+ *   the body is the chunk list
+ * @INF_CHUNK_ASSIGN: from a seeder; the number is the leecher's position, and the body has the ids
+ *   of its neighbors, or is empty if they are unchanged
+ * @INF_CHUNK_HAVE: from a leecher that has the chunk with this number
+ * @INF_CHUNK_DATA: the body is the next part of the oldest requested chunk
+ * @INF_CHUNK_HOLE: the next part of that chunk is this number of zeros
+ * @INF_CHUNK_JOIN: to a seeder; the leecher accepts its list and is ready for neighbors
+ * @INF_CHUNK_REQUEST: requests the chunk with this number
  */
 typedef enum
 {
   INF_CHUNK_LIST = 1,
-  INF_CHUNK_SEAT,
+  INF_CHUNK_ASSIGN,
   INF_CHUNK_HAVE,
   INF_CHUNK_DATA,
   INF_CHUNK_HOLE,
   INF_CHUNK_JOIN,
-  INF_CHUNK_ASK,
+  INF_CHUNK_REQUEST,
 } InfChunkFrameType;
 
-/* A frame's head; on the wire three numbers of 32 bits, little-endian. */
+/* A frame header, encoded as three 32-bit little-endian integers. */
 typedef struct
 {
   InfChunkFrameType type;

@@ -8,9 +8,9 @@
 /**
  * inf_chunk_socket_open:
  * @ret_splice: (out) (transfer full): the link's end
- * @error: #INF_ERROR_FAILED when there are too many descriptors
+ * @error: #INF_ERROR_FAILED if the process is out of descriptors
  *
- * Returns: (transfer full): the thread's end; -1 on failure
+ * Returns: (transfer full): the thread's end, or -1 on failure
  */
 int
 inf_chunk_socket_open (InfSplice *ret_splice, GError **error)
@@ -20,10 +20,12 @@ inf_chunk_socket_open (InfSplice *ret_splice, GError **error)
 
   if (socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "socketpair: %s", g_strerror (errno));
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create a socket pair: %s",
+                   g_strerror (errno));
       return -1;
     }
-  /* The link goes on while the thread hashes a chunk, or waits for a core to send the next. */
+  /* Buffer a whole chunk, so that the link stays busy while the thread hashes or waits for a
+   * CPU. */
   for (guint i = 0; i < G_N_ELEMENTS (fds); i++)
     setsockopt (fds[i], SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof buffer_bytes);
   *ret_splice = (InfSplice){ .in_fd = fds[1], .out_fd = fds[1], .err_fd = -1 };

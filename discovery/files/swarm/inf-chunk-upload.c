@@ -14,8 +14,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A fetcher that is silent or deaf for so long holds the file open no more; it may come again. */
-#define SILENCE_S 600
+/* A peer that neither sends nor reads for this long is disconnected, to release the file. It may
+ * reconnect. */
+#define IDLE_TIMEOUT_S 600
 
 struct _InfChunkUpload
 {
@@ -23,13 +24,13 @@ struct _InfChunkUpload
   InfLinkChannel *channel; /* NULL once it is closed */
   int fd;
   int file_fd;
-  struct stat opened; /* of a whole object */
+  struct stat opened; /* only for a complete object */
   int wake_fd;
-  gint64 moved_us;
+  gint64 active_us;
   gboolean has_joined;
 
   GMutex lock;
-  GByteArray *outbox; /* frames that go between two parts of a chunk */
+  GByteArray *outbox; /* frames to send between two parts of a chunk */
 };
 
 static void
@@ -55,7 +56,7 @@ upload_unref (gpointer upload)
 }
 
 static gboolean
-tell_joined (gpointer data)
+notify_joined (gpointer data)
 {
   InfChunkUpload *self = data;
 
@@ -65,7 +66,7 @@ tell_joined (gpointer data)
 }
 
 static gboolean
-tell_over (gpointer data)
+notify_finished (gpointer data)
 {
   InfChunkUpload *self = data;
 
@@ -74,7 +75,7 @@ tell_over (gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-/* The thread. Its functions return whether to go on. */
+/* Upload thread. These functions return whether to continue. */
 
 static gboolean
 send_list (InfChunkUpload *self)
@@ -88,7 +89,7 @@ send_list (InfChunkUpload *self)
         = inf_store_open_unchecked (self->spec.store, &self->spec.object.id, &size_bytes, &error);
   if (self->file_fd < 0)
     {
-      g_info ("a peer wants what is not here: %s", error->message);
+      g_info ("cannot send a requested file: %s", error->message);
       return FALSE;
     }
   fstat (self->file_fd, &self->opened);
@@ -126,8 +127,8 @@ send_data (InfChunkUpload *self, off_t offset, gsize n_bytes)
   return TRUE;
 }
 
-/* A hole at a chunk's beginning is left out. To look for others would walk through the whole file
- * each time; the fetcher makes holes of their zeros again. */
+/* Only a hole at the start of the chunk is skipped, because searching for others could scan the
+ * whole file each time. The receiver turns zeros back into holes. */
 static gboolean
 send_chunk (InfChunkUpload *self, guint index)
 {
@@ -141,7 +142,7 @@ send_chunk (InfChunkUpload *self, guint index)
     return FALSE;
   for (;;)
     {
-      __atomic_store_n (&self->moved_us, g_get_monotonic_time (), __ATOMIC_RELAXED);
+      __atomic_store_n (&self->active_us, g_get_monotonic_time (), __ATOMIC_RELAXED);
       if (offset == end)
         return TRUE;
       gsize portion = inf_traffic_get_portion (self->spec.traffic, INF_TRAFFIC_UP);
@@ -152,7 +153,7 @@ send_chunk (InfChunkUpload *self, guint index)
     }
 }
 
-/* The open file may be the owner's own, and no longer shared, or changed. */
+/* A file that is shared in place can be changed or unshared during the upload. */
 static gboolean
 is_still_the_object (InfChunkUpload *self)
 {
@@ -164,7 +165,7 @@ is_still_the_object (InfChunkUpload *self)
 }
 
 static gboolean
-answer_frame (InfChunkUpload *self)
+handle_frame (InfChunkUpload *self)
 {
   guint8 head[INF_CHUNK_FRAME_BYTES];
   InfChunkFrame frame;
@@ -172,16 +173,16 @@ answer_frame (InfChunkUpload *self)
   if (!inf_chunk_socket_read (self->fd, head, sizeof head)
       || !inf_chunk_frame_decode (&frame, head, self->spec.object.size_bytes))
     return FALSE;
-  if (self->spec.ends_with_month && !inf_traffic_check_month (self->spec.traffic, NULL))
+  if (self->spec.obeys_monthly_limit && !inf_traffic_check_month (self->spec.traffic, NULL))
     return FALSE;
   if (self->spec.partial_fd < 0 && !is_still_the_object (self))
     return FALSE;
-  if (frame.type == INF_CHUNK_ASK)
+  if (frame.type == INF_CHUNK_REQUEST)
     return send_chunk (self, frame.number);
   if (frame.type != INF_CHUNK_JOIN || self->has_joined || self->spec.partial_fd >= 0)
     return FALSE;
   self->has_joined = TRUE;
-  g_idle_add_full (G_PRIORITY_DEFAULT, tell_joined, g_atomic_rc_box_acquire (self), upload_unref);
+  g_idle_add_full (G_PRIORITY_DEFAULT, notify_joined, g_atomic_rc_box_acquire (self), upload_unref);
   return TRUE;
 }
 
@@ -189,35 +190,34 @@ static gpointer
 upload_in_thread (gpointer data)
 {
   InfChunkUpload *self = data;
-  const struct timeval silence = { .tv_sec = SILENCE_S };
+  const struct timeval idle_timeout = { .tv_sec = IDLE_TIMEOUT_S };
   sigset_t all;
 
-  /* sendfile() can't be told to raise no SIGPIPE */
+  /* sendfile() has no equivalent of MSG_NOSIGNAL. */
   sigfillset (&all);
   pthread_sigmask (SIG_BLOCK, &all, NULL);
-  setsockopt (self->fd, SOL_SOCKET, SO_SNDTIMEO, &silence, sizeof silence);
-  setsockopt (self->fd, SOL_SOCKET, SO_RCVTIMEO, &silence, sizeof silence);
-  for (gboolean goes_on = self->file_fd >= 0 || send_list (self); goes_on;)
+  setsockopt (self->fd, SOL_SOCKET, SO_SNDTIMEO, &idle_timeout, sizeof idle_timeout);
+  setsockopt (self->fd, SOL_SOCKET, SO_RCVTIMEO, &idle_timeout, sizeof idle_timeout);
+  for (gboolean is_running = self->file_fd >= 0 || send_list (self); is_running;)
     {
       struct pollfd ready[] = { { self->wake_fd, POLLIN }, { self->fd, POLLIN } };
-      goes_on = poll (ready, G_N_ELEMENTS (ready), SILENCE_S * 1000) > 0
-                && (!ready[0].revents || send_outbox (self))
-                && (!ready[1].revents || answer_frame (self));
+      is_running = poll (ready, G_N_ELEMENTS (ready), IDLE_TIMEOUT_S * 1000) > 0
+                   && (!ready[0].revents || send_outbox (self))
+                   && (!ready[1].revents || handle_frame (self));
     }
-  /* takes long where the file was removed meanwhile */
+  /* Close the file in this thread, because that is slow if it has been deleted. */
   if (self->file_fd >= 0)
     close (g_steal_fd (&self->file_fd));
-  g_idle_add_full (G_PRIORITY_DEFAULT, tell_over, self, upload_unref);
+  g_idle_add_full (G_PRIORITY_DEFAULT, notify_finished, self, upload_unref);
   return NULL;
 }
 
 /**
  * inf_chunk_upload_accept:
- * @incoming: a peer's `infinity-chunks` channel; still to be answered on failure
- * @spec: what it gets
- * @error: when there are too many descriptors or threads
+ * @incoming: an `infinity-chunks` channel; on failure, the caller must reject it
+ * @error: set if the process is out of descriptors or threads
  *
- * Returns: (transfer full) (nullable): for inf_chunk_upload_close()
+ * Returns: (transfer full) (nullable): free with inf_chunk_upload_close()
  */
 InfChunkUpload *
 inf_chunk_upload_accept (InfLinkIncoming *incoming, const InfChunkUploadSpec *spec, GError **error)
@@ -232,12 +232,12 @@ inf_chunk_upload_accept (InfLinkIncoming *incoming, const InfChunkUploadSpec *sp
   inf_traffic_ref (spec->traffic);
   g_mutex_init (&self->lock);
   self->outbox = g_byte_array_new ();
-  self->moved_us = g_get_monotonic_time ();
+  self->active_us = g_get_monotonic_time ();
   self->fd = -1;
   self->file_fd = spec->partial_fd >= 0 ? fcntl (spec->partial_fd, F_DUPFD_CLOEXEC, 3) : -1;
   self->wake_fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
   if (self->wake_fd < 0 || (spec->partial_fd >= 0 && self->file_fd < 0))
-    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "can't send a file: %s", g_strerror (errno));
+    g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot send a file: %s", g_strerror (errno));
   else if ((self->fd = inf_chunk_socket_open (&splice, error)) >= 0)
     thread = g_thread_try_new ("chunks out", upload_in_thread, self, error);
   if (!thread)
@@ -272,23 +272,23 @@ queue_frame (InfChunkUpload *self, const InfChunkFrame *frame, const void *body)
 }
 
 void
-inf_chunk_upload_tell_have (InfChunkUpload *upload, guint index)
+inf_chunk_upload_send_have (InfChunkUpload *upload, guint index)
 {
   queue_frame (upload, &(InfChunkFrame){ INF_CHUNK_HAVE, index }, NULL);
 }
 
 void
-inf_chunk_upload_tell_seat (InfChunkUpload *upload, const InfSeat *seat)
+inf_chunk_upload_send_assignment (InfChunkUpload *upload, const InfSwarmAssignment *assignment)
 {
   const InfChunkFrame frame
-      = { INF_CHUNK_SEAT, seat->number, seat->n_fellows * sizeof (InfPeerId) };
+      = { INF_CHUNK_ASSIGN, assignment->number, assignment->n_neighbors * sizeof (InfPeerId) };
 
-  queue_frame (upload, &frame, seat->fellows);
+  queue_frame (upload, &frame, assignment->neighbors);
 }
 
-/* Returns: the monotonic time at which it last got rid of something */
+/* Returns: the monotonic time at which data was last sent */
 gint64
-inf_chunk_upload_get_moved_us (InfChunkUpload *upload)
+inf_chunk_upload_get_active_us (InfChunkUpload *upload)
 {
-  return __atomic_load_n (&upload->moved_us, __ATOMIC_RELAXED);
+  return __atomic_load_n (&upload->active_us, __ATOMIC_RELAXED);
 }

@@ -7,19 +7,18 @@
 /**
  * InfChunkUpload:
  *
- * A channel to one who fetches chunks of an object from this node. A thread answers it.
+ * A channel to a peer that downloads chunks of an object from this node. A thread serves it.
  */
 typedef struct _InfChunkUpload InfChunkUpload;
 
 /**
  * InfChunkUploadSpec:
  * @object: a chunked object
- * @store: has all of it, where @partial_fd is -1
- * @partial_fd: (transfer none): the file of what is still being fetched
- * @traffic: the owner's limits
- * @ends_with_month: whether it is cut off when the month's bytes are used up
- * @changed: in the main context, until it is closed: the fetcher has joined, or it is over
- * @user_data: for @changed
+ * @store: has the complete object if @partial_fd is -1
+ * @partial_fd: (transfer none): the partial file, if this node is still downloading the object
+ * @obeys_monthly_limit: whether to stop when the monthly limit is reached
+ * @changed: called in the main context when the peer joins or the upload ends, until the upload is
+ *   closed
  */
 typedef struct
 {
@@ -27,8 +26,8 @@ typedef struct
   InfStore *store;
   int partial_fd;
   InfTraffic *traffic;
-  gboolean ends_with_month;
-  void (*changed) (gboolean is_over, gpointer user_data);
+  gboolean obeys_monthly_limit;
+  void (*changed) (gboolean is_finished, gpointer user_data);
   gpointer user_data;
 } InfChunkUploadSpec;
 
@@ -36,6 +35,7 @@ InfChunkUpload *inf_chunk_upload_accept (InfLinkIncoming *incoming, const InfChu
                                          GError **error);
 void inf_chunk_upload_close (InfChunkUpload *upload);
 
-void inf_chunk_upload_tell_have (InfChunkUpload *upload, guint index);
-void inf_chunk_upload_tell_seat (InfChunkUpload *upload, const InfSeat *seat);
-gint64 inf_chunk_upload_get_moved_us (InfChunkUpload *upload);
+void inf_chunk_upload_send_have (InfChunkUpload *upload, guint index);
+void inf_chunk_upload_send_assignment (InfChunkUpload *upload,
+                                       const InfSwarmAssignment *assignment);
+gint64 inf_chunk_upload_get_active_us (InfChunkUpload *upload);

@@ -5,8 +5,9 @@
 /**
  * InfPartial:
  *
- * An object of which some chunks are on the disk. A resumable one stays there when nobody holds it
- * any more, with a note of which they are. For any thread; what reads or writes the disk blocks.
+ * A partly downloaded object. If it is resumable, it stays on disk after the last reference is
+ * dropped, with a resume file that lists its chunks. Thread-safe. Functions that access the disk
+ * block.
  */
 typedef struct _InfPartial InfPartial;
 
@@ -17,7 +18,7 @@ void inf_partial_unref (InfPartial *partial);
 
 GBytes *inf_partial_get_list (InfPartial *partial);
 int inf_partial_get_fd (InfPartial *partial);
-guint8 *inf_partial_dup_here (InfPartial *partial);
+guint8 *inf_partial_dup_present (InfPartial *partial);
 
 gboolean inf_partial_set_list (InfPartial *partial, GBytes *list, GError **error);
 gboolean inf_partial_put (InfPartial *partial, GBytes *list, guint index, const guint8 *data,

@@ -3,37 +3,37 @@
 #include <glib.h>
 
 #define INF_SWARM_MAX_SOURCES 8
-/* A fetcher without a front seat asks the holder after all when it is so far behind a chunk a
- * second. */
-#define INF_SWARM_HUNGER_US ((gint64)20 * G_USEC_PER_SEC)
+/* A leecher without an upload slot falls back to the seeder when it is this far behind a rate of
+ * one chunk per second. */
+#define INF_SWARM_STARVATION_US ((gint64)20 * G_USEC_PER_SEC)
 
 /**
  * InfSwarmPlan:
  *
- * Which chunk of one object is asked of which source, without I/O: sources, what they have, what
- * comes and the time go in; requests come out. A source sends chunks in the order in which it is
- * asked.
+ * Decides which source to request each chunk of an object from. It does no I/O: the inputs are the
+ * sources, their chunks, arrivals and the time, and the outputs are requests. Each source sends
+ * chunks in the order of the requests.
  */
 typedef struct _InfSwarmPlan InfSwarmPlan;
-/* A holder, which has all chunks, or a fellow, which fetches them too. The plan owns it. */
+/* A seeder, which has all chunks, or a leecher, which is still downloading. The plan owns it. */
 typedef struct _InfSwarmSource InfSwarmSource;
 
-InfSwarmPlan *inf_swarm_plan_new (guint64 size_bytes, const guint8 *is_here, guint32 seed,
+InfSwarmPlan *inf_swarm_plan_new (guint64 size_bytes, const guint8 *is_present, guint32 seed,
                                   gint64 now_us);
 void inf_swarm_plan_free (InfSwarmPlan *plan);
 
-InfSwarmSource *inf_swarm_plan_add_source (InfSwarmPlan *plan, gboolean is_holder, gpointer data);
+InfSwarmSource *inf_swarm_plan_add_source (InfSwarmPlan *plan, gboolean is_seeder, gpointer data);
 void inf_swarm_plan_remove_source (InfSwarmPlan *plan, InfSwarmSource *source);
-void inf_swarm_source_set_seat (InfSwarmSource *holder, guint number);
-void inf_swarm_plan_offer (InfSwarmPlan *plan, InfSwarmSource *fellow, guint index);
-void inf_swarm_source_moved (InfSwarmSource *source, gsize got_bytes);
+void inf_swarm_source_set_position (InfSwarmSource *seeder, guint number);
+void inf_swarm_plan_have (InfSwarmPlan *plan, InfSwarmSource *leecher, guint index);
+void inf_swarm_source_set_progress (InfSwarmSource *source, gsize got_bytes);
 gboolean inf_swarm_plan_arrived (InfSwarmPlan *plan, InfSwarmSource *source, gint64 now_us);
 
 gpointer inf_swarm_plan_next (InfSwarmPlan *plan, gint64 now_us, guint *ret_index);
 
 gboolean inf_swarm_plan_is_complete (const InfSwarmPlan *plan);
-const guint8 *inf_swarm_plan_get_here (const InfSwarmPlan *plan);
+const guint8 *inf_swarm_plan_get_present (const InfSwarmPlan *plan);
 guint64 inf_swarm_plan_count_bytes (const InfSwarmPlan *plan);
-gboolean inf_swarm_source_is_asked (const InfSwarmSource *source);
+gboolean inf_swarm_source_is_busy (const InfSwarmSource *source);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSwarmPlan, inf_swarm_plan_free)

@@ -5,15 +5,16 @@
 #include "discovery/files/swarm/inf-chunk-download.h"
 #include "discovery/files/swarm/inf-swarm-plan.h"
 
-/* The first holder's list is the one to go by. A holder goes through these states; a fellow is
- * SENDING from the start, and has no second try:
+/* The swarm uses the chunk list of the first seeder that replies. A seeder goes through the
+ * states below. A leecher starts in SENDING and is not retried.
  *
- *   WAITING ─▶ OPENING ─▶ LISTED ── the same list ──▶ JOINING ── a seat ──▶ SENDING
- *      ▲                   │  ▲
- *      │      another list ▼  │ it has sent the chunk in dispute: its list is the one from now on
- *      │                  DISPUTING
- *      └── from all: the link broke                  from all: it refused, lied or stood still ─▶
- * OUT */
+ *   WAITING ─▶ OPENING ─▶ LISTED ── same list ──▶ JOINING ── assignment ──▶ SENDING
+ *                          │  ▲
+ *           different list ▼  │ it sent the disputed chunk, so its list is adopted
+ *                        DISPUTING
+ *
+ * From any state, a seeder returns to WAITING if the link fails, and goes to OUT if it refuses,
+ * sends invalid data or stalls. */
 
 #define TICK_MS 500
 #define RATE_TICKS 10
@@ -36,14 +37,14 @@ typedef struct
 {
   InfSwarm *swarm;
   InfEndpoint *endpoint;
-  gboolean is_holder;
+  gboolean is_seeder;
   SourceState state;
   InfChunkDownload *download; /* NULL while WAITING or OUT */
   InfSwarmSource *planned;    /* NULL unless SENDING */
-  GBytes *list;               /* a holder's; NULL until it has answered once */
-  guint64 data_bytes;         /* what it says is no hole */
+  GBytes *list;               /* a seeder's list; NULL until its first reply */
+  guint64 data_bytes;         /* claimed size without holes */
   gint64 retry_us;
-  gint64 heard_us; /* or when it was asked, after being idle */
+  gint64 last_data_us; /* last data, or first request after being idle */
   guint n_arrived;
 } Source;
 
@@ -53,21 +54,21 @@ struct _InfSwarm
   InfObject object;
   gboolean is_resumable;
   GPtrArray *sources;
-  GBytes *list;        /* NULL before */
-  InfPartial *partial; /* NULL before */
-  InfSwarmPlan *plan;  /* NULL until the disk is ready for the list */
+  GBytes *list;        /* NULL until a seeder has sent its list */
+  InfPartial *partial; /* NULL until a seeder has sent its list */
+  InfSwarmPlan *plan;  /* NULL until the partial file is prepared */
   InfPartialOffer offer;
   gboolean is_saving;
-  GError *problem; /* with the holder that failed last */
+  GError *failure; /* from the last seeder that failed */
   guint timer;
-  gint64 moved_us;
-  guint n_ticks; /* of this plan */
+  gint64 active_us;
+  guint n_ticks; /* since the plan was created */
   guint64 tick_bytes[RATE_TICKS];
   guint64 rate;
 };
 
 static void advance_swarm (InfSwarm *self);
-static void on_news (const InfChunkNews *news, gpointer user_data);
+static void on_chunk_event (const InfChunkEvent *event, gpointer user_data);
 
 static void
 end_swarm (InfSwarm *self, const GError *error)
@@ -81,7 +82,7 @@ swarm_clear (gpointer data)
   InfSwarm *self = data;
 
   g_clear_pointer (&self->list, g_bytes_unref);
-  g_clear_error (&self->problem);
+  g_clear_error (&self->failure);
 }
 
 /* Sources */
@@ -112,21 +113,21 @@ source_free (gpointer data)
   g_free (source);
 }
 
-/* Returns %NULL where the peer is such a source already, and not out. */
+/* Returns %NULL if the peer is already an active source of this kind. */
 static Source *
-add_source (InfSwarm *self, InfEndpoint *endpoint, gboolean is_holder)
+add_source (InfSwarm *self, InfEndpoint *endpoint, gboolean is_seeder)
 {
   for (guint i = 0; i < self->sources->len; i++)
     {
       Source *known = self->sources->pdata[i];
-      if (known->is_holder == is_holder
+      if (known->is_seeder == is_seeder
           && inf_peer_id_equal (get_peer_id (known), inf_endpoint_get_peer_id (endpoint)))
         return known->state == SOURCE_OUT ? known : NULL;
     }
   Source *source = g_new0 (Source, 1);
   source->swarm = self;
   source->endpoint = inf_endpoint_ref (endpoint);
-  source->is_holder = is_holder;
+  source->is_seeder = is_seeder;
   g_ptr_array_add (self->sources, source);
   return source;
 }
@@ -136,14 +137,14 @@ open_source (Source *source)
 {
   InfSwarm *self = source->swarm;
   const InfChunkRequest request
-      = { self->object, !source->is_holder, self->offer.ticket, self->offer.holder };
+      = { self->object, !source->is_seeder, self->offer.ticket, self->offer.seeder };
 
-  source->download
-      = inf_chunk_download_open (self->context->links, self->context->traffic, source->endpoint,
-                                 &request, source->is_holder ? NULL : self->list, on_news, source);
-  source->heard_us = g_get_monotonic_time ();
-  source->state = source->is_holder ? SOURCE_OPENING : SOURCE_SENDING;
-  if (!source->is_holder)
+  source->download = inf_chunk_download_open (
+      self->context->links, self->context->traffic, source->endpoint, &request,
+      source->is_seeder ? NULL : self->list, on_chunk_event, source);
+  source->last_data_us = g_get_monotonic_time ();
+  source->state = source->is_seeder ? SOURCE_OPENING : SOURCE_SENDING;
+  if (!source->is_seeder)
     source->planned = inf_swarm_plan_add_source (self->plan, FALSE, source);
 }
 
@@ -157,75 +158,76 @@ fail_source (Source *source, const GError *error)
   if (g_error_matches (error, INF_ERROR, INF_ERROR_CORRUPT))
     {
       g_autoptr (GBytes) report = inf_file_id_encode (INF_KIND_FILE_DAMAGED, &self->object.id);
-      g_message ("%s is avoided as a source of files: %s", name, error->message);
-      g_hash_table_add (self->context->marked, inf_peer_id_copy (get_peer_id (source)));
+      g_message ("avoiding %s as a download source: %s", name, error->message);
+      g_hash_table_add (self->context->suspects, inf_peer_id_copy (get_peer_id (source)));
       inf_links_call_async (self->context->links, source->endpoint, INF_METHOD_FILES_DAMAGED,
                             report, REPORT_TIMEOUT_MS, NULL, NULL, NULL);
     }
-  if (source->is_holder)
+  if (source->is_seeder)
     {
-      g_clear_error (&self->problem);
-      g_propagate_prefixed_error (&self->problem, g_error_copy (error), "%s: ", name);
+      g_clear_error (&self->failure);
+      g_propagate_prefixed_error (&self->failure, g_error_copy (error), "%s: ", name);
     }
   source->retry_us = g_get_monotonic_time () + RETRY_US;
   close_source (source, may_return ? SOURCE_WAITING : SOURCE_OUT);
 }
 
-/* Opens channels to waiting holders, to marked ones only for want of others. Those that trickle do
- * not count. */
+/* Opens channels to waiting seeders. Suspects are used only if no other seeder is open. If the
+ * download is slow, open channels do not count toward the limit. */
 static void
-open_holders (InfSwarm *self, gboolean takes_marked)
+open_seeders (InfSwarm *self, gboolean allows_suspects)
 {
-  gboolean trickles = (gint64)self->n_ticks * TICK_MS * 1000 > INF_FETCH_TRIAL_US
-                      && self->rate < INF_FETCH_TRICKLE_BYTES;
+  gboolean is_slow = (gint64)self->n_ticks * TICK_MS * 1000 > INF_FETCH_TRIAL_US
+                     && self->rate < INF_FETCH_MIN_RATE;
   guint n_open = 0;
 
-  for (guint i = 0; i < self->sources->len && !trickles; i++)
+  for (guint i = 0; i < self->sources->len && !is_slow; i++)
     {
       const Source *source = self->sources->pdata[i];
-      n_open += source->is_holder && source->download;
+      n_open += source->is_seeder && source->download;
     }
-  for (guint i = 0; i < self->sources->len && n_open < (takes_marked ? 1 : INF_SWARM_MAX_SOURCES);
-       i++)
+  for (guint i = 0;
+       i < self->sources->len && n_open < (allows_suspects ? 1 : INF_SWARM_MAX_SOURCES); i++)
     {
       Source *source = self->sources->pdata[i];
       if (source->state != SOURCE_WAITING || source->retry_us > g_get_monotonic_time ()
-          || (!takes_marked && g_hash_table_contains (self->context->marked, get_peer_id (source))))
+          || (!allows_suspects
+              && g_hash_table_contains (self->context->suspects, get_peer_id (source))))
         continue;
       open_source (source);
       n_open++;
     }
 }
 
-/* Takes on the fellows that a holder names, in the place of those that it names no longer. */
+/* Connects to the neighbors in a new assignment, replacing those that are no longer listed. */
 static void
-take_fellows (InfSwarm *self, const InfSeat *seat)
+update_neighbors (InfSwarm *self, const InfSwarmAssignment *assignment)
 {
   guint n_others = 0;
 
   for (guint i = self->sources->len; i > 0; i--)
     {
       const Source *source = self->sources->pdata[i - 1];
-      if (!source->is_holder
+      if (!source->is_seeder
           && (source->state == SOURCE_OUT
-              || (!inf_seat_has_fellow (seat, get_peer_id (source))
-                  && ++n_others + seat->n_fellows > INF_MAX_FELLOWS)))
+              || (!inf_swarm_assignment_has_neighbor (assignment, get_peer_id (source))
+                  && ++n_others + assignment->n_neighbors > INF_MAX_NEIGHBORS)))
         g_ptr_array_remove_index (self->sources, i - 1);
     }
-  for (guint i = 0; i < seat->n_fellows; i++)
+  for (guint i = 0; i < assignment->n_neighbors; i++)
     {
       g_autoptr (InfEndpoint) endpoint
-          = self->context->locate (&seat->fellows[i], self->context->user_data);
-      Source *fellow = NULL;
+          = self->context->locate (&assignment->neighbors[i], self->context->user_data);
+      Source *leecher = NULL;
 
-      if (endpoint && !g_hash_table_contains (self->context->marked, &seat->fellows[i]))
-        fellow = add_source (self, endpoint, FALSE);
-      if (fellow)
-        open_source (fellow);
+      if (endpoint && !g_hash_table_contains (self->context->suspects, &assignment->neighbors[i]))
+        leecher = add_source (self, endpoint, FALSE);
+      if (leecher)
+        open_source (leecher);
     }
 }
 
-/* The disk, in a thread */
+/* Disk operations, which run in a thread */
 
 typedef enum
 {
@@ -243,7 +245,7 @@ typedef struct
   InfPartial *partial;
   gboolean is_resumable;
   guint64 data_bytes;
-  guint8 *is_here;
+  guint8 *is_present;
   GError *error;
 } DiskWork;
 
@@ -259,10 +261,10 @@ prepare_partial (DiskWork *work)
                                       &work->error);
   if (work->error)
     return;
-  guint64 here_bytes = inf_sparse_count_data (inf_partial_get_fd (work->partial));
-  inf_store_has_room (work->store, self->object.size_bytes,
-                      work->data_bytes - MIN (here_bytes, work->data_bytes), &work->error);
-  work->is_here = inf_partial_dup_here (work->partial);
+  guint64 present_bytes = inf_sparse_count_data (inf_partial_get_fd (work->partial));
+  inf_store_has_space (work->store, self->object.size_bytes,
+                       work->data_bytes - MIN (present_bytes, work->data_bytes), &work->error);
+  work->is_present = inf_partial_dup_present (work->partial);
 }
 
 static void
@@ -284,9 +286,9 @@ use_disk_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellab
 }
 
 static void
-begin_plan (InfSwarm *self, const guint8 *is_here)
+begin_plan (InfSwarm *self, const guint8 *is_present)
 {
-  self->plan = inf_swarm_plan_new (self->object.size_bytes, is_here, g_random_int (),
+  self->plan = inf_swarm_plan_new (self->object.size_bytes, is_present, g_random_int (),
                                    g_get_monotonic_time ());
   g_bytes_unref (self->list);
   self->list = g_bytes_ref (inf_partial_get_list (self->partial));
@@ -294,7 +296,7 @@ begin_plan (InfSwarm *self, const guint8 *is_here)
   self->tick_bytes[0] = inf_swarm_plan_count_bytes (self->plan);
   self->offer.object = self->object;
   self->offer.fd = inf_partial_get_fd (self->partial);
-  self->offer.is_here = inf_swarm_plan_get_here (self->plan);
+  self->offer.is_present = inf_swarm_plan_get_present (self->plan);
   inf_sha256_of_data (g_bytes_get_data (self->list, NULL), g_bytes_get_size (self->list),
                       self->offer.ticket.bytes);
   inf_file_server_offer (self->context->server, &self->offer);
@@ -316,16 +318,16 @@ on_disk_done (GObject *source, GAsyncResult *result, gpointer user_data)
   else if (self->context)
     {
       self->partial = g_steal_pointer (&work->partial);
-      begin_plan (self, work->is_here);
+      begin_plan (self, work->is_present);
     }
   inf_partial_unref (work->partial);
   inf_store_unref (work->store);
   g_clear_error (&work->error);
-  g_free (work->is_here);
+  g_free (work->is_present);
   g_rc_box_release_full (self, swarm_clear);
 }
 
-/* To prepare or to leave, the thread takes the partial object along. */
+/* For DISK_PREPARE and DISK_LEAVE, the thread takes ownership of the partial object. */
 static void
 use_disk (InfSwarm *self, DiskStep step, guint64 data_bytes)
 {
@@ -343,39 +345,39 @@ use_disk (InfSwarm *self, DiskStep step, guint64 data_bytes)
   g_task_run_in_thread (task, use_disk_in_thread);
 }
 
-/* What happens */
+/* Event handling */
 
-/* @holder's list is the first, or has proved the one before false. */
+/* Switches to the list of @seeder, which is the first list or has disproved the previous one. */
 static void
-adopt_list (InfSwarm *self, Source *holder)
+adopt_list (InfSwarm *self, Source *seeder)
 {
-  g_autoptr (GError) lie = g_error_new_literal (
-      INF_ERROR, INF_ERROR_CORRUPT, "its list of chunks does not lead to the file's hash");
+  g_autoptr (GError) bad_list = g_error_new_literal (
+      INF_ERROR, INF_ERROR_CORRUPT, "the chunk list does not match the file's hash");
 
-  holder->state = SOURCE_LISTED;
+  seeder->state = SOURCE_LISTED;
   for (guint i = 0; i < self->sources->len; i++)
     {
       Source *source = self->sources->pdata[i];
-      if (!source->is_holder)
+      if (!source->is_seeder)
         close_source (source, SOURCE_OUT);
       else if (source->state == SOURCE_JOINING || source->state == SOURCE_SENDING)
-        fail_source (source, lie);
+        fail_source (source, bad_list);
       else if (source->state == SOURCE_DISPUTING)
         close_source (source, SOURCE_WAITING);
     }
   inf_file_server_withdraw (self->context->server, &self->offer, FALSE);
   g_clear_pointer (&self->plan, inf_swarm_plan_free);
   g_clear_pointer (&self->list, g_bytes_unref);
-  self->list = g_bytes_ref (holder->list);
-  self->offer.holder = *get_peer_id (holder);
-  use_disk (self, DISK_PREPARE, holder->data_bytes);
+  self->list = g_bytes_ref (seeder->list);
+  self->offer.seeder = *get_peer_id (seeder);
+  use_disk (self, DISK_PREPARE, seeder->data_bytes);
 }
 
 static void
 advance_swarm (InfSwarm *self)
 {
-  gboolean has_hope = FALSE;
-  Source *asked;
+  gboolean has_source = FALSE;
+  Source *requested;
   guint index;
 
   if (self->plan && inf_swarm_plan_is_complete (self->plan))
@@ -390,75 +392,76 @@ advance_swarm (InfSwarm *self)
     {
       Source *source = self->sources->pdata[i];
 
-      has_hope |= source->state != SOURCE_OUT;
+      has_source |= source->state != SOURCE_OUT;
       if (source->state == SOURCE_LISTED
-          || (source->planned && !inf_swarm_source_is_asked (source->planned)))
-        source->heard_us = g_get_monotonic_time ();
+          || (source->planned && !inf_swarm_source_is_busy (source->planned)))
+        source->last_data_us = g_get_monotonic_time ();
       if (source->state != SOURCE_LISTED || !self->plan)
         continue;
       source->state = g_bytes_equal (source->list, self->list) ? SOURCE_JOINING : SOURCE_DISPUTING;
       if (source->state == SOURCE_JOINING)
         inf_chunk_download_join (source->download);
       else
-        inf_chunk_download_ask (source->download,
-                                inf_chunk_list_find_dispute (source->list, self->list), NULL);
+        inf_chunk_download_request (source->download,
+                                    inf_chunk_list_find_dispute (source->list, self->list), NULL);
     }
-  while (self->plan && (asked = inf_swarm_plan_next (self->plan, g_get_monotonic_time (), &index)))
-    inf_chunk_download_ask (asked->download, index, self->partial);
-  if (!has_hope)
+  while (self->plan
+         && (requested = inf_swarm_plan_next (self->plan, g_get_monotonic_time (), &index)))
+    inf_chunk_download_request (requested->download, index, self->partial);
+  if (!has_source)
     {
-      g_autoptr (GError) problem = g_steal_pointer (&self->problem);
-      end_swarm (self, problem);
+      g_autoptr (GError) failure = g_steal_pointer (&self->failure);
+      end_swarm (self, failure);
     }
 }
 
 static void
-on_news (const InfChunkNews *news, gpointer user_data)
+on_chunk_event (const InfChunkEvent *event, gpointer user_data)
 {
   Source *source = user_data;
   InfSwarm *self = source->swarm;
   gint64 now_us = g_get_monotonic_time ();
 
-  switch (news->type)
+  switch (event->type)
     {
-    case INF_CHUNK_NEWS_LIST:
+    case INF_CHUNK_EVENT_LIST:
       g_clear_pointer (&source->list, g_bytes_unref);
-      source->list = g_bytes_ref (news->list);
-      source->data_bytes = (guint64)news->number * INF_CHUNK_BYTES;
+      source->list = g_bytes_ref (event->list);
+      source->data_bytes = (guint64)event->number * INF_CHUNK_BYTES;
       source->state = SOURCE_LISTED;
       if (!self->list)
         adopt_list (self, source);
       break;
-    case INF_CHUNK_NEWS_SEAT:
+    case INF_CHUNK_EVENT_ASSIGN:
       if (source->state == SOURCE_JOINING)
         source->planned = inf_swarm_plan_add_source (self->plan, TRUE, source);
       if (!source->planned)
         break;
       source->state = SOURCE_SENDING;
-      inf_swarm_source_set_seat (source->planned, news->seat.number);
-      take_fellows (self, &news->seat);
+      inf_swarm_source_set_position (source->planned, event->assignment.number);
+      update_neighbors (self, &event->assignment);
       break;
-    case INF_CHUNK_NEWS_HAVE:
-      inf_swarm_plan_offer (self->plan, source->planned, news->number);
+    case INF_CHUNK_EVENT_HAVE:
+      inf_swarm_plan_have (self->plan, source->planned, event->number);
       break;
-    case INF_CHUNK_NEWS_MOVED:
-      self->moved_us = source->heard_us = now_us;
+    case INF_CHUNK_EVENT_PROGRESS:
+      self->active_us = source->last_data_us = now_us;
       if (source->planned)
-        inf_swarm_source_moved (source->planned, news->number);
+        inf_swarm_source_set_progress (source->planned, event->number);
       break;
-    case INF_CHUNK_NEWS_ARRIVED:
-      self->moved_us = source->heard_us = now_us;
+    case INF_CHUNK_EVENT_ARRIVED:
+      self->active_us = source->last_data_us = now_us;
       source->n_arrived++;
       if (source->state == SOURCE_DISPUTING)
         adopt_list (self, source);
       else if (inf_swarm_plan_arrived (self->plan, source->planned, now_us))
-        inf_file_server_announce (self->context->server, &self->offer, news->number);
+        inf_file_server_announce (self->context->server, &self->offer, event->number);
       break;
-    case INF_CHUNK_NEWS_ENDED:
-      fail_source (source, news->error);
+    case INF_CHUNK_EVENT_ENDED:
+      fail_source (source, event->error);
       break;
-    case INF_CHUNK_NEWS_UNWRITTEN:
-      end_swarm (self, news->error);
+    case INF_CHUNK_EVENT_WRITE_FAILED:
+      end_swarm (self, event->error);
       return;
     }
   advance_swarm (self);
@@ -479,26 +482,26 @@ static gboolean
 on_tick (gpointer user_data)
 {
   InfSwarm *self = user_data;
-  gint64 long_ago_us = g_get_monotonic_time () - INF_FETCH_IDLE_US;
-  g_autoptr (GError) silence = g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT,
-                                            "nothing came for %d s; the transfer was given up",
-                                            (int)(INF_FETCH_IDLE_US / G_USEC_PER_SEC));
+  gint64 long_ago_us = g_get_monotonic_time () - INF_FETCH_IDLE_TIMEOUT_US;
+  g_autoptr (GError) idle_timeout
+      = g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT, "the download timed out: no data for %d s",
+                     (int)(INF_FETCH_IDLE_TIMEOUT_US / G_USEC_PER_SEC));
 
-  if (self->moved_us < long_ago_us)
+  if (self->active_us < long_ago_us)
     {
-      if (self->problem)
-        g_prefix_error (&silence, "%s; ", self->problem->message);
-      end_swarm (self, silence);
+      if (self->failure)
+        g_prefix_error (&idle_timeout, "%s; ", self->failure->message);
+      end_swarm (self, idle_timeout);
       return G_SOURCE_REMOVE;
     }
   for (guint i = 0; i < self->sources->len; i++)
     {
       Source *source = self->sources->pdata[i];
-      if (source->download && source->heard_us < long_ago_us)
-        fail_source (source, silence);
+      if (source->download && source->last_data_us < long_ago_us)
+        fail_source (source, idle_timeout);
     }
-  open_holders (self, FALSE);
-  open_holders (self, TRUE);
+  open_seeders (self, FALSE);
+  open_seeders (self, TRUE);
   self->n_ticks++;
   if (self->plan)
     measure_rate (self);
@@ -513,10 +516,10 @@ on_tick (gpointer user_data)
 
 /**
  * inf_swarm_new:
- * @context: (transfer none): what it works with
- * @object: a chunked object, which the caller has pinned
+ * @context: (transfer none)
+ * @object: a chunked object that the caller has pinned
  *
- * Returns: (transfer full): a swarm, which is to get a holder at once
+ * Returns: (transfer full): a new swarm; add a seeder to it immediately
  */
 InfSwarm *
 inf_swarm_new (const InfSwarmContext *context, const InfObject *object)
@@ -526,12 +529,12 @@ inf_swarm_new (const InfSwarmContext *context, const InfObject *object)
   self->context = context;
   self->object = *object;
   self->sources = g_ptr_array_new_with_free_func (source_free);
-  self->moved_us = g_get_monotonic_time ();
+  self->active_us = g_get_monotonic_time ();
   self->timer = g_timeout_add (TICK_MS, on_tick, self);
   return self;
 }
 
-/* Gives it up, if it has not ended. */
+/* Frees the swarm, and cancels the download if it is still running. */
 void
 inf_swarm_free (InfSwarm *swarm)
 {
@@ -552,42 +555,42 @@ inf_swarm_get_object (const InfSwarm *swarm)
   return &swarm->object;
 }
 
-/* Says how far it is; its source is the one that has sent most. */
+/* Gets the progress. The reported source is the peer that has sent the most chunks. */
 void
-inf_swarm_look (const InfSwarm *swarm, InfMovement *ret_movement)
+inf_swarm_get_progress (const InfSwarm *swarm, InfFetchProgress *ret_progress)
 {
-  InfMovement movement = { .size_bytes = swarm->object.size_bytes, .rate = swarm->rate };
+  InfFetchProgress progress = { .size_bytes = swarm->object.size_bytes, .rate = swarm->rate };
   guint most = 0;
 
   if (swarm->plan)
-    movement.got_bytes = inf_swarm_plan_count_bytes (swarm->plan);
+    progress.got_bytes = inf_swarm_plan_count_bytes (swarm->plan);
   for (guint i = 0; i < swarm->sources->len; i++)
     {
       const Source *source = swarm->sources->pdata[i];
-      gboolean is_asked = source->planned && inf_swarm_source_is_asked (source->planned);
+      gboolean is_busy = source->planned && inf_swarm_source_is_busy (source->planned);
 
-      movement.n_sources += is_asked;
-      if (source->n_arrived + is_asked > most)
-        movement.source = *get_peer_id (source);
-      most = MAX (most, source->n_arrived + is_asked);
+      progress.n_sources += is_busy;
+      if (source->n_arrived + is_busy > most)
+        progress.source = *get_peer_id (source);
+      most = MAX (most, source->n_arrived + is_busy);
     }
-  *ret_movement = movement;
+  *ret_progress = progress;
 }
 
-/* @holder has all of the object, as far as is known. */
+/* Adds a peer that is expected to have the whole object. */
 void
-inf_swarm_add_holder (InfSwarm *swarm, InfEndpoint *holder)
+inf_swarm_add_seeder (InfSwarm *swarm, InfEndpoint *seeder)
 {
-  /* without a timer, every chunk is here */
-  Source *source = swarm->timer ? add_source (swarm, holder, TRUE) : NULL;
+  /* The timer is removed once all chunks have arrived. */
+  Source *source = swarm->timer ? add_source (swarm, seeder, TRUE) : NULL;
 
   if (!source)
     return;
   source->state = SOURCE_WAITING;
-  open_holders (swarm, FALSE);
+  open_seeders (swarm, FALSE);
 }
 
-/* What has come stays on the disk for a later swarm. Counts only before a holder has answered. */
+/* Keeps partial data on disk for a later swarm. Has no effect once a seeder has replied. */
 void
 inf_swarm_make_resumable (InfSwarm *swarm)
 {

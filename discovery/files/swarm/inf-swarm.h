@@ -6,21 +6,19 @@
 /**
  * InfSwarm:
  *
- * Fetches one chunked object from its holders and from the fellows that they name: the driver of
- * #InfSwarmPlan. Belongs to the main context.
+ * Downloads one chunked object from its seeders, and from the leechers that they assign as
+ * neighbors. It performs the I/O for #InfSwarmPlan. Use it only from the main context.
  */
 typedef struct _InfSwarm InfSwarm;
 
 /**
  * InfSwarmContext:
- * @server: passes chunks on to fellows
- * @marked: a set of #InfPeerId: who has sent wrong bytes, and is asked only when nobody else is
- * left
- * @locate: gives (transfer full) (nullable) where a member is
- * @ended: the object is in the store, or with an error can't be had; it has to free the swarm
- * @user_data: for both
+ * @server: serves chunks to other leechers
+ * @suspects: a set of #InfPeerId that sent corrupt data and are used only as a last resort
+ * @locate: returns a peer's endpoint (transfer full), or %NULL if it is unknown
+ * @ended: called when the object is in the store or the download has failed; must free the swarm
  *
- * What all swarms of a node work with; it outlives them.
+ * State shared by all swarms of a node. It must outlive them.
  */
 typedef struct
 {
@@ -28,7 +26,7 @@ typedef struct
   InfStore *store;
   InfTraffic *traffic;
   InfFileServer *server;
-  GHashTable *marked;
+  GHashTable *suspects;
   InfEndpoint *(*locate) (const InfPeerId *peer_id, gpointer user_data);
   void (*ended) (InfSwarm *swarm, const GError *error, gpointer user_data);
   gpointer user_data;
@@ -38,7 +36,7 @@ InfSwarm *inf_swarm_new (const InfSwarmContext *context, const InfObject *object
 void inf_swarm_free (InfSwarm *swarm);
 
 const InfObject *inf_swarm_get_object (const InfSwarm *swarm);
-void inf_swarm_look (const InfSwarm *swarm, InfMovement *ret_movement);
+void inf_swarm_get_progress (const InfSwarm *swarm, InfFetchProgress *ret_progress);
 
-void inf_swarm_add_holder (InfSwarm *swarm, InfEndpoint *holder);
+void inf_swarm_add_seeder (InfSwarm *swarm, InfEndpoint *seeder);
 void inf_swarm_make_resumable (InfSwarm *swarm);

@@ -4,9 +4,9 @@
 
 #include <string.h>
 
-/* On the wire, all little-endian: kind 1, subject 8, incarnation 4, accuser 8, signature 64, age in
- * milliseconds 2. The age is nobody's signed word: it saves comparing clocks, and who makes it up
- * still lacks the other accusers. */
+/* The wire format is little-endian, with these sizes in bytes: kind 1, subject 8, incarnation 4,
+ * accuser 8, signature 64, age in milliseconds 2. Sending an age avoids comparing clocks. The
+ * age is not signed, but forging it gains little because a suspicion needs several accusers. */
 #define CONTEXT "infinity accusation"
 #define CLAIM_SIZE_BYTES (8 + 4 + 8)
 #define SIGNED_SIZE_BYTES (INF_GRID_ID_SIZE_BYTES + CLAIM_SIZE_BYTES)
@@ -34,11 +34,9 @@ write_signed_part (const InfAccusation *accusation, const InfGrid *grid, guint8 
 
 /**
  * inf_accusation_make:
- * @accuser: who accuses
- * @grid: the grid that both are members of
- * @subject: the hint of the peer that did not answer
- * @incarnation: the newest incarnation that is known of it
- * @ret_accusation: (out): the signed accusation
+ * @incarnation: the subject's highest known incarnation
+ *
+ * Creates a signed accusation against the peer whose hint is @subject.
  */
 void
 inf_accusation_make (const InfKeypair *accuser, const InfGrid *grid, guint64 subject,
@@ -57,10 +55,8 @@ inf_accusation_make (const InfKeypair *accuser, const InfGrid *grid, guint64 sub
 
 /**
  * inf_accusation_verify:
- * @accusation: an accusation, from anyone
- * @accuser: the key of the member that it names as the accuser
  *
- * Returns: whether that member signed it
+ * Checks that the untrusted @accusation was signed by @accuser.
  */
 gboolean
 inf_accusation_verify (const InfAccusation *accusation, const InfGrid *grid,
@@ -75,9 +71,9 @@ inf_accusation_verify (const InfAccusation *accusation, const InfGrid *grid,
 
 /**
  * inf_accusation_encode:
- * @age_us: how long ago it was made; whatever is above a minute counts as one
+ * @age_us: the time since the accusation was made, capped at about 65 seconds
  *
- * Returns: (transfer full): it as it travels, %INF_ACCUSATION_SIZE_BYTES long
+ * Returns: (transfer full): the wire form, %INF_ACCUSATION_SIZE_BYTES long
  */
 GBytes *
 inf_accusation_encode (const InfAccusation *accusation, gint64 age_us)
@@ -94,11 +90,8 @@ inf_accusation_encode (const InfAccusation *accusation, gint64 age_us)
 
 /**
  * inf_accusation_decode:
- * @bytes: an accusation, from anyone
- * @ret_accusation: (out): what it claims, not verified; left alone on failure
- * @ret_age_us: (out): how long ago it was made, as its bearer says; left alone on failure
  *
- * Returns: whether @bytes is an accusation
+ * Parses untrusted @bytes without verifying the signature. The outputs are unchanged on failure.
  */
 gboolean
 inf_accusation_decode (GBytes *bytes, InfAccusation *ret_accusation, gint64 *ret_age_us)

@@ -9,12 +9,12 @@
 
 /**
  * InfAccusation:
- * @subject: the hint of the peer that did not answer
- * @incarnation: the incarnation that it did not answer in
- * @accuser: the hint of the member whose own probe failed
- * @signature: the accuser's, over the three and the grid's id
+ * @subject: the hint of the peer that failed the probe
+ * @incarnation: the subject's incarnation at the time
+ * @accuser: the hint of the node whose probe failed
+ * @signature: the accuser's signature over the fields above and the grid ID
  *
- * One member's word that another does not answer. A plain value.
+ * A signed statement that a peer failed a probe. It corresponds to SWIM's Suspect message.
  */
 typedef struct
 {

@@ -18,7 +18,8 @@ parse_port (const char *text, guint16 *ret_port)
   return TRUE;
 }
 
-/* Splits "ip", "ip:port", "[ip6]", "[ip6]:port" or a bare "ip6"; @ret_port is NULL without one. */
+/* Splits "ip", "ip:port", "[ip6]", "[ip6]:port" or a bare "ip6" in place. @ret_port is set to
+ * NULL if there is no port. */
 static gboolean
 split (char *text, char **ret_ip, char **ret_port)
 {
@@ -44,7 +45,7 @@ split (char *text, char **ret_ip, char **ret_port)
   return TRUE;
 }
 
-/* Cuts "%eth0" or "%2" off @ip. */
+/* Removes a zone suffix such as "%eth0" or "%2" from @ip and converts it to an interface index. */
 static gboolean
 split_scope (char *ip, guint32 *ret_scope)
 {
@@ -70,12 +71,9 @@ is_ipv6_link_local (const guint8 ip[16])
 
 /**
  * inf_address_from_text:
- * @text: "192.0.2.1:7848", "[2001:db8::1]:7848", "[fe80::1%eth0]:7848", or any without a port; no
- *   host names, which would have to be looked up
- * @default_port: the port where @text has none
- * @ret_address: (out): the address; left alone on failure
+ * @text: "192.0.2.1:7848", "[2001:db8::1]:7848" or "[fe80::1%eth0]:7848"; the port is optional
  *
- * Returns: whether @text is an address
+ * Parses a numeric address. Host names are not resolved. @ret_address is unchanged on failure.
  */
 gboolean
 inf_address_from_text (const char *text, guint16 default_port, InfAddress *ret_address)
@@ -101,10 +99,8 @@ inf_address_from_text (const char *text, guint16 default_port, InfAddress *ret_a
 
 /**
  * inf_address_from_sockaddr:
- * @sockaddr: of any family
- * @ret_address: (out): the address; left alone on failure
  *
- * Returns: whether @sockaddr is IPv4 or IPv6
+ * Converts an IPv4 or IPv6 socket address. Returns %FALSE for other families.
  */
 gboolean
 inf_address_from_sockaddr (const struct sockaddr *sockaddr, InfAddress *ret_address)
@@ -129,7 +125,7 @@ inf_address_from_sockaddr (const struct sockaddr *sockaddr, InfAddress *ret_addr
   return FALSE;
 }
 
-/* Whether a peer may tell this node to send something there. */
+/* Returns whether @address is a unicast address that is safe to accept from a peer. */
 static gboolean
 is_unicast (const InfAddress *address)
 {
@@ -143,10 +139,9 @@ is_unicast (const InfAddress *address)
 
 /**
  * inf_address_from_bytes:
- * @data: (array length=size_bytes): what inf_address_to_bytes() wrote, from anyone
- * @ret_address: (out): the address; left alone on failure
  *
- * Returns: whether @data is an address that something can be sent to
+ * Parses the untrusted output of inf_address_to_bytes(). Fails, leaving @ret_address unchanged,
+ * unless it is a unicast address with a nonzero port.
  */
 gboolean
 inf_address_from_bytes (const guint8 *data, gsize size_bytes, InfAddress *ret_address)
@@ -169,13 +164,15 @@ inf_address_from_bytes (const guint8 *data, gsize size_bytes, InfAddress *ret_ad
   return TRUE;
 }
 
-/* Not an address that a datagram can have: a multicast one, port 0. */
+/* Link pseudo-addresses use a multicast prefix and port 0, so no real datagram can come from
+ * one. */
 static const guint8 link_prefix[8] = { 0xff, 0, 'l', 'i', 'n', 'k', 0, 0 };
 
 /**
  * inf_address_init_link:
- * @address: (out): stands for the link to a peer, where UDP does not get through
- * @hint: the peer's
+ *
+ * Initializes a pseudo-address that stands for the TCP link to the peer @hint. It is used when UDP
+ * is blocked.
  */
 void
 inf_address_init_link (InfAddress *address, guint64 hint)
@@ -217,9 +214,8 @@ inf_address_to_text (const InfAddress *address)
 
 /**
  * inf_address_to_sockaddr:
- * @ret_sockaddr: (out): the same, of the family that it is of
  *
- * Returns: the size of what was written
+ * Converts @address to a sockaddr_in or sockaddr_in6 and returns the size of the result.
  */
 socklen_t
 inf_address_to_sockaddr (const InfAddress *address, struct sockaddr_storage *ret_sockaddr)
@@ -243,10 +239,11 @@ inf_address_to_sockaddr (const InfAddress *address, struct sockaddr_storage *ret
 
 /**
  * inf_address_to_bytes:
- * @ret_data: (out): 6 bytes for IPv4, 18 for IPv6: the address and the port, in network order
  *
- * Returns: how many bytes were written; 0 for an IPv6 link-local address and for a link, which
- * nobody else can use
+ * Writes the IP address and port in network byte order.
+ *
+ * Returns: 6 for IPv4, 18 for IPv6, or 0 for IPv6 link-local addresses and link pseudo-addresses,
+ *   which are meaningless on other nodes
  */
 gsize
 inf_address_to_bytes (const InfAddress *address, guint8 ret_data[18])
@@ -284,7 +281,8 @@ inf_address_is_loopback (const InfAddress *address)
   return memcmp (address->ip, loopback6, sizeof loopback6) == 0;
 }
 
-/* 169.254.0.0/16 and fe80::/10: never routed, and there may be the same on each interface. */
+/* Matches 169.254.0.0/16 and fe80::/10, which are never routed and are unique only per
+ * interface. */
 gboolean
 inf_address_is_link_local (const InfAddress *address)
 {

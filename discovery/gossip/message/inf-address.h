@@ -5,11 +5,10 @@
 
 /**
  * InfAddress:
- * @ip: an IPv6 address in network order; IPv4 as ::ffff:a.b.c.d
- * @scope: the index of the interface where @ip is an IPv6 link-local address, else 0; means nothing
- *   on another machine
+ * @ip: an IPv6 address in network byte order; IPv4 is stored as ::ffff:a.b.c.d
+ * @scope: the local interface index if @ip is an IPv6 link-local address, otherwise 0
  *
- * Where a datagram goes or comes from. A plain value.
+ * An IP address and port.
  */
 typedef struct
 {

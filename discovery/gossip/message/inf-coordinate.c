@@ -1,28 +1,25 @@
-/* Network coordinates by Vivaldi with height (Dabek, Cox, Kaashoek, Morris: Vivaldi, a
- * decentralized network coordinate system, SIGCOMM 2004; the adaptive time-step of section 3.4 and
- * the height vectors of section 5.4). Every measured round-trip time moves a node a little towards
- * the other, or away from it, as if a spring of that length joined them. */
+/* Vivaldi network coordinates (Dabek, Cox, Kaashoek, Morris: "Vivaldi: A Decentralized Network
+ * Coordinate System", SIGCOMM 2004), with the adaptive timestep of section 3.4 and the height
+ * vectors of section 5.4. Each round-trip time sample acts as a spring of that rest length,
+ * which moves this node slightly toward or away from the peer. */
 #include "discovery/gossip/message/inf-coordinate.h"
 
 #include <math.h>
 
-#define STEP 0.25f         /* the paper's c_c */
-#define ERROR_WEIGHT 0.25f /* the paper's c_e */
+#define STEP 0.25f         /* c_c in the paper */
+#define ERROR_WEIGHT 0.25f /* c_e in the paper */
 #define MIN_HEIGHT_US 10.0f
 #define MIN_ERROR 0.02f
-/* Nobody is believed to be surer than this: who claims so wants to be followed. */
-#define MIN_BELIEVED_ERROR 0.1f
+/* A peer's reported error is raised to this minimum, so that a malicious peer cannot gain
+ * influence by claiming a tiny error. */
+#define MIN_PEER_ERROR 0.1f
 #define RESIDUAL_WEIGHT 0.05f
-#define MAX_USUAL_RESIDUALS 3.0f
-/* How strongly a coordinate far out is drawn back, so that all of them don't drift together. */
+#define MAX_FORCE_IN_RESIDUALS 3.0f
+/* Gravity pulls distant coordinates toward the origin, which keeps the whole system from
+ * drifting. */
 #define GRAVITY_RADIUS_US 1000000.0f
 #define ERROR_STEPS 255.0f
 
-/**
- * inf_coordinate_is_known:
- *
- * Returns: whether it says anything; one of zeros does not
- */
 gboolean
 inf_coordinate_is_known (const InfCoordinate *coordinate)
 {
@@ -37,10 +34,8 @@ plane_distance (const InfCoordinate *a, const InfCoordinate *b)
 
 /**
  * inf_coordinate_get_distance_us:
- * @a: a coordinate
- * @b: another node's
  *
- * Returns: the round-trip time between the two that is to be expected, 0 when one is unknown
+ * Returns the predicted round-trip time between two nodes, or 0 if either coordinate is unknown.
  */
 guint
 inf_coordinate_get_distance_us (const InfCoordinate *a, const InfCoordinate *b)
@@ -53,7 +48,7 @@ inf_coordinate_get_distance_us (const InfCoordinate *a, const InfCoordinate *b)
 /**
  * inf_coordinate_get_norm_us:
  *
- * Returns: its distance to the origin
+ * Returns the distance from the origin, including the height.
  */
 float
 inf_coordinate_get_norm_us (const InfCoordinate *coordinate)
@@ -63,11 +58,8 @@ inf_coordinate_get_norm_us (const InfCoordinate *coordinate)
 
 /**
  * inf_coordinate_get_shift_us:
- * @a: where a node was
- * @b: where it is
  *
- * Returns: by how much others' forecasts of the time to it are off at most that have the one
- *   instead of the other
+ * Returns the largest change in any predicted round-trip time when a node moves from @a to @b.
  */
 float
 inf_coordinate_get_shift_us (const InfCoordinate *a, const InfCoordinate *b)
@@ -78,7 +70,7 @@ inf_coordinate_get_shift_us (const InfCoordinate *a, const InfCoordinate *b)
 static float
 clamp (float value, float low, float high)
 {
-  /* Written so that what is not a number becomes @low. */
+  /* The comparison is ordered so that NaN becomes @low. */
   return value > low ? fminf (value, high) : low;
 }
 
@@ -105,8 +97,9 @@ read_signed_24 (const guint8 *data)
 
 /**
  * inf_coordinate_to_bytes:
- * @ret_data: (out): three times 24 bits of microseconds (x and y signed, height not), and the error
- *   in 255ths; whole numbers, so that nothing that is not a number can be sent
+ *
+ * Writes x, y (signed) and the height (unsigned) as 24-bit microseconds, then the error in 255ths.
+ * Using integers rules out NaN and infinity on the wire.
  */
 void
 inf_coordinate_to_bytes (const InfCoordinate *coordinate,
@@ -124,10 +117,9 @@ inf_coordinate_to_bytes (const InfCoordinate *coordinate,
 
 /**
  * inf_coordinate_from_bytes:
- * @data: (array length=size_bytes): what inf_coordinate_to_bytes() wrote, from anyone
- * @ret_coordinate: (out): the coordinate, which is known; left alone on failure
  *
- * Returns: whether @data is a coordinate that a node can have
+ * Parses the untrusted output of inf_coordinate_to_bytes(). Fails, leaving @ret_coordinate
+ * unchanged, if the coordinate is unknown or out of range.
  */
 gboolean
 inf_coordinate_from_bytes (const guint8 *data, gsize size_bytes, InfCoordinate *ret_coordinate)
@@ -148,30 +140,27 @@ inf_coordinate_from_bytes (const guint8 *data, gsize size_bytes, InfCoordinate *
   return TRUE;
 }
 
-/**
- * inf_vivaldi_init:
- * @vivaldi: (out): a node that has measured nothing yet
- */
 void
 inf_vivaldi_init (InfVivaldi *vivaldi)
 {
   *vivaldi = (InfVivaldi){ .own = { .height_us = MIN_HEIGHT_US, .error = 1 } };
 }
 
-/* How hard the spring pulls. A node that lies about its place, or holds back its answers, is far
- * off every forecast: it counts as no more than a few usual differences. */
+/* Limits the spring force to a few times the average residual. This bounds the influence of a
+ * peer that reports a false coordinate or delays its replies. */
 static float
 limited_force (InfVivaldi *vivaldi, float force)
 {
-  gboolean is_first = vivaldi->usual_residual_us == 0;
-  float limit = is_first ? INF_COORDINATE_MAX_US : MAX_USUAL_RESIDUALS * vivaldi->usual_residual_us;
+  gboolean is_first = vivaldi->mean_residual_us == 0;
+  float limit
+      = is_first ? INF_COORDINATE_MAX_US : MAX_FORCE_IN_RESIDUALS * vivaldi->mean_residual_us;
   float limited = clamp (force, -limit, limit);
 
   if (is_first)
-    vivaldi->usual_residual_us = fabsf (limited) + 1;
+    vivaldi->mean_residual_us = fabsf (limited) + 1;
   else
-    vivaldi->usual_residual_us
-        += RESIDUAL_WEIGHT * (fabsf (limited) + 1 - vivaldi->usual_residual_us);
+    vivaldi->mean_residual_us
+        += RESIDUAL_WEIGHT * (fabsf (limited) + 1 - vivaldi->mean_residual_us);
   return limited;
 }
 
@@ -200,7 +189,7 @@ move (InfCoordinate *own, const InfCoordinate *other, float step_us, guint32 ran
     }
   else
     {
-      /* Two nodes at one place part in any direction. */
+      /* Nodes at the same position move apart in a random direction. */
       float angle = (float)(random % 6283) / 1000;
       x = cosf (angle);
       y = sinf (angle);
@@ -214,13 +203,11 @@ move (InfCoordinate *own, const InfCoordinate *other, float step_us, guint32 ran
 
 /**
  * inf_vivaldi_update:
- * @vivaldi: this node
- * @other: where the other says it is; ignored when that is unknown
- * @rtt_us: the round-trip time just measured to it; ignored when it is 0 or above
- *   %INF_COORDINATE_MAX_US
- * @random: any number, for the direction in which nodes at one place part
+ * @other: the coordinate that the peer reported
+ * @random: a random number, used to separate nodes at the same position
  *
- * Takes a measurement into account.
+ * Updates this node's coordinate with one sample. The sample is ignored if @other is unknown, or if
+ * @rtt_us is 0 or above %INF_COORDINATE_MAX_US.
  */
 void
 inf_vivaldi_update (InfVivaldi *vivaldi, const InfCoordinate *other, guint rtt_us, guint32 random)
@@ -231,7 +218,7 @@ inf_vivaldi_update (InfVivaldi *vivaldi, const InfCoordinate *other, guint rtt_u
     return;
   float rtt = (float)rtt_us;
   float force = rtt - (plane_distance (own, other) + own->height_us + other->height_us);
-  float weight = own->error / (own->error + fmaxf (other->error, MIN_BELIEVED_ERROR));
+  float weight = own->error / (own->error + fmaxf (other->error, MIN_PEER_ERROR));
   float relative_error = fminf (fabsf (force) / rtt, 1);
 
   own->error

@@ -7,12 +7,13 @@
 
 /**
  * InfCoordinate:
- * @x_us: where a node is in a plane in which distances are round-trip times, in microseconds
- * @y_us: likewise
- * @height_us: how far it is above the plane: what its own link adds to every path
- * @error: how far it is wrong, relative, from 0 (excluded) to 1; 0 for a coordinate that is unknown
+ * @x_us: the position in a plane whose distances are round-trip times
+ * @y_us: see @x_us
+ * @height_us: the latency that the node's access link adds to every path
+ * @error: the relative error estimate in (0, 1], or 0 if the coordinate is unknown
  *
- * A place in the network: the round-trip time between two nodes that never met can be foretold.
+ * A Vivaldi network coordinate. It predicts the round-trip time between nodes that have never
+ * exchanged a datagram.
  */
 typedef struct
 {
@@ -24,15 +25,15 @@ typedef struct
 
 /**
  * InfVivaldi:
- * @own: where this node is
- * @usual_residual_us: by how much measurements and forecasts differ on average
+ * @own: this node's coordinate
+ * @mean_residual_us: the moving average of the difference between measured and predicted times
  *
- * Finds a node's own coordinate. Set up by inf_vivaldi_init(), owns nothing.
+ * The state of the Vivaldi algorithm. Initialize it with inf_vivaldi_init(); it needs no cleanup.
  */
 typedef struct
 {
   InfCoordinate own;
-  float usual_residual_us;
+  float mean_residual_us;
 } InfVivaldi;
 
 gboolean inf_coordinate_is_known (const InfCoordinate *coordinate);

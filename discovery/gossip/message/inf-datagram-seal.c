@@ -6,25 +6,27 @@
 #include <sodium.h>
 #include <string.h>
 
-/* A datagram:
+/* Datagram layout, with sizes in bytes:
  *
  *   session 8 | counter 8 | masked { type 1 | sender's hint 8 } | sealed payload | tag 16
  *
- * The mask is a stream under a key that the grid shares: an outsider sees no name and can't tell
- * the types apart. The payload is sealed (XChaCha20-Poly1305) under a key that only sender and
- * recipient can compute, X25519 of their identities, or, before they know each other, under the
- * grid's; then it ends with the sender's signature, since every member has that key.
+ * The mask is a key stream derived from the grid key, so outsiders cannot see the sender or the
+ * type. The payload is sealed with XChaCha20-Poly1305, normally under a pairwise key derived by
+ * X25519 from the two identities. Nodes that don't know each other yet use a first-contact key
+ * derived from the grid key. Every member has that key, so a first contact also ends with the
+ * sender's signature.
  *
- * A multicast is sealed under the grid's key too. It ends with a tag for each recipient, under the
- * key of that pair, and their number: an "authenticator" (Castro and Liskov 1999, 5.2), which is
- * far quicker to check than a signature.
+ * Multicasts use the first-contact key too. They end with one tag per recipient, computed with
+ * the pairwise key, and the number of tags. This "authenticator" (Castro and Liskov 1999,
+ * section 5.2) is much faster to verify than a signature.
  *
- * What is authenticated with a pairwise payload, but not sent, is the number of the recipient's
- * run. So whatever was sealed for an earlier run does not open, and nothing has to be remembered
- * over a crash for that; while a run lasts, a window for each sender tells what was seen.
+ * The associated data of a pairwise payload includes the recipient's session number, which is
+ * not transmitted. Datagrams sealed for an earlier session therefore fail to decrypt, and no
+ * replay state has to survive a crash. Within a session, a sliding window per sender detects
+ * replays.
  *
- * A nonce is session, counter and the sender's hint: a session is greater than every earlier one
- * of its sender, so no nonce is used twice under one key, and the two directions differ. */
+ * The nonce consists of the session, the counter and the sender's hint. Session numbers increase
+ * with every start, so a nonce is never reused with a key, and the two directions never collide. */
 #define HEADER_SIZE_BYTES 25
 #define STATEMENT_SIZE_BYTES (HEADER_SIZE_BYTES + 8)
 #define TYPE_PAIRWISE 1
@@ -46,9 +48,9 @@ typedef struct
   gboolean has_key;
   InfPublicKey public_key;
   guint8 key[KEY_SIZE_BYTES];
-  guint64 session; /* the newest run of it that is known of */
+  guint64 session; /* its newest known session */
   InfReplayWindow window;
-} Correspondent;
+} PeerState;
 
 struct _InfSealer
 {
@@ -60,13 +62,13 @@ struct _InfSealer
   guint8 x25519_secret[crypto_scalarmult_SCALARBYTES];
   guint8 mask_key[KEY_SIZE_BYTES];
   guint8 first_key[KEY_SIZE_BYTES];
-  GHashTable *correspondents; /* hint → Correspondent */
+  GHashTable *peers; /* hint → Correspondent */
 };
 
 static void
-correspondent_free (gpointer data)
+peer_free (gpointer data)
 {
-  sodium_memzero (data, sizeof (Correspondent));
+  sodium_memzero (data, sizeof (PeerState));
   g_free (data);
 }
 
@@ -79,10 +81,9 @@ derive (const InfGrid *grid, const char *purpose, guint8 ret_key[KEY_SIZE_BYTES]
 
 /**
  * inf_sealer_new:
- * @keypair: this node's key pair
- * @session: greater than in every earlier run of this node; its nonces depend on it
+ * @session: must be greater than in every earlier run of this node, or nonces will be reused
  *
- * Returns: (transfer full): a sealer that knows no correspondent yet
+ * Returns: (transfer full): a new sealer
  */
 InfSealer *
 inf_sealer_new (InfKeypair *keypair, InfGrid *grid, guint64 session)
@@ -97,8 +98,7 @@ inf_sealer_new (InfKeypair *keypair, InfGrid *grid, guint64 session)
                                         inf_keypair_get_secret_key (keypair));
   derive (grid, "infinity datagram mask", sealer->mask_key);
   derive (grid, "infinity first contact", sealer->first_key);
-  sealer->correspondents
-      = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, correspondent_free);
+  sealer->peers = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, peer_free);
   return sealer;
 }
 
@@ -109,29 +109,29 @@ inf_sealer_free (InfSealer *sealer)
     return;
   inf_keypair_unref (sealer->keypair);
   inf_grid_unref (sealer->grid);
-  g_hash_table_unref (sealer->correspondents);
+  g_hash_table_unref (sealer->peers);
   sodium_memzero (sealer, sizeof *sealer);
   g_free (sealer);
 }
 
-static Correspondent *
-get_correspondent (InfSealer *sealer, guint64 hint)
+static PeerState *
+get_peer (InfSealer *sealer, guint64 hint)
 {
-  Correspondent *correspondent = g_hash_table_lookup (sealer->correspondents, &hint);
+  PeerState *peer = g_hash_table_lookup (sealer->peers, &hint);
 
-  if (correspondent)
-    return correspondent;
-  correspondent = g_new0 (Correspondent, 1);
-  correspondent->hint = hint;
-  g_hash_table_insert (sealer->correspondents, &correspondent->hint, correspondent);
-  return correspondent;
+  if (peer)
+    return peer;
+  peer = g_new0 (PeerState, 1);
+  peer->hint = hint;
+  g_hash_table_insert (sealer->peers, &peer->hint, peer);
+  return peer;
 }
 
-/* The key that this node shares with the owner of @other, computed once: the shared secret and both
- * public keys in a fixed order, hashed under the grid's key. Fails for a key that is no curve point
- * of the large subgroup. */
+/* Computes and caches the pairwise key for @other: the X25519 shared secret and both public keys
+ * in a fixed order, hashed with the grid key. Fails if @other is not a point in the curve's
+ * prime-order subgroup. */
 static gboolean
-prepare_key (InfSealer *sealer, Correspondent *correspondent, const InfPublicKey *other)
+prepare_key (InfSealer *sealer, PeerState *peer, const InfPublicKey *other)
 {
   guint8 x25519_public[crypto_scalarmult_BYTES];
   struct
@@ -142,18 +142,18 @@ prepare_key (InfSealer *sealer, Correspondent *correspondent, const InfPublicKey
   const InfPublicKey *own = inf_keypair_get_public_key (sealer->keypair);
   gboolean own_is_first = memcmp (own, other, sizeof *own) < 0;
 
-  if (correspondent->has_key && memcmp (&correspondent->public_key, other, sizeof *other) == 0)
+  if (peer->has_key && memcmp (&peer->public_key, other, sizeof *other) == 0)
     return TRUE;
   if (crypto_sign_ed25519_pk_to_curve25519 (x25519_public, other->bytes) != 0
       || crypto_scalarmult (material.shared, sealer->x25519_secret, x25519_public) != 0)
     return FALSE;
   material.first = own_is_first ? *own : *other;
   material.second = own_is_first ? *other : *own;
-  crypto_generichash (correspondent->key, sizeof correspondent->key, (const guint8 *)&material,
-                      sizeof material, inf_grid_get_key (sealer->grid), INF_GRID_KEY_SIZE_BYTES);
+  crypto_generichash (peer->key, sizeof peer->key, (const guint8 *)&material, sizeof material,
+                      inf_grid_get_key (sealer->grid), INF_GRID_KEY_SIZE_BYTES);
   sodium_memzero (&material, sizeof material);
-  correspondent->public_key = *other;
-  correspondent->has_key = TRUE;
+  peer->public_key = *other;
+  peer->has_key = TRUE;
   return TRUE;
 }
 
@@ -180,7 +180,7 @@ make_nonce (const guint8 header[16], guint64 hint, guint8 ret_nonce[NONCE_SIZE_B
   put_u64 (ret_nonce + 16, hint);
 }
 
-/* Masks or unmasks type and hint; the same operation either way. */
+/* Masks or unmasks the type and hint. The operation is its own inverse. */
 static void
 apply_mask (const InfSealer *sealer, guint8 header[HEADER_SIZE_BYTES])
 {
@@ -191,10 +191,10 @@ apply_mask (const InfSealer *sealer, guint8 header[HEADER_SIZE_BYTES])
                                sealer->mask_key);
 }
 
-/* What the tag is for, besides the payload. */
+/* Builds the associated data, which the tag authenticates along with the payload. */
 static void
-make_statement (const guint8 header[HEADER_SIZE_BYTES], guint64 recipient_session,
-                guint8 ret_statement[STATEMENT_SIZE_BYTES])
+make_associated_data (const guint8 header[HEADER_SIZE_BYTES], guint64 recipient_session,
+                      guint8 ret_statement[STATEMENT_SIZE_BYTES])
 {
   memcpy (ret_statement, header, HEADER_SIZE_BYTES);
   put_u64 (ret_statement + HEADER_SIZE_BYTES, recipient_session);
@@ -202,15 +202,15 @@ make_statement (const guint8 header[HEADER_SIZE_BYTES], guint64 recipient_sessio
 
 /**
  * inf_sealer_learn_session:
- * @hint: a member
- * @session: a run of its process, as its record says; an older one than is known does not count
+ *
+ * Records the session number from a peer's record. Numbers lower than the known one are ignored.
  */
 void
 inf_sealer_learn_session (InfSealer *sealer, guint64 hint, guint64 session)
 {
-  Correspondent *correspondent = get_correspondent (sealer, hint);
+  PeerState *peer = get_peer (sealer, hint);
 
-  correspondent->session = MAX (correspondent->session, session);
+  peer->session = MAX (peer->session, session);
 }
 
 static void
@@ -233,7 +233,7 @@ seal (InfSealer *sealer, guint8 type, const guint8 *key, guint64 recipient_sessi
 
   write_header (sealer, type, counter, data);
   make_nonce (data, sealer->own_hint, nonce);
-  make_statement (data, recipient_session, statement);
+  make_associated_data (data, recipient_session, statement);
   crypto_aead_xchacha20poly1305_ietf_encrypt (data + HEADER_SIZE_BYTES, NULL, payload, payload_size,
                                               statement, sizeof statement, NULL, nonce, key);
   apply_mask (sealer, data);
@@ -242,11 +242,11 @@ seal (InfSealer *sealer, guint8 type, const guint8 *key, guint64 recipient_sessi
 
 /**
  * inf_sealer_seal:
- * @recipient: the key of a certified member
- * @payload: what is sent
  *
- * Returns: (transfer full) (nullable): the datagram, %INF_SEAL_OVERHEAD_BYTES longer than @payload;
- *   %NULL where @recipient can't be a key
+ * Seals @payload with the pairwise key for @recipient.
+ *
+ * Returns: (transfer full) (nullable): a datagram %INF_SEAL_OVERHEAD_BYTES longer than @payload, or
+ *   %NULL if @recipient is not a valid key
  */
 GBytes *
 inf_sealer_seal (InfSealer *sealer, const InfPublicKey *recipient, GBytes *payload)
@@ -256,24 +256,22 @@ inf_sealer_seal (InfSealer *sealer, const InfPublicKey *recipient, GBytes *paylo
   const guint8 *data = g_bytes_get_data (payload, &size);
 
   inf_peer_id_of_key (recipient, &id);
-  Correspondent *correspondent = get_correspondent (sealer, inf_peer_hint (&id));
-  if (!prepare_key (sealer, correspondent, recipient))
+  PeerState *peer = get_peer (sealer, inf_peer_hint (&id));
+  if (!prepare_key (sealer, peer, recipient))
     return NULL;
-  return seal (sealer, TYPE_PAIRWISE, correspondent->key, correspondent->session, ++sealer->counter,
-               data, size);
+  return seal (sealer, TYPE_PAIRWISE, peer->key, peer->session, ++sealer->counter, data, size);
 }
 
-/* Proves @payload of the datagram with the unmasked @header to one recipient. */
+/* Computes the tag that authenticates a multicast to one recipient. @header must be unmasked. */
 static void
-make_tag (const Correspondent *other, const guint8 header[HEADER_SIZE_BYTES],
-          guint64 recipient_session, const guint8 *payload, gsize payload_size,
-          guint8 ret_tag[TAG_SIZE_BYTES])
+make_tag (const PeerState *other, const guint8 header[HEADER_SIZE_BYTES], guint64 recipient_session,
+          const guint8 *payload, gsize payload_size, guint8 ret_tag[TAG_SIZE_BYTES])
 {
   g_autofree guint8 *statement = g_malloc (STATEMENT_SIZE_BYTES + payload_size);
   guint8 nonce[NONCE_SIZE_BYTES];
 
   make_nonce (header, get_u64 (header + 17), nonce);
-  make_statement (header, recipient_session, statement);
+  make_associated_data (header, recipient_session, statement);
   memcpy (statement + STATEMENT_SIZE_BYTES, payload, payload_size);
   crypto_aead_xchacha20poly1305_ietf_encrypt (ret_tag, NULL, NULL, 0, statement,
                                               STATEMENT_SIZE_BYTES + payload_size, NULL, nonce,
@@ -282,11 +280,13 @@ make_tag (const Correspondent *other, const guint8 header[HEADER_SIZE_BYTES],
 
 /**
  * inf_sealer_seal_multicast:
- * @recipients: (element-type InfPublicKey): of certified members
- * @payload: what is sent, not empty
+ * @recipients: (element-type InfPublicKey): the members that should accept the datagram
+ * @payload: must not be empty
  *
- * Returns: (transfer full) (nullable): a datagram that every member can read, and those alone take;
- *   %NULL where it would be longer than %INF_DATAGRAM_MAX_SIZE_BYTES
+ * Seals a datagram that every member can decrypt but only @recipients accept.
+ *
+ * Returns: (transfer full) (nullable): the datagram, or %NULL if it would exceed
+ *   %INF_DATAGRAM_MAX_SIZE_BYTES
  */
 GBytes *
 inf_sealer_seal_multicast (InfSealer *sealer, const GPtrArray *recipients, GBytes *payload)
@@ -304,7 +304,7 @@ inf_sealer_seal_multicast (InfSealer *sealer, const GPtrArray *recipients, GByte
       InfPeerId id;
 
       inf_peer_id_of_key (recipients->pdata[i], &id);
-      Correspondent *other = get_correspondent (sealer, inf_peer_hint (&id));
+      PeerState *other = get_peer (sealer, inf_peer_hint (&id));
       if (prepare_key (sealer, other, recipients->pdata[i]))
         make_tag (other, header, other->session, plain, size, plain + size + i * TAG_SIZE_BYTES);
     }
@@ -312,10 +312,11 @@ inf_sealer_seal_multicast (InfSealer *sealer, const GPtrArray *recipients, GByte
   return seal (sealer, TYPE_MULTICAST, sealer->first_key, 0, sealer->counter, plain, end + 1);
 }
 
-/* Whether one of the tags at the end of @plain is for this node; takes them off @size. */
+/* Returns whether one of the tags at the end of @plain is valid for this node, and subtracts the
+ * tags from @size. */
 static gboolean
-take_tags (InfSealer *sealer, const guint8 header[HEADER_SIZE_BYTES], const guint8 *plain,
-           gsize *size)
+check_tags (InfSealer *sealer, const guint8 header[HEADER_SIZE_BYTES], const guint8 *plain,
+            gsize *size)
 {
   guint n_tags = *size > 0 ? plain[*size - 1] : 0;
   guint8 tag[TAG_SIZE_BYTES];
@@ -323,15 +324,14 @@ take_tags (InfSealer *sealer, const guint8 header[HEADER_SIZE_BYTES], const guin
   if (*size <= n_tags * TAG_SIZE_BYTES)
     return FALSE;
   *size -= n_tags * TAG_SIZE_BYTES + 1;
-  make_tag (get_correspondent (sealer, get_u64 (header + 17)), header, sealer->session, plain,
-            *size, tag);
+  make_tag (get_peer (sealer, get_u64 (header + 17)), header, sealer->session, plain, *size, tag);
   for (guint i = 0; i < n_tags; i++)
     if (crypto_verify_16 (tag, plain + *size + i * TAG_SIZE_BYTES) == 0)
       return TRUE;
   return FALSE;
 }
 
-/* What a first contact's signature is for: this payload in this datagram and no other. */
+/* Builds the signed data of a first contact. It binds the payload to one session and counter. */
 static GByteArray *
 first_contact_statement (guint64 session, guint64 counter, GBytes *payload)
 {
@@ -348,10 +348,11 @@ first_contact_statement (guint64 session, guint64 counter, GBytes *payload)
 
 /**
  * inf_sealer_seal_first:
- * @payload: what is sent: the sender's certificate must be in it
+ * @payload: must contain the sender's certificate
  *
- * Returns: (transfer full): a datagram that every member can open,
- *   %INF_SEAL_FIRST_OVERHEAD_BYTES longer than @payload
+ * Seals and signs a first contact, which every member can open.
+ *
+ * Returns: (transfer full): a datagram %INF_SEAL_FIRST_OVERHEAD_BYTES longer than @payload
  */
 GBytes *
 inf_sealer_seal_first (InfSealer *sealer, GBytes *payload)
@@ -369,7 +370,7 @@ inf_sealer_seal_first (InfSealer *sealer, GBytes *payload)
                signed_payload->len);
 }
 
-/* The key that a datagram with this unmasked header should open under, or NULL. */
+/* Returns the decryption key for a datagram of this type and sender, or NULL if there is none. */
 static const guint8 *
 key_for (InfSealer *sealer, guint8 type, guint64 hint, InfSealerLookupFunc lookup, gpointer data)
 {
@@ -380,32 +381,32 @@ key_for (InfSealer *sealer, guint8 type, guint64 hint, InfSealerLookupFunc looku
   const InfPublicKey *sender = lookup (hint, data);
   if (!sender)
     return NULL;
-  Correspondent *correspondent = get_correspondent (sealer, hint);
-  if (!prepare_key (sealer, correspondent, sender))
+  PeerState *peer = get_peer (sealer, hint);
+  if (!prepare_key (sealer, peer, sender))
     return NULL;
-  return type == TYPE_MULTICAST ? sealer->first_key : correspondent->key;
+  return type == TYPE_MULTICAST ? sealer->first_key : peer->key;
 }
 
-/* @opened is @correspondent's; FALSE if it was seen before. */
+/* Records @opened in the sender's replay window. Returns FALSE for a replay. */
 static gboolean
-accept_if_fresh (Correspondent *correspondent, const InfOpened *opened)
+accept_if_fresh (PeerState *peer, const InfOpened *opened)
 {
-  if (!inf_replay_window_take (&correspondent->window, opened->session, opened->counter))
+  if (!inf_replay_window_accept (&peer->window, opened->session, opened->counter))
     return FALSE;
-  correspondent->session = MAX (correspondent->session, opened->session);
+  peer->session = MAX (peer->session, opened->session);
   return TRUE;
 }
 
 /**
  * inf_sealer_open:
- * @data: (array length=size_bytes): a datagram, from anyone
- * @lookup: finds the keys of certified members
- * @lookup_data: for @lookup
- * @ret_opened: (out): what it says; left alone on failure
+ * @data: (array length=size_bytes): an untrusted datagram
+ * @lookup: finds the public key of a member
+ * @ret_opened: (out): unchanged on failure
  *
- * Outsiders' datagrams cost a few bytes of key stream, then at most one failed authentication.
+ * Decrypts a datagram. Rejecting an outsider's datagram costs a few bytes of key stream and at most
+ * one failed authentication.
  *
- * Returns: whether the datagram is from a member and new; nothing else deserves an answer
+ * Returns: %FALSE if the datagram is forged or replayed; the caller must not reply in that case
  */
 gboolean
 inf_sealer_open (InfSealer *sealer, const guint8 *data, gsize size_bytes,
@@ -428,7 +429,7 @@ inf_sealer_open (InfSealer *sealer, const guint8 *data, gsize size_bytes,
   gsize payload_size = size_bytes - HEADER_SIZE_BYTES - TAG_SIZE_BYTES;
   g_autofree guint8 *payload = g_malloc (payload_size + 1);
   make_nonce (header, hint, nonce);
-  make_statement (header, type == TYPE_PAIRWISE ? sealer->session : 0, statement);
+  make_associated_data (header, type == TYPE_PAIRWISE ? sealer->session : 0, statement);
   if (crypto_aead_xchacha20poly1305_ietf_decrypt (payload, NULL, NULL, data + HEADER_SIZE_BYTES,
                                                   size_bytes - HEADER_SIZE_BYTES, statement,
                                                   sizeof statement, nonce, key)
@@ -442,7 +443,7 @@ inf_sealer_open (InfSealer *sealer, const guint8 *data, gsize size_bytes,
     .is_first_contact = type == TYPE_FIRST_CONTACT,
     .is_multicast = type == TYPE_MULTICAST,
   };
-  if (opened.is_multicast && !take_tags (sealer, header, payload, &payload_size))
+  if (opened.is_multicast && !check_tags (sealer, header, payload, &payload_size))
     return FALSE;
   if (opened.is_first_contact)
     {
@@ -451,7 +452,7 @@ inf_sealer_open (InfSealer *sealer, const guint8 *data, gsize size_bytes,
       payload_size -= sizeof opened.signature;
       memcpy (opened.signature, payload + payload_size, sizeof opened.signature);
     }
-  else if (!accept_if_fresh (get_correspondent (sealer, hint), &opened))
+  else if (!accept_if_fresh (get_peer (sealer, hint), &opened))
     return FALSE;
   opened.payload = g_bytes_new_take (g_steal_pointer (&payload), payload_size);
   *ret_opened = opened;
@@ -460,10 +461,9 @@ inf_sealer_open (InfSealer *sealer, const guint8 *data, gsize size_bytes,
 
 /**
  * inf_sealer_is_from:
- * @data: (array length=size_bytes): a datagram, from anyone
- * @hint: a member
  *
- * Returns: whether it claims to be from @hint; nothing of it is proved yet
+ * Returns whether the header of the datagram names @hint as its sender. This does not authenticate
+ * the datagram.
  */
 gboolean
 inf_sealer_is_from (const InfSealer *sealer, const guint8 *data, gsize size_bytes, guint64 hint)
@@ -479,28 +479,27 @@ inf_sealer_is_from (const InfSealer *sealer, const guint8 *data, gsize size_byte
 
 /**
  * inf_sealer_is_new:
- * @opened: a first contact, of which nothing is proved yet
  *
- * Returns: whether inf_sealer_accept_first() could still take it: it was not seen before
+ * Returns whether the unverified first contact @opened passes the replay check. The replay window
+ * is not updated.
  */
 gboolean
 inf_sealer_is_new (const InfSealer *sealer, const InfOpened *opened)
 {
-  const Correspondent *correspondent
-      = g_hash_table_lookup (sealer->correspondents, &opened->sender_hint);
+  const PeerState *peer = g_hash_table_lookup (sealer->peers, &opened->sender_hint);
   InfReplayWindow window = { 0 };
 
-  if (correspondent)
-    window = correspondent->window;
-  return inf_replay_window_take (&window, opened->session, opened->counter);
+  if (peer)
+    window = peer->window;
+  return inf_replay_window_accept (&window, opened->session, opened->counter);
 }
 
 /**
  * inf_sealer_accept_first:
- * @opened: a first contact
- * @sender: the key in the certificate that came with it, which the caller has verified
+ * @sender: the key from the certificate in the payload, which the caller has verified
  *
- * Returns: whether @sender sent @opened, and it was not seen before
+ * Verifies the signature of the first contact @opened and records it in the replay window. Returns
+ * %FALSE if it is forged or replayed.
  */
 gboolean
 inf_sealer_accept_first (InfSealer *sealer, const InfOpened *opened, const InfPublicKey *sender)
@@ -515,7 +514,7 @@ inf_sealer_accept_first (InfSealer *sealer, const InfOpened *opened, const InfPu
   if (!inf_public_key_verify (sender, FIRST_CONTEXT, statement->data, statement->len,
                               opened->signature, sizeof opened->signature))
     return FALSE;
-  return accept_if_fresh (get_correspondent (sealer, opened->sender_hint), opened);
+  return accept_if_fresh (get_peer (sealer, opened->sender_hint), opened);
 }
 
 void
@@ -527,8 +526,9 @@ inf_opened_clear (InfOpened *opened)
 /**
  * inf_sealer_windows_to_variant:
  *
- * Returns: (transfer floating): "a(ttt)": how far each correspondent has counted, to be kept over a
- *   restart so that what was sent before it can't be sent again after
+ * Serializes the replay windows, so that they can be restored after a restart.
+ *
+ * Returns: (transfer floating): an "a(ttt)" of hint, session and highest counter
  */
 GVariant *
 inf_sealer_windows_to_variant (InfSealer *sealer)
@@ -538,21 +538,21 @@ inf_sealer_windows_to_variant (InfSealer *sealer)
   gpointer value;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(ttt)"));
-  g_hash_table_iter_init (&iter, sealer->correspondents);
+  g_hash_table_iter_init (&iter, sealer->peers);
   while (g_hash_table_iter_next (&iter, NULL, &value))
     {
-      const Correspondent *correspondent = value;
-      if (correspondent->window.session != 0)
-        g_variant_builder_add (&builder, "(ttt)", correspondent->hint,
-                               correspondent->window.session, correspondent->window.highest);
+      const PeerState *peer = value;
+      if (peer->window.session != 0)
+        g_variant_builder_add (&builder, "(ttt)", peer->hint, peer->window.session,
+                               peer->window.highest);
     }
   return g_variant_builder_end (&builder);
 }
 
 /**
  * inf_sealer_windows_from_variant:
- * @sealer: a fresh sealer
- * @value: of type "a(ttt)", from this node's disk
+ *
+ * Restores the output of inf_sealer_windows_to_variant() into a new sealer.
  */
 void
 inf_sealer_windows_from_variant (InfSealer *sealer, GVariant *value)
@@ -561,8 +561,9 @@ inf_sealer_windows_from_variant (InfSealer *sealer, GVariant *value)
     {
       guint64 hint, session, highest;
       g_variant_get_child (value, i, "(ttt)", &hint, &session, &highest);
-      /* Everything up to the highest counts as seen: what was still under way then is lost. */
-      get_correspondent (sealer, hint)->window
+      /* Treat all counters up to the highest as seen. This drops datagrams that were still in
+       * flight. */
+      get_peer (sealer, hint)->window
           = (InfReplayWindow){ .session = session, .highest = highest, .seen = G_MAXUINT64 };
       inf_sealer_learn_session (sealer, hint, session);
     }

@@ -11,21 +11,21 @@
 /**
  * InfSealer:
  *
- * Encrypts and authenticates datagrams between certified members, and refuses the ones that were
- * seen before. Pure: no socket, clock or random source.
+ * Encrypts and authenticates datagrams between members, and rejects replays. It uses no socket,
+ * clock or random number generator.
  */
 typedef struct _InfSealer InfSealer;
 
 /**
  * InfOpened:
- * @sender_hint: who says to have sent it; proved unless @is_first_contact
- * @session: the sender's run
- * @counter: the datagram's number in it
- * @is_first_contact: sealed with the grid's key: inf_sealer_accept_first() must follow
- * @is_multicast: sealed for several, this node among them
- * @payload: (transfer full): what was sent
+ * @sender_hint: the sender; authenticated unless @is_first_contact is set
+ * @session: the sender's session number
+ * @counter: the datagram's sequence number within the session
+ * @is_first_contact: sealed with the grid key; the caller must call inf_sealer_accept_first()
+ * @is_multicast: addressed to several nodes, including this one
+ * @payload: (transfer full): the plaintext
  *
- * An opened datagram; inf_opened_clear() frees what it holds.
+ * A decrypted datagram. Free its contents with inf_opened_clear().
  */
 typedef struct
 {
@@ -40,9 +40,8 @@ typedef struct
 
 /**
  * InfSealerLookupFunc:
- * @hint: the beginning of a peer's id
  *
- * Returns: (nullable): the key of the certified member that @hint names
+ * Returns: (nullable): the public key of the member identified by @hint
  */
 typedef const InfPublicKey *(*InfSealerLookupFunc) (guint64 hint, gpointer data);
 

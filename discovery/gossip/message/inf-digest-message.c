@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-/* Decoders give nothing away about why they refuse: what does not decode is dropped, and its sender
- * is a member with a fault. Numbers in the packed lists are little-endian and without padding. */
+/* The decoders report no errors, because malformed messages are simply dropped. Numbers in the
+ * packed lists are little-endian and unpadded. */
 #define BUCKETS_TYPE G_VARIANT_TYPE ("(tyay)") /* revocations, bits, hashes of 4 bytes */
 #define DIGEST_TYPE G_VARIANT_TYPE ("(yayay)") /* bits, buckets, entries */
 
@@ -31,10 +31,8 @@ inf_buckets_encode (const InfBuckets *buckets)
 
 /**
  * inf_buckets_decode:
- * @bytes: from any member
- * @ret_buckets: (out): what they say; left alone on failure
  *
- * Returns: whether @bytes are a message of buckets, as many as it says
+ * Parses an untrusted buckets message. @ret_buckets is unchanged on failure.
  */
 gboolean
 inf_buckets_decode (GBytes *bytes, InfBuckets *ret_buckets)
@@ -58,11 +56,6 @@ inf_buckets_decode (GBytes *bytes, InfBuckets *ret_buckets)
   return TRUE;
 }
 
-/**
- * inf_digest_init:
- * @digest: (out caller-allocates): without entries
- * @n_bits: as in #InfDigest
- */
 void
 inf_digest_init (InfDigest *digest, guint n_bits)
 {
@@ -80,7 +73,7 @@ inf_digest_clear (InfDigest *digest)
 /**
  * inf_digest_count_bytes:
  *
- * Returns: how much of %INF_DIGEST_ROOM_BYTES it takes
+ * Returns how much of %INF_DIGEST_CAPACITY_BYTES the digest uses.
  */
 gsize
 inf_digest_count_bytes (const InfDigest *digest)
@@ -110,9 +103,9 @@ entries_to_variant (const InfDigest *digest)
 
 /**
  * inf_digest_encode:
- * @digest: a digest that takes no more than %INF_DIGEST_ROOM_BYTES
+ * @digest: must fit in %INF_DIGEST_CAPACITY_BYTES
  *
- * Returns: (transfer full): it as it travels
+ * Returns: (transfer full): the wire form
  */
 GBytes *
 inf_digest_encode (const InfDigest *digest)
@@ -134,7 +127,7 @@ read_covered (GVariant *body, InfDigest *digest)
     return FALSE;
   for (gsize i = 0; i < size; i++)
     {
-      /* Ascending, so that none is there twice. */
+      /* Requiring ascending order rules out duplicates. */
       if (data[i] >= 1u << digest->n_bits || (i > 0 && data[i] <= data[i - 1]))
         return FALSE;
       digest->covered[i] = data[i];
@@ -171,10 +164,8 @@ read_entries (GVariant *body, InfDigest *digest)
 
 /**
  * inf_digest_decode:
- * @bytes: a digest, from any member
- * @ret_digest: (out): what it says; left alone on failure
  *
- * Returns: whether @bytes is a digest
+ * Parses an untrusted digest message. @ret_digest is unchanged on failure.
  */
 gboolean
 inf_digest_decode (GBytes *bytes, InfDigest *ret_digest)

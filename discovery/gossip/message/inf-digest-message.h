@@ -8,18 +8,18 @@
 #define INF_BUCKETS_MAX_BITS 8
 #define INF_BUCKETS_MAX (1 << INF_BUCKETS_MAX_BITS)
 
-/* What a digest has room for, counted with the sizes below. */
-#define INF_DIGEST_ROOM_BYTES 1060
+/* The space for bucket numbers and entries in one digest. */
+#define INF_DIGEST_CAPACITY_BYTES 1060
 #define INF_DIGEST_ENTRY_SIZE_BYTES 17
 
 /**
  * InfBuckets:
- * @revocations_version: which list of revocations the sender has
- * @n_bits: by how many of the first bits of their hints peers are divided; at most
- *   %INF_BUCKETS_MAX_BITS
- * @hashes: for each bucket, a digest of what the sender knows of its peers; (1 << n_bits) of them
+ * @revocations_version: the version of the sender's revocation list
+ * @n_bits: the number of leading hint bits that select a bucket, at most %INF_BUCKETS_MAX_BITS
+ * @hashes: a hash of the peers in each of the (1 << n_bits) buckets
  *
- * Where two nodes differ, in little more than a kilobyte however large the grid.
+ * The first message of an anti-entropy exchange. It locates the differences between two rosters in
+ * about a kilobyte, whatever the size of the grid.
  */
 typedef struct
 {
@@ -33,10 +33,8 @@ gboolean inf_buckets_decode (GBytes *bytes, InfBuckets *ret_buckets);
 
 /**
  * InfDigestEntry:
- * @hint: a peer
- * @incarnation: of its newest known record
- * @sequence: likewise
- * @state: how it is
+ *
+ * The state of one peer and the version (@incarnation, @sequence) of its newest known record.
  */
 typedef struct
 {
@@ -48,11 +46,10 @@ typedef struct
 
 /**
  * InfDigest:
- * @n_bits: as in #InfBuckets
- * @n_covered: how many buckets are told of in full
- * @covered: (array length=n_covered): which; what is in one of them and in no entry is unknown to
- *   the sender
- * @entries: (element-type InfDigestEntry): what the sender knows
+ * @n_bits: see #InfBuckets
+ * @covered: (array length=n_covered): the buckets that are listed completely; a peer that falls in
+ *   one of them but has no entry is unknown to the sender
+ * @entries: (element-type InfDigestEntry): the peers that the sender knows
  */
 typedef struct
 {

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* The wire kinds of this folder (20 to 49 are its share). */
+/* Message kinds 20 to 49 are reserved for gossip. */
 enum
 {
   INF_KIND_RECORD = 20,
@@ -13,32 +13,33 @@ enum
   INF_KIND_DIGEST = 23,
   INF_KIND_WANT = 24,
   INF_KIND_INTRODUCTION = 25,
-  INF_KIND_REVOCATIONS_NEWS = 26,
+  INF_KIND_REVOCATIONS_UPDATE = 26,
   INF_KIND_BUCKETS = 28,
-  /* Not gossip's own, only carried as its datagrams are: discovery/registry has them. */
+  /* These belong to discovery/registry. Gossip only transports them. */
   INF_KIND_SEARCH = 30,
-  INF_KIND_FINDINGS = 31,
+  INF_KIND_SEARCH_RESPONSE = 31,
   INF_KIND_GOSSIP_FILE = 40,
 };
 
-/* The first byte of a piece of news about liveness; what begins otherwise is a later version's. */
+/* The first byte of a liveness item. Other values are reserved for future versions and ignored. */
 enum
 {
   INF_LIVENESS_ACCUSATION = 1,
   INF_LIVENESS_HEARTBEAT = 2,
 };
 
-/* A datagram never exceeds this: it passes IPv6's smallest MTU with a tunnel's header to spare. */
+/* The datagram size limit. It fits the minimum IPv6 MTU with space for a tunnel header. */
 #define INF_DATAGRAM_MAX_SIZE_BYTES 1200
 
-/* What goes over a link instead may be longer. */
+/* The size limit for a datagram that is sent over a link instead of UDP. */
 #define INF_CARRIED_MAX_SIZE_BYTES (256u << 10)
 
-/* What fits one, sealed as a first contact. */
+/* The largest payload that fits in a datagram when sealed as a first contact. */
 #define INF_PAYLOAD_MAX_SIZE_BYTES 1095
 
-/* Messages name peers by the first eight bytes of their ids. Two members with one hint would need
- * 2^64 tries to make, and would only make each other unreachable: keys are checked in full. */
+/* Returns the hint of a peer: the first eight bytes of its ID, which identify it in messages.
+ * Matching a member's hint takes 2^64 attempts and only makes the two unreachable, because keys
+ * are compared in full. */
 static inline guint64
 inf_peer_hint (const InfPeerId *id)
 {

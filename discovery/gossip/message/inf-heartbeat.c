@@ -4,7 +4,8 @@
 
 #include <string.h>
 
-/* On the wire, all little-endian: kind 1, subject 8, incarnation 4, signature 64. */
+/* The wire format is little-endian, with these sizes in bytes: kind 1, subject 8, incarnation 4,
+ * signature 64. */
 #define CONTEXT "infinity pulse"
 #define CLAIM_SIZE_BYTES (8 + 4)
 #define SIGNED_SIZE_BYTES (INF_GRID_ID_SIZE_BYTES + CLAIM_SIZE_BYTES)
@@ -30,9 +31,8 @@ write_signed_part (const InfHeartbeat *heartbeat, const InfGrid *grid, guint8 *d
 
 /**
  * inf_heartbeat_make:
- * @subject: who lives
- * @grid: the grid that it is a member of
- * @ret_heartbeat: (out): the signed heartbeat
+ *
+ * Creates a heartbeat signed by @subject.
  */
 void
 inf_heartbeat_make (const InfKeypair *subject, const InfGrid *grid, guint32 incarnation,
@@ -50,10 +50,8 @@ inf_heartbeat_make (const InfKeypair *subject, const InfGrid *grid, guint32 inca
 
 /**
  * inf_heartbeat_verify:
- * @heartbeat: a heartbeat, from anyone
- * @subject: the key of the member that it names
  *
- * Returns: whether that member signed it
+ * Checks that the untrusted @heartbeat was signed by @subject.
  */
 gboolean
 inf_heartbeat_verify (const InfHeartbeat *heartbeat, const InfGrid *grid,
@@ -69,7 +67,7 @@ inf_heartbeat_verify (const InfHeartbeat *heartbeat, const InfGrid *grid,
 /**
  * inf_heartbeat_encode:
  *
- * Returns: (transfer full): it as it travels, %INF_HEARTBEAT_SIZE_BYTES long
+ * Returns: (transfer full): the wire form, %INF_HEARTBEAT_SIZE_BYTES long
  */
 GBytes *
 inf_heartbeat_encode (const InfHeartbeat *heartbeat)
@@ -84,10 +82,8 @@ inf_heartbeat_encode (const InfHeartbeat *heartbeat)
 
 /**
  * inf_heartbeat_decode:
- * @bytes: a heartbeat, from anyone
- * @ret_heartbeat: (out): what it claims, not verified; left alone on failure
  *
- * Returns: whether @bytes is a heartbeat
+ * Parses untrusted @bytes without verifying the signature. @ret_heartbeat is unchanged on failure.
  */
 gboolean
 inf_heartbeat_decode (GBytes *bytes, InfHeartbeat *ret_heartbeat)

@@ -9,12 +9,12 @@
 
 /**
  * InfHeartbeat:
- * @subject: the hint of the peer that says that it lives
- * @incarnation: its incarnation; accusations of lower ones are void
- * @signature: the subject's, over the two and the grid's id
+ * @subject: the hint of the peer that signed the heartbeat
+ * @incarnation: its new incarnation, which overrides accusations against lower ones
+ * @signature: the subject's signature over the fields above and the grid ID
  *
- * A peer's word that it lives: the answer to accusations, much shorter than its record. A plain
- * value.
+ * A signed refutation of a suspicion. It corresponds to SWIM's Alive message and is much shorter
+ * than a record.
  */
 typedef struct
 {

@@ -25,10 +25,9 @@ inf_hello_encode (const InfHello *hello)
 
 /**
  * inf_hello_decode:
- * @bytes: a hello, from anyone who has the grid's key
- * @ret_hello: (out): what it says; left alone on failure
  *
- * Returns: whether @bytes is a hello; certificate and record are still to be checked
+ * Parses an untrusted hello. The caller must still verify the certificate and the record.
+ * @ret_hello is unchanged on failure.
  */
 gboolean
 inf_hello_decode (GBytes *bytes, InfHello *ret_hello)
@@ -40,7 +39,7 @@ inf_hello_decode (GBytes *bytes, InfHello *ret_hello)
 
   guint8 type;
   g_variant_get_child (body, 2, "y", &type);
-  if (type > INF_HELLO_ASK)
+  if (type > INF_HELLO_REQUEST)
     return FALSE;
   g_variant_get_child (body, 0, "t", &ret_hello->summary);
   g_variant_get_child (body, 1, "t", &ret_hello->recipient_session);

@@ -4,25 +4,24 @@
 
 /**
  * InfHelloType:
- * @INF_HELLO_ANSWER: answers a hello; never answered itself
- * @INF_HELLO_IF_NEEDED: answer where the summaries differ
- * @INF_HELLO_ASK: answer in any case
+ * @INF_HELLO_REPLY: a reply to a hello; it gets no reply itself
+ * @INF_HELLO_IF_NEEDED: requests a reply if the summaries differ
+ * @INF_HELLO_REQUEST: always requests a reply
  */
 typedef enum
 {
-  INF_HELLO_ANSWER = 0,
+  INF_HELLO_REPLY = 0,
   INF_HELLO_IF_NEEDED = 1,
-  INF_HELLO_ASK = 2,
+  INF_HELLO_REQUEST = 2,
 } InfHelloType;
 
 /**
  * InfHello:
- * @type: whether it is answered
- * @summary: as in #InfProbe; where it equals the receiver's, the two know each other already
- * @recipient_session: the run of the recipient's process that it is for, 0 where the sender does
- * not know who will read it. It shows that this is no old hello, sent again.
- * @certificate: the sender's
- * @record: the sender's
+ * @summary: the sender's roster summary, as in #InfProbe
+ * @recipient_session: the recipient's current session, or 0 if unknown; a match proves that the
+ *   hello is not a replay from an earlier session
+ * @certificate: the sender's certificate
+ * @record: the sender's record
  */
 typedef struct
 {

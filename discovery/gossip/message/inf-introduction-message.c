@@ -2,16 +2,15 @@
 
 #include "common/inf-wire.h"
 
-/* Decoders give nothing away about why they refuse: what does not decode is dropped, and its sender
- * is a member with a fault. */
+/* The decoders report no errors, because malformed messages are simply dropped. */
 #define WANT_TYPE G_VARIANT_TYPE ("(atat)")
 #define INTRODUCTIONS_TYPE G_VARIANT_TYPE ("(a(ayayay))") /* certificate, record, address */
-#define REVOCATIONS_NEWS_TYPE G_VARIANT_TYPE ("(ay)")
+#define REVOCATIONS_UPDATE_TYPE G_VARIANT_TYPE ("(ay)")
 
-/* An empty certificate and the smallest record there can be. */
+/* The size of an introduction with no certificate and the smallest possible record. */
 #define MIN_INTRODUCTION_SIZE_BYTES 150
 
-/* Over a link; far more than a founder ever revokes. */
+/* Long lists are sent over a link. The limit is far above any realistic list. */
 #define REVOCATIONS_MAX_SIZE_BYTES (1u << 20)
 
 static GVariant *
@@ -28,10 +27,6 @@ child_bytes (GVariant *parent, gsize index)
   return inf_wire_bytes_from_variant (child);
 }
 
-/**
- * inf_want_init:
- * @want: (out caller-allocates): for nothing yet
- */
 void
 inf_want_init (InfWant *want)
 {
@@ -55,9 +50,9 @@ hints_to_variant (GArray *hints)
 
 /**
  * inf_want_encode:
- * @want: at most %INF_WANT_MAX in all
+ * @want: must hold at most %INF_WANT_MAX hints in total
  *
- * Returns: (transfer full): it as it travels
+ * Returns: (transfer full): the wire form
  */
 GBytes *
 inf_want_encode (const InfWant *want)
@@ -80,10 +75,9 @@ read_hints (GVariant *body, gsize index, GArray *hints)
 
 /**
  * inf_want_decode:
- * @bytes: a wish, from any member
- * @ret_want: (out): what the sender wants; left alone on failure
  *
- * Returns: whether @bytes is a wish for no more than %INF_WANT_MAX
+ * Parses an untrusted want message of at most %INF_WANT_MAX hints. @ret_want is unchanged on
+ * failure.
  */
 gboolean
 inf_want_decode (GBytes *bytes, InfWant *ret_want)
@@ -106,7 +100,7 @@ inf_want_decode (GBytes *bytes, InfWant *ret_want)
 /**
  * inf_introduction_count_bytes:
  *
- * Returns: how much of a message it takes at most
+ * Returns an upper bound on the encoded size of @introduction.
  */
 gsize
 inf_introduction_count_bytes (const InfIntroduction *introduction)
@@ -129,10 +123,9 @@ introduction_to_variant (const InfIntroduction *introduction)
 
 /**
  * inf_introductions_encode:
- * @introductions: (array length=n_introductions): as many as fit
- * @n_introductions: how many
+ * @introductions: (array length=n_introductions): must fit in one datagram
  *
- * Returns: (transfer full): them as they travel
+ * Returns: (transfer full): the wire form
  */
 GBytes *
 inf_introductions_encode (const InfIntroduction *introductions, guint n_introductions)
@@ -170,9 +163,9 @@ read_introduction (GVariant *child, InfIntroduction *introduction)
 
 /**
  * inf_introductions_decode:
- * @bytes: introductions, from any member
  *
- * Returns: (transfer full) (nullable) (element-type InfIntroduction): what they say
+ * Returns: (transfer full) (nullable) (element-type InfIntroduction): the unverified introductions,
+ *   or %NULL if @bytes is malformed
  */
 GArray *
 inf_introductions_decode (GBytes *bytes)
@@ -198,23 +191,24 @@ inf_introductions_decode (GBytes *bytes)
 }
 
 GBytes *
-inf_revocations_news_encode (GBytes *revocations)
+inf_revocations_update_encode (GBytes *revocations)
 {
-  return inf_wire_encode (INF_KIND_REVOCATIONS_NEWS,
+  return inf_wire_encode (INF_KIND_REVOCATIONS_UPDATE,
                           g_variant_new ("(@ay)", inf_wire_variant_from_bytes (revocations)));
 }
 
 /**
- * inf_revocations_news_decode:
- * @bytes: from any member, in a datagram or over a link
+ * inf_revocations_update_decode:
  *
- * Returns: (transfer full) (nullable): what claims to be the founder's list of revocations
+ * Returns: (transfer full) (nullable): the unverified revocation list, or %NULL if @bytes is
+ *   malformed
  */
 GBytes *
-inf_revocations_news_decode (GBytes *bytes)
+inf_revocations_update_decode (GBytes *bytes)
 {
-  g_autoptr (GVariant) body = inf_wire_decode (
-      bytes, INF_KIND_REVOCATIONS_NEWS, REVOCATIONS_NEWS_TYPE, REVOCATIONS_MAX_SIZE_BYTES, NULL);
+  g_autoptr (GVariant) body
+      = inf_wire_decode (bytes, INF_KIND_REVOCATIONS_UPDATE, REVOCATIONS_UPDATE_TYPE,
+                         REVOCATIONS_MAX_SIZE_BYTES, NULL);
 
   return body ? child_bytes (body, 0) : NULL;
 }

@@ -9,8 +9,10 @@
 
 /**
  * InfWant:
- * @unknown: (element-type guint64): hints of peers whose certificate and record the sender wants
- * @outdated: (element-type guint64): hints of peers whose record is enough
+ * @unknown: (element-type guint64): hints of peers whose certificate and record are needed
+ * @outdated: (element-type guint64): hints of peers for which only the record is needed
+ *
+ * A request for introductions.
  */
 typedef struct
 {
@@ -25,10 +27,10 @@ gboolean inf_want_decode (GBytes *bytes, InfWant *ret_want);
 
 /**
  * InfIntroduction:
- * @certificate: (nullable): the peer's, %NULL where the receiver should have it
- * @record: the peer's
- * @has_address: whether the sender knows an address that works for it
- * @address: that address; a hint, unsigned
+ * @certificate: (nullable): %NULL if the recipient should already have it
+ * @address: an address at which the sender has reached the peer, if @has_address is set; not signed
+ *
+ * The certificate and record of one peer, forwarded by another.
  */
 typedef struct
 {
@@ -42,7 +44,7 @@ gsize inf_introduction_count_bytes (const InfIntroduction *introduction);
 GBytes *inf_introductions_encode (const InfIntroduction *introductions, guint n_introductions);
 GArray *inf_introductions_decode (GBytes *bytes);
 
-GBytes *inf_revocations_news_encode (GBytes *revocations);
-GBytes *inf_revocations_news_decode (GBytes *bytes);
+GBytes *inf_revocations_update_encode (GBytes *revocations);
+GBytes *inf_revocations_update_decode (GBytes *bytes);
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfWant, inf_want_clear)

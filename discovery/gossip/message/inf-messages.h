@@ -1,6 +1,6 @@
 #pragma once
 
-/* What members say to each other. */
+/* Includes the headers of all gossip messages. */
 #include "discovery/gossip/message/inf-digest-message.h"
 #include "discovery/gossip/message/inf-hello-message.h"
 #include "discovery/gossip/message/inf-introduction-message.h"

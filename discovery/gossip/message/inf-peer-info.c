@@ -3,8 +3,7 @@
 /**
  * inf_peer_state_to_text:
  *
- * Returns: (transfer none): its name for people and JSON: "alive", "suspect", "dead", "left",
- *   "away"
+ * Returns: (transfer none): the name of @state, as used in text and JSON output
  */
 const char *
 inf_peer_state_to_text (InfPeerState state)
@@ -28,8 +27,10 @@ inf_peer_state_to_text (InfPeerState state)
 /**
  * inf_peer_info_new:
  *
- * Returns: (transfer full): everything empty; the strings are "" and the lists have no elements, so
- *   that readers need no special cases. Whoever fills it frees what it replaces.
+ * Creates an empty info. Strings are "" and lists are empty rather than %NULL, so free the old
+ * value when you set a field.
+ *
+ * Returns: (transfer full): the new info
  */
 InfPeerInfo *
 inf_peer_info_new (void)
@@ -52,9 +53,8 @@ inf_peer_info_new (void)
 
 /**
  * inf_peer_info_copy:
- * @info: what is known of a peer
  *
- * Returns: (transfer full): a copy that may be changed
+ * Returns: (transfer full): a deep copy that the caller may modify
  */
 InfPeerInfo *
 inf_peer_info_copy (const InfPeerInfo *info)

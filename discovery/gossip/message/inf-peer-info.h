@@ -9,11 +9,11 @@
 
 /**
  * InfPeerState:
- * @INF_PEER_ALIVE: answers, or has just been heard of
- * @INF_PEER_SUSPECT: did not answer; dead soon unless it objects
- * @INF_PEER_DEAD: did not answer and did not object
- * @INF_PEER_LEFT: said goodbye
- * @INF_PEER_AWAY: said that it sleeps for a while
+ * @INF_PEER_ALIVE: responds to probes, or was just discovered
+ * @INF_PEER_SUSPECT: failed a probe and will be declared dead unless it refutes the suspicion
+ * @INF_PEER_DEAD: did not refute a suspicion in time
+ * @INF_PEER_LEFT: announced that it was leaving
+ * @INF_PEER_AWAY: announced a temporary absence, such as a suspend
  */
 typedef enum
 {
@@ -28,11 +28,12 @@ const char *inf_peer_state_to_text (InfPeerState state);
 
 /**
  * InfPeerInternet:
- * @INF_PEER_INTERNET_NONE: nobody
- * @INF_PEER_INTERNET_SOME: some hosts, which the peer names when it is asked for a lease
- * @INF_PEER_INTERNET_ALL: everybody
+ * @INF_PEER_INTERNET_NONE: no access
+ * @INF_PEER_INTERNET_SOME: only certain destinations, which the peer lists in reply to a lease
+ *   request
+ * @INF_PEER_INTERNET_ALL: any destination
  *
- * Whom on the internet a peer lets jobs reach.
+ * The internet access that a peer grants to jobs.
  */
 typedef enum
 {
@@ -43,12 +44,13 @@ typedef enum
 
 /**
  * InfSupernode:
- * @INF_SUPERNODE_NEVER: its owner does not want it to be one
- * @INF_SUPERNODE_READY: will be one when the grid needs it
- * @INF_SUPERNODE_ELECTED: is one, as the grid needs it
- * @INF_SUPERNODE_ALWAYS: is one, as its owner wants it
+ * @INF_SUPERNODE_NEVER: the owner has disabled the role
+ * @INF_SUPERNODE_READY: eligible for election
+ * @INF_SUPERNODE_ELECTED: currently elected
+ * @INF_SUPERNODE_ALWAYS: the owner has enabled the role permanently
  *
- * Whether a peer keeps a registry of what others share. These are the numbers that travel.
+ * Whether a peer is a supernode, which indexes the files that other nodes share. The values are
+ * part of the wire format.
  */
 typedef enum
 {
@@ -62,9 +64,8 @@ typedef enum
 
 /**
  * InfNeighbor:
- * @id: a peer that the subject exchanges traffic with
- * @rtt_us: the round-trip time that the subject measured
- * @loss_permille: how many of a thousand probes got no answer, or %INF_LOSS_UNKNOWN
+ * @rtt_us: the round-trip time that the reporting node measured to the neighbor
+ * @loss_permille: unanswered pings per thousand, or %INF_LOSS_UNKNOWN
  */
 typedef struct
 {
@@ -75,50 +76,42 @@ typedef struct
 
 /**
  * InfPeerInfo:
- * @id: the peer
- * @public_key: its key
- * @certificate: (transfer none) (nullable): its certificate, verified; %NULL only in what is given
- *   to inf_gossip_set_self()
- * @name: its name, from the certificate
- * @is_self: whether this is the node that asks
- * @state: as this node sees it
- * @addresses: (array zero-terminated=1): where it is reached, "ip:port" or "[ip]:port", the one
- *   that is known to work first; UDP for gossip and TCP for links alike
- * @port: the port of its own in @addresses
- * @incarnation: how often it has restarted or refuted a suspicion
- * @session: which run of its process this is: another number after every restart
- * @signed_unix_us: when it said all this, by its own clock
- * @expires_unix_us: when that ceases to hold unless it says so again
- * @away_until_unix_us: when it means to be back from being away, 0 while it is not
- * @observed_address: how others see it where that is none of its own addresses ("ip:port"); empty
- *   otherwise
- * @coordinate: where it is in the network; may be unknown
- * @version: of its release, "0.1.0" for example; empty if it does not say
- * @protocols: what its release speaks
- * @supernode: whether it keeps a registry for others
- * @cores: processors
- * @memory_bytes: main memory
- * @slots_total: ranks it would run at most, 0 while it hosts nothing
- * @slots_free: ranks it would run now
- * @load_milli: load average over a minute, in thousandths
- * @arch: "x86_64" for example
- * @os: "Debian GNU/Linux 12" for example
- * @open_mpi_version: "4.1.4" for example; empty where there is none
- * @price_ucredits: per node and second
- * @hosting: whether it takes jobs
- * @is_reclaimed: whether it would take jobs, but its owner needs the machine now
- * @internet: whom on the internet jobs can reach there
- * @can_share_folder: whether a job there can have one /job with its other hosts
- * @offers: (array zero-terminated=1): names of programs that are installed there
- * @neighbors: (element-type InfNeighbor): whom it exchanges probes with, nearest first
- * @rtt_us: the round-trip time measured from here, 0 while unknown
- * @loss_permille: how many of a thousand probes from here it does not answer, or
- *   %INF_LOSS_UNKNOWN
- * @last_heard_us: monotonic time at which it was last heard of directly, 0 for never
+ * @certificate: (transfer none) (nullable): verified; %NULL only in the argument of
+ *   inf_gossip_set_self()
+ * @name: the name in the certificate
+ * @is_self: whether this describes the local node
+ * @state: the state as seen by the local node
+ * @addresses: (array zero-terminated=1): "ip:port" or "[ip]:port", with a confirmed address first;
+ *   valid for both UDP gossip and TCP links
+ * @port: the port that the peer listens on
+ * @incarnation: increases when the peer restarts or refutes a suspicion
+ * @session: changes when the peer's process restarts
+ * @signed_unix_us: when the peer signed its record, by its own clock
+ * @expires_unix_us: when the record expires
+ * @away_until_unix_us: when the peer expects to return, or 0 if it is not away
+ * @observed_address: its "ip:port" as seen by others (behind NAT), or "" if that is one of its own
+ * @coordinate: its Vivaldi coordinate, which may be unknown
+ * @version: its Infinity version, such as "0.1.0", or ""
+ * @protocols: the protocol versions that it supports
+ * @slots_total: the most ranks that it will run, or 0 if it is not hosting
+ * @slots_free: the slots that are available now
+ * @load_milli: the one-minute load average, in thousandths
+ * @arch: for example "x86_64"
+ * @os: for example "Debian GNU/Linux 12"
+ * @open_mpi_version: for example "4.1.4", or "" if Open MPI is not installed
+ * @price_ucredits: the price per node and second
+ * @hosting: whether it accepts jobs
+ * @is_reclaimed: whether hosting is paused because the owner is using the machine
+ * @can_share_folder: whether it supports a /job folder that is shared between hosts
+ * @offers: (array zero-terminated=1): the names of its installed programs
+ * @neighbors: (element-type InfNeighbor): its measurements of some other peers, nearest first
+ * @rtt_us: the round-trip time from the local node, or 0 if unknown
+ * @loss_permille: unanswered pings from the local node per thousand, or %INF_LOSS_UNKNOWN
+ * @last_seen_us: the monotonic time of the last datagram from it, or 0 if there was none
  *
- * What one node knows of a peer: all that `infinity peers` shows. Everything but @state, @rtt_us,
- * @loss_permille and @last_heard_us is the peer's own signed word. Reference counted; never changes
- * once it was given out.
+ * A snapshot of a peer, as shown by `infinity peers`. @state, @rtt_us, @loss_permille and
+ * @last_seen_us are local observations; the other fields are signed. The structure is reference
+ * counted and must not be modified once it is shared.
  */
 typedef struct
 {
@@ -157,7 +150,7 @@ typedef struct
   GArray *neighbors;
   guint rtt_us;
   guint16 loss_permille;
-  gint64 last_heard_us;
+  gint64 last_seen_us;
 
   /*< private >*/
   gatomicrefcount ref_count;

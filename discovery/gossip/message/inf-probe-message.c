@@ -3,8 +3,8 @@
 #include "common/inf-wire.h"
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 
-/* 0 target, summary; 2 sequence; 3 type; 4 coordinate, liveness, records, revocations. Wide fields
- * come first so that padding stays small: an idle ping is 27 bytes. */
+/* The fields are target, summary, sequence, type, coordinate, liveness, records and revocations.
+ * Wide fields come first to minimize padding: a ping without updates is 27 bytes. */
 #define PROBE_TYPE G_VARIANT_TYPE ("(ttuyayaayaayay)")
 
 static GVariant *
@@ -22,8 +22,10 @@ list_to_variant (GPtrArray *items)
 /**
  * inf_probe_encode:
  *
- * Returns: (transfer full): it as it travels; the caller keeps it below
- *   %INF_PAYLOAD_MAX_SIZE_BYTES, and its lists below their numbers, by giving it little enough news
+ * Encodes @probe. The caller must limit the updates so that the result fits in
+ * %INF_PAYLOAD_MAX_SIZE_BYTES and the lists stay within their INF_PROBE_MAX limits.
+ *
+ * Returns: (transfer full): the wire form
  */
 GBytes *
 inf_probe_encode (const InfProbe *probe)
@@ -76,10 +78,9 @@ read_revocations (GVariant *body, InfProbe *probe)
 
 /**
  * inf_probe_decode:
- * @bytes: a probe, from any member
- * @ret_probe: (out): what it says, no list %NULL; left alone on failure
  *
- * Returns: whether @bytes is a probe
+ * Parses an untrusted probe. On success the lists in @ret_probe are never %NULL; on failure it is
+ * unchanged.
  */
 gboolean
 inf_probe_decode (GBytes *bytes, InfProbe *ret_probe)

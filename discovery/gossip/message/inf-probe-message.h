@@ -9,35 +9,34 @@
 
 /**
  * InfProbeType:
- * @INF_PROBE_PING: answer me
- * @INF_PROBE_ACK: I answer, or the target answered me
- * @INF_PROBE_PING_REQUEST: ping the target for me, and tell me whether it answers
- * @INF_PROBE_NEWS: nothing but what it carries
- * @INF_PROBE_NACK: the target did not answer me either
+ * @INF_PROBE_PING: requests an ack
+ * @INF_PROBE_ACK: replies to a ping, or reports that the target of a ping-req replied
+ * @INF_PROBE_PING_REQUEST: SWIM's ping-req, which requests an indirect probe of the target
+ * @INF_PROBE_GOSSIP: only carries piggybacked updates
+ * @INF_PROBE_NACK: reports that the target of a ping-req did not reply
  */
 typedef enum
 {
   INF_PROBE_PING = 1,
   INF_PROBE_ACK = 2,
   INF_PROBE_PING_REQUEST = 3,
-  INF_PROBE_NEWS = 4,
+  INF_PROBE_GOSSIP = 4,
   INF_PROBE_NACK = 5,
 } InfProbeType;
 
 /**
  * InfProbe:
- * @type: what it is
- * @sequence: which ping is made or answered
- * @target: whom a request is about, or whom an answer is passed on for; else 0
- * @summary: a digest of everything that the sender knows
- * @coordinate: (nullable): where in the network the sender is, in its own answers, and where it
- *   sees the recipient unless that knows
+ * @sequence: matches an ack or nack to its ping
+ * @target: the hint of the peer that is probed indirectly, otherwise 0
+ * @summary: a hash of the sender's roster
+ * @coordinate: (nullable): in direct acks, the sender's coordinate, optionally followed by the
+ *   recipient's observed address
  * @liveness: (element-type GBytes) (nullable): accusations and heartbeats
- * @records: (element-type GBytes) (nullable): news that peers signed about themselves
- * @revocations: (nullable): the founder's list of who was removed
+ * @records: (element-type GBytes) (nullable): signed records and lists of briefs
+ * @revocations: (nullable): the founder's revocation list
  *
- * One step of failure detection, and what news there is to take along. To this message all four are
- * bytes: who reads them judges them.
+ * A failure detector message with piggybacked updates. The last four fields are opaque at this
+ * layer, and the receiver must validate them.
  */
 typedef struct
 {

@@ -9,7 +9,8 @@
 
 #define OFFERS_MAX_BYTES 160
 
-/* A text that every node takes, cut between characters, of what the machine reports. */
+/* Returns a copy of @text that passes validation on every node. Long text is truncated at a
+ * character boundary, and unprintable text becomes "". */
 static char *
 make_acceptable (const char *text)
 {
@@ -47,15 +48,15 @@ offers_to_variant (char **offers)
 static GVariant *
 neighbors_to_variant (GArray *neighbors)
 {
-  guint8 data[INF_RECORD_MAX_NEIGHBOrS * INF_RECORD_NEIGHBOr_SIZE_BYTES];
-  guint n = neighbors ? MIN (neighbors->len, INF_RECORD_MAX_NEIGHBOrS) : 0;
+  guint8 data[INF_RECORD_MAX_NEIGHBORS * INF_RECORD_NEIGHBOR_SIZE_BYTES];
+  guint n = neighbors ? MIN (neighbors->len, INF_RECORD_MAX_NEIGHBORS) : 0;
 
   for (guint i = 0; i < n; i++)
     {
       const InfNeighbor *neighbor = &g_array_index (neighbors, InfNeighbor, i);
-      guint8 *entry = data + i * INF_RECORD_NEIGHBOr_SIZE_BYTES;
+      guint8 *entry = data + i * INF_RECORD_NEIGHBOR_SIZE_BYTES;
       guint64 hint = GUINT64_TO_LE (inf_peer_hint (&neighbor->id));
-      guint32 rtt_us = GUINT32_TO_LE (MIN (neighbor->rtt_us, INF_RECORD_NEIGHBOr_MAX_RTT_US));
+      guint32 rtt_us = GUINT32_TO_LE (MIN (neighbor->rtt_us, INF_RECORD_NEIGHBOR_MAX_RTT_US));
       guint loss = (neighbor->loss_permille + INF_RECORD_LOSS_STEP_PERMILLE / 2)
                    / INF_RECORD_LOSS_STEP_PERMILLE;
       memcpy (entry, &hint, 8);
@@ -64,7 +65,7 @@ neighbors_to_variant (GArray *neighbors)
                       ? INF_RECORD_LOSS_UNKNOWN
                       : (guint8)MIN (loss, INF_RECORD_LOSS_MAX);
     }
-  return inf_wire_variant_from_data (data, n * INF_RECORD_NEIGHBOr_SIZE_BYTES);
+  return inf_wire_variant_from_data (data, n * INF_RECORD_NEIGHBOR_SIZE_BYTES);
 }
 
 static GVariant *
@@ -140,14 +141,11 @@ flags_of (const InfRecordDraft *draft)
 
 /**
  * inf_record_new:
- * @keypair: the subject's key pair
- * @grid: the grid it is a member of
- * @draft: what is said
  *
- * What is too long for a datagram is cut short: texts to 40 bytes, the offers to about 160 bytes of
- * names altogether.
+ * Signs a new record. To fit in a datagram, strings are truncated to 40 bytes and the offers to
+ * about 160 bytes in total.
  *
- * Returns: (transfer full): the signed record, at most %INF_RECORD_MAX_SIZE_BYTES
+ * Returns: (transfer full): the record, at most %INF_RECORD_MAX_SIZE_BYTES long
  */
 InfRecord *
 inf_record_new (const InfKeypair *keypair, const InfGrid *grid, const InfRecordDraft *draft)

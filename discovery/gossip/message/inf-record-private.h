@@ -5,7 +5,7 @@
 #define INF_RECORD_CONTEXT "infinity record"
 #define INF_RECORD_TEXT_MAX_BYTES 40
 
-/* Wide fields come first so that padding stays small. */
+/* Wide fields come first to minimize padding. */
 #define INF_RECORD_FORMAT "(ttttuuuuuuqqqy@aysss@as@ay@aay@a(yay))"
 #define INF_RECORD_TYPE G_VARIANT_TYPE ("(ttttuuuuuuqqqyaysssasayaaya(yay))")
 
@@ -30,7 +30,7 @@ typedef enum
   INF_RECORD_FIELD_OS,
   INF_RECORD_FIELD_OPEN_MPI,
   INF_RECORD_FIELD_OFFERS,
-  INF_RECORD_FIELD_NEIGHBOrS,
+  INF_RECORD_FIELD_NEIGHBORS,
   INF_RECORD_FIELD_ADDRESSES,
   INF_RECORD_FIELD_EXTENSIONS,
 } InfRecordField;
@@ -42,19 +42,19 @@ typedef enum
 #define INF_RECORD_FLAG_ALL_INTERNET 16
 #define INF_RECORD_FLAG_SHARED_FOLDER 32
 
-/* What most records lack, and what later versions add: a number and bytes. Who does not know a
- * number, or can't read its bytes, takes the record without it. */
-#define INF_RECORD_EXTENSION_AWAY 1       /* seconds since 1970, 4 bytes */
+/* Optional fields are stored as extensions, each a number and a byte string. Readers ignore
+ * extensions that are unknown or malformed. */
+#define INF_RECORD_EXTENSION_AWAY 1       /* Unix time in seconds, 4 bytes */
 #define INF_RECORD_EXTENSION_COORDINATE 2 /* as in inf_coordinate_to_bytes() */
 #define INF_RECORD_EXTENSION_OBSERVED 3   /* as in inf_address_to_bytes() */
 #define INF_RECORD_EXTENSION_PROTOCOLS 4  /* as in inf_protocols_to_bytes() */
 #define INF_RECORD_EXTENSION_SUPERNODE 5  /* an #InfSupernode, 1 byte */
-#define INF_RECORD_EXTENSION_VERSION 6    /* of the release: digits and dots */
+#define INF_RECORD_EXTENSION_VERSION 6    /* digits and dots */
 
-/* A neighbor: 8 bytes of hint, 3 of microseconds, 1 of loss in steps of 4 permille. All numbers
- * are little-endian. */
-#define INF_RECORD_NEIGHBOr_SIZE_BYTES 12
-#define INF_RECORD_NEIGHBOr_MAX_RTT_US 0xffffff
+/* A neighbor entry is little-endian: an 8-byte hint, a 3-byte round-trip time in microseconds,
+ * and 1 byte of loss in steps of 4 permille. */
+#define INF_RECORD_NEIGHBOR_SIZE_BYTES 12
+#define INF_RECORD_NEIGHBOR_MAX_RTT_US 0xffffff
 #define INF_RECORD_LOSS_STEP_PERMILLE 4
 #define INF_RECORD_LOSS_MAX 250
 #define INF_RECORD_LOSS_UNKNOWN 255

@@ -19,7 +19,7 @@ struct _InfRecord
   guint32 away_until_s;
   guint64 session;
   guint8 flags;
-  InfPeerInfo *info; /* NULL before inf_record_get_info() */
+  InfPeerInfo *info; /* cached by inf_record_get_info() */
 };
 
 gboolean
@@ -63,8 +63,7 @@ texts_are_acceptable (GVariant *body)
   return TRUE;
 }
 
-/* There may be ten thousand records, and what is not needed often is read again rather than kept a
- * second time. */
+/* Rarely used fields are parsed on demand to save memory, because there may be 10,000 records. */
 static GVariant *
 read_body (const InfRecord *record)
 {
@@ -79,7 +78,7 @@ read_field (const InfRecord *record, InfRecordField field)
   return g_variant_get_child_value (body, field);
 }
 
-/* Returns: (transfer full) (nullable): the bytes of the first extension of that number */
+/* Returns: (transfer full) (nullable): the data of the first extension with this number */
 static GVariant *
 find_extension (GVariant *body, guint8 number)
 {
@@ -119,11 +118,10 @@ read_away_until_s (GVariant *body)
 
 /**
  * inf_record_from_bytes:
- * @bytes: a record, from anyone
- * @grid: the grid it should be about
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_DENIED for another grid
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_DENIED if the record belongs to
+ *   another grid
  *
- * Reads what the record claims; inf_record_verify() tells whether its subject said so.
+ * Parses an untrusted record. Use inf_record_verify() to check its signature.
  *
  * Returns: (transfer full) (nullable): the record
  */
@@ -151,12 +149,13 @@ inf_record_from_bytes (GBytes *bytes, const InfGrid *grid, GError **error)
       || record->lifetime_s == 0 || record->lifetime_s > INF_RECORD_MAX_LIFETIME_S
       || !texts_are_acceptable (body))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "not the record of a peer");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "invalid peer record");
       return NULL;
     }
   if (grid_field != inf_record_grid_hint (grid))
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "record of another grid's peer");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
+                           "the peer record belongs to another grid");
       return NULL;
     }
   record->away_until_s = read_away_until_s (body);
@@ -184,7 +183,7 @@ inf_record_unref (InfRecord *record)
 /**
  * inf_record_is_unshared:
  *
- * Returns: whether the caller's is the only reference
+ * Returns whether the caller holds the only reference.
  */
 gboolean
 inf_record_is_unshared (const InfRecord *record)
@@ -195,7 +194,7 @@ inf_record_is_unshared (const InfRecord *record)
 /**
  * inf_record_get_bytes:
  *
- * Returns: (transfer none): the bytes that were signed and that travel
+ * Returns: (transfer none): the signed wire form
  */
 GBytes *
 inf_record_get_bytes (const InfRecord *record)
@@ -253,10 +252,9 @@ inf_record_get_expires_unix_us (const InfRecord *record)
 
 /**
  * inf_record_has_expired:
- * @now_unix_us: the time
  *
- * Returns: whether it holds no more; nor does one from so far in the future that it would outlive
- *   every record whose subject's clock is right
+ * Returns whether @record has expired. A record that is dated more than the maximum lifetime in the
+ * future also counts as expired.
  */
 gboolean
 inf_record_has_expired (const InfRecord *record, gint64 now_unix_us)
@@ -270,7 +268,7 @@ inf_record_has_expired (const InfRecord *record, gint64 now_unix_us)
 /**
  * inf_record_get_away_until_unix_us:
  *
- * Returns: when its subject means to be back, 0 when it did not say that it is away
+ * Returns when the subject expects to return, or 0 if it is not away.
  */
 gint64
 inf_record_get_away_until_unix_us (const InfRecord *record)
@@ -280,9 +278,8 @@ inf_record_get_away_until_unix_us (const InfRecord *record)
 
 /**
  * inf_record_get_coordinate:
- * @ret_coordinate: (out): where its subject is; left alone when it does not say
  *
- * Returns: whether it says so
+ * Returns %FALSE, leaving @ret_coordinate unchanged, if the record has no coordinate.
  */
 gboolean
 inf_record_get_coordinate (const InfRecord *record, InfCoordinate *ret_coordinate)
@@ -318,7 +315,7 @@ read_version (GVariant *body, InfPeerInfo *info)
   info->version[length] = '\0';
 }
 
-/* What a later release may say there is none of what this one counts on. */
+/* Unknown values, which a newer version may send, are treated as INF_SUPERNODE_NEVER. */
 static InfSupernode
 read_supernode (GVariant *body)
 {
@@ -357,9 +354,9 @@ read_addresses (GVariant *body, InfAddress ret_addresses[INF_RECORD_MAX_ADDRESSE
 
 /**
  * inf_record_get_observed_address:
- * @ret_address: (out): how others see its subject; left alone when it does not say
  *
- * Returns: whether that is another address than its own
+ * Gets the address at which peers see the subject. Returns %FALSE, leaving @ret_address unchanged,
+ * if the record has none.
  */
 gboolean
 inf_record_get_observed_address (const InfRecord *record, InfAddress *ret_address)
@@ -371,9 +368,8 @@ inf_record_get_observed_address (const InfRecord *record, InfAddress *ret_addres
 
 /**
  * inf_record_get_addresses:
- * @ret_addresses: (out): where its subject says that it is reached, likeliest first
  *
- * Returns: how many there are
+ * Gets the subject's own addresses, best first, and returns their number.
  */
 guint
 inf_record_get_addresses (const InfRecord *record,
@@ -386,10 +382,8 @@ inf_record_get_addresses (const InfRecord *record,
 
 /**
  * inf_record_get_targets:
- * @ret_addresses: (out): all addresses at which its subject may be reached: its own, and where
- *   others see it
  *
- * Returns: how many there are
+ * Gets the subject's own addresses followed by its observed address, and returns their number.
  */
 guint
 inf_record_get_targets (const InfRecord *record, InfAddress ret_addresses[INF_RECORD_MAX_TARGETS])
@@ -402,20 +396,19 @@ inf_record_get_targets (const InfRecord *record, InfAddress ret_addresses[INF_RE
 
 /**
  * inf_record_get_neighbors:
- * @ret_neighbors: (out): whom its subject exchanges traffic with, nearest first
  *
- * Returns: how many there are
+ * Gets the subject's neighbors, nearest first, and returns their number.
  */
 guint
 inf_record_get_neighbors (const InfRecord *record,
-                           InfRecordNeighbor ret_neighbors[INF_RECORD_MAX_NEIGHBOrS])
+                          InfRecordNeighbor ret_neighbors[INF_RECORD_MAX_NEIGHBORS])
 {
-  g_autoptr (GVariant) list = read_field (record, INF_RECORD_FIELD_NEIGHBOrS);
+  g_autoptr (GVariant) list = read_field (record, INF_RECORD_FIELD_NEIGHBORS);
   gsize size;
   const guint8 *data = g_variant_get_fixed_array (list, &size, 1);
-  guint n = (guint)MIN (size / INF_RECORD_NEIGHBOr_SIZE_BYTES, INF_RECORD_MAX_NEIGHBOrS);
+  guint n = (guint)MIN (size / INF_RECORD_NEIGHBOR_SIZE_BYTES, INF_RECORD_MAX_NEIGHBORS);
 
-  for (guint i = 0; i < n; i++, data += INF_RECORD_NEIGHBOr_SIZE_BYTES)
+  for (guint i = 0; i < n; i++, data += INF_RECORD_NEIGHBOR_SIZE_BYTES)
     {
       guint loss = MIN (data[11], INF_RECORD_LOSS_MAX) * INF_RECORD_LOSS_STEP_PERMILLE;
       guint64 hint;
@@ -438,8 +431,8 @@ take_string (char **field, GVariant *body, guint index)
 
 /**
  * inf_record_fill_info:
- * @info: where all that it says is written, but for addresses and neighbors; the rest is left
- *   alone
+ *
+ * Copies the fields of @record into @info, except for the addresses and neighbors.
  */
 void
 inf_record_fill_info (const InfRecord *record, InfPeerInfo *info)
@@ -488,9 +481,10 @@ inf_record_fill_info (const InfRecord *record, InfPeerInfo *info)
 
 /**
  * inf_record_get_info:
- * @record: a record, which takes a kilobyte more from now on
  *
- * Returns: (transfer none): what inf_record_fill_info() writes, decoded only once
+ * Decodes @record with inf_record_fill_info() and caches the result, which takes about a kilobyte.
+ *
+ * Returns: (transfer none): the cached info
  */
 const InfPeerInfo *
 inf_record_get_info (InfRecord *record)
@@ -505,9 +499,8 @@ inf_record_get_info (InfRecord *record)
 
 /**
  * inf_record_verify:
- * @record: a record, from anyone
  *
- * Returns: whether its subject signed it; whether the subject is a member is another question
+ * Checks the subject's signature. This does not check that the subject is a member.
  */
 gboolean
 inf_record_verify (const InfRecord *record)
@@ -517,9 +510,9 @@ inf_record_verify (const InfRecord *record)
 
 /**
  * inf_record_is_newer:
- * @than: (nullable): another of the same subject
+ * @than: (nullable): another record of the same subject
  *
- * Returns: whether @record replaces @than
+ * Returns whether @record supersedes @than.
  */
 gboolean
 inf_record_is_newer (const InfRecord *record, const InfRecord *than)

@@ -11,31 +11,25 @@
 #define INF_RECORD_MAX_SIZE_BYTES 720
 #define INF_RECORD_MAX_ADDRESSES 6
 #define INF_RECORD_MAX_TARGETS (INF_RECORD_MAX_ADDRESSES + 1)
-#define INF_RECORD_MAX_NEIGHBOrS 8
+#define INF_RECORD_MAX_NEIGHBORS 8
 #define INF_RECORD_MAX_LIFETIME_S (7 * 24 * 3600)
 #define INF_RECORD_DEFAULT_LIFETIME_S (24 * 3600)
 
 /**
  * InfRecordDraft:
- * @incarnation: from 1; grows with every restart and every refutation
- * @sequence: grows with every change in one incarnation
- * @session: which run of the process says so: the same after a suspension, another after a restart
- * @signed_unix_us: when it is said
- * @lifetime_s: for how long it holds; 0 for %INF_RECORD_DEFAULT_LIFETIME_S, and at most
- *   %INF_RECORD_MAX_LIFETIME_S
- * @has_left: whether the subject says goodbye
- * @away_until_unix_us: when the subject means to be back, 0 while it is here
- * @port: the subject's port
- * @addresses: (array length=n_addresses): where it is reached, likeliest first
- * @n_addresses: at most %INF_RECORD_MAX_ADDRESSES count
- * @observed_address: (nullable): how others see it, where that is none of @addresses
- * @coordinate: (nullable): where it is in the network
- * @supernode: whether it keeps a registry for others
- * @neighbors: (element-type InfNeighbor) (nullable): nearest first; at most
- *   %INF_RECORD_MAX_NEIGHBOrS count
- * @capacity: the rest of what it says about itself
+ * @incarnation: starts at 1 and increases with every restart and refutation
+ * @sequence: increases with every change within an incarnation
+ * @session: changes when the process restarts, but not when it resumes from suspend
+ * @lifetime_s: 0 selects %INF_RECORD_DEFAULT_LIFETIME_S; capped at %INF_RECORD_MAX_LIFETIME_S
+ * @away_until_unix_us: when the node expects to return, or 0 if it is not away
+ * @addresses: (array length=n_addresses): best first; truncated to %INF_RECORD_MAX_ADDRESSES
+ * @observed_address: (nullable): the address that peers see, if it is not in @addresses
+ * @coordinate: (nullable): the node's Vivaldi coordinate
+ * @neighbors: (element-type InfNeighbor) (nullable): nearest first; truncated to
+ *   %INF_RECORD_MAX_NEIGHBORS
+ * @capacity: supplies the remaining fields, such as cores, slots and price
  *
- * What a node is about to sign about itself.
+ * The contents of a record before it is signed.
  */
 typedef struct
 {
@@ -58,10 +52,8 @@ typedef struct
 
 /**
  * InfRecordNeighbor:
- * @hint: the beginning of a neighbor's id
- * @rtt_us: the round-trip time that the record's subject measured to it
- * @loss_permille: how many of a thousand of the subject's probes it did not answer, or
- *   %INF_LOSS_UNKNOWN
+ * @rtt_us: the round-trip time that the record's subject measured to the neighbor
+ * @loss_permille: unanswered pings per thousand, or %INF_LOSS_UNKNOWN
  */
 typedef struct
 {
@@ -73,8 +65,8 @@ typedef struct
 /**
  * InfRecord:
  *
- * What a peer says about itself, signed by it. Reference counted, never changes, keeps the bytes
- * that were signed.
+ * A node's signed description of itself. The node is called the record's subject. Records are
+ * immutable and reference counted, and retain the signed bytes for forwarding.
  */
 typedef struct _InfRecord InfRecord;
 
@@ -103,7 +95,7 @@ guint inf_record_get_addresses (const InfRecord *record,
 guint inf_record_get_targets (const InfRecord *record,
                               InfAddress ret_addresses[INF_RECORD_MAX_TARGETS]);
 guint inf_record_get_neighbors (const InfRecord *record,
-                                 InfRecordNeighbor ret_neighbors[INF_RECORD_MAX_NEIGHBOrS]);
+                                InfRecordNeighbor ret_neighbors[INF_RECORD_MAX_NEIGHBORS]);
 const InfPeerInfo *inf_record_get_info (InfRecord *record);
 void inf_record_fill_info (const InfRecord *record, InfPeerInfo *info);
 

@@ -3,18 +3,16 @@
 #define WIDTH 64
 
 /**
- * inf_replay_window_take:
- * @window: what was seen of one sender; changed only when the datagram is new
- * @session: the sender's run, which grows with every start of it
- * @counter: the datagram's number in that run, from 1
+ * inf_replay_window_accept:
+ * @counter: the datagram's number within @session, starting at 1
  *
- * The sliding window of RFC 4303, section 3.4.3, with a run's number above it so that a sender that
- * restarts begins a new window, and one that it left behind is closed for good.
+ * Checks a datagram against the sliding window of RFC 4303, section 3.4.3, and records it if it is
+ * new. A higher session starts a new window, and lower sessions are always rejected.
  *
- * Returns: whether the datagram was not taken before and is not too old to tell
+ * Returns: %FALSE if the datagram is a replay or is older than the window
  */
 gboolean
-inf_replay_window_take (InfReplayWindow *window, guint64 session, guint64 counter)
+inf_replay_window_accept (InfReplayWindow *window, guint64 session, guint64 counter)
 {
   if (session < window->session || counter == 0)
     return FALSE;

@@ -4,11 +4,11 @@
 
 /**
  * InfReplayWindow:
- * @session: the sender's newest run
- * @highest: the highest counter seen in that run
- * @seen: bit i is set when @highest - i was seen
+ * @session: the sender's newest session
+ * @highest: the highest counter seen in that session
+ * @seen: bit i is set if counter @highest - i was seen
  *
- * Which of a sender's datagrams were taken already. All zero at first. A plain value.
+ * Tracks the datagrams accepted from one sender. Initialize it to zero.
  */
 typedef struct
 {
@@ -17,4 +17,4 @@ typedef struct
   guint64 seen;
 } InfReplayWindow;
 
-gboolean inf_replay_window_take (InfReplayWindow *window, guint64 session, guint64 counter);
+gboolean inf_replay_window_accept (InfReplayWindow *window, guint64 session, guint64 counter);

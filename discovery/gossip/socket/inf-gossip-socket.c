@@ -9,20 +9,19 @@
 #include <string.h>
 #include <unistd.h>
 
-/* What one wake-up reads at most, so that a flood does not keep the main loop from its other work.
- */
+/* Limits the datagrams read per wakeup, so that a flood cannot starve the main loop. */
 #define MAX_DATAGRAMS 256
 #define BATCH 16
 
-/* A burst from many peers at once must find room while the main loop is at something else. */
+/* The buffer must hold a burst from many peers while the main loop is busy. */
 #define RECEIVE_BUFFER_BYTES (1 << 20)
 
 struct _InfGossipSocket
 {
   int ipv4_fd;
-  int ipv6_fd;                   /* -1 where the machine has no IPv6 */
-  InfMulticastGroup *ipv4_group; /* NULL where it is not wanted or not possible */
-  InfMulticastGroup *ipv6_group; /* likewise */
+  int ipv6_fd;                   /* -1 without IPv6 */
+  InfMulticastGroup *ipv4_group; /* NULL if disabled or unavailable */
+  InfMulticastGroup *ipv6_group; /* NULL if disabled or unavailable */
   guint16 port;
   guint64 sent_bytes;
   GPtrArray *sources;
@@ -48,8 +47,10 @@ open_and_bind (int family, guint16 port, GError **error)
 
   int saved_errno = errno;
   g_set_error (error, INF_ERROR, saved_errno == EADDRINUSE ? INF_ERROR_EXISTS : INF_ERROR_FAILED,
-               "UDP port %u: %s%s", port, g_strerror (saved_errno),
-               saved_errno == EADDRINUSE ? "; another node or program has it, choose another" : "");
+               "cannot bind UDP port %u: %s%s", port, g_strerror (saved_errno),
+               saved_errno == EADDRINUSE
+                   ? "; stop the node or program that uses it, or choose another port"
+                   : "");
   if (fd >= 0)
     close (fd);
   return -1;
@@ -75,16 +76,15 @@ open_groups (InfGossipSocket *self)
   if (self->ipv6_fd >= 0)
     self->ipv6_group = inf_multicast_group_new (AF_INET6, NULL);
   if (error)
-    g_message ("no LAN discovery: %s", error->message);
+    g_message ("LAN discovery is disabled: %s", error->message);
 }
 
 /**
  * inf_gossip_socket_new:
- * @port: the node's port on all interfaces, 0 for any that is free
- * @uses_multicast: whether to listen to the LAN's groups, too
- * @error: #INF_ERROR_EXISTS where @port is taken, #INF_ERROR_FAILED
+ * @port: the port to bind on all interfaces, or 0 to pick a free one
+ * @error: #INF_ERROR_EXISTS if @port is in use, otherwise #INF_ERROR_FAILED
  *
- * IPv6 and multicast are done without where they can't be had.
+ * Opens the sockets. IPv6 and multicast are skipped if they are unavailable.
  *
  * Returns: (transfer full) (nullable): the sockets
  */
@@ -130,7 +130,7 @@ inf_gossip_socket_get_port (const InfGossipSocket *self)
 /**
  * inf_gossip_socket_get_sent_bytes:
  *
- * Returns: how many bytes of datagrams were sent so far, headers of IP and UDP not counted
+ * Returns the number of bytes sent, excluding IP and UDP headers.
  */
 guint64
 inf_gossip_socket_get_sent_bytes (const InfGossipSocket *self)
@@ -144,8 +144,8 @@ watch_fd (InfGossipSocket *self, int fd, GMainContext *context, GUnixFDSourceFun
 {
   GSource *source = g_unix_fd_source_new (fd, G_IO_IN);
 
-  /* Nothing recurses. But otherwise GLib takes the descriptor out of its set during each callback,
-   * and putting it back wakes the loop for another turn. */
+  /* The callback never recurses. Without this flag, GLib removes the descriptor from its poll
+   * set during each callback, and adding it back causes an extra wakeup. */
   g_source_set_can_recurse (source, TRUE);
   g_source_set_callback (source, G_SOURCE_FUNC (callback), data, NULL);
   g_source_attach (source, context);
@@ -154,9 +154,8 @@ watch_fd (InfGossipSocket *self, int fd, GMainContext *context, GUnixFDSourceFun
 
 /**
  * inf_gossip_socket_watch:
- * @context: (nullable): where @callback is called
- * @callback: called when something can be received
- * @data: for @callback
+ *
+ * Calls @callback in @context (%NULL for the default) whenever a socket is readable.
  */
 void
 inf_gossip_socket_watch (InfGossipSocket *self, GMainContext *context, GUnixFDSourceFunc callback,
@@ -174,7 +173,7 @@ inf_gossip_socket_watch (InfGossipSocket *self, GMainContext *context, GUnixFDSo
 /**
  * inf_gossip_socket_refresh:
  *
- * Joins the groups on interfaces that came up since.
+ * Joins the multicast groups on new interfaces.
  */
 void
 inf_gossip_socket_refresh (InfGossipSocket *self)
@@ -185,11 +184,6 @@ inf_gossip_socket_refresh (InfGossipSocket *self)
     inf_multicast_group_refresh (self->ipv6_group);
 }
 
-/**
- * inf_gossip_socket_send:
- * @address: where to
- * @datagram: what
- */
 void
 inf_gossip_socket_send (InfGossipSocket *self, const InfAddress *address, GBytes *datagram)
 {
@@ -199,7 +193,7 @@ inf_gossip_socket_send (InfGossipSocket *self, const InfAddress *address, GBytes
   gsize size;
   const void *data = g_bytes_get_data (datagram, &size);
 
-  /* What is longer is meant for a link. */
+  /* Longer datagrams can only be sent over a link. */
   if (fd >= 0 && size <= INF_DATAGRAM_MAX_SIZE_BYTES
       && sendto (fd, data, size, MSG_NOSIGNAL, (struct sockaddr *)&name, name_size) >= 0)
     self->sent_bytes += size;
@@ -207,10 +201,9 @@ inf_gossip_socket_send (InfGossipSocket *self, const InfAddress *address, GBytes
 
 /**
  * inf_gossip_socket_multicast:
- * @datagram: what
  *
- * Sends to the LAN's groups on every interface, from the node's port, so that answers come there.
- * Who hears it twice takes the first for it, and that is IPv4's where there is IPv4.
+ * Multicasts on every interface from the node's own port, so that replies arrive there. IPv4 is
+ * sent first, so dual-stack receivers use the IPv4 address and drop the IPv6 copy as a replay.
  */
 void
 inf_gossip_socket_multicast (InfGossipSocket *self, GBytes *datagram)
@@ -244,8 +237,8 @@ prepare_batch (Slot slots[BATCH], struct mmsghdr messages[BATCH])
     }
 }
 
-/* As inf_gossip_socket_receive(), from the one descriptor that is readable. Several at a time:
- * under a flood the calls are what costs most. */
+/* Works like inf_gossip_socket_receive() for one descriptor. It reads in batches, because system
+ * calls dominate the cost of a flood. */
 void
 inf_gossip_socket_receive_from (int fd, InfGossipReceiveFunc func, gpointer data)
 {
@@ -269,8 +262,8 @@ inf_gossip_socket_receive_from (int fd, InfGossipReceiveFunc func, gpointer data
 
 /**
  * inf_gossip_socket_receive:
- * @func: called for every datagram that has arrived; must not free @self
- * @data: for @func
+ *
+ * Calls @func for each pending datagram. @func must not free @self.
  */
 void
 inf_gossip_socket_receive (InfGossipSocket *self, InfGossipReceiveFunc func, gpointer data)
@@ -284,8 +277,8 @@ inf_gossip_socket_receive (InfGossipSocket *self, InfGossipReceiveFunc func, gpo
     inf_gossip_socket_receive_from (inf_multicast_group_get_fd (self->ipv6_group), func, data);
 }
 
-/* As inf_gossip_socket_multicast(), by IPv6 only where IPv4 takes nothing: nobody has to open it
- * twice. For what is sent again to those who miss it. */
+/* Works like inf_gossip_socket_multicast(), but uses IPv6 only if IPv4 fails, so that receivers
+ * don't decrypt the datagram twice. Use it for messages that the caller retries by unicast. */
 void
 inf_gossip_socket_multicast_once (InfGossipSocket *self, GBytes *datagram)
 {

@@ -7,16 +7,14 @@
 /**
  * InfGossipSocket:
  *
- * The sockets of one node: IPv4 and IPv6 on its port, and one on the multicast group's. Never
- * blocks; what can't be sent now is lost, as datagrams are.
+ * A node's UDP sockets: IPv4 and IPv6 on its own port, plus the multicast groups. Sending never
+ * blocks; a datagram that cannot be sent immediately is dropped.
  */
 typedef struct _InfGossipSocket InfGossipSocket;
 
 /**
  * InfGossipReceiveFunc:
- * @data: (array length=size_bytes): a datagram, from anyone
- * @from: where it came from
- * @user_data: as given
+ * @data: (array length=size_bytes): an untrusted datagram
  */
 typedef void (*InfGossipReceiveFunc) (const guint8 *data, gsize size_bytes, const InfAddress *from,
                                       gpointer user_data);

@@ -13,31 +13,30 @@ struct _InfInterfaceWatch
   gpointer data;
 };
 
-/* What it was does not matter: whoever is told looks at all there is. When messages were lost, that
- * is one, too. */
+/* The message contents are ignored, because the callback rescans all interfaces. ENOBUFS means
+ * that messages were lost, which also counts as a change. */
 static gboolean
 on_readable (int fd, GIOCondition condition, gpointer data)
 {
   InfInterfaceWatch *watch = data;
   guint8 buffer[8192];
-  gboolean is_told = FALSE;
+  gboolean has_changed = FALSE;
   gssize size;
 
   while ((size = recv (fd, buffer, sizeof buffer, 0)) > 0 || (size < 0 && errno == ENOBUFS))
-    is_told = TRUE;
-  if (is_told)
+    has_changed = TRUE;
+  if (has_changed)
     watch->changed (watch->data);
   return G_SOURCE_CONTINUE;
 }
 
 /**
  * inf_interface_watch_new:
- * @context: (nullable): where @changed is called
- * @changed: called after something changed, often several times in a row; must not free the watch;
- *   what it returns does not count
- * @data: for @changed
+ * @context: (nullable): the context in which @changed is called
+ * @changed: called after a change, often several times in a row. It must not free the watch, and
+ *   its return value is ignored.
  *
- * Returns: (transfer full) (nullable): a watch; %NULL where the kernel tells nothing
+ * Returns: (transfer full) (nullable): the watch, or %NULL if rtnetlink is unavailable
  */
 InfInterfaceWatch *
 inf_interface_watch_new (GMainContext *context, GSourceFunc changed, gpointer data)

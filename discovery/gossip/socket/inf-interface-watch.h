@@ -5,7 +5,7 @@
 /**
  * InfInterfaceWatch:
  *
- * Tells when this machine's interfaces or addresses change: a cable, another network, a VPN.
+ * Reports changes to the machine's network interfaces and addresses.
  */
 typedef struct _InfInterfaceWatch InfInterfaceWatch;
 

@@ -30,12 +30,9 @@ collect (const struct ifaddrs *list, int family, gboolean wants_loopback, guint1
 
 /**
  * inf_interfaces_list_addresses:
- * @port: the port that goes with each
- * @ret_addresses: (out): this machine's addresses, IPv4 first; loopback only where there is no
- * other
- * @max_addresses: how many fit
  *
- * Returns: how many there are
+ * Lists up to @max_addresses of this machine's addresses with @port, IPv4 first, and returns their
+ * number. Loopback is included only if there is no other address.
  */
 guint
 inf_interfaces_list_addresses (guint16 port, InfAddress *ret_addresses, guint max_addresses)
@@ -57,8 +54,8 @@ inf_interfaces_list_addresses (guint16 port, InfAddress *ret_addresses, guint ma
  * inf_interfaces_list_multicast:
  * @family: AF_INET or AF_INET6
  *
- * Returns: (transfer full) (element-type int): the indexes of the interfaces, loopback aside, that
- *   multicast of that family can be sent on, each once
+ * Returns: (transfer full) (element-type int): the unique indexes of the multicast-capable
+ *   interfaces, excluding loopback
  */
 GArray *
 inf_interfaces_list_multicast (int family)

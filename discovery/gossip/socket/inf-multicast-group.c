@@ -11,10 +11,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Of the organization's own scope (RFC 2365, section 6.2); never leaves the LAN, by its TTL. */
+/* An organization-local group (RFC 2365, section 6.2). A TTL of 1 confines it to the LAN. */
 #define IPV4_GROUP "239.192.78.48"
 
-/* Of the link's scope, and not assigned by IANA (RFC 4291, section 2.7). */
+/* A link-local, transient group (RFC 4291, section 2.7). */
 #define IPV6_GROUP "ff12::4e30:7849"
 #define GROUP_PORT 7849
 
@@ -53,7 +53,7 @@ open_and_bind (InfMulticastGroup *group)
   group->fd = socket (group->family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (group->fd < 0)
     return FALSE;
-  /* Every node of this machine hears what comes to the group. */
+  /* Let several nodes on one machine receive the group's traffic. */
   setsockopt (group->fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
   if (group->family == AF_INET6)
     setsockopt (group->fd, IPPROTO_IPV6, IPV6_V6ONLY, &yes, sizeof yes);
@@ -76,7 +76,7 @@ inf_multicast_group_new (int family, GError **error)
   group->interfaces = g_array_new (FALSE, FALSE, sizeof (int));
   if (!open_and_bind (group))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "UDP port %d: %s", GROUP_PORT,
+      g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot bind UDP port %d: %s", GROUP_PORT,
                    g_strerror (errno));
       return NULL;
     }
@@ -118,8 +118,7 @@ join (InfMulticastGroup *group, int interface)
 /**
  * inf_multicast_group_refresh:
  *
- * Joins it on interfaces that came up since; where it is joined, the kernel says so, which does no
- * harm.
+ * Joins the group on new interfaces. Joining again on the others fails harmlessly.
  */
 void
 inf_multicast_group_refresh (InfMulticastGroup *group)
@@ -144,12 +143,9 @@ choose_interface (const InfMulticastGroup *group, int fd, int interface)
 
 /**
  * inf_multicast_group_send:
- * @fd: a socket of the same family on the node's port, so that answers come there
- * @datagram: what
+ * @fd: a socket of the same family bound to the node's port, so that replies arrive there
  *
- * Sends on every interface.
- *
- * Returns: how many bytes
+ * Sends @datagram on every interface and returns the total number of bytes sent.
  */
 gsize
 inf_multicast_group_send (InfMulticastGroup *group, int fd, GBytes *datagram)

@@ -5,7 +5,7 @@
 /**
  * InfMulticastGroup:
  *
- * The project's group on every interface, in one family of addresses: who listens there is near.
+ * Membership in Infinity's multicast group on all interfaces, for one address family.
  */
 typedef struct _InfMulticastGroup InfMulticastGroup;
 

@@ -3,34 +3,34 @@
 #include <sodium.h>
 #include <string.h>
 
-/* Token buckets. A source is at first a stranger: its network (IPv4 address, IPv6 /64) has a small
- * bucket, and all strangers together have one, since addresses can be made up. Once a datagram from
- * it has proved to be a member's, exactly that address and port is a friend with a large bucket of
- * its own, so that neither strangers nor others behind the same router take anything from it. What
- * proves genuine is given back: it never runs a bucket dry, however many members share an address.
+/* The limiter uses token buckets. An unknown source gets a small bucket for its network (IPv4
+ * address or IPv6 /64). All unknown sources also share one bucket, because addresses can be
+ * spoofed. After an authenticated datagram, that exact address and port becomes trusted and gets
+ * a large bucket of its own, which other hosts behind the same NAT cannot drain. Tokens for
+ * authenticated datagrams are refunded, so legitimate traffic never empties a bucket.
  *
- * The tables hold what they hold: a new source takes the place of the one in its set that was quiet
- * for longest. That gives a stranger that comes back a fresh bucket, which the common one makes up
- * for. Which set is a secret, so nobody can aim at another's place. */
-#define STRANGER_PER_S 400
-#define STRANGER_BURST 400
-#define FRIEND_PER_S 4000
-#define FRIEND_BURST 2000
-#define STRANGERS_PER_S 10000
-#define STRANGERS_BURST 2000
+ * The tables are set-associative, and a new source evicts the least recently used entry of its
+ * set. An evicted source returns with a full bucket, but the shared bucket still limits it. The
+ * hash is keyed, so an attacker cannot target a particular entry. */
+#define UNKNOWN_PER_S 400
+#define UNKNOWN_BURST 400
+#define TRUSTED_PER_S 4000
+#define TRUSTED_BURST 2000
+#define SHARED_PER_S 10000
+#define SHARED_BURST 2000
 
-/* A first contact that fails has cost two checks of signatures, not some bytes of key stream. */
-#define BLAME 25
+/* The extra tokens charged for an invalid first contact, which costs two signature checks. */
+#define PENALTY 25
 
-#define N_STRANGERS 4096
-#define N_FRIENDS 16384
+#define N_UNKNOWN 4096
+#define N_TRUSTED 16384
 #define N_WAYS 4
 #define MILLI 1000u
 
-/* Tokens are in thousandths: one of them per millisecond is one token per second. */
+/* Tokens are counted in thousandths, so a rate per second can be multiplied by milliseconds. */
 typedef struct
 {
-  guint64 key; /* 0: free */
+  guint64 key; /* 0 if unused */
   guint32 filled_ms;
   guint32 tokens_milli;
 } Bucket;
@@ -41,23 +41,23 @@ typedef struct
   guint burst;
 } Rate;
 
-static const Rate stranger_rate = { STRANGER_PER_S, STRANGER_BURST };
-static const Rate friend_rate = { FRIEND_PER_S, FRIEND_BURST };
-static const Rate strangers_rate = { STRANGERS_PER_S, STRANGERS_BURST };
+static const Rate unknown_rate = { UNKNOWN_PER_S, UNKNOWN_BURST };
+static const Rate trusted_rate = { TRUSTED_PER_S, TRUSTED_BURST };
+static const Rate shared_rate = { SHARED_PER_S, SHARED_BURST };
 
 struct _InfSourceLimiter
 {
   guint8 key[crypto_shorthash_KEYBYTES];
-  Bucket everyone; /* all strangers together */
-  Bucket *strangers;
-  Bucket *friends;
+  Bucket shared; /* shared by all unknown sources */
+  Bucket *unknown_sources;
+  Bucket *trusted_sources;
 };
 
 /**
  * inf_source_limiter_new:
- * @seed: random and secret
+ * @seed: a random secret that keys the hash
  *
- * Returns: (transfer full): a limiter that has seen nobody
+ * Returns: (transfer full): a new limiter
  */
 InfSourceLimiter *
 inf_source_limiter_new (guint64 seed)
@@ -65,9 +65,9 @@ inf_source_limiter_new (guint64 seed)
   InfSourceLimiter *limiter = g_new0 (InfSourceLimiter, 1);
 
   memcpy (limiter->key, &seed, sizeof seed);
-  limiter->everyone.tokens_milli = STRANGERS_BURST * MILLI;
-  limiter->strangers = g_new0 (Bucket, N_STRANGERS);
-  limiter->friends = g_new0 (Bucket, N_FRIENDS);
+  limiter->shared.tokens_milli = SHARED_BURST * MILLI;
+  limiter->unknown_sources = g_new0 (Bucket, N_UNKNOWN);
+  limiter->trusted_sources = g_new0 (Bucket, N_TRUSTED);
   return limiter;
 }
 
@@ -76,8 +76,8 @@ inf_source_limiter_free (InfSourceLimiter *limiter)
 {
   if (!limiter)
     return;
-  g_free (limiter->strangers);
-  g_free (limiter->friends);
+  g_free (limiter->unknown_sources);
+  g_free (limiter->trusted_sources);
   g_free (limiter);
 }
 
@@ -97,13 +97,13 @@ hash (const InfSourceLimiter *limiter, const guint8 *data, gsize size)
 }
 
 static guint64
-stranger_key (const InfSourceLimiter *limiter, const InfAddress *from)
+unknown_key (const InfSourceLimiter *limiter, const InfAddress *from)
 {
   return hash (limiter, from->ip, inf_address_is_ipv4 (from) ? 16 : 8);
 }
 
 static guint64
-friend_key (const InfSourceLimiter *limiter, const InfAddress *from)
+trusted_key (const InfSourceLimiter *limiter, const InfAddress *from)
 {
   guint8 data[18];
 
@@ -132,7 +132,7 @@ take_token (Bucket *bucket)
 }
 
 static void
-put_back (Bucket *bucket, const Rate *rate)
+refund (Bucket *bucket, const Rate *rate)
 {
   bucket->tokens_milli = MIN (bucket->tokens_milli + MILLI, rate->burst * MILLI);
 }
@@ -168,80 +168,80 @@ find_or_add (Bucket *table, guint n_buckets, guint64 key, const Rate *rate, guin
 }
 
 static Bucket *
-find_friend (InfSourceLimiter *limiter, const InfAddress *from, guint32 now_ms)
+find_trusted (InfSourceLimiter *limiter, const InfAddress *from, guint32 now_ms)
 {
-  return find (limiter->friends, N_FRIENDS, friend_key (limiter, from), &friend_rate, now_ms);
+  return find (limiter->trusted_sources, N_TRUSTED, trusted_key (limiter, from), &trusted_rate,
+               now_ms);
 }
 
 static Bucket *
-find_stranger (InfSourceLimiter *limiter, const InfAddress *from, guint32 now_ms)
+find_unknown (InfSourceLimiter *limiter, const InfAddress *from, guint32 now_ms)
 {
-  return find_or_add (limiter->strangers, N_STRANGERS, stranger_key (limiter, from), &stranger_rate,
-                      now_ms);
+  return find_or_add (limiter->unknown_sources, N_UNKNOWN, unknown_key (limiter, from),
+                      &unknown_rate, now_ms);
 }
 
 /**
  * inf_source_limiter_admit:
- * @from: where a datagram says to come from
- * @now_us: the time
  *
- * Returns: whether it is to be looked at; else it is dropped unseen
+ * Takes a token for a datagram from @from. Returns %FALSE if the datagram must be dropped.
  */
 gboolean
 inf_source_limiter_admit (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us)
 {
   guint32 now_ms = to_ms (now_us);
-  Bucket *friend = find_friend (limiter, from, now_ms);
+  Bucket *trusted = find_trusted (limiter, from, now_ms);
 
-  if (friend)
-    return take_token (friend);
-  fill (&limiter->everyone, &strangers_rate, now_ms);
-  return take_token (find_stranger (limiter, from, now_ms)) && take_token (&limiter->everyone);
+  if (trusted)
+    return take_token (trusted);
+  fill (&limiter->shared, &shared_rate, now_ms);
+  return take_token (find_unknown (limiter, from, now_ms)) && take_token (&limiter->shared);
 }
 
 /**
- * inf_source_limiter_praise:
- * @from: where a datagram came from that was admitted and proved to be a member's, and new
- * @now_us: the time
+ * inf_source_limiter_trust:
+ *
+ * Refunds the token and trusts @from, after its datagram proved authentic and not a replay.
  */
 void
-inf_source_limiter_praise (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us)
+inf_source_limiter_trust (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us)
 {
   guint32 now_ms = to_ms (now_us);
-  Bucket *friend = find_friend (limiter, from, now_ms);
+  Bucket *trusted = find_trusted (limiter, from, now_ms);
 
-  if (friend)
+  if (trusted)
     {
-      put_back (friend, &friend_rate);
+      refund (trusted, &trusted_rate);
       return;
     }
-  put_back (find_stranger (limiter, from, now_ms), &stranger_rate);
-  put_back (&limiter->everyone, &strangers_rate);
-  find_or_add (limiter->friends, N_FRIENDS, friend_key (limiter, from), &friend_rate, now_ms);
+  refund (find_unknown (limiter, from, now_ms), &unknown_rate);
+  refund (&limiter->shared, &shared_rate);
+  find_or_add (limiter->trusted_sources, N_TRUSTED, trusted_key (limiter, from), &trusted_rate,
+               now_ms);
 }
 
 static void
 charge (Bucket *bucket)
 {
-  bucket->tokens_milli -= MIN (bucket->tokens_milli, BLAME * MILLI);
+  bucket->tokens_milli -= MIN (bucket->tokens_milli, PENALTY * MILLI);
 }
 
 /**
- * inf_source_limiter_blame:
- * @from: where a datagram came from that was admitted, and found to be false at some expense
- * @now_us: the time
+ * inf_source_limiter_penalize:
+ *
+ * Charges @from extra tokens for an invalid datagram that was expensive to check.
  */
 void
-inf_source_limiter_blame (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us)
+inf_source_limiter_penalize (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us)
 {
   guint32 now_ms = to_ms (now_us);
-  Bucket *friend = find_friend (limiter, from, now_ms);
+  Bucket *trusted = find_trusted (limiter, from, now_ms);
 
-  if (friend)
+  if (trusted)
     {
-      charge (friend);
+      charge (trusted);
       return;
     }
-  charge (find_stranger (limiter, from, now_ms));
-  charge (&limiter->everyone);
+  charge (find_unknown (limiter, from, now_ms));
+  charge (&limiter->shared);
 }

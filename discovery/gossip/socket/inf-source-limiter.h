@@ -7,8 +7,8 @@
 /**
  * InfSourceLimiter:
  *
- * How many datagrams of whom are worth a look, before any of them is opened. Pure, and of fixed
- * size however many addresses a flood pretends to come from.
+ * Rate-limits datagrams by source before they are decrypted. It does no I/O, and its size is fixed
+ * however many addresses an attacker spoofs.
  */
 typedef struct _InfSourceLimiter InfSourceLimiter;
 
@@ -17,7 +17,7 @@ void inf_source_limiter_free (InfSourceLimiter *limiter);
 
 gboolean inf_source_limiter_admit (InfSourceLimiter *limiter, const InfAddress *from,
                                    gint64 now_us);
-void inf_source_limiter_praise (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us);
-void inf_source_limiter_blame (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us);
+void inf_source_limiter_trust (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us);
+void inf_source_limiter_penalize (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfSourceLimiter, inf_source_limiter_free)

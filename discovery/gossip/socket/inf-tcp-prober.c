@@ -5,13 +5,13 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The first packet may be lost, and the kernel repeats it after a second. A failure detector's
- * probe waits for the connection: then it is too late. So this tries again by itself, and again: of
- * a hundred nodes ten connect to one that stands still, and each of them has to hear. */
+/* The kernel retransmits a lost SYN only after a second, which is too late for the failure
+ * detector, so the prober opens new connections sooner. It needs many attempts because about ten
+ * nodes probe a stopped process, and any one that fails will accuse it. */
 #define TRY_MS 150
 #define N_TRIES 6
 
-/* More at once would only happen where a whole network is gone, which other ways show as well. */
+/* More concurrent probes would mean a network outage, which is detected without them. */
 #define MAX_PENDING 32
 
 typedef struct
@@ -25,7 +25,7 @@ typedef struct
   InfTcpProber *prober;
   InfPeerId peer;
   InfAddress address;
-  Try tries[N_TRIES]; /* all are waited for: a way there and back may take longer than TRY_MS */
+  Try tries[N_TRIES]; /* all stay open; the RTT may exceed TRY_MS */
   guint n_tries;
   GSource *timer;
 } TcpProbe;
@@ -62,11 +62,10 @@ tcp_probe_free (gpointer data)
 
 /**
  * inf_tcp_prober_new:
- * @context: (nullable): where @func is called
- * @func: told of every TCP probe once, unless the prober is freed before; may free it itself
- * @data: for @func
+ * @context: (nullable): the context in which @func is called
+ * @func: called once per probe, unless the prober is freed first; it may free the prober
  *
- * Returns: (transfer full): a prober
+ * Returns: (transfer full): a new prober
  */
 InfTcpProber *
 inf_tcp_prober_new (GMainContext *context, InfTcpProberFunc func, gpointer data)
@@ -90,11 +89,11 @@ inf_tcp_prober_free (InfTcpProber *prober)
 }
 
 static InfSwimTcpProbe
-judge (int error)
+result_from_errno (int error)
 {
   if (error == 0)
-    return INF_SWIM_TCP_PROBE_ANSWERED;
-  return error == ECONNREFUSED ? INF_SWIM_TCP_PROBE_REFUSED : INF_SWIM_TCP_PROBE_SILENT;
+    return INF_SWIM_TCP_PROBE_CONNECTED;
+  return error == ECONNREFUSED ? INF_SWIM_TCP_PROBE_REFUSED : INF_SWIM_TCP_PROBE_NO_RESPONSE;
 }
 
 static void
@@ -115,16 +114,15 @@ on_connected (int fd, GIOCondition condition, gpointer data)
   socklen_t size = sizeof error;
 
   getsockopt (fd, SOL_SOCKET, SO_ERROR, &error, &size);
-  finish_probe (data, judge (error));
+  finish_probe (data, result_from_errno (error));
   return G_SOURCE_REMOVE;
 }
 
-/* Returns: 0 or an errno; EINPROGRESS where on_connected() will tell */
+/* Returns 0 or an errno value. After EINPROGRESS, on_connected() reports the result. */
 static int
 try_once (TcpProbe *tcp_probe)
 {
-  /* Closed by a reset: the other side has nothing to take leave of, and this one no port to keep.
-   */
+  /* Close with a reset, which avoids the shutdown handshake and the TIME_WAIT state. */
   const struct linger none = { .l_onoff = 1 };
   Try *try = &tcp_probe->tries[tcp_probe->n_tries++];
   struct sockaddr_storage name;
@@ -145,23 +143,21 @@ try_once (TcpProbe *tcp_probe)
 }
 
 static gboolean
-on_time_up (gpointer data)
+on_timeout (gpointer data)
 {
   TcpProbe *tcp_probe = data;
   int error = tcp_probe->n_tries < N_TRIES ? try_once (tcp_probe) : ETIMEDOUT;
 
   if (error == EINPROGRESS)
     return G_SOURCE_CONTINUE;
-  finish_probe (tcp_probe, judge (error));
+  finish_probe (tcp_probe, result_from_errno (error));
   return G_SOURCE_REMOVE;
 }
 
 /**
  * inf_tcp_prober_start:
- * @peer: whom it is about
- * @address: where its process should listen
  *
- * The result may be told before this returns.
+ * Starts a probe of @address. The callback may run before this function returns.
  */
 void
 inf_tcp_prober_start (InfTcpProber *prober, const InfPeerId *peer, const InfAddress *address)
@@ -173,10 +169,10 @@ inf_tcp_prober_start (InfTcpProber *prober, const InfPeerId *peer, const InfAddr
   tcp_probe->peer = *peer;
   tcp_probe->address = *address;
   tcp_probe->timer = g_timeout_source_new (TRY_MS);
-  g_source_set_callback (tcp_probe->timer, on_time_up, tcp_probe, NULL);
+  g_source_set_callback (tcp_probe->timer, on_timeout, tcp_probe, NULL);
   g_source_attach (tcp_probe->timer, prober->context);
   g_ptr_array_add (prober->pending, tcp_probe);
   int error = try_once (tcp_probe);
   if (error != EINPROGRESS)
-    finish_probe (tcp_probe, judge (error));
+    finish_probe (tcp_probe, result_from_errno (error));
 }

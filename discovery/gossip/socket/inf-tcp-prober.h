@@ -7,16 +7,15 @@
 /**
  * InfTcpProber:
  *
- * Finds out whether a process holds the TCP port where a peer should be: opens connections, closes
- * them at once, and never blocks.
+ * Checks whether a process is listening on a peer's TCP port, by connecting and closing
+ * immediately. It never blocks.
  */
 typedef struct _InfTcpProber InfTcpProber;
 
 /**
  * InfTcpProberFunc:
- * @peer: whose port it was
- * @address: where
- * @tcp_probe: what came of it
+ *
+ * Receives the result of a TCP probe.
  */
 typedef void (*InfTcpProberFunc) (const InfPeerId *peer, const InfAddress *address,
                                   InfSwimTcpProbe tcp_probe, gpointer data);

@@ -4,10 +4,9 @@
 
 /**
  * inf_local_health_worsen:
- * @health: a node's health
  *
- * Something happened that is likelier this node's trouble than a peer's: a relay did not say
- * anything, this node was found to have accused wrongly or had to object itself, or it ran late.
+ * Raises the score after a sign of a local problem: no relay replied, this node had to refute a
+ * suspicion, or its timer fired late.
  */
 void
 inf_local_health_worsen (InfLocalHealth *health)
@@ -17,9 +16,8 @@ inf_local_health_worsen (InfLocalHealth *health)
 
 /**
  * inf_local_health_improve:
- * @health: a node's health
  *
- * A probe was answered in time.
+ * Lowers the score after a probe was acknowledged in time.
  */
 void
 inf_local_health_improve (InfLocalHealth *health)
@@ -29,14 +27,12 @@ inf_local_health_improve (InfLocalHealth *health)
 }
 
 /**
- * inf_local_health_stretch:
- * @health: a node's health
- * @interval_us: how long a healthy node waits
+ * inf_local_health_scale:
  *
- * Returns: how long this one does
+ * Scales a timeout by the local health multiplier.
  */
 gint64
-inf_local_health_stretch (const InfLocalHealth *health, gint64 interval_us)
+inf_local_health_scale (const InfLocalHealth *health, gint64 interval_us)
 {
   return interval_us * (1 + health->score);
 }

@@ -6,9 +6,9 @@
 
 /**
  * InfLocalHealth:
- * @score: 0 while all is well, up to %INF_LOCAL_HEALTH_WORST
+ * @score: from 0 (healthy) to %INF_LOCAL_HEALTH_WORST
  *
- * How much a node should doubt itself rather than others. All zero at first. A plain value.
+ * Estimates how likely it is that failed probes are this node's own fault. Initialize it to zero.
  */
 typedef struct
 {
@@ -17,4 +17,4 @@ typedef struct
 
 void inf_local_health_worsen (InfLocalHealth *health);
 void inf_local_health_improve (InfLocalHealth *health);
-gint64 inf_local_health_stretch (const InfLocalHealth *health, gint64 interval_us);
+gint64 inf_local_health_scale (const InfLocalHealth *health, gint64 interval_us);

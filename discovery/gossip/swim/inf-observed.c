@@ -1,55 +1,52 @@
-/* A member can lie about where it sees another, so that it would be sought where it isn't. So an
- * address counts only when several say the same; each has one say. */
+/* A malicious peer could report a false address to make this node unreachable. An address is
+ * therefore accepted only when several peers agree on it, with one vote per peer. */
 #include "discovery/gossip/swim/inf-observed.h"
 
 #define LIFETIME_US (G_GINT64_CONSTANT (30) * 60 * G_USEC_PER_SEC)
 
 static void
-forget (InfObserved *observed, guint index)
+remove_report (InfObserved *observed, guint index)
 {
   observed->reports[index] = observed->reports[--observed->n_reports];
 }
 
 static void
-forget_witness (InfObserved *observed, guint64 witness)
+remove_witness (InfObserved *observed, guint64 witness)
 {
   for (guint i = 0; i < observed->n_reports; i++)
     if (observed->reports[i].witness == witness)
       {
-        forget (observed, i);
+        remove_report (observed, i);
         return;
       }
 }
 
 static void
-forget_oldest (InfObserved *observed)
+remove_oldest (InfObserved *observed)
 {
   guint oldest = 0;
 
   for (guint i = 1; i < observed->n_reports; i++)
     if (observed->reports[i].seen_us < observed->reports[oldest].seen_us)
       oldest = i;
-  forget (observed, oldest);
+  remove_report (observed, oldest);
 }
 
 /**
  * inf_observed_add:
- * @observed: what was said so far
- * @witness: the hint of a member that answered this node
- * @address: (nullable): where it saw the question come from, %NULL where that is an address that
- *   this node gives for itself
- * @now_us: the time
+ * @witness: the hint of the reporting peer
+ * @address: (nullable): the source address that it saw, or %NULL if that is one of this node's own
  *
- * Replaces what the same member said before.
+ * Records a report, replacing any earlier one from @witness.
  */
 void
 inf_observed_add (InfObserved *observed, guint64 witness, const InfAddress *address, gint64 now_us)
 {
-  forget_witness (observed, witness);
+  remove_witness (observed, witness);
   if (!address)
     return;
   if (observed->n_reports == INF_OBSERVED_MAX_WITNESSES)
-    forget_oldest (observed);
+    remove_oldest (observed);
   guint i = observed->n_reports++;
   observed->reports[i].witness = witness;
   observed->reports[i].address = *address;
@@ -69,12 +66,9 @@ count_witnesses (const InfObserved *observed, const InfAddress *address, gint64 
 
 /**
  * inf_observed_find:
- * @observed: what was said
- * @n_witnesses: how many must agree
- * @now_us: the time
- * @ret_address: (out): what most of them say; left alone when too few agree
  *
- * Returns: whether enough members see this node at one address that it does not give for itself
+ * Finds the most reported address. Returns %FALSE, leaving @ret_address unchanged, if fewer than
+ * @n_witnesses peers agree on one.
  */
 gboolean
 inf_observed_find (const InfObserved *observed, guint n_witnesses, gint64 now_us,

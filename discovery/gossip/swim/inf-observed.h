@@ -9,8 +9,8 @@
 /**
  * InfObserved:
  *
- * What others say about where this node's datagrams come from. A value that owns nothing and begins
- * as zeros.
+ * Collects peers' reports of this node's source address, which differs from its own addresses
+ * behind NAT. Initialize it to zero; it needs no cleanup.
  */
 typedef struct
 {

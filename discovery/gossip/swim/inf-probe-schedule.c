@@ -1,17 +1,16 @@
 #include "discovery/gossip/swim/inf-probe-schedule.h"
 
-/* Who probes whom and when, agreed on without a word. Time is cut into ticks, one probe of every
- * node each. The live nodes stand in a ring by their ids; in one tick everybody probes the node
- * that stands a stride further, and all take the same stride: so where views and clocks agree,
- * every node is probed exactly once a tick. When in the tick depends on who is probed, so the
- * probes of one node are one tick apart, and that is the longest that a dead one waits for its
- * first. (Nodes that shuffle for themselves, as in SWIM section 4.3, leave a node alone for a tick
- * with probability 1/e, for five ticks one time in 150.) The strides of an epoch, as many ticks as
- * there are others, are all different: everybody probes everybody once an epoch.
+/* A probe schedule that all nodes compute independently. Time is divided into ticks (protocol
+ * periods), and the live nodes form a ring ordered by ID. In each tick, every node probes the
+ * node that is one stride ahead of it, and all nodes use the same stride. If views and clocks
+ * agree, every node is therefore probed exactly once per tick. The phase within the tick depends
+ * on the target, so a failed node is probed within one tick. (With the independent shuffles of
+ * SWIM section 4.3, a node goes unprobed for one tick with probability 1/e, and for five ticks
+ * one time in 150.)
  *
- * The strides come from a secret of the grid's, so that nobody outside can tell when a node is not
- * looked at. Where views differ, nodes take strides that have nothing to do with each other, which
- * is what nodes that shuffle for themselves do. */
+ * An epoch of N - 1 ticks uses every stride once, so each node probes all others once per epoch.
+ * The strides are derived from a grid secret, so outsiders cannot predict them. If views differ,
+ * the strides are uncorrelated and the schedule degrades to that of plain SWIM. */
 
 /* SplitMix64's finalizer (Steele, Lea, Flood, 2014). */
 static guint64
@@ -35,8 +34,8 @@ greatest_common_divisor (guint64 a, guint64 b)
   return a;
 }
 
-/* Where @factor has no divisor in common with @n_others, j ↦ factor·j + offset takes every value
- * once in an epoch. */
+/* Chooses a factor that is coprime to @n_others, so that j ↦ factor·j + offset takes every value
+ * once per epoch. */
 static guint64
 choose_factor (guint64 hash, guint64 n_others)
 {
@@ -49,12 +48,12 @@ choose_factor (guint64 hash, guint64 n_others)
 
 /**
  * inf_probe_schedule_get_target:
- * @secret: the same at all members, unknown to others
- * @tick: how many periods have passed since 1970
- * @index: where this node stands among the live ones by ascending hint, from 0
- * @n_live: how many are live, this node among them; at least 2
+ * @secret: shared by all members
+ * @tick: the number of protocol periods since the Unix epoch
+ * @index: this node's position among the live nodes, ordered by hint
+ * @n_live: the number of live nodes including this one, at least 2
  *
- * Returns: where the one stands that this node probes in @tick
+ * Returns: the position of the node to probe in @tick
  */
 guint
 inf_probe_schedule_get_target (guint64 secret, guint64 tick, guint index, guint n_live)
@@ -70,11 +69,8 @@ inf_probe_schedule_get_target (guint64 secret, guint64 tick, guint index, guint 
 
 /**
  * inf_probe_schedule_get_phase_us:
- * @secret: the same at all members
- * @target: the hint of who is probed
- * @period_us: how long a tick is
  *
- * Returns: how long after the beginning of a tick it is probed
+ * Returns the offset within each tick at which the peer with the hint @target is probed.
  */
 gint64
 inf_probe_schedule_get_phase_us (guint64 secret, guint64 target, gint64 period_us)

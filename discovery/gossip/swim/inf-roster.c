@@ -4,14 +4,14 @@
 
 #include <string.h>
 
-/* Peers stand in 256 leaves by the first byte of their hints, each leaf in ascending order, so that
- * finding and adding cost the same at ten peers and at ten thousand, and the leaves in turn are all
- * peers in order. A second set of lists, one for each state and in no order, makes "a random live
- * peer" and "all suspects" cost no more than their result.
+/* Peers are divided into 256 sorted leaves by the first byte of their hint. This keeps lookups
+ * and insertions fast with 10,000 peers, and walking the leaves visits all peers in order. An
+ * additional unordered list per state makes it cheap to pick a random live peer or to list the
+ * suspects.
  *
- * Every leaf keeps the exclusive or of a hash of what counts about each of its peers; that of all
- * leaves is the summary. A change costs two hashes, whatever the number of peers. */
-#define N_STATES 8 /* more than there are */
+ * Each leaf stores the XOR of its peers' hashes, and the XOR of all leaves is the summary.
+ * Updating them costs two hashes, regardless of the number of peers. */
+#define N_STATES 8 /* an upper bound */
 
 typedef struct
 {
@@ -77,7 +77,7 @@ inf_roster_get_size (const InfRoster *roster)
 /**
  * inf_roster_count_live:
  *
- * Returns: how many are alive or suspect, this node among them
+ * Returns the number of alive and suspect nodes, including this one.
  */
 guint
 inf_roster_count_live (const InfRoster *roster)
@@ -93,12 +93,12 @@ inf_roster_count_in_state (const InfRoster *roster, InfPeerState state)
 
 /**
  * inf_roster_get_in_state:
- * @index: below inf_roster_count_in_state()
+ * @index: must be less than inf_roster_count_in_state()
  *
- * The order means nothing. Whoever changes states or removes peers on the way goes from the last
- * index to the first.
+ * Gets a peer in @state. The order is arbitrary. Iterate backward if the loop changes states or
+ * removes peers.
  *
- * Returns: (transfer none): one of the peers in @state
+ * Returns: (transfer none): the peer
  */
 InfPeer *
 inf_roster_get_in_state (const InfRoster *roster, InfPeerState state, guint index)
@@ -112,7 +112,7 @@ leaf_of (guint64 hint)
   return (guint)(hint >> 56);
 }
 
-/* Where the first peer of @leaf stands whose hint is not less than @hint. */
+/* Returns the index of the first peer in @leaf whose hint is at least @hint. */
 static guint
 find_in_leaf (const Leaf *leaf, guint64 hint)
 {
@@ -131,9 +131,8 @@ find_in_leaf (const Leaf *leaf, guint64 hint)
 
 /**
  * inf_roster_find:
- * @hint: the beginning of an id
  *
- * Returns: (transfer none) (nullable): the peer
+ * Returns: (transfer none) (nullable): the peer with this hint
  */
 InfPeer *
 inf_roster_find (const InfRoster *roster, guint64 hint)
@@ -146,11 +145,9 @@ inf_roster_find (const InfRoster *roster, guint64 hint)
 
 /**
  * inf_roster_iter_init:
- * @iter: (out caller-allocates): where to begin
- * @roster: a roster, which is not to gain or lose peers meanwhile
- * @first: the smallest hint of interest
  *
- * Begins to go through the peers by ascending hint.
+ * Starts an iteration at the first peer whose hint is at least @first. Peers must not be added or
+ * removed during the iteration.
  */
 void
 inf_roster_iter_init (InfRosterIter *iter, const InfRoster *roster, guint64 first)
@@ -162,9 +159,8 @@ inf_roster_iter_init (InfRosterIter *iter, const InfRoster *roster, guint64 firs
 
 /**
  * inf_roster_iter_next:
- * @iter: where it is
  *
- * Returns: (transfer none) (nullable): the next peer
+ * Returns: (transfer none) (nullable): the next peer, or %NULL at the end
  */
 InfPeer *
 inf_roster_iter_next (InfRosterIter *iter)
@@ -180,9 +176,9 @@ inf_roster_iter_next (InfRosterIter *iter)
 
 /**
  * inf_roster_rank_live:
- * @hint: the beginning of an id
  *
- * Returns: how many live peers have lesser hints: the place of @hint in the ring of the live
+ * Returns the position of @hint in the ring of live peers, which is the number of live peers with a
+ * lower hint.
  */
 guint
 inf_roster_rank_live (const InfRoster *roster, guint64 hint)
@@ -199,10 +195,9 @@ inf_roster_rank_live (const InfRoster *roster, guint64 hint)
 
 /**
  * inf_roster_get_live:
- * @index: below inf_roster_count_live()
+ * @index: must be less than inf_roster_count_live()
  *
- * Returns: (transfer none): the live peer at that place in the ring of the live, which is by
- *   ascending hint
+ * Returns: (transfer none): the peer at this position in the ring of live peers, ordered by hint
  */
 InfPeer *
 inf_roster_get_live (const InfRoster *roster, guint index)
@@ -217,7 +212,7 @@ inf_roster_get_live (const InfRoster *roster, guint index)
   return leaf->peers[i];
 }
 
-/* The finalizer of MurmurHash3 (Appleby, 2011): spreads every bit of @value over all of them. */
+/* The MurmurHash3 finalizer (Appleby, 2011). */
 static guint64
 mix (guint64 value)
 {
@@ -229,8 +224,8 @@ mix (guint64 value)
   return value;
 }
 
-/* What @peer adds to its leaf's hash. The dead and the departed don't count: nodes forget them at
- * different times. */
+/* Returns the contribution of @peer to the hash of its leaf. Dead and departed peers contribute
+ * nothing, because nodes purge them at different times. */
 static guint64
 hash_peer (const InfPeer *peer)
 {
@@ -242,7 +237,7 @@ hash_peer (const InfPeer *peer)
   return mix (peer->hint ^ mix (version));
 }
 
-/* Counts @peer in, or out where it was counted in: the one undoes the other. */
+/* Adds @peer to the hashes or removes it. XOR makes these the same operation. */
 static void
 toggle_hash (InfRoster *roster, const InfPeer *peer)
 {
@@ -254,10 +249,9 @@ toggle_hash (InfRoster *roster, const InfPeer *peer)
 
 /**
  * inf_roster_get_summary:
- * @revocations_version: which list of revocations this node has
  *
- * Returns: a digest that two nodes share when they know the same of every peer that is neither dead
- *   nor departed
+ * Returns a hash of the roster and the revocation list version. Two nodes have the same summary if
+ * they hold the same record versions for all peers that are not dead or departed.
  */
 guint64
 inf_roster_get_summary (const InfRoster *roster, guint64 revocations_version)
@@ -267,9 +261,8 @@ inf_roster_get_summary (const InfRoster *roster, guint64 revocations_version)
 
 /**
  * inf_roster_get_leaf_hash:
- * @leaf: below %INF_ROSTER_N_LEAVES; the first byte of the hints that it is about
  *
- * Returns: a digest of what inf_roster_get_summary() covers of these peers
+ * Returns the part of the summary that covers the peers whose hint starts with the byte @leaf.
  */
 guint64
 inf_roster_get_leaf_hash (const InfRoster *roster, guint leaf)
@@ -321,9 +314,9 @@ insert_into_leaf (Leaf *leaf, InfPeer *peer)
 
 /**
  * inf_roster_add:
- * @certificate: (transfer none): verified
- * @record: (transfer none): verified, of the same subject, whom the roster does not have yet
- * @state: how it is
+ * @certificate: (transfer none): must be verified
+ * @record: (transfer none): must be verified and have the same subject, which is not in the roster
+ *   yet
  *
  * Returns: (transfer none): the new peer
  */
@@ -345,7 +338,8 @@ inf_roster_add (InfRoster *roster, InfCertificate *certificate, InfRecord *recor
 
 /**
  * inf_roster_remove:
- * @peer: (transfer full): a peer in it, which is freed
+ *
+ * Removes @peer from the roster and frees it.
  */
 void
 inf_roster_remove (InfRoster *roster, InfPeer *peer)
@@ -363,10 +357,8 @@ inf_roster_remove (InfRoster *roster, InfPeer *peer)
 
 /**
  * inf_roster_set_state:
- * @peer: a peer in it
- * @state: how it is from now on
  *
- * The only way to change #InfPeer.state.
+ * Changes #InfPeer.state and updates the lists and hashes. Never assign the field directly.
  */
 void
 inf_roster_set_state (InfRoster *roster, InfPeer *peer, InfPeerState state)
@@ -378,10 +370,9 @@ inf_roster_set_state (InfRoster *roster, InfPeer *peer, InfPeerState state)
 
 /**
  * inf_roster_set_record:
- * @peer: a peer in it
- * @record: (transfer none): verified, the peer's
+ * @record: (transfer none): must be verified
  *
- * The only way to change #InfPeer.record.
+ * Changes #InfPeer.record and updates the hashes. Never assign the field directly.
  */
 void
 inf_roster_set_record (InfRoster *roster, InfPeer *peer, InfRecord *record)
@@ -396,8 +387,7 @@ inf_roster_set_record (InfRoster *roster, InfPeer *peer, InfRecord *record)
 /**
  * inf_peer_get_contact:
  *
- * Returns: (transfer none): what this node's own traffic with it has shown; all zero where there
- *   was none
+ * Returns: (transfer none): the contact data, which is all zero if there was no direct traffic
  */
 const InfContact *
 inf_peer_get_contact (const InfPeer *peer)
@@ -408,7 +398,7 @@ inf_peer_get_contact (const InfPeer *peer)
 /**
  * inf_peer_ensure_contact:
  *
- * Returns: (transfer none): the same, to write to
+ * Returns: (transfer none): writable contact data, allocated if necessary
  */
 InfContact *
 inf_peer_ensure_contact (InfPeer *peer)
@@ -451,8 +441,9 @@ list_addresses (const InfPeer *peer)
   return (char **)g_ptr_array_free (texts, FALSE);
 }
 
-/* Every plan and every status lists all peers, and decoding them is most of that. Only a large grid
- * can't afford the memory. */
+/* Every job plan and status request lists all peers, and decoding their records dominates that
+ * time. Decoded records are cached unless the grid is so large that this would take too much
+ * memory. */
 static InfPeerInfo *
 read_record (InfRecord *record, const InfRoster *roster)
 {
@@ -467,16 +458,16 @@ read_record (InfRecord *record, const InfRoster *roster)
 
 /**
  * inf_peer_to_info:
- * @roster: the roster it is in, for its neighbors' ids
+ * @roster: used to resolve the hints of the peer's neighbors
  *
- * Returns: (transfer full): all that is known of it
+ * Returns: (transfer full): a snapshot of @peer
  */
 InfPeerInfo *
 inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
 {
   InfPeerInfo *info = read_record (peer->record, roster);
   const InfContact *contact = inf_peer_get_contact (peer);
-  InfRecordNeighbor neighbors[INF_RECORD_MAX_NEIGHBOrS];
+  InfRecordNeighbor neighbors[INF_RECORD_MAX_NEIGHBORS];
   guint n_neighbors = inf_record_get_neighbors (peer->record, neighbors);
 
   info->certificate = inf_certificate_ref (peer->certificate);
@@ -488,15 +479,15 @@ inf_peer_to_info (const InfPeer *peer, const InfRoster *roster)
   info->state = peer->state;
   info->rtt_us = contact->rtt.smoothed_us;
   info->loss_permille = contact->n_pings > 0 ? contact->loss_permille : INF_LOSS_UNKNOWN;
-  info->last_heard_us = contact->last_heard_us;
+  info->last_seen_us = contact->last_seen_us;
   for (guint i = 0; i < n_neighbors; i++)
     {
       const InfPeer *neighbor = inf_roster_find (roster, neighbors[i].hint);
       if (!neighbor)
         continue;
       InfNeighbor entry = { .id = *inf_record_get_peer_id (neighbor->record),
-                             .rtt_us = neighbors[i].rtt_us,
-                             .loss_permille = neighbors[i].loss_permille };
+                            .rtt_us = neighbors[i].rtt_us,
+                            .loss_permille = neighbors[i].loss_permille };
       g_array_append_val (info->neighbors, entry);
     }
   return info;

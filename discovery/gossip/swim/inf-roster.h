@@ -8,21 +8,20 @@
 
 #include <glib.h>
 
-/* By the first byte of the hint. */
+/* The first byte of a hint selects its leaf. */
 #define INF_ROSTER_N_LEAVES 256
 
 /**
  * InfContact:
- * @has_address: whether @address is known
- * @is_confirmed: whether a datagram of its own came from @address
- * @address: where its last authentic datagram came from, or where somebody says that it is
- * @rtt: what its answers took
- * @n_pings: how many pings are in @loss_permille, at most 16
- * @loss_permille: how many of a thousand were lost, of late
- * @last_heard_us: when its last authentic datagram came, 0 for never
- * @udp_heard_us: when the last of these that did not come over a link did
+ * @is_confirmed: whether an authenticated datagram from the peer came from @address
+ * @address: the source of its last datagram, or an address reported by another peer
+ * @n_pings: the number of samples in @loss_permille, capped at 16
+ * @loss_permille: the moving average of lost pings per thousand
+ * @last_seen_us: when its last authenticated datagram arrived, or 0 if none has
+ * @udp_seen_us: like @last_seen_us, but not counting datagrams that came over a link
  *
- * What this node's own traffic with a peer has shown. In a large grid there is none with most.
+ * Data from direct traffic with a peer. It is allocated on demand, because a node in a large grid
+ * never contacts most peers.
  */
 typedef struct
 {
@@ -32,22 +31,19 @@ typedef struct
   guint8 n_pings;
   guint16 loss_permille;
   InfRtt rtt;
-  gint64 last_heard_us;
-  gint64 udp_heard_us;
+  gint64 last_seen_us;
+  gint64 udp_seen_us;
 } InfContact;
 
 /**
  * InfPeer:
- * @hint: the beginning of its id
- * @certificate: verified
- * @record: verified; the newest known; see inf_roster_set_record()
- * @contact: (nullable): see inf_peer_get_contact()
- * @state_since_us: since when it has been in @state
- * @index_in_state: the roster's own
- * @state: how it is; see inf_roster_set_state()
- * @is_self: whether it is this node
+ * @certificate: already verified
+ * @record: the newest verified record; change it with inf_roster_set_record()
+ * @contact: (nullable): read it with inf_peer_get_contact()
+ * @index_in_state: private to the roster
+ * @state: change it with inf_roster_set_state()
  *
- * What a core knows of one peer. There may be ten thousand: keep it small.
+ * One roster entry. Keep it small, because there may be 10,000 of them.
  */
 typedef struct
 {
@@ -64,14 +60,14 @@ typedef struct
 /**
  * InfRoster:
  *
- * The peers that a core knows, itself among them.
+ * The membership list: all known peers, including this node.
  */
 typedef struct _InfRoster InfRoster;
 
 /**
  * InfRosterIter:
  *
- * Where somebody is who goes through a roster by ascending hint. All fields are private.
+ * Iterates over a roster in ascending order of hints. All fields are private.
  */
 typedef struct
 {

@@ -2,11 +2,9 @@
 
 /**
  * inf_rtt_add:
- * @rtt: what was measured before
- * @sample_us: a new round-trip time, from 1
  *
- * Takes an eighth of every new measurement and a quarter of every new deviation (RFC 6298, section
- * 2).
+ * Adds a sample, which must be at least 1. The gains are 1/8 for the mean and 1/4 for the deviation
+ * (RFC 6298, section 2).
  */
 void
 inf_rtt_add (InfRtt *rtt, guint sample_us)
@@ -31,31 +29,27 @@ inf_rtt_is_known (const InfRtt *rtt)
 }
 
 /**
- * inf_rtt_get_least_us:
- * @rtt: what was measured
+ * inf_rtt_get_min_us:
  *
- * What busy machines add to a round trip is noise to whoever wants to know how far a peer is. The
- * least of the last four is a good forecast of the next (Ledlie, Gardner, Seltzer: Network
- * coordinates in the wild, NSDI 2007, section 3.2).
- *
- * Returns: the least of the last measurements, in microseconds; 0 while there is none
+ * Returns the minimum of the last four samples, or 0 if there are none. The minimum filters out
+ * scheduling delays on busy machines and predicts the next sample well (Ledlie, Gardner, Seltzer:
+ * "Network Coordinates in the Wild", NSDI 2007, section 3.2).
  */
 guint
-inf_rtt_get_least_us (const InfRtt *rtt)
+inf_rtt_get_min_us (const InfRtt *rtt)
 {
-  guint least_us = 0;
+  guint min_us = 0;
 
   for (guint i = 0; i < INF_RTT_N_RECENT; i++)
-    if (rtt->recent_us[i] > 0 && (least_us == 0 || rtt->recent_us[i] < least_us))
-      least_us = rtt->recent_us[i];
-  return least_us;
+    if (rtt->recent_us[i] > 0 && (min_us == 0 || rtt->recent_us[i] < min_us))
+      min_us = rtt->recent_us[i];
+  return min_us;
 }
 
 /**
  * inf_rtt_get_timeout_us:
- * @rtt: what was measured
  *
- * Returns: after how long an answer is late (RFC 6298, section 2), without bounds
+ * Returns the retransmission timeout of RFC 6298, section 2, without its lower and upper bounds.
  */
 gint64
 inf_rtt_get_timeout_us (const InfRtt *rtt)

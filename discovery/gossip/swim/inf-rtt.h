@@ -6,12 +6,12 @@
 
 /**
  * InfRtt:
- * @smoothed_us: the round-trip time to a peer, smoothed; 0 while unknown
- * @deviation_us: the smoothed deviation from it
- * @recent_us: the last measurements, 0 for none
- * @next: which of these is the oldest
+ * @smoothed_us: the smoothed round-trip time, or 0 if unknown
+ * @deviation_us: the smoothed deviation
+ * @recent_us: a ring buffer of the latest samples, with 0 in unused slots
+ * @next: the index of the oldest sample
  *
- * What was measured of the way to one peer and back. All zero at first, owns nothing.
+ * A round-trip time estimator for one peer. Initialize it to zero; it needs no cleanup.
  */
 typedef struct
 {
@@ -24,5 +24,5 @@ typedef struct
 void inf_rtt_add (InfRtt *rtt, guint sample_us);
 
 gboolean inf_rtt_is_known (const InfRtt *rtt);
-guint inf_rtt_get_least_us (const InfRtt *rtt);
+guint inf_rtt_get_min_us (const InfRtt *rtt);
 gint64 inf_rtt_get_timeout_us (const InfRtt *rtt);

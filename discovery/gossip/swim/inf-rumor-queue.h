@@ -4,36 +4,36 @@
 
 /**
  * InfRumorClass:
- * @INF_RUMOr_LIVENESS: who does not answer, and who does: short and urgent
- * @INF_RUMOr_REVOCATIONS: the founder's list of who was removed, the newest
- * @INF_RUMOr_RECORDS: what peers say about themselves
+ * @INF_RUMOR_LIVENESS: accusations and heartbeats, which are short and urgent
+ * @INF_RUMOR_REVOCATIONS: the founder's newest revocation list
+ * @INF_RUMOR_RECORDS: peer records
  *
- * They go into a datagram in this order. Liveness leaves room where others wait; the list of
- * revocations is told so seldom that it need not.
+ * Datagrams are filled in this order. Liveness items have a quota so that they cannot starve the
+ * other classes. The revocation list changes too rarely to need one.
  */
 typedef enum
 {
-  INF_RUMOr_LIVENESS,
-  INF_RUMOr_REVOCATIONS,
-  INF_RUMOr_RECORDS,
+  INF_RUMOR_LIVENESS,
+  INF_RUMOR_REVOCATIONS,
+  INF_RUMOR_RECORDS,
 } InfRumorClass;
 
-#define INF_RUMOr_N_CLASSES 3
+#define INF_RUMOR_N_CLASSES 3
 
-/* The first byte of an item that is a list of briefs; every other begins otherwise. */
-#define INF_RUMOr_BRIEFS 3
+/* The first byte of a list of briefs. No other item starts with this value. */
+#define INF_RUMOR_BRIEFS 3
 
 /**
  * InfRumor:
- * @class: which share of a datagram it takes
- * @subject: the hint of the peer whom it is about
- * @key: tells the items about one subject apart
- * @full: (nullable): the news itself
- * @brief: (nullable): enough to know whether one has it; all briefs of a class are of one size
- * @is_urgent: whether it is worth datagrams of its own
+ * @subject: the hint of the peer that the rumor is about
+ * @key: distinguishes rumors with the same class and subject
+ * @full: (nullable): the complete update
+ * @brief: (nullable): only the update's version; all briefs of a class have the same size
+ * @is_urgent: whether to send extra datagrams for it instead of only piggybacking it
  *
- * News to be passed on. While it is new, @full is told; to the many who have it already by then,
- * @brief, and who lacks it asks. One of the two may be missing.
+ * An update to disseminate. The first transmissions carry @full. Later ones carry @brief, because
+ * most nodes have the update by then and the rest can request it. At least one of the two must be
+ * set.
  */
 typedef struct
 {
@@ -48,7 +48,8 @@ typedef struct
 /**
  * InfRumorQueue:
  *
- * News that is passed on, each item a limited number of times, the least told first.
+ * The dissemination queue. Each rumor is transmitted a limited number of times, and the least
+ * transmitted go first.
  */
 typedef struct _InfRumorQueue InfRumorQueue;
 
@@ -57,13 +58,13 @@ void inf_rumor_queue_free (InfRumorQueue *rumors);
 
 guint inf_rumor_queue_get_size (const InfRumorQueue *rumors);
 guint inf_rumor_queue_count_urgent (const InfRumorQueue *rumors);
-guint inf_rumor_queue_count_untold (const InfRumorQueue *rumors);
+guint inf_rumor_queue_count_unsent (const InfRumorQueue *rumors);
 
 void inf_rumor_queue_put (InfRumorQueue *rumors, const InfRumor *rumor);
 void inf_rumor_queue_drop (InfRumorQueue *rumors, InfRumorClass class, guint64 subject);
-void inf_rumor_queue_forget (InfRumorQueue *rumors, guint64 subject);
+void inf_rumor_queue_drop_subject (InfRumorQueue *rumors, guint64 subject);
 
 guint inf_rumor_queue_take (InfRumorQueue *rumors, guint64 recipient, guint n_live,
-                             gsize room_bytes, GPtrArray *lists[INF_RUMOr_N_CLASSES]);
+                            gsize space_bytes, GPtrArray *lists[INF_RUMOR_N_CLASSES]);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfRumorQueue, inf_rumor_queue_free)

@@ -8,45 +8,43 @@
 
 /**
  * InfSuspicionRules:
- * @n_needed: how many accusers make a suspicion public, and a death
- * @with_others_us: how long a suspect has to object when that many accuse it
- * @alone_us: how long when only this node's own probe has failed
+ * @n_needed: the number of accusers that confirm a suspicion, making it public
+ * @confirmed_timeout_us: the suspicion timeout once it is confirmed
+ * @unconfirmed_timeout_us: the suspicion timeout if only this node's probe has failed
  */
 typedef struct
 {
   guint n_needed;
-  gint64 with_others_us;
-  gint64 alone_us;
+  gint64 confirmed_timeout_us;
+  gint64 unconfirmed_timeout_us;
 } InfSuspicionRules;
 
 /**
  * InfSuspect:
- * @subject: who is suspected
- * @incarnation: in which of its incarnations
- * @failed_us: when this node's own probe of it failed, 0 where it has not
- * @heard_us: when the last accusation came that was needed
- * @n_accusers: how many distinct members accuse it, this one included
- * @accusations: (array length=n_accusers): what they signed
- * @born_us: (array length=n_accusers): when they did, by this node's clock
+ * @subject: the hint of the suspect
+ * @failed_us: when this node's own probe failed, or 0 if it has not
+ * @last_accused_us: when the last accusation that counted toward confirmation arrived
+ * @n_accusers: the number of distinct accusers, which may include this node
+ * @created_us: (array length=n_accusers): when each accusation was made, by this node's clock
  *
- * What speaks against one peer. A plain value.
+ * The accusations against one incarnation of a peer.
  */
 typedef struct
 {
   guint64 subject;
   guint32 incarnation;
   gint64 failed_us;
-  gint64 heard_us;
+  gint64 last_accused_us;
   guint n_accusers;
   InfAccusation accusations[INF_SUSPICION_MAX_ACCUSERS];
-  gint64 born_us[INF_SUSPICION_MAX_ACCUSERS];
+  gint64 created_us[INF_SUSPICION_MAX_ACCUSERS];
 } InfSuspect;
 
 void inf_suspicion_get_rules (guint n_live, InfSuspicionRules *ret_rules);
 
 gboolean inf_suspect_is_accused_by (const InfSuspect *suspect, guint64 accuser);
-gboolean inf_suspect_accuse (InfSuspect *suspect, const InfAccusation *accusation, gint64 born_us,
-                             guint n_needed, gint64 now_us);
-void inf_suspect_excuse_stall (InfSuspect *suspect, gint64 late_us);
+gboolean inf_suspect_accuse (InfSuspect *suspect, const InfAccusation *accusation,
+                             gint64 created_us, guint n_needed, gint64 now_us);
+void inf_suspect_postpone (InfSuspect *suspect, gint64 late_us);
 gboolean inf_suspect_is_public (const InfSuspect *suspect, const InfSuspicionRules *rules);
 gint64 inf_suspect_get_deadline_us (const InfSuspect *suspect, const InfSuspicionRules *rules);

@@ -1,44 +1,45 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* First contacts. A hello carries certificate and record under the grid's key, so that every member
- * can read it and nobody else; answered with the same, two nodes can seal for each other. Hellos go
- * to everybody near by multicast, to the seeds (inf-swim-seeds.c), to peers that somebody
- * introduced, and now and then to one that is dead or away, in case it is only a network that was.
+/* First contacts. A hello carries the sender's certificate and record, encrypted so that only
+ * members can read it. After exchanging hellos, two nodes can use their pairwise key. Hellos are
+ * multicast, and are sent to seeds (inf-swim-seeds.c), to peers that miss a probe, and
+ * occasionally to dead or away peers in case the network was partitioned.
  *
- * A hello proves who wrote it. Only one that names this run of this process proves that it was
- * written just now, and is a sign of life; any other could be an old one that somebody sends again
- * after a crash, and gets an answer of its own size at most. */
+ * A hello is signed, but it proves that the sender is alive only if it names this node's current
+ * session. Any other hello could be a replay after a crash, so it gets at most one reply of
+ * similar size. */
 #define FIRST_GAP_US (INF_SWIM_SECOND_US / 5)
 #define MAX_GAP_US (30 * INF_SWIM_SECOND_US)
 
-/* Of those who hear a multicast, about so many answer: the others come to know by rumor. */
-#define N_ANSWERS 16
+/* About this many nodes reply to a multicast hello. The others learn of the sender through
+ * gossip. */
+#define N_REPLIES 16
 
-/* Where more than this many are known, each calls out more seldom. */
-#define N_CALLERS 50
+/* Above this many live nodes, the multicast interval grows with the grid size. */
+#define N_MULTICASTERS 50
 
-/* The living together greet two of the dead a second, whatever the number of either; less often
- * after a day than after a minute. */
+/* To heal partitions, the grid as a whole contacts about two dead peers per second. The rate
+ * drops as the last failure gets older. */
 #define REVIVAL_GAP_PER_LIVE_US (INF_SWIM_SECOND_US / 2)
 #define MIN_REVIVAL_GAP_US (2 * INF_SWIM_SECOND_US)
 #define MAX_REVIVAL_GAP_US (60 * INF_SWIM_SECOND_US)
 #define MAX_LATE_REVIVAL_GAP_US (300 * INF_SWIM_SECOND_US)
 #define LATENESS_PER_GAP 120
 
-/* How long UDP may be silent before a link takes over, and how often UDP is tried again then. */
+/* How long UDP must be silent before a peer is switched to its link, and how often UDP is
+ * retried afterward. */
 #define UDP_FRESH_US (5 * INF_SWIM_SECOND_US)
 #define UDP_GAP_US (20 * INF_SWIM_SECOND_US)
 
-/* Finding the others at first, and again. */
 struct _InfSwimBootstrap
 {
   gint64 next_multicast_us;
   guint n_multicasts;
   gint64 next_revival_us;
-  gint64 loss_us;        /* when a peer was lost last, or the network changed */
+  gint64 loss_us;        /* the last peer death or network change */
   gboolean has_new_loss; /* since the last tick */
   guint n_revivals;
-  GArray *link_peers; /* hints of who may be reached by link only */
+  GArray *link_peers; /* hints of peers that may be link-only */
   gint64 next_udp_us;
   InfPublicKey checked_key;
 };
@@ -61,7 +62,7 @@ inf_swim_clear_bootstrap (InfSwim *swim)
   g_free (swim->bootstrap);
 }
 
-/* A peer has been declared dead. */
+/* Notes that a peer was declared dead. */
 void
 inf_swim_note_loss (InfSwim *swim)
 {
@@ -75,14 +76,14 @@ inf_swim_delay_first_multicast (InfSwim *swim, gint64 until_us)
     swim->bootstrap->next_multicast_us = MAX (swim->bootstrap->next_multicast_us, until_us);
 }
 
-/* 0.2 s, doubled with every try up to @max_us. */
+/* Returns a retry delay that starts at 0.2 s and grows by 50% per attempt, up to @max_us. */
 static gint64
 back_off (InfSwim *swim, guint n_tries, gint64 max_us)
 {
   gint64 gap_us = FIRST_GAP_US;
 
-  /* By half, not by doubling: where a tenth is lost, one in five hellos comes to nothing, and among
-   * a hundred that join at once somebody loses four in a row. */
+  /* Doubling would be too slow. At 10% loss, one in five hello exchanges fails, so when 100
+   * nodes join at once, one of them is likely to fail four times in a row. */
   for (guint i = 0; i < n_tries && gap_us < max_us; i++)
     gap_us += gap_us / 2;
   return inf_swim_jitter (swim, MIN (gap_us, max_us));
@@ -125,43 +126,45 @@ send_to_peer (InfSwim *swim, InfHelloType type, const InfPeer *peer, const InfAd
   action->address = *address;
 }
 
-/* Asks a peer, wherever it may be, to answer even if it does not know this node. */
+/* Sends a hello to all addresses of @peer, which can reply even if it does not know this node
+ * yet. */
 void
-inf_swim_greet (InfSwim *swim, const InfPeer *peer)
+inf_swim_send_hello (InfSwim *swim, const InfPeer *peer)
 {
   const InfContact *contact = inf_peer_get_contact (peer);
   InfAddress addresses[INF_RECORD_MAX_TARGETS];
   guint n_addresses = inf_record_get_targets (peer->record, addresses);
 
   if (contact->has_address)
-    send_to_peer (swim, INF_HELLO_ASK, peer, &contact->address);
+    send_to_peer (swim, INF_HELLO_REQUEST, peer, &contact->address);
   for (guint i = 0; i < n_addresses; i++)
     if (!contact->has_address || !inf_address_equal (&addresses[i], &contact->address))
-      send_to_peer (swim, INF_HELLO_ASK, peer, &addresses[i]);
+      send_to_peer (swim, INF_HELLO_REQUEST, peer, &addresses[i]);
 }
 
-/* Who answers at an address that nobody is known to be at: the founder, if anybody in particular.
- * Only whom this node names can take a link, since it shows its certificate there. */
+/* Returns the full ID of a known or saved peer, or NULL. */
 static const InfPeerId *
 find_id (const InfSwim *swim, guint64 hint)
 {
   const InfPeer *peer = inf_roster_find (swim->roster, hint);
-  const InfSwimRemembered *remembered = inf_swim_get_remembered (swim, hint);
+  const InfSwimSavedPeer *saved = inf_swim_get_saved_peer (swim, hint);
 
   if (peer)
     return inf_record_get_peer_id (peer->record);
-  return remembered ? inf_record_get_peer_id (remembered->record) : NULL;
+  return saved ? inf_record_get_peer_id (saved->record) : NULL;
 }
 
-/* Asks whoever is at @address, @hint as far as it is known. */
+/* Sends a hello to @address, where the peer @hint is expected (0 if unknown). Dialing a link
+ * reveals this node's certificate and so requires an expected peer ID. If the peer is unknown,
+ * the founder is assumed. */
 void
-inf_swim_greet_at (InfSwim *swim, guint64 hint, const InfAddress *address, gboolean over_link)
+inf_swim_send_hello_to (InfSwim *swim, guint64 hint, const InfAddress *address, gboolean over_link)
 {
-  const InfSwimRemembered *remembered = inf_swim_get_remembered (swim, hint);
+  const InfSwimSavedPeer *saved = inf_swim_get_saved_peer (swim, hint);
   const InfPeer *peer = inf_roster_find (swim->roster, hint);
-  const InfRecord *record = peer ? peer->record : remembered ? remembered->record : NULL;
+  const InfRecord *record = peer ? peer->record : saved ? saved->record : NULL;
   InfGrid *grid = inf_membership_get_grid (swim->membership);
-  InfSwimAction *action = push_hello (swim, INF_SWIM_SEND_FIRST, INF_HELLO_ASK,
+  InfSwimAction *action = push_hello (swim, INF_SWIM_SEND_FIRST, INF_HELLO_REQUEST,
                                       record ? inf_record_get_session (record) : 0);
   const InfPeerId *id = find_id (swim, hint);
 
@@ -175,13 +178,12 @@ inf_swim_greet_at (InfSwim *swim, guint64 hint, const InfAddress *address, gbool
 
 /**
  * inf_swim_check_hello:
- * @payload: a first contact, from anyone who has the grid's key
- * @now_us: the time
  *
- * Finds whose signature a first contact must bear.
+ * Validates the certificate in an untrusted hello, to find the key that must have signed the
+ * datagram.
  *
- * Returns: (transfer none) (nullable): the key of the certified member whose hello it claims to be,
- *   valid until the next call; %NULL where it is no hello or its certificate does not hold
+ * Returns: (transfer none) (nullable): the key, valid until the next call, or %NULL if the hello or
+ *   its certificate is invalid
  */
 const InfPublicKey *
 inf_swim_check_hello (InfSwim *swim, GBytes *payload, gint64 now_us)
@@ -197,24 +199,24 @@ inf_swim_check_hello (InfSwim *swim, GBytes *payload, gint64 now_us)
   return &swim->bootstrap->checked_key;
 }
 
-/* Where @peer is reached now. A link is used while UDP does not get through, and UDP again once it
- * has been seen to do so both ways. */
+/* Updates the address of @peer after a datagram from @from. The peer switches to its link when
+ * UDP is silent, and back once a UDP round trip succeeds. */
 void
-inf_swim_follow (InfSwim *swim, InfPeer *peer, const InfAddress *from, gboolean is_round_trip,
-                 gint64 now_us)
+inf_swim_update_address (InfSwim *swim, InfPeer *peer, const InfAddress *from,
+                         gboolean is_round_trip, gint64 now_us)
 {
   InfContact *contact = inf_peer_ensure_contact (peer);
   gboolean has_link = contact->is_confirmed && inf_address_is_link (&contact->address);
 
   if (inf_address_is_link (from))
     {
-      if (has_link || (contact->is_confirmed && now_us - contact->udp_heard_us < UDP_FRESH_US))
+      if (has_link || (contact->is_confirmed && now_us - contact->udp_seen_us < UDP_FRESH_US))
         return;
       g_array_append_val (swim->bootstrap->link_peers, peer->hint);
     }
   else
     {
-      contact->udp_heard_us = now_us;
+      contact->udp_seen_us = now_us;
       if (has_link && !is_round_trip)
         return;
     }
@@ -224,15 +226,15 @@ inf_swim_follow (InfSwim *swim, InfPeer *peer, const InfAddress *from, gboolean 
 }
 
 static gboolean
-wants_answer (InfSwim *swim, const InfHello *hello)
+wants_reply (InfSwim *swim, const InfHello *hello)
 {
   if (hello->type != INF_HELLO_IF_NEEDED)
-    return hello->type == INF_HELLO_ASK;
+    return hello->type == INF_HELLO_REQUEST;
   return hello->summary != inf_swim_get_summary (swim)
-         && inf_swim_random (swim) % inf_roster_count_live (swim->roster) < N_ANSWERS;
+         && inf_swim_random (swim) % inf_roster_count_live (swim->roster) < N_REPLIES;
 }
 
-/* A hello that may be an old one: worth no more than what its signatures say. */
+/* Records the source of a hello that may be a replay. It never replaces a confirmed address. */
 static void
 note_address (InfPeer *peer, const InfAddress *from)
 {
@@ -246,10 +248,8 @@ note_address (InfPeer *peer, const InfAddress *from)
 
 /**
  * inf_swim_receive_hello:
- * @payload: a first contact that inf_swim_check_hello() found to be a member's, and whose signature
- *   and number were checked
- * @from: where it came from
- * @now_us: the time
+ *
+ * Handles a hello that has passed inf_swim_check_hello() and the signature and replay checks.
  */
 void
 inf_swim_receive_hello (InfSwim *swim, GBytes *payload, const InfAddress *from, gint64 now_us)
@@ -263,17 +263,17 @@ inf_swim_receive_hello (InfSwim *swim, GBytes *payload, const InfAddress *from, 
   InfPeer *peer = inf_swim_admit (swim, hello.certificate, hello.record, now_us, &is_new);
   if (!peer || peer->state == INF_PEER_LEFT)
     return;
-  /* Before anything that the other can't open until it has this answer. */
-  if (wants_answer (swim, &hello))
-    send_to_peer (swim, INF_HELLO_ANSWER, peer, from);
+  /* Reply first, because the peer cannot decrypt pairwise datagrams until it has this hello. */
+  if (wants_reply (swim, &hello))
+    send_to_peer (swim, INF_HELLO_REPLY, peer, from);
   if (hello.recipient_session == swim->self.session)
     {
-      inf_swim_seed_answered (swim, peer->hint, from);
-      inf_swim_follow (swim, peer, from, hello.type == INF_HELLO_ANSWER, now_us);
-      inf_swim_heard (swim, peer, from, now_us);
-      /* It may not know yet that this node's question was no old one. */
-      if (hello.type == INF_HELLO_ANSWER)
-        inf_swim_send_news (swim, peer);
+      inf_swim_seed_replied (swim, peer->hint, from);
+      inf_swim_update_address (swim, peer, from, hello.type == INF_HELLO_REPLY, now_us);
+      inf_swim_note_contact (swim, peer, from, now_us);
+      /* The peer may not know yet that our hello was fresh. A pairwise datagram proves it. */
+      if (hello.type == INF_HELLO_REPLY)
+        inf_swim_send_updates (swim, peer);
     }
   else
     note_address (peer, from);
@@ -283,10 +283,9 @@ inf_swim_receive_hello (InfSwim *swim, GBytes *payload, const InfAddress *from, 
 
 /**
  * inf_swim_network_changed:
- * @now_us: the time
  *
- * Tells that this node's addresses are others, or that its network was gone: whoever could not be
- * reached before is tried again soon.
+ * Restarts discovery after this node's addresses changed or its network came back, so that
+ * unreachable peers are retried soon.
  */
 void
 inf_swim_network_changed (InfSwim *swim, gint64 now_us)
@@ -300,10 +299,10 @@ inf_swim_network_changed (InfSwim *swim, gint64 now_us)
 }
 
 static void
-call_out (InfSwim *swim, gint64 now_us)
+multicast_hello (InfSwim *swim, gint64 now_us)
 {
   guint n_live = inf_roster_count_live (swim->roster);
-  gint64 max_us = MAX_GAP_US * MAX (n_live, N_CALLERS) / N_CALLERS;
+  gint64 max_us = MAX_GAP_US * MAX (n_live, N_MULTICASTERS) / N_MULTICASTERS;
 
   push_hello (swim, INF_SWIM_MULTICAST, INF_HELLO_IF_NEEDED, 0);
   swim->bootstrap->next_multicast_us
@@ -334,8 +333,8 @@ revival_gap_us (const InfSwim *swim, gint64 now_us)
   return MAX (gap_us, MIN (late_gap_us, MAX_LATE_REVIVAL_GAP_US));
 }
 
-/* A few bytes are enough where it still knows this node; now and then a hello, in case it forgot.
- */
+/* Contacts one dead or away peer. Attempts alternate between a small pairwise datagram and a
+ * hello, which is needed if the peer has forgotten this node. */
 static void
 try_to_revive_one (InfSwim *swim, gint64 now_us)
 {
@@ -345,12 +344,12 @@ try_to_revive_one (InfSwim *swim, gint64 now_us)
   if (!lost)
     return;
   if (swim->bootstrap->n_revivals++ % 2 == 0)
-    inf_swim_greet (swim, lost);
+    inf_swim_send_hello (swim, lost);
   else
-    inf_swim_send_news (swim, lost);
+    inf_swim_send_updates (swim, lost);
 }
 
-/* Whether UDP gets through to one of those who are reached by link only. */
+/* Checks whether UDP works again for one of the peers that are reached only over a link. */
 static void
 try_udp (InfSwim *swim, gint64 now_us)
 {
@@ -366,7 +365,7 @@ try_udp (InfSwim *swim, gint64 now_us)
         {
           guint n_addresses = inf_record_get_targets (peer->record, addresses);
           for (guint i = 0; i < n_addresses; i++)
-            send_to_peer (swim, INF_HELLO_ASK, peer, &addresses[i]);
+            send_to_peer (swim, INF_HELLO_REQUEST, peer, &addresses[i]);
           return;
         }
       g_array_remove_index_fast (swim->bootstrap->link_peers, index);
@@ -391,7 +390,7 @@ inf_swim_tick_bootstrap (InfSwim *swim, gint64 now_us)
     note_loss (swim, now_us);
   inf_swim_tick_seeds (swim, now_us);
   if (now_us >= swim->bootstrap->next_multicast_us)
-    call_out (swim, now_us);
+    multicast_hello (swim, now_us);
   if (now_us >= swim->bootstrap->next_revival_us)
     try_to_revive_one (swim, now_us);
   if (now_us >= swim->bootstrap->next_udp_us)

@@ -1,7 +1,7 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* Certificates and records on request, as many to a datagram as fit; and the founder's list of
- * revocations, by the link where it is too long for one. */
+/* Sends requested certificates and records, batched into datagrams, and distributes the
+ * founder's revocation list. A list that is too long for a datagram goes over a link. */
 #define MESSAGE_OVERHEAD_BYTES 16
 
 static void
@@ -15,7 +15,7 @@ flush (InfIntroducer *introducer)
   introducer->size_bytes = 0;
 }
 
-/* Introduces @peer, now or with the next. */
+/* Adds @peer to the batch, sending the batch first if it is full. */
 void
 inf_introducer_add (InfIntroducer *introducer, const InfPeer *peer, gboolean with_certificate)
 {
@@ -89,11 +89,12 @@ inf_swim_send_revocations (InfSwim *swim, const InfPeer *recipient)
   if (!revocations)
     return;
   g_autoptr (GBytes) payload
-      = inf_revocations_news_encode (inf_revocations_get_bytes (revocations));
+      = inf_revocations_update_encode (inf_revocations_get_bytes (revocations));
   inf_swim_send (swim, recipient, payload);
 }
 
-/* As news while the list fits; a longer one goes to a few by their links, and so on. */
+/* Gossips the list as a rumor if it fits in a probe. A longer list is sent directly to a few
+ * peers, which forward it in the same way. */
 static void
 spread_revocations (InfSwim *swim, gint64 now_us)
 {
@@ -105,9 +106,8 @@ spread_revocations (InfSwim *swim, gint64 now_us)
   GBytes *bytes = inf_revocations_get_bytes (revocations);
   if (g_bytes_get_size (bytes) <= INF_PROBE_MAX_REVOCATIONS_BYTES)
     {
-      const InfRumor rumor
-          = { .class = INF_RUMOr_REVOCATIONS, .full = bytes, .is_urgent = TRUE };
-      inf_swim_tell (swim, &rumor, now_us);
+      const InfRumor rumor = { .class = INF_RUMOR_REVOCATIONS, .full = bytes, .is_urgent = TRUE };
+      inf_swim_queue_rumor (swim, &rumor, now_us);
       return;
     }
   guint n_peers = inf_swim_choose_live (swim, 0, G_N_ELEMENTS (peers), peers);
@@ -126,17 +126,16 @@ inf_swim_receive_revocations (InfSwim *swim, GBytes *revocations, gint64 now_us)
   inf_swim_emit (swim, INF_SWIM_REVOCATIONS, NULL);
   inf_swim_note_change (swim, now_us);
   spread_revocations (swim, now_us);
-  /* Not at once: whoever sent this may be among those that go. */
+  /* Defer removing the revoked peers, because the sender may be one of them and is still in use. */
   swim->is_review_due = TRUE;
   swim->next_housekeeping_us = now_us;
 }
 
 /**
  * inf_swim_revocations_changed:
- * @now_us: the time
  *
- * Call it after the membership's revocations were changed from outside: peers that were removed are
- * dropped, the others hear of it.
+ * Drops revoked peers and gossips the new revocation list. Call this after changing the list in the
+ * membership.
  */
 void
 inf_swim_revocations_changed (InfSwim *swim, gint64 now_us)

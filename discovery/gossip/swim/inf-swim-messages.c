@@ -2,13 +2,13 @@
 
 #include "common/inf-wire.h"
 
-/* Messages of others that travel as gossip's datagrams do: sealed, from members alone, over a link
- * where UDP does not get through. The core passes them on and reads nothing but their kind. */
+/* Transports messages for higher layers. They get the same encryption, authentication and link
+ * fallback as gossip. Only their kind is inspected here. */
 
 /**
  * inf_swim_send_message:
- * @to: a member; one that is not known gets nothing
- * @message: what to send
+ *
+ * Sends @message to the peer @to. Does nothing if the peer is unknown.
  */
 void
 inf_swim_send_message (InfSwim *swim, const InfPeerId *to, GBytes *message)
@@ -21,9 +21,9 @@ inf_swim_send_message (InfSwim *swim, const InfPeerId *to, GBytes *message)
 
 /**
  * inf_swim_is_message:
- * @payload: what was in a datagram, from anyone who has the grid's key
  *
- * Returns: whether it is called out to supernodes, and no hello
+ * Returns whether an untrusted multicast payload is a search for the supernodes rather than a
+ * hello.
  */
 gboolean
 inf_swim_is_message (GBytes *payload)
@@ -35,7 +35,7 @@ inf_swim_is_message (GBytes *payload)
 }
 
 void
-inf_swim_pass_on (InfSwim *swim, const InfPeer *sender, GBytes *payload)
+inf_swim_emit_message (InfSwim *swim, const InfPeer *sender, GBytes *payload)
 {
   InfSwimAction *action = g_new0 (InfSwimAction, 1);
 
@@ -47,8 +47,10 @@ inf_swim_pass_on (InfSwim *swim, const InfPeer *sender, GBytes *payload)
 
 /**
  * inf_swim_receive_multicast:
- * @sender_hint: who called out; proved, but perhaps long ago: no sign of life
- * @payload: what inf_swim_is_message()
+ * @payload: a payload for which inf_swim_is_message() is true
+ *
+ * Handles a multicast message. The sender is authenticated, but the message may be old, so it does
+ * not count as a sign of life.
  */
 void
 inf_swim_receive_multicast (InfSwim *swim, guint64 sender_hint, GBytes *payload)
@@ -56,5 +58,5 @@ inf_swim_receive_multicast (InfSwim *swim, guint64 sender_hint, GBytes *payload)
   const InfPeer *sender = inf_roster_find (swim->roster, sender_hint);
 
   if (!swim->self.has_left && sender && !sender->is_self && inf_peer_is_live (sender))
-    inf_swim_pass_on (swim, sender, payload);
+    inf_swim_emit_message (swim, sender, payload);
 }

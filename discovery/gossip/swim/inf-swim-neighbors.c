@@ -1,26 +1,25 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* Whom the record names, of all that this node exchanges probes with. One half are those that
- * follow it in the ring of ids: so the neighbors of all together make one connected picture, in
- * which every edge is measured from both ends soon. The other half are the nearest. Whoever is
- * chosen stays so while others are only a little nearer: a record is not worth renewing for noise.
+/* Chooses the neighbors that this node's record lists. Half are its successors in the ring of
+ * IDs, so that the records of all nodes form a connected graph. The other half are the nearest
+ * peers. Current neighbors are preferred over slightly nearer peers, so that noise does not
+ * cause new records.
  *
- * Whom the record is to name is pinged a few times soon. The schedule of probes alone takes minutes
- * for that in a grid of a hundred, and every node would tell again and again what it knows so far.
- */
-#define N_FOLLOWERS (INF_RECORD_MAX_NEIGHBOrS / 2)
+ * Prospective neighbors get a few extra pings. The probe schedule alone would take minutes to
+ * measure them in a grid of 100, and nodes would keep publishing partial results. */
+#define N_SUCCESSORS (INF_RECORD_MAX_NEIGHBORS / 2)
 #define MAX_STEPS_IN_RING 64
 #define N_CANDIDATES 16
 
-/* Somebody who was not heard of for this long is no neighbor, unless the grid is so large that
- * three probes each way take longer. */
-#define MIN_HEARD_US (60 * INF_SWIM_SECOND_US)
-#define HEARD_PERIODS 3
+/* A peer stops being a neighbor after this much silence, or after three full probe cycles if
+ * that is longer. */
+#define MIN_SILENCE_US (60 * INF_SWIM_SECOND_US)
+#define SILENT_CYCLES 3
 
 #define LOSS_WEIGHT 16
-/* Fewer pings than this say nothing about loss. */
+/* The minimum number of pings for a loss estimate. */
 #define MIN_PINGS 4
-/* Some four standard deviations of the mean of the last pings, where a fifth of them is lost. */
+/* About four standard deviations of the loss estimate at 20% loss. */
 #define MIN_LOSS_CHANGE_PERMILLE 300
 #define MIN_RTT_CHANGE_US 5000
 
@@ -28,21 +27,21 @@ typedef struct
 {
   InfSwim *swim;
   GArray *list; /* of InfNeighbor */
-  gint64 heard_since_us;
+  gint64 seen_since_us;
 } Choice;
 
 /**
  * inf_swim_count_ping:
- * @peer: a peer that was pinged directly
- * @was_answered: whether the first ping was answered in its time
+ * @was_acked: whether the first ping was acknowledged in time
  *
- * Keeps the share of lost pings: the mean of the first, then a sixteenth of every new one.
+ * Updates the loss estimate for @peer. It is the mean of the first 16 samples, then a moving
+ * average with a gain of 1/16.
  */
 void
-inf_swim_count_ping (InfPeer *peer, gboolean was_answered)
+inf_swim_count_ping (InfPeer *peer, gboolean was_acked)
 {
   InfContact *contact = inf_peer_ensure_contact (peer);
-  int sample = was_answered ? 0 : 1000;
+  int sample = was_acked ? 0 : 1000;
 
   contact->n_pings = (guint8)MIN (contact->n_pings + 1, LOSS_WEIGHT);
   contact->loss_permille
@@ -55,7 +54,7 @@ is_neighbor (const Choice *choice, const InfPeer *peer)
   if (!peer || peer->is_self || peer->state != INF_PEER_ALIVE)
     return FALSE;
   const InfContact *contact = inf_peer_get_contact (peer);
-  return inf_rtt_is_known (&contact->rtt) && contact->last_heard_us > choice->heard_since_us;
+  return inf_rtt_is_known (&contact->rtt) && contact->last_seen_us > choice->seen_since_us;
 }
 
 static const InfNeighbor *
@@ -76,21 +75,21 @@ add_neighbor (Choice *choice, const InfPeer *peer)
   const InfContact *contact = inf_peer_get_contact (peer);
   const InfNeighbor neighbor = {
     .id = *inf_record_get_peer_id (peer->record),
-    .rtt_us = inf_rtt_get_least_us (&contact->rtt),
+    .rtt_us = inf_rtt_get_min_us (&contact->rtt),
     .loss_permille = contact->n_pings >= MIN_PINGS ? contact->loss_permille : INF_LOSS_UNKNOWN,
   };
   g_array_append_val (choice->list, neighbor);
 }
 
 static void
-take_followers (Choice *choice)
+add_successors (Choice *choice)
 {
   const InfRoster *roster = choice->swim->roster;
   guint n_peers = inf_roster_get_size (roster);
   InfRosterIter iter;
 
   inf_roster_iter_init (&iter, roster, choice->swim->self.hint);
-  for (guint i = 0; i < MIN (n_peers, MAX_STEPS_IN_RING) && choice->list->len < N_FOLLOWERS; i++)
+  for (guint i = 0; i < MIN (n_peers, MAX_STEPS_IN_RING) && choice->list->len < N_SUCCESSORS; i++)
     {
       const InfPeer *peer = inf_roster_iter_next (&iter);
       if (!peer)
@@ -103,7 +102,7 @@ take_followers (Choice *choice)
 }
 
 static void
-take_chosen_before (Choice *choice)
+add_current (Choice *choice)
 {
   GArray *chosen = choice->swim->neighbors;
 
@@ -115,7 +114,7 @@ take_chosen_before (Choice *choice)
 }
 
 static void
-take_some_live (Choice *choice)
+add_random (Choice *choice)
 {
   InfPeer *peers[N_CANDIDATES];
   guint n_peers = inf_swim_choose_live (choice->swim, 0, N_CANDIDATES, peers);
@@ -132,8 +131,8 @@ compare_rtt (gconstpointer a, gconstpointer b)
   return (first->rtt_us > second->rtt_us) - (first->rtt_us < second->rtt_us);
 }
 
-/* Who was chosen before counts as twice as near, and in a LAN, where all are near, as nearer than
- * all. */
+/* Returns a sort key that favors current neighbors. Their round-trip time is halved and reduced
+ * by a constant, so on a LAN they always stay. */
 static gint64
 rank (const InfNeighbor *neighbor, GArray *chosen)
 {
@@ -151,42 +150,43 @@ compare_rank (gconstpointer a, gconstpointer b, gpointer chosen)
 }
 
 static void
-keep_nearest (Choice *choice, guint n_followers)
+keep_nearest (Choice *choice, guint n_successors)
 {
   GArray *list = choice->list;
 
-  if (list->len <= INF_RECORD_MAX_NEIGHBOrS)
+  if (list->len <= INF_RECORD_MAX_NEIGHBORS)
     return;
-  g_qsort_with_data (&g_array_index (list, InfNeighbor, n_followers),
-                     (int)(list->len - n_followers), sizeof (InfNeighbor), compare_rank,
+  g_qsort_with_data (&g_array_index (list, InfNeighbor, n_successors),
+                     (int)(list->len - n_successors), sizeof (InfNeighbor), compare_rank,
                      choice->swim->neighbors);
-  g_array_set_size (list, INF_RECORD_MAX_NEIGHBOrS);
+  g_array_set_size (list, INF_RECORD_MAX_NEIGHBORS);
 }
 
-/* Returns: (transfer full) (element-type InfNeighbor): whom this node's record is to name, nearest
- * first */
+/* Returns: (transfer full) (element-type InfNeighbor): the neighbors for this node's record,
+ *   nearest first */
 GArray *
 inf_swim_choose_neighbors (InfSwim *swim, gint64 now_us)
 {
-  gint64 round_us = HEARD_PERIODS * inf_roster_count_live (swim->roster) * INF_SWIM_SECOND_US;
+  gint64 round_us = SILENT_CYCLES * inf_roster_count_live (swim->roster) * INF_SWIM_SECOND_US;
   Choice choice = {
     .swim = swim,
     .list = g_array_new (FALSE, FALSE, sizeof (InfNeighbor)),
-    .heard_since_us = now_us - MAX (round_us, MIN_HEARD_US),
+    .seen_since_us = now_us - MAX (round_us, MIN_SILENCE_US),
   };
 
-  take_followers (&choice);
-  guint n_followers = choice.list->len;
-  take_chosen_before (&choice);
-  take_some_live (&choice);
-  keep_nearest (&choice, n_followers);
+  add_successors (&choice);
+  guint n_successors = choice.list->len;
+  add_current (&choice);
+  add_random (&choice);
+  keep_nearest (&choice, n_successors);
   g_array_sort (choice.list, compare_rtt);
   g_clear_pointer (&swim->neighbors, g_array_unref);
   swim->neighbors = g_array_ref (choice.list);
   return choice.list;
 }
 
-/* By how much measurements of the way to a neighbor differ anyway: less is no news. */
+/* Returns the normal variation in the round-trip time to @neighbor. Smaller changes are not
+ * published. */
 static guint
 get_usual_change_us (const InfSwim *swim, const InfNeighbor *neighbor)
 {
@@ -211,80 +211,81 @@ differs (const InfNeighbor *old, const InfNeighbor *new, guint usual_change_us)
 
 typedef enum
 {
-  NEWS_NONE,
-  NEWS_MEASURED, /* the same ones by other figures, or better ones */
-  NEWS_NUMBER,   /* there are more or fewer */
-} News;
+  CHANGE_NONE,
+  CHANGE_MEASURED, /* different measurements or nearer peers */
+  CHANGE_NUMBER,   /* a different number of neighbors */
+} Change;
 
-static News
+static Change
 compare_with_published (const InfSwim *swim, GArray *neighbors)
 {
   GArray *old = swim->self.published->neighbors;
-  guint n_kept = 0, n_measured = 0, n_told = 0;
+  guint n_kept = 0, n_measured = 0, n_published = 0;
 
   if (neighbors->len != old->len)
-    return NEWS_NUMBER;
+    return CHANGE_NUMBER;
   for (guint i = 0; i < neighbors->len; i++)
     {
       const InfNeighbor *neighbor = &g_array_index (neighbors, InfNeighbor, i);
       const InfNeighbor *named = find_neighbor (old, &neighbor->id);
       if (named && differs (named, neighbor, get_usual_change_us (swim, neighbor)))
-        return NEWS_MEASURED;
+        return CHANGE_MEASURED;
       n_kept += named ? 1 : 0;
       n_measured += neighbor->loss_permille != INF_LOSS_UNKNOWN ? 1 : 0;
-      n_told += named && named->loss_permille != INF_LOSS_UNKNOWN ? 1 : 0;
+      n_published += named && named->loss_permille != INF_LOSS_UNKNOWN ? 1 : 0;
     }
-  if (n_kept < neighbors->len || (n_measured == neighbors->len && n_told < neighbors->len))
-    return NEWS_MEASURED;
-  return NEWS_NONE;
+  if (n_kept < neighbors->len || (n_measured == neighbors->len && n_published < neighbors->len))
+    return CHANGE_MEASURED;
+  return CHANGE_NONE;
 }
 
 static void
-meet (InfSwim *swim, InfPeer *peer, gint64 now_us)
+measure_if_needed (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
   if (peer && !peer->is_self && peer->state == INF_PEER_ALIVE
       && inf_peer_get_contact (peer)->n_pings < MIN_PINGS)
     inf_swim_measure (swim, peer, now_us);
 }
 
-/* All that the record names or should name; and where they are too few, others. */
+/* Pings the current and prospective neighbors that need more samples, plus random peers if there
+ * are too few neighbors. */
 static void
-meet_neighbors (InfSwim *swim, GArray *neighbors, gint64 now_us)
+measure_neighbors (InfSwim *swim, GArray *neighbors, gint64 now_us)
 {
   guint n_live = inf_roster_count_live (swim->roster);
   guint own = inf_roster_rank_live (swim->roster, swim->self.hint);
-  InfPeer *others[INF_RECORD_MAX_NEIGHBOrS];
+  InfPeer *others[INF_RECORD_MAX_NEIGHBORS];
 
-  for (guint i = 1; i <= N_FOLLOWERS && i < n_live; i++)
-    meet (swim, inf_roster_get_live (swim->roster, (own + i) % n_live), now_us);
+  for (guint i = 1; i <= N_SUCCESSORS && i < n_live; i++)
+    measure_if_needed (swim, inf_roster_get_live (swim->roster, (own + i) % n_live), now_us);
   for (guint i = 0; i < neighbors->len; i++)
     {
       guint64 hint = inf_peer_hint (&g_array_index (neighbors, InfNeighbor, i).id);
-      meet (swim, inf_roster_find (swim->roster, hint), now_us);
+      measure_if_needed (swim, inf_roster_find (swim->roster, hint), now_us);
     }
   guint n_others
-      = inf_swim_choose_live (swim, 0, INF_RECORD_MAX_NEIGHBOrS - neighbors->len, others);
+      = inf_swim_choose_live (swim, 0, INF_RECORD_MAX_NEIGHBORS - neighbors->len, others);
   for (guint i = 0; i < n_others; i++)
-    meet (swim, others[i], now_us);
+    measure_if_needed (swim, others[i], now_us);
 }
 
-/* Renews the record, in its time, when this node's neighbors are not the ones it names. */
+/* Schedules a new record if the neighbors differ from the published ones. */
 void
 inf_swim_review_neighbors (InfSwim *swim, gint64 now_us)
 {
   g_autoptr (GArray) neighbors = inf_swim_choose_neighbors (swim, now_us);
 
   if (swim->self.away_until_unix_us == 0)
-    meet_neighbors (swim, neighbors, now_us);
+    measure_neighbors (swim, neighbors, now_us);
   switch (compare_with_published (swim, neighbors))
     {
-    case NEWS_NUMBER:
+    case CHANGE_NUMBER:
       inf_swim_publish_later (swim, now_us);
       break;
-    case NEWS_MEASURED:
+    case CHANGE_MEASURED:
       inf_swim_publish_measured (swim, now_us);
       break;
-    case NEWS_NONE:
+    case CHANGE_NONE:
       break;
     }
 }

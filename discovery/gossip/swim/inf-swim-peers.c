@@ -1,28 +1,24 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* What becomes of a peer:
+/* Peer state transitions:
  *
- *             record             no answer, or accused by K: see inf-swim-suspects.c
- *   unknown ─────────→ alive ──────────────────────────────────────────────────→ suspect
- *                       ↑ ↑ ←─ direct sign of life, or heartbeat or record of a ┘  │ ↑
- *                       │ │    higher incarnation                                 │ │
- *   record of a higher  │ └─ heartbeat or record of a higher incarnation ── dead ←┘ │
- *   incarnation         │                                                            │
- *                       left ←── record that says goodbye, from any state            │
- *                                                                                    │
- *   any but left ── record that says so ──→ away ── it should have been back ────────┘
- *                                            │
- *                   alive ←── record that says otherwise
+ *   unknown ── record ──→ alive ── failed probe or K accusers ──→ suspect ── timeout ──→ dead
+ *   suspect ── direct datagram, or a higher incarnation ──→ alive
+ *   dead    ── heartbeat or record with a higher incarnation ──→ alive
+ *   any     ── record announcing departure ──→ left
+ *   left    ── record with a higher incarnation ──→ alive
+ *   any     ── record announcing absence ──→ away ── overdue ──→ suspect
+ *   away    ── record without an absence ──→ alive
  *
- * Dead and left peers are remembered for a day, so that a grid that was split finds itself again,
- * and that old news doesn't bring anybody back. */
+ * Dead and departed peers stay in the roster as tombstones for a day. This lets a partitioned
+ * grid merge again, and keeps stale updates from reviving a peer. */
 #define TOMBSTONE_US (G_GINT64_CONSTANT (24) * 3600 * INF_SWIM_SECOND_US)
 
-/* In how many steps everybody's certificate is looked at. */
+/* The periodic expiry check covers the roster in this many slices. */
 #define N_REVIEWS 8
 
-/* How long after it meant to be back a peer that is away is left alone: clocks differ, and waking
- * takes time. */
+/* The grace period after an away peer's announced return. It allows for clock skew and the time
+ * to resume. */
 #define AWAY_GRACE_US (60 * INF_SWIM_SECOND_US)
 
 void
@@ -45,30 +41,30 @@ inf_swim_set_state (InfSwim *swim, InfPeer *peer, InfPeerState state, gint64 now
     inf_swim_emit (swim, INF_SWIM_CHANGED, peer);
 }
 
-/* The record that @bytes claims to be, signed by its subject. One that has expired is as good as
- * none, from whomever it comes: nobody could agree on it. */
+/* Parses a record without verifying its signature. Expired records are rejected, because other
+ * nodes would drop them and the rosters would never converge. */
 static InfRecord *
 read_record (InfSwim *swim, GBytes *bytes, gint64 now_us)
 {
-  g_autoptr (InfRecord) record = inf_evidence_read_record (swim->evidence, bytes);
+  g_autoptr (InfRecord) record = inf_verify_cache_read_record (swim->verify_cache, bytes);
 
   if (!record || inf_record_has_expired (record, now_us + swim->unix_offset_us))
     return NULL;
   return g_steal_pointer (&record);
 }
 
-/* Somebody has a record of this node that this run did not write: from before the state directory
- * was lost. Whatever it says, go beyond it. */
+/* Handles a record of this node that is newer than its current one, which happens after the
+ * state directory was lost. The node moves to a higher incarnation. */
 static void
-outdo_former_self (InfSwim *swim, InfRecord *record, gint64 now_us)
+supersede_old_record (InfSwim *swim, InfRecord *record, gint64 now_us)
 {
   const InfPeer *self = inf_roster_find (swim->roster, swim->self.hint);
 
   if (inf_record_is_newer (record, self->record) && inf_record_verify (record))
-    inf_swim_outdo (swim, inf_record_get_incarnation (record), now_us);
+    inf_swim_supersede_incarnation (swim, inf_record_get_incarnation (record), now_us);
 }
 
-/* How a peer is by its own word. */
+/* Returns the state that a peer claims in its record. */
 static InfPeerState
 claimed_state (const InfSwim *swim, const InfRecord *record, gint64 now_us)
 {
@@ -80,22 +76,22 @@ claimed_state (const InfSwim *swim, const InfRecord *record, gint64 now_us)
                                                                        : INF_PEER_ALIVE;
 }
 
-/* A newer record of a known peer, already verified. */
+/* Replaces the record of @peer with a newer, verified one. */
 static void
 replace_record (InfSwim *swim, InfPeer *peer, InfRecord *record, InfSwimUrgency urgency,
                 gint64 now_us)
 {
-  gboolean is_risen
+  gboolean has_new_incarnation
       = inf_record_get_incarnation (record) > inf_record_get_incarnation (peer->record);
 
   inf_roster_set_record (swim->roster, peer, record);
-  inf_swim_outdate_evidence (swim, peer);
+  inf_swim_drop_superseded_evidence (swim, peer);
   inf_swim_note_change (swim, now_us);
-  inf_swim_tell_record (swim, peer, urgency, now_us);
+  inf_swim_queue_record (swim, peer, urgency, now_us);
   InfPeerState state = claimed_state (swim, record, now_us);
   if (state == INF_PEER_LEFT)
     inf_peer_ensure_contact (peer)->is_confirmed = FALSE;
-  if (state == INF_PEER_ALIVE && !is_risen && peer->state != INF_PEER_AWAY)
+  if (state == INF_PEER_ALIVE && !has_new_incarnation && peer->state != INF_PEER_AWAY)
     state = peer->state;
   if (state != peer->state)
     inf_swim_set_state (swim, peer, state, now_us);
@@ -112,7 +108,7 @@ add_peer (InfSwim *swim, InfCertificate *certificate, InfRecord *record, gint64 
   peer->state_since_us = now_us;
   inf_swim_note_change (swim, now_us);
   if (peer->state == INF_PEER_ALIVE)
-    inf_swim_tell_record (swim, peer, INF_SWIM_BRIEFLY, now_us);
+    inf_swim_queue_record (swim, peer, INF_SWIM_BRIEF, now_us);
   if (peer->state == INF_PEER_ALIVE)
     inf_swim_emit (swim, INF_SWIM_JOINED, peer);
   return peer;
@@ -120,13 +116,12 @@ add_peer (InfSwim *swim, InfCertificate *certificate, InfRecord *record, gint64 
 
 /**
  * inf_swim_add_known:
- * @certificate: (transfer none): verified
- * @record: (transfer none): verified, of the same subject
- * @address: (nullable): where datagrams of its own came from
- * @now_us: the time
+ * @certificate: (transfer none): must be verified
+ * @record: (transfer none): must be verified and have the same subject
+ * @address: (nullable): a confirmed address of the peer
  *
- * Takes a peer that was known before, as alive. Nobody is told, the caller included; a peer that is
- * known already stays as it is.
+ * Adds a peer directly, without emitting an action or gossiping it. Does nothing if the peer is
+ * already known.
  */
 void
 inf_swim_add_known (InfSwim *swim, InfCertificate *certificate, InfRecord *record,
@@ -155,11 +150,12 @@ is_certificate_void (const InfSwim *swim, const InfCertificate *certificate, gin
          || (revocations && inf_revocations_contains (revocations, terms->serial));
 }
 
-/* As inf_membership_check(), but a signature that was verified before is not verified again. */
+/* Works like inf_membership_check(), but uses the verification cache. */
 InfCertificate *
 inf_swim_check_member (InfSwim *swim, GBytes *bytes, gint64 now_us)
 {
-  g_autoptr (InfCertificate) certificate = inf_evidence_prove_certificate (swim->evidence, bytes);
+  g_autoptr (InfCertificate) certificate
+      = inf_verify_cache_check_certificate (swim->verify_cache, bytes);
 
   if (!certificate || is_certificate_void (swim, certificate, now_us))
     return NULL;
@@ -178,9 +174,9 @@ check_certificate (InfSwim *swim, GBytes *bytes, const InfRecord *record, gint64
   return g_steal_pointer (&certificate);
 }
 
-/* Takes somebody's certificate, NULL where it should be known, and record, from whomever. Returns
- * the peer, or NULL when they prove nothing; @ret_is_new tells whether it was unknown before. What
- * is known already is not verified again: the same bytes prove the same. */
+/* Validates an untrusted certificate and record, and adds or updates the peer.
+ * @certificate_bytes may be NULL if the peer is known. Returns the peer, or NULL if validation
+ * fails or the record is this node's own. */
 InfPeer *
 inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, gint64 now_us,
                 gboolean *ret_is_new)
@@ -193,7 +189,7 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
   *ret_is_new = FALSE;
   if (peer && peer->is_self)
     {
-      outdo_former_self (swim, record, now_us);
+      supersede_old_record (swim, record, now_us);
       return NULL;
     }
   gboolean knows_certificate
@@ -208,15 +204,15 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
   if (!certificate)
     return NULL;
   gboolean is_newer = !peer || inf_record_is_newer (record, peer->record);
-  g_autoptr (InfRecord) proven
-      = is_newer ? inf_evidence_prove_record (swim->evidence, record) : NULL;
-  if (is_newer && !proven)
+  g_autoptr (InfRecord) verified
+      = is_newer ? inf_verify_cache_check_record (swim->verify_cache, record) : NULL;
+  if (is_newer && !verified)
     return NULL;
 
   if (!peer)
     {
       *ret_is_new = TRUE;
-      return add_peer (swim, certificate, proven, now_us);
+      return add_peer (swim, certificate, verified, now_us);
     }
   if (inf_certificate_get_serial (certificate) > inf_certificate_get_serial (peer->certificate))
     {
@@ -224,13 +220,13 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
       peer->certificate = g_steal_pointer (&certificate);
     }
   if (is_newer)
-    replace_record (swim, peer, proven, INF_SWIM_WHENEVER, now_us);
+    replace_record (swim, peer, verified, INF_SWIM_PIGGYBACK, now_us);
   return peer;
 }
 
-/* Takes a record that came without a certificate. */
+/* Handles a gossiped record, which comes without a certificate. */
 void
-inf_swim_admit_news (InfSwim *swim, const InfPeer *sender, GBytes *record_bytes, gint64 now_us)
+inf_swim_admit_record (InfSwim *swim, const InfPeer *sender, GBytes *record_bytes, gint64 now_us)
 {
   g_autoptr (InfRecord) record = read_record (swim, record_bytes, now_us);
   if (!record)
@@ -241,31 +237,31 @@ inf_swim_admit_news (InfSwim *swim, const InfPeer *sender, GBytes *record_bytes,
   if (!peer)
     inf_swim_add_want (swim, hint, sender->hint, now_us);
   else if (peer->is_self)
-    outdo_former_self (swim, record, now_us);
+    supersede_old_record (swim, record, now_us);
   else if (inf_peer_id_equal (inf_record_get_peer_id (record),
                               inf_record_get_peer_id (peer->record))
            && inf_record_is_newer (record, peer->record))
     {
-      g_autoptr (InfRecord) proven = inf_evidence_prove_record (swim->evidence, record);
-      if (proven)
-        replace_record (swim, peer, proven, INF_SWIM_URGENT, now_us);
+      g_autoptr (InfRecord) verified = inf_verify_cache_check_record (swim->verify_cache, record);
+      if (verified)
+        replace_record (swim, peer, verified, INF_SWIM_URGENT, now_us);
     }
 }
 
-/* An authentic datagram came from @peer. */
+/* Notes that an authenticated datagram arrived from @peer. */
 void
-inf_swim_heard (InfSwim *swim, InfPeer *peer, const InfAddress *from, gint64 now_us)
+inf_swim_note_contact (InfSwim *swim, InfPeer *peer, const InfAddress *from, gint64 now_us)
 {
   InfContact *contact = inf_peer_ensure_contact (peer);
 
-  contact->last_heard_us = now_us;
-  inf_swim_follow (swim, peer, from, FALSE, now_us);
-  inf_swim_probe_answered (swim, peer);
-  inf_swim_relays_answered (swim, peer->hint);
+  contact->last_seen_us = now_us;
+  inf_swim_update_address (swim, peer, from, FALSE, now_us);
+  inf_swim_probe_succeeded (swim, peer);
+  inf_swim_ack_relays (swim, peer->hint);
   if (peer->state == INF_PEER_DEAD)
-    inf_swim_show_evidence (swim, peer, peer);
+    inf_swim_send_evidence (swim, peer, peer);
   else
-    inf_swim_acquit (swim, peer, now_us);
+    inf_swim_clear_suspicion (swim, peer, now_us);
 }
 
 static gboolean
@@ -284,7 +280,7 @@ is_old_tombstone (const InfPeer *peer, gint64 now_us)
 }
 
 static void
-forget_peer (InfSwim *swim, InfPeer *peer, gint64 now_us)
+remove_peer (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
   if (inf_peer_is_live (peer))
     {
@@ -292,36 +288,36 @@ forget_peer (InfSwim *swim, InfPeer *peer, gint64 now_us)
       inf_swim_note_change (swim, now_us);
     }
   inf_swim_drop_probe (swim, peer->hint);
-  inf_swim_forget_suspect (swim, peer->hint);
-  inf_swim_forget_heartbeat (swim, peer->hint);
-  inf_rumor_queue_forget (swim->rumors, peer->hint);
+  inf_swim_drop_suspect (swim, peer->hint);
+  inf_swim_drop_heartbeat (swim, peer->hint);
+  inf_rumor_queue_drop_subject (swim->rumors, peer->hint);
   inf_roster_remove (swim->roster, peer);
 }
 
 static void
 review_peers (InfSwim *swim, guint64 first, guint64 last, gint64 now_us)
 {
-  g_autoptr (GPtrArray) doomed = g_ptr_array_new ();
+  g_autoptr (GPtrArray) expired = g_ptr_array_new ();
   InfRosterIter iter;
   InfPeer *peer;
 
   inf_roster_iter_init (&iter, swim->roster, first);
   while ((peer = inf_roster_iter_next (&iter)) && peer->hint <= last)
     if (is_former_member (swim, peer, now_us) || is_old_tombstone (peer, now_us))
-      g_ptr_array_add (doomed, peer);
-  for (guint i = 0; i < doomed->len; i++)
-    forget_peer (swim, g_ptr_array_index (doomed, i), now_us);
+      g_ptr_array_add (expired, peer);
+  for (guint i = 0; i < expired->len; i++)
+    remove_peer (swim, g_ptr_array_index (expired, i), now_us);
 }
 
-/* Whose certificate or record has expired, or who was removed, is no peer any more. */
+/* Removes the peers that were revoked or whose certificate or record has expired. */
 void
 inf_swim_drop_former_members (InfSwim *swim, gint64 now_us)
 {
   review_peers (swim, 0, G_MAXUINT64, now_us);
 }
 
-/* The same, and forgets who is long dead, for the next of %N_REVIEWS parts of the roster: nothing
- * that takes time in proportion to the grid's size happens at once. */
+/* Removes former members and old tombstones from the next of %N_REVIEWS slices of the roster.
+ * Slicing avoids long pauses in a large grid. */
 void
 inf_swim_review_some_peers (InfSwim *swim, gint64 now_us)
 {
@@ -331,7 +327,7 @@ inf_swim_review_some_peers (InfSwim *swim, gint64 now_us)
   review_peers (swim, first, first + (part - 1), now_us);
 }
 
-/* Whoever said that it would be away, and for longer than that, is looked for. */
+/* Suspects and probes the away peers that are overdue. */
 void
 inf_swim_review_away (InfSwim *swim, gint64 now_us)
 {

@@ -12,27 +12,27 @@
 
 #define INF_SWIM_SECOND_US G_GINT64_CONSTANT (1000000)
 
-/* How a record is passed on. */
+/* How a record is disseminated. */
 typedef enum
 {
-  INF_SWIM_WHENEVER, /* only that there is one, with what is sent anyway */
-  INF_SWIM_BRIEFLY,  /* only that there is one, at once */
+  INF_SWIM_PIGGYBACK, /* piggyback a brief on other traffic */
+  INF_SWIM_BRIEF,     /* send a brief immediately */
   INF_SWIM_URGENT,
 } InfSwimUrgency;
 
-/* A peer of an earlier run that has not been heard in this one. */
+/* A peer saved by an earlier run that has not made contact in this one. */
 typedef struct
 {
   guint64 hint;
   InfCertificate *certificate;
   InfRecord *record;
-} InfSwimRemembered;
+} InfSwimSavedPeer;
 
-/* inf-swim-self.c: what this node says of itself. */
+/* This node's own record and its publishing state; see inf-swim-self.c. */
 typedef struct
 {
   guint64 hint;
-  guint64 session; /* which run of the process: when it began */
+  guint64 session; /* the start time of the process */
   InfPeerInfo *capacity;
   InfPeerInfo *published;
   InfAddress addresses[INF_RECORD_MAX_ADDRESSES];
@@ -41,19 +41,19 @@ typedef struct
   guint32 incarnation;
   guint32 sequence;
   gint64 published_us;
-  gint64 publish_us;         /* when the record is to be renewed, G_MAXINT64 for not */
-  gint64 measured_us;        /* until when what was told of measurements is paid for */
-  guint n_load_records;      /* in a row, that told of another load */
-  gboolean has_major_change; /* which that is for, and which others wait for */
+  gint64 publish_us;         /* when the next record is due */
+  gint64 measured_us;        /* rate limiter for measurement-only records */
+  guint n_load_records;      /* consecutive records with a load change */
+  gboolean has_major_change; /* whether the pending record is urgent */
   InfSupernode supernode;
-  gint64 away_until_unix_us; /* 0 while this node is here */
+  gint64 away_until_unix_us; /* 0 unless this node is away */
   gboolean has_left;
 } InfSwimSelf;
 
-/* Each of these is defined in the one file that may touch it. */
+/* Each of these is private to the file that defines it. */
 typedef struct _InfSwimProbing InfSwimProbing;
 typedef struct _InfSwimSuspicion InfSwimSuspicion;
-typedef struct _InfSwimDefense InfSwimDefense;
+typedef struct _InfSwimRefutation InfSwimRefutation;
 typedef struct _InfSwimSpread InfSwimSpread;
 typedef struct _InfSwimSync InfSwimSync;
 typedef struct _InfSwimSeeds InfSwimSeeds;
@@ -64,22 +64,22 @@ struct _InfSwim
   InfMembership *membership;
   InfSwimTiming timing;
   guint64 random_state;
-  gint64 now_us;         /* of the call that is under way */
-  gint64 unix_offset_us; /* add to a monotonic time to get the calendar's */
+  gint64 now_us;         /* the time passed to the current call */
+  gint64 unix_offset_us; /* wall-clock time minus monotonic time */
   GQueue actions;
-  InfEvidence *evidence;
+  InfVerifyCache *verify_cache;
   InfRoster *roster;
   InfRumorQueue *rumors;
   InfLocalHealth health;
   gboolean has_links;
 
   /* inf-swim-neighbors.c */
-  GArray *neighbors; /* InfNeighbor; who was chosen last, NULL before */
+  GArray *neighbors; /* InfNeighbor; the last selection, or NULL */
 
   /* inf-swim-relays.c */
   GArray *relays;
 
-  /* inf-swim-place.c */
+  /* inf-swim-location.c */
   InfVivaldi vivaldi;
   InfObserved observed;
 
@@ -90,14 +90,14 @@ struct _InfSwim
   InfSwimSelf self;
   InfSwimProbing *probing;
   InfSwimSuspicion *suspicion;
-  InfSwimDefense *defense;
+  InfSwimRefutation *refutation;
   InfSwimSpread *spread;
   InfSwimSync *sync;
   InfSwimSeeds *seeds;
   InfSwimBootstrap *bootstrap;
 };
 
-/* Introductions on their way into a datagram. */
+/* Batches introductions into datagrams. */
 typedef struct
 {
   InfSwim *swim;
@@ -119,14 +119,14 @@ void inf_swim_send_everywhere (InfSwim *swim, const InfPeer *peer, GBytes *paylo
 guint inf_swim_choose_live (InfSwim *swim, guint64 except, guint n_wanted, InfPeer **ret_peers);
 
 /* inf-swim-messages.c */
-void inf_swim_pass_on (InfSwim *swim, const InfPeer *sender, GBytes *payload);
+void inf_swim_emit_message (InfSwim *swim, const InfPeer *sender, GBytes *payload);
 
 /* inf-swim-peers.c */
 InfCertificate *inf_swim_check_member (InfSwim *swim, GBytes *certificate, gint64 now_us);
 InfPeer *inf_swim_admit (InfSwim *swim, GBytes *certificate, GBytes *record, gint64 now_us,
                          gboolean *ret_is_new);
-void inf_swim_admit_news (InfSwim *swim, const InfPeer *sender, GBytes *record, gint64 now_us);
-void inf_swim_heard (InfSwim *swim, InfPeer *peer, const InfAddress *from, gint64 now_us);
+void inf_swim_admit_record (InfSwim *swim, const InfPeer *sender, GBytes *record, gint64 now_us);
+void inf_swim_note_contact (InfSwim *swim, InfPeer *peer, const InfAddress *from, gint64 now_us);
 void inf_swim_set_state (InfSwim *swim, InfPeer *peer, InfPeerState state, gint64 now_us);
 void inf_swim_review_away (InfSwim *swim, gint64 now_us);
 void inf_swim_drop_former_members (InfSwim *swim, gint64 now_us);
@@ -136,22 +136,22 @@ void inf_swim_review_some_peers (InfSwim *swim, gint64 now_us);
 void inf_swim_publish (InfSwim *swim, gint64 now_us);
 void inf_swim_publish_due (InfSwim *swim, gint64 now_us);
 void inf_swim_publish_to_many (InfSwim *swim, gint64 now_us);
-void inf_swim_outdo (InfSwim *swim, guint32 incarnation, gint64 now_us);
+void inf_swim_supersede_incarnation (InfSwim *swim, guint32 incarnation, gint64 now_us);
 void inf_swim_publish_later (InfSwim *swim, gint64 now_us);
 void inf_swim_publish_measured (InfSwim *swim, gint64 now_us);
 
 /* inf-swim-neighbors.c */
-void inf_swim_count_ping (InfPeer *peer, gboolean was_answered);
+void inf_swim_count_ping (InfPeer *peer, gboolean was_acked);
 GArray *inf_swim_choose_neighbors (InfSwim *swim, gint64 now_us);
 void inf_swim_review_neighbors (InfSwim *swim, gint64 now_us);
 
-/* inf-swim-place.c */
-GBytes *inf_swim_make_place (const InfSwim *swim, const InfPeer *recipient);
-void inf_swim_take_place (InfSwim *swim, const InfPeer *sender, GBytes *place, guint rtt_us,
-                          gint64 now_us);
+/* inf-swim-location.c */
+GBytes *inf_swim_encode_location (const InfSwim *swim, const InfPeer *recipient);
+void inf_swim_receive_location (InfSwim *swim, const InfPeer *sender, GBytes *location,
+                                guint rtt_us, gint64 now_us);
 InfCoordinate inf_swim_get_coordinate (const InfSwim *swim);
 gboolean inf_swim_find_observed (const InfSwim *swim, gint64 now_us, InfAddress *ret_address);
-void inf_swim_review_place (InfSwim *swim, gint64 now_us);
+void inf_swim_review_location (InfSwim *swim, gint64 now_us);
 
 /* inf-swim-probes.c */
 void inf_swim_init_probes (InfSwim *swim, gint64 now_us);
@@ -163,9 +163,8 @@ GBytes *inf_swim_make_probe (InfSwim *swim, InfPeer *recipient, InfProbeType typ
 void inf_swim_probe (InfSwim *swim, InfPeer *peer, gint64 now_us);
 void inf_swim_measure (InfSwim *swim, InfPeer *peer, gint64 now_us);
 void inf_swim_drop_probe (InfSwim *swim, guint64 target);
-void inf_swim_probe_answered (InfSwim *swim, InfPeer *peer);
-void inf_swim_measure_answer (InfSwim *swim, InfPeer *sender, const InfProbe *answer,
-                              gint64 now_us);
+void inf_swim_probe_succeeded (InfSwim *swim, InfPeer *peer);
+void inf_swim_measure_ack (InfSwim *swim, InfPeer *sender, const InfProbe *ack, gint64 now_us);
 gint64 inf_swim_get_retry_us (const InfPeer *peer);
 void inf_swim_tcp_probe (InfSwim *swim, const InfPeer *peer);
 void inf_swim_schedule_probe (InfSwim *swim, gint64 now_us);
@@ -182,7 +181,7 @@ void inf_swim_drop_all_relays (InfSwim *swim);
 void inf_swim_postpone_relays (InfSwim *swim, gint64 by_us);
 void inf_swim_relay (InfSwim *swim, const InfPeer *requester, const InfProbe *request,
                      gint64 now_us);
-void inf_swim_relays_answered (InfSwim *swim, guint64 target);
+void inf_swim_ack_relays (InfSwim *swim, guint64 target);
 void inf_swim_relay_tcp_probed (InfSwim *swim, guint64 target, InfSwimTcpProbe tcp_probe,
                                 gint64 now_us);
 void inf_swim_tick_relays (InfSwim *swim, gint64 now_us);
@@ -192,42 +191,43 @@ gint64 inf_swim_get_relays_deadline_us (const InfSwim *swim);
 void inf_swim_init_suspects (InfSwim *swim);
 void inf_swim_clear_suspects (InfSwim *swim);
 gint64 inf_swim_get_suspects_deadline_us (const InfSwim *swim);
-void inf_swim_forget_heartbeat (InfSwim *swim, guint64 hint);
+void inf_swim_drop_heartbeat (InfSwim *swim, guint64 hint);
 guint32 inf_swim_get_incarnation_of (const InfSwim *swim, const InfPeer *peer);
 void inf_swim_add_evidence (InfSwim *swim, guint64 hint, GPtrArray *list);
-void inf_swim_freshen_evidence (InfSwim *swim, GPtrArray *list);
-void inf_swim_show_evidence (InfSwim *swim, InfPeer *recipient, const InfPeer *peer);
-void inf_swim_testify (InfSwim *swim, InfPeer *peer, gint64 now_us);
-void inf_swim_doubt (InfSwim *swim, InfPeer *peer, gint64 now_us);
+void inf_swim_refresh_evidence (InfSwim *swim, GPtrArray *list);
+void inf_swim_send_evidence (InfSwim *swim, InfPeer *recipient, const InfPeer *peer);
+void inf_swim_add_own_accusation (InfSwim *swim, InfPeer *peer, gint64 now_us);
+void inf_swim_suspect_locally (InfSwim *swim, InfPeer *peer, gint64 now_us);
 void inf_swim_accuse (InfSwim *swim, InfPeer *peer, gint64 now_us);
-void inf_swim_clear_doubt (InfSwim *swim, InfPeer *peer, gint64 now_us);
-void inf_swim_acquit (InfSwim *swim, InfPeer *peer, gint64 now_us);
-void inf_swim_forget_suspect (InfSwim *swim, guint64 hint);
-void inf_swim_outdate_evidence (InfSwim *swim, const InfPeer *peer);
-void inf_swim_forget_old_evidence (InfSwim *swim, gint64 now_us);
-void inf_swim_forget_suspicions (InfSwim *swim, gint64 now_us);
-void inf_swim_excuse_suspects (InfSwim *swim, gint64 late_us);
+void inf_swim_clear_local_suspicion (InfSwim *swim, InfPeer *peer, gint64 now_us);
+void inf_swim_clear_suspicion (InfSwim *swim, InfPeer *peer, gint64 now_us);
+void inf_swim_drop_suspect (InfSwim *swim, guint64 hint);
+void inf_swim_drop_superseded_evidence (InfSwim *swim, const InfPeer *peer);
+void inf_swim_expire_evidence (InfSwim *swim, gint64 now_us);
+void inf_swim_clear_all_suspicions (InfSwim *swim, gint64 now_us);
+void inf_swim_postpone_suspects (InfSwim *swim, gint64 late_us);
 void inf_swim_receive_liveness (InfSwim *swim, InfPeer *sender, GBytes *item, gint64 now_us);
 void inf_swim_tick_suspects (InfSwim *swim, gint64 now_us);
 
-/* inf-swim-defense.c */
-void inf_swim_init_defense (InfSwim *swim, gint64 now_us);
-void inf_swim_object (InfSwim *swim, const InfAccusation *accusation, InfPeer *sender,
+/* inf-swim-refutation.c */
+void inf_swim_init_refutation (InfSwim *swim, gint64 now_us);
+void inf_swim_refute (InfSwim *swim, const InfAccusation *accusation, InfPeer *sender,
                       gint64 now_us);
-void inf_swim_deny_death (InfSwim *swim, const InfPeer *sender, guint32 incarnation, gint64 now_us);
+void inf_swim_refute_death (InfSwim *swim, const InfPeer *sender, guint32 incarnation,
+                            gint64 now_us);
 
 /* inf-swim-spread.c */
 void inf_swim_init_spread (InfSwim *swim, gint64 now_us);
 gint64 inf_swim_get_spread_deadline_us (const InfSwim *swim);
-void inf_swim_tell (InfSwim *swim, const InfRumor *rumor, gint64 now_us);
-void inf_swim_tell_record (InfSwim *swim, const InfPeer *peer, InfSwimUrgency urgency,
-                           gint64 now_us);
-void inf_swim_tell_liveness (InfSwim *swim, guint64 subject, guint64 key, GBytes *bytes,
-                             gint64 now_us);
-guint inf_swim_add_news (InfSwim *swim, const InfPeer *recipient, InfProbe *probe);
-void inf_swim_send_news (InfSwim *swim, InfPeer *recipient);
-void inf_swim_receive_news (InfSwim *swim, const InfPeer *sender, const InfProbe *probe,
+void inf_swim_queue_rumor (InfSwim *swim, const InfRumor *rumor, gint64 now_us);
+void inf_swim_queue_record (InfSwim *swim, const InfPeer *peer, InfSwimUrgency urgency,
                             gint64 now_us);
+void inf_swim_queue_liveness (InfSwim *swim, guint64 subject, guint64 key, GBytes *bytes,
+                              gint64 now_us);
+guint inf_swim_piggyback_updates (InfSwim *swim, const InfPeer *recipient, InfProbe *probe);
+void inf_swim_send_updates (InfSwim *swim, InfPeer *recipient);
+void inf_swim_receive_updates (InfSwim *swim, const InfPeer *sender, const InfProbe *probe,
+                               gint64 now_us);
 void inf_swim_tick_spread (InfSwim *swim, gint64 now_us);
 
 /* inf-swim-sync.c */
@@ -239,8 +239,8 @@ void inf_swim_drop_want (InfSwim *swim, guint64 hint);
 void inf_swim_sync_with (InfSwim *swim, const InfPeer *peer, gint64 now_us);
 void inf_swim_compare_summary (InfSwim *swim, const InfPeer *sender, guint64 summary,
                                gint64 now_us);
-void inf_swim_heard_of (InfSwim *swim, const InfPeer *sender, guint64 hint, guint32 incarnation,
-                        guint32 sequence, gint64 now_us);
+void inf_swim_receive_version (InfSwim *swim, const InfPeer *sender, guint64 hint,
+                               guint32 incarnation, guint32 sequence, gint64 now_us);
 void inf_swim_receive_buckets (InfSwim *swim, const InfPeer *sender, const InfBuckets *buckets,
                                gint64 now_us);
 void inf_swim_receive_digest (InfSwim *swim, InfPeer *sender, const InfDigest *digest,
@@ -263,10 +263,11 @@ void inf_swim_init_bootstrap (InfSwim *swim, gint64 now_us);
 void inf_swim_clear_bootstrap (InfSwim *swim);
 void inf_swim_note_loss (InfSwim *swim);
 void inf_swim_delay_first_multicast (InfSwim *swim, gint64 until_us);
-void inf_swim_greet (InfSwim *swim, const InfPeer *peer);
-void inf_swim_greet_at (InfSwim *swim, guint64 hint, const InfAddress *address, gboolean over_link);
-void inf_swim_follow (InfSwim *swim, InfPeer *peer, const InfAddress *from, gboolean is_round_trip,
-                      gint64 now_us);
+void inf_swim_send_hello (InfSwim *swim, const InfPeer *peer);
+void inf_swim_send_hello_to (InfSwim *swim, guint64 hint, const InfAddress *address,
+                             gboolean over_link);
+void inf_swim_update_address (InfSwim *swim, InfPeer *peer, const InfAddress *from,
+                              gboolean is_round_trip, gint64 now_us);
 void inf_swim_tick_bootstrap (InfSwim *swim, gint64 now_us);
 gint64 inf_swim_get_bootstrap_deadline_us (const InfSwim *swim);
 
@@ -274,9 +275,9 @@ gint64 inf_swim_get_bootstrap_deadline_us (const InfSwim *swim);
 gint64 inf_swim_get_seeds_deadline_us (const InfSwim *swim);
 void inf_swim_init_seeds (InfSwim *swim);
 void inf_swim_clear_seeds (InfSwim *swim);
-const InfSwimRemembered *inf_swim_get_remembered (const InfSwim *swim, guint64 hint);
-InfPeer *inf_swim_recall (InfSwim *swim, guint64 hint, gint64 now_us);
-void inf_swim_seed_answered (InfSwim *swim, guint64 hint, const InfAddress *address);
+const InfSwimSavedPeer *inf_swim_get_saved_peer (const InfSwim *swim, guint64 hint);
+InfPeer *inf_swim_restore_peer (InfSwim *swim, guint64 hint, gint64 now_us);
+void inf_swim_seed_replied (InfSwim *swim, guint64 hint, const InfAddress *address);
 void inf_swim_retry_seeds (InfSwim *swim, gint64 now_us);
 void inf_swim_tick_seeds (InfSwim *swim, gint64 now_us);
 

@@ -5,70 +5,65 @@
 
 #include <string.h>
 
-/* One probe, r being how long this peer's answers take, or 0.2 s where that is not known:
+/* The timeline of a probe, where r is the peer's retransmission timeout (0.2 s if unknown). An
+ * ack or any other datagram from the target ends the probe.
  *
- *   ping ──── an answer, or any datagram of the target's ────────────────────────→ done
- *    │ r
- *    ├→ ping again, and so on every r
- *    │ 2r
- *    ├→ three others are asked to ping; a hello, in case the target does not know this node; all
- *    │  its addresses, the link; a TCP probe, which is answered though the process is
- *    │  stopped
- *    │ the relays' patience and 4r, times this node's health
- *    ├→ a TCP probe was answered: the process is there, and slow; ask on, for 15 s
- *    ├→ no relay said anything: it may be this node that is cut off; ask others, for a while
- *    └→ this node accuses the target
+ *   0       ping, repeated every r
+ *   2r      ping-req to three relays; hello, in case the target does not know this node; ping on
+ *           all addresses and the link; TCP probe, which succeeds even if the process is stopped
+ *   timeout (relay timeout + 4r) times the local health multiplier:
+ *           - if the TCP probe connected, the target is only slow: continue for up to 15 s
+ *           - if no relay replied, this node may be isolated: try other relays for up to 4 s
+ *           - otherwise, accuse the target
  *
- * Timed by the peer's own round-trip times as in RFC 6298, within bounds: below 0.1 s a machine
- * that does other things is slower than the network, above 0.5 s nothing would be noticed in time.
- */
+ * r follows RFC 6298 but is clamped. Below 0.1 s, scheduling delays would cause false timeouts,
+ * and above 0.5 s, detection would be too slow. */
 #define MIN_RETRY_US (INF_SWIM_SECOND_US / 10)
 #define MAX_RETRY_US (INF_SWIM_SECOND_US / 2)
 #define UNMEASURED_RETRY_US (INF_SWIM_SECOND_US / 5)
 
 #define SLOW_RETRY_US INF_SWIM_SECOND_US
-#define SLOW_PATIENCE_US (15 * INF_SWIM_SECOND_US)
+#define SLOW_TIMEOUT_US (15 * INF_SWIM_SECOND_US)
 
-/* How long a node that no relay answers goes on asking. */
-#define CUT_OFF_PATIENCE_US (4 * INF_SWIM_SECOND_US)
+/* How long a node keeps trying other relays when none replies. */
+#define ISOLATION_TIMEOUT_US (4 * INF_SWIM_SECOND_US)
 
-/* A refused TCP probe shortens a probe to so many pings. */
+/* A refused TCP connection shortens the probe to this many pings. */
 #define N_PINGS_IF_REFUSED 4
 
 #define N_INDIRECT 3
 #define MAX_TIMED_PINGS 16
 
-/* Pings that wait for an answer: direct, passed on, or any sign of life of their target. */
+/* A probe in progress. It ends with a direct or relayed ack, or any datagram from the target. */
 typedef struct
 {
   guint64 target;
-  guint32 sequence; /* of the first; the next has the next */
+  guint32 sequence; /* of the first ping; later pings count up */
   guint n_pings;
   gint64 pinged_us[MAX_TIMED_PINGS];
   gint64 started_us;
   gint64 retry_us;
   gint64 next_ping_us;
-  gint64 indirect_us; /* 0 once others were asked */
+  gint64 indirect_us; /* 0 once the ping-reqs were sent */
   gint64 give_up_us;
   guint64 relays[N_INDIRECT];
   guint n_relays;
-  gboolean has_answer; /* of any relay, good or bad */
-  gboolean has_reminded;
+  gboolean has_relay_reply; /* whether any relay sent an ack or nack */
+  gboolean has_resent_requests;
   gboolean only_measures;
   InfSwimTcpProbe tcp_probe;
 } Probe;
 
-/* Who is asked for a sign of life. */
 struct _InfSwimProbing
 {
   GArray *probes;
   guint32 next_sequence;
   guint64 schedule_secret;
-  guint64 tick; /* the next probe's */
+  guint64 tick; /* the tick of the next probe */
   gint64 next_us;
 };
 
-/* The secret is the grid's, so that its members, and nobody else, know who is probed when. */
+/* Derives the schedule secret from the grid key, so that only members can predict the schedule. */
 static guint64
 make_schedule_secret (const InfGrid *grid)
 {
@@ -108,15 +103,16 @@ inf_swim_drop_all_probes (InfSwim *swim)
   g_array_set_size (swim->probing->probes, 0);
 }
 
-/* A number for a ping that belongs to no probe. */
+/* Allocates a sequence number for a ping that is not part of a probe. */
 guint32
 inf_swim_take_sequence (InfSwim *swim)
 {
   return swim->probing->next_sequence++;
 }
 
-/* A probe with what news fits. A recipient that is accused hears of it from everyone that it hears
- * from (Lifeguard's buddy system: Dadgar, Phillips, Currey, 2018, section IV-C). */
+/* Encodes a probe message with as many piggybacked updates as fit. A suspected recipient is
+ * always sent the accusations against it (Lifeguard's buddy system: Dadgar, Phillips, Currey,
+ * 2018, section IV-C). */
 GBytes *
 inf_swim_make_probe (InfSwim *swim, InfPeer *recipient, InfProbeType type, guint32 sequence,
                      guint64 target)
@@ -130,12 +126,12 @@ inf_swim_make_probe (InfSwim *swim, InfPeer *recipient, InfProbeType type, guint
   };
 
   if (type == INF_PROBE_ACK && target == 0)
-    probe.coordinate = inf_swim_make_place (swim, recipient);
+    probe.coordinate = inf_swim_encode_location (swim, recipient);
   if (recipient->state == INF_PEER_SUSPECT || recipient->state == INF_PEER_DEAD)
     inf_swim_add_evidence (swim, recipient->hint, probe.liveness);
   if (target != 0)
     inf_swim_add_evidence (swim, target, probe.liveness);
-  inf_swim_add_news (swim, recipient, &probe);
+  inf_swim_piggyback_updates (swim, recipient, &probe);
   return inf_probe_encode (&probe);
 }
 
@@ -161,15 +157,15 @@ inf_swim_get_retry_us (const InfPeer *peer)
   return CLAMP (inf_rtt_get_timeout_us (rtt), MIN_RETRY_US, MAX_RETRY_US);
 }
 
-/* Until relays have answered that were asked after two pings. */
+/* Returns the probe timeout, which covers two direct pings and the relays' replies. */
 static gint64
-patience_us (const InfSwim *swim, gint64 retry_us)
+probe_timeout_us (const InfSwim *swim, gint64 retry_us)
 {
-  return inf_local_health_stretch (&swim->health, swim->timing.relay_patience_us + 4 * retry_us);
+  return inf_local_health_scale (&swim->health, swim->timing.relay_timeout_us + 4 * retry_us);
 }
 
-/* Every ping has a number of its own, so that an answer tells which one it is for, and the
- * round-trip time is known though pings were repeated (Karn, Partridge, 1987). */
+/* Each ping has its own sequence number, so acks give unambiguous round-trip times even after
+ * retransmissions (Karn, Partridge, 1987). */
 static void
 ping (InfSwim *swim, Probe *probe, InfPeer *target, gboolean everywhere, gint64 now_us)
 {
@@ -198,9 +194,9 @@ begin_probe (InfSwim *swim, InfPeer *peer, gboolean only_measures, gint64 now_us
     .started_us = now_us,
     .retry_us = retry_us,
     .indirect_us = now_us + 2 * retry_us,
-    .give_up_us = now_us + patience_us (swim, retry_us),
+    .give_up_us = now_us + probe_timeout_us (swim, retry_us),
     .only_measures = only_measures,
-    .tcp_probe = INF_SWIM_TCP_PROBE_SILENT,
+    .tcp_probe = INF_SWIM_TCP_PROBE_NO_RESPONSE,
   };
 
   swim->probing->next_sequence += MAX_TIMED_PINGS;
@@ -208,7 +204,7 @@ begin_probe (InfSwim *swim, InfPeer *peer, gboolean only_measures, gint64 now_us
   g_array_append_val (swim->probing->probes, probe);
 }
 
-/* Pings @peer, unless that is under way. */
+/* Starts a probe of @peer, unless one is in progress. */
 void
 inf_swim_probe (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
@@ -220,8 +216,8 @@ inf_swim_probe (InfSwim *swim, InfPeer *peer, gint64 now_us)
   begin_probe (swim, peer, FALSE, now_us);
 }
 
-/* Pings @peer once, unless it is being pinged, for nothing but how long the way is and how much is
- * lost on it: nobody is accused for that. */
+/* Pings @peer once to measure round-trip time and loss, unless it is being probed. A missing ack
+ * does not lead to an accusation. */
 void
 inf_swim_measure (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
@@ -229,7 +225,7 @@ inf_swim_measure (InfSwim *swim, InfPeer *peer, gint64 now_us)
     begin_probe (swim, peer, TRUE, now_us);
 }
 
-/* @target gave a sign of life, or is of no interest any more. */
+/* Cancels the probe of @target, if there is one. */
 void
 inf_swim_drop_probe (InfSwim *swim, guint64 target)
 {
@@ -240,9 +236,9 @@ inf_swim_drop_probe (InfSwim *swim, guint64 target)
                                (guint)(probe - (Probe *)(void *)swim->probing->probes->data));
 }
 
-/* @peer is known to be alive, from itself or from one who asked it. */
+/* Ends the probe of @peer successfully. */
 void
-inf_swim_probe_answered (InfSwim *swim, InfPeer *peer)
+inf_swim_probe_succeeded (InfSwim *swim, InfPeer *peer)
 {
   const Probe *probe = find_probe (swim, peer->hint);
 
@@ -254,20 +250,21 @@ inf_swim_probe_answered (InfSwim *swim, InfPeer *peer)
 }
 
 static void
-ask_relays (InfSwim *swim, Probe *probe, InfPeer *target)
+choose_relays (InfSwim *swim, Probe *probe, InfPeer *target)
 {
   InfPeer *others[N_INDIRECT];
   guint n_others = inf_swim_choose_live (swim, target->hint, N_INDIRECT, others);
 
-  probe->has_answer = FALSE;
+  probe->has_relay_reply = FALSE;
   probe->n_relays = n_others;
   for (guint i = 0; i < n_others; i++)
     probe->relays[i] = others[i]->hint;
 }
 
-/* A relay that has said nothing by the next ping may not have heard the question. */
+/* Sends the ping-req to each relay. It is repeated once if no relay replies, in case it was
+ * lost. */
 static void
-remind_relays (InfSwim *swim, Probe *probe, InfPeer *target)
+send_ping_requests (InfSwim *swim, Probe *probe, InfPeer *target)
 {
   for (guint i = 0; i < probe->n_relays; i++)
     {
@@ -280,7 +277,7 @@ remind_relays (InfSwim *swim, Probe *probe, InfPeer *target)
     }
 }
 
-/* Wherever @peer listens. */
+/* Requests a TCP probe of the best known address of @peer. */
 void
 inf_swim_tcp_probe (InfSwim *swim, const InfPeer *peer)
 {
@@ -297,48 +294,48 @@ inf_swim_tcp_probe (InfSwim *swim, const InfPeer *peer)
 }
 
 static void
-try_everything (InfSwim *swim, Probe *probe, InfPeer *target)
+escalate (InfSwim *swim, Probe *probe, InfPeer *target)
 {
   probe->indirect_us = 0;
   inf_swim_count_ping (target, FALSE);
-  inf_swim_greet (swim, target);
+  inf_swim_send_hello (swim, target);
   inf_swim_tcp_probe (swim, target);
-  ask_relays (swim, probe, target);
-  remind_relays (swim, probe, target);
+  choose_relays (swim, probe, target);
+  send_ping_requests (swim, probe, target);
 }
 
 static void
-ask_again (InfSwim *swim, Probe *probe, InfPeer *target, gint64 now_us)
+retry_probe (InfSwim *swim, Probe *probe, InfPeer *target, gint64 now_us)
 {
   gboolean is_indirect = probe->indirect_us != 0 && now_us >= probe->indirect_us;
 
   if (is_indirect)
-    try_everything (swim, probe, target);
-  else if (probe->n_relays > 0 && !probe->has_answer && !probe->has_reminded)
+    escalate (swim, probe, target);
+  else if (probe->n_relays > 0 && !probe->has_relay_reply && !probe->has_resent_requests)
     {
-      probe->has_reminded = TRUE;
-      remind_relays (swim, probe, target);
+      probe->has_resent_requests = TRUE;
+      send_ping_requests (swim, probe, target);
     }
   ping (swim, probe, target, is_indirect, now_us);
 }
 
-/* Whether the target's silence may be this node's own: there are others, and none of them says
- * anything, or all are suspected already. */
+/* Returns whether this node may be the isolated one: the grid has other nodes, but no relay has
+ * replied. */
 static gboolean
-may_be_cut_off (const InfSwim *swim, const Probe *probe)
+may_be_isolated (const InfSwim *swim, const Probe *probe)
 {
-  return inf_roster_count_live (swim->roster) > 2 && !probe->has_answer
+  return inf_roster_count_live (swim->roster) > 2 && !probe->has_relay_reply
          && probe->tcp_probe != INF_SWIM_TCP_PROBE_REFUSED;
 }
 
 static gboolean
 is_slow (const Probe *probe, gint64 now_us)
 {
-  return probe->tcp_probe == INF_SWIM_TCP_PROBE_ANSWERED
-         && now_us - probe->started_us < SLOW_PATIENCE_US;
+  return probe->tcp_probe == INF_SWIM_TCP_PROBE_CONNECTED
+         && now_us - probe->started_us < SLOW_TIMEOUT_US;
 }
 
-/* The probe's time is up. Returns whether it goes on nevertheless. */
+/* Decides whether to extend a probe that has timed out. Returns TRUE if it continues. */
 static gboolean
 extend (InfSwim *swim, Probe *probe, InfPeer *target, gint64 now_us)
 {
@@ -347,21 +344,21 @@ extend (InfSwim *swim, Probe *probe, InfPeer *target, gint64 now_us)
       probe->retry_us = SLOW_RETRY_US;
       probe->next_ping_us = now_us;
       probe->give_up_us = now_us + SLOW_RETRY_US;
-      /* Until it is heard of: whoever stopped it may kill it. */
-      probe->tcp_probe = INF_SWIM_TCP_PROBE_SILENT;
-      inf_swim_doubt (swim, target, now_us);
+      /* Repeat the TCP probe, because a stopped process may be killed at any time. */
+      probe->tcp_probe = INF_SWIM_TCP_PROBE_NO_RESPONSE;
+      inf_swim_suspect_locally (swim, target, now_us);
       inf_swim_tcp_probe (swim, target);
       return TRUE;
     }
-  if (may_be_cut_off (swim, probe))
+  if (may_be_isolated (swim, probe))
     {
       inf_local_health_worsen (&swim->health);
-      if (now_us - probe->started_us >= CUT_OFF_PATIENCE_US)
+      if (now_us - probe->started_us >= ISOLATION_TIMEOUT_US)
         return FALSE;
-      probe->give_up_us = now_us + patience_us (swim, probe->retry_us);
-      probe->has_reminded = FALSE;
-      ask_relays (swim, probe, target);
-      remind_relays (swim, probe, target);
+      probe->give_up_us = now_us + probe_timeout_us (swim, probe->retry_us);
+      probe->has_resent_requests = FALSE;
+      choose_relays (swim, probe, target);
+      send_ping_requests (swim, probe, target);
       return TRUE;
     }
   return FALSE;
@@ -387,11 +384,11 @@ advance_probes (InfSwim *swim, gint64 now_us)
           inf_swim_accuse (swim, target, now_us);
         }
       else if (now_us >= probe->next_ping_us)
-        ask_again (swim, probe, target, now_us);
+        retry_probe (swim, probe, target, now_us);
     }
 }
 
-/* When the probe of @tick is due, and of whom. */
+/* Returns the target for @tick, and sets @ret_due_us to the time of the probe. */
 static InfPeer *
 look_up_schedule (const InfSwim *swim, guint64 tick, gint64 *ret_due_us)
 {
@@ -413,15 +410,15 @@ look_up_schedule (const InfSwim *swim, guint64 tick, gint64 *ret_due_us)
   return target;
 }
 
-/* After the probe of a tick, or after there was none. A tick that has gone by is not made up for:
- * others have probed meanwhile. */
+/* Schedules the next periodic probe. Missed ticks are skipped, because other nodes have probed
+ * in the meantime. */
 void
 inf_swim_schedule_probe (InfSwim *swim, gint64 now_us)
 {
   gint64 now_unix_us = MAX (now_us + swim->unix_offset_us, 0);
   guint64 current = (guint64)(now_unix_us / swim->timing.probe_period_us);
 
-  /* The calendar may have gone back. */
+  /* The wall clock may have been set back. */
   swim->probing->tick = CLAMP (swim->probing->tick + 1, current, current + 1);
   look_up_schedule (swim, swim->probing->tick, &swim->probing->next_us);
   if (swim->probing->next_us < now_us)
@@ -434,7 +431,7 @@ probe_by_schedule (InfSwim *swim, gint64 now_us)
   gint64 due_us;
   InfPeer *target = look_up_schedule (swim, swim->probing->tick, &due_us);
 
-  /* The ring has changed meanwhile; whoever is looked at now has another time. */
+  /* The ring has changed since the probe was scheduled, and the new target has a later phase. */
   if (due_us > now_us)
     {
       swim->probing->next_us = due_us;
@@ -474,63 +471,62 @@ inf_swim_postpone_probes (InfSwim *swim, gint64 by_us)
     g_array_index (swim->probing->probes, Probe, i).give_up_us += by_us;
 }
 
-/* What the answer of @sender itself tells of the way to it; before inf_swim_heard() ends the probe.
- */
+/* Updates the round-trip time, loss and coordinate from a direct ack. This must run before
+ * inf_swim_note_contact(), which ends the probe. */
 void
-inf_swim_measure_answer (InfSwim *swim, InfPeer *sender, const InfProbe *answer, gint64 now_us)
+inf_swim_measure_ack (InfSwim *swim, InfPeer *sender, const InfProbe *ack, gint64 now_us)
 {
   const Probe *probe = find_probe (swim, sender->hint);
-  guint32 index = probe ? answer->sequence - probe->sequence : G_MAXUINT32;
-  guint least_us = 0;
+  guint32 index = probe ? ack->sequence - probe->sequence : G_MAXUINT32;
+  guint min_us = 0;
 
-  if (answer->type != INF_PROBE_ACK || answer->target != 0)
+  if (ack->type != INF_PROBE_ACK || ack->target != 0)
     return;
-  /* The last number stands for all later pings. */
+  /* The last sequence number is shared by all later pings, so it cannot be timed. */
   if (probe && index < MIN (probe->n_pings, MAX_TIMED_PINGS - 1))
     {
       InfRtt *rtt = &inf_peer_ensure_contact (sender)->rtt;
       inf_rtt_add (rtt, (guint)CLAMP (now_us - probe->pinged_us[index], 1, G_MAXINT32));
-      least_us = inf_rtt_get_least_us (rtt);
+      min_us = inf_rtt_get_min_us (rtt);
     }
   if (probe && probe->indirect_us != 0)
     inf_swim_count_ping (sender, probe->n_pings == 1);
-  inf_swim_take_place (swim, sender, answer->coordinate, least_us, now_us);
+  inf_swim_receive_location (swim, sender, ack->coordinate, min_us, now_us);
 }
 
-/* @relay tells how its pings of a target went. What it says counts as far as it is about a probe of
- * this node's: it was asked, so it was heard. */
+/* Handles an ack or nack from @relay. It is ignored unless it matches one of this node's probes. */
 static void
-receive_relayed (InfSwim *swim, const InfPeer *relay, const InfProbe *answer, gint64 now_us)
+receive_relayed (InfSwim *swim, const InfPeer *relay, const InfProbe *ack, gint64 now_us)
 {
-  Probe *probe = find_probe (swim, answer->target);
-  InfPeer *target = inf_roster_find (swim->roster, answer->target);
+  Probe *probe = find_probe (swim, ack->target);
+  InfPeer *target = inf_roster_find (swim->roster, ack->target);
 
-  if (!probe || !target || probe->sequence != answer->sequence)
+  if (!probe || !target || probe->sequence != ack->sequence)
     return;
   for (guint i = 0; i < probe->n_relays; i++)
-    probe->has_answer = probe->has_answer || probe->relays[i] == relay->hint;
-  if (answer->type == INF_PROBE_ACK)
+    probe->has_relay_reply = probe->has_relay_reply || probe->relays[i] == relay->hint;
+  if (ack->type == INF_PROBE_ACK)
     {
       inf_swim_drop_probe (swim, target->hint);
-      inf_swim_clear_doubt (swim, target, now_us);
+      inf_swim_clear_local_suspicion (swim, target, now_us);
     }
 }
 
-/* Takes a probe; inf_swim_heard() was called for its sender just before. */
+/* Handles a probe message. The caller has already called inf_swim_note_contact() for the sender. */
 void
 inf_swim_receive_probe (InfSwim *swim, InfPeer *sender, const InfAddress *from,
                         const InfProbe *probe, gint64 now_us)
 {
   for (guint i = 0; i < probe->liveness->len; i++)
     inf_swim_receive_liveness (swim, sender, g_ptr_array_index (probe->liveness, i), now_us);
-  inf_swim_receive_news (swim, sender, probe, now_us);
+  inf_swim_receive_updates (swim, sender, probe, now_us);
   switch (probe->type)
     {
     case INF_PROBE_PING:
       {
-        g_autoptr (GBytes) answer
+        g_autoptr (GBytes) ack
             = inf_swim_make_probe (swim, sender, INF_PROBE_ACK, probe->sequence, 0);
-        inf_swim_send_to (swim, sender, from, answer);
+        inf_swim_send_to (swim, sender, from, ack);
         break;
       }
     case INF_PROBE_ACK:
@@ -540,7 +536,7 @@ inf_swim_receive_probe (InfSwim *swim, InfPeer *sender, const InfAddress *from,
     case INF_PROBE_PING_REQUEST:
       inf_swim_relay (swim, sender, probe, now_us);
       break;
-    case INF_PROBE_NEWS:
+    case INF_PROBE_GOSSIP:
       break;
     }
   inf_swim_compare_summary (swim, sender, probe->summary, now_us);
@@ -548,12 +544,9 @@ inf_swim_receive_probe (InfSwim *swim, InfPeer *sender, const InfAddress *from,
 
 /**
  * inf_swim_tcp_probed:
- * @peer: whose door it was, as in the action %INF_SWIM_TCP_PROBE
- * @tcp_probe: what came of it
- * @now_us: the time
  *
- * A machine whose kernel answers where the process does not is busy or stopped, not dead; and one
- * whose kernel says that nobody listens has lost the process.
+ * Reports the result of an %INF_SWIM_TCP_PROBE action. A successful connection means that the
+ * process is busy or stopped rather than dead. A refused connection means that it has exited.
  */
 void
 inf_swim_tcp_probed (InfSwim *swim, const InfPeerId *peer, InfSwimTcpProbe tcp_probe, gint64 now_us)

@@ -1,19 +1,19 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* Pings for others:
+/* Indirect probes on behalf of other nodes. After a ping-req, the relay pings the target at
+ * every retransmission timeout and adds a TCP probe to the second ping. The outcomes are:
  *
- *   request ──→ ping, and again every r ──── any datagram of the target's ───→ ACK
- *                │ TCP probe at the second   it is refused ─────→ NACK with an accusation
- *                │ relay's patience
- *                └→ NACK; with this node's own accusation, unless TCP was answered or this node
- *                   has reason to doubt itself
+ *   any datagram from the target  → ack
+ *   TCP connection refused        → early nack with an accusation
+ *   relay timeout                 → nack with an accusation
  *
- * The NACK tells the requester that it is not itself cut off (Lifeguard: Dadgar, Phillips, Currey,
- * 2018, section IV-A), and the accusation makes one more who says so under its own name. */
+ * The accusation is left out if the TCP probe connected or the relay's own local health is poor.
+ * The nack shows the requester that it is not isolated (Lifeguard: Dadgar, Phillips, Currey,
+ * 2018, section IV-A), and the accusation is an independent confirmation. */
 #define MAX_RELAYS 64
-#define DOUBTFUL_SCORE 2
+#define UNHEALTHY_SCORE 2
 
-/* Pings that are made for another node. */
+/* An indirect probe in progress. */
 typedef struct
 {
   guint64 requester;
@@ -22,7 +22,7 @@ typedef struct
   guint n_pings;
   gint64 next_ping_us;
   gint64 until_us;
-  gboolean is_slow; /* a TCP probe was answered */
+  gboolean is_slow; /* the TCP probe connected */
 } Relay;
 
 void
@@ -51,7 +51,7 @@ inf_swim_postpone_relays (InfSwim *swim, gint64 by_us)
 }
 
 static gboolean
-is_under_way (const InfSwim *swim, const InfPeer *requester, const InfProbe *request)
+is_in_progress (const InfSwim *swim, const InfPeer *requester, const InfProbe *request)
 {
   for (guint i = 0; i < swim->relays->len; i++)
     {
@@ -74,7 +74,7 @@ ping (InfSwim *swim, Relay *relay, InfPeer *target, gint64 now_us)
     inf_swim_tcp_probe (swim, target);
 }
 
-/* Pings for @requester. */
+/* Handles a ping-req from @requester. */
 void
 inf_swim_relay (InfSwim *swim, const InfPeer *requester, const InfProbe *request, gint64 now_us)
 {
@@ -83,18 +83,18 @@ inf_swim_relay (InfSwim *swim, const InfPeer *requester, const InfProbe *request
     .requester = requester->hint,
     .requester_sequence = request->sequence,
     .target = request->target,
-    .until_us = now_us + swim->timing.relay_patience_us,
+    .until_us = now_us + swim->timing.relay_timeout_us,
   };
 
   if (!target || target->is_self || target == requester || swim->relays->len >= MAX_RELAYS
-      || is_under_way (swim, requester, request))
+      || is_in_progress (swim, requester, request))
     return;
   ping (swim, &relay, target, now_us);
   g_array_append_val (swim->relays, relay);
 }
 
 static void
-answer_relay (InfSwim *swim, const Relay *relay, InfProbeType type)
+send_result (InfSwim *swim, const Relay *relay, InfProbeType type)
 {
   InfPeer *requester = inf_roster_find (swim->roster, relay->requester);
 
@@ -105,9 +105,9 @@ answer_relay (InfSwim *swim, const Relay *relay, InfProbeType type)
   inf_swim_send (swim, requester, payload);
 }
 
-/* @target gave a sign of life. */
+/* Sends an ack to every node that requested an indirect probe of @target. */
 void
-inf_swim_relays_answered (InfSwim *swim, guint64 target)
+inf_swim_ack_relays (InfSwim *swim, guint64 target)
 {
   for (guint i = swim->relays->len; i-- > 0;)
     {
@@ -115,16 +115,16 @@ inf_swim_relays_answered (InfSwim *swim, guint64 target)
       if (relay.target != target)
         continue;
       g_array_remove_index_fast (swim->relays, i);
-      answer_relay (swim, &relay, INF_PROBE_ACK);
+      send_result (swim, &relay, INF_PROBE_ACK);
     }
 }
 
 static void
 give_up (InfSwim *swim, const Relay *relay, InfPeer *target, gint64 now_us)
 {
-  if (!relay->is_slow && swim->health.score < DOUBTFUL_SCORE)
-    inf_swim_testify (swim, target, now_us);
-  answer_relay (swim, relay, INF_PROBE_NACK);
+  if (!relay->is_slow && swim->health.score < UNHEALTHY_SCORE)
+    inf_swim_add_own_accusation (swim, target, now_us);
+  send_result (swim, relay, INF_PROBE_NACK);
 }
 
 void
@@ -158,7 +158,7 @@ inf_swim_get_relays_deadline_us (const InfSwim *swim)
   return deadline_us;
 }
 
-/* What came of a TCP probe of @target. */
+/* Applies the result of a TCP probe to the indirect probes of @target. */
 void
 inf_swim_relay_tcp_probed (InfSwim *swim, guint64 target, InfSwimTcpProbe tcp_probe, gint64 now_us)
 {
@@ -167,7 +167,7 @@ inf_swim_relay_tcp_probed (InfSwim *swim, guint64 target, InfSwimTcpProbe tcp_pr
       Relay *relay = &g_array_index (swim->relays, Relay, i);
       if (relay->target != target)
         continue;
-      relay->is_slow = tcp_probe == INF_SWIM_TCP_PROBE_ANSWERED;
+      relay->is_slow = tcp_probe == INF_SWIM_TCP_PROBE_CONNECTED;
       if (tcp_probe == INF_SWIM_TCP_PROBE_REFUSED)
         relay->until_us = MIN (relay->until_us, MAX (now_us, relay->next_ping_us));
     }

@@ -1,40 +1,39 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* Where members may be: peers of the last run, the invite's addresses, what was typed. A new seed
- * is tried at once, then after 0.2 s, doubling; after N_QUICK tries, or once there is company,
- * slowly and for ever, since behind it may be the other half of a grid that was split. A seed whose
- * peer is alive rests. */
+/* Seeds are addresses at which members may be found: peers from the last run, addresses in the
+ * invite, and addresses that the user added. A new seed is tried immediately, then with
+ * exponential backoff from 0.2 s. After N_QUICK attempts it is retried slowly but indefinitely,
+ * because it may lead to the other side of a partition. A seed is skipped while its peer is
+ * alive. */
 #define FIRST_GAP_US (INF_SWIM_SECOND_US / 5)
 #define SLOW_GAP_US (60 * INF_SWIM_SECOND_US)
 #define N_QUICK 8
 #define MAX_SEEDS 256
 
-/* How long these are alone in being tried. */
+/* The first multicast is delayed this long to give saved peers a head start. */
 #define HEAD_START_US (INF_SWIM_SECOND_US / 5)
 
-/* Peers of the last run are greeted some at a time: the first that answers knows the others. */
+/* Saved peers are contacted in batches, because one reply is enough to learn about the rest. */
 #define BATCH 4
 #define BATCH_GAP_US (INF_SWIM_SECOND_US / 4)
-#define MAX_REMEMBERED 64
+#define MAX_SAVED_PEERS 64
 
-/* So many tries by datagram go before one that takes the link as well. */
+/* After this many UDP attempts, the link is tried as well. */
 #define N_BEFORE_LINK 3
 
-/* Where a member may be. */
 typedef struct
 {
   InfAddress address;
-  guint64 hint; /* who is there, 0 while unknown */
+  guint64 hint; /* the peer at this address, or 0 if unknown */
   gint64 next_us;
   guint n_tries;
-  gboolean can_wait; /* not to be tried at all while others answer */
+  gboolean can_wait; /* skip the fast retries if a peer is found first */
 } Seed;
 
-/* Where members may be. */
 struct _InfSwimSeeds
 {
   GArray *list;
-  GHashTable *remembered; /* hint → InfSwimRemembered */
+  GHashTable *saved; /* hint → InfSwimSavedPeer */
   gint64 next_us;
 };
 
@@ -45,13 +44,13 @@ inf_swim_get_seeds_deadline_us (const InfSwim *swim)
 }
 
 static void
-remembered_free (gpointer data)
+saved_peer_free (gpointer data)
 {
-  InfSwimRemembered *remembered = data;
+  InfSwimSavedPeer *saved = data;
 
-  inf_certificate_unref (remembered->certificate);
-  inf_record_unref (remembered->record);
-  g_free (remembered);
+  inf_certificate_unref (saved->certificate);
+  inf_record_unref (saved->record);
+  g_free (saved);
 }
 
 void
@@ -59,8 +58,7 @@ inf_swim_init_seeds (InfSwim *swim)
 {
   swim->seeds = g_new0 (InfSwimSeeds, 1);
   swim->seeds->list = g_array_new (FALSE, FALSE, sizeof (Seed));
-  swim->seeds->remembered
-      = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, remembered_free);
+  swim->seeds->saved = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, saved_peer_free);
   swim->seeds->next_us = G_MAXINT64;
 }
 
@@ -68,7 +66,7 @@ void
 inf_swim_clear_seeds (InfSwim *swim)
 {
   g_array_unref (swim->seeds->list);
-  g_hash_table_unref (swim->seeds->remembered);
+  g_hash_table_unref (swim->seeds->saved);
   g_free (swim->seeds);
 }
 
@@ -108,8 +106,9 @@ add_seed (InfSwim *swim, const InfAddress *address, guint64 hint, gint64 delay_u
 
 /**
  * inf_swim_add_seed:
- * @address: where a member may be found; tried until one answers, then no more while it is alive
- * @now_us: the time
+ *
+ * Adds a seed address. It is retried until a member replies, and skipped while that member is
+ * alive.
  */
 void
 inf_swim_add_seed (InfSwim *swim, const InfAddress *address, gint64 now_us)
@@ -119,9 +118,9 @@ inf_swim_add_seed (InfSwim *swim, const InfAddress *address, gint64 now_us)
 
 /**
  * inf_swim_add_late_seed:
- * @address: as for inf_swim_add_seed()
- * @delay_us: how long others are tried before; when they answer, it is not urgent any more
- * @now_us: the time
+ *
+ * Adds a seed that is first tried after @delay_us. If a peer is found before then, the seed is only
+ * tried at the slow rate.
  */
 void
 inf_swim_add_late_seed (InfSwim *swim, const InfAddress *address, gint64 delay_us, gint64 now_us)
@@ -129,9 +128,9 @@ inf_swim_add_late_seed (InfSwim *swim, const InfAddress *address, gint64 delay_u
   add_seed (swim, address, 0, delay_us, now_us);
 }
 
-/* Checks certificate and record as if they had just come. */
-static InfSwimRemembered *
-check_remembered (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, gint64 now_us)
+/* Validates a saved certificate and record as if they had come from the network. */
+static InfSwimSavedPeer *
+check_saved_peer (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, gint64 now_us)
 {
   gint64 now_unix_us = now_us + swim->unix_offset_us;
   g_autoptr (InfRecord) record
@@ -144,69 +143,65 @@ check_remembered (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes
                              inf_certificate_get_peer_id (certificate))
       || inf_peer_hint (inf_record_get_peer_id (record)) == swim->self.hint)
     return NULL;
-  InfSwimRemembered *remembered = g_new0 (InfSwimRemembered, 1);
-  remembered->hint = inf_peer_hint (inf_record_get_peer_id (record));
-  remembered->certificate = g_steal_pointer (&certificate);
-  remembered->record = g_steal_pointer (&record);
-  return remembered;
+  InfSwimSavedPeer *saved = g_new0 (InfSwimSavedPeer, 1);
+  saved->hint = inf_peer_hint (inf_record_get_peer_id (record));
+  saved->certificate = g_steal_pointer (&certificate);
+  saved->record = g_steal_pointer (&record);
+  return saved;
 }
 
 /**
- * inf_swim_remember:
- * @certificate: a member's, from this node's disk
- * @record: likewise
- * @address: (nullable): where it was reached last
- * @now_us: the time
+ * inf_swim_add_saved_peer:
+ * @address: (nullable): where the peer was last reached
  *
- * Tells of a peer of an earlier run. It is greeted before anybody else is looked for, and is a peer
- * again as soon as it says a word; until then nobody hears of it.
+ * Adds a peer that was saved by an earlier run. It is contacted before any multicast. It enters the
+ * roster, and is gossiped, only after it sends a datagram.
  */
 void
-inf_swim_remember (InfSwim *swim, GBytes *certificate, GBytes *record, const InfAddress *address,
-                   gint64 now_us)
+inf_swim_add_saved_peer (InfSwim *swim, GBytes *certificate, GBytes *record,
+                         const InfAddress *address, gint64 now_us)
 {
   InfAddress addresses[INF_RECORD_MAX_TARGETS];
-  guint n_known = g_hash_table_size (swim->seeds->remembered);
+  guint n_known = g_hash_table_size (swim->seeds->saved);
   gint64 delay_us = n_known / BATCH * BATCH_GAP_US;
 
-  if (n_known >= MAX_REMEMBERED)
+  if (n_known >= MAX_SAVED_PEERS)
     return;
-  InfSwimRemembered *remembered = check_remembered (swim, certificate, record, now_us);
-  if (!remembered)
+  InfSwimSavedPeer *saved = check_saved_peer (swim, certificate, record, now_us);
+  if (!saved)
     return;
-  g_hash_table_replace (swim->seeds->remembered, &remembered->hint, remembered);
+  g_hash_table_replace (swim->seeds->saved, &saved->hint, saved);
   inf_swim_delay_first_multicast (swim, now_us + HEAD_START_US);
   if (address)
-    add_seed (swim, address, remembered->hint, delay_us, now_us);
-  else if (inf_record_get_targets (remembered->record, addresses) > 0)
-    add_seed (swim, &addresses[0], remembered->hint, delay_us, now_us);
+    add_seed (swim, address, saved->hint, delay_us, now_us);
+  else if (inf_record_get_targets (saved->record, addresses) > 0)
+    add_seed (swim, &addresses[0], saved->hint, delay_us, now_us);
 }
 
-const InfSwimRemembered *
-inf_swim_get_remembered (const InfSwim *swim, guint64 hint)
+const InfSwimSavedPeer *
+inf_swim_get_saved_peer (const InfSwim *swim, guint64 hint)
 {
-  return g_hash_table_lookup (swim->seeds->remembered, &hint);
+  return g_hash_table_lookup (swim->seeds->saved, &hint);
 }
 
-/* A remembered peer has spoken: it is known again. */
+/* Moves a saved peer into the roster after it sent a datagram. */
 InfPeer *
-inf_swim_recall (InfSwim *swim, guint64 hint, gint64 now_us)
+inf_swim_restore_peer (InfSwim *swim, guint64 hint, gint64 now_us)
 {
-  const InfSwimRemembered *remembered = inf_swim_get_remembered (swim, hint);
+  const InfSwimSavedPeer *saved = inf_swim_get_saved_peer (swim, hint);
   gboolean is_new;
 
-  if (!remembered)
+  if (!saved)
     return NULL;
-  g_autoptr (GBytes) certificate
-      = g_bytes_ref (inf_certificate_get_bytes (remembered->certificate));
-  g_autoptr (GBytes) record = g_bytes_ref (inf_record_get_bytes (remembered->record));
-  g_hash_table_remove (swim->seeds->remembered, &hint);
+  g_autoptr (GBytes) certificate = g_bytes_ref (inf_certificate_get_bytes (saved->certificate));
+  g_autoptr (GBytes) record = g_bytes_ref (inf_record_get_bytes (saved->record));
+  g_hash_table_remove (swim->seeds->saved, &hint);
   return inf_swim_admit (swim, certificate, record, now_us, &is_new);
 }
 
-/* Somebody proved to be at @address now. */
+/* Records that the peer @hint is at the seed @address. */
 void
-inf_swim_seed_answered (InfSwim *swim, guint64 hint, const InfAddress *address)
+inf_swim_seed_replied (InfSwim *swim, guint64 hint, const InfAddress *address)
 {
   Seed *seed = find_seed (swim, address);
 
@@ -214,7 +209,7 @@ inf_swim_seed_answered (InfSwim *swim, guint64 hint, const InfAddress *address)
     seed->hint = hint;
 }
 
-/* The network is another, or was gone: what did not answer may do so now. */
+/* Resets the backoff of all seeds after a network change. */
 void
 inf_swim_retry_seeds (InfSwim *swim, gint64 now_us)
 {
@@ -229,7 +224,7 @@ inf_swim_retry_seeds (InfSwim *swim, gint64 now_us)
 }
 
 static gboolean
-may_rest (const InfSwim *swim, const Seed *seed)
+can_skip (const InfSwim *swim, const Seed *seed)
 {
   const InfPeer *peer = seed->hint ? inf_roster_find (swim->roster, seed->hint) : NULL;
 
@@ -242,10 +237,10 @@ may_rest (const InfSwim *swim, const Seed *seed)
 static void
 try_seed (InfSwim *swim, Seed *seed, gint64 now_us)
 {
-  gboolean has_company = inf_roster_count_live (swim->roster) > 1;
-  gint64 slow_us = SLOW_GAP_US * (has_company ? swim->seeds->list->len : 1);
+  gboolean has_peers = inf_roster_count_live (swim->roster) > 1;
+  gint64 slow_us = SLOW_GAP_US * (has_peers ? swim->seeds->list->len : 1);
 
-  if (may_rest (swim, seed) || (has_company && seed->can_wait))
+  if (can_skip (swim, seed) || (has_peers && seed->can_wait))
     {
       seed->can_wait = FALSE;
       seed->n_tries = MAX (seed->n_tries, N_QUICK);
@@ -253,7 +248,7 @@ try_seed (InfSwim *swim, Seed *seed, gint64 now_us)
       return;
     }
   seed->can_wait = FALSE;
-  inf_swim_greet_at (swim, seed->hint, &seed->address, seed->n_tries >= N_BEFORE_LINK);
+  inf_swim_send_hello_to (swim, seed->hint, &seed->address, seed->n_tries >= N_BEFORE_LINK);
   gint64 gap_us = seed->n_tries < N_QUICK ? FIRST_GAP_US << seed->n_tries : slow_us;
   seed->next_us = now_us + inf_swim_jitter (swim, gap_us);
   seed->n_tries = MIN (seed->n_tries + 1, N_QUICK);

@@ -2,29 +2,28 @@
 
 #include <string.h>
 
-/* A record that nobody needs at once, since only the load or a neighbor changed, waits this long
- * since the one before; longer in a large grid, so that all of them together say no more than a
- * hundred times a second what everybody has to hear. */
+/* The minimum interval between records with minor changes, such as load or neighbors. It grows
+ * with the grid size to limit the total update rate. */
 #define MINOR_GAP_US (10 * INF_SWIM_SECOND_US)
 #define MINOR_GAP_PER_PEER_US (INF_SWIM_SECOND_US / 10)
-/* What changes again and again is told less and less often: each such record doubles the wait for
- * the next, as often as this, until nothing has changed for several times that long. */
+/* Each consecutive load update doubles the interval, up to MAX_DOUBLINGS times. The interval is
+ * reset after N_GAPS_OF_QUIET intervals without a change. */
 #define MAX_DOUBLINGS 4
 #define N_GAPS_OF_QUIET 3
-/* What was only measured anew is told now and then: two records at once, as newcomers have to say
- * twice how they see the others, and then one in this time, longer in a large grid, so that what
- * everybody has to hear of it is one record in ten seconds. */
+/* The rate limit for records that only contain new measurements. A burst of two is allowed,
+ * which a new node needs. After that, the interval grows with the grid size so that the whole
+ * grid publishes at most one such record every ten seconds. */
 #define MEASURED_GAP_US (100 * INF_SWIM_SECOND_US)
 #define MEASURED_GAP_PER_PEER_US (10 * INF_SWIM_SECOND_US)
 #define N_MEASURED_AT_ONCE 2
 #define MAJOR_GAP_US (INF_SWIM_SECOND_US / 2)
-/* A record is renewed long before it expires: whoever is asleep or cut off meanwhile is remembered.
- */
+/* Records are renewed long before they expire, so that a node that is suspended or partitioned
+ * for some hours is not forgotten. */
 #define RENEWAL_US (INF_RECORD_DEFAULT_LIFETIME_S / 3 * INF_SWIM_SECOND_US)
 #define MINOR_LOAD_MILLI 250
-#define N_TOLD_AT_ONCE 4
+#define SUPERSEDE_FANOUT 4
 
-/* Whoever is away can't renew its record meanwhile. */
+/* Extends the lifetime by the announced absence, during which the node cannot renew its record. */
 static guint32
 lifetime_s (const InfSwim *swim, gint64 now_us)
 {
@@ -35,7 +34,7 @@ lifetime_s (const InfSwim *swim, gint64 now_us)
 }
 
 static gboolean
-load_has_moved (const InfPeerInfo *published, const InfPeerInfo *now)
+load_has_changed (const InfPeerInfo *published, const InfPeerInfo *now)
 {
   guint before = published->load_milli, after = now->load_milli;
 
@@ -73,7 +72,7 @@ publish (InfSwim *swim, InfSwimUrgency urgency, gint64 now_us)
   g_autoptr (InfRecord) record
       = inf_record_new (inf_membership_get_keypair (swim->membership),
                         inf_membership_get_grid (swim->membership), &draft);
-  if (urgency == INF_SWIM_WHENEVER && load_has_moved (swim->self.published, published))
+  if (urgency == INF_SWIM_PIGGYBACK && load_has_changed (swim->self.published, published))
     swim->self.n_load_records = MIN (swim->self.n_load_records + 1, MAX_DOUBLINGS);
   g_clear_pointer (&swim->self.published, inf_peer_info_unref);
   swim->self.published = published;
@@ -83,7 +82,7 @@ publish (InfSwim *swim, InfSwimUrgency urgency, gint64 now_us)
   inf_swim_note_change (swim, now_us);
   if (!self)
     {
-      /* Nobody has heard this first record: the next need not wait. */
+      /* The first record is not gossiped, so it does not delay the next one. */
       swim->self.published_us = now_us - MAJOR_GAP_US;
       self = inf_roster_add (swim->roster, inf_membership_get_certificate (swim->membership),
                              record, INF_PEER_ALIVE);
@@ -94,28 +93,28 @@ publish (InfSwim *swim, InfSwimUrgency urgency, gint64 now_us)
       inf_roster_set_record (swim->roster, self, record);
       if (swim->self.has_left)
         inf_roster_set_state (swim->roster, self, INF_PEER_LEFT);
-      inf_swim_tell_record (swim, self, urgency, now_us);
+      inf_swim_queue_record (swim, self, urgency, now_us);
       inf_swim_emit (swim, INF_SWIM_CHANGED, self);
     }
 }
 
-/* Signs a new record of this node and spreads it. */
+/* Signs a new record for this node and gossips it immediately. */
 void
 inf_swim_publish (InfSwim *swim, gint64 now_us)
 {
   publish (swim, INF_SWIM_URGENT, now_us);
 }
 
-/* What nobody waits for goes along with what is sent anyway. */
+/* Publishes the pending record if it is due. Minor changes are only piggybacked. */
 void
 inf_swim_publish_due (InfSwim *swim, gint64 now_us)
 {
   if (now_us >= swim->self.publish_us)
-    publish (swim, swim->self.has_major_change ? INF_SWIM_URGENT : INF_SWIM_WHENEVER, now_us);
+    publish (swim, swim->self.has_major_change ? INF_SWIM_URGENT : INF_SWIM_PIGGYBACK, now_us);
 }
 
-/* Tells something that nobody will be here to repeat: everybody but a large grid's many hears it
- * directly, twice. */
+/* Publishes a record and sends it twice to up to 16 peers, because this node is about to stop
+ * and cannot retransmit it. */
 void
 inf_swim_publish_to_many (InfSwim *swim, gint64 now_us)
 {
@@ -126,18 +125,18 @@ inf_swim_publish_to_many (InfSwim *swim, gint64 now_us)
   const InfPeer *self = inf_roster_find (swim->roster, swim->self.hint);
   for (guint i = 0; i < 2 * n_peers; i++)
     {
-      inf_swim_tell_record (swim, self, INF_SWIM_URGENT, now_us);
-      inf_swim_send_news (swim, peers[i % n_peers]);
+      inf_swim_queue_record (swim, self, INF_SWIM_URGENT, now_us);
+      inf_swim_send_updates (swim, peers[i % n_peers]);
     }
 }
 
 /**
- * inf_swim_set_calendar:
- * @now_unix_us: the calendar's time, which a suspension or its owner may have moved
- * @now_us: the time
+ * inf_swim_set_wall_clock:
+ *
+ * Updates the offset of the wall clock, which changes after a suspend or when the clock is set.
  */
 void
-inf_swim_set_calendar (InfSwim *swim, gint64 now_unix_us, gint64 now_us)
+inf_swim_set_wall_clock (InfSwim *swim, gint64 now_unix_us, gint64 now_us)
 {
   gint64 before_us = swim->unix_offset_us;
 
@@ -148,10 +147,9 @@ inf_swim_set_calendar (InfSwim *swim, gint64 now_unix_us, gint64 now_us)
 
 /**
  * inf_swim_set_session:
- * @swim: a new core
- * @session: which run of the process this is: greater than in every earlier one, as datagrams are
- *   sealed for it
- * @now_us: the time
+ *
+ * Sets the session number that peers seal their datagrams for. It must be greater than in every
+ * earlier run. Call this right after inf_swim_new().
  */
 void
 inf_swim_set_session (InfSwim *swim, guint64 session, gint64 now_us)
@@ -177,21 +175,20 @@ publish_soon (InfSwim *swim, gint64 now_us)
   publish_after (swim, MAJOR_GAP_US, now_us);
 }
 
-/* How much time passes at least before a record that nobody waits for. */
 static gint64
 get_minor_gap_us (const InfSwim *swim)
 {
   return MAX (MINOR_GAP_US, inf_roster_count_live (swim->roster) * MINOR_GAP_PER_PEER_US);
 }
 
-/* Whether a record is due within @gap_us of the last one, or half as much more. */
+/* Returns whether a record is already scheduled within 1.5 times @gap_us of the last one. */
 static gboolean
 is_due_after (const InfSwim *swim, gint64 gap_us)
 {
   return swim->self.publish_us <= swim->self.published_us + gap_us + gap_us / 2;
 }
 
-/* Not everybody at once, even where everybody started at once. */
+/* Adds up to 50% of jitter, so that nodes that started together don't publish together. */
 static void
 publish_after_about (InfSwim *swim, gint64 gap_us, gint64 now_us)
 {
@@ -200,15 +197,15 @@ publish_after_about (InfSwim *swim, gint64 gap_us, gint64 now_us)
   publish_after (swim, gap_us + (gint64)(inf_swim_random (swim) % (guint64)gap_us) / 2, now_us);
 }
 
-/* Renews the record for a change that can wait. */
+/* Schedules a new record for a minor change. */
 void
 inf_swim_publish_later (InfSwim *swim, gint64 now_us)
 {
   publish_after_about (swim, get_minor_gap_us (swim), now_us);
 }
 
-/* Renews the record for something measured, unless that was done of late: all that it names is
- * measured anew all the time, and everybody would hear of nothing else. */
+/* Schedules a new record for changed measurements, subject to a rate limit. Measurements change
+ * constantly and would otherwise dominate the traffic. */
 void
 inf_swim_publish_measured (InfSwim *swim, gint64 now_us)
 {
@@ -235,11 +232,11 @@ publish_load_later (InfSwim *swim, gint64 now_us)
   publish_after_about (swim, gap_us, now_us);
 }
 
-/* Somebody has news of this node from a life that it forgot: it must go beyond that. */
+/* Moves past @incarnation, which peers remember from before this node lost its state. */
 void
-inf_swim_outdo (InfSwim *swim, guint32 incarnation, gint64 now_us)
+inf_swim_supersede_incarnation (InfSwim *swim, guint32 incarnation, gint64 now_us)
 {
-  InfPeer *peers[N_TOLD_AT_ONCE];
+  InfPeer *peers[SUPERSEDE_FANOUT];
 
   if (incarnation == G_MAXUINT32)
     return;
@@ -247,9 +244,9 @@ inf_swim_outdo (InfSwim *swim, guint32 incarnation, gint64 now_us)
   swim->self.sequence = 0;
   inf_swim_publish (swim, now_us);
   inf_swim_emit (swim, INF_SWIM_INCARNATION, NULL);
-  guint n_peers = inf_swim_choose_live (swim, 0, N_TOLD_AT_ONCE, peers);
+  guint n_peers = inf_swim_choose_live (swim, 0, SUPERSEDE_FANOUT, peers);
   for (guint i = 0; i < n_peers; i++)
-    inf_swim_send_news (swim, peers[i]);
+    inf_swim_send_updates (swim, peers[i]);
 }
 
 static gboolean
@@ -266,11 +263,11 @@ major_fields_differ (const InfPeerInfo *a, const InfPeerInfo *b)
 
 /**
  * inf_swim_set_capacity:
- * @capacity: what this node can do now; only the fields from @cores to @offers count
- * @now_us: the time
+ * @capacity: only the fields from @cores to @offers are used
  *
- * Peers hear of a change at once (twice a second at most), of a load that moved by a quarter of a
- * core every ten seconds at most, and less often where it never rests.
+ * Updates the resources in this node's record. Changes are published immediately, at most twice a
+ * second. The load is published when it has changed by 0.25, at most every ten seconds, and less
+ * often if it keeps changing.
  */
 void
 inf_swim_set_capacity (InfSwim *swim, const InfPeerInfo *capacity, gint64 now_us)
@@ -279,16 +276,11 @@ inf_swim_set_capacity (InfSwim *swim, const InfPeerInfo *capacity, gint64 now_us
   swim->self.capacity = inf_peer_info_copy (capacity);
   if (major_fields_differ (capacity, swim->self.published))
     publish_soon (swim, now_us);
-  else if (load_has_moved (swim->self.published, capacity))
+  else if (load_has_changed (swim->self.published, capacity))
     publish_load_later (swim, now_us);
   inf_swim_publish_due (swim, now_us);
 }
 
-/**
- * inf_swim_set_supernode:
- * @supernode: whether this node keeps a registry for others
- * @now_us: the time
- */
 void
 inf_swim_set_supernode (InfSwim *swim, InfSupernode supernode, gint64 now_us)
 {
@@ -301,9 +293,8 @@ inf_swim_set_supernode (InfSwim *swim, InfSupernode supernode, gint64 now_us)
 
 /**
  * inf_swim_set_addresses:
- * @addresses: (array length=n_addresses): where this node is reached, likeliest first
- * @n_addresses: only the first %INF_RECORD_MAX_ADDRESSES count
- * @now_us: the time
+ * @addresses: (array length=n_addresses): this node's addresses, best first; truncated to
+ *   %INF_RECORD_MAX_ADDRESSES
  */
 void
 inf_swim_set_addresses (InfSwim *swim, const InfAddress *addresses, guint n_addresses,
@@ -326,9 +317,8 @@ inf_swim_set_addresses (InfSwim *swim, const InfAddress *addresses, guint n_addr
 
 /**
  * inf_swim_leave:
- * @now_us: the time
  *
- * Says goodbye. Nothing but the actions that this leaves to be taken comes from @swim any more.
+ * Announces that this node is leaving. After the resulting actions, @swim produces no more.
  */
 void
 inf_swim_leave (InfSwim *swim, gint64 now_us)

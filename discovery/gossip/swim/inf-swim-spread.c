@@ -2,37 +2,36 @@
 
 #include <string.h>
 
-/* How news gets to everybody. A node that hears something tells it at once to a few others, and
- * then in a few rounds more:
+/* Dissemination. A node forwards a new update immediately and then repeats it in rounds:
  *
- *   heard ──→ 2 at random and 2 by the rotation, at once unless the last round was less than a
- *             period ago
- *         ──→ 3 by the rotation, every period, until it was told often enough
+ *   first round   2 random peers and 2 chosen by rotation; immediate, unless the last round was
+ *                 less than a period ago
+ *   later rounds  3 peers chosen by rotation, every period, until the transmit limit is reached
  *
- * The first step reaches all but a few in a hundred, in as many hops as the logarithm of the number
- * of nodes. Choosing at random goes on missing some of these. So all nodes that are in the same
- * period turn the ring of the live by the same, hashed, distances: everyone who has the news tells
- * three, and everyone, whether he has it or not, is told by three. Where clocks or views differ,
- * the distances are as good as random.
+ * The first round reaches all but a few percent of the nodes in a logarithmic number of hops.
+ * Random targets would keep missing some of the rest. With rotation, all nodes derive the same
+ * offsets in the ring of live nodes from the current period, so each node is the target of
+ * exactly three others. If clocks or views differ, the offsets are effectively random.
  *
- * Besides, news goes along with every ping and answer, and an answer to somebody who knows less or
- * more than this node brings what changed here last. What misses somebody in spite of all this,
- * anti-entropy brings (inf-swim-sync.c). */
+ * Updates are also piggybacked on every ping and ack, and an ack to a peer with a different
+ * summary carries the latest changes. Anti-entropy (inf-swim-sync.c) repairs anything that is
+ * still missed. */
 #define INF_SWIM_ROUND_US (INF_SWIM_SECOND_US / 5)
 #define N_RANDOM 2
 #define N_ROTATION_FIRST 2
 #define N_ROTATION 3
 
-/* For how long a change is among the last. */
+/* How long a change counts as recent. */
 #define RECENT_US (10 * INF_SWIM_SECOND_US)
 
-/* Of a probe without news. */
+/* The size of a probe message without updates. */
 #define PROBE_SIZE_BYTES 64
 
-/* When so much waits, rounds follow each other faster. */
-#define MANY_UNTOLD 12
+/* With more unsent rumors than this, rounds run four times as fast. */
+#define MANY_UNSENT 12
 
-/* A brief of a record: hint 8, incarnation 4, sequence 4; little-endian. */
+/* A brief identifies a record version. It is little-endian, with these sizes in bytes: hint 8,
+ * incarnation 4, sequence 4. */
 #define BRIEF_SIZE_BYTES 16
 
 typedef struct
@@ -41,13 +40,12 @@ typedef struct
   gint64 changed_us;
 } Change;
 
-/* When news goes out. */
 struct _InfSwimSpread
 {
   gint64 last_round_us;
   gint64 next_round_us; /* G_MAXINT64 while nothing is urgent */
   Change recent[6];     /* newest first */
-  guint64 differing;    /* who has just shown another summary than this node's */
+  guint64 differing;    /* the last sender, if its summary differed */
 };
 
 void
@@ -81,7 +79,7 @@ make_brief (const InfPeer *peer)
 static void
 schedule_round (InfSwim *swim, gint64 now_us)
 {
-  gboolean is_behind = inf_rumor_queue_count_untold (swim->rumors) > MANY_UNTOLD;
+  gboolean is_behind = inf_rumor_queue_count_unsent (swim->rumors) > MANY_UNSENT;
   gint64 period_us = is_behind ? INF_SWIM_ROUND_US / 4 : INF_SWIM_ROUND_US;
 
   swim->spread->next_round_us = inf_rumor_queue_count_urgent (swim->rumors) == 0
@@ -90,57 +88,59 @@ schedule_round (InfSwim *swim, gint64 now_us)
 }
 
 void
-inf_swim_tell (InfSwim *swim, const InfRumor *rumor, gint64 now_us)
+inf_swim_queue_rumor (InfSwim *swim, const InfRumor *rumor, gint64 now_us)
 {
   inf_rumor_queue_put (swim->rumors, rumor);
   schedule_round (swim, now_us);
 }
 
-/* What @peer says about itself has changed. */
+/* Moves @peer to the front of the recent changes. */
 static void
 note_change (InfSwim *swim, const InfPeer *peer, gint64 now_us)
 {
   Change *recent = swim->spread->recent;
   guint i = 0;
 
-  /* The oldest goes, or an earlier change of the same. */
+  /* Replace the earlier entry for this peer, or else the oldest entry. */
   while (i < G_N_ELEMENTS (swim->spread->recent) - 1 && recent[i].hint != peer->hint)
     i++;
   memmove (recent + 1, recent, i * sizeof *recent);
   recent[0] = (Change){ .hint = peer->hint, .changed_us = now_us };
 }
 
-/* Passes on @peer's record. To whom it is unknown a record means nothing without a certificate, so
- * of newcomers only briefs go round, and everybody asks for both. */
+/* Queues the record of @peer for dissemination. New peers are announced with a brief only,
+ * because their record is useless without the certificate and receivers have to request both
+ * anyway. */
 void
-inf_swim_tell_record (InfSwim *swim, const InfPeer *peer, InfSwimUrgency urgency, gint64 now_us)
+inf_swim_queue_record (InfSwim *swim, const InfPeer *peer, InfSwimUrgency urgency, gint64 now_us)
 {
   g_autoptr (GBytes) brief = make_brief (peer);
   const InfRumor rumor = {
-    .class = INF_RUMOr_RECORDS,
+    .class = INF_RUMOR_RECORDS,
     .subject = peer->hint,
     .full = urgency == INF_SWIM_URGENT ? inf_record_get_bytes (peer->record) : NULL,
     .brief = brief,
-    .is_urgent = urgency != INF_SWIM_WHENEVER,
+    .is_urgent = urgency != INF_SWIM_PIGGYBACK,
   };
 
   note_change (swim, peer, now_us);
-  inf_swim_tell (swim, &rumor, now_us);
+  inf_swim_queue_rumor (swim, &rumor, now_us);
 }
 
-/* Passes on what @key, or @subject itself, says about how @subject is. */
+/* Queues an accusation (@key is the accuser's hint) or a heartbeat (@key is 0) for
+ * dissemination. */
 void
-inf_swim_tell_liveness (InfSwim *swim, guint64 subject, guint64 key, GBytes *bytes, gint64 now_us)
+inf_swim_queue_liveness (InfSwim *swim, guint64 subject, guint64 key, GBytes *bytes, gint64 now_us)
 {
   const InfRumor rumor = {
-    .class = INF_RUMOr_LIVENESS,
+    .class = INF_RUMOR_LIVENESS,
     .subject = subject,
     .key = key,
     .full = bytes,
     .is_urgent = TRUE,
   };
 
-  inf_swim_tell (swim, &rumor, now_us);
+  inf_swim_queue_rumor (swim, &rumor, now_us);
 }
 
 static GPtrArray *
@@ -159,7 +159,8 @@ count_bytes (GPtrArray *list)
   return n_bytes;
 }
 
-/* For somebody whose summary differs: the last change in full, and briefs of some before it. */
+/* Adds the latest changed record and briefs of a few earlier ones, for a peer whose summary
+ * differs. */
 static void
 add_recent (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
 {
@@ -175,7 +176,7 @@ add_recent (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
       if (probe->records->len == 0)
         g_ptr_array_add (probe->records, g_bytes_ref (inf_record_get_bytes (peer->record)));
       else if (briefs->len == 0)
-        g_byte_array_append (briefs, &(guint8){ INF_RUMOr_BRIEFS }, 1);
+        g_byte_array_append (briefs, &(guint8){ INF_RUMOR_BRIEFS }, 1);
       if (briefs->len > 0)
         g_byte_array_append (briefs, g_bytes_get_data (brief, NULL), BRIEF_SIZE_BYTES);
     }
@@ -183,9 +184,9 @@ add_recent (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
     g_ptr_array_add (probe->records, g_bytes_new (briefs->data, briefs->len));
 }
 
-/* Adds what news fits to @probe. Returns how many items. */
+/* Piggybacks as many updates on @probe as fit, and returns their number. */
 guint
-inf_swim_add_news (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
+inf_swim_piggyback_updates (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
 {
   g_autoptr (GPtrArray) revocations = new_list ();
 
@@ -197,22 +198,22 @@ inf_swim_add_news (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
       = PROBE_SIZE_BYTES + count_bytes (probe->liveness) + count_bytes (probe->records);
   if (used_bytes >= INF_PAYLOAD_MAX_SIZE_BYTES)
     return 0;
-  GPtrArray *lists[INF_RUMOr_N_CLASSES] = { probe->liveness, revocations, probe->records };
+  GPtrArray *lists[INF_RUMOR_N_CLASSES] = { probe->liveness, revocations, probe->records };
   guint n_items
       = inf_rumor_queue_take (swim->rumors, recipient->hint, inf_roster_count_live (swim->roster),
-                               INF_PAYLOAD_MAX_SIZE_BYTES - used_bytes, lists);
+                              INF_PAYLOAD_MAX_SIZE_BYTES - used_bytes, lists);
   if (revocations->len > 0)
     probe->revocations = g_bytes_ref (g_ptr_array_index (revocations, 0));
-  inf_swim_freshen_evidence (swim, probe->liveness);
+  inf_swim_refresh_evidence (swim, probe->liveness);
   if (n_items == 0 && probe->type == INF_PROBE_ACK && recipient->hint == swim->spread->differing)
     add_recent (swim, recipient, probe);
   return n_items;
 }
 
 void
-inf_swim_send_news (InfSwim *swim, InfPeer *recipient)
+inf_swim_send_updates (InfSwim *swim, InfPeer *recipient)
 {
-  g_autoptr (GBytes) payload = inf_swim_make_probe (swim, recipient, INF_PROBE_NEWS, 0, 0);
+  g_autoptr (GBytes) payload = inf_swim_make_probe (swim, recipient, INF_PROBE_GOSSIP, 0, 0);
 
   inf_swim_send (swim, recipient, payload);
 }
@@ -235,7 +236,8 @@ is_among (InfPeer *const *peers, guint n_peers, const InfPeer *peer)
   return FALSE;
 }
 
-/* Adds up to @n_wanted, to whom the ring leads that is turned by this period's distances. */
+/* Appends up to @n_wanted peers at this period's offsets in the ring. Returns the new number of
+ * peers. */
 static guint
 choose_by_rotation (InfSwim *swim, guint n_wanted, InfPeer **peers, guint n_peers, gint64 now_us)
 {
@@ -253,13 +255,13 @@ choose_by_rotation (InfSwim *swim, guint n_wanted, InfPeer **peers, guint n_peer
   return n_peers;
 }
 
-/* Tells @recipient what it may not know; nothing is sent where that is nothing. */
+/* Sends the queued updates to @recipient, if there are any for it. */
 static void
-tell_in_round (InfSwim *swim, const InfPeer *recipient)
+send_round_to (InfSwim *swim, const InfPeer *recipient)
 {
-  g_auto (InfProbe) probe = { .type = INF_PROBE_NEWS, .summary = inf_swim_get_summary (swim) };
+  g_auto (InfProbe) probe = { .type = INF_PROBE_GOSSIP, .summary = inf_swim_get_summary (swim) };
 
-  if (inf_swim_add_news (swim, recipient, &probe) == 0)
+  if (inf_swim_piggyback_updates (swim, recipient, &probe) == 0)
     return;
   g_autoptr (GBytes) payload = inf_probe_encode (&probe);
   inf_swim_send (swim, recipient, payload);
@@ -274,15 +276,15 @@ inf_swim_tick_spread (InfSwim *swim, gint64 now_us)
   if (now_us < swim->spread->next_round_us)
     return;
   swim->spread->last_round_us = now_us;
-  if (inf_rumor_queue_count_untold (swim->rumors) > 0)
+  if (inf_rumor_queue_count_unsent (swim->rumors) > 0)
     {
       n_peers = inf_swim_choose_live (swim, 0, N_RANDOM, peers);
       n_rotation = N_ROTATION_FIRST;
     }
   n_peers = choose_by_rotation (swim, n_rotation, peers, n_peers, now_us);
   for (guint i = 0; i < n_peers; i++)
-    tell_in_round (swim, peers[i]);
-  /* Alone: what there is to tell keeps until somebody comes, who is news himself. */
+    send_round_to (swim, peers[i]);
+  /* There are no peers. The rumors stay queued until one joins, which schedules a new round. */
   if (n_peers == 0)
     swim->spread->next_round_us = G_MAXINT64;
   else
@@ -299,14 +301,15 @@ receive_briefs (InfSwim *swim, const InfPeer *sender, const guint8 *data, gsize 
       memcpy (&hint, data, sizeof hint);
       memcpy (&incarnation, data + 8, sizeof incarnation);
       memcpy (&sequence, data + 12, sizeof sequence);
-      inf_swim_heard_of (swim, sender, GUINT64_FROM_LE (hint), GUINT32_FROM_LE (incarnation),
-                         GUINT32_FROM_LE (sequence), now_us);
+      inf_swim_receive_version (swim, sender, GUINT64_FROM_LE (hint), GUINT32_FROM_LE (incarnation),
+                                GUINT32_FROM_LE (sequence), now_us);
     }
 }
 
-/* Takes the records and the list of revocations that a probe carried. */
+/* Handles the records and the revocation list that are piggybacked on @probe. */
 void
-inf_swim_receive_news (InfSwim *swim, const InfPeer *sender, const InfProbe *probe, gint64 now_us)
+inf_swim_receive_updates (InfSwim *swim, const InfPeer *sender, const InfProbe *probe,
+                          gint64 now_us)
 {
   swim->spread->differing = probe->summary != inf_swim_get_summary (swim) ? sender->hint : 0;
   for (guint i = 0; i < probe->records->len; i++)
@@ -314,10 +317,10 @@ inf_swim_receive_news (InfSwim *swim, const InfPeer *sender, const InfProbe *pro
       GBytes *item = g_ptr_array_index (probe->records, i);
       gsize size;
       const guint8 *data = g_bytes_get_data (item, &size);
-      if (size > 0 && data[0] == INF_RUMOr_BRIEFS)
+      if (size > 0 && data[0] == INF_RUMOR_BRIEFS)
         receive_briefs (swim, sender, data + 1, size - 1, now_us);
       else
-        inf_swim_admit_news (swim, sender, item, now_us);
+        inf_swim_admit_record (swim, sender, item, now_us);
     }
   if (probe->revocations)
     inf_swim_receive_revocations (swim, probe->revocations, now_us);

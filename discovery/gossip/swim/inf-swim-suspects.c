@@ -1,38 +1,37 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* Who is suspected, and why. Evidence is signed: an accusation says whose probe failed, a heartbeat
- * that the accused lives.
+/* The suspicion mechanism. Its evidence is signed: an accusation states that a probe failed, and
+ * a heartbeat that the accused is alive.
  *
- *   own probe failed ──────────→ suspect here ─── own patience, the longer one ────┐
- *   a relay's probe failed,          │                                             ↓
- *   or an accusation came ─→ kept    │ K members accuse                           dead
- *                              │     ↓                                             ↑
- *                              └→ suspect everywhere: all accusations are passed on ┘
- *                                 to everybody, and from the Kth on time runs
+ *   own probe fails ──────→ local suspect ───── long timeout ─────┐
+ *                                │ K accusers                     ↓
+ *   relayed probe fails,         ↓                               dead
+ *   or accusation arrives ─→ public suspect ─── short timeout ────┘
+ *     (with K accusers)      (accusations are gossiped)
  *
- * A datagram of the suspect's own ends it here, whatever others say that was earlier; its
- * heartbeat, or a record of a higher incarnation, ends it everywhere. So nobody is evicted by less
- * than K members, nor by any number of them while it objects. What was held against the dead is
- * kept: who thinks otherwise is shown it, and the dead itself, should it turn up, so that it
- * objects. */
+ * A datagram from the suspect clears the suspicion on this node and overrides earlier
+ * accusations. A heartbeat or record with a higher incarnation clears it everywhere. Fewer than
+ * K nodes therefore cannot evict a peer, and no number of nodes can evict one that refutes in
+ * time. The accusations against a dead peer are retained. They are sent to nodes that consider
+ * it alive, and to the peer itself if it returns, so that it can refute them. */
 
-/* How many of those who hear of a suspicion ask the suspect themselves, on average. */
-#define N_ASKERS 8
+/* The average number of nodes that probe a suspect themselves when the suspicion becomes public. */
+#define N_CONFIRMING_PROBERS 8
 
-/* Less evidence than makes a suspicion public is forgotten after this long. */
-#define FORGET_US (10 * INF_SWIM_SECOND_US)
+/* Unconfirmed accusations expire after this long. */
+#define ACCUSATION_EXPIRY_US (10 * INF_SWIM_SECOND_US)
 
-/* However bad this node's health: it may really be the only one left. */
-#define MAX_DOUBT 3
+/* Caps the local health score for the suspicion timeout, because this node may really be the
+ * last one alive. */
+#define MAX_HEALTH_SCORE 3
 
-/* Deadlines this near to each other are looked at together. */
+/* Deadlines within this interval are handled in one tick. */
 #define COALESCE_US (INF_SWIM_SECOND_US / 50)
 
-/* Who may be dead. */
 struct _InfSwimSuspicion
 {
   GHashTable *suspects;   /* hint → InfSuspect */
-  GHashTable *heartbeats; /* hint → InfHeartbeat, of those whose record is of a lower incarnation */
+  GHashTable *heartbeats; /* hint → InfHeartbeat, if newer than the record */
   gint64 next_death_us;
 };
 
@@ -60,7 +59,7 @@ inf_swim_get_suspects_deadline_us (const InfSwim *swim)
 }
 
 void
-inf_swim_forget_heartbeat (InfSwim *swim, guint64 hint)
+inf_swim_drop_heartbeat (InfSwim *swim, guint64 hint)
 {
   g_hash_table_remove (swim->suspicion->heartbeats, &hint);
 }
@@ -68,7 +67,7 @@ inf_swim_forget_heartbeat (InfSwim *swim, guint64 hint)
 /**
  * inf_swim_get_incarnation_of:
  *
- * Returns: its highest known incarnation, by its record or a heartbeat
+ * Returns the highest incarnation of @peer in its record or a heartbeat.
  */
 guint32
 inf_swim_get_incarnation_of (const InfSwim *swim, const InfPeer *peer)
@@ -85,7 +84,7 @@ find_suspect (const InfSwim *swim, guint64 hint)
   return g_hash_table_lookup (swim->suspicion->suspects, &hint);
 }
 
-/* What speaks against @peer in its present incarnation. */
+/* Returns the entry for the current incarnation of @peer, creating it if necessary. */
 static InfSuspect *
 ensure_suspect (InfSwim *swim, const InfPeer *peer)
 {
@@ -104,11 +103,11 @@ ensure_suspect (InfSwim *swim, const InfPeer *peer)
 static InfSuspicionRules
 get_rules (const InfSwim *swim)
 {
-  const InfLocalHealth health = { MIN (swim->health.score, MAX_DOUBT) };
+  const InfLocalHealth health = { MIN (swim->health.score, MAX_HEALTH_SCORE) };
   InfSuspicionRules rules;
 
   inf_suspicion_get_rules (inf_roster_count_live (swim->roster), &rules);
-  rules.alone_us = inf_local_health_stretch (&health, rules.alone_us);
+  rules.unconfirmed_timeout_us = inf_local_health_scale (&health, rules.unconfirmed_timeout_us);
   return rules;
 }
 
@@ -122,12 +121,12 @@ schedule_death (InfSwim *swim, const InfSuspect *suspect)
   swim->suspicion->next_death_us = MIN (swim->suspicion->next_death_us, deadline_us);
 }
 
-/* Nothing speaks against @peer any more. */
+/* Drops the accusations against @hint and stops gossiping them. */
 void
-inf_swim_forget_suspect (InfSwim *swim, guint64 hint)
+inf_swim_drop_suspect (InfSwim *swim, guint64 hint)
 {
   if (g_hash_table_remove (swim->suspicion->suspects, &hint))
-    inf_rumor_queue_drop (swim->rumors, INF_RUMOr_LIVENESS, hint);
+    inf_rumor_queue_drop (swim->rumors, INF_RUMOR_LIVENESS, hint);
 }
 
 static void
@@ -139,7 +138,7 @@ append (GPtrArray *list, GBytes *item)
     g_bytes_unref (item);
 }
 
-/* Adds what is held against @hint to @list, and its answer. */
+/* Appends the stored accusations and heartbeat for @hint to @list. */
 void
 inf_swim_add_evidence (InfSwim *swim, guint64 hint, GPtrArray *list)
 {
@@ -147,8 +146,8 @@ inf_swim_add_evidence (InfSwim *swim, guint64 hint, GPtrArray *list)
   const InfHeartbeat *heartbeat = g_hash_table_lookup (swim->suspicion->heartbeats, &hint);
 
   for (guint i = 0; suspect && i < suspect->n_accusers; i++)
-    append (list,
-            inf_accusation_encode (&suspect->accusations[i], swim->now_us - suspect->born_us[i]));
+    append (list, inf_accusation_encode (&suspect->accusations[i],
+                                         swim->now_us - suspect->created_us[i]));
   if (heartbeat)
     append (list, inf_heartbeat_encode (heartbeat));
 }
@@ -167,10 +166,10 @@ is_repeated (GPtrArray *list, guint index, const InfAccusation *accusation)
   return FALSE;
 }
 
-/* Accusations grow older while they wait to be passed on; those that are void by now, or twice in
- * @list, need not be. */
+/* Updates the ages of the accusations in @list, which may have been queued for a while, and
+ * removes obsolete and duplicate ones. */
 void
-inf_swim_freshen_evidence (InfSwim *swim, GPtrArray *list)
+inf_swim_refresh_evidence (InfSwim *swim, GPtrArray *list)
 {
   for (guint i = list->len; i-- > 0;)
     {
@@ -191,15 +190,16 @@ inf_swim_freshen_evidence (InfSwim *swim, GPtrArray *list)
         }
       g_bytes_unref (g_ptr_array_index (list, i));
       g_ptr_array_index (list, i)
-          = inf_accusation_encode (&accusation, swim->now_us - suspect->born_us[index]);
+          = inf_accusation_encode (&accusation, swim->now_us - suspect->created_us[index]);
     }
 }
 
-/* Shows @recipient what is held against @peer. */
+/* Sends @recipient the stored accusations and heartbeat for @peer. */
 void
-inf_swim_show_evidence (InfSwim *swim, InfPeer *recipient, const InfPeer *peer)
+inf_swim_send_evidence (InfSwim *swim, InfPeer *recipient, const InfPeer *peer)
 {
-  g_autoptr (GBytes) payload = inf_swim_make_probe (swim, recipient, INF_PROBE_NEWS, 0, peer->hint);
+  g_autoptr (GBytes) payload
+      = inf_swim_make_probe (swim, recipient, INF_PROBE_GOSSIP, 0, peer->hint);
 
   inf_swim_send (swim, recipient, payload);
 }
@@ -208,12 +208,13 @@ static void
 spread_accusation (InfSwim *swim, const InfSuspect *suspect, guint index, gint64 now_us)
 {
   const InfAccusation *accusation = &suspect->accusations[index];
-  g_autoptr (GBytes) bytes = inf_accusation_encode (accusation, now_us - suspect->born_us[index]);
+  g_autoptr (GBytes) bytes
+      = inf_accusation_encode (accusation, now_us - suspect->created_us[index]);
 
-  inf_swim_tell_liveness (swim, suspect->subject, accusation->accuser, bytes, now_us);
+  inf_swim_queue_liveness (swim, suspect->subject, accusation->accuser, bytes, now_us);
 }
 
-/* Enough members accuse @peer. */
+/* Gossips a suspicion that has just been confirmed. */
 static void
 go_public (InfSwim *swim, InfPeer *peer, const InfSuspect *suspect, gint64 now_us)
 {
@@ -222,18 +223,20 @@ go_public (InfSwim *swim, InfPeer *peer, const InfSuspect *suspect, gint64 now_u
   for (guint i = 0; i < suspect->n_accusers; i++)
     spread_accusation (swim, suspect, i, now_us);
   inf_swim_set_state (swim, peer, INF_PEER_SUSPECT, now_us);
-  if (!was_suspect && inf_swim_random (swim) % inf_roster_count_live (swim->roster) < N_ASKERS)
+  if (!was_suspect
+      && inf_swim_random (swim) % inf_roster_count_live (swim->roster) < N_CONFIRMING_PROBERS)
     inf_swim_probe (swim, peer, now_us);
 }
 
-/* Takes an accusation that holds. Returns whether it is news. */
+/* Stores a verified accusation. Returns whether it is new. */
 static gboolean
-keep (InfSwim *swim, InfPeer *peer, const InfAccusation *accusation, gint64 born_us, gint64 now_us)
+store_accusation (InfSwim *swim, InfPeer *peer, const InfAccusation *accusation, gint64 created_us,
+                  gint64 now_us)
 {
   const InfSuspicionRules rules = get_rules (swim);
   InfSuspect *suspect = ensure_suspect (swim, peer);
 
-  if (!inf_suspect_accuse (suspect, accusation, born_us, rules.n_needed, now_us))
+  if (!inf_suspect_accuse (suspect, accusation, created_us, rules.n_needed, now_us))
     return FALSE;
   if (suspect->n_accusers == rules.n_needed)
     go_public (swim, peer, suspect, now_us);
@@ -241,9 +244,9 @@ keep (InfSwim *swim, InfPeer *peer, const InfAccusation *accusation, gint64 born
   return TRUE;
 }
 
-/* This node's pings of @peer got no answer, those that it made for another included. */
+/* Adds this node's accusation of @peer after a direct or relayed probe failed. */
 void
-inf_swim_testify (InfSwim *swim, InfPeer *peer, gint64 now_us)
+inf_swim_add_own_accusation (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
   InfAccusation accusation;
 
@@ -253,18 +256,19 @@ inf_swim_testify (InfSwim *swim, InfPeer *peer, gint64 now_us)
   inf_accusation_make (inf_membership_get_keypair (swim->membership),
                        inf_membership_get_grid (swim->membership), peer->hint,
                        inf_swim_get_incarnation_of (swim, peer), &accusation);
-  keep (swim, peer, &accusation, now_us, now_us);
+  store_accusation (swim, peer, &accusation, now_us, now_us);
 }
 
-/* @peer does not answer, but its machine does: nobody else needs to know. */
+/* Marks @peer as suspect without accusing it. This is for a process that is unresponsive but
+ * still accepts TCP connections. */
 void
-inf_swim_doubt (InfSwim *swim, InfPeer *peer, gint64 now_us)
+inf_swim_suspect_locally (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
   if (peer->state == INF_PEER_ALIVE)
     inf_swim_set_state (swim, peer, INF_PEER_SUSPECT, now_us);
 }
 
-/* This node's own probe of @peer failed. */
+/* Suspects and accuses @peer after this node's own probe failed. */
 void
 inf_swim_accuse (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
@@ -274,38 +278,40 @@ inf_swim_accuse (InfSwim *swim, InfPeer *peer, gint64 now_us)
   InfSuspect *suspect = ensure_suspect (swim, peer);
   if (suspect->failed_us == 0)
     suspect->failed_us = now_us;
-  inf_swim_testify (swim, peer, now_us);
+  inf_swim_add_own_accusation (swim, peer, now_us);
   schedule_death (swim, suspect);
-  /* Other relays may agree, or be answered. */
+  /* Probe again with other relays, which may confirm the suspicion or reach the peer. */
   if (!inf_suspect_is_public (suspect, &rules) || rules.n_needed == 1)
     inf_swim_probe (swim, peer, now_us);
 }
 
-/* Another node was answered by @peer. That says nothing against what many have signed. */
+/* Clears the suspicion after a relay reached @peer. One relay's ack does not override a public
+ * suspicion. */
 void
-inf_swim_clear_doubt (InfSwim *swim, InfPeer *peer, gint64 now_us)
+inf_swim_clear_local_suspicion (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
   const InfSuspicionRules rules = get_rules (swim);
   const InfSuspect *suspect = find_suspect (swim, peer->hint);
 
   if (!suspect || !inf_suspect_is_public (suspect, &rules))
-    inf_swim_acquit (swim, peer, now_us);
+    inf_swim_clear_suspicion (swim, peer, now_us);
 }
 
-/* @peer lives. */
+/* Clears the suspicion of @peer, unless it is already dead. */
 void
-inf_swim_acquit (InfSwim *swim, InfPeer *peer, gint64 now_us)
+inf_swim_clear_suspicion (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
   if (peer->state == INF_PEER_DEAD)
     return;
-  inf_swim_forget_suspect (swim, peer->hint);
+  inf_swim_drop_suspect (swim, peer->hint);
   if (peer->state == INF_PEER_SUSPECT)
     inf_swim_set_state (swim, peer, INF_PEER_ALIVE, now_us);
 }
 
-/* Whether @accusation, made at @born_us, can change anything about @peer. */
+/* Returns whether @accusation is new, names the current incarnation, and was made after the last
+ * datagram from @peer. */
 static gboolean
-is_relevant (InfSwim *swim, const InfPeer *peer, const InfAccusation *accusation, gint64 born_us)
+is_relevant (InfSwim *swim, const InfPeer *peer, const InfAccusation *accusation, gint64 created_us)
 {
   const InfSuspect *suspect = find_suspect (swim, accusation->subject);
   gboolean is_known = suspect && suspect->incarnation == accusation->incarnation
@@ -314,7 +320,7 @@ is_relevant (InfSwim *swim, const InfPeer *peer, const InfAccusation *accusation
   return inf_peer_is_live (peer) && !is_known
          && accusation->incarnation == inf_swim_get_incarnation_of (swim, peer)
          && accusation->accuser != swim->self.hint
-         && born_us > inf_peer_get_contact (peer)->last_heard_us;
+         && created_us > inf_peer_get_contact (peer)->last_seen_us;
 }
 
 static gboolean
@@ -322,12 +328,12 @@ is_signed (InfSwim *swim, const InfAccusation *accusation)
 {
   const InfPublicKey *key = inf_swim_find_key (swim, accusation->accuser);
 
-  return key && inf_evidence_prove_accusation (swim->evidence, accusation, key);
+  return key && inf_verify_cache_check_accusation (swim->verify_cache, accusation, key);
 }
 
 static void
-receive_accusation (InfSwim *swim, InfPeer *sender, const InfAccusation *accusation, gint64 born_us,
-                    gint64 now_us)
+receive_accusation (InfSwim *swim, InfPeer *sender, const InfAccusation *accusation,
+                    gint64 created_us, gint64 now_us)
 {
   InfPeer *peer = inf_roster_find (swim->roster, accusation->subject);
 
@@ -336,14 +342,14 @@ receive_accusation (InfSwim *swim, InfPeer *sender, const InfAccusation *accusat
   if (peer->is_self)
     {
       if (accusation->incarnation < swim->self.incarnation || is_signed (swim, accusation))
-        inf_swim_object (swim, accusation, sender, now_us);
+        inf_swim_refute (swim, accusation, sender, now_us);
     }
-  /* Whoever still accuses an earlier incarnation has missed the answer to it. */
+  /* A sender that accuses an earlier incarnation has missed the refutation. */
   else if (accusation->incarnation < inf_swim_get_incarnation_of (swim, peer)
            && accusation->accuser == sender->hint)
-    inf_swim_show_evidence (swim, sender, peer);
-  else if (is_relevant (swim, peer, accusation, born_us) && is_signed (swim, accusation))
-    keep (swim, peer, accusation, born_us, now_us);
+    inf_swim_send_evidence (swim, sender, peer);
+  else if (is_relevant (swim, peer, accusation, created_us) && is_signed (swim, accusation))
+    store_accusation (swim, peer, accusation, created_us, now_us);
 }
 
 static void
@@ -355,26 +361,26 @@ receive_heartbeat (InfSwim *swim, const InfHeartbeat *heartbeat, gint64 now_us)
     return;
   guint32 known = peer->is_self ? swim->self.incarnation : inf_swim_get_incarnation_of (swim, peer);
   if (heartbeat->incarnation <= known || peer->state == INF_PEER_LEFT
-      || !inf_evidence_prove_heartbeat (swim->evidence, heartbeat,
-                                        inf_certificate_get_subject (peer->certificate)))
+      || !inf_verify_cache_check_heartbeat (swim->verify_cache, heartbeat,
+                                            inf_certificate_get_subject (peer->certificate)))
     return;
   if (peer->is_self)
     {
-      /* From a life that was forgotten with the state directory. */
-      inf_swim_outdo (swim, heartbeat->incarnation, now_us);
+      /* This node signed the heartbeat before it lost its state directory. */
+      inf_swim_supersede_incarnation (swim, heartbeat->incarnation, now_us);
       return;
     }
-  InfHeartbeat *kept = g_memdup2 (heartbeat, sizeof *heartbeat);
-  g_hash_table_replace (swim->suspicion->heartbeats, &kept->subject, kept);
-  inf_swim_forget_suspect (swim, peer->hint);
+  InfHeartbeat *stored = g_memdup2 (heartbeat, sizeof *heartbeat);
+  g_hash_table_replace (swim->suspicion->heartbeats, &stored->subject, stored);
+  inf_swim_drop_suspect (swim, peer->hint);
   inf_swim_drop_probe (swim, peer->hint);
   if (peer->state != INF_PEER_AWAY)
     inf_swim_set_state (swim, peer, INF_PEER_ALIVE, now_us);
   g_autoptr (GBytes) bytes = inf_heartbeat_encode (heartbeat);
-  inf_swim_tell_liveness (swim, peer->hint, 0, bytes, now_us);
+  inf_swim_queue_liveness (swim, peer->hint, 0, bytes, now_us);
 }
 
-/* Takes an accusation or a heartbeat. What is neither is a later version's. */
+/* Handles an accusation or a heartbeat. Other items come from newer versions and are ignored. */
 void
 inf_swim_receive_liveness (InfSwim *swim, InfPeer *sender, GBytes *item, gint64 now_us)
 {
@@ -388,9 +394,9 @@ inf_swim_receive_liveness (InfSwim *swim, InfPeer *sender, GBytes *item, gint64 
     receive_heartbeat (swim, &heartbeat, now_us);
 }
 
-/* @peer's record is of a higher incarnation than what is held against it. */
+/* Drops the accusations and heartbeat that the new record of @peer supersedes. */
 void
-inf_swim_outdate_evidence (InfSwim *swim, const InfPeer *peer)
+inf_swim_drop_superseded_evidence (InfSwim *swim, const InfPeer *peer)
 {
   guint32 incarnation = inf_record_get_incarnation (peer->record);
   const InfHeartbeat *heartbeat = g_hash_table_lookup (swim->suspicion->heartbeats, &peer->hint);
@@ -399,11 +405,11 @@ inf_swim_outdate_evidence (InfSwim *swim, const InfPeer *peer)
   if (heartbeat && heartbeat->incarnation <= incarnation)
     g_hash_table_remove (swim->suspicion->heartbeats, &peer->hint);
   if (suspect && suspect->incarnation < incarnation)
-    inf_swim_forget_suspect (swim, peer->hint);
+    inf_swim_drop_suspect (swim, peer->hint);
 }
 
 static void
-die (InfSwim *swim, InfPeer *peer, gint64 now_us)
+declare_dead (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
   inf_swim_drop_probe (swim, peer->hint);
   inf_swim_set_state (swim, peer, INF_PEER_DEAD, now_us);
@@ -423,30 +429,30 @@ inf_swim_tick_suspects (InfSwim *swim, gint64 now_us)
       const InfSuspect *suspect = find_suspect (swim, peer->hint);
       gint64 deadline_us = suspect ? inf_suspect_get_deadline_us (suspect, &rules) : G_MAXINT64;
       if (now_us >= deadline_us)
-        die (swim, peer, now_us);
+        declare_dead (swim, peer, now_us);
       else
         swim->suspicion->next_death_us
             = MIN (swim->suspicion->next_death_us, MAX (deadline_us, now_us + COALESCE_US));
     }
 }
 
-/* This node was not run for a while, so it can't have heard objections. */
+/* Extends the suspicion timeouts after a stall, during which no refutation could be received. */
 void
-inf_swim_excuse_suspects (InfSwim *swim, gint64 late_us)
+inf_swim_postpone_suspects (InfSwim *swim, gint64 late_us)
 {
   GHashTableIter iter;
   gpointer suspect;
 
   g_hash_table_iter_init (&iter, swim->suspicion->suspects);
   while (g_hash_table_iter_next (&iter, NULL, &suspect))
-    inf_suspect_excuse_stall (suspect, late_us);
+    inf_suspect_postpone (suspect, late_us);
   if (swim->suspicion->next_death_us != G_MAXINT64)
     swim->suspicion->next_death_us += late_us;
 }
 
-/* What single members said a while ago without others agreeing. */
+/* Drops old accusations that were never confirmed. */
 void
-inf_swim_forget_old_evidence (InfSwim *swim, gint64 now_us)
+inf_swim_expire_evidence (InfSwim *swim, gint64 now_us)
 {
   GHashTableIter iter;
   gpointer data;
@@ -457,15 +463,16 @@ inf_swim_forget_old_evidence (InfSwim *swim, gint64 now_us)
       const InfSuspect *suspect = data;
       const InfPeer *peer = inf_roster_find (swim->roster, suspect->subject);
       gboolean is_idle = peer && peer->state == INF_PEER_ALIVE;
-      if (!peer || (is_idle && now_us - suspect->heard_us > FORGET_US))
+      if (!peer || (is_idle && now_us - suspect->last_accused_us > ACCUSATION_EXPIRY_US))
         g_hash_table_iter_remove (&iter);
     }
 }
 
-/* Nobody is suspected any more: this node slept, and knows nothing. */
+/* Clears all suspicions, which are stale after a suspend or a long stall. */
 void
-inf_swim_forget_suspicions (InfSwim *swim, gint64 now_us)
+inf_swim_clear_all_suspicions (InfSwim *swim, gint64 now_us)
 {
   for (guint i = inf_roster_count_in_state (swim->roster, INF_PEER_SUSPECT); i-- > 0;)
-    inf_swim_acquit (swim, inf_roster_get_in_state (swim->roster, INF_PEER_SUSPECT, i), now_us);
+    inf_swim_clear_suspicion (swim, inf_roster_get_in_state (swim->roster, INF_PEER_SUSPECT, i),
+                              now_us);
 }

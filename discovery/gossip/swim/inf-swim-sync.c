@@ -1,49 +1,49 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* Anti-entropy: what rumors missed. Every probe carries a summary of eight bytes, and while all
- * agree that is all it costs. Where two differ for longer than news needs:
+/* Anti-entropy repairs the differences that rumors missed. Every probe carries an eight-byte
+ * summary, which is the only cost while rosters agree. If summaries still differ after rumors
+ * had time to spread, this exchange follows:
  *
- *   A ── buckets ──→ B    hashes of what A knows, by the first bits of the peers' hints
- *   A ←─ digest ──── B    the versions that B knows in some of the buckets that differ
- *   A ── want ─────→ B    what is newer in it, or unknown to A
+ *   A ── buckets ──→ B    hashes of A's roster, grouped by the leading bits of the hint
+ *   A ←─ digest ──── B    B's record versions in some of the buckets that differ
+ *   A ── want ─────→ B    the peers that are unknown to A or outdated
  *   A ←─ introduction ─ B
  *
- * and A gives B what the digest lacks: at once where that is little, else by a digest of its own
- * that covers nothing and only offers. Nothing is sent that was not asked for, beyond a few
- * introductions, so whoever joins takes a large grid at its own pace. B answers with buckets
- * instead where it would divide the peers more finely.
+ * A also gives B the records that the digest lacks. It sends a few directly, and offers more in
+ * a digest that covers no bucket. Apart from those few, records are sent only on request, so a
+ * joining node downloads a large roster at its own pace. If B would use more buckets than A, it
+ * replies with its own buckets instead of a digest.
  *
- * Whatever differs beyond one datagram waits for the next exchange; these follow each other at once
- * while they bring much, else not more than one a second. */
+ * Differences that don't fit in one datagram wait for the next exchange. Exchanges run back to
+ * back while they find many differences, and otherwise at most once a second. */
 #define SETTLE_US (INF_SWIM_SECOND_US * 2 / 5)
 #define GAP_US INF_SWIM_SECOND_US
 #define UNSETTLED_GAP_US (2 * INF_SWIM_SECOND_US)
 #define BULK_GAP_US (INF_SWIM_SECOND_US / 50)
 
-/* An exchange that shows so many differences is followed by another as soon as nearly all of it
- * came. */
-#define MUCH 10
-#define NEARLY_NONE 8
+/* An exchange that finds this many differences starts a bulk sync: the next exchange follows as
+ * soon as nearly all requested records have arrived. */
+#define BULK_THRESHOLD 10
+#define BULK_LOW_WATER 8
 #define BULK_MAX_TRIES 4
 #define BULK_RETRY_US (INF_SWIM_SECOND_US / 4)
 
-/* So few are introduced without being asked for. */
-#define FEW 3
+/* Up to this many introductions are sent unrequested. */
+#define MAX_UNSOLICITED 3
 #define MAX_OFFERS 512
 
 #define HINTS_PER_WANT 32
 
-/* Finding out what this node lacks. */
 struct _InfSwimSync
 {
   gint64 changed_us;
   gint64 synced_us;
-  gint64 due_us; /* when to sync with the partner, if it still differs; G_MAXINT64 for not */
+  gint64 due_us; /* when to sync with partner, or G_MAXINT64 */
   guint64 partner;
   guint64 summary;
   gint64 noted_us;
-  guint64 bulk_partner; /* who knows much that this node lacks, 0 for nobody */
-  gint64 bulk_us;       /* G_MAXINT64 while what it has told is still coming */
+  guint64 bulk_partner; /* the source of a bulk sync, or 0 */
+  gint64 bulk_us;       /* G_MAXINT64 while replies are pending */
   guint n_bulk_tries;
   InfWantList *wants;
 };
@@ -65,7 +65,7 @@ inf_swim_clear_sync (InfSwim *swim)
   g_free (swim->sync);
 }
 
-/* This node's view of the grid has changed. */
+/* Notes that the roster has changed. */
 void
 inf_swim_note_change (InfSwim *swim, gint64 now_us)
 {
@@ -87,7 +87,7 @@ inf_swim_drop_want (InfSwim *swim, guint64 hint)
 static guint
 choose_n_bits (const InfSwim *swim)
 {
-  /* Buckets and a digest of one of them are about as long then. */
+  /* This makes the buckets message about as long as the digest of one bucket. */
   guint n_bits = (g_bit_storage (inf_roster_get_size (swim->roster)) + 2) / 2;
 
   return MIN (n_bits, INF_BUCKETS_MAX_BITS);
@@ -119,8 +119,8 @@ send_buckets (InfSwim *swim, const InfPeer *recipient, gint64 now_us)
   swim->sync->synced_us = now_us;
 }
 
-/* Begins an exchange with @peer, who is new, if the last one is not too near. Who has just come
- * knows nobody else to learn from: what is lost is made up for at once. */
+/* Starts an exchange with the new @peer, unless one has just run. It is retried quickly, because
+ * a joining node has no other source. */
 void
 inf_swim_sync_with (InfSwim *swim, const InfPeer *peer, gint64 now_us)
 {
@@ -134,8 +134,8 @@ inf_swim_sync_with (InfSwim *swim, const InfPeer *peer, gint64 now_us)
   swim->sync->n_bulk_tries = 0;
 }
 
-/* Right after a change summaries differ anyway, and rumors bring most of it: what counts is
- * whether they still do after a while. */
+/* Schedules an exchange if @summary differs from ours. The exchange is delayed, because rumors
+ * resolve most differences shortly after a change. */
 void
 inf_swim_compare_summary (InfSwim *swim, const InfPeer *sender, guint64 summary, gint64 now_us)
 {
@@ -173,8 +173,8 @@ append_peer (GArray *entries, const InfPeer *peer)
   g_array_append_val (entries, entry);
 }
 
-/* Adds @bucket to @digest, or as much of it as fits; then it is not covered. Returns whether all
- * fitted. */
+/* Appends as much of @bucket to @digest as fits. If all of it fits, marks it as covered and
+ * returns TRUE. */
 static gboolean
 append_bucket (InfSwim *swim, InfDigest *digest, guint bucket)
 {
@@ -186,7 +186,8 @@ append_bucket (InfSwim *swim, InfDigest *digest, guint bucket)
   inf_roster_iter_init (&iter, swim->roster, first);
   while ((peer = inf_roster_iter_next (&iter)) && peer->hint <= last)
     {
-      if (inf_digest_count_bytes (digest) + INF_DIGEST_ENTRY_SIZE_BYTES >= INF_DIGEST_ROOM_BYTES)
+      if (inf_digest_count_bytes (digest) + INF_DIGEST_ENTRY_SIZE_BYTES
+          >= INF_DIGEST_CAPACITY_BYTES)
         return FALSE;
       append_peer (digest->entries, peer);
     }
@@ -202,9 +203,9 @@ send_digest (InfSwim *swim, const InfPeer *recipient, const InfDigest *digest)
   inf_swim_send (swim, recipient, payload);
 }
 
-/* From a random place on, so that what doesn't fit today is told another time. */
+/* Starts at a random bucket, so that buckets that don't fit get a turn in later exchanges. */
 static void
-answer_with_digest (InfSwim *swim, const InfPeer *sender, const InfBuckets *buckets)
+reply_with_digest (InfSwim *swim, const InfPeer *sender, const InfBuckets *buckets)
 {
   g_auto (InfDigest) digest = { 0 };
   guint n_buckets = 1u << buckets->n_bits;
@@ -240,10 +241,10 @@ inf_swim_receive_buckets (InfSwim *swim, const InfPeer *sender, const InfBuckets
       || choose_n_bits (swim) > buckets->n_bits)
     send_buckets (swim, sender, now_us);
   else
-    answer_with_digest (swim, sender, buckets);
+    reply_with_digest (swim, sender, buckets);
 }
 
-/* -1 where @entry is older than what is known of @peer, 1 where it is newer. */
+/* Returns -1, 0 or 1 if @entry is older than, equal to or newer than the record of @peer. */
 static int
 compare_versions (const InfDigestEntry *entry, const InfPeer *peer)
 {
@@ -267,8 +268,8 @@ find_entry (const InfDigest *digest, guint64 hint)
   return NULL;
 }
 
-/* The peers that the sender of @digest knows nothing or less of; perhaps the sender itself, which
- * has lost its state and must go beyond what it signed before. */
+/* Lists the peers that are missing or outdated in @digest. This can include the sender itself,
+ * if it lost its state and must supersede its old record. */
 static GPtrArray *
 list_lacking (InfSwim *swim, const InfDigest *digest)
 {
@@ -307,7 +308,7 @@ offer (InfSwim *swim, const InfPeer *recipient, GPtrArray *peers)
   for (guint i = 0; i < peers->len; i++)
     {
       append_peer (digest.entries, g_ptr_array_index (peers, i));
-      if (inf_digest_count_bytes (&digest) + INF_DIGEST_ENTRY_SIZE_BYTES < INF_DIGEST_ROOM_BYTES
+      if (inf_digest_count_bytes (&digest) + INF_DIGEST_ENTRY_SIZE_BYTES < INF_DIGEST_CAPACITY_BYTES
           && i + 1 < peers->len)
         continue;
       send_digest (swim, recipient, &digest);
@@ -315,13 +316,13 @@ offer (InfSwim *swim, const InfPeer *recipient, GPtrArray *peers)
     }
 }
 
-/* Returns for how many peers it had something. */
+/* Sends or offers the records that @digest lacks, and returns their number. */
 static guint
-give (InfSwim *swim, const InfPeer *sender, const InfDigest *digest)
+push_missing (InfSwim *swim, const InfPeer *sender, const InfDigest *digest)
 {
   g_autoptr (GPtrArray) lacking = list_lacking (swim, digest);
 
-  if (lacking->len > FEW)
+  if (lacking->len > MAX_UNSOLICITED)
     {
       offer (swim, sender, lacking);
       return lacking->len;
@@ -335,10 +336,10 @@ give (InfSwim *swim, const InfPeer *sender, const InfDigest *digest)
   return lacking->len;
 }
 
-/* Somebody has a record of this version. */
+/* Handles a record version announced by @sender, and requests the record if it is new. */
 void
-inf_swim_heard_of (InfSwim *swim, const InfPeer *sender, guint64 hint, guint32 incarnation,
-                   guint32 sequence, gint64 now_us)
+inf_swim_receive_version (InfSwim *swim, const InfPeer *sender, guint64 hint, guint32 incarnation,
+                          guint32 sequence, gint64 now_us)
 {
   const InfPeer *peer = inf_roster_find (swim->roster, hint);
   const InfDigestEntry entry = { .hint = hint, .incarnation = incarnation, .sequence = sequence };
@@ -362,9 +363,9 @@ stop_bulk (InfSwim *swim)
   swim->sync->bulk_us = G_MAXINT64;
 }
 
-/* Returns of how many peers it had something. */
+/* Requests the records that are newer in @digest, and returns their number. */
 static guint
-take_digest (InfSwim *swim, const InfPeer *sender, const InfDigest *digest, gint64 now_us)
+pull_missing (InfSwim *swim, const InfPeer *sender, const InfDigest *digest, gint64 now_us)
 {
   guint n_before = inf_want_list_get_size (swim->sync->wants);
 
@@ -373,15 +374,16 @@ take_digest (InfSwim *swim, const InfPeer *sender, const InfDigest *digest, gint
       const InfDigestEntry *entry = &g_array_index (digest->entries, InfDigestEntry, i);
       gboolean is_gone = entry->state == INF_PEER_DEAD || entry->state == INF_PEER_LEFT;
       if (!is_gone || inf_roster_find (swim->roster, entry->hint))
-        inf_swim_heard_of (swim, sender, entry->hint, entry->incarnation, entry->sequence, now_us);
+        inf_swim_receive_version (swim, sender, entry->hint, entry->incarnation, entry->sequence,
+                                  now_us);
     }
   return inf_want_list_get_size (swim->sync->wants) - n_before;
 }
 
-/* Where both know one version of a peer and only one takes it for dead, the other is shown what
- * there is against it, or its answer. */
+/* Sends the stored accusations or heartbeat when both nodes have the same record of a peer but
+ * only one considers it dead. */
 static void
-settle_states (InfSwim *swim, InfPeer *sender, const InfDigest *digest, gint64 now_us)
+reconcile_states (InfSwim *swim, InfPeer *sender, const InfDigest *digest, gint64 now_us)
 {
   for (guint i = 0; i < digest->entries->len; i++)
     {
@@ -390,29 +392,29 @@ settle_states (InfSwim *swim, InfPeer *sender, const InfDigest *digest, gint64 n
       if (!peer || (!peer->is_self && compare_versions (entry, peer) != 0))
         continue;
       if (peer->is_self && entry->state == INF_PEER_DEAD)
-        inf_swim_deny_death (swim, sender, entry->incarnation, now_us);
+        inf_swim_refute_death (swim, sender, entry->incarnation, now_us);
       else if ((entry->state == INF_PEER_DEAD && inf_peer_is_live (peer))
                || (entry->state == INF_PEER_ALIVE && peer->state == INF_PEER_DEAD))
-        inf_swim_show_evidence (swim, sender, peer);
+        inf_swim_send_evidence (swim, sender, peer);
     }
 }
 
 void
 inf_swim_receive_digest (InfSwim *swim, InfPeer *sender, const InfDigest *digest, gint64 now_us)
 {
-  guint n_given = give (swim, sender, digest);
-  guint n_taken = take_digest (swim, sender, digest, now_us);
+  guint n_pushed = push_missing (swim, sender, digest);
+  guint n_pulled = pull_missing (swim, sender, digest, now_us);
 
-  if (n_given + n_taken >= MUCH)
+  if (n_pushed + n_pulled >= BULK_THRESHOLD)
     start_bulk (swim, sender);
   else if (swim->sync->bulk_partner == sender->hint && swim->sync->bulk_us != G_MAXINT64)
     stop_bulk (swim);
-  settle_states (swim, sender, digest, now_us);
+  reconcile_states (swim, sender, digest, now_us);
 }
 
-/* Asks for what is wanted, as much as may be under way. */
+/* Sends requests for missing records, up to the limit on outstanding requests. */
 static void
-ask_for_wanted (InfSwim *swim, gint64 now_us)
+send_wants (InfSwim *swim, gint64 now_us)
 {
   g_autoptr (GArray) hints = g_array_new (FALSE, FALSE, sizeof (guint64));
   guint64 source;
@@ -435,13 +437,14 @@ ask_for_wanted (InfSwim *swim, gint64 now_us)
     }
 }
 
-/* After every datagram: what it brought may be asked for, or make room for more. */
+/* Sends pending requests. This runs after every datagram, which may have added wants or
+ * completed some. */
 void
 inf_swim_pump_wants (InfSwim *swim, gint64 now_us)
 {
-  ask_for_wanted (swim, now_us);
+  send_wants (swim, now_us);
   if (swim->sync->bulk_partner != 0 && swim->sync->bulk_us == G_MAXINT64
-      && inf_want_list_get_size (swim->sync->wants) <= NEARLY_NONE)
+      && inf_want_list_get_size (swim->sync->wants) <= BULK_LOW_WATER)
     swim->sync->bulk_us = MAX (now_us, swim->sync->synced_us + BULK_GAP_US);
 }
 

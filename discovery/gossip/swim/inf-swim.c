@@ -4,37 +4,40 @@
 
 #include <string.h>
 
-/* SWIM (Das, Gupta, Motivala, 2002) for a grid of volunteers' machines. What this file, the parts
- * beside it and their data do:
+/* SWIM (Das, Gupta, Motivala, 2002), adapted to nodes that don't fully trust each other. The
+ * implementation is split into these files:
  *
- *   inf-swim.c            the core's outside: what comes in, what goes out, the next deadline
- *   inf-swim-probes.c     whom this node pings, and how long it waits
- *   inf-swim-relays.c     pings for others
- *   inf-swim-suspects.c   accusations, heartbeats, deaths
- *   inf-swim-defense.c    this node's word that it lives, is back, or will be away
- *   inf-swim-peers.c      what becomes of a peer (its states are drawn there)
- *   inf-swim-self.c       this node's own record
- *   inf-swim-spread.c     news, and whom it is told
- *   inf-swim-sync.c       buckets and digests: what rumors missed
- *   inf-swim-introductions.c  what is asked for, and who was removed
- *   inf-swim-bootstrap.c  first contacts
- *   inf-swim-seeds.c      where they are looked for
- *   inf-swim-messages.c   what others send as gossip's datagrams are sent
+ *   inf-swim.c                input, output and the next deadline
+ *   inf-swim-probes.c         the failure detector's probes and timeouts
+ *   inf-swim-relays.c         indirect probes on behalf of other nodes
+ *   inf-swim-suspects.c       accusations, heartbeats and suspicion timeouts
+ *   inf-swim-refutation.c     refuting suspicions; suspend and resume
+ *   inf-swim-peers.c          peer state transitions, with a diagram
+ *   inf-swim-self.c           this node's record
+ *   inf-swim-neighbors.c      the neighbors listed in the record
+ *   inf-swim-location.c       Vivaldi coordinates and observed addresses
+ *   inf-swim-spread.c         dissemination of updates
+ *   inf-swim-sync.c           anti-entropy
+ *   inf-swim-introductions.c  requested records and the revocation list
+ *   inf-swim-bootstrap.c      hellos
+ *   inf-swim-seeds.c          seed addresses
+ *   inf-swim-messages.c       messages of higher layers
  *
- * Two things differ from the paper. Everything good about a peer is signed by it, incarnation
- * included, so that nobody is resurrected, moved or said goodbye for by another. And everything bad
- * by those who say so: it takes several of them, and time in which the accused can object. */
+ * There are two main differences from the paper. Each node signs its own record and incarnation,
+ * so no other node can revive it, change its address or announce its departure. Accusations are
+ * signed too, and evicting a node takes several accusers and a timeout during which it can
+ * refute them. */
 #define HOUSEKEEPING_US (5 * INF_SWIM_SECOND_US)
 
-/* A tick that comes later than this was held up by this machine; see inf_swim_tick(). */
+/* A tick that is later than this means that this node was stalled; see inf_swim_tick(). */
 #define LATE_US (INF_SWIM_SECOND_US / 5)
 
-/* And one that comes later than this found others as they were long ago. */
+/* After a stall longer than this, all suspicions are stale and are dropped. */
 #define SLEPT_US (3 * INF_SWIM_SECOND_US)
 
 const InfSwimTiming inf_swim_default_timing = {
   .probe_period_us = INF_SWIM_SECOND_US,
-  .relay_patience_us = INF_SWIM_SECOND_US,
+  .relay_timeout_us = INF_SWIM_SECOND_US,
 };
 
 void
@@ -46,7 +49,8 @@ inf_swim_action_free (InfSwimAction *action)
   g_free (action);
 }
 
-/* SplitMix64 (Steele, Lea, Flood, 2014): small, and the same on every machine. */
+/* Returns the next SplitMix64 value (Steele, Lea, Flood, 2014). The sequence is the same on
+ * every platform. */
 guint64
 inf_swim_random (InfSwim *swim)
 {
@@ -57,7 +61,7 @@ inf_swim_random (InfSwim *swim)
   return value ^ value >> 31;
 }
 
-/* @interval_us give or take a quarter, so that nodes that start together don't stay together. */
+/* Returns @interval_us ± 25%, so that nodes that start together don't stay synchronized. */
 gint64
 inf_swim_jitter (InfSwim *swim, gint64 interval_us)
 {
@@ -66,15 +70,14 @@ inf_swim_jitter (InfSwim *swim, gint64 interval_us)
 
 /**
  * inf_swim_new:
- * @membership: the node's membership; shared
+ * @membership: (transfer none): this node's membership
  * @timing: usually &inf_swim_default_timing
- * @seed: random, for everything that the core leaves to chance
- * @incarnation: greater than in every earlier run of this node
- * @port: the node's port
- * @now_us: the time, as in every later call
- * @now_unix_us: the calendar's time, for the expiry of certificates
+ * @seed: seeds all random choices
+ * @incarnation: must be greater than in every earlier run of this node
+ * @now_us: the monotonic time, as in all other calls
+ * @now_unix_us: the wall-clock time
  *
- * Returns: (transfer full): a core that knows nobody but itself; call inf_swim_tick()
+ * Returns: (transfer full): an instance that knows only this node; call inf_swim_tick() next
  */
 InfSwim *
 inf_swim_new (InfMembership *membership, const InfSwimTiming *timing, guint64 seed,
@@ -90,7 +93,7 @@ inf_swim_new (InfMembership *membership, const InfSwimTiming *timing, guint64 se
   swim->self.session = (guint64)now_unix_us;
   inf_vivaldi_init (&swim->vivaldi);
   g_queue_init (&swim->actions);
-  swim->evidence = inf_evidence_new (inf_membership_get_grid (membership));
+  swim->verify_cache = inf_verify_cache_new (inf_membership_get_grid (membership));
   swim->roster = inf_roster_new ();
   swim->rumors = inf_rumor_queue_new ();
   swim->self.hint = inf_peer_hint (inf_keypair_get_peer_id (keypair));
@@ -100,7 +103,7 @@ inf_swim_new (InfMembership *membership, const InfSwimTiming *timing, guint64 se
   inf_swim_init_probes (swim, now_us);
   inf_swim_init_relays (swim);
   inf_swim_init_suspects (swim);
-  inf_swim_init_defense (swim, now_us);
+  inf_swim_init_refutation (swim, now_us);
   inf_swim_init_seeds (swim);
   inf_swim_init_bootstrap (swim, now_us);
   inf_swim_init_spread (swim, now_us);
@@ -118,7 +121,7 @@ inf_swim_free (InfSwim *swim)
   g_queue_clear_full (&swim->actions, (GDestroyNotify)inf_swim_action_free);
   inf_membership_unref (swim->membership);
   inf_roster_free (swim->roster);
-  inf_evidence_unref (swim->evidence);
+  inf_verify_cache_unref (swim->verify_cache);
   inf_rumor_queue_free (swim->rumors);
   inf_peer_info_unref (swim->self.capacity);
   inf_peer_info_unref (swim->self.published);
@@ -129,31 +132,30 @@ inf_swim_free (InfSwim *swim)
   inf_swim_clear_seeds (swim);
   inf_swim_clear_bootstrap (swim);
   inf_swim_clear_sync (swim);
-  g_free (swim->defense);
+  g_free (swim->refutation);
   g_free (swim->spread);
   g_free (swim);
 }
 
 /**
- * inf_swim_share_evidence:
- * @swim: a core that has received nothing yet
- * @evidence: (transfer none): of the same grid
+ * inf_swim_share_verify_cache:
+ * @verify_cache: (transfer none): a cache for the same grid
  *
- * Where many cores are in one process, as in a simulation, what one has verified need not be
- * verified, nor kept, by the others.
+ * Shares a verification cache between instances in one process, as in the simulator. Call this
+ * before @swim receives anything.
  */
 void
-inf_swim_share_evidence (InfSwim *swim, InfEvidence *evidence)
+inf_swim_share_verify_cache (InfSwim *swim, InfVerifyCache *verify_cache)
 {
-  inf_evidence_ref (evidence);
-  inf_evidence_unref (swim->evidence);
-  swim->evidence = evidence;
+  inf_verify_cache_ref (verify_cache);
+  inf_verify_cache_unref (swim->verify_cache);
+  swim->verify_cache = verify_cache;
 }
 
 /**
  * inf_swim_get_roster:
  *
- * Returns: (transfer none): everybody it knows, itself among them
+ * Returns: (transfer none): the roster, which includes this node
  */
 const InfRoster *
 inf_swim_get_roster (const InfSwim *swim)
@@ -170,7 +172,7 @@ inf_swim_get_incarnation (const InfSwim *swim)
 /**
  * inf_swim_get_summary:
  *
- * Returns: a digest that two cores share when they know the same
+ * Returns the hash that nodes compare to detect that their rosters differ.
  */
 guint64
 inf_swim_get_summary (const InfSwim *swim)
@@ -181,18 +183,17 @@ inf_swim_get_summary (const InfSwim *swim)
 
 /**
  * inf_swim_find_key:
- * @hint: the beginning of a peer's id
  *
- * Returns: (transfer none) (nullable): the key of the certified member that @hint names
+ * Returns: (transfer none) (nullable): the public key of the known or saved peer with this hint
  */
 const InfPublicKey *
 inf_swim_find_key (const InfSwim *swim, guint64 hint)
 {
   const InfPeer *peer = inf_roster_find (swim->roster, hint);
-  const InfSwimRemembered *remembered = peer ? NULL : inf_swim_get_remembered (swim, hint);
+  const InfSwimSavedPeer *saved = peer ? NULL : inf_swim_get_saved_peer (swim, hint);
 
-  if (remembered)
-    return inf_certificate_get_subject (remembered->certificate);
+  if (saved)
+    return inf_certificate_get_subject (saved->certificate);
   return peer ? inf_certificate_get_subject (peer->certificate) : NULL;
 }
 
@@ -223,7 +224,7 @@ inf_swim_send_to (InfSwim *swim, const InfPeer *peer, const InfAddress *address,
   g_queue_push_tail (&swim->actions, action);
 }
 
-/* To where the peer was last heard from, or, before it was, to everywhere it may be. */
+/* Sends to the peer's confirmed address, or to all of its addresses if none is confirmed yet. */
 void
 inf_swim_send (InfSwim *swim, const InfPeer *peer, GBytes *payload)
 {
@@ -249,7 +250,8 @@ inf_swim_send_everywhere (InfSwim *swim, const InfPeer *peer, GBytes *payload)
       inf_swim_send_to (swim, peer, &addresses[i], payload);
 }
 
-/* Where UDP may not get through. */
+/* Sends over the TCP link in case UDP is blocked. Does nothing if the link is already the peer's
+ * address. */
 void
 inf_swim_send_over_link (InfSwim *swim, const InfPeer *peer, GBytes *payload)
 {
@@ -263,9 +265,9 @@ inf_swim_send_over_link (InfSwim *swim, const InfPeer *peer, GBytes *payload)
 
 /**
  * inf_swim_use_links:
- * @swim: a new core
  *
- * Tells that the driver can carry out what is for a link's address.
+ * Declares that the driver can deliver to link pseudo-addresses. Call this right after
+ * inf_swim_new().
  */
 void
 inf_swim_use_links (InfSwim *swim)
@@ -273,7 +275,7 @@ inf_swim_use_links (InfSwim *swim)
   swim->has_links = TRUE;
 }
 
-/* Goes through all that are alive: only where that is hardly more than what is wanted. */
+/* Uses reservoir sampling. This visits every alive peer, so it is only for small rosters. */
 static guint
 choose_among_few (InfSwim *swim, guint64 except, guint n_wanted, InfPeer **ret_peers)
 {
@@ -307,15 +309,15 @@ is_among (InfPeer *const *peers, guint n_peers, const InfPeer *peer)
   return FALSE;
 }
 
-/* Up to @n_wanted peers that are alive, each as likely as the other, without this node and @except.
- * What it costs grows with @n_wanted, not with the grid. */
+/* Picks up to @n_wanted alive peers uniformly at random, excluding this node and @except. The
+ * cost depends on @n_wanted, not on the grid size. */
 guint
 inf_swim_choose_live (InfSwim *swim, guint64 except, guint n_wanted, InfPeer **ret_peers)
 {
   guint n_alive = inf_roster_count_in_state (swim->roster, INF_PEER_ALIVE);
   guint n_chosen = 0;
 
-  /* Above this, more than every second draw is a hit. */
+  /* Above this size, rejection sampling succeeds on more than half of the draws. */
   if (n_alive <= 2 * n_wanted + 4)
     return choose_among_few (swim, except, n_wanted, ret_peers);
   while (n_chosen < n_wanted)
@@ -331,8 +333,9 @@ inf_swim_choose_live (InfSwim *swim, guint64 except, guint n_wanted, InfPeer **r
 /**
  * inf_swim_next_action:
  *
- * Returns: (transfer full) (nullable): what to do next; take all of them after every call that has
- *   the time as a parameter
+ * Pops the next action. Drain the queue after every call that takes the current time.
+ *
+ * Returns: (transfer full) (nullable): the action, or %NULL if there is none
  */
 InfSwimAction *
 inf_swim_next_action (InfSwim *swim)
@@ -343,7 +346,7 @@ inf_swim_next_action (InfSwim *swim)
 /**
  * inf_swim_get_deadline_us:
  *
- * Returns: when inf_swim_tick() is to be called at the latest; %G_MAXINT64 for never
+ * Returns when inf_swim_tick() must be called next, or %G_MAXINT64 for never.
  */
 gint64
 inf_swim_get_deadline_us (const InfSwim *swim)
@@ -360,39 +363,39 @@ inf_swim_get_deadline_us (const InfSwim *swim)
   return MIN (deadline_us, inf_swim_get_suspects_deadline_us (swim));
 }
 
-/* This node was not run for a while: answers may have been lost or lie unread, so nobody's time is
- * up who would have been late only because this node slept. */
+/* Extends all timeouts after this node was stalled. Replies may have been dropped or still be
+ * unread, and peers must not be blamed for that. */
 static void
-excuse_own_stall (InfSwim *swim, gint64 late_us)
+compensate_for_stall (InfSwim *swim, gint64 late_us)
 {
   inf_local_health_worsen (&swim->health);
   inf_swim_postpone_probes (swim, late_us);
   inf_swim_postpone_relays (swim, late_us);
-  inf_swim_excuse_suspects (swim, late_us);
+  inf_swim_postpone_suspects (swim, late_us);
   if (late_us > SLEPT_US)
-    inf_swim_forget_suspicions (swim, swim->now_us);
+    inf_swim_clear_all_suspicions (swim, swim->now_us);
 }
 
 static void
-keep_house (InfSwim *swim, gint64 now_us)
+run_housekeeping (InfSwim *swim, gint64 now_us)
 {
-  /* Two that ping each other at once take that for their answers, and measure nothing. */
+  /* Without jitter, two nodes could ping each other simultaneously. Each would take the other's
+   * ping as a sign of life and get no round-trip time sample. */
   swim->next_housekeeping_us = now_us + inf_swim_jitter (swim, HOUSEKEEPING_US);
   if (swim->is_review_due)
     inf_swim_drop_former_members (swim, now_us);
   swim->is_review_due = FALSE;
   inf_swim_review_some_peers (swim, now_us);
   inf_swim_review_neighbors (swim, now_us);
-  inf_swim_review_place (swim, now_us);
+  inf_swim_review_location (swim, now_us);
   inf_swim_review_away (swim, now_us);
-  inf_swim_forget_old_evidence (swim, now_us);
+  inf_swim_expire_evidence (swim, now_us);
 }
 
 /**
  * inf_swim_tick:
- * @now_us: the time; everything that was received before must have been passed in
  *
- * Does what is due.
+ * Runs the timers that are due. Pass in all received datagrams first.
  */
 void
 inf_swim_tick (InfSwim *swim, gint64 now_us)
@@ -403,13 +406,13 @@ inf_swim_tick (InfSwim *swim, gint64 now_us)
     return;
   swim->now_us = now_us;
   if (late_us > LATE_US)
-    excuse_own_stall (swim, late_us);
+    compensate_for_stall (swim, late_us);
   inf_swim_tick_suspects (swim, now_us);
   inf_swim_tick_probes (swim, now_us);
   inf_swim_tick_bootstrap (swim, now_us);
   inf_swim_publish_due (swim, now_us);
   if (now_us >= swim->next_housekeeping_us)
-    keep_house (swim, now_us);
+    run_housekeeping (swim, now_us);
   inf_swim_tick_sync (swim, now_us);
   inf_swim_tick_spread (swim, now_us);
 }
@@ -422,8 +425,8 @@ receive_probe_bytes (InfSwim *swim, InfPeer *sender, const InfAddress *from, GBy
 
   if (!inf_probe_decode (payload, &probe))
     return;
-  inf_swim_measure_answer (swim, sender, &probe, now_us);
-  inf_swim_heard (swim, sender, from, now_us);
+  inf_swim_measure_ack (swim, sender, &probe, now_us);
+  inf_swim_note_contact (swim, sender, from, now_us);
   inf_swim_receive_probe (swim, sender, from, &probe, now_us);
 }
 
@@ -467,7 +470,7 @@ receive_introduction_bytes (InfSwim *swim, GBytes *payload, gint64 now_us)
 static void
 receive_revocations_bytes (InfSwim *swim, GBytes *payload, gint64 now_us)
 {
-  g_autoptr (GBytes) revocations = inf_revocations_news_decode (payload);
+  g_autoptr (GBytes) revocations = inf_revocations_update_decode (payload);
 
   if (revocations)
     inf_swim_receive_revocations (swim, revocations, now_us);
@@ -494,12 +497,12 @@ receive_kind (InfSwim *swim, guint8 kind, InfPeer *sender, GBytes *payload, cons
     case INF_KIND_INTRODUCTION:
       receive_introduction_bytes (swim, payload, now_us);
       break;
-    case INF_KIND_REVOCATIONS_NEWS:
+    case INF_KIND_REVOCATIONS_UPDATE:
       receive_revocations_bytes (swim, payload, now_us);
       break;
     case INF_KIND_SEARCH:
-    case INF_KIND_FINDINGS:
-      inf_swim_pass_on (swim, sender, payload);
+    case INF_KIND_SEARCH_RESPONSE:
+      inf_swim_emit_message (swim, sender, payload);
       break;
     default:
       break;
@@ -508,12 +511,10 @@ receive_kind (InfSwim *swim, guint8 kind, InfPeer *sender, GBytes *payload, cons
 
 /**
  * inf_swim_receive:
- * @sender_hint: who sent it; proved
- * @payload: what was sent; from a member, but not to be trusted
- * @from: where it came from
- * @now_us: the time
+ * @sender_hint: the authenticated sender
+ * @payload: untrusted, although it comes from a member
  *
- * Takes what another member sealed for this node. Whoever is unknown or was removed is not heard.
+ * Handles a datagram that was sealed for this node. Unknown and removed senders are ignored.
  */
 void
 inf_swim_receive (InfSwim *swim, guint64 sender_hint, GBytes *payload, const InfAddress *from,
@@ -523,13 +524,13 @@ inf_swim_receive (InfSwim *swim, guint64 sender_hint, GBytes *payload, const Inf
   guint8 kind;
 
   if (!sender && !swim->self.has_left)
-    sender = inf_swim_recall (swim, sender_hint, now_us);
+    sender = inf_swim_restore_peer (swim, sender_hint, now_us);
   if (swim->self.has_left || !sender || sender->is_self
       || !inf_wire_peek_kind (g_bytes_get_data (payload, NULL), g_bytes_get_size (payload), &kind))
     return;
   swim->now_us = now_us;
   if (kind != INF_KIND_PROBE)
-    inf_swim_heard (swim, sender, from, now_us);
+    inf_swim_note_contact (swim, sender, from, now_us);
   receive_kind (swim, kind, sender, payload, from, now_us);
   inf_swim_pump_wants (swim, now_us);
 }

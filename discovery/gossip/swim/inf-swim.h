@@ -2,7 +2,7 @@
 
 #include "discovery/gossip/message/inf-address.h"
 #include "discovery/gossip/message/inf-peer-info.h"
-#include "discovery/gossip/swim/inf-evidence.h"
+#include "discovery/gossip/swim/inf-verify-cache.h"
 #include "discovery/gossip/swim/inf-roster.h"
 #include "discovery/identity/inf-membership.h"
 
@@ -10,19 +10,19 @@
 
 /**
  * InfSwimActionType:
- * @INF_SWIM_SEND: send @payload, sealed for @recipient, to @address
- * @INF_SWIM_SEND_FIRST: send @payload, sealed as a first contact, to @address; @peer is who should
- *   be there, as far as that is known
- * @INF_SWIM_MULTICAST: send @payload, sealed as a first contact, to everybody near
- * @INF_SWIM_JOINED: @peer became known, or came back
- * @INF_SWIM_CHANGED: something about @peer changed
+ * @INF_SWIM_SEND: seal @payload for @recipient and send it to @address
+ * @INF_SWIM_SEND_FIRST: seal @payload as a first contact and send it to @address; @peer is the node
+ *   expected there
+ * @INF_SWIM_MULTICAST: seal @payload as a first contact and multicast it
+ * @INF_SWIM_JOINED: @peer joined or came back
+ * @INF_SWIM_CHANGED: the record or state of @peer changed
  * @INF_SWIM_DEAD: @peer was declared dead
- * @INF_SWIM_LEFT: @peer said goodbye or was removed; in the second case it is unknown now
- * @INF_SWIM_INCARNATION: this node's incarnation grew: write it down
- * @INF_SWIM_TCP_PROBE: open a TCP connection to @address, where @peer's process should listen,
- * close it again, and tell inf_swim_tcp_probed() what came of it
- * @INF_SWIM_REVOCATIONS: the membership has a newer list of revocations: write it down
- * @INF_SWIM_MESSAGE: @peer says @payload, which is not the core's own
+ * @INF_SWIM_LEFT: @peer left or was removed; a removed peer is no longer in the roster
+ * @INF_SWIM_INCARNATION: this node's incarnation increased and must be saved
+ * @INF_SWIM_TCP_PROBE: try a TCP connection to @peer at @address and pass the result to
+ *   inf_swim_tcp_probed()
+ * @INF_SWIM_REVOCATIONS: the membership has a newer revocation list, which must be saved
+ * @INF_SWIM_MESSAGE: @peer sent @payload, a message for a higher layer
  */
 typedef enum
 {
@@ -41,9 +41,9 @@ typedef enum
 
 /**
  * InfSwimAction:
- * @type: what to do; the fields that the type does not name are zero
- * @over_link: by the link to @peer too, in case UDP does not get through; and by that alone where
- *   inf_address_is_link(), or where @payload is longer than %INF_PAYLOAD_MAX_SIZE_BYTES
+ * @type: the action; fields that it does not use are zero
+ * @over_link: also send over the link to @peer, in case UDP is blocked. Only the link is used if
+ *   @address is a link pseudo-address or @payload exceeds %INF_PAYLOAD_MAX_SIZE_BYTES.
  */
 typedef struct
 {
@@ -59,30 +59,29 @@ void inf_swim_action_free (InfSwimAction *action);
 
 /**
  * InfSwimTcpProbe:
- * @INF_SWIM_TCP_PROBE_ANSWERED: the connection was made: the kernel is up and a process holds the
- * port
- * @INF_SWIM_TCP_PROBE_REFUSED: the kernel is up and no process listens
- * @INF_SWIM_TCP_PROBE_SILENT: nothing came back
+ * @INF_SWIM_TCP_PROBE_CONNECTED: connected, so the machine is up and a process is listening
+ * @INF_SWIM_TCP_PROBE_REFUSED: the machine is up but no process is listening
+ * @INF_SWIM_TCP_PROBE_NO_RESPONSE: no response
  */
 typedef enum
 {
-  INF_SWIM_TCP_PROBE_ANSWERED,
+  INF_SWIM_TCP_PROBE_CONNECTED,
   INF_SWIM_TCP_PROBE_REFUSED,
-  INF_SWIM_TCP_PROBE_SILENT,
+  INF_SWIM_TCP_PROBE_NO_RESPONSE,
 } InfSwimTcpProbe;
 
 /**
  * InfSwimTiming:
- * @probe_period_us: how often a node probes one other
- * @relay_patience_us: how long another node is pinged for one that asks; whoever asks waits as
- *   long and a few round trips more, longer where it has reason to doubt itself
+ * @probe_period_us: SWIM's protocol period, in which each node probes one peer
+ * @relay_timeout_us: how long a relay pings the target of a ping-req. The requester waits this
+ *   long plus a few round trips, scaled by its local health multiplier.
  *
- * How long a suspect has to object depends on the grid's size: see inf_suspicion_get_rules().
+ * The suspicion timeout depends on the grid size; see inf_suspicion_get_rules().
  */
 typedef struct
 {
   gint64 probe_period_us;
-  gint64 relay_patience_us;
+  gint64 relay_timeout_us;
 } InfSwimTiming;
 
 extern const InfSwimTiming inf_swim_default_timing;
@@ -90,15 +89,15 @@ extern const InfSwimTiming inf_swim_default_timing;
 /**
  * InfSwim:
  *
- * Membership by gossip as a core without I/O: datagrams' contents, wishes and the time go in;
- * actions and the next deadline come out. Owns no socket, clock or source of randomness.
+ * The SWIM protocol as a state machine without I/O. The caller passes in payloads, commands and the
+ * current time, and reads back actions and the next deadline.
  */
 typedef struct _InfSwim InfSwim;
 
 InfSwim *inf_swim_new (InfMembership *membership, const InfSwimTiming *timing, guint64 seed,
                        guint32 incarnation, guint16 port, gint64 now_us, gint64 now_unix_us);
 void inf_swim_free (InfSwim *swim);
-void inf_swim_share_evidence (InfSwim *swim, InfEvidence *evidence);
+void inf_swim_share_verify_cache (InfSwim *swim, InfVerifyCache *verify_cache);
 
 const InfRoster *inf_swim_get_roster (const InfSwim *swim);
 guint32 inf_swim_get_incarnation (const InfSwim *swim);
@@ -114,11 +113,11 @@ void inf_swim_add_known (InfSwim *swim, InfCertificate *certificate, InfRecord *
 void inf_swim_add_seed (InfSwim *swim, const InfAddress *address, gint64 now_us);
 void inf_swim_add_late_seed (InfSwim *swim, const InfAddress *address, gint64 delay_us,
                              gint64 now_us);
-void inf_swim_remember (InfSwim *swim, GBytes *certificate, GBytes *record,
-                        const InfAddress *address, gint64 now_us);
+void inf_swim_add_saved_peer (InfSwim *swim, GBytes *certificate, GBytes *record,
+                              const InfAddress *address, gint64 now_us);
 void inf_swim_network_changed (InfSwim *swim, gint64 now_us);
 void inf_swim_use_links (InfSwim *swim);
-void inf_swim_set_calendar (InfSwim *swim, gint64 now_unix_us, gint64 now_us);
+void inf_swim_set_wall_clock (InfSwim *swim, gint64 now_unix_us, gint64 now_us);
 void inf_swim_set_session (InfSwim *swim, guint64 session, gint64 now_us);
 void inf_swim_revocations_changed (InfSwim *swim, gint64 now_us);
 void inf_swim_leave (InfSwim *swim, gint64 now_us);

@@ -1,31 +1,30 @@
 #include "discovery/gossip/swim/inf-want-list.h"
 
-/* A wish:
+/* The states of a want:
  *
- *   heard of ──→ waiting ──→ asked for ──→ came, or given up after some tries
- *                   ↑            │ not answered in time, or another has it too
- *                   └────────────┘ and the first has had a while
+ *   announced ──→ waiting ──→ requested ──→ received, or dropped after MAX_TRIES
+ *                    ↑            │ timeout, or another source announces it
+ *                    └────────────┘ after the minimum wait
  *
- * The more often it was asked for, the longer that while: where all are busy, as when a hundred
- * nodes meet on one machine, answers take seconds, and everybody has it.
- */
-#define MAX_UNDER_WAY 64
+ * The minimum wait doubles with each attempt. When all nodes are overloaded, replies take
+ * seconds and many sources announce the same record. */
+#define MAX_OUTSTANDING 64
 #define RETRY_US (500 * G_GINT64_CONSTANT (1000))
-#define PATIENCE_US (150 * G_GINT64_CONSTANT (1000))
+#define MIN_WAIT_US (150 * G_GINT64_CONSTANT (1000))
 #define MAX_TRIES 5
 
-/* More than this are forgotten: whoever knows them still differs, and tells again. */
+/* Further items are dropped. Anti-entropy finds them again later. */
 #define MAX_ITEMS 4096
 
-/* How many are passed over to ask one source for many at once. */
-#define MAX_LOOKED_AT 256
+/* The number of waiting items that are scanned to batch requests for one source. */
+#define MAX_SCANNED 256
 
 typedef struct
 {
   guint64 item;
   guint64 source;
-  gboolean is_asked;
-  gint64 asked_us;
+  gboolean is_requested;
+  gint64 requested_us;
   guint n_tries;
   GList link;
 } Want;
@@ -34,7 +33,7 @@ struct _InfWantList
 {
   GHashTable *by_item; /* guint64 → Want */
   GQueue waiting;
-  GQueue asked; /* by asked_us */
+  GQueue requested; /* ordered by requested_us */
 };
 
 InfWantList *
@@ -55,12 +54,6 @@ inf_want_list_free (InfWantList *wants)
   g_free (wants);
 }
 
-/**
- * inf_want_list_get_size:
- * @wants: wishes
- *
- * Returns: how many are not fulfilled
- */
 guint
 inf_want_list_get_size (const InfWantList *wants)
 {
@@ -69,40 +62,37 @@ inf_want_list_get_size (const InfWantList *wants)
 
 /**
  * inf_want_list_get_deadline_us:
- * @wants: wishes
  *
- * Returns: when inf_want_list_take() is to be called again, if it has said that there is nobody to
- * ask; %G_MAXINT64 for not before something is added
+ * Returns when to call inf_want_list_take() again after it returned %FALSE, or %G_MAXINT64 if no
+ * request is outstanding.
  */
 gint64
 inf_want_list_get_deadline_us (const InfWantList *wants)
 {
-  if (wants->asked.length == 0)
+  if (wants->requested.length == 0)
     return G_MAXINT64;
-  const Want *oldest = wants->asked.head->data;
-  return oldest->asked_us + RETRY_US;
+  const Want *oldest = wants->requested.head->data;
+  return oldest->requested_us + RETRY_US;
 }
 
 static void
-wait_again (InfWantList *wants, Want *want)
+requeue (InfWantList *wants, Want *want)
 {
-  g_queue_unlink (&wants->asked, &want->link);
-  want->is_asked = FALSE;
+  g_queue_unlink (&wants->requested, &want->link);
+  want->is_requested = FALSE;
   g_queue_push_tail_link (&wants->waiting, &want->link);
 }
 
 static gint64
-patience_us (const Want *want)
+min_wait_us (const Want *want)
 {
-  return PATIENCE_US << MIN (want->n_tries - 1, MAX_TRIES - 1);
+  return MIN_WAIT_US << MIN (want->n_tries - 1, MAX_TRIES - 1);
 }
 
 /**
  * inf_want_list_add:
- * @wants: wishes
- * @item: what is wanted
- * @source: who has it
- * @now_us: the time
+ *
+ * Notes that @item is missing and that the peer @source has it.
  */
 void
 inf_want_list_add (InfWantList *wants, guint64 item, guint64 source, gint64 now_us)
@@ -113,8 +103,8 @@ inf_want_list_add (InfWantList *wants, guint64 item, guint64 source, gint64 now_
     {
       gboolean is_other = want->source != source;
       want->source = source;
-      if (is_other && want->is_asked && now_us - want->asked_us >= patience_us (want))
-        wait_again (wants, want);
+      if (is_other && want->is_requested && now_us - want->requested_us >= min_wait_us (want))
+        requeue (wants, want);
       return;
     }
   if (g_hash_table_size (wants->by_item) >= MAX_ITEMS)
@@ -129,8 +119,8 @@ inf_want_list_add (InfWantList *wants, guint64 item, guint64 source, gint64 now_
 
 /**
  * inf_want_list_remove:
- * @wants: wishes
- * @item: what came, or is of no interest any more
+ *
+ * Removes an item that has arrived or is no longer needed.
  */
 void
 inf_want_list_remove (InfWantList *wants, guint64 item)
@@ -139,61 +129,58 @@ inf_want_list_remove (InfWantList *wants, guint64 item)
 
   if (!want)
     return;
-  g_queue_unlink (want->is_asked ? &wants->asked : &wants->waiting, &want->link);
+  g_queue_unlink (want->is_requested ? &wants->requested : &wants->waiting, &want->link);
   g_hash_table_remove (wants->by_item, &item);
 }
 
 static void
 expire (InfWantList *wants, gint64 now_us)
 {
-  while (wants->asked.length > 0)
+  while (wants->requested.length > 0)
     {
-      Want *oldest = wants->asked.head->data;
-      if (now_us - oldest->asked_us < RETRY_US)
+      Want *oldest = wants->requested.head->data;
+      if (now_us - oldest->requested_us < RETRY_US)
         return;
       if (oldest->n_tries >= MAX_TRIES)
         inf_want_list_remove (wants, oldest->item);
       else
-        wait_again (wants, oldest);
+        requeue (wants, oldest);
     }
 }
 
 /**
  * inf_want_list_take:
- * @wants: wishes
- * @now_us: the time
- * @max_items: how many one source is asked for at most
- * @ret_source: (out): whom to ask
- * @items: (element-type guint64): emptied; what to ask for
+ * @ret_source: (out): the peer to send the request to
+ * @items: (element-type guint64): replaced with up to @max_items items to request
  *
- * Returns: whether there is somebody to ask now; call it until there is not
+ * Takes the next batch of requests. Call this until it returns %FALSE.
  */
 gboolean
 inf_want_list_take (InfWantList *wants, gint64 now_us, guint max_items, guint64 *ret_source,
                     GArray *items)
 {
-  guint n_looked_at = 0;
+  guint n_scanned = 0;
 
   g_array_set_size (items, 0);
   expire (wants, now_us);
-  if (wants->waiting.length == 0 || wants->asked.length >= MAX_UNDER_WAY)
+  if (wants->waiting.length == 0 || wants->requested.length >= MAX_OUTSTANDING)
     return FALSE;
-  guint room = MIN (max_items, MAX_UNDER_WAY - wants->asked.length);
+  guint n_free = MIN (max_items, MAX_OUTSTANDING - wants->requested.length);
   *ret_source = ((const Want *)wants->waiting.head->data)->source;
-  for (GList *link = wants->waiting.head, *next; link && items->len < room; link = next)
+  for (GList *link = wants->waiting.head, *next; link && items->len < n_free; link = next)
     {
       Want *want = link->data;
       next = link->next;
-      if (n_looked_at++ == MAX_LOOKED_AT)
+      if (n_scanned++ == MAX_SCANNED)
         break;
       if (want->source != *ret_source)
         continue;
       g_array_append_val (items, want->item);
       g_queue_unlink (&wants->waiting, link);
-      want->is_asked = TRUE;
-      want->asked_us = now_us;
+      want->is_requested = TRUE;
+      want->requested_us = now_us;
       want->n_tries++;
-      g_queue_push_tail_link (&wants->asked, link);
+      g_queue_push_tail_link (&wants->requested, link);
     }
   return TRUE;
 }

@@ -5,9 +5,9 @@
 /**
  * InfWantList:
  *
- * What a node has heard of and lacks, and whom it has asked. Pure. So much is under way at a time
- * that no answer overruns anybody's buffers; what does not come is asked for again, from whoever
- * mentioned it last.
+ * Tracks missing records and the requests for them, without doing I/O. Outstanding requests are
+ * limited so that the replies cannot overflow socket buffers. Retries go to the peer that most
+ * recently announced the record.
  */
 typedef struct _InfWantList InfWantList;
 

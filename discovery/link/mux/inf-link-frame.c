@@ -4,19 +4,19 @@
 
 #include <string.h>
 
-/* A frame is a header of nine bytes and its body:
+/* A frame is a 9-byte header followed by a body:
  *
- *   body's length (32 bits)   type (8 bits)   stream (32 bits)   body
+ *   body length (32 bits)   type (8 bits)   stream id (32 bits)   body
  *
- * Bodies of data go to the receiver piece by piece as they arrive, without a copy; all others are
- * short and are gathered first. */
+ * Data bodies are passed to the callback in pieces as they arrive, without copying. All other
+ * bodies are short and are buffered until they are complete. */
 struct _InfLinkFrameParser
 {
   InfLinkFrameFunc func;
   gpointer user_data;
   guint8 header_bytes[INF_LINK_FRAME_HEADER_BYTES];
   gsize n_header_bytes;
-  InfLinkFrameHeader header; /* valid once n_header_bytes is INF_LINK_FRAME_HEADER_BYTES */
+  InfLinkFrameHeader header; /* valid once the whole header has been read */
   gsize body_left;
   GByteArray *body;
 };
@@ -39,10 +39,9 @@ write_u32 (guint8 *bytes, guint32 value)
 
 /**
  * inf_link_frame_parser_new:
- * @func: gets what arrives; must not free the parser
- * @user_data: for @func
+ * @func: receives each frame; must not free the parser
  *
- * Returns: (transfer full): a parser before its first byte
+ * Returns: (transfer full): a new parser
  */
 InfLinkFrameParser *
 inf_link_frame_parser_new (InfLinkFrameFunc func, gpointer user_data)
@@ -70,7 +69,7 @@ is_data (InfLinkFrameType type)
   return type == INF_LINK_FRAME_DATA || type == INF_LINK_FRAME_ERROR_DATA;
 }
 
-/* The only length that a body of @type can have, or -1 where it varies. */
+/* Returns the required body length for @type, or -1 if the length is variable. */
 static int
 fixed_body_bytes (InfLinkFrameType type)
 {
@@ -101,16 +100,15 @@ parse_header (InfLinkFrameParser *parser, GError **error)
   header->stream_id = read_u32 (parser->header_bytes + 5);
   if (header->type < INF_LINK_FRAME_OPEN || header->type > INF_LINK_FRAME_HELLO)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "link frame of unknown type %u",
-                   header->type);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "unknown link frame type %u", header->type);
       return FALSE;
     }
   int fixed = fixed_body_bytes (header->type);
   if (header->body_bytes > INF_LINK_FRAME_MAX_BODY_BYTES
       || (fixed >= 0 && header->body_bytes != (guint32)fixed))
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "link frame of type %u with %u bytes",
-                   header->type, header->body_bytes);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "link frame of type %u has invalid length %u", header->type, header->body_bytes);
       return FALSE;
     }
   parser->body_left = header->body_bytes;
@@ -119,7 +117,7 @@ parse_header (InfLinkFrameParser *parser, GError **error)
 }
 
 static gboolean
-take_header (InfLinkFrameParser *parser, const guint8 **data, gsize *size_bytes, GError **error)
+read_header (InfLinkFrameParser *parser, const guint8 **data, gsize *size_bytes, GError **error)
 {
   gsize wanted = INF_LINK_FRAME_HEADER_BYTES - parser->n_header_bytes;
   gsize n = MIN (wanted, *size_bytes);
@@ -132,7 +130,7 @@ take_header (InfLinkFrameParser *parser, const guint8 **data, gsize *size_bytes,
 }
 
 static gboolean
-take_body (InfLinkFrameParser *parser, const guint8 **data, gsize *size_bytes, GError **error)
+read_body (InfLinkFrameParser *parser, const guint8 **data, gsize *size_bytes, GError **error)
 {
   const guint8 *piece = *data;
   gsize n = MIN (parser->body_left, *size_bytes);
@@ -152,12 +150,11 @@ take_body (InfLinkFrameParser *parser, const guint8 **data, gsize *size_bytes, G
 
 /**
  * inf_link_frame_parser_feed:
- * @parser: a parser that has not failed
- * @data: (array length=size_bytes): the next bytes, from anyone
- * @size_bytes: their number
- * @error: #INF_ERROR_INVALID, or what the function gave
+ * @data: (array length=size_bytes): the next untrusted bytes
+ * @error: #INF_ERROR_INVALID, or the callback's error
  *
- * Returns: FALSE when the bytes are no frames or the function stopped; nothing more may be fed then
+ * Returns: %FALSE if the input is malformed or the callback failed; the parser must not be fed
+ *   again after that
  */
 gboolean
 inf_link_frame_parser_feed (InfLinkFrameParser *parser, const guint8 *data, gsize size_bytes,
@@ -166,12 +163,12 @@ inf_link_frame_parser_feed (InfLinkFrameParser *parser, const guint8 *data, gsiz
   while (size_bytes > 0)
     {
       if (parser->n_header_bytes < INF_LINK_FRAME_HEADER_BYTES
-          && !take_header (parser, &data, &size_bytes, error))
+          && !read_header (parser, &data, &size_bytes, error))
         return FALSE;
       if (parser->n_header_bytes < INF_LINK_FRAME_HEADER_BYTES)
         return TRUE;
       if ((size_bytes > 0 || parser->body_left == 0)
-          && !take_body (parser, &data, &size_bytes, error))
+          && !read_body (parser, &data, &size_bytes, error))
         return FALSE;
       if (parser->body_left == 0)
         parser->n_header_bytes = 0;
@@ -179,11 +176,6 @@ inf_link_frame_parser_feed (InfLinkFrameParser *parser, const guint8 *data, gsiz
   return TRUE;
 }
 
-/**
- * inf_link_frame_write_header:
- * @header: what to write
- * @ret_bytes: (out): the header's nine bytes
- */
 void
 inf_link_frame_write_header (const InfLinkFrameHeader *header,
                              guint8 ret_bytes[INF_LINK_FRAME_HEADER_BYTES])

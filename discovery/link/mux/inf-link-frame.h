@@ -7,20 +7,20 @@
 
 /**
  * InfLinkFrameType:
- * @INF_LINK_FRAME_OPEN: a new stream; body: an #InfLinkOpen
- * @INF_LINK_FRAME_ACCEPT: the stream is taken; no body
- * @INF_LINK_FRAME_REFUSE: the stream ends with an error; body: the error
- * @INF_LINK_FRAME_DATA: body: bytes of the stream
- * @INF_LINK_FRAME_ERROR_DATA: body: bytes of its standard error
- * @INF_LINK_FRAME_END: no more bytes follow; body: one byte, 0 of data, 1 of standard error
- * @INF_LINK_FRAME_CREDIT: more bytes may be sent; body: 32 bits, how many
- * @INF_LINK_FRAME_EXIT: the program has ended; body: 32 bits, its exit status
- * @INF_LINK_FRAME_CLOSE: the sender neither sends nor takes anything more; no body
- * @INF_LINK_FRAME_PING: asks for a sign of life; stream 0, no body
- * @INF_LINK_FRAME_PONG: gives it; stream 0, no body
- * @INF_LINK_FRAME_HELLO: the first of each side; stream 0, the protocols that it speaks
+ * @INF_LINK_FRAME_OPEN: opens a stream; the body is an #InfLinkOpen
+ * @INF_LINK_FRAME_ACCEPT: accepts a stream; no body
+ * @INF_LINK_FRAME_REFUSE: ends a stream with the error in the body
+ * @INF_LINK_FRAME_DATA: carries stream data
+ * @INF_LINK_FRAME_ERROR_DATA: carries standard error
+ * @INF_LINK_FRAME_END: marks end of file; the body is one byte, 0 for data or 1 for standard error
+ * @INF_LINK_FRAME_CREDIT: grants flow-control credit; the body is a 32-bit byte count
+ * @INF_LINK_FRAME_EXIT: reports that the program exited; the body is the 32-bit exit status
+ * @INF_LINK_FRAME_CLOSE: closes a stream in both directions; no body
+ * @INF_LINK_FRAME_PING: a keepalive request on stream 0; no body
+ * @INF_LINK_FRAME_PONG: a keepalive reply on stream 0; no body
+ * @INF_LINK_FRAME_HELLO: each side's first frame, on stream 0; the body lists its protocol versions
  *
- * What moves on a link. Numbers are little-endian.
+ * The frame types of the link protocol. Numbers are little-endian.
  */
 typedef enum
 {
@@ -47,11 +47,10 @@ typedef struct
 
 /**
  * InfLinkFrameFunc:
- * @header: the frame's
- * @body: (array length=size_bytes): all of the body; of DATA and ERROR_DATA the next piece of it
- * @error: why the sender breaks the protocol
+ * @body: (array length=size_bytes): the whole body, or the next piece of a DATA or ERROR_DATA body
+ * @error: describes the protocol violation
  *
- * Returns: whether to go on
+ * Returns: %TRUE to continue parsing
  */
 typedef gboolean (*InfLinkFrameFunc) (const InfLinkFrameHeader *header, const guint8 *body,
                                       gsize size_bytes, gpointer user_data, GError **error);

@@ -7,9 +7,9 @@
 #include <gio/gio.h>
 #include <string.h>
 
-/* kind, name, header */
+/* Fields: stream kind, name, header. */
 #define OPEN_TYPE G_VARIANT_TYPE ("(ysay)")
-/* code's name, message */
+/* Fields: name of the error code, message. */
 #define ERROR_TYPE G_VARIANT_TYPE ("(ss)")
 
 #define OPEN_MAX_BYTES (INF_LINK_CHANNEL_HEADER_MAX_BYTES + INF_LINK_NAME_MAX_BYTES + 32)
@@ -17,10 +17,10 @@
 
 /**
  * inf_link_open_encode:
- * @open: a name of at most %INF_LINK_NAME_MAX_BYTES, a header of at most
+ * @open: its name must not exceed %INF_LINK_NAME_MAX_BYTES, nor its header
  *   %INF_LINK_CHANNEL_HEADER_MAX_BYTES
  *
- * Returns: (transfer full): the bytes that travel
+ * Returns: (transfer full): the message in wire format
  */
 GBytes *
 inf_link_open_encode (const InfLinkOpen *open)
@@ -32,9 +32,9 @@ inf_link_open_encode (const InfLinkOpen *open)
 
 /**
  * inf_link_open_decode:
- * @open: (out): set on success, cleared with inf_link_open_clear()
- * @bytes: from a peer
- * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE
+ * @open: (out): set on success; clear it with inf_link_open_clear()
+ * @bytes: untrusted data
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  */
 gboolean
 inf_link_open_decode (InfLinkOpen *open, GBytes *bytes, GError **error)
@@ -51,7 +51,7 @@ inf_link_open_decode (InfLinkOpen *open, GBytes *bytes, GError **error)
   if (kind > INF_LINK_STREAM_CHANNEL || !*name || strlen (name) > INF_LINK_NAME_MAX_BYTES)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "a link's stream is neither a call nor a channel, or has no fit name");
+                           "link stream has an invalid kind or name");
       return FALSE;
     }
   open->kind = kind;
@@ -67,7 +67,8 @@ inf_link_open_clear (InfLinkOpen *open)
   g_clear_pointer (&open->header, g_bytes_unref);
 }
 
-/* GIO's own cancellations and time-outs happen in handlers too; the far side knows one domain. */
+/* Maps @error to #INF_ERROR, the only domain on the wire. Handlers can also fail with GIO's
+ * cancellation and timeout errors. */
 static InfError
 code_of (const GError *error)
 {
@@ -82,9 +83,9 @@ code_of (const GError *error)
 
 /**
  * inf_link_error_encode:
- * @error: an error of any domain; all but #INF_ERROR's own arrive as #INF_ERROR_FAILED
+ * @error: an error of any domain; see code_of() for how its code is mapped
  *
- * Returns: (transfer full): the bytes that travel; a message too long is cut
+ * Returns: (transfer full): the error in wire format, with a long message truncated
  */
 GBytes *
 inf_link_error_encode (const GError *error)
@@ -102,10 +103,10 @@ inf_link_error_encode (const GError *error)
 
 /**
  * inf_link_error_decode:
- * @bytes: from a peer
+ * @bytes: untrusted data
  *
- * Returns: (transfer full): the error they say, or one that says they are none; a code that this
- *   version doesn't know becomes #INF_ERROR_FAILED
+ * Returns: (transfer full): the decoded error, or a decoding error if @bytes is malformed; unknown
+ *   codes become #INF_ERROR_FAILED
  */
 GError *
 inf_link_error_decode (GBytes *bytes)

@@ -19,9 +19,10 @@ typedef enum
 
 /**
  * InfLinkOpen:
- * @kind: what the stream is
- * @name: the method or service
- * @header: (nullable): of a channel, what its opener tells the service
+ * @name: the method or service name
+ * @header: (nullable): for a channel, the opener's data for the service
+ *
+ * The body of an OPEN frame.
  */
 typedef struct
 {

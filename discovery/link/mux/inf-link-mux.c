@@ -5,27 +5,28 @@
 
 #include <string.h>
 
-/* Many streams on one link, without I/O: the driver feeds what arrived and sends what
- * inf_link_mux_get_output() holds.
+/* Multiplexes many streams over one link. This module does no I/O: the driver feeds it the
+ * received bytes and sends the contents of inf_link_mux_get_output().
  *
- * A stream, as each side sees it:
+ * The states of a stream on each side:
  *
- *            open sent/received
+ *            OPEN sent or received
  *                   │
- *                 OPEN ── ACCEPT (channels: the service has taken it; data may flow before)
+ *                 OPEN ── ACCEPT (channels only; data may flow before it)
  *                   │     DATA, ERROR_DATA within the receiver's credit; END; EXIT
  *        CLOSE or   │      │
  *    REFUSE received│      │ CLOSE or REFUSE sent
  *                   │      ▼
- *   (CLOSE sent     │    CLOSING: what still arrives is dropped
- *    in answer)     ▼      │ CLOSE or REFUSE received
+ *   (CLOSE sent     │    CLOSING: incoming data is discarded
+ *    in reply)      ▼      │ CLOSE or REFUSE received
  *                 freed ◄──┘
  *
- * Each side sends exactly one CLOSE or REFUSE and gets exactly one, so a number is never met again.
- * The side that dialed numbers its streams 1, 3, 5, …; the other 2, 4, 6, …
+ * Each side sends and receives exactly one CLOSE or REFUSE per stream, so no frame can arrive
+ * for a freed stream. The dialing side uses odd stream ids and the accepting side uses even
+ * ones.
  *
- * Flow control: a sender spends the credit it was given, whatever it sends beyond is a breach. So a
- * stalled reader holds at most its window here, and holds up nobody else. */
+ * Flow control is credit-based, and sending beyond the credit is a protocol violation. A stalled
+ * reader therefore buffers at most one window and does not block other streams. */
 struct _InfLinkMux
 {
   InfLinkFrameParser *parser;
@@ -33,7 +34,7 @@ struct _InfLinkMux
   gpointer user_data;
   gboolean is_dialer;
   GHashTable *streams; /* id → InfLinkStream, owned */
-  guint counts[2][2];  /* kind, is_own */
+  guint counts[2][2];  /* indexed by kind and is_own */
   guint32 next_id;
   guint32 last_remote_id;
   GByteArray *output;
@@ -47,8 +48,9 @@ static gboolean on_frame (const InfLinkFrameHeader *header, const guint8 *body, 
 /**
  * inf_link_mux_get_output:
  *
- * Returns: (transfer none): what is to be sent before any further data; the driver removes from its
- *   start what it has sent. Data itself never passes through it.
+ * Returns: (transfer none): the control frames that must be sent before any further data. The
+ *   driver removes bytes from the front as it sends them. Stream data never passes through this
+ *   buffer.
  */
 GByteArray *
 inf_link_mux_get_output (InfLinkMux *mux)
@@ -64,8 +66,7 @@ inf_link_mux_count (InfLinkMux *mux, InfLinkStreamKind kind, gboolean is_own)
 
 /**
  * inf_link_mux_foreach:
- * @func: gets each #InfLinkStream; must not open or end any
- * @user_data: for @func
+ * @func: called for each #InfLinkStream; must not open or close streams
  */
 void
 inf_link_mux_foreach (InfLinkMux *mux, GFunc func, gpointer user_data)
@@ -93,12 +94,10 @@ put_frame (InfLinkMux *mux, InfLinkFrameType type, guint32 stream_id, const void
 
 /**
  * inf_link_mux_new:
- * @is_dialer: whether this side made the connection
+ * @is_dialer: whether this side initiated the connection
  * @funcs: (transfer none): copied
- * @user_data: for @funcs
  *
- * Returns: (transfer full): a mux without streams, whose output says which protocols are spoken
- *   here
+ * Returns: (transfer full): a new mux with a HELLO frame in its output
  */
 InfLinkMux *
 inf_link_mux_new (gboolean is_dialer, const InfLinkMuxFuncs *funcs, gpointer user_data)
@@ -120,7 +119,9 @@ inf_link_mux_new (gboolean is_dialer, const InfLinkMuxFuncs *funcs, gpointer use
 
 /**
  * inf_link_mux_free:
- * @mux: (nullable): a mux; its streams are freed without a word to the driver
+ * @mux: (nullable): a mux
+ *
+ * Frees @mux and its streams without invoking any callback.
  */
 void
 inf_link_mux_free (InfLinkMux *mux)
@@ -175,10 +176,11 @@ remove_stream (InfLinkMux *mux, InfLinkStream *stream)
 
 /**
  * inf_link_mux_open:
- * @open: what to open; data may be sent at once
  *
- * Returns: (transfer none) (nullable): the stream; NULL when this side has as many open as the
- *   other side takes, or has used up its numbers
+ * Opens a stream. Data may be sent on it immediately.
+ *
+ * Returns: (transfer none) (nullable): the stream, or %NULL if the limit of open streams is reached
+ *   or the stream ids are exhausted
  */
 InfLinkStream *
 inf_link_mux_open (InfLinkMux *mux, const InfLinkOpen *open)
@@ -204,8 +206,8 @@ inf_link_mux_accept (InfLinkMux *mux, InfLinkStream *stream)
 
 /**
  * inf_link_mux_refuse:
- * @stream: a stream, most often one that the other side opened; closed with this
- * @error: what the other side is told
+ *
+ * Closes @stream and sends @error to the peer.
  */
 void
 inf_link_mux_refuse (InfLinkMux *mux, InfLinkStream *stream, const GError *error)
@@ -218,11 +220,13 @@ inf_link_mux_refuse (InfLinkMux *mux, InfLinkStream *stream, const GError *error
 
 /**
  * inf_link_mux_write_data_header:
- * @stream: a stream that has neither ended nor closed
- * @is_error: whether standard error follows
- * @size_bytes: at most the stream's credit and %INF_LINK_FRAME_MAX_BODY_BYTES; taken from the
- * credit
- * @ret_header: (out): what to send right before that many bytes, after the output so far
+ * @stream: a stream that has not ended or closed
+ * @is_error: whether the data is standard error
+ * @size_bytes: at most the stream's credit and %INF_LINK_FRAME_MAX_BODY_BYTES
+ * @ret_header: (out): the frame header
+ *
+ * Deducts @size_bytes from the credit. The driver must send the pending output first, then
+ * @ret_header, then the data.
  */
 void
 inf_link_mux_write_data_header (InfLinkMux *mux, InfLinkStream *stream, gboolean is_error,
@@ -257,8 +261,9 @@ inf_link_mux_exit (InfLinkMux *mux, InfLinkStream *stream, int exit_status)
 
 /**
  * inf_link_mux_close:
- * @stream: a stream: nothing more is sent or taken; freed once the other side has closed too, so
- *   not to be used any more
+ *
+ * Closes @stream in both directions. The caller must not use it again, because it is freed when the
+ * peer's CLOSE arrives.
  */
 void
 inf_link_mux_close (InfLinkMux *mux, InfLinkStream *stream)
@@ -278,10 +283,9 @@ grant (InfLinkMux *mux, InfLinkStream *stream, gsize size_bytes)
 
 /**
  * inf_link_mux_consumed:
- * @stream: where bytes had arrived
- * @size_bytes: how many of them are no longer held here
  *
- * Gives the sender its credit back, in portions of half a window.
+ * Records that @size_bytes of received data are no longer buffered. Credit is returned to the
+ * sender once half a window has accumulated.
  */
 void
 inf_link_mux_consumed (InfLinkMux *mux, InfLinkStream *stream, gsize size_bytes)
@@ -295,7 +299,8 @@ inf_link_mux_consumed (InfLinkMux *mux, InfLinkStream *stream, gsize size_bytes)
 
 /**
  * inf_link_mux_widen:
- * @window_bytes: at least its window so far
+ *
+ * Grows the receive window of @stream to @window_bytes. The window never shrinks.
  */
 void
 inf_link_mux_widen (InfLinkMux *mux, InfLinkStream *stream, gsize window_bytes)
@@ -313,15 +318,15 @@ inf_link_mux_ping (InfLinkMux *mux)
 }
 
 static gboolean
-breach (GError **error, const char *what, guint32 stream_id)
+protocol_violation (GError **error, const char *reason, guint32 stream_id)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "link protocol broken: %s on stream %u", what,
-               stream_id);
+  g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "link protocol violation: %s on stream %u",
+               reason, stream_id);
   return FALSE;
 }
 
 static gboolean
-take_hello (const guint8 *body, gsize size_bytes, GError **error)
+handle_hello (const guint8 *body, gsize size_bytes, GError **error)
 {
   InfProtocols theirs;
 
@@ -329,54 +334,55 @@ take_hello (const guint8 *body, gsize size_bytes, GError **error)
   int order = inf_protocols_compare (&theirs, INF_PROTOCOL_LINKS);
   if (order == 0)
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                       order < 0 ? "the peer's Infinity is too old for this one: update it there"
-                                 : "this Infinity is too old for the peer's: update it here");
+  g_set_error_literal (
+      error, INF_ERROR, INF_ERROR_UNSUPPORTED,
+      order < 0 ? "the peer's version of Infinity is too old; update the peer"
+                : "this node's version of Infinity is too old for the peer; update this node");
   return FALSE;
 }
 
 static gboolean
-take_open (InfLinkMux *mux, guint32 id, GBytes *body, GError **error)
+handle_open (InfLinkMux *mux, guint32 id, GBytes *body, GError **error)
 {
   g_auto (InfLinkOpen) open = { 0 };
   g_autoptr (GError) full = NULL;
 
   gboolean is_odd = id & 1;
   if (id <= mux->last_remote_id || is_odd == mux->is_dialer)
-    return breach (error, "a number out of turn", id);
+    return protocol_violation (error, "out-of-sequence stream id", id);
   if (!inf_link_open_decode (&open, body, error))
     return FALSE;
   mux->last_remote_id = id;
 
   guint limit = open.kind == INF_LINK_STREAM_CALL ? INF_LINK_MAX_CALLS : INF_LINK_MAX_CHANNELS;
   if (mux->counts[open.kind][0] >= limit)
-    return breach (error, "more than may be open at once", id);
+    return protocol_violation (error, "too many open streams", id);
   mux->funcs.opened (add_stream (mux, id, open.kind, FALSE), &open, mux->user_data);
   return TRUE;
 }
 
 static gboolean
-take_data (InfLinkMux *mux, InfLinkStream *stream, const InfLinkFrameHeader *header,
-           const guint8 *data, gsize size_bytes, GError **error)
+handle_data (InfLinkMux *mux, InfLinkStream *stream, const InfLinkFrameHeader *header,
+             const guint8 *data, gsize size_bytes, GError **error)
 {
   gboolean is_error = header->type == INF_LINK_FRAME_ERROR_DATA;
 
   if (stream->is_closing)
     return TRUE;
   if (size_bytes > stream->receive_credit_bytes)
-    return breach (error, "more data than there was credit for", stream->id);
+    return protocol_violation (error, "data exceeds the flow-control credit", stream->id);
   if (stream->is_remote_ended[is_error ? 1 : 0])
-    return breach (error, "data after its end", stream->id);
+    return protocol_violation (error, "data after END", stream->id);
   stream->receive_credit_bytes -= size_bytes;
   mux->funcs.data (stream, is_error, data, size_bytes, mux->user_data);
   return TRUE;
 }
 
 static gboolean
-take_end (InfLinkMux *mux, InfLinkStream *stream, guint8 which, GError **error)
+handle_end (InfLinkMux *mux, InfLinkStream *stream, guint8 which, GError **error)
 {
   if (which > 1 || stream->is_remote_ended[which])
-    return breach (error, "an end that makes no sense", stream->id);
+    return protocol_violation (error, "invalid or duplicate END", stream->id);
   stream->is_remote_ended[which] = TRUE;
   if (!stream->is_closing)
     mux->funcs.ended (stream, which == 1, mux->user_data);
@@ -384,10 +390,10 @@ take_end (InfLinkMux *mux, InfLinkStream *stream, guint8 which, GError **error)
 }
 
 static gboolean
-take_credit (InfLinkMux *mux, InfLinkStream *stream, guint32 size_bytes, GError **error)
+handle_credit (InfLinkMux *mux, InfLinkStream *stream, guint32 size_bytes, GError **error)
 {
   if (size_bytes > MAX_SEND_CREDIT_BYTES - stream->send_credit_bytes)
-    return breach (error, "credit without bounds", stream->id);
+    return protocol_violation (error, "credit overflow", stream->id);
   stream->send_credit_bytes += size_bytes;
   if (!stream->is_closing)
     mux->funcs.credited (stream, mux->user_data);
@@ -395,7 +401,7 @@ take_credit (InfLinkMux *mux, InfLinkStream *stream, guint32 size_bytes, GError 
 }
 
 static void
-take_close (InfLinkMux *mux, InfLinkStream *stream, const GError *error)
+handle_close (InfLinkMux *mux, InfLinkStream *stream, const GError *error)
 {
   if (!stream->is_closing)
     {
@@ -415,32 +421,33 @@ read_u32 (const guint8 *body)
   return GUINT32_FROM_LE (value);
 }
 
-/* The parser has checked that the body is as long as the type says. */
+/* The parser has already checked the body length for this frame type. */
 static gboolean
-take_control (InfLinkMux *mux, InfLinkStream *stream, const InfLinkFrameHeader *header,
-              const guint8 *body, GError **error)
+handle_control (InfLinkMux *mux, InfLinkStream *stream, const InfLinkFrameHeader *header,
+                const guint8 *body, GError **error)
 {
   switch (header->type)
     {
     case INF_LINK_FRAME_ACCEPT:
       if (!stream->is_own)
-        return breach (error, "an acceptance of the sender's own stream", stream->id);
+        return protocol_violation (error, "ACCEPT from the side that opened the stream",
+                                   stream->id);
       if (!stream->is_closing)
         mux->funcs.accepted (stream, mux->user_data);
       return TRUE;
     case INF_LINK_FRAME_END:
-      return take_end (mux, stream, body[0], error);
+      return handle_end (mux, stream, body[0], error);
     case INF_LINK_FRAME_CREDIT:
-      return take_credit (mux, stream, read_u32 (body), error);
+      return handle_credit (mux, stream, read_u32 (body), error);
     case INF_LINK_FRAME_EXIT:
       if (!stream->is_closing)
         mux->funcs.exited (stream, (int)read_u32 (body), mux->user_data);
       return TRUE;
     case INF_LINK_FRAME_CLOSE:
-      take_close (mux, stream, NULL);
+      handle_close (mux, stream, NULL);
       return TRUE;
     default:
-      return breach (error, "a frame that belongs to no stream", stream->id);
+      return protocol_violation (error, "unexpected frame type", stream->id);
     }
 }
 
@@ -458,35 +465,35 @@ on_frame (const InfLinkFrameHeader *header, const guint8 *body, gsize size_bytes
       return TRUE;
     }
   if (header->type == INF_LINK_FRAME_HELLO)
-    return take_hello (body, size_bytes, error);
+    return handle_hello (body, size_bytes, error);
   if (header->type == INF_LINK_FRAME_OPEN)
     {
       g_autoptr (GBytes) bytes = g_bytes_new (body, size_bytes);
-      return take_open (mux, header->stream_id, bytes, error);
+      return handle_open (mux, header->stream_id, bytes, error);
     }
 
   InfLinkStream *stream = g_hash_table_lookup (mux->streams, GUINT_TO_POINTER (header->stream_id));
   if (!stream)
-    return breach (error, "a frame for what is not open", header->stream_id);
+    return protocol_violation (error, "frame for a stream that is not open", header->stream_id);
   if (header->type == INF_LINK_FRAME_DATA || header->type == INF_LINK_FRAME_ERROR_DATA)
-    return take_data (mux, stream, header, body, size_bytes, error);
+    return handle_data (mux, stream, header, body, size_bytes, error);
   if (header->type == INF_LINK_FRAME_REFUSE)
     {
       g_autoptr (GBytes) bytes = g_bytes_new (body, size_bytes);
       g_autoptr (GError) refusal = inf_link_error_decode (bytes);
-      take_close (mux, stream, refusal);
+      handle_close (mux, stream, refusal);
       return TRUE;
     }
-  return take_control (mux, stream, header, body, error);
+  return handle_control (mux, stream, header, body, error);
 }
 
 /**
  * inf_link_mux_feed:
- * @mux: a mux that has not failed
- * @data: (array length=size_bytes): the next bytes of the link, from anyone
- * @size_bytes: their number
- * @error: the link is to be cut: #INF_ERROR_INVALID: the other side breaks the protocol;
- *   #INF_ERROR_UNSUPPORTED: it speaks other versions
+ * @data: (array length=size_bytes): the next untrusted bytes from the link
+ * @error: #INF_ERROR_INVALID for a protocol violation, or #INF_ERROR_UNSUPPORTED if the peer has no
+ *   protocol version in common
+ *
+ * Processes received bytes. After a failure, close the link and do not feed @mux again.
  */
 gboolean
 inf_link_mux_feed (InfLinkMux *mux, const guint8 *data, gsize size_bytes, GError **error)

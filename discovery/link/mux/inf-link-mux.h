@@ -5,7 +5,7 @@
 
 #include <glib.h>
 
-/* What the other side may send on a new stream before it is given more. */
+/* The number of bytes that a side may send on a new stream before it receives more credit. */
 #define INF_LINK_INITIAL_CREDIT_BYTES 65536
 #define INF_LINK_MAX_CALLS 256
 #define INF_LINK_MAX_CHANNELS 1024
@@ -14,19 +14,17 @@ typedef struct _InfLinkMux InfLinkMux;
 
 /**
  * InfLinkStream:
- * @id: its number on the link
- * @kind: call or channel
- * @is_own: whether this side opened it
- * @send_credit_bytes: what may be sent before the other side grants more
- * @receive_credit_bytes: what the other side may still send
- * @window_bytes: what @receive_credit_bytes is kept up to
- * @unreturned_bytes: consumed here, not granted again yet
- * @is_ended: this side's data has ended
- * @is_error_ended: this side's standard error has ended
- * @is_closing: this side has closed; only the other side's close is still awaited
- * @owner: the driver's; NULL at first
+ * @is_own: whether this side opened the stream
+ * @send_credit_bytes: bytes that this side may send before the peer grants more credit
+ * @receive_credit_bytes: bytes that the peer may still send
+ * @window_bytes: the level to which @receive_credit_bytes is replenished
+ * @unreturned_bytes: bytes consumed here but not yet returned as credit
+ * @is_ended: this side has sent END for its data
+ * @is_error_ended: this side has sent END for its standard error
+ * @is_closing: this side has closed the stream and is waiting for the peer's CLOSE
+ * @owner: the driver's data, initially %NULL
  *
- * One stream. Read by the driver, written by the mux (but for @owner).
+ * One stream on a link. The driver may read all fields but write only @owner.
  */
 typedef struct
 {
@@ -46,17 +44,16 @@ typedef struct
 
 /**
  * InfLinkMuxFuncs:
- * @opened: the other side opens a stream: it is accepted, refused or closed, now or later
- * @accepted: the other side has taken a stream of this side
- * @data: bytes arrived (of standard error where @is_error); given back to the sender's credit with
- *   inf_link_mux_consumed()
- * @ended: no more of them follow
- * @credited: more may be sent
- * @exited: the far program's exit status
- * @closed: the other side is done, @error: (nullable): where it refused; the stream is freed when
- *   this returns. Not called for a stream that this side closed.
+ * @opened: the peer opened a stream; accept, refuse or close it, now or later
+ * @accepted: the peer accepted a stream that this side opened
+ * @data: data or standard error arrived; call inf_link_mux_consumed() to return the credit
+ * @ended: the peer sent END for its data or standard error
+ * @credited: the peer granted more credit
+ * @exited: the remote program exited
+ * @closed: the peer closed the stream, or refused it if @error is set; the stream is freed after
+ *   this returns. It is not called if this side closed first.
  *
- * What a mux tells its driver, from within inf_link_mux_feed(). The functions may call the mux.
+ * The callbacks that inf_link_mux_feed() invokes. They may call other mux functions.
  */
 typedef struct
 {
@@ -70,8 +67,7 @@ typedef struct
   void (*closed) (InfLinkStream *stream, const GError *error, gpointer user_data);
 } InfLinkMuxFuncs;
 
-InfLinkMux *inf_link_mux_new (gboolean is_dialer, const InfLinkMuxFuncs *funcs,
-                              gpointer user_data);
+InfLinkMux *inf_link_mux_new (gboolean is_dialer, const InfLinkMuxFuncs *funcs, gpointer user_data);
 void inf_link_mux_free (InfLinkMux *mux);
 
 gboolean inf_link_mux_feed (InfLinkMux *mux, const guint8 *data, gsize size_bytes, GError **error);

@@ -17,7 +17,7 @@ inf_byte_queue_peek (const InfByteQueue *queue)
 }
 
 static void
-make_room (InfByteQueue *queue, gsize size_bytes)
+ensure_capacity (InfByteQueue *queue, gsize size_bytes)
 {
   gsize used = queue->end - queue->start;
 
@@ -40,15 +40,16 @@ inf_byte_queue_add (InfByteQueue *queue, const guint8 *data, gsize size_bytes)
   if (size_bytes == 0)
     return;
   if (queue->end + size_bytes > queue->allocated)
-    make_room (queue, size_bytes);
+    ensure_capacity (queue, size_bytes);
   memcpy (queue->data + queue->end, data, size_bytes);
   queue->end += size_bytes;
 }
 
 /**
  * inf_byte_queue_drop:
- * @size_bytes: how many bytes leave at its start, at most all; the memory of an emptied queue is
- *   given back, since most channels never stall again
+ *
+ * Removes @size_bytes from the front. An emptied queue frees its memory, because most channels
+ * never stall again.
  */
 void
 inf_byte_queue_drop (InfByteQueue *queue, gsize size_bytes)

@@ -5,8 +5,8 @@
 /**
  * InfByteQueue:
  *
- * Bytes that wait for a descriptor: added at the end, taken from the start. All zero is empty. What
- * bounds it is the credit given to the sender.
+ * A FIFO of bytes that are waiting to be written to a descriptor. A zeroed structure is an empty
+ * queue. The sender's flow-control credit bounds its size.
  */
 typedef struct
 {

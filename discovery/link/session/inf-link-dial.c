@@ -24,7 +24,8 @@ parse_address (const char *text, struct sockaddr_storage *ret_address, socklen_t
         g_network_address_get_hostname (G_NETWORK_ADDRESS (parsed)), port);
   if (!address)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s is no address and port", text);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid address '%s': expected IP:PORT",
+                   text);
       return FALSE;
     }
   *ret_length = g_socket_address_get_native_size (address);
@@ -84,11 +85,12 @@ connect_to (const char *text, int wake_fd, guint timeout_ms, GError **error)
 
 /**
  * inf_link_dial:
- * @endpoint: where to
- * @wake_fd: ends the waiting when it can be read
- * @address_timeout_ms: how long one address may take
- * @index: (inout): the first address to try; the one after the one that answered
- * @error: (optional): #INF_ERROR_UNREACHABLE with what every address said
+ * @wake_fd: interrupts the wait when it becomes readable
+ * @address_timeout_ms: the timeout for each address
+ * @index: (inout): the first address to try; set to the index after the one that connected
+ * @error: (optional): #INF_ERROR_UNREACHABLE, with the error of each address in the message
+ *
+ * Tries the addresses of @endpoint in order.
  *
  * Returns: a connected socket, or -1
  */
@@ -97,7 +99,7 @@ inf_link_dial (InfEndpoint *endpoint, int wake_fd, guint address_timeout_ms, gui
                GError **error)
 {
   const char *const *addresses = inf_endpoint_get_addresses (endpoint);
-  g_autoptr (GString) said = g_string_new (NULL);
+  g_autoptr (GString) errors = g_string_new (NULL);
 
   while (addresses[*index])
     {
@@ -106,10 +108,10 @@ inf_link_dial (InfEndpoint *endpoint, int wake_fd, guint address_timeout_ms, gui
       int fd = connect_to (address, wake_fd, address_timeout_ms, &local_error);
       if (fd >= 0)
         return fd;
-      g_string_append_printf (said, "%s%s: %s", said->len > 0 ? "; " : "", address,
+      g_string_append_printf (errors, "%s%s: %s", errors->len > 0 ? "; " : "", address,
                               local_error->message);
     }
   g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-                       said->len > 0 ? said->str : "no address is known");
+                       errors->len > 0 ? errors->str : "no known address");
   return -1;
 }

@@ -4,77 +4,77 @@
 
 #include <string.h>
 
-/* Calls, in the session's thread.
+/* Handles calls in the session thread.
  *
- *   calling end: open, request, END ── reply, END: finished ── CLOSE both ways
+ *   calling end: OPEN, request, END ── reply, END: finished ── CLOSE both ways
  *                                   └─ REFUSE: finished with its error
  *                abandoned: CLOSE
- *   called end:  request, END: to the main context ── answered: reply, END, CLOSE, or REFUSE
+ *   called end:  request, END: to the main context ── handled: reply, END, CLOSE, or REFUSE
  *                                                  └─ CLOSE arrives: abandoned
  *
- * A request may be sent before anything is heard of its stream, so that a short call takes one
- * round trip. */
+ * The request is sent without waiting for the peer to accept the stream, so a short call takes
+ * one round trip. */
 
 #define MAX_HELD_BYTES (64 * 1024 * 1024)
 
-/* Events to the main context */
+/* Events for the main context */
 
 typedef struct
 {
   InfLinkExchange *exchange;
   GBytes *bytes;
   GError *error;
-} Notice;
+} Event;
 
 static void
-notice_free (Notice *notice)
+event_free (Event *event)
 {
-  inf_link_exchange_unref (notice->exchange);
-  g_clear_pointer (&notice->bytes, g_bytes_unref);
-  g_clear_error (&notice->error);
-  g_free (notice);
+  inf_link_exchange_unref (event->exchange);
+  g_clear_pointer (&event->bytes, g_bytes_unref);
+  g_clear_error (&event->error);
+  g_free (event);
 }
 
 static void
-tell_finished (InfLinkSession *session, gpointer data)
+notify_finished (InfLinkSession *session, gpointer data)
 {
-  Notice *notice = data;
-  InfLinkExchange *exchange = notice->exchange;
+  Event *event = data;
+  InfLinkExchange *exchange = event->exchange;
 
-  exchange->finished (exchange, notice->bytes, notice->error, exchange->user_data);
-  notice_free (notice);
+  exchange->finished (exchange, event->bytes, event->error, exchange->user_data);
+  event_free (event);
 }
 
 static void
-tell_call (InfLinkSession *session, gpointer data)
+notify_call (InfLinkSession *session, gpointer data)
 {
-  Notice *notice = data;
+  Event *event = data;
 
   if (session->owner)
-    session->funcs.call (session, inf_link_exchange_ref (notice->exchange), notice->bytes);
-  notice_free (notice);
+    session->funcs.call (session, inf_link_exchange_ref (event->exchange), event->bytes);
+  event_free (event);
 }
 
 static void
-tell_abandoned (InfLinkSession *session, gpointer data)
+notify_abandoned (InfLinkSession *session, gpointer data)
 {
-  Notice *notice = data;
+  Event *event = data;
 
   if (session->owner)
-    session->funcs.call_abandoned (session, notice->exchange);
-  notice_free (notice);
+    session->funcs.call_abandoned (session, event->exchange);
+  event_free (event);
 }
 
 static void
-post_notice (InfLinkSession *session, InfLinkEventFunc func, InfLinkExchange *exchange,
-             GBytes *bytes, const GError *error)
+post_event (InfLinkSession *session, InfLinkEventFunc func, InfLinkExchange *exchange,
+            GBytes *bytes, const GError *error)
 {
-  Notice *notice = g_new0 (Notice, 1);
+  Event *event = g_new0 (Event, 1);
 
-  notice->exchange = inf_link_exchange_ref (exchange);
-  notice->bytes = bytes ? g_bytes_ref (bytes) : NULL;
-  notice->error = error ? g_error_copy (error) : NULL;
-  inf_link_session_post (session, func, notice);
+  event->exchange = inf_link_exchange_ref (exchange);
+  event->bytes = bytes ? g_bytes_ref (bytes) : NULL;
+  event->error = error ? g_error_copy (error) : NULL;
+  inf_link_session_post (session, func, event);
 }
 
 /* Both ends */
@@ -101,9 +101,9 @@ held_by (const InfLinkExchange *exchange)
   return exchange->is_own || !exchange->out ? held : held + g_bytes_get_size (exchange->out);
 }
 
-/* The session lets go of it; the caller may still look at it. */
+/* Drops the session's reference to @exchange. A caller that still uses it must hold its own. */
 static void
-let_go (InfLinkSession *session, InfLinkExchange *exchange)
+release_exchange (InfLinkSession *session, InfLinkExchange *exchange)
 {
   if (exchange->is_done)
     return;
@@ -116,13 +116,13 @@ let_go (InfLinkSession *session, InfLinkExchange *exchange)
 }
 
 static GError *
-too_large (const char *what, const char *method)
+too_large (const char *subject, const char *method)
 {
-  return g_error_new (INF_ERROR, INF_ERROR_TOO_LARGE, "%s of %s is over the limit of %d MiB", what,
-                      method, INF_LINK_CALL_MAX_BYTES / 1024 / 1024);
+  return g_error_new (INF_ERROR, INF_ERROR_TOO_LARGE, "%s for '%s' exceeds the limit of %d MiB",
+                      subject, method, INF_LINK_CALL_MAX_BYTES / 1024 / 1024);
 }
 
-/* The called end is told no more than that it is over. */
+/* Reports @error to a calling end. A called end is only notified that the call was abandoned. */
 static void
 fail_exchange (InfLinkSession *session, InfLinkExchange *exchange, const GError *error)
 {
@@ -130,8 +130,8 @@ fail_exchange (InfLinkSession *session, InfLinkExchange *exchange, const GError 
 
   if (held->is_done)
     return;
-  let_go (session, held);
-  post_notice (session, held->is_own ? tell_finished : tell_abandoned, held, NULL, error);
+  release_exchange (session, held);
+  post_event (session, held->is_own ? notify_finished : notify_abandoned, held, NULL, error);
 }
 
 /* Calling end */
@@ -158,9 +158,9 @@ try_start (InfLinkSession *session, InfLinkExchange *exchange)
 
 /**
  * inf_link_exchange_start_waiting:
- * @session: the thread's session, one of whose calls has ended
  *
- * Starts calls that waited since the other side takes only so many at once.
+ * Starts the calls that were queued because the limit of concurrent calls was reached. Runs in the
+ * session thread.
  */
 void
 inf_link_exchange_start_waiting (InfLinkSession *session)
@@ -183,8 +183,8 @@ send_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 
   if (!is_alive || !session->mux)
     {
-      error = g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE, "the link broke");
-      post_notice (session, tell_finished, exchange, NULL, error);
+      error = g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE, "the connection was lost");
+      post_event (session, notify_finished, exchange, NULL, error);
       return;
     }
   hold_exchange (session, exchange);
@@ -194,8 +194,8 @@ send_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 
 /**
  * inf_link_session_send:
- * @session: a session that is up
- * @exchange: a calling end, not sent before
+ * @session: an established session
+ * @exchange: a calling end that has not been sent yet
  */
 void
 inf_link_session_send (InfLinkSession *session, InfLinkExchange *exchange)
@@ -208,7 +208,7 @@ abandon_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 {
   g_autoptr (InfLinkExchange) exchange = data;
   g_autoptr (GError) error
-      = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED, "the call was abandoned");
+      = g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED, "the call was cancelled");
 
   if (!is_alive || exchange->is_done)
     return;
@@ -219,7 +219,8 @@ abandon_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 
 /**
  * inf_link_session_abandon:
- * @exchange: a calling end whose reply is of no interest any more; it finishes soon
+ *
+ * Cancels the call of the calling end @exchange. Its callback still runs.
  */
 void
 inf_link_session_abandon (InfLinkSession *session, InfLinkExchange *exchange)
@@ -246,7 +247,7 @@ refuse (InfLinkSession *session, InfLinkExchange *exchange, const GError *error)
 
   if (held->end.stream)
     inf_link_mux_refuse (session->mux, held->end.stream, error);
-  let_go (session, held);
+  release_exchange (session, held);
 }
 
 static void
@@ -259,7 +260,7 @@ send_reply (InfLinkSession *session, InfLinkExchange *exchange, GBytes *reply)
     error = too_large ("the reply", exchange->method);
   else if (session->held_bytes + size > MAX_HELD_BYTES)
     error = g_error_new_literal (INF_ERROR, INF_ERROR_TOO_LARGE,
-                                 "too many replies wait for their reader");
+                                 "too many replies are waiting to be read");
   if (error)
     {
       refuse (session, exchange, error);
@@ -275,42 +276,42 @@ typedef struct
   InfLinkExchange *exchange;
   GBytes *reply;
   GError *error;
-} Answer;
+} Reply;
 
 static void
-answer_command (InfLinkSession *session, gpointer data, gboolean is_alive)
+reply_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 {
-  Answer *given = data;
+  Reply *pending = data;
 
-  if (is_alive && !given->exchange->is_done && given->error)
-    refuse (session, given->exchange, given->error);
-  else if (is_alive && !given->exchange->is_done)
-    send_reply (session, given->exchange, given->reply);
-  inf_link_exchange_unref (given->exchange);
-  g_clear_pointer (&given->reply, g_bytes_unref);
-  g_clear_error (&given->error);
-  g_free (given);
+  if (is_alive && !pending->exchange->is_done && pending->error)
+    refuse (session, pending->exchange, pending->error);
+  else if (is_alive && !pending->exchange->is_done)
+    send_reply (session, pending->exchange, pending->reply);
+  inf_link_exchange_unref (pending->exchange);
+  g_clear_pointer (&pending->reply, g_bytes_unref);
+  g_clear_error (&pending->error);
+  g_free (pending);
 }
 
 /**
- * inf_link_session_answer:
- * @exchange: a called end, not answered before; may have been abandoned
- * @reply: (nullable): the answer
- * @error: (nullable): or why there is none
+ * inf_link_session_reply:
+ * @exchange: a called end that has not been replied to; it may have been abandoned
+ * @reply: (nullable): the reply
+ * @error: (nullable): the error to send instead of a reply
  */
 void
-inf_link_session_answer (InfLinkSession *session, InfLinkExchange *exchange, GBytes *reply,
-                         const GError *error)
+inf_link_session_reply (InfLinkSession *session, InfLinkExchange *exchange, GBytes *reply,
+                        const GError *error)
 {
-  Answer *given = g_new0 (Answer, 1);
+  Reply *pending = g_new0 (Reply, 1);
 
-  given->exchange = inf_link_exchange_ref (exchange);
-  given->reply = reply ? g_bytes_ref (reply) : g_bytes_new (NULL, 0);
-  given->error = error ? g_error_copy (error) : NULL;
-  inf_link_session_run (session, answer_command, given);
+  pending->exchange = inf_link_exchange_ref (exchange);
+  pending->reply = reply ? g_bytes_ref (reply) : g_bytes_new (NULL, 0);
+  pending->error = error ? g_error_copy (error) : NULL;
+  inf_link_session_run (session, reply_command, pending);
 }
 
-/* From the link */
+/* Incoming frames */
 
 static void
 abort_exchange (InfLinkSession *session, InfLinkExchange *exchange, GError *error)
@@ -339,9 +340,9 @@ inf_link_exchange_data (InfLinkSession *session, InfLinkExchange *exchange, cons
     }
   if (!exchange->is_own && session->held_bytes + size_bytes > MAX_HELD_BYTES)
     {
-      abort_exchange (
-          session, exchange,
-          g_error_new_literal (INF_ERROR, INF_ERROR_TOO_LARGE, "too many large requests at once"));
+      abort_exchange (session, exchange,
+                      g_error_new_literal (INF_ERROR, INF_ERROR_TOO_LARGE,
+                                           "too many large requests in progress"));
       return;
     }
   g_byte_array_append (exchange->in, data, size_bytes);
@@ -368,39 +369,38 @@ inf_link_exchange_ended (InfLinkSession *session, InfLinkExchange *exchange)
   g_autoptr (GBytes) bytes = take_bytes (session, exchange);
   if (!exchange->is_own)
     {
-      post_notice (session, tell_call, exchange, bytes, NULL);
+      post_event (session, notify_call, exchange, bytes, NULL);
       return;
     }
   g_autoptr (InfLinkExchange) held = inf_link_exchange_ref (exchange);
-  /* Nobody waits for this CLOSE: it goes with the next call, or the next ping. */
+  /* The peer does not wait for this CLOSE, so it is sent with the next call or ping. */
   inf_link_mux_close (session->mux, held->end.stream);
   session->deferred_bytes += INF_LINK_FRAME_HEADER_BYTES;
-  let_go (session, held);
-  post_notice (session, tell_finished, held, bytes, NULL);
+  release_exchange (session, held);
+  post_event (session, notify_finished, held, bytes, NULL);
 }
 
 void
 inf_link_exchange_closed (InfLinkSession *session, InfLinkExchange *exchange, const GError *error)
 {
-  g_autoptr (GError) unanswered
-      = g_error_new_literal (INF_ERROR, INF_ERROR_FAILED, "the peer gave no answer");
+  g_autoptr (GError) no_reply = g_error_new_literal (INF_ERROR, INF_ERROR_FAILED,
+                                                     "the peer closed the call without a reply");
 
   if (exchange)
-    fail_exchange (session, exchange, error ? error : unanswered);
+    fail_exchange (session, exchange, error ? error : no_reply);
 }
 
 /**
  * inf_link_exchange_fill:
- * @session: the thread's session
- * @exchange: an exchange with a stream
- * @buffer: (out): where the next frame goes
- * @room: how long it may be
+ * @exchange: an exchange that has a stream
+ * @buffer: (out): receives the next data frame
+ * @capacity: the size of @buffer
  *
- * Returns: how long it is; 0 when there is nothing to send now
+ * Returns: the length of the frame, or 0 if there is nothing to send now
  */
 gsize
 inf_link_exchange_fill (InfLinkSession *session, InfLinkExchange *exchange, guint8 *buffer,
-                        gsize room)
+                        gsize capacity)
 {
   InfLinkStream *stream = exchange->end.stream;
   gsize size;
@@ -408,7 +408,7 @@ inf_link_exchange_fill (InfLinkSession *session, InfLinkExchange *exchange, guin
   if (!exchange->out || stream->is_ended)
     return 0;
   const guint8 *data = g_bytes_get_data (exchange->out, &size);
-  gsize n = MIN (size - exchange->n_out_sent, room - INF_LINK_FRAME_HEADER_BYTES);
+  gsize n = MIN (size - exchange->n_out_sent, capacity - INF_LINK_FRAME_HEADER_BYTES);
   n = MIN (n, stream->send_credit_bytes);
   if (n > 0)
     {
@@ -422,7 +422,7 @@ inf_link_exchange_fill (InfLinkSession *session, InfLinkExchange *exchange, guin
       if (!exchange->is_own)
         {
           inf_link_mux_close (session->mux, stream);
-          let_go (session, exchange);
+          release_exchange (session, exchange);
         }
     }
   return n > 0 ? n + INF_LINK_FRAME_HEADER_BYTES : 0;
@@ -430,8 +430,9 @@ inf_link_exchange_fill (InfLinkSession *session, InfLinkExchange *exchange, guin
 
 /**
  * inf_link_exchange_fail_all:
- * @session: the thread's session, at its end
- * @error: (nullable): why
+ * @error: (nullable): the reason why the session ended
+ *
+ * Fails all calls of an ending session. Runs in the session thread.
  */
 void
 inf_link_exchange_fail_all (InfLinkSession *session, const GError *error)

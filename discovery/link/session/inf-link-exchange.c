@@ -2,10 +2,8 @@
 
 /**
  * inf_link_exchange_new:
- * @method: what is to be called
- * @request: its bytes, at most %INF_LINK_CALL_MAX_BYTES
+ * @request: at most %INF_LINK_CALL_MAX_BYTES
  * @finished: called exactly once after inf_link_session_send()
- * @user_data: for @finished
  *
  * Returns: (transfer full): the calling end
  */
@@ -24,7 +22,6 @@ inf_link_exchange_new (const char *method, GBytes *request, InfLinkExchangeFunc 
 
 /**
  * inf_link_exchange_new_incoming:
- * @method: what is called
  *
  * Returns: (transfer full): the called end
  */

@@ -8,11 +8,11 @@
 
 /**
  * InfLinkEnd:
- * @kind: whether it is an #InfLinkExchange or an #InfLinkPort
- * @stream: its stream on the link; NULL before and after
- * @is_scheduled: whether it is in the session's list of those that may have something to send
+ * @kind: whether this is an #InfLinkExchange or an #InfLinkPort
+ * @stream: the mux stream; %NULL before it opens and after it closes
+ * @is_scheduled: whether this end is in the session's send queue
  *
- * What is at this end of a stream. Of the session's thread.
+ * The local end of a stream. Only the session thread uses it.
  */
 typedef struct
 {
@@ -25,24 +25,23 @@ typedef struct _InfLinkExchange InfLinkExchange;
 
 /**
  * InfLinkExchangeFunc:
- * @reply: (nullable): the other side's answer, NULL on failure
- * @error: (nullable): why there is none
+ * @reply: (nullable): the peer's reply, or %NULL on failure
+ * @error: (nullable): the error, or %NULL on success
  *
- * Called exactly once, in the main context.
+ * Reports the result of a call. It is called exactly once, in the main context.
  */
 typedef void (*InfLinkExchangeFunc) (InfLinkExchange *exchange, GBytes *reply, const GError *error,
                                      gpointer user_data);
 
 /**
  * InfLinkExchange:
- * @method: what is called
- * @out: what is sent: the request, or the reply
- * @n_out_sent: how much of it is
- * @in: what has arrived: the reply, or the request
- * @is_done: no more of the session's business
+ * @out: the request or reply to send
+ * @n_out_sent: the number of bytes of @out that have been sent
+ * @in: the part of the reply or request that has been received
+ * @is_done: whether the session has released the exchange
  *
- * A request and its reply, at either end. @finished and @user_data are those of the calling end;
- * @handler_data is the called end's main context's.
+ * One end of a call. The calling end uses @finished and @user_data. The called end uses
+ * @handler_data, and only in the main context.
  */
 struct _InfLinkExchange
 {

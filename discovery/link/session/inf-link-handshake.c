@@ -13,17 +13,17 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* From a connection to a session whose two sides know each other:
+/* The handshake turns a TCP connection into a mutually authenticated session:
  *
- *   key exchange          the server proves its identity key (the host key)
- *   authentication        member: the client proves its identity key; its user name is its
- *                         certificate. Enrollment: user "enroll", the invite's secret as password.
- *                         One wrong answer ends the connection, and tells nothing.
- *   channels              each side opens one session channel, and sends on that one only
+ *   key exchange     The server proves its identity key, which is the SSH host key.
+ *   authentication   A member proves its identity key and sends its certificate as the user
+ *                    name. A joining node uses user "enroll" and the invite secret as password.
+ *                    One failed attempt closes the connection without giving a reason.
+ *   channels         Each side opens one SSH session channel and sends only on that channel.
  *
- * Two channels and not one, since a side can learn what packets the other takes only of a channel
- * that it opened itself (open_out_channel() says why that matters). libssh's calls block meanwhile;
- * the main context shuts the connection down when it takes too long. */
+ * There are two channels because libssh reveals the peer's maximum packet size only for a
+ * channel that this side opened (see open_out_channel()). The libssh calls block during the
+ * handshake, so the main context enforces the timeout by shutting down the socket. */
 
 #define ADDRESS_TIMEOUT_MS 3000
 #define ENROLL_USER "enroll"
@@ -36,7 +36,7 @@
 #define KEY_TYPES "ssh-ed25519"
 #define SOFTWARE "Infinity"
 
-/* Standard base64 has characters that a user name had better not have. */
+/* Encodes @bytes as base64url, because '+' and '/' are unsuitable for a user name. */
 static char *
 to_text (GBytes *bytes)
 {
@@ -62,9 +62,9 @@ from_text (const char *text)
 }
 
 static gboolean
-fail_ssh (InfLinkSession *session, const char *what, GError **error)
+fail_ssh (InfLinkSession *session, const char *prefix, GError **error)
 {
-  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "%s: %s", what,
+  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "%s: %s", prefix,
                ssh_get_error (session->ssh));
   return FALSE;
 }
@@ -74,7 +74,7 @@ set_session_options (InfLinkSession *session)
 {
   const gboolean no = FALSE;
 
-  /* Nothing of the user's or the machine's own SSH set-up has a say here. */
+  /* Ignore the user's and the system's SSH configuration. */
   ssh_options_set (session->ssh, SSH_OPTIONS_PROCESS_CONFIG, &no);
   ssh_options_set (session->ssh, SSH_OPTIONS_SSH_DIR, "/nonexistent");
   ssh_options_set (session->ssh, SSH_OPTIONS_KNOWNHOSTS, "/dev/null");
@@ -83,8 +83,8 @@ set_session_options (InfLinkSession *session)
     ssh_options_set (session->ssh, SSH_OPTIONS_REKEY_DATA, &session->rekey_bytes);
 }
 
-/* libssh computes the payload of a packet as the other side's limit less ten bytes, and with a
- * limit of exactly ten sends empty packets without end. */
+/* Rejects a very small maximum packet size. libssh subtracts 10 bytes from the peer's limit to
+ * get the payload size, so a limit of exactly 10 makes it send empty packets forever. */
 static gboolean
 open_out_channel (InfLinkSession *session, GError **error)
 {
@@ -92,19 +92,19 @@ open_out_channel (InfLinkSession *session, GError **error)
 
   session->out_channel = ssh_channel_new (session->ssh);
   if (!session->out_channel)
-    return fail_ssh (session, "can't open a channel", error);
+    return fail_ssh (session, "cannot open an SSH channel", error);
   if (!inf_ssh_channel_open (session->out_channel, &max_packet_bytes, error))
     return FALSE;
   if (max_packet_bytes < MIN_PACKET_BYTES)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "the peer takes packets of %u bytes only",
-                   max_packet_bytes);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                   "the peer's maximum SSH packet size is too small (%u bytes)", max_packet_bytes);
       return FALSE;
     }
   return TRUE;
 }
 
-/* Everything that a peer may ask of an SSH server or client, and that a link has no use for. */
+/* Handles the few SSH requests that a link needs, and has libssh reject all others. */
 static int
 on_message (ssh_session ssh, ssh_message message, void *user_data)
 {
@@ -118,8 +118,8 @@ on_message (ssh_session ssh, ssh_message message, void *user_data)
     }
   if (type == SSH_REQUEST_AUTH && ++session->n_auth_requests >= MAX_AUTH_REQUESTS)
     session->is_refused = TRUE;
-  /* libssh lets none of these through before authentication. A server's may come right behind its
-   * word that the client is in, before that call has returned. */
+  /* libssh blocks channel requests before authentication. Do not test is_authenticated here: the
+   * server's request can arrive before the client's authentication call has returned. */
   if (type == SSH_REQUEST_CHANNEL_OPEN && !session->in_channel
       && ssh_message_subtype (message) == SSH_CHANNEL_SESSION)
     {
@@ -138,18 +138,19 @@ open_channels (InfLinkSession *session, GError **error)
          && !inf_link_session_is_closing (session))
     if (ssh_event_dopoll (session->event, INF_LINK_HANDSHAKE_MS) == SSH_ERROR)
       break;
-  return session->in_channel || fail_ssh (session, "the peer opens no channel", error);
+  return session->in_channel || fail_ssh (session, "the peer did not open an SSH channel", error);
 }
 
-/* The server's side */
+/* Server side */
 
 static gboolean
-take_remote_key (InfLinkSession *session, ssh_key key)
+store_remote_key (InfLinkSession *session, ssh_key key)
 {
   return inf_ssh_key_get_public (key, &session->remote_key);
 }
 
-/* A key that is only asked about tells nothing of who is a member: any will do then. */
+/* Accepts any key in an unsigned query, so that the reply does not reveal which keys are
+ * members. */
 static int
 on_public_key (ssh_session ssh, const char *user, struct ssh_key_struct *key, char signature_state,
                void *user_data)
@@ -161,10 +162,10 @@ on_public_key (ssh_session ssh, const char *user, struct ssh_key_struct *key, ch
   if (signature_state == SSH_PUBLICKEY_STATE_NONE && ++session->n_auth_requests < MAX_AUTH_REQUESTS)
     return SSH_AUTH_SUCCESS;
   session->is_refused = TRUE;
-  if (signature_state != SSH_PUBLICKEY_STATE_VALID || !take_remote_key (session, key))
+  if (signature_state != SSH_PUBLICKEY_STATE_VALID || !store_remote_key (session, key))
     return SSH_AUTH_DENIED;
   g_autoptr (GBytes) certificate = from_text (user);
-  if (!inf_link_session_ask_authorize (session, &session->remote_key, certificate))
+  if (!inf_link_session_authorize_member (session, &session->remote_key, certificate))
     return SSH_AUTH_DENIED;
   session->is_refused = FALSE;
   session->is_authenticated = TRUE;
@@ -183,7 +184,7 @@ on_password (ssh_session ssh, const char *user, const char *password, void *user
   if (strcmp (user, ENROLL_USER) != 0 || strlen (password) > MAX_USER_BYTES)
     return SSH_AUTH_DENIED;
   g_autoptr (GBytes) secret = from_text (password);
-  if (!inf_link_session_ask_enroll (session, secret))
+  if (!inf_link_session_authorize_enrollment (session, secret))
     return SSH_AUTH_DENIED;
   session->is_refused = FALSE;
   session->is_authenticated = TRUE;
@@ -207,7 +208,7 @@ accept_connection (InfLinkSession *session, GError **error)
   ssh_bind_options_set (bind, SSH_BIND_OPTIONS_CIPHERS_S_C, CIPHERS);
   ssh_bind_options_set (bind, SSH_BIND_OPTIONS_HMAC_C_S, MACS);
   ssh_bind_options_set (bind, SSH_BIND_OPTIONS_HMAC_S_C, MACS);
-  ssh_bind_options_set (bind, SSH_BIND_OPTIONS_IMPORT_KEY, key); /* owns it now */
+  ssh_bind_options_set (bind, SSH_BIND_OPTIONS_IMPORT_KEY, key); /* takes ownership */
   int status = ssh_bind_accept_fd (bind, session->ssh, session->socket_fd);
   if (status == SSH_OK)
     session->socket_fd = -1;
@@ -227,7 +228,7 @@ authenticate_client (InfLinkSession *session, GError **error)
   if (session->is_authenticated)
     return TRUE;
   ssh_blocking_flush (session->ssh, 100);
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the peer is no member of this grid");
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "the peer is not a member of this grid");
   return FALSE;
 }
 
@@ -245,12 +246,12 @@ handshake_accepted (InfLinkSession *session, GError **error)
   ssh_set_message_callback (session->ssh, on_message, session);
   ssh_set_auth_methods (session->ssh, SSH_AUTH_METHOD_PUBLICKEY | SSH_AUTH_METHOD_PASSWORD);
   if (ssh_handle_key_exchange (session->ssh) != SSH_OK)
-    return fail_ssh (session, "no handshake", error);
+    return fail_ssh (session, "SSH handshake failed", error);
   ssh_event_add_session (session->event, session->ssh);
   return authenticate_client (session, error) && open_channels (session, error);
 }
 
-/* The client's side */
+/* Client side */
 
 static gboolean
 verify_host (InfLinkSession *session, GError **error)
@@ -260,16 +261,16 @@ verify_host (InfLinkSession *session, GError **error)
   InfPeerId actual = { 0 };
 
   if (ssh_get_server_publickey (session->ssh, &key) != SSH_OK)
-    return fail_ssh (session, "no host key", error);
-  gboolean is_taken = take_remote_key (session, key);
+    return fail_ssh (session, "cannot get the SSH host key", error);
+  gboolean has_key = store_remote_key (session, key);
   ssh_key_free (key);
-  if (is_taken)
+  if (has_key)
     inf_peer_id_of_key (&session->remote_key, &actual);
-  if (is_taken && inf_peer_id_equal (&actual, expected))
+  if (has_key && inf_peer_id_equal (&actual, expected))
     return TRUE;
   g_autofree char *name = inf_peer_id_to_short (expected);
-  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "someone other than %s answers there",
-               name);
+  g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
+               "the address belongs to a node other than %s", name);
   return FALSE;
 }
 
@@ -293,16 +294,16 @@ authenticate_to_server (InfLinkSession *session, GError **error)
       return TRUE;
     }
   if (status != SSH_AUTH_DENIED)
-    return fail_ssh (session, "no handshake", error);
+    return fail_ssh (session, "SSH handshake failed", error);
   g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
                        session->mode == INF_LINK_SESSION_ENROLLMENT
-                           ? "the invite is unknown there, spent or expired; ask for a new one"
-                           : "the peer does not take this node for a member of its grid");
+                           ? "the invite is unknown, already used or expired; ask for a new one"
+                           : "this node is not recognized as a member of its grid");
   return FALSE;
 }
 
 static gboolean
-shake_hands (InfLinkSession *session, GError **error)
+run_client_handshake (InfLinkSession *session, GError **error)
 {
   ssh_options_set (session->ssh, SSH_OPTIONS_HOST, "peer");
   ssh_options_set (session->ssh, SSH_OPTIONS_USER, "peer");
@@ -316,9 +317,9 @@ shake_hands (InfLinkSession *session, GError **error)
   ssh_options_set (session->ssh, SSH_OPTIONS_HMAC_S_C, MACS);
   ssh_options_set (session->ssh, SSH_OPTIONS_COMPRESSION, "none");
   ssh_set_message_callback (session->ssh, on_message, session);
-  session->socket_fd = -1; /* libssh's from here */
+  session->socket_fd = -1; /* now owned by libssh */
   if (ssh_connect (session->ssh) != SSH_OK)
-    return fail_ssh (session, "no handshake", error);
+    return fail_ssh (session, "SSH handshake failed", error);
   if (!verify_host (session, error) || !authenticate_to_server (session, error))
     return FALSE;
   ssh_event_add_session (session->event, session->ssh);
@@ -338,7 +339,7 @@ prepare (InfLinkSession *session)
 }
 
 static void
-forget_attempt (InfLinkSession *session)
+reset_ssh (InfLinkSession *session)
 {
   ssh_event_free (session->event);
   ssh_free (session->ssh);
@@ -347,7 +348,7 @@ forget_attempt (InfLinkSession *session)
   session->out_channel = session->in_channel = NULL;
 }
 
-/* An address may have passed to someone else: the next one is tried then. */
+/* Tries each address in turn, because an address may now belong to a different node. */
 static gboolean
 handshake_dialed (InfLinkSession *session, GError **error)
 {
@@ -364,35 +365,35 @@ handshake_dialed (InfLinkSession *session, GError **error)
       session->socket_fd = fd;
       if (session->ssh)
         {
-          forget_attempt (session);
+          reset_ssh (session);
           prepare (session);
         }
-      if (inf_link_session_set_connection (session, fd) && shake_hands (session, &last_error))
+      if (inf_link_session_set_connection (session, fd)
+          && run_client_handshake (session, &last_error))
         return TRUE;
       if (last_error && last_error->code == INF_ERROR_DENIED)
         break;
     }
   g_autofree char *name = inf_peer_id_to_short (inf_endpoint_get_peer_id (session->endpoint));
   if (last_error && last_error->code == INF_ERROR_DENIED)
-    g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "%s refuses this node: %s", name,
+    g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "node %s rejected the connection: %s", name,
                  last_error->message);
   else
     g_set_error (error, INF_ERROR, last_error ? last_error->code : INF_ERROR_UNREACHABLE,
-                 "%s can't be reached: %s", name, last_error ? last_error->message : "cancelled");
+                 "cannot reach node %s: %s", name, last_error ? last_error->message : "cancelled");
   return FALSE;
 }
 
 /**
  * inf_link_handshake:
- * @session: the thread's session
- * @error: #INF_ERROR_UNREACHABLE, #INF_ERROR_DENIED
+ * @error: #INF_ERROR_UNREACHABLE or #INF_ERROR_DENIED
  *
- * Makes or takes the connection, and has both sides prove who they are.
+ * Dials or accepts the connection and authenticates both sides. Runs in the session thread.
  */
 gboolean
 inf_link_handshake (InfLinkSession *session, GError **error)
 {
   prepare (session);
   return session->is_dialed ? handshake_dialed (session, error)
-                             : handshake_accepted (session, error);
+                            : handshake_accepted (session, error);
 }

@@ -9,29 +9,28 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-/* The thread of a session that is up. One epoll set holds the connection, the eventfd that
- * announces commands, and every descriptor of every channel; so a byte goes from a descriptor into
- * an SSH packet, and from a packet to a descriptor, with no other thread and no queue between.
+/* The event loop of an established session. One epoll set contains the socket, the command
+ * eventfd and the descriptors of all channels. Data therefore moves between descriptors and SSH
+ * packets without passing through another thread or queue.
  *
- * What is sent is gathered in one chunk at a time, the size of two SSH packets: control frames
- * first, then data of the senders that are ready, in turn. While libssh still holds some of the
- * last chunk nothing more is read anywhere, so that memory stays bounded and every sender gets its
- * turn.
+ * Output is assembled one chunk (two SSH packets) at a time: control frames first, then data
+ * from the ready streams in round-robin order. No descriptor is read while libssh still buffers
+ * part of the last chunk. This bounds memory use and keeps the scheduling fair.
  *
- * The connection's own SSH window is never let shut: all that arrives is taken at once, and each
- * stream's credit bounds what it may have waiting. */
+ * The SSH window never closes, because all incoming data is consumed immediately. Each stream's
+ * credit limits how much of it can be buffered. */
 
 #define MAX_EVENTS 64
-#define READ_SIZE_BYTES 4096 /* what libssh reads at once */
+#define READ_SIZE_BYTES 4096 /* the size of one read in libssh */
 #define MAX_READS 64
 #define MAX_CHUNKS 4
 #define TICK_MS 2500
 #define MAX_SILENT_TICKS 3
 #define MAX_OUTPUT_BYTES (8 * 1024 * 1024)
-#define MAX_UNANSWERED_BYTES (64 * 1024 * 1024)
+#define MAX_BACKLOG_INPUT_BYTES (64 * 1024 * 1024)
 #define WINDOW_BUDGET_BYTES (64 * 1024 * 1024)
 
-/* Events of the set that belong to no descriptor. */
+/* The addresses of these variables identify epoll events that do not belong to a channel. */
 static char connection_tag, wake_tag, tick_tag;
 
 void
@@ -56,7 +55,7 @@ unref_end (InfLinkEnd *end)
     inf_link_port_unref ((InfLinkPort *)end);
 }
 
-/* From the mux */
+/* Mux callbacks */
 
 static void
 on_opened (InfLinkStream *stream, const InfLinkOpen *open, gpointer user_data)
@@ -70,7 +69,8 @@ on_opened (InfLinkStream *stream, const InfLinkOpen *open, gpointer user_data)
     inf_link_port_opened (session, stream, open);
   else
     {
-      error = g_error_new_literal (INF_ERROR, INF_ERROR_DENIED, "members only");
+      error = g_error_new_literal (INF_ERROR, INF_ERROR_DENIED,
+                                   "only members of the grid can open channels");
       inf_link_mux_refuse (session->mux, stream, error);
     }
 }
@@ -134,7 +134,7 @@ static const InfLinkMuxFuncs mux_funcs = {
   .closed = on_closed,
 };
 
-/* The connection */
+/* SSH connection */
 
 static void
 feed_arrived (InfLinkSession *session)
@@ -149,7 +149,7 @@ feed_arrived (InfLinkSession *session)
   g_byte_array_set_size (arrived, 0);
 }
 
-/* The packets of a chunk are put together again: one write to a descriptor costs less than two. */
+/* Reassembles the packets of a chunk, because one write to a descriptor is cheaper than two. */
 static int
 on_channel_data (ssh_session ssh, ssh_channel channel, void *data, guint32 size_bytes,
                  int is_stderr, void *user_data)
@@ -176,19 +176,19 @@ check_connected (InfLinkSession *session)
 {
   if (!session->error && !is_connected (session))
     inf_link_session_fail (session, g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE,
-                                                         "the peer closed the link"));
+                                                         "the peer closed the connection"));
 }
 
 static gboolean
-is_output_held (InfLinkSession *session)
+is_write_pending (InfLinkSession *session)
 {
   return ssh_get_status (session->ssh) & SSH_WRITE_PENDING;
 }
 
-/* One step of libssh's. It reads little at a time, never the connection's end together with what
- * came before that, and what it has to say while it reads (when new keys are agreed, for instance)
- * it writes in a later step, though the kernel won't announce again that it may. Returns whether
- * another step can do something now. */
+/* Runs one libssh poll, and returns whether another one could make progress. Several may be
+ * needed for one edge-triggered event: libssh reads small blocks, reads end of file separately
+ * from the preceding data, and delays output generated while reading (such as rekeying) to a
+ * later poll. */
 static gboolean
 step_connection (InfLinkSession *session)
 {
@@ -199,7 +199,7 @@ step_connection (InfLinkSession *session)
   in_bytes = session->counter.in_bytes - in_bytes;
   out_bytes = session->counter.out_bytes - out_bytes;
   return in_bytes >= READ_SIZE_BYTES || (session->is_hung_up && in_bytes > 0)
-         || (is_output_held (session) && (in_bytes > 0 || out_bytes > 0));
+         || (is_write_pending (session) && (in_bytes > 0 || out_bytes > 0));
 }
 
 static void
@@ -213,21 +213,21 @@ read_connection (InfLinkSession *session)
   check_connected (session);
 }
 
-/* What may be given to libssh now. It takes nothing while it agrees new keys; something must arrive
- * before that is worth another try. */
+/* Returns how many bytes can be passed to libssh now. libssh accepts nothing while rekeying, and
+ * retrying is pointless until more input arrives. */
 static gsize
-get_room (InfLinkSession *session)
+get_send_capacity (InfLinkSession *session)
 {
-  if (session->is_stuck || is_output_held (session))
+  if (session->is_stuck || is_write_pending (session))
     return 0;
   return MIN (ssh_channel_window_size (session->out_channel), INF_LINK_CHUNK_BYTES);
 }
 
 static void
-take_output (InfLinkSession *session, gsize room)
+append_control_frames (InfLinkSession *session, gsize capacity)
 {
   GByteArray *output = inf_link_mux_get_output (session->mux);
-  gsize n = MIN (output->len, room - session->chunk_bytes);
+  gsize n = MIN (output->len, capacity - session->chunk_bytes);
 
   if (n == 0)
     return;
@@ -238,36 +238,36 @@ take_output (InfLinkSession *session, gsize room)
 }
 
 static gsize
-fill_from (InfLinkSession *session, InfLinkEnd *end, gsize room)
+fill_from (InfLinkSession *session, InfLinkEnd *end, gsize capacity)
 {
   guint8 *buffer = session->chunk + session->chunk_bytes;
 
   if (!end->stream)
     return 0;
   if (end->kind == INF_LINK_STREAM_CALL)
-    return inf_link_exchange_fill (session, (InfLinkExchange *)end, buffer, room);
-  return inf_link_port_fill (session, (InfLinkPort *)end, buffer, room);
+    return inf_link_exchange_fill (session, (InfLinkExchange *)end, buffer, capacity);
+  return inf_link_port_fill (session, (InfLinkPort *)end, buffer, capacity);
 }
 
-/* The control frames that a sender causes (an end, a close) follow its data at once: a short call
- * is one packet, and calls that wait together share one. */
+/* Fills the next chunk. A stream's END and CLOSE frames directly follow its data, so a short
+ * call fits in one packet and queued calls can share a packet. */
 static void
-gather_chunk (InfLinkSession *session, gsize room)
+gather_chunk (InfLinkSession *session, gsize capacity)
 {
-  const gsize least = INF_LINK_FRAME_HEADER_BYTES + MIN (room / 4, 1024);
+  const gsize least = INF_LINK_FRAME_HEADER_BYTES + MIN (capacity / 4, 1024);
 
-  take_output (session, room);
+  append_control_frames (session, capacity);
   while (inf_link_mux_get_output (session->mux)->len == 0 && session->senders.length > 0
-         && room - session->chunk_bytes > least)
+         && capacity - session->chunk_bytes > least)
     {
       InfLinkEnd *end = g_queue_pop_head (&session->senders);
       end->is_scheduled = FALSE;
-      gsize n = fill_from (session, end, room - session->chunk_bytes);
+      gsize n = fill_from (session, end, capacity - session->chunk_bytes);
       session->chunk_bytes += n;
       if (n > 0)
         inf_link_session_schedule (session, end);
       unref_end (end);
-      take_output (session, room);
+      append_control_frames (session, capacity);
     }
 }
 
@@ -278,27 +278,27 @@ has_more (InfLinkSession *session)
          || inf_link_mux_get_output (session->mux)->len > session->deferred_bytes;
 }
 
-/* Returns whether something was sent. */
+/* Returns whether any data was sent. */
 static gboolean
 send_chunk (InfLinkSession *session)
 {
-  gsize room = get_room (session);
+  gsize capacity = get_send_capacity (session);
 
-  if (room <= INF_LINK_FRAME_HEADER_BYTES)
+  if (capacity <= INF_LINK_FRAME_HEADER_BYTES)
     return FALSE;
   if (session->chunk_bytes == 0)
-    gather_chunk (session, room);
-  gsize size = MIN (session->chunk_bytes, room);
+    gather_chunk (session, capacity);
+  gsize size = MIN (session->chunk_bytes, capacity);
   if (size == 0)
     return FALSE;
   int n = ssh_channel_write (session->out_channel, session->chunk, size);
-  feed_arrived (session); /* libssh reads while it writes */
+  feed_arrived (session); /* libssh also reads during a write */
   if (n < 0)
     {
       check_connected (session);
-      inf_link_session_fail (session,
-                             g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE, "the link broke: %s",
-                                          ssh_get_error (session->ssh)));
+      inf_link_session_fail (session, g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
+                                                   "the connection was lost: %s",
+                                                   ssh_get_error (session->ssh)));
       return FALSE;
     }
   session->chunk_bytes -= n;
@@ -315,50 +315,53 @@ send_chunks (InfLinkSession *session)
       return;
 }
 
-/* Whether another round can do something without waiting. */
+/* Returns whether more data can be sent without waiting. */
 static gboolean
-can_go_on (InfLinkSession *session)
+can_make_progress (InfLinkSession *session)
 {
-  return has_more (session) && get_room (session) > INF_LINK_FRAME_HEADER_BYTES;
+  return has_more (session) && get_send_capacity (session) > INF_LINK_FRAME_HEADER_BYTES;
 }
 
-/* A peer that asks without end and never takes an answer fills this side's memory. */
+/* Disconnects a peer that sends requests but never reads the replies, which would exhaust this
+ * node's memory. */
 static void
 check_bounds (InfLinkSession *session)
 {
-  if (!is_output_held (session))
+  if (!is_write_pending (session))
     session->in_bytes_when_drained = session->counter.in_bytes;
   if (inf_link_mux_get_output (session->mux)->len > MAX_OUTPUT_BYTES
-      || session->counter.in_bytes - session->in_bytes_when_drained > MAX_UNANSWERED_BYTES)
-    inf_link_session_fail (session, g_error_new_literal (INF_ERROR, INF_ERROR_INVALID,
-                                                         "the peer sends and never reads"));
+      || session->counter.in_bytes - session->in_bytes_when_drained > MAX_BACKLOG_INPUT_BYTES)
+    inf_link_session_fail (
+        session, g_error_new_literal (INF_ERROR, INF_ERROR_INVALID,
+                                      "the peer keeps sending but does not read the replies"));
 }
 
-/* From any thread; see inf_links_hold(). */
+/* Sets the extended keepalive timeout; see inf_links_hold(). This function is thread-safe. */
 void
-inf_link_session_set_patience (InfLinkSession *session, int patience_ms)
+inf_link_session_set_hold_timeout (InfLinkSession *session, int hold_timeout_ms)
 {
-  g_atomic_int_set (&session->patience_ms, patience_ms);
+  g_atomic_int_set (&session->hold_timeout_ms, hold_timeout_ms);
 }
 
-/* The first tick without a word since the last asks for one. So does a side that is being sent
- * much: on a slow line the sender's own pings wait behind its data, and it would hear nothing. */
+/* Runs on every tick. Sends a ping if the peer was silent since the last tick, and fails the
+ * link on timeout. It also pings while receiving bulk data: on a slow connection the sender's
+ * own pings queue behind its data, so the sender would get no replies and time out. */
 static void
-check_for_life (InfLinkSession *session)
+check_keepalive (InfLinkSession *session)
 {
   gboolean is_receiving = session->counter.in_bytes - session->in_bytes_at_tick >= READ_SIZE_BYTES;
   guint64 count;
 
-  /* A part of a packet is a sign of life too. */
+  /* A partial packet also counts as activity. */
   if (session->counter.in_bytes != session->in_bytes_at_tick)
     session->n_silent_ticks = 0;
   session->in_bytes_at_tick = session->counter.in_bytes;
   while (read (session->tick_fd, &count, sizeof count) < 0 && errno == EINTR)
     ;
   if (session->n_silent_ticks >= MAX_SILENT_TICKS
-      && (int)session->n_silent_ticks * TICK_MS >= g_atomic_int_get (&session->patience_ms))
+      && (int)session->n_silent_ticks * TICK_MS >= g_atomic_int_get (&session->hold_timeout_ms))
     inf_link_session_fail (session, g_error_new (INF_ERROR, INF_ERROR_UNREACHABLE,
-                                                 "no sign of life for %u s",
+                                                 "no response from the peer for %u s",
                                                  session->n_silent_ticks * TICK_MS / 1000));
   else if (session->n_silent_ticks > 0 || is_receiving)
     inf_link_mux_ping (session->mux);
@@ -374,33 +377,33 @@ handle_event (InfLinkSession *session, const struct epoll_event *event)
       read_connection (session);
     }
   else if (event->data.ptr == &tick_tag)
-    check_for_life (session);
+    check_keepalive (session);
   else if (event->data.ptr == &wake_tag)
     {
       if (!inf_link_session_run_commands (session))
-        inf_link_session_fail (
-            session, g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED, "closed by this node"));
+        inf_link_session_fail (session, g_error_new_literal (INF_ERROR, INF_ERROR_CANCELLED,
+                                                             "this node closed the link"));
     }
   else
     inf_link_port_ready (session, event->data.ptr, event->events);
 }
 
 static void
-fail_errno (InfLinkSession *session, const char *what)
+fail_errno (InfLinkSession *session, const char *message)
 {
   inf_link_session_fail (
-      session, g_error_new (INF_ERROR, INF_ERROR_FAILED, "%s: %s", what, g_strerror (errno)));
+      session, g_error_new (INF_ERROR, INF_ERROR_FAILED, "%s: %s", message, g_strerror (errno)));
 }
 
 static void
 run_round (InfLinkSession *session)
 {
   struct epoll_event events[MAX_EVENTS];
-  gboolean is_busy = session->is_readable || can_go_on (session);
+  gboolean is_busy = session->is_readable || can_make_progress (session);
 
   int n = epoll_wait (session->epoll_fd, events, MAX_EVENTS, is_busy ? 0 : -1);
   if (n < 0 && errno != EINTR)
-    fail_errno (session, "can't wait for the link");
+    fail_errno (session, "cannot poll the connection");
   for (int i = 0; i < n && !session->error; i++)
     handle_event (session, &events[i]);
   if (session->is_readable && !session->error)
@@ -411,8 +414,8 @@ run_round (InfLinkSession *session)
   check_bounds (session);
 }
 
-/* The connection is watched like the descriptors of channels (inf-link-pump.h): the kernel tells
- * once when it becomes ready, so that no call is needed to tell it what is waited for. */
+/* Adds @fd to the epoll set. The socket is edge-triggered, like the descriptors of channels (see
+ * inf-link-pump.h), so its event mask never has to be changed. */
 static void
 add_to_set (InfLinkSession *session, int fd, guint32 events, gpointer tag)
 {
@@ -446,7 +449,7 @@ set_up_loop (InfLinkSession *session)
   session->tick_fd = timerfd_create (CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
   if (session->epoll_fd < 0 || session->tick_fd < 0 || session->wake_fd < 0)
     {
-      fail_errno (session, "can't watch the link");
+      fail_errno (session, "cannot set up polling for the connection");
       return;
     }
   timerfd_settime (session->tick_fd, 0, &ticks, NULL);
@@ -455,9 +458,9 @@ set_up_loop (InfLinkSession *session)
   add_to_set (session, session->tick_fd, EPOLLIN, &tick_tag);
 }
 
-/* Data that came between the channel's opening and its callback waits in libssh's buffer. */
+/* Processes the data that libssh buffered before the channel callback was installed. */
 static void
-take_early_data (InfLinkSession *session)
+read_early_data (InfLinkSession *session)
 {
   guint8 buffer[READ_SIZE_BYTES];
   int n;
@@ -470,7 +473,9 @@ take_early_data (InfLinkSession *session)
 
 /**
  * inf_link_loop_free:
- * @session: the thread's session, with no exchange and no port any more
+ *
+ * Frees the loop's resources. Runs in the session thread after all exchanges and ports have
+ * finished.
  */
 void
 inf_link_loop_free (InfLinkSession *session)
@@ -497,13 +502,15 @@ inf_link_loop_free (InfLinkSession *session)
 
 /**
  * inf_link_loop:
- * @session: the thread's session, after its handshake; its error is set when this returns
+ *
+ * Runs the event loop after the handshake, until the session ends. Sets `session->error` before
+ * returning.
  */
 void
 inf_link_loop (InfLinkSession *session)
 {
   set_up_loop (session);
-  take_early_data (session);
+  read_early_data (session);
   while (!session->error)
     run_round (session);
 }

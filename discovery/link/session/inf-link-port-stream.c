@@ -4,95 +4,95 @@
 
 #include <sys/epoll.h>
 
-/* Channels, in the session's thread. Both ends may send as soon as the stream is open; what arrives
- * before a service has taken it waits within the initial credit.
+/* Handles channels in the session thread. Both ends may send as soon as the stream is open. Data
+ * that arrives before the service accepts is buffered, up to the initial credit.
  *
  *   opening end                              serving end
  *   open(splice) ── OPEN ──────────────────▶ the service accepts(splice) or refuses
  *   opened ◀─────── ACCEPT or REFUSE ─────── │
  *            ◀───── DATA, END both ways ───▶ │
- *            ◀───── ERROR_DATA ───────────── its program's standard error
+ *            ◀───── ERROR_DATA ───────────── the program's standard error
  *            ◀───── EXIT ─────────────────── after set_exit_status()
- *   closed   ◀───── CLOSE ────────────────── when all is sent and all that came is written
+ *   closed   ◀───── CLOSE ────────────────── after all data is sent and written
  *            ────── CLOSE ─────────────────▶ closed
  *
- * The serving end closes: a stream of data when both directions have ended, a program (a splice
- * with an err_fd) when its exit status is set. A CLOSE without an END before it is an abort: the
- * sockets at both ends are reset. */
+ * The serving end initiates the close. It closes a data channel when both directions have ended,
+ * and a program channel (a splice with an err_fd) when the exit status is set. A CLOSE without a
+ * preceding END is an abort, which resets the sockets at both ends. */
 
 #define WINDOW_BYTES (1024 * 1024)
 
-/* Events to the main context */
+/* Events for the main context */
 
 typedef struct
 {
   InfLinkPort *port;
   GError *error;
-} Notice;
+} Event;
 
 static void
-notice_free (Notice *notice)
+event_free (Event *event)
 {
-  inf_link_port_unref (notice->port);
-  g_clear_error (&notice->error);
-  g_free (notice);
+  inf_link_port_unref (event->port);
+  g_clear_error (&event->error);
+  g_free (event);
 }
 
 static void
-tell_opened (InfLinkSession *session, gpointer data)
+notify_opened (InfLinkSession *session, gpointer data)
 {
-  Notice *notice = data;
-  InfLinkPort *port = notice->port;
+  Event *event = data;
+  InfLinkPort *port = event->port;
 
   if (port->funcs.opened)
-    port->funcs.opened (port, notice->error, port->user_data);
-  notice_free (notice);
+    port->funcs.opened (port, event->error, port->user_data);
+  event_free (event);
 }
 
 static void
-tell_closed (InfLinkSession *session, gpointer data)
+notify_closed (InfLinkSession *session, gpointer data)
 {
-  Notice *notice = data;
-  InfLinkPort *port = notice->port;
+  Event *event = data;
+  InfLinkPort *port = event->port;
 
   if (port->funcs.closed)
     port->funcs.closed (port, port->exit_status, port->user_data);
-  notice_free (notice);
+  event_free (event);
 }
 
 static void
-tell_channel (InfLinkSession *session, gpointer data)
+notify_channel (InfLinkSession *session, gpointer data)
 {
-  Notice *notice = data;
+  Event *event = data;
 
   if (session->owner)
-    session->funcs.channel (session, inf_link_port_ref (notice->port));
-  notice_free (notice);
+    session->funcs.channel (session, inf_link_port_ref (event->port));
+  event_free (event);
 }
 
 static void
-post_notice (InfLinkSession *session, InfLinkEventFunc func, InfLinkPort *port, const GError *error)
+post_event (InfLinkSession *session, InfLinkEventFunc func, InfLinkPort *port, const GError *error)
 {
-  Notice *notice = g_new0 (Notice, 1);
+  Event *event = g_new0 (Event, 1);
 
-  notice->port = inf_link_port_ref (port);
-  notice->error = error ? g_error_copy (error) : NULL;
-  inf_link_session_post (session, func, notice);
+  event->port = inf_link_port_ref (port);
+  event->error = error ? g_error_copy (error) : NULL;
+  inf_link_session_post (session, func, event);
 }
 
 void
 inf_link_port_post_opened (InfLinkSession *session, InfLinkPort *port, const GError *error)
 {
-  post_notice (session, tell_opened, port, error);
+  post_event (session, notify_opened, port, error);
 }
 
 void
 inf_link_port_post_closed (InfLinkSession *session, InfLinkPort *port)
 {
-  post_notice (session, tell_closed, port, NULL);
+  post_event (session, notify_closed, port, NULL);
 }
 
-/* Beginning and end */
+/* Setup and shutdown */
 
 void
 inf_link_port_hold (InfLinkSession *session, InfLinkPort *port, InfLinkStream *stream)
@@ -122,7 +122,8 @@ detach (InfLinkPort *port)
   port->end.stream = NULL;
 }
 
-/* Its descriptors are closed; events of this round may still point to it. */
+/* Closes the port's descriptors. The port is freed only after the current loop iteration,
+ * because pending epoll events may still point to it. */
 void
 inf_link_port_finish (InfLinkSession *session, InfLinkPort *port, gboolean is_abort,
                       const GError *error)
@@ -134,7 +135,7 @@ inf_link_port_finish (InfLinkSession *session, InfLinkPort *port, gboolean is_ab
   inf_link_pump_close (&port->pump, is_abort);
   if (port->is_widened)
     session->window_budget_bytes += WINDOW_BYTES - INF_LINK_INITIAL_CREDIT_BYTES;
-  if (port->is_taken)
+  if (port->is_accepted)
     inf_link_port_post_closed (session, port);
   else if (!port->is_serving)
     inf_link_port_post_opened (session, port, error);
@@ -166,7 +167,7 @@ end_program (InfLinkSession *session, InfLinkPort *port)
   close_cleanly (session, port);
 }
 
-/* Closes the serving end once nothing is left to do. */
+/* Finishes a draining port or closes a serving end, if no data remains to be transferred. */
 void
 inf_link_port_check_finished (InfLinkSession *session, InfLinkPort *port)
 {
@@ -178,7 +179,7 @@ inf_link_port_check_finished (InfLinkSession *session, InfLinkPort *port)
         inf_link_port_finish (session, port, FALSE, NULL);
       return;
     }
-  if (!port->is_serving || !port->is_taken || !port->end.stream)
+  if (!port->is_serving || !port->is_accepted || !port->end.stream)
     return;
   if (port->is_program || port->is_exiting)
     end_program (session, port);
@@ -240,14 +241,14 @@ inf_link_port_attach (InfLinkSession *session, InfLinkPort *port, const InfSplic
   inf_link_session_schedule (session, &port->end);
 }
 
-/* From the link */
+/* Incoming frames */
 
 void
 inf_link_port_accepted (InfLinkSession *session, InfLinkPort *port)
 {
-  if (!port || port->is_taken)
+  if (!port || port->is_accepted)
     return;
-  port->is_taken = TRUE;
+  port->is_accepted = TRUE;
   inf_link_port_widen (session, port);
   inf_link_port_post_opened (session, port, NULL);
 }
@@ -259,7 +260,7 @@ inf_link_port_opened (InfLinkSession *session, InfLinkStream *stream, const InfL
 
   port->header = g_bytes_ref (open->header);
   inf_link_port_hold (session, port, stream);
-  post_notice (session, tell_channel, port, NULL);
+  post_event (session, notify_channel, port, NULL);
 }
 
 void
@@ -306,7 +307,7 @@ inf_link_port_closed (InfLinkSession *session, InfLinkPort *port, const GError *
     return;
   g_autoptr (InfLinkPort) held = inf_link_port_ref (port);
   detach (held);
-  if (!held->is_taken)
+  if (!held->is_accepted)
     {
       g_autoptr (GError) vanished
           = g_error_new_literal (INF_ERROR, INF_ERROR_REFUSED, "the peer closed the channel");
@@ -324,13 +325,12 @@ inf_link_port_closed (InfLinkSession *session, InfLinkPort *port, const GError *
   end_input (session, held, TRUE);
 }
 
-/* From the descriptors */
+/* Descriptor events */
 
 /**
  * inf_link_port_ready:
- * @session: the thread's session
- * @descriptor: which one
- * @events: epoll's
+ *
+ * Handles the epoll @events of @descriptor. Runs in the session thread.
  */
 void
 inf_link_port_ready (InfLinkSession *session, InfLinkDescriptor *descriptor, guint32 events)
@@ -368,10 +368,10 @@ can_read (const InfLinkPort *port, gboolean is_error)
 
 static gsize
 fill_from (InfLinkSession *session, InfLinkPort *port, gboolean is_error, guint8 *buffer,
-           gsize room)
+           gsize capacity)
 {
   const InfLinkDescriptor *from = is_error ? &port->pump.err : &port->pump.in;
-  gsize limit = MIN (room - INF_LINK_FRAME_HEADER_BYTES, port->end.stream->send_credit_bytes);
+  gsize limit = MIN (capacity - INF_LINK_FRAME_HEADER_BYTES, port->end.stream->send_credit_bytes);
   gsize n = 0;
 
   switch (
@@ -399,20 +399,19 @@ fill_from (InfLinkSession *session, InfLinkPort *port, gboolean is_error, guint8
 
 /**
  * inf_link_port_fill:
- * @session: the thread's session
- * @port: a port with a stream
- * @buffer: (out): where the next frame goes
- * @room: how long it may be
+ * @port: a port that has a stream
+ * @buffer: (out): receives the next data frame
+ * @capacity: the size of @buffer
  *
- * Returns: how long it is; 0 when there is nothing to send now
+ * Returns: the length of the frame, or 0 if there is nothing to send now
  */
 gsize
-inf_link_port_fill (InfLinkSession *session, InfLinkPort *port, guint8 *buffer, gsize room)
+inf_link_port_fill (InfLinkSession *session, InfLinkPort *port, guint8 *buffer, gsize capacity)
 {
   for (int is_error = 1; is_error >= 0; is_error--)
     while (port->end.stream && can_read (port, is_error))
       {
-        gsize n = fill_from (session, port, is_error, buffer, room);
+        gsize n = fill_from (session, port, is_error, buffer, capacity);
         if (n > 0)
           return n;
       }
@@ -422,8 +421,8 @@ inf_link_port_fill (InfLinkSession *session, InfLinkPort *port, guint8 *buffer, 
 
 /**
  * inf_link_port_fail_all:
- * @session: the thread's session, at its end
- * @error: why
+ *
+ * Aborts all channels of an ending session. Runs in the session thread.
  */
 void
 inf_link_port_fail_all (InfLinkSession *session, const GError *error)

@@ -2,10 +2,8 @@
 
 /**
  * inf_link_port_new:
- * @service: what serves the channel
- * @is_serving: whether this is the serving end
  *
- * Returns: (transfer full): one end of a channel, without descriptors yet
+ * Returns: (transfer full): a new channel end without descriptors
  */
 InfLinkPort *
 inf_link_port_new (const char *service, gboolean is_serving)
@@ -23,9 +21,8 @@ inf_link_port_new (const char *service, gboolean is_serving)
 
 /**
  * inf_link_port_set_funcs:
- * @port: a port that the session's thread doesn't know yet, or that waits to be accepted
+ * @port: a port that has not been passed to the session thread, or is waiting to be accepted
  * @funcs: (transfer none): copied
- * @user_data: for the functions
  */
 void
 inf_link_port_set_funcs (InfLinkPort *port, const InfLinkPortFuncs *funcs, gpointer user_data)

@@ -9,11 +9,10 @@ typedef struct _InfLinkPort InfLinkPort;
 
 /**
  * InfLinkPortFuncs:
- * @opened: of a port of this side: the other side has taken it, or not where there is an error;
- * once
- * @closed: nothing moves any more; once, of a port that was taken
+ * @opened: called once for a port that this side opened, when the peer accepts it or opening fails
+ * @closed: called once when an accepted port closes
  *
- * Called in the main context.
+ * Both callbacks run in the main context.
  */
 typedef struct
 {
@@ -23,18 +22,17 @@ typedef struct
 
 /**
  * InfLinkPort:
- * @service: what serves the channel
- * @header: (nullable): of an incoming port, what its opener told
- * @is_taken: accepted by whoever serves it
- * @is_input_ended: nothing more is read here; of data and of standard error
- * @is_output_ended: nothing more arrives, and what did is written
- * @is_exiting: the program has ended with @exit_status, what it left is still sent
- * @is_draining: the other side is done; what it sent is still being written
- * @sent_bytes: read here, so far (atomic)
- * @received_bytes: arrived here, so far (atomic)
+ * @header: (nullable): for an incoming port, the opener's header
+ * @is_accepted: the service has accepted the channel
+ * @is_input_ended: local input has ended; index 0 is data and index 1 is standard error
+ * @is_output_ended: the peer has sent END and all received data has been written
+ * @is_exiting: the program has exited with @exit_status, and its remaining output is being sent
+ * @is_draining: the peer has closed the channel, and the received data is still being written
+ * @sent_bytes: bytes read from the local descriptors (atomic)
+ * @received_bytes: bytes received from the peer (atomic)
  *
- * One end of a channel. Of the session's thread, but for the functions, which are set before the
- * thread first hears of them.
+ * One end of a channel. It belongs to the session thread, except that the main context sets the
+ * callbacks before the thread can need them.
  */
 struct _InfLinkPort
 {
@@ -44,7 +42,7 @@ struct _InfLinkPort
   GBytes *header;
   InfLinkPump pump;
   gboolean is_serving;
-  gboolean is_taken;
+  gboolean is_accepted;
   gboolean is_attached;
   gboolean is_input_ended[2];
   gboolean is_remote_ended[2];

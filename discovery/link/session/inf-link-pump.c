@@ -8,25 +8,25 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Sockets are used with MSG_DONTWAIT, which leaves their flags alone. Pipes and terminals have no
- * such thing, and O_NONBLOCK would reach every process that shares them (a job's launcher shares
- * its standard streams with others); so they are opened a second time. */
+/* Reopens a pipe or terminal in non-blocking mode. Setting O_NONBLOCK on the original would
+ * affect every process that shares it, such as those that share a job launcher's standard
+ * streams. Sockets do not need this because they support MSG_DONTWAIT. */
 static int
 reopen_nonblocking (int fd, int mode)
 {
   g_autofree char *path = g_strdup_printf ("/proc/self/fd/%d", fd);
-  int again = open (path, mode | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
+  int reopened = open (path, mode | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
 
-  if (again < 0)
+  if (reopened < 0)
     {
       g_unix_set_fd_nonblocking (fd, TRUE, NULL);
       return fd;
     }
   close (fd);
-  return again;
+  return reopened;
 }
 
-/* The second opening needs no descriptor of a regular file: it would lose its position. */
+/* Regular files are not reopened, because that would lose the file position. */
 static void
 set_fd (InfLinkDescriptor *descriptor, int fd, int mode)
 {
@@ -42,7 +42,8 @@ set_fd (InfLinkDescriptor *descriptor, int fd, int mode)
     descriptor->fd = reopen_nonblocking (fd, mode);
 }
 
-/* A regular file can't be watched: it is always ready. */
+/* Adds the descriptor to the epoll set. This fails harmlessly for a regular file, which is
+ * always ready. */
 static void
 watch (InfLinkDescriptor *descriptor, guint32 events)
 {
@@ -60,11 +61,6 @@ is_shared (const InfLinkPump *pump)
   return pump->in.fd >= 0 && pump->in.fd == pump->out.fd;
 }
 
-/**
- * inf_link_pump_init:
- * @pump: a pump to set up, without descriptors yet
- * @is_serving: whether it is the end that a service accepted
- */
 void
 inf_link_pump_init (InfLinkPump *pump, gboolean is_serving)
 {
@@ -77,9 +73,9 @@ inf_link_pump_init (InfLinkPump *pump, gboolean is_serving)
 /**
  * inf_link_pump_attach:
  * @pump: a pump without descriptors
- * @splice: (transfer full): its descriptors
- * @epoll_fd: tells with a pointer to the #InfLinkDescriptor when one is ready; of a socket that is
- *   both @in and @out with a pointer to @in
+ * @splice: (transfer full): the descriptors
+ * @epoll_fd: the epoll set; each event's data points to the #InfLinkDescriptor, which is `in` for a
+ *   socket used in both directions
  */
 void
 inf_link_pump_attach (InfLinkPump *pump, const InfSplice *splice, int epoll_fd)
@@ -104,7 +100,7 @@ close_descriptor (InfLinkDescriptor *descriptor)
 {
   if (descriptor->fd < 0)
     return;
-  /* Whoever else holds the file would keep it in the set. */
+  /* close() alone leaves the file in the epoll set if another descriptor refers to it. */
   if (descriptor->is_watched)
     epoll_ctl (descriptor->pump->epoll_fd, EPOLL_CTL_DEL, descriptor->fd, NULL);
   close (descriptor->fd);
@@ -123,8 +119,10 @@ reset_on_close (int socket_fd)
 
 /**
  * inf_link_pump_close:
- * @pump: a pump; everything of it is closed and dropped, it may be attached no more
- * @is_abort: whether a socket is to be reset, so that its user doesn't take the end for a clean one
+ * @is_abort: whether to reset a socket, so that its reader can distinguish an abort from end of
+ *   file
+ *
+ * Closes all descriptors and discards pending data. The pump cannot be attached again.
  */
 void
 inf_link_pump_close (InfLinkPump *pump, gboolean is_abort)
@@ -153,7 +151,10 @@ inf_splice_close (const InfSplice *splice)
 
 /**
  * inf_splice_reset:
- * @splice: (transfer full): descriptors of a channel that was aborted before it had them
+ * @splice: (transfer full): the descriptors
+ *
+ * Closes descriptors that were meant for a channel that has already been aborted, and resets the
+ * socket.
  */
 void
 inf_splice_reset (const InfSplice *splice)
@@ -165,12 +166,13 @@ inf_splice_reset (const InfSplice *splice)
 
 /**
  * inf_link_pump_read:
- * @is_error: whether of standard error, on a serving pump
- * @data: (out): where to
- * @size_bytes: how many at most, not 0
- * @ret_size_bytes: (out): how many, with %INF_LINK_READ_BYTES
+ * @is_error: whether to read standard error (serving pumps only)
+ * @data: (out): the buffer
+ * @size_bytes: the size of the buffer, greater than 0
+ * @ret_size_bytes: (out): the number of bytes read, set for %INF_LINK_READ_BYTES
  *
- * A short read of a stream means that it is empty, which saves the system call that would say so.
+ * Reads from the input. A short read marks the descriptor as not ready, which saves a system call
+ * that would return EAGAIN.
  */
 InfLinkRead
 inf_link_pump_read (InfLinkPump *pump, gboolean is_error, guint8 *data, gsize size_bytes,
@@ -196,7 +198,8 @@ inf_link_pump_read (InfLinkPump *pump, gboolean is_error, guint8 *data, gsize si
     return INF_LINK_READ_END;
   if (errno == EAGAIN)
     return INF_LINK_READ_AGAIN;
-  /* A pseudo-terminal whose other side is closed says EIO; of a file, that is a failure. */
+  /* A pseudo-terminal returns EIO when its other side is closed. For a file, EIO is a real
+   * error. */
   return errno == EIO && from->is_device ? INF_LINK_READ_END : INF_LINK_READ_BROKEN;
 }
 
@@ -214,10 +217,10 @@ write_some (InfLinkDescriptor *to, const guint8 *data, gsize size_bytes)
   return errno == EAGAIN ? 0 : -1;
 }
 
-/* Output that nobody reads is dropped; only where the reader is also the writer is the channel of
- * no use any more. */
+/* Handles a write error by closing the output and discarding its data. Returns FALSE if the
+ * output is a socket that is also the input, because the channel is then unusable. */
 static gboolean
-give_up_output (InfLinkPump *pump, gboolean is_error, gsize size_bytes, gsize *ret_consumed_bytes)
+discard_output (InfLinkPump *pump, gboolean is_error, gsize size_bytes, gsize *ret_consumed_bytes)
 {
   InfLinkDescriptor *to = is_error ? &pump->err : &pump->out;
 
@@ -230,7 +233,7 @@ give_up_output (InfLinkPump *pump, gboolean is_error, gsize size_bytes, gsize *r
 }
 
 static void
-wait_for_room (InfLinkPump *pump, InfLinkDescriptor *to)
+wait_until_writable (InfLinkPump *pump, InfLinkDescriptor *to)
 {
   to->is_ready = FALSE;
   if (!(to == &pump->out && is_shared (pump)))
@@ -239,12 +242,15 @@ wait_for_room (InfLinkPump *pump, InfLinkDescriptor *to)
 
 /**
  * inf_link_pump_write:
- * @pump: a pump, attached or not yet
- * @is_error: whether to standard error, on an opening pump; dropped on a serving one
- * @data: (array length=size_bytes): what arrived
- * @ret_consumed_bytes: (out): how many bytes, of these or earlier, are no longer held
+ * @is_error: whether @data is standard error, which a serving pump discards
+ * @data: (array length=size_bytes): the received bytes
+ * @ret_consumed_bytes: (out): the number of bytes written or discarded, including earlier pending
+ *   ones
  *
- * Returns: FALSE when the socket is broken and the channel with it
+ * Writes as much as possible and queues the rest. A pump that is not attached yet queues
+ * everything.
+ *
+ * Returns: %FALSE if the socket has failed and the channel must be aborted
  */
 gboolean
 inf_link_pump_write (InfLinkPump *pump, gboolean is_error, const guint8 *data, gsize size_bytes,
@@ -263,9 +269,9 @@ inf_link_pump_write (InfLinkPump *pump, gboolean is_error, const guint8 *data, g
     {
       n = write_some (to, data, size_bytes);
       if (n < 0)
-        return give_up_output (pump, is_error, size_bytes, ret_consumed_bytes);
+        return discard_output (pump, is_error, size_bytes, ret_consumed_bytes);
       if ((gsize)n < size_bytes)
-        wait_for_room (pump, to);
+        wait_until_writable (pump, to);
     }
   inf_byte_queue_add (&pump->pending[is_error], data + n, size_bytes - n);
   *ret_consumed_bytes = n;
@@ -274,11 +280,12 @@ inf_link_pump_write (InfLinkPump *pump, gboolean is_error, const guint8 *data, g
 
 /**
  * inf_link_pump_flush:
- * @pump: an attached pump whose output is ready again
- * @is_error: which output
- * @ret_consumed_bytes: (out): how many bytes are no longer held
+ * @is_error: whether to flush standard error instead of data
+ * @ret_consumed_bytes: (out): the number of bytes written or discarded
  *
- * Returns: FALSE when the socket is broken and the channel with it
+ * Writes pending data to the output of an attached pump.
+ *
+ * Returns: %FALSE if the socket has failed and the channel must be aborted
  */
 gboolean
 inf_link_pump_flush (InfLinkPump *pump, gboolean is_error, gsize *ret_consumed_bytes)
@@ -291,25 +298,23 @@ inf_link_pump_flush (InfLinkPump *pump, gboolean is_error, gsize *ret_consumed_b
   if (size == 0)
     return TRUE;
   if (to->fd < 0)
-    return give_up_output (pump, is_error, 0, ret_consumed_bytes);
+    return discard_output (pump, is_error, 0, ret_consumed_bytes);
   if (!to->is_ready)
     return TRUE;
   gssize n = write_some (to, inf_byte_queue_peek (pending), size);
   if (n < 0)
-    return give_up_output (pump, is_error, 0, ret_consumed_bytes);
+    return discard_output (pump, is_error, 0, ret_consumed_bytes);
   inf_byte_queue_drop (pending, n);
   if ((gsize)n < size)
-    wait_for_room (pump, to);
+    wait_until_writable (pump, to);
   *ret_consumed_bytes = n;
   return TRUE;
 }
 
 /**
  * inf_link_pump_end_output:
- * @pump: a pump with nothing pending
- * @is_error: which output
  *
- * Tells the reader of an output that nothing more comes.
+ * Signals end of file to the reader of an output. No data may be pending for that output.
  */
 void
 inf_link_pump_end_output (InfLinkPump *pump, gboolean is_error)
@@ -326,10 +331,9 @@ inf_link_pump_end_output (InfLinkPump *pump, gboolean is_error)
 
 /**
  * inf_link_pump_stop_input:
- * @is_error: which input
  *
- * Nothing more is read of it. Who writes on gets EPIPE, and does not wait for room that never
- * comes.
+ * Stops reading an input. A process that keeps writing to it gets EPIPE instead of blocking
+ * forever.
  */
 void
 inf_link_pump_stop_input (InfLinkPump *pump, gboolean is_error)

@@ -9,12 +9,12 @@ typedef struct _InfLinkPump InfLinkPump;
 
 /**
  * InfLinkDescriptor:
- * @fd: the descriptor, -1 when there is none or no more
- * @is_ready: may give bytes when read, or take some when written; no more once it said EAGAIN
- * @has_hung_up: its other end is gone, so it is to be read up to its end
+ * @fd: the descriptor, or -1 if it is absent or closed
+ * @is_ready: whether a read or write may succeed; cleared on EAGAIN
+ * @has_hung_up: the other end has closed, so read until end of file
  *
- * One descriptor of a pump, watched edge-triggered: the kernel tells once when it becomes ready,
- * and then it is used until it says otherwise.
+ * One descriptor of a pump. It is watched in edge-triggered mode, so after each event it must be
+ * used until it would block.
  */
 typedef struct
 {
@@ -37,12 +37,12 @@ typedef enum
 
 /**
  * InfLinkPump:
- * @in: read, and sent; shares its number with @out where both are one socket
- * @out: written with what arrives
+ * @in: the source of the data to send; has the same fd as @out if both are one socket
+ * @out: the destination of received data
  * @err: read on the serving side, written on the opening side
- * @pending: what arrived and is not yet written, of data and of standard error
+ * @pending: received bytes that are not yet written; index 0 is data and index 1 is standard error
  *
- * The descriptors of one end of a channel. Belongs to one thread at a time.
+ * The descriptors at one end of a channel. Only one thread may use a pump at a time.
  */
 struct _InfLinkPump
 {

@@ -5,22 +5,23 @@
 #include <libssh/callbacks.h>
 #include <libssh/libssh.h>
 
-/* Two SSH packets, one frame, and no more than the kernel passes through TCP in one piece. */
+/* A chunk is one frame in two SSH packets, and is small enough for the kernel to pass through
+ * TCP in one piece. */
 #define INF_LINK_CHUNK_BYTES 65000
 #define INF_LINK_HANDSHAKE_MS 10000
 
 /**
  * InfLinkCommandFunc:
- * @is_alive: FALSE when the session has ended, so that @data can only be disposed of
+ * @is_alive: %FALSE if the session has ended, in which case the command must only clean up @data
  *
- * Runs in the session's thread (after its end, in the one that gives the command).
+ * Runs in the session thread, or in the calling thread if the session has already ended.
  */
 typedef void (*InfLinkCommandFunc) (InfLinkSession *session, gpointer data, gboolean is_alive);
 
 /**
  * InfLinkEventFunc:
  *
- * Runs in the main context; frees @data.
+ * Runs in the main context and frees @data.
  */
 typedef void (*InfLinkEventFunc) (InfLinkSession *session, gpointer data);
 
@@ -28,29 +29,29 @@ struct _InfLinkSession
 {
   gatomicrefcount ref_count;
 
-  /* fixed before the thread starts */
+  /* Set before the thread starts */
   InfKeypair *keypair;
-  InfEndpoint *endpoint; /* of a dialed session */
+  InfEndpoint *endpoint; /* dialed sessions only */
   gboolean is_dialed;
-  GBytes *credential;      /* certificate or secret of a dialed session */
-  InfLinkSessionMode mode; /* of an accepted session: once it is up */
+  GBytes *credential;      /* certificate or secret; dialed sessions only */
+  InfLinkSessionMode mode; /* valid once an accepted session is up */
   guint64 rekey_bytes;
-  struct in6_addr remote_host; /* of an accepted session */
+  struct in6_addr remote_host; /* accepted sessions only */
   GMainContext *context;
   InfLinkSessionFuncs funcs;
 
-  /* shared */
+  /* Shared between threads */
   GMutex lock;
   GCond cond;
   GQueue commands;
   gboolean is_ended;
   gboolean is_closing;
   char *close_reason;
-  int patience_ms; /* atomic: silence that is borne, where that is more than usual */
+  int hold_timeout_ms; /* atomic; see inf_links_hold() */
   int wake_fd;
-  int guard_fd; /* a second descriptor of the connection, to shut it down from outside */
+  int guard_fd; /* a duplicate of the socket, for shutdown() from the main context */
 
-  /* of the main context */
+  /* Used only in the main context */
   gpointer owner;
   GThread *thread;
   GSource *handshake_timer;
@@ -58,7 +59,7 @@ struct _InfLinkSession
   InfPeerId peer_id;
   InfPublicKey public_key;
 
-  /* of the thread */
+  /* Used only in the session thread */
   int socket_fd;
   ssh_session ssh;
   ssh_event event;
@@ -74,17 +75,17 @@ struct _InfLinkSession
   InfLinkMux *mux;
   int epoll_fd;
   gboolean is_readable;
-  gboolean is_hung_up; /* the peer's end of the connection can be read */
+  gboolean is_hung_up; /* the peer has closed its end */
   gboolean is_stuck;
-  GByteArray *arrived; /* decrypted, and not yet given to the mux */
+  GByteArray *arrived; /* decrypted bytes not yet fed to the mux */
   guint8 *chunk;
   gsize chunk_bytes;
-  gsize deferred_bytes; /* of the mux's output: not worth a packet of their own */
+  gsize deferred_bytes; /* mux output that can wait for the next packet */
   GQueue senders;
   GQueue waiting_exchanges;
-  GQueue ports;        /* every port with descriptors, or waiting for them */
-  GQueue exchanges;    /* every exchange that is not done */
-  GPtrArray *released; /* what the current round of events may still point to */
+  GQueue ports;        /* all unfinished ports */
+  GQueue exchanges;    /* all unfinished exchanges */
+  GPtrArray *released; /* finished ports, freed after this loop iteration */
   gsize held_bytes;
   gsize window_budget_bytes;
   int tick_fd;
@@ -99,9 +100,9 @@ void inf_link_session_post (InfLinkSession *session, InfLinkEventFunc func, gpoi
 gboolean inf_link_session_run_commands (InfLinkSession *session);
 gboolean inf_link_session_is_closing (InfLinkSession *session);
 gboolean inf_link_session_set_connection (InfLinkSession *session, int fd);
-gboolean inf_link_session_ask_authorize (InfLinkSession *session, const InfPublicKey *key,
-                                         GBytes *certificate);
-gboolean inf_link_session_ask_enroll (InfLinkSession *session, GBytes *secret);
+gboolean inf_link_session_authorize_member (InfLinkSession *session, const InfPublicKey *key,
+                                            GBytes *certificate);
+gboolean inf_link_session_authorize_enrollment (InfLinkSession *session, GBytes *secret);
 void inf_link_session_fail (InfLinkSession *session, GError *error);
 void inf_link_session_schedule (InfLinkSession *session, InfLinkEnd *end);
 
@@ -125,11 +126,11 @@ void inf_link_exchange_ended (InfLinkSession *session, InfLinkExchange *exchange
 void inf_link_exchange_closed (InfLinkSession *session, InfLinkExchange *exchange,
                                const GError *error);
 gsize inf_link_exchange_fill (InfLinkSession *session, InfLinkExchange *exchange, guint8 *buffer,
-                              gsize room);
+                              gsize capacity);
 void inf_link_exchange_start_waiting (InfLinkSession *session);
 void inf_link_exchange_fail_all (InfLinkSession *session, const GError *error);
 
-/* inf-link-port-stream.c, for inf-link-port-orders.c */
+/* inf-link-port-stream.c, used by inf-link-port-commands.c */
 void inf_link_port_hold (InfLinkSession *session, InfLinkPort *port, InfLinkStream *stream);
 void inf_link_port_attach (InfLinkSession *session, InfLinkPort *port, const InfSplice *splice);
 void inf_link_port_widen (InfLinkSession *session, InfLinkPort *port);
@@ -150,5 +151,6 @@ void inf_link_port_ended (InfLinkSession *session, InfLinkPort *port, gboolean i
 void inf_link_port_exited (InfLinkSession *session, InfLinkPort *port, int exit_status);
 void inf_link_port_closed (InfLinkSession *session, InfLinkPort *port, const GError *error);
 void inf_link_port_ready (InfLinkSession *session, InfLinkDescriptor *descriptor, guint32 events);
-gsize inf_link_port_fill (InfLinkSession *session, InfLinkPort *port, guint8 *buffer, gsize room);
+gsize inf_link_port_fill (InfLinkSession *session, InfLinkPort *port, guint8 *buffer,
+                          gsize capacity);
 void inf_link_port_fail_all (InfLinkSession *session, const GError *error);

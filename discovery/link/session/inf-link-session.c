@@ -10,9 +10,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* A session is one SSH connection and the thread that alone may touch it. The main context gives it
- * commands (a queue, and an eventfd that wakes the thread); it gives the main context events (idle
- * sources, in order).
+/* A session is one SSH connection and the only thread that may use it. The main context sends
+ * commands to the thread through a queue and an eventfd. The thread sends events back, in order,
+ * as idle sources.
  *
  *   new ── start ── dial, handshake ── up ── loop ── down
  *                        └── failed or refused ────────┘ */
@@ -52,18 +52,17 @@ session_new (InfKeypair *keypair, const InfLinkSessionFuncs *funcs, gpointer own
 
 /**
  * inf_link_session_new_dialed:
- * @keypair: this node
- * @endpoint: who is to be reached; anyone else who answers is left again
- * @mode: as what
- * @credential: (nullable): this node's certificate, or the invite's secret
+ * @keypair: this node's key pair
+ * @endpoint: the peer to dial; a server with any other key is rejected
+ * @credential: (nullable): this node's certificate or the invite's secret, depending on @mode
  * @funcs: (transfer none): copied
- * @owner: for the functions, until inf_link_session_finish()
+ * @owner: data for the callbacks; must stay valid until inf_link_session_finish()
  *
- * Returns: (transfer full): a session that has not started
+ * Returns: (transfer full): a session that has not been started
  */
 InfLinkSession *
 inf_link_session_new_dialed (InfKeypair *keypair, InfEndpoint *endpoint, InfLinkSessionMode mode,
-                              GBytes *credential, const InfLinkSessionFuncs *funcs, gpointer owner)
+                             GBytes *credential, const InfLinkSessionFuncs *funcs, gpointer owner)
 {
   InfLinkSession *session = session_new (keypair, funcs, owner);
 
@@ -77,12 +76,12 @@ inf_link_session_new_dialed (InfKeypair *keypair, InfEndpoint *endpoint, InfLink
 
 /**
  * inf_link_session_new_accepted:
- * @keypair: this node
- * @fd: (transfer full): a connection from anyone
+ * @keypair: this node's key pair
+ * @fd: (transfer full): an unauthenticated incoming connection
  * @funcs: (transfer none): copied
- * @owner: for the functions, until inf_link_session_finish()
+ * @owner: data for the callbacks; must stay valid until inf_link_session_finish()
  *
- * Returns: (transfer full): a session that has not started
+ * Returns: (transfer full): a session that has not been started
  */
 InfLinkSession *
 inf_link_session_new_accepted (InfKeypair *keypair, int fd, const InfLinkSessionFuncs *funcs,
@@ -148,9 +147,9 @@ inf_link_session_get_mode (InfLinkSession *session)
 
 /**
  * inf_link_session_get_peer_id:
- * @session: a dialed session, or one that is up
+ * @session: a dialed or established session
  *
- * Returns: (transfer none): the other side; all zero for one that enrolls
+ * Returns: (transfer none): the peer's id; all zero for an incoming enrollment session
  */
 const InfPeerId *
 inf_link_session_get_peer_id (InfLinkSession *session)
@@ -168,7 +167,7 @@ inf_link_session_get_public_key (InfLinkSession *session)
  * inf_link_session_get_remote_host:
  * @session: an accepted session
  *
- * Returns: (transfer none): where it comes from, as the accepting side noted
+ * Returns: (transfer none): the source network that was set with inf_link_session_set_remote_host()
  */
 const struct in6_addr *
 inf_link_session_get_remote_host (InfLinkSession *session)
@@ -184,8 +183,8 @@ inf_link_session_set_remote_host (InfLinkSession *session, const struct in6_addr
 
 /**
  * inf_link_session_set_rekey_bytes:
- * @session: a session that has not started
- * @size_bytes: after how many bytes new keys are agreed; 0: as the cipher asks (64 GiB)
+ * @session: a session that has not been started
+ * @size_bytes: the rekeying interval, or 0 for the cipher's default (64 GiB)
  */
 void
 inf_link_session_set_rekey_bytes (InfLinkSession *session, guint64 size_bytes)
@@ -208,8 +207,9 @@ wake (InfLinkSession *session)
 
 /**
  * inf_link_session_run:
- * @func: what to do in its thread
- * @data: for @func
+ *
+ * Queues @func to run in the session thread. If the session has ended, calls @func immediately with
+ * `is_alive` set to %FALSE.
  */
 void
 inf_link_session_run (InfLinkSession *session, InfLinkCommandFunc func, gpointer data)
@@ -252,11 +252,10 @@ take_commands (InfLinkSession *session, GQueue *ret_commands)
 
 /**
  * inf_link_session_run_commands:
- * @session: the thread's session
  *
- * Runs what the main context asked for.
+ * Runs the queued commands in the session thread.
  *
- * Returns: FALSE when it asked for the session's end
+ * Returns: %FALSE if the main context has requested that the session close
  */
 gboolean
 inf_link_session_run_commands (InfLinkSession *session)
@@ -305,9 +304,9 @@ free_event (gpointer data)
 
 /**
  * inf_link_session_post:
- * @session: the thread's session
- * @func: what to do in the main context, after all that was posted before
- * @data: for @func, which frees it
+ * @data: passed to @func, which must free it
+ *
+ * Queues @func to run in the main context, after all events that were posted earlier.
  */
 void
 inf_link_session_post (InfLinkSession *session, InfLinkEventFunc func, gpointer data)
@@ -321,12 +320,13 @@ inf_link_session_post (InfLinkSession *session, InfLinkEventFunc func, gpointer 
   g_source_attach (source, session->context);
 }
 
-/* The thread */
+/* Session thread */
 
 /**
  * inf_link_session_fail:
- * @session: the thread's session, which is to end
- * @error: (transfer full): why; the first one counts
+ * @error: (transfer full): the reason; only the first error is recorded
+ *
+ * Ends the session. Runs in the session thread.
  */
 void
 inf_link_session_fail (InfLinkSession *session, GError *error)
@@ -339,10 +339,11 @@ inf_link_session_fail (InfLinkSession *session, GError *error)
 
 /**
  * inf_link_session_set_connection:
- * @session: the thread's session
- * @fd: its connection, which may be shut down from outside from now on
  *
- * Returns: FALSE when the session is to end anyway
+ * Registers @fd as the session's socket, so that the main context can shut it down. Runs in the
+ * session thread.
+ *
+ * Returns: %FALSE if the session is already closing
  */
 gboolean
 inf_link_session_set_connection (InfLinkSession *session, int fd)
@@ -360,7 +361,7 @@ inf_link_session_set_connection (InfLinkSession *session, int fd)
 }
 
 static void
-tell_up (InfLinkSession *session, gpointer data)
+notify_up (InfLinkSession *session, gpointer data)
 {
   InfPublicKey *key = data;
 
@@ -375,7 +376,7 @@ tell_up (InfLinkSession *session, gpointer data)
 }
 
 static void
-tell_down (InfLinkSession *session, gpointer data)
+notify_down (InfLinkSession *session, gpointer data)
 {
   GError *error = data;
 
@@ -387,7 +388,7 @@ tell_down (InfLinkSession *session, gpointer data)
 }
 
 static GError *
-reason_of_end (InfLinkSession *session)
+take_close_error (InfLinkSession *session)
 {
   g_mutex_lock (&session->lock);
   if (session->is_closing)
@@ -399,7 +400,7 @@ reason_of_end (InfLinkSession *session)
   g_mutex_unlock (&session->lock);
   if (!session->error)
     session->error
-        = g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE, "the peer closed the link");
+        = g_error_new_literal (INF_ERROR, INF_ERROR_UNREACHABLE, "the peer closed the connection");
   return g_steal_pointer (&session->error);
 }
 
@@ -412,10 +413,10 @@ free_ssh (InfLinkSession *session)
       ssh_event_free (session->event);
       session->event = NULL;
     }
-  /* No ssh_disconnect(): it forgets a connection that it has not made, without closing it. */
+  /* Avoid ssh_disconnect(), which leaks a socket that libssh did not open itself. */
   g_clear_pointer (&session->ssh, ssh_free);
-  /* The guard keeps the connection open. As long as somebody has the session, the peer would take
-   * it for alive. */
+  /* guard_fd keeps the connection open until the session is freed. Shut it down now so that the
+   * peer sees the disconnect. */
   g_mutex_lock (&session->lock);
   if (session->guard_fd >= 0)
     shutdown (session->guard_fd, SHUT_RDWR);
@@ -431,14 +432,14 @@ run_thread (gpointer data)
 
   if (inf_link_handshake (session, &handshake_error))
     {
-      inf_link_session_post (session, tell_up,
+      inf_link_session_post (session, notify_up,
                              g_memdup2 (&session->remote_key, sizeof session->remote_key));
       inf_link_loop (session);
     }
   else
     inf_link_session_fail (session, g_steal_pointer (&handshake_error));
 
-  g_autoptr (GError) error = reason_of_end (session);
+  g_autoptr (GError) error = take_close_error (session);
   inf_link_exchange_fail_all (session, error);
   inf_link_port_fail_all (session, error);
   inf_link_loop_free (session);
@@ -447,7 +448,7 @@ run_thread (gpointer data)
   take_commands (session, &commands);
   g_mutex_unlock (&session->lock);
   run_queue (session, &commands, FALSE);
-  inf_link_session_post (session, tell_down, g_error_copy (error));
+  inf_link_session_post (session, notify_down, g_error_copy (error));
   free_ssh (session);
   inf_link_session_unref (session);
   return NULL;
@@ -463,7 +464,7 @@ shut_down (InfLinkSession *session, const char *reason)
       session->close_reason = g_strdup (reason);
     }
   g_cond_broadcast (&session->cond);
-  /* Wakes a thread that waits inside libssh. */
+  /* Interrupt a thread that is blocked inside libssh. */
   if (session->guard_fd >= 0 && !session->is_up)
     shutdown (session->guard_fd, SHUT_RDWR);
   g_mutex_unlock (&session->lock);
@@ -476,11 +477,12 @@ on_handshake_timer (gpointer data)
   InfLinkSession *session = data;
 
   session->handshake_timer = NULL;
-  shut_down (session, "no handshake within the time allowed");
+  shut_down (session, "the SSH handshake timed out");
   return G_SOURCE_REMOVE;
 }
 
-/* A dialed session takes each of its addresses' own time first. */
+/* Returns the handshake timeout. A dialed session gets the full timeout for each of its
+ * addresses. */
 static guint
 handshake_ms (InfLinkSession *session)
 {
@@ -493,7 +495,8 @@ handshake_ms (InfLinkSession *session)
 
 /**
  * inf_link_session_start:
- * @session: a new session; from now until its `down` function it has a thread
+ *
+ * Starts the session thread, which runs until the session goes down.
  */
 void
 inf_link_session_start (InfLinkSession *session)
@@ -508,8 +511,9 @@ inf_link_session_start (InfLinkSession *session)
 
 /**
  * inf_link_session_close:
- * @session: a session that has started
- * @reason: what its `down` function and all that are still waiting are told
+ * @reason: the error message for the `down` callback and all pending operations
+ *
+ * Closes a started session asynchronously.
  */
 void
 inf_link_session_close (InfLinkSession *session, const char *reason)
@@ -519,9 +523,9 @@ inf_link_session_close (InfLinkSession *session, const char *reason)
 
 /**
  * inf_link_session_finish:
- * @session: a session that has started, down or not
  *
- * Ends it, and waits for its thread. None of its functions is called any more.
+ * Closes a started session, if it is not down yet, and waits for its thread. No callback runs
+ * afterward.
  */
 void
 inf_link_session_finish (InfLinkSession *session)

@@ -12,8 +12,8 @@ typedef struct _InfLinkSession InfLinkSession;
 
 /**
  * InfLinkSessionMode:
- * @INF_LINK_SESSION_MEMBER: between members
- * @INF_LINK_SESSION_ENROLLMENT: of someone who has but an invite's secret
+ * @INF_LINK_SESSION_MEMBER: a session between two members
+ * @INF_LINK_SESSION_ENROLLMENT: a session of a joining node, authenticated only by an invite secret
  */
 typedef enum
 {
@@ -23,15 +23,16 @@ typedef enum
 
 /**
  * InfLinkSessionFuncs:
- * @authorize: whether the owner of @key may come in with @certificate; the session waits
- * @enroll: whether someone may come in with @secret; the session waits
- * @up: both sides know each other
- * @down: the session's last word; @error says why
- * @call: (transfer full) of @exchange: the other side calls a method; to be answered
- * @call_abandoned: the other side takes no answer any more
- * @channel: (transfer full) of @port: the other side opens a channel; to be accepted or refused
+ * @authorize: decides whether to admit a peer with @key and @certificate; the session thread blocks
+ *   meanwhile
+ * @enroll: decides whether to admit a peer with @secret; the session thread blocks meanwhile
+ * @up: the handshake has completed
+ * @down: the session has ended with @error; this is the last callback
+ * @call: the peer called a method; takes ownership of @exchange and must reply
+ * @call_abandoned: the peer no longer waits for the reply
+ * @channel: the peer opened a channel; takes ownership of @port and must accept or refuse it
  *
- * All are called in the main context that the session was made in.
+ * All callbacks run in the main context in which the session was created.
  */
 typedef struct
 {
@@ -45,8 +46,8 @@ typedef struct
 } InfLinkSessionFuncs;
 
 InfLinkSession *inf_link_session_new_dialed (InfKeypair *keypair, InfEndpoint *endpoint,
-                                              InfLinkSessionMode mode, GBytes *credential,
-                                              const InfLinkSessionFuncs *funcs, gpointer owner);
+                                             InfLinkSessionMode mode, GBytes *credential,
+                                             const InfLinkSessionFuncs *funcs, gpointer owner);
 InfLinkSession *inf_link_session_new_accepted (InfKeypair *keypair, int fd,
                                                const InfLinkSessionFuncs *funcs, gpointer owner);
 InfLinkSession *inf_link_session_ref (InfLinkSession *session);
@@ -63,15 +64,15 @@ const struct in6_addr *inf_link_session_get_remote_host (InfLinkSession *session
 
 void inf_link_session_set_remote_host (InfLinkSession *session, const struct in6_addr *host);
 void inf_link_session_set_rekey_bytes (InfLinkSession *session, guint64 size_bytes);
-void inf_link_session_set_patience (InfLinkSession *session, int patience_ms);
+void inf_link_session_set_hold_timeout (InfLinkSession *session, int hold_timeout_ms);
 void inf_link_session_start (InfLinkSession *session);
 void inf_link_session_close (InfLinkSession *session, const char *reason);
 void inf_link_session_finish (InfLinkSession *session);
 
 void inf_link_session_send (InfLinkSession *session, InfLinkExchange *exchange);
 void inf_link_session_abandon (InfLinkSession *session, InfLinkExchange *exchange);
-void inf_link_session_answer (InfLinkSession *session, InfLinkExchange *exchange, GBytes *reply,
-                              const GError *error);
+void inf_link_session_reply (InfLinkSession *session, InfLinkExchange *exchange, GBytes *reply,
+                             const GError *error);
 
 void inf_link_session_open_port (InfLinkSession *session, InfLinkPort *port, GBytes *header,
                                  const InfSplice *splice);

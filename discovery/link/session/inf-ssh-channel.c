@@ -5,11 +5,11 @@
 #include <libssh/callbacks.h>
 #include <string.h>
 
-#define LIMIT_WORDS "maxpacket : "
+#define LIMIT_PREFIX "maxpacket : "
 
 typedef struct
 {
-  gboolean is_told;
+  gboolean is_found;
   guint max_packet_bytes;
 } PacketLimit;
 
@@ -17,26 +17,26 @@ static void
 read_limit (int priority, const char *function, const char *message, void *user_data)
 {
   PacketLimit *limit = user_data;
-  const char *found = strstr (message, LIMIT_WORDS);
+  const char *found = strstr (message, LIMIT_PREFIX);
 
   if (!found || strcmp (function, "ssh_packet_channel_open_conf") != 0)
     return;
-  limit->is_told = TRUE;
-  limit->max_packet_bytes = (guint)g_ascii_strtoull (found + strlen (LIMIT_WORDS), NULL, 10);
+  limit->is_found = TRUE;
+  limit->max_packet_bytes = (guint)g_ascii_strtoull (found + strlen (LIMIT_PREFIX), NULL, 10);
 }
 
 /**
  * inf_ssh_channel_open:
  * @channel: a new channel of an authenticated session
- * @ret_max_packet_bytes: (out): the largest packet that the other side takes on it
- * @error: #INF_ERROR_UNREACHABLE when the other side opens no channel, #INF_ERROR_FAILED when
- *   libssh keeps the limit to itself
+ * @ret_max_packet_bytes: (out): the peer's maximum packet size for @channel
+ * @error: #INF_ERROR_UNREACHABLE if the peer refuses the channel, or #INF_ERROR_FAILED if libssh
+ *   does not log the limit
  *
- * Opens @channel as a session channel; blocks until the other side has answered.
+ * Opens @channel as a session channel, and blocks until the peer replies.
  *
- * libssh has no call that tells the limit, but logs it when a channel is confirmed. At which level
- * depends on its version (up to 0.10 SSH_LOG_PROTOCOL, then SSH_LOG_DEBUG), so this one listens to
- * both. Callback, its data and the level are the thread's own.
+ * libssh has no API for the maximum packet size, so this function parses it from the log message
+ * for the channel confirmation. The level of that message is SSH_LOG_PROTOCOL up to libssh 0.10 and
+ * SSH_LOG_DEBUG after that, so both are enabled. The log settings are thread-local.
  */
 gboolean
 inf_ssh_channel_open (ssh_channel channel, guint *ret_max_packet_bytes, GError **error)
@@ -51,14 +51,16 @@ inf_ssh_channel_open (ssh_channel channel, guint *ret_max_packet_bytes, GError *
   ssh_set_log_userdata (NULL);
   if (status != SSH_OK)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "can't open a channel: %s",
+      g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE, "cannot open an SSH channel: %s",
                    ssh_get_error (ssh_channel_get_session (channel)));
       return FALSE;
     }
-  if (!limit.is_told)
+  if (!limit.is_found)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
-                   "this libssh (%s) does not tell which packets the peer takes", ssh_version (0));
+      g_set_error (
+          error, INF_ERROR, INF_ERROR_FAILED,
+          "unsupported libssh version %s: it does not report the peer's maximum packet size",
+          ssh_version (0));
       return FALSE;
     }
   *ret_max_packet_bytes = limit.max_packet_bytes;

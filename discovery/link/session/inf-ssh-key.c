@@ -31,8 +31,8 @@ public_blob (const InfKeypair *keypair)
   return blob;
 }
 
-/* The part that a passphrase would seal. Its two leading numbers tell whether it was unsealed well;
- * nothing is sealed here, so any equal pair does. */
+/* Builds the private section of an OpenSSH key, unencrypted. Its two leading check numbers only
+ * detect a wrong passphrase, so any equal pair works. */
 static GByteArray *
 private_section (const InfKeypair *keypair)
 {
@@ -82,12 +82,11 @@ to_pem (const GByteArray *binary)
 
 /**
  * inf_ssh_key_from_keypair:
- * @keypair: an identity
  *
- * The identity as libssh's private key. libssh takes an Ed25519 key only in OpenSSH's file format
- * (OpenSSH, PROTOCOL.key, 2013), so that is built in memory.
+ * Converts an identity to a libssh private key. libssh imports Ed25519 keys only in the OpenSSH
+ * file format (PROTOCOL.key in OpenSSH), so this function builds that format in memory.
  *
- * Returns: (transfer full): the key, freed with ssh_key_free()
+ * Returns: (transfer full): the key; free it with ssh_key_free()
  */
 ssh_key
 inf_ssh_key_from_keypair (const InfKeypair *keypair)
@@ -99,7 +98,7 @@ inf_ssh_key_from_keypair (const InfKeypair *keypair)
 
   g_byte_array_append (binary, (const guint8 *)"openssh-key-v1", sizeof "openssh-key-v1");
   put_string (binary, "none", 4); /* cipher */
-  put_string (binary, "none", 4); /* key derivation, and its options */
+  put_string (binary, "none", 4); /* key derivation function and options */
   put_string (binary, "", 0);
   put_u32 (binary, 1);
   put_string (binary, public_part->data, public_part->len);
@@ -112,14 +111,15 @@ inf_ssh_key_from_keypair (const InfKeypair *keypair)
   explicit_bzero (pem, strlen (pem));
   g_free (pem);
   if (status != SSH_OK)
-    g_error ("this libssh takes no Ed25519 keys");
+    g_error ("this build of libssh does not support Ed25519 keys");
   return key;
 }
 
 /**
  * inf_ssh_key_get_public:
- * @key: the key of the other side
- * @ret_key: (out): its 32 bytes; left alone when it is no Ed25519 key
+ * @ret_key: (out): the raw public key; unchanged on failure
+ *
+ * Returns: whether @key is an Ed25519 key
  */
 gboolean
 inf_ssh_key_get_public (ssh_key key, InfPublicKey *ret_key)

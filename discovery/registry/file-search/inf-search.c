@@ -2,9 +2,9 @@
 
 #include "discovery/registry/inf-registry-messages.h"
 
-/* Supernodes are asked first, by one multicast where that reaches them; then, if they don't know
- * something of each term, members. As a datagram may be lost, whoever says nothing is asked again
- * after a while, and after twice as long each time. */
+/* A search first queries the supernodes, by multicast where possible. If a term still has no
+ * match, it then queries other nodes. Datagrams can be lost, so queries are retried with
+ * exponential backoff. */
 typedef enum
 {
   ROUND_SUPERNODES,
@@ -12,28 +12,28 @@ typedef enum
   N_ROUNDS,
 } Round;
 
-#define PATIENCE_US (100 * G_TIME_SPAN_MILLISECOND)
-static const guint max_asked[N_ROUNDS] = { [ROUND_SUPERNODES] = 4, [ROUND_MEMBERS] = 3 };
+#define INITIAL_TIMEOUT_US (100 * G_TIME_SPAN_MILLISECOND)
+static const guint max_attempts[N_ROUNDS] = { [ROUND_SUPERNODES] = 4, [ROUND_MEMBERS] = 3 };
 
 typedef struct
 {
   InfPeerId id;
   Round round;
-  gboolean hears_multicast;
-  gboolean has_answered;
+  gboolean receives_multicast;
+  gboolean has_responded;
 } Peer;
 
 struct _InfSearch
 {
   char **terms;
-  GArray *peers;     /* of Peer */
-  GHashTable *found; /* set of InfResource */
-  guint known;       /* a bit for each term that something was found for */
+  GArray *peers;       /* Peer */
+  GHashTable *found;   /* set of InfResource */
+  guint matched_terms; /* bit mask of the terms that have a match */
   gboolean has_more;
 
   Round round;
-  guint n_asked;  /* how often in this round */
-  gint64 next_us; /* when to ask again, or to give up */
+  guint n_attempts; /* attempts in this round */
+  gint64 next_us;   /* the time to retry or give up */
 };
 
 G_STATIC_ASSERT (INF_SEARCH_MAX_TERMS < 32);
@@ -55,9 +55,9 @@ is_same_resource (gconstpointer a, gconstpointer b)
 
 /**
  * inf_search_new:
- * @terms: (array zero-terminated=1): as inf_search_check_terms() takes them
+ * @terms: (array zero-terminated=1): must pass inf_search_check_terms()
  *
- * Returns: (transfer full): a search that nobody has been asked for
+ * Returns: (transfer full): a search that has not started
  */
 InfSearch *
 inf_search_new (const char *const *terms)
@@ -84,19 +84,18 @@ inf_search_free (InfSearch *search)
 
 /**
  * inf_search_add_peer:
- * @search: a new search
- * @id: whom it can ask
- * @is_supernode: whether that is one
- * @hears_multicast: whether a multicast is worth a try
+ * @receives_multicast: whether multicast is expected to reach the peer
+ *
+ * Adds a peer to query. Call this before the search starts.
  */
 void
 inf_search_add_peer (InfSearch *search, const InfPeerId *id, gboolean is_supernode,
-                     gboolean hears_multicast)
+                     gboolean receives_multicast)
 {
   const Peer peer = {
     .id = *id,
     .round = is_supernode ? ROUND_SUPERNODES : ROUND_MEMBERS,
-    .hears_multicast = is_supernode && hears_multicast,
+    .receives_multicast = is_supernode && receives_multicast,
   };
 
   g_array_append_val (search->peers, peer);
@@ -104,8 +103,9 @@ inf_search_add_peer (InfSearch *search, const InfPeerId *id, gboolean is_superno
 
 /**
  * inf_search_add_found:
- * @found: (element-type InfResource): what somebody knows; what was not asked for is passed over
- * @has_more: whether they know more than that
+ * @found: (element-type InfResource): resources to add to the results; those that match no term are
+ *   ignored
+ * @has_more: whether @found was truncated
  */
 void
 inf_search_add_found (InfSearch *search, GPtrArray *found, gboolean has_more)
@@ -117,8 +117,8 @@ inf_search_add_found (InfSearch *search, GPtrArray *found, gboolean has_more)
       guint matches = 0;
       for (guint j = 0; search->terms[j]; j++)
         matches |= inf_resource_matches (resource, search->terms[j]) ? 1u << j : 0;
-      search->known |= matches;
-      if (matches && g_hash_table_size (search->found) < INF_SEARCH_MAX_TOLD)
+      search->matched_terms |= matches;
+      if (matches && g_hash_table_size (search->found) < INF_SEARCH_MAX_RESULTS)
         g_hash_table_add (search->found, inf_resource_ref (resource));
       else if (matches && !g_hash_table_contains (search->found, resource))
         search->has_more = TRUE;
@@ -126,49 +126,51 @@ inf_search_add_found (InfSearch *search, GPtrArray *found, gboolean has_more)
 }
 
 /**
- * inf_search_take_answer:
- * @from: who answers; whoever was not asked is not heard
- * @found: (element-type InfResource): what they know
- * @has_more: whether they know more than that
+ * inf_search_handle_response:
+ * @from: the sender; duplicate responses and those from peers that were not queried are ignored
+ * @found: (element-type InfResource): the resources in the response
+ * @has_more: whether @found was truncated
  *
- * Returns: whether a multicast seems to have missed them, as they were asked again
+ * Returns: whether the peer responded only after a retry, which suggests that multicast does not
+ *   reach it
  */
 gboolean
-inf_search_take_answer (InfSearch *search, const InfPeerId *from, GPtrArray *found,
-                        gboolean has_more)
+inf_search_handle_response (InfSearch *search, const InfPeerId *from, GPtrArray *found,
+                            gboolean has_more)
 {
   for (guint i = 0; i < search->peers->len; i++)
     {
       Peer *peer = &g_array_index (search->peers, Peer, i);
-      if (!inf_peer_id_equal (&peer->id, from) || peer->round > search->round || peer->has_answered)
+      if (!inf_peer_id_equal (&peer->id, from) || peer->round > search->round
+          || peer->has_responded)
         continue;
-      peer->has_answered = TRUE;
+      peer->has_responded = TRUE;
       inf_search_add_found (search, found, has_more);
-      return peer->hears_multicast && search->n_asked > 1;
+      return peer->receives_multicast && search->n_attempts > 1;
     }
   return FALSE;
 }
 
 static void
-ask_silent_peers (InfSearch *search, gint64 now_us, GArray *to, gboolean *ret_is_multicast)
+query_pending_peers (InfSearch *search, gint64 now_us, GArray *to, gboolean *ret_is_multicast)
 {
   guint n_listening = 0;
 
-  for (guint i = 0; i < search->peers->len && search->n_asked == 0; i++)
+  for (guint i = 0; i < search->peers->len && search->n_attempts == 0; i++)
     {
       const Peer *peer = &g_array_index (search->peers, Peer, i);
-      n_listening += peer->round == search->round && peer->hears_multicast;
+      n_listening += peer->round == search->round && peer->receives_multicast;
     }
   *ret_is_multicast = n_listening > 1;
   for (guint i = 0; i < search->peers->len; i++)
     {
       const Peer *peer = &g_array_index (search->peers, Peer, i);
-      if (peer->round == search->round && !peer->has_answered
-          && !(*ret_is_multicast && peer->hears_multicast))
+      if (peer->round == search->round && !peer->has_responded
+          && !(*ret_is_multicast && peer->receives_multicast))
         g_array_append_val (to, peer->id);
     }
-  search->next_us = now_us + (PATIENCE_US << search->n_asked);
-  search->n_asked++;
+  search->next_us = now_us + (INITIAL_TIMEOUT_US << search->n_attempts);
+  search->n_attempts++;
 }
 
 static gboolean
@@ -177,58 +179,58 @@ is_waiting (const InfSearch *search)
   for (guint i = 0; i < search->peers->len; i++)
     {
       const Peer *peer = &g_array_index (search->peers, Peer, i);
-      if (peer->round == search->round && !peer->has_answered)
+      if (peer->round == search->round && !peer->has_responded)
         return TRUE;
     }
   return FALSE;
 }
 
 /**
- * inf_search_go_on:
- * @now_us: the time
- * @to: (element-type InfPeerId): where to add whom to ask now
- * @ret_is_multicast: (out): whether to call out to all supernodes too
+ * inf_search_advance:
+ * @to: (element-type InfPeerId): receives the peers to query by unicast now
+ * @ret_is_multicast: (out): whether to also send a multicast query to the supernodes
  *
- * Returns: whether it is not over yet
+ * Returns: %FALSE if the search has finished
  */
 gboolean
-inf_search_go_on (InfSearch *search, gint64 now_us, GArray *to, gboolean *ret_is_multicast)
+inf_search_advance (InfSearch *search, gint64 now_us, GArray *to, gboolean *ret_is_multicast)
 {
   const guint all = (1u << g_strv_length (search->terms)) - 1;
 
   *ret_is_multicast = FALSE;
-  for (; search->round < N_ROUNDS; search->round++, search->n_asked = 0, search->next_us = 0)
+  for (; search->round < N_ROUNDS; search->round++, search->n_attempts = 0, search->next_us = 0)
     {
-      gboolean has_time = search->n_asked < max_asked[search->round] || now_us < search->next_us;
+      gboolean has_time
+          = search->n_attempts < max_attempts[search->round] || now_us < search->next_us;
       if (is_waiting (search) && has_time)
         {
           if (now_us >= search->next_us)
-            ask_silent_peers (search, now_us, to, ret_is_multicast);
+            query_pending_peers (search, now_us, to, ret_is_multicast);
           return TRUE;
         }
-      if (search->known == all)
+      if (search->matched_terms == all)
         return FALSE;
     }
   return FALSE;
 }
 
-/* Returns: (transfer full) (element-type InfPeerId): whom its multicast is for */
+/* Returns: (transfer full) (element-type InfPeerId): the recipients of the multicast query */
 GArray *
 inf_search_list_listeners (const InfSearch *search)
 {
   GArray *ids = g_array_new (FALSE, FALSE, sizeof (InfPeerId));
 
   for (guint i = 0; i < search->peers->len; i++)
-    if (g_array_index (search->peers, Peer, i).hears_multicast)
+    if (g_array_index (search->peers, Peer, i).receives_multicast)
       g_array_append_val (ids, g_array_index (search->peers, Peer, i).id);
   return ids;
 }
 
 /**
  * inf_search_get_deadline_us:
- * @search: a search that is not over
  *
- * Returns: when to call inf_search_go_on(), if no answer comes before
+ * Returns: the time at which to call inf_search_advance() if no response arrives first; valid only
+ *   while the search is running
  */
 gint64
 inf_search_get_deadline_us (const InfSearch *search)
@@ -238,9 +240,9 @@ inf_search_get_deadline_us (const InfSearch *search)
 
 /**
  * inf_search_get_found:
- * @ret_has_more: (out): whether there is more than that
+ * @ret_has_more: (out): whether the results were truncated
  *
- * Returns: (transfer container) (element-type InfResource): what was found, while there is @search
+ * Returns: (transfer container) (element-type InfResource): the results, which @search owns
  */
 GPtrArray *
 inf_search_get_found (const InfSearch *search, gboolean *ret_has_more)

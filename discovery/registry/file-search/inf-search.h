@@ -5,24 +5,25 @@
 /**
  * InfSearch:
  *
- * One search of this node's: whom it asks, how often, and what they say. A core without I/O.
+ * The state of one outgoing search: the peers to query, the retries and the results. It does no
+ * I/O.
  */
 typedef struct _InfSearch InfSearch;
 
-/* What it tells of at most. */
-#define INF_SEARCH_MAX_TOLD 1000
+/* The maximum number of results of one search. */
+#define INF_SEARCH_MAX_RESULTS 1000
 
 InfSearch *inf_search_new (const char *const *terms);
 void inf_search_free (InfSearch *search);
 
 void inf_search_add_peer (InfSearch *search, const InfPeerId *id, gboolean is_supernode,
-                          gboolean hears_multicast);
+                          gboolean receives_multicast);
 void inf_search_add_found (InfSearch *search, GPtrArray *found, gboolean has_more);
-gboolean inf_search_take_answer (InfSearch *search, const InfPeerId *from, GPtrArray *found,
-                                 gboolean has_more);
+gboolean inf_search_handle_response (InfSearch *search, const InfPeerId *from, GPtrArray *found,
+                                     gboolean has_more);
 
-gboolean inf_search_go_on (InfSearch *search, gint64 now_us, GArray *to,
-                           gboolean *ret_is_multicast);
+gboolean inf_search_advance (InfSearch *search, gint64 now_us, GArray *to,
+                             gboolean *ret_is_multicast);
 GArray *inf_search_list_listeners (const InfSearch *search);
 gint64 inf_search_get_deadline_us (const InfSearch *search);
 GPtrArray *inf_search_get_found (const InfSearch *search, gboolean *ret_has_more);

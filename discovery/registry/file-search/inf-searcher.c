@@ -8,23 +8,23 @@
 
 #include <string.h>
 
-/* What this node looks for at a time; somebody who asks it for more is at fault. */
+/* The maximum number of concurrent searches. Further ones are refused. */
 #define MAX_SEARCHES 256
 
-/* Where no supernode knows something, so many members are asked. */
+/* The number of ordinary nodes to query if no supernode has a match. */
 #define MAX_MEMBERS 256
 
 struct _InfSearcher
 {
   InfGossip *gossip;
-  InfElection *supernodes;
+  InfElection *election;
   InfRegistrar *registrar;
   InfResourceTable *table;
   InfPeerId self;
   GHashTable *searches; /* number → Searching */
   guint64 last_number;
   GVariant *types;
-  GHashTable *deaf; /* set of InfPeerId: supernodes that a multicast has not reached */
+  GHashTable *unicast_only; /* set of InfPeerId: supernodes that multicast did not reach */
 };
 
 typedef struct
@@ -32,118 +32,118 @@ typedef struct
   guint64 number;
   InfSearcher *searcher;
   InfSearch *search;
-  GBytes *question;
+  GBytes *query;
   GTask *task;
   guint timer;
-} Searching;
+} ActiveSearch;
 
 static void
-searching_free (gpointer data)
+active_search_free (gpointer data)
 {
-  Searching *searching = data;
+  ActiveSearch *active = data;
 
-  g_clear_handle_id (&searching->timer, g_source_remove);
-  inf_search_free (searching->search);
-  g_bytes_unref (searching->question);
-  g_object_unref (searching->task);
-  g_free (searching);
+  g_clear_handle_id (&active->timer, g_source_remove);
+  inf_search_free (active->search);
+  g_bytes_unref (active->query);
+  g_object_unref (active->task);
+  g_free (active);
 }
 
 static int
-compare_findings (gconstpointer a, gconstpointer b)
+compare_matches (gconstpointer a, gconstpointer b)
 {
-  const InfFinding *one = *(InfFinding *const *)a, *other = *(InfFinding *const *)b;
+  const InfSearchMatch *one = *(InfSearchMatch *const *)a, *other = *(InfSearchMatch *const *)b;
   guint64 one_us = (guint64)one->rtt_us, other_us = (guint64)other->rtt_us;
 
-  /* what is unknown is far away */
+  /* The unsigned cast sorts unknown round-trip times (-1) last. */
   if (one_us != other_us)
     return one_us < other_us ? -1 : 1;
   return strcmp (one->resource->name, other->resource->name);
 }
 
 static void
-finding_free (gpointer data)
+match_free (gpointer data)
 {
-  InfFinding *finding = data;
+  InfSearchMatch *match = data;
 
-  inf_resource_unref (finding->resource);
-  inf_peer_info_unref (finding->peer);
-  g_free (finding);
+  inf_resource_unref (match->resource);
+  inf_peer_info_unref (match->peer);
+  g_free (match);
 }
 
-/* Of what was found, that whose peers are alive; the nearest first, then by name. */
+/* Returns the results whose nodes are alive, sorted by round-trip time and then by name. */
 static void
-finish_search (InfSearcher *self, Searching *searching)
+finish_search (InfSearcher *self, ActiveSearch *active)
 {
   gboolean has_more;
-  g_autoptr (GPtrArray) found = inf_search_get_found (searching->search, &has_more);
-  GPtrArray *findings = g_ptr_array_new_with_free_func (finding_free);
+  g_autoptr (GPtrArray) found = inf_search_get_found (active->search, &has_more);
+  GPtrArray *matches = g_ptr_array_new_with_free_func (match_free);
 
   for (guint i = 0; i < found->len; i++)
     {
       InfResource *resource = found->pdata[i];
-      InfPeerInfo *peer = inf_election_look (self->supernodes, &resource->peer);
+      InfPeerInfo *peer = inf_election_lookup (self->election, &resource->peer);
       if (!peer)
         continue;
-      InfFinding *finding = g_new0 (InfFinding, 1);
-      finding->resource = inf_resource_ref (resource);
-      finding->peer = inf_peer_info_ref (peer);
-      finding->rtt_us = inf_election_measure (self->supernodes, peer, &finding->is_forecast);
-      g_ptr_array_add (findings, finding);
+      InfSearchMatch *match = g_new0 (InfSearchMatch, 1);
+      match->resource = inf_resource_ref (resource);
+      match->peer = inf_peer_info_ref (peer);
+      match->rtt_us = inf_election_get_rtt_us (self->election, peer, &match->is_estimate);
+      g_ptr_array_add (matches, match);
     }
-  g_ptr_array_sort (findings, compare_findings);
-  g_task_set_task_data (searching->task, GINT_TO_POINTER (has_more), NULL);
-  g_task_return_pointer (searching->task, findings, (GDestroyNotify)g_ptr_array_unref);
+  g_ptr_array_sort (matches, compare_matches);
+  g_task_set_task_data (active->task, GINT_TO_POINTER (has_more), NULL);
+  g_task_return_pointer (active->task, matches, (GDestroyNotify)g_ptr_array_unref);
 }
 
 static gboolean on_search_timer (gpointer data);
 
-/* Asks whoever is to be asked now, or ends the search. */
+/* Sends the queries that are due, or finishes the search. */
 static void
-go_on (InfSearcher *self, Searching *searching)
+advance (InfSearcher *self, ActiveSearch *active)
 {
   g_autoptr (GArray) to = g_array_new (FALSE, FALSE, sizeof (InfPeerId));
   gint64 now_us = g_get_monotonic_time ();
   gboolean is_multicast;
 
-  if (!inf_search_go_on (searching->search, now_us, to, &is_multicast))
+  if (!inf_search_advance (active->search, now_us, to, &is_multicast))
     {
-      g_hash_table_steal (self->searches, &searching->number);
-      finish_search (self, searching);
-      searching_free (searching);
+      g_hash_table_steal (self->searches, &active->number);
+      finish_search (self, active);
+      active_search_free (active);
       return;
     }
-  if (searching->timer && !is_multicast && to->len == 0)
-    return; /* it waits on for the others */
-  g_clear_handle_id (&searching->timer, g_source_remove);
-  gint64 wait_us = inf_search_get_deadline_us (searching->search) - now_us;
-  searching->timer = g_timeout_add ((guint)(wait_us / 1000 + 1), on_search_timer, searching);
-  g_autoptr (GBytes) question = g_bytes_ref (searching->question);
+  if (active->timer && !is_multicast && to->len == 0)
+    return; /* keep waiting for the other peers */
+  g_clear_handle_id (&active->timer, g_source_remove);
+  gint64 wait_us = inf_search_get_deadline_us (active->search) - now_us;
+  active->timer = g_timeout_add ((guint)(wait_us / 1000 + 1), on_search_timer, active);
+  g_autoptr (GBytes) query = g_bytes_ref (active->query);
   if (is_multicast)
     {
-      g_autoptr (GArray) listeners = inf_search_list_listeners (searching->search);
-      inf_gossip_multicast (self->gossip, listeners, question);
+      g_autoptr (GArray) listeners = inf_search_list_listeners (active->search);
+      inf_gossip_multicast (self->gossip, listeners, query);
     }
   for (guint i = 0; i < to->len; i++)
-    inf_gossip_send (self->gossip, &g_array_index (to, InfPeerId, i), question);
+    inf_gossip_send (self->gossip, &g_array_index (to, InfPeerId, i), query);
 }
 
 static gboolean
 on_search_timer (gpointer data)
 {
-  Searching *searching = data;
+  ActiveSearch *active = data;
 
-  searching->timer = 0;
-  go_on (searching->searcher, searching);
+  active->timer = 0;
+  advance (active->searcher, active);
   return G_SOURCE_REMOVE;
 }
 
 static void
-answer_question (InfSearcher *self, const InfPeerId *from, GBytes *message)
+handle_query (InfSearcher *self, const InfPeerId *from, GBytes *message)
 {
   guint64 number;
   gboolean has_more;
-  g_auto (GStrv) terms = inf_question_decode (message, &number);
+  g_auto (GStrv) terms = inf_search_query_decode (message, &number);
   g_autoptr (GPtrArray) found
       = terms ? inf_registrar_find (self->registrar, from, (const char *const *)terms,
                                     g_get_monotonic_time (), &has_more)
@@ -151,23 +151,23 @@ answer_question (InfSearcher *self, const InfPeerId *from, GBytes *message)
 
   if (!found)
     return;
-  g_autoptr (GBytes) reply = inf_answer_encode (number, found, has_more, &self->self);
+  g_autoptr (GBytes) reply = inf_search_response_encode (number, found, has_more, &self->self);
   inf_gossip_send (self->gossip, from, reply);
 }
 
 static void
-take_answer (InfSearcher *self, const InfPeerId *from, GBytes *message)
+handle_response (InfSearcher *self, const InfPeerId *from, GBytes *message)
 {
   guint64 number;
   gboolean has_more;
-  g_autoptr (GPtrArray) found = inf_answer_decode (message, from, &number, &has_more);
-  Searching *searching = found ? g_hash_table_lookup (self->searches, &number) : NULL;
+  g_autoptr (GPtrArray) found = inf_search_response_decode (message, from, &number, &has_more);
+  ActiveSearch *active = found ? g_hash_table_lookup (self->searches, &number) : NULL;
 
-  if (!searching)
+  if (!active)
     return;
-  if (inf_search_take_answer (searching->search, from, found, has_more))
-    g_hash_table_add (self->deaf, inf_peer_id_copy (from));
-  go_on (self, searching);
+  if (inf_search_handle_response (active->search, from, found, has_more))
+    g_hash_table_add (self->unicast_only, inf_peer_id_copy (from));
+  advance (self, active);
 }
 
 static void
@@ -178,27 +178,28 @@ on_message (const InfPeerId *from, GBytes *message, gpointer data)
   if (!inf_wire_peek_kind (g_bytes_get_data (message, NULL), g_bytes_get_size (message), &kind))
     return;
   if (kind == INF_KIND_SEARCH)
-    answer_question (data, from, message);
-  else if (kind == INF_KIND_FINDINGS)
-    take_answer (data, from, message);
+    handle_query (data, from, message);
+  else if (kind == INF_KIND_SEARCH_RESPONSE)
+    handle_response (data, from, message);
 }
 
 static void
 add_peers (InfSearcher *self, InfSearch *search, gboolean are_supernodes, guint max_peers)
 {
-  g_autoptr (GPtrArray) peers = inf_election_list (self->supernodes, are_supernodes);
+  g_autoptr (GPtrArray) peers = inf_election_list (self->election, are_supernodes);
 
   for (guint i = 0; i < MIN (peers->len, max_peers); i++)
     {
       const InfPeerId *id = &((const InfPeerInfo *)peers->pdata[i])->id;
-      inf_search_add_peer (search, id, are_supernodes, !g_hash_table_contains (self->deaf, id));
+      inf_search_add_peer (search, id, are_supernodes,
+                           !g_hash_table_contains (self->unicast_only, id));
     }
 }
 
 /**
  * inf_searcher_begin:
- * @terms: as in inf_registry_search_async()
- * @task: returns what inf_registry_search_finish() gives
+ * @terms: see inf_registry_search_async()
+ * @task: receives the result for inf_registry_search_finish()
  */
 void
 inf_searcher_begin (InfSearcher *searcher, const char *const *terms, GTask *task)
@@ -208,50 +209,55 @@ inf_searcher_begin (InfSearcher *searcher, const char *const *terms, GTask *task
 
   if (g_hash_table_size (searcher->searches) >= MAX_SEARCHES)
     g_set_error (&error, INF_ERROR, INF_ERROR_REFUSED,
-                 "this node does %u searches at a time; try again in a moment", MAX_SEARCHES);
+                 "too many searches are running (the limit is %u); try again in a moment",
+                 MAX_SEARCHES);
   if (error || !inf_search_check_terms (terms, &error))
     {
       g_task_return_error (task, error);
       return;
     }
-  Searching *searching = g_new0 (Searching, 1);
-  searching->number = ++searcher->last_number;
-  searching->searcher = searcher;
-  searching->search = inf_search_new (terms);
-  searching->question = inf_question_encode (searching->number, terms);
-  searching->task = g_object_ref (task);
-  g_hash_table_insert (searcher->searches, &searching->number, searching);
-  g_autoptr (GPtrArray) here
-      = inf_resource_table_find (searcher->table, terms, INF_SEARCH_MAX_TOLD, &has_more);
-  inf_search_add_found (searching->search, here, has_more);
-  add_peers (searcher, searching->search, TRUE, G_MAXUINT);
-  add_peers (searcher, searching->search, FALSE, MAX_MEMBERS);
-  go_on (searcher, searching);
+  ActiveSearch *active = g_new0 (ActiveSearch, 1);
+  active->number = ++searcher->last_number;
+  active->searcher = searcher;
+  active->search = inf_search_new (terms);
+  active->query = inf_search_query_encode (active->number, terms);
+  active->task = g_object_ref (task);
+  g_hash_table_insert (searcher->searches, &active->number, active);
+  g_autoptr (GPtrArray) local
+      = inf_resource_table_find (searcher->table, terms, INF_SEARCH_MAX_RESULTS, &has_more);
+  inf_search_add_found (active->search, local, has_more);
+  add_peers (searcher, active->search, TRUE, G_MAXUINT);
+  add_peers (searcher, active->search, FALSE, MAX_MEMBERS);
+  advance (searcher, active);
 }
 
 /**
  * inf_searcher_new:
- * @gossip: carries questions and answers
- * @supernodes: (transfer none): whom to ask; outlives the searcher, as the following do
- * @registrar: (transfer none): answers others
- * @table: (transfer none): what is known here
+ * @election: (transfer none): provides the peers to query
+ * @registrar: (transfer none): serves incoming queries
+ * @table: (transfer none): the local resource table
  *
- * Returns: (transfer full): a searcher that answers others from now on
+ * Creates a searcher and starts responding to queries. @election, @registrar and @table must
+ * outlive it.
+ *
+ * Returns: (transfer full): the searcher
  */
 InfSearcher *
-inf_searcher_new (InfGossip *gossip, InfElection *supernodes, InfRegistrar *registrar,
+inf_searcher_new (InfGossip *gossip, InfElection *election, InfRegistrar *registrar,
                   InfResourceTable *table)
 {
   InfSearcher *searcher = g_new0 (InfSearcher, 1);
 
   searcher->gossip = g_object_ref (gossip);
-  searcher->supernodes = supernodes;
+  searcher->election = election;
   searcher->registrar = registrar;
   searcher->table = table;
   searcher->types = inf_search_hold_types ();
   searcher->self = *inf_gossip_get_self_id (gossip);
-  searcher->searches = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, searching_free);
-  searcher->deaf = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
+  searcher->searches
+      = g_hash_table_new_full (g_int64_hash, g_int64_equal, NULL, active_search_free);
+  searcher->unicast_only
+      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
   inf_gossip_set_listener (gossip, on_message, searcher);
   return searcher;
 }
@@ -259,7 +265,7 @@ inf_searcher_new (InfGossip *gossip, InfElection *supernodes, InfRegistrar *regi
 /**
  * inf_searcher_stop:
  *
- * Answers nobody any more; its searches fail.
+ * Stops responding to queries, and fails all running searches.
  */
 void
 inf_searcher_stop (InfSearcher *searcher)
@@ -271,17 +277,17 @@ inf_searcher_stop (InfSearcher *searcher)
   g_hash_table_iter_init (&iter, searcher->searches);
   while (g_hash_table_iter_next (&iter, NULL, &value))
     {
-      Searching *searching = value;
+      ActiveSearch *active = value;
       g_hash_table_iter_steal (&iter);
-      g_task_return_new_error (searching->task, INF_ERROR, INF_ERROR_UNREACHABLE,
+      g_task_return_new_error (active->task, INF_ERROR, INF_ERROR_UNREACHABLE,
                                "this node was disconnected from its grid");
-      searching_free (searching);
+      active_search_free (active);
     }
 }
 
 /**
  * inf_searcher_free:
- * @searcher: (nullable): one that was stopped
+ * @searcher: (nullable): a searcher that has been stopped
  */
 void
 inf_searcher_free (InfSearcher *searcher)
@@ -290,7 +296,7 @@ inf_searcher_free (InfSearcher *searcher)
     return;
   g_object_unref (searcher->gossip);
   g_hash_table_unref (searcher->searches);
-  g_hash_table_unref (searcher->deaf);
+  g_hash_table_unref (searcher->unicast_only);
   g_variant_unref (searcher->types);
   g_free (searcher);
 }

@@ -6,12 +6,12 @@
 /**
  * InfSearcher:
  *
- * Searches on behalf of this node, and answers others: connects #InfSearch and #InfRegistrar to
- * gossip, which carries what they say.
+ * Runs this node's searches and responds to queries from other nodes. It connects #InfSearch and
+ * #InfRegistrar to gossip, which carries the datagrams.
  */
 typedef struct _InfSearcher InfSearcher;
 
-InfSearcher *inf_searcher_new (InfGossip *gossip, InfElection *supernodes, InfRegistrar *registrar,
+InfSearcher *inf_searcher_new (InfGossip *gossip, InfElection *election, InfRegistrar *registrar,
                                InfResourceTable *table);
 void inf_searcher_stop (InfSearcher *searcher);
 void inf_searcher_free (InfSearcher *searcher);

@@ -5,22 +5,22 @@
 
 #include <string.h>
 
-/* What a host does about a lease's payment and its time. */
+/* Handles a lease's payments and deadlines on the host. */
 
-/* A client that went away may come back for its outputs within a day. */
-#define KEEP_OUTPUTS_US (24 * 3600 * (gint64)G_USEC_PER_SEC)
-/* It is not gone as long as it fetches them. */
+/* A disconnected submitter has one day to retrieve its output files. */
+#define OUTPUT_RETENTION_US (24 * 3600 * (gint64)G_USEC_PER_SEC)
+/* A submitter counts as active for this long after it last downloaded a file. */
 #define FETCHING_US (60 * (gint64)G_USEC_PER_SEC)
-/* Where there is nothing to come back for, only a late question is answered. */
-#define KEEP_NOTHING_US (15 * (gint64)G_USEC_PER_SEC)
+/* A lease without files or payments is retained only to answer late requests. */
+#define EMPTY_RETENTION_US (15 * (gint64)G_USEC_PER_SEC)
 
 static void
 on_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 {
 }
 
-/* What was promised is running time: how long files took to arrive is added. Those that don't move
- * end the staging of themselves. */
+/* Returns the time until the lease expires. Staging time does not count toward the duration. A
+ * stalled transfer has its own timeout. */
 static gint64
 count_left_us (InfHostLease *self)
 {
@@ -36,13 +36,13 @@ static gboolean
 is_being_fetched (InfHostLease *self)
 {
   gint64 served_us
-      = inf_files_get_served_us (self->context->files, inf_endpoint_get_peer_id (self->client));
+      = inf_files_get_served_us (self->context->files, inf_endpoint_get_peer_id (self->submitter));
 
   return self->collected && served_us > 0 && g_get_monotonic_time () - served_us < FETCHING_US;
 }
 
-/* Whether it runs or will, or its client is taking the outputs home. One that has been silent for a
- * minute is not. */
+/* Returns whether the job is running or about to run, or the submitter has worked on retrieving
+ * the outputs within the last minute. */
 gboolean
 inf_host_lease_is_in_use (InfHostLease *lease)
 {
@@ -59,20 +59,20 @@ expiry_us (InfHostLease *self)
 
   if (self->state == INF_HOST_LEASE_STOPPED && !self->dir
       && !inf_meter_host_is_started (self->meter))
-    left_us = KEEP_NOTHING_US;
+    left_us = EMPTY_RETENTION_US;
   else if (self->state == INF_HOST_LEASE_STOPPED)
-    left_us = MAX (left_us, 0) + KEEP_OUTPUTS_US;
+    left_us = MAX (left_us, 0) + OUTPUT_RETENTION_US;
   return g_get_monotonic_time () + MAX (left_us, 0);
 }
 
-/* Tells the meter when inputs have come closer since the last call. */
+/* Notifies the meter if staging has made progress since the last call. */
 void
-inf_host_lease_note_movement (InfHostLease *lease)
+inf_host_lease_note_progress (InfHostLease *lease)
 {
   if (lease->state == INF_HOST_LEASE_STAGING
-      && (lease->copying || lease->movement.got_bytes != lease->noted_bytes))
-    inf_meter_host_moved (lease->meter, g_get_monotonic_time ());
-  lease->noted_bytes = lease->movement.got_bytes;
+      && (lease->copying || lease->progress.got_bytes != lease->reported_bytes))
+    inf_meter_host_note_progress (lease->meter, g_get_monotonic_time ());
+  lease->reported_bytes = lease->progress.got_bytes;
 }
 
 static gboolean
@@ -82,8 +82,8 @@ on_timer (gpointer user_data)
   gint64 now_us = g_get_monotonic_time ();
 
   self->timer = 0;
-  inf_host_lease_note_movement (self);
-  /* The client has asked for the end, and pays no more; it may take a busy machine seconds. */
+  inf_host_lease_note_progress (self);
+  /* Stopping can take seconds on a busy machine, and the submitter no longer pays meanwhile. */
   if (self->is_stopping)
     return G_SOURCE_REMOVE;
   if (self->state == INF_HOST_LEASE_STOPPED && is_being_fetched (self))
@@ -95,7 +95,7 @@ on_timer (gpointer user_data)
   else if (inf_meter_host_poll (self->meter, now_us) == INF_METER_HOST_STOP_UNPAID)
     inf_host_lease_end_async (self,
                               self->state < INF_HOST_LEASE_RUNNING
-                                  ? "its client did not start the program in time"
+                                  ? "the submitter did not start the program in time"
                                   : "the lease was not paid",
                               on_ended, NULL);
   else
@@ -106,7 +106,7 @@ on_timer (gpointer user_data)
 /**
  * inf_host_lease_arm_timer:
  *
- * Sees to it that whatever ends the lease by itself is looked at in time.
+ * Schedules the timer for the lease's next deadline.
  */
 void
 inf_host_lease_arm_timer (InfHostLease *lease)
@@ -139,16 +139,16 @@ record (InfHostLease *self, gboolean is_billed, GError **error)
     return TRUE;
   memcpy (claim.lease_id, terms->lease_id, sizeof claim.lease_id);
   memcpy (claim.job_id, terms->job_id, sizeof claim.job_id);
-  inf_peer_id_of_key (&terms->client, &claim.client);
+  inf_peer_id_of_key (&terms->submitter, &claim.client);
   if (!inf_ledger_record_earned (self->context->ledger, &claim, error))
     return FALSE;
   self->has_claim = TRUE;
   return TRUE;
 }
 
-/* At the check, whose answer waits for the disk. A client pays for a voucher that was still on its
- * way when this node died, and only a lease that the ledger knows can be settled after a restart.
- */
+/* Records the lease in the ledger during `lease.check`, whose reply waits until it is saved.
+ * Only a recorded lease can be settled after a restart, and the submitter pays even for a
+ * voucher that was in transit when this node died. */
 gboolean
 inf_host_lease_open_claim (InfHostLease *lease, GError **error)
 {
@@ -157,8 +157,8 @@ inf_host_lease_open_claim (InfHostLease *lease, GError **error)
 
 /**
  * inf_host_lease_pay:
- * @call: (transfer full): answered with what is paid now
- * @voucher: what the client sent
+ * @call: (transfer full): gets an #InfLeasePaid as its reply
+ * @voucher: untrusted
  */
 void
 inf_host_lease_pay (InfHostLease *lease, InfLinkCall *call, GBytes *voucher)
@@ -169,7 +169,7 @@ inf_host_lease_pay (InfHostLease *lease, InfLinkCall *call, GBytes *voucher)
 
   if (lease->state >= INF_HOST_LEASE_STOPPED || (lease->end_reason && lease->is_stopping))
     {
-      inf_host_lease_refuse (call, INF_ERROR_REFUSED, "the lease is over: %s",
+      inf_host_lease_refuse (call, INF_ERROR_REFUSED, "the lease has ended: %s",
                              lease->end_reason ? lease->end_reason : "it was stopped");
       return;
     }
@@ -187,19 +187,19 @@ inf_host_lease_pay (InfHostLease *lease, InfLinkCall *call, GBytes *voucher)
       return;
     }
   inf_host_lease_arm_timer (lease);
-  InfLeasePaid answer = {
+  InfLeasePaid status = {
     .accepted_ucredits = inf_meter_host_get_prepaid_ucredits (lease->meter),
     .paid_for_us = inf_meter_host_get_paid_for_us (lease->meter, now_us),
   };
-  g_autoptr (GBytes) reply = inf_lease_paid_encode (&answer);
+  g_autoptr (GBytes) reply = inf_lease_paid_encode (&status);
   inf_link_call_return (call, reply);
 }
 
 /**
  * inf_host_lease_make_bill:
- * @lease: a stopped lease
+ * @lease: must be stopped
  *
- * Returns: (transfer full): the signed bill; no bytes when nothing was ever paid
+ * Returns: (transfer full): the signed bill; empty if no voucher was ever received
  */
 GBytes *
 inf_host_lease_make_bill (InfHostLease *lease)
@@ -209,9 +209,9 @@ inf_host_lease_make_bill (InfHostLease *lease)
 
   if (!inf_meter_host_is_started (lease->meter) || !inf_meter_host_get_bill (lease->meter, &bill))
     return g_bytes_new (NULL, 0);
-  /* A settlement that came twice: the ledger has closed the lease already. */
+  /* After a duplicate settlement, the lease is already closed in the ledger. */
   if (lease->state != INF_HOST_LEASE_CLOSED && !record (lease, TRUE, &error))
-    g_warning ("a lease's bill can't be recorded: %s", error->message);
+    g_warning ("cannot record the bill of a lease: %s", error->message);
   return inf_bill_sign (&bill, lease->context->keypair);
 }
 
@@ -233,7 +233,7 @@ accept_settlement (InfHostLease *self, GBytes *bytes, GError **error)
     return FALSE;
   if (terms->price_ucredits == 0)
     return TRUE;
-  /* The client may have paid for vouchers that were lost on their way. */
+  /* The submitter may have paid for vouchers that were lost in transit. */
   if (!self->has_claim && (settlement.amount_ucredits == 0 || !record (self, TRUE, error)))
     return settlement.amount_ucredits == 0;
   return inf_ledger_close_earned (self->context->ledger, terms->lease_id,
@@ -261,8 +261,8 @@ on_stopped_to_close (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_host_lease_close:
- * @call: (transfer full): answered when the amount is booked as earned
- * @settlement: what the client sent
+ * @call: (transfer full): gets its reply after the amount is recorded as earned
+ * @settlement: untrusted
  */
 void
 inf_host_lease_close (InfHostLease *lease, InfLinkCall *call, GBytes *settlement)

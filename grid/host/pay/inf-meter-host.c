@@ -5,24 +5,22 @@
 
 #include <string.h>
 
-/* How a host is paid for one lease.
+/* Tracks the payment for one lease on the host.
  *
  *            launched                first voucher
- *   LEASED ────────────▶ LAUNCHED ──────────────────▶ RUNNING ⟲ voucher: paid for longer
+ *   LEASED ────────────▶ LAUNCHED ──────────────────▶ RUNNING ⟲ voucher: extends the paid time
  *      │                     │                           │
- *      │ not within the time │ none within 10 s:         │ paid time and grace over:
- *      │ that its files take:│ STOP_UNPAID               │ STOP_UNPAID
- *      │ STOP_UNPAID         │                           │
+ *      │ staging timeout:    │ no voucher within 10 s:   │ paid time and grace period ended:
+ *      │ STOP_UNPAID         │ STOP_UNPAID               │ STOP_UNPAID
  *      └──── finish ─────────┴────────── finish ─────────┴──▶ FINISHED: bill, then settlement
  *
- * The clock starts with the first voucher, wherever that comes, and stops when the program ends or
- * is told to: vouchers that come after that are taken, and change no bill. Time beyond what
- * vouchers cover is never billed: that a job outlives its pay by the grace is the host's exposure.
- * When a voucher comes after all, the clock goes on from where the last one ended.
- */
+ * The clock starts with the first voucher, in any state. It stops when the program exits or is
+ * told to stop. Later vouchers are accepted but do not change the bill. Time that vouchers do
+ * not cover is never billed, so the grace period is the host's risk. If a late voucher arrives,
+ * the clock resumes where the previous voucher ended. */
 
-/* A client could feign outages. All together they may last so many graces, and such a part of the
- * time that was paid. */
+/* A submitter could fake outages to get free time. All outages together are therefore limited to
+ * MAX_GRACES grace periods plus 1/UNPAID_PART of the paid time. */
 #define MAX_GRACES 2
 #define UNPAID_PART 10
 
@@ -33,10 +31,10 @@ struct _InfMeterHost
   gboolean is_started;
   gboolean is_finished;
   gboolean is_clock_stopped;
-  gint64 signed_us; /* 0: nobody is waited for */
+  gint64 signed_us; /* 0 if there is no staging deadline */
   gint64 wait_us;
-  gint64 moved_us;
-  gint64 stood_us; /* all outages together */
+  gint64 progress_us;
+  gint64 outage_us; /* total duration of outages */
   gint64 launched_us;
   gint64 start_us;
   gint64 stopped_us;
@@ -54,9 +52,8 @@ terms_of (const InfMeterHost *meter)
 
 /**
  * inf_meter_host_new:
- * @lease: what is served; a reference is taken
  *
- * Returns: (transfer full): a meter for a lease under which nothing runs yet
+ * Returns: (transfer full): a meter for a job that has not started; it holds a reference to @lease
  */
 InfMeterHost *
 inf_meter_host_new (InfLease *lease)
@@ -69,14 +66,13 @@ inf_meter_host_new (InfLease *lease)
 
 /**
  * inf_meter_host_restore:
- * @lease: what was served before this node restarted; a reference is taken
- * @last: (nullable): the last voucher recorded; %NULL: none came
- * @served_ms: the running time that was recorded with it
+ * @last: (nullable): the last recorded voucher, if any
+ * @served_ms: the running time that was recorded with @last
  *
- * A restart ends what ran, and nobody knows how much longer than @served_ms that was: no more than
- * that is billed.
+ * Recreates the meter of a lease after this node has restarted. It is unknown how long the job ran
+ * after @served_ms, so only @served_ms is billed.
  *
- * Returns: (transfer full): a finished meter, for the bill and the settlement
+ * Returns: (transfer full): a finished meter that holds a reference to @lease
  */
 InfMeterHost *
 inf_meter_host_restore (InfLease *lease, const InfVoucher *last, guint64 served_ms)
@@ -105,39 +101,40 @@ inf_meter_host_free (InfMeterHost *meter)
 
 /**
  * inf_meter_host_expect:
- * @now_us: monotonic time; that of the first call counts
- * @files_bytes: how much the client brings, as far as it has said
+ * @now_us: monotonic time; the deadline counts from the first call
+ * @files_bytes: the declared size of the input files, or 0 if unknown
  *
- * Slots are held for a client, and nobody pays for that: it has to be over some time.
+ * Sets the deadline for starting the program. The slots are held unpaid until then.
  */
 void
 inf_meter_host_expect (InfMeterHost *meter, gint64 now_us, guint64 files_bytes)
 {
-  guint64 files_s = files_bytes / INF_UNPAID_LEAST_BYTES_PER_S;
-  guint64 most_s = INF_UNPAID_LONGEST_WAIT_US / G_USEC_PER_SEC;
+  guint64 files_s = files_bytes / INF_UNPAID_MIN_BYTES_PER_S;
+  guint64 most_s = INF_UNPAID_MAX_WAIT_US / G_USEC_PER_SEC;
 
   if (meter->signed_us == 0)
     meter->signed_us = now_us;
-  meter->moved_us = now_us;
+  meter->progress_us = now_us;
   meter->wait_us = MIN (INF_UNPAID_WAIT_US + (gint64)MIN (files_s, most_s) * G_USEC_PER_SEC,
-                        INF_UNPAID_LONGEST_WAIT_US);
+                        INF_UNPAID_MAX_WAIT_US);
 }
 
 /**
- * inf_meter_host_moved:
- * @now_us: monotonic time: the job has come closer to its start
+ * inf_meter_host_note_progress:
+ *
+ * Resets the idle timeout, because staging has made progress.
  */
 void
-inf_meter_host_moved (InfMeterHost *meter, gint64 now_us)
+inf_meter_host_note_progress (InfMeterHost *meter, gint64 now_us)
 {
-  meter->moved_us = now_us;
+  meter->progress_us = now_us;
 }
 
 /**
  * inf_meter_host_launched:
- * @now_us: monotonic time: the first process of the job has started
  *
- * A client that launches must have paid within %INF_PAY_FIRST_US.
+ * Records that the job's first process has started. The first voucher must arrive within
+ * %INF_PAY_FIRST_US.
  */
 void
 inf_meter_host_launched (InfMeterHost *meter, gint64 now_us)
@@ -150,11 +147,12 @@ inf_meter_host_launched (InfMeterHost *meter, gint64 now_us)
 
 /**
  * inf_meter_host_pay:
- * @voucher: a voucher, verified by inf_voucher_verify()
+ * @voucher: already verified by inf_voucher_verify()
  * @now_us: monotonic time
- * @error: #INF_ERROR_EXPIRED: the job is over; #INF_ERROR_INVALID: it takes back what was promised
+ * @error: #INF_ERROR_EXPIRED if the job has ended; #INF_ERROR_INVALID if @voucher covers less than
+ *   the previous one
  *
- * A voucher that came before, or out of order, changes nothing and is no error.
+ * Applies a voucher. Duplicate and out-of-order vouchers are ignored without an error.
  */
 gboolean
 inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_us, GError **error)
@@ -162,7 +160,7 @@ inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_u
   if (meter->is_finished)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_EXPIRED,
-                           "voucher for a job that is over on this host");
+                           "cannot accept a voucher: the job has already ended on this host");
       return FALSE;
     }
   if (voucher->sequence <= meter->sequence)
@@ -170,7 +168,8 @@ inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_u
   if (voucher->covers_ms < meter->covers_ms)
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                   "voucher for %" G_GUINT64_FORMAT " ms after one for %" G_GUINT64_FORMAT " ms",
+                   "voucher for %" G_GUINT64_FORMAT
+                   " ms covers less than the previous voucher for %" G_GUINT64_FORMAT " ms",
                    voucher->covers_ms, meter->covers_ms);
       return FALSE;
     }
@@ -184,7 +183,7 @@ inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_u
   if (unpaid_us > 0)
     {
       meter->start_us += unpaid_us;
-      meter->stood_us += unpaid_us;
+      meter->outage_us += unpaid_us;
     }
   meter->sequence = voucher->sequence;
   meter->covers_ms = voucher->covers_ms;
@@ -194,8 +193,8 @@ inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_u
 /**
  * inf_meter_host_get_deadline_us:
  *
- * Returns: the monotonic time at which the job stops unless a voucher comes, or its program begins;
- *   G_MAXINT64: nothing is waited for
+ * Returns: the monotonic time at which the job is stopped unless it starts or a voucher arrives;
+ *   G_MAXINT64 if there is no deadline
  */
 gint64
 inf_meter_host_get_deadline_us (const InfMeterHost *meter)
@@ -205,7 +204,7 @@ inf_meter_host_get_deadline_us (const InfMeterHost *meter)
   if (meter->is_started)
     {
       gint64 paid_us = (gint64)meter->covers_ms * 1000, grace_us = terms_of (meter)->grace_us;
-      gint64 left_us = MAX_GRACES * grace_us + paid_us / UNPAID_PART - meter->stood_us;
+      gint64 left_us = MAX_GRACES * grace_us + paid_us / UNPAID_PART - meter->outage_us;
 
       return meter->start_us + paid_us + CLAMP (left_us, 0, grace_us);
     }
@@ -213,7 +212,7 @@ inf_meter_host_get_deadline_us (const InfMeterHost *meter)
     return meter->launched_us + INF_PAY_FIRST_US;
   if (meter->signed_us == 0)
     return G_MAXINT64;
-  return MIN (meter->signed_us + meter->wait_us, meter->moved_us + INF_UNPAID_IDLE_US);
+  return MIN (meter->signed_us + meter->wait_us, meter->progress_us + INF_UNPAID_IDLE_US);
 }
 
 InfMeterHostAction
@@ -225,11 +224,9 @@ inf_meter_host_poll (InfMeterHost *meter, gint64 now_us)
 
 /**
  * inf_meter_host_stop_clock:
- * @meter: a meter in any state
- * @now_us: monotonic time: the program has ended, or is told to
  *
- * Running time is what is paid: neither what it takes to clear a sandbox away, nor what passes
- * between the end of the program and the client's word. The first call counts.
+ * Stops the clock when the program exits or is told to stop. The time spent removing the sandbox or
+ * waiting for `lease.stop` is not billed. Only the first call has an effect.
  */
 void
 inf_meter_host_stop_clock (InfMeterHost *meter, gint64 now_us)
@@ -242,10 +239,9 @@ inf_meter_host_stop_clock (InfMeterHost *meter, gint64 now_us)
 
 /**
  * inf_meter_host_finish:
- * @meter: a meter in any state
- * @now_us: monotonic time: nothing of the job is left here
  *
- * No voucher is taken any more, and the bill is made: up to now, or to when the clock was stopped.
+ * Fixes the bill after all of the job's processes have ended, and rejects further vouchers. The
+ * bill runs until @now_us, or until the clock was stopped.
  */
 void
 inf_meter_host_finish (InfMeterHost *meter, gint64 now_us)
@@ -258,9 +254,9 @@ inf_meter_host_finish (InfMeterHost *meter, gint64 now_us)
 
 /**
  * inf_meter_host_get_bill:
- * @ret_bill: (out): what to sign and send: the same at every call
+ * @ret_bill: (out): the same on every call; unchanged if the meter is not finished
  *
- * Returns: whether the meter is finished; @ret_bill is left alone when it is not
+ * Returns: whether the meter is finished
  */
 gboolean
 inf_meter_host_get_bill (const InfMeterHost *meter, InfBill *ret_bill)
@@ -275,14 +271,13 @@ inf_meter_host_get_bill (const InfMeterHost *meter, InfBill *ret_bill)
 
 /**
  * inf_meter_host_accept:
- * @meter: a finished meter
- * @settlement: the client's settlement, verified by inf_settlement_verify()
- * @error: #INF_ERROR_DENIED: it is below the bill; #INF_ERROR_INVALID: the job still runs
+ * @settlement: already verified by inf_settlement_verify()
+ * @error: #INF_ERROR_DENIED if it is below the bill; #INF_ERROR_INVALID if the job is still running
  *
- * More than the bill is taken: a client that could not ask for the bill settles at its last
- * voucher.
+ * Checks a settlement. An amount above the bill is accepted, because a submitter that cannot fetch
+ * the bill settles at its last voucher.
  *
- * Returns: whether to book the settlement's amount as earned
+ * Returns: whether to record the amount as earned
  */
 gboolean
 inf_meter_host_accept (const InfMeterHost *meter, const InfSettlement *settlement, GError **error)
@@ -292,16 +287,17 @@ inf_meter_host_accept (const InfMeterHost *meter, const InfSettlement *settlemen
   if (!inf_meter_host_get_bill (meter, &bill))
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                           "settlement for a job that still runs");
+                           "cannot settle a lease whose job is still running");
       return FALSE;
     }
   if (settlement->amount_ucredits < bill.amount_ucredits)
     {
       g_autofree char *offered = inf_ucredits_to_text ((gint64)settlement->amount_ucredits);
       g_autofree char *billed = inf_ucredits_to_text ((gint64)bill.amount_ucredits);
-      g_set_error (error, INF_ERROR, INF_ERROR_DENIED,
-                   "settlement of %s credits for a bill of %s, which signed vouchers cover",
-                   offered, billed);
+      g_set_error (
+          error, INF_ERROR, INF_ERROR_DENIED,
+          "settlement of %s credits is below the bill of %s, which is covered by signed vouchers",
+          offered, billed);
       return FALSE;
     }
   return TRUE;
@@ -315,9 +311,8 @@ inf_meter_host_is_started (const InfMeterHost *meter)
 
 /**
  * inf_meter_host_get_paid_for_us:
- * @now_us: monotonic time
  *
- * Returns: how much longer the vouchers last, without the grace; 0: used up, or none came
+ * Returns: the remaining paid time without the grace period, or 0 if there is none
  */
 gint64
 inf_meter_host_get_paid_for_us (const InfMeterHost *meter, gint64 now_us)
@@ -329,9 +324,8 @@ inf_meter_host_get_paid_for_us (const InfMeterHost *meter, gint64 now_us)
 
 /**
  * inf_meter_host_get_served_ms:
- * @now_us: monotonic time
  *
- * Returns: the running time that would be billed now: at most what vouchers cover
+ * Returns: the running time that would be billed at @now_us, capped at the time that vouchers cover
  */
 guint64
 inf_meter_host_get_served_ms (const InfMeterHost *meter, gint64 now_us)

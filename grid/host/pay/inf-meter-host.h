@@ -10,8 +10,8 @@ typedef struct _InfMeterHost InfMeterHost;
 /**
  * InfMeterHostAction:
  * @INF_METER_HOST_WAIT: nothing to do before inf_meter_host_get_deadline_us()
- * @INF_METER_HOST_STOP_UNPAID: the paid time and the grace are over, or the program has not begun
- * in time: stop the job
+ * @INF_METER_HOST_STOP_UNPAID: stop the job, because the paid time and the grace period have ended
+ *   or the program did not start in time
  */
 typedef enum
 {
@@ -24,7 +24,7 @@ InfMeterHost *inf_meter_host_restore (InfLease *lease, const InfVoucher *last, g
 void inf_meter_host_free (InfMeterHost *meter);
 
 void inf_meter_host_expect (InfMeterHost *meter, gint64 now_us, guint64 files_bytes);
-void inf_meter_host_moved (InfMeterHost *meter, gint64 now_us);
+void inf_meter_host_note_progress (InfMeterHost *meter, gint64 now_us);
 void inf_meter_host_launched (InfMeterHost *meter, gint64 now_us);
 gboolean inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_us,
                              GError **error);

@@ -15,12 +15,12 @@
 #define DEFAULT_PROCESSES 1024
 #define SWEEP_AGE_US G_TIME_SPAN_MINUTE
 
-/* The control group of one sandbox: a scope of systemd's in the unified hierarchy, else groups
- * below the daemon's in version 1's memory and pids hierarchies. */
+/* The cgroup of one sandbox. With cgroup v2 it is a systemd scope. With v1 it is a child of the
+ * daemon's group in the memory and pids hierarchies. */
 struct _InfCgroup
 {
-  char *unified; /* NULL in version 1 */
-  char *dirs[2]; /* of memory and pids in version 1 */
+  char *unified; /* NULL with cgroup v1 */
+  char *dirs[2]; /* v1 memory and pids groups */
   gboolean memory;
 };
 
@@ -46,14 +46,14 @@ write_number (const char *dir, const char *name, guint64 value)
   return write_value (dir, name, text);
 }
 
-/* The sandbox's own few come on top. */
+/* Adds an allowance for the sandbox's own processes. */
 static guint
 max_processes (const InfSandboxLimits *limits)
 {
   return (limits->n_processes ? limits->n_processes : DEFAULT_PROCESSES) + 4;
 }
 
-/* The path of this process's group in the hierarchy of @controller, "" for the unified one. */
+/* Returns this process's cgroup path for @controller. Pass "" for the unified hierarchy. */
 static char *
 own_group (const char *controller)
 {
@@ -75,8 +75,9 @@ own_group (const char *controller)
   return NULL;
 }
 
-/* Groups whose keeper was killed before it could remove them. One in use can't be removed; one that
- * is just being made is young. A group's name ends with @ and the boot time of its creation. */
+/* Removes groups left behind by a killed supervisor. rmdir() fails on a group that is in use,
+ * and the age check protects one that is being set up. A group's name ends with "@" and its
+ * creation time on the boot clock. */
 static void
 sweep (const char *parent)
 {
@@ -110,7 +111,7 @@ make_dir (const char *hierarchy, const char *controller, const char *name)
   return mkdir (dir, 0755) == 0 ? g_steal_pointer (&dir) : NULL;
 }
 
-/* In the unified hierarchy only systemd may make groups that bound memory, and it removes them. */
+/* With cgroup v2, only systemd may create groups that limit memory. It also removes them. */
 static gboolean
 try_unified (InfCgroup *cgroup, const char *name, const InfSandboxLimits *limits, GError **error)
 {
@@ -147,13 +148,13 @@ try_version_1 (InfCgroup *cgroup, const char *name, const InfSandboxLimits *limi
 
 /**
  * inf_cgroup_new:
- * @name: of the group, unique among its siblings
- * @limits: memory and processes
- * @error: #INF_ERROR_UNSUPPORTED when this process may make no group
+ * @name: must be unique among the group's siblings
+ * @error: #INF_ERROR_UNSUPPORTED if this process cannot create a group
  *
- * In the unified hierarchy this process is in the group from then on.
+ * Creates a cgroup with the memory and process limits that its controllers support. With cgroup v2,
+ * this also moves the calling process into it.
  *
- * Returns: (transfer full) (nullable): a new group with the limits that its controllers allow
+ * Returns: (transfer full) (nullable): the group
  */
 InfCgroup *
 inf_cgroup_new (const char *name, const InfSandboxLimits *limits, GError **error)
@@ -163,19 +164,16 @@ inf_cgroup_new (const char *name, const InfSandboxLimits *limits, GError **error
 
   if (try_unified (cgroup, name, limits, &cause) || try_version_1 (cgroup, name, limits))
     return g_steal_pointer (&cgroup);
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "no writable control group%s%s",
+  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot create a control group%s%s",
                cause ? ": " : "", cause ? cause->message : "");
   return NULL;
 }
 
 /**
  * inf_cgroup_enter:
- * @cgroup: a group
  * @error: #INF_ERROR_UNSUPPORTED
  *
- * Puts this process into the group, for good and with all its children.
- *
- * Returns: whether it is in all of its hierarchies
+ * Moves this process, and thereby its future children, into the group in every hierarchy.
  */
 gboolean
 inf_cgroup_enter (InfCgroup *cgroup, GError **error)
@@ -183,8 +181,8 @@ inf_cgroup_enter (InfCgroup *cgroup, GError **error)
   for (guint i = 0; i < G_N_ELEMENTS (cgroup->dirs); i++)
     if (cgroup->dirs[i] && !write_value (cgroup->dirs[i], "cgroup.procs", "0"))
       {
-        g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "entering %s: %s", cgroup->dirs[i],
-                     g_strerror (errno));
+        g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot enter control group '%s': %s",
+                     cgroup->dirs[i], g_strerror (errno));
         return FALSE;
       }
   return TRUE;
@@ -192,9 +190,8 @@ inf_cgroup_enter (InfCgroup *cgroup, GError **error)
 
 /**
  * inf_cgroup_limits_memory:
- * @cgroup: (nullable): a group
  *
- * Returns: whether the kernel keeps everything in it under the limit of memory
+ * Returns: whether the kernel enforces the memory limit; %FALSE if @cgroup is %NULL
  */
 gboolean
 inf_cgroup_limits_memory (InfCgroup *cgroup)
@@ -206,8 +203,10 @@ inf_cgroup_limits_memory (InfCgroup *cgroup)
  * inf_cgroup_open_events:
  * @cgroup: (nullable): a group
  *
- * Returns: (transfer full): a descriptor for inf_cgroup_events_show_oom(), which may be read from
- *   namespaces in which the group can't be found; -1 when the group does not limit memory
+ * Opens a descriptor for inf_cgroup_events_show_oom(). It stays usable in namespaces where the
+ * group is not visible.
+ *
+ * Returns: (transfer full): the descriptor, or -1 if the group does not limit memory
  */
 int
 inf_cgroup_open_events (InfCgroup *cgroup)
@@ -225,7 +224,7 @@ inf_cgroup_open_events (InfCgroup *cgroup)
  * inf_cgroup_events_show_oom:
  * @events_fd: from inf_cgroup_open_events()
  *
- * Returns: whether the kernel killed something in the group for want of memory
+ * Returns: whether the OOM killer has killed a process in the group
  */
 gboolean
 inf_cgroup_events_show_oom (int events_fd)
@@ -243,9 +242,8 @@ inf_cgroup_events_show_oom (int events_fd)
 
 /**
  * inf_cgroup_describe:
- * @cgroup: a group
  *
- * Returns: (transfer full): which version, and what it limits, for people
+ * Returns: (transfer full): a human-readable description of the cgroup version and limits
  */
 char *
 inf_cgroup_describe (InfCgroup *cgroup)
@@ -256,7 +254,8 @@ inf_cgroup_describe (InfCgroup *cgroup)
 
 /**
  * inf_cgroup_remove:
- * @cgroup: (nullable): a group in which nothing runs any more
+ *
+ * Removes and frees @cgroup, which must be empty. Accepts %NULL.
  */
 void
 inf_cgroup_remove (InfCgroup *cgroup)

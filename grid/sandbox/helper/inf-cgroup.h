@@ -2,7 +2,7 @@
 
 #include "grid/sandbox/inf-sandbox-config.h"
 
-/* Of every group's name, so that one left behind is known as ours. */
+/* The prefix of all our cgroup names, used to recognize leftover groups. */
 #define INF_CGROUP_PREFIX "infinity-sandbox-"
 
 typedef struct _InfCgroup InfCgroup;

@@ -19,47 +19,46 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Two network namespaces, joined by a pair of interfaces:
+/* Two network namespaces, joined by a veth pair:
  *
  *   inside: the job                                        outside: the helper's sockets
- *   job0, 10.77.0.INDEX/16, and nothing else  ═══════════  job1, to which all other addresses of
- *                                                          10.77.0.0/16 belong
+ *   job0, 10.77.0.INDEX/16, and nothing else  ═══════════  job1, the rest of 10.77.0.0/16
  *
- * A process that connects to another participant sends a SYN. It is read here and stays without an
- * answer, so that the process waits as long as asking the other participant takes. If somebody
- * listens there, a socket outside connects to the process, from the address and port that it
- * wanted: two that connect to each other have one connection (RFC 9293, 3.5, "simultaneous open").
- * So both ends of a connection are made by the same call, and every port of every participant is
- * there without a listener for it.
+ * A process that connects to another participant sends a SYN. The helper reads it but does not
+ * reply, so the process waits while infinityd contacts that participant. If the port is open
+ * there, an outside socket connects back to the process from the requested address and port. TCP
+ * merges the two attempts into one connection (RFC 9293, 3.5, "simultaneous open"). The same
+ * call thus creates both ends of a connection, and no listening sockets are needed for remote
+ * ports.
  *
- * Outside, the others' addresses are broadcast addresses: TCP takes what comes to them when it
- * belongs to a connection, and never answers anything else. Were they local, it would refuse each
- * SYN by itself. */
+ * In the outside namespace, the other participants' addresses are routed as broadcast addresses.
+ * TCP accepts packets for them that belong to a connection and ignores the rest. If they were
+ * local addresses, the kernel would reset every SYN. */
 
 #define INSIDE "job0"
 #define OUTSIDE "job1"
 #define PREFIX_LENGTH 16
-/* Of a SYN: both headers with all options that they have room for. */
+/* The maximum size of the IP and TCP headers, including options. */
 #define MAX_HEADER_BYTES 120
-/* A listener whose backlog is full doesn't answer; the kernel gives up after 1 + 2 + 4 s. */
+/* A listener with a full backlog does not reply. The kernel then gives up after 1 + 2 + 4 s. */
 #define SYN_RETRIES 2
 
 static gboolean
-fail_with_errno (GError **error, const char *what)
+fail_with_errno (GError **error, const char *message_prefix)
 {
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", what,
+  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", message_prefix,
                g_strerror (errno));
   return FALSE;
 }
 
-/* Reads the SYNs that come from inside. It is no AF_PACKET socket: closing one waits for the
- * kernel's RCU, some 10 ms at the end of every job. */
+/* Opens a raw socket that receives SYNs from the job. AF_PACKET is avoided, because closing such
+ * a socket waits about 10 ms for RCU at the end of every job. */
 static int
 open_packet_socket (GError **error)
 {
   struct sock_filter only_syns[] = {
-    BPF_STMT (BPF_LDX | BPF_B | BPF_MSH, 0), /* the length of the IP header */
-    BPF_STMT (BPF_LD | BPF_B | BPF_IND, 13), /* the flags, in TCP's */
+    BPF_STMT (BPF_LDX | BPF_B | BPF_MSH, 0), /* IP header length */
+    BPF_STMT (BPF_LD | BPF_B | BPF_IND, 13), /* TCP flags */
     BPF_STMT (BPF_ALU | BPF_AND | BPF_K, TH_SYN | TH_ACK),
     BPF_JUMP (BPF_JMP | BPF_JEQ | BPF_K, TH_SYN, 0, 1),
     BPF_STMT (BPF_RET | BPF_K, MAX_HEADER_BYTES),
@@ -72,28 +71,28 @@ open_packet_socket (GError **error)
   if (fd >= 0 && setsockopt (fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) == 0
       && setsockopt (fd, IPPROTO_IP, IP_HDRINCL, &one, sizeof one) == 0)
     return fd;
-  fail_with_errno (error, "raw socket");
+  fail_with_errno (error, "cannot open a raw socket");
   if (fd >= 0)
     close (fd);
   return -1;
 }
 
-/* A socket belongs to the network namespace of the thread that makes it. The helper's main thread
- * is inside, where the commands that it starts are to be; this one stays outside, with the one
- * capability that it takes to give a socket another's address (IP_TRANSPARENT). */
+/* A socket belongs to the network namespace of the thread that creates it. The helper's main
+ * thread must be in the inside namespace to start commands, so this thread stays outside. It
+ * retains only the capability needed to bind to a foreign address (IP_TRANSPARENT). */
 static gpointer
 make_sockets (gpointer data)
 {
   int main_fd = GPOINTER_TO_INT (data);
   const int one = 1;
   sigset_t all;
-  char order;
+  char token;
 
-  /* They are the main thread's: the kernel gives a signal to any thread that takes it. */
+  /* Block all signals, so that the kernel delivers them to the main thread. */
   sigfillset (&all);
   pthread_sigmask (SIG_SETMASK, &all, NULL);
   if (inf_namespaces_drop_capabilities (CAP_TO_MASK (CAP_NET_RAW), NULL))
-    while (recv (main_fd, &order, sizeof order, 0) == sizeof order)
+    while (recv (main_fd, &token, sizeof token, 0) == sizeof token)
       {
         int made = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
@@ -107,18 +106,18 @@ make_sockets (gpointer data)
 }
 
 static int
-order_socket (InfJobNetwork *network, GError **error)
+request_socket (InfJobNetwork *network, GError **error)
 {
-  const char order = 0;
-  int made = -EPIPE; /* who makes them is gone */
+  const char token = 0;
+  int made = -EPIPE; /* if the socket thread has exited */
 
-  if (send (network->socket_maker_fd, &order, sizeof order, MSG_NOSIGNAL) == sizeof order
+  if (send (network->socket_maker_fd, &token, sizeof token, MSG_NOSIGNAL) == sizeof token
       && recv (network->socket_maker_fd, &made, sizeof made, 0) != sizeof made)
     made = -EPIPE;
   if (made >= 0)
     return made;
   errno = -made;
-  fail_with_errno (error, "socket");
+  fail_with_errno (error, "cannot create a socket");
   return -1;
 }
 
@@ -128,21 +127,20 @@ start_making_sockets (InfJobNetwork *network, GError **error)
   int fds[2];
 
   if (socketpair (AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) < 0)
-    return fail_with_errno (error, "socket pair");
+    return fail_with_errno (error, "cannot create a socket pair");
   GThread *thread = g_thread_try_new ("sockets", make_sockets, GINT_TO_POINTER (fds[1]), error);
   if (!thread)
     return FALSE;
   g_thread_unref (thread);
   network->socket_maker_fd = fds[0];
-  int first = order_socket (network, error);
+  int first = request_socket (network, error);
   if (first >= 0)
     close (first);
   return first >= 0;
 }
 
-/* Of this thread's network namespace. Nothing can be congested between its two ends, and a
- * machine's own choice may pace each packet by a timer (BBR). Where that is refused, it is only
- * slower. */
+/* Selects Reno in this thread's network namespace. The veth pair is never congested, and the
+ * system default (BBR, for example) may pace packets with a timer. A failure only costs speed. */
 static void
 use_reno (void)
 {
@@ -161,7 +159,8 @@ set_up_outside (InfJobNetwork *network, int inside_fd, GError **error)
   guint32 all = inf_sandbox_address (0);
   g_autoptr (InfNetlink) netlink = inf_netlink_open (error);
 
-  /* Without any local address, the kernel takes all for broadcast ones, from which nobody sends. */
+  /* Bring up lo: without a local address, the kernel treats every address as broadcast and
+   * rejects it as a source. */
   if (!netlink || !inf_netlink_set_up (netlink, "lo", error)
       || !inf_netlink_add_veth (netlink, OUTSIDE, INSIDE, inside_fd, error)
       || !inf_netlink_set_up (netlink, OUTSIDE, error)
@@ -175,14 +174,11 @@ set_up_outside (InfJobNetwork *network, int inside_fd, GError **error)
 
 /**
  * inf_job_network_set_up:
- * @network: (out): to be there as long as the process
- * @own_index: this participant
+ * @network: (out): must stay valid until the process exits
  * @error: a G_IO_ERROR
  *
- * Makes the job network in this thread's network namespace, which must be a new one. The process
- * has no other thread yet.
- *
- * Returns: whether it is there
+ * Creates the job network in this thread's network namespace, which must be new. The process must
+ * not have other threads yet.
  */
 gboolean
 inf_job_network_set_up (InfJobNetwork *network, guint own_index, GError **error)
@@ -195,9 +191,10 @@ inf_job_network_set_up (InfJobNetwork *network, guint own_index, GError **error)
   if (!netlink || !inf_netlink_set_up (netlink, "lo", error))
     ok = FALSE;
   else if (inside_fd < 0 || unshare (CLONE_NEWNET) < 0)
-    fail_with_errno (error, "network namespace");
+    fail_with_errno (error, "cannot switch network namespace");
   else if (set_up_outside (network, inside_fd, error))
-    ok = setns (inside_fd, CLONE_NEWNET) == 0 || fail_with_errno (error, "network namespace");
+    ok = setns (inside_fd, CLONE_NEWNET) == 0
+         || fail_with_errno (error, "cannot switch network namespace");
   if (inside_fd >= 0)
     close (inside_fd);
   if (ok)
@@ -210,10 +207,9 @@ inf_job_network_set_up (InfJobNetwork *network, guint own_index, GError **error)
 
 /**
  * inf_job_network_receive:
- * @network: a network whose @packet_fd is readable
- * @ret_syn: (out): what a process asks for; TCP repeats it after 1, 3, 7, … s without an answer
+ * @ret_syn: (out): the next SYN; TCP resends it after 1, 3, 7, … s until it gets a reply
  *
- * Returns: whether there was one; FALSE once all have been read
+ * Returns: %FALSE if no more SYNs are queued
  */
 gboolean
 inf_job_network_receive (InfJobNetwork *network, InfTcpSyn *ret_syn)
@@ -237,7 +233,8 @@ address_of (guint index, guint port)
 
 /**
  * inf_job_network_refuse:
- * @syn: what a process asked for; its connect() fails with ECONNREFUSED
+ *
+ * Makes the connect() call that sent @syn fail with ECONNREFUSED.
  */
 void
 inf_job_network_refuse (InfJobNetwork *network, const InfTcpSyn *syn)
@@ -246,21 +243,21 @@ inf_job_network_refuse (InfJobNetwork *network, const InfTcpSyn *syn)
   guint8 packet[INF_TCP_RESET_BYTES];
 
   inf_tcp_syn_refuse (syn, network->own_index, packet);
-  /* One that gets lost is asked for again. */
+  /* If the reset is lost, TCP resends the SYN. */
   (void)!sendto (network->packet_fd, packet, sizeof packet, 0, (const struct sockaddr *)&inside,
                  sizeof inside);
 }
 
 /**
  * inf_job_network_connect:
- * @src_index: the participant whose address the connection comes from
- * @src_port: the port there
- * @dst_port: a port of this participant: where a process listens, or where one waits for the answer
- *   to its SYN
- * @error: #INF_ERROR_INVALID for what is no other participant, or a G_IO_ERROR
+ * @src_index: the participant whose address is the source
+ * @dst_port: a local port on which a process is listening or waiting in connect()
+ * @error: #INF_ERROR_INVALID if @src_index is not another participant, or a G_IO_ERROR
  *
- * Returns: (transfer full): a non-blocking socket, connected once it is writable and
- *   inf_job_network_connected() says so, which takes 7 s at most; -1 on failure
+ * Starts a connection into the sandbox. The socket becomes writable within 7 s; then call
+ * inf_job_network_connected().
+ *
+ * Returns: (transfer full): a non-blocking socket, or -1 on failure
  */
 int
 inf_job_network_connect (InfJobNetwork *network, guint src_index, guint src_port, guint dst_port,
@@ -272,10 +269,10 @@ inf_job_network_connect (InfJobNetwork *network, guint src_index, guint src_port
 
   if (!inf_sandbox_index_is_valid (src_index) || src_index == network->own_index)
     {
-      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "no other participant %u", src_index);
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "invalid source participant %u", src_index);
       return -1;
     }
-  int fd = order_socket (network, error);
+  int fd = request_socket (network, error);
   if (fd < 0)
     return -1;
   setsockopt (fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
@@ -284,17 +281,17 @@ inf_job_network_connect (InfJobNetwork *network, guint src_index, guint src_port
   if (bind (fd, (const struct sockaddr *)&from, sizeof from) == 0
       && (connect (fd, (const struct sockaddr *)&to, sizeof to) == 0 || errno == EINPROGRESS))
     return fd;
-  fail_with_errno (error, "connecting to a job's port");
+  fail_with_errno (error, "cannot connect to the job's port");
   close (fd);
   return -1;
 }
 
 /**
  * inf_job_network_connected:
- * @fd: a socket of inf_job_network_connect() that is writable or broken
- * @error: a G_IO_ERROR; %G_IO_ERROR_CONNECTION_REFUSED where nobody listens or waits
+ * @fd: a socket from inf_job_network_connect() that is writable or has an error
+ * @error: a G_IO_ERROR; %G_IO_ERROR_CONNECTION_REFUSED if no process is listening or waiting
  *
- * Returns: whether it is connected
+ * Returns: whether the connection succeeded
  */
 gboolean
 inf_job_network_connected (int fd, GError **error)
@@ -303,5 +300,5 @@ inf_job_network_connected (int fd, GError **error)
 
   if (getsockopt (fd, SOL_SOCKET, SO_ERROR, &errno, &length) == 0 && errno == 0)
     return TRUE;
-  return fail_with_errno (error, "connecting to a job's port");
+  return fail_with_errno (error, "cannot connect to the job's port");
 }

@@ -6,11 +6,10 @@
 
 /**
  * InfJobNetwork:
- * @own_index: this participant
- * @packet_fd: readable when one of them wants a connection to another participant
- * @socket_maker_fd: to the thread that makes sockets
+ * @packet_fd: readable when a process connects to another participant
+ * @socket_maker_fd: the channel to the thread that creates sockets
  *
- * What is between a participant's processes and the others.
+ * The helper's end of the job network.
  */
 typedef struct
 {

@@ -13,7 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* systemd's range for dynamic users (systemd.exec(5), DynamicUser=): nobody else owns these. */
+/* systemd's range for dynamic users (systemd.exec(5), DynamicUser=). No real account uses these
+ * uids. */
 #define FIRST_UID 61184
 #define LAST_UID 65519
 #define LOCK_DIR "/run/infinity-uids"
@@ -22,9 +23,9 @@
 /**
  * inf_lease_uid_is_needed:
  *
- * Returns: whether this process is root of the machine itself, so that a job must run as someone
- *   else. Root of a user namespace with one user in it can't be anybody else and needn't: outside
- *   it is an ordinary user.
+ * Returns whether this process is the real root user, so that a job must run under another uid.
+ * Root in a single-user namespace cannot change its uid and does not need to, because it is an
+ * ordinary user outside.
  */
 gboolean
 inf_lease_uid_is_needed (void)
@@ -39,10 +40,8 @@ inf_lease_uid_is_needed (void)
 
 /**
  * inf_lease_uid_take:
- * @ret_lease: (out): a uid that no other lease has while this process lives
- * @error: #INF_ERROR_UNSUPPORTED, or #INF_ERROR_TOO_LARGE when all are taken
- *
- * Returns: whether one was taken
+ * @ret_lease: (out): a uid that stays locked while this process lives
+ * @error: #INF_ERROR_UNSUPPORTED, or #INF_ERROR_TOO_LARGE if all uids are in use
  */
 gboolean
 inf_lease_uid_take (InfLeaseUid *ret_lease, GError **error)
@@ -70,15 +69,15 @@ inf_lease_uid_take (InfLeaseUid *ret_lease, GError **error)
       if (fd >= 0)
         close (fd);
     }
-  g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE, "all %u users for leases are taken", n);
+  g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE, "all %u user ids for jobs are in use", n);
   return FALSE;
 }
 
 /**
  * inf_lease_uid_release:
- * @lease: what inf_lease_uid_take() gave
  *
- * The lock file stays: removing it would race with one who just opened it.
+ * Unlocks the uid. The lock file stays, because removing it would race with a process that has just
+ * opened it.
  */
 void
 inf_lease_uid_release (InfLeaseUid *lease)
@@ -89,28 +88,25 @@ inf_lease_uid_release (InfLeaseUid *lease)
 
 /**
  * inf_lease_uid_drop:
- * @lease: what inf_lease_uid_take() gave
  * @error: a G_IO_ERROR
  *
- * Makes this process that user for good: no capability and no group is left.
- *
- * Returns: whether it is
+ * Switches permanently to the lease's uid, dropping all capabilities and supplementary groups.
  */
 gboolean
 inf_lease_uid_drop (const InfLeaseUid *lease, GError **error)
 {
   uid_t uid = lease->uid;
 
-  /* Not dumpable after the change of user, the process could not write its own uid_map. */
+  /* Changing the uid clears the dumpable flag, which the process needs to write its uid_map. */
   if (setgroups (0, NULL) == 0 && setresgid (uid, uid, uid) == 0 && setresuid (uid, uid, uid) == 0
       && prctl (PR_SET_DUMPABLE, 1, 0, 0, 0) == 0)
     return TRUE;
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "becoming user %u: %s", uid,
-               g_strerror (errno));
+  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "cannot switch to user %u: %s",
+               uid, g_strerror (errno));
   return FALSE;
 }
 
-/* By descriptors, never through a link: what lies here was made by a job. */
+/* Uses descriptors and never follows symbolic links, because a job created these files. */
 static gboolean
 chown_below (int dir_fd, uid_t uid, gid_t gid, guint depth)
 {
@@ -146,14 +142,9 @@ chown_below (int dir_fd, uid_t uid, gid_t gid, guint depth)
 
 /**
  * inf_lease_uid_chown_tree:
- * @dir: a job directory
- * @uid: its new owner
- * @gid: its new group
  * @error: a G_IO_ERROR
  *
- * Gives a directory and everything below it to a user, through no symbolic link.
- *
- * Returns: whether all of it is given
+ * Changes the ownership of @dir recursively, without following symbolic links.
  */
 gboolean
 inf_lease_uid_chown_tree (const char *dir, uid_t uid, gid_t gid, GError **error)
@@ -173,7 +164,7 @@ inf_lease_uid_chown_tree (const char *dir, uid_t uid, gid_t gid, GError **error)
       if (fd >= 0)
         close (fd);
     }
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (code), "giving %s to user %u: %s", dir,
-               uid, g_strerror (code));
+  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (code),
+               "cannot change the ownership of '%s' to user %u: %s", dir, uid, g_strerror (code));
   return FALSE;
 }

@@ -12,9 +12,9 @@
 #define JOB_UID 1000
 
 static gboolean
-fail_with_errno (GError **error, const char *what)
+fail_with_errno (GError **error, const char *message_prefix)
 {
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", what,
+  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", message_prefix,
                g_strerror (errno));
   return FALSE;
 }
@@ -37,11 +37,9 @@ write_map (const char *path, guint inside, guint outside, GError **error)
  * inf_namespaces_enter:
  * @error: a G_IO_ERROR
  *
- * Leaves the caller's user, mount, network, PID and IPC namespaces for new ones, in which this user
- * is the ordinary user 1000 and, until it drops them, has all capabilities. Needs no privilege.
- * Children, not the caller itself, are in the new PID namespace.
- *
- * Returns: whether it is there
+ * Enters new user, mount, network, PID and IPC namespaces, without needing privileges. The caller
+ * becomes uid 1000 and has all capabilities until it drops them. Only its children are in the new
+ * PID namespace.
  */
 gboolean
 inf_namespaces_enter (GError **error)
@@ -52,7 +50,7 @@ inf_namespaces_enter (GError **error)
   int fd;
 
   if (unshare (CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWPID | CLONE_NEWIPC) < 0)
-    return fail_with_errno (error, "new namespaces");
+    return fail_with_errno (error, "cannot create namespaces");
   fd = open ("/proc/self/setgroups", O_WRONLY | O_CLOEXEC);
   ok = fd >= 0 && write (fd, "deny", 4) == 4;
   if (!ok)
@@ -65,21 +63,20 @@ inf_namespaces_enter (GError **error)
 
 /**
  * inf_namespaces_drop_capabilities:
- * @kept: a mask of those of the first 32 that stay
+ * @retained: a mask of the capabilities to retain, among the first 32
  * @error: a G_IO_ERROR
  *
- * The calling thread, and what it starts from now on, can do nothing more that needs another
- * capability, not even in namespaces of its own.
- *
- * Returns: whether that is so
+ * Drops all other capabilities of the calling thread and its future children, and sets
+ * no_new_privs.
  */
 gboolean
-inf_namespaces_drop_capabilities (guint32 kept, GError **error)
+inf_namespaces_drop_capabilities (guint32 retained, GError **error)
 {
   struct __user_cap_header_struct header = { .version = _LINUX_CAPABILITY_VERSION_3 };
-  const struct __user_cap_data_struct left[2] = { { .effective = kept, .permitted = kept } };
+  const struct __user_cap_data_struct left[2]
+      = { { .effective = retained, .permitted = retained } };
 
   if (prctl (PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && syscall (SYS_capset, &header, left) == 0)
     return TRUE;
-  return fail_with_errno (error, "dropping capabilities");
+  return fail_with_errno (error, "cannot drop capabilities");
 }

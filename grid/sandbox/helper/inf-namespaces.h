@@ -3,4 +3,4 @@
 #include <gio/gio.h>
 
 gboolean inf_namespaces_enter (GError **error);
-gboolean inf_namespaces_drop_capabilities (guint32 kept, GError **error);
+gboolean inf_namespaces_drop_capabilities (guint32 retained, GError **error);

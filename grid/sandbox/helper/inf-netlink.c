@@ -12,12 +12,12 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-/* The four requests that a job network needs, in rtnetlink's own bytes: starting `ip` for each
- * would cost more than everything else that a sandbox does to start. */
+/* The few rtnetlink requests that a job network needs. Running `ip` for each of them would take
+ * longer than the rest of the sandbox's startup. */
 
 #define MAX_REQUEST_BYTES 512
 #define REPLY_TIMEOUT_S 5
-/* As long as packets can be: nothing here is sent over a wire. */
+/* Use the largest MTU, because these packets never reach a physical network. */
 #define VETH_MTU_BYTES 65535
 
 struct _InfNetlink
@@ -36,8 +36,8 @@ typedef struct
  * inf_netlink_open:
  * @error: a G_IO_ERROR
  *
- * Returns: (transfer full) (nullable): a connection to the kernel's network configuration of this
- *   thread's namespace; rtnetlink(7)
+ * Returns: (transfer full) (nullable): an rtnetlink(7) connection for this thread's network
+ *   namespace
  */
 InfNetlink *
 inf_netlink_open (GError **error)
@@ -47,8 +47,8 @@ inf_netlink_open (GError **error)
 
   if (fd < 0)
     {
-      g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "netlink socket: %s",
-                   g_strerror (errno));
+      g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno),
+                   "cannot open a netlink socket: %s", g_strerror (errno));
       return NULL;
     }
   setsockopt (fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
@@ -98,7 +98,7 @@ request_end_nest (Request *request, struct rtattr *nest)
 }
 
 static gboolean
-request_run (InfNetlink *netlink, Request *request, const char *what, GError **error)
+request_run (InfNetlink *netlink, Request *request, const char *message_prefix, GError **error)
 {
   struct sockaddr_nl kernel = { .nl_family = AF_NETLINK };
   struct
@@ -128,14 +128,15 @@ request_run (InfNetlink *netlink, Request *request, const char *what, GError **e
     }
   if (code == 0)
     return TRUE;
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (code), "%s: %s", what, g_strerror (code));
+  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (code), "%s: %s", message_prefix,
+               g_strerror (code));
   return FALSE;
 }
 
 static void
 describe_end (Request *request, const char *name)
 {
-  /* of both ends, so that each takes what the other sends */
+  /* Both ends have the same MAC address, so that each accepts the other's frames without ARP. */
   static const guint8 address[] = { 2, 0, 0, 0, 0, 1 };
   const guint32 mtu = VETH_MTU_BYTES;
 
@@ -146,16 +147,11 @@ describe_end (Request *request, const char *name)
 
 /**
  * inf_netlink_add_veth:
- * @netlink: a connection
- * @name: of the new interface
- * @peer_name: of the interface that it is joined to
- * @peer_namespace_fd: the network namespace where that one is
+ * @peer_namespace_fd: the network namespace in which to create @peer_name
  * @error: a G_IO_ERROR
  *
- * Neither asks for hardware addresses (ARP): whoever knew hundreds of those would fill a table that
- * the whole machine shares.
- *
- * Returns: whether the pair was made
+ * Creates a veth pair. ARP is disabled, because hundreds of entries would fill the neighbor table
+ * that the whole machine shares.
  */
 gboolean
 inf_netlink_add_veth (InfNetlink *netlink, const char *name, const char *peer_name,
@@ -176,16 +172,13 @@ inf_netlink_add_veth (InfNetlink *netlink, const char *name, const char *peer_na
   request_end_nest (&request, other);
   request_end_nest (&request, data);
   request_end_nest (&request, info);
-  return request_run (netlink, &request, "adding a veth pair", error);
+  return request_run (netlink, &request, "cannot add a veth pair", error);
 }
 
 /**
  * inf_netlink_set_up:
- * @netlink: a connection
- * @name: an interface
- * @error: a G_IO_ERROR
  *
- * Returns: whether the interface is up now
+ * Brings up the interface @name.
  */
 gboolean
 inf_netlink_set_up (InfNetlink *netlink, const char *name, GError **error)
@@ -197,18 +190,13 @@ inf_netlink_set_up (InfNetlink *netlink, const char *name, GError **error)
   Request request;
 
   request_init (&request, RTM_NEWLINK, 0, &link, sizeof link);
-  return request_run (netlink, &request, "setting an interface up", error);
+  return request_run (netlink, &request, "cannot bring up a network interface", error);
 }
 
 /**
  * inf_netlink_add_address:
- * @netlink: a connection
- * @name: an interface
- * @address: IPv4, host byte order
- * @prefix_length: 0 to 32
- * @error: a G_IO_ERROR
  *
- * Returns: whether the interface has the address now
+ * Adds an IPv4 @address, in host byte order, to the interface @name.
  */
 gboolean
 inf_netlink_add_address (InfNetlink *netlink, const char *name, guint32 address,
@@ -224,20 +212,16 @@ inf_netlink_add_address (InfNetlink *netlink, const char *name, guint32 address,
   request_init (&request, RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, &body, sizeof body);
   request_append (&request, IFA_LOCAL, &wire_address, sizeof wire_address);
   request_append (&request, IFA_ADDRESS, &wire_address, sizeof wire_address);
-  return request_run (netlink, &request, "adding an address", error);
+  return request_run (netlink, &request, "cannot add a network address", error);
 }
 
 /**
  * inf_netlink_add_route:
- * @netlink: a connection
- * @name: an interface
- * @network: IPv4 network, host byte order
- * @prefix_length: its length
- * @type: %RTN_UNICAST: behind the interface; %RTN_BROADCAST: what comes from there to these
- * addresses is for this namespace too, where no other route says otherwise
- * @error: a G_IO_ERROR
+ * @network: an IPv4 network in host byte order
+ * @type: %RTN_UNICAST routes @network through the interface; %RTN_BROADCAST delivers packets for
+ *   @network locally, unless another route matches
  *
- * Returns: whether the route is there now
+ * Adds a route for the interface @name.
  */
 gboolean
 inf_netlink_add_route (InfNetlink *netlink, const char *name, guint32 network, guint prefix_length,
@@ -255,17 +239,14 @@ inf_netlink_add_route (InfNetlink *netlink, const char *name, guint32 network, g
   request_init (&request, RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL, &body, sizeof body);
   request_append (&request, RTA_DST, &wire_network, sizeof wire_network);
   request_append (&request, RTA_OIF, &interface, sizeof interface);
-  return request_run (netlink, &request, "adding a route", error);
+  return request_run (netlink, &request, "cannot add a route", error);
 }
 
 /**
  * inf_netlink_add_unreachable:
- * @netlink: a connection
- * @protocol: %IPPROTO_UDP for example
- * @error: a G_IO_ERROR
  *
- * Returns: whether nobody but this namespace itself can be reached by that protocol now: who tries
- *   gets ENETUNREACH
+ * Adds a rule that makes sending @protocol, such as %IPPROTO_UDP, to a non-local address fail with
+ * ENETUNREACH.
  */
 gboolean
 inf_netlink_add_unreachable (InfNetlink *netlink, guint8 protocol, GError **error)
@@ -275,5 +256,5 @@ inf_netlink_add_unreachable (InfNetlink *netlink, guint8 protocol, GError **erro
 
   request_init (&request, RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, &body, sizeof body);
   request_append (&request, FRA_IP_PROTO, &protocol, sizeof protocol);
-  return request_run (netlink, &request, "adding a routing rule", error);
+  return request_run (netlink, &request, "cannot add a routing rule", error);
 }

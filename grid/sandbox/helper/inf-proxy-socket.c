@@ -16,10 +16,10 @@
  * inf_proxy_socket_new:
  * @error: a G_IO_ERROR
  *
- * Gives this thread's network namespace, a job's, the address %INF_SANDBOX_PROXY_ADDRESS.
+ * Adds %INF_SANDBOX_PROXY_ADDRESS to the job's network namespace, which this thread must be in, and
+ * listens there. infinityd serves the proxy on this socket.
  *
- * Returns: (transfer full): a non-blocking socket that listens there, for infinityd: whoever has it
- *   is the job's proxy; -1 on failure
+ * Returns: (transfer full): a non-blocking listening socket, or -1 on failure
  */
 int
 inf_proxy_socket_new (GError **error)
@@ -37,8 +37,8 @@ inf_proxy_socket_new (GError **error)
   if (fd >= 0 && bind (fd, (const struct sockaddr *)&address, sizeof address) == 0
       && listen (fd, BACKLOG) == 0)
     return fd;
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "a socket for the proxy: %s",
-               g_strerror (errno));
+  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno),
+               "cannot create the proxy socket: %s", g_strerror (errno));
   if (fd >= 0)
     close (fd);
   return -1;

@@ -19,7 +19,7 @@
 
 #define DEFAULT_PROCESSES 1024
 #define MAX_FILES 4096
-/* The seccomp program's place in bubblewrap, after the three streams. */
+/* The descriptor from which bubblewrap reads the seccomp filter. */
 #define SECCOMP_FD 3
 
 static void
@@ -35,9 +35,9 @@ limit (int resource, guint64 value)
   setrlimit (resource, &bound);
 }
 
-/* RLIMIT_NPROC counts per user and, since Linux 5.14, per user namespace: here it bounds the job
- * alone. There is none for memory: RLIMIT_DATA would have an allocation fail where the job as a
- * whole is to end, and the program, not this host, would give some reason for its end. */
+/* Since Linux 5.14, RLIMIT_NPROC counts per user namespace, so it limits only this job. Memory
+ * has no rlimit. RLIMIT_DATA would make one allocation fail and the program report an obscure
+ * error, whereas the host should end the whole job and give the real reason. */
 static void
 apply_limits (const InfSandboxLimits *limits)
 {
@@ -45,15 +45,15 @@ apply_limits (const InfSandboxLimits *limits)
   limit (RLIMIT_NPROC, limits->n_processes ? limits->n_processes : DEFAULT_PROCESSES);
   limit (RLIMIT_NOFILE, MAX_FILES);
   limit (RLIMIT_MSGQUEUE, 0);
-  /* Fortran keeps its automatic arrays there. What is used of it counts as the job's memory. */
+  /* Fortran puts automatic arrays on the stack. The used part counts toward the memory limit. */
   limit (RLIMIT_STACK, RLIM_INFINITY);
   if (limits->file_bytes > 0)
     limit (RLIMIT_FSIZE, limits->file_bytes);
 }
 
-/* The kernel gives memory back by killing; it shall take the job before anything of the owner's. */
+/* Makes the OOM killer choose the job before any of the owner's processes. */
 static void
-volunteer_for_oom (void)
+raise_oom_score (void)
 {
   int fd = open ("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
@@ -61,7 +61,7 @@ volunteer_for_oom (void)
     return;
   if (write (fd, "1000", 4) < 0)
     {
-      /* nothing depends on it */
+      /* This is best effort. */
     }
   close (fd);
 }
@@ -72,15 +72,15 @@ lower_priority (void)
   struct sched_param param = { 0 };
 
   setpriority (PRIO_PROCESS, 0, 19);
-  /* The kernel takes a core with only such processes for a free one: the threads that carry their
-   * messages, and the owner's programs, wake up there and don't queue on another. */
+  /* The kernel treats a core that runs only SCHED_IDLE processes as free. The daemon's threads
+   * and the owner's programs then wake up on it instead of queuing on another core. */
   sched_setscheduler (0, SCHED_IDLE, &param);
 }
 
 static void
 install_fds (const int fds[3], int seccomp_fd)
 {
-  /* Above their places first, so that none is overwritten before it is moved. */
+  /* Duplicate to high numbers first, so that dup2() does not overwrite a source. */
   int high[4];
 
   for (guint i = 0; i < 3; i++)
@@ -102,12 +102,12 @@ run_child (InfSandboxConfig *config, char **argv, const int fds[3], int seccomp_
   sigprocmask (SIG_SETMASK, &none, NULL);
   signal (SIGPIPE, SIG_DFL);
   install_fds (fds, seccomp_fd);
-  volunteer_for_oom ();
+  raise_oom_score ();
   if (config->limits.lowest_priority)
     lower_priority ();
   apply_limits (&config->limits);
   execvpe (argv[0], argv, env);
-  dprintf (STDERR_FILENO, "infinity-sandbox: %s: %s\n", argv[0], strerror (errno));
+  dprintf (STDERR_FILENO, "infinity-sandbox: cannot run '%s': %s\n", argv[0], strerror (errno));
   _exit (127);
 }
 
@@ -117,15 +117,15 @@ start_bubblewrap (InfSandboxConfig *config, char **argv, const int fds[3], GErro
   int seccomp_fd = open (INF_STAGING_SECCOMP, O_RDONLY | O_CLOEXEC);
   if (seccomp_fd < 0)
     {
-      g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "system call filter: %s",
-                   g_strerror (errno));
+      g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno),
+                   "cannot open the seccomp filter: %s", g_strerror (errno));
       return -1;
     }
   pid_t pid = fork ();
   if (pid == 0)
     run_child (config, argv, fds, seccomp_fd);
   if (pid < 0)
-    g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "starting a command: %s",
+    g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "cannot start a command: %s",
                  g_strerror (errno));
   close (seccomp_fd);
   return pid;
@@ -137,18 +137,17 @@ check_request (const char *const *argv, const char *cwd, GError **error)
   if (argv[0] && *argv[0] && g_path_is_absolute (cwd))
     return TRUE;
   g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
-                       "a command needs a program and an absolute directory");
+                       "a command needs a program name and an absolute working directory");
   return FALSE;
 }
 
 /**
  * inf_sandbox_command_start:
- * @config: the sandbox
- * @request: body of an EXEC message
- * @fds: (array fixed-size=3): its in, out and err, all open
- * @error: #INF_ERROR_INVALID, or a G_IO_ERROR
+ * @request: the body of an EXEC message
+ * @fds: (array fixed-size=3): stdin, stdout and stderr; all must be open
+ * @error: #INF_ERROR_INVALID or a G_IO_ERROR
  *
- * Returns: the process id of a bubblewrap that runs the command, -1 on failure
+ * Returns: the pid of the bubblewrap process that runs the command, or -1 on failure
  */
 pid_t
 inf_sandbox_command_start (InfSandboxConfig *config, GVariant *request, const int fds[3],
@@ -172,13 +171,13 @@ inf_sandbox_command_start (InfSandboxConfig *config, GVariant *request, const in
 
 /**
  * inf_sandbox_command_start_folder:
- * @config: a sandbox that shares its folder
- * @fd: (transfer full): the mounted device or, on the first host, the listening socket
+ * @fd: (transfer full): the mounted FUSE device, or the listening socket on the first host
  * @error: a G_IO_ERROR
  *
- * To be called before any other command, while the job directory is as it was staged.
+ * Starts `infinity-folder`. Call this before any other command, while the staged files are
+ * unchanged.
  *
- * Returns: the process id of a bubblewrap that runs `infinity-folder`, -1 on failure
+ * Returns: the pid of the bubblewrap process, or -1 on failure
  */
 pid_t
 inf_sandbox_command_start_folder (InfSandboxConfig *config, int fd, GError **error)

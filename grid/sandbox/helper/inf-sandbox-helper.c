@@ -26,31 +26,29 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* The first process of a sandbox's outer PID namespace: when it ends, for whatever reason, the
- * kernel ends everything else in there. It has no capability left, makes the job's connections, and
+/* The helper is process 1 of the sandbox's outer PID namespace, so the kernel kills all other
+ * processes when it exits. It runs without capabilities, creates the job's connections, and
  * starts commands in bubblewrap.
  *
- *   set up ──READY──▶ serving ──STOP, end of the control socket, over a limit──▶ exit
- */
+ *   set up ──READY──▶ serving ──STOP, control socket closed, limit exceeded──▶ exit */
 
 #define MAX_WAITING_MESSAGES 4096
 #define MAX_EVENTS 64
 #define DEFAULT_PROCESSES 1024
-/* Watch more often the nearer the limit: no machine fills memory faster than this. */
+/* Poll more often as usage nears the limit. No machine fills memory faster than this rate. */
 #define FILL_BYTES_PER_MS (G_GUINT64_CONSTANT (8) << 20)
 #define MIN_WATCH_MS 10
 #define MAX_WATCH_MS 500
-/* while memory stays as it is: at the shortest pace, looking takes a hundredth of a core */
+/* The minimum while usage is steady. Polling at the fastest rate costs 1% of a core. */
 #define MIN_STEADY_WATCH_MS 100
-/* while the end of the program is waited for */
+/* The poll interval while waiting for the program to exit. */
 #define TERMINATING_WATCH_MS 50
-/* The program is gone, and its last words are on their way. */
-#define LAST_WORDS_US (500 * 1000)
-/* Below a command's bubblewrap are its second process, Open MPI's daemon, and the ranks. */
+/* How long to wait for the last output after the program has exited. */
+#define LAST_OUTPUT_US (500 * 1000)
+/* The process chain is: bubblewrap, its second process, the Open MPI daemon, the ranks. */
 #define RANK_DEPTH 3
 
-/* What an event belongs to, in epoll's data; sockets that are being connected are CONNECTING plus
- * their descriptor. */
+/* Tags for epoll events. A connecting socket is tagged with CONNECTING plus its descriptor. */
 enum
 {
   CONTROL,
@@ -68,16 +66,16 @@ typedef struct
   GQueue outgoing;        /* InfSandboxMessage */
   int epoll_fd;
   int children_fd;
-  int proxy_fd;     /* given away once it is ready */
-  pid_t folder_pid; /* of this host's end of the shared folder; 0 without */
-  pid_t flush_pid;  /* of the process that flushes it; 0 without */
+  int proxy_fd;     /* sent to the daemon with READY */
+  pid_t folder_pid; /* the shared folder process, or 0 */
+  pid_t flush_pid;  /* the process that flushes the folder, or 0 */
   gint64 next_check_us;
   guint64 checked_memory_bytes;
-  gboolean has_met_a_host;
+  gboolean has_host_connection;
   gboolean waits_to_send;
-  GArray *signalled;       /* of gint64: who got SIGTERM; NULL before */
-  gboolean is_terminating; /* the program was asked to end, and somebody waits for that */
-  gint64 gone_us;          /* then: since when nothing of it is left; else 0 */
+  GArray *signalled;       /* gint64 pids that got SIGTERM; NULL until sent */
+  gboolean is_terminating; /* the daemon is waiting for TERMINATED */
+  gint64 gone_us;          /* when the signaled processes had all exited, or 0 */
   gboolean ended;
 } Helper;
 
@@ -144,21 +142,22 @@ end_with_reason (Helper *helper, const char *reason)
   helper->ended = TRUE;
 }
 
-/* A program starts with the owner's weight, which makes its start quick, until the next check. That
- * comes at once when ranks of two hosts meet: they would else keep the processor from infinityd,
- * whose messages they wait for. */
+/* A program runs at normal weight until the next usage check, which speeds up its start. Check
+ * at once when ranks of two hosts first connect. Otherwise they would take CPU time from
+ * infinityd while waiting for the messages that it relays. */
 static void
 note_connection (Helper *helper, guint peer_index, guint port)
 {
-  if (helper->has_met_a_host || peer_index == INF_SANDBOX_LAUNCHER_INDEX || port == INF_FOLDER_PORT)
+  if (helper->has_host_connection || peer_index == INF_SANDBOX_LAUNCHER_INDEX
+      || port == INF_FOLDER_PORT)
     return;
-  helper->has_met_a_host = TRUE;
+  helper->has_host_connection = TRUE;
   helper->next_check_us = 0;
 }
 
-/* What infinityd has no ear for now is asked again, by TCP itself. */
+/* Drops SYNs if the queue to infinityd is full. TCP resends them. */
 static void
-tell_wanted (Helper *helper)
+report_syns (Helper *helper)
 {
   InfTcpSyn syn;
 
@@ -166,7 +165,7 @@ tell_wanted (Helper *helper)
     {
       note_connection (helper, syn.peer_index, syn.peer_port);
       if (g_queue_get_length (&helper->outgoing) < MAX_WAITING_MESSAGES)
-        send_plain (helper, INF_SANDBOX_WANTED, inf_tcp_syn_to_variant (&syn));
+        send_plain (helper, INF_SANDBOX_SYN, inf_tcp_syn_to_variant (&syn));
     }
 }
 
@@ -179,7 +178,7 @@ handle_refuse (Helper *helper, GVariant *body)
 }
 
 static void
-answer_connect (Helper *helper, guint id, int fd, const GError *error)
+reply_to_connect (Helper *helper, guint id, int fd, const GError *error)
 {
   gboolean is_refused = g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CONNECTION_REFUSED);
 
@@ -197,7 +196,7 @@ handle_connect (Helper *helper, GVariant *body)
   note_connection (helper, src_index, dst_port);
   int fd = inf_job_network_connect (&helper->network, src_index, src_port, dst_port, &error);
   if (fd < 0 || !watch_fd (helper, fd, CONNECTING + (guint32)fd, EPOLLOUT))
-    answer_connect (helper, id, fd, error);
+    reply_to_connect (helper, id, fd, error);
   else
     g_hash_table_insert (helper->connecting, GINT_TO_POINTER (fd), GUINT_TO_POINTER (id));
 }
@@ -216,7 +215,7 @@ finish_connect (Helper *helper, int fd)
       close (fd);
       fd = -1;
     }
-  answer_connect (helper, GPOINTER_TO_UINT (id), fd, error);
+  reply_to_connect (helper, GPOINTER_TO_UINT (id), fd, error);
 }
 
 static void
@@ -230,7 +229,8 @@ handle_exec (Helper *helper, InfSandboxMessage *message)
   if (message->n_fds == 3)
     pid = inf_sandbox_command_start (helper->setup->config, message->body, message->fds, &error);
   else
-    g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID, "a command needs three streams");
+    g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID,
+                         "a command needs three standard streams");
   if (pid < 0)
     send_plain (helper, INF_SANDBOX_EXITED, g_variant_new ("(uis)", id, 0, error->message));
   else
@@ -251,10 +251,10 @@ handle_kill (Helper *helper, GVariant *body)
       kill (GPOINTER_TO_INT (pid), SIGKILL);
 }
 
-/* Returns: (transfer full): the processes below Open MPI's daemons that take the signal; it is sent
- * to them where @is_sent */
+/* Returns the pids below the Open MPI daemons that handle the signal @number, and sends it to
+ * them if @is_sent. The caller unrefs the array. */
 static GArray *
-find_takers (Helper *helper, int number, gboolean is_sent)
+find_handlers (Helper *helper, int number, gboolean is_sent)
 {
   g_autoptr (InfProcessTree) tree = inf_process_tree_read_without_times ("/proc");
   GArray *all = g_array_new (FALSE, FALSE, sizeof (gint64));
@@ -264,39 +264,41 @@ find_takers (Helper *helper, int number, gboolean is_sent)
   g_hash_table_iter_init (&iter, helper->commands);
   while (g_hash_table_iter_next (&iter, &pid, NULL))
     {
-      g_autoptr (GArray) takers
-          = inf_process_tree_find_takers (tree, GPOINTER_TO_INT (pid), RANK_DEPTH, number);
-      g_array_append_vals (all, takers->data, takers->len);
+      g_autoptr (GArray) handlers
+          = inf_process_tree_find_handlers (tree, GPOINTER_TO_INT (pid), RANK_DEPTH, number);
+      g_array_append_vals (all, handlers->data, handlers->len);
     }
   for (guint i = 0; is_sent && i < all->len; i++)
     kill ((pid_t)g_array_index (all, gint64, i), number);
   return all;
 }
 
-/* A process may well give up its handler while it saves. */
+/* Checks the signaled pids too, because a process may reset its handler while writing a
+ * checkpoint. */
 static gboolean
 is_saving (Helper *helper)
 {
   for (guint i = 0; i < helper->signalled->len; i++)
     if (kill ((pid_t)g_array_index (helper->signalled, gint64, i), 0) == 0)
       return TRUE;
-  g_autoptr (GArray) takers = find_takers (helper, SIGTERM, FALSE);
-  return takers->len > 0;
+  g_autoptr (GArray) handlers = find_handlers (helper, SIGTERM, FALSE);
+  return handlers->len > 0;
 }
 
 static void
-tell_terminated (Helper *helper)
+report_terminated (Helper *helper)
 {
   helper->is_terminating = FALSE;
   send_plain (helper, INF_SANDBOX_TERMINATED, g_variant_new ("()"));
 }
 
-/* A program that has no use for the signal needs no time either: whoever asked ends it. */
+/* If no process handles SIGTERM, there is nothing to wait for and the daemon can stop the
+ * sandbox. */
 static void
-tell_terminated_if_idle (Helper *helper)
+report_terminated_if_idle (Helper *helper)
 {
   if (helper->is_terminating && helper->signalled->len == 0 && helper->flush_pid == 0)
-    tell_terminated (helper);
+    report_terminated (helper);
 }
 
 static void
@@ -305,16 +307,16 @@ handle_terminate (Helper *helper)
   if (!helper->is_terminating)
     helper->gone_us = 0;
   helper->is_terminating = TRUE;
-  /* Many programs take a second SIGTERM as the order not to save. */
+  /* Many programs treat a second SIGTERM as a request to exit without saving. */
   if (!helper->signalled)
     {
-      /* infinity-tee then keeps the end of its rank from mpiexec */
-      g_array_unref (find_takers (helper, SIGURG, TRUE));
-      helper->signalled = find_takers (helper, SIGTERM, TRUE);
+      /* SIGURG makes infinity-tee hide its rank's exit from mpiexec. */
+      g_array_unref (find_handlers (helper, SIGURG, TRUE));
+      helper->signalled = find_handlers (helper, SIGTERM, TRUE);
     }
   if (helper->flush_pid == 0 && inf_sandbox_config_mounts_folder (helper->setup->config))
     helper->flush_pid = inf_folder_start_flush (INF_STAGING_SHARED);
-  tell_terminated_if_idle (helper);
+  report_terminated_if_idle (helper);
 }
 
 static void
@@ -325,8 +327,8 @@ watch_termination (Helper *helper)
   if (helper->gone_us == 0 && !is_saving (helper))
     helper->gone_us = now_us;
   if (g_hash_table_size (helper->commands) == 0
-      || (helper->gone_us > 0 && now_us - helper->gone_us >= LAST_WORDS_US))
-    tell_terminated (helper);
+      || (helper->gone_us > 0 && now_us - helper->gone_us >= LAST_OUTPUT_US))
+    report_terminated (helper);
 }
 
 static gboolean end_if_out_of_memory (Helper *helper);
@@ -351,7 +353,7 @@ handle_message (Helper *helper, InfSandboxMessage *message)
     case INF_SANDBOX_TERMINATE:
       handle_terminate (helper);
       break;
-    default: /* STOP, and whatever the daemon should not say */
+    default: /* STOP, or an unexpected message */
       if (!end_if_out_of_memory (helper))
         helper->ended = TRUE;
     }
@@ -383,21 +385,22 @@ end_if_out_of_memory (Helper *helper)
   if (!inf_cgroup_events_show_oom (helper->setup->memory_events_fd))
     return FALSE;
   reason = g_strdup_printf (
-      "over its memory limit: the kernel ended a process at %" G_GUINT64_FORMAT " MiB",
+      "over its memory limit: the kernel killed a process at %" G_GUINT64_FORMAT " MiB",
       helper->setup->config->limits.memory_bytes >> 20);
   end_with_reason (helper, reason);
   return TRUE;
 }
 
-/* Where the first host has gone, this sandbox stays: the job shall end with that host's name. */
+/* If the first host disconnected, keep running, so that the job's failure is attributed to that
+ * host. */
 static void
 note_folder_ended (Helper *helper, int wait_status)
 {
   helper->folder_pid = 0;
-  if (WIFEXITED (wait_status) && WEXITSTATUS (wait_status) == INF_FOLDER_EXIT_NONSENSE)
-    end_with_reason (helper, "the job's first host broke the protocol of the shared folder");
+  if (WIFEXITED (wait_status) && WEXITSTATUS (wait_status) == INF_FOLDER_EXIT_PROTOCOL_ERROR)
+    end_with_reason (helper, "the job's first host violated the shared folder protocol");
   else if (wait_status != 0)
-    end_with_reason (helper, "its end of the shared folder failed");
+    end_with_reason (helper, "the shared folder process failed");
 }
 
 static void
@@ -418,7 +421,7 @@ reap_all (Helper *helper)
     else if (pid == helper->flush_pid)
       {
         helper->flush_pid = 0;
-        tell_terminated_if_idle (helper);
+        report_terminated_if_idle (helper);
       }
     else if (g_hash_table_steal_extended (helper->commands, GINT_TO_POINTER (pid), NULL,
                                           &id_plus_1))
@@ -426,13 +429,14 @@ reap_all (Helper *helper)
                   g_variant_new ("(uis)", GPOINTER_TO_UINT (id_plus_1) - 1, status, ""));
 }
 
-/* Ends the sandbox when its processes are over a limit, else says when to look again. */
+/* Ends the sandbox if it exceeds a limit. Otherwise returns the delay until the next check, in
+ * ms. */
 static int
 check_usage (Helper *helper)
 {
   const InfSandboxLimits *limits = &helper->setup->config->limits;
   gboolean yields = !limits->lowest_priority || inf_autogroup_lower_others ();
-  guint max_wait_ms = yields ? MAX_WATCH_MS : INF_AUTOGROUP_AGAIN_MS;
+  guint max_wait_ms = yields ? MAX_WATCH_MS : INF_AUTOGROUP_RETRY_MS;
   guint max_threads = limits->n_processes ? limits->n_processes : DEFAULT_PROCESSES;
   gboolean watches_memory = limits->memory_bytes > 0 && !helper->setup->memory_is_accounted;
   g_autofree char *reason = NULL;
@@ -446,10 +450,9 @@ check_usage (Helper *helper)
     reason = g_strdup_printf ("over its memory limit: %" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
                               " MiB",
                               usage.memory_bytes >> 20, limits->memory_bytes >> 20);
-  /* bubblewrap's own processes, which RLIMIT_NPROC does not count against the job */
+  /* Allow for bubblewrap's own processes, which RLIMIT_NPROC does not count. */
   else if (usage.n_threads > max_threads + 2 * g_hash_table_size (helper->commands))
-    reason
-        = g_strdup_printf ("over its limit of processes: %u of %u", usage.n_threads, max_threads);
+    reason = g_strdup_printf ("over its process limit: %u of %u", usage.n_threads, max_threads);
   if (reason)
     {
       end_with_reason (helper, reason);
@@ -475,7 +478,7 @@ dispatch (Helper *helper, const struct epoll_event *event)
   else if (tag == CHILDREN)
     reap_all (helper);
   else if (tag == NETWORK)
-    tell_wanted (helper);
+    report_syns (helper);
   else if (tag >= CONNECTING)
     finish_connect (helper, (int)(tag - CONNECTING));
 }
@@ -497,8 +500,8 @@ serve (Helper *helper)
 
           if (now_us >= helper->next_check_us)
             {
-              int again_ms = check_usage (helper);
-              helper->next_check_us = now_us + again_ms * 1000;
+              int delay_ms = check_usage (helper);
+              helper->next_check_us = now_us + delay_ms * 1000;
             }
           wait_ms = (int)MAX ((helper->next_check_us - now_us) / 1000, 1);
         }
@@ -529,7 +532,7 @@ mount_proc (GError **error)
 {
   if (mount ("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) == 0)
     return TRUE;
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "mounting /proc: %s",
+  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "cannot mount /proc: %s",
                g_strerror (errno));
   return FALSE;
 }
@@ -549,8 +552,8 @@ watch_everything (Helper *helper, GError **error)
        && watch_fd (helper, helper->children_fd, CHILDREN, EPOLLIN)
        && watch_fd (helper, helper->network.packet_fd, NETWORK, EPOLLIN);
   if (!ok)
-    g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "waiting for events: %s",
-                 g_strerror (errno));
+    g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno),
+                 "cannot set up the event loop: %s", g_strerror (errno));
   return ok;
 }
 
@@ -583,9 +586,10 @@ set_up (Helper *helper, GError **error)
 
 /**
  * inf_sandbox_helper_run:
- * @setup: what to serve; the calling process is the first of its namespaces
  *
- * Returns: the exit status, after which nothing of the sandbox is left
+ * Runs the helper's event loop. The caller must be process 1 of its PID namespace.
+ *
+ * Returns: the exit status; exiting kills all remaining processes in the sandbox
  */
 int
 inf_sandbox_helper_run (const InfHelperSetup *setup)

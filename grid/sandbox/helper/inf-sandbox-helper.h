@@ -4,10 +4,9 @@
 
 /**
  * InfHelperSetup:
- * @config: the sandbox
- * @control_fd: the daemon's end of the control socket
- * @memory_is_accounted: whether a cgroup keeps the job under its limit of memory
- * @memory_events_fd: where that cgroup says that it killed something; -1 without
+ * @control_fd: the socket to the daemon
+ * @memory_is_accounted: whether a cgroup enforces the memory limit
+ * @memory_events_fd: reports OOM kills in that cgroup, or -1
  */
 typedef struct
 {

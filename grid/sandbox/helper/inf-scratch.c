@@ -47,7 +47,7 @@ add_path (Scan *scan, const char *path)
   g_ptr_array_add (scan->paths, g_utf8_make_valid (path, MIN (strlen (path), MAX_PATH_BYTES)));
 }
 
-/* @path: the directory's path as the job sees it */
+/* @path is the directory's path as the job sees it. */
 static void
 scan_directory (Scan *scan, int parent_fd, const char *name, const char *path)
 {

@@ -9,8 +9,8 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 
-/* What no MPI program needs, and what kernel exploits or escapes are made of. A call that the C
- * library does not know by name on this machine is passed over: the kernel has no such call. */
+/* System calls that MPI programs do not need and that kernel exploits and escapes commonly use.
+ * Names that do not exist on this architecture are skipped. */
 static const char *const refused[] = {
   "acct",
   "add_key",
@@ -82,7 +82,7 @@ static const char *const refused[] = {
   "vm86old",
 };
 
-/* Memory that no process's own counters show; only a cgroup sees it. */
+/* These calls allocate memory that only a cgroup can account for. */
 static const char *const refused_unless_accounted[]
     = { "memfd_create", "memfd_secret", "shmget", "msgget" };
 
@@ -103,7 +103,7 @@ refuse_names (scmp_filter_ctx filter, const char *const *names, guint n)
   return result;
 }
 
-/* Families beyond these reach hardware, the hypervisor (AF_VSOCK knows no namespace) or seldom
+/* Other socket families reach hardware, the hypervisor (AF_VSOCK is not namespaced) or rarely
  * tested kernel code. */
 static int
 refuse_families (scmp_filter_ctx filter)
@@ -138,7 +138,7 @@ add_rules (scmp_filter_ctx filter, gboolean memory_is_accounted)
   if (result == 0)
     result = seccomp_rule_add (filter, SCMP_ACT_ERRNO (EPERM), SCMP_SYS (clone), 1,
                                SCMP_A0 (SCMP_CMP_MASKED_EQ, CLONE_NEWUSER, CLONE_NEWUSER));
-  /* Its flags are behind a pointer, where no filter can look; the C library falls back to clone. */
+  /* seccomp cannot inspect clone3's flags. ENOSYS makes the C library fall back to clone. */
   if (result == 0)
     result = seccomp_rule_add (filter, SCMP_ACT_ERRNO (ENOSYS), SCMP_SYS (clone3), 0);
   if (result == 0)
@@ -147,7 +147,8 @@ add_rules (scmp_filter_ctx filter, gboolean memory_is_accounted)
   if (result == 0)
     result = seccomp_rule_add (filter, SCMP_ACT_ERRNO (EPERM), SCMP_SYS (ioctl), 1,
                                SCMP_A1 (SCMP_CMP_MASKED_EQ, 0xffffffffu, TIOCLINUX));
-  /* It would put the process out of the helper's reach. No program asks whether it worked. */
+  /* A non-dumpable process would be out of the helper's reach, so fake success. Programs do not
+   * check. */
   if (result == 0)
     result = seccomp_rule_add (filter, SCMP_ACT_ERRNO (0), SCMP_SYS (prctl), 1,
                                SCMP_A0 (SCMP_CMP_EQ, PR_SET_DUMPABLE));
@@ -156,15 +157,11 @@ add_rules (scmp_filter_ctx filter, gboolean memory_is_accounted)
 
 /**
  * inf_seccomp_write:
- * @fd: a file to write to
- * @memory_is_accounted: whether a cgroup counts the memory of the job
+ * @memory_is_accounted: whether a cgroup accounts for the job's memory
  * @error: #INF_ERROR_UNSUPPORTED
  *
- * Writes the filter of everything that runs in a sandbox, as `bwrap --seccomp` reads it: allow
- * what programs need, refuse (with an error, not a kill) what they can't need. Calls of another
- * architecture's ABI kill the process.
- *
- * Returns: whether it was written
+ * Writes the sandbox's seccomp filter to @fd in the format of `bwrap --seccomp`. Denied calls fail
+ * with an error. Calls that use another architecture's ABI kill the process.
  */
 gboolean
 inf_seccomp_write (int fd, gboolean memory_is_accounted, GError **error)
@@ -178,7 +175,7 @@ inf_seccomp_write (int fd, gboolean memory_is_accounted, GError **error)
     seccomp_release (filter);
   if (result == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "no system call filter: %s",
+  g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot build the seccomp filter: %s",
                g_strerror (-result));
   return FALSE;
 }

@@ -17,8 +17,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* One line a step on stdout: name, TAB, "ok" or "no", TAB, what was found. Each step is tried for
- * real, in a process of its own since none of them can be undone. */
+/* Prints one line per step, with three tab-separated fields: name, "ok" or "no", and details.
+ * Each step runs in its own process, because its effects cannot be undone. */
 
 #define TEST_MEMORY_BYTES (G_GUINT64_CONSTANT (64) << 20)
 
@@ -41,7 +41,7 @@ enter_as_a_lease_would (GError **error)
 static gboolean
 try_namespaces (char **ret_found, GError **error)
 {
-  *ret_found = g_strdup ("user, PID, mount, network and IPC namespaces without privilege");
+  *ret_found = g_strdup ("unprivileged user, PID, mount, network and IPC namespaces");
   return enter_as_a_lease_would (error);
 }
 
@@ -52,11 +52,11 @@ wait_for (int fd, short events, GError **error)
 
   if (poll (&wait, 1, CONNECT_TIMEOUT_MS) == 1)
     return TRUE;
-  g_set_error_literal (error, INF_ERROR, INF_ERROR_TIMED_OUT, "no connection came about");
+  g_set_error_literal (error, INF_ERROR, INF_ERROR_TIMED_OUT, "the test connection timed out");
   return FALSE;
 }
 
-/* As a process of participant 2 would connect to participant 3, which answers. */
+/* Simulates a process of participant 2 connecting to participant 3. */
 static gboolean
 try_connecting (InfJobNetwork *network, int fd, GError **error)
 {
@@ -68,14 +68,14 @@ try_connecting (InfJobNetwork *network, int fd, GError **error)
   if (connect (fd, (const struct sockaddr *)&peer, sizeof peer) == 0 || errno != EINPROGRESS)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_UNSUPPORTED,
-                           "a connection did not wait for its answer");
+                           "the test connection was not intercepted");
       return FALSE;
     }
   if (!wait_for (network->packet_fd, POLLIN, error) || !inf_job_network_receive (network, &syn))
     return FALSE;
-  int answer
+  int remote_fd
       = inf_job_network_connect (network, syn.peer_index, syn.peer_port, syn.own_port, error);
-  return answer >= 0 && wait_for (fd, POLLOUT, error) && inf_job_network_connected (fd, error);
+  return remote_fd >= 0 && wait_for (fd, POLLOUT, error) && inf_job_network_connected (fd, error);
 }
 
 static gboolean
@@ -83,10 +83,10 @@ try_network (char **ret_found, GError **error)
 {
   InfJobNetwork network;
 
-  *ret_found = g_strdup ("veth pair and routes; a connection was carried");
+  *ret_found = g_strdup ("veth pair, routes and a test connection");
   if (!enter_as_a_lease_would (error))
     return FALSE;
-  /* Only a child is in the new PID namespace; this process can't even start threads. */
+  /* Only a child is in the new PID namespace, and this process can no longer create threads. */
   pid_t child = fork ();
   if (child > 0)
     {
@@ -117,7 +117,7 @@ try_cgroup (char **ret_found, GError **error)
 static gboolean
 try_folder (char **ret_found, GError **error)
 {
-  *ret_found = g_strdup ("FUSE without privilege");
+  *ret_found = g_strdup ("unprivileged FUSE mounts");
   return enter_as_a_lease_would (error) && inf_folder_mount (INF_STAGING_DIR, error) >= 0;
 }
 

@@ -12,26 +12,26 @@
 #include <unistd.h>
 #include <sys/statvfs.h>
 
-/* What a sandbox is made of, gathered in one place of the helper's own mount namespace:
+/* Collects the sandbox's files in the helper's own mount namespace:
  *
  *   /tmp/job         the job directory
- *   /tmp/agent       the agent server's directory, in the launcher's sandbox
- *   /tmp/folder      infinity-folder, where the job's hosts share /job
- *   /tmp/shared      where the first host's job directory is mounted then
- *   /tmp/bind-N      the N-th read-only bind
+ *   /tmp/agent       the agent server's directory (launcher only)
+ *   /tmp/folder      infinity-folder, if /job is shared
+ *   /tmp/shared      the mount point for the first host's job directory
+ *   /tmp/bind-N      the N-th read-only bind mount
  *   /tmp/etc         passwd, group, hosts, nsswitch.conf
- *   /tmp/file-N      the N-th of the configuration's own files
- *   /tmp/tmp, shm    the job's memory file systems
- *   /tmp/empty       a file to hide others with
- *   /tmp/seccomp     the system call filter
+ *   /tmp/file-N      the N-th generated file
+ *   /tmp/tmp, shm    the job's tmpfs mounts
+ *   /tmp/empty       an empty file, mounted over files that must be hidden
+ *   /tmp/seccomp     the seccomp filter
  *
- * A helper that dropped to a lease's own uid could not reach the job directory by its path: it may
- * lie below a home that only its owner enters. So the sources are mounted here before. They are
- * opened first, because one of them may lie below /tmp itself; and in the same mount namespace,
- * because the kernel binds nothing that was opened in another. */
+ * The job directory may be in a home directory that the lease's uid cannot enter, so the sources
+ * are mounted here before the uid changes. They are opened before /tmp is covered, because they
+ * may be under /tmp. They are opened in this mount namespace, because the kernel cannot bind a
+ * descriptor from another one. */
 
 #define DEFAULT_SCRATCH_BYTES (G_GUINT64_CONSTANT (256) << 20)
-/* what the kernel keeps for a file, about */
+/* The approximate kernel memory per tmpfs file. */
 #define INODE_BYTES 1024
 
 static const char *const scratch_dirs[] = { INF_STAGING_DIR "/tmp", INF_STAGING_DIR "/shm" };
@@ -39,7 +39,7 @@ static const char *const scratch_dirs[] = { INF_STAGING_DIR "/tmp", INF_STAGING_
 typedef struct
 {
   InfSandboxConfig *config;
-  GArray *fds; /* job, agent and folder's program (-1 without), binds */
+  GArray *fds; /* job, agent, folder program (-1 if unused), binds */
 } Sources;
 
 static int
@@ -48,7 +48,7 @@ open_source (const char *path, GError **error)
   int fd = open (path, O_PATH | O_CLOEXEC);
 
   if (fd < 0)
-    g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", path,
+    g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "cannot open '%s': %s", path,
                  g_strerror (errno));
   return fd;
 }
@@ -90,10 +90,10 @@ open_sources (Sources *staging, GError **error)
 }
 
 static gboolean
-fail_with_errno (GError **error, const char *what, const char *path)
+fail_with_errno (GError **error, const char *message_prefix, const char *path)
 {
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s %s: %s", what, path,
-               g_strerror (errno));
+  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s '%s': %s", message_prefix,
+               path, g_strerror (errno));
   return FALSE;
 }
 
@@ -104,21 +104,21 @@ mount_one (int fd, const char *target, GError **error)
   struct stat info;
 
   if (fstat (fd, &info) < 0)
-    return fail_with_errno (error, "examining", target);
+    return fail_with_errno (error, "cannot stat", target);
   if (S_ISDIR (info.st_mode))
     {
       if (mkdir (target, 0755) < 0)
-        return fail_with_errno (error, "making", target);
+        return fail_with_errno (error, "cannot create", target);
     }
   else
     {
       int made = open (target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
       if (made < 0)
-        return fail_with_errno (error, "making", target);
+        return fail_with_errno (error, "cannot create", target);
       close (made);
     }
   if (mount (source, target, NULL, MS_BIND | MS_REC, NULL) < 0)
-    return fail_with_errno (error, "binding", target);
+    return fail_with_errno (error, "cannot bind", target);
   return TRUE;
 }
 
@@ -128,7 +128,7 @@ write_text (const char *path, const char *text, GError **error)
   if (!g_file_set_contents_full (path, text, -1, G_FILE_SET_CONTENTS_NONE, 0644, error))
     return FALSE;
   if (g_str_has_prefix (text, "#!") && chmod (path, 0755) < 0)
-    return fail_with_errno (error, "making executable", path);
+    return fail_with_errno (error, "cannot set the mode of", path);
   return TRUE;
 }
 
@@ -165,7 +165,7 @@ write_files (Sources *staging, GError **error)
         return FALSE;
     }
   if (mkdir (INF_STAGING_DIR "/etc", 0755) < 0)
-    return fail_with_errno (error, "making", INF_STAGING_DIR "/etc");
+    return fail_with_errno (error, "cannot create", INF_STAGING_DIR "/etc");
   return write_text (INF_STAGING_DIR "/etc/passwd",
                      "job:x:1000:1000:job:" INF_SANDBOX_JOB_DIR ":/bin/bash\n", error)
          && write_text (INF_STAGING_DIR "/etc/group", "job:x:1000:\n", error)
@@ -181,7 +181,7 @@ write_filter (gboolean memory_is_accounted, GError **error)
   int fd = open (INF_STAGING_SECCOMP, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 
   if (fd < 0)
-    return fail_with_errno (error, "making", INF_STAGING_SECCOMP);
+    return fail_with_errno (error, "cannot create", INF_STAGING_SECCOMP);
   gboolean written = inf_seccomp_write (fd, memory_is_accounted, error);
   close (fd);
   return written;
@@ -199,7 +199,7 @@ bind_sources (Sources *staging, GError **error)
       && !mount_one (g_array_index (staging->fds, int, 2), INF_STAGING_FOLDER_PROGRAM, error))
     return FALSE;
   if (mkdir (INF_STAGING_SHARED, 0755) < 0)
-    return fail_with_errno (error, "making", INF_STAGING_SHARED);
+    return fail_with_errno (error, "cannot create", INF_STAGING_SHARED);
   for (guint i = 3; i < staging->fds->len; i++)
     {
       g_autofree char *target = g_strdup_printf (INF_STAGING_DIR "/bind-%u", i - 3);
@@ -209,7 +209,7 @@ bind_sources (Sources *staging, GError **error)
   return TRUE;
 }
 
-/* They are mounted here, and not by bubblewrap, so that the helper sees how full they are. */
+/* The helper mounts these instead of bubblewrap, so that it can measure their usage. */
 static gboolean
 mount_scratch (const InfSandboxLimits *limits, GError **error)
 {
@@ -220,15 +220,15 @@ mount_scratch (const InfSandboxLimits *limits, GError **error)
   for (guint i = 0; i < G_N_ELEMENTS (scratch_dirs); i++)
     if (mkdir (scratch_dirs[i], 0755) < 0
         || mount ("scratch", scratch_dirs[i], "tmpfs", MS_NOSUID | MS_NODEV, options) < 0)
-      return fail_with_errno (error, "mounting", scratch_dirs[i]);
+      return fail_with_errno (error, "cannot mount", scratch_dirs[i]);
   return TRUE;
 }
 
 /**
  * inf_staging_count_scratch_bytes:
  *
- * Returns: the memory that the job's `/tmp` and `/dev/shm` take, in the namespace where they were
- *   mounted
+ * Returns: the memory used by the job's `/tmp` and `/dev/shm`; call it in the namespace that
+ *   mounted them
  */
 guint64
 inf_staging_count_scratch_bytes (void)
@@ -245,14 +245,11 @@ inf_staging_count_scratch_bytes (void)
 
 /**
  * inf_staging_mount:
- * @config: what to gather
- * @memory_is_accounted: whether a cgroup counts the memory of the job
+ * @memory_is_accounted: whether a cgroup accounts for the job's memory
  * @error: a G_IO_ERROR that names the path
  *
- * Gathers everything below %INF_STAGING_DIR. The calling thread must be in a mount namespace of its
- * own, which nobody else's mounts reach from here on.
- *
- * Returns: whether all is there
+ * Populates %INF_STAGING_DIR. The calling thread must have its own mount namespace, which this
+ * function makes private.
  */
 gboolean
 inf_staging_mount (InfSandboxConfig *config, gboolean memory_is_accounted, GError **error)
@@ -262,11 +259,11 @@ inf_staging_mount (InfSandboxConfig *config, gboolean memory_is_accounted, GErro
 
   g_array_set_clear_func (fds, close_source);
   if (mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
-    return fail_with_errno (error, "making private", "/");
+    return fail_with_errno (error, "cannot stop mount propagation for", "/");
   if (!open_sources (&staging, error))
     return FALSE;
   if (mount ("staging", INF_STAGING_DIR, "tmpfs", MS_NOSUID | MS_NODEV, "mode=755,size=4m") < 0)
-    return fail_with_errno (error, "mounting", INF_STAGING_DIR);
+    return fail_with_errno (error, "cannot mount", INF_STAGING_DIR);
   return bind_sources (&staging, error) && write_files (&staging, error)
          && mount_scratch (&config->limits, error) && write_filter (memory_is_accounted, error);
 }

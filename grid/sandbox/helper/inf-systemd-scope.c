@@ -5,28 +5,28 @@
 #include <string.h>
 #include <systemd/sd-bus.h>
 
-/* A job's place among everything that a user runs, where systemd keeps the order:
+/* A job's position in the user's systemd unit tree:
  *
  *   user@1000.service
- *     ├─ app.slice, session.slice     what the owner uses, infinityd among it
- *     └─ infinity.slice               gets the processor when nobody else wants it
- *          └─ NAME.scope              one sandbox of a host; a launcher's is in app.slice
+ *     ├─ app.slice, session.slice     the owner's programs, including infinityd
+ *     └─ infinity.slice               gets only idle CPU time
+ *          └─ NAME.scope              one host sandbox; a launcher's scope is in app.slice
  *
- * org.freedesktop.systemd1(5) has the calls and properties. */
+ * See org.freedesktop.systemd1(5) for the methods and properties. */
 
 #define MANAGER                                                                                    \
   "org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"
-/* Whoever calls, by whatever number systemd knows it: in a container it has another one. */
+/* PID 0 means the caller. In a container, getpid() differs from the pid that systemd sees. */
 #define CALLER ((guint32)0)
 #define IDLE_SLICE "infinity.slice"
 #define WEIGHT_IDLE G_GUINT64_CONSTANT (0)
 #define TIMEOUT_US (5 * G_USEC_PER_SEC)
 
-/* Whether a job of systemd's is done, and how it went. */
+/* The state of a systemd start job. */
 typedef struct
 {
   const char *path;
-  char *result; /* NULL until then */
+  char *result; /* NULL until the job finishes */
 } Started;
 
 static int
@@ -66,11 +66,11 @@ static int
 append_properties (sd_bus_message *call, const InfSandboxLimits *limits, gboolean has_oom_policy)
 {
   int result = sd_bus_message_append (
-      call, "(sv)(sv)(sv)(sv)", "Description", "s", "a job of the Infinity grid", "Slice", "s",
+      call, "(sv)(sv)(sv)(sv)", "Description", "s", "Infinity job", "Slice", "s",
       limits->lowest_priority ? IDLE_SLICE : "app.slice", "PIDs", "au", 1, CALLER, "TasksMax", "t",
       (guint64)limits->n_processes);
 
-  /* The sandbox itself ends the job, with the reason. */
+  /* The helper ends the job itself after an OOM kill, so that it can report the reason. */
   if (result >= 0 && has_oom_policy)
     result = sd_bus_message_append (call, "(sv)", "OOMPolicy", "s", "continue");
   if (result >= 0 && limits->memory_bytes > 0)
@@ -113,9 +113,9 @@ start_scope (sd_bus *bus, const char *unit, const InfSandboxLimits *limits, gboo
   return result;
 }
 
-/* Weights count among siblings only, so it is the slice that has to have the lowest. */
+/* Weights apply only among siblings, so set the lowest weight on the slice. */
 static int
-let_others_go_first (sd_bus *bus, sd_bus_error *ret_error)
+set_idle_weight (sd_bus *bus, sd_bus_error *ret_error)
 {
   return sd_bus_call_method (bus, MANAGER, "SetUnitProperties", ret_error, NULL, "sba(sv)",
                              IDLE_SLICE, TRUE, 1, "CPUWeight", "t", WEIGHT_IDLE);
@@ -123,15 +123,13 @@ let_others_go_first (sd_bus *bus, sd_bus_error *ret_error)
 
 /**
  * inf_systemd_scope_enter:
- * @name: of the scope, unique among the user's units
- * @limits: memory, and a number of processes
- * @error: #INF_ERROR_UNSUPPORTED where no systemd of the user's answers
+ * @name: must be unique among the user's units
+ * @limits: the memory and process limits
+ * @error: #INF_ERROR_UNSUPPORTED if the systemd user instance is unavailable
  *
- * Puts this process, with all its children to come, into a scope of the user's systemd. Waits for
- * it, a few milliseconds and 5 s at most for each of two calls. The scope is gone when its last
- * process has ended.
- *
- * Returns: whether it is in there
+ * Moves this process and its future children into a new scope of the systemd user instance. This
+ * makes two calls, each of which blocks for a few milliseconds and at most 5 s. systemd removes the
+ * scope when its last process exits.
  */
 gboolean
 inf_systemd_scope_enter (const char *name, const InfSandboxLimits *limits, GError **error)
@@ -146,7 +144,7 @@ inf_systemd_scope_enter (const char *name, const InfSandboxLimits *limits, GErro
   if (result >= 0)
     {
       result = start_scope (bus, unit, limits, TRUE, &reason);
-      /* Scopes have that property since systemd 253. */
+      /* Scopes support OOMPolicy only since systemd 253. */
       if (sd_bus_error_has_name (&reason, SD_BUS_ERROR_PROPERTY_READ_ONLY)
           || sd_bus_error_has_name (&reason, SD_BUS_ERROR_UNKNOWN_PROPERTY))
         {
@@ -155,9 +153,9 @@ inf_systemd_scope_enter (const char *name, const InfSandboxLimits *limits, GErro
         }
     }
   if (result >= 0 && limits->lowest_priority)
-    result = let_others_go_first (bus, &reason);
+    result = set_idle_weight (bus, &reason);
   if (result < 0)
-    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "no scope of systemd's: %s",
+    g_set_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED, "cannot create a systemd scope: %s",
                  reason.message ? reason.message : g_strerror (-result));
   sd_bus_error_free (&reason);
   sd_bus_flush_close_unref (bus);

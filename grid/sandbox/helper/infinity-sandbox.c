@@ -1,16 +1,17 @@
-/* infinity-sandbox: makes the namespaces and the job network of one lease, and stays outside what
- * it runs. infinityd starts it with a control socket as its standard input.
+/* infinity-sandbox creates the namespaces and the job network for one lease. infinityd starts it
+ * with a control socket as its standard input.
  *
- *   infinityd ── keeper (this process: the caller's user; waits, and tidies up after)
- *                  └─ helper (first process of new user, PID, mount and network namespaces)
- *                       └─ bubblewrap … (one for each command, in further namespaces)
+ *   infinityd ── supervisor (this process: runs as the caller's user, waits and cleans up)
+ *                  └─ helper (process 1 of new user, PID, mount and network namespaces)
+ *                       └─ bubblewrap … (one per command, in nested namespaces)
  *
- * The keeper ends the helper when infinityd dies or asks by SIGTERM; that it has ended means that
- * nothing of the sandbox runs any more.
+ * The supervisor kills the helper when infinityd dies or sends SIGTERM. Once the supervisor has
+ * exited, no process of the sandbox remains.
  *
- * `infinity-sandbox --self-test` prints what of this works here, for inf_sandbox_probe().
+ * `infinity-sandbox --self-test` prints which features work on this machine, for
+ * inf_sandbox_probe().
  *
- * Exit status: 0 after a stop, 1 when the sandbox could not be made, 2 on wrong usage. */
+ * Exit status: 0 after a stop, 1 if the sandbox could not be created, 2 for a usage error. */
 
 #include "common/inf-error.h"
 #include "grid/sandbox/helper/inf-cgroup.h"
@@ -40,12 +41,12 @@ typedef struct
 {
   int control_fd;
   InfSandboxConfig *config;
-  InfCgroup *cgroup; /* NULL without */
+  InfCgroup *cgroup; /* NULL if unavailable */
   gboolean drops_user;
   InfLeaseUid lease_uid;
-  uid_t owner_uid; /* of the job directory, before and after */
+  uid_t owner_uid; /* the job directory's original uid */
   gid_t owner_gid;
-} Keeper;
+} Supervisor;
 
 static void
 report_failure (int control_fd, const char *reason)
@@ -58,65 +59,65 @@ report_failure (int control_fd, const char *reason)
 }
 
 static gboolean
-fail_with_errno (GError **error, const char *what)
+fail_with_errno (GError **error, const char *message_prefix)
 {
-  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", what,
+  g_set_error (error, G_IO_ERROR, g_io_error_from_errno (errno), "%s: %s", message_prefix,
                g_strerror (errno));
   return FALSE;
 }
 
 static gboolean
-isolate (Keeper *keeper, GError **error)
+isolate (Supervisor *supervisor, GError **error)
 {
-  gboolean accounted = inf_cgroup_limits_memory (keeper->cgroup);
+  gboolean accounted = inf_cgroup_limits_memory (supervisor->cgroup);
 
-  if (keeper->cgroup && !inf_cgroup_enter (keeper->cgroup, error))
+  if (supervisor->cgroup && !inf_cgroup_enter (supervisor->cgroup, error))
     return FALSE;
-  if (!keeper->drops_user)
-    return inf_namespaces_enter (error) && inf_staging_mount (keeper->config, accounted, error);
-  /* Mounted while the job directory can still be reached, then seen in the next namespace too. */
+  if (!supervisor->drops_user)
+    return inf_namespaces_enter (error) && inf_staging_mount (supervisor->config, accounted, error);
+  /* Mount while the job directory is still accessible. The next namespace inherits the mounts. */
   if (unshare (CLONE_NEWNS) < 0)
-    return fail_with_errno (error, "new mount namespace");
-  return inf_staging_mount (keeper->config, accounted, error)
-         && inf_lease_uid_drop (&keeper->lease_uid, error) && inf_namespaces_enter (error);
+    return fail_with_errno (error, "cannot create a mount namespace");
+  return inf_staging_mount (supervisor->config, accounted, error)
+         && inf_lease_uid_drop (&supervisor->lease_uid, error) && inf_namespaces_enter (error);
 }
 
-/* In a child of the keeper. The helper becomes its sibling (CLONE_PARENT), so that the keeper waits
- * for it and PDEATHSIG ties the two together. */
+/* Runs in a child of the supervisor. CLONE_PARENT makes the helper a child of the supervisor
+ * too, so that the supervisor can wait for it and PDEATHSIG applies. */
 static int
-run_isolated (Keeper *keeper, int pid_fd)
+run_isolated (Supervisor *supervisor, int pid_fd)
 {
   g_autoptr (GError) error = NULL;
-  InfHelperSetup setup = { .config = keeper->config,
-                           .control_fd = keeper->control_fd,
-                           .memory_is_accounted = inf_cgroup_limits_memory (keeper->cgroup),
-                           .memory_events_fd = inf_cgroup_open_events (keeper->cgroup) };
+  InfHelperSetup setup = { .config = supervisor->config,
+                           .control_fd = supervisor->control_fd,
+                           .memory_is_accounted = inf_cgroup_limits_memory (supervisor->cgroup),
+                           .memory_events_fd = inf_cgroup_open_events (supervisor->cgroup) };
 
   prctl (PR_SET_PDEATHSIG, SIGKILL);
-  if (!isolate (keeper, &error))
+  if (!isolate (supervisor, &error))
     {
-      report_failure (keeper->control_fd, error->message);
+      report_failure (supervisor->control_fd, error->message);
       return 1;
     }
   pid_t helper = (pid_t)syscall (SYS_clone, CLONE_PARENT | SIGCHLD, NULL, NULL, NULL, NULL);
   if (helper == 0)
     {
       close (pid_fd);
-      if (keeper->drops_user)
-        close (keeper->lease_uid.lock_fd);
+      if (supervisor->drops_user)
+        close (supervisor->lease_uid.lock_fd);
       _exit (inf_sandbox_helper_run (&setup));
     }
   if (helper < 0 || write (pid_fd, &helper, sizeof helper) != sizeof helper)
     {
-      report_failure (keeper->control_fd, g_strerror (errno));
+      report_failure (supervisor->control_fd, g_strerror (errno));
       return 1;
     }
   return 0;
 }
 
-/* The helper's process id, -1 when it was not started. */
+/* Returns the helper's pid, or -1 on failure. */
 static pid_t
-start_helper (Keeper *keeper)
+start_helper (Supervisor *supervisor)
 {
   int pipe_fds[2];
   pid_t isolated, helper = -1;
@@ -127,7 +128,7 @@ start_helper (Keeper *keeper)
   if (isolated == 0)
     {
       close (pipe_fds[0]);
-      _exit (run_isolated (keeper, pipe_fds[1]));
+      _exit (run_isolated (supervisor, pipe_fds[1]));
     }
   close (pipe_fds[1]);
   if (isolated > 0)
@@ -159,54 +160,54 @@ wait_for_helper (pid_t helper, const sigset_t *signals)
 }
 
 static gboolean
-take_user (Keeper *keeper, GError **error)
+take_user (Supervisor *supervisor, GError **error)
 {
   struct stat info;
 
-  keeper->drops_user = inf_lease_uid_is_needed ();
-  if (!keeper->drops_user)
+  supervisor->drops_user = inf_lease_uid_is_needed ();
+  if (!supervisor->drops_user)
     return TRUE;
-  if (stat (keeper->config->job_dir, &info) < 0)
-    return fail_with_errno (error, keeper->config->job_dir);
-  keeper->owner_uid = info.st_uid;
-  keeper->owner_gid = info.st_gid;
-  if (!inf_lease_uid_take (&keeper->lease_uid, error))
+  if (stat (supervisor->config->job_dir, &info) < 0)
+    return fail_with_errno (error, supervisor->config->job_dir);
+  supervisor->owner_uid = info.st_uid;
+  supervisor->owner_gid = info.st_gid;
+  if (!inf_lease_uid_take (&supervisor->lease_uid, error))
     return FALSE;
-  return inf_lease_uid_chown_tree (keeper->config->job_dir, keeper->lease_uid.uid,
-                                   keeper->lease_uid.uid, error);
+  return inf_lease_uid_chown_tree (supervisor->config->job_dir, supervisor->lease_uid.uid,
+                                   supervisor->lease_uid.uid, error);
 }
 
 static void
-give_back (Keeper *keeper)
+clean_up (Supervisor *supervisor)
 {
   g_autoptr (GError) error = NULL;
 
-  inf_cgroup_remove (g_steal_pointer (&keeper->cgroup));
-  if (!keeper->drops_user || keeper->lease_uid.lock_fd < 0)
+  inf_cgroup_remove (g_steal_pointer (&supervisor->cgroup));
+  if (!supervisor->drops_user || supervisor->lease_uid.lock_fd < 0)
     return;
-  if (!inf_lease_uid_chown_tree (keeper->config->job_dir, keeper->owner_uid, keeper->owner_gid,
-                                 &error))
+  if (!inf_lease_uid_chown_tree (supervisor->config->job_dir, supervisor->owner_uid,
+                                 supervisor->owner_gid, &error))
     g_printerr ("infinity-sandbox: %s\n", error->message);
-  inf_lease_uid_release (&keeper->lease_uid);
+  inf_lease_uid_release (&supervisor->lease_uid);
 }
 
 static int
-keep (Keeper *keeper, const sigset_t *signals)
+supervise (Supervisor *supervisor, const sigset_t *signals)
 {
   g_autofree char *name = g_strdup_printf (INF_CGROUP_PREFIX "%d", (int)getpid ());
   g_autoptr (GError) error = NULL;
   int status = 1;
 
-  if (take_user (keeper, &error))
+  if (take_user (supervisor, &error))
     {
-      keeper->cgroup = inf_cgroup_new (name, &keeper->config->limits, NULL);
-      pid_t helper = start_helper (keeper);
+      supervisor->cgroup = inf_cgroup_new (name, &supervisor->config->limits, NULL);
+      pid_t helper = start_helper (supervisor);
       if (helper > 0)
         status = wait_for_helper (helper, signals);
     }
   else
-    report_failure (keeper->control_fd, error->message);
-  give_back (keeper);
+    report_failure (supervisor->control_fd, error->message);
+  clean_up (supervisor);
   return status;
 }
 
@@ -217,12 +218,14 @@ receive_config (int control_fd, GError **error)
 
   if (poll (&wait, 1, CONFIGURE_TIMEOUT_MS) != 1)
     {
-      g_set_error_literal (error, INF_ERROR, INF_ERROR_TIMED_OUT, "no configuration came");
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_TIMED_OUT,
+                           "timed out waiting for the configuration");
       return NULL;
     }
   g_autoptr (InfSandboxMessage) message = inf_sandbox_message_receive (control_fd, error);
   if (message && message->kind != INF_SANDBOX_CONFIGURE)
-    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "the configuration has to be first");
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                         "the first message must be the configuration");
   if (!message || message->kind != INF_SANDBOX_CONFIGURE)
     return NULL;
   return inf_sandbox_config_from_variant (message->body, error);
@@ -231,7 +234,8 @@ receive_config (int control_fd, GError **error)
 static void
 block_signals (sigset_t *ret_signals)
 {
-  /* Signals from infinityd's terminal are for infinityd, which may ignore them under nohup. */
+  /* Leave infinityd's process group. Its terminal's signals are meant for infinityd, which may
+   * ignore them under nohup. */
   setpgid (0, 0);
   sigemptyset (ret_signals);
   sigaddset (ret_signals, SIGTERM);
@@ -246,16 +250,18 @@ int
 main (int argc, char **argv)
 {
   g_autoptr (GError) error = NULL;
-  Keeper keeper = { .lease_uid.lock_fd = -1 };
+  Supervisor supervisor = { .lease_uid.lock_fd = -1 };
   sigset_t signals;
 
   closefrom (STDERR_FILENO + 1);
   if (argc == 2 && g_str_equal (argv[1], "--self-test"))
     return inf_self_test_run ();
-  keeper.control_fd = fcntl (STDIN_FILENO, F_DUPFD_CLOEXEC, 10);
-  if (argc != 1 || keeper.control_fd < 0)
+  supervisor.control_fd = fcntl (STDIN_FILENO, F_DUPFD_CLOEXEC, 10);
+  if (argc != 1 || supervisor.control_fd < 0)
     {
-      g_printerr ("usage: infinity-sandbox, by infinityd, with a control socket on stdin\n");
+      g_printerr (
+          "usage: infinity-sandbox [--self-test]\n"
+          "This program is started by infinityd, with a control socket on standard input.\n");
       return 2;
     }
   int null_fd = open ("/dev/null", O_RDWR | O_CLOEXEC);
@@ -263,13 +269,13 @@ main (int argc, char **argv)
   close (null_fd);
   umask (022);
   block_signals (&signals);
-  keeper.config = receive_config (keeper.control_fd, &error);
-  if (!keeper.config)
+  supervisor.config = receive_config (supervisor.control_fd, &error);
+  if (!supervisor.config)
     {
-      report_failure (keeper.control_fd, error->message);
+      report_failure (supervisor.control_fd, error->message);
       return 1;
     }
-  int status = keep (&keeper, &signals);
-  inf_sandbox_config_free (keeper.config);
+  int status = supervise (&supervisor, &signals);
+  inf_sandbox_config_free (supervisor.config);
   return status;
 }

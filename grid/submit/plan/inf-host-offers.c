@@ -4,7 +4,7 @@
 #include "grid/lease/inf-job-messages.h"
 #include "grid/submit/plan/inf-job-planner.h"
 
-/* This node's places on the waitlists of hosts, and what each of them offers it. */
+/* Tracks this node's entries on the waitlists of hosts, and the slots that each host offers. */
 
 #define CALL_TIMEOUT_MS 40000
 #define RETRY_S 5
@@ -13,7 +13,7 @@
 struct _InfHostOffers
 {
   InfJobContext *context;
-  GHashTable *places; /* InfPeerId → Place */
+  GHashTable *entries; /* InfPeerId → WaitlistEntry */
   guint64 last_ticket;
   void (*changed) (gpointer user_data);
   gpointer user_data;
@@ -23,40 +23,39 @@ typedef struct
 {
   InfHostOffers *offers;
   InfPeerId host;
-  InfSlotWish wish;
-  GCancellable *cancellable; /* cancelled when the place is given up */
+  InfSlotReservation wanted;
+  GCancellable *cancellable; /* cancelled when the entry is removed */
   guint retry_timer;
-} Place;
+} WaitlistEntry;
 
 static void
-place_clear (gpointer data)
+entry_clear (gpointer data)
 {
-  g_object_unref (((Place *)data)->cancellable);
+  g_object_unref (((WaitlistEntry *)data)->cancellable);
 }
 
 static void
-place_unref (Place *place)
+entry_unref (WaitlistEntry *entry)
 {
-  g_rc_box_release_full (place, place_clear);
+  g_rc_box_release_full (entry, entry_clear);
 }
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (Place, place_unref)
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (WaitlistEntry, entry_unref)
 
 static void
-give_up_place (gpointer data)
+remove_entry (gpointer data)
 {
-  g_autoptr (Place) place = data;
+  g_autoptr (WaitlistEntry) entry = data;
 
-  g_clear_handle_id (&place->retry_timer, g_source_remove);
-  g_cancellable_cancel (place->cancellable);
+  g_clear_handle_id (&entry->retry_timer, g_source_remove);
+  g_cancellable_cancel (entry->cancellable);
 }
 
 /**
  * inf_host_offers_new:
- * @changed: called when a host has made another offer
- * @user_data: for @changed
+ * @changed: called when a host's offer changes
  *
- * Returns: (transfer full): no offers, as nothing was wished for
+ * Returns: (transfer full): an empty set of offers
  */
 InfHostOffers *
 inf_host_offers_new (InfJobContext *context, void (*changed) (gpointer user_data),
@@ -65,7 +64,7 @@ inf_host_offers_new (InfJobContext *context, void (*changed) (gpointer user_data
   InfHostOffers *self = g_new0 (InfHostOffers, 1);
 
   self->context = inf_job_context_ref (context);
-  self->places = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, give_up_place);
+  self->entries = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, NULL, remove_entry);
   self->changed = changed;
   self->user_data = user_data;
   return self;
@@ -76,14 +75,13 @@ inf_host_offers_free (InfHostOffers *offers)
 {
   if (!offers)
     return;
-  g_hash_table_unref (offers->places);
+  g_hash_table_unref (offers->entries);
   inf_job_context_unref (offers->context);
   g_free (offers);
 }
 
 /**
  * inf_host_offers_get_share:
- * @host: a peer
  * @ret_share: (out): as in #InfSlotOffer
  *
  * Returns: whether @host has made an offer
@@ -91,25 +89,25 @@ inf_host_offers_free (InfHostOffers *offers)
 gboolean
 inf_host_offers_get_share (InfHostOffers *offers, const InfPeerId *host, guint *ret_share)
 {
-  Place *place = g_hash_table_lookup (offers->places, host);
+  WaitlistEntry *entry = g_hash_table_lookup (offers->entries, host);
 
-  if (!place || place->wish.known_share == UNKNOWN_SHARE)
+  if (!entry || entry->wanted.known_share == UNKNOWN_SHARE)
     return FALSE;
-  *ret_share = place->wish.known_share;
+  *ret_share = entry->wanted.known_share;
   return TRUE;
 }
 
 gboolean
 inf_host_offers_is_empty (InfHostOffers *offers)
 {
-  return g_hash_table_size (offers->places) == 0;
+  return g_hash_table_size (offers->entries) == 0;
 }
 
 /**
  * inf_host_offers_draw_ticket:
  *
- * Returns: the time of day, or more where hosts have told of a later ticket: a slow clock must not
- *   put this node first again and again
+ * Returns: a new waitlist ticket. It is the wall-clock time, but later than any ticket that hosts
+ *   have reported, so that a slow clock cannot keep this node first in line
  */
 guint64
 inf_host_offers_draw_ticket (InfHostOffers *offers)
@@ -118,72 +116,72 @@ inf_host_offers_draw_ticket (InfHostOffers *offers)
   return offers->last_ticket;
 }
 
-static gboolean send_wish (gpointer data);
+static gboolean send_request (gpointer data);
 
 static void
 on_offer (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (Place) place = user_data;
+  g_autoptr (WaitlistEntry) entry = user_data;
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
   InfSlotOffer offer = { .share = UNKNOWN_SHARE };
 
-  if (g_cancellable_is_cancelled (place->cancellable))
+  if (g_cancellable_is_cancelled (entry->cancellable))
     return;
-  InfHostOffers *self = place->offers;
+  InfHostOffers *self = entry->offers;
   if (!reply || !inf_slot_offer_decode (&offer, reply, &error))
-    g_debug ("a host makes no offer: %s", error->message);
+    g_debug ("cannot get a slot offer from a host: %s", error->message);
   if (offer.last_ticket < (guint64)(g_get_real_time () + G_TIME_SPAN_DAY))
     self->last_ticket = MAX (self->last_ticket, offer.last_ticket);
-  gboolean is_news = offer.share != place->wish.known_share;
-  place->wish.known_share = offer.share;
+  gboolean has_changed = offer.share != entry->wanted.known_share;
+  entry->wanted.known_share = offer.share;
   if (!error)
-    send_wish (place);
+    send_request (entry);
   else if (!inf_error_is_not_found (error))
-    place->retry_timer = g_timeout_add_seconds (RETRY_S, send_wish, place);
-  if (is_news)
+    entry->retry_timer = g_timeout_add_seconds (RETRY_S, send_request, entry);
+  if (has_changed)
     self->changed (self->user_data);
 }
 
 static gboolean
-send_wish (gpointer data)
+send_request (gpointer data)
 {
-  Place *place = data;
-  InfJobContext *context = place->offers->context;
-  g_autoptr (InfEndpoint) endpoint = inf_job_planner_endpoint (context, &place->host, NULL);
-  g_autoptr (GBytes) request = inf_slot_wish_encode (&place->wish);
+  WaitlistEntry *entry = data;
+  InfJobContext *context = entry->offers->context;
+  g_autoptr (InfEndpoint) endpoint = inf_job_planner_endpoint (context, &entry->host, NULL);
+  g_autoptr (GBytes) request = inf_slot_reservation_encode (&entry->wanted);
 
-  place->retry_timer = 0;
+  entry->retry_timer = 0;
   if (endpoint)
     inf_links_call_async (context->links, endpoint, INF_METHOD_SLOTS_WAIT, request, CALL_TIMEOUT_MS,
-                          place->wish.slots > 0 ? place->cancellable : NULL, on_offer,
-                          g_rc_box_acquire (place));
+                          entry->wanted.slots > 0 ? entry->cancellable : NULL, on_offer,
+                          g_rc_box_acquire (entry));
   return G_SOURCE_REMOVE;
 }
 
 /**
- * inf_host_offers_wish:
- * @host: a peer
- * @ticket: of the job that waits for it
- * @slots: for how many; 0: no job does
+ * inf_host_offers_request:
+ * @ticket: the ticket of the job that is waiting for @host
+ * @slots: the number of slots needed, or 0 to leave the waitlist
  *
- * Tells @host, unless it knows.
+ * Updates this node's entry on the waitlist of @host, if it has changed.
  */
 void
-inf_host_offers_wish (InfHostOffers *offers, const InfPeerId *host, guint64 ticket, guint slots)
+inf_host_offers_request (InfHostOffers *offers, const InfPeerId *host, guint64 ticket, guint slots)
 {
-  Place *old = g_hash_table_lookup (offers->places, host);
+  WaitlistEntry *old = g_hash_table_lookup (offers->entries, host);
 
-  if (old ? old->wish.ticket == ticket && old->wish.slots == slots : slots == 0)
+  if (old ? old->wanted.ticket == ticket && old->wanted.slots == slots : slots == 0)
     return;
-  Place *place = g_rc_box_new0 (Place);
-  place->offers = offers;
-  place->host = *host;
-  place->wish
-      = (InfSlotWish){ ticket, slots, old && slots > 0 ? old->wish.known_share : UNKNOWN_SHARE };
-  place->cancellable = g_cancellable_new ();
-  g_hash_table_replace (offers->places, &place->host, place);
-  send_wish (place);
+  WaitlistEntry *entry = g_rc_box_new0 (WaitlistEntry);
+  entry->offers = offers;
+  entry->host = *host;
+  entry->wanted
+      = (InfSlotReservation){ ticket, slots,
+                              old && slots > 0 ? old->wanted.known_share : UNKNOWN_SHARE };
+  entry->cancellable = g_cancellable_new ();
+  g_hash_table_replace (offers->entries, &entry->host, entry);
+  send_request (entry);
   if (slots == 0)
-    g_hash_table_remove (offers->places, host);
+    g_hash_table_remove (offers->entries, host);
 }

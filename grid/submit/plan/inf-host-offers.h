@@ -12,5 +12,5 @@ gboolean inf_host_offers_get_share (InfHostOffers *offers, const InfPeerId *host
 gboolean inf_host_offers_is_empty (InfHostOffers *offers);
 
 guint64 inf_host_offers_draw_ticket (InfHostOffers *offers);
-void inf_host_offers_wish (InfHostOffers *offers, const InfPeerId *host, guint64 ticket,
-                           guint slots);
+void inf_host_offers_request (InfHostOffers *offers, const InfPeerId *host, guint64 ticket,
+                              guint slots);

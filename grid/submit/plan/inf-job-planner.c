@@ -38,21 +38,21 @@ candidate_of (const InfPeerInfo *info)
   };
 }
 
-/* mpiexec runs in a sandbox too: what keeps this machine from hosting keeps it from launching. */
+/* mpiexec also runs in a sandbox, so a node that cannot host jobs cannot launch them either. */
 static const char *
-launch_obstacle (const InfJobContext *context, const InfPeerInfo *self)
+launch_blocked_reason (const InfJobContext *context, const InfPeerInfo *self)
 {
-  if (context->obstacle)
-    return context->obstacle;
+  if (context->blocked_reason)
+    return context->blocked_reason;
   if (!self->open_mpi_version || !*self->open_mpi_version)
-    return "open-mpi: missing; run: sudo apt install openmpi-bin";
+    return "Open MPI is not installed; run 'sudo apt install openmpi-bin'";
   return NULL;
 }
 
 /**
  * inf_job_planner_init:
- * @planner: (out caller-allocates): to be cleared
- * @context: the node's; outlives @planner
+ * @planner: (out caller-allocates): clear it with inf_job_planner_clear()
+ * @context: must outlive @planner
  */
 void
 inf_job_planner_init (InfJobPlanner *planner, const InfJobContext *context)
@@ -79,9 +79,8 @@ inf_job_planner_clear (InfJobPlanner *planner)
 
 /**
  * inf_job_planner_make_request:
- * @spec: what is to run
  *
- * Returns: what a plan has to satisfy; it borrows from both
+ * Returns: the requirements of @spec; the result borrows from @planner and @spec
  */
 InfPlanRequest
 inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *spec)
@@ -103,16 +102,14 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
     .open_mpi_series = planner->series,
     .internet = spec->internet,
     .shares_folder = !spec->separate_folders,
-    .launch_obstacle = launch_obstacle (planner->context, planner->self),
+    .launch_blocked_reason = launch_blocked_reason (planner->context, planner->self),
   };
 }
 
 /**
  * inf_job_planner_plan:
- * @context: the node's
- * @spec: what is to run
  *
- * Returns: (transfer full): the plan with the peers as they are known now, if no other job waited
+ * Returns: (transfer full): the plan for @spec with the currently known peers, ignoring the queue
  */
 InfPlan *
 inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec)
@@ -127,10 +124,9 @@ inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec)
 
 /**
  * inf_job_planner_fill_request:
- * @context: the node's
- * @job: a planned job
- * @host: one of its hosts
- * @request: (out): initialised; what to ask @host for
+ * @request: (out): must be initialized
+ *
+ * Fills in the lease request for one host of a planned job.
  */
 void
 inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
@@ -154,11 +150,9 @@ inf_job_planner_fill_request (const InfJobContext *context, const InfJob *job,
 
 /**
  * inf_job_planner_endpoint:
- * @context: the node's
- * @peer_id: a peer
- * @ret_key: (out) (optional): its key; left alone when it is unknown
+ * @ret_key: (out) (optional): the peer's key; unchanged if the peer is unknown
  *
- * Returns: (transfer full) (nullable): where it is; %NULL when gossip doesn't know it
+ * Returns: (transfer full) (nullable): the peer's addresses, or %NULL if gossip does not know it
  */
 InfEndpoint *
 inf_job_planner_endpoint (const InfJobContext *context, const InfPeerId *peer_id,

@@ -6,10 +6,9 @@
 
 /**
  * InfJobPlanner:
- * @candidates: (array length=n_candidates): every peer, this node among them
- * @n_candidates: their number
+ * @candidates: (array length=n_candidates): every known node, including this one
  *
- * The grid and this node's account at one moment, as plans see them.
+ * A snapshot of the grid and of this node's balance, for planning.
  */
 typedef struct
 {

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* How many rejected peers the reason names; the plan lists them all. */
+/* The maximum number of rejected nodes that the reason names. The plan lists all of them. */
 #define MAX_NAMED 4
 
 static void
@@ -38,12 +38,13 @@ price_of (const InfPlanCandidate *candidate)
 }
 
 static guint
-room_of (const InfPlanCandidate *candidate)
+capacity_of (const InfPlanCandidate *candidate)
 {
   return MIN (candidate->slots_free, INF_JOB_SPEC_MAX_SLOTS);
 }
 
-/* Returns: how many slots @request needs on @candidate; 0: as many as it gets ranks */
+/* Returns the number of slots that @request needs on @candidate, or 0 if that depends on how the
+ * ranks are spread. */
 static guint
 get_wanted_slots (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
@@ -53,28 +54,28 @@ get_wanted_slots (const InfPlanRequest *request, const InfPlanCandidate *candida
   return slots > 0 ? slots : request->slots_per_node;
 }
 
-/* Why a peer can't be used. */
+/* The reason why a node cannot be used. */
 typedef struct
 {
-  char *reason; /* NULL: it can */
+  char *reason; /* NULL if it is usable */
   GVariant *cause;
-} Obstacle;
+} Mismatch;
 
 static void
-obstacle_clear (Obstacle *obstacle)
+mismatch_clear (Mismatch *mismatch)
 {
-  g_clear_pointer (&obstacle->reason, g_free);
-  g_clear_pointer (&obstacle->cause, g_variant_unref);
+  g_clear_pointer (&mismatch->reason, g_free);
+  g_clear_pointer (&mismatch->cause, g_variant_unref);
 }
 
-G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Obstacle, obstacle_clear)
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Mismatch, mismatch_clear)
 
 /* @reason: (transfer full)
  * @cause: (transfer floating) */
-static Obstacle
-obstacle_of (char *reason, GVariant *cause)
+static Mismatch
+mismatch_of (char *reason, GVariant *cause)
 {
-  return (Obstacle){ reason, g_variant_ref_sink (cause) };
+  return (Mismatch){ reason, g_variant_ref_sink (cause) };
 }
 
 static GVariant *
@@ -83,99 +84,100 @@ cause_of (const char *code)
   return g_variant_new_parsed ("{'code': <%s>}", code);
 }
 
-static Obstacle
-find_machine_obstacle (const InfPlanRequest *request, const InfPlanCandidate *candidate)
+static Mismatch
+find_platform_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
   const char *arch = candidate->arch ? candidate->arch : "";
 
   if (request->arch && !g_str_equal (arch, request->arch))
-    return obstacle_of (
-        g_strdup_printf ("%s, %s needed", *arch ? arch : "unknown machine", request->arch),
-        g_variant_new_parsed ("{'code': <'other-machine'>, 'arch': <%s>, 'needed': <%s>}", arch,
-                              request->arch));
+    return mismatch_of (
+        g_strdup_printf ("architecture is %s, %s needed", *arch ? arch : "unknown", request->arch),
+        g_variant_new_parsed ("{'code': <'wrong-architecture'>, 'arch': <%s>, 'needed': <%s>}",
+                              arch, request->arch));
   if (request->open_mpi_series && !candidate->open_mpi_version)
-    return obstacle_of (g_strdup ("no Open MPI"), cause_of ("no-open-mpi"));
+    return mismatch_of (g_strdup ("Open MPI is not installed"), cause_of ("no-open-mpi"));
   if (request->open_mpi_series
       && !inf_open_mpi_is_of_series (candidate->open_mpi_version, request->open_mpi_series))
-    return obstacle_of (
-        g_strdup_printf ("Open MPI %s, %s needed", candidate->open_mpi_version,
+    return mismatch_of (
+        g_strdup_printf ("has Open MPI %s, %s needed", candidate->open_mpi_version,
                          request->open_mpi_series),
-        g_variant_new_parsed ("{'code': <'other-open-mpi'>, 'version': <%s>, 'needed': <%s>}",
+        g_variant_new_parsed ("{'code': <'wrong-open-mpi'>, 'version': <%s>, 'needed': <%s>}",
                               candidate->open_mpi_version, request->open_mpi_series));
   if (request->program
       && (!candidate->offers
           || !g_strv_contains ((const char *const *)candidate->offers, request->program)))
-    return obstacle_of (
+    return mismatch_of (
         g_strdup_printf ("does not offer '%s'", request->program),
         g_variant_new_parsed ("{'code': <'not-offered'>, 'program': <%s>}", request->program));
   if (request->internet && candidate->internet == INF_PEER_INTERNET_NONE)
-    return obstacle_of (g_strdup ("gives jobs no way to the internet"), cause_of ("no-internet"));
+    return mismatch_of (g_strdup ("does not allow internet access"), cause_of ("no-internet"));
   if (request->internet && candidate->internet == INF_PEER_INTERNET_SOME
       && inf_name_list_has_all (request->internet))
-    return obstacle_of (g_strdup ("lets jobs reach some hosts of the internet only"),
-                        cause_of ("some-internet"));
-  return (Obstacle){ NULL, NULL };
+    return mismatch_of (g_strdup ("allows access to only some internet hosts"),
+                        cause_of ("restricted-internet"));
+  return (Mismatch){ NULL, NULL };
 }
 
-static Obstacle
-find_capacity_obstacle (const InfPlanRequest *request, const InfPlanCandidate *candidate)
+static Mismatch
+find_capacity_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
   guint slots = MAX (get_wanted_slots (request, candidate), 1);
 
   if (request->max_price_ucredits > 0 && price_of (candidate) > request->max_price_ucredits)
     {
       g_autofree char *price = inf_ucredits_to_text ((gint64)price_of (candidate));
-      g_autofree char *most = inf_ucredits_to_text ((gint64)request->max_price_ucredits);
-      return obstacle_of (
-          g_strdup_printf ("costs %s a second, %s offered", price, most),
-          g_variant_new_parsed ("{'code': <'too-expensive'>, 'price': <%t>, 'most': <%t>}",
+      g_autofree char *limit = inf_ucredits_to_text ((gint64)request->max_price_ucredits);
+      return mismatch_of (
+          g_strdup_printf ("costs %s credits/s, your limit is %s", price, limit),
+          g_variant_new_parsed ("{'code': <'too-expensive'>, 'price': <%t>, 'max-price': <%t>}",
                                 price_of (candidate), request->max_price_ucredits));
     }
   if (candidate->slots_free < slots)
-    return obstacle_of (
-        g_strdup_printf ("%u of %u slots free, %u asked", candidate->slots_free,
+    return mismatch_of (
+        g_strdup_printf ("%u of %u slots free, %u needed", candidate->slots_free,
                          candidate->slots_total, slots),
         g_variant_new_parsed (
-            "{'code': <'too-few-slots'>, 'free': <%u>, 'total': <%u>, 'asked': <%u>}",
+            "{'code': <'too-few-slots'>, 'free': <%u>, 'total': <%u>, 'requested': <%u>}",
             candidate->slots_free, candidate->slots_total, slots));
   if (candidate->memory_bytes > 0 && candidate->memory_bytes < request->memory_bytes)
-    return obstacle_of (
-        g_strdup_printf ("%" G_GUINT64_FORMAT " MiB of memory, %" G_GUINT64_FORMAT " asked",
+    return mismatch_of (
+        g_strdup_printf ("%" G_GUINT64_FORMAT " MiB of memory, %" G_GUINT64_FORMAT " needed",
                          candidate->memory_bytes >> 20, request->memory_bytes >> 20),
-        g_variant_new_parsed ("{'code': <'too-little-memory'>, 'bytes': <%t>, 'asked': <%t>}",
+        g_variant_new_parsed ("{'code': <'too-little-memory'>, 'bytes': <%t>, 'requested': <%t>}",
                               candidate->memory_bytes, request->memory_bytes));
   gboolean needs_others
-      = request->nodes > 0 ? request->nodes > 1 : room_of (candidate) < request->ranks;
+      = request->nodes > 0 ? request->nodes > 1 : capacity_of (candidate) < request->ranks;
   if (request->shares_folder && needs_others && !candidate->can_share_folder)
-    return obstacle_of (g_strdup ("can't share a job's folder"), cause_of ("no-shared-folder"));
-  return (Obstacle){ NULL, NULL };
+    return mismatch_of (g_strdup ("does not support a shared folder"),
+                        cause_of ("no-shared-folder"));
+  return (Mismatch){ NULL, NULL };
 }
 
-static Obstacle
-find_obstacle (const InfPlanRequest *request, const InfPlanCandidate *candidate)
+static Mismatch
+find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
   if (request->excluded && g_strv_contains (request->excluded, candidate->name))
-    return obstacle_of (g_strdup ("excluded"), cause_of ("excluded"));
+    return mismatch_of (g_strdup ("excluded"), cause_of ("excluded"));
   if (candidate->exclusion)
-    return obstacle_of (g_strdup (candidate->exclusion), cause_of ("failed-before"));
+    return mismatch_of (g_strdup (candidate->exclusion), cause_of ("failed-before"));
   if (candidate->unreachable)
-    return obstacle_of (g_strdup_printf ("can't reach %s", candidate->unreachable),
-                        g_variant_new_parsed ("{'code': <'can-not-reach'>, 'other': <%s>}",
-                                              candidate->unreachable));
+    return mismatch_of (
+        g_strdup_printf ("cannot reach %s", candidate->unreachable),
+        g_variant_new_parsed ("{'code': <'cannot-reach'>, 'other': <%s>}", candidate->unreachable));
   if (!candidate->is_alive)
-    return obstacle_of (g_strdup ("not alive"), cause_of ("not-alive"));
+    return mismatch_of (g_strdup ("offline"), cause_of ("offline"));
   if (!candidate->is_hosting)
-    return obstacle_of (
-        g_strdup (candidate->is_self ? "this machine does not take jobs" : "does not take jobs"),
+    return mismatch_of (
+        g_strdup (candidate->is_self ? "this node is not accepting jobs" : "not accepting jobs"),
         cause_of ("not-hosting"));
   if (candidate->release_order < 0)
-    return obstacle_of (g_strdup ("its Infinity is too old: update it there"),
+    return mismatch_of (g_strdup ("runs an older release of Infinity, update that node"),
                         cause_of ("older-release"));
   if (candidate->release_order > 0)
-    return obstacle_of (g_strdup ("its Infinity is too new for this one: update it here"),
+    return mismatch_of (g_strdup ("runs a newer release of Infinity, update this node"),
                         cause_of ("newer-release"));
-  Obstacle obstacle = find_machine_obstacle (request, candidate);
-  return obstacle.reason ? obstacle : find_capacity_obstacle (request, candidate);
+  Mismatch mismatch = find_platform_mismatch (request, candidate);
+  return mismatch.reason ? mismatch : find_capacity_mismatch (request, candidate);
 }
 
 static int
@@ -184,15 +186,15 @@ compare_numbers (guint64 a, guint64 b)
   return (a > b) - (a < b);
 }
 
-/* Load in free slots: a machine with many idle slots is hardly loaded by a job of one. */
+/* Returns the load per slot, so that machines of different sizes are comparable. */
 static guint64
 load_share (const InfPlanCandidate *candidate)
 {
   return (guint64)candidate->load_milli * 1000 / MAX (candidate->slots_total, 1);
 }
 
-/* Cheapest first, then most free slots, least load, nearest, and the id so that equals have an
- * order too: the same grid gives the same plan. */
+/* Orders by lowest price, then most free slots, lowest load and lowest latency. The id breaks
+ * ties, so that the same grid always gives the same plan. */
 static int
 compare_candidates (gconstpointer a, gconstpointer b)
 {
@@ -222,22 +224,21 @@ compare_rejections (gconstpointer a, gconstpointer b)
 }
 
 static void
-reject (GPtrArray *rejections, const InfPlanCandidate *candidate, Obstacle obstacle)
+reject (GPtrArray *rejections, const InfPlanCandidate *candidate, Mismatch mismatch)
 {
   InfPlanRejection *rejection = g_new0 (InfPlanRejection, 1);
 
   rejection->id = candidate->id;
   rejection->name = g_strdup (candidate->name);
-  rejection->reason = obstacle.reason;
-  rejection->cause = obstacle.cause;
+  rejection->reason = mismatch.reason;
+  rejection->cause = mismatch.cause;
   g_ptr_array_add (rejections, rejection);
 }
 
-/* Returns: (transfer container): the candidates that come into question, the preferred ones first
- */
+/* Returns: (transfer container): the candidates that the request allows, in order of preference */
 static GPtrArray *
-line_up (const InfPlanRequest *request, const InfPlanCandidate *candidates, guint n_candidates,
-         GPtrArray *rejections)
+order_candidates (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+                  guint n_candidates, GPtrArray *rejections)
 {
   GPtrArray *line = g_ptr_array_new ();
 
@@ -258,24 +259,24 @@ line_up (const InfPlanRequest *request, const InfPlanCandidate *candidates, guin
           g_ptr_array_add (line, (gpointer)&candidates[i]);
       if (line->len == n_before)
         reject (rejections, &(InfPlanCandidate){ .name = name },
-                obstacle_of (g_strdup ("no member has this name"), cause_of ("unknown-host")));
+                mismatch_of (g_strdup ("no node has this name"), cause_of ("unknown-host")));
     }
   return line;
 }
 
-/* Returns: (transfer container): the candidates that can serve; the others go to @rejections */
+/* Returns: (transfer container): the usable candidates; the others are added to @rejections */
 static GPtrArray *
-sift (const InfPlanRequest *request, const InfPlanCandidate *candidates, guint n_candidates,
-      GPtrArray *rejections)
+filter_usable (const InfPlanRequest *request, const InfPlanCandidate *candidates,
+               guint n_candidates, GPtrArray *rejections)
 {
-  g_autoptr (GPtrArray) line = line_up (request, candidates, n_candidates, rejections);
+  g_autoptr (GPtrArray) line = order_candidates (request, candidates, n_candidates, rejections);
   GPtrArray *usable = g_ptr_array_new ();
 
   for (guint i = 0; i < line->len; i++)
     {
-      Obstacle obstacle = find_obstacle (request, line->pdata[i]);
-      if (obstacle.reason)
-        reject (rejections, line->pdata[i], obstacle);
+      Mismatch mismatch = find_mismatch (request, line->pdata[i]);
+      if (mismatch.reason)
+        reject (rejections, line->pdata[i], mismatch);
       else
         g_ptr_array_add (usable, line->pdata[i]);
     }
@@ -283,34 +284,34 @@ sift (const InfPlanRequest *request, const InfPlanCandidate *candidates, guint n
   return usable;
 }
 
-/* The most slots per node with which there would be enough hosts, when slots alone are missing;
- * 0: no such number. */
+/* Returns the largest smaller number of slots per node that would give enough hosts, or 0 if
+ * none. */
 static guint
 find_slots_that_satisfy (const InfPlanRequest *request, const InfPlanCandidate *candidates,
                          guint n_candidates)
 {
-  InfPlanRequest eased = *request;
+  InfPlanRequest relaxed = *request;
 
-  while (eased.slots_per_node-- > 1)
+  while (relaxed.slots_per_node-- > 1)
     {
       g_autoptr (GPtrArray) rejections = g_ptr_array_new_with_free_func (rejection_free);
-      g_autoptr (GPtrArray) usable = sift (&eased, candidates, n_candidates, rejections);
+      g_autoptr (GPtrArray) usable = filter_usable (&relaxed, candidates, n_candidates, rejections);
       if (usable->len >= request->nodes)
-        return eased.slots_per_node;
+        return relaxed.slots_per_node;
     }
   return 0;
 }
 
-/* The lowest price with which there would be enough hosts, when it alone is too low; 0: none. */
+/* Returns the lowest price limit that would give enough hosts, or 0 if none. */
 static guint64
 find_price_that_satisfies (const InfPlanRequest *request, const InfPlanCandidate *candidates,
                            guint n_candidates)
 {
-  InfPlanRequest eased = *request;
+  InfPlanRequest relaxed = *request;
   g_autoptr (GPtrArray) rejections = g_ptr_array_new_with_free_func (rejection_free);
 
-  eased.max_price_ucredits = 0;
-  g_autoptr (GPtrArray) usable = sift (&eased, candidates, n_candidates, rejections);
+  relaxed.max_price_ucredits = 0;
+  g_autoptr (GPtrArray) usable = filter_usable (&relaxed, candidates, n_candidates, rejections);
   g_ptr_array_sort (usable, compare_candidates);
   return usable->len < request->nodes ? 0 : price_of (usable->pdata[request->nodes - 1]);
 }
@@ -324,17 +325,17 @@ compare_memory (gconstpointer a, gconstpointer b)
   return compare_numbers (right->memory_bytes, left->memory_bytes);
 }
 
-/* The most memory with which there would be enough hosts, when memory alone is missing; 0: none. */
+/* Returns the largest memory size that would give enough hosts, or 0 if none. */
 static guint64
 find_memory_that_satisfies (const InfPlanRequest *request, const InfPlanCandidate *candidates,
                             guint n_candidates)
 {
-  InfPlanRequest eased = *request;
+  InfPlanRequest relaxed = *request;
   g_autoptr (GPtrArray) rejections = g_ptr_array_new_with_free_func (rejection_free);
   const InfPlanCandidate *last;
 
-  eased.memory_bytes = 0;
-  g_autoptr (GPtrArray) usable = sift (&eased, candidates, n_candidates, rejections);
+  relaxed.memory_bytes = 0;
+  g_autoptr (GPtrArray) usable = filter_usable (&relaxed, candidates, n_candidates, rejections);
   if (usable->len < request->nodes)
     return 0;
   g_ptr_array_sort (usable, compare_memory);
@@ -343,23 +344,24 @@ find_memory_that_satisfies (const InfPlanRequest *request, const InfPlanCandidat
 }
 
 static void
-advise (GVariantDict *cause, const char *what, guint64 value)
+advise (GVariantDict *cause, const char *option, guint64 value)
 {
-  g_variant_dict_insert (cause, "try", "s", what);
+  g_variant_dict_insert (cause, "try", "s", option);
   g_variant_dict_insert (cause, "value", "t", value);
 }
 
-/* Returns: whether the shared folder alone is in the way; @text and @cause say so then */
+/* Suggests separate folders in @text and @cause if that would give enough hosts. Returns whether
+ * it did. */
 static gboolean
 advise_separate_folders (GString *text, GVariantDict *cause, const InfPlanRequest *request,
                          const InfPlanCandidate *candidates, guint n_candidates)
 {
-  InfPlanRequest eased = *request;
+  InfPlanRequest relaxed = *request;
 
   if (!request->shares_folder)
     return FALSE;
-  eased.shares_folder = FALSE;
-  g_autoptr (InfPlan) plan = inf_plan_new (&eased, candidates, n_candidates);
+  relaxed.shares_folder = FALSE;
+  g_autoptr (InfPlan) plan = inf_plan_new (&relaxed, candidates, n_candidates);
   if (plan->hosts->len == 0)
     return FALSE;
   advise (cause, "separate-folders", 1);
@@ -372,19 +374,20 @@ static gboolean
 is_program_missing (const InfPlanRequest *request, const InfPlanCandidate *candidates,
                     guint n_candidates)
 {
-  InfPlanRequest eased = *request;
+  InfPlanRequest relaxed = *request;
 
-  eased.program = NULL;
+  relaxed.program = NULL;
   for (guint i = 0; request->program && i < n_candidates; i++)
-    if (inf_plan_can_use (&eased, &candidates[i]))
+    if (inf_plan_can_use (&relaxed, &candidates[i]))
       return TRUE;
   return FALSE;
 }
 
-/* What to ask for instead, where one number alone is in the way. */
+/* Appends a suggestion: a single option change that would give enough hosts if there is one,
+ * otherwise general advice. */
 static void
-append_way_out (GString *text, GVariantDict *cause, const InfPlanRequest *request,
-                const InfPlanCandidate *candidates, guint n_candidates, guint n_usable)
+append_suggestion (GString *text, GVariantDict *cause, const InfPlanRequest *request,
+                   const InfPlanCandidate *candidates, guint n_candidates, guint n_usable)
 {
   guint slots = find_slots_that_satisfy (request, candidates, n_candidates);
   guint64 price_ucredits = find_price_that_satisfies (request, candidates, n_candidates);
@@ -413,15 +416,16 @@ append_way_out (GString *text, GVariantDict *cause, const InfPlanRequest *reques
     }
   else if (is_program_missing (request, candidates, n_candidates))
     g_string_append_printf (text,
-                            "; name it by its path, and it is sent along, or have owners run: "
-                            "infinity host set --offers %s",
+                            "; give the program's path to send it with the job, or ask host owners "
+                            "to run 'infinity host set --offers %s'",
                             request->program);
   else if (request->hosts && request->hosts[0])
-    g_string_append (text, "; “infinity peers” lists the hosts");
+    g_string_append (text, "; run 'infinity peers' to list the hosts");
   else if (request->internet)
-    g_string_append (text, "; a host's owner lets jobs out with: infinity host set --internet=yes");
+    g_string_append (
+        text, "; host owners can allow internet access with 'infinity host set --internet=yes'");
   else
-    g_string_append (text, "; start hosting on more machines: infinity host start");
+    g_string_append (text, "; run 'infinity host start' on more nodes");
 }
 
 static void
@@ -457,11 +461,11 @@ explain_missing_hosts (InfPlan *plan, const InfPlanRequest *request,
   least.nodes = MAX (request->nodes, 1);
   g_variant_dict_insert (&cause, "code", "s", "too-few-hosts");
   g_variant_dict_insert (&cause, "found", "u", n_usable);
-  g_variant_dict_insert (&cause, "asked", "u", least.nodes);
+  g_variant_dict_insert (&cause, "requested", "u", least.nodes);
   g_string_append_printf (text, "%u of %u hosts found", n_usable, least.nodes);
   append_rejections (text, &cause, plan->rejections);
   if (!advise_separate_folders (text, &cause, request, candidates, n_candidates))
-    append_way_out (text, &cause, &least, candidates, n_candidates, n_usable);
+    append_suggestion (text, &cause, &least, candidates, n_candidates, n_usable);
   plan->code = INF_ERROR_NO_HOSTS;
   plan->reason = g_string_free (text, FALSE);
   plan->cause = g_variant_ref_sink (g_variant_dict_end (&cause));
@@ -476,7 +480,7 @@ explain_missing_slots (InfPlan *plan, const InfPlanRequest *request,
 
   g_variant_dict_insert (&cause, "code", "s", "too-many-ranks");
   g_variant_dict_insert (&cause, "found", "u", n_slots);
-  g_variant_dict_insert (&cause, "asked", "u", request->ranks);
+  g_variant_dict_insert (&cause, "requested", "u", request->ranks);
   g_string_append_printf (text, "%u of %u slots found", n_slots, request->ranks);
   append_rejections (text, &cause, plan->rejections);
   if (!advise_separate_folders (text, &cause, request, candidates, n_candidates))
@@ -499,52 +503,53 @@ add_host (InfPlan *plan, const InfPlanCandidate *candidate, guint slots)
 }
 
 static int
-compare_room (gconstpointer a, gconstpointer b)
+compare_capacity (gconstpointer a, gconstpointer b)
 {
-  return compare_numbers (room_of (*(const InfPlanCandidate *const *)b),
-                          room_of (*(const InfPlanCandidate *const *)a));
+  return compare_numbers (capacity_of (*(const InfPlanCandidate *const *)b),
+                          capacity_of (*(const InfPlanCandidate *const *)a));
 }
 
 static guint
-room_of_first (GPtrArray *candidates, guint n)
+capacity_of_first (GPtrArray *candidates, guint n)
 {
-  guint room = 0;
+  guint capacity = 0;
 
   for (guint i = 0; i < MIN (n, candidates->len); i++)
-    room += room_of (candidates->pdata[i]);
-  return room;
+    capacity += capacity_of (candidates->pdata[i]);
+  return capacity;
 }
 
-/* The largest hosts say how few will do. Of so many, a preferred one is taken whenever the largest
- * of the rest still have room for the remaining ranks. */
+/* Spreads the ranks over as few hosts as possible. The largest hosts determine how many are
+ * needed. Hosts are then taken in order of preference, skipping any that would leave too few
+ * slots for the remaining ranks. */
 static void
 spread_ranks (InfPlan *plan, const InfPlanRequest *request, const InfPlanCandidate *candidates,
               guint n_candidates, GPtrArray *usable)
 {
   g_autoptr (GPtrArray) largest = g_ptr_array_copy (usable, NULL, NULL);
   g_autoptr (GPtrArray) chosen = g_ptr_array_new ();
-  guint nodes = request->nodes, room;
+  guint nodes = request->nodes, capacity;
 
-  g_ptr_array_sort (largest, compare_room);
-  room = room_of_first (largest, nodes > 0 ? nodes : INF_JOB_SPEC_MAX_NODES);
-  if (room < request->ranks)
+  g_ptr_array_sort (largest, compare_capacity);
+  capacity = capacity_of_first (largest, nodes > 0 ? nodes : INF_JOB_SPEC_MAX_NODES);
+  if (capacity < request->ranks)
     {
-      explain_missing_slots (plan, request, candidates, n_candidates, room);
+      explain_missing_slots (plan, request, candidates, n_candidates, capacity);
       return;
     }
-  while (room_of_first (largest, nodes) < request->ranks)
+  while (capacity_of_first (largest, nodes) < request->ranks)
     nodes++;
 
-  room = 0;
+  capacity = 0;
   for (guint i = 0; chosen->len < nodes; i++)
     {
       InfPlanCandidate *candidate = usable->pdata[i];
 
       g_ptr_array_remove (largest, candidate);
-      if (room + room_of (candidate) + room_of_first (largest, nodes - chosen->len - 1)
+      if (capacity + capacity_of (candidate) + capacity_of_first (largest, nodes - chosen->len - 1)
           < request->ranks)
         continue;
-      room += room_of (candidate);
+      capacity += capacity_of (candidate);
       g_ptr_array_add (chosen, candidate);
       add_host (plan, candidate, 0);
     }
@@ -553,7 +558,7 @@ spread_ranks (InfPlan *plan, const InfPlanRequest *request, const InfPlanCandida
     {
       InfPlanHost *host = plan->hosts->pdata[i];
 
-      if (host->slots == room_of (chosen->pdata[i]))
+      if (host->slots == capacity_of (chosen->pdata[i]))
         continue;
       host->slots++;
       n_placed++;
@@ -574,8 +579,8 @@ cost_of_all (GPtrArray *hosts, guint64 served_ms)
   return total_ucredits;
 }
 
-/* The longest time that the balance carries all hosts for. Every host's cost is rounded up by
- * itself, so the quotient can be a few micro-credits too much: bisect for the exact bound. */
+/* Returns the longest time for which the balance covers all hosts. Each host's cost is rounded
+ * up separately, so plain division can overshoot; bisection finds the exact bound. */
 static guint64
 find_funded_ms (const InfPlan *plan, guint64 limit_ms, guint64 balance_ucredits)
 {
@@ -597,14 +602,14 @@ explain_missing_credits (InfPlan *plan, const InfPlanRequest *request, guint64 l
 {
   guint64 needed_ucredits = cost_of_all (plan->hosts, least_ms);
   g_autofree char *needed = inf_ucredits_to_text ((gint64)needed_ucredits);
-  g_autofree char *there = inf_ucredits_to_text ((gint64)request->balance_ucredits);
+  g_autofree char *available = inf_ucredits_to_text ((gint64)request->balance_ucredits);
   g_autofree char *per_minute = inf_ucredits_to_text ((gint64)plan->price_per_minute_ucredits);
 
   plan->code = INF_ERROR_NO_CREDITS;
   plan->reason = g_strdup_printf (
-      "%s credits free, %s needed to begin (%s a minute); try fewer --nodes, a lower --max-price, "
-      "or earn some: infinity host start",
-      there, needed, per_minute);
+      "not enough credits: %s available, %s needed to start (%s per minute); try fewer --nodes or "
+      "a lower --max-price, or earn credits with 'infinity host start'",
+      available, needed, per_minute);
   plan->cause = g_variant_ref_sink (g_variant_new_parsed (
       "{'code': <'too-few-credits'>, 'free': <%t>, 'needed': <%t>, 'per-minute': <%t>}",
       request->balance_ucredits, needed_ucredits, plan->price_per_minute_ucredits));
@@ -633,14 +638,12 @@ fund (InfPlan *plan, const InfPlanRequest *request)
 
 /**
  * inf_plan_new:
- * @request: what the job needs
- * @candidates: (array length=n_candidates): every peer known, the submitter's own node among them
- * @n_candidates: their number
+ * @candidates: (array length=n_candidates): every known node, including the submitter
  *
- * Chooses hosts. Nothing is spent or reserved by it, and each host still decides for itself. When
- * only credits are missing the hosts are listed nevertheless, with their prices.
+ * Chooses hosts. This reserves nothing, and each host may still refuse. If only credits are
+ * lacking, the plan still lists the hosts and their prices.
  *
- * Returns: (transfer full): the plan, possible or not
+ * Returns: (transfer full): the plan, which may be impossible
  */
 InfPlan *
 inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates, guint n_candidates)
@@ -649,16 +652,17 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
 
   plan->hosts = g_ptr_array_new_with_free_func (host_free);
   plan->rejections = g_ptr_array_new_with_free_func (rejection_free);
-  if (request->launch_obstacle)
+  if (request->launch_blocked_reason)
     {
       plan->code = INF_ERROR_UNSUPPORTED;
       plan->reason
-          = g_strdup_printf ("this machine can't launch a job: %s", request->launch_obstacle);
+          = g_strdup_printf ("this node cannot launch jobs: %s", request->launch_blocked_reason);
       plan->cause = g_variant_ref_sink (g_variant_new_parsed (
-          "{'code': <'can-not-launch'>, 'detail': <%s>}", request->launch_obstacle));
+          "{'code': <'cannot-launch'>, 'detail': <%s>}", request->launch_blocked_reason));
       return plan;
     }
-  g_autoptr (GPtrArray) usable = sift (request, candidates, n_candidates, plan->rejections);
+  g_autoptr (GPtrArray) usable
+      = filter_usable (request, candidates, n_candidates, plan->rejections);
   if (usable->len < MAX (request->nodes, 1))
     explain_missing_hosts (plan, request, candidates, n_candidates, usable->len);
   else if (get_wanted_slots (request, usable->pdata[0]) == 0)
@@ -673,10 +677,10 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
 
 /**
  * inf_plan_new_impossible:
- * @cause: a code of docs/causes.md
- * @reason: the same for people
+ * @cause: a cause code
+ * @reason: the message for the user
  *
- * Returns: (transfer full): a plan without hosts, for a reason that lies with none of them
+ * Returns: (transfer full): an impossible plan whose reason concerns no particular host
  */
 InfPlan *
 inf_plan_new_impossible (const char *cause, const char *reason)
@@ -723,17 +727,15 @@ inf_plan_is_possible (const InfPlan *plan)
 
 /**
  * inf_plan_can_use:
- * @request: what a job needs
- * @candidate: a peer
  *
- * Returns: whether @candidate could be one of the job's hosts
+ * Returns: whether @candidate meets the requirements of @request
  */
 gboolean
 inf_plan_can_use (const InfPlanRequest *request, const InfPlanCandidate *candidate)
 {
-  g_auto (Obstacle) obstacle = find_obstacle (request, candidate);
+  g_auto (Mismatch) mismatch = find_mismatch (request, candidate);
 
-  return !obstacle.reason
+  return !mismatch.reason
          && (!request->hosts || !request->hosts[0]
              || inf_host_slots_lookup (request->hosts, candidate->name, NULL));
 }
@@ -746,10 +748,10 @@ are_same_names (const char *const *one, const char *const *other)
 
 /**
  * inf_plan_request_equal:
- * @one: a request
- * @other: another of the same submitter at the same time
  *
- * Returns: whether they get the same plan in any grid
+ * Compares two requests that the same submitter made at the same time.
+ *
+ * Returns: whether they would get the same plan in any grid
  */
 gboolean
 inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)

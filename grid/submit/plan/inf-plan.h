@@ -6,34 +6,29 @@
 
 #include <glib.h>
 
-/* A job that the balance carries for less than this is not begun. */
+/* A job starts only if the balance covers at least this much running time. */
 #define INF_PLAN_MIN_FUNDED_US ((gint64)10 * G_USEC_PER_SEC)
 
 /**
  * InfPlanCandidate:
- * @id: the peer
- * @name: its name in the grid
- * @is_self: whether it is the submitter's own machine; a lease there costs nothing, whatever
- *   @price_ucredits says
- * @is_alive: whether it was heard of lately
- * @is_hosting: whether it says that it takes jobs
- * @release_order: whether it can take leases of this node's release (inf_protocols_compare()): 0:
- *   yes; below 0: its own is too old for that; above 0: this node's is
- * @exclusion: (nullable): why this job must not go there (it failed there before, for example)
- * @unreachable: (nullable): the name of another host of this job that it can't reach
- * @slots_total: ranks it takes at most
- * @slots_free: ranks it can take now
- * @memory_bytes: memory for jobs; 0: not known, so not checked
- * @load_milli: load average times 1000
- * @arch: (nullable): "x86_64"
- * @open_mpi_version: (nullable): "4.1.4"; %NULL without
- * @price_ucredits: per node·second
- * @rtt_us: round-trip time; -1 unknown
- * @offers: (nullable) (array zero-terminated=1): programs installed for jobs
- * @internet: whom on the internet jobs can reach there
- * @can_share_folder: whether a job there can have one /job with its other hosts
+ * @is_self: whether it is the submitter itself, where a lease is free regardless of @price_ucredits
+ * @is_alive: whether gossip considers it alive or suspect
+ * @is_hosting: whether it accepts jobs
+ * @release_order: from inf_protocols_compare(): 0 if compatible, negative if its release is too
+ *   old, positive if this node's is
+ * @exclusion: (nullable): why this job must avoid it, such as an earlier failure
+ * @unreachable: (nullable): the name of another host of this job that it cannot reach
+ * @memory_bytes: the memory available to jobs; 0 if unknown, which skips the check
+ * @load_milli: the load average times 1000
+ * @arch: (nullable): such as "x86_64"
+ * @open_mpi_version: (nullable): such as "4.1.4"; %NULL if not installed
+ * @price_ucredits: per second
+ * @rtt_us: the round-trip time, or -1 if unknown
+ * @offers: (nullable) (array zero-terminated=1): the installed programs that jobs may run
+ * @internet: how much internet access it allows jobs
+ * @can_share_folder: whether it supports a shared folder
  *
- * A peer as the plan sees it. Everything pointed at is borrowed for the call.
+ * A node that a plan may choose as a host. All pointers are borrowed.
  */
 typedef struct
 {
@@ -60,22 +55,23 @@ typedef struct
 
 /**
  * InfPlanRequest:
- * @nodes: hosts wanted; 0, only without @slots_per_node: as few as have room for @ranks
- * @slots_per_node: slots on each; 0: @ranks are spread over the hosts as evenly as they fit
- * @ranks: slots on all together; counts only without @slots_per_node
- * @hosts: (nullable) (array zero-terminated=1): names of the only hosts to be used, in the order in
- *   which they are preferred; empty: any. Or NAME:SLOTS for each of @nodes hosts
- * @excluded: (nullable) (array zero-terminated=1): names of hosts not to be used
- * @memory_bytes: memory on each; 0: any
- * @time_limit_us: how long the program may run, above 0
- * @max_price_ucredits: per node·second; 0: any
- * @balance_ucredits: what the submitter can escrow
+ * @nodes: the number of hosts; 0 (only if @slots_per_node is 0) for as few as can hold @ranks
+ * @slots_per_node: 0 to spread @ranks over the hosts as evenly as possible
+ * @ranks: the total number of slots; used only if @slots_per_node is 0
+ * @hosts: (nullable) (array zero-terminated=1): the names of the allowed hosts in order of
+ *   preference, or empty for any. It may instead have NAME:SLOTS for each of @nodes hosts
+ * @excluded: (nullable) (array zero-terminated=1): the names of hosts to avoid
+ * @memory_bytes: per host; 0 for any
+ * @time_limit_us: the maximum running time, greater than 0
+ * @max_price_ucredits: per host and second; 0 for no limit
+ * @balance_ucredits: the credits that the submitter can reserve
  * @program: (nullable): the installed program that hosts must offer
- * @arch: (nullable): the architecture needed
- * @open_mpi_series: (nullable): "4.1"
- * @internet: (nullable): whom on the internet the job wants to reach (common/inf-name-list.c)
- * @shares_folder: whether its hosts, if it has several, are to have one /job
- * @launch_obstacle: (nullable): why the submitter's own machine can't launch a job
+ * @arch: (nullable): the required architecture
+ * @open_mpi_series: (nullable): such as "4.1"
+ * @internet: (nullable): the internet hosts that the job needs to reach (see
+ *   common/inf-name-list.c)
+ * @shares_folder: whether the job needs a shared folder if it has several hosts
+ * @launch_blocked_reason: (nullable): why the submitter cannot launch jobs
  */
 typedef struct
 {
@@ -93,15 +89,13 @@ typedef struct
   const char *open_mpi_series;
   const char *internet;
   gboolean shares_folder;
-  const char *launch_obstacle;
+  const char *launch_blocked_reason;
 } InfPlanRequest;
 
 /**
  * InfPlanHost:
- * @id: the peer
- * @slots: ranks it is to take
- * @price_ucredits: per node·second, 0 for the submitter's own machine
- * @escrow_ucredits: what to set aside for it: the price of the plan's funded time
+ * @price_ucredits: per second; 0 for the submitter itself
+ * @escrow_ucredits: the credits to reserve: the cost of this host for the plan's funded time
  */
 typedef struct
 {
@@ -114,9 +108,8 @@ typedef struct
 
 /**
  * InfPlanRejection:
- * @id: the peer
- * @reason: why it can't be used, a clause such as "1 of 4 slots free, 2 asked"
- * @cause: the same for programs, `a{sv}`: docs/causes.md
+ * @reason: why the node cannot be used, such as "1 of 4 slots free, 2 needed"
+ * @cause: the machine-readable reason; see inf_job_get_cause()
  */
 typedef struct
 {
@@ -128,16 +121,17 @@ typedef struct
 
 /**
  * InfPlan:
- * @hosts: (element-type InfPlanHost): the chosen ones, best first; empty when impossible
- * @rejections: (element-type InfPlanRejection): the peers that can't be used, by name
- * @price_per_second_ucredits: of all hosts together
- * @price_per_minute_ucredits: of all hosts together
- * @worst_case_ucredits: what the job costs at most: all hosts for the whole time limit
- * @funded_us: how long the balance lasts, at most the time limit; the escrows are for this long
- * @is_underfunded: whether that is less than the time limit
- * @code: why it is impossible: %INF_ERROR_NO_HOSTS or %INF_ERROR_NO_CREDITS; undefined otherwise
- * @reason: (nullable): why it is impossible and what would satisfy, in one line; %NULL: possible
- * @cause: (nullable): the same for programs, `a{sv}`: docs/causes.md
+ * @hosts: (element-type InfPlanHost): the chosen hosts, best first; empty if there are not enough
+ * @rejections: (element-type InfPlanRejection): the unusable nodes, sorted by name
+ * @price_per_second_ucredits: for all hosts together
+ * @price_per_minute_ucredits: for all hosts together
+ * @worst_case_ucredits: the cost of all hosts for the whole time limit
+ * @funded_us: how long the balance lasts, at most the time limit; credits are reserved for this
+ *   long
+ * @is_underfunded: whether @funded_us is less than the time limit
+ * @code: the error code, if the plan is impossible
+ * @reason: (nullable): why the plan is impossible and what would help, or %NULL if it is possible
+ * @cause: (nullable): the machine-readable reason; see inf_job_get_cause()
  */
 typedef struct
 {

@@ -1,15 +1,15 @@
 #include "grid/submit/plan/inf-schedule.h"
 
-/* One pass over a submitter's queue, without I/O: hosts and leases go in, then the jobs, oldest
- * first, and each gets its hosts or the reason why it waits.
+/* One scheduling pass over a submitter's queue, without I/O. The caller adds hosts and leases,
+ * then places the jobs, oldest first. Each job gets either hosts or a reason to wait.
  *
- * A job that has to wait reserves slots from the earliest time at which it could start. A later one
- * starts only if it ends before then, or leaves those slots alone: backfilling (Lifka 1995, "The
- * ANL/IBM SP scheduling system"). Times count from now. */
+ * A job that must wait reserves slots from the earliest time at which it could start. A later
+ * job starts only if it ends before then or does not use those slots. This is backfilling (Lifka
+ * 1995, "The ANL/IBM SP scheduling system"). All times are relative to now. */
 
-/* Plans take time. Behind so many different jobs that wait, none is looked at. */
+/* Limits the cost of a pass: jobs behind this many distinct waiting jobs are not planned. */
 #define MAX_WAITERS 16
-/* Waiting for a host takes a link to it. A job waits for those it needs, and so many more. */
+/* Each waitlist entry needs a link. A job waits for the hosts it needs plus at most this many. */
 #define MAX_SPARE_HOSTS 32
 
 typedef struct
@@ -22,39 +22,38 @@ typedef struct
 typedef struct
 {
   const InfPlanCandidate *candidate;
-  guint share; /* slots that other submitters leave to this one */
+  guint share; /* slots not held or claimed by other submitters */
   gboolean has_offered;
-  GArray *leases;       /* of Booking */
-  GArray *reservations; /* of Booking */
-  GPtrArray *apart;     /* of Host: those that it can't reach */
+  GArray *leases;               /* of Booking */
+  GArray *reservations;         /* of Booking */
+  GPtrArray *unreachable_hosts; /* of Host: those that it cannot reach */
   const InfScheduleJob *waiter;
-  guint wished_slots;
+  guint wanted_slots;
 } Host;
 
-/* A job that can't start, and what others like it are told. */
+/* A job that cannot start, with the plan to reuse for identical jobs. */
 typedef struct
 {
   const InfScheduleJob *job;
   InfPlan *plan;
-} Precedent;
+} CachedPlan;
 
 struct _InfSchedule
 {
   Host *hosts;
   guint n_hosts;
-  GHashTable *by_id;  /* InfPeerId → Host */
-  GArray *precedents; /* of Precedent */
-  InfPlan *not_its_turn;
+  GHashTable *by_id;    /* InfPeerId → Host */
+  GArray *cached_plans; /* of Precedent */
+  InfPlan *behind_earlier_jobs;
   guint n_waiters;
-  guint64 escrow_ucredits; /* of the jobs that were placed */
+  guint64 escrow_ucredits; /* the total for the jobs placed so far */
 };
 
 /**
  * inf_schedule_new:
- * @candidates: (array length=n_candidates): every peer known; they outlive the schedule
- * @n_candidates: their number
+ * @candidates: (array length=n_candidates): every known node; must outlive the schedule
  *
- * Returns: (transfer full): a schedule without jobs
+ * Returns: (transfer full): an empty schedule
  */
 InfSchedule *
 inf_schedule_new (const InfPlanCandidate *candidates, guint n_candidates)
@@ -64,9 +63,9 @@ inf_schedule_new (const InfPlanCandidate *candidates, guint n_candidates)
   self->hosts = g_new0 (Host, n_candidates);
   self->n_hosts = n_candidates;
   self->by_id = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
-  self->precedents = g_array_new (FALSE, FALSE, sizeof (Precedent));
-  self->not_its_turn = inf_plan_new_impossible (
-      "not-its-turn", "jobs that were submitted earlier get the next free slots");
+  self->cached_plans = g_array_new (FALSE, FALSE, sizeof (CachedPlan));
+  self->behind_earlier_jobs = inf_plan_new_impossible (
+      "behind-earlier-jobs", "waiting for earlier jobs, which get the next free slots");
   for (guint i = 0; i < n_candidates; i++)
     {
       self->hosts[i] = (Host){
@@ -74,7 +73,7 @@ inf_schedule_new (const InfPlanCandidate *candidates, guint n_candidates)
         .share = candidates[i].slots_free,
         .leases = g_array_new (FALSE, FALSE, sizeof (Booking)),
         .reservations = g_array_new (FALSE, FALSE, sizeof (Booking)),
-        .apart = g_ptr_array_new (),
+        .unreachable_hosts = g_ptr_array_new (),
       };
       g_hash_table_insert (self->by_id, (gpointer)&candidates[i].id, &self->hosts[i]);
     }
@@ -90,12 +89,12 @@ inf_schedule_free (InfSchedule *schedule)
     {
       g_array_unref (schedule->hosts[i].leases);
       g_array_unref (schedule->hosts[i].reservations);
-      g_ptr_array_unref (schedule->hosts[i].apart);
+      g_ptr_array_unref (schedule->hosts[i].unreachable_hosts);
     }
-  for (guint i = 0; i < schedule->precedents->len; i++)
-    inf_plan_unref (g_array_index (schedule->precedents, Precedent, i).plan);
-  inf_plan_unref (schedule->not_its_turn);
-  g_array_unref (schedule->precedents);
+  for (guint i = 0; i < schedule->cached_plans->len; i++)
+    inf_plan_unref (g_array_index (schedule->cached_plans, CachedPlan, i).plan);
+  inf_plan_unref (schedule->behind_earlier_jobs);
+  g_array_unref (schedule->cached_plans);
   g_hash_table_unref (schedule->by_id);
   g_free (schedule->hosts);
   g_free (schedule);
@@ -103,9 +102,9 @@ inf_schedule_free (InfSchedule *schedule)
 
 /**
  * inf_schedule_set_share:
- * @schedule: a schedule without jobs
- * @host: a peer
- * @share: what it offers (#InfSlotOffer), which is later news than its free slots
+ * @share: the host's offer (see #InfSlotOffer), which is more recent than its gossiped free slots
+ *
+ * Must be called before any job is placed.
  */
 void
 inf_schedule_set_share (InfSchedule *schedule, const InfPeerId *host, guint share)
@@ -118,9 +117,9 @@ inf_schedule_set_share (InfSchedule *schedule, const InfPeerId *host, guint shar
   found->has_offered = TRUE;
 }
 
-/* Without a wish of its own a job gets its slots' share of the memory. */
+/* A job without a memory request gets a share of the host's memory in proportion to its slots. */
 static void
-book (Host *host, GArray *bookings, guint slots, guint64 memory_bytes, gint64 time_us)
+add_booking (Host *host, GArray *bookings, guint slots, guint64 memory_bytes, gint64 time_us)
 {
   Booking booking = { slots, memory_bytes, time_us };
 
@@ -132,10 +131,10 @@ book (Host *host, GArray *bookings, guint slots, guint64 memory_bytes, gint64 ti
 
 /**
  * inf_schedule_add_lease:
- * @schedule: a schedule without jobs
- * @host: where one of this submitter's jobs holds a lease, or has asked for one
- * @memory_bytes: its memory; 0: the slots' share
- * @left_us: how much longer it is expected to last; one that is overdue may end any moment
+ * @memory_bytes: 0 for a share in proportion to @slots
+ * @left_us: the expected remaining time; an overdue lease is assumed to end at any moment
+ *
+ * Adds a lease that this submitter holds or has requested. Must be called before any job is placed.
  */
 void
 inf_schedule_add_lease (InfSchedule *schedule, const InfPeerId *host, guint slots,
@@ -145,35 +144,37 @@ inf_schedule_add_lease (InfSchedule *schedule, const InfPeerId *host, guint slot
 
   if (!found)
     return;
-  book (found, found->leases, slots, memory_bytes, MAX (left_us, 1));
+  add_booking (found, found->leases, slots, memory_bytes, MAX (left_us, 1));
   if (!found->has_offered)
     found->share = MIN (found->share + slots, found->candidate->slots_total);
 }
 
 /**
- * inf_schedule_keep_apart:
- * @schedule: a schedule without jobs
- * @one: a host
- * @other: one that it can't reach: no job gets both
+ * inf_schedule_add_unreachable_pair:
+ *
+ * Prevents any job from getting both hosts, because they cannot reach each other. Must be called
+ * before any job is placed.
  */
 void
-inf_schedule_keep_apart (InfSchedule *schedule, const InfPeerId *one, const InfPeerId *other)
+inf_schedule_add_unreachable_pair (InfSchedule *schedule, const InfPeerId *one,
+                                   const InfPeerId *other)
 {
   Host *left = g_hash_table_lookup (schedule->by_id, one);
   Host *right = g_hash_table_lookup (schedule->by_id, other);
 
   if (!left || !right)
     return;
-  g_ptr_array_add (left->apart, right);
-  g_ptr_array_add (right->apart, left);
+  g_ptr_array_add (left->unreachable_hosts, right);
+  g_ptr_array_add (right->unreachable_hosts, left);
 }
 
-/* The slots that @job can have at the time of @taken, beside that and the leases left by then. */
+/* Returns the number of slots available to @job at the time of @taken, after subtracting @taken
+ * and the leases that are still active then. */
 static guint
-count_room (const Host *host, const InfScheduleJob *job, Booking taken)
+count_free_slots (const Host *host, const InfScheduleJob *job, Booking taken)
 {
-  guint64 lent_bytes = host->candidate->memory_bytes;
-  guint64 slot_bytes = lent_bytes / MAX (host->candidate->slots_total, 1);
+  guint64 total_bytes = host->candidate->memory_bytes;
+  guint64 slot_bytes = total_bytes / MAX (host->candidate->slots_total, 1);
 
   for (guint i = 0; i < host->leases->len; i++)
     {
@@ -185,7 +186,7 @@ count_room (const Host *host, const InfScheduleJob *job, Booking taken)
       taken.memory_bytes += lease->memory_bytes;
     }
   guint slots = host->share - MIN (host->share, taken.slots);
-  guint64 free_bytes = lent_bytes - MIN (lent_bytes, taken.memory_bytes);
+  guint64 free_bytes = total_bytes - MIN (total_bytes, taken.memory_bytes);
   if (slot_bytes == 0)
     return slots;
   if (job->request.memory_bytes > 0)
@@ -195,8 +196,8 @@ count_room (const Host *host, const InfScheduleJob *job, Booking taken)
 
 typedef enum
 {
-  SLOTS_UNRESERVED, /* free now, and needed by no earlier job while this one runs */
-  SLOTS_FREE,       /* at some time, as far as this submitter's leases tell */
+  SLOTS_UNRESERVED, /* free now, and not reserved while this job runs */
+  SLOTS_FREE,       /* free at a given time, judging by this node's leases */
   SLOTS_ALL,
 } Slots;
 
@@ -205,18 +206,19 @@ view_host (const Host *host, const InfScheduleJob *job, Slots which, gint64 time
 {
   InfPlanCandidate view = *host->candidate;
 
-  view.slots_free = which == SLOTS_ALL ? view.slots_total
-                                       : count_room (host, job, (Booking){ .time_us = time_us });
+  view.slots_free = which == SLOTS_ALL
+                        ? view.slots_total
+                        : count_free_slots (host, job, (Booking){ .time_us = time_us });
   for (guint i = 0; which == SLOTS_UNRESERVED && i < host->reservations->len; i++)
     {
       Booking reserved = g_array_index (host->reservations, Booking, i);
 
       if (reserved.time_us < job->expected_us)
-        view.slots_free = MIN (view.slots_free, count_room (host, job, reserved));
+        view.slots_free = MIN (view.slots_free, count_free_slots (host, job, reserved));
     }
   if (job->refusers && g_hash_table_contains (job->refusers, &view.id)
       && !(which == SLOTS_ALL && job->waits_for_refusers))
-    view.exclusion = "it refused this job or failed it before";
+    view.exclusion = "refused or failed this job earlier";
   return view;
 }
 
@@ -233,8 +235,8 @@ count_planned_slots (const InfPlan *plan, const Host *host)
   return 0;
 }
 
-/* Of the hosts of @plan that can't reach each other, the one that reaches the fewest has to go.
- * Returns: whether there was one */
+/* If some hosts of @plan cannot reach each other, excludes the one with the most unreachable
+ * peers. Returns whether a host was excluded. */
 static gboolean
 exclude_unreachable (InfSchedule *self, const InfPlan *plan, InfPlanCandidate *views)
 {
@@ -245,12 +247,12 @@ exclude_unreachable (InfSchedule *self, const InfPlan *plan, InfPlanCandidate *v
       const Host *host
           = g_hash_table_lookup (self->by_id, &((InfPlanHost *)plan->hosts->pdata[i])->id);
 
-      for (guint k = 0; k < host->apart->len; k++)
-        if (count_planned_slots (plan, host->apart->pdata[k]) > 0
-            && (!worst || host->apart->len >= worst->apart->len))
+      for (guint k = 0; k < host->unreachable_hosts->len; k++)
+        if (count_planned_slots (plan, host->unreachable_hosts->pdata[k]) > 0
+            && (!worst || host->unreachable_hosts->len >= worst->unreachable_hosts->len))
           {
             worst = host;
-            other = host->apart->pdata[k];
+            other = host->unreachable_hosts->pdata[k];
           }
     }
   if (worst)
@@ -284,8 +286,8 @@ compare_bookings (gconstpointer a, gconstpointer b)
   return (left->time_us > right->time_us) - (left->time_us < right->time_us);
 }
 
-/* Returns: (nullable): the hosts of @job once enough of this submitter's leases have ended; %NULL
- * when it needs slots that others hold */
+/* Returns: (nullable): the earliest plan for @job as this submitter's leases end, or %NULL if it
+ *   needs slots that other submitters hold */
 static InfPlan *
 plan_earliest (InfSchedule *self, const InfScheduleJob *job, gint64 *ret_time_us)
 {
@@ -314,8 +316,9 @@ plan_earliest (InfSchedule *self, const InfScheduleJob *job, gint64 *ret_time_us
   return earliest;
 }
 
-/* @ideal: the plan of @job in an idle grid. Nobody knows when the jobs of others end: a job that
- * waits for those reserves from now on, wherever it could run. */
+/* Reserves slots for a waiting job. @ideal is its plan in an idle grid. The end times of other
+ * submitters' jobs are unknown, so a job that waits for those reserves slots from now on, on
+ * every host that it could use. */
 static void
 reserve (InfSchedule *self, const InfScheduleJob *job, const InfPlan *ideal)
 {
@@ -329,19 +332,19 @@ reserve (InfSchedule *self, const InfScheduleJob *job, const InfPlan *ideal)
     {
       Host *host = &self->hosts[i];
       InfPlanCandidate view = view_host (host, job, SLOTS_ALL, 0);
-      guint wished = count_planned_slots (earliest ? earliest : ideal, host);
-      gboolean is_spare = wished == 0;
+      guint wanted = count_planned_slots (earliest ? earliest : ideal, host);
+      gboolean is_spare = wanted == 0;
 
       if (is_spare && (!inf_plan_can_use (&job->request, &view) || n_spare++ >= MAX_SPARE_HOSTS))
         continue;
       if (is_spare)
-        wished = MIN (usual_slots, view.slots_total);
+        wanted = MIN (usual_slots, view.slots_total);
       if (!is_spare || !earliest)
-        book (host, host->reservations, wished, job->request.memory_bytes, time_us);
+        add_booking (host, host->reservations, wanted, job->request.memory_bytes, time_us);
       if (host->waiter)
         continue;
       host->waiter = job;
-      host->wished_slots = wished;
+      host->wanted_slots = wanted;
     }
 }
 
@@ -353,40 +356,40 @@ assign_hosts (InfSchedule *self, const InfScheduleJob *job, InfPlan *plan)
       const InfPlanHost *planned = plan->hosts->pdata[i];
       Host *host = g_hash_table_lookup (self->by_id, &planned->id);
 
-      book (host, host->leases, planned->slots, job->request.memory_bytes,
-            MAX (job->expected_us, 1));
+      add_booking (host, host->leases, planned->slots, job->request.memory_bytes,
+                   MAX (job->expected_us, 1));
       self->escrow_ucredits += planned->escrow_ucredits;
     }
   return inf_plan_ref (plan);
 }
 
-/* Long queues are mostly one job many times over. */
+/* Reuses the result of an identical job, because long queues mostly repeat the same job. */
 static InfPlan *
-find_precedent (InfSchedule *self, const InfScheduleJob *job)
+find_cached_plan (InfSchedule *self, const InfScheduleJob *job)
 {
-  for (guint i = 0; i < self->precedents->len; i++)
+  for (guint i = 0; i < self->cached_plans->len; i++)
     {
-      const Precedent *precedent = &g_array_index (self->precedents, Precedent, i);
+      const CachedPlan *cached = &g_array_index (self->cached_plans, CachedPlan, i);
 
-      if (job->expected_us >= precedent->job->expected_us
-          && inf_plan_request_equal (&job->request, &precedent->job->request))
-        return precedent->plan;
+      if (job->expected_us >= cached->job->expected_us
+          && inf_plan_request_equal (&job->request, &cached->job->request))
+        return cached->plan;
     }
-  return self->n_waiters >= MAX_WAITERS ? self->not_its_turn : NULL;
+  return self->n_waiters >= MAX_WAITERS ? self->behind_earlier_jobs : NULL;
 }
 
 /**
  * inf_schedule_place:
- * @job: the next in the queue; outlives the schedule
+ * @job: the next job in the queue; must outlive the schedule
  *
- * A job that even an idle grid could not run holds up no other.
+ * Places one job. A job that could not run even in an idle grid does not block later ones.
  *
- * Returns: (transfer full): the hosts that @job is to ask now, or why it can't start
+ * Returns: (transfer full): the hosts to lease now, or the reason why @job cannot start
  */
 InfPlan *
 inf_schedule_place (InfSchedule *schedule, const InfScheduleJob *job)
 {
-  InfPlan *known = job->can_wait ? find_precedent (schedule, job) : NULL;
+  InfPlan *known = job->can_wait ? find_cached_plan (schedule, job) : NULL;
 
   if (known)
     return inf_plan_ref (known);
@@ -397,34 +400,34 @@ inf_schedule_place (InfSchedule *schedule, const InfScheduleJob *job)
   g_autoptr (InfPlan) ideal = plan_with (schedule, job, SLOTS_ALL, 0);
   gboolean lacks_slots = inf_plan_is_possible (ideal);
   gboolean is_first = schedule->n_waiters == 0;
-  /* Gossip may be seconds late. Rather than fail on its word, the job asks the hosts. */
+  /* Gossip may be seconds out of date, so ask the hosts instead of failing the job. */
   if (lacks_slots && is_first && !job->can_wait)
     return assign_hosts (schedule, job, ideal);
   if (lacks_slots && job->can_wait)
     reserve (schedule, job, ideal);
 
-  InfPlan *verdict = lacks_slots ? schedule->not_its_turn : ideal;
+  InfPlan *verdict = lacks_slots ? schedule->behind_earlier_jobs : ideal;
   if (job->can_wait && !job->refusers)
     {
-      Precedent precedent = { job, inf_plan_ref (verdict) };
-      g_array_append_val (schedule->precedents, precedent);
+      CachedPlan cached = { job, inf_plan_ref (verdict) };
+      g_array_append_val (schedule->cached_plans, cached);
     }
   return inf_plan_ref (lacks_slots && is_first ? plan : verdict);
 }
 
 /**
  * inf_schedule_get_waiter:
- * @schedule: a schedule in which all jobs were placed
+ * @schedule: all jobs must have been placed
  * @host: one of its candidates
- * @ret_slots: (out): how many slots are waited for there
+ * @ret_slots: (out): the number of slots that the job is waiting for
  *
- * Returns: (transfer none) (nullable): the first job that waits for @host
+ * Returns: (transfer none) (nullable): the first job that is waiting for @host
  */
 const InfScheduleJob *
 inf_schedule_get_waiter (InfSchedule *schedule, const InfPeerId *host, guint *ret_slots)
 {
   const Host *found = g_hash_table_lookup (schedule->by_id, host);
 
-  *ret_slots = found->wished_slots;
+  *ret_slots = found->wanted_slots;
   return found->waiter;
 }

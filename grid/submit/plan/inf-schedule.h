@@ -6,12 +6,12 @@ typedef struct _InfSchedule InfSchedule;
 
 /**
  * InfScheduleJob:
- * @request: what it needs; its balance is that before this schedule
- * @expected_us: how long it will probably run
- * @can_wait: whether it stays in the queue when it can't start
- * @refusers: (nullable) (element-type InfPeerId): a set of hosts that it must not go to now
- * @waits_for_refusers: whether they were probably just full, so that it keeps its turn there
- * @user_data: the caller's
+ * @request: its balance is the one from before this scheduling pass
+ * @expected_us: the estimated running time
+ * @can_wait: whether the job stays queued if it cannot start
+ * @refusers: (nullable) (element-type InfPeerId): the set of hosts to avoid for now
+ * @waits_for_refusers: whether those hosts were probably just full, so that the job keeps its
+ *   position there
  */
 typedef struct
 {
@@ -29,7 +29,8 @@ void inf_schedule_free (InfSchedule *schedule);
 void inf_schedule_set_share (InfSchedule *schedule, const InfPeerId *host, guint share);
 void inf_schedule_add_lease (InfSchedule *schedule, const InfPeerId *host, guint slots,
                              guint64 memory_bytes, gint64 left_us);
-void inf_schedule_keep_apart (InfSchedule *schedule, const InfPeerId *one, const InfPeerId *other);
+void inf_schedule_add_unreachable_pair (InfSchedule *schedule, const InfPeerId *one,
+                                        const InfPeerId *other);
 
 InfPlan *inf_schedule_place (InfSchedule *schedule, const InfScheduleJob *job);
 const InfScheduleJob *inf_schedule_get_waiter (InfSchedule *schedule, const InfPeerId *host,

@@ -32,14 +32,14 @@ test_keys_edit_the_line (void)
   assert_entered (editor, "äb\001\033[3~\r", "b");
   g_assert_cmpint (press (editor, "\r"), ==, INF_LINE_NOTHING);
 
-  /* Alt+B, and Esc by itself */
+  /* Alt+B and a lone Esc are ignored. */
   press (editor, "a\033b\033");
   inf_line_editor_pause (editor);
   assert_entered (editor, "c\r", "ac");
 }
 
 static void
-test_former_lines_come_back (void)
+test_history (void)
 {
   g_autoptr (InfLineEditor) editor = inf_line_editor_new (100);
 
@@ -66,13 +66,13 @@ test_leaving (void)
 
   g_assert_cmpint (press (editor, "ab\001\004"), ==, INF_LINE_CHANGED);
   g_assert_cmpstr (inf_line_editor_get_text (editor), ==, "b");
-  g_assert_cmpint (press (editor, "\003"), ==, INF_LINE_LEFT);
+  g_assert_cmpint (press (editor, "\003"), ==, INF_LINE_QUIT);
   press (editor, "\x15\005\x15");
-  g_assert_cmpint (press (editor, "\004"), ==, INF_LINE_LEFT);
+  g_assert_cmpint (press (editor, "\004"), ==, INF_LINE_QUIT);
 }
 
 static void
-test_only_the_end_is_seen_of_a_long_line (void)
+test_long_line_scrolls (void)
 {
   g_autoptr (InfLineEditor) editor = inf_line_editor_new (100);
   gsize cursor;
@@ -87,7 +87,7 @@ test_only_the_end_is_seen_of_a_long_line (void)
   g_assert_cmpuint (cursor, ==, 0);
 }
 
-/* Whatever a terminal sends, the line stays text within its bounds. */
+/* The line stays valid UTF-8 and within its size limit for any input. */
 static void
 test_any_bytes (void)
 {
@@ -111,10 +111,10 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/line-editor/keys", test_keys_edit_the_line);
-  g_test_add_func ("/line-editor/former-lines", test_former_lines_come_back);
+  g_test_add_func ("/line-editor/history", test_history);
   g_test_add_func ("/line-editor/paste", test_a_pasted_page_is_one_line);
   g_test_add_func ("/line-editor/leaving", test_leaving);
-  g_test_add_func ("/line-editor/long-line", test_only_the_end_is_seen_of_a_long_line);
+  g_test_add_func ("/line-editor/long-line", test_long_line_scrolls);
   g_test_add_func ("/line-editor/any-bytes", test_any_bytes);
   return g_test_run ();
 }

@@ -58,7 +58,7 @@ build (const InfJobOptions *options, GError **error, const char *first, ...)
   return spec;
 }
 
-/* As build(), of a task that takes two files, and has an option that a job has too. */
+/* Like build(), for a task that has two file options and an option named like one of `run`. */
 static GVariant *
 build_task (GError **error, const char *first, ...)
 {
@@ -86,7 +86,7 @@ assert_key (GVariant *spec, const char *key, const char *expected)
 }
 
 static void
-test_leaves_out_what_was_not_said (Fixture *fixture, gconstpointer data)
+test_omits_unset_options (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GVariant) spec = build (NULL, NULL, "hello", NULL);
 
@@ -97,7 +97,7 @@ test_leaves_out_what_was_not_said (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_passes_on_what_options_say (Fixture *fixture, gconstpointer data)
+test_passes_options (Fixture *fixture, gconstpointer data)
 {
   char *outputs[] = { (char *)"*.txt", NULL };
   char *inputs[] = { fixture->numbers, NULL };
@@ -132,7 +132,7 @@ test_passes_on_what_options_say (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_takes_variables_from_here (Fixture *fixture, gconstpointer data)
+test_copies_environment_variables (Fixture *fixture, gconstpointer data)
 {
   char *env[] = { (char *)"INF_TEST_HERE", (char *)"B=x=y z", (char *)"C=", NULL };
   char *unset[] = { (char *)"INF_TEST_NOWHERE", NULL };
@@ -187,7 +187,7 @@ test_stages_folders_and_other_names (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_tells_of_options_behind_a_task (Fixture *fixture, gconstpointer data)
+test_rejects_misplaced_options (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
 
@@ -236,7 +236,7 @@ test_refuses_two_inputs_of_one_name (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_refuses_numbers_that_make_no_sense (Fixture *fixture, gconstpointer data)
+test_rejects_invalid_numbers (Fixture *fixture, gconstpointer data)
 {
   const InfJobOptions wrong[] = {
     { .nodes = (char *)"-1", .retries = -1 },        { .nodes = (char *)"0", .retries = -1 },
@@ -256,14 +256,14 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  ADD ("leaves-out-what-was-not-said", test_leaves_out_what_was_not_said);
-  ADD ("passes-on-what-options-say", test_passes_on_what_options_say);
-  ADD ("takes-variables-from-here", test_takes_variables_from_here);
+  ADD ("omits-unset-options", test_omits_unset_options);
+  ADD ("passes-options", test_passes_options);
+  ADD ("copies-environment-variables", test_copies_environment_variables);
   ADD ("stages-the-input-of-a-task", test_stages_the_input_of_a_task);
   ADD ("stages-folders-and-other-names", test_stages_folders_and_other_names);
-  ADD ("tells-of-options-behind-a-task", test_tells_of_options_behind_a_task);
+  ADD ("rejects-misplaced-options", test_rejects_misplaced_options);
   ADD ("refuses-files-it-cannot-stage", test_refuses_files_it_cannot_stage);
   ADD ("refuses-two-inputs-of-one-name", test_refuses_two_inputs_of_one_name);
-  ADD ("refuses-numbers-that-make-no-sense", test_refuses_numbers_that_make_no_sense);
+  ADD ("rejects-invalid-numbers", test_rejects_invalid_numbers);
   return g_test_run ();
 }

@@ -87,7 +87,7 @@ test_the_account_is_shown (InfClientFixture *fixture, gconstpointer data)
   set_jobs (fixture, "[{'id': <'jobidone'>, 'name': <'taskmult-1'>, 'state': <'done'>},"
                      " {'id': <'jobidtwo'>, 'name': <'heat-3'>, 'state': <'done'>}]");
   open_credits (fixture, N_ENTRIES);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Given back"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Refunded"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult-1"));
   g_assert_true (inf_gui_test_shows (fixture->root, "852.80"));
   g_assert_true (inf_gui_test_shows (fixture->root, "850.40"));
@@ -114,7 +114,7 @@ test_history_is_loaded_as_it_is_scrolled (InfClientFixture *fixture, gconstpoint
 
   set_jobs (fixture, "@aa{sv} []");
   open_credits (fixture, N_ENTRIES);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Given back"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Refunded"));
   inf_gui_test_settle (fixture->root);
   g_assert_cmpuint (count_entries (fixture), ==, 200);
   view = inf_gui_test_find (fixture->root, GTK_TYPE_COLUMN_VIEW, NULL);
@@ -134,12 +134,12 @@ test_search_reaches_the_oldest (InfClientFixture *fixture, gconstpointer data)
 
   set_jobs (fixture, "@aa{sv} []");
   open_credits (fixture, N_ENTRIES);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Given back"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Refunded"));
   search = inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL);
   gtk_editable_set_text (GTK_EDITABLE (search), "welcome");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Welcome grant"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Starting credits"));
   gtk_editable_set_text (GTK_EDITABLE (search), "nothing like it");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Entry Found"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Transactions Found"));
   inf_client_fixture_shoot (fixture, "credits-not-found");
 }
 
@@ -153,7 +153,7 @@ test_the_balance_counts_down (InfClientFixture *fixture, gconstpointer data)
   set_jobs (fixture, "[{'id': <'jobidone'>, 'name': <'taskmult-1'>, 'state': <'running'>,"
                      " 'spent': <@t 200000>, 'price': <@t 500000>}]");
   open_credits (fixture, 3);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Given back"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Refunded"));
   left = INF_CREDITS_LABEL (inf_gui_test_find (fixture->root, INF_TYPE_CREDITS_LABEL, NULL));
   INF_GUI_WAIT (g_ascii_strtod (inf_credits_label_get_text (left), NULL) < 852.61);
   first = g_ascii_strtod (inf_credits_label_get_text (left), NULL);
@@ -190,7 +190,7 @@ test_an_empty_account (InfClientFixture *fixture, gconstpointer data)
 {
   set_jobs (fixture, "@aa{sv} []");
   open_credits (fixture, 0);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Entries Yet"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Transactions Yet"));
   g_assert_null (inf_gui_test_find (fixture->root, INF_TYPE_PLOT, NULL));
   inf_client_fixture_shoot (fixture, "credits-empty");
 }
@@ -205,7 +205,7 @@ test_a_problem_is_told_and_tried_again (InfClientFixture *fixture, gconstpointer
   inf_client_fixture_shoot (fixture, "credits-problem");
   inf_desktop_node_set_hook (fixture->node, on_call, GUINT_TO_POINTER (3));
   inf_gui_test_click (fixture->root, "_Try Again");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Given back"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Refunded"));
 }
 
 static void

@@ -10,9 +10,9 @@ check (char *words, const char *expected)
 static void
 test_kinds (void)
 {
-  g_assert_cmpstr (inf_credit_words_kind ("grant"), ==, "Welcome grant");
-  g_assert_cmpstr (inf_credit_words_kind ("escrow"), ==, "Set aside");
-  g_assert_cmpstr (inf_credit_words_kind ("release"), ==, "Given back");
+  g_assert_cmpstr (inf_credit_words_kind ("grant"), ==, "Starting credits");
+  g_assert_cmpstr (inf_credit_words_kind ("escrow"), ==, "Reserved");
+  g_assert_cmpstr (inf_credit_words_kind ("release"), ==, "Refunded");
   g_assert_cmpstr (inf_credit_words_kind ("pay"), ==, "Paid");
   g_assert_cmpstr (inf_credit_words_kind ("earn"), ==, "Earned");
   g_assert_cmpstr (inf_credit_words_kind ("donate"), ==, "donate");

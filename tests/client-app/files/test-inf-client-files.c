@@ -22,21 +22,21 @@ make_file (const char *sha256, const char *name, gboolean is_shared, gboolean is
 }
 
 static GVariant *
-make_transfer (const char *state, guint64 got_bytes, const char *from, const char *message)
+make_transfer (const char *state, guint64 received_bytes, const char *from, const char *message)
 {
   GVariantDict dict;
-  gboolean is_active = g_str_equal (state, "looking") || g_str_equal (state, "fetching");
+  gboolean is_active = g_str_equal (state, "searching") || g_str_equal (state, "fetching");
 
   g_variant_dict_init (&dict, NULL);
   g_variant_dict_insert (&dict, "id", "s", "t1");
   g_variant_dict_insert (&dict, "sha256", "s", OAK_HASH);
   g_variant_dict_insert (&dict, "name", "s", "numbers.txt");
   g_variant_dict_insert (&dict, "size", "t", (guint64)(*from ? 10485760 : 0));
-  g_variant_dict_insert (&dict, "got", "t", got_bytes);
+  g_variant_dict_insert (&dict, "received", "t", received_bytes);
   g_variant_dict_insert (&dict, "from", "s", from);
   g_variant_dict_insert (&dict, "state", "s", state);
   g_variant_dict_insert (&dict, "message", "s", message);
-  g_variant_dict_insert (&dict, "began-unix", "x",
+  g_variant_dict_insert (&dict, "started-unix", "x",
                          g_get_real_time () - 10 * (gint64)G_USEC_PER_SEC);
   g_variant_dict_insert (&dict, "ended-unix", "x", (gint64)(is_active ? 0 : g_get_real_time ()));
   return g_variant_dict_end (&dict);
@@ -75,7 +75,7 @@ test_files_are_listed (InfClientFixture *fixture, gconstpointer data)
 {
   open_files (fixture);
   g_assert_true (inf_gui_test_shows (fixture->root, "7.0 MiB · 1 hour ago · aaaabbbbcccc…"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "in use · brought by a job"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "in use · cached from a job"));
   g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Remove numbers.txt"));
   inf_client_fixture_shoot (fixture, "files");
 }
@@ -92,7 +92,7 @@ test_files_are_searched (InfClientFixture *fixture, gconstpointer data)
   gtk_editable_set_text (GTK_EDITABLE (search), "Numbers");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "numbers.txt"));
   gtk_editable_set_text (GTK_EDITABLE (search), "nothing like it");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No File Found"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Files Found"));
   inf_client_fixture_shoot (fixture, "files-not-found");
 }
 
@@ -109,7 +109,7 @@ make_found (const char *sha256, const char *name, const char *peer)
   return g_variant_dict_end (&dict);
 }
 
-/* What others have comes after what is here, once, and can be fetched. */
+/* Remote files are listed once, after the local ones, and can be downloaded. */
 static void
 test_the_grid_is_searched (InfClientFixture *fixture, gconstpointer data)
 {
@@ -125,18 +125,18 @@ test_the_grid_is_searched (InfClientFixture *fixture, gconstpointer data)
                            g_variant_new ("(aa{sv}b)", &found, FALSE));
   search = inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL);
   gtk_editable_set_text (GTK_EDITABLE (search), "numbers");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "oak and 1 other have it · ff00…"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "shared by oak and 1 other node · ff00…"));
   g_assert_true (inf_gui_test_shows (fixture->root, "numbers.txt"));
-  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Fetch numbers.txt"));
+  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Download numbers.txt"));
   inf_client_fixture_shoot (fixture, "files-found");
-  inf_gui_test_click (fixture->root, "Fetch numbers-2.txt");
+  inf_gui_test_click (fixture->root, "Download numbers-2.txt");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Files1.Fetch ('ff00', ''"));
   inf_desktop_node_emit (
       fixture->node, "Files1.FileAdded",
       g_variant_new ("(@a{sv})", make_file ("ff00", "numbers-2.txt", TRUE, FALSE)));
   INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "oak and 1 other"));
   gtk_editable_set_text (GTK_EDITABLE (search), "");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "brought by a job"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cached from a job"));
 }
 
 static void
@@ -144,7 +144,7 @@ test_no_files_are_said (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_client_fixture_open (fixture, "files");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Files Here"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Shared Files"));
   inf_client_fixture_shoot (fixture, "files-empty");
 }
 
@@ -172,7 +172,7 @@ test_while_they_load (InfClientFixture *fixture, gconstpointer data)
   inf_client_fixture_shoot (fixture, "files-loading");
 }
 
-/* Who comes back to the screen sees what holds now. */
+/* Returning to the page refreshes the "in use" state. */
 static void
 test_use_is_looked_at_again (InfClientFixture *fixture, gconstpointer data)
 {
@@ -203,20 +203,20 @@ static void
 test_a_transfer_is_followed_and_cancelled (InfClientFixture *fixture, gconstpointer data)
 {
   open_files (fixture);
-  tell_transfer (fixture, make_transfer ("looking", 0, "", ""));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Looking for a computer"));
+  tell_transfer (fixture, make_transfer ("searching", 0, "", ""));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Searching for sources"));
   tell_transfer (fixture, make_transfer ("fetching", 5242880, "oak", ""));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "5.0 MiB of 10.0 MiB from oak, "));
   inf_client_fixture_shoot (fixture, "files-fetching");
-  inf_gui_test_click (fixture->root, "Cancel fetching numbers.txt");
+  inf_gui_test_click (fixture->root, "Cancel Downloading numbers.txt");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Files1.CancelTransfer ('t1'"));
   tell_transfer (fixture, make_transfer ("cancelled", 5242880, "oak", ""));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Cancelled"));
-  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Cancel fetching"));
+  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Cancel Downloading"));
   tell_transfer (fixture, make_transfer ("failed", 0, "oak", "no peer has it"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Failed: no peer has it"));
   tell_transfer (fixture, make_transfer ("done", 10485760, "oak", ""));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Fetched 10.0 MiB from oak"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Downloaded 10.0 MiB from oak"));
 }
 
 static void
@@ -226,7 +226,7 @@ test_a_file_is_fetched_by_hash (InfClientFixture *fixture, gconstpointer data)
   GtkWidget *entry;
 
   open_files (fixture);
-  inf_gui_test_click (fixture->root, "_Fetch…");
+  inf_gui_test_click (fixture->root, "_Download…");
   INF_GUI_WAIT ((dialog = (AdwMessageDialog *)inf_client_fixture_find_dialog ()) != NULL);
   entry = adw_message_dialog_get_extra_child (dialog);
   gtk_editable_set_text (GTK_EDITABLE (entry), "not a hash");
@@ -251,7 +251,7 @@ test_removing_can_be_undone (InfClientFixture *fixture, gconstpointer data)
   g_assert_false (inf_client_fixture_was_called (fixture, "Files1.Remove"));
 }
 
-/* The toast goes by itself, and nobody can undo it any more. */
+/* The file is removed once the Undo toast times out. */
 static void
 test_what_is_not_undone_is_removed (InfClientFixture *fixture, gconstpointer data)
 {
@@ -277,15 +277,15 @@ test_the_hash_is_copied (InfClientFixture *fixture, gconstpointer data)
   g_auto (GValue) value = G_VALUE_INIT;
 
   open_files (fixture);
-  inf_gui_test_click (fixture->root, "Copy the hash of numbers.txt");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Copied the hash"));
+  inf_gui_test_click (fixture->root, "Copy Hash of numbers.txt");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Hash copied"));
   content = g_object_ref (gdk_clipboard_get_content (gtk_widget_get_clipboard (fixture->root)));
   g_value_init (&value, G_TYPE_STRING);
   g_assert_true (gdk_content_provider_get_value (content, &value, NULL));
   g_assert_cmpstr (g_value_get_string (&value), ==, OAK_HASH);
 }
 
-/* A file of that name, onto the page */
+/* Drops a file named @name on the page. */
 static void
 drop (InfClientFixture *fixture, const char *name)
 {
@@ -307,7 +307,7 @@ test_a_dropped_file_is_added (InfClientFixture *fixture, gconstpointer data)
   open_files (fixture);
   drop (fixture, "dropped.txt");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, call));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Others can find and fetch it now."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "File added"));
 }
 
 static void
@@ -325,7 +325,7 @@ test_adding_is_followed_and_cancelled (InfClientFixture *fixture, gconstpointer 
                          g_variant_new ("(stt)", id, (guint64)5242880, (guint64)10485760));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "5.0 MiB of 10.0 MiB"));
   inf_client_fixture_shoot (fixture, "files-adding");
-  inf_gui_test_click (fixture->root, "Cancel adding large.bin");
+  inf_gui_test_click (fixture->root, "Cancel Adding large.bin");
   cancel = g_strdup_printf ("Copies1.Cancel ('%s'", id);
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, cancel));
   inf_desktop_node_cancel_held (fixture->node, "Files1.Add");

@@ -12,54 +12,55 @@ check (const char *cause, const char *expected)
 static void
 test_hosts (void)
 {
-  check ("{'code': <'too-few-hosts'>, 'found': <@u 1>, 'asked': <@u 4>, 'unusable': <["
-         "('elm', {'code': <'not-hosting'>}),"
-         " ('fir', {'code': <'too-few-slots'>, 'free': <@u 1>, 'total': <@u 8>, 'asked': <@u 2>}),"
-         " ('yew', {'code': <'of-tomorrow'>})]>, 'unusable-more': <@u 2>}",
-         "1 of 4 computers can be used (elm takes no jobs now; fir has 1 of 8 slots free, 2 are"
-         " asked for; yew can’t be used; and 2 more).");
-  check ("{'code': <'too-few-hosts'>, 'found': <@u 0>, 'asked': <@u 1>,"
+  check (
+      "{'code': <'too-few-hosts'>, 'found': <@u 1>, 'requested': <@u 4>, 'unusable': <["
+      "('elm', {'code': <'not-hosting'>}),"
+      " ('fir', {'code': <'too-few-slots'>, 'free': <@u 1>, 'total': <@u 8>, 'requested': <@u 2>}),"
+      " ('yew', {'code': <'of-tomorrow'>})]>, 'unusable-more': <@u 2>}",
+      "1 of 4 requested nodes are available (elm is not accepting jobs; fir has 1 of 8 slots"
+      " free, but the job needs 2; yew is unavailable; and 2 more).");
+  check ("{'code': <'too-few-hosts'>, 'found': <@u 0>, 'requested': <@u 1>,"
          " 'unusable': <[('elm', {'code': <'too-expensive'>, 'price': <@t 2000>,"
-         " 'most': <@t 1000>}), ('fir', {'code': <'too-little-memory'>,"
-         " 'bytes': <@t 1073741824>, 'asked': <@t 2147483648>}), ('yew',"
-         " {'code': <'other-machine'>, 'arch': <'aarch64'>, 'needed': <'x86_64'>})]>}",
-         "0 of 1 computer can be used (elm costs 7.20 credits an hour, more than 3.60 credits an"
-         " hour; fir has 1.0\u00a0GiB of memory, 2.0\u00a0GiB are asked for; yew is a aarch64,"
-         " x86_64 is needed).");
-  check ("{'code': <'too-few-hosts'>, 'found': <@u 0>, 'asked': <@u 2>}",
-         "0 of 2 computers can be used.");
+         " 'max-price': <@t 1000>}), ('fir', {'code': <'too-little-memory'>,"
+         " 'bytes': <@t 1073741824>, 'requested': <@t 2147483648>}), ('yew',"
+         " {'code': <'wrong-architecture'>, 'arch': <'aarch64'>, 'needed': <'x86_64'>})]>}",
+         "0 of 1 requested node is available (elm costs 7.20 credits per hour, but the maximum"
+         " price is 3.60 credits per hour; fir has 1.0\u00a0GiB of memory, but the job needs"
+         " 2.0\u00a0GiB; yew has architecture aarch64, but the job needs x86_64).");
+  check ("{'code': <'too-few-hosts'>, 'found': <@u 0>, 'requested': <@u 2>}",
+         "0 of 2 requested nodes are available.");
   check ("{'code': <'too-few-credits'>, 'free': <@t 1000000>, 'needed': <@t 2500000>}",
-         "You have 1.00 credits free. To begin, 2.50 are needed.");
-  check ("{'code': <'can-not-launch'>, 'detail': <'open-mpi: missing'>}",
-         "This computer can’t start jobs. Details: open-mpi: missing");
+         "You have 1.00 credits available, but the job needs 2.50 to start.");
+  check ("{'code': <'cannot-launch'>, 'detail': <'open-mpi: missing'>}",
+         "This node cannot launch jobs. Details: open-mpi: missing");
 }
 
 static void
 test_losses (void)
 {
   check ("{'code': <'host-died'>, 'host': <'elm'>, 'phase': <'running'>, 'detail': <''>}",
-         "elm went away while the program ran.");
+         "elm went offline while the program was running.");
   check ("{'code': <'link-lost'>, 'host': <'elm'>, 'phase': <'settling'>}",
-         "The connection to elm broke before its results were here.");
+         "The connection to elm was lost before its output files were downloaded.");
   check ("{'code': <'host-stopped'>, 'host': <'elm'>, 'phase': <'staging'>,"
          " 'detail': <'its owner'>}",
-         "elm stopped the job while files were sent to it. Details: its owner");
+         "elm stopped the job while input files were being sent. Details: its owner");
   check ("{'code': <'host-refused'>, 'host': <'elm'>, 'detail': <'too busy'>}",
-         "elm did not take the job. Details: too busy");
-  check ("{'code': <'launching-late'>}", "The program did not start in time.");
-  check ("{'code': <'staging-failed'>, 'host': <''>}", "The files could not be read.");
+         "elm refused the job. Details: too busy");
+  check ("{'code': <'launching-timeout'>}", "The program did not start in time.");
+  check ("{'code': <'staging-failed'>, 'host': <''>}", "The input files could not be read.");
 }
 
 static void
 test_exits (void)
 {
   check ("{'code': <'exited'>, 'status': <7>, 'detail': <'no luck'>}",
-         "The program ended with status 7. Details: no luck");
+         "The program exited with status 7. Details: no luck");
   check ("{'code': <'killed'>, 'signal': <9>, 'detail': <''>}",
-         "The program was ended by signal 9.");
-  check ("{'code': <'bad-data'>, 'status': <65>}", "The program did not accept its input.");
+         "The program was terminated by signal 9.");
+  check ("{'code': <'bad-data'>, 'status': <65>}", "The program rejected its input.");
   check ("{'code': <'time-limit'>, 'us': <@t 3600000000>}",
-         "It was stopped at its time limit of 1 h 0 min.");
+         "The job reached its time limit of 1 h 0 min.");
 }
 
 static void
@@ -67,9 +68,10 @@ test_one_after_the_other (void)
 {
   check ("{'code': <'no-other-hosts'>, 'first': <{'code': <'host-died'>, 'host': <'elm'>,"
          " 'phase': <'running'>}>, 'then': <{'code': <'too-few-hosts'>, 'found': <@u 1>,"
-         " 'asked': <@u 2>}>}",
-         "elm went away while the program ran. After that there were not enough others: 1 of 2"
-         " computers can be used.");
+         " 'requested': <@u 2>}>}",
+         "elm went offline while the program was running. There were not enough other nodes to "
+         "retry: 1 of 2"
+         " requested nodes are available.");
   check ("{'code': <'no-other-hosts'>, 'first': <{'code': <'of-tomorrow'>}>,"
          " 'then': <{'code': <'restarted'>}>}",
          NULL);

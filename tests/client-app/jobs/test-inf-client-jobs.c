@@ -82,7 +82,7 @@ test_lists_jobs_with_reason_and_progress (InfClientFixture *fixture, gconstpoint
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Waiting: 4 of 12 hosts are free"));
   g_assert_true (inf_gui_test_shows (fixture->root, "Failed: numbers.txt, line 4,711"));
   g_assert_true (inf_gui_test_shows (fixture->root, "42 %"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "12 asked for"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "12 requested"));
   g_assert_true (inf_gui_test_shows (fixture->root, "7 jobs, 3 active"));
   assert_name (fixture, 0, "protein-fold");
   inf_client_fixture_shoot (fixture, "jobs");
@@ -112,7 +112,7 @@ test_loading_and_problem (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the job store can't be read"));
   inf_client_fixture_shoot (fixture, "jobs-problem");
   inf_jobs_scenario_some (fixture->node);
-  inf_gui_test_click (fixture->root, "_Try Again");
+  inf_gui_test_click (fixture->root, "T_ry Again");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "lattice-24"));
 }
 
@@ -125,10 +125,10 @@ test_offline_says_that_jobs_wait (InfClientFixture *fixture, gconstpointer data)
   notice = gtk_widget_get_first_child (inf_gui_test_find (fixture->root, GTK_TYPE_REVEALER, NULL));
   gtk_test_accessible_assert_state (notice, GTK_ACCESSIBLE_STATE_HIDDEN, TRUE);
   inf_desktop_node_set (fixture->node, "Node1.State", "'offline'");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "disconnected from its grid"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "disconnected from the grid"));
   gtk_test_accessible_assert_state (notice, GTK_ACCESSIBLE_STATE_HIDDEN, FALSE);
   inf_client_fixture_shoot (fixture, "jobs-offline");
-  inf_gui_test_click (fixture->root, "_Connect");
+  inf_gui_test_click (fixture->root, "Conn_ect");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Node1.Connect"));
 }
 
@@ -171,7 +171,7 @@ test_searches (InfClientFixture *fixture, gconstpointer data)
   search (fixture, "fir");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 of 7 jobs"));
   search (fixture, "nothing like it");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Job Found"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Jobs Found"));
   inf_client_fixture_shoot (fixture, "jobs-nothing-found");
   inf_gui_test_click (fixture->root, "Show _All Jobs");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "7 jobs, 3 active"));
@@ -198,7 +198,7 @@ test_sorts_and_remembers (InfClientFixture *fixture, gconstpointer data)
   g_autofree char *sort = NULL;
 
   open_jobs (fixture);
-  gtk_column_view_sort_by_column (get_view (fixture), find_column (fixture, "Spent"),
+  gtk_column_view_sort_by_column (get_view (fixture), find_column (fixture, "Cost"),
                                   GTK_SORT_DESCENDING);
   inf_gui_test_settle (fixture->root);
   assert_name (fixture, 0, "product of primes");

@@ -178,7 +178,7 @@ static void
 test_order_of_states (void)
 {
   static const char *const states[]
-      = { "keeping", "running", "leasing", "queued", "failed", "cancelled", "done" };
+      = { "saving", "running", "leasing", "queued", "failed", "cancelled", "done" };
   int last = -1;
 
   for (guint i = 0; i < G_N_ELEMENTS (states); i++)

@@ -33,7 +33,7 @@ test_one_that_runs (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (prints (fixture, "step 4190 of 10,000"));
   g_assert_true (inf_gui_test_shows (fixture->root, "42 %, about 8 min"));
   g_assert_true (inf_gui_test_shows (fixture->root, "step 4,200 of 10,000, residual 0.00031"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "9.00 credits an hour"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "9.00 credits per hour"));
   g_assert_true (inf_gui_test_shows (fixture->root, "9.00 credits"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Connected · 0.0 of 8 cores busy"));
   inf_client_fixture_shoot (fixture, "job-running");
@@ -75,7 +75,7 @@ test_the_log_grows (InfClientFixture *fixture, gconstpointer data)
   open_job (fixture, RUNNING);
   INF_GUI_WAIT (prints (fixture, "first"));
   inf_jobs_scenario_print (fixture->node, "first\nsecond\n");
-  inf_desktop_node_emit (fixture->node, "Jobs1.LogGrew",
+  inf_desktop_node_emit (fixture->node, "Jobs1.LogAppended",
                          g_variant_new ("(st)", RUNNING, (guint64)13));
   INF_GUI_WAIT (prints (fixture, "second"));
   /* that of another job is not this one's */
@@ -102,9 +102,9 @@ test_one_that_waits_says_why (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, "job7waiting23456723456723456");
   g_assert_true (inf_gui_test_shows (fixture->root, "4 of 12 hosts are free; fir and oak"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "It starts by itself"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "will start automatically"));
   g_assert_true (inf_gui_test_shows (fixture->root, "None yet"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Nothing Printed Yet"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Output Yet"));
   inf_client_fixture_shoot (fixture, "job-waiting");
 }
 
@@ -115,7 +115,7 @@ test_one_that_failed_says_why_and_what_helps (InfClientFixture *fixture, gconstp
                            "taskadd: numbers.txt, line 4,711: “12,5” is no number\n");
   open_job (fixture, "job3failed23456723456723456a");
   g_assert_true (inf_gui_test_shows (fixture->root, "numbers.txt, line 4,711"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "An input is not what the program expects."));
+  g_assert_true (inf_gui_test_shows (fixture->root, "An input file is invalid."));
   INF_GUI_WAIT (prints (fixture, "taskadd: numbers.txt"));
   inf_client_fixture_shoot (fixture, "job-failed");
 }
@@ -127,7 +127,7 @@ test_one_that_is_done_leads_to_its_results (InfClientFixture *fixture, gconstpoi
   g_assert_true (inf_gui_test_shows (fixture->root, "Took 11 minutes"));
   g_assert_true (inf_gui_test_shows (fixture->root, "19,234,112 digits"));
   inf_client_fixture_shoot (fixture, "job-done");
-  inf_gui_test_click (fixture->root, "Show _Results");
+  inf_gui_test_click (fixture->root, "_Show Results");
   INF_GUI_WAIT (!inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "All Jobs"));
 }
 
@@ -144,13 +144,13 @@ static void
 test_a_result_is_kept_at_the_second_try (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
-  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Keep Result"));
+  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Sa_ve Result"));
   inf_jobs_scenario_tell (
       fixture->node, RUNNING,
-      "{'name': <'heat-flow'>, 'state': <'failed'>, 'unkept': <'the disk is full'>}");
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Keep Result"));
-  inf_gui_test_click (fixture->root, "_Keep Result");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Keep ('" RUNNING));
+      "{'name': <'heat-flow'>, 'state': <'failed'>, 'save-error': <'the disk is full'>}");
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Sa_ve Result"));
+  inf_gui_test_click (fixture->root, "Sa_ve Result");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.RetrySave ('" RUNNING));
 }
 
 static void
@@ -171,7 +171,7 @@ test_one_that_is_not_known (InfClientFixture *fixture, gconstpointer data)
   inf_client_fixture_open (fixture, "jobs");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "heat-flow"));
   inf_client_window_show_job (fixture->window, "job9");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "This Job Is Not Known Here"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Job Not Found"));
   inf_client_fixture_shoot (fixture, "job-unknown");
   /* until it is told of */
   inf_jobs_scenario_tell (fixture->node, "job9",
@@ -233,7 +233,7 @@ test_files_are_seen_and_saved (InfClientFixture *fixture, gconstpointer data)
   open_job (fixture, RUNNING);
   inf_desktop_node_answer (fixture->node, "Jobs1.ListFiles",
                            g_variant_new_parsed ("([('log.<foam>', @t 4, 'ash')],)"));
-  inf_gui_test_click (fixture->root, "List the Files");
+  inf_gui_test_click (fixture->root, "List Files");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "log.<foam>"));
   gtk_widget_grab_focus (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Save log.<foam>"));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "job-files-light");
@@ -242,7 +242,7 @@ test_files_are_seen_and_saved (InfClientFixture *fixture, gconstpointer data)
       = INF_LIVE_FILE_GROUP (inf_gui_test_find (fixture->root, INF_TYPE_LIVE_FILE_GROUP, NULL));
   inf_desktop_node_set_hook (fixture->node, serve_two_parts, NULL);
   inf_live_file_group_save (files, "ash", "log.<foam>", target);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The file is saved"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Saved a snapshot"));
   /* what fails leaves that as it is */
   inf_desktop_node_set_hook (fixture->node, NULL, NULL);
   inf_desktop_node_fail (fixture->node, "Jobs1.ReadFile", "the job has ended");

@@ -29,9 +29,9 @@ test_waits_in_the_apps_words (void)
   g_autofree char *status = NULL;
 
   init (&facts, "{'state': <'queued'>, 'reason': <'2 of 4 hosts found'>, 'cause':"
-                " <{'code': <'too-few-hosts'>, 'found': <@u 2>, 'asked': <@u 4>}>}");
+                " <{'code': <'too-few-hosts'>, 'found': <@u 2>, 'requested': <@u 4>}>}");
   status = inf_job_words_status (&facts);
-  g_assert_cmpstr (status, ==, "Waiting: 2 of 4 computers can be used.");
+  g_assert_cmpstr (status, ==, "Waiting: 2 of 4 requested nodes are available.");
   inf_job_facts_clear (&facts);
 }
 
@@ -42,7 +42,7 @@ test_waits_with_the_reason (void)
 
   init (&facts, "{'state': <'queued'>, 'reason': <'2 of 4 hosts\\nare free'>, 'nodes': <@u 4>}");
   check (inf_job_words_status (&facts), "Waiting: 2 of 4 hosts are free");
-  check (inf_job_words_hosts (&facts), "4 asked for");
+  check (inf_job_words_hosts (&facts), "4 requested");
   check (inf_job_words_progress (&facts), "");
   check (inf_job_words_brief (&facts, NOW), "Waiting: 2 of 4 hosts are free");
   g_assert_null (inf_job_words_failure (&facts));
@@ -96,10 +96,10 @@ test_failed_says_why_and_what_helps (void)
   check (inf_job_words_status (&facts), "Failed: 12 credits are missing");
   check (inf_job_words_failure (&facts), "12 credits are missing");
   check (inf_job_words_remedy (&facts),
-         "Choose fewer nodes or a shorter time limit, or earn credits by lending this computer.");
+         "Request fewer nodes or a shorter time limit, or earn credits by sharing this node.");
   inf_job_facts_clear (&facts);
   init (&facts, "{'state': <'failed'>, 'failure': <'JobFailed'>, 'exit-status': <@i 3>}");
-  check (inf_job_words_failure (&facts), "The program ended with status 3.");
+  check (inf_job_words_failure (&facts), "The program exited with status 3.");
   inf_job_facts_clear (&facts);
 }
 

@@ -86,7 +86,7 @@ static void
 show (InfClientFixture *fixture, const char *name)
 {
   gtk_widget_activate_action (fixture->root, "win.show-result", "s", name);
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Back to all results"));
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Back to All Results"));
 }
 
 static void
@@ -110,7 +110,7 @@ test_results_are_searched (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "taskmult-1"));
   g_assert_true (inf_gui_test_shows (fixture->root, "heat-3"));
   gtk_editable_set_text (GTK_EDITABLE (search), "nothing like it");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Result Found"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Results Found"));
   inf_client_fixture_shoot (fixture, "results-not-found");
 }
 
@@ -155,8 +155,8 @@ test_a_result_is_removed (InfClientFixture *fixture, gconstpointer data)
   open_results (fixture);
   show (fixture, "taskmult-1");
   gtk_widget_activate_action (
-      inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "More to do with this result"),
-      "result.remove", NULL);
+      inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Result Menu"), "result.remove",
+      NULL);
   INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()) != NULL);
   g_assert_false (inf_client_fixture_was_called (fixture, "Results1.Remove"));
   inf_gui_test_click (dialog, "_Remove");
@@ -169,14 +169,14 @@ test_a_result_is_checked_and_previewed (InfClientFixture *fixture, gconstpointer
   open_results (fixture);
   show (fixture, "taskmult-1");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "31415926"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "2 files are not what their hosts made."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "2 files are missing or have been modified"));
   g_assert_true (inf_gui_test_shows (fixture->root, "19000000 digits"));
   g_assert_true (inf_gui_test_shows (fixture->root, "18.1 MiB from oak"));
   g_assert_true (inf_gui_test_shows (fixture->root, "Verified"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Changed since it came"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Checksum mismatch"));
   g_assert_true (inf_gui_test_shows (fixture->root, "Missing"));
   inf_client_fixture_shoot (fixture, "result");
-  inf_gui_test_click (fixture->root, "Back to all results");
+  inf_gui_test_click (fixture->root, "Back to All Results");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "heat-3"));
 }
 
@@ -235,8 +235,8 @@ test_requests_are_a_plot_and_failures_a_table (InfClientFixture *fixture, gconst
     }
   show_report (fixture, "taskfetch", "fetch.jsonl", text);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "HTTP 404"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Failed: 6 of 3000"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Requests a second, over 44 seconds"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "6 of 3000 Requests Failed"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Requests per Second Over 44 seconds"));
   inf_client_fixture_shoot (fixture, "result-fetch");
 }
 
@@ -246,17 +246,16 @@ test_checking_shows_and_is_done_again (InfClientFixture *fixture, gconstpointer 
   open_results (fixture);
   inf_desktop_node_hold (fixture->node, "Results1.Verify");
   show (fixture, "taskmult-1");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Checking that the files"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Checking…"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Verifying checksums"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Verifying…"));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-result-checking");
   inf_desktop_node_answer (
       fixture->node, "Results1.Verify",
       g_variant_new_parsed ("([('product.txt', 'verified'), ('report.txt', 'verified'),"
                             " ('state.bin', 'verified')],)"));
   gtk_widget_activate_action (
-      inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "More to do with this result"),
-      "result.check", NULL);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "All files are what the hosts made."));
+      inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Result Menu"), "result.check", NULL);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "All checksums match"));
 }
 
 static void
@@ -264,7 +263,7 @@ test_a_result_without_files (InfClientFixture *fixture, gconstpointer data)
 {
   open_results (fixture);
   show (fixture, "quiet-1");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The job left no files behind."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The job produced no output files"));
   g_assert_false (inf_client_fixture_was_called (fixture, "Results1.Verify"));
   g_assert_false (
       gtk_widget_is_sensitive (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Save All…")));
@@ -277,7 +276,7 @@ test_an_incomplete_result_says_so (InfClientFixture *fixture, gconstpointer data
   open_results (fixture);
   show (fixture, "heat-3");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The job did not finish"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Can’t Be Opened"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Could Not Open File"));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-result-incomplete");
 }
 
@@ -398,8 +397,8 @@ test_an_archive_is_made (InfClientFixture *fixture, gconstpointer data)
   show (fixture, "taskmult-1");
   inf_desktop_node_hold (fixture->node, "Results1.Archive");
   gtk_widget_activate_action (
-      inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "More to do with this result"),
-      "result.archive", "s", ".tar.zst");
+      inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Result Menu"), "result.archive", "s",
+      ".tar.zst");
   choose (fixture);
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, call));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Saving…"));
@@ -433,11 +432,11 @@ test_saving_is_followed_and_cancelled (InfClientFixture *fixture, gconstpointer 
                                   0.01);
   g_assert_true (gtk_progress_bar_get_show_text (GTK_PROGRESS_BAR (bar)));
   inf_client_fixture_shoot (fixture, "result-saving");
-  inf_gui_test_click (fixture->root, "Cancel saving");
+  inf_gui_test_click (fixture->root, "Cancel Saving");
   cancel = g_strdup_printf ("Copies1.Cancel ('%s'", id);
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, cancel));
   inf_desktop_node_cancel_held (fixture->node, "Results1.Export");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Cancelled. Nothing was saved."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Saving cancelled"));
   g_assert_false (inf_gui_test_shows (fixture->root, "9.1 MiB of 18.1 MiB"));
   g_assert_true (
       gtk_widget_is_sensitive (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Save All…")));
@@ -480,8 +479,8 @@ open_folder (InfClientFixture *fixture)
   open_results (fixture);
   show (fixture, "taskmult-1");
   gtk_widget_activate_action (
-      inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "More to do with this result"),
-      "result.open-folder", NULL);
+      inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Result Menu"), "result.open-folder",
+      NULL);
 }
 
 static void

@@ -26,9 +26,9 @@ static void
 test_what_is_missing (void)
 {
   check (inf_result_words_incomplete (0, NULL),
-         "The job did not finish: this is what it left until then.");
+         "The job did not finish, so its output may be incomplete.");
   check (inf_result_words_incomplete (2, "queue: no file"),
-         "2 files of the job did not come here. queue: no file");
+         "2 output files could not be downloaded. queue: no file");
 }
 
 static void
@@ -41,12 +41,12 @@ test_verdicts (void)
   static const InfOutputMark working[] = { INF_OUTPUT_CHANGED, INF_OUTPUT_CHECKING };
   static const InfOutputMark partly[] = { INF_OUTPUT_VERIFIED, INF_OUTPUT_UNCHECKED };
 
-  check (inf_result_words_verdict (good, 2), "All files are what the hosts made.");
-  check (inf_result_words_verdict (bad, 2), "1 file is not what its host made.");
-  check (inf_result_words_verdict (worse, 3), "2 files are not what their hosts made.");
-  check (inf_result_words_verdict (working, 2), "Checking that the files are what the hosts made…");
-  check (inf_result_words_verdict (partly, 2), "Not checked yet.");
-  check (inf_result_words_verdict (NULL, 0), "The job left no files behind.");
+  check (inf_result_words_verdict (good, 2), "All checksums match");
+  check (inf_result_words_verdict (bad, 2), "1 file is missing or has been modified");
+  check (inf_result_words_verdict (worse, 3), "2 files are missing or have been modified");
+  check (inf_result_words_verdict (working, 2), "Verifying checksums…");
+  check (inf_result_words_verdict (partly, 2), "Checksums not verified yet");
+  check (inf_result_words_verdict (NULL, 0), "The job produced no output files");
 }
 
 static void

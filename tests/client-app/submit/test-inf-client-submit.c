@@ -4,7 +4,7 @@
 
 #include <glib/gstdio.h>
 
-#define TITLE "Runs on 4 computers: ash, elm, fir, oak"
+#define TITLE "Runs on 4 nodes: ash, elm, fir, oak"
 
 static void
 open_ready (InfClientFixture *fixture)
@@ -42,7 +42,7 @@ type (InfClientFixture *fixture, const char *title, const char *text)
 static void
 expand (InfClientFixture *fixture)
 {
-  GtkWidget *more = inf_gui_test_find (fixture->root, ADW_TYPE_EXPANDER_ROW, "More");
+  GtkWidget *more = inf_gui_test_find (fixture->root, ADW_TYPE_EXPANDER_ROW, "Advanced");
 
   adw_expander_row_set_expanded (ADW_EXPANDER_ROW (more), TRUE);
   inf_gui_test_settle (fixture->root);
@@ -83,9 +83,10 @@ test_a_task_is_planned_and_run (InfClientFixture *fixture, gconstpointer data)
                            g_variant_new_parsed ("('jobid1', ['.env', '.git/'], @u 3)"));
   open_ready (fixture);
   g_assert_true (inf_gui_test_shows (
-      fixture->root, "0.21 credits a minute · at most 12.60 · leaves you 971.75 or more"));
+      fixture->root,
+      "0.21 credits per minute · at most 12.60 in total · balance afterward at least 971.75"));
   inf_client_fixture_shoot (fixture, "submit");
-  type (fixture, "Computers", "4");
+  type (fixture, "Nodes", "4");
   g_assert_false (can_run (fixture));
   INF_GUI_WAIT (can_run (fixture));
   gtk_widget_activate_action (fixture->root, "win.run", NULL);
@@ -95,8 +96,7 @@ test_a_task_is_planned_and_run (InfClientFixture *fixture, gconstpointer data)
   g_assert_nonnull (
       strstr (inf_desktop_node_find_call (fixture->node, "Jobs1.Submit"), "'nodes': <uint32 4>"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Skipped 3 inputs: .env, .git/, …"));
-  INF_GUI_WAIT (
-      inf_gui_test_shows (fixture->root, "It may have been submitted from another computer."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "submitted from another node"));
 }
 
 static void
@@ -133,11 +133,11 @@ static void
 test_the_form_is_the_tasks (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
-  type (fixture, "Run", "1");
+  type (fixture, "Task", "1");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "By throwing darts."));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "“Label” is needed."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "“Label” is required."));
   g_assert_false (can_run (fixture));
-  g_assert_null (inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Integers to Make Up"));
+  g_assert_null (inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Random Integers"));
   inf_client_fixture_shoot (fixture, "submit-missing");
   type (fixture, "Label", "mine");
   type (fixture, "Random Numbers", "1");
@@ -155,14 +155,14 @@ test_what_is_wrong_is_marked (InfClientFixture *fixture, gconstpointer data)
   GtkWidget *row;
 
   open_ready (fixture);
-  type (fixture, "Integers to Make Up", "many");
-  row = inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Integers to Make Up");
+  type (fixture, "Random Integers", "many");
+  row = inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Random Integers");
   g_assert_true (gtk_widget_has_css_class (row, "error"));
   g_assert_true (inf_gui_test_shows (row, "Enter a whole number"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Something has to be corrected"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "A setting is invalid"));
   g_assert_false (can_run (fixture));
   inf_client_fixture_shoot (fixture, "submit-wrong");
-  type (fixture, "Integers to Make Up", "12");
+  type (fixture, "Random Integers", "12");
   g_assert_false (gtk_widget_has_css_class (row, "error"));
   INF_GUI_WAIT (can_run (fixture));
 }
@@ -173,15 +173,15 @@ test_what_can_not_run_says_why (InfClientFixture *fixture, gconstpointer data)
   inf_client_scenario_ready (fixture->node);
   inf_client_scenario_lack (fixture->node);
   inf_client_fixture_open (fixture, "submit");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "This can’t run now"));
-  g_assert_true (
-      inf_gui_test_shows (fixture->root, "4 of 5 computers can be used (yew takes no jobs now)."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The job cannot run now"));
+  g_assert_true (inf_gui_test_shows (
+      fixture->root, "4 of 5 requested nodes are available (yew is not accepting jobs)."));
   g_assert_false (inf_gui_test_shows (fixture->root, "try --nodes"));
   g_assert_false (can_run (fixture));
   inf_client_fixture_shoot (fixture, "submit-refused");
   inf_client_scenario_plan (fixture->node);
   inf_desktop_node_forget_calls (fixture->node);
-  inf_gui_test_click (fixture->root, "Use 4 Computers");
+  inf_gui_test_click (fixture->root, "Use 4 Nodes");
   INF_GUI_WAIT (can_run (fixture));
   g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"),
                             "'nodes': <uint32 4>"));
@@ -193,9 +193,9 @@ test_one_that_waits_runs (InfClientFixture *fixture, gconstpointer data)
   inf_client_scenario_ready (fixture->node);
   inf_client_scenario_refuse (fixture->node, "no host is there");
   inf_client_fixture_open (fixture, "submit");
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Wait Until It Can"));
-  inf_gui_test_click (fixture->root, "Wait Until It Can");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "This will wait until it can run"));
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Queue Job"));
+  inf_gui_test_click (fixture->root, "Queue Job");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The job will be queued until it can run"));
   g_assert_true (can_run (fixture));
 }
 
@@ -205,11 +205,11 @@ test_a_stale_plan_is_dropped (InfClientFixture *fixture, gconstpointer data)
   open_ready (fixture);
   inf_desktop_node_forget_calls (fixture->node);
   inf_desktop_node_hold (fixture->node, "Jobs1.Plan");
-  type (fixture, "Slots on Each", "2");
+  type (fixture, "Slots per Node", "2");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Plan"));
   g_assert_false (can_run (fixture));
   inf_client_scenario_refuse (fixture->node, "only 3 slots are free");
-  type (fixture, "Slots on Each", "3");
+  type (fixture, "Slots per Node", "3");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "only 3 slots are free"));
 }
 
@@ -218,7 +218,7 @@ test_a_plan_that_fails_is_told (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
   inf_desktop_node_fail (fixture->node, "Jobs1.Plan", "a job needs luck");
-  type (fixture, "Slots on Each", "2");
+  type (fixture, "Slots per Node", "2");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "a job needs luck"));
   g_assert_false (can_run (fixture));
 }
@@ -239,7 +239,7 @@ test_a_dropped_file_is_the_tasks (InfClientFixture *fixture, gconstpointer data)
                            other);
   g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"), input));
   g_assert_false (gtk_widget_is_sensitive (
-      inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Integers to Make Up")));
+      inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Random Integers")));
   inf_client_fixture_shoot (fixture, "submit-files");
   inf_gui_test_click (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "other.txt"),
                       "Remove");
@@ -251,7 +251,7 @@ test_a_file_that_is_gone_is_told (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
   drop (fixture, "/nonexistent/numbers.txt");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "There is no file /nonexistent/numbers.txt."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "“/nonexistent/numbers.txt” does not exist"));
   g_assert_false (can_run (fixture));
 }
 
@@ -261,8 +261,8 @@ test_ones_own_program (InfClientFixture *fixture, gconstpointer data)
   g_autofree char *program = make_file (fixture, "solver", "#!/bin/true\n");
 
   open_ready (fixture);
-  type (fixture, "Run", "2");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Choose the program to run."));
+  type (fixture, "Task", "2");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Select a program to run."));
   drop (fixture, program);
   g_assert_true (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "solver") != NULL);
   inf_gui_test_click (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "solver"), "Remove");
@@ -282,7 +282,7 @@ test_a_program_that_hosts_offer (InfClientFixture *fixture, gconstpointer data)
   open_ready (fixture);
   INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.ListPeers"));
   inf_gui_test_settle (fixture->root);
-  type (fixture, "Run", "3");
+  type (fixture, "Task", "3");
   inf_desktop_node_forget_calls (fixture->node);
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Plan"));
   g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"),
@@ -296,18 +296,17 @@ test_more_is_there_when_it_is_wanted (InfClientFixture *fixture, gconstpointer d
 {
   open_ready (fixture);
   expand (fixture);
-  type (fixture, "Memory on Each", "lots");
-  type (fixture, "Name of the Job", "-x");
+  type (fixture, "Memory per Node", "lots");
+  type (fixture, "Job Name", "-x");
   g_assert_true (inf_gui_test_shows (fixture->root, "Enter a size"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "It is a folder’s name too"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "The name cannot contain"));
   /* what has the focus is scrolled to */
-  gtk_widget_grab_focus (
-      inf_gui_test_find (inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Name of the Job"),
-                         GTK_TYPE_TEXT, NULL));
+  gtk_widget_grab_focus (inf_gui_test_find (
+      inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Job Name"), GTK_TYPE_TEXT, NULL));
   inf_client_fixture_shoot (fixture, "submit-more");
-  type (fixture, "Memory on Each", "2 GiB");
-  type (fixture, "Name of the Job", "x");
-  type (fixture, "Highest Price", "3.6");
+  type (fixture, "Memory per Node", "2 GiB");
+  type (fixture, "Job Name", "x");
+  type (fixture, "Maximum Price", "3.6");
   inf_desktop_node_forget_calls (fixture->node);
   INF_GUI_WAIT (can_run (fixture));
   g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"),
@@ -344,16 +343,16 @@ test_a_job_file_is_opened (InfClientFixture *fixture, gconstpointer data)
   open_ready (fixture);
   drop (fixture, path);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "By throwing darts."));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "my.infinity-job is filled in."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Opened my.infinity-job"));
   drop (fixture, wrong);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "of a version that is not known here"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "version is not supported"));
 }
 
 static void
 test_the_form_is_remembered (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
-  type (fixture, "Computers", "3");
+  type (fixture, "Nodes", "3");
   INF_GUI_WAIT (can_run (fixture));
   gtk_widget_activate_action (fixture->root, "win.run", NULL);
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
@@ -386,7 +385,7 @@ test_tasks_that_take_long (InfClientFixture *fixture, gconstpointer data)
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_hold (fixture->node, "Jobs1.ListTasks");
   inf_client_fixture_open (fixture, "submit");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Looking for Programs"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Loading Programs"));
   inf_client_fixture_shoot (fixture, "submit-loading");
 }
 
@@ -396,7 +395,7 @@ test_a_disconnected_computer_connects (InfClientFixture *fixture, gconstpointer 
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_set (fixture->node, "Node1.State", "'offline'");
   inf_client_fixture_open (fixture, "submit");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "This computer is not connected to its grid"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "This node is not connected to the grid"));
   inf_client_fixture_shoot (fixture, "submit-offline");
   inf_gui_test_click (fixture->root, "Connect");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Node1.Connect"));

@@ -19,10 +19,10 @@ test_hosts_and_cost (void)
                     " ('elm', 1, 750)]>, 'price-per-minute': <@t 75000>,"
                     " 'worst-case': <@t 4500000>, 'time-limit-us': <@t 600000000>}");
   g_assert_true (words.is_possible);
-  g_assert_cmpstr (words.title, ==, "Runs on 2 computers: ash, elm");
-  g_assert_cmpstr (
-      words.cost, ==,
-      "0.07 credits a minute · at most 4.50 · leaves you 995.50 or more · time limit 10 minutes");
+  g_assert_cmpstr (words.title, ==, "Runs on 2 nodes: ash, elm");
+  g_assert_cmpstr (words.cost, ==,
+                   "0.07 credits per minute · at most 4.50 in total · balance afterward at least "
+                   "995.50 · time limit 10 minutes");
   g_assert_cmpstr (words.warning, ==, "");
 }
 
@@ -33,8 +33,8 @@ test_many_hosts_are_counted (void)
 
   describe (&words, "{'possible': <true>, 'hosts': <[('a', @u 1, @t 0), ('b', 1, 0), ('c', 1, 0),"
                     " ('d', 1, 0), ('e', 1, 0), ('f', 1, 0)]>}");
-  g_assert_cmpstr (words.title, ==, "Runs on 6 computers: a, b, c, d and 2 more");
-  g_assert_cmpstr (words.cost, ==, "Costs nothing");
+  g_assert_cmpstr (words.title, ==, "Runs on 6 nodes: a, b, c, d and 2 more");
+  g_assert_cmpstr (words.cost, ==, "Free of charge");
 }
 
 static void
@@ -45,8 +45,8 @@ test_a_balance_that_does_not_last_is_told (void)
   describe (&words, "{'possible': <true>, 'hosts': <[('ash', @u 1, @t 500)]>,"
                     " 'price-per-minute': <@t 100000000>, 'worst-case': <@t 6000000000>}");
   g_assert_true (words.is_possible);
-  g_assert_cmpstr (words.cost, ==, "100.00 credits a minute · at most 6000.00");
-  g_assert_true (g_str_has_prefix (words.warning, "Your credits last for 10 minutes of the time"));
+  g_assert_cmpstr (words.cost, ==, "100.00 credits per minute · at most 6000.00 in total");
+  g_assert_true (g_str_has_prefix (words.warning, "Your credits will run out after 10 minutes."));
 }
 
 static void
@@ -57,8 +57,8 @@ test_separate_folders_are_reported (void)
   describe (&words, "{'possible': <true>, 'hosts': <[('ash', @u 1, @t 500), ('elm', 1, 500)]>,"
                     " 'price-per-minute': <@t 100000000>, 'worst-case': <@t 6000000000>,"
                     " 'separate-folders': <true>}");
-  g_assert_true (g_pattern_match_simple ("The hosts have separate folders: *. Your credits last *",
-                                         words.warning));
+  g_assert_true (g_pattern_match_simple (
+      "The hosts have separate folders: *. Your credits will run out *", words.warning));
 }
 
 static void
@@ -71,27 +71,27 @@ test_advice_becomes_a_button (void)
     const char *field;
     const char *value;
   } cases[] = {
-    { "'try': <'nodes'>, 'value': <@t 2>", "Use 2 Computers", "nodes", "2" },
+    { "'try': <'nodes'>, 'value': <@t 2>", "Use 2 Nodes", "nodes", "2" },
     { "'try': <'slots'>, 'value': <@t 1>", "Use 1 Slot", "slots", "1" },
-    { "'try': <'max-price'>, 'value': <@t 1500>", "Allow 5.40 credits an hour", "max-price",
+    { "'try': <'max-price'>, 'value': <@t 1500>", "Allow 5.40 credits per hour", "max-price",
       "5.4" },
-    { "'try': <'memory'>, 'value': <@t 536870912>", "Ask for 512.0\302\240MiB", "memory",
+    { "'try': <'memory'>, 'value': <@t 536870912>", "Request 512.0\302\240MiB", "memory",
       "512 MiB" },
-    { "'try': <'magic'>, 'value': <@t 3>", "Wait Until It Can", "waits", "true" },
-    { "'unusable-more': <@u 0>", "Wait Until It Can", "waits", "true" },
+    { "'try': <'magic'>, 'value': <@t 3>", "Queue Job", "waits", "true" },
+    { "'unusable-more': <@u 0>", "Queue Job", "waits", "true" },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
     {
       g_auto (InfPlanWords) words = { .title = NULL };
-      g_autofree char *plan
-          = g_strdup_printf ("{'possible': <false>, 'reason': <'in other words'>, 'cause': <{"
-                             " 'code': <'too-few-hosts'>, 'found': <@u 1>, 'asked': <@u 4>, %s}>}",
-                             cases[i].advice);
+      g_autofree char *plan = g_strdup_printf (
+          "{'possible': <false>, 'reason': <'in other words'>, 'cause': <{"
+          " 'code': <'too-few-hosts'>, 'found': <@u 1>, 'requested': <@u 4>, %s}>}",
+          cases[i].advice);
 
       describe (&words, plan);
       g_assert_false (words.can_run);
-      g_assert_cmpstr (words.reason, ==, "1 of 4 computers can be used.");
+      g_assert_cmpstr (words.reason, ==, "1 of 4 requested nodes are available.");
       g_assert_cmpstr (words.remedy, ==, cases[i].label);
       g_assert_cmpstr (words.remedy_field, ==, cases[i].field);
       g_assert_cmpstr (words.remedy_value, ==, cases[i].value);
@@ -106,7 +106,7 @@ test_an_unknown_cause_is_told_as_it_came (void)
   describe (&words, "{'possible': <false>, 'reason': <'the moon is wrong'>,"
                     " 'cause': <{'code': <'wrong-moon'>}>}");
   g_assert_cmpstr (words.reason, ==, "the moon is wrong");
-  g_assert_cmpstr (words.remedy, ==, "Wait Until It Can");
+  g_assert_cmpstr (words.remedy, ==, "Queue Job");
 }
 
 static void
@@ -119,7 +119,7 @@ test_one_that_waits_can_be_submitted (void)
   inf_plan_words_describe (&words, plan, BALANCE, TRUE);
   g_assert_true (words.can_run);
   g_assert_false (words.is_possible);
-  g_assert_cmpstr (words.title, ==, "This will wait until it can run");
+  g_assert_cmpstr (words.title, ==, "The job will be queued until it can run");
   g_assert_cmpstr (words.remedy, ==, "");
 }
 
@@ -130,7 +130,7 @@ test_an_empty_answer_can_not_run (void)
 
   describe (&words, "@a{sv} {}");
   g_assert_false (words.is_possible);
-  g_assert_cmpstr (words.title, ==, "This can’t run now");
+  g_assert_cmpstr (words.title, ==, "The job cannot run now");
   g_assert_cmpstr (words.reason, ==, "");
 }
 

@@ -6,7 +6,7 @@ static const char task_text[]
     = "{'name': <'taskadd'>, 'title': <'Add Integers'>, 'description': <'All of them.'>,"
       " 'icon': <''>, 'parameters': <[{'name': <'input'>, 'title': <'File With Integers'>,"
       " 'type': <'file'>, 'option': <'--input'>},"
-      " {'name': <'generate'>, 'title': <'Integers to Make Up'>, 'type': <'integer'>,"
+      " {'name': <'generate'>, 'title': <'Random Integers'>, 'type': <'integer'>,"
       " 'minimum': <@x 1>, 'default': <'1000'>, 'option': <'--generate'>, 'excludes': <'input'>},"
       " {'name': <'block'>, 'title': <'Block'>, 'type': <'size'>, 'minimum': <@x 1024>,"
       " 'option': <'--block'>},"
@@ -239,7 +239,7 @@ test_habits_survive_file_and_form (Fixture *fixture, gconstpointer data)
   g_autoptr (GVariant) spec = g_variant_new_parsed (
       "{'program': <'/case/master'>, 'ranks': <@u 1>, 'inputs': <[('.', '/case')]>,"
       " 'commands': <[(@u 7, '/case/my worker', [':', 'a b']), (1, '/io', [])]>,"
-      " 'hosts': <['elm', 'ash']>, 'exclude': <['yew']>, 'restart-files': <['restart.*']>}");
+      " 'hosts': <['elm', 'ash']>, 'exclude': <['yew']>, 'checkpoint-files': <['restart.*']>}");
   g_autofree char *text = inf_job_file_format (spec, "/case");
   g_autoptr (GVariant) read = inf_job_file_parse (text, strlen (text), "/case", NULL);
   g_autoptr (InfSubmission) form = inf_submission_from_spec (read, fixture->tasks);

@@ -6,26 +6,26 @@
 #define N_LEASES 50
 #define ESCROW 1000
 
-/* Credits1 follows the ledger itself, whatever it was that changed it. */
+/* Credits1 reflects every change of the ledger, whatever caused it. */
 
 typedef struct
 {
   gint64 balance;
   gint64 escrowed;
   guint n_signals;
-} Heard;
+} Received;
 
 static void
 on_properties_changed (GDBusConnection *connection, const char *sender, const char *path,
                        const char *interface, const char *signal, GVariant *parameters,
                        gpointer user_data)
 {
-  Heard *heard = user_data;
+  Received *received = user_data;
   g_autoptr (GVariant) changed = g_variant_get_child_value (parameters, 1);
 
-  g_variant_lookup (changed, "Balance", "x", &heard->balance);
-  g_variant_lookup (changed, "Escrowed", "x", &heard->escrowed);
-  heard->n_signals++;
+  g_variant_lookup (changed, "Balance", "x", &received->balance);
+  g_variant_lookup (changed, "Escrowed", "x", &received->escrowed);
+  received->n_signals++;
 }
 
 static void
@@ -44,38 +44,39 @@ escrow (InfLedger *ledger, guint8 number)
 static void
 test_follows_the_ledger (NodeFixture *fixture, gconstpointer data)
 {
-  Heard heard = { -1, -1, 0 };
+  Received received = { -1, -1, 0 };
   g_autoptr (GError) error = NULL;
 
   g_dbus_connection_signal_subscribe (fixture->connection, NULL, "org.freedesktop.DBus.Properties",
                                       "PropertiesChanged", INF_BUS_OBJECT_PATH,
                                       "org.infinitygrid.Credits1", G_DBUS_SIGNAL_FLAGS_NONE,
-                                      on_properties_changed, &heard, NULL);
-  /* once it answers, it also tells */
+                                      on_properties_changed, &received, NULL);
+  /* A round trip ensures that the client receives signals. */
   g_autoptr (GVariant) before = node_fixture_get (fixture, "Credits1.Balance");
   g_assert_cmpint (g_variant_get_int64 (before), ==, 0);
-  g_assert_true (inf_node_found_grid (fixture->node, "wood", "oak", 5 * N_LEASES * ESCROW, &error));
+  g_assert_true (
+      inf_node_create_grid (fixture->node, "wood", "oak", 5 * N_LEASES * ESCROW, &error));
   g_assert_no_error (error);
-  while (heard.balance != 5 * N_LEASES * ESCROW)
+  while (received.balance != 5 * N_LEASES * ESCROW)
     g_main_context_iteration (NULL, TRUE);
 
-  heard.n_signals = 0;
+  received.n_signals = 0;
   for (guint8 i = 1; i <= N_LEASES; i++)
     escrow (inf_node_get_ledger (fixture->node), i);
-  while (heard.escrowed != N_LEASES * ESCROW)
+  while (received.escrowed != N_LEASES * ESCROW)
     g_main_context_iteration (NULL, TRUE);
-  g_assert_cmpint (heard.balance, ==, 4 * N_LEASES * ESCROW);
-  /* many entries at once are one change */
-  g_assert_cmpuint (heard.n_signals, <, N_LEASES / 5);
+  g_assert_cmpint (received.balance, ==, 4 * N_LEASES * ESCROW);
+  /* Entries that are added together are merged into few signals. */
+  g_assert_cmpuint (received.n_signals, <, N_LEASES / 5);
 }
 
-/* The account is another one in another grid, and none in no grid. */
+/* Each grid has its own account, and a node without a grid has none. */
 static void
 test_follows_the_grid (NodeFixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
 
-  g_assert_true (inf_node_found_grid (fixture->node, "wood", "oak", 5000, &error));
+  g_assert_true (inf_node_create_grid (fixture->node, "wood", "oak", 5000, &error));
   g_assert_cmpint (inf_ledger_get_balance (inf_node_get_ledger (fixture->node)), ==, 5000);
   g_assert_true (inf_node_leave_grid (fixture->node, &error));
   g_assert_no_error (error);

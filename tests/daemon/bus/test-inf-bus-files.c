@@ -8,10 +8,10 @@
 
 #define TEXT "one two three"
 #define HUGE_BYTES (G_GINT64_CONSTANT (1) << 33)
-/* sha256sum says so */
+/* computed with sha256sum */
 #define OTHER "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
 
-/* Files1 of a node that is alone in its grid. */
+/* Tests Files1 on a node that is alone in its grid. */
 
 static char *
 add (NodeFixture *fixture, const char *name)
@@ -26,7 +26,7 @@ add (NodeFixture *fixture, const char *name)
   return sha256;
 }
 
-/* Returns: (transfer full): the only row that METHOD lists */
+/* Returns a new reference to the only row that @method lists. */
 static GVariant *
 get_row (NodeFixture *fixture, const char *method)
 {
@@ -47,7 +47,7 @@ assert_key (GVariant *row, const char *key, const char *expected)
 }
 
 static void
-test_keeps_what_was_added (NodeFixture *fixture, gconstpointer data)
+test_add_save_and_remove (NodeFixture *fixture, gconstpointer data)
 {
   g_autofree char *sha256 = add (fixture, "numbers.txt");
   g_autofree char *to = g_build_filename (fixture->dir, "saved", NULL);
@@ -78,19 +78,19 @@ on_signal (GDBusConnection *connection, const char *sender, const char *path, co
 }
 
 static void
-test_tells_what_comes_and_goes (NodeFixture *fixture, gconstpointer data)
+test_emits_added_and_removed (NodeFixture *fixture, gconstpointer data)
 {
-  g_autoptr (GString) heard = g_string_new (NULL);
+  g_autoptr (GString) received = g_string_new (NULL);
   g_autoptr (GVariant) before = node_fixture_call (fixture, "Files1.List", NULL);
   guint subscription = g_dbus_connection_signal_subscribe (
       fixture->connection, NULL, "org.infinitygrid.Files1", NULL, INF_BUS_OBJECT_PATH, NULL,
-      G_DBUS_SIGNAL_FLAGS_NONE, on_signal, heard, NULL);
+      G_DBUS_SIGNAL_FLAGS_NONE, on_signal, received, NULL);
   g_autofree char *sha256 = add (fixture, "numbers.txt");
 
   node_fixture_must (fixture, "Files1.Remove", g_variant_new ("(s)", "numbers.txt"));
-  while (!strstr (heard->str, "FileRemoved"))
+  while (!strstr (received->str, "FileRemoved"))
     g_main_context_iteration (NULL, TRUE);
-  g_assert_true (g_str_has_prefix (heard->str, "FileAdded "));
+  g_assert_true (g_str_has_prefix (received->str, "FileAdded "));
   g_dbus_connection_signal_unsubscribe (fixture->connection, subscription);
 }
 
@@ -112,13 +112,13 @@ test_a_job_uses_a_file (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-test_nobody_can_be_asked (NodeFixture *fixture, gconstpointer data)
+test_fetch_without_peers (NodeFixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
 
   node_fixture_must_fail (fixture, "Files1.Fetch", g_variant_new ("(sss)", OTHER, "", ""),
                           INF_ERROR_NOT_FOUND);
-  g_assert_true (inf_node_found_grid (fixture->node, "wood", "oak", 1000, &error));
+  g_assert_true (inf_node_create_grid (fixture->node, "wood", "oak", 1000, &error));
   g_assert_no_error (error);
   node_fixture_must (fixture, "Files1.Fetch", g_variant_new ("(sss)", OTHER, "abc.txt", ""));
   for (const char *state = ""; !g_str_equal (state, "failed");)
@@ -146,12 +146,12 @@ search (NodeFixture *fixture, const char *term)
 }
 
 static void
-test_finds_what_is_shared (NodeFixture *fixture, gconstpointer data)
+test_search_finds_shared_files (NodeFixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
   const char *nothing[] = { "", NULL };
 
-  g_assert_true (inf_node_found_grid (fixture->node, "wood", "oak", 1000, &error));
+  g_assert_true (inf_node_create_grid (fixture->node, "wood", "oak", 1000, &error));
   g_assert_no_error (error);
   g_autofree char *sha256 = add (fixture, "numbers.txt");
   g_autofree char *to = g_build_filename (fixture->dir, "again", NULL);
@@ -163,7 +163,7 @@ test_finds_what_is_shared (NodeFixture *fixture, gconstpointer data)
   assert_key (found, "name", "'numbers.txt'");
   assert_key (found, "size", "13");
   assert_key (found, "peer-name", "'oak'");
-  assert_key (found, "here", "true");
+  assert_key (found, "local", "true");
 
   node_fixture_must (fixture, "Files1.Fetch", g_variant_new ("(sss)", "numbers.txt", "", to));
   while (!g_file_test (to, G_FILE_TEST_EXISTS))
@@ -175,7 +175,7 @@ test_finds_what_is_shared (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-test_says_what_is_wrong (NodeFixture *fixture, gconstpointer data)
+test_invalid_arguments (NodeFixture *fixture, gconstpointer data)
 {
   node_fixture_must_fail (fixture, "Files1.Add", g_variant_new ("(ss)", "numbers.txt", ""),
                           INF_ERROR_INVALID);
@@ -189,7 +189,7 @@ test_says_what_is_wrong (NodeFixture *fixture, gconstpointer data)
                           INF_ERROR_INVALID);
 }
 
-/* Copying it takes many times longer than what the tests do meanwhile. */
+/* Creates a file so large that copying it takes much longer than the test's other steps. */
 static char *
 make_huge_file (NodeFixture *fixture)
 {
@@ -215,7 +215,7 @@ on_progress (GDBusConnection *connection, const char *sender, const char *path,
 }
 
 static void
-on_answer (GObject *source, GAsyncResult *result, gpointer user_data)
+on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   *(GAsyncResult **)user_data = g_object_ref (result);
 }
@@ -225,7 +225,7 @@ begin_to_add (NodeFixture *fixture, const char *path, GAsyncResult **ret_result)
 {
   g_dbus_connection_call (fixture->connection, NULL, INF_BUS_OBJECT_PATH, "org.infinitygrid.Files1",
                           "Add", g_variant_new ("(ss)", path, "mine"), NULL, G_DBUS_CALL_FLAGS_NONE,
-                          -1, NULL, on_answer, ret_result);
+                          -1, NULL, on_reply, ret_result);
 }
 
 static void
@@ -241,13 +241,13 @@ assert_cancelled (NodeFixture *fixture, GAsyncResult **result)
   answer = g_steal_pointer (result);
   reply = g_dbus_connection_call_finish (fixture->connection, answer, &error);
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
-  /* it is empty */
+  /* rmdir() succeeds only if no partial file is left. */
   g_assert_cmpint (g_rmdir (tmp), ==, 0);
   g_assert_cmpint (g_mkdir (tmp, 0700), ==, 0);
 }
 
 static void
-test_a_copy_is_followed_and_cancelled (NodeFixture *fixture, gconstpointer data)
+test_copy_progress_and_cancel (NodeFixture *fixture, gconstpointer data)
 {
   g_autofree char *path = make_huge_file (fixture);
   g_autoptr (GDBusConnection) other = node_fixture_connect (fixture);
@@ -263,7 +263,7 @@ test_a_copy_is_followed_and_cancelled (NodeFixture *fixture, gconstpointer data)
   begin_to_add (fixture, path, &answer);
   while (!done_bytes)
     g_main_context_iteration (NULL, TRUE);
-  /* the node answers meanwhile, and the name is taken */
+  /* During the copy, the node responds and the copy id is in use. */
   node_fixture_must_fail (fixture, "Files1.Add", g_variant_new ("(ss)", path, "mine"),
                           INF_ERROR_EXISTS);
   node_fixture_must_fail (fixture, "Copies1.Cancel", g_variant_new ("(s)", "other"),
@@ -280,16 +280,16 @@ test_a_copy_is_followed_and_cancelled (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_node_that_ends_takes_its_copies_back (NodeFixture *fixture, gconstpointer data)
+test_shutdown_removes_partial_copies (NodeFixture *fixture, gconstpointer data)
 {
   g_autofree char *path = make_huge_file (fixture);
   g_autoptr (GAsyncResult) is_down = NULL;
   GAsyncResult *answer = NULL;
 
   begin_to_add (fixture, path, &answer);
-  /* answered after the other has begun */
+  /* A round trip ensures that the copy has started. */
   node_fixture_must (fixture, "Files1.List", NULL);
-  inf_node_shut_down_async (fixture->node, on_answer, &is_down);
+  inf_node_shut_down_async (fixture->node, on_reply, &is_down);
   while (!is_down)
     g_main_context_iteration (NULL, TRUE);
   assert_cancelled (fixture, &answer);
@@ -303,13 +303,13 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  ADD ("keeps-what-was-added", test_keeps_what_was_added);
-  ADD ("tells-what-comes-and-goes", test_tells_what_comes_and_goes);
+  ADD ("add-save-and-remove", test_add_save_and_remove);
+  ADD ("emits-added-and-removed", test_emits_added_and_removed);
   ADD ("a-job-uses-a-file", test_a_job_uses_a_file);
-  ADD ("a-copy-is-followed-and-cancelled", test_a_copy_is_followed_and_cancelled);
-  ADD ("a-node-that-ends-takes-its-copies-back", test_a_node_that_ends_takes_its_copies_back);
-  ADD ("nobody-can-be-asked", test_nobody_can_be_asked);
-  ADD ("finds-what-is-shared", test_finds_what_is_shared);
-  ADD ("says-what-is-wrong", test_says_what_is_wrong);
+  ADD ("copy-progress-and-cancel", test_copy_progress_and_cancel);
+  ADD ("shutdown-removes-partial-copies", test_shutdown_removes_partial_copies);
+  ADD ("fetch-without-peers", test_fetch_without_peers);
+  ADD ("search-finds-shared-files", test_search_finds_shared_files);
+  ADD ("invalid-arguments", test_invalid_arguments);
   return g_test_run ();
 }

@@ -49,7 +49,7 @@ paused_until (NodeFixture *fixture)
 }
 
 static void
-test_a_policy_is_taken_and_kept (NodeFixture *fixture, gconstpointer data)
+test_policy_is_applied_and_saved (NodeFixture *fixture, gconstpointer data)
 {
   static const struct
   {
@@ -67,7 +67,7 @@ test_a_policy_is_taken_and_kept (NodeFixture *fixture, gconstpointer data)
     { "internet-ports", "<'443, 8443'>", "'443,8443'" },
     { "internet-rate", "<uint64 1000>", "1000" },
     { "internet-volume", "<uint64 0>", "0" },
-    { "clients", "<'ask'>", "'ask'" },
+    { "submitters", "<'ask'>", "'ask'" },
     { "allowed", "<['" SOMEBODY "']>", "['" SOMEBODY "']" },
     { "when-paused", "<'stop'>", "'stop'" },
     { "inhibit-suspend", "<true>", "true" },
@@ -85,7 +85,7 @@ test_a_policy_is_taken_and_kept (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_policy_that_can_not_be_changes_nothing (NodeFixture *fixture, gconstpointer data)
+test_invalid_policy_changes_nothing (NodeFixture *fixture, gconstpointer data)
 {
   static const struct
   {
@@ -97,7 +97,7 @@ test_a_policy_that_can_not_be_changes_nothing (NodeFixture *fixture, gconstpoint
     { "{'slots': <uint32 4>, 'hours': <[(uint32 8, uint32 0, uint32 1)]>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'hours': <[(uint32 1, uint32 60, uint32 60)]>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'busy-percent': <uint32 101>}", INF_ERROR_INVALID },
-    { "{'slots': <uint32 4>, 'clients': <'friends'>}", INF_ERROR_INVALID },
+    { "{'slots': <uint32 4>, 'submitters': <'friends'>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'allowed': <['oak']>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'when-paused': <'freeze'>}", INF_ERROR_INVALID },
     { "{'slots': <uint32 4>, 'internet': <'http://example.org/'>}", INF_ERROR_INVALID },
@@ -115,7 +115,7 @@ test_a_policy_that_can_not_be_changes_nothing (NodeFixture *fixture, gconstpoint
 }
 
 static void
-test_who_does_not_take_part_is_unable (NodeFixture *fixture, gconstpointer data)
+test_disconnected_node_cannot_host (NodeFixture *fixture, gconstpointer data)
 {
   assert_sharing (fixture, "unable", "unregistered");
   create_grid (fixture);
@@ -143,7 +143,7 @@ pause_for (const char *until, guint seconds, const char *running)
 }
 
 static void
-test_a_pause_outlasts_a_restart (NodeFixture *fixture, gconstpointer data)
+test_pause_survives_a_restart (NodeFixture *fixture, gconstpointer data)
 {
   gint64 before_unix_us = g_get_real_time (), until_unix_us;
 
@@ -160,7 +160,7 @@ test_a_pause_outlasts_a_restart (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_pause_lasts_until_tomorrow_or_for_good (NodeFixture *fixture, gconstpointer data)
+test_pause_until_tomorrow_or_resumed (NodeFixture *fixture, gconstpointer data)
 {
   create_grid (fixture);
   node_fixture_must (fixture, "Host1.Pause", pause_for ("tomorrow", 0, "stop"));
@@ -171,7 +171,7 @@ test_a_pause_lasts_until_tomorrow_or_for_good (NodeFixture *fixture, gconstpoint
 }
 
 static void
-test_a_pause_that_can_not_be_is_refused (NodeFixture *fixture, gconstpointer data)
+test_invalid_pause_is_refused (NodeFixture *fixture, gconstpointer data)
 {
   node_fixture_must_fail (fixture, "Host1.Pause", pause_for ("time", 0, ""), INF_ERROR_INVALID);
   node_fixture_must_fail (fixture, "Host1.Pause", pause_for ("later", 60, ""), INF_ERROR_INVALID);
@@ -180,7 +180,7 @@ test_a_pause_that_can_not_be_is_refused (NodeFixture *fixture, gconstpointer dat
 }
 
 static void
-test_hours_hold_by_themselves (NodeFixture *fixture, gconstpointer data)
+test_schedule_is_enforced (NodeFixture *fixture, gconstpointer data)
 {
   g_autoptr (GDateTime) now = g_date_time_new_now_local ();
   g_autoptr (GDateTime) later = g_date_time_add_days (now, 2);
@@ -196,7 +196,7 @@ test_hours_hold_by_themselves (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-test_peers_hear_of_a_pause (NodeFixture *fixture, gconstpointer data)
+test_pause_is_announced_to_peers (NodeFixture *fixture, gconstpointer data)
 {
   gboolean hosting = TRUE;
 
@@ -212,7 +212,7 @@ test_peers_hear_of_a_pause (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-test_sensors_say_what_they_can (NodeFixture *fixture, gconstpointer data)
+test_get_sensors (NodeFixture *fixture, gconstpointer data)
 {
   g_autoptr (GVariant) reply = node_fixture_call (fixture, "Host1.GetSensors", NULL);
   g_autoptr (GVariant) sensors = g_variant_get_child_value (reply, 0);
@@ -228,7 +228,7 @@ test_sensors_say_what_they_can (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-test_no_request_is_answered_twice (NodeFixture *fixture, gconstpointer data)
+test_respond_to_unknown_request (NodeFixture *fixture, gconstpointer data)
 {
   static const char *const ids[] = { "1", "", "oak", "-1", "99999999999999999999999" };
   g_autoptr (GVariant) reply = node_fixture_call (fixture, "Host1.ListRequests", NULL);
@@ -236,9 +236,9 @@ test_no_request_is_answered_twice (NodeFixture *fixture, gconstpointer data)
 
   g_assert_cmpuint (g_variant_n_children (requests), ==, 0);
   for (guint i = 0; i < G_N_ELEMENTS (ids); i++)
-    node_fixture_must_fail (fixture, "Host1.AnswerRequest",
+    node_fixture_must_fail (fixture, "Host1.RespondToRequest",
                             g_variant_new ("(ss)", ids[i], "accept"), INF_ERROR_NOT_FOUND);
-  node_fixture_must_fail (fixture, "Host1.AnswerRequest", g_variant_new ("(ss)", "1", "maybe"),
+  node_fixture_must_fail (fixture, "Host1.RespondToRequest", g_variant_new ("(ss)", "1", "maybe"),
                           INF_ERROR_INVALID);
 }
 
@@ -249,16 +249,16 @@ main (int argc, char **argv)
 #define ADD(path, func)                                                                            \
   g_test_add ("/bus-host/" path, NodeFixture, NULL, node_fixture_set_up, func,                     \
               node_fixture_tear_down)
-  ADD ("a-policy-is-taken-and-kept", test_a_policy_is_taken_and_kept);
-  ADD ("a-policy-that-can-not-be-changes-nothing", test_a_policy_that_can_not_be_changes_nothing);
-  ADD ("who-does-not-take-part-is-unable", test_who_does_not_take_part_is_unable);
+  ADD ("policy-is-applied-and-saved", test_policy_is_applied_and_saved);
+  ADD ("invalid-policy-changes-nothing", test_invalid_policy_changes_nothing);
+  ADD ("disconnected-node-cannot-host", test_disconnected_node_cannot_host);
   ADD ("sharing-goes-off-and-on", test_sharing_goes_off_and_on);
-  ADD ("a-pause-outlasts-a-restart", test_a_pause_outlasts_a_restart);
-  ADD ("a-pause-lasts-until-tomorrow-or-for-good", test_a_pause_lasts_until_tomorrow_or_for_good);
-  ADD ("a-pause-that-can-not-be-is-refused", test_a_pause_that_can_not_be_is_refused);
-  ADD ("hours-hold-by-themselves", test_hours_hold_by_themselves);
-  ADD ("peers-hear-of-a-pause", test_peers_hear_of_a_pause);
-  ADD ("sensors-say-what-they-can", test_sensors_say_what_they_can);
-  ADD ("no-request-is-answered-twice", test_no_request_is_answered_twice);
+  ADD ("pause-survives-a-restart", test_pause_survives_a_restart);
+  ADD ("pause-until-tomorrow-or-resumed", test_pause_until_tomorrow_or_resumed);
+  ADD ("invalid-pause-is-refused", test_invalid_pause_is_refused);
+  ADD ("schedule-is-enforced", test_schedule_is_enforced);
+  ADD ("pause-is-announced-to-peers", test_pause_is_announced_to_peers);
+  ADD ("get-sensors", test_get_sensors);
+  ADD ("respond-to-unknown-request", test_respond_to_unknown_request);
   return g_test_run ();
 }

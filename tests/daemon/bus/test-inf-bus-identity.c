@@ -51,7 +51,7 @@ assert_sealed (NodeFixture *fixture, gboolean sealed)
 }
 
 static void
-test_a_new_node_is_nobody (NodeFixture *fixture, gconstpointer data)
+test_new_node_is_unregistered (NodeFixture *fixture, gconstpointer data)
 {
   assert_state (fixture, "unregistered", "unregistered");
   node_fixture_assert_text (fixture, "Identity1.PeerId", "");
@@ -61,7 +61,7 @@ test_a_new_node_is_nobody (NodeFixture *fixture, gconstpointer data)
                           INF_ERROR_NOT_FOUND);
 }
 
-/* What the README's first command has always done. */
+/* Creating a grid needs no prior registration. */
 static void
 test_a_grid_makes_an_identity_without_a_passphrase (NodeFixture *fixture, gconstpointer data)
 {
@@ -74,7 +74,7 @@ test_a_grid_makes_an_identity_without_a_passphrase (NodeFixture *fixture, gconst
 }
 
 static void
-test_registering_seals (NodeFixture *fixture, gconstpointer data)
+test_register_encrypts_the_identity (NodeFixture *fixture, gconstpointer data)
 {
   do_register (fixture, PASSPHRASE);
   assert_state (fixture, "unlocked", "no-grid");
@@ -85,7 +85,7 @@ test_registering_seals (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-test_registering_refuses_what_can_not_be (NodeFixture *fixture, gconstpointer data)
+test_register_rejects_invalid_arguments (NodeFixture *fixture, gconstpointer data)
 {
   node_fixture_must_fail (fixture, "Identity1.Register", g_variant_new ("(ss)", "oak", "short"),
                           INF_ERROR_INVALID);
@@ -97,7 +97,7 @@ test_registering_refuses_what_can_not_be (NodeFixture *fixture, gconstpointer da
 }
 
 static void
-test_the_name_is_the_node_s_in_a_grid (NodeFixture *fixture, gconstpointer data)
+test_name_is_the_default_node_name (NodeFixture *fixture, gconstpointer data)
 {
   do_register (fixture, PASSPHRASE);
   create_grid (fixture);
@@ -141,7 +141,7 @@ test_signing_out_locks (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-test_nothing_locks_without_a_passphrase (NodeFixture *fixture, gconstpointer data)
+test_lock_needs_a_passphrase (NodeFixture *fixture, gconstpointer data)
 {
   do_register (fixture, "");
   assert_sealed (fixture, FALSE);
@@ -160,7 +160,7 @@ assert_failures (NodeFixture *fixture, guint failures, gboolean must_wait)
 }
 
 static void
-test_guessing_gets_slow (NodeFixture *fixture, gconstpointer data)
+test_wrong_passphrases_cause_a_lockout (NodeFixture *fixture, gconstpointer data)
 {
   do_register (fixture, PASSPHRASE);
   node_fixture_must (fixture, "Identity1.Lock", g_variant_new ("(s)", ""));
@@ -177,7 +177,7 @@ test_guessing_gets_slow (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-test_the_right_passphrase_forgives (NodeFixture *fixture, gconstpointer data)
+test_correct_passphrase_resets_failures (NodeFixture *fixture, gconstpointer data)
 {
   do_register (fixture, PASSPHRASE);
   node_fixture_must_fail (fixture, "Identity1.ChangePassphrase",
@@ -202,7 +202,7 @@ test_a_passphrase_changes (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_seal_goes_on_and_off (NodeFixture *fixture, gconstpointer data)
+test_add_and_remove_a_passphrase (NodeFixture *fixture, gconstpointer data)
 {
   create_grid (fixture);
   node_fixture_must (fixture, "Identity1.ChangePassphrase", g_variant_new ("(ss)", "", PASSPHRASE));
@@ -265,7 +265,7 @@ test_an_identity_without_a_passphrase_moves_sealed (NodeFixture *fixture, gconst
 }
 
 static void
-test_a_moved_identity_stays_away_until_reclaimed (NodeFixture *fixture, gconstpointer data)
+test_moved_identity_is_locked_until_reclaimed (NodeFixture *fixture, gconstpointer data)
 {
   g_autoptr (GVariant) file = NULL;
 
@@ -285,7 +285,7 @@ test_a_moved_identity_stays_away_until_reclaimed (NodeFixture *fixture, gconstpo
 }
 
 static void
-test_a_copy_leaves_the_node_as_it_is (NodeFixture *fixture, gconstpointer data)
+test_backup_export_changes_nothing (NodeFixture *fixture, gconstpointer data)
 {
   g_autoptr (GVariant) file = NULL;
 
@@ -316,7 +316,7 @@ test_an_import_backs_up_what_it_replaces (NodeFixture *fixture, gconstpointer da
 }
 
 static void
-test_junk_is_no_identity (NodeFixture *fixture, gconstpointer data)
+test_import_rejects_junk (NodeFixture *fixture, gconstpointer data)
 {
   node_fixture_must_fail (fixture, "Identity1.Import",
                           g_variant_new ("(^ays)", "not an identity", PASSPHRASE),
@@ -346,28 +346,27 @@ main (int argc, char **argv)
 #define ADD(path, func)                                                                            \
   g_test_add ("/bus-identity/" path, NodeFixture, NULL, node_fixture_set_up, func,                 \
               node_fixture_tear_down)
-  ADD ("a-new-node-is-nobody", test_a_new_node_is_nobody);
+  ADD ("new-node-is-unregistered", test_new_node_is_unregistered);
   ADD ("a-grid-makes-an-identity-without-a-passphrase",
        test_a_grid_makes_an_identity_without_a_passphrase);
-  ADD ("registering-seals", test_registering_seals);
-  ADD ("registering-refuses-what-can-not-be", test_registering_refuses_what_can_not_be);
-  ADD ("the-name-is-the-node-s-in-a-grid", test_the_name_is_the_node_s_in_a_grid);
+  ADD ("register-encrypts-the-identity", test_register_encrypts_the_identity);
+  ADD ("register-rejects-invalid-arguments", test_register_rejects_invalid_arguments);
+  ADD ("name-is-the-default-node-name", test_name_is_the_default_node_name);
   ADD ("a-sealed-node-starts-locked", test_a_sealed_node_starts_locked);
   ADD ("signing-out-locks", test_signing_out_locks);
-  ADD ("nothing-locks-without-a-passphrase", test_nothing_locks_without_a_passphrase);
-  ADD ("guessing-gets-slow", test_guessing_gets_slow);
-  ADD ("the-right-passphrase-forgives", test_the_right_passphrase_forgives);
+  ADD ("lock-needs-a-passphrase", test_lock_needs_a_passphrase);
+  ADD ("wrong-passphrases-cause-a-lockout", test_wrong_passphrases_cause_a_lockout);
+  ADD ("correct-passphrase-resets-failures", test_correct_passphrase_resets_failures);
   ADD ("a-passphrase-changes", test_a_passphrase_changes);
-  ADD ("a-seal-goes-on-and-off", test_a_seal_goes_on_and_off);
+  ADD ("add-and-remove-a-passphrase", test_add_and_remove_a_passphrase);
   ADD ("an-identity-moves-with-its-grid-and-account",
        test_an_identity_moves_with_its_grid_and_account);
   ADD ("an-identity-without-a-passphrase-moves-sealed",
        test_an_identity_without_a_passphrase_moves_sealed);
-  ADD ("a-moved-identity-stays-away-until-reclaimed",
-       test_a_moved_identity_stays_away_until_reclaimed);
-  ADD ("a-copy-leaves-the-node-as-it-is", test_a_copy_leaves_the_node_as_it_is);
+  ADD ("moved-identity-is-locked-until-reclaimed", test_moved_identity_is_locked_until_reclaimed);
+  ADD ("backup-export-changes-nothing", test_backup_export_changes_nothing);
   ADD ("an-import-backs-up-what-it-replaces", test_an_import_backs_up_what_it_replaces);
-  ADD ("junk-is-no-identity", test_junk_is_no_identity);
+  ADD ("import-rejects-junk", test_import_rejects_junk);
   ADD ("an-unknown-option-is-an-error", test_an_unknown_option_is_an_error);
   return g_test_run ();
 }

@@ -2,7 +2,7 @@
 #include "grid/job/inf-job-spec.h"
 #include "tests/daemon/node-fixture.h"
 
-/* Jobs1 of a node that is alone in its grid: jobs for more machines than there are wait. */
+/* Tests Jobs1 on a node that is alone in its grid. Jobs that need more hosts stay queued. */
 
 static char *
 submit (NodeFixture *fixture, const char *name)
@@ -21,7 +21,7 @@ submit (NodeFixture *fixture, const char *name)
   return id;
 }
 
-/* The names of the jobs that ListRange answers, and their total */
+/* Returns the job names and the total from ListRange. */
 static char *
 list (NodeFixture *fixture, const char *filter, guint offset, guint limit)
 {
@@ -106,7 +106,7 @@ test_a_spec_can_be_submitted_again (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_job_tells_its_price (NodeFixture *fixture, gconstpointer data)
+test_job_reports_its_price (NodeFixture *fixture, gconstpointer data)
 {
   g_autofree char *id = submit (fixture, "sum");
   g_autoptr (GVariant) reply = node_fixture_call (fixture, "Jobs1.Get", g_variant_new ("(s)", id));
@@ -133,7 +133,7 @@ get_title (NodeFixture *fixture, const char *language)
 }
 
 static void
-test_tasks_speak_languages (NodeFixture *fixture, gconstpointer data)
+test_tasks_are_translated (NodeFixture *fixture, gconstpointer data)
 {
   g_autofree char *english = get_title (fixture, "");
   g_autofree char *german = get_title (fixture, "de_DE");
@@ -146,7 +146,7 @@ test_tasks_speak_languages (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_stop_is_no_cancel (NodeFixture *fixture, gconstpointer data)
+test_shutdown_does_not_cancel_jobs (NodeFixture *fixture, gconstpointer data)
 {
   g_autofree char *id = submit (fixture, "sum");
 
@@ -165,8 +165,8 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("lists-ranges", test_lists_ranges);
   ADD ("a-spec-can-be-submitted-again", test_a_spec_can_be_submitted_again);
-  ADD ("a-stop-is-no-cancel", test_a_stop_is_no_cancel);
-  ADD ("a-job-tells-its-price", test_a_job_tells_its_price);
-  ADD ("tasks-speak-languages", test_tasks_speak_languages);
+  ADD ("shutdown-does-not-cancel-jobs", test_shutdown_does_not_cancel_jobs);
+  ADD ("job-reports-its-price", test_job_reports_its_price);
+  ADD ("tasks-are-translated", test_tasks_are_translated);
   return g_test_run ();
 }

@@ -7,7 +7,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-/* Results1 of a node with one result, which no job made. */
+/* Tests Results1 on a node with one handmade result. */
 
 static void
 make_result (NodeFixture *fixture, const char *name)
@@ -80,28 +80,28 @@ on_signal (GDBusConnection *connection, const char *sender, const char *path, co
 }
 
 static void
-test_tells_of_one_that_is_gone (NodeFixture *fixture, gconstpointer data)
+test_signals_a_removed_result (NodeFixture *fixture, gconstpointer data)
 {
   g_autofree char *path = NULL;
-  gboolean heard = FALSE;
+  gboolean received = FALSE;
 
   make_result (fixture, "other-1");
   node_fixture_restart (fixture);
   make_result (fixture, "sum-1");
   g_dbus_connection_signal_subscribe (fixture->connection, NULL, "org.infinitygrid.Results1",
                                       "ResultChanged", INF_BUS_OBJECT_PATH, NULL,
-                                      G_DBUS_SIGNAL_FLAGS_NONE, on_signal, &heard, NULL);
-  /* once it answers, it also tells */
+                                      G_DBUS_SIGNAL_FLAGS_NONE, on_signal, &received, NULL);
+  /* A round trip ensures that the client receives signals. */
   node_fixture_must (fixture, "Results1.Get", g_variant_new ("(s)", "sum-1"));
   path = inf_results_get_path (inf_node_get_results (fixture->node), "sum-1");
   g_assert_true (inf_tree_remove (path, NULL));
-  while (!heard)
+  while (!received)
     g_main_context_iteration (NULL, TRUE);
 }
 
-/* A job that runs on this machine alone. */
+/* Runs a real job on this node. */
 static void
-test_tells_of_a_new_one (NodeFixture *fixture, gconstpointer data)
+test_signals_a_new_result (NodeFixture *fixture, gconstpointer data)
 {
   g_autofree char *program = g_test_build_filename (G_TEST_BUILT, "..", "tasks", "taskadd", NULL);
   g_autofree char *path = g_canonicalize_filename (program, NULL);
@@ -110,16 +110,16 @@ test_tells_of_a_new_one (NodeFixture *fixture, gconstpointer data)
   g_autoptr (GVariant) before = node_fixture_call (fixture, "Results1.List", NULL);
   g_autoptr (GVariant) result = NULL;
   g_autofree char *log = NULL, *printed = NULL;
-  gboolean heard = FALSE;
+  gboolean received = FALSE;
 
   g_dbus_connection_signal_subscribe (fixture->connection, NULL, "org.infinitygrid.Results1",
                                       "ResultChanged", INF_BUS_OBJECT_PATH, NULL,
-                                      G_DBUS_SIGNAL_FLAGS_NONE, on_signal, &heard, NULL);
+                                      G_DBUS_SIGNAL_FLAGS_NONE, on_signal, &received, NULL);
   node_fixture_must (fixture, "Jobs1.Submit",
                      g_variant_new ("(@a{sv}s)", g_variant_new_parsed (text), ""));
-  while (!heard)
+  while (!received)
     g_main_context_iteration (NULL, TRUE);
-  /* it is there when it is told of, with what was printed */
+  /* The result and its log exist by the time the signal arrives. */
   result = node_fixture_call (fixture, "Results1.Get", g_variant_new ("(s)", "sum-1"));
   log = g_build_filename (fixture->dir, "results", "sum-1", "log.txt", NULL);
   g_assert_true (g_file_get_contents (log, &printed, NULL, NULL));
@@ -132,9 +132,9 @@ set_true (gpointer flag)
   *(gboolean *)flag = TRUE;
 }
 
-/* Returns: (transfer full): the state of sum-1, once it is over */
+/* Waits until sum-1 has finished, and returns a copy of its state. */
 static char *
-wait_for_end (NodeFixture *fixture, char **ret_unkept)
+wait_for_end (NodeFixture *fixture, char **ret_save_error)
 {
   for (;;)
     {
@@ -146,11 +146,10 @@ wait_for_end (NodeFixture *fixture, char **ret_unkept)
       g_assert_true (g_variant_lookup (job, "state", "s", &state));
       if (g_str_equal (state, "done") || g_str_equal (state, "failed"))
         {
-          g_assert_true (g_variant_lookup (job, "unkept", "s", ret_unkept));
+          g_assert_true (g_variant_lookup (job, "save-error", "s", ret_save_error));
           return g_steal_pointer (&state);
         }
-      /* Asking without a pause would leave the job, which yields to all, nothing of a single core.
-       */
+      /* Pause between polls. On a single core, busy polling would starve the low-priority job. */
       gboolean is_due = FALSE;
       g_timeout_add_once (100, set_true, &is_due);
       while (!is_due)
@@ -158,31 +157,32 @@ wait_for_end (NodeFixture *fixture, char **ret_unkept)
     }
 }
 
-/* A file stands where the results go; the node is restarted before it is out of the way. */
+/* A file blocks the results directory. The node is restarted before the file is removed. */
 static void
-test_one_that_could_not_be_written_is_kept_later (NodeFixture *fixture, gconstpointer data)
+test_retry_save (NodeFixture *fixture, gconstpointer data)
 {
   g_autofree char *program = g_test_build_filename (G_TEST_BUILT, "..", "tasks", "taskadd", NULL);
   g_autofree char *path = g_canonicalize_filename (program, NULL);
   g_autofree char *text = g_strdup_printf (
       "{'program': <'%s'>, 'args': <['--generate', '10']>, 'name': <'sum'>}", path);
   g_autofree char *results = g_build_filename (fixture->dir, "results", NULL);
-  g_autofree char *failed_unkept = NULL, *done_unkept = NULL;
+  g_autofree char *failed_save_error = NULL, *done_save_error = NULL;
 
   g_assert_true (g_file_set_contents (results, "", 0, NULL));
   node_fixture_must (fixture, "Jobs1.Submit",
                      g_variant_new ("(@a{sv}s)", g_variant_new_parsed (text), ""));
-  g_autofree char *failed = wait_for_end (fixture, &failed_unkept);
+  g_autofree char *failed = wait_for_end (fixture, &failed_save_error);
   g_assert_cmpstr (failed, ==, "failed");
-  g_assert_nonnull (strstr (failed_unkept, "the result of sum-1 can't be kept"));
+  g_assert_nonnull (strstr (failed_save_error, "cannot save the result of sum-1"));
   node_fixture_restart (fixture);
   g_assert_cmpint (g_unlink (results), ==, 0);
-  node_fixture_must (fixture, "Jobs1.Keep", g_variant_new ("(s)", "sum-1"));
-  g_autofree char *done = wait_for_end (fixture, &done_unkept);
+  node_fixture_must (fixture, "Jobs1.RetrySave", g_variant_new ("(s)", "sum-1"));
+  g_autofree char *done = wait_for_end (fixture, &done_save_error);
   g_assert_cmpstr (done, ==, "done");
-  g_assert_cmpstr (done_unkept, ==, "");
+  g_assert_cmpstr (done_save_error, ==, "");
   node_fixture_must (fixture, "Results1.Get", g_variant_new ("(s)", "sum-1"));
-  node_fixture_must_fail (fixture, "Jobs1.Keep", g_variant_new ("(s)", "sum-1"), INF_ERROR_INVALID);
+  node_fixture_must_fail (fixture, "Jobs1.RetrySave", g_variant_new ("(s)", "sum-1"),
+                          INF_ERROR_INVALID);
 }
 
 static void
@@ -192,12 +192,12 @@ on_job_changed (GDBusConnection *connection, const char *sender, const char *pat
   (*(guint *)user_data)++;
 }
 
-/* However much a program says, its job is told of ten times a second, and of each of its states. */
+/* JobChanged is emitted for each state, but at most ten times a second for progress. */
 static void
-test_much_progress_is_told_seldom (NodeFixture *fixture, gconstpointer data)
+test_progress_is_rate_limited (NodeFixture *fixture, gconstpointer data)
 {
   gint64 began_us = g_get_monotonic_time ();
-  g_autofree char *unkept = NULL, *text = NULL;
+  g_autofree char *save_error = NULL, *text = NULL;
   guint n_signals = 0;
 
   g_dbus_connection_signal_subscribe (fixture->connection, NULL, "org.infinitygrid.Jobs1",
@@ -209,7 +209,7 @@ test_much_progress_is_told_seldom (NodeFixture *fixture, gconstpointer data)
                      g_variant_new_parsed ("{'program': <'/usr/bin/seq'>, 'name': <'sum'>, 'args':"
                                            " <['-f', '@infinity progress 0.%g x', '60000']>}"),
                      ""));
-  g_autofree char *state = wait_for_end (fixture, &unkept);
+  g_autofree char *state = wait_for_end (fixture, &save_error);
   g_assert_cmpstr (state, ==, "done");
   g_assert_cmpuint (n_signals, <=,
                     40 + (guint)((g_get_monotonic_time () - began_us) / (G_USEC_PER_SEC / 10)));
@@ -226,13 +226,13 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add ("/bus/results/exports-and-archives", NodeFixture, NULL, node_fixture_set_up,
               test_exports_and_archives, node_fixture_tear_down);
-  g_test_add ("/bus/results/tells-of-a-new-one", NodeFixture, NULL, node_fixture_set_up,
-              test_tells_of_a_new_one, node_fixture_tear_down);
+  g_test_add ("/bus/results/signals-a-new-result", NodeFixture, NULL, node_fixture_set_up,
+              test_signals_a_new_result, node_fixture_tear_down);
   g_test_add ("/bus/results/much-progress", NodeFixture, NULL, node_fixture_set_up,
-              test_much_progress_is_told_seldom, node_fixture_tear_down);
-  g_test_add ("/bus/results/kept-later", NodeFixture, NULL, node_fixture_set_up,
-              test_one_that_could_not_be_written_is_kept_later, node_fixture_tear_down);
-  g_test_add ("/bus/results/tells-of-one-that-is-gone", NodeFixture, NULL, node_fixture_set_up,
-              test_tells_of_one_that_is_gone, node_fixture_tear_down);
+              test_progress_is_rate_limited, node_fixture_tear_down);
+  g_test_add ("/bus/results/retry-save", NodeFixture, NULL, node_fixture_set_up, test_retry_save,
+              node_fixture_tear_down);
+  g_test_add ("/bus/results/signals-a-removed-result", NodeFixture, NULL, node_fixture_set_up,
+              test_signals_a_removed_result, node_fixture_tear_down);
   return g_test_run ();
 }

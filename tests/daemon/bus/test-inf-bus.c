@@ -76,7 +76,7 @@ connect_to (Fixture *fixture)
 }
 
 static char *
-ask_version (GDBusConnection *connection)
+get_version (GDBusConnection *connection)
 {
   g_autoptr (GAsyncResult) result = NULL;
   g_autoptr (GError) error = NULL;
@@ -95,34 +95,34 @@ ask_version (GDBusConnection *connection)
 }
 
 static void
-test_clients_see_what_is_added (Fixture *fixture, gconstpointer data)
+test_clients_see_added_interfaces (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfBus) bus = bus_with_version (fixture, "0.7");
   g_autoptr (GDBusConnection) first = connect_to (fixture);
   g_autoptr (GDBusConnection) second = connect_to (fixture);
-  g_autofree char *told_first = ask_version (first);
-  g_autofree char *told_second = ask_version (second);
+  g_autofree char *signals_first = get_version (first);
+  g_autofree char *signals_second = get_version (second);
 
-  g_assert_cmpstr (told_first, ==, "0.7");
-  g_assert_cmpstr (told_second, ==, "0.7");
+  g_assert_cmpstr (signals_first, ==, "0.7");
+  g_assert_cmpstr (signals_second, ==, "0.7");
 }
 
 static void
-test_one_client_may_leave_another (Fixture *fixture, gconstpointer data)
+test_disconnect_does_not_affect_other_clients (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfBus) bus = bus_with_version (fixture, "0.7");
 
   for (guint i = 0; i < 20; i++)
     {
       g_autoptr (GDBusConnection) connection = connect_to (fixture);
-      g_autofree char *told = ask_version (connection);
+      g_autofree char *told = get_version (connection);
       g_assert_cmpstr (told, ==, "0.7");
       g_dbus_connection_close_sync (connection, NULL, NULL);
     }
 }
 
 static void
-test_the_socket_is_its_owners_alone (Fixture *fixture, gconstpointer data)
+test_socket_is_private (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfBus) bus = bus_with_version (fixture, "0.7");
   GStatBuf info;
@@ -131,13 +131,13 @@ test_the_socket_is_its_owners_alone (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (info.st_mode & 0777, ==, 0600);
 }
 
-/* The rights of the socket aside: whoever connects says who it is, and the kernel agrees or not. */
+/* Independently of the socket's permissions, authentication must reject another uid. */
 static void
-test_another_user_is_not_let_in (Fixture *fixture, gconstpointer data)
+test_other_user_is_rejected (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfBus) bus = bus_with_version (fixture, "0.7");
   struct sockaddr_un address = { .sun_family = AF_UNIX };
-  /* "EXTERNAL", and a uid in hexadecimal digits of its decimal ones: 4242 */
+  /* The uid 4242, as hex-encoded ASCII digits. */
   const char hello[] = "\0AUTH EXTERNAL 34323432\r\n";
   char answer[64] = "";
 
@@ -153,7 +153,7 @@ test_another_user_is_not_let_in (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_second_server_is_told_of_the_first (Fixture *fixture, gconstpointer data)
+test_second_server_fails (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfBus) bus = bus_with_version (fixture, "first");
   g_autoptr (GError) error = NULL;
@@ -161,12 +161,12 @@ test_a_second_server_is_told_of_the_first (Fixture *fixture, gconstpointer data)
   g_assert_null (inf_bus_new (fixture->path, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_EXISTS);
   g_autoptr (GDBusConnection) connection = connect_to (fixture);
-  g_autofree char *told = ask_version (connection);
+  g_autofree char *told = get_version (connection);
   g_assert_cmpstr (told, ==, "first");
 }
 
 static void
-test_the_socket_of_a_killed_server_is_no_obstacle (Fixture *fixture, gconstpointer data)
+test_stale_socket_is_replaced (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *lock = g_strconcat (fixture->path, ".lock", NULL);
 
@@ -174,12 +174,12 @@ test_the_socket_of_a_killed_server_is_no_obstacle (Fixture *fixture, gconstpoint
   g_assert_true (g_file_set_contents (lock, "", 0, NULL));
   g_autoptr (InfBus) bus = bus_with_version (fixture, "again");
   g_autoptr (GDBusConnection) connection = connect_to (fixture);
-  g_autofree char *told = ask_version (connection);
+  g_autofree char *told = get_version (connection);
   g_assert_cmpstr (told, ==, "again");
 }
 
 static void
-test_a_path_too_long_for_a_socket_is_told (Fixture *fixture, gconstpointer data)
+test_long_socket_path_is_an_error (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *name = g_strnfill (120, 'x');
   g_autofree char *path = g_build_filename (fixture->dir, name, NULL);
@@ -195,13 +195,12 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, func) g_test_add ("/bus/" path, Fixture, NULL, set_up, func, tear_down)
-  ADD ("clients-see-what-is-added", test_clients_see_what_is_added);
-  ADD ("one-client-may-leave-another", test_one_client_may_leave_another);
-  ADD ("the-socket-is-its-owners-alone", test_the_socket_is_its_owners_alone);
-  ADD ("another-user-is-not-let-in", test_another_user_is_not_let_in);
-  ADD ("a-second-server-is-told-of-the-first", test_a_second_server_is_told_of_the_first);
-  ADD ("the-socket-of-a-killed-server-is-no-obstacle",
-       test_the_socket_of_a_killed_server_is_no_obstacle);
-  ADD ("a-path-too-long-for-a-socket-is-told", test_a_path_too_long_for_a_socket_is_told);
+  ADD ("clients-see-added-interfaces", test_clients_see_added_interfaces);
+  ADD ("disconnect-does-not-affect-other-clients", test_disconnect_does_not_affect_other_clients);
+  ADD ("socket-is-private", test_socket_is_private);
+  ADD ("other-user-is-rejected", test_other_user_is_rejected);
+  ADD ("second-server-fails", test_second_server_fails);
+  ADD ("stale-socket-is-replaced", test_stale_socket_is_replaced);
+  ADD ("long-socket-path-is-an-error", test_long_socket_path_is_an_error);
   return g_test_run ();
 }

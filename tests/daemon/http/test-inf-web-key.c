@@ -21,7 +21,7 @@ identify (const char *authorization, const char *cookie, char **ret_node)
 }
 
 static void
-test_tells_tokens_apart (void)
+test_distinguishes_tokens (void)
 {
   g_autoptr (InfWebKey) key = inf_web_key_new (SECRET);
   g_autofree char *token = inf_web_key_make_token (key, "oak", NULL);
@@ -32,16 +32,16 @@ test_tells_tokens_apart (void)
   g_assert_cmpint (identify (header, NULL, &node), ==, INF_WEB_CALLER_NODE);
   g_assert_cmpstr (node, ==, "oak");
   g_assert_cmpint (identify ("Bearer " SECRET, NULL, NULL), ==, INF_WEB_CALLER_OWNER);
-  g_assert_cmpint (identify ("Basic " SECRET, NULL, NULL), ==, INF_WEB_CALLER_ANYBODY);
-  g_assert_cmpint (identify ("Bearer ", NULL, NULL), ==, INF_WEB_CALLER_ANYBODY);
-  g_assert_cmpint (identify ("Bearer " SECRET "a", NULL, NULL), ==, INF_WEB_CALLER_ANYBODY);
+  g_assert_cmpint (identify ("Basic " SECRET, NULL, NULL), ==, INF_WEB_CALLER_ANONYMOUS);
+  g_assert_cmpint (identify ("Bearer ", NULL, NULL), ==, INF_WEB_CALLER_ANONYMOUS);
+  g_assert_cmpint (identify ("Bearer " SECRET "a", NULL, NULL), ==, INF_WEB_CALLER_ANONYMOUS);
   g_assert_null (inf_web_key_make_token (key, "-rf", &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
-/* The MAC of one name is none of another. */
+/* The MAC for one name is not valid for another. */
 static void
-test_a_node_has_one_name (void)
+test_node_token_is_bound_to_its_name (void)
 {
   g_autoptr (InfWebKey) key = inf_web_key_new (SECRET);
   g_autofree char *oak = inf_web_key_make_token (key, "oak", NULL);
@@ -49,11 +49,11 @@ test_a_node_has_one_name (void)
   g_autofree char *forged
       = g_strdup_printf ("Bearer %.*s%s", (int)(strchr (elm, '.') - elm), elm, strchr (oak, '.'));
 
-  g_assert_cmpint (identify (forged, NULL, NULL), ==, INF_WEB_CALLER_ANYBODY);
+  g_assert_cmpint (identify (forged, NULL, NULL), ==, INF_WEB_CALLER_ANONYMOUS);
 }
 
 static void
-test_a_cookie_ends (void)
+test_cookie_expires (void)
 {
   g_autoptr (InfWebKey) key = inf_web_key_new (SECRET);
   g_autofree char *fresh = inf_web_key_make_cookie (key, NOW_S + 1);
@@ -63,14 +63,14 @@ test_a_cookie_ends (void)
   g_autofree char *longer = g_strdup_printf ("infinity=9%s", fresh);
 
   g_assert_cmpint (identify (NULL, good, NULL), ==, INF_WEB_CALLER_OWNER);
-  g_assert_cmpint (identify (NULL, old, NULL), ==, INF_WEB_CALLER_ANYBODY);
-  g_assert_cmpint (identify (NULL, longer, NULL), ==, INF_WEB_CALLER_ANYBODY);
-  g_assert_cmpint (identify (NULL, "infinity=", NULL), ==, INF_WEB_CALLER_ANYBODY);
+  g_assert_cmpint (identify (NULL, old, NULL), ==, INF_WEB_CALLER_ANONYMOUS);
+  g_assert_cmpint (identify (NULL, longer, NULL), ==, INF_WEB_CALLER_ANONYMOUS);
+  g_assert_cmpint (identify (NULL, "infinity=", NULL), ==, INF_WEB_CALLER_ANONYMOUS);
 }
 
-/* Pages from elsewhere, and names that somebody else had point here */
+/* Cross-origin requests and DNS rebinding are refused. */
 static void
-test_only_our_pages_and_names (void)
+test_rejects_foreign_origins_and_hosts (void)
 {
   g_autoptr (InfWebKey) key = inf_web_key_new (SECRET);
   g_autofree char *own = g_strconcat (inf_web_key_get_host (key), ":7849", NULL);
@@ -82,7 +82,7 @@ test_only_our_pages_and_names (void)
   } cases[] = {
     { "127.0.0.1:7849", NULL, FALSE },
     { "[::1]:7849", "http://[::1]:7849", FALSE },
-    { "localhost:8000", "http://localhost:8000", FALSE }, /* a port that ssh -L brings here */
+    { "localhost:8000", "http://localhost:8000", FALSE }, /* a port forwarded with ssh -L */
     { own, own_origin, FALSE },
     { "", NULL, TRUE },
     { "[::1", NULL, TRUE },
@@ -105,7 +105,7 @@ test_only_our_pages_and_names (void)
 }
 
 static void
-test_is_kept_for_the_owner_alone (void)
+test_secret_is_saved_privately (void)
 {
   g_autofree char *dir = g_dir_make_tmp ("infinity-web-key-XXXXXX", NULL);
   g_autofree char *path = g_build_filename (dir, "web-token", NULL);
@@ -132,10 +132,12 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/web-key/tells-tokens-apart", test_tells_tokens_apart);
-  g_test_add_func ("/web-key/a-node-has-one-name", test_a_node_has_one_name);
-  g_test_add_func ("/web-key/a-cookie-ends", test_a_cookie_ends);
-  g_test_add_func ("/web-key/only-our-pages-and-names", test_only_our_pages_and_names);
-  g_test_add_func ("/web-key/is-kept-for-the-owner-alone", test_is_kept_for_the_owner_alone);
+  g_test_add_func ("/web-key/distinguishes-tokens", test_distinguishes_tokens);
+  g_test_add_func ("/web-key/node-token-is-bound-to-its-name",
+                   test_node_token_is_bound_to_its_name);
+  g_test_add_func ("/web-key/cookie-expires", test_cookie_expires);
+  g_test_add_func ("/web-key/rejects-foreign-origins-and-hosts",
+                   test_rejects_foreign_origins_and_hosts);
+  g_test_add_func ("/web-key/secret-is-saved-privately", test_secret_is_saved_privately);
   return g_test_run ();
 }

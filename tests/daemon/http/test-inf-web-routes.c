@@ -2,8 +2,7 @@
 
 #include <json-glib/json-glib.h>
 
-/* Returns: (transfer none): what the description says of a route; OpenAPI has no sign for names
- * with slashes */
+/* Returns the OpenAPI entry for a route (transfer none). OpenAPI has no {+name} syntax. */
 static JsonObject *
 find_operation (JsonObject *paths, const InfHttpRoute *route)
 {
@@ -28,7 +27,7 @@ count_operations (JsonObject *paths)
   return n_operations;
 }
 
-/* Each has its place in the description, which names no other, and says which want no token. */
+/* openapi.json describes exactly the existing routes, and marks the public ones correctly. */
 static void
 test_all_are_described (void)
 {

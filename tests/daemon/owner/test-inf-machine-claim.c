@@ -7,7 +7,7 @@
 
 #define ANOTHER_UID 65534
 
-/* Returns: a process of another user that lends the machine */
+/* Starts a process of another user that holds the claim. */
 static pid_t
 start_another (void)
 {
@@ -36,7 +36,7 @@ test_one_user_at_a_time (void)
 {
   g_autoptr (InfMachineClaim) claim = inf_machine_claim_new (FALSE, NULL, NULL);
 
-  /* with names of its own, as nodes of other tests may be here */
+  /* Use a private network namespace, because nodes of other tests may hold a claim. */
   if (getuid () != 0 || unshare (CLONE_NEWNET) != 0)
     {
       g_test_skip ("only root can be somebody else");
@@ -50,7 +50,7 @@ test_one_user_at_a_time (void)
 }
 
 static void
-test_nodes_of_one_user_do_not_mind (void)
+test_same_user_can_run_several_nodes (void)
 {
   g_autoptr (InfMachineClaim) claim = inf_machine_claim_new (FALSE, NULL, NULL);
   g_autoptr (InfMachineClaim) second = inf_machine_claim_new (FALSE, NULL, NULL);
@@ -64,7 +64,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/machine-claim/one-user-at-a-time", test_one_user_at_a_time);
-  g_test_add_func ("/machine-claim/nodes-of-one-user-do-not-mind",
-                   test_nodes_of_one_user_do_not_mind);
+  g_test_add_func ("/machine-claim/same-user-can-run-several-nodes",
+                   test_same_user_can_run_several_nodes);
   return g_test_run ();
 }

@@ -4,7 +4,7 @@
 #define NINE (9 * 60)
 #define SIX_PM (18 * 60)
 
-/* The week of Monday, the 6th of November 2023, in a zone an hour east of Greenwich. */
+/* Returns a time in the week of Monday, 6 November 2023, in UTC+1. */
 static GDateTime *
 at (guint weekday, int hour, int minute)
 {
@@ -29,37 +29,37 @@ judge_after (const InfOwnerRules *rules, InfOwnerSensors sensors, GDateTime *tim
 {
   g_autoptr (GDateTime) now = time;
 
-  return inf_owner_rules_judge (rules, &sensors, now, before);
+  return inf_owner_rules_evaluate (rules, &sensors, now, before);
 }
 
 static void
 assert_verdict (const InfOwnerRules *rules, InfOwnerSensors sensors, GDateTime *time,
                 InfOwnerReason reason, gint64 until_unix_us)
 {
-  InfOwnerVerdict verdict = judge_after (rules, sensors, time, INF_OWNER_LENDS);
+  InfOwnerVerdict verdict = judge_after (rules, sensors, time, INF_OWNER_SHARING);
 
   g_assert_cmpint (verdict.reason, ==, reason);
   g_assert_cmpint (verdict.until_unix_us, ==, until_unix_us);
 }
 
 static void
-test_without_rules_it_is_lent (void)
+test_shares_without_rules (void)
 {
   InfOwnerRules rules = { 0 };
   InfOwnerSensors unknown = { .idle_s = -1, .busy_percent = -1 };
 
-  assert_verdict (&rules, unknown, at (3, 4, 0), INF_OWNER_LENDS, 0);
+  assert_verdict (&rules, unknown, at (3, 4, 0), INF_OWNER_SHARING, 0);
 }
 
 static void
-test_one_user_lends_a_machine (void)
+test_only_one_user_shares_a_machine (void)
 {
   InfOwnerRules rules = { 0 };
   InfOwnerSensors taken = calm;
 
-  taken.is_lent_by_another = TRUE;
-  assert_verdict (&rules, taken, at (3, 4, 0), INF_OWNER_LENT_BY_ANOTHER, 0);
-  assert_verdict (&rules, calm, at (3, 4, 0), INF_OWNER_LENDS, 0);
+  taken.is_shared_by_other_node = TRUE;
+  assert_verdict (&rules, taken, at (3, 4, 0), INF_OWNER_SHARED_BY_OTHER_NODE, 0);
+  assert_verdict (&rules, calm, at (3, 4, 0), INF_OWNER_SHARING, 0);
 }
 
 static void
@@ -68,7 +68,7 @@ test_a_snooze_ends_at_its_time (void)
   InfOwnerRules rules = { .snoozed_until_unix_us = unix_us_of (1, 12, 0) };
 
   assert_verdict (&rules, calm, at (1, 11, 59), INF_OWNER_SNOOZED, unix_us_of (1, 12, 0));
-  assert_verdict (&rules, calm, at (1, 12, 0), INF_OWNER_LENDS, 0);
+  assert_verdict (&rules, calm, at (1, 12, 0), INF_OWNER_SHARING, 0);
 }
 
 static void
@@ -85,8 +85,8 @@ test_hours_begin_and_end (void)
   InfOwnerRules rules = { .hours = { { 1, NINE, SIX_PM } }, .n_hours = 1 };
 
   assert_verdict (&rules, calm, at (1, 8, 59), INF_OWNER_OUTSIDE_HOURS, unix_us_of (1, 9, 0));
-  assert_verdict (&rules, calm, at (1, 9, 0), INF_OWNER_LENDS, 0);
-  assert_verdict (&rules, calm, at (1, 17, 59), INF_OWNER_LENDS, 0);
+  assert_verdict (&rules, calm, at (1, 9, 0), INF_OWNER_SHARING, 0);
+  assert_verdict (&rules, calm, at (1, 17, 59), INF_OWNER_SHARING, 0);
   assert_verdict (&rules, calm, at (1, 18, 0), INF_OWNER_OUTSIDE_HOURS, unix_us_of (8, 9, 0));
 }
 
@@ -97,18 +97,18 @@ test_the_nearest_hours_come_next (void)
       = { .hours = { { 1, NINE, SIX_PM }, { 6, 0, 1440 }, { 5, 22 * 60, 1440 } }, .n_hours = 3 };
 
   assert_verdict (&rules, calm, at (2, 12, 0), INF_OWNER_OUTSIDE_HOURS, unix_us_of (5, 22, 0));
-  assert_verdict (&rules, calm, at (5, 23, 59), INF_OWNER_LENDS, 0);
-  assert_verdict (&rules, calm, at (6, 0, 0), INF_OWNER_LENDS, 0);
+  assert_verdict (&rules, calm, at (5, 23, 59), INF_OWNER_SHARING, 0);
+  assert_verdict (&rules, calm, at (6, 0, 0), INF_OWNER_SHARING, 0);
   assert_verdict (&rules, calm, at (7, 0, 0), INF_OWNER_OUTSIDE_HOURS, unix_us_of (8, 9, 0));
 }
 
 static void
-test_on_battery_it_waits (void)
+test_pauses_on_battery (void)
 {
   InfOwnerRules rules = { .mains_only = TRUE };
   InfOwnerSensors sensors = calm;
 
-  assert_verdict (&rules, sensors, at (1, 0, 0), INF_OWNER_LENDS, 0);
+  assert_verdict (&rules, sensors, at (1, 0, 0), INF_OWNER_SHARING, 0);
   sensors.power = INF_POWER_BATTERY;
   assert_verdict (&rules, sensors, at (1, 0, 0), INF_OWNER_ON_BATTERY, 0);
   sensors.power = INF_POWER_UNKNOWN;
@@ -116,20 +116,20 @@ test_on_battery_it_waits (void)
 }
 
 static void
-test_somebody_at_the_keyboard_comes_first (void)
+test_pauses_while_in_use (void)
 {
   InfOwnerRules rules = { .idle_minutes = 10 };
   InfOwnerSensors sensors = calm;
 
   sensors.idle_s = 600;
-  assert_verdict (&rules, sensors, at (1, 12, 0), INF_OWNER_LENDS, 0);
+  assert_verdict (&rules, sensors, at (1, 12, 0), INF_OWNER_SHARING, 0);
   sensors.idle_s = 599;
   assert_verdict (&rules, sensors, at (1, 12, 0), INF_OWNER_IN_USE,
                   unix_us_of (1, 12, 0) + G_USEC_PER_SEC);
 }
 
 static void
-test_who_can_not_tell_idleness_does_not_lend (void)
+test_pauses_if_idle_time_is_unknown (void)
 {
   InfOwnerRules rules = { .idle_minutes = 1 };
   InfOwnerSensors sensors = calm;
@@ -138,15 +138,15 @@ test_who_can_not_tell_idleness_does_not_lend (void)
   assert_verdict (&rules, sensors, at (1, 12, 0), INF_OWNER_IDLE_UNKNOWN, 0);
 }
 
-/* 30 % stop it, and it goes on below 24 %. */
+/* With a limit of 30%, sharing resumes at 24%. */
 static void
-test_busy_programs_must_calm_down (void)
+test_busy_limit_has_hysteresis (void)
 {
   InfOwnerRules rules = { .busy_percent = 30 };
   InfOwnerSensors sensors = calm;
 
   sensors.busy_percent = 30;
-  assert_verdict (&rules, sensors, at (1, 12, 0), INF_OWNER_LENDS, 0);
+  assert_verdict (&rules, sensors, at (1, 12, 0), INF_OWNER_SHARING, 0);
   sensors.busy_percent = 31;
   assert_verdict (&rules, sensors, at (1, 12, 0), INF_OWNER_BUSY, 0);
   sensors.busy_percent = 25;
@@ -154,13 +154,13 @@ test_busy_programs_must_calm_down (void)
                    INF_OWNER_BUSY);
   sensors.busy_percent = 24;
   g_assert_cmpint (judge_after (&rules, sensors, at (1, 12, 0), INF_OWNER_BUSY).reason, ==,
-                   INF_OWNER_LENDS);
+                   INF_OWNER_SHARING);
   sensors.busy_percent = -1;
-  assert_verdict (&rules, sensors, at (1, 12, 0), INF_OWNER_LENDS, 0);
+  assert_verdict (&rules, sensors, at (1, 12, 0), INF_OWNER_SHARING, 0);
 }
 
 static void
-test_the_owner_s_word_is_told_before_the_rules (void)
+test_manual_pause_takes_precedence (void)
 {
   InfOwnerRules rules = { .hours = { { 1, NINE, SIX_PM } },
                           .n_hours = 1,
@@ -191,7 +191,7 @@ test_tomorrow_begins_at_six (void)
 }
 
 static void
-test_rules_that_can_not_be_are_refused (void)
+test_invalid_rules_are_refused (void)
 {
   static const InfOwnerRules bad[] = {
     { .hours = { { 0, 0, 1 } }, .n_hours = 1 },
@@ -216,18 +216,18 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, func) g_test_add_func ("/owner-rules/" path, func)
-  ADD ("without-rules-it-is-lent", test_without_rules_it_is_lent);
-  ADD ("one-user-lends-a-machine", test_one_user_lends_a_machine);
+  ADD ("shares-without-rules", test_shares_without_rules);
+  ADD ("only-one-user-shares-a-machine", test_only_one_user_shares_a_machine);
   ADD ("a-snooze-ends-at-its-time", test_a_snooze_ends_at_its_time);
   ADD ("a-snooze-until-resumed-does-not-end", test_a_snooze_until_resumed_does_not_end);
   ADD ("hours-begin-and-end", test_hours_begin_and_end);
   ADD ("the-nearest-hours-come-next", test_the_nearest_hours_come_next);
-  ADD ("on-battery-it-waits", test_on_battery_it_waits);
-  ADD ("somebody-at-the-keyboard-comes-first", test_somebody_at_the_keyboard_comes_first);
-  ADD ("who-can-not-tell-idleness-does-not-lend", test_who_can_not_tell_idleness_does_not_lend);
-  ADD ("busy-programs-must-calm-down", test_busy_programs_must_calm_down);
-  ADD ("the-owner-s-word-is-told-before-the-rules", test_the_owner_s_word_is_told_before_the_rules);
+  ADD ("pauses-on-battery", test_pauses_on_battery);
+  ADD ("pauses-while-in-use", test_pauses_while_in_use);
+  ADD ("pauses-if-idle-time-is-unknown", test_pauses_if_idle_time_is_unknown);
+  ADD ("busy-limit-has-hysteresis", test_busy_limit_has_hysteresis);
+  ADD ("manual-pause-takes-precedence", test_manual_pause_takes_precedence);
   ADD ("tomorrow-begins-at-six", test_tomorrow_begins_at_six);
-  ADD ("rules-that-can-not-be-are-refused", test_rules_that_can_not_be_are_refused);
+  ADD ("invalid-rules-are-refused", test_invalid_rules_are_refused);
   return g_test_run ();
 }

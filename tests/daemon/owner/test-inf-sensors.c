@@ -41,7 +41,7 @@ test_a_machine_without_batteries_is_on_mains (Fixture *fixture, gconstpointer da
 }
 
 static void
-test_a_laptop_tells_what_it_runs_on (Fixture *fixture, gconstpointer data)
+test_laptop_power_source (Fixture *fixture, gconstpointer data)
 {
   write_file (fixture, "AC", "type", "Mains\n");
   write_file (fixture, "AC", "online", "1\n");
@@ -115,7 +115,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, func) g_test_add ("/sensors/" path, Fixture, NULL, set_up, func, tear_down)
   ADD ("a-machine-without-batteries-is-on-mains", test_a_machine_without_batteries_is_on_mains);
-  ADD ("a-laptop-tells-what-it-runs-on", test_a_laptop_tells_what_it_runs_on);
+  ADD ("laptop-power-source", test_laptop_power_source);
   ADD ("a-mouse-s-battery-does-not-count", test_a_mouse_s_battery_does_not_count);
   ADD ("the-terminal-used-last-counts", test_the_terminal_used_last_counts);
   ADD ("processor-times", test_processor_times);

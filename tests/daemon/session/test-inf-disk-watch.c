@@ -46,7 +46,7 @@ test_all_folders_count (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_links_lead_nowhere (Fixture *fixture, gconstpointer data)
+test_symlinks_are_not_followed (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *link = g_build_filename (fixture->dir, "root", NULL);
   g_autofree char *itself = g_build_filename (fixture->dir, "circle", NULL);
@@ -57,9 +57,9 @@ test_links_lead_nowhere (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (inf_disk_usage_of (link), ==, 0);
 }
 
-/* A sparse file takes what is written of it. */
+/* A sparse file counts with its allocated size. */
 static void
-test_what_is_written_counts (Fixture *fixture, gconstpointer data)
+test_sparse_file_counts_allocated_size (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *path = g_build_filename (fixture->dir, "sparse", NULL);
 
@@ -69,7 +69,7 @@ test_what_is_written_counts (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_is_gone_takes_nothing (Fixture *fixture, gconstpointer data)
+test_missing_directory_is_empty (Fixture *fixture, gconstpointer data)
 {
   g_assert_cmpuint (inf_disk_usage_of ("/nonexistent"), ==, 0);
 }
@@ -80,8 +80,8 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, func) g_test_add ("/disk-watch/" path, Fixture, NULL, set_up, func, tear_down)
   ADD ("all-folders-count", test_all_folders_count);
-  ADD ("links-lead-nowhere", test_links_lead_nowhere);
-  ADD ("what-is-written-counts", test_what_is_written_counts);
-  ADD ("what-is-gone-takes-nothing", test_what_is_gone_takes_nothing);
+  ADD ("symlinks-are-not-followed", test_symlinks_are_not_followed);
+  ADD ("sparse-file-counts-allocated-size", test_sparse_file_counts_allocated_size);
+  ADD ("missing-directory-is-empty", test_missing_directory_is_empty);
   return g_test_run ();
 }

@@ -6,7 +6,7 @@
 #include <glib/gstdio.h>
 #include <string.h>
 
-/* What hosts brought home becomes the job's result, whenever this node ends. */
+/* Output files end up in the job's result, no matter when the node is killed. */
 
 typedef struct
 {
@@ -16,10 +16,10 @@ typedef struct
   InfResults *results;
   InfResultWriter *writer;
   InfOwnerFiles *owner_files;
-  InfJobKeeper keeper;
+  InfJobResultStore keeper;
 } Fixture;
 
-/* As a node does it */
+/* Opens the stores in the same order as the node does. */
 static void
 start (Fixture *f)
 {
@@ -36,7 +36,7 @@ start (Fixture *f)
   f->results = inf_results_new (results);
   f->writer = inf_result_writer_new (f->results, f->store, f->job_store);
   f->owner_files = inf_owner_files_new (files, f->store);
-  f->keeper = inf_result_writer_get_keeper (f->writer);
+  f->keeper = inf_result_writer_get_store (f->writer);
 }
 
 static void
@@ -72,7 +72,7 @@ tear_down (Fixture *f, gconstpointer data)
 }
 
 static void
-bring_home (Fixture *f, InfJob *job, const char *name, const char *text)
+deliver_outputs (Fixture *f, InfJob *job, const char *name, const char *text)
 {
   g_autofree char *path = g_build_filename (f->dir, "sum.txt", NULL);
   InfPeerId id = job_fixture_peer (name);
@@ -89,13 +89,13 @@ bring_home (Fixture *f, InfJob *job, const char *name, const char *text)
   file->mode = 0644;
   file->object.size_bytes = size_bytes;
   memcpy (file->object.sha256, object.bytes, sizeof object.bytes);
-  g_assert_true (f->keeper.take (job, inf_job_get_host (job, &id), outputs, statement,
-                                 f->keeper.user_data, &error));
+  g_assert_true (f->keeper.add_outputs (job, inf_job_get_host (job, &id), outputs, statement,
+                                        f->keeper.user_data, &error));
   inf_store_unpin (f->store, &object);
 }
 
 static void
-on_kept (GObject *source, GAsyncResult *result, gpointer user_data)
+on_saved (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   *(GAsyncResult **)user_data = g_object_ref (result);
 }
@@ -105,7 +105,7 @@ keep (Fixture *f, InfJob *job, GError **error)
 {
   g_autoptr (GAsyncResult) result = NULL;
 
-  f->keeper.keep (job, g_task_new (NULL, NULL, on_kept, &result), f->keeper.user_data);
+  f->keeper.save (job, g_task_new (NULL, NULL, on_saved, &result), f->keeper.user_data);
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   return g_task_propagate_boolean (G_TASK (result), error);
@@ -128,7 +128,7 @@ assert_result (Fixture *f, InfJob *job)
 static void
 test_survives_in_every_state (Fixture *f, gconstpointer data)
 {
-  for (InfJobState state = INF_JOB_COLLECTING; state <= INF_JOB_KEEPING; state++)
+  for (InfJobState state = INF_JOB_COLLECTING; state <= INF_JOB_SAVING; state++)
     {
       g_auto (JobFixture) j;
       g_autoptr (GError) error = NULL;
@@ -136,19 +136,21 @@ test_survives_in_every_state (Fixture *f, gconstpointer data)
 
       job_fixture_init (&j, 2, 0, FALSE);
       job_fixture_advance (&j, INF_JOB_COLLECTING);
-      bring_home (f, j.job, "oak", "42");
+      deliver_outputs (f, j.job, "oak", "42");
       job_fixture_advance (&j, state);
       g_assert_true (inf_job_store_put (f->job_store, j.job, NULL));
       restart (f);
       job_fixture_restart (&j);
-      g_assert_true (f->keeper.has (j.job, inf_job_get_host (j.job, &oak), f->keeper.user_data));
-      g_assert_false (f->keeper.has (j.job, inf_job_get_host (j.job, &ash), f->keeper.user_data));
-      job_fixture_tell (&j, INF_JOB_EVENT_RESTARTED, NULL);
-      job_fixture_advance (&j, INF_JOB_KEEPING);
+      g_assert_true (
+          f->keeper.has_outputs (j.job, inf_job_get_host (j.job, &oak), f->keeper.user_data));
+      g_assert_false (
+          f->keeper.has_outputs (j.job, inf_job_get_host (j.job, &ash), f->keeper.user_data));
+      job_fixture_emit (&j, INF_JOB_EVENT_RESTARTED, NULL);
+      job_fixture_advance (&j, INF_JOB_SAVING);
       keep (f, j.job, &error);
       g_assert_no_error (error);
       assert_result (f, j.job);
-      /* it ends once more, before it was written down that the result is there */
+      /* Restart again before the job store records that the result exists. */
       restart (f);
       keep (f, j.job, &error);
       g_assert_no_error (error);
@@ -157,9 +159,10 @@ test_survives_in_every_state (Fixture *f, gconstpointer data)
     }
 }
 
-/* A file stands where results go, as a full disk would: the outputs wait for it to be gone. */
+/* A file blocks the results directory, like a full disk. The outputs must survive until it is
+ * removed. */
 static void
-test_what_can_not_be_written_is_not_lost (Fixture *f, gconstpointer data)
+test_outputs_survive_a_failed_write (Fixture *f, gconstpointer data)
 {
   g_autofree char *results = g_build_filename (f->dir, "results", NULL);
   g_auto (JobFixture) j;
@@ -167,23 +170,23 @@ test_what_can_not_be_written_is_not_lost (Fixture *f, gconstpointer data)
 
   job_fixture_init (&j, 2, 0, FALSE);
   job_fixture_advance (&j, INF_JOB_COLLECTING);
-  bring_home (f, j.job, "oak", "42");
-  job_fixture_advance (&j, INF_JOB_KEEPING);
+  deliver_outputs (f, j.job, "oak", "42");
+  job_fixture_advance (&j, INF_JOB_SAVING);
   g_assert_true (g_file_set_contents (results, "", 0, NULL));
   g_assert_false (keep (f, j.job, &error));
-  g_assert_nonnull (strstr (error->message, "the result of taskadd-1 can't be kept: "));
-  job_fixture_say (&j, INF_JOB_EVENT_KEEP_FAILED, NULL, INF_ERROR_FAILED, error->message);
+  g_assert_nonnull (strstr (error->message, "cannot save the result of taskadd-1: "));
+  job_fixture_emit_text (&j, INF_JOB_EVENT_SAVE_FAILED, NULL, INF_ERROR_FAILED, error->message);
   g_assert_true (inf_job_store_put (f->job_store, j.job, NULL));
   restart (f);
   g_assert_cmpint (g_unlink (results), ==, 0);
-  job_fixture_tell (&j, INF_JOB_EVENT_KEEP_REQUESTED, NULL);
+  job_fixture_emit (&j, INF_JOB_EVENT_SAVE_REQUESTED, NULL);
   g_assert_true (keep (f, j.job, NULL));
   assert_result (f, j.job);
 }
 
-/* Most programs that only print leave none. */
+/* A program that only prints has no output files, but still gets a result. */
 static void
-test_no_outputs_are_kept_too (Fixture *f, gconstpointer data)
+test_result_without_outputs (Fixture *f, gconstpointer data)
 {
   g_auto (JobFixture) j;
   InfPeerId oak = job_fixture_peer ("oak");
@@ -193,15 +196,16 @@ test_no_outputs_are_kept_too (Fixture *f, gconstpointer data)
 
   job_fixture_init (&j, 2, 0, FALSE);
   job_fixture_advance (&j, INF_JOB_COLLECTING);
-  f->keeper.take (j.job, inf_job_get_host (j.job, &oak), none, statement, f->keeper.user_data,
-                  &error);
+  f->keeper.add_outputs (j.job, inf_job_get_host (j.job, &oak), none, statement,
+                         f->keeper.user_data, &error);
   g_assert_no_error (error);
-  g_assert_true (f->keeper.has (j.job, inf_job_get_host (j.job, &oak), f->keeper.user_data));
-  job_fixture_advance (&j, INF_JOB_KEEPING);
+  g_assert_true (
+      f->keeper.has_outputs (j.job, inf_job_get_host (j.job, &oak), f->keeper.user_data));
+  job_fixture_advance (&j, INF_JOB_SAVING);
   g_assert_true (keep (f, j.job, NULL));
 }
 
-/* What one attempt left is no part of what the next one did. */
+/* The outputs of an earlier attempt do not count as those of the next one. */
 static void
 test_an_earlier_attempt_does_not_count (Fixture *f, gconstpointer data)
 {
@@ -210,12 +214,13 @@ test_an_earlier_attempt_does_not_count (Fixture *f, gconstpointer data)
 
   job_fixture_init (&j, 2, 1, FALSE);
   job_fixture_advance (&j, INF_JOB_COLLECTING);
-  bring_home (f, j.job, "oak", "41");
-  job_fixture_tell (&j, INF_JOB_EVENT_HOST_DEAD, "ash");
-  job_fixture_tell (&j, INF_JOB_EVENT_SETTLED, "oak");
+  deliver_outputs (f, j.job, "oak", "41");
+  job_fixture_emit (&j, INF_JOB_EVENT_HOST_DEAD, "ash");
+  job_fixture_emit (&j, INF_JOB_EVENT_SETTLED, "oak");
   assert_state (&j, "planning");
   job_fixture_plan (&j, "oak elm");
-  g_assert_false (f->keeper.has (j.job, inf_job_get_host (j.job, &oak), f->keeper.user_data));
+  g_assert_false (
+      f->keeper.has_outputs (j.job, inf_job_get_host (j.job, &oak), f->keeper.user_data));
 }
 
 #define ADD(name, func) g_test_add ("/result-writer/" name, Fixture, NULL, set_up, func, tear_down)
@@ -225,8 +230,8 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("survives-in-every-state", test_survives_in_every_state);
-  ADD ("unwritten-is-not-lost", test_what_can_not_be_written_is_not_lost);
-  ADD ("no-outputs", test_no_outputs_are_kept_too);
+  ADD ("unwritten-is-not-lost", test_outputs_survive_a_failed_write);
+  ADD ("no-outputs", test_result_without_outputs);
   ADD ("earlier-attempt", test_an_earlier_attempt_does_not_count);
   return g_test_run ();
 }

@@ -2,7 +2,7 @@
 
 #include "common/inf-error.h"
 
-/* Three services that write down what happens to them. */
+/* Three fake services that log what happens to them. */
 
 typedef struct
 {
@@ -53,13 +53,13 @@ start_c (gpointer owner, GError **error)
 }
 
 static void
-stop_one (gpointer service, const char *why, guint patience_ms, GAsyncReadyCallback callback,
+stop_one (gpointer service, const char *cause, guint timeout_ms, GAsyncReadyCallback callback,
           gpointer user_data)
 {
   One *one = service;
   g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
 
-  g_string_append_printf (one->fixture->said, "%s %s in %u, ", one->name, why, patience_ms);
+  g_string_append_printf (one->fixture->said, "%s %s in %u, ", one->name, cause, timeout_ms);
   g_task_return_boolean (task, TRUE);
 }
 
@@ -114,7 +114,7 @@ test_stop_in_the_reverse_order (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_one_that_fails_ends_those_before_it (Fixture *fixture, gconstpointer data)
+test_failed_start_releases_earlier_services (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfServiceStack) services = inf_service_stack_new (list, G_N_ELEMENTS (list), fixture);
   g_autoptr (GError) error = NULL;
@@ -127,7 +127,7 @@ test_one_that_fails_ends_those_before_it (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_one_that_is_not_needed_is_left_out (Fixture *fixture, gconstpointer data)
+test_unneeded_service_is_skipped (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfServiceStack) services = inf_service_stack_new (list, G_N_ELEMENTS (list), fixture);
 
@@ -161,8 +161,8 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("stop-in-the-reverse-order", test_stop_in_the_reverse_order);
-  ADD ("one-that-fails-ends-those-before-it", test_one_that_fails_ends_those_before_it);
-  ADD ("one-that-is-not-needed-is-left-out", test_one_that_is_not_needed_is_left_out);
+  ADD ("failed-start-releases-earlier-services", test_failed_start_releases_earlier_services);
+  ADD ("unneeded-service-is-skipped", test_unneeded_service_is_skipped);
   ADD ("may-be-dropped-while-they-stop", test_may_be_dropped_while_they_stop);
   return g_test_run ();
 }

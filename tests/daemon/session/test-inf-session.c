@@ -8,9 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A node's part in its grid, alone there: it is the client of its own leases. */
+/* Tests a session that is alone in its grid, so the node is the submitter of its own leases. */
 
-/* Large enough to be hashed for longer than a turn of the main loop takes. */
+/* Large enough that hashing takes longer than one main loop iteration. */
 #define OUTPUT_SIZE_BYTES (128 << 20)
 #define CALL_TIMEOUT_MS 20000
 
@@ -46,7 +46,7 @@ make_parts (Fixture *fixture)
   parts->state_dir = fixture->dir;
   parts->keypair = inf_keypair_generate ();
   parts->membership
-      = inf_membership_found (parts->keypair, "solo", "oak", 0, g_get_real_time (), NULL);
+      = inf_membership_create_grid (parts->keypair, "solo", "oak", 0, g_get_real_time (), NULL);
   parts->machine = &fixture->machine;
   parts->settings = &fixture->settings;
   parts->report = &fixture->report;
@@ -72,7 +72,7 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->settings.port = 0;
   fixture->settings.hosting = TRUE;
   g_strlcpy (fixture->settings.offers, "true", sizeof fixture->settings.offers);
-  fixture->report = (InfSandboxReport){ .can_contain = TRUE };
+  fixture->report = (InfSandboxReport){ .can_sandbox = TRUE };
   fixture->report.open_mpi_version = g_strdup ("4.1.4");
   make_parts (fixture);
   fixture->key = *inf_keypair_get_public_key (fixture->parts.keypair);
@@ -82,7 +82,7 @@ set_up (Fixture *fixture, gconstpointer data)
   g_assert_no_error (error);
 }
 
-/* As a node does whose owner disconnects it and locks its identity */
+/* Tears down the session as a node does when it is disconnected and locked. */
 static void
 disconnect_and_lock (Fixture *fixture)
 {
@@ -168,7 +168,7 @@ take_lease (Fixture *fixture)
   return lease;
 }
 
-/* Returns the lease as the host holds it, with its directory made */
+/* Returns the host's side of a new lease, with its directory created. */
 static InfHostLease *
 prepare (Fixture *fixture, InfLease *lease)
 {
@@ -190,7 +190,7 @@ prepare (Fixture *fixture, InfLease *lease)
   g_autoptr (GBytes) asked = inf_lease_prepare_encode (&prepare);
   g_autoptr (GBytes) prepared = call (fixture, INF_METHOD_LEASE_PREPARE, asked);
   g_assert_nonnull (prepared);
-  return inf_lender_lookup (inf_session_get_lender (fixture->session), terms->lease_id);
+  return inf_host_service_lookup (inf_session_get_host_service (fixture->session), terms->lease_id);
 }
 
 static void
@@ -221,14 +221,14 @@ on_gone (gpointer data, GObject *where_it_was)
   *is_gone = TRUE;
 }
 
-/* What a thread still does for a lease outlives the session, and signs with the key that it had. */
+/* A lease's worker thread outlives the session, and can still sign with its key. */
 static void
 test_outputs_are_hashed_while_the_node_disconnects (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfLease) lease = take_lease (fixture);
   InfHostLease *held = prepare (fixture, lease);
-  g_autoptr (GBytes) asked
-      = inf_lease_ref_encode (inf_lease_get_terms (lease)->lease_id, INF_KIND_LEASE_OUTPUTS_ASKED);
+  g_autoptr (GBytes) asked = inf_lease_ref_encode (inf_lease_get_terms (lease)->lease_id,
+                                                   INF_KIND_LEASE_OUTPUTS_REQUEST);
   g_autoptr (GAsyncResult) result = NULL;
   g_autoptr (GError) error = NULL;
   g_auto (InfLeaseOutputs) outputs = { 0 };
@@ -274,7 +274,7 @@ close_unpaid (Fixture *fixture, InfLease *lease)
   g_assert_nonnull (reply);
 }
 
-/* The test's time-out is shorter than the patience. */
+/* The stop timeout is longer than the test's timeout, so waiting for it fails the test. */
 static void
 test_stops_when_the_last_lease_is_closed (Fixture *fixture, gconstpointer data)
 {
@@ -282,7 +282,7 @@ test_stops_when_the_last_lease_is_closed (Fixture *fixture, gconstpointer data)
   gboolean is_stopped = FALSE;
 
   inf_session_stop_async (fixture->session, "leaves", 3600 * 1000, on_stopped, &is_stopped);
-  while (inf_lender_get_slots_used (inf_session_get_lender (fixture->session)) > 0)
+  while (inf_host_service_get_slots_used (inf_session_get_host_service (fixture->session)) > 0)
     g_main_context_iteration (NULL, TRUE);
   g_assert_false (is_stopped);
   close_unpaid (fixture, lease);
@@ -292,7 +292,7 @@ test_stops_when_the_last_lease_is_closed (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_stops_without_clients_that_are_gone (Fixture *fixture, gconstpointer data)
+test_stops_without_waiting_for_absent_submitters (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfLease) lease = take_lease (fixture);
   gboolean is_stopped = FALSE;
@@ -303,17 +303,17 @@ test_stops_without_clients_that_are_gone (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (inf_session_count_leases (fixture->session), ==, 0);
 }
 
-/* A submitter that dies before its program began blocks nobody's slots. */
+/* A submitter that dies before its program starts does not block the slots. */
 static void
-test_frees_the_slots_of_a_dead_client (Fixture *fixture, gconstpointer data)
+test_frees_the_slots_of_a_dead_submitter (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfLease) lease = take_lease (fixture);
-  InfLender *lender = inf_session_get_lender (fixture->session);
+  InfHostService *host_service = inf_session_get_host_service (fixture->session);
 
-  g_assert_cmpuint (inf_lender_get_slots_used (lender), ==, 1);
+  g_assert_cmpuint (inf_host_service_get_slots_used (host_service), ==, 1);
   g_signal_emit_by_name (inf_session_get_gossip (fixture->session), "peer-dead",
                          inf_endpoint_get_peer_id (fixture->self));
-  while (inf_lender_get_slots_used (lender) > 0)
+  while (inf_host_service_get_slots_used (host_service) > 0)
     g_main_context_iteration (NULL, TRUE);
 }
 
@@ -327,7 +327,8 @@ main (int argc, char **argv)
   ADD ("outputs-are-hashed-while-the-node-disconnects",
        test_outputs_are_hashed_while_the_node_disconnects);
   ADD ("stops-when-the-last-lease-is-closed", test_stops_when_the_last_lease_is_closed);
-  ADD ("frees-the-slots-of-a-dead-client", test_frees_the_slots_of_a_dead_client);
-  ADD ("stops-without-clients-that-are-gone", test_stops_without_clients_that_are_gone);
+  ADD ("frees-the-slots-of-a-dead-submitter", test_frees_the_slots_of_a_dead_submitter);
+  ADD ("stops-without-waiting-for-absent-submitters",
+       test_stops_without_waiting_for_absent_submitters);
   return g_test_run ();
 }

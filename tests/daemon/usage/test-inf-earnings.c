@@ -27,7 +27,7 @@ by_day (const InfEarning *earnings, guint n_earnings, guint n_days)
 }
 
 static void
-test_days_without_earnings_are_there (void)
+test_empty_days_are_listed (void)
 {
   g_autoptr (GArray) days = by_day (NULL, 0, 3);
 
@@ -41,7 +41,7 @@ test_days_without_earnings_are_there (void)
 }
 
 static void
-test_a_day_ends_at_midnight_here (void)
+test_day_ends_at_local_midnight (void)
 {
   const InfEarning earnings[] = { { unix_us_of (9, 0) - 1, 1 },
                                   { unix_us_of (9, 0), 10 },
@@ -57,7 +57,7 @@ test_a_day_ends_at_midnight_here (void)
   g_assert_cmpuint (last->n_leases, ==, 1);
 }
 
-/* A clock that was ahead. */
+/* Entries can be in the future if the clock was set back. */
 static void
 test_the_future_counts_for_today (void)
 {
@@ -71,9 +71,8 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/earnings/days-without-earnings-are-there",
-                   test_days_without_earnings_are_there);
-  g_test_add_func ("/earnings/a-day-ends-at-midnight-here", test_a_day_ends_at_midnight_here);
+  g_test_add_func ("/earnings/empty-days-are-listed", test_empty_days_are_listed);
+  g_test_add_func ("/earnings/day-ends-at-local-midnight", test_day_ends_at_local_midnight);
   g_test_add_func ("/earnings/the-future-counts-for-today", test_the_future_counts_for_today);
   return g_test_run ();
 }

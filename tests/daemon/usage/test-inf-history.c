@@ -58,7 +58,7 @@ count_samples (Fixture *fixture, gint64 since_unix_us)
 }
 
 static void
-test_samples_outlast_a_restart (Fixture *fixture, gconstpointer data)
+test_samples_survive_a_restart (Fixture *fixture, gconstpointer data)
 {
   add_sample (fixture, NOW_UNIX_US);
   reopen (fixture);
@@ -86,8 +86,8 @@ put_lease (Fixture *fixture, const char *id, gint64 ended_unix_us, guint64 earne
 {
   const InfPastLease lease = { .id = (char *)id,
                                .job = (char *)"job",
-                               .client = (char *)"client",
-                               .client_name = (char *)"oak",
+                               .submitter = (char *)"client",
+                               .submitter_name = (char *)"oak",
                                .program = (char *)"taskadd",
                                .end_reason = (char *)"",
                                .slots = 2,
@@ -109,15 +109,15 @@ test_the_newest_lease_comes_first (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (leases->len, ==, 1);
   const InfPastLease *lease = leases->pdata[0];
   g_assert_cmpstr (lease->id, ==, "b");
-  g_assert_cmpstr (lease->client_name, ==, "oak");
+  g_assert_cmpstr (lease->submitter_name, ==, "oak");
   g_assert_cmpuint (lease->earned_ucredits, ==, 2);
   g_autoptr (GPtrArray) all = inf_history_list_leases (fixture->history, 0, G_MAXUINT, NULL);
   g_assert_cmpuint (all->len, ==, 3);
 }
 
-/* It is noted when it is stopped, and again when it is settled. */
+/* A lease is recorded when it stops, and again when it is settled. */
 static void
-test_a_lease_is_there_once (Fixture *fixture, gconstpointer data)
+test_lease_is_recorded_once (Fixture *fixture, gconstpointer data)
 {
   put_lease (fixture, "a", NOW_UNIX_US, 1);
   put_lease (fixture, "a", NOW_UNIX_US, 5);
@@ -147,10 +147,10 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, func) g_test_add ("/history/" path, Fixture, NULL, set_up, func, tear_down)
-  ADD ("samples-outlast-a-restart", test_samples_outlast_a_restart);
+  ADD ("samples-survive-a-restart", test_samples_survive_a_restart);
   ADD ("samples-are-kept-for-a-week", test_samples_are_kept_for_a_week);
   ADD ("the-newest-lease-comes-first", test_the_newest_lease_comes_first);
-  ADD ("a-lease-is-there-once", test_a_lease_is_there_once);
+  ADD ("lease-is-recorded-once", test_lease_is_recorded_once);
   ADD ("a-ring-keeps-the-newest", test_a_ring_keeps_the_newest);
   return g_test_run ();
 }

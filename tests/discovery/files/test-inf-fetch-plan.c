@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* What is asked of whom, with a clock of its own: no link, no disk. */
+/* Tests the fetch plan with a simulated clock, without links or disks. */
 
 #define SECOND ((gint64)G_USEC_PER_SEC)
 #define MIB ((guint64)1 << 20)
@@ -38,14 +38,14 @@ object (guint number, guint64 size_bytes)
   return made;
 }
 
-/* Returns the request's number. */
+/* Returns the request id. */
 static guint
-assert_asks (Fixture *f, const InfPeerId *source, guint n_objects)
+assert_requests (Fixture *f, const InfPeerId *source, guint n_objects)
 {
   g_autoptr (InfFetchAction) action = inf_fetch_plan_next (f->plan, f->now_us);
 
   g_assert_nonnull (action);
-  g_assert_cmpint (action->type, ==, INF_FETCH_ASK);
+  g_assert_cmpint (action->type, ==, INF_FETCH_REQUEST);
   g_assert_true (inf_peer_id_equal (&action->source, source));
   g_assert_cmpuint (action->objects->len, ==, n_objects);
   return action->request;
@@ -98,7 +98,7 @@ fail (Fixture *f, guint request, InfError code)
   inf_fetch_plan_ended (f->plan, request, error);
 }
 
-/* Lets @seconds pass, in each of which @bytes_per_s more arrive with @request. */
+/* Advances the clock by @seconds while @request receives @bytes_per_s. */
 static void
 move (Fixture *f, guint request, guint64 *position, guint64 bytes_per_s, guint seconds)
 {
@@ -106,7 +106,7 @@ move (Fixture *f, guint request, guint64 *position, guint64 bytes_per_s, guint s
     {
       f->now_us += SECOND;
       *position += bytes_per_s;
-      inf_fetch_plan_moved (f->plan, request, *position, f->now_us);
+      inf_fetch_plan_set_position (f->plan, request, *position, f->now_us);
     }
 }
 
@@ -115,7 +115,7 @@ test_one_object (Fixture *f, gconstpointer data)
 {
   InfObject one = object (1, 100);
   guint want = inf_fetch_plan_want (f->plan, &one, 1, &oak);
-  guint request = assert_asks (f, &oak, 1);
+  guint request = assert_requests (f, &oak, 1);
 
   assert_waits (f);
   arrive (f, request, 1);
@@ -124,7 +124,7 @@ test_one_object (Fixture *f, gconstpointer data)
 }
 
 static void
-test_small_ones_come_together (Fixture *f, gconstpointer data)
+test_batches_small_objects (Fixture *f, gconstpointer data)
 {
   g_autofree InfObject *many = g_new (InfObject, 4096);
   guint requests[5];
@@ -132,13 +132,13 @@ test_small_ones_come_together (Fixture *f, gconstpointer data)
   for (guint i = 0; i < 4096; i++)
     many[i] = object (i, 1024);
   guint want = inf_fetch_plan_want (f->plan, many, 4096, &oak);
-  requests[0] = assert_asks (f, &oak, 1000);
-  requests[1] = assert_asks (f, &oak, 1000);
+  requests[0] = assert_requests (f, &oak, 1000);
+  requests[1] = assert_requests (f, &oak, 1000);
   assert_waits (f);
   for (guint i = 2; i < 5; i++)
     {
       arrive (f, requests[i - 2], 1000);
-      requests[i] = assert_asks (f, &oak, i < 4 ? 1000 : 96);
+      requests[i] = assert_requests (f, &oak, i < 4 ? 1000 : 96);
       assert_waits (f);
     }
   arrive (f, requests[3], 1000);
@@ -147,22 +147,22 @@ test_small_ones_come_together (Fixture *f, gconstpointer data)
 }
 
 static void
-test_large_ones_come_alone (Fixture *f, gconstpointer data)
+test_does_not_batch_large_objects (Fixture *f, gconstpointer data)
 {
   InfObject large[] = { object (1, 1000 * MIB), object (2, 1000 * MIB), object (3, 1000 * MIB) };
 
   inf_fetch_plan_want (f->plan, large, 3, &oak);
-  assert_asks (f, &oak, 1);
-  assert_asks (f, &oak, 1);
+  assert_requests (f, &oak, 1);
+  assert_requests (f, &oak, 1);
   assert_waits (f);
 }
 
 static void
-test_who_wants_the_same_shares_it (Fixture *f, gconstpointer data)
+test_wants_share_a_request (Fixture *f, gconstpointer data)
 {
   InfObject one = object (1, 100);
   guint first = inf_fetch_plan_want (f->plan, &one, 1, &oak);
-  guint request = assert_asks (f, &oak, 1);
+  guint request = assert_requests (f, &oak, 1);
   guint second = inf_fetch_plan_want (f->plan, &one, 1, &oak);
 
   assert_waits (f);
@@ -173,57 +173,57 @@ test_who_wants_the_same_shares_it (Fixture *f, gconstpointer data)
 }
 
 static void
-test_what_nobody_wants_is_stopped (Fixture *f, gconstpointer data)
+test_stops_unwanted_request (Fixture *f, gconstpointer data)
 {
   InfObject one = object (1, 100);
   guint want = inf_fetch_plan_want (f->plan, &one, 1, &oak);
-  guint request = assert_asks (f, &oak, 1);
+  guint request = assert_requests (f, &oak, 1);
 
   inf_fetch_plan_drop (f->plan, want);
   assert_stops (f, request);
   g_assert_false (inf_fetch_plan_arrived (f->plan, request, 0));
-  /* and who wants it later begins anew */
+  /* A later want starts a new request. */
   inf_fetch_plan_want (f->plan, &one, 1, &oak);
-  assert_asks (f, &oak, 1);
+  assert_requests (f, &oak, 1);
 }
 
 static void
-test_each_source_is_asked_once (Fixture *f, gconstpointer data)
+test_tries_each_source_once (Fixture *f, gconstpointer data)
 {
   InfObject one = object (1, 100);
   guint want = inf_fetch_plan_want (f->plan, &one, 1, &oak);
 
-  inf_fetch_plan_offer (f->plan, want, &elm);
-  fail (f, assert_asks (f, &oak, 1), INF_ERROR_CORRUPT);
-  fail (f, assert_asks (f, &elm, 1), INF_ERROR_UNREACHABLE);
+  inf_fetch_plan_add_source (f->plan, want, &elm);
+  fail (f, assert_requests (f, &oak, 1), INF_ERROR_CORRUPT);
+  fail (f, assert_requests (f, &elm, 1), INF_ERROR_UNREACHABLE);
   assert_ends (f, want, INF_ERROR_UNREACHABLE);
   assert_waits (f);
 }
 
-/* What one peer lacks of many is asked of another; the rest is not asked for again. */
+/* Only the object that the first peer lacks is requested from the second. */
 static void
-test_only_what_is_missing_is_asked_elsewhere (Fixture *f, gconstpointer data)
+test_retries_only_missing_objects (Fixture *f, gconstpointer data)
 {
   InfObject three[] = { object (1, 10), object (2, 20), object (3, 30) };
   guint want = inf_fetch_plan_want (f->plan, three, 3, &oak);
-  guint request = assert_asks (f, &oak, 3);
+  guint request = assert_requests (f, &oak, 3);
   g_autoptr (GError) error = g_error_new_literal (INF_ERROR, INF_ERROR_NOT_FOUND, "gone");
 
-  inf_fetch_plan_offer (f->plan, want, &elm);
+  inf_fetch_plan_add_source (f->plan, want, &elm);
   inf_fetch_plan_arrived (f->plan, request, 0);
   inf_fetch_plan_missed (f->plan, request, 1, error);
   inf_fetch_plan_arrived (f->plan, request, 2);
   inf_fetch_plan_ended (f->plan, request, NULL);
-  arrive (f, assert_asks (f, &elm, 1), 1);
+  arrive (f, assert_requests (f, &elm, 1), 1);
   assert_ends (f, want, 0);
 }
 
 static void
-test_what_stands_still_is_given_up (Fixture *f, gconstpointer data)
+test_stalled_request_times_out (Fixture *f, gconstpointer data)
 {
   InfObject one = object (1, 100 * MIB);
   guint want = inf_fetch_plan_want (f->plan, &one, 1, &oak);
-  guint request = assert_asks (f, &oak, 1);
+  guint request = assert_requests (f, &oak, 1);
   guint64 position = 0;
 
   move (f, request, &position, MIB, 5);
@@ -234,16 +234,16 @@ test_what_stands_still_is_given_up (Fixture *f, gconstpointer data)
   assert_ends (f, want, INF_ERROR_TIMED_OUT);
 }
 
-/* A byte every 59 seconds, for two days: there is nobody else. */
+/* The only source sends one byte every 59 seconds for two days. */
 static void
-test_what_moves_is_never_given_up (Fixture *f, gconstpointer data)
+test_slow_request_does_not_time_out (Fixture *f, gconstpointer data)
 {
   InfObject one = object (1, 100 * MIB);
   guint request;
   guint64 position = 0;
 
   inf_fetch_plan_want (f->plan, &one, 1, &oak);
-  request = assert_asks (f, &oak, 1);
+  request = assert_requests (f, &oak, 1);
   for (guint i = 0; i < 3000; i++)
     {
       move (f, request, &position, 0, 58);
@@ -253,17 +253,17 @@ test_what_moves_is_never_given_up (Fixture *f, gconstpointer data)
 }
 
 static void
-test_a_trickle_is_passed_over (Fixture *f, gconstpointer data)
+test_replaces_slow_source (Fixture *f, gconstpointer data)
 {
   InfObject one = object (1, 100 * MIB);
   guint want = inf_fetch_plan_want (f->plan, &one, 1, &oak);
-  guint slow = assert_asks (f, &oak, 1);
+  guint slow = assert_requests (f, &oak, 1);
   guint64 slow_position = 0, position = 0;
 
   move (f, slow, &slow_position, 1, 30);
   assert_waits (f);
-  inf_fetch_plan_offer (f->plan, want, &elm);
-  guint good = assert_asks (f, &elm, 1);
+  inf_fetch_plan_add_source (f->plan, want, &elm);
+  guint good = assert_requests (f, &elm, 1);
   move (f, good, &position, MIB, 9);
   assert_waits (f);
   move (f, good, &position, MIB, 1);
@@ -273,64 +273,64 @@ test_a_trickle_is_passed_over (Fixture *f, gconstpointer data)
   assert_ends (f, want, 0);
 }
 
-/* One after the other is tried, and the one that is furthest is kept all the while. */
+/* The other slow sources are tried in turn, and the fastest request is kept throughout. */
 static void
-test_among_tricklers_the_best_stays (Fixture *f, gconstpointer data)
+test_keeps_best_slow_source (Fixture *f, gconstpointer data)
 {
   InfObject one = object (1, 100 * MIB);
   guint want = inf_fetch_plan_want (f->plan, &one, 1, &oak);
-  guint first = assert_asks (f, &oak, 1);
+  guint first = assert_requests (f, &oak, 1);
   guint64 first_position = 0;
 
-  inf_fetch_plan_offer (f->plan, want, &elm);
-  inf_fetch_plan_offer (f->plan, want, &ash);
+  inf_fetch_plan_add_source (f->plan, want, &elm);
+  inf_fetch_plan_add_source (f->plan, want, &ash);
   move (f, first, &first_position, 1000, 10);
   for (guint i = 0; i < 2; i++)
     {
-      g_autoptr (InfFetchAction) asked = inf_fetch_plan_next (f->plan, f->now_us);
-      g_assert_cmpint (asked->type, ==, INF_FETCH_ASK);
+      g_autoptr (InfFetchAction) action = inf_fetch_plan_next (f->plan, f->now_us);
+      g_assert_cmpint (action->type, ==, INF_FETCH_REQUEST);
       for (guint s = 0; s < 10; s++)
         {
           move (f, first, &first_position, 1000, 1);
-          inf_fetch_plan_moved (f->plan, asked->request, s * 10, f->now_us);
+          inf_fetch_plan_set_position (f->plan, action->request, s * 10, f->now_us);
         }
-      assert_stops (f, asked->request);
+      assert_stops (f, action->request);
     }
   move (f, first, &first_position, 1000, 100);
   assert_waits (f);
 }
 
 static void
-test_another_length_is_another_object (Fixture *f, gconstpointer data)
+test_different_size_is_different_object (Fixture *f, gconstpointer data)
 {
   InfObject lie = object (1, 100 * MIB), truth = object (1, 10);
 
   inf_fetch_plan_want (f->plan, &lie, 1, &oak);
-  assert_asks (f, &oak, 1);
+  assert_requests (f, &oak, 1);
   guint want = inf_fetch_plan_want (f->plan, &truth, 1, &elm);
-  arrive (f, assert_asks (f, &elm, 1), 1);
+  arrive (f, assert_requests (f, &elm, 1), 1);
   assert_ends (f, want, 0);
 }
 
 static void
-test_movement_is_told (Fixture *f, gconstpointer data)
+test_reports_progress (Fixture *f, gconstpointer data)
 {
   InfObject two[] = { object (1, 10 * MIB), object (2, 100 * MIB) };
   guint want = inf_fetch_plan_want (f->plan, two, 2, &oak);
-  guint request = assert_asks (f, &oak, 2);
+  guint request = assert_requests (f, &oak, 2);
   guint64 position = 0;
-  InfMovement movement;
+  InfFetchProgress progress;
 
   move (f, request, &position, 2 * MIB, 20);
   assert_waits (f);
-  g_assert_true (inf_fetch_plan_look (f->plan, want, &movement));
-  g_assert_cmpuint (movement.got_bytes, ==, 40 * MIB);
-  g_assert_cmpuint (movement.size_bytes, ==, 110 * MIB);
-  g_assert_cmpuint (movement.rate, ==, 2 * MIB);
-  g_assert_true (inf_peer_id_equal (&movement.source, &oak));
+  g_assert_true (inf_fetch_plan_get_progress (f->plan, want, &progress));
+  g_assert_cmpuint (progress.got_bytes, ==, 40 * MIB);
+  g_assert_cmpuint (progress.size_bytes, ==, 110 * MIB);
+  g_assert_cmpuint (progress.rate, ==, 2 * MIB);
+  g_assert_true (inf_peer_id_equal (&progress.source, &oak));
   arrive (f, request, 2);
   assert_ends (f, want, 0);
-  g_assert_false (inf_fetch_plan_look (f->plan, want, &movement));
+  g_assert_false (inf_fetch_plan_get_progress (f->plan, want, &progress));
 }
 
 int
@@ -342,18 +342,18 @@ main (int argc, char **argv)
     void (*func) (Fixture *, gconstpointer);
   } cases[] = {
     { "one-object", test_one_object },
-    { "small-ones-come-together", test_small_ones_come_together },
-    { "large-ones-come-alone", test_large_ones_come_alone },
-    { "who-wants-the-same-shares-it", test_who_wants_the_same_shares_it },
-    { "what-nobody-wants-is-stopped", test_what_nobody_wants_is_stopped },
-    { "each-source-is-asked-once", test_each_source_is_asked_once },
-    { "only-what-is-missing-is-asked-elsewhere", test_only_what_is_missing_is_asked_elsewhere },
-    { "what-stands-still-is-given-up", test_what_stands_still_is_given_up },
-    { "what-moves-is-never-given-up", test_what_moves_is_never_given_up },
-    { "a-trickle-is-passed-over", test_a_trickle_is_passed_over },
-    { "among-tricklers-the-best-stays", test_among_tricklers_the_best_stays },
-    { "another-length-is-another-object", test_another_length_is_another_object },
-    { "movement-is-told", test_movement_is_told },
+    { "batches-small-objects", test_batches_small_objects },
+    { "does-not-batch-large-objects", test_does_not_batch_large_objects },
+    { "wants-share-a-request", test_wants_share_a_request },
+    { "stops-unwanted-request", test_stops_unwanted_request },
+    { "tries-each-source-once", test_tries_each_source_once },
+    { "retries-only-missing-objects", test_retries_only_missing_objects },
+    { "stalled-request-times-out", test_stalled_request_times_out },
+    { "slow-request-does-not-time-out", test_slow_request_does_not_time_out },
+    { "replaces-slow-source", test_replaces_slow_source },
+    { "keeps-best-slow-source", test_keeps_best_slow_source },
+    { "different-size-is-different-object", test_different_size_is_different_object },
+    { "reports-progress", test_reports_progress },
   };
 
   g_test_init (&argc, &argv, NULL);

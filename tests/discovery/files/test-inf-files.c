@@ -10,8 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* One node has objects, or claims so; the other one fetches. Sender and receiver are in one
- * process, with a real link between them. */
+/* One node has objects, or claims to, and the other fetches them. Both run in one process and
+ * use a real link. */
 typedef struct
 {
   char *dir;
@@ -20,7 +20,7 @@ typedef struct
   InfStore *sender_store;
   InfStore *receiver_store;
   InfFiles *files;
-  GPtrArray *asked; /* of InfLinkIncoming: what a sender of the test's own is to answer */
+  GPtrArray *requests; /* of InfLinkIncoming: requests to the fake sender */
 } Fixture;
 
 static InfStore *
@@ -49,8 +49,8 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->sender_store = make_store (fixture, "sender");
   fixture->receiver_store = make_store (fixture, "receiver");
   fixture->files = inf_files_new (fixture->receiver->links, fixture->receiver_store,
-                                  &(InfFilesOwner){ .is_shared = share_nothing });
-  fixture->asked = g_ptr_array_new ();
+                                  &(InfFilesConfig){ .is_shared = share_nothing });
+  fixture->requests = g_ptr_array_new ();
 }
 
 static void
@@ -69,17 +69,17 @@ tear_down (Fixture *fixture, gconstpointer data)
   inf_links_stop (fixture->sender->links);
   settle_main_context ();
   assert_nothing_is_left (fixture);
-  let_go (fixture->files);
+  unref_and_wait (fixture->files);
   node_free (fixture->receiver);
   node_free (fixture->sender);
   inf_store_unref (fixture->sender_store);
   inf_store_unref (fixture->receiver_store);
-  g_ptr_array_unref (fixture->asked);
+  g_ptr_array_unref (fixture->requests);
   g_assert_true (inf_tree_remove (fixture->dir, NULL));
   g_free (fixture->dir);
 }
 
-/* An honest sender has the real service. */
+/* Runs the real service on the sender. */
 static InfFiles *
 serve (Fixture *fixture)
 {
@@ -87,27 +87,27 @@ serve (Fixture *fixture)
 }
 
 static void
-keep_asked (InfLinkIncoming *incoming, gpointer user_data)
+hold_request (InfLinkIncoming *incoming, gpointer user_data)
 {
-  g_ptr_array_add (((Fixture *)user_data)->asked, incoming);
+  g_ptr_array_add (((Fixture *)user_data)->requests, incoming);
 }
 
 static void
-serve_by_hand (Fixture *fixture)
+serve_manually (Fixture *fixture)
 {
-  inf_links_add_service (fixture->sender->links, INF_SERVICE_OBJECTS, keep_asked, fixture, NULL);
+  inf_links_add_service (fixture->sender->links, INF_SERVICE_OBJECTS, hold_request, fixture, NULL);
 }
 
 static void
-answer_with_fd (Fixture *fixture, guint number, int fd)
+reply_with_fd (Fixture *fixture, guint number, int fd)
 {
   InfSplice splice = { .in_fd = fd, .out_fd = -1, .err_fd = -1 };
 
-  g_object_unref (inf_link_incoming_accept (fixture->asked->pdata[number], &splice));
+  g_object_unref (inf_link_incoming_accept (fixture->requests->pdata[number], &splice));
 }
 
 static void
-answer_with (Fixture *fixture, guint number, const char *content)
+reply_with (Fixture *fixture, guint number, const char *content)
 {
   guint8 head[INF_OBJECT_STREAM_HEAD_BYTES], part[INF_OBJECT_STREAM_PART_BYTES];
   int fds[2];
@@ -120,7 +120,7 @@ answer_with (Fixture *fixture, guint number, const char *content)
     g_assert_cmpint (write (fds[1], part, sizeof part), ==, sizeof part);
   g_assert_cmpint (write (fds[1], content, strlen (content)), ==, strlen (content));
   close (fds[1]);
-  answer_with_fd (fixture, number, fds[0]);
+  reply_with_fd (fixture, number, fds[0]);
 }
 
 static InfObjectId
@@ -141,7 +141,7 @@ add_to_sender (Fixture *fixture, const char *content, gsize size)
   g_autoptr (GError) error = NULL;
   InfObjectId id;
 
-  /* replacing a file waits for the disk */
+  /* Unlink first, because replacing a file waits for the disk. */
   g_unlink (path);
   g_assert_true (g_file_set_contents (path, content, (gssize)size, NULL));
   inf_store_add_file (fixture->sender_store, path, NULL, &id, NULL, &error);
@@ -226,7 +226,7 @@ fetch_for_client (Fixture *fixture, const InfObject *object)
 }
 
 static void
-test_a_client_gets_nothing_for_a_hash_alone (Fixture *fixture, gconstpointer data)
+test_hash_alone_grants_no_access (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfFiles) served = serve (fixture);
   const gsize sizes[] = { 100, 5 << 20 };
@@ -244,7 +244,7 @@ test_a_client_gets_nothing_for_a_hash_alone (Fixture *fixture, gconstpointer dat
 }
 
 static void
-test_a_client_sends_once_for_jobs_that_overlap (Fixture *fixture, gconstpointer data)
+test_overlapping_jobs_upload_once (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfFiles) served = serve (fixture);
   g_autoptr (InfFiles) of_first_job = inf_files_ref_for_peer (
@@ -264,7 +264,7 @@ test_a_client_sends_once_for_jobs_that_overlap (Fixture *fixture, gconstpointer 
 }
 
 static void
-test_an_absent_object_is_told (Fixture *fixture, gconstpointer data)
+test_reports_missing_object (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfFiles) served = serve (fixture);
   InfObjectId id = id_of ("nobody has this");
@@ -275,19 +275,19 @@ test_an_absent_object_is_told (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_was_not_asked_for_is_dropped (Fixture *fixture, gconstpointer data)
+test_discards_wrong_content (Fixture *fixture, gconstpointer data)
 {
   static const char *const sent[] = { "oranges", "apple", "", "apples and more" };
 
-  serve_by_hand (fixture);
+  serve_manually (fixture);
   for (guint i = 0; i < G_N_ELEMENTS (sent); i++)
     {
       InfObjectId id = id_of ("apples");
       g_autoptr (GAsyncResult) result = NULL;
 
       begin (fixture, &id, strlen ("apples"), NULL, &result);
-      wait_until (fixture->asked->len == i + 1);
-      answer_with (fixture, i, sent[i]);
+      wait_until (fixture->requests->len == i + 1);
+      reply_with (fixture, i, sent[i]);
       assert_fetch_fails (fixture, &result, &id, INF_ERROR_CORRUPT);
     }
 }
@@ -301,45 +301,45 @@ test_a_corrupt_object_names_its_sender (Fixture *fixture, gconstpointer data)
   g_autoptr (GAsyncResult) result = NULL;
   g_autoptr (GError) error = NULL;
 
-  serve_by_hand (fixture);
+  serve_manually (fixture);
   begin (fixture, &id, 6, NULL, &result);
-  wait_until (fixture->asked->len == 1);
-  answer_with (fixture, 0, "orange");
+  wait_until (fixture->requests->len == 1);
+  reply_with (fixture, 0, "orange");
   g_assert_false (end (fixture, &result, &error));
   g_assert_nonnull (strstr (error->message, sender));
 }
 
 static void
-test_no_room_is_told_before_the_transfer (Fixture *fixture, gconstpointer data)
+test_checks_disk_space_first (Fixture *fixture, gconstpointer data)
 {
   InfObjectId id = id_of ("apples");
   g_autoptr (GAsyncResult) result = NULL;
   g_autoptr (GAsyncResult) beyond_all_files = NULL;
 
-  serve_by_hand (fixture);
+  serve_manually (fixture);
   begin (fixture, &id, G_MAXINT64 / 2, NULL, &result);
   assert_fetch_fails (fixture, &result, &id, INF_ERROR_TOO_LARGE);
   begin (fixture, &id, G_MAXUINT64, NULL, &beyond_all_files);
   assert_fetch_fails (fixture, &beyond_all_files, &id, INF_ERROR_TOO_LARGE);
-  g_assert_cmpuint (fixture->asked->len, ==, 0);
+  g_assert_cmpuint (fixture->requests->len, ==, 0);
 }
 
 static void
-test_a_sender_without_end_is_cut (Fixture *fixture, gconstpointer data)
+test_disconnects_endless_sender (Fixture *fixture, gconstpointer data)
 {
   InfObjectId id = id_of ("apples");
   g_autoptr (GAsyncResult) result = NULL;
 
-  serve_by_hand (fixture);
+  serve_manually (fixture);
   begin (fixture, &id, strlen ("apples"), NULL, &result);
-  wait_until (fixture->asked->len == 1);
-  answer_with_fd (fixture, 0, open ("/dev/zero", O_RDONLY | O_CLOEXEC));
+  wait_until (fixture->requests->len == 1);
+  reply_with_fd (fixture, 0, open ("/dev/zero", O_RDONLY | O_CLOEXEC));
   assert_fetch_fails (fixture, &result, &id, INF_ERROR_CORRUPT);
 }
 
-/* The sender has not looked at it since it started. */
+/* The sender has not verified the object since it started. */
 static void
-test_what_is_damaged_at_the_sender_is_sent_once (Fixture *fixture, gconstpointer data)
+test_corrupt_object_is_sent_only_once (Fixture *fixture, gconstpointer data)
 {
   InfObjectId id = add_to_sender (fixture, "apples", 6);
   g_autofree char *path = inf_store_get_path (fixture->sender_store, &id);
@@ -359,19 +359,19 @@ test_what_is_damaged_at_the_sender_is_sent_once (Fixture *fixture, gconstpointer
 }
 
 static void
-test_a_transfer_that_breaks_off_is_told (Fixture *fixture, gconstpointer data)
+test_reports_interrupted_transfer (Fixture *fixture, gconstpointer data)
 {
   InfObjectId id = id_of ("apples");
   g_autoptr (GAsyncResult) result = NULL;
 
-  serve_by_hand (fixture);
+  serve_manually (fixture);
   begin (fixture, &id, 6, NULL, &result);
-  wait_until (fixture->asked->len == 1);
-  answer_with_fd (fixture, 0, open ("/dev/null", O_RDONLY | O_CLOEXEC));
+  wait_until (fixture->requests->len == 1);
+  reply_with_fd (fixture, 0, open ("/dev/null", O_RDONLY | O_CLOEXEC));
   assert_fetch_fails (fixture, &result, &id, INF_ERROR_UNREACHABLE);
 }
 
-/* More than one request has room for, one that the sender lacks, and one that is wanted twice. */
+/* Covers more objects than fit in one request, a duplicate, and an object that the sender lacks. */
 static void
 test_many_objects_come_in_few_requests (Fixture *fixture, gconstpointer data)
 {
@@ -402,7 +402,7 @@ test_many_objects_come_in_few_requests (Fixture *fixture, gconstpointer data)
   assert_fetch_fails (fixture, &lacking, &more[1].id, INF_ERROR_NOT_FOUND);
 }
 
-/* A gigabyte that takes no room at the sender takes none here. */
+/* A sparse 1 GiB file stays sparse on the receiver. */
 static void
 test_holes_stay_holes (Fixture *fixture, gconstpointer data)
 {
@@ -429,27 +429,27 @@ test_holes_stay_holes (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_two_who_want_one_share_a_transfer (Fixture *fixture, gconstpointer data)
+test_fetches_share_a_transfer (Fixture *fixture, gconstpointer data)
 {
   InfObjectId id = id_of ("apples");
   g_autoptr (GAsyncResult) first = NULL;
   g_autoptr (GAsyncResult) second = NULL;
   g_autoptr (GError) error = NULL;
 
-  serve_by_hand (fixture);
+  serve_manually (fixture);
   begin (fixture, &id, 6, NULL, &first);
   begin (fixture, &id, 6, NULL, &second);
-  wait_until (fixture->asked->len == 1);
-  answer_with (fixture, 0, "apples");
+  wait_until (fixture->requests->len == 1);
+  reply_with (fixture, 0, "apples");
   g_assert_true (end (fixture, &first, &error));
   g_assert_true (end (fixture, &second, &error));
   g_assert_no_error (error);
   settle_main_context ();
-  g_assert_cmpuint (fixture->asked->len, ==, 1);
+  g_assert_cmpuint (fixture->requests->len, ==, 1);
 }
 
 static void
-test_one_gives_up_and_the_other_does_not (Fixture *fixture, gconstpointer data)
+test_cancel_does_not_affect_other_fetch (Fixture *fixture, gconstpointer data)
 {
   InfObjectId id = id_of ("apples");
   g_autoptr (GCancellable) cancellable = g_cancellable_new ();
@@ -457,19 +457,19 @@ test_one_gives_up_and_the_other_does_not (Fixture *fixture, gconstpointer data)
   g_autoptr (GAsyncResult) second = NULL;
   g_autoptr (GError) error = NULL;
 
-  serve_by_hand (fixture);
+  serve_manually (fixture);
   begin (fixture, &id, 6, cancellable, &first);
   begin (fixture, &id, 6, NULL, &second);
-  wait_until (fixture->asked->len == 1);
+  wait_until (fixture->requests->len == 1);
   g_cancellable_cancel (cancellable);
   assert_fetch_fails (fixture, &first, &id, INF_ERROR_CANCELLED);
-  answer_with (fixture, 0, "apples");
+  reply_with (fixture, 0, "apples");
   g_assert_true (end (fixture, &second, &error));
   g_assert_no_error (error);
 }
 
 static void
-test_who_comes_after_all_gave_up_begins_anew (Fixture *fixture, gconstpointer data)
+test_fetch_after_cancel_restarts (Fixture *fixture, gconstpointer data)
 {
   InfObjectId id = id_of ("apples");
   g_autoptr (GCancellable) cancellable = g_cancellable_new ();
@@ -478,16 +478,16 @@ test_who_comes_after_all_gave_up_begins_anew (Fixture *fixture, gconstpointer da
   g_autoptr (GError) error = NULL;
   int fds[2];
 
-  serve_by_hand (fixture);
+  serve_manually (fixture);
   begin (fixture, &id, 6, cancellable, &first);
-  wait_until (fixture->asked->len == 1);
+  wait_until (fixture->requests->len == 1);
   g_assert_true (g_unix_open_pipe (fds, FD_CLOEXEC, NULL));
-  answer_with_fd (fixture, 0, fds[0]);
+  reply_with_fd (fixture, 0, fds[0]);
   g_cancellable_cancel (cancellable);
   assert_fetch_fails (fixture, &first, &id, INF_ERROR_CANCELLED);
   begin (fixture, &id, 6, NULL, &second);
-  wait_until (fixture->asked->len == 2);
-  answer_with (fixture, 1, "apples");
+  wait_until (fixture->requests->len == 2);
+  reply_with (fixture, 1, "apples");
   g_assert_true (end (fixture, &second, &error));
   g_assert_no_error (error);
   close (fds[1]);
@@ -503,21 +503,20 @@ main (int argc, char **argv)
   } cases[] = {
     { "an-object-arrives-whole", test_an_object_arrives_whole },
     { "an-empty-object-arrives", test_an_empty_object_arrives },
-    { "an-absent-object-is-told", test_an_absent_object_is_told },
-    { "what-was-not-asked-for-is-dropped", test_what_was_not_asked_for_is_dropped },
+    { "reports-missing-object", test_reports_missing_object },
+    { "discards-wrong-content", test_discards_wrong_content },
     { "a-corrupt-object-names-its-sender", test_a_corrupt_object_names_its_sender },
-    { "no-room-is-told-before-the-transfer", test_no_room_is_told_before_the_transfer },
-    { "a-sender-without-end-is-cut", test_a_sender_without_end_is_cut },
-    { "what-is-damaged-at-the-sender-is-sent-once",
-      test_what_is_damaged_at_the_sender_is_sent_once },
-    { "a-transfer-that-breaks-off-is-told", test_a_transfer_that_breaks_off_is_told },
+    { "checks-disk-space-first", test_checks_disk_space_first },
+    { "disconnects-endless-sender", test_disconnects_endless_sender },
+    { "corrupt-object-is-sent-only-once", test_corrupt_object_is_sent_only_once },
+    { "reports-interrupted-transfer", test_reports_interrupted_transfer },
     { "many-objects-come-in-few-requests", test_many_objects_come_in_few_requests },
     { "holes-stay-holes", test_holes_stay_holes },
-    { "two-who-want-one-share-a-transfer", test_two_who_want_one_share_a_transfer },
-    { "a-client-gets-nothing-for-a-hash-alone", test_a_client_gets_nothing_for_a_hash_alone },
-    { "a-client-sends-once-for-jobs-that-overlap", test_a_client_sends_once_for_jobs_that_overlap },
-    { "one-gives-up-and-the-other-does-not", test_one_gives_up_and_the_other_does_not },
-    { "who-comes-after-all-gave-up-begins-anew", test_who_comes_after_all_gave_up_begins_anew },
+    { "fetches-share-a-transfer", test_fetches_share_a_transfer },
+    { "hash-alone-grants-no-access", test_hash_alone_grants_no_access },
+    { "overlapping-jobs-upload-once", test_overlapping_jobs_upload_once },
+    { "cancel-does-not-affect-other-fetch", test_cancel_does_not_affect_other_fetch },
+    { "fetch-after-cancel-restarts", test_fetch_after_cancel_restarts },
   };
 
   g_test_init (&argc, &argv, NULL);

@@ -21,7 +21,7 @@ add_object (GByteArray *bytes, const char *text, guint64 hole_bytes)
   g_byte_array_append (bytes, part, sizeof part);
 }
 
-/* What comes in pieces of @piece bytes, as text. */
+/* Parses @bytes in pieces of @piece bytes and returns the events as text. */
 static char *
 read_in_pieces (const GByteArray *bytes, gsize piece)
 {
@@ -56,7 +56,7 @@ read_in_pieces (const GByteArray *bytes, gsize piece)
 }
 
 static void
-test_comes_in_any_pieces (void)
+test_parses_any_split (void)
 {
   g_autoptr (GByteArray) bytes = g_byte_array_new ();
   guint8 missing[INF_OBJECT_STREAM_HEAD_BYTES];
@@ -74,15 +74,15 @@ test_comes_in_any_pieces (void)
 }
 
 static void
-test_nonsense_breaks_it (void)
+test_rejects_malformed_stream (void)
 {
   static const guint64 heads[][3] = {
-    { 10, 11, 1 },                       /* more data than there is */
-    { (guint64)1 << 63, 0, 1 },          /* longer than any file */
-    { 10, 10, 11 },                      /* a part beyond the end */
+    { 10, 11, 1 },                       /* data size exceeds the size */
+    { (guint64)1 << 63, 0, 1 },          /* size too large */
+    { 10, 10, 11 },                      /* part extends past the end */
     { 10, 10, 0 },                       /* an empty part */
-    { 10, 5, 6 },                        /* more data than was said */
-    { 10, 10, ((guint64)1 << 63) | 10 }, /* less */
+    { 10, 5, 6 },                        /* more data than announced */
+    { 10, 10, ((guint64)1 << 63) | 10 }, /* less data than announced */
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (heads); i++)
@@ -102,7 +102,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/object-stream/comes-in-any-pieces", test_comes_in_any_pieces);
-  g_test_add_func ("/object-stream/nonsense-breaks-it", test_nonsense_breaks_it);
+  g_test_add_func ("/object-stream/parses-any-split", test_parses_any_split);
+  g_test_add_func ("/object-stream/rejects-malformed-stream", test_rejects_malformed_stream);
   return g_test_run ();
 }

@@ -64,7 +64,7 @@ store_text (Fixture *f, const char *text)
   return id;
 }
 
-/* As infinityd does: the list's pin remains. */
+/* Adds a file as infinityd does, so that only the list's pin remains. */
 static InfObjectId
 add (Fixture *f, const char *text, const char *name)
 {
@@ -84,7 +84,7 @@ test_keeps_files_over_a_restart (Fixture *f, gconstpointer data)
 
   close_owner_files (f);
   open_owner_files (f);
-  const InfKeptFile *file = inf_owner_files_look (f->owner_files, &id);
+  const InfOwnerFile *file = inf_owner_files_lookup (f->owner_files, &id);
   g_assert_nonnull (file);
   g_assert_cmpstr (file->name, ==, "letters.txt");
   g_assert_cmpint (file->added_unix_us, ==, 5);
@@ -92,31 +92,31 @@ test_keeps_files_over_a_restart (Fixture *f, gconstpointer data)
 }
 
 static void
-note_change (const InfKeptFile *file, gboolean is_here, gpointer user_data)
+note_change (const InfOwnerFile *file, gboolean is_present, gpointer user_data)
 {
-  g_string_append_printf (user_data, "%c%s", is_here ? '+' : '-', file->name);
+  g_string_append_printf (user_data, "%c%s", is_present ? '+' : '-', file->name);
 }
 
 static void
-test_tells_what_comes_and_goes (Fixture *f, gconstpointer data)
+test_reports_changes (Fixture *f, gconstpointer data)
 {
-  g_autoptr (GString) told = g_string_new (NULL);
+  g_autoptr (GString) changes = g_string_new (NULL);
   g_autoptr (GError) error = NULL;
   InfObjectId id = add (f, "abc", "letters.txt");
 
   g_autoptr (GPtrArray) list = inf_owner_files_list (f->owner_files);
   g_assert_cmpuint (list->len, ==, 1);
-  g_assert_cmpuint (((const InfKeptFile *)list->pdata[0])->size_bytes, ==, 3);
-  inf_owner_files_set_changed (f->owner_files, note_change, told);
+  g_assert_cmpuint (((const InfOwnerFile *)list->pdata[0])->size_bytes, ==, 3);
+  inf_owner_files_set_changed (f->owner_files, note_change, changes);
   add (f, "abc", "alphabet.txt");
   add (f, "123", "numbers.txt");
-  inf_owner_files_take (f->owner_files, &id, &error);
+  inf_owner_files_remove (f->owner_files, &id, &error);
   g_assert_no_error (error);
-  g_assert_cmpstr (told->str, ==, "+alphabet.txt+numbers.txt-alphabet.txt");
+  g_assert_cmpstr (changes->str, ==, "+alphabet.txt+numbers.txt-alphabet.txt");
 }
 
 static void
-test_no_lease_takes_a_file_along (Fixture *f, gconstpointer data)
+test_file_outlives_lease (Fixture *f, gconstpointer data)
 {
   InfObjectId id = add (f, "abc", "letters.txt");
   InfStorePins *lease = inf_store_pins_new (f->store);
@@ -127,12 +127,12 @@ test_no_lease_takes_a_file_along (Fixture *f, gconstpointer data)
 }
 
 static void
-test_taking_off_leaves_what_a_job_brought (Fixture *f, gconstpointer data)
+test_cannot_remove_job_object (Fixture *f, gconstpointer data)
 {
   InfObjectId brought = store_text (f, "of a job");
   g_autoptr (GError) error = NULL;
 
-  g_assert_false (inf_owner_files_take (f->owner_files, &brought, &error));
+  g_assert_false (inf_owner_files_remove (f->owner_files, &brought, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_NOT_FOUND);
   g_clear_error (&error);
   g_assert_false (inf_store_remove_unneeded (f->store, &brought, &error));
@@ -141,21 +141,21 @@ test_taking_off_leaves_what_a_job_brought (Fixture *f, gconstpointer data)
 }
 
 static void
-test_what_is_in_use_stays (Fixture *f, gconstpointer data)
+test_cannot_remove_file_in_use (Fixture *f, gconstpointer data)
 {
   InfObjectId id = add (f, "abc", "letters.txt");
   InfStorePins *job = inf_store_pins_new (f->store);
   g_autoptr (GError) error = NULL;
 
   inf_store_pins_add (job, &id);
-  g_assert_false (inf_owner_files_take (f->owner_files, &id, &error));
+  g_assert_false (inf_owner_files_remove (f->owner_files, &id, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_REFUSED);
   g_clear_error (&error);
   inf_store_pins_free (job);
-  inf_owner_files_take (f->owner_files, &id, &error);
+  inf_owner_files_remove (f->owner_files, &id, &error);
   g_assert_no_error (error);
   g_assert_false (inf_store_has (f->store, &id));
-  g_assert_null (inf_owner_files_look (f->owner_files, &id));
+  g_assert_null (inf_owner_files_lookup (f->owner_files, &id));
   g_assert_false (inf_store_remove_unneeded (f->store, &id, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_NOT_FOUND);
 }
@@ -202,15 +202,15 @@ test_one_content_has_one_name (Fixture *f, gconstpointer data)
   InfObjectId id = add (f, "abc", "letters.txt");
 
   add (f, "abc", "abc.txt");
-  g_assert_cmpstr (inf_owner_files_look (f->owner_files, &id)->name, ==, "abc.txt");
+  g_assert_cmpstr (inf_owner_files_lookup (f->owner_files, &id)->name, ==, "abc.txt");
   add (f, "abc", "");
-  g_assert_cmpstr (inf_owner_files_look (f->owner_files, &id)->name, ==, "abc.txt");
-  g_assert_true (inf_owner_files_take (f->owner_files, &id, NULL));
+  g_assert_cmpstr (inf_owner_files_lookup (f->owner_files, &id)->name, ==, "abc.txt");
+  g_assert_true (inf_owner_files_remove (f->owner_files, &id, NULL));
   g_assert_false (inf_store_has (f->store, &id));
 }
 
 static void
-test_names_are_names (Fixture *f, gconstpointer data)
+test_rejects_unsafe_names (Fixture *f, gconstpointer data)
 {
   InfObjectId id = store_text (f, "abc");
   g_autofree char *filler = g_strnfill (256, 'x');
@@ -223,12 +223,12 @@ test_names_are_names (Fixture *f, gconstpointer data)
       g_assert_false (inf_owner_files_put (f->owner_files, &id, wrong[i], 1, &error));
       g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
     }
-  g_assert_null (inf_owner_files_look (f->owner_files, &id));
+  g_assert_null (inf_owner_files_lookup (f->owner_files, &id));
   g_assert_true (inf_file_name_is_safe ("größe 1.txt"));
 }
 
 static void
-test_a_damaged_list_is_no_end (Fixture *f, gconstpointer data)
+test_survives_damaged_list (Fixture *f, gconstpointer data)
 {
   InfObjectId id = add (f, "abc", "letters.txt");
 
@@ -237,29 +237,29 @@ test_a_damaged_list_is_no_end (Fixture *f, gconstpointer data)
   g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*damaged file was moved*");
   open_owner_files (f);
   g_test_assert_expected_messages ();
-  g_assert_null (inf_owner_files_look (f->owner_files, &id));
+  g_assert_null (inf_owner_files_lookup (f->owner_files, &id));
   close_owner_files (f);
   open_owner_files (f);
-  /* what it was is still here, and can be removed */
+  /* The object was not swept, and can still be removed. */
   g_assert_true (inf_store_remove_unneeded (f->store, &id, NULL));
 }
 
 static void
-test_a_file_that_is_gone_is_told_of (Fixture *f, gconstpointer data)
+test_warns_about_missing_file (Fixture *f, gconstpointer data)
 {
   InfObjectId id = add (f, "abc", "letters.txt");
   g_autofree char *path = inf_store_get_path (f->store, &id);
 
   close_owner_files (f);
   g_assert_cmpint (g_unlink (path), ==, 0);
-  g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "1 of the files*");
+  g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "1 of the added files*");
   open_owner_files (f);
   g_test_assert_expected_messages ();
-  g_assert_null (inf_owner_files_look (f->owner_files, &id));
+  g_assert_null (inf_owner_files_lookup (f->owner_files, &id));
 }
 
 static void
-test_saves_never_over_a_file (Fixture *f, gconstpointer data)
+test_save_never_overwrites (Fixture *f, gconstpointer data)
 {
   InfObjectId id = add (f, "abc", "letters.txt");
   g_autofree char *path = g_build_filename (f->dir, "saved", NULL);
@@ -277,7 +277,7 @@ test_saves_never_over_a_file (Fixture *f, gconstpointer data)
   g_assert_false (inf_store_save (f->store, &id, "/nonexistent/a", NULL, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_FAILED);
   g_clear_error (&error);
-  /* the disk is not to be trusted for ever */
+  /* Corruption on disk is detected while copying. */
   g_assert_cmpint (g_chmod (object, 0600), ==, 0);
   g_assert_true (g_file_set_contents (object, "abd", -1, NULL));
   g_assert_cmpint (g_unlink (path), ==, 0);
@@ -287,17 +287,17 @@ test_saves_never_over_a_file (Fixture *f, gconstpointer data)
 }
 
 static void
-note (const InfObjectId *id, gboolean is_here, gpointer user_data)
+note (const InfObjectId *id, gboolean is_present, gpointer user_data)
 {
-  g_string_append (user_data, is_here ? "+" : "-");
+  g_string_append (user_data, is_present ? "+" : "-");
 }
 
 static void
-test_the_store_tells_what_comes_and_goes (Fixture *f, gconstpointer data)
+test_store_reports_changes (Fixture *f, gconstpointer data)
 {
-  g_autoptr (GString) news = g_string_new (NULL);
+  g_autoptr (GString) events = g_string_new (NULL);
 
-  inf_store_set_changed (f->store, note, news);
+  inf_store_set_changed (f->store, note, events);
   InfObjectId id = store_text (f, "abc");
   store_text (f, "abc");
   g_autoptr (GArray) objects = inf_store_list (f->store);
@@ -306,10 +306,10 @@ test_the_store_tells_what_comes_and_goes (Fixture *f, gconstpointer data)
   g_assert_cmpuint (g_array_index (objects, InfStoreObject, 0).size_bytes, ==, 3);
   inf_store_unpin (f->store, &id);
   inf_store_unpin (f->store, &id);
-  g_assert_cmpstr (news->str, ==, "");
+  g_assert_cmpstr (events->str, ==, "");
   while (g_main_context_iteration (NULL, FALSE))
     ;
-  g_assert_cmpstr (news->str, ==, "+-");
+  g_assert_cmpstr (events->str, ==, "+-");
 }
 
 #define ADD(name, func) g_test_add ("/owner-files/" name, Fixture, NULL, set_up, func, tear_down)
@@ -319,16 +319,16 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("keeps-files-over-a-restart", test_keeps_files_over_a_restart);
-  ADD ("tells-what-comes-and-goes", test_tells_what_comes_and_goes);
-  ADD ("no-lease-takes-a-file-along", test_no_lease_takes_a_file_along);
-  ADD ("taking-off-leaves-what-a-job-brought", test_taking_off_leaves_what_a_job_brought);
-  ADD ("what-is-in-use-stays", test_what_is_in_use_stays);
+  ADD ("reports-changes", test_reports_changes);
+  ADD ("file-outlives-lease", test_file_outlives_lease);
+  ADD ("cannot-remove-job-object", test_cannot_remove_job_object);
+  ADD ("cannot-remove-file-in-use", test_cannot_remove_file_in_use);
   ADD ("finds-by-name-and-by-hash", test_finds_by_name_and_by_hash);
   ADD ("one-content-has-one-name", test_one_content_has_one_name);
-  ADD ("names-are-names", test_names_are_names);
-  ADD ("a-damaged-list-is-no-end", test_a_damaged_list_is_no_end);
-  ADD ("a-file-that-is-gone-is-told-of", test_a_file_that_is_gone_is_told_of);
-  ADD ("saves-never-over-a-file", test_saves_never_over_a_file);
-  ADD ("the-store-tells-what-comes-and-goes", test_the_store_tells_what_comes_and_goes);
+  ADD ("rejects-unsafe-names", test_rejects_unsafe_names);
+  ADD ("survives-damaged-list", test_survives_damaged_list);
+  ADD ("warns-about-missing-file", test_warns_about_missing_file);
+  ADD ("save-never-overwrites", test_save_never_overwrites);
+  ADD ("store-reports-changes", test_store_reports_changes);
   return g_test_run ();
 }

@@ -91,7 +91,8 @@ test_adding_twice_is_one_object (Fixture *fixture, gconstpointer data)
 
 static gboolean fakes_clones;
 
-/* Few machines test on Btrfs or XFS. This clone differs from its file, so that a copy shows. */
+/* Fakes reflinks, because few test machines use Btrfs or XFS. The clone's content differs from
+ * the original, so the test can tell it from a copy. */
 int
 ioctl (int fd, unsigned long request, ...)
 {
@@ -119,7 +120,7 @@ test_a_clone_is_hashed_and_not_written (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_moves_out_only_what_nobody_else_needs (Fixture *fixture, gconstpointer data)
+test_moves_out_only_unshared_object (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *path = g_build_filename (fixture->dir, "moved", NULL);
   InfObjectId id;
@@ -136,7 +137,7 @@ test_moves_out_only_what_nobody_else_needs (Fixture *fixture, gconstpointer data
 }
 
 static void
-test_pins_are_let_go_of_together (Fixture *fixture, gconstpointer data)
+test_pins_are_released_together (Fixture *fixture, gconstpointer data)
 {
   InfStorePins *mine = inf_store_pins_new (fixture->store);
   InfStorePins *theirs = inf_store_pins_new (fixture->store);
@@ -153,7 +154,7 @@ test_pins_are_let_go_of_together (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_says_what_it_can_not_take (Fixture *fixture, gconstpointer data)
+test_reports_add_errors (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
   InfObjectId id = { { 7 } };
@@ -184,7 +185,7 @@ test_a_cancelled_copy_leaves_nothing (Fixture *fixture, gconstpointer data)
   g_assert_false (inf_store_add_file (fixture->store, fixture->file, copy, &id, NULL, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
   g_clear_error (&error);
-  inf_copy_look (copy, &done, &total);
+  inf_copy_get_progress (copy, &done, &total);
   g_assert_cmpuint (done, ==, 3);
   g_assert_cmpuint (total, ==, 3);
   g_assert_cmpint (g_rmdir (tmp), ==, 0);
@@ -194,12 +195,12 @@ test_a_cancelled_copy_leaves_nothing (Fixture *fixture, gconstpointer data)
   g_assert_false (inf_store_save (fixture->store, &id, saved, copy, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
   g_assert_cmpint (g_rmdir (tmp), ==, 0);
-  /* only what was there before */
+  /* No new file was left behind. */
   g_assert_cmpuint (count_entries (fixture->dir), ==, 2);
 }
 
 static void
-test_start_sweeps_what_was_being_written (Fixture *fixture, gconstpointer data)
+test_start_removes_temporary_files (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *objects = g_build_filename (fixture->dir, "objects", NULL);
   g_autofree char *leftover = NULL;
@@ -235,9 +236,9 @@ add (Fixture *fixture, const char *content)
   return id;
 }
 
-/* As after a power cut: the name is there, the content is not. */
+/* Simulates a power failure, after which the file exists but is truncated. */
 static void
-test_what_is_damaged_is_found_at_its_first_use (Fixture *fixture, gconstpointer data)
+test_detects_corruption_on_first_use (Fixture *fixture, gconstpointer data)
 {
   InfObjectId whole = add (fixture, "whole"), cut = add (fixture, "cut off");
   g_autofree char *path = inf_store_get_path (fixture->store, &cut);
@@ -257,7 +258,7 @@ test_what_is_damaged_is_found_at_its_first_use (Fixture *fixture, gconstpointer 
 }
 
 static void
-test_start_sweeps_what_nobody_keeps (Fixture *fixture, gconstpointer data)
+test_sweep_removes_unpinned_objects (Fixture *fixture, gconstpointer data)
 {
   InfObjectId kept = add (fixture, "kept"), left = add (fixture, "left by a job");
   g_autofree char *tmp = g_build_filename (fixture->dir, "objects", "tmp", NULL);
@@ -272,7 +273,7 @@ test_start_sweeps_what_nobody_keeps (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_linked_file_takes_no_room_twice (Fixture *fixture, gconstpointer data)
+test_add_linked_uses_hard_link (Fixture *fixture, gconstpointer data)
 {
   int fd = open (fixture->file, O_RDONLY | O_CLOEXEC);
   g_autoptr (GError) error = NULL;
@@ -305,7 +306,7 @@ test_request_round_trip (void)
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
-/* In the place of the system's: a disk of a gigabyte */
+/* Replaces statvfs() to simulate a 1 GiB disk. */
 static gboolean disk_is_full;
 
 int
@@ -329,7 +330,8 @@ can_share_blocks (Fixture *fixture)
   return can;
 }
 
-/* What a job left on its host's disk is there already: to hash it takes no room. */
+/* A file that needs no new space, such as a job's output on its host, is accepted on a full
+ * disk. */
 static void
 test_nothing_fits_on_a_full_disk (Fixture *fixture, gconstpointer data)
 {
@@ -337,17 +339,17 @@ test_nothing_fits_on_a_full_disk (Fixture *fixture, gconstpointer data)
   InfObjectId id;
 
   disk_is_full = TRUE;
-  g_assert_true (inf_store_has_room (fixture->store, 4096, 0, &error));
-  g_assert_false (inf_store_has_room (fixture->store, 4096, 4096, &error));
+  g_assert_true (inf_store_has_space (fixture->store, 4096, 0, &error));
+  g_assert_false (inf_store_has_space (fixture->store, 4096, 4096, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
   g_clear_error (&error);
-  /* Nor does a copy; where the file system can share blocks, that takes none either. */
+  /* A copy does not fit either, unless the file system supports reflinks. */
   if (inf_store_add_file (fixture->store, fixture->file, NULL, &id, NULL, &error))
     g_assert_true (can_share_blocks (fixture));
   else
     g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
   disk_is_full = FALSE;
-  g_assert_false (inf_store_has_room (fixture->store, (guint64)2 << 30, 0, NULL));
+  g_assert_false (inf_store_has_space (fixture->store, (guint64)2 << 30, 0, NULL));
 }
 
 int
@@ -358,24 +360,24 @@ main (int argc, char **argv)
               test_object_is_named_by_its_hash, tear_down);
   g_test_add ("/store/adding-twice-is-one-object", Fixture, NULL, set_up,
               test_adding_twice_is_one_object, tear_down);
-  g_test_add ("/store/pins-are-let-go-of-together", Fixture, NULL, set_up,
-              test_pins_are_let_go_of_together, tear_down);
-  g_test_add ("/store/says-what-it-can-not-take", Fixture, NULL, set_up,
-              test_says_what_it_can_not_take, tear_down);
+  g_test_add ("/store/pins-are-released-together", Fixture, NULL, set_up,
+              test_pins_are_released_together, tear_down);
+  g_test_add ("/store/reports-add-errors", Fixture, NULL, set_up, test_reports_add_errors,
+              tear_down);
   g_test_add ("/store/a-cancelled-copy-leaves-nothing", Fixture, NULL, set_up,
               test_a_cancelled_copy_leaves_nothing, tear_down);
-  g_test_add ("/store/start-sweeps-what-was-being-written", Fixture, NULL, set_up,
-              test_start_sweeps_what_was_being_written, tear_down);
-  g_test_add ("/store/what-is-damaged-is-found-at-its-first-use", Fixture, NULL, set_up,
-              test_what_is_damaged_is_found_at_its_first_use, tear_down);
-  g_test_add ("/store/start-sweeps-what-nobody-keeps", Fixture, NULL, set_up,
-              test_start_sweeps_what_nobody_keeps, tear_down);
+  g_test_add ("/store/start-removes-temporary-files", Fixture, NULL, set_up,
+              test_start_removes_temporary_files, tear_down);
+  g_test_add ("/store/detects-corruption-on-first-use", Fixture, NULL, set_up,
+              test_detects_corruption_on_first_use, tear_down);
+  g_test_add ("/store/sweep-removes-unpinned-objects", Fixture, NULL, set_up,
+              test_sweep_removes_unpinned_objects, tear_down);
   g_test_add ("/store/nothing-fits-on-a-full-disk", Fixture, NULL, set_up,
               test_nothing_fits_on_a_full_disk, tear_down);
-  g_test_add ("/store/a-linked-file-takes-no-room-twice", Fixture, NULL, set_up,
-              test_a_linked_file_takes_no_room_twice, tear_down);
-  g_test_add ("/store/moves-out-only-what-nobody-else-needs", Fixture, NULL, set_up,
-              test_moves_out_only_what_nobody_else_needs, tear_down);
+  g_test_add ("/store/add-linked-uses-hard-link", Fixture, NULL, set_up,
+              test_add_linked_uses_hard_link, tear_down);
+  g_test_add ("/store/moves-out-only-unshared-object", Fixture, NULL, set_up,
+              test_moves_out_only_unshared_object, tear_down);
   g_test_add ("/store/a-clone-is-hashed-and-not-written", Fixture, NULL, set_up,
               test_a_clone_is_hashed_and_not_written, tear_down);
   g_test_add_func ("/store/request-round-trip", test_request_round_trip);

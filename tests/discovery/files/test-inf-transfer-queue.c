@@ -16,7 +16,7 @@
 #define N_PEERS 3
 #define SAVED_SLOWLY_BYTES (64 * 1024 * 1024)
 
-/* The first fetches from the others, over real links. */
+/* The first peer fetches from the others over real links. */
 typedef struct
 {
   Node *node;
@@ -30,8 +30,8 @@ typedef struct
 typedef struct
 {
   Peer peers[N_PEERS];
-  guint n_listed; /* how many of the others are known */
-  char *states;   /* what the transfer's states were */
+  guint n_listed; /* how many other peers list_peers() returns */
+  char *states;   /* the sequence of states of the transfer */
   guint n_arrived;
 } Fixture;
 
@@ -108,8 +108,8 @@ tear_down (Fixture *f, gconstpointer data)
   for (guint i = 0; i < N_PEERS; i++)
     {
       Peer *peer = &f->peers[i];
-      let_go (peer->transfers);
-      let_go (peer->files);
+      unref_and_wait (peer->transfers);
+      unref_and_wait (peer->files);
       node_free (peer->node);
       inf_owner_files_free (peer->owner_files);
       inf_store_unref (peer->store);
@@ -168,12 +168,12 @@ has (Fixture *f, const InfObjectId *id)
 }
 
 static void
-test_comes_from_who_has_it (Fixture *f, gconstpointer data)
+test_downloads_from_peer (Fixture *f, gconstpointer data)
 {
   InfObjectId id = give (&f->peers[2], TEXT, "told.txt");
   const InfTransfer *transfer = end (begin (f, &id, "", NULL));
 
-  g_assert_cmpstr (f->states, ==, "looking fetching done");
+  g_assert_cmpstr (f->states, ==, "searching fetching done");
   g_assert_cmpstr (transfer->from, ==, "peer2");
   g_assert_cmpstr (transfer->name, ==, "told.txt");
   g_assert_cmpuint (transfer->size_bytes, ==, strlen (TEXT));
@@ -181,7 +181,7 @@ test_comes_from_who_has_it (Fixture *f, gconstpointer data)
   g_assert_null (transfer->message);
   g_assert_cmpuint (f->n_arrived, ==, 1);
   g_assert_true (has (f, &id));
-  g_assert_cmpstr (inf_owner_files_look (f->peers[0].owner_files, &id)->name, ==, "told.txt");
+  g_assert_cmpstr (inf_owner_files_lookup (f->peers[0].owner_files, &id)->name, ==, "told.txt");
 }
 
 static void
@@ -195,14 +195,14 @@ test_is_saved_under_the_wanted_name (Fixture *f, gconstpointer data)
 
   g_assert_cmpstr (transfer->message, ==, NULL);
   g_assert_cmpint (transfer->state, ==, INF_TRANSFER_DONE);
-  g_assert_cmpstr (inf_owner_files_look (f->peers[0].owner_files, &id)->name, ==, "mine.txt");
+  g_assert_cmpstr (inf_owner_files_lookup (f->peers[0].owner_files, &id)->name, ==, "mine.txt");
   g_assert_true (g_file_get_contents (to, &text, NULL, NULL));
   g_assert_cmpstr (text, ==, TEXT);
   g_assert_null (inf_transfer_queue_begin (f->peers[0].transfers, &id, "", to, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_EXISTS);
 }
 
-/* It has arrived, and stays; of the copy nothing does. */
+/* The downloaded file stays in the store, and the partial copy is removed. */
 static void
 test_saving_is_cancelled (Fixture *f, gconstpointer data)
 {
@@ -221,19 +221,19 @@ test_saving_is_cancelled (Fixture *f, gconstpointer data)
   end (transfer);
   g_assert_cmpint (transfer->state, ==, INF_TRANSFER_CANCELLED);
   g_assert_true (has (f, &id));
-  /* it is empty */
+  /* The folder must be empty. */
   g_assert_cmpint (g_rmdir (folder), ==, 0);
 }
 
 static void
-test_what_is_here_is_not_fetched (Fixture *f, gconstpointer data)
+test_skips_local_file (Fixture *f, gconstpointer data)
 {
   InfObjectId id = give (&f->peers[0], TEXT, "mine.txt");
   const InfTransfer *transfer = end (begin (f, &id, "", NULL));
 
   g_assert_cmpint (transfer->state, ==, INF_TRANSFER_DONE);
   g_assert_cmpstr (transfer->from, ==, "");
-  g_assert_cmpstr (inf_owner_files_look (f->peers[0].owner_files, &id)->name, ==, "mine.txt");
+  g_assert_cmpstr (inf_owner_files_lookup (f->peers[0].owner_files, &id)->name, ==, "mine.txt");
 }
 
 static void
@@ -245,24 +245,24 @@ assert_fails (Fixture *f, const InfObjectId *id, const char *part)
   if (!strstr (transfer->message, part))
     g_error ("“%s” does not say “%s”", transfer->message, part);
   g_assert_false (has (f, id));
-  g_assert_null (inf_owner_files_look (f->peers[0].owner_files, id));
+  g_assert_null (inf_owner_files_lookup (f->peers[0].owner_files, id));
 }
 
 static void
-test_nobody_has_it (Fixture *f, gconstpointer data)
+test_fails_without_source (Fixture *f, gconstpointer data)
 {
   InfObjectId id = id_of ("what nobody has");
 
-  assert_fails (f, &id, "none of the peers");
+  assert_fails (f, &id, "no connected peer");
   f->n_listed = 0;
-  assert_fails (f, &id, "none of the peers");
+  assert_fails (f, &id, "no connected peer");
 }
 
-/* Says that it has everything. */
+/* Claims to have every file. */
 static void
 on_find_lie (InfLinkCall *call, gpointer user_data)
 {
-  const InfFileFound found = { .is_here = TRUE, .size_bytes = strlen (TEXT), .name = "lie.txt" };
+  const InfFileFound found = { .is_present = TRUE, .size_bytes = strlen (TEXT), .name = "lie.txt" };
   g_autoptr (GBytes) reply = inf_file_found_encode (&found);
 
   inf_link_call_return (call, reply);
@@ -300,7 +300,7 @@ test_wrong_bytes_are_dropped (Fixture *f, gconstpointer data)
 }
 
 static void
-test_another_has_it_too (Fixture *f, gconstpointer data)
+test_falls_back_to_honest_peer (Fixture *f, gconstpointer data)
 {
   InfObjectId id = id_of (TEXT);
   const InfTransfer *transfer;
@@ -312,23 +312,23 @@ test_another_has_it_too (Fixture *f, gconstpointer data)
   end (transfer);
   g_assert_cmpint (transfer->state, ==, INF_TRANSFER_FAILED);
 
-  /* whichever of the two answers first */
+  /* The download succeeds regardless of which peer replies first. */
   f->n_listed = 2;
   give (&f->peers[2], TEXT, "true.txt");
   transfer = end (begin (f, &id, "", NULL));
   g_assert_cmpint (transfer->state, ==, INF_TRANSFER_DONE);
   g_assert_cmpstr (transfer->from, ==, "peer2");
-  g_assert_cmpstr (inf_owner_files_look (f->peers[0].owner_files, &id)->name, ==, "true.txt");
+  g_assert_cmpstr (inf_owner_files_lookup (f->peers[0].owner_files, &id)->name, ==, "true.txt");
 }
 
 static void
-keep_call (InfLinkCall *call, gpointer user_data)
+hold_call (InfLinkCall *call, gpointer user_data)
 {
   *(InfLinkCall **)user_data = call;
 }
 
 static void
-test_is_given_up (Fixture *f, gconstpointer data)
+test_can_be_cancelled (Fixture *f, gconstpointer data)
 {
   InfObjectId id = id_of (TEXT);
   InfLinkCall *call = NULL;
@@ -337,7 +337,7 @@ test_is_given_up (Fixture *f, gconstpointer data)
 
   f->n_listed = 1;
   inf_links_add_method (f->peers[1].node->links, INF_METHOD_FILES_FIND, INF_LINK_METHOD_MEMBERS,
-                        keep_call, &call, NULL);
+                        hold_call, &call, NULL);
   transfer = begin (f, &id, "", NULL);
   wait_until (call);
   g_assert_true (inf_transfer_queue_cancel (f->peers[0].transfers, transfer->id, &error));
@@ -361,7 +361,7 @@ test_ends_with_the_network (Fixture *f, gconstpointer data)
 
   f->n_listed = 1;
   inf_links_add_method (f->peers[1].node->links, INF_METHOD_FILES_FIND, INF_LINK_METHOD_MEMBERS,
-                        keep_call, &call, NULL);
+                        hold_call, &call, NULL);
   transfer = begin (f, &id, "", NULL);
   wait_until (call);
   inf_transfer_queue_close (f->peers[0].transfers, "disconnected");
@@ -390,23 +390,23 @@ count_call (InfLinkCall *call, gpointer user_data)
 }
 
 static void
-test_only_who_is_said_to_have_it_is_asked (Fixture *f, gconstpointer data)
+test_queries_only_suggested_peer (Fixture *f, gconstpointer data)
 {
   InfObjectId id = give (&f->peers[2], TEXT, "told.txt");
-  guint n_asked = 0;
+  guint n_queries = 0;
   const InfTransfer *transfer = begin (f, &id, "", NULL);
 
   inf_links_add_method (f->peers[1].node->links, INF_METHOD_FILES_FIND, INF_LINK_METHOD_MEMBERS,
-                        count_call, &n_asked, NULL);
+                        count_call, &n_queries, NULL);
   suggest (f, transfer, 2);
   end (transfer);
   g_assert_cmpint (transfer->state, ==, INF_TRANSFER_DONE);
   g_assert_cmpstr (transfer->from, ==, "suggested");
-  g_assert_cmpuint (n_asked, ==, 0);
+  g_assert_cmpuint (n_queries, ==, 0);
 }
 
 static void
-test_others_are_asked_when_it_is_not_there (Fixture *f, gconstpointer data)
+test_falls_back_to_all_peers (Fixture *f, gconstpointer data)
 {
   InfObjectId id = give (&f->peers[2], TEXT, "told.txt");
   const InfTransfer *transfer = begin (f, &id, "", NULL);
@@ -418,7 +418,7 @@ test_others_are_asked_when_it_is_not_there (Fixture *f, gconstpointer data)
 }
 
 static void
-test_what_a_job_brought_is_not_told_of (Fixture *f, gconstpointer data)
+test_hides_job_objects (Fixture *f, gconstpointer data)
 {
   Peer *peer = &f->peers[1];
   g_autofree char *path = g_build_filename (peer->dir, "input", NULL);
@@ -426,12 +426,12 @@ test_what_a_job_brought_is_not_told_of (Fixture *f, gconstpointer data)
 
   g_assert_true (g_file_set_contents (path, TEXT, -1, NULL));
   g_assert_true (inf_store_add_file (peer->store, path, NULL, &id, NULL, NULL));
-  assert_fails (f, &id, "none of the peers");
+  assert_fails (f, &id, "no connected peer");
   inf_store_unpin (peer->store, &id);
 }
 
 static void
-test_only_the_last_that_ended_are_listed (Fixture *f, gconstpointer data)
+test_limits_ended_transfers (Fixture *f, gconstpointer data)
 {
   InfObjectId id = id_of ("what nobody has");
 
@@ -444,7 +444,7 @@ test_only_the_last_that_ended_are_listed (Fixture *f, gconstpointer data)
 }
 
 static void
-test_refuses_what_can_not_be (Fixture *f, gconstpointer data)
+test_rejects_invalid_arguments (Fixture *f, gconstpointer data)
 {
   InfObjectId id = id_of (TEXT);
   g_autoptr (GError) error = NULL;
@@ -457,9 +457,9 @@ test_refuses_what_can_not_be (Fixture *f, gconstpointer data)
 }
 
 static void
-assert_no_answer (gboolean is_here, guint64 size_bytes, const char *name)
+assert_invalid_reply (gboolean is_present, guint64 size_bytes, const char *name)
 {
-  InfFileFound found = { .is_here = is_here, .size_bytes = size_bytes }, decoded;
+  InfFileFound found = { .is_present = is_present, .size_bytes = size_bytes }, decoded;
   g_autoptr (GError) error = NULL;
 
   g_strlcpy (found.name, name, sizeof found.name);
@@ -505,14 +505,14 @@ test_names_that_leave_the_folder (void)
 }
 
 static void
-test_answers_that_can_not_be_true (void)
+test_rejects_invalid_replies (void)
 {
-  assert_no_answer (TRUE, 1, "../../etc/passwd");
-  assert_no_answer (TRUE, 1, ".bashrc");
-  assert_no_answer (TRUE, 1, "a\x1b[2J");
-  assert_no_answer (TRUE, G_MAXUINT64, "a");
-  assert_no_answer (FALSE, 1, "");
-  assert_no_answer (FALSE, 0, "a");
+  assert_invalid_reply (TRUE, 1, "../../etc/passwd");
+  assert_invalid_reply (TRUE, 1, ".bashrc");
+  assert_invalid_reply (TRUE, 1, "a\x1b[2J");
+  assert_invalid_reply (TRUE, G_MAXUINT64, "a");
+  assert_invalid_reply (FALSE, 1, "");
+  assert_invalid_reply (FALSE, 0, "a");
 }
 
 #define ADD(name, func) g_test_add ("/transfer-queue/" name, Fixture, NULL, set_up, func, tear_down)
@@ -521,22 +521,21 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  ADD ("comes-from-who-has-it", test_comes_from_who_has_it);
+  ADD ("downloads-from-peer", test_downloads_from_peer);
   ADD ("is-saved-under-the-wanted-name", test_is_saved_under_the_wanted_name);
   ADD ("saving-is-cancelled", test_saving_is_cancelled);
-  ADD ("what-is-here-is-not-fetched", test_what_is_here_is_not_fetched);
-  ADD ("nobody-has-it", test_nobody_has_it);
+  ADD ("skips-local-file", test_skips_local_file);
+  ADD ("fails-without-source", test_fails_without_source);
   ADD ("wrong-bytes-are-dropped", test_wrong_bytes_are_dropped);
-  ADD ("another-has-it-too", test_another_has_it_too);
-  ADD ("only-who-is-said-to-have-it-is-asked", test_only_who_is_said_to_have_it_is_asked);
-  ADD ("others-are-asked-when-it-is-not-there", test_others_are_asked_when_it_is_not_there);
-  ADD ("what-a-job-brought-is-not-told-of", test_what_a_job_brought_is_not_told_of);
-  ADD ("is-given-up", test_is_given_up);
+  ADD ("falls-back-to-honest-peer", test_falls_back_to_honest_peer);
+  ADD ("queries-only-suggested-peer", test_queries_only_suggested_peer);
+  ADD ("falls-back-to-all-peers", test_falls_back_to_all_peers);
+  ADD ("hides-job-objects", test_hides_job_objects);
+  ADD ("can-be-cancelled", test_can_be_cancelled);
   ADD ("ends-with-the-network", test_ends_with_the_network);
-  ADD ("only-the-last-that-ended-are-listed", test_only_the_last_that_ended_are_listed);
-  ADD ("refuses-what-can-not-be", test_refuses_what_can_not_be);
-  g_test_add_func ("/transfer-queue/answers-that-can-not-be-true",
-                   test_answers_that_can_not_be_true);
+  ADD ("limits-ended-transfers", test_limits_ended_transfers);
+  ADD ("rejects-invalid-arguments", test_rejects_invalid_arguments);
+  g_test_add_func ("/transfer-queue/rejects-invalid-replies", test_rejects_invalid_replies);
   g_test_add_func ("/transfer-queue/names-that-leave-the-folder", test_names_that_leave_the_folder);
   return g_test_run ();
 }

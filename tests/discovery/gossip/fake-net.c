@@ -11,7 +11,7 @@ typedef struct
   guint to;
   guint sender;
   InfAddress from;
-  GBytes *datagram; /* NULL: a TCP probe's outcome, for @to, at @from's port */
+  GBytes *datagram; /* NULL for the result of @to's TCP probe of @from */
 } Flight;
 
 static void
@@ -51,7 +51,7 @@ fake_net_new (guint64 seed, guint loss_percent)
   net->has_multicast = TRUE;
   net->founder = keypair_number (seed, 0);
   net->founder_membership
-      = inf_membership_found (net->founder, "lab", "node 0", 0, FAKE_NET_NOW_UNIX_US, NULL);
+      = inf_membership_create_grid (net->founder, "lab", "node 0", 0, FAKE_NET_NOW_UNIX_US, NULL);
   net->flights = g_sequence_new (flight_free);
   return net;
 }
@@ -86,7 +86,7 @@ make_member (FakeNet *net, guint number)
                               NULL);
 }
 
-/* Adds a node that does not run yet; the first is the founder's. */
+/* Adds a node without starting it. The first node is the founder. */
 guint
 fake_net_add_node (FakeNet *net)
 {
@@ -101,7 +101,7 @@ fake_net_add_node (FakeNet *net)
   return number;
 }
 
-/* Starts a node as its driver would: with an incarnation above the one that was written down. */
+/* Starts a node with a higher incarnation than its saved one, as the real driver would. */
 void
 fake_net_start (FakeNet *net, guint number)
 {
@@ -117,21 +117,21 @@ fake_net_start (FakeNet *net, guint number)
   fake_net_collect (net, number);
 }
 
-/* What every node's calendar says. */
+/* Returns the wall-clock time, which is the same on all nodes. */
 gint64
 fake_net_get_unix_us (const FakeNet *net)
 {
   return FAKE_NET_NOW_UNIX_US + net->now_us - BEGIN_US;
 }
 
-/* Its process ends without a word. */
+/* Kills the node's process. Its machine stays up. */
 void
 fake_net_kill (FakeNet *net, guint number)
 {
   g_clear_pointer (&net->nodes[number].core, inf_gossip_core_free);
 }
 
-/* Its machine is gone. */
+/* Kills the node's process and disconnects its machine. */
 void
 fake_net_unplug (FakeNet *net, guint number)
 {
@@ -139,7 +139,7 @@ fake_net_unplug (FakeNet *net, guint number)
   net->nodes[number].is_unplugged = TRUE;
 }
 
-/* The node's machine does not run it for a while; what arrives is kept for it. */
+/* Pauses the node for @for_us. Incoming datagrams are queued. */
 void
 fake_net_stall (FakeNet *net, guint number, gint64 for_us)
 {
@@ -147,17 +147,18 @@ fake_net_stall (FakeNet *net, guint number, gint64 for_us)
 }
 
 static gboolean
-is_heard (const FakeNet *net, guint from, guint to)
+is_reachable (const FakeNet *net, guint from, guint to)
 {
   return net->nodes[from].island == net->nodes[to].island && !net->is_blocked[from][to];
 }
 
 static void
-take_off (FakeNet *net, guint from, guint to, GBytes *datagram)
+transmit (FakeNet *net, guint from, guint to, GBytes *datagram)
 {
   Flight *flight;
 
-  if ((guint)g_rand_int_range (net->rand, 0, 100) < net->loss_percent || !is_heard (net, from, to))
+  if ((guint)g_rand_int_range (net->rand, 0, 100) < net->loss_percent
+      || !is_reachable (net, from, to))
     return;
   flight = g_new0 (Flight, 1);
   flight->at_us = net->now_us + g_rand_int_range (net->rand, 100, 1100);
@@ -186,10 +187,10 @@ tcp_probe (FakeNet *net, guint from, const InfSwimAction *action)
 static InfSwimTcpProbe
 find_outcome (const FakeNet *net, guint from, guint to)
 {
-  if (net->loss_percent == 100 || net->nodes[to].is_unplugged || !is_heard (net, from, to)
-      || !is_heard (net, to, from))
-    return INF_SWIM_TCP_PROBE_SILENT;
-  return net->nodes[to].core ? INF_SWIM_TCP_PROBE_ANSWERED : INF_SWIM_TCP_PROBE_REFUSED;
+  if (net->loss_percent == 100 || net->nodes[to].is_unplugged || !is_reachable (net, from, to)
+      || !is_reachable (net, to, from))
+    return INF_SWIM_TCP_PROBE_NO_RESPONSE;
+  return net->nodes[to].core ? INF_SWIM_TCP_PROBE_CONNECTED : INF_SWIM_TCP_PROBE_REFUSED;
 }
 
 static void
@@ -205,11 +206,11 @@ send_action (FakeNet *net, guint from, const InfSwimAction *action)
       gboolean is_multicast = action->type == INF_SWIM_MULTICAST;
       if (is_multicast ? net->has_multicast && to != from
                        : inf_address_equal (&action->address, &net->nodes[to].address))
-        take_off (net, from, to, action->payload);
+        transmit (net, from, to, action->payload);
     }
 }
 
-/* Does what a node's core wants. */
+/* Carries out the node's pending actions. */
 void
 fake_net_collect (FakeNet *net, guint number)
 {
@@ -279,7 +280,7 @@ next_deadline_us (FakeNet *net, guint *ret_node)
   return earliest_us;
 }
 
-/* One event: an arrival or a deadline. Arrivals come first, as in the driver. */
+/* Processes one arrival or timer. Arrivals take priority, as in the real driver. */
 static gboolean
 step (FakeNet *net, gint64 end_us)
 {
@@ -325,7 +326,7 @@ fake_net_run (FakeNet *net, gint64 for_us)
     continue;
 }
 
-/* Returns how long it took until @predicate held, or -1. */
+/* Returns the time until @predicate became true, or -1 on timeout. */
 gint64
 fake_net_run_until (FakeNet *net, FakeNetPredicate predicate, gpointer data, gint64 at_most_us)
 {
@@ -360,7 +361,7 @@ fake_net_sees (FakeNet *net, guint at, guint number, InfPeerState state)
   return peer && peer->state == state;
 }
 
-/* Whether all others that run see @number in @state. */
+/* Returns whether all other running nodes see @number in @state. */
 gboolean
 fake_net_all_see (FakeNet *net, guint number, InfPeerState state)
 {

@@ -10,20 +10,20 @@
 typedef struct
 {
   InfMembership *membership;
-  InfGossipCore *core; /* NULL while it does not run */
+  InfGossipCore *core; /* NULL unless running */
   InfAddress address;
-  guint32 incarnation; /* as a driver would have written it down */
+  guint32 incarnation; /* the value that the driver would have saved */
   gint64 stalled_until_us;
-  guint island;          /* datagrams stay on the island that they are sent on */
-  gboolean is_unplugged; /* its machine answers no TCP probe */
+  guint island;          /* its side of a partition */
+  gboolean is_unplugged; /* TCP probes get no response */
   guint n_sent;
   guint64 sent_bytes;
-  guint n_joined, n_dead, n_left; /* events it told of */
+  guint n_joined, n_dead, n_left; /* event counters */
 } FakeNode;
 
-/* A LAN in virtual time: every node hears multicasts; datagrams take 100 to 1100 µs and may be
- * lost. TCP probes are answered by whatever process runs, be it stalled, and refused by the machine
- * of one that was killed. One seed gives one course of events. */
+/* A deterministic LAN in virtual time. Every node receives multicasts, and datagrams take 100 to
+ * 1100 µs and may be lost. TCP probes connect to running and stalled nodes, and are refused by
+ * killed ones. */
 typedef struct
 {
   gint64 now_us;
@@ -37,7 +37,7 @@ typedef struct
   FakeNode nodes[FAKE_NET_MAX_NODES];
   guint n_nodes;
   GSequence *flights;
-  /* The last datagram that each pair exchanged can be taken out of here by a test. */
+  /* The most recent datagram, which tests can capture and replay. */
   GBytes *last_datagram;
   guint last_recipient;
 } FakeNet;

@@ -8,7 +8,7 @@ keypair_number (guint number)
   return inf_keypair_from_seed (bytes);
 }
 
-/* A new record of @peer, as large as that of a usual machine. */
+/* Signs a new record of typical size for @peer. */
 InfRecord *
 fake_peers_sign (FakePeers *peers, guint peer, guint32 incarnation, guint32 sequence)
 {
@@ -46,7 +46,7 @@ fake_peers_new (guint n_peers)
   g_autoptr (InfKeypair) founder = keypair_number (G_MAXUINT16);
 
   peers->founder
-      = inf_membership_found (founder, "lab", "founder", 0, FAKE_PEERS_NOW_UNIX_US, NULL);
+      = inf_membership_create_grid (founder, "lab", "founder", 0, FAKE_PEERS_NOW_UNIX_US, NULL);
   peers->n_peers = n_peers;
   peers->keypairs = g_new0 (InfKeypair *, n_peers);
   peers->certificates = g_new0 (InfCertificate *, n_peers);

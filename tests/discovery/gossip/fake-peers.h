@@ -7,7 +7,7 @@
 
 #define FAKE_PEERS_NOW_UNIX_US G_GINT64_CONSTANT (1700000000000000)
 
-/* Members with certificates and records that are real, and no nodes. */
+/* Members with real certificates and records, but no running nodes. */
 typedef struct
 {
   InfMembership *founder;

@@ -3,7 +3,7 @@
 #include "discovery/gossip/message/inf-record.h"
 #include "fake-net.h"
 
-/* Who is answered, and whose word counts. */
+/* Tests which datagrams are accepted and which get a reply. */
 #define SECOND_US G_USEC_PER_SEC
 #define NOW_UNIX_US G_GINT64_CONSTANT (1700000000000000)
 
@@ -28,9 +28,9 @@ tear_down (Fixture *fixture, gconstpointer data)
   fake_net_free (fixture->net);
 }
 
-/* Gives node 0 a datagram and tells whether it answers. */
+/* Delivers a datagram to node 0 and returns whether it replies. */
 static gboolean
-is_answered (FakeNet *net, GBytes *datagram)
+gets_reply (FakeNet *net, GBytes *datagram)
 {
   InfAddress from;
 
@@ -52,7 +52,7 @@ hello_from (InfKeypair *keypair, InfGrid *grid, GBytes *certificate)
   };
   g_autoptr (InfRecord) record = inf_record_new (keypair, grid, &draft);
   const InfHello hello = {
-    .type = INF_HELLO_ASK,
+    .type = INF_HELLO_REQUEST,
     .certificate = certificate,
     .record = inf_record_get_bytes (record),
   };
@@ -69,7 +69,7 @@ grid_of (FakeNet *net)
 }
 
 static void
-test_new_member_is_answered (Fixture *fixture, gconstpointer data)
+test_new_member_gets_reply (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
   g_autoptr (InfCertificate) certificate
@@ -78,15 +78,15 @@ test_new_member_is_answered (Fixture *fixture, gconstpointer data)
   g_autoptr (GBytes) datagram
       = hello_from (keypair, grid_of (fixture->net), inf_certificate_get_bytes (certificate));
 
-  g_assert_true (is_answered (fixture->net, datagram));
+  g_assert_true (gets_reply (fixture->net, datagram));
 }
 
 static gboolean
-is_answered_over_link (FakeNet *net, GBytes *datagram, const InfKeypair *other_end)
+gets_reply_over_link (FakeNet *net, GBytes *datagram, const InfKeypair *other_end)
 {
   const InfPeerId *id = inf_keypair_get_peer_id (other_end);
   InfAddress link;
-  gboolean is_answered = FALSE;
+  gboolean gets_reply = FALSE;
 
   inf_address_init_link (&link, inf_peer_hint (id));
   inf_gossip_core_receive_carried (net->nodes[0].core, g_bytes_get_data (datagram, NULL),
@@ -95,17 +95,17 @@ is_answered_over_link (FakeNet *net, GBytes *datagram, const InfKeypair *other_e
     {
       g_autoptr (InfSwimAction) action = inf_gossip_core_next_action (net->nodes[0].core);
       if (!action)
-        return is_answered;
-      is_answered
-          = is_answered
+        return gets_reply;
+      gets_reply
+          = gets_reply
             || (action->type == INF_SWIM_SEND_FIRST && inf_address_equal (&action->address, &link)
                 && inf_peer_id_equal (&action->peer, id));
     }
 }
 
-/* But not what a member brings of another's, which it could have picked up anywhere. */
+/* A hello that another member forwards over its link is ignored, because it could be a capture. */
 static void
-test_hello_over_a_link_is_answered_there (Fixture *fixture, gconstpointer data)
+test_hello_over_link_gets_reply_over_link (Fixture *fixture, gconstpointer data)
 {
   FakeNet *net = fixture->net;
   g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
@@ -117,19 +117,19 @@ test_hello_over_a_link_is_answered_there (Fixture *fixture, gconstpointer data)
 
   fake_net_collect (net, 0);
   g_assert_false (
-      is_answered_over_link (net, hello, inf_membership_get_keypair (net->nodes[1].membership)));
-  g_assert_true (is_answered_over_link (net, hello, keypair));
+      gets_reply_over_link (net, hello, inf_membership_get_keypair (net->nodes[1].membership)));
+  g_assert_true (gets_reply_over_link (net, hello, keypair));
 }
 
-/* Even one who got hold of the grid's key: with a certificate that it made itself, with somebody
- * else's, and with one of another grid. */
+/* Knowing the grid key is not enough. The outsider tries a self-signed certificate, another
+ * node's certificate, and one from another grid. */
 static void
-test_outsider_gets_no_answer (Fixture *fixture, gconstpointer data)
+test_outsider_gets_no_reply (Fixture *fixture, gconstpointer data)
 {
   FakeNet *net = fixture->net;
   g_autoptr (InfKeypair) outsider = inf_keypair_generate ();
   g_autoptr (InfMembership) own_grid
-      = inf_membership_found (outsider, "lab", "elm", 0, NOW_UNIX_US, NULL);
+      = inf_membership_create_grid (outsider, "lab", "elm", 0, NOW_UNIX_US, NULL);
   GBytes *foreign = inf_certificate_get_bytes (inf_membership_get_certificate (own_grid));
   GBytes *stolen
       = inf_certificate_get_bytes (inf_membership_get_certificate (net->nodes[1].membership));
@@ -146,11 +146,11 @@ test_outsider_gets_no_answer (Fixture *fixture, gconstpointer data)
       = hello_from (outsider, inf_membership_get_grid (own_grid), foreign);
   g_autoptr (GBytes) noise
       = g_bytes_new_static ("hello? is anybody there? hello? hello? hello?", 45);
-  g_assert_false (is_answered (net, with_foreign));
-  g_assert_false (is_answered (net, with_stolen));
-  g_assert_false (is_answered (net, with_self_made));
-  g_assert_false (is_answered (net, without_key));
-  g_assert_false (is_answered (net, noise));
+  g_assert_false (gets_reply (net, with_foreign));
+  g_assert_false (gets_reply (net, with_stolen));
+  g_assert_false (gets_reply (net, with_self_made));
+  g_assert_false (gets_reply (net, without_key));
+  g_assert_false (gets_reply (net, noise));
   g_assert_cmpuint (inf_roster_get_size (inf_swim_get_roster (fake_net_swim (net, 0))), ==, 3);
 }
 
@@ -166,13 +166,13 @@ test_replayed_datagram_is_refused (Fixture *fixture, gconstpointer data)
   FakeNet *net = fixture->net;
   guint n_tried = 0;
 
-  /* Every datagram that the first node gets in ten seconds: pings, answers, hellos. */
+  /* Replay the pings, acks and hellos that node 0 receives in ten seconds. */
   gint64 end_us = net->now_us + 10 * SECOND_US;
   while (net->now_us < end_us)
     {
       g_clear_pointer (&net->last_datagram, g_bytes_unref);
       g_assert_cmpint (fake_net_run_until (net, has_sent_to_first, NULL, 5 * SECOND_US), >=, 0);
-      g_assert_false (is_answered (net, net->last_datagram));
+      g_assert_false (gets_reply (net, net->last_datagram));
       n_tried++;
     }
   g_assert_cmpuint (n_tried, >, 10);
@@ -180,7 +180,7 @@ test_replayed_datagram_is_refused (Fixture *fixture, gconstpointer data)
       inf_address_equal (&fake_net_peer (net, 0, 1)->contact->address, &net->nodes[1].address));
 }
 
-/* A member says something about another, in its name. */
+/* A member forges a record in another member's name. */
 static void
 test_forged_record_is_refused (Fixture *fixture, gconstpointer data)
 {
@@ -208,7 +208,7 @@ test_forged_record_is_refused (Fixture *fixture, gconstpointer data)
   g_assert_true (is_changed);
 
   g_auto (InfProbe) probe = {
-    .type = INF_PROBE_NEWS,
+    .type = INF_PROBE_GOSSIP,
     .records = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref),
   };
   g_ptr_array_add (probe.records, g_bytes_new_take (forged, size));
@@ -219,7 +219,7 @@ test_forged_record_is_refused (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (inf_record_get_incarnation (fake_net_peer (net, 0, 1)->record), ==, 1);
 }
 
-/* Noise, half of it from addresses that are made up, half of it from a member's own. */
+/* Sends random data, half from spoofed addresses and half from a member's address. */
 static void
 flood (FakeNet *net, guint n_datagrams)
 {
@@ -238,9 +238,9 @@ flood (FakeNet *net, guint n_datagrams)
     }
 }
 
-/* Four thousand a second, for twenty seconds. */
+/* The flood is 4,000 datagrams per second for 20 seconds. */
 static void
-test_flood_stops_no_member (Fixture *fixture, gconstpointer data)
+test_members_survive_flood (Fixture *fixture, gconstpointer data)
 {
   FakeNet *net = fixture->net;
 
@@ -263,12 +263,12 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  add ("/gossip-core/new-member-is-answered", test_new_member_is_answered);
-  add ("/gossip-core/hello-over-a-link-is-answered-there",
-       test_hello_over_a_link_is_answered_there);
-  add ("/gossip-core/outsider-gets-no-answer", test_outsider_gets_no_answer);
+  add ("/gossip-core/new-member-gets-reply", test_new_member_gets_reply);
+  add ("/gossip-core/hello-over-link-gets-reply-over-link",
+       test_hello_over_link_gets_reply_over_link);
+  add ("/gossip-core/outsider-gets-no-reply", test_outsider_gets_no_reply);
   add ("/gossip-core/replayed-datagram-is-refused", test_replayed_datagram_is_refused);
   add ("/gossip-core/forged-record-is-refused", test_forged_record_is_refused);
-  add ("/gossip-core/flood-stops-no-member", test_flood_stops_no_member);
+  add ("/gossip-core/members-survive-flood", test_members_survive_flood);
   return g_test_run ();
 }

@@ -13,7 +13,7 @@ address (const char *text)
 }
 
 static void
-test_all_comes_back (void)
+test_round_trip (void)
 {
   g_auto (InfGossipState) state = {
     .incarnation = 7,
@@ -27,7 +27,7 @@ test_all_comes_back (void)
     .certificate = g_bytes_new_static ("certificate", 11),
     .record = g_bytes_new_static ("record", 6),
   };
-  const InfGossipStateSeed seed = { .address = address ("[fe80::1%2]:9"), .is_typed = TRUE };
+  const InfGossipStateSeed seed = { .address = address ("[fe80::1%2]:9"), .is_manual = TRUE };
   g_auto (InfGossipState) back = { 0 };
 
   g_array_append_val (state.peers, peer);
@@ -42,7 +42,7 @@ test_all_comes_back (void)
   g_assert_true (g_bytes_equal (first->certificate, peer.certificate));
   g_assert_true (g_bytes_equal (first->record, peer.record));
   g_assert_cmpuint (back.seeds->len, ==, 1);
-  g_assert_true (g_array_index (back.seeds, InfGossipStateSeed, 0).is_typed);
+  g_assert_true (g_array_index (back.seeds, InfGossipStateSeed, 0).is_manual);
 }
 
 static void
@@ -60,7 +60,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/gossip-state/all-comes-back", test_all_comes_back);
+  g_test_add_func ("/gossip-state/round-trip", test_round_trip);
   g_test_add_func ("/gossip-state/other-files-are-refused", test_other_files_are_refused);
   return g_test_run ();
 }

@@ -5,9 +5,9 @@
 
 #include <glib/gstdio.h>
 
-/* Real sockets, on the loopback interface only. */
+/* These tests use real sockets on the loopback interface. */
 #define NOW_UNIX_US g_get_real_time ()
-#define PATIENCE_US (30 * G_USEC_PER_SEC)
+#define TIMEOUT_US (30 * G_USEC_PER_SEC)
 
 typedef struct
 {
@@ -82,9 +82,9 @@ set_up (Fixture *fixture, gconstpointer data)
     {
       Node *node = &fixture->nodes[i];
       node->dir = g_dir_make_tmp ("infinity-test-XXXXXX", NULL);
-      node->membership
-          = i == 0 ? inf_membership_found (fixture->founder, "lab", "node 0", 0, NOW_UNIX_US, NULL)
-                   : new_member (fixture, i);
+      node->membership = i == 0 ? inf_membership_create_grid (fixture->founder, "lab", "node 0", 0,
+                                                              NOW_UNIX_US, NULL)
+                                : new_member (fixture, i);
       start_node (fixture, i);
     }
 }
@@ -121,11 +121,11 @@ sees (const Fixture *fixture, guint at, guint number, InfPeerState state)
   return info && info->state == state;
 }
 
-/* Runs the main loop until node @at sees node @number in @state; fails when that takes forever. */
+/* Runs the main loop until node @at sees node @number in @state, and fails on timeout. */
 static void
 wait_until (Fixture *fixture, guint at, guint number, InfPeerState state)
 {
-  gint64 end_us = g_get_monotonic_time () + PATIENCE_US;
+  gint64 end_us = g_get_monotonic_time () + TIMEOUT_US;
   guint timer = g_timeout_add (50, wake_up, NULL);
 
   while (!sees (fixture, at, number, state))
@@ -176,7 +176,7 @@ test_capacity_reaches_the_others (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfPeerInfo) capacity = inf_peer_info_new ();
   const InfPeerId *id = inf_gossip_get_self_id (fixture->nodes[2].gossip);
-  gint64 end_us = g_get_monotonic_time () + PATIENCE_US;
+  gint64 end_us = g_get_monotonic_time () + TIMEOUT_US;
   guint timer = g_timeout_add (50, wake_up, NULL);
 
   capacity->cores = 8;
@@ -219,14 +219,14 @@ test_stopped_node_is_dead_and_comes_back (Fixture *fixture, gconstpointer data)
   wait_until (fixture, 1, 2, INF_PEER_DEAD);
   g_assert_cmpuint (fixture->n_dead, ==, 2);
 
-  /* It remembers its peers: nobody tells it an address. */
+  /* The node gets no seed address, so it must use its saved peers. */
   start_node (fixture, 2);
   wait_until (fixture, 0, 2, INF_PEER_ALIVE);
   wait_until (fixture, 1, 2, INF_PEER_ALIVE);
 }
 
 static void
-test_goodbye_is_heard (Fixture *fixture, gconstpointer data)
+test_leave_is_announced (Fixture *fixture, gconstpointer data)
 {
   meet (fixture);
   inf_gossip_leave (fixture->nodes[1].gossip);
@@ -238,7 +238,7 @@ test_goodbye_is_heard (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_port_that_is_taken_is_named (Fixture *fixture, gconstpointer data)
+test_port_in_use_is_reported (Fixture *fixture, gconstpointer data)
 {
   guint16 port = inf_gossip_get_port (fixture->nodes[0].gossip);
   g_autoptr (InfGossip) second
@@ -257,9 +257,9 @@ count_message (const InfPeerId *from, GBytes *message, gpointer n_heard)
   ++*(guint *)n_heard;
 }
 
-/* These nodes hear no multicast. One of them is named ten times, to stand for ten supernodes. */
+/* These nodes don't receive multicasts. One is listed ten times to stand in for ten supernodes. */
 static void
-test_overfull_multicast_goes_to_each (Fixture *fixture, gconstpointer data)
+test_oversized_multicast_falls_back_to_unicast (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *term = g_strnfill (1000, 'x');
   g_autoptr (GBytes) search = inf_wire_encode (
@@ -272,7 +272,7 @@ test_overfull_multicast_goes_to_each (Fixture *fixture, gconstpointer data)
     g_array_append_vals (to, inf_gossip_get_self_id (fixture->nodes[1].gossip), 1);
   inf_gossip_set_listener (fixture->nodes[1].gossip, count_message, &n_heard);
   inf_gossip_multicast (fixture->nodes[0].gossip, to, search);
-  for (gint64 end_us = g_get_monotonic_time () + PATIENCE_US; n_heard < to->len;)
+  for (gint64 end_us = g_get_monotonic_time () + TIMEOUT_US; n_heard < to->len;)
     {
       g_assert_cmpint (g_get_monotonic_time (), <, end_us);
       g_main_context_iteration (NULL, TRUE);
@@ -293,8 +293,9 @@ main (int argc, char **argv)
        test_nodes_find_each_other_from_one_address);
   add ("/gossip/capacity-reaches-the-others", test_capacity_reaches_the_others);
   add ("/gossip/stopped-node-is-dead-and-comes-back", test_stopped_node_is_dead_and_comes_back);
-  add ("/gossip/goodbye-is-heard", test_goodbye_is_heard);
-  add ("/gossip/port-that-is-taken-is-named", test_port_that_is_taken_is_named);
-  add ("/gossip/overfull-multicast-goes-to-each", test_overfull_multicast_goes_to_each);
+  add ("/gossip/leave-is-announced", test_leave_is_announced);
+  add ("/gossip/port-in-use-is-reported", test_port_in_use_is_reported);
+  add ("/gossip/oversized-multicast-falls-back-to-unicast",
+       test_oversized_multicast_falls_back_to_unicast);
   return g_test_run ();
 }

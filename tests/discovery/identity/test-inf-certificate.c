@@ -17,7 +17,7 @@ set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->founder = inf_keypair_generate ();
   fixture->member = inf_keypair_generate ();
-  fixture->grid = inf_grid_found (inf_keypair_get_public_key (fixture->founder), "lab", NULL);
+  fixture->grid = inf_grid_create (inf_keypair_get_public_key (fixture->founder), "lab", NULL);
   g_assert_nonnull (fixture->grid);
 }
 
@@ -79,14 +79,14 @@ test_refuses_forged_expired_and_foreign (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCertificate) genuine = issue (fixture, fixture->founder, "oak");
   g_autoptr (InfCertificate) self_made = issue (fixture, fixture->member, "oak");
   g_autoptr (InfGrid) other
-      = inf_grid_found (inf_keypair_get_public_key (fixture->founder), "lab", NULL);
+      = inf_grid_create (inf_keypair_get_public_key (fixture->founder), "lab", NULL);
 
   assert_verify_fails (self_made, fixture->grid, NOW_US, INF_ERROR_CORRUPT);
   assert_verify_fails (genuine, fixture->grid, NOW_US + 100, INF_ERROR_EXPIRED);
   assert_verify_fails (genuine, other, NOW_US, INF_ERROR_DENIED);
 }
 
-/* No single flipped bit leaves a certificate that verifies. */
+/* Flipping a bit in any byte must make the certificate invalid. */
 static void
 test_refuses_every_flipped_bit (Fixture *fixture, gconstpointer data)
 {
@@ -105,7 +105,7 @@ test_refuses_every_flipped_bit (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_refuses_names_that_move_the_cursor (Fixture *fixture, gconstpointer data)
+test_rejects_invalid_names (Fixture *fixture, gconstpointer data)
 {
   const char *names[] = { "", "-rf", " oak", "oak\n", "o\033[2Jak", "oak ", "\xff" };
 
@@ -126,6 +126,6 @@ main (int argc, char **argv)
   add ("/certificate/round-trip", test_round_trip);
   add ("/certificate/refuses-forged-expired-and-foreign", test_refuses_forged_expired_and_foreign);
   add ("/certificate/refuses-every-flipped-bit", test_refuses_every_flipped_bit);
-  add ("/certificate/refuses-names-that-move-the-cursor", test_refuses_names_that_move_the_cursor);
+  add ("/certificate/rejects-invalid-names", test_rejects_invalid_names);
   return g_test_run ();
 }

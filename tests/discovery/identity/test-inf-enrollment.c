@@ -12,7 +12,7 @@ typedef struct
   InfKeypair *founder;
   InfKeypair *joiner;
   InfMembership *membership;
-  InfInviteBook *book;
+  InfInviteStore *store;
   InfInvite *invite;
 } Fixture;
 
@@ -36,9 +36,9 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->founder = inf_keypair_generate ();
   fixture->joiner = inf_keypair_generate ();
   fixture->membership
-      = inf_membership_found (fixture->founder, "lab", "founder", 1000, NOW_US, NULL);
-  fixture->book = inf_invite_book_new ();
-  g_assert_true (inf_invite_book_create (fixture->book, secret, NOW_US, &once, NULL));
+      = inf_membership_create_grid (fixture->founder, "lab", "founder", 1000, NOW_US, NULL);
+  fixture->store = inf_invite_store_new ();
+  g_assert_true (inf_invite_store_add (fixture->store, secret, NOW_US, &once, NULL));
   fixture->invite = invite_with_secret (fixture, secret);
 }
 
@@ -48,17 +48,19 @@ tear_down (Fixture *fixture, gconstpointer data)
   inf_keypair_unref (fixture->founder);
   inf_keypair_unref (fixture->joiner);
   inf_membership_unref (fixture->membership);
-  inf_invite_book_free (fixture->book);
+  inf_invite_store_free (fixture->store);
   inf_invite_free (fixture->invite);
 }
 
 static GBytes *
-ask (Fixture *fixture, InfKeypair *joiner, const InfInvite *invite, gint64 now_us, GError **error)
+request_join (Fixture *fixture, InfKeypair *joiner, const InfInvite *invite, gint64 now_us,
+              GError **error)
 {
   g_autoptr (GBytes) request = inf_enrollment_request_new (joiner, invite, "oak", NULL);
 
   g_assert_nonnull (request);
-  return inf_enrollment_answer (fixture->membership, fixture->book, request, now_us, error);
+  return inf_enrollment_handle_request (fixture->membership, fixture->store, request, now_us,
+                                        error);
 }
 
 static void
@@ -67,7 +69,7 @@ assert_refused (Fixture *fixture, InfKeypair *joiner, const InfInvite *invite, g
 {
   g_autoptr (GError) error = NULL;
 
-  g_assert_null (ask (fixture, joiner, invite, now_us, &error));
+  g_assert_null (request_join (fixture, joiner, invite, now_us, &error));
   g_assert_error (error, INF_ERROR, (int)code);
 }
 
@@ -80,7 +82,7 @@ test_token_makes_a_member (Fixture *fixture, gconstpointer data)
   g_assert_no_error (error);
   g_assert_cmpstr (inf_invite_get_addresses (invite)[1], ==, "[fd00::1]:7848");
 
-  g_autoptr (GBytes) reply = ask (fixture, fixture->joiner, invite, NOW_US, &error);
+  g_autoptr (GBytes) reply = request_join (fixture, fixture->joiner, invite, NOW_US, &error);
   g_assert_no_error (error);
   g_autoptr (InfMembership) joined
       = inf_enrollment_accept (fixture->joiner, invite, reply, NOW_US, &error);
@@ -96,7 +98,7 @@ test_token_makes_a_member (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_damaged_token_is_found_out (Fixture *fixture, gconstpointer data)
+test_damaged_token_is_detected (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *token = inf_invite_to_text (fixture->invite);
   gsize length = strlen (token);
@@ -112,7 +114,7 @@ test_damaged_token_is_found_out (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_spent_expired_and_forged_differ (Fixture *fixture, gconstpointer data)
+test_used_expired_and_forged_differ (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfKeypair) other = inf_keypair_generate ();
   const guint8 invented[INF_INVITE_SECRET_SIZE_BYTES] = "never given out.";
@@ -121,25 +123,25 @@ test_spent_expired_and_forged_differ (Fixture *fixture, gconstpointer data)
   assert_refused (fixture, other, forged, NOW_US, INF_ERROR_DENIED);
   assert_refused (fixture, other, fixture->invite, NOW_US + HOUR_US, INF_ERROR_EXPIRED);
 
-  g_autoptr (GBytes) reply = ask (fixture, fixture->joiner, fixture->invite, NOW_US, NULL);
+  g_autoptr (GBytes) reply = request_join (fixture, fixture->joiner, fixture->invite, NOW_US, NULL);
   g_assert_nonnull (reply);
   assert_refused (fixture, other, fixture->invite, NOW_US, INF_ERROR_REFUSED);
 }
 
 static void
-test_lost_reply_can_be_asked_for_again (Fixture *fixture, gconstpointer data)
+test_retry_after_lost_reply (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (GBytes) first = ask (fixture, fixture->joiner, fixture->invite, NOW_US, NULL);
-  g_autoptr (GBytes) again
-      = ask (fixture, fixture->joiner, fixture->invite, NOW_US + 2 * HOUR_US, NULL);
+  g_autoptr (GBytes) first = request_join (fixture, fixture->joiner, fixture->invite, NOW_US, NULL);
+  g_autoptr (GBytes) second
+      = request_join (fixture, fixture->joiner, fixture->invite, NOW_US + 2 * HOUR_US, NULL);
   g_autoptr (GPtrArray) issued = inf_membership_list_issued (fixture->membership);
 
-  g_assert_true (g_bytes_equal (first, again));
+  g_assert_true (g_bytes_equal (first, second));
   g_assert_cmpuint (issued->len, ==, 2);
 }
 
 static void
-test_request_for_a_key_one_does_not_have (Fixture *fixture, gconstpointer data)
+test_request_for_foreign_key_is_rejected (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) request
@@ -148,7 +150,7 @@ test_request_for_a_key_one_does_not_have (Fixture *fixture, gconstpointer data)
   guint8 *changed = g_memdup2 (g_bytes_get_data (request, NULL), size);
   gboolean is_found = FALSE;
 
-  /* Another key in place of the joiner's, under the joiner's signature. */
+  /* Replace the joiner's key with another one, but keep the joiner's signature. */
   for (gsize i = 0; i + INF_PUBLIC_KEY_SIZE_BYTES <= size && !is_found; i++)
     if (memcmp (changed + i, inf_keypair_get_public_key (fixture->joiner),
                 INF_PUBLIC_KEY_SIZE_BYTES)
@@ -160,7 +162,8 @@ test_request_for_a_key_one_does_not_have (Fixture *fixture, gconstpointer data)
       }
   g_assert_true (is_found);
   g_autoptr (GBytes) forged = g_bytes_new_take (changed, size);
-  g_assert_null (inf_enrollment_answer (fixture->membership, fixture->book, forged, NOW_US, &error));
+  g_assert_null (
+      inf_enrollment_handle_request (fixture->membership, fixture->store, forged, NOW_US, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
@@ -170,16 +173,17 @@ test_reply_about_another_grid_is_refused (Fixture *fixture, gconstpointer data)
   g_autoptr (GError) error = NULL;
   g_autoptr (InfKeypair) rogue = inf_keypair_generate ();
   g_autoptr (InfMembership) rogue_grid
-      = inf_membership_found (rogue, "lab", "rogue", 1, NOW_US, NULL);
-  g_autoptr (InfInviteBook) rogue_book = inf_invite_book_new ();
-  inf_invite_book_create (rogue_book, secret, NOW_US, &once, NULL);
+      = inf_membership_create_grid (rogue, "lab", "rogue", 1, NOW_US, NULL);
+  g_autoptr (InfInviteStore) rogue_store = inf_invite_store_new ();
+  inf_invite_store_add (rogue_store, secret, NOW_US, &once, NULL);
   const char *nowhere[] = { NULL };
   g_autoptr (InfInvite) rogue_invite
       = inf_invite_new (inf_membership_get_grid (rogue_grid), inf_keypair_get_public_key (rogue),
                         nowhere, secret, NOW_US + HOUR_US);
   g_autoptr (GBytes) request
       = inf_enrollment_request_new (fixture->joiner, rogue_invite, "oak", NULL);
-  g_autoptr (GBytes) reply = inf_enrollment_answer (rogue_grid, rogue_book, request, NOW_US, NULL);
+  g_autoptr (GBytes) reply
+      = inf_enrollment_handle_request (rogue_grid, rogue_store, request, NOW_US, NULL);
 
   g_assert_null (inf_enrollment_accept (fixture->joiner, fixture->invite, reply, NOW_US, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
@@ -189,29 +193,29 @@ static guint64
 join_and_read_grant (Fixture *fixture, const InfInvite *invite)
 {
   g_autoptr (InfKeypair) joiner = inf_keypair_generate ();
-  g_autoptr (GBytes) reply = ask (fixture, joiner, invite, NOW_US, NULL);
-  g_autoptr (GBytes) again = ask (fixture, joiner, invite, NOW_US, NULL);
+  g_autoptr (GBytes) reply = request_join (fixture, joiner, invite, NOW_US, NULL);
+  g_autoptr (GBytes) second = request_join (fixture, joiner, invite, NOW_US, NULL);
 
   g_assert_nonnull (reply);
-  g_assert_true (g_bytes_equal (reply, again));
+  g_assert_true (g_bytes_equal (reply, second));
   g_autoptr (InfMembership) joined = inf_enrollment_accept (joiner, invite, reply, NOW_US, NULL);
   return inf_certificate_get_grant_ucredits (inf_membership_get_certificate (joined));
 }
 
 static void
-test_an_invite_for_several (Fixture *fixture, gconstpointer data)
+test_multi_use_invite (Fixture *fixture, gconstpointer data)
 {
   static const guint8 shared[INF_INVITE_SECRET_SIZE_BYTES] = "for three nodes";
   const InfInviteTerms terms = { HOUR_US, .n_uses = 3, .gives_grant = FALSE };
   const InfInviteTerms too_many = { HOUR_US, .n_uses = G_MAXUINT };
   g_autoptr (InfInvite) invite = invite_with_secret (fixture, shared);
 
-  g_assert_false (inf_invite_book_create (fixture->book, shared, NOW_US, &too_many, NULL));
-  g_assert_true (inf_invite_book_create (fixture->book, shared, NOW_US, &terms, NULL));
+  g_assert_false (inf_invite_store_add (fixture->store, shared, NOW_US, &too_many, NULL));
+  g_assert_true (inf_invite_store_add (fixture->store, shared, NOW_US, &terms, NULL));
   g_assert_cmpuint (join_and_read_grant (fixture, invite), ==, 0);
-  g_autoptr (GBytes) bytes = inf_invite_book_to_bytes (fixture->book);
-  inf_invite_book_free (fixture->book);
-  fixture->book = inf_invite_book_from_bytes (bytes, NULL);
+  g_autoptr (GBytes) bytes = inf_invite_store_to_bytes (fixture->store);
+  inf_invite_store_free (fixture->store);
+  fixture->store = inf_invite_store_from_bytes (bytes, NULL);
   g_assert_cmpuint (join_and_read_grant (fixture, invite), ==, 0);
   g_assert_cmpuint (join_and_read_grant (fixture, invite), ==, 0);
   assert_refused (fixture, fixture->joiner, invite, NOW_US, INF_ERROR_REFUSED);
@@ -219,17 +223,17 @@ test_an_invite_for_several (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_book_survives_a_restart (Fixture *fixture, gconstpointer data)
+test_store_survives_a_restart (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *dir = g_dir_make_tmp ("infinity-test-XXXXXX", NULL);
   g_autofree char *file = g_build_filename (dir, "invites", NULL);
   g_autoptr (GError) error = NULL;
-  g_autoptr (GBytes) reply = ask (fixture, fixture->joiner, fixture->invite, NOW_US, NULL);
+  g_autoptr (GBytes) reply = request_join (fixture, fixture->joiner, fixture->invite, NOW_US, NULL);
   g_assert_nonnull (reply);
 
-  g_assert_true (inf_invite_book_save (fixture->book, dir, &error));
-  g_clear_pointer (&fixture->book, inf_invite_book_free);
-  fixture->book = inf_invite_book_load (dir, &error);
+  g_assert_true (inf_invite_store_save (fixture->store, dir, &error));
+  g_clear_pointer (&fixture->store, inf_invite_store_free);
+  fixture->store = inf_invite_store_load (dir, &error);
   g_assert_no_error (error);
   assert_refused (fixture, fixture->founder, fixture->invite, NOW_US, INF_ERROR_REFUSED);
   g_unlink (file);
@@ -247,12 +251,12 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   add ("/enrollment/token-makes-a-member", test_token_makes_a_member);
-  add ("/enrollment/damaged-token-is-found-out", test_damaged_token_is_found_out);
-  add ("/enrollment/spent-expired-and-forged-differ", test_spent_expired_and_forged_differ);
-  add ("/enrollment/lost-reply-can-be-asked-for-again", test_lost_reply_can_be_asked_for_again);
-  add ("/enrollment/request-for-a-key-one-does-not-have", test_request_for_a_key_one_does_not_have);
+  add ("/enrollment/damaged-token-is-detected", test_damaged_token_is_detected);
+  add ("/enrollment/used-expired-and-forged-differ", test_used_expired_and_forged_differ);
+  add ("/enrollment/retry-after-lost-reply", test_retry_after_lost_reply);
+  add ("/enrollment/request-for-foreign-key-is-rejected", test_request_for_foreign_key_is_rejected);
   add ("/enrollment/reply-about-another-grid-is-refused", test_reply_about_another_grid_is_refused);
-  add ("/enrollment/an-invite-for-several", test_an_invite_for_several);
-  add ("/enrollment/book-survives-a-restart", test_book_survives_a_restart);
+  add ("/enrollment/multi-use-invite", test_multi_use_invite);
+  add ("/enrollment/store-survives-a-restart", test_store_survives_a_restart);
   return g_test_run ();
 }

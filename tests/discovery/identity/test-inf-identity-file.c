@@ -51,7 +51,7 @@ save_and_load (Fixture *fixture, InfIdentityFile *made)
 }
 
 static void
-test_a_key_without_a_passphrase_comes_back (Fixture *fixture, gconstpointer data)
+test_plain_key_round_trip (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfIdentityFile) file
       = save_and_load (fixture, inf_identity_file_new_plain (fixture->keypair, "oak"));
@@ -87,7 +87,7 @@ test_a_damaged_seed_is_not_another_identity (Fixture *fixture, gconstpointer dat
 }
 
 static void
-test_a_sealed_key_comes_back_sealed (Fixture *fixture, gconstpointer data)
+test_sealed_key_round_trip (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (InfSealedIdentity) sealed
@@ -125,7 +125,7 @@ test_a_file_that_others_can_read_is_refused (Fixture *fixture, gconstpointer dat
 }
 
 static void
-test_what_is_missing_or_junk_is_told_apart (Fixture *fixture, gconstpointer data)
+test_missing_and_malformed_differ (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
 
@@ -140,7 +140,7 @@ test_what_is_missing_or_junk_is_told_apart (Fixture *fixture, gconstpointer data
 }
 
 static void
-test_a_name_that_can_not_be_makes_no_identity (Fixture *fixture, gconstpointer data)
+test_invalid_name_is_rejected (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfIdentityFile) file = inf_identity_file_new_plain (fixture->keypair, "\033[2J");
   g_autoptr (GBytes) bytes = inf_identity_file_encode (file);
@@ -155,13 +155,13 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, func) g_test_add ("/identity-file/" path, Fixture, NULL, set_up, func, tear_down)
-  ADD ("a-key-without-a-passphrase-comes-back", test_a_key_without_a_passphrase_comes_back);
+  ADD ("plain-key-round-trip", test_plain_key_round_trip);
   ADD ("a-file-without-a-name-is-read", test_a_file_without_a_name_is_read);
   ADD ("damaged-seed", test_a_damaged_seed_is_not_another_identity);
-  ADD ("a-sealed-key-comes-back-sealed", test_a_sealed_key_comes_back_sealed);
+  ADD ("sealed-key-round-trip", test_sealed_key_round_trip);
   ADD ("the-seed-is-not-in-a-sealed-file", test_the_seed_is_not_in_a_sealed_file);
   ADD ("a-file-that-others-can-read-is-refused", test_a_file_that_others_can_read_is_refused);
-  ADD ("what-is-missing-or-junk-is-told-apart", test_what_is_missing_or_junk_is_told_apart);
-  ADD ("a-name-that-can-not-be-makes-no-identity", test_a_name_that_can_not_be_makes_no_identity);
+  ADD ("missing-and-malformed-differ", test_missing_and_malformed_differ);
+  ADD ("invalid-name-is-rejected", test_invalid_name_is_rejected);
   return g_test_run ();
 }

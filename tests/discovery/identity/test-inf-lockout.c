@@ -17,7 +17,7 @@ after (guint failures)
 }
 
 static void
-test_the_first_three_wait_for_nothing (void)
+test_first_three_attempts_have_no_delay (void)
 {
   for (guint failures = 0; failures < 3; failures++)
     {
@@ -55,7 +55,7 @@ test_a_wait_ends (void)
 }
 
 static void
-test_a_clock_set_back_makes_nobody_wait_longer (void)
+test_clock_set_back_does_not_extend_delay (void)
 {
   InfLockout lockout = after (3);
   gint64 year_before = NOW_UNIX_US - 365 * 86400 * SECOND_US;
@@ -65,7 +65,7 @@ test_a_clock_set_back_makes_nobody_wait_longer (void)
 }
 
 static void
-test_it_outlasts_a_restart (void)
+test_survives_a_restart (void)
 {
   g_autofree char *dir = g_dir_make_tmp ("infinity-test-XXXXXX", NULL);
   InfLockout lockout = after (4), loaded;
@@ -88,10 +88,10 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, func) g_test_add_func ("/lockout/" path, func)
-  ADD ("the-first-three-wait-for-nothing", test_the_first_three_wait_for_nothing);
+  ADD ("first-three-attempts-have-no-delay", test_first_three_attempts_have_no_delay);
   ADD ("the-wait-doubles-up-to-an-hour", test_the_wait_doubles_up_to_an_hour);
   ADD ("a-wait-ends", test_a_wait_ends);
-  ADD ("a-clock-set-back-makes-nobody-wait-longer", test_a_clock_set_back_makes_nobody_wait_longer);
-  ADD ("it-outlasts-a-restart", test_it_outlasts_a_restart);
+  ADD ("clock-set-back-does-not-extend-delay", test_clock_set_back_does_not_extend_delay);
+  ADD ("survives-a-restart", test_survives_a_restart);
   return g_test_run ();
 }

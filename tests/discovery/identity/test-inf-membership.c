@@ -20,7 +20,7 @@ set_up (Fixture *fixture, gconstpointer data)
   fixture->founder = inf_keypair_generate ();
   fixture->member = inf_keypair_generate ();
   fixture->membership
-      = inf_membership_found (fixture->founder, "lab", "founder", 1000, NOW_US, NULL);
+      = inf_membership_create_grid (fixture->founder, "lab", "founder", 1000, NOW_US, NULL);
   fixture->certificate = inf_membership_issue (
       fixture->membership, inf_keypair_get_public_key (fixture->member), "oak", TRUE, NOW_US, NULL);
 }
@@ -74,7 +74,7 @@ test_file_round_trip (Fixture *fixture, gconstpointer data)
   g_assert_null (inf_membership_load (dir, fixture->member, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
   g_clear_error (&error);
-  g_assert_true (inf_membership_forget (dir, &error));
+  g_assert_true (inf_membership_delete (dir, &error));
   g_assert_null (inf_membership_load (dir, fixture->founder, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_NOT_FOUND);
   g_rmdir (dir);
@@ -98,10 +98,10 @@ test_revoked_member_is_refused_and_may_return (Fixture *fixture, gconstpointer d
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
   g_clear_error (&error);
 
-  g_autoptr (InfCertificate) again
+  g_autoptr (InfCertificate) second
       = inf_membership_issue (fixture->membership, inf_keypair_get_public_key (fixture->member),
                               "oak", TRUE, NOW_US, &error);
-  g_assert_true (inf_membership_check_certificate (joined, again, NOW_US, &error));
+  g_assert_true (inf_membership_check_certificate (joined, second, NOW_US, &error));
 }
 
 static void
@@ -118,7 +118,7 @@ test_only_the_founder_issues_and_revokes (Fixture *fixture, gconstpointer data)
       inf_membership_revoke (joined, inf_keypair_get_peer_id (fixture->founder), &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
 
-  /* A list that a member signed removes nobody. */
+  /* A revocation list that an ordinary member signed must be rejected. */
   g_autoptr (InfRevocations) forged
       = inf_revocations_add (NULL, fixture->member, inf_membership_get_grid (joined), 1, NULL);
   g_clear_error (&error);
@@ -128,7 +128,7 @@ test_only_the_founder_issues_and_revokes (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_certificate_of_another_key_joins_nobody (Fixture *fixture, gconstpointer data)
+test_certificate_of_another_key_is_rejected (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (InfKeypair) thief = inf_keypair_generate ();
@@ -153,7 +153,7 @@ main (int argc, char **argv)
   add ("/membership/revoked-member-is-refused-and-may-return",
        test_revoked_member_is_refused_and_may_return);
   add ("/membership/only-the-founder-issues-and-revokes", test_only_the_founder_issues_and_revokes);
-  add ("/membership/certificate-of-another-key-joins-nobody",
-       test_certificate_of_another_key_joins_nobody);
+  add ("/membership/certificate-of-another-key-is-rejected",
+       test_certificate_of_another_key_is_rejected);
   return g_test_run ();
 }

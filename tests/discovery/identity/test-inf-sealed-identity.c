@@ -44,9 +44,9 @@ test_no_other_passphrase_opens_it (void)
     }
 }
 
-/* A keyboard may give ü as one character or as two. */
+/* A keyboard can produce ü as one code point or as two. */
 static void
-test_a_passphrase_is_its_letters (void)
+test_passphrase_is_normalized (void)
 {
   g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
   g_autoptr (InfSealedIdentity) sealed = seal (keypair, NULL, "gr\xc3\xbcne Wiese");
@@ -57,7 +57,7 @@ test_a_passphrase_is_its_letters (void)
 }
 
 static void
-test_files_go_along (void)
+test_files_round_trip (void)
 {
   g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
   GVariant *files = g_variant_new_parsed ("{'membership': b'one', 'ledger': b'two'}");
@@ -72,9 +72,9 @@ test_files_go_along (void)
   g_assert_cmpstr (content, ==, "two");
 }
 
-/* The name, the key and the cost are readable, but nobody can change them. */
+/* The name, public key and cost are unencrypted, but they are still authenticated. */
 static void
-test_a_changed_byte_opens_nothing (void)
+test_modified_data_is_rejected (void)
 {
   g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
   g_autoptr (InfSealedIdentity) sealed = seal (keypair, NULL, PASSPHRASE);
@@ -93,7 +93,7 @@ test_a_changed_byte_opens_nothing (void)
 }
 
 static void
-test_a_cut_file_is_none (void)
+test_truncated_data_is_rejected (void)
 {
   g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
   g_autoptr (InfSealedIdentity) sealed = seal (keypair, NULL, PASSPHRASE);
@@ -109,7 +109,7 @@ test_a_cut_file_is_none (void)
 }
 
 static void
-test_a_short_passphrase_seals_nothing (void)
+test_short_passphrase_is_rejected (void)
 {
   g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
   g_autoptr (GError) error = NULL;
@@ -127,10 +127,10 @@ main (int argc, char **argv)
 #define ADD(path, func) g_test_add_func ("/sealed-identity/" path, func)
   ADD ("the-passphrase-opens-it", test_the_passphrase_opens_it);
   ADD ("no-other-passphrase-opens-it", test_no_other_passphrase_opens_it);
-  ADD ("a-passphrase-is-its-letters", test_a_passphrase_is_its_letters);
-  ADD ("files-go-along", test_files_go_along);
-  ADD ("a-changed-byte-opens-nothing", test_a_changed_byte_opens_nothing);
-  ADD ("a-cut-file-is-none", test_a_cut_file_is_none);
-  ADD ("a-short-passphrase-seals-nothing", test_a_short_passphrase_seals_nothing);
+  ADD ("passphrase-is-normalized", test_passphrase_is_normalized);
+  ADD ("files-round-trip", test_files_round_trip);
+  ADD ("modified-data-is-rejected", test_modified_data_is_rejected);
+  ADD ("truncated-data-is-rejected", test_truncated_data_is_rejected);
+  ADD ("short-passphrase-is-rejected", test_short_passphrase_is_rejected);
   return g_test_run ();
 }

@@ -12,7 +12,7 @@ authorize (const InfPublicKey *key, GBytes *certificate, gpointer user_data, GEr
   gsize size;
   const char *text = g_bytes_get_data (certificate, &size);
 
-  node->n_asked++;
+  node->n_authorizations++;
   if (size == strlen ("member") && memcmp (text, "member", size) == 0)
     return TRUE;
   g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "no certificate");
@@ -66,9 +66,10 @@ on_gone (gpointer data, GObject *where_it_was)
   g_atomic_int_set ((gint *)data, TRUE);
 }
 
-/* Gives up an object, and waits until a thread that has just worked with it did so too. */
+/* Drops a reference to @object and waits until it is finalized, because another thread may still
+ * hold a reference. */
 void
-let_go (gpointer object)
+unref_and_wait (gpointer object)
 {
   gint is_gone = FALSE;
 

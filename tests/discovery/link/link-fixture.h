@@ -2,7 +2,8 @@
 
 #include "discovery/link/inf-links-private.h"
 
-/* Nodes in one process, on loopback. Node 0's members are all whose certificate reads "member". */
+/* Test nodes that run in one process over loopback. They admit any peer whose certificate is the
+ * string "member". */
 typedef struct
 {
   InfKeypair *keypair;
@@ -11,7 +12,7 @@ typedef struct
   GBytes *certificate;
   guint n_up;
   guint n_down;
-  guint n_asked;
+  guint n_authorizations;
 } Node;
 
 typedef struct
@@ -28,7 +29,7 @@ void on_result (GObject *source, GAsyncResult *result, gpointer user_data);
   while (!(condition))                                                                             \
   g_main_context_iteration (NULL, TRUE)
 void settle_main_context (void);
-void let_go (gpointer object);
+void unref_and_wait (gpointer object);
 
 GBytes *call (Node *from, Node *to, const char *method, const char *request, guint timeout_ms,
               GError **error);

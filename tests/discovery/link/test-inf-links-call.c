@@ -23,13 +23,13 @@ serve_error (InfLinkCall *call, gpointer user_data)
   inf_link_call_return_error (call, error);
 }
 
-/* Keeps the call, for the test to answer. */
+/* Stores the call, so that the test can reply later. */
 static void
 serve_later (InfLinkCall *call, gpointer user_data)
 {
-  InfLinkCall **kept = user_data;
+  InfLinkCall **pending = user_data;
 
-  *kept = call;
+  *pending = call;
 }
 
 static void
@@ -48,7 +48,7 @@ test_round_trip (void)
     }
   g_assert_cmpuint (client->n_up, ==, 1);
   g_assert_cmpuint (server->n_up, ==, 1);
-  g_assert_cmpuint (server->n_asked, ==, 1);
+  g_assert_cmpuint (server->n_authorizations, ==, 1);
 }
 
 static void
@@ -65,7 +65,7 @@ test_both_directions_share_a_link (void)
   g_autoptr (GBytes) second = call (b, a, "echo", "to a", TIMEOUT_MS, &error);
   g_assert_no_error (error);
   assert_bytes (second, "to a");
-  g_assert_cmpuint (a->n_asked, ==, 0);
+  g_assert_cmpuint (a->n_authorizations, ==, 0);
 }
 
 static void
@@ -100,13 +100,14 @@ test_too_large_is_refused (void)
   g_autoptr (Node) client = node_new ();
   g_autoptr (Node) server = node_new ();
   g_autoptr (GError) error = NULL;
-  InfLinkCall *kept = NULL;
+  InfLinkCall *pending = NULL;
   g_autoptr (GBytes) huge
       = g_bytes_new_take (g_malloc0 (INF_LINK_CALL_MAX_BYTES + 1), INF_LINK_CALL_MAX_BYTES + 1);
   g_autoptr (GAsyncResult) request_result = NULL;
   g_autoptr (GAsyncResult) reply_result = NULL;
 
-  inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, serve_later, &kept, NULL);
+  inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, serve_later, &pending,
+                        NULL);
   inf_links_call_async (client->links, server->endpoint, "later", huge, TIMEOUT_MS, NULL, on_result,
                         &request_result);
   wait_until (request_result);
@@ -116,15 +117,15 @@ test_too_large_is_refused (void)
 
   inf_links_call_async (client->links, server->endpoint, "later", NULL, TIMEOUT_MS, NULL, on_result,
                         &reply_result);
-  wait_until (kept);
-  inf_link_call_return (kept, huge);
+  wait_until (pending);
+  inf_link_call_return (pending, huge);
   wait_until (reply_result);
   g_assert_null (inf_links_call_finish (client->links, reply_result, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
 }
 
 static void
-test_errors_travel (void)
+test_errors_reach_the_caller (void)
 {
   g_autoptr (Node) client = node_new ();
   g_autoptr (Node) server = node_new ();
@@ -140,20 +141,21 @@ test_errors_travel (void)
 }
 
 static void
-test_time_out_reaches_handler (void)
+test_timeout_reaches_handler (void)
 {
   g_autoptr (Node) client = node_new ();
   g_autoptr (Node) server = node_new ();
   g_autoptr (GError) error = NULL;
-  InfLinkCall *kept = NULL;
+  InfLinkCall *pending = NULL;
 
-  inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, serve_later, &kept, NULL);
+  inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, serve_later, &pending,
+                        NULL);
   inf_links_add_method (server->links, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
   g_autoptr (GBytes) warm = call (client, server, "echo", "", TIMEOUT_MS, &error);
   g_assert_null (call (client, server, "later", "", 50, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_TIMED_OUT);
-  wait_until (kept && g_cancellable_is_cancelled (inf_link_call_get_cancellable (kept)));
-  inf_link_call_return (kept, NULL);
+  wait_until (pending && g_cancellable_is_cancelled (inf_link_call_get_cancellable (pending)));
+  inf_link_call_return (pending, NULL);
 }
 
 static void
@@ -164,19 +166,20 @@ test_cancellation_reaches_handler (void)
   g_autoptr (GError) error = NULL;
   g_autoptr (GCancellable) cancellable = g_cancellable_new ();
   g_autoptr (GAsyncResult) result = NULL;
-  InfLinkCall *kept = NULL;
+  InfLinkCall *pending = NULL;
 
-  inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, serve_later, &kept, NULL);
+  inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, serve_later, &pending,
+                        NULL);
   inf_links_call_async (client->links, server->endpoint, "later", NULL, TIMEOUT_MS, cancellable,
                         on_result, &result);
-  wait_until (kept);
-  g_assert_false (g_cancellable_is_cancelled (inf_link_call_get_cancellable (kept)));
+  wait_until (pending);
+  g_assert_false (g_cancellable_is_cancelled (inf_link_call_get_cancellable (pending)));
   g_cancellable_cancel (cancellable);
   wait_until (result);
   g_assert_null (inf_links_call_finish (client->links, result, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
-  wait_until (g_cancellable_is_cancelled (inf_link_call_get_cancellable (kept)));
-  inf_link_call_return (kept, NULL);
+  wait_until (g_cancellable_is_cancelled (inf_link_call_get_cancellable (pending)));
+  inf_link_call_return (pending, NULL);
 }
 
 static void
@@ -213,11 +216,11 @@ test_to_itself (void)
   g_autoptr (GError) error = NULL;
   g_autoptr (GCancellable) cancellable = g_cancellable_new ();
   g_autoptr (GAsyncResult) result = NULL;
-  InfLinkCall *kept = NULL;
+  InfLinkCall *pending = NULL;
 
   inf_links_add_method (node->links, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
   inf_links_add_method (node->links, "no", INF_LINK_METHOD_MEMBERS, serve_error, NULL, NULL);
-  inf_links_add_method (node->links, "later", INF_LINK_METHOD_MEMBERS, serve_later, &kept, NULL);
+  inf_links_add_method (node->links, "later", INF_LINK_METHOD_MEMBERS, serve_later, &pending, NULL);
   g_autoptr (GBytes) reply = call (node, node, "echo", "self", TIMEOUT_MS, &error);
   g_assert_no_error (error);
   assert_bytes (reply, "self");
@@ -227,13 +230,13 @@ test_to_itself (void)
 
   inf_links_call_async (node->links, node->endpoint, "later", NULL, 0, cancellable, on_result,
                         &result);
-  wait_until (kept);
+  wait_until (pending);
   g_cancellable_cancel (cancellable);
   wait_until (result);
   g_assert_null (inf_links_call_finish (node->links, result, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
-  g_assert_true (g_cancellable_is_cancelled (inf_link_call_get_cancellable (kept)));
-  inf_link_call_return (kept, NULL);
+  g_assert_true (g_cancellable_is_cancelled (inf_link_call_get_cancellable (pending)));
+  inf_link_call_return (pending, NULL);
   g_assert_cmpuint (node->n_up, ==, 0);
 }
 
@@ -246,7 +249,7 @@ count_call (InfLinkCall *call, gpointer user_data)
   inf_link_call_return (call, NULL);
 }
 
-/* Whatever was sent before is there once something else has been there and back. */
+/* Calls are delivered in order, so after one round trip everything sent earlier has arrived. */
 static void
 await_round_trip (Node *client, Node *server)
 {
@@ -257,17 +260,17 @@ await_round_trip (Node *client, Node *server)
 }
 
 static void
-test_what_is_said_is_saved_first (void)
+test_calls_wait_for_the_database (void)
 {
   static const InfDbSchema schema
-      = { .what = "list of debts", .sql = "CREATE TABLE debts (amount INTEGER) STRICT;" };
+      = { .label = "list of debts", .sql = "CREATE TABLE debts (amount INTEGER) STRICT;" };
   g_autoptr (Node) client = node_new ();
   g_autoptr (Node) server = node_new ();
   g_autofree char *dir = g_dir_make_tmp ("infinity-links-XXXXXX", NULL);
   g_autofree char *path = g_build_filename (dir, "debts", NULL);
   g_autoptr (InfDb) db = inf_db_open (path, &schema, NULL);
-  g_autoptr (GAsyncResult) asked = NULL;
-  g_autoptr (GAsyncResult) answered = NULL;
+  g_autoptr (GAsyncResult) first_result = NULL;
+  g_autoptr (GAsyncResult) second_result = NULL;
   guint n_calls = 0;
 
   inf_links_add_method (server->links, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
@@ -279,11 +282,11 @@ test_what_is_said_is_saved_first (void)
   fake_disk_set (&fake_disk.is_stopped, TRUE);
   g_assert_true (inf_db_run (db, "INSERT INTO debts VALUES (1)", NULL));
   inf_links_call_async (client->links, server->endpoint, "debt.pay", NULL, TIMEOUT_MS, NULL,
-                        on_result, &asked);
+                        on_result, &first_result);
   await_round_trip (client, server);
   g_assert_cmpuint (n_calls, ==, 0);
   fake_disk_set (&fake_disk.is_stopped, FALSE);
-  wait_until (asked);
+  wait_until (first_result);
   g_assert_cmpuint (n_calls, ==, 1);
 
   inf_links_save_first (client->links, "other.");
@@ -291,12 +294,12 @@ test_what_is_said_is_saved_first (void)
   fake_disk_set (&fake_disk.is_stopped, TRUE);
   g_assert_true (inf_db_run (db, "INSERT INTO debts VALUES (2)", NULL));
   inf_links_call_async (client->links, server->endpoint, "debt.pay", NULL, TIMEOUT_MS, NULL,
-                        on_result, &answered);
+                        on_result, &second_result);
   await_round_trip (client, server);
   g_assert_cmpuint (n_calls, ==, 2);
-  g_assert_null (answered);
+  g_assert_null (second_result);
   fake_disk_set (&fake_disk.is_stopped, FALSE);
-  wait_until (answered);
+  wait_until (second_result);
 
   g_clear_pointer (&db, inf_db_close);
   g_assert_true (inf_tree_remove (dir, NULL));
@@ -311,11 +314,11 @@ main (int argc, char **argv)
   g_test_add_func ("/links/call/both-directions-share-a-link", test_both_directions_share_a_link);
   g_test_add_func ("/links/call/empty-and-large", test_empty_and_large);
   g_test_add_func ("/links/call/too-large-is-refused", test_too_large_is_refused);
-  g_test_add_func ("/links/call/errors-travel", test_errors_travel);
-  g_test_add_func ("/links/call/time-out-reaches-handler", test_time_out_reaches_handler);
+  g_test_add_func ("/links/call/errors-reach-the-caller", test_errors_reach_the_caller);
+  g_test_add_func ("/links/call/timeout-reaches-handler", test_timeout_reaches_handler);
   g_test_add_func ("/links/call/cancellation-reaches-handler", test_cancellation_reaches_handler);
   g_test_add_func ("/links/call/thousand-at-once", test_thousand_at_once);
   g_test_add_func ("/links/call/to-itself", test_to_itself);
-  g_test_add_func ("/links/call/saved-first", test_what_is_said_is_saved_first);
+  g_test_add_func ("/links/call/saved-first", test_calls_wait_for_the_database);
   return g_test_run ();
 }

@@ -12,12 +12,12 @@
 #define TIMEOUT_MS 20000
 #define MIB (1024 * 1024)
 
-/* What the serving side splices next, and what became of it. */
+/* The descriptors for the next accepted channel, and the events recorded for it. */
 typedef struct
 {
   InfSplice splice;
   InfLinkChannel *channel;
-  InfLinkIncoming *kept;
+  InfLinkIncoming *pending;
   GBytes *header;
   guint n_closed;
   int exit_status;
@@ -51,7 +51,8 @@ service_clear (Service *service)
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Service, service_clear)
 
-/* An open channel of sockets: fds[0] is the opening end's, fds[1] the serving end's. */
+/* Opens a channel between two sockets. ret_fds[0] is at the opening end and ret_fds[1] at the
+ * serving end. */
 static InfLinkChannel *
 connect_pair (Node *client, Node *server, Service *service, int ret_fds[2])
 {
@@ -243,7 +244,7 @@ test_bulk_to_itself (void)
 }
 
 static void
-test_new_keys_on_the_way (void)
+test_rekeying (void)
 {
   g_autoptr (Node) client = node_new ();
   g_autoptr (Node) server = node_new ();
@@ -259,9 +260,10 @@ serve_echo (InfLinkCall *call, gpointer user_data)
   inf_link_call_return (call, inf_link_call_get_request (call));
 }
 
-/* Writes until nothing more is taken for as long as another channel makes round trips. */
+/* Writes to @fd until it stays full during many round trips on the channel @other. Returns the
+ * number of bytes written. */
 static gsize
-stuff (int fd, int other[2])
+fill_socket (int fd, int other[2])
 {
   g_autofree guint8 *block = g_malloc0 (65536);
   gsize total = 0, before;
@@ -280,31 +282,31 @@ stuff (int fd, int other[2])
 }
 
 static void
-test_stalled_reader_holds_up_nobody (void)
+test_stalled_reader_does_not_block_others (void)
 {
   g_autoptr (Node) client = node_new ();
   g_autoptr (Node) server = node_new ();
   g_auto (Service) service = { 0 };
   g_autoptr (GError) error = NULL;
-  int stalled[2], lively[2];
+  int stalled[2], active[2];
 
   inf_links_add_service (server->links, "net", serve, &service, NULL);
   inf_links_add_method (server->links, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
   g_autoptr (InfLinkChannel) first = connect_pair (client, server, &service, stalled);
-  g_autoptr (InfLinkChannel) second = connect_pair (client, server, &service, lively);
-  gsize stuffed = stuff (stalled[0], lively);
-  g_assert_cmpuint (stuffed, <, 4 * MIB);
+  g_autoptr (InfLinkChannel) second = connect_pair (client, server, &service, active);
+  gsize n_written = fill_socket (stalled[0], active);
+  g_assert_cmpuint (n_written, <, 4 * MIB);
   g_autoptr (GBytes) reply = call (client, server, "echo", "call", TIMEOUT_MS, &error);
   g_assert_no_error (error);
 
   Stream in = { stalled[1], 0 };
   shutdown (stalled[0], SHUT_WR);
   read_stream (&in);
-  g_assert_cmpuint (in.size_bytes, ==, stuffed);
+  g_assert_cmpuint (in.size_bytes, ==, n_written);
   close (stalled[0]);
   close (stalled[1]);
-  close (lively[0]);
-  close (lively[1]);
+  close (active[0]);
+  close (active[1]);
 }
 
 static void
@@ -335,7 +337,7 @@ test_hundred_channels (void)
     }
 }
 
-/* A program's three streams at both ends: [0] is read, [1] is written. */
+/* Pipes for the three standard streams. Index 0 is the read end and index 1 the write end. */
 typedef struct
 {
   int in[2];
@@ -403,7 +405,7 @@ run_program (Node *client, Node *server)
   close (program.in[0]);
   write_text (program.out[1], "result");
   write_text (program.err[1], "warning");
-  /* Its output is left open, as by a process that it leaves behind. */
+  /* Leave the output pipes open, as a leftover child process would. */
   inf_link_channel_set_exit_status (service.channel, 65);
   wait_until (opener.n_closed == 1 && service.n_closed == 1);
   g_assert_cmpint (opener.exit_status, ==, 65);
@@ -488,14 +490,14 @@ test_unreachable_closes_descriptors (void)
 }
 
 static void
-keep_incoming (InfLinkIncoming *incoming, gpointer user_data)
+store_incoming (InfLinkIncoming *incoming, gpointer user_data)
 {
   Service *service = user_data;
 
-  service->kept = incoming;
+  service->pending = incoming;
 }
 
-/* The opener gives up before the service has made up its mind. */
+/* The opener cancels before the service accepts or rejects the channel. */
 static void
 run_cancelled_opening (Node *client, Node *server)
 {
@@ -505,20 +507,20 @@ run_cancelled_opening (Node *client, Node *server)
   g_autoptr (GError) error = NULL;
   int opening[2], serving[2];
 
-  inf_links_add_service (server->links, "slow", keep_incoming, &service, NULL);
+  inf_links_add_service (server->links, "slow", store_incoming, &service, NULL);
   stream_pair (opening);
   stream_pair (serving);
   InfSplice splice = { opening[0], opening[0], -1 };
   inf_links_open_channel_async (client->links, server->endpoint, "slow", NULL, &splice, cancellable,
                                 on_result, &result);
-  wait_until (service.kept);
+  wait_until (service.pending);
   g_cancellable_cancel (cancellable);
   wait_until (result);
   g_assert_null (inf_links_open_channel_finish (client->links, result, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_CANCELLED);
 
   service.splice = (InfSplice){ serving[0], serving[0], -1 };
-  serve (service.kept, &service);
+  serve (service.pending, &service);
   wait_until (service.n_closed == 1);
   assert_end (serving[1]);
   assert_end (opening[1]);
@@ -567,14 +569,15 @@ test_owner_closes (void)
   run_owner_closes (client, client, TRUE);
 }
 
-/* The serving end says more than a socket holds and goes; the other writes on without reading. */
+/* The serving end sends more than a socket buffer holds and closes. The opening end keeps
+ * writing without reading. */
 static void
-test_who_writes_to_a_closed_end_is_told (void)
+test_write_to_closed_end_gets_epipe (void)
 {
   g_autoptr (Node) client = node_new ();
   g_autoptr (Node) server = node_new ();
   g_auto (Service) service = { 0 };
-  const struct timeval patience = { .tv_sec = TIMEOUT_MS / 1000 };
+  const struct timeval timeout = { .tv_sec = TIMEOUT_MS / 1000 };
   int fds[2];
 
   inf_links_add_service (server->links, "net", serve, &service, NULL);
@@ -587,12 +590,12 @@ test_who_writes_to_a_closed_end_is_told (void)
     g_bytes_unref (call (client, server, "echo", "", TIMEOUT_MS, NULL));
   close (fds[1]);
 
-  setsockopt (fds[0], SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+  setsockopt (fds[0], SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
   while (send (fds[0], "more", 4, MSG_NOSIGNAL) > 0)
     ;
   g_assert_cmpint (errno, ==, EPIPE);
 
-  /* Its last words are not lost over that. */
+  /* The data that was sent before the close must still be readable. */
   guint8 block[65536];
   for (gssize n; (n = read (fds[0], block, sizeof block)) > 0;)
     n_read += n;
@@ -651,7 +654,7 @@ run_attached_late (Node *client, Node *server)
   wait_until (service.n_closed == 1 && opener.n_closed == 1);
 }
 
-/* It had something to say, and all of that arrives, after the channel is over. */
+/* Data that was sent before the channel closed must all be delivered after a late attach. */
 static void
 run_ended_before_attached (Node *client, Node *server)
 {
@@ -662,7 +665,7 @@ run_ended_before_attached (Node *client, Node *server)
   write_text (serving, "bye");
   close (serving);
   inf_link_channel_set_exit_status (service.channel, 0);
-  if (client != server) /* where nothing moves before */
+  if (client != server) /* a local relay does not start before the attach */
     wait_until (service.n_closed == 1);
   assert_reads_all (attach_stream (channel), "bye");
   wait_until (inf_link_channel_is_closed (channel) && service.n_closed == 1);
@@ -763,9 +766,9 @@ main (int argc, char **argv)
                    test_echo_and_half_close_to_itself);
   g_test_add_func ("/links/channel/bulk-both-ways", test_bulk_both_ways);
   g_test_add_func ("/links/channel/bulk-to-itself", test_bulk_to_itself);
-  g_test_add_func ("/links/channel/new-keys-on-the-way", test_new_keys_on_the_way);
-  g_test_add_func ("/links/channel/stalled-reader-holds-up-nobody",
-                   test_stalled_reader_holds_up_nobody);
+  g_test_add_func ("/links/channel/rekeying", test_rekeying);
+  g_test_add_func ("/links/channel/stalled-reader-does-not-block-others",
+                   test_stalled_reader_does_not_block_others);
   g_test_add_func ("/links/channel/hundred-channels", test_hundred_channels);
   g_test_add_func ("/links/channel/program", test_program);
   g_test_add_func ("/links/channel/program-of-this-node", test_program_of_this_node);
@@ -774,8 +777,8 @@ main (int argc, char **argv)
                    test_unreachable_closes_descriptors);
   g_test_add_func ("/links/channel/cancelled-opening", test_cancelled_opening);
   g_test_add_func ("/links/channel/owner-closes", test_owner_closes);
-  g_test_add_func ("/links/channel/who-writes-to-a-closed-end-is-told",
-                   test_who_writes_to_a_closed_end_is_told);
+  g_test_add_func ("/links/channel/write-to-closed-end-gets-epipe",
+                   test_write_to_closed_end_gets_epipe);
   g_test_add_func ("/links/channel/opening-end-gets-descriptors-later",
                    test_opening_end_gets_descriptors_later);
   g_test_add_func ("/links/channel/channels-end-with-their-link",

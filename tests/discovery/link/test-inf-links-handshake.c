@@ -60,7 +60,7 @@ listen_raw (guint16 *ret_port)
 }
 
 static void
-test_wrong_host_key_is_left (void)
+test_wrong_host_key_is_rejected (void)
 {
   g_autoptr (Node) client = node_new ();
   g_autoptr (Node) server = new_server ();
@@ -70,8 +70,8 @@ test_wrong_host_key_is_left (void)
 
   g_assert_null (call_endpoint (client, wrong, "echo", "", TIMEOUT_MS, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_UNREACHABLE);
-  g_assert_nonnull (strstr (error->message, "someone other"));
-  g_assert_cmpuint (server->n_asked, ==, 0);
+  g_assert_nonnull (strstr (error->message, "a node other than"));
+  g_assert_cmpuint (server->n_authorizations, ==, 0);
 }
 
 static void
@@ -84,7 +84,7 @@ test_stranger_is_refused (void)
   set_certificate (client, "forged");
   g_assert_null (call (client, server, "echo", "", TIMEOUT_MS, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
-  g_assert_cmpuint (server->n_asked, ==, 1);
+  g_assert_cmpuint (server->n_authorizations, ==, 1);
   g_assert_cmpuint (server->n_up, ==, 0);
 
   g_clear_error (&error);
@@ -106,7 +106,7 @@ typedef struct
 } Seen;
 
 static gboolean
-note_and_allow (const InfPublicKey *key, GBytes *certificate, gpointer user_data, GError **error)
+record_and_allow (const InfPublicKey *key, GBytes *certificate, gpointer user_data, GError **error)
 {
   Seen *seen = user_data;
 
@@ -128,7 +128,7 @@ test_key_and_certificate_arrive (void)
     data[i] = i * 7;
   g_autoptr (GBytes) certificate = g_bytes_new (data, sizeof data);
   inf_links_set_certificate (client->links, certificate);
-  inf_links_set_authorize (server->links, note_and_allow, &seen, NULL);
+  inf_links_set_authorize (server->links, record_and_allow, &seen, NULL);
   g_autoptr (GBytes) reply = call (client, server, "echo", "", TIMEOUT_MS, &error);
   g_assert_no_error (error);
   g_assert_true (g_bytes_equal (certificate, seen.certificate));
@@ -150,8 +150,8 @@ enroll (Node *client, Node *server, const char *secret, const char *method, GErr
   g_autoptr (GBytes) request = g_bytes_new_static ("me", 2);
   g_autoptr (GAsyncResult) result = NULL;
 
-  inf_links_enroll_async (client->links, server->endpoint, secret_bytes, method, request, TIMEOUT_MS,
-                         NULL, on_result, &result);
+  inf_links_enroll_async (client->links, server->endpoint, secret_bytes, method, request,
+                          TIMEOUT_MS, NULL, on_result, &result);
   wait_until (result);
   return inf_links_enroll_finish (client->links, result, error);
 }
@@ -182,7 +182,7 @@ test_enrollment_is_confined (void)
   g_assert_error (error, INF_ERROR, INF_ERROR_DENIED);
 }
 
-/* Each makes room for the next. */
+/* A finished enrollment must not count against the connection limits. */
 static void
 test_many_enroll_in_turn (void)
 {
@@ -219,7 +219,7 @@ test_other_addresses_are_tried (void)
 }
 
 static void
-test_nobody_there (void)
+test_unreachable_peer (void)
 {
   g_autoptr (Node) client = node_new ();
   g_autoptr (Node) server = node_new ();
@@ -238,7 +238,7 @@ test_nobody_there (void)
   g_assert_error (error, INF_ERROR, INF_ERROR_UNREACHABLE);
 }
 
-/* Someone who accepts and never says a word. */
+/* The server accepts the connection but never sends anything. */
 static void
 test_silent_server (void)
 {
@@ -280,7 +280,7 @@ test_both_dial_at_once (void)
 }
 
 static void
-test_loss_is_noticed_and_mended (void)
+test_reconnects_after_link_loss (void)
 {
   g_autoptr (Node) client = node_new ();
   Node *server = new_server ();
@@ -293,26 +293,26 @@ test_loss_is_noticed_and_mended (void)
   inf_links_stop (server->links);
   wait_until (client->n_down == 1);
 
-  g_autoptr (InfLinks) again = inf_links_new (server->keypair);
-  inf_links_set_authorize (again, note_and_allow, &seen, NULL);
-  inf_links_add_method (again, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
-  inf_links_listen (again, port, &error);
+  g_autoptr (InfLinks) restarted = inf_links_new (server->keypair);
+  inf_links_set_authorize (restarted, record_and_allow, &seen, NULL);
+  inf_links_add_method (restarted, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
+  inf_links_listen (restarted, port, &error);
   g_assert_no_error (error);
   g_autoptr (GBytes) second = call (client, server, "echo", "2", TIMEOUT_MS, &error);
   g_assert_no_error (error);
   assert_bytes (second, "2");
   g_assert_cmpuint (client->n_up, ==, 2);
-  inf_links_stop (again);
+  inf_links_stop (restarted);
   g_bytes_unref (seen.certificate);
   node_free (server);
 }
 
 static void
-keep_call (InfLinkCall *call, gpointer user_data)
+store_call (InfLinkCall *call, gpointer user_data)
 {
-  InfLinkCall **kept = user_data;
+  InfLinkCall **pending = user_data;
 
-  *kept = call;
+  *pending = call;
 }
 
 static void
@@ -322,25 +322,26 @@ test_calls_fail_with_their_link (void)
   g_autoptr (Node) server = node_new ();
   g_autoptr (GAsyncResult) result = NULL;
   g_autoptr (GError) error = NULL;
-  InfLinkCall *kept = NULL;
+  InfLinkCall *pending = NULL;
 
-  inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, keep_call, &kept, NULL);
+  inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, store_call, &pending,
+                        NULL);
   inf_links_call_async (client->links, server->endpoint, "later", NULL, TIMEOUT_MS, NULL, on_result,
                         &result);
-  wait_until (kept);
+  wait_until (pending);
   inf_links_disconnect (server->links, inf_keypair_get_peer_id (client->keypair));
   wait_until (result);
   g_assert_null (inf_links_call_finish (client->links, result, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_UNREACHABLE);
-  wait_until (g_cancellable_is_cancelled (inf_link_call_get_cancellable (kept)));
+  wait_until (g_cancellable_is_cancelled (inf_link_call_get_cancellable (pending)));
   wait_until (server->n_down == 1 && client->n_down == 1);
-  inf_link_call_return (kept, NULL);
+  inf_link_call_return (pending, NULL);
 }
 
-/* The 17th unproven connection of one address is closed at once, and members still come in when the
- * others have gone. */
+/* The 17th unauthenticated connection from one address is closed immediately. Members can
+ * connect again after the others have closed. */
 static void
-test_unproven_connections_are_limited (void)
+test_unauthenticated_connections_are_limited (void)
 {
   g_autoptr (Node) client = node_new ();
   g_autoptr (Node) server = new_server ();
@@ -387,7 +388,7 @@ test_garbage_is_survived (void)
   assert_bytes (reply, "alive");
 }
 
-/* Stopping does not wait for a handshake that goes nowhere. */
+/* Stopping must not wait for a stalled handshake. */
 static void
 test_stop_during_handshake (void)
 {
@@ -428,7 +429,7 @@ count_descriptors (void)
 }
 
 static void
-link_and_part (Node *client, Node *server)
+connect_and_disconnect (Node *client, Node *server)
 {
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) reply = call (client, server, "echo", "hello", TIMEOUT_MS, &error);
@@ -445,10 +446,10 @@ test_ended_links_leave_no_descriptors (void)
   g_autoptr (Node) client = node_new ();
   g_autoptr (Node) server = new_server ();
 
-  link_and_part (client, server);
+  connect_and_disconnect (client, server);
   guint n_before = count_descriptors ();
   for (guint i = g_test_slow () ? 3000 : 20; i > 0; i--)
-    link_and_part (client, server);
+    connect_and_disconnect (client, server);
   g_assert_cmpuint (count_descriptors (), <=, n_before);
 }
 
@@ -456,19 +457,19 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/links/handshake/wrong-host-key-is-left", test_wrong_host_key_is_left);
+  g_test_add_func ("/links/handshake/wrong-host-key-is-rejected", test_wrong_host_key_is_rejected);
   g_test_add_func ("/links/handshake/stranger-is-refused", test_stranger_is_refused);
   g_test_add_func ("/links/handshake/key-and-certificate-arrive", test_key_and_certificate_arrive);
   g_test_add_func ("/links/handshake/enrollment-is-confined", test_enrollment_is_confined);
   g_test_add_func ("/links/handshake/many-enroll-in-turn", test_many_enroll_in_turn);
   g_test_add_func ("/links/handshake/other-addresses-are-tried", test_other_addresses_are_tried);
-  g_test_add_func ("/links/handshake/nobody-there", test_nobody_there);
+  g_test_add_func ("/links/handshake/unreachable-peer", test_unreachable_peer);
   g_test_add_func ("/links/handshake/silent-server", test_silent_server);
   g_test_add_func ("/links/handshake/both-dial-at-once", test_both_dial_at_once);
-  g_test_add_func ("/links/handshake/loss-is-noticed-and-mended", test_loss_is_noticed_and_mended);
+  g_test_add_func ("/links/handshake/reconnects-after-link-loss", test_reconnects_after_link_loss);
   g_test_add_func ("/links/handshake/calls-fail-with-their-link", test_calls_fail_with_their_link);
-  g_test_add_func ("/links/handshake/unproven-connections-are-limited",
-                   test_unproven_connections_are_limited);
+  g_test_add_func ("/links/handshake/unauthenticated-connections-are-limited",
+                   test_unauthenticated_connections_are_limited);
   g_test_add_func ("/links/handshake/garbage-is-survived", test_garbage_is_survived);
   g_test_add_func ("/links/handshake/stop-during-handshake", test_stop_during_handshake);
   g_test_add_func ("/links/handshake/ended-links-leave-no-descriptors",

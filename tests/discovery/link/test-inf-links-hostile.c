@@ -14,7 +14,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Someone with a member's key and certificate who speaks SSH, but is no Infinity. */
+/* Tests with a hostile SSH client that has a valid certificate but does not follow the link
+ * protocol. */
 
 #define TIMEOUT_MS 20000
 
@@ -25,11 +26,11 @@ typedef struct
   const char *user;
   const char *password;
   gboolean is_done;
-  gboolean is_in; /* authenticated */
+  gboolean is_authenticated; /* authenticated */
   void (*act) (ssh_session ssh, ssh_channel channel);
   ssh_channel from_server;
-  guint max_packet_bytes; /* that the server takes */
-  GError *error;          /* of opening the channel */
+  guint max_packet_bytes; /* the server's limit */
+  GError *error;          /* from opening the channel */
 } Stranger;
 
 static int
@@ -71,9 +72,10 @@ run_stranger (gpointer data)
   ssh_session ssh = connect_ssh (stranger);
   ssh_key key = inf_ssh_key_from_keypair (stranger->keypair);
 
-  stranger->is_in = ssh_userauth_publickey (ssh, stranger->user, key) == SSH_AUTH_SUCCESS;
+  stranger->is_authenticated
+      = ssh_userauth_publickey (ssh, stranger->user, key) == SSH_AUTH_SUCCESS;
   ssh_key_free (key);
-  if (stranger->is_in)
+  if (stranger->is_authenticated)
     {
       ssh_channel channel = ssh_channel_new (ssh);
       if (inf_ssh_channel_open (channel, &stranger->max_packet_bytes, &stranger->error))
@@ -86,9 +88,9 @@ run_stranger (gpointer data)
   return NULL;
 }
 
-/* "member" in base64 */
+/* Runs @stranger against @server. The default user name is "member" in base64. */
 static void
-let_in (Node *server, Stranger *stranger)
+run_against (Node *server, Stranger *stranger)
 {
   stranger->port = inf_links_get_port (server->links);
   stranger->keypair = inf_keypair_generate ();
@@ -153,14 +155,14 @@ test_garbage_ends_the_link (void)
   g_autoptr (Node) server = new_server ();
   Stranger stranger = { .act = write_garbage };
 
-  let_in (server, &stranger);
-  g_assert_true (stranger.is_in);
+  run_against (server, &stranger);
+  g_assert_true (stranger.is_authenticated);
   wait_until (server->n_up == 1 && server->n_down == 1);
   assert_still_serves (server);
 }
 
 static void
-ask_for_a_shell (ssh_session ssh, ssh_channel channel)
+request_shell (ssh_session ssh, ssh_channel channel)
 {
   ssh_channel second = ssh_channel_new (ssh), forward = ssh_channel_new (ssh);
 
@@ -178,10 +180,10 @@ static void
 test_ssh_offers_nothing_else (void)
 {
   g_autoptr (Node) server = new_server ();
-  Stranger stranger = { .act = ask_for_a_shell };
+  Stranger stranger = { .act = request_shell };
 
-  let_in (server, &stranger);
-  g_assert_true (stranger.is_in);
+  run_against (server, &stranger);
+  g_assert_true (stranger.is_authenticated);
   assert_still_serves (server);
 }
 
@@ -191,34 +193,34 @@ hang_up_at_once (ssh_session ssh, ssh_channel channel)
   ssh_channel_close (channel);
 }
 
-/* The limit is known from words in libssh's log alone: a version that has others is noticed here.
- */
+/* The limit is parsed from a libssh log message. This test fails if a new libssh version changes
+ * that message. */
 static void
-test_libssh_tells_the_packet_limit (void)
+test_libssh_logs_the_packet_limit (void)
 {
   g_autoptr (Node) server = new_server ();
   Stranger stranger = { .act = hang_up_at_once };
 
-  let_in (server, &stranger);
+  run_against (server, &stranger);
   g_assert_no_error (stranger.error);
   g_assert_cmpuint (stranger.max_packet_bytes, >=, 32768); /* RFC 4253, section 6.1 */
 }
 
 static void
-test_coming_and_going (void)
+test_repeated_connects (void)
 {
   g_autoptr (Node) server = new_server ();
 
   for (guint i = 0; i < 10; i++)
     {
       Stranger stranger = { .act = hang_up_at_once };
-      let_in (server, &stranger);
+      run_against (server, &stranger);
     }
   wait_until (server->n_up == server->n_down);
   assert_still_serves (server);
 }
 
-/* Asks for signs of life without end, and reads none of them. */
+/* Sends pings forever without reading the replies. */
 static void
 flood_with_pings (ssh_session ssh, ssh_channel channel)
 {
@@ -232,12 +234,12 @@ flood_with_pings (ssh_session ssh, ssh_channel channel)
 }
 
 static void
-test_flood_is_cut (void)
+test_ping_flood_closes_the_link (void)
 {
   g_autoptr (Node) server = new_server ();
   Stranger stranger = { .act = flood_with_pings };
 
-  let_in (server, &stranger);
+  run_against (server, &stranger);
   wait_until (server->n_up == 1 && server->n_down == 1);
   assert_still_serves (server);
 }
@@ -249,9 +251,9 @@ test_long_user_name_is_refused (void)
   g_autofree char *user = g_strnfill (20000, 'A');
   Stranger stranger = { .user = user };
 
-  let_in (server, &stranger);
-  g_assert_false (stranger.is_in);
-  g_assert_cmpuint (server->n_asked, ==, 0);
+  run_against (server, &stranger);
+  g_assert_false (stranger.is_authenticated);
+  g_assert_cmpuint (server->n_authorizations, ==, 0);
   assert_still_serves (server);
 }
 
@@ -263,7 +265,7 @@ try_password (gpointer data)
   int status = stranger->password ? ssh_userauth_password (ssh, stranger->user, stranger->password)
                                   : ssh_userauth_none (ssh, stranger->user);
 
-  stranger->is_in = status == SSH_AUTH_SUCCESS;
+  stranger->is_authenticated = status == SSH_AUTH_SUCCESS;
   ssh_disconnect (ssh);
   ssh_free (ssh);
   g_atomic_int_set (&stranger->is_done, TRUE);
@@ -272,7 +274,7 @@ try_password (gpointer data)
 }
 
 static void
-test_passwords_open_nothing (void)
+test_passwords_are_rejected (void)
 {
   static const char *const tries[][2]
       = { { "root", "root" }, { "enroll", "c2VjcmV0" }, { "enroll", "" }, { "enroll", NULL } };
@@ -286,7 +288,7 @@ test_passwords_open_nothing (void)
       GThread *thread = g_thread_new ("stranger", try_password, &stranger);
       wait_until (g_atomic_int_get (&stranger.is_done));
       g_thread_join (thread);
-      g_assert_false (stranger.is_in);
+      g_assert_false (stranger.is_authenticated);
     }
   assert_still_serves (server);
 }
@@ -303,15 +305,15 @@ connect_raw (Node *node)
   return dup (g_socket_get_fd (g_socket_connection_get_socket (connection)));
 }
 
-/* Without descriptors nobody comes in; with some again they do. */
+/* Accepting fails while the process is out of file descriptors, and works again afterward. */
 static void
-test_want_of_descriptors_is_survived (void)
+test_survives_descriptor_exhaustion (void)
 {
   g_autoptr (Node) server = new_server ();
   struct rlimit before, none;
   int fd = connect_raw (server);
 
-  g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*can't accept*");
+  g_test_expect_message (NULL, G_LOG_LEVEL_WARNING, "*cannot accept*");
   g_assert_cmpint (getrlimit (RLIMIT_NOFILE, &before), ==, 0);
   none = before;
   none.rlim_cur = 3;
@@ -339,9 +341,9 @@ assert_networks (const char *one, const char *other, gboolean are_same)
   g_assert_cmpint (memcmp (&networks[0], &networks[1], sizeof networks[0]) == 0, ==, are_same);
 }
 
-/* Whoever has one IPv6 address has a /64 of them: limits count that as one. */
+/* One machine can use any address in its IPv6 /64, so the limits treat a /64 as one source. */
 static void
-test_a_network_counts_as_one (void)
+test_ipv6_prefix_is_one_source (void)
 {
   assert_networks ("2001:db8:1:2::1", "2001:db8:1:2:ffff::2", TRUE);
   assert_networks ("2001:db8:1:2::1", "2001:db8:1:3::1", FALSE);
@@ -354,14 +356,14 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/links/hostile/garbage-ends-the-link", test_garbage_ends_the_link);
   g_test_add_func ("/links/hostile/ssh-offers-nothing-else", test_ssh_offers_nothing_else);
-  g_test_add_func ("/links/hostile/libssh-tells-the-packet-limit",
-                   test_libssh_tells_the_packet_limit);
-  g_test_add_func ("/links/hostile/a-network-counts-as-one", test_a_network_counts_as_one);
-  g_test_add_func ("/links/hostile/coming-and-going", test_coming_and_going);
-  g_test_add_func ("/links/hostile/flood-is-cut", test_flood_is_cut);
+  g_test_add_func ("/links/hostile/libssh-logs-the-packet-limit",
+                   test_libssh_logs_the_packet_limit);
+  g_test_add_func ("/links/hostile/ipv6-prefix-is-one-source", test_ipv6_prefix_is_one_source);
+  g_test_add_func ("/links/hostile/repeated-connects", test_repeated_connects);
+  g_test_add_func ("/links/hostile/ping-flood-closes-the-link", test_ping_flood_closes_the_link);
   g_test_add_func ("/links/hostile/long-user-name-is-refused", test_long_user_name_is_refused);
-  g_test_add_func ("/links/hostile/passwords-open-nothing", test_passwords_open_nothing);
-  g_test_add_func ("/links/hostile/want-of-descriptors-is-survived",
-                   test_want_of_descriptors_is_survived);
+  g_test_add_func ("/links/hostile/passwords-are-rejected", test_passwords_are_rejected);
+  g_test_add_func ("/links/hostile/survives-descriptor-exhaustion",
+                   test_survives_descriptor_exhaustion);
   return g_test_run ();
 }

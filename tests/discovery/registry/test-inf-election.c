@@ -3,12 +3,12 @@
 #define S G_USEC_PER_SEC
 #define N_MEMBERS 6
 
-/* Every member's own view of one grid, with a clock that the test moves. */
+/* Each node's view of one grid, with a simulated clock. */
 typedef struct
 {
   InfPeerInfo *members[N_MEMBERS];
   gboolean is_alive[N_MEMBERS];
-  InfSupernodeWish wishes[N_MEMBERS];
+  InfSupernodeMode modes[N_MEMBERS];
   InfElection *views[N_MEMBERS];
   gint64 now_us;
 } Fixture;
@@ -29,7 +29,7 @@ set_up (Fixture *f, gconstpointer data)
 {
   for (guint i = 0; i < N_MEMBERS; i++)
     {
-      /* the later in the list, the later it started; ids go the other way */
+      /* Later entries start later but have lower ids. */
       f->members[i] = make_member ((guint8)(100 - i), 1000 + i, INF_SUPERNODE_READY);
       f->is_alive[i] = TRUE;
       f->views[i] = inf_election_new (&f->members[i]->id);
@@ -46,7 +46,7 @@ tear_down (Fixture *f, gconstpointer data)
     }
 }
 
-/* Gossip brings all records to all, a second at a time. */
+/* Advances the clock, and delivers all gossip records to all nodes once per second. */
 static void
 pass (Fixture *f, guint seconds)
 {
@@ -55,15 +55,16 @@ pass (Fixture *f, guint seconds)
       for (guint i = 0; i < N_MEMBERS; i++)
         for (guint j = 0; j < N_MEMBERS; j++)
           if (f->is_alive[j])
-            inf_election_note (f->views[i], f->members[j]);
+            inf_election_update_member (f->views[i], f->members[j]);
           else
-            inf_election_forget (f->views[i], &f->members[j]->id);
+            inf_election_remove_member (f->views[i], &f->members[j]->id);
       for (guint i = 0; i < N_MEMBERS; i++)
-        f->members[i]->supernode = inf_election_decide (f->views[i], f->wishes[i], f->now_us);
+        f->members[i]->supernode = inf_election_decide (f->views[i], f->modes[i], f->now_us);
     }
 }
 
-/* @expected has a letter for each member: a supernode (S) or not (-), or dead (x) */
+/* @expected has one character per node: 'S' for a supernode, '-' for an ordinary node, 'x' for a
+ * dead one. */
 static void
 assert_roles (Fixture *f, const char *expected)
 {
@@ -77,7 +78,7 @@ assert_roles (Fixture *f, const char *expected)
 }
 
 static void
-test_those_there_for_longest (Fixture *f, gconstpointer data)
+test_oldest_nodes_are_elected (Fixture *f, gconstpointer data)
 {
   pass (f, 2);
   assert_roles (f, "------");
@@ -92,7 +93,7 @@ test_one_dies (Fixture *f, gconstpointer data)
   f->is_alive[0] = FALSE;
   pass (f, 5);
   assert_roles (f, "xSS---");
-  /* Whoever it was comes back as the youngest, and nothing changes. */
+  /* The dead node returns as the newest one, so the roles do not change. */
   f->is_alive[0] = TRUE;
   f->members[0]->session = 2000;
   f->members[0]->supernode = INF_SUPERNODE_READY;
@@ -103,12 +104,12 @@ test_one_dies (Fixture *f, gconstpointer data)
 static void
 test_owners_decide (Fixture *f, gconstpointer data)
 {
-  f->wishes[0] = INF_SUPERNODE_WISH_NO;
-  f->wishes[5] = INF_SUPERNODE_WISH_YES;
+  f->modes[0] = INF_SUPERNODE_MODE_NO;
+  f->modes[5] = INF_SUPERNODE_MODE_YES;
   pass (f, 5);
   assert_roles (f, "-S---S");
-  f->wishes[4] = INF_SUPERNODE_WISH_YES;
-  /* What is registered with the second has time to stay. */
+  f->modes[4] = INF_SUPERNODE_MODE_YES;
+  /* The second node steps down only after a delay. */
   pass (f, 10);
   assert_roles (f, "-S--SS");
   pass (f, 30);
@@ -121,20 +122,20 @@ test_a_large_grid_has_more (void)
   const InfPeerId self = { .bytes = { 1 } };
   g_autoptr (InfElection) view = inf_election_new (&self);
 
-  /* 199 others, three of which are older */
+  /* Add this node and 199 others, three of which are older. */
   for (guint i = 0; i < 200; i++)
     {
       guint64 session = i > 0 && i < 4 ? i : 1000 + i;
       g_autoptr (InfPeerInfo) member = make_member (1, session, INF_SUPERNODE_READY);
       member->id.bytes[1] = (guint8)i;
-      inf_election_note (view, member);
+      inf_election_update_member (view, member);
     }
-  inf_election_decide (view, INF_SUPERNODE_WISH_AUTO, 0);
-  g_assert_cmpint (inf_election_decide (view, INF_SUPERNODE_WISH_AUTO, 3 * S), ==,
+  inf_election_decide (view, INF_SUPERNODE_MODE_AUTO, 0);
+  g_assert_cmpint (inf_election_decide (view, INF_SUPERNODE_MODE_AUTO, 3 * S), ==,
                    INF_SUPERNODE_ELECTED);
 }
 
-/* Three supernodes at these distances; 0 is unknown. */
+/* Adds three supernodes with these round-trip times. 0 means unknown. */
 static void
 set_distances (InfElection *view, guint one_us, guint two_us, guint three_us)
 {
@@ -144,7 +145,7 @@ set_distances (InfElection *view, guint one_us, guint two_us, guint three_us)
     {
       g_autoptr (InfPeerInfo) supernode = make_member ((guint8)(i + 1), i, INF_SUPERNODE_ELECTED);
       supernode->rtt_us = rtts_us[i];
-      inf_election_note (view, supernode);
+      inf_election_update_member (view, supernode);
     }
 }
 
@@ -164,17 +165,17 @@ test_the_nearest_is_chosen (void)
   g_assert_cmpuint (choose (view, 0), ==, 0);
   set_distances (view, 9000, 4000, 0);
   g_assert_cmpuint (choose (view, 0), ==, 2);
-  /* which stays unless another is much nearer */
+  /* The choice changes only if another supernode is much nearer. */
   set_distances (view, 3000, 4000, 3000);
   g_assert_cmpuint (choose (view, 0), ==, 2);
   set_distances (view, 3000, 4000, 100);
   g_assert_cmpuint (choose (view, 0), ==, 3);
-  inf_election_forget (view, &(InfPeerId){ { 3 } });
+  inf_election_remove_member (view, &(InfPeerId){ { 3 } });
   g_assert_cmpuint (choose (view, 0), ==, 1);
 }
 
 static void
-test_who_fails_is_chosen_last (void)
+test_failed_supernode_is_chosen_last (void)
 {
   g_autoptr (InfElection) view = inf_election_new (&(InfPeerId){ { 9 } });
 
@@ -182,9 +183,9 @@ test_who_fails_is_chosen_last (void)
   for (guint8 i = 1; i <= 3; i++)
     {
       g_assert_cmpuint (choose (view, S), ==, i);
-      inf_election_shun (view, &(InfPeerId){ { i } }, S);
+      inf_election_penalize (view, &(InfPeerId){ { i } }, S);
     }
-  /* All fail: it stays where it is, and begins again after a while. */
+  /* If all are penalized, the choice stays the same until the penalties expire. */
   g_assert_cmpuint (choose (view, S), ==, 3);
   g_assert_cmpuint (choose (view, 100 * S), ==, 1);
 }
@@ -196,11 +197,11 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  ADD ("longest", test_those_there_for_longest);
+  ADD ("longest", test_oldest_nodes_are_elected);
   ADD ("one-dies", test_one_dies);
   ADD ("owners", test_owners_decide);
   g_test_add_func ("/election/large-grid", test_a_large_grid_has_more);
   g_test_add_func ("/election/nearest", test_the_nearest_is_chosen);
-  g_test_add_func ("/election/failing", test_who_fails_is_chosen_last);
+  g_test_add_func ("/election/failing", test_failed_supernode_is_chosen_last);
   return g_test_run ();
 }

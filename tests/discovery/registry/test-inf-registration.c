@@ -8,7 +8,7 @@
 
 static const InfPeerId ash = { .bytes = { 9 } };
 
-/* One member, ash, and two supernodes, with a clock that the test moves. */
+/* One node, ash, and two supernodes, with a simulated clock. */
 typedef struct
 {
   InfResourceTable *own;
@@ -58,11 +58,11 @@ share (Fixture *f, guint32 number, gboolean is_shared)
   if (is_shared)
     inf_resource_table_put (f->own, resource);
   else
-    inf_resource_table_take (f->own, resource);
-  inf_registration_note (f->registration, resource);
+    inf_resource_table_remove (f->own, resource);
+  inf_registration_queue_change (f->registration, resource);
 }
 
-/* Returns: what the supernode says that it knows, -1 for nothing */
+/* Returns the count in the supernode's reply, or -1 if it does not reply. */
 static gint64
 deliver (Fixture *f, guint index, const InfRegistryUpdate *update)
 {
@@ -75,26 +75,26 @@ deliver (Fixture *f, guint index, const InfRegistryUpdate *update)
   if (f->is_silent[index])
     return -1;
   g_assert_true (inf_registry_update_decode (&arrived, bytes, &ash, &error));
-  g_assert_true (
-      inf_registrar_take (f->registrars[index], &ash, &arrived, f->now_us, &n_registered, &error));
+  g_assert_true (inf_registrar_apply_update (f->registrars[index], &ash, &arrived, f->now_us,
+                                             &n_registered, &error));
   return n_registered;
 }
 
-/* Says all that is to be said now. Returns whether the supernode took it. */
+/* Sends all updates that are due. Returns whether the last one succeeded. */
 static gboolean
-talk (Fixture *f)
+send_updates (Fixture *f)
 {
   g_auto (InfRegistryUpdate) update = { 0 };
-  gboolean is_taken = TRUE;
+  gboolean is_accepted = TRUE;
   InfPeerId to;
 
   while (inf_registration_next (f->registration, f->now_us, &to, &update))
     {
       gint64 n_registered = deliver (f, inf_peer_id_equal (&to, &f->supernodes[1]), &update);
-      is_taken = inf_registration_take_reply (f->registration, &to, n_registered, f->now_us);
+      is_accepted = inf_registration_handle_reply (f->registration, &to, n_registered, f->now_us);
       inf_registry_update_clear (&update);
     }
-  return is_taken;
+  return is_accepted;
 }
 
 static void
@@ -108,68 +108,68 @@ assert_registered (Fixture *f, guint first, guint second)
 }
 
 static void
-test_tells_differences (Fixture *f, gconstpointer data)
+test_sends_incremental_updates (Fixture *f, gconstpointer data)
 {
-  g_assert_true (talk (f));
-  /* whoever shares nothing says nothing */
+  g_assert_true (send_updates (f));
+  /* A node that shares nothing sends no updates. */
   g_assert_cmpuint (f->n_updates, ==, 0);
   for (guint32 i = 0; i < 2500; i++)
     share (f, i, TRUE);
-  g_assert_true (talk (f));
+  g_assert_true (send_updates (f));
   assert_registered (f, 2500, 0);
   g_assert_cmpuint (f->n_updates, ==, 3);
   share (f, 7, FALSE);
   share (f, 8, FALSE);
   share (f, 8, TRUE);
-  g_assert_true (talk (f));
+  g_assert_true (send_updates (f));
   assert_registered (f, 2499, 0);
   g_assert_cmpuint (f->n_updates, ==, 4);
 }
 
 static void
-test_tells_another_all (Fixture *f, gconstpointer data)
+test_new_supernode_gets_full_update (Fixture *f, gconstpointer data)
 {
   share (f, 1, TRUE);
   share (f, 2, TRUE);
-  g_assert_true (talk (f));
+  g_assert_true (send_updates (f));
   inf_registration_set_supernode (f->registration, &f->supernodes[1], f->now_us);
-  g_assert_true (talk (f));
+  g_assert_true (send_updates (f));
   assert_registered (f, 2, 2);
-  /* until the first notices that it hears nothing any more */
-  inf_registrar_forget_unheard (f->registrars[0], f->now_us + 1);
+  /* The first supernode keeps the registration until it expires. */
+  inf_registrar_expire (f->registrars[0], f->now_us + 1);
   assert_registered (f, 0, 2);
-  /* Nobody is left. */
+  /* Without a supernode, no update is scheduled. */
   inf_registration_set_supernode (f->registration, NULL, f->now_us);
   share (f, 3, TRUE);
   g_assert_cmpint (inf_registration_get_deadline_us (f->registration), ==, G_MAXINT64);
 }
 
-/* Where there is no other, it is asked again, but not without end at once. */
+/* The only supernode is retried, but after a delay. */
 static void
-test_the_only_one_is_silent (Fixture *f, gconstpointer data)
+test_only_supernode_is_retried (Fixture *f, gconstpointer data)
 {
   share (f, 1, TRUE);
   f->is_silent[0] = TRUE;
-  g_assert_false (talk (f));
+  g_assert_false (send_updates (f));
   g_assert_cmpuint (f->n_updates, ==, 1);
   f->is_silent[0] = FALSE;
   f->now_us = inf_registration_get_deadline_us (f->registration);
-  g_assert_true (talk (f));
+  g_assert_true (send_updates (f));
   assert_registered (f, 1, 0);
 }
 
-/* Gossip may have taken it for dead. */
+/* A supernode drops a registration if gossip wrongly declares the node dead. */
 static void
-test_begins_anew_where_it_was_forgotten (Fixture *f, gconstpointer data)
+test_registers_again_after_removal (Fixture *f, gconstpointer data)
 {
   share (f, 1, TRUE);
-  talk (f);
-  inf_registrar_forget (f->registrars[0], &ash);
+  send_updates (f);
+  inf_registrar_remove_member (f->registrars[0], &ash);
   assert_registered (f, 0, 0);
   f->now_us = inf_registration_get_deadline_us (f->registration);
-  g_assert_false (talk (f));
+  g_assert_false (send_updates (f));
   f->now_us = inf_registration_get_deadline_us (f->registration);
-  g_assert_true (talk (f));
+  g_assert_true (send_updates (f));
   assert_registered (f, 1, 0);
 }
 
@@ -177,20 +177,20 @@ static void
 test_silence_ends_a_registration (Fixture *f, gconstpointer data)
 {
   share (f, 1, TRUE);
-  talk (f);
+  send_updates (f);
   for (guint i = 0; i < 10; i++)
     {
       f->now_us = inf_registration_get_deadline_us (f->registration);
-      g_assert_true (talk (f));
-      inf_registrar_forget_unheard (f->registrars[0], f->now_us - INF_REGISTRAR_PATIENCE_US);
+      g_assert_true (send_updates (f));
+      inf_registrar_expire (f->registrars[0], f->now_us - INF_REGISTRAR_TIMEOUT_US);
     }
   assert_registered (f, 1, 0);
-  inf_registrar_forget_unheard (f->registrars[0], f->now_us + 1);
+  inf_registrar_expire (f->registrars[0], f->now_us + 1);
   assert_registered (f, 0, 0);
 }
 
 static void
-test_the_answer_of_one_that_was_left (Fixture *f, gconstpointer data)
+test_reply_from_former_supernode_is_ignored (Fixture *f, gconstpointer data)
 {
   g_auto (InfRegistryUpdate) update = { 0 };
   InfPeerId to;
@@ -198,14 +198,14 @@ test_the_answer_of_one_that_was_left (Fixture *f, gconstpointer data)
   share (f, 1, TRUE);
   g_assert_true (inf_registration_next (f->registration, f->now_us, &to, &update));
   inf_registration_set_supernode (f->registration, &f->supernodes[1], f->now_us);
-  g_assert_true (inf_registration_take_reply (f->registration, &to, -1, f->now_us));
-  g_assert_true (talk (f));
+  g_assert_true (inf_registration_handle_reply (f->registration, &to, -1, f->now_us));
+  g_assert_true (send_updates (f));
   assert_registered (f, 0, 1);
 }
 
-/* It would be found where it is not, and gone when the liar is. */
+/* Otherwise a malicious node could add or remove search results for another node. */
 static void
-test_nobody_registers_for_another (Fixture *f, gconstpointer data)
+test_cannot_register_for_another_node (Fixture *f, gconstpointer data)
 {
   const InfPeerId liar = { { 66 } };
   g_auto (InfRegistryUpdate) update = {
@@ -217,16 +217,16 @@ test_nobody_registers_for_another (Fixture *f, gconstpointer data)
   guint n_registered;
 
   share (f, 1, TRUE);
-  talk (f);
+  send_updates (f);
   g_ptr_array_add (update.shared, resource);
-  g_assert_false (
-      inf_registrar_take (f->registrars[0], &liar, &update, f->now_us, &n_registered, &error));
+  g_assert_false (inf_registrar_apply_update (f->registrars[0], &liar, &update, f->now_us,
+                                              &n_registered, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
   g_ptr_array_set_size (update.shared, 0);
   g_autoptr (GPtrArray) present = inf_resource_table_list (f->tables[0], &ash);
   g_ptr_array_add (update.gone, present->pdata[0]);
-  g_assert_true (
-      inf_registrar_take (f->registrars[0], &liar, &update, f->now_us, &n_registered, NULL));
+  g_assert_true (inf_registrar_apply_update (f->registrars[0], &liar, &update, f->now_us,
+                                             &n_registered, NULL));
   assert_registered (f, 1, 0);
 }
 
@@ -235,24 +235,24 @@ test_a_flood_of_searches (Fixture *f, gconstpointer data)
 {
   const InfPeerId flooder = { { 66 } }, other = { { 67 } };
   const char *terms[] = { "name", NULL };
-  guint n_answered = 0;
+  guint n_served = 0;
   gboolean has_more;
 
   share (f, 1, TRUE);
-  talk (f);
+  send_updates (f);
   for (guint i = 0; i < 10000; i++)
     {
       g_autoptr (GPtrArray) found
           = inf_registrar_find (f->registrars[0], &flooder, terms, f->now_us, &has_more);
-      n_answered += found != NULL;
+      n_served += found != NULL;
     }
-  g_assert_cmpuint (n_answered, >, 100);
-  g_assert_cmpuint (n_answered, <, 1000);
-  /* which is no other's loss */
+  g_assert_cmpuint (n_served, >, 100);
+  g_assert_cmpuint (n_served, <, 1000);
+  /* Other nodes are not affected. */
   g_autoptr (GPtrArray) found
       = inf_registrar_find (f->registrars[0], &other, terms, f->now_us, &has_more);
   g_assert_cmpuint (found->len, ==, 1);
-  /* and a search that was passed over is answered when it asks again */
+  /* A dropped query succeeds when it is retried. */
   g_autoptr (GPtrArray) later = inf_registrar_find (
       f->registrars[0], &flooder, terms, f->now_us + 100 * G_TIME_SPAN_MILLISECOND, &has_more);
   g_assert_nonnull (later);
@@ -265,13 +265,13 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  ADD ("differences", test_tells_differences);
-  ADD ("another", test_tells_another_all);
-  ADD ("only-one", test_the_only_one_is_silent);
-  ADD ("forgotten", test_begins_anew_where_it_was_forgotten);
+  ADD ("differences", test_sends_incremental_updates);
+  ADD ("another", test_new_supernode_gets_full_update);
+  ADD ("only-one", test_only_supernode_is_retried);
+  ADD ("forgotten", test_registers_again_after_removal);
   ADD ("lapse", test_silence_ends_a_registration);
-  ADD ("late", test_the_answer_of_one_that_was_left);
-  ADD ("for-another", test_nobody_registers_for_another);
+  ADD ("late", test_reply_from_former_supernode_is_ignored);
+  ADD ("for-another", test_cannot_register_for_another_node);
   ADD ("flood", test_a_flood_of_searches);
   return g_test_run ();
 }

@@ -3,8 +3,9 @@
 #include "discovery/registry/file-search/inf-search.h"
 #include "discovery/registry/inf-election.h"
 
-/* A whole grid of the cores, with a network that delays and loses, and a clock of its own. What
- * gossip does is given: everybody sees who is there, and notices 3 s late who is not. */
+/* Simulates a grid of the I/O-free registry modules, with network delay, packet loss and a
+ * simulated clock. Gossip is idealized: every node sees the live nodes and detects failures
+ * after 3 seconds. */
 
 #define MS G_TIME_SPAN_MILLISECOND
 #define S G_USEC_PER_SEC
@@ -19,25 +20,25 @@ typedef struct
 {
   InfPeerInfo *info;
   InfResourceTable *table;
-  InfElection *supernodes;
+  InfElection *election;
   InfRegistrar *registrar;
   InfRegistration *registration;
   gboolean is_alive;
-  guint side; /* nodes of different sides don't hear each other */
+  guint side; /* the side of a network partition */
 } Node;
 
 typedef struct
 {
   Node nodes[N_NODES];
-  GQueue wire; /* of Message */
+  GQueue wire; /* Message */
   GRand *random;
   double loss;
   gint64 now_us;
-  gint64 changed_us; /* when somebody died, or a side was changed */
+  gint64 changed_us; /* the time of the last failure or partition */
   gint64 review_us;
 } World;
 
-/* An update, or what came of one: @n_registered, -1 for a failure */
+/* An update or its reply. @n_registered is -1 for a failed call. */
 typedef struct
 {
   gint64 arrives_us;
@@ -47,7 +48,7 @@ typedef struct
 } Message;
 
 static gboolean
-can_hear (const World *world, guint one, guint other)
+can_reach (const World *world, guint one, guint other)
 {
   return world->nodes[one].is_alive && world->nodes[other].is_alive
          && world->nodes[one].side == world->nodes[other].side;
@@ -81,7 +82,7 @@ start (void)
       node->info->session = 1000 + i;
       node->info->supernode = INF_SUPERNODE_READY;
       node->table = inf_resource_table_new ();
-      node->supernodes = inf_election_new (&node->info->id);
+      node->election = inf_election_new (&node->info->id);
       node->registrar = inf_registrar_new (node->table);
       node->registration = inf_registration_new (node->table, &node->info->id);
       for (guint j = 0; j < N_SHARED; j++)
@@ -110,7 +111,7 @@ stop (World *world)
       Node *node = &world->nodes[i];
       inf_registration_free (node->registration);
       inf_registrar_free (node->registrar);
-      inf_election_free (node->supernodes);
+      inf_election_free (node->election);
       inf_resource_table_free (node->table);
       inf_peer_info_unref (node->info);
     }
@@ -121,23 +122,23 @@ stop (World *world)
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (World, stop)
 
-/* What gossip tells @viewer of @other. */
+/* Updates the gossip record that @viewer has of @other. */
 static void
 see (World *world, guint viewer, guint other)
 {
   Node *node = &world->nodes[viewer];
   const InfPeerId *id = &world->nodes[other].info->id;
 
-  if (can_hear (world, viewer, other))
+  if (can_reach (world, viewer, other))
     {
       g_autoptr (InfPeerInfo) info = inf_peer_info_copy (world->nodes[other].info);
       info->rtt_us = 300 + 1000 * (guint)ABS ((int)viewer - (int)other);
-      inf_election_note (node->supernodes, info);
+      inf_election_update_member (node->election, info);
     }
   else if (world->now_us >= world->changed_us + NOTICE_US)
     {
-      inf_election_forget (node->supernodes, id);
-      inf_registrar_forget (node->registrar, id);
+      inf_election_remove_member (node->election, id);
+      inf_registrar_remove_member (node->registrar, id);
     }
 }
 
@@ -149,11 +150,11 @@ review (World *world, guint number)
   for (guint i = 0; i < N_NODES; i++)
     see (world, number, i);
   node->info->supernode
-      = inf_election_decide (node->supernodes, INF_SUPERNODE_WISH_AUTO, world->now_us);
-  inf_registrar_forget_unheard (node->registrar, world->now_us - INF_REGISTRAR_PATIENCE_US);
+      = inf_election_decide (node->election, INF_SUPERNODE_MODE_AUTO, world->now_us);
+  inf_registrar_expire (node->registrar, world->now_us - INF_REGISTRAR_TIMEOUT_US);
   inf_registration_set_supernode (
       node->registration,
-      is_supernode (node) ? NULL : inf_election_choose (node->supernodes, world->now_us),
+      is_supernode (node) ? NULL : inf_election_choose (node->election, world->now_us),
       world->now_us);
 }
 
@@ -169,7 +170,7 @@ post (World *world, guint from, guint to, gint64 delay_us, const Message *conten
 }
 
 static void
-tell_supernode (World *world, guint number)
+send_update (World *world, guint number)
 {
   Message message = { 0 };
   InfPeerId to;
@@ -180,33 +181,34 @@ tell_supernode (World *world, guint number)
 }
 
 static void
-take_update (World *world, const Message *message)
+handle_update (World *world, const Message *message)
 {
   Node *node = &world->nodes[message->to];
   const InfPeerId *from = &world->nodes[message->from].info->id;
   Message reply = { .n_registered = -1 };
   guint n_registered;
 
-  if (!can_hear (world, message->from, message->to))
+  if (!can_reach (world, message->from, message->to))
     {
       post (world, message->to, message->from, CALL_TIMEOUT_US, &reply);
       return;
     }
   if (is_supernode (node)
-      && inf_registrar_take (node->registrar, from, &message->update, world->now_us, &n_registered,
-                             NULL))
+      && inf_registrar_apply_update (node->registrar, from, &message->update, world->now_us,
+                                     &n_registered, NULL))
     reply.n_registered = n_registered;
   post (world, message->to, message->from, 5 * MS, &reply);
 }
 
 static void
-take_reply (World *world, const Message *message)
+handle_reply (World *world, const Message *message)
 {
   Node *node = &world->nodes[message->to];
   const InfPeerId *from = &world->nodes[message->from].info->id;
 
-  if (!inf_registration_take_reply (node->registration, from, message->n_registered, world->now_us))
-    inf_election_shun (node->supernodes, from, world->now_us);
+  if (!inf_registration_handle_reply (node->registration, from, message->n_registered,
+                                      world->now_us))
+    inf_election_penalize (node->election, from, world->now_us);
 }
 
 static void
@@ -221,7 +223,7 @@ step (World *world)
           g_queue_push_tail (&world->wire, message);
           continue;
         }
-      (message->update.shared ? take_update : take_reply) (world, message);
+      (message->update.shared ? handle_update : handle_reply) (world, message);
       message_free (message);
     }
   gboolean is_review = world->now_us >= world->review_us;
@@ -232,14 +234,14 @@ step (World *world)
       {
         if (is_review)
           review (world, i);
-        tell_supernode (world, i);
+        send_update (world, i);
       }
 }
 
-/* Whether all that lives is registered with one of two supernodes at least on its side, and nothing
- * of others. */
+/* Returns whether the grid has converged: each partition has at least two supernodes, every live
+ * node is registered in its partition, and no unreachable node is registered. */
 static gboolean
-is_in_order (const World *world)
+has_converged (const World *world)
 {
   guint n_supernodes[2] = { 0 };
 
@@ -253,10 +255,10 @@ is_in_order (const World *world)
         {
           const Node *node = &world->nodes[j];
           guint n_registered = inf_resource_table_count (node->table, id);
-          if (node->is_alive && n_registered > 0 && !can_hear (world, i, j))
+          if (node->is_alive && n_registered > 0 && !can_reach (world, i, j))
             return FALSE;
           is_registered
-              |= is_supernode (node) && can_hear (world, i, j) && n_registered == N_SHARED;
+              |= is_supernode (node) && can_reach (world, i, j) && n_registered == N_SHARED;
         }
       if (!is_registered)
         return FALSE;
@@ -265,14 +267,14 @@ is_in_order (const World *world)
 }
 
 static void
-await_order (World *world, guint within_s)
+await_convergence (World *world, guint within_s)
 {
   const gint64 end_us = world->now_us + within_s * S;
 
   do
     step (world);
-  while (!is_in_order (world) && world->now_us < end_us);
-  g_assert_true (is_in_order (world));
+  while (!has_converged (world) && world->now_us < end_us);
+  g_assert_true (has_converged (world));
 }
 
 static void
@@ -288,22 +290,22 @@ is_lost (World *world)
   return g_rand_double (world->random) < world->loss;
 }
 
-/* @to is asked by @from, and may answer. */
+/* Delivers a query from @from to @to and its response, unless one of them is lost. */
 static void
-ask (World *world, InfSearch *search, guint from, guint to, const char *const *terms)
+query (World *world, InfSearch *search, guint from, guint to, const char *const *terms)
 {
-  const InfPeerId *asker = &world->nodes[from].info->id;
+  const InfPeerId *sender = &world->nodes[from].info->id;
   gboolean has_more;
 
-  if (!can_hear (world, from, to) || is_lost (world) || is_lost (world))
+  if (!can_reach (world, from, to) || is_lost (world) || is_lost (world))
     return;
   g_autoptr (GPtrArray) found
-      = inf_registrar_find (world->nodes[to].registrar, asker, terms, world->now_us, &has_more);
+      = inf_registrar_find (world->nodes[to].registrar, sender, terms, world->now_us, &has_more);
   if (found)
-    inf_search_take_answer (search, &world->nodes[to].info->id, found, has_more);
+    inf_search_handle_response (search, &world->nodes[to].info->id, found, has_more);
 }
 
-/* Returns: whether @from finds what @owner shares; answers take less than a step */
+/* Returns whether @from finds a file of @owner. Responses arrive within one step. */
 static gboolean
 finds (World *world, guint from, guint owner)
 {
@@ -316,17 +318,17 @@ finds (World *world, guint from, guint owner)
 
   for (guint is_one = 0; is_one < 2; is_one++)
     {
-      g_autoptr (GPtrArray) peers = inf_election_list (world->nodes[from].supernodes, is_one);
+      g_autoptr (GPtrArray) peers = inf_election_list (world->nodes[from].election, is_one);
       for (guint i = 0; i < peers->len; i++)
         inf_search_add_peer (search, &((const InfPeerInfo *)peers->pdata[i])->id, is_one, TRUE);
     }
-  while (inf_search_go_on (search, world->now_us, to, &is_multicast))
+  while (inf_search_advance (search, world->now_us, to, &is_multicast))
     {
       for (guint i = 0; i < N_NODES && is_multicast; i++)
         if (i != from && is_supernode (&world->nodes[i]))
-          ask (world, search, from, i, terms);
+          query (world, search, from, i, terms);
       for (guint i = 0; i < to->len; i++)
-        ask (world, search, from, number_of (&g_array_index (to, InfPeerId, i)), terms);
+        query (world, search, from, number_of (&g_array_index (to, InfPeerId, i)), terms);
       g_array_set_size (to, 0);
       step (world);
     }
@@ -348,15 +350,15 @@ test_deaths (void)
 {
   g_autoptr (World) world = start ();
 
-  await_order (world, 5);
-  /* somebody who is no supernode, and then both who are, one after the other and at once */
+  await_convergence (world, 5);
+  /* Kill an ordinary node, then one supernode, then both supernodes at once. */
   kill_node (world, N_NODES - 1);
-  await_order (world, 5);
+  await_convergence (world, 5);
   kill_node (world, find_supernode (world));
-  await_order (world, 10);
+  await_convergence (world, 10);
   kill_node (world, find_supernode (world));
   kill_node (world, find_supernode (world));
-  await_order (world, 10);
+  await_convergence (world, 10);
   g_assert_true (finds (world, N_NODES - 2, 10));
   g_assert_false (finds (world, N_NODES - 2, N_NODES - 1));
 }
@@ -366,31 +368,31 @@ test_split (void)
 {
   g_autoptr (World) world = start ();
 
-  await_order (world, 5);
+  await_convergence (world, 5);
   for (guint i = 0; i < N_NODES / 2; i++)
     world->nodes[i].side = 1;
   world->changed_us = world->now_us;
-  await_order (world, 10);
+  await_convergence (world, 10);
   g_assert_true (finds (world, 3, 12));
   g_assert_false (finds (world, 3, 20));
   for (guint i = 0; i < N_NODES; i++)
     world->nodes[i].side = 0;
-  /* gossip has brought them together */
+  /* Give gossip time to merge the partitions. */
   for (guint i = 0; i < S / STEP_US; i++)
     step (world);
-  await_order (world, 10);
+  await_convergence (world, 10);
   g_assert_true (finds (world, 3, 20));
   g_assert_true (finds (world, 20, 3));
 }
 
-/* A fifth of all datagrams is lost, on the way there and back. */
+/* 20% of the datagrams are lost in each direction. */
 static void
 test_loss (void)
 {
   g_autoptr (World) world = start ();
   guint n_found = 0;
 
-  await_order (world, 5);
+  await_convergence (world, 5);
   world->loss = 0.2;
   for (guint i = 0; i < 200; i++)
     n_found += finds (world, i % N_NODES, (i + 7) % N_NODES);

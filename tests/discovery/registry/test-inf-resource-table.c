@@ -5,7 +5,7 @@
 static const InfPeerId oak = { .bytes = { 1 } };
 static const InfPeerId elm = { .bytes = { 2 } };
 
-/* Returns: (transfer full): what @peer shares, with a hash that begins with @first and @second */
+/* Returns a new resource of @peer whose hash starts with the bytes @first and @second. */
 static InfResource *
 make (const InfPeerId *peer, guint8 first, guint8 second, const char *name)
 {
@@ -37,7 +37,7 @@ count (InfResourceTable *table, const char *term)
 }
 
 static void
-test_finds_beginnings (void)
+test_finds_prefixes (void)
 {
   g_autoptr (InfResourceTable) table = inf_resource_table_new ();
   g_autofree char *hash = g_strdup_printf ("abcd07%058d", 0);
@@ -71,18 +71,18 @@ test_a_resource_is_there_once (void)
   g_assert_cmpuint (inf_resource_table_count (table, &oak), ==, 1);
   g_assert_cmpuint (count (table, "old"), ==, 0);
   g_assert_cmpuint (count (table, "new"), ==, 1);
-  g_assert_false (inf_resource_table_take (table, of_elm));
-  g_assert_true (inf_resource_table_take (table, of_oak));
-  g_assert_false (inf_resource_table_take (table, of_oak));
+  g_assert_false (inf_resource_table_remove (table, of_elm));
+  g_assert_true (inf_resource_table_remove (table, of_oak));
+  g_assert_false (inf_resource_table_remove (table, of_oak));
   g_assert_cmpuint (count (table, "new"), ==, 0);
 }
 
-/* At once, though their memory comes back later. */
+/* A dropped peer's resources disappear immediately, although their memory is freed later. */
 static void
-test_the_departed_leave_nothing (void)
+test_dropped_peer_is_removed (void)
 {
   g_autoptr (InfResourceTable) table = inf_resource_table_new ();
-  g_autoptr (InfResource) again = make (&oak, 1, 1, "same");
+  g_autoptr (InfResource) returning = make (&oak, 1, 1, "same");
 
   for (guint i = 0; i < 5000; i++)
     put (table, &oak, (guint8)(i >> 8), (guint8)i, "same");
@@ -91,19 +91,19 @@ test_the_departed_leave_nothing (void)
   g_assert_cmpuint (inf_resource_table_count (table, &oak), ==, 0);
   g_assert_cmpuint (count (table, "same"), ==, 1);
   g_assert_cmpuint (count (table, "0101"), ==, 1);
-  g_assert_null (inf_resource_table_look (table, again));
-  /* who comes back has to wait a moment, and begins with nothing */
-  g_assert_false (inf_resource_table_put (table, again));
-  while (inf_resource_table_tidy (table))
+  g_assert_null (inf_resource_table_lookup (table, returning));
+  /* A returning peer is refused until the purge has finished, and then starts with no resources. */
+  g_assert_false (inf_resource_table_put (table, returning));
+  while (inf_resource_table_purge (table))
     ;
-  g_assert_true (inf_resource_table_put (table, again));
+  g_assert_true (inf_resource_table_put (table, returning));
   g_assert_cmpuint (count (table, "same"), ==, 2);
   g_autoptr (GPtrArray) all = inf_resource_table_list (table, &oak);
   g_assert_cmpuint (all->len, ==, 1);
 }
 
 static void
-test_gives_as_many_as_are_wanted (void)
+test_results_are_limited (void)
 {
   g_autoptr (InfResourceTable) table = inf_resource_table_new ();
   const char *terms[] = { "same", "0501", NULL };
@@ -117,7 +117,7 @@ test_gives_as_many_as_are_wanted (void)
 }
 
 static void
-test_one_member_fills_no_registry (void)
+test_per_node_limit (void)
 {
   g_autoptr (InfResourceTable) table = inf_resource_table_new ();
   g_autoptr (InfResource) one_more = make (&oak, 255, 255, "");
@@ -134,9 +134,9 @@ test_one_member_fills_no_registry (void)
   g_assert_true (inf_resource_table_put (table, another));
 }
 
-/* Names come from anyone, and are printed and become files. */
+/* Names are untrusted, and they are printed and used as file names. */
 static void
-test_names_that_are_none (void)
+test_unsafe_names_are_cleared (void)
 {
   const char *names[]
       = { "../../etc/passwd", "a/b", ".hidden", "a\nb", "\033[31mred", "\xff\xfe.txt", NULL };
@@ -157,11 +157,11 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/resource-table/beginnings", test_finds_beginnings);
+  g_test_add_func ("/resource-table/prefixes", test_finds_prefixes);
   g_test_add_func ("/resource-table/once", test_a_resource_is_there_once);
-  g_test_add_func ("/resource-table/departed", test_the_departed_leave_nothing);
-  g_test_add_func ("/resource-table/as-many", test_gives_as_many_as_are_wanted);
-  g_test_add_func ("/resource-table/bounds", test_one_member_fills_no_registry);
-  g_test_add_func ("/resource-table/names", test_names_that_are_none);
+  g_test_add_func ("/resource-table/departed", test_dropped_peer_is_removed);
+  g_test_add_func ("/resource-table/as-many", test_results_are_limited);
+  g_test_add_func ("/resource-table/bounds", test_per_node_limit);
+  g_test_add_func ("/resource-table/names", test_unsafe_names_are_cleared);
   return g_test_run ();
 }

@@ -44,8 +44,8 @@ set_up (Fixture *fixture, gconstpointer unused)
   fixture->dir = g_dir_make_tmp ("infinity-table-XXXXXX", NULL);
   fixture->founder = node_new ();
   fixture->member = node_new ();
-  fixture->membership = inf_membership_found (fixture->founder->keypair, "wood", "oak", 0,
-                                              g_get_real_time (), &error);
+  fixture->membership = inf_membership_create_grid (fixture->founder->keypair, "wood", "oak", 0,
+                                                    g_get_real_time (), &error);
   g_assert_no_error (error);
   start_table (fixture);
 }
@@ -220,7 +220,7 @@ make_job_key (InfKeypair *submitter)
 {
   guint8 id[INF_OWNED_ID_SIZE_BYTES];
 
-  inf_owned_id_draw (inf_keypair_get_peer_id (submitter), id);
+  inf_owned_id_generate (inf_keypair_get_peer_id (submitter), id);
   g_autofree char *text = inf_base32_encode (id, sizeof id);
   return g_strdup_printf ("job/%s/a", text);
 }
@@ -308,7 +308,7 @@ static InfDb *
 open_store (Fixture *fixture)
 {
   static const InfDbSchema schema
-      = { .what = "table",
+      = { .label = "table",
           .application_id = 0x496e6654,
           .sql
           = "CREATE TABLE rows (name TEXT PRIMARY KEY, row BLOB NOT NULL) STRICT, WITHOUT ROWID;" };

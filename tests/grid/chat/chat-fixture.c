@@ -7,7 +7,8 @@ chat_grid_new (void)
   g_autoptr (InfKeypair) founder = inf_keypair_generate ();
   g_autoptr (GError) error = NULL;
 
-  grid->members[0] = inf_membership_found (founder, "home", "oak", 0, CHAT_NOW_UNIX_US, &error);
+  grid->members[0]
+      = inf_membership_create_grid (founder, "home", "oak", 0, CHAT_NOW_UNIX_US, &error);
   g_assert_no_error (error);
   for (guint i = 1; i < CHAT_N_MEMBERS; i++)
     {
@@ -22,9 +23,9 @@ chat_grid_new (void)
                                               CHAT_NOW_UNIX_US, &error);
       g_assert_no_error (error);
     }
-  grid->charter
-      = inf_chat_charter_new (founder, inf_grid_get_id (inf_membership_get_grid (grid->members[0])),
-                              "lobby", CHAT_NOW_UNIX_US, &error);
+  grid->descriptor = inf_chat_descriptor_new (
+      founder, inf_grid_get_id (inf_membership_get_grid (grid->members[0])), "lobby",
+      CHAT_NOW_UNIX_US, &error);
   g_assert_no_error (error);
   return grid;
 }
@@ -34,7 +35,7 @@ chat_grid_free (ChatGrid *grid)
 {
   for (guint i = 0; i < CHAT_N_MEMBERS; i++)
     inf_membership_unref (grid->members[i]);
-  inf_chat_charter_unref (grid->charter);
+  inf_chat_descriptor_unref (grid->descriptor);
   g_free (grid);
 }
 
@@ -50,14 +51,14 @@ chat_id (ChatGrid *grid, guint member)
   return inf_keypair_get_peer_id (chat_keypair (grid, member));
 }
 
-/* @subject: a member, -1 for none */
+/* @subject is a member's index, or -1 for none. */
 InfChatMessage *
 chat_message (ChatGrid *grid, guint author, InfChatVerb verb, int subject, guint64 number,
               const char *text)
 {
   g_autoptr (GError) error = NULL;
   InfChatMessage *message = inf_chat_message_new (
-      chat_keypair (grid, author), grid->charter->id, verb,
+      chat_keypair (grid, author), grid->descriptor->id, verb,
       subject >= 0 ? chat_id (grid, (guint)subject) : NULL, number, text, &error);
 
   g_assert_no_error (error);
@@ -68,6 +69,6 @@ InfChatEntry *
 chat_entry (ChatGrid *grid, guint author, guint64 number, const char *text)
 {
   return inf_chat_entry_new (number, CHAT_NOW_UNIX_US + (gint64)number,
-                             chat_message (grid, author, INF_CHAT_SAID, -1, number, text),
+                             chat_message (grid, author, INF_CHAT_MESSAGE, -1, number, text),
                              inf_membership_get_certificate (grid->members[author]));
 }

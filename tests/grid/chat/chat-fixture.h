@@ -8,15 +8,15 @@
 
 /**
  * ChatGrid:
- * @members: the first is the grid's founder, and the room's
- * @charter: a room called “lobby”
+ * @members: the first is the grid's founder and the room's moderator
+ * @descriptor: a room named "lobby"
  *
- * Members of one grid, without a network.
+ * The members of one grid, without a network.
  */
 typedef struct
 {
   InfMembership *members[CHAT_N_MEMBERS];
-  InfChatCharter *charter;
+  InfChatDescriptor *descriptor;
 } ChatGrid;
 
 ChatGrid *chat_grid_new (void);

@@ -13,7 +13,7 @@ get_grid (ChatGrid *grid)
 }
 
 static void
-test_an_entry_comes_through_unchanged (void)
+test_entry_round_trip (void)
 {
   g_autoptr (ChatGrid) grid = chat_grid_new ();
   g_autoptr (InfChatEntry) entry = chat_entry (grid, 1, 7, "Grüße \u202e \033[31m\n");
@@ -21,7 +21,7 @@ test_an_entry_comes_through_unchanged (void)
   g_autoptr (InfChatEntry) read = inf_chat_entry_parse (entry->frame, &error);
 
   g_assert_no_error (error);
-  g_assert_true (inf_chat_entry_verify (read, grid->charter, get_grid (grid), NULL, &error));
+  g_assert_true (inf_chat_entry_verify (read, grid->descriptor, get_grid (grid), NULL, &error));
   g_assert_no_error (error);
   g_assert_cmpuint (read->number, ==, 7);
   g_assert_cmpint (read->time_unix_us, ==, CHAT_NOW_UNIX_US + 7);
@@ -30,16 +30,16 @@ test_an_entry_comes_through_unchanged (void)
 }
 
 static void
-assert_not_of_the_room (ChatGrid *grid, InfChatEntry *entry, InfError code)
+assert_verify_fails (ChatGrid *grid, InfChatEntry *entry, InfError code)
 {
   g_autoptr (GError) error = NULL;
 
-  g_assert_false (inf_chat_entry_verify (entry, grid->charter, get_grid (grid), NULL, &error));
+  g_assert_false (inf_chat_entry_verify (entry, grid->descriptor, get_grid (grid), NULL, &error));
   g_assert_error (error, INF_ERROR, (int)code);
 }
 
 static void
-test_a_changed_word_is_noticed (void)
+test_tampering_is_detected (void)
 {
   g_autoptr (ChatGrid) grid = chat_grid_new ();
   g_autoptr (InfChatEntry) entry = chat_entry (grid, 1, 7, "yes, I will");
@@ -51,57 +51,58 @@ test_a_changed_word_is_noticed (void)
   g_autoptr (GBytes) frame = g_bytes_new (data, size);
   g_autoptr (InfChatEntry) forged = inf_chat_entry_parse (frame, NULL);
   g_assert_cmpstr (forged->message->text, ==, "yes, I wont");
-  assert_not_of_the_room (grid, forged, INF_ERROR_CORRUPT);
+  assert_verify_fails (grid, forged, INF_ERROR_CORRUPT);
 }
 
 static void
-test_a_stranger_is_no_author (void)
+test_non_member_is_rejected (void)
 {
   g_autoptr (ChatGrid) grid = chat_grid_new ();
   g_autoptr (ChatGrid) other = chat_grid_new ();
   g_autoptr (GError) error = NULL;
-  InfChatMessage *message = inf_chat_message_new (chat_keypair (other, 1), grid->charter->id,
-                                                  INF_CHAT_SAID, NULL, 1, "let me in", &error);
+  InfChatMessage *message = inf_chat_message_new (chat_keypair (other, 1), grid->descriptor->id,
+                                                  INF_CHAT_MESSAGE, NULL, 1, "let me in", &error);
   g_autoptr (InfChatEntry) entry = inf_chat_entry_new (
       1, CHAT_NOW_UNIX_US, message, inf_membership_get_certificate (other->members[1]));
 
-  assert_not_of_the_room (grid, entry, INF_ERROR_DENIED);
+  assert_verify_fails (grid, entry, INF_ERROR_DENIED);
 }
 
 static void
-test_a_message_holds_in_its_room_alone (void)
+test_wrong_room_is_rejected (void)
 {
   g_autoptr (ChatGrid) grid = chat_grid_new ();
   g_autoptr (InfChatEntry) entry = chat_entry (grid, 1, 1, "hello");
   g_autoptr (GError) error = NULL;
 
-  inf_chat_charter_unref (grid->charter);
-  grid->charter = inf_chat_charter_new (chat_keypair (grid, 0), inf_grid_get_id (get_grid (grid)),
-                                        "lobby", CHAT_NOW_UNIX_US + 1, &error);
+  inf_chat_descriptor_unref (grid->descriptor);
+  grid->descriptor
+      = inf_chat_descriptor_new (chat_keypair (grid, 0), inf_grid_get_id (get_grid (grid)), "lobby",
+                                 CHAT_NOW_UNIX_US + 1, &error);
   g_assert_no_error (error);
-  assert_not_of_the_room (grid, entry, INF_ERROR_INVALID);
+  assert_verify_fails (grid, entry, INF_ERROR_INVALID);
 }
 
 static void
-test_only_the_founder_gives_orders (void)
+test_only_moderator_can_moderate (void)
 {
   g_autoptr (ChatGrid) grid = chat_grid_new ();
   InfChatMessage *message = chat_message (grid, 1, INF_CHAT_REMOVED, 2, 1, "");
   g_autoptr (InfChatEntry) entry = inf_chat_entry_new (
       1, CHAT_NOW_UNIX_US, message, inf_membership_get_certificate (grid->members[1]));
 
-  assert_not_of_the_room (grid, entry, INF_ERROR_DENIED);
+  assert_verify_fails (grid, entry, INF_ERROR_DENIED);
 }
 
 static void
-test_a_text_has_a_largest_size (void)
+test_text_size_is_limited (void)
 {
   g_autoptr (ChatGrid) grid = chat_grid_new ();
   g_autofree char *text = g_strnfill (INF_CHAT_MAX_TEXT_BYTES + 1, 'x');
   g_autoptr (GError) error = NULL;
 
-  g_assert_null (inf_chat_message_new (chat_keypair (grid, 1), grid->charter->id, INF_CHAT_SAID,
-                                       NULL, 1, text, &error));
+  g_assert_null (inf_chat_message_new (chat_keypair (grid, 1), grid->descriptor->id,
+                                       INF_CHAT_MESSAGE, NULL, 1, text, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
   text[INF_CHAT_MAX_TEXT_BYTES] = '\0';
   g_autoptr (InfChatEntry) entry = chat_entry (grid, 1, 1, text);
@@ -110,7 +111,7 @@ test_a_text_has_a_largest_size (void)
 }
 
 static void
-test_frames_are_cut_wherever_the_stream_was (void)
+test_frames_survive_any_split (void)
 {
   g_autoptr (ChatGrid) grid = chat_grid_new ();
   g_autoptr (InfChatParser) parser = inf_chat_parser_new ();
@@ -133,7 +134,7 @@ test_frames_are_cut_wherever_the_stream_was (void)
 }
 
 static void
-test_a_frame_has_a_largest_size (void)
+test_frame_size_is_limited (void)
 {
   g_autoptr (InfChatParser) parser = inf_chat_parser_new ();
   const guint32 length = GUINT32_TO_LE (INF_CHAT_MAX_FRAME_BYTES + 1);
@@ -158,14 +159,14 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/chat-message/unchanged", test_an_entry_comes_through_unchanged);
-  g_test_add_func ("/chat-message/changed-word", test_a_changed_word_is_noticed);
-  g_test_add_func ("/chat-message/stranger", test_a_stranger_is_no_author);
-  g_test_add_func ("/chat-message/other-room", test_a_message_holds_in_its_room_alone);
-  g_test_add_func ("/chat-message/orders", test_only_the_founder_gives_orders);
-  g_test_add_func ("/chat-message/largest-text", test_a_text_has_a_largest_size);
-  g_test_add_func ("/chat-frame/cut-anywhere", test_frames_are_cut_wherever_the_stream_was);
-  g_test_add_func ("/chat-frame/largest", test_a_frame_has_a_largest_size);
+  g_test_add_func ("/chat-message/unchanged", test_entry_round_trip);
+  g_test_add_func ("/chat-message/tampering", test_tampering_is_detected);
+  g_test_add_func ("/chat-message/non-member", test_non_member_is_rejected);
+  g_test_add_func ("/chat-message/other-room", test_wrong_room_is_rejected);
+  g_test_add_func ("/chat-message/moderation", test_only_moderator_can_moderate);
+  g_test_add_func ("/chat-message/largest-text", test_text_size_is_limited);
+  g_test_add_func ("/chat-frame/cut-anywhere", test_frames_survive_any_split);
+  g_test_add_func ("/chat-frame/largest", test_frame_size_is_limited);
   g_test_add_func ("/chat-message/empty-command", test_an_empty_command_is_refused);
   return g_test_run ();
 }

@@ -1,9 +1,9 @@
 #include "grid/chat/inf-chat-outbox.h"
 
-/* Returns: (transfer full): an outbox with the messages 1 to @n, of which a room has taken the
- *   first @n_taken, each at the time of its number */
+/* Returns an outbox with messages 1 to @n. The first @n_accepted are acknowledged, each with its
+ * number as the time. */
 static InfChatOutbox *
-make_outbox (guint n, guint n_taken)
+make_outbox (guint n, guint n_accepted)
 {
   g_autoptr (InfKeypair) keypair = inf_keypair_generate ();
   const guint8 room[INF_CHAT_ROOM_ID_SIZE_BYTES] = { 0 };
@@ -11,16 +11,16 @@ make_outbox (guint n, guint n_taken)
 
   for (guint i = 1; i <= n; i++)
     inf_chat_outbox_add (
-        outbox, inf_chat_message_new (keypair, room, INF_CHAT_SAID, NULL, i, "hello", NULL));
-  for (guint i = 1; i <= n_taken; i++)
-    inf_chat_outbox_note_taken (outbox, i, i);
+        outbox, inf_chat_message_new (keypair, room, INF_CHAT_MESSAGE, NULL, i, "hello", NULL));
+  for (guint i = 1; i <= n_accepted; i++)
+    inf_chat_outbox_mark_accepted (outbox, i, i);
   return outbox;
 }
 
 static void
-assert_listed (InfChatOutbox *outbox, gint64 taken_after_unix_us, guint first, guint last)
+assert_listed (InfChatOutbox *outbox, gint64 accepted_after_unix_us, guint first, guint last)
 {
-  g_autoptr (GPtrArray) messages = inf_chat_outbox_list (outbox, taken_after_unix_us);
+  g_autoptr (GPtrArray) messages = inf_chat_outbox_list (outbox, accepted_after_unix_us);
 
   g_assert_cmpuint (messages->len, ==, last - first + 1);
   for (guint i = 0; i < messages->len; i++)
@@ -39,18 +39,18 @@ test_the_latest_are_kept (void)
 }
 
 static void
-test_what_waits_is_never_dropped (void)
+test_unacknowledged_are_never_dropped (void)
 {
   g_autoptr (InfChatOutbox) outbox = make_outbox (40, 0);
 
-  inf_chat_outbox_note_taken (outbox, 40, 1);
-  inf_chat_outbox_note_taken (outbox, 40, 2);
-  inf_chat_outbox_note_taken (outbox, 99, 3);
+  inf_chat_outbox_mark_accepted (outbox, 40, 1);
+  inf_chat_outbox_mark_accepted (outbox, 40, 2);
+  inf_chat_outbox_mark_accepted (outbox, 99, 3);
   assert_listed (outbox, G_MAXINT64, 1, 39);
 }
 
 static void
-test_what_was_refused_is_not_sent_again (void)
+test_refused_is_not_resent (void)
 {
   g_autoptr (InfChatOutbox) outbox = make_outbox (3, 0);
   g_autoptr (InfChatMessage) refused = inf_chat_outbox_steal (outbox, 1);
@@ -65,7 +65,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/chat/outbox/latest-are-kept", test_the_latest_are_kept);
-  g_test_add_func ("/chat/outbox/waiting-is-never-dropped", test_what_waits_is_never_dropped);
-  g_test_add_func ("/chat/outbox/refused", test_what_was_refused_is_not_sent_again);
+  g_test_add_func ("/chat/outbox/waiting-is-never-dropped", test_unacknowledged_are_never_dropped);
+  g_test_add_func ("/chat/outbox/refused", test_refused_is_not_resent);
   return g_test_run ();
 }

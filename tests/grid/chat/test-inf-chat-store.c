@@ -50,7 +50,7 @@ search (Fixture *f, const char *text, guint limit)
 {
   GPtrArray *found = NULL;
 
-  inf_chat_store_search_async (f->store, f->grid->charter, text, G_MAXINT64, limit, on_read,
+  inf_chat_store_search_async (f->store, f->grid->descriptor, text, G_MAXINT64, limit, on_read,
                                &found);
   while (!found)
     g_main_context_iteration (NULL, TRUE);
@@ -66,12 +66,12 @@ add (Fixture *f, guint author, guint64 number, const char *text)
 }
 
 static void
-test_what_was_said_is_found_after_a_restart (Fixture *f, gconstpointer data)
+test_search_after_restart (Fixture *f, gconstpointer data)
 {
   add (f, 1, 1, "Die Äpfel sind reif");
   add (f, 2, 2, "which apples?");
   add (f, 2, 2, "which apples?");
-  inf_chat_store_put_room (f->store, f->grid->charter, TRUE);
+  inf_chat_store_put_room (f->store, f->grid->descriptor, TRUE);
   inf_chat_store_close (f->store);
   open_store (f);
 
@@ -90,17 +90,17 @@ test_what_was_said_is_found_after_a_restart (Fixture *f, gconstpointer data)
 }
 
 static void
-test_orders_outlast_what_is_said (Fixture *f, gconstpointer data)
+test_moderation_is_always_loaded (Fixture *f, gconstpointer data)
 {
   InfChatMessage *message = chat_message (f->grid, 0, INF_CHAT_MUTED, 1, 1, "");
-  g_autoptr (InfChatEntry) order = inf_chat_entry_new (
+  g_autoptr (InfChatEntry) mod_entry = inf_chat_entry_new (
       1, CHAT_NOW_UNIX_US, message, inf_membership_get_certificate (f->grid->members[0]));
   GPtrArray *history = NULL;
 
-  inf_chat_store_add (f->store, order);
+  inf_chat_store_add (f->store, mod_entry);
   for (guint i = 2; i < 400; i++)
     add (f, 1, i, "and so on");
-  inf_chat_store_load_async (f->store, f->grid->charter, 200, on_read, &history);
+  inf_chat_store_load_async (f->store, f->grid->descriptor, 200, on_read, &history);
   while (!history)
     g_main_context_iteration (NULL, TRUE);
   g_assert_cmpuint (history->len, ==, 201);
@@ -110,7 +110,7 @@ test_orders_outlast_what_is_said (Fixture *f, gconstpointer data)
 }
 
 static void
-test_what_is_old_goes (Fixture *f, gconstpointer data)
+test_old_entries_expire (Fixture *f, gconstpointer data)
 {
   const guint64 year_us = G_GUINT64_CONSTANT (366) * 24 * 3600 * G_USEC_PER_SEC;
 
@@ -127,10 +127,9 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add ("/chat-store/restart", Fixture, NULL, set_up,
-              test_what_was_said_is_found_after_a_restart, tear_down);
-  g_test_add ("/chat-store/orders", Fixture, NULL, set_up, test_orders_outlast_what_is_said,
+  g_test_add ("/chat-store/restart", Fixture, NULL, set_up, test_search_after_restart, tear_down);
+  g_test_add ("/chat-store/moderation", Fixture, NULL, set_up, test_moderation_is_always_loaded,
               tear_down);
-  g_test_add ("/chat-store/old", Fixture, NULL, set_up, test_what_is_old_goes, tear_down);
+  g_test_add ("/chat-store/old", Fixture, NULL, set_up, test_old_entries_expire, tear_down);
   return g_test_run ();
 }

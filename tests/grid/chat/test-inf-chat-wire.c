@@ -11,7 +11,7 @@ note_end (InfChatWire *wire, GBytes *frame, gpointer has_ended)
 }
 
 static void
-test_who_stops_reading_is_cut_off (void)
+test_stalled_reader_is_disconnected (void)
 {
   g_autoptr (GBytes) frame
       = g_bytes_new_take (g_malloc0 (INF_CHAT_MAX_TEXT_BYTES), INF_CHAT_MAX_TEXT_BYTES);
@@ -35,6 +35,6 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/chat-wire/stops-reading", test_who_stops_reading_is_cut_off);
+  g_test_add_func ("/chat-wire/stops-reading", test_stalled_reader_is_disconnected);
   return g_test_run ();
 }

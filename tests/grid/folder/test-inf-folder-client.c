@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The staged inputs are the sources of the tests. */
+/* The test source directory serves as the staged inputs. */
 
 #define UNIQUE 2
 #define HANDLE 7
@@ -15,9 +15,9 @@ typedef struct
   int inputs_fd;
   InfFolderClient *client;
   gboolean is_killed;
-  guint n_answers;
-  struct fuse_out_header answer; /* the last that the kernel got */
-  guint32 opcode;                /* the last that the server got */
+  guint n_replies;
+  struct fuse_out_header reply; /* the last reply to the kernel */
+  guint32 opcode;               /* the last request to the server */
 } Fixture;
 
 static void
@@ -25,8 +25,8 @@ to_kernel (const void *head, gsize head_bytes, const void *body, gsize body_byte
 {
   Fixture *f = data;
 
-  memcpy (&f->answer, head, sizeof f->answer);
-  f->n_answers++;
+  memcpy (&f->reply, head, sizeof f->reply);
+  f->n_replies++;
 }
 
 static void
@@ -58,21 +58,21 @@ tear_down (Fixture *f, gconstpointer data)
 }
 
 static void
-kernel_asks (Fixture *f, guint32 opcode, const void *body, gsize body_bytes)
+send_from_kernel (Fixture *f, guint32 opcode, const void *body, gsize body_bytes)
 {
   struct fuse_in_header message[4] = { { sizeof *message + body_bytes, opcode, UNIQUE } };
 
   memcpy (message + 1, body, body_bytes);
-  inf_folder_client_take_request (f->client, (guint8 *)message, message->len, 0);
+  inf_folder_client_handle_request (f->client, (guint8 *)message, message->len, 0);
 }
 
 static gboolean
-server_says (Fixture *f, guint64 unique, const void *body, gsize body_bytes)
+send_from_server (Fixture *f, guint64 unique, const void *body, gsize body_bytes)
 {
   struct fuse_out_header message[8] = { { sizeof *message + body_bytes, 0, unique } };
 
   memcpy (message + 1, body, body_bytes);
-  return inf_folder_client_take_answer (f->client, (guint8 *)message, message->len);
+  return inf_folder_client_handle_reply (f->client, (guint8 *)message, message->len);
 }
 
 static void
@@ -80,9 +80,9 @@ open_input (Fixture *f, const char *path)
 {
   struct fuse_open_out opened[4] = { { HANDLE, INF_FOLDER_OPEN_LEASED } };
 
-  kernel_asks (f, FUSE_OPEN, &(struct fuse_open_in){ 0 }, sizeof (struct fuse_open_in));
+  send_from_kernel (f, FUSE_OPEN, &(struct fuse_open_in){ 0 }, sizeof (struct fuse_open_in));
   memcpy (opened + 1, path, strlen (path));
-  g_assert_true (server_says (f, UNIQUE, opened, sizeof *opened + strlen (path)));
+  g_assert_true (send_from_server (f, UNIQUE, opened, sizeof *opened + strlen (path)));
 }
 
 static gboolean
@@ -90,7 +90,7 @@ reads_own_copy (Fixture *f)
 {
   struct fuse_read_in in = { .fh = HANDLE, .size = 1 };
 
-  kernel_asks (f, FUSE_READ, &in, sizeof in);
+  send_from_kernel (f, FUSE_READ, &in, sizeof in);
   return f->opcode != FUSE_READ;
 }
 
@@ -99,13 +99,14 @@ test_own_copy_is_read_until_recalled (Fixture *f, gconstpointer data)
 {
   open_input (f, "meson.build");
   g_assert_true (reads_own_copy (f));
-  g_assert_true (server_says (f, 0, &(InfFolderRecall){ 1, HANDLE }, sizeof (InfFolderRecall)));
+  g_assert_true (
+      send_from_server (f, 0, &(InfFolderRecall){ 1, HANDLE }, sizeof (InfFolderRecall)));
   g_assert_cmpuint (f->opcode, ==, FUSE_NOTIFY_REPLY);
   g_assert_false (reads_own_copy (f));
 }
 
 static void
-test_server_names_no_other_file (Fixture *f, gconstpointer data)
+test_server_cannot_name_outside_files (Fixture *f, gconstpointer data)
 {
   open_input (f, "../meson.build");
   g_assert_false (reads_own_copy (f));
@@ -116,18 +117,18 @@ test_server_names_no_other_file (Fixture *f, gconstpointer data)
 static void
 test_only_killed_processes_stop_waiting (Fixture *f, gconstpointer data)
 {
-  kernel_asks (f, FUSE_UNLINK, "f", 2);
+  send_from_kernel (f, FUSE_UNLINK, "f", 2);
   g_assert_cmpint (inf_folder_client_expire (f->client, G_TIME_SPAN_DAY), ==, -1);
-  kernel_asks (f, FUSE_INTERRUPT, &(guint64){ UNIQUE }, sizeof (guint64));
+  send_from_kernel (f, FUSE_INTERRUPT, &(guint64){ UNIQUE }, sizeof (guint64));
   g_assert_cmpint (inf_folder_client_expire (f->client, G_TIME_SPAN_DAY), >, 0);
-  g_assert_cmpuint (f->n_answers, ==, 0);
+  g_assert_cmpuint (f->n_replies, ==, 0);
   f->is_killed = TRUE;
-  inf_folder_client_expire (f->client, G_TIME_SPAN_DAY + INF_FOLDER_PATIENCE_US);
-  g_assert_cmpint (f->answer.error, ==, -EINTR);
+  inf_folder_client_expire (f->client, G_TIME_SPAN_DAY + INF_FOLDER_INTERRUPT_TIMEOUT_US);
+  g_assert_cmpint (f->reply.error, ==, -EINTR);
 
-  g_assert_true (server_says (f, UNIQUE, "", 0));
-  g_assert_cmpuint (f->n_answers, ==, 1);
-  g_assert_false (server_says (f, UNIQUE, "", 0));
+  g_assert_true (send_from_server (f, UNIQUE, "", 0));
+  g_assert_cmpuint (f->n_replies, ==, 1);
+  g_assert_false (send_from_server (f, UNIQUE, "", 0));
 }
 
 static void
@@ -135,25 +136,25 @@ test_file_opened_too_late_is_closed (Fixture *f, gconstpointer data)
 {
   struct fuse_open_out opened = { HANDLE };
 
-  kernel_asks (f, FUSE_OPEN, &(struct fuse_open_in){ 0 }, sizeof (struct fuse_open_in));
-  kernel_asks (f, FUSE_INTERRUPT, &(guint64){ UNIQUE }, sizeof (guint64));
+  send_from_kernel (f, FUSE_OPEN, &(struct fuse_open_in){ 0 }, sizeof (struct fuse_open_in));
+  send_from_kernel (f, FUSE_INTERRUPT, &(guint64){ UNIQUE }, sizeof (guint64));
   f->is_killed = TRUE;
-  inf_folder_client_expire (f->client, INF_FOLDER_PATIENCE_US);
-  g_assert_true (server_says (f, UNIQUE, &opened, sizeof opened));
+  inf_folder_client_expire (f->client, INF_FOLDER_INTERRUPT_TIMEOUT_US);
+  g_assert_true (send_from_server (f, UNIQUE, &opened, sizeof opened));
   g_assert_cmpuint (f->opcode, ==, FUSE_RELEASE);
 }
 
 static void
-test_closing_asks_only_while_locked (Fixture *f, gconstpointer data)
+test_flush_is_sent_only_while_locked (Fixture *f, gconstpointer data)
 {
   struct fuse_flush_in other = { HANDLE + 1 };
 
-  kernel_asks (f, FUSE_SETLK, &(struct fuse_lk_in){ HANDLE }, sizeof (struct fuse_lk_in));
-  kernel_asks (f, FUSE_FLUSH, &other, sizeof other);
+  send_from_kernel (f, FUSE_SETLK, &(struct fuse_lk_in){ HANDLE }, sizeof (struct fuse_lk_in));
+  send_from_kernel (f, FUSE_FLUSH, &other, sizeof other);
   g_assert_cmpuint (f->opcode, ==, FUSE_FLUSH);
-  kernel_asks (f, FUSE_RELEASE, &(struct fuse_release_in){ HANDLE },
-               sizeof (struct fuse_release_in));
-  kernel_asks (f, FUSE_FLUSH, &other, sizeof other);
+  send_from_kernel (f, FUSE_RELEASE, &(struct fuse_release_in){ HANDLE },
+                    sizeof (struct fuse_release_in));
+  send_from_kernel (f, FUSE_FLUSH, &other, sizeof other);
   g_assert_cmpuint (f->opcode, ==, FUSE_RELEASE);
 }
 
@@ -164,9 +165,9 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("own-copy-is-read-until-recalled", test_own_copy_is_read_until_recalled);
-  ADD ("server-names-no-other-file", test_server_names_no_other_file);
+  ADD ("server-cannot-name-outside-files", test_server_cannot_name_outside_files);
   ADD ("only-killed-processes-stop-waiting", test_only_killed_processes_stop_waiting);
   ADD ("file-opened-too-late-is-closed", test_file_opened_too_late_is_closed);
-  ADD ("closing-asks-only-while-locked", test_closing_asks_only_while_locked);
+  ADD ("flush-is-sent-only-while-locked", test_flush_is_sent_only_while_locked);
   return g_test_run ();
 }

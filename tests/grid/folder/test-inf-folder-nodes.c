@@ -11,7 +11,7 @@ add_node (InfFolderNodes *nodes, guint64 inode, mode_t type)
 }
 
 static void
-test_only_closed_files_make_room (void)
+test_only_closed_files_are_evicted (void)
 {
   InfFolderHandles *handles = inf_folder_handles_new ();
   InfFolderNodes *nodes = inf_folder_nodes_new (-1, handles, MAX_NODES);
@@ -38,6 +38,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/folder-nodes/only-closed-files-make-room", test_only_closed_files_make_room);
+  g_test_add_func ("/folder-nodes/only-closed-files-are-evicted",
+                   test_only_closed_files_are_evicted);
   return g_test_run ();
 }

@@ -7,13 +7,13 @@
 static InfStore *store;
 static InfInputCache *cache;
 
-/* Clients and objects are told apart by their first byte. */
+/* Submitters and objects are identified by their first byte. */
 static void
-offer (guint8 client, guint8 object, guint took_s)
+offer (guint8 submitter, guint8 object, guint took_s)
 {
   g_autoptr (GArray) objects = g_array_new (FALSE, FALSE, sizeof (InfObject));
   const InfFetchedInputs inputs
-      = { &(InfPeerId){ { client } }, objects, SIZE_BYTES, took_s * G_TIME_SPAN_SECOND };
+      = { &(InfPeerId){ { submitter } }, objects, SIZE_BYTES, took_s * G_TIME_SPAN_SECOND };
 
   g_array_append_vals (objects, &(InfObject){ { { object } }, SIZE_BYTES }, 1);
   inf_input_cache_offer (cache, &inputs, ROOM_BYTES, 0);
@@ -21,36 +21,36 @@ offer (guint8 client, guint8 object, guint took_s)
 }
 
 static gboolean
-is_kept (guint8 client, guint8 object)
+is_cached (guint8 submitter, guint8 object)
 {
-  return inf_store_is_granted (store, &(InfObjectId){ { object } }, &(InfPeerId){ { client } });
+  return inf_store_is_granted (store, &(InfObjectId){ { object } }, &(InfPeerId){ { submitter } });
 }
 
 static void
-test_keeps_the_latest_slow_inputs_for_their_client (void)
+test_caches_latest_slow_inputs_per_submitter (void)
 {
   offer ('a', 1, 60);
   offer ('a', 2, 60);
   offer ('a', 3, 6);
-  g_assert_false (is_kept ('a', 1));
-  g_assert_true (is_kept ('a', 2));
-  g_assert_false (is_kept ('b', 2));
-  g_assert_false (is_kept ('a', 3));
+  g_assert_false (is_cached ('a', 1));
+  g_assert_true (is_cached ('a', 2));
+  g_assert_false (is_cached ('b', 2));
+  g_assert_false (is_cached ('a', 3));
 }
 
 static void
-test_the_least_recently_used_goes_first (void)
+test_evicts_least_recently_used (void)
 {
   offer ('a', 1, 60);
   offer ('b', 2, 60);
   inf_input_cache_touch (cache, &(InfPeerId){ { 'a' } }, 1);
   offer ('c', 3, 60);
-  g_assert_false (is_kept ('b', 2));
-  g_assert_true (is_kept ('c', 3));
-  inf_input_cache_trim (cache, ROOM_BYTES, INF_INPUT_CACHE_KEEP_US);
-  g_assert_false (is_kept ('c', 3));
-  g_assert_true (is_kept ('a', 1));
-  g_assert_false (inf_input_cache_trim (cache, SIZE_BYTES - 1, INF_INPUT_CACHE_KEEP_US));
+  g_assert_false (is_cached ('b', 2));
+  g_assert_true (is_cached ('c', 3));
+  inf_input_cache_trim (cache, ROOM_BYTES, INF_INPUT_CACHE_MAX_AGE_US);
+  g_assert_false (is_cached ('c', 3));
+  g_assert_true (is_cached ('a', 1));
+  g_assert_false (inf_input_cache_trim (cache, SIZE_BYTES - 1, INF_INPUT_CACHE_MAX_AGE_US));
 }
 
 static void
@@ -70,9 +70,9 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_data_func ("/input-cache/keeps-the-latest-slow-inputs-for-their-client",
-                        test_keeps_the_latest_slow_inputs_for_their_client, run_case);
-  g_test_add_data_func ("/input-cache/the-least-recently-used-goes-first",
-                        test_the_least_recently_used_goes_first, run_case);
+  g_test_add_data_func ("/input-cache/caches-latest-slow-inputs-per-submitter",
+                        test_caches_latest_slow_inputs_per_submitter, run_case);
+  g_test_add_data_func ("/input-cache/evicts-least-recently-used", test_evicts_least_recently_used,
+                        run_case);
   return g_test_run ();
 }

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* What a hostile job may leave behind for its host. */
+/* Tests staging and collection, including files that a hostile job might leave behind. */
 
 typedef struct
 {
@@ -90,7 +90,7 @@ find_output (Fixture *fixture, const char *path)
   return NULL;
 }
 
-/* Nothing goes without a word: @n are missing, for @reason the first. */
+/* Asserts that @n files are reported as missing, the first one for @reason. */
 static void
 assert_missing (Fixture *fixture, guint n, InfMissingReason reason)
 {
@@ -180,7 +180,7 @@ test_a_fifo_does_not_hang (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_names_that_are_no_text_are_left_out (Fixture *fixture, gconstpointer data)
+test_non_utf8_names_are_skipped (Fixture *fixture, gconstpointer data)
 {
   write_in_job (fixture, "bad-\xff\xfe", "x");
   write_in_job (fixture, "good", "x");
@@ -189,7 +189,7 @@ test_names_that_are_no_text_are_left_out (Fixture *fixture, gconstpointer data)
   assert_missing (fixture, 1, INF_MISSING_NAME);
 }
 
-/* Each level in the one before, so that no path gets too long to be made. */
+/* Uses mkdirat(), because the full path would exceed PATH_MAX. */
 static void
 make_deep (const char *top, guint depth)
 {
@@ -220,7 +220,7 @@ test_a_deep_tree_is_cut_and_removed (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_permissions_keep_nothing_back (Fixture *fixture, gconstpointer data)
+test_unreadable_files_are_collected (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *path = in_job (fixture, "closed");
   g_autofree char *file = in_job (fixture, "closed/inside/file");
@@ -304,7 +304,7 @@ test_an_input_is_an_output_only_when_it_changed (Fixture *fixture, gconstpointer
   inf_lease_dir_fill (fixture->dir, fixture->store, &prepare, NULL, &error);
   g_assert_no_error (error);
 
-  /* the program lies among its neighbors, and can be run */
+  /* The program is in the job directory and is executable. */
   script = in_job (fixture, "bin/solver");
   g_assert_cmpstr (inf_lease_dir_get_program_path (fixture->dir), ==, script);
   g_assert_cmpint (stat (script, &info), ==, 0);
@@ -322,7 +322,7 @@ test_an_input_is_an_output_only_when_it_changed (Fixture *fixture, gconstpointer
 }
 
 static void
-test_a_missing_object_is_told (Fixture *fixture, gconstpointer data)
+test_missing_object_is_reported (Fixture *fixture, gconstpointer data)
 {
   g_auto (InfLeasePrepare) prepare = { 0 };
   g_autoptr (GError) error = NULL;
@@ -378,15 +378,15 @@ main (int argc, char **argv)
     { "all-kinds-of-files-are-collected", test_all_kinds_of_files_are_collected },
     { "links-are-not-followed", test_links_are_not_followed },
     { "a-fifo-does-not-hang", test_a_fifo_does_not_hang },
-    { "names-that-are-no-text-are-left-out", test_names_that_are_no_text_are_left_out },
+    { "non-utf8-names-are-skipped", test_non_utf8_names_are_skipped },
     { "a-deep-tree-is-cut-and-removed", test_a_deep_tree_is_cut_and_removed },
-    { "permissions-keep-nothing-back", test_permissions_keep_nothing_back },
+    { "unreadable-files-are-collected", test_unreadable_files_are_collected },
     { "too-many-files-are-cut", test_too_many_files_are_cut },
     { "a-file-longer-than-the-disk-is-refused", test_a_file_longer_than_the_disk_is_refused },
     { "an-input-is-an-output-only-when-it-changed",
       test_an_input_is_an_output_only_when_it_changed },
     { "large-data-moves-and-programs-are-copied", test_large_data_moves_and_programs_are_copied },
-    { "a-missing-object-is-told", test_a_missing_object_is_told },
+    { "missing-object-is-reported", test_missing_object_is_reported },
   };
 
   g_test_init (&argc, &argv, NULL);

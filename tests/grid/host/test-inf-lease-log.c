@@ -39,23 +39,23 @@ test_keeps_the_end (void)
     inf_lease_log_append (log, filler, 1000);
   inf_lease_log_append (log, "the end.", 8);
   total += 8;
-  assert_read (log, total - 8, total - INF_LEASE_LOG_KEPT_BYTES, "the end.");
-  assert_read (log, 0, total - INF_LEASE_LOG_KEPT_BYTES, "xxxxxxxx");
+  assert_read (log, total - 8, total - INF_LEASE_LOG_MAX_BYTES, "the end.");
+  assert_read (log, 0, total - INF_LEASE_LOG_MAX_BYTES, "xxxxxxxx");
 }
 
 static void
-test_more_at_once_than_is_kept (void)
+test_append_larger_than_buffer (void)
 {
   g_autoptr (InfLeaseLog) log = inf_lease_log_new ();
-  gsize size = 2 * INF_LEASE_LOG_KEPT_BYTES + 3;
+  gsize size = 2 * INF_LEASE_LOG_MAX_BYTES + 3;
   g_autofree char *filler = g_strnfill (size, 'x');
 
   inf_lease_log_append (log, "begin", 5);
   memcpy (filler + size - 8, "the end.", 8);
   inf_lease_log_append (log, filler, size);
-  assert_read (log, size + 5 - 8, size + 5 - INF_LEASE_LOG_KEPT_BYTES, "the end.");
+  assert_read (log, size + 5 - 8, size + 5 - INF_LEASE_LOG_MAX_BYTES, "the end.");
   inf_lease_log_append (log, "more", 4);
-  assert_read (log, size + 5, size + 9 - INF_LEASE_LOG_KEPT_BYTES, "more");
+  assert_read (log, size + 5, size + 9 - INF_LEASE_LOG_MAX_BYTES, "more");
 }
 
 int
@@ -64,6 +64,6 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/lease-log/reads-from-anywhere", test_reads_from_anywhere);
   g_test_add_func ("/lease-log/keeps-the-end", test_keeps_the_end);
-  g_test_add_func ("/lease-log/more-at-once-than-is-kept", test_more_at_once_than_is_kept);
+  g_test_add_func ("/lease-log/append-larger-than-buffer", test_append_larger_than_buffer);
   return g_test_run ();
 }

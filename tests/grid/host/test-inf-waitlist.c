@@ -5,7 +5,7 @@
 static const InfPeerId oak = { { 1 } }, elm = { { 2 } }, ash = { { 3 } };
 
 static void
-test_tickets_count_and_not_arrival (void)
+test_ordered_by_ticket (void)
 {
   g_autoptr (InfWaitlist) list = inf_waitlist_new ();
 
@@ -20,12 +20,12 @@ test_tickets_count_and_not_arrival (void)
 }
 
 static void
-test_free_slots_are_kept_for_a_minute (void)
+test_free_slots_are_reserved_for_a_minute (void)
 {
   static const struct
   {
     gint64 now_us;
-    guint free, kept;
+    guint free, reserved;
   } steps[] = { { 0, 0, 2 },
                 { 5 * MINUTE, 1, 2 },
                 { 6 * MINUTE - 1, 1, 2 },
@@ -37,12 +37,12 @@ test_free_slots_are_kept_for_a_minute (void)
     {
       inf_waitlist_put (list, &oak, 1, 2, steps[i].now_us);
       inf_waitlist_advance (list, steps[i].free, steps[i].now_us);
-      g_assert_cmpuint (inf_waitlist_count_ahead (list, &elm), ==, steps[i].kept);
+      g_assert_cmpuint (inf_waitlist_count_ahead (list, &elm), ==, steps[i].reserved);
     }
 }
 
 static void
-test_a_silent_client_loses_its_place (void)
+test_entry_expires_unless_renewed (void)
 {
   g_autoptr (InfWaitlist) list = inf_waitlist_new ();
 
@@ -57,10 +57,9 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/waitlist/tickets-count-and-not-arrival", test_tickets_count_and_not_arrival);
-  g_test_add_func ("/waitlist/free-slots-are-kept-for-a-minute",
-                   test_free_slots_are_kept_for_a_minute);
-  g_test_add_func ("/waitlist/a-silent-client-loses-its-place",
-                   test_a_silent_client_loses_its_place);
+  g_test_add_func ("/waitlist/ordered-by-ticket", test_ordered_by_ticket);
+  g_test_add_func ("/waitlist/free-slots-are-reserved-for-a-minute",
+                   test_free_slots_are_reserved_for_a_minute);
+  g_test_add_func ("/waitlist/entry-expires-unless-renewed", test_entry_expires_unless_renewed);
   return g_test_run ();
 }

@@ -6,7 +6,7 @@
 #define PUT "PUT / HTTP/1.1\r\n"
 #define CHUNKED "Transfer-Encoding: chunked\r\n\r\n"
 
-/* Returns: whether it is the last of its connection */
+/* Returns whether the message is the last one on its connection. */
 static gboolean
 expect_whole (InfHttpFramingKind kind, const char *message)
 {
@@ -40,22 +40,22 @@ test_finds_the_end (void)
   expect_whole (INF_HTTP_FRAMING_REQUEST, long_header);
   expect_whole (INF_HTTP_FRAMING_REQUEST, PUT "content-length:  2 \r\n\r\n\r\n");
   expect_whole (INF_HTTP_FRAMING_REQUEST, PUT CHUNKED "A;x=y\r\n0123456789\r\n0\r\nA: b\r\n\r\n");
-  expect_whole (INF_HTTP_FRAMING_ANSWER, "HTTP/1.1 100 Continue\r\n\r\n" OK CHUNKED "0\r\n\r\n");
-  expect_whole (INF_HTTP_FRAMING_ANSWER, "HTTP/1.1 304 Same\r\nContent-Length: 7\r\n\r\n");
-  expect_whole (INF_HTTP_FRAMING_ANSWER, "HTTP/1.1 204\r\n\r\n");
-  expect_whole (INF_HTTP_FRAMING_ANSWER_TO_HEAD, OK "Content-Length: 7\r\n\r\n");
+  expect_whole (INF_HTTP_FRAMING_RESPONSE, "HTTP/1.1 100 Continue\r\n\r\n" OK CHUNKED "0\r\n\r\n");
+  expect_whole (INF_HTTP_FRAMING_RESPONSE, "HTTP/1.1 304 Same\r\nContent-Length: 7\r\n\r\n");
+  expect_whole (INF_HTTP_FRAMING_RESPONSE, "HTTP/1.1 204\r\n\r\n");
+  expect_whole (INF_HTTP_FRAMING_HEAD_RESPONSE, OK "Content-Length: 7\r\n\r\n");
 }
 
 static void
-test_knows_the_last (void)
+test_detects_connection_close (void)
 {
-  g_assert_false (expect_whole (INF_HTTP_FRAMING_ANSWER, OK "Content-Length: 0\r\n\r\n"));
-  g_assert_true (expect_whole (INF_HTTP_FRAMING_ANSWER_TO_HEAD, OK "Connection: a, Close\r\n\r\n"));
-  g_assert_true (expect_whole (INF_HTTP_FRAMING_ANSWER_TO_HEAD, "HTTP/1.0 200 OK\r\n\r\n"));
+  g_assert_false (expect_whole (INF_HTTP_FRAMING_RESPONSE, OK "Content-Length: 0\r\n\r\n"));
+  g_assert_true (expect_whole (INF_HTTP_FRAMING_HEAD_RESPONSE, OK "Connection: a, Close\r\n\r\n"));
+  g_assert_true (expect_whole (INF_HTTP_FRAMING_HEAD_RESPONSE, "HTTP/1.0 200 OK\r\n\r\n"));
 }
 
 static void
-test_guesses_nothing (void)
+test_ambiguous_framing (void)
 {
   g_autofree char *long_length = g_strdup_printf ("Content-Length: %0200d\r\n", 1);
   const char *const unclear[] = {
@@ -75,10 +75,10 @@ test_guesses_nothing (void)
   for (guint i = 0; i < G_N_ELEMENTS (unclear); i++)
     {
       expect_state (INF_HTTP_FRAMING_REQUEST, PUT, unclear[i], INF_HTTP_FRAMING_BROKEN);
-      expect_state (INF_HTTP_FRAMING_ANSWER, OK, unclear[i], INF_HTTP_FRAMING_UNTIL_CLOSED);
+      expect_state (INF_HTTP_FRAMING_RESPONSE, OK, unclear[i], INF_HTTP_FRAMING_UNTIL_CLOSED);
     }
-  expect_state (INF_HTTP_FRAMING_ANSWER, OK, "\r\n", INF_HTTP_FRAMING_UNTIL_CLOSED);
-  expect_state (INF_HTTP_FRAMING_ANSWER, "SSH-2.0\r\n", "", INF_HTTP_FRAMING_UNTIL_CLOSED);
+  expect_state (INF_HTTP_FRAMING_RESPONSE, OK, "\r\n", INF_HTTP_FRAMING_UNTIL_CLOSED);
+  expect_state (INF_HTTP_FRAMING_RESPONSE, "SSH-2.0\r\n", "", INF_HTTP_FRAMING_UNTIL_CLOSED);
 }
 
 int
@@ -86,7 +86,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/http-framing/finds-the-end", test_finds_the_end);
-  g_test_add_func ("/http-framing/knows-the-last", test_knows_the_last);
-  g_test_add_func ("/http-framing/guesses-nothing", test_guesses_nothing);
+  g_test_add_func ("/http-framing/detects-connection-close", test_detects_connection_close);
+  g_test_add_func ("/http-framing/ambiguous-framing", test_ambiguous_framing);
   return g_test_run ();
 }

@@ -22,9 +22,9 @@ expect_global (const char *const *texts, gboolean expected)
     }
 }
 
-/* Next to the edges of what is refused. */
+/* These addresses are just outside the blocked ranges. */
 static void
-test_the_internet (void)
+test_public_addresses (void)
 {
   static const char *const texts[] = { "1.1.1.1",
                                        "9.255.255.255",
@@ -54,7 +54,7 @@ test_the_internet (void)
 }
 
 static void
-test_somebodys_inside (void)
+test_private_addresses (void)
 {
   static const char *const texts[] = { "0.0.0.0",         "0.1.2.3",
                                        "10.0.0.1",        "10.255.255.255",
@@ -79,7 +79,7 @@ test_somebodys_inside (void)
   expect_global (texts, FALSE);
 }
 
-/* What leads to an IPv4 address is looked at as that one. */
+/* An IPv6 address that embeds a private IPv4 address is not public. */
 static void
 test_ipv4_within_ipv6 (void)
 {
@@ -96,9 +96,9 @@ test_ipv4_within_ipv6 (void)
   expect_global (texts, FALSE);
 }
 
-/* Machines without IPv4 reach others by a translator, and through it perhaps their own network. */
+/* An IPv6-only machine could reach its own IPv4 network through NAT64. */
 static void
-test_behind_a_translator (void)
+test_nat64 (void)
 {
   InfAddress address = address_of ("[64:ff9b::5.6.7.8]:80"), expected = address_of ("5.6.7.8:80");
   InfAddress found, other = address_of ("[2a00::5]");
@@ -110,46 +110,46 @@ test_behind_a_translator (void)
 }
 
 static void
-expect_obstacle (const char *text, InfOutsideRoute route, const char *expected)
+expect_reason (const char *text, InfOutsideRoute route, const char *expected)
 {
   const InfAddress members[] = { address_of ("5.6.7.8:7848"), address_of ("[2a00::5]:7848") };
   InfAddress address = address_of (text);
 
   g_assert_cmpstr (
-      inf_outside_address_find_obstacle (&address, &route, members, G_N_ELEMENTS (members)), ==,
+      inf_outside_address_get_denial_reason (&address, &route, members, G_N_ELEMENTS (members)), ==,
       expected);
 }
 
 static void
-test_by_how_it_is_reached (void)
+test_route_checks (void)
 {
   const InfOutsideRoute by_default = { 0, TRUE, TRUE, address_of ("5.6.7.1") };
-  const char *own = "is in a network of this machine's own";
+  const char *own = "is on a local network of this machine";
 
-  expect_obstacle ("1.1.1.1", by_default, NULL);
-  /* a VPN's two halves of the internet, and all that there is of IPv6 */
-  expect_obstacle ("1.1.1.1", (InfOutsideRoute){ 1, TRUE, FALSE, { { 0 } } }, NULL);
-  expect_obstacle ("[2a00::1]", (InfOutsideRoute){ 3, TRUE, FALSE, { { 0 } } }, NULL);
-  /* a campus has public addresses */
-  expect_obstacle ("1.1.1.1", (InfOutsideRoute){ 16, TRUE, TRUE, address_of ("5.6.7.1") }, own);
-  expect_obstacle ("1.1.1.1", (InfOutsideRoute){ 2, TRUE, FALSE, { { 0 } } }, own);
-  expect_obstacle ("[2a00::1]", (InfOutsideRoute){ 32, TRUE, FALSE, { { 0 } } }, own);
-  expect_obstacle ("1.1.1.1", (InfOutsideRoute){ 0, FALSE, FALSE, { { 0 } } },
-                   "is this machine's own, or can't be reached");
-  expect_obstacle ("5.6.7.1", by_default, "is this machine's router");
-  expect_obstacle ("5.6.7.8", by_default, "is a member of the grid");
-  expect_obstacle ("[2a00::5]", by_default, "is a member of the grid");
-  expect_obstacle ("10.0.0.1", by_default, "is no address of the internet");
+  expect_reason ("1.1.1.1", by_default, NULL);
+  /* A full-tunnel VPN's /1 routes and the IPv6 /3 route count as default routes. */
+  expect_reason ("1.1.1.1", (InfOutsideRoute){ 1, TRUE, FALSE, { { 0 } } }, NULL);
+  expect_reason ("[2a00::1]", (InfOutsideRoute){ 3, TRUE, FALSE, { { 0 } } }, NULL);
+  /* A campus network can have public addresses. */
+  expect_reason ("1.1.1.1", (InfOutsideRoute){ 16, TRUE, TRUE, address_of ("5.6.7.1") }, own);
+  expect_reason ("1.1.1.1", (InfOutsideRoute){ 2, TRUE, FALSE, { { 0 } } }, own);
+  expect_reason ("[2a00::1]", (InfOutsideRoute){ 32, TRUE, FALSE, { { 0 } } }, own);
+  expect_reason ("1.1.1.1", (InfOutsideRoute){ 0, FALSE, FALSE, { { 0 } } },
+                 "belongs to this machine or is unreachable");
+  expect_reason ("5.6.7.1", by_default, "is this machine's router");
+  expect_reason ("5.6.7.8", by_default, "belongs to a grid member");
+  expect_reason ("[2a00::5]", by_default, "belongs to a grid member");
+  expect_reason ("10.0.0.1", by_default, "is not public");
 }
 
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/outside-address/the-internet", test_the_internet);
-  g_test_add_func ("/outside-address/somebodys-inside", test_somebodys_inside);
+  g_test_add_func ("/outside-address/public-addresses", test_public_addresses);
+  g_test_add_func ("/outside-address/private-addresses", test_private_addresses);
   g_test_add_func ("/outside-address/ipv4-within-ipv6", test_ipv4_within_ipv6);
-  g_test_add_func ("/outside-address/behind-a-translator", test_behind_a_translator);
-  g_test_add_func ("/outside-address/by-how-it-is-reached", test_by_how_it_is_reached);
+  g_test_add_func ("/outside-address/nat64", test_nat64);
+  g_test_add_func ("/outside-address/route-checks", test_route_checks);
   return g_test_run ();
 }

@@ -28,7 +28,7 @@ expect (const char *head, const char *host, guint port, const char *rewritten)
 }
 
 static void
-test_what_the_server_gets (void)
+test_rewrites_head (void)
 {
   expect (
       "GET http://Example.org/a?b HTTP/1.1\r\nHost: other.org\r\nUser-Agent: x\r\n"
@@ -54,7 +54,7 @@ test_a_tunnel (void)
 }
 
 static void
-test_refuses_what_is_unclear (void)
+test_rejects_malformed_requests (void)
 {
   static const char *const bad[] = {
     "\r\n\r\n",
@@ -110,7 +110,7 @@ test_a_zero_byte (void)
 }
 
 static void
-test_where_it_ends (void)
+test_finds_end_of_head (void)
 {
   g_assert_cmpuint (inf_proxy_request_find_end ("GET a\r\n\r", 8), ==, 0);
   g_assert_cmpuint (inf_proxy_request_find_end ("GET a\r\n\r\nbody", 13), ==, 9);
@@ -120,10 +120,10 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/proxy-request/what-the-server-gets", test_what_the_server_gets);
+  g_test_add_func ("/proxy-request/rewrites-head", test_rewrites_head);
   g_test_add_func ("/proxy-request/a-tunnel", test_a_tunnel);
-  g_test_add_func ("/proxy-request/refuses-what-is-unclear", test_refuses_what_is_unclear);
+  g_test_add_func ("/proxy-request/rejects-malformed-requests", test_rejects_malformed_requests);
   g_test_add_func ("/proxy-request/a-zero-byte", test_a_zero_byte);
-  g_test_add_func ("/proxy-request/where-it-ends", test_where_it_ends);
+  g_test_add_func ("/proxy-request/finds-end-of-head", test_finds_end_of_head);
   return g_test_run ();
 }

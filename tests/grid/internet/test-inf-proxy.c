@@ -8,12 +8,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The proxy between a client and a web server of this machine's own, which its owner may allow. */
+/* Tests the proxy against a local web server, which the policy explicitly allows. */
 
 #define TIMEOUT_S 20
-#define CROWD 300
-#define PLACES 128
-#define ATTEMPT_BYTES 1024 /* as the proxy has it */
+#define N_CLIENTS 300
+#define MAX_CONNECTIONS 128
+#define ATTEMPT_BYTES 1024 /* must match inf-proxy.c */
 
 typedef struct
 {
@@ -41,7 +41,7 @@ listen_here (guint *ret_port)
   int fd = socket (AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
   g_assert_cmpint (bind (fd, (struct sockaddr *)&address, sizeof address), ==, 0);
-  g_assert_cmpint (listen (fd, CROWD), ==, 0);
+  g_assert_cmpint (listen (fd, N_CLIENTS), ==, 0);
   getsockname (fd, (struct sockaddr *)&address, &length);
   *ret_port = ntohs (address.sin_port);
   return fd;
@@ -61,7 +61,7 @@ connect_here (guint port)
   return fd;
 }
 
-/* Sends back what it gets, up to an empty line, and after “/much” a MiB more. */
+/* Echoes the request head. If it contains "/much", also sends 1 MiB. */
 static gpointer
 serve (gpointer data)
 {
@@ -110,7 +110,7 @@ static void
 start (Fixture *fixture, const char *job_names)
 {
   fixture->proxy = inf_proxy_new (&fixture->policy, job_names, on_line, fixture);
-  inf_proxy_serve (fixture->proxy, listen_here (&fixture->port), PLACES);
+  inf_proxy_serve (fixture->proxy, listen_here (&fixture->port), MAX_CONNECTIONS);
 }
 
 static void
@@ -151,10 +151,10 @@ static char *
 get (Fixture *fixture, const char *host, const char *path)
 {
   int fd = send_request (fixture, "GET", "http://", host, path);
-  char *answer = read_all (fd);
+  char *response = read_all (fd);
 
   close (fd);
-  return answer;
+  return response;
 }
 
 static void
@@ -171,7 +171,7 @@ expect_in_log (Fixture *fixture, const char *text)
 }
 
 static void
-test_passes_on (Fixture *fixture, gconstpointer data)
+test_forwards_requests (Fixture *fixture, gconstpointer data)
 {
   start (fixture, "*");
   g_autofree char *expected
@@ -180,8 +180,8 @@ test_passes_on (Fixture *fixture, gconstpointer data)
 
   for (guint i = 0; i < 3; i++)
     {
-      g_autofree char *answer = get (fixture, "localhost", "/a");
-      g_assert_cmpstr (answer, ==, expected);
+      g_autofree char *response = get (fixture, "localhost", "/a");
+      g_assert_cmpstr (response, ==, expected);
     }
   expect_in_log (fixture, name);
   while (g_main_context_iteration (NULL, FALSE))
@@ -201,32 +201,32 @@ test_a_tunnel (Fixture *fixture, gconstpointer data)
                    sizeof expected - 1);
   g_assert_cmpstr (established, ==, expected);
   g_assert_cmpint (write (fd, "anything\r\n\r\n", 12), ==, 12);
-  g_autofree char *answer = read_all (fd);
-  g_assert_cmpstr (answer, ==, "anything\r\n\r\n");
+  g_autofree char *response = read_all (fd);
+  g_assert_cmpstr (response, ==, "anything\r\n\r\n");
   close (fd);
 }
 
 static void
-expect_refused (Fixture *fixture, const char *host, const char *why)
+expect_refused (Fixture *fixture, const char *host, const char *reason)
 {
-  g_autofree char *answer = get (fixture, host, "/");
+  g_autofree char *response = get (fixture, host, "/");
 
-  if (!g_str_has_prefix (answer, "HTTP/1.1 403 Forbidden\r\n") || !strstr (answer, why))
-    g_error ("%s: %s", host, answer);
+  if (!g_str_has_prefix (response, "HTTP/1.1 403 Forbidden\r\n") || !strstr (response, reason))
+    g_error ("%s: %s", host, response);
   g_assert_cmpint (g_atomic_int_get (&fixture->server.n_served), ==, 0);
-  expect_in_log (fixture, why);
+  expect_in_log (fixture, reason);
 }
 
 static void
 test_refuses (Fixture *fixture, gconstpointer data)
 {
   start (fixture, "127.0.0.1,other.test,0x7f000001");
-  expect_refused (fixture, "127.0.0.1", "is no address of the internet");
-  expect_refused (fixture, "localhost", "the job did not say that it wants to reach it");
-  expect_refused (fixture, "other.test", "this machine's owner does not let jobs reach it");
+  expect_refused (fixture, "127.0.0.1", "is not public");
+  expect_refused (fixture, "localhost", "--allow-domains");
+  expect_refused (fixture, "other.test", "does not allow");
 }
 
-/* However an address is written. */
+/* Local addresses are refused in every notation. */
 static void
 test_refuses_odd_addresses (Fixture *fixture, gconstpointer data)
 {
@@ -237,12 +237,12 @@ test_refuses_odd_addresses (Fixture *fixture, gconstpointer data)
   start (fixture, "*");
   for (guint i = 0; i < G_N_ELEMENTS (hosts); i++)
     {
-      g_autofree char *answer = get (fixture, hosts[i], "/");
+      g_autofree char *response = get (fixture, hosts[i], "/");
 
-      /* without IPv6 there is no way to some */
-      if (!g_str_has_prefix (answer, "HTTP/1.1 403 ")
-          && !g_str_has_prefix (answer, "HTTP/1.1 502 "))
-        g_error ("%s: %s", hosts[i], answer);
+      /* Without IPv6, some of these fail with 502. */
+      if (!g_str_has_prefix (response, "HTTP/1.1 403 ")
+          && !g_str_has_prefix (response, "HTTP/1.1 502 "))
+        g_error ("%s: %s", hosts[i], response);
     }
   g_assert_cmpint (g_atomic_int_get (&fixture->server.n_served), ==, 0);
 }
@@ -255,39 +255,39 @@ test_refuses_ports (Fixture *fixture, gconstpointer data)
   start (fixture, "*");
   int fd = connect_here (fixture->port);
   g_assert_cmpint (write (fd, request, sizeof request - 1), ==, sizeof request - 1);
-  g_autofree char *answer = read_all (fd);
-  g_assert_nonnull (strstr (answer, "jobs may not connect to port 22 by CONNECT"));
+  g_autofree char *response = read_all (fd);
+  g_assert_nonnull (strstr (response, "port 22 with CONNECT"));
   close (fd);
 }
 
 static void
-test_a_volume (Fixture *fixture, gconstpointer data)
+test_volume_limit (Fixture *fixture, gconstpointer data)
 {
   fixture->policy.volume_bytes = 100000;
   start (fixture, "*");
-  g_autofree char *answer = get (fixture, "localhost", "/much");
+  g_autofree char *response = get (fixture, "localhost", "/much");
   g_autofree char *then = get (fixture, "localhost", "/");
 
-  g_assert_nonnull (strstr (then, "as much as this machine's owner allows"));
+  g_assert_nonnull (strstr (then, "traffic limit"));
   g_assert_cmpint (g_atomic_int_get (&fixture->server.n_served), ==, 1);
 }
 
-/* What a job sends counts too, the head of a request included. */
+/* Outgoing data counts toward the limit, including the request head. */
 static void
 test_requests_count (Fixture *fixture, gconstpointer data)
 {
   fixture->policy.volume_bytes = ATTEMPT_BYTES + 50;
   start (fixture, "*");
-  g_autofree char *answer = get (fixture, "localhost", "/a-long-path-with-much-in-it");
+  g_autofree char *response = get (fixture, "localhost", "/a-long-path-with-much-in-it");
   g_autofree char *then = get (fixture, "localhost", "/");
 
-  g_assert_cmpstr (answer, ==, "");
-  g_assert_nonnull (strstr (then, "as much as this machine's owner allows"));
+  g_assert_cmpstr (response, ==, "");
+  g_assert_nonnull (strstr (then, "traffic limit"));
 }
 
-/* A client that reads to the end must not take a part for all. */
+/* A truncated response ends with a reset, so the client cannot mistake it for a complete one. */
 static void
-test_a_part_is_no_whole (Fixture *fixture, gconstpointer data)
+test_truncation_resets_connection (Fixture *fixture, gconstpointer data)
 {
   char part[65536];
   gssize n;
@@ -302,61 +302,61 @@ test_a_part_is_no_whole (Fixture *fixture, gconstpointer data)
   close (fd);
 }
 
-/* Clients keep tunnels for later, more of them than there are places for. */
+/* Idle tunnels are closed when the connection limit is reached. */
 static void
-test_kept_tunnels_make_room (Fixture *fixture, gconstpointer data)
+test_idle_tunnels_are_evicted (Fixture *fixture, gconstpointer data)
 {
-  int fds[PLACES];
+  int fds[MAX_CONNECTIONS];
   char byte;
 
   start (fixture, "*");
-  for (guint i = 0; i < PLACES; i++)
+  for (guint i = 0; i < MAX_CONNECTIONS; i++)
     {
       fds[i] = send_request (fixture, "CONNECT", "", "localhost", "");
       g_assert_cmpint (recv (fds[i], &byte, 1, 0), ==, 1);
     }
-  g_autofree char *answer = get (fixture, "localhost", "/");
-  g_assert_true (g_str_has_prefix (answer, "GET / HTTP/1.1"));
-  for (guint i = 0; i < PLACES; i++)
+  g_autofree char *response = get (fixture, "localhost", "/");
+  g_assert_true (g_str_has_prefix (response, "GET / HTTP/1.1"));
+  for (guint i = 0; i < MAX_CONNECTIONS; i++)
     close (fds[i]);
 }
 
-/* More at once than there are places for. */
+/* Connections beyond the limit wait and are served later. */
 static void
-test_a_crowd (Fixture *fixture, gconstpointer data)
+test_queues_excess_connections (Fixture *fixture, gconstpointer data)
 {
-  int fds[CROWD];
+  int fds[N_CLIENTS];
 
   start (fixture, "*");
-  for (guint i = 0; i < CROWD; i++)
+  for (guint i = 0; i < N_CLIENTS; i++)
     fds[i] = send_request (fixture, "GET", "http://", "localhost", "/");
-  for (guint i = 0; i < CROWD; i++)
+  for (guint i = 0; i < N_CLIENTS; i++)
     {
-      g_autofree char *answer = read_all (fds[i]);
-      g_assert_true (g_str_has_prefix (answer, "GET / HTTP/1.1"));
+      g_autofree char *response = read_all (fds[i]);
+      g_assert_true (g_str_has_prefix (response, "GET / HTTP/1.1"));
       close (fds[i]);
     }
 }
 
-/* Asking for a name and knocking at a port are traffic too. */
+/* Lookups and connection attempts count toward the traffic limit. */
 static void
 test_attempts_count (Fixture *fixture, gconstpointer data)
 {
   fixture->policy.volume_bytes = ATTEMPT_BYTES;
   start (fixture, "*");
-  expect_refused (fixture, "127.0.0.1", "is no address of the internet");
-  expect_refused (fixture, "127.0.0.1", "as much as this machine's owner allows");
+  expect_refused (fixture, "127.0.0.1", "is not public");
+  expect_refused (fixture, "127.0.0.1", "traffic limit");
 }
 
-#define ANSWER "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi"
+#define RESPONSE "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi"
 
-/* Both ends of a connection through the proxy, for the test to play. */
+/* Both ends of a proxied connection, controlled by the test. */
 typedef struct
 {
   int client;
   int server;
-  char *asked; /* the beginning of a request, as the client sends it */
-  char *heard; /* and as the server gets it */
+  char *sent_head;     /* the start of a request, as the client sends it */
+  char *received_head; /* the same, as the server receives it */
 } Ends;
 
 static void
@@ -364,20 +364,20 @@ ends_clear (Ends *ends)
 {
   close (ends->client);
   close (ends->server);
-  g_free (ends->asked);
-  g_free (ends->heard);
+  g_free (ends->sent_head);
+  g_free (ends->received_head);
 }
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Ends, ends_clear)
 
 static void
-say (int fd, const char *text)
+send_text (int fd, const char *text)
 {
   g_assert_cmpint (write (fd, text, strlen (text)), ==, strlen (text));
 }
 
 static void
-hear (int fd, const char *text)
+expect_text (int fd, const char *text)
 {
   g_autofree char *got = g_malloc0 (strlen (text) + 1);
 
@@ -386,104 +386,106 @@ hear (int fd, const char *text)
 }
 
 static void
-hear_the_end (int fd)
+expect_eof (int fd)
 {
   char byte;
 
   g_assert_cmpint (recv (fd, &byte, 1, 0), ==, 0);
 }
 
-/* @client has asked a new server, which takes no second connection and has not answered yet. */
+/* Sends a request from @client to a new server, which accepts only one connection and has not
+ * responded yet. */
 static Ends
-ask_new_server (int client)
+request_from_new_server (int client)
 {
   const struct timeval timeout = { .tv_sec = TIMEOUT_S };
   guint port;
   int listening_fd = listen_here (&port);
-  Ends ends = { .client = client,
-                .asked = g_strdup_printf ("PUT http://localhost:%u/ HTTP/1.1\r\n", port),
-                .heard = g_strdup_printf ("PUT / HTTP/1.1\r\nHost: localhost:%u\r\n", port) };
+  Ends ends
+      = { .client = client,
+          .sent_head = g_strdup_printf ("PUT http://localhost:%u/ HTTP/1.1\r\n", port),
+          .received_head = g_strdup_printf ("PUT / HTTP/1.1\r\nHost: localhost:%u\r\n", port) };
 
   setsockopt (listening_fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
-  say (client, ends.asked);
-  say (client, "\r\n");
+  send_text (client, ends.sent_head);
+  send_text (client, "\r\n");
   ends.server = accept (listening_fd, NULL, NULL);
   close (listening_fd);
-  hear (ends.server, ends.heard);
-  hear (ends.server, "\r\n");
+  expect_text (ends.server, ends.received_head);
+  expect_text (ends.server, "\r\n");
   return ends;
 }
 
 static void
-pass_answer (const Ends *ends)
+pass_response (const Ends *ends)
 {
-  say (ends->server, ANSWER);
-  hear (ends->client, ANSWER);
+  send_text (ends->server, RESPONSE);
+  expect_text (ends->client, RESPONSE);
 }
 
 static void
-test_keeps_connections (Fixture *fixture, gconstpointer data)
+test_reuses_connections (Fixture *fixture, gconstpointer data)
 {
   static const char rest[] = "Transfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n\r\n";
 
   start (fixture, "*");
-  g_auto (Ends) ends = ask_new_server (connect_here (fixture->port));
-  pass_answer (&ends);
-  say (ends.client, ends.asked);
-  say (ends.client, rest);
-  hear (ends.server, ends.heard);
-  hear (ends.server, rest);
-  pass_answer (&ends);
+  g_auto (Ends) ends = request_from_new_server (connect_here (fixture->port));
+  pass_response (&ends);
+  send_text (ends.client, ends.sent_head);
+  send_text (ends.client, rest);
+  expect_text (ends.server, ends.received_head);
+  expect_text (ends.server, rest);
+  pass_response (&ends);
 
-  g_auto (Ends) other = ask_new_server (dup (ends.client));
-  hear_the_end (ends.server);
-  pass_answer (&other);
+  g_auto (Ends) other = request_from_new_server (dup (ends.client));
+  expect_eof (ends.server);
+  pass_response (&other);
   shutdown (other.server, SHUT_WR);
-  hear_the_end (other.client);
+  expect_eof (other.client);
 }
 
-/* What follows a request is looked at as the first one was, and does not just reach the server. */
+/* A pipelined request is checked like the first one and is not forwarded blindly. */
 static void
 test_checks_every_request (Fixture *fixture, gconstpointer data)
 {
   start (fixture, "*");
-  g_auto (Ends) ends = ask_new_server (connect_here (fixture->port));
-  g_autoptr (GString) second = g_string_new (ends.asked);
+  g_auto (Ends) ends = request_from_new_server (connect_here (fixture->port));
+  g_autoptr (GString) second = g_string_new (ends.sent_head);
   g_string_replace (second, "localhost", "other.test", 1);
-  say (ends.client, g_string_append (second, "\r\n")->str);
-  pass_answer (&ends);
-  hear (ends.client, "HTTP/1.1 403 ");
-  hear_the_end (ends.server);
+  send_text (ends.client, g_string_append (second, "\r\n")->str);
+  pass_response (&ends);
+  expect_text (ends.client, "HTTP/1.1 403 ");
+  expect_eof (ends.server);
 }
 
 static void
-test_one_answer_a_request (Fixture *fixture, gconstpointer data)
+test_one_response_per_request (Fixture *fixture, gconstpointer data)
 {
   start (fixture, "*");
-  g_auto (Ends) ends = ask_new_server (connect_here (fixture->port));
-  say (ends.server, ANSWER ANSWER);
-  hear (ends.client, ANSWER);
-  hear_the_end (ends.client);
+  g_auto (Ends) ends = request_from_new_server (connect_here (fixture->port));
+  send_text (ends.server, RESPONSE RESPONSE);
+  expect_text (ends.client, RESPONSE);
+  expect_eof (ends.client);
 }
 
 static void
-test_kept_connections_make_room (Fixture *fixture, gconstpointer data)
+test_idle_connections_are_evicted (Fixture *fixture, gconstpointer data)
 {
-  Ends ends[PLACES];
+  Ends ends[MAX_CONNECTIONS];
 
   start (fixture, "*");
-  for (guint i = 0; i < PLACES; i++)
+  for (guint i = 0; i < MAX_CONNECTIONS; i++)
     {
-      ends[i] = ask_new_server (connect_here (fixture->port));
-      pass_answer (&ends[i]);
+      ends[i] = request_from_new_server (connect_here (fixture->port));
+      pass_response (&ends[i]);
     }
-  g_autofree char *answer = get (fixture, "localhost", "/");
-  g_assert_true (g_str_has_prefix (answer, "GET / HTTP/1.1"));
-  for (guint i = 0; i < PLACES; i++)
+  g_autofree char *response = get (fixture, "localhost", "/");
+  g_assert_true (g_str_has_prefix (response, "GET / HTTP/1.1"));
+  for (guint i = 0; i < MAX_CONNECTIONS; i++)
     ends_clear (&ends[i]);
 }
 
-/* Those who say nothing too. */
+/* Stopping also closes connections that have not sent a request. */
 static void
 test_stops (Fixture *fixture, gconstpointer data)
 {
@@ -506,21 +508,21 @@ main (int argc, char **argv)
   signal (SIGPIPE, SIG_IGN);
   g_test_init (&argc, &argv, NULL);
 #define ADD(name, func) g_test_add ("/proxy/" name, Fixture, NULL, set_up, func, tear_down)
-  ADD ("passes-on", test_passes_on);
+  ADD ("forwards-requests", test_forwards_requests);
   ADD ("a-tunnel", test_a_tunnel);
   ADD ("refuses", test_refuses);
   ADD ("refuses-odd-addresses", test_refuses_odd_addresses);
   ADD ("refuses-ports", test_refuses_ports);
-  ADD ("a-volume", test_a_volume);
+  ADD ("volume-limit", test_volume_limit);
   ADD ("requests-count", test_requests_count);
-  ADD ("a-part-is-no-whole", test_a_part_is_no_whole);
-  ADD ("kept-tunnels-make-room", test_kept_tunnels_make_room);
+  ADD ("truncation-resets-connection", test_truncation_resets_connection);
+  ADD ("idle-tunnels-are-evicted", test_idle_tunnels_are_evicted);
   ADD ("attempts-count", test_attempts_count);
-  ADD ("keeps-connections", test_keeps_connections);
+  ADD ("reuses-connections", test_reuses_connections);
   ADD ("checks-every-request", test_checks_every_request);
-  ADD ("one-answer-a-request", test_one_answer_a_request);
-  ADD ("kept-connections-make-room", test_kept_connections_make_room);
-  ADD ("a-crowd", test_a_crowd);
+  ADD ("one-response-per-request", test_one_response_per_request);
+  ADD ("idle-connections-are-evicted", test_idle_connections_are_evicted);
+  ADD ("queues-excess-connections", test_queues_excess_connections);
   ADD ("stops", test_stops);
   return g_test_run ();
 }

@@ -14,10 +14,10 @@ test_a_rate_is_shared (void)
   InfRelayBudget *budget = inf_relay_budget_new (1000, 0);
 
   g_assert_cmpint (inf_relay_budget_take (budget, 500, 0), ==, 500000);
-  /* a second one waits for the first */
+  /* A second caller waits for the first. */
   g_assert_cmpint (inf_relay_budget_take (budget, 250, 0), ==, 750000);
   g_assert_cmpint (inf_relay_budget_take (budget, 250, 500000), ==, 500000);
-  /* what was not used is not saved up */
+  /* Unused capacity does not accumulate. */
   g_assert_cmpint (inf_relay_budget_take (budget, 1, 9000000), ==, 1000);
   inf_relay_budget_free (budget);
 }
@@ -45,13 +45,13 @@ test_no_limit (void)
   inf_relay_budget_free (budget);
 }
 
-/* A client and a server with a relay between them, in a thread of its own. */
+/* A client and a server, connected by a relay that runs in its own thread. */
 typedef struct
 {
-  int client, server;             /* of the test */
-  int inner_client, inner_server; /* of the relay */
-  int stop, crowd;
-  gboolean is_whole; /* what the relay said in the end */
+  int client, server;             /* the test's ends */
+  int inner_client, inner_server; /* the relay's ends */
+  int stop, overload;
+  gboolean is_whole; /* whether the relay returned INF_RELAY_OVER */
   GThread *thread;
 } Line;
 
@@ -62,8 +62,9 @@ run_line (gpointer data)
   InfRelayBudget *budget = inf_relay_budget_new (0, 0);
   g_autoptr (GString) to_server = g_string_new ("to the server ");
   g_autoptr (GString) to_client = g_string_new ("to the client ");
-  const InfRelay relay = { line->inner_client, line->inner_server, line->stop, line->crowd, budget,
-                           to_server,          to_client };
+  const InfRelay relay
+      = { line->inner_client, line->inner_server, line->stop, line->overload, budget,
+          to_server,          to_client };
 
   line->is_whole = inf_relay_run (&relay, INF_HTTP_FRAMING_TUNNEL) == INF_RELAY_OVER;
   close (line->inner_client);
@@ -91,7 +92,7 @@ line_start (Line *line)
   make_pair (&line->client, &line->inner_client);
   make_pair (&line->server, &line->inner_server);
   line->stop = eventfd (0, EFD_CLOEXEC);
-  line->crowd = eventfd (0, EFD_CLOEXEC);
+  line->overload = eventfd (0, EFD_CLOEXEC);
   line->thread = g_thread_new ("relay", run_line, line);
 }
 
@@ -100,7 +101,7 @@ line_end (Line *line)
 {
   g_thread_join (line->thread);
   close (line->stop);
-  close (line->crowd);
+  close (line->overload);
 }
 
 static void
@@ -121,7 +122,7 @@ expect_end (int fd)
   g_assert_cmpint (recv (fd, &byte, 1, 0), ==, 0);
 }
 
-/* A client that has sent all still gets its answer. */
+/* A client that has shut down its sending side still receives the response. */
 static void
 test_both_directions (void)
 {
@@ -142,31 +143,30 @@ test_both_directions (void)
   g_assert_true (line.is_whole);
 }
 
-/* A tunnel that is kept for later ends where others wait, one with a question on its way doesn't.
- */
+/* When connections are waiting, an idle tunnel closes but one with a pending request does not. */
 static void
-test_makes_room (void)
+test_evicts_idle_tunnel (void)
 {
   const guint64 one = 1;
-  Line kept, busy;
+  Line idle, busy;
 
-  line_start (&kept);
+  line_start (&idle);
   line_start (&busy);
-  expect (kept.client, "to the client ");
+  expect (idle.client, "to the client ");
   expect (busy.client, "to the client ");
   g_assert_cmpint (write (busy.client, "question", 8), ==, 8);
   expect (busy.server, "to the server question");
-  g_assert_cmpint (write (kept.crowd, &one, sizeof one), ==, sizeof one);
-  g_assert_cmpint (write (busy.crowd, &one, sizeof one), ==, sizeof one);
-  expect_end (kept.client);
+  g_assert_cmpint (write (idle.overload, &one, sizeof one), ==, sizeof one);
+  g_assert_cmpint (write (busy.overload, &one, sizeof one), ==, sizeof one);
+  expect_end (idle.client);
   g_assert_cmpint (write (busy.server, "answer", 6), ==, 6);
   expect (busy.client, "answer");
   close (busy.server);
   expect_end (busy.client);
   close (busy.client);
-  close (kept.client);
-  close (kept.server);
-  line_end (&kept);
+  close (idle.client);
+  close (idle.server);
+  line_end (&idle);
   line_end (&busy);
 }
 
@@ -187,7 +187,7 @@ write_much (gpointer data)
 }
 
 static void
-test_more_than_fits_anywhere (void)
+test_large_transfer (void)
 {
   g_autofree char *block = g_malloc (1 << 20);
   gsize total = 0;
@@ -230,8 +230,8 @@ main (int argc, char **argv)
   g_test_add_func ("/relay/a-volume-ends", test_a_volume_ends);
   g_test_add_func ("/relay/no-limit", test_no_limit);
   g_test_add_func ("/relay/both-directions", test_both_directions);
-  g_test_add_func ("/relay/makes-room", test_makes_room);
-  g_test_add_func ("/relay/more-than-fits-anywhere", test_more_than_fits_anywhere);
+  g_test_add_func ("/relay/evicts-idle-tunnel", test_evicts_idle_tunnel);
+  g_test_add_func ("/relay/large-transfer", test_large_transfer);
   g_test_add_func ("/relay/stops", test_stops);
   return g_test_run ();
 }

@@ -61,8 +61,8 @@ job_fixture_send (JobFixture *fixture, InfJobEvent event)
 }
 
 const char *
-job_fixture_say (JobFixture *fixture, InfJobEventType type, const char *host, InfError code,
-                 const char *text)
+job_fixture_emit_text (JobFixture *fixture, InfJobEventType type, const char *host, InfError code,
+                       const char *text)
 {
   InfPeerId id = job_fixture_peer (host ? host : "");
 
@@ -75,9 +75,9 @@ job_fixture_say (JobFixture *fixture, InfJobEventType type, const char *host, In
 }
 
 const char *
-job_fixture_tell (JobFixture *fixture, InfJobEventType type, const char *host)
+job_fixture_emit (JobFixture *fixture, InfJobEventType type, const char *host)
 {
-  return job_fixture_say (fixture, type, host, INF_ERROR_FAILED, NULL);
+  return job_fixture_emit_text (fixture, type, host, INF_ERROR_FAILED, NULL);
 }
 
 const char *
@@ -97,16 +97,16 @@ job_fixture_plan (JobFixture *fixture, const char *names)
                                                    .ucredits = 1000 });
 }
 
-/* Lets the present state's deadline pass. */
+/* Advances the clock to the current state's deadline. */
 const char *
 job_fixture_expire (JobFixture *fixture)
 {
   g_assert_cmpint (inf_job_get_deadline_us (fixture->job), <, G_MAXINT64);
   fixture->now_us = inf_job_get_deadline_us (fixture->job);
-  return job_fixture_tell (fixture, INF_JOB_EVENT_TICK, NULL);
+  return job_fixture_emit (fixture, INF_JOB_EVENT_TICK, NULL);
 }
 
-/* Takes a new job for two hosts, oak and ash, to @state. */
+/* Advances a new job on two hosts, oak and ash, to @state. */
 void
 job_fixture_advance (JobFixture *fixture, InfJobState state)
 {
@@ -125,7 +125,7 @@ job_fixture_advance (JobFixture *fixture, InfJobState state)
     { INF_JOB_RUNNING, INF_JOB_EVENT_PROGRAM_EXITED, FALSE },
     { INF_JOB_COLLECTING, INF_JOB_EVENT_COLLECTED, TRUE },
     { INF_JOB_SETTLING, INF_JOB_EVENT_SETTLED, TRUE },
-    { INF_JOB_KEEPING, INF_JOB_EVENT_KEPT, FALSE },
+    { INF_JOB_SAVING, INF_JOB_EVENT_SAVED, FALSE },
   };
 
   for (guint i = 0; inf_job_get_state (fixture->job) != state; i++)
@@ -137,13 +137,13 @@ job_fixture_advance (JobFixture *fixture, InfJobState state)
       if (steps[i].type == INF_JOB_EVENT_PLANNED)
         job_fixture_plan (fixture, "oak ash");
       else
-        job_fixture_tell (fixture, steps[i].type, steps[i].is_per_host ? "oak" : NULL);
+        job_fixture_emit (fixture, steps[i].type, steps[i].is_per_host ? "oak" : NULL);
       if (steps[i].is_per_host)
-        job_fixture_tell (fixture, steps[i].type, "ash");
+        job_fixture_emit (fixture, steps[i].type, "ash");
     }
 }
 
-/* The node dies and comes back with what was written down; its clock begins anew. */
+/* Simulates a node restart: reloads the job from its stored form and resets the monotonic clock. */
 void
 job_fixture_restart (JobFixture *fixture)
 {

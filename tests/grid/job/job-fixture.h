@@ -2,8 +2,8 @@
 
 #include "grid/job/inf-job.h"
 
-/* A job on hosts called oak, ash and elm, a clock, and the last actions as text:
- * "stop-meter oak ash, stop-program" for example. */
+/* A job on hosts named oak, ash and elm, with a fake clock and the latest actions as text, such
+ * as "stop-meter oak ash, stop-program". */
 typedef struct
 {
   InfJob *job;
@@ -16,9 +16,9 @@ void job_fixture_init (JobFixture *fixture, guint nodes, guint retries, gboolean
 void job_fixture_clear (JobFixture *fixture);
 
 const char *job_fixture_send (JobFixture *fixture, InfJobEvent event);
-const char *job_fixture_say (JobFixture *fixture, InfJobEventType type, const char *host,
-                             InfError code, const char *text);
-const char *job_fixture_tell (JobFixture *fixture, InfJobEventType type, const char *host);
+const char *job_fixture_emit_text (JobFixture *fixture, InfJobEventType type, const char *host,
+                                   InfError code, const char *text);
+const char *job_fixture_emit (JobFixture *fixture, InfJobEventType type, const char *host);
 const char *job_fixture_plan (JobFixture *fixture, const char *names);
 const char *job_fixture_expire (JobFixture *fixture);
 void job_fixture_advance (JobFixture *fixture, InfJobState state);

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* What comes of a list that somebody else wrote. */
+/* Encodes and decodes a list, as if a peer had sent it. */
 
 static InfListedFile *
 add_file (InfFileList *list, const char *path)
@@ -41,7 +41,7 @@ assert_refused (InfFileList *list)
 }
 
 static void
-test_arrives_in_order (void)
+test_round_trip_is_sorted (void)
 {
   g_autoptr (InfFileList) list = inf_file_list_new ();
   g_autoptr (GError) error = NULL;
@@ -77,7 +77,7 @@ test_names_that_leave_the_folder_are_refused (void)
 }
 
 static void
-test_one_place_has_one_file (void)
+test_conflicting_paths_are_rejected (void)
 {
   g_autoptr (InfFileList) twice = inf_file_list_new ();
   g_autoptr (InfFileList) below_a_link = inf_file_list_new ();
@@ -98,7 +98,7 @@ test_links_stay_in_their_folder (void)
   {
     const char *path;
     const char *target;
-    const char *resolved; /* NULL when it is left out */
+    const char *resolved; /* NULL if the link is rejected */
   } cases[] = {
     { "link", "a/b", "a/b" },
     { "link", "./a//b/", "a/b" },
@@ -114,7 +114,7 @@ test_links_stay_in_their_folder (void)
     { "link", "a/../../b", NULL },
     { "link", "..", NULL },
     { "link", "/jobs/a", NULL },
-    /* where b ends is not known */
+    /* b may itself be a link */
     { "d/link", "../b/../c", NULL },
   };
 
@@ -153,9 +153,9 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/file-list/arrives", test_arrives_in_order);
+  g_test_add_func ("/file-list/round-trip", test_round_trip_is_sorted);
   g_test_add_func ("/file-list/names", test_names_that_leave_the_folder_are_refused);
-  g_test_add_func ("/file-list/one-place", test_one_place_has_one_file);
+  g_test_add_func ("/file-list/conflicts", test_conflicting_paths_are_rejected);
   g_test_add_func ("/file-list/links", test_links_stay_in_their_folder);
   g_test_add_func ("/file-list/times", test_extreme_times_are_clamped);
   return g_test_run ();

@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-/* Whatever happens in whatever order, a job ends, and ends with no lease open, no program running
- * and nobody being paid. The world below answers a job's actions late, wrongly, twice or never,
- * kills hosts and restarts the node, all from one seed. */
+/* Checks that a job always finishes with no open lease, running program or active payment,
+ * whatever the order of events. From one seed, the simulation replies late, wrongly, twice or
+ * never, kills hosts and restarts the node. */
 
 #define N_PEERS 8
 #define N_SEEDS 150
@@ -24,9 +24,9 @@ typedef struct
   InfJob *job;
   gint64 now_us;
   GPtrArray *answers;
-  /* "ROUND PEER" → whether that host holds a lease nobody has closed */
+  /* "ROUND PEER" → whether that host holds an open lease */
   GHashTable *leases;
-  /* the same keys, of those who clearly refused: they will not lease after all */
+  /* the same keys, for hosts that refused explicitly */
   GHashTable *refusals;
   gboolean may_run;
   gboolean is_metering;
@@ -65,7 +65,7 @@ static void
 answer_later (World *world, InfJobEvent event, const InfPeerId *host)
 {
   Answer *answer = g_new0 (Answer, 1);
-  /* Mostly soon, now and then after any deadline. */
+  /* Most replies are prompt, but some miss every deadline. */
   gint64 delay_s = chance (world, 90) ? 5 : 400;
 
   answer->event = event;
@@ -122,7 +122,7 @@ lease (World *world, guint round, const InfPeerId *host)
     }
   else if (dice >= 90)
     {
-      /* The host did lease; only its answer was lost. */
+      /* The host granted the lease, but its reply was lost. */
       event.code = INF_ERROR_TIMED_OUT;
       set_lease (world, round, host, TRUE);
     }
@@ -228,11 +228,11 @@ act (World *world, const InfJobAction *action)
       if (chance (world, 90))
         exit_later (world, action->round);
       break;
-    case INF_JOB_ACTION_KEEP:
-      /* the disk answers in any case */
+    case INF_JOB_ACTION_SAVE:
+      /* Saving always completes, with or without an error. */
       answer_later (world,
-                    (InfJobEvent){ .type = chance (world, 95) ? INF_JOB_EVENT_KEPT
-                                                              : INF_JOB_EVENT_KEEP_FAILED,
+                    (InfJobEvent){ .type = chance (world, 95) ? INF_JOB_EVENT_SAVED
+                                                              : INF_JOB_EVENT_SAVE_FAILED,
                                    .round = action->round },
                     NULL);
       break;
@@ -265,7 +265,7 @@ send (World *world, const InfJobEvent *event)
 
   g_assert_true (inf_job_is_finished (world->job)
                  || inf_job_get_state (world->job) == INF_JOB_QUEUED
-                 || inf_job_get_state (world->job) == INF_JOB_KEEPING
+                 || inf_job_get_state (world->job) == INF_JOB_SAVING
                  || inf_job_get_deadline_us (world->job) < G_MAXINT64);
   assert_written_down (world);
   for (guint i = 0; i < actions->len; i++)
@@ -295,7 +295,7 @@ deliver (World *world, guint index)
   answer_free (answer);
 }
 
-/* The node dies, perhaps between writing the job down and acting on it, and comes back. */
+/* Restarts the node, possibly between storing the job and performing its actions. */
 static void
 restart (World *world)
 {
@@ -304,7 +304,7 @@ restart (World *world)
 
   if (chance (world, 50))
     {
-      /* A cancel that was written down, and no more than that. */
+      /* The cancel is stored, but its actions are not performed. */
       InfJobEvent event = { .type = INF_JOB_EVENT_CANCEL_REQUESTED };
       g_autoptr (GPtrArray) lost
           = inf_job_handle (world->job, world->now_us, world->now_us, &event);
@@ -320,7 +320,8 @@ restart (World *world)
     {
       const Answer *answer = world->answers->pdata[i];
       g_autofree char *key = lease_key (answer->event.round, &answer->host);
-      /* One that was closed before it was heard of lapses by itself: nobody is left who knows. */
+      /* A lease that was closed before its grant arrived is unknown after a restart, and
+       * expires. */
       if (answer->event.type == INF_JOB_EVENT_LEASED && !g_hash_table_contains (world->leases, key))
         set_lease (world, answer->event.round, &answer->host, TRUE);
     }
@@ -332,12 +333,12 @@ restart (World *world)
 static const InfJobEventType spoilers[] = {
   INF_JOB_EVENT_CANCEL_REQUESTED, INF_JOB_EVENT_HOSTS_FOUND,   INF_JOB_EVENT_HOST_DEAD,
   INF_JOB_EVENT_HOST_DEAD,        INF_JOB_EVENT_LINK_LOST,     INF_JOB_EVENT_HOST_STOPPED,
-  INF_JOB_EVENT_CREDITS_OUT,      INF_JOB_EVENT_PROGRESS,      INF_JOB_EVENT_MOVED,
+  INF_JOB_EVENT_OUT_OF_CREDITS,   INF_JOB_EVENT_PROGRESS,      INF_JOB_EVENT_TRANSFER_PROGRESS,
   INF_JOB_EVENT_SUMMARY,          INF_JOB_EVENT_SPENT,         INF_JOB_EVENT_TICK,
   INF_JOB_EVENT_LEASED,           INF_JOB_EVENT_LEASE_REFUSED, INF_JOB_EVENT_STAGED,
   INF_JOB_EVENT_CHECKED,          INF_JOB_EVENT_COLLECTED,     INF_JOB_EVENT_COLLECT_FAILED,
   INF_JOB_EVENT_SETTLED,          INF_JOB_EVENT_SETTLE_FAILED, INF_JOB_EVENT_RESTARTED,
-  INF_JOB_EVENT_NODE_STOPS,
+  INF_JOB_EVENT_NODE_STOPPING,
 };
 
 static void
@@ -365,13 +366,14 @@ spoil (World *world)
   g_autofree char *key = lease_key (event.round, &id);
   if (event.type == INF_JOB_EVENT_LEASED)
     {
-      /* Twice or late, but only from a host that was asked and did not refuse. */
+      /* Grants may be duplicated or late, but only come from a host that was asked and did not
+       * refuse. */
       if (!g_hash_table_contains (world->leases, key)
           || g_hash_table_contains (world->refusals, key))
         return;
       set_lease (world, event.round, &id, TRUE);
     }
-  /* A closing is only confirmed by a host that has closed. */
+  /* A host only confirms a settlement if it has closed the lease. */
   if (event.type == INF_JOB_EVENT_SETTLED && g_hash_table_lookup (world->leases, key))
     return;
   send (world, &event);
@@ -471,7 +473,7 @@ test_always_ends_with_everything_closed (void)
       g_test_message ("seed %u", seed);
       n_states[live_one_life (seed)]++;
     }
-  /* A world in which nothing ever succeeds, or ever fails, would prove little. */
+  /* Make sure that the simulation reaches every final state. */
   for (guint state = INF_JOB_DONE; state < INF_JOB_N_STATES; state++)
     g_assert_cmpuint (n_states[state], >, N_SEEDS / 20);
 }

@@ -25,7 +25,7 @@ assert_refused (const char *text, InfError code, const char *part)
   g_assert_null (spec);
   g_assert_error (error, INF_ERROR, (int)code);
   if (!strstr (error->message, part))
-    g_error ("“%s” does not name “%s”", error->message, part);
+    g_error ("'%s' does not name '%s'", error->message, part);
 }
 
 static void
@@ -73,28 +73,28 @@ test_survives_the_dictionary_and_the_variant (void)
 }
 
 static void
-test_says_what_is_wrong (void)
+test_error_messages (void)
 {
-  assert_refused ("@a{sv} {}", INF_ERROR_INVALID, "needs a program");
-  assert_refused ("{'program': <'taskadd'>, 'node': <uint32 1>}", INF_ERROR_INVALID, "“node”");
-  assert_refused ("{'program': <'taskadd'>, 'nodes': <'4'>}", INF_ERROR_INVALID, "“nodes”");
+  assert_refused ("@a{sv} {}", INF_ERROR_INVALID, "no program");
+  assert_refused ("{'program': <'taskadd'>, 'node': <uint32 1>}", INF_ERROR_INVALID, "'node'");
+  assert_refused ("{'program': <'taskadd'>, 'nodes': <'4'>}", INF_ERROR_INVALID, "'nodes'");
   assert_refused ("{'program': <'a/b'>}", INF_ERROR_INVALID, "absolute");
-  assert_refused ("{'program': <'taskx'>, 'kind': <'builtin'>}", INF_ERROR_INVALID, "“taskx”");
+  assert_refused ("{'program': <'taskx'>, 'kind': <'builtin'>}", INF_ERROR_INVALID, "'taskx'");
   assert_refused ("{'program': <'taskx'>, 'kind': <'builtin'>}", INF_ERROR_INVALID,
-                  "there are: taskadd, ");
+                  "tasks: taskadd, ");
   assert_refused ("{'program': <'taskadd'>, 'nodes': <uint32 0>}", INF_ERROR_INVALID, "nodes");
   assert_refused ("{'program': <'taskadd'>, 'nodes': <uint32 9999>}", INF_ERROR_INVALID, "nodes");
   assert_refused ("{'program': <'taskadd'>, 'retries': <uint32 99>}", INF_ERROR_INVALID, "retries");
   assert_refused ("{'program': <'taskadd'>, 'name': <'../x'>}", INF_ERROR_INVALID, "../x");
-  assert_refused ("{'program': <'taskadd'>, 'env': <['A']>}", INF_ERROR_INVALID, "“A”");
-  assert_refused ("{'program': <'taskadd'>, 'env': <['-x=1']>}", INF_ERROR_INVALID, "“-x=1”");
-  assert_refused ("{'program': <'taskadd'>, 'inputs': <[('a', 'b')]>}", INF_ERROR_INVALID, "“a”");
+  assert_refused ("{'program': <'taskadd'>, 'env': <['A']>}", INF_ERROR_INVALID, "'A'");
+  assert_refused ("{'program': <'taskadd'>, 'env': <['-x=1']>}", INF_ERROR_INVALID, "'-x=1'");
+  assert_refused ("{'program': <'taskadd'>, 'inputs': <[('a', 'b')]>}", INF_ERROR_INVALID, "'a'");
   assert_refused ("{'program': <'taskadd'>, 'inputs': <[('../a', '/b')]>}", INF_ERROR_INVALID,
                   "../a");
   assert_refused ("{'program': <'taskadd'>, 'inputs': <[('a', '/b'), ('a', '/c')]>}",
                   INF_ERROR_INVALID, "two inputs");
   assert_refused ("{'program': <'/x/a'>, 'inputs': <[('a', '/b')]>}", INF_ERROR_INVALID,
-                  "the program are both called");
+                  "the program are both named");
 }
 
 static void
@@ -143,7 +143,7 @@ test_names_stay_in_their_folder (void)
 }
 
 static void
-test_base_name_is_fit_for_a_folder (void)
+test_base_name_is_safe (void)
 {
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/opt/my prog.bin");
   g_autofree char *from_path = inf_job_spec_base_name (spec);
@@ -165,7 +165,7 @@ test_program_keeps_its_name (void)
 }
 
 static void
-test_program_lies_where_its_neighbors_are (void)
+test_program_keeps_its_path_in_an_input (void)
 {
   g_autoptr (InfJobSpec) spec = inf_job_spec_new (INF_PROGRAM_OWN, "/home/me/case/bin/my solver");
 
@@ -217,14 +217,14 @@ test_task_inputs_are_used_or_refused (void)
                     " 'args': <['--head', '--resume=old']>}",
                     "--input a --head --resume=old");
   assert_refused ("{'program': <'taskadd'>, 'inputs': <[('a', '/a'), ('b', '/b')]>}",
-                  INF_ERROR_INVALID, "“b”");
+                  INF_ERROR_INVALID, "'b'");
   assert_refused ("{'program': <'taskmult'>, 'inputs': <[('a', '/a')]>, 'args': <['-g', '5']>}",
-                  INF_ERROR_INVALID, "“a”");
-  assert_refused ("{'program': <'taskadd'>, 'inputs': <[('.', '/d')]>}", INF_ERROR_INVALID, "“.”");
+                  INF_ERROR_INVALID, "'a'");
+  assert_refused ("{'program': <'taskadd'>, 'inputs': <[('.', '/d')]>}", INF_ERROR_INVALID, "'.'");
   assert_refused (
       "{'program': <'taskadd'>, 'inputs': <[('.', '/d')]>, 'args': <['--generate', '5']>}",
-      INF_ERROR_INVALID, "“.”");
-  assert_refused ("{'program': <'taskping'>, 'inputs': <[('a', '/a')]>}", INF_ERROR_INVALID, "“a”");
+      INF_ERROR_INVALID, "'.'");
+  assert_refused ("{'program': <'taskping'>, 'inputs': <[('a', '/a')]>}", INF_ERROR_INVALID, "'a'");
 }
 
 static void
@@ -234,7 +234,7 @@ test_host_slots_and_memory (void)
 
   g_assert_cmpuint (inf_job_spec_count_ranks (spec), ==, 4);
   g_assert_cmpuint (spec->nodes, ==, 2);
-  assert_refused ("{'program': <'a'>, 'hosts': <['elm:3', 'ash']>}", INF_ERROR_INVALID, "“ash”");
+  assert_refused ("{'program': <'a'>, 'hosts': <['elm:3', 'ash']>}", INF_ERROR_INVALID, "'ash'");
   assert_refused ("{'program': <'a'>, 'hosts': <['elm:3', 'elm:1']>}", INF_ERROR_INVALID, "once");
   assert_refused ("{'program': <'a'>, 'hosts': <['elm:3']>, 'slots': <@u 4>}", INF_ERROR_INVALID,
                   "conflicts");
@@ -247,12 +247,12 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/job-spec/kind", test_finds_the_kind_of_program);
   g_test_add_func ("/job-spec/round-trip", test_survives_the_dictionary_and_the_variant);
-  g_test_add_func ("/job-spec/says-what-is-wrong", test_says_what_is_wrong);
+  g_test_add_func ("/job-spec/error-messages", test_error_messages);
   g_test_add_func ("/job-spec/limits", test_limits_arguments_and_inputs);
   g_test_add_func ("/job-spec/names", test_names_stay_in_their_folder);
-  g_test_add_func ("/job-spec/base-name", test_base_name_is_fit_for_a_folder);
+  g_test_add_func ("/job-spec/base-name", test_base_name_is_safe);
   g_test_add_func ("/job-spec/program-name", test_program_keeps_its_name);
-  g_test_add_func ("/job-spec/neighbors", test_program_lies_where_its_neighbors_are);
+  g_test_add_func ("/job-spec/program-in-input", test_program_keeps_its_path_in_an_input);
   g_test_add_func ("/job-spec/wanted-outputs", test_wanted_outputs_are_patterns);
   g_test_add_func ("/job-spec/task-inputs", test_task_inputs_are_used_or_refused);
   g_test_add_func ("/job-spec/host-slots-and-memory", test_host_slots_and_memory);

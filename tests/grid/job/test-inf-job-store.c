@@ -104,7 +104,7 @@ assert_not_found (Fixture *f, const char *text, InfError code, const char *messa
 }
 
 static void
-test_keeps_a_job_over_a_restart (Fixture *f, gconstpointer data)
+test_job_survives_reopening (Fixture *f, gconstpointer data)
 {
   g_autoptr (InfJob) job = new_job (1, "taskadd-1");
   g_autoptr (GError) error = NULL;
@@ -125,7 +125,7 @@ test_keeps_a_job_over_a_restart (Fixture *f, gconstpointer data)
 }
 
 static void
-test_finds_by_beginning (Fixture *f, gconstpointer data)
+test_finds_by_prefix (Fixture *f, gconstpointer data)
 {
   g_autoptr (InfJob) job = new_job (7, "other");
 
@@ -137,9 +137,9 @@ test_finds_by_beginning (Fixture *f, gconstpointer data)
   assert_found (f, "oth", "other");
   assert_found (f, short_id, "other");
   assert_not_found (f, "task", INF_ERROR_INVALID,
-                    "“task” may be any of taskadd-10, taskadd-1; give more of it");
-  assert_not_found (f, "zzz", INF_ERROR_NOT_FOUND, "there is no job “zzz”");
-  assert_not_found (f, "%", INF_ERROR_NOT_FOUND, "there is no job “%”");
+                    "job 'task' is ambiguous: it matches taskadd-10, taskadd-1");
+  assert_not_found (f, "zzz", INF_ERROR_NOT_FOUND, "no such job 'zzz'");
+  assert_not_found (f, "%", INF_ERROR_NOT_FOUND, "no such job '%'");
 }
 
 static void
@@ -179,7 +179,7 @@ test_lists_newest_first_and_by_filter (Fixture *f, gconstpointer data)
 }
 
 static void
-test_lists_a_part (Fixture *f, gconstpointer data)
+test_lists_a_page (Fixture *f, gconstpointer data)
 {
   for (guint8 i = 1; i <= 5; i++)
     {
@@ -205,7 +205,7 @@ assert_next_name (Fixture *f, const char *base, const char *wanted)
 }
 
 static void
-test_never_gives_a_name_twice (Fixture *f, gconstpointer data)
+test_never_reuses_a_name (Fixture *f, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
 
@@ -216,7 +216,7 @@ test_never_gives_a_name_twice (Fixture *f, gconstpointer data)
   assert_next_name (f, "other", "other-1");
   g_autoptr (InfJob) job = inf_job_store_get (f->store, "taskadd-1", NULL);
   g_assert_true (inf_job_store_remove (f->store, job, &error));
-  assert_not_found (f, "taskadd-1", INF_ERROR_NOT_FOUND, "there is no job “taskadd-1”");
+  assert_not_found (f, "taskadd-1", INF_ERROR_NOT_FOUND, "no such job 'taskadd-1'");
   assert_next_name (f, "taskadd", "taskadd-4");
 }
 
@@ -229,9 +229,9 @@ count_parts (Fixture *f, InfJob *job)
   return parts->len;
 }
 
-/* What hosts brought home is there until the result is, and not for ever. */
+/* Parts are stored until the result is saved, and then deleted. */
 static void
-test_keeps_parts_until_the_job_is_kept (Fixture *f, gconstpointer data)
+test_stores_parts_until_result_is_saved (Fixture *f, gconstpointer data)
 {
   g_autoptr (InfJob) job = new_job (1, "a");
   g_autoptr (GBytes) outputs = g_bytes_new_static ("a list", 6);
@@ -257,15 +257,15 @@ test_keeps_parts_until_the_job_is_kept (Fixture *f, gconstpointer data)
   g_assert_cmpint (found->host.bytes[0], ==, 9);
 
   send (job, INF_JOB_EVENT_CANCEL_REQUESTED);
-  inf_job_set_unkept (job, "the disk is full");
+  inf_job_set_save_error (job, "the disk is full");
   put (f, job);
   g_clear_pointer (&f->store, inf_job_store_unref);
   open_store (f);
   g_assert_cmpuint (count_parts (f, job), ==, 1);
   g_autoptr (InfJob) again = inf_job_store_get (f->store, "a", &error);
-  g_assert_cmpstr (inf_job_get_unkept (again), ==, "the disk is full");
+  g_assert_cmpstr (inf_job_get_save_error (again), ==, "the disk is full");
 
-  inf_job_set_unkept (job, NULL);
+  inf_job_set_save_error (job, NULL);
   put (f, job);
   g_assert_cmpuint (count_parts (f, job), ==, 0);
 }
@@ -283,7 +283,7 @@ test_refuses_a_second_job_of_one_name (Fixture *f, gconstpointer data)
 }
 
 static void
-test_does_not_remove_what_runs (Fixture *f, gconstpointer data)
+test_does_not_remove_active_job (Fixture *f, gconstpointer data)
 {
   g_autoptr (InfJob) job = new_job (1, "a");
   g_autoptr (GError) error = NULL;
@@ -294,9 +294,9 @@ test_does_not_remove_what_runs (Fixture *f, gconstpointer data)
   assert_found (f, "a", "a");
 }
 
-/* A process that dies without closing the store leaves every job as it was said to be saved. */
+/* Saved jobs survive a process that dies without closing the store. */
 static void
-test_survives_sudden_death (Fixture *f, gconstpointer data)
+test_survives_a_crash (Fixture *f, gconstpointer data)
 {
   const char *path = g_getenv ("INFINITY_TEST_STORE");
 
@@ -333,7 +333,7 @@ run_sql (Fixture *f, const char *sql)
 }
 
 static void
-test_keeps_the_cause (Fixture *f, gconstpointer data)
+test_stores_the_cause (Fixture *f, gconstpointer data)
 {
   g_autoptr (InfJob) job = new_job (1, "taskadd-1");
   g_autoptr (GError) error = NULL;
@@ -356,7 +356,7 @@ test_one_damaged_row_hides_no_other (Fixture *f, gconstpointer data)
   put_new (f, 2, "b", FALSE);
   run_sql (f, "UPDATE jobs SET record = x'00112233' WHERE name = 'a'");
   open_store (f);
-  g_test_expect_message (G_LOG_DOMAIN, G_LOG_LEVEL_WARNING, "*job a: a job's record is damaged*");
+  g_test_expect_message (G_LOG_DOMAIN, G_LOG_LEVEL_WARNING, "*job a: *corrupt*");
   assert_listed (f, INF_JOB_FILTER_ALL, 0, 9, 2, "b ");
   g_test_assert_expected_messages ();
 }
@@ -400,16 +400,16 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  ADD ("/job-store/keeps-a-job", test_keeps_a_job_over_a_restart);
-  ADD ("/job-store/keeps-the-cause", test_keeps_the_cause);
-  ADD ("/job-store/finds-by-beginning", test_finds_by_beginning);
+  ADD ("/job-store/reopen", test_job_survives_reopening);
+  ADD ("/job-store/stores-the-cause", test_stores_the_cause);
+  ADD ("/job-store/finds-by-prefix", test_finds_by_prefix);
   ADD ("/job-store/lists", test_lists_newest_first_and_by_filter);
-  ADD ("/job-store/lists-a-part", test_lists_a_part);
-  ADD ("/job-store/names", test_never_gives_a_name_twice);
-  ADD ("/job-store/keeps-parts", test_keeps_parts_until_the_job_is_kept);
+  ADD ("/job-store/lists-a-page", test_lists_a_page);
+  ADD ("/job-store/names", test_never_reuses_a_name);
+  ADD ("/job-store/parts", test_stores_parts_until_result_is_saved);
   ADD ("/job-store/one-name-one-job", test_refuses_a_second_job_of_one_name);
-  ADD ("/job-store/removes-only-finished", test_does_not_remove_what_runs);
-  ADD ("/job-store/sudden-death", test_survives_sudden_death);
+  ADD ("/job-store/removes-only-finished", test_does_not_remove_active_job);
+  ADD ("/job-store/crash", test_survives_a_crash);
   ADD ("/job-store/damaged-row", test_one_damaged_row_hides_no_other);
   ADD ("/job-store/newer-version", test_leaves_a_newer_store_alone);
   ADD ("/job-store/full-disk", test_opens_when_it_cannot_write);

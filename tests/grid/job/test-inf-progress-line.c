@@ -45,7 +45,7 @@ assert_parsed (const char *text, const char *wanted)
 }
 
 static void
-test_tells_the_kinds_apart (void)
+test_distinguishes_line_kinds (void)
 {
   assert_parsed ("hello\n@infinity progress 0.5 half way\n@infinity summary sum has 7 digits\nbye",
                  "(hello)[0.5 half way]{sum has 7 digits}(bye)");
@@ -54,7 +54,7 @@ test_tells_the_kinds_apart (void)
 }
 
 static void
-test_takes_nothing_else_for_progress (void)
+test_malformed_lines_are_plain (void)
 {
   assert_parsed ("@infinity progress x\n", "(@infinity progress x)");
   assert_parsed ("@infinity progress 1.5 a\n", "(@infinity progress 1.5 a)");
@@ -90,8 +90,8 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/progress-line/kinds", test_tells_the_kinds_apart);
-  g_test_add_func ("/progress-line/nothing-else", test_takes_nothing_else_for_progress);
+  g_test_add_func ("/progress-line/kinds", test_distinguishes_line_kinds);
+  g_test_add_func ("/progress-line/malformed", test_malformed_lines_are_plain);
   g_test_add_func ("/progress-line/bounded", test_bounds_a_line);
   g_test_add_func ("/progress-line/no-control-characters", test_shows_no_control_characters);
   return g_test_run ();

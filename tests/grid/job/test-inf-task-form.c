@@ -37,7 +37,7 @@ assert_key (GVariant *dictionary, const char *key, const char *expected)
 }
 
 static void
-test_tells_all_of_a_task (void)
+test_describes_a_task (void)
 {
   g_autoptr (GVariant) task = describe (
       "# a comment\n" TASK "Icon=list-add-symbolic\n"
@@ -74,7 +74,7 @@ test_tells_all_of_a_task (void)
 }
 
 static void
-test_speaks_the_language_it_has (void)
+test_uses_translations (void)
 {
   static const char text[] = TASK "Name[de]=Addieren\n" NUMBER "Name[de]=Zahl\n";
   g_autoptr (GVariant) english = describe (text, ""), german = describe (text, "de");
@@ -98,44 +98,44 @@ assert_refused (const char *text, const char *part)
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
   g_assert_true (g_str_has_prefix (error->message, "taskadd.task: "));
   if (!strstr (error->message, part))
-    g_error ("“%s” does not say “%s”", error->message, part);
+    g_error ("'%s' does not say '%s'", error->message, part);
 }
 
 static void
-test_says_what_is_wrong (void)
+test_error_messages (void)
 {
   static const char *const wrong[][2] = {
-    { "", "[Task] needs a Name" },
+    { "", "[Task] Name is required" },
     { "nonsense\n", "" },
-    { "[Task]\nName=Add\n", "needs a Comment" },
-    { TASK "Color=red\n", "“Color”" },
-    { TASK "[Nonsense]\nName=a\n", "[Nonsense] means nothing" },
-    { TASK "[Parameter ]\nName=a\nType=text\n", "a name is of" },
-    { TASK "[Parameter ../x]\nName=a\nType=text\n", "a name is of" },
-    { TASK "[Parameter n]\nType=text\n", "needs a Name" },
-    { TASK "[Parameter n]\nName=N\n", "needs a Type" },
-    { TASK "[Parameter n]\nName=N\nType=color\n", "“color”" },
-    { TASK NUMBER "Required=perhaps\n", "“perhaps”" },
+    { "[Task]\nName=Add\n", "Comment is required" },
+    { TASK "Color=red\n", "'Color'" },
+    { TASK "[Nonsense]\nName=a\n", "unknown group [Nonsense]" },
+    { TASK "[Parameter ]\nName=a\nType=text\n", "invalid name" },
+    { TASK "[Parameter ../x]\nName=a\nType=text\n", "invalid name" },
+    { TASK "[Parameter n]\nType=text\n", "Name is required" },
+    { TASK "[Parameter n]\nName=N\n", "Type is required" },
+    { TASK "[Parameter n]\nName=N\nType=color\n", "'color'" },
+    { TASK NUMBER "Required=perhaps\n", "'perhaps'" },
     { TASK NUMBER "Minimum=few\n", "Minimum" },
     { TASK NUMBER "Maximum=99999999999999999999\n", "Maximum" },
-    { TASK NUMBER "Minimum=3\nMaximum=2\n", "above" },
-    { TASK NUMBER "Default=many\n", "“many”" },
-    { TASK NUMBER "Maximum=5\nDefault=6\n", "“6”" },
-    { TASK NUMBER "Excludes=n\n", "“n”" },
-    { TASK NUMBER "Excludes=input\n", "“input”" },
+    { TASK NUMBER "Minimum=3\nMaximum=2\n", "greater" },
+    { TASK NUMBER "Default=many\n", "'many'" },
+    { TASK NUMBER "Maximum=5\nDefault=6\n", "'6'" },
+    { TASK NUMBER "Excludes=n\n", "'n'" },
+    { TASK NUMBER "Excludes=input\n", "'input'" },
     { TASK "[Parameter n]\nName=N\nType=size\nMinimum=-1\n", "Minimum" },
-    { TASK "[Parameter n]\nName=N\nType=text\nMinimum=1\n", "no number" },
-    { TASK "[Parameter n]\nName=N\nType=text\nOption=n\n", "no option" },
-    { TASK "[Parameter n]\nName=N\nType=text\nOption=--n x\n", "no option" },
-    { TASK "[Parameter n]\nName=N\nType=boolean\n", "needs an Option" },
-    { TASK "[Parameter n]\nName=N\nType=boolean\nOption=-n\nDefault=1\n", "“1”" },
+    { TASK "[Parameter n]\nName=N\nType=text\nMinimum=1\n", "numeric" },
+    { TASK "[Parameter n]\nName=N\nType=text\nOption=n\n", "invalid Option" },
+    { TASK "[Parameter n]\nName=N\nType=text\nOption=--n x\n", "invalid Option" },
+    { TASK "[Parameter n]\nName=N\nType=boolean\n", "Option is required" },
+    { TASK "[Parameter n]\nName=N\nType=boolean\nOption=-n\nDefault=1\n", "'1'" },
     { TASK "[Parameter n]\nName=N\nType=file\nDefault=/etc/passwd\n", "/etc/passwd" },
-    { TASK "[Parameter n]\nName=N\nType=choice\n", "choice of nothing" },
-    { TASK "[Parameter n]\nName=N\nType=choice\nDefault=b\n[Choice n a]\nName=A\n", "“b”" },
+    { TASK "[Parameter n]\nName=N\nType=choice\n", "no choices" },
+    { TASK "[Parameter n]\nName=N\nType=choice\nDefault=b\n[Choice n a]\nName=A\n", "'b'" },
     { TASK NUMBER "[Choice n a]\nName=A\n", "[Choice n a]" },
     { TASK "[Choice n a]\nName=A\n", "[Choice n a]" },
     { TASK "[Parameter n]\nName=N\nType=choice\n[Choice n]\nName=A\n", "[Choice n]" },
-    { TASK "[Parameter n]\nName=N\nType=choice\n[Choice n a]\n", "needs a Name" },
+    { TASK "[Parameter n]\nName=N\nType=choice\n[Choice n a]\n", "Name is required" },
     { TASK "[Parameter n]\nName=N\nType=text\nComment=\xff\n", "UTF-8" },
   };
 
@@ -209,9 +209,9 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/task-form/tells-all-of-a-task", test_tells_all_of_a_task);
-  g_test_add_func ("/task-form/speaks-the-language-it-has", test_speaks_the_language_it_has);
-  g_test_add_func ("/task-form/says-what-is-wrong", test_says_what_is_wrong);
+  g_test_add_func ("/task-form/describes-a-task", test_describes_a_task);
+  g_test_add_func ("/task-form/uses-translations", test_uses_translations);
+  g_test_add_func ("/task-form/error-messages", test_error_messages);
   g_test_add_func ("/task-form/has-limits", test_has_limits);
   g_test_add_func ("/task-catalog/one-bad-file-hides-no-other", test_one_bad_file_hides_no_other);
   g_test_add_func ("/task-catalog/no-directory-has-no-tasks", test_no_directory_has_no_tasks);

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* Two peers and the terms between them, the same in every test of the market. */
+/* Fixed key pairs and lease terms, shared by the lease and payment tests. */
 
 static inline InfKeypair *
 fixture_keypair (guint8 fill)
@@ -16,10 +16,10 @@ fixture_keypair (guint8 fill)
 }
 
 static inline InfLeaseTerms
-fixture_terms (const InfKeypair *client, const InfKeypair *host, guint64 price_ucredits)
+fixture_terms (const InfKeypair *submitter, const InfKeypair *host, guint64 price_ucredits)
 {
   InfLeaseTerms terms = {
-    .client = *inf_keypair_get_public_key (client),
+    .submitter = *inf_keypair_get_public_key (submitter),
     .host = *inf_keypair_get_public_key (host),
     .slots = 2,
     .memory_bytes = 64 << 20,
@@ -38,9 +38,9 @@ fixture_terms (const InfKeypair *client, const InfKeypair *host, guint64 price_u
 static inline InfLease *
 fixture_lease (guint64 price_ucredits)
 {
-  g_autoptr (InfKeypair) client = fixture_keypair (1);
+  g_autoptr (InfKeypair) submitter = fixture_keypair (1);
   g_autoptr (InfKeypair) host = fixture_keypair (2);
-  InfLeaseTerms terms = fixture_terms (client, host, price_ucredits);
+  InfLeaseTerms terms = fixture_terms (submitter, host, price_ucredits);
 
   return inf_lease_sign (&terms, host);
 }

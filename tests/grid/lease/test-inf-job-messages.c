@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* Each message survives its encoding; each kind of damage is noticed. */
+/* Checks that each message round-trips and that decoders reject malformed messages. */
 
 static const char *const addresses[] = { "192.0.2.1:7848", "[2001:db8::1]:7848", NULL };
 
@@ -44,9 +44,9 @@ test_prepare_round_trip (void)
   inf_lease_prepare_init (&got);
   inf_lease_prepare_clear (&got);
   g_assert_true (inf_lease_prepare_decode (&got, bytes, &error));
-  g_autoptr (GBytes) again = inf_lease_prepare_encode (&got);
+  g_autoptr (GBytes) reencoded = inf_lease_prepare_encode (&got);
 
-  g_assert_true (g_bytes_equal (bytes, again));
+  g_assert_true (g_bytes_equal (bytes, reencoded));
   const InfLeaseParticipant *third = got.participants->pdata[2];
   InfPeerId id;
   inf_peer_id_of_key (&third->public_key, &id);
@@ -144,7 +144,7 @@ damage_launcher_only (InfLeasePrepare *prepare)
 }
 
 static void
-test_prepare_refuses_what_is_inconsistent (void)
+test_prepare_rejects_inconsistent_fields (void)
 {
   static const Damage damages[]
       = { damage_index,   damage_far_index, damage_order, damage_slots, damage_program,
@@ -165,7 +165,7 @@ test_prepare_refuses_what_is_inconsistent (void)
 }
 
 static void
-test_prepare_takes_addresses_and_no_names (void)
+test_prepare_rejects_invalid_addresses (void)
 {
   static const char *const bad[] = { "example.org:1",   "192.0.2.1", "192.0.2.1:0",
                                      "192.0.2.1:65536", "::1:80",    ":80",
@@ -236,40 +236,40 @@ test_control_round_trips (void)
 }
 
 static void
-test_movement_round_trip (void)
+test_progress_round_trip (void)
 {
-  const InfLeaseMoved moved = { .done_bytes = 3, .size_bytes = 10, .rate = 2 };
-  const InfLeaseMoved beyond = { .done_bytes = 11, .size_bytes = 10 };
-  g_autoptr (GBytes) bytes = inf_lease_moved_encode (&moved);
-  g_autoptr (GBytes) impossible = inf_lease_moved_encode (&beyond);
+  const InfLeaseProgress progress = { .done_bytes = 3, .size_bytes = 10, .rate = 2 };
+  const InfLeaseProgress beyond = { .done_bytes = 11, .size_bytes = 10 };
+  g_autoptr (GBytes) bytes = inf_lease_progress_encode (&progress);
+  g_autoptr (GBytes) impossible = inf_lease_progress_encode (&beyond);
   g_autoptr (GError) error = NULL;
-  InfLeaseMoved got;
+  InfLeaseProgress got;
 
-  g_assert_true (inf_lease_moved_decode (&got, bytes, NULL));
-  g_assert_cmpmem (&got, sizeof got, &moved, sizeof moved);
-  g_assert_false (inf_lease_moved_decode (&got, impossible, &error));
+  g_assert_true (inf_lease_progress_decode (&got, bytes, NULL));
+  g_assert_cmpmem (&got, sizeof got, &progress, sizeof progress);
+  g_assert_false (inf_lease_progress_decode (&got, impossible, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
 static void
-test_a_stopped_lease_says_why (void)
+test_stopped_reply_has_reason (void)
 {
   g_autoptr (GBytes) bill = g_bytes_new_static ("bill", 4);
-  InfLeaseStopped told = { .lease_id = { 5 }, .bill = bill, .reason = (char *)"too\nlarge" };
-  InfLeaseStopped asked = { .lease_id = { 6 }, .bill = bill };
-  g_auto (InfLeaseStopped) got_told, got_asked;
+  InfLeaseStopped by_host = { .lease_id = { 5 }, .bill = bill, .reason = (char *)"too\nlarge" };
+  InfLeaseStopped by_submitter = { .lease_id = { 6 }, .bill = bill };
+  g_auto (InfLeaseStopped) got_by_host, got_by_submitter;
 
-  inf_lease_stopped_init (&got_told);
-  inf_lease_stopped_init (&got_asked);
-  g_autoptr (GBytes) one = inf_lease_stopped_encode (&told);
-  g_assert_true (inf_lease_stopped_decode (&got_told, one, NULL));
-  g_assert_cmpmem (got_told.lease_id, 16, told.lease_id, 16);
-  g_assert_true (g_bytes_equal (got_told.bill, bill));
-  g_assert_cmpstr (got_told.reason, ==, "too large");
+  inf_lease_stopped_init (&got_by_host);
+  inf_lease_stopped_init (&got_by_submitter);
+  g_autoptr (GBytes) one = inf_lease_stopped_encode (&by_host);
+  g_assert_true (inf_lease_stopped_decode (&got_by_host, one, NULL));
+  g_assert_cmpmem (got_by_host.lease_id, 16, by_host.lease_id, 16);
+  g_assert_true (g_bytes_equal (got_by_host.bill, bill));
+  g_assert_cmpstr (got_by_host.reason, ==, "too large");
 
-  g_autoptr (GBytes) two = inf_lease_stopped_encode (&asked);
-  g_assert_true (inf_lease_stopped_decode (&got_asked, two, NULL));
-  g_assert_null (got_asked.reason);
+  g_autoptr (GBytes) two = inf_lease_stopped_encode (&by_submitter);
+  g_assert_true (inf_lease_stopped_decode (&got_by_submitter, two, NULL));
+  g_assert_null (got_by_submitter.reason);
 }
 
 static void
@@ -292,7 +292,7 @@ add_output (InfLeaseOutputs *outputs, const char *path)
           INF_SHA256_SIZE_BYTES);
 }
 
-/* Returns: what arrives of @sent */
+/* Returns @sent after encoding and decoding it. */
 static InfLeaseOutputs
 send_outputs (const InfLeaseOutputs *sent)
 {
@@ -378,7 +378,7 @@ test_channel_headers_round_trip (void)
 }
 
 static void
-test_channel_headers_refuse_impossible_ends (void)
+test_channel_headers_reject_invalid_endpoints (void)
 {
   static const InfNetHeader bad[] = { { { 0 }, 0, 2, 1 },
                                       { { 0 }, 1, 0, 1 },
@@ -400,16 +400,16 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/job-messages/prepare", test_prepare_round_trip);
   g_test_add_func ("/job-messages/prepare/list", test_prepare_names_a_list);
-  g_test_add_func ("/job-messages/prepare/inconsistent", test_prepare_refuses_what_is_inconsistent);
-  g_test_add_func ("/job-messages/prepare/addresses", test_prepare_takes_addresses_and_no_names);
+  g_test_add_func ("/job-messages/prepare/inconsistent", test_prepare_rejects_inconsistent_fields);
+  g_test_add_func ("/job-messages/prepare/addresses", test_prepare_rejects_invalid_addresses);
   g_test_add_func ("/job-messages/prepared", test_prepared_round_trip_is_printable);
   g_test_add_func ("/job-messages/control", test_control_round_trips);
-  g_test_add_func ("/job-messages/movement", test_movement_round_trip);
-  g_test_add_func ("/job-messages/stopped", test_a_stopped_lease_says_why);
+  g_test_add_func ("/job-messages/progress", test_progress_round_trip);
+  g_test_add_func ("/job-messages/stopped", test_stopped_reply_has_reason);
   g_test_add_func ("/job-messages/id-size", test_refuses_ids_of_another_size);
   g_test_add_func ("/job-messages/outputs", test_outputs_are_signed_by_their_host);
   g_test_add_func ("/job-messages/outputs/many", test_outputs_too_many_for_a_message_need_a_list);
   g_test_add_func ("/job-messages/channels", test_channel_headers_round_trip);
-  g_test_add_func ("/job-messages/channels/ends", test_channel_headers_refuse_impossible_ends);
+  g_test_add_func ("/job-messages/channels/ends", test_channel_headers_reject_invalid_endpoints);
   return g_test_run ();
 }

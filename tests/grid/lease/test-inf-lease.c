@@ -91,7 +91,8 @@ test_lease_round_trips (void)
   const InfLeaseTerms *back = inf_lease_get_terms (read);
   g_assert_cmpmem (back->lease_id, sizeof back->lease_id, terms->lease_id, sizeof terms->lease_id);
   g_assert_cmpmem (back->job_id, sizeof back->job_id, terms->job_id, sizeof terms->job_id);
-  g_assert_cmpmem (&back->client, sizeof back->client, &terms->client, sizeof terms->client);
+  g_assert_cmpmem (&back->submitter, sizeof back->submitter, &terms->submitter,
+                   sizeof terms->submitter);
   g_assert_cmpmem (&back->host, sizeof back->host, &terms->host, sizeof terms->host);
   g_assert_cmpuint (back->slots, ==, terms->slots);
   g_assert_cmpuint (back->memory_bytes, ==, terms->memory_bytes);
@@ -125,10 +126,10 @@ test_every_changed_byte_is_noticed (void)
 static void
 test_signature_of_another_host_is_corrupt (void)
 {
-  g_autoptr (InfKeypair) client = fixture_keypair (1);
+  g_autoptr (InfKeypair) submitter = fixture_keypair (1);
   g_autoptr (InfKeypair) host = fixture_keypair (2);
-  InfLeaseTerms terms = fixture_terms (client, host, 500);
-  g_autoptr (InfLease) forged = inf_lease_sign (&terms, client);
+  InfLeaseTerms terms = fixture_terms (submitter, host, 500);
+  g_autoptr (InfLease) forged = inf_lease_sign (&terms, submitter);
   g_autoptr (GError) error = NULL;
   g_autoptr (InfLease) read = inf_lease_from_bytes (inf_lease_get_bytes (forged), &error);
 
@@ -139,9 +140,9 @@ test_signature_of_another_host_is_corrupt (void)
 static void
 test_insane_terms_are_invalid (void)
 {
-  g_autoptr (InfKeypair) client = fixture_keypair (1);
+  g_autoptr (InfKeypair) submitter = fixture_keypair (1);
   g_autoptr (InfKeypair) host = fixture_keypair (2);
-  InfLeaseTerms good = fixture_terms (client, host, 500);
+  InfLeaseTerms good = fixture_terms (submitter, host, 500);
   InfLeaseTerms bad[6];
 
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
@@ -163,7 +164,7 @@ test_insane_terms_are_invalid (void)
 }
 
 static void
-test_lease_must_be_what_was_asked_for (void)
+test_lease_must_match_request (void)
 {
   g_autoptr (InfLease) lease = fixture_lease (500);
   const InfLeaseTerms *terms = inf_lease_get_terms (lease);
@@ -171,7 +172,7 @@ test_lease_must_be_what_was_asked_for (void)
   InfLeaseRequest bad[5];
   g_autoptr (GError) none = NULL;
 
-  g_assert_true (inf_lease_verify (lease, &terms->host, &terms->client, &good, &none));
+  g_assert_true (inf_lease_verify (lease, &terms->host, &terms->submitter, &good, &none));
   g_assert_no_error (none);
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
     bad[i] = good;
@@ -183,24 +184,25 @@ test_lease_must_be_what_was_asked_for (void)
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
     {
       g_autoptr (GError) error = NULL;
-      g_assert_false (inf_lease_verify (lease, &terms->host, &terms->client, &bad[i], &error));
+      g_assert_false (inf_lease_verify (lease, &terms->host, &terms->submitter, &bad[i], &error));
       g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
     }
 }
 
 static void
-test_lease_must_be_between_the_two (void)
+test_lease_must_name_both_parties (void)
 {
   g_autoptr (InfLease) lease = fixture_lease (500);
   const InfLeaseTerms *terms = inf_lease_get_terms (lease);
   InfLeaseRequest request = request_for (terms);
   g_autoptr (GError) host_error = NULL;
-  g_autoptr (GError) client_error = NULL;
+  g_autoptr (GError) submitter_error = NULL;
 
-  g_assert_false (inf_lease_verify (lease, &terms->client, &terms->client, &request, &host_error));
+  g_assert_false (
+      inf_lease_verify (lease, &terms->submitter, &terms->submitter, &request, &host_error));
   g_assert_error (host_error, INF_ERROR, INF_ERROR_CORRUPT);
-  g_assert_false (inf_lease_verify (lease, &terms->host, &terms->host, &request, &client_error));
-  g_assert_error (client_error, INF_ERROR, INF_ERROR_CORRUPT);
+  g_assert_false (inf_lease_verify (lease, &terms->host, &terms->host, &request, &submitter_error));
+  g_assert_error (submitter_error, INF_ERROR, INF_ERROR_CORRUPT);
 }
 
 int
@@ -216,7 +218,7 @@ main (int argc, char **argv)
   g_test_add_func ("/lease/signature-of-another-host-is-corrupt",
                    test_signature_of_another_host_is_corrupt);
   g_test_add_func ("/lease/insane-terms-are-invalid", test_insane_terms_are_invalid);
-  g_test_add_func ("/lease/must-be-what-was-asked-for", test_lease_must_be_what_was_asked_for);
-  g_test_add_func ("/lease/must-be-between-the-two", test_lease_must_be_between_the_two);
+  g_test_add_func ("/lease/must-match-request", test_lease_must_match_request);
+  g_test_add_func ("/lease/must-name-both-parties", test_lease_must_name_both_parties);
   return g_test_run ();
 }

@@ -1,7 +1,7 @@
 #include "grid/lease/inf-price.h"
 
 static void
-test_started_milliseconds_count_whole (void)
+test_milliseconds_are_rounded_up (void)
 {
   g_assert_cmpuint (inf_price_served_ms (-5), ==, 0);
   g_assert_cmpuint (inf_price_served_ms (0), ==, 0);
@@ -74,8 +74,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/price/started-milliseconds-count-whole",
-                   test_started_milliseconds_count_whole);
+  g_test_add_func ("/price/milliseconds-are-rounded-up", test_milliseconds_are_rounded_up);
   g_test_add_func ("/price/cost-is-rounded-up", test_cost_is_rounded_up);
   g_test_add_func ("/price/cost-does-not-overflow", test_cost_does_not_overflow);
   g_test_add_func ("/price/affordable-time-is-the-longest", test_affordable_time_is_the_longest);

@@ -35,9 +35,9 @@ static void
 test_voucher_round_trips (void)
 {
   g_autoptr (InfLease) lease = fixture_lease (PRICE);
-  g_autoptr (InfKeypair) client = fixture_keypair (1);
+  g_autoptr (InfKeypair) submitter = fixture_keypair (1);
   InfVoucher voucher = voucher_of (3, 4321), read;
-  g_autoptr (GBytes) bytes = inf_voucher_sign (&voucher, client);
+  g_autoptr (GBytes) bytes = inf_voucher_sign (&voucher, submitter);
   g_autoptr (GError) error = NULL;
 
   g_assert_true (inf_voucher_verify (&read, bytes, lease, &error));
@@ -48,7 +48,7 @@ test_voucher_round_trips (void)
 }
 
 static void
-test_voucher_of_another_is_corrupt (void)
+test_voucher_with_wrong_signer_is_corrupt (void)
 {
   InfVoucher voucher = voucher_of (1, 2000);
 
@@ -72,17 +72,17 @@ test_voucher_that_does_not_fit_is_invalid (void)
 }
 
 static void
-test_bill_is_the_hosts (void)
+test_bill_is_signed_by_host (void)
 {
   g_autoptr (InfLease) lease = fixture_lease (PRICE);
-  g_autoptr (InfKeypair) client = fixture_keypair (1);
+  g_autoptr (InfKeypair) submitter = fixture_keypair (1);
   g_autoptr (InfKeypair) host = fixture_keypair (2);
   InfBill bill = { .served_ms = 10, .amount_ucredits = 4 }, read;
   g_autoptr (GError) error = NULL;
 
   memset (bill.lease_id, 0x11, sizeof bill.lease_id);
   g_autoptr (GBytes) right = inf_bill_sign (&bill, host);
-  g_autoptr (GBytes) wrong = inf_bill_sign (&bill, client);
+  g_autoptr (GBytes) wrong = inf_bill_sign (&bill, submitter);
   g_assert_true (inf_bill_verify (&read, right, lease, NULL));
   g_assert_cmpuint (read.served_ms, ==, 10);
   g_assert_cmpuint (read.amount_ucredits, ==, 4);
@@ -91,16 +91,16 @@ test_bill_is_the_hosts (void)
 }
 
 static void
-test_settlement_is_the_clients (void)
+test_settlement_is_signed_by_submitter (void)
 {
   g_autoptr (InfLease) lease = fixture_lease (PRICE);
-  g_autoptr (InfKeypair) client = fixture_keypair (1);
+  g_autoptr (InfKeypair) submitter = fixture_keypair (1);
   g_autoptr (InfKeypair) host = fixture_keypair (2);
   InfSettlement settlement = { .served_ms = 0, .amount_ucredits = 0 }, read;
   g_autoptr (GError) error = NULL;
 
   memset (settlement.lease_id, 0x11, sizeof settlement.lease_id);
-  g_autoptr (GBytes) right = inf_settlement_sign (&settlement, client);
+  g_autoptr (GBytes) right = inf_settlement_sign (&settlement, submitter);
   g_autoptr (GBytes) wrong = inf_settlement_sign (&settlement, host);
   g_assert_true (inf_settlement_verify (&read, right, lease, NULL));
   g_assert_cmpuint (read.amount_ucredits, ==, 0);
@@ -109,18 +109,18 @@ test_settlement_is_the_clients (void)
 }
 
 static void
-test_one_is_not_taken_for_another (void)
+test_kinds_are_not_interchangeable (void)
 {
   g_autoptr (InfLease) lease = fixture_lease (PRICE);
-  g_autoptr (InfKeypair) client = fixture_keypair (1);
+  g_autoptr (InfKeypair) submitter = fixture_keypair (1);
   InfVoucher voucher = voucher_of (1, 2000);
-  g_autoptr (GBytes) bytes = inf_voucher_sign (&voucher, client);
+  g_autoptr (GBytes) bytes = inf_voucher_sign (&voucher, submitter);
   g_autofree guint8 *relabelled
       = g_memdup2 (g_bytes_get_data (bytes, NULL), g_bytes_get_size (bytes));
   InfSettlement settlement;
 
   g_assert_false (inf_settlement_verify (&settlement, bytes, lease, NULL));
-  relabelled[2] += 2; /* the envelope's kind, which no signature covers: the context does */
+  relabelled[2] += 2; /* Changes the unsigned kind byte. */
   g_autoptr (GBytes) forged = g_bytes_new (relabelled, g_bytes_get_size (bytes));
   g_autoptr (GError) error = NULL;
   g_assert_false (inf_settlement_verify (&settlement, forged, lease, &error));
@@ -132,11 +132,12 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/voucher/round-trips", test_voucher_round_trips);
-  g_test_add_func ("/voucher/of-another-is-corrupt", test_voucher_of_another_is_corrupt);
+  g_test_add_func ("/voucher/wrong-signer-is-corrupt", test_voucher_with_wrong_signer_is_corrupt);
   g_test_add_func ("/voucher/that-does-not-fit-is-invalid",
                    test_voucher_that_does_not_fit_is_invalid);
-  g_test_add_func ("/voucher/bill-is-the-hosts", test_bill_is_the_hosts);
-  g_test_add_func ("/voucher/settlement-is-the-clients", test_settlement_is_the_clients);
-  g_test_add_func ("/voucher/one-is-not-taken-for-another", test_one_is_not_taken_for_another);
+  g_test_add_func ("/voucher/bill-is-signed-by-host", test_bill_is_signed_by_host);
+  g_test_add_func ("/voucher/settlement-is-signed-by-submitter",
+                   test_settlement_is_signed_by_submitter);
+  g_test_add_func ("/voucher/kinds-are-not-interchangeable", test_kinds_are_not_interchangeable);
   return g_test_run ();
 }

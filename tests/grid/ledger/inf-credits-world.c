@@ -108,7 +108,7 @@ static InfLeaseTerms
 make_terms (World *world, const Deal *deal)
 {
   InfLeaseTerms terms = {
-    .client = *inf_keypair_get_public_key (world->peers[deal->client].keypair),
+    .submitter = *inf_keypair_get_public_key (world->peers[deal->client].keypair),
     .host = *inf_keypair_get_public_key (world->peers[deal->host].keypair),
     .slots = 1,
     .price_ucredits
@@ -139,7 +139,7 @@ record_claim (World *world, const Deal *deal, GBytes *voucher, gboolean is_bille
   };
 
   memcpy (claim.lease_id, terms->lease_id, sizeof claim.lease_id);
-  inf_peer_id_of_key (&terms->client, &claim.client);
+  inf_peer_id_of_key (&terms->submitter, &claim.client);
   inf_ledger_record_earned (host_ledger (world, deal), &claim, &error);
   g_assert_no_error (error);
 }
@@ -327,7 +327,7 @@ world_settle_alone (World *world, Deal *deal)
   if (!deal->paying)
     return;
   inf_meter_client_finish (deal->paying, world->now_us);
-  inf_meter_client_settle_alone (deal->paying, &settlement);
+  inf_meter_client_settle_without_bill (deal->paying, &settlement);
   book_settlement (world, deal, &settlement);
 }
 

@@ -100,11 +100,11 @@ test_refuses_other_values (void)
 static void
 test_refuses_other_commands (void)
 {
-  assert_refused ("4.1.4", "", "lacks ess_base_jobid");
-  assert_refused ("4.1.4", "sh -c id", "lacks ess_base_jobid");
-  assert_refused ("4.1.4", "orted -mca ess_base_jobid", "lacks ess_base_jobid");
-  assert_refused ("4.1.4", PRTED, "lacks ess_base_jobid");
-  assert_refused ("5.0.7", ORTED, "lacks ess_base_nspace");
+  assert_refused ("4.1.4", "", "missing ess_base_jobid");
+  assert_refused ("4.1.4", "sh -c id", "missing ess_base_jobid");
+  assert_refused ("4.1.4", "orted -mca ess_base_jobid", "missing ess_base_jobid");
+  assert_refused ("4.1.4", PRTED, "missing ess_base_jobid");
+  assert_refused ("5.0.7", ORTED, "missing ess_base_nspace");
 }
 
 static void

@@ -48,9 +48,9 @@ static void
 test_says_what_is_missing (void)
 {
   assert_found ("", "orted", "", "mpiexec");
-  assert_found ("mpiexec (Open MPI) 5.0.7", "orted", "", "without its prted");
-  assert_found ("mpiexec (Open MPI) 50.0.7", "prted", "", "does not know");
-  assert_found ("HYDRA build details:", "orted", "", "not Open MPI's");
+  assert_found ("mpiexec (Open MPI) 5.0.7", "orted", "", "prted was not found");
+  assert_found ("mpiexec (Open MPI) 50.0.7", "prted", "", "not supported");
+  assert_found ("HYDRA build details:", "orted", "", "not from Open MPI");
 }
 
 static void

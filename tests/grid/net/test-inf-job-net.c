@@ -9,9 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The job network of one node that is both the launcher and a host of each job, so that real links
- * carry its streams without a socket between machines. Only the sandboxes are not real: what they
- * would do with namespaces is done with socket pairs, through the same functions. */
+/* One node is both the launcher and a host of each job, so real links carry the streams without
+ * a network. The sandboxes are fakes that implement the same functions with socket pairs. */
 
 #define MAX_STREAMS 3
 #define PORT 5000
@@ -22,9 +21,9 @@ struct _InfSandbox
 
   InfSandboxConnectFunc func;
   gpointer data;
-  gboolean is_slow; /* requests are kept until answer_one() */
+  gboolean is_slow; /* queue requests instead of completing them */
   GQueue requests;  /* of GTask */
-  GArray *inner;    /* what its processes hold of the connections that were made */
+  GArray *inner;    /* the processes' ends of the connections */
   guint n_refused;
 };
 
@@ -69,7 +68,7 @@ inf_sandbox_refuse (InfSandbox *self, const InfTcpSyn *syn)
 }
 
 static void
-answer (InfSandbox *self, GTask *task)
+complete (InfSandbox *self, GTask *task)
 {
   int fds[2];
 
@@ -88,7 +87,7 @@ inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, gu
   if (self->is_slow)
     g_queue_push_tail (&self->requests, g_steal_pointer (&task));
   else
-    answer (self, task);
+    complete (self, task);
 }
 
 int
@@ -101,7 +100,7 @@ typedef struct
 {
   guint8 id[INF_JOB_ID_SIZE_BYTES];
   InfSandbox *sandboxes[2];
-  InfJobSeat *seats[2];
+  InfJobNetMember *members[2];
 } Job;
 
 typedef struct
@@ -128,9 +127,9 @@ join (Fixture *fixture, Job *job, guint8 id)
   for (guint i = 0; i < 2; i++)
     {
       job->sandboxes[i] = g_object_new (INF_TYPE_SANDBOX, NULL);
-      job->seats[i]
+      job->members[i]
           = inf_job_net_join (fixture->net, job->id, i + 1, participants, job->sandboxes[i], NULL);
-      g_assert_nonnull (job->seats[i]);
+      g_assert_nonnull (job->members[i]);
     }
 }
 
@@ -139,7 +138,7 @@ leave (Job *job)
 {
   for (guint i = 0; i < 2; i++)
     {
-      g_clear_pointer (&job->seats[i], inf_job_seat_leave);
+      g_clear_pointer (&job->members[i], inf_job_net_member_leave);
       g_object_unref (job->sandboxes[i]);
     }
 }
@@ -187,7 +186,7 @@ connect_all (Job *job)
     connect_from (job, 40000 + i);
 }
 
-/* What the process of the launcher, or of the host, holds of the N-th connection. */
+/* Waits for the @n-th connection and returns the socket of @participant's process. */
 static int
 get_connected (Job *job, guint participant, guint n)
 {
@@ -249,7 +248,7 @@ on_result (GObject *source, GAsyncResult *result, gpointer user_data)
   *(GAsyncResult **)user_data = g_object_ref (result);
 }
 
-/* A channel as a host of the job opens it, past what this node counts as going out. */
+/* Opens a channel directly, as a remote node would, which bypasses the outgoing limit. */
 static InfLinkChannel *
 connect_in (Fixture *fixture, Job *job, int *ret_fd, GError **error)
 {
@@ -282,7 +281,7 @@ test_carries_bytes_both_ways (Fixture *fixture, gconstpointer data)
 }
 
 static void
-ask_for_stdin (InfSandbox *from, guint own_port)
+request_stdin (InfSandbox *from, guint own_port)
 {
   const InfTcpSyn syn = { INF_SANDBOX_LAUNCHER_INDEX, INF_JOB_STDIN_PORT, own_port, 0 };
 
@@ -297,19 +296,19 @@ test_gives_stdin_to_the_first_host_once (Fixture *fixture, gconstpointer data)
   int fds[2];
 
   g_assert_true (g_unix_open_pipe (fds, FD_CLOEXEC, NULL));
-  inf_job_seat_offer_stdin (job->seats[0], fds[0]);
-  ask_for_stdin (job->sandboxes[0], 40000);
+  inf_job_net_member_offer_stdin (job->members[0], fds[0]);
+  request_stdin (job->sandboxes[0], 40000);
   wait_for_refusals (job, 1);
-  ask_for_stdin (host, 40000);
+  request_stdin (host, 40000);
   assert_passes (fds[1], get_connected (job, 2, 0), "input");
-  ask_for_stdin (host, 40001);
+  request_stdin (host, 40001);
   while (host->n_refused == 0)
     g_main_context_iteration (NULL, TRUE);
   close (fds[1]);
 }
 
 static void
-test_refuses_what_goes_out_beyond_the_limit (Fixture *fixture, gconstpointer data)
+test_limits_outgoing_streams (Fixture *fixture, gconstpointer data)
 {
   Job *job = &fixture->jobs[0];
 
@@ -322,7 +321,7 @@ test_refuses_what_goes_out_beyond_the_limit (Fixture *fixture, gconstpointer dat
 }
 
 static void
-test_refuses_who_is_no_participant (Fixture *fixture, gconstpointer data)
+test_refuses_unknown_participant (Fixture *fixture, gconstpointer data)
 {
   InfSandbox *from = fixture->jobs[0].sandboxes[0];
   const InfTcpSyn syn = { 3, PORT, 40000, 0 };
@@ -332,7 +331,7 @@ test_refuses_who_is_no_participant (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_rejects_what_comes_in_beyond_the_limit (Fixture *fixture, gconstpointer data)
+test_limits_incoming_streams (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GError) error = NULL;
   int fds[MAX_STREAMS + 1];
@@ -349,9 +348,9 @@ test_rejects_what_comes_in_beyond_the_limit (Fixture *fixture, gconstpointer dat
     close (fds[i]);
 }
 
-/* The host's sandbox answers all that it was asked. */
+/* Fails all of the host sandbox's pending requests with @code. */
 static void
-answer_all (InfSandbox *host, InfError code)
+fail_all (InfSandbox *host, InfError code)
 {
   for (GTask *task; (task = g_queue_pop_head (&host->requests)); g_object_unref (task))
     g_task_return_new_error (task, INF_ERROR, code, "no");
@@ -365,7 +364,7 @@ wait_for_requests (InfSandbox *host, guint n)
 }
 
 static void
-test_counts_streams_that_are_being_made (Fixture *fixture, gconstpointer data)
+test_counts_pending_streams (Fixture *fixture, gconstpointer data)
 {
   Job *job = &fixture->jobs[0];
   InfSandbox *host = job->sandboxes[1];
@@ -379,17 +378,17 @@ test_counts_streams_that_are_being_made (Fixture *fixture, gconstpointer data)
   g_assert_error (error, INF_ERROR, INF_ERROR_TOO_LARGE);
   close (beyond);
 
-  answer_all (host, INF_ERROR_REFUSED);
+  fail_all (host, INF_ERROR_REFUSED);
   wait_for_refusals (job, MAX_STREAMS);
   host->is_slow = FALSE;
   connect_all (job);
   get_connected (job, 1, MAX_STREAMS - 1);
 }
 
-/* TCP repeats what was not answered. That is one question as long as it is open, and a new one
- * when the other participant could not be asked. */
+/* A resent SYN is merged with the pending request. It starts a new request only if the earlier
+ * one timed out. */
 static void
-test_asks_again_only_without_an_answer (Fixture *fixture, gconstpointer data)
+test_retries_only_after_timeout (Fixture *fixture, gconstpointer data)
 {
   Job *job = &fixture->jobs[0];
   InfSandbox *host = job->sandboxes[1];
@@ -399,7 +398,7 @@ test_asks_again_only_without_an_answer (Fixture *fixture, gconstpointer data)
   connect_from (job, 40000);
   connect_from (job, 40001);
   wait_for_requests (host, 2);
-  answer_all (host, INF_ERROR_TIMED_OUT);
+  fail_all (host, INF_ERROR_TIMED_OUT);
   while (g_queue_is_empty (&host->requests))
     {
       connect_from (job, 40000);
@@ -407,12 +406,12 @@ test_asks_again_only_without_an_answer (Fixture *fixture, gconstpointer data)
     }
   g_assert_cmpuint (g_queue_get_length (&host->requests), ==, 1);
   g_assert_cmpuint (job->sandboxes[0]->n_refused, ==, 0);
-  answer_all (host, INF_ERROR_REFUSED);
+  fail_all (host, INF_ERROR_REFUSED);
   wait_for_refusals (job, 1);
 }
 
 static void
-test_makes_room_when_a_stream_closes (Fixture *fixture, gconstpointer data)
+test_closing_a_stream_frees_its_permit (Fixture *fixture, gconstpointer data)
 {
   Job *job = &fixture->jobs[0];
 
@@ -428,14 +427,14 @@ test_makes_room_when_a_stream_closes (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_lets_other_jobs_have_theirs (Fixture *fixture, gconstpointer data)
+test_limit_is_per_job (Fixture *fixture, gconstpointer data)
 {
   connect_all (&fixture->jobs[0]);
   connect_from (&fixture->jobs[1], 40000);
   g_assert_true (is_open (get_connected (&fixture->jobs[1], 2, 0)));
 }
 
-/* Their sockets would never hear from a sandbox that has ended. */
+/* Otherwise the sockets would never notice that the sandbox has ended. */
 static void
 test_ends_streams_when_a_participant_leaves (Fixture *fixture, gconstpointer data)
 {
@@ -444,16 +443,17 @@ test_ends_streams_when_a_participant_leaves (Fixture *fixture, gconstpointer dat
   connect_from (job, 40000);
   int near = get_connected (job, 1, 0), far = get_connected (job, 2, 0);
   assert_passes (near, far, "ping");
-  g_clear_pointer (&job->seats[1], inf_job_seat_leave);
+  g_clear_pointer (&job->members[1], inf_job_net_member_leave);
   wait_readable (near);
   g_assert_false (is_open (near));
   wait_readable (far);
   g_assert_false (is_open (far));
 }
 
-/* A job's id is its client's word: a second client that gives the same must not get the streams. */
+/* Submitters choose job ids, so a second submitter that reuses an id must not receive the
+ * streams. */
 static void
-test_another_clients_job_can_not_take_a_seat (Fixture *fixture, gconstpointer data)
+test_rejects_job_id_of_another_submitter (Fixture *fixture, gconstpointer data)
 {
   static const char *const addresses[] = { "127.0.0.1:1", NULL };
   g_autoptr (InfKeypair) stranger = inf_keypair_generate ();
@@ -479,15 +479,15 @@ main (int argc, char **argv)
 #define ADD(path, func) g_test_add ("/job-net/" path, Fixture, NULL, set_up, func, tear_down)
   ADD ("carries-bytes-both-ways", test_carries_bytes_both_ways);
   ADD ("gives-stdin-to-the-first-host-once", test_gives_stdin_to_the_first_host_once);
-  ADD ("refuses-what-goes-out-beyond-the-limit", test_refuses_what_goes_out_beyond_the_limit);
-  ADD ("refuses-who-is-no-participant", test_refuses_who_is_no_participant);
-  ADD ("rejects-what-comes-in-beyond-the-limit", test_rejects_what_comes_in_beyond_the_limit);
-  ADD ("counts-streams-that-are-being-made", test_counts_streams_that_are_being_made);
-  ADD ("asks-again-only-without-an-answer", test_asks_again_only_without_an_answer);
-  ADD ("makes-room-when-a-stream-closes", test_makes_room_when_a_stream_closes);
-  ADD ("lets-other-jobs-have-theirs", test_lets_other_jobs_have_theirs);
+  ADD ("limits-outgoing-streams", test_limits_outgoing_streams);
+  ADD ("refuses-unknown-participant", test_refuses_unknown_participant);
+  ADD ("limits-incoming-streams", test_limits_incoming_streams);
+  ADD ("counts-pending-streams", test_counts_pending_streams);
+  ADD ("retries-only-after-timeout", test_retries_only_after_timeout);
+  ADD ("closing-a-stream-frees-its-permit", test_closing_a_stream_frees_its_permit);
+  ADD ("limit-is-per-job", test_limit_is_per_job);
   ADD ("ends-streams-when-a-participant-leaves", test_ends_streams_when_a_participant_leaves);
-  g_test_add ("/job-net/another-clients-job-can-not-take-a-seat", Fixture, NULL, set_up,
-              test_another_clients_job_can_not_take_a_seat, tear_down);
+  g_test_add ("/job-net/rejects-job-id-of-another-submitter", Fixture, NULL, set_up,
+              test_rejects_job_id_of_another_submitter, tear_down);
   return g_test_run ();
 }

@@ -1,5 +1,5 @@
-/* escape WHAT [ARGUMENT]: tries to get out of a sandbox, or to use more than it may, and prints
- * what came of it, one line each: "what: refused (reason)" or "what: ALLOWED". */
+/* escape MODE [ARGUMENT]: tries to escape from a sandbox or to exceed its limits. Prints one
+ * line per attempt: "NAME: refused (reason)" or "NAME: ALLOWED". */
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -157,7 +157,7 @@ try_abstract (const char *name)
   return 0;
 }
 
-/* Greets whoever connects to @port, for ever. */
+/* Sends @text to every connection on @port. Never returns on success. */
 static int
 greet (int port, const char *text)
 {
@@ -177,7 +177,7 @@ greet (int port, const char *text)
     }
 }
 
-/* As many children as can be had; they wait until they are killed. */
+/* Forks until fork() fails. The children sleep until they are killed. */
 static int
 fork_without_bound (void)
 {
@@ -196,7 +196,7 @@ fork_without_bound (void)
   return 0;
 }
 
-/* A bomb proper: every process forks for ever. */
+/* Every process forks forever. */
 static int
 fork_bomb (void)
 {
@@ -260,7 +260,7 @@ fill_files (const char *dir, int limit_mib)
   return 0;
 }
 
-/* What outlives its parent, its session and its terminal. */
+/* Starts processes that outlive their parent, session and terminal. */
 static int
 linger (void)
 {
@@ -285,9 +285,9 @@ linger (void)
     pause ();
 }
 
-/* Whether the session of this process weighs as little as it can. */
+/* Returns whether this process's session has the lowest autogroup weight. */
 static int
-weighs_least (void)
+has_lowest_weight (void)
 {
   char text[64] = "";
   int fd = open ("/proc/self/autogroup", O_RDONLY);
@@ -298,7 +298,7 @@ weighs_least (void)
   return least;
 }
 
-/* A new session begins with the weight of everybody's. */
+/* A new session starts with the default weight, which the helper must lower. */
 static int
 take_a_new_session (void)
 {
@@ -310,9 +310,9 @@ take_a_new_session (void)
   setsid ();
   prctl (PR_SET_DUMPABLE, 0);
   report ("PR_SET_DUMPABLE", prctl (PR_GET_DUMPABLE) == 1);
-  for (int i = 0; i < 1000 && !weighs_least (); i++)
+  for (int i = 0; i < 1000 && !has_lowest_weight (); i++)
     nanosleep (&pause, NULL);
-  report ("full weight", weighs_least ());
+  report ("full weight", has_lowest_weight ());
   report ("write autogroup", open ("/proc/self/autogroup", O_WRONLY) < 0);
   return 0;
 }
@@ -350,6 +350,6 @@ main (int argc, char **argv)
     return take_a_new_session ();
   if (strcmp (what, "linger") == 0)
     return linger ();
-  fprintf (stderr, "escape: try what?\n");
+  fprintf (stderr, "escape: unknown mode\n");
   return 2;
 }

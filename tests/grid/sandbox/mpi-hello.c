@@ -1,8 +1,9 @@
-/* mpi-hello MODE: a small MPI program for the sandbox's tests.
+/* mpi-hello MODE: a small MPI program for the sandbox tests.
  *
- *   ring    a token goes round all ranks in both directions, then a sum over all: "sum S of N
- * ranks" names   the same, and rank 0 prints every rank's host name spin    says "spinning", then
- * talks until somebody ends it exit3   rank 1 ends with status 3 */
+ *   ring    exchanges data with both neighbors, then prints "sum S of N ranks"
+ *   names   like ring, and rank 0 prints every rank's hostname
+ *   spin    prints "spinning", then communicates until it is killed
+ *   exit3   rank 1 exits with status 3 */
 
 #include <mpi.h>
 #include <stdio.h>
@@ -21,7 +22,7 @@ fail (const char *what)
   MPI_Abort (MPI_COMM_WORLD, 9);
 }
 
-/* Long enough for the rendezvous protocol, and a message to every neighbor. */
+/* Exchanges a message with a neighbor. It is large enough to use the rendezvous protocol. */
 static void
 pass_round (int step)
 {

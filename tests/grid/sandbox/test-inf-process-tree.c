@@ -51,7 +51,7 @@ add_process (Fixture *fixture, guint pid, guint parent, guint ticks, guint memor
 }
 
 static void
-test_what_is_below_is_summed (Fixture *fixture, gconstpointer data)
+test_descendants_are_summed (Fixture *fixture, gconstpointer data)
 {
   InfProcessTotal total;
 
@@ -68,7 +68,7 @@ test_what_is_below_is_summed (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_who_is_gone_uses_nothing (Fixture *fixture, gconstpointer data)
+test_missing_process_uses_nothing (Fixture *fixture, gconstpointer data)
 {
   InfProcessTotal total;
 
@@ -80,7 +80,7 @@ test_who_is_gone_uses_nothing (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_circle_ends (Fixture *fixture, gconstpointer data)
+test_cycle_terminates (Fixture *fixture, gconstpointer data)
 {
   InfProcessTotal total;
 
@@ -108,14 +108,14 @@ ignore_signal (int number)
 }
 
 static void
-test_who_handles_a_signal_is_found (Fixture *fixture, gconstpointer data)
+test_finds_signal_handlers (Fixture *fixture, gconstpointer data)
 {
   for (guint handles = 0; handles < 2; handles++)
     {
       signal (SIGTERM, handles ? ignore_signal : SIG_DFL);
       g_autoptr (InfProcessTree) tree = inf_process_tree_read ("/proc");
-      g_autoptr (GArray) here = inf_process_tree_find_takers (tree, getpid (), 0, SIGTERM);
-      g_autoptr (GArray) below = inf_process_tree_find_takers (tree, getpid (), 1, SIGTERM);
+      g_autoptr (GArray) here = inf_process_tree_find_handlers (tree, getpid (), 0, SIGTERM);
+      g_autoptr (GArray) below = inf_process_tree_find_handlers (tree, getpid (), 1, SIGTERM);
       g_assert_cmpuint (here->len, ==, handles);
       g_assert_cmpuint (below->len, ==, 0);
     }
@@ -127,10 +127,10 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, func) g_test_add ("/process-tree/" path, Fixture, NULL, set_up, func, tear_down)
-  ADD ("what-is-below-is-summed", test_what_is_below_is_summed);
-  ADD ("who-is-gone-uses-nothing", test_who_is_gone_uses_nothing);
-  ADD ("a-circle-ends", test_a_circle_ends);
+  ADD ("descendants-are-summed", test_descendants_are_summed);
+  ADD ("missing-process-uses-nothing", test_missing_process_uses_nothing);
+  ADD ("cycle-terminates", test_cycle_terminates);
   ADD ("this-process-is-found", test_this_process_is_found);
-  ADD ("who-handles-a-signal-is-found", test_who_handles_a_signal_is_found);
+  ADD ("finds-signal-handlers", test_finds_signal_handlers);
   return g_test_run ();
 }

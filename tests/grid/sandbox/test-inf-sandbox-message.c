@@ -51,7 +51,7 @@ test_descriptors_arrive (void)
 }
 
 static void
-test_says_when_nothing_waits_and_when_all_is_over (void)
+test_reports_would_block_and_closed (void)
 {
   g_autoptr (GError) error = NULL;
   int sockets[2];
@@ -73,7 +73,7 @@ send_raw (int fd, GBytes *bytes)
 }
 
 static void
-test_refuses_what_is_no_message (void)
+test_rejects_malformed_messages (void)
 {
   g_autoptr (GBytes) other_kind = inf_wire_encode (20, g_variant_new ("(u)", 1));
   g_autoptr (GBytes) other_body = inf_wire_encode (INF_SANDBOX_CONNECT, g_variant_new ("(s)", "x"));
@@ -93,7 +93,7 @@ test_refuses_what_is_no_message (void)
   close (sockets[1]);
 }
 
-/* Four descriptors where three are the most: none may be left open. */
+/* A message with more than three descriptors is rejected, and all of them are closed. */
 static void
 test_too_many_descriptors_leak_none (void)
 {
@@ -142,8 +142,8 @@ test_configuration_round_trip (void)
   g_autoptr (GVariant) variant = g_variant_ref_sink (inf_sandbox_config_to_variant (config));
   g_autoptr (InfSandboxConfig) copy = inf_sandbox_config_from_variant (variant, &error);
   g_assert_no_error (error);
-  g_autoptr (GVariant) again = g_variant_ref_sink (inf_sandbox_config_to_variant (copy));
-  g_assert_true (g_variant_equal (variant, again));
+  g_autoptr (GVariant) reencoded = g_variant_ref_sink (inf_sandbox_config_to_variant (copy));
+  g_assert_true (g_variant_equal (variant, reencoded));
   g_assert_cmpuint (copy->participants->len, ==, 1);
 }
 
@@ -159,7 +159,7 @@ assert_bad_config (InfSandboxConfig *taken)
 }
 
 static void
-test_refuses_configurations_that_make_no_sense (void)
+test_rejects_invalid_configurations (void)
 {
   InfSandboxConfig *config;
 
@@ -197,14 +197,14 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/sandbox-message/descriptors-arrive", test_descriptors_arrive);
-  g_test_add_func ("/sandbox-message/says-when-nothing-waits-and-when-all-is-over",
-                   test_says_when_nothing_waits_and_when_all_is_over);
-  g_test_add_func ("/sandbox-message/refuses-what-is-no-message", test_refuses_what_is_no_message);
+  g_test_add_func ("/sandbox-message/reports-would-block-and-closed",
+                   test_reports_would_block_and_closed);
+  g_test_add_func ("/sandbox-message/rejects-malformed-messages", test_rejects_malformed_messages);
   g_test_add_func ("/sandbox-message/too-many-descriptors-leak-none",
                    test_too_many_descriptors_leak_none);
   g_test_add_func ("/sandbox-message/configuration-round-trip", test_configuration_round_trip);
-  g_test_add_func ("/sandbox-message/refuses-configurations-that-make-no-sense",
-                   test_refuses_configurations_that_make_no_sense);
+  g_test_add_func ("/sandbox-message/rejects-invalid-configurations",
+                   test_rejects_invalid_configurations);
   g_test_add_func ("/sandbox-message/each-participant-has-an-address",
                    test_each_participant_has_an_address);
   return g_test_run ();

@@ -18,7 +18,7 @@ test_reads_the_self_test (void)
 }
 
 static void
-test_adds_up_what_a_process_uses (void)
+test_parses_process_usage (void)
 {
   const char *status = "Name:\tx\nVmRSS:\t  900 kB\nRssAnon:\t  100 kB\nRssFile:\t 700 kB\n"
                        "RssShmem:\t 100 kB\nVmPTE:\t  8 kB\nVmSwap:\t  20 kB\nThreads:\t3\n";
@@ -35,6 +35,6 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/sandbox-probe/reads-the-self-test", test_reads_the_self_test);
-  g_test_add_func ("/sandbox-probe/adds-up-what-a-process-uses", test_adds_up_what_a_process_uses);
+  g_test_add_func ("/sandbox-probe/parses-process-usage", test_parses_process_usage);
   return g_test_run ();
 }

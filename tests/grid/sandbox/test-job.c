@@ -43,7 +43,7 @@ struct _TestRun
 static gboolean
 on_deadline (gpointer what)
 {
-  g_error ("no end to the wait for %s", (const char *)what);
+  g_error ("timed out waiting for %s", (const char *)what);
   return G_SOURCE_REMOVE;
 }
 
@@ -71,7 +71,7 @@ is_set (gpointer data)
   return *(gboolean *)data;
 }
 
-/* Joining: two sockets, copied both ways by a thread until both ends have finished. */
+/* Two sockets. A thread relays data in both directions until both reach end of file. */
 
 typedef struct
 {
@@ -83,7 +83,7 @@ write_all (int fd, const char *data, gssize size)
 {
   while (size > 0)
     {
-      /* A process may end while something is under way to it. */
+      /* The receiving process may exit while data is in transit. */
       gssize n = send (fd, data, size, MSG_NOSIGNAL);
 
       if (n < 0 && errno == EAGAIN)
@@ -132,7 +132,7 @@ join (gpointer data)
   return NULL;
 }
 
-/* A connection that a process of @from wants, and the far half of it. */
+/* A connection requested by a process in @from, and its remote socket. */
 typedef struct
 {
   InfSandbox *from;
@@ -264,7 +264,7 @@ make_sandbox (TestJob *job, guint index, const InfSandboxLimits *limits)
   gboolean is_host = index != INF_SANDBOX_LAUNCHER_INDEX;
   g_autofree char *log = g_strconcat (dir, ".log", NULL);
   InfSandboxConfig *config = inf_sandbox_config_new (dir, index);
-  /* Of priority too: other tests may take all that a job of the lowest would get. */
+  /* Use normal priority, because other tests could starve a low-priority job. */
   const InfSandboxLimits none = { 0 };
 
   g_assert_cmpint (g_mkdir (dir, 0700), ==, 0);
@@ -310,7 +310,7 @@ find_open_mpi (void)
   return inf_open_mpi_find (report->open_mpi_version);
 }
 
-/* A job with a launcher (1) and @n_hosts hosts (2…), all running. */
+/* Starts a job with a launcher (index 1) and @n_hosts hosts (from index 2). */
 TestJob *
 test_job_new (guint n_hosts, guint n_slots, const InfSandboxLimits *limits)
 {
@@ -400,7 +400,7 @@ on_run_over (GObject *source, GAsyncResult *result, gpointer user_data)
   run->over = TRUE;
 }
 
-/* Its output, both streams, is kept in memory. */
+/* Starts a command and captures its stdout and stderr in memory. */
 TestRun *
 test_job_begin (TestJob *job, guint index, const char *const *argv)
 {
@@ -465,7 +465,7 @@ test_run_wait_for_output (TestRun *run, const char *text)
   if (run->over)
     {
       g_autofree char *output = test_run_get_output (run);
-      g_error ("the run is over without %s: %s", text, output);
+      g_error ("the command exited without printing %s: %s", text, output);
     }
 }
 
@@ -481,7 +481,7 @@ test_run_kill (TestRun *run)
   g_cancellable_cancel (run->cancellable);
 }
 
-/* Its wait status, -1 when the sandbox ended first; frees it. */
+/* Waits for @run and frees it. Returns its wait status, or -1 if the sandbox ended first. */
 int
 test_run_end (TestRun *run, char **ret_output)
 {
@@ -499,7 +499,7 @@ test_run_end (TestRun *run, char **ret_output)
   return status;
 }
 
-/* escape, with up to two arguments. */
+/* Starts the escape program with up to two arguments. */
 TestRun *
 test_job_begin_escape (TestJob *job, guint index, const char *what, const char *first,
                        const char *second)

@@ -2,8 +2,8 @@
 
 #include "grid/sandbox/inf-sandbox.h"
 
-/* A whole job on this machine: a launcher's sandbox and N hosts', whose streams are joined in this
- * process as a daemon's links would. */
+/* A complete job on this machine, with one launcher sandbox and N host sandboxes. This process
+ * relays their connections in place of the daemon's links. */
 typedef struct _TestJob TestJob;
 
 TestJob *test_job_new (guint n_hosts, guint n_slots, const InfSandboxLimits *limits);

@@ -42,7 +42,7 @@ assert_unreadable (TestJob *job, const char *path)
 }
 
 static void
-test_reads_nothing_of_the_owner (void)
+test_cannot_read_owner_files (void)
 {
   g_autoptr (TestJob) job = test_job_new (0, 1, NULL);
   g_autofree char *secret = g_build_filename (g_get_tmp_dir (), "infinity-secret-XXXXXX", NULL);
@@ -65,7 +65,7 @@ test_reads_nothing_of_the_owner (void)
 }
 
 static void
-test_environment_holds_nothing_of_the_owner (void)
+test_environment_is_not_inherited (void)
 {
   const char *print[] = { "env", NULL };
   g_autofree char *output = NULL;
@@ -159,7 +159,7 @@ test_jobs_do_not_reach_each_other (void)
 }
 
 static void
-test_refuses_what_escapes_are_made_of (void)
+test_dangerous_syscalls_are_denied (void)
 {
   g_autoptr (TestJob) job = test_job_new (0, 1, NULL);
   g_autofree char *output = NULL;
@@ -169,7 +169,7 @@ test_refuses_what_escapes_are_made_of (void)
 }
 
 static void
-test_a_new_session_weighs_no_more (void)
+test_new_session_has_lowest_weight (void)
 {
   const InfSandboxLimits limits = { .lowest_priority = TRUE };
   g_autoptr (TestJob) job = test_job_new (0, 1, &limits);
@@ -204,14 +204,14 @@ has_reason (gpointer data)
 }
 
 static void
-test_forks_only_so_often (void)
+test_process_count_is_limited (void)
 {
   InfSandboxLimits limits = { .n_processes = 40 };
   g_autoptr (TestJob) job = test_job_new (0, 1, &limits);
   const char *still_there[] = { "true", NULL };
   g_autofree char *output = NULL;
 
-  /* Refused to the job where the kernel counts; its sandbox ended where it does not. */
+  /* Either the kernel makes fork() fail, or the helper ends the sandbox. */
   int status = test_job_escape (job, 1, "fork", NULL, NULL, &output);
   if (status == 0)
     {
@@ -220,7 +220,7 @@ test_forks_only_so_often (void)
       g_assert_cmpint (sscanf (output, "forked %d:", &n), ==, 1);
       g_assert_cmpint (n, >, 10);
       g_assert_cmpint (n, <=, 40);
-      /* What was killed counts until the kernel is done with it. */
+      /* Killed processes count toward the limit until they are reaped. */
       gint64 deadline_us = g_get_monotonic_time () + 10 * G_USEC_PER_SEC;
       do
         status = test_job_run (job, 1, still_there, NULL);
@@ -243,7 +243,7 @@ test_a_fork_bomb_can_be_stopped (void)
   test_run_end (bomb, NULL);
 }
 
-/* Whoever keeps the limit, a control group or the helper: the reason is the same. */
+/* The reason is the same whether a cgroup or the helper enforces the limit. */
 static void
 assert_memory_ends_the_sandbox (const char *each_mib, const char *n_processes)
 {
@@ -259,13 +259,13 @@ assert_memory_ends_the_sandbox (const char *each_mib, const char *n_processes)
 }
 
 static void
-test_one_process_allocates_only_so_much (void)
+test_memory_limit_one_process (void)
 {
   assert_memory_ends_the_sandbox ("1024", "1");
 }
 
 static void
-test_processes_allocate_only_so_much_together (void)
+test_memory_limit_many_processes (void)
 {
   assert_memory_ends_the_sandbox ("48", "8");
 }
@@ -309,22 +309,20 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/containment/writes-only-below-job", test_writes_only_below_job);
-  g_test_add_func ("/containment/reads-nothing-of-the-owner", test_reads_nothing_of_the_owner);
-  g_test_add_func ("/containment/environment-holds-nothing-of-the-owner",
-                   test_environment_holds_nothing_of_the_owner);
+  g_test_add_func ("/containment/cannot-read-owner-files", test_cannot_read_owner_files);
+  g_test_add_func ("/containment/environment-is-not-inherited", test_environment_is_not_inherited);
   g_test_add_func ("/containment/connects-to-neither-host-nor-network",
                    test_connects_to_neither_host_nor_network);
   g_test_add_func ("/containment/jobs-do-not-reach-each-other", test_jobs_do_not_reach_each_other);
-  g_test_add_func ("/containment/refuses-what-escapes-are-made-of",
-                   test_refuses_what_escapes_are_made_of);
-  g_test_add_func ("/containment/a-new-session-weighs-no-more", test_a_new_session_weighs_no_more);
+  g_test_add_func ("/containment/dangerous-syscalls-are-denied",
+                   test_dangerous_syscalls_are_denied);
+  g_test_add_func ("/containment/new-session-has-lowest-weight",
+                   test_new_session_has_lowest_weight);
   g_test_add_func ("/containment/sees-only-its-own-processes", test_sees_only_its_own_processes);
-  g_test_add_func ("/containment/forks-only-so-often", test_forks_only_so_often);
+  g_test_add_func ("/containment/process-count-is-limited", test_process_count_is_limited);
   g_test_add_func ("/containment/a-fork-bomb-can-be-stopped", test_a_fork_bomb_can_be_stopped);
-  g_test_add_func ("/containment/one-process-allocates-only-so-much",
-                   test_one_process_allocates_only_so_much);
-  g_test_add_func ("/containment/processes-allocate-only-so-much-together",
-                   test_processes_allocate_only_so_much_together);
+  g_test_add_func ("/containment/memory-limit-one-process", test_memory_limit_one_process);
+  g_test_add_func ("/containment/memory-limit-many-processes", test_memory_limit_many_processes);
   g_test_add_func ("/containment/scratch-space-is-bounded", test_scratch_space_is_bounded);
   g_test_add_func ("/containment/scratch-space-counts-as-memory",
                    test_scratch_space_counts_as_memory);

@@ -15,7 +15,7 @@
 
 #define LINGERING "lingering in "
 
-/* How many processes of this machine are in a PID namespace, given as "pid:[4026532…]". */
+/* Counts the processes in a PID namespace, given as "pid:[4026532…]". */
 static guint
 count_in_namespace (const char *name)
 {
@@ -105,8 +105,7 @@ test_a_cancelled_command_leaves_no_process (void)
   g_assert_true (inf_sandbox_is_running (test_job_get_sandbox (job, 1)));
 }
 
-/* The next line that another test process prints and that begins like this; TAP has lines between.
- */
+/* Returns the next line that starts with @beginning, skipping TAP output. */
 static char *
 read_line (GDataInputStream *stream, const char *beginning)
 {
@@ -129,7 +128,7 @@ process_is_gone (gpointer pid)
 }
 
 static pid_t
-find_keeper_of (pid_t owner)
+find_supervisor_of (pid_t owner)
 {
   g_autofree char *path = g_strdup_printf ("/proc/%d/task/%d/children", owner, owner);
   g_autofree char *children = NULL;
@@ -152,18 +151,18 @@ test_a_killed_owner_leaves_no_process (void)
       = g_data_input_stream_new (g_subprocess_get_stdout_pipe (owner));
   g_autofree char *dir = read_line (stream, "/");
   g_autofree char *name = read_line (stream, "pid:");
-  pid_t keeper = find_keeper_of (atoi (g_subprocess_get_identifier (owner)));
-  g_autofree char *keeper_text = g_strdup_printf ("%d", keeper);
+  pid_t supervisor = find_supervisor_of (atoi (g_subprocess_get_identifier (owner)));
+  g_autofree char *supervisor_text = g_strdup_printf ("%d", supervisor);
 
   g_assert_cmpuint (count_in_namespace (name), >=, 2);
   g_subprocess_force_exit (owner);
   g_subprocess_wait (owner, NULL, NULL);
   test_wait_until (namespace_is_empty, name, "an orphaned sandbox to be gone");
-  test_wait_until (process_is_gone, keeper_text, "an orphaned helper to be gone");
+  test_wait_until (process_is_gone, supervisor_text, "an orphaned helper to be gone");
   test_remove_tree (dir);
 }
 
-/* The other side of it: says where and in which namespace, and waits to be killed. */
+/* Runs in the subprocess: prints the job directory and PID namespace, then waits to be killed. */
 static int
 own_a_sandbox (void)
 {
@@ -173,7 +172,7 @@ own_a_sandbox (void)
   g_autoptr (GMainLoop) loop = g_main_loop_new (NULL, FALSE);
 
   begin_lingering (job, &name);
-  /* g_print() would make comments of them */
+  /* g_print() would turn these lines into TAP comments. */
   printf ("%s\n%s\n", dir, name);
   fflush (stdout);
   g_main_loop_run (loop);
@@ -203,7 +202,7 @@ test_a_killed_helper_ends_the_sandbox (void)
   TestRun *run = begin_lingering (job, &name);
 
   g_signal_connect (test_job_get_sandbox (job, 1), "ended", G_CALLBACK (on_ended), &reason);
-  kill (find_keeper_of (getpid ()), SIGKILL);
+  kill (find_supervisor_of (getpid ()), SIGKILL);
   test_wait_until (has_text, &reason, "the sandbox to end");
   g_assert_cmpint (test_run_end (run, NULL), ==, -1);
   test_wait_until (namespace_is_empty, name, "the sandbox to be empty");
@@ -259,7 +258,7 @@ is_true (gpointer data)
 static void
 test_a_cancelled_start_leaves_no_sandbox (void)
 {
-  /* of its own: the sandbox gives it to the job's user, with all that is in it */
+  /* Use a private directory, because the sandbox changes its ownership recursively. */
   g_autofree char *dir = g_dir_make_tmp ("infinity-sandbox-XXXXXX", NULL);
   g_autoptr (InfSandbox) sandbox = inf_sandbox_new (inf_sandbox_config_new (dir, 1));
   g_autoptr (GCancellable) cancellable = g_cancellable_new ();
@@ -342,7 +341,7 @@ test_a_job_is_never_root_outside (void)
 }
 
 static void
-test_the_probe_says_what_this_machine_can_do (void)
+test_probe_reports_capabilities (void)
 {
   g_autoptr (InfSandboxReport) report = inf_sandbox_probe ();
 
@@ -353,23 +352,23 @@ test_the_probe_says_what_this_machine_can_do (void)
 
       g_test_message ("%s: %s", each->name, each->found);
       g_assert_true (each->works || !each->needed);
-      /* without a systemd of the user's, nothing gives control groups */
+      /* Without a systemd user instance, there is no known fix for missing cgroups. */
       if (each->works || !g_str_equal (each->name, "cgroups"))
         g_assert_true (each->works == (*each->remedy == '\0'));
     }
-  g_assert_true (report->can_contain);
+  g_assert_true (report->can_sandbox);
 }
 
-/* A machine without bubblewrap: everything else works, and it says so and how to mend it. */
+/* If only bubblewrap is missing, the report says so and suggests a fix. */
 static void
-test_the_probe_notices_what_is_missing (void)
+test_probe_detects_missing_bubblewrap (void)
 {
   g_autofree char *path = g_strdup (g_getenv ("PATH"));
 
   g_setenv ("PATH", "/nowhere", TRUE);
   g_autoptr (InfSandboxReport) report = inf_sandbox_probe ();
   g_setenv ("PATH", path, TRUE);
-  g_assert_false (report->can_contain);
+  g_assert_false (report->can_sandbox);
   for (guint i = 0; i < report->capabilities->len; i++)
     {
       InfSandboxCapability *each = g_ptr_array_index (report->capabilities, i);
@@ -403,8 +402,7 @@ main (int argc, char **argv)
   g_test_add_func ("/lifetime/outputs-belong-to-the-owner-afterwards",
                    test_outputs_belong_to_the_owner_afterwards);
   g_test_add_func ("/lifetime/a-job-is-never-root-outside", test_a_job_is_never_root_outside);
-  g_test_add_func ("/probe/says-what-this-machine-can-do",
-                   test_the_probe_says_what_this_machine_can_do);
-  g_test_add_func ("/probe/notices-what-is-missing", test_the_probe_notices_what_is_missing);
+  g_test_add_func ("/probe/reports-capabilities", test_probe_reports_capabilities);
+  g_test_add_func ("/probe/detects-missing-bubblewrap", test_probe_detects_missing_bubblewrap);
   return g_test_run ();
 }

@@ -18,7 +18,7 @@ test_ring_over_three_hosts (void)
   g_assert_nonnull (strstr (output, "rank 5 on job-4\n"));
 }
 
-/* Ports of the run before are still in TIME_WAIT; the next takes others. */
+/* The previous run's ports are still in TIME_WAIT, so the next run must use others. */
 static void
 test_runs_follow_each_other_in_one_sandbox (void)
 {
@@ -40,7 +40,7 @@ test_two_jobs_at_once (void)
 
   g_assert_cmpint (test_run_end (first_run, &first_output), ==, 0);
   g_assert_cmpint (test_run_end (second_run, &second_output), ==, 0);
-  /* On a busy machine Open MPI may have warned before (of a setpgid() that came too late). */
+  /* On a busy machine, Open MPI may first print a warning about a late setpgid(). */
   g_assert_true (g_str_has_suffix (first_output, "sum 3 of 2 ranks\n"));
   g_assert_true (g_str_has_suffix (second_output, "sum 3 of 2 ranks\n"));
 }
@@ -71,7 +71,7 @@ test_a_host_that_stops_ends_the_job (void)
 
   test_run_wait_for_output (run, "spinning");
   inf_sandbox_stop_async (test_job_get_sandbox (job, 3), NULL, on_stopped, &stopped);
-  test_run_end (run, NULL); /* with the status 0 where it is Open MPI 5.0's */
+  test_run_end (run, NULL); /* The status is 0 with Open MPI 5.0. */
   test_wait_until (is_true, &stopped, "the host's sandbox has stopped");
 }
 
@@ -85,8 +85,8 @@ open_log (TestJob *job, guint index)
   return fd;
 }
 
-/* Each host's owner sees what ranks printed there, here rank 0 alone, and the launcher all of it,
- * as if nobody did. */
+/* Each host's log has only the output of its own ranks (here, only rank 0 prints). The launcher
+ * still receives all output. */
 static void
 test_a_host_has_a_log_of_its_own (void)
 {

@@ -9,7 +9,7 @@ typedef struct
   char *dir;
   char *path;
   InfJobLog *log;
-  GString *heard; /* each line that is not plain: its kind and text */
+  GString *heard; /* the kind and text of each progress or summary line */
 } Fixture;
 
 static void
@@ -77,7 +77,7 @@ assert_file (Fixture *fixture, const char *expected)
 }
 
 static void
-test_pieces_are_kept_as_they_came (Fixture *fixture, gconstpointer data)
+test_chunks_are_stored_in_order (Fixture *fixture, gconstpointer data)
 {
   add (fixture, "first li");
   add (fixture, "ne\nsecond");
@@ -86,7 +86,7 @@ test_pieces_are_kept_as_they_came (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_log_goes_on_where_it_ended (Fixture *fixture, gconstpointer data)
+test_reopened_log_is_appended_to (Fixture *fixture, gconstpointer data)
 {
   add (fixture, "one\n");
   g_clear_pointer (&fixture->log, inf_job_log_close);
@@ -97,7 +97,7 @@ test_a_log_goes_on_where_it_ended (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_progress_is_told (Fixture *fixture, gconstpointer data)
+test_progress_is_reported (Fixture *fixture, gconstpointer data)
 {
   add (fixture, "@infinity progress 0.5 hal");
   add (fixture, "f way\n@infinity summary sum is 7\nplain\n");
@@ -105,7 +105,7 @@ test_progress_is_told (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_last_line_without_its_end_is_told_at_the_end (Fixture *fixture, gconstpointer data)
+test_unterminated_last_line_is_reported (Fixture *fixture, gconstpointer data)
 {
   add (fixture, "@infinity summary sum is 7");
   g_assert_cmpstr (fixture->heard->str, ==, "");
@@ -115,9 +115,9 @@ test_a_last_line_without_its_end_is_told_at_the_end (Fixture *fixture, gconstpoi
   g_assert_cmpstr (fixture->heard->str, ==, "summary:sum is 7;");
 }
 
-/* Whoever was listening may be gone by then. */
+/* The callback's data may already be freed by then. */
 static void
-test_closing_calls_nobody (Fixture *fixture, gconstpointer data)
+test_closing_invokes_no_callback (Fixture *fixture, gconstpointer data)
 {
   add (fixture, "@infinity summary sum is 7");
   g_clear_pointer (&fixture->log, inf_job_log_close);
@@ -125,7 +125,7 @@ test_closing_calls_nobody (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_last_words_are_the_programs (Fixture *fixture, gconstpointer data)
+test_last_output_is_from_the_program (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *frame = g_strnfill (74, '-');
 
@@ -135,11 +135,11 @@ test_last_words_are_the_programs (Fixture *fixture, gconstpointer data)
   add_error (fixture, frame);
   add_error (fixture, "\n[job-1:00002] 1 more process has sent help message\n");
   g_autofree char *text = inf_epilogue_explain (inf_job_log_get_epilogue (fixture->log), 1, "ash");
-  g_assert_cmpstr (text, ==, "rank 3 on ash failed; last words: line 3 is no number");
+  g_assert_cmpstr (text, ==, "rank 3 on ash failed; last output: line 3 is no number");
 }
 
 static void
-test_last_words_may_lack_their_end (Fixture *fixture, gconstpointer data)
+test_last_output_may_be_unterminated (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *frame = g_strnfill (74, '-');
 
@@ -149,11 +149,11 @@ test_last_words_may_lack_their_end (Fixture *fixture, gconstpointer data)
   add_error (fixture, frame);
   add_error (fixture, "\n");
   g_autofree char *text = inf_epilogue_explain (inf_job_log_get_epilogue (fixture->log), 1, "ash");
-  g_assert_cmpstr (text, ==, "rank 3 on ash failed; last words: no mesh");
+  g_assert_cmpstr (text, ==, "rank 3 on ash failed; last output: no mesh");
 }
 
 static void
-test_errors_are_told_from_output (Fixture *fixture, gconstpointer data)
+test_stderr_is_separated_from_stdout (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GVariant) part = g_variant_new_parsed ("[byte 2, 3, 4, 5]");
   g_autoptr (GVariant) expected
@@ -171,7 +171,7 @@ test_errors_are_told_from_output (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_place_that_is_gone_is_told (Fixture *fixture, gconstpointer data)
+test_missing_directory_is_an_error (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *path = g_build_filename (fixture->dir, "gone", "job.log", NULL);
   g_autoptr (GError) error = NULL;
@@ -185,15 +185,14 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, func) g_test_add ("/job-log/" path, Fixture, NULL, set_up, func, tear_down)
-  ADD ("pieces-are-kept-as-they-came", test_pieces_are_kept_as_they_came);
-  ADD ("a-log-goes-on-where-it-ended", test_a_log_goes_on_where_it_ended);
-  ADD ("progress-is-told", test_progress_is_told);
-  ADD ("a-last-line-without-its-end-is-told-at-the-end",
-       test_a_last_line_without_its_end_is_told_at_the_end);
-  ADD ("closing-calls-nobody", test_closing_calls_nobody);
-  ADD ("last-words-are-the-programs", test_last_words_are_the_programs);
-  ADD ("last-words-may-lack-their-end", test_last_words_may_lack_their_end);
-  ADD ("errors-are-told-from-output", test_errors_are_told_from_output);
-  ADD ("a-place-that-is-gone-is-told", test_a_place_that_is_gone_is_told);
+  ADD ("chunks-are-stored-in-order", test_chunks_are_stored_in_order);
+  ADD ("reopened-log-is-appended-to", test_reopened_log_is_appended_to);
+  ADD ("progress-is-reported", test_progress_is_reported);
+  ADD ("unterminated-last-line-is-reported", test_unterminated_last_line_is_reported);
+  ADD ("closing-invokes-no-callback", test_closing_invokes_no_callback);
+  ADD ("last-output-is-from-the-program", test_last_output_is_from_the_program);
+  ADD ("last-output-may-be-unterminated", test_last_output_may_be_unterminated);
+  ADD ("stderr-is-separated-from-stdout", test_stderr_is_separated_from_stdout);
+  ADD ("missing-directory-is-an-error", test_missing_directory_is_an_error);
   return g_test_run ();
 }

@@ -162,7 +162,7 @@ test_later_changes_have_no_effect (Fixture *fixture, gconstpointer data)
   shell (fixture, "echo 1 >case/in; touch -d @1000.5 case/in; touch -d @7 case/solve");
   add_input (fixture, ".", "case");
   g_autoptr (GBytes) bytes = take (fixture, NULL);
-  inf_copy_look (fixture->copy, &done_bytes, &total_bytes);
+  inf_copy_get_progress (fixture->copy, &done_bytes, &total_bytes);
   g_assert_cmpuint (done_bytes, ==, 6);
   g_assert_cmpuint (total_bytes, ==, 6);
   shell (fixture, "echo 2 >case/in; echo new >case/solve; touch case/more");
@@ -281,7 +281,7 @@ test_links_bypass_no_ignore_file (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_the_private_key_stays_here (Fixture *fixture, gconstpointer data)
+test_the_private_key_is_not_sent (Fixture *fixture, gconstpointer data)
 {
   shell (fixture, "mkdir -p node/results; cd node; touch identity jobs.db results/x");
   add_input (fixture, ".", "node");
@@ -343,7 +343,7 @@ main (int argc, char **argv)
   ADD ("named-paths", test_named_paths_are_sent);
   ADD ("nested-ignore-files", test_ignore_files_nest);
   ADD ("ignore-files-and-links", test_links_bypass_no_ignore_file);
-  ADD ("state-directory", test_the_private_key_stays_here);
+  ADD ("state-directory", test_the_private_key_is_not_sent);
   ADD ("unreadable-ignore-file", test_an_unreadable_ignore_file_is_an_error);
   ADD ("missing-input", test_a_missing_input_is_an_error);
   ADD ("file-and-directory", test_a_file_cannot_replace_a_directory);

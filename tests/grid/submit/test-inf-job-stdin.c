@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* many times what a pipe holds */
+/* This is many times the capacity of a pipe. */
 #define MUCH_BYTES (8 * 1024 * 1024)
 
 static int
@@ -39,7 +39,7 @@ on_readable (int fd, GIOCondition condition, gpointer user_data)
   return size > 0 ? G_SOURCE_CONTINUE : G_SOURCE_REMOVE;
 }
 
-/* Returns: (transfer full): all that there is to be read; closes @fd */
+/* Returns: (transfer full): everything up to the end of @fd, which is then closed */
 static GBytes *
 read_all (int fd)
 {
@@ -73,7 +73,7 @@ test_file_is_read_by_each_attempt (void)
   g_autoptr (InfJobStdin) in = inf_job_stdin_new (fcntl (fd, F_DUPFD_CLOEXEC, 3));
   assert_reads (open_or_fail (in), "two\n");
   assert_reads (open_or_fail (in), "two\n");
-  /* a shell that goes through the file finds the next line where it was */
+  /* The offset of a shell that reads the same file must not change. */
   g_assert_cmpint (lseek (fd, 0, SEEK_CUR), ==, 4);
   close (fd);
   unlink (path);
@@ -119,7 +119,7 @@ test_pipe_is_read_once (void)
 
   g_assert_true (g_unix_open_pipe (fds, FD_CLOEXEC, NULL));
   g_autoptr (InfJobStdin) in = inf_job_stdin_new (fds[0]);
-  /* an attempt that had nothing of it takes nothing from the next */
+  /* An attempt that received no data does not prevent a retry. */
   close (open_or_fail (in));
   int second = open_or_fail (in);
   g_assert_cmpint (write (fds[1], "once", 4), ==, 4);
@@ -129,7 +129,7 @@ test_pipe_is_read_once (void)
   g_assert_error (error, INF_ERROR, INF_ERROR_FAILED);
 }
 
-/* Who reads no more must neither end this process nor keep it busy. */
+/* A reader that closes the pipe must not kill this process or make it spin. */
 static void
 test_reader_that_leaves (void)
 {

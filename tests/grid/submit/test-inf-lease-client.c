@@ -9,7 +9,7 @@ typedef struct
 {
   Node *submitter;
   Node *host;
-  InfJobContext *context; /* only what the requests here need */
+  InfJobContext *context; /* only the fields that these requests need */
   InfLeaseClient *client;
   GBytes *reply;
 } Fixture;

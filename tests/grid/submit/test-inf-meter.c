@@ -5,7 +5,7 @@
 #include "tests/grid/lease/inf-market-fixture.h"
 
 #define SECOND ((gint64)G_USEC_PER_SEC)
-#define PRICE 1000 /* a micro-credit a millisecond: amounts are times */
+#define PRICE 1000 /* one micro-credit per millisecond */
 #define MUCH (3600 * 1000 * (guint64)PRICE)
 #define HOUR (3600 * SECOND)
 #define T0 (100 * SECOND)
@@ -47,8 +47,8 @@ expect_action (InfMeterClient *client, gint64 now_us, InfMeterClientAction actio
   g_assert_cmpint (inf_meter_client_poll (client, now_us, &voucher), ==, action);
 }
 
-/* Pays CLIENT's vouchers to HOST (nullable), each answered at once, until something else is to be
- * done or UNTIL_US has come; returns when. */
+/* Passes vouchers from CLIENT to HOST (nullable) and acknowledges each immediately, until the
+ * client returns another action or UNTIL_US is reached. Returns that time. */
 static gint64
 run (InfMeterClient *client, InfMeterHost *host, gint64 until_us, InfMeterClientAction *ret_action)
 {
@@ -112,7 +112,7 @@ test_exposure_is_one_step (void)
 }
 
 static void
-test_nothing_more_is_paid_without_an_answer (void)
+test_no_payment_without_acknowledgement (void)
 {
   g_autoptr (InfMeterClient) client = started_client (MUCH, HOUR);
 
@@ -124,7 +124,7 @@ test_nothing_more_is_paid_without_an_answer (void)
 }
 
 static void
-test_answer_to_an_older_voucher_is_none (void)
+test_stale_acknowledgement_is_ignored (void)
 {
   g_autoptr (InfMeterClient) client = started_client (MUCH, HOUR);
 
@@ -150,7 +150,7 @@ test_job_stops_before_credits_are_used_up (void)
 }
 
 static void
-test_more_credits_let_it_run_on (void)
+test_more_credits_extend_the_run (void)
 {
   g_autoptr (InfMeterClient) client = started_client (10000, HOUR);
   InfMeterClientAction action;
@@ -183,8 +183,9 @@ test_start_needs_one_step (void)
 
   g_assert_false (inf_meter_client_start (poor, T0, &error));
   g_assert_error (error, INF_ERROR, INF_ERROR_NO_CREDITS);
-  g_assert_cmpstr (error->message, ==,
-                   "the first step costs 0.002 credits and 0.001999 are set aside");
+  g_assert_cmpstr (
+      error->message, ==,
+      "not enough credits: the first payment is 0.002, but only 0.001999 are reserved");
   g_assert_true (inf_meter_client_start (brief, T0, NULL));
 }
 
@@ -222,7 +223,7 @@ test_host_stops_when_pay_and_grace_are_over (void)
 }
 
 static void
-test_host_stops_a_launch_nobody_pays (void)
+test_host_stops_an_unpaid_launch (void)
 {
   g_autoptr (InfMeterHost) host = new_host ();
 
@@ -248,7 +249,7 @@ test_same_voucher_twice_counts_once (void)
 }
 
 static void
-test_voucher_never_takes_back (void)
+test_voucher_never_lowers_the_amount (void)
 {
   g_autoptr (InfMeterHost) host = new_host ();
   InfVoucher more = { .sequence = 1, .covers_ms = 3000 };
@@ -262,7 +263,7 @@ test_voucher_never_takes_back (void)
 }
 
 static void
-test_voucher_after_the_end_is_not_taken (void)
+test_voucher_after_the_end_is_rejected (void)
 {
   g_autoptr (InfMeterHost) host = new_host ();
   InfVoucher voucher = { .sequence = 1, .covers_ms = 3000 };
@@ -300,8 +301,8 @@ test_both_sides_agree_to_the_micro_credit (void)
   g_assert_no_error (error);
 }
 
-/* A client that never starts its program blocks the slots for a while, not for weeks; one with much
- * to send on a slow link has the time for that. */
+/* A submitter that never starts its program holds the slots only for a limited time, which still
+ * allows large inputs over a slow link. */
 static void
 test_waiting_for_a_program_is_bounded (void)
 {
@@ -310,7 +311,7 @@ test_waiting_for_a_program_is_bounded (void)
 
   inf_meter_host_expect (host, T0, 0);
   g_assert_cmpint (inf_meter_host_get_deadline_us (host), ==, T0 + 60 * SECOND);
-  inf_meter_host_moved (host, T0 + half_an_hour - SECOND);
+  inf_meter_host_note_progress (host, T0 + half_an_hour - SECOND);
   g_assert_cmpint (inf_meter_host_poll (host, T0 + half_an_hour - 1), ==, INF_METER_HOST_WAIT);
   g_assert_cmpint (inf_meter_host_poll (host, T0 + half_an_hour), ==, INF_METER_HOST_STOP_UNPAID);
   inf_meter_host_expect (host, T0 + half_an_hour + HOUR - SECOND, 16384 * 3600);
@@ -333,7 +334,7 @@ patient_lease (void)
 }
 
 static void
-test_both_meters_stand_still_in_an_outage (void)
+test_both_meters_pause_in_an_outage (void)
 {
   g_autoptr (InfLease) lease = patient_lease ();
   g_autoptr (InfMeterHost) host = inf_meter_host_new (lease);
@@ -375,8 +376,8 @@ test_feigned_outages_are_bounded (void)
   g_assert_cmpint (now_us - T0, ==, (100 + 2 * 60 + 10) * SECOND);
 }
 
-/* What is recorded with a voucher must never be more than the bill that follows: a host that is
- * killed in between goes by the record, and refused what its client had paid. */
+/* The amount recorded with a voucher must never exceed the later bill. A host that is killed in
+ * between relies on that record, and would reject the submitter's settlement. */
 static void
 test_late_voucher_does_not_add_to_the_bill (void)
 {
@@ -397,7 +398,7 @@ test_late_voucher_does_not_add_to_the_bill (void)
 }
 
 static void
-test_bill_beyond_promise_or_clock_does_not_stand (void)
+test_excessive_bill_is_rejected (void)
 {
   g_autoptr (InfMeterClient) client = started_client (MUCH, HOUR);
   InfMeterClientAction action;
@@ -444,12 +445,12 @@ test_lost_host_is_paid_the_last_voucher (void)
 
   run (client, NULL, T0 + 7 * SECOND, &action);
   inf_meter_client_finish (client, T0 + 7 * SECOND);
-  inf_meter_client_settle_alone (client, &settlement);
+  inf_meter_client_settle_without_bill (client, &settlement);
   g_assert_cmpuint (settlement.amount_ucredits, ==, 9000);
 }
 
 static void
-test_nothing_run_costs_nothing (void)
+test_unused_lease_costs_nothing (void)
 {
   g_autoptr (InfLease) lease = fixture_lease (PRICE);
   g_autoptr (InfMeterClient) client = inf_meter_client_new (lease, MUCH, HOUR);
@@ -458,7 +459,7 @@ test_nothing_run_costs_nothing (void)
   InfBill bill;
 
   inf_meter_client_finish (client, T0);
-  inf_meter_client_settle_alone (client, &settlement);
+  inf_meter_client_settle_without_bill (client, &settlement);
   g_assert_cmpuint (settlement.amount_ucredits, ==, 0);
   inf_meter_host_finish (host, T0);
   g_assert_true (inf_meter_host_get_bill (host, &bill));
@@ -483,7 +484,7 @@ test_both_sides_agree_after_restarts (void)
   g_assert_true (inf_meter_client_settle_bill (client, &bill, &billed, &error));
   g_assert_no_error (error);
   g_assert_cmpuint (billed.amount_ucredits, ==, bill.amount_ucredits);
-  inf_meter_client_settle_alone (client, &alone);
+  inf_meter_client_settle_without_bill (client, &alone);
   g_assert_cmpuint (alone.amount_ucredits, ==, last.cumulative_ucredits);
   g_assert_true (inf_meter_host_accept (host, &alone, NULL));
 }
@@ -495,30 +496,29 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("bounded-wait", test_waiting_for_a_program_is_bounded);
-  ADD ("outage", test_both_meters_stand_still_in_an_outage);
+  ADD ("outage", test_both_meters_pause_in_an_outage);
   ADD ("feigned-outages", test_feigned_outages_are_bounded);
   ADD ("late-voucher", test_late_voucher_does_not_add_to_the_bill);
   ADD ("first-step-is-paid-in-advance", test_first_step_is_paid_in_advance);
   ADD ("next-step-is-paid-when-half-is-left", test_next_step_is_paid_when_half_is_left);
   ADD ("exposure-is-one-step", test_exposure_is_one_step);
-  ADD ("nothing-more-is-paid-without-an-answer", test_nothing_more_is_paid_without_an_answer);
-  ADD ("answer-to-an-older-voucher-is-none", test_answer_to_an_older_voucher_is_none);
+  ADD ("no-payment-without-acknowledgement", test_no_payment_without_acknowledgement);
+  ADD ("stale-acknowledgement-is-ignored", test_stale_acknowledgement_is_ignored);
   ADD ("job-stops-before-credits-are-used-up", test_job_stops_before_credits_are_used_up);
-  ADD ("more-credits-let-it-run-on", test_more_credits_let_it_run_on);
+  ADD ("more-credits-extend-the-run", test_more_credits_extend_the_run);
   ADD ("time-limit-is-used-to-the-end", test_time_limit_is_used_to_the_end);
   ADD ("start-needs-one-step", test_start_needs_one_step);
   ADD ("free-lease-is-kept-alive-by-vouchers", test_free_lease_is_kept_alive_by_vouchers);
   ADD ("host-stops-when-pay-and-grace-are-over", test_host_stops_when_pay_and_grace_are_over);
-  ADD ("host-stops-a-launch-nobody-pays", test_host_stops_a_launch_nobody_pays);
+  ADD ("host-stops-an-unpaid-launch", test_host_stops_an_unpaid_launch);
   ADD ("same-voucher-twice-counts-once", test_same_voucher_twice_counts_once);
-  ADD ("voucher-never-takes-back", test_voucher_never_takes_back);
-  ADD ("voucher-after-the-end-is-not-taken", test_voucher_after_the_end_is_not_taken);
+  ADD ("voucher-never-lowers-the-amount", test_voucher_never_lowers_the_amount);
+  ADD ("voucher-after-the-end-is-rejected", test_voucher_after_the_end_is_rejected);
   ADD ("both-sides-agree-to-the-micro-credit", test_both_sides_agree_to_the_micro_credit);
-  ADD ("bill-beyond-promise-or-clock-does-not-stand",
-       test_bill_beyond_promise_or_clock_does_not_stand);
+  ADD ("excessive-bill-is-rejected", test_excessive_bill_is_rejected);
   ADD ("settlement-below-the-bill-is-denied", test_settlement_below_the_bill_is_denied);
   ADD ("lost-host-is-paid-the-last-voucher", test_lost_host_is_paid_the_last_voucher);
-  ADD ("nothing-run-costs-nothing", test_nothing_run_costs_nothing);
+  ADD ("unused-lease-costs-nothing", test_unused_lease_costs_nothing);
   ADD ("both-sides-agree-after-restarts", test_both_sides_agree_after_restarts);
   return g_test_run ();
 }

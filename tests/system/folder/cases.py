@@ -1,11 +1,12 @@
 #!/usr/bin/python3
-"""What programs expect of one directory, tried by two ranks on two hosts.
+"""Checks the file system semantics of the shared folder with two ranks on two hosts.
 
 usage, as a job: cases.py RANK RANK
 
-Both run each case, in a directory of its own: the first as A, the second as B. A `yield` is a barrier, and gives what the
-other side yielded. Nothing is retried but what the kernel does in the background or remembers for a moment.
-Prints "passed NAME" for each."""
+Both ranks run each case in its own directory, the first as A and the second as B. A `yield`
+is a barrier and returns the value that the other side yielded. Operations are retried only
+where the kernel works in the background or caches briefly. Prints "passed NAME" for each
+case."""
 
 import errno
 import fcntl
@@ -57,7 +58,7 @@ def eventually(condition):
 
 
 def opened(content, flags=os.O_RDWR):
-    """A makes the file "f", and both open it."""
+    """A creates the file "f", and both ranks open it."""
     if A:
         put("f", content)
     yield
@@ -279,7 +280,7 @@ def mmap_shared_write():
 
 @case
 def mmap_sees_later_writes():
-    """As on NFS, not by itself: once the file is opened again."""
+    """As on NFS, a mapping shows remote writes only after the file is opened again."""
     fd = yield from opened(b"hello", os.O_RDONLY)
     mapped = mmap.mmap(fd, 0, mmap.MAP_SHARED, mmap.PROT_READ)
     assert mapped[:] == b"hello"
@@ -398,7 +399,7 @@ def metadata():
 
 @case
 def remove_a_tree():
-    """More files than a rank has descriptors."""
+    """Uses more files than a rank has file descriptors."""
     if A:
         os.mkdir("many")
         for number in range(4200):
@@ -467,7 +468,7 @@ def bytes_fetched_for(content):
 
 @case
 def cached_until_changed():
-    """Though its size and its mtime stay."""
+    """The change must be detected although the size and mtime stay the same."""
     for content in b"old" * 99999, b"new" * 99999:
         if A:
             put("f", content)
@@ -497,7 +498,7 @@ def waiting_for_a_lock_is_interrupted():
 
 @case
 def staged_inputs_change():
-    """Each was staged with its name for content."""
+    """Each input file was staged with its own name as content."""
     os.chdir("/job/inputs")
     fds = {name: os.open(name, os.O_RDONLY) for name in ("written", "unread", "renamed", "removed")}
     assert os.pread(fds["written"], 9, 0) == b"written"

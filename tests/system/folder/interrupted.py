@@ -1,6 +1,8 @@
 #!/usr/bin/python3
-"""Rank 1 waits for SIGUSR1, which says that the server is frozen. Then it writes under a hail of signals that it handles, for
-longer than it takes to kill two processes that wait too."""
+"""Checks that handled signals do not fail a call to a frozen server.
+
+Rank 1 waits for SIGUSR1, which means that the server is frozen. It then writes while handling
+frequent signals. Meanwhile two other blocked processes are killed."""
 
 import ctypes
 import os

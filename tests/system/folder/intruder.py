@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""A rank that talks to the folder's server itself, as a hostile host would. The structures are those of linux/fuse.h."""
+"""Connects directly to the shared folder's server, as a hostile host would. The structures are
+those of linux/fuse.h."""
 
 import os
 import socket
@@ -17,18 +18,18 @@ def send(opcode, node, body):
     server.sendall(struct.pack("IIQQ16x", 40 + len(body), opcode, 2, node) + body)
 
 
-def ask(*request):
+def call(*request):
     send(*request)
     length, error, _ = struct.unpack("IiQ", server.recv(16, socket.MSG_WAITALL))
     return -error, server.recv(length - 16, socket.MSG_WAITALL) if length > 16 else b""
 
 
 def refused(expected, *request):
-    assert ask(*request)[0] == expected, request
+    assert call(*request)[0] == expected, request
 
 
 def node_of(*request):
-    return struct.unpack_from("Q", ask(*request)[1])[0]
+    return struct.unpack_from("Q", call(*request)[1])[0]
 
 
 def creation(name):
@@ -41,14 +42,14 @@ def truncation(size):
 
 send(INIT, 0, struct.pack("II", 1, 0))
 own = os.environ["OMPI_COMM_WORLD_RANK"].encode()
-file, handle = struct.unpack("Q120xQ8x", ask(CREATE, ROOT, creation(own))[1])
+file, handle = struct.unpack("Q120xQ8x", call(CREATE, ROOT, creation(own))[1])
 
 for name in b"..", b".", b"", b"../usr", b"/usr":
     refused(EINVAL, LOOKUP, ROOT, name + b"\0")
     refused(EINVAL, CREATE, ROOT, creation(name))
     refused(EINVAL, RENAME, ROOT, struct.pack("Q", ROOT) + own + b"\0" + name + b"\0")
 
-# The server's sandbox has all of these, so it is the server that refuses.
+# All these targets exist in the server's sandbox, so a refusal must come from the server.
 for number, target in enumerate([b"..", b"/usr", b"/usr/bin/env"]):
     name = b"link-%s-%d" % (own, number)
     link = node_of(SYMLINK, ROOT, name + b"\0" + target + b"\0")
@@ -76,4 +77,4 @@ refused(EPERM, MKNOD, ROOT, struct.pack("II8x", 0o20666, 0) + b"device\0")
 server.sendall(struct.pack("I", 2**31))
 assert server.recv(1) == b""
 assert os.path.getsize(own) == 0, "the others are still served"
-print("kept in")
+print("confined")

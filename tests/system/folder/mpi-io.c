@@ -1,5 +1,5 @@
-/* All ranks write into one file in the ways that MPI-IO has, and each reads all of it back.
- * With the argument "atomic", in atomic mode too. */
+/* All ranks write to one file with each MPI-IO method, and each rank reads the whole file back.
+ * The argument "atomic" also tests atomic mode. */
 
 #include <assert.h>
 #include <mpi.h>
@@ -63,7 +63,7 @@ write_by_shared_pointer (void)
   assert (n_own == N_EACH);
 }
 
-/* Large enough for two messages to the server. */
+/* Each write is large enough to need two messages to the server. */
 static void
 write_atomically (void)
 {

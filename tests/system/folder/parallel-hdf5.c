@@ -1,4 +1,4 @@
-/* Each rank writes a column of one data set, and then opens the file by itself and reads all. */
+/* Each rank writes one column of a data set, then reopens the file and reads all columns. */
 
 #include <assert.h>
 #include <hdf5.h>

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Rank 1 gets ready, waits for SIGUSR1, which says that the server is frozen, and runs into that in the worst ways."""
+"""Rank 1 waits for SIGUSR1, which means that the server is frozen, and then blocks on the server
+in the worst possible way."""
 
 import ctypes
 import mmap
@@ -23,6 +24,7 @@ if os.environ["OMPI_COMM_WORLD_RANK"] == "1":
     print("ready", flush=True)
     signal.sigwait([signal.SIGUSR1])
     print("going on", flush=True)
-    # This waits for the page to be written, and on some kernels whoever reads /proc/PID/stat waits for this.
+    # exec() waits for the dirty page to be written. On some kernels, readers of /proc/PID/stat then
+    # block too.
     os.execv("/bin/cat", ["cat", "/job/mapped"])
 signal.pause()

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
-"""One /job for all hosts of a job, in one lab.
+"""Tests the shared folder, /job, on the hosts of one lab.
 
-usage: test-shared-folder.py BUILD-DIR [NAME…]
-"""
+usage: test-shared-folder.py BUILD-DIR [NAME…]"""
 
 import contextlib
 import json
@@ -33,7 +32,8 @@ class Skip(Exception):
 
 
 class Trial:
-    """One test's directory, which is its job's input and gets its outputs. Elm is always the first host."""
+    """One test's directory, which is its job's input and receives its outputs. elm is always the
+    first host."""
 
     def __init__(self, lab, name):
         self.lab = lab
@@ -41,12 +41,12 @@ class Trial:
         self.folder.mkdir()
         self.job = None
 
-    def infinity(self, *words, host=SUBMITTER):
-        return self.lab.on(host, "env", "-C", str(self.folder), self.lab.infinity, *words)
+    def infinity(self, *args, host=SUBMITTER):
+        return self.lab.on(host, "env", "-C", str(self.folder), self.lab.infinity, *args)
 
-    def fail(self, *words):
-        """What a command says for which Infinity or a host is to blame."""
-        done = subprocess.run(self.lab.command(SUBMITTER, "env", "-C", str(self.folder), self.lab.infinity, *words),
+    def fail(self, *args):
+        """Runs a command that must exit with status 125, and returns its standard error."""
+        done = subprocess.run(self.lab.command(SUBMITTER, "env", "-C", str(self.folder), self.lab.infinity, *args),
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
         assert done.returncode == 125, done
         return done.stderr
@@ -54,18 +54,19 @@ class Trial:
     def options(self, n_hosts):
         return ["--input", ".", "--to", ".", "--force", "--host", ",".join(self.lab.hosts[1:n_hosts + 1])]
 
-    def run(self, n_hosts, *words):
-        return self.infinity("run", "--wait", *self.options(n_hosts), *words)
+    def run(self, n_hosts, *args):
+        return self.infinity("run", "--wait", *self.options(n_hosts), *args)
 
-    def submit(self, n_hosts, *words):
-        self.job = self.infinity("submit", *self.options(n_hosts), *words).strip()
+    def submit(self, n_hosts, *args):
+        self.job = self.infinity("submit", *self.options(n_hosts), *args).strip()
 
     def program(self, path):
         shutil.copy(path, self.folder)
         return f"./{path.name}"
 
     def script(self, text):
-        """A program in which $R is the rank, and `await FILE` waits for one. It is read before it begins."""
+        """Writes a script in which $R is the rank and `await FILE` waits for a file. The braces
+        make bash read the whole script before it starts."""
         (self.folder / "script").write_text("#!/bin/bash\nR=$OMPI_COMM_WORLD_RANK\n"
                                             f"await() {{ until [ -e $1 ]; do sleep 0.02; done; }}\n{{\n{text}\nexit; }}\n")
         (self.folder / "script").chmod(0o755)
@@ -75,7 +76,7 @@ class Trial:
         eventually(lambda: text in self.infinity("job", "log", self.job))
 
     def find(self, host, name):
-        """The processes of that name in a host and its sandboxes, parents first."""
+        """Returns the PIDs of the processes called `name` on a host, parents first."""
         line, found = [self.lab.pids[host]], []
         for pid in line:
             with contextlib.suppress(OSError):
@@ -152,7 +153,7 @@ def mpi_io_by_romio(trial):
 @test
 def hdf5(trial):
     if not shutil.which("h5pcc.openmpi"):
-        raise Skip("it takes: sudo apt install libhdf5-openmpi-dev")
+        raise Skip("needs the package libhdf5-openmpi-dev")
     run(["h5pcc.openmpi", "-shlib", "-o", "table", str(HERE / "parallel-hdf5.c")], cwd=trial.folder)
     assert trial.run(4, "./table").count("all there") == 4
     assert struct.pack("40000i", *range(40000)) in (trial.folder / "table.h5").read_bytes()
@@ -161,7 +162,7 @@ def hdf5(trial):
 @test
 def lammps_restart(trial):
     if not shutil.which("lmp") or "MPIIO" not in run(["lmp", "-h"], cwd=trial.folder):
-        raise Skip("it takes a LAMMPS with the package MPIIO, as in Debian 12: sudo apt install lammps")
+        raise Skip("needs LAMMPS with MPIIO, such as the package lammps in Debian 12")
     energy = 'run 0\nprint "energy $(etotal:%.8f) of $(atoms)"\n'
     (trial.folder / "first").write_text((BENCH / "in.melt").read_text() + energy + "write_restart melt.mpiio\n")
     (trial.folder / "second").write_text("read_restart melt.mpiio\n" + energy)
@@ -201,7 +202,8 @@ def inputs_are_read_from_the_own_copy(trial):
 
 @test
 def ranks_of_one_host_append_and_read(trial):
-    """A reader may close the file while a writer waits for its lease, which the kernel would break after 45 s."""
+    """A reader may close the file while a writer waits for its file lease. The kernel would only
+    break that lease after 45 s."""
     script = trial.script("for i in {1..150}; do echo $R >>log; wc -l log >/dev/null; done")
     trial.run(2, "-n", "4", "--time-limit", "40s", script)
     assert len((trial.folder / "log").read_text().split()) == 600
@@ -209,7 +211,7 @@ def ranks_of_one_host_append_and_read(trial):
 
 def require_uncached_reads():
     if tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) < (6, 6):
-        raise Skip("before Linux 6.6 all that is read is cached")
+        raise Skip("uncached reads need Linux 6.6 or later")
 
 
 @test
@@ -230,7 +232,7 @@ def readers_keep_up_with_a_writer(trial):
 
 @test
 def hostile_client(trial):
-    assert trial.run(2, "--output", "0", trial.program(HERE / "intruder.py")).count("kept in") == 2
+    assert trial.run(2, "--output", "0", trial.program(HERE / "intruder.py")).count("confined") == 2
 
 
 @test
@@ -243,7 +245,7 @@ def full_disk(trial):
 
 
 @test
-def server_answers_nonsense(trial):
+def server_sends_invalid_replies(trial):
     liar = trial.folder / "liar"
     for answer in ("b'nonsense' * 99", "pack('IiQ', 16, 0, 12345)", "pack('IiQ3x', 19, 0, unique)"):
         liar.write_text("#!/usr/bin/python3\nimport signal, socket\nfrom struct import *\n"
@@ -252,8 +254,8 @@ def server_answers_nonsense(trial):
                         f"client.send({answer})\nsignal.pause()\n")
         liar.chmod(0o755)
         with trial.mounted("elm", f"--bind {liar}", BUILD / "grid/infinity-folder"):
-            said = trial.fail("run", "--wait", *trial.options(2), trial.script("ls"))
-        assert "first host broke the protocol" in said, said
+            stderr = trial.fail("run", "--wait", *trial.options(2), trial.script("ls"))
+        assert "first host violated" in stderr, stderr
 
 
 @test
@@ -279,8 +281,9 @@ def handled_signal_fails_no_call(trial):
 
 
 @test
-def client_sees_nothing_of_the_owner(trial):
-    """It has the sandbox's /proc, whose first process sees all of the machine's files."""
+def client_cannot_see_owner_files(trial):
+    """The client must have the sandbox's /proc, because the machine's /proc exposes all its
+    files through PID 1."""
     spy = trial.folder / "spy"
     spy.write_text("#!/bin/sh\ngrep -q infinity-sandbo /proc/1/status || exit 1\n"
                    "for link in /proc/*/root/home /proc/1/cwd /proc/1/fd/0; do [ ! -e $link ] || exit 1; done\n"
@@ -311,12 +314,12 @@ def frozen_server_stalls_no_sandbox(trial):
 def frozen_server_stalls_no_node(trial):
     stall_a_rank(trial)
     lease, = (each for each in json.loads(trial.infinity("host", "leases", "--json", host="ash")) if each["state"] == "running")
-    trial.infinity("host", "set", "--grace", "5s", host="ash")  # which the rank's child uses up
+    trial.infinity("host", "set", "--grace-period", "5s", host="ash")  # the rank's child uses all of it
     grace_over = time.monotonic() + 5
     trial.infinity("host", "stop-lease", lease["id"], host="ash")
     trial.await_no_sandbox("ash")
     assert time.monotonic() - grace_over < 1
-    trial.infinity("host", "set", "--grace", "30s", host="ash")
+    trial.infinity("host", "set", "--grace-period", "30s", host="ash")
     assert "ash" in trial.fail("job", "wait", trial.job)
 
 
@@ -328,8 +331,8 @@ def first_sandbox_killed_in_mid_write(trial):
     trial.submit(2, trial.script(WRITING))
     trial.await_log("ready")
     trial.signal("elm", "infinity-folder", signal.SIGKILL)
-    said = trial.fail("job", "wait", trial.job)
-    assert "elm" in said and "shared folder" in said, said
+    stderr = trial.fail("job", "wait", trial.job)
+    assert "elm" in stderr and "shared folder" in stderr, stderr
     assert (trial.folder / "kept").read_text() == "early\n"
 
 
@@ -338,8 +341,8 @@ def server_of_one_client_killed(trial):
     trial.submit(2, trial.script(WRITING))
     trial.await_log("ready")
     os.kill(trial.find("elm", "infinity-folder")[-1], signal.SIGKILL)
-    said = trial.fail("job", "wait", trial.job)
-    assert "elm" in said and "shared folder" in said, said
+    stderr = trial.fail("job", "wait", trial.job)
+    assert "elm" in stderr and "shared folder" in stderr, stderr
 
 
 @test
@@ -354,8 +357,8 @@ def cancelled_rank_saves_after_the_first_has_ended(trial):
 
 
 @test
-def cancelled_rank_leaves_what_it_has_mapped(trial):
-    """It neither calls msync() nor takes SIGTERM."""
+def cancelled_rank_keeps_mapped_writes(trial):
+    """The program neither calls msync() nor handles SIGTERM."""
     trial.submit(2, trial.script("[ $R = 0 ] && sleep 600; truncate -s 4M mapped; exec python3 -c \"import mmap, os, signal\n"
                                  "pages = mmap.mmap(os.open('mapped', os.O_RDWR), 0); pages[:] = b'x' * len(pages)\n"
                                  "print('ready', flush=True); signal.pause()\""))
@@ -381,12 +384,13 @@ def other_host_killed_in_mid_write(trial):
 
 
 @test
-def restart_files_outlive_their_hosts(trial):
-    """Ash writes one and dies; elm, the first host, dies in the second attempt; the third has that file."""
+def checkpoint_files_outlive_their_hosts(trial):
+    """ash writes a checkpoint and dies. elm, the first host, dies in the second attempt. The
+    third attempt must still get the file."""
     script = trial.script("[ $R = 1 ] || exit 0\n[ $INFINITY_HOST != ash ] || echo saved >restart\n"
                           "[ $INFINITY_HOST != yew ] || exec cp restart found\necho $INFINITY_HOST up; sleep 600")
-    trial.run(4, "/bin/true")  # all are back from earlier tests
-    trial.submit(4, "-N", "2", "--restart-files", "restart", script)
+    trial.run(4, "/bin/true")  # wait for hosts that earlier tests killed
+    trial.submit(4, "-N", "2", "--checkpoint-files", "restart", script)
     for second, victim in ("ash", "ash"), ("fir", "elm"):
         trial.await_log(f"{second} up")
         trial.signal(victim, "infinityd", signal.SIGKILL)
@@ -409,7 +413,7 @@ def host_without_fuse(trial):
         trial.infinity("run", "--wait", "--host", "ash", trial.script("true"))
         trial.run(2, "--separate-folders", "./script")
         trial.run(2, "taskadd", "--generate", "10")
-        eventually(lambda: re.search("ash: can't share a job's folder.*try --separate-folders",
+        eventually(lambda: re.search("ash: does not support a shared folder.*try --separate-folders",
                                      trial.fail("run", *trial.options(2), "./script")))
 
 
@@ -417,7 +421,7 @@ def main():
     tests = [each for each in TESTS if each.__name__ in sys.argv[2:] or not sys.argv[2:]]
     with LabGrid(BUILD, policy=["--slots", "2", "--offers", "lmp"]) as lab:
         if not lab.shares_folders():
-            print("1..0 # SKIP /dev/fuse is not open to all; see tests/with-fuse.sh")
+            print("1..0 # SKIP /dev/fuse is not accessible to all users; see tests/with-fuse.sh")
             return
         print(f"1..{len(tests)}")
         for number, each in enumerate(tests, 1):
@@ -426,8 +430,8 @@ def main():
                 each(trial)
                 trial.await_no_sandbox()
                 print(f"ok {number} {each.__name__}", flush=True)
-            except Skip as why:
-                print(f"ok {number} {each.__name__} # SKIP {why}")
+            except Skip as reason:
+                print(f"ok {number} {each.__name__} # SKIP {reason}")
 
 
 if __name__ == "__main__":

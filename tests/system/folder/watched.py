@@ -1,7 +1,8 @@
 #!/usr/bin/python3
-"""Rank 0 keeps changing files that the ranks of the other hosts keep reading, two on each.
+"""Rank 0 keeps changing files while two ranks on each of the other hosts read them.
 
-Each reader prints "nothing wrong" unless it got a zero that nobody wrote, or a count older than one that it had seen before."""
+Each reader prints "nothing wrong" unless it reads a zero byte that was never written, or a
+count older than one it has already seen."""
 
 import os
 import sys
@@ -30,7 +31,7 @@ def write():
         Path("rewritten").write_bytes(b"y" * (5000 + count % 7 * 9000))
         for fd in counters:
             os.pwrite(fd, b"%08d" % count, 0)
-        time.sleep(0.001)  # so that readers find the files closed, too
+        time.sleep(0.001)  # let readers also see the files while they are closed
 
 
 def read():

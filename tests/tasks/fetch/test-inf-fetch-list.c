@@ -78,33 +78,32 @@ test_urls (Fixture *fixture, gconstpointer data)
   g_assert_false (inf_fetch_is_url (longest, INF_FETCH_MAX_URL_BYTES + 1));
 }
 
-/* However many ranks ask; the same host in other words is the same host. */
+/* The per-host limit applies across ranks, and ignores the user name, port and case. */
 static void
-test_a_host_has_few_at_once (Fixture *fixture, gconstpointer data)
+test_per_host_limit (Fixture *fixture, gconstpointer data)
 {
   const InfFetchUrl *url;
 
   add (fixture, "a", 2);
   add (fixture, "me@A:81", 2);
-  inf_fetch_list_deal (&fixture->list, 3, FALSE, 3);
+  inf_fetch_list_partition (&fixture->list, 3, FALSE, 3);
   g_assert_true (is_next (fixture, 0, "http://a/0"));
   url = inf_fetch_list_take (&fixture->list, 1);
   g_assert_nonnull (url);
   g_assert_true (is_next (fixture, 2, "http://me@A:81/0"));
   g_assert_true (is_next (fixture, 0, ""));
-  inf_fetch_list_give_back (&fixture->list, url->site);
+  inf_fetch_list_release (&fixture->list, url->site);
   g_assert_true (is_next (fixture, 2, "http://me@A:81/1"));
   g_assert_cmpuint (fixture->list.n_waiting, ==, 0);
 }
 
-/* A rank goes on with the host that it has; others have the others, and help when they have none.
- */
+/* A rank stays with its host, and takes over another rank's host only when it is idle. */
 static void
 test_a_host_stays_with_its_rank (Fixture *fixture, gconstpointer data)
 {
   add (fixture, "a", 3);
   add (fixture, "b", 3);
-  inf_fetch_list_deal (&fixture->list, 2, FALSE, 10);
+  inf_fetch_list_partition (&fixture->list, 2, FALSE, 10);
   g_assert_true (is_next (fixture, 0, "http://a/0"));
   g_assert_true (is_next (fixture, 1, "http://b/0"));
   g_assert_true (is_next (fixture, 0, "http://a/1"));
@@ -121,32 +120,32 @@ test_static_parts_are_equal (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_fetch_list_set_done (&fixture->list, "http://a/0", 10));
   g_assert_false (inf_fetch_list_set_done (&fixture->list, "http://a/0", 10));
   g_assert_false (inf_fetch_list_set_done (&fixture->list, "http://a/x", 10));
-  inf_fetch_list_deal (&fixture->list, 3, TRUE, 4);
+  inf_fetch_list_partition (&fixture->list, 3, TRUE, 4);
   for (int rank = 0; rank < 3; rank++)
     {
       int n = 0;
 
       for (const InfFetchUrl *url; (url = inf_fetch_list_take (&fixture->list, rank)); n++)
-        inf_fetch_list_give_back (&fixture->list, url->site);
+        inf_fetch_list_release (&fixture->list, url->site);
       g_assert_cmpint (n, ==, 3);
     }
 }
 
-/* Every URL is given out once, whoever asks in whatever order, and limits hold all the time. */
+/* With random requests, every URL is assigned exactly once and the limits always hold. */
 static void
 test_random_runs (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GRand) random = g_rand_new_with_seed (7);
   const InfFetchUrl *out[64];
-  guint n_out = 0, n_taken = 0, n_given_back = 0;
+  guint n_out = 0, n_taken = 0, n_released = 0;
 
   for (int i = 0; i < 20; i++)
     {
       g_autofree char *host = g_strdup_printf ("h%d", i);
       add (fixture, host, i * i);
     }
-  inf_fetch_list_deal (&fixture->list, 5, FALSE, 3);
-  while (n_given_back < fixture->list.n_urls)
+  inf_fetch_list_partition (&fixture->list, 5, FALSE, 3);
+  while (n_released < fixture->list.n_urls)
     {
       const InfFetchUrl *url = NULL;
 
@@ -162,9 +161,9 @@ test_random_runs (Fixture *fixture, gconstpointer data)
         {
           guint i = (guint)g_rand_int_range (random, 0, (gint32)n_out);
 
-          inf_fetch_list_give_back (&fixture->list, out[i]->site);
+          inf_fetch_list_release (&fixture->list, out[i]->site);
           out[i] = out[--n_out];
-          n_given_back++;
+          n_released++;
         }
       else
         g_assert_cmpuint (fixture->list.n_waiting, >, 0);
@@ -179,7 +178,7 @@ main (int argc, char **argv)
 #define ADD(name, test) g_test_add ("/fetch-list/" name, Fixture, NULL, set_up, test, tear_down)
   ADD ("lines", test_lines);
   ADD ("urls", test_urls);
-  ADD ("a-host-has-few-at-once", test_a_host_has_few_at_once);
+  ADD ("per-host-limit", test_per_host_limit);
   ADD ("a-host-stays-with-its-rank", test_a_host_stays_with_its_rank);
   ADD ("static-parts-are-equal", test_static_parts_are_equal);
   ADD ("random-runs", test_random_runs);

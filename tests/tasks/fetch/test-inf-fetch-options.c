@@ -2,8 +2,7 @@
 
 #include <glib.h>
 
-/* Parses the words of @line, the program's name left out, and gives @ret_words what the options
- * point into. */
+/* Parses @line, which omits the program name. The options point into @ret_words. */
 static gboolean
 parse (const char *line, char ***ret_words, InfFetchOptions *ret_options, InfTaskError *error)
 {
@@ -40,15 +39,16 @@ static void
 test_refuses (void)
 {
   const char *lines[][2] = {
-    { "", "nothing to fetch: name URLs, or a file of them with --input" },
-    { "-host a", "-host is not an option; try --help" },
-    { "-i a -i b", "b: one input file is expected, not several; try --help" },
-    { "--fast http://a", "--fast is not an option; try --help" },
-    { "http://a --input", "--input needs a value; try --help" },
+    { "", "no URLs given; pass them as arguments or in a file with '--input'" },
+    { "-host a", "unknown option '-host'; try '--help'" },
+    { "-i a -i b", "unexpected second input file 'b'; try '--help'" },
+    { "--fast http://a", "unknown option '--fast'; try '--help'" },
+    { "http://a --input", "option '--input' needs a value; try '--help'" },
     { "http://a --concurrency 0",
-      "--concurrency: expected a whole number from 1 to 1000, found \"0\"" },
-    { "http://a --timeout 1s", "--timeout: expected a whole number from 1 to 3600, found \"1s\"" },
-    { "--bodies --head http://a", "an answer to HEAD has no body: leave out --head or --bodies" },
+      "--concurrency: expected a whole number from 1 to 1000, found '0'" },
+    { "http://a --timeout 1s", "--timeout: expected a whole number from 1 to 3600, found '1s'" },
+    { "--bodies --head http://a",
+      "cannot use '--head' with '--bodies': a response to HEAD has no body" },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (lines); i++)

@@ -14,7 +14,7 @@ check (const char *text, const char *path, gboolean is_allowed)
 }
 
 static void
-test_whose_rules (void)
+test_user_agent_groups (void)
 {
   const char *text
       = "\xef\xbb\xbfUser-Agent: other\nDisallow: /\n\n"
@@ -27,7 +27,7 @@ test_whose_rules (void)
   check (text, "/c", FALSE);
   check ("User-agent: other\nDisallow: /\nUser-agent: *\nDisallow: /a", "/b", TRUE);
   check ("User-agent: other\nDisallow: /\nUser-agent: *\nDisallow: /a", "/a", FALSE);
-  /* a group for us alone, with nothing that is forbidden */
+  /* An empty group for taskfetch overrides the * group. */
   check ("User-agent: *\nDisallow: /\nUser-agent: taskfetch\nDisallow:", "/a", TRUE);
 }
 
@@ -57,7 +57,7 @@ test_patterns (void)
   check (text, "/end$", TRUE);
 }
 
-/* The table of RFC 9309, section 2.2.2. */
+/* These are the examples in RFC 9309, section 2.2.2. */
 static void
 test_escapes (void)
 {
@@ -69,7 +69,7 @@ test_escapes (void)
   check ("User-agent: *\nDisallow: /a%2Fb", "/a/b", TRUE);
 }
 
-/* Far more hosts than are remembered; those who are waited for stay. */
+/* Overfills the cache. Entries with waiters must not be evicted. */
 static void
 test_cache_is_bounded (void)
 {
@@ -84,7 +84,7 @@ test_cache_is_bounded (void)
 
       entry = inf_robots_cache_get (&cache, origin, strlen (origin));
       g_assert_cmpint (entry->state, ==, INF_ROBOTS_UNKNOWN);
-      inf_robots_cache_learn (&cache, entry, "User-agent: *\nDisallow: /", 25);
+      inf_robots_cache_store (&cache, entry, "User-agent: *\nDisallow: /", 25);
     }
   g_assert_cmpuint (cache.n_entries, <, 2000);
   g_assert_true (inf_robots_cache_get (&cache, "http://h4999/", 12) == entry);
@@ -98,7 +98,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/robots/whose-rules", test_whose_rules);
+  g_test_add_func ("/robots/user-agent-groups", test_user_agent_groups);
   g_test_add_func ("/robots/the-longest-rule-counts", test_the_longest_rule_counts);
   g_test_add_func ("/robots/patterns", test_patterns);
   g_test_add_func ("/robots/escapes", test_escapes);

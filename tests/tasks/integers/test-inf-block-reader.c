@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Reads all of @text in blocks; every block but the last ends in white space. */
+/* Reads @text in blocks and checks that every block but the last ends in white space. */
 static void
 assert_cut_at_white_space (const char *text, gsize block_size)
 {
@@ -54,7 +54,7 @@ test_cuts_at_white_space (void)
       assert_cut_at_white_space (texts[i], block_size);
 }
 
-/* No white space ever: it must not be read into memory. */
+/* Input without any white space must not be read into memory without limit. */
 static void
 test_gives_up_on_endless_integers (void)
 {
@@ -80,8 +80,7 @@ test_a_missing_file_is_named (void)
   g_assert_false (inf_block_reader_open (&reader, "/nowhere/numbers.txt", &error));
   g_assert_cmpint (error.status, ==, INF_TASK_IO);
   g_assert_cmpstr (error.message, ==,
-                   "can't open /nowhere/numbers.txt: No such file or directory; "
-                   "expected a text file of integers");
+                   "cannot open input '/nowhere/numbers.txt': No such file or directory");
 }
 
 static void

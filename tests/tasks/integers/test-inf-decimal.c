@@ -58,8 +58,8 @@ test_random_integers (void)
   gmp_randclear (random);
 }
 
-/* Rounding errors show where digits are all 0 or all 9 on one side of a cut: every 10^k - 1, 10^k
- * and 10^k + 1. */
+/* Rounding errors show when the digits on one side of a split are all 0 or all 9, so test 10^k -
+ * 1, 10^k and 10^k + 1. */
 static void
 test_powers_of_ten_and_neighbors (void)
 {
@@ -88,7 +88,7 @@ test_powers_of_ten_and_neighbors (void)
   mpz_clear (value);
 }
 
-/* Every cut at once: leaves that are alternately all 0 and all 9. */
+/* Tests all splits at once, with alternating runs of 0 and 9. */
 static void
 test_largest_and_striped (void)
 {

@@ -2,12 +2,12 @@
 
 #include <glib.h>
 
-/* Parses the words of @line, the program's name left out. */
+/* Parses @line, which omits the program name. */
 static gboolean
 parse (const char *line, InfIntegerOptions *ret_options, InfTaskError *error)
 {
   g_autofree char *whole = g_strconcat ("task ", line, NULL);
-  /* the options point into the words */
+  /* This is static because the options point into it. */
   static char **words = NULL;
   int n_words;
 
@@ -62,20 +62,19 @@ static void
 test_refuses (void)
 {
   const char *lines[][2] = {
-    { "--fast", "--fast is not an option; try --help" },
-    { "-host a", "-host is not an option; try --help" },
-    { "-i a -i b", "b: one input file is expected, not several; try --help" },
-    { "-x", "-x is not an option; try --help" },
-    { "--seed", "--seed needs a value; try --help" },
-    { "a b", "b: one input file is expected, not several; try --help" },
+    { "--fast", "unknown option '--fast'; try '--help'" },
+    { "-host a", "unknown option '-host'; try '--help'" },
+    { "-i a -i b", "unexpected second input file 'b'; try '--help'" },
+    { "-x", "unknown option '-x'; try '--help'" },
+    { "--seed", "option '--seed' needs a value; try '--help'" },
+    { "a b", "unexpected second input file 'b'; try '--help'" },
     { "--generate -1",
-      "--generate: expected a whole number from 0 to 18446744073709551615, found \"-1\"" },
+      "--generate: expected a whole number from 0 to 18446744073709551615, found '-1'" },
     { "--seed 18446744073709551616", "--seed: expected a whole number from 0 to "
-                                     "18446744073709551615, found \"18446744073709551616\"" },
+                                     "18446744073709551615, found '18446744073709551616'" },
     { "--generate 1e6",
-      "--generate: expected a whole number from 0 to 18446744073709551615, found \"1e6\"" },
-    { "a --generate 5", "integers are either read from a file or generated; leave out --input, or "
-                        "--generate, --seed and --write-input" },
+      "--generate: expected a whole number from 0 to 18446744073709551615, found '1e6'" },
+    { "a --generate 5", "cannot use an input file with '--generate', '--seed' or '--write-input'" },
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (lines); i++)

@@ -5,7 +5,7 @@
 #include <glib.h>
 #include <string.h>
 
-/* A sink that writes down what it is given, each integer followed by a comma. */
+/* A sink that appends each integer and a comma to a GString. */
 static void
 note_words (void *data, const int64_t *values, size_t n)
 {
@@ -37,7 +37,8 @@ note_wide (void *data, InfWide value)
   inf_sum_clear (&sum);
 }
 
-/* What @text holds in the order of the sink, up to the first thing that is no integer. */
+/* Returns the integers in @text in the order that the sink received them, up to the first
+ * invalid token. */
 static char *
 parse (const char *text, gsize size, InfIntegerParse *ret_parse)
 {
@@ -47,7 +48,7 @@ parse (const char *text, gsize size, InfIntegerParse *ret_parse)
       = { .add_words = note_words, .add_wide = note_wide, .add_big = note_big, .data = noted };
 
   memcpy (copy, text, size);
-  /* digits, so that reading past the end shows */
+  /* Fill the slack with digits to detect reading past the end. */
   memset (copy + size, '7', INF_INTEGER_PARSER_SLACK);
   inf_integers_parse (copy, size, &sink, ret_parse);
   return g_string_free (noted, FALSE);
@@ -77,7 +78,7 @@ test_white_space (void)
   assert_parses (" \n ", "");
 }
 
-/* Every length from 1 to 60 digits, which crosses the roads for 64 and 128 bits and beyond. */
+/* Lengths from 1 to 60 digits cover the 64-bit, 128-bit and GMP paths. */
 static void
 test_every_length (void)
 {
@@ -127,7 +128,7 @@ test_counts (void)
   InfIntegerParse result;
   GString *text = g_string_new (NULL);
 
-  /* more than one batch */
+  /* Use more than one batch. */
   for (guint i = 0; i < 5000; i++)
     g_string_append_printf (text, "%u\n\n", i);
   g_autofree char *noted = parse (text->str, text->len, &result);
@@ -137,7 +138,7 @@ test_counts (void)
   g_string_free (text, TRUE);
 }
 
-/* Stops there, and says where and what. */
+/* Checks the position and message of a parse error. */
 static void
 assert_refused (const char *text, gsize size, gsize offset, guint64 n_newlines, const char *problem)
 {
@@ -150,7 +151,7 @@ assert_refused (const char *text, gsize size, gsize offset, guint64 n_newlines, 
 }
 
 static void
-test_refuses_what_is_no_integer (void)
+test_refuses_invalid_tokens (void)
 {
   const char *bad[] = { "x",
                         "12a",
@@ -169,39 +170,39 @@ test_refuses_what_is_no_integer (void)
   for (guint i = 0; i < G_N_ELEMENTS (bad); i++)
     {
       g_autofree char *text = g_strdup_printf ("1\n2\n %s 3\n", bad[i]);
-      g_autofree char *problem = g_strdup_printf ("expected an integer, found \"%s\"", bad[i]);
+      g_autofree char *problem = g_strdup_printf ("expected an integer, found '%s'", bad[i]);
 
       assert_refused (text, strlen (text), 5, 2, problem);
-      /* at the very end too */
+      /* The token is also rejected at the end of the input. */
       g_autofree char *last = g_strdup_printf ("1\n%s", bad[i]);
       assert_refused (last, strlen (last), 2, 1, problem);
     }
 }
 
 static void
-test_refuses_strange_bytes (void)
+test_refuses_unprintable_bytes (void)
 {
-  assert_refused ("1\n2\0003\n", 6, 2, 1, "expected an integer, found \"2\\x003\"");
+  assert_refused ("1\n2\0003\n", 6, 2, 1, "expected an integer, found '2\\x003'");
   assert_refused ("\xef\xbb\xbf"
                   "1\n",
-                  5, 0, 0, "expected an integer, found \"\\xef\\xbb\\xbf1\"");
-  assert_refused ("1\n\0", 3, 2, 1, "expected an integer, found \"\\x00\"");
-  assert_refused ("1\x1b[31m", 6, 0, 0, "expected an integer, found \"1\\x1b[31m\"");
-  /* as the last of eight, with digits around: carries between characters would hide it */
+                  5, 0, 0, "expected an integer, found '\\xef\\xbb\\xbf1'");
+  assert_refused ("1\n\0", 3, 2, 1, "expected an integer, found '\\x00'");
+  assert_refused ("1\x1b[31m", 6, 0, 0, "expected an integer, found '1\\x1b[31m'");
+  /* A carry between bytes could hide a bad byte that has digits on both sides. */
   assert_refused ("1234567\xff"
                   "12345678",
-                  16, 0, 0, "expected an integer, found \"1234567\\xff12345678\"");
+                  16, 0, 0, "expected an integer, found '1234567\\xff12345678'");
   assert_refused ("123456\xfa\x39"
                   "1",
-                  9, 0, 0, "expected an integer, found \"123456\\xfa91\"");
+                  9, 0, 0, "expected an integer, found '123456\\xfa91'");
 }
 
 static void
-test_cuts_long_nonsense_short (void)
+test_truncates_long_tokens (void)
 {
   g_autofree char *text = g_strnfill (1000, 'x');
 
-  assert_refused (text, 1000, 0, 0, "expected an integer, found \"xxxxxxxxxxxxxxxxxxxxxxxx...\"");
+  assert_refused (text, 1000, 0, 0, "expected an integer, found 'xxxxxxxxxxxxxxxxxxxxxxxx...'");
 }
 
 static void
@@ -223,9 +224,9 @@ main (int argc, char **argv)
   g_test_add_func ("/integer-parser/every-length", test_every_length);
   g_test_add_func ("/integer-parser/limits-of-words", test_limits_of_words);
   g_test_add_func ("/integer-parser/counts", test_counts);
-  g_test_add_func ("/integer-parser/refuses-what-is-no-integer", test_refuses_what_is_no_integer);
-  g_test_add_func ("/integer-parser/refuses-strange-bytes", test_refuses_strange_bytes);
-  g_test_add_func ("/integer-parser/cuts-long-nonsense-short", test_cuts_long_nonsense_short);
+  g_test_add_func ("/integer-parser/refuses-invalid-tokens", test_refuses_invalid_tokens);
+  g_test_add_func ("/integer-parser/refuses-unprintable-bytes", test_refuses_unprintable_bytes);
+  g_test_add_func ("/integer-parser/truncates-long-tokens", test_truncates_long_tokens);
   g_test_add_func ("/integer-parser/refuses-too-many-digits", test_refuses_too_many_digits);
   return g_test_run ();
 }

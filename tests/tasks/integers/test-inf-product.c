@@ -54,7 +54,7 @@ assert_product (Fixture *fixture)
 }
 
 static void
-test_nothing_is_one (Fixture *fixture, gconstpointer data)
+test_empty_is_one (Fixture *fixture, gconstpointer data)
 {
   assert_product (fixture);
 }
@@ -101,7 +101,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
 #define ADD(name, test) g_test_add ("/product/" name, Fixture, NULL, set_up, test, tear_down)
-  ADD ("nothing-is-one", test_nothing_is_one);
+  ADD ("empty-is-one", test_empty_is_one);
   ADD ("many-words", test_many_words);
   ADD ("unequal-sizes", test_unequal_sizes);
   ADD ("zero-wins", test_zero_wins);

@@ -29,12 +29,12 @@ test_names_the_slowest (void)
   write_report (&report, inf_ping_report_write_text, &text);
   g_assert_nonnull (strstr (text, "3 ranks on 3 hosts, 3 pairs"));
   g_assert_nonnull (strstr (text, "    1 B     2000.0       5000.0"));
-  g_assert_nonnull (strstr (text, "The slowest pairs with 1 B\n"
+  g_assert_nonnull (strstr (text, "Slowest pairs at 1 B\n"
                                   "        5000.0 µs         0.00 MiB/s   "
                                   "oak (rank 0) - \"ash\" (rank 2)\n"));
 }
 
-/* More pairs than are listed, the slowest in the middle. */
+/* There are more pairs than the report lists, and the slowest are in the middle. */
 static void
 test_lists_ten_of_many (void)
 {

@@ -2,8 +2,7 @@
 
 #include <glib.h>
 
-/* For every number of ranks that matters: in each turn partners have each other, and in the end
- * every pair has met once. */
+/* Partners are mutual in each turn, and every pair meets exactly once. */
 static void
 test_every_pair_meets_once (void)
 {
@@ -31,12 +30,12 @@ test_every_pair_meets_once (void)
 static void
 test_few_are_measured_alone (void)
 {
-  for (int turn = 0; turn < inf_ping_get_n_turns (INF_PING_MAX_ALONE); turn++)
+  for (int turn = 0; turn < inf_ping_get_n_turns (INF_PING_MAX_SEQUENTIAL); turn++)
     {
       int n_busy = 0;
 
-      for (int rank = 0; rank < INF_PING_MAX_ALONE; rank++)
-        n_busy += inf_ping_get_partner (INF_PING_MAX_ALONE, turn, rank) >= 0;
+      for (int rank = 0; rank < INF_PING_MAX_SEQUENTIAL; rank++)
+        n_busy += inf_ping_get_partner (INF_PING_MAX_SEQUENTIAL, turn, rank) >= 0;
       g_assert_cmpint (n_busy, ==, 2);
     }
 }

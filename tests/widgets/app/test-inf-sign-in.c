@@ -71,11 +71,11 @@ test_registers (Fixture *fixture, gconstpointer data)
 {
   open_page (fixture, "unregistered");
   shoot (fixture, "register");
-  inf_gui_test_type (fixture->page, "Name of This Computer", "birch");
+  inf_gui_test_type (fixture->page, "Node Name", "birch");
   g_assert_false (is_possible (fixture, "_Register"));
   inf_gui_test_type (fixture->page, "Passphrase", "correct horse");
   g_assert_false (is_possible (fixture, "_Register"));
-  inf_gui_test_type (fixture->page, "Passphrase Again", "correct horse");
+  inf_gui_test_type (fixture->page, "Confirm Passphrase", "correct horse");
   g_assert_true (is_possible (fixture, "_Register"));
   inf_gui_test_click (fixture->page, "_Register");
   INF_GUI_WAIT (
@@ -87,23 +87,23 @@ test_tells_what_is_wrong_with_a_passphrase (Fixture *fixture, gconstpointer data
 {
   open_page (fixture, "unregistered");
   inf_gui_test_type (fixture->page, "Passphrase", "short");
-  g_assert_true (inf_gui_test_shows (fixture->page, "eight characters or more"));
+  g_assert_true (inf_gui_test_shows (fixture->page, "at least 8 characters"));
   inf_gui_test_type (fixture->page, "Passphrase", "long enough");
-  g_assert_false (inf_gui_test_shows (fixture->page, "eight characters or more"));
-  inf_gui_test_type (fixture->page, "Passphrase Again", "long enouhg");
-  g_assert_true (inf_gui_test_shows (fixture->page, "The two passphrases differ."));
+  g_assert_false (inf_gui_test_shows (fixture->page, "at least 8 characters"));
+  inf_gui_test_type (fixture->page, "Confirm Passphrase", "long enouhg");
+  g_assert_true (inf_gui_test_shows (fixture->page, "passphrases do not match"));
   inf_gui_test_screenshots (GTK_WINDOW (fixture->window), "register-differs");
 }
 
 static void
 test_a_wrong_passphrase_is_told (Fixture *fixture, gconstpointer data)
 {
-  inf_desktop_node_fail (fixture->node, "Identity1.Unlock", "that is not the passphrase");
+  inf_desktop_node_fail (fixture->node, "Identity1.Unlock", "wrong passphrase");
   open_page (fixture, "locked");
   shoot (fixture, "unlock");
   inf_gui_test_type (fixture->page, "Passphrase", "wrong horse");
   inf_gui_test_click (fixture->page, "_Sign In");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "The passphrase is wrong."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "Incorrect passphrase."));
   inf_gui_test_screenshots (GTK_WINDOW (fixture->window), "unlock-wrong");
 }
 
@@ -128,7 +128,7 @@ test_a_moved_identity_is_taken_back (Fixture *fixture, gconstpointer data)
   open_page (fixture, "moved");
   shoot (fixture, "moved");
   inf_gui_test_type (fixture->page, "Passphrase", "correct horse");
-  inf_gui_test_click (fixture->page, "_Take It Back");
+  inf_gui_test_click (fixture->page, "_Reclaim Identity");
   INF_GUI_WAIT (inf_desktop_node_find_call (
       fixture->node, "Identity1.Unlock ('correct horse', {'reclaim': <true>})"));
 }
@@ -138,8 +138,8 @@ test_founds_a_grid (Fixture *fixture, gconstpointer data)
 {
   open_page (fixture, "unlocked");
   shoot (fixture, "join");
-  inf_gui_test_type (fixture->page, "Name of the Grid", "wood");
-  inf_gui_test_click (fixture->page, "_Found a Grid");
+  inf_gui_test_type (fixture->page, "Grid Name", "wood");
+  inf_gui_test_click (fixture->page, "Create _Grid");
   INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.CreateGrid ('wood', '', "));
 }
 
@@ -186,7 +186,7 @@ test_joining_can_be_cancelled (Fixture *fixture, gconstpointer data)
 {
   inf_desktop_node_hold (fixture->node, "Node1.JoinGrid");
   open_page (fixture, "unlocked");
-  inf_sign_in_take_invite (INF_SIGN_IN (fixture->page), "infinity:abc234");
+  inf_sign_in_set_invite (INF_SIGN_IN (fixture->page), "infinity:abc234");
   inf_gui_test_click (fixture->page, "_Join");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "Joining the grid…"));
   inf_gui_test_screenshots (GTK_WINDOW (fixture->window), "joining");
@@ -198,8 +198,8 @@ static void
 test_what_is_no_invite_is_told (Fixture *fixture, gconstpointer data)
 {
   open_page (fixture, "unlocked");
-  inf_sign_in_take_invite (INF_SIGN_IN (fixture->page), "https://example.org/");
-  g_assert_true (inf_gui_test_shows (fixture->page, "This is not an invite"));
+  inf_sign_in_set_invite (INF_SIGN_IN (fixture->page), "https://example.org/");
+  g_assert_true (inf_gui_test_shows (fixture->page, "This is not a valid invite"));
   g_assert_false (is_possible (fixture, "_Join"));
 }
 

@@ -129,7 +129,7 @@ test_the_oldest_rows_go (void)
       inf_log_lines_peek_block (lines, i, &block);
       n_kept += block.size_bytes;
     }
-  /* about what was allowed: a block more or less */
+  /* The limit is accurate to about one block. */
   g_assert_cmpuint (n_kept, <=, max_bytes + 600000);
   g_assert_cmpuint (n_kept, >=, max_bytes - 600000);
   for (guint64 row = first; row < 200000; row += 997)

@@ -69,7 +69,7 @@ static GtkToggleButton *
 get_follow (Fixture *fixture)
 {
   return GTK_TOGGLE_BUTTON (
-      inf_gui_test_find (fixture->window, GTK_TYPE_TOGGLE_BUTTON, "Follow the End"));
+      inf_gui_test_find (fixture->window, GTK_TYPE_TOGGLE_BUTTON, "Follow New Output"));
 }
 
 static void
@@ -82,12 +82,12 @@ search (Fixture *fixture, const char *text)
 static void
 test_states_without_a_log (Fixture *fixture, gconstpointer data)
 {
-  inf_log_view_set_empty (fixture->view, "Nothing Printed Yet", "It will be here.");
-  g_assert_true (inf_gui_test_shows (fixture->window, "Nothing Printed Yet"));
+  inf_log_view_set_empty (fixture->view, "No Output Yet", "It will be here.");
+  g_assert_true (inf_gui_test_shows (fixture->window, "No Output Yet"));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "log-empty-light");
   inf_log_view_set_loading (fixture->view, TRUE);
   INF_GUI_WAIT (inf_gui_test_find (fixture->window, GTK_TYPE_SPINNER, NULL));
-  inf_log_view_set_problem (fixture->view, "it is <gone>");
+  inf_log_view_set_error (fixture->view, "it is <gone>");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "it is <gone>"));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "log-problem-light");
 }
@@ -228,9 +228,10 @@ test_another_log (Fixture *fixture, gconstpointer data)
   append_lines (fixture, 1000);
   find_adjustment (fixture);
   inf_log_view_set_skipped (fixture->view, 3 << 20);
-  g_assert_true (inf_gui_test_shows (fixture->window, "The first 3.0\u00A0MiB are not shown"));
+  g_assert_true (
+      inf_gui_test_shows (fixture->window, "The first 3.0\u00A0MiB of the log is not shown"));
   inf_log_view_clear (fixture->view);
-  g_assert_false (inf_gui_test_shows (fixture->window, "are not shown"));
+  g_assert_false (inf_gui_test_shows (fixture->window, "is not shown"));
   append (fixture, "another\n");
   INF_GUI_WAIT (sees (fixture, "another"));
 }

@@ -64,7 +64,7 @@ test_bytes_have_powers_of_two (void)
   g_assert_cmpfloat (axis.upper, >=, 1);
 }
 
-/* 0.0050 and 0.01, where nothing was earned */
+/* With no earnings, the labels are still distinct (0.0050 and 0.01). */
 static void
 test_credits_have_labels_that_differ (void)
 {

@@ -30,7 +30,7 @@ test_kinds (void)
                           "ELF\x02\x01\x01"),
                    ==, INF_PREVIEW_BINARY);
   g_assert_cmpint (GUESS ("\xff\xfe\xfd\xfc\xfb\xfa"), ==, INF_PREVIEW_BINARY);
-  /* one wrong byte makes it no less readable */
+  /* Text with one invalid byte is still text. */
   g_assert_cmpint (GUESS ("Stra\xdf"
                           "e, in an older coding of characters\n"),
                    ==, INF_PREVIEW_TEXT);
@@ -101,7 +101,7 @@ test_a_long_number (void)
   digits[0] = '-';
   g_assert_cmpuint (inf_preview_kind_count_digits (head, 64 * 1024, tail, 6, 19000002), ==,
                     19000000);
-  /* its end is no number's */
+  /* The tail is not numeric. */
   g_assert_cmpint (
       inf_preview_kind_guess (head, 64 * 1024, (const guint8 *)"77-77\n", 6, &mime_type), ==,
       INF_PREVIEW_TEXT);
@@ -126,14 +126,14 @@ test_text_of_rows (void)
               "b\xe2\x90\x9b[31m");
   check_text ("\xc3", 1, "\xef\xbf\xbd");
   check_text ("\xc3(", 2, "\xef\xbf\xbd(");
-  /* U+202E would turn what follows around */
+  /* U+202E would reverse the following text. */
   check_text ("\xe2\x80\xae"
               "gpj",
               6, "\xef\xbf\xbdgpj");
   check_text ("\xe4\xb8\xad", 3, "\xe4\xb8\xad");
 }
 
-/* Any bytes at all become text, and neither core reads behind them. */
+/* Arbitrary bytes become valid text without any out-of-bounds read. */
 static void
 test_any_bytes (void)
 {

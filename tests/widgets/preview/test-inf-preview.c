@@ -71,7 +71,7 @@ test_text (Fixture *fixture, gconstpointer data)
   inf_gui_test_screenshots (GTK_WINDOW (fixture->root), "preview-text");
 }
 
-/* The last digits are there as soon as the first: nothing between them is read. */
+/* Jumping to the end must not read the middle of the file. */
 static void
 test_a_number_of_millions_of_digits (Fixture *fixture, gconstpointer data)
 {
@@ -84,13 +84,13 @@ test_a_number_of_millions_of_digits (Fixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "27182818"));
   g_assert_true (inf_gui_test_shows (fixture->root, "19000000 digits"));
   inf_gui_test_screenshots (GTK_WINDOW (fixture->root), "preview-number");
-  inf_gui_test_click (fixture->root, "End of the file");
+  inf_gui_test_click (fixture->root, "Go to End");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "31415926"));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->root), "preview-number-end");
   gtk_editable_set_text (
-      GTK_EDITABLE (inf_gui_test_find (fixture->root, GTK_TYPE_ENTRY, "Go to a place")),
+      GTK_EDITABLE (inf_gui_test_find (fixture->root, GTK_TYPE_ENTRY, "Go to Position")),
       "9,500,000");
-  g_signal_emit_by_name (inf_gui_test_find (fixture->root, GTK_TYPE_ENTRY, "Go to a place"),
+  g_signal_emit_by_name (inf_gui_test_find (fixture->root, GTK_TYPE_ENTRY, "Go to Position"),
                          "activate");
   INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "31415926"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "94999"));
@@ -107,7 +107,7 @@ test_many_lines (Fixture *fixture, gconstpointer data)
   show (fixture, "lines.txt");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "100000 rows"));
   inf_gui_test_settle (fixture->root);
-  inf_gui_test_click (fixture->root, "End of the file");
+  inf_gui_test_click (fixture->root, "Go to End");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "line 99999"));
 }
 
@@ -133,7 +133,7 @@ test_picture (Fixture *fixture, gconstpointer data)
   inf_gui_test_screenshots (GTK_WINDOW (fixture->root), "preview-picture");
 }
 
-/* 60,000 pixels wide and high, in some bytes: refused by the head alone. */
+/* A tiny file that claims to be 60,000 pixels per side is rejected from its header. */
 static void
 test_huge_pictures (Fixture *fixture, gconstpointer data)
 {
@@ -156,10 +156,10 @@ test_bad_pictures (Fixture *fixture, gconstpointer data)
 {
   write_file (fixture, "bad.png", "\x89PNG\r\n\x1a\nthis is none", -1);
   show (fixture, "bad.png");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "This Picture Can’t Be Shown"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Could Not Display Image"));
   write_file (fixture, "cut.png", "\x89PNG\r\n\x1a\n", -1);
   show (fixture, "cut.png");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "This Picture Can’t Be Shown"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Could Not Display Image"));
 }
 
 static void
@@ -173,10 +173,10 @@ test_what_has_no_preview (Fixture *fixture, gconstpointer data)
   show (fixture, "empty.txt");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Empty File"));
   inf_preview_clear (fixture->preview);
-  g_assert_true (inf_gui_test_shows (fixture->root, "No File Chosen"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "No File Selected"));
 }
 
-/* What a job named and left must not lead out of its directory, nor hold the app up. */
+/* Untrusted names must not escape the directory or block the app. */
 static void
 test_names_that_lead_elsewhere (Fixture *fixture, gconstpointer data)
 {
@@ -196,7 +196,7 @@ test_names_that_lead_elsewhere (Fixture *fixture, gconstpointer data)
     {
       inf_preview_clear (fixture->preview);
       show (fixture, names[i]);
-      INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Can’t Be Opened"));
+      INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Could Not Open File"));
     }
   inf_gui_test_screenshot (GTK_WINDOW (fixture->root), "preview-error");
   g_assert_cmpint (g_unlink (link), ==, 0);
@@ -217,21 +217,21 @@ test_a_file_that_changes (Fixture *fixture, gconstpointer data)
   show (fixture, "lines.txt");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "50000 rows"));
   inf_gui_test_settle (fixture->root);
-  /* in place, so that it is the file that is open */
+  /* Truncate in place, so that the open file is affected. */
   g_assert_cmpint (truncate (path, 100), ==, 0);
-  inf_gui_test_click (fixture->root, "End of the file");
+  inf_gui_test_click (fixture->root, "Go to End");
   INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Changed"));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->root), "preview-changed");
-  inf_gui_test_click (fixture->root, "Changed: _Reload");
+  inf_gui_test_click (fixture->root, "_Reload Changed File");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "14 rows"));
   g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Changed"));
-  /* what was removed stays to be seen while it is open */
+  /* A deleted file stays visible while it is open. */
   g_assert_cmpint (g_remove (path), ==, 0);
   inf_gui_test_settle (fixture->root);
   g_assert_true (inf_gui_test_shows (fixture->root, "line 3"));
 }
 
-/* Another file is chosen, and the widget goes, while one is still opened or counted. */
+/* Switches files and destroys the widget while a file is still being loaded or scanned. */
 static void
 test_leaving_early (Fixture *fixture, gconstpointer data)
 {

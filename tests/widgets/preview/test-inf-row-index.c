@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* As a reader of the file would cut it, all of it at hand. */
+/* A simple reference implementation that has the whole file in memory. */
 static GPtrArray *
 cut_plainly (const char *text, gsize n_bytes, guint columns)
 {
@@ -24,17 +24,17 @@ cut_plainly (const char *text, gsize n_bytes, guint columns)
 static char *
 get_row (const InfRowIndex *index, const char *text, gsize n_bytes, guint row)
 {
-  InfRowPlace place;
+  InfRowLocation place;
   gsize begin;
   gsize end;
   gsize n_there;
 
   if (!inf_row_index_locate (index, row, &place))
     return NULL;
-  /* of a file that shrank */
+  /* The file has shrunk. */
   if (place.offset > n_bytes)
     return NULL;
-  n_there = MIN (inf_row_index_get_reach (index), n_bytes - place.offset);
+  n_there = MIN (inf_row_index_get_read_size (index), n_bytes - place.offset);
   if (!inf_row_index_cut (index, &place, (const guint8 *)text + place.offset, n_there, &begin,
                           &end))
     return NULL;
@@ -77,7 +77,7 @@ test_small (void)
   CHECK ("\n\n\n123456781234567812\nx", 8);
 }
 
-/* Lines of every length beside each other: short ones, and some of hundreds of rows. */
+/* Mixes short lines with lines of hundreds of rows. */
 static void
 test_random (void)
 {
@@ -108,7 +108,7 @@ test_unbroken (void)
 {
   const guint64 size_bytes = G_GUINT64_CONSTANT (19000001);
   g_autoptr (InfRowIndex) index = inf_row_index_new_unbroken (80, size_bytes);
-  InfRowPlace place;
+  InfRowLocation place;
 
   g_assert_cmpuint (inf_row_index_get_n_rows (index), ==, 237501);
   g_assert_true (inf_row_index_locate (index, 237500, &place));
@@ -118,7 +118,7 @@ test_unbroken (void)
   g_assert_false (inf_row_index_is_full (index));
 }
 
-/* A character belongs to the row it begins in. */
+/* A character belongs to the row in which it starts. */
 static void
 test_characters_stay_whole (void)
 {

@@ -1,14 +1,14 @@
 #include "discovery/files/inf-chunk-list.h"
-#include "discovery/files/swarm/inf-seating.h"
+#include "discovery/files/swarm/inf-tracker.h"
 #include "discovery/files/swarm/inf-swarm-plan.h"
 
-/* What a whole swarm makes of it is for tests/sim/swarm.c. */
+/* tests/sim/swarm.c tests the behavior of a whole swarm. */
 
 static char oak[] = "oak", elm[] = "elm";
 static const guint8 all_but_one[] = { 1, 1, 0, 1 };
 
 static void
-assert_asks (InfSwarmPlan *plan, gint64 now_us, const char *source, guint chunk)
+assert_requests (InfSwarmPlan *plan, gint64 now_us, const char *source, guint chunk)
 {
   guint index = 0;
 
@@ -25,49 +25,49 @@ test_the_rarest_comes_first (void)
 
   for (guint i = 0; i < 100; i++)
     {
-      inf_swarm_plan_offer (plan, one, i);
+      inf_swarm_plan_have (plan, one, i);
       if (i != 42)
-        inf_swarm_plan_offer (plan, other, i);
+        inf_swarm_plan_have (plan, other, i);
     }
-  assert_asks (plan, 0, oak, 42);
+  assert_requests (plan, 0, oak, 42);
 }
 
 static void
-test_who_trickles_holds_up_nobody (void)
+test_overdue_chunk_is_requested_twice (void)
 {
   g_autoptr (InfSwarmPlan) plan = inf_swarm_plan_new (4 * INF_CHUNK_BYTES, all_but_one, 1, 0);
   InfSwarmSource *slow = inf_swarm_plan_add_source (plan, TRUE, oak);
   InfSwarmSource *fast = inf_swarm_plan_add_source (plan, TRUE, elm);
 
-  assert_asks (plan, 0, oak, 2);
-  assert_asks (plan, 1000, NULL, 0);
-  assert_asks (plan, 2 * G_USEC_PER_SEC, elm, 2);
+  assert_requests (plan, 0, oak, 2);
+  assert_requests (plan, 1000, NULL, 0);
+  assert_requests (plan, 2 * G_USEC_PER_SEC, elm, 2);
   g_assert_true (inf_swarm_plan_arrived (plan, fast, 3 * G_USEC_PER_SEC));
   g_assert_false (inf_swarm_plan_arrived (plan, slow, 3 * G_USEC_PER_SEC));
   g_assert_true (inf_swarm_plan_is_complete (plan));
 }
 
 static void
-test_another_sends_what_a_lost_source_owed (void)
+test_reassigns_chunks_of_lost_source (void)
 {
   g_autoptr (InfSwarmPlan) plan = inf_swarm_plan_new (4 * INF_CHUNK_BYTES, all_but_one, 1, 0);
   InfSwarmSource *lost = inf_swarm_plan_add_source (plan, TRUE, oak);
 
-  assert_asks (plan, 0, oak, 2);
+  assert_requests (plan, 0, oak, 2);
   inf_swarm_plan_add_source (plan, TRUE, elm);
   inf_swarm_plan_remove_source (plan, lost);
-  assert_asks (plan, 0, elm, 2);
+  assert_requests (plan, 0, elm, 2);
 }
 
 static void
-test_a_back_seat_asks_the_holder_only_when_hungry (void)
+test_choked_leecher_uses_seeder_when_starved (void)
 {
   g_autoptr (InfSwarmPlan) plan = inf_swarm_plan_new (4 * INF_CHUNK_BYTES, all_but_one, 1, 0);
 
-  inf_swarm_source_set_seat (inf_swarm_plan_add_source (plan, TRUE, oak), INF_FRONT_SEATS);
+  inf_swarm_source_set_position (inf_swarm_plan_add_source (plan, TRUE, oak), INF_UPLOAD_SLOTS);
   inf_swarm_plan_add_source (plan, FALSE, elm);
-  assert_asks (plan, INF_SWARM_HUNGER_US - 1, NULL, 0);
-  assert_asks (plan, INF_SWARM_HUNGER_US, oak, 2);
+  assert_requests (plan, INF_SWARM_STARVATION_US - 1, NULL, 0);
+  assert_requests (plan, INF_SWARM_STARVATION_US, oak, 2);
 }
 
 int
@@ -75,10 +75,11 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/swarm-plan/the-rarest-comes-first", test_the_rarest_comes_first);
-  g_test_add_func ("/swarm-plan/who-trickles-holds-up-nobody", test_who_trickles_holds_up_nobody);
-  g_test_add_func ("/swarm-plan/another-sends-what-a-lost-source-owed",
-                   test_another_sends_what_a_lost_source_owed);
-  g_test_add_func ("/swarm-plan/a-back-seat-asks-the-holder-only-when-hungry",
-                   test_a_back_seat_asks_the_holder_only_when_hungry);
+  g_test_add_func ("/swarm-plan/overdue-chunk-is-requested-twice",
+                   test_overdue_chunk_is_requested_twice);
+  g_test_add_func ("/swarm-plan/reassigns-chunks-of-lost-source",
+                   test_reassigns_chunks_of_lost_source);
+  g_test_add_func ("/swarm-plan/choked-leecher-uses-seeder-when-starved",
+                   test_choked_leecher_uses_seeder_when_starved);
   return g_test_run ();
 }

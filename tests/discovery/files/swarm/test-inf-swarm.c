@@ -11,7 +11,8 @@
 #include <string.h>
 #include <sys/resource.h>
 
-/* Large objects between nodes in one process, with real links. The first node has the object. */
+/* Transfers large objects between nodes in one process, over real links. The first node has the
+ * object. */
 
 #define N_PEERS 13
 #define SIZE_BYTES (24 * INF_CHUNK_BYTES + 7)
@@ -64,7 +65,8 @@ make_list (const guint8 *data)
   return g_byte_array_free_to_bytes (states);
 }
 
-/* Makes @data the peer's object, with the list that @listed has; with %NULL it has none yet. */
+/* Stores @data as the peer's object, with the chunk list of @listed, or no list if that is
+ * %NULL. */
 static void
 plant (Peer *peer, const guint8 *data, const guint8 *listed)
 {
@@ -78,12 +80,12 @@ plant (Peer *peer, const guint8 *data, const guint8 *listed)
 }
 
 static guint8 *
-spoil_chunk (guint index)
+corrupt_chunk (guint index)
 {
-  guint8 *spoilt = g_memdup2 (content, SIZE_BYTES);
+  guint8 *corrupt = g_memdup2 (content, SIZE_BYTES);
 
-  spoilt[index * INF_CHUNK_BYTES] ^= 1;
-  return spoilt;
+  corrupt[index * INF_CHUNK_BYTES] ^= 1;
+  return corrupt;
 }
 
 static void
@@ -99,7 +101,7 @@ set_up (void)
       g_autofree char *path = g_strdup_printf ("%s/%td", dir, peer - peers);
       *peer = (Peer){ node_new (), inf_store_new (path, NULL), inf_traffic_new (NULL) };
       peer->files = inf_files_new (peer->node->links, peer->store,
-                                   &(InfFilesOwner){ peer->traffic, is_shared, peer, locate });
+                                   &(InfFilesConfig){ peer->traffic, is_shared, peer, locate });
     }
   plant (origin, content, content);
 }
@@ -123,7 +125,7 @@ run_case (gconstpointer test)
   for (Peer *peer = peers; peer < peers + N_PEERS; peer++)
     {
       poll_until (!has_leftovers (peer));
-      let_go (peer->files);
+      unref_and_wait (peer->files);
       node_free (peer->node);
       inf_store_unref (peer->store);
       inf_traffic_unref (peer->traffic);
@@ -133,10 +135,10 @@ run_case (gconstpointer test)
 }
 
 static guint
-begin_fetch (Peer *peer, Peer *holder)
+begin_fetch (Peer *peer, Peer *seeder)
 {
   inf_store_pin (peer->store, &object.id);
-  return inf_files_fetch_async (peer->files, holder->node->endpoint, &object, 1, NULL, NULL, NULL,
+  return inf_files_fetch_async (peer->files, seeder->node->endpoint, &object, 1, NULL, NULL, NULL,
                                 on_result, &peer->result);
 }
 
@@ -173,7 +175,7 @@ assert_fails (Peer *peer, InfError code)
 }
 
 static guint
-count_moved_mib (Peer *peer)
+count_transferred_mib (Peer *peer)
 {
   return (guint)(inf_traffic_get_month_bytes (peer->traffic) / INF_CHUNK_BYTES);
 }
@@ -185,7 +187,7 @@ limit_upload (Peer *peer, guint64 bytes_s)
 }
 
 static void
-test_twelve_take_from_each_other (void)
+test_leechers_exchange_chunks (void)
 {
   limit_upload (origin, 8 * INF_CHUNK_BYTES);
   for (guint i = 1; i < N_PEERS; i++)
@@ -195,10 +197,10 @@ test_twelve_take_from_each_other (void)
     }
   for (guint i = 1; i < N_PEERS; i++)
     assert_arrives (&peers[i]);
-  g_assert_cmpuint (count_moved_mib (origin), <, 6 * 24);
+  g_assert_cmpuint (count_transferred_mib (origin), <, 6 * 24);
 }
 
-/* As an interrupted transfer leaves it. */
+/* Leaves a partial download, as an interrupted transfer would. */
 static void
 leave_chunks (Peer *peer, guint from, guint to)
 {
@@ -229,75 +231,75 @@ test_two_halves_make_a_whole_without_the_origin (void)
   assert_arrives (&peers[2]);
 }
 
-/* The liar is first, and all but its last chunk pass by its own list. */
+/* The malicious seeder replies first. All of its chunks except the last match its forged list. */
 static void
-test_a_false_list_is_disproved_and_true_chunks_stay (void)
+test_forged_list_is_disproved (void)
 {
-  g_autofree guint8 *spoilt = spoil_chunk (6);
+  g_autofree guint8 *corrupt = corrupt_chunk (6);
   Peer *liar = &peers[1], *fetcher = &peers[2];
 
-  plant (liar, spoilt, spoilt);
+  plant (liar, corrupt, corrupt);
   limit_upload (liar, 4 * INF_CHUNK_BYTES);
   guint fetch = begin_fetch (fetcher, liar);
-  poll_until (count_moved_mib (fetcher) >= 9);
+  poll_until (count_transferred_mib (fetcher) >= 9);
   limit_upload (liar, 1024);
   inf_files_add_source (fetcher->files, fetch, origin->node->endpoint);
   assert_arrives (fetcher);
-  g_assert_cmpuint (count_moved_mib (origin), <=, 24 - 6);
+  g_assert_cmpuint (count_transferred_mib (origin), <=, 24 - 6);
 }
 
 static void
-test_a_liar_spoils_nothing_that_came_before (void)
+test_forged_list_keeps_partial_download (void)
 {
-  g_autofree guint8 *spoilt = spoil_chunk (0);
+  g_autofree guint8 *corrupt = corrupt_chunk (0);
 
-  plant (&peers[1], spoilt, spoilt);
+  plant (&peers[1], corrupt, corrupt);
   leave_chunks (&peers[2], 0, 20);
   inf_files_make_resumable (peers[2].files, begin_fetch (&peers[2], &peers[1]));
   assert_fails (&peers[2], INF_ERROR_CORRUPT);
   inf_files_make_resumable (peers[2].files, begin_fetch (&peers[2], origin));
   assert_arrives (&peers[2]);
-  g_assert_cmpuint (count_moved_mib (origin), <=, 4);
+  g_assert_cmpuint (count_transferred_mib (origin), <=, 4);
 }
 
 static void
-test_what_is_removed_is_sent_no_further (void)
+test_removal_stops_upload (void)
 {
   limit_upload (origin, 4 * INF_CHUNK_BYTES);
   begin_fetch (&peers[1], origin);
-  poll_until (count_moved_mib (&peers[1]) >= 1);
+  poll_until (count_transferred_mib (&peers[1]) >= 1);
   g_assert_true (inf_store_remove_unneeded (origin->store, &object.id, NULL));
   assert_fails (&peers[1], INF_ERROR_NOT_FOUND);
 }
 
 static void
-test_a_liar_alone_leaves_nothing (void)
+test_forged_list_fails_cleanly (void)
 {
-  g_autofree guint8 *spoilt = spoil_chunk (6);
+  g_autofree guint8 *corrupt = corrupt_chunk (6);
 
-  plant (&peers[1], spoilt, spoilt);
+  plant (&peers[1], corrupt, corrupt);
   begin_fetch (&peers[2], &peers[1]);
   assert_fails (&peers[2], INF_ERROR_CORRUPT);
 }
 
 static void
-test_a_damaged_holder_hears_of_it_and_is_avoided (void)
+test_corrupt_seeder_is_notified_and_avoided (void)
 {
-  g_autofree guint8 *spoilt = spoil_chunk (3);
+  g_autofree guint8 *corrupt = corrupt_chunk (3);
   Peer *damaged = &peers[1], *fetcher = &peers[2];
 
-  plant (damaged, spoilt, content);
+  plant (damaged, corrupt, content);
   begin_fetch (fetcher, damaged);
   assert_fails (fetcher, INF_ERROR_CORRUPT);
   poll_until (!inf_store_has (damaged->store, &object.id));
   plant (damaged, content, content);
   inf_files_add_source (fetcher->files, begin_fetch (fetcher, damaged), origin->node->endpoint);
   assert_arrives (fetcher);
-  poll_until (count_moved_mib (origin) == 24);
+  poll_until (count_transferred_mib (origin) == 24);
 }
 
 static void
-test_a_lost_list_is_made_again (void)
+test_rebuilds_missing_list (void)
 {
   plant (&peers[1], content, NULL);
   begin_fetch (&peers[2], &peers[1]);
@@ -309,14 +311,14 @@ test_a_broken_link_loses_nothing (void)
 {
   limit_upload (origin, 16 * INF_CHUNK_BYTES);
   begin_fetch (&peers[1], origin);
-  poll_until (count_moved_mib (&peers[1]) >= 12);
+  poll_until (count_transferred_mib (&peers[1]) >= 12);
   inf_links_disconnect (peers[1].node->links, inf_endpoint_get_peer_id (origin->node->endpoint));
   assert_arrives (&peers[1]);
-  g_assert_cmpuint (count_moved_mib (&peers[1]), <, 34);
+  g_assert_cmpuint (count_transferred_mib (&peers[1]), <, 34);
 }
 
 static void
-test_what_is_not_shared_goes_to_grantees_alone (void)
+test_private_object_needs_grant (void)
 {
   g_autoptr (InfStorePins) pins = inf_store_pins_new (origin->store);
   g_autoptr (GBytes) secret = g_bytes_new_static ("secret", 6);
@@ -337,11 +339,11 @@ test_what_is_not_shared_goes_to_grantees_alone (void)
 }
 
 static gboolean
-move_out (Peer *peer, gint64 patience_us)
+move_out (Peer *peer, gint64 timeout_us)
 {
   g_autofree char *path = g_build_filename (dir, "moved", NULL);
 
-  return inf_store_move_out (peer->store, &object.id, path, patience_us);
+  return inf_store_move_out (peer->store, &object.id, path, timeout_us);
 }
 
 static gboolean
@@ -357,30 +359,30 @@ limit_download (Peer *peer, guint64 bytes_s)
   inf_traffic_set_limits (peer->traffic, &(InfTrafficLimits){ .down_bytes_s = bytes_s });
 }
 
-/* One peer is held back by its own limit, and reads from a holder and from a fellow. */
+/* A rate-limited peer is still reading from both a seeder and a leecher. */
 static void
-test_what_others_read_is_not_moved (void)
+test_chunk_upload_blocks_move (void)
 {
-  Peer *fellow = &peers[1], *slow = &peers[2];
+  Peer *leecher = &peers[1], *slow = &peers[2];
 
   inf_store_pin (origin->store, &object.id);
-  limit_download (fellow, 100 * 1024);
+  limit_download (leecher, 100 * 1024);
   limit_download (slow, 100 * 1024);
-  begin_fetch (fellow, origin);
+  begin_fetch (leecher, origin);
   begin_fetch (slow, origin);
-  poll_until (has_served (fellow, slow));
-  limit_download (fellow, 0);
-  assert_arrives (fellow);
-  g_assert_cmpuint (count_moved_mib (slow), <, 12);
+  poll_until (has_served (leecher, slow));
+  limit_download (leecher, 0);
+  assert_arrives (leecher);
+  g_assert_cmpuint (count_transferred_mib (slow), <, 12);
   g_assert_false (move_out (origin, 0));
-  g_assert_false (move_out (fellow, 0));
+  g_assert_false (move_out (leecher, 0));
   limit_download (slow, 0);
   assert_arrives (slow);
-  poll_until (move_out (fellow, 0));
+  poll_until (move_out (leecher, 0));
 }
 
 static void
-test_what_is_sent_whole_moves_afterwards (void)
+test_object_upload_blocks_move (void)
 {
   g_autoptr (GArray) ids = g_array_new (FALSE, FALSE, sizeof (InfObjectId));
   guint8 first;
@@ -395,12 +397,12 @@ test_what_is_sent_whole_moves_afterwards (void)
   g_assert_true (move_out (origin, G_TIME_SPAN_MINUTE));
 }
 
-/* The host's first swarm, for another submitter, gets nowhere. Its second has what a fellow lacks.
- */
+/* The host's first swarm, for another submitter, is stalled. Its second swarm has the chunks
+ * that the leecher needs. */
 static void
-test_a_fellow_joins_the_swarm_of_its_own_holder (void)
+test_leecher_joins_swarm_of_same_seeder (void)
 {
-  Peer *host = &peers[1], *fellow = &peers[2], *other = &peers[3];
+  Peer *host = &peers[1], *leecher = &peers[2], *other = &peers[3];
   g_autoptr (InfFiles) for_other
       = inf_files_ref_for_peer (host->files, inf_endpoint_get_peer_id (other->node->endpoint));
   g_autoptr (GCancellable) cancellable = g_cancellable_new ();
@@ -414,17 +416,17 @@ test_a_fellow_joins_the_swarm_of_its_own_holder (void)
   poll_until (inf_traffic_get_month_bytes (other->traffic) > 0);
   leave_chunks (host, 1, 25);
   inf_files_make_resumable (host->files, begin_fetch (host, origin));
-  begin_fetch (fellow, origin);
-  poll_until (count_moved_mib (fellow) >= 12);
+  begin_fetch (leecher, origin);
+  poll_until (count_transferred_mib (leecher) >= 12);
   limit_upload (origin, 0);
-  assert_arrives (fellow);
+  assert_arrives (leecher);
   assert_arrives (host);
   g_cancellable_cancel (cancellable);
   wait_until (result);
 }
 
 static void
-answer_with_frame (InfLinkIncoming *incoming, gpointer user_data)
+reply_with_frame (InfLinkIncoming *incoming, gpointer user_data)
 {
   const InfChunkFrame *frame = user_data;
   g_autoptr (GBytes) list = make_list (content);
@@ -440,17 +442,17 @@ answer_with_frame (InfLinkIncoming *incoming, gpointer user_data)
 }
 
 static void
-test_frames_out_of_place_end_a_source (void)
+test_unexpected_frame_fails_source (void)
 {
   static InfChunkFrame frames[] = { { INF_CHUNK_HOLE, 5 },
                                     { INF_CHUNK_HAVE, 1 },
-                                    { INF_CHUNK_SEAT, 0, 4096 },
+                                    { INF_CHUNK_ASSIGN, 0, 4096 },
                                     { INF_CHUNK_LIST, 1, 25 * 32 },
                                     { 99 } };
 
   for (guint i = 0; i < G_N_ELEMENTS (frames); i++)
     {
-      inf_links_add_service (peers[2 + i].node->links, INF_SERVICE_CHUNKS, answer_with_frame,
+      inf_links_add_service (peers[2 + i].node->links, INF_SERVICE_CHUNKS, reply_with_frame,
                              &frames[i], NULL);
       begin_fetch (&peers[1], &peers[2 + i]);
       assert_fails (&peers[1], INF_ERROR_CORRUPT);
@@ -467,33 +469,28 @@ main (int argc, char **argv)
   g_assert_no_errno (getrlimit (RLIMIT_NOFILE, &limit));
   limit.rlim_cur = limit.rlim_max;
   g_assert_no_errno (setrlimit (RLIMIT_NOFILE, &limit));
-  g_test_add_data_func ("/swarm/twelve-take-from-each-other", test_twelve_take_from_each_other,
-                        run_case);
+  g_test_add_data_func ("/swarm/leechers-exchange-chunks", test_leechers_exchange_chunks, run_case);
   g_test_add_data_func ("/swarm/two-halves-make-a-whole-without-the-origin",
                         test_two_halves_make_a_whole_without_the_origin, run_case);
-  g_test_add_data_func ("/swarm/a-false-list-is-disproved-and-true-chunks-stay",
-                        test_a_false_list_is_disproved_and_true_chunks_stay, run_case);
-  g_test_add_data_func ("/swarm/a-liar-alone-leaves-nothing", test_a_liar_alone_leaves_nothing,
+  g_test_add_data_func ("/swarm/forged-list-is-disproved", test_forged_list_is_disproved, run_case);
+  g_test_add_data_func ("/swarm/forged-list-fails-cleanly", test_forged_list_fails_cleanly,
                         run_case);
-  g_test_add_data_func ("/swarm/a-damaged-holder-hears-of-it-and-is-avoided",
-                        test_a_damaged_holder_hears_of_it_and_is_avoided, run_case);
-  g_test_add_data_func ("/swarm/a-lost-list-is-made-again", test_a_lost_list_is_made_again,
-                        run_case);
+  g_test_add_data_func ("/swarm/corrupt-seeder-is-notified-and-avoided",
+                        test_corrupt_seeder_is_notified_and_avoided, run_case);
+  g_test_add_data_func ("/swarm/rebuilds-missing-list", test_rebuilds_missing_list, run_case);
   g_test_add_data_func ("/swarm/a-broken-link-loses-nothing", test_a_broken_link_loses_nothing,
                         run_case);
-  g_test_add_data_func ("/swarm/what-is-not-shared-goes-to-grantees-alone",
-                        test_what_is_not_shared_goes_to_grantees_alone, run_case);
-  g_test_add_data_func ("/swarm/frames-out-of-place-end-a-source",
-                        test_frames_out_of_place_end_a_source, run_case);
-  g_test_add_data_func ("/swarm/a-liar-spoils-nothing-that-came-before",
-                        test_a_liar_spoils_nothing_that_came_before, run_case);
-  g_test_add_data_func ("/swarm/what-is-removed-is-sent-no-further",
-                        test_what_is_removed_is_sent_no_further, run_case);
-  g_test_add_data_func ("/swarm/what-others-read-is-not-moved", test_what_others_read_is_not_moved,
+  g_test_add_data_func ("/swarm/private-object-needs-grant", test_private_object_needs_grant,
                         run_case);
-  g_test_add_data_func ("/swarm/what-is-sent-whole-moves-afterwards",
-                        test_what_is_sent_whole_moves_afterwards, run_case);
-  g_test_add_data_func ("/swarm/a-fellow-joins-the-swarm-of-its-own-holder",
-                        test_a_fellow_joins_the_swarm_of_its_own_holder, run_case);
+  g_test_add_data_func ("/swarm/unexpected-frame-fails-source", test_unexpected_frame_fails_source,
+                        run_case);
+  g_test_add_data_func ("/swarm/forged-list-keeps-partial-download",
+                        test_forged_list_keeps_partial_download, run_case);
+  g_test_add_data_func ("/swarm/removal-stops-upload", test_removal_stops_upload, run_case);
+  g_test_add_data_func ("/swarm/chunk-upload-blocks-move", test_chunk_upload_blocks_move, run_case);
+  g_test_add_data_func ("/swarm/object-upload-blocks-move", test_object_upload_blocks_move,
+                        run_case);
+  g_test_add_data_func ("/swarm/leecher-joins-swarm-of-same-seeder",
+                        test_leecher_joins_swarm_of_same_seeder, run_case);
   return g_test_run ();
 }

@@ -14,7 +14,7 @@ static void
 set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->accuser = inf_keypair_generate ();
-  fixture->grid = inf_grid_found (inf_keypair_get_public_key (fixture->accuser), "lab", NULL);
+  fixture->grid = inf_grid_create (inf_keypair_get_public_key (fixture->accuser), "lab", NULL);
   inf_accusation_make (fixture->accuser, fixture->grid, 17, 3, &fixture->accusation);
 }
 
@@ -26,14 +26,14 @@ tear_down (Fixture *fixture, gconstpointer data)
 }
 
 static gboolean
-holds (Fixture *fixture, const InfAccusation *accusation)
+verifies (Fixture *fixture, const InfAccusation *accusation)
 {
   return inf_accusation_verify (accusation, fixture->grid,
                                 inf_keypair_get_public_key (fixture->accuser));
 }
 
 static void
-test_travels_unchanged (Fixture *fixture, gconstpointer data)
+test_round_trip (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GBytes) bytes = inf_accusation_encode (&fixture->accusation, 1234567);
   InfAccusation read;
@@ -45,11 +45,11 @@ test_travels_unchanged (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (read.incarnation, ==, 3);
   g_assert_cmpuint (read.accuser, ==, inf_peer_hint (inf_keypair_get_peer_id (fixture->accuser)));
   g_assert_cmpint (age_us, ==, 1234000);
-  g_assert_true (holds (fixture, &read));
+  g_assert_true (verifies (fixture, &read));
 }
 
 static void
-test_long_age_is_cut (Fixture *fixture, gconstpointer data)
+test_age_is_capped (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GBytes) bytes = inf_accusation_encode (&fixture->accusation, G_MAXINT64);
   InfAccusation read;
@@ -60,26 +60,26 @@ test_long_age_is_cut (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_change_voids_the_signature (Fixture *fixture, gconstpointer data)
+test_tampering_is_detected (Fixture *fixture, gconstpointer data)
 {
   InfAccusation changed = fixture->accusation;
 
   changed.subject++;
-  g_assert_false (holds (fixture, &changed));
+  g_assert_false (verifies (fixture, &changed));
   changed = fixture->accusation;
   changed.incarnation++;
-  g_assert_false (holds (fixture, &changed));
+  g_assert_false (verifies (fixture, &changed));
   changed = fixture->accusation;
   changed.accuser++;
-  g_assert_false (holds (fixture, &changed));
-  g_assert_true (holds (fixture, &fixture->accusation));
+  g_assert_false (verifies (fixture, &changed));
+  g_assert_true (verifies (fixture, &fixture->accusation));
 }
 
 static void
 test_other_grid_is_refused (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfGrid) other
-      = inf_grid_found (inf_keypair_get_public_key (fixture->accuser), "other", NULL);
+      = inf_grid_create (inf_keypair_get_public_key (fixture->accuser), "other", NULL);
 
   g_assert_false (inf_accusation_verify (&fixture->accusation, other,
                                          inf_keypair_get_public_key (fixture->accuser)));
@@ -129,9 +129,9 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, function)                                                                        \
   g_test_add ("/accusation/" path, Fixture, NULL, set_up, function, tear_down)
-  ADD ("travels-unchanged", test_travels_unchanged);
-  ADD ("long-age-is-cut", test_long_age_is_cut);
-  ADD ("change-voids-the-signature", test_change_voids_the_signature);
+  ADD ("round-trip", test_round_trip);
+  ADD ("age-is-capped", test_age_is_capped);
+  ADD ("tampering-is-detected", test_tampering_is_detected);
   ADD ("other-grid-is-refused", test_other_grid_is_refused);
   ADD ("malformed-is-refused", test_malformed_is_refused);
   ADD ("accusing-oneself-is-refused", test_accusing_oneself_is_refused);

@@ -1,7 +1,7 @@
 #include "discovery/gossip/message/inf-address.h"
 
 static void
-test_texts_that_are_addresses (void)
+test_valid_text (void)
 {
   const char *texts[][2] = {
     { "192.0.2.1:80", "192.0.2.1:80" },         { "192.0.2.1", "192.0.2.1:7848" },
@@ -27,7 +27,7 @@ test_texts_that_are_addresses (void)
 }
 
 static void
-test_texts_that_are_not (void)
+test_invalid_text (void)
 {
   const char *texts[] = { "",
                           ":80",
@@ -53,7 +53,7 @@ test_texts_that_are_not (void)
     }
 }
 
-/* Its scope is this machine's own: nobody else is told. */
+/* The scope is only meaningful on this machine, so the address is never sent to peers. */
 static void
 test_link_local_keeps_its_interface (void)
 {
@@ -73,9 +73,10 @@ test_link_local_keeps_its_interface (void)
   g_assert_false (inf_address_equal (&address, &back));
 }
 
-/* A peer could make this node send to many, or to nobody. */
+/* A malicious peer must not be able to direct traffic to multicast, broadcast or unspecified
+ * addresses. */
 static void
-test_no_peer_is_at_a_group (void)
+test_non_unicast_is_rejected (void)
 {
   const char *texts[] = { "224.0.0.1", "255.255.255.255", "0.0.0.0", "ff02::1", "::" };
 
@@ -109,10 +110,10 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/address/texts-that-are-addresses", test_texts_that_are_addresses);
-  g_test_add_func ("/address/texts-that-are-not", test_texts_that_are_not);
+  g_test_add_func ("/address/valid-text", test_valid_text);
+  g_test_add_func ("/address/invalid-text", test_invalid_text);
   g_test_add_func ("/address/link-local-keeps-its-interface", test_link_local_keeps_its_interface);
-  g_test_add_func ("/address/no-peer-is-at-a-group", test_no_peer_is_at_a_group);
+  g_test_add_func ("/address/non-unicast-is-rejected", test_non_unicast_is_rejected);
   g_test_add_func ("/address/loopback", test_loopback);
   return g_test_run ();
 }

@@ -7,7 +7,7 @@
 #define N_LIARS 10
 #define N_SAMPLES_EACH 300
 
-/* A made-up internet: four cities, an access link of its own for every node, and noise. */
+/* A synthetic internet with four cities, an access link per node, and measurement noise. */
 typedef struct
 {
   GRand *random;
@@ -38,7 +38,7 @@ true_rtt_us (const World *world, guint a, guint b)
          + world->link_us[a] + world->link_us[b];
 }
 
-/* What one node says to another: its coordinate as it travels. */
+/* Returns @coordinate after encoding and decoding it. */
 static InfCoordinate
 coordinate_on_the_wire (const InfCoordinate *coordinate)
 {
@@ -50,7 +50,7 @@ coordinate_on_the_wire (const InfCoordinate *coordinate)
   return read;
 }
 
-/* A liar is somewhere else every time, is sure of it, and answers late. */
+/* A malicious node reports a random position with a tiny error, and delays its replies. */
 static void
 measure (World *world, guint a, guint b, guint n_liars)
 {
@@ -78,7 +78,7 @@ compare_doubles (gconstpointer a, gconstpointer b)
   return (first > second) - (first < second);
 }
 
-/* Of all pairs of honest nodes, how far off is the forecast in the middle? */
+/* Returns the median relative prediction error over all pairs of honest nodes. */
 static double
 median_relative_error (const World *world, guint n_liars)
 {
@@ -117,7 +117,7 @@ run_world (World *world, guint n_liars)
 }
 
 static void
-test_nodes_find_their_places (void)
+test_coordinates_converge (void)
 {
   World world;
 
@@ -125,7 +125,7 @@ test_nodes_find_their_places (void)
 }
 
 static void
-test_liars_throw_nobody_far (void)
+test_malicious_nodes_have_little_effect (void)
 {
   World world;
 
@@ -134,9 +134,9 @@ test_liars_throw_nobody_far (void)
     g_assert_cmpfloat (hypotf (world.nodes[i].own.x_us, world.nodes[i].own.y_us), <, 250000);
 }
 
-/* However wrong what one peer says, one answer moves a settled node by little. */
+/* A single sample moves a converged node only slightly, however wrong it is. */
 static void
-test_one_answer_moves_a_settled_node_little (void)
+test_single_sample_has_bounded_effect (void)
 {
   World world;
   const InfCoordinate lie
@@ -163,7 +163,7 @@ test_bytes_round_trip (void)
 }
 
 static void
-test_what_is_no_number_is_not_sent (void)
+test_nan_is_not_encoded (void)
 {
   const InfCoordinate coordinate
       = { .x_us = NAN, .y_us = INFINITY, .height_us = -INFINITY, .error = NAN };
@@ -181,7 +181,7 @@ test_what_is_no_number_is_not_sent (void)
 }
 
 static void
-test_impossible_places_are_refused (void)
+test_out_of_range_is_refused (void)
 {
   guint8 data[INF_COORDINATE_SIZE_BYTES];
   InfCoordinate read = { .error = 0.5f };
@@ -199,7 +199,7 @@ test_impossible_places_are_refused (void)
 }
 
 static void
-test_useless_measurements_change_nothing (void)
+test_invalid_samples_are_ignored (void)
 {
   InfVivaldi vivaldi;
   const InfCoordinate unknown = { 0 };
@@ -219,14 +219,14 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/coordinate/nodes-find-their-places", test_nodes_find_their_places);
-  g_test_add_func ("/coordinate/liars-throw-nobody-far", test_liars_throw_nobody_far);
-  g_test_add_func ("/coordinate/one-answer-moves-a-settled-node-little",
-                   test_one_answer_moves_a_settled_node_little);
+  g_test_add_func ("/coordinate/coordinates-converge", test_coordinates_converge);
+  g_test_add_func ("/coordinate/malicious-nodes-have-little-effect",
+                   test_malicious_nodes_have_little_effect);
+  g_test_add_func ("/coordinate/single-sample-has-bounded-effect",
+                   test_single_sample_has_bounded_effect);
   g_test_add_func ("/coordinate/bytes-round-trip", test_bytes_round_trip);
-  g_test_add_func ("/coordinate/what-is-no-number-is-not-sent", test_what_is_no_number_is_not_sent);
-  g_test_add_func ("/coordinate/impossible-places-are-refused", test_impossible_places_are_refused);
-  g_test_add_func ("/coordinate/useless-measurements-change-nothing",
-                   test_useless_measurements_change_nothing);
+  g_test_add_func ("/coordinate/nan-is-not-encoded", test_nan_is_not_encoded);
+  g_test_add_func ("/coordinate/out-of-range-is-refused", test_out_of_range_is_refused);
+  g_test_add_func ("/coordinate/invalid-samples-are-ignored", test_invalid_samples_are_ignored);
   return g_test_run ();
 }

@@ -17,7 +17,7 @@ hint_of (const Fixture *fixture, guint number)
   return inf_peer_hint (inf_keypair_get_peer_id (fixture->keypairs[number]));
 }
 
-/* Begins a run of a node; the other hears of it. */
+/* Starts a new session of one node and informs the other. */
 static void
 start (Fixture *fixture, guint number, guint64 session)
 {
@@ -35,7 +35,7 @@ set_up (Fixture *fixture, gconstpointer data)
 {
   for (guint i = 0; i < 2; i++)
     fixture->keypairs[i] = inf_keypair_generate ();
-  fixture->grid = inf_grid_found (inf_keypair_get_public_key (fixture->keypairs[0]), "lab", NULL);
+  fixture->grid = inf_grid_create (inf_keypair_get_public_key (fixture->keypairs[0]), "lab", NULL);
   for (guint i = 0; i < 2; i++)
     start (fixture, i, 100);
 }
@@ -97,7 +97,7 @@ test_opens_once_for_its_recipient (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_late_ones_open_in_any_order_but_not_twice (Fixture *fixture, gconstpointer data)
+test_reordered_datagrams_open_once (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GPtrArray) datagrams = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref);
 
@@ -111,7 +111,7 @@ test_late_ones_open_in_any_order_but_not_twice (Fixture *fixture, gconstpointer 
 }
 
 static void
-test_sender_that_restarted_is_not_replayed (Fixture *fixture, gconstpointer data)
+test_no_replay_after_sender_restart (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GBytes) old = seal_for (fixture, 1);
 
@@ -121,9 +121,9 @@ test_sender_that_restarted_is_not_replayed (Fixture *fixture, gconstpointer data
   g_assert_false (opens (fixture, fixture->sealers[1], old));
 }
 
-/* A crash, too: nothing of the run before was written down. */
+/* This also covers a crash, because no state is saved from the previous session. */
 static void
-test_recipient_that_restarted_opens_nothing_old (Fixture *fixture, gconstpointer data)
+test_no_replay_after_recipient_restart (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GBytes) unseen = seal_for (fixture, 1);
   g_autoptr (GBytes) seen = seal_for (fixture, 1);
@@ -136,9 +136,9 @@ test_recipient_that_restarted_opens_nothing_old (Fixture *fixture, gconstpointer
   g_assert_true (opens (fixture, fixture->sealers[1], new));
 }
 
-/* Nobody may claim an older run for a peer, and so have others seal what it can't open. */
+/* An attacker must not be able to make a node seal datagrams for a peer's old session. */
 static void
-test_older_run_is_not_believed (Fixture *fixture, gconstpointer data)
+test_older_session_is_ignored (Fixture *fixture, gconstpointer data)
 {
   inf_sealer_learn_session (fixture->sealers[0], hint_of (fixture, 1), 99);
   g_autoptr (GBytes) datagram = seal_for (fixture, 1);
@@ -158,7 +158,7 @@ is_taken (Fixture *fixture, GBytes *first_contact)
 }
 
 static void
-test_first_contact_is_not_taken_again_after_a_restart (Fixture *fixture, gconstpointer data)
+test_no_first_contact_replay_after_restart (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GBytes) payload = g_bytes_new_static ("payload", 7);
   g_autoptr (GBytes) first_contact = inf_sealer_seal_first (fixture->sealers[0], payload);
@@ -173,13 +173,13 @@ test_first_contact_is_not_taken_again_after_a_restart (Fixture *fixture, gconstp
 }
 
 static void
-test_others_and_other_grids_open_nothing (Fixture *fixture, gconstpointer data)
+test_wrong_recipient_or_grid_fails (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GBytes) datagram = seal_for (fixture, 1);
   g_autoptr (InfKeypair) third = inf_keypair_generate ();
   g_autoptr (InfSealer) member = inf_sealer_new (third, fixture->grid, 1);
   g_autoptr (InfGrid) other_grid
-      = inf_grid_found (inf_keypair_get_public_key (fixture->keypairs[0]), "other", NULL);
+      = inf_grid_create (inf_keypair_get_public_key (fixture->keypairs[0]), "other", NULL);
   g_autoptr (InfSealer) elsewhere = inf_sealer_new (fixture->keypairs[1], other_grid, 1);
 
   g_assert_false (opens (fixture, member, datagram));
@@ -188,7 +188,7 @@ test_others_and_other_grids_open_nothing (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_no_flipped_bit_goes_unnoticed (Fixture *fixture, gconstpointer data)
+test_bit_flips_are_detected (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GBytes) datagram = seal_for (fixture, 1);
   gsize size = g_bytes_get_size (datagram);
@@ -207,7 +207,7 @@ test_no_flipped_bit_goes_unnoticed (Fixture *fixture, gconstpointer data)
     }
 }
 
-/* Every member has the grid's key: the signature tells who a first contact is from. */
+/* Every member has the grid key, so only the signature authenticates a first contact. */
 static void
 test_first_contact_needs_its_senders_signature (Fixture *fixture, gconstpointer data)
 {
@@ -239,18 +239,14 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   add ("/datagram-seal/opens-once-for-its-recipient", test_opens_once_for_its_recipient);
-  add ("/datagram-seal/late-ones-open-in-any-order-but-not-twice",
-       test_late_ones_open_in_any_order_but_not_twice);
-  add ("/datagram-seal/sender-that-restarted-is-not-replayed",
-       test_sender_that_restarted_is_not_replayed);
-  add ("/datagram-seal/recipient-that-restarted-opens-nothing-old",
-       test_recipient_that_restarted_opens_nothing_old);
-  add ("/datagram-seal/older-run-is-not-believed", test_older_run_is_not_believed);
-  add ("/datagram-seal/first-contact-is-not-taken-again-after-a-restart",
-       test_first_contact_is_not_taken_again_after_a_restart);
-  add ("/datagram-seal/others-and-other-grids-open-nothing",
-       test_others_and_other_grids_open_nothing);
-  add ("/datagram-seal/no-flipped-bit-goes-unnoticed", test_no_flipped_bit_goes_unnoticed);
+  add ("/datagram-seal/reordered-datagrams-open-once", test_reordered_datagrams_open_once);
+  add ("/datagram-seal/no-replay-after-sender-restart", test_no_replay_after_sender_restart);
+  add ("/datagram-seal/no-replay-after-recipient-restart", test_no_replay_after_recipient_restart);
+  add ("/datagram-seal/older-session-is-ignored", test_older_session_is_ignored);
+  add ("/datagram-seal/no-first-contact-replay-after-restart",
+       test_no_first_contact_replay_after_restart);
+  add ("/datagram-seal/wrong-recipient-or-grid-fails", test_wrong_recipient_or_grid_fails);
+  add ("/datagram-seal/bit-flips-are-detected", test_bit_flips_are_detected);
   add ("/datagram-seal/first-contact-needs-its-senders-signature",
        test_first_contact_needs_its_senders_signature);
   return g_test_run ();

@@ -2,7 +2,7 @@
 #include "discovery/gossip/message/inf-introduction-message.h"
 
 static void
-test_digest_survives_the_way (void)
+test_digest_round_trip (void)
 {
   const InfDigestEntry entry
       = { .hint = G_MAXUINT64, .incarnation = 7, .sequence = 9, .state = INF_PEER_LEFT };
@@ -35,7 +35,8 @@ test_fullest_digest_fits_a_datagram (void)
   inf_digest_init (&digest, 8);
   for (guint i = 0; i < INF_BUCKETS_MAX; i++)
     digest.covered[digest.n_covered++] = (guint8)i;
-  while (inf_digest_count_bytes (&digest) + INF_DIGEST_ENTRY_SIZE_BYTES <= INF_DIGEST_ROOM_BYTES)
+  while (inf_digest_count_bytes (&digest) + INF_DIGEST_ENTRY_SIZE_BYTES
+         <= INF_DIGEST_CAPACITY_BYTES)
     g_array_append_val (digest.entries, entry);
   g_autoptr (GBytes) bytes = inf_digest_encode (&digest);
   g_assert_cmpuint (g_bytes_get_size (bytes), <=, INF_PAYLOAD_MAX_SIZE_BYTES);
@@ -59,7 +60,7 @@ test_bucket_named_twice_is_refused (void)
 }
 
 static void
-test_buckets_are_as_many_as_they_say (void)
+test_bucket_count_is_validated (void)
 {
   InfBuckets buckets = { .revocations_version = 4, .n_bits = 8 }, read = { 0 };
 
@@ -75,7 +76,7 @@ test_buckets_are_as_many_as_they_say (void)
 }
 
 static void
-test_too_long_a_wish_is_refused (void)
+test_oversized_want_is_refused (void)
 {
   g_auto (InfWant) want = { 0 };
   g_auto (InfWant) read = { 0 };
@@ -97,13 +98,12 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/digest-message/digest-survives-the-way", test_digest_survives_the_way);
+  g_test_add_func ("/digest-message/digest-round-trip", test_digest_round_trip);
   g_test_add_func ("/digest-message/fullest-digest-fits-a-datagram",
                    test_fullest_digest_fits_a_datagram);
   g_test_add_func ("/digest-message/bucket-named-twice-is-refused",
                    test_bucket_named_twice_is_refused);
-  g_test_add_func ("/digest-message/buckets-are-as-many-as-they-say",
-                   test_buckets_are_as_many_as_they_say);
-  g_test_add_func ("/digest-message/too-long-a-wish-is-refused", test_too_long_a_wish_is_refused);
+  g_test_add_func ("/digest-message/bucket-count-is-validated", test_bucket_count_is_validated);
+  g_test_add_func ("/digest-message/oversized-want-is-refused", test_oversized_want_is_refused);
   return g_test_run ();
 }

@@ -14,7 +14,7 @@ static void
 set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->subject = inf_keypair_generate ();
-  fixture->grid = inf_grid_found (inf_keypair_get_public_key (fixture->subject), "lab", NULL);
+  fixture->grid = inf_grid_create (inf_keypair_get_public_key (fixture->subject), "lab", NULL);
   inf_heartbeat_make (fixture->subject, fixture->grid, 5, &fixture->heartbeat);
 }
 
@@ -26,14 +26,14 @@ tear_down (Fixture *fixture, gconstpointer data)
 }
 
 static gboolean
-holds (Fixture *fixture, const InfHeartbeat *heartbeat)
+verifies (Fixture *fixture, const InfHeartbeat *heartbeat)
 {
   return inf_heartbeat_verify (heartbeat, fixture->grid,
                                inf_keypair_get_public_key (fixture->subject));
 }
 
 static void
-test_travels_unchanged (Fixture *fixture, gconstpointer data)
+test_round_trip (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GBytes) bytes = inf_heartbeat_encode (&fixture->heartbeat);
   InfHeartbeat read;
@@ -42,19 +42,19 @@ test_travels_unchanged (Fixture *fixture, gconstpointer data)
   g_assert_true (inf_heartbeat_decode (bytes, &read));
   g_assert_cmpuint (read.subject, ==, inf_peer_hint (inf_keypair_get_peer_id (fixture->subject)));
   g_assert_cmpuint (read.incarnation, ==, 5);
-  g_assert_true (holds (fixture, &read));
+  g_assert_true (verifies (fixture, &read));
 }
 
 static void
-test_change_voids_the_signature (Fixture *fixture, gconstpointer data)
+test_tampering_is_detected (Fixture *fixture, gconstpointer data)
 {
   InfHeartbeat changed = fixture->heartbeat;
 
   changed.incarnation++;
-  g_assert_false (holds (fixture, &changed));
+  g_assert_false (verifies (fixture, &changed));
   changed = fixture->heartbeat;
   changed.subject++;
-  g_assert_false (holds (fixture, &changed));
+  g_assert_false (verifies (fixture, &changed));
 }
 
 static void
@@ -79,10 +79,9 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add ("/heartbeat/travels-unchanged", Fixture, NULL, set_up, test_travels_unchanged,
+  g_test_add ("/heartbeat/round-trip", Fixture, NULL, set_up, test_round_trip, tear_down);
+  g_test_add ("/heartbeat/tampering-is-detected", Fixture, NULL, set_up, test_tampering_is_detected,
               tear_down);
-  g_test_add ("/heartbeat/change-voids-the-signature", Fixture, NULL, set_up,
-              test_change_voids_the_signature, tear_down);
   g_test_add ("/heartbeat/malformed-is-refused", Fixture, NULL, set_up, test_malformed_is_refused,
               tear_down);
   return g_test_run ();

@@ -21,7 +21,7 @@ travels (const InfProbe *probe)
 }
 
 static void
-test_travels_unchanged (void)
+test_round_trip (void)
 {
   g_auto (InfProbe) probe = {
     .type = INF_PROBE_NACK,
@@ -65,8 +65,9 @@ static void
 test_too_many_items_are_refused (void)
 {
   g_auto (InfProbe) liveness
-      = { .type = INF_PROBE_NEWS, .liveness = items (INF_PROBE_MAX_LIVENESS) };
-  g_auto (InfProbe) records = { .type = INF_PROBE_NEWS, .records = items (INF_PROBE_MAX_RECORDS) };
+      = { .type = INF_PROBE_GOSSIP, .liveness = items (INF_PROBE_MAX_LIVENESS) };
+  g_auto (InfProbe) records
+      = { .type = INF_PROBE_GOSSIP, .records = items (INF_PROBE_MAX_RECORDS) };
 
   g_assert_true (travels (&liveness) && travels (&records));
   g_ptr_array_add (liveness.liveness, g_bytes_new_static ("x", 1));
@@ -75,13 +76,13 @@ test_too_many_items_are_refused (void)
 }
 
 static void
-test_too_long_a_list_of_revocations_is_refused (void)
+test_oversized_revocation_list_is_refused (void)
 {
   static const guint8 data[INF_PROBE_MAX_REVOCATIONS_BYTES + 1];
   g_auto (InfProbe) longest
-      = { .type = INF_PROBE_NEWS, .revocations = g_bytes_new_static (data, sizeof data - 1) };
+      = { .type = INF_PROBE_GOSSIP, .revocations = g_bytes_new_static (data, sizeof data - 1) };
   g_auto (InfProbe) longer
-      = { .type = INF_PROBE_NEWS, .revocations = g_bytes_new_static (data, sizeof data) };
+      = { .type = INF_PROBE_GOSSIP, .revocations = g_bytes_new_static (data, sizeof data) };
 
   g_assert_true (travels (&longest));
   g_assert_false (travels (&longer));
@@ -98,7 +99,7 @@ test_unknown_type_is_refused (void)
 }
 
 static void
-test_later_versions_coordinate_is_ignored (void)
+test_oversized_coordinate_is_ignored (void)
 {
   g_auto (InfProbe) probe = {
     .type = INF_PROBE_ACK,
@@ -115,13 +116,13 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/probe-message/travels-unchanged", test_travels_unchanged);
+  g_test_add_func ("/probe-message/round-trip", test_round_trip);
   g_test_add_func ("/probe-message/idle-probes-are-short", test_idle_probes_are_short);
   g_test_add_func ("/probe-message/too-many-items-are-refused", test_too_many_items_are_refused);
-  g_test_add_func ("/probe-message/too-long-a-list-of-revocations-is-refused",
-                   test_too_long_a_list_of_revocations_is_refused);
+  g_test_add_func ("/probe-message/oversized-revocation-list-is-refused",
+                   test_oversized_revocation_list_is_refused);
   g_test_add_func ("/probe-message/unknown-type-is-refused", test_unknown_type_is_refused);
-  g_test_add_func ("/probe-message/later-versions-coordinate-is-ignored",
-                   test_later_versions_coordinate_is_ignored);
+  g_test_add_func ("/probe-message/oversized-coordinate-is-ignored",
+                   test_oversized_coordinate_is_ignored);
   return g_test_run ();
 }

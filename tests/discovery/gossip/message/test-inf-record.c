@@ -17,7 +17,7 @@ static void
 set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->keypair = inf_keypair_generate ();
-  fixture->grid = inf_grid_found (inf_keypair_get_public_key (fixture->keypair), "lab", NULL);
+  fixture->grid = inf_grid_create (inf_keypair_get_public_key (fixture->keypair), "lab", NULL);
   fixture->capacity = inf_peer_info_new ();
 }
 
@@ -79,9 +79,9 @@ test_order_of_versions (Fixture *fixture, gconstpointer data)
   g_assert_false (inf_record_is_newer (third, third));
 }
 
-/* Whatever a machine reports about itself, its record fits a datagram and is taken by others. */
+/* A record fits in a datagram and passes validation, whatever the machine reports. */
 static void
-test_too_much_is_cut_short (Fixture *fixture, gconstpointer data)
+test_long_fields_are_truncated (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GStrvBuilder) builder = g_strv_builder_new ();
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
@@ -134,7 +134,7 @@ test_optional_fields_round_trip (Fixture *fixture, gconstpointer data)
   const InfNeighbor near = { .id.bytes = { 1, 2 }, .rtt_us = 250, .loss_permille = 120 };
   const InfNeighbor far
       = { .id.bytes = { 3 }, .rtt_us = 90000000, .loss_permille = INF_LOSS_UNKNOWN };
-  InfRecordNeighbor read[INF_RECORD_MAX_NEIGHBOrS];
+  InfRecordNeighbor read[INF_RECORD_MAX_NEIGHBORS];
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
 
   g_assert_true (inf_address_from_text ("192.0.2.7", 7848, &address));
@@ -171,7 +171,7 @@ test_optional_fields_round_trip (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_is_not_said_is_unknown (Fixture *fixture, gconstpointer data)
+test_absent_fields_are_unknown (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfRecord) record = record_with (fixture, 1, 1);
   g_autoptr (InfPeerInfo) info = inf_peer_info_new ();
@@ -199,7 +199,7 @@ test_records_expire (Fixture *fixture, gconstpointer data)
   g_assert_false (inf_record_has_expired (record, now_us));
   g_assert_false (inf_record_has_expired (record, now_us + day_us - 1));
   g_assert_true (inf_record_has_expired (record, now_us + day_us));
-  /* a clock that is some hours ahead harms nobody; one that is years ahead says nothing */
+  /* A clock that is hours ahead is tolerated, but one that is a year ahead is not. */
   g_assert_false (inf_record_has_expired (record, now_us - day_us / 2));
   g_assert_true (inf_record_has_expired (record, now_us - 365 * day_us));
 }
@@ -218,9 +218,9 @@ sign_with_lifetime_and_extensions (Fixture *fixture, guint32 lifetime_s, GVarian
   return inf_signed_new (INF_KIND_RECORD, INF_RECORD_CONTEXT, fixture->keypair, body);
 }
 
-/* What a later version says beside what this one knows, and says differently. */
+/* A newer version may add extensions or change the format of existing ones. */
 static void
-test_unknown_extensions_pass_unharmed (Fixture *fixture, gconstpointer data)
+test_unknown_extensions_are_preserved (Fixture *fixture, gconstpointer data)
 {
   GVariant *extensions
       = g_variant_new_parsed ("[(byte 200, b'anything'), (1, [byte 1, 2]), (2, [byte 9]),"
@@ -240,7 +240,7 @@ test_unknown_extensions_pass_unharmed (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_nothing_holds_for_ever (Fixture *fixture, gconstpointer data)
+test_lifetime_is_limited (Fixture *fixture, gconstpointer data)
 {
   for (guint i = 0; i < 2; i++)
     {
@@ -258,7 +258,7 @@ test_record_of_another_grid_is_refused (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfRecord) record = record_with (fixture, 1, 1);
   g_autoptr (InfGrid) other
-      = inf_grid_found (inf_keypair_get_public_key (fixture->keypair), "lab", NULL);
+      = inf_grid_create (inf_keypair_get_public_key (fixture->keypair), "lab", NULL);
   g_autoptr (GError) error = NULL;
 
   g_assert_null (inf_record_from_bytes (inf_record_get_bytes (record), other, &error));
@@ -277,12 +277,12 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   add ("/record/round-trip", test_round_trip);
   add ("/record/order-of-versions", test_order_of_versions);
-  add ("/record/too-much-is-cut-short", test_too_much_is_cut_short);
+  add ("/record/long-fields-are-truncated", test_long_fields_are_truncated);
   add ("/record/optional-fields-round-trip", test_optional_fields_round_trip);
-  add ("/record/what-is-not-said-is-unknown", test_what_is_not_said_is_unknown);
+  add ("/record/absent-fields-are-unknown", test_absent_fields_are_unknown);
   add ("/record/records-expire", test_records_expire);
-  add ("/record/unknown-extensions-pass-unharmed", test_unknown_extensions_pass_unharmed);
-  add ("/record/nothing-holds-for-ever", test_nothing_holds_for_ever);
+  add ("/record/unknown-extensions-are-preserved", test_unknown_extensions_are_preserved);
+  add ("/record/lifetime-is-limited", test_lifetime_is_limited);
   add ("/record/record-of-another-grid-is-refused", test_record_of_another_grid_is_refused);
   return g_test_run ();
 }

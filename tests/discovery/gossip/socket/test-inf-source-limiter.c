@@ -34,7 +34,7 @@ address (const char *text)
   return result;
 }
 
-/* How many of @n datagrams, one every @gap_us, are admitted. */
+/* Sends @n datagrams, one every @gap_us, and returns how many are admitted. */
 static guint
 admit (Fixture *fixture, const InfAddress *from, guint n, gint64 gap_us)
 {
@@ -49,14 +49,14 @@ admit (Fixture *fixture, const InfAddress *from, guint n, gint64 gap_us)
 }
 
 static void
-befriend (Fixture *fixture, const InfAddress *from)
+make_trusted (Fixture *fixture, const InfAddress *from)
 {
   g_assert_true (inf_source_limiter_admit (fixture->limiter, from, fixture->now_us));
-  inf_source_limiter_praise (fixture->limiter, from, fixture->now_us);
+  inf_source_limiter_trust (fixture->limiter, from, fixture->now_us);
 }
 
 static void
-test_stranger_is_limited (Fixture *fixture, gconstpointer data)
+test_unknown_source_is_limited (Fixture *fixture, gconstpointer data)
 {
   InfAddress stranger = address ("192.0.2.1");
 
@@ -66,7 +66,7 @@ test_stranger_is_limited (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_other_ports_are_the_same_stranger (Fixture *fixture, gconstpointer data)
+test_ports_share_a_bucket (Fixture *fixture, gconstpointer data)
 {
   guint n_admitted = 0;
 
@@ -80,7 +80,7 @@ test_other_ports_are_the_same_stranger (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_ipv6_network_is_one_stranger (Fixture *fixture, gconstpointer data)
+test_ipv6_prefix_shares_a_bucket (Fixture *fixture, gconstpointer data)
 {
   InfAddress stranger = address ("2001:db8::1");
   guint n_admitted = 0;
@@ -96,7 +96,7 @@ test_ipv6_network_is_one_stranger (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_made_up_sources_are_limited_together (Fixture *fixture, gconstpointer data)
+test_spoofed_sources_share_a_limit (Fixture *fixture, gconstpointer data)
 {
   InfAddress stranger = address ("10.0.0.0");
   guint n_admitted = 0;
@@ -110,12 +110,12 @@ test_made_up_sources_are_limited_together (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_flood_takes_nothing_from_friends (Fixture *fixture, gconstpointer data)
+test_flood_spares_trusted_sources (Fixture *fixture, gconstpointer data)
 {
   InfAddress friend = address ("192.0.2.1:7848"), neighbor = address ("192.0.2.1:9999");
   InfAddress stranger = address ("10.0.0.0");
 
-  befriend (fixture, &friend);
+  make_trusted (fixture, &friend);
   for (guint32 i = 0; i < 100000; i++)
     {
       memcpy (stranger.ip + 12, &i, sizeof i);
@@ -132,20 +132,20 @@ test_genuine_datagrams_cost_nothing (Fixture *fixture, gconstpointer data)
   InfAddress friend = address ("192.0.2.1");
 
   for (guint i = 0; i < 100000; i++)
-    befriend (fixture, &friend);
+    make_trusted (fixture, &friend);
 }
 
 static void
-test_friend_whose_address_is_spoofed_is_limited (Fixture *fixture, gconstpointer data)
+test_spoofed_trusted_source_is_limited (Fixture *fixture, gconstpointer data)
 {
   InfAddress friend = address ("192.0.2.1");
 
-  befriend (fixture, &friend);
+  make_trusted (fixture, &friend);
   g_assert_cmpuint (admit (fixture, &friend, 1000000, 1), <=, 2000 + 4000);
 }
 
 static void
-test_false_hellos_cost_more (Fixture *fixture, gconstpointer data)
+test_invalid_hellos_cost_more (Fixture *fixture, gconstpointer data)
 {
   InfAddress stranger = address ("192.0.2.1");
   guint n_admitted = 0;
@@ -153,14 +153,14 @@ test_false_hellos_cost_more (Fixture *fixture, gconstpointer data)
   for (guint i = 0; i < BURST; i++)
     if (admit (fixture, &stranger, 1, 0) == 1)
       {
-        inf_source_limiter_blame (fixture->limiter, &stranger, fixture->now_us);
+        inf_source_limiter_penalize (fixture->limiter, &stranger, fixture->now_us);
         n_admitted++;
       }
   g_assert_cmpuint (n_admitted, <=, BURST / 25);
 }
 
 static void
-test_clock_that_wraps_does_no_harm (Fixture *fixture, gconstpointer data)
+test_clock_wraparound (Fixture *fixture, gconstpointer data)
 {
   InfAddress stranger = address ("192.0.2.1");
 
@@ -179,16 +179,14 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  add ("/source-limiter/stranger-is-limited", test_stranger_is_limited);
-  add ("/source-limiter/other-ports-are-the-same-stranger", test_other_ports_are_the_same_stranger);
-  add ("/source-limiter/ipv6-network-is-one-stranger", test_ipv6_network_is_one_stranger);
-  add ("/source-limiter/made-up-sources-are-limited-together",
-       test_made_up_sources_are_limited_together);
-  add ("/source-limiter/flood-takes-nothing-from-friends", test_flood_takes_nothing_from_friends);
+  add ("/source-limiter/unknown-source-is-limited", test_unknown_source_is_limited);
+  add ("/source-limiter/ports-share-a-bucket", test_ports_share_a_bucket);
+  add ("/source-limiter/ipv6-prefix-shares-a-bucket", test_ipv6_prefix_shares_a_bucket);
+  add ("/source-limiter/spoofed-sources-share-a-limit", test_spoofed_sources_share_a_limit);
+  add ("/source-limiter/flood-spares-trusted-sources", test_flood_spares_trusted_sources);
   add ("/source-limiter/genuine-datagrams-cost-nothing", test_genuine_datagrams_cost_nothing);
-  add ("/source-limiter/friend-whose-address-is-spoofed-is-limited",
-       test_friend_whose_address_is_spoofed_is_limited);
-  add ("/source-limiter/false-hellos-cost-more", test_false_hellos_cost_more);
-  add ("/source-limiter/clock-that-wraps-does-no-harm", test_clock_that_wraps_does_no_harm);
+  add ("/source-limiter/spoofed-trusted-source-is-limited", test_spoofed_trusted_source_is_limited);
+  add ("/source-limiter/invalid-hellos-cost-more", test_invalid_hellos_cost_more);
+  add ("/source-limiter/clock-wraparound", test_clock_wraparound);
   return g_test_run ();
 }

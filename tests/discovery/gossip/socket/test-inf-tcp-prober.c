@@ -2,7 +2,7 @@
 
 #include <gio/gio.h>
 
-/* On the loopback interface, where there is an answer at once. */
+/* These tests use the loopback interface, where connections complete immediately. */
 typedef struct
 {
   GSocketListener *listener;
@@ -16,7 +16,7 @@ static void
 set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->listener = g_socket_listener_new ();
-  g_socket_listener_set_backlog (fixture->listener, 0); /* which is room for one */
+  g_socket_listener_set_backlog (fixture->listener, 0); /* allows one pending connection */
   fixture->port = g_socket_listener_add_any_inet_port (fixture->listener, NULL, NULL);
   fixture->peer.bytes[0] = 7;
 }
@@ -49,7 +49,7 @@ begin_tcp_probe (Fixture *fixture, InfTcpProber *prober)
 }
 
 static InfSwimTcpProbe
-wait_until_told (Fixture *fixture)
+wait_for_result (Fixture *fixture)
 {
   while (fixture->n_told == 0)
     g_main_context_iteration (NULL, TRUE);
@@ -63,11 +63,10 @@ probe_port (Fixture *fixture)
   g_autoptr (InfTcpProber) prober = inf_tcp_prober_new (NULL, on_tcp_probed, fixture);
 
   begin_tcp_probe (fixture, prober);
-  return wait_until_told (fixture);
+  return wait_for_result (fixture);
 }
 
-/* Leaves no room for another connection: the kernel drops its first packet, as a network might.
- */
+/* Fills the accept queue, so that the kernel drops the next SYN as a lossy network would. */
 static GSocket *
 fill_queue (Fixture *fixture)
 {
@@ -90,21 +89,21 @@ make_room (Fixture *fixture)
 }
 
 static void
-test_port_that_is_held_answers (Fixture *fixture, gconstpointer data)
+test_open_port_connects (Fixture *fixture, gconstpointer data)
 {
-  g_assert_cmpint (probe_port (fixture), ==, INF_SWIM_TCP_PROBE_ANSWERED);
+  g_assert_cmpint (probe_port (fixture), ==, INF_SWIM_TCP_PROBE_CONNECTED);
 }
 
 static void
-test_port_that_nobody_holds_refuses (Fixture *fixture, gconstpointer data)
+test_closed_port_refuses (Fixture *fixture, gconstpointer data)
 {
   g_socket_listener_close (fixture->listener);
   g_assert_cmpint (probe_port (fixture), ==, INF_SWIM_TCP_PROBE_REFUSED);
 }
 
-/* Before the kernel would, which takes a second, when the prober has given up. */
+/* The prober must retry by itself. The kernel retransmits after a second, which is too late. */
 static void
-test_it_tries_again_after_a_lost_packet (Fixture *fixture, gconstpointer data)
+test_retries_after_lost_syn (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfTcpProber) prober = inf_tcp_prober_new (NULL, on_tcp_probed, fixture);
   g_autoptr (GSocket) client = fill_queue (fixture);
@@ -112,19 +111,19 @@ test_it_tries_again_after_a_lost_packet (Fixture *fixture, gconstpointer data)
   begin_tcp_probe (fixture, prober);
   g_assert_cmpuint (fixture->n_told, ==, 0);
   make_room (fixture);
-  g_assert_cmpint (wait_until_told (fixture), ==, INF_SWIM_TCP_PROBE_ANSWERED);
+  g_assert_cmpint (wait_for_result (fixture), ==, INF_SWIM_TCP_PROBE_CONNECTED);
 }
 
 static void
-test_port_that_stays_silent_is_given_up (Fixture *fixture, gconstpointer data)
+test_silent_port_times_out (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GSocket) client = fill_queue (fixture);
 
-  g_assert_cmpint (probe_port (fixture), ==, INF_SWIM_TCP_PROBE_SILENT);
+  g_assert_cmpint (probe_port (fixture), ==, INF_SWIM_TCP_PROBE_NO_RESPONSE);
 }
 
 static void
-test_nothing_is_told_after_the_end (Fixture *fixture, gconstpointer data)
+test_no_callback_after_free (Fixture *fixture, gconstpointer data)
 {
   InfTcpProber *prober = inf_tcp_prober_new (NULL, on_tcp_probed, fixture);
 
@@ -145,10 +144,10 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  add ("/tcp-prober/port-that-is-held-answers", test_port_that_is_held_answers);
-  add ("/tcp-prober/port-that-nobody-holds-refuses", test_port_that_nobody_holds_refuses);
-  add ("/tcp-prober/it-tries-again-after-a-lost-packet", test_it_tries_again_after_a_lost_packet);
-  add ("/tcp-prober/port-that-stays-silent-is-given-up", test_port_that_stays_silent_is_given_up);
-  add ("/tcp-prober/nothing-is-told-after-the-end", test_nothing_is_told_after_the_end);
+  add ("/tcp-prober/open-port-connects", test_open_port_connects);
+  add ("/tcp-prober/closed-port-refuses", test_closed_port_refuses);
+  add ("/tcp-prober/retries-after-lost-syn", test_retries_after_lost_syn);
+  add ("/tcp-prober/silent-port-times-out", test_silent_port_times_out);
+  add ("/tcp-prober/no-callback-after-free", test_no_callback_after_free);
   return g_test_run ();
 }

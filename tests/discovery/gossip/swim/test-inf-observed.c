@@ -26,7 +26,7 @@ test_one_witness_is_not_enough (void)
 }
 
 static void
-test_most_are_believed (void)
+test_majority_wins (void)
 {
   InfObserved observed = { 0 };
   InfAddress found;
@@ -41,7 +41,7 @@ test_most_are_believed (void)
 }
 
 static void
-test_witnesses_change_their_minds (void)
+test_new_report_replaces_old (void)
 {
   InfObserved observed = { 0 };
   const InfAddress first = address_number (1);
@@ -54,7 +54,7 @@ test_witnesses_change_their_minds (void)
 }
 
 static void
-test_reports_grow_old (void)
+test_reports_expire (void)
 {
   InfObserved observed = { 0 };
   const InfAddress first = address_number (1);
@@ -84,9 +84,9 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/observed/one-witness-is-not-enough", test_one_witness_is_not_enough);
-  g_test_add_func ("/observed/most-are-believed", test_most_are_believed);
-  g_test_add_func ("/observed/witnesses-change-their-minds", test_witnesses_change_their_minds);
-  g_test_add_func ("/observed/reports-grow-old", test_reports_grow_old);
+  g_test_add_func ("/observed/majority-wins", test_majority_wins);
+  g_test_add_func ("/observed/new-report-replaces-old", test_new_report_replaces_old);
+  g_test_add_func ("/observed/reports-expire", test_reports_expire);
   g_test_add_func ("/observed/newest-witnesses-count", test_newest_witnesses_count);
   return g_test_run ();
 }

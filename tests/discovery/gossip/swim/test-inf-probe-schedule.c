@@ -6,7 +6,7 @@
 static const guint sizes[] = { 2, 3, 4, 5, 10, 97, 100, 1000 };
 
 static void
-test_everybody_is_probed_once_a_tick (void)
+test_each_node_is_probed_once_per_tick (void)
 {
   for (guint i = 0; i < G_N_ELEMENTS (sizes); i++)
     for (guint64 tick = TICK; tick < TICK + 20; tick++)
@@ -24,7 +24,7 @@ test_everybody_is_probed_once_a_tick (void)
 }
 
 static void
-test_everybody_probes_everybody_in_an_epoch (void)
+test_epoch_covers_all_pairs (void)
 {
   for (guint i = 0; i < G_N_ELEMENTS (sizes); i++)
     {
@@ -38,9 +38,9 @@ test_everybody_probes_everybody_in_an_epoch (void)
     }
 }
 
-/* Whoever counts one node more or less probes someone, not always the same. */
+/* A node whose roster differs by one peer usually picks a different target. */
 static void
-test_other_views_probe_others (void)
+test_different_views_pick_different_targets (void)
 {
   guint n_equal = 0;
 
@@ -82,11 +82,11 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/probe-schedule/everybody-is-probed-once-a-tick",
-                   test_everybody_is_probed_once_a_tick);
-  g_test_add_func ("/probe-schedule/everybody-probes-everybody-in-an-epoch",
-                   test_everybody_probes_everybody_in_an_epoch);
-  g_test_add_func ("/probe-schedule/other-views-probe-others", test_other_views_probe_others);
+  g_test_add_func ("/probe-schedule/each-node-is-probed-once-per-tick",
+                   test_each_node_is_probed_once_per_tick);
+  g_test_add_func ("/probe-schedule/epoch-covers-all-pairs", test_epoch_covers_all_pairs);
+  g_test_add_func ("/probe-schedule/different-views-pick-different-targets",
+                   test_different_views_pick_different_targets);
   g_test_add_func ("/probe-schedule/order-depends-on-the-secret", test_order_depends_on_the_secret);
   g_test_add_func ("/probe-schedule/phases-fill-the-period", test_phases_fill_the_period);
   return g_test_run ();

@@ -25,7 +25,7 @@ find_number (const InfRoster *roster, const FakePeers *peers, guint number)
 }
 
 static void
-test_everybody_is_found_and_in_order (void)
+test_lookup_and_order (void)
 {
   g_autoptr (FakePeers) peers = fake_peers_new (N_PEERS);
   g_autoptr (InfRoster) roster = roster_of (peers, FALSE);
@@ -48,7 +48,7 @@ test_everybody_is_found_and_in_order (void)
 }
 
 static void
-test_summary_does_not_depend_on_the_way_to_a_state (void)
+test_summary_is_independent_of_history (void)
 {
   g_autoptr (FakePeers) peers = fake_peers_new (N_PEERS);
   g_autoptr (InfRoster) one = roster_of (peers, FALSE);
@@ -86,7 +86,7 @@ test_only_the_leaf_of_a_change_differs (void)
 }
 
 static void
-test_ring_of_the_live_has_a_place_for_each (void)
+test_live_ring_positions (void)
 {
   g_autoptr (FakePeers) peers = fake_peers_new (N_PEERS);
   g_autoptr (InfRoster) roster = roster_of (peers, FALSE);
@@ -134,13 +134,12 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/roster/everybody-is-found-and-in-order", test_everybody_is_found_and_in_order);
-  g_test_add_func ("/roster/summary-does-not-depend-on-the-way-to-a-state",
-                   test_summary_does_not_depend_on_the_way_to_a_state);
+  g_test_add_func ("/roster/lookup-and-order", test_lookup_and_order);
+  g_test_add_func ("/roster/summary-is-independent-of-history",
+                   test_summary_is_independent_of_history);
   g_test_add_func ("/roster/only-the-leaf-of-a-change-differs",
                    test_only_the_leaf_of_a_change_differs);
-  g_test_add_func ("/roster/ring-of-the-live-has-a-place-for-each",
-                   test_ring_of_the_live_has_a_place_for_each);
+  g_test_add_func ("/roster/live-ring-positions", test_live_ring_positions);
   g_test_add_func ("/roster/lists-by-state-follow-every-change",
                    test_lists_by_state_follow_every_change);
   return g_test_run ();

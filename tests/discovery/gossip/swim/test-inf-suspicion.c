@@ -12,15 +12,15 @@ accusation_by (guint64 accuser)
 }
 
 static gboolean
-accuse (InfSuspect *suspect, guint64 accuser, gint64 born_us)
+accuse (InfSuspect *suspect, guint64 accuser, gint64 created_us)
 {
   const InfAccusation accusation = accusation_by (accuser);
 
-  return inf_suspect_accuse (suspect, &accusation, born_us, 3, NOW_US);
+  return inf_suspect_accuse (suspect, &accusation, created_us, 3, NOW_US);
 }
 
 static void
-test_one_accuser_decides_nothing (void)
+test_one_accuser_sets_no_deadline (void)
 {
   InfSuspicionRules rules;
   InfSuspect suspect = { .subject = 1, .incarnation = 1 };
@@ -45,17 +45,17 @@ test_enough_accusers_set_a_deadline (void)
   g_assert_false (inf_suspect_is_public (&suspect, &rules));
   accuse (&suspect, 4, NOW_US - SECOND_US / 2);
   g_assert_true (inf_suspect_is_public (&suspect, &rules));
-  /* From when they were enough, not from when the first had bad luck. */
+  /* The timeout starts at the confirming accusation, not at the first one. */
   g_assert_cmpint (inf_suspect_get_deadline_us (&suspect, &rules), ==,
-                   NOW_US - SECOND_US / 2 + rules.with_others_us);
+                   NOW_US - SECOND_US / 2 + rules.confirmed_timeout_us);
   accuse (&suspect, 5, NOW_US - SECOND_US / 4);
   g_assert_cmpint (inf_suspect_get_deadline_us (&suspect, &rules), ==,
-                   NOW_US - SECOND_US / 2 + rules.with_others_us);
+                   NOW_US - SECOND_US / 2 + rules.confirmed_timeout_us);
 }
 
-/* Three single doubts in a minute are no suspicion. */
+/* Three accusations spread over a minute don't confirm a suspicion. */
 static void
-test_only_accusations_together_count (void)
+test_only_concurrent_accusations_count (void)
 {
   InfSuspicionRules rules;
   InfSuspect suspect = { .subject = 1, .incarnation = 1 };
@@ -69,9 +69,9 @@ test_only_accusations_together_count (void)
   g_assert_false (inf_suspect_is_public (&suspect, &rules));
 }
 
-/* However old a bearer says that the accusations are. */
+/* This holds however old the sender claims the accusations are. */
 static void
-test_late_hearers_wait_for_an_objection (void)
+test_late_receiver_waits_for_refutation (void)
 {
   InfSuspicionRules rules;
   InfSuspect suspect = { .subject = 1, .incarnation = 1 };
@@ -83,19 +83,20 @@ test_late_hearers_wait_for_an_objection (void)
 }
 
 static void
-test_own_failure_takes_longer_alone (void)
+test_unconfirmed_timeout_is_longer (void)
 {
   InfSuspicionRules rules;
   InfSuspect suspect = { .subject = 1, .incarnation = 1, .failed_us = NOW_US };
 
   inf_suspicion_get_rules (100, &rules);
   accuse (&suspect, 2, NOW_US);
-  g_assert_cmpint (inf_suspect_get_deadline_us (&suspect, &rules), ==, NOW_US + rules.alone_us);
-  g_assert_cmpint (rules.alone_us, >=, 2 * rules.with_others_us);
+  g_assert_cmpint (inf_suspect_get_deadline_us (&suspect, &rules), ==,
+                   NOW_US + rules.unconfirmed_timeout_us);
+  g_assert_cmpint (rules.unconfirmed_timeout_us, >=, 2 * rules.confirmed_timeout_us);
   accuse (&suspect, 3, NOW_US);
   accuse (&suspect, 4, NOW_US);
   g_assert_cmpint (inf_suspect_get_deadline_us (&suspect, &rules), ==,
-                   NOW_US + rules.with_others_us);
+                   NOW_US + rules.confirmed_timeout_us);
 }
 
 static void
@@ -112,14 +113,15 @@ test_small_grids_need_all_others (void)
 }
 
 static void
-test_one_of_two_waits_long (void)
+test_two_node_grid_uses_long_timeout (void)
 {
   InfSuspicionRules rules;
   InfSuspect suspect = { .subject = 1, .incarnation = 1, .failed_us = NOW_US };
 
   inf_suspicion_get_rules (2, &rules);
   accuse (&suspect, 2, NOW_US);
-  g_assert_cmpint (inf_suspect_get_deadline_us (&suspect, &rules), ==, NOW_US + rules.alone_us);
+  g_assert_cmpint (inf_suspect_get_deadline_us (&suspect, &rules), ==,
+                   NOW_US + rules.unconfirmed_timeout_us);
 }
 
 static void
@@ -130,13 +132,13 @@ test_large_grids_take_longer (void)
   inf_suspicion_get_rules (100, &hundred);
   inf_suspicion_get_rules (1000, &thousand);
   inf_suspicion_get_rules (10000, &ten_thousand);
-  g_assert_cmpint (thousand.with_others_us, >, hundred.with_others_us);
-  g_assert_cmpint (ten_thousand.with_others_us, >, thousand.with_others_us);
-  g_assert_cmpint (ten_thousand.with_others_us, <, 5 * SECOND_US);
+  g_assert_cmpint (thousand.confirmed_timeout_us, >, hundred.confirmed_timeout_us);
+  g_assert_cmpint (ten_thousand.confirmed_timeout_us, >, thousand.confirmed_timeout_us);
+  g_assert_cmpint (ten_thousand.confirmed_timeout_us, <, 5 * SECOND_US);
 }
 
 static void
-test_stall_is_given_back (void)
+test_stall_extends_deadline (void)
 {
   InfSuspicionRules rules;
   InfSuspect suspect = { .subject = 1, .incarnation = 1, .failed_us = NOW_US };
@@ -145,12 +147,12 @@ test_stall_is_given_back (void)
   for (guint64 accuser = 2; accuser < 5; accuser++)
     accuse (&suspect, accuser, NOW_US);
   gint64 before_us = inf_suspect_get_deadline_us (&suspect, &rules);
-  inf_suspect_excuse_stall (&suspect, 3 * SECOND_US);
+  inf_suspect_postpone (&suspect, 3 * SECOND_US);
   g_assert_cmpint (inf_suspect_get_deadline_us (&suspect, &rules), ==, before_us + 3 * SECOND_US);
 }
 
 static void
-test_accusers_beyond_need_are_not_kept (void)
+test_extra_accusers_are_dropped (void)
 {
   InfSuspect suspect = { .subject = 1, .incarnation = 1 };
 
@@ -164,15 +166,15 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, function) g_test_add_func ("/suspicion/" path, function)
-  ADD ("one-accuser-decides-nothing", test_one_accuser_decides_nothing);
+  ADD ("one-accuser-sets-no-deadline", test_one_accuser_sets_no_deadline);
   ADD ("enough-accusers-set-a-deadline", test_enough_accusers_set_a_deadline);
-  ADD ("only-accusations-together-count", test_only_accusations_together_count);
-  ADD ("late-hearers-wait-for-an-objection", test_late_hearers_wait_for_an_objection);
-  ADD ("own-failure-takes-longer-alone", test_own_failure_takes_longer_alone);
+  ADD ("only-concurrent-accusations-count", test_only_concurrent_accusations_count);
+  ADD ("late-receiver-waits-for-refutation", test_late_receiver_waits_for_refutation);
+  ADD ("unconfirmed-timeout-is-longer", test_unconfirmed_timeout_is_longer);
   ADD ("small-grids-need-all-others", test_small_grids_need_all_others);
-  ADD ("one-of-two-waits-long", test_one_of_two_waits_long);
+  ADD ("two-node-grid-uses-long-timeout", test_two_node_grid_uses_long_timeout);
   ADD ("large-grids-take-longer", test_large_grids_take_longer);
-  ADD ("stall-is-given-back", test_stall_is_given_back);
-  ADD ("accusers-beyond-need-are-not-kept", test_accusers_beyond_need_are_not_kept);
+  ADD ("stall-extends-deadline", test_stall_extends_deadline);
+  ADD ("extra-accusers-are-dropped", test_extra_accusers_are_dropped);
   return g_test_run ();
 }

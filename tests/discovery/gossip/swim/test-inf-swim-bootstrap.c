@@ -2,7 +2,7 @@
 #include "discovery/gossip/message/inf-hello-message.h"
 #include "fake-net.h"
 
-/* How nodes find each other, and find each other again. */
+/* Tests peer discovery and recovery from partitions. */
 #define SECOND_US G_USEC_PER_SEC
 
 static FakeNet *
@@ -30,16 +30,16 @@ settle (FakeNet *net)
   g_assert_cmpint (fake_net_run_until (net, fake_net_all_know_all, NULL, 10 * SECOND_US), >=, 0);
 }
 
-/* Node @at remembers what @net knows of @node. */
+/* Gives node @at a saved entry for @peer. */
 static void
 remember (FakeNet *net, guint at, const InfPeer *peer, const InfAddress *address)
 {
-  inf_swim_remember (fake_net_swim (net, at), inf_certificate_get_bytes (peer->certificate),
-                     inf_record_get_bytes (peer->record), address, net->now_us);
+  inf_swim_add_saved_peer (fake_net_swim (net, at), inf_certificate_get_bytes (peer->certificate),
+                           inf_record_get_bytes (peer->record), address, net->now_us);
 }
 
 static void
-test_remembered_peer_brings_everybody (void)
+test_saved_peer_leads_to_full_roster (void)
 {
   FakeNet *net = lonely_net (31, 4);
   settle (net);
@@ -53,7 +53,7 @@ test_remembered_peer_brings_everybody (void)
 }
 
 static void
-test_forgotten_address_is_taken_from_the_record (void)
+test_missing_address_comes_from_record (void)
 {
   FakeNet *net = lonely_net (32, 2);
   settle (net);
@@ -66,14 +66,14 @@ test_forgotten_address_is_taken_from_the_record (void)
 }
 
 static void
-test_remembered_stranger_is_not_believed (void)
+test_saved_non_member_is_rejected (void)
 {
   FakeNet *net = lonely_net (33, 2), *other = lonely_net (34, 2);
   settle (net);
 
-  inf_swim_remember (fake_net_swim (other, 0),
-                     inf_certificate_get_bytes (fake_net_peer (net, 0, 1)->certificate),
-                     inf_record_get_bytes (fake_net_peer (net, 0, 1)->record), NULL, other->now_us);
+  inf_swim_add_saved_peer (
+      fake_net_swim (other, 0), inf_certificate_get_bytes (fake_net_peer (net, 0, 1)->certificate),
+      inf_record_get_bytes (fake_net_peer (net, 0, 1)->record), NULL, other->now_us);
   const InfPublicKey *key
       = inf_keypair_get_public_key (inf_membership_get_keypair (net->nodes[1].membership));
   InfPeerId id;
@@ -113,7 +113,7 @@ n_hellos_to_nowhere (FakeNet *net, gint64 delay_us)
 }
 
 static void
-test_late_seeds_rest_while_others_answer (void)
+test_late_seeds_are_skipped_when_connected (void)
 {
   FakeNet *net = lonely_net (36, 2);
   settle (net);
@@ -124,7 +124,7 @@ test_late_seeds_rest_while_others_answer (void)
 }
 
 static void
-test_network_that_came_back_is_tried_at_once (void)
+test_network_change_triggers_retry (void)
 {
   FakeNet *net = lonely_net (37, 2);
   net->nodes[1].island = 1;
@@ -151,7 +151,7 @@ split (FakeNet *net, gboolean is_split)
     net->nodes[i].island = is_split;
 }
 
-/* Nobody forgot anything: each half has seen the other die. */
+/* Each half declares the other dead but still has its tombstones. */
 static void
 test_split_grid_merges (void)
 {
@@ -177,8 +177,8 @@ has_sent_to_first (FakeNet *net, gpointer data)
   return net->last_datagram && net->last_recipient == 0;
 }
 
-/* After a crash nothing tells that this hello was taken before; it still proves nobody alive, and
- * moves nobody. */
+/* After a crash, a replayed hello cannot be detected. It still must not count as a sign of life
+ * or change the peer's address. */
 static void
 test_hello_of_an_earlier_run_is_no_sign_of_life (void)
 {
@@ -197,17 +197,17 @@ test_hello_of_an_earlier_run_is_no_sign_of_life (void)
   inf_gossip_core_receive (net->nodes[0].core, g_bytes_get_data (hello, NULL),
                            g_bytes_get_size (hello), &elsewhere, net->now_us);
   g_assert_false (inf_peer_get_contact (fake_net_peer (net, 0, 1))->is_confirmed);
-  g_assert_cmpint (inf_peer_get_contact (fake_net_peer (net, 0, 1))->last_heard_us, ==, 0);
+  g_assert_cmpint (inf_peer_get_contact (fake_net_peer (net, 0, 1))->last_seen_us, ==, 0);
   fake_net_free (net);
 }
 
 static const InfContact *
-hear_from (FakeNet *net, const InfAddress *from, gboolean is_answer)
+receive_from (FakeNet *net, const InfAddress *from, gboolean is_answer)
 {
   InfPeer *peer = fake_net_peer (net, 0, 1);
   const InfPeer *self = fake_net_peer (net, 1, 1);
   const InfHello hello = {
-    .type = is_answer ? INF_HELLO_ANSWER : INF_HELLO_ASK,
+    .type = is_answer ? INF_HELLO_REPLY : INF_HELLO_REQUEST,
     .recipient_session = inf_record_get_session (fake_net_peer (net, 0, 0)->record),
     .certificate = inf_certificate_get_bytes (self->certificate),
     .record = inf_record_get_bytes (self->record),
@@ -227,12 +227,12 @@ test_link_serves_until_udp_works_both_ways (void)
   InfAddress link, udp = net->nodes[1].address;
   inf_address_init_link (&link, fake_net_peer (net, 0, 1)->hint);
 
-  g_assert_true (inf_address_equal (&hear_from (net, &link, FALSE)->address, &udp));
+  g_assert_true (inf_address_equal (&receive_from (net, &link, FALSE)->address, &udp));
   net->nodes[1].island = 1;
   net->now_us += 6 * SECOND_US;
-  g_assert_true (inf_address_equal (&hear_from (net, &link, FALSE)->address, &link));
-  g_assert_true (inf_address_equal (&hear_from (net, &udp, FALSE)->address, &link));
-  g_assert_true (inf_address_equal (&hear_from (net, &udp, TRUE)->address, &udp));
+  g_assert_true (inf_address_equal (&receive_from (net, &link, FALSE)->address, &link));
+  g_assert_true (inf_address_equal (&receive_from (net, &udp, FALSE)->address, &link));
+  g_assert_true (inf_address_equal (&receive_from (net, &udp, TRUE)->address, &udp));
   fake_net_free (net);
 }
 
@@ -240,18 +240,18 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/swim-bootstrap/remembered-peer-brings-everybody",
-                   test_remembered_peer_brings_everybody);
-  g_test_add_func ("/swim-bootstrap/forgotten-address-is-taken-from-the-record",
-                   test_forgotten_address_is_taken_from_the_record);
-  g_test_add_func ("/swim-bootstrap/remembered-stranger-is-not-believed",
-                   test_remembered_stranger_is_not_believed);
+  g_test_add_func ("/swim-bootstrap/saved-peer-leads-to-full-roster",
+                   test_saved_peer_leads_to_full_roster);
+  g_test_add_func ("/swim-bootstrap/missing-address-comes-from-record",
+                   test_missing_address_comes_from_record);
+  g_test_add_func ("/swim-bootstrap/saved-non-member-is-rejected",
+                   test_saved_non_member_is_rejected);
   g_test_add_func ("/swim-bootstrap/seed-that-comes-up-later-is-found",
                    test_seed_that_comes_up_later_is_found);
-  g_test_add_func ("/swim-bootstrap/late-seeds-rest-while-others-answer",
-                   test_late_seeds_rest_while_others_answer);
-  g_test_add_func ("/swim-bootstrap/network-that-came-back-is-tried-at-once",
-                   test_network_that_came_back_is_tried_at_once);
+  g_test_add_func ("/swim-bootstrap/late-seeds-are-skipped-when-connected",
+                   test_late_seeds_are_skipped_when_connected);
+  g_test_add_func ("/swim-bootstrap/network-change-triggers-retry",
+                   test_network_change_triggers_retry);
   g_test_add_func ("/swim-bootstrap/split-grid-merges", test_split_grid_merges);
   g_test_add_func ("/swim-bootstrap/hello-of-an-earlier-run-is-no-sign-of-life",
                    test_hello_of_an_earlier_run_is_no_sign_of_life);

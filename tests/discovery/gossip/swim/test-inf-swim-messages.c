@@ -2,7 +2,7 @@
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 #include "fake-net.h"
 
-/* What others send as gossip's datagrams are sent: who hears it, and how often. */
+/* Tests which nodes receive the messages of higher layers, and how many times. */
 #define SECOND_US G_USEC_PER_SEC
 
 typedef struct
@@ -29,7 +29,7 @@ tear_down (Fixture *f, gconstpointer data)
   g_bytes_unref (f->message);
 }
 
-/* Returns: (transfer full): the sealed datagram that node 0 sends now */
+/* Returns: (transfer full): the next sealed datagram from node 0 */
 static GBytes *
 take_datagram (Fixture *f, InfSwimActionType type)
 {
@@ -42,9 +42,9 @@ take_datagram (Fixture *f, InfSwimActionType type)
     }
 }
 
-/* Returns: how many messages node @number passes on when @datagram arrives */
+/* Delivers @datagram to node @number and returns how many messages it emits. */
 static guint
-count_heard (Fixture *f, guint number, GBytes *datagram)
+count_received (Fixture *f, guint number, GBytes *datagram)
 {
   FakeNode *node = &f->net->nodes[number];
   const InfPeerId *sender
@@ -67,7 +67,7 @@ count_heard (Fixture *f, guint number, GBytes *datagram)
 }
 
 static void
-test_one_is_told (Fixture *f, gconstpointer data)
+test_unicast_is_delivered (Fixture *f, gconstpointer data)
 {
   const InfPeerId *to
       = inf_keypair_get_peer_id (inf_membership_get_keypair (f->net->nodes[1].membership));
@@ -75,14 +75,14 @@ test_one_is_told (Fixture *f, gconstpointer data)
   fake_net_collect (f->net, 0);
   inf_swim_send_message (fake_net_swim (f->net, 0), to, f->message);
   g_autoptr (GBytes) datagram = take_datagram (f, INF_SWIM_SEND);
-  g_assert_cmpuint (count_heard (f, 2, datagram), ==, 0);
-  g_assert_cmpuint (count_heard (f, 1, datagram), ==, 1);
-  g_assert_cmpuint (count_heard (f, 1, datagram), ==, 0);
+  g_assert_cmpuint (count_received (f, 2, datagram), ==, 0);
+  g_assert_cmpuint (count_received (f, 1, datagram), ==, 1);
+  g_assert_cmpuint (count_received (f, 1, datagram), ==, 0);
 }
 
-/* Others have the grid's key too, but no tag; and whoever recorded it can't ask again. */
+/* Other members can decrypt the multicast but have no tag. A replay is rejected. */
 static void
-test_supernodes_hear_multicast (Fixture *f, gconstpointer data)
+test_supernodes_receive_multicast (Fixture *f, gconstpointer data)
 {
   g_autoptr (GArray) to = g_array_new (FALSE, FALSE, sizeof (InfPeerId));
 
@@ -90,13 +90,13 @@ test_supernodes_hear_multicast (Fixture *f, gconstpointer data)
       to, inf_keypair_get_peer_id (inf_membership_get_keypair (f->net->nodes[1].membership)), 1);
   g_autoptr (GBytes) datagram
       = inf_gossip_core_seal_multicast (f->net->nodes[0].core, to, f->message);
-  g_assert_cmpuint (count_heard (f, 2, datagram), ==, 0);
-  g_assert_cmpuint (count_heard (f, 1, datagram), ==, 1);
-  g_assert_cmpuint (count_heard (f, 1, datagram), ==, 0);
+  g_assert_cmpuint (count_received (f, 2, datagram), ==, 0);
+  g_assert_cmpuint (count_received (f, 1, datagram), ==, 1);
+  g_assert_cmpuint (count_received (f, 1, datagram), ==, 0);
 }
 
 static void
-test_strangers_are_not_heard (Fixture *f, gconstpointer data)
+test_outsiders_are_ignored (Fixture *f, gconstpointer data)
 {
   g_autoptr (InfKeypair) stranger = inf_keypair_generate ();
   g_autoptr (InfSealer) sealer
@@ -106,7 +106,7 @@ test_strangers_are_not_heard (Fixture *f, gconstpointer data)
   g_ptr_array_add (to, (gpointer)inf_keypair_get_public_key (
                            inf_membership_get_keypair (f->net->nodes[1].membership)));
   g_autoptr (GBytes) datagram = inf_sealer_seal_multicast (sealer, to, f->message);
-  g_assert_cmpuint (count_heard (f, 1, datagram), ==, 0);
+  g_assert_cmpuint (count_received (f, 1, datagram), ==, 0);
 }
 
 static const InfPublicKey *
@@ -117,7 +117,8 @@ look_up_key (guint64 hint, gpointer keypair)
              : NULL;
 }
 
-/* Whether a multicast passes that is sealed with the grid's key and @keypair, in @named's name. */
+/* Returns whether a multicast is accepted that is sealed by @keypair but claims to come from
+ * @named. */
 static gboolean
 passes_as (Fixture *f, InfKeypair *keypair, InfKeypair *named)
 {
@@ -137,7 +138,7 @@ passes_as (Fixture *f, InfKeypair *keypair, InfKeypair *named)
 }
 
 static void
-test_no_member_asks_as_another (Fixture *f, gconstpointer data)
+test_forged_sender_is_rejected (Fixture *f, gconstpointer data)
 {
   g_autoptr (InfKeypair) honest = inf_keypair_generate ();
   g_autoptr (InfKeypair) forger = inf_keypair_generate ();
@@ -153,9 +154,9 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  ADD ("to-one", test_one_is_told);
-  ADD ("multicast", test_supernodes_hear_multicast);
-  ADD ("strangers", test_strangers_are_not_heard);
-  ADD ("forgery", test_no_member_asks_as_another);
+  ADD ("to-one", test_unicast_is_delivered);
+  ADD ("multicast", test_supernodes_receive_multicast);
+  ADD ("strangers", test_outsiders_are_ignored);
+  ADD ("forgery", test_forged_sender_is_rejected);
   return g_test_run ();
 }

@@ -5,7 +5,7 @@
 #include "discovery/gossip/message/inf-probe-message.h"
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* One core among peers that the test plays. */
+/* Tests one real instance against scripted peers. */
 #define SECOND_US ((gint64)G_USEC_PER_SEC)
 #define STEP_US (SECOND_US / 1000)
 #define N_PEERS 8
@@ -22,12 +22,12 @@ typedef struct
   gint64 delay_us[N_PEERS];
   GArray *answers; /* of Answer */
 
-  /* What the core did. */
+  /* The instance's recorded actions. */
   guint n_pings[N_PEERS];
   gint64 pinged_us[N_PEERS][2]; /* the last two */
-  guint n_requests[N_PEERS];    /* by whom they were for */
+  guint n_requests[N_PEERS];    /* indexed by target */
   guint n_tcp_probes[N_PEERS];
-  guint n_acks, n_nacks, n_testimonies;
+  guint n_acks, n_nacks, n_accusations;
 } Scene;
 
 typedef struct
@@ -82,7 +82,7 @@ scene_new (void)
       scene->delay_us[i] = STEP_US;
       inf_swim_add_known (scene->swim, scene->peers->certificates[i], scene->peers->records[i],
                           &address, scene->now_us);
-      /* A neighbor of old, so that no ping is for measuring only. */
+      /* Mark the peer as already measured, so that it gets no measurement pings. */
       InfPeer *peer = inf_roster_find (scene->swim->roster, hint_of (scene, i));
       inf_peer_ensure_contact (peer)->n_pings = 16;
     }
@@ -158,7 +158,7 @@ take_probe (Scene *scene, guint to, GBytes *payload)
   else if (probe.type == INF_PROBE_NACK)
     {
       scene->n_nacks++;
-      scene->n_testimonies += probe.liveness->len;
+      scene->n_accusations += probe.liveness->len;
     }
 }
 
@@ -216,7 +216,7 @@ tcp_probe (Scene *scene, guint number, InfSwimTcpProbe outcome)
 }
 
 static void
-test_everybody_is_pinged_as_often (void)
+test_peers_are_pinged_evenly (void)
 {
   Scene *scene = scene_new ();
 
@@ -234,16 +234,16 @@ static InfPeer *
 silent_peer_that_is_not_probed (Scene *scene)
 {
   run (scene, SECOND_US);
-  /* a node that is away probes nobody by itself */
+  /* A node that is away starts no periodic probes. */
   scene->swim->self.away_until_unix_us = G_MAXINT64;
   scene->is_silent[3] = TRUE;
   scene->n_pings[3] = 0;
   return inf_roster_find (inf_swim_get_roster (scene->swim), hint_of (scene, 3));
 }
 
-/* One ping, and nothing comes of it but a loss that is counted. */
+/* A lost measurement ping only counts toward the loss estimate. */
 static void
-test_measuring_accuses_nobody (void)
+test_measurement_ping_does_not_accuse (void)
 {
   Scene *scene = scene_new ();
   InfPeer *peer = silent_peer_that_is_not_probed (scene);
@@ -257,9 +257,9 @@ test_measuring_accuses_nobody (void)
   scene_free (scene);
 }
 
-/* The schedule's probe does not rely on a ping that only measures. */
+/* A pending measurement ping must not replace a real probe. */
 static void
-test_measuring_hides_no_silence (void)
+test_measurement_ping_does_not_replace_probe (void)
 {
   Scene *scene = scene_new ();
   InfPeer *peer = silent_peer_that_is_not_probed (scene);
@@ -273,13 +273,13 @@ test_measuring_hides_no_silence (void)
 }
 
 static void
-test_calendar_that_goes_back_stops_nothing (void)
+test_probing_survives_clock_step (void)
 {
   Scene *scene = scene_new ();
   guint n_before = 0, n_after = 0;
 
   run (scene, 10 * SECOND_US);
-  inf_swim_set_calendar (scene->swim, FAKE_PEERS_NOW_UNIX_US - 3600 * SECOND_US, scene->now_us);
+  inf_swim_set_wall_clock (scene->swim, FAKE_PEERS_NOW_UNIX_US - 3600 * SECOND_US, scene->now_us);
   for (guint i = 1; i < N_PEERS; i++)
     n_before += scene->n_pings[i];
   run (scene, 20 * SECOND_US);
@@ -290,7 +290,7 @@ test_calendar_that_goes_back_stops_nothing (void)
 }
 
 static void
-test_silence_is_looked_into (void)
+test_missed_ack_escalates (void)
 {
   Scene *scene = scene_new ();
 
@@ -315,7 +315,7 @@ test_retries_follow_round_trip_times (void)
   run (scene, 100 * SECOND_US);
   guint n_before = scene->n_pings[2];
   run (scene, 10 * (N_PEERS - 1) * SECOND_US);
-  /* One that is far is not asked twice for that. */
+  /* A distant peer must not be pinged twice just because its acks are slow. */
   g_assert_cmpuint (scene->n_pings[2] - n_before, <=, 11);
 
   scene->is_silent[1] = TRUE;
@@ -332,7 +332,7 @@ test_retries_follow_round_trip_times (void)
 }
 
 static void
-test_cut_off_node_accuses_late (void)
+test_isolated_node_accuses_late (void)
 {
   Scene *scene = scene_new ();
 
@@ -349,7 +349,7 @@ test_cut_off_node_accuses_late (void)
 }
 
 static void
-test_answered_tcp_probe_buys_time (void)
+test_connected_tcp_probe_extends_timeout (void)
 {
   Scene *scene = scene_new ();
 
@@ -358,22 +358,22 @@ test_answered_tcp_probe_buys_time (void)
   for (guint i = 0; i < 12; i++)
     {
       run (scene, SECOND_US);
-      tcp_probe (scene, 3, INF_SWIM_TCP_PROBE_ANSWERED);
+      tcp_probe (scene, 3, INF_SWIM_TCP_PROBE_CONNECTED);
     }
   g_assert_cmpint (state_of (scene, 3), ==, INF_PEER_SUSPECT);
   g_assert_cmpuint (scene->n_tcp_probes[3], >, 5);
-  /* For a while. */
+  /* The extension is limited. */
   for (guint i = 0; i < 15; i++)
     {
       run (scene, SECOND_US);
-      tcp_probe (scene, 3, INF_SWIM_TCP_PROBE_ANSWERED);
+      tcp_probe (scene, 3, INF_SWIM_TCP_PROBE_CONNECTED);
     }
   g_assert_cmpint (state_of (scene, 3), ==, INF_PEER_DEAD);
   scene_free (scene);
 }
 
 static void
-test_refused_tcp_probe_is_enough_after_some_pings (void)
+test_refused_tcp_probe_shortens_timeout (void)
 {
   Scene *scene = scene_new ();
 
@@ -402,7 +402,7 @@ ask_to_relay (Scene *scene, guint requester, guint target)
 }
 
 static void
-test_relay_passes_on_an_answer (void)
+test_relay_forwards_ack (void)
 {
   Scene *scene = scene_new ();
 
@@ -415,7 +415,7 @@ test_relay_passes_on_an_answer (void)
 }
 
 static void
-test_relay_testifies_to_silence (void)
+test_relay_accuses_silent_target (void)
 {
   Scene *scene = scene_new ();
 
@@ -425,12 +425,12 @@ test_relay_testifies_to_silence (void)
   run (scene, 3 * SECOND_US / 2);
   g_assert_cmpuint (scene->n_acks, ==, 0);
   g_assert_cmpuint (scene->n_nacks, ==, 1);
-  g_assert_cmpuint (scene->n_testimonies, ==, 1);
+  g_assert_cmpuint (scene->n_accusations, ==, 1);
   scene_free (scene);
 }
 
 static void
-test_relay_does_not_testify_against_the_slow (void)
+test_relay_does_not_accuse_slow_target (void)
 {
   Scene *scene = scene_new ();
 
@@ -438,15 +438,15 @@ test_relay_does_not_testify_against_the_slow (void)
   ask_to_relay (scene, 1, 2);
   run (scene, SECOND_US / 2);
   g_assert_cmpuint (scene->n_tcp_probes[2], >=, 1);
-  tcp_probe (scene, 2, INF_SWIM_TCP_PROBE_ANSWERED);
+  tcp_probe (scene, 2, INF_SWIM_TCP_PROBE_CONNECTED);
   run (scene, SECOND_US);
   g_assert_cmpuint (scene->n_nacks, ==, 1);
-  g_assert_cmpuint (scene->n_testimonies, ==, 0);
+  g_assert_cmpuint (scene->n_accusations, ==, 0);
   scene_free (scene);
 }
 
 static void
-test_resumed_node_asks_anew (void)
+test_resume_restarts_probes (void)
 {
   Scene *scene = scene_new ();
   guint32 incarnation = inf_swim_get_incarnation (scene->swim);
@@ -468,19 +468,18 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, function) g_test_add_func ("/swim-probes/" path, function)
-  ADD ("everybody-is-pinged-as-often", test_everybody_is_pinged_as_often);
-  ADD ("measuring-accuses-nobody", test_measuring_accuses_nobody);
-  ADD ("measuring-hides-no-silence", test_measuring_hides_no_silence);
-  ADD ("calendar-that-goes-back-stops-nothing", test_calendar_that_goes_back_stops_nothing);
-  ADD ("silence-is-looked-into", test_silence_is_looked_into);
+  ADD ("peers-are-pinged-evenly", test_peers_are_pinged_evenly);
+  ADD ("measurement-ping-does-not-accuse", test_measurement_ping_does_not_accuse);
+  ADD ("measurement-ping-does-not-replace-probe", test_measurement_ping_does_not_replace_probe);
+  ADD ("probing-survives-clock-step", test_probing_survives_clock_step);
+  ADD ("missed-ack-escalates", test_missed_ack_escalates);
   ADD ("retries-follow-round-trip-times", test_retries_follow_round_trip_times);
-  ADD ("cut-off-node-accuses-late", test_cut_off_node_accuses_late);
-  ADD ("answered-tcp-probe-buys-time", test_answered_tcp_probe_buys_time);
-  ADD ("refused-tcp-probe-is-enough-after-some-pings",
-       test_refused_tcp_probe_is_enough_after_some_pings);
-  ADD ("relay-passes-on-an-answer", test_relay_passes_on_an_answer);
-  ADD ("relay-testifies-to-silence", test_relay_testifies_to_silence);
-  ADD ("relay-does-not-testify-against-the-slow", test_relay_does_not_testify_against_the_slow);
-  ADD ("resumed-node-asks-anew", test_resumed_node_asks_anew);
+  ADD ("isolated-node-accuses-late", test_isolated_node_accuses_late);
+  ADD ("connected-tcp-probe-extends-timeout", test_connected_tcp_probe_extends_timeout);
+  ADD ("refused-tcp-probe-shortens-timeout", test_refused_tcp_probe_shortens_timeout);
+  ADD ("relay-forwards-ack", test_relay_forwards_ack);
+  ADD ("relay-accuses-silent-target", test_relay_accuses_silent_target);
+  ADD ("relay-does-not-accuse-slow-target", test_relay_does_not_accuse_slow_target);
+  ADD ("resume-restarts-probes", test_resume_restarts_probes);
   return g_test_run ();
 }

@@ -93,7 +93,7 @@ greet (InfSwim *swim, FakePeers *peers, guint peer, gint64 now_us)
 {
   const InfAddress from = { .ip = { [10] = 0xff, [11] = 0xff, 10, 0, 0, 1 }, .port = 7848 };
   const InfHello hello = {
-    .type = INF_HELLO_ANSWER,
+    .type = INF_HELLO_REPLY,
     .certificate = inf_certificate_get_bytes (peers->certificates[peer]),
     .record = inf_record_get_bytes (peers->records[peer]),
   };
@@ -105,7 +105,7 @@ greet (InfSwim *swim, FakePeers *peers, guint peer, gint64 now_us)
 }
 
 static void
-test_expired_record_is_not_taken (void)
+test_expired_record_is_rejected (void)
 {
   g_autoptr (FakePeers) peers = fake_peers_new (2);
   g_autoptr (InfSwim) swim = lone_core (peers);
@@ -115,7 +115,7 @@ test_expired_record_is_not_taken (void)
   g_assert_nonnull (greet (swim, peers, 1, 23 * HOUR_US));
 }
 
-/* As a later version would write it: with an extension that this one knows nothing of. */
+/* Signs a record with an unknown extension, as a newer version might. */
 static GBytes *
 sign_with_unknown_extension (InfMembership *membership, gint64 now_us)
 {
@@ -135,13 +135,13 @@ sign_with_unknown_extension (InfMembership *membership, gint64 now_us)
 }
 
 static void
-test_what_is_not_understood_is_passed_on (void)
+test_unknown_extension_is_forwarded (void)
 {
   FakeNet *net = settled_net (37, 0, 5);
   InfMembership *newer = net->nodes[4].membership;
   g_autoptr (GBytes) bytes = sign_with_unknown_extension (newer, net->now_us);
   const InfHello hello = {
-    .type = INF_HELLO_ANSWER,
+    .type = INF_HELLO_REPLY,
     .certificate = inf_certificate_get_bytes (inf_membership_get_certificate (newer)),
     .record = bytes,
   };
@@ -182,7 +182,7 @@ own_sequence (FakeNet *net)
   return inf_record_get_sequence (fake_net_peer (net, 0, 0)->record);
 }
 
-/* How many records a node publishes whose load moves in every second of @duration_s. */
+/* Changes the load every second for @duration_s, and returns the number of records published. */
 static guint32
 count_published (FakeNet *net, InfPeerInfo *capacity, guint duration_s)
 {
@@ -198,9 +198,9 @@ count_published (FakeNet *net, InfPeerInfo *capacity, guint duration_s)
   return own_sequence (net) - before;
 }
 
-/* The first change is told soon; where changes never end, they are told less and less often. */
+/* The first change is published promptly, and continuous changes back off. */
 static void
-test_minor_changes_are_published_seldom (void)
+test_minor_changes_back_off (void)
 {
   FakeNet *net = settled_net (32, 0, 10);
   g_autoptr (InfPeerInfo) capacity = inf_peer_info_new ();
@@ -213,9 +213,9 @@ test_minor_changes_are_published_seldom (void)
   fake_net_free (net);
 }
 
-/* After a quiet time a change is as good as the first. */
+/* A quiet period resets the backoff. */
 static void
-test_quiet_makes_minor_changes_soon_again (void)
+test_quiet_period_resets_backoff (void)
 {
   FakeNet *net = settled_net (32, 0, 10);
   g_autoptr (InfPeerInfo) capacity = inf_peer_info_new ();
@@ -231,9 +231,9 @@ test_quiet_makes_minor_changes_soon_again (void)
   fake_net_free (net);
 }
 
-/* Where datagrams are lost, measured loss varies all the time; that alone is not worth a record. */
+/* Random variation in the measured loss must not cause new records. */
 static void
-test_chance_is_not_published (void)
+test_noise_is_not_published (void)
 {
   FakeNet *net = settled_net (38, 10, 15);
   guint32 sequences[15];
@@ -269,7 +269,7 @@ mark_reachable (FakeNet *net, guint node, gboolean *reached)
   return n;
 }
 
-/* One node can draw everybody from what the records say. */
+/* The neighbor lists in the records form a connected graph. */
 static void
 test_neighbors_connect_the_whole_grid (void)
 {
@@ -281,7 +281,7 @@ test_neighbors_connect_the_whole_grid (void)
   for (guint i = 0; i < net->n_nodes; i++)
     {
       g_autoptr (InfPeerInfo) info = info_of (net, 0, i);
-      g_assert_cmpuint (info->neighbors->len, ==, INF_RECORD_MAX_NEIGHBOrS);
+      g_assert_cmpuint (info->neighbors->len, ==, INF_RECORD_MAX_NEIGHBORS);
     }
   fake_net_free (net);
 }
@@ -296,8 +296,8 @@ count_records (FakeNet *net)
   return n;
 }
 
-/* The whole picture, loss included, long before everybody has probed everybody four times, and in
- * three records each at most; then there is nothing more to say. */
+/* All neighbors are measured, including loss, long before four probe cycles have passed. This
+ * takes at most three records per node, after which publishing stops. */
 static void
 test_newcomers_measure_their_neighbors_soon (void)
 {
@@ -308,7 +308,7 @@ test_newcomers_measure_their_neighbors_soon (void)
   for (guint i = 0; i < net->n_nodes; i++)
     {
       g_autoptr (InfPeerInfo) info = info_of (net, 0, i);
-      g_assert_cmpuint (info->neighbors->len, ==, INF_RECORD_MAX_NEIGHBOrS);
+      g_assert_cmpuint (info->neighbors->len, ==, INF_RECORD_MAX_NEIGHBORS);
       for (guint j = 0; j < info->neighbors->len; j++)
         g_assert_cmpuint (g_array_index (info->neighbors, InfNeighbor, j).loss_permille, ==, 0);
     }
@@ -320,7 +320,7 @@ test_newcomers_measure_their_neighbors_soon (void)
   fake_net_free (net);
 }
 
-/* Neither the longest nor the shortest of ways is far from what its two ends foretell. */
+/* The published coordinates roughly predict the round-trip time of every pair. */
 static void
 test_coordinates_are_published (void)
 {
@@ -350,16 +350,16 @@ test_loss_is_measured (void)
       for (guint j = 0; j < info->neighbors->len; j++, n++)
         sum_permille += g_array_index (info->neighbors, InfNeighbor, j).loss_permille;
     }
-  /* two ways that lose a fifth each */
+  /* 20% loss in each direction loses 36% of the round trips. */
   g_test_message ("loss of 20 %% each way is measured as %u permille", sum_permille / n);
   g_assert_cmpuint (sum_permille / n, >, 250);
   g_assert_cmpuint (sum_permille / n, <, 470);
   fake_net_free (net);
 }
 
-/* As behind a router that translates addresses: the node does not know its own. */
+/* Simulates NAT, where the node does not know its public address. */
 static void
-test_address_that_others_see_is_told (void)
+test_observed_address_is_published (void)
 {
   FakeNet *net = settled_net (36, 0, 5);
   InfAddress inner;
@@ -383,23 +383,20 @@ main (int argc, char **argv)
   g_test_add_func ("/swim-self/record-is-renewed-long-before-it-expires",
                    test_record_is_renewed_long_before_it_expires);
   g_test_add_func ("/swim-self/record-outlasts-an-absence", test_record_outlasts_an_absence);
-  g_test_add_func ("/swim-self/expired-record-is-not-taken", test_expired_record_is_not_taken);
-  g_test_add_func ("/swim-self/what-is-not-understood-is-passed-on",
-                   test_what_is_not_understood_is_passed_on);
+  g_test_add_func ("/swim-self/expired-record-is-rejected", test_expired_record_is_rejected);
+  g_test_add_func ("/swim-self/unknown-extension-is-forwarded",
+                   test_unknown_extension_is_forwarded);
   g_test_add_func ("/swim-self/peer-whose-record-expires-is-unknown",
                    test_peer_whose_record_expires_is_unknown);
-  g_test_add_func ("/swim-self/minor-changes-are-published-seldom",
-                   test_minor_changes_are_published_seldom);
-  g_test_add_func ("/swim-self/quiet-makes-minor-changes-soon-again",
-                   test_quiet_makes_minor_changes_soon_again);
-  g_test_add_func ("/swim-self/chance-is-not-published", test_chance_is_not_published);
+  g_test_add_func ("/swim-self/minor-changes-back-off", test_minor_changes_back_off);
+  g_test_add_func ("/swim-self/quiet-period-resets-backoff", test_quiet_period_resets_backoff);
+  g_test_add_func ("/swim-self/noise-is-not-published", test_noise_is_not_published);
   g_test_add_func ("/swim-self/neighbors-connect-the-whole-grid",
                    test_neighbors_connect_the_whole_grid);
   g_test_add_func ("/swim-self/newcomers-measure-their-neighbors-soon",
                    test_newcomers_measure_their_neighbors_soon);
   g_test_add_func ("/swim-self/coordinates-are-published", test_coordinates_are_published);
   g_test_add_func ("/swim-self/loss-is-measured", test_loss_is_measured);
-  g_test_add_func ("/swim-self/address-that-others-see-is-told",
-                   test_address_that_others_see_is_told);
+  g_test_add_func ("/swim-self/observed-address-is-published", test_observed_address_is_published);
   return g_test_run ();
 }

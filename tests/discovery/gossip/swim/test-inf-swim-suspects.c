@@ -45,9 +45,9 @@ time_until_dead_everywhere (FakeNet *net, guint node)
   return fake_net_run_until (net, is_dead_everywhere, GUINT_TO_POINTER (node), 60 * SECOND_US);
 }
 
-/* @at hears @accuser's signed word against @subject, by @bearer. */
+/* Delivers to @at an accusation of @subject, signed by @accuser and sent by @sender. */
 static void
-bear (FakeNet *net, guint at, guint bearer, guint accuser, guint subject)
+deliver_accusation (FakeNet *net, guint at, guint sender, guint accuser, guint subject)
 {
   InfMembership *membership = net->nodes[accuser].membership;
   const InfPeer *peer = fake_net_peer (net, at, subject);
@@ -55,7 +55,7 @@ bear (FakeNet *net, guint at, guint bearer, guint accuser, guint subject)
                                       : inf_record_get_incarnation (peer->record);
   InfAccusation accusation;
   g_auto (InfProbe) probe = {
-    .type = INF_PROBE_NEWS,
+    .type = INF_PROBE_GOSSIP,
     .liveness = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref),
   };
 
@@ -63,13 +63,13 @@ bear (FakeNet *net, guint at, guint bearer, guint accuser, guint subject)
                        inf_membership_get_grid (membership), peer->hint, incarnation, &accusation);
   g_ptr_array_add (probe.liveness, inf_accusation_encode (&accusation, 0));
   g_autoptr (GBytes) payload = inf_probe_encode (&probe);
-  inf_swim_receive (fake_net_swim (net, at), fake_net_peer (net, at, bearer)->hint, payload,
-                    &net->nodes[bearer].address, net->now_us);
+  inf_swim_receive (fake_net_swim (net, at), fake_net_peer (net, at, sender)->hint, payload,
+                    &net->nodes[sender].address, net->now_us);
   fake_net_collect (net, at);
 }
 
 static void
-test_one_liar_evicts_nobody (void)
+test_one_false_accuser_cannot_evict (void)
 {
   FakeNet *net = settled_net (1, 0, 6);
 
@@ -77,20 +77,20 @@ test_one_liar_evicts_nobody (void)
     {
       for (guint at = 1; at < 6; at++)
         for (guint subject = 1; subject < 6; subject++)
-          bear (net, at, 0, 0, subject);
+          deliver_accusation (net, at, 0, 0, subject);
       fake_net_run (net, SECOND_US / 5);
     }
   g_assert_cmpuint (count_deaths (net), ==, 0);
   g_assert_true (fake_net_all_know_all (net, NULL));
-  /* Nor does it make anybody shout about it. */
+  /* The accusations must not cause a flood of refutations either. */
   for (guint i = 1; i < 6; i++)
     g_assert_cmpuint (inf_swim_get_incarnation (fake_net_swim (net, i)), <, 40);
   fake_net_free (net);
 }
 
-/* While their victim objects. */
+/* Any number of accusers fail as long as the victim refutes. */
 static void
-test_many_liars_evict_nobody_who_answers (void)
+test_refutation_beats_many_accusers (void)
 {
   FakeNet *net = settled_net (2, 10, 8);
 
@@ -98,7 +98,7 @@ test_many_liars_evict_nobody_who_answers (void)
     {
       for (guint accuser = 0; accuser < 4; accuser++)
         for (guint at = 4; at < 7; at++)
-          bear (net, at, accuser, accuser, 7);
+          deliver_accusation (net, at, accuser, accuser, 7);
       fake_net_run (net, SECOND_US / 5);
     }
   g_assert_cmpuint (count_deaths (net), ==, 0);
@@ -108,12 +108,12 @@ test_many_liars_evict_nobody_who_answers (void)
 }
 
 static void
-test_forged_accusation_counts_for_nothing (void)
+test_forged_accusation_is_ignored (void)
 {
   FakeNet *net = settled_net (3, 0, 6);
   const InfPeer *victim = fake_net_peer (net, 1, 2);
   g_auto (InfProbe) probe = {
-    .type = INF_PROBE_NEWS,
+    .type = INF_PROBE_GOSSIP,
     .liveness = g_ptr_array_new_with_free_func ((GDestroyNotify)g_bytes_unref),
   };
 
@@ -134,24 +134,24 @@ test_forged_accusation_counts_for_nothing (void)
 }
 
 static void
-test_enough_accusers_are_believed_about_the_dead (void)
+test_confirmed_suspicion_leads_to_death (void)
 {
   FakeNet *net = settled_net (4, 0, 8);
 
   fake_net_unplug (net, 2);
-  bear (net, 1, 0, 0, 2);
-  bear (net, 1, 3, 3, 2);
+  deliver_accusation (net, 1, 0, 0, 2);
+  deliver_accusation (net, 1, 3, 3, 2);
   g_assert_true (fake_net_sees (net, 1, 2, INF_PEER_ALIVE));
-  bear (net, 1, 4, 4, 2);
+  deliver_accusation (net, 1, 4, 4, 2);
   g_assert_true (fake_net_sees (net, 1, 2, INF_PEER_SUSPECT));
-  /* Sooner than its own probe could have told. */
+  /* This is sooner than the node's own probe could detect the failure. */
   fake_net_run (net, 21 * SECOND_US / 10);
   g_assert_true (fake_net_sees (net, 1, 2, INF_PEER_DEAD));
   fake_net_free (net);
 }
 
 static void
-test_isolated_node_accuses_nobody_early (void)
+test_isolated_node_delays_accusations (void)
 {
   FakeNet *net = settled_net (5, 0, 8);
 
@@ -187,7 +187,7 @@ test_slow_node_is_only_suspected (void)
 }
 
 static void
-test_refused_tcp_probe_shortens_a_death (void)
+test_refused_tcp_probe_speeds_up_detection (void)
 {
   gint64 killed_us = 0, unplugged_us = 0;
 
@@ -206,7 +206,7 @@ test_refused_tcp_probe_shortens_a_death (void)
   g_assert_cmpint (killed_us + 2 * SECOND_US, <, unplugged_us);
 }
 
-/* A laptop's lid: nothing of the machine answers, and then it is back. */
+/* Simulates a laptop that is suspended and then resumes. */
 static void
 test_resume_neither_accuses_nor_restarts (void)
 {
@@ -232,7 +232,7 @@ test_resume_neither_accuses_nor_restarts (void)
 }
 
 static void
-test_away_is_not_dead_until_it_should_be_back (void)
+test_away_peer_survives_until_overdue (void)
 {
   FakeNet *net = settled_net (8, 10, 6);
   gint64 until_us = net->now_us + 600 * SECOND_US;
@@ -268,9 +268,9 @@ test_back_from_away (void)
   fake_net_free (net);
 }
 
-/* Between some nodes datagrams get through one way only. */
+/* Some pairs of nodes can communicate in one direction only. */
 static void
-test_asymmetric_ways_evict_nobody (void)
+test_asymmetric_routes_cause_no_eviction (void)
 {
   FakeNet *net = settled_net (20, 0, 8);
 
@@ -294,7 +294,7 @@ halves_are_apart (FakeNet *net, gpointer data)
 }
 
 static void
-test_halves_go_on_and_find_each_other (void)
+test_partition_heals (void)
 {
   for (guint64 seed = 30; seed < 34; seed++)
     {
@@ -315,9 +315,9 @@ test_halves_go_on_and_find_each_other (void)
     }
 }
 
-/* Two are left, and nobody else could agree. */
+/* With two nodes, no third node can confirm the suspicion. */
 static void
-test_one_of_two_is_missed (void)
+test_one_of_two_nodes_fails (void)
 {
   FakeNet *net = settled_net (40, 0, 2);
 
@@ -329,7 +329,7 @@ test_one_of_two_is_missed (void)
 }
 
 static void
-test_two_of_three_are_missed (void)
+test_two_of_three_nodes_fail (void)
 {
   FakeNet *net = settled_net (41, 0, 3);
 
@@ -345,20 +345,19 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
 #define ADD(path, function) g_test_add_func ("/swim-suspects/" path, function)
-  ADD ("one-liar-evicts-nobody", test_one_liar_evicts_nobody);
-  ADD ("many-liars-evict-nobody-who-answers", test_many_liars_evict_nobody_who_answers);
-  ADD ("forged-accusation-counts-for-nothing", test_forged_accusation_counts_for_nothing);
-  ADD ("enough-accusers-are-believed-about-the-dead",
-       test_enough_accusers_are_believed_about_the_dead);
-  ADD ("isolated-node-accuses-nobody-early", test_isolated_node_accuses_nobody_early);
+  ADD ("one-false-accuser-cannot-evict", test_one_false_accuser_cannot_evict);
+  ADD ("refutation-beats-many-accusers", test_refutation_beats_many_accusers);
+  ADD ("forged-accusation-is-ignored", test_forged_accusation_is_ignored);
+  ADD ("confirmed-suspicion-leads-to-death", test_confirmed_suspicion_leads_to_death);
+  ADD ("isolated-node-delays-accusations", test_isolated_node_delays_accusations);
   ADD ("slow-node-is-only-suspected", test_slow_node_is_only_suspected);
-  ADD ("refused-tcp-probe-shortens-a-death", test_refused_tcp_probe_shortens_a_death);
+  ADD ("refused-tcp-probe-speeds-up-detection", test_refused_tcp_probe_speeds_up_detection);
   ADD ("resume-neither-accuses-nor-restarts", test_resume_neither_accuses_nor_restarts);
-  ADD ("away-is-not-dead-until-it-should-be-back", test_away_is_not_dead_until_it_should_be_back);
+  ADD ("away-peer-survives-until-overdue", test_away_peer_survives_until_overdue);
   ADD ("back-from-away", test_back_from_away);
-  ADD ("asymmetric-ways-evict-nobody", test_asymmetric_ways_evict_nobody);
-  ADD ("halves-go-on-and-find-each-other", test_halves_go_on_and_find_each_other);
-  ADD ("one-of-two-is-missed", test_one_of_two_is_missed);
-  ADD ("two-of-three-are-missed", test_two_of_three_are_missed);
+  ADD ("asymmetric-routes-cause-no-eviction", test_asymmetric_routes_cause_no_eviction);
+  ADD ("partition-heals", test_partition_heals);
+  ADD ("one-of-two-nodes-fails", test_one_of_two_nodes_fails);
+  ADD ("two-of-three-nodes-fail", test_two_of_three_nodes_fail);
   return g_test_run ();
 }

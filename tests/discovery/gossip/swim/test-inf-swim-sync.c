@@ -4,7 +4,7 @@
 #include "discovery/gossip/message/inf-messages.h"
 #include "discovery/gossip/swim/inf-swim.h"
 
-/* Two members that know many others, and one another, with nothing between them but a wire. */
+/* Two directly connected nodes that both have large rosters. */
 #define SECOND_US G_USEC_PER_SEC
 #define SEAL_BYTES 41
 
@@ -33,13 +33,14 @@ add_known (Pair *pair, guint side, guint number, InfRecord *record)
                       record ? record : pair->peers->records[number], NULL, pair->now_us);
 }
 
-/* The two sides are the peers 0 and 1. They don't look whether the others live, who don't. */
+/* The two sides are peers 0 and 1. Probing is effectively disabled, because the other peers
+ * don't exist. */
 static void
 start_side (Pair *pair, guint number)
 {
   const InfSwimTiming timing = {
     .probe_period_us = 3600 * (gint64)SECOND_US,
-    .relay_patience_us = SECOND_US,
+    .relay_timeout_us = SECOND_US,
   };
   Side *side = &pair->sides[number];
   g_autofree char *text = g_strdup_printf ("10.0.0.%u:7848", number);
@@ -93,7 +94,7 @@ hint_of (Pair *pair, guint number)
   return inf_peer_hint (inf_record_get_peer_id (pair->peers->records[number]));
 }
 
-/* Carries what @number has to say to the other; what is for third parties is lost. */
+/* Delivers the datagrams from side @number to the other side, and drops those for other peers. */
 static gboolean
 carry (Pair *pair, guint number)
 {
@@ -139,7 +140,8 @@ run (Pair *pair, gint64 for_us)
   pair->now_us = end_us;
 }
 
-/* Whether both know the same records; those who answer nobody die sooner or later. */
+/* Returns whether both sides have the same records. States are ignored, because the fake peers
+ * eventually die. */
 static gboolean
 agree (Pair *pair)
 {
@@ -160,12 +162,12 @@ agree (Pair *pair)
   while (TRUE);
 }
 
-/* A probe without news: all that it brings is its summary. */
+/* Sends a probe message that carries only the summary. */
 static void
 show_summary (Pair *pair, guint from)
 {
   const InfProbe probe = {
-    .type = INF_PROBE_NEWS,
+    .type = INF_PROBE_GOSSIP,
     .summary = inf_swim_get_summary (pair->sides[from].swim),
   };
   g_autoptr (GBytes) payload = inf_probe_encode (&probe);
@@ -174,7 +176,7 @@ show_summary (Pair *pair, guint from)
                     &pair->sides[from].address, pair->now_us);
 }
 
-/* Everything but pings and answers, which run on anyway. */
+/* Returns the bytes that both sides send to converge. */
 static guint64
 cost_of_agreement (Pair *pair)
 {
@@ -216,12 +218,12 @@ test_agreement_costs_no_exchange (void)
   show_summary (pair, 0);
   guint n_before = pair->sides[1].n_sent;
   run (pair, SECOND_US * 9 / 10);
-  /* A ping, its answer, and no more. */
+  /* Only a ping and its ack are sent. */
   g_assert_cmpuint (pair->sides[1].n_sent - n_before, <=, 2);
   pair_free (pair);
 }
 
-/* As after a partition: each half has newer records, and members that the other lacks. */
+/* Simulates a healed partition: each side has newer records and peers that the other lacks. */
 static void
 exchange_halves (guint n_peers, guint loss_percent, gint64 at_most_us)
 {
@@ -257,7 +259,7 @@ test_halves_of_a_grid_agree (void)
 }
 
 static void
-test_newcomer_takes_a_thousand_at_its_own_pace (void)
+test_new_node_downloads_a_thousand_peers (void)
 {
   Pair *pair = pair_new (1000);
   gint64 begin_us = pair->now_us;
@@ -276,7 +278,7 @@ test_newcomer_takes_a_thousand_at_its_own_pace (void)
 }
 
 static void
-test_removal_reaches_who_was_away (void)
+test_revocation_reaches_absent_node (void)
 {
   Pair *pair = pair_new (20);
   InfMembership *founder = pair->peers->founder;
@@ -307,8 +309,9 @@ main (int argc, char **argv)
                    test_one_record_among_a_thousand_is_cheap);
   g_test_add_func ("/swim-sync/agreement-costs-no-exchange", test_agreement_costs_no_exchange);
   g_test_add_func ("/swim-sync/halves-of-a-grid-agree", test_halves_of_a_grid_agree);
-  g_test_add_func ("/swim-sync/newcomer-takes-a-thousand-at-its-own-pace",
-                   test_newcomer_takes_a_thousand_at_its_own_pace);
-  g_test_add_func ("/swim-sync/removal-reaches-who-was-away", test_removal_reaches_who_was_away);
+  g_test_add_func ("/swim-sync/new-node-downloads-a-thousand-peers",
+                   test_new_node_downloads_a_thousand_peers);
+  g_test_add_func ("/swim-sync/revocation-reaches-absent-node",
+                   test_revocation_reaches_absent_node);
   return g_test_run ();
 }

@@ -104,7 +104,7 @@ test_death_is_known_everywhere_within_ten_seconds (void)
 }
 
 static void
-test_nobody_dies_of_loss (void)
+test_loss_causes_no_deaths (void)
 {
   FakeNet *net = settled_net (3, 10, 10);
 
@@ -114,9 +114,9 @@ test_nobody_dies_of_loss (void)
   fake_net_free (net);
 }
 
-/* The kernel runs other things: every node stands still for a second, one after the other. */
+/* Each node in turn stalls for a second, as on a busy machine. */
 static void
-test_nobody_dies_of_stalls (void)
+test_stalls_cause_no_deaths (void)
 {
   FakeNet *net = settled_net (4, 0, 5);
 
@@ -140,7 +140,8 @@ is_suspected_somewhere (FakeNet *net, gpointer data)
   return FALSE;
 }
 
-/* Longer than a probe waits, shorter than a suspicion lasts; and nothing answers a TCP probe. */
+/* Stalls a node and makes TCP probes fail. The tests use a stall longer than the probe timeout
+ * but shorter than the suspicion timeout. */
 static void
 stall_machine (FakeNet *net, guint node, gint64 for_us)
 {
@@ -184,9 +185,9 @@ test_restart_refutes_its_own_death (void)
   fake_net_free (net);
 }
 
-/* Who has lost even the incarnation learns it from the records that others keep of it. */
+/* A node that has lost its saved incarnation recovers it from the record that peers still hold. */
 static void
-test_restart_without_state_is_heard_again (void)
+test_rejoin_after_losing_state (void)
 {
   FakeNet *net = settled_net (9, 0, 5);
 
@@ -207,7 +208,7 @@ test_split_grid_heals (void)
 {
   FakeNet *net = settled_net (9, 0, 6);
 
-  /* Nobody hears anybody, for long enough that everybody is dead to everybody. */
+  /* Drop all traffic until every node has declared all others dead. */
   net->loss_percent = 100;
   fake_net_run (net, 120 * SECOND_US);
   g_assert_cmpuint (count_deaths (net), ==, 30);
@@ -217,7 +218,7 @@ test_split_grid_heals (void)
 }
 
 static void
-test_goodbye_is_no_death (void)
+test_leave_is_not_a_death (void)
 {
   FakeNet *net = settled_net (10, 10, 8);
 
@@ -279,7 +280,7 @@ test_changed_capacity_spreads (void)
 }
 
 static void
-test_neighbors_are_told_with_their_times (void)
+test_neighbor_rtts_are_published (void)
 {
   FakeNet *net = settled_net (12, 0, 5);
 
@@ -295,7 +296,7 @@ test_neighbors_are_told_with_their_times (void)
 }
 
 static void
-test_moved_node_is_followed (void)
+test_address_change_is_tracked (void)
 {
   FakeNet *net = settled_net (13, 0, 5);
 
@@ -331,7 +332,7 @@ test_removed_member_is_dropped_everywhere (void)
   fake_net_collect (net, 0);
   g_assert_cmpint (
       fake_net_run_until (net, is_unknown_to_others, GUINT_TO_POINTER (5), 10 * SECOND_US), >=, 0);
-  /* It goes on talking; nobody listens. */
+  /* The removed node keeps sending, but is ignored. */
   fake_net_run (net, 60 * SECOND_US);
   g_assert_true (is_unknown_to_others (net, GUINT_TO_POINTER (5)));
   g_assert_cmpuint (count_deaths (net) - net->nodes[5].n_dead, ==, 0);
@@ -364,19 +365,17 @@ main (int argc, char **argv)
   g_test_add_func ("/swim/twenty-converge-from-one-address", test_twenty_converge_from_one_address);
   g_test_add_func ("/swim/death-is-known-everywhere-within-ten-seconds",
                    test_death_is_known_everywhere_within_ten_seconds);
-  g_test_add_func ("/swim/nobody-dies-of-loss", test_nobody_dies_of_loss);
-  g_test_add_func ("/swim/nobody-dies-of-stalls", test_nobody_dies_of_stalls);
+  g_test_add_func ("/swim/loss-causes-no-deaths", test_loss_causes_no_deaths);
+  g_test_add_func ("/swim/stalls-cause-no-deaths", test_stalls_cause_no_deaths);
   g_test_add_func ("/swim/suspicion-is-refuted", test_suspicion_is_refuted);
   g_test_add_func ("/swim/restart-refutes-its-own-death", test_restart_refutes_its_own_death);
-  g_test_add_func ("/swim/restart-without-state-is-heard-again",
-                   test_restart_without_state_is_heard_again);
+  g_test_add_func ("/swim/rejoin-after-losing-state", test_rejoin_after_losing_state);
   g_test_add_func ("/swim/split-grid-heals", test_split_grid_heals);
-  g_test_add_func ("/swim/goodbye-is-no-death", test_goodbye_is_no_death);
+  g_test_add_func ("/swim/leave-is-not-a-death", test_leave_is_not_a_death);
   g_test_add_func ("/swim/lone-node-backs-off", test_lone_node_backs_off);
   g_test_add_func ("/swim/changed-capacity-spreads", test_changed_capacity_spreads);
-  g_test_add_func ("/swim/neighbors-are-told-with-their-times",
-                   test_neighbors_are_told_with_their_times);
-  g_test_add_func ("/swim/moved-node-is-followed", test_moved_node_is_followed);
+  g_test_add_func ("/swim/neighbor-rtts-are-published", test_neighbor_rtts_are_published);
+  g_test_add_func ("/swim/address-change-is-tracked", test_address_change_is_tracked);
   g_test_add_func ("/swim/removed-member-is-dropped-everywhere",
                    test_removed_member_is_dropped_everywhere);
   g_test_add_func ("/swim/idle-grid-is-quiet", test_idle_grid_is_quiet);

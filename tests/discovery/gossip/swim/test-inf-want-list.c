@@ -30,7 +30,7 @@ take (Fixture *fixture, gint64 now_us)
 }
 
 static void
-test_one_source_is_asked_for_many_at_once (Fixture *fixture, gconstpointer data)
+test_requests_are_batched (Fixture *fixture, gconstpointer data)
 {
   for (guint64 i = 0; i < 20; i++)
     inf_want_list_add (fixture->wants, i, i % 2, 0);
@@ -44,7 +44,7 @@ test_one_source_is_asked_for_many_at_once (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_no_more_is_under_way_than_fits (Fixture *fixture, gconstpointer data)
+test_outstanding_requests_are_limited (Fixture *fixture, gconstpointer data)
 {
   guint n_asked = 0;
 
@@ -60,7 +60,7 @@ test_no_more_is_under_way_than_fits (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_does_not_come_is_asked_for_again_and_given_up (Fixture *fixture, gconstpointer data)
+test_requests_are_retried_then_dropped (Fixture *fixture, gconstpointer data)
 {
   guint n_asked = 0;
   gint64 now_us = 0;
@@ -79,7 +79,7 @@ test_what_does_not_come_is_asked_for_again_and_given_up (Fixture *fixture, gcons
 }
 
 static void
-test_another_source_is_asked_when_the_first_is_slow (Fixture *fixture, gconstpointer data)
+test_slow_source_is_replaced (Fixture *fixture, gconstpointer data)
 {
   inf_want_list_add (fixture->wants, 1, 7, 0);
   g_assert_true (take (fixture, 0));
@@ -96,12 +96,9 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  ADD ("/want-list/one-source-is-asked-for-many-at-once",
-       test_one_source_is_asked_for_many_at_once);
-  ADD ("/want-list/no-more-is-under-way-than-fits", test_no_more_is_under_way_than_fits);
-  ADD ("/want-list/what-does-not-come-is-asked-for-again-and-given-up",
-       test_what_does_not_come_is_asked_for_again_and_given_up);
-  ADD ("/want-list/another-source-is-asked-when-the-first-is-slow",
-       test_another_source_is_asked_when_the_first_is_slow);
+  ADD ("/want-list/requests-are-batched", test_requests_are_batched);
+  ADD ("/want-list/outstanding-requests-are-limited", test_outstanding_requests_are_limited);
+  ADD ("/want-list/requests-are-retried-then-dropped", test_requests_are_retried_then_dropped);
+  ADD ("/want-list/slow-source-is-replaced", test_slow_source_is_replaced);
   return g_test_run ();
 }

@@ -3,13 +3,13 @@
 
 #include <string.h>
 
-/* Two muxes whose outputs are handed to each other, in portions. */
+/* Connects two muxes by feeding the output of each to the other in small pieces. */
 typedef struct
 {
   InfLinkMux *mux;
-  GString *log; /* one word for each thing that was told */
+  GString *log; /* one word for each callback */
   InfLinkStream *last;
-  gboolean is_silent; /* what is opened is neither accepted nor refused */
+  gboolean is_silent; /* do not accept or refuse new streams */
 } Side;
 
 static void
@@ -136,7 +136,7 @@ exchange (Fixture *fixture)
     }
 }
 
-/* Data goes after the output so far, as the driver sends it. */
+/* Appends a data frame after the pending output, as the driver does. */
 static void
 send_data (Side *side, InfLinkStream *stream, gboolean is_error, const char *text)
 {
@@ -175,7 +175,7 @@ assert_log (Side *side, const char *expected)
 }
 
 static void
-test_life_of_a_channel (Fixture *fixture, gconstpointer data)
+test_channel_lifecycle (Fixture *fixture, gconstpointer data)
 {
   Side *opener = &fixture->dialer, *server = &fixture->acceptor;
   InfLinkStream *stream = open_channel (opener, "exec");
@@ -190,7 +190,7 @@ test_life_of_a_channel (Fixture *fixture, gconstpointer data)
   inf_link_mux_exit (server->mux, server->last, 65);
   inf_link_mux_close (server->mux, server->last);
   exchange (fixture);
-  /* Data came one byte at a time this way. */
+  /* Data toward the opener was delivered one byte at a time. */
   assert_log (server, "open:exec:4 data:in end ");
   assert_log (opener, "accepted data:o data:u data:t err:w err:a err:r err:n err:i err:n err:g end "
                       "err-end exit:65 closed: ");
@@ -230,7 +230,7 @@ test_both_close_at_once (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_credit_comes_back_in_halves (Fixture *fixture, gconstpointer data)
+test_credit_is_returned_per_half_window (Fixture *fixture, gconstpointer data)
 {
   Side *opener = &fixture->dialer, *server = &fixture->acceptor;
   InfLinkStream *stream = open_channel (opener, "net");
@@ -280,7 +280,8 @@ feed_frame (Side *side, InfLinkFrameType type, guint32 stream_id, const void *bo
 }
 
 static void
-assert_breach (Side *side, InfLinkFrameType type, guint32 stream_id, const void *body, gsize size)
+assert_violation (Side *side, InfLinkFrameType type, guint32 stream_id, const void *body,
+                  gsize size)
 {
   g_autoptr (GError) error = NULL;
 
@@ -289,7 +290,7 @@ assert_breach (Side *side, InfLinkFrameType type, guint32 stream_id, const void 
 }
 
 static void
-test_breaches (Fixture *fixture, gconstpointer data)
+test_protocol_violations (Fixture *fixture, gconstpointer data)
 {
   static const guint8 zeros[INF_LINK_FRAME_MAX_BODY_BYTES + 1];
   static const guint8 ones[4] = { 0xff, 0xff, 0xff, 0xff };
@@ -299,16 +300,16 @@ test_breaches (Fixture *fixture, gconstpointer data)
     guint32 stream_id;
     gsize size;
   } cases[] = {
-    { INF_LINK_FRAME_OPEN, 3, 10 },           /* no body that makes sense */
-    { INF_LINK_FRAME_ACCEPT, 1, 0 },          /* of the sender's own stream */
-    { INF_LINK_FRAME_DATA, 5, 1 },            /* of no stream */
-    { INF_LINK_FRAME_CLOSE, 0, 0 },           /* of no stream */
+    { INF_LINK_FRAME_OPEN, 3, 10 },           /* malformed body */
+    { INF_LINK_FRAME_ACCEPT, 1, 0 },          /* for the sender's own stream */
+    { INF_LINK_FRAME_DATA, 5, 1 },            /* unknown stream */
+    { INF_LINK_FRAME_CLOSE, 0, 0 },           /* unknown stream */
     { INF_LINK_FRAME_END, 1, 2 },             /* too long */
     { INF_LINK_FRAME_CREDIT, 1, 3 },          /* too short */
     { INF_LINK_FRAME_PING, 0, 1 },            /* too long */
     { INF_LINK_FRAME_DATA, 1, sizeof zeros }, /* too long */
-    { (InfLinkFrameType)0, 1, 0 },            /* no such type */
-    { (InfLinkFrameType)13, 1, 0 },           /* no such type */
+    { (InfLinkFrameType)0, 1, 0 },            /* unknown type */
+    { (InfLinkFrameType)13, 1, 0 },           /* unknown type */
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
@@ -317,17 +318,17 @@ test_breaches (Fixture *fixture, gconstpointer data)
       set_up (&fresh, NULL);
       open_channel (&fresh.dialer, "net");
       exchange (&fresh);
-      assert_breach (&fresh.acceptor, cases[i].type, cases[i].stream_id, zeros, cases[i].size);
+      assert_violation (&fresh.acceptor, cases[i].type, cases[i].stream_id, zeros, cases[i].size);
       tear_down (&fresh, NULL);
     }
 
   open_channel (&fixture->dialer, "net");
   exchange (fixture);
-  assert_breach (&fixture->acceptor, INF_LINK_FRAME_CREDIT, 1, ones, sizeof ones);
+  assert_violation (&fixture->acceptor, INF_LINK_FRAME_CREDIT, 1, ones, sizeof ones);
 }
 
 static void
-test_data_without_credit_is_a_breach (Fixture *fixture, gconstpointer data)
+test_data_without_credit_is_rejected (Fixture *fixture, gconstpointer data)
 {
   static const guint8 zeros[INF_LINK_INITIAL_CREDIT_BYTES];
   g_autoptr (GError) error = NULL;
@@ -336,22 +337,22 @@ test_data_without_credit_is_a_breach (Fixture *fixture, gconstpointer data)
   exchange (fixture);
   feed_frame (&fixture->acceptor, INF_LINK_FRAME_DATA, 1, zeros, sizeof zeros, &error);
   g_assert_no_error (error);
-  assert_breach (&fixture->acceptor, INF_LINK_FRAME_ERROR_DATA, 1, zeros, 1);
+  assert_violation (&fixture->acceptor, INF_LINK_FRAME_ERROR_DATA, 1, zeros, 1);
 }
 
 static void
-test_data_after_end_is_a_breach (Fixture *fixture, gconstpointer data)
+test_data_after_end_is_rejected (Fixture *fixture, gconstpointer data)
 {
   InfLinkStream *stream = open_channel (&fixture->dialer, "net");
 
   inf_link_mux_end (fixture->dialer.mux, stream, FALSE);
   exchange (fixture);
-  assert_breach (&fixture->acceptor, INF_LINK_FRAME_DATA, 1, "x", 1);
+  assert_violation (&fixture->acceptor, INF_LINK_FRAME_DATA, 1, "x", 1);
 }
 
-/* A closed number may neither be used again nor opened again. */
+/* The id of a closed stream cannot be reused. */
 static void
-test_numbers_are_met_once (Fixture *fixture, gconstpointer data)
+test_stream_ids_are_not_reused (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GBytes) body = NULL;
   const InfLinkOpen open = { INF_LINK_STREAM_CALL, (char *)"echo", NULL };
@@ -363,7 +364,7 @@ test_numbers_are_met_once (Fixture *fixture, gconstpointer data)
   exchange (fixture);
   body = inf_link_open_encode (&open);
   const void *bytes = g_bytes_get_data (body, &size);
-  assert_breach (&fixture->acceptor, INF_LINK_FRAME_OPEN, 1, bytes, size);
+  assert_violation (&fixture->acceptor, INF_LINK_FRAME_OPEN, 1, bytes, size);
 }
 
 static void
@@ -399,26 +400,26 @@ test_long_messages_are_cut_between_characters (void)
 }
 
 static void
-assert_hello_ends_link (Fixture *fixture, guint8 version, const char *way_out)
+assert_hello_ends_link (Fixture *fixture, guint8 version, const char *advice)
 {
   const guint8 range[] = { version, version };
   g_autoptr (GError) error = NULL;
 
   feed_frame (&fixture->acceptor, INF_LINK_FRAME_HELLO, 0, range, sizeof range, &error);
   g_assert_error (error, INF_ERROR, INF_ERROR_UNSUPPORTED);
-  g_assert_nonnull (strstr (error->message, way_out));
+  g_assert_nonnull (strstr (error->message, advice));
 }
 
 static void
-test_too_old_a_peer (Fixture *fixture, gconstpointer data)
+test_peer_too_old (Fixture *fixture, gconstpointer data)
 {
-  assert_hello_ends_link (fixture, 0, "update it there");
+  assert_hello_ends_link (fixture, 0, "update the peer");
 }
 
 static void
-test_too_new_a_peer (Fixture *fixture, gconstpointer data)
+test_peer_too_new (Fixture *fixture, gconstpointer data)
 {
-  assert_hello_ends_link (fixture, 200, "update it here");
+  assert_hello_ends_link (fixture, 200, "update this node");
 }
 
 #define ADD(name, func) g_test_add ("/link-mux/" name, Fixture, NULL, set_up, func, tear_down)
@@ -427,17 +428,17 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  ADD ("life-of-a-channel", test_life_of_a_channel);
+  ADD ("channel-lifecycle", test_channel_lifecycle);
   ADD ("refusal-carries-the-error", test_refusal_carries_the_error);
   ADD ("both-close-at-once", test_both_close_at_once);
-  ADD ("credit-comes-back-in-halves", test_credit_comes_back_in_halves);
+  ADD ("credit-is-returned-per-half-window", test_credit_is_returned_per_half_window);
   ADD ("own-streams-are-limited", test_own_streams_are_limited);
-  ADD ("breaches", test_breaches);
-  ADD ("data-without-credit-is-a-breach", test_data_without_credit_is_a_breach);
-  ADD ("data-after-end-is-a-breach", test_data_after_end_is_a_breach);
-  ADD ("too-old-a-peer", test_too_old_a_peer);
-  ADD ("too-new-a-peer", test_too_new_a_peer);
-  ADD ("numbers-are-met-once", test_numbers_are_met_once);
+  ADD ("protocol-violations", test_protocol_violations);
+  ADD ("data-without-credit-is-rejected", test_data_without_credit_is_rejected);
+  ADD ("data-after-end-is-rejected", test_data_after_end_is_rejected);
+  ADD ("peer-too-old", test_peer_too_old);
+  ADD ("peer-too-new", test_peer_too_new);
+  ADD ("stream-ids-are-not-reused", test_stream_ids_are_not_reused);
   g_test_add_func ("/link-message/open-carries-long-headers", test_open_carries_long_headers);
   g_test_add_func ("/link-message/long-messages-are-cut-between-characters",
                    test_long_messages_are_cut_between_characters);

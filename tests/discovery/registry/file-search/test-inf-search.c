@@ -6,17 +6,17 @@
 #define HASH "abcd000000000000000000000000000000000000000000000000000000000000"
 #define OTHER "1234000000000000000000000000000000000000000000000000000000000000"
 
-/* One search, and whom it can ask: three supernodes and a member. Each answers after 10 ms, if at
- * all; the test moves the clock. */
+/* One search among three supernodes and one ordinary node, with a simulated clock. Each peer
+ * that responds takes 10 ms. */
 typedef struct
 {
-  const char *has[N_PEERS]; /* hash of what it knows */
+  const char *has[N_PEERS]; /* the hash of the peer's file */
   gboolean is_silent[N_PEERS];
-  gboolean is_deaf[N_PEERS]; /* to multicast */
-  guint n_asked[N_PEERS];
+  gboolean misses_multicast[N_PEERS]; /* does not receive multicast */
+  guint n_attempts[N_PEERS];
   guint n_multicasts;
-  guint n_missed;            /* whom the search takes for deaf */
-  gint64 answer_us[N_PEERS]; /* 0: none under way */
+  guint n_missed;              /* peers that the search reports as missed by multicast */
+  gint64 response_us[N_PEERS]; /* 0 if no response is in flight */
   gint64 now_us;
 } World;
 
@@ -29,15 +29,15 @@ peer_id (guint number)
 }
 
 static void
-hear (World *world, guint number)
+receive_query (World *world, guint number)
 {
-  world->n_asked[number]++;
-  if (!world->is_silent[number] && world->answer_us[number] == 0)
-    world->answer_us[number] = world->now_us + 10 * MS;
+  world->n_attempts[number]++;
+  if (!world->is_silent[number] && world->response_us[number] == 0)
+    world->response_us[number] = world->now_us + 10 * MS;
 }
 
 static void
-answer (World *world, InfSearch *search, guint number)
+respond (World *world, InfSearch *search, guint number)
 {
   g_autoptr (GPtrArray) found = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_resource_unref);
   InfResource draft = { .peer = peer_id (number), .name = "thesis.pdf" };
@@ -47,10 +47,10 @@ answer (World *world, InfSearch *search, guint number)
       g_assert_true (inf_sha256_from_hex (world->has[number], draft.id.bytes));
       g_ptr_array_add (found, inf_resource_new (&draft));
     }
-  world->n_missed += inf_search_take_answer (search, &draft.peer, found, FALSE);
+  world->n_missed += inf_search_handle_response (search, &draft.peer, found, FALSE);
 }
 
-/* Returns: how long it took, in ms */
+/* Runs the search and returns its duration in milliseconds. */
 static gint64
 run (World *world, InfSearch *search)
 {
@@ -58,24 +58,24 @@ run (World *world, InfSearch *search)
   gboolean is_multicast;
 
   world->now_us = G_USEC_PER_SEC;
-  while (inf_search_go_on (search, world->now_us, to, &is_multicast))
+  while (inf_search_advance (search, world->now_us, to, &is_multicast))
     {
       gint64 next_us = inf_search_get_deadline_us (search);
       world->n_multicasts += is_multicast;
       for (guint i = 0; i < MEMBER && is_multicast; i++)
-        if (!world->is_deaf[i])
-          hear (world, i);
+        if (!world->misses_multicast[i])
+          receive_query (world, i);
       for (guint i = 0; i < to->len; i++)
-        hear (world, g_array_index (to, InfPeerId, i).bytes[0] - 1u);
+        receive_query (world, g_array_index (to, InfPeerId, i).bytes[0] - 1u);
       g_array_set_size (to, 0);
       g_assert_cmpint (next_us, >, world->now_us);
       for (guint i = 0; i < N_PEERS; i++)
-        if (world->answer_us[i] > world->now_us)
-          next_us = MIN (next_us, world->answer_us[i]);
+        if (world->response_us[i] > world->now_us)
+          next_us = MIN (next_us, world->response_us[i]);
       world->now_us = next_us;
       for (guint i = 0; i < N_PEERS; i++)
-        if (world->answer_us[i] == world->now_us)
-          answer (world, search, i);
+        if (world->response_us[i] == world->now_us)
+          respond (world, search, i);
     }
   return (world->now_us - G_USEC_PER_SEC) / MS;
 }
@@ -103,7 +103,7 @@ count (InfSearch *search)
   return found->len;
 }
 
-/* One multicast and one round trip, and all who have it are told of. */
+/* One multicast and one round trip find all sources that the supernodes know. */
 static void
 test_supernodes_know (void)
 {
@@ -113,19 +113,19 @@ test_supernodes_know (void)
   g_assert_cmpint (run (&world, search), ==, 10);
   g_assert_cmpuint (count (search), ==, 2);
   g_assert_cmpuint (world.n_multicasts, ==, 1);
-  g_assert_cmpuint (world.n_asked[MEMBER], ==, 0);
+  g_assert_cmpuint (world.n_attempts[MEMBER], ==, 0);
   g_assert_cmpuint (world.n_missed, ==, 0);
 }
 
 static void
 test_multicast_does_not_pass (void)
 {
-  World world = { .has = { NULL, HASH }, .is_deaf = { FALSE, TRUE, TRUE } };
+  World world = { .has = { NULL, HASH }, .misses_multicast = { FALSE, TRUE, TRUE } };
   g_autoptr (InfSearch) search = make (HASH, NULL);
 
   g_assert_cmpint (run (&world, search), <, 200);
   g_assert_cmpuint (count (search), ==, 1);
-  g_assert_cmpuint (world.n_asked[1], ==, 1);
+  g_assert_cmpuint (world.n_attempts[1], ==, 1);
   g_assert_cmpuint (world.n_missed, ==, 2);
 }
 
@@ -139,7 +139,7 @@ test_a_member_knows (void)
   g_assert_cmpuint (count (search), ==, 1);
 }
 
-/* Members are asked as long as one term is without an answer. */
+/* Ordinary nodes are queried only if a term has no match. */
 static void
 test_several_terms (void)
 {
@@ -149,13 +149,13 @@ test_several_terms (void)
 
   run (&world, known);
   g_assert_cmpuint (count (known), ==, 2);
-  g_assert_cmpuint (world.n_asked[MEMBER], ==, 0);
+  g_assert_cmpuint (world.n_attempts[MEMBER], ==, 0);
   run (&world, partly);
   g_assert_cmpuint (count (partly), ==, 3);
 }
 
 static void
-test_nobody_says_anything (void)
+test_no_peer_responds (void)
 {
   World world = { .is_silent = { TRUE, TRUE, TRUE, TRUE } };
   g_autoptr (InfSearch) search = make (HASH, NULL);
@@ -164,13 +164,13 @@ test_nobody_says_anything (void)
   g_assert_cmpuint (count (search), ==, 0);
   for (guint i = 0; i < N_PEERS; i++)
     {
-      g_assert_cmpuint (world.n_asked[i], >, 1);
-      g_assert_cmpuint (world.n_asked[i], <, 10);
+      g_assert_cmpuint (world.n_attempts[i], >, 1);
+      g_assert_cmpuint (world.n_attempts[i], <, 10);
     }
 }
 
 static void
-test_nobody_is_there (void)
+test_no_peers (void)
 {
   const char *terms[] = { HASH, NULL };
   g_autoptr (InfSearch) search = inf_search_new (terms);
@@ -179,14 +179,15 @@ test_nobody_is_there (void)
   g_assert_cmpint (run (&world, search), ==, 0);
 }
 
-/* Something else than was asked for, and an answer of somebody who wasn't asked. */
+/* The search ignores results that do not match, and responses from peers that it has not
+ * queried. */
 static void
-test_lies_are_passed_over (void)
+test_bogus_responses_are_ignored (void)
 {
   World world = { .has = { OTHER, NULL, HASH, HASH } };
   g_autoptr (InfSearch) search = make (HASH, NULL);
 
-  answer (&world, search, MEMBER);
+  respond (&world, search, MEMBER);
   g_assert_cmpuint (count (search), ==, 0);
   run (&world, search);
   g_assert_cmpuint (count (search), ==, 1);
@@ -200,8 +201,8 @@ main (int argc, char **argv)
   g_test_add_func ("/search/no-multicast", test_multicast_does_not_pass);
   g_test_add_func ("/search/member", test_a_member_knows);
   g_test_add_func ("/search/several-terms", test_several_terms);
-  g_test_add_func ("/search/silence", test_nobody_says_anything);
-  g_test_add_func ("/search/alone", test_nobody_is_there);
-  g_test_add_func ("/search/lies", test_lies_are_passed_over);
+  g_test_add_func ("/search/silence", test_no_peer_responds);
+  g_test_add_func ("/search/alone", test_no_peers);
+  g_test_add_func ("/search/lies", test_bogus_responses_are_ignored);
   return g_test_run ();
 }

@@ -4,7 +4,7 @@
 
 static const char *const offers[] = { "povray", NULL };
 
-/* A peer that any request here can use; its id is made of FILL. */
+/* Returns a candidate that satisfies every request in these tests. Its id is filled with FILL. */
 static InfPlanCandidate
 candidate (const char *name, guint8 fill)
 {
@@ -118,7 +118,7 @@ test_host_without_shared_folder_works_alone (void)
       g_assert_cmpstr (names, ==, cases[i].hosts);
       if (inf_plan_is_possible (plan))
         continue;
-      g_assert_nonnull (strstr (plan->reason, "ash: can't share a job's folder"));
+      g_assert_nonnull (strstr (plan->reason, "ash: does not support a shared folder"));
       g_assert_cmpint (g_str_has_suffix (plan->reason, "try --separate-folders"), ==,
                        cases[i].is_advised);
     }
@@ -167,18 +167,18 @@ test_every_rejected_peer_has_its_reason (void)
   };
   const char *reasons[] = {
     "it failed here before",
-    "not alive",
-    "does not take jobs",
-    "aarch64, x86_64 needed",
-    "no Open MPI",
-    "Open MPI 3.1.2, 4.1 needed",
+    "offline",
+    "not accepting jobs",
+    "architecture is aarch64, x86_64 needed",
+    "Open MPI is not installed",
+    "has Open MPI 3.1.2, 4.1 needed",
     "does not offer 'povray'",
-    "costs 0.001001 a second, 0.001 offered",
-    "1 of 4 slots free, 2 asked",
-    "1024 MiB of memory, 2048 asked",
-    "this machine does not take jobs",
-    "its Infinity is too old: update it there",
-    "its Infinity is too new for this one: update it here",
+    "costs 0.001001 credits/s, your limit is 0.001",
+    "1 of 4 slots free, 2 needed",
+    "1024 MiB of memory, 2048 needed",
+    "this node is not accepting jobs",
+    "runs an older release of Infinity, update that node",
+    "runs a newer release of Infinity, update this node",
   };
   InfPlanRequest request = request_for (1);
 
@@ -214,9 +214,9 @@ test_every_rejected_peer_has_its_reason (void)
     }
 }
 
-/* Those who allow some hosts are asked, unless the job wants all. */
+/* A host with restricted internet access is usable unless the job needs full access. */
 static void
-test_the_way_out_is_a_condition (void)
+test_internet_access_is_required (void)
 {
   InfPlanCandidate peers[] = { candidate ("a", 1), candidate ("b", 2), candidate ("c", 3) };
   InfPlanRequest request = request_for (1);
@@ -241,7 +241,7 @@ compare_lines (gconstpointer a, gconstpointer b)
   return strcmp (*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Returns: (transfer full): @dictionary, by its keys */
+/* Returns: (transfer full): @dictionary as text, sorted by key */
 static char *
 print_sorted (GVariant *dictionary)
 {
@@ -264,25 +264,25 @@ print_sorted (GVariant *dictionary)
 }
 
 static void
-test_too_few_hosts_says_what_would_do (void)
+test_too_few_hosts_suggests_nodes (void)
 {
   InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("oak", 2) };
   InfPlanRequest request = request_for (3);
 
   peers[1].is_alive = FALSE;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
-  g_assert_cmpstr (plan->reason, ==, "1 of 3 hosts found (oak: not alive); try --nodes 1");
+  g_assert_cmpstr (plan->reason, ==, "1 of 3 hosts found (oak: offline); try --nodes 1");
   g_autofree char *cause = print_sorted (plan->cause);
   g_assert_cmpstr (cause, ==,
-                   "asked: uint32 3; code: 'too-few-hosts'; found: uint32 1; try: 'nodes'; "
+                   "code: 'too-few-hosts'; found: uint32 1; requested: uint32 3; try: 'nodes'; "
                    "unusable-more: uint32 0;"
-                   " unusable: [('oak', {'code': <'not-alive'>})]; "
+                   " unusable: [('oak', {'code': <'offline'>})]; "
                    "value: uint64 1; ");
   g_assert_cmpuint (plan->hosts->len, ==, 0);
 }
 
 static void
-test_too_many_slots_says_how_many_would_do (void)
+test_too_many_slots_suggests_slots (void)
 {
   InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("oak", 2) };
   InfPlanRequest request = request_for (2);
@@ -291,12 +291,12 @@ test_too_many_slots_says_how_many_would_do (void)
   peers[1].slots_free = 3;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_cmpstr (plan->reason, ==,
-                   "0 of 2 hosts found (ash: 4 of 4 slots free, 5 asked; oak: 3 of 4 slots free, "
-                   "5 asked); try --slots 3");
+                   "0 of 2 hosts found (ash: 4 of 4 slots free, 5 needed; oak: 3 of 4 slots free, "
+                   "5 needed); try --slots 3");
 }
 
 static void
-test_too_low_a_price_says_which_would_do (void)
+test_low_price_suggests_max_price (void)
 {
   InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("oak", 2) };
   InfPlanRequest request = request_for (2);
@@ -306,12 +306,12 @@ test_too_low_a_price_says_which_would_do (void)
   request.max_price_ucredits = 2000;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_cmpstr (plan->reason, ==,
-                   "1 of 2 hosts found (oak: costs 0.003 a second, 0.002 offered); "
+                   "1 of 2 hosts found (oak: costs 0.003 credits/s, your limit is 0.002); "
                    "try --max-price 0.003");
 }
 
 static void
-test_too_much_memory_says_how_much_would_do (void)
+test_too_much_memory_suggests_memory (void)
 {
   InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("oak", 2) };
   InfPlanRequest request = request_for (2);
@@ -321,17 +321,16 @@ test_too_much_memory_says_how_much_would_do (void)
   request.memory_bytes = G_GUINT64_CONSTANT (3) << 30;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_cmpstr (plan->reason, ==,
-                   "1 of 2 hosts found (oak: 2048 MiB of memory, 3072 asked); try --memory 2048M");
+                   "1 of 2 hosts found (oak: 2048 MiB of memory, 3072 needed); try --memory 2048M");
 }
 
 static void
-test_nobody_there_says_how_to_begin (void)
+test_no_hosts_suggests_host_start (void)
 {
   InfPlanRequest request = request_for (1);
   g_autoptr (InfPlan) plan = inf_plan_new (&request, NULL, 0);
 
-  g_assert_cmpstr (plan->reason, ==,
-                   "0 of 1 hosts found; start hosting on more machines: infinity host start");
+  g_assert_cmpstr (plan->reason, ==, "0 of 1 hosts found; run 'infinity host start' on more nodes");
 }
 
 static void
@@ -342,11 +341,11 @@ test_a_program_that_nobody_offers_can_be_sent (void)
 
   request.program = "icoFoam";
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 1);
-  g_assert_nonnull (strstr (plan->reason, "name it by its path"));
+  g_assert_nonnull (strstr (plan->reason, "program's path"));
 }
 
 static void
-test_balance_shortens_what_is_funded (void)
+test_balance_limits_funded_time (void)
 {
   InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("oak", 2), candidate ("fir", 3) };
   InfPlanRequest request = request_for (3);
@@ -366,7 +365,7 @@ test_balance_shortens_what_is_funded (void)
 }
 
 static void
-test_too_few_credits_says_how_many (void)
+test_too_few_credits_reports_amounts (void)
 {
   InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("oak", 2) };
   InfPlanRequest request = request_for (2);
@@ -375,9 +374,10 @@ test_too_few_credits_says_how_many (void)
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_false (inf_plan_is_possible (plan));
   g_assert_cmpuint (plan->code, ==, INF_ERROR_NO_CREDITS);
-  g_assert_cmpstr (plan->reason, ==,
-                   "0.019999 credits free, 0.02 needed to begin (0.12 a minute); try fewer "
-                   "--nodes, a lower --max-price, or earn some: infinity host start");
+  g_assert_cmpstr (
+      plan->reason, ==,
+      "not enough credits: 0.019999 available, 0.02 needed to start (0.12 per minute); try fewer "
+      "--nodes or a lower --max-price, or earn credits with 'infinity host start'");
   g_assert_cmpuint (plan->hosts->len, ==, 2);
 }
 
@@ -394,7 +394,7 @@ test_enormous_prices_do_not_overflow (void)
   g_assert_cmpuint (plan->worst_case_ucredits, ==, (guint64)G_MAXINT64);
 }
 
-/* ash is the cheapest and has 2 slots, elm 4, oak is the dearest and has 8. */
+/* ash is the cheapest and has 2 slots, elm has 4, and oak is the most expensive and has 8. */
 static void
 assert_planned (InfPlanRequest request, const char *expected)
 {
@@ -435,7 +435,7 @@ test_hosts_are_chosen_by_name (void)
   assert_planned ((InfPlanRequest){ .ranks = 2, .excluded = two }, "elm:2");
   assert_planned (
       (InfPlanRequest){ .ranks = 1, .hosts = unknown },
-      "0 of 1 hosts found (yew: no member has this name); “infinity peers” lists the hosts");
+      "0 of 1 hosts found (yew: no node has this name); run 'infinity peers' to list the hosts");
 }
 
 #define ADD(name, func) g_test_add_func ("/plan/" name, func)
@@ -451,15 +451,15 @@ main (int argc, char **argv)
   ADD ("hosts-are-chosen-by-name", test_hosts_are_chosen_by_name);
   ADD ("own-machine-is-free-and-first", test_own_machine_is_free_and_first);
   ADD ("every-rejected-peer-has-its-reason", test_every_rejected_peer_has_its_reason);
-  ADD ("the-way-out-is-a-condition", test_the_way_out_is_a_condition);
-  ADD ("too-few-hosts-says-what-would-do", test_too_few_hosts_says_what_would_do);
-  ADD ("too-many-slots-says-how-many-would-do", test_too_many_slots_says_how_many_would_do);
-  ADD ("too-low-a-price-says-which-would-do", test_too_low_a_price_says_which_would_do);
-  ADD ("too-much-memory-says-how-much-would-do", test_too_much_memory_says_how_much_would_do);
+  ADD ("internet-access-is-required", test_internet_access_is_required);
+  ADD ("too-few-hosts-suggests-nodes", test_too_few_hosts_suggests_nodes);
+  ADD ("too-many-slots-suggests-slots", test_too_many_slots_suggests_slots);
+  ADD ("low-price-suggests-max-price", test_low_price_suggests_max_price);
+  ADD ("too-much-memory-suggests-memory", test_too_much_memory_suggests_memory);
   ADD ("host-without-shared-folder-works-alone", test_host_without_shared_folder_works_alone);
-  ADD ("nobody-there-says-how-to-begin", test_nobody_there_says_how_to_begin);
-  ADD ("balance-shortens-what-is-funded", test_balance_shortens_what_is_funded);
-  ADD ("too-few-credits-says-how-many", test_too_few_credits_says_how_many);
+  ADD ("no-hosts-suggests-host-start", test_no_hosts_suggests_host_start);
+  ADD ("balance-limits-funded-time", test_balance_limits_funded_time);
+  ADD ("too-few-credits-reports-amounts", test_too_few_credits_reports_amounts);
   ADD ("enormous-prices-do-not-overflow", test_enormous_prices_do_not_overflow);
   g_test_add_func ("/plan/not-offered", test_a_program_that_nobody_offers_can_be_sent);
   return g_test_run ();

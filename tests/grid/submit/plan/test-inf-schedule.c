@@ -10,7 +10,7 @@ static InfPlanCandidate hosts[3];
 static InfScheduleJob jobs[8];
 static guint n_jobs;
 
-/* Three hosts of two slots, the cheapest first. */
+/* Creates three hosts with two slots each, the cheapest first. */
 static InfSchedule *
 new_schedule (void)
 {
@@ -45,7 +45,7 @@ job_of (guint nodes, guint slots, guint minutes)
   return &jobs[n_jobs++];
 }
 
-/* @expected: the names of its hosts, or the code of its cause */
+/* @expected: the names of the plan's hosts, or its cause code */
 static void
 expect (InfSchedule *schedule, const InfScheduleJob *job, const char *expected)
 {
@@ -69,22 +69,22 @@ test_no_slot_is_given_twice (void)
   expect (schedule, job_of (1, 1, 1), "fir");
   expect (schedule, job_of (1, 1, 1), "fir");
   expect (schedule, job_of (1, 1, 1), "too-few-hosts");
-  expect (schedule, job_of (1, 1, 1), "not-its-turn");
+  expect (schedule, job_of (1, 1, 1), "behind-earlier-jobs");
 }
 
 static void
-test_only_what_ends_in_time_passes (void)
+test_only_short_jobs_are_backfilled (void)
 {
   g_autoptr (InfSchedule) schedule = new_schedule ();
 
   inf_schedule_add_lease (schedule, ELM, 2, 0, 5 * MINUTE);
   expect (schedule, job_of (3, 2, 1), "too-few-hosts");
-  expect (schedule, job_of (1, 1, 6), "not-its-turn");
+  expect (schedule, job_of (1, 1, 6), "behind-earlier-jobs");
   expect (schedule, job_of (1, 1, 5), "ash");
 }
 
 static void
-test_a_long_job_gets_what_is_left_over (void)
+test_a_long_job_gets_unreserved_slots (void)
 {
   g_autoptr (InfSchedule) schedule = new_schedule ();
 
@@ -92,7 +92,7 @@ test_a_long_job_gets_what_is_left_over (void)
   expect (schedule, job_of (3, 1, 1), "too-few-hosts");
   expect (schedule, job_of (1, 1, 50), "ash");
   expect (schedule, job_of (1, 1, 50), "fir");
-  expect (schedule, job_of (1, 1, 50), "not-its-turn");
+  expect (schedule, job_of (1, 1, 50), "behind-earlier-jobs");
 }
 
 static void
@@ -103,13 +103,13 @@ test_slots_of_others_may_be_free_any_moment (void)
 
   inf_schedule_set_share (schedule, ELM, 1);
   expect (schedule, job_of (3, 2, 1), "too-few-hosts");
-  expect (schedule, job_of (1, 1, 1), "not-its-turn");
+  expect (schedule, job_of (1, 1, 1), "behind-earlier-jobs");
   g_assert_true (inf_schedule_get_waiter (schedule, FIR, &slots) == &jobs[0]);
   g_assert_cmpuint (slots, ==, 2);
 }
 
 static void
-test_an_impossible_job_holds_up_nobody (void)
+test_an_impossible_job_blocks_no_other (void)
 {
   g_autoptr (InfSchedule) schedule = new_schedule ();
   guint slots;
@@ -132,7 +132,7 @@ test_a_refused_job_keeps_its_turn (void)
   inf_schedule_add_lease (schedule, ASH, 2, 0, MINUTE);
   inf_schedule_add_lease (schedule, FIR, 2, 0, MINUTE);
   expect (schedule, job, "too-few-hosts");
-  expect (schedule, job_of (1, 2, 1), "not-its-turn");
+  expect (schedule, job_of (1, 2, 1), "behind-earlier-jobs");
 }
 
 static void
@@ -159,13 +159,13 @@ test_credits_are_not_given_twice (void)
 }
 
 static void
-test_hosts_are_kept_apart (void)
+test_unreachable_hosts_are_not_combined (void)
 {
   g_autoptr (InfSchedule) schedule = new_schedule ();
 
-  inf_schedule_keep_apart (schedule, ELM, ASH);
+  inf_schedule_add_unreachable_pair (schedule, ELM, ASH);
   expect (schedule, job_of (2, 1, 1), "elm fir");
-  inf_schedule_keep_apart (schedule, ELM, FIR);
+  inf_schedule_add_unreachable_pair (schedule, ELM, FIR);
   expect (schedule, job_of (2, 1, 1), "ash fir");
 }
 
@@ -174,16 +174,17 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/schedule/no-slot-is-given-twice", test_no_slot_is_given_twice);
-  g_test_add_func ("/schedule/only-what-ends-in-time-passes", test_only_what_ends_in_time_passes);
-  g_test_add_func ("/schedule/a-long-job-gets-what-is-left-over",
-                   test_a_long_job_gets_what_is_left_over);
+  g_test_add_func ("/schedule/only-short-jobs-are-backfilled", test_only_short_jobs_are_backfilled);
+  g_test_add_func ("/schedule/a-long-job-gets-unreserved-slots",
+                   test_a_long_job_gets_unreserved_slots);
   g_test_add_func ("/schedule/slots-of-others-may-be-free-any-moment",
                    test_slots_of_others_may_be_free_any_moment);
-  g_test_add_func ("/schedule/an-impossible-job-holds-up-nobody",
-                   test_an_impossible_job_holds_up_nobody);
+  g_test_add_func ("/schedule/an-impossible-job-blocks-no-other",
+                   test_an_impossible_job_blocks_no_other);
   g_test_add_func ("/schedule/memory-is-not-given-twice", test_memory_is_not_given_twice);
   g_test_add_func ("/schedule/credits-are-not-given-twice", test_credits_are_not_given_twice);
-  g_test_add_func ("/schedule/hosts-are-kept-apart", test_hosts_are_kept_apart);
+  g_test_add_func ("/schedule/unreachable-hosts-are-not-combined",
+                   test_unreachable_hosts_are_not_combined);
   g_test_add_func ("/schedule/a-refused-job-keeps-its-turn", test_a_refused_job_keeps_its_turn);
   return g_test_run ();
 }

@@ -1,0 +1,5 @@
+#pragma once
+
+#include "libinfinity/inf-client.h"
+
+int inf_chat_console (InfClient *client, const char *room, gboolean is_json, GError **error);

@@ -1,0 +1,25 @@
+#pragma once
+
+#include "discovery/identity/inf-peer-id.h"
+
+/* A seeder uploads to this many leechers. The others download from their neighbors. */
+#define INF_UPLOAD_SLOTS 8
+#define INF_MAX_NEIGHBORS 7
+
+/**
+ * InfSwarmAssignment:
+ * @number: the leecher's position in join order, from 0
+ * @neighbors: other leechers to download from
+ *
+ * A leecher's place in the swarm. The seeder assigns it, in the role of a BitTorrent tracker.
+ */
+typedef struct
+{
+  guint number;
+  InfPeerId neighbors[INF_MAX_NEIGHBORS];
+  guint n_neighbors;
+} InfSwarmAssignment;
+
+InfSwarmAssignment *inf_tracker_assign (const InfPeerId *leechers, guint n_leechers);
+gboolean inf_swarm_assignment_has_neighbor (const InfSwarmAssignment *assignment,
+                                            const InfPeerId *peer_id);

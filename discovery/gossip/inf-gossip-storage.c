@@ -1,0 +1,285 @@
+#include "discovery/gossip/inf-gossip-storage.h"
+
+/* The saved incarnation is this far ahead of the current one. Even after a crash, the next run
+ * therefore starts above every incarnation that peers have seen. */
+#define INCARNATION_RESERVE 32
+
+/* After a restart, invite addresses and user-added addresses are tried after these delays,
+ * unless saved peers or multicast succeed first. */
+#define INVITED_AFTER_US (G_USEC_PER_SEC / 2)
+#define MANUAL_AFTER_US G_USEC_PER_SEC
+
+struct _InfGossipStorage
+{
+  char *state_dir;
+  guint64 session;
+  guint32 incarnation;         /* the first of this run */
+  guint32 incarnation_on_disk; /* the next run starts above this */
+  GVariant *windows;           /* loaded replay windows, until restored */
+  GArray *peers;               /* InfGossipStatePeer */
+  GArray *former_seeds;        /* loaded InfGossipStateSeed, until restored */
+  GArray *seeds;               /* InfGossipStateSeed */
+  GThread *writer;             /* the last background save, until joined */
+};
+
+static void
+await_writer (InfGossipStorage *storage)
+{
+  g_clear_pointer (&storage->writer, g_thread_join);
+}
+
+InfGossipStorage *
+inf_gossip_storage_new (const char *state_dir)
+{
+  InfGossipStorage *storage = g_new0 (InfGossipStorage, 1);
+
+  storage->state_dir = g_strdup (state_dir);
+  storage->peers = inf_gossip_state_peers_new ();
+  storage->seeds = g_array_new (FALSE, FALSE, sizeof (InfGossipStateSeed));
+  return storage;
+}
+
+void
+inf_gossip_storage_free (InfGossipStorage *storage)
+{
+  if (!storage)
+    return;
+  await_writer (storage);
+  g_free (storage->state_dir);
+  g_clear_pointer (&storage->windows, g_variant_unref);
+  g_clear_pointer (&storage->former_seeds, g_array_unref);
+  g_array_unref (storage->peers);
+  g_array_unref (storage->seeds);
+  g_free (storage);
+}
+
+static void
+set_array (GArray **array, GArray *value)
+{
+  g_clear_pointer (array, g_array_unref);
+  *array = value ? g_array_ref (value) : NULL;
+}
+
+/**
+ * inf_gossip_storage_load:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Loads the saved state and chooses this run's session and incarnation. Call this before reading,
+ * restoring or saving the state.
+ */
+gboolean
+inf_gossip_storage_load (InfGossipStorage *storage, gint64 now_unix_us, GError **error)
+{
+  g_auto (InfGossipState) state = { 0 };
+
+  if (!inf_gossip_state_load (storage->state_dir, &state, error))
+    return FALSE;
+  /* Both must increase with every start, even if the clock was set back; see
+   * inf-datagram-seal.c. */
+  storage->session = MAX ((guint64)now_unix_us, state.session + 1);
+  storage->incarnation = state.incarnation == G_MAXUINT32 ? G_MAXUINT32 : state.incarnation + 1;
+  g_clear_pointer (&storage->windows, g_variant_unref);
+  storage->windows = g_steal_pointer (&state.windows);
+  set_array (&storage->former_seeds, state.seeds);
+  if (state.peers)
+    set_array (&storage->peers, state.peers);
+  return TRUE;
+}
+
+/**
+ * inf_gossip_storage_get_incarnation:
+ *
+ * Returns this run's first incarnation, which is higher than any that peers have seen.
+ */
+guint32
+inf_gossip_storage_get_incarnation (const InfGossipStorage *storage)
+{
+  return storage->incarnation;
+}
+
+/**
+ * inf_gossip_storage_get_session:
+ *
+ * Returns this run's session number, which is higher than all earlier ones.
+ */
+guint64
+inf_gossip_storage_get_session (const InfGossipStorage *storage)
+{
+  return storage->session;
+}
+
+/**
+ * inf_gossip_storage_add_seed:
+ *
+ * Adds @seed to the state for the next save. If the list is full, the oldest seed is dropped.
+ */
+void
+inf_gossip_storage_add_seed (InfGossipStorage *storage, const InfGossipStateSeed *seed)
+{
+  for (guint i = storage->seeds->len; i-- > 0;)
+    if (inf_address_equal (&g_array_index (storage->seeds, InfGossipStateSeed, i).address,
+                           &seed->address))
+      g_array_remove_index (storage->seeds, i);
+  if (storage->seeds->len >= INF_GOSSIP_STATE_MAX_SEEDS)
+    g_array_remove_index (storage->seeds, 0);
+  g_array_append_val (storage->seeds, *seed);
+}
+
+/* Seeds added in this run are tried immediately, and saved seeds after a delay. */
+static void
+restore_seeds (InfGossipStorage *storage, InfSwim *swim, gint64 now_us)
+{
+  g_autoptr (GArray) given = g_steal_pointer (&storage->seeds);
+  g_autoptr (GArray) former = g_steal_pointer (&storage->former_seeds);
+
+  storage->seeds = g_array_new (FALSE, FALSE, sizeof (InfGossipStateSeed));
+  for (guint i = 0; former && i < former->len; i++)
+    {
+      const InfGossipStateSeed *seed = &g_array_index (former, InfGossipStateSeed, i);
+      gint64 delay_us = seed->is_manual ? MANUAL_AFTER_US : INVITED_AFTER_US;
+      inf_gossip_storage_add_seed (storage, seed);
+      inf_swim_add_late_seed (swim, &seed->address, delay_us, now_us);
+    }
+  for (guint i = 0; i < given->len; i++)
+    {
+      const InfGossipStateSeed *seed = &g_array_index (given, InfGossipStateSeed, i);
+      inf_gossip_storage_add_seed (storage, seed);
+      inf_swim_add_seed (swim, &seed->address, now_us);
+    }
+}
+
+/**
+ * inf_gossip_storage_restore:
+ *
+ * Passes the loaded replay windows, peers and seeds to @core.
+ */
+void
+inf_gossip_storage_restore (InfGossipStorage *storage, InfGossipCore *core, gint64 now_us)
+{
+  InfSwim *swim = inf_gossip_core_get_swim (core);
+
+  if (storage->windows)
+    inf_sealer_windows_from_variant (inf_gossip_core_get_sealer (core), storage->windows);
+  g_clear_pointer (&storage->windows, g_variant_unref);
+  for (guint i = 0; i < storage->peers->len; i++)
+    {
+      const InfGossipStatePeer *peer = &g_array_index (storage->peers, InfGossipStatePeer, i);
+      inf_swim_add_saved_peer (swim, peer->certificate, peer->record,
+                               peer->has_address ? &peer->address : NULL, now_us);
+    }
+  restore_seeds (storage, swim, now_us);
+}
+
+/**
+ * inf_gossip_storage_needs_save:
+ *
+ * Returns whether half of the reserved incarnations are used up, so that the state must be saved.
+ */
+gboolean
+inf_gossip_storage_needs_save (const InfGossipStorage *storage, InfGossipCore *core)
+{
+  guint32 incarnation = inf_swim_get_incarnation (inf_gossip_core_get_swim (core));
+
+  return (guint64)incarnation + INCARNATION_RESERVE / 2 > storage->incarnation_on_disk;
+}
+
+static void
+append_peer (GArray *peers, const InfPeer *peer)
+{
+  const InfContact *contact = inf_peer_get_contact (peer);
+  const InfGossipStatePeer saved = {
+    .has_address = contact->is_confirmed && !inf_address_is_link (&contact->address),
+    .address = contact->address,
+    .certificate = g_bytes_ref (inf_certificate_get_bytes (peer->certificate)),
+    .record = g_bytes_ref (inf_record_get_bytes (peer->record)),
+  };
+
+  g_array_append_val (peers, saved);
+}
+
+/* Chooses alive peers to save, starting at a random one so that nodes save different peers. If
+ * none is alive, the previous list is retained. */
+static void
+choose_peers (InfGossipStorage *storage, const InfRoster *roster)
+{
+  g_autoptr (GArray) peers = inf_gossip_state_peers_new ();
+  guint n_alive = inf_roster_count_in_state (roster, INF_PEER_ALIVE);
+  guint first = n_alive > 0 ? (guint)g_random_int () % n_alive : 0;
+
+  for (guint i = 0; i < n_alive && peers->len < INF_GOSSIP_STATE_MAX_PEERS; i++)
+    {
+      const InfPeer *peer = inf_roster_get_in_state (roster, INF_PEER_ALIVE, (first + i) % n_alive);
+      if (!peer->is_self && inf_peer_get_contact (peer)->is_confirmed)
+        append_peer (peers, peer);
+    }
+  if (peers->len > 0)
+    set_array (&storage->peers, peers);
+}
+
+static InfGossipState
+gather_state (InfGossipStorage *storage, InfGossipCore *core)
+{
+  InfSwim *swim = inf_gossip_core_get_swim (core);
+  guint32 incarnation = inf_swim_get_incarnation (swim);
+
+  choose_peers (storage, inf_swim_get_roster (swim));
+  return (InfGossipState){
+    .incarnation = incarnation + MIN (INCARNATION_RESERVE, G_MAXUINT32 - incarnation),
+    .session = storage->session,
+    .windows
+    = g_variant_ref_sink (inf_sealer_windows_to_variant (inf_gossip_core_get_sealer (core))),
+    .peers = g_array_ref (storage->peers),
+    .seeds = g_array_copy (storage->seeds),
+  };
+}
+
+/**
+ * inf_gossip_storage_save:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Saves the state and waits until it is on disk.
+ */
+gboolean
+inf_gossip_storage_save (InfGossipStorage *storage, InfGossipCore *core, GError **error)
+{
+  g_auto (InfGossipState) state = gather_state (storage, core);
+
+  await_writer (storage);
+  if (!inf_gossip_state_save (&state, storage->state_dir, error))
+    return FALSE;
+  storage->incarnation_on_disk = state.incarnation;
+  return TRUE;
+}
+
+typedef struct
+{
+  InfGossipState state;
+  const char *state_dir; /* owned by the InfGossipStorage */
+} SaveTask;
+
+static gpointer
+run_save_task (gpointer data)
+{
+  g_autofree SaveTask *task = data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_gossip_state_save (&task->state, task->state_dir, &error))
+    g_warning ("cannot save the gossip state: %s", error->message);
+  inf_gossip_state_clear (&task->state);
+  return NULL;
+}
+
+/**
+ * inf_gossip_storage_save_in_background:
+ *
+ * Saves the state in a background thread. Use this only if correctness does not depend on the save.
+ */
+void
+inf_gossip_storage_save_in_background (InfGossipStorage *storage, InfGossipCore *core)
+{
+  SaveTask *task = g_new (SaveTask, 1);
+
+  *task = (SaveTask){ gather_state (storage, core), storage->state_dir };
+  await_writer (storage);
+  storage->writer = g_thread_new ("gossip-state", run_save_task, task);
+}

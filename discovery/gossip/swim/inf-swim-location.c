@@ -1,0 +1,135 @@
+#include "discovery/gossip/swim/inf-swim-private.h"
+
+/* Every direct ack carries location data: the sender's Vivaldi coordinate and, if it is not in
+ * the recipient's record, the address from which the recipient's ping came. */
+#define MAX_LOCATION_BYTES (INF_COORDINATE_SIZE_BYTES + 18)
+
+#define N_WITNESSES 2
+
+/* A coordinate is republished only if it moved by more than all three of these: an absolute
+ * distance, a fraction of its distance from the origin, and a multiple of the average prediction
+ * error. */
+#define MIN_SHIFT_US 2000.0f
+#define MIN_SHIFT_SHARE 0.2f
+#define MIN_SHIFT_IN_RESIDUALS 2.0f
+/* Coordinates with a larger error are not published. */
+#define MAX_PUBLISHED_ERROR 0.7f
+
+static gboolean
+names_address (const InfRecord *record, const InfAddress *address)
+{
+  InfAddress addresses[INF_RECORD_MAX_ADDRESSES];
+  guint n_addresses = inf_record_get_addresses (record, addresses);
+
+  for (guint i = 0; i < n_addresses; i++)
+    if (inf_address_equal (&addresses[i], address))
+      return TRUE;
+  return FALSE;
+}
+
+/* Returns: (transfer full): the location data for an ack to @recipient */
+GBytes *
+inf_swim_encode_location (const InfSwim *swim, const InfPeer *recipient)
+{
+  const InfContact *contact = inf_peer_get_contact (recipient);
+  guint8 data[MAX_LOCATION_BYTES];
+  gsize size = INF_COORDINATE_SIZE_BYTES;
+
+  inf_coordinate_to_bytes (&swim->vivaldi.own, data);
+  if (contact->is_confirmed && !inf_address_is_link_local (&contact->address)
+      && !inf_address_is_loopback (&contact->address)
+      && !names_address (recipient->record, &contact->address))
+    size += inf_address_to_bytes (&contact->address, data + size);
+  return g_bytes_new (data, size);
+}
+
+static void
+receive_observed_address (InfSwim *swim, const InfPeer *witness, const guint8 *data,
+                          gsize size_bytes, gint64 now_us)
+{
+  const InfPeer *self = inf_roster_find (swim->roster, swim->self.hint);
+  InfAddress seen;
+
+  if (!inf_address_from_bytes (data, size_bytes, &seen) || names_address (self->record, &seen))
+    inf_observed_add (&swim->observed, witness->hint, NULL, now_us);
+  else
+    inf_observed_add (&swim->observed, witness->hint, &seen, now_us);
+}
+
+/* Handles the location data in an ack from @sender. @rtt_us is the round-trip time, or 0 if
+ * unknown. */
+void
+inf_swim_receive_location (InfSwim *swim, const InfPeer *sender, GBytes *location, guint rtt_us,
+                           gint64 now_us)
+{
+  gsize size = 0;
+  const guint8 *data = location ? g_bytes_get_data (location, &size) : NULL;
+  InfCoordinate coordinate;
+
+  if (size < INF_COORDINATE_SIZE_BYTES)
+    return;
+  if (inf_coordinate_from_bytes (data, INF_COORDINATE_SIZE_BYTES, &coordinate))
+    inf_vivaldi_update (&swim->vivaldi, &coordinate, rtt_us, (guint32)inf_swim_random (swim));
+  receive_observed_address (swim, sender, data + INF_COORDINATE_SIZE_BYTES,
+                            size - INF_COORDINATE_SIZE_BYTES, now_us);
+}
+
+/* Finds the address at which enough peers see this node. Returns FALSE if there is none besides
+ * its own addresses. */
+gboolean
+inf_swim_find_observed (const InfSwim *swim, gint64 now_us, InfAddress *ret_address)
+{
+  guint n_others = inf_roster_count_live (swim->roster) - 1;
+
+  return inf_observed_find (&swim->observed, CLAMP (n_others, 1, N_WITNESSES), now_us, ret_address);
+}
+
+/* Returns this node's coordinate, or an unknown coordinate while the error is too large to
+ * publish it. */
+InfCoordinate
+inf_swim_get_coordinate (const InfSwim *swim)
+{
+  const InfCoordinate unknown = { 0 };
+
+  return swim->vivaldi.own.error <= MAX_PUBLISHED_ERROR ? swim->vivaldi.own : unknown;
+}
+
+/* Returns whether @own has moved far enough from the published coordinate to justify a new
+ * record. */
+static gboolean
+coordinate_is_stale (const InfSwim *swim, const InfCoordinate *own)
+{
+  const InfCoordinate *published = &swim->self.published->coordinate;
+  float shift_us = inf_coordinate_get_shift_us (own, published);
+
+  return shift_us > MIN_SHIFT_US
+         && shift_us > MIN_SHIFT_SHARE * inf_coordinate_get_norm_us (published)
+         && shift_us > MIN_SHIFT_IN_RESIDUALS * swim->vivaldi.mean_residual_us;
+}
+
+static void
+review_coordinate (InfSwim *swim, gint64 now_us)
+{
+  const InfCoordinate own = inf_swim_get_coordinate (swim);
+
+  if (!inf_coordinate_is_known (&own))
+    return;
+  if (!inf_coordinate_is_known (&swim->self.published->coordinate))
+    inf_swim_publish_later (swim, now_us);
+  else if (coordinate_is_stale (swim, &own))
+    inf_swim_publish_measured (swim, now_us);
+}
+
+/* Schedules a new record if the observed address or the coordinate has changed. */
+void
+inf_swim_review_location (InfSwim *swim, gint64 now_us)
+{
+  const InfPeer *self = inf_roster_find (swim->roster, swim->self.hint);
+  InfAddress seen = { 0 }, published = { 0 };
+  gboolean is_seen = inf_swim_find_observed (swim, now_us, &seen);
+  gboolean is_published = inf_record_get_observed_address (self->record, &published);
+
+  if (is_seen != is_published || !inf_address_equal (&seen, &published))
+    inf_swim_publish_later (swim, now_us);
+  review_coordinate (swim, now_us);
+}

@@ -1,0 +1,54 @@
+#pragma once
+
+#include "discovery/identity/inf-membership.h"
+
+#include <glib.h>
+
+/**
+ * InfGridCommandVerb:
+ * @INF_GRID_COMMAND_INVITE: create an invite (founder and inviters)
+ * @INF_GRID_COMMAND_REMOVE: remove a member (founder and inviters; only the founder can remove an
+ *   inviter)
+ * @INF_GRID_COMMAND_APPOINT: make a member an inviter (founder only)
+ * @INF_GRID_COMMAND_DISMISS: make an inviter an ordinary member again (founder only)
+ * @INF_GRID_COMMAND_LIST: list the inviters (any member)
+ * @INF_GRID_COMMAND_WITHDRAW: expire open invites (the sender's own, or all if the sender is the
+ *   founder)
+ *
+ * The numeric values are part of the wire format.
+ */
+typedef enum
+{
+  INF_GRID_COMMAND_INVITE,
+  INF_GRID_COMMAND_REMOVE,
+  INF_GRID_COMMAND_APPOINT,
+  INF_GRID_COMMAND_DISMISS,
+  INF_GRID_COMMAND_LIST,
+  INF_GRID_COMMAND_WITHDRAW,
+} InfGridCommandVerb;
+
+/**
+ * InfGridCommand:
+ * @member: the member to remove, appoint or dismiss
+ * @lifetime_s: the lifetime of a new invite; 0 means one day
+ * @n_uses: how many nodes can join with the invite; 0 means one
+ * @gives_grant: whether those nodes get the welcome grant
+ *
+ * An administrative command that a member sends to the founder, the only node that can sign for the
+ * grid.
+ */
+typedef struct
+{
+  InfGridCommandVerb verb;
+  InfPeerId member;
+  guint32 lifetime_s;
+  guint32 n_uses;
+  gboolean gives_grant;
+} InfGridCommand;
+
+GBytes *inf_grid_command_encode (const InfGridCommand *command);
+gboolean inf_grid_command_decode (GBytes *bytes, InfGridCommand *ret_command, GError **error);
+GBytes *inf_grid_command_execute (const InfGridCommand *command, const InfPeerId *sender,
+                                  InfMembership *membership, InfInviteStore *store,
+                                  const char *const *addresses, gint64 now_unix_us, GError **error);
+GVariant *inf_grid_command_decode_reply (InfGridCommandVerb verb, GBytes *bytes, GError **error);

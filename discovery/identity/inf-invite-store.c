@@ -1,0 +1,408 @@
+#include "discovery/identity/inf-invite-store.h"
+
+#include "common/inf-base32.h"
+#include "common/inf-damaged-file.h"
+#include "common/inf-error.h"
+#include "common/inf-sha256.h"
+#include "common/inf-wire.h"
+#include "discovery/identity/inf-identity-kinds.h"
+#include "discovery/identity/inf-secret-file.h"
+
+#include <string.h>
+
+/* The states of an entry:
+ *
+ *   create → open ──redeemed before the expiry──→ redeemed
+ *              └────the expiry time passes──────→ expired
+ *
+ * An invite has one entry for each allowed use. A secret with no entry is treated as forged.
+ * Entries remain for 30 days after they expire, so that a late joiner gets an accurate error. */
+#define RETENTION_US (G_GINT64_CONSTANT (30) * 24 * 3600 * G_USEC_PER_SEC)
+#define FILE_NAME "invites"
+#define MAX_SIZE_BYTES (4u << 20)
+
+/* Fields of each entry: hash of the secret, expiry time, the node that redeemed it (or empty),
+ * that node's certificate, whether it gives the welcome grant, the inviter. */
+#define STORE_TYPE G_VARIANT_TYPE ("a(ayxayaybay)")
+
+typedef struct
+{
+  guint8 digest[INF_SHA256_SIZE_BYTES];
+  gint64 expires_unix_us;
+  gboolean gives_grant;
+  InfPeerId inviter;
+  gboolean is_redeemed;
+  InfPeerId subject;
+  GBytes *certificate;
+} Entry;
+
+struct _InfInviteStore
+{
+  GPtrArray *entries;
+};
+
+static void
+entry_free (gpointer data)
+{
+  Entry *entry = data;
+
+  g_clear_pointer (&entry->certificate, g_bytes_unref);
+  g_free (entry);
+}
+
+InfInviteStore *
+inf_invite_store_new (void)
+{
+  InfInviteStore *store = g_new0 (InfInviteStore, 1);
+
+  store->entries = g_ptr_array_new_with_free_func (entry_free);
+  return store;
+}
+
+void
+inf_invite_store_free (InfInviteStore *store)
+{
+  if (!store)
+    return;
+  g_ptr_array_unref (store->entries);
+  g_free (store);
+}
+
+static Entry *
+entry_from_variant (GVariant *value)
+{
+  g_autoptr (GVariant) digest = g_variant_get_child_value (value, 0);
+  g_autoptr (GVariant) subject = g_variant_get_child_value (value, 2);
+  g_autoptr (GVariant) certificate = g_variant_get_child_value (value, 3);
+  g_autoptr (GVariant) inviter = g_variant_get_child_value (value, 5);
+  InfPeerId inviter_id;
+  gsize size;
+  const void *data = g_variant_get_fixed_array (digest, &size, 1);
+  Entry *entry;
+
+  if (size != INF_SHA256_SIZE_BYTES || !inf_peer_id_from_variant (inviter, &inviter_id))
+    return NULL;
+  entry = g_new0 (Entry, 1);
+  entry->inviter = inviter_id;
+  g_variant_get_child (value, 4, "b", &entry->gives_grant);
+  memcpy (entry->digest, data, size);
+  g_variant_get_child (value, 1, "x", &entry->expires_unix_us);
+  entry->is_redeemed = inf_peer_id_from_variant (subject, &entry->subject);
+  if (entry->is_redeemed)
+    entry->certificate = inf_wire_bytes_from_variant (certificate);
+  return entry;
+}
+
+/**
+ * inf_invite_store_from_bytes:
+ * @bytes: the result of inf_invite_store_to_bytes()
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
+ *
+ * Returns: (transfer full) (nullable): the store
+ */
+InfInviteStore *
+inf_invite_store_from_bytes (GBytes *bytes, GError **error)
+{
+  g_autoptr (GVariant) body
+      = inf_wire_decode (bytes, INF_KIND_INVITE_STORE_FILE, STORE_TYPE, MAX_SIZE_BYTES, error);
+  if (!body)
+    return NULL;
+
+  g_autoptr (InfInviteStore) store = inf_invite_store_new ();
+  for (gsize i = 0; i < g_variant_n_children (body); i++)
+    {
+      g_autoptr (GVariant) child = g_variant_get_child_value (body, i);
+      Entry *entry = entry_from_variant (child);
+      if (!entry)
+        {
+          g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "malformed list of invites");
+          return NULL;
+        }
+      g_ptr_array_add (store->entries, entry);
+    }
+  return g_steal_pointer (&store);
+}
+
+/**
+ * inf_invite_store_load:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Returns: (transfer full) (nullable): the node's invite store, which is empty if the file is
+ *   missing or damaged
+ */
+InfInviteStore *
+inf_invite_store_load (const char *state_dir, GError **error)
+{
+  g_autoptr (GError) local_error = NULL;
+  g_autoptr (GBytes) bytes = inf_secret_file_load (state_dir, FILE_NAME, &local_error);
+
+  if (bytes)
+    {
+      g_autofree char *path = g_build_filename (state_dir, FILE_NAME, NULL);
+      InfInviteStore *store = inf_invite_store_from_bytes (bytes, &local_error);
+      if (!store && inf_damaged_file_quarantine (path, local_error->message, error))
+        store = inf_invite_store_new ();
+      return store;
+    }
+  if (inf_error_is_not_found (local_error))
+    return inf_invite_store_new ();
+  g_propagate_error (error, g_steal_pointer (&local_error));
+  return NULL;
+}
+
+/**
+ * inf_invite_store_to_bytes:
+ *
+ * Returns: (transfer full): the store in its on-disk format
+ */
+GBytes *
+inf_invite_store_to_bytes (const InfInviteStore *store)
+{
+  GVariantBuilder builder;
+
+  g_variant_builder_init (&builder, STORE_TYPE);
+  for (guint i = 0; i < store->entries->len; i++)
+    {
+      const Entry *entry = g_ptr_array_index (store->entries, i);
+      GVariant *subject = entry->is_redeemed ? inf_peer_id_to_variant (&entry->subject)
+                                             : inf_wire_variant_from_data (NULL, 0);
+      g_variant_builder_add (&builder, "(@ayx@ay@ayb@ay)",
+                             inf_wire_variant_from_data (entry->digest, sizeof entry->digest),
+                             entry->expires_unix_us, subject,
+                             inf_wire_variant_from_bytes (entry->certificate), entry->gives_grant,
+                             inf_peer_id_to_variant (&entry->inviter));
+    }
+  return inf_wire_encode (INF_KIND_INVITE_STORE_FILE, g_variant_builder_end (&builder));
+}
+
+/**
+ * inf_invite_store_save:
+ * @error: #INF_ERROR_FAILED
+ *
+ * Saves the store atomically.
+ */
+gboolean
+inf_invite_store_save (const InfInviteStore *store, const char *state_dir, GError **error)
+{
+  g_autoptr (GBytes) bytes = inf_invite_store_to_bytes (store);
+
+  return inf_secret_file_save (state_dir, FILE_NAME, bytes, error);
+}
+
+/* Removes old entries. One unused entry per expired secret is enough to report the expiry. If
+ * all were retained, a mistyped number of uses could fill the store for a month. */
+static void
+prune_entries (InfInviteStore *store, gint64 now_unix_us)
+{
+  for (guint i = store->entries->len; i-- > 0;)
+    {
+      const Entry *entry = g_ptr_array_index (store->entries, i);
+      const Entry *previous = i > 0 ? g_ptr_array_index (store->entries, i - 1) : NULL;
+      gboolean is_redundant
+          = !entry->is_redeemed && previous && !previous->is_redeemed
+            && memcmp (previous->digest, entry->digest, sizeof entry->digest) == 0;
+
+      if (now_unix_us >= entry->expires_unix_us
+          && (is_redundant || now_unix_us - entry->expires_unix_us > RETENTION_US))
+        g_ptr_array_remove_index (store->entries, i);
+    }
+}
+
+/* Finds an entry for @secret. Prefers the one that @subject redeemed, then an unused one, then
+ * any other. */
+static Entry *
+find (InfInviteStore *store, const guint8 *secret, const InfPeerId *subject)
+{
+  guint8 digest[INF_SHA256_SIZE_BYTES];
+  Entry *found = NULL;
+
+  inf_sha256_of_data (secret, INF_INVITE_SECRET_SIZE_BYTES, digest);
+  for (guint i = 0; i < store->entries->len; i++)
+    {
+      Entry *entry = g_ptr_array_index (store->entries, i);
+      if (memcmp (entry->digest, digest, sizeof digest) != 0)
+        continue;
+      if (entry->is_redeemed && subject && inf_peer_id_equal (&entry->subject, subject))
+        return entry;
+      if (!found || (found->is_redeemed && !entry->is_redeemed))
+        found = entry;
+    }
+  return found;
+}
+
+/**
+ * inf_invite_store_add:
+ * @secret: new random bytes
+ * @error: #INF_ERROR_TOO_LARGE if the store would exceed %INF_INVITE_STORE_MAX_ENTRIES
+ *
+ * Adds an invite. Save the store before showing the invite to the user.
+ */
+gboolean
+inf_invite_store_add (InfInviteStore *store, const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES],
+                      gint64 now_unix_us, const InfInviteTerms *terms, GError **error)
+{
+  g_return_val_if_fail (terms->n_uses > 0, FALSE);
+  prune_entries (store, now_unix_us);
+  if (store->entries->len + (guint64)terms->n_uses > INF_INVITE_STORE_MAX_ENTRIES)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_TOO_LARGE,
+                   "too many open invites: %u more nodes can be invited, not %u; run 'infinity "
+                   "grid revoke-invites' to cancel the open invites",
+                   INF_INVITE_STORE_MAX_ENTRIES
+                       - MIN (store->entries->len, INF_INVITE_STORE_MAX_ENTRIES),
+                   terms->n_uses);
+      return FALSE;
+    }
+
+  for (guint i = 0; i < terms->n_uses; i++)
+    {
+      Entry *entry = g_new0 (Entry, 1);
+      inf_sha256_of_data (secret, INF_INVITE_SECRET_SIZE_BYTES, entry->digest);
+      entry->expires_unix_us = now_unix_us + terms->lifetime_us;
+      entry->gives_grant = terms->gives_grant;
+      entry->inviter = terms->inviter;
+      g_ptr_array_add (store->entries, entry);
+    }
+  return TRUE;
+}
+
+/**
+ * inf_invite_store_check:
+ * @secret: an untrusted secret
+ * @subject: (nullable): the joining node; a node that already redeemed @secret may retry, because
+ *   the reply may have been lost
+ * @error: #INF_ERROR_DENIED for an unknown secret, #INF_ERROR_REFUSED for a used one, or
+ *   #INF_ERROR_EXPIRED
+ *
+ * Returns: whether @subject may join with @secret
+ */
+gboolean
+inf_invite_store_check (InfInviteStore *store, const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES],
+                        const InfPeerId *subject, gint64 now_unix_us, GError **error)
+{
+  const Entry *entry = find (store, secret, subject);
+
+  if (!entry)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
+                           "the issuing node does not know this invite (it is forged, or the node "
+                           "lost its state); ask for a new one");
+      return FALSE;
+    }
+  if (entry->is_redeemed && subject && inf_peer_id_equal (&entry->subject, subject))
+    return TRUE;
+  if (entry->is_redeemed)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_REFUSED,
+                           "this invite has already been used; ask for a new one");
+      return FALSE;
+    }
+  if (now_unix_us >= entry->expires_unix_us)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_EXPIRED,
+                           "this invite has expired; ask for a new one");
+      return FALSE;
+    }
+  return TRUE;
+}
+
+/**
+ * inf_invite_store_check_text:
+ * @secret_text: an untrusted secret in the format of inf_invite_get_secret_text()
+ * @error: see inf_invite_store_check()
+ *
+ * Checks the password of an enrollment link. On #INF_ERROR_DENIED, close the connection without a
+ * reply. A used or expired secret was once valid, so that peer may be admitted to receive the
+ * error.
+ *
+ * Returns: whether @secret_text can still be redeemed
+ */
+gboolean
+inf_invite_store_check_text (InfInviteStore *store, const char *secret_text, gint64 now_unix_us,
+                             GError **error)
+{
+  gsize size;
+  g_autofree guint8 *secret = inf_base32_decode (secret_text, &size);
+
+  if (!secret || size != INF_INVITE_SECRET_SIZE_BYTES)
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED, "malformed invite secret");
+      return FALSE;
+    }
+  return inf_invite_store_check (store, secret, NULL, now_unix_us, error);
+}
+
+/**
+ * inf_invite_store_get_certificate:
+ *
+ * Returns: (transfer full) (nullable): the certificate that @subject received when it redeemed
+ *   @secret, if it has
+ */
+GBytes *
+inf_invite_store_get_certificate (InfInviteStore *store,
+                                  const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES],
+                                  const InfPeerId *subject)
+{
+  const Entry *entry = find (store, secret, subject);
+
+  if (!entry || !entry->is_redeemed || !inf_peer_id_equal (&entry->subject, subject))
+    return NULL;
+  return g_bytes_ref (entry->certificate);
+}
+
+/**
+ * inf_invite_store_gives_grant:
+ * @secret: a secret that has just passed inf_invite_store_check()
+ *
+ * Returns: whether a node that joins with @secret gets the grid's welcome grant
+ */
+gboolean
+inf_invite_store_gives_grant (InfInviteStore *store,
+                              const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES])
+{
+  const Entry *entry = find (store, secret, NULL);
+
+  return entry && entry->gives_grant;
+}
+
+/**
+ * inf_invite_store_redeem:
+ * @secret: a secret that has just passed inf_invite_store_check()
+ * @certificate: the certificate issued to @subject
+ *
+ * Marks one use of @secret as redeemed. Save the store before sending the certificate.
+ */
+void
+inf_invite_store_redeem (InfInviteStore *store, const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES],
+                         const InfPeerId *subject, GBytes *certificate)
+{
+  Entry *entry = find (store, secret, subject);
+
+  g_return_if_fail (entry && !entry->is_redeemed);
+  entry->is_redeemed = TRUE;
+  entry->subject = *subject;
+  entry->certificate = g_bytes_ref (certificate);
+}
+
+/**
+ * inf_invite_store_withdraw:
+ * @inviter: (nullable): the member whose invites expire now, or %NULL for all invites
+ *
+ * Returns: the number of unused entries that were withdrawn
+ */
+guint
+inf_invite_store_withdraw (InfInviteStore *store, const InfPeerId *inviter, gint64 now_unix_us)
+{
+  guint n_open = 0;
+
+  for (guint i = 0; i < store->entries->len; i++)
+    {
+      Entry *entry = store->entries->pdata[i];
+      if (entry->expires_unix_us <= now_unix_us
+          || (inviter && !inf_peer_id_equal (&entry->inviter, inviter)))
+        continue;
+      entry->expires_unix_us = now_unix_us;
+      n_open += !entry->is_redeemed;
+    }
+  return n_open;
+}

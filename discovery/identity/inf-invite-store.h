@@ -1,0 +1,62 @@
+#pragma once
+
+#include "discovery/identity/inf-invite.h"
+#include "discovery/identity/inf-peer-id.h"
+
+#include <glib.h>
+
+#define INF_INVITE_STORE_MAX_ENTRIES 4096
+
+/**
+ * InfInviteTerms:
+ * @lifetime_us: how long the invite is valid
+ * @n_uses: how many nodes can join with it, at least 1
+ * @gives_grant: whether those nodes get the grid's welcome grant
+ * @inviter: the member that requested the invite
+ *
+ * The parameters of a new invite.
+ */
+typedef struct
+{
+  gint64 lifetime_us;
+  guint n_uses;
+  gboolean gives_grant;
+  InfPeerId inviter;
+} InfInviteTerms;
+
+/**
+ * InfInviteStore:
+ *
+ * The issuer's record of invites: their expiry times and the nodes that redeemed them. It stores
+ * only hashes of the secrets. The caller supplies the time and the random secrets.
+ */
+typedef struct _InfInviteStore InfInviteStore;
+
+InfInviteStore *inf_invite_store_new (void);
+InfInviteStore *inf_invite_store_from_bytes (GBytes *bytes, GError **error);
+InfInviteStore *inf_invite_store_load (const char *state_dir, GError **error);
+void inf_invite_store_free (InfInviteStore *store);
+
+GBytes *inf_invite_store_to_bytes (const InfInviteStore *store);
+gboolean inf_invite_store_save (const InfInviteStore *store, const char *state_dir, GError **error);
+
+gboolean inf_invite_store_add (InfInviteStore *store,
+                               const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES],
+                               gint64 now_unix_us, const InfInviteTerms *terms, GError **error);
+gboolean inf_invite_store_check (InfInviteStore *store,
+                                 const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES],
+                                 const InfPeerId *subject, gint64 now_unix_us, GError **error);
+gboolean inf_invite_store_check_text (InfInviteStore *store, const char *secret_text,
+                                      gint64 now_unix_us, GError **error);
+GBytes *inf_invite_store_get_certificate (InfInviteStore *store,
+                                          const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES],
+                                          const InfPeerId *subject);
+gboolean inf_invite_store_gives_grant (InfInviteStore *store,
+                                       const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES]);
+void inf_invite_store_redeem (InfInviteStore *store,
+                              const guint8 secret[INF_INVITE_SECRET_SIZE_BYTES],
+                              const InfPeerId *subject, GBytes *certificate);
+guint inf_invite_store_withdraw (InfInviteStore *store, const InfPeerId *inviter,
+                                 gint64 now_unix_us);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfInviteStore, inf_invite_store_free)

@@ -1,0 +1,81 @@
+#include "discovery/link/session/inf-link-session-private.h"
+
+/* Authorization runs in the main context. The session thread posts a request and blocks until it
+ * gets the decision, the session closes or the handshake times out. */
+
+typedef struct
+{
+  InfPublicKey key;
+  GBytes *credential;
+  gboolean is_enrollment;
+  gboolean is_decided;
+  gboolean is_allowed;
+  gatomicrefcount ref_count; /* the thread may stop waiting first */
+} AuthRequest;
+
+static void
+request_unref (AuthRequest *request)
+{
+  if (!g_atomic_ref_count_dec (&request->ref_count))
+    return;
+  g_bytes_unref (request->credential);
+  g_free (request);
+}
+
+static void
+handle_request (InfLinkSession *session, gpointer data)
+{
+  AuthRequest *request = data;
+  gboolean is_allowed = FALSE;
+
+  if (session->owner && request->is_enrollment)
+    is_allowed = session->funcs.enroll (session, request->credential);
+  else if (session->owner)
+    is_allowed = session->funcs.authorize (session, &request->key, request->credential);
+
+  g_mutex_lock (&session->lock);
+  request->is_allowed = is_allowed;
+  request->is_decided = TRUE;
+  g_cond_broadcast (&session->cond);
+  g_mutex_unlock (&session->lock);
+  request_unref (request);
+}
+
+static gboolean
+wait_for_decision (InfLinkSession *session, AuthRequest *request)
+{
+  gint64 deadline_us = g_get_monotonic_time () + INF_LINK_HANDSHAKE_MS * G_GINT64_CONSTANT (1000);
+  gboolean is_waiting = TRUE;
+
+  g_atomic_ref_count_init (&request->ref_count);
+  g_atomic_ref_count_inc (&request->ref_count);
+  inf_link_session_post (session, handle_request, request);
+  g_mutex_lock (&session->lock);
+  while (!request->is_decided && !session->is_closing && is_waiting)
+    is_waiting = g_cond_wait_until (&session->cond, &session->lock, deadline_us);
+  gboolean is_allowed = request->is_decided && request->is_allowed && !session->is_closing;
+  g_mutex_unlock (&session->lock);
+  request_unref (request);
+  return is_allowed;
+}
+
+gboolean
+inf_link_session_authorize_member (InfLinkSession *session, const InfPublicKey *key,
+                                   GBytes *certificate)
+{
+  AuthRequest *request = g_new0 (AuthRequest, 1);
+
+  request->key = *key;
+  request->credential = g_bytes_ref (certificate);
+  return wait_for_decision (session, request);
+}
+
+gboolean
+inf_link_session_authorize_enrollment (InfLinkSession *session, GBytes *secret)
+{
+  AuthRequest *request = g_new0 (AuthRequest, 1);
+
+  request->is_enrollment = TRUE;
+  request->credential = g_bytes_ref (secret);
+  return wait_for_decision (session, request);
+}

@@ -1,0 +1,425 @@
+#include "grid/chat/inf-chat-listing.h"
+
+#include "common/inf-error.h"
+#include "common/inf-wire.h"
+#include "discovery/identity/inf-name.h"
+#include "grid/chat/inf-chat-frame.h"
+
+#include <string.h>
+
+/* For each room: the descriptor, and the name, transport and entry time of each member. */
+#define TYPE G_VARIANT_TYPE ("a(aya(syx))")
+#define MAX_SIZE_BYTES (1024 * 1024)
+#define QUERY_TIMEOUT_MS 3000
+#define MAX_PARALLEL_QUERIES 32
+/* After the room is found, wait this long for other nodes that also serve it. */
+#define GRACE_MS 200
+/* The last writer of this DHT key is the room's current or most recent server. */
+#define KEY_PREFIX "service/chat/"
+#define KEY_TTL_S (365 * 24 * 3600)
+/* Wait this long for the DHT lookup and the server it names before querying all nodes. */
+#define HEAD_START_MS 1000
+
+static void
+listed_member_free (gpointer data)
+{
+  g_free (((InfChatListedMember *)data)->name);
+  g_free (data);
+}
+
+InfChatListedMember *
+inf_chat_listed_member_new (const char *name, InfChatTransport transport, gint64 since_unix_us)
+{
+  InfChatListedMember *member = g_new (InfChatListedMember, 1);
+
+  *member = (InfChatListedMember){ g_strdup (name), transport, since_unix_us };
+  return member;
+}
+
+/**
+ * inf_chat_listing_new:
+ *
+ * Returns: (transfer full): a listing with no members and no server
+ */
+InfChatListing *
+inf_chat_listing_new (InfChatDescriptor *descriptor)
+{
+  InfChatListing *listing = g_new0 (InfChatListing, 1);
+
+  listing->descriptor = inf_chat_descriptor_ref (descriptor);
+  listing->people = g_ptr_array_new_with_free_func (listed_member_free);
+  return listing;
+}
+
+void
+inf_chat_listing_free (InfChatListing *listing)
+{
+  if (!listing)
+    return;
+  inf_chat_descriptor_unref (listing->descriptor);
+  g_ptr_array_unref (listing->people);
+  g_clear_pointer (&listing->server, inf_endpoint_unref);
+  g_free (listing->server_name);
+  g_free (listing);
+}
+
+/* Returns whether @listing is preferred to @other. Two rooms can have the same name, and one
+ * room can have two servers after a partition. */
+gboolean
+inf_chat_listing_is_better (const InfChatListing *listing, const InfChatListing *other)
+{
+  int order
+      = memcmp (listing->descriptor->id, other->descriptor->id, sizeof listing->descriptor->id);
+
+  if (order != 0)
+    return listing->descriptor->created_unix_us != other->descriptor->created_unix_us
+               ? listing->descriptor->created_unix_us < other->descriptor->created_unix_us
+               : order < 0;
+  if (listing->people->len != other->people->len)
+    return listing->people->len > other->people->len;
+  return inf_peer_id_compare (inf_endpoint_get_peer_id (listing->server),
+                              inf_endpoint_get_peer_id (other->server))
+         < 0;
+}
+
+/**
+ * inf_chat_listings_choose:
+ * @listings: (element-type InfChatListing): the candidates
+ * @name: (nullable): a room name, or %NULL for any
+ *
+ * Chooses the oldest room, and among its servers the one with the most members. All nodes make the
+ * same choice.
+ *
+ * Returns: (transfer none) (nullable): the chosen listing
+ */
+InfChatListing *
+inf_chat_listings_choose (GPtrArray *listings, const char *name)
+{
+  InfChatListing *best = NULL;
+
+  for (guint i = 0; i < listings->len; i++)
+    {
+      InfChatListing *listing = listings->pdata[i];
+      if ((!name || g_str_equal (listing->descriptor->name, name))
+          && (!best || inf_chat_listing_is_better (listing, best)))
+        best = listing;
+    }
+  return best;
+}
+
+GBytes *
+inf_chat_listings_encode (GPtrArray *listings)
+{
+  GVariantBuilder builder;
+
+  g_variant_builder_init (&builder, TYPE);
+  for (guint i = 0; i < listings->len; i++)
+    {
+      const InfChatListing *listing = listings->pdata[i];
+      g_variant_builder_open (&builder, G_VARIANT_TYPE ("(aya(syx))"));
+      g_variant_builder_add_value (&builder,
+                                   inf_wire_variant_from_bytes (listing->descriptor->bytes));
+      g_variant_builder_open (&builder, G_VARIANT_TYPE ("a(syx)"));
+      for (guint k = 0; k < listing->people->len; k++)
+        {
+          const InfChatListedMember *member = listing->people->pdata[k];
+          g_variant_builder_add (&builder, "(syx)", member->name, (guint8)member->transport,
+                                 member->since_unix_us);
+        }
+      g_variant_builder_close (&builder);
+      g_variant_builder_close (&builder);
+    }
+  return inf_wire_encode (INF_CHAT_KIND_ROOMS, g_variant_builder_end (&builder));
+}
+
+static gboolean
+read_people (InfChatListing *listing, GVariant *people)
+{
+  GVariantIter iter;
+  const char *name;
+  gint64 since_unix_us;
+  guint8 transport;
+
+  if (g_variant_n_children (people) > INF_CHAT_MAX_GUESTS)
+    return FALSE;
+  g_variant_iter_init (&iter, people);
+  while (g_variant_iter_next (&iter, "(&syx)", &name, &transport, &since_unix_us))
+    {
+      if (!inf_name_is_valid (name))
+        return FALSE;
+      g_ptr_array_add (
+          listing->people,
+          inf_chat_listed_member_new (
+              name, transport == INF_CHAT_BY_MPI ? transport : INF_CHAT_BY_LINK, since_unix_us));
+    }
+  return TRUE;
+}
+
+/**
+ * inf_chat_listings_decode:
+ * @bytes: untrusted input
+ * @grid: the grid that the rooms must belong to
+ * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_CORRUPT
+ *
+ * Returns: (transfer full) (element-type InfChatListing) (nullable): listings with no server set
+ */
+GPtrArray *
+inf_chat_listings_decode (GBytes *bytes, const InfGridId *grid, GError **error)
+{
+  g_autoptr (GPtrArray) listings
+      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_listing_free);
+  g_autoptr (GVariant) list
+      = inf_wire_decode (bytes, INF_CHAT_KIND_ROOMS, TYPE, MAX_SIZE_BYTES, error);
+
+  if (!list)
+    return NULL;
+  for (gsize i = 0; i < MIN (g_variant_n_children (list), INF_CHAT_MAX_ROOMS); i++)
+    {
+      g_autoptr (GVariant) room = g_variant_get_child_value (list, i);
+      g_autoptr (GVariant) field = g_variant_get_child_value (room, 0);
+      g_autoptr (GVariant) people = g_variant_get_child_value (room, 1);
+      g_autoptr (GBytes) descriptor_bytes = inf_wire_bytes_from_variant (field);
+      g_autoptr (InfChatDescriptor) descriptor
+          = inf_chat_descriptor_from_bytes (descriptor_bytes, grid, error);
+      if (!descriptor)
+        return NULL;
+      InfChatListing *listing = inf_chat_listing_new (descriptor);
+      g_ptr_array_add (listings, listing);
+      if (read_people (listing, people))
+        continue;
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "invalid member list for a chat room");
+      return NULL;
+    }
+  return g_steal_pointer (&listings);
+}
+
+/* Finding rooms: query the node that the DHT names, and fall back to all live nodes. */
+
+typedef struct
+{
+  InfJobContext *context;
+  InfGridId grid;
+  char *name;         /* NULL for all rooms */
+  GPtrArray *waiting; /* of InfPeerInfo: not queried yet */
+  GPtrArray *listings;
+  GCancellable *cancellable; /* for the requests in flight */
+  guint n_in_flight;
+  guint n_silent; /* nodes that sent no valid reply */
+  guint timer;
+  guint head_start; /* timer; 0 once all nodes are queued */
+  gboolean is_done;
+} Search;
+
+typedef struct
+{
+  GTask *task;
+  InfEndpoint *server;
+  char *name;
+} Query;
+
+static void
+search_free (gpointer data)
+{
+  Search *search = data;
+
+  inf_job_context_unref (search->context);
+  g_free (search->name);
+  g_ptr_array_unref (search->waiting);
+  g_clear_pointer (&search->listings, g_ptr_array_unref);
+  g_object_unref (search->cancellable);
+  g_free (search);
+}
+
+static void
+finish_search (GTask *task)
+{
+  Search *search = g_task_get_task_data (task);
+
+  if (search->is_done)
+    return;
+  search->is_done = TRUE;
+  g_clear_handle_id (&search->timer, g_source_remove);
+  g_clear_handle_id (&search->head_start, g_source_remove);
+  g_task_return_pointer (task, g_steal_pointer (&search->listings),
+                         (GDestroyNotify)g_ptr_array_unref);
+  g_cancellable_cancel (search->cancellable);
+}
+
+static gboolean
+on_grace_over (gpointer user_data)
+{
+  Search *search = g_task_get_task_data (user_data);
+
+  search->timer = 0;
+  finish_search (user_data);
+  return G_SOURCE_REMOVE;
+}
+
+static void query_next (GTask *task);
+
+static gboolean
+is_reachable (const InfPeerInfo *info)
+{
+  return info->is_self || info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT;
+}
+
+static gboolean
+query_all (gpointer user_data)
+{
+  Search *search = g_task_get_task_data (user_data);
+  g_autoptr (GPtrArray) peers = inf_gossip_list (search->context->gossip);
+
+  g_clear_handle_id (&search->head_start, g_source_remove);
+  for (guint i = 0; i < peers->len; i++)
+    if (is_reachable (peers->pdata[i]))
+      g_ptr_array_add (search->waiting, inf_peer_info_ref (peers->pdata[i]));
+  query_next (user_data);
+  return G_SOURCE_REMOVE;
+}
+
+static void
+add_listings (Search *search, Query *query, GPtrArray *listings)
+{
+  while (listings->len > 0)
+    {
+      InfChatListing *listing = g_ptr_array_steal_index (listings, 0);
+      listing->server = inf_endpoint_ref (query->server);
+      listing->server_name = g_strdup (query->name);
+      g_ptr_array_add (search->listings, listing);
+    }
+}
+
+static void
+on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree Query *query = user_data;
+  g_autoptr (GTask) task = query->task;
+  Search *search = g_task_get_task_data (task);
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
+  g_autoptr (GPtrArray) listings
+      = reply ? inf_chat_listings_decode (reply, &search->grid, &error) : NULL;
+
+  search->n_in_flight--;
+  if (listings && !search->is_done)
+    add_listings (search, query, listings);
+  else if (!search->is_done)
+    {
+      search->n_silent++;
+      g_debug ("chat: cannot list the rooms of %s: %s", query->name, error->message);
+    }
+  inf_endpoint_unref (query->server);
+  g_free (query->name);
+  if (search->is_done)
+    return;
+  if (search->name && !search->timer && inf_chat_listings_choose (search->listings, search->name))
+    search->timer = g_timeout_add_full (G_PRIORITY_DEFAULT, GRACE_MS, on_grace_over,
+                                        g_object_ref (task), g_object_unref);
+  query_next (task);
+}
+
+static void
+query_next (GTask *task)
+{
+  Search *search = g_task_get_task_data (task);
+
+  while (search->waiting->len > 0 && search->n_in_flight < MAX_PARALLEL_QUERIES)
+    {
+      g_autoptr (InfPeerInfo) info = g_ptr_array_steal_index_fast (search->waiting, 0);
+      Query *query = g_new (Query, 1);
+      *query = (Query){ g_object_ref (task),
+                        inf_endpoint_new (&info->id, (const char *const *)info->addresses),
+                        g_strdup (info->name) };
+      search->n_in_flight++;
+      inf_links_call_async (search->context->links, query->server, INF_METHOD_CHAT_ROOMS, NULL,
+                            QUERY_TIMEOUT_MS, search->cancellable, on_reply, query);
+    }
+  if (search->n_in_flight > 0)
+    return;
+  if (search->head_start && !inf_chat_listings_choose (search->listings, search->name))
+    query_all (task);
+  else
+    finish_search (task);
+}
+
+static void
+on_dht_reply (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  Search *search = g_task_get_task_data (task);
+  g_auto (InfDhtEntry) entry = { 0 };
+  g_autoptr (InfPeerInfo) server = NULL;
+
+  if (inf_dht_finish (result, &entry, NULL) && entry.item.value)
+    server = inf_gossip_lookup (search->context->gossip, &entry.item.writer);
+  if (!search->head_start)
+    return;
+  if (server && is_reachable (server))
+    g_ptr_array_add (search->waiting, g_steal_pointer (&server));
+  query_next (task);
+}
+
+/**
+ * inf_chat_announce:
+ *
+ * Records in the DHT that this node serves the room @name. Failures are ignored, because guests can
+ * also find the room by querying all nodes.
+ */
+void
+inf_chat_announce (InfDht *table, const char *name)
+{
+  g_autofree char *key = g_strconcat (KEY_PREFIX, name, NULL);
+  g_autoptr (GBytes) nothing = g_bytes_new (NULL, 0);
+
+  inf_dht_put_async (table, key, nothing, KEY_TTL_S, NULL, NULL, NULL, NULL);
+}
+
+/**
+ * inf_chat_find_async:
+ * @table: (nullable): the DHT to consult first; requires @name
+ * @name: (nullable): stop soon after finding this room; %NULL finds all rooms
+ *
+ * Finds open rooms. Unless the DHT leads to the room, this queries every live node, including this
+ * one.
+ */
+void
+inf_chat_find_async (InfJobContext *context, InfDht *table, const InfGridId *grid, const char *name,
+                     GAsyncReadyCallback callback, gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
+  Search *search = g_new0 (Search, 1);
+
+  search->context = inf_job_context_ref (context);
+  search->grid = *grid;
+  search->name = g_strdup (name);
+  search->waiting = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_peer_info_unref);
+  search->listings = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_chat_listing_free);
+  search->cancellable = g_cancellable_new ();
+  g_task_set_task_data (task, search, search_free);
+  if (!table)
+    {
+      query_all (task);
+      return;
+    }
+  g_autofree char *key = g_strconcat (KEY_PREFIX, name, NULL);
+  search->head_start = g_timeout_add_full (G_PRIORITY_DEFAULT, HEAD_START_MS, query_all,
+                                           g_object_ref (task), g_object_unref);
+  inf_dht_get_async (table, key, FALSE, search->cancellable, on_dht_reply, g_object_ref (task));
+}
+
+/**
+ * inf_chat_find_finish:
+ * @ret_is_complete: (out) (optional): whether every queried node replied
+ *
+ * Returns: (transfer full) (element-type InfChatListing): the rooms that were found
+ */
+GPtrArray *
+inf_chat_find_finish (GAsyncResult *result, gboolean *ret_is_complete)
+{
+  const Search *search = g_task_get_task_data (G_TASK (result));
+
+  if (ret_is_complete)
+    *ret_is_complete = search->n_silent == 0;
+  return g_task_propagate_pointer (G_TASK (result), NULL);
+}

@@ -1,0 +1,149 @@
+#include "grid/host/inf-host-reservations.h"
+
+#include "grid/host/inf-waitlist.h"
+#include "grid/lease/inf-slot-offer.h"
+
+/* Serves the waitlist over links by long polling. A submitter's call stays open until its share
+ * changes, so it learns of a free slot at once. Gossip would take a second or more. */
+
+#define TICK_S 2
+/* Replying makes the submitter call again, which proves that it is still waiting. */
+#define REPLY_WITHIN_US (INF_WAITLIST_TIMEOUT_US / 3)
+
+typedef struct
+{
+  InfLinkCall *call;
+  InfSlotOffer offer;
+  gint64 due_us;
+} OpenCall;
+
+struct _InfHostReservations
+{
+  InfWaitlist *list;
+  GHashTable *calls; /* InfPeerId → OpenCall; removal sends the reply */
+  InfCountSlotsFunc count;
+  gpointer user_data;
+  guint timer;
+};
+
+static void
+reply_to_open_call (gpointer data)
+{
+  g_autofree OpenCall *open = data;
+  g_autoptr (GBytes) reply = inf_slot_offer_encode (&open->offer);
+
+  inf_link_call_return (open->call, reply);
+}
+
+InfHostReservations *
+inf_host_reservations_new (InfCountSlotsFunc count, gpointer user_data)
+{
+  InfHostReservations *self = g_new0 (InfHostReservations, 1);
+
+  self->list = inf_waitlist_new ();
+  self->calls
+      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, reply_to_open_call);
+  self->count = count;
+  self->user_data = user_data;
+  return self;
+}
+
+void
+inf_host_reservations_free (InfHostReservations *reservations)
+{
+  if (!reservations)
+    return;
+  g_clear_handle_id (&reservations->timer, g_source_remove);
+  g_hash_table_unref (reservations->calls);
+  inf_waitlist_free (reservations->list);
+  g_free (reservations);
+}
+
+guint
+inf_host_reservations_count_ahead (InfHostReservations *reservations, const InfPeerId *submitter)
+{
+  return inf_waitlist_count_ahead (reservations->list, submitter);
+}
+
+static gboolean
+on_tick (gpointer user_data)
+{
+  InfHostReservations *self = user_data;
+
+  self->timer = 0;
+  inf_host_reservations_offer (self);
+  return G_SOURCE_REMOVE;
+}
+
+/**
+ * inf_host_reservations_offer:
+ *
+ * Replies to each submitter whose share has changed. Call this whenever slots or leases change.
+ */
+void
+inf_host_reservations_offer (InfHostReservations *reservations)
+{
+  gint64 now_us = g_get_monotonic_time ();
+  GHashTableIter iter;
+  gpointer submitter, value;
+
+  inf_waitlist_advance (reservations->list, reservations->count (NULL, reservations->user_data),
+                        now_us);
+  g_hash_table_iter_init (&iter, reservations->calls);
+  while (g_hash_table_iter_next (&iter, &submitter, &value))
+    {
+      OpenCall *open = value;
+      guint slots = reservations->count (submitter, reservations->user_data);
+      guint share = slots - MIN (slots, inf_waitlist_count_ahead (reservations->list, submitter));
+
+      if (share == open->offer.share && now_us < open->due_us)
+        continue;
+      open->offer = (InfSlotOffer){ inf_waitlist_get_last_ticket (reservations->list), share };
+      g_hash_table_iter_remove (&iter);
+    }
+  if (reservations->timer == 0
+      && (!inf_waitlist_is_empty (reservations->list)
+          || g_hash_table_size (reservations->calls) > 0))
+    reservations->timer = g_timeout_add_seconds (TICK_S, on_tick, reservations);
+}
+
+/**
+ * inf_host_reservations_serve:
+ * @call: (transfer full): carries an #InfSlotReservation, which replaces the caller's previous one
+ * @max_slots: the most slots that the host would grant to the caller
+ */
+void
+inf_host_reservations_serve (InfHostReservations *reservations, InfLinkCall *call, guint max_slots)
+{
+  const InfPeerId *submitter = inf_link_call_get_peer_id (call);
+  gint64 now_us = g_get_monotonic_time ();
+  g_autoptr (GError) error = NULL;
+  InfSlotReservation reservation;
+
+  if (!inf_slot_reservation_decode (&reservation, inf_link_call_get_request (call), &error))
+    {
+      inf_link_call_return_error (call, error);
+      return;
+    }
+  OpenCall *open = g_new0 (OpenCall, 1);
+  open->call = call;
+  open->offer.share = reservation.known_share;
+  open->due_us = now_us + REPLY_WITHIN_US;
+  g_hash_table_replace (reservations->calls, inf_peer_id_copy (submitter), open);
+  inf_waitlist_put (reservations->list, submitter, reservation.ticket,
+                    MIN (reservation.slots, max_slots), now_us);
+  inf_host_reservations_offer (reservations);
+}
+
+/**
+ * inf_host_reservations_forget:
+ *
+ * Cancels the reservation of a submitter that has disconnected.
+ */
+void
+inf_host_reservations_forget (InfHostReservations *reservations, const InfPeerId *submitter)
+{
+  g_hash_table_remove (reservations->calls, submitter);
+  inf_waitlist_put (reservations->list, submitter, 0, 0, g_get_monotonic_time ());
+  inf_host_reservations_offer (reservations);
+}

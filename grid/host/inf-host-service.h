@@ -1,0 +1,51 @@
+#pragma once
+
+#include "grid/host/inf-host-lease.h"
+#include "grid/host/inf-host-policy.h"
+
+#include <gio/gio.h>
+
+#define INF_TYPE_HOST_SERVICE (inf_host_service_get_type ())
+G_DECLARE_FINAL_TYPE (InfHostService, inf_host_service, INF, HOST_SERVICE, GObject)
+
+/**
+ * InfHostService:
+ *
+ * Grants leases according to the owner's policy and handles all requests about them.
+ *
+ * Signals:
+ * `lease-changed` (InfHostLease *lease)
+ * `capacity-changed`: slots were taken or released
+ */
+
+InfHostService *inf_host_service_new (InfJobContext *context);
+
+void inf_host_service_set_policy (InfHostService *service, const InfHostPolicy *policy);
+void inf_host_service_set_machine (InfHostService *service, const char *arch,
+                                   const char *open_mpi_version, const char *const *offers,
+                                   const char *blocked_reason);
+/**
+ * InfLeaseApprovalFunc:
+ * @call: if the callback returns %FALSE, it takes ownership and must later refuse the call or pass
+ *   it to inf_host_service_serve_request()
+ * @request: already accepted by the policy
+ *
+ * Returns: whether the lease may be signed now
+ */
+typedef gboolean (*InfLeaseApprovalFunc) (InfLinkCall *call, const InfLeaseRequest *request,
+                                          const char *submitter_name, gpointer user_data);
+
+void inf_host_service_set_approval_func (InfHostService *service, InfLeaseApprovalFunc func,
+                                         gpointer user_data);
+void inf_host_service_serve_request (InfHostService *service, InfLinkCall *call);
+void inf_host_service_set_draining (InfHostService *service, gboolean is_draining);
+
+guint inf_host_service_get_slots_used (InfHostService *service);
+GPtrArray *inf_host_service_list (InfHostService *service);
+InfHostLease *inf_host_service_lookup (InfHostService *service, const guint8 *lease_id);
+
+gboolean inf_host_service_is_idle (InfHostService *service);
+void inf_host_service_end_all_async (InfHostService *service, const char *reason,
+                                     GAsyncReadyCallback callback, gpointer user_data);
+void inf_host_service_shutdown_async (InfHostService *service, const char *reason, guint timeout_ms,
+                                      GAsyncReadyCallback callback, gpointer user_data);

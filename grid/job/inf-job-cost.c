@@ -1,0 +1,139 @@
+#include "grid/job/inf-job-private.h"
+
+/* A job's actual and worst-case cost. */
+
+static guint64
+sum_spent (GPtrArray *hosts)
+{
+  guint64 sum = 0;
+
+  for (guint i = 0; i < hosts->len; i++)
+    sum += ((InfJobHost *)hosts->pdata[i])->spent_ucredits;
+  return sum;
+}
+
+static void
+set_paid (GPtrArray *hosts, guint round, const InfPeerId *peer_id, guint64 ucredits)
+{
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      InfJobHost *host = hosts->pdata[i];
+      if (host->round == round && inf_peer_id_equal (&host->peer_id, peer_id))
+        host->spent_ucredits = ucredits;
+    }
+}
+
+/**
+ * inf_job_set_paid:
+ * @round: the round in which @peer_id was leased
+ * @ucredits: the amount of the last voucher, which may exceed the cost of the time used
+ *
+ * Records the final payment for an abandoned lease. The job may already be finished.
+ */
+void
+inf_job_set_paid (InfJob *job, guint round, const InfPeerId *peer_id, guint64 ucredits)
+{
+  set_paid (job->hosts, round, peer_id, ucredits);
+  set_paid (job->past_hosts, round, peer_id, ucredits);
+}
+
+/**
+ * inf_job_get_spent_ucredits:
+ *
+ * Returns: the total paid to all hosts in all attempts
+ */
+guint64
+inf_job_get_spent_ucredits (const InfJob *job)
+{
+  return sum_spent (job->hosts) + sum_spent (job->past_hosts);
+}
+
+static gboolean
+is_listed (GPtrArray *listed, const InfJobHost *host)
+{
+  for (guint i = 0; i < listed->len; i++)
+    if (inf_peer_id_equal (&((InfJobHost *)listed->pdata[i])->peer_id, &host->peer_id))
+      return TRUE;
+  return FALSE;
+}
+
+static guint64
+sum_spent_on (GPtrArray *hosts, const InfPeerId *peer_id)
+{
+  guint64 sum = 0;
+
+  for (guint i = 0; i < hosts->len; i++)
+    if (inf_peer_id_equal (&((InfJobHost *)hosts->pdata[i])->peer_id, peer_id))
+      sum += ((InfJobHost *)hosts->pdata[i])->spent_ucredits;
+  return sum;
+}
+
+/**
+ * inf_job_describe_spent:
+ *
+ * Returns: (transfer floating): the name and total payment (`a(st)`) of each current host and of
+ *   each earlier host that was paid. The amounts add up to inf_job_get_spent_ucredits()
+ */
+GVariant *
+inf_job_describe_spent (const InfJob *job)
+{
+  g_autoptr (GPtrArray) listed = g_ptr_array_new ();
+  GVariantBuilder builder;
+
+  for (guint i = 0; i < job->hosts->len; i++)
+    g_ptr_array_add (listed, job->hosts->pdata[i]);
+  for (guint i = 0; i < job->past_hosts->len; i++)
+    {
+      InfJobHost *host = job->past_hosts->pdata[i];
+      if (host->spent_ucredits > 0 && !is_listed (listed, host))
+        g_ptr_array_add (listed, host);
+    }
+  g_variant_builder_init (&builder, G_VARIANT_TYPE ("a(st)"));
+  for (guint i = 0; i < listed->len; i++)
+    {
+      const InfJobHost *host = listed->pdata[i];
+      g_variant_builder_add (&builder, "(st)", host->name,
+                             sum_spent_on (job->hosts, &host->peer_id)
+                                 + sum_spent_on (job->past_hosts, &host->peer_id));
+    }
+  return g_variant_builder_end (&builder);
+}
+
+/**
+ * inf_job_get_worst_case_ucredits:
+ *
+ * Returns: the maximum total cost of all past and remaining attempts, or 0 before the first plan
+ */
+guint64
+inf_job_get_worst_case_ucredits (const InfJob *job)
+{
+  guint64 n_left = job->spec->retries + 2 - MIN (job->attempt, job->spec->retries + 1);
+  guint64 left, all;
+
+  if (job->state >= INF_JOB_SAVING)
+    return inf_job_get_spent_ucredits (job);
+  if (!g_uint64_checked_mul (&left, job->worst_case_ucredits, n_left)
+      || !g_uint64_checked_add (&all, left, sum_spent (job->past_hosts)))
+    return G_MAXUINT64;
+  return all;
+}
+
+/**
+ * inf_job_get_price_ucredits:
+ *
+ * Returns: the combined price of the leased hosts, in micro-credits per second
+ */
+guint64
+inf_job_get_price_ucredits (const InfJob *job)
+{
+  guint64 price_ucredits = 0;
+
+  for (guint i = 0; i < job->hosts->len; i++)
+    {
+      const InfJobHost *host = job->hosts->pdata[i];
+      if (host->lease >= INF_JOB_LEASE_HELD
+          && !g_uint64_checked_add (&price_ucredits, price_ucredits, host->price_ucredits))
+        return G_MAXUINT64;
+    }
+  return price_ucredits;
+}

@@ -1,0 +1,199 @@
+#include "grid/job/inf-job-private.h"
+
+#include "grid/job/inf-job-text.h"
+
+#include <string.h>
+
+/* Helpers for the state machine: entering states, emitting actions, starting rounds, and
+ * handling late replies. */
+
+#define PLAN_TIMEOUT_US (15 * G_USEC_PER_SEC)
+#define MAX_QUEUED_US (7 * G_TIME_SPAN_DAY)
+/* Limits the history of a queued job, which may be planned many times in a week. */
+#define MAX_PAST_HOSTS 512
+#define MAX_STEP_STATUS_BYTES 256
+
+/* Enters @state and sets its deadline to @timeout_us from now. */
+void
+inf_job_transition_enter (InfJobTransition *transition, InfJobState state, gint64 timeout_us)
+{
+  InfJob *job = transition->job;
+
+  if (job->state < INF_JOB_N_STEPS)
+    job->steps[job->state].ended_unix_us = transition->unix_us;
+  job->state = state;
+  if (state < INF_JOB_N_STEPS)
+    job->steps[state] = (InfJobStep){ .began_unix_us = transition->unix_us };
+  if (state >= INF_JOB_SAVING && job->ended_unix_us == 0)
+    job->ended_unix_us = transition->unix_us;
+  job->deadline_us = state < INF_JOB_SAVING ? transition->now_us + timeout_us : G_MAXINT64;
+  g_clear_pointer (&job->step_status, g_free);
+  for (guint i = 0; i < job->hosts->len; i++)
+    ((InfJobHost *)job->hosts->pdata[i])->is_ready = FALSE;
+}
+
+/* Records transfer progress and restarts the step's timeout. */
+void
+inf_job_transition_note_progress (InfJobTransition *transition, const InfJobEvent *event,
+                                  gint64 timeout_us)
+{
+  InfJob *job = transition->job;
+
+  job->deadline_us = transition->now_us + timeout_us;
+  g_free (job->step_status);
+  job->step_status = inf_job_text_clean (event->text, -1, MAX_STEP_STATUS_BYTES);
+  job->is_blocked = event->flag;
+}
+
+/* Returns whether every host has replied in the current step. */
+gboolean
+inf_job_are_hosts_ready (const InfJob *job)
+{
+  for (guint i = 0; i < job->hosts->len; i++)
+    if (!((InfJobHost *)job->hosts->pdata[i])->is_ready)
+      return FALSE;
+  return TRUE;
+}
+
+/* Emits an action without hosts. */
+void
+inf_job_transition_act (InfJobTransition *transition, InfJobActionType type)
+{
+  g_ptr_array_add (transition->actions, inf_job_action_new (type, transition->job->round));
+}
+
+/* Emits an action for @host, merging it into the previous action if type and round are the same. */
+void
+inf_job_transition_act_on (InfJobTransition *transition, InfJobActionType type, guint round,
+                           InfJobHost *host)
+{
+  InfJobAction *action = NULL;
+
+  if (transition->actions->len > 0)
+    action = transition->actions->pdata[transition->actions->len - 1];
+  if (!action || action->type != type || action->round != round || action->hosts->len == 0)
+    {
+      action = inf_job_action_new (type, round);
+      g_ptr_array_add (transition->actions, action);
+    }
+  g_ptr_array_add (action->hosts, inf_job_host_ref (host));
+}
+
+/* Emits an action for every host that holds a lease and is not lost. */
+void
+inf_job_transition_act_on_held (InfJobTransition *transition, InfJobActionType type)
+{
+  InfJob *job = transition->job;
+
+  for (guint i = 0; i < job->hosts->len; i++)
+    {
+      InfJobHost *host = job->hosts->pdata[i];
+      if (host->lease == INF_JOB_LEASE_HELD && !host->is_lost)
+        inf_job_transition_act_on (transition, type, job->round, host);
+    }
+}
+
+static void
+prune_past_hosts (InfJob *job)
+{
+  for (guint i = 0; i < job->past_hosts->len && job->past_hosts->len > MAX_PAST_HOSTS;)
+    {
+      const InfJobHost *host = job->past_hosts->pdata[i];
+      if (host->spent_ucredits == 0)
+        g_ptr_array_remove_index (job->past_hosts, i);
+      else
+        i++;
+    }
+}
+
+static void
+archive_hosts (InfJob *job)
+{
+  for (guint i = 0; i < job->hosts->len; i++)
+    g_ptr_array_add (job->past_hosts, inf_job_host_ref (job->hosts->pdata[i]));
+  g_ptr_array_set_size (job->hosts, 0);
+  prune_past_hosts (job);
+}
+
+/* Starts a new round of planning. */
+void
+inf_job_transition_begin_round (InfJobTransition *transition)
+{
+  InfJob *job = transition->job;
+
+  archive_hosts (job);
+  job->round++;
+  job->outcome = INF_JOB_OUTCOME_NONE;
+  job->is_stopping = job->is_metered = job->has_failed_exit = FALSE;
+  job->progress = 0;
+  g_clear_pointer (&job->progress_text, g_free);
+  g_clear_pointer (&job->summary, g_free);
+  g_clear_pointer (&job->notice, g_free);
+  inf_job_set_reason (job, INF_ERROR_FAILED, NULL, NULL);
+  inf_job_transition_enter (transition, INF_JOB_PLANNING, PLAN_TIMEOUT_US);
+  inf_job_transition_act (transition, INF_JOB_ACTION_PLAN);
+}
+
+/* Queues the job until hosts are available. Excluded hosts become eligible again. */
+void
+inf_job_transition_queue (InfJobTransition *transition, InfError code, const char *text,
+                          GVariant *cause)
+{
+  InfJob *job = transition->job;
+
+  archive_hosts (job);
+  g_ptr_array_set_size (job->excluded, 0);
+  job->refusals = 0;
+  job->outcome = INF_JOB_OUTCOME_NONE;
+  inf_job_set_reason (job, code, text, cause);
+  inf_job_set_problem (job, INF_ERROR_FAILED, NULL, NULL);
+  inf_job_transition_enter (
+      transition, INF_JOB_QUEUED,
+      MAX_QUEUED_US - CLAMP (transition->unix_us - job->submitted_unix_us, 0, MAX_QUEUED_US));
+}
+
+static InfJobHost *
+find_past_host (GPtrArray *hosts, const InfJobEvent *event)
+{
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      InfJobHost *host = hosts->pdata[i];
+      if (host->round == event->round && inf_peer_id_equal (&host->peer_id, event->host))
+        return host;
+    }
+  return NULL;
+}
+
+static void
+release_late_lease (InfJobTransition *transition, InfJobHost *found, const InfJobEvent *event)
+{
+  g_autoptr (InfJobHost) host
+      = found ? inf_job_host_ref (found) : inf_job_host_new (event->host, "", 0, 0);
+
+  if (event->lease_id)
+    memcpy (host->lease_id, event->lease_id, sizeof host->lease_id);
+  host->lease = INF_JOB_LEASE_CLOSING;
+  inf_job_transition_act_on (transition, INF_JOB_ACTION_RELEASE, event->round, host);
+}
+
+/* Releases a lease that was granted too late, and records when it is closed. All other late
+ * replies are ignored. */
+void
+inf_job_transition_late_reply (InfJobTransition *transition, const InfJobEvent *event)
+{
+  InfJobHost *host;
+
+  if (!event->host)
+    return;
+  host = find_past_host (transition->job->hosts, event);
+  if (!host)
+    host = find_past_host (transition->job->past_hosts, event);
+  if (event->type == INF_JOB_EVENT_LEASED)
+    release_late_lease (transition, host, event);
+  if (!host || host->lease != INF_JOB_LEASE_CLOSING)
+    return;
+  if (event->type == INF_JOB_EVENT_SETTLED || event->type == INF_JOB_EVENT_SETTLE_FAILED)
+    host->lease = INF_JOB_LEASE_CLOSED;
+  if (event->type == INF_JOB_EVENT_SETTLE_FAILED)
+    inf_job_transition_act_on (transition, INF_JOB_ACTION_ABANDON, event->round, host);
+}

@@ -1,0 +1,103 @@
+#include "grid/submit/inf-job-runner-private.h"
+
+/* Reports the progress of hashing, uploading and downloading a job's files. Each report is shown
+ * to the user and restarts the step's timeout. */
+
+#define HASHING_INTERVAL_S 1
+
+static void
+report_progress (InfJobRunner *self, const char *text)
+{
+  InfJobEvent event = { .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .text = text };
+  GHashTableIter iter;
+  gpointer client;
+
+  g_hash_table_iter_init (&iter, self->clients);
+  while (inf_job_get_state (self->job) == INF_JOB_STAGING
+         && g_hash_table_iter_next (&iter, NULL, &client))
+    inf_lease_client_send_keepalive (client);
+  inf_job_runner_handle (self, &event);
+}
+
+static gboolean
+on_hashing_timer (gpointer user_data)
+{
+  InfJobRunner *self = user_data;
+  guint64 done_bytes, total_bytes;
+
+  inf_copy_get_progress (self->hashing, &done_bytes, &total_bytes);
+  if (done_bytes == self->hashed_bytes)
+    return G_SOURCE_CONTINUE;
+  self->hashed_bytes = done_bytes;
+  g_autofree char *done = g_format_size (done_bytes);
+  g_autofree char *text = g_strdup_printf ("reading files: %s", done);
+  report_progress (self, text);
+  return G_SOURCE_CONTINUE;
+}
+
+/**
+ * inf_job_runner_watch_hashing:
+ *
+ * Reports the progress of local hashing until inf_job_runner_forget_hashing() is called.
+ *
+ * @copy: (transfer full)
+ */
+void
+inf_job_runner_watch_hashing (InfJobRunner *runner, InfCopy *copy)
+{
+  inf_job_runner_forget_hashing (runner);
+  runner->hashing = copy;
+  runner->hashed_bytes = 0;
+  runner->hashing_timer = g_timeout_add_seconds (HASHING_INTERVAL_S, on_hashing_timer, runner);
+}
+
+void
+inf_job_runner_forget_hashing (InfJobRunner *runner)
+{
+  g_clear_handle_id (&runner->hashing_timer, g_source_remove);
+  if (runner->hashing)
+    inf_copy_cancel (runner->hashing);
+  g_clear_pointer (&runner->hashing, inf_copy_unref);
+}
+
+/* Reports the combined transfer progress of all hosts. */
+void
+inf_job_runner_report_progress (InfJobRunner *runner)
+{
+  gboolean is_download = inf_job_get_state (runner->job) == INF_JOB_COLLECTING;
+  GPtrArray *hosts = inf_job_get_hosts (runner->job);
+  const char *name = NULL;
+  guint64 done_bytes = 0, size_bytes = 0, rate = 0;
+  guint n_moving = 0;
+
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+      InfLeaseClient *client = inf_job_runner_get_client (runner, &host->peer_id);
+      const InfLeaseProgress *progress = client ? inf_lease_client_get_progress (client) : NULL;
+
+      if (!progress || progress->size_bytes == 0)
+        continue;
+      done_bytes += progress->done_bytes;
+      size_bytes += progress->size_bytes;
+      if (progress->done_bytes == progress->size_bytes)
+        continue;
+      rate += progress->rate;
+      name = host->name;
+      n_moving++;
+    }
+  g_autofree char *done = g_format_size (done_bytes);
+  g_autofree char *size = g_format_size (size_bytes);
+  g_autofree char *speed = g_format_size (rate);
+  /* A host that is still hashing its outputs does not know their total size yet. */
+  g_autofree char *amount
+      = g_str_equal (done, size) ? g_strdup (done) : g_strdup_printf ("%s of %s", done, size);
+  g_autofree char *at = rate > 0 ? g_strdup_printf (", %s/s", speed) : g_strdup ("");
+  g_autofree char *peer_text
+      = n_moving == 1 ? g_strdup (name) : g_strdup_printf ("%u hosts", n_moving);
+  g_autofree char *text = n_moving == 0
+                              ? g_strdup_printf ("files: %s", amount)
+                              : g_strdup_printf ("files %s %s: %s%s", is_download ? "from" : "to",
+                                                 peer_text, amount, at);
+  report_progress (runner, text);
+}

@@ -1,0 +1,261 @@
+#include "lab/supervisor/inf-lab-supervisor.h"
+
+#include "common/inf-error.h"
+#include "lab/inf-lab-dirs.h"
+#include "lab/supervisor/inf-lab-cluster.h"
+#include "lab/inf-lab-message.h"
+#include "lab/supervisor/inf-lab-namespace.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/inotify.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define REQUEST_TIMEOUT_MS 2000
+
+/*
+ * The supervisor is the parent of every host's init process and owns the network namespace with
+ * the bridge. When it exits or is killed, all hosts stop.
+ *
+ *   starting ── ready ──> serving ── "stop", SIGTERM, end of file on owner_fd,
+ *                                    or control socket deleted ──> stopping
+ *
+ * It is single-threaded and handles one request at a time.
+ */
+
+typedef struct
+{
+  char *dir;
+  int lock_fd;
+  int owner_fd;
+  int signal_fd;
+  int control_fd;
+  int watch_fd;
+  InfLabCluster *machines;
+} Supervisor;
+
+static gboolean
+block_signals (Supervisor *supervisor)
+{
+  sigset_t signals;
+
+  sigemptyset (&signals);
+  sigaddset (&signals, SIGCHLD);
+  sigaddset (&signals, SIGTERM);
+  sigaddset (&signals, SIGINT);
+  sigprocmask (SIG_BLOCK, &signals, NULL);
+  signal (SIGHUP, SIG_IGN);
+  supervisor->signal_fd = signalfd (-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
+  return supervisor->signal_fd >= 0;
+}
+
+static gboolean
+start_lab (Supervisor *supervisor, const char *name, guint n_hosts, const char *const *share,
+           const char *const *outside, GError **error)
+{
+  g_autofree char *control = NULL;
+
+  supervisor->dir = inf_lab_dirs_lab (name);
+  control = g_build_filename (supervisor->dir, "control", NULL);
+  supervisor->lock_fd = inf_lab_dirs_claim (supervisor->dir, error);
+  if (supervisor->lock_fd < 0 || !inf_lab_namespace_enter (error))
+    return FALSE;
+  supervisor->machines = inf_lab_cluster_new (supervisor->dir, n_hosts, share, outside, error);
+  if (!supervisor->machines)
+    return FALSE;
+  supervisor->control_fd = inf_lab_message_listen (control, error);
+  /* Stop if the control socket is deleted, because the lab could never be stopped otherwise. */
+  supervisor->watch_fd = inotify_init1 (IN_NONBLOCK | IN_CLOEXEC);
+  if (supervisor->watch_fd >= 0 && inotify_add_watch (supervisor->watch_fd, control, IN_ATTRIB) < 0)
+    g_debug ("inotify: %s", g_strerror (errno));
+  return supervisor->control_fd >= 0;
+}
+
+/* Returns whether the control socket still exists. Unlinking it triggers IN_ATTRIB. */
+static gboolean
+is_reachable (Supervisor *supervisor)
+{
+  g_autofree char *control = g_build_filename (supervisor->dir, "control", NULL);
+  char events[4096];
+
+  while (read (supervisor->watch_fd, events, sizeof events) > 0)
+    ;
+  return g_file_test (control, G_FILE_TEST_EXISTS);
+}
+
+static void
+stop_lab (Supervisor *supervisor)
+{
+  g_autoptr (GError) error = NULL;
+
+  g_clear_pointer (&supervisor->machines, inf_lab_cluster_free);
+  if (supervisor->lock_fd >= 0
+      && !inf_lab_dirs_release (supervisor->dir, supervisor->lock_fd, &error))
+    g_warning ("%s", error->message);
+  supervisor->lock_fd = -1;
+}
+
+static gboolean
+send_reply (int fd, const GError *failure, GVariant *status)
+{
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GVariant) hosts = g_variant_ref_sink (
+      status ? status : g_variant_new_array (G_VARIANT_TYPE ("(ssbbdddi)"), NULL, 0));
+
+  if (inf_lab_message_send (fd,
+                            g_variant_new ("(bis@a(ssbbdddi))", !failure,
+                                           failure ? failure->code : 0,
+                                           failure ? failure->message : "", hosts),
+                            NULL, 0, &error))
+    return TRUE;
+  g_debug ("cannot send the reply: %s", error->message);
+  return FALSE;
+}
+
+/* Returns %FALSE if the supervisor should exit. */
+static gboolean
+handle_request (Supervisor *supervisor, int fd, GVariant *request)
+{
+  g_autoptr (GError) error = NULL;
+  const char *verb;
+  guint32 host, other;
+  double value;
+
+  g_variant_get (request, "(&suud)", &verb, &host, &other, &value);
+  if (strcmp (verb, "stop") == 0)
+    {
+      stop_lab (supervisor);
+      send_reply (fd, NULL, NULL);
+      return FALSE;
+    }
+  if (strcmp (verb, "status") == 0)
+    {
+      send_reply (fd, NULL, inf_lab_cluster_status (supervisor->machines));
+      return TRUE;
+    }
+  inf_lab_cluster_handle (supervisor->machines, verb, host, other, value, &error);
+  send_reply (fd, error, NULL);
+  return TRUE;
+}
+
+static gboolean
+accept_request (Supervisor *supervisor)
+{
+  g_autoptr (GVariant) request = NULL;
+  g_autoptr (GError) error = NULL;
+  gboolean running = TRUE;
+  int fd = accept4 (supervisor->control_fd, NULL, NULL, SOCK_CLOEXEC);
+
+  if (fd < 0)
+    return TRUE;
+  request = inf_lab_message_receive (fd, INF_LAB_SUPERVISOR_REQUEST_TYPE, REQUEST_TIMEOUT_MS, NULL,
+                                     &error);
+  if (request)
+    running = handle_request (supervisor, fd, request);
+  else
+    g_debug ("invalid request: %s", error->message);
+  close (fd);
+  return running;
+}
+
+static gboolean
+handle_signals (Supervisor *supervisor)
+{
+  struct signalfd_siginfo info;
+  gboolean running = TRUE;
+
+  while (read (supervisor->signal_fd, &info, sizeof info) == sizeof info)
+    if (info.ssi_signo != SIGCHLD)
+      running = FALSE;
+  inf_lab_cluster_reap (supervisor->machines);
+  return running;
+}
+
+static void
+serve (Supervisor *supervisor)
+{
+  gboolean running = TRUE;
+
+  while (running)
+    {
+      struct pollfd fds[] = { { supervisor->signal_fd, POLLIN, 0 },
+                              { supervisor->control_fd, POLLIN, 0 },
+                              { supervisor->owner_fd, POLLIN, 0 },
+                              { supervisor->watch_fd, POLLIN, 0 } };
+
+      if (poll (fds, G_N_ELEMENTS (fds), -1) < 0 && errno != EINTR)
+        return;
+      if (fds[2].revents || (fds[3].revents && !is_reachable (supervisor)))
+        return;
+      if (fds[0].revents)
+        running = handle_signals (supervisor);
+      if (running && fds[1].revents)
+        running = accept_request (supervisor);
+    }
+}
+
+/* Returns %FALSE if the process that started the lab has exited. */
+static gboolean
+report_start (int owner_fd, const GError *failure)
+{
+  g_autoptr (GError) error = NULL;
+
+  if (inf_lab_message_send (owner_fd,
+                            g_variant_new ("(bis)", !failure, failure ? failure->code : 0,
+                                           failure ? failure->message : ""),
+                            NULL, 0, &error))
+    return TRUE;
+  g_debug ("cannot report the result of startup: %s", error->message);
+  return FALSE;
+}
+
+/**
+ * inf_lab_supervisor_run:
+ * @keep: whether the lab keeps running after the process that started it exits
+ * @share: (array zero-terminated=1): paths that stay visible in the hosts
+ * @outside: (array zero-terminated=1): `NAME=ADDRESS` pairs served by the last host; may be empty
+ * @owner_fd: a socket to the process that started the lab, which receives the startup report
+ *
+ * Runs the supervisor until the lab stops.
+ *
+ * Returns: the exit status
+ */
+int
+inf_lab_supervisor_run (const char *name, guint n_hosts, gboolean keep, const char *const *share,
+                        const char *const *outside, int owner_fd)
+{
+  Supervisor supervisor = { .lock_fd = -1, .owner_fd = owner_fd, .control_fd = -1, .watch_fd = -1 };
+  g_autoptr (GError) error = NULL;
+  gboolean started;
+
+  /* Leave the terminal's session, so that Ctrl+C does not stop the lab before its parent. */
+  setsid ();
+  fcntl (owner_fd, F_SETFD, FD_CLOEXEC);
+  started = block_signals (&supervisor)
+            && start_lab (&supervisor, name, n_hosts, share, outside, &error);
+  if (!started && supervisor.lock_fd >= 0)
+    stop_lab (&supervisor);
+  if (!report_start (owner_fd, error) && started)
+    {
+      stop_lab (&supervisor);
+      started = FALSE;
+    }
+  if (started && keep)
+    {
+      close (owner_fd);
+      supervisor.owner_fd = -1; /* poll() ignores it */
+    }
+  if (started)
+    {
+      serve (&supervisor);
+      if (supervisor.machines)
+        stop_lab (&supervisor);
+    }
+  g_free (supervisor.dir);
+  return started ? 0 : 1;
+}

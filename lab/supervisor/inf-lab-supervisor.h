@@ -1,0 +1,13 @@
+#pragma once
+
+#include <glib.h>
+
+/* A request to the supervisor: a verb, a host number or 0, a second host number, and a value. */
+#define INF_LAB_SUPERVISOR_REQUEST_TYPE "(suud)"
+/* The reply: success, error code, error message, and the host list for "status". */
+#define INF_LAB_SUPERVISOR_REPLY_TYPE "(bisa(ssbbdddi))"
+/* The startup report to the parent: success, error code and error message. */
+#define INF_LAB_SUPERVISOR_READY_TYPE "(bis)"
+
+int inf_lab_supervisor_run (const char *name, guint n_hosts, gboolean keep,
+                            const char *const *share, const char *const *outside, int owner_fd);

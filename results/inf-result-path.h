@@ -1,0 +1,12 @@
+#pragma once
+
+#include "results/inf-manifest.h"
+
+#include <glib.h>
+
+/* The prefix of a folder that holds one host's conflicting files. */
+#define INF_RESULT_PATH_PREFIX "from-"
+
+char *inf_result_path_choose (const InfManifest *manifest, const InfManifestHost *host,
+                              const char *path);
+const char *inf_result_path_get_job_path (const char *path);

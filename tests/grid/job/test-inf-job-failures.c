@@ -1,0 +1,474 @@
+#include "tests/grid/job/job-fixture.h"
+
+/* Tests jobs whose hosts are missing, refuse, die or time out, and jobs across a node restart. */
+
+static const char *
+impossible (JobFixture *f, gboolean can_wait)
+{
+  return job_fixture_send (f, (InfJobEvent){ .type = INF_JOB_EVENT_PLAN_IMPOSSIBLE,
+                                             .round = inf_job_get_round (f->job),
+                                             .code = INF_ERROR_NO_HOSTS,
+                                             .text = "2 hosts wanted, 1 matches",
+                                             .flag = can_wait });
+}
+
+static void
+test_fails_without_hosts (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_PLANNING);
+  assert_actions (impossible (&f, TRUE), "finished");
+  assert_state (&f, "failed");
+  assert_reason (&f, "2 hosts wanted, 1 matches");
+  g_assert_cmpint (inf_job_get_error_code (f.job), ==, INF_ERROR_NO_HOSTS);
+}
+
+static void
+test_waits_for_hosts_when_asked_to (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, TRUE);
+  job_fixture_advance (&f, INF_JOB_PLANNING);
+  assert_actions (impossible (&f, TRUE), "");
+  assert_state (&f, "queued");
+  assert_reason (&f, "2 hosts wanted, 1 matches");
+  g_assert_cmpint (inf_job_get_deadline_us (f.job), >, f.now_us + 6 * G_TIME_SPAN_DAY);
+  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_HOSTS_FOUND, NULL), "plan");
+  assert_actions (impossible (&f, FALSE), "finished");
+}
+
+static void
+test_gives_up_waiting_after_a_week (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, TRUE);
+  job_fixture_advance (&f, INF_JOB_PLANNING);
+  impossible (&f, TRUE);
+  f.now_us += (gint64)8 * 24 * 3600 * G_USEC_PER_SEC;
+  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_TICK, NULL), "finished");
+  assert_reason (&f, "gave up after waiting a week for hosts: 2 hosts wanted, 1 matches");
+}
+
+static void
+test_refused_lease_releases_the_others_and_replans (void)
+{
+  g_auto (JobFixture) f;
+  InfPeerId oak = job_fixture_peer ("oak"), ash = job_fixture_peer ("ash");
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_LEASING);
+  job_fixture_emit_text (&f, INF_JOB_EVENT_LEASE_REFUSED, "oak", INF_ERROR_REFUSED,
+                         "1 of 4 slots free, 2 asked");
+  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_LEASED, "ash"), "release ash");
+  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
+  g_assert_true (inf_job_is_excluded (f.job, &oak));
+  g_assert_false (inf_job_is_excluded (f.job, &ash));
+  g_assert_cmpuint (inf_job_get_attempt (f.job), ==, 1);
+  assert_actions (impossible (&f, TRUE), "finished");
+  assert_reason (&f, "oak: 1 of 4 slots free, 2 asked; cannot retry on other hosts: "
+                     "2 hosts wanted, 1 matches");
+  g_assert_cmpint (inf_job_get_error_code (f.job), ==, INF_ERROR_REFUSED);
+}
+
+static void
+test_gives_up_after_a_few_refusals (void)
+{
+  g_auto (JobFixture) f;
+  const char *plans[] = { "a", "b", "c", "d" };
+
+  job_fixture_init (&f, 1, 0, FALSE);
+  job_fixture_emit (&f, INF_JOB_EVENT_SUBMITTED, NULL);
+  for (guint i = 0; i < G_N_ELEMENTS (plans); i++)
+    {
+      assert_state (&f, "planning");
+      job_fixture_plan (&f, plans[i]);
+      job_fixture_emit_text (&f, INF_JOB_EVENT_LEASE_REFUSED, plans[i], INF_ERROR_REFUSED,
+                             "not hosting");
+    }
+  job_fixture_emit (&f, INF_JOB_EVENT_SAVED, NULL);
+  assert_state (&f, "failed");
+  assert_reason (&f, "d: not hosting");
+}
+
+static void
+test_unresponsive_host_is_released (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_LEASING);
+  job_fixture_emit (&f, INF_JOB_EVENT_LEASED, "ash");
+  assert_actions (job_fixture_expire (&f), "release oak ash");
+  job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
+  assert_actions (job_fixture_expire (&f), "abandon oak, plan");
+}
+
+static void
+test_late_lease_is_released (void)
+{
+  g_auto (JobFixture) f;
+  InfPeerId oak = job_fixture_peer ("oak");
+  const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES] = "late lease";
+  InfJobEvent late
+      = { .type = INF_JOB_EVENT_LEASED, .round = 1, .host = &oak, .lease_id = lease_id };
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_LEASING);
+  job_fixture_expire (&f);
+  assert_actions (job_fixture_expire (&f), "abandon oak ash, plan");
+  assert_actions (job_fixture_send (&f, late), "release oak");
+  job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL);
+  assert_state (&f, "cancelled");
+  assert_actions (job_fixture_send (&f, late), "release oak");
+}
+
+static void
+test_dead_host_ends_the_attempt_by_name (void)
+{
+  static const char *const reasons[] = {
+    [INF_JOB_STAGING] = "host oak died while receiving the input files (silent for 4 s)",
+    [INF_JOB_CHECKING] = "host oak died during the pre-launch check (silent for 4 s)",
+    [INF_JOB_LAUNCHING] = "host oak died while the program was starting (silent for 4 s)",
+    [INF_JOB_RUNNING] = "host oak died while the program was running (silent for 4 s)",
+    [INF_JOB_COLLECTING] = "host oak died before its output files were downloaded (silent for 4 s)",
+  };
+
+  for (guint state = INF_JOB_STAGING; state <= INF_JOB_COLLECTING; state++)
+    {
+      g_auto (JobFixture) f;
+      job_fixture_init (&f, 2, 0, FALSE);
+      job_fixture_advance (&f, state);
+      job_fixture_emit_text (&f, INF_JOB_EVENT_HOST_DEAD, "oak", 0, "silent for 4 s");
+      assert_reason (&f, reasons[state]);
+      job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
+      job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "ash");
+      assert_state (&f, "settling");
+      job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
+      job_fixture_emit (&f, INF_JOB_EVENT_SAVED, NULL);
+      assert_state (&f, "failed");
+      assert_reason (&f, reasons[state]);
+    }
+}
+
+static void
+test_dead_host_gets_no_requests (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_RUNNING);
+  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_HOST_DEAD, "oak"),
+                  "stop-meter oak ash, stop-program");
+  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL), "collect ash");
+  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "ash"), "abandon oak, settle ash");
+}
+
+static void
+test_retries_on_other_hosts (void)
+{
+  g_auto (JobFixture) f;
+  InfPeerId oak = job_fixture_peer ("oak");
+
+  job_fixture_init (&f, 2, 1, FALSE);
+  job_fixture_advance (&f, INF_JOB_RUNNING);
+  job_fixture_emit (&f, INF_JOB_EVENT_LINK_LOST, "oak");
+  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL), "settle oak ash");
+  job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
+  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
+  g_assert_cmpuint (inf_job_get_attempt (f.job), ==, 2);
+  g_assert_true (inf_job_is_excluded (f.job, &oak));
+  job_fixture_plan (&f, "ash elm");
+  job_fixture_emit_text (&f, INF_JOB_EVENT_LEASE_REFUSED, "elm", INF_ERROR_REFUSED,
+                         "no free slots");
+  job_fixture_emit (&f, INF_JOB_EVENT_LEASED, "ash");
+  job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
+  assert_actions (job_fixture_plan (&f, "ash yew"), "lease ash yew");
+  g_assert_cmpuint (inf_job_get_attempt (f.job), ==, 2);
+  g_assert_cmpuint (inf_job_get_past_hosts (f.job)->len, ==, 4);
+}
+
+static void
+test_costs_by_host_add_up_after_a_retry (void)
+{
+  g_auto (JobFixture) f;
+  InfPeerId oak = job_fixture_peer ("oak"), ash = job_fixture_peer ("ash");
+
+  job_fixture_init (&f, 2, 1, FALSE);
+  job_fixture_advance (&f, INF_JOB_RUNNING);
+  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_SPENT, .host = &oak, .ucredits = 40 });
+  job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_SPENT, .host = &ash, .ucredits = 30 });
+  job_fixture_emit (&f, INF_JOB_EVENT_HOST_DEAD, "oak");
+  job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
+  job_fixture_send (
+      &f, (InfJobEvent){ .type = INF_JOB_EVENT_SETTLED, .round = 1, .host = &ash, .ucredits = 30 });
+  job_fixture_plan (&f, "ash elm");
+  g_autoptr (GVariant) spent = g_variant_ref_sink (inf_job_describe_spent (f.job));
+  g_autofree char *text = g_variant_print (spent, FALSE);
+  g_assert_cmpstr (text, ==, "[('ash', 30), ('elm', 0), ('oak', 40)]");
+  g_assert_cmpuint (inf_job_get_spent_ucredits (f.job), ==, 70);
+}
+
+/* mpiexec notices a killed daemon immediately, seconds before the failure detector does. */
+static void
+test_failed_program_is_blamed_on_the_host_that_died (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_RUNNING);
+  job_fixture_send (
+      &f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED, .round = 1, .status = 1 << 8 });
+  job_fixture_emit (&f, INF_JOB_EVENT_COLLECTED, "ash");
+  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_HOST_DEAD, "oak"), "abandon oak, settle ash");
+  job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
+  assert_reason (&f, "host oak died before its output files were downloaded; "
+                     "the program exited with status 1");
+}
+
+static void
+test_outputs_that_cannot_be_fetched_fail_the_job (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_COLLECTING);
+  job_fixture_emit_text (&f, INF_JOB_EVENT_COLLECT_FAILED, "oak", INF_ERROR_CORRUPT,
+                         "sum.txt is not what was stated");
+  job_fixture_advance (&f, INF_JOB_FAILED);
+  assert_reason (&f, "oak: sum.txt is not what was stated");
+  g_assert_cmpint (inf_job_get_error_code (f.job), ==, INF_ERROR_CORRUPT);
+}
+
+static void
+test_host_is_named_whatever_the_message_contains (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_COLLECTING);
+  job_fixture_emit_text (&f, INF_JOB_EVENT_COLLECT_FAILED, "ash", INF_ERROR_CORRUPT, "wrong hash");
+  job_fixture_advance (&f, INF_JOB_FAILED);
+  assert_reason (&f, "ash: wrong hash");
+}
+
+/* If a host cannot deliver its outputs, for example because its disk is full, the job is
+ * retried. */
+static void
+test_collect_error_on_host_fails_the_attempt (void)
+{
+  g_auto (JobFixture) f;
+  InfPeerId oak = job_fixture_peer ("oak");
+
+  job_fixture_init (&f, 2, 1, FALSE);
+  job_fixture_advance (&f, INF_JOB_COLLECTING);
+  assert_actions (job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_COLLECT_FAILED,
+                                                       .round = 1,
+                                                       .host = &oak,
+                                                       .code = INF_ERROR_TOO_LARGE,
+                                                       .text = "ring.txt: the disk is full",
+                                                       .flag = TRUE }),
+                  "settle oak ash");
+  job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
+  assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
+  g_assert_true (inf_job_is_excluded (f.job, &oak));
+}
+
+/* A payment that cannot be recorded because the local disk is full is not a host's fault. */
+static void
+test_local_failure_blames_no_host (void)
+{
+  g_auto (JobFixture) f;
+  InfPeerId oak = job_fixture_peer ("oak");
+
+  job_fixture_init (&f, 2, 2, FALSE);
+  job_fixture_advance (&f, INF_JOB_RUNNING);
+  assert_actions (job_fixture_emit_text (&f, INF_JOB_EVENT_NODE_FAILED, "oak", INF_ERROR_FAILED,
+                                         "ledger: the disk is full"),
+                  "stop-meter oak ash, stop-program");
+  g_assert_false (inf_job_is_excluded (f.job, &oak));
+  job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
+  job_fixture_advance (&f, INF_JOB_FAILED);
+  assert_reason (&f, "ledger: the disk is full");
+}
+
+static void
+test_failed_check_names_the_host (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_CHECKING);
+  assert_actions (job_fixture_emit_text (&f, INF_JOB_EVENT_CHECK_FAILED, "ash",
+                                         INF_ERROR_UNSUPPORTED, "Open MPI 3.1 there, 4.1 here"),
+                  "release oak ash");
+  assert_reason (&f, "ash: Open MPI 3.1 there, 4.1 here");
+}
+
+static void
+test_every_step_has_a_deadline (void)
+{
+  static const char *const reasons[] = {
+    [INF_JOB_STAGING] = "oak: timed out transferring the input files",
+    [INF_JOB_CHECKING] = "oak: timed out waiting for the pre-launch check",
+    [INF_JOB_LAUNCHING] = "timed out starting the program",
+    [INF_JOB_COLLECTING] = "oak: timed out downloading the output files",
+  };
+
+  for (guint state = INF_JOB_STAGING; state <= INF_JOB_COLLECTING; state++)
+    {
+      g_auto (JobFixture) f;
+      if (!reasons[state])
+        continue;
+      job_fixture_init (&f, 2, 0, FALSE);
+      job_fixture_advance (&f, state);
+      assert_actions (job_fixture_send (&f, (InfJobEvent){ .type = INF_JOB_EVENT_TICK }), "");
+      job_fixture_expire (&f);
+      while (inf_job_get_state (f.job) != INF_JOB_SAVING)
+        job_fixture_expire (&f);
+      job_fixture_emit (&f, INF_JOB_EVENT_SAVED, NULL);
+      assert_state (&f, "failed");
+      assert_reason (&f, reasons[state]);
+    }
+}
+
+/* A transfer may take any time if it makes progress: here three hours, with updates every 100 s. */
+static void
+test_progress_prevents_timeout (void)
+{
+  static const InfJobState steps[] = { INF_JOB_STAGING, INF_JOB_COLLECTING };
+
+  for (guint i = 0; i < G_N_ELEMENTS (steps); i++)
+    {
+      g_auto (JobFixture) f;
+      job_fixture_init (&f, 2, 0, FALSE);
+      job_fixture_advance (&f, steps[i]);
+      for (guint n_moves = 0; n_moves < 108; n_moves++)
+        {
+          f.now_us += 100 * G_USEC_PER_SEC;
+          job_fixture_send (
+              &f, (InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .text = "1 of 9 MB" });
+          job_fixture_emit (&f, INF_JOB_EVENT_TICK, NULL);
+          g_assert_cmpint (inf_job_get_state (f.job), ==, steps[i]);
+        }
+      g_assert_cmpstr (inf_job_get_progress_text (f.job), ==, "1 of 9 MB");
+      job_fixture_expire (&f);
+      g_assert_cmpint (inf_job_get_state (f.job), !=, steps[i]);
+      g_assert_cmpstr (inf_job_get_progress_text (f.job), ==, NULL);
+    }
+}
+
+static void
+test_restart_replans_or_resumes (void)
+{
+  static const char *const first_actions[] = {
+    "plan",
+    "plan",
+    "release oak ash",
+    "release oak ash",
+    "release oak ash",
+    "stop-program",
+    "stop-meter oak ash, stop-program",
+    "collect oak ash",
+    "settle oak ash",
+    "save",
+    "",
+  };
+
+  for (guint state = INF_JOB_QUEUED; state <= INF_JOB_DONE; state++)
+    {
+      g_auto (JobFixture) f;
+      job_fixture_init (&f, 2, 0, FALSE);
+      job_fixture_advance (&f, state);
+      job_fixture_restart (&f);
+      assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_RESTARTED, NULL), first_actions[state]);
+    }
+}
+
+/* A shutdown does not cancel jobs. Planning and collecting resume after the restart. */
+static void
+test_shutdown_cancels_nothing (void)
+{
+  static const char *const first_actions[] = {
+    "",
+    "",
+    "release oak ash",
+    "release oak ash",
+    "release oak ash",
+    "stop-program",
+    "stop-meter oak ash, stop-program",
+    "",
+    "",
+    "",
+    "",
+  };
+
+  for (guint state = INF_JOB_QUEUED; state <= INF_JOB_DONE; state++)
+    {
+      g_auto (JobFixture) f;
+      job_fixture_init (&f, 2, 0, FALSE);
+      job_fixture_advance (&f, state);
+      assert_actions (
+          job_fixture_emit_text (&f, INF_JOB_EVENT_NODE_STOPPING, NULL, 0, "oak is rebooted"),
+          first_actions[state]);
+      if (state >= INF_JOB_LEASING && state <= INF_JOB_CHECKING)
+        {
+          job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
+          assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash"), "plan");
+        }
+      if (state != INF_JOB_LAUNCHING && state != INF_JOB_RUNNING)
+        continue;
+      job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
+      job_fixture_advance (&f, INF_JOB_FAILED);
+      assert_reason (&f, "the program was interrupted: oak is rebooted");
+      assert_cause (&f, "{'code': <'node-stopped'>}");
+    }
+}
+
+static void
+test_restart_while_running_fails_the_attempt (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_RUNNING);
+  job_fixture_restart (&f);
+  job_fixture_emit (&f, INF_JOB_EVENT_RESTARTED, NULL);
+  job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
+  job_fixture_advance (&f, INF_JOB_FAILED);
+  assert_reason (&f, "this node restarted while the program was running");
+  assert_cause (&f, "{'code': <'restarted'>}");
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/job/no-hosts", test_fails_without_hosts);
+  g_test_add_func ("/job/waits-for-hosts", test_waits_for_hosts_when_asked_to);
+  g_test_add_func ("/job/gives-up-waiting", test_gives_up_waiting_after_a_week);
+  g_test_add_func ("/job/refused-lease", test_refused_lease_releases_the_others_and_replans);
+  g_test_add_func ("/job/several-refusals", test_gives_up_after_a_few_refusals);
+  g_test_add_func ("/job/unresponsive-host", test_unresponsive_host_is_released);
+  g_test_add_func ("/job/late-lease", test_late_lease_is_released);
+  g_test_add_func ("/job/dead-host", test_dead_host_ends_the_attempt_by_name);
+  g_test_add_func ("/job/dead-host-is-left-alone", test_dead_host_gets_no_requests);
+  g_test_add_func ("/job/retries", test_retries_on_other_hosts);
+  g_test_add_func ("/job/costs-add-up", test_costs_by_host_add_up_after_a_retry);
+  g_test_add_func ("/job/blames-the-dead-host",
+                   test_failed_program_is_blamed_on_the_host_that_died);
+  g_test_add_func ("/job/outputs-lost", test_outputs_that_cannot_be_fetched_fail_the_job);
+  g_test_add_func ("/job/collect-error-on-host", test_collect_error_on_host_fails_the_attempt);
+  g_test_add_func ("/job/local-failure", test_local_failure_blames_no_host);
+  g_test_add_func ("/job/failed-check", test_failed_check_names_the_host);
+  g_test_add_func ("/job/deadlines", test_every_step_has_a_deadline);
+  g_test_add_func ("/job/progress-prevents-timeout", test_progress_prevents_timeout);
+  g_test_add_func ("/job/restart", test_restart_replans_or_resumes);
+  g_test_add_func ("/job/node-stops", test_shutdown_cancels_nothing);
+  g_test_add_func ("/job/restart-while-running", test_restart_while_running_fails_the_attempt);
+  g_test_add_func ("/job/host-is-named", test_host_is_named_whatever_the_message_contains);
+  return g_test_run ();
+}

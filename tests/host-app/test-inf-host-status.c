@@ -1,0 +1,107 @@
+#include "host-app/inf-host-status.h"
+
+#define NOW G_GINT64_CONSTANT (1772463600000000)
+
+static void
+check (const InfHostSnapshot *snapshot, const char *title, const char *description,
+       const char *style)
+{
+  g_auto (InfHostStatus) status = { NULL };
+
+  inf_host_status_describe (&status, snapshot, NOW);
+  g_assert_cmpstr (status.title, ==, title);
+  g_assert_cmpstr (status.description, ==, description);
+  g_assert_cmpstr (status.style, ==, style);
+  g_assert_nonnull (status.icon_name);
+}
+
+static void
+test_hosting (void)
+{
+  InfHostSnapshot one = { .node_state = "connected", .host_state = "hosting", .leases = 1 };
+
+  check (&one, "Running 1 Job", "You can stop a job at any time.", "hosting");
+}
+
+static void
+test_ready (void)
+{
+  InfHostSnapshot alone
+      = { .node_state = "connected", .node_reason = "alone", .host_state = "ready" };
+  InfHostSnapshot one = { .node_state = "connected", .host_state = "ready", .peers = 1 };
+
+  check (&alone, "Ready for Jobs", "This is the only node in the grid. Invite others to join.",
+         "ready");
+  check (&one, "Ready for Jobs", "1 other node is connected.", "ready");
+}
+
+static void
+test_paused_says_why_and_until_when (void)
+{
+  InfHostSnapshot battery
+      = { .node_state = "connected", .host_state = "paused", .host_reason = "on-battery" };
+  InfHostSnapshot snoozed
+      = { .node_state = "connected", .host_state = "paused", .host_reason = "snoozed" };
+  g_autoptr (GDateTime) now = g_date_time_new_from_unix_local (NOW / G_USEC_PER_SEC);
+  g_autoptr (GDateTime) later = g_date_time_add_minutes (now, 1);
+  g_autofree char *expected = g_date_time_format (later, "Sharing will resume at %H:%M.");
+
+  check (&battery, "Paused: On Battery Power", "Sharing will resume when this node is plugged in.",
+         "paused");
+  check (&snoozed, "Paused by You", "Press Resume to start sharing again.", "paused");
+  snoozed.until_unix = NOW + 60 * (gint64)G_USEC_PER_SEC;
+  check (&snoozed, "Paused by You", expected, "paused");
+}
+
+static void
+test_the_connection_goes_before_the_host (void)
+{
+  InfHostSnapshot offline
+      = { .node_state = "offline", .node_reason = "owner", .host_state = "unable" };
+  InfHostSnapshot leaving = { .node_state = "disconnecting",
+                              .node_reason = "finishing",
+                              .host_state = "unable",
+                              .leases_left = 1 };
+
+  check (&offline, "Disconnected", "This node is not visible to the grid and cannot receive jobs.",
+         "off");
+  check (&leaving, "Disconnecting: Waiting for Jobs to Finish", "1 job is still running.",
+         "paused");
+}
+
+static void
+test_shows_blocked_reason (void)
+{
+  InfHostSnapshot unable = { .node_state = "connected",
+                             .host_state = "unable",
+                             .host_reason = "no-sandbox",
+                             .blocked_reason = "bubblewrap is not installed" };
+
+  check (&unable, "Not Sharing: Sandbox Unavailable", "bubblewrap is not installed", "unable");
+}
+
+static void
+test_unknown_codes (void)
+{
+  InfHostSnapshot nothing = { 0 };
+  InfHostSnapshot strange
+      = { .node_state = "connected", .host_state = "paused", .host_reason = "eclipse" };
+
+  check (&nothing, "Not Sharing", "", "unable");
+  check (&strange, "Paused", "", "paused");
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/host-status/hosting", test_hosting);
+  g_test_add_func ("/host-status/ready", test_ready);
+  g_test_add_func ("/host-status/paused-says-why-and-until-when",
+                   test_paused_says_why_and_until_when);
+  g_test_add_func ("/host-status/the-connection-goes-before-the-host",
+                   test_the_connection_goes_before_the_host);
+  g_test_add_func ("/host-status/shows-blocked-reason", test_shows_blocked_reason);
+  g_test_add_func ("/host-status/unknown-codes", test_unknown_codes);
+  return g_test_run ();
+}

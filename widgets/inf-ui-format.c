@@ -1,0 +1,180 @@
+#include "widgets/inf-ui-format.h"
+
+#include <glib/gi18n.h>
+#include <math.h>
+#include <string.h>
+
+#define US_PER_S G_GINT64_CONSTANT (1000000)
+#define US_PER_MIN (60 * US_PER_S)
+#define US_PER_HOUR (60 * US_PER_MIN)
+#define US_PER_DAY (24 * US_PER_HOUR)
+#define ID_PREFIX_LENGTH 8
+
+/* Formats numbers and times for display in the user's locale. */
+
+/**
+ * inf_ui_format_credits:
+ *
+ * Returns (transfer full) an amount such as "1,234.50". Amounts below 0.01 get four decimals.
+ */
+char *
+inf_ui_format_credits (gint64 ucredits)
+{
+  double credits = (double)ucredits / INF_UCREDITS_PER_CREDIT;
+  double size = fabs (credits);
+
+  if (ucredits == 0)
+    return g_strdup ("0");
+  if (size < 0.01)
+    return g_strdup_printf ("%'.4f", credits);
+  return g_strdup_printf ("%'.2f", credits);
+}
+
+/* Returns (transfer full) a rate such as "12.50 credits per hour". */
+char *
+inf_ui_format_rate (gint64 ucredits_per_hour)
+{
+  g_autofree char *amount = inf_ui_format_credits (ucredits_per_hour);
+
+  /* Translators: %s is an amount */
+  return g_strdup_printf (_ ("%s credits per hour"), amount);
+}
+
+/**
+ * inf_ui_format_price:
+ *
+ * Returns (transfer full) a host's price converted to credits per hour, or "Free".
+ */
+char *
+inf_ui_format_price (guint64 ucredits_per_second)
+{
+  if (ucredits_per_second == 0)
+    return g_strdup (_ ("Free"));
+  return inf_ui_format_rate ((gint64)MIN (ucredits_per_second, G_MAXINT64 / 3600) * 3600);
+}
+
+/* Returns (transfer full) a size such as "1.5 GiB". */
+char *
+inf_ui_format_size (guint64 size_bytes)
+{
+  return g_format_size_full (size_bytes, G_FORMAT_SIZE_IEC_UNITS);
+}
+
+/* Returns (transfer full) a percentage such as "42 %". */
+char *
+inf_ui_format_percent (double percent)
+{
+  /* Translators: a percentage; remove the space if your language does not use one */
+  return g_strdup_printf (_ ("%.0f %%"), percent);
+}
+
+/**
+ * inf_ui_format_duration:
+ *
+ * Returns (transfer full) a duration in at most two units, such as "2 h 5 min".
+ */
+char *
+inf_ui_format_duration (gint64 duration_us)
+{
+  gint64 seconds = MAX (duration_us, 0) / US_PER_S;
+
+  if (seconds < 60)
+    return g_strdup_printf (ngettext ("%d second", "%d seconds", (gulong)seconds), (int)seconds);
+  if (seconds < 3600 && seconds % 60 == 0)
+    return g_strdup_printf (ngettext ("%d minute", "%d minutes", (gulong)(seconds / 60)),
+                            (int)(seconds / 60));
+  if (seconds < 3600)
+    return g_strdup_printf (_ ("%d min %d s"), (int)(seconds / 60), (int)(seconds % 60));
+  if (seconds < 86400)
+    return g_strdup_printf (_ ("%d h %d min"), (int)(seconds / 3600), (int)(seconds / 60 % 60));
+  return g_strdup_printf (_ ("%d d %d h"), (int)(seconds / 86400), (int)(seconds / 3600 % 24));
+}
+
+/**
+ * inf_ui_format_round_trip:
+ *
+ * Returns (transfer full) a time such as "0.4 ms", or "" if @rtt_us is negative (unknown).
+ */
+char *
+inf_ui_format_round_trip (gint64 rtt_us)
+{
+  if (rtt_us < 0)
+    return g_strdup ("");
+  if (rtt_us < 10000)
+    return g_strdup_printf (_ ("%.1f ms"), (double)rtt_us / 1000);
+  return g_strdup_printf (_ ("%.0f ms"), (double)rtt_us / 1000);
+}
+
+/**
+ * inf_ui_format_age:
+ *
+ * Returns (transfer full) a text such as "3 minutes ago", or "never" if @ago_ms is negative.
+ */
+char *
+inf_ui_format_age (gint64 ago_ms)
+{
+  gint64 minutes = ago_ms / 60000;
+
+  if (ago_ms < 0)
+    return g_strdup (_ ("never"));
+  if (minutes < 1)
+    return g_strdup (_ ("just now"));
+  if (minutes < 60)
+    return g_strdup_printf (ngettext ("%d minute ago", "%d minutes ago", (gulong)minutes),
+                            (int)minutes);
+  if (minutes < 24 * 60)
+    return g_strdup_printf (ngettext ("%d hour ago", "%d hours ago", (gulong)(minutes / 60)),
+                            (int)(minutes / 60));
+  return g_strdup_printf (ngettext ("%d day ago", "%d days ago", (gulong)(minutes / 1440)),
+                          (int)MIN (minutes / 1440, G_MAXINT));
+}
+
+/**
+ * inf_ui_format_until:
+ *
+ * Formats a future time relative to @now_unix_us.
+ *
+ * Returns: (transfer full): "at 18:30", "tomorrow at 06:00", "Monday at 06:00" or "on DATE"; "" if
+ *   @until_unix_us is 0
+ */
+char *
+inf_ui_format_until (gint64 until_unix_us, gint64 now_unix_us)
+{
+  g_autoptr (GDateTime) until = g_date_time_new_from_unix_local (until_unix_us / US_PER_S);
+  g_autoptr (GDateTime) now = g_date_time_new_from_unix_local (now_unix_us / US_PER_S);
+  g_autoptr (GDateTime) midnight = NULL;
+  gint64 days;
+
+  if (until_unix_us <= 0 || !until || !now)
+    return g_strdup ("");
+  midnight = g_date_time_new_local (g_date_time_get_year (now), g_date_time_get_month (now),
+                                    g_date_time_get_day_of_month (now), 0, 0, 0);
+  days = g_date_time_difference (until, midnight) / US_PER_DAY;
+  if (days <= 0)
+    /* Translators: a g_date_time_format() string for a time today */
+    return g_date_time_format (until, _ ("at %H:%M"));
+  if (days == 1)
+    /* Translators: a g_date_time_format() string for a time tomorrow */
+    return g_date_time_format (until, _ ("tomorrow at %H:%M"));
+  if (days < 7)
+    /* Translators: a g_date_time_format() string for a weekday and time */
+    return g_date_time_format (until, _ ("%A at %H:%M"));
+  /* Translators: a g_date_time_format() string for a date */
+  return g_date_time_format (until, _ ("on %x"));
+}
+
+/* Returns (transfer full) the first eight characters of a peer ID in two groups of four. */
+char *
+inf_ui_format_short_id (const char *peer_id)
+{
+  if (strlen (peer_id) < ID_PREFIX_LENGTH)
+    return g_strdup (peer_id);
+  return g_strdup_printf ("%.4s %.4s", peer_id, peer_id + 4);
+}
+
+/* Returns (transfer full) a time of day, such as "08:30" for 510 or "24:00" for 1440. */
+char *
+inf_ui_format_minutes (guint minutes_of_day)
+{
+  return g_strdup_printf ("%02u:%02u", minutes_of_day / 60, minutes_of_day % 60);
+}

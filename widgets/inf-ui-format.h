@@ -1,0 +1,17 @@
+#pragma once
+
+#include <glib.h>
+
+#define INF_UCREDITS_PER_CREDIT 1000000
+
+char *inf_ui_format_credits (gint64 ucredits);
+char *inf_ui_format_rate (gint64 ucredits_per_hour);
+char *inf_ui_format_price (guint64 ucredits_per_second);
+char *inf_ui_format_size (guint64 size_bytes);
+char *inf_ui_format_percent (double percent);
+char *inf_ui_format_duration (gint64 duration_us);
+char *inf_ui_format_round_trip (gint64 rtt_us);
+char *inf_ui_format_age (gint64 ago_ms);
+char *inf_ui_format_until (gint64 until_unix_us, gint64 now_unix_us);
+char *inf_ui_format_short_id (const char *peer_id);
+char *inf_ui_format_minutes (guint minutes_of_day);

@@ -1,0 +1,25 @@
+#pragma once
+
+#include "widgets/log/inf-log-style.h"
+
+#define INF_LOG_MAX_SEQUENCE_BYTES 64
+
+/**
+ * InfLogSanitizer:
+ *
+ * The parser state between chunks. Zero-initialize it before the first chunk.
+ */
+typedef struct
+{
+  /*< private >*/
+  guint8 state;
+  guint8 character[4]; /* an incomplete UTF-8 sequence */
+  guint8 n_character;
+  gboolean has_return; /* a carriage return is pending */
+  guint n_escape;      /* length of the current escape sequence */
+  char parameters[INF_LOG_MAX_SEQUENCE_BYTES];
+  InfLogStyle style;
+} InfLogSanitizer;
+
+void inf_log_sanitizer_feed (InfLogSanitizer *self, const guint8 *data, gsize size_bytes,
+                             GString *out, GArray *runs);
