@@ -483,7 +483,7 @@
   <!--
     org.infinitygrid.Jobs1: the jobs submitted from this node.
 
-    A job spec is an a{sv}; grid/job/inf-job-spec.h documents its keys. A JOB argument is a job name
+    A job spec is an a{sv}; docs/reference/job-file.md lists its keys. A JOB argument is a job name
     or a unique id prefix.
 
     A job is an a{sv}:

@@ -2,7 +2,7 @@
 
 #include <glib.h>
 
-/* The prefix of the lines with which a program reports to infinityd. See docs/internals/jobs.md. */
+/* The prefix of the lines with which a program reports to infinityd. See docs/concepts/jobs.md. */
 #define INF_REPORT_PREFIX "@infinity "
 
 /**

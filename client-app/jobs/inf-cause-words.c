@@ -6,7 +6,7 @@
 #include <string.h>
 
 /* Says why a job can't run, waits or failed, from infinityd's code for the cause
- * (docs/causes.md). */
+ * (docs/reference/exit-codes.md). */
 
 /* How deep one cause may lie in another. */
 #define MAX_DEPTH 4

@@ -230,7 +230,7 @@ inf_job_set_problem (InfJob *job, InfError code, const char *text, GVariant *cau
  * inf_job_get_cause:
  *
  * Returns the machine-readable form of inf_job_get_reason(): a dictionary with a `code` and further
- * fields that depend on the code. See docs/reference/dbus.md.
+ * fields that depend on the code. See docs/reference/exit-codes.md.
  *
  * Returns: (transfer none) (nullable): a value of type `a{sv}`
  */
