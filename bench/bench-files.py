@@ -152,9 +152,10 @@ def measure_swarm(mbit, build_dir, _):
         def stage(n_hosts):
             with open(path, "wb") as file:  # new contents, so that no host has them cached
                 file.write(os.urandom(SWARM_MIB << 20))
-            run = [lab.infinity, "run", "--nodes", str(n_hosts), "--time-limit", "1m", "--input", path, "/usr/bin/true"]
-            return time_lines([lab.command(SENDER, *run)],
-                              lambda line: any(state in line for state in ("checking", "launching", "running")))
+            begin = time.time()
+            job = json.loads(lab.on(SENDER, lab.infinity, "run", "--quiet", "--json", "--nodes", str(n_hosts),
+                                    "--time-limit", "1m", "--input", path, "/usr/bin/true"))
+            return next(step["end-unix"] for step in job["steps"] if step["step"] == "staging") / 1e6 - begin
 
         one_s, all_s = stage(1), stage(SWARM_HOSTS)
         what = f"{SWARM_MIB} MiB to {SWARM_HOSTS} hosts at {mbit} Mbit/s"

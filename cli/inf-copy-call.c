@@ -28,21 +28,14 @@ void
 inf_copy_call_show_progress (InfProgress *progress, const char *verb, guint64 done_bytes,
                              guint64 total_bytes)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autofree char *done = inf_quantity_format_size (done_bytes);
   g_autofree char *total = inf_quantity_format_size (total_bytes);
   g_autofree char *text = g_strdup_printf ("%s of %s", done, total);
-  g_autoptr (GVariant) shown = NULL;
 
-  g_variant_dict_insert (&dict, "state", "s", verb);
   if (total_bytes > 0)
-    {
-      g_variant_dict_insert (&dict, "progress", "d", (double)done_bytes / (double)total_bytes);
-      g_variant_dict_insert (&dict, "progress-text", "s", text);
-    }
-  shown = g_variant_ref_sink (g_variant_dict_end (&dict));
-  inf_progress_update (progress, shown);
-  inf_progress_show (progress);
+    inf_progress_update (progress, verb, (double)done_bytes / (double)total_bytes, text);
+  else
+    inf_progress_update (progress, verb, INF_PROGRESS_UNKNOWN, "");
 }
 
 static void

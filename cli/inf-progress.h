@@ -2,16 +2,18 @@
 
 #include <glib.h>
 
+#define INF_PROGRESS_UNKNOWN (-1.0)
+
 typedef struct _InfProgress InfProgress;
 
 InfProgress *inf_progress_new (void);
 void inf_progress_free (InfProgress *progress);
 
-void inf_progress_update (InfProgress *progress, GVariant *job);
+void inf_progress_update (InfProgress *progress, const char *label, double fraction,
+                          const char *detail);
 void inf_progress_hide (InfProgress *progress);
-void inf_progress_show (InfProgress *progress);
 
-char *inf_progress_render_bar (GVariant *job, gsize width);
-char *inf_progress_render_line (GVariant *job);
+char *inf_progress_render_bar (const char *label, double fraction, const char *detail, gsize width);
+char *inf_progress_render_line (const char *label, double fraction);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfProgress, inf_progress_free)

@@ -28,11 +28,10 @@ has_ended (GVariant *transfer)
   return ended_unix_us > 0;
 }
 
-/* Converts @transfer to the job dictionary that InfProgress displays. */
-static GVariant *
-describe_progress (GVariant *transfer)
+static void
+show_progress (InfProgress *progress, GVariant *transfer)
 {
-  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
+  g_autoptr (GString) text = g_string_new (NULL);
   const char *state = "", *from = "";
   guint64 size_bytes = 0, received_bytes = 0, rate = 0;
   guint32 n_sources = 0;
@@ -43,11 +42,9 @@ describe_progress (GVariant *transfer)
   g_variant_lookup (transfer, "received", "t", &received_bytes);
   g_variant_lookup (transfer, "rate", "t", &rate);
   g_variant_lookup (transfer, "sources", "u", &n_sources);
-  g_variant_dict_insert (&dict, "state", "s", state);
   if (*from)
     {
       g_autofree char *size = inf_quantity_format_size (size_bytes);
-      g_autoptr (GString) text = g_string_new (NULL);
 
       g_string_printf (text, "%s from %s", size, from);
       if (n_sources > 1)
@@ -59,11 +56,11 @@ describe_progress (GVariant *transfer)
           g_autofree char *left = inf_quantity_format_duration ((gint64)left_s * G_USEC_PER_SEC);
           g_string_append_printf (text, ", %s/s, %s left", pace, left);
         }
-      g_variant_dict_insert (&dict, "progress-text", "s", text->str);
     }
-  if (size_bytes > 0)
-    g_variant_dict_insert (&dict, "progress", "d", (double)received_bytes / (double)size_bytes);
-  return g_variant_ref_sink (g_variant_dict_end (&dict));
+  inf_progress_update (progress, state,
+                       size_bytes > 0 ? (double)received_bytes / (double)size_bytes
+                                      : INF_PROGRESS_UNKNOWN,
+                       text->str);
 }
 
 static void
@@ -78,11 +75,7 @@ take_transfer (Watch *watch, GVariant *transfer)
   g_clear_pointer (&watch->last, g_variant_unref);
   watch->last = transfer;
   if (watch->progress)
-    {
-      g_autoptr (GVariant) shown = describe_progress (transfer);
-      inf_progress_update (watch->progress, shown);
-      inf_progress_show (watch->progress);
-    }
+    show_progress (watch->progress, transfer);
   if (has_ended (transfer))
     g_main_loop_quit (watch->loop);
 }

@@ -334,10 +334,7 @@ await_hashing (InfDBusFiles1 *files, GError **error)
       g_autofree char *text = describe_hashing (sharing);
       if (!text)
         return TRUE;
-      g_autoptr (GVariant) shown = g_variant_ref_sink (
-          g_variant_new_parsed ("{'state': <'hashing'>, 'progress-text': <%s>}", text));
-      inf_progress_update (progress, shown);
-      inf_progress_show (progress);
+      inf_progress_update (progress, "hashing", INF_PROGRESS_UNKNOWN, text);
     }
 }
 

@@ -305,9 +305,11 @@ warn_of_unknown_excluded (InfClient *client, GVariant *spec, GError **error)
   return TRUE;
 }
 
-/* Prints the plan and its price. Fails if the job cannot run now and must not wait. */
+/* Prints the plan and its price. Fails if the job cannot run now and must not wait.
+ *
+ * @ret_must_wait: (out) (optional): whether the job will be queued */
 static gboolean
-check_plan (InfClient *client, GVariant *spec, GError **error)
+check_plan (InfClient *client, GVariant *spec, gboolean *ret_must_wait, GError **error)
 {
   InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
   g_autoptr (GVariant) plan = NULL;
@@ -334,11 +336,13 @@ check_plan (InfClient *client, GVariant *spec, GError **error)
   if (has_separate_folders && !inf_list_options.is_quiet)
     inf_terminal_message ("The hosts have separate folders: ranks cannot read files written on "
                           "other hosts or share a file with MPI-IO.");
+  if (ret_must_wait)
+    *ret_must_wait = !possible;
   return confirm_low_balance (plan, error);
 }
 
 static InfJobWatchFlags
-choose_flags (void)
+choose_flags (gboolean must_wait)
 {
   InfJobWatchFlags flags = INF_JOB_WATCH_STREAMS | INF_JOB_WATCH_CANCEL;
 
@@ -346,6 +350,8 @@ choose_flags (void)
     flags |= INF_JOB_WATCH_LOG_TO_MESSAGES;
   if (!inf_list_options.is_quiet)
     flags |= INF_JOB_WATCH_PROGRESS;
+  if (must_wait)
+    flags |= INF_JOB_WATCH_QUEUE_REPORTED;
   return flags;
 }
 
@@ -381,14 +387,14 @@ run_run (char **arguments, GError **error)
   g_autoptr (InfRunInput) input = NULL;
   g_autoptr (GVariant) task = NULL, job = NULL;
   g_autoptr (GVariant) spec = build_spec (arguments, &client, &task, error);
-  gboolean reads_input = TRUE;
+  gboolean reads_input = TRUE, must_wait = FALSE;
 
   if (!spec)
     return *error ? INF_EXIT_FAILURE : INF_EXIT_SUCCESS;
   if ((task && !connect_task_input (task, &spec, &reads_input, error))
-      || !check_plan (client, spec, error))
+      || !check_plan (client, spec, &must_wait, error))
     return INF_EXIT_FAILURE;
-  watch = inf_job_watch_new (client, choose_flags (), error);
+  watch = inf_job_watch_new (client, choose_flags (must_wait), error);
   input = reads_input ? inf_run_input_new () : NULL;
   if (!watch || !inf_job_watch_submit (watch, spec, input, error))
     return INF_EXIT_FAILURE;
@@ -410,11 +416,11 @@ run_submit (char **arguments, GError **error)
   if (!spec)
     return *error ? INF_EXIT_FAILURE : INF_EXIT_SUCCESS;
   jobs = inf_client_get_jobs (client, error);
-  if (!jobs || !check_submit_input (task, spec, error) || !check_plan (client, spec, error))
+  if (!jobs || !check_submit_input (task, spec, error) || !check_plan (client, spec, NULL, error))
     return INF_EXIT_FAILURE;
   g_autoptr (GVariant) reply
       = inf_copy_call (client, jobs, "Submit", g_variant_new ("(@a{sv}s)", spec, INF_COPY_ID),
-                       !inf_list_options.is_quiet, error);
+                       !inf_list_options.is_quiet && inf_terminal_is_stderr (), error);
   if (!reply)
     return INF_EXIT_FAILURE;
   g_variant_get_child (reply, 0, "s", &id);

@@ -8,6 +8,8 @@
 
 /* Formats jobs and plans as messages and as table columns. */
 
+#define MAX_PLAN_HOSTS 8
+
 static const char *
 lookup_text (GVariant *row, const char *key)
 {
@@ -129,7 +131,7 @@ inf_job_report_time_limit (GVariant *plan)
  * inf_job_report_plan:
  * @plan: the reply of Jobs1.Plan
  *
- * Returns: (transfer full): one line with the hosts, the price per minute, the maximum cost and the
+ * Returns: (transfer full): one line with the hosts, the price per second, the maximum cost and the
  *   time limit, or the reason why the job cannot run
  */
 char *
@@ -137,12 +139,11 @@ inf_job_report_plan (GVariant *plan)
 {
   g_autoptr (GVariant) hosts = g_variant_lookup_value (plan, "hosts", G_VARIANT_TYPE ("a(sut)"));
   g_autoptr (GString) names = g_string_new (NULL);
-  g_autofree char *per_minute = lookup_credits (plan, "price-per-minute");
   g_autofree char *worst_case = lookup_credits (plan, "worst-case");
   gboolean possible = FALSE;
   const char *name;
   guint32 slots;
-  guint64 price;
+  guint64 price, total_price = 0;
   GVariantIter iter;
 
   g_variant_lookup (plan, "possible", "b", &possible);
@@ -152,33 +153,31 @@ inf_job_report_plan (GVariant *plan)
       return g_strdup (*reason ? reason : "no hosts match");
     }
   g_variant_iter_init (&iter, hosts);
-  while (g_variant_iter_loop (&iter, "(&sut)", &name, &slots, &price))
-    g_string_append_printf (names, "%s%s (%u slot%s)", names->len ? ", " : "", name, slots,
-                            slots == 1 ? "" : "s");
+  gsize n_hosts = g_variant_n_children (hosts);
+  for (guint i = 0; g_variant_iter_next (&iter, "(&sut)", &name, &slots, &price); i++)
+    {
+      g_autofree char *safe = inf_text_make_safe (name);
+
+      if (!g_uint64_checked_add (&total_price, total_price, price))
+        total_price = G_MAXUINT64;
+      if (i < MAX_PLAN_HOSTS)
+        g_string_append_printf (names, "%s%s (%u slot%s)", i > 0 ? ", " : "", safe, slots,
+                                slots == 1 ? "" : "s");
+    }
+  if (n_hosts > MAX_PLAN_HOSTS)
+    g_string_append_printf (names, " and %" G_GSIZE_FORMAT " more", n_hosts - MAX_PLAN_HOSTS);
+  g_autofree char *per_second
+      = inf_quantity_format_credits ((gint64)MIN (total_price, (guint64)G_MAXINT64));
   g_autofree char *limit = inf_job_report_time_limit (plan);
-  return g_strdup_printf ("Running on %s for %s credits per minute, at most %s in total. %s",
-                          names->str, per_minute, worst_case, limit);
+  return g_strdup_printf ("Running on %s for %s credits per second, at most %s in total. %s",
+                          names->str, per_second, worst_case, limit);
 }
 
 static void
-append_costs (GString *text, GVariant *job)
+end_sentence (GString *text)
 {
-  g_autoptr (GVariant) costs = g_variant_lookup_value (job, "host-spent", G_VARIANT_TYPE ("a(st)"));
-  g_autofree char *spent = lookup_credits (job, "spent");
-  gsize n_hosts = costs ? g_variant_n_children (costs) : 0;
-
-  g_string_append_printf (text, " and cost %s credits", spent);
-  for (gsize i = 0; i < n_hosts; i++)
-    {
-      g_autofree char *credits = NULL;
-      const char *host;
-      guint64 ucredits;
-
-      g_variant_get_child (costs, i, "(&st)", &host, &ucredits);
-      credits = inf_quantity_format_credits ((gint64)MIN (ucredits, (guint64)G_MAXINT64));
-      g_string_append_printf (text, "%s%s %s", i == 0 ? " (" : ", ", host, credits);
-    }
-  g_string_append (text, n_hosts ? ")." : ".");
+  if (!strchr (".!?", text->str[text->len - 1]))
+    g_string_append_c (text, '.');
 }
 
 static const char *
@@ -219,27 +218,17 @@ append_result (GString *text, GVariant *job)
   g_autoptr (GVariant) cause = g_variant_lookup_value (job, "cause", G_VARIANT_TYPE_VARDICT);
   gboolean is_the_reason = cause && g_str_equal (lookup_text (cause, "code"), "saving-failed");
 
-  if (*save_error && !is_the_reason)
-    g_string_append_printf (text,
-                            "\n"
-                            "Another error occurred: %s",
-                            save_error);
   if (*save_error)
     g_string_append_printf (
         text,
-        "\n"
-        "The output files were received but not saved. To retry, run 'infinity job save %s'.",
+        " The output files were received but not saved. To retry, run 'infinity job save %s'.",
         name);
   else if (*result && has_files)
-    g_string_append_printf (text,
-                            "\n"
-                            "Output files are in %s",
-                            result);
+    g_string_append_printf (text, " Output files are in %s", result);
   else if (*result)
-    g_string_append_printf (text,
-                            "\n"
-                            "No output files. The log is in %s",
-                            result);
+    g_string_append_printf (text, " No output files. The log is in %s", result);
+  if (*save_error && !is_the_reason)
+    g_string_append_printf (text, "\nAnother error occurred: %s", save_error);
   if (*notice)
     g_string_append_printf (text, "\n%s", notice);
 }
@@ -271,13 +260,15 @@ remove_quote (GVariant *job, const char *printed)
  * @job: a job in a final state
  * @printed: the program's error output that was just shown, so that it is not repeated
  *
- * Returns: (transfer full): the job's outcome, cost, summary, output location and notice
+ * Returns: (transfer full): one line with the job's outcome, time, cost, summary and output
+ * location, followed by a line for each warning
  */
 char *
 inf_job_report_end (GVariant *job, const char *printed)
 {
   GString *text = g_string_new (NULL);
   g_autofree char *elapsed = format_elapsed (job);
+  g_autofree char *spent = lookup_credits (job, "spent");
   g_autofree char *new_part = remove_quote (job, printed);
   /* Escape newlines too, so that untrusted text cannot imitate Infinity's own lines. */
   g_autofree char *name = inf_text_make_safe (lookup_text (job, "name"));
@@ -285,18 +276,17 @@ inf_job_report_end (GVariant *job, const char *printed)
   g_autofree char *summary = inf_text_make_safe (lookup_text (job, "summary"));
 
   g_string_append_printf (text, "Job %s %s", name, choose_verb (lookup_text (job, "state")));
-  if (*reason)
-    g_string_append_printf (text, ": %s\nIt ended", reason);
   if (elapsed)
     g_string_append_printf (text, " after %s", elapsed);
   else
     g_string_append (text, " before it started");
-  append_costs (text, job);
+  g_string_append_printf (text, " and cost %s credits", spent);
+  if (*reason)
+    g_string_append_printf (text, ": %s", reason);
+  end_sentence (text);
   if (*summary)
-    g_string_append_printf (text,
-                            "\n"
-                            "Summary: %s",
-                            summary);
+    g_string_append_printf (text, " Summary: %s", summary);
+  end_sentence (text);
   append_result (text, job);
   return g_string_free (text, FALSE);
 }

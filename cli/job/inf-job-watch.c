@@ -3,6 +3,7 @@
 #include "cli/job/inf-log-output.h"
 #include "cli/inf-copy-call.h"
 #include "cli/job/inf-job-report.h"
+#include "cli/job/inf-job-status.h"
 #include "cli/inf-signal-trap.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
@@ -40,7 +41,9 @@ struct _InfJobWatch
   gboolean is_over;
   GError *error;
 
-  InfProgress *progress;
+  InfJobStatus *status;  /* NULL without INF_JOB_WATCH_PROGRESS */
+  InfProgress *progress; /* NULL without a status line */
+  guint redraw_source;
   InfLogOutput *output;
   InfLogOutput *errors; /* NULL if errors go to @output too */
   GString *error_tail;
@@ -95,10 +98,43 @@ is_final_state (GVariant *job)
 static void
 show_progress (InfJobWatch *watch)
 {
-  if (watch->progress && !watch->is_final
-      && (!watch->output || inf_log_output_is_at_line_start (watch->output))
-      && (!watch->errors || inf_log_output_is_at_line_start (watch->errors)))
-    inf_progress_show (watch->progress);
+  if (watch->progress && watch->job && !watch->is_final && !watch->is_over
+      && (!watch->output || inf_log_output_allows_status_line (watch->output))
+      && (!watch->errors || inf_log_output_allows_status_line (watch->errors)))
+    inf_job_status_draw (watch->job, watch->progress);
+}
+
+static gboolean
+on_redraw (gpointer user_data)
+{
+  show_progress (user_data);
+  return G_SOURCE_CONTINUE;
+}
+
+/* Moves standard error to the start of an empty line. */
+static void
+prepare_message (InfJobWatch *watch)
+{
+  if (watch->progress)
+    inf_progress_hide (watch->progress);
+  if (watch->output)
+    inf_log_output_end_line (watch->output);
+  if (watch->errors)
+    inf_log_output_end_line (watch->errors);
+}
+
+static void
+report_status (InfJobWatch *watch)
+{
+  g_autofree char *message
+      = inf_job_status_update (watch->status, watch->job, g_get_monotonic_time ());
+
+  if (message)
+    {
+      prepare_message (watch);
+      inf_terminal_message ("%s", message);
+    }
+  show_progress (watch);
 }
 
 static void
@@ -116,11 +152,8 @@ take_job (InfJobWatch *watch, GVariant *job)
   g_variant_lookup (job, "log-bytes", "t", &log_bytes);
   watch->log_size = MAX (watch->log_size, log_bytes);
   /* The caller prints the final state. */
-  if (watch->progress && !watch->is_final)
-    {
-      inf_progress_update (watch->progress, job);
-      show_progress (watch);
-    }
+  if (watch->status && !watch->is_final)
+    report_status (watch);
   read_log (watch);
   check_over (watch);
 }
@@ -319,8 +352,7 @@ on_signal (int number, gpointer user_data)
       end_wait (watch, NULL);
       return;
     }
-  if (watch->progress)
-    inf_progress_hide (watch->progress);
+  prepare_message (watch);
   inf_terminal_message ("Cancelling the job. Press Ctrl+C again to exit without waiting.");
   set_timeout (watch, CANCEL_TIMEOUT_S);
   send_cancel (watch);
@@ -350,7 +382,12 @@ inf_job_watch_new (InfClient *client, InfJobWatchFlags flags, GError **error)
   watch->error_tail = g_string_new ("\n");
   watch->cancellable = g_cancellable_new ();
   if (flags & INF_JOB_WATCH_PROGRESS)
-    watch->progress = inf_progress_new ();
+    watch->status = inf_job_status_new ((flags & INF_JOB_WATCH_QUEUE_REPORTED) != 0);
+  if (watch->status && inf_terminal_is_stderr ())
+    {
+      watch->progress = inf_progress_new ();
+      watch->redraw_source = g_timeout_add_seconds (1, on_redraw, watch);
+    }
   if (flags & INF_JOB_WATCH_STREAMS)
     {
       watch->output = inf_log_output_new_for_data (
@@ -379,11 +416,13 @@ inf_job_watch_free (InfJobWatch *watch)
   g_signal_handler_disconnect (inf_client_get_connection (watch->client), watch->closed_handler);
   inf_signal_trap_free (watch->trap);
   g_clear_handle_id (&watch->timeout_source, g_source_remove);
+  g_clear_handle_id (&watch->redraw_source, g_source_remove);
   watch->is_over = TRUE;
   g_cancellable_cancel (watch->cancellable);
   while (watch->n_pending)
     g_main_context_iteration (NULL, TRUE);
 
+  g_clear_pointer (&watch->status, inf_job_status_free);
   g_clear_pointer (&watch->progress, inf_progress_free);
   g_clear_pointer (&watch->output, inf_log_output_free);
   g_clear_pointer (&watch->errors, inf_log_output_free);
@@ -411,9 +450,9 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   g_variant_get_child (reply, 0, "s", &watch->id);
-  if (!watch->progress)
+  if (!watch->status)
     return;
-  inf_progress_hide (watch->progress);
+  prepare_message (watch);
   inf_job_report_skipped (reply);
 }
 
@@ -424,7 +463,7 @@ on_copy_progress (InfDBusCopies1 *copies, const char *id, guint64 done_bytes, gu
   InfJobWatch *watch = user_data;
 
   if (watch->progress && !watch->signal)
-    inf_copy_call_show_progress (watch->progress, "copying", done_bytes, total_bytes);
+    inf_copy_call_show_progress (watch->progress, "Copying inputs", done_bytes, total_bytes);
 }
 
 /* The call has no timeout, because the node copies the inputs before it replies. */
@@ -449,8 +488,9 @@ send_submission (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GError 
 static gboolean
 report_error (InfJobWatch *watch, GError **error)
 {
-  if (watch->progress)
-    inf_progress_hide (watch->progress);
+  /* With --quiet, no message follows unless something went wrong. */
+  if (watch->status || watch->error)
+    prepare_message (watch);
   if (!watch->error)
     return TRUE;
   /* The job has been dealt with, so die from SIGPIPE like any program in a pipeline. */

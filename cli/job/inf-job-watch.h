@@ -11,7 +11,9 @@
  * @INF_JOB_WATCH_STREAMS: print the program's standard output and standard error separately,
  *   instead of the combined log
  * @INF_JOB_WATCH_LOG_TO_MESSAGES: print the program's standard output on standard error
- * @INF_JOB_WATCH_PROGRESS: show progress on standard error
+ * @INF_JOB_WATCH_PROGRESS: report retries and waiting on standard error, and show a status line if
+ *   that is a terminal
+ * @INF_JOB_WATCH_QUEUE_REPORTED: the caller has already printed why the job will be queued
  * @INF_JOB_WATCH_CANCEL: cancel the job when this process receives a termination signal
  */
 typedef enum
@@ -21,6 +23,7 @@ typedef enum
   INF_JOB_WATCH_PROGRESS = 1 << 2,
   INF_JOB_WATCH_CANCEL = 1 << 3,
   INF_JOB_WATCH_STREAMS = 1 << 4,
+  INF_JOB_WATCH_QUEUE_REPORTED = 1 << 5,
 } InfJobWatchFlags;
 
 typedef struct _InfJobWatch InfJobWatch;

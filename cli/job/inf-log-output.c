@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* Writes a job's log: unchanged to a file or pipe, and escaped to a terminal. "@infinity"
@@ -20,6 +21,9 @@ struct _InfLogOutput
   gboolean drops_reports;
   InfReportFilter reports;
   gboolean is_inside_line;
+  gboolean has_written;
+  gboolean is_pipe;
+  gboolean shares_stderr; /* whether @fd is the same file or terminal as standard error */
 };
 
 /**
@@ -30,7 +34,15 @@ InfLogOutput *
 inf_log_output_new (int fd)
 {
   InfLogOutput *output = g_new0 (InfLogOutput, 1);
+  struct stat own, errors;
 
+  if (fstat (fd, &own) == 0 && fstat (STDERR_FILENO, &errors) == 0)
+    {
+      output->is_pipe = S_ISFIFO (own.st_mode) || S_ISSOCK (own.st_mode);
+      /* /dev/tty is the same terminal under another inode. */
+      output->shares_stderr = (own.st_dev == errors.st_dev && own.st_ino == errors.st_ino)
+                              || (isatty (fd) && isatty (STDERR_FILENO));
+    }
   output->fd = fd;
   output->drops_reports = isatty (fd);
   if (isatty (fd))
@@ -65,7 +77,10 @@ static gboolean
 write_all (InfLogOutput *output, const char *data, gsize size_bytes, GError **error)
 {
   if (size_bytes)
-    output->is_inside_line = data[size_bytes - 1] != '\n';
+    {
+      output->is_inside_line = data[size_bytes - 1] != '\n';
+      output->has_written = TRUE;
+    }
   while (size_bytes)
     {
       gssize written = write (output->fd, data, size_bytes);
@@ -145,8 +160,24 @@ inf_log_output_finish (InfLogOutput *output, GError **error)
   return write_all (output, rest->str, rest->len, error);
 }
 
+/**
+ * inf_log_output_allows_status_line:
+ *
+ * Returns: whether the terminal's last line can be overwritten without erasing any of the output.
+ *   The reader of a pipe, such as tee, may print the output on the terminal at any time
+ */
 gboolean
-inf_log_output_is_at_line_start (InfLogOutput *output)
+inf_log_output_allows_status_line (InfLogOutput *output)
 {
-  return !output->is_inside_line;
+  if (output->is_pipe)
+    return !output->has_written;
+  return !output->shares_stderr || !output->is_inside_line;
+}
+
+/* Ends an incomplete line, if the next message on standard error would be appended to it. */
+void
+inf_log_output_end_line (InfLogOutput *output)
+{
+  if (output->shares_stderr && output->is_inside_line)
+    write_all (output, "\n", 1, NULL);
 }

@@ -10,6 +10,7 @@ void inf_log_output_free (InfLogOutput *output);
 
 gboolean inf_log_output_write (InfLogOutput *output, GBytes *bytes, GError **error);
 gboolean inf_log_output_finish (InfLogOutput *output, GError **error);
-gboolean inf_log_output_is_at_line_start (InfLogOutput *output);
+gboolean inf_log_output_allows_status_line (InfLogOutput *output);
+void inf_log_output_end_line (InfLogOutput *output);
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfLogOutput, inf_log_output_free)

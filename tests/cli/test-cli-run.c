@@ -54,12 +54,11 @@ test_success (Fixture *fixture, gconstpointer data)
                      NULL);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_cmpstr (run->out->str, ==, "adding\nsum is 3\n");
-  g_assert_true (g_str_has_prefix (run->err->str,
-                                   "Running on oak (2 slots), elm (1 slot) for 0.24 credits per "
-                                   "minute, at most 14.4 in total. Time limit: 1 hour.\n"));
-  inf_cli_assert_contains (run->err->str,
-                           "Job sum-1 finished after 2.0 s and cost 1.5 credits (oak 1, elm 0.5).\n"
-                           "Output files are in /out/sum-1\n");
+  g_assert_cmpstr (run->err->str, ==,
+                   "Running on oak (2 slots), elm (1 slot) for 0.004 credits per second, at most "
+                   "14.4 in total. Time limit: 1 hour.\n"
+                   "Job sum-1 finished after 2.0 s and cost 1.5 credits. Output files are in "
+                   "/out/sum-1\n");
   spec = g_variant_print (fixture->fake->spec, FALSE);
   inputs = g_strdup_printf ("'inputs': <[('numbers.txt', '%s')]>", fixture->numbers);
   inf_cli_assert_contains (spec, inputs);
@@ -238,7 +237,7 @@ test_end (Fixture *fixture, gconstpointer data)
   g_autofree char *said = NULL;
 
   current_end = data;
-  said = g_strdup_printf ("Job sum-1 %s: ",
+  said = g_strdup_printf ("Job sum-1 %s after 2.0 s and cost 1.5 credits: ",
                           g_str_equal (current_end->state, "failed") ? "failed" : "was cancelled");
   fixture->fake->on_submitted = end_so;
   run = inf_cli_run (fixture->dir, "run", "hello", NULL);
@@ -379,7 +378,7 @@ has_bar (gpointer user_data)
 {
   InfCliRun *run = user_data;
 
-  return strstr (run->out->str, "running    [#####...............]  25%") != NULL;
+  return strstr (run->out->str, "Running [#####...............]  25%") != NULL;
 }
 
 static void
@@ -399,6 +398,55 @@ test_terminal_gets_a_bar (Fixture *fixture, gconstpointer data)
   g_assert_cmpint (strstr (run->out->str, "\x1b[1m") != NULL, ==, has_color);
   /* The status line is erased before the next message. */
   inf_cli_assert_contains (run->out->str, "\r\x1b[KJob sum-1 finished");
+}
+
+static gboolean
+has_transfer (gpointer user_data)
+{
+  InfCliRun *run = user_data;
+
+  return strstr (run->out->str, "\r\x1b[KSending inputs  files to elm: 1 MB of …") != NULL;
+}
+
+static void
+start_staging (InfFakeNode *fake)
+{
+  inf_fake_node_set_state (fake, "staging", "'progress-text': <'files to elm: 1 MB of 8 MB'>");
+}
+
+static void
+test_status_line_fits (Fixture *fixture, gconstpointer data)
+{
+  const char *const arguments[] = { "run", "hello", NULL };
+  g_autoptr (InfCliRun) run = NULL;
+
+  fixture->fake->on_submitted = start_staging;
+  run = inf_cli_run_start_on_terminal (fixture->dir, 40, "1", arguments);
+  inf_cli_run_wait_for (run, has_transfer, run);
+}
+
+static void
+start_line (InfFakeNode *fake)
+{
+  inf_fake_node_set_state (fake, "running", "");
+  inf_fake_node_log (fake, "adding", 6);
+}
+
+static void
+test_incomplete_line_is_preserved (Fixture *fixture, gconstpointer data)
+{
+  const char *const arguments[] = { "run", "hello", NULL };
+  g_autoptr (InfCliRun) run = NULL;
+
+  fixture->fake->on_submitted = start_line;
+  run = inf_cli_run_start_on_terminal (fixture->dir, 60, "1", arguments);
+  inf_cli_run_wait_for (run, has_output, run);
+  inf_fake_node_set_state (fixture->fake, "running", "'progress': <0.5>");
+  inf_fake_node_set_state (fixture->fake, "collecting", "'reason': <'elm died'>");
+  inf_fake_node_set_state (fixture->fake, "planning", "");
+  inf_fake_node_set_state (fixture->fake, "done", "");
+  inf_cli_run_wait (run);
+  inf_cli_assert_contains (run->out->str, "\r\x1b[Kadding\r\nRetrying: elm died.\r\n");
 }
 
 static void
@@ -542,6 +590,8 @@ main (int argc, char **argv)
   ADD ("terminal-gets-no-control-characters", test_terminal_gets_no_control_characters);
   ADD ("terminal-gets-no-reports", test_terminal_gets_no_reports);
   ADD ("terminal-is-read", test_terminal_is_read);
+  ADD ("status-line-fits", test_status_line_fits);
+  ADD ("incomplete-line-is-preserved", test_incomplete_line_is_preserved);
   ADD ("terminal-gets-a-bar", test_terminal_gets_a_bar);
   ADD_WITH ("terminal-gets-no-color", "1", test_terminal_gets_a_bar);
   for (guint i = 0; i < G_N_ELEMENTS (ends); i++)

@@ -93,27 +93,30 @@ test_staging (void)
   grid_await_clean (grid);
 }
 
+/* The job is named after the state, with a prefix. Its steps list each state that it has entered.
+ */
 static gboolean
-has_written (gpointer data)
+has_entered (gpointer state)
 {
-  g_autofree char *text = grid_read (grid, "oak", "run.err");
+  g_autofree char *name = g_strconcat ("in-", state, NULL);
+  g_autofree char *quoted = g_strconcat ("\"", state, "\"", NULL);
+  g_autoptr (GridResult) shown = grid_call (grid, "oak", "job", "show", "--json", name, NULL);
 
-  /* A command that starts watching late misses the early states. */
-  return text && (strstr (text, data) || strstr (text, "running\n"));
+  return strstr (shown->out, quoted) != NULL;
 }
 
-/* Sends SIGINT as soon as the command reports @state. The job may have moved on by then. */
+/* Sends SIGINT as soon as the job has entered @state. The job may have moved on by then. */
 static void
 interrupt_at (const char *state)
 {
   const char *hosts[] = { "oak", "elm", "ash", NULL };
-  g_autoptr (InfLabProcess) run
-      = grid_spawn (grid, "oak", "run", "run", "--nodes", "2", payload, "wait", NULL);
-  g_autofree char *line = g_strconcat (state, "\n", NULL);
+  g_autofree char *name = g_strconcat ("in-", state, NULL);
+  g_autoptr (InfLabProcess) run = grid_spawn (grid, "oak", "run", "run", "--name", name, "--nodes",
+                                              "2", payload, "wait", NULL);
   g_autoptr (GError) error = NULL;
   gint64 start_us, gone_us;
 
-  grid_poll (has_written, line, GRID_TIMEOUT_MS, "the job reaches the state");
+  grid_poll (has_entered, (gpointer)state, GRID_TIMEOUT_MS, "the job reaches the state");
   start_us = g_get_monotonic_time ();
   g_assert_true (inf_lab_process_signal (run, SIGINT, &error));
   g_assert_cmpint (grid_await_exit (run), ==, INTERRUPTED);

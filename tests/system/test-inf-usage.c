@@ -138,10 +138,10 @@ test_libraries (void)
       "cc -o origin main.o libfoo.so.3 '-Wl,-rpath,$ORIGIN'",
       "");
   grid_assert_prints (grid, "infinity run ./mpich; echo $?",
-                      "*linked with MPICH*before it started*126\n");
+                      "*before it started*linked with MPICH*126\n");
   grid_assert_prints (
       grid, "infinity run --host ash ./plain",
-      "*ash: the program needs libfoo.so.3, which this host lacks*before it started*");
+      "*before it started*ash: the program needs libfoo.so.3, which this host lacks*");
   grid_assert_prints (grid, "infinity run --host ash ./origin; echo $?",
                       "*libfoo.so.3 is missing on ash*127\n");
   grid_assert_prints (grid, "infinity run -q -i libfoo.so.3 ./origin; echo $?", "0\n");

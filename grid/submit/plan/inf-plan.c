@@ -603,13 +603,13 @@ explain_missing_credits (InfPlan *plan, const InfPlanRequest *request, guint64 l
   guint64 needed_ucredits = cost_of_all (plan->hosts, least_ms);
   g_autofree char *needed = inf_ucredits_to_text ((gint64)needed_ucredits);
   g_autofree char *available = inf_ucredits_to_text ((gint64)request->balance_ucredits);
-  g_autofree char *per_minute = inf_ucredits_to_text ((gint64)plan->price_per_minute_ucredits);
+  g_autofree char *per_second = inf_ucredits_to_text ((gint64)cost_of_all (plan->hosts, 1000));
 
   plan->code = INF_ERROR_NO_CREDITS;
   plan->reason = g_strdup_printf (
-      "not enough credits: %s available, %s needed to start (%s per minute); try fewer --nodes or "
+      "not enough credits: %s available, %s needed to start (%s per second); try fewer --nodes or "
       "a lower --max-price, or earn credits with 'infinity host start'",
-      available, needed, per_minute);
+      available, needed, per_second);
   plan->cause = g_variant_ref_sink (g_variant_new_parsed (
       "{'code': <'too-few-credits'>, 'free': <%t>, 'needed': <%t>, 'per-minute': <%t>}",
       request->balance_ucredits, needed_ucredits, plan->price_per_minute_ucredits));

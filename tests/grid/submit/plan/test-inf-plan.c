@@ -376,7 +376,7 @@ test_too_few_credits_reports_amounts (void)
   g_assert_cmpuint (plan->code, ==, INF_ERROR_NO_CREDITS);
   g_assert_cmpstr (
       plan->reason, ==,
-      "not enough credits: 0.019999 available, 0.02 needed to start (0.12 per minute); try fewer "
+      "not enough credits: 0.019999 available, 0.02 needed to start (0.002 per second); try fewer "
       "--nodes or a lower --max-price, or earn credits with 'infinity host start'");
   g_assert_cmpuint (plan->hosts->len, ==, 2);
 }

@@ -1,0 +1,85 @@
+#include "cli/job/inf-job-status.h"
+
+typedef struct
+{
+  int time_s;
+  const char *state;
+  const char *reason;
+  const char *blocked;
+} Step;
+
+static void
+assert_messages (gboolean is_queue_reported, const Step *steps, const char *expected)
+{
+  g_autoptr (InfJobStatus) status = inf_job_status_new (is_queue_reported);
+  g_autoptr (GString) printed = g_string_new (NULL);
+
+  for (; steps->state; steps++)
+    {
+      g_autoptr (GVariant) job = g_variant_ref_sink (g_variant_new_parsed (
+          "{'state': <%s>, 'reason': <%s>, 'blocked': <%b>, 'progress-text': <%s>}", steps->state,
+          steps->reason, steps->blocked != NULL, steps->blocked ? steps->blocked : "adding"));
+      g_autofree char *message
+          = inf_job_status_update (status, job, (gint64)steps->time_s * G_USEC_PER_SEC);
+
+      if (message)
+        g_string_append_printf (printed, "%s\n", message);
+    }
+  g_assert_cmpstr (printed->str, ==, expected);
+}
+
+static void
+test_reason_is_printed_only_before_a_retry (void)
+{
+  static const Step steps[] = {
+    { 0, "running", "" },
+    { 1, "collecting", "elm died" },
+    { 2, "settling", "elm died" },
+    { 3, "planning", "" },
+    { 4, "collecting", "ash died" },
+    { 5, "saving", "ash died" },
+    { 0 },
+  };
+
+  assert_messages (FALSE, steps, "Retrying: elm died.\n");
+}
+
+static void
+test_queue_reason_is_printed_once (void)
+{
+  static const Step steps[] = {
+    { 0, "queued", "" },
+    { 0, "queued", "elm is busy" },
+    { 90, "planning", "" },
+    { 91, "queued", "elm is busy" },
+    { 92, "queued", "elm is offline" },
+    { 0 },
+  };
+
+  assert_messages (FALSE, steps,
+                   "Waiting for hosts: elm is busy.\nWaiting for hosts: elm is offline.\n");
+  assert_messages (TRUE, steps, "Waiting for hosts: elm is offline.\n");
+}
+
+static void
+test_changing_reason_is_printed_once_a_minute (void)
+{
+  static const Step steps[] = {
+    { 0, "running", "", "0 s" },
+    { 30, "running", "", "30 s" },
+    { 60, "running", "", "60 s" },
+    { 0 },
+  };
+
+  assert_messages (TRUE, steps, "Waiting: 0 s.\nWaiting: 60 s.\n");
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/job-status/reason-before-retry", test_reason_is_printed_only_before_a_retry);
+  g_test_add_func ("/job-status/queue-reason-once", test_queue_reason_is_printed_once);
+  g_test_add_func ("/job-status/changing-reason", test_changing_reason_is_printed_once_a_minute);
+  return g_test_run ();
+}
