@@ -39,14 +39,14 @@ def in_client_app(infinity_client):
             app.wait_shows("No Rooms")
             app.press("Create Room")
             app.wait("the room", lambda: app.shows("No other members") or app.shows("With elm"))
-        with steps.step("sees somebody come"):
+        with steps.step("shows a member joining"):
             app.wait_shows("With elm")
-        with steps.step("writes, and everybody has it"):
+        with steps.step("sends a message to all members"):
             say(app, GREETING)
             app.wait_shows("Delivered")
-        with steps.step("reads the answer as it was written"):
+        with steps.step("shows the reply verbatim"):
             app.wait_shows(ANSWER)
-        with steps.step("calls who looks elsewhere, and has an answer"):
+        with steps.step("notifies a user on another page, and gets a reply"):
             app.wait_shows(AWAY)
             say(app, CALL)
             app.wait_shows(BACK)

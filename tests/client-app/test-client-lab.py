@@ -71,18 +71,18 @@ def drive(infinity_client, infinity):
     lab = Machines(infinity, "oak")
     with Notifications() as notices, tempfile.TemporaryDirectory() as folder:
         with App([infinity_client], {"LC_ALL": "C.UTF-8"}) as app:
-            with steps.step("registers, and founds a grid"):
+            with steps.step("registers and creates a grid"):
                 create_grid(app, lab)
             with steps.step("adds the integers of a file from Add Files"):
                 add_a_million(app, folder)
                 wait_for("a notification", lambda: notices.find("taskadd-1"))
                 assert read_sum(lab, "taskadd") == 500000500000
-            with steps.step("is given a job file, and plans it"):
+            with steps.step("opens a job file and plans it"):
                 # The second instance passes the file to the first and exits.
                 subprocess.run([infinity_client, write_job(folder)], check=True, timeout=30)
                 app.wait_shows("Opened sum.infinity-job")
                 app.wait_shows("Runs on 3 nodes")
-            with steps.step("runs it, and tells when it is done"):
+            with steps.step("runs the job and notifies when it is done"):
                 app.press("Run")
                 wait_for("a notification", lambda: notices.find("my-sum"))
                 assert "finished" in notices.shown[notices.find("my-sum")].summary

@@ -104,7 +104,7 @@ def submit_task(app, task, numbers, name):
 
 
 def sign_in(app, grid, steps):
-    with steps.step("signs in and founds a grid"):
+    with steps.step("signs in and creates a grid"):
         app.wait_shows("Welcome to Infinity")
         app.register(PASSPHRASE)
         app.create_grid()
@@ -114,7 +114,7 @@ def sign_in(app, grid, steps):
         if not app.find("Job Name"):
             app.tab_to("Advanced")
             app.key(KEY_RETURN)
-    with steps.step("sees four other computers join"):
+    with steps.step("shows four other nodes joining"):
         grid.add_others()
         app.select("Pages", "Nodes")
         for host in OTHERS:
@@ -122,18 +122,18 @@ def sign_in(app, grid, steps):
 
 
 def run_tasks(app, grid, steps):
-    with steps.step("adds integers of a file on four computers"):
+    with steps.step("adds the integers of a file on four nodes"):
         submit_task(app, "Add Integers", "/tmp/add.txt", "sum")
         app.wait_shows(f"added {N_INTEGERS} integers on 4 ranks")
         app.wait_shows("Show Results")
         for host in OTHERS:
             assert app.shows(host), host
         assert app.shows("Collect Results, done")
-    with steps.step("saves the sum, which is right"):
+    with steps.step("saves the correct sum"):
         app.press("Show Results")
         save_all(app, "/tmp/saved-sum")
         wait_for("the right sum", lambda: grid.is_right("sum", "/tmp/add.txt", "/tmp/saved-sum/sum-1/sum.txt"))
-    with steps.step("multiplies integers of a file on four computers"):
+    with steps.step("multiplies the integers of a file on four nodes"):
         submit_task(app, "Multiply Integers", "/tmp/mult.txt", "product")
         app.wait_shows("Show Results")
         app.press("Show Results")
@@ -150,7 +150,7 @@ def save_all(app, directory):
     app.press("Save")
 
 
-def submit_own(app, program, name):
+def submit_custom_program(app, program, name):
     """Submits a custom program that runs until it is stopped."""
     app.select("Pages", "Submit")
     app.choose("Task", "Custom Program")
@@ -164,7 +164,7 @@ def submit_own(app, program, name):
     app.wait_shows("Steps")
 
 
-def follow_the_ledger(app, grid):
+def check_ledger_updates(app, grid):
     """Returns the worst observed lag of the displayed balance behind the ledger, in seconds."""
     ledger, behind_s = [], 0.0
 
@@ -186,12 +186,12 @@ def follow_the_ledger(app, grid):
 def outlive_the_app(app, client, grid, steps, payload):
     """Kills the app while a job runs and continues with a new instance."""
     with steps.step("counts down while a job runs"):
-        submit_own(app, payload, "waiter")
+        submit_custom_program(app, payload, "waiter")
         app.wait_shows("of 2 cores busy")
         app.select("Pages", "Credits")
         before = app.wait("a balance", lambda: balance(app))
         app.wait("less than before", lambda: balance(app) < before)
-        behind_s = follow_the_ledger(app, grid)
+        behind_s = check_ledger_updates(app, grid)
         print(f"# the balance is {behind_s:.2f} s behind the ledger", flush=True)
         assert behind_s <= MOST_BEHIND_S
     with steps.step("is killed, and finds its jobs again"):
@@ -214,14 +214,14 @@ def finish(app, grid, steps):
         app.press("Cancel Job")
         wait_for("an end", lambda: grid.job("waiter-1")["state"] == "cancelled")
         app.wait_shows("Run Again")
-    with steps.step("is refused what costs more than there is"):
+    with steps.step("cannot submit a job that costs more than the balance"):
         grid.set_price("50")
         app.select("Pages", "Submit")
         app.wait_shows("credits")
         app.set_number("Nodes", 4)
         app.wait_shows("The job cannot run now")
         app.wait_shows("credits available")
-    with steps.step("fetches a file of another computer"):
+    with steps.step("downloads a file from another node"):
         content = b"a file of elm's\n"
         grid.machines.on("elm", "sh", "-c", "printf 'a file of elm\\047s\\n' > /tmp/note.txt")
         grid.machines.infinity_on("elm", "files", "add", "/tmp/note.txt")

@@ -37,7 +37,7 @@ test_rooms_are_listed (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_the_first_room_is_opened (InfClientFixture *fixture, gconstpointer data)
+test_open_first_room (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_client_fixture_open (fixture, "chat");
@@ -49,7 +49,7 @@ test_the_first_room_is_opened (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_refused_room_says_why (InfClientFixture *fixture, gconstpointer data)
+test_room_error_shows_reason (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_fail (fixture->node, "Chat1.Open", "this node has 16 rooms");
@@ -60,7 +60,7 @@ test_a_refused_room_says_why (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_people_talk (InfClientFixture *fixture, gconstpointer data)
+test_send_and_receive (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *entry;
 
@@ -91,7 +91,7 @@ test_people_talk (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_one_is_told_alone (InfClientFixture *fixture, gconstpointer data)
+test_direct_message (InfClientFixture *fixture, gconstpointer data)
 {
   enter_lobby (fixture);
   gtk_widget_activate_action (find_entry (fixture), "chat.send-to-member", "(ss)", "elmidelmid",
@@ -106,7 +106,7 @@ test_one_is_told_alone (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_the_founder_keeps_order (InfClientFixture *fixture, gconstpointer data)
+test_moderation (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *people;
 
@@ -130,7 +130,7 @@ test_the_founder_keeps_order (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_messages_are_searched (InfClientFixture *fixture, gconstpointer data)
+test_search_messages (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *search;
 
@@ -166,7 +166,7 @@ test_unread_messages_are_counted (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_who_is_removed_is_told (InfClientFixture *fixture, gconstpointer data)
+test_removed_member_is_notified (InfClientFixture *fixture, gconstpointer data)
 {
   enter_lobby (fixture);
   tell (fixture, "{'event': <'closed'>, 'text': <'the moderator has removed you'>}");
@@ -179,7 +179,7 @@ test_who_is_removed_is_told (InfClientFixture *fixture, gconstpointer data)
 
 /* The view follows new messages unless the user has scrolled up. */
 static void
-test_the_end_is_followed (InfClientFixture *fixture, gconstpointer data)
+test_scrolls_to_newest_message (InfClientFixture *fixture, gconstpointer data)
 {
   GtkAdjustment *adjustment;
   GtkWidget *last;
@@ -216,7 +216,7 @@ test_the_end_is_followed (InfClientFixture *fixture, gconstpointer data)
 
 /* The app rejoins its rooms after infinityd restarts. */
 static void
-test_rooms_are_entered_again (InfClientFixture *fixture, gconstpointer data)
+test_rooms_are_rejoined (InfClientFixture *fixture, gconstpointer data)
 {
   enter_lobby (fixture);
   inf_desktop_node_free (fixture->node);
@@ -234,15 +234,15 @@ main (int argc, char **argv)
 {
   inf_client_fixture_init (&argc, &argv);
   ADD ("rooms-are-listed", test_rooms_are_listed);
-  ADD ("the-first-room-is-opened", test_the_first_room_is_opened);
-  ADD ("a-refused-room-says-why", test_a_refused_room_says_why);
-  ADD ("people-talk", test_people_talk);
-  ADD ("one-is-told-alone", test_one_is_told_alone);
-  ADD ("the-founder-keeps-order", test_the_founder_keeps_order);
-  ADD ("messages-are-searched", test_messages_are_searched);
+  ADD ("open-first-room", test_open_first_room);
+  ADD ("room-error-shows-reason", test_room_error_shows_reason);
+  ADD ("send-and-receive", test_send_and_receive);
+  ADD ("direct-message", test_direct_message);
+  ADD ("moderation", test_moderation);
+  ADD ("search-messages", test_search_messages);
   ADD ("unread-messages-are-counted", test_unread_messages_are_counted);
-  ADD ("who-is-removed-is-told", test_who_is_removed_is_told);
-  ADD ("the-end-is-followed", test_the_end_is_followed);
-  ADD ("rooms-are-entered-again", test_rooms_are_entered_again);
+  ADD ("removed-member-is-notified", test_removed_member_is_notified);
+  ADD ("scrolls-to-newest-message", test_scrolls_to_newest_message);
+  ADD ("rooms-are-rejoined", test_rooms_are_rejoined);
   return g_test_run ();
 }

@@ -54,7 +54,7 @@ test_signing_out (InfClientFixture *fixture, gconstpointer data)
 
 /* infinityd refuses to sign out while jobs are running. */
 static void
-test_signing_out_while_a_job_runs_asks (InfClientFixture *fixture, gconstpointer data)
+test_signing_out_during_job_needs_confirmation (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog;
 
@@ -126,7 +126,7 @@ main (int argc, char **argv)
   inf_client_fixture_init (&argc, &argv);
   ADD ("settings", test_settings);
   ADD ("signing-out", test_signing_out);
-  ADD ("signing-out-while-a-job-runs-asks", test_signing_out_while_a_job_runs_asks);
+  ADD ("signing-out-during-job-needs-confirmation", test_signing_out_during_job_needs_confirmation);
   ADD ("help", test_help);
   ADD ("about", test_about);
   ADD ("shortcuts-and-a-job-file", test_shortcuts_and_a_job_file);

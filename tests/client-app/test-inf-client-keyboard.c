@@ -49,7 +49,7 @@ test_jobs (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_result (InfClientFixture *fixture, gconstpointer data)
+test_result (InfClientFixture *fixture, gconstpointer data)
 {
   open_all (fixture, "results");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "heat-flow"));
@@ -59,7 +59,7 @@ test_a_result (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_room (InfClientFixture *fixture, gconstpointer data)
+test_room (InfClientFixture *fixture, gconstpointer data)
 {
   open_all (fixture, "chat");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "lobby"));
@@ -76,7 +76,7 @@ main (int argc, char **argv)
   inf_client_fixture_init (&argc, &argv);
   INF_CLIENT_TEST ("/client-keyboard/every-screen", test_every_screen);
   INF_CLIENT_TEST ("/client-keyboard/jobs", test_jobs);
-  INF_CLIENT_TEST ("/client-keyboard/a-result", test_a_result);
-  INF_CLIENT_TEST ("/client-keyboard/a-room", test_a_room);
+  INF_CLIENT_TEST ("/client-keyboard/result", test_result);
+  INF_CLIENT_TEST ("/client-keyboard/room", test_room);
   return g_test_run ();
 }

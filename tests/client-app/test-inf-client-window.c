@@ -1,7 +1,7 @@
 #include "tests/client-app/inf-client-fixture.h"
 
 static void
-test_pages_are_chosen (InfClientFixture *fixture, gconstpointer data)
+test_switch_pages (InfClientFixture *fixture, gconstpointer data)
 {
   static const char *const pages[][2]
       = { { "jobs", "Jobs" },    { "results", "Results" }, { "credits", "Credits" },
@@ -31,7 +31,7 @@ test_peers_are_listed (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_nobody_is_asked_to_sign_in_first (InfClientFixture *fixture, gconstpointer data)
+test_sign_in_comes_first (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_register (fixture->node);
   inf_client_fixture_open (fixture, "submit");
@@ -60,10 +60,9 @@ int
 main (int argc, char **argv)
 {
   inf_client_fixture_init (&argc, &argv);
-  INF_CLIENT_TEST ("/client-window/pages-are-chosen", test_pages_are_chosen);
+  INF_CLIENT_TEST ("/client-window/switch-pages", test_switch_pages);
   INF_CLIENT_TEST ("/client-window/peers-are-listed", test_peers_are_listed);
-  INF_CLIENT_TEST ("/client-window/nobody-is-asked-to-sign-in-first",
-                   test_nobody_is_asked_to_sign_in_first);
+  INF_CLIENT_TEST ("/client-window/sign-in-comes-first", test_sign_in_comes_first);
   INF_CLIENT_TEST ("/client-window/survives-a-restart-of-the-service",
                    test_survives_a_restart_of_the_service);
   return g_test_run ();

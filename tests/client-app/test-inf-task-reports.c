@@ -17,7 +17,7 @@ parse (const char *json)
 }
 
 static void
-test_hosts_have_their_slowest_pair (void)
+test_slowest_pair (void)
 {
   g_autoptr (InfPingMatrix) matrix
       = parse ("{'hosts': ['oak', 'oak', 'elm'], 'sizes_bytes': [1, 16, 256], 'pairs': ["
@@ -33,7 +33,7 @@ test_hosts_have_their_slowest_pair (void)
 }
 
 static void
-test_many_hosts_are_cut (void)
+test_many_hosts (void)
 {
   g_autoptr (GString) json = g_string_new (
       "{'sizes_bytes': [1], 'pairs': [{'ranks': [0, 99], 'round_trip_s': [1]}], 'hosts': ['0'");
@@ -46,7 +46,7 @@ test_many_hosts_are_cut (void)
 }
 
 static void
-test_other_files_are_no_reports (void)
+test_other_files (void)
 {
   g_autoptr (InfFetchTally) tally = inf_fetch_tally_new ();
 
@@ -57,7 +57,7 @@ test_other_files_are_no_reports (void)
 }
 
 static void
-test_lines_count_however_they_are_cut (void)
+test_split_lines (void)
 {
   static const char *const lines[] = {
     LINE ("50.000", "\"status\": 200"),
@@ -80,7 +80,7 @@ test_lines_count_however_they_are_cut (void)
 }
 
 static void
-test_failures_are_bounded (void)
+test_many_failures (void)
 {
   static const char line[] = LINE ("00.000", "\"status\": 500");
   g_autoptr (InfFetchTally) tally = inf_fetch_tally_new ();
@@ -95,10 +95,10 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/task-reports/slowest-pair", test_hosts_have_their_slowest_pair);
-  g_test_add_func ("/task-reports/many-hosts", test_many_hosts_are_cut);
-  g_test_add_func ("/task-reports/other-files", test_other_files_are_no_reports);
-  g_test_add_func ("/task-reports/lines", test_lines_count_however_they_are_cut);
-  g_test_add_func ("/task-reports/many-failures", test_failures_are_bounded);
+  g_test_add_func ("/task-reports/slowest-pair", test_slowest_pair);
+  g_test_add_func ("/task-reports/many-hosts", test_many_hosts);
+  g_test_add_func ("/task-reports/other-files", test_other_files);
+  g_test_add_func ("/task-reports/split-lines", test_split_lines);
+  g_test_add_func ("/task-reports/many-failures", test_many_failures);
   return g_test_run ();
 }

@@ -147,9 +147,9 @@ def export(steps, app, home):
 def stay_stopped(steps, infinity_host, infinity):
     infinity("daemon", "stop")
     with App([infinity_host], {}) as app:
-        with steps.step("leaves alone what its owner stopped"):
+        with steps.step("does not start a service that the owner stopped"):
             app.wait_shows("Infinity Is Not Running")
-        with steps.step("starts it when told to"):
+        with steps.step("starts the service on request"):
             app.press("Start")
             app.wait_shows("Join a Grid")
 
@@ -171,7 +171,7 @@ def log_in(steps, command, infinity, keyring, peer_id):
             assert keyring.count(peer_id) == 0
     infinity("daemon", "stop")
     with App(command, {}, is_hidden=True) as app:
-        with steps.step("asks for what it has forgotten"):
+        with steps.step("asks for the forgotten passphrase"):
             wait_for("the service", lambda: infinity.identity()["state"] == "locked")
             subprocess.run(["gapplication", "launch", APP], check=True)
             app.await_window()
@@ -182,7 +182,7 @@ def import_elsewhere(steps, infinity_host, infinity, path, peer_id):
     infinity("daemon", "stop")
     os.environ["INFINITY_HOME"] = f"{os.environ['HOME']}/second"
     with App([infinity_host, INVITE], {}) as app:
-        with steps.step("imports the identity on another computer"):
+        with steps.step("imports the identity on another machine"):
             app.wait_shows("Welcome to Infinity")
             app.press("Import Identity…")
             app.type_location("Import Identity", path)
@@ -192,7 +192,7 @@ def import_elsewhere(steps, infinity_host, infinity, path, peer_id):
             app.press("Import")
             app.wait_shows("Join a Grid")
             assert infinity.identity()["id"] == peer_id
-        with steps.step("has the invite that it was started with"):
+        with steps.step("fills in the invite from the command line"):
             assert app.read("Invite") == INVITE
 
 

@@ -47,10 +47,10 @@ def drive(infinity_host, infinity, payload):
             app.wait_shows("Welcome to Infinity")
         with steps.step("registers"):
             app.register(PASSPHRASE)
-        with steps.step("founds a grid"):
+        with steps.step("creates a grid"):
             app.create_grid()
             app.wait_shows("Ready for Jobs")
-        with steps.step("sees another computer join"):
+        with steps.step("shows another node joining"):
             token = lab.infinity_on("oak", "grid", "invite").split()[0]
             lab.infinity_on("elm", "grid", "join", token)
             lab.infinity_on("elm", "host", "stop")
@@ -64,15 +64,15 @@ def drive(infinity_host, infinity, payload):
         with steps.step("shows the job that arrives"):
             app.wait_shows("Running 1 Job")
             app.wait_shows("for elm")
-        with steps.step("earns"):
+        with steps.step("earns credits"):
             before = earned(app)
             app.wait("more credits", lambda: earned(app) > before)
-        with steps.step("plots what it earns"):
+        with steps.step("plots its earnings"):
             app.press("Earnings")
             app.wait("a rate above nothing", lambda: any(
                 text.endswith("credits per hour") and not text.startswith("0 ")
                 for text in app.texts()))
-        with steps.step("shows what the job prints"):
+        with steps.step("shows the job's output"):
             app.press("Jobs")
             app.activate_row(app.wait("the job", lambda: next(
                 (text for text in app.texts() if text.endswith("for elm")), None)))
@@ -80,7 +80,7 @@ def drive(infinity_host, infinity, payload):
             app.wait("the job’s line", lambda: "waiting" in app.texts())
             app.key(KEY_ESCAPE)
             app.wait("the details gone", lambda: not app.shows("Output"))
-        with steps.step("disconnects when the job has ended, where that is the answer, and may think again"):
+        with steps.step("can schedule and cancel a disconnect after the job"):
             app.press("Home")
             app.press("Disconnect")
             app.wait_shows("Disconnect While Jobs Are Running?")
@@ -104,13 +104,13 @@ def drive(infinity_host, infinity, payload):
             app.wait_shows("not visible to the grid")
             app.press("Connect")
             app.wait_shows("Ready for Jobs")
-        with steps.step("survives the death of the service"):
+        with steps.step("survives a crash of the service"):
             pid = lab.on("oak", "pgrep", "-x", "infinityd").strip()
             lab.on("oak", "kill", "-9", pid)
             app.wait_shows("Infinity Is Not Running")
             lab.infinity_on("oak", "daemon", "start")
             app.wait_shows("Enter your passphrase to sign in.")
-        with steps.step("says that a passphrase is wrong"):
+        with steps.step("reports a wrong passphrase"):
             app.type("Passphrase", "wrong horse battery")
             app.press("Sign In")
             app.wait_shows("Incorrect passphrase.")

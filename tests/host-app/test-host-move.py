@@ -33,10 +33,10 @@ def leave(infinity_host, infinity):
         with steps.step("registers"):
             app.wait_shows("Welcome to Infinity")
             app.register(PASSPHRASE)
-        with steps.step("founds a grid"):
+        with steps.step("creates a grid"):
             app.create_grid()
             app.wait_shows("Ready for Jobs")
-        with steps.step("sees another computer join"):
+        with steps.step("shows another node joining"):
             lab.infinity_on(OTHER, "grid", "join", lab.infinity_on(OLD, "grid", "invite").split()[0])
             app.wait_shows("1 other node")
         with steps.step("exports the identity to move it"):
@@ -50,7 +50,7 @@ def leave(infinity_host, infinity):
             app.type("Name:", FILE)
             app.press("Save")
             app.wait("the file", lambda: os.path.exists(FILE) and os.path.getsize(FILE) > 0)
-        with steps.step("says that the identity is elsewhere now"):
+        with steps.step("reports that the identity has moved"):
             app.wait_shows("This identity was moved to another machine.")
     assert steps.number == OLD_STEPS
     return 0
@@ -61,17 +61,17 @@ def arrive(infinity_host, infinity):
     steps = Steps(OLD_STEPS)
     lab = Machines(infinity, NEW)
     with App([infinity_host], {"LC_ALL": "C.UTF-8"}) as app:
-        with steps.step("says on the new machine that a passphrase is wrong"):
+        with steps.step("reports a wrong passphrase on the new machine"):
             app.wait_shows("Welcome to Infinity")
             import_with(app, "wrong horse battery")
             app.wait_shows("Incorrect passphrase.")
         with steps.step("imports the identity, and is in the grid"):
             import_with(app, PASSPHRASE)
             app.wait_shows("Ready for Jobs")
-        with steps.step("is who the old machine was"):
+        with steps.step("has the peer ID of the old machine"):
             with open(ID_FILE, encoding="utf-8") as file:
                 assert identity(lab, NEW)["id"] == file.read()
-        with steps.step("finds the other computer, which finds it at its new address"):
+        with steps.step("reconnects to the other node from its new address"):
             app.wait_shows("1 other node")
             peer = identity(lab, NEW)["id"]
             address = lab.on(NEW, "hostname", "-I").split()[0]

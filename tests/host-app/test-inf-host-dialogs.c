@@ -25,7 +25,7 @@ await_dialog_of (GtkWidget *parent)
 }
 
 static void
-test_disconnecting_while_a_job_runs_asks (InfHostFixture *fixture, gconstpointer data)
+test_disconnecting_during_job_needs_confirmation (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog;
 
@@ -98,7 +98,7 @@ test_details_show_the_log (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_details_say_why_there_is_no_log (InfHostFixture *fixture, gconstpointer data)
+test_details_explain_missing_log (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog;
 
@@ -109,7 +109,7 @@ test_details_say_why_there_is_no_log (InfHostFixture *fixture, gconstpointer dat
 }
 
 static void
-test_details_of_a_job (InfHostFixture *fixture, gconstpointer data)
+test_job_details (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog = open_details (fixture);
 
@@ -153,7 +153,7 @@ test_settings (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_the_passphrase_is_changed (InfHostFixture *fixture, gconstpointer data)
+test_change_passphrase (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *settings = open_settings (fixture);
   GtkWidget *dialog;
@@ -204,7 +204,7 @@ test_exporting_asks_for_the_passphrase (InfHostFixture *fixture, gconstpointer d
 }
 
 static void
-test_leaving_a_grid_asks (InfHostFixture *fixture, gconstpointer data)
+test_leaving_grid_needs_confirmation (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *settings = open_settings (fixture);
   GtkWidget *dialog;
@@ -219,7 +219,7 @@ test_leaving_a_grid_asks (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_signing_out_while_a_job_runs_asks (InfHostFixture *fixture, gconstpointer data)
+test_signing_out_during_job_needs_confirmation (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog;
 
@@ -234,7 +234,7 @@ test_signing_out_while_a_job_runs_asks (InfHostFixture *fixture, gconstpointer d
 }
 
 static void
-test_the_log_of_the_service (InfHostFixture *fixture, gconstpointer data)
+test_service_log (InfHostFixture *fixture, gconstpointer data)
 {
   g_autofree char *path = g_build_filename (fixture->dir, "daemon.log", NULL);
   GtkWidget *log;
@@ -310,16 +310,17 @@ main (int argc, char **argv)
 {
   inf_gui_test_init (&argc, &argv);
   g_resources_register (inf_host_get_resource ());
-  ADD ("disconnecting-while-a-job-runs-asks", test_disconnecting_while_a_job_runs_asks);
-  ADD ("signing-out-while-a-job-runs-asks", test_signing_out_while_a_job_runs_asks);
-  ADD ("details-of-a-job", test_details_of_a_job);
+  ADD ("disconnecting-during-job-needs-confirmation",
+       test_disconnecting_during_job_needs_confirmation);
+  ADD ("signing-out-during-job-needs-confirmation", test_signing_out_during_job_needs_confirmation);
+  ADD ("job-details", test_job_details);
   ADD ("details-show-the-log", test_details_show_the_log);
-  ADD ("details-say-why-there-is-no-log", test_details_say_why_there_is_no_log);
+  ADD ("details-explain-missing-log", test_details_explain_missing_log);
   ADD ("settings", test_settings);
-  ADD ("the-passphrase-is-changed", test_the_passphrase_is_changed);
+  ADD ("change-passphrase", test_change_passphrase);
   ADD ("exporting-asks-for-the-passphrase", test_exporting_asks_for_the_passphrase);
-  ADD ("leaving-a-grid-asks", test_leaving_a_grid_asks);
-  ADD ("the-log-of-the-service", test_the_log_of_the_service);
+  ADD ("leaving-grid-needs-confirmation", test_leaving_grid_needs_confirmation);
+  ADD ("service-log", test_service_log);
   ADD ("help", test_help);
   ADD ("shortcuts", test_shortcuts);
   ADD ("about", test_about);

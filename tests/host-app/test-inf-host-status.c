@@ -36,7 +36,7 @@ test_ready (void)
 }
 
 static void
-test_paused_says_why_and_until_when (void)
+test_paused_shows_reason_and_end_time (void)
 {
   InfHostSnapshot battery
       = { .node_state = "connected", .host_state = "paused", .host_reason = "on-battery" };
@@ -54,7 +54,7 @@ test_paused_says_why_and_until_when (void)
 }
 
 static void
-test_the_connection_goes_before_the_host (void)
+test_connection_state_has_priority (void)
 {
   InfHostSnapshot offline
       = { .node_state = "offline", .node_reason = "owner", .host_state = "unable" };
@@ -97,10 +97,10 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/host-status/hosting", test_hosting);
   g_test_add_func ("/host-status/ready", test_ready);
-  g_test_add_func ("/host-status/paused-says-why-and-until-when",
-                   test_paused_says_why_and_until_when);
-  g_test_add_func ("/host-status/the-connection-goes-before-the-host",
-                   test_the_connection_goes_before_the_host);
+  g_test_add_func ("/host-status/paused-shows-reason-and-end-time",
+                   test_paused_shows_reason_and_end_time);
+  g_test_add_func ("/host-status/connection-state-has-priority",
+                   test_connection_state_has_priority);
   g_test_add_func ("/host-status/shows-blocked-reason", test_shows_blocked_reason);
   g_test_add_func ("/host-status/unknown-codes", test_unknown_codes);
   return g_test_run ();

@@ -3,7 +3,7 @@
 #include "tests/host-app/inf-host-scenario.h"
 
 static void
-test_sentence_and_reason (InfHostFixture *fixture, gconstpointer data)
+test_status_and_reason (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
   inf_host_fixture_open (fixture);
@@ -18,7 +18,7 @@ test_sentence_and_reason (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_home_shows_what_runs (InfHostFixture *fixture, gconstpointer data)
+test_home_shows_running_jobs (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_hosting (fixture->node);
   inf_host_fixture_open (fixture);
@@ -31,7 +31,7 @@ test_home_shows_what_runs (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_an_ended_job_moves_to_the_past (InfHostFixture *fixture, gconstpointer data)
+test_ended_job_moves_to_history (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_hosting (fixture->node);
   inf_host_fixture_open (fixture);
@@ -107,7 +107,7 @@ test_pauses_and_resumes (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_refusal_is_told (InfHostFixture *fixture, gconstpointer data)
+test_shows_error (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
   inf_desktop_node_fail (fixture->node, "Host1.Pause", "it is too late for that");
@@ -118,7 +118,7 @@ test_a_refusal_is_told (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_request_is_answered (InfHostFixture *fixture, gconstpointer data)
+test_respond_to_request (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
   inf_host_fixture_open (fixture);
@@ -153,7 +153,7 @@ test_jobs_are_listed (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_no_job_is_said (InfHostFixture *fixture, gconstpointer data)
+test_empty_job_list (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
   inf_host_fixture_open_page (fixture, "jobs");
@@ -162,7 +162,7 @@ test_no_job_is_said (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_plots_move_while_they_are_seen (InfHostFixture *fixture, gconstpointer data)
+test_plots_update_while_visible (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_hosting (fixture->node);
   inf_host_fixture_open_page (fixture, "earnings");
@@ -202,7 +202,7 @@ test_peers_are_listed_and_drawn (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_peers_are_searched (InfHostFixture *fixture, gconstpointer data)
+test_search_peers (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *search;
 
@@ -220,7 +220,7 @@ test_peers_are_searched (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_no_peers_leads_to_an_invite (InfHostFixture *fixture, gconstpointer data)
+test_no_peers_offers_invite (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog;
 
@@ -237,7 +237,7 @@ test_no_peers_leads_to_an_invite (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_jobs_are_searched (InfHostFixture *fixture, gconstpointer data)
+test_search_jobs (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *search;
 
@@ -254,7 +254,7 @@ test_jobs_are_searched (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_peers_on_their_way (InfHostFixture *fixture, gconstpointer data)
+test_peers_loading (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
   inf_desktop_node_hold (fixture->node, "Node1.ListPeers");
@@ -264,7 +264,7 @@ test_peers_on_their_way (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_peers_that_can_not_be_had (InfHostFixture *fixture, gconstpointer data)
+test_peers_load_error (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
   inf_desktop_node_fail (fixture->node, "Node1.ListPeers", "the store is damaged");
@@ -310,7 +310,7 @@ test_traffic_is_limited (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_whom_jobs_may_reach (InfHostFixture *fixture, gconstpointer data)
+test_internet_access (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *names, *choice;
 
@@ -330,7 +330,7 @@ test_whom_jobs_may_reach (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_refused_rule_goes_back (InfHostFixture *fixture, gconstpointer data)
+test_rejected_rule_is_reverted (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *hosting;
 
@@ -366,27 +366,27 @@ main (int argc, char **argv)
 {
   inf_gui_test_init (&argc, &argv);
   g_resources_register (inf_host_get_resource ());
-  ADD ("sentence-and-reason", test_sentence_and_reason);
-  ADD ("home-shows-what-runs", test_home_shows_what_runs);
-  ADD ("an-ended-job-moves-to-the-past", test_an_ended_job_moves_to_the_past);
+  ADD ("status-and-reason", test_status_and_reason);
+  ADD ("home-shows-running-jobs", test_home_shows_running_jobs);
+  ADD ("ended-job-moves-to-history", test_ended_job_moves_to_history);
   ADD ("connects-and-disconnects", test_connects_and_disconnects);
   ADD ("other-states", test_other_states);
   ADD ("pauses-and-resumes", test_pauses_and_resumes);
-  ADD ("a-refusal-is-told", test_a_refusal_is_told);
-  ADD ("a-request-is-answered", test_a_request_is_answered);
+  ADD ("shows-error", test_shows_error);
+  ADD ("respond-to-request", test_respond_to_request);
   ADD ("jobs-are-listed", test_jobs_are_listed);
-  ADD ("no-job-is-said", test_no_job_is_said);
-  ADD ("plots-move-while-they-are-seen", test_plots_move_while_they_are_seen);
+  ADD ("empty-job-list", test_empty_job_list);
+  ADD ("plots-update-while-visible", test_plots_update_while_visible);
   ADD ("peers-are-listed-and-drawn", test_peers_are_listed_and_drawn);
-  ADD ("peers-are-searched", test_peers_are_searched);
-  ADD ("no-peers-leads-to-an-invite", test_no_peers_leads_to_an_invite);
-  ADD ("jobs-are-searched", test_jobs_are_searched);
-  ADD ("peers-on-their-way", test_peers_on_their_way);
-  ADD ("peers-that-can-not-be-had", test_peers_that_can_not_be_had);
+  ADD ("search-peers", test_search_peers);
+  ADD ("no-peers-offers-invite", test_no_peers_offers_invite);
+  ADD ("search-jobs", test_search_jobs);
+  ADD ("peers-loading", test_peers_loading);
+  ADD ("peers-load-error", test_peers_load_error);
   ADD ("rules-are-shown-and-set", test_rules_are_shown_and_set);
   ADD ("traffic-is-limited", test_traffic_is_limited);
-  ADD ("whom-jobs-may-reach", test_whom_jobs_may_reach);
-  ADD ("a-refused-rule-goes-back", test_a_refused_rule_goes_back);
+  ADD ("internet-access", test_internet_access);
+  ADD ("rejected-rule-is-reverted", test_rejected_rule_is_reverted);
   ADD ("survives-a-restart-of-the-service", test_survives_a_restart_of_the_service);
   return g_test_run ();
 }

@@ -3,7 +3,7 @@
 #define SECOND G_USEC_PER_SEC
 
 static void
-test_the_first_amount_is_there_at_once (void)
+test_first_amount_is_not_animated (void)
 {
   InfCreditsCounter counter = { 0 };
 
@@ -13,7 +13,7 @@ test_the_first_amount_is_there_at_once (void)
 }
 
 static void
-test_glides_to_a_new_amount (void)
+test_animates_to_new_amount (void)
 {
   InfCreditsCounter counter = { 0 };
   gint64 last = 0;
@@ -32,7 +32,7 @@ test_glides_to_a_new_amount (void)
 }
 
 static void
-test_goes_on_between_updates (void)
+test_extrapolates_between_updates (void)
 {
   InfCreditsCounter counter = { 0 };
 
@@ -42,7 +42,7 @@ test_goes_on_between_updates (void)
 }
 
 static void
-test_a_right_guess_is_no_jump (void)
+test_correct_estimate_causes_no_jump (void)
 {
   InfCreditsCounter counter = { 0 };
 
@@ -53,7 +53,7 @@ test_a_right_guess_is_no_jump (void)
 }
 
 static void
-test_without_news_it_stops (void)
+test_stops_without_updates (void)
 {
   InfCreditsCounter counter = { 0 };
 
@@ -63,7 +63,7 @@ test_without_news_it_stops (void)
 }
 
 static void
-test_looks_as_often_as_there_is_something_to_see (void)
+test_refresh_interval_follows_rate (void)
 {
   InfCreditsCounter counter = { 0 };
 
@@ -79,13 +79,15 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/credits-counter/the-first-amount-is-there-at-once",
-                   test_the_first_amount_is_there_at_once);
-  g_test_add_func ("/credits-counter/glides-to-a-new-amount", test_glides_to_a_new_amount);
-  g_test_add_func ("/credits-counter/goes-on-between-updates", test_goes_on_between_updates);
-  g_test_add_func ("/credits-counter/a-right-guess-is-no-jump", test_a_right_guess_is_no_jump);
-  g_test_add_func ("/credits-counter/without-news-it-stops", test_without_news_it_stops);
-  g_test_add_func ("/credits-counter/looks-as-often-as-there-is-something-to-see",
-                   test_looks_as_often_as_there_is_something_to_see);
+  g_test_add_func ("/credits-counter/first-amount-is-not-animated",
+                   test_first_amount_is_not_animated);
+  g_test_add_func ("/credits-counter/animates-to-new-amount", test_animates_to_new_amount);
+  g_test_add_func ("/credits-counter/extrapolates-between-updates",
+                   test_extrapolates_between_updates);
+  g_test_add_func ("/credits-counter/correct-estimate-causes-no-jump",
+                   test_correct_estimate_causes_no_jump);
+  g_test_add_func ("/credits-counter/stops-without-updates", test_stops_without_updates);
+  g_test_add_func ("/credits-counter/refresh-interval-follows-rate",
+                   test_refresh_interval_follows_rate);
   return g_test_run ();
 }

@@ -9,7 +9,7 @@ is_spinning (GtkWidget *spinner)
 }
 
 static void
-test_turns_in_sight_only (void)
+test_spins_only_when_visible (void)
 {
   GtkWidget *window = gtk_window_new ();
   GtkWidget *stack = gtk_stack_new ();
@@ -34,6 +34,6 @@ int
 main (int argc, char **argv)
 {
   inf_gui_test_init (&argc, &argv);
-  g_test_add_func ("/spinner/turns-in-sight-only", test_turns_in_sight_only);
+  g_test_add_func ("/spinner/spins-only-when-visible", test_spins_only_when_visible);
   return g_test_run ();
 }

@@ -29,7 +29,7 @@ test_durations (void)
 }
 
 static void
-test_times_gone (void)
+test_past_times (void)
 {
   check (inf_ui_format_age (-1), "never");
   check (inf_ui_format_age (900), "just now");
@@ -39,7 +39,7 @@ test_times_gone (void)
 }
 
 static void
-test_times_to_come (void)
+test_future_times (void)
 {
   g_autoptr (GDateTime) now = g_date_time_new_local (2026, 3, 2, 15, 0, 0);
   g_autoptr (GDateTime) later = g_date_time_new_local (2026, 3, 2, 18, 30, 0);
@@ -56,7 +56,7 @@ test_times_to_come (void)
 }
 
 static void
-test_small_things (void)
+test_miscellaneous (void)
 {
   check (inf_ui_format_round_trip (-1), "");
   check (inf_ui_format_round_trip (420), "0.4 ms");
@@ -73,8 +73,8 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/ui-format/credits", test_credits);
   g_test_add_func ("/ui-format/durations", test_durations);
-  g_test_add_func ("/ui-format/times-gone", test_times_gone);
-  g_test_add_func ("/ui-format/times-to-come", test_times_to_come);
-  g_test_add_func ("/ui-format/small-things", test_small_things);
+  g_test_add_func ("/ui-format/past-times", test_past_times);
+  g_test_add_func ("/ui-format/future-times", test_future_times);
+  g_test_add_func ("/ui-format/miscellaneous", test_miscellaneous);
   return g_test_run ();
 }

@@ -82,7 +82,7 @@ open_credits (InfClientFixture *fixture, guint n_entries)
 }
 
 static void
-test_the_account_is_shown (InfClientFixture *fixture, gconstpointer data)
+test_shows_account (InfClientFixture *fixture, gconstpointer data)
 {
   set_jobs (fixture, "[{'id': <'jobidone'>, 'name': <'taskmult-1'>, 'state': <'done'>},"
                      " {'id': <'jobidtwo'>, 'name': <'heat-3'>, 'state': <'done'>}]");
@@ -107,7 +107,7 @@ count_entries (InfClientFixture *fixture)
 
 /* A page at first, the next when one comes near its end. */
 static void
-test_history_is_loaded_as_it_is_scrolled (InfClientFixture *fixture, gconstpointer data)
+test_history_loads_on_scroll (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *view;
   GtkAdjustment *adjustment;
@@ -128,7 +128,7 @@ test_history_is_loaded_as_it_is_scrolled (InfClientFixture *fixture, gconstpoint
 
 /* What is searched may be further back than what is loaded. */
 static void
-test_search_reaches_the_oldest (InfClientFixture *fixture, gconstpointer data)
+test_search_finds_oldest_entry (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *search;
 
@@ -136,7 +136,7 @@ test_search_reaches_the_oldest (InfClientFixture *fixture, gconstpointer data)
   open_credits (fixture, N_ENTRIES);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Refunded"));
   search = inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL);
-  gtk_editable_set_text (GTK_EDITABLE (search), "welcome");
+  gtk_editable_set_text (GTK_EDITABLE (search), "starting");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Starting credits"));
   gtk_editable_set_text (GTK_EDITABLE (search), "nothing like it");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Transactions Found"));
@@ -145,7 +145,7 @@ test_search_reaches_the_oldest (InfClientFixture *fixture, gconstpointer data)
 
 /* Half a credit a second is spent; the label goes down by it, and shows it within a second. */
 static void
-test_the_balance_counts_down (InfClientFixture *fixture, gconstpointer data)
+test_balance_counts_down (InfClientFixture *fixture, gconstpointer data)
 {
   InfCreditsLabel *left;
   double first;
@@ -170,7 +170,7 @@ test_the_balance_counts_down (InfClientFixture *fixture, gconstpointer data)
 
 /* A booked entry is seen within a second of being told of. */
 static void
-test_the_ledger_is_followed (InfClientFixture *fixture, gconstpointer data)
+test_updates_on_ledger_change (InfClientFixture *fixture, gconstpointer data)
 {
   gint64 told_us;
 
@@ -186,7 +186,7 @@ test_the_ledger_is_followed (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_an_empty_account (InfClientFixture *fixture, gconstpointer data)
+test_empty_account (InfClientFixture *fixture, gconstpointer data)
 {
   set_jobs (fixture, "@aa{sv} []");
   open_credits (fixture, 0);
@@ -196,7 +196,7 @@ test_an_empty_account (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_problem_is_told_and_tried_again (InfClientFixture *fixture, gconstpointer data)
+test_load_error_and_retry (InfClientFixture *fixture, gconstpointer data)
 {
   inf_desktop_node_fail (fixture->node, "Credits1.History", "there is no ledger");
   inf_client_scenario_ready (fixture->node);
@@ -209,7 +209,7 @@ test_a_problem_is_told_and_tried_again (InfClientFixture *fixture, gconstpointer
 }
 
 static void
-test_while_it_loads (InfClientFixture *fixture, gconstpointer data)
+test_loading_state (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_hold (fixture->node, "Credits1.History");
@@ -225,13 +225,13 @@ int
 main (int argc, char **argv)
 {
   inf_client_fixture_init (&argc, &argv);
-  ADD ("the-account-is-shown", test_the_account_is_shown);
-  ADD ("history-is-loaded-as-it-is-scrolled", test_history_is_loaded_as_it_is_scrolled);
-  ADD ("search-reaches-the-oldest", test_search_reaches_the_oldest);
-  ADD ("the-balance-counts-down", test_the_balance_counts_down);
-  ADD ("the-ledger-is-followed", test_the_ledger_is_followed);
-  ADD ("an-empty-account", test_an_empty_account);
-  ADD ("a-problem-is-told-and-tried-again", test_a_problem_is_told_and_tried_again);
-  ADD ("while-it-loads", test_while_it_loads);
+  ADD ("shows-account", test_shows_account);
+  ADD ("history-loads-on-scroll", test_history_loads_on_scroll);
+  ADD ("search-finds-oldest-entry", test_search_finds_oldest_entry);
+  ADD ("balance-counts-down", test_balance_counts_down);
+  ADD ("updates-on-ledger-change", test_updates_on_ledger_change);
+  ADD ("empty-account", test_empty_account);
+  ADD ("load-error-and-retry", test_load_error_and_retry);
+  ADD ("loading-state", test_loading_state);
   return g_test_run ();
 }

@@ -3,7 +3,7 @@
 #define S G_USEC_PER_SEC
 
 static void
-test_a_running_job_spends_its_price (void)
+test_running_job_accrues_cost (void)
 {
   g_autoptr (InfSpending) spending = inf_spending_new ();
 
@@ -21,7 +21,7 @@ test_a_running_job_spends_its_price (void)
 
 /* An attempt that was settled is in the account already. */
 static void
-test_what_is_booked_counts_once (void)
+test_recorded_cost_counts_once (void)
 {
   g_autoptr (InfSpending) spending = inf_spending_new ();
 
@@ -41,7 +41,7 @@ test_what_is_booked_counts_once (void)
 
 /* From the job's end to the account's entry nothing jumps. */
 static void
-test_an_ended_job_counts_until_it_is_booked (void)
+test_ended_job_counts_until_recorded (void)
 {
   g_autoptr (InfSpending) spending = inf_spending_new ();
 
@@ -55,7 +55,7 @@ test_an_ended_job_counts_until_it_is_booked (void)
 }
 
 static void
-test_old_jobs_count_for_nothing (void)
+test_old_jobs_are_ignored (void)
 {
   g_autoptr (InfSpending) spending = inf_spending_new ();
 
@@ -65,7 +65,7 @@ test_old_jobs_count_for_nothing (void)
 }
 
 static void
-test_numbers_without_bounds (void)
+test_extreme_values (void)
 {
   g_autoptr (InfSpending) spending = inf_spending_new ();
 
@@ -77,11 +77,11 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/spending/a-running-job-spends-its-price", test_a_running_job_spends_its_price);
-  g_test_add_func ("/spending/what-is-booked-counts-once", test_what_is_booked_counts_once);
-  g_test_add_func ("/spending/an-ended-job-counts-until-it-is-booked",
-                   test_an_ended_job_counts_until_it_is_booked);
-  g_test_add_func ("/spending/old-jobs-count-for-nothing", test_old_jobs_count_for_nothing);
-  g_test_add_func ("/spending/numbers-without-bounds", test_numbers_without_bounds);
+  g_test_add_func ("/spending/running-job-accrues-cost", test_running_job_accrues_cost);
+  g_test_add_func ("/spending/recorded-cost-counts-once", test_recorded_cost_counts_once);
+  g_test_add_func ("/spending/ended-job-counts-until-recorded",
+                   test_ended_job_counts_until_recorded);
+  g_test_add_func ("/spending/old-jobs-are-ignored", test_old_jobs_are_ignored);
+  g_test_add_func ("/spending/extreme-values", test_extreme_values);
   return g_test_run ();
 }

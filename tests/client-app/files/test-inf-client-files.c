@@ -81,7 +81,7 @@ test_files_are_listed (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_files_are_searched (InfClientFixture *fixture, gconstpointer data)
+test_search_local_files (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *search;
 
@@ -111,7 +111,7 @@ make_found (const char *sha256, const char *name, const char *peer)
 
 /* Remote files are listed once, after the local ones, and can be downloaded. */
 static void
-test_the_grid_is_searched (InfClientFixture *fixture, gconstpointer data)
+test_search_grid (InfClientFixture *fixture, gconstpointer data)
 {
   GVariantBuilder found;
   GtkWidget *search;
@@ -140,7 +140,7 @@ test_the_grid_is_searched (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_no_files_are_said (InfClientFixture *fixture, gconstpointer data)
+test_empty_state (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_client_fixture_open (fixture, "files");
@@ -149,7 +149,7 @@ test_no_files_are_said (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_problem_is_told_and_tried_again (InfClientFixture *fixture, gconstpointer data)
+test_load_error_and_retry (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_fail (fixture->node, "Files1.List", "the disk can't be read");
@@ -162,7 +162,7 @@ test_a_problem_is_told_and_tried_again (InfClientFixture *fixture, gconstpointer
 }
 
 static void
-test_while_they_load (InfClientFixture *fixture, gconstpointer data)
+test_loading_state (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_hold (fixture->node, "Files1.List");
@@ -174,7 +174,7 @@ test_while_they_load (InfClientFixture *fixture, gconstpointer data)
 
 /* Returning to the page refreshes the "in use" state. */
 static void
-test_use_is_looked_at_again (InfClientFixture *fixture, gconstpointer data)
+test_usage_is_refreshed (InfClientFixture *fixture, gconstpointer data)
 {
   GVariantBuilder files;
 
@@ -189,7 +189,7 @@ test_use_is_looked_at_again (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_files_come_and_go (InfClientFixture *fixture, gconstpointer data)
+test_files_added_and_removed (InfClientFixture *fixture, gconstpointer data)
 {
   open_files (fixture);
   inf_desktop_node_emit (fixture->node, "Files1.FileAdded",
@@ -200,7 +200,7 @@ test_files_come_and_go (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_transfer_is_followed_and_cancelled (InfClientFixture *fixture, gconstpointer data)
+test_transfer_progress_and_cancel (InfClientFixture *fixture, gconstpointer data)
 {
   open_files (fixture);
   tell_transfer (fixture, make_transfer ("searching", 0, "", ""));
@@ -220,7 +220,7 @@ test_a_transfer_is_followed_and_cancelled (InfClientFixture *fixture, gconstpoin
 }
 
 static void
-test_a_file_is_fetched_by_hash (InfClientFixture *fixture, gconstpointer data)
+test_download_by_hash (InfClientFixture *fixture, gconstpointer data)
 {
   AdwMessageDialog *dialog = NULL;
   GtkWidget *entry;
@@ -253,7 +253,7 @@ test_removing_can_be_undone (InfClientFixture *fixture, gconstpointer data)
 
 /* The file is removed once the Undo toast times out. */
 static void
-test_what_is_not_undone_is_removed (InfClientFixture *fixture, gconstpointer data)
+test_removal_without_undo (InfClientFixture *fixture, gconstpointer data)
 {
   open_files (fixture);
   inf_gui_test_click (fixture->root, "Remove numbers.txt");
@@ -261,7 +261,7 @@ test_what_is_not_undone_is_removed (InfClientFixture *fixture, gconstpointer dat
 }
 
 static void
-test_a_refused_removal_is_told (InfClientFixture *fixture, gconstpointer data)
+test_removal_error (InfClientFixture *fixture, gconstpointer data)
 {
   open_files (fixture);
   inf_desktop_node_fail (fixture->node, "Files1.Remove", "a job uses numbers.txt");
@@ -271,7 +271,7 @@ test_a_refused_removal_is_told (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_the_hash_is_copied (InfClientFixture *fixture, gconstpointer data)
+test_copy_hash (InfClientFixture *fixture, gconstpointer data)
 {
   g_autoptr (GdkContentProvider) content = NULL;
   g_auto (GValue) value = G_VALUE_INIT;
@@ -300,7 +300,7 @@ drop (InfClientFixture *fixture, const char *name)
 }
 
 static void
-test_a_dropped_file_is_added (InfClientFixture *fixture, gconstpointer data)
+test_drop_adds_file (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *call = g_strdup_printf ("Files1.Add ('%s/dropped.txt'", fixture->dir);
 
@@ -311,7 +311,7 @@ test_a_dropped_file_is_added (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_adding_is_followed_and_cancelled (InfClientFixture *fixture, gconstpointer data)
+test_add_progress_and_cancel (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *id = NULL, *cancel = NULL;
 
@@ -340,20 +340,20 @@ main (int argc, char **argv)
 {
   inf_client_fixture_init (&argc, &argv);
   ADD ("files-are-listed", test_files_are_listed);
-  ADD ("files-are-searched", test_files_are_searched);
-  ADD ("the-grid-is-searched", test_the_grid_is_searched);
-  ADD ("no-files-are-said", test_no_files_are_said);
-  ADD ("a-problem-is-told-and-tried-again", test_a_problem_is_told_and_tried_again);
-  ADD ("while-they-load", test_while_they_load);
-  ADD ("use-is-looked-at-again", test_use_is_looked_at_again);
-  ADD ("files-come-and-go", test_files_come_and_go);
-  ADD ("a-transfer-is-followed-and-cancelled", test_a_transfer_is_followed_and_cancelled);
-  ADD ("a-file-is-fetched-by-hash", test_a_file_is_fetched_by_hash);
+  ADD ("search-local-files", test_search_local_files);
+  ADD ("search-grid", test_search_grid);
+  ADD ("empty-state", test_empty_state);
+  ADD ("load-error-and-retry", test_load_error_and_retry);
+  ADD ("loading-state", test_loading_state);
+  ADD ("usage-is-refreshed", test_usage_is_refreshed);
+  ADD ("files-added-and-removed", test_files_added_and_removed);
+  ADD ("transfer-progress-and-cancel", test_transfer_progress_and_cancel);
+  ADD ("download-by-hash", test_download_by_hash);
   ADD ("removing-can-be-undone", test_removing_can_be_undone);
-  ADD ("what-is-not-undone-is-removed", test_what_is_not_undone_is_removed);
-  ADD ("a-refused-removal-is-told", test_a_refused_removal_is_told);
-  ADD ("the-hash-is-copied", test_the_hash_is_copied);
-  ADD ("a-dropped-file-is-added", test_a_dropped_file_is_added);
-  ADD ("adding-is-followed-and-cancelled", test_adding_is_followed_and_cancelled);
+  ADD ("removal-without-undo", test_removal_without_undo);
+  ADD ("removal-error", test_removal_error);
+  ADD ("copy-hash", test_copy_hash);
+  ADD ("drop-adds-file", test_drop_adds_file);
+  ADD ("add-progress-and-cancel", test_add_progress_and_cancel);
   return g_test_run ();
 }

@@ -64,7 +64,7 @@ test_exits (void)
 }
 
 static void
-test_one_after_the_other (void)
+test_combined_causes (void)
 {
   check ("{'code': <'no-other-hosts'>, 'first': <{'code': <'host-died'>, 'host': <'elm'>,"
          " 'phase': <'running'>}>, 'then': <{'code': <'too-few-hosts'>, 'found': <@u 1>,"
@@ -79,7 +79,7 @@ test_one_after_the_other (void)
 
 /* infinityd's sentence does for it. */
 static void
-test_what_is_unknown (void)
+test_unknown_cause (void)
 {
   g_autoptr (GVariant) deep = g_variant_ref_sink (g_variant_new_parsed ("{'code': <'restarted'>}"));
 
@@ -104,7 +104,7 @@ main (int argc, char **argv)
   g_test_add_func ("/cause-words/hosts", test_hosts);
   g_test_add_func ("/cause-words/losses", test_losses);
   g_test_add_func ("/cause-words/exits", test_exits);
-  g_test_add_func ("/cause-words/one-after-the-other", test_one_after_the_other);
-  g_test_add_func ("/cause-words/what-is-unknown", test_what_is_unknown);
+  g_test_add_func ("/cause-words/combined-causes", test_combined_causes);
+  g_test_add_func ("/cause-words/unknown-cause", test_unknown_cause);
   return g_test_run ();
 }

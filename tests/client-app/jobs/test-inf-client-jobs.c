@@ -98,7 +98,7 @@ test_no_jobs_yet (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_loading_and_problem (InfClientFixture *fixture, gconstpointer data)
+test_loading_and_error (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_hold (fixture->node, "Jobs1.ListRange");
@@ -117,7 +117,7 @@ test_loading_and_problem (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_offline_says_that_jobs_wait (InfClientFixture *fixture, gconstpointer data)
+test_offline_notice (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *notice;
 
@@ -133,7 +133,7 @@ test_offline_says_that_jobs_wait (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_filters_and_remembers (InfClientFixture *fixture, gconstpointer data)
+test_filter_is_saved (InfClientFixture *fixture, gconstpointer data)
 {
   open_jobs (fixture);
   choose (fixture, "_Failed");
@@ -151,7 +151,7 @@ test_filters_and_remembers (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_one_that_ends_leaves_the_active (InfClientFixture *fixture, gconstpointer data)
+test_ended_job_leaves_active_filter (InfClientFixture *fixture, gconstpointer data)
 {
   open_jobs (fixture);
   choose (fixture, "Ac_tive");
@@ -193,7 +193,7 @@ find_column (InfClientFixture *fixture, const char *title)
 }
 
 static void
-test_sorts_and_remembers (InfClientFixture *fixture, gconstpointer data)
+test_sort_order_is_saved (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *sort = NULL;
 
@@ -220,7 +220,7 @@ test_sorts_and_remembers (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_time_goes_on_in_the_same_rows (InfClientFixture *fixture, gconstpointer data)
+test_elapsed_time_updates_in_place (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *label;
   g_autofree char *before = NULL;
@@ -235,7 +235,7 @@ test_time_goes_on_in_the_same_rows (InfClientFixture *fixture, gconstpointer dat
 }
 
 static void
-test_cancel_asks (InfClientFixture *fixture, gconstpointer data)
+test_cancel_needs_confirmation (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog;
 
@@ -254,7 +254,7 @@ test_cancel_asks (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_an_ended_job_is_removed (InfClientFixture *fixture, gconstpointer data)
+test_remove_ended_job (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog;
 
@@ -268,7 +268,7 @@ test_an_ended_job_is_removed (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_refusal_to_cancel_is_told (InfClientFixture *fixture, gconstpointer data)
+test_cancel_error (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog;
 
@@ -433,7 +433,7 @@ test_duplicates_into_a_submission (InfClientFixture *fixture, gconstpointer data
 }
 
 static void
-test_what_can_not_be_done_is_off (InfClientFixture *fixture, gconstpointer data)
+test_unavailable_actions_are_disabled (InfClientFixture *fixture, gconstpointer data)
 {
   open_jobs (fixture);
   select_job (fixture, "heat-flow");
@@ -446,7 +446,7 @@ test_what_can_not_be_done_is_off (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_many_jobs_come_in_pages (InfClientFixture *fixture, gconstpointer data)
+test_jobs_load_in_pages (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_jobs_scenario_many (fixture->node, 10000);
@@ -475,22 +475,23 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/client-jobs/lists-jobs-with-reason-and-progress",
                    test_lists_jobs_with_reason_and_progress);
   INF_CLIENT_TEST ("/client-jobs/no-jobs-yet", test_no_jobs_yet);
-  INF_CLIENT_TEST ("/client-jobs/loading-and-problem", test_loading_and_problem);
-  INF_CLIENT_TEST ("/client-jobs/offline-says-that-jobs-wait", test_offline_says_that_jobs_wait);
-  INF_CLIENT_TEST ("/client-jobs/filters-and-remembers", test_filters_and_remembers);
-  INF_CLIENT_TEST ("/client-jobs/one-that-ends-leaves-the-active",
-                   test_one_that_ends_leaves_the_active);
+  INF_CLIENT_TEST ("/client-jobs/loading-and-error", test_loading_and_error);
+  INF_CLIENT_TEST ("/client-jobs/offline-notice", test_offline_notice);
+  INF_CLIENT_TEST ("/client-jobs/filter-is-saved", test_filter_is_saved);
+  INF_CLIENT_TEST ("/client-jobs/ended-job-leaves-active-filter",
+                   test_ended_job_leaves_active_filter);
   INF_CLIENT_TEST ("/client-jobs/searches", test_searches);
-  INF_CLIENT_TEST ("/client-jobs/sorts-and-remembers", test_sorts_and_remembers);
-  INF_CLIENT_TEST ("/client-jobs/time-goes-on-in-the-same-rows",
-                   test_time_goes_on_in_the_same_rows);
-  INF_CLIENT_TEST ("/client-jobs/cancel-asks", test_cancel_asks);
-  INF_CLIENT_TEST ("/client-jobs/an-ended-job-is-removed", test_an_ended_job_is_removed);
-  INF_CLIENT_TEST ("/client-jobs/a-refusal-to-cancel-is-told", test_a_refusal_to_cancel_is_told);
+  INF_CLIENT_TEST ("/client-jobs/sort-order-is-saved", test_sort_order_is_saved);
+  INF_CLIENT_TEST ("/client-jobs/elapsed-time-updates-in-place",
+                   test_elapsed_time_updates_in_place);
+  INF_CLIENT_TEST ("/client-jobs/cancel-needs-confirmation", test_cancel_needs_confirmation);
+  INF_CLIENT_TEST ("/client-jobs/remove-ended-job", test_remove_ended_job);
+  INF_CLIENT_TEST ("/client-jobs/cancel-error", test_cancel_error);
   INF_CLIENT_TEST ("/client-jobs/runs-again", test_runs_again);
   INF_CLIENT_TEST ("/client-jobs/duplicates-into-a-submission", test_duplicates_into_a_submission);
-  INF_CLIENT_TEST ("/client-jobs/what-can-not-be-done-is-off", test_what_can_not_be_done_is_off);
-  INF_CLIENT_TEST ("/client-jobs/many-jobs-come-in-pages", test_many_jobs_come_in_pages);
+  INF_CLIENT_TEST ("/client-jobs/unavailable-actions-are-disabled",
+                   test_unavailable_actions_are_disabled);
+  INF_CLIENT_TEST ("/client-jobs/jobs-load-in-pages", test_jobs_load_in_pages);
   INF_CLIENT_TEST ("/client-jobs/survives-a-restart", test_survives_a_restart);
   return g_test_run ();
 }

@@ -19,7 +19,7 @@ init (InfJobFacts *facts, const char *text)
 }
 
 static void
-test_what_is_told_is_taken (void)
+test_parses_known_keys (void)
 {
   InfJobFacts facts;
 
@@ -42,7 +42,7 @@ test_what_is_told_is_taken (void)
 }
 
 static void
-test_other_types_and_keys_are_left_out (void)
+test_ignores_unknown_keys_and_types (void)
 {
   InfJobFacts facts;
 
@@ -73,7 +73,7 @@ test_elapsed (void)
 }
 
 static void
-test_remaining_goes_by_the_pace_so_far (void)
+test_remaining_time_is_extrapolated (void)
 {
   InfJobFacts facts;
 
@@ -87,7 +87,7 @@ test_remaining_goes_by_the_pace_so_far (void)
 }
 
 static void
-test_remaining_is_not_guessed (void)
+test_remaining_time_unknown (void)
 {
   InfJobFacts facts;
 
@@ -106,7 +106,7 @@ test_remaining_is_not_guessed (void)
 }
 
 static void
-test_progress_is_of_what_is_on_its_way (void)
+test_progress_of_current_transfer (void)
 {
   InfJobFacts facts;
 
@@ -147,7 +147,7 @@ test_steps_are_marked (void)
 }
 
 static void
-test_a_further_attempt_has_its_steps_to_come (void)
+test_retry_resets_steps (void)
 {
   InfJobFacts facts;
 
@@ -158,7 +158,7 @@ test_a_further_attempt_has_its_steps_to_come (void)
 }
 
 static void
-test_the_step_that_failed_is_marked (void)
+test_failed_step_is_marked (void)
 {
   InfJobFacts facts;
 
@@ -197,20 +197,17 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/job-facts/what-is-told-is-taken", test_what_is_told_is_taken);
-  g_test_add_func ("/job-facts/other-types-and-keys-are-left-out",
-                   test_other_types_and_keys_are_left_out);
+  g_test_add_func ("/job-facts/parses-known-keys", test_parses_known_keys);
+  g_test_add_func ("/job-facts/ignores-unknown-keys-and-types",
+                   test_ignores_unknown_keys_and_types);
   g_test_add_func ("/job-facts/elapsed", test_elapsed);
-  g_test_add_func ("/job-facts/remaining-goes-by-the-pace-so-far",
-                   test_remaining_goes_by_the_pace_so_far);
-  g_test_add_func ("/job-facts/remaining-is-not-guessed", test_remaining_is_not_guessed);
-  g_test_add_func ("/job-facts/progress-is-of-what-is-on-its-way",
-                   test_progress_is_of_what_is_on_its_way);
+  g_test_add_func ("/job-facts/remaining-time-is-extrapolated",
+                   test_remaining_time_is_extrapolated);
+  g_test_add_func ("/job-facts/remaining-time-unknown", test_remaining_time_unknown);
+  g_test_add_func ("/job-facts/progress-of-current-transfer", test_progress_of_current_transfer);
   g_test_add_func ("/job-facts/steps-are-marked", test_steps_are_marked);
-  g_test_add_func ("/job-facts/a-further-attempt-has-its-steps-to-come",
-                   test_a_further_attempt_has_its_steps_to_come);
-  g_test_add_func ("/job-facts/the-step-that-failed-is-marked",
-                   test_the_step_that_failed_is_marked);
+  g_test_add_func ("/job-facts/retry-resets-steps", test_retry_resets_steps);
+  g_test_add_func ("/job-facts/failed-step-is-marked", test_failed_step_is_marked);
   g_test_add_func ("/job-facts/order-of-states", test_order_of_states);
   return g_test_run ();
 }

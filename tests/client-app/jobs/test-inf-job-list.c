@@ -113,7 +113,7 @@ test_loads_all_in_pages (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_is_kept_current (Fixture *fixture, gconstpointer data)
+test_applies_updates (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfJobItem) first = NULL;
   InfJobItem *item;
@@ -131,7 +131,7 @@ test_is_kept_current (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_one_that_comes_while_it_loads_is_there_once (Fixture *fixture, gconstpointer data)
+test_job_added_during_load_appears_once (Fixture *fixture, gconstpointer data)
 {
   INF_GUI_WAIT (count (fixture) > 0);
   g_assert_false (inf_job_list_is_loaded (fixture->list));
@@ -162,7 +162,7 @@ test_survives_a_restart (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_is_gone_goes (Fixture *fixture, gconstpointer data)
+test_removed_jobs_disappear (Fixture *fixture, gconstpointer data)
 {
   INF_GUI_WAIT (inf_job_list_is_loaded (fixture->list));
   fixture->n_jobs = 5;
@@ -172,7 +172,7 @@ test_what_is_gone_goes (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_refusal_is_told (Fixture *fixture, gconstpointer data)
+test_shows_error (Fixture *fixture, gconstpointer data)
 {
   inf_desktop_node_set_hook (fixture->node, NULL, NULL);
   inf_desktop_node_fail (fixture->node, "Jobs1.ListRange", "not now");
@@ -197,11 +197,10 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   add ("/job-list/loads-all-in-pages", test_loads_all_in_pages);
-  add ("/job-list/is-kept-current", test_is_kept_current);
-  add ("/job-list/one-that-comes-while-it-loads-is-there-once",
-       test_one_that_comes_while_it_loads_is_there_once);
+  add ("/job-list/applies-updates", test_applies_updates);
+  add ("/job-list/job-added-during-load-appears-once", test_job_added_during_load_appears_once);
   add ("/job-list/survives-a-restart", test_survives_a_restart);
-  add ("/job-list/what-is-gone-goes", test_what_is_gone_goes);
-  add ("/job-list/a-refusal-is-told", test_a_refusal_is_told);
+  add ("/job-list/removed-jobs-disappear", test_removed_jobs_disappear);
+  add ("/job-list/shows-error", test_shows_error);
   return g_test_run ();
 }

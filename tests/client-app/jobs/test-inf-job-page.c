@@ -22,7 +22,7 @@ prints (InfClientFixture *fixture, const char *text)
 }
 
 static void
-test_one_that_runs (InfClientFixture *fixture, gconstpointer data)
+test_running_job (InfClientFixture *fixture, gconstpointer data)
 {
   g_autoptr (GString) log = g_string_new (NULL);
 
@@ -41,7 +41,7 @@ test_one_that_runs (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_progress_and_cost_go_on (InfClientFixture *fixture, gconstpointer data)
+test_progress_and_cost_update (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
   inf_jobs_scenario_tell (fixture->node, RUNNING,
@@ -59,7 +59,7 @@ test_progress_and_cost_go_on (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_load_of_hosts_is_followed (InfClientFixture *fixture, gconstpointer data)
+test_host_load_updates (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Connected · 0.0 of 8 cores busy"));
@@ -69,7 +69,7 @@ test_load_of_hosts_is_followed (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_the_log_grows (InfClientFixture *fixture, gconstpointer data)
+test_log_is_appended (InfClientFixture *fixture, gconstpointer data)
 {
   inf_jobs_scenario_print (fixture->node, "first\n");
   open_job (fixture, RUNNING);
@@ -86,7 +86,7 @@ test_the_log_grows (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_long_log_comes_whole (InfClientFixture *fixture, gconstpointer data)
+test_long_log_loads_completely (InfClientFixture *fixture, gconstpointer data)
 {
   g_autoptr (GString) log = g_string_new (NULL);
 
@@ -98,7 +98,7 @@ test_a_long_log_comes_whole (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_one_that_waits_says_why (InfClientFixture *fixture, gconstpointer data)
+test_queued_job_shows_reason (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, "job7waiting23456723456723456");
   g_assert_true (inf_gui_test_shows (fixture->root, "4 of 12 hosts are free; fir and oak"));
@@ -109,7 +109,7 @@ test_one_that_waits_says_why (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_one_that_failed_says_why_and_what_helps (InfClientFixture *fixture, gconstpointer data)
+test_failed_job_shows_reason_and_advice (InfClientFixture *fixture, gconstpointer data)
 {
   inf_jobs_scenario_print (fixture->node,
                            "taskadd: numbers.txt, line 4,711: “12,5” is no number\n");
@@ -121,7 +121,7 @@ test_one_that_failed_says_why_and_what_helps (InfClientFixture *fixture, gconstp
 }
 
 static void
-test_one_that_is_done_leads_to_its_results (InfClientFixture *fixture, gconstpointer data)
+test_finished_job_links_to_results (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, "job4done723456723456723456ab");
   g_assert_true (inf_gui_test_shows (fixture->root, "Took 11 minutes"));
@@ -132,7 +132,7 @@ test_one_that_is_done_leads_to_its_results (InfClientFixture *fixture, gconstpoi
 }
 
 static void
-test_one_that_was_cancelled (InfClientFixture *fixture, gconstpointer data)
+test_cancelled_job (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, "job1cancelled3456723456723456");
   g_assert_true (inf_gui_test_shows (fixture->root, "Cancelled"));
@@ -141,7 +141,7 @@ test_one_that_was_cancelled (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_result_is_kept_at_the_second_try (InfClientFixture *fixture, gconstpointer data)
+test_retry_save (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
   g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Sa_ve Result"));
@@ -154,7 +154,7 @@ test_a_result_is_kept_at_the_second_try (InfClientFixture *fixture, gconstpointe
 }
 
 static void
-test_a_notice_is_shown (InfClientFixture *fixture, gconstpointer data)
+test_shows_notice (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
   inf_jobs_scenario_tell (
@@ -164,7 +164,7 @@ test_a_notice_is_shown (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_one_that_is_not_known (InfClientFixture *fixture, gconstpointer data)
+test_unknown_job (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_jobs_scenario_some (fixture->node);
@@ -180,7 +180,7 @@ test_one_that_is_not_known (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_cancel_asks_and_goes_back (InfClientFixture *fixture, gconstpointer data)
+test_cancel_confirmation_and_back (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog;
 
@@ -195,7 +195,7 @@ test_cancel_asks_and_goes_back (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_the_log_survives_a_restart (InfClientFixture *fixture, gconstpointer data)
+test_log_survives_restart (InfClientFixture *fixture, gconstpointer data)
 {
   inf_jobs_scenario_print (fixture->node, "before\n");
   open_job (fixture, RUNNING);
@@ -225,7 +225,7 @@ serve_two_parts (InfDesktopNode *node, const char *method, GVariant *arguments, 
 }
 
 static void
-test_files_are_seen_and_saved (InfClientFixture *fixture, gconstpointer data)
+test_view_and_save_files (InfClientFixture *fixture, gconstpointer data)
 {
   g_autoptr (GFile) target = g_file_new_build_filename (fixture->dir, "saved", NULL);
   g_autofree char *text = NULL;
@@ -256,22 +256,21 @@ int
 main (int argc, char **argv)
 {
   inf_client_fixture_init (&argc, &argv);
-  INF_CLIENT_TEST ("/job-page/one-that-runs", test_one_that_runs);
-  INF_CLIENT_TEST ("/job-page/progress-and-cost-go-on", test_progress_and_cost_go_on);
-  INF_CLIENT_TEST ("/job-page/load-of-hosts-is-followed", test_load_of_hosts_is_followed);
-  INF_CLIENT_TEST ("/job-page/the-log-grows", test_the_log_grows);
-  INF_CLIENT_TEST ("/job-page/a-long-log-comes-whole", test_a_long_log_comes_whole);
-  INF_CLIENT_TEST ("/job-page/one-that-waits-says-why", test_one_that_waits_says_why);
-  INF_CLIENT_TEST ("/job-page/one-that-failed-says-why-and-what-helps",
-                   test_one_that_failed_says_why_and_what_helps);
-  INF_CLIENT_TEST ("/job-page/one-that-is-done-leads-to-its-results",
-                   test_one_that_is_done_leads_to_its_results);
-  INF_CLIENT_TEST ("/job-page/one-that-was-cancelled", test_one_that_was_cancelled);
-  INF_CLIENT_TEST ("/job-page/one-that-is-not-known", test_one_that_is_not_known);
-  INF_CLIENT_TEST ("/job-page/cancel-asks-and-goes-back", test_cancel_asks_and_goes_back);
-  INF_CLIENT_TEST ("/job-page/notice", test_a_notice_is_shown);
-  INF_CLIENT_TEST ("/job-page/keep-result", test_a_result_is_kept_at_the_second_try);
-  INF_CLIENT_TEST ("/job-page/the-log-survives-a-restart", test_the_log_survives_a_restart);
-  INF_CLIENT_TEST ("/job-page/files-are-seen-and-saved", test_files_are_seen_and_saved);
+  INF_CLIENT_TEST ("/job-page/running-job", test_running_job);
+  INF_CLIENT_TEST ("/job-page/progress-and-cost-update", test_progress_and_cost_update);
+  INF_CLIENT_TEST ("/job-page/host-load-updates", test_host_load_updates);
+  INF_CLIENT_TEST ("/job-page/log-is-appended", test_log_is_appended);
+  INF_CLIENT_TEST ("/job-page/long-log-loads-completely", test_long_log_loads_completely);
+  INF_CLIENT_TEST ("/job-page/queued-job-shows-reason", test_queued_job_shows_reason);
+  INF_CLIENT_TEST ("/job-page/failed-job-shows-reason-and-advice",
+                   test_failed_job_shows_reason_and_advice);
+  INF_CLIENT_TEST ("/job-page/finished-job-links-to-results", test_finished_job_links_to_results);
+  INF_CLIENT_TEST ("/job-page/cancelled-job", test_cancelled_job);
+  INF_CLIENT_TEST ("/job-page/unknown-job", test_unknown_job);
+  INF_CLIENT_TEST ("/job-page/cancel-confirmation-and-back", test_cancel_confirmation_and_back);
+  INF_CLIENT_TEST ("/job-page/shows-notice", test_shows_notice);
+  INF_CLIENT_TEST ("/job-page/retry-save", test_retry_save);
+  INF_CLIENT_TEST ("/job-page/log-survives-restart", test_log_survives_restart);
+  INF_CLIENT_TEST ("/job-page/view-and-save-files", test_view_and_save_files);
   return g_test_run ();
 }

@@ -23,7 +23,7 @@ check (char *said, const char *expected)
 }
 
 static void
-test_waits_in_the_apps_words (void)
+test_queued_with_known_cause (void)
 {
   InfJobFacts facts;
   g_autofree char *status = NULL;
@@ -36,7 +36,7 @@ test_waits_in_the_apps_words (void)
 }
 
 static void
-test_waits_with_the_reason (void)
+test_queued_with_reason (void)
 {
   InfJobFacts facts;
 
@@ -87,7 +87,7 @@ test_is_done (void)
 }
 
 static void
-test_failed_says_why_and_what_helps (void)
+test_failed_with_reason_and_advice (void)
 {
   InfJobFacts facts;
 
@@ -122,7 +122,7 @@ test_every_error_has_a_remedy (void)
 }
 
 static void
-test_states_that_are_not_known_are_said_as_they_are (void)
+test_unknown_states_are_shown_verbatim (void)
 {
   InfJobFacts facts;
 
@@ -153,15 +153,14 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/job-words/waits-in-the-apps-words", test_waits_in_the_apps_words);
-  g_test_add_func ("/job-words/waits-with-the-reason", test_waits_with_the_reason);
+  g_test_add_func ("/job-words/queued-with-known-cause", test_queued_with_known_cause);
+  g_test_add_func ("/job-words/queued-with-reason", test_queued_with_reason);
   g_test_add_func ("/job-words/runs", test_runs);
   g_test_add_func ("/job-words/is-done", test_is_done);
-  g_test_add_func ("/job-words/failed-says-why-and-what-helps",
-                   test_failed_says_why_and_what_helps);
+  g_test_add_func ("/job-words/failed-with-reason-and-advice", test_failed_with_reason_and_advice);
   g_test_add_func ("/job-words/every-error-has-a-remedy", test_every_error_has_a_remedy);
-  g_test_add_func ("/job-words/states-that-are-not-known-are-said-as-they-are",
-                   test_states_that_are_not_known_are_said_as_they_are);
+  g_test_add_func ("/job-words/unknown-states-are-shown-verbatim",
+                   test_unknown_states_are_shown_verbatim);
   g_test_add_func ("/job-words/times-of-steps", test_times_of_steps);
   return g_test_run ();
 }

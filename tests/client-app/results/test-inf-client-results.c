@@ -100,7 +100,7 @@ test_results_are_listed (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_results_are_searched (InfClientFixture *fixture, gconstpointer data)
+test_search (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *search;
 
@@ -115,7 +115,7 @@ test_results_are_searched (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_no_results_lead_to_a_job (InfClientFixture *fixture, gconstpointer data)
+test_empty_state_offers_new_job (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_client_fixture_open (fixture, "results");
@@ -124,7 +124,7 @@ test_no_results_lead_to_a_job (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_while_they_load (InfClientFixture *fixture, gconstpointer data)
+test_loading_state (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_hold (fixture->node, "Results1.List");
@@ -135,7 +135,7 @@ test_while_they_load (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_problem_is_told_and_tried_again (InfClientFixture *fixture, gconstpointer data)
+test_load_error_and_retry (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_fail (fixture->node, "Results1.List", "the disk can't be read");
@@ -148,7 +148,7 @@ test_a_problem_is_told_and_tried_again (InfClientFixture *fixture, gconstpointer
 }
 
 static void
-test_a_result_is_removed (InfClientFixture *fixture, gconstpointer data)
+test_remove_result (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog;
 
@@ -164,7 +164,7 @@ test_a_result_is_removed (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_result_is_checked_and_previewed (InfClientFixture *fixture, gconstpointer data)
+test_verify_and_preview (InfClientFixture *fixture, gconstpointer data)
 {
   open_results (fixture);
   show (fixture, "taskmult-1");
@@ -198,7 +198,7 @@ show_report (InfClientFixture *fixture, const char *program, const char *file, c
 }
 
 static void
-test_pings_are_a_matrix (InfClientFixture *fixture, gconstpointer data)
+test_ping_matrix (InfClientFixture *fixture, gconstpointer data)
 {
   g_autoptr (GString) text
       = g_string_new ("{'hosts': ['oak', 'elm', 'ash'], 'sizes_bytes': [1, 1048576], 'pairs': [\n"
@@ -217,7 +217,7 @@ test_pings_are_a_matrix (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_requests_are_a_plot_and_failures_a_table (InfClientFixture *fixture, gconstpointer data)
+test_request_plot_and_failure_table (InfClientFixture *fixture, gconstpointer data)
 {
   g_autoptr (GString) text = g_string_new (NULL);
 
@@ -241,7 +241,7 @@ test_requests_are_a_plot_and_failures_a_table (InfClientFixture *fixture, gconst
 }
 
 static void
-test_checking_shows_and_is_done_again (InfClientFixture *fixture, gconstpointer data)
+test_verify_progress_and_repeat (InfClientFixture *fixture, gconstpointer data)
 {
   open_results (fixture);
   inf_desktop_node_hold (fixture->node, "Results1.Verify");
@@ -259,7 +259,7 @@ test_checking_shows_and_is_done_again (InfClientFixture *fixture, gconstpointer 
 }
 
 static void
-test_a_result_without_files (InfClientFixture *fixture, gconstpointer data)
+test_result_without_files (InfClientFixture *fixture, gconstpointer data)
 {
   open_results (fixture);
   show (fixture, "quiet-1");
@@ -271,7 +271,7 @@ test_a_result_without_files (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_an_incomplete_result_says_so (InfClientFixture *fixture, gconstpointer data)
+test_incomplete_result (InfClientFixture *fixture, gconstpointer data)
 {
   open_results (fixture);
   show (fixture, "heat-3");
@@ -282,7 +282,7 @@ test_an_incomplete_result_says_so (InfClientFixture *fixture, gconstpointer data
 
 /* A notification may come before what it is about. */
 static void
-test_a_result_that_comes_later_is_shown (InfClientFixture *fixture, gconstpointer data)
+test_late_result_is_shown (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   write_files (fixture);
@@ -320,7 +320,7 @@ choose (InfClientFixture *fixture)
 }
 
 static void
-test_all_is_saved (InfClientFixture *fixture, gconstpointer data)
+test_save_all (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *call = g_strdup_printf (
       "Results1.Export ('taskmult-1', [], '%s/taskmult-1', false, 'copy-", fixture->dir);
@@ -350,7 +350,7 @@ test_conflicts_can_be_replaced (InfClientFixture *fixture, gconstpointer data)
   choose (fixture);
   INF_GUI_WAIT (ADW_IS_MESSAGE_DIALOG (dialog = inf_client_fixture_find_dialog ()));
   g_assert_true (
-      g_pattern_match_simple ("*already exist:\nsum\n*Hidden*\n.git/config",
+      g_pattern_match_simple ("*already exist:\nsum\n*hidden files*\n.git/config",
                               adw_message_dialog_get_body (ADW_MESSAGE_DIALOG (dialog))));
   g_assert_false (inf_gui_test_shows (fixture->root, "Saved to "));
   inf_desktop_node_answer (fixture->node, "Results1.Export",
@@ -361,7 +361,7 @@ test_conflicts_can_be_replaced (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_notice_is_shown (InfClientFixture *fixture, gconstpointer data)
+test_shows_notice (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_answer (
@@ -374,7 +374,7 @@ test_a_notice_is_shown (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_one_is_saved (InfClientFixture *fixture, gconstpointer data)
+test_save_one_file (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *call = g_strdup_printf (
       "Results1.Export ('taskmult-1', ['report.txt'], '%s', false, 'copy-", fixture->dir);
@@ -388,7 +388,7 @@ test_one_is_saved (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_an_archive_is_made (InfClientFixture *fixture, gconstpointer data)
+test_create_archive (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *call = g_strdup_printf (
       "Results1.Archive ('taskmult-1', '%s/taskmult-1.tar.zst', 'copy-", fixture->dir);
@@ -412,7 +412,7 @@ tell_progress (InfClientFixture *fixture, const char *id, guint64 done_bytes)
 }
 
 static void
-test_saving_is_followed_and_cancelled (InfClientFixture *fixture, gconstpointer data)
+test_save_progress_and_cancel (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *id = NULL, *cancel = NULL;
   GtkWidget *bar;
@@ -443,7 +443,7 @@ test_saving_is_followed_and_cancelled (InfClientFixture *fixture, gconstpointer 
 }
 
 static void
-test_a_refusal_to_save_is_told (InfClientFixture *fixture, gconstpointer data)
+test_save_error (InfClientFixture *fixture, gconstpointer data)
 {
   open_results (fixture);
   show (fixture, "taskmult-1");
@@ -484,7 +484,7 @@ open_folder (InfClientFixture *fixture)
 }
 
 static void
-test_the_folder_is_opened (InfClientFixture *fixture, gconstpointer data)
+test_open_folder (InfClientFixture *fixture, gconstpointer data)
 {
   const char *dir = g_get_user_data_dir ();
   g_autofree char *opened = g_build_filename (dir, "opened", NULL);
@@ -510,26 +510,26 @@ main (int argc, char **argv)
   g_setenv ("XDG_CONFIG_HOME", desktop, TRUE);
   inf_client_fixture_init (&argc, &argv);
   ADD ("results-are-listed", test_results_are_listed);
-  ADD ("results-are-searched", test_results_are_searched);
-  ADD ("no-results-lead-to-a-job", test_no_results_lead_to_a_job);
-  ADD ("while-they-load", test_while_they_load);
-  ADD ("a-problem-is-told-and-tried-again", test_a_problem_is_told_and_tried_again);
-  ADD ("a-result-is-checked-and-previewed", test_a_result_is_checked_and_previewed);
-  ADD ("a-result-is-removed", test_a_result_is_removed);
-  ADD ("pings-are-a-matrix", test_pings_are_a_matrix);
-  ADD ("requests-are-a-plot", test_requests_are_a_plot_and_failures_a_table);
-  ADD ("checking-shows-and-is-done-again", test_checking_shows_and_is_done_again);
-  ADD ("a-result-without-files", test_a_result_without_files);
-  ADD ("an-incomplete-result-says-so", test_an_incomplete_result_says_so);
-  ADD ("a-result-that-comes-later-is-shown", test_a_result_that_comes_later_is_shown);
-  ADD ("all-is-saved", test_all_is_saved);
-  ADD ("one-is-saved", test_one_is_saved);
+  ADD ("search", test_search);
+  ADD ("empty-state-offers-new-job", test_empty_state_offers_new_job);
+  ADD ("loading-state", test_loading_state);
+  ADD ("load-error-and-retry", test_load_error_and_retry);
+  ADD ("verify-and-preview", test_verify_and_preview);
+  ADD ("remove-result", test_remove_result);
+  ADD ("ping-matrix", test_ping_matrix);
+  ADD ("request-plot-and-failure-table", test_request_plot_and_failure_table);
+  ADD ("verify-progress-and-repeat", test_verify_progress_and_repeat);
+  ADD ("result-without-files", test_result_without_files);
+  ADD ("incomplete-result", test_incomplete_result);
+  ADD ("late-result-is-shown", test_late_result_is_shown);
+  ADD ("save-all", test_save_all);
+  ADD ("save-one-file", test_save_one_file);
   ADD ("conflicts-can-be-replaced", test_conflicts_can_be_replaced);
-  ADD ("notice-is-shown", test_a_notice_is_shown);
-  ADD ("an-archive-is-made", test_an_archive_is_made);
-  ADD ("saving-is-followed-and-cancelled", test_saving_is_followed_and_cancelled);
-  ADD ("a-refusal-to-save-is-told", test_a_refusal_to_save_is_told);
-  ADD ("the-folder-is-opened", test_the_folder_is_opened);
+  ADD ("shows-notice", test_shows_notice);
+  ADD ("create-archive", test_create_archive);
+  ADD ("save-progress-and-cancel", test_save_progress_and_cancel);
+  ADD ("save-error", test_save_error);
+  ADD ("open-folder", test_open_folder);
   status = g_test_run ();
   inf_gui_test_remove_dir (desktop);
   return status;

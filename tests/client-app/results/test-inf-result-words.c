@@ -23,7 +23,7 @@ test_marks (void)
 }
 
 static void
-test_what_is_missing (void)
+test_missing_files (void)
 {
   check (inf_result_words_incomplete (0, NULL),
          "The job did not finish, so its output may be incomplete.");
@@ -84,7 +84,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_setenv ("TZ", "UTC", TRUE);
   g_test_add_func ("/result-words/marks", test_marks);
-  g_test_add_func ("/result-words/missing", test_what_is_missing);
+  g_test_add_func ("/result-words/missing-files", test_missing_files);
   g_test_add_func ("/result-words/verdicts", test_verdicts);
   g_test_add_func ("/result-words/files", test_files);
   g_test_add_func ("/result-words/times", test_times);

@@ -77,7 +77,7 @@ drop (InfClientFixture *fixture, const char *path)
 }
 
 static void
-test_a_task_is_planned_and_run (InfClientFixture *fixture, gconstpointer data)
+test_plan_and_run_task (InfClientFixture *fixture, gconstpointer data)
 {
   inf_desktop_node_answer (fixture->node, "Jobs1.Submit",
                            g_variant_new_parsed ("('jobid1', ['.env', '.git/'], @u 3)"));
@@ -119,7 +119,7 @@ test_copying_shows_progress_and_can_be_cancelled (InfClientFixture *fixture, gco
 }
 
 static void
-test_a_refused_job_is_told (InfClientFixture *fixture, gconstpointer data)
+test_submit_error (InfClientFixture *fixture, gconstpointer data)
 {
   inf_desktop_node_fail (fixture->node, "Jobs1.Submit", "the disk is full");
   open_ready (fixture);
@@ -130,7 +130,7 @@ test_a_refused_job_is_told (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_the_form_is_the_tasks (InfClientFixture *fixture, gconstpointer data)
+test_form_matches_task (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
   type (fixture, "Task", "1");
@@ -150,7 +150,7 @@ test_the_form_is_the_tasks (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_is_wrong_is_marked (InfClientFixture *fixture, gconstpointer data)
+test_invalid_fields_are_marked (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *row;
 
@@ -168,7 +168,7 @@ test_what_is_wrong_is_marked (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_can_not_run_says_why (InfClientFixture *fixture, gconstpointer data)
+test_impossible_job_shows_reason (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_client_scenario_lack (fixture->node);
@@ -188,7 +188,7 @@ test_what_can_not_run_says_why (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_one_that_waits_runs (InfClientFixture *fixture, gconstpointer data)
+test_submit_job_that_must_wait (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_client_scenario_refuse (fixture->node, "no host is there");
@@ -200,7 +200,7 @@ test_one_that_waits_runs (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_stale_plan_is_dropped (InfClientFixture *fixture, gconstpointer data)
+test_stale_plan_is_dropped (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
   inf_desktop_node_forget_calls (fixture->node);
@@ -214,7 +214,7 @@ test_a_stale_plan_is_dropped (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_plan_that_fails_is_told (InfClientFixture *fixture, gconstpointer data)
+test_plan_error (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
   inf_desktop_node_fail (fixture->node, "Jobs1.Plan", "a job needs luck");
@@ -224,7 +224,7 @@ test_a_plan_that_fails_is_told (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_dropped_file_is_the_tasks (InfClientFixture *fixture, gconstpointer data)
+test_dropped_file_becomes_task_input (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *numbers = make_file (fixture, "numbers.txt", "1 2 3\n");
   g_autofree char *other = make_file (fixture, "other.txt", "x");
@@ -247,7 +247,7 @@ test_a_dropped_file_is_the_tasks (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_file_that_is_gone_is_told (InfClientFixture *fixture, gconstpointer data)
+test_missing_file_error (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
   drop (fixture, "/nonexistent/numbers.txt");
@@ -256,7 +256,7 @@ test_a_file_that_is_gone_is_told (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_ones_own_program (InfClientFixture *fixture, gconstpointer data)
+test_custom_program (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *program = make_file (fixture, "solver", "#!/bin/true\n");
 
@@ -277,7 +277,7 @@ test_ones_own_program (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_program_that_hosts_offer (InfClientFixture *fixture, gconstpointer data)
+test_program_offered_by_hosts (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
   INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.ListPeers"));
@@ -292,7 +292,7 @@ test_a_program_that_hosts_offer (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_more_is_there_when_it_is_wanted (InfClientFixture *fixture, gconstpointer data)
+test_advanced_options (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
   expand (fixture);
@@ -314,7 +314,7 @@ test_more_is_there_when_it_is_wanted (InfClientFixture *fixture, gconstpointer d
 }
 
 static void
-test_a_job_is_taken_to_be_changed (InfClientFixture *fixture, gconstpointer data)
+test_edit_copy_of_job (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *numbers = make_file (fixture, "numbers.txt", "1 2 3\n");
   g_autoptr (GVariant) spec = g_variant_ref_sink (g_variant_new_parsed (
@@ -333,7 +333,7 @@ test_a_job_is_taken_to_be_changed (InfClientFixture *fixture, gconstpointer data
 }
 
 static void
-test_a_job_file_is_opened (InfClientFixture *fixture, gconstpointer data)
+test_open_job_file (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *path = make_file (
       fixture, "my.infinity-job",
@@ -349,7 +349,7 @@ test_a_job_file_is_opened (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_the_form_is_remembered (InfClientFixture *fixture, gconstpointer data)
+test_form_is_saved (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
   type (fixture, "Nodes", "3");
@@ -367,7 +367,7 @@ test_the_form_is_remembered (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_tasks_that_can_not_be_listed (InfClientFixture *fixture, gconstpointer data)
+test_task_list_error (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_fail (fixture->node, "Jobs1.ListTasks", "the catalog can't be read");
@@ -380,7 +380,7 @@ test_tasks_that_can_not_be_listed (InfClientFixture *fixture, gconstpointer data
 }
 
 static void
-test_tasks_that_take_long (InfClientFixture *fixture, gconstpointer data)
+test_slow_task_list (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_hold (fixture->node, "Jobs1.ListTasks");
@@ -390,7 +390,7 @@ test_tasks_that_take_long (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_disconnected_computer_connects (InfClientFixture *fixture, gconstpointer data)
+test_disconnected_node_connects (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_set (fixture->node, "Node1.State", "'offline'");
@@ -409,25 +409,25 @@ int
 main (int argc, char **argv)
 {
   inf_client_fixture_init (&argc, &argv);
-  ADD ("a-task-is-planned-and-run", test_a_task_is_planned_and_run);
-  ADD ("a-refused-job-is-told", test_a_refused_job_is_told);
+  ADD ("plan-and-run-task", test_plan_and_run_task);
+  ADD ("submit-error", test_submit_error);
   ADD ("copying-can-be-cancelled", test_copying_shows_progress_and_can_be_cancelled);
-  ADD ("the-form-is-the-tasks", test_the_form_is_the_tasks);
-  ADD ("what-is-wrong-is-marked", test_what_is_wrong_is_marked);
-  ADD ("what-can-not-run-says-why", test_what_can_not_run_says_why);
-  ADD ("one-that-waits-runs", test_one_that_waits_runs);
-  ADD ("a-stale-plan-is-dropped", test_a_stale_plan_is_dropped);
-  ADD ("a-plan-that-fails-is-told", test_a_plan_that_fails_is_told);
-  ADD ("a-dropped-file-is-the-tasks", test_a_dropped_file_is_the_tasks);
-  ADD ("a-file-that-is-gone-is-told", test_a_file_that_is_gone_is_told);
-  ADD ("ones-own-program", test_ones_own_program);
-  ADD ("a-program-that-hosts-offer", test_a_program_that_hosts_offer);
-  ADD ("more-is-there-when-it-is-wanted", test_more_is_there_when_it_is_wanted);
-  ADD ("a-job-is-taken-to-be-changed", test_a_job_is_taken_to_be_changed);
-  ADD ("a-job-file-is-opened", test_a_job_file_is_opened);
-  ADD ("the-form-is-remembered", test_the_form_is_remembered);
-  ADD ("tasks-that-can-not-be-listed", test_tasks_that_can_not_be_listed);
-  ADD ("tasks-that-take-long", test_tasks_that_take_long);
-  ADD ("a-disconnected-computer-connects", test_a_disconnected_computer_connects);
+  ADD ("form-matches-task", test_form_matches_task);
+  ADD ("invalid-fields-are-marked", test_invalid_fields_are_marked);
+  ADD ("impossible-job-shows-reason", test_impossible_job_shows_reason);
+  ADD ("submit-job-that-must-wait", test_submit_job_that_must_wait);
+  ADD ("stale-plan-is-dropped", test_stale_plan_is_dropped);
+  ADD ("plan-error", test_plan_error);
+  ADD ("dropped-file-becomes-task-input", test_dropped_file_becomes_task_input);
+  ADD ("missing-file-error", test_missing_file_error);
+  ADD ("custom-program", test_custom_program);
+  ADD ("program-offered-by-hosts", test_program_offered_by_hosts);
+  ADD ("advanced-options", test_advanced_options);
+  ADD ("edit-copy-of-job", test_edit_copy_of_job);
+  ADD ("open-job-file", test_open_job_file);
+  ADD ("form-is-saved", test_form_is_saved);
+  ADD ("task-list-error", test_task_list_error);
+  ADD ("slow-task-list", test_slow_task_list);
+  ADD ("disconnected-node-connects", test_disconnected_node_connects);
   return g_test_run ();
 }

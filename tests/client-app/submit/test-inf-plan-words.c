@@ -38,7 +38,7 @@ test_many_hosts_are_counted (void)
 }
 
 static void
-test_a_balance_that_does_not_last_is_told (void)
+test_low_balance_warning (void)
 {
   g_auto (InfPlanWords) words = { .title = NULL };
 
@@ -99,7 +99,7 @@ test_advice_becomes_a_button (void)
 }
 
 static void
-test_an_unknown_cause_is_told_as_it_came (void)
+test_unknown_cause_is_shown_verbatim (void)
 {
   g_auto (InfPlanWords) words = { .title = NULL };
 
@@ -110,7 +110,7 @@ test_an_unknown_cause_is_told_as_it_came (void)
 }
 
 static void
-test_one_that_waits_can_be_submitted (void)
+test_waiting_job_can_be_submitted (void)
 {
   g_auto (InfPlanWords) words = { .title = NULL };
   g_autoptr (GVariant) plan
@@ -124,7 +124,7 @@ test_one_that_waits_can_be_submitted (void)
 }
 
 static void
-test_an_empty_answer_can_not_run (void)
+test_empty_plan_cannot_run (void)
 {
   g_auto (InfPlanWords) words = { .title = NULL };
 
@@ -140,14 +140,12 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/plan-words/hosts-and-cost", test_hosts_and_cost);
   g_test_add_func ("/plan-words/many-hosts-are-counted", test_many_hosts_are_counted);
-  g_test_add_func ("/plan-words/a-balance-that-does-not-last-is-told",
-                   test_a_balance_that_does_not_last_is_told);
+  g_test_add_func ("/plan-words/low-balance-warning", test_low_balance_warning);
   g_test_add_func ("/plan-words/advice-becomes-a-button", test_advice_becomes_a_button);
-  g_test_add_func ("/plan-words/an-unknown-cause-is-told-as-it-came",
-                   test_an_unknown_cause_is_told_as_it_came);
-  g_test_add_func ("/plan-words/one-that-waits-can-be-submitted",
-                   test_one_that_waits_can_be_submitted);
-  g_test_add_func ("/plan-words/an-empty-answer-can-not-run", test_an_empty_answer_can_not_run);
+  g_test_add_func ("/plan-words/unknown-cause-is-shown-verbatim",
+                   test_unknown_cause_is_shown_verbatim);
+  g_test_add_func ("/plan-words/waiting-job-can-be-submitted", test_waiting_job_can_be_submitted);
+  g_test_add_func ("/plan-words/empty-plan-cannot-run", test_empty_plan_cannot_run);
   g_test_add_func ("/plan-words/separate-folders", test_separate_folders_are_reported);
   return g_test_run ();
 }

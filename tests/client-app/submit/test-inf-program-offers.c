@@ -1,7 +1,7 @@
 #include "client-app/submit/inf-program-offers.h"
 
 static void
-test_offers_of_those_who_host_are_counted (void)
+test_counts_only_hosting_nodes (void)
 {
   g_autoptr (GVariant) peers = g_variant_ref_sink (g_variant_new_parsed (
       "[{'state': <'alive'>, 'hosting': <true>, 'offers': <['lammps', 'gromacs']>},"
@@ -25,7 +25,6 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/program-offers/of-those-who-host-are-counted",
-                   test_offers_of_those_who_host_are_counted);
+  g_test_add_func ("/program-offers/counts-only-hosting-nodes", test_counts_only_hosting_nodes);
   return g_test_run ();
 }

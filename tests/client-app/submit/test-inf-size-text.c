@@ -1,7 +1,7 @@
 #include "client-app/submit/inf-size-text.h"
 
 static void
-test_what_people_type (void)
+test_parses_user_input (void)
 {
   static const struct
   {
@@ -24,7 +24,7 @@ test_what_people_type (void)
 }
 
 static void
-test_what_is_no_size (void)
+test_rejects_invalid_sizes (void)
 {
   static const char *const texts[] = { "",  "-1",  "+1",    "0x10",  "inf",         "nan",
                                        "G", "1 X", "1 GGG", "1e400", "9999999 PiB", "1 2" };
@@ -38,7 +38,7 @@ test_what_is_no_size (void)
 }
 
 static void
-test_what_is_written_is_read (void)
+test_round_trip (void)
 {
   static const guint64 sizes[]
       = { 0, 1, 1000, 1024, 1536, 1 << 20, (G_GUINT64_CONSTANT (1) << 40) + 1024 };
@@ -56,8 +56,8 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/size-text/what-people-type", test_what_people_type);
-  g_test_add_func ("/size-text/what-is-no-size", test_what_is_no_size);
-  g_test_add_func ("/size-text/what-is-written-is-read", test_what_is_written_is_read);
+  g_test_add_func ("/size-text/parses-user-input", test_parses_user_input);
+  g_test_add_func ("/size-text/rejects-invalid-sizes", test_rejects_invalid_sizes);
+  g_test_add_func ("/size-text/round-trip", test_round_trip);
   return g_test_run ();
 }

@@ -97,7 +97,7 @@ test_parameters_become_arguments (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_file_is_staged_and_named (Fixture *fixture, gconstpointer data)
+test_file_is_staged_and_named (Fixture *fixture, gconstpointer data)
 {
   inf_submission_set_value (fixture->submission, "input", "/home/me/numbers.txt");
   check (fixture, "args", "['--input', 'numbers.txt', 'hello']");
@@ -105,7 +105,7 @@ test_a_file_is_staged_and_named (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_excludes_what_was_given_is_left_out (Fixture *fixture, gconstpointer data)
+test_conflicting_parameters_are_omitted (Fixture *fixture, gconstpointer data)
 {
   const InfTaskParameter *generate = inf_task_info_find (fixture->task, "generate");
 
@@ -117,7 +117,7 @@ test_what_excludes_what_was_given_is_left_out (Fixture *fixture, gconstpointer d
 }
 
 static void
-test_wrong_values_are_told (Fixture *fixture, gconstpointer data)
+test_invalid_values_are_reported (Fixture *fixture, gconstpointer data)
 {
   static const char *const wrong[][2]
       = { { "generate", "0" },   { "generate", "1.5" }, { "generate", "99999999999999999999" },
@@ -135,7 +135,7 @@ test_wrong_values_are_told (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_is_missing_is_not_wrong (Fixture *fixture, gconstpointer data)
+test_missing_is_not_invalid (Fixture *fixture, gconstpointer data)
 {
   inf_submission_set_value (fixture->submission, "word", "");
   check_problem (fixture, "parameter:word", TRUE);
@@ -147,7 +147,7 @@ test_what_is_missing_is_not_wrong (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_wrong_fields_are_told (Fixture *fixture, gconstpointer data)
+test_invalid_fields_are_reported (Fixture *fixture, gconstpointer data)
 {
   InfSubmission *submission = fixture->submission;
 
@@ -165,7 +165,7 @@ test_wrong_fields_are_told (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_two_files_of_one_name_are_told (Fixture *fixture, gconstpointer data)
+test_duplicate_file_names_are_reported (Fixture *fixture, gconstpointer data)
 {
   inf_submission_add_input (fixture->submission, "/a/data");
   inf_submission_add_input (fixture->submission, "/a/data");
@@ -175,7 +175,7 @@ test_two_files_of_one_name_are_told (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_an_input_called_like_the_program_is_told (Fixture *fixture, gconstpointer data)
+test_input_named_like_program_is_reported (Fixture *fixture, gconstpointer data)
 {
   fixture->submission->kind = INF_SUBMISSION_OWN;
   fixture->task = NULL;
@@ -206,7 +206,7 @@ test_limits_are_in_the_specification (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_file_finds_its_place (Fixture *fixture, gconstpointer data)
+test_file_is_assigned_to_parameter (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *first = inf_submission_place_file (fixture->submission, fixture->task, TRUE);
   g_autofree char *second = NULL;
@@ -223,7 +223,7 @@ test_a_file_finds_its_place (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_an_unnamed_input_is_the_tasks (Fixture *fixture, gconstpointer data)
+test_unnamed_input_goes_to_task (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GVariant) spec = g_variant_ref_sink (
       g_variant_new_parsed ("{'program': <'taskadd'>, 'inputs': <[('numbers', '/numbers')]>}"));
@@ -234,7 +234,7 @@ test_an_unnamed_input_is_the_tasks (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_habits_survive_file_and_form (Fixture *fixture, gconstpointer data)
+test_options_survive_file_and_form (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GVariant) spec = g_variant_new_parsed (
       "{'program': <'/case/master'>, 'ranks': <@u 1>, 'inputs': <[('.', '/case')]>,"
@@ -298,7 +298,7 @@ test_fields_are_set_as_text (Fixture *fixture, gconstpointer data)
 
 /* What a job was submitted with fills in the form, and makes the same job again. */
 static void
-test_a_specification_makes_itself_again (Fixture *fixture, gconstpointer data)
+test_specification_round_trip (Fixture *fixture, gconstpointer data)
 {
   static const char *const specs[]
       = { "{'kind': <'builtin'>, 'program': <'taskadd'>, 'args': <['--input', 'n.txt', '--block',"
@@ -350,19 +350,19 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   ADD ("parameters-become-arguments", test_parameters_become_arguments);
-  ADD ("a-file-is-staged-and-named", test_a_file_is_staged_and_named);
-  ADD ("what-excludes-what-was-given-is-left-out", test_what_excludes_what_was_given_is_left_out);
-  ADD ("wrong-values-are-told", test_wrong_values_are_told);
-  ADD ("what-is-missing-is-not-wrong", test_what_is_missing_is_not_wrong);
-  ADD ("wrong-fields-are-told", test_wrong_fields_are_told);
-  ADD ("two-files-of-one-name-are-told", test_two_files_of_one_name_are_told);
-  ADD ("an-input-called-like-the-program-is-told", test_an_input_called_like_the_program_is_told);
+  ADD ("file-is-staged-and-named", test_file_is_staged_and_named);
+  ADD ("conflicting-parameters-are-omitted", test_conflicting_parameters_are_omitted);
+  ADD ("invalid-values-are-reported", test_invalid_values_are_reported);
+  ADD ("missing-is-not-invalid", test_missing_is_not_invalid);
+  ADD ("invalid-fields-are-reported", test_invalid_fields_are_reported);
+  ADD ("duplicate-file-names-are-reported", test_duplicate_file_names_are_reported);
+  ADD ("input-named-like-program-is-reported", test_input_named_like_program_is_reported);
   ADD ("limits-are-in-the-specification", test_limits_are_in_the_specification);
-  ADD ("a-file-finds-its-place", test_a_file_finds_its_place);
-  ADD ("an-unnamed-input-is-the-tasks", test_an_unnamed_input_is_the_tasks);
+  ADD ("file-is-assigned-to-parameter", test_file_is_assigned_to_parameter);
+  ADD ("unnamed-input-goes-to-task", test_unnamed_input_goes_to_task);
   ADD ("prices-are-exact", test_prices_are_exact);
   ADD ("fields-are-set-as-text", test_fields_are_set_as_text);
-  ADD ("a-specification-makes-itself-again", test_a_specification_makes_itself_again);
-  ADD ("habits-survive-file-and-form", test_habits_survive_file_and_form);
+  ADD ("specification-round-trip", test_specification_round_trip);
+  ADD ("options-survive-file-and-form", test_options_survive_file_and_form);
   return g_test_run ();
 }

@@ -9,7 +9,7 @@ read_text (InfHours *hours, const char *text)
 }
 
 static void
-test_no_rule_is_always (void)
+test_no_rule_means_always (void)
 {
   InfHours hours;
   g_autoptr (GVariant) written = NULL;
@@ -35,7 +35,7 @@ test_one_span_on_some_days (void)
 }
 
 static void
-test_a_night_goes_on_the_next_day (void)
+test_overnight_span (void)
 {
   InfHours hours = { 0x40, 1320, 360, TRUE, TRUE };
   g_autoptr (GVariant) written = g_variant_ref_sink (inf_hours_write (&hours));
@@ -51,7 +51,7 @@ test_a_night_goes_on_the_next_day (void)
 }
 
 static void
-test_every_choice_comes_back (void)
+test_round_trip (void)
 {
   for (guint days = 1; days <= INF_HOURS_ALL_DAYS; days++)
     for (guint from = 15; from < INF_HOURS_DAY_END; from += 165)
@@ -70,7 +70,7 @@ test_every_choice_comes_back (void)
 }
 
 static void
-test_more_than_it_can_show_is_told (void)
+test_unsupported_schedule_is_reported (void)
 {
   InfHours hours;
 
@@ -83,10 +83,11 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/hours/no-rule-is-always", test_no_rule_is_always);
+  g_test_add_func ("/hours/no-rule-means-always", test_no_rule_means_always);
   g_test_add_func ("/hours/one-span-on-some-days", test_one_span_on_some_days);
-  g_test_add_func ("/hours/a-night-goes-on-the-next-day", test_a_night_goes_on_the_next_day);
-  g_test_add_func ("/hours/every-choice-comes-back", test_every_choice_comes_back);
-  g_test_add_func ("/hours/more-than-it-can-show-is-told", test_more_than_it_can_show_is_told);
+  g_test_add_func ("/hours/overnight-span", test_overnight_span);
+  g_test_add_func ("/hours/round-trip", test_round_trip);
+  g_test_add_func ("/hours/unsupported-schedule-is-reported",
+                   test_unsupported_schedule_is_reported);
   return g_test_run ();
 }

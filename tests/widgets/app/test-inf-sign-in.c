@@ -83,7 +83,7 @@ test_registers (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_tells_what_is_wrong_with_a_passphrase (Fixture *fixture, gconstpointer data)
+test_validates_passphrase (Fixture *fixture, gconstpointer data)
 {
   open_page (fixture, "unregistered");
   inf_gui_test_type (fixture->page, "Passphrase", "short");
@@ -96,7 +96,7 @@ test_tells_what_is_wrong_with_a_passphrase (Fixture *fixture, gconstpointer data
 }
 
 static void
-test_a_wrong_passphrase_is_told (Fixture *fixture, gconstpointer data)
+test_wrong_passphrase (Fixture *fixture, gconstpointer data)
 {
   inf_desktop_node_fail (fixture->node, "Identity1.Unlock", "wrong passphrase");
   open_page (fixture, "locked");
@@ -108,7 +108,7 @@ test_a_wrong_passphrase_is_told (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_after_repeated_failures_it_waits (Fixture *fixture, gconstpointer data)
+test_lockout_after_repeated_failures (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *retry = g_strdup_printf ("@x %" G_GINT64_FORMAT,
                                             g_get_real_time () + 3600 * (gint64)G_USEC_PER_SEC);
@@ -123,7 +123,7 @@ test_after_repeated_failures_it_waits (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_moved_identity_is_taken_back (Fixture *fixture, gconstpointer data)
+test_reclaims_moved_identity (Fixture *fixture, gconstpointer data)
 {
   open_page (fixture, "moved");
   shoot (fixture, "moved");
@@ -134,7 +134,7 @@ test_a_moved_identity_is_taken_back (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_founds_a_grid (Fixture *fixture, gconstpointer data)
+test_creates_grid (Fixture *fixture, gconstpointer data)
 {
   open_page (fixture, "unlocked");
   shoot (fixture, "join");
@@ -163,7 +163,7 @@ find_drop_target (GtkWidget *widget)
 }
 
 static void
-test_joins_with_what_was_dropped (Fixture *fixture, gconstpointer data)
+test_joins_with_dropped_invite (Fixture *fixture, gconstpointer data)
 {
   g_auto (GValue) text = G_VALUE_INIT;
   GtkDropTarget *target;
@@ -195,7 +195,7 @@ test_joining_can_be_cancelled (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_is_no_invite_is_told (Fixture *fixture, gconstpointer data)
+test_invalid_invite (Fixture *fixture, gconstpointer data)
 {
   open_page (fixture, "unlocked");
   inf_sign_in_set_invite (INF_SIGN_IN (fixture->page), "https://example.org/");
@@ -260,14 +260,14 @@ main (int argc, char **argv)
 {
   inf_gui_test_init (&argc, &argv);
   ADD ("registers", test_registers);
-  ADD ("tells-what-is-wrong-with-a-passphrase", test_tells_what_is_wrong_with_a_passphrase);
-  ADD ("a-wrong-passphrase-is-told", test_a_wrong_passphrase_is_told);
-  ADD ("after-repeated-failures-it-waits", test_after_repeated_failures_it_waits);
-  ADD ("a-moved-identity-is-taken-back", test_a_moved_identity_is_taken_back);
-  ADD ("founds-a-grid", test_founds_a_grid);
-  ADD ("joins-with-what-was-dropped", test_joins_with_what_was_dropped);
+  ADD ("validates-passphrase", test_validates_passphrase);
+  ADD ("wrong-passphrase", test_wrong_passphrase);
+  ADD ("lockout-after-repeated-failures", test_lockout_after_repeated_failures);
+  ADD ("reclaims-moved-identity", test_reclaims_moved_identity);
+  ADD ("creates-grid", test_creates_grid);
+  ADD ("joins-with-dropped-invite", test_joins_with_dropped_invite);
   ADD ("joining-can-be-cancelled", test_joining_can_be_cancelled);
-  ADD ("what-is-no-invite-is-told", test_what_is_no_invite_is_told);
+  ADD ("invalid-invite", test_invalid_invite);
   ADD ("warns-of-damaged-files", test_warns_of_damaged_files);
   g_test_add_func ("/sign-in/finds-invites", test_finds_invites);
   return g_test_run ();

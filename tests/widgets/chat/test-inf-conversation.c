@@ -114,7 +114,7 @@ test_moderation_shows_names (void)
 }
 
 static void
-test_a_long_conversation_is_cut (void)
+test_long_conversation_is_truncated (void)
 {
   g_autoptr (InfConversation) room = enter ();
 
@@ -144,7 +144,8 @@ main (int argc, char **argv)
   g_test_add_func ("/conversation/pending-message", test_pending_message);
   g_test_add_func ("/conversation/refused-message", test_refused_message);
   g_test_add_func ("/conversation/moderation-shows-names", test_moderation_shows_names);
-  g_test_add_func ("/conversation/a-long-one-is-cut", test_a_long_conversation_is_cut);
+  g_test_add_func ("/conversation/long-conversation-is-truncated",
+                   test_long_conversation_is_truncated);
   g_test_add_func ("/conversation/end-has-reason", test_end_has_reason);
   return g_test_run ();
 }

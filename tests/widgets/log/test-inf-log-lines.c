@@ -37,7 +37,7 @@ test_rows_are_lines (void)
 }
 
 static void
-test_a_return_begins_the_line_anew (void)
+test_carriage_return_restarts_line (void)
 {
   g_autoptr (InfLogLines) lines = inf_log_lines_new (INF_LOG_MAX_BYTES, INF_LOG_MAX_ROWS);
 
@@ -51,7 +51,7 @@ test_a_return_begins_the_line_anew (void)
 }
 
 static void
-test_a_progress_bar_takes_no_room (void)
+test_progress_bar_uses_no_extra_space (void)
 {
   g_autoptr (InfLogLines) lines = inf_log_lines_new (INF_LOG_MAX_BYTES, INF_LOG_MAX_ROWS);
   InfLogBlock block;
@@ -64,7 +64,7 @@ test_a_progress_bar_takes_no_room (void)
 }
 
 static void
-test_a_long_line_is_folded_between_characters (void)
+test_long_line_wraps_between_characters (void)
 {
   g_autoptr (InfLogLines) lines = inf_log_lines_new (INF_LOG_MAX_BYTES, INF_LOG_MAX_ROWS);
   g_autoptr (GString) text = g_string_new ("a");
@@ -90,7 +90,7 @@ test_a_long_line_is_folded_between_characters (void)
 }
 
 static void
-test_the_widest_row_is_known (void)
+test_tracks_widest_row (void)
 {
   g_autoptr (InfLogLines) lines = inf_log_lines_new (INF_LOG_MAX_BYTES, INF_LOG_MAX_ROWS);
 
@@ -105,7 +105,7 @@ test_the_widest_row_is_known (void)
 }
 
 static void
-test_the_oldest_rows_go (void)
+test_oldest_rows_are_dropped (void)
 {
   const gsize max_bytes = 1000000;
   g_autoptr (InfLogLines) lines = inf_log_lines_new (max_bytes, INF_LOG_MAX_ROWS);
@@ -140,7 +140,7 @@ test_the_oldest_rows_go (void)
 }
 
 static void
-test_rows_are_limited_too (void)
+test_row_count_is_limited (void)
 {
   g_autoptr (InfLogLines) lines = inf_log_lines_new (INF_LOG_MAX_BYTES, 10000);
   g_autofree char *empty = g_strnfill (4000000, '\n');
@@ -151,7 +151,7 @@ test_rows_are_limited_too (void)
 }
 
 static void
-test_a_place_is_found (void)
+test_finds_position (void)
 {
   g_autoptr (InfLogLines) lines = inf_log_lines_new (INF_LOG_MAX_BYTES, INF_LOG_MAX_ROWS);
   gsize start;
@@ -172,7 +172,7 @@ test_a_place_is_found (void)
 }
 
 static void
-test_cleared_it_begins_with_row_0 (void)
+test_clear_resets_row_numbers (void)
 {
   g_autoptr (InfLogLines) lines = inf_log_lines_new (INF_LOG_MAX_BYTES, INF_LOG_MAX_ROWS);
 
@@ -188,14 +188,15 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/log-lines/rows-are-lines", test_rows_are_lines);
-  g_test_add_func ("/log-lines/a-return-begins-the-line-anew", test_a_return_begins_the_line_anew);
-  g_test_add_func ("/log-lines/a-progress-bar-takes-no-room", test_a_progress_bar_takes_no_room);
-  g_test_add_func ("/log-lines/a-long-line-is-folded-between-characters",
-                   test_a_long_line_is_folded_between_characters);
-  g_test_add_func ("/log-lines/the-widest-row-is-known", test_the_widest_row_is_known);
-  g_test_add_func ("/log-lines/the-oldest-rows-go", test_the_oldest_rows_go);
-  g_test_add_func ("/log-lines/rows-are-limited-too", test_rows_are_limited_too);
-  g_test_add_func ("/log-lines/a-place-is-found", test_a_place_is_found);
-  g_test_add_func ("/log-lines/cleared-it-begins-with-row-0", test_cleared_it_begins_with_row_0);
+  g_test_add_func ("/log-lines/carriage-return-restarts-line", test_carriage_return_restarts_line);
+  g_test_add_func ("/log-lines/progress-bar-uses-no-extra-space",
+                   test_progress_bar_uses_no_extra_space);
+  g_test_add_func ("/log-lines/long-line-wraps-between-characters",
+                   test_long_line_wraps_between_characters);
+  g_test_add_func ("/log-lines/tracks-widest-row", test_tracks_widest_row);
+  g_test_add_func ("/log-lines/oldest-rows-are-dropped", test_oldest_rows_are_dropped);
+  g_test_add_func ("/log-lines/row-count-is-limited", test_row_count_is_limited);
+  g_test_add_func ("/log-lines/finds-position", test_finds_position);
+  g_test_add_func ("/log-lines/clear-resets-row-numbers", test_clear_resets_row_numbers);
   return g_test_run ();
 }

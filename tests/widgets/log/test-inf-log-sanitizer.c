@@ -26,26 +26,26 @@ assert_text_cleaned (const char *text, const char *expected)
 }
 
 static void
-test_text_stays (void)
+test_plain_text_is_unchanged (void)
 {
   assert_text_cleaned ("ein Öltanker, 油, 🛢\n\tend", "ein Öltanker, 油, 🛢\n\tend");
 }
 
 static void
-test_escape_sequences_go (void)
+test_escape_sequences_are_removed (void)
 {
   assert_text_cleaned ("\033[1;31mred\033[0m\033[K.", "red.");
   assert_text_cleaned ("\033]0;title\007a\033]8;;http://x\033\\b\033(Bc\033=d", "abcd");
 }
 
 static void
-test_a_sequence_ends_with_its_line (void)
+test_newline_ends_sequence (void)
 {
   assert_text_cleaned ("a\033]0;never closed\nb\033[12\nc", "a\nb\nc");
 }
 
 static void
-test_a_sequence_without_end_is_given_up (void)
+test_unterminated_sequence_is_abandoned (void)
 {
   g_autoptr (GString) text = g_string_new ("\033]");
 
@@ -62,7 +62,7 @@ test_a_sequence_without_end_is_given_up (void)
 }
 
 static void
-test_what_is_no_utf8_is_replaced (void)
+test_invalid_utf8_is_replaced (void)
 {
   assert_cleaned ("a\xFFz\xC3\nb\xE2\x82", 8,
                   "a\xEF\xBF\xBDz\xEF\xBF\xBD\n"
@@ -72,19 +72,19 @@ test_what_is_no_utf8_is_replaced (void)
 }
 
 static void
-test_controls_are_pictured (void)
+test_controls_become_symbols (void)
 {
   assert_cleaned ("a\0b\bc\x7F", 6, "a␀b␈c␡");
 }
 
 static void
-test_nothing_reorders_what_is_read (void)
+test_bidi_controls_have_no_effect (void)
 {
   assert_text_cleaned ("a\u202Eb\u2066c\xC2\x85", "a\uFFFDb\uFFFDc\uFFFD");
 }
 
 static void
-test_returns (void)
+test_carriage_returns (void)
 {
   assert_text_cleaned ("one\r\ntwo\r\r\n", "one\ntwo\n");
   assert_text_cleaned ("10 %\r20 %\n", "10 %\r20 %\n");
@@ -95,16 +95,16 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/log-sanitizer/text-stays", test_text_stays);
-  g_test_add_func ("/log-sanitizer/escape-sequences-go", test_escape_sequences_go);
-  g_test_add_func ("/log-sanitizer/a-sequence-ends-with-its-line",
-                   test_a_sequence_ends_with_its_line);
-  g_test_add_func ("/log-sanitizer/a-sequence-without-end-is-given-up",
-                   test_a_sequence_without_end_is_given_up);
-  g_test_add_func ("/log-sanitizer/what-is-no-utf8-is-replaced", test_what_is_no_utf8_is_replaced);
-  g_test_add_func ("/log-sanitizer/controls-are-pictured", test_controls_are_pictured);
-  g_test_add_func ("/log-sanitizer/nothing-reorders-what-is-read",
-                   test_nothing_reorders_what_is_read);
-  g_test_add_func ("/log-sanitizer/returns", test_returns);
+  g_test_add_func ("/log-sanitizer/plain-text-is-unchanged", test_plain_text_is_unchanged);
+  g_test_add_func ("/log-sanitizer/escape-sequences-are-removed",
+                   test_escape_sequences_are_removed);
+  g_test_add_func ("/log-sanitizer/newline-ends-sequence", test_newline_ends_sequence);
+  g_test_add_func ("/log-sanitizer/unterminated-sequence-is-abandoned",
+                   test_unterminated_sequence_is_abandoned);
+  g_test_add_func ("/log-sanitizer/invalid-utf8-is-replaced", test_invalid_utf8_is_replaced);
+  g_test_add_func ("/log-sanitizer/controls-become-symbols", test_controls_become_symbols);
+  g_test_add_func ("/log-sanitizer/bidi-controls-have-no-effect",
+                   test_bidi_controls_have_no_effect);
+  g_test_add_func ("/log-sanitizer/carriage-returns", test_carriage_returns);
   return g_test_run ();
 }

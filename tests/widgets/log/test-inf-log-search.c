@@ -60,7 +60,7 @@ test_counts_in_steps (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_case_does_not_matter_and_signs_mean_themselves (Fixture *fixture, gconstpointer data)
+test_case_insensitive_and_literal (Fixture *fixture, gconstpointer data)
 {
   inf_log_search_set_text (fixture->search, "äRGER");
   g_assert_cmpuint (count (fixture), ==, N_LINES);
@@ -71,7 +71,7 @@ test_case_does_not_matter_and_signs_mean_themselves (Fixture *fixture, gconstpoi
 }
 
 static void
-test_what_comes_is_counted_too (Fixture *fixture, gconstpointer data)
+test_appended_text_is_counted (Fixture *fixture, gconstpointer data)
 {
   inf_log_search_set_text (fixture->search, "needle");
   g_assert_cmpuint (count (fixture), ==, 0);
@@ -87,7 +87,7 @@ test_what_comes_is_counted_too (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_is_dropped_is_not_counted (Fixture *fixture, gconstpointer data)
+test_dropped_text_is_not_counted (Fixture *fixture, gconstpointer data)
 {
   inf_log_search_set_text (fixture->search, "step 777,");
   g_assert_cmpuint (count (fixture), ==, 1);
@@ -97,7 +97,7 @@ test_what_is_dropped_is_not_counted (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_goes_forth_and_back_and_around (Fixture *fixture, gconstpointer data)
+test_next_previous_and_wrap (Fixture *fixture, gconstpointer data)
 {
   InfLogMatch match = { .row = G_MAXUINT64 };
 
@@ -134,7 +134,7 @@ test_every_match_is_visited_once (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_is_not_looked_through_yet_is_waited_for (Fixture *fixture, gconstpointer data)
+test_waits_for_unscanned_rows (Fixture *fixture, gconstpointer data)
 {
   InfLogMatch match = { 0 };
 
@@ -169,7 +169,7 @@ test_matches_of_a_row (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_another_log_is_looked_through_anew (Fixture *fixture, gconstpointer data)
+test_new_log_is_rescanned (Fixture *fixture, gconstpointer data)
 {
   inf_log_search_set_text (fixture->search, "rank");
   count (fixture);
@@ -189,15 +189,13 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   add ("/log-search/counts-in-steps", test_counts_in_steps);
-  add ("/log-search/case-does-not-matter-and-signs-mean-themselves",
-       test_case_does_not_matter_and_signs_mean_themselves);
-  add ("/log-search/what-comes-is-counted-too", test_what_comes_is_counted_too);
-  add ("/log-search/what-is-dropped-is-not-counted", test_what_is_dropped_is_not_counted);
-  add ("/log-search/goes-forth-and-back-and-around", test_goes_forth_and_back_and_around);
+  add ("/log-search/case-insensitive-and-literal", test_case_insensitive_and_literal);
+  add ("/log-search/appended-text-is-counted", test_appended_text_is_counted);
+  add ("/log-search/dropped-text-is-not-counted", test_dropped_text_is_not_counted);
+  add ("/log-search/next-previous-and-wrap", test_next_previous_and_wrap);
   add ("/log-search/every-match-is-visited-once", test_every_match_is_visited_once);
-  add ("/log-search/what-is-not-looked-through-yet-is-waited-for",
-       test_what_is_not_looked_through_yet_is_waited_for);
+  add ("/log-search/waits-for-unscanned-rows", test_waits_for_unscanned_rows);
   add ("/log-search/matches-of-a-row", test_matches_of_a_row);
-  add ("/log-search/another-log-is-looked-through-anew", test_another_log_is_looked_through_anew);
+  add ("/log-search/new-log-is-rescanned", test_new_log_is_rescanned);
   return g_test_run ();
 }

@@ -116,7 +116,7 @@ test_follows_until_scrolled_away (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_has_few_children_whatever_the_log (Fixture *fixture, gconstpointer data)
+test_child_count_is_bounded (Fixture *fixture, gconstpointer data)
 {
   GtkWidget *rows;
   guint n_children = 0;
@@ -134,7 +134,7 @@ test_has_few_children_whatever_the_log (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_screen_reader_is_told_the_rows (Fixture *fixture, gconstpointer data)
+test_rows_are_accessible (Fixture *fixture, gconstpointer data)
 {
   GtkWidget *row;
 
@@ -202,7 +202,7 @@ test_copies_whole_lines (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_an_endless_line_and_rubbish_are_shown (Fixture *fixture, gconstpointer data)
+test_huge_line_and_binary_data (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (GRand) random = g_rand_new_with_seed (7);
   guint8 bytes[65536];
@@ -223,7 +223,7 @@ test_an_endless_line_and_rubbish_are_shown (Fixture *fixture, gconstpointer data
 }
 
 static void
-test_another_log (Fixture *fixture, gconstpointer data)
+test_switch_log (Fixture *fixture, gconstpointer data)
 {
   append_lines (fixture, 1000);
   find_adjustment (fixture);
@@ -326,13 +326,12 @@ main (int argc, char **argv)
   inf_gui_test_init (&argc, &argv);
   add ("/log-view/states-without-a-log", test_states_without_a_log);
   add ("/log-view/follows-until-scrolled-away", test_follows_until_scrolled_away);
-  add ("/log-view/has-few-children-whatever-the-log", test_has_few_children_whatever_the_log);
-  add ("/log-view/a-screen-reader-is-told-the-rows", test_a_screen_reader_is_told_the_rows);
+  add ("/log-view/child-count-is-bounded", test_child_count_is_bounded);
+  add ("/log-view/rows-are-accessible", test_rows_are_accessible);
   add ("/log-view/searches", test_searches);
   add ("/log-view/copies-whole-lines", test_copies_whole_lines);
-  add ("/log-view/an-endless-line-and-rubbish-are-shown",
-       test_an_endless_line_and_rubbish_are_shown);
-  add ("/log-view/another-log", test_another_log);
+  add ("/log-view/huge-line-and-binary-data", test_huge_line_and_binary_data);
+  add ("/log-view/switch-log", test_switch_log);
   add ("/log-view/colors-are-kept", test_colors_are_kept);
   add ("/log-view/words-are-selected", test_words_are_selected);
   add ("/log-view/long-lines-wrap", test_long_lines_wrap);

@@ -24,7 +24,7 @@ test_ticks_are_round (void)
 }
 
 static void
-test_there_are_never_more_ticks_than_room (void)
+test_tick_count_is_limited (void)
 {
   g_autoptr (GRand) random = g_rand_new_with_seed (7);
 
@@ -44,7 +44,7 @@ test_there_are_never_more_ticks_than_room (void)
 }
 
 static void
-test_what_is_no_range_has_an_axis (void)
+test_degenerate_range (void)
 {
   check (5, 5, 3, 5, 6, 0.5);
   check (NAN, NAN, 3, 0, 1, 0.5);
@@ -66,7 +66,7 @@ test_bytes_have_powers_of_two (void)
 
 /* With no earnings, the labels are still distinct (0.0050 and 0.01). */
 static void
-test_credits_have_labels_that_differ (void)
+test_credit_labels_are_distinct (void)
 {
   InfAxis axis;
 
@@ -80,7 +80,7 @@ test_credits_have_labels_that_differ (void)
 }
 
 static void
-test_places_on_it (void)
+test_positions (void)
 {
   InfAxis axis;
 
@@ -94,11 +94,10 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/axis/ticks-are-round", test_ticks_are_round);
-  g_test_add_func ("/axis/there-are-never-more-ticks-than-room",
-                   test_there_are_never_more_ticks_than_room);
-  g_test_add_func ("/axis/what-is-no-range-has-an-axis", test_what_is_no_range_has_an_axis);
+  g_test_add_func ("/axis/tick-count-is-limited", test_tick_count_is_limited);
+  g_test_add_func ("/axis/degenerate-range", test_degenerate_range);
   g_test_add_func ("/axis/bytes-have-powers-of-two", test_bytes_have_powers_of_two);
-  g_test_add_func ("/axis/credits-have-labels-that-differ", test_credits_have_labels_that_differ);
-  g_test_add_func ("/axis/places-on-it", test_places_on_it);
+  g_test_add_func ("/axis/credit-labels-are-distinct", test_credit_labels_are_distinct);
+  g_test_add_func ("/axis/positions", test_positions);
   return g_test_run ();
 }

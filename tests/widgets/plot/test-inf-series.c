@@ -22,7 +22,7 @@ test_keeps_the_last_samples (void)
 }
 
 static void
-test_an_empty_one_is_zero (void)
+test_empty_series_is_zero (void)
 {
   g_autoptr (InfSeries) series = inf_series_new (3);
 
@@ -32,7 +32,7 @@ test_an_empty_one_is_zero (void)
 }
 
 static void
-test_the_highest_goes_with_its_sample (void)
+test_maximum_expires_with_its_sample (void)
 {
   g_autoptr (InfSeries) series = inf_series_new (2);
 
@@ -44,7 +44,7 @@ test_the_highest_goes_with_its_sample (void)
 }
 
 static void
-test_tells_of_every_sample (void)
+test_signals_every_sample (void)
 {
   g_autoptr (InfSeries) series = inf_series_new (2);
   guint n_changes = 0;
@@ -62,9 +62,8 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/series/keeps-the-last-samples", test_keeps_the_last_samples);
-  g_test_add_func ("/series/an-empty-one-is-zero", test_an_empty_one_is_zero);
-  g_test_add_func ("/series/the-highest-goes-with-its-sample",
-                   test_the_highest_goes_with_its_sample);
-  g_test_add_func ("/series/tells-of-every-sample", test_tells_of_every_sample);
+  g_test_add_func ("/series/empty-series-is-zero", test_empty_series_is_zero);
+  g_test_add_func ("/series/maximum-expires-with-its-sample", test_maximum_expires_with_its_sample);
+  g_test_add_func ("/series/signals-every-sample", test_signals_every_sample);
   return g_test_run ();
 }

@@ -87,7 +87,7 @@ test_sizes_of_netpbm (void)
 }
 
 static void
-test_a_long_number (void)
+test_long_number (void)
 {
   g_autofree char *digits = g_strnfill (64 * 1024, '7');
   const guint8 *head = (const guint8 *)digits;
@@ -160,7 +160,7 @@ main (int argc, char **argv)
   g_test_add_func ("/preview-kind/kinds", test_kinds);
   g_test_add_func ("/preview-kind/pictures", test_pictures);
   g_test_add_func ("/preview-kind/sizes-of-netpbm", test_sizes_of_netpbm);
-  g_test_add_func ("/preview-kind/a-long-number", test_a_long_number);
+  g_test_add_func ("/preview-kind/long-number", test_long_number);
   g_test_add_func ("/preview-kind/text-of-rows", test_text_of_rows);
   g_test_add_func ("/preview-kind/any-bytes", test_any_bytes);
   return g_test_run ();

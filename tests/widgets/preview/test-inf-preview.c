@@ -73,7 +73,7 @@ test_text (Fixture *fixture, gconstpointer data)
 
 /* Jumping to the end must not read the middle of the file. */
 static void
-test_a_number_of_millions_of_digits (Fixture *fixture, gconstpointer data)
+test_huge_number (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *digits = g_strnfill (PRODUCT_DIGITS + 1, '3');
 
@@ -163,7 +163,7 @@ test_bad_pictures (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_what_has_no_preview (Fixture *fixture, gconstpointer data)
+test_unsupported_files (Fixture *fixture, gconstpointer data)
 {
   write_file (fixture, "state.bin", "\x01\x02\0\0\x03", 5);
   write_file (fixture, "empty.txt", "", 0);
@@ -178,7 +178,7 @@ test_what_has_no_preview (Fixture *fixture, gconstpointer data)
 
 /* Untrusted names must not escape the directory or block the app. */
 static void
-test_names_that_lead_elsewhere (Fixture *fixture, gconstpointer data)
+test_unsafe_names (Fixture *fixture, gconstpointer data)
 {
   static const char *const names[]
       = { "../etc/passwd", "/etc/passwd", "link", "pipe", ".", "a//b", "linked-dir/text", "" };
@@ -206,7 +206,7 @@ test_names_that_lead_elsewhere (Fixture *fixture, gconstpointer data)
 }
 
 static void
-test_a_file_that_changes (Fixture *fixture, gconstpointer data)
+test_changed_file (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *path = g_build_filename (fixture->dir, "lines.txt", NULL);
   g_autoptr (GString) text = g_string_new (NULL);
@@ -254,14 +254,14 @@ main (int argc, char **argv)
 {
   inf_gui_test_init (&argc, &argv);
   ADD ("text", test_text);
-  ADD ("a-number-of-millions-of-digits", test_a_number_of_millions_of_digits);
+  ADD ("huge-number", test_huge_number);
   ADD ("many-lines", test_many_lines);
   ADD ("picture", test_picture);
   ADD ("huge-pictures", test_huge_pictures);
   ADD ("bad-pictures", test_bad_pictures);
-  ADD ("what-has-no-preview", test_what_has_no_preview);
-  ADD ("names-that-lead-elsewhere", test_names_that_lead_elsewhere);
-  ADD ("a-file-that-changes", test_a_file_that_changes);
+  ADD ("unsupported-files", test_unsupported_files);
+  ADD ("unsafe-names", test_unsafe_names);
+  ADD ("changed-file", test_changed_file);
   ADD ("leaving-early", test_leaving_early);
   return g_test_run ();
 }

@@ -120,7 +120,7 @@ test_unbroken (void)
 
 /* A character belongs to the row in which it starts. */
 static void
-test_characters_stay_whole (void)
+test_characters_are_not_split (void)
 {
   const char *text = "1234567\xc3\xa4"
                      "234567\xe2\x82\xac"
@@ -140,7 +140,7 @@ test_characters_stay_whole (void)
 }
 
 static void
-test_a_file_that_shrank (void)
+test_truncated_file (void)
 {
   const char *text = "one\ntwo\nthree\nfour";
   g_autoptr (InfRowIndex) index = inf_row_index_new (8);
@@ -155,7 +155,7 @@ test_a_file_that_shrank (void)
 }
 
 static void
-test_no_more_rows_than_fit (void)
+test_row_count_is_limited (void)
 {
   g_autoptr (InfRowIndex) index = inf_row_index_new (8);
   g_autofree guint8 *newlines = g_malloc (1000000);
@@ -178,8 +178,8 @@ main (int argc, char **argv)
   g_test_add_func ("/row-index/small", test_small);
   g_test_add_func ("/row-index/random", test_random);
   g_test_add_func ("/row-index/unbroken", test_unbroken);
-  g_test_add_func ("/row-index/characters-stay-whole", test_characters_stay_whole);
-  g_test_add_func ("/row-index/a-file-that-shrank", test_a_file_that_shrank);
-  g_test_add_func ("/row-index/no-more-rows-than-fit", test_no_more_rows_than_fit);
+  g_test_add_func ("/row-index/characters-are-not-split", test_characters_are_not_split);
+  g_test_add_func ("/row-index/truncated-file", test_truncated_file);
+  g_test_add_func ("/row-index/row-count-is-limited", test_row_count_is_limited);
   return g_test_run ();
 }
