@@ -128,7 +128,7 @@ test_refused (Fixture *fixture, gconstpointer command)
     { "--mca pml ucx", "must include ob1" },
     { "--mca btl_tcp_if_include eth0", "private network" },
     { "--mca plm_rsh_agent ssh", "starts and places the ranks" },
-    { "--oversubscribe", "each rank needs a slot" },
+    { "--oversubscribe", "each rank needs its own slot" },
     { "-tag-output", "-tag-output is not supported" },
     { "--ntasks-per-node=2", "--slots" },
     { "-c4", "OMP_NUM_THREADS" },

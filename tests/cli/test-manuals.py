@@ -9,14 +9,14 @@ import subprocess
 import sys
 
 OPTION = re.compile(r"(?<![\w-])--[a-z][a-z-]*")
-# Options of other programs that the man pages mention.
+# Options of other programs that the man pages and help texts mention.
 OTHERS = {"--user", "--enable", "--now", "--nodes"}
 
 
 def options_of_help(program):
     done = subprocess.run([program, "--help"], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           encoding="utf-8", timeout=30, check=True)
-    return set(OPTION.findall(done.stdout))
+    return set(OPTION.findall(done.stdout)) - OTHERS
 
 
 def options_of_manual(path):

@@ -128,9 +128,10 @@ test_broken_standard_input (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
 
-  assert_script_passes (grid, "exec </proc/self/mem; ! $run /bin/sh -c "
-                              "'[ $OMPI_COMM_WORLD_RANK = 1 ] || (cat; echo whole)' >said 2>&1 "
-                              "&& grep -q 'was cut off' said && ! grep -q ^whole said");
+  assert_script_passes (
+      grid, "exec </proc/self/mem; ! $run /bin/sh -c "
+            "'[ $OMPI_COMM_WORLD_RANK = 1 ] || (cat; echo whole)' >said 2>&1 "
+            "&& grep -q 'lost the connection for standard input' said && ! grep -q ^whole said");
   grid_await_no_job_processes (grid);
 }
 

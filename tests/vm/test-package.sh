@@ -52,7 +52,7 @@ reports_config_errors() {
   infinity grid invite --uses 30 --days 7 | sudo sh -c 'mkdir /etc/infinity && umask 077 && cat >/etc/infinity/token'
   printf '[join]\ninvite=/etc/infinity/token\nnmae=x\n[host]\nslots=many\n' | sudo tee /etc/infinity/defaults.ini >&2
   sudo systemctl start infinity
-  has_failed systemctl is-active infinity && wait_for 60 prints 'defaults.ini.*nmae is unknown.*slots is not a number' journalctl --unit infinity
+  has_failed systemctl is-active infinity && wait_for 60 prints 'defaults.ini.*unknown key .* nmae.*slots must be a number' journalctl --unit infinity
 }
 
 joins_by_files() {
@@ -63,7 +63,7 @@ joins_by_files() {
 }
 
 only_system_node_hosts() {
-  wait_for 60 prints shared-by-other-node infinity status && prints 'not now.*shared-by-other-node' infinity host start &&
+  wait_for 60 prints shared-by-other-node infinity status && prints 'cannot accept jobs.*shared-by-other-node' infinity host start &&
     prints 'Accepts jobs:? +yes' system_node status && prints 'Port 7848 is in use' system_node status
 }
 

@@ -309,7 +309,7 @@ test_a_file_cannot_replace_a_directory (Fixture *fixture, gconstpointer data)
   shell (fixture, "mkdir case/d; touch case/d/x file");
   add_input (fixture, ".", "case");
   add_input (fixture, "d", "file");
-  assert_refused (fixture, INF_ERROR_INVALID, "“d” is a directory");
+  assert_refused (fixture, INF_ERROR_INVALID, "'d' is a directory");
 }
 
 static void
