@@ -151,7 +151,7 @@ show_plot (InfClientCredits *self)
 {
   gint64 span_us = inf_credit_history_get_span_us (self->account);
   g_autofree char *span = inf_ui_format_duration (span_us);
-  /* Translators: how far back a plot goes */
+  /* Translators: time range of a plot; %s is a duration */
   g_autofree char *text = g_strdup_printf (_ ("Last %s"), span);
 
   gtk_widget_set_visible (GTK_WIDGET (self->plot), span_us > 0);

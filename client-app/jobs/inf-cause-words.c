@@ -68,7 +68,7 @@ describe_price (GVariant *cause)
   g_autofree char *price = inf_ui_format_price (get_amount (cause, "price"));
   g_autofree char *most = inf_ui_format_price (get_amount (cause, "max-price"));
 
-  /* Translators: of a node: prices such as “3.60 credits an hour” */
+  /* Translators: follows a node name; prices such as “3.60 credits per hour” */
   return g_strdup_printf (_ ("costs %s, but the maximum price is %s"), price, most);
 }
 
@@ -78,14 +78,14 @@ describe_memory (GVariant *cause)
   g_autofree char *size = inf_ui_format_size (get_amount (cause, "bytes"));
   g_autofree char *asked = inf_ui_format_size (get_amount (cause, "requested"));
 
-  /* Translators: of a node: amounts of memory */
+  /* Translators: follows a node name; amounts of memory */
   return g_strdup_printf (_ ("has %s of memory, but the job needs %s"), size, asked);
 }
 
 static char *
 describe_slots (GVariant *cause)
 {
-  /* Translators: of a node: slots that are free, that it has, that are asked for */
+  /* Translators: follows a node name; free slots, total slots, requested slots */
   return g_strdup_printf (_ ("has %u of %u slots free, but the job needs %u"),
                           get_number (cause, "free"), get_number (cause, "total"),
                           get_number (cause, "requested"));
@@ -96,8 +96,7 @@ static char *
 describe_obstacle (GVariant *cause)
 {
   static const Phrase phrases[] = {
-    /* Translators: of a node that a job can't use, after its name and a colon; so are those
-       that follow */
+    /* Translators: this and the next phrases follow the name of an unusable node */
     { "failed-before", N_ ("already refused or failed this job") },
     { "excluded", N_ ("is excluded") },
     { "unknown-host", N_ ("is not in the grid") },
@@ -116,7 +115,7 @@ describe_obstacle (GVariant *cause)
   if (phrase)
     return g_strdup (phrase);
   if (g_str_equal (code, "wrong-architecture"))
-    /* Translators: kinds of processors, such as “x86_64” */
+    /* Translators: processor architectures, such as “x86_64” */
     return g_strdup_printf (_ ("has architecture %s, but the job needs %s"),
                             get_text (cause, "arch"), get_text (cause, "needed"));
   if (g_str_equal (code, "wrong-open-mpi"))
@@ -153,7 +152,7 @@ list_unusable (GVariant *cause)
 
       g_variant_get_child (unusable, i, "(&s@a{sv})", &name, &why);
       words = describe_obstacle (why);
-      /* Translators: a node, and why it can't be used */
+      /* Translators: node name, then the reason why it cannot be used */
       g_ptr_array_add (parts, g_strdup_printf (_ ("%s %s"), name, words));
     }
   if (n_more)
@@ -168,7 +167,7 @@ describe_few_hosts (GVariant *cause)
 {
   guint n_asked = get_number (cause, "requested");
   g_autofree char *unusable = list_unusable (cause);
-  /* Translators: how many nodes a job can use, and how many it asks for */
+  /* Translators: available nodes, requested nodes */
   g_autofree char *found
       = g_strdup_printf (ngettext ("%u of %u requested node is available",
                                    "%u of %u requested nodes are available", n_asked),
@@ -202,7 +201,7 @@ static const char *
 find_phase (GVariant *cause)
 {
   static const Phrase phases[] = {
-    /* Translators: when a node was lost, at the end of a sentence; so are those that follow */
+    /* Translators: this and the next phrases complete a sentence such as “%s went offline %s.” */
     { "leasing", N_ ("while slots were being reserved") },
     { "staging", N_ ("while input files were being sent") },
     { "checking", N_ ("during the host check") },
@@ -221,7 +220,7 @@ describe_loss (GVariant *cause, const char *code)
   const char *phase = find_phase (cause);
 
   if (g_str_equal (code, "host-died"))
-    /* Translators: a node, and when; so are those that follow */
+    /* Translators: node name, then a phrase such as “during the host check” */
     return g_strdup_printf (_ ("%s went offline %s."), host, phase);
   if (g_str_equal (code, "link-lost"))
     return g_strdup_printf (_ ("The connection to %s was lost %s."), host, phase);
@@ -235,7 +234,7 @@ static char *
 describe_host (const char *host, const char *code)
 {
   if (g_str_equal (code, "host-refused"))
-    /* Translators: %s is a node; so it is in those that follow */
+    /* Translators: %s is a node name, here and in the next messages */
     return g_strdup_printf (_ ("%s refused the job."), host);
   if (g_str_equal (code, "host-aborted"))
     return g_strdup_printf (_ ("%s aborted the program."), host);
@@ -316,7 +315,7 @@ describe_both (GVariant *cause, guint depth)
 
   if (!first_words || !then_words)
     return NULL;
-  /* Translators: why a job was tried anew, and why no other nodes were found; two sentences */
+  /* Translators: two sentences: why the attempt failed, and why no other nodes were found */
   return g_strdup_printf (_ ("%s There were not enough other nodes to retry: %s"), first_words,
                           then_words);
 }
@@ -354,7 +353,7 @@ describe_cause (GVariant *cause, guint depth)
 
   if (!words || !*detail)
     return g_steal_pointer (&words);
-  /* Translators: what happened, a sentence, and what a host or a program said of it */
+  /* Translators: a sentence about the failure, then the error from a host or program */
   return g_strdup_printf (_ ("%s Details: %s"), words, detail);
 }
 

@@ -12,7 +12,7 @@ typedef struct
 } Chip;
 
 static const Chip chips[] = {
-  /* Translators: which jobs are listed */
+  /* Translators: filter for the job list */
   { "all", N_ ("A_ll") },       { "active", N_ ("Ac_tive") },       { "done", N_ ("_Done") },
   { "failed", N_ ("_Failed") }, { "cancelled", N_ ("Ca_ncelled") },
 };
@@ -71,7 +71,7 @@ show_summary (InfClientJobs *self)
   if (n_shown < n_all)
     text = g_strdup_printf (_ ("%'u of %'u jobs"), n_shown, n_all);
   else if (n_active)
-    /* Translators: of how many jobs there are, so many are not over */
+    /* Translators: total jobs, active jobs */
     text = g_strdup_printf (ngettext ("%'u job, %'u active", "%'u jobs, %'u active", n_all), n_all,
                             n_active);
   else

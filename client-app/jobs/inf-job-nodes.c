@@ -69,7 +69,7 @@ describe_peer (const InfPeerDetails *peer)
   state = inf_peer_item_describe_state (peer->state);
   if (!peer->cores)
     return g_steal_pointer (&state);
-  /* Translators: a host's state, how many of its processor cores are in use, and how many it has */
+  /* Translators: host state, busy cores, total cores */
   return g_strdup_printf (_ ("%s · %.1f of %u cores busy"), state, peer->load_milli / 1000.0,
                           peer->cores);
 }

@@ -75,7 +75,7 @@ inf_job_words_status (const InfJobFacts *facts)
 
   if (facts->attempt > 1 && !inf_job_facts_is_over (facts))
     {
-      /* Translators: a job's state, such as “Running”, and how often it was begun */
+      /* Translators: job state, such as “Running”, then the attempt number */
       more = g_strdup_printf (_ ("%s, attempt %u"), state, facts->attempt);
       g_free (g_steal_pointer (&state));
       state = g_steal_pointer (&more);
@@ -117,7 +117,7 @@ static char *
 describe_duration (gint64 duration_us)
 {
   if (duration_us < G_USEC_PER_SEC)
-    /* Translators: a duration of less than a second; %.1f are seconds */
+    /* Translators: a duration below one second, in seconds */
     return g_strdup_printf (_ ("%.1f s"), (double)MAX (duration_us, 0) / G_USEC_PER_SEC);
   return inf_ui_format_duration (duration_us);
 }
@@ -148,7 +148,7 @@ inf_job_words_hosts (const InfJobFacts *facts)
     return g_strjoinv (", ", facts->hosts);
   if (inf_job_facts_is_over (facts))
     return g_strdup ("");
-  /* Translators: of a job that has no hosts yet */
+  /* Translators: number of nodes requested by a job that has no hosts yet */
   return g_strdup_printf (ngettext ("%u requested", "%u requested", facts->nodes), facts->nodes);
 }
 
@@ -206,15 +206,15 @@ inf_job_words_advance (const InfJobFacts *facts, gint64 now_unix)
   if (!*elapsed)
     return g_strdup ("");
   if (inf_job_facts_is_over (facts))
-    /* Translators: of a job that is over; %s is a duration */
+    /* Translators: %s is the duration of a finished job */
     return g_strdup_printf (_ ("Took %s"), elapsed);
   if (*remaining)
-    /* Translators: how far a job is, “45 %”, and a duration */
+    /* Translators: job progress, such as “45 %”, then a duration */
     return g_strdup_printf (_ ("%s, about %s left"), progress, remaining);
   if (*progress && inf_job_facts_runs (facts))
-    /* Translators: how far a job is, “45 %”, and a duration */
+    /* Translators: job progress, such as “45 %”, then a duration */
     return g_strdup_printf (_ ("%s, %s elapsed"), progress, elapsed);
-  /* Translators: of a job; %s is a duration */
+  /* Translators: %s is a duration */
   return g_strdup_printf (_ ("%s elapsed"), elapsed);
 }
 
@@ -305,7 +305,7 @@ const char *
 inf_job_words_mark (InfJobStepMark mark)
 {
   static const char *const names[] = {
-    /* Translators: how a step of a job stands */
+    /* Translators: state of a job step */
     N_ ("pending"), N_ ("in progress"), N_ ("done"), N_ ("failed"), N_ ("stopped"),
   };
 

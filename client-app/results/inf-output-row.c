@@ -111,9 +111,9 @@ inf_output_row_set_item (InfOutputRow *self, InfOutputItem *item)
   if (!item)
     return;
   size = inf_ui_format_size (inf_output_item_get_size (item));
-  /* Translators: a file's size, and the node that made it */
+  /* Translators: file size, node name */
   origin = g_strdup_printf (_ ("%s from %s"), size, inf_output_item_get_host (item));
-  /* Translators: %s is a file's name */
+  /* Translators: %s is %s is a file name */
   save = g_strdup_printf (_ ("Save %s"), inf_output_item_get_name (item));
   gtk_label_set_text (self->name, inf_output_item_get_name (item));
   gtk_label_set_text (self->origin, origin);

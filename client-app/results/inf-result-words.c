@@ -84,7 +84,7 @@ inf_result_words_files (guint n_files, guint64 size_bytes)
 
   if (!n_files)
     return g_strdup (_ ("No files"));
-  /* Translators: how many files, and how large they are together */
+  /* Translators: number of files, total size */
   return g_strdup_printf (ngettext ("%u file, %s", "%u files, %s", n_files), n_files, size);
 }
 
@@ -98,7 +98,7 @@ inf_result_words_incomplete (guint64 n_missing, const char *first)
 
   if (!n)
     return g_strdup (_ ("The job did not finish, so its output may be incomplete."));
-  /* Translators: the last is a file's name and why it did not come */
+  /* Translators: %s is a file name and the reason for the failure */
   return g_strdup_printf (ngettext ("%u output file could not be downloaded. %s",
                                     "%u output files could not be downloaded. %s", n),
                           n, first ? first : "");

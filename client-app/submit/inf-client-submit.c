@@ -539,7 +539,7 @@ take_job_file (Opening *opening, gsize length, GError **error)
   if (!spec)
     return;
   inf_client_submit_take_spec (opening->self, spec);
-  /* Translators: a file's name */
+  /* Translators: %s is a file name */
   said = g_strdup_printf (_ ("Opened %s. Review its input files before running it."), shown);
   inf_client_model_show_toast (opening->self->model, said);
 }

@@ -226,7 +226,7 @@ name_control (InfFormRow *self)
   g_autofree char *name = NULL;
 
   if (is_path (self))
-    /* Translators: a button; what is chosen: “Choose: Program” */
+    /* Translators: button label; %s is a field name, such as “Program” */
     name = g_strdup_printf (_ ("Select %s"), title);
   /* with GTK 4.18 a button's own label would count for more */
   gtk_accessible_reset_relation (GTK_ACCESSIBLE (self->control),

@@ -27,7 +27,7 @@ name_hosts (GVariant *hosts)
   list = g_strjoinv (", ", (char **)names->pdata);
   if (n_named == n_hosts)
     return g_steal_pointer (&list);
-  /* Translators: names of nodes, and how many there are besides */
+  /* Translators: list of node names, number of remaining nodes */
   return g_strdup_printf (_ ("%s and %u more"), list, (guint)(n_hosts - n_named));
 }
 
@@ -37,7 +37,7 @@ describe_hosts (GVariant *hosts)
   guint n_hosts = (guint)g_variant_n_children (hosts);
   g_autofree char *names = name_hosts (hosts);
 
-  /* Translators: how many nodes take a job, and their names */
+  /* Translators: number of nodes, list of node names */
   return g_strdup_printf (ngettext ("Runs on %u node: %s", "Runs on %u nodes: %s", n_hosts),
                           n_hosts, names);
 }
@@ -57,13 +57,13 @@ describe_cost (InfPlanWords *words, guint64 per_minute, guint64 worst_case, gint
   if (balance >= 0 && worst_case <= (guint64)balance)
     {
       left = inf_ui_format_credits (balance - (gint64)worst_case);
-      /* Translators: amounts of credits: of a minute, of all the time allowed, what is left then */
+      /* Translators: amounts of credits: price per minute, maximum cost, remaining balance */
       words->cost = g_strdup_printf (
           _ ("%s credits per minute · at most %s in total · balance afterward at least %s"), rate,
           most, left);
       return;
     }
-  /* Translators: amounts of credits: of a minute, of all the time allowed */
+  /* Translators: amounts of credits: price per minute, maximum cost */
   words->cost = g_strdup_printf (_ ("%s credits per minute · at most %s in total"), rate, most);
   left = inf_ui_format_duration (
       (gint64)((double)MAX (balance, 0) / (double)per_minute * 60 * G_USEC_PER_SEC));
@@ -94,7 +94,7 @@ append_time_limit (InfPlanWords *words, GVariant *plan)
     return;
   g_autofree char *cost = words->cost;
   g_autofree char *limit = inf_ui_format_duration ((gint64)MIN (limit_us, G_MAXINT64));
-  /* Translators: what a job costs, and a duration */
+  /* Translators: cost of the job, duration */
   words->cost = g_strdup_printf (_ ("%s · time limit %s"), cost, limit);
 }
 
@@ -105,7 +105,7 @@ take_price (InfPlanWords *words, guint64 ucredits)
 
   words->remedy_field = "max-price";
   words->remedy_value = inf_submission_format_price (ucredits);
-  /* Translators: a button; %s is a price such as “3.60 credits an hour” */
+  /* Translators: a button; %s is a price such as “3.60 credits per hour” */
   words->remedy = g_strdup_printf (_ ("Allow %s"), price);
 }
 

@@ -153,7 +153,7 @@ describe_range (const InfTaskParameter *parameter)
   if (parameter->minimum == G_MININT64 && !is_bounded)
     return g_strdup (_ ("Enter a whole number."));
   if (!is_bounded)
-    /* Translators: the smallest number that is taken */
+    /* Translators: %s is the minimum value */
     return g_strdup_printf (_ ("Enter a whole number of at least %s."), least);
   return g_strdup_printf (_ ("Enter a whole number from %s to %s."), least, most);
 }

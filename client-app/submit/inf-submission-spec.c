@@ -96,7 +96,7 @@ put_parameter (Spec *spec, const InfSubmission *self, const InfTaskInfo *task,
     return;
   if (!*value && parameter->is_required)
     {
-      /* Translators: what a form asks for and was not given */
+      /* Translators: %s is the name of an empty form field */
       reason = g_strdup_printf (_ ("“%s” is required."), parameter->title);
       inf_submission_problems_add (spec->problems, field, TRUE, reason);
     }

@@ -111,7 +111,7 @@ set_choices (InfFormRow *row, const InfTaskParameter *parameter)
   if (!*parameter->initial)
     {
       g_ptr_array_add (values, (gpointer) "");
-      /* Translators: none of several */
+      /* Translators: no option is selected */
       g_ptr_array_add (titles, (gpointer)_ ("None"));
     }
   for (guint i = 0; parameter->values[i]; i++)
@@ -601,7 +601,7 @@ inf_submit_form_check (InfSubmitForm *self, const char **ret_title, char **ret_r
   *ret_title
       = problem->is_missing ? _ ("Required information is missing") : _ ("A setting is invalid");
   if (row)
-    /* Translators: a field of the form, and what is wrong with it */
+    /* Translators: field name, error message */
     *ret_reason
         = g_strdup_printf (_ ("%s: %s"), adw_preferences_row_get_title (row), problem->reason);
   else

@@ -57,7 +57,7 @@ show_memory (InfSeries *series, gpointer user_data)
   g_autofree char *used = inf_ui_format_size ((guint64)inf_series_get_latest (series));
   g_autofree char *total = inf_ui_format_size (inf_usage_get_memory_total (self->usage));
 
-  /* Translators: memory in use, of all there is */
+  /* Translators: used memory, total memory */
   show_value (self->memory_text, series, g_strdup_printf (_ ("%s of %s"), used, total));
 }
 

@@ -33,7 +33,7 @@ inf_lease_row_append_usage (GString *text, InfLeaseItem *item)
   if (inf_lease_item_get_cpu_milli (item) >= 0)
     {
       double cores = (double)inf_lease_item_get_cpu_milli (item) / 1000;
-      /* Translators: processors in use, a fraction */
+      /* Translators: number of busy cores */
       g_string_append_printf (text, _ (" · %.1f cores"), cores);
     }
   if (inf_lease_item_get_memory_bytes (item) >= 0)
@@ -41,7 +41,7 @@ inf_lease_row_append_usage (GString *text, InfLeaseItem *item)
       g_autofree char *used = inf_ui_format_size ((guint64)inf_lease_item_get_memory_bytes (item));
       g_autofree char *limit = inf_ui_format_size (inf_lease_item_get_memory_limit_bytes (item));
       g_string_append (text, " · ");
-      /* Translators: memory in use, of all there is */
+      /* Translators: used memory, total memory */
       g_string_append_printf (text, _ ("%s of %s"), used, limit);
     }
 }
@@ -68,7 +68,7 @@ show_lease (InfLeaseRow *self)
   gboolean is_running = g_str_equal (inf_lease_item_get_state (self->item), "running");
   gboolean is_stopping = g_str_equal (inf_lease_item_get_state (self->item), "stopping");
   const char *program = inf_lease_item_get_program (self->item);
-  /* Translators: a program, and whose job it is */
+  /* Translators: program name, submitter name */
   g_autofree char *title
       = g_strdup_printf (_ ("%s for %s"), *program ? program : _ ("Unnamed program"),
                          inf_lease_item_get_client (self->item));

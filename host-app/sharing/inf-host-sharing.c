@@ -232,7 +232,7 @@ make_allowed_row (InfHostSharing *self, const char *peer_id)
   GtkWidget *row = adw_action_row_new ();
   GtkWidget *button = gtk_button_new_from_icon_name ("user-trash-symbolic");
   g_autofree char *short_id = inf_ui_format_short_id (peer_id);
-  /* Translators: the short id of somebody */
+  /* Translators: %s is the short ID of a node */
   g_autofree char *label = g_strdup_printf (_ ("Stop Allowing %s"), short_id);
 
   adw_preferences_row_set_title (ADW_PREFERENCES_ROW (row), short_id);

@@ -38,13 +38,13 @@ add_tasks (InfDesktopNode *node)
       node, "Jobs1.ListTasks",
       g_variant_new_parsed (
           "([{'name': <'taskadd'>, 'title': <'Add Integers'>,"
-          " 'description': <'The exact sum of integers of any sign and size, from a text file or"
-          " made up, added by all machines together.'>, 'icon': <''>,"
-          " 'parameters': <[{'name': <'input'>, 'title': <'File With Integers'>,"
+          " 'description': <'Compute the exact sum of integers of any size, from a text file or"
+          " generated at random.'>, 'icon': <''>,"
+          " 'parameters': <[{'name': <'input'>, 'title': <'Input File'>,"
           " 'description': <'Decimal integers, separated by spaces or line breaks.'>,"
           " 'type': <'file'>, 'option': <'--input'>},"
           " {'name': <'generate'>, 'title': <'Random Integers'>,"
-          " 'description': <'How many integers of 64 bits to add instead of a file’s.'>,"
+          " 'description': <'Number of random 64-bit integers to add if there is no input file.'>,"
           " 'type': <'integer'>, 'minimum': <@x 1>, 'maximum': <@x 9223372036854775807>,"
           " 'default': <'1000000'>, 'option': <'--generate'>, 'excludes': <'input'>}]>},"
           " {'name': <'pi'>, 'title': <'Estimate Pi'>, 'description': <'By throwing darts.'>,"

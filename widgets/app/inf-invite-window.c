@@ -71,7 +71,7 @@ on_invited (GObject *source, GAsyncResult *result, gpointer user_data)
       g_dbus_error_strip_remote_error (error);
       gtk_label_set_text (INF_INVITE_WINDOW (user_data)->text,
                           g_error_matches (error, INF_ERROR, INF_ERROR_DENIED)
-                              ? _ ("Only the grid’s founder and appointed members can create "
+                              ? _ ("Only the grid’s founder and appointed nodes can create "
                                    "invites. Ask one of them for an invite.")
                               : error->message);
       return;

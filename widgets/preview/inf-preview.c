@@ -228,12 +228,12 @@ show_loaded (InfPreview *self)
       break;
     case INF_PREVIEW_EMPTY:
       show_message (self, "text-x-generic-symbolic", _ ("Empty File"),
-                    _ ("This file has no content."));
+                    _ ("This file has no content"));
       break;
     case INF_PREVIEW_BINARY:
     default:
       show_message (self, "application-x-executable-symbolic", _ ("No Preview"),
-                    _ ("Only text files and supported images can be previewed."));
+                    _ ("Only text files and supported images can be previewed"));
     }
   update_footer (self);
 }

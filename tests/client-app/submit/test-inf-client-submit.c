@@ -385,7 +385,7 @@ test_slow_task_list (InfClientFixture *fixture, gconstpointer data)
   inf_client_scenario_ready (fixture->node);
   inf_desktop_node_hold (fixture->node, "Jobs1.ListTasks");
   inf_client_fixture_open (fixture, "submit");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Loading Programs"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Loading Tasks"));
   inf_client_fixture_shoot (fixture, "submit-loading");
 }
 

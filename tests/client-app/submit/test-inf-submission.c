@@ -4,7 +4,7 @@
 
 static const char task_text[]
     = "{'name': <'taskadd'>, 'title': <'Add Integers'>, 'description': <'All of them.'>,"
-      " 'icon': <''>, 'parameters': <[{'name': <'input'>, 'title': <'File With Integers'>,"
+      " 'icon': <''>, 'parameters': <[{'name': <'input'>, 'title': <'Input File'>,"
       " 'type': <'file'>, 'option': <'--input'>},"
       " {'name': <'generate'>, 'title': <'Random Integers'>, 'type': <'integer'>,"
       " 'minimum': <@x 1>, 'default': <'1000'>, 'option': <'--generate'>, 'excludes': <'input'>},"
