@@ -54,7 +54,7 @@ def check(path, languages):
                   if section.startswith("Parameter ")}
     problems = []
     help_text = call(name, "--help").stdout
-    has = set(re.findall(r"(--[a-z-]+)", help_text.split("\n\n", 2)[2])) - NOT_IN_FORMS
+    has = set(re.findall(r"^ {2,6}(?:-\w, )?(--[a-z-]+)", help_text, re.MULTILINE)) - NOT_IN_FORMS
     asks = {parameter["Option"] for parameter in parameters.values() if "Option" in parameter}
     if has != asks:
         problems.append(f"{name} has {sorted(has)}, its catalog {sorted(asks)}")
