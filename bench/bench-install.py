@@ -25,7 +25,7 @@ def time_classroom_join(build_dir):
     """Returns the seconds until every node sees all others, or None on timeout."""
     with Lab(build_dir, N_MACHINES + 1) as lab:
         lab.on(SUBMITTER, lab.infinity, "grid", "create", "room")
-        token = lab.on(SUBMITTER, lab.infinity, "grid", "invite", "--uses", str(N_MACHINES), "--days", "7").strip()
+        token = lab.on(SUBMITTER, lab.infinity, "grid", "invite", "--uses", str(N_MACHINES), "--lifetime", "7d").strip()
         boot = 'umask 077; mkdir -p "$INFINITY_HOME"; echo "$1" >"$INFINITY_HOME/invite"; "$0" daemon start'
         start = time.monotonic()
         for machine in [subprocess.Popen(lab.command(host, "sh", "-ec", boot, lab.infinity, token),

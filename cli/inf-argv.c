@@ -1,5 +1,7 @@
 #include "cli/inf-argv.h"
 
+#include "cli/inf-suggestion.h"
+
 #include <string.h>
 
 /* GLib parses every single-dash argument as a group of short options, so "-host" would print the
@@ -11,6 +13,7 @@ typedef struct
   const InfForeignOption *foreign;
   char **next;
   GStrvBuilder *words;
+  const GOptionEntry *incomplete; /* an option whose value is missing at the end */
 } Reader;
 
 /* @name is a long name or a single letter. */
@@ -66,10 +69,36 @@ add_option (Reader *reader, const GOptionEntry *entry, const char *written, cons
     value = *reader->next++;
   if (is_pair && value && !strchr (value, '=') && *reader->next)
     second = *reader->next++;
+  if (takes_value (entry) && (!value || (is_pair && !second && !strchr (value, '='))))
+    reader->incomplete = entry;
   g_autofree char *word = g_strconcat ("--", entry->long_name, value ? "=" : NULL, value,
                                        second ? "=" : NULL, second, NULL);
   g_strv_builder_add (reader->words, word);
   return TRUE;
+}
+
+static gboolean
+refuse_option (Reader *reader, const char *word, GError **error)
+{
+  const char *start = word + strspn (word, "-");
+  g_autofree char *typed = g_strndup (start, strcspn (start, "="));
+  g_autoptr (GPtrArray) names = g_ptr_array_new_with_free_func (g_free);
+
+  for (const GOptionEntry *entry = reader->entries; entry && entry->long_name; entry++)
+    g_ptr_array_add (names, g_strdup (entry->long_name));
+  for (const InfForeignOption *option = reader->foreign; option && option->names; option++)
+    {
+      g_auto (GStrv) spellings = g_strsplit (option->names, " ", -1);
+      for (guint i = 0; option->equivalent && spellings[i]; i++)
+        g_ptr_array_add (names, g_strdup (spellings[i]));
+    }
+  g_ptr_array_add (names, g_strdup ("help"));
+
+  g_autoptr (GPtrArray) found = inf_suggestion_find (typed, names);
+  g_autofree char *question = inf_suggestion_format ("--", found);
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_UNKNOWN_OPTION, "unknown option '%s'%s", word,
+               question);
+  return FALSE;
 }
 
 /* Parses short options such as "-qf", "-qn 4" or "-n4". Only a number may be attached, because
@@ -83,11 +112,7 @@ add_letters (Reader *reader, const char *word, GError **error)
       gboolean has_value = entry && takes_value (entry) && letter[1];
 
       if (!entry || (has_value && !g_ascii_isdigit (letter[1])))
-        {
-          g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_UNKNOWN_OPTION, "unknown option '%s'",
-                       word);
-          return FALSE;
-        }
+        return refuse_option (reader, word, error);
       if (!add_option (reader, entry, word, has_value ? letter + 1 : NULL, error))
         return FALSE;
       if (has_value)
@@ -96,8 +121,8 @@ add_letters (Reader *reader, const char *word, GError **error)
   return TRUE;
 }
 
-static gboolean
-is_help (const char *word)
+gboolean
+inf_argv_is_help (const char *word)
 {
   return g_strv_contains ((const char *[]){ "-h", "-?", "-help", "--help", NULL }, word);
 }
@@ -126,13 +151,31 @@ read_option (Reader *reader, const char *word, GError **error)
     entry = find_entry (reader->entries, foreign->equivalent);
   if (entry)
     return add_option (reader, entry, word, equals ? equals + 1 : NULL, error);
-  if (is_help (word))
-    g_strv_builder_add (reader->words, "--help");
-  else if (word[1] == '-')
-    g_strv_builder_add (reader->words, word);
-  else
-    return add_letters (reader, word, error);
-  return TRUE;
+  if (inf_argv_is_help (word))
+    {
+      g_strv_builder_add (reader->words, "--help");
+      return TRUE;
+    }
+  return word[1] == '-' ? refuse_option (reader, word, error) : add_letters (reader, word, error);
+}
+
+/**
+ * inf_argv_skip_option:
+ * @words: (array zero-terminated=1): arguments that start with an option, which may be unknown
+ * @ret_incomplete: (out) (nullable): the option, if @words ends before its value does
+ *
+ * Returns: (transfer none): the rest of @words after the option and its values
+ */
+char **
+inf_argv_skip_option (char **words, const GOptionEntry *entries, const InfForeignOption *foreign,
+                      const GOptionEntry **ret_incomplete)
+{
+  g_autoptr (GStrvBuilder) unused = g_strv_builder_new ();
+  Reader reader = { entries, foreign, words + 1, unused };
+
+  read_option (&reader, words[0], NULL);
+  *ret_incomplete = reader.incomplete;
+  return reader.next;
 }
 
 /**

@@ -1,6 +1,6 @@
 #include "cli/inf-command.h"
 
-#include "cli/commands/inf-cmd-lab.h"
+#include "cli/inf-help.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 
@@ -11,22 +11,13 @@
 
 #include "config.h"
 
-static const InfCommand commands_lab[] = {
-  { .name = "lab",
-    .arguments = "COMMAND …",
-    .summary = "Run a virtual network of test nodes on this machine",
-    .max_arguments = INF_ANY_NUMBER,
-    .main = inf_cmd_lab },
-  { NULL },
-};
-
-/* The help lists the commands in this order. */
+/* Subcommands and suggestions are listed in this order. */
 static const InfCommand *const groups[] = {
   inf_commands_status, inf_commands_identity, inf_commands_grid,    inf_commands_peers,
   inf_commands_away,   inf_commands_host,     inf_commands_sharing, inf_commands_run,
   inf_commands_tasks,  inf_commands_jobs,     inf_commands_results, inf_commands_files,
   inf_commands_dht,    inf_commands_credits,  inf_commands_chat,    inf_commands_web,
-  inf_commands_daemon, commands_lab,          inf_commands_help,
+  inf_commands_daemon, inf_commands_lab,      inf_commands_help,
 };
 
 /**
@@ -61,8 +52,8 @@ inf_command_next (const InfCommand *command)
   return NULL;
 }
 
-static const InfCommand *
-find_by_name (const char *name)
+const InfCommand *
+inf_command_lookup (const char *name)
 {
   for (const InfCommand *command = inf_command_next (NULL); command;
        command = inf_command_next (command))
@@ -88,15 +79,21 @@ inf_command_find (char **words, guint *ret_n_words)
   if (words[1])
     {
       g_autofree char *name = g_strconcat (words[0], " ", words[1], NULL);
-      command = find_by_name (name);
+      command = inf_command_lookup (name);
       *ret_n_words = 2;
     }
   if (!command)
     {
-      command = find_by_name (words[0]);
+      command = inf_command_lookup (words[0]);
       *ret_n_words = 1;
     }
   return command;
+}
+
+gboolean
+inf_command_is_in_group (const InfCommand *command, const char *group)
+{
+  return g_str_has_prefix (command->name, group) && command->name[strlen (group)] == ' ';
 }
 
 /**
@@ -107,41 +104,25 @@ inf_command_find (char **words, guint *ret_n_words)
 gboolean
 inf_command_is_group (const char *word)
 {
-  gsize length = strlen (word);
-
   for (const InfCommand *command = inf_command_next (NULL); command;
        command = inf_command_next (command))
-    if (strncmp (command->name, word, length) == 0 && command->name[length] == ' ')
+    if (inf_command_is_in_group (command, word))
       return TRUE;
   return FALSE;
 }
 
-static GOptionContext *
-make_context (const InfCommand *command)
+static gboolean
+parse_options (const InfCommand *command, char ***words, gboolean *ret_wants_help, GError **error)
 {
-  g_autofree char *name = g_strconcat ("infinity ", command->name, NULL);
-  GOptionContext *context = g_option_context_new (command->arguments);
+  g_autoptr (GOptionContext) context = g_option_context_new (NULL);
+  const GOptionEntry help[] = { { "help", .arg_data = ret_wants_help }, G_OPTION_ENTRY_NULL };
 
-  g_set_prgname (name);
-  g_option_context_set_summary (context, command->summary);
-  g_option_context_set_description (context, command->details);
+  g_option_context_set_help_enabled (context, FALSE);
   g_option_context_set_strict_posix (context, command->is_strict);
+  g_option_context_add_main_entries (context, help, NULL);
   if (command->options)
     g_option_context_add_main_entries (context, command->options, NULL);
-  return context;
-}
-
-/**
- * inf_command_get_help:
- *
- * Returns: (transfer full): the output of `infinity COMMAND --help`
- */
-char *
-inf_command_get_help (const InfCommand *command)
-{
-  g_autoptr (GOptionContext) context = make_context (command);
-
-  return g_option_context_get_help (context, TRUE, NULL);
+  return g_option_context_parse_strv (context, words, error);
 }
 
 static gboolean
@@ -151,15 +132,14 @@ check_arguments (const InfCommand *command, char **arguments, GError **error)
 
   if (n_arguments < command->min_arguments)
     {
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "missing argument; usage: %s %s",
-                   g_get_prgname (), command->arguments);
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                   "missing argument; usage: infinity %s %s", command->name, command->arguments);
       return FALSE;
     }
-  if (n_arguments > 0 && command->max_arguments == 0 && inf_command_is_group (command->name))
+  if (n_arguments > 0 && command->max_arguments == 0 && !strchr (command->name, ' '))
     {
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                   "unknown command '%s %s'; run 'infinity help' for a list", command->name,
-                   arguments[0]);
+      inf_help_set_unknown_command_error ((char *[]){ (char *)command->name, arguments[0], NULL },
+                                          error);
       return FALSE;
     }
   if (n_arguments > command->max_arguments)
@@ -171,8 +151,9 @@ check_arguments (const InfCommand *command, char **arguments, GError **error)
   return TRUE;
 }
 
+/* @topic is the command or group whose help explains the usage, or NULL. */
 static int
-report_error (const GError *error)
+report_error (const GError *error, const char *topic)
 {
   g_autoptr (GError) plain = g_error_copy (error);
   InfExit status = inf_exit_from_error (error);
@@ -180,7 +161,8 @@ report_error (const GError *error)
   g_dbus_error_strip_remote_error (plain);
   inf_terminal_message ("infinity: %s", plain->message);
   if (status == INF_EXIT_USAGE)
-    inf_terminal_message ("Try '%s --help' for more information.", g_get_prgname ());
+    inf_terminal_message ("Try 'infinity %s%s--help' for more information.", topic ? topic : "",
+                          topic ? " " : "");
   return status;
 }
 
@@ -219,18 +201,23 @@ run_strict (const InfCommand *command, int argc, char **argv, guint n_left, GErr
 int
 inf_command_run (const InfCommand *command, int argc, char **argv)
 {
-  g_autoptr (GOptionContext) context = NULL;
   g_autoptr (GError) error = NULL;
   g_auto (GStrv) words = NULL;
+  gboolean wants_help = FALSE;
   int status = INF_EXIT_USAGE;
 
   if (command->main)
     return command->main (argc, argv);
 
-  context = make_context (command);
   words = inf_argv_normalize (argv, command->options, command->foreign_options, command->is_strict,
                               &error);
-  gboolean is_parsed = words && g_option_context_parse_strv (context, &words, &error);
+  gboolean is_parsed = words && parse_options (command, &words, &wants_help, &error);
+  if (is_parsed && wants_help)
+    {
+      g_autofree char *help = inf_help_format_command (command);
+      inf_terminal_print (help);
+      return close_output (INF_EXIT_SUCCESS);
+    }
   /* GLib keeps the "--" if an argument that starts with a dash follows it. */
   for (guint i = 1; is_parsed && !command->is_strict && words[i]; i++)
     if (g_str_equal (words[i], "--"))
@@ -244,7 +231,7 @@ inf_command_run (const InfCommand *command, int argc, char **argv)
                  ? run_strict (command, argc, argv, g_strv_length (words + 1), &error)
                  : command->run (words + 1, &error);
   if (error)
-    status = report_error (error);
+    status = report_error (error, command->name);
   if (error && command->gives_program_status)
     status = (int)inf_exit_avoid_program_range ((InfExit)status);
   return close_output (status);
@@ -262,20 +249,26 @@ check_text (int argc, char **argv)
   return TRUE;
 }
 
+/* Handles @words that do not start with a command's name. */
 static int
-refuse_command (const char *word)
+run_incomplete (char **words)
 {
-  if (inf_command_is_group (word))
+  const char *group = inf_command_is_group (words[0]) ? words[0] : NULL;
+  g_autofree char *help = group ? inf_help_format_group (group) : NULL;
+  g_autoptr (GError) error = NULL;
+
+  if (group && words[1] && inf_argv_is_help (words[1]))
     {
-      inf_terminal_message ("infinity: '%s' needs one of these subcommands:", word);
-      for (const InfCommand *command = inf_command_next (NULL); command;
-           command = inf_command_next (command))
-        if (g_str_has_prefix (command->name, word) && command->name[strlen (word)] == ' ')
-          inf_terminal_message ("  %-18s %s", command->name, command->summary);
+      inf_terminal_print (help);
+      return close_output (INF_EXIT_SUCCESS);
     }
-  else
-    inf_terminal_message ("infinity: unknown command '%s'; run 'infinity help' for a list", word);
-  return INF_EXIT_USAGE;
+  if (group && (!words[1] || words[1][0] == '-'))
+    {
+      inf_terminal_message ("infinity: '%s' needs a subcommand\n\n%s", group, g_strchomp (help));
+      return INF_EXIT_USAGE;
+    }
+  inf_help_set_unknown_command_error (words, &error);
+  return report_error (error, group);
 }
 
 /* Returns the command that is implied when @word is an option or is missing, otherwise NULL. */
@@ -284,7 +277,7 @@ command_for_option (const char *word)
 {
   if (!word)
     return "status";
-  if (g_str_equal (word, "--help") || g_str_equal (word, "-h"))
+  if (inf_argv_is_help (word))
     return "help";
   if (g_str_equal (word, "--version"))
     return "version";
@@ -317,15 +310,9 @@ inf_cli_main (int argc, char **argv)
   if (implied)
     {
       gboolean is_replaced = !g_str_equal (implied, "status");
-      return inf_command_run (find_by_name (implied), argc - is_replaced, argv + is_replaced);
-    }
-  if (!command && argc > 2 && inf_command_is_group (argv[1])
-      && (g_str_equal (argv[2], "--help") || g_str_equal (argv[2], "-h")))
-    {
-      char *words[] = { (char *)"help", argv[1], NULL };
-      return inf_command_run (find_by_name ("help"), 2, words);
+      return inf_command_run (inf_command_lookup (implied), argc - is_replaced, argv + is_replaced);
     }
   if (!command)
-    return refuse_command (argv[1]);
+    return run_incomplete (argv + 1);
   return inf_command_run (command, argc - (int)n_words, argv + n_words);
 }

@@ -31,7 +31,8 @@ typedef enum
  * @name: one or two words; %NULL ends an array of commands
  * @arguments: (nullable): the positional arguments, as shown in the usage line
  * @summary: a one-line description
- * @details: (nullable): text shown below the options in the help
+ * @details: (nullable): further help text. Each line is wrapped, unless it is indented
+ * @examples: command lines for the help, one per line
  * @options: (nullable) (array zero-terminated=1): the command's options
  * @foreign_options: (nullable): options of other programs to translate or explain
  * @min_arguments: the minimum number of positional arguments
@@ -39,6 +40,7 @@ typedef enum
  * @is_strict: whether the first positional argument ends the options. A "--" that ends the options
  *   is passed to @run before the arguments
  * @gives_program_status: whether the command exits with the status of the user's program
+ * @is_hidden: whether the overview and shell completion omit the command
  * @words: the kind of arguments, for shell completion
  * @run: runs the command with its %NULL-terminated positional arguments and returns the exit
  *   status. If it sets @error, the error is printed and determines the status instead
@@ -51,12 +53,14 @@ typedef struct
   const char *arguments;
   const char *summary;
   const char *details;
+  const char *examples;
   const GOptionEntry *options;
   const InfForeignOption *foreign_options;
   guint min_arguments;
   guint max_arguments;
   gboolean is_strict;
   gboolean gives_program_status;
+  gboolean is_hidden;
   InfWords words;
   int (*run) (char **arguments, GError **error);
   int (*main) (int argc, char **argv);
@@ -80,13 +84,15 @@ extern const InfCommand inf_commands_dht[];
 extern const InfCommand inf_commands_credits[];
 extern const InfCommand inf_commands_web[];
 extern const InfCommand inf_commands_chat[];
+extern const InfCommand inf_commands_lab[];
 extern const InfCommand inf_commands_help[];
 
+const InfCommand *inf_command_lookup (const char *name);
 const InfCommand *inf_command_find (char **words, guint *ret_n_words);
 const InfCommand *inf_command_next (const InfCommand *command);
 gboolean inf_command_is_group (const char *word);
+gboolean inf_command_is_in_group (const InfCommand *command, const char *group);
 
 int inf_command_run (const InfCommand *command, int argc, char **argv);
-char *inf_command_get_help (const InfCommand *command);
 
 int inf_cli_main (int argc, char **argv);

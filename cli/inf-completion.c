@@ -35,7 +35,7 @@ add_commands (GPtrArray *candidates, char **before, guint n_before, const char *
        command = inf_command_next (command))
     {
       g_auto (GStrv) words = g_strsplit (command->name, " ", -1);
-      gboolean is_match = n_before < g_strv_length (words);
+      gboolean is_match = !command->is_hidden && n_before < g_strv_length (words);
 
       for (guint i = 0; is_match && i < n_before; i++)
         is_match = g_str_equal (words[i], before[i]);
@@ -154,17 +154,6 @@ add_words (GPtrArray *candidates, const InfCommand *command, char **arguments, g
     }
 }
 
-/* Returns the option named by @word if it takes a value, otherwise NULL. */
-static const GOptionEntry *
-find_option_with_value (const InfCommand *command, const char *word)
-{
-  for (const GOptionEntry *entry = command->options; entry && entry->long_name; entry++)
-    if (entry->arg != G_OPTION_ARG_NONE && g_str_has_prefix (word, "--")
-        && g_str_equal (word + 2, entry->long_name))
-      return entry;
-  return NULL;
-}
-
 /* Offers the choices listed in the option's argument description, such as "dot|json". File names
  * are left to the shell. */
 static void
@@ -180,30 +169,26 @@ add_values (GPtrArray *candidates, const GOptionEntry *option, const char *prefi
 }
 
 static void
-complete_command (GPtrArray *candidates, const InfCommand *command, char **words, guint n_words,
+complete_command (GPtrArray *candidates, const InfCommand *command, char **words,
                   const char *prefix)
 {
-  char **arguments = words;
-  guint n_arguments = n_words;
-  const GOptionEntry *option;
+  g_autoptr (GPtrArray) arguments = g_ptr_array_new ();
+  const GOptionEntry *incomplete = NULL;
 
-  if (n_words && (option = find_option_with_value (command, words[n_words - 1])))
-    {
-      add_values (candidates, option, prefix);
+  while (*words)
+    if (words[0][0] == '-' && words[0][1])
+      words = inf_argv_skip_option (words, command->options, command->foreign_options, &incomplete);
+    else if (command->is_strict)
       return;
-    }
-  while (n_arguments && arguments[0][0] == '-')
-    {
-      guint n = find_option_with_value (command, arguments[0]) && n_arguments > 1 ? 2 : 1;
-      arguments += n;
-      n_arguments -= n;
-    }
-  if (command->is_strict && n_arguments)
-    return;
-  if (prefix[0] == '-')
+    else
+      g_ptr_array_add (arguments, *words++);
+
+  if (incomplete)
+    add_values (candidates, incomplete, prefix);
+  else if (prefix[0] == '-')
     add_options (candidates, command, prefix);
   else
-    add_words (candidates, command, arguments, n_arguments, prefix);
+    add_words (candidates, command, (char **)arguments->pdata, arguments->len, prefix);
 }
 
 /**
@@ -230,7 +215,7 @@ inf_completion_find (char **words)
       if (n_words - 1 <= 1)
         add_commands (candidates, before, n_words - 1, prefix);
       if (command && n_name <= n_words - 1)
-        complete_command (candidates, command, before + n_name, n_words - 1 - n_name, prefix);
+        complete_command (candidates, command, before + n_name, prefix);
     }
   g_ptr_array_add (candidates, NULL);
   return (char **)g_ptr_array_free (g_steal_pointer (&candidates), FALSE);

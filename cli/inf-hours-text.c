@@ -72,24 +72,27 @@ take_part (GVariantBuilder *builder, const char *part)
 {
   g_auto (GStrv) words = g_strsplit_set (part, " ", -1);
   gboolean days[DAYS] = { FALSE };
-  guint from = 0, to = 0, n_days = 0;
+  guint from = 0, to = MINUTES_PER_DAY, n_days = 0;
+  gboolean has_times = FALSE;
 
   for (guint i = 0; words[i]; i++)
     {
       if (!*words[i])
         continue;
-      if (to > 0)
+      if (has_times)
         return FALSE;
       if (take_days (words[i], days))
         n_days++;
-      else if (!take_times (words[i], &from, &to) || n_days == 0)
+      else if (n_days > 0 && take_times (words[i], &from, &to))
+        has_times = TRUE;
+      else
         return FALSE;
     }
   if (n_days == 0)
     return FALSE;
   for (guint day = 0; day < DAYS; day++)
     if (days[day])
-      add_times (builder, day, from, to > 0 || from > 0 ? to : MINUTES_PER_DAY);
+      add_times (builder, day, from, to);
   return TRUE;
 }
 

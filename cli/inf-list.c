@@ -25,7 +25,7 @@ print_column_help (const InfColumn *columns)
 {
   for (; columns->title; columns++)
     {
-      g_autofree char *line = g_strdup_printf ("%-16s %s%s\n", columns->key, columns->title,
+      g_autofree char *line = g_strdup_printf ("%-18s %s%s\n", columns->title, columns->key,
                                                columns->is_extra ? " (hidden by default)" : "");
       inf_terminal_print (line);
     }

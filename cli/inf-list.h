@@ -35,8 +35,9 @@ extern InfListOptions inf_list_options;
         0,                                                                                         \
         G_OPTION_ARG_STRING,                                                                       \
         &inf_list_options.columns,                                                                 \
-        "Show only these columns; 'help' lists them",                                              \
-        "KEY,…" },                                                                                 \
+        "Show these columns, named as in the header; 'help' lists all (default: the main "         \
+        "columns)",                                                                                \
+        "NAME,…" },                                                                                \
   {                                                                                                \
     "quiet", 'q', 0, G_OPTION_ARG_NONE, &inf_list_options.is_quiet,                                \
         "Print only the ids, one per line", NULL                                                   \

@@ -4,7 +4,7 @@
 
 #include <glib.h>
 
-/* The columns of `infinity peers` and `infinity peer show`. A row is a peer dictionary from
+/* The columns of `infinity peers` and `infinity peers show`. A row is a peer dictionary from
  * Node1. */
 extern const InfColumn inf_peer_list_columns[];
 extern const InfColumn inf_peer_record_columns[];

@@ -113,13 +113,23 @@ find_column (const InfColumn *columns, const char *key)
   return NULL;
 }
 
+/* A header takes precedence over another column's key, because users type what they see. */
+static const InfColumn *
+find_selected_column (const InfColumn *columns, const char *name)
+{
+  for (const InfColumn *column = columns; column->title; column++)
+    if (g_ascii_strcasecmp (column->title, name) == 0)
+      return column;
+  return find_column (columns, name);
+}
+
 static void
 refuse_column (const InfColumn *columns, const char *key, GError **error)
 {
   GString *known = g_string_new (NULL);
 
   for (; columns->title; columns++)
-    g_string_append_printf (known, "%s%s", known->len ? ", " : "", columns->key);
+    g_string_append_printf (known, "%s%s", known->len ? ", " : "", columns->title);
   g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
                "unknown column '%s'; available columns: %s", key, known->str);
   g_string_free (known, TRUE);
@@ -142,7 +152,7 @@ select_columns (const InfColumn *columns, const char *selection, GError **error)
   keys = g_strsplit (selection, ",", -1);
   for (guint i = 0; keys[i]; i++)
     {
-      const InfColumn *column = find_column (columns, g_strstrip (keys[i]));
+      const InfColumn *column = find_selected_column (columns, g_strstrip (keys[i]));
       if (!column)
         {
           refuse_column (columns, keys[i], error);
@@ -228,9 +238,9 @@ row_cells (GPtrArray *columns, GVariant *rows, gsize index)
 /**
  * inf_table_render:
  * @rows: `aa{sv}`
- * @selection: (nullable): comma-separated column keys, or %NULL for the default columns
+ * @selection: (nullable): comma-separated headers or keys, or %NULL for the default columns
  * @width: the terminal width, or 0 for no limit
- * @error: %G_OPTION_ERROR_BAD_VALUE if @selection has an unknown key
+ * @error: %G_OPTION_ERROR_BAD_VALUE if @selection has an unknown column
  *
  * Returns: (transfer full) (nullable): a header line and one line per row, escaped for a terminal
  */

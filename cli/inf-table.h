@@ -31,7 +31,7 @@ typedef enum
 
 /**
  * InfColumn:
- * @key: the key in a row's dictionary, and the column's name for `--columns`
+ * @key: the key in a row's dictionary. `--columns` accepts it as well as @title
  * @title: (nullable): the header; %NULL ends an array of columns
  * @cell: how the value is formatted
  * @is_extra: whether the column is hidden unless `--columns` selects it

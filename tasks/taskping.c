@@ -60,18 +60,21 @@ parse_options (int argc, char **argv, Options *options, InfTaskError *error)
 static void
 print_help (void)
 {
-  puts ("usage: mpiexec -np RANKS taskping [OPTION...]\n"
+  puts ("Usage: infinity run [RUN-OPTION...] taskping [OPTION...]\n"
+        "   or: mpiexec -np RANKS taskping [OPTION...]\n"
         "\n"
-        "Measure latency and bandwidth between all pairs of ranks, and time MPI collectives.\n"
+        "Measure latency and bandwidth between all pairs of ranks, and time MPI\n"
+        "collectives.\n"
         "\n"
         "  -j, --json     Print the report as JSON, without progress (default: text)\n"
         "  -h, --help     Show this help\n"
         "  -V, --version  Show the version\n"
         "\n"
-        "The report is also written to ping.txt and ping.json. A run takes several seconds.\n"
+        "The report is also written to ping.txt and ping.json. A run takes several\n"
+        "seconds.\n"
         "\n"
         "Example:\n"
-        "  infinity run --nodes 4 taskping\n"
+        "  infinity run -N 4 taskping\n"
         "\n"
         "Exit status: 0 success, 2 usage error, 74 I/O error.");
 }

@@ -93,10 +93,13 @@ static const GOptionEntry options[] = {
 const InfCommand inf_commands_away[] = {
   { .name = "away",
     .arguments = "[DURATION | until HH:MM]",
-    .summary = "Announce that this node will be offline (default: for 1 day)",
-    .details = "Run this before you switch off or move the machine, so that peers show it as away "
-               "instead of\n"
-               "dead. Suspend is announced automatically on systems with logind.",
+    .summary = "Announce that this node will be offline",
+    .details = "The default duration is 1 day. Run this before you switch off or move the machine, "
+               "so that peers show it as away instead of dead. Suspend is announced automatically "
+               "on systems with logind.",
+    .examples = "infinity away 2h\n"
+                "infinity away until 08:00\n"
+                "infinity away --back",
     .options = options,
     .max_arguments = 2,
     .run = run_away },

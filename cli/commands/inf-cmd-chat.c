@@ -114,7 +114,7 @@ static const GOptionEntry chat_options[] = {
   { "list", 'l', 0, G_OPTION_ARG_NONE, &lists,
     "List the open rooms, their members and each member's transport", NULL },
   { "search", 0, 0, G_OPTION_ARG_STRING, &searched,
-    "Search the history of ROOM (default: the room last used)", "TEXT" },
+    "Print the latest messages in ROOM that contain TEXT (default: the room last used)", "TEXT" },
   INF_LIST_ENTRIES,
   G_OPTION_ENTRY_NULL,
 };
@@ -123,12 +123,14 @@ const InfCommand inf_commands_chat[] = {
   { .name = "chat",
     .arguments = "[ROOM]",
     .summary = "Join a chat room",
-    .details
-    = "The default room is 'lobby', or the oldest open room if there is no lobby.\n"
-      "Type /help in a room to list the chat commands.\n"
-      "\n"
-      "If standard input is a pipe, each line is a message, or a command if it starts with '/'.\n"
-      "With --json, each event is printed as one line.",
+    .details = "The default room is 'lobby', or the oldest open room if there is no lobby. Type "
+               "/help in a room to list the chat commands.\n"
+               "\n"
+               "If standard input is a pipe, each line is a message, or a command if it starts "
+               "with '/'. With --json, each event is printed as one line.",
+    .examples = "infinity chat\n"
+                "infinity chat --list\n"
+                "infinity chat physics --search deadline",
     .options = chat_options,
     .max_arguments = 1,
     .words = INF_WORDS_ROOMS,
@@ -136,11 +138,13 @@ const InfCommand inf_commands_chat[] = {
   { .name = "chat serve",
     .arguments = "[ROOM]",
     .summary = "Open a chat room on this node (default: lobby)",
+    .examples = "infinity chat serve physics",
     .max_arguments = 1,
     .run = run_serve },
   { .name = "chat close",
     .arguments = "[ROOM]",
     .summary = "Close a chat room that this node serves",
+    .examples = "infinity chat close physics",
     .max_arguments = 1,
     .words = INF_WORDS_ROOMS,
     .run = run_close },

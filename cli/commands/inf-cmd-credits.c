@@ -118,10 +118,12 @@ static const GOptionEntry history_options[] = {
 const InfCommand inf_commands_credits[] = {
   { .name = "credits",
     .summary = "Show this node's credit balance",
+    .examples = "infinity credits",
     .options = credits_options,
     .run = run_credits },
   { .name = "credits history",
     .summary = "List credit transactions, newest first",
+    .examples = "infinity credits history --limit 10",
     .options = history_options,
     .run = run_history },
   { NULL },

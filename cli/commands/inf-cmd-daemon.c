@@ -82,9 +82,11 @@ run_stop (char **arguments, GError **error)
 const InfCommand inf_commands_daemon[] = {
   { .name = "daemon start",
     .summary = "Start infinityd (other commands start it when needed)",
+    .examples = "infinity daemon start",
     .run = run_start },
   { .name = "daemon stop",
     .summary = "Stop infinityd and running jobs; queued jobs resume at the next start",
+    .examples = "infinity daemon stop",
     .run = run_stop },
   { NULL },
 };

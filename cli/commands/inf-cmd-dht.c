@@ -314,11 +314,14 @@ run_stats (char **arguments, GError **error)
 #define IF_VERSION_ENTRY                                                                           \
   {                                                                                                \
     "if-version", 0, 0, G_OPTION_ARG_STRING, &opt_if_version,                                      \
-        "Fail unless the key has this version; 0 means that it must not exist", "VERSION"          \
+        "Fail unless the key has this version; 0 means that it must not exist (default: any "      \
+        "version)",                                                                                \
+        "VERSION"                                                                                  \
   }
 
 static const GOptionEntry put_options[] = {
-  { "file", 'f', 0, G_OPTION_ARG_FILENAME, &opt_file, "Read the value from FILE", "FILE" },
+  { "file", 'f', 0, G_OPTION_ARG_FILENAME, &opt_file,
+    "Read the value from FILE (default: use VALUE)", "FILE" },
   { "ttl", 0, 0, G_OPTION_ARG_STRING, &opt_ttl, "Delete the key after DURATION (default: never)",
     "DURATION" },
   IF_VERSION_ENTRY,
@@ -346,8 +349,10 @@ const InfCommand inf_commands_dht[] = {
   { .name = "put",
     .arguments = "KEY [VALUE]",
     .summary = "Store a value in the grid's distributed hash table (DHT)",
-    .details = "A key starts with a namespace. Every member can write keys of the form user/NAME.\n"
+    .details = "A key starts with a namespace. Every member can write keys of the form user/NAME. "
                "Values are limited to 64 KiB; use 'infinity files add' for larger data.",
+    .examples = "infinity put user/color blue\n"
+                "infinity put user/config --file config.json --ttl 1d",
     .options = put_options,
     .min_arguments = 1,
     .max_arguments = 2,
@@ -355,6 +360,7 @@ const InfCommand inf_commands_dht[] = {
   { .name = "get",
     .arguments = "KEY",
     .summary = "Print the value of a key in the DHT",
+    .examples = "infinity get user/color",
     .options = get_options,
     .min_arguments = 1,
     .max_arguments = 1,
@@ -362,6 +368,7 @@ const InfCommand inf_commands_dht[] = {
   { .name = "del",
     .arguments = "KEY",
     .summary = "Delete a key from the DHT",
+    .examples = "infinity del user/color",
     .options = del_options,
     .min_arguments = 1,
     .max_arguments = 1,
@@ -369,6 +376,7 @@ const InfCommand inf_commands_dht[] = {
   { .name = "watch",
     .arguments = "KEY",
     .summary = "Print the value of a key in the DHT whenever it changes",
+    .examples = "infinity watch user/color",
     .options = json_options,
     .min_arguments = 1,
     .max_arguments = 1,
@@ -376,22 +384,27 @@ const InfCommand inf_commands_dht[] = {
   { .name = "dht list",
     .arguments = "[PREFIX]",
     .summary = "List the keys in the DHT, optionally only those with PREFIX",
+    .examples = "infinity dht list user/",
     .options = list_options,
     .max_arguments = 1,
     .run = run_list },
   { .name = "dht replicas",
     .arguments = "KEY",
     .summary = "List the nodes that store a key",
+    .examples = "infinity dht replicas user/color",
     .options = list_options,
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_where },
   { .name = "dht stats",
     .summary = "Show statistics for the DHT and this node's part of it",
+    .examples = "infinity dht stats",
     .options = json_options,
     .run = run_stats },
   { .name = "dht recover",
     .summary = "Recover the DHT after nodes are permanently lost (founder only)",
+    .examples = "infinity dht recover\n"
+                "infinity dht recover --force",
     .options = recover_options,
     .run = run_recover },
   { NULL },

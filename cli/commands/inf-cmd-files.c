@@ -112,10 +112,12 @@ check_not_folder (const char *path, const char *advice, GError **error)
 
 /* Returns the absolute destination. A trailing slash is preserved, because it marks a folder. */
 static char *
-make_target (void)
+make_target (GError **error)
 {
-  g_autofree char *path = g_canonicalize_filename (opt_to ? opt_to : ".", NULL);
+  g_autofree char *path = make_path (opt_to ? opt_to : ".", error);
 
+  if (!path)
+    return NULL;
   return g_build_filename (path, opt_to && g_str_has_suffix (opt_to, "/") ? "/" : NULL, NULL);
 }
 
@@ -239,11 +241,11 @@ report_transfer (GVariant *transfer, int number, GError **error)
 static int
 run_get (char **arguments, GError **error)
 {
-  g_autofree char *to = make_target ();
+  g_autofree char *to = make_target (error);
   g_autoptr (InfClient) client = NULL;
   g_autoptr (GVariant) transfer = NULL;
   g_autofree char *id = NULL;
-  InfDBusFiles1 *files = open_files (&client, error);
+  InfDBusFiles1 *files = to ? open_files (&client, error) : NULL;
   int number;
 
   if (!files
@@ -257,9 +259,9 @@ run_get (char **arguments, GError **error)
 static int
 run_accept (char **arguments, GError **error)
 {
-  g_autofree char *to = make_target ();
+  g_autofree char *to = make_target (error);
   g_autoptr (InfClient) client = NULL;
-  InfDBusFiles1 *files = open_files (&client, error);
+  InfDBusFiles1 *files = to ? open_files (&client, error) : NULL;
   int number;
 
   if (!files || !inf_dbus_files1_call_accept_sync (files, arguments[0], to, NULL, error))
@@ -425,7 +427,10 @@ run_cancel (char **arguments, GError **error)
 static int
 run_save (char **arguments, GError **error)
 {
-  g_autofree char *destination = g_canonicalize_filename (arguments[1], NULL);
+  g_autofree char *destination = make_path (arguments[1], error);
+
+  if (!destination)
+    return INF_EXIT_FAILURE;
   g_autofree char *path = g_build_filename (
       destination, g_file_test (destination, G_FILE_TEST_IS_DIR) ? arguments[0] : NULL, NULL);
   g_autoptr (InfClient) client = NULL;
@@ -477,37 +482,42 @@ static const GOptionEntry accept_options[] = {
 const InfCommand inf_commands_files[] = {
   { .name = "files",
     .summary = "List the files stored on this node",
+    .examples = "infinity files\n"
+                "infinity files --columns name,size",
     .options = list_options,
     .run = run_list },
-  { .name = "files list", .summary = "Same as 'files'", .options = list_options, .run = run_list },
   { .name = "files add",
     .arguments = "FILE…",
     .summary = "Copy files into the store, share them and print their hashes",
     .details = "Ctrl+C cancels the copy and removes the partial file.",
+    .examples = "infinity files add mesh.dat",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .run = run_add },
   { .name = "files share",
     .arguments = "[FOLDER|FILE…]",
     .summary = "Share folders or files in place, or list the shared paths",
-    .details
-    = "New and changed files are shared automatically. Hidden files and links are skipped.\n"
-      "If you press Ctrl+C, hashing continues in the background.",
+    .details = "New and changed files are shared automatically. Hidden files and links are "
+               "skipped. If you press Ctrl+C, hashing continues in the background.",
+    .examples = "infinity files share ~/datasets",
     .max_arguments = INF_ANY_NUMBER,
     .run = run_share },
   { .name = "files unshare",
     .arguments = "FOLDER|FILE…",
     .summary = "Stop sharing folders or files without deleting them",
+    .examples = "infinity files unshare ~/datasets",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .run = run_unshare },
   { .name = "files check",
     .summary = "Verify the hashes of shared files and stop sharing damaged ones",
+    .examples = "infinity files check",
     .run = run_check },
   { .name = "files search",
     .arguments = "HASH|NAME…",
     .summary = "Search the grid for shared files",
     .details = "Give the start of a file name, or at least the first four digits of a hash.",
+    .examples = "infinity files search mesh",
     .options = list_options,
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
@@ -517,17 +527,20 @@ const InfCommand inf_commands_files[] = {
     .summary = "Download a shared file",
     .details = "This node then shares the file too. Ctrl+C stops the download; run the same "
                "command to resume it.",
+    .examples = "infinity files get mesh.dat --to data/",
     .options = get_options,
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_get },
   { .name = "files transfers",
     .summary = "List current and past file offers and transfers",
+    .examples = "infinity files transfers",
     .options = list_options,
     .run = run_transfers },
   { .name = "files cancel",
     .arguments = "TRANSFER",
     .summary = "Cancel a transfer or decline a file offer",
+    .examples = "infinity files cancel 7",
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_cancel },
@@ -536,6 +549,7 @@ const InfCommand inf_commands_files[] = {
     .summary = "Copy a stored file to PATH",
     .details = "FILE is a name or the start of a hash. Ctrl+C cancels the copy and removes the "
                "partial file.",
+    .examples = "infinity files save mesh.dat copy.dat",
     .min_arguments = 2,
     .max_arguments = 2,
     .words = INF_WORDS_FILES,
@@ -543,6 +557,7 @@ const InfCommand inf_commands_files[] = {
   { .name = "files remove",
     .arguments = "FILE…",
     .summary = "Remove files from the store and stop sharing them",
+    .examples = "infinity files remove mesh.dat",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_FILES,
@@ -550,9 +565,9 @@ const InfCommand inf_commands_files[] = {
   { .name = "files accept",
     .arguments = "TRANSFER",
     .summary = "Accept and download a file that another node offers",
-    .details
-    = "'infinity files transfers' lists the offers and their ids. Ctrl+C cancels the transfer;\n"
-      "it resumes if the file is sent again.",
+    .details = "'infinity files transfers' lists the offers and their ids. Ctrl+C cancels the "
+               "transfer; it resumes if the file is sent again.",
+    .examples = "infinity files accept 7 --to ~/Downloads/",
     .options = accept_options,
     .min_arguments = 1,
     .max_arguments = 1,
@@ -561,8 +576,8 @@ const InfCommand inf_commands_files[] = {
     .arguments = "FILE PEER",
     .summary = "Send a file to one node",
     .details = "Waits until the recipient has downloaded or declined the file. No other node can "
-               "download it.\n"
-               "Ctrl+C cancels the offer.",
+               "download it. Ctrl+C cancels the offer.",
+    .examples = "infinity send mesh.dat elm",
     .min_arguments = 2,
     .max_arguments = 2,
     .run = run_send },

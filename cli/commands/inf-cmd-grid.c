@@ -6,12 +6,9 @@
 #include "cli/inf-text.h"
 #include "common/inf-error.h"
 
-#define MAX_DAYS 3650
-
 static char *opt_node_name;
 static char *opt_grant;
 static char *opt_lifetime;
-static char *opt_days;
 static int opt_uses = 1;
 static gboolean opt_gives_grant;
 
@@ -54,18 +51,9 @@ run_invite (char **arguments, GError **error)
   g_autoptr (InfClient) client = NULL;
   g_autofree char *token = NULL, *safe = NULL, *line = NULL, *expires = NULL;
   InfDBusNode1 *node;
-  guint64 lifetime_s, days = 0;
+  guint64 lifetime_s = 0;
   gint64 expires_unix_us;
 
-  if (opt_days
-      && (opt_lifetime || !g_ascii_string_to_unsigned (opt_days, 10, 1, MAX_DAYS, &days, NULL)))
-    {
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                   "--days must be a number from 1 to %d and cannot be combined with --lifetime",
-                   MAX_DAYS);
-      return INF_EXIT_USAGE;
-    }
-  lifetime_s = days * 24 * 3600;
   if (opt_lifetime && !inf_quantity_parse_duration (opt_lifetime, &lifetime_s, error))
     return INF_EXIT_USAGE;
   if (opt_lifetime && (lifetime_s == 0 || lifetime_s > G_MAXUINT32))
@@ -254,10 +242,8 @@ static const GOptionEntry create_options[] = {
 static const GOptionEntry invite_options[] = {
   { "lifetime", 0, 0, G_OPTION_ARG_STRING, &opt_lifetime,
     "Expire the invite after DURATION, such as 1h or 7d (default: 1d)", "DURATION" },
-  { "days", 0, 0, G_OPTION_ARG_STRING, &opt_days,
-    "Expire the invite after NUMBER days, instead of --lifetime", "NUMBER" },
   { "uses", 0, 0, G_OPTION_ARG_INT, &opt_uses,
-    "Let up to NUMBER nodes join with the invite (default: 1)", "NUMBER" },
+    "Let up to N nodes join with the invite (default: 1)", "N" },
   { "grant", 0, 0, G_OPTION_ARG_NONE, &opt_gives_grant,
     "Give starting credits even if --uses is more than 1", NULL },
   G_OPTION_ENTRY_NULL,
@@ -269,34 +255,43 @@ const InfCommand inf_commands_grid[] = {
   { .name = "grid create",
     .arguments = "NAME",
     .summary = "Create a grid with this node as its founder",
+    .examples = "infinity grid create physics\n"
+                "infinity grid create physics --node-name oak --grant 500",
     .options = create_options,
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_create },
   { .name = "grid invite",
     .summary = "Create an invite and print its token",
+    .examples = "infinity grid invite\n"
+                "infinity grid invite --uses 30 --lifetime 7d --grant",
     .options = invite_options,
     .run = run_invite },
   { .name = "grid revoke-invites",
     .summary = "Revoke your open invites (all open invites, if you are the founder)",
+    .examples = "infinity grid revoke-invites",
     .run = run_revoke_invites },
   { .name = "grid join",
     .arguments = "TOKEN",
     .summary = "Join a grid with an invite token",
+    .examples = "infinity grid join \"$(cat token.txt)\"",
     .options = join_options,
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_join },
   { .name = "grid leave",
     .summary = "Leave the grid (fails while jobs or leases are active)",
+    .examples = "infinity grid leave",
     .run = run_leave },
   { .name = "grid members",
     .summary = "List the members of the grid",
+    .examples = "infinity grid members",
     .options = members_options,
     .run = run_members },
   { .name = "grid remove",
     .arguments = "MEMBER",
     .summary = "Remove a member from the grid (founder and inviters only)",
+    .examples = "infinity grid remove elm",
     .min_arguments = 1,
     .max_arguments = 1,
     .words = INF_WORDS_PEERS,
@@ -304,6 +299,7 @@ const InfCommand inf_commands_grid[] = {
   { .name = "grid appoint",
     .arguments = "MEMBER",
     .summary = "Allow a member to invite and remove members (founder only)",
+    .examples = "infinity grid appoint elm",
     .min_arguments = 1,
     .max_arguments = 1,
     .words = INF_WORDS_PEERS,
@@ -311,12 +307,14 @@ const InfCommand inf_commands_grid[] = {
   { .name = "grid dismiss",
     .arguments = "MEMBER",
     .summary = "Make an inviter an ordinary member (founder only)",
+    .examples = "infinity grid dismiss elm",
     .min_arguments = 1,
     .max_arguments = 1,
     .words = INF_WORDS_PEERS,
     .run = run_dismiss },
   { .name = "grid inviters",
     .summary = "List the members that the founder has appointed as inviters",
+    .examples = "infinity grid inviters",
     .options = members_options,
     .run = run_inviters },
   { NULL },

@@ -1,73 +1,47 @@
 #include "cli/inf-command.h"
 #include "cli/inf-completion.h"
+#include "cli/inf-help.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
+#include "common/inf-paths.h"
 
-#include <string.h>
+#include <errno.h>
+#include <unistd.h>
 
 #include "config.h"
 
-static void
-append_list (GString *text, const char *group)
+/* Replaces this process with `TASK --help`. Returns only on failure. */
+static int
+show_task_help (const char *task, GError **error)
 {
-  for (const InfCommand *command = inf_command_next (NULL); command;
-       command = inf_command_next (command))
-    {
-      gsize length = group ? strlen (group) : 0;
-      if (!group
-          || (strncmp (command->name, group, length) == 0
-              && (command->name[length] == ' ' || command->name[length] == '\0')))
-        g_string_append_printf (text, "  %-18s %s\n", command->name, command->summary);
-    }
-}
+  g_autofree char *program = inf_paths_helper (task);
 
-static void
-print_overview (const char *group)
-{
-  g_autoptr (GString) text = g_string_new ("Usage:\n  infinity [COMMAND] [OPTION…]\n\n");
-
-  if (!group)
-    g_string_append (
-        text, "Run MPI programs on a volunteer compute grid, and share idle machines with it.\n"
-              "\n");
-  g_string_append (text, "Commands:\n");
-  append_list (text, group);
-  if (group && inf_command_find ((char *[]){ (char *)group, NULL }, &(guint){ 0 }))
-    g_string_append_printf (text,
-                            "\n"
-                            "Run 'infinity %s --help' for the options of that command itself.",
-                            group);
-  g_string_append (text, "\n"
-                         "Run 'infinity help COMMAND' for more information on a command.\n");
-  inf_terminal_print (text->str);
+  execl (program, task, "--help", (char *)NULL);
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot run '%s': %s; try 'man %s'", program,
+               g_strerror (errno), task);
+  return INF_EXIT_FAILURE;
 }
 
 static int
 run_help (char **arguments, GError **error)
 {
-  const InfCommand *command;
+  g_autofree char *name = g_strjoinv (" ", arguments);
+  const InfCommand *command = inf_command_lookup (name);
   g_autofree char *text = NULL;
-  guint n_words = 0;
 
-  if (!arguments[0] || (!arguments[1] && inf_command_is_group (arguments[0])))
+  if (!arguments[0])
+    text = inf_help_format_overview ();
+  else if (command)
+    text = inf_help_format_command (command);
+  else if (inf_command_is_group (name))
+    text = inf_help_format_group (name);
+  else if (inf_help_is_task (name))
+    return show_task_help (name, error);
+  else
     {
-      print_overview (arguments[0]);
-      return INF_EXIT_SUCCESS;
-    }
-  command = inf_command_find (arguments, &n_words);
-  if (!command || arguments[n_words])
-    {
-      g_autofree char *words = g_strjoinv (" ", arguments);
-      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
-                   "unknown command '%s'; run 'infinity help' for a list", words);
+      inf_help_set_unknown_command_error (arguments, error);
       return INF_EXIT_USAGE;
     }
-  if (command->main)
-    {
-      char *argv[] = { arguments[0], (char *)"--help", NULL };
-      return command->main (2, argv);
-    }
-  text = inf_command_get_help (command);
   inf_terminal_print (text);
   return INF_EXIT_SUCCESS;
 }
@@ -143,15 +117,23 @@ complete_main (int argc, char **argv)
 
 const InfCommand inf_commands_help[] = {
   { .name = "help",
-    .arguments = "[COMMAND]",
-    .summary = "List the commands, or show the help for one",
+    .arguments = "[COMMAND [SUBCOMMAND] | TASK]",
+    .summary = "Show the help for a command or a built-in task",
+    .examples = "infinity help run\n"
+                "infinity help grid join\n"
+                "infinity help taskadd",
     .max_arguments = 2,
     .words = INF_WORDS_COMMANDS,
     .run = run_help },
-  { .name = "version", .summary = "Print the version", .run = run_version },
+  { .name = "version",
+    .summary = "Print the version",
+    .examples = "infinity version",
+    .run = run_version },
   { .name = "completion",
     .arguments = "SHELL",
     .summary = "Print the completion script for bash, zsh or fish",
+    .examples = "infinity completion bash > ~/.infinity-completion.bash\n"
+                "infinity completion fish | source",
     .min_arguments = 1,
     .max_arguments = 1,
     .words = INF_WORDS_SHELLS,
@@ -159,7 +141,9 @@ const InfCommand inf_commands_help[] = {
   { .name = "complete",
     .arguments = "WORD…",
     .summary = "Print completions for the last word (used by the completion scripts)",
+    .examples = "infinity complete grid jo",
     .max_arguments = INF_ANY_NUMBER,
+    .is_hidden = TRUE,
     .main = complete_main },
   { NULL },
 };

@@ -137,11 +137,12 @@ run_show (char **arguments, GError **error)
   return status;
 }
 
-static const GOptionEntry list_options[]
-    = { INF_LIST_ENTRIES,
-        { "graph", 0, 0, G_OPTION_ARG_STRING, &graph_format,
-          "Print the graph of peers and their neighbors in Graphviz or JSON format", "dot|json" },
-        G_OPTION_ENTRY_NULL };
+static const GOptionEntry list_options[] = { INF_LIST_ENTRIES,
+                                             { "graph", 0, 0, G_OPTION_ARG_STRING, &graph_format,
+                                               "Print the graph of peers and their neighbors in "
+                                               "Graphviz or JSON format (default: print a table)",
+                                               "dot|json" },
+                                             G_OPTION_ENTRY_NULL };
 static const GOptionEntry show_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 
 const InfCommand inf_commands_peers[] = {
@@ -162,17 +163,22 @@ const InfCommand inf_commands_peers[] = {
                "  away       announced that it is asleep or switched off\n"
                "  dead       stopped replying\n"
                "  left       disconnected normally",
+    .examples = "infinity peers\n"
+                "infinity peers --columns 'name,free,last seen'\n"
+                "infinity peers --graph dot | dot -Tsvg > grid.svg",
     .options = list_options,
     .run = run_peers },
   { .name = "peers add",
     .arguments = "ADDRESS",
     .summary = "Connect to a peer at IP:PORT and save the address",
+    .examples = "infinity peers add 192.168.1.20:7848",
     .min_arguments = 1,
     .max_arguments = 1,
     .run = run_add },
-  { .name = "peer show",
+  { .name = "peers show",
     .arguments = "PEER",
     .summary = "Show the details of a node, given its name or id prefix",
+    .examples = "infinity peers show elm",
     .options = show_options,
     .min_arguments = 1,
     .max_arguments = 1,

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 static gboolean opt_verify;
-static gboolean opt_export;
 static gboolean opt_force;
 static char *opt_to;
 static char *opt_archive;
@@ -241,8 +240,8 @@ check_options (char **arguments, GError **error)
     problem = "use only one of --verify, --to and --archive";
   else if ((opt_verify || opt_to || opt_archive) && !arguments[0])
     problem = "missing result name; run 'infinity results' for a list";
-  else if ((opt_export || opt_force) && !opt_to)
-    problem = "--export and --force require --to";
+  else if (opt_force && !opt_to)
+    problem = "--force requires --to";
   else if (!opt_to && arguments[0] && arguments[1])
     problem = "FILE arguments require --to";
   if (problem)
@@ -333,12 +332,11 @@ static const GOptionEntry options[] = {
   INF_LIST_ENTRIES,
   { "verify", 0, 0, G_OPTION_ARG_NONE, &opt_verify, "Verify the checksums of the result's files",
     NULL },
-  { "export", 0, 0, G_OPTION_ARG_NONE, &opt_export, "Copy the result's files (implied by --to)",
-    NULL },
-  { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to, "Copy the result's files to DIR", "DIR" },
+  { "to", 0, 0, G_OPTION_ARG_FILENAME, &opt_to,
+    "Copy the result's files to DIR (default: only list them)", "DIR" },
   { "force", 0, 0, G_OPTION_ARG_NONE, &opt_force, "Overwrite files in DIR that differ", NULL },
   { "archive", 0, 0, G_OPTION_ARG_FILENAME, &opt_archive,
-    "Pack the result into a .zip, .tar.gz or .tar.zst file", "FILE" },
+    "Pack the result into a .zip, .tar.gz or .tar.zst file (default: no archive)", "FILE" },
   G_OPTION_ENTRY_NULL,
 };
 
@@ -346,14 +344,15 @@ const InfCommand inf_commands_results[] = {
   { .name = "results",
     .arguments = "[NAME [FILE…]]",
     .summary = "List job results, or show, verify, export or archive one",
-    .details
-    = "With --verify, the exit status is 1 if a file is missing or modified.\n"
-      "\n"
-      "--to copies the named files, or all files. The exit status is 125 if any conflict with "
-      "existing\n"
-      "files. Hidden files, links and execute permissions are copied into an existing directory "
-      "only\n"
-      "if you name the FILE. Ctrl+C cancels a copy or an archive and removes the partial output.",
+    .details = "With --verify, the exit status is 1 if a file is missing or modified.\n"
+               "\n"
+               "--to copies the named files, or all files. The exit status is 125 if any conflict "
+               "with existing files. Hidden files, links and execute permissions are copied into "
+               "an existing directory only if you name the FILE. Ctrl+C cancels a copy or an "
+               "archive and removes the partial output.",
+    .examples = "infinity results\n"
+                "infinity results melt-1 --to out\n"
+                "infinity results melt-1 --archive melt.zip",
     .options = options,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_RESULTS,
@@ -361,6 +360,7 @@ const InfCommand inf_commands_results[] = {
   { .name = "results rm",
     .arguments = "NAME…",
     .summary = "Delete results and their files",
+    .examples = "infinity results rm melt-1",
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,
     .words = INF_WORDS_RESULTS,

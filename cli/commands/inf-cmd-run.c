@@ -464,23 +464,28 @@ run_submit (char **arguments, GError **error)
         0,                                                                                         \
         G_OPTION_ARG_FILENAME,                                                                     \
         &opt.hostfile,                                                                             \
-        "Read the hosts from FILE, with one 'NAME slots=N' per line",                              \
+        "Read the hosts from FILE, with one 'NAME slots=N' per line (default: any host)",          \
         "FILE" },                                                                                  \
-      { "exclude", 0, 0, G_OPTION_ARG_STRING_ARRAY, &opt.excluded, "Do not run on these hosts",    \
+      { "exclude",                                                                                 \
+        0,                                                                                         \
+        0,                                                                                         \
+        G_OPTION_ARG_STRING_ARRAY,                                                                 \
+        &opt.excluded,                                                                             \
+        "Do not run on these hosts (default: none)",                                               \
         "NAME,…" },                                                                                \
       { "input",                                                                                   \
         'i',                                                                                       \
         0,                                                                                         \
         G_OPTION_ARG_FILENAME_ARRAY,                                                               \
         &opt.inputs,                                                                               \
-        "Copy a file or folder to the job's working directory (may be repeated)",                  \
+        "Copy a file or folder to the job's working directory; may be repeated (default: none)",   \
         "FILE[=NAME]" },                                                                           \
       { "output",                                                                                  \
         'o',                                                                                       \
         0,                                                                                         \
         G_OPTION_ARG_STRING_ARRAY,                                                                 \
         &opt.outputs,                                                                              \
-        "Retrieve only matching output files, such as '*.txt' (may be repeated; default: all)",    \
+        "Retrieve only matching output files, such as '*.txt'; may be repeated (default: all)",    \
         "PATTERN" },                                                                               \
       { "to",    0,                                                                                \
         0,       G_OPTION_ARG_FILENAME,                                                            \
@@ -509,14 +514,14 @@ run_submit (char **arguments, GError **error)
         0,                                                                                         \
         G_OPTION_ARG_STRING,                                                                       \
         &opt.slurm_time,                                                                           \
-        "Set the time limit as in Slurm: minutes, HH:MM:SS or DAYS-HH:MM:SS",                      \
+        "Set the time limit as in Slurm: minutes, HH:MM:SS or DAYS-HH:MM:SS (default: 60)",        \
         "TIME" },                                                                                  \
       { "mem",                                                                                     \
         0,                                                                                         \
         0,                                                                                         \
         G_OPTION_ARG_STRING,                                                                       \
         &opt.slurm_memory,                                                                         \
-        "Set the memory per host as in Slurm: megabytes, or a size with a unit",                   \
+        "Set the memory per host as in Slurm: MiB, or a size with a unit (default: see --memory)", \
         "SIZE" },                                                                                  \
       { "memory",                                                                                  \
         'm',                                                                                       \
@@ -545,28 +550,30 @@ run_submit (char **arguments, GError **error)
         0,                                                                                         \
         G_OPTION_ARG_STRING_ARRAY,                                                                 \
         &opt.puts,                                                                                 \
-        "Store the output FILE in the DHT under KEY when the job succeeds (may be repeated)",      \
+        "Store the output FILE in the DHT under KEY when the job succeeds; may be repeated "       \
+        "(default: none)",                                                                         \
         "KEY=FILE" },                                                                              \
       { "checkpoint-files",                                                                        \
         0,                                                                                         \
         0,                                                                                         \
         G_OPTION_ARG_STRING_ARRAY,                                                                 \
         &opt.checkpoint_files,                                                                     \
-        "Pass matching files to the next attempt, such as 'restart.*' (may be repeated)",          \
+        "Pass matching files to the next attempt, such as 'restart.*'; may be repeated (default: " \
+        "none)",                                                                                   \
         "PATTERN" },                                                                               \
       { "mca",                                                                                     \
         0,                                                                                         \
         0,                                                                                         \
         G_OPTION_ARG_STRING_ARRAY,                                                                 \
         &opt.mca,                                                                                  \
-        "Set an Open MPI parameter in all ranks (may be repeated)",                                \
+        "Set an Open MPI parameter in all ranks; may be repeated (default: none)",                 \
         INF_OPTION_PAIR },                                                                         \
       { "env",                                                                                     \
         'x',                                                                                       \
         0,                                                                                         \
         G_OPTION_ARG_STRING_ARRAY,                                                                 \
         &opt.env,                                                                                  \
-        "Set an environment variable; VALUE defaults to its current value (may be repeated)",      \
+        "Set an environment variable; may be repeated (default: VALUE is its current value)",      \
         "NAME[=VALUE]" },                                                                          \
       { "separate-folders",                                                                        \
         0,                                                                                         \
@@ -587,7 +594,8 @@ run_submit (char **arguments, GError **error)
         0,                                                                                         \
         G_OPTION_ARG_STRING,                                                                       \
         &opt.allowed_domains,                                                                      \
-        "Request internet access to these domains only, such as 'example.org,*.example.net'",      \
+        "Request internet access to these domains only, such as 'example.org,*.example.net' "      \
+        "(default: no access)",                                                                    \
         "NAMES" },                                                                                 \
       INF_JSON_ENTRY
 
@@ -608,18 +616,18 @@ static const GOptionEntry submit_options[] = {
 
 #define PROGRAM_DETAILS                                                                            \
   "PROGRAM is the path of your MPI program, a built-in task (see 'infinity tasks'), or the name "  \
-  "of\n"                                                                                           \
+  "of "                                                                                            \
   "a program installed on the hosts. Arguments after PROGRAM are passed to it "                    \
-  "unchanged, except that\n"                                                                       \
+  "unchanged, except that "                                                                        \
   "the FILE argument of a built-in task names a local file, which is "                             \
   "sent with the job.\n"                                                                           \
   "\n"                                                                                             \
   "Ranks are placed on as few hosts as possible. Without -n, there is one rank per "               \
-  "slot.\n"                                                                                        \
+  "slot. "                                                                                         \
   "To run two programs in one job, write '-n 1 ./master : -n 7 ./worker'.\n"                       \
   "\n"                                                                                             \
-  "'--input . --to .' runs the program on a copy of this directory and copies its outputs back.\n" \
-  "Inputs that the job changed are replaced; their old versions are saved in the result. Input\n"  \
+  "'--input . --to .' runs the program on a copy of this directory and copies its outputs back. "  \
+  "Inputs that the job changed are replaced; their old versions are saved in the result. Input "   \
   "folders are sent without .git, .env, .ssh and similar, or paths listed in .infinityignore."
 
 const InfCommand inf_commands_run[] = {
@@ -630,13 +638,14 @@ const InfCommand inf_commands_run[] = {
     "\n"
     "\n"
     "Rank 0 reads standard input. The program's output goes to standard output. With --json, it "
-    "goes\n"
-    "to standard error, and the finished job is printed on standard output. Ctrl+C cancels the "
-    "job.\n"
+    "goes to standard error, and the finished job is printed on standard output. Ctrl+C cancels "
+    "the job.\n"
     "\n"
-    "The exit status is the program's, or 124 at the time limit, 125 if Infinity failed or "
-    "outputs\n"
+    "The exit status is the program's, or 124 at the time limit, 125 if Infinity failed or outputs "
     "conflict with existing files, 126 if the program cannot be run, and 127 if it is not found.",
+    .examples = "infinity run -n 4 ./hello\n"
+                "infinity run -N 2 --slots 4 --input mesh.dat --to out ./solver mesh.dat\n"
+                "infinity run --nodes 4 taskadd --generate 1000000",
     .options = run_options,
     .foreign_options = inf_cluster_options,
     .min_arguments = 1,
@@ -651,6 +660,7 @@ const InfCommand inf_commands_run[] = {
     .details = PROGRAM_DETAILS "\n"
                                "\n"
                                "The job waits in the queue until enough hosts are available.",
+    .examples = "infinity submit -n 8 --name melt --time-limit 2h ./solver",
     .options = submit_options,
     .foreign_options = inf_cluster_options,
     .min_arguments = 1,

@@ -270,6 +270,8 @@ const InfCommand inf_commands_status[] = {
   { .name = "status",
     .summary = "Show the status of this node, its grid, jobs and credits",
     .details = "This is the default command. The exit status is 3 if infinityd is not running.",
+    .examples = "infinity status\n"
+                "infinity status --json",
     .options = options,
     .run = run_status },
   { NULL },

@@ -61,6 +61,8 @@ static const GOptionEntry options[] = { INF_LIST_ENTRIES, G_OPTION_ENTRY_NULL };
 const InfCommand inf_commands_tasks[] = {
   { .name = "tasks",
     .summary = "List the built-in tasks for 'run' and 'submit'",
+    .examples = "infinity tasks\n"
+                "infinity tasks --columns name,description",
     .options = options,
     .run = run_tasks },
   { NULL },

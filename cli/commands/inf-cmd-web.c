@@ -145,7 +145,9 @@ run_listen (char **arguments, GError **error)
 
 static const GOptionEntry token_options[] = {
   { "node", 0, 0, G_OPTION_ARG_STRING, &opt_node,
-    "Create a limited token that can only register, search and report as NAME", "NAME" },
+    "Create a limited token that can only register, search and report as NAME (default: full "
+    "access)",
+    "NAME" },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry listen_options[] = {
@@ -158,22 +160,27 @@ const InfCommand inf_commands_web[] = {
   { .name = "web",
     .summary = "Open this node's web page in a browser",
     .details = "Also prints the login address, in case no browser can be started.",
+    .examples = "infinity web",
     .run = run_web },
   { .name = "web address",
     .summary = "Print the URL of this node's HTTP server",
+    .examples = "infinity web address",
     .run = run_address },
   { .name = "web token",
     .summary = "Print an access token for the HTTP API",
-    .details = "The token gives full access to this node's HTTP API, so keep it secret.\n"
-               "Use --node to create a limited token for a client that does not run Infinity.",
+    .details = "The token gives full access to this node's HTTP API, so keep it secret. Use --node "
+               "to create a limited token for a client that does not run Infinity.",
+    .examples = "infinity web token\n"
+                "infinity web token --node sensor",
     .options = token_options,
     .run = run_token },
   { .name = "web listen",
     .arguments = "ADDRESS",
     .summary = "Set the address on which the HTTP server listens",
-    .details
-    = "ADDRESS is an IP address of this machine, 'all' for every address, or 'local' to accept\n"
-      "connections from this machine only (the default).",
+    .details = "ADDRESS is an IP address of this machine, 'all' for every address, or 'local' to "
+               "accept connections from this machine only (the default).",
+    .examples = "infinity web listen all\n"
+                "infinity web listen local",
     .options = listen_options,
     .min_arguments = 1,
     .max_arguments = 1,

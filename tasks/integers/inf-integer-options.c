@@ -109,28 +109,30 @@ void
 inf_integer_options_print_help (const char *name, const char *result_name,
                                 const char *default_output)
 {
-  printf ("usage: mpiexec -np RANKS %s [OPTION...] [FILE]\n"
+  printf ("Usage: infinity run [RUN-OPTION...] %s [OPTION...] [FILE]\n"
+          "   or: mpiexec -np RANKS %s [OPTION...] [FILE]\n"
           "\n"
           "Compute the exact %s of integers of any sign and size, using all ranks.\n"
           "\n"
-          "  -i, --input FILE        Read decimal integers, separated by white space, from FILE\n"
-          "                          (default: standard input, also written as '-')\n"
+          "  -i, --input FILE        Read decimal integers, separated by white space, from\n"
+          "                          FILE (default: standard input, also written as '-')\n"
           "  -o, --output FILE       Write the %s to FILE (default: %s)\n"
-          "  -g, --generate N        Use N random 64-bit integers as input (default: %d)\n"
-          "  -s, --seed N            Seed the random integers with N; they do not depend on the\n"
-          "                          number of ranks (default: %d)\n"
+          "  -g, --generate N        Use N random 64-bit integers as input\n"
+          "                          (default: %d)\n"
+          "  -s, --seed N            Seed the random integers with N; they do not depend on\n"
+          "                          the number of ranks (default: %d)\n"
           "  -w, --write-input FILE  Also write the random integers to FILE, one per line\n"
           "  -h, --help              Show this help\n"
           "  -V, --version           Show the version\n"
           "\n"
-          "An integer is an optional + or - and up to %zu digits. Without FILE or --generate,\n"
-          "integers are read from standard input, or generated if that is empty.\n"
+          "An integer is an optional + or - and up to %zu digits. Without FILE or\n"
+          "--generate, integers are read from standard input, or generated if it is empty.\n"
           "\n"
           "Example:\n"
           "  infinity run -n 4 %s --generate 1000\n"
           "\n"
-          "Exit status: 0 success, 2 usage error, 65 invalid input, 74 I/O error. The output file\n"
-          "is created only on success.\n",
-          name, result_name, result_name, default_output, INF_RANDOM_INTEGERS_N,
+          "Exit status: 0 success, 2 usage error, 65 invalid input, 74 I/O error. The\n"
+          "output file is created only on success.\n",
+          name, name, result_name, result_name, default_output, INF_RANDOM_INTEGERS_N,
           INF_RANDOM_INTEGERS_SEED, INF_INTEGER_MAX_DIGITS, name);
 }

@@ -24,6 +24,10 @@ foreach name : ['cli-chat', 'cli-commands', 'cli-files', 'cli-identity', 'cli-li
     timeout: 60)
 endforeach
 
+test('cli-help', executable('test-cli-help', 'test-cli-help.c', dependencies: cli_test_dep),
+  suite: 'unit', protocol: 'tap', env: cli_env, depends: [infinity_exe, task_programs, task_forms],
+  timeout: 60)
+
 manual_arguments = [infinityd, files('../../daemon/infinityd.1')]
 foreach program : task_programs
   manual_arguments += [program, files('../../tasks/' + program.name() + '.1')]

@@ -123,7 +123,7 @@ test_calls (Fixture *fixture, gconstpointer data)
     { { "host", "set", "--mains-only=yes" }, "SetPolicy ({'mains-only': <true>},)" },
     { { "host", "set", "--submitters=ask" }, "SetPolicy ({'submitters': <'ask'>},)" },
     { { "host", "set", "--allow=" }, "SetPolicy ({'allowed': <@as []>},)" },
-    { { "results", "--export", "sum-1", "--to", "/tmp/x/../y" },
+    { { "results", "sum-1", "--to", "/tmp/x/../y" },
       "Export ('sum-1', [], '/tmp/y', false, 'copy')" },
   };
 
@@ -184,16 +184,15 @@ test_usage (Fixture *fixture, gconstpointer data)
                                    { "host", "set" },
                                    { "host", "set", "--slots=-4" },
                                    { "host", "set", "--slots=many" },
-                                   { "peer", "show" },
+                                   { "peers", "show" },
                                    { "jobs", "--all", "--state", "done" },
                                    { "jobs", "--state", "asleep" },
                                    { "results", "--verify" },
-                                   { "results", "a", "--export" },
                                    { "results", "a", "--force" },
                                    { "results", "a", "b" },
                                    { "results", "--archive", "a.zip" },
                                    { "results", "a", "--verify", "--archive", "a.zip" },
-                                   { "results", "a", "--verify", "--export", "--to", "b" },
+                                   { "results", "a", "--verify", "--to", "b" },
                                    { "run" },
                                    { "run", "--nodes", "x", "taskadd" },
                                    { "run", "taskadd", "--nodes", "4" },
@@ -329,8 +328,8 @@ test_help (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCliRun) same = inf_cli_run (fixture->dir, "grid", "join", "--help", NULL);
   g_autoptr (InfCliRun) version = inf_cli_run (fixture->dir, "--version", NULL);
 
-  inf_cli_assert_contains (overview->out->str, "credits history");
-  inf_cli_assert_contains (group->out->str, "grid remove");
+  inf_cli_assert_contains (overview->out->str, "credits");
+  inf_cli_assert_contains (group->out->str, "remove MEMBER");
   g_assert_null (strstr (group->out->str, "credits"));
   g_assert_cmpstr (one->out->str, ==, same->out->str);
   inf_cli_assert_contains (one->out->str, "infinity grid join [OPTION…] TOKEN");
@@ -350,7 +349,7 @@ test_completes_from_the_node (Fixture *fixture, gconstpointer data)
                                             " {'id': <'bbbb'>, 'name': <'$(reboot)'>},"
                                             " {'id': <'cccc'>, 'name': <'-rf'>},"
                                             " {'id': <'dddddddddddddddd'>, 'name': <''>}]"));
-  run = inf_cli_run (fixture->dir, "complete", "peer", "show", "", NULL);
+  run = inf_cli_run (fixture->dir, "complete", "peers", "show", "", NULL);
   g_assert_cmpstr (run->out->str, ==, "oak\ndddddddddd\n");
 }
 

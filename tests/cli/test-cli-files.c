@@ -3,6 +3,7 @@
 
 #include "common/inf-error.h"
 
+#include <glib/gstdio.h>
 #include <signal.h>
 #include <string.h>
 
@@ -41,7 +42,7 @@ test_list (Fixture *fixture, gconstpointer data)
                             " {'sha256': <'0123456789abcdef'>, 'name': <''>, 'size': <@t 5>,"
                             "  'added-unix': <@x 1700000000000000>, 'shared': <false>,"
                             "  'in-use': <true>}]"));
-  table = inf_cli_run (fixture->dir, "files", "list", NULL);
+  table = inf_cli_run (fixture->dir, "files", NULL);
   g_assert_cmpstr (table->out->str, ==,
                    "SHA-256     NAME            SIZE  ADDED                SHARED  IN USE\n"
                    "abcdef0123  numbers.txt  2.0 KiB  2023-11-14 22:13:20  yes     no\n"
@@ -75,6 +76,29 @@ test_simple_commands (Fixture *fixture, gconstpointer data)
   inf_cli_assert_contains (folder->err->str, "files share");
   g_autoptr (InfCliRun) unknown = inf_cli_run (fixture->dir, "files", "rm", "n", NULL);
   inf_cli_assert_contains (unknown->err->str, "unknown command 'files rm'");
+}
+
+static void
+test_destination_must_be_utf8 (Fixture *fixture, gconstpointer data)
+{
+  const char *const commands[][5]
+      = { { "files", "get", "a" }, { "files", "accept", "7" }, { "files", "save", "a", "b" } };
+  g_autofree char *previous = g_get_current_dir ();
+  g_autofree char *folder = g_build_filename (fixture->dir, "caf\xe9", NULL);
+
+  g_assert_no_errno (g_mkdir (folder, 0700));
+  g_assert_no_errno (g_chdir (folder));
+  for (guint i = 0; i < G_N_ELEMENTS (commands); i++)
+    {
+      g_autoptr (InfCliRun) run = inf_cli_run_start (fixture->dir, commands[i]);
+
+      inf_cli_run_wait (run);
+      inf_cli_assert_contains (run->err->str, "is not valid UTF-8");
+      g_assert_cmpint (run->status, ==, 1);
+    }
+  g_assert_no_errno (g_chdir (previous));
+  g_assert_no_errno (g_rmdir (folder));
+  g_assert_cmpuint (fixture->fake->calls->len, ==, 0);
 }
 
 static void
@@ -166,8 +190,8 @@ test_a_signal_cancels_a_copy (Fixture *fixture, gconstpointer data)
     { "files", "add", "/a", "/b" },
     { "files", "save", "numbers.txt", "/tmp/x" },
     { "results", "sum-1", "--archive", "/tmp/x.zip" },
-    { "results", "sum-1", "--export", "--to", "/tmp/x" },
-    { "results", "sum-1", "a.txt", "--export", "--to", "/tmp/x" },
+    { "results", "sum-1", "--to", "/tmp/x" },
+    { "results", "sum-1", "a.txt", "--to", "/tmp/x" },
   };
 
   fixture->fake->copies_slowly = TRUE;
@@ -183,6 +207,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("list", test_list);
   ADD ("simple-commands", test_simple_commands);
+  ADD ("destination-must-be-utf8", test_destination_must_be_utf8);
   ADD ("get-waits-for-the-end", test_get_waits_for_the_end);
   ADD ("get-reports-failure", test_get_reports_failure);
   ADD ("a-signal-cancels", test_a_signal_cancels);

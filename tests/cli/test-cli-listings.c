@@ -137,7 +137,7 @@ test_peer_show (Fixture *fixture, gconstpointer data)
   g_autoptr (InfCliRun) run = NULL;
 
   add_peers (fixture->fake);
-  run = inf_cli_run (fixture->dir, "peer", "show", "oak", NULL);
+  run = inf_cli_run (fixture->dir, "peers", "show", "oak", NULL);
   g_assert_cmpint (run->status, ==, 0);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "GetPeer oak"));
   inf_cli_assert_contains (run->out->str, "Node ID:             aaaaaaaaaaaaaaaaaaaa\n");
@@ -382,7 +382,7 @@ test_export_and_archive (Fixture *fixture, gconstpointer data)
 {
   g_autoptr (InfCliRun) all = NULL, some = NULL, archive = NULL;
 
-  all = inf_cli_run (fixture->dir, "results", "--export", "--to", "/a/b", "sum-1", NULL);
+  all = inf_cli_run (fixture->dir, "results", "--to", "/a/b", "sum-1", NULL);
   some = inf_cli_run (fixture->dir, "results", "--force", "--to", "/a/b", "sum-1", "x", "y", NULL);
   archive = inf_cli_run (fixture->dir, "results", "--archive", "/a/../b.zip", "sum-1", NULL);
   g_assert_cmpint (all->status + some->status + archive->status, ==, 0);

@@ -149,9 +149,6 @@ test_refused (Fixture *fixture, gconstpointer command)
 static void
 test_no_command_takes_a_typo_for_help (Fixture *fixture, gconstpointer data)
 {
-  g_autoptr (InfCliRun) lab = run_line (fixture, "lab list", "-hots", "");
-
-  g_assert_cmpint (lab->status, ==, 2);
   for (const InfCommand *command = inf_command_next (NULL); command;
        command = inf_command_next (command))
     {

@@ -42,7 +42,7 @@ static void
 test_some_commands_start_nothing (Fixture *fixture, gconstpointer data)
 {
   const char *const commands[][4]
-      = { { NULL }, { "status" }, { "daemon", "stop" }, { "complete", "peer", "show" } };
+      = { { NULL }, { "status" }, { "daemon", "stop" }, { "complete", "peers", "show" } };
 
   write_program (fixture, "#!/bin/sh\ntouch \"$INFINITY_HOME/started\"\n");
   for (guint i = 0; i < G_N_ELEMENTS (commands); i++)

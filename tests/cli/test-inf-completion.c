@@ -23,7 +23,9 @@ test_commands (void)
   assert_offers ("job c", "cancel");
   assert_offers ("nothing ", "");
   assert_offers ("credits h", "history");
-  assert_offers ("peer", "peers peer");
+  assert_offers ("peer", "peers");
+  assert_offers ("compl", "completion");
+  assert_offers ("lab b", "block boot");
 }
 
 static void
@@ -56,6 +58,20 @@ test_no_options_after_program (void)
 }
 
 static void
+test_skips_option_values (void)
+{
+  assert_offers ("run -n 4 --na", "--name");
+  assert_offers ("run -np 4 -host elm --na", "--name");
+  assert_offers ("run -qn 4 -N2 --ntasks 4 --na", "--name");
+  assert_offers ("run --mca btl self,tcp --na", "--name");
+  assert_offers ("run --mca btl=self,tcp --na", "--name");
+  assert_offers ("run --mca btl -", "");
+  assert_offers ("run -x -", "");
+  assert_offers ("run -n4 ./solver --na", "");
+  assert_offers ("peers -graph ", "dot json");
+}
+
+static void
 test_shells_and_help (void)
 {
   assert_offers ("completion ", "bash zsh fish");
@@ -77,6 +93,7 @@ main (int argc, char **argv)
   g_test_add_func ("/completion/values-that-are-words", test_values_that_are_words);
   g_test_add_func ("/completion/no-options-after-program", test_no_options_after_program);
   g_test_add_func ("/completion/shells-and-help", test_shells_and_help);
+  g_test_add_func ("/completion/skips-option-values", test_skips_option_values);
   status = g_test_run ();
   g_assert_cmpint (g_rmdir (nowhere), ==, 0);
   return status;

@@ -42,6 +42,8 @@ test_invalid_schedules (void)
                                      "mon 9:00-9:00",
                                      "mon 9:60-10:00",
                                      "mon 9:00-10:00 tue",
+                                     "mon 18:00-0:00 tue",
+                                     "mon 18:00-0:00 9:00-10:00",
                                      "mon-funday",
                                      "mon 9:00-10:00x" };
 

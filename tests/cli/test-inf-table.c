@@ -50,6 +50,21 @@ test_selects_columns (void)
 }
 
 static void
+test_selects_columns_by_header (void)
+{
+  static const InfColumn named[] = {
+    { "node", "NODE ID", INF_CELL_TEXT },
+    { "node-name", "NODE", INF_CELL_TEXT },
+    { "seen-ms", "LAST SEEN", INF_CELL_TEXT },
+    { NULL },
+  };
+  g_autoptr (GVariant) rows = make_rows ("@aa{sv} []");
+  g_autofree char *table = inf_table_render (named, rows, "last seen,node,NODE ID", 0, NULL);
+
+  g_assert_cmpstr (table, ==, "LAST SEEN  NODE  NODE ID\n");
+}
+
+static void
 test_unknown_column_error (void)
 {
   g_autoptr (GVariant) rows = make_rows ("@aa{sv} []");
@@ -58,7 +73,7 @@ test_unknown_column_error (void)
   g_assert_null (inf_table_render (columns, rows, "name,color", 0, &error));
   g_assert_error (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE);
   g_assert_nonnull (strstr (error->message, "color"));
-  g_assert_nonnull (strstr (error->message, "twice"));
+  g_assert_nonnull (strstr (error->message, "NAME, NUMBER, TWICE, ID, WORDS"));
 }
 
 static void
@@ -135,5 +150,6 @@ main (int argc, char **argv)
   g_test_add_func ("/table/makes-cells-safe", test_makes_cells_safe);
   g_test_add_func ("/table/records-omit-empty-fields", test_records_omit_empty_fields);
   g_test_add_func ("/table/long-lists", test_long_lists);
+  g_test_add_func ("/table/selects-columns-by-header", test_selects_columns_by_header);
   return g_test_run ();
 }

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-/* The man page is written by hand. These tests check that it matches the program's commands and
- * options. */
+/* The man page and the command reference are written by hand. These tests check that they match
+ * the program's commands and options. */
 
 /* Returns infinity(1) without its roff escapes. */
 static char *
@@ -19,8 +19,9 @@ read_manual (void)
   g_assert_no_error (error);
   text = g_string_new (source);
   g_string_replace (text, "\\-", "-", 0);
+  g_string_replace (text, "\\fB", "", 0);
+  g_string_replace (text, "\\fI", "", 0);
   g_string_replace (text, "\\fR", "", 0);
-  g_string_replace (text, "\\fP", "", 0);
   g_string_replace (text, "\"", "", 0);
   return g_string_free (g_steal_pointer (&text), FALSE);
 }
@@ -49,7 +50,7 @@ test_manual_has_every_command (void)
 
   for (const InfCommand *command = inf_command_next (NULL); command;
        command = inf_command_next (command))
-    if (!has_word (manual, command->name))
+    if (!command->is_hidden && !has_word (manual, command->name))
       {
         g_test_message ("infinity.1 lacks “%s”", command->name);
         g_test_fail ();
@@ -111,24 +112,25 @@ test_manual_has_no_other_options (void)
 }
 
 static void
-test_help_has_every_option (void)
+test_reference_has_every_command (void)
 {
+  g_autofree char *path
+      = g_test_build_filename (G_TEST_DIST, "..", "docs", "reference", "commands.md", NULL);
+  g_autofree char *reference = NULL;
+  g_auto (GStrv) options = inf_completion_get_options (inf_command_lookup ("run"));
+
+  g_assert_true (g_file_get_contents (path, &reference, NULL, NULL));
   for (const InfCommand *command = inf_command_next (NULL); command;
        command = inf_command_next (command))
     {
-      g_auto (GStrv) options = inf_completion_get_options (command);
-      g_autofree char *help = NULL;
+      g_autofree char *row = g_strdup_printf ("^\\| `%s(`| [^a-z])", command->name);
 
-      g_assert_nonnull (command->summary);
-      g_assert_true ((command->run != NULL) != (command->main != NULL));
-      if (command->main)
-        continue;
-      help = inf_command_get_help (command);
-      g_assert_nonnull (strstr (help, command->name));
-      g_assert_nonnull (strstr (help, command->summary));
-      for (guint i = 0; options[i]; i++)
-        g_assert_true (has_word (help, options[i]));
+      if (!command->is_hidden && !g_regex_match_simple (row, reference, G_REGEX_MULTILINE, 0))
+        g_test_fail_printf ("commands.md has no row for '%s'", command->name);
     }
+  for (guint i = 0; options[i]; i++)
+    if (!has_word (reference, options[i]))
+      g_test_fail_printf ("commands.md lacks %s", options[i]);
 }
 
 static void
@@ -155,7 +157,7 @@ main (int argc, char **argv)
   g_test_add_func ("/manual/has-every-command", test_manual_has_every_command);
   g_test_add_func ("/manual/has-every-option", test_manual_has_every_option);
   g_test_add_func ("/manual/has-no-other-options", test_manual_has_no_other_options);
-  g_test_add_func ("/help/has-every-option", test_help_has_every_option);
+  g_test_add_func ("/reference/has-every-command", test_reference_has_every_command);
   g_test_add_func ("/command/finds-the-longest-name", test_finds_the_longest_name);
   return g_test_run ();
 }

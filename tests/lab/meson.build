@@ -1,7 +1,3 @@
-lab_command = executable('lab-command', 'lab-command.c', '../../cli/commands/inf-cmd-lab.c',
-  '../../cli/inf-argv.c',
-  dependencies: [lab_dep, json_dep])
-
 lab_net = executable('lab-net', 'lab-net.c')
 lab_fixture = static_library('lab-fixture', 'lab-fixture.c', dependencies: lab_dep)
 lab_fixture_dep = declare_dependency(link_with: lab_fixture, dependencies: lab_dep)
@@ -11,7 +7,7 @@ foreach name : ['inf-lab-command', 'inf-lab-hosts', 'inf-lab-lifetime', 'inf-lab
     dependencies: [lab_fixture_dep, json_dep])
   few = name == 'inf-lab-hosts' ? 'namespaces' : []
   test(name, program, suite: ['lab', 'root', few], protocol: 'tap', env: test_env, timeout: 120,
-    depends: [lab_programs, lab_command, lab_net])
+    depends: [lab_programs, infinity_exe, lab_net])
 endforeach
 
 foreach name : ['inf-lab-names', 'inf-lab-rules']

@@ -16,7 +16,7 @@
 static int
 run (const char *input, char **ret_out, char **ret_err, const char *args)
 {
-  g_autofree char *program = lab_fixture_program ("lab-command");
+  g_autofree char *program = g_test_build_filename (G_TEST_BUILT, "..", "cli", "infinity", NULL);
   g_autoptr (GSubprocess) process = NULL;
   g_autoptr (GError) error = NULL;
   g_autoptr (GPtrArray) argv = g_ptr_array_new ();
@@ -24,6 +24,7 @@ run (const char *input, char **ret_out, char **ret_err, const char *args)
 
   g_assert_true (g_shell_parse_argv (args, NULL, &split, &error));
   g_ptr_array_add (argv, program);
+  g_ptr_array_add (argv, (char *)"lab");
   for (guint i = 0; split[i]; i++)
     g_ptr_array_add (argv, split[i]);
   g_ptr_array_add (argv, NULL);
@@ -103,6 +104,7 @@ test_exec_status (InfLab **fixture, gconstpointer data)
   g_assert_cmpint (run (NULL, NULL, NULL, "exec oak sh -c 'kill -9 $$'"), ==, 128 + 9);
   g_assert_cmpint (run (NULL, NULL, NULL, "exec oak no-such-program"), ==, 127);
   g_assert_cmpint (run (NULL, NULL, NULL, "exec fir true"), ==, 127);
+  g_assert_cmpint (run (NULL, NULL, NULL, "exec -- oak -- true"), ==, 0);
   g_assert_cmpint (run (NULL, NULL, NULL, "exec oak"), ==, 2);
   g_assert_cmpint (run (NULL, NULL, NULL, "kill oak"), ==, 0);
   g_assert_cmpint (run (NULL, NULL, NULL, "exec oak true"), ==, 3);
@@ -113,12 +115,15 @@ test_exec_status (InfLab **fixture, gconstpointer data)
 static void
 test_exec_forwards_signals (InfLab **fixture, gconstpointer data)
 {
-  g_autofree char *program = lab_fixture_program ("lab-command");
-  char *argv[]
-      = { program,       (char *)"exec",
-          (char *)"oak", (char *)"sh",
-          (char *)"-c",  (char *)"trap 'exit 42' TERM; echo ready; while :; do sleep 0.01; done",
-          NULL };
+  g_autofree char *program = g_test_build_filename (G_TEST_BUILT, "..", "cli", "infinity", NULL);
+  char *argv[] = { program,
+                   (char *)"lab",
+                   (char *)"exec",
+                   (char *)"oak",
+                   (char *)"sh",
+                   (char *)"-c",
+                   (char *)"trap 'exit 42' TERM; echo ready; while :; do sleep 0.01; done",
+                   NULL };
   g_autoptr (GError) error = NULL;
   char text[6];
   int out_fd, status = 0;
@@ -169,8 +174,9 @@ exec_on_terminal (const char *name, char **argv)
 static void
 test_exec_on_a_terminal (InfLab **fixture, gconstpointer data)
 {
-  g_autofree char *program = lab_fixture_program ("lab-command");
+  g_autofree char *program = g_test_build_filename (G_TEST_BUILT, "..", "cli", "infinity", NULL);
   char *argv[] = { program,
+                   (char *)"lab",
                    (char *)"exec",
                    (char *)"oak",
                    (char *)"sh",
@@ -242,23 +248,6 @@ test_bad_usage (InfLab **fixture, gconstpointer data)
 }
 
 static void
-test_help_of_each (InfLab **fixture, gconstpointer data)
-{
-  const char *verbs[] = { "",        "start", "list", "status", "exec", "cut",  "heal", "block",
-                          "unblock", "loss",  "rate", "delay",  "kill", "boot", "stop" };
-
-  for (guint i = 0; i < G_N_ELEMENTS (verbs); i++)
-    {
-      g_autofree char *args = g_strconcat (verbs[i], " --help", NULL);
-      g_autofree char *out = NULL;
-
-      g_assert_cmpint (run (NULL, &out, NULL, args), ==, 0);
-      g_assert_nonnull (strstr (out, verbs[i]));
-      g_assert_nonnull (strstr (out, "Usage:"));
-    }
-}
-
-static void
 add (const char *path, void (*test) (InfLab **, gconstpointer))
 {
   g_test_add (path, InfLab *, NULL, start_lab, test, stop_lab);
@@ -275,7 +264,6 @@ add_tests (void)
   add ("/lab/command/exec-on-a-terminal", test_exec_on_a_terminal);
   add ("/lab/command/status-as-json", test_status_as_json);
   add ("/lab/command/bad-usage", test_bad_usage);
-  add ("/lab/command/help-of-each", test_help_of_each);
 }
 
 int

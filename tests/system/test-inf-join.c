@@ -390,7 +390,8 @@ test_an_inviter_invites_and_removes (void)
   grid_await_peer_state (grid, "elm", "oak", "alive");
   grid_refused (grid, 1, "grid appoint", "elm", "grid", "invite", NULL);
   grid_must (grid, "oak", "grid", "appoint", "elm", NULL);
-  g_autoptr (GridResult) invite = grid_call (grid, "elm", "grid", "invite", "--days", "7", NULL);
+  g_autoptr (GridResult) invite
+      = grid_call (grid, "elm", "grid", "invite", "--lifetime", "7d", NULL);
   g_autoptr (InfInvite) parsed = parse (g_strchomp (invite->out));
   g_assert_cmpint (inf_invite_get_expires_unix_us (parsed), >,
                    g_get_real_time () + 6 * G_TIME_SPAN_DAY);

@@ -76,7 +76,7 @@ test_stdout_has_only_program_output (void)
                      "echo @infinity progress 0.5 half; echo data; echo trouble >&2; exit 3");
   grid_assert_prints (grid, "infinity run ./mixed 2>errors; echo $?; grep -x trouble errors",
                       "data\n3\ntrouble\n");
-  grid_assert_prints (grid, "infinity jobs rm mixed-1; infinity job show mixed-1", "*no such job*");
+  grid_assert_prints (grid, "infinity job rm mixed-1; infinity job show mixed-1", "*no such job*");
   grid_assert_prints (
       grid, "infinity run ./nothing 2>errors; echo $?; infinity run ./errors 2>errors; echo $?",
       "127\n126\n");

@@ -111,15 +111,13 @@ test_export (void)
   g_autoptr (Grid) grid = start_with_a_result ();
   g_autofree char *report = NULL, *changed = NULL;
 
-  grid_must (grid, "oak", "results", "--export", "--to", "/tmp/new/dir", "mine-1", NULL);
+  grid_must (grid, "oak", "results", "--to", "/tmp/new/dir", "mine-1", NULL);
   report = grid_read (grid, "oak", "new/dir/report.txt");
   g_assert_cmpstr (report, ==, REPORT);
   grid_write (grid, "oak", "new/dir/report.txt", "mine");
-  grid_refused (grid, 125, "report.txt", "oak", "results", "--export", "--to", "/tmp/new/dir",
-                "mine-1", NULL);
+  grid_refused (grid, 125, "report.txt", "oak", "results", "--to", "/tmp/new/dir", "mine-1", NULL);
   change (grid, "report.txt", "forged");
-  grid_refused (grid, 1, "report.txt", "oak", "results", "--export", "--to", "/tmp/other", "mine-1",
-                NULL);
+  grid_refused (grid, 1, "report.txt", "oak", "results", "--to", "/tmp/other", "mine-1", NULL);
   changed = grid_read (grid, "oak", "other/report.txt");
   g_assert_null (changed);
 }

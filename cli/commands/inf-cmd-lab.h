@@ -1,3 +1,0 @@
-#pragma once
-
-int inf_cmd_lab (int argc, char **argv);

@@ -1,0 +1,337 @@
+#include "cli/inf-help.h"
+
+#include "cli/inf-suggestion.h"
+#include "cli/inf-text.h"
+#include "common/inf-paths.h"
+
+#include <string.h>
+
+#define WIDTH 80
+#define OVERVIEW_COLUMN 14
+#define DESCRIPTION_COLUMN 28
+
+/* The lines of `infinity help`. A row without a summary uses the summary of its command. */
+static const struct
+{
+  const char *name;
+  const char *summary;
+  const char *heading;
+} overview[] = {
+  { "run", .heading = "Run programs" },
+  { "submit" },
+  { "tasks" },
+  { "jobs" },
+  { "job", "Inspect, wait for, cancel or remove a job" },
+  { "results" },
+  { "grid", "Create or join a grid and manage its members", .heading = "Set up a grid" },
+  { "host", "Share this machine and set its price and limits" },
+  { "status" },
+  { "peers" },
+  { "credits" },
+  { "files", "Share, search for and download files", .heading = "Share data" },
+  { "send" },
+  { "put" },
+  { "get" },
+  { "del" },
+  { "watch" },
+  { "dht", "Inspect or recover the DHT" },
+  { "chat", "Join, open or close a chat room" },
+  { "identity", "Lock, unlock or move this node's identity", .heading = "Manage this node" },
+  { "connect" },
+  { "disconnect" },
+  { "away" },
+  { "web", "Open this node's web page or set up its HTTP API" },
+  { "daemon", "Start or stop infinityd" },
+  { "lab", "Run a virtual network of test hosts on this machine", .heading = "Other commands" },
+  { "completion" },
+  { "version" },
+  { "help" },
+};
+
+/* A command's help explains each of these placeholders that it uses. */
+static const char *const units[][2] = {
+  { "SIZE", "SIZE is a number of bytes with a binary unit, such as 512M or 2G." },
+  { "DURATION", "DURATION is a time with units, such as 90s, 15m, 1h30m or 2d." },
+};
+
+/* Returns the length of the next piece of @text that must stay on one line. */
+static gsize
+measure_word (const char *text, gsize max_length)
+{
+  gsize default_length = g_str_has_prefix (text, "(default: ") ? strcspn (text, ")") : 0;
+  gsize length = default_length < max_length ? default_length : 0;
+
+  return length + strcspn (text + length, " ");
+}
+
+/* Appends @text and a newline. The current line is already filled up to @indent. */
+static void
+append_wrapped (GString *out, const char *text, gsize indent)
+{
+  gsize column = indent;
+
+  while (*text)
+    {
+      g_autofree char *word = g_strndup (text, measure_word (text, WIDTH - indent));
+      gsize width = inf_text_get_width (word);
+
+      if (column > indent && column + 1 + width > WIDTH)
+        {
+          g_string_append_printf (out, "\n%*s", (int)indent, "");
+          column = indent;
+        }
+      g_string_append_printf (out, "%s%s", column > indent ? " " : "", word);
+      column += (column > indent) + width;
+      text += strlen (word);
+      text += strspn (text, " ");
+    }
+  g_string_append_c (out, '\n');
+}
+
+static void
+append_row (GString *out, const char *label, const char *text, gsize column)
+{
+  gsize end = 2 + inf_text_get_width (label);
+
+  if (end + 2 > column)
+    g_string_append_printf (out, "  %s\n%*s", label, (int)column, "");
+  else
+    g_string_append_printf (out, "  %s%*s", label, (int)(column - end), "");
+  append_wrapped (out, text, column);
+}
+
+/* Wraps each line of @details, except for indented lines, which are preformatted. */
+static void
+append_details (GString *out, const char *details)
+{
+  g_auto (GStrv) lines = g_strsplit (details, "\n", -1);
+
+  g_string_append_c (out, '\n');
+  for (char **line = lines; *line; line++)
+    if (**line == ' ')
+      g_string_append_printf (out, "%s\n", *line);
+    else
+      append_wrapped (out, *line, 0);
+}
+
+static void
+append_subcommands (GString *out, const char *group)
+{
+  g_string_append (out, "\nSubcommands:\n");
+  for (const InfCommand *command = inf_command_next (NULL); command;
+       command = inf_command_next (command))
+    if (inf_command_is_in_group (command, group))
+      {
+        g_autofree char *label
+            = g_strjoin (" ", command->name + strlen (group) + 1, command->arguments, NULL);
+        append_row (out, label, command->summary, DESCRIPTION_COLUMN);
+      }
+  g_string_append_printf (out, "\nRun 'infinity help %s SUBCOMMAND' for options and examples.\n",
+                          group);
+}
+
+static void
+append_options (GString *out, const InfCommand *command)
+{
+  g_string_append (out, "\nOptions:\n");
+  for (const GOptionEntry *entry = command->options; entry && entry->long_name; entry++)
+    {
+      g_autoptr (GString) label = g_string_new ("    ");
+
+      if (entry->short_name)
+        g_string_printf (label, "-%c, ", entry->short_name);
+      g_string_append_printf (label, "--%s", entry->long_name);
+      if (entry->arg_description)
+        g_string_append_printf (label, " %s", entry->arg_description);
+      append_row (out, label->str, entry->description, DESCRIPTION_COLUMN);
+    }
+  append_row (out, "-h, --help", "Show this help", DESCRIPTION_COLUMN);
+}
+
+static void
+append_units (GString *out)
+{
+  const char *separator = "\n";
+
+  for (guint i = 0; i < G_N_ELEMENTS (units); i++)
+    if (strstr (out->str, units[i][0]))
+      {
+        g_string_append_printf (out, "%s%s\n", separator, units[i][1]);
+        separator = "";
+      }
+}
+
+static void
+append_examples (GString *out, const char *examples)
+{
+  g_auto (GStrv) lines = g_strsplit (examples, "\n", -1);
+
+  g_string_append (out, "\nExamples:\n");
+  for (char **line = lines; *line; line++)
+    g_string_append_printf (out, "  %s\n", *line);
+}
+
+/**
+ * inf_help_format_overview:
+ *
+ * Returns: (transfer full): the output of `infinity help`
+ */
+char *
+inf_help_format_overview (void)
+{
+  GString *out = g_string_new ("Usage: infinity COMMAND [OPTION…] [ARGUMENT…]\n"
+                               "Run MPI programs on a grid of shared machines.\n");
+
+  for (guint i = 0; i < G_N_ELEMENTS (overview); i++)
+    {
+      const char *name = overview[i].name, *summary = overview[i].summary;
+
+      if (overview[i].heading)
+        g_string_append_printf (out, "\n%s:\n", overview[i].heading);
+      append_row (out, name, summary ? summary : inf_command_lookup (name)->summary,
+                  OVERVIEW_COLUMN);
+    }
+  g_string_append (out, "\nExample: infinity run -n 4 taskadd --generate 1000\n"
+                        "Run 'infinity help COMMAND' for subcommands, options and examples.\n");
+  return g_string_free (out, FALSE);
+}
+
+/**
+ * inf_help_format_group:
+ * @group: a word that has subcommands but is not a command itself, such as "grid"
+ *
+ * Returns: (transfer full): the output of `infinity help GROUP`
+ */
+char *
+inf_help_format_group (const char *group)
+{
+  GString *out = g_string_new (NULL);
+  const InfCommand *first = inf_command_next (NULL);
+
+  g_string_printf (out, "Usage: infinity %s SUBCOMMAND [OPTION…]\n", group);
+  for (guint i = 0; i < G_N_ELEMENTS (overview); i++)
+    if (g_str_equal (overview[i].name, group))
+      g_string_append_printf (out, "\n%s.\n", overview[i].summary);
+  append_subcommands (out, group);
+  while (!inf_command_is_in_group (first, group))
+    first = inf_command_next (first);
+  append_examples (out, first->examples);
+  return g_string_free (out, FALSE);
+}
+
+/**
+ * inf_help_format_command:
+ *
+ * Returns: (transfer full): the output of `infinity COMMAND --help`
+ */
+char *
+inf_help_format_command (const InfCommand *command)
+{
+  g_autofree char *summary = g_strconcat (command->summary, ".", NULL);
+  GString *out = g_string_new (NULL);
+
+  g_string_printf (out, "Usage: infinity %s%s%s%s\n", command->name,
+                   command->options ? " [OPTION…]" : "", command->arguments ? " " : "",
+                   command->arguments ? command->arguments : "");
+  append_details (out, summary);
+  if (command->details)
+    append_details (out, command->details);
+  append_options (out, command);
+  append_units (out);
+  if (inf_command_is_group (command->name))
+    append_subcommands (out, command->name);
+  append_examples (out, command->examples);
+  return g_string_free (out, FALSE);
+}
+
+/**
+ * inf_help_is_task:
+ *
+ * Returns: whether @name is an installed built-in task. infinityd does not need to be running
+ */
+gboolean
+inf_help_is_task (const char *name)
+{
+  g_autofree char *directory = inf_paths_data ("tasks");
+  g_autofree char *path = g_strconcat (directory, "/", name, ".task", NULL);
+
+  return !strchr (name, '/') && g_file_test (path, G_FILE_TEST_IS_REGULAR);
+}
+
+/* Compares @typed with the subcommands of @group, or with all subcommands if @group is NULL. */
+static GPtrArray *
+suggest_subcommands (const char *group, const char *typed)
+{
+  g_autoptr (GPtrArray) names = g_ptr_array_new ();
+
+  for (const InfCommand *command = inf_command_next (NULL); command;
+       command = inf_command_next (command))
+    if (group ? inf_command_is_in_group (command, group) : strchr (command->name, ' ') != NULL)
+      g_ptr_array_add (names, (char *)command->name);
+  return inf_suggestion_find (typed, names);
+}
+
+static GPtrArray *
+suggest_one (char *name)
+{
+  GPtrArray *found = g_ptr_array_new_with_free_func (g_free);
+
+  g_ptr_array_add (found, name);
+  return found;
+}
+
+/* Handles a valid first word with an unknown second one. Users often confuse "job" and "jobs". */
+static GPtrArray *
+suggest_second_word (const char *first, const char *second)
+{
+  gboolean is_plural = g_str_has_suffix (first, "s");
+  g_autofree char *singular = g_strndup (first, strlen (first) - is_plural);
+  g_autofree char *plural = g_strconcat (singular, "s", NULL);
+
+  if (g_str_equal (second, "list") && inf_command_lookup (plural))
+    return suggest_one (g_steal_pointer (&plural));
+  return suggest_subcommands (inf_command_is_group (first) ? first : singular, second);
+}
+
+/* @second is the next argument, or NULL. */
+static GPtrArray *
+suggest_first_word (const char *first, const char *second)
+{
+  g_autoptr (GPtrArray) names = g_ptr_array_new ();
+  g_autoptr (GPtrArray) subcommands = suggest_subcommands (NULL, first);
+
+  if (inf_help_is_task (first))
+    return suggest_one (g_strconcat ("run ", first, NULL));
+  if (subcommands->len && g_str_equal (strchr (subcommands->pdata[0], ' ') + 1, first))
+    return g_steal_pointer (&subcommands);
+
+  for (guint i = 0; i < G_N_ELEMENTS (overview); i++)
+    g_ptr_array_add (names, (char *)overview[i].name);
+  g_autoptr (GPtrArray) found = inf_suggestion_find (first, names);
+  for (guint i = 0; second && i < found->len; i++)
+    {
+      g_autofree char *name = g_strconcat (found->pdata[i], " ", second, NULL);
+      if (inf_command_lookup (name))
+        return suggest_one (g_steal_pointer (&name));
+    }
+  return found->len ? g_steal_pointer (&found) : g_steal_pointer (&subcommands);
+}
+
+/**
+ * inf_help_set_unknown_command_error:
+ * @words: (array zero-terminated=1): at least one word; the words do not name a command
+ * @error: a #GOptionError that suggests similar commands
+ */
+void
+inf_help_set_unknown_command_error (char **words, GError **error)
+{
+  gboolean is_second_wrong
+      = words[1] && (inf_command_is_group (words[0]) || inf_command_lookup (words[0]));
+  g_autoptr (GPtrArray) found = is_second_wrong ? suggest_second_word (words[0], words[1])
+                                                : suggest_first_word (words[0], words[1]);
+  g_autofree char *name = g_strjoin (" ", words[0], is_second_wrong ? words[1] : NULL, NULL);
+  g_autofree char *question = inf_suggestion_format ("infinity ", found);
+
+  g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED, "unknown command '%s'%s", name,
+               question);
+}

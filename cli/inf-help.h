@@ -1,0 +1,10 @@
+#pragma once
+
+#include "cli/inf-command.h"
+
+char *inf_help_format_overview (void);
+char *inf_help_format_group (const char *group);
+char *inf_help_format_command (const InfCommand *command);
+
+gboolean inf_help_is_task (const char *name);
+void inf_help_set_unknown_command_error (char **words, GError **error);
