@@ -603,7 +603,8 @@
       <arg name="total" type="u" direction="out"/>
       <arg name="jobs" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Returns the job's spec, which can be submitted again as a new job. -->
+    <!-- Returns the job's spec, which can be submitted again as a new job. Fails if the job
+         needs its standard input, which is not stored. -->
     <method name="GetSpec">
       <arg name="job" type="s" direction="in"/>
       <arg name="spec" type="a{sv}" direction="out"/>

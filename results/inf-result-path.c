@@ -8,6 +8,9 @@
 /* Merges the files of several hosts into one folder, so that no file replaces another or one of
  * Infinity's own. See docs/internals/file-transfer.md. */
 
+/* The kernel does not follow longer chains of links. */
+#define MAX_LINK_DEPTH 40
+
 /* Returns whether @path uses a top-level name that is reserved for Infinity's files or the
  * per-host folders. */
 static gboolean
@@ -40,6 +43,16 @@ is_free (const InfManifest *manifest, const char *path)
   return TRUE;
 }
 
+static char *
+path_in_host_folder (const InfManifestHost *host, gboolean has_id, const char *path)
+{
+  const char *name = inf_job_name_is_safe (host->name) ? host->name : "host";
+  g_autofree char *short_id = inf_peer_id_to_short (&host->peer_id);
+
+  return has_id ? g_strdup_printf (INF_RESULT_PATH_PREFIX "%s-%s/%s", name, short_id, path)
+                : g_strdup_printf (INF_RESULT_PATH_PREFIX "%s/%s", name, path);
+}
+
 /**
  * inf_result_path_choose:
  * @manifest: the outputs added so far
@@ -54,15 +67,138 @@ is_free (const InfManifest *manifest, const char *path)
 char *
 inf_result_path_choose (const InfManifest *manifest, const InfManifestHost *host, const char *path)
 {
-  g_autofree char *short_id = inf_peer_id_to_short (&host->peer_id);
-  const char *name = inf_job_name_is_safe (host->name) ? host->name : "host";
-
   if (!is_reserved (path) && is_free (manifest, path))
     return g_strdup (path);
-  g_autofree char *below = g_strdup_printf (INF_RESULT_PATH_PREFIX "%s/%s", name, path);
+  g_autofree char *below = path_in_host_folder (host, FALSE, path);
   if (is_free (manifest, below))
     return g_steal_pointer (&below);
-  return g_strdup_printf (INF_RESULT_PATH_PREFIX "%s-%s/%s", name, short_id, path);
+  return path_in_host_folder (host, TRUE, path);
+}
+
+/* Returns: (transfer full): the path that the link @file points to, relative to /job; "" for /job
+ */
+static char *
+resolve_link (const InfListedFile *file)
+{
+  g_autofree char *joined = g_strconcat ("/", file->path, "/../", file->target, NULL);
+  g_autofree char *absolute = g_canonicalize_filename (joined, NULL);
+
+  return g_strdup (absolute + 1);
+}
+
+/* Returns whether @path is an output of @host, has outputs inside it, or leads through a link of
+ * @host. */
+static gboolean
+leads_to_output (const InfManifest *manifest, const InfManifestHost *host, const char *path)
+{
+  g_autofree char *above = g_strdup (path);
+
+  for (char *end = above + strlen (above); end; end = strrchr (above, '/'))
+    {
+      *end = '\0';
+      const InfManifestOutput *output = inf_manifest_find_output (manifest, above);
+      if (output)
+        return inf_peer_id_equal (&output->host, &host->peer_id);
+    }
+  return inf_manifest_has_below (manifest, path);
+}
+
+/* Returns: (transfer full): where @host's version of @path is in the result */
+static char *
+locate (const InfManifest *manifest, const InfManifestHost *host, const char *path)
+{
+  for (int has_id = TRUE; *path && has_id >= FALSE; has_id--)
+    {
+      g_autofree char *moved = path_in_host_folder (host, has_id, path);
+
+      if (leads_to_output (manifest, host, moved))
+        return g_steal_pointer (&moved);
+    }
+  return g_strdup (path);
+}
+
+/* Returns: (transfer full): the shortest target for a link at @link_path that points to @path */
+static char *
+make_relative (const char *link_path, const char *path)
+{
+  g_auto (GStrv) from = g_strsplit (link_path, "/", -1);
+  g_auto (GStrv) to = g_strsplit (path, "/", -1);
+  GString *target = g_string_new (NULL);
+  guint n_common = 0;
+
+  while (from[n_common + 1] && g_strcmp0 (from[n_common], to[n_common]) == 0)
+    n_common++;
+  for (guint i = n_common; from[i + 1]; i++)
+    g_string_append (target, "../");
+  for (guint i = n_common; to[i]; i++)
+    g_string_append_printf (target, "%s/", to[i]);
+  if (target->len == 0)
+    g_string_append (target, "./");
+  return g_string_free (g_string_truncate (target, target->len - 1), FALSE);
+}
+
+/**
+ * inf_result_path_retarget:
+ * @manifest: already has the output of @host that @link points to, if there is one
+ * @link_path: the path of @link in the result
+ *
+ * Makes a link point to the same file as on its host, when either was moved to the host's folder.
+ *
+ * Returns: (transfer full): the target for the link in the result, which the caller must validate
+ */
+char *
+inf_result_path_retarget (const InfManifest *manifest, const InfManifestHost *host,
+                          const InfListedFile *link, const char *link_path)
+{
+  g_autofree char *job_path = resolve_link (link);
+  g_autofree char *result_path = locate (manifest, host, job_path);
+
+  if (g_str_equal (link_path, link->path) && g_str_equal (result_path, job_path))
+    return g_strdup (link->target);
+  return make_relative (link_path, result_path);
+}
+
+/* Moves @link from @pending to @ordered, after the pending link that it leads through. */
+static void
+order_link (InfListedFile *link, guint depth, GHashTable *pending, GPtrArray *ordered)
+{
+  if (!g_hash_table_remove (pending, link->path))
+    return;
+  g_autofree char *path = resolve_link (link);
+  for (char *end = path + strlen (path); end && depth < MAX_LINK_DEPTH; end = strrchr (path, '/'))
+    {
+      *end = '\0';
+      InfListedFile *next = g_hash_table_lookup (pending, path);
+      if (next)
+        order_link (next, depth + 1, pending, ordered);
+    }
+  g_ptr_array_add (ordered, link);
+}
+
+/**
+ * inf_result_path_order_links_last:
+ *
+ * Returns: (transfer container) (element-type InfListedFile): the entries of @list, with each link
+ *   after the entry that it points to
+ */
+GPtrArray *
+inf_result_path_order_links_last (const InfFileList *list)
+{
+  g_autoptr (GHashTable) pending = g_hash_table_new (g_str_hash, g_str_equal);
+  GPtrArray *ordered = g_ptr_array_sized_new (list->files->len);
+
+  for (guint i = 0; i < list->files->len; i++)
+    {
+      InfListedFile *file = list->files->pdata[i];
+
+      if (file->kind == INF_LISTED_LINK)
+        g_hash_table_insert (pending, file->path, file);
+      else
+        g_ptr_array_add (ordered, file);
+    }
+  for (guint i = 0; i < list->files->len; i++)
+    order_link (list->files->pdata[i], 0, pending, ordered);
+  return ordered;
 }
 
 /**

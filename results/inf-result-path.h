@@ -9,4 +9,7 @@
 
 char *inf_result_path_choose (const InfManifest *manifest, const InfManifestHost *host,
                               const char *path);
+char *inf_result_path_retarget (const InfManifest *manifest, const InfManifestHost *host,
+                                const InfListedFile *link, const char *link_path);
+GPtrArray *inf_result_path_order_links_last (const InfFileList *list);
 const char *inf_result_path_get_job_path (const char *path);

@@ -142,20 +142,29 @@ inf_results_prepare (InfResults *results, const char *name, GError **error)
 }
 
 static gboolean
-is_same (const InfManifestOutput *output, const InfListedFile *file)
+is_same (const InfManifestOutput *output, const InfListedFile *file, const char *target)
 {
   return output->kind == file->kind && output->size_bytes == file->object.size_bytes
          && memcmp (output->sha256, file->object.sha256, sizeof output->sha256) == 0
-         && g_strcmp0 (output->target, file->target) == 0;
+         && g_strcmp0 (output->target, target) == 0;
+}
+
+/* Returns: (transfer full) (nullable): the target of @file at @result_path, if it is a link */
+static char *
+dup_target (const InfManifest *manifest, const InfManifestHost *host, const InfListedFile *file,
+            const char *result_path)
+{
+  return file->target ? inf_result_path_retarget (manifest, host, file, result_path) : NULL;
 }
 
 /* Directories with the same path on several hosts are merged. */
 static gboolean
-has_already (const InfManifest *manifest, const InfListedFile *file)
+has_already (const InfManifest *manifest, const InfManifestHost *host, const InfListedFile *file)
 {
   const InfManifestOutput *output = inf_manifest_find_output (manifest, file->path);
+  g_autofree char *target = dup_target (manifest, host, file, file->path);
 
-  return (output && is_same (output, file))
+  return (output && is_same (output, file, target))
          || (file->kind == INF_LISTED_DIRECTORY && inf_manifest_has_below (manifest, file->path));
 }
 
@@ -170,16 +179,19 @@ has_already (const InfManifest *manifest, const InfListedFile *file)
  *   #INF_ERROR_FAILED
  *
  * Verifies an output and copies it into the folder. Does nothing if an earlier host had an
- * identical file. A different file with the same name goes to `from-HOSTNAME/`.
+ * identical file. A different file with the same name goes to `from-HOSTNAME/`. Add a host's
+ * outputs in the order of inf_result_path_order_links_last(), so that links follow their targets.
  */
 gboolean
 inf_results_add (InfResults *results, const char *name, InfManifest *manifest,
                  const InfManifestHost *host, const InfListedFile *file, int fd, GError **error)
 {
-  if (has_already (manifest, file))
+  if (has_already (manifest, host, file))
     return TRUE;
   g_autofree char *result_path = inf_result_path_choose (manifest, host, file->path);
-  if (!inf_job_path_is_safe (file->path) || !inf_job_path_is_safe (result_path))
+  g_autofree char *target = dup_target (manifest, host, file, result_path);
+  if (!inf_job_path_is_safe (file->path) || !inf_job_path_is_safe (result_path)
+      || (target && !inf_link_target_is_safe (result_path, target)))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "output '%s' from %s has an unsafe path",
                    file->path, host->name);
@@ -190,7 +202,7 @@ inf_results_add (InfResults *results, const char *name, InfManifest *manifest,
     .kind = file->kind,
     .size_bytes = file->object.size_bytes,
     .is_executable = (file->mode & 0111) != 0,
-    .target = file->target,
+    .target = target,
     .mtime_unix_ns = file->mtime_unix_ns,
   };
   memcpy (output.sha256, file->object.sha256, sizeof output.sha256);

@@ -5,6 +5,7 @@
 #include "grid/job/inf-output-filter.h"
 #include "grid/submit/inf-job-snapshot.h"
 #include "results/inf-result-notice.h"
+#include "results/inf-result-path.h"
 
 #include <gio/gunixinputstream.h>
 #include <string.h>
@@ -182,6 +183,12 @@ release_inputs (InfJob *job, gpointer writer)
   g_hash_table_remove (((InfResultWriter *)writer)->input_pins, inf_job_get_id_text (job));
 }
 
+static void
+release_outputs (InfJob *job, gpointer writer)
+{
+  g_hash_table_remove (((InfResultWriter *)writer)->pins, inf_job_get_id_text (job));
+}
+
 static gboolean
 has (InfJob *job, const InfJobHost *host, gpointer writer)
 {
@@ -250,7 +257,7 @@ typedef struct
   GBytes *inputs;     /* an encoded InfJobSnapshot; NULL if it was lost */
   GPtrArray *parts;   /* of InfJobPart, of the last attempt */
   GPtrArray *earlier; /* the same for earlier attempts; their hosts come last */
-  GHashTable *rounds; /* path → the latest round that produced it */
+  GHashTable *rounds; /* path → the latest round that produced or removed it */
   char *log;          /* the path of the log; NULL if the program never ran */
   char *to;           /* the folder to copy the outputs to, or NULL */
   InfJobSpec *spec;
@@ -324,9 +331,11 @@ add_outputs (Writing *writing, const InfManifestHost *host, const InfJobPart *pa
                                 inf_missing_reason_to_text (file->reason));
     }
   manifest->n_missing += outputs->n_missing - outputs->missing->len;
-  for (guint i = 0; i < outputs->files->len; i++)
+  inf_file_list_note_removals (outputs, part->round, writing->rounds);
+  g_autoptr (GPtrArray) files = inf_result_path_order_links_last (outputs);
+  for (guint i = 0; i < files->len; i++)
     {
-      const InfListedFile *file = outputs->files->pdata[i];
+      const InfListedFile *file = files->pdata[i];
 
       if (GPOINTER_TO_UINT (g_hash_table_lookup (writing->rounds, file->path)) > part->round)
         continue;
@@ -546,7 +555,7 @@ finish_saving (Saving *saving)
     g_task_return_error (saving->task, saving->error);
   else
     {
-      g_hash_table_remove (saving->writer->pins, inf_job_get_id_text (saving->job));
+      release_outputs (saving->job, saving->writer);
       g_task_return_boolean (saving->task, TRUE);
     }
   inf_job_unref (saving->job);
@@ -692,6 +701,7 @@ inf_result_writer_get_store (InfResultWriter *writer)
                               .release_inputs = release_inputs,
                               .has_outputs = has,
                               .add_outputs = take_outputs,
+                              .release_outputs = release_outputs,
                               .save = save_result,
                               .has_result = has_result,
                               .user_data = writer };

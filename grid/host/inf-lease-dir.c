@@ -273,6 +273,8 @@ typedef struct
   InfStorePins *pins;
   InfCopy *copy;
   InfFileList *files;
+  GHashTable *found;      /* the staged InfListedFile entries that still exist */
+  gboolean is_incomplete; /* some entries were not examined */
 } Walk;
 
 static gboolean collect_dir (Walk *walk, int parent_fd, const char *name, const char *path,
@@ -361,6 +363,20 @@ collect_link (Walk *walk, int dir_fd, const char *name, const char *path, const 
     inf_file_list_add_missing (walk->files, path, INF_MISSING_OUTSIDE);
 }
 
+/* Reads the status of an entry. A staged file that was replaced by a directory counts as removed,
+ * because no output need have its path. */
+static gboolean
+examine_entry (Walk *walk, int dir_fd, const char *name, const char *path, struct stat *ret_info)
+{
+  const Staged *staged = g_hash_table_lookup (walk->dir->staged, path);
+
+  if (fstatat (dir_fd, name, ret_info, AT_SYMLINK_NOFOLLOW) != 0)
+    return FALSE;
+  if (staged && (!S_ISDIR (ret_info->st_mode) || staged->file->kind == INF_LISTED_DIRECTORY))
+    g_hash_table_add (walk->found, (gpointer)staged->file);
+  return TRUE;
+}
+
 static gboolean
 collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GError **error)
 {
@@ -372,7 +388,7 @@ collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GEr
     reason = inf_job_path_is_safe (name) ? INF_MISSING_DEEP : INF_MISSING_NAME;
   else if (walk->files->files->len >= INF_FILE_LIST_MAX_FILES)
     reason = INF_MISSING_MANY;
-  else if (fstatat (dir_fd, name, &info, AT_SYMLINK_NOFOLLOW) != 0)
+  else if (!examine_entry (walk, dir_fd, name, path, &info))
     reason = INF_MISSING_UNREADABLE;
   else if (S_ISREG (info.st_mode))
     return collect_file (walk, dir_fd, name, path, &info, error);
@@ -383,6 +399,7 @@ collect_entry (Walk *walk, int dir_fd, const char *name, const char *prefix, GEr
       collect_link (walk, dir_fd, name, path, &info);
       return TRUE;
     }
+  walk->is_incomplete |= reason == INF_MISSING_MANY || reason == INF_MISSING_UNREADABLE;
   inf_file_list_add_missing (walk->files, path, reason);
   return TRUE;
 }
@@ -407,6 +424,7 @@ collect_dir (Walk *walk, int parent_fd, const char *name, const char *path, GErr
     {
       if (fd >= 0)
         close (fd);
+      walk->is_incomplete = TRUE;
       inf_file_list_add_missing (walk->files, path, INF_MISSING_UNREADABLE);
       return TRUE;
     }
@@ -427,13 +445,27 @@ collect_dir (Walk *walk, int parent_fd, const char *name, const char *path, GErr
   return collected;
 }
 
+static void
+list_removed (Walk *walk)
+{
+  const InfFileList *inputs = walk->dir->files;
+
+  for (guint i = 0; inputs && !walk->is_incomplete && i < inputs->files->len; i++)
+    {
+      const InfListedFile *file = inputs->files->pdata[i];
+
+      if (!g_hash_table_contains (walk->found, file))
+        g_ptr_array_add (walk->files->removed, g_strdup (file->path));
+    }
+}
+
 /**
  * inf_lease_dir_collect:
  * @dir: no process may be running in it
  * @pins: receives the objects that were added to @store, even on failure
  * @copy: (nullable): receives progress updates
  * @outputs: initialized by the caller; receives the new and changed files, including those that
- *   cannot be retrieved
+ *   cannot be retrieved, and the paths of removed inputs
  * @error: #INF_ERROR_TOO_LARGE if a file exceeds the free disk space, or an error from the store
  *
  * Adds the output files to @store without copying them. Blocks while hashing.
@@ -442,9 +474,12 @@ gboolean
 inf_lease_dir_collect (InfLeaseDir *dir, InfStore *store, InfStorePins *pins, InfCopy *copy,
                        InfLeaseOutputs *outputs, GError **error)
 {
-  Walk walk = { dir, store, pins, copy, outputs->files };
+  g_autoptr (GHashTable) found = g_hash_table_new (NULL, NULL);
+  Walk walk = { dir, store, pins, copy, outputs->files, found, FALSE };
 
-  return collect_dir (&walk, AT_FDCWD, dir->job_path, "", error)
-         && (inf_file_list_fits_message (outputs->files)
-             || inf_stored_list_put (store, pins, outputs->files, &outputs->list, error));
+  if (!collect_dir (&walk, AT_FDCWD, dir->job_path, "", error))
+    return FALSE;
+  list_removed (&walk);
+  return inf_file_list_fits_message (outputs->files)
+         || inf_stored_list_put (store, pins, outputs->files, &outputs->list, error);
 }

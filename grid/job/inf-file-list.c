@@ -10,12 +10,12 @@
 #include <sys/stat.h>
 
 /* A list consists of the files (path, kind, mode, sha256, size, link target, time) sorted by
- * path, the parent directories (path, time), the missing files (path, reason) and their total
- * number. */
+ * path, the parent directories (path, time), the missing files (path, reason), their total
+ * number, and the removed paths. */
 #define FILE_TYPE "(syqaytsx)"
 #define PARENT_TYPE "(sx)"
 #define MISSING_TYPE "(sy)"
-#define LIST_TYPE "(a" FILE_TYPE "a" PARENT_TYPE "a" MISSING_TYPE "t)"
+#define LIST_TYPE "(a" FILE_TYPE "a" PARENT_TYPE "a" MISSING_TYPE "tas)"
 
 #define NS_PER_S 1000000000
 #define JOB_DIR "/job"
@@ -51,6 +51,7 @@ inf_file_list_new (void)
   list->files = g_ptr_array_new_with_free_func (listed_file_free);
   list->parent_times = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   list->missing = g_ptr_array_new_with_free_func (missing_file_free);
+  list->removed = g_ptr_array_new_with_free_func (g_free);
   return list;
 }
 
@@ -69,6 +70,7 @@ inf_file_list_unref (InfFileList *list)
   g_ptr_array_unref (list->files);
   g_hash_table_unref (list->parent_times);
   g_ptr_array_unref (list->missing);
+  g_ptr_array_unref (list->removed);
   g_free (list);
 }
 
@@ -172,6 +174,21 @@ inf_file_list_add_missing (InfFileList *list, const char *path, InfMissingReason
   file->path = inf_job_text_clean (path, -1, MAX_MISSING_PATH_BYTES);
   file->reason = reason;
   g_ptr_array_add (list->missing, file);
+}
+
+/**
+ * inf_file_list_note_removals:
+ * @list: the outputs of one host in @round
+ * @rounds: maps an owned path to the latest round that changed it
+ *
+ * Records the removed paths in @rounds, so that the caller can skip their older versions.
+ */
+void
+inf_file_list_note_removals (const InfFileList *list, guint round, GHashTable *rounds)
+{
+  for (guint i = 0; i < list->removed->len; i++)
+    if (GPOINTER_TO_UINT (g_hash_table_lookup (rounds, list->removed->pdata[i])) < round)
+      g_hash_table_insert (rounds, g_strdup (list->removed->pdata[i]), GUINT_TO_POINTER (round));
 }
 
 const char *
@@ -289,6 +306,8 @@ inf_file_list_fits_message (const InfFileList *list)
     }
   for (guint i = 0; i < list->missing->len; i++)
     size_bytes += ENTRY_OVERHEAD_BYTES + strlen (((InfMissingFile *)list->missing->pdata[i])->path);
+  for (guint i = 0; i < list->removed->len; i++)
+    size_bytes += ENTRY_OVERHEAD_BYTES + strlen (list->removed->pdata[i]);
   return size_bytes <= INF_FILE_LIST_MAX_INLINE_BYTES;
 }
 
@@ -371,7 +390,7 @@ inf_file_list_encode (InfFileList *list)
 {
   g_autoptr (GList) parent_paths
       = g_list_sort (g_hash_table_get_keys (list->parent_times), (GCompareFunc)strcmp);
-  GVariantBuilder files, parents, missing;
+  GVariantBuilder files, parents, missing, removed;
 
   g_ptr_array_sort (list->files, compare_paths);
   g_variant_builder_init (&files, G_VARIANT_TYPE ("a" FILE_TYPE));
@@ -395,8 +414,11 @@ inf_file_list_encode (InfFileList *list)
       const InfMissingFile *file = list->missing->pdata[i];
       g_variant_builder_add (&missing, MISSING_TYPE, file->path, (guint8)file->reason);
     }
-  return inf_wire_encode (INF_KIND_FILE_LIST,
-                          g_variant_new (LIST_TYPE, &files, &parents, &missing, list->n_missing));
+  g_variant_builder_init (&removed, G_VARIANT_TYPE_STRING_ARRAY);
+  for (guint i = 0; i < list->removed->len; i++)
+    g_variant_builder_add (&removed, "s", list->removed->pdata[i]);
+  return inf_wire_encode (INF_KIND_FILE_LIST, g_variant_new (LIST_TYPE, &files, &parents, &missing,
+                                                             list->n_missing, &removed));
 }
 
 static gboolean
@@ -513,6 +535,25 @@ read_missing (GVariant *value, guint64 n_missing, InfFileList *list)
   return TRUE;
 }
 
+static gboolean
+read_removed (GVariant *value, InfFileList *list)
+{
+  gsize n = g_variant_n_children (value);
+
+  if (n > INF_FILE_LIST_MAX_FILES)
+    return FALSE;
+  for (gsize i = 0; i < n; i++)
+    {
+      const char *path;
+
+      g_variant_get_child (value, i, "&s", &path);
+      if (!inf_job_path_is_safe (path))
+        return FALSE;
+      g_ptr_array_add (list->removed, g_strdup (path));
+    }
+  return TRUE;
+}
+
 /**
  * inf_file_list_decode:
  * @bytes: untrusted
@@ -529,15 +570,15 @@ inf_file_list_decode (GBytes *bytes, GError **error)
   g_autoptr (GVariant) body = inf_wire_decode (
       bytes, INF_KIND_FILE_LIST, G_VARIANT_TYPE (LIST_TYPE), INF_FILE_LIST_MAX_SIZE_BYTES, error);
   g_autoptr (InfFileList) list = inf_file_list_new ();
-  g_autoptr (GVariant) files = NULL, parents = NULL, missing = NULL;
+  g_autoptr (GVariant) files = NULL, parents = NULL, missing = NULL, removed = NULL;
   guint64 n_missing;
 
   if (!body)
     return NULL;
-  g_variant_get (body, "(@a" FILE_TYPE "@a" PARENT_TYPE "@a" MISSING_TYPE "t)", &files, &parents,
-                 &missing, &n_missing);
+  g_variant_get (body, "(@a" FILE_TYPE "@a" PARENT_TYPE "@a" MISSING_TYPE "t@as)", &files, &parents,
+                 &missing, &n_missing, &removed);
   if (read_files (files, list) && read_parents (parents, list)
-      && read_missing (missing, n_missing, list))
+      && read_missing (missing, n_missing, list) && read_removed (removed, list))
     return g_steal_pointer (&list);
   g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
                        "invalid file list: unsafe, duplicate or conflicting paths");

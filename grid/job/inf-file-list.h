@@ -83,6 +83,8 @@ typedef struct
  * @missing: (element-type InfMissingFile): the first %INF_FILE_LIST_MAX_MISSING entries that were
  *   left out
  * @n_missing: the total number of entries that were left out; a directory counts once
+ * @removed: (element-type utf8): in a list of outputs, the paths of the staged entries that the job
+ *   removed
  *
  * The input or output files of a job.
  */
@@ -92,6 +94,7 @@ typedef struct
   GHashTable *parent_times;
   GPtrArray *missing;
   guint64 n_missing;
+  GPtrArray *removed;
 
   /*< private >*/
   gatomicrefcount ref_count;
@@ -106,6 +109,7 @@ void inf_file_list_add_copy (InfFileList *list, const InfListedFile *file);
 void inf_file_list_add_missing (InfFileList *list, const char *path, InfMissingReason reason);
 void inf_file_list_set_parent_time (InfFileList *list, const char *path, gint64 mtime_unix_ns);
 void inf_file_list_copy_parent_times (InfFileList *list, const InfFileList *from, const char *path);
+void inf_file_list_note_removals (const InfFileList *list, guint round, GHashTable *rounds);
 const char *inf_missing_reason_to_text (InfMissingReason reason);
 
 gint64 inf_file_time_clamp (gint64 unix_ns);

@@ -10,6 +10,8 @@
 
 /* The time between SIGTERM and the forced stop, in which the program can write a checkpoint. */
 #define GRACE_US (30 * G_USEC_PER_SEC)
+/* A node that shuts down also needs time to download the checkpoint. */
+#define SHUTDOWN_GRACE_US (10 * G_USEC_PER_SEC)
 #define STOP_TIMEOUT_US (10 * G_USEC_PER_SEC)
 #define COLLECT_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
 #define SETTLE_TIMEOUT_US (20 * G_USEC_PER_SEC)
@@ -225,12 +227,17 @@ inf_job_transition_stop_program (InfJobTransition *transition)
   inf_job_transition_act (transition, INF_JOB_ACTION_STOP_PROGRAM);
 }
 
-/* Returns how long before the time limit the program receives SIGTERM. The grace period lies
- * within the limit because the limit also caps the cost. */
+/**
+ * inf_job_grace_us:
+ * @limit_us: the running time that the time limit or the reserved credits allow
+ *
+ * Returns: how long before @limit_us the program receives SIGTERM. The grace period lies within the
+ *   limit because it is paid for
+ */
 gint64
-inf_job_get_grace_us (const InfJob *job)
+inf_job_grace_us (gint64 limit_us)
 {
-  return MIN (GRACE_US, (gint64)job->spec->time_limit_us / 10);
+  return MIN (GRACE_US, limit_us / 10);
 }
 
 /* Sets the outcome and gives the running program a grace period to exit. Hosts are still paid
@@ -243,8 +250,8 @@ inf_job_transition_terminate (InfJobTransition *transition, InfJobOutcome outcom
 
   job->outcome = outcome;
   inf_job_set_reason (job, code, text, cause);
-  job->deadline_us
-      = MIN (transition->now_us + GRACE_US, job->deadline_us + inf_job_get_grace_us (job));
+  job->deadline_us = MIN (transition->now_us + GRACE_US,
+                          job->deadline_us + inf_job_grace_us ((gint64)job->spec->time_limit_us));
   inf_job_transition_act_on_held (transition, INF_JOB_ACTION_TERMINATE);
 }
 
@@ -325,6 +332,25 @@ inf_job_transition_fail (InfJobTransition *transition, InfJobHost *host, InfErro
 {
   inf_job_transition_end (transition, outcome_of_failure (transition->job, host), code, text,
                           cause);
+}
+
+/* Fails the attempt of a launched program because this node is shutting down. */
+void
+inf_job_transition_interrupt (InfJobTransition *transition, const char *text)
+{
+  InfJob *job = transition->job;
+  g_autofree char *reason = g_strdup_printf ("the program was interrupted: %s", text);
+
+  if (job->state == INF_JOB_LAUNCHING)
+    {
+      inf_job_transition_fail (transition, NULL, INF_ERROR_JOB_FAILED, reason,
+                               inf_job_cause ("node-stopped"));
+      return;
+    }
+  if (job->outcome == INF_JOB_OUTCOME_NONE)
+    inf_job_transition_terminate (transition, outcome_of_failure (job, NULL), INF_ERROR_JOB_FAILED,
+                                  reason, inf_job_cause ("node-stopped"));
+  job->deadline_us = MIN (job->deadline_us, transition->now_us + SHUTDOWN_GRACE_US);
 }
 
 /* Handles a program that exited without being asked to. */
@@ -571,9 +597,9 @@ inf_job_transition_cancel (InfJobTransition *transition, const char *text)
 
   if (!text || !*text)
     text = "cancelled by the submitter";
-  if (job->state == INF_JOB_RUNNING && outcome != INF_JOB_OUTCOME_NONE)
+  if (job->state == INF_JOB_RUNNING && is_decided)
     inf_job_transition_stop_program (transition); /* skip the rest of the grace period */
-  else if (job->state == INF_JOB_RUNNING)
+  else if (job->state == INF_JOB_RUNNING && outcome == INF_JOB_OUTCOME_NONE)
     inf_job_transition_terminate (transition, INF_JOB_OUTCOME_CANCELLED, INF_ERROR_CANCELLED, text,
                                   cause);
   else if (job->state == INF_JOB_COLLECTING && !job->is_stopping)

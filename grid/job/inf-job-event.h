@@ -100,6 +100,7 @@ typedef struct
  * @INF_JOB_EVENT_LINK_LOST: host, text: as above, but the host may still be running
  * @INF_JOB_EVENT_HOST_STOPPED: host, text: the host ended the lease, for example at its owner's
  *   request or for lack of payment
+ * @INF_JOB_EVENT_CREDITS_LOW: the reserved credits only cover a grace period
  * @INF_JOB_EVENT_OUT_OF_CREDITS: text (or %NULL)
  * @INF_JOB_EVENT_NODE_FAILED: text: a local failure, such as a payment that cannot be recorded
  *   because the disk is full
@@ -144,6 +145,7 @@ typedef enum
   INF_JOB_EVENT_HOST_DEAD,
   INF_JOB_EVENT_LINK_LOST,
   INF_JOB_EVENT_HOST_STOPPED,
+  INF_JOB_EVENT_CREDITS_LOW,
   INF_JOB_EVENT_OUT_OF_CREDITS,
   INF_JOB_EVENT_NODE_FAILED,
   INF_JOB_EVENT_COLLECTED,

@@ -107,7 +107,7 @@ void inf_job_transition_end (InfJobTransition *transition, InfJobOutcome outcome
 void inf_job_transition_fail (InfJobTransition *transition, InfJobHost *host, InfError code,
                               const char *text, GVariant *cause);
 void inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *event);
-gint64 inf_job_get_grace_us (const InfJob *job);
+void inf_job_transition_interrupt (InfJobTransition *transition, const char *text);
 void inf_job_transition_terminate (InfJobTransition *transition, InfJobOutcome outcome,
                                    InfError code, const char *text, GVariant *cause);
 void inf_job_transition_in_grace (InfJobTransition *transition, InfJobHost *host,

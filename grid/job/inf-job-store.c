@@ -461,12 +461,8 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
                    inf_job_get_name (job));
       return FALSE;
     }
-  g_autoptr (InfDbStatement) statement
-      = inf_db_prepare (store->db, "DELETE FROM jobs WHERE id = ?1", error);
-  if (!statement)
-    return FALSE;
-  sqlite3_bind_text (statement, 1, inf_job_get_id_text (job), -1, SQLITE_TRANSIENT);
-  return inf_db_step (store->db, statement, NULL, error);
+  return run_for_job (store, "DELETE FROM jobs WHERE id = ?1", job, error)
+         && delete_parts (store, job, error);
 }
 
 /**

@@ -26,8 +26,9 @@
  *    downloaded output files, so that saving can be retried.
  *  - Every failure from LEASING on goes through SETTLING. Each lease that a host holds, or may hold
  *    because its reply is missing, is settled, released or abandoned before the job continues.
- *  - A program that is cancelled or near its time limit first receives SIGTERM. The job stays
- *    RUNNING, and keeps paying, during the grace period.
+ *  - A program first receives SIGTERM if it is cancelled, is near the end of its time limit or its
+ *    credits, or this node shuts down. The job stays RUNNING, and keeps paying, during the grace
+ *    period.
  *  - COLLECTING starts by stopping the program, unless it has already exited.
  *  - A round is one plan. Each reply carries the round of its action, which identifies stale
  *    replies. A refused lease starts a new round; a lost host also starts a new attempt.
@@ -89,7 +90,7 @@ step_done (InfJobTransition *transition)
       transition->job->is_metered = TRUE;
       begin_step (transition, INF_JOB_RUNNING,
                   (gint64)transition->job->spec->time_limit_us
-                      - inf_job_get_grace_us (transition->job),
+                      - inf_job_grace_us ((gint64)transition->job->spec->time_limit_us),
                   INF_JOB_ACTION_START_METER);
       return;
     }
@@ -343,7 +344,7 @@ restarted (InfJobTransition *transition)
 }
 
 /* Prepares a job for a node shutdown. A job that has not launched is planned again after the
- * restart, and a running program is stopped. Collecting, settling and saving resume later. */
+ * restart, and a running program is terminated. Collecting, settling and saving resume later. */
 static void
 node_stopping (InfJobTransition *transition, const char *text)
 {
@@ -357,14 +358,7 @@ node_stopping (InfJobTransition *transition, const char *text)
       return;
     case INF_JOB_LAUNCHING:
     case INF_JOB_RUNNING:
-      if (transition->job->outcome != INF_JOB_OUTCOME_NONE)
-        inf_job_transition_stop_program (transition); /* it was already terminating */
-      else
-        {
-          g_autofree char *reason = g_strdup_printf ("the program was interrupted: %s", text);
-          inf_job_transition_fail (transition, NULL, INF_ERROR_JOB_FAILED, reason,
-                                   inf_job_cause ("node-stopped"));
-        }
+      inf_job_transition_interrupt (transition, text);
       return;
     default:
       return;
@@ -374,13 +368,26 @@ node_stopping (InfJobTransition *transition, const char *text)
 static void
 out_of_credits (InfJobTransition *transition, const InfJobEvent *event)
 {
+  InfJob *job = transition->job;
   const char *text = event->text && *event->text ? event->text : "out of credits";
+  /* Another job reserved the credits first. A new plan is based on the remaining balance. */
+  gboolean can_replan = job->state == INF_JOB_LEASING && job->refusals++ < MAX_FREE_ROUNDS;
 
-  if (transition->job->state == INF_JOB_RUNNING && transition->job->outcome != INF_JOB_OUTCOME_NONE)
+  if (job->state == INF_JOB_RUNNING && job->outcome != INF_JOB_OUTCOME_NONE)
     inf_job_transition_stop_program (transition);
-  else if (transition->job->state >= INF_JOB_PLANNING && transition->job->state <= INF_JOB_RUNNING)
-    inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_CREDITS, text,
-                            inf_job_cause ("out-of-credits"));
+  else if (job->state >= INF_JOB_PLANNING && job->state <= INF_JOB_RUNNING)
+    inf_job_transition_end (transition,
+                            can_replan ? INF_JOB_OUTCOME_REPLAN : INF_JOB_OUTCOME_FAILED,
+                            INF_ERROR_NO_CREDITS, text, inf_job_cause ("out-of-credits"));
+}
+
+static void
+credits_low (InfJobTransition *transition)
+{
+  if (transition->job->state == INF_JOB_RUNNING && transition->job->outcome == INF_JOB_OUTCOME_NONE)
+    inf_job_transition_terminate (transition, INF_JOB_OUTCOME_FAILED, INF_ERROR_NO_CREDITS,
+                                  "the credits reserved for the job are used up",
+                                  inf_job_cause ("out-of-credits"));
 }
 
 static void
@@ -529,6 +536,9 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
       return;
     case INF_JOB_EVENT_NODE_STOPPING:
       node_stopping (transition, event->text ? event->text : "this node was stopped");
+      return;
+    case INF_JOB_EVENT_CREDITS_LOW:
+      credits_low (transition);
       return;
     case INF_JOB_EVENT_OUT_OF_CREDITS:
       out_of_credits (transition, event);

@@ -59,6 +59,7 @@ void inf_job_unref (InfJob *job);
 
 GPtrArray *inf_job_handle (InfJob *job, gint64 now_us, gint64 unix_us, const InfJobEvent *event);
 gint64 inf_job_get_deadline_us (const InfJob *job);
+gint64 inf_job_grace_us (gint64 limit_us);
 
 const guint8 *inf_job_get_id (const InfJob *job);
 const char *inf_job_get_id_text (const InfJob *job);

@@ -148,5 +148,8 @@ inf_output_filter_apply (const InfJobSpec *spec, const InfFileList *list, gboole
         inf_file_list_add_missing (wanted, file->path, file->reason);
     }
   wanted->n_missing += list->n_missing - list->missing->len;
+  /* Removals only matter for the files of earlier attempts. */
+  for (guint i = 0; spec->checkpoint_files[0] && i < list->removed->len; i++)
+    g_ptr_array_add (wanted->removed, g_strdup (list->removed->pdata[i]));
   return wanted;
 }

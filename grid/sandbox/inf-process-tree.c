@@ -164,12 +164,31 @@ is_below (InfProcessTree *tree, const Process *process, gint64 root_pid, guint *
   return FALSE;
 }
 
+static gboolean
+has_signal_in_masks (InfProcessTree *tree, gint64 pid, int number)
+{
+  g_autofree char *status = read_of (tree, pid, "status");
+
+  return status && inf_process_handles_signal (status, number);
+}
+
+/* The kernel unblocks the awaited signals during sigwait(), so the masks don't show them. Only
+ * /proc/PID/syscall would tell which they are, but reading it can block. */
+static gboolean
+is_in_sigwait (InfProcessTree *tree, gint64 pid)
+{
+  g_autofree char *function = read_of (tree, pid, "wchan");
+
+  return function && strstr (function, "sigtimedwait");
+}
+
 /**
  * inf_process_tree_find_handlers:
  * @depth: the minimum depth below @root_pid
  * @number: a signal number
  *
- * Returns: (transfer full) (element-type gint64): the descendants that catch or block the signal
+ * Returns: (transfer full) (element-type gint64): the descendants that catch or block the signal,
+ *   or whose main thread waits for any signal in sigwait()
  */
 GArray *
 inf_process_tree_find_handlers (InfProcessTree *tree, gint64 root_pid, guint depth, int number)
@@ -182,8 +201,9 @@ inf_process_tree_find_handlers (InfProcessTree *tree, gint64 root_pid, guint dep
       const Process *process = &g_array_index (tree->processes, Process, i);
       if (!is_below (tree, process, root_pid, &found_depth) || found_depth < depth)
         continue;
-      g_autofree char *status = read_of (tree, process->pid, "status");
-      if (status && inf_process_handles_signal (status, number))
+      /* The process may enter or leave sigwait() between two reads. */
+      if (is_in_sigwait (tree, process->pid) || has_signal_in_masks (tree, process->pid, number)
+          || is_in_sigwait (tree, process->pid))
         g_array_append_val (handlers, process->pid);
     }
   return handlers;

@@ -329,7 +329,7 @@ check_config (InfSandboxConfig *config, GError **error)
       || (*config->agent_dir && !g_path_is_absolute (config->agent_dir)))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not an absolute path",
-                   config->job_dir);
+                   g_path_is_absolute (config->job_dir) ? config->agent_dir : config->job_dir);
       return FALSE;
     }
   if (config->binds->len > MAX_BINDS || config->files->len > MAX_BINDS || config->env->len > MAX_ENV

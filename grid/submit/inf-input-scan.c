@@ -97,9 +97,14 @@ add_child (Walk *walk, const char *source, const char *job_path, const char *bel
       *ret_is_added = TRUE;
       return TRUE;
     }
+  if (stat_errno == ENOENT)
+    {
+      g_hash_table_insert (walk->skipped, g_strdup (job_path), GINT_TO_POINTER (FALSE));
+      return TRUE;
+    }
   errno = stat_errno;
   if (stat_errno != 0)
-    return stat_errno == ENOENT || set_read_error (source, error);
+    return set_read_error (source, error);
   if (!S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
     return TRUE;
   *ret_is_added = TRUE;

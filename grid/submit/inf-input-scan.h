@@ -8,7 +8,7 @@
  * @files: everything that belongs in /job, except the first program. Regular files have a size, but
  *   no hash yet
  * @sources: (element-type utf8 filename): the path of a regular file in /job → its local path
- * @skipped: (element-type utf8): the paths in /job of the entries that the filter left out, those
+ * @skipped: (element-type utf8): the paths in /job of filtered entries and dangling links, those
  *   nearest to the top first. A directory ends with "/"
  *
  * The result of walking a job's inputs.

@@ -720,7 +720,7 @@ inf_job_queue_find_runner (InfJobQueue *jobs, const InfJob *job, GError **error)
  * inf_job_queue_remove:
  * @error: #INF_ERROR_INVALID if the job has not finished, or an error from the job store
  *
- * Deletes a job and its log.
+ * Deletes a job, its log, and any output files that were retained after a save error.
  */
 gboolean
 inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
@@ -735,6 +735,7 @@ inf_job_queue_remove (InfJobQueue *jobs, InfJob *job, GError **error)
     }
   if (!inf_job_store_remove (jobs->context->job_store, job, error))
     return FALSE;
+  jobs->result_store.release_outputs (job, jobs->result_store.user_data);
   inf_job_log_remove (log);
   return TRUE;
 }

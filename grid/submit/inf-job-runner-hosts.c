@@ -187,6 +187,12 @@ on_spent (InfLeaseClient *client, guint64 ucredits, gpointer user_data)
 }
 
 static void
+on_credits_low (InfLeaseClient *client, gpointer user_data)
+{
+  inf_job_runner_handle (user_data, &(InfJobEvent){ .type = INF_JOB_EVENT_CREDITS_LOW });
+}
+
+static void
 on_progress (InfLeaseClient *client, gpointer user_data)
 {
   inf_job_runner_report_progress (user_data);
@@ -199,6 +205,7 @@ add_client (InfJobRunner *self, InfLeaseClient *client)
 
   g_signal_connect_object (client, "ended", G_CALLBACK (on_ended), self, 0);
   g_signal_connect_object (client, "spent", G_CALLBACK (on_spent), self, 0);
+  g_signal_connect_object (client, "credits-low", G_CALLBACK (on_credits_low), self, 0);
   g_signal_connect_object (client, "progress", G_CALLBACK (on_progress), self, 0);
   g_hash_table_replace (self->clients, inf_peer_id_copy (inf_endpoint_get_peer_id (endpoint)),
                         client);
@@ -262,9 +269,13 @@ accept_grant (gpointer user_data)
     }
   InfJobEvent failed = { .type = INF_JOB_EVENT_NODE_FAILED, .text = error->message };
   inf_lease_client_decline (grant->client);
-  /* Failing to write the ledger is a local failure, unlike a lack of credits. */
-  if (g_error_matches (error, INF_ERROR, INF_ERROR_FAILED)
-      || g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
+  /* The host is not at fault if this node lacks the credits or cannot write its ledger. */
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_NO_CREDITS))
+    inf_job_runner_handle (
+        runner, &(InfJobEvent){ .type = INF_JOB_EVENT_OUT_OF_CREDITS,
+                                .text = "not enough credits: another job has reserved them" });
+  else if (g_error_matches (error, INF_ERROR, INF_ERROR_FAILED)
+           || g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
     inf_job_runner_handle (runner, &failed);
   else
     inf_job_runner_complete (call, INF_JOB_EVENT_LEASE_REFUSED, error);

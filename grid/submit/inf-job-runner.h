@@ -22,6 +22,7 @@ G_DECLARE_FINAL_TYPE (InfJobRunner, inf_job_runner, INF, JOB_RUNNER, GObject)
  *   signed list of them. The host deletes its copy afterwards. Hosts are added in any order
  * @save: builds the result from the recorded outputs. The task (transfer full) returns %TRUE when
  *   the result is on disk, or an error
+ * @release_outputs: deletes the output files of a job whose result was not saved
  * @has_result: returns whether a result with this job name exists
  *
  * The interface that turns a job's output files into a saved result. Recorded outputs must survive
@@ -35,6 +36,7 @@ typedef struct
   gboolean (*add_outputs) (InfJob *job, const InfJobHost *host, InfFileList *outputs,
                            GBytes *statement, gpointer user_data, GError **error);
   void (*save) (InfJob *job, GTask *task, gpointer user_data);
+  void (*release_outputs) (InfJob *job, gpointer user_data);
   gboolean (*has_result) (const char *name, gpointer user_data);
   gpointer user_data;
 } InfJobResultStore;

@@ -60,11 +60,10 @@ add_task (Hashing *hashing, GError **error)
 
 /* Adds the checkpoint files of an earlier attempt, which replace inputs with the same path. They
  * stay in the store until the job finishes. */
-static gboolean
-add_checkpoint_files (Hashing *hashing, const InfJobPart *part, GError **error)
+static void
+add_checkpoint_files (Hashing *hashing, const InfFileList *outputs)
 {
   InfFileList *files = hashing->staged->files;
-  g_autoptr (InfFileList) outputs = inf_file_list_decode (part->outputs, error);
   g_autoptr (GHashTable) entries = g_hash_table_new (g_str_hash, g_str_equal);
   g_autofree char *program
       = hashing->spec->kind == INF_PROGRAM_OWN ? inf_job_spec_program_name (hashing->spec) : NULL;
@@ -72,7 +71,7 @@ add_checkpoint_files (Hashing *hashing, const InfJobPart *part, GError **error)
   for (guint i = 0; i < files->files->len; i++)
     g_hash_table_insert (entries, ((InfListedFile *)files->files->pdata[i])->path,
                          files->files->pdata[i]);
-  for (guint i = 0; outputs && i < outputs->files->len; i++)
+  for (guint i = 0; i < outputs->files->len; i++)
     {
       const InfListedFile *left = outputs->files->pdata[i];
       InfListedFile *file = g_hash_table_lookup (entries, left->path);
@@ -93,7 +92,45 @@ add_checkpoint_files (Hashing *hashing, const InfJobPart *part, GError **error)
       if (left->kind == INF_LISTED_FILE)
         inf_store_pins_add (hashing->staged->pins, (const InfObjectId *)left->object.sha256);
     }
-  return outputs != NULL;
+}
+
+/* Drops the checkpoint files that an attempt after @round removed. */
+static void
+drop_removed (const InfJobSpec *spec, InfFileList *list, guint round, GHashTable *removals)
+{
+  for (guint i = list->files->len; i-- > 0;)
+    {
+      const char *path = ((InfListedFile *)list->files->pdata[i])->path;
+
+      if (GPOINTER_TO_UINT (g_hash_table_lookup (removals, path)) > round
+          && inf_job_spec_is_checkpoint_file (spec, path))
+        g_ptr_array_remove_index_fast (list->files, i);
+    }
+}
+
+static gboolean
+apply_earlier_attempts (Hashing *hashing, GError **error)
+{
+  g_autoptr (GHashTable) removals = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GPtrArray) lists
+      = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_file_list_unref);
+
+  /* The latest attempt comes first. */
+  for (guint i = 0; i < hashing->earlier->len; i++)
+    {
+      const InfJobPart *part = hashing->earlier->pdata[i];
+      InfFileList *outputs = inf_file_list_decode (part->outputs, error);
+
+      if (!outputs)
+        return FALSE;
+      g_ptr_array_add (lists, outputs);
+      inf_file_list_note_removals (outputs, part->round, removals);
+      drop_removed (hashing->spec, outputs, part->round, removals);
+    }
+  drop_removed (hashing->spec, hashing->staged->files, 0, removals);
+  for (guint i = lists->len; i-- > 0;)
+    add_checkpoint_files (hashing, lists->pdata[i]);
+  return TRUE;
 }
 
 static gboolean
@@ -110,9 +147,8 @@ hash_all (Hashing *hashing, GError **error)
     return FALSE;
   staged->files = inf_file_list_ref (snapshot->files);
   staged->program_mtime_unix_ns = snapshot->program_mtime_unix_ns;
-  for (guint i = hashing->earlier ? hashing->earlier->len : 0; i > 0; i--)
-    if (!add_checkpoint_files (hashing, hashing->earlier->pdata[i - 1], error))
-      return FALSE;
+  if (hashing->earlier && !apply_earlier_attempts (hashing, error))
+    return FALSE;
   return inf_file_list_fits_message (staged->files)
          || inf_stored_list_put (hashing->store, staged->pins, staged->files, &staged->list, error);
 }

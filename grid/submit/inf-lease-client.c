@@ -15,6 +15,7 @@ enum
 {
   SIGNAL_SPENT,
   SIGNAL_PROGRESS,
+  SIGNAL_CREDITS_LOW,
   SIGNAL_ENDED,
   N_SIGNALS
 };
@@ -49,6 +50,9 @@ inf_lease_client_class_init (InfLeaseClientClass *klass)
                                         NULL, NULL, NULL, G_TYPE_NONE, 1, G_TYPE_UINT64);
   signals[SIGNAL_PROGRESS] = g_signal_new ("progress", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST,
                                            0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  signals[SIGNAL_CREDITS_LOW]
+      = g_signal_new ("credits-low", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL,
+                      NULL, G_TYPE_NONE, 0);
   signals[SIGNAL_ENDED]
       = g_signal_new ("ended", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                       G_TYPE_NONE, 2, G_TYPE_INT, G_TYPE_STRING);
@@ -369,6 +373,12 @@ on_spent (InfLeasePayer *payer, guint64 ucredits, gpointer user_data)
 }
 
 static void
+on_credits_low (InfLeasePayer *payer, gpointer user_data)
+{
+  g_signal_emit (user_data, signals[SIGNAL_CREDITS_LOW], 0);
+}
+
+static void
 on_ended (InfLeasePayer *payer, int code, const char *reason, gpointer user_data)
 {
   g_signal_emit (user_data, signals[SIGNAL_ENDED], 0, code, reason);
@@ -391,6 +401,7 @@ inf_lease_client_start_paying (InfLeaseClient *client, guint64 escrowed_ucredits
   client->payer = inf_lease_payer_new (client->context, client->endpoint, client->host_name,
                                        client->lease, escrowed_ucredits, time_limit_us);
   g_signal_connect (client->payer, "spent", G_CALLBACK (on_spent), client);
+  g_signal_connect (client->payer, "credits-low", G_CALLBACK (on_credits_low), client);
   g_signal_connect (client->payer, "ended", G_CALLBACK (on_ended), client);
   return inf_lease_payer_start (client->payer, now_us, error);
 }

@@ -18,6 +18,7 @@ G_DECLARE_FINAL_TYPE (InfLeaseClient, inf_lease_client, INF, LEASE_CLIENT, GObje
  * Signals:
  * `spent` (guint64 ucredits): the cost so far has grown
  * `progress`: a file transfer has advanced; see inf_lease_client_get_progress()
+ * `credits-low`: the reserved credits only cover the program's grace period; emitted once
  * `ended` (InfError code, char *reason): the host stopped serving, is unreachable, or the credits
  * are used up. The caller must stop and close the lease. Emitted once
  */

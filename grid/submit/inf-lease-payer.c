@@ -28,6 +28,7 @@ struct _InfLeasePayer
   gint64 signed_us;
   gboolean must_resend;
   gboolean is_started;
+  gboolean is_low; /* credits-low was emitted */
   gboolean is_finished;
 };
 
@@ -36,6 +37,7 @@ G_DEFINE_FINAL_TYPE (InfLeasePayer, inf_lease_payer, G_TYPE_OBJECT)
 enum
 {
   SIGNAL_SPENT,
+  SIGNAL_CREDITS_LOW,
   SIGNAL_ENDED,
   N_SIGNALS
 };
@@ -74,6 +76,9 @@ inf_lease_payer_class_init (InfLeasePayerClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_lease_payer_finalize;
   signals[SIGNAL_SPENT] = g_signal_new ("spent", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0,
                                         NULL, NULL, NULL, G_TYPE_NONE, 1, G_TYPE_UINT64);
+  signals[SIGNAL_CREDITS_LOW]
+      = g_signal_new ("credits-low", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL,
+                      NULL, G_TYPE_NONE, 0);
   signals[SIGNAL_ENDED]
       = g_signal_new ("ended", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                       G_TYPE_NONE, 2, G_TYPE_INT, G_TYPE_STRING);
@@ -183,6 +188,8 @@ wait_for_deadline (InfLeasePayer *self, gint64 now_us)
   g_clear_handle_id (&self->timer, g_source_remove);
   if (self->is_unacknowledged && !self->is_finished)
     deadline_us = MIN (deadline_us, now_us + OUTAGE_TICK_US);
+  if (!self->is_low)
+    deadline_us = MIN (deadline_us, inf_meter_client_get_credits_low_us (self->meter));
   if (deadline_us == G_MAXINT64)
     return;
   gint64 wait_ms = (MAX (deadline_us - now_us, 0) + 999) / 1000;
@@ -219,6 +226,11 @@ poll_meter (InfLeasePayer *self)
       reason = g_strdup_printf ("%s stopped acknowledging payments", self->host_name);
       end_payments (self, INF_ERROR_UNREACHABLE, reason);
       return;
+    }
+  if (!self->is_low && now_us >= inf_meter_client_get_credits_low_us (self->meter))
+    {
+      self->is_low = TRUE;
+      g_signal_emit (self, signals[SIGNAL_CREDITS_LOW], 0);
     }
   wait_for_deadline (self, g_get_monotonic_time ());
 }

@@ -16,6 +16,7 @@ G_DECLARE_FINAL_TYPE (InfLeasePayer, inf_lease_payer, INF, LEASE_PAYER, GObject)
  *
  * Signals:
  * `spent` (guint64 ucredits): the cost of the running time so far
+ * `credits-low`: the reserved credits only cover the program's grace period; emitted once
  * `ended` (int code, char *reason): no more vouchers will be signed; emitted once
  */
 

@@ -1,6 +1,7 @@
 #include "grid/submit/inf-meter-client.h"
 
 #include "common/inf-error.h"
+#include "grid/job/inf-job.h"
 #include "grid/lease/inf-price.h"
 
 #include <string.h>
@@ -271,6 +272,23 @@ inf_meter_client_get_deadline_us (const InfMeterClient *meter)
     return MIN (stop_us, unserved_at_us (meter));
   gint64 pay_us = pay_at_us (meter);
   return pay_us == G_MAXINT64 ? stop_us : MIN (stop_us, meter->start_us + pay_us);
+}
+
+/**
+ * inf_meter_client_get_credits_low_us:
+ *
+ * Returns: the monotonic time from which the reserved credits only cover the program's grace
+ *   period, or %G_MAXINT64 if they last until the time limit
+ */
+gint64
+inf_meter_client_get_credits_low_us (const InfMeterClient *meter)
+{
+  InfMeterClientAction stop;
+  gint64 stop_us = stop_at_us (meter, &stop);
+
+  if (meter->phase != RUNNING || stop != INF_METER_CLIENT_STOP_CREDITS)
+    return G_MAXINT64;
+  return meter->start_us + stop_us - inf_job_grace_us (stop_us);
 }
 
 /**

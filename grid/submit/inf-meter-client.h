@@ -42,6 +42,7 @@ gboolean inf_meter_client_settle_bill (InfMeterClient *meter, const InfBill *bil
 void inf_meter_client_settle_without_bill (InfMeterClient *meter, InfSettlement *ret_settlement);
 
 gint64 inf_meter_client_get_deadline_us (const InfMeterClient *meter);
+gint64 inf_meter_client_get_credits_low_us (const InfMeterClient *meter);
 guint64 inf_meter_client_get_spent_ucredits (const InfMeterClient *meter, gint64 now_us);
 guint64 inf_meter_client_get_signed_ucredits (const InfMeterClient *meter);
 

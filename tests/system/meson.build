@@ -42,6 +42,7 @@ system_tests = {
   'inf-cancel': [],
   'inf-chat': [],
   'inf-chat-faults': [],
+  'inf-checkpoint': [],
   'inf-cluster': [],
   'inf-containment': [],
   'inf-crash': [],

@@ -245,11 +245,50 @@ test_credits_run_out (void)
 }
 
 static void
+test_program_saves_before_credits_run_out (void)
+{
+  g_autoptr (Grid) grid = start_expensive (2, "1");
+  g_autofree char *payload = grid_payload ();
+
+  grid_refused (grid, 125, "used up", "oak", "run", "--max-price", "0.1", "--to", "/tmp/saved",
+                payload, "save", NULL);
+  grid_assert_prints (grid, "cat /tmp/saved/restart", "so far\n");
+  check_accounts (grid);
+}
+
+/* A second job reserves the credits while elm's owner decides about the first. */
+static void
+test_lack_of_credits_is_no_refusal (void)
+{
+  g_autoptr (Grid) grid = start_expensive (3, "30");
+  g_autofree char *payload = grid_payload ();
+
+  grid_must (grid, "elm", "host", "set", "--submitters=ask", NULL);
+  g_autoptr (InfLabProcess) first
+      = grid_spawn (grid, "oak", "first", "run", "--name", "first", "--host", "elm", "-t", "20s",
+                    payload, "wait", NULL);
+  grid_assert_prints_on (
+      grid, "elm", "until infinity host requests --quiet | grep -q .; do sleep 0.05; done", "");
+  g_autofree char *second
+      = grid_submit (grid, "oak", "--host", "ash", "-t", "295s", payload, "wait", NULL);
+  grid_await_state (grid, "oak", second, "running");
+  grid_assert_prints_on (grid, "elm", "infinity host accept $(infinity host requests --quiet)",
+                         "*");
+  g_assert_cmpint (grid_await_exit (first), ==, 125);
+  g_autoptr (JsonNode) job = grid_job (grid, "oak", "first-1");
+  g_test_message ("%s", grid_text (job, "reason"));
+  g_assert_true (g_str_has_prefix (grid_text (job, "reason"), "not enough credits"));
+  grid_must (grid, "oak", "job", "cancel", second, NULL);
+}
+
+static void
 add_tests (void)
 {
   g_test_add_func ("/system/credits/payments-match-earnings", test_payments_match_earnings);
   g_test_add_func ("/system/credits/staging-is-free", test_staging_is_free);
   g_test_add_func ("/system/credits/run-out", test_credits_run_out);
+  g_test_add_func ("/system/credits/grace-period", test_program_saves_before_credits_run_out);
+  g_test_add_func ("/system/credits/reserved-by-another-job", test_lack_of_credits_is_no_refusal);
 }
 
 int

@@ -65,6 +65,17 @@ test_cancelling_releases_the_copies (void)
   grid_poll (has_no_objects, NULL, GRID_TIMEOUT_MS, "the copies to be released");
 }
 
+/* The missing output causes a save error, after which the outputs are retained for a retry. */
+static void
+test_removing_a_job_releases_its_outputs (void)
+{
+  grid_write_script (grid, "unsaved", "echo 1 >out");
+  grid_assert_prints (grid, "infinity run -q --put user/key=missing ./unsaved; echo $?", "*125\n");
+  g_assert_false (has_no_objects (NULL));
+  grid_must (grid, "oak", "job", "rm", "unsaved-1", NULL);
+  grid_poll (has_no_objects, NULL, GRID_TIMEOUT_MS, "the outputs to be released");
+}
+
 /* The two files have the same content, so they are stored as one object. */
 static void
 test_inputs_keep_their_times (void)
@@ -103,6 +114,25 @@ test_outputs_keep_their_times (void)
     }
   grid_assert_prints (
       grid, "infinity run -q -i stamp --to . ./make >/dev/null 2>&1; stat -c %Y stamp", "6\n");
+}
+
+/* Both hosts have a file "data" and the same links to it. Only ash has "own". */
+static void
+test_links_keep_their_targets (void)
+{
+  grid_write_script (grid, "link",
+                     "h=$INFINITY_HOST; mkdir d; echo $h | tee data log.txt d/x >$h.txt\n"
+                     "ln -s data b; ln -s b a; ln -s $h.txt own; ln -s ../data d/up; ln -s d dir\n"
+                     "ln -s dir/x c; ln -s data only-$h; ln -s log.txt log-$h");
+  grid_assert_prints (grid, "infinity run -q -N 2 --host elm,ash --separate-folders ./link", "");
+  g_autoptr (JsonNode) job = grid_job (grid, "oak", "link-1");
+  g_autofree char *script = g_strdup_printf (
+      "cd '%s'; echo $(cat a b c own d/up dir/x only-elm log-elm only-ash log-ash);"
+      "cd from-ash; echo $(cat a b c own d/up dir/x)",
+      grid_text (job, "result"));
+  grid_assert_prints (grid, script,
+                      "elm elm elm elm elm elm elm elm ash ash\nash ash ash ash ash ash\n");
+  grid_must (grid, "oak", "results", "--verify", "link-1", NULL);
 }
 
 static void
@@ -144,8 +174,10 @@ add_tests (void)
   grid_set_hosting (grid, "oak", FALSE);
   g_test_add_func ("/inputs/queued", test_queued_jobs_keep_their_files_through_a_restart);
   g_test_add_func ("/inputs/cancelled", test_cancelling_releases_the_copies);
+  g_test_add_func ("/inputs/removed", test_removing_a_job_releases_its_outputs);
   g_test_add_func ("/inputs/input-times", test_inputs_keep_their_times);
   g_test_add_func ("/inputs/output-times", test_outputs_keep_their_times);
+  g_test_add_func ("/inputs/output-links", test_links_keep_their_targets);
   g_test_add_func ("/inputs/skipped", test_skipped_inputs_are_reported);
   g_test_add_func ("/inputs/retry", test_a_retry_has_the_same_inputs_and_checkpoint_times);
 }

@@ -1,5 +1,7 @@
 #include "discovery/gossip/message/inf-peer-info.h"
 
+#include "discovery/gossip/message/inf-address.h"
+
 /**
  * inf_peer_state_to_text:
  *
@@ -96,4 +98,31 @@ inf_peer_info_unref (InfPeerInfo *info)
   g_strfreev (info->offers);
   g_array_unref (info->neighbors);
   g_free (info);
+}
+
+static gboolean
+has_network_address (const InfPeerInfo *info)
+{
+  InfAddress address;
+
+  for (char **text = info->addresses; *text; text++)
+    if (!inf_address_from_text (*text, 0, &address) || !inf_address_is_loopback (&address))
+      return TRUE;
+  return FALSE;
+}
+
+/**
+ * inf_peer_info_has_usable_address:
+ * @own: this node
+ *
+ * A node whose network interface is not running yet publishes only a loopback address. That address
+ * is usable only from the same machine, where this node has no other address either.
+ *
+ * Returns: whether this node knows an address at which it can dial @info
+ */
+gboolean
+inf_peer_info_has_usable_address (const InfPeerInfo *info, const InfPeerInfo *own)
+{
+  return info->is_self || has_network_address (info)
+         || (info->addresses[0] && !has_network_address (own));
 }

@@ -161,4 +161,6 @@ InfPeerInfo *inf_peer_info_copy (const InfPeerInfo *info);
 InfPeerInfo *inf_peer_info_ref (InfPeerInfo *info);
 void inf_peer_info_unref (InfPeerInfo *info);
 
+gboolean inf_peer_info_has_usable_address (const InfPeerInfo *info, const InfPeerInfo *own);
+
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfPeerInfo, inf_peer_info_unref)

@@ -15,13 +15,14 @@ open_mpi_series (const char *version)
 }
 
 static InfPlanCandidate
-candidate_of (const InfPeerInfo *info)
+candidate_of (const InfPeerInfo *info, const InfPeerInfo *self)
 {
   return (InfPlanCandidate){
     .id = info->id,
     .name = info->name,
     .is_self = info->is_self,
     .is_alive = info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT,
+    .lacks_address = !inf_peer_info_has_usable_address (info, self),
     .is_hosting = info->hosting,
     .release_order = inf_protocols_compare (&info->protocols, INF_PROTOCOL_JOBS),
     .slots_total = info->slots_total,
@@ -65,7 +66,7 @@ inf_job_planner_init (InfJobPlanner *planner, const InfJobContext *context)
   planner->n_candidates = planner->peers->len;
   planner->candidates = g_new (InfPlanCandidate, planner->n_candidates);
   for (guint i = 0; i < planner->n_candidates; i++)
-    planner->candidates[i] = candidate_of (planner->peers->pdata[i]);
+    planner->candidates[i] = candidate_of (planner->peers->pdata[i], planner->self);
 }
 
 void

@@ -166,6 +166,8 @@ find_mismatch (const InfPlanRequest *request, const InfPlanCandidate *candidate)
         g_variant_new_parsed ("{'code': <'cannot-reach'>, 'other': <%s>}", candidate->unreachable));
   if (!candidate->is_alive)
     return mismatch_of (g_strdup ("offline"), cause_of ("offline"));
+  if (candidate->lacks_address)
+    return mismatch_of (g_strdup ("has no network address yet"), cause_of ("offline"));
   if (!candidate->is_hosting)
     return mismatch_of (
         g_strdup (candidate->is_self ? "this node is not accepting jobs" : "not accepting jobs"),

@@ -13,6 +13,7 @@
  * InfPlanCandidate:
  * @is_self: whether it is the submitter itself, where a lease is free regardless of @price_ucredits
  * @is_alive: whether gossip considers it alive or suspect
+ * @lacks_address: whether it has not yet published an address that this node can dial
  * @is_hosting: whether it accepts jobs
  * @release_order: from inf_protocols_compare(): 0 if compatible, negative if its release is too
  *   old, positive if this node's is
@@ -36,6 +37,7 @@ typedef struct
   const char *name;
   gboolean is_self;
   gboolean is_alive;
+  gboolean lacks_address;
   gboolean is_hosting;
   int release_order;
   const char *exclusion;

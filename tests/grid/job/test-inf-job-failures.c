@@ -399,7 +399,7 @@ test_shutdown_cancels_nothing (void)
     "release oak ash",
     "release oak ash",
     "stop-program",
-    "stop-meter oak ash, stop-program",
+    "terminate oak ash",
     "",
     "",
     "",
@@ -428,6 +428,27 @@ test_shutdown_cancels_nothing (void)
     }
 }
 
+/* A shutdown shortens a longer grace period. A cancel before or after it prevents the retry. */
+static void
+test_shutdown_has_a_short_grace_period (void)
+{
+  for (guint is_cancelled_first = 0; is_cancelled_first < 2; is_cancelled_first++)
+    {
+      g_auto (JobFixture) f;
+      job_fixture_init (&f, 2, 3, FALSE);
+      job_fixture_advance (&f, INF_JOB_RUNNING);
+      if (is_cancelled_first)
+        job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL);
+      job_fixture_emit (&f, INF_JOB_EVENT_NODE_STOPPING, NULL);
+      assert_state (&f, "running");
+      g_assert_cmpint (inf_job_get_deadline_us (f.job), ==, f.now_us + 10 * G_USEC_PER_SEC);
+      assert_actions (job_fixture_emit (&f, INF_JOB_EVENT_CANCEL_REQUESTED, NULL),
+                      "stop-meter oak ash, stop-program");
+      job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
+      job_fixture_advance (&f, INF_JOB_CANCELLED);
+    }
+}
+
 static void
 test_restart_while_running_fails_the_attempt (void)
 {
@@ -447,6 +468,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/job/shutdown-grace-period", test_shutdown_has_a_short_grace_period);
   g_test_add_func ("/job/no-hosts", test_fails_without_hosts);
   g_test_add_func ("/job/waits-for-hosts", test_waits_for_hosts_when_asked_to);
   g_test_add_func ("/job/gives-up-waiting", test_gives_up_waiting_after_a_week);

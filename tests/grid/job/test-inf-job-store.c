@@ -271,6 +271,24 @@ test_stores_parts_until_result_is_saved (Fixture *f, gconstpointer data)
 }
 
 static void
+test_removes_parts_with_the_job (Fixture *f, gconstpointer data)
+{
+  g_autoptr (InfJob) job = new_job (1, "a");
+  g_autoptr (GBytes) list = g_bytes_new_static ("a list", 6);
+  const char *id = inf_job_get_id_text (job);
+  InfJobPart part = { .job_id = (char *)id, .outputs = list, .statement = list };
+
+  send (job, INF_JOB_EVENT_CANCEL_REQUESTED);
+  inf_job_set_save_error (job, "the disk is full");
+  put (f, job);
+  g_assert_true (inf_job_store_put_part (f->store, &part, NULL));
+  g_assert_true (inf_job_store_put_inputs (f->store, id, list, NULL));
+  g_assert_true (inf_job_store_remove (f->store, job, NULL));
+  g_assert_cmpuint (count_parts (f, job), ==, 0);
+  g_assert_null (inf_job_store_get_inputs (f->store, id, NULL));
+}
+
+static void
 test_refuses_a_second_job_of_one_name (Fixture *f, gconstpointer data)
 {
   g_autoptr (InfJob) second = new_job (2, "a");
@@ -407,6 +425,7 @@ main (int argc, char **argv)
   ADD ("/job-store/lists-a-page", test_lists_a_page);
   ADD ("/job-store/names", test_never_reuses_a_name);
   ADD ("/job-store/parts", test_stores_parts_until_result_is_saved);
+  ADD ("/job-store/removes-parts", test_removes_parts_with_the_job);
   ADD ("/job-store/one-name-one-job", test_refuses_a_second_job_of_one_name);
   ADD ("/job-store/removes-only-finished", test_does_not_remove_active_job);
   ADD ("/job-store/crash", test_survives_a_crash);

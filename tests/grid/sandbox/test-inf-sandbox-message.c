@@ -179,6 +179,18 @@ test_rejects_invalid_configurations (void)
 }
 
 static void
+test_error_names_the_relative_path (void)
+{
+  g_autoptr (InfSandboxConfig) config = inf_sandbox_config_new ("/job", 2);
+  g_autoptr (GError) error = NULL;
+
+  inf_sandbox_config_set_agent_dir (config, "agents");
+  g_autoptr (GVariant) variant = g_variant_ref_sink (inf_sandbox_config_to_variant (config));
+  g_assert_null (inf_sandbox_config_from_variant (variant, &error));
+  g_assert_nonnull (strstr (error->message, "'agents'"));
+}
+
+static void
 test_each_participant_has_an_address (void)
 {
   guint index = 0;
@@ -205,6 +217,8 @@ main (int argc, char **argv)
   g_test_add_func ("/sandbox-message/configuration-round-trip", test_configuration_round_trip);
   g_test_add_func ("/sandbox-message/rejects-invalid-configurations",
                    test_rejects_invalid_configurations);
+  g_test_add_func ("/sandbox-message/error-names-the-relative-path",
+                   test_error_names_the_relative_path);
   g_test_add_func ("/sandbox-message/each-participant-has-an-address",
                    test_each_participant_has_an_address);
   return g_test_run ();

@@ -215,7 +215,7 @@ test_a_folder_is_as_the_program_sees_it (Fixture *fixture, gconstpointer data)
                   "ln -s ../far/lib lib; ln -s ../up ../far/lib/up");
   add_input (fixture, ".", "case");
   add_input (fixture, "mesh", "mesh-3");
-  assert_sends (fixture, "0/ latest->system lib/up mesh shared system/help*", "");
+  assert_sends (fixture, "0/ latest->system lib/up mesh shared system/help*", "gone");
 }
 
 static void

@@ -159,11 +159,11 @@ static void
 test_every_rejected_peer_has_its_reason (void)
 {
   InfPlanCandidate peers[] = {
-    candidate ("a-excluded", 1), candidate ("b-dead", 2),    candidate ("c-closed", 3),
-    candidate ("d-arm", 4),      candidate ("e-no-mpi", 5),  candidate ("f-old-mpi", 6),
-    candidate ("g-no-prog", 7),  candidate ("h-costly", 8),  candidate ("i-full", 9),
-    candidate ("j-small", 10),   candidate ("k-closed", 11), candidate ("l-old", 12),
-    candidate ("m-new", 13),
+    candidate ("a-excluded", 1), candidate ("b-dead", 2),      candidate ("c-closed", 3),
+    candidate ("d-arm", 4),      candidate ("e-no-mpi", 5),    candidate ("f-old-mpi", 6),
+    candidate ("g-no-prog", 7),  candidate ("h-costly", 8),    candidate ("i-full", 9),
+    candidate ("j-small", 10),   candidate ("k-closed", 11),   candidate ("l-old", 12),
+    candidate ("m-new", 13),     candidate ("n-starting", 14),
   };
   const char *reasons[] = {
     "it failed here before",
@@ -179,6 +179,7 @@ test_every_rejected_peer_has_its_reason (void)
     "this node is not accepting jobs",
     "runs an older release of Infinity, update that node",
     "runs a newer release of Infinity, update this node",
+    "has no network address yet",
   };
   InfPlanRequest request = request_for (1);
 
@@ -201,6 +202,7 @@ test_every_rejected_peer_has_its_reason (void)
   peers[10].is_self = TRUE;
   peers[11].release_order = -1;
   peers[12].release_order = 1;
+  peers[13].lacks_address = TRUE;
 
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, G_N_ELEMENTS (peers));
   g_assert_false (inf_plan_is_possible (plan));
