@@ -186,13 +186,27 @@ read_keys (GKeyFile *file, const char *folder, GVariantDict *spec, GError **erro
 }
 
 static gboolean
+check_keys (GKeyFile *file, const char *group, const char *const *known, GError **error)
+{
+  g_auto (GStrv) keys = g_key_file_get_keys (file, group, NULL, NULL);
+
+  for (char **key = keys; key && *key; key++)
+    if (!g_strv_contains (known, *key))
+      return refuse (error, _ ("Unknown entry “%s” in a version %d job file."), *key, VERSION);
+  return TRUE;
+}
+
+static gboolean
 read_input (GKeyFile *file, const char *group, const char *folder, GVariantBuilder *inputs,
             GError **error)
 {
+  static const char *const keys[] = { "Path", "Name", NULL };
   g_autofree char *path = g_key_file_get_string (file, group, "Path", NULL);
   g_autofree char *name = g_key_file_get_string (file, group, "Name", NULL);
   g_autofree char *absolute = NULL;
 
+  if (!check_keys (file, group, keys, error))
+    return FALSE;
   if (!is_printable (path))
     return refuse (error, _ ("“%s” has a missing or invalid path."), group);
   if (name && !is_printable (name))
@@ -208,11 +222,14 @@ static gboolean
 read_command (GKeyFile *file, const char *group, const char *folder, GVariantBuilder *commands,
               GError **error)
 {
+  static const char *const keys[] = { "Program", "Arguments", "Ranks", NULL };
   g_autofree char *program = g_key_file_get_string (file, group, "Program", NULL);
   gsize n_args = 0;
   g_auto (GStrv) args = g_key_file_get_string_list (file, group, "Arguments", &n_args, NULL);
   int ranks = g_key_file_get_integer (file, group, "Ranks", NULL);
 
+  if (!check_keys (file, group, keys, error))
+    return FALSE;
   if (!is_printable (program) || ranks < 1 || n_args > MAX_LIST_ITEMS
       || (!args && g_key_file_has_key (file, group, "Arguments", NULL)))
     return refuse (error, _ ("Invalid value for “%s”."), group);

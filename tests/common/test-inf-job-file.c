@@ -74,6 +74,8 @@ test_rejects_invalid_files (void)
     "[Infinity Job]\nVersion=1\nProgram=taskadd\nWaitForHosts=maybe\n",
     "[Infinity Job]\nVersion=1\nProgram=taskadd\nShell=true\n",
     "[Infinity Job]\nVersion=1\nProgram=taskadd\n[Input 1]\nName=x\n",
+    "[Infinity Job]\nVersion=1\nProgram=taskadd\n[Input 1]\nPath=x\nNmae=y\n",
+    "[Infinity Job]\nVersion=1\nProgram=a\n[Program 2]\nProgram=b\nRanks=1\nArgs=x;\n",
     "[Infinity Job]\nVersion=1\nProgram=taskadd\n[Other]\nName=x\n",
   };
 
