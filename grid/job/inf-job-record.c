@@ -48,6 +48,7 @@ inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobS
   job->name = g_strdup (name);
   job->spec = inf_job_spec_ref (spec);
   job->attempt = 1;
+  job->exit_status = -1;
   job->deadline_us = G_MAXINT64;
   job->hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_host_unref);
   job->past_hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_host_unref);
@@ -311,6 +312,11 @@ inf_job_is_excluded (const InfJob *job, const InfPeerId *peer_id)
   return g_ptr_array_find_with_equal_func (job->excluded, peer_id, inf_peer_id_equal, NULL);
 }
 
+/**
+ * inf_job_get_exit_status:
+ *
+ * Returns: the wait status of the current attempt's program, or -1 until it exits
+ */
 int
 inf_job_get_exit_status (const InfJob *job)
 {

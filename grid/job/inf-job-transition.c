@@ -125,6 +125,7 @@ inf_job_transition_begin_round (InfJobTransition *transition)
   job->round++;
   job->outcome = INF_JOB_OUTCOME_NONE;
   job->is_stopping = job->is_metered = job->has_failed_exit = FALSE;
+  job->exit_status = -1;
   job->progress = 0;
   g_clear_pointer (&job->progress_text, g_free);
   g_clear_pointer (&job->summary, g_free);

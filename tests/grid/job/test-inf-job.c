@@ -140,6 +140,26 @@ test_program_that_fails_is_collected_and_not_retried (void)
 }
 
 static void
+test_has_no_exit_status_until_the_program_exits (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 1, FALSE);
+  g_assert_cmpint (inf_job_get_exit_status (f.job), ==, -1);
+  job_fixture_advance (&f, INF_JOB_RUNNING);
+  g_assert_cmpint (inf_job_get_exit_status (f.job), ==, -1);
+
+  /* A retry discards the status of the failed attempt. */
+  job_fixture_emit (&f, INF_JOB_EVENT_LINK_LOST, "oak");
+  job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
+  g_assert_cmpint (inf_job_get_exit_status (f.job), ==, 0);
+  job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "oak");
+  job_fixture_emit (&f, INF_JOB_EVENT_SETTLED, "ash");
+  assert_state (&f, "planning");
+  g_assert_cmpint (inf_job_get_exit_status (f.job), ==, -1);
+}
+
+static void
 test_bad_input_has_its_own_code (void)
 {
   assert_exit_reason (65 << 8, "numbers.txt:3: expected an integer", INF_ERROR_BAD_DATA,
@@ -371,6 +391,7 @@ main (int argc, char **argv)
   g_test_add_func ("/job/price-and-worst-case", test_reports_price_and_worst_case);
   g_test_add_func ("/job/progress-and-summary", test_reports_progress_and_summary);
   g_test_add_func ("/job/program-fails", test_program_that_fails_is_collected_and_not_retried);
+  g_test_add_func ("/job/no-exit-status-yet", test_has_no_exit_status_until_the_program_exits);
   g_test_add_func ("/job/bad-input", test_bad_input_has_its_own_code);
   g_test_add_func ("/job/time-limit", test_time_limit_stops_the_program);
   g_test_add_func ("/job/out-of-credits", test_credits_that_run_out_stop_the_program);
