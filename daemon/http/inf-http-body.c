@@ -25,13 +25,36 @@ inf_http_body_parse (GBytes *body, GError **error)
   return object;
 }
 
-/* Checks the range first, because json-glib silently truncates numbers. */
-static GVariant *
-read_value (JsonNode *node, const char *type)
+/* Checks the numbers in @node, because json-glib silently truncates them. */
+static gboolean
+is_in_range (JsonNode *node, const GVariantType *type)
 {
   gint64 number = json_node_get_value_type (node) == G_TYPE_INT64 ? json_node_get_int (node) : 0;
 
-  if ((*type == 'u' && number != (guint32)number) || (*type == 't' && number < 0))
+  if (g_variant_type_equal (type, G_VARIANT_TYPE_UINT32))
+    return number == (guint32)number;
+  if (g_variant_type_equal (type, G_VARIANT_TYPE_UINT64))
+    return number >= 0;
+  if (!JSON_NODE_HOLDS_ARRAY (node) || g_variant_type_is_basic (type))
+    return TRUE;
+
+  JsonArray *array = json_node_get_array (node);
+  gboolean is_tuple = g_variant_type_is_tuple (type);
+  const GVariantType *item = is_tuple ? g_variant_type_first (type) : g_variant_type_element (type);
+  for (guint i = 0; item && i < json_array_get_length (array); i++)
+    {
+      if (!is_in_range (json_array_get_element (array, i), item))
+        return FALSE;
+      if (is_tuple)
+        item = g_variant_type_next (item);
+    }
+  return TRUE;
+}
+
+static GVariant *
+read_value (JsonNode *node, const char *type)
+{
+  if (!is_in_range (node, G_VARIANT_TYPE (type)))
     return NULL;
   return json_gvariant_deserialize (node, type, NULL);
 }

@@ -63,6 +63,17 @@ static const Key keys[] = {
 };
 
 /**
+ * inf_job_spec_get_key_name:
+ *
+ * Returns: (nullable): the dictionary key at @index, or %NULL after the last one
+ */
+const char *
+inf_job_spec_get_key_name (guint index)
+{
+  return index < G_N_ELEMENTS (keys) ? keys[index].name : NULL;
+}
+
+/**
  * inf_job_spec_get_key_type:
  *
  * Returns: (nullable): the D-Bus type of the dictionary key @name, or %NULL if the key is unknown

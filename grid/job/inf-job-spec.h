@@ -166,6 +166,7 @@ gboolean inf_job_spec_validate (const InfJobSpec *spec, GError **error);
 GVariant *inf_job_spec_to_variant (const InfJobSpec *spec);
 InfJobSpec *inf_job_spec_from_variant (GVariant *value, GError **error);
 GVariant *inf_job_spec_to_dictionary (const InfJobSpec *spec);
+const char *inf_job_spec_get_key_name (guint index);
 const char *inf_job_spec_get_key_type (const char *name);
 void inf_job_spec_write_options (const InfJobSpec *spec, GVariantDict *dict);
 void inf_job_spec_read_options (InfJobSpec *spec, GVariant *dictionary);

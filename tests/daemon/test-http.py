@@ -89,6 +89,9 @@ def test_jobs(node):
     for job in ({}, {"program": ""}, {"program": "taskadd", "nodes": "many"},
                 {"program": "taskadd", "color": "red"}, {"program": "taskadd", "nodes": 2 ** 32 + 1}, [], 7):
         assert node.post("/api/jobs", job)[0] == 400, job
+    for command in ([2 ** 32 + 1, "true", []], [1, "true"]):
+        status, _, problem = node.post("/api/jobs", {"program": "true", "ranks": 1, "commands": [command]})
+        assert status == 400 and "invalid value for job key 'commands'" in str(problem), (status, problem)
     for hostile in ("{" * 100000, "['\"', " + "[" * 1000000, '[/* " */' + "[" * 1000000, '{"a": "\\ud800\\u0041"}'):
         node.must_fail(400, "POST", "/api/jobs", hostile, Content_Type="application/json")
     node.must_fail(400, "POST", "/api/jobs", "[Infinity Job]\nVersion=2\n", Content_Type="application/x-infinity-job")

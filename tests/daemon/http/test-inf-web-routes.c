@@ -1,5 +1,7 @@
 #include "daemon/http/inf-web-private.h"
 
+#include "grid/job/inf-job-spec.h"
+
 #include <json-glib/json-glib.h>
 
 /* Returns the OpenAPI entry for a route (transfer none). OpenAPI has no {+name} syntax. */
@@ -27,23 +29,29 @@ count_operations (JsonObject *paths)
   return n_operations;
 }
 
-/* openapi.json describes exactly the existing routes, and marks the public ones correctly. */
-static void
-test_all_are_described (void)
+/* Returns the root object of openapi.json, which @parser owns. */
+static JsonObject *
+load_description (JsonParser *parser)
 {
-  g_autoptr (JsonParser) parser = json_parser_new ();
   g_autoptr (GError) error = NULL;
   g_autoptr (GBytes) text = g_resources_lookup_data ("/org/infinitygrid/http/openapi.json",
                                                      G_RESOURCE_LOOKUP_FLAGS_NONE, &error);
   gsize size_bytes;
-  guint n_routes = 0;
 
   g_assert_no_error (error);
   const char *json = g_bytes_get_data (text, &size_bytes);
   json_parser_load_from_data (parser, json, (gssize)size_bytes, &error);
   g_assert_no_error (error);
-  JsonObject *paths = json_object_get_object_member (
-      json_node_get_object (json_parser_get_root (parser)), "paths");
+  return json_node_get_object (json_parser_get_root (parser));
+}
+
+/* openapi.json describes exactly the existing routes, and marks the public ones correctly. */
+static void
+test_all_are_described (void)
+{
+  g_autoptr (JsonParser) parser = json_parser_new ();
+  JsonObject *paths = json_object_get_object_member (load_description (parser), "paths");
+  guint n_routes = 0;
 
   for (const InfHttpRoute *route = inf_web_routes; route->path; route++, n_routes++)
     {
@@ -56,10 +64,28 @@ test_all_are_described (void)
   g_assert_cmpuint (n_routes, ==, count_operations (paths));
 }
 
+/* The schema JobSpec lists exactly the keys that POST /api/jobs accepts. */
+static void
+test_job_keys_are_described (void)
+{
+  static const char *const path[] = { "components", "schemas", "JobSpec", "properties" };
+  g_autoptr (JsonParser) parser = json_parser_new ();
+  JsonObject *object = load_description (parser);
+  guint n_keys = 0;
+
+  for (guint i = 0; i < G_N_ELEMENTS (path); i++)
+    object = json_object_get_object_member (object, path[i]);
+  for (const char *key; (key = inf_job_spec_get_key_name (n_keys)); n_keys++)
+    if (!json_object_has_member (object, key))
+      g_test_fail_printf ("JobSpec lacks '%s'", key);
+  g_assert_cmpuint (json_object_get_size (object), ==, n_keys);
+}
+
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/web-routes/all-are-described", test_all_are_described);
+  g_test_add_func ("/web-routes/job-keys-are-described", test_job_keys_are_described);
   return g_test_run ();
 }
