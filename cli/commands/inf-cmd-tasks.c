@@ -2,40 +2,10 @@
 #include "cli/inf-command.h"
 #include "cli/inf-list.h"
 
-/* Formats a task's parameters as a usage line. */
-static char *
-format_options (GVariant *row)
-{
-  g_autoptr (GVariant) parameters
-      = g_variant_lookup_value (row, "parameters", G_VARIANT_TYPE ("aa{sv}"));
-  GString *text = g_string_new (NULL);
-
-  for (gsize i = 0; parameters && i < g_variant_n_children (parameters); i++)
-    {
-      g_autoptr (GVariant) parameter = g_variant_get_child_value (parameters, i);
-      const char *option = "", *type = "", *name = "";
-      gboolean is_required = FALSE;
-      g_autofree char *value = NULL;
-
-      g_variant_lookup (parameter, "option", "&s", &option);
-      g_variant_lookup (parameter, "type", "&s", &type);
-      g_variant_lookup (parameter, "name", "&s", &name);
-      g_variant_lookup (parameter, "required", "b", &is_required);
-      value = g_ascii_strup (g_str_equal (type, "file") ? "file" : name, -1);
-      if (text->len)
-        g_string_append_c (text, ' ');
-      g_string_append_printf (text, "%s%s%s%s%s", is_required ? "" : "[", option,
-                              *option && !g_str_equal (type, "boolean") ? " " : "",
-                              g_str_equal (type, "boolean") ? "" : value, is_required ? "" : "]");
-    }
-  return g_string_free (text, FALSE);
-}
-
 static const InfColumn columns[] = {
   { "name", "NAME", INF_CELL_TEXT },
-  { "title", "TITLE", INF_CELL_TEXT },
-  { "parameters", "OPTIONS", INF_CELL_TEXT, .format = format_options },
-  { "description", "DESCRIPTION", INF_CELL_TEXT, .is_extra = TRUE },
+  { "description", "DESCRIPTION", INF_CELL_TEXT },
+  { "title", "TITLE", INF_CELL_TEXT, .is_extra = TRUE },
   { NULL },
 };
 

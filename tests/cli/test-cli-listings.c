@@ -261,9 +261,9 @@ test_tasks (Fixture *fixture, gconstpointer data)
   JsonArray *parameters = json_object_get_array_member (task, "parameters");
 
   g_assert_cmpstr (table->out->str, ==,
-                   "NAME      TITLE              OPTIONS\n"
-                   "taskadd   Add Integers       [--input FILE] [--generate GENERATE]\n"
-                   "taskmult  Multiply Integers  --input FILE [--fast]\n");
+                   "NAME      DESCRIPTION\n"
+                   "taskadd   The sum.\n"
+                   "taskmult  The product.\n");
   g_assert_cmpstr (quiet->out->str, ==, "taskadd\ntaskmult\n");
   g_assert_cmpstr (
       json_object_get_string_member (json_array_get_object_element (parameters, 1), "option"), ==,
