@@ -14,7 +14,7 @@ import sys
 import time
 
 import rows
-from lab_grid import SUBMITTER, LabGrid, run
+from lab_grid import SUBMITTER, LabGrid, core_seconds, run
 
 ENTER_TIMEOUT_S = 60
 MPI_TIMEOUT_S = 180
@@ -184,29 +184,20 @@ def processes_of(lab):
     return found
 
 
-def cpu_s(pid):
-    """Returns the CPU time of all threads, with nanosecond resolution."""
-    used = 0
-    for thread in os.listdir(f"/proc/{pid}/task"):
-        with open(f"/proc/{pid}/task/{thread}/schedstat", encoding="utf-8") as file:
-            used += int(file.read().split()[0])
-    return used / 1e9
-
-
 def idle_percent(lab, room):
     """Returns the CPU use, in percent of a core, of the busiest guest's host and of the server
     per guest."""
     watched = processes_of(lab)
     # The chat processes are not descendants of a host's init process.
     watched.update({person.get_pid(): person.host for person in room.people})
-    before = {pid: cpu_s(pid) for pid in watched}
+    before = {pid: core_seconds(pid) for pid in watched}
     began = time.monotonic()
     while time.monotonic() < began + IDLE_S:
         room.listen(began + IDLE_S)
     used = collections.Counter()
     for pid, host in watched.items():
         if os.path.exists(f"/proc/{pid}"):
-            used[host] += 100 * (cpu_s(pid) - before[pid]) / (time.monotonic() - began)
+            used[host] += 100 * (core_seconds(pid) - before[pid]) / (time.monotonic() - began)
     server = used.pop(SUBMITTER)
     return max(used.values()), server / (len(room.people) - 1)
 

@@ -1,12 +1,11 @@
 #!/usr/bin/env python3
 """Measures the memory and CPU use of an idle infinityd in a grid of five nodes."""
 
-import os
 import sys
 import time
 
 import rows
-from lab_grid import LabGrid
+from lab_grid import LabGrid, core_seconds
 
 SETTLE_S = 5
 WINDOW_S = 30
@@ -20,24 +19,14 @@ def resident_mib(pid):
     return 0
 
 
-def cpu_s(pid):
-    """Returns the CPU time of all threads. Uses schedstat, because /proc/PID/stat has only 10 ms
-    resolution."""
-    total_ns = 0
-    for thread in os.listdir(f"/proc/{pid}/task"):
-        with open(f"/proc/{pid}/task/{thread}/schedstat", encoding="utf-8") as file:
-            total_ns += int(file.read().split()[0])
-    return total_ns / 1e9
-
-
 def measure(lab, settle_s, window_s):
     pids = {host: lab.daemon_pid(host) for host in lab.hosts}
     time.sleep(settle_s)
     began = time.monotonic()
-    before = {host: cpu_s(pid) for host, pid in pids.items()}
+    before = {host: core_seconds(pid) for host, pid in pids.items()}
     time.sleep(window_s)
     took = time.monotonic() - began
-    return {host: (resident_mib(pid), 100 * (cpu_s(pid) - before[host]) / took)
+    return {host: (resident_mib(pid), 100 * (core_seconds(pid) - before[host]) / took)
             for host, pid in pids.items()}
 
 

@@ -1,5 +1,6 @@
 """Labs and grids for the benchmarks that run full nodes."""
 
+import ctypes
 import json
 import os
 import signal
@@ -23,10 +24,13 @@ def run(command, text_input="", **options):
 
 
 def core_seconds(pid):
-    """Returns the user and system CPU time of all threads of a process."""
-    with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
-        fields = file.read().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    """Returns the user and system CPU time of a process, including threads that have exited. Uses
+    its CPU clock, because /proc/PID/stat has only 10 ms resolution."""
+    clock = ctypes.c_int()
+    error = ctypes.CDLL(None).clock_getcpuclockid(int(pid), ctypes.byref(clock))
+    if error:
+        raise OSError(error, os.strerror(error))
+    return time.clock_gettime(clock.value)
 
 
 def _exit_on_signal(number, _):

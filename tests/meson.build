@@ -20,6 +20,7 @@ subdir('lab')
 subdir('daemon')
 subdir('cli')
 subdir('sim')
+subdir('bench')
 if has_apps
   subdir('widgets')
   subdir('host-app')
