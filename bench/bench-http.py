@@ -66,11 +66,11 @@ def probe_searches(node_url, token, wanted):
         head = b"".join(iter(answers.readline, b"\r\n"))
         return answers.read(int(re.search(rb"Content-Length: (\d+)", head)[1]))
 
-    def time_ms(ask, decode):
+    def time_ms(send, decode):
         began = time.monotonic()
-        answer = ask()
+        response = send()
         elapsed_ms = (time.monotonic() - began) * 1000
-        assert [each["peer-name"] for each in decode(answer)] == [HOLDER], answer
+        assert [each["peer-name"] for each in decode(response)] == [HOLDER], response
         return elapsed_ms
 
     deadline = time.monotonic() + FOUND_TIMEOUT_S

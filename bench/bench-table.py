@@ -99,7 +99,7 @@ def growth(lab, what):
 def one_copy(lab):
     server = lab.hosts[1]
     lab.start(server, sys.executable, table_clients.__file__, "serve_opendht").stdout.readline()
-    inside, outside, opendht = lab.latencies_ms(lambda: lab.client(CLIENT, "ask_opendht", lab.addresses[server], *lab.keys[CLIENT]))
+    inside, outside, opendht = lab.latencies_ms(lambda: lab.client(CLIENT, "query_opendht", lab.addresses[server], *lab.keys[CLIENT]))
     for verb in VERBS:
         yield rows.Row(f"R = 1, {verb} (over D-Bus {outside[verb]:.2f}); OpenDHT", "ms", inside[verb], opendht.get(verb), None,
                        "<= 0.2", reference_note="" if verb in opendht else "not supported")

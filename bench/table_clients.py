@@ -17,13 +17,13 @@ VALUE = bytes(100)
 OPENDHT_PORT = 4222
 
 
-def median_s(ask, requests, check):
+def median_s(send, requests, check):
     times = []
     for request in requests:
         began = time.monotonic()
-        answer = ask(request)
+        response = send(request)
         times.append(time.monotonic() - began)
-        assert check(answer), answer
+        assert check(response), response
     return statistics.median(times)
 
 
@@ -66,7 +66,7 @@ def etcd(address, *keys):
         return (frame(headers, end_headers, stream, b"".join(b"\0" + sized(name) + sized(text) for name, text in fields.items()))
                 + frame(data, end_stream, stream, len(message).to_bytes(5, "big") + message))
 
-    def ask(request):
+    def send(request):
         """Returns whether the request succeeded. An error response has only headers."""
         server.sendall(request)
         has_data = False
@@ -81,7 +81,7 @@ def etcd(address, *keys):
     server.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     answers = server.makefile("rb")
     server.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(settings, 0, 0) + frame(window_update, 0, 0, b"\x40\0\0\0"))
-    return median_s(ask, [encode(2 * i + 1, key) for i, key in enumerate(keys)], bool)
+    return median_s(send, [encode(2 * i + 1, key) for i, key in enumerate(keys)], bool)
 
 
 def start_opendht():
@@ -98,7 +98,7 @@ def serve_opendht():
     signal.pause()
 
 
-def ask_opendht(address, *keys):
+def query_opendht(address, *keys):
     opendht, node = start_opendht()
     node.bootstrap(address, str(OPENDHT_PORT))
     hashes = [opendht.InfoHash.get(key) for key in keys]

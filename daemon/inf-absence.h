@@ -5,8 +5,8 @@
 /**
  * InfAbsence:
  *
- * Tracks the time until which this node is away, either because the owner said so or because the
- * machine is about to sleep.
+ * Tracks the time until which this node is away, either because the owner requested it or because
+ * the machine is about to sleep.
  */
 typedef struct _InfAbsence InfAbsence;
 

@@ -174,7 +174,7 @@ inf_lab_process_wait (InfLabProcess *process, int timeout_ms, int *ret_status, G
 
 /**
  * inf_lab_process_free:
- * @process: (nullable) (transfer full): a process
+ * @process: (nullable) (transfer full)
  *
  * Frees @process, and kills its process group if it is still running.
  */

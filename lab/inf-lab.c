@@ -252,7 +252,7 @@ inf_lab_stop (InfLab *lab, GError **error)
 
 /**
  * inf_lab_free:
- * @lab: (nullable) (transfer full): a lab
+ * @lab: (nullable) (transfer full)
  *
  * Frees @lab. If it was started without `keep`, also stops it and waits until it has stopped.
  */

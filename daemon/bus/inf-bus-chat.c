@@ -126,8 +126,8 @@ parse_verb (const char *text, InfChatVerb *ret_verb, GError **error)
 }
 
 static gboolean
-handle_say (InfDBusChat1 *skeleton, GDBusMethodInvocation *invocation, guint id, const char *verb,
-            const char *whom, const char *text, InfNode *node)
+handle_send (InfDBusChat1 *skeleton, GDBusMethodInvocation *invocation, guint id, const char *verb,
+             const char *target, const char *text, InfNode *node)
 {
   Visit *session = find_visit (skeleton, invocation, id);
   GError *error = NULL;
@@ -136,7 +136,7 @@ handle_say (InfDBusChat1 *skeleton, GDBusMethodInvocation *invocation, guint id,
   if (!session)
     return TRUE;
   if (parse_verb (verb, &parsed, &error)
-      && inf_chat_session_send (session->session, parsed, whom, text, &error))
+      && inf_chat_session_send (session->session, parsed, target, text, &error))
     inf_dbus_chat1_complete_send (skeleton, invocation);
   else
     g_dbus_method_invocation_take_error (invocation, error);
@@ -323,7 +323,7 @@ inf_bus_chat_new (InfNode *node)
   g_signal_connect (skeleton, "handle-close", G_CALLBACK (handle_close), node);
   g_signal_connect (skeleton, "handle-enter", G_CALLBACK (handle_enter), node);
   g_signal_connect (skeleton, "handle-leave", G_CALLBACK (handle_leave), node);
-  g_signal_connect (skeleton, "handle-send", G_CALLBACK (handle_say), node);
+  g_signal_connect (skeleton, "handle-send", G_CALLBACK (handle_send), node);
   g_signal_connect (skeleton, "handle-notify-typing", G_CALLBACK (handle_type), node);
   g_signal_connect (skeleton, "handle-search", G_CALLBACK (handle_search), node);
   return G_DBUS_INTERFACE_SKELETON (skeleton);

@@ -11,8 +11,8 @@
  * it when that process exits, and reports the holder's uid to anyone who connects. Each lab host
  * has its own network namespace, and thus its own claims. */
 
-#define USERS_NAME "infinity-lends-this-machine"
-#define SYSTEMS_NAME "infinity-service-lends-this-machine"
+#define USERS_NAME "infinity-shares-this-machine"
+#define SYSTEMS_NAME "infinity-service-shares-this-machine"
 #define NOBODY ((uid_t)-1)
 
 struct _InfMachineClaim

@@ -16,7 +16,7 @@ typedef struct
 struct _InfRequestQueue
 {
   GPtrArray *open;       /* of InfRequest, oldest first */
-  GHashTable *decisions; /* InfPeerId → Answer */
+  GHashTable *decisions; /* InfPeerId → Decision */
   guint64 last_id;
 };
 

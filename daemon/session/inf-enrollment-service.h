@@ -6,8 +6,8 @@
 
 #include <glib.h>
 
-#define INF_METHOD_ENROLL "grid.enroll"      /* enrollment request → reply */
-#define INF_METHOD_GRID_COMMAND "grid.order" /* an #InfGridCommand → its reply */
+#define INF_METHOD_ENROLL "grid.enroll"        /* enrollment request → reply */
+#define INF_METHOD_GRID_COMMAND "grid.command" /* an #InfGridCommand → its reply */
 
 typedef struct _InfEnrollmentService InfEnrollmentService;
 

@@ -138,7 +138,7 @@ with_context (const char *context, const void *data, gsize size_bytes, gsize *re
  * inf_keypair_sign:
  * @context: a short constant that names the signature's purpose, such as "infinity lease"
  * @data: (array length=size_bytes): the exact bytes that will be sent
- * @ret_signature: (out): the signature
+ * @ret_signature: (out)
  */
 void
 inf_keypair_sign (const InfKeypair *keypair, const char *context, const void *data,

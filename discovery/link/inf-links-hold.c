@@ -57,7 +57,7 @@ inf_links_hold (InfLinks *links, const InfPeerId *peer_id, gint64 timeout_us)
 
 /**
  * inf_link_hold_release:
- * @hold: (nullable) (transfer full): a hold
+ * @hold: (nullable) (transfer full)
  *
  * Releases @hold. A link that has already been silent for longer than the remaining timeout closes
  * within seconds.

@@ -18,7 +18,7 @@
  * Only one message is in flight at a time, so switching transports preserves the order. That
  * message is resent after a switch, and the receiver drops duplicates by message number. */
 
-#define METHOD_DIRECT "chat.tell" /* request: signed message; reply: see make_reply() */
+#define METHOD_DIRECT "chat.direct" /* request: signed message; reply: see make_reply() */
 #define LINK_TIMEOUT_MS 10000
 #define WIRE_TIMEOUT_MS 3000
 #define IDLE_S 300

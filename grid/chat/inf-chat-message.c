@@ -148,7 +148,7 @@ inf_chat_message_free (InfChatMessage *message)
 
 /**
  * inf_chat_entry_new:
- * @message: (transfer full): the message
+ * @message: (transfer full)
  * @author: (transfer none): the author's certificate
  *
  * Returns: (transfer full): the entry

@@ -45,7 +45,7 @@ typedef struct
 
 static const char tables[]
     = "CREATE TABLE rooms ("
-      "  id BLOB PRIMARY KEY, charter BLOB NOT NULL, served INTEGER NOT NULL) STRICT;"
+      "  id BLOB PRIMARY KEY, descriptor BLOB NOT NULL, served INTEGER NOT NULL) STRICT;"
       "CREATE TABLE entries ("
       "  room BLOB NOT NULL, author BLOB NOT NULL, written INTEGER NOT NULL,"
       "  number INTEGER NOT NULL, time INTEGER NOT NULL, verb INTEGER NOT NULL,"
@@ -269,7 +269,7 @@ static gboolean
 load_rooms (InfChatStore *store, GError **error)
 {
   g_autoptr (InfDbStatement) row
-      = inf_db_prepare (store->db, "SELECT charter, served FROM rooms ORDER BY rowid", error);
+      = inf_db_prepare (store->db, "SELECT descriptor, served FROM rooms ORDER BY rowid", error);
   gboolean has_row = TRUE;
 
   while (row && inf_db_step (store->db, row, &has_row, error))

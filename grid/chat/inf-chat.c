@@ -7,7 +7,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define METHOD_MODERATE "chat.order" /* request: ENTRY frame of a moderation entry; empty reply */
+#define METHOD_MODERATE                                                                            \
+  "chat.moderate" /* request: ENTRY frame of a moderation entry; empty reply */
 #define COMPARE_TIMEOUT_MS 15000
 #define COMPARE_RETRY_MS 2000
 #define MAX_COMPARISONS 10

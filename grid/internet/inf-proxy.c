@@ -630,7 +630,7 @@ inf_proxy_serve (InfProxy *proxy, int listening_fd, guint max_connections)
 
 /**
  * inf_proxy_stop:
- * @proxy: (transfer full) (nullable): a proxy
+ * @proxy: (transfer full) (nullable)
  *
  * Stops the proxy without waiting for its connections to close. The log function is not called
  * again.

@@ -18,8 +18,8 @@
 #define INF_METHOD_LEASE_STOP "lease.stop"       /* InfLeaseStop → InfLeaseStopped */
 #define INF_METHOD_LEASE_TERMINATE "lease.terminate" /* ref; replies after the program exits */
 #define INF_METHOD_LEASE_OUTPUTS "lease.outputs"     /* ref → InfLeaseOutputs */
-#define INF_METHOD_LEASE_PROGRESS "lease.moved"      /* ref → InfLeaseProgress */
-#define INF_METHOD_LEASE_BROWSE "lease.look"         /* InfLeaseBrowse → file list or file data */
+#define INF_METHOD_LEASE_PROGRESS "lease.progress"   /* ref → InfLeaseProgress */
+#define INF_METHOD_LEASE_BROWSE "lease.browse"       /* InfLeaseBrowse → file list or file data */
 #define INF_METHOD_LEASE_CLOSE "lease.close"         /* InfLeasePayload (settlement) */
 #define INF_METHOD_LEASE_RELEASE                                                                   \
   "lease.release" /* ref with a job id; frees that job's unused leases */

@@ -4,7 +4,7 @@
 
 #define MINUTE (60 * (gint64)G_USEC_PER_SEC)
 
-/* What running jobs have taken so far; it is the time of the steps too. */
+/* Makes the start and end times of a job's first @n_steps steps. */
 static GVariant *
 make_steps (gint64 began_unix, guint n_steps, gboolean is_over)
 {

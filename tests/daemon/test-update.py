@@ -12,11 +12,11 @@ import sys
 import tempfile
 import time
 
-PATIENCE_S = 60
+TIMEOUT_S = 60
 
 
 def wait_for(what, condition):
-    end = time.monotonic() + PATIENCE_S
+    end = time.monotonic() + TIMEOUT_S
     while not condition():
         assert time.monotonic() < end, f"never came true: {what}"
         time.sleep(0.05)
@@ -29,7 +29,7 @@ def test(infinityd, infinity, work):
     environment.update(INFINITY_LIBEXEC_DIR=helpers, INFINITY_DATA_DIR=os.environ["INFINITY_TEST_ROOT"])
 
     def call(*arguments):
-        return subprocess.run([infinity, *arguments], env=environment, stdout=subprocess.PIPE, check=False, timeout=PATIENCE_S)
+        return subprocess.run([infinity, *arguments], env=environment, stdout=subprocess.PIPE, check=False, timeout=TIMEOUT_S)
 
     def status():
         answer = call("status", "--json")
@@ -49,7 +49,7 @@ def test(infinityd, infinity, work):
             assert status()["id"] == before["id"]
         finally:
             node.send_signal(signal.SIGTERM)
-        assert node.wait(PATIENCE_S) == 0
+        assert node.wait(TIMEOUT_S) == 0
 
 
 if __name__ == "__main__":

@@ -135,8 +135,8 @@ write_hellos (GBytes *certificate, GBytes *record)
   g_autoptr (GBytes) request_bytes = inf_hello_encode (&hello_request);
   g_autoptr (GBytes) response_bytes = inf_hello_encode (&response);
 
-  write_seed ("hello", "ask", request_bytes);
-  write_seed ("hello", "answer", response_bytes);
+  write_seed ("hello", "request", request_bytes);
+  write_seed ("hello", "response", response_bytes);
 }
 
 static void
@@ -206,7 +206,7 @@ write_rumors (void)
 
   g_ptr_array_add (probe.records, g_bytes_new (briefs, sizeof briefs));
   g_autoptr (GBytes) probe_bytes = inf_probe_encode (&probe);
-  write_seed ("gossip", "probe-news", probe_bytes);
+  write_seed ("gossip", "probe-updates", probe_bytes);
 }
 
 static void
@@ -240,9 +240,9 @@ write_identity (void)
   write_seed ("enrollment", "request", request);
   write_seed ("enrollment", "reply", reply);
 
-  const InfGridCommand order = { INF_GRID_COMMAND_INVITE, .n_uses = 30 };
-  g_autoptr (GBytes) order_bytes = inf_grid_command_encode (&order);
-  write_seed ("enrollment", "order", order_bytes);
+  const InfGridCommand command = { INF_GRID_COMMAND_INVITE, .n_uses = 30 };
+  g_autoptr (GBytes) command_bytes = inf_grid_command_encode (&command);
+  write_seed ("enrollment", "command", command_bytes);
 }
 
 static void
@@ -308,7 +308,7 @@ write_coordinates (void)
   inf_coordinate_to_bytes (&far, data + INF_COORDINATE_SIZE_BYTES + 4);
   memcpy (data + sizeof data - 4, &rtts_us[1], 4);
   g_autoptr (GBytes) bytes = g_bytes_new (data, sizeof data);
-  write_seed ("coordinate", "two-answers", bytes);
+  write_seed ("coordinate", "two-replies", bytes);
 }
 
 static void
@@ -454,10 +454,10 @@ write_chat (void)
   g_autoptr (GBytes) response_bytes = inf_chat_response_sign (&response, guest);
   write_chosen_seed ("chat", 0, "stream", stream_bytes);
   write_chosen_seed ("chat", 1, "entry", entry->frame);
-  write_chosen_seed ("chat", 2, "charter", descriptor->bytes);
-  write_chosen_seed ("chat", 3, "places", listings_bytes);
+  write_chosen_seed ("chat", 2, "descriptor", descriptor->bytes);
+  write_chosen_seed ("chat", 3, "listings", listings_bytes);
   write_chosen_seed ("chat", 4, "run", run);
-  write_chosen_seed ("chat", 5, "answer", response_bytes);
+  write_chosen_seed ("chat", 5, "response", response_bytes);
 }
 
 int

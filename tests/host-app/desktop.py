@@ -318,7 +318,7 @@ class App:
         for _ in range(MOST_ROWS):
             before = self.focused()
             if role_of(before) == Atspi.Role.SCROLL_PANE:
-                onward = KEY_TAB  # with GTK 4.18 the arrow does not lead into a table
+                onward = KEY_TAB  # With GTK 4.18, Down does not enter a table.
             elif before and text in [name_of(node) for node in walk(before)]:
                 return
             self.key(onward)

@@ -28,7 +28,7 @@ class Notice:
     def __init__(self, summary, body, actions):
         self.summary = summary
         self.body = body
-        self.buttons = dict(zip(actions[1::2], actions[::2]))  # what it says: what it is called
+        self.buttons = dict(zip(actions[1::2], actions[::2]))  # label: action name
 
 
 class Notifications:

@@ -356,7 +356,7 @@ reports_removal (gpointer grid)
 static gboolean
 claims_machine (gpointer grid)
 {
-  return lab_fixture_sh (((Grid *)grid)->lab, "ash", "grep -q lends-this-machine /proc/net/unix",
+  return lab_fixture_sh (((Grid *)grid)->lab, "ash", "grep -q shares-this-machine /proc/net/unix",
                          NULL)
          == 0;
 }

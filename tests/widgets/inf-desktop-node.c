@@ -19,7 +19,7 @@ struct _InfDesktopNode
   GHashTable *pages;      /* "Host1.ListPastLeases" to GVariant, an array */
   GHashTable *failures;   /* method to message */
   GHashTable *refusals;   /* failures reported as Refused; others are Denied */
-  GHashTable *held; /* method to what was called last, NULL before: answered later, if at all */
+  GHashTable *held;       /* method to its last hanging call, or NULL */
   GPtrArray *calls;
   InfDesktopNodeHook hook;
   gpointer hook_data;

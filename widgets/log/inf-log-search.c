@@ -224,7 +224,7 @@ find_in_block (InfLogSearch *self, guint64 block, gint64 offset, gboolean is_for
  * @self: a search whose text is set
  * @row: the row to start from
  * @offset: a byte offset in @row; a match that starts exactly there is skipped
- * @ret_match: (out): the match
+ * @ret_match: (out)
  *
  * Finds the next or previous match, wrapping around at the ends of the log.
  */

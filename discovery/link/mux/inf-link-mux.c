@@ -119,7 +119,7 @@ inf_link_mux_new (gboolean is_dialer, const InfLinkMuxFuncs *funcs, gpointer use
 
 /**
  * inf_link_mux_free:
- * @mux: (nullable): a mux
+ * @mux: (nullable)
  *
  * Frees @mux and its streams without invoking any callback.
  */

@@ -296,7 +296,7 @@ reply_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 /**
  * inf_link_session_reply:
  * @exchange: a called end that has not been replied to; it may have been abandoned
- * @reply: (nullable): the reply
+ * @reply: (nullable)
  * @error: (nullable): the error to send instead of a reply
  */
 void

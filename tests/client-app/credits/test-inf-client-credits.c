@@ -27,7 +27,7 @@ make_entry (guint64 number, const char *kind, gint64 amount, gint64 balance, con
   return g_variant_dict_end (&dict);
 }
 
-/* Set aside, paid and given back, one after the other. */
+/* Makes a ledger entry. Successive entries reserve, pay and refund credits. */
 static GVariant *
 make_nth (guint64 number)
 {
@@ -105,7 +105,7 @@ count_entries (InfClientFixture *fixture)
       G_LIST_MODEL (gtk_column_view_get_model (GTK_COLUMN_VIEW (view))));
 }
 
-/* A page at first, the next when one comes near its end. */
+/* One page is loaded at first, and the next when the user scrolls near its end. */
 static void
 test_history_loads_on_scroll (InfClientFixture *fixture, gconstpointer data)
 {
@@ -126,7 +126,7 @@ test_history_loads_on_scroll (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (count_entries (fixture) == N_ENTRIES);
 }
 
-/* What is searched may be further back than what is loaded. */
+/* A search also finds entries that are not loaded yet. */
 static void
 test_search_finds_oldest_entry (InfClientFixture *fixture, gconstpointer data)
 {
@@ -143,7 +143,7 @@ test_search_finds_oldest_entry (InfClientFixture *fixture, gconstpointer data)
   inf_client_fixture_shoot (fixture, "credits-not-found");
 }
 
-/* Half a credit a second is spent; the label goes down by it, and shows it within a second. */
+/* While a job spends 0.5 credits per second, the displayed balance falls within a second. */
 static void
 test_balance_counts_down (InfClientFixture *fixture, gconstpointer data)
 {
@@ -159,7 +159,7 @@ test_balance_counts_down (InfClientFixture *fixture, gconstpointer data)
   first = g_ascii_strtod (inf_credits_label_get_text (left), NULL);
   INF_GUI_WAIT (g_ascii_strtod (inf_credits_label_get_text (left), NULL) < first - 0.4);
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-credits-running");
-  /* no job uses more than was set aside for it */
+  /* A job cannot spend more than its reserved credits. */
   inf_desktop_node_emit (
       fixture->node, "Jobs1.JobChanged",
       g_variant_new_parsed (
@@ -168,21 +168,21 @@ test_balance_counts_down (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (g_str_equal (inf_credits_label_get_text (left), "850.40"));
 }
 
-/* A booked entry is seen within a second of being told of. */
+/* A new ledger entry is shown within a second of its signal. */
 static void
 test_updates_on_ledger_change (InfClientFixture *fixture, gconstpointer data)
 {
-  gint64 told_us;
+  gint64 emitted_us;
 
   set_jobs (fixture, "@aa{sv} []");
   open_credits (fixture, 6);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "852.80"));
   inf_desktop_node_set_hook (fixture->node, on_call, GUINT_TO_POINTER (7));
-  told_us = g_get_monotonic_time ();
+  emitted_us = g_get_monotonic_time ();
   inf_desktop_node_set (fixture->node, "Credits1.Balance", "@x 700000000");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "702.40"));
   INF_GUI_WAIT (count_entries (fixture) == 7);
-  g_assert_cmpint (g_get_monotonic_time () - told_us, <, G_USEC_PER_SEC);
+  g_assert_cmpint (g_get_monotonic_time () - emitted_us, <, G_USEC_PER_SEC);
 }
 
 static void

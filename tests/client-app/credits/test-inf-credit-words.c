@@ -18,7 +18,7 @@ test_kinds (void)
   g_assert_cmpstr (inf_credit_words_kind ("donate"), ==, "donate");
 }
 
-/* The sign is that of what happens to the balance. */
+/* The sign shows whether the balance rises or falls. */
 static void
 test_amounts (void)
 {

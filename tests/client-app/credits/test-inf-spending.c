@@ -11,7 +11,7 @@ test_running_job_accrues_cost (void)
   g_assert_cmpint (inf_spending_get_unsettled (spending, 0), ==, 1000);
   g_assert_cmpint (inf_spending_get_unsettled (spending, 4 * S), ==, 3000);
   g_assert_cmpfloat (inf_spending_get_rate (spending), ==, 500);
-  /* what it tells counts, whatever was guessed */
+  /* A reported amount replaces the estimate. */
   inf_spending_take_job (spending, "a", "running", 2500, 500, 4 * S);
   g_assert_cmpint (inf_spending_get_unsettled (spending, 4 * S), ==, 2500);
   inf_spending_take_job (spending, "a", "collecting", 2600, 500, 5 * S);
@@ -19,7 +19,7 @@ test_running_job_accrues_cost (void)
   g_assert_cmpfloat (inf_spending_get_rate (spending), ==, 0);
 }
 
-/* An attempt that was settled is in the account already. */
+/* A settled attempt is already included in the balance. */
 static void
 test_recorded_cost_counts_once (void)
 {
@@ -32,14 +32,14 @@ test_recorded_cost_counts_once (void)
   inf_spending_add_settled (spending, "unknown", 999);
   inf_spending_end_settled (spending);
   g_assert_cmpint (inf_spending_get_unsettled (spending, 0), ==, 500);
-  /* the account says all of it anew */
+  /* Reloading the ledger does not count a payment twice. */
   inf_spending_begin_settled (spending);
   inf_spending_add_settled (spending, "a", 1000);
   inf_spending_end_settled (spending);
   g_assert_cmpint (inf_spending_get_unsettled (spending, 0), ==, 500);
 }
 
-/* From the job's end to the account's entry nothing jumps. */
+/* The balance does not jump between the end of a job and its ledger entry. */
 static void
 test_ended_job_counts_until_recorded (void)
 {

@@ -93,7 +93,7 @@ test_transfers (void)
   /* It is too early to estimate the remaining time. */
   check (inf_file_labels_transfer (&details, details.started_unix + 1),
          "1.0\u00a0MiB of 4.0\u00a0MiB from oak");
-  /* a peer that sends more than it said */
+  /* a peer that sends more than the announced size */
   details.received_bytes = 5 * 1024 * 1024;
   g_assert_cmpfloat (inf_file_labels_fraction (&details), ==, 1);
   details.state = (char *)"failed";

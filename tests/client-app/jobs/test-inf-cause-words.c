@@ -77,7 +77,7 @@ test_combined_causes (void)
          NULL);
 }
 
-/* infinityd's sentence does for it. */
+/* An unknown cause has no text, so the app shows infinityd's message instead. */
 static void
 test_unknown_cause (void)
 {

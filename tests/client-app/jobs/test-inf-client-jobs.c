@@ -36,7 +36,7 @@ get_view (InfClientFixture *fixture)
   return GTK_COLUMN_VIEW (inf_gui_test_find (fixture->root, GTK_TYPE_COLUMN_VIEW, NULL));
 }
 
-/* Returns: what the row at @position is called */
+/* Returns: the name of the job at @position */
 static char *
 dup_name (InfClientFixture *fixture, guint position)
 {
@@ -68,7 +68,7 @@ select_job (InfClientFixture *fixture, const char *name)
     }
 }
 
-/* As the menu and the keys do, which are the list's. */
+/* Activates @action on the list, as its menu and shortcuts do. */
 static gboolean
 activate (InfClientFixture *fixture, const char *action)
 {
@@ -293,12 +293,12 @@ test_runs_again (InfClientFixture *fixture, gconstpointer data)
   activate (fixture, "jobs.run-again");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.GetSpec ('job4done"));
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Submit ({'program': <'taskmult'>"));
-  /* and leads to the new one */
+  /* The app opens the new job. */
   INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "All Jobs"));
   g_assert_true (inf_gui_test_shows (fixture->root, "heat-flow"));
 }
 
-/* Returns: (nullable): the row below @widget that asks for @field */
+/* Returns: (nullable): the row below @widget that edits @field */
 static InfFormRow *
 find_row (GtkWidget *widget, const char *field)
 {
@@ -334,7 +334,7 @@ assert_same_spec (GVariant *planned, GVariant *spec)
     }
 }
 
-/* Each of its values is another than the form begins with. */
+/* Every value differs from the form's default. */
 static GVariant *
 make_full_spec (InfClientFixture *fixture)
 {
@@ -408,7 +408,7 @@ assert_form (InfClientFixture *fixture)
   g_assert_nonnull (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "walls.txt"));
 }
 
-/* What is planned then is the same job, and it can be changed before it runs. */
+/* The form plans the same job, which can be edited before it runs. */
 static void
 test_duplicates_into_a_submission (InfClientFixture *fixture, gconstpointer data)
 {

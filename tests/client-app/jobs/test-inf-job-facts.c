@@ -34,7 +34,7 @@ test_parses_known_keys (void)
   g_assert_cmpint (inf_job_facts_get_paid (&facts, "ash"), ==, -1);
   g_assert_cmpint (facts.steps[INF_JOB_STEP_PLAN].ended_unix, ==, 6);
   g_assert_cmpint (facts.steps[INF_JOB_STEP_RUN].began_unix, ==, 7);
-  /* what a part of it does not hold stays */
+  /* A partial update leaves the other fields unchanged. */
   take (&facts, "{'progress': <0.5>}");
   g_assert_cmpstr (facts.name, ==, "sum");
   g_assert_cmpfloat (facts.progress, ==, 0.5);

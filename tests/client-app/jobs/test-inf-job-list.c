@@ -24,7 +24,7 @@ make_job (guint number, const char *state)
   return g_variant_new_parsed (text);
 }
 
-/* Answers as infinityd would, newest first. */
+/* Replies as infinityd would, newest first. */
 static void
 on_called (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer user_data)
 {
@@ -152,7 +152,7 @@ test_survives_a_restart (Fixture *fixture, gconstpointer data)
   inf_desktop_node_free (fixture->node);
   INF_GUI_WAIT (inf_service_get_state (fixture->service) != INF_SERVICE_UP);
   g_assert_cmpuint (count (fixture), ==, 1005);
-  /* two ran, and have ended; of three more two run */
+  /* The two running jobs have ended. Two of the three new jobs are running. */
   fixture->n_jobs = 1008;
   start_node (fixture);
   INF_GUI_WAIT (fixture->n_ended == 2);

@@ -50,7 +50,7 @@ test_progress_and_cost_update (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "half"));
   g_assert_true (inf_gui_test_shows (fixture->root, "50 %, about"));
   g_assert_true (inf_gui_test_shows (fixture->root, "2.00"));
-  /* it goes on counting between two messages, where things may move */
+  /* With animations enabled, the cost keeps rising between updates. */
   g_object_set (gtk_settings_get_default (), "gtk-enable-animations", TRUE, NULL);
   inf_jobs_scenario_tell (fixture->node, RUNNING, "{'spent': <@t 2100000>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "2.10"));
@@ -78,7 +78,7 @@ test_log_is_appended (InfClientFixture *fixture, gconstpointer data)
   inf_desktop_node_emit (fixture->node, "Jobs1.LogAppended",
                          g_variant_new ("(st)", RUNNING, (guint64)13));
   INF_GUI_WAIT (prints (fixture, "second"));
-  /* that of another job is not this one's */
+  /* Each job shows only its own output. */
   inf_client_window_show_job (fixture->window, "job6staging23456723456723456");
   inf_jobs_scenario_print (fixture->node, "");
   inf_gui_test_settle (fixture->root);
@@ -173,7 +173,7 @@ test_unknown_job (InfClientFixture *fixture, gconstpointer data)
   inf_client_window_show_job (fixture->window, "job9");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Job Not Found"));
   inf_client_fixture_shoot (fixture, "job-unknown");
-  /* until it is told of */
+  /* The job is shown as soon as infinityd reports it. */
   inf_jobs_scenario_tell (fixture->node, "job9",
                           "{'name': <'newcomer'>, 'state': <'queued'>, 'nodes': <@u 1>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "newcomer"));
@@ -243,7 +243,7 @@ test_view_and_save_files (InfClientFixture *fixture, gconstpointer data)
   inf_desktop_node_set_hook (fixture->node, serve_two_parts, NULL);
   inf_live_file_group_save (files, "ash", "log.<foam>", target);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Saved a snapshot"));
-  /* what fails leaves that as it is */
+  /* A failed download leaves the saved file unchanged. */
   inf_desktop_node_set_hook (fixture->node, NULL, NULL);
   inf_desktop_node_fail (fixture->node, "Jobs1.ReadFile", "the job has ended");
   inf_live_file_group_save (files, "ash", "log.<foam>", target);

@@ -14,12 +14,12 @@ init (InfJobFacts *facts, const char *text)
   inf_job_facts_take (facts, job);
 }
 
-/* @said: (transfer full) */
+/* @actual: (transfer full) */
 static void
-check (char *said, const char *expected)
+check (char *actual, const char *expected)
 {
-  g_assert_cmpstr (said, ==, expected);
-  g_free (said);
+  g_assert_cmpstr (actual, ==, expected);
+  g_free (actual);
 }
 
 static void

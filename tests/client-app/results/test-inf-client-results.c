@@ -5,7 +5,7 @@
 #include <glib/gstdio.h>
 #include <string.h>
 
-/* A result of a task, with its files in the node's state directory. */
+/* Makes a task's result, with its files in the node's state directory. */
 static GVariant *
 make_result (InfClientFixture *fixture, const char *name, const char *program, gint64 ago_s,
              gboolean is_complete, const char *outputs)
@@ -280,7 +280,7 @@ test_incomplete_result (InfClientFixture *fixture, gconstpointer data)
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-result-incomplete");
 }
 
-/* A notification may come before what it is about. */
+/* A notification may arrive before its result is listed. */
 static void
 test_late_result_is_shown (InfClientFixture *fixture, gconstpointer data)
 {
@@ -304,7 +304,7 @@ is_chosen_below (GtkWidget *dialog, GFile *directory)
   return chosen && (g_file_equal (chosen, directory) || g_file_has_prefix (chosen, directory));
 }
 
-/* Waits for the chooser, and answers it with the node's directory, as a person would. */
+/* Waits for the file chooser and selects the node's directory. */
 static void
 choose (InfClientFixture *fixture)
 {
@@ -454,8 +454,7 @@ test_save_error (InfClientFixture *fixture, gconstpointer data)
   g_assert_false (inf_gui_test_shows (fixture->root, "Saving…"));
 }
 
-/* A file manager that notes what it is to open: of this process alone, in the place where a desktop
- * keeps what is installed for one person. */
+/* Installs a mock file manager, visible only to this process, that records what it opens. */
 static void
 install_file_manager (const char *dir)
 {
@@ -505,7 +504,7 @@ main (int argc, char **argv)
   char *desktop = inf_gui_test_make_dir ();
   int status;
 
-  /* where this process looks for applications */
+  /* Find applications only in the test directory. */
   g_setenv ("XDG_DATA_HOME", desktop, TRUE);
   g_setenv ("XDG_CONFIG_HOME", desktop, TRUE);
   inf_client_fixture_init (&argc, &argv);

@@ -15,7 +15,7 @@ test_marks (void)
   g_assert_cmpint (inf_result_words_parse_mark ("verified"), ==, INF_OUTPUT_VERIFIED);
   g_assert_cmpint (inf_result_words_parse_mark ("changed"), ==, INF_OUTPUT_CHANGED);
   g_assert_cmpint (inf_result_words_parse_mark ("missing"), ==, INF_OUTPUT_MISSING);
-  /* what a later version may say is no proof of anything */
+  /* An unknown mark from a later version does not count as verified. */
   g_assert_cmpint (inf_result_words_parse_mark ("blessed"), ==, INF_OUTPUT_UNCHECKED);
   g_assert_null (inf_result_words_mark_icon (INF_OUTPUT_UNCHECKED));
   g_assert_cmpstr (inf_result_words_mark_class (INF_OUTPUT_CHANGED), ==, "error");

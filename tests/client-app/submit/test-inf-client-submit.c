@@ -20,7 +20,7 @@ get_page (InfClientFixture *fixture)
   return INF_CLIENT_SUBMIT (inf_gui_test_find (fixture->root, INF_TYPE_CLIENT_SUBMIT, NULL));
 }
 
-/* Does what a person does to a row: its control changes, and tells. */
+/* Changes a row's control as a user would, so that it emits its signal. */
 static void
 type (InfClientFixture *fixture, const char *title, const char *text)
 {
@@ -300,7 +300,7 @@ test_advanced_options (InfClientFixture *fixture, gconstpointer data)
   type (fixture, "Job Name", "-x");
   g_assert_true (inf_gui_test_shows (fixture->root, "Enter a size"));
   g_assert_true (inf_gui_test_shows (fixture->root, "The name cannot contain"));
-  /* what has the focus is scrolled to */
+  /* Focus the row to scroll it into view. */
   gtk_widget_grab_focus (inf_gui_test_find (
       inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Job Name"), GTK_TYPE_TEXT, NULL));
   inf_client_fixture_shoot (fixture, "submit-more");

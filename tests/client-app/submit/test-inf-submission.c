@@ -47,7 +47,7 @@ tear_down (Fixture *fixture, gconstpointer data)
   g_ptr_array_unref (fixture->problems);
 }
 
-/* Checks one key of what the form makes. */
+/* Checks one key of the form's job specification. */
 static void
 check (Fixture *fixture, const char *key, const char *expected)
 {
@@ -296,7 +296,7 @@ test_fields_are_set_as_text (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (fixture->submission->nodes, ==, 7);
 }
 
-/* What a job was submitted with fills in the form, and makes the same job again. */
+/* Loading a job's specification into the form produces the same specification. */
 static void
 test_specification_round_trip (Fixture *fixture, gconstpointer data)
 {

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #define NO_OPTIONS g_variant_new_array (G_VARIANT_TYPE ("{sv}"), NULL, 0)
-#define SOMEBODY "abcdefghijklmnopqrstuvwxyz234567abcdefghijklmnopqrsa"
+#define PEER_ID "abcdefghijklmnopqrstuvwxyz234567abcdefghijklmnopqrsa"
 
 static void
 create_grid (NodeFixture *fixture)
@@ -68,7 +68,7 @@ test_policy_is_applied_and_saved (NodeFixture *fixture, gconstpointer data)
     { "internet-rate", "<uint64 1000>", "1000" },
     { "internet-volume", "<uint64 0>", "0" },
     { "submitters", "<'ask'>", "'ask'" },
-    { "allowed", "<['" SOMEBODY "']>", "['" SOMEBODY "']" },
+    { "allowed", "<['" PEER_ID "']>", "['" PEER_ID "']" },
     { "when-paused", "<'stop'>", "'stop'" },
     { "inhibit-suspend", "<true>", "true" },
     { "supernode", "<'no'>", "'no'" },

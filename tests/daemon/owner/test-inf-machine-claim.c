@@ -39,7 +39,7 @@ test_one_user_at_a_time (void)
   /* Use a private network namespace, because nodes of other tests may hold a claim. */
   if (getuid () != 0 || unshare (CLONE_NEWNET) != 0)
     {
-      g_test_skip ("only root can be somebody else");
+      g_test_skip ("only root can switch users");
       return;
     }
   pid_t another = start_another ();

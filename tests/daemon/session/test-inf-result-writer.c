@@ -16,7 +16,7 @@ typedef struct
   InfResults *results;
   InfResultWriter *writer;
   InfOwnerFiles *owner_files;
-  InfJobResultStore keeper;
+  InfJobResultStore result_store;
 } Fixture;
 
 /* Opens the stores in the same order as the node does. */
@@ -36,7 +36,7 @@ start (Fixture *f)
   f->results = inf_results_new (results);
   f->writer = inf_result_writer_new (f->results, f->store, f->job_store);
   f->owner_files = inf_owner_files_new (files, f->store);
-  f->keeper = inf_result_writer_get_store (f->writer);
+  f->result_store = inf_result_writer_get_store (f->writer);
 }
 
 static void
@@ -89,8 +89,8 @@ deliver_outputs (Fixture *f, InfJob *job, const char *name, const char *text)
   file->mode = 0644;
   file->object.size_bytes = size_bytes;
   memcpy (file->object.sha256, object.bytes, sizeof object.bytes);
-  g_assert_true (f->keeper.add_outputs (job, inf_job_get_host (job, &id), outputs, statement,
-                                        f->keeper.user_data, &error));
+  g_assert_true (f->result_store.add_outputs (job, inf_job_get_host (job, &id), outputs, statement,
+                                              f->result_store.user_data, &error));
   inf_store_unpin (f->store, &object);
 }
 
@@ -105,7 +105,7 @@ keep (Fixture *f, InfJob *job, GError **error)
 {
   g_autoptr (GAsyncResult) result = NULL;
 
-  f->keeper.save (job, g_task_new (NULL, NULL, on_saved, &result), f->keeper.user_data);
+  f->result_store.save (job, g_task_new (NULL, NULL, on_saved, &result), f->result_store.user_data);
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   return g_task_propagate_boolean (G_TASK (result), error);
@@ -141,10 +141,10 @@ test_survives_in_every_state (Fixture *f, gconstpointer data)
       g_assert_true (inf_job_store_put (f->job_store, j.job, NULL));
       restart (f);
       job_fixture_restart (&j);
-      g_assert_true (
-          f->keeper.has_outputs (j.job, inf_job_get_host (j.job, &oak), f->keeper.user_data));
-      g_assert_false (
-          f->keeper.has_outputs (j.job, inf_job_get_host (j.job, &ash), f->keeper.user_data));
+      g_assert_true (f->result_store.has_outputs (j.job, inf_job_get_host (j.job, &oak),
+                                                  f->result_store.user_data));
+      g_assert_false (f->result_store.has_outputs (j.job, inf_job_get_host (j.job, &ash),
+                                                   f->result_store.user_data));
       job_fixture_emit (&j, INF_JOB_EVENT_RESTARTED, NULL);
       job_fixture_advance (&j, INF_JOB_SAVING);
       keep (f, j.job, &error);
@@ -196,11 +196,11 @@ test_result_without_outputs (Fixture *f, gconstpointer data)
 
   job_fixture_init (&j, 2, 0, FALSE);
   job_fixture_advance (&j, INF_JOB_COLLECTING);
-  f->keeper.add_outputs (j.job, inf_job_get_host (j.job, &oak), none, statement,
-                         f->keeper.user_data, &error);
+  f->result_store.add_outputs (j.job, inf_job_get_host (j.job, &oak), none, statement,
+                               f->result_store.user_data, &error);
   g_assert_no_error (error);
-  g_assert_true (
-      f->keeper.has_outputs (j.job, inf_job_get_host (j.job, &oak), f->keeper.user_data));
+  g_assert_true (f->result_store.has_outputs (j.job, inf_job_get_host (j.job, &oak),
+                                              f->result_store.user_data));
   job_fixture_advance (&j, INF_JOB_SAVING);
   g_assert_true (keep (f, j.job, NULL));
 }
@@ -219,8 +219,8 @@ test_an_earlier_attempt_does_not_count (Fixture *f, gconstpointer data)
   job_fixture_emit (&j, INF_JOB_EVENT_SETTLED, "oak");
   assert_state (&j, "planning");
   job_fixture_plan (&j, "oak elm");
-  g_assert_false (
-      f->keeper.has_outputs (j.job, inf_job_get_host (j.job, &oak), f->keeper.user_data));
+  g_assert_false (f->result_store.has_outputs (j.job, inf_job_get_host (j.job, &oak),
+                                               f->result_store.user_data));
 }
 
 #define ADD(name, func) g_test_add ("/result-writer/" name, Fixture, NULL, set_up, func, tear_down)

@@ -252,9 +252,9 @@ test_port_in_use_is_reported (Fixture *fixture, gconstpointer data)
 }
 
 static void
-count_message (const InfPeerId *from, GBytes *message, gpointer n_heard)
+count_message (const InfPeerId *from, GBytes *message, gpointer n_received)
 {
-  ++*(guint *)n_heard;
+  ++*(guint *)n_received;
 }
 
 /* These nodes don't receive multicasts. One is listed ten times to stand in for ten supernodes. */
@@ -265,14 +265,14 @@ test_oversized_multicast_falls_back_to_unicast (Fixture *fixture, gconstpointer 
   g_autoptr (GBytes) search = inf_wire_encode (
       INF_KIND_SEARCH, g_variant_new ("(t^as)", (guint64)1, (const char *[]){ term, NULL }));
   g_autoptr (GArray) to = g_array_new (FALSE, FALSE, sizeof (InfPeerId));
-  guint n_heard = 0;
+  guint n_received = 0;
 
   meet (fixture);
   while (to->len < 10)
     g_array_append_vals (to, inf_gossip_get_self_id (fixture->nodes[1].gossip), 1);
-  inf_gossip_set_listener (fixture->nodes[1].gossip, count_message, &n_heard);
+  inf_gossip_set_listener (fixture->nodes[1].gossip, count_message, &n_received);
   inf_gossip_multicast (fixture->nodes[0].gossip, to, search);
-  for (gint64 end_us = g_get_monotonic_time () + TIMEOUT_US; n_heard < to->len;)
+  for (gint64 end_us = g_get_monotonic_time () + TIMEOUT_US; n_received < to->len;)
     {
       g_assert_cmpint (g_get_monotonic_time (), <, end_us);
       g_main_context_iteration (NULL, TRUE);

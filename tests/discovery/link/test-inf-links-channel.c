@@ -723,7 +723,7 @@ test_channels_end_with_their_link (void)
   close (fds[1]);
 }
 
-/* What is read may be a file, which can't be watched. */
+/* The input may be a regular file, which cannot be polled. */
 static void
 test_regular_file (void)
 {

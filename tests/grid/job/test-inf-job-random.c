@@ -9,7 +9,7 @@
 #define N_PEERS 8
 #define N_SEEDS 150
 #define MAX_STEPS 20000
-#define N_SPOILERS 25
+#define N_FAULTS 25
 
 typedef struct
 {
@@ -31,7 +31,7 @@ typedef struct
   gboolean may_run;
   gboolean is_metering;
   guint n_finished;
-  guint n_spoilers;
+  guint n_faults;
 } World;
 
 static gboolean
@@ -330,7 +330,7 @@ restart (World *world)
   send (world, &(InfJobEvent){ .type = INF_JOB_EVENT_RESTARTED });
 }
 
-static const InfJobEventType spoilers[] = {
+static const InfJobEventType faults[] = {
   INF_JOB_EVENT_CANCEL_REQUESTED, INF_JOB_EVENT_HOSTS_FOUND,   INF_JOB_EVENT_HOST_DEAD,
   INF_JOB_EVENT_HOST_DEAD,        INF_JOB_EVENT_LINK_LOST,     INF_JOB_EVENT_HOST_STOPPED,
   INF_JOB_EVENT_OUT_OF_CREDITS,   INF_JOB_EVENT_PROGRESS,      INF_JOB_EVENT_TRANSFER_PROGRESS,
@@ -342,21 +342,21 @@ static const InfJobEventType spoilers[] = {
 };
 
 static void
-spoil (World *world)
+inject_fault (World *world)
 {
   guint round = inf_job_get_round (world->job);
   InfPeerId id = peer ((guint)g_rand_int_range (world->rand, 0, N_PEERS));
   InfJobEvent event = {
-    .type = spoilers[g_rand_int_range (world->rand, 0, G_N_ELEMENTS (spoilers))],
+    .type = faults[g_rand_int_range (world->rand, 0, G_N_ELEMENTS (faults))],
     .host = &id,
     .lease_id = (const guint8 *)"0123456789abcdef",
     .code = INF_ERROR_UNREACHABLE,
-    .text = "a spoiler",
+    .text = "a fault",
     .ucredits = 1,
     .fraction = 0.5,
   };
 
-  world->n_spoilers--;
+  world->n_faults--;
   if (event.type == INF_JOB_EVENT_RESTARTED)
     {
       restart (world);
@@ -385,9 +385,9 @@ step (World *world)
   gint64 next_us = inf_job_get_deadline_us (world->job);
   guint found = G_MAXUINT;
 
-  if (world->n_spoilers > 0 && chance (world, 15))
+  if (world->n_faults > 0 && chance (world, 15))
     {
-      spoil (world);
+      inject_fault (world);
       return;
     }
   if (inf_job_get_state (world->job) == INF_JOB_QUEUED && chance (world, 90))
@@ -443,7 +443,7 @@ live_one_life (guint32 seed)
                   .answers = answers,
                   .leases = leases,
                   .refusals = refusals,
-                  .n_spoilers = N_SPOILERS };
+                  .n_faults = N_FAULTS };
 
   spec->nodes = (guint)g_rand_int_range (rand, 1, 5);
   spec->retries = (guint)g_rand_int_range (rand, 0, 3);

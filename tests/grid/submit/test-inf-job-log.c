@@ -9,7 +9,7 @@ typedef struct
   char *dir;
   char *path;
   InfJobLog *log;
-  GString *heard; /* the kind and text of each progress or summary line */
+  GString *received; /* the kind and text of each progress or summary line */
 } Fixture;
 
 static void
@@ -18,7 +18,7 @@ on_line (const InfProgressLine *line, gpointer user_data)
   Fixture *fixture = user_data;
 
   if (line->kind != INF_PROGRESS_PLAIN)
-    g_string_append_printf (fixture->heard, "%s:%s;",
+    g_string_append_printf (fixture->received, "%s:%s;",
                             line->kind == INF_PROGRESS_STEP ? "step" : "summary", line->text);
 }
 
@@ -36,7 +36,7 @@ set_up (Fixture *fixture, gconstpointer data)
 {
   fixture->dir = g_dir_make_tmp ("infinity-log-XXXXXX", NULL);
   fixture->path = g_build_filename (fixture->dir, "job.log", NULL);
-  fixture->heard = g_string_new (NULL);
+  fixture->received = g_string_new (NULL);
   open_log (fixture);
 }
 
@@ -44,7 +44,7 @@ static void
 tear_down (Fixture *fixture, gconstpointer data)
 {
   inf_job_log_close (fixture->log);
-  g_string_free (fixture->heard, TRUE);
+  g_string_free (fixture->received, TRUE);
   inf_job_log_remove (fixture->path);
   g_rmdir (fixture->dir);
   g_free (fixture->path);
@@ -101,18 +101,18 @@ test_progress_is_reported (Fixture *fixture, gconstpointer data)
 {
   add (fixture, "@infinity progress 0.5 hal");
   add (fixture, "f way\n@infinity summary sum is 7\nplain\n");
-  g_assert_cmpstr (fixture->heard->str, ==, "step:half way;summary:sum is 7;");
+  g_assert_cmpstr (fixture->received->str, ==, "step:half way;summary:sum is 7;");
 }
 
 static void
 test_unterminated_last_line_is_reported (Fixture *fixture, gconstpointer data)
 {
   add (fixture, "@infinity summary sum is 7");
-  g_assert_cmpstr (fixture->heard->str, ==, "");
+  g_assert_cmpstr (fixture->received->str, ==, "");
   inf_job_log_end_output (fixture->log);
-  g_assert_cmpstr (fixture->heard->str, ==, "summary:sum is 7;");
+  g_assert_cmpstr (fixture->received->str, ==, "summary:sum is 7;");
   inf_job_log_end_output (fixture->log);
-  g_assert_cmpstr (fixture->heard->str, ==, "summary:sum is 7;");
+  g_assert_cmpstr (fixture->received->str, ==, "summary:sum is 7;");
 }
 
 /* The callback's data may already be freed by then. */
@@ -121,7 +121,7 @@ test_closing_invokes_no_callback (Fixture *fixture, gconstpointer data)
 {
   add (fixture, "@infinity summary sum is 7");
   g_clear_pointer (&fixture->log, inf_job_log_close);
-  g_assert_cmpstr (fixture->heard->str, ==, "");
+  g_assert_cmpstr (fixture->received->str, ==, "");
 }
 
 static void

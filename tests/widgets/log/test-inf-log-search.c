@@ -103,7 +103,7 @@ test_next_previous_and_wrap (Fixture *fixture, gconstpointer data)
 
   inf_log_search_set_text (fixture->search, "49999");
   count (fixture);
-  /* in "step 49999" and, 7 × 7142 … , in what some lines count */
+  /* Searching backward from the end finds the last match, in "step 49999". */
   g_assert_cmpint (inf_log_search_find (fixture->search, match.row, 0, FALSE, &match), ==,
                    INF_LOG_FIND_FOUND);
   g_assert_cmpuint (match.row, ==, 49999);

@@ -49,7 +49,7 @@ count_received (Fixture *f, guint number, GBytes *datagram)
   FakeNode *node = &f->net->nodes[number];
   const InfPeerId *sender
       = inf_keypair_get_peer_id (inf_membership_get_keypair (f->net->nodes[0].membership));
-  guint n_heard = 0;
+  guint n_received = 0;
 
   inf_gossip_core_receive (node->core, g_bytes_get_data (datagram, NULL),
                            g_bytes_get_size (datagram), &f->net->nodes[0].address, f->net->now_us);
@@ -57,12 +57,12 @@ count_received (Fixture *f, guint number, GBytes *datagram)
     {
       g_autoptr (InfSwimAction) action = inf_gossip_core_next_action (node->core);
       if (!action)
-        return n_heard;
+        return n_received;
       if (action->type != INF_SWIM_MESSAGE)
         continue;
       g_assert_true (g_bytes_equal (action->payload, f->message));
       g_assert_true (inf_peer_id_equal (&action->peer, sender));
-      n_heard++;
+      n_received++;
     }
 }
 
