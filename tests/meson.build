@@ -27,6 +27,7 @@ if has_apps
   subdir('client-app')
 endif
 subdir('system')
+subdir('docs')
 subdir('install')
 subdir('vm')
 subdir('fuzz')
