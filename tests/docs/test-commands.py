@@ -49,7 +49,7 @@ class Reader:
 
     def __init__(self, directory):
         programs = [str(BUILD / name) for name in ("cli", "daemon", "tasks")]
-        self.environment = dict(os.environ, INFINITY_LAB_DIR=directory, INFINITY_LAB="lab",
+        self.environment = dict(os.environ, INFINITY_LAB_DIR=f"{directory}/labs", INFINITY_LAB="lab",
                                 PATH=os.pathsep.join([*programs, os.environ["PATH"]]))
         self.directory = directory
         self.token = None

@@ -121,6 +121,15 @@ restart_host (const char *host)
   grid_await_clean (grid);
 }
 
+static gboolean
+is_lease_stopping (gpointer unused)
+{
+  g_autoptr (GridResult) leases
+      = grid_call (grid, "elm", "host", "leases", "--columns", "state", NULL);
+
+  return strstr (leases->out, "stopping") != NULL;
+}
+
 static void
 test_host_stopped_while_collecting (void)
 {
@@ -129,6 +138,8 @@ test_host_stopped_while_collecting (void)
   set_rate ("elm", SLOW_MBIT);
   job = grid_submit (grid, "oak", "--host", "elm", payload, "output", "3", NULL);
   grid_await_state (grid, "oak", job, "collecting");
+  /* The job changes state before the host learns that the program has ended. */
+  grid_poll (is_lease_stopping, NULL, GRID_TIMEOUT_MS, "the host stops the lease");
   grid_must (grid, "elm", "daemon", "stop", NULL);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, 0);
   expect_result (job);
