@@ -11,6 +11,7 @@
  * contains no protocol logic. */
 #define REFRESH_US (30 * G_USEC_PER_SEC)
 #define SAVE_AFTER_US (20 * G_USEC_PER_SEC)
+#define MAX_OWN_ADDRESSES 8
 
 /* Interface changes come in bursts, and a new address is not usable immediately. */
 #define SETTLE_US (G_USEC_PER_SEC / 5)
@@ -261,7 +262,7 @@ update_own_addresses (InfGossip *self, const InfAddress *addresses, guint n_addr
 static void
 refresh (InfGossip *self, gint64 now_us)
 {
-  InfAddress addresses[8] = { 0 };
+  InfAddress addresses[MAX_OWN_ADDRESSES] = { 0 };
   guint n_addresses = inf_interfaces_list_addresses (inf_gossip_socket_get_port (self->socket),
                                                      addresses, G_N_ELEMENTS (addresses));
 
@@ -345,6 +346,11 @@ inf_gossip_start (InfGossip *self, GError **error)
   self->socket = g_steal_pointer (&sockets);
   if (self->carry)
     inf_swim_use_links (inf_gossip_core_get_swim (self->core));
+  /* Setting the capacity publishes a record, and a node must not offer slots without an address. */
+  InfAddress addresses[MAX_OWN_ADDRESSES] = { 0 };
+  guint n_addresses = inf_interfaces_list_addresses (inf_gossip_socket_get_port (self->socket),
+                                                     addresses, G_N_ELEMENTS (addresses));
+  inf_swim_set_addresses (inf_gossip_core_get_swim (self->core), addresses, n_addresses, now_us);
   if (self->capacity)
     inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), self->capacity, now_us);
   inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), self->supernode, now_us);

@@ -280,6 +280,26 @@ test_oversized_multicast_falls_back_to_unicast (Fixture *fixture, gconstpointer 
 }
 
 static void
+test_first_offer_has_an_address (Fixture *fixture, gconstpointer data)
+{
+  Node *node = &fixture->nodes[0];
+  g_autoptr (InfPeerInfo) capacity = inf_peer_info_new ();
+
+  inf_gossip_stop (node->gossip);
+  g_object_unref (node->gossip);
+  node->gossip = inf_gossip_new (node->membership, 0, node->dir);
+  inf_gossip_set_multicast (node->gossip, FALSE);
+  capacity->hosting = TRUE;
+  inf_gossip_set_self (node->gossip, capacity);
+  g_assert_true (inf_gossip_start (node->gossip, NULL));
+
+  g_autoptr (InfPeerInfo) self
+      = inf_gossip_lookup (node->gossip, inf_gossip_get_self_id (node->gossip));
+  g_assert_true (self->hosting);
+  g_assert_nonnull (self->addresses[0]);
+}
+
+static void
 add (const char *path, void (*test) (Fixture *, gconstpointer))
 {
   g_test_add (path, Fixture, NULL, set_up, test, tear_down);
@@ -293,6 +313,7 @@ main (int argc, char **argv)
        test_nodes_find_each_other_from_one_address);
   add ("/gossip/capacity-reaches-the-others", test_capacity_reaches_the_others);
   add ("/gossip/stopped-node-is-dead-and-comes-back", test_stopped_node_is_dead_and_comes_back);
+  add ("/gossip/first-offer-has-an-address", test_first_offer_has_an_address);
   add ("/gossip/leave-is-announced", test_leave_is_announced);
   add ("/gossip/port-in-use-is-reported", test_port_in_use_is_reported);
   add ("/gossip/oversized-multicast-falls-back-to-unicast",
