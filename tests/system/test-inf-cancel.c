@@ -182,8 +182,10 @@ test_running_program_saves (void)
   expect_cancelled (job);
   cancelled = grid_read (grid, "oak", "saved/restart");
   g_assert_cmpstr (cancelled, ==, "so far\n");
-  grid_refused (grid, 124, "time limit of 5.0 s exceeded", "oak", "run", "--time-limit", "5s",
-                "--to", "/tmp/limited", payload, "save", NULL);
+  g_autoptr (GridResult) run = grid_call (grid, "oak", "run", "--name", "limited", "--time-limit",
+                                          "5s", "--to", "/tmp/limited", payload, "save", NULL);
+  g_assert_cmpint (run->status, ==, 124);
+  grid_await_cause (grid, "limited-1", "time-limit", "us", 5 * G_USEC_PER_SEC);
   limited = grid_read (grid, "oak", "limited/restart");
   g_assert_cmpstr (limited, ==, "so far\n");
   g_autoptr (GridResult) log = grid_call (grid, "oak", "job", "log", "saves-1", NULL);

@@ -233,8 +233,10 @@ test_credits_run_out (void)
 
   grid_refused (grid, 125, "cover only 10", "oak", "run", program, "hang", NULL);
   g_assert_cmpint (grid_credits (grid, "oak", "balance"), ==, grant);
-  grid_refused (grid, 125, "reserved for the job are used up", "oak", "run", "--name", "poor",
-                "--max-price", "0.1", program, "hang", NULL);
+  g_autoptr (GridResult) run = grid_call (grid, "oak", "run", "--name", "poor", "--max-price",
+                                          "0.1", program, "hang", NULL);
+  g_assert_cmpint (run->status, ==, 125);
+  grid_assert_cause (grid, "poor-1", "out-of-credits", NULL);
   job = grid_job (grid, "oak", "poor-1");
   g_assert_cmpstr (grid_text (job, "state"), ==, "failed");
   g_assert_cmpint (get_step_us (job, "running") / 1000 * PRICE / 1000, <=, grant);

@@ -107,8 +107,7 @@ test_stopped_while_running (void)
   grid_await_waiting (grid, job, 2);
   grid_must (grid, "oak", "daemon", "stop", NULL);
   expect_state (job, "failed");
-  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
-  g_assert_nonnull (strstr (grid_text (shown, "reason"), "was interrupted"));
+  grid_assert_cause (grid, job, "node-stopped", NULL);
   grid_await_clean (grid);
 }
 

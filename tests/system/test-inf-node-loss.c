@@ -29,18 +29,13 @@ start_on_elm_and_ash (void)
 }
 
 static void
-expect_failure (const char *job, const char *const *texts)
+expect_failure (const char *job, const char *codes, const char *host)
 {
   g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
 
   g_assert_cmpstr (grid_text (shown, "state"), ==, "failed");
-  g_test_message ("reason: %s", grid_text (shown, "reason"));
-  for (guint i = 0; texts[i]; i++)
-    if (!strstr (grid_text (shown, "reason"), texts[i]))
-      g_error ("no '%s' in: %s", texts[i], grid_text (shown, "reason"));
+  grid_assert_cause (grid, job, codes, host);
 }
-
-#define EXPECT_FAILURE(job, ...) expect_failure (job, (const char *const[]){ __VA_ARGS__, NULL })
 
 /* Waits for the job to fail, and checks that hosts were paid for at most one extra payment
  * interval. */
@@ -90,7 +85,7 @@ test_a_host_is_killed (void)
 
   g_assert_true (inf_lab_kill (grid->lab, "ash", &error));
   await_failure (job, start_us);
-  EXPECT_FAILURE (job, "ash");
+  expect_failure (job, "host-died link-lost", "ash");
   await_nothing_runs_on ("oak", "elm");
   reboot_host ("ash");
   grid_await_clean (grid);
@@ -105,7 +100,7 @@ test_a_host_is_cut_off (void)
 
   g_assert_true (inf_lab_cut (grid->lab, "ash", &error));
   await_failure (job, start_us);
-  EXPECT_FAILURE (job, "ash");
+  expect_failure (job, "host-died link-lost", "ash");
   await_nothing_runs_on ("oak", "elm");
   await_nothing_runs_on ("ash", "ash");
   g_assert_cmpint (g_get_monotonic_time () - start_us, <, DETECTED_WITHIN_US);
@@ -143,7 +138,7 @@ test_host_daemon_is_killed (void)
   grid_signal_node (grid, "ash", SIGKILL);
   grid_await_node_gone (grid, "ash");
   await_failure (job, start_us);
-  EXPECT_FAILURE (job, "ash");
+  expect_failure (job, "host-died link-lost", "ash");
   await_nothing_runs_on ("oak", "elm");
   grid_must (grid, "ash", "daemon", "start", NULL);
   grid_await_peer_state (grid, "oak", "ash", "alive");
@@ -160,7 +155,9 @@ test_an_owner_stops_the_lease (void)
   grid_must (grid, "ash", "host", "stop-lease", lease, NULL);
   g_assert_cmpint (grid_count_job_processes (grid, "ash"), ==, 0);
   await_failure (job, start_us);
-  EXPECT_FAILURE (job, "ash", "the owner stopped it");
+  expect_failure (job, "host-stopped", "ash");
+  g_autoptr (JsonNode) shown = grid_job (grid, "oak", job);
+  g_assert_nonnull (strstr (grid_text (shown, "reason"), "the owner stopped it"));
   grid_await_clean (grid);
 }
 
@@ -176,7 +173,7 @@ test_submitter_daemon_is_killed (void)
   g_assert_cmpint (g_get_monotonic_time () - start_us, <, UNPAID_WITHIN_US);
   /* This command restarts the daemon. */
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, JOB_FAILED);
-  EXPECT_FAILURE (job, "restarted while the program was running");
+  expect_failure (job, "restarted", NULL);
   grid_await_clean (grid);
 }
 
@@ -192,7 +189,7 @@ test_the_submitter_stops_paying (void)
   grid_signal_node (grid, "oak", SIGCONT);
   g_assert_cmpint (grid_wait (grid, "oak", job), ==, JOB_FAILED);
   /* The reason is either a missed payment or a closed connection, whichever oak notices first. */
-  EXPECT_FAILURE (job, "host ");
+  expect_failure (job, "host-stopped host-died link-lost", NULL);
   grid_await_clean (grid);
 }
 

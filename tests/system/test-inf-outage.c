@@ -69,7 +69,8 @@ test_a_restarted_host_is_not_waited_for (void)
   g_assert_true (inf_lab_boot (grid->lab, "ash", NULL));
   g_assert_true (inf_lab_heal (grid->lab, "ash", NULL));
   grid_must (grid, "ash", "daemon", "start", NULL);
-  grid_refused (grid, 125, "ash", "oak", "job", "wait", job, NULL);
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, 125);
+  grid_assert_cause (grid, job, "host-stopped host-died link-lost", "ash");
   grid_await_clean (grid);
 }
 

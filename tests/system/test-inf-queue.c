@@ -62,14 +62,47 @@ test_backfill (void)
   g_autofree char *quick = grid_submit (grid, "oak", "-t", "1m", payload, "sleep", "0", NULL);
 
   g_assert_cmpint (grid_wait (grid, "oak", quick), ==, 0);
-  grid_await_text (grid, large, "reason", "3 of 4 hosts found");
-  grid_await_text (grid, slow, "reason", "earlier jobs");
+  grid_await_cause (grid, large, "too-few-hosts", "found", 3);
+  grid_await_cause (grid, slow, "behind-earlier-jobs", NULL, 0);
   grid_must (grid, "oak", "job", "cancel", first, NULL);
   g_assert_cmpint (grid_wait (grid, "oak", slow), ==, 0);
   g_assert_cmpint (grid_wait (grid, "oak", large), ==, 0);
   g_assert_cmpint (get_number ("oak", large, "started-unix"), <,
                    get_number ("oak", slow, "started-unix"));
   grid_await_clean (grid);
+}
+
+typedef struct
+{
+  const char *job, *host;
+  gint64 price;
+} ExpectedPrice;
+
+static gboolean
+is_too_expensive (gpointer data)
+{
+  ExpectedPrice *expected = data;
+  g_autoptr (JsonNode) job = grid_job (grid, "oak", expected->job);
+  JsonNode *member = json_object_get_member (grid_cause (job), "unusable");
+  JsonArray *unusable = member ? json_node_get_array (member) : NULL;
+
+  for (guint i = 0; unusable && i < json_array_get_length (unusable); i++)
+    {
+      JsonArray *pair = json_array_get_array_element (unusable, i);
+      JsonObject *cause = json_array_get_object_element (pair, 1);
+
+      if (g_str_equal (json_array_get_string_element (pair, 0), expected->host))
+        return g_str_equal (json_object_get_string_member (cause, "code"), "too-expensive")
+               && json_object_get_int_member (cause, "price") == expected->price;
+    }
+  return FALSE;
+}
+
+static void
+await_too_expensive (const char *job, const char *host, gint64 price)
+{
+  grid_poll (is_too_expensive, &(ExpectedPrice){ job, host, price }, GRID_TIMEOUT_MS,
+             "the job's cause has the host's new price");
 }
 
 static void
@@ -80,10 +113,10 @@ test_waiting_writes_nothing (void)
   g_autofree char *before = NULL, *after = NULL;
 
   grid_set (grid, "ash", "--price", "0.002", "price", 2000);
-  grid_await_text (grid, job, "reason", "ash: costs 0.002");
+  await_too_expensive (job, "ash", 2000);
   lab_fixture_sh (grid->lab, "oak", script, &before);
   grid_set (grid, "ash", "--price", "0.001", "price", 1000);
-  grid_await_text (grid, job, "reason", "ash: costs 0.001");
+  await_too_expensive (job, "ash", 1000);
   lab_fixture_sh (grid->lab, "oak", script, &after);
   g_assert_cmpstr (after, ==, before);
   grid_must (grid, "oak", "job", "cancel", job, NULL);
@@ -101,7 +134,7 @@ test_large_job_is_not_starved (void)
       grid_await_state (grid, "elm", small[i], "running");
     }
   g_autofree char *large = grid_submit (grid, "oak", "--nodes", "4", payload, "sleep", "0", NULL);
-  grid_await_text (grid, large, "reason", "0 of 4 hosts found");
+  grid_await_cause (grid, large, "too-few-hosts", "found", 0);
   for (guint i = 0; i < G_N_ELEMENTS (small); i++)
     {
       g_autofree char *ending = small[i];

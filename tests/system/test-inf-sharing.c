@@ -173,7 +173,7 @@ test_partial_files_are_evicted (void)
   shell (grid, "elm",
          "mount -t tmpfs -o size=20m none $INFINITY_HOME/objects; cd $INFINITY_HOME/objects; "
          "mkdir tmp partial; head -c 10M /dev/zero > other");
-  grid_refused (grid, 1, "no room", "elm", "files", "get", "numbers", NULL);
+  grid_refused (grid, 1, "not enough disk space", "elm", "files", "get", "numbers", NULL);
   shell (grid, "elm", "cd $INFINITY_HOME/objects; mv other partial/");
   grid_must (grid, "elm", "files", "get", "numbers", NULL);
 

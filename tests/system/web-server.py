@@ -19,25 +19,25 @@ class GatedWebServer(OddWebServer):
     """Serves each client's first requests for /gate/… and stalls the rest until /open is
     requested."""
 
-    requests = collections.Counter()
+    gate_counts = collections.Counter()
     is_open = False
 
     async def _answer_gate(self, path, rest, reader, writer):
         client = writer.get_extra_info("peername")[0]
-        self.requests[client] += 1
-        if not self.is_open and self.requests[client] > N_BEFORE_GATE:
+        self.gate_counts[client] += 1
+        if not self.is_open and self.gate_counts[client] > N_BEFORE_GATE:
             return await self._answer_stall(path, rest, reader, writer)
         writer.write(answer(path.encode()))
         return True
 
     async def _answer_open(self, _path, _rest, _reader, writer):
         self.is_open = True
-        self.requests.clear()
+        self.gate_counts.clear()
         writer.write(answer())
         return True
 
     async def _answer_count(self, _path, _rest, _reader, writer):
-        writer.write(answer(b"%d" % self.requests.total()))
+        writer.write(answer(b"%d" % self.gate_counts.total()))
         return True
 
 
