@@ -33,6 +33,7 @@ cli_src = files(
   'job/inf-host-list.c',
   'job/inf-job-report.c',
   'job/inf-job-request.c',
+  'job/inf-job-review.c',
   'job/inf-job-status.c',
   'job/inf-job-watch.c',
   'chat/inf-line-editor.c',

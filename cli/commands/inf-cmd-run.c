@@ -4,12 +4,14 @@
 #include "cli/job/inf-cluster-options.h"
 #include "cli/job/inf-job-report.h"
 #include "cli/job/inf-job-request.h"
+#include "cli/job/inf-job-review.h"
 #include "cli/job/inf-job-watch.h"
 #include "cli/inf-list.h"
 #include "cli/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-batch-script.h"
 #include "common/inf-error.h"
+#include "common/inf-job-file.h"
 #include "common/inf-json.h"
 #include "common/inf-task-arguments.h"
 
@@ -141,6 +143,34 @@ build_program_spec (char **arguments, GError **error)
   return g_steal_pointer (&spec);
 }
 
+/* Like build_spec(), for the job file in @arguments. */
+static GVariant *
+build_file_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, GError **error)
+{
+  const char *program = "", *kind = "builtin";
+
+  if (arguments[1])
+    {
+      g_set_error (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,
+                   "unexpected '%s' after the job file; write options before the file, and the "
+                   "program's arguments in it",
+                   arguments[1]);
+      return NULL;
+    }
+  g_autoptr (GVariant) file_spec = inf_job_review_read (arguments[0], error);
+  g_autoptr (GVariant) spec = file_spec ? inf_job_request_override (&opt, file_spec, error) : NULL;
+  if (!spec || !refuse_batch_job (spec, error)
+      || !inf_job_review_confirm (arguments[0], spec, &opt, inf_list_options.is_quiet, error))
+    return NULL;
+  g_variant_lookup (spec, "program", "&s", &program);
+  g_variant_lookup (spec, "kind", "&s", &kind);
+  *ret_client = inf_client_connect (error);
+  if (!*ret_client
+      || (g_str_equal (kind, "builtin") && !find_task (*ret_client, program, ret_task, error)))
+    return NULL;
+  return g_steal_pointer (&spec);
+}
+
 /* Connects to infinityd and builds the job specification. A local program is checked first, so
  * that a wrong path does not start infinityd. Returns NULL without an error if it only printed a
  * task's help.
@@ -154,6 +184,8 @@ build_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, GErro
   opt.is_literal = g_str_equal (arguments[0], "--");
   if (opt.is_literal)
     arguments++;
+  if (g_str_has_suffix (arguments[0], INF_JOB_FILE_SUFFIX))
+    return build_file_spec (arguments, ret_client, ret_task, error);
   if (strchr (arguments[0], '/'))
     {
       spec = build_program_spec (arguments, error);
@@ -194,12 +226,14 @@ check_unread_input (const char *reason, GError **error)
 static InfTaskSource
 find_task_source (GVariant *task, GVariant *spec)
 {
+  g_autoptr (GVariant) inputs = g_variant_lookup_value (spec, "inputs", NULL);
+  gboolean has_inputs = inputs && g_variant_n_children (inputs) > 0;
   g_auto (GStrv) args = NULL;
 
   g_variant_lookup (spec, "args", "^as", &args);
   InfTaskSource source = inf_task_arguments_find_source (task, args);
   /* infinityd uses the --input file as the task's input. */
-  return source == INF_TASK_SOURCE_MISSING && opt.inputs ? INF_TASK_SOURCE_FILE : source;
+  return source == INF_TASK_SOURCE_MISSING && has_inputs ? INF_TASK_SOURCE_FILE : source;
 }
 
 /* Passes redirected standard input to a task that has no other input. A terminal is passed only
@@ -314,7 +348,7 @@ check_plan (InfClient *client, GVariant *spec, gboolean *ret_must_wait, GError *
   InfDBusJobs1 *jobs = inf_client_get_jobs (client, error);
   g_autoptr (GVariant) plan = NULL;
   g_autofree char *text = NULL;
-  gboolean possible = FALSE;
+  gboolean possible = FALSE, may_wait = FALSE;
   gboolean has_separate_folders = FALSE;
 
   if (!jobs || !inf_dbus_jobs1_call_plan_sync (jobs, spec, &plan, NULL, error)
@@ -322,7 +356,8 @@ check_plan (InfClient *client, GVariant *spec, gboolean *ret_must_wait, GError *
     return FALSE;
   text = inf_job_report_plan (plan);
   g_variant_lookup (plan, "possible", "b", &possible);
-  if (!possible && !opt.is_waiting)
+  g_variant_lookup (spec, "wait-for-hosts", "b", &may_wait);
+  if (!possible && !may_wait)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_NO_HOSTS, text);
       return FALSE;

@@ -127,19 +127,38 @@ add_file (Inputs *inputs, const char *path, GError **error)
   return check_file (path, R_OK, error) ? stage (inputs, path, NULL, error) : NULL;
 }
 
-/* Adds the FILE[=NAME] argument of --input. "." stages the contents of the current directory. */
 static gboolean
-add_input (Inputs *inputs, const char *text, GError **error)
+check_input (const char *absolute, GError **error)
+{
+  return g_file_test (absolute, G_FILE_TEST_IS_DIR) ? check_folder (absolute, error)
+                                                    : check_file (absolute, R_OK, error);
+}
+
+/**
+ * inf_job_request_split_input:
+ * @text: the FILE[=NAME] argument of --input; "." means the contents of the current directory
+ * @ret_name: (out) (optional): the name on the hosts, or %NULL for the base name
+ *
+ * Returns: (transfer full): the absolute path of FILE
+ */
+char *
+inf_job_request_split_input (const char *text, const char **ret_name)
 {
   const char *equals = g_file_test (text, G_FILE_TEST_EXISTS) ? NULL : strrchr (text, '=');
   g_autofree char *path = equals ? g_strndup (text, (gsize)(equals - text)) : g_strdup (text);
-  g_autofree char *absolute = g_canonicalize_filename (path, NULL);
-  const char *name = equals ? equals + 1 : g_str_equal (path, ".") ? "." : NULL;
 
-  if (!(g_file_test (absolute, G_FILE_TEST_IS_DIR) ? check_folder (absolute, error)
-                                                   : check_file (absolute, R_OK, error)))
-    return FALSE;
-  return stage (inputs, path, name, error) != NULL;
+  if (ret_name)
+    *ret_name = equals ? equals + 1 : g_str_equal (path, ".") ? "." : NULL;
+  return g_canonicalize_filename (path, NULL);
+}
+
+static gboolean
+add_input (Inputs *inputs, const char *text, GError **error)
+{
+  const char *name;
+  g_autofree char *absolute = inf_job_request_split_input (text, &name);
+
+  return check_input (absolute, error) && stage (inputs, absolute, name, error);
 }
 
 static gboolean
@@ -455,7 +474,17 @@ check_destination (const char *directory, GError **error)
   return FALSE;
 }
 
-/* A name without a value takes its value from this process's environment. */
+/* Removes the entries of @env for the variable that @entry, NAME=VALUE, sets. */
+static void
+unset_variable (GPtrArray *env, const char *entry)
+{
+  for (guint i = env->len; i > 0; i--)
+    if (strncmp (env->pdata[i - 1], entry, strcspn (entry, "=") + 1) == 0)
+      g_ptr_array_remove_index (env, i - 1);
+}
+
+/* Adds variables to those in @spec. A name without a value takes its value from this process's
+ * environment. */
 static gboolean
 put_env (GVariantDict *spec, char **wanted, char **mca, GError **error)
 {
@@ -489,9 +518,19 @@ put_env (GVariantDict *spec, char **wanted, char **mca, GError **error)
         return FALSE;
       g_ptr_array_add (env, variable);
     }
-  g_ptr_array_add (env, NULL);
-  if (env->len > 1)
-    g_variant_dict_insert (spec, "env", "^as", env->pdata);
+  g_autoptr (GPtrArray) all = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GVariantIter) earlier = NULL;
+  char *entry;
+
+  g_variant_dict_lookup (spec, "env", "as", &earlier);
+  while (earlier && g_variant_iter_next (earlier, "s", &entry))
+    g_ptr_array_add (all, entry);
+  for (guint i = 0; i < env->len; i++)
+    unset_variable (all, env->pdata[i]);
+  g_ptr_array_extend_and_steal (all, g_steal_pointer (&env));
+  g_ptr_array_add (all, NULL);
+  if (all->len > 1)
+    g_variant_dict_insert (spec, "env", "^as", all->pdata);
   return TRUE;
 }
 
@@ -570,13 +609,15 @@ put_other_options (GVariantDict *spec, const InfJobOptions *options, GError **er
   if (options->to)
     {
       g_autofree char *directory = g_canonicalize_filename (options->to, NULL);
-      if (!check_destination (directory, error))
-        return FALSE;
       g_variant_dict_insert (spec, "to", "s", directory);
-      if (options->is_replacing)
-        g_variant_dict_insert (spec, "replace", "b", TRUE);
     }
-  g_variant_dict_insert (spec, "wait-for-hosts", "b", options->is_waiting);
+  const char *to = NULL;
+  if (g_variant_dict_lookup (spec, "to", "&s", &to) && !check_destination (to, error))
+    return FALSE;
+  if (to && options->is_replacing)
+    g_variant_dict_insert (spec, "replace", "b", TRUE);
+  if (options->is_waiting || !g_variant_dict_contains (spec, "wait-for-hosts"))
+    g_variant_dict_insert (spec, "wait-for-hosts", "b", options->is_waiting);
   if (options->separate_folders)
     g_variant_dict_insert (spec, "separate-folders", "b", TRUE);
   return TRUE;
@@ -681,6 +722,69 @@ inf_job_request_build (const InfJobOptions *options, GVariant *task, char **argu
     return NULL;
   put_inputs (&spec, &inputs);
   if (!put_other_options (&spec, options, error))
+    return NULL;
+  return g_variant_ref_sink (g_variant_dict_end (&spec));
+}
+
+static gboolean
+check_programs (GVariant *spec, GError **error)
+{
+  g_autoptr (GVariantIter) commands = NULL;
+  const char *program = "";
+
+  g_variant_lookup (spec, "program", "&s", &program);
+  g_variant_lookup (spec, "commands", "a(usas)", &commands);
+  do
+    {
+      g_autofree char *found = find_program (program, error);
+
+      if (!found)
+        return FALSE;
+    }
+  while (commands && g_variant_iter_next (commands, "(u&sas)", NULL, &program, NULL));
+  return TRUE;
+}
+
+/**
+ * inf_job_request_override:
+ * @file_spec: the specification from a job file
+ * @error: as for inf_job_request_build()
+ *
+ * Applies @options to @file_spec and checks its paths. An option replaces the file's value, except
+ * that --input and --env replace only the input or variable of the same name.
+ *
+ * Returns: (transfer full) (nullable): the specification for Jobs1.Plan and Jobs1.Submit
+ */
+GVariant *
+inf_job_request_override (const InfJobOptions *options, GVariant *file_spec, GError **error)
+{
+  g_auto (GVariantDict) spec = G_VARIANT_DICT_INIT (file_spec);
+  g_auto (Inputs) inputs
+      = { g_ptr_array_new_with_free_func (g_free), g_ptr_array_new_with_free_func (g_free) };
+  g_autoptr (GVariantIter) listed = NULL;
+  const char *name, *path;
+  guint index;
+
+  if (!check_programs (file_spec, error))
+    return NULL;
+  for (guint i = 0; options->inputs && options->inputs[i]; i++)
+    if (!add_input (&inputs, options->inputs[i], error))
+      return NULL;
+  guint n_given = inputs.names->len;
+  g_variant_lookup (file_spec, "inputs", "a(ss)", &listed);
+  while (listed && g_variant_iter_next (listed, "(&s&s)", &name, &path))
+    {
+      if (g_ptr_array_find_with_equal_func (inputs.names, name, g_str_equal, &index)
+          && index < n_given)
+        continue;
+      if (!check_input (path, error) || !stage (&inputs, path, name, error))
+        return NULL;
+    }
+  put_inputs (&spec, &inputs);
+  if (!g_variant_dict_contains (&spec, "args"))
+    g_variant_dict_insert_value (&spec, "args", g_variant_new_strv (NULL, 0));
+  if (!put_limits (&spec, options, error) || !put_env (&spec, options->env, options->mca, error)
+      || !put_other_options (&spec, options, error))
     return NULL;
   return g_variant_ref_sink (g_variant_dict_end (&spec));
 }

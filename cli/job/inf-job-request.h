@@ -66,3 +66,6 @@ typedef struct
 gboolean inf_job_request_is_help (GVariant *task, char **arguments);
 GVariant *inf_job_request_build (const InfJobOptions *options, GVariant *task, char **arguments,
                                  GError **error);
+GVariant *inf_job_request_override (const InfJobOptions *options, GVariant *file_spec,
+                                    GError **error);
+char *inf_job_request_split_input (const char *text, const char **ret_name);

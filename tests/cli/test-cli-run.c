@@ -571,6 +571,114 @@ test_unknown_job (Fixture *fixture, gconstpointer data)
   g_assert_cmpstr (run->err->str, ==, "infinity: no job “nobody”\n");
 }
 
+/* Writes a job file with @entries into the folder "case", next to the input "mesh.dat". */
+static char *
+write_job_file (Fixture *fixture, const char *entries)
+{
+  g_autofree char *folder = g_build_filename (fixture->dir, "case", NULL);
+  g_autofree char *mesh = g_build_filename (folder, "mesh.dat", NULL);
+  g_autofree char *text = g_strconcat ("[Infinity Job]\nVersion=1\nProgram=hello\n", entries, NULL);
+  char *path = g_build_filename (folder, "my.infinity-job", NULL);
+
+  g_assert_cmpint (g_mkdir_with_parents (folder, 0700), ==, 0);
+  g_assert_true (g_file_set_contents (mesh, "", -1, NULL));
+  g_assert_true (g_file_set_contents (path, text, -1, NULL));
+  fixture->fake->on_submitted = run_to_the_end;
+  return path;
+}
+
+static void
+test_job_file (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *path = write_job_file (
+      fixture, "Nodes=4\nSlots=2\nEnvironment=A=1;B=2;\nSaveTo=out\n[Input 1]\nPath=mesh.dat\n");
+  g_autoptr (InfCliRun) run
+      = inf_cli_run (fixture->dir, data, "-N", "3", "--env", "A=5", path, NULL);
+  g_autofree char *input = g_strdup_printf ("[('mesh.dat', '%s/case/mesh.dat')]", fixture->dir);
+
+  g_assert_cmpint (run->status, ==, 0);
+  inf_cli_assert_contains (run->err->str, "/case/mesh.dat\n  copies output files to /");
+  g_autofree char *spec = g_variant_print (fixture->fake->spec, FALSE);
+  inf_cli_assert_contains (spec, input);
+  inf_cli_assert_contains (spec, "/case/out'>");
+  inf_cli_assert_contains (spec, "'nodes': <uint32 3>");
+  inf_cli_assert_contains (spec, "'slots': <uint32 2>");
+  inf_cli_assert_contains (spec, "'env': <['B=2', 'A=5']>");
+}
+
+static void
+test_job_file_of_a_task (Fixture *fixture, gconstpointer data)
+{
+  /* The later Program entry replaces the first. There are no arguments. */
+  g_autofree char *path = write_job_file (fixture, "Program=taskadd\n[Input 1]\nPath=mesh.dat\n");
+  g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "run", path, NULL);
+
+  g_assert_cmpint (run->status, ==, 0);
+}
+
+static void
+test_job_file_is_refused (Fixture *fixture, gconstpointer data)
+{
+  static const char *const cases[][2] = {
+    { "Nodez=4\n", "my.infinity-job': Unknown entry “Nodez”" },
+    { "[Input 1]\nPath=missing\n", "/case/missing': No such file" },
+    { "[Input 1]\nPath=../numbers.txt\n", "numbers.txt', which is outside" },
+    { "[Input 1]\nPath=link\n", "numbers.txt', which is outside" },
+    { "SaveTo=../elsewhere\n", "elsewhere', which is outside" },
+    { "SaveTo=.git/hooks\n", "hooks', which is hidden" },
+  };
+  g_autofree char *first = write_job_file (fixture, "");
+  g_autofree char *link = g_build_filename (fixture->dir, "case", "link", NULL);
+
+  g_assert_cmpint (symlink (fixture->numbers, link), ==, 0);
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *path = write_job_file (fixture, cases[i][0]);
+      g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "run", "-q", path, NULL);
+
+      g_assert_cmpint (run->status, ==, 125);
+      inf_cli_assert_contains (run->err->str, cases[i][1]);
+    }
+  g_assert_cmpuint (fixture->fake->calls->len, ==, 0);
+}
+
+static void
+test_job_file_in_home (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *path = write_job_file (fixture, "[Input 1]\nPath=mesh.dat\n");
+  g_autofree char *folder = g_path_get_dirname (path);
+  g_autofree char *home = g_strdup (g_get_home_dir ());
+
+  g_setenv ("HOME", folder, TRUE);
+  g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "run", path, NULL);
+  g_setenv ("HOME", home, TRUE);
+  g_assert_cmpint (run->status, ==, 125);
+  inf_cli_assert_contains (run->err->str, "not in a folder of its own");
+}
+
+static gboolean
+has_question (gpointer user_data)
+{
+  return strstr (((InfCliRun *)user_data)->out->str, "[y/N]") != NULL;
+}
+
+static void
+test_job_file_is_approved (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *path = write_job_file (fixture, "[Input 1]\nPath=../numbers.txt\n");
+  const char *const arguments[] = { "run", "-q", path, NULL };
+  g_autoptr (InfCliRun) named
+      = inf_cli_run (fixture->dir, "run", "-i", fixture->numbers, path, NULL);
+  g_autoptr (InfCliRun) asked = inf_cli_run_start_on_terminal (fixture->dir, 60, NULL, arguments);
+
+  g_assert_cmpint (named->status, ==, 0);
+  inf_cli_run_wait_for (asked, has_question, asked);
+  inf_cli_assert_contains (asked->out->str, "/numbers.txt\r\n");
+  g_assert_cmpint (write (asked->terminal, "y\n", 2), ==, 2);
+  inf_cli_run_wait (asked);
+  g_assert_cmpint (asked->status, ==, 0);
+}
+
 #define ADD_WITH(name, data, function)                                                             \
   g_test_add ("/cli/run/" name, Fixture, data, set_up, function, tear_down)
 #define ADD(name, function) ADD_WITH (name, NULL, function)
@@ -602,6 +710,12 @@ main (int argc, char **argv)
   ADD ("impossible-plan", test_impossible_plan);
   ADD ("missing-input", test_missing_input);
   ADD ("submit", test_submit);
+  ADD_WITH ("job-file/run", "run", test_job_file);
+  ADD_WITH ("job-file/submit", "submit", test_job_file);
+  ADD ("job-file/task", test_job_file_of_a_task);
+  ADD ("job-file/refused", test_job_file_is_refused);
+  ADD ("job-file/in-home", test_job_file_in_home);
+  ADD ("job-file/approved", test_job_file_is_approved);
   ADD_WITH ("interrupt-cancels", GINT_TO_POINTER (SIGINT), test_signals_cancel);
   ADD_WITH ("terminate-cancels", GINT_TO_POINTER (SIGTERM), test_signals_cancel);
   ADD_WITH ("hang-up-cancels", GINT_TO_POINTER (SIGHUP), test_signals_cancel);

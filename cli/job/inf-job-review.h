@@ -1,0 +1,9 @@
+#pragma once
+
+#include "cli/job/inf-job-request.h"
+
+#include <glib.h>
+
+GVariant *inf_job_review_read (const char *path, GError **error);
+gboolean inf_job_review_confirm (const char *path, GVariant *spec, const InfJobOptions *options,
+                                 gboolean is_quiet, GError **error);
