@@ -589,11 +589,17 @@ on_written (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   const Writing *writing = g_task_get_task_data (G_TASK (result));
   Saving *saving = user_data;
+  gboolean is_log_truncated = inf_job_is_log_truncated (saving->job);
 
   if (g_task_propagate_boolean (G_TASK (result), &saving->error))
     {
+      if (is_log_truncated)
+        inf_result_notice_add (
+            writing->notice,
+            "Error: some of the program's printed output was lost, because the "
+            "log reached 256 MiB or could not be written. Write large output to a file.");
       inf_job_set_result (saving->job, writing->is_copied ? writing->to : NULL,
-                          writing->has_lost_data,
+                          writing->has_lost_data || is_log_truncated,
                           writing->notice->len > 0 ? writing->notice->str : NULL);
       if (saving->writer->table)
         g_hash_table_foreach (writing->values, put_value, saving);

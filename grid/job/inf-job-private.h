@@ -58,6 +58,7 @@ struct _InfJob
   guint64 worst_case_ucredits;
   int exit_status;
   char *log_path;
+  gboolean is_log_truncated; /* not stored */
   /* These describe the result, and are stored in separate columns. */
   char *copied_to;
   gboolean has_lost_outputs;

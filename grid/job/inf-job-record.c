@@ -407,6 +407,19 @@ inf_job_has_lost_outputs (const InfJob *job)
   return job->has_lost_outputs;
 }
 
+/* Records that the log lacks some of the program's output. */
+void
+inf_job_mark_log_truncated (InfJob *job)
+{
+  job->is_log_truncated = TRUE;
+}
+
+gboolean
+inf_job_is_log_truncated (const InfJob *job)
+{
+  return job->is_log_truncated;
+}
+
 /* @copied_to and @notice may be NULL. */
 void
 inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_outputs,

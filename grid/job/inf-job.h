@@ -104,6 +104,8 @@ const char *inf_job_get_log_path (const InfJob *job);
 void inf_job_set_log_path (InfJob *job, const char *path);
 const char *inf_job_get_copied_to (const InfJob *job);
 const char *inf_job_get_notice (const InfJob *job);
+void inf_job_mark_log_truncated (InfJob *job);
+gboolean inf_job_is_log_truncated (const InfJob *job);
 gboolean inf_job_has_lost_outputs (const InfJob *job);
 void inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_outputs,
                          const char *notice);

@@ -21,7 +21,7 @@ struct _InfJobLog
 {
   int fd;
   guint64 size_bytes;
-  gboolean is_full;
+  gboolean is_truncated;
   int turns_fd;
   guint64 n_turns;
   InfEpilogue epilogue;
@@ -61,6 +61,12 @@ open_turns (const char *log_path, int flags, guint64 *ret_n_turns)
   return fd;
 }
 
+static guint64
+get_used_bytes (const InfJobLog *log)
+{
+  return log->size_bytes + log->n_turns * sizeof (guint64);
+}
+
 /**
  * inf_job_log_open:
  * @path: the log file, which is opened for appending
@@ -92,6 +98,7 @@ inf_job_log_open (const char *path, InfProgressLineFunc func, gpointer user_data
   log->user_data = user_data;
   log->turns_fd = turns_fd;
   log->n_turns = n_turns;
+  log->is_truncated = get_used_bytes (log) > MAX_LOG_BYTES;
   log->parsers[0] = inf_progress_parser_new (on_output_line, log);
   log->parsers[1] = inf_progress_parser_new (on_error_line, log);
   return log;
@@ -144,7 +151,7 @@ append (InfJobLog *log, const char *data, gsize size_bytes, gboolean is_error)
       if (n < 0)
         {
           g_warning ("cannot write a job log: %s", g_strerror (errno));
-          log->is_full = TRUE;
+          log->is_truncated = TRUE;
           return;
         }
       data += n;
@@ -168,15 +175,22 @@ inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error)
   const char *bytes = g_bytes_get_data (data, &size_bytes);
 
   inf_progress_parser_feed (log->parsers[is_error ? 1 : 0], bytes, size_bytes);
-  if (log->is_full)
+  if (log->is_truncated)
     return;
-  append (log, bytes, MIN (size_bytes, MAX_LOG_BYTES - MIN (log->size_bytes, MAX_LOG_BYTES)),
-          is_error);
-  if (log->size_bytes + log->n_turns * sizeof (guint64) >= MAX_LOG_BYTES && !log->is_full)
+  guint64 free_bytes = MAX_LOG_BYTES - MIN (get_used_bytes (log), MAX_LOG_BYTES);
+  append (log, bytes, MIN (size_bytes, free_bytes), is_error);
+  if (size_bytes > free_bytes && !log->is_truncated)
     {
       append (log, notice, sizeof notice - 1, TRUE);
-      log->is_full = TRUE;
+      log->is_truncated = TRUE;
     }
+}
+
+/* Returns: whether output was discarded, because of the size limit or a write error */
+gboolean
+inf_job_log_is_truncated (const InfJobLog *log)
+{
+  return log->is_truncated;
 }
 
 guint64

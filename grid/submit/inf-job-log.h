@@ -13,6 +13,7 @@ void inf_job_log_end_output (InfJobLog *log);
 void inf_job_log_close (InfJobLog *log);
 
 void inf_job_log_add (InfJobLog *log, GBytes *data, gboolean is_error);
+gboolean inf_job_log_is_truncated (const InfJobLog *log);
 guint64 inf_job_log_get_size_bytes (const InfJobLog *log);
 InfEpilogue *inf_job_log_get_epilogue (InfJobLog *log);
 

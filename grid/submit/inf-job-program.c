@@ -111,6 +111,8 @@ inf_job_program_open_log (InfJobProgram *self, const char *path, GError **error)
   self->log = inf_job_log_open (path, on_line, self->notifier, error);
   if (self->log)
     inf_job_set_log_path (self->job, path);
+  if (self->log && inf_job_log_is_truncated (self->log))
+    inf_job_mark_log_truncated (self->job);
   return self->log != NULL;
 }
 
@@ -338,9 +340,12 @@ on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer u
   InfJobProgram *self = user_data;
 
   /* Drop the misleading advice about firewalls that mpiexec prints when its daemons are stopped. */
-  if (!self->log || (is_error && self->is_stopping))
+  if (is_error && self->is_stopping)
     return;
-  inf_job_log_add (self->log, data, is_error);
+  if (self->log)
+    inf_job_log_add (self->log, data, is_error);
+  if (!self->log || inf_job_log_is_truncated (self->log))
+    inf_job_mark_log_truncated (self->job);
   inf_job_notifier_add (self->notifier, INF_JOB_CHANGE_LOG);
 }
 

@@ -166,6 +166,18 @@ test_reason_is_printed_once (void)
       "1 0 1\n1 0 ?\n1\n");
 }
 
+/* Printing 256 MiB is slow, so the log is filled while the job is queued. */
+static void
+test_truncated_log_is_an_error (void)
+{
+  grid_assert_prints (grid,
+                      "id=$(infinity submit -q --host oak /bin/echo hello); infinity daemon stop\n"
+                      "truncate -s 256M $(find $INFINITY_HOME -name \"$id.log\")\n"
+                      "infinity daemon start; infinity host start\n"
+                      "infinity job wait -q $id; echo $?; infinity host stop",
+                      "*printed output was lost*\n125\n*");
+}
+
 static void
 add_tests (void)
 {
@@ -185,6 +197,7 @@ add_tests (void)
   g_test_add_func ("/outputs/notices", test_notices_have_their_own_lines);
   g_test_add_func ("/outputs/reason-once", test_reason_is_printed_once);
   g_test_add_func ("/outputs/lost-output", test_lost_output_is_an_error);
+  g_test_add_func ("/outputs/truncated-log", test_truncated_log_is_an_error);
 }
 
 int

@@ -3,6 +3,7 @@
 
 #include <glib/gstdio.h>
 #include <string.h>
+#include <unistd.h>
 
 typedef struct
 {
@@ -180,6 +181,21 @@ test_missing_directory_is_an_error (Fixture *fixture, gconstpointer data)
   g_assert_error (error, INF_ERROR, INF_ERROR_FAILED);
 }
 
+static void
+test_truncation_is_reported (Fixture *fixture, gconstpointer data)
+{
+  inf_job_log_close (fixture->log);
+  g_assert_cmpint (truncate (fixture->path, (256 << 20) - 4), ==, 0);
+  open_log (fixture);
+  add (fixture, "fits");
+  g_assert_false (inf_job_log_is_truncated (fixture->log));
+  add (fixture, "!");
+  g_assert_true (inf_job_log_is_truncated (fixture->log));
+  inf_job_log_close (fixture->log);
+  open_log (fixture);
+  g_assert_true (inf_job_log_is_truncated (fixture->log));
+}
+
 int
 main (int argc, char **argv)
 {
@@ -193,6 +209,7 @@ main (int argc, char **argv)
   ADD ("last-output-is-from-the-program", test_last_output_is_from_the_program);
   ADD ("last-output-may-be-unterminated", test_last_output_may_be_unterminated);
   ADD ("stderr-is-separated-from-stdout", test_stderr_is_separated_from_stdout);
+  ADD ("truncation-is-reported", test_truncation_is_reported);
   ADD ("missing-directory-is-an-error", test_missing_directory_is_an_error);
   return g_test_run ();
 }
