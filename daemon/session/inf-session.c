@@ -150,6 +150,15 @@ listen_somewhere (InfLinks *links, guint16 port, GError **error)
   return inf_links_listen (links, 0, error);
 }
 
+static char *
+find_peer_name (const InfPeerId *peer_id, gpointer user_data)
+{
+  InfGossip *gossip = inf_session_get_gossip (user_data);
+  g_autoptr (InfPeerInfo) info = gossip ? inf_gossip_lookup (gossip, peer_id) : NULL;
+
+  return info ? g_strdup (info->name) : NULL;
+}
+
 static gpointer
 start_links (gpointer owner, GError **error)
 {
@@ -159,6 +168,7 @@ start_links (gpointer owner, GError **error)
 
   inf_links_set_certificate (links, inf_certificate_get_bytes (certificate));
   inf_links_set_authorize (links, authorize, self, NULL);
+  inf_links_set_name_func (links, find_peer_name, self);
   return listen_somewhere (links, self->parts.settings->port, error) ? g_steal_pointer (&links)
                                                                      : NULL;
 }
@@ -166,6 +176,8 @@ start_links (gpointer owner, GError **error)
 static void
 drop_links (gpointer links)
 {
+  /* Pending operations may keep the links alive longer than the session. */
+  inf_links_set_name_func (links, NULL, NULL);
   inf_links_stop (links);
   g_object_unref (links);
 }

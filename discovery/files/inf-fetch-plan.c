@@ -68,6 +68,8 @@ struct _InfFetchPlan
   GQueue actions; /* of InfFetchAction */
   guint last_id;
   gint64 now_us;
+  InfFetchNameFunc dup_name;
+  gpointer user_data;
 };
 
 static void
@@ -116,10 +118,12 @@ inf_fetch_action_free (InfFetchAction *action)
 }
 
 InfFetchPlan *
-inf_fetch_plan_new (void)
+inf_fetch_plan_new (InfFetchNameFunc dup_name, gpointer user_data)
 {
   InfFetchPlan *plan = g_new0 (InfFetchPlan, 1);
 
+  plan->dup_name = dup_name;
+  plan->user_data = user_data;
   /* The id is the first member of InfObject, so its hash function works here. */
   plan->items = g_hash_table_new_full (inf_object_id_hash, inf_object_equal, NULL, item_unref);
   plan->sources = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL);
@@ -528,7 +532,7 @@ is_slower (const Request *request, gint64 now_us)
 static void
 stop_slower (InfFetchPlan *plan, Request *request)
 {
-  g_autofree char *source = inf_peer_id_to_short (request->source);
+  g_autofree char *source = plan->dup_name (request->source, plan->user_data);
   g_autoptr (GError) error
       = g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT, "the download from %s is too slow", source);
 
@@ -549,7 +553,7 @@ review (InfFetchPlan *plan, Request *request)
     stop_request (plan, request, NULL);
   else if (now_us - request->active_us >= INF_FETCH_IDLE_TIMEOUT_US)
     {
-      g_autofree char *source = inf_peer_id_to_short (request->source);
+      g_autofree char *source = plan->dup_name (request->source, plan->user_data);
       g_autoptr (GError) error = g_error_new (
           INF_ERROR, INF_ERROR_TIMED_OUT, "the download from %s timed out: no data for %d s",
           source, (int)(INF_FETCH_IDLE_TIMEOUT_US / G_USEC_PER_SEC));

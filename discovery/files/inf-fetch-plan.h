@@ -76,7 +76,10 @@ typedef struct
   guint n_sources;
 } InfFetchProgress;
 
-InfFetchPlan *inf_fetch_plan_new (void);
+/* Returns: (transfer full): the name of @source for error messages */
+typedef char *(*InfFetchNameFunc) (const InfPeerId *source, gpointer user_data);
+
+InfFetchPlan *inf_fetch_plan_new (InfFetchNameFunc dup_name, gpointer user_data);
 void inf_fetch_plan_free (InfFetchPlan *plan);
 
 guint inf_fetch_plan_want (InfFetchPlan *plan, const InfObject *objects, guint n_objects,

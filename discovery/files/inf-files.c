@@ -107,10 +107,16 @@ inf_files_class_init (InfFilesClass *klass)
   G_OBJECT_CLASS (klass)->finalize = inf_files_finalize;
 }
 
+static char *
+dup_source_name (const InfPeerId *source, gpointer user_data)
+{
+  return inf_links_dup_peer_name (INF_FILES (user_data)->context.links, source);
+}
+
 static void
 inf_files_init (InfFiles *self)
 {
-  self->plan = inf_fetch_plan_new ();
+  self->plan = inf_fetch_plan_new (dup_source_name, self);
   self->arrived = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, g_free, NULL);
   self->peers = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
   self->requests = g_hash_table_new (NULL, NULL);
@@ -219,11 +225,11 @@ close_channel (Request *request)
     g_cancellable_cancel (request->cancellable);
 }
 
-/* Reports a failed object to the plan. Errors caused by the sender are prefixed with its id. */
+/* Reports a failed object to the plan. Errors caused by the sender are prefixed with its name. */
 static void
 report_missed (InfFiles *self, const Request *request, guint index, const GError *failure)
 {
-  g_autofree char *source = inf_peer_id_to_short (&request->source);
+  g_autofree char *source = inf_links_dup_peer_name (self->context.links, &request->source);
   g_autoptr (GError) error = g_error_copy (failure);
 
   if (!g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE)

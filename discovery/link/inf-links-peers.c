@@ -305,7 +305,9 @@ start_session (InfLinks *links, InfLinkSession *session)
 static InfLinkSession *
 dial (InfLinks *links, InfEndpoint *endpoint, InfLinkSessionMode mode, GBytes *credential)
 {
-  return start_session (links, inf_link_session_new_dialed (links->keypair, endpoint, mode,
+  g_autofree char *name = inf_links_dup_peer_name (links, inf_endpoint_get_peer_id (endpoint));
+
+  return start_session (links, inf_link_session_new_dialed (links->keypair, endpoint, name, mode,
                                                             credential, &session_funcs, links));
 }
 

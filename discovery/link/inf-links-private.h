@@ -78,6 +78,8 @@ struct _InfLinks
   InfLinksEnrollFunc enroll;
   gpointer enroll_data;
   GDestroyNotify enroll_destroy;
+  InfLinksNameFunc find_name;
+  gpointer find_name_data;
 
   GHashTable *methods;   /* name → InfLinksMethod */
   GHashTable *services;  /* name → InfLinksService */

@@ -1,5 +1,7 @@
 #include "discovery/link/inf-links-private.h"
 
+#include "discovery/identity/inf-name.h"
+
 G_DEFINE_FINAL_TYPE (InfLinks, inf_links, G_TYPE_OBJECT)
 
 static void
@@ -148,6 +150,33 @@ inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer user_da
   links->enroll = func;
   links->enroll_data = user_data;
   links->enroll_destroy = destroy;
+}
+
+/**
+ * inf_links_set_name_func:
+ * @func: (nullable): looks up the names for error messages; called in the main context
+ */
+void
+inf_links_set_name_func (InfLinks *links, InfLinksNameFunc func, gpointer user_data)
+{
+  links->find_name = func;
+  links->find_name_data = user_data;
+}
+
+/**
+ * inf_links_dup_peer_name:
+ *
+ * Returns: (transfer full): the peer's name, or its short id if the name is unknown or not safe to
+ *   print
+ */
+char *
+inf_links_dup_peer_name (InfLinks *links, const InfPeerId *peer_id)
+{
+  g_autofree char *name
+      = links->find_name ? links->find_name (peer_id, links->find_name_data) : NULL;
+
+  return name && inf_name_is_valid (name) ? g_steal_pointer (&name)
+                                          : inf_peer_id_to_short (peer_id);
 }
 
 /**

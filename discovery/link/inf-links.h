@@ -38,6 +38,13 @@ typedef gboolean (*InfLinksAuthorizeFunc) (const InfPublicKey *key, GBytes *cert
  */
 typedef gboolean (*InfLinksEnrollFunc) (GBytes *secret, gpointer user_data);
 
+/**
+ * InfLinksNameFunc:
+ *
+ * Returns: (transfer full) (nullable): the peer's name, or %NULL if it is unknown
+ */
+typedef char *(*InfLinksNameFunc) (const InfPeerId *peer_id, gpointer user_data);
+
 typedef struct _InfLinkCall InfLinkCall;
 
 /**
@@ -77,6 +84,8 @@ void inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpoin
                               GDestroyNotify destroy);
 void inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer user_data,
                            GDestroyNotify destroy);
+void inf_links_set_name_func (InfLinks *links, InfLinksNameFunc func, gpointer user_data);
+char *inf_links_dup_peer_name (InfLinks *links, const InfPeerId *peer_id);
 void inf_links_save_first (InfLinks *links, const char *prefix);
 void inf_links_disconnect (InfLinks *links, const InfPeerId *peer_id);
 

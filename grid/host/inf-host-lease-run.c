@@ -103,11 +103,9 @@ on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
   if (error && !g_cancellable_is_cancelled (check->lease->cancellable))
     {
       const InfPeerId *other = inf_endpoint_get_peer_id (ping->other);
-      g_autoptr (InfPeerInfo) info = inf_gossip_lookup (check->lease->context->gossip, other);
-      g_autofree char *id = inf_peer_id_to_short (other);
+      g_autofree char *name = inf_links_dup_peer_name (check->lease->context->links, other);
 
-      g_message ("cannot reach participant %s of a job: %s", info ? info->name : id,
-                 error->message);
+      g_message ("cannot reach participant %s of a job: %s", name, error->message);
       if (!check->reply.unreachable)
         check->reply = (InfLeaseChecked){ inf_peer_id_copy (other), g_strdup (error->message) };
       g_clear_error (&error);

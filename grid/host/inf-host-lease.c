@@ -530,9 +530,10 @@ inf_host_lease_handle_notice (InfHostLease *lease, InfLinkCall *call)
 {
   if (!lease->notice_timer && !lease->is_stopping && lease->state < INF_HOST_LEASE_STOPPED)
     {
-      g_autofree char *id = inf_peer_id_to_short (inf_link_call_get_peer_id (call));
+      g_autofree char *name
+          = inf_links_dup_peer_name (lease->context->links, inf_link_call_get_peer_id (call));
 
-      g_message ("terminating a job because another of its hosts (%s) is stopping", id);
+      g_message ("terminating a job because another of its hosts (%s) is stopping", name);
       lease->notice_timer
           = g_timeout_add_seconds (2 * INF_HOST_POLICY_MAX_NOTICE_S, on_notice_over, lease);
     }

@@ -439,7 +439,9 @@ handle_moderation (InfConversation *self, const char *verb, const char *name, GV
   else if (g_str_equal (verb, "unmuted"))
     g_hash_table_remove (self->muted, target);
   const char *known = g_hash_table_lookup (self->names, target);
-  g_autofree char *status = inf_chat_format_moderation (verb, name, known ? known : target, reason);
+  g_variant_lookup (event, "target-name", "&s", &known);
+  g_autofree char *shown = inf_chat_format_clean (known ? known : target);
+  g_autofree char *status = inf_chat_format_moderation (verb, name, shown, reason);
   if (*status)
     add_status (self, status);
   emit_changed (self);

@@ -152,7 +152,7 @@ static void
 fail_source (Source *source, const GError *error)
 {
   InfSwarm *self = source->swarm;
-  g_autofree char *name = inf_peer_id_to_short (get_peer_id (source));
+  g_autofree char *name = inf_links_dup_peer_name (self->context->links, get_peer_id (source));
   gboolean may_return = source->list && inf_error_is_unreachable (error);
 
   if (g_error_matches (error, INF_ERROR, INF_ERROR_CORRUPT))

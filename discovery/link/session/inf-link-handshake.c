@@ -268,9 +268,8 @@ verify_host (InfLinkSession *session, GError **error)
     inf_peer_id_of_key (&session->remote_key, &actual);
   if (has_key && inf_peer_id_equal (&actual, expected))
     return TRUE;
-  g_autofree char *name = inf_peer_id_to_short (expected);
   g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
-               "the address belongs to a node other than %s", name);
+               "the address belongs to a node other than %s", session->peer_name);
   return FALSE;
 }
 
@@ -374,7 +373,7 @@ handshake_dialed (InfLinkSession *session, GError **error)
       if (last_error && last_error->code == INF_ERROR_DENIED)
         break;
     }
-  g_autofree char *name = inf_peer_id_to_short (inf_endpoint_get_peer_id (session->endpoint));
+  const char *name = session->peer_name;
   if (last_error && last_error->code == INF_ERROR_DENIED)
     g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "node %s rejected the connection: %s", name,
                  last_error->message);

@@ -32,6 +32,7 @@ struct _InfLinkSession
   /* Set before the thread starts */
   InfKeypair *keypair;
   InfEndpoint *endpoint; /* dialed sessions only */
+  char *peer_name;       /* dialed sessions only; for error messages */
   gboolean is_dialed;
   GBytes *credential;      /* certificate or secret; dialed sessions only */
   InfLinkSessionMode mode; /* valid once an accepted session is up */

@@ -61,13 +61,15 @@ session_new (InfKeypair *keypair, const InfLinkSessionFuncs *funcs, gpointer own
  * Returns: (transfer full): a session that has not been started
  */
 InfLinkSession *
-inf_link_session_new_dialed (InfKeypair *keypair, InfEndpoint *endpoint, InfLinkSessionMode mode,
-                             GBytes *credential, const InfLinkSessionFuncs *funcs, gpointer owner)
+inf_link_session_new_dialed (InfKeypair *keypair, InfEndpoint *endpoint, const char *peer_name,
+                             InfLinkSessionMode mode, GBytes *credential,
+                             const InfLinkSessionFuncs *funcs, gpointer owner)
 {
   InfLinkSession *session = session_new (keypair, funcs, owner);
 
   session->is_dialed = TRUE;
   session->endpoint = inf_endpoint_ref (endpoint);
+  session->peer_name = g_strdup (peer_name);
   session->mode = mode;
   session->credential = credential ? g_bytes_ref (credential) : NULL;
   session->peer_id = *inf_endpoint_get_peer_id (endpoint);
@@ -112,6 +114,7 @@ inf_link_session_unref (InfLinkSession *session)
     close (session->guard_fd);
   close (session->wake_fd);
   g_clear_pointer (&session->endpoint, inf_endpoint_unref);
+  g_clear_pointer (&session->peer_name, g_free);
   g_clear_pointer (&session->credential, g_bytes_unref);
   g_free (session->close_reason);
   inf_keypair_unref (session->keypair);

@@ -46,8 +46,9 @@ typedef struct
 } InfLinkSessionFuncs;
 
 InfLinkSession *inf_link_session_new_dialed (InfKeypair *keypair, InfEndpoint *endpoint,
-                                             InfLinkSessionMode mode, GBytes *credential,
-                                             const InfLinkSessionFuncs *funcs, gpointer owner);
+                                             const char *peer_name, InfLinkSessionMode mode,
+                                             GBytes *credential, const InfLinkSessionFuncs *funcs,
+                                             gpointer owner);
 InfLinkSession *inf_link_session_new_accepted (InfKeypair *keypair, int fd,
                                                const InfLinkSessionFuncs *funcs, gpointer owner);
 InfLinkSession *inf_link_session_ref (InfLinkSession *session);

@@ -16,10 +16,16 @@ typedef struct
 
 static const InfPeerId oak = { { 1 } }, elm = { { 2 } }, ash = { { 3 } };
 
+static char *
+dup_name (const InfPeerId *source, gpointer user_data)
+{
+  return g_strdup (inf_peer_id_equal (source, &oak) ? "oak" : "another node");
+}
+
 static void
 set_up (Fixture *f, gconstpointer data)
 {
-  f->plan = inf_fetch_plan_new ();
+  f->plan = inf_fetch_plan_new (dup_name, NULL);
   f->now_us = 1000 * SECOND;
 }
 
@@ -231,7 +237,10 @@ test_stalled_request_times_out (Fixture *f, gconstpointer data)
   assert_waits (f);
   move (f, request, &position, 0, 1);
   assert_stops (f, request);
-  assert_ends (f, want, INF_ERROR_TIMED_OUT);
+  g_autoptr (InfFetchAction) action = inf_fetch_plan_next (f->plan, f->now_us);
+  g_assert_cmpuint (action->want, ==, want);
+  g_assert_error (action->error, INF_ERROR, INF_ERROR_TIMED_OUT);
+  g_assert_true (g_str_has_prefix (action->error->message, "the download from oak "));
 }
 
 /* The only source sends one byte every 59 seconds for two days. */

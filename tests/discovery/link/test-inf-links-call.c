@@ -140,6 +140,40 @@ test_errors_reach_the_caller (void)
   g_assert_error (error, INF_ERROR, INF_ERROR_NOT_FOUND);
 }
 
+static char *
+dup_name (const InfPeerId *peer_id, gpointer name)
+{
+  return g_strdup (name);
+}
+
+static void
+test_errors_name_the_peer (void)
+{
+  g_autoptr (Node) client = node_new ();
+  g_autoptr (Node) server = node_new ();
+  g_autoptr (Node) absent = node_new ();
+  g_autoptr (InfEndpoint) wrong = endpoint_of (absent, inf_links_get_port (server->links));
+  g_autoptr (GError) unreachable = NULL, timeout = NULL;
+  InfLinkCall *pending = NULL;
+
+  inf_links_set_name_func (client->links, dup_name, (gpointer) "elm");
+  g_assert_null (call_endpoint (client, wrong, "echo", "", TIMEOUT_MS, &unreachable));
+  g_assert_true (g_str_has_prefix (unreachable->message, "cannot reach node elm: "));
+  inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, serve_later, &pending,
+                        NULL);
+  inf_links_add_method (server->links, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
+  g_autoptr (GBytes) warm = call (client, server, "echo", "", TIMEOUT_MS, NULL);
+  g_assert_null (call (client, server, "later", "", 50, &timeout));
+  g_assert_nonnull (strstr (timeout->message, "node elm "));
+  wait_until (pending);
+  inf_link_call_return (pending, NULL);
+
+  inf_links_set_name_func (client->links, dup_name, (gpointer) "elm\x1b[2J");
+  g_autofree char *name = inf_links_dup_peer_name (client->links, inf_endpoint_get_peer_id (wrong));
+  g_autofree char *id = inf_peer_id_to_short (inf_endpoint_get_peer_id (wrong));
+  g_assert_cmpstr (name, ==, id);
+}
+
 static void
 test_timeout_reaches_handler (void)
 {
@@ -316,6 +350,7 @@ main (int argc, char **argv)
   g_test_add_func ("/links/call/too-large-is-refused", test_too_large_is_refused);
   g_test_add_func ("/links/call/errors-reach-the-caller", test_errors_reach_the_caller);
   g_test_add_func ("/links/call/timeout-reaches-handler", test_timeout_reaches_handler);
+  g_test_add_func ("/links/call/errors-name-the-peer", test_errors_name_the_peer);
   g_test_add_func ("/links/call/cancellation-reaches-handler", test_cancellation_reaches_handler);
   g_test_add_func ("/links/call/thousand-at-once", test_thousand_at_once);
   g_test_add_func ("/links/call/to-itself", test_to_itself);

@@ -111,6 +111,9 @@ test_moderation_shows_names (void)
               " 'target': <'ashi-dash'>, 'text': <'be quiet'>}");
   g_assert_cmpstr (get_line (room, 1)->text, ==, "birch muted ash: be quiet");
   g_assert_true (inf_conversation_is_muted (room, "ashidashid"));
+  take (room, "{'event': <'muted'>, 'id': <'birchid'>, 'name': <'birch'>, 'own': <true>,"
+              " 'target': <'yewi-dyew'>, 'target-name': <'yew'>}");
+  g_assert_cmpstr (get_line (room, 2)->text, ==, "birch muted yew");
 }
 
 static void
