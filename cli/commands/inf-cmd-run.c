@@ -663,7 +663,11 @@ static const GOptionEntry submit_options[] = {
   "\n"                                                                                             \
   "'--input . --to .' runs the program on a copy of this directory and copies its outputs back. "  \
   "Inputs that the job changed are replaced; their old versions are saved in the result. Input "   \
-  "folders are sent without .git, .env, .ssh and similar, or paths listed in .infinityignore."
+  "folders are sent without .git, .env, .ssh and similar, or paths listed in .infinityignore.\n"   \
+  "\n"                                                                                             \
+  "A job file, NAME.infinity-job, can take the place of PROGRAM and its arguments. Options "       \
+  "override the file. Its local paths are listed, and those that may be private need "             \
+  "confirmation."
 
 const InfCommand inf_commands_run[] = {
   { .name = "run",
@@ -680,7 +684,8 @@ const InfCommand inf_commands_run[] = {
     "conflict with existing files, 126 if the program cannot be run, and 127 if it is not found.",
     .examples = "infinity run -n 4 ./hello\n"
                 "infinity run -N 2 --slots 4 --input mesh.dat --to out ./solver mesh.dat\n"
-                "infinity run --nodes 4 taskadd --generate 1000000",
+                "infinity run --nodes 4 taskadd --generate 1000000\n"
+                "infinity run --time-limit 10m solver.infinity-job",
     .options = run_options,
     .foreign_options = inf_cluster_options,
     .min_arguments = 1,
