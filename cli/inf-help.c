@@ -2,9 +2,12 @@
 
 #include "cli/inf-suggestion.h"
 #include "cli/inf-text.h"
+#include "common/inf-error.h"
 #include "common/inf-paths.h"
 
+#include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 #define WIDTH 80
 #define OVERVIEW_COLUMN 14
@@ -256,6 +259,17 @@ inf_help_is_task (const char *name)
   g_autofree char *path = g_strconcat (directory, "/", name, ".task", NULL);
 
   return !strchr (name, '/') && g_file_test (path, G_FILE_TEST_IS_REGULAR);
+}
+
+/* Replaces this process with `TASK --help`. Returns only on failure, with @error set. */
+void
+inf_help_exec_task (const char *task, GError **error)
+{
+  g_autofree char *program = inf_paths_helper (task);
+
+  execl (program, task, "--help", (char *)NULL);
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot run '%s': %s; try 'man %s'", program,
+               g_strerror (errno), task);
 }
 
 /* Compares @typed with the subcommands of @group, or with all subcommands if @group is NULL. */

@@ -7,4 +7,5 @@ char *inf_help_format_group (const char *group);
 char *inf_help_format_command (const InfCommand *command);
 
 gboolean inf_help_is_task (const char *name);
+void inf_help_exec_task (const char *task, GError **error);
 void inf_help_set_unknown_command_error (char **words, GError **error);

@@ -3,24 +3,8 @@
 #include "cli/inf-help.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
-#include "common/inf-paths.h"
-
-#include <errno.h>
-#include <unistd.h>
 
 #include "config.h"
-
-/* Replaces this process with `TASK --help`. Returns only on failure. */
-static int
-show_task_help (const char *task, GError **error)
-{
-  g_autofree char *program = inf_paths_helper (task);
-
-  execl (program, task, "--help", (char *)NULL);
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot run '%s': %s; try 'man %s'", program,
-               g_strerror (errno), task);
-  return INF_EXIT_FAILURE;
-}
 
 static int
 run_help (char **arguments, GError **error)
@@ -36,7 +20,10 @@ run_help (char **arguments, GError **error)
   else if (inf_command_is_group (name))
     text = inf_help_format_group (name);
   else if (inf_help_is_task (name))
-    return show_task_help (name, error);
+    {
+      inf_help_exec_task (name, error);
+      return INF_EXIT_FAILURE;
+    }
   else
     {
       inf_help_set_unknown_command_error (arguments, error);

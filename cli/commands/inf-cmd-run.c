@@ -6,6 +6,7 @@
 #include "cli/job/inf-job-request.h"
 #include "cli/job/inf-job-review.h"
 #include "cli/job/inf-job-watch.h"
+#include "cli/inf-help.h"
 #include "cli/inf-list.h"
 #include "cli/inf-quantity.h"
 #include "cli/inf-terminal.h"
@@ -68,39 +69,6 @@ hint_at_inputs (char **arguments)
                             *arguments);
       return;
     }
-}
-
-/* Prints a task's help from its description, without running a job. */
-static void
-print_help (GVariant *task)
-{
-  g_autoptr (GVariant) parameters
-      = g_variant_lookup_value (task, "parameters", G_VARIANT_TYPE ("aa{sv}"));
-  const char *name = "", *description = "";
-  g_autoptr (GString) text = g_string_new (NULL);
-
-  g_variant_lookup (task, "name", "&s", &name);
-  g_variant_lookup (task, "description", "&s", &description);
-  g_string_printf (text, "Usage: infinity run [OPTION…] %s [ARGUMENT…]\n\n%s\n\n", name,
-                   description);
-  for (gsize i = 0; parameters && i < g_variant_n_children (parameters); i++)
-    {
-      g_autoptr (GVariant) parameter = g_variant_get_child_value (parameters, i);
-      const char *option = "", *type = "", *title = "";
-
-      g_variant_lookup (parameter, "option", "&s", &option);
-      g_variant_lookup (parameter, "type", "&s", &type);
-      g_variant_lookup (parameter, "title", "&s", &title);
-      g_autofree char *kind
-          = g_str_equal (type, "boolean") ? g_strdup ("") : g_ascii_strup (type, -1);
-      g_autofree char *usage = g_strstrip (g_strconcat (option, " ", kind, NULL));
-      g_string_append_printf (text, "  %-24s %s\n", usage, title);
-    }
-  g_string_append_printf (text,
-                          "\n"
-                          "Run 'man %s' for more information.\n",
-                          name);
-  inf_terminal_print (text->str);
 }
 
 static gboolean
@@ -172,8 +140,7 @@ build_file_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, 
 }
 
 /* Connects to infinityd and builds the job specification. A local program is checked first, so
- * that a wrong path does not start infinityd. Returns NULL without an error if it only printed a
- * task's help.
+ * that a wrong path does not start infinityd.
  *
  * @ret_task: (out) (nullable): set if the program is a built-in task */
 static GVariant *
@@ -197,7 +164,7 @@ build_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, GErro
     return NULL;
   if (task && inf_job_request_is_help (task, arguments + 1))
     {
-      print_help (task);
+      inf_help_exec_task (arguments[0], error);
       return NULL;
     }
   if (!task)
@@ -425,7 +392,7 @@ run_run (char **arguments, GError **error)
   gboolean reads_input = TRUE, must_wait = FALSE;
 
   if (!spec)
-    return *error ? INF_EXIT_FAILURE : INF_EXIT_SUCCESS;
+    return INF_EXIT_FAILURE;
   if ((task && !connect_task_input (task, &spec, &reads_input, error))
       || !check_plan (client, spec, &must_wait, error))
     return INF_EXIT_FAILURE;
@@ -449,7 +416,7 @@ run_submit (char **arguments, GError **error)
   opt.is_waiting = TRUE;
   spec = build_spec (arguments, &client, &task, error);
   if (!spec)
-    return *error ? INF_EXIT_FAILURE : INF_EXIT_SUCCESS;
+    return INF_EXIT_FAILURE;
   jobs = inf_client_get_jobs (client, error);
   if (!jobs || !check_submit_input (task, spec, error) || !check_plan (client, spec, NULL, error))
     return INF_EXIT_FAILURE;
