@@ -230,7 +230,9 @@ take_allowed (InfSettings *settings, GVariant *value, GError **error)
       InfPeerId id;
       if (!inf_peer_id_from_text (items[i], &id))
         {
-          g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "'%s' is not a full peer id", items[i]);
+          g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                       "'%s' is not a full node id; run 'infinity status' on that node to see it",
+                       items[i]);
           return FALSE;
         }
       if (!inf_settings_allow (settings, &id, error))

@@ -176,6 +176,13 @@ on_enrolled (GObject *source, GAsyncResult *result, gpointer user_data)
       g_task_return_pointer (task, membership, (GDestroyNotify)inf_membership_unref);
       return;
     }
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_UNREACHABLE))
+    {
+      g_autoptr (GError) cause = g_steal_pointer (&error);
+      g_set_error (&error, INF_ERROR, INF_ERROR_UNREACHABLE,
+                   "%s; check that the founder's node is running and that its port is open",
+                   cause->message);
+    }
   g_prefix_error (&error, "cannot join the grid '%s': ", inf_invite_get_grid_name (join->invite));
   g_task_return_error (task, error);
 }

@@ -300,7 +300,7 @@ inf_invite_store_check (InfInviteStore *store, const guint8 secret[INF_INVITE_SE
   if (now_unix_us >= entry->expires_unix_us)
     {
       g_set_error_literal (error, INF_ERROR, INF_ERROR_EXPIRED,
-                           "this invite has expired; ask for a new one");
+                           "this invite has expired or was revoked; ask for a new one");
       return FALSE;
     }
   return TRUE;

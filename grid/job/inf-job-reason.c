@@ -73,6 +73,9 @@ inf_job_reason_of_loss (const InfJob *job, const InfJobHost *host, const InfJobE
   if (event->type == INF_JOB_EVENT_LINK_LOST)
     return g_strdup_printf ("lost the connection to host %s %s%s%s%s", host->name, phase (job),
                             before, detail, after);
+  /* A host that stops a job still provides its output files. */
+  if (job->state > INF_JOB_RUNNING)
+    return g_strdup_printf ("host %s stopped the job%s%s%s", host->name, before, detail, after);
   return g_strdup_printf ("host %s stopped the job %s%s%s%s", host->name, phase (job), before,
                           detail, after);
 }

@@ -18,8 +18,7 @@
   "used to enforce memory limits in the kernel; otherwise Infinity polls each job's memory use"
 #define PURPOSE_FOLDER                                                                             \
   "used to share /job between hosts; otherwise this host runs only single-host jobs and jobs "     \
-  "with --separate-folders"                                                                        \
-  "here"
+  "with --separate-folders"
 #define INSTALL "sudo apt install "
 
 static void

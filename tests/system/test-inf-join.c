@@ -49,7 +49,7 @@ test_an_invite_works_once (void)
 
   g_autofree char *withdrawn = grid_invite (grid);
   grid_must (grid, "oak", "grid", "revoke-invites", NULL);
-  join_and_be_refused (grid, "ash", withdrawn, "has expired");
+  join_and_be_refused (grid, "ash", withdrawn, "has expired or was revoked");
 }
 
 /* Nodes join unattended, even if the founder starts last. */
@@ -156,7 +156,7 @@ test_an_invite_whose_expiry_was_altered (void)
   g_autofree char *forged = forge (token, &expires_unix_us, &later_unix_us, sizeof expires_unix_us);
 
   grid_poll (is_past, &expires_unix_us, GRID_TIMEOUT_MS, "the invite has expired");
-  join_and_be_refused (grid, "elm", forged, "has expired; ask for a new one");
+  join_and_be_refused (grid, "elm", forged, "has expired or was revoked; ask for a new one");
 }
 
 static void
@@ -209,7 +209,8 @@ test_issuer_offline (void)
   g_autofree char *token = grid_invite (grid);
 
   grid_must (grid, "oak", "daemon", "stop", NULL);
-  grid_refused (grid, 3, "cannot join the grid", "elm", "grid", "join", token, NULL);
+  grid_refused (grid, 3, "check that the founder's node is running", "elm", "grid", "join", token,
+                NULL);
 }
 
 static void

@@ -118,6 +118,8 @@ test_the_owner_accepts (void)
   g_autofree char *job = NULL;
   g_autofree char *id = NULL;
 
+  grid_refused (grid, 1, "'infinity status' on that node", "elm", "host", "set", "--allow=oak",
+                NULL);
   grid_must (grid, "elm", "host", "set", "--submitters=ask", NULL);
   job = grid_submit (grid, "oak", payload, "wait", NULL);
   grid_poll (has_request, &id, GRID_TIMEOUT_MS, "a job request is pending");

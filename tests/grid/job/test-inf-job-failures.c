@@ -229,6 +229,21 @@ test_failed_program_is_blamed_on_the_host_that_died (void)
                      "the program exited with status 1");
 }
 
+/* The program can exit before the host reports why. Its output files are not lost. */
+static void
+test_host_stops_the_job_after_the_program_exited (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_RUNNING);
+  job_fixture_send (
+      &f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED, .round = 1, .status = 1 << 8 });
+  job_fixture_emit_text (&f, INF_JOB_EVENT_HOST_STOPPED, "oak", INF_ERROR_REFUSED, "paused");
+  job_fixture_advance (&f, INF_JOB_FAILED);
+  assert_reason (&f, "host oak stopped the job (paused); the program exited with status 1");
+}
+
 static void
 test_outputs_that_cannot_be_fetched_fail_the_job (void)
 {
@@ -470,6 +485,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/job/shutdown-grace-period", test_shutdown_has_a_short_grace_period);
   g_test_add_func ("/job/no-hosts", test_fails_without_hosts);
+  g_test_add_func ("/job/host-stops-after-exit", test_host_stops_the_job_after_the_program_exited);
   g_test_add_func ("/job/waits-for-hosts", test_waits_for_hosts_when_asked_to);
   g_test_add_func ("/job/gives-up-waiting", test_gives_up_waiting_after_a_week);
   g_test_add_func ("/job/refused-lease", test_refused_lease_releases_the_others_and_replans);

@@ -409,10 +409,11 @@ def first_host_killed_in_mid_write(trial):
 def host_without_fuse(trial):
     with trial.mounted("ash", "--bind /dev/null", "/dev/fuse"):
         trial.restart("ash")
-        assert "shared-folder is missing" in trial.lab.on("ash", "sh", "-c", f"{trial.lab.infinity} status 2>&1")
+        status = trial.lab.on("ash", "sh", "-c", f"{trial.lab.infinity} status 2>&1")
+        assert re.search(r"shared-folder is missing .* with --separate-folders\b", status), status
         trial.infinity("run", "--wait", "--host", "ash", trial.script("true"))
         trial.run(2, "--separate-folders", "./script")
-        trial.run(2, "taskadd", "--generate", "10")
+        trial.infinity("run", "--wait", "--host", "elm,ash", "taskadd", "--generate", "10")
         eventually(lambda: re.search("ash: does not support a shared folder.*try --separate-folders",
                                      trial.fail("run", *trial.options(2), "./script")))
 
