@@ -272,34 +272,12 @@ read_internet (GKeyFile *file, InfInternetPolicy *policy, GError **error)
       = read_number (file, "internet", "volume", policy->volume_bytes, G_MAXINT64, error);
 }
 
-/* Accepts the former names of renamed keys. Ignoring "clients" would open the host to everyone. */
-static void
-rename_old_keys (GKeyFile *file)
-{
-  static const char *const renames[][3] = {
-    { "host", "clients", "submitters" },
-    { "host", "patience-seconds", "submitter-timeout-seconds" },
-    { "rules", "paused-stops", "manual-pause-stops" },
-  };
-
-  for (guint i = 0; i < G_N_ELEMENTS (renames); i++)
-    {
-      const char *group = renames[i][0], *old_key = renames[i][1], *new_key = renames[i][2];
-      g_autofree char *value = g_key_file_get_value (file, group, old_key, NULL);
-
-      if (value && !g_key_file_has_key (file, group, new_key, NULL))
-        g_key_file_set_value (file, group, new_key, value);
-      g_key_file_remove_key (file, group, old_key, NULL);
-    }
-}
-
 static GKeyFile *make_key_file (const InfSettings *settings);
 
-/* Logs unknown keys, because a mistyped rule would share the machine against the owner's will.
- * They are not errors, because a newer release may have written the file. The package's first
- * start reads [join]. */
-static void
-report_unknown_keys (GKeyFile *file)
+/* Rejects unknown keys, because ignoring a mistyped rule would share the machine against the
+ * owner's will. The package's first start reads [join]. */
+static gboolean
+check_keys (GKeyFile *file, GError **error)
 {
   g_autoptr (GKeyFile) known = make_key_file (&defaults);
   g_auto (GStrv) groups = g_key_file_get_groups (file, NULL);
@@ -312,8 +290,13 @@ report_unknown_keys (GKeyFile *file)
 
       for (char **key = keys; *key; key++)
         if (!g_key_file_has_key (known, *group, *key, NULL))
-          g_message ("settings.ini: ignoring unknown key [%s] %s", *group, *key);
+          {
+            g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                         "settings.ini: unknown key [%s] %s; correct or remove it", *group, *key);
+            return FALSE;
+          }
     }
+  return TRUE;
 }
 
 /* A typing error is for the user to correct, and is not damage. */
@@ -349,7 +332,7 @@ replace_if_damaged (const char *state_dir, GError **error)
 /**
  * inf_settings_load:
  * @settings: (out caller-allocates): the settings, with defaults for missing keys
- * @error: #INF_ERROR_INVALID, naming the invalid key
+ * @error: #INF_ERROR_INVALID, naming the invalid or unknown key
  */
 gboolean
 inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
@@ -371,8 +354,8 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
   if (local_error && inf_damaged_file_exists (state_dir, "settings.ini"))
     read.hosting = FALSE;
   g_clear_error (&local_error);
-  rename_old_keys (file);
-  report_unknown_keys (file);
+  if (!check_keys (file, error))
+    return FALSE;
 
   read.port = (guint16)read_number (file, "node", "port", read.port, G_MAXUINT16, &local_error);
   read.connected = read_boolean (file, "node", "connected", read.connected, &local_error);

@@ -84,6 +84,9 @@ test_error_names_the_invalid_key (Fixture *fixture, gconstpointer data)
     { "[host]\nmax-seconds=1e9\n", "max-seconds" },
     { "[host]\nhosting=perhaps\n", "hosting" },
     { "[node]\nsupernode=perhaps\n", "supernode" },
+    { "[host]\nsubmiters=listed\n", "[host] submiters" },
+    { "[hots]\nsubmitters=listed\n", "[hots] submitters" },
+    { "[join]\nnmae=a\n", "[join] nmae" },
     { "no key file\n", "settings.ini" },
   };
 
@@ -140,31 +143,16 @@ test_offers_that_are_too_long_are_refused (Fixture *fixture, gconstpointer data)
   g_assert_error (error, INF_ERROR, INF_ERROR_INVALID);
 }
 
+/* The packages copy defaults.ini, which has this group, to settings.ini. */
 static void
-test_renamed_keys_are_read (Fixture *fixture, gconstpointer data)
+test_join_group_is_accepted (Fixture *fixture, gconstpointer data)
 {
   InfSettings settings;
 
   g_assert_true (g_file_set_contents (
-      fixture->path, "[host]\nclients=listed\npatience-seconds=90\n[rules]\npaused-stops=true\n",
-      -1, NULL));
+      fixture->path, "[join]\ninvite=/a\nname=a\n[rules]\nbusy-percent=5 \n", -1, NULL));
   g_assert_true (inf_settings_load (&settings, fixture->dir, NULL));
-  g_assert_cmpint (settings.submitters, ==, INF_ADMIT_LISTED);
-  g_assert_cmpuint (settings.submitter_timeout_s, ==, 90);
-  g_assert_true (settings.snooze_stops);
-}
-
-static void
-test_unknown_key_is_logged (Fixture *fixture, gconstpointer data)
-{
-  g_autofree char *path = g_build_filename (fixture->dir, "settings.ini", NULL);
-  InfSettings settings;
-
-  g_assert_true (
-      g_file_set_contents (path, "[join]\nname=a\n[rules]\nbusy-percent=5 \nidle=9\n", -1, NULL));
-  g_test_expect_message (NULL, G_LOG_LEVEL_MESSAGE, "*unknown key [rules] idle");
-  g_assert_true (inf_settings_load (&settings, fixture->dir, NULL));
-  g_test_assert_expected_messages ();
+  g_assert_cmpuint (settings.rules.busy_percent, ==, 5);
 }
 
 static void
@@ -210,8 +198,7 @@ main (int argc, char **argv)
   ADD ("error-names-the-invalid-key", test_error_names_the_invalid_key);
   ADD ("truncated-file", test_a_truncated_file_turns_hosting_off);
   ADD ("offers-that-are-too-long-are-refused", test_offers_that_are_too_long_are_refused);
-  ADD ("renamed-keys-are-read", test_renamed_keys_are_read);
-  ADD ("unknown-key-is-logged", test_unknown_key_is_logged);
+  ADD ("join-group-is-accepted", test_join_group_is_accepted);
   ADD ("limits-are-checked", test_limits_are_checked);
   ADD ("missing-directory-is-an-error", test_missing_directory_is_an_error);
   return g_test_run ();

@@ -50,9 +50,9 @@ yields_to_a_running_node() {
 
 reports_config_errors() {
   infinity grid invite --uses 30 --lifetime 7d | sudo sh -c 'mkdir /etc/infinity && umask 077 && cat >/etc/infinity/token'
-  printf '[join]\ninvite=/etc/infinity/token\nnmae=x\n[host]\nslots=many\n' | sudo tee /etc/infinity/defaults.ini >&2
+  printf '[join]\ninvite=/etc/infinity/token\nnmae=x\n' | sudo tee /etc/infinity/defaults.ini >&2
   sudo systemctl start infinity
-  has_failed systemctl is-active infinity && wait_for 60 prints 'defaults.ini.*unknown key .* nmae.*slots must be a number' journalctl --unit infinity
+  has_failed systemctl is-active infinity && wait_for 60 prints 'defaults.ini.*unknown key .join. nmae' journalctl --unit infinity
 }
 
 joins_by_files() {
