@@ -40,6 +40,7 @@
 /* The traffic charged for each lookup and connection attempt, which would otherwise be
  * unlimited. */
 #define ATTEMPT_BYTES 1024
+#define MAX_NONCE_DIGITS 64
 
 struct _InfProxy
 {
@@ -384,16 +385,31 @@ reset_when_closed (int fd)
   setsockopt (fd, SOL_SOCKET, SO_LINGER, &now, sizeof now);
 }
 
-/* Sends an error response. The Proxy-Status header (RFC 9209) distinguishes it from an error
- * sent by the server. */
+/* Returns the request's Proxy-Nonce header line, or "". The request need not be valid. */
+static char *
+dup_nonce_line (const char *request)
+{
+  static const char start[] = "\r\nProxy-Nonce: ";
+  const char *found = strcasestr (request, start);
+
+  if (!found)
+    return g_strdup ("");
+  const char *nonce = found + strlen (start);
+  int length = (int)MIN (strspn (nonce, "0123456789abcdef"), MAX_NONCE_DIGITS);
+  return g_strdup_printf ("Proxy-Nonce: %.*s\r\n", length, nonce);
+}
+
+/* Sends an error response, with the reason in a Proxy-Status header (RFC 9209). A server could send
+ * that header too, so the response also repeats the client's nonce, which no server receives. */
 static void
-refuse (int fd, const GError *error)
+refuse (int fd, const char *request, const GError *error)
 {
   g_autofree char *details = g_strdelimit (g_str_to_ascii (error->message, "C"), "\"\\", '\'');
+  g_autofree char *nonce_line = dup_nonce_line (request);
   g_autofree char *response = g_strdup_printf (
       "HTTP/1.1 %s\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: %zu\r\n"
-      "Connection: close\r\nProxy-Status: infinity; details=\"%s\"\r\n\r\n%s\n",
-      status_of (error), strlen (error->message) + 1, details, error->message);
+      "Connection: close\r\n%sProxy-Status: infinity; details=\"%s\"\r\n\r\n%s\n",
+      status_of (error), strlen (error->message) + 1, nonce_line, details, error->message);
 
   send (fd, response, strlen (response), MSG_NOSIGNAL);
 }
@@ -448,7 +464,7 @@ serve_request (Connection *connection)
       || !ensure_server (connection, &request, &error))
     {
       if (relay->to_server->len > 0) /* No request needs no response. */
-        refuse (relay->client_fd, error);
+        refuse (relay->client_fd, relay->to_server->str, error);
       return INF_RELAY_OVER;
     }
   if (g_atomic_int_get (&connection->proxy->is_overloaded))

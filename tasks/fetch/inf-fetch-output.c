@@ -12,8 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Above this size, the per-rank files are not merged and become the job's output files as they
- * are. */
+/* If the other ranks would send rank 0 more than this, the per-rank files are not merged and become
+ * the job's output files as they are. */
 #define MAX_JOINED_BYTES (UINT64_C (256) << 20)
 #define PIECE_BYTES (1 << 20)
 #define WHOLE_PATH "fetch.jsonl"

@@ -13,6 +13,7 @@
 #include <curl/curl.h>
 #include <inttypes.h>
 #include <openssl/evp.h>
+#include <openssl/rand.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -34,6 +35,7 @@
 #define MAX_RETRY_AFTER_S 60
 /* The amount of body data to archive before transfers run again. */
 #define MAX_WRITE_BYTES ((size_t)1 << 20)
+#define NONCE_BYTES 16
 #define SHA256_TEXT_SIZE (2 * 32 + 1)
 
 typedef struct Fetch Fetch;
@@ -91,6 +93,8 @@ struct InfFetcher
   CURLM *multi;
   InfCurlEvents *events;
   EVP_MD *sha256;
+  char nonce[2 * NONCE_BYTES + 1]; /* identifies the proxy's own responses */
+  struct curl_slist *proxy_headers;
   InfWarc warc;
   InfTaskError error; /* a file error, which ends the run */
 
@@ -550,7 +554,8 @@ end_transfer (InfFetcher *self, Transfer *transfer, CURLcode code)
   if (self->error.status != INF_TASK_OK || schedule_retry (self, transfer, code))
     return;
   if (transfer->problem[0]
-      || inf_http_head_find_refusal (&transfer->head, transfer->problem, sizeof transfer->problem))
+      || inf_http_head_find_refusal (&transfer->head, self->nonce, transfer->problem,
+                                     sizeof transfer->problem))
     problem = transfer->problem;
   else if (code != CURLE_OK && !(fetch->robots && code == CURLE_WRITE_ERROR))
     problem = transfer->curl_error[0] ? transfer->curl_error : curl_easy_strerror (code);
@@ -742,6 +747,24 @@ inf_fetcher_get_totals (const InfFetcher *self)
   return &self->totals;
 }
 
+/* Generates the nonce, and the headers that send it to the proxy and no further. */
+static void
+init_nonce (InfFetcher *self)
+{
+  unsigned char bytes[NONCE_BYTES];
+  char header[64];
+
+  if (RAND_bytes (bytes, sizeof bytes) != 1)
+    abort ();
+  for (size_t i = 0; i < sizeof bytes; i++)
+    snprintf (self->nonce + 2 * i, 3, "%02x", bytes[i]);
+  snprintf (header, sizeof header, "Proxy-Nonce: %s", self->nonce);
+  self->proxy_headers = curl_slist_append (NULL, header);
+  /* This makes other proxies drop the header too (RFC 9110, 7.6.1). */
+  if (!self->proxy_headers || !curl_slist_append (self->proxy_headers, "Connection: Proxy-Nonce"))
+    abort ();
+}
+
 static void
 init_transfer (InfFetcher *self, Transfer *transfer)
 {
@@ -760,6 +783,7 @@ init_transfer (InfFetcher *self, Transfer *transfer)
   curl_easy_setopt (easy, CURLOPT_HEADERDATA, transfer);
   curl_easy_setopt (easy, CURLOPT_WRITEFUNCTION, on_body);
   curl_easy_setopt (easy, CURLOPT_WRITEDATA, transfer);
+  curl_easy_setopt (easy, CURLOPT_PROXYHEADER, self->proxy_headers);
   curl_easy_setopt (easy, CURLOPT_USERAGENT, SOFTWARE);
   curl_easy_setopt (easy, CURLOPT_ACCEPT_ENCODING, ""); /* all encodings that libcurl supports */
   curl_easy_setopt (easy, CURLOPT_PROTOCOLS_STR, "http,https");
@@ -811,6 +835,7 @@ inf_fetcher_new (const InfFetchOptions *options, int rank, const char *host, con
   /* Before 8.0, libcurl multiplexes HTTP/2 requests into proxy tunnels that are not open yet. */
   if (curl_version_info (CURLVERSION_NOW)->version_num < CURL_VERSION_BITS (8, 0, 0))
     curl_multi_setopt (self->multi, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING);
+  init_nonce (self);
   self->events = inf_curl_events_new (self->multi);
   self->to_archive_end = &self->to_archive;
   self->transfers = inf_task_alloc ((size_t)options->concurrency, sizeof *self->transfers);
@@ -853,6 +878,7 @@ inf_fetcher_free (InfFetcher *self)
   inf_robots_cache_clear (&self->robots);
   inf_warc_close (&self->warc);
   EVP_MD_free (self->sha256);
+  curl_slist_free_all (self->proxy_headers);
   curl_multi_cleanup (self->multi);
   inf_curl_events_free (self->events);
   curl_global_cleanup ();

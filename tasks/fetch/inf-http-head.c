@@ -143,19 +143,36 @@ has_header (const InfHttpHead *head, const char *name)
   return false;
 }
 
+static bool
+has_nonce (const InfHttpHead *head, const char *nonce)
+{
+  size_t at = skip_status_line (head);
+  Header header;
+
+  while (next_header (head, &at, &header))
+    if (is_named (&header, "proxy-nonce") && (size_t)(header.end - header.value) == strlen (nonce)
+        && memcmp (header.value, nonce, strlen (nonce)) == 0)
+      return true;
+  return false;
+}
+
 /**
  * inf_http_head_find_refusal:
+ * @nonce: the request's Proxy-Nonce header, which only the proxy receives and can repeat
  * @ret_reason: (out) (array length=capacity): the proxy's reason
  *
  * Returns: whether the response is an error from Infinity's internet proxy and not from the server
  */
 bool
-inf_http_head_find_refusal (const InfHttpHead *head, char *ret_reason, size_t capacity)
+inf_http_head_find_refusal (const InfHttpHead *head, const char *nonce, char *ret_reason,
+                            size_t capacity)
 {
   static const char prefix[] = "infinity; details=\"";
   size_t at = skip_status_line (head);
   Header header;
 
+  if (!has_nonce (head, nonce))
+    return false;
   while (next_header (head, &at, &header))
     {
       int length = (int)(header.end - header.value) - (int)strlen (prefix) - 1;

@@ -19,6 +19,7 @@ bool inf_http_head_add_line (InfHttpHead *head, const char *line, size_t size_by
 void inf_http_head_reset (InfHttpHead *head);
 void inf_http_head_clear (InfHttpHead *head);
 
-bool inf_http_head_find_refusal (const InfHttpHead *head, char *ret_reason, size_t capacity);
+bool inf_http_head_find_refusal (const InfHttpHead *head, const char *nonce, char *ret_reason,
+                                 size_t capacity);
 void inf_http_head_write_json (const InfHttpHead *head, FILE *file);
 void inf_http_head_write_archived (const InfHttpHead *head, FILE *file);

@@ -44,7 +44,7 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
   g_assert_null (memchr (text, '\n', size));
   text = g_bytes_get_data (archived, &size);
   g_assert_cmpmem (text + size - 4, 4, "\r\n\r\n", 4);
-  inf_http_head_find_refusal (&head, reason, sizeof reason);
+  inf_http_head_find_refusal (&head, "12ab", reason, sizeof reason);
   inf_http_head_clear (&head);
   return 0;
 }

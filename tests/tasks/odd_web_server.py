@@ -138,6 +138,12 @@ class OddWebServer:
         writer.write(b"\r\n")
         return False
 
+    async def _answer_impostor(self, path, _rest, _reader, writer):
+        """Imitates a refusal from Infinity's proxy."""
+        writer.write(answer(body_of(path), "403 Forbidden",
+                            ['Proxy-Status: infinity; details="no"', "Proxy-Nonce: " + "0" * 32]))
+        return True
+
     async def _answer_loop(self, path, _rest, _reader, writer):
         writer.write(answer(status="302 Found", headers=[f"Location: {path}x"]))
         return True

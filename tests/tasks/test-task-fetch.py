@@ -130,6 +130,11 @@ class OddServers(FetchCase):
         self.assertEqual(lines[self.server.url + "/long"]["bytes"], 4)
         self.assertEqual(lines[self.server.url + "/chunked/x"]["sha256"], sha256(body_of("/chunked/x") * 500))
 
+    def test_a_server_cannot_pose_as_the_proxy(self):
+        url = self.server.url + "/impostor"
+        line = self.fetch(1, url)[url]
+        self.assertEqual((line.get("error"), line.get("sha256")), (None, sha256(body_of("/impostor"))))
+
     def test_unreachable_server(self):
         for url in ("http://127.0.0.1:1/", "http://nowhere.invalid/"):
             self.assertIn("error", self.fetch(1, "--retries", "0", url)[url])

@@ -226,6 +226,27 @@ test_refuses (Fixture *fixture, gconstpointer data)
   expect_refused (fixture, "other.test", "does not allow");
 }
 
+/* Servers never see the nonce, so it proves to the client that a refusal is the proxy's. */
+static void
+test_only_refusals_have_the_nonce (Fixture *fixture, gconstpointer data)
+{
+  static const char *const hosts[] = { "localhost", "other.test", "in valid" };
+
+  start (fixture, "*");
+  for (guint i = 0; i < G_N_ELEMENTS (hosts); i++)
+    {
+      g_autofree char *request
+          = g_strdup_printf ("GET http://%s:%u/ HTTP/1.1\r\nProxy-Nonce: 12ab\r\n\r\n", hosts[i],
+                             fixture->server.port);
+      int fd = connect_here (fixture->port);
+
+      g_assert_cmpint (write (fd, request, strlen (request)), ==, strlen (request));
+      g_autofree char *response = read_all (fd);
+      g_assert_cmpint (strstr (response, "\r\nProxy-Nonce: 12ab\r\n") != NULL, ==, i > 0);
+      close (fd);
+    }
+}
+
 /* Local addresses are refused in every notation. */
 static void
 test_refuses_odd_addresses (Fixture *fixture, gconstpointer data)
@@ -511,6 +532,7 @@ main (int argc, char **argv)
   ADD ("forwards-requests", test_forwards_requests);
   ADD ("a-tunnel", test_a_tunnel);
   ADD ("refuses", test_refuses);
+  ADD ("only-refusals-have-the-nonce", test_only_refusals_have_the_nonce);
   ADD ("refuses-odd-addresses", test_refuses_odd_addresses);
   ADD ("refuses-ports", test_refuses_ports);
   ADD ("volume-limit", test_volume_limit);
