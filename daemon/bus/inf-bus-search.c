@@ -140,12 +140,26 @@ choose_path (const Fetch *fetch, GPtrArray *findings, const InfObjectId *id)
   return g_build_filename (fetch->to, inf_file_name_is_safe (name) ? name : hex, NULL);
 }
 
+/* Returns the name for the node's list of files, or "" for the present or the source's name. A
+ * source can have several names for one content, so prefer the one that the user asked for. */
+static const char *
+choose_name (const Fetch *fetch, GPtrArray *findings, const InfObjectId *id)
+{
+  if (*fetch->name || inf_owner_files_lookup (inf_node_get_owner_files (fetch->node), id))
+    return fetch->name;
+  for (guint i = 0; i < findings->len; i++)
+    if (g_str_equal (((InfSearchMatch *)findings->pdata[i])->resource->name, fetch->file))
+      return fetch->file;
+  return "";
+}
+
 static void
 on_found (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (Fetch) fetch = user_data;
   InfTransferQueue *transfers = inf_node_get_transfers (fetch->node);
   const InfTransfer *transfer = NULL;
+  g_autoptr (GHashTable) sources = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
   GError *error = NULL;
   gboolean has_more;
   InfObjectId id;
@@ -156,7 +170,8 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
       && has_member (findings, &id, &error))
     {
       g_autofree char *to = choose_path (fetch, findings, &id);
-      transfer = inf_transfer_queue_begin (transfers, &id, fetch->name, to, &error);
+      transfer = inf_transfer_queue_begin (transfers, &id, choose_name (fetch, findings, &id), to,
+                                           &error);
     }
   if (!transfer)
     {
@@ -168,7 +183,8 @@ on_found (GObject *source, GAsyncResult *result, gpointer user_data)
       const InfSearchMatch *finding = findings->pdata[i];
       const InfPeerInfo *peer = finding->peer;
       if (peer->is_self || *finding->resource->address
-          || !inf_object_id_equal (&finding->resource->id, &id))
+          || !inf_object_id_equal (&finding->resource->id, &id)
+          || !g_hash_table_add (sources, (gpointer)&peer->id))
         continue;
       g_autoptr (InfEndpoint) endpoint
           = inf_endpoint_new (&peer->id, (const char *const *)peer->addresses);

@@ -6,6 +6,7 @@
 #include "discovery/files/inf-file-find-message.h"
 #include "discovery/files/inf-store-private.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* The list is small, because it has only the files that the owner added, so each change rewrites
@@ -30,7 +31,31 @@ file_free (gpointer data)
   InfOwnerFile *file = data;
 
   g_free (file->name);
+  g_strfreev (file->folder_names);
   g_free (file);
+}
+
+static int
+compare_with_name (const void *name, const void *element)
+{
+  return strcmp (name, *(char *const *)element);
+}
+
+gboolean
+inf_owner_file_has_name (const InfOwnerFile *file, const char *name)
+{
+  return g_str_equal (file->name, name)
+         || (file->folder_names
+             && bsearch (name, file->folder_names, file->n_folder_names, sizeof (char *),
+                         compare_with_name));
+}
+
+static void
+set_folder_names (InfOwnerFile *file, const char *const *names)
+{
+  g_strfreev (file->folder_names);
+  file->folder_names = g_strdupv ((char **)names);
+  file->n_folder_names = names ? g_strv_length (file->folder_names) : 0;
 }
 
 static InfOwnerFile *
@@ -304,31 +329,48 @@ inf_owner_files_remove (InfOwnerFiles *owner_files, const InfObjectId *id, GErro
   return TRUE;
 }
 
-/* Lists a file from a shared folder. The entry is not saved. @name must be a safe name. */
+/**
+ * inf_owner_files_show:
+ * @names: (array zero-terminated=1): one or more safe names, sorted with strcmp()
+ *
+ * Lists content from the shared folders under all of @names, which are not saved. The first is its
+ * main name, unless the owner has also added the file.
+ */
 void
-inf_owner_files_show (InfOwnerFiles *owner_files, const InfObjectId *id, const char *name,
+inf_owner_files_show (InfOwnerFiles *owner_files, const InfObjectId *id, const char *const *names,
                       gint64 added_unix_us)
 {
-  const InfOwnerFile *present = inf_owner_files_lookup (owner_files, id);
+  InfOwnerFile *file = g_hash_table_lookup (owner_files->files, id);
 
-  if (present && (!present->is_in_folder || g_str_equal (present->name, name)))
+  if (file && file->folder_names && g_strv_equal ((const char *const *)file->folder_names, names)
+      && (!file->is_in_folder || g_str_equal (file->name, names[0])))
     return;
-  if (!present)
+  if (!file)
     inf_store_pin (owner_files->store, id);
-  InfOwnerFile *file = insert (owner_files, id, name, added_unix_us);
-  file->is_in_folder = TRUE;
+  if (!file || file->is_in_folder)
+    {
+      file = insert (owner_files, id, names[0], added_unix_us);
+      file->is_in_folder = TRUE;
+      inf_store_notify (owner_files->store, id, TRUE);
+    }
+  set_folder_names (file, names);
   report_change (owner_files, file, TRUE);
-  inf_store_notify (owner_files->store, id, TRUE);
 }
 
-/* Unlists a file from a shared folder, unless the owner has also added it. */
+/* Unlists a file from a shared folder. If the owner has also added it, it keeps that name. */
 void
 inf_owner_files_hide (InfOwnerFiles *owner_files, const InfObjectId *id)
 {
   InfOwnerFile *file = g_hash_table_lookup (owner_files->files, id);
 
-  if (!file || !file->is_in_folder)
+  if (!file)
     return;
+  if (!file->is_in_folder)
+    {
+      set_folder_names (file, NULL);
+      report_change (owner_files, file, TRUE);
+      return;
+    }
   g_hash_table_steal (owner_files->files, id);
   report_change (owner_files, file, FALSE);
   inf_store_unpin (owner_files->store, id);
@@ -352,7 +394,7 @@ matches (InfOwnerFiles *owner_files, const InfStoreObject *object, const char *t
   const InfOwnerFile *file = inf_owner_files_lookup (owner_files, &object->id);
   g_autofree char *hex = inf_sha256_to_hex (object->id.bytes);
 
-  return (file && g_str_equal (file->name, text)) || g_str_has_prefix (hex, text);
+  return (file && inf_owner_file_has_name (file, text)) || g_str_has_prefix (hex, text);
 }
 
 /**

@@ -16,12 +16,15 @@ typedef struct _InfOwnerFiles InfOwnerFiles;
 /**
  * InfOwnerFile:
  * @id: the hash of the file
+ * @folder_names: (nullable): the names of all files in shared folders with this content, sorted
  * @is_in_folder: whether the file is listed only because a shared folder contains it
  */
 typedef struct
 {
   InfObjectId id;
   char *name;
+  GStrv folder_names;
+  guint n_folder_names;
   guint64 size_bytes;
   gint64 added_unix_us;
   gboolean is_in_folder;
@@ -35,14 +38,16 @@ typedef struct
 typedef void (*InfOwnerFilesChanged) (const InfOwnerFile *file, gboolean is_present,
                                       gpointer user_data);
 
+gboolean inf_owner_file_has_name (const InfOwnerFile *file, const char *name);
+
 InfOwnerFiles *inf_owner_files_new (const char *path, InfStore *store);
 void inf_owner_files_free (InfOwnerFiles *owner_files);
 
 gboolean inf_owner_files_put (InfOwnerFiles *owner_files, const InfObjectId *id, const char *name,
                               gint64 added_unix_us, GError **error);
 gboolean inf_owner_files_remove (InfOwnerFiles *owner_files, const InfObjectId *id, GError **error);
-void inf_owner_files_show (InfOwnerFiles *owner_files, const InfObjectId *id, const char *name,
-                           gint64 added_unix_us);
+void inf_owner_files_show (InfOwnerFiles *owner_files, const InfObjectId *id,
+                           const char *const *names, gint64 added_unix_us);
 void inf_owner_files_hide (InfOwnerFiles *owner_files, const InfObjectId *id);
 
 void inf_owner_files_set_changed (InfOwnerFiles *owner_files, InfOwnerFilesChanged changed,

@@ -107,30 +107,44 @@ watch_folders (InfSharedFolders *self)
     }
 }
 
-/* If several files have the same content, the first path in sort order provides the name. */
+static int
+compare_names (gconstpointer a, gconstpointer b)
+{
+  return strcmp (*(char *const *)a, *(char *const *)b);
+}
+
+/* Lists each content once, with the names of all files that have it. */
 static void
 update_owner_files (InfSharedFolders *self, const InfFolderIndex *before)
 {
-  g_autoptr (GHashTable) paths = g_hash_table_new (inf_object_id_hash, inf_object_id_equal);
+  g_autoptr (GHashTable) contents = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal,
+                                                           NULL, (GDestroyNotify)g_ptr_array_unref);
   g_autoptr (InfStorePins) gone = inf_store_pins_new (self->store);
   GHashTableIter iter;
   InfIndexedFile *file; /* its first member is the id */
+  GPtrArray *names;
   char *path;
 
   g_hash_table_iter_init (&iter, self->index->files);
   while (g_hash_table_iter_next (&iter, (gpointer *)&path, (gpointer *)&file))
     {
-      const char *other = g_hash_table_lookup (paths, file);
-      if (!other || strcmp (path, other) < 0)
-        g_hash_table_replace (paths, file, path);
+      if (!(names = g_hash_table_lookup (contents, file)))
+        {
+          names = g_ptr_array_new_null_terminated (1, NULL, TRUE);
+          g_hash_table_insert (contents, file, names);
+        }
+      g_ptr_array_add (names, strrchr (path, '/') + 1);
     }
-  g_hash_table_iter_init (&iter, paths);
-  while (g_hash_table_iter_next (&iter, (gpointer *)&file, (gpointer *)&path))
-    inf_owner_files_show (self->owner_files, &file->id, strrchr (path, '/') + 1,
-                          file->changed_ns / 1000);
+  g_hash_table_iter_init (&iter, contents);
+  while (g_hash_table_iter_next (&iter, (gpointer *)&file, (gpointer *)&names))
+    {
+      g_ptr_array_sort (names, compare_names);
+      inf_owner_files_show (self->owner_files, &file->id, (const char *const *)names->pdata,
+                            file->changed_ns / 1000);
+    }
   g_hash_table_iter_init (&iter, before->files);
   while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&file))
-    if (!g_hash_table_contains (paths, file))
+    if (!g_hash_table_contains (contents, file))
       {
         /* Pin it here so that a single thread removes all of these files. */
         inf_store_pins_add (gone, &file->id);

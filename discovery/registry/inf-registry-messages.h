@@ -13,7 +13,7 @@
 /**
  * InfRegistryUpdate:
  * @is_reset: whether to discard the node's earlier registrations first
- * @gone: (element-type InfResource): resources to remove, identified by id and address
+ * @gone: (element-type InfResource): resources to remove, identified by id, address and name
  * @shared: (element-type InfResource): resources to add
  *
  * An incremental update from a node to its supernode. Each list has at most

@@ -107,7 +107,7 @@ share (InfRegistry *self, InfResource *resource)
   const InfResource *known = inf_resource_table_lookup (self->table, resource);
 
   if (known && known->size_bytes == resource->size_bytes
-      && g_str_equal (known->name, resource->name) && g_str_equal (known->guest, resource->guest))
+      && g_str_equal (known->guest, resource->guest))
     return TRUE;
   if (!inf_resource_table_put (self->table, resource))
     return FALSE;
@@ -123,18 +123,31 @@ withdraw (InfRegistry *self, InfResource *resource)
 }
 
 static void
+share_name (InfRegistry *self, const InfOwnerFile *file, const char *name)
+{
+  const InfResource draft
+      = { .peer = self->self, .id = file->id, .size_bytes = file->size_bytes, .name = name };
+  g_autoptr (InfResource) resource = inf_resource_new (&draft);
+
+  if (!share (self, resource))
+    g_warning ("'%s' will not appear in searches: this node shares more than %u files", name,
+               INF_RESOURCE_TABLE_MAX_OF_PEER);
+}
+
+static void
 on_owner_files_changed (const InfOwnerFile *file, gboolean is_shared, gpointer user_data)
 {
   InfRegistry *self = user_data;
-  const InfResource draft
-      = { .peer = self->self, .id = file->id, .size_bytes = file->size_bytes, .name = file->name };
-  g_autoptr (InfResource) resource = inf_resource_new (&draft);
+  g_autoptr (GPtrArray) former
+      = inf_resource_table_list_copies (self->table, &self->self, &file->id);
 
-  if (!is_shared)
-    withdraw (self, resource);
-  else if (!share (self, resource))
-    g_warning ("'%s' will not appear in searches: this node shares more than %u files", file->name,
-               INF_RESOURCE_TABLE_MAX_OF_PEER);
+  for (guint i = 0; i < former->len; i++)
+    if (!is_shared || !inf_owner_file_has_name (file, ((InfResource *)former->pdata[i])->name))
+      withdraw (self, former->pdata[i]);
+  if (is_shared)
+    share_name (self, file, file->name);
+  for (guint i = 0; is_shared && i < file->n_folder_names; i++)
+    share_name (self, file, file->folder_names[i]);
   schedule (self);
 }
 
@@ -152,7 +165,7 @@ inf_registry_set_guest (InfRegistry *registry, const char *name, const char *add
                         GPtrArray *resources, GError **error)
 {
   g_autoptr (GPtrArray) former = inf_resource_table_list (registry->table, &registry->self);
-  g_autoptr (GHashTable) present = g_hash_table_new (inf_object_id_hash, inf_object_id_equal);
+  g_autoptr (GHashTable) present = g_hash_table_new (NULL, NULL); /* of table entries */
   gboolean fits = TRUE;
 
   if (!inf_resource_address_is_valid (address))
@@ -168,8 +181,8 @@ inf_registry_set_guest (InfRegistry *registry, const char *name, const char *add
       draft.guest = name;
       draft.address = address;
       g_autoptr (InfResource) resource = inf_resource_new (&draft);
-      g_hash_table_add (present, &((InfResource *)resources->pdata[i])->id);
       fits = share (registry, resource);
+      g_hash_table_add (present, (gpointer)inf_resource_table_lookup (registry->table, resource));
     }
   if (!fits)
     {
@@ -185,7 +198,8 @@ inf_registry_set_guest (InfRegistry *registry, const char *name, const char *add
     {
       InfResource *resource = former->pdata[i];
       if (g_str_equal (resource->address, address)
-          && !g_hash_table_contains (present, &resource->id))
+          && !g_hash_table_contains (present,
+                                     inf_resource_table_lookup (registry->table, resource)))
         withdraw (registry, resource);
     }
   schedule (registry);

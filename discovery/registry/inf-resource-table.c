@@ -26,7 +26,9 @@ compare_ids (gconstpointer a, gconstpointer b, gpointer data)
 
   if (order == 0)
     order = inf_peer_id_compare (&one->peer, &other->peer);
-  return order != 0 ? order : strcmp (one->address, other->address);
+  if (order == 0)
+    order = strcmp (one->address, other->address);
+  return order != 0 ? order : strcmp (one->name, other->name);
 }
 
 static int
@@ -103,7 +105,7 @@ set_count (InfResourceTable *table, const InfPeerId *peer, guint count)
 /**
  * inf_resource_table_lookup:
  *
- * Returns: (nullable): the entry with the same peer, id and address as @resource
+ * Returns: (nullable): the entry with the same peer, id, address and name as @resource
  */
 const InfResource *
 inf_resource_table_lookup (InfResourceTable *table, const InfResource *resource)
@@ -116,7 +118,7 @@ inf_resource_table_lookup (InfResourceTable *table, const InfResource *resource)
 /**
  * inf_resource_table_put:
  *
- * Adds @resource, replacing any entry with the same peer, id and address.
+ * Adds @resource, replacing any entry with the same peer, id, address and name.
  *
  * Returns: %FALSE if a limit is reached, or if the peer's resources are still being freed after
  *   inf_resource_table_drop()
@@ -157,7 +159,7 @@ remove_everywhere (InfResourceTable *table, const InfResource *resource)
 /**
  * inf_resource_table_remove:
  *
- * Removes the entry with the same peer, id and address as @resource.
+ * Removes the entry with the same peer, id, address and name as @resource.
  *
  * Returns: whether there was such an entry
  */
@@ -183,7 +185,7 @@ GPtrArray *
 inf_resource_table_list (InfResourceTable *table, const InfPeerId *peer)
 {
   GPtrArray *list = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_resource_unref);
-  const InfResource first = { .peer = *peer, .address = "" };
+  const InfResource first = { .peer = *peer, .name = "", .address = "" };
 
   if (!g_hash_table_contains (table->counts, peer))
     return list;
@@ -195,6 +197,36 @@ inf_resource_table_list (InfResourceTable *table, const InfPeerId *peer)
         break;
       g_ptr_array_add (list, inf_resource_ref (resource));
     }
+  return list;
+}
+
+/* Returns the first node of by_id after all names of @resource's content at its source. */
+static GTreeNode *
+skip_copies (InfResourceTable *table, const InfResource *resource)
+{
+  InfResource last = *resource;
+
+  last.name = "\xff"; /* sorts after all UTF-8 */
+  return g_tree_upper_bound (table->by_id, &last);
+}
+
+/**
+ * inf_resource_table_list_copies:
+ *
+ * Returns: (transfer full) (element-type InfResource): one resource for each name under which @peer
+ *   itself shares @id
+ */
+GPtrArray *
+inf_resource_table_list_copies (InfResourceTable *table, const InfPeerId *peer,
+                                const InfObjectId *id)
+{
+  GPtrArray *list = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_resource_unref);
+  const InfResource first = { .peer = *peer, .id = *id, .name = "", .address = "" };
+  GTreeNode *end = skip_copies (table, &first);
+
+  for (GTreeNode *node = g_tree_lower_bound (table->by_id, &first); node != end;
+       node = g_tree_node_next (node))
+    g_ptr_array_add (list, inf_resource_ref (g_tree_node_value (node)));
   return list;
 }
 
@@ -228,7 +260,7 @@ inf_resource_table_purge (InfResourceTable *table)
 
   for (guint i = 0; peer && i < MAX_REMOVED; i++)
     {
-      const InfResource first = { .peer = *peer, .address = "" };
+      const InfResource first = { .peer = *peer, .name = "", .address = "" };
       GTreeNode *node = g_tree_lower_bound (table->by_peer, &first);
       const InfResource *resource = node ? g_tree_node_value (node) : NULL;
       if (!resource || !inf_peer_id_equal (&resource->peer, peer))
@@ -242,15 +274,17 @@ inf_resource_table_purge (InfResourceTable *table)
 }
 
 /* Adds consecutive matches to @found, starting at @first. Returns FALSE if there are more than
- * @max_found. */
+ * @max_found. A search by hash finds each source once, so that one node's copies cannot crowd out
+ * other sources. */
 static gboolean
 collect (InfResourceTable *table, GTree *tree, const InfResource *first,
          gboolean (*matches) (const InfResource *, const char *), const char *term, guint max_found,
          GPtrArray *found)
 {
-  for (GTreeNode *node = g_tree_lower_bound (tree, first); node; node = g_tree_node_next (node))
+  for (GTreeNode *node = g_tree_lower_bound (tree, first); node;)
     {
       InfResource *resource = g_tree_node_value (node);
+      node = tree == table->by_id ? skip_copies (table, resource) : g_tree_node_next (node);
       if (!matches (resource, term))
         break;
       if (!g_hash_table_contains (table->counts, &resource->peer))
@@ -265,7 +299,7 @@ collect (InfResourceTable *table, GTree *tree, const InfResource *first,
 static gboolean
 collect_term (InfResourceTable *table, const char *term, guint max_found, GPtrArray *found)
 {
-  InfResource first = { .name = term, .address = "" };
+  InfResource first = { .name = "", .address = "" };
   InfObjectId last;
 
   if (g_str_has_prefix (term, INF_TERM_GUEST))
@@ -277,7 +311,9 @@ collect_term (InfResourceTable *table, const char *term, guint max_found, GPtrAr
   if (g_str_has_prefix (term, INF_TERM_MEMBER)
       && inf_peer_id_from_text (term + strlen (INF_TERM_MEMBER), &first.peer))
     return collect (table, table->by_peer, &first, inf_resource_is_of_node, term, max_found, found);
-  return collect (table, table->by_name, &first, inf_resource_has_name, term, max_found, found)
+  const InfResource first_named = { .name = term, .address = "" };
+  return collect (table, table->by_name, &first_named, inf_resource_has_name, term, max_found,
+                  found)
          && (!inf_hash_range (term, &first.id, &last)
              || collect (table, table->by_id, &first, inf_resource_has_hash, term, max_found,
                          found));

@@ -25,6 +25,8 @@ gboolean inf_resource_table_purge (InfResourceTable *table);
 const InfResource *inf_resource_table_lookup (InfResourceTable *table, const InfResource *resource);
 guint inf_resource_table_count (InfResourceTable *table, const InfPeerId *peer);
 GPtrArray *inf_resource_table_list (InfResourceTable *table, const InfPeerId *peer);
+GPtrArray *inf_resource_table_list_copies (InfResourceTable *table, const InfPeerId *peer,
+                                           const InfObjectId *id);
 GPtrArray *inf_resource_table_find (InfResourceTable *table, const char *const *terms,
                                     guint max_found, gboolean *ret_has_more);
 

@@ -118,6 +118,39 @@ test_folder_changes_are_detected (void)
 }
 
 static void
+test_equal_files_keep_their_names (void)
+{
+  g_autoptr (Grid) grid = grid_start (2);
+
+  shell (grid, "oak", "mkdir pub; for name in run-a run-b run-c; do echo 12 > pub/$name; done");
+  grid_must (grid, "oak", "files", "share", "/tmp/pub", NULL);
+  await_found (grid, "run-a", 3);
+  await_found (grid, "run-b", 3);
+  await_found (grid, "run-c", 3);
+  g_autoptr (JsonNode) by_name = grid_json (grid, "elm", "files", "search", "run-", NULL);
+  g_assert_cmpuint (json_array_get_length (json_node_get_array (by_name)), ==, 3);
+  const char *hash = json_object_get_string_member (grid_find (by_name, "name", "run-a"), "sha256");
+  g_autoptr (JsonNode) by_hash = grid_json (grid, "elm", "files", "search", hash, NULL);
+  g_assert_cmpuint (json_array_get_length (json_node_get_array (by_hash)), ==, 1);
+
+  grid_must (grid, "elm", "files", "get", "run-b", NULL);
+  shell (grid, "elm", "grep -x 12 ~/run-b");
+  grid_must (grid, "elm", "files", "save", "run-b", "/tmp/copy", NULL);
+  grid_must (grid, "oak", "files", "save", "run-c", "/tmp/copy", NULL);
+
+  shell (grid, "oak", "rm pub/run-a");
+  await_found (grid, "run-a", -1);
+  await_found (grid, "run-b", 3);
+  /* An added copy does not hide the names in the folder, and outlasts them. */
+  grid_must (grid, "oak", "files", "add", "/tmp/copy", NULL);
+  await_found (grid, "copy", 3);
+  await_found (grid, "run-c", 3);
+  grid_must (grid, "oak", "files", "unshare", "/tmp/pub", NULL);
+  await_found (grid, "run-", -1);
+  await_found (grid, "copy", 3);
+}
+
+static void
 test_file_changes_during_transfer (void)
 {
   g_autoptr (Grid) grid = grid_start (2);
@@ -330,6 +363,7 @@ static void
 add_tests (void)
 {
   g_test_add_func ("/sharing/folder-changes-are-detected", test_folder_changes_are_detected);
+  g_test_add_func ("/sharing/equal-files-keep-their-names", test_equal_files_keep_their_names);
   g_test_add_func ("/sharing/file-changes-during-transfer", test_file_changes_during_transfer);
   g_test_add_func ("/sharing/killed-receiver-resumes", test_killed_receiver_resumes);
   g_test_add_func ("/sharing/partial-files-are-evicted", test_partial_files_are_evicted);

@@ -39,9 +39,11 @@ struct _InfSearch
 G_STATIC_ASSERT (INF_SEARCH_MAX_TERMS < 32);
 
 static guint
-hash_resource (gconstpointer resource)
+hash_resource (gconstpointer data)
 {
-  return inf_object_id_hash (&((const InfResource *)resource)->id);
+  const InfResource *resource = data;
+
+  return inf_object_id_hash (&resource->id) ^ g_str_hash (resource->name);
 }
 
 static gboolean
@@ -50,7 +52,7 @@ is_same_resource (gconstpointer a, gconstpointer b)
   const InfResource *one = a, *other = b;
 
   return inf_object_id_equal (&one->id, &other->id) && inf_peer_id_equal (&one->peer, &other->peer)
-         && g_str_equal (one->address, other->address);
+         && g_str_equal (one->address, other->address) && g_str_equal (one->name, other->name);
 }
 
 /**

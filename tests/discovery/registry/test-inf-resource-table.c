@@ -60,16 +60,18 @@ test_finds_prefixes (void)
 }
 
 static void
-test_a_resource_is_there_once (void)
+test_one_resource_per_name (void)
 {
   g_autoptr (InfResourceTable) table = inf_resource_table_new ();
-  g_autoptr (InfResource) of_oak = make (&oak, 1, 2, "any");
-  g_autoptr (InfResource) of_elm = make (&elm, 1, 2, "any");
+  g_autoptr (InfResource) of_oak = make (&oak, 1, 2, "new");
+  g_autoptr (InfResource) of_elm = make (&elm, 1, 2, "new");
 
   put (table, &oak, 1, 2, "old");
   put (table, &oak, 1, 2, "new");
-  g_assert_cmpuint (inf_resource_table_count (table, &oak), ==, 1);
-  g_assert_cmpuint (count (table, "old"), ==, 0);
+  put (table, &oak, 1, 2, "new");
+  g_assert_cmpuint (inf_resource_table_count (table, &oak), ==, 2);
+  g_assert_cmpuint (count (table, "0102"), ==, 1);
+  g_assert_cmpuint (count (table, "old"), ==, 1);
   g_assert_cmpuint (count (table, "new"), ==, 1);
   g_assert_false (inf_resource_table_remove (table, of_elm));
   g_assert_true (inf_resource_table_remove (table, of_oak));
@@ -158,7 +160,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/resource-table/prefixes", test_finds_prefixes);
-  g_test_add_func ("/resource-table/once", test_a_resource_is_there_once);
+  g_test_add_func ("/resource-table/one-resource-per-name", test_one_resource_per_name);
   g_test_add_func ("/resource-table/departed", test_dropped_peer_is_removed);
   g_test_add_func ("/resource-table/as-many", test_results_are_limited);
   g_test_add_func ("/resource-table/bounds", test_per_node_limit);
