@@ -17,6 +17,9 @@ static const char tables[]
       "  ended INTEGER, price INTEGER, earned INTEGER);"
       "CREATE INDEX leases_by_end ON leases (ended);";
 
+/* The leases that are saved but not listed yet. This table does not survive the process. */
+static const char running_table[] = "CREATE TEMP TABLE running (id TEXT PRIMARY KEY)";
+
 static const InfDbSchema schema
     = { .label = "history", .application_id = 0x496e6648 /* "InfH" */, .sql = tables };
 
@@ -33,7 +36,9 @@ inf_history_open (const char *path, GError **error)
   g_autoptr (InfHistory) history = g_new0 (InfHistory, 1);
 
   history->db = inf_db_open (path, &schema, error);
-  return history->db ? g_steal_pointer (&history) : NULL;
+  if (!history->db || !inf_db_run (history->db, running_table, error))
+    return NULL;
+  return g_steal_pointer (&history);
 }
 
 void
@@ -123,11 +128,27 @@ forget_leases (InfHistory *history, GError **error)
   return inf_db_step (history->db, statement, NULL, error);
 }
 
+static gboolean
+mark_running (InfHistory *history, const InfPastLease *lease, GError **error)
+{
+  g_autoptr (InfDbStatement) statement
+      = inf_db_prepare (history->db,
+                        lease->is_running ? "INSERT OR IGNORE INTO running VALUES (?)"
+                                          : "DELETE FROM running WHERE id = ?",
+                        error);
+
+  if (!statement)
+    return FALSE;
+  sqlite3_bind_text (statement, 1, lease->id, -1, SQLITE_STATIC);
+  return inf_db_step (history->db, statement, NULL, error);
+}
+
 /**
  * inf_history_put_lease:
  * @error: as inf_db_fail()
  *
- * Saves a lease that has ended, replacing any earlier record of it.
+ * Saves a lease, replacing any earlier record of it. A running lease is listed only after the
+ * history has been reopened, so its record should describe the case that the node has crashed.
  */
 gboolean
 inf_history_put_lease (InfHistory *history, const InfPastLease *lease, GError **error)
@@ -140,7 +161,7 @@ inf_history_put_lease (InfHistory *history, const InfPastLease *lease, GError **
       history->db, "INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", error);
   int position = 1;
 
-  if (!statement)
+  if (!statement || !mark_running (history, lease, error))
     return FALSE;
   for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
     sqlite3_bind_text (statement, position++, texts[i], -1, SQLITE_STATIC);
@@ -169,7 +190,9 @@ GPtrArray *
 inf_history_list_leases (InfHistory *history, guint offset, guint limit, GError **error)
 {
   g_autoptr (InfDbStatement) statement = inf_db_prepare (
-      history->db, "SELECT * FROM leases ORDER BY ended DESC, id LIMIT ? OFFSET ?", error);
+      history->db,
+      "SELECT * FROM leases WHERE id NOT IN running ORDER BY ended DESC, id LIMIT ? OFFSET ?",
+      error);
   g_autoptr (GPtrArray) leases
       = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_past_lease_free);
   gboolean has_row;

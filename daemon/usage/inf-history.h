@@ -26,6 +26,7 @@ typedef struct _InfHistory InfHistory;
  * @ended_unix_us: when its last process exited
  * @price_ucredits: the price per node and second
  * @earned_ucredits: the total earned
+ * @is_running: whether the record is provisional; see inf_history_put_lease()
  */
 typedef struct
 {
@@ -40,6 +41,7 @@ typedef struct
   gint64 ended_unix_us;
   guint64 price_ucredits;
   guint64 earned_ucredits;
+  gboolean is_running;
 } InfPastLease;
 
 InfHistory *inf_history_open (const char *path, GError **error);

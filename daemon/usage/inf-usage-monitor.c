@@ -210,13 +210,50 @@ take_sample (InfUsageMonitor *self, Baseline *baseline, InfSample *ret_sample)
   *ret_sample = sample;
 }
 
+/* Leases that never received a program are not recorded. A running lease is recorded as if the node
+ * crashed now, and that record is replaced every minute and when the lease ends. */
+static void
+record_lease (InfUsageMonitor *self, InfHostLease *lease)
+{
+  const InfLeaseTerms *terms = inf_lease_get_terms (inf_host_lease_get_lease (lease));
+  g_autofree char *id = inf_base32_encode (terms->lease_id, sizeof terms->lease_id);
+  g_autofree char *job = inf_base32_encode (terms->job_id, sizeof terms->job_id);
+  gboolean is_running = inf_host_lease_holds_slots (lease);
+  InfPeerId submitter;
+  g_autoptr (GError) error = NULL;
+
+  inf_peer_id_of_key (&terms->submitter, &submitter);
+  g_autofree char *submitter_id = inf_peer_id_to_text (&submitter);
+  const InfPastLease past = {
+    .id = id,
+    .job = job,
+    .submitter = submitter_id,
+    .submitter_name = (char *)inf_host_lease_get_submitter_name (lease),
+    .program = (char *)inf_host_lease_get_program (lease),
+    .end_reason = (char *)(is_running ? "this node stopped unexpectedly"
+                                      : inf_host_lease_get_end_reason (lease)),
+    .slots = terms->slots,
+    .since_unix_us = inf_host_lease_get_since_unix_us (lease),
+    .ended_unix_us = is_running ? g_get_real_time () : inf_host_lease_get_ended_unix_us (lease),
+    .price_ucredits = terms->price_ucredits,
+    .earned_ucredits = inf_host_lease_get_earned_ucredits (lease),
+    .is_running = is_running,
+  };
+  if (*past.program && !inf_history_put_lease (self->history, &past, &error))
+    g_warning ("%s", error->message);
+}
+
 static gboolean
 on_minute (gpointer user_data)
 {
   InfUsageMonitor *self = user_data;
   g_autoptr (GError) error = NULL;
+  g_autoptr (GPtrArray) leases = self->host ? inf_host_service_list (self->host) : NULL;
   InfSample sample;
 
+  for (guint i = 0; leases && i < leases->len; i++)
+    if (inf_host_lease_holds_slots (leases->pdata[i]))
+      record_lease (self, leases->pdata[i]);
   take_sample (self, &self->minute, &sample);
   if (!inf_history_add_sample (self->history, &sample, &error))
     g_warning ("%s", error->message);
@@ -276,44 +313,14 @@ inf_usage_monitor_start (InfUsageMonitor *resources)
   resources->minute_timer = g_timeout_add_seconds (MINUTE_S, on_minute, resources);
 }
 
-/* Leases that never received a program are not recorded. */
-static void
-record_lease (InfUsageMonitor *self, InfHostLease *lease)
-{
-  const InfLeaseTerms *terms = inf_lease_get_terms (inf_host_lease_get_lease (lease));
-  g_autofree char *id = inf_base32_encode (terms->lease_id, sizeof terms->lease_id);
-  g_autofree char *job = inf_base32_encode (terms->job_id, sizeof terms->job_id);
-  InfPeerId submitter;
-  g_autoptr (GError) error = NULL;
-
-  inf_peer_id_of_key (&terms->submitter, &submitter);
-  g_autofree char *submitter_id = inf_peer_id_to_text (&submitter);
-  const InfPastLease past = {
-    .id = id,
-    .job = job,
-    .submitter = submitter_id,
-    .submitter_name = (char *)inf_host_lease_get_submitter_name (lease),
-    .program = (char *)inf_host_lease_get_program (lease),
-    .end_reason = (char *)inf_host_lease_get_end_reason (lease),
-    .slots = terms->slots,
-    .since_unix_us = inf_host_lease_get_since_unix_us (lease),
-    .ended_unix_us = inf_host_lease_get_ended_unix_us (lease),
-    .price_ucredits = terms->price_ucredits,
-    .earned_ucredits = inf_host_lease_get_earned_ucredits (lease),
-  };
-  if (*past.program && !inf_history_put_lease (self->history, &past, &error))
-    g_warning ("%s", error->message);
-}
-
 static void
 on_lease_changed (InfHostService *host, InfHostLease *lease, gpointer user_data)
 {
   InfUsageMonitor *self = user_data;
 
-  if (inf_host_lease_holds_slots (lease))
-    return;
   record_lease (self, lease);
-  g_hash_table_remove (self->usages, lease);
+  if (!inf_host_lease_holds_slots (lease))
+    g_hash_table_remove (self->usages, lease);
 }
 
 /* Resets the baselines, so that a change of ledger or host does not appear as earnings. */

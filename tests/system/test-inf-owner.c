@@ -84,6 +84,22 @@ test_pause_can_stop_jobs (void)
   grid_await_clean (grid);
 }
 
+static void
+test_history_survives_a_crash (void)
+{
+  g_autofree char *job = run_here ();
+  g_autoptr (JsonNode) before = grid_json (grid, "elm", "host", "history", NULL);
+
+  g_assert_null (grid_find (before, "job", job));
+  grid_signal_node (grid, "elm", SIGKILL);
+  grid_await_node_gone (grid, "elm");
+  g_autoptr (JsonNode) after = grid_json (grid, "elm", "host", "history", NULL);
+  JsonObject *lease = grid_find (after, "job", job);
+  g_assert_nonnull (lease);
+  g_assert_nonnull (strstr (json_object_get_string_member (lease, "end-reason"), "unexpectedly"));
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, JOB_FAILED);
+}
+
 /* A program that handles SIGTERM can write a checkpoint, which the submitter retrieves. */
 static void
 test_a_program_saves_before_it_is_stopped (void)
@@ -263,6 +279,7 @@ add_tests (void)
   ADD ("the-owner-declines", test_the_owner_declines);
   ADD ("disconnecting-asks-first-and-waits", test_disconnecting_asks_first_and_waits);
   ADD ("disconnecting-stops-jobs", test_disconnecting_stops_jobs);
+  ADD ("history-survives-a-crash", test_history_survives_a_crash);
 }
 
 int
