@@ -18,6 +18,7 @@ struct _Work
   char *name;
   InfSealedIdentity *made;
   gboolean is_guess; /* counts toward the lockout */
+  InfLockout lockout_before;
   void (*done) (InfIdentity *self, GTask *task, Work *work);
 };
 
@@ -59,11 +60,11 @@ do_work (GTask *task, gpointer source, gpointer task_data, GCancellable *cancell
 }
 
 static void
-note_right_passphrase (InfIdentity *self)
+set_lockout (InfIdentity *self, InfLockout lockout)
 {
   g_autoptr (GError) error = NULL;
 
-  self->lockout = (InfLockout){ 0 };
+  self->lockout = lockout;
   if (!inf_lockout_save (&self->lockout, self->state_dir, &error))
     g_warning ("%s", error->message);
 }
@@ -78,9 +79,12 @@ on_worked (GObject *source, GAsyncResult *result, gpointer user_data)
   gboolean worked = g_task_propagate_boolean (G_TASK (result), &error);
 
   self->is_busy = FALSE;
-  /* Only DENIED means a wrong passphrase. Other errors, such as out of memory, do not count. */
-  if (work->is_guess && (worked || !g_error_matches (error, INF_ERROR, INF_ERROR_DENIED)))
-    note_right_passphrase (self);
+  /* Only DENIED means a wrong passphrase. After another error, such as out of memory, the
+   * passphrase is unchecked and the attempt does not count. */
+  if (work->is_guess && work->keypair)
+    set_lockout (self, (InfLockout){ 0 });
+  else if (work->is_guess && !g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
+    set_lockout (self, work->lockout_before);
   inf_identity_emit_changed (self);
   if (worked)
     work->done (self, task, work);
@@ -91,12 +95,13 @@ on_worked (GObject *source, GAsyncResult *result, gpointer user_data)
 /* Counts the attempt as failed before checking it, so that killing infinityd cannot reset the
  * count. */
 static gboolean
-begin_guess (InfIdentity *self, GError **error)
+begin_guess (InfIdentity *self, Work *work, GError **error)
 {
   gint64 now_unix_us = g_get_real_time ();
 
   if (!inf_lockout_check (&self->lockout, now_unix_us, error))
     return FALSE;
+  work->lockout_before = self->lockout;
   inf_lockout_fail (&self->lockout, now_unix_us);
   return inf_lockout_save (&self->lockout, self->state_dir, error);
 }
@@ -112,7 +117,7 @@ start_work (InfIdentity *self, GTask *task, Work *work)
                          "another passphrase is being checked; try again in a moment");
   else if (work->new_passphrase && !inf_passphrase_check (work->new_passphrase, &error))
     ;
-  else if (!work->is_guess || begin_guess (self, &error))
+  else if (!work->is_guess || begin_guess (self, work, &error))
     {
       g_autoptr (GTask) worker = g_task_new (self, NULL, on_worked, g_object_ref (task));
       self->is_busy = TRUE;
@@ -395,6 +400,36 @@ gboolean
 inf_identity_finish (InfIdentity *identity, GAsyncResult *result, GError **error)
 {
   return g_task_propagate_boolean (G_TASK (result), error);
+}
+
+static void
+checked (InfIdentity *self, GTask *task, Work *work)
+{
+  g_task_return_boolean (task, TRUE);
+}
+
+/**
+ * inf_identity_check_export_async:
+ * @identity: an unlocked identity
+ *
+ * Checks that inf_identity_export_async() would accept @passphrase. Finish with
+ * inf_identity_finish().
+ */
+void
+inf_identity_check_export_async (InfIdentity *identity, const char *passphrase,
+                                 GAsyncReadyCallback callback, gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (identity, NULL, callback, user_data);
+  GError *error = NULL;
+
+  if (!inf_passphrase_check (passphrase, &error))
+    {
+      g_task_return_error (task, error);
+      return;
+    }
+  Work *work = new_proof (identity, passphrase);
+  work->done = checked;
+  start_work (identity, task, work);
 }
 
 static void

@@ -57,6 +57,8 @@ void inf_identity_change_passphrase_async (InfIdentity *identity, const char *ol
 void inf_identity_import_async (InfIdentity *identity, GBytes *data, const char *passphrase,
                                 GAsyncReadyCallback callback, gpointer user_data);
 gboolean inf_identity_finish (InfIdentity *identity, GAsyncResult *result, GError **error);
+void inf_identity_check_export_async (InfIdentity *identity, const char *passphrase,
+                                      GAsyncReadyCallback callback, gpointer user_data);
 void inf_identity_export_async (InfIdentity *identity, GVariant *files, const char *passphrase,
                                 GAsyncReadyCallback callback, gpointer user_data);
 GBytes *inf_identity_export_finish (InfIdentity *identity, GAsyncResult *result, GError **error);

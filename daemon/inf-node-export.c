@@ -3,8 +3,8 @@
 #include "daemon/inf-identity-export.h"
 #include "discovery/identity/inf-sealed-identity.h"
 
-/* Exports the identity. For a move, the node disconnects first, so that two nodes never use the
- * same identity at once. */
+/* Exports the identity. For a move, the node checks the passphrase and then disconnects, so that
+ * two nodes never use the same identity at once. */
 
 typedef struct
 {
@@ -68,6 +68,23 @@ on_down (GObject *source, GAsyncResult *result, gpointer user_data)
     g_task_return_error (task, error);
 }
 
+static void
+on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  InfNode *self = g_task_get_source_object (task);
+  GError *error = NULL;
+
+  /* The node may have been locked or disconnected during the check. */
+  if (!inf_identity_finish (INF_IDENTITY (source), result, &error)
+      || !inf_identity_require_unlocked (self->identity, &error))
+    g_task_return_error (task, error);
+  else if (self->session)
+    inf_node_go_down_async (self, "", on_down, g_steal_pointer (&task));
+  else
+    export_now (self, task);
+}
+
 /**
  * inf_node_export_async:
  * @node: an unlocked node
@@ -90,7 +107,8 @@ inf_node_export_async (InfNode *node, const char *passphrase, gboolean moves,
   *wanted = (Export){ g_strdup (passphrase), moves };
   g_task_set_task_data (task, wanted, export_free);
   if (moves && node->session)
-    inf_node_go_down_async (node, "", on_down, g_steal_pointer (&task));
+    inf_identity_check_export_async (node->identity, passphrase, on_checked,
+                                     g_steal_pointer (&task));
   else
     export_now (node, task);
 }

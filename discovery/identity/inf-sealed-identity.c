@@ -52,11 +52,31 @@ inf_sealed_identity_set_test_cost (guint64 n_passes, gsize memory_bytes)
   cost_memory_bytes = memory_bytes;
 }
 
+/* Different keyboards can produce different Unicode encodings of the same text, so normalize to
+ * NFC as in RFC 8265, section 4.2.2. */
+static char *
+normalize (const char *passphrase)
+{
+  char *normal = g_utf8_normalize (passphrase, -1, G_NORMALIZE_NFC);
+
+  return normal ? normal : g_strdup (passphrase);
+}
+
+static glong
+count_characters (const char *passphrase)
+{
+  char *normal = normalize (passphrase);
+  glong length = g_utf8_strlen (normal, -1);
+
+  inf_passphrase_free (normal);
+  return length;
+}
+
 /**
  * inf_passphrase_check:
  * @error: #INF_ERROR_INVALID
  *
- * Returns: whether @passphrase is valid UTF-8 of %INF_PASSPHRASE_MIN_BYTES to
+ * Returns: whether @passphrase is valid UTF-8 of %INF_PASSPHRASE_MIN_CHARS characters to
  *   %INF_PASSPHRASE_MAX_BYTES bytes
  */
 gboolean
@@ -64,15 +84,15 @@ inf_passphrase_check (const char *passphrase, GError **error)
 {
   gsize size_bytes = strlen (passphrase);
 
-  if (size_bytes < INF_PASSPHRASE_MIN_BYTES)
-    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "the passphrase is too short; use at least %u characters, such as several words",
-                 INF_PASSPHRASE_MIN_BYTES);
-  else if (size_bytes > INF_PASSPHRASE_MAX_BYTES)
+  if (size_bytes > INF_PASSPHRASE_MAX_BYTES)
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
                  "the passphrase is too long; use at most %u bytes", INF_PASSPHRASE_MAX_BYTES);
   else if (!g_utf8_validate (passphrase, (gssize)size_bytes, NULL))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "the passphrase is not valid UTF-8");
+  else if (count_characters (passphrase) < INF_PASSPHRASE_MIN_CHARS)
+    g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
+                 "the passphrase is too short; use at least %u characters, such as several words",
+                 INF_PASSPHRASE_MIN_CHARS);
   else
     return TRUE;
   return FALSE;
@@ -91,16 +111,6 @@ inf_passphrase_free (char *passphrase)
     return;
   sodium_memzero (passphrase, strlen (passphrase));
   g_free (passphrase);
-}
-
-/* Different keyboards can produce different Unicode encodings of the same text, so normalize to
- * NFC as in RFC 8265, section 4.2.2. */
-static char *
-normalize (const char *passphrase)
-{
-  char *normal = g_utf8_normalize (passphrase, -1, G_NORMALIZE_NFC);
-
-  return normal ? normal : g_strdup (passphrase);
 }
 
 /* Derives the encryption key of the box. Free the result with sodium_free(). */

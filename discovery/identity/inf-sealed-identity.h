@@ -4,7 +4,7 @@
 
 #include <glib.h>
 
-#define INF_PASSPHRASE_MIN_BYTES 8
+#define INF_PASSPHRASE_MIN_CHARS 8
 #define INF_PASSPHRASE_MAX_BYTES 1024
 /* The limit is large because an export includes the membership and the ledger as well as the
  * key. */

@@ -9,7 +9,7 @@
 #include <glib/gi18n.h>
 #include <string.h>
 
-#define MIN_PASSPHRASE_BYTES 8
+#define MIN_PASSPHRASE_CHARS 8
 
 /**
  * InfSettingsWindow:
@@ -138,7 +138,7 @@ on_passphrase_response (AdwMessageDialog *dialog, const char *response, gpointer
     return;
   if (!g_str_equal (new_passphrase, confirmation))
     show_toast (self, _ ("The passphrases do not match"));
-  else if (strlen (new_passphrase) < MIN_PASSPHRASE_BYTES)
+  else if (g_utf8_strlen (new_passphrase, -1) < MIN_PASSPHRASE_CHARS)
     show_toast (self, _ ("The passphrase must be at least 8 characters long"));
   else
     call (self, get_identity (self), "ChangePassphrase",

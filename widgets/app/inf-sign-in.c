@@ -9,7 +9,7 @@
 #include <glib/gi18n.h>
 #include <string.h>
 
-#define MIN_PASSPHRASE_BYTES 8
+#define MIN_PASSPHRASE_CHARS 8
 #define INVITE_PREFIX "infinity:"
 
 /**
@@ -134,7 +134,7 @@ validate_passphrase (InfSignIn *self)
   const char *passphrase = gtk_editable_get_text (self->new_passphrase);
   const char *confirmation = gtk_editable_get_text (self->confirmation);
 
-  if (*passphrase && strlen (passphrase) < MIN_PASSPHRASE_BYTES)
+  if (*passphrase && g_utf8_strlen (passphrase, -1) < MIN_PASSPHRASE_CHARS)
     return _ ("The passphrase must be at least 8 characters long.");
   if (*confirmation && !g_str_has_prefix (passphrase, confirmation))
     return _ ("The passphrases do not match.");
@@ -146,7 +146,8 @@ can_register (InfSignIn *self)
 {
   const char *passphrase = gtk_editable_get_text (self->new_passphrase);
 
-  return *gtk_editable_get_text (self->name) && strlen (passphrase) >= MIN_PASSPHRASE_BYTES
+  return *gtk_editable_get_text (self->name)
+         && g_utf8_strlen (passphrase, -1) >= MIN_PASSPHRASE_CHARS
          && g_str_equal (passphrase, gtk_editable_get_text (self->confirmation));
 }
 

@@ -3,12 +3,26 @@
 #include "common/inf-error.h"
 
 #include <glib/gstdio.h>
+#include <sodium.h>
 #include <string.h>
 
 #define PASSPHRASE "correct horse battery"
 #define OTHER "another passphrase"
 
 #define NO_OPTIONS g_variant_new_array (G_VARIANT_TYPE ("{sv}"), NULL, 0)
+
+static gboolean is_out_of_memory;
+
+/* Replaces libsodium's function, so that tests can make it fail. */
+int
+crypto_pwhash (unsigned char *const key, unsigned long long key_bytes, const char *const text,
+               unsigned long long text_bytes, const unsigned char *const salt,
+               unsigned long long passes, size_t memory_bytes, int algorithm)
+{
+  return is_out_of_memory ? -1
+                          : crypto_pwhash_argon2id (key, key_bytes, text, text_bytes, salt, passes,
+                                                    memory_bytes, algorithm);
+}
 
 static GVariant *
 option (const char *name)
@@ -88,6 +102,8 @@ static void
 test_register_rejects_invalid_arguments (NodeFixture *fixture, gconstpointer data)
 {
   node_fixture_must_fail (fixture, "Identity1.Register", g_variant_new ("(ss)", "oak", "short"),
+                          INF_ERROR_INVALID);
+  node_fixture_must_fail (fixture, "Identity1.Register", g_variant_new ("(ss)", "oak", "äöüäöüä"),
                           INF_ERROR_INVALID);
   node_fixture_must_fail (fixture, "Identity1.Register", g_variant_new ("(ss)", "", PASSPHRASE),
                           INF_ERROR_INVALID);
@@ -189,6 +205,20 @@ test_correct_passphrase_resets_failures (NodeFixture *fixture, gconstpointer dat
 }
 
 static void
+test_unchecked_passphrase_keeps_failures (NodeFixture *fixture, gconstpointer data)
+{
+  do_register (fixture, PASSPHRASE);
+  node_fixture_must (fixture, "Identity1.Lock", g_variant_new ("(s)", ""));
+  node_fixture_must_fail (fixture, "Identity1.Unlock", unlock_with (OTHER), INF_ERROR_DENIED);
+  is_out_of_memory = TRUE;
+  node_fixture_must_fail (fixture, "Identity1.Unlock", unlock_with (OTHER), INF_ERROR_FAILED);
+  is_out_of_memory = FALSE;
+  assert_failures (fixture, 1, FALSE);
+  node_fixture_restart (fixture);
+  assert_failures (fixture, 1, FALSE);
+}
+
+static void
 test_a_passphrase_changes (NodeFixture *fixture, gconstpointer data)
 {
   do_register (fixture, PASSPHRASE);
@@ -285,6 +315,19 @@ test_moved_identity_is_locked_until_reclaimed (NodeFixture *fixture, gconstpoint
 }
 
 static void
+test_refused_move_stays_connected (NodeFixture *fixture, gconstpointer data)
+{
+  create_grid (fixture);
+  node_fixture_must_fail (fixture, "Identity1.Export",
+                          g_variant_new ("(s@a{sv})", "short", option ("move")), INF_ERROR_INVALID);
+  assert_state (fixture, "unlocked", "connected");
+  node_fixture_must (fixture, "Identity1.ChangePassphrase", g_variant_new ("(ss)", "", PASSPHRASE));
+  node_fixture_must_fail (fixture, "Identity1.Export",
+                          g_variant_new ("(s@a{sv})", OTHER, option ("move")), INF_ERROR_DENIED);
+  assert_state (fixture, "unlocked", "connected");
+}
+
+static void
 test_backup_export_changes_nothing (NodeFixture *fixture, gconstpointer data)
 {
   g_autoptr (GVariant) file = NULL;
@@ -357,6 +400,7 @@ main (int argc, char **argv)
   ADD ("lock-needs-a-passphrase", test_lock_needs_a_passphrase);
   ADD ("wrong-passphrases-cause-a-lockout", test_wrong_passphrases_cause_a_lockout);
   ADD ("correct-passphrase-resets-failures", test_correct_passphrase_resets_failures);
+  ADD ("unchecked-passphrase-keeps-failures", test_unchecked_passphrase_keeps_failures);
   ADD ("a-passphrase-changes", test_a_passphrase_changes);
   ADD ("add-and-remove-a-passphrase", test_add_and_remove_a_passphrase);
   ADD ("an-identity-moves-with-its-grid-and-account",
@@ -364,6 +408,7 @@ main (int argc, char **argv)
   ADD ("an-identity-without-a-passphrase-moves-sealed",
        test_an_identity_without_a_passphrase_moves_sealed);
   ADD ("moved-identity-is-locked-until-reclaimed", test_moved_identity_is_locked_until_reclaimed);
+  ADD ("refused-move-stays-connected", test_refused_move_stays_connected);
   ADD ("backup-export-changes-nothing", test_backup_export_changes_nothing);
   ADD ("an-import-backs-up-what-it-replaces", test_an_import_backs_up_what_it_replaces);
   ADD ("import-rejects-junk", test_import_rejects_junk);

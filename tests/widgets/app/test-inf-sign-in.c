@@ -88,6 +88,8 @@ test_validates_passphrase (Fixture *fixture, gconstpointer data)
   open_page (fixture, "unregistered");
   inf_gui_test_type (fixture->page, "Passphrase", "short");
   g_assert_true (inf_gui_test_shows (fixture->page, "at least 8 characters"));
+  inf_gui_test_type (fixture->page, "Passphrase", "äöüäöüä");
+  g_assert_true (inf_gui_test_shows (fixture->page, "at least 8 characters"));
   inf_gui_test_type (fixture->page, "Passphrase", "long enough");
   g_assert_false (inf_gui_test_shows (fixture->page, "at least 8 characters"));
   inf_gui_test_type (fixture->page, "Confirm Passphrase", "long enouhg");
