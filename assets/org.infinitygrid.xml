@@ -47,7 +47,7 @@
     <!-- When the next attempt is allowed; 0 if there is no delay. -->
     <property name="RetryUnix" type="x" access="read"/>
 
-    <!-- Creates the identity and unlocks it. PASSPHRASE must have at least 8 bytes, or be ""
+    <!-- Creates the identity and unlocks it. PASSPHRASE must have at least 8 characters, or be ""
          for none. Fails with Exists if there already is an identity. -->
     <method name="Register">
       <arg name="name" type="s" direction="in"/>
@@ -603,8 +603,8 @@
       <arg name="total" type="u" direction="out"/>
       <arg name="jobs" type="aa{sv}" direction="out"/>
     </method>
-    <!-- Returns the job's spec, which can be submitted again as a new job. Fails if the job
-         needs its standard input, which is not stored. -->
+    <!-- Returns the job's spec, which can be submitted again as a new job. The exception is a job
+         that read standard input: its spec has the key "needs-stdin", which Submit rejects. -->
     <method name="GetSpec">
       <arg name="job" type="s" direction="in"/>
       <arg name="spec" type="a{sv}" direction="out"/>

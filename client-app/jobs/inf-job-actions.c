@@ -229,6 +229,14 @@ on_spec_to_submit (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_dbus_jobs1_call_get_spec_finish (INF_DBUS_JOBS1 (source), &spec, result, &error);
   if (!report_outcome (request, error) || !get_jobs (request))
     return;
+  /* Standard input is not stored, so open the form, which explains that. */
+  if (g_variant_lookup (spec, "needs-stdin", "b", NULL))
+    {
+      g_autoptr (GtkWidget) origin = g_weak_ref_get (&request->origin);
+      if (origin)
+        gtk_widget_activate_action_variant (origin, "win.submit-again", spec);
+      return;
+    }
   InfClientModel *model = request->model;
   g_autoptr (InfCopyOp) copying
       = inf_submit_call_begin (model, spec, on_submitted, g_steal_pointer (&request));

@@ -26,6 +26,7 @@ struct _InfClientSubmit
 
   GtkStack *stack;
   AdwStatusPage *problem;
+  GtkWidget *stdin_warning;
   InfFormRow *what;
   AdwPreferencesGroup *parameters_group;
   AdwPreferencesGroup *inputs_group;
@@ -367,6 +368,7 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
                                                "/org/infinitygrid/Client/inf-client-submit.ui");
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, stack);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, problem);
+  gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, stdin_warning);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, what);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, parameters_group);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, inputs_group);
@@ -435,6 +437,7 @@ inf_client_submit_take_spec (InfClientSubmit *self, GVariant *spec)
 {
   g_clear_pointer (&self->pending, g_variant_unref);
   self->pending = g_variant_ref_sink (spec);
+  gtk_widget_set_visible (self->stdin_warning, g_variant_lookup (spec, "needs-stdin", "b", NULL));
   if (has_form (self))
     show_form (self);
 }
@@ -450,7 +453,10 @@ on_submitted (InfCopyOp *copying, GVariant *reply, GError *error, gpointer user_
     return;
   const char *id = inf_submit_call_report (self->model, reply, error);
   if (id)
-    gtk_widget_activate_action (GTK_WIDGET (self), "win.show-job", "s", id);
+    {
+      gtk_widget_set_visible (self->stdin_warning, FALSE);
+      gtk_widget_activate_action (GTK_WIDGET (self), "win.show-job", "s", id);
+    }
   check_and_plan (self);
 }
 

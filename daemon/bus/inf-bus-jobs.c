@@ -260,12 +260,7 @@ handle_get_spec (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, cons
 {
   g_autoptr (InfJob) job = find_job (node, invocation, text);
 
-  if (job && inf_job_get_spec (job)->needs_stdin)
-    g_dbus_method_invocation_return_error (
-        invocation, INF_ERROR, INF_ERROR_INVALID,
-        "cannot repeat job %s: its standard input was not stored; use 'infinity run' again",
-        inf_job_get_name (job));
-  else if (job)
+  if (job)
     inf_dbus_jobs1_complete_get_spec (skeleton, invocation,
                                       inf_job_spec_to_dictionary (inf_job_get_spec (job)));
   return TRUE;

@@ -37,7 +37,9 @@
  *   separate-folders   b       a /job for each host; default: true for built-in tasks and, if
  *                              INFINITY_SEPARATE_FOLDERS=1, for programs that don't use MPI-IO
  *   internet           s       the internet hosts to reach: "*", a list of names, or "" for none;
- *                              default: "*" for built-in tasks that need it */
+ *                              default: "*" for built-in tasks that need it
+ *   needs-stdin        b       only in the spec of an existing job that read standard input; a
+ *                              spec with this key cannot be submitted */
 typedef struct
 {
   const char *name;
@@ -355,6 +357,13 @@ inf_job_spec_from_dictionary (GVariant *dictionary, const InfTaskCatalog *tasks,
                    "the job description is larger than %d bytes", INF_JOB_SPEC_MAX_SIZE_BYTES);
       return NULL;
     }
+  if (g_variant_lookup (dictionary, "needs-stdin", "b", NULL))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "cannot repeat a job that read standard input, which is not stored; "
+                           "use 'infinity run'");
+      return NULL;
+    }
   if (!check_keys (dictionary, error))
     return NULL;
   if (!g_variant_lookup (dictionary, "program", "&s", &program))
@@ -430,5 +439,7 @@ inf_job_spec_to_dictionary (const InfJobSpec *spec)
   g_variant_dict_insert (&dict, "wait-for-hosts", "b", spec->wait_for_hosts);
   if (spec->internet)
     g_variant_dict_insert (&dict, "internet", "s", spec->internet);
+  if (spec->needs_stdin)
+    g_variant_dict_insert (&dict, "needs-stdin", "b", TRUE);
   return g_variant_dict_end (&dict);
 }

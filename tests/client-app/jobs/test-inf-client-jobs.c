@@ -432,6 +432,36 @@ test_duplicates_into_a_submission (InfClientFixture *fixture, gconstpointer data
   g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
 }
 
+/* @action opens the form with a warning, and submits nothing. */
+static void
+assert_warns_about_stdin (InfClientFixture *fixture, const char *action)
+{
+  open_jobs (fixture);
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.GetSpec",
+      g_variant_new_parsed ("({'program': <'/bin/cat'>, 'needs-stdin': <true>},)"));
+  select_job (fixture, "product of primes");
+  activate (fixture, action);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "read standard input"));
+  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
+  inf_gui_test_screenshot (GTK_WINDOW (gtk_widget_get_root (fixture->root)), "submit-stdin-light");
+  gtk_widget_activate_action_variant (fixture->root, "win.submit-again",
+                                      g_variant_new_parsed ("{'program': <'/bin/true'>}"));
+  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "read standard input"));
+}
+
+static void
+test_duplicate_warns_about_stdin (InfClientFixture *fixture, gconstpointer data)
+{
+  assert_warns_about_stdin (fixture, "jobs.duplicate");
+}
+
+static void
+test_run_again_warns_about_stdin (InfClientFixture *fixture, gconstpointer data)
+{
+  assert_warns_about_stdin (fixture, "jobs.run-again");
+}
+
 static void
 test_unavailable_actions_are_disabled (InfClientFixture *fixture, gconstpointer data)
 {
@@ -492,6 +522,8 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/client-jobs/unavailable-actions-are-disabled",
                    test_unavailable_actions_are_disabled);
   INF_CLIENT_TEST ("/client-jobs/jobs-load-in-pages", test_jobs_load_in_pages);
+  INF_CLIENT_TEST ("/client-jobs/duplicate-warns-about-stdin", test_duplicate_warns_about_stdin);
+  INF_CLIENT_TEST ("/client-jobs/run-again-warns-about-stdin", test_run_again_warns_about_stdin);
   INF_CLIENT_TEST ("/client-jobs/survives-a-restart", test_survives_a_restart);
   return g_test_run ();
 }

@@ -109,30 +109,33 @@ test_a_spec_can_be_submitted_again (NodeFixture *fixture, gconstpointer data)
 }
 
 static void
-on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
+on_reply (GObject *source, GAsyncResult *result, gpointer reply)
 {
-  *(GVariant **)user_data = g_dbus_connection_call_with_unix_fd_list_finish (
-      G_DBUS_CONNECTION (source), NULL, result, NULL);
-  g_assert_nonnull (*(GVariant **)user_data);
+  g_autoptr (GError) error = NULL;
+
+  *(GVariant **)reply = g_dbus_connection_call_with_unix_fd_list_finish (G_DBUS_CONNECTION (source),
+                                                                         NULL, result, &error);
+  g_assert_no_error (error);
 }
 
-/* The new job would silently read nothing. */
 static void
-test_a_job_with_stdin_cannot_be_repeated (NodeFixture *fixture, gconstpointer data)
+test_a_spec_with_stdin_is_not_submitted_again (NodeFixture *fixture, gconstpointer data)
 {
   g_autofree char *id = submit (fixture, "sum");
-  g_autoptr (GVariant) spec = get_spec (fixture, "sum-1");
+  g_autoptr (GVariant) plain = get_spec (fixture, "sum-1");
   int fd = open ("/etc/hosts", O_RDONLY | O_CLOEXEC);
   g_autoptr (GUnixFDList) fds = g_unix_fd_list_new_from_array (&fd, 1);
   g_autoptr (GVariant) reply = NULL;
 
   g_dbus_connection_call_with_unix_fd_list (
       fixture->connection, NULL, INF_BUS_OBJECT_PATH, "org.infinitygrid.Jobs1", "SubmitWithInput",
-      g_variant_new ("(@a{sv}hbs)", spec, 0, TRUE, ""), NULL, G_DBUS_CALL_FLAGS_NONE, -1, fds, NULL,
-      on_reply, &reply);
+      g_variant_new ("(@a{sv}hbs)", plain, 0, TRUE, ""), NULL, G_DBUS_CALL_FLAGS_NONE, -1, fds,
+      NULL, on_reply, &reply);
   while (!reply)
     g_main_context_iteration (NULL, TRUE);
-  node_fixture_must_fail (fixture, "Jobs1.GetSpec", g_variant_new ("(s)", "sum-2"),
+  g_autoptr (GVariant) spec = get_spec (fixture, "sum-2");
+  g_assert_true (g_variant_lookup (spec, "needs-stdin", "b", NULL));
+  node_fixture_must_fail (fixture, "Jobs1.Submit", g_variant_new ("(@a{sv}s)", spec, ""),
                           INF_ERROR_INVALID);
 }
 
@@ -196,7 +199,7 @@ main (int argc, char **argv)
   g_test_init (&argc, &argv, NULL);
   ADD ("lists-ranges", test_lists_ranges);
   ADD ("a-spec-can-be-submitted-again", test_a_spec_can_be_submitted_again);
-  ADD ("a-job-with-stdin-cannot-be-repeated", test_a_job_with_stdin_cannot_be_repeated);
+  ADD ("a-spec-with-stdin-is-not-submitted-again", test_a_spec_with_stdin_is_not_submitted_again);
   ADD ("shutdown-does-not-cancel-jobs", test_shutdown_does_not_cancel_jobs);
   ADD ("job-reports-its-price", test_job_reports_its_price);
   ADD ("tasks-are-translated", test_tasks_are_translated);
