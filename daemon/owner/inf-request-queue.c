@@ -11,6 +11,7 @@ typedef struct
 {
   gboolean accepts;
   gint64 until_us;
+  InfRequest *request; /* the terms that the owner saw */
 } Decision;
 
 struct _InfRequestQueue
@@ -30,13 +31,33 @@ request_free (gpointer data)
   g_free (request);
 }
 
+static InfRequest *
+request_copy (const InfRequest *request)
+{
+  InfRequest *copy = g_memdup2 (request, sizeof *request);
+
+  copy->submitter_name = g_strdup (request->submitter_name);
+  copy->program = g_strdup (request->program);
+  return copy;
+}
+
+static void
+decision_free (gpointer data)
+{
+  Decision *decision = data;
+
+  request_free (decision->request);
+  g_free (decision);
+}
+
 InfRequestQueue *
 inf_request_queue_new (void)
 {
   InfRequestQueue *queue = g_new0 (InfRequestQueue, 1);
 
   queue->open = g_ptr_array_new_with_free_func (request_free);
-  queue->decisions = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);
+  queue->decisions
+      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, decision_free);
   return queue;
 }
 
@@ -63,6 +84,16 @@ find_decision (InfRequestQueue *queue, const InfPeerId *submitter, gint64 now_us
   return decision;
 }
 
+/* A memory size of 0 means the slots' share of the host, which cannot be compared with a size. */
+static gboolean
+is_within (const InfRequest *incoming, const InfRequest *approved)
+{
+  return g_str_equal (incoming->program, approved->program) && incoming->slots <= approved->slots
+         && incoming->duration_us <= approved->duration_us
+         && incoming->memory_bytes <= approved->memory_bytes
+         && (incoming->memory_bytes == 0) == (approved->memory_bytes == 0);
+}
+
 /* Finds the pending request that a submitter's retry refers to. */
 static InfRequest *
 find_open (InfRequestQueue *queue, const InfRequest *incoming)
@@ -82,12 +113,9 @@ find_open (InfRequestQueue *queue, const InfRequest *incoming)
 static InfRequest *
 add_request (InfRequestQueue *queue, const InfRequest *incoming, gint64 now_us)
 {
-  InfRequest *request = g_new0 (InfRequest, 1);
+  InfRequest *request = request_copy (incoming);
 
-  *request = *incoming;
   request->id = ++queue->last_id;
-  request->submitter_name = g_strdup (incoming->submitter_name);
-  request->program = g_strdup (incoming->program);
   request->requested_us = now_us;
   request->expires_us = now_us + INF_REQUEST_LIFETIME_US;
   g_ptr_array_add (queue->open, request);
@@ -101,7 +129,8 @@ add_request (InfRequestQueue *queue, const InfRequest *incoming, gint64 now_us)
  * @ret_request: (out) (transfer none): the pending request, for %INF_REQUEST_OPEN
  * @ret_is_new: (out): whether the request is new to the owner
  *
- * Returns: the owner's recent decision for this submitter, or whether the request is now pending
+ * Returns: the owner's recent decision for this submitter, or whether the request is now pending.
+ *   An approval covers only the same program, on the same or smaller terms.
  */
 InfRequestVerdict
 inf_request_queue_submit (InfRequestQueue *queue, const InfRequest *incoming, gint64 now_us,
@@ -110,8 +139,10 @@ inf_request_queue_submit (InfRequestQueue *queue, const InfRequest *incoming, gi
   const Decision *decision = find_decision (queue, &incoming->submitter, now_us);
   InfRequest *request = find_open (queue, incoming);
 
-  if (decision)
-    return decision->accepts ? INF_REQUEST_APPROVED : INF_REQUEST_DECLINED;
+  if (decision && !decision->accepts)
+    return INF_REQUEST_DECLINED;
+  if (decision && is_within (incoming, decision->request))
+    return INF_REQUEST_APPROVED;
   *ret_is_new = !request;
   if (!request && queue->open->len >= INF_REQUEST_MAX_OPEN)
     return INF_REQUEST_TOO_MANY;
@@ -145,6 +176,7 @@ inf_request_queue_decide (InfRequestQueue *queue, guint64 id, gboolean accepts, 
     return FALSE;
   Decision *decision = g_new0 (Decision, 1);
   decision->accepts = accepts;
+  decision->request = request_copy (request);
   decision->until_us = now_us + (accepts ? INF_REQUEST_APPROVAL_US : INF_REQUEST_REFUSAL_US);
   g_hash_table_replace (queue->decisions, inf_peer_id_copy (&request->submitter), decision);
   return TRUE;

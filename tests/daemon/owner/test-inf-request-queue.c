@@ -84,6 +84,31 @@ test_approval_is_valid_for_one_lease (void)
 }
 
 static void
+test_approval_does_not_cover_larger_terms (void)
+{
+  g_autoptr (InfRequestQueue) queue = inf_request_queue_new ();
+  InfRequest approved = question_of (1);
+  const InfRequest *request;
+  gboolean is_new;
+
+  approved.memory_bytes = 1 << 30;
+  ask (queue, approved, NOW_UNIX_US, &request, &is_new);
+  inf_request_queue_decide (queue, request->id, TRUE, NOW_UNIX_US);
+  inf_request_queue_remove (queue, request->id);
+
+  InfRequest others[] = { approved, approved, approved, approved, approved };
+  others[0].slots++;
+  others[1].duration_us++;
+  others[2].memory_bytes++;
+  others[3].memory_bytes = 0;
+  others[4].program = (char *)"lmp";
+  for (guint i = 0; i < G_N_ELEMENTS (others); i++)
+    g_assert_cmpint (ask (queue, others[i], NOW_UNIX_US, &request, &is_new), ==, INF_REQUEST_OPEN);
+  approved.slots--;
+  g_assert_cmpint (ask (queue, approved, NOW_UNIX_US, &request, &is_new), ==, INF_REQUEST_APPROVED);
+}
+
+static void
 test_approval_expires (void)
 {
   g_autoptr (InfRequestQueue) queue = inf_request_queue_new ();
@@ -158,6 +183,7 @@ main (int argc, char **argv)
   ADD ("retry-is-not-a-new-request", test_retry_is_not_a_new_request);
   ADD ("different-size-is-a-new-request", test_different_size_is_a_new_request);
   ADD ("approval-is-valid-for-one-lease", test_approval_is_valid_for_one_lease);
+  ADD ("approval-does-not-cover-larger-terms", test_approval_does_not_cover_larger_terms);
   ADD ("approval-expires", test_approval_expires);
   ADD ("refusal-is-remembered", test_refusal_is_remembered);
   ADD ("removed-request-cannot-be-decided", test_removed_request_cannot_be_decided);
