@@ -31,10 +31,11 @@ static void read_more (InfLogWindow *self);
 static void
 stop_reading (InfLogWindow *self, const GError *error)
 {
+  gboolean has_failed = error && !g_error_matches (error, G_IO_ERROR, G_IO_ERROR_NOT_FOUND);
+
   self->is_reading = FALSE;
   inf_log_view_set_loading (self->view, FALSE);
-  if (error && !g_error_matches (error, G_IO_ERROR, G_IO_ERROR_NOT_FOUND))
-    inf_log_view_set_error (self->view, error->message);
+  inf_log_view_set_error (self->view, has_failed ? error->message : NULL);
   if (self->needs_reread)
     read_more (self);
 }

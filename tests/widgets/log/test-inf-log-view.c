@@ -2,6 +2,9 @@
 
 #include "tests/widgets/inf-gui-test.h"
 #include "widgets/log/inf-log-rows.h"
+#include "widgets/log/inf-log-window.h"
+
+#include <glib/gstdio.h>
 
 typedef struct
 {
@@ -90,6 +93,26 @@ test_states_without_a_log (Fixture *fixture, gconstpointer data)
   inf_log_view_set_error (fixture->view, "it is <gone>");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "it is <gone>"));
   inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "log-problem-light");
+}
+
+static void
+test_window_recovers_from_an_error (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *dir = g_dir_make_tmp ("infinity-log-XXXXXX", NULL);
+  g_autofree char *path = g_build_filename (dir, "log", NULL);
+  GListModel *windows = gtk_window_get_toplevels ();
+
+  g_assert_no_errno (g_mkdir (path, 0700));
+  inf_log_window_show (GTK_WINDOW (fixture->window), "Service Log", path);
+  g_autoptr (GtkWidget) window
+      = g_list_model_get_item (windows, g_list_model_get_n_items (windows) - 1);
+  INF_GUI_WAIT (inf_gui_test_shows (window, "directory"));
+  g_assert_no_errno (g_rmdir (path));
+  g_assert_true (g_file_set_contents (path, "", 0, NULL));
+  INF_GUI_WAIT (inf_gui_test_shows (window, "Log Is Empty"));
+  gtk_window_destroy (GTK_WINDOW (window));
+  g_unlink (path);
+  g_rmdir (dir);
 }
 
 static void
@@ -325,6 +348,7 @@ main (int argc, char **argv)
 {
   inf_gui_test_init (&argc, &argv);
   add ("/log-view/states-without-a-log", test_states_without_a_log);
+  add ("/log-view/window-recovers-from-an-error", test_window_recovers_from_an_error);
   add ("/log-view/follows-until-scrolled-away", test_follows_until_scrolled_away);
   add ("/log-view/child-count-is-bounded", test_child_count_is_bounded);
   add ("/log-view/rows-are-accessible", test_rows_are_accessible);
