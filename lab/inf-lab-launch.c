@@ -9,13 +9,14 @@
 #include <unistd.h>
 
 /* Returns the directories that must stay visible in the hosts: this program's installation
- * prefix or build tree, the tests' build tree, the working directory, and @more. */
+ * prefix or build tree, the tests' build and source trees, the working directory, and @more. */
 static char **
 shared_paths (const char *const *more)
 {
   GPtrArray *paths = g_ptr_array_new ();
   g_autofree char *self = g_file_read_link ("/proc/self/exe", NULL);
   const char *root = g_getenv ("INFINITY_TEST_ROOT");
+  const char *tests = g_getenv ("G_TEST_SRCDIR");
 
   if (self)
     {
@@ -24,6 +25,8 @@ shared_paths (const char *const *more)
     }
   if (root && *root)
     g_ptr_array_add (paths, g_canonicalize_filename (root, NULL));
+  if (tests && g_path_is_absolute (tests))
+    g_ptr_array_add (paths, g_canonicalize_filename ("..", tests));
   g_ptr_array_add (paths, g_get_current_dir ());
   for (guint i = 0; more && more[i]; i++)
     g_ptr_array_add (paths, g_canonicalize_filename (more[i], NULL));

@@ -15,8 +15,8 @@ typedef struct _InfLab InfLab;
  * @keep: whether the lab keeps running after this process exits. Otherwise it stops when the
  *   #InfLab is freed or this process exits or is killed.
  * @share: (nullable): paths that stay visible in the hosts although they are below a private
- *   directory such as /tmp or /run. The running program's tree, `$INFINITY_TEST_ROOT` and the
- *   working directory are always visible.
+ *   directory such as /tmp or /run. The running program's tree, `$INFINITY_TEST_ROOT`, the parent
+ *   of `$G_TEST_SRCDIR` and the working directory are always visible.
  * @outside: (nullable): `NAME=ADDRESS` pairs that simulate the internet. An extra, last host
  *   becomes the default gateway and gets these IPv4 addresses. A lab or loopback address only gets
  *   the name.

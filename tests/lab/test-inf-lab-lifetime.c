@@ -389,6 +389,27 @@ test_shared_directory (void)
   rmdir (dir);
 }
 
+/* Tests run scripts from the source tree, which can be below a host's private /tmp. */
+static void
+test_source_tree_is_visible (void)
+{
+  g_autofree char *dir = g_dir_make_tmp ("infinity-sources-XXXXXX", NULL);
+  g_autofree char *tests = g_build_filename (dir, "tests", NULL);
+  g_autofree char *check = g_strdup_printf ("test -d %s", tests);
+  g_autofree char *real = g_strdup (g_getenv ("G_TEST_SRCDIR"));
+  g_autoptr (GError) error = NULL;
+
+  g_assert_no_errno (g_mkdir_with_parents (tests, 0755));
+  g_setenv ("G_TEST_SRCDIR", tests, TRUE);
+  g_autoptr (InfLab) lab = inf_lab_start (&(InfLabConfig){ .n_hosts = 1 }, &error);
+  g_setenv ("G_TEST_SRCDIR", real ? real : "", TRUE);
+  g_assert_no_error (error);
+  int status = lab_fixture_sh (lab, "oak", check, NULL);
+  rmdir (tests);
+  rmdir (dir);
+  g_assert_cmpint (status, ==, 0);
+}
+
 static void
 add_tests (void)
 {
@@ -405,6 +426,7 @@ add_tests (void)
   g_test_add_func ("/lab/lifetime/foreign-base-is-refused", test_foreign_base_is_refused);
   g_test_add_func ("/lab/lifetime/directories-elsewhere", test_directories_elsewhere);
   g_test_add_func ("/lab/lifetime/shared-directory", test_shared_directory);
+  g_test_add_func ("/lab/lifetime/source-tree-is-visible", test_source_tree_is_visible);
 }
 
 int
