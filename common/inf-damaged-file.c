@@ -18,7 +18,7 @@ static const struct
                 "identity import' or 'infinity identity create'" },
   { "membership", "This node lost its grid membership: restore the file from a backup, or run "
                   "'infinity grid join'" },
-  { "ledger-", "The credit balance was reset to the welcome grant" },
+  { "ledger-", "The credit balance was reset to the starting credits" },
   { "jobs.db", "Earlier jobs, including unfinished ones, are lost; their results are kept" },
   { "settings.ini", "The settings were reset and hosting was turned off: check them, then run "
                     "'infinity host start'" },

@@ -117,8 +117,9 @@ make_state_dir (const char *state_dir, GError **error)
 {
   if (g_mkdir_with_parents (state_dir, 0700) == 0)
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot create the state directory '%s'",
-               state_dir);
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED,
+               "cannot create the state directory '%s': %s; set INFINITY_HOME to use another",
+               state_dir, g_strerror (errno));
   return FALSE;
 }
 

@@ -52,8 +52,9 @@ on_submission_saved (gboolean is_saved, gpointer user_data)
     g_dbus_method_invocation_return_value (invocation,
                                            g_object_get_data (G_OBJECT (invocation), "reply"));
   else
-    g_dbus_method_invocation_return_error_literal (invocation, INF_ERROR, INF_ERROR_FAILED,
-                                                   "cannot save the job to disk");
+    g_dbus_method_invocation_return_error_literal (
+        invocation, INF_ERROR, INF_ERROR_FAILED,
+        "cannot save the job to disk; check the free disk space and daemon.log");
 }
 
 typedef struct

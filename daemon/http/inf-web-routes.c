@@ -173,7 +173,9 @@ on_submission_saved (gboolean is_saved, gpointer user_data)
   else
     inf_http_call_respond_error (
         submission->call,
-        g_error_new_literal (INF_ERROR, INF_ERROR_FAILED, "cannot save the job to disk"));
+        g_error_new_literal (
+            INF_ERROR, INF_ERROR_FAILED,
+            "cannot save the job to disk; check the free disk space and daemon.log"));
 }
 
 /* Responds only after the job is synced to disk, so that it survives a power failure. */

@@ -199,7 +199,7 @@ inf_owner_reason_describe (InfOwnerReason reason)
       return "outside its sharing hours";
     case INF_OWNER_ON_BATTERY:
     case INF_OWNER_POWER_UNKNOWN:
-      return "not on mains power";
+      return "not on AC power";
     case INF_OWNER_IN_USE:
     case INF_OWNER_IDLE_UNKNOWN:
     case INF_OWNER_BUSY:

@@ -172,7 +172,7 @@ inf_identity_file_load (const char *path, GError **error)
     {
       gboolean missing = g_error_matches (local_error, G_FILE_ERROR, G_FILE_ERROR_NOENT);
       g_set_error (error, INF_ERROR, missing ? INF_ERROR_NOT_FOUND : INF_ERROR_FAILED,
-                   "cannot access identity file '%s': %s", path, local_error->message);
+                   "cannot read identity file '%s': %s", path, local_error->message);
       return NULL;
     }
   g_autoptr (GBytes) bytes = g_bytes_new_static (content, size);
@@ -202,7 +202,7 @@ inf_identity_file_save (const InfIdentityFile *file, const char *path, GError **
                                 G_FILE_SET_CONTENTS_CONSISTENT | G_FILE_SET_CONTENTS_DURABLE, 0600,
                                 &local_error))
     return TRUE;
-  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot access identity file '%s': %s", path,
+  g_set_error (error, INF_ERROR, INF_ERROR_FAILED, "cannot write identity file '%s': %s", path,
                local_error->message);
   return FALSE;
 }

@@ -172,7 +172,7 @@ check_memory (const InfHostPolicy *policy, const InfHostState *state,
   g_autofree char *less = free >> 20 > 0 ? g_strdup_printf ("--memory %" G_GUINT64_FORMAT "M or "
                                                             "other hosts",
                                                             free >> 20)
-                                         : g_strdup ("other hosts or wait");
+                                         : g_strdup ("other hosts, or wait");
   return g_strdup_printf ("%" G_GUINT64_FORMAT " of %" G_GUINT64_FORMAT
                           " MiB of memory free, %" G_GUINT64_FORMAT " MiB needed; try %s",
                           free >> 20, policy->memory_bytes >> 20, request->memory_bytes >> 20,

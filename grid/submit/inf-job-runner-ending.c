@@ -46,7 +46,7 @@ collect_failed (InfJobCall *call, InfLeaseClient *client, GError *error)
   if (should_wait_for_space (call->runner, client, error))
     {
       g_autofree char *text
-          = g_strdup_printf ("waiting for free disk space on this node to download from %s: %s",
+          = g_strdup_printf ("this node's disk is too full to download from %s: %s",
                              inf_lease_client_get_host_name (client), error->message);
       InfJobEvent progress = {
         .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .round = call->round, .text = text, .flag = TRUE
@@ -117,8 +117,7 @@ record_outputs (gpointer user_data)
       inf_job_runner_complete (collected->call, INF_JOB_EVENT_COLLECT_FAILED, error);
       return G_SOURCE_REMOVE;
     }
-  g_autofree char *text
-      = g_strdup_printf ("waiting for free disk space on this node: %s", error->message);
+  g_autofree char *text = g_strdup_printf ("this node's disk is full: %s", error->message);
   InfJobEvent event = { .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .text = text, .flag = TRUE };
   inf_job_runner_handle (self, &event);
   return G_SOURCE_CONTINUE;

@@ -464,8 +464,7 @@ on_hashed (GObject *source, GAsyncResult *result, gpointer user_data)
       && inf_job_get_spec (self->job)->wait_for_hosts
       && inf_job_runner_get_time_in_state_us (self) < MAX_DISK_WAIT_US)
     {
-      g_autofree char *text
-          = g_strdup_printf ("waiting for free disk space on this node: %s", error->message);
+      g_autofree char *text = g_strdup_printf ("this node's disk is full: %s", error->message);
 
       inf_job_runner_handle (self, &(InfJobEvent){ .type = INF_JOB_EVENT_BLOCKED, .text = text });
       g_timeout_add_once (STAGE_RETRY_MS, retry_stage, call);

@@ -402,7 +402,7 @@ static gboolean
 on_disk_timer (gpointer user_data)
 {
   g_autoptr (InfJobRunner) self = g_object_ref (user_data);
-  const char *text = inf_db_is_disk_full () ? "waiting for free disk space on this node" : NULL;
+  const char *text = inf_db_is_disk_full () ? "this node's disk is full" : NULL;
 
   self->disk_timer = 0;
   /* Hosts keep output files for a day, so do not let collecting time out. */

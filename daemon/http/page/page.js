@@ -172,7 +172,7 @@ function describeNode(node) {
     return [`Paused: ${pauses[reason] || reason}`, "", "waiting"];
   if (state === "unable")
     return ["Connected, not sharing", node["blocked-reason"], "waiting"];
-  return state === "off" ? ["Connected, not sharing", "", "good"] : ["Ready: waiting for a job", "", "good"];
+  return state === "off" ? ["Connected, not sharing", "", "good"] : ["Ready for jobs", "", "good"];
 }
 
 function showNode(node) {

@@ -64,8 +64,8 @@ inf_schedule_new (const InfPlanCandidate *candidates, guint n_candidates)
   self->n_hosts = n_candidates;
   self->by_id = g_hash_table_new (inf_peer_id_hash, inf_peer_id_equal);
   self->cached_plans = g_array_new (FALSE, FALSE, sizeof (CachedPlan));
-  self->behind_earlier_jobs = inf_plan_new_impossible (
-      "behind-earlier-jobs", "waiting for earlier jobs, which get the next free slots");
+  self->behind_earlier_jobs
+      = inf_plan_new_impossible ("behind-earlier-jobs", "earlier jobs get the next free slots");
   for (guint i = 0; i < n_candidates; i++)
     {
       self->hosts[i] = (Host){
