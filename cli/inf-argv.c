@@ -16,7 +16,7 @@ typedef struct
   const GOptionEntry *incomplete; /* an option whose value is missing at the end */
 } Reader;
 
-/* @name is a long name or a single letter. */
+/* Finds the option called @name, which is a long name or a single letter. */
 static const GOptionEntry *
 find_entry (const GOptionEntry *entry, const char *name)
 {
@@ -51,7 +51,8 @@ takes_value (const GOptionEntry *entry)
          && !(entry->flags & (G_OPTION_FLAG_NO_ARG | G_OPTION_FLAG_OPTIONAL_ARG));
 }
 
-/* @value is the value attached to the option, or NULL. @written is the argument as typed. */
+/* Adds an option to the rewritten arguments. @value is the value attached to the option, or
+ * NULL. @written is the argument as the user typed it. */
 static gboolean
 add_option (Reader *reader, const GOptionEntry *entry, const char *written, const char *value,
             GError **error)
@@ -209,7 +210,8 @@ inf_argv_normalize (char **argv, const GOptionEntry *entries, const InfForeignOp
         has_options = FALSE;
       if (!has_options || is_argument)
         g_strv_builder_add (words, word);
-      /* "run -h elm ./a" is meant to run something, so it must not succeed with the help. */
+      /* In "run -h elm ./a", the user probably meant -h as --host. Fail instead of printing the
+       * help and exiting with 0. */
       else if (is_strict && g_str_equal (word, "-h") && *reader.next)
         {
           g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_FAILED,

@@ -151,7 +151,8 @@ check_arguments (const InfCommand *command, char **arguments, GError **error)
   return TRUE;
 }
 
-/* @topic is the command or group whose help explains the usage, or NULL. */
+/* Prints @error and returns the exit status. For a usage error, suggests the help of the command
+ * or group @topic, which may be NULL. */
 static int
 report_error (const GError *error, const char *topic)
 {
@@ -176,8 +177,9 @@ close_output (int status)
   return status == INF_EXIT_SUCCESS ? INF_EXIT_FAILURE : status;
 }
 
-/* Runs a strict command with the last @n_left arguments of the original @argv, because GLib
- * keeps or removes a "--" depending on what follows it. */
+/* Runs a command whose options end at the first positional argument. It gets the last @n_left
+ * arguments of the original @argv, because GLib keeps or removes a "--" depending on what
+ * follows it. */
 static int
 run_strict (const InfCommand *command, int argc, char **argv, guint n_left, GError **error)
 {
@@ -218,7 +220,8 @@ inf_command_run (const InfCommand *command, int argc, char **argv)
       inf_terminal_print (help);
       return close_output (INF_EXIT_SUCCESS);
     }
-  /* GLib keeps the "--" if an argument that starts with a dash follows it. */
+  /* Remove the "--" that ends the options. GLib leaves it in if an argument that starts with a
+   * dash follows it. */
   for (guint i = 1; is_parsed && !command->is_strict && words[i]; i++)
     if (g_str_equal (words[i], "--"))
       {
@@ -249,7 +252,8 @@ check_text (int argc, char **argv)
   return TRUE;
 }
 
-/* Handles @words that do not start with a command's name. */
+/* Prints the help or an error for a command line that does not start with a complete command
+ * name. */
 static int
 run_incomplete (char **words)
 {

@@ -95,8 +95,8 @@ add_rows (GPtrArray *candidates, const char *prefix, GVariant *rows)
     }
 }
 
-/* Lists the objects of the kind @words. Returns NULL if infinityd is not running; completion
- * never starts it. */
+/* Asks infinityd for the peers, jobs or other objects that @words selects. Returns NULL if
+ * infinityd is not running; completion never starts it. */
 static GVariant *
 query_node (InfWords words)
 {

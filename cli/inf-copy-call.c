@@ -106,7 +106,8 @@ inf_copy_call (InfClient *client, gpointer proxy, const char *method, GVariant *
   g_dbus_proxy_call (proxy, method, owned, G_DBUS_CALL_FLAGS_NONE, G_MAXINT, cancellable, on_reply,
                      &call);
   wait_for_reply (&call);
-  /* After a second signal the call is still pending. Its callback must run while @call is valid. */
+  /* After a second Ctrl+C or SIGTERM, the D-Bus call is still pending. Cancel it and wait,
+   * because its callback uses @call, which is on the stack. */
   g_cancellable_cancel (cancellable);
   while (!call.reply && !call.error)
     g_main_context_iteration (NULL, TRUE);

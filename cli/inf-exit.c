@@ -61,7 +61,8 @@ inf_exit_from_error (const GError *error)
 /**
  * inf_exit_avoid_program_range:
  *
- * Maps @status to the range that does not collide with the exit statuses of the user's program.
+ * Maps Infinity's own exit @status to 124 or above, so that scripts can tell it from the exit
+ * status of the user's program.
  */
 InfExit
 inf_exit_avoid_program_range (InfExit status)

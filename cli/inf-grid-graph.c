@@ -14,7 +14,7 @@ typedef struct
   gint32 loss_permille;
 } Measurement;
 
-/* @first is the id that sorts first. */
+/* An edge between two peers. @first and @second are their ids, in sorted order. */
 typedef struct
 {
   char *first;
@@ -97,7 +97,8 @@ add_neighbors (InfGridGraph *graph, GVariant *peer)
     }
 }
 
-/* Adds this node's own measurements, which are newer and more complete than those in its record. */
+/* Adds this node's own round-trip times and loss rates. They are newer and more complete than
+ * the neighbor list that it announces to peers. */
 static void
 add_own_measurements (InfGridGraph *graph, const char *self)
 {

@@ -51,7 +51,7 @@ static const struct
   { "help" },
 };
 
-/* A command's help explains each of these placeholders that it uses. */
+/* Explanations of argument placeholders. A command's help includes those that it uses. */
 static const char *const units[][2] = {
   { "SIZE", "SIZE is a number of bytes with a binary unit, such as 512M or 2G." },
   { "DURATION", "DURATION is a time with units, such as 90s, 15m, 1h30m or 2d." },
@@ -272,7 +272,8 @@ inf_help_exec_task (const char *task, GError **error)
                g_strerror (errno), task);
 }
 
-/* Compares @typed with the subcommands of @group, or with all subcommands if @group is NULL. */
+/* Returns the subcommands that are similar to @typed. Searches only those of @group, unless
+ * @group is NULL. */
 static GPtrArray *
 suggest_subcommands (const char *group, const char *typed)
 {
@@ -294,7 +295,8 @@ suggest_one (char *name)
   return found;
 }
 
-/* Handles a valid first word with an unknown second one. Users often confuse "job" and "jobs". */
+/* Suggests commands when the first word is valid but the second is unknown. Users often confuse
+ * "job" and "jobs". */
 static GPtrArray *
 suggest_second_word (const char *first, const char *second)
 {
@@ -307,7 +309,7 @@ suggest_second_word (const char *first, const char *second)
   return suggest_subcommands (inf_command_is_group (first) ? first : singular, second);
 }
 
-/* @second is the next argument, or NULL. */
+/* Suggests commands for the unknown word @first. @second is the argument after it, or NULL. */
 static GPtrArray *
 suggest_first_word (const char *first, const char *second)
 {

@@ -122,7 +122,7 @@ inf_hours_text_parse (const char *text, GError **error)
 
 /**
  * inf_hours_text_format:
- * @hours: an `a(uuu)`
+ * @hours: the schedule as `a(uuu)`: weekday, start minute and end minute
  *
  * Returns: (transfer full): text that inf_hours_text_parse() accepts
  */

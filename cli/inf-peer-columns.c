@@ -5,11 +5,11 @@
 #include <math.h>
 #include <string.h>
 
-/* x, y and height in microseconds, then the relative error, which is 0 if the coordinate is
- * unknown. */
+/* This node's network coordinate, from which round-trip times are estimated: x, y and height in
+ * microseconds, then the relative error. The error is 0 if the coordinate is unknown. */
 static double own_coordinate[4];
 
-/* Neighbor lists contain only ids, so names are looked up here. */
+/* Maps peer ids to names, because a peer's list of neighbors contains only ids. */
 static GHashTable *names_by_id;
 
 static char *
@@ -98,8 +98,8 @@ format_loss (GVariant *row)
   return g_strdup_printf ("%.1f%%", loss_permille / 10.0);
 }
 
-/* Returns x, y and height in microseconds and the relative error, or NULL. The array belongs to
- * @ret_owner. */
+/* Returns the peer's network coordinate, from which round-trip times are estimated, or NULL. The
+ * array holds x, y and height in microseconds and the relative error. It belongs to @ret_owner. */
 static const double *
 lookup_coordinate (GVariant *row, GVariant **ret_owner)
 {

@@ -76,7 +76,8 @@ inf_progress_render_line (const char *label, double fraction)
   return g_strdup (label);
 }
 
-/* In the background, the terminal's last line belongs to the shell's prompt. */
+/* Returns whether this process is a background job of the shell. The terminal's last line then
+ * belongs to the shell's prompt. */
 static gboolean
 is_in_background (void)
 {
@@ -105,8 +106,8 @@ draw_bar (InfProgress *progress, const char *label, double fraction, const char 
 
 /**
  * inf_progress_update:
- * @fraction: 0 to 1, or %INF_PROGRESS_UNKNOWN
- * @detail: shown only on a terminal; may be empty
+ * @fraction: the completed part, from 0 to 1, or %INF_PROGRESS_UNKNOWN
+ * @detail: extra text that is shown only on a terminal; may be empty
  *
  * Shows the progress. On a terminal, this overwrites the line that the cursor is in.
  */

@@ -32,7 +32,7 @@ on_signal (gpointer user_data)
  * inf_signal_trap_new:
  * @traps_hang_up: whether SIGHUP calls @func too
  *
- * Installs the handlers. Ignored signals stay ignored.
+ * Makes SIGINT and SIGTERM call @func from the main loop. Ignored signals stay ignored.
  */
 InfSignalTrap *
 inf_signal_trap_new (gboolean traps_hang_up, InfSignalFunc func, gpointer user_data)

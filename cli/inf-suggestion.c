@@ -43,7 +43,7 @@ is_abbreviation (const char *typed, const char *name)
   return !*typed;
 }
 
-/* Lower is more similar. */
+/* Returns how much @typed differs from @name. A lower value means more similar. */
 static gsize
 get_distance (const char *typed, const char *name)
 {

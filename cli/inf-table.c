@@ -113,7 +113,8 @@ find_column (const InfColumn *columns, const char *key)
   return NULL;
 }
 
-/* A header takes precedence over another column's key, because users type what they see. */
+/* Finds the column that the user named in --columns. A column's header takes precedence over
+ * another column's key, because users type what they see. */
 static const InfColumn *
 find_selected_column (const InfColumn *columns, const char *name)
 {

@@ -100,7 +100,7 @@ on_signal (int number, gpointer user_data)
 {
   Watch *watch = user_data;
 
-  /* A second signal stops waiting for the confirmation. */
+  /* A second Ctrl+C or SIGTERM exits without waiting for infinityd to confirm the cancellation. */
   if (watch->signal)
     g_main_loop_quit (watch->loop);
   else
@@ -108,7 +108,7 @@ on_signal (int number, gpointer user_data)
   watch->signal = number;
 }
 
-/* Fetches the current state, because the transfer may have ended before the signal handler was
+/* Fetches the transfer's current state, because it may have ended before "transfer-changed" was
  * connected. */
 static gboolean
 find_transfer (Watch *watch, GError **error)

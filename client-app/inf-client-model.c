@@ -16,7 +16,7 @@ struct _InfClientModel
   InfService *service;
   InfJobList *jobs;
   InfConversationList *rooms;
-  GCancellable *cancellable; /* for all calls to the current infinityd */
+  GCancellable *cancellable; /* cancels all pending calls when infinityd stops */
 };
 
 enum

@@ -16,8 +16,9 @@
 /**
  * InfClientWindow:
  *
- * The main window. It shows the pages inside an #InfGate, with a sidebar or a bottom view switcher.
- * Its actions are in inf-client-window-actions.c.
+ * The main window. It shows the pages with a sidebar or a bottom view switcher, inside an #InfGate,
+ * which hides them until the user is signed in. The window's actions are in
+ * inf-client-window-actions.c.
  */
 struct _InfClientWindow
 {
@@ -178,7 +179,7 @@ inf_client_window_get_model (InfClientWindow *self)
   return self->model;
 }
 
-/* Returns "service", "sign-in" or "main". */
+/* Returns which screen is shown: "service" (infinityd is not running), "sign-in" or "main". */
 const char *
 inf_client_window_get_page (InfClientWindow *self)
 {

@@ -27,7 +27,7 @@ typedef struct
   char *log_path;
   int lock_fd;
   int log_fd;
-  off_t log_start; /* log offset at this start */
+  off_t log_start; /* size of the log before infinityd was spawned */
   GPid pid;
   int status; /* from waitpid(); valid if has_ended */
   gboolean has_ended;
@@ -154,7 +154,8 @@ spawn (Start *start, GError **error)
   return is_spawned;
 }
 
-/* Returns: (transfer full): the last log lines of this start, each preceded by a newline */
+/* Returns: (transfer full): the last lines that the spawned infinityd logged, each preceded by a
+ *   newline */
 static char *
 read_log_tail (Start *start)
 {
@@ -189,7 +190,7 @@ explain_end (Start *start, GError **error)
   g_autofree char *tail = read_log_tail (start);
   struct statvfs disk;
 
-  /* A full disk cannot be reported in the log. */
+  /* If the disk is full, infinityd could not log why it failed. */
   if (!*tail && fstatvfs (start->log_fd, &disk) == 0 && disk.f_blocks > 0 && disk.f_bavail == 0)
     g_set_error (error, INF_ERROR, INF_ERROR_UNREACHABLE,
                  "cannot start infinityd: the disk that holds '%s' is full; free some space",
@@ -240,7 +241,8 @@ wait_until_ready (Start *start, InfAutostartConnect connect, gpointer user_data,
     }
 }
 
-/* This file exists while infinityd is stopped at its owner's request. */
+/* Returns the path of a marker file that exists while infinityd is stopped at the owner's
+ * request. */
 static char *
 stopped_path (const char *state_dir)
 {
@@ -264,7 +266,9 @@ inf_autostart_is_wanted (void)
 
 /**
  * inf_autostart_set_wanted:
- * @is_wanted: %TRUE when infinityd starts, %FALSE when its owner stops it
+ * @is_wanted: %TRUE when infinityd starts, %FALSE when the owner stops it
+ *
+ * Records whether clients may start infinityd automatically.
  */
 void
 inf_autostart_set_wanted (const char *state_dir, gboolean is_wanted)

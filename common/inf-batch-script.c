@@ -27,10 +27,10 @@ static const char *const prefixes[]
     = { "if",   "then", "elif", "else",  "while", "until",   "do",     "!",       "{",       "exec",
         "eval", "env",  "time", "nohup", "nice",  "timeout", "stdbuf", "taskset", "numactl", NULL };
 
-/* The same letter can mean something else to each launcher. */
+/* Launchers grouped by option syntax: the same letter can mean something else to each launcher. */
 typedef enum
 {
-  DIALECT_MPIRUN, /* also ibrun */
+  DIALECT_MPIRUN, /* mpirun, mpiexec and ibrun */
   DIALECT_SLURM,
   DIALECT_APRUN,
   N_DIALECTS,
@@ -38,7 +38,7 @@ typedef enum
 
 static const struct
 {
-  const char *ours; /* NULL: there is no equivalent; "": none is needed */
+  const char *ours; /* `infinity run` option; NULL if none, "" if unneeded */
   guint n_values;
   const char *names[N_DIALECTS];
 } options[] = {
@@ -74,21 +74,21 @@ static const struct
 
 typedef struct
 {
-  GVariant *inputs; /* a(ss), or NULL */
+  GVariant *inputs; /* the job's inputs, a(ss) of name and path, or NULL */
   const char *local_dir;
-  const char *file; /* being read; NULL for the job's command line */
+  const char *file; /* script being scanned; NULL for the command line */
   guint n_scripts;
 
-  char *settings[G_N_ELEMENTS (options)]; /* our option with its values, as shell words */
+  char *settings[G_N_ELEMENTS (options)]; /* translated options, shell-quoted */
   char *directive;                        /* prefix of the first directive, such as "#SBATCH" */
   char *directive_file;
   char *launcher; /* the first launcher that is called */
   char *launcher_file;
-  char *command;      /* the command that it runs */
-  gboolean runs_once; /* the call allocates nodes, but starts no ranks */
-  gboolean in_sbatch; /* its options override the directives */
-  GString *left_out;  /* options without an equivalent */
-  char *unknown;      /* an option that may or may not take the next word as its value */
+  char *command;      /* the command that the launcher runs */
+  gboolean runs_once; /* the launcher (sbatch, salloc) starts no ranks */
+  gboolean in_sbatch; /* sbatch was called; its options beat directives */
+  GString *left_out;  /* options that `infinity run` has no equivalent for */
+  char *unknown;      /* unknown option, which may or may not take a value */
 } Scan;
 
 static void scan_command (const InfShellWord *words, guint n_words, gpointer user_data);
@@ -140,7 +140,8 @@ set_option (Scan *scan, int index, const char *value, const char *second)
   g_autofree char *old = scan->settings[index];
   gboolean repeats = old && (options[index].n_values == 2 || g_str_equal (ours, "-x"));
 
-  /* Slurm's variables repeat the directives, and are not set here. */
+  /* Ignore values such as $SLURM_NTASKS. They only repeat the directives, and Infinity does not
+   * set these variables. */
   if (strstr (value, "SLURM_") || strstr (value, "PBS_"))
     g_steal_pointer (&old);
   else
@@ -148,7 +149,9 @@ set_option (Scan *scan, int index, const char *value, const char *second)
                                          second ? " " : NULL, second, NULL);
 }
 
-/* @value: (nullable) */
+/* @value: (nullable): the option's value
+ *
+ * Adds an option to the list of those that `infinity run` has no equivalent for. */
 static void
 leave_out (Scan *scan, const char *option, const char *value)
 {
@@ -174,7 +177,7 @@ read_options (Scan *scan, const InfShellWord *words, guint n_words, Dialect dial
 
       if (!*start)
         break;
-      /* as in -n4 or -Jname */
+      /* The value may be attached to the option, as in -n4 or -Jname. */
       gboolean is_attached = start == word + 1 && start[1]
                              && (dialect == DIALECT_SLURM || g_ascii_isdigit (start[1]));
       g_autofree char *name = g_strndup (start, is_attached ? 1 : strcspn (start, "="));
@@ -240,7 +243,7 @@ scan_comment (const char *line, gpointer user_data)
 static gboolean
 is_launcher (const char *path)
 {
-  /* also "mpirun.openmpi" */
+  /* Also accept suffixed names such as "mpirun.openmpi". */
   g_auto (GStrv) parts = g_strsplit (get_base_name (path), ".", 2);
 
   return parts[0] && g_strv_contains (inf_mpi_launchers, parts[0])
@@ -267,7 +270,7 @@ read_launch (Scan *scan, const InfShellWord *words, guint n_words)
                                                                          : DIALECT_MPIRUN;
   guint first = 1 + read_options (scan, words + 1, n_words - 1, dialect, FALSE);
 
-  /* These two start no ranks, but the script or command that they run may. */
+  /* sbatch and salloc start no ranks, but the script or command that they run may. */
   scan->in_sbatch |= is_sbatch;
   if (first < n_words && is_sbatch)
     scan_input (scan, words[first].text);
@@ -289,7 +292,7 @@ read_launch (Scan *scan, const InfShellWord *words, guint n_words)
   scan->launcher_file = g_strdup (scan->file);
 }
 
-/* Returns: (transfer full) (nullable): the start of a regular file */
+/* Returns: (transfer full) (nullable): the first MAX_SCRIPT_BYTES of a regular file */
 static char *
 read_start (const char *path)
 {
@@ -325,7 +328,8 @@ scan_file (Scan *scan, const char *path)
     inf_shell_lex (text, &scan_funcs, scan);
   else
     {
-      /* In other languages, only the comments before the first statement are understood. */
+      /* In a script that is not a shell script, scan only the comments before the first
+       * statement. */
       g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
       for (char **line = lines; *line && (**line == '#' || !**line); line++)
         scan_comment (*line, scan);
@@ -333,7 +337,9 @@ scan_file (Scan *scan, const char *path)
   scan->file = outer;
 }
 
-/* @name: a path as the job would use it */
+/* @name: the path of a script, as the job would see it in /job
+ *
+ * Finds the local file for @name among the job's inputs, and scans it. */
 static void
 scan_input (Scan *scan, const char *name)
 {

@@ -2,7 +2,8 @@
 
 #include <time.h>
 
-/* Smaller differences are noise, because two clocks cannot be read at the same instant. */
+/* A smaller jump of the wall clock is treated as noise, because two clocks cannot be read at the
+ * same instant. */
 #define MIN_STEP_US G_TIME_SPAN_SECOND
 
 /* Returns: the time since this machine started, including time in suspend */
@@ -22,8 +23,8 @@ inf_clock_get_suspended_us (void)
   return inf_clock_get_boottime_us () - g_get_monotonic_time ();
 }
 
-/* Returns: the wall clock time at which this machine booted, by the clock's current setting. Add
- *   it to a boot time to get a timestamp. */
+/* Returns: the wall clock time at which this machine booted, according to the clock's current
+ *   setting. Add it to a result of inf_clock_get_boottime_us() to get a Unix timestamp. */
 gint64
 inf_clock_get_boot_unix_us (void)
 {

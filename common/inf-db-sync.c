@@ -19,7 +19,8 @@
  * it. All further commits therefore fail. */
 
 #define CHECKPOINT_FRAMES 1000
-/* With a WAL of this size (64 MB), a writer that never pauses has to wait for a checkpoint. */
+/* Once the write-ahead log has this many frames (64 MB), even a writer that never pauses has to
+ * wait for a checkpoint. */
 #define MAX_FRAMES 16000
 #define PROBE_INTERVAL_US G_TIME_SPAN_SECOND
 #define PROBE_SIZE_BYTES (128 * 1024)
@@ -30,7 +31,7 @@ struct _InfDbSync
   sqlite3 *checkpointer;
   sqlite3 *reader;
 
-  /* guarded by shared.lock */
+  /* The fields below are guarded by shared.lock. */
   gboolean is_dirty;
   gboolean is_full;
   int n_frames;
@@ -39,7 +40,7 @@ struct _InfDbSync
 
 typedef struct
 {
-  GMainContext *context; /* NULL: a thread blocks in inf_db_wait_saved() */
+  GMainContext *context; /* runs @saved; NULL for inf_db_wait_saved() */
   InfDbSavedFunc saved;
   gpointer user_data;
   gboolean is_saved;
@@ -48,19 +49,17 @@ typedef struct
 
 static struct
 {
-  GMutex lock; /* taken after a connection's mutex, never before */
+  GMutex lock; /* lock order: SQLite connection mutex, then this */
   GCond changed;
   GThread *thread;
   GList *databases;  /* of InfDbSync */
-  InfDbSync *in_use; /* used by the thread outside the lock */
+  InfDbSync *in_use; /* database the sync thread is using while unlocked */
   GQueue waiters;
   guint n_undelivered; /* callbacks that have not run yet */
   gboolean is_syncing;
   gint64 probe_at_us;
   gboolean has_failed;
 } shared;
-
-/* Sync thread */
 
 static int
 sync_wal (InfDbSync *self)
@@ -80,7 +79,8 @@ run_checkpoint (InfDbSync *self, int mode, int *ret_copied_frames)
   return sqlite3_wal_checkpoint_v2 (self->checkpointer, NULL, mode, NULL, ret_copied_frames);
 }
 
-/* Call with the writer's mutex held. */
+/* Empties the write-ahead log if it is fully checkpointed or has grown too large. Call with the
+ * writer's mutex held. */
 static int
 truncate_wal (InfDbSync *self, int copied_frames)
 {
@@ -108,7 +108,8 @@ checkpoint (InfDbSync *self)
 {
   int copied_frames = 0;
 
-  /* The WAL has new frames, so it can't be reused between the two read transactions. */
+  /* Restart the reader's transaction, which stops SQLite from reusing the WAL. The gap is safe,
+   * because the WAL has frames that are not checkpointed yet. */
   sqlite3_exec (self->reader, "COMMIT", NULL, NULL, NULL);
   int code = sqlite3_exec (self->reader, "BEGIN; PRAGMA user_version", NULL, NULL, NULL);
   if (code == SQLITE_OK)
@@ -121,7 +122,8 @@ checkpoint (InfDbSync *self)
   return code;
 }
 
-/* Writing a file also detects a quota, unlike statvfs(). */
+/* Tests whether the disk has space again by writing a file. Unlike statvfs(), this also detects
+ * an exhausted quota. */
 static int
 probe_space (InfDbSync *self)
 {
@@ -135,8 +137,8 @@ probe_space (InfDbSync *self)
   return fits ? SQLITE_OK : SQLITE_FULL;
 }
 
-/* Runs @operation with the lock released. Call with the lock held. @self stays in the list
- * meanwhile. */
+/* Runs @operation with shared.lock released. Call with the lock held. @self cannot be removed
+ * from shared.databases meanwhile. */
 static int
 run_unlocked (int (*operation) (InfDbSync *), InfDbSync *self)
 {
@@ -244,7 +246,8 @@ run_thread (gpointer unused)
         sync_for_waiters ();
       if ((database = find_database (needs_checkpoint)))
         {
-          /* A checkpoint that fails, or is overtaken by the writer, is retried later. */
+          /* If this checkpoint fails, or the writer adds frames meanwhile, retry once the WAL
+           * has grown further. */
           database->checkpoint_at_frames = database->n_frames + CHECKPOINT_FRAMES / 4;
           run_unlocked (checkpoint, database);
           continue;
@@ -265,8 +268,8 @@ run_thread (gpointer unused)
   return NULL;
 }
 
-/* The writer's hooks */
-
+/* SQLite commit hook. A nonzero result rejects the commit, which is required once a sync has
+ * failed. */
 static int
 on_commit (void *unused)
 {
@@ -329,10 +332,11 @@ inf_db_sync_new (sqlite3 *writer, InfDbSync **ret_sync)
   self->checkpoint_at_frames = CHECKPOINT_FRAMES;
   /* A killed process may have left commits that were never synced. */
   self->is_dirty = TRUE;
-  /* Another connection takes the write lock for an instant if it reads a torn WAL index. */
+  /* The writer can briefly find the database locked: the reader or the checkpointer takes the
+   * write lock if it sees a half-updated WAL index. */
   sqlite3_busy_timeout (writer, 1000);
   sqlite3_commit_hook (writer, on_commit, NULL);
-  /* This also turns off automatic checkpoints. */
+  /* Installing a WAL hook also turns off SQLite's automatic checkpoints. */
   sqlite3_wal_hook (writer, on_committed, self);
 
   g_mutex_lock (&shared.lock);

@@ -2,7 +2,8 @@
 
 #include "common/inf-db.h"
 
-/* Private to InfDb: the background syncing and checkpointing of one database. */
+/* Private to InfDb. Syncs one database to disk and checkpoints its write-ahead log (WAL) in the
+ * background. */
 typedef struct _InfDbSync InfDbSync;
 
 /* SQLite's VFS for single-process access. It locks out other processes and keeps the WAL index

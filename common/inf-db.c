@@ -14,20 +14,22 @@ static const char settings[] = "PRAGMA synchronous = NORMAL;"
                                "PRAGMA cell_size_check = ON;";
 
 #define SCHEMA_VERSION 1
-/* A node that is exiting may hold its files a moment longer than its socket. */
+/* How long to wait for a locked database. An exiting infinityd may hold its files a moment
+ * longer than its socket. */
 #define OPEN_TIMEOUT_MS 3000
 
 struct _InfDb
 {
   sqlite3 *db;
-  InfDbSync *sync; /* NULL while the file is being opened */
+  InfDbSync *sync; /* syncs commits to disk; NULL while opening the file */
   char *path;
   const InfDbSchema *schema;
   GHashTable *statements; /* SQL → sqlite3_stmt, prepared once */
 };
 
-/* SQLite's lock only excludes other processes. Two users of one ledger in this process would
- * sign two entries with the same number, which is double spending. */
+/* The paths of the databases that this process has open. SQLite's lock only excludes other
+ * processes. If this process opened the credit ledger twice, it could sign two entries with the
+ * same sequence number, which is double spending. */
 G_LOCK_DEFINE_STATIC (open_paths);
 static GSList *open_paths;
 
@@ -300,7 +302,8 @@ disconnect (InfDb *db)
   db->db = NULL;
 }
 
-/* Returns: (transfer full) (nullable): an empty database in memory */
+/* Returns: (transfer full) (nullable): an in-memory database with the tables of @schema and no
+ *   rows */
 static InfDb *
 make_template (const char *path, const InfDbSchema *schema, GError **error)
 {
@@ -356,7 +359,8 @@ report_damage (InfDb *db, const char *reason, GError **error)
   return FALSE;
 }
 
-/* Reads the whole file. Damage is reported as INF_ERROR_CORRUPT. */
+/* Verifies the file's schema and integrity, which reads the whole file. Damage is reported as
+ * INF_ERROR_CORRUPT. */
 static gboolean
 check_file (InfDb *db, InfDb *template, GError **error)
 {
@@ -399,7 +403,7 @@ connect_to_file (InfDb *db, InfDb *template, GError **error)
       != SQLITE_OK)
     return inf_db_fail (db, error);
   sqlite3_busy_timeout (db->db, OPEN_TIMEOUT_MS);
-  /* A file that fails the check is not changed. */
+  /* Don't checkpoint on close, so that a file that fails the check is left unchanged. */
   sqlite3_db_config (db->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, TRUE, NULL);
   if (!check_file (db, template, &local_error))
     {

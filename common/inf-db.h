@@ -7,7 +7,8 @@
  * InfDb:
  *
  * An SQLite database, used by one thread at a time and locked against other processes. A commit
- * does not wait for the disk, so call inf_db_when_saved() before reporting a change to anyone.
+ * does not wait for the disk, so call inf_db_when_saved() before reporting a change to a client or
+ * peer.
  */
 typedef struct _InfDb InfDb;
 
@@ -53,7 +54,7 @@ InfDbStatement *inf_db_prepare (InfDb *db, const char *sql, GError **error);
 gboolean inf_db_step (InfDb *db, InfDbStatement *statement, gboolean *ret_has_row, GError **error);
 void inf_db_statement_done (InfDbStatement *statement);
 
-/* Numbers are at most %G_MAXINT64. */
+/* SQLite integers are signed, so numbers above %G_MAXINT64 are clamped. */
 void inf_db_bind_uint64 (InfDbStatement *statement, int index, guint64 number);
 void inf_db_bind_data (InfDbStatement *statement, int index, gconstpointer data, gsize size);
 void inf_db_bind_bytes (InfDbStatement *statement, int index, GBytes *bytes);

@@ -2,13 +2,13 @@
 
 #include <string.h>
 
-/* The entries of a job's host list, as mpirun writes them: NAME or NAME:SLOTS. */
+/* Parses the entries of a job's host list. As for mpirun, an entry is NAME or NAME:SLOTS. */
 
 /**
  * inf_host_slots_parse:
- * @ret_slots: (out): from 1 to %G_MAXUINT16; 0 if @entry doesn't end with such a count
+ * @ret_slots: (out): the slot count, from 1 to %G_MAXUINT16; 0 if @entry has no valid count
  *
- * Returns: (transfer full): the name
+ * Returns: (transfer full): the host name in @entry
  */
 char *
 inf_host_slots_parse (const char *entry, guint *ret_slots)
@@ -47,7 +47,7 @@ inf_host_slots_lookup (const char *const *entries, const char *name, guint *ret_
   return FALSE;
 }
 
-/* Returns: the sum of the counts in @entries, which may be %NULL; 0 if there are only names */
+/* Returns: the sum of the slot counts in @entries, which may be %NULL; 0 if no entry has a count */
 guint
 inf_host_slots_count (const char *const *entries)
 {

@@ -28,10 +28,10 @@ typedef enum
 
 typedef struct
 {
-  const char *key;  /* in the file */
-  const char *name; /* in the specification */
+  const char *key;  /* key in the job file */
+  const char *name; /* key in the job specification dictionary */
   ValueType type;
-  guint64 max; /* for numbers */
+  guint64 max; /* largest allowed value of a numeric entry */
 } Entry;
 
 static const Entry entries[] = {
@@ -102,7 +102,7 @@ resolve (const Entry *entry, const char *text, const char *folder)
   return g_canonicalize_filename (text, folder);
 }
 
-/* Returns: (transfer floating) (nullable) */
+/* Returns: (transfer floating) (nullable): the entry's string value, or %NULL if it is invalid */
 static GVariant *
 read_text (GKeyFile *file, const Entry *entry, const char *folder)
 {

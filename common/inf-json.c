@@ -229,8 +229,6 @@ inf_json_add_value (GVariant *info, const char *data, gsize size_bytes)
   return g_variant_dict_end (&dict);
 }
 
-/* Parsing untrusted JSON */
-
 #define MAX_DEPTH 16
 
 /* Limits the nesting depth, because json-glib parses recursively and some versions have no

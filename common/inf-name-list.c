@@ -98,7 +98,9 @@ covers (const char *entry, const char *name)
 
 /**
  * inf_name_list_has:
- * @name: a lowercase host name, or an entry of another list
+ * @name: a lowercase host name, or a wildcard entry of another list
+ *
+ * Returns: whether @list allows @name
  */
 gboolean
 inf_name_list_has (const char *list, const char *name)

@@ -46,9 +46,12 @@ is_on_network (const char *path)
   return FALSE;
 }
 
-/* Combines the machine ID and the host name, because clones share an ID and unrelated machines
- * can share a name. An ID on tmpfs is ignored, because diskless machines generate a new one at
- * each boot. The result is short because a socket path is limited to 107 bytes. */
+/* Returns a name for this machine's subdirectory in a state directory that is shared over the
+ * network.
+ *
+ * The name combines the machine ID and the host name, because clones share an ID and unrelated
+ * machines can share a name. An ID on tmpfs is ignored, because diskless machines generate a new
+ * one at each boot. The result is short because a socket path is limited to 107 bytes. */
 static char *
 make_machine_name (void)
 {

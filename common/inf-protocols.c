@@ -1,7 +1,7 @@
 #include "common/inf-protocols.h"
 
-/* An incompatible change increments the protocol's newest version. Increment the oldest version
- * when support for it is removed. */
+/* The protocol versions that this release supports. Increment a protocol's newest version for an
+ * incompatible change. Increment its oldest version when support for that version is removed. */
 static const InfProtocols own = {
   .oldest = { [INF_PROTOCOL_LINKS] = 1, [INF_PROTOCOL_JOBS] = 1, [INF_PROTOCOL_FILES] = 1 },
   .newest = { [INF_PROTOCOL_LINKS] = 1, [INF_PROTOCOL_JOBS] = 1, [INF_PROTOCOL_FILES] = 1 },

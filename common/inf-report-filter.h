@@ -2,13 +2,15 @@
 
 #include <glib.h>
 
-/* The prefix of the lines with which a program reports to infinityd. See docs/concepts/jobs.md. */
+/* A job's program reports to infinityd by printing lines that start with this prefix. See
+ * docs/concepts/jobs.md. */
 #define INF_REPORT_PREFIX "@infinity "
 
 /**
  * InfReportFilter:
  *
- * A streaming filter that removes report lines from a log. Initialize it with zeros.
+ * A streaming filter that removes report lines (those starting with %INF_REPORT_PREFIX) from a
+ * job's log. Initialize it with zeros.
  */
 typedef struct
 {

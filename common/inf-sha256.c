@@ -10,7 +10,7 @@
 struct _InfSha256
 {
   SHA256_CTX context;
-  GByteArray *states; /* NULL unless recording */
+  GByteArray *states; /* receives intermediate hash states, or NULL */
   gsize step_bytes;
   gsize step_left_bytes;
 };
@@ -26,9 +26,11 @@ inf_sha256_new (void)
 
 /**
  * inf_sha256_new_recording:
- * @step_bytes: a multiple of 64
+ * @step_bytes: how much data to hash between two recorded states; a multiple of 64
  * @states: (transfer none): receives the intermediate state after each step except the last, and
  *   then the digest
+ *
+ * Creates a hash that records its intermediate states.
  */
 InfSha256 *
 inf_sha256_new_recording (gsize step_bytes, GByteArray *states)

@@ -14,7 +14,7 @@ typedef struct
   const char *at;
   const InfShellFuncs *funcs;
   gpointer user_data;
-  GPtrArray *delimiters; /* of here-documents that begin on the next line */
+  GPtrArray *delimiters; /* end markers of pending here-documents */
   guint nesting;
 } Lexer;
 
@@ -174,9 +174,10 @@ end_command (Lexer *lexer, GArray *words, gboolean is_data)
   g_array_set_size (words, 0);
 }
 
-/* Reads commands up to and including @end.
+/* Reads commands up to and including the character @end.
  *
- * @is_data: whether they are the elements of an array instead */
+ * @is_data: %TRUE if the words are the elements of a shell array, and must not be reported as
+ *   commands */
 static void
 read_list (Lexer *lexer, char end, gboolean is_data)
 {

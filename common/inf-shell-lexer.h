@@ -4,8 +4,8 @@
 
 /**
  * InfShellWord:
- * @text: without quotes; expansions such as $HOME are left as they are
- * @source: as written
+ * @text: the word with its quotes removed; expansions such as $HOME are left as they are
+ * @source: the word exactly as written in the script
  */
 typedef struct
 {

@@ -108,11 +108,12 @@ inf_task_arguments_find_source (GVariant *task, char **args)
 
 /**
  * inf_task_arguments_add_input:
- * @task: a task's description
- * @args: (array zero-terminated=1): its arguments, whose source is %INF_TASK_SOURCE_MISSING
- * @name: a file in /job, or "-"
+ * @task: a task's description, as in Jobs1.ListTasks
+ * @args: (array zero-terminated=1): the task's arguments, which name no input yet
+ *   (%INF_TASK_SOURCE_MISSING)
+ * @name: a file in /job, or "-" for standard input
  *
- * Returns: (transfer full): @args, with @name as the main input
+ * Returns: (transfer full): a copy of @args with @name added as the main input
  */
 char **
 inf_task_arguments_add_input (GVariant *task, char **args, const char *name)

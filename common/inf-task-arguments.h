@@ -4,13 +4,13 @@
 
 /**
  * InfTaskSource:
- * @INF_TASK_SOURCE_MISSING: the task takes an input file, and the arguments give no source
- * @INF_TASK_SOURCE_STDIN: they name "-" as the input file
- * @INF_TASK_SOURCE_FILE: they name a file, or have a word that belongs to no option
- * @INF_TASK_SOURCE_OTHER: they exclude the input file, or the task takes no input
- * @INF_TASK_SOURCE_UNKNOWN: they have an option that the task's description lacks
+ * @INF_TASK_SOURCE_MISSING: the task takes an input file, but the arguments name none
+ * @INF_TASK_SOURCE_STDIN: the arguments name "-" as the input file
+ * @INF_TASK_SOURCE_FILE: the arguments name a file, or have a word that belongs to no option
+ * @INF_TASK_SOURCE_OTHER: an option rules out an input file, or the task takes no input
+ * @INF_TASK_SOURCE_UNKNOWN: the arguments have an option that the task's description does not list
  *
- * The input source that a built-in task's arguments select.
+ * Where a built-in task reads its input from, according to its arguments.
  */
 typedef enum
 {

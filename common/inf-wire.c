@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-/* An envelope is three bytes and a body:
+/* An envelope, the encoding of a message between nodes, is a three-byte header and a body:
  *
  *   'I'  version  kind  body: a GVariant, little-endian, in normal form
  *

@@ -3,7 +3,8 @@
 #include "common/inf-error.h"
 #include "daemon/inf-sleep-watch.h"
 
-/* The length of a sleep is unknown in advance. After this long, peers treat the node as dead. */
+/* The absence announced when the machine suspends, since the real length is unknown in advance.
+ * After this long, peers treat the node as dead. */
 #define SLEEP_US (G_GINT64_CONSTANT (24) * 3600 * G_USEC_PER_SEC)
 #define MAX_ABSENCE_US (G_GINT64_CONSTANT (7) * 24 * 3600 * G_USEC_PER_SEC)
 #define CHECK_S 30
@@ -13,7 +14,7 @@ struct _InfAbsence
   InfAbsenceFunc func;
   gpointer data;
   InfSleepWatch *sleep_watch;
-  gint64 requested_unix_us; /* set by the owner; 0 if unset */
+  gint64 requested_unix_us; /* end of the absence that the owner set; 0 if none */
   gint64 announced_unix_us;
   guint timer;
 };
@@ -89,7 +90,7 @@ inf_absence_free (InfAbsence *absence)
 /**
  * inf_absence_get_until_unix_us:
  *
- * Returns: the time last announced to the grid; 0 if the node is not away
+ * Returns: the end of this node's absence, as last announced to the grid; 0 if the node is not away
  */
 gint64
 inf_absence_get_until_unix_us (const InfAbsence *absence)

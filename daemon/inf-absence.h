@@ -12,7 +12,7 @@ typedef struct _InfAbsence InfAbsence;
 
 /**
  * InfAbsenceFunc:
- * @until_unix_us: the time to announce to the grid; 0 if the node is not away
+ * @until_unix_us: when this node will be back, to be announced to the grid; 0 if it is not away
  */
 typedef void (*InfAbsenceFunc) (gint64 until_unix_us, gpointer data);
 

@@ -28,8 +28,8 @@ compute_running_state (const InfConnectionInputs *inputs, const char **ret_state
 
 /**
  * inf_connection_compute_state:
- * @ret_state: (out) (transfer none): Node1.State
- * @ret_reason: (out) (transfer none): the reason in Node1.StateDetail
+ * @ret_state: (out) (transfer none): the value for the D-Bus property Node1.State
+ * @ret_reason: (out) (transfer none): why the node is in that state, for Node1.StateDetail
  */
 void
 inf_connection_compute_state (const InfConnectionInputs *inputs, const char **ret_state,

@@ -18,11 +18,11 @@ typedef enum
 /**
  * InfConnectionInputs:
  * @is_member: whether the node is a member of a grid
- * @is_up: whether its session is running
+ * @is_up: whether the node's session (the services that talk to the grid) is running
  * @is_alone: whether no other node has ever joined the grid, as far as this node knows
- * @has_network: whether it has an address that peers can reach
+ * @has_network: whether the node has an address that peers can reach
  * @has_failed: whether the session failed to start, as opposed to being turned off
- * @n_found: the number of peers in contact
+ * @n_found: the number of peers that the node is in contact with
  * @up_for_us: how long the session has been running
  * @was_found: whether any peer has been in contact since the session started
  *
@@ -44,12 +44,12 @@ typedef struct
 
 /**
  * InfConnection:
- * @state: Node1.State
- * @reason: the reason in Node1.StateDetail
+ * @state: the value of the D-Bus property Node1.State, such as "connected"
+ * @reason: why the node is in @state, as reported in Node1.StateDetail
  * @since_unix_us: when @state or @reason last changed
- * @error: (nullable): why the session failed to start
+ * @error: (nullable): why the session (the services that talk to the grid) failed to start
  * @up_since_us: when the session started, in monotonic time
- * @was_found: as in #InfConnectionInputs
+ * @was_found: whether any peer has been in contact since the session started
  *
  * The connection state that is reported to clients.
  */

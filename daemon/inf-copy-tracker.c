@@ -7,7 +7,7 @@
 typedef struct
 {
   InfCopy *copy;
-  gpointer client; /* compared, never dereferenced */
+  gpointer client; /* identifies the client; never dereferenced */
   char *id;
   guint64 reported_bytes;
 } Entry;
@@ -18,7 +18,7 @@ struct _InfCopyTracker
 
   GPtrArray *entries; /* of Entry */
   guint progress_timer;
-  GPtrArray *stop_tasks; /* of GTask: completed when no copy is left */
+  GPtrArray *stop_tasks; /* of GTask; each returns once all copies have ended */
 };
 
 G_DEFINE_FINAL_TYPE (InfCopyTracker, inf_copy_tracker, G_TYPE_OBJECT)

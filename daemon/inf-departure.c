@@ -10,11 +10,11 @@ struct _InfDeparture
   InfDepartureFuncs funcs;
   gpointer user_data;
   guint timer;
-  gboolean stop_requested; /* otherwise running jobs may finish */
-  gboolean is_stopping;    /* the session is stopping; cannot be undone */
-  gboolean is_ended;       /* no more callbacks are wanted */
-  gboolean locks;          /* lock the identity afterwards */
-  GPtrArray *waiters;      /* of GTask */
+  gboolean stop_requested; /* stop running jobs instead of letting them finish */
+  gboolean is_stopping;    /* the disconnect can no longer be cancelled */
+  gboolean is_ended;       /* inf_departure_end() was called; skip @funcs */
+  gboolean locks;          /* lock the node's identity once disconnected */
+  GPtrArray *waiters;      /* of GTask: callers waiting for the disconnect */
 };
 
 static void
@@ -46,7 +46,8 @@ stop_session (InfDeparture *self)
                           INF_SESSION_STOP_TIMEOUT_MS, on_stopped, g_rc_box_acquire (self));
 }
 
-/* Reports progress, and stops the session as soon as it is idle. */
+/* Reports the progress of the disconnect, and stops the grid session as soon as no jobs are
+ * left. */
 static gboolean
 on_timer (gpointer user_data)
 {
@@ -62,7 +63,9 @@ on_timer (gpointer user_data)
  * inf_departure_new:
  * @session: a started session; it accepts no more jobs from now on
  *
- * Returns: (transfer full): a departure that lets running jobs finish
+ * Starts disconnecting the node from its grid. Running jobs are allowed to finish.
+ *
+ * Returns: (transfer full): the disconnect in progress
  */
 InfDeparture *
 inf_departure_new (InfSession *session, const InfDepartureFuncs *funcs, gpointer user_data)
@@ -145,7 +148,8 @@ inf_departure_get_stage (const InfDeparture *departure)
 /**
  * inf_departure_can_cancel:
  *
- * To cancel, the caller must call inf_departure_end() and stop draining the session.
+ * To cancel the disconnect, call inf_departure_end() and let the session accept jobs again with
+ * inf_session_set_draining().
  *
  * Returns: whether the disconnect can still be cancelled
  */

@@ -14,7 +14,7 @@ typedef struct _InfDeparture InfDeparture;
 /**
  * InfDepartureFuncs:
  * @progressed: called periodically, because the number of remaining jobs may have changed
- * @is_over: called when the session has stopped and must be closed
+ * @is_over: called when the node's grid session has stopped; the callback must close the session
  */
 typedef struct
 {

@@ -63,7 +63,8 @@ inf_identity_export_has_account (const char *state_dir)
   return names->len > 0;
 }
 
-/* An open ledger is serialized instead of read, because its latest commits are still in the WAL. */
+/* Returns the contents of a state file. The open credit ledger is serialized instead of read
+ * from disk, because its latest commits are still in SQLite's write-ahead log. */
 static GBytes *
 read_file (const char *state_dir, const char *name, InfLedger *open_ledger, GError **error)
 {
@@ -106,8 +107,9 @@ inf_identity_export_pack (const char *state_dir, InfLedger *open_ledger, GError 
   return NULL;
 }
 
-/* A node that lost its identity still has its ledger, which may be newer than the imported one. The
- * WAL moves too, or SQLite would apply it to the imported file. */
+/* Renames an existing state file so that the import does not overwrite it. A node that lost its
+ * identity still has its credit ledger, which may be newer than the imported ledger. The
+ * write-ahead log is renamed too, or SQLite would apply it to the imported file. */
 static gboolean
 back_up (const char *state_dir, const char *name, GError **error)
 {

@@ -10,14 +10,14 @@ typedef struct _Work Work;
 
 struct _Work
 {
-  InfSealedIdentity *sealed; /* to decrypt with old_passphrase; may be NULL */
+  InfSealedIdentity *sealed; /* identity to decrypt with old_passphrase, or NULL */
   char *old_passphrase;
-  InfKeypair *keypair;  /* decrypted, or supplied by the caller */
-  GVariant *files;      /* likewise */
-  char *new_passphrase; /* NULL to skip encryption */
+  InfKeypair *keypair;  /* decrypted from @sealed, or supplied by the caller */
+  GVariant *files;      /* exported state files; decrypted or from the caller */
+  char *new_passphrase; /* encrypts the result; NULL to skip encryption */
   char *name;
   InfSealedIdentity *made;
-  gboolean is_guess; /* counts toward the lockout */
+  gboolean is_guess; /* a wrong passphrase counts toward the lockout */
   InfLockout lockout_before;
   void (*done) (InfIdentity *self, GTask *task, Work *work);
 };
@@ -92,8 +92,8 @@ on_worked (GObject *source, GAsyncResult *result, gpointer user_data)
     g_task_return_error (task, error);
 }
 
-/* Counts the attempt as failed before checking it, so that killing infinityd cannot reset the
- * count. */
+/* Counts the passphrase as wrong before checking it, so that killing infinityd during the check
+ * cannot bypass the limit on wrong passphrases. */
 static gboolean
 begin_guess (InfIdentity *self, Work *work, GError **error)
 {
@@ -280,7 +280,7 @@ static void
 changed (InfIdentity *self, GTask *task, Work *work)
 {
   GError *error = NULL;
-  gboolean is_done = inf_identity_require_unlocked (self, &error); /* may have been locked since */
+  gboolean is_done = inf_identity_require_unlocked (self, &error); /* it may be locked by now */
 
   if (is_done)
     {
@@ -295,8 +295,8 @@ changed (InfIdentity *self, GTask *task, Work *work)
 /**
  * inf_identity_change_passphrase_async:
  * @identity: an unlocked identity
- * @old_passphrase: "" if it has none
- * @new_passphrase: "" to remove the passphrase
+ * @old_passphrase: the current passphrase; "" if the identity has none
+ * @new_passphrase: the new passphrase; "" to remove the passphrase
  */
 void
 inf_identity_change_passphrase_async (InfIdentity *identity, const char *old_passphrase,
@@ -317,7 +317,8 @@ inf_identity_change_passphrase_async (InfIdentity *identity, const char *old_pas
   start_work (identity, task, work);
 }
 
-/* Saves the accompanying state files first, and the identity last. */
+/* Completes an import: saves the imported state files (membership, invites, ledgers) first, and
+ * the identity last. */
 static void
 imported (InfIdentity *self, GTask *task, Work *work)
 {
@@ -333,8 +334,8 @@ imported (InfIdentity *self, GTask *task, Work *work)
   adopt_and_open (self, task, work, inf_identity_file_new_sealed (work->made));
 }
 
-/* Encrypts the imported key again without the accompanying files, which do not belong in the
- * node's identity file. */
+/* Encrypts the imported key again, this time without the exported state files (membership,
+ * invites, ledgers), which do not belong in the node's identity file. */
 static void
 opened_import (InfIdentity *self, GTask *task, Work *opened)
 {

@@ -9,8 +9,8 @@ struct _InfIdentity
   GObject parent;
 
   char *state_dir;
-  InfIdentityFile *file; /* NULL while unregistered */
-  InfKeypair *keypair;   /* NULL unless unlocked */
+  InfIdentityFile *file; /* the saved identity; NULL if none was created yet */
+  InfKeypair *keypair;   /* NULL unless the identity is unlocked */
   InfLockout lockout;
   gboolean is_moved;
   gboolean is_busy; /* a passphrase operation is running */

@@ -217,10 +217,10 @@ inf_identity_adopt (InfIdentity *self, InfIdentityFile *file, InfKeypair *keypai
 
 /**
  * inf_identity_ensure:
- * @error: as inf_identity_require_unlocked()
+ * @error: the same errors as inf_identity_require_unlocked()
  *
- * Creates an identity without a passphrase if the node never had one. Only the user may replace a
- * lost identity, because the grid membership and the credits belong to it.
+ * Creates an identity without a passphrase if the node never had one. A lost identity is not
+ * replaced automatically, because the grid membership and the credits belong to it.
  */
 gboolean
 inf_identity_ensure (InfIdentity *identity, GError **error)
@@ -279,7 +279,8 @@ inf_identity_lock (InfIdentity *identity)
  * inf_identity_mark_moved:
  * @error: #INF_ERROR_FAILED
  *
- * Marks the identity as moved to another machine, and locks it until it is reclaimed.
+ * Marks the identity as moved to another machine. It stays locked here until the user takes it back
+ * with `infinity identity unlock --reclaim`.
  */
 gboolean
 inf_identity_mark_moved (InfIdentity *identity, GError **error)
@@ -299,7 +300,8 @@ inf_identity_mark_moved (InfIdentity *identity, GError **error)
   return TRUE;
 }
 
-/* Clears the "moved" mark. */
+/* Makes an identity that was moved to another machine usable here again, by removing the marker
+ * file. */
 gboolean
 inf_identity_reclaim (InfIdentity *self, GError **error)
 {

@@ -7,7 +7,7 @@
 /**
  * InfIdentityState:
  *
- * The values of Identity1.State. Only an unlocked identity can sign.
+ * The values of the D-Bus property Identity1.State. Only an unlocked identity can sign.
  */
 typedef enum
 {
@@ -46,7 +46,7 @@ gboolean inf_identity_require_unlocked (InfIdentity *identity, GError **error);
 void inf_identity_lock (InfIdentity *identity);
 gboolean inf_identity_mark_moved (InfIdentity *identity, GError **error);
 
-/* Operations that take a passphrase: inf-identity-passphrase.c */
+/* These operations take a passphrase. They are implemented in inf-identity-passphrase.c. */
 void inf_identity_register_async (InfIdentity *identity, const char *name, const char *passphrase,
                                   GAsyncReadyCallback callback, gpointer user_data);
 void inf_identity_unlock_async (InfIdentity *identity, const char *passphrase, gboolean reclaims,

@@ -5,8 +5,8 @@
 
 #include <glib/gstdio.h>
 
-/* The file is kept, and the join retried, until it succeeds or fails permanently. A machine may
- * boot before its network is up or before the founder's node. */
+/* The invite file is kept, and the join is retried, until the join succeeds or fails
+ * permanently. A machine may boot before its network or the founder's node is up. */
 
 #define FILE_NAME "invite"
 #define RETRY_S 5
@@ -14,7 +14,7 @@
 struct _InfInviteFile
 {
   gatomicrefcount ref_count;
-  InfNode *node; /* NULL after inf_invite_file_free() */
+  InfNode *node; /* the node that joins; NULL after inf_invite_file_free() */
   char *path;
   char *name_path; /* optional file with the node name */
   char *problem;   /* the last error logged, to avoid repeats */

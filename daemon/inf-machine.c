@@ -91,7 +91,8 @@ inf_machine_load_milli (void)
  * inf_machine_list_offers:
  * @names: comma-separated program names
  *
- * Returns: (transfer full): those that are installed in the sandbox's search path
+ * Returns: (transfer full): the programs in @names that are installed in the job sandbox's search
+ *   path
  */
 char **
 inf_machine_list_offers (const char *names)

@@ -37,7 +37,8 @@ is_reachable (InfNode *self)
   return FALSE;
 }
 
-/* The timer repeats only while connecting, the one state whose reason depends on elapsed time. */
+/* The timer is restarted only in the "connecting" state. Only there does the reported reason
+ * change with time, from "searching" to "no-response". */
 static gboolean
 on_state_timer (gpointer user_data)
 {
@@ -62,8 +63,8 @@ inf_node_update_state_soon (InfNode *self)
   update_later (self, STATE_DELAY_MS);
 }
 
-/* Recomputes the connection state and emits `state-changed`. Call it whenever an input may have
- * changed. */
+/* Recomputes the connection state and emits `state-changed`. Call this whenever a value in
+ * #InfConnectionInputs may have changed. */
 void
 inf_node_update_state (InfNode *self)
 {
@@ -191,8 +192,8 @@ cancel_disconnect (InfNode *self, GError **error)
  * inf_node_connect:
  * @node: an unlocked node that is a member of a grid
  *
- * Starts the session, or cancels a disconnect in progress. The search for peers continues in the
- * background.
+ * Connects the node to its grid, or cancels a disconnect in progress. The search for peers
+ * continues in the background.
  */
 gboolean
 inf_node_connect (InfNode *node, GError **error)
@@ -228,7 +229,8 @@ inf_node_drain (InfNode *node)
   return inf_session_is_idle (node->session);
 }
 
-/* Drops the membership first, because it uses the key. */
+/* Locks the identity. Releases the grid membership object first, because it holds the private
+ * key. */
 static void
 lock (InfNode *self)
 {

@@ -3,8 +3,8 @@
 #include "daemon/inf-identity-export.h"
 #include "discovery/identity/inf-sealed-identity.h"
 
-/* Exports the identity. For a move, the node checks the passphrase and then disconnects, so that
- * two nodes never use the same identity at once. */
+/* Exports the identity. When the identity moves to another machine, the node checks the
+ * passphrase and then disconnects, so that two nodes never use the same identity at once. */
 
 typedef struct
 {

@@ -1,6 +1,7 @@
 #include "daemon/inf-node-private.h"
 
-/* The owner's shared files and downloads. Transfers run only while the node is connected. */
+/* Sets up the owner's shared files and downloads. Transfers run only while the node is
+ * connected. */
 
 void
 inf_node_init_files (InfNode *node)

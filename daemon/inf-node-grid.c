@@ -26,7 +26,8 @@ default_name (InfNode *self)
   return inf_name_is_valid (name) ? g_steal_pointer (&name) : g_strdup ("node");
 }
 
-/* Counts issued certificates, because gossip does not know about members that are switched off. */
+/* Returns whether no other node has joined this node's grid. Counts the issued membership
+ * certificates, because gossip does not know about members that are switched off. */
 gboolean
 inf_node_is_only_member (InfNode *self)
 {
@@ -36,7 +37,8 @@ inf_node_is_only_member (InfNode *self)
   return issued->len <= 1;
 }
 
-/* A lease that is stopped but not closed yet may still be hashing its outputs. */
+/* Returns whether the node has no active jobs and no leases. Stopped leases count too, because
+ * they may still be hashing their output files. */
 static gboolean
 is_idle (InfNode *self)
 {
@@ -68,8 +70,8 @@ leave_if_alone (InfNode *self, GError **error)
  * inf_node_create_grid:
  * @node: a node that is not in a grid, or is its only member
  * @node_name: this node's name in the grid; "" for the default
- * @grant_ucredits: the welcome grant for every member
- * @error: #INF_ERROR_EXISTS, #INF_ERROR_INVALID; #INF_ERROR_DENIED while locked
+ * @grant_ucredits: the starting balance of every new member, in micro-credits
+ * @error: #INF_ERROR_EXISTS, #INF_ERROR_INVALID; #INF_ERROR_DENIED while the identity is locked
  */
 gboolean
 inf_node_create_grid (InfNode *node, const char *grid_name, const char *node_name,
@@ -294,9 +296,11 @@ inf_node_call_founder_async (InfNode *node, const InfGridCommand *command,
 
 /**
  * inf_node_call_founder_finish:
- * @error: as inf_node_require_session(), inf_links_call_finish() and inf_grid_command_execute()
+ * @error: any error of inf_node_require_session(), inf_links_call_finish() or
+ *   inf_grid_command_execute()
  *
- * Returns: (transfer full) (nullable): as inf_grid_command_decode_reply()
+ * Returns: (transfer full) (nullable): the founder's reply, decoded by
+ *   inf_grid_command_decode_reply()
  */
 GVariant *
 inf_node_call_founder_finish (InfNode *node, GAsyncResult *result, GError **error)

@@ -19,36 +19,36 @@ struct _InfNode
   InfIdentity *identity;
   InfStore *store;
   InfMembership *membership; /* NULL while locked or not in a grid */
-  InfLedger *ledger;         /* of the current grid */
+  InfLedger *ledger;         /* this node's credit ledger for the current grid */
   InfJobStore *job_store;
   InfTaskCatalog *tasks;
   InfSharedFolders *folders;
   InfTraffic *traffic;
-  InfOwnerFiles *owner_files; /* the owner's files in the store */
+  InfOwnerFiles *owner_files; /* the files that the owner added to @store */
   InfTransferQueue *transfers;
-  InfCopyTracker *copies; /* copies in progress for clients */
+  InfCopyTracker *copies; /* file copies in progress for D-Bus clients */
   InfResults *results;
   InfResultWriter *result_writer;
-  InfSandboxReport *report; /* NULL before inf_node_start() */
-  char *blocked_reason;     /* why it cannot host, or NULL */
+  InfSandboxReport *report; /* which sandbox features work; NULL until started */
+  char *blocked_reason;     /* why this node cannot host jobs, or NULL */
   InfSession *session;      /* NULL while disconnected or not in a grid */
 
-  InfOwner *owner; /* evaluates the sharing rules */
+  InfOwner *owner; /* decides from the owner's rules when to host */
   InfUsageMonitor *resources;
   InfAbsence *absence;
-  InfApproval *requests; /* lease requests awaiting the owner */
+  InfApproval *requests; /* lease requests that await the owner's approval */
   InfSuspendInhibitor *inhibitor;
 
   InfConnection connection;
-  InfDeparture *departure; /* NULL unless disconnecting */
+  InfDeparture *departure; /* the disconnect in progress, or NULL */
   guint state_timer;
 };
 
-/* inf-node-files.c */
+/* Implemented in inf-node-files.c. */
 void inf_node_init_files (InfNode *node);
 void inf_node_clear_files (InfNode *node);
 
-/* inf-node.c */
+/* Implemented in inf-node.c. */
 gboolean inf_node_enter_grid (InfNode *node, InfMembership *membership, GError **error);
 gboolean inf_node_take_membership (InfNode *node, InfMembership *membership, GError **error);
 gboolean inf_node_load_membership (InfNode *node, GError **error);
@@ -58,7 +58,7 @@ void inf_node_close_session (InfNode *node);
 void inf_node_emit_state_changed (InfNode *node);
 void inf_node_emit_capacity_changed (InfNode *node);
 
-/* inf-node-connection.c */
+/* Implemented in inf-node-connection.c. */
 void inf_node_update_state (InfNode *node);
 void inf_node_update_state_soon (InfNode *node);
 void inf_node_session_started (InfNode *node);
@@ -66,10 +66,10 @@ void inf_node_go_down_async (InfNode *node, const char *mode, GAsyncReadyCallbac
                              gpointer user_data);
 void inf_node_clear_connection (InfNode *node);
 
-/* inf-node-sharing.c */
+/* Implemented in inf-node-sharing.c. */
 void inf_node_init_sharing (InfNode *node);
 void inf_node_apply_verdict (InfNode *node);
 void inf_node_apply_limits (InfNode *node);
 
-/* inf-node-grid.c */
+/* Implemented in inf-node-grid.c. */
 gboolean inf_node_is_only_member (InfNode *self);

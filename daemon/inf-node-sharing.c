@@ -104,8 +104,8 @@ count_leases (InfNode *self)
   return n;
 }
 
-/* Updates the suspend inhibitor and the machine claim. Call it whenever the settings or the
- * leases change. */
+/* Updates the lock that prevents suspend, and the claim that lets only one user's node host jobs
+ * on this machine. Call this whenever the settings or the leases change. */
 void
 inf_node_apply_limits (InfNode *self)
 {

@@ -144,7 +144,8 @@ open_stores (InfNode *self, GError **error)
   g_signal_connect_object (self->identity, "opened", G_CALLBACK (on_identity_opened), self, 0);
   self->results = inf_results_new (results);
   self->tasks = inf_task_catalog_load (tasks);
-  /* The result writer must pin its objects before unused ones are removed from the store. */
+  /* The result writer must first pin the stored files that it still needs, because
+   * inf_node_init_files() removes unused files from the store. */
   self->result_writer = inf_result_writer_new (self->results, self->store, self->job_store);
   inf_node_init_files (self);
   return TRUE;
@@ -447,7 +448,8 @@ on_copies_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
       g_task_return_boolean (task, TRUE);
       return;
     }
-  /* Output files of leases do not survive a restart, so give submitters time to download them. */
+  /* The output files of hosted jobs do not survive a restart, so give submitters time to
+   * download them. */
   gboolean has_leases = !inf_host_service_is_idle (inf_session_get_host_service (node->session));
   inf_session_stop_async (node->session, "is shutting down",
                           has_leases ? INF_SESSION_STOP_TIMEOUT_MS : 0, on_session_stopped,
@@ -507,7 +509,8 @@ inf_node_get_port (InfNode *node)
 /**
  * inf_node_get_report:
  *
- * Returns: (transfer none) (nullable): the machine's capabilities; %NULL before inf_node_start()
+ * Returns: (transfer none) (nullable): the report on which sandbox and MPI features work on this
+ *   machine; %NULL before inf_node_start()
  */
 InfSandboxReport *
 inf_node_get_report (InfNode *node)

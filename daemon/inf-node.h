@@ -57,7 +57,7 @@ void inf_node_export_async (InfNode *node, const char *passphrase, gboolean move
                             GAsyncReadyCallback callback, gpointer user_data);
 GBytes *inf_node_export_finish (InfNode *node, GAsyncResult *result, GError **error);
 
-/* Connection state: inf-node-connection.c */
+/* These functions are implemented in inf-node-connection.c. */
 const char *inf_node_get_state (InfNode *node);
 GVariant *inf_node_describe_state (InfNode *node);
 gboolean inf_node_connect (InfNode *node, GError **error);
@@ -68,12 +68,12 @@ void inf_node_lock_async (InfNode *node, const char *mode, GAsyncReadyCallback c
 gboolean inf_node_down_finish (InfNode *node, GAsyncResult *result, GError **error);
 gboolean inf_node_require_session (InfNode *node, GError **error);
 
-/* Sharing rules and state: inf-node-sharing.c */
+/* These functions control when the machine hosts jobs. See inf-node-sharing.c. */
 gboolean inf_node_pause (InfNode *node, gint64 until_unix_us, gboolean stops, GError **error);
 GVariant *inf_node_describe_sharing (InfNode *node);
 GVariant *inf_node_describe_sensors (InfNode *node);
 
-/* Returns NULL while the node is locked or not in a grid. */
+/* Returns NULL while the identity is locked or the node is not in a grid. */
 InfMembership *inf_node_get_membership (InfNode *node);
 /* These return NULL while the node is disconnected or not in a grid. */
 InfDht *inf_node_get_table (InfNode *node);

@@ -9,14 +9,16 @@
 
 #define DEFAULT_PORT 7848
 #define DEFAULT_WEB_PORT 7849
-/* One credit buys 1000 node-seconds, so the welcome grant of 1000 credits lasts 11 node-days. */
+/* At this price, one credit buys 1000 node-seconds, so a new member's 1000 starting credits last
+ * 11 node-days. */
 #define DEFAULT_PRICE_UCREDITS 1000
 #define MIN_RATE_BYTES_S 1024
 #define MAX_SLOTS 1024
 /* A longer timeout would be pointless, because TCP gives up after about 15 minutes. */
 #define MAX_SUBMITTER_TIMEOUT_S 600
 #define MAX_PRICE_UCREDITS G_GUINT64_CONSTANT (1000000000)
-/* These two lines distinguish a truncated file from a short one that was written by hand. */
+/* The first and last line of a saved settings file. They distinguish a truncated file from a
+ * short file that was written by hand. */
 #define FIRST_LINE "# Saved by Infinity. If you edit this file, keep the last line."
 #define LAST_LINE "# End of settings"
 
@@ -275,7 +277,7 @@ read_internet (GKeyFile *file, InfInternetPolicy *policy, GError **error)
 static GKeyFile *make_key_file (const InfSettings *settings);
 
 /* Rejects unknown keys, because ignoring a mistyped rule would share the machine against the
- * owner's will. The package's first start reads [join]. */
+ * owner's will. The [join] group is allowed because the system package reads it on first start. */
 static gboolean
 check_keys (GKeyFile *file, GError **error)
 {
@@ -299,7 +301,8 @@ check_keys (GKeyFile *file, GError **error)
   return TRUE;
 }
 
-/* A typing error is for the user to correct, and is not damage. */
+/* Returns whether the settings file is truncated or is not text. A typing error does not count
+ * as damage, because the user can correct it. */
 static gboolean
 is_damaged (const char *text, gsize size)
 {
@@ -313,7 +316,8 @@ is_damaged (const char *text, gsize size)
              || !g_key_file_load_from_data (file, text, size, G_KEY_FILE_NONE, NULL));
 }
 
-/* Hosting is turned off because the owner's limits are lost. */
+/* Replaces a damaged settings file with the defaults. Hosting is turned off, because the owner's
+ * limits were lost with the file. */
 static gboolean
 replace_if_damaged (const char *state_dir, GError **error)
 {
@@ -350,7 +354,8 @@ inf_settings_load (InfSettings *settings, const char *state_dir, GError **error)
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "%s: %s", path, local_error->message);
       return FALSE;
     }
-  /* The file can be missing because a full disk prevented replacing a damaged one. */
+  /* A damaged settings file was moved aside, but a full disk may have prevented writing a new
+   * file. Keep hosting off in that case too. */
   if (local_error && inf_damaged_file_exists (state_dir, "settings.ini"))
     read.hosting = FALSE;
   g_clear_error (&local_error);

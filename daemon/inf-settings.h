@@ -32,16 +32,17 @@ typedef enum
  * @connected: whether the node connects to its grid
  * @hosting: whether this node accepts jobs
  * @slots: the number of concurrent ranks; 0 for the number of cores
- * @memory_bytes: the limit for all jobs together; 0 for three quarters of the machine's memory
- * @price_ucredits: the price per node and second
+ * @memory_bytes: the memory limit for all jobs together; 0 for three quarters of the machine's
+ *   memory
+ * @price_ucredits: the price per node and second, in micro-credits
  * @max_lease_s: the longest lease; 0 for no limit
  * @grace_s: the time a job has to exit after SIGTERM when the owner reclaims the machine
  * @submitter_timeout_s: how long a job keeps running while its submitter is unreachable; 0 for 60
  * @offers: comma-separated names of installed programs that jobs may run
- * @disk_bytes: the limit for all jobs together; 0 for no limit
- * @rules: when the machine is shared
+ * @disk_bytes: the disk space limit for all jobs together; 0 for no limit
+ * @rules: the conditions under which the machine hosts jobs
  * @pause_stops: whether running jobs are stopped when a rule pauses sharing
- * @snooze_stops: the same for the owner's current manual pause
+ * @snooze_stops: whether the owner's current manual pause stops running jobs
  * @submitters: whose jobs are accepted
  * @allowed: the allow list of submitters
  * @web_address: an IP address on which to serve HTTP in addition to localhost; "" for none
@@ -49,7 +50,7 @@ typedef enum
  * @web_is_plain: whether @web_address is served without TLS
  * @inhibits_suspend: whether to keep the machine awake while it hosts a job
  * @internet: the internet access that jobs get
- * @supernode: whether this node holds a registry of shared files
+ * @supernode: whether this node keeps a search index of the files that other nodes share
  *
  * The owner's settings, saved in `settings.ini` in the state directory.
  */

@@ -15,9 +15,9 @@ struct _InfSleepWatch
   InfSleepWatchFunc func;
   gpointer data;
   GCancellable *cancellable;
-  GDBusConnection *connection; /* NULL without a system bus */
+  GDBusConnection *connection; /* the system bus; NULL until connected */
   guint subscription;
-  int lock_fd; /* -1 if no lock is held */
+  int lock_fd; /* logind's sleep delay lock; -1 if not held */
 };
 
 static void

@@ -9,8 +9,8 @@
 struct _InfSuspendInhibitor
 {
   gboolean inhibits;
-  int fd;                    /* -1 if no lock is held */
-  GCancellable *cancellable; /* for the pending request, or NULL */
+  int fd;                    /* logind's inhibitor lock; -1 if not held */
+  GCancellable *cancellable; /* cancels the pending lock request; NULL if none */
 };
 
 InfSuspendInhibitor *

@@ -47,7 +47,8 @@ on_shut_down (GObject *source, GAsyncResult *result, gpointer user_data)
   g_main_loop_quit (user_data);
 }
 
-/* The first signal stops and settles jobs before exiting. A second one exits immediately. */
+/* The first signal stops all jobs and settles their payments before exiting. A second signal
+ * exits immediately. */
 static gboolean
 on_signal (gpointer user_data)
 {
@@ -92,7 +93,8 @@ on_updated (gboolean is_removed, gpointer user_data)
   program->restart_timer = g_timeout_add (RESTART_POLL_MS, restart_when_idle, program);
 }
 
-/* Job networks use one file descriptor per stream. */
+/* Raises the open file limit, because forwarding the network traffic of jobs takes one file
+ * descriptor per connection. */
 static void
 raise_descriptor_limit (void)
 {
@@ -105,7 +107,8 @@ raise_descriptor_limit (void)
 }
 
 /* Lowers the daemon's scheduling weight to a tenth, so that relaying job traffic does not slow
- * down the owner. Does nothing if infinityd shares its session, for example with a terminal. */
+ * down the owner's programs. Does nothing if infinityd shares its POSIX session, for example
+ * with a terminal. */
 static gboolean
 lower_priority (gpointer user_data)
 {
@@ -187,7 +190,8 @@ run_node (const char *path, gboolean *ret_restarts, GError **error)
   g_main_loop_run (loop);
   *ret_restarts
       = program.restarts && program.n_signals == 0 && g_file_test (path, G_FILE_TEST_EXISTS);
-  /* Disable autostart only after Quit. A signal may just mean that the user logged out. */
+  /* Disable autostart only if a client called the Quit method. A signal may just mean that the
+   * user logged out. */
   if (program.n_signals == 0 && !program.restarts)
     inf_autostart_set_wanted (state_dir, FALSE);
   for (guint i = 0; i < G_N_ELEMENTS (sources); i++)
@@ -226,7 +230,8 @@ main (int argc, char **argv)
                "State is stored in $INFINITY_HOME, or else in $XDG_STATE_HOME/infinity\n"
                "(on a network file system, in a subdirectory for each machine).");
   g_option_context_add_main_entries (options, entries, NULL);
-  /* GLib would ignore arguments, and print the help for "-host". */
+  /* Reject positional and single-dash arguments here. GOption would ignore the former, and would
+   * print the help for "-host". */
   if (argc > 1 && !g_str_has_prefix (argv[1], "--") && !g_str_equal (argv[1], "-h"))
     {
       g_printerr ("infinityd: unexpected argument '%s'; try 'infinityd --help'\n", argv[1]);

@@ -35,7 +35,8 @@ inf_job_context_ref (InfJobContext *context)
   return g_atomic_rc_box_acquire (context);
 }
 
-/* The links are released after the job network and the file service, which borrow them. */
+/* The peer connections (links) are released last, because the job network and the file service
+ * use them without holding a reference. */
 static void
 clear (gpointer data)
 {

@@ -31,7 +31,8 @@ static const GOptionEntry options[] = {
   { NULL },
 };
 
-/* Notifies once, because users may assume that closing the window stops sharing. */
+/* Shows a one-time notification that the app keeps running, because users may assume that
+ * closing the window stops sharing. */
 static void
 notify_background_once (InfHostApplication *self)
 {

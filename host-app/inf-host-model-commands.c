@@ -17,7 +17,8 @@ inf_host_model_disconnect (InfHostModel *self, const char *mode)
                        g_variant_new ("(s)", mode));
 }
 
-/* @until is "time", "tomorrow" or "resumed". @seconds applies only to "time". */
+/* Pauses sharing. @until is "time" to pause for @seconds, "tomorrow", or "resumed" to pause
+ * until the owner resumes. */
 void
 inf_host_model_pause (InfHostModel *self, const char *until, guint seconds)
 {
@@ -54,7 +55,8 @@ inf_host_model_stop_lease (InfHostModel *self, const char *id)
                        g_variant_new ("(s)", id));
 }
 
-/* @response is "accept", "decline" or "always". */
+/* Answers a submitter's request to run a job. @response is "accept", "decline", or "always" to
+ * accept this submitter's future jobs too. */
 void
 inf_host_model_respond (InfHostModel *self, const char *request, const char *response)
 {
@@ -62,7 +64,8 @@ inf_host_model_respond (InfHostModel *self, const char *request, const char *res
                        "RespondToRequest", g_variant_new ("(ss)", request, response));
 }
 
-/* @mode is as for inf_host_model_disconnect(). */
+/* Disconnects and locks the identity. @mode is "finish" or "stop" to decide what happens to
+ * running jobs, or "" if there are none. */
 void
 inf_host_model_sign_out (InfHostModel *self, const char *mode)
 {

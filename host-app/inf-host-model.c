@@ -22,7 +22,7 @@ struct _InfHostModel
   GObject parent_instance;
 
   InfService *service;
-  GCancellable *cancellable; /* for all calls to the current infinityd */
+  GCancellable *cancellable; /* cancels all pending calls when infinityd stops */
   InfLeaseList *leases;
   InfConversationList *rooms;
   GListStore *requests;
@@ -60,7 +60,7 @@ report_error (InfHostModel *self, GError *error)
   g_signal_emit (self, signals[FAILED], 0, error->message);
 }
 
-/* Completes any call that has no return value. */
+/* Handles the reply to any D-Bus call that has no return value. */
 static void
 on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -70,7 +70,7 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!reply)
     report_error (self, error);
-  /* This resets controls to the actual state if the call failed. */
+  /* Make the pages reread the state, which resets their controls if the call failed. */
   emit_changed (self);
 }
 
@@ -202,7 +202,7 @@ on_lease_changed (InfDBusHost1 *host, GVariant *lease, gpointer user_data)
   InfHostModel *self = user_data;
 
   inf_lease_list_take (self->leases, lease);
-  /* Samples already include the earnings. */
+  /* While the app is subscribed to usage samples, those already include the earnings. */
   if (!self->holds_samples)
     request_earnings (self);
   emit_changed (self);
@@ -255,7 +255,8 @@ on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
   emit_changed (self);
 }
 
-/* infinityd reports the usage and earnings of jobs only while a client holds samples. */
+/* Subscribes to resource usage samples while a page shows running jobs. infinityd reports the
+ * usage and earnings of jobs only while a client is subscribed. */
 static void
 update_hold (InfHostModel *self)
 {

@@ -4,15 +4,15 @@
 
 /**
  * InfHostSnapshot:
- * @node_state: Node1.State
- * @node_reason: the reason from Node1.StateDetail
- * @node_message: the message from Node1.StateDetail
+ * @node_state: the connection state, from the D-Bus property Node1.State
+ * @node_reason: why the node is in that state, from Node1.StateDetail
+ * @node_message: why connecting failed, from Node1.StateDetail
  * @peers: the number of connected peers
  * @leases_left: the number of leases that must end before the node disconnects
- * @host_state: from Host1.State: "hosting", "ready", "paused", "off" or "unable"
- * @host_reason: the reason from Host1.State
+ * @host_state: the hosting state, from Host1.State: "hosting", "ready", "paused", "off" or "unable"
+ * @host_reason: why hosting is paused or impossible, from Host1.State
  * @blocked_reason: why the node cannot host jobs, or "" if it can
- * @running: "finish" or "stop" while the node is paused with active leases
+ * @running: what happens to running jobs during a pause: "finish" or "stop"
  * @until_unix: when the pause ends automatically, or 0 if unknown
  * @leases: the number of active leases
  *

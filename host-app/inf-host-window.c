@@ -18,8 +18,8 @@
 /**
  * InfHostWindow:
  *
- * The main window. It shows the pages inside an #InfGate. Its actions are in
- * inf-host-window-actions.c.
+ * The main window. It shows the pages inside an #InfGate, which hides them until the user is signed
+ * in. The window's actions are in inf-host-window-actions.c.
  */
 struct _InfHostWindow
 {
@@ -155,7 +155,7 @@ inf_host_window_get_model (InfHostWindow *self)
   return self->model;
 }
 
-/* Returns "service", "sign-in" or "main". */
+/* Returns which screen is shown: "service" (infinityd is not running), "sign-in" or "main". */
 const char *
 inf_host_window_get_page (InfHostWindow *self)
 {

@@ -45,7 +45,7 @@ get_text (InfRequestItem *self, const char *key)
   return text;
 }
 
-/* @request is an `a{sv}` from Host1. */
+/* Creates an item from @request, an `a{sv}` from the D-Bus interface Host1. */
 InfRequestItem *
 inf_request_item_new (GVariant *request)
 {

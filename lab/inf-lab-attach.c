@@ -21,7 +21,7 @@ typedef struct
 {
   InfLabProcess *process;
   int signal_fd;
-  int master_fd; /* -1 without a terminal */
+  int master_fd; /* the pseudoterminal's master side, or -1 if there is none */
   gboolean input_open;
 } Attachment;
 

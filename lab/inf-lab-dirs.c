@@ -20,9 +20,11 @@
  *     home/ tmp/      its /home/owner and /tmp
  */
 
-/* Only directories that contain this file are removed, because the user may choose any base. */
+/* The name of a lab's lock file. Only directories that contain this file are ever removed,
+ * because the user may keep labs in any directory. */
 #define LOCK_NAME "infinity-lab.lock"
-/* Another process may hold the lock for a long time while it removes a large lab. */
+/* How long to wait for the lock on the directory that contains all labs. Another process may
+ * hold the lock for a long time while it removes a large lab. */
 #define BASE_LOCK_TIMEOUT_US (60 * G_USEC_PER_SEC)
 
 static gboolean
@@ -101,9 +103,9 @@ lock_dir (const char *path)
   return -1;
 }
 
-/* Takes the lock that is required to create, inspect or remove lab directories. The base has a
- * predictable name, so it must belong to this user alone; otherwise another user could replace
- * the sockets in it. */
+/* Locks the base directory, which contains all of the user's labs. The lock is required to
+ * create, inspect or remove lab directories. The base directory has a predictable name, so it
+ * must belong to this user alone; otherwise another user could replace the sockets in it. */
 static int
 lock_base (gboolean create, GError **error)
 {
@@ -123,7 +125,8 @@ lock_base (gboolean create, GError **error)
     }
   while (fd < 0 && (errno == EAGAIN || (create && errno == ENOENT)));
   int code = errno;
-  /* Check only after locking, because another lab that stops may remove an unlocked base. */
+  /* Check the base directory only after locking it, because another lab that stops may remove
+   * the directory while it is unlocked. */
   if (!check_base (base, error))
     {
       if (fd >= 0)
@@ -225,9 +228,9 @@ inf_lab_dirs_claim (const char *lab_dir, GError **error)
  * inf_lab_dirs_release:
  * @lock_fd: the result of inf_lab_dirs_claim(); this function closes it
  *
- * Removes @lab_dir, and the base directory if that becomes empty. The base is derived from @lab_dir
- * because the UID differs inside a user namespace. If the directory was already removed, a new one
- * with the same name belongs to another lab and is left alone.
+ * Removes @lab_dir, and its parent directory if that becomes empty. The parent is derived from
+ * @lab_dir, not from the UID, because the UID differs inside a user namespace. If @lab_dir was
+ * already removed, a new directory with the same name belongs to another lab and is left alone.
  */
 gboolean
 inf_lab_dirs_release (const char *lab_dir, int lock_fd, GError **error)
@@ -258,7 +261,7 @@ is_alive_locked (const char *lab_dir)
 /**
  * inf_lab_dirs_is_alive:
  *
- * Returns: %TRUE if a running supervisor holds the directory's lock
+ * Returns: %TRUE if the lab is running, that is, its supervisor process holds the directory's lock
  */
 gboolean
 inf_lab_dirs_is_alive (const char *lab_dir)
@@ -330,7 +333,7 @@ inf_lab_dirs_list (GError **error)
 /**
  * inf_lab_dirs_sweep:
  *
- * Removes the files of labs whose supervisor was killed.
+ * Removes the files of labs that were killed and could not clean up.
  */
 void
 inf_lab_dirs_sweep (void)
@@ -384,7 +387,7 @@ remove_entry (int dir_fd, const char *name, GError **error)
   return removed;
 }
 
-/* Takes ownership of @dir_fd. */
+/* Removes the contents of a directory. Takes ownership of @dir_fd. */
 static gboolean
 empty_dir (int dir_fd, GError **error)
 {

@@ -10,8 +10,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* Large enough for an environment and a command line, and close to the default socket send
- * buffer. */
+/* The maximum message size. It is large enough for an environment and a command line, and close
+ * to the default socket send buffer. */
 #define MAX_SIZE_BYTES (192 * 1024)
 
 /**

@@ -3,7 +3,8 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-/* Do not reorder these names: scripts and the documentation rely on them. */
+/* The names of the first lab hosts. Do not reorder them: scripts and the documentation rely on
+ * the order. */
 static const char *const trees[]
     = { "oak",  "elm",   "ash",    "fir",    "yew",   "bay",    "fig",    "birch",
         "pine", "cedar", "maple",  "alder",  "beech", "hazel",  "holly",  "larch",

@@ -8,8 +8,8 @@ struct _InfLab
   char *dir;
   guint n_hosts;
   char **hosts;
-  int owner_fd;        /* -1 unless the lab stops with this process */
-  GPid supervisor_pid; /* 0 unless it is a child of this process */
+  int owner_fd;        /* closing this socket stops the lab; -1 if not owned */
+  GPid supervisor_pid; /* the process that runs the lab; 0 unless it is our child */
 };
 
 GVariant *inf_lab_request (InfLab *lab, const char *verb, guint host, guint other, double value,

@@ -73,7 +73,7 @@ await_start (InfLabProcess *process, const char *host_dir, const char *program, 
 
 /**
  * inf_lab_process_start:
- * @host_dir: see inf-lab-dirs.c
+ * @host_dir: the directory of the host to run @command in, from inf_lab_dirs_host()
  *
  * Returns: (transfer full) (nullable): the running process
  */

@@ -11,8 +11,8 @@ typedef struct _InfLabProcess InfLabProcess;
  *   INFINITY_HOME, TMPDIR and the XDG directories adjusted for the host.
  * @cwd: (nullable): the working directory; the host's home if %NULL or missing
  * @in_fd: stdin, or -1 for /dev/null; the caller still owns it
- * @out_fd: stdout, likewise
- * @err_fd: stderr, likewise
+ * @out_fd: stdout, or -1 for /dev/null; the caller still owns it
+ * @err_fd: stderr, or -1 for /dev/null; the caller still owns it
  * @terminal: whether to make @in_fd the command's controlling terminal
  */
 typedef struct

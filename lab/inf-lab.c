@@ -121,7 +121,7 @@ inf_lab_start (const InfLabConfig *config, GError **error)
   return g_steal_pointer (&lab);
 }
 
-/* Sends a request to the supervisor and waits for the reply. */
+/* Sends a request to the supervisor, the process that runs the lab, and waits for the reply. */
 GVariant *
 inf_lab_request (InfLab *lab, const char *verb, guint host, guint other, double value,
                  GError **error)
@@ -303,7 +303,8 @@ inf_lab_get_n_hosts (InfLab *lab)
 /**
  * inf_lab_get_supervisor_pid:
  *
- * Returns: the supervisor's process ID, or 0 unless this process started the lab without `keep`
+ * Returns: the ID of the process that runs the lab (its supervisor), or 0 unless this process
+ *   started the lab without `keep`
  */
 GPid
 inf_lab_get_supervisor_pid (InfLab *lab)

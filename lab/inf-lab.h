@@ -11,15 +11,15 @@ typedef struct _InfLab InfLab;
 /**
  * InfLabConfig:
  * @name: (nullable): the name used by `infinity lab` commands, or %NULL to generate a unique one
- * @n_hosts: 1 to %INF_LAB_MAX_HOSTS
- * @keep: whether the lab keeps running after this process exits. Otherwise it stops when the
+ * @n_hosts: the number of simulated machines, 1 to %INF_LAB_MAX_HOSTS
+ * @keep: whether the lab keeps running after this process exits. Otherwise the lab stops when the
  *   #InfLab is freed or this process exits or is killed.
  * @share: (nullable): paths that stay visible in the hosts although they are below a private
  *   directory such as /tmp or /run. The running program's tree, `$INFINITY_TEST_ROOT`, the parent
  *   of `$G_TEST_SRCDIR` and the working directory are always visible.
  * @outside: (nullable): `NAME=ADDRESS` pairs that simulate the internet. An extra, last host
- *   becomes the default gateway and gets these IPv4 addresses. A lab or loopback address only gets
- *   the name.
+ *   becomes the default gateway and gets these IPv4 addresses. If ADDRESS is a lab or loopback
+ *   address, NAME is only added to /etc/hosts.
  */
 typedef struct
 {

@@ -122,8 +122,8 @@ try_connect (gpointer user_data, GError **error)
  * inf_client_connect:
  * @error: %INF_ERROR_UNREACHABLE
  *
- * Connects to this user's infinityd, and starts it if it is not running. The system node is never
- * started here, because systemd manages it.
+ * Connects to this user's infinityd, and starts it if it is not running. The system-wide infinityd
+ * is never started here, because systemd manages it.
  *
  * Returns: (transfer full): the connection
  */
@@ -169,7 +169,8 @@ inf_client_connect_running (GError **error)
   client = connect_to_socket (path, &reason);
   if (client)
     return client;
-  /* Only root and the service's user can see the system node's socket. */
+  /* Suggest the system-wide infinityd if its socket exists. Only root and the service's user can
+   * see that socket. */
   if (!g_str_has_prefix (path, INF_PATHS_SYSTEM_STATE_DIR) && inf_error_is_not_found (reason)
       && g_file_test (INF_PATHS_SYSTEM_STATE_DIR "/bus", G_FILE_TEST_EXISTS))
     g_set_error_literal (error, INF_ERROR, INF_ERROR_UNREACHABLE,

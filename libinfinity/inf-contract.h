@@ -2,13 +2,14 @@
 
 #include "inf-dbus.h"
 
-/* A hung daemon can hold the socket without ever responding. */
+/* Connecting needs a timeout, because a hung infinityd can hold its socket without ever
+ * responding. */
 #define INF_CONTRACT_CONNECT_TIMEOUT_MS 5000
 
 /**
  * InfContractPart:
  *
- * The interfaces of `assets/org.infinitygrid.xml`.
+ * The D-Bus interfaces of infinityd, as defined in `assets/org.infinitygrid.xml`.
  */
 typedef enum
 {

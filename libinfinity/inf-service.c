@@ -31,7 +31,7 @@ struct _InfService
   guint retry_ms;
   guint n_pending;           /* proxies still being initialized */
   gboolean should_autostart; /* start infinityd if it is not running */
-  guint n_holds;             /* subscribers to resource samples */
+  guint n_holds;             /* callers of inf_service_hold_samples() */
   guint n_peer_holds;
 
   GDBusConnection *connection;
@@ -112,7 +112,7 @@ go_down (InfService *self, const char *error_message)
   gboolean is_starting = self->state == INF_SERVICE_STARTING;
 
   drop_connection (self);
-  /* During a start, on_started() sets the next state. */
+  /* While infinityd is being started, leave the state alone: on_started() sets the next one. */
   if (!is_starting)
     set_state (self, INF_SERVICE_DOWN, error_message);
   retry_later (self);
@@ -160,7 +160,7 @@ make_proxies (InfService *self)
 {
   for (InfContractPart part = 0; part < INF_CONTRACT_N_PARTS; part++)
     {
-      /* No app uses these interfaces. */
+      /* No graphical app uses these D-Bus interfaces, so don't create proxies for them. */
       if (part == INF_CONTRACT_TABLE || part == INF_CONTRACT_WEB)
         continue;
       self->n_pending++;
@@ -188,7 +188,7 @@ on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
 
       if (is_absent && self->should_autostart)
         inf_service_start (self);
-      else /* Keep the error from a failed start. */
+      else /* If infinityd is absent, keep the error from the failed start. */
         go_down (self, is_absent ? self->error_message : error->message);
       return;
     }
@@ -219,7 +219,8 @@ try_to_connect (InfService *self)
                                      self->attempt, on_connected, self);
 }
 
-/* Runs in a thread. The connection only tests whether infinityd is ready. */
+/* Tests whether infinityd is ready by connecting to it. Runs in a thread. The connection is not
+ * used for anything else. */
 static gpointer
 probe (gpointer user_data, GError **error)
 {
@@ -345,7 +346,8 @@ inf_service_get_error_message (InfService *self)
   return self->error_message;
 }
 
-/* The interfaces are (transfer none), and %NULL unless the state is %INF_SERVICE_UP. */
+/* This getter and the following ones return a D-Bus proxy (transfer none), or %NULL unless the
+ * state is %INF_SERVICE_UP. */
 
 InfDBusNode1 *
 inf_service_get_node (InfService *self)
@@ -410,9 +412,9 @@ inf_service_get_chat (InfService *self)
 /**
  * inf_service_hold_samples:
  *
- * Subscribes to the "sample" signal and to job resource usage until the matching
- * inf_service_release_samples(). The subscription is renewed if infinityd restarts. Only visible
- * widgets should hold it.
+ * Subscribes to resource usage updates: the "sample" signal and the usage of each job. The
+ * subscription lasts until the matching inf_service_release_samples(), and is renewed if infinityd
+ * restarts. Only visible widgets should subscribe.
  */
 void
 inf_service_hold_samples (InfService *self)
@@ -436,7 +438,7 @@ inf_service_release_samples (InfService *self)
  * inf_service_hold_peers:
  *
  * Subscribes to peer updates until the matching inf_service_release_peers(). The subscription is
- * renewed if infinityd restarts. Updates are frequent, so only visible widgets should hold it.
+ * renewed if infinityd restarts. Updates are frequent, so only visible widgets should subscribe.
  */
 void
 inf_service_hold_peers (InfService *self)

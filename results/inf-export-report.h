@@ -4,15 +4,18 @@
 
 /**
  * InfExportNote:
- * @INF_EXPORT_REPLACED: replaced an unchanged input, whose old version is now in the result
- * @INF_EXPORT_NOT_EXECUTABLE: was copied without its execute permission
- * @INF_EXPORT_WITHHELD: was not copied, because it is hidden, a link or named like an option
- * @INF_EXPORT_CONFLICT: was not copied, because a different file exists
- * @INF_EXPORT_PROTECTED: the same, and the existing file is a program or script
- * @INF_EXPORT_BLOCKED: was not copied, because a link, directory or file is in its path
- * @INF_EXPORT_FAILED: could not be written
+ * @INF_EXPORT_REPLACED: the output replaced the input file of the same name, which the user had not
+ *   changed; the old version is saved in the result
+ * @INF_EXPORT_NOT_EXECUTABLE: the output was copied without its execute permission
+ * @INF_EXPORT_WITHHELD: the output was not copied, because it is hidden, a symbolic link or named
+ *   like a command-line option
+ * @INF_EXPORT_CONFLICT: the output was not copied, because a different file exists
+ * @INF_EXPORT_PROTECTED: the output was not copied, because a different program or script exists
+ * @INF_EXPORT_BLOCKED: the output was not copied, because a link, directory or file is in its path
+ * @INF_EXPORT_FAILED: the output could not be written
  *
- * A note to the user about an output. The last four make an export incomplete.
+ * What to tell the user about an output file after copying a result to a directory. The last four
+ * values make the export incomplete.
  */
 typedef enum
 {
@@ -29,10 +32,10 @@ typedef enum
 /**
  * InfExportReport:
  * @name: the result's name
- * @directory: the destination
- * @backup_directory: where the old versions of replaced inputs are
+ * @directory: the directory that the outputs were copied to
+ * @backup_directory: the directory that holds the old versions of replaced inputs
  * @is_partial: whether only some outputs were requested
- * @paths: (element-type utf8): for each note, the outputs that it applies to
+ * @paths: (element-type utf8): for each #InfExportNote, the outputs that it applies to
  * @error: (nullable): why the first %INF_EXPORT_FAILED output could not be written
  */
 typedef struct

@@ -9,9 +9,7 @@
 
 #define FORMAT 1
 #define MAX_ARGS 65536
-#define MAX_HOSTS 4096 /* over all attempts */
-
-/* Writing */
+#define MAX_HOSTS 4096 /* hosts in one manifest, counting all attempts */
 
 static void
 add_string (JsonBuilder *json, const char *name, const char *value)
@@ -190,8 +188,8 @@ inf_manifest_to_json (const InfManifest *manifest)
   return g_strconcat (text, "\n", NULL);
 }
 
-/* Reading. The file may be damaged or come from another user, so a missing or invalid member is
- * an error and never gets a default value. */
+/* The state for reading one JSON object of a manifest. The file may be damaged or come from
+ * another user, so a missing or invalid member is an error and never gets a default value. */
 typedef struct
 {
   JsonObject *object;

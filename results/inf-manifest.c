@@ -195,7 +195,8 @@ inf_manifest_has_below (const InfManifest *manifest, const char *path)
  *
  * Adds an output and keeps the list sorted. An output with the same path is replaced.
  *
- * Returns: (transfer none): the entry; a new one has the kind of a regular file
+ * Returns: (transfer none): the entry; a new entry describes a regular file until the caller
+ *   changes its kind
  */
 InfManifestOutput *
 inf_manifest_add_output (InfManifest *manifest, const char *path, const InfPeerId *host,
@@ -223,6 +224,8 @@ inf_manifest_add_output (InfManifest *manifest, const char *path, const InfPeerI
  * inf_manifest_add_missing:
  * @path: relative to the job's folder
  * @reason: why the file was not retrieved, for display
+ *
+ * Records an output file that could not be copied back from @host.
  */
 void
 inf_manifest_add_missing (InfManifest *manifest, const char *path, const InfPeerId *host,

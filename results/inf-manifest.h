@@ -11,8 +11,8 @@
 
 /**
  * InfManifestHost:
- * @slots: the slots that it provided
- * @spent_ucredits: the amount paid to it
+ * @slots: the number of slots that the host provided
+ * @spent_ucredits: the amount paid to the host, in millionths of a credit
  * @statement: (nullable): the host's signed list of outputs, kept as evidence
  */
 typedef struct
@@ -62,7 +62,9 @@ typedef struct
  * InfManifestMissing:
  * @path: relative to the job's folder
  * @host: the host that had the file
- * @reason: why it was not retrieved, for display
+ * @reason: why the file was not retrieved, for display
+ *
+ * An output file that could not be copied back from its host.
  */
 typedef struct
 {

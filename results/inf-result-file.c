@@ -182,7 +182,8 @@ inf_result_file_put (const InfManifestOutput *output, int from_fd, int dir_fd, I
   return ok;
 }
 
-/* Does nothing unless @path is a directory that is reached without a link. */
+/* Sets the modification time of the directory @path. Does nothing if @path is not a directory,
+ * or leads through a symbolic link. */
 void
 inf_result_file_set_directory_time (int dir_fd, const char *path, gint64 mtime_unix_ns)
 {

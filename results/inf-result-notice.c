@@ -27,7 +27,7 @@ append_names (GString *text, const GPtrArray *names)
 
 /* @has_lost_data: whether to report an error rather than a warning
  *
- * Reports the job's files that are missing from the result. */
+ * Appends a message about the job's files that could not be copied back from the hosts. */
 void
 inf_result_notice_add_missing (GString *notice, const InfManifest *manifest, gboolean has_lost_data)
 {
@@ -123,7 +123,9 @@ needs_separator (const GPtrArray *files)
   return FALSE;
 }
 
-/* @files: (nullable): the outputs to list; replaced by "FILE…" if there are too many */
+/* @files: (nullable): the outputs to list; replaced by "FILE…" if there are too many
+ *
+ * Appends an `infinity results` command line that repeats the export. */
 static void
 append_command (GString *text, const InfExportReport *report, gboolean force,
                 const GPtrArray *files)

@@ -103,7 +103,7 @@ leads_to_output (const InfManifest *manifest, const InfManifestHost *host, const
   return inf_manifest_has_below (manifest, path);
 }
 
-/* Returns: (transfer full): where @host's version of @path is in the result */
+/* Returns: (transfer full): the path in the result of the file that was at @path on @host */
 static char *
 locate (const InfManifest *manifest, const InfManifestHost *host, const char *path)
 {
@@ -139,10 +139,12 @@ make_relative (const char *link_path, const char *path)
 
 /**
  * inf_result_path_retarget:
- * @manifest: already has the output of @host that @link points to, if there is one
- * @link_path: the path of @link in the result
+ * @manifest: the outputs added so far; must already include the output of @host that @link points
+ *   to, if there is one
+ * @link_path: the path of the symbolic link @link in the result
  *
- * Makes a link point to the same file as on its host, when either was moved to the host's folder.
+ * Adjusts a symbolic link so that it points to the same file as on its host, even if the link or
+ * that file was moved into the from-HOSTNAME/ folder.
  *
  * Returns: (transfer full): the target for the link in the result, which the caller must validate
  */
@@ -158,7 +160,8 @@ inf_result_path_retarget (const InfManifest *manifest, const InfManifestHost *ho
   return make_relative (link_path, result_path);
 }
 
-/* Moves @link from @pending to @ordered, after the pending link that it leads through. */
+/* Moves the symbolic link @link from @pending to @ordered. If its target leads through another
+ * link in @pending, that link is moved first. */
 static void
 order_link (InfListedFile *link, guint depth, GHashTable *pending, GPtrArray *ordered)
 {

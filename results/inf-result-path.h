@@ -4,7 +4,8 @@
 
 #include <glib.h>
 
-/* The prefix of a folder that holds one host's conflicting files. */
+/* If several hosts produce different files with the same path, each later host's file goes into
+ * a folder named with this prefix and the host's name. */
 #define INF_RESULT_PATH_PREFIX "from-"
 
 char *inf_result_path_choose (const InfManifest *manifest, const InfManifestHost *host,

@@ -35,11 +35,11 @@ typedef struct
 {
   struct archive *archive;
   const InfManifest *manifest;
-  InfCopy *copy; /* (nullable) */
+  InfCopy *copy; /* receives progress; may be NULL */
   int from_fd;   /* the result's folder */
-  int to_fd;     /* the archive */
+  int to_fd;     /* the archive file */
   gboolean has_failed;
-  int write_errno; /* 0 until a write fails */
+  int write_errno; /* errno of the failed write, or 0 */
 } Archiving;
 
 /* libarchive frees all its resources only if the archive is closed successfully. Write errors

@@ -17,15 +17,16 @@
  * untrusted host, so no change to an existing directory may cause the host's code to run without
  * the user's consent. decide() implements the rules. */
 
-/* An output with its path in the destination. The strings belong to the manifest. */
+/* An output to export. output.path is its path in the destination directory. The strings belong
+ * to the manifest. */
 typedef struct
 {
   InfManifestOutput output;
   const char *result_path;
-  gboolean is_selected;             /* by name or by its directory, in this export */
-  gboolean is_requested;            /* by name, in this export */
-  struct stat existing;             /* the current file; st_mode is 0 if there is none */
-  const InfManifestInput *replaced; /* the input that it replaces, or NULL */
+  gboolean is_selected;             /* the user named it or its directory */
+  gboolean is_requested;            /* the user named this very file */
+  struct stat existing;             /* file at the destination; st_mode is 0 if none */
+  const InfManifestInput *replaced; /* input file that this output replaces, or NULL */
   gboolean loses_execute;
   gboolean needs_time; /* the content is identical, so only the mtime is updated */
 } Item;
@@ -35,13 +36,14 @@ typedef struct
   InfManifest *manifest;
   int from_fd;
   int to_fd;
-  gboolean is_new; /* this export created the directory */
+  gboolean is_new; /* this export created the destination directory */
   gboolean force;
   InfCopy *copy;
   InfExportReport *report;
 } Export;
 
-/* Prevents two concurrent exports from both finding the same name free. */
+/* Held while outputs are renamed into the destination. Otherwise two concurrent exports could
+ * both find the same name unused, and one would overwrite the other. */
 G_LOCK_DEFINE_STATIC (moving);
 
 static void
@@ -77,7 +79,8 @@ is_identical (Export *export, const Item *item)
              : inf_result_file_check_special (output, export->to_fd) == INF_RESULT_VERIFIED;
 }
 
-/* Scripts that are passed to an interpreter need neither "#!" nor execute permission. */
+/* Recognizes a script by its file name, because a script that is passed to an interpreter needs
+ * neither "#!" nor execute permission. */
 static gboolean
 has_script_name (const char *path)
 {
@@ -124,7 +127,8 @@ is_program (Export *export, const Item *item)
   return is_read && (memcmp (magic, "#!", 2) == 0 || memcmp (magic, "\177ELF", 4) == 0);
 }
 
-/* Returns: whether @item may replace the different file or link at its path */
+/* Returns: whether the output @item may overwrite the file or link at its destination, whose
+ *   content is different */
 static gboolean
 may_overwrite (Export *export, Item *item, gboolean is_named)
 {
@@ -168,7 +172,7 @@ decide (Export *export, Item *item)
   if (!is_trusted
       && (output->kind == INF_LISTED_LINK || !inf_output_filter_names_risky (patterns, job_path)))
     {
-      /* Many programs create an empty ~/.config/NAME. */
+      /* Don't warn about a withheld directory: many programs create an empty ~/.config/NAME. */
       if (!is_directory)
         note (export, item, INF_EXPORT_WITHHELD);
       return FALSE;
@@ -210,7 +214,8 @@ copy_to_staging (Export *export, GPtrArray *items, int staging_fd, GError **erro
   return inf_result_file_sync (staging_fd, items, error);
 }
 
-/* Saves the inputs that are about to be replaced in the result. */
+/* Before outputs overwrite the user's input files, copies those inputs into the result's folder
+ * as a backup. */
 static gboolean
 back_up_inputs (Export *export, GPtrArray *items, GError **error)
 {
@@ -241,7 +246,8 @@ back_up_inputs (Export *export, GPtrArray *items, GError **error)
   return inf_result_file_sync (export->from_fd, backups, error);
 }
 
-/* Copying may have taken minutes, in which the user or another job may have written the file. */
+/* Returns whether the destination file has changed since decide() examined it. Copying may have
+ * taken minutes, during which the user or another job may have written the file. */
 static gboolean
 has_changed (Export *export, const Item *item)
 {
@@ -305,7 +311,8 @@ list_new_directories (Export *export, GPtrArray *items)
   return directories;
 }
 
-/* Sets the modification times that writing the files didn't set. */
+/* Sets the modification times of the files that were skipped as identical, and of the
+ * directories that the export created. */
 static void
 set_remaining_times (Export *export, GPtrArray *items, GHashTable *new_directories)
 {
@@ -326,7 +333,8 @@ set_remaining_times (Export *export, GPtrArray *items, GHashTable *new_directori
                                           inf_file_time_from_timespec (&info.st_mtim));
 }
 
-/* No file appears before all are verified and on disk, in a staging directory next to them. */
+/* Copies the outputs into a temporary directory inside the destination, and then renames them
+ * into place. No file appears before all are verified and on disk. */
 static gboolean
 write_items (Export *export, GPtrArray *items, GError **error)
 {
@@ -355,8 +363,9 @@ write_items (Export *export, GPtrArray *items, GError **error)
   return ok;
 }
 
-/* Restores the name of an output such as "log.txt", which is reserved only in the result's
- * folder. If several hosts wrote one, they stay in their per-host folders. */
+/* An output with a name that the result's folder reserves, such as "log.txt", is stored under
+ * from-HOSTNAME/. This gives it its original name in the export. If several hosts wrote such a
+ * file, the files stay in their per-host folders. */
 static void
 restore_name (GPtrArray *items, const char *name)
 {
@@ -396,10 +405,10 @@ list_items (const InfManifest *manifest)
   return items;
 }
 
-/* Selects the outputs in @directory. They do not count as named, because the host chose their
- * names.
+/* Selects the outputs in @directory for export. They are not trusted like files that the user
+ * named individually, because the host chose their names.
  *
- * Returns: whether there are any */
+ * Returns: whether @directory has any outputs */
 static gboolean
 select_directory (GPtrArray *items, const char *directory)
 {
@@ -507,19 +516,20 @@ run_export (Export *export, const char *const *outputs, GError **error)
 /**
  * inf_results_export:
  * @name: a job's name
- * @outputs: (nullable) (array zero-terminated=1): relative paths; %NULL or empty for all. Naming an
- *   output here allows it to be hidden, a symbolic link or executable; naming its directory only
- *   selects it
- * @to_dir: a directory, created if it does not exist
- * @force: whether to overwrite files that differ. Programs and scripts must also be named
+ * @outputs: (nullable) (array zero-terminated=1): the relative paths to copy; %NULL or empty for
+ *   all. An output that is named here may be hidden, a symbolic link or executable. Naming a
+ *   directory selects its files without allowing that.
+ * @to_dir: the destination directory, created if it does not exist
+ * @force: whether to overwrite files that differ. A program or script is overwritten only if it is
+ *   also named explicitly.
  * @copy: (nullable): receives the progress
  * @error: #INF_ERROR_NOT_FOUND for an unknown output; #INF_ERROR_CORRUPT if an output has changed
- *   since the job; #INF_ERROR_CANCELLED by @copy; #INF_ERROR_FAILED; as inf_results_load()
+ *   since the job; #INF_ERROR_CANCELLED by @copy; #INF_ERROR_FAILED; or as for inf_results_load()
  *
  * Copies and verifies all outputs that don't conflict with existing files. Follows no symbolic link
  * below @to_dir. Blocks. On error, no output was written.
  *
- * Returns: (transfer full) (nullable): what was replaced or left out
+ * Returns: (transfer full) (nullable): a report of what was replaced or left out
  */
 InfExportReport *
 inf_results_export (InfResults *results, const char *name, const char *const *outputs,

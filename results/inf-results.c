@@ -149,7 +149,8 @@ is_same (const InfManifestOutput *output, const InfListedFile *file, const char 
          && g_strcmp0 (output->target, target) == 0;
 }
 
-/* Returns: (transfer full) (nullable): the target of @file at @result_path, if it is a link */
+/* Returns: (transfer full) (nullable): the target that the symbolic link @file needs when stored
+ *   at @result_path, or %NULL if @file is not a link */
 static char *
 dup_target (const InfManifest *manifest, const InfManifestHost *host, const InfListedFile *file,
             const char *result_path)
@@ -157,7 +158,8 @@ dup_target (const InfManifest *manifest, const InfManifestHost *host, const InfL
   return file->target ? inf_result_path_retarget (manifest, host, file, result_path) : NULL;
 }
 
-/* Directories with the same path on several hosts are merged. */
+/* Returns whether the result already has an identical output from an earlier host. Directories
+ * with the same path on several hosts are merged. */
 static gboolean
 has_already (const InfManifest *manifest, const InfManifestHost *host, const InfListedFile *file)
 {

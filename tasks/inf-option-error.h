@@ -2,7 +2,8 @@
 
 #include "tasks/inf-task-error.h"
 
-/* For getopt's option string. The optional argument keeps "-host" from being read as "-h -o st". */
+/* The -h and -V options, for getopt's option string. They take an optional argument, so that
+ * "-host" is not read as "-h -o st". */
 #define INF_OPTION_HELP_LETTERS "h::V::"
 
 bool inf_option_check (int option, char **argv, InfTaskError *error);

@@ -190,8 +190,8 @@ discard_and_die (int signal_number)
   raise (signal_number);
 }
 
-/* Installs handlers that remove temporary files. Open MPI sends SIGTERM to the ranks when the
- * job is cancelled or another rank dies. */
+/* Installs signal handlers that remove temporary output files. Open MPI sends SIGTERM to the
+ * ranks when the job is cancelled or another rank dies. */
 void
 inf_output_file_discard_all_on_signals (void)
 {

@@ -3,7 +3,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The exit status of a task, which mpiexec passes on. The last two are from sysexits.h. */
+/* The exit status of a task, which mpiexec passes on. 65 and 74 are EX_DATAERR and EX_IOERR from
+ * sysexits.h. */
 typedef enum
 {
   INF_TASK_OK = 0,

@@ -15,7 +15,8 @@ inf_task_is_first_process (void)
   return !rank || strcmp (rank, "0") == 0;
 }
 
-/* Prefers INFINITY_HOST, the node's name in the grid, which is not always a valid host name. */
+/* Finds the name to display for this host. It prefers INFINITY_HOST, the node's name in the
+ * grid, because that name is not always usable as the system's hostname. */
 static void
 find_host (char *ret_host)
 {
@@ -45,7 +46,8 @@ inf_task_start (InfTask *task, const char *name, int *argc, char ***argv)
   find_host (task->host);
   MPI_Comm_rank (task->comm, &task->rank);
   MPI_Comm_size (task->comm, &task->n_ranks);
-  /* Start all clocks together, so that the time does not depend on which rank started first. */
+  /* Start the clocks of all ranks together, so that the reported time does not depend on which
+   * rank started first. */
   MPI_Barrier (task->comm);
   task->started_s = MPI_Wtime ();
 }
@@ -99,7 +101,8 @@ inf_task_elapsed_s (const InfTask *task)
  * @fraction: the completed part of the work, from 0 to 1
  * @text: a short description of the next step
  *
- * Prints a line of the progress protocol on rank 0. Does nothing on other ranks.
+ * Prints an "@infinity progress" line, from which Infinity shows the job's progress. Does nothing
+ * on ranks other than 0.
  */
 void
 inf_task_progress (const InfTask *task, double fraction, const char *text)
@@ -113,8 +116,8 @@ inf_task_progress (const InfTask *task, double fraction, const char *text)
 /**
  * inf_task_summarize:
  *
- * Prints the one-line summary @text on rank 0, once for the progress protocol and once as plain
- * text.
+ * Prints the one-line summary @text on rank 0: once as an "@infinity summary" line for Infinity to
+ * display, and once as plain text.
  */
 void
 inf_task_summarize (const InfTask *task, const char *text)

@@ -30,7 +30,8 @@ reduce (const InfTask *task, mpz_t value)
   mpz_clear (other);
 }
 
-/* Writes the sum on rank 0 and shares the outcome. Collective. */
+/* Writes the sum to the output file on rank 0, and tells all ranks whether that succeeded.
+ * Collective. */
 static bool
 write_sum (const InfTask *task, InfOutputFile *file, const mpz_t total,
            const InfIntegerOptions *options, uint64_t n_integers, InfTaskError *error)

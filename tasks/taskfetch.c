@@ -14,8 +14,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The longest that a rank waits for its transfers before it polls for MPI messages. The wait
- * grows to this while the rank is idle. */
+/* The longest that a rank waits for its HTTP transfers before it polls for MPI messages. The
+ * wait grows to this limit while the rank is idle. */
 #define MAX_WAIT_MS 10
 
 /* The state of this rank's worker. */
@@ -91,7 +91,7 @@ read_list (const InfFetchOptions *options, InfFetchList *list, InfTaskError *err
   return text;
 }
 
-/* Receives one batch of URLs from rank 0. Returns whether there was one. */
+/* Receives one batch of URLs from rank 0. Returns whether a message had arrived. */
 static bool
 receive_work (Worker *self)
 {
@@ -116,7 +116,8 @@ receive_work (Worker *self)
   return true;
 }
 
-/* Sends a report to rank 0 if something has changed and the previous report has been sent. */
+/* Reports finished URLs and counters to rank 0, if something has changed and the previous report
+ * has been sent. */
 static bool
 send_report (Worker *self, const InfTaskError *error)
 {
@@ -230,7 +231,7 @@ main (int argc, char **argv)
   InfTaskError error = { .status = INF_TASK_OK };
   int status = INF_TASK_OK;
 
-  setlocale (LC_CTYPE, "C.UTF-8"); /* libcurl needs it for names such as bücher.example */
+  setlocale (LC_CTYPE, "C.UTF-8"); /* libcurl needs UTF-8 for names such as bücher.example */
   inf_fetch_options_parse (argc, argv, &options, &error);
   if (error.status == INF_TASK_OK && (options.help || options.version))
     {

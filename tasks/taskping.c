@@ -11,10 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The time budgets for all pairs and for all collectives. */
+/* The total time to spend measuring all pairs of ranks, and the total for all collectives. */
 #define PAIRS_S 5.0
 #define COLLECTIVES_S 2.0
-/* The minimum time per pair. With many ranks, an equal share would be too short for one message. */
+/* The minimum time to measure one pair of ranks. With many ranks, an equal share of the total
+ * would be too short for one message. */
 #define MIN_PAIR_S 0.01
 #define MAX_SAMPLES 20
 
@@ -94,7 +95,8 @@ median (double *samples, int n)
   return samples[n / 2];
 }
 
-/* Estimates the time of one message of size index @size from the times of the two smaller sizes. */
+/* Estimates the time of one message of the size with index @size, from the times of the two next
+ * smaller sizes. */
 static double
 estimate_s (const float *times_s, int size)
 {
@@ -103,11 +105,13 @@ estimate_s (const float *times_s, int size)
   if (size < 2)
     return 0;
   growth_s = times_s[size - 1] - times_s[size - 2];
-  /* Each size is 16 times the previous one, so the increase grows by that factor too. */
+  /* Each message size is 16 times the previous size, so the increase in time grows by that
+   * factor too. */
   return times_s[size - 1] + (growth_s > 0 ? 16 * growth_s : 0);
 }
 
-/* Measures round trips to @pair's second rank, dividing @share_s among the message sizes. */
+/* Measures round trips to @pair's second rank, dividing the available time @share_s among the
+ * message sizes. */
 static void
 lead_pair (InfPingPair *pair, char *buffer, double share_s, MPI_Comm comm)
 {
@@ -165,8 +169,8 @@ wait_for_all (const InfTask *task)
   inf_mpi_wait (&request);
 }
 
-/* Measures all pairs in turns. Collective. Returns the results of this rank's pairs with higher
- * ranks (transfer full). */
+/* Measures the round-trip times of all pairs of ranks, in turns. Collective. Returns the results
+ * for the pairs of this rank with each higher rank (transfer full). */
 static InfPingPair *
 measure_pairs (const InfTask *task, char *buffer, double pair_s, bool is_quiet)
 {
@@ -255,8 +259,8 @@ time_collective (const InfTask *task, int which, char *from, char *to, int n_byt
   return elapsed_s;
 }
 
-/* Times one collective for each size. All ranks see the same times, so they stop at the same
- * size. */
+/* Times one collective operation for each message size. All ranks see the same times, so they
+ * stop at the same size. */
 static void
 measure_collective (const InfTask *task, int which, char *from, char *to, float *ret_times_s)
 {
@@ -325,8 +329,9 @@ write_report (const InfPingReport *report, const Options *options, InfTaskError 
     }
 }
 
-/* Returns the time budget per pair and prints an estimate of the total time. Collective. The
- * estimate adds barrier latency, because distant ranks exceed their budget. */
+/* Returns the time to spend on each pair of ranks, and prints an estimate of the total time.
+ * Collective. The estimate adds the latency of a barrier, because distant ranks take longer than
+ * the time allowed. */
 static double
 choose_pair_s (const InfTask *task, bool is_quiet)
 {

@@ -113,7 +113,7 @@ inf_accessible_name_inner (GtkWidget *outer, GType type, const char *name)
       if (g_type_is_a (G_OBJECT_TYPE (child), type))
         gtk_accessible_update_property (GTK_ACCESSIBLE (child), GTK_ACCESSIBLE_PROPERTY_LABEL, name,
                                         -1);
-      if (!GTK_IS_REVEALER (child)) /* expander child rows have their own names */
+      if (!GTK_IS_REVEALER (child)) /* an expander's child rows have their own names */
         inf_accessible_name_inner (child, type, name);
     }
 }

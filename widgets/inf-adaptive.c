@@ -78,7 +78,8 @@ inf_adaptive_measure (GtkWidget *widget, GtkOrientation orientation, int for_siz
     *minimum = MIN (*minimum, self->min_width);
 }
 
-/* Scales the threshold with the text size, because larger text needs more space. */
+/* Returns the width below which the layout is narrow. It is scaled with the text size, because
+ * larger text needs more space. */
 static double
 get_threshold (InfAdaptive *self)
 {

@@ -1,6 +1,6 @@
 #include "widgets/inf-credits-counter.h"
 
-/* Extrapolation stops after this long without an update. */
+/* The displayed amount stops counting up or down after this long without a new reported amount. */
 #define STALE_US (10 * G_USEC_PER_SEC)
 /* The smallest visible changes, in microcredits. */
 #define COARSE_STEP 10000
@@ -13,6 +13,8 @@
  * @counter: must be zeroed before the first call
  * @rate: the expected change in microcredits per second
  * @now_us: monotonic time
+ *
+ * Reports a new amount, which the displayed value then moves toward.
  */
 void
 inf_credits_counter_update (InfCreditsCounter *counter, gint64 ucredits, double rate, gint64 now_us)
@@ -35,7 +37,7 @@ inf_credits_counter_get (const InfCreditsCounter *counter, gint64 now_us)
   double left = 1 - (double)MIN (since_us, INF_CREDITS_GLIDE_US) / INF_CREDITS_GLIDE_US;
   double behind = (double)(counter->from_ucredits - counter->to_ucredits);
 
-  /* quadratic ease-out */
+  /* Approach the reported amount with a quadratic ease-out. */
   return counter->to_ucredits + (gint64)(extrapolated + behind * left * left);
 }
 

@@ -1,6 +1,6 @@
 #include "widgets/inf-message-dialog.h"
 
-#define MIN_WIDTH 100 /* pixels; wider than any glyph */
+#define MIN_WIDTH 100 /* label width in pixels; wider than any glyph */
 
 static void
 wrap_labels (GtkWidget *widget)

@@ -37,16 +37,16 @@ typedef struct
   int status;
 
   char *room;
-  GHashTable *people; /* id → name */
+  GHashTable *people; /* member id → name, for everyone in the room */
   char *typing;       /* name of the member that is typing, or NULL */
   guint typing_timer;
   gint64 typing_sent_us;
-  guint64 last_sent; /* entry number of this node's last message */
+  guint64 last_sent; /* the room's sequence number for our last message */
   gboolean is_delivered;
 
   GString *input; /* unsent input from the pipe */
   gboolean input_ended;
-  GQueue waiting; /* texts that the room has not accepted yet */
+  GQueue waiting; /* sent messages that the room has not confirmed yet */
   gboolean has_lost_lines;
   gboolean is_searching;
   guint source;
@@ -92,8 +92,6 @@ show_status (Console *console)
       console->typing ? " · typing: " : "", console->typing ? console->typing : "");
   inf_chat_screen_set_status (console->screen, status);
 }
-
-/* Events */
 
 static gboolean
 on_typing_over (gpointer user_data)
@@ -150,8 +148,8 @@ leave (Console *console)
     quit_when_accepted (console);
 }
 
-/* Removes @text from the pending messages once it is accepted or refused. It may not be there if
- * another session on this node sent it. */
+/* Removes @text from the pending messages, because the room has accepted or refused it. @text is
+ * not in the queue if another chat session on this node sent it. */
 static void
 line_is_done (Console *console, const char *text)
 {
@@ -256,8 +254,6 @@ on_infinityd_gone (GDBusConnection *connection, gboolean vanished, GError *error
   console->status = INF_EXIT_FAILURE;
   g_main_loop_quit (console->loop);
 }
-
-/* Input */
 
 static const char help[]
     = "· /who                   List the members of this room\n"
@@ -427,8 +423,6 @@ on_screen (const char *line, gpointer user_data)
       inf_dbus_chat1_call_notify_typing (console->chat, console->session, NULL, NULL, NULL);
     }
 }
-
-/* Input from a pipe */
 
 static gboolean
 on_input (int fd, GIOCondition condition, gpointer user_data)

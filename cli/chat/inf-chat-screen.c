@@ -10,8 +10,8 @@
 #include <termios.h>
 #include <unistd.h>
 
-/* This exceeds the message size limit, so that an oversized paste is refused instead of being
- * sent truncated. */
+/* The longest input line. It exceeds the message size limit, so that an oversized paste is
+ * refused instead of being sent truncated. */
 #define MAX_LINE_BYTES (65536 + 1024)
 #define READ_SIZE_BYTES 4096
 #define DEFAULT_WIDTH 80

@@ -15,12 +15,14 @@ struct _InfLineEditor
 {
   GString *text;
   gsize cursor;       /* byte offset, always at a character boundary */
-  GString *sequence;  /* an incomplete multibyte key */
+  GString *sequence;  /* the bytes of an incomplete escape sequence or character */
   gboolean is_pasted; /* inside a paste, where newlines are text */
   gsize max_size_bytes;
   GPtrArray *history; /* previously entered lines */
-  guint position;     /* in @history; its length means the new line */
-  char *draft;        /* the new line, saved while browsing history */
+  /* The index in @history of the line being shown. Equals history->len while the user edits a new
+   * line. */
+  guint position;
+  char *draft; /* the unsent line, saved while the user browses history */
   char *entered;
 };
 
@@ -274,8 +276,8 @@ inf_line_editor_feed (InfLineEditor *editor, guint8 byte)
   return key;
 }
 
-/* Reports that no more input is pending. A trailing ESC was then the Esc key itself, and is
- * discarded so that it does not swallow the next key. */
+/* Tells the editor that no more input is pending. A trailing ESC byte was then the Esc key, not
+ * the start of a sequence. It is discarded so that it does not swallow the next key. */
 void
 inf_line_editor_pause (InfLineEditor *editor)
 {

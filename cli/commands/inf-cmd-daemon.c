@@ -5,7 +5,8 @@
 #include "common/inf-error.h"
 #include "common/inf-paths.h"
 
-/* infinityd settles its leases before it exits, which needs replies from peers. */
+/* How long to wait for infinityd to exit. It first completes the payments for its leases, which
+ * needs replies from peers. */
 #define QUIT_TIMEOUT_MS 60000
 
 static int

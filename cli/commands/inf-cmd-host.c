@@ -75,7 +75,7 @@ static int
 run_start (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
-  /* Reconnect to read the state that results from the change. */
+  /* Open a new D-Bus connection, so that the cached state includes the change. */
   InfDBusHost1 *host = set_hosting (TRUE, error) ? open_host (&client, error) : NULL;
   GVariant *state = host ? inf_dbus_host1_get_state (host) : NULL;
   const char *reason = "";
@@ -547,8 +547,8 @@ run_stop_lease (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-/* Prints the retained part of the log. Its start can advance between calls as old output is
- * discarded. */
+/* Prints the part of a lease's log that the host still has. The host discards old output, so the
+ * log's start offset can advance between calls. */
 static int
 run_log (char **arguments, GError **error)
 {

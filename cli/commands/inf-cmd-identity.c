@@ -124,8 +124,8 @@ run_passphrase (char **arguments, GError **error)
   return INF_EXIT_SUCCESS;
 }
 
-/* Creates the file before the export, so that --move cannot give up the identity and then fail
- * to create it. */
+/* Creates the empty export file first. Otherwise --move could mark the identity as moved and
+ * then fail to create the file. */
 static gboolean
 make_file (const char *path, GError **error)
 {

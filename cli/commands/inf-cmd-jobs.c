@@ -119,7 +119,8 @@ print_part (const InfColumn *columns, GVariant *rows)
   inf_terminal_print (table);
 }
 
-/* Each message may end with a command to paste, so it gets a line of its own. */
+/* Prints the job's warnings (its "notice"). Each warning may end with a command to paste, so it
+ * gets a line of its own. */
 static void
 print_notice (GVariant *job)
 {
@@ -204,7 +205,7 @@ run_log (char **arguments, GError **error)
 /* Jobs are cancelled in parallel, because each program may take a while to exit. */
 typedef struct
 {
-  guint n_waiting; /* Cancel calls without a reply yet */
+  guint n_waiting; /* the number of Cancel calls that await a reply */
   GError *error;   /* the first error */
 } Cancellation;
 

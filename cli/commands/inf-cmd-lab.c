@@ -14,7 +14,8 @@ static int opt_hosts = 5;
 static char **opt_share;
 static char **opt_outside;
 
-/* Makes @error determine the exit status: an invalid host name or number is a usage error. */
+/* Returns the exit status for @error, and stores that status in the error. An invalid host name
+ * or number is a usage error. */
 static int
 fail (GError **error)
 {

@@ -128,8 +128,8 @@ run_show (char **arguments, GError **error)
 
   if (!node || !inf_dbus_node1_call_get_peer_sync (node, arguments[0], &peer, NULL, error))
     return INF_EXIT_FAILURE;
-  /* The peer list provides the neighbors' names and the estimated round-trip time. Both are
-   * optional. */
+  /* The peer list provides the neighbors' names and the data to estimate the round-trip time. If
+   * the call fails, print the peer without them. */
   if (!inf_list_options.is_json && inf_dbus_node1_call_list_peers_sync (node, &peers, NULL, NULL))
     inf_peer_columns_set_peers (peers);
   status = inf_list_print_record (inf_peer_record_columns, peer);

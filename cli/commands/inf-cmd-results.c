@@ -113,7 +113,7 @@ make_missing_rows (GVariant *result)
   return g_variant_ref_sink (g_variant_builder_end (&builder));
 }
 
-/* Prints the notice of a result or an export report, if it has one. */
+/* Prints the warning text ("notice") of a result or an export report, if it has one. */
 static void
 print_notice (GVariant *dictionary)
 {
@@ -259,9 +259,9 @@ has_result (InfDBusResults1 *results, const char *name)
          || !inf_error_is_not_found (error);
 }
 
-/* Resolves a result name, or a job name or id prefix as in `job show`. An exact result name
- * wins, because its job may have been removed. That lookup comes last, because it reads the
- * whole manifest. */
+/* Returns the name of the result that @text refers to. @text is a result name, a job name or a
+ * job id prefix. An exact result name wins, because its job may have been removed. That check
+ * comes last, because it reads the result's whole manifest file. */
 static char *
 resolve_name (InfClient *client, InfDBusResults1 *results, const char *text, GError **error)
 {

@@ -82,8 +82,9 @@ refuse_batch_job (GVariant *spec, GError **error)
   return FALSE;
 }
 
-/* Rejects a Slurm script given as for sbatch, without a slash or execute permission. Otherwise
- * "submit job.sh" would wait for a host that offers a program of that name. */
+/* Rejects a Slurm batch script that is named without a slash or lacks execute permission, as
+ * sbatch allows. Otherwise "submit job.sh" would wait for a host that has a program of that name
+ * installed. */
 static gboolean
 refuse_batch_file (const char *program, GError **error)
 {
@@ -173,8 +174,9 @@ build_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, GErro
   return inf_job_request_build (&opt, task, arguments, error);
 }
 
-/* Checks standard input for a job that will not read it. In a "while read" loop the data belongs
- * to the shell, so only data that is certainly meant for this command is an error. */
+/* Warns or fails if standard input has data that the job will not read. In a "while read" loop
+ * the data belongs to the shell, so it is an error only if the data is certainly meant for this
+ * command. */
 static gboolean
 check_unread_input (const char *reason, GError **error)
 {
@@ -240,7 +242,8 @@ check_submit_input (GVariant *task, GVariant *spec, GError **error)
   InfTaskSource source = task ? find_task_source (task, spec) : INF_TASK_SOURCE_OTHER;
   gboolean may_lack_input = source == INF_TASK_SOURCE_MISSING || source == INF_TASK_SOURCE_UNKNOWN;
 
-  /* The task would fall back to random input, so fail even if the data may not be meant for it. */
+  /* Without its input, the task would silently generate random data. So fail even if standard
+   * input may be meant for the calling script. */
   if (source == INF_TASK_SOURCE_STDIN
       || (may_lack_input && inf_run_input_probe () != INF_RUN_INPUT_NONE))
     {
@@ -285,9 +288,9 @@ has_peer (GVariant *peers, const char *name)
   return FALSE;
 }
 
-/* An unknown name is not an error, because the host may be offline. The warning is printed even
- * with --quiet, because after a typo the job could run on the host that the user meant to
- * exclude. */
+/* Warns about names in --exclude that match no known node. This is not an error, because the
+ * host may be offline. The warning is printed even with --quiet, because after a typo the job
+ * could run on the host that the user meant to exclude. */
 static gboolean
 warn_of_unknown_excluded (InfClient *client, GVariant *spec, GError **error)
 {
@@ -306,7 +309,8 @@ warn_of_unknown_excluded (InfClient *client, GVariant *spec, GError **error)
   return TRUE;
 }
 
-/* Prints the plan and its price. Fails if the job cannot run now and must not wait.
+/* Prints the hosts that the job would use, and the price. Fails if the job cannot run now and is
+ * not allowed to wait for hosts.
  *
  * @ret_must_wait: (out) (optional): whether the job will be queued */
 static gboolean

@@ -17,7 +17,8 @@ open_host (InfClient **ret_client, GError **error)
   return *ret_client ? inf_client_get_host (*ret_client, error) : NULL;
 }
 
-/* Parses "tomorrow" or a duration. A NULL @text means until `host resume`. */
+/* Parses the end of a pause: "tomorrow" or a duration. If @text is NULL, the pause lasts until
+ * `infinity host resume`. */
 static gboolean
 read_until (const char *text, const char **ret_until, guint *ret_seconds, GError **error)
 {

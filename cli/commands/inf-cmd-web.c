@@ -104,7 +104,8 @@ run_token (char **arguments, GError **error)
   g_autoptr (InfClient) client = NULL;
   g_autofree char *token = NULL;
 
-  /* An empty name, such as from an unset shell variable, would request the owner's token. */
+  /* Reject an empty --node, such as from an unset shell variable. infinityd would return the
+   * owner's token, which has full access. */
   if (opt_node && !*opt_node)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE, "--node needs a name");

@@ -91,7 +91,7 @@ inf_cluster_parse_time (const char *text, guint64 *ret_seconds, GError **error)
 /**
  * inf_cluster_parse_memory:
  * @text: as for Slurm's --mem: a number of MiB, or a size with a unit
- * @ret_size_bytes: (out): above 0
+ * @ret_size_bytes: (out): the size, which is never 0
  * @error: %G_OPTION_ERROR_BAD_VALUE
  */
 gboolean

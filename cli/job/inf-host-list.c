@@ -68,15 +68,15 @@ inf_host_list_read_file (const char *path, GError **error)
 /**
  * inf_host_list_resolve:
  * @entries: (array zero-terminated=1): NAME or NAME:SLOTS; a name may be repeated
- * @n_nodes: how many of the hosts to use; 0: as many as @n_ranks need
- * @n_ranks: how many ranks there are; 0: one in each slot
+ * @n_nodes: how many of the hosts to use; 0 for as many as @n_ranks need
+ * @n_ranks: the number of ranks; 0 for one rank per slot
  * @error: %G_OPTION_ERROR_BAD_VALUE
  *
- * Distinct names without counts leave the slots to the planner. Otherwise, as for mpirun, a bare
- * name is one slot, repeated names add up, and ranks fill the hosts in order. Hosts that get no
- * rank are left out, so that they aren't paid.
+ * If all names are distinct and have no slot count, infinityd chooses the slots. Otherwise the list
+ * is read as by mpirun: a bare name is one slot, repeated names add up, and ranks fill the hosts in
+ * order. Hosts that get no rank are left out, so that they aren't paid.
  *
- * Returns: (transfer full) (nullable): the job's "hosts"
+ * Returns: (transfer full) (nullable): the value for "hosts" in the job specification
  */
 char **
 inf_host_list_resolve (char **entries, guint n_nodes, guint n_ranks, GError **error)

@@ -233,7 +233,8 @@ append_result (GString *text, GVariant *job)
     g_string_append_printf (text, "\n%s", notice);
 }
 
-/* Returns the job's reason, without its quoted output line if that line is already in @printed. */
+/* Returns why the job ended. The reason may quote the program's last output line; that quote is
+ * removed if the line is already in @printed. */
 static char *
 remove_quote (GVariant *job, const char *printed)
 {

@@ -14,12 +14,13 @@
 #include <unistd.h>
 
 /* Converts a command line into a job specification for Jobs1.Submit. Arguments after PROGRAM
- * pass through unchanged, with one exception: a file given to a built-in task is staged, and the
- * argument is replaced by its name on the host. */
+ * pass through unchanged, with one exception: a file given to a built-in task is sent to the
+ * hosts, and the argument is replaced by the file's name there. */
 
 #define MAX_TIME_LIMIT_DAYS 30
 
-/* Options of `run`. After the name of a task that has no such option, they must be misplaced. */
+/* Options of `infinity run`. If one follows the name of a task that has no such option, the user
+ * meant to put it before the task. */
 static const char *const misplaced_options[] = { "--nodes",      "--slots",
                                                  "--to",         "--name",
                                                  "--time-limit", "--memory",
@@ -97,8 +98,9 @@ check_folder (const char *path, GError **error)
   return FALSE;
 }
 
-/* Adds @path to the inputs as @staged_name, or under its base name if that is NULL. Returns the
- * staged name, which belongs to @inputs, or NULL on error. */
+/* Adds @path to the files that are sent to the hosts. There it is called @staged_name, or keeps
+ * its base name if @staged_name is NULL. Returns that name, which belongs to @inputs, or NULL on
+ * error. */
 static const char *
 stage (Inputs *inputs, const char *path, const char *staged_name, GError **error)
 {
@@ -229,8 +231,8 @@ takes_bare_file (GVariant *task)
   return takes_file;
 }
 
-/* Stages the file @value and adds its staged name to @args, as "@option=NAME" if @option is not
- * NULL. */
+/* Adds the file @value to the job's inputs, and adds its name on the hosts to @args. The
+ * argument is written as "@option=NAME" if @option is not NULL. */
 static gboolean
 take_file (const char *option, const char *value, GPtrArray *args, Inputs *inputs, GError **error)
 {
@@ -241,9 +243,9 @@ take_file (const char *option, const char *value, GPtrArray *args, Inputs *input
   return name != NULL;
 }
 
-/* Stages the file arguments of a built-in task and adds all arguments to @args. The task's
- * description omits short options, so an argument after one counts as a file if such a file
- * exists. */
+/* Adds the arguments of a built-in task to @args, and the files among them to @inputs. The
+ * task's description does not list short options, so an argument after a short option counts as
+ * a file if such a file exists. */
 static gboolean
 take_task_arguments (const char *program, GVariant *task, char **arguments, GPtrArray *args,
                      Inputs *inputs, GError **error)
@@ -474,7 +476,7 @@ check_destination (const char *directory, GError **error)
   return FALSE;
 }
 
-/* Removes the entries of @env for the variable that @entry, NAME=VALUE, sets. */
+/* @entry is NAME=VALUE. Removes all entries for NAME from @env. */
 static void
 unset_variable (GPtrArray *env, const char *entry)
 {

@@ -16,8 +16,8 @@
 
 typedef struct
 {
-  char *folder;        /* of the job file, without symbolic links */
-  GPtrArray *approved; /* the resolved paths of --input */
+  char *folder;        /* the job file's folder, with symbolic links resolved */
+  GPtrArray *approved; /* paths that the user named with --input, resolved */
   GString *listing;
   char *problem; /* why confirmation is needed, or NULL */
 } Review;
@@ -113,7 +113,8 @@ is_general_folder (const char *folder)
   return is_within (home, folder);
 }
 
-/* Returns why the resolved @path may not belong to the job, or NULL. */
+/* Returns why the user should confirm the use of @path, or NULL if it clearly belongs to the
+ * job. Symbolic links in @path must be resolved. */
 static const char *
 find_doubt (const Review *review, const char *path)
 {

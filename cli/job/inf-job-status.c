@@ -6,15 +6,15 @@
 /* Describes an active job: the status line for a terminal, and the messages about retries and
  * waiting that are also printed without a terminal. */
 
-/* The reason for waiting may contain changing times or byte counts, so it is repeated only this
- * often. */
+/* How often to print why a job is still waiting. The reason may contain times or byte counts, so
+ * it can change constantly. */
 #define WAIT_INTERVAL_US G_TIME_SPAN_MINUTE
 
 struct _InfJobStatus
 {
   gboolean is_queue_reported;
   char *end_reason;  /* why the attempt is ending, or NULL */
-  char *wait_reason; /* the last one reported; NULL if the job is not waiting */
+  char *wait_reason; /* why the job waits, as last printed; NULL if it doesn't */
   gint64 wait_reported_us;
 };
 
@@ -77,8 +77,8 @@ lookup_wait_reason (GVariant *job)
   return has_state (job, "queued") ? lookup_text (job, "reason") : "";
 }
 
-/* The outcome line says why the job ended, so that reason is reported here only if a retry
- * follows. */
+/* Returns a "Retrying" message that says why the last attempt ended, or NULL. If no retry
+ * follows, the job's final summary gives the reason instead. */
 static char *
 describe_retry (InfJobStatus *status, GVariant *job)
 {

@@ -23,7 +23,7 @@
  * to arrive and the leases to close. A second signal or a lost connection ends the wait in any
  * state. */
 
-#define CANCEL_TIMEOUT_S 45 /* includes the program's 30 s grace period */
+#define CANCEL_TIMEOUT_S 45 /* includes 30 s for the program to exit */
 #define SETTLE_TIMEOUT_S 30
 #define ERROR_TAIL_BYTES 8192
 
@@ -41,11 +41,11 @@ struct _InfJobWatch
   gboolean is_over;
   GError *error;
 
-  InfJobStatus *status;  /* NULL without INF_JOB_WATCH_PROGRESS */
-  InfProgress *progress; /* NULL without a status line */
+  InfJobStatus *status;  /* reports retries; NULL without INF_JOB_WATCH_PROGRESS */
+  InfProgress *progress; /* draws the status line; NULL if there is none */
   guint redraw_source;
   InfLogOutput *output;
-  InfLogOutput *errors; /* NULL if errors go to @output too */
+  InfLogOutput *errors; /* for the job's stderr; NULL if that goes to @output */
   GString *error_tail;
   guint64 log_offset;
   guint64 log_size;
@@ -111,7 +111,8 @@ on_redraw (gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
-/* Moves standard error to the start of an empty line. */
+/* Erases the status line and ends any partial output line, so that a message starts on an empty
+ * line. */
 static void
 prepare_message (InfJobWatch *watch)
 {
@@ -466,7 +467,7 @@ on_copy_progress (InfDBusCopies1 *copies, const char *id, guint64 done_bytes, gu
     inf_copy_call_show_progress (watch->progress, "Copying inputs", done_bytes, total_bytes);
 }
 
-/* The call has no timeout, because the node copies the inputs before it replies. */
+/* Calls Submit without a timeout, because infinityd copies the input files before it replies. */
 static gboolean
 send_submission (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GError **error)
 {
@@ -488,12 +489,13 @@ send_submission (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GError 
 static gboolean
 report_error (InfJobWatch *watch, GError **error)
 {
-  /* With --quiet, no message follows unless something went wrong. */
+  /* With --quiet and no error, no message follows, so leave the program's last line as it is. */
   if (watch->status || watch->error)
     prepare_message (watch);
   if (!watch->error)
     return TRUE;
-  /* The job has been dealt with, so die from SIGPIPE like any program in a pipeline. */
+  /* The reader of our output has gone, and the job needs no more cleanup. Die from SIGPIPE like
+   * any program in a pipeline. */
   if (g_error_matches (watch->error, G_FILE_ERROR, G_FILE_ERROR_PIPE))
     {
       signal (SIGPIPE, SIG_DFL);
@@ -564,7 +566,8 @@ inf_job_watch_attach (InfJobWatch *watch, const char *job, GError **error)
   watch->id = id;
   if (watch->signal)
     send_cancel (watch);
-  /* No signal announces output from before this connection, so force at least one read. */
+  /* No D-Bus signal announces the output that was written before this client connected, so force
+   * at least one read. */
   watch->log_size = MAX (watch->log_size, 1);
   take_job (watch, info);
   return TRUE;

@@ -10,20 +10,20 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Writes a job's log: unchanged to a file or pipe, and escaped to a terminal. "@infinity"
- * progress lines are removed on a terminal and from outputs created with
- * inf_log_output_new_for_data(). */
+/* Writes a job's log: unchanged to a file or pipe, and escaped to a terminal. Programs report
+ * progress in lines that start with "@infinity". Those lines are removed on a terminal, and from
+ * outputs created with inf_log_output_new_for_data(). */
 
 struct _InfLogOutput
 {
   int fd;
-  InfTextFilter *filter; /* NULL unless @fd is a terminal */
+  InfTextFilter *filter; /* escapes control characters; NULL unless on a terminal */
   gboolean drops_reports;
   InfReportFilter reports;
   gboolean is_inside_line;
   gboolean has_written;
   gboolean is_pipe;
-  gboolean shares_stderr; /* whether @fd is the same file or terminal as standard error */
+  gboolean shares_stderr; /* @fd and stderr are the same file or terminal */
 };
 
 /**
@@ -94,7 +94,8 @@ write_all (InfLogOutput *output, const char *data, gsize size_bytes, GError **er
           struct pollfd wait = { .fd = output->fd, .events = POLLOUT };
           poll (&wait, 1, 1000);
         }
-      /* The terminal was closed. Only SIGHUP decides whether that ends the job. */
+      /* The terminal was closed. Ignore the write error; the SIGHUP handler decides whether to
+       * cancel the job. */
       else if (errno == EIO && output->filter)
         return TRUE;
       else if (errno != EINTR)

@@ -19,7 +19,7 @@ struct _InfRunInput
 {
   int fd;
   gboolean is_typed;
-  int to; /* the pipe's write end; -1 if absent or closed */
+  int to; /* write end of the pipe for terminal input, or -1 */
   guint source;
 };
 
@@ -177,7 +177,9 @@ inf_run_input_probe (void)
 
   if (is_closed_or_null () || isatty (STDIN_FILENO))
     return INF_RUN_INPUT_NONE;
-  /* dash redirects in the parent too, but a loop has read from its file already. */
+  /* For "command <file", dash also redirects its own standard input, so the file looks
+   * inherited. An offset of 0 tells this case from a "while read" loop, which has already read
+   * from the file. */
   gboolean is_own = lseek (STDIN_FILENO, 0, SEEK_CUR) == 0 || !is_inherited ();
   if (poll (&input, 1, is_own ? FIRST_BYTE_TIMEOUT_MS : 0) == 0)
     return is_own ? INF_RUN_INPUT_PENDING : INF_RUN_INPUT_NONE;

@@ -11,10 +11,10 @@ typedef struct _InfRunInput InfRunInput;
 
 /**
  * InfRunInputState:
- * @INF_RUN_INPUT_NONE: a terminal, or no data
- * @INF_RUN_INPUT_POSSIBLE: data that may be meant for the calling script
- * @INF_RUN_INPUT_PENDING: a pipe to this very command that has no data yet
- * @INF_RUN_INPUT_GIVEN: data that was redirected to this very command
+ * @INF_RUN_INPUT_NONE: standard input is a terminal, or has no data
+ * @INF_RUN_INPUT_POSSIBLE: it has data, which may be meant for the calling script
+ * @INF_RUN_INPUT_PENDING: it is a pipe set up for this command, and has no data yet
+ * @INF_RUN_INPUT_GIVEN: it has data that was redirected to this command
  */
 typedef enum
 {

@@ -17,7 +17,8 @@ report_error (InfClientFiles *self, GError *error)
   inf_client_files_show_toast (self, error->message);
 }
 
-/* Shows @message on success, and drops the reference that the operation held on @self. */
+/* Takes a finished copy off the transfer list and shows its error, or @message on success. Drops
+ * the reference that the operation held on @self. */
 static void
 end_copy (InfClientFiles *self, InfCopyOp *op, GError *error, const char *message)
 {

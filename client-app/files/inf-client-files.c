@@ -23,7 +23,7 @@ struct _InfClientFiles
   GtkCustomFilter *filter;
   GListModel *shown;
   char *folded;       /* casefolded search text, or NULL */
-  GHashTable *hidden; /* hashes of files pending removal */
+  GHashTable *hidden; /* hashes of files whose removal can still be undone */
   GPtrArray *copies;  /* InfCopyOp: local copies in progress */
   AdwToastOverlay *toasts;
   GtkWidget *bar;
@@ -137,7 +137,8 @@ on_drop (GtkDropTarget *target, const GValue *value, double x, double y, gpointe
   return TRUE;
 }
 
-/* Reloads the list, because infinityd has no signal for changes to "in-use". */
+/* Reloads the list whenever the page is shown, because infinityd does not signal when a job
+ * starts or stops using a file. */
 static void
 inf_client_files_map (GtkWidget *widget)
 {
@@ -218,7 +219,7 @@ inf_client_files_init (InfClientFiles *self)
   inf_client_files_add_actions (self);
 }
 
-/* Must be called only once. */
+/* Connects the page to the app's state. Must be called only once. */
 void
 inf_client_files_set_model (InfClientFiles *self, InfClientModel *model)
 {
@@ -314,7 +315,8 @@ on_copy_changed (InfCopyOp *op, gpointer user_data)
  * @state: "adding" or "saving"
  * @name: the file name to display
  *
- * Adds a local copy to the transfer list until inf_client_files_end_copy() is called.
+ * Shows a copy into or out of the node's file store in the transfer list, until
+ * inf_client_files_end_copy() is called.
  *
  * Returns: (transfer none): an operation that has not started yet
  */
@@ -349,7 +351,7 @@ inf_client_files_end_copy (InfClientFiles *self, InfCopyOp *op)
   g_ptr_array_remove (self->copies, op);
 }
 
-/* Hides a file that is pending removal. */
+/* Hides a removed file from the list while the user can still undo the removal. */
 void
 inf_client_files_hide (InfClientFiles *self, const char *sha256)
 {

@@ -97,7 +97,7 @@ inf_copy_op_get_done_bytes (InfCopyOp *self)
   return self->done_bytes;
 }
 
-/* Returns 0 while the total is unknown. */
+/* Returns the total size of the copy, or 0 while it is unknown. */
 guint64
 inf_copy_op_get_total_bytes (InfCopyOp *self)
 {

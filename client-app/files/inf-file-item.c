@@ -47,7 +47,7 @@ inf_file_item_init (InfFileItem *self)
 {
 }
 
-/* @file is an `a{sv}` from Files1. */
+/* Creates an item from @file, an `a{sv}` from the D-Bus interface Files1. */
 InfFileItem *
 inf_file_item_new (GVariant *file)
 {
@@ -82,7 +82,8 @@ read_string (GVariant *file, const char *key, char **text)
   *text = g_strdup (value);
 }
 
-/* @file is an `a{sv}` from Files1. Missing keys reset their fields. */
+/* Updates the item from @file, an `a{sv}` from the D-Bus interface Files1. Missing keys reset
+ * their fields. */
 void
 inf_file_item_update (InfFileItem *self, GVariant *file)
 {
@@ -102,7 +103,8 @@ inf_file_item_update (InfFileItem *self, GVariant *file)
   g_signal_emit (self, signals[CHANGED], 0);
 }
 
-/* Counts another source. The nearest source stays the same. */
+/* Records that one more node shares this file. The node shown as the nearest source stays the
+ * same. */
 void
 inf_file_item_add_source (InfFileItem *self)
 {

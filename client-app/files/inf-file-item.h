@@ -4,15 +4,15 @@
 
 /**
  * InfFileDetails:
- * @sha256: in hexadecimal
- * @name: "" for files that were only cached from jobs
+ * @sha256: the hash of the contents, in hexadecimal
+ * @name: the file name; "" for files that were only cached from jobs
  * @added_unix: when the file was added to this node, in microseconds
- * @is_shared: whether the file is stored until the user removes it
+ * @is_shared: whether the user added the file, so that it is kept until the user removes it
  * @is_in_use: whether a job or a transfer is using the file
  * @source: the nearest node that shares the file, or "" for a local file
  * @n_sources: the number of nodes that share the file, or 0 for a local file
  *
- * A local or remote file as reported by Files1.
+ * A local or remote file, as reported by the D-Bus interface Files1.
  */
 typedef struct
 {

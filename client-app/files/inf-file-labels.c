@@ -8,7 +8,7 @@
 
 #define HASH_LENGTH 64
 #define SHORT_LENGTH 12
-/* Shorter transfers give no reliable rate. */
+/* How long a transfer must have run before its remaining time is estimated. */
 #define MIN_SPAN_US (2 * G_USEC_PER_SEC)
 
 /* Formats files and transfers for display. This module does not need GTK. */

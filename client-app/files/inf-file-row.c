@@ -114,7 +114,7 @@ inf_file_row_new (void)
   return g_object_new (INF_TYPE_FILE_ROW, NULL);
 }
 
-/* @item may be %NULL. */
+/* Shows @item in this row. @item may be %NULL. */
 void
 inf_file_row_set_item (InfFileRow *self, InfFileItem *item)
 {

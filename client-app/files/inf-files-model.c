@@ -2,7 +2,7 @@
 
 #include "libinfinity/inf-keyed-list.h"
 
-/* Shorter prefixes match too many files. */
+/* The shortest text that is searched for in the grid. Shorter prefixes match too many files. */
 #define MIN_SEARCH_CHARS 2
 
 /**
@@ -16,14 +16,14 @@ struct _InfFilesModel
   GObject parent_instance;
 
   InfService *service;
-  GCancellable *cancellable; /* for all calls to the current infinityd */
+  GCancellable *cancellable; /* cancels all pending calls when infinityd stops */
   InfKeyedList *files;
   InfKeyedList *transfers;
   gboolean is_loaded;
   char *problem;
 
   InfKeyedList *found;              /* search results from other nodes */
-  GCancellable *search_cancellable; /* NULL unless a search is in progress */
+  GCancellable *search_cancellable; /* cancels the running search; NULL if there is none */
 };
 
 enum
@@ -146,7 +146,8 @@ add_results (InfFilesModel *self, GVariant *found)
       g_variant_lookup (file, "sha256", "&s", &sha256);
       g_variant_lookup (file, "guest-address", "&s", &guest_address);
       InfFileItem *known = inf_keyed_list_find (self->found, sha256);
-      /* Skip guests, which do not support downloads, and files that are already local. */
+      /* Skip files that are already local. Also skip files of guests (outside programs that
+       * registered over HTTP), which infinityd cannot download. */
       if (*guest_address || inf_keyed_list_find (self->files, sha256))
         continue;
       if (known)

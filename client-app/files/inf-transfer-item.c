@@ -50,7 +50,7 @@ inf_transfer_item_init (InfTransferItem *self)
 {
 }
 
-/* @transfer is an `a{sv}` from Files1. */
+/* Creates an item from @transfer, an `a{sv}` from the D-Bus interface Files1. */
 InfTransferItem *
 inf_transfer_item_new (GVariant *transfer)
 {
@@ -76,7 +76,8 @@ read_string (GVariant *transfer, const char *key, char **text)
   *text = g_strdup (value);
 }
 
-/* @transfer is an `a{sv}` from Files1. Missing keys reset their fields. */
+/* Updates the item from @transfer, an `a{sv}` from the D-Bus interface Files1. Missing keys
+ * reset their fields. */
 void
 inf_transfer_item_update (InfTransferItem *self, GVariant *transfer)
 {

@@ -6,14 +6,14 @@
  * InfTransferDetails:
  * @state: "offered", "searching", "fetching", "done", "failed" or "cancelled"; for a local copy,
  *   "adding" or "saving"
- * @size_bytes: 0 while unknown
+ * @size_bytes: the file's size; 0 while unknown
  * @from: the name of the source node, or "" until one is found
  * @message: the error message of a failed transfer
- * @ended_unix: 0 until the transfer ends
+ * @ended_unix: when the transfer ended, in microseconds; 0 until then
  * @rate: bytes per second, or 0 if unknown
  * @n_sources: the number of nodes currently sending
  *
- * A download as reported by Files1, or a local copy.
+ * A download as reported by the D-Bus interface Files1, or a local copy.
  */
 typedef struct
 {

@@ -11,7 +11,7 @@
 #define TIME_FIELD ", \"time\": \""
 #define STATUS_FIELD ", \"status\": "
 #define HEADERS_FIELD ", \"headers\": "
-/* Longer lines are truncated, which only drops headers. */
+/* Longer lines of the report are truncated, which only drops their HTTP headers. */
 #define MAX_LINE_BYTES (256 * 1024)
 #define MAX_REQUESTS (50 * 1000 * 1000)
 #define MAX_SHOWN_CHARS 1000
@@ -62,7 +62,8 @@ dup_member (JsonObject *object, const char *name)
   return inf_json_dup_text (json_object_get_member (object, name), MAX_SHOWN_CHARS);
 }
 
-/* @status is 0 if there was no response. */
+/* Adds the request in the current line to the list of failures. @status is the HTTP status, or 0
+ * if there was no response. */
 static gboolean
 record_failure (InfFetchTally *self, guint status)
 {

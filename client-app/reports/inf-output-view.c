@@ -21,7 +21,7 @@ struct _InfOutputView
 {
   AdwBin parent_instance;
 
-  GCancellable *cancellable; /* for the parser thread */
+  GCancellable *cancellable; /* cancels the thread that parses the report */
   InfPreview *preview;
   AdwBin *report;
   GtkCheckButton *as_text;
@@ -72,7 +72,8 @@ read_tally (const InfUntrustedFile *file, GCancellable *cancellable)
   return tally->times_us->len > 0 ? g_steal_pointer (&tally) : NULL;
 }
 
-/* Ignores read errors, because the preview reports them. */
+/* Parses a taskping or taskfetch report, in a thread. Read errors are ignored here, because the
+ * plain text preview shows them. */
 static void
 read_report (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {

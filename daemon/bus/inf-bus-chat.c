@@ -13,7 +13,7 @@
 typedef struct
 {
   guint id;
-  GHashTable *visits; /* the table that contains this entry */
+  GHashTable *visits; /* the hash table of all sessions, including this one */
   GDBusConnection *connection;
   InfChatSession *session;
 } Visit;

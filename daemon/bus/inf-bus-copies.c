@@ -33,7 +33,8 @@ handle_cancel (InfDBusCopies1 *skeleton, GDBusMethodInvocation *invocation, cons
   return TRUE;
 }
 
-/* Signals only the client that started the copy, because ids are unique per client only. */
+/* Sends the progress signal only to the client that started the copy, because two clients may
+ * use the same copy id. */
 static void
 on_progress (InfCopyTracker *copies, gpointer client, const char *id, guint64 done_bytes,
              guint64 total_bytes, GDBusInterfaceSkeleton *skeleton)

@@ -48,7 +48,8 @@ emit_file_added (InfDBusFiles1 *skeleton, InfNode *node, const InfObjectId *id)
     inf_dbus_files1_emit_file_added (skeleton, inf_view_describe_file (node, &object));
 }
 
-/* A file that a worker thread copies and hashes, into or out of the store. */
+/* The state of a worker thread that copies a file into or out of the node's file store and
+ * hashes it. */
 typedef struct
 {
   InfDBusFiles1 *skeleton;
@@ -307,7 +308,7 @@ typedef struct
 {
   Copying *copying;
   guint n_files;
-  GArray *suspects; /* of InfObjectId; intact files are removed */
+  GArray *suspects; /* of InfObjectId: files not yet found to be intact */
 } Checking;
 
 static void

@@ -104,8 +104,8 @@ submit (GDBusMethodInvocation *invocation, InfNode *node, InfJobSpec *spec, InfJ
   submission->node = g_object_ref (node);
   submission->invocation = invocation;
   submission->copy = copy;
-  /* Cancel if the client disconnects. Otherwise a killed client would leave a job that costs
-   * credits without the user knowing. */
+  /* Cancel the submission if the client disconnects. Otherwise a killed client would leave a job
+   * that costs credits without the user knowing. */
   submission->closed_handler
       = g_signal_connect_swapped (g_dbus_method_invocation_get_connection (invocation), "closed",
                                   G_CALLBACK (inf_copy_cancel), copy);
@@ -166,11 +166,11 @@ handle_list_tasks (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, co
   return TRUE;
 }
 
-/* The reply is serialized in a thread, because it can hold 1000 jobs. */
+/* The reply to List or ListRange. It is serialized in a thread, because it can hold 1000 jobs. */
 typedef struct
 {
   GDBusMethodInvocation *invocation;
-  gboolean has_total; /* TRUE for ListRange */
+  gboolean has_total; /* include the total number of jobs (ListRange) */
   GVariant *value;
 } ListReply;
 

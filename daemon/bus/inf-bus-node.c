@@ -147,7 +147,8 @@ handle_leave_grid (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, Vi
   return TRUE;
 }
 
-/* A full peer id needs no lookup, so it also works for members that gossip has forgotten. */
+/* Asks the founder's node to apply @verb to @member, a name or a peer id. A full peer id needs
+ * no lookup, so it also works for members that gossip has forgotten. */
 static void
 send_member_request (InfNode *node, InfGridCommandVerb verb, const char *member,
                      GDBusMethodInvocation *invocation)

@@ -6,7 +6,8 @@
 
 #define INTERFACE "org.infinitygrid.Node1"
 
-/* The state behind the peer signals, owned by the skeleton. */
+/* The state needed to send D-Bus signals about peers to subscribed clients. The Node1 interface
+ * skeleton owns it. */
 typedef struct
 {
   InfNode *node;
@@ -82,7 +83,8 @@ on_peer_gone (InfNode *node, const InfPeerId *id, gpointer user_data)
   inf_peer_notifier_gone (peers->notifier, id, g_get_monotonic_time ());
 }
 
-/* Forgets all peers on disconnect, so that each is reported as joined when it is seen again. */
+/* Forgets all peers when this node disconnects, so that each peer is reported as joined when it
+ * is seen again. */
 static void
 on_state_changed (InfNode *node, gpointer user_data)
 {

@@ -27,7 +27,7 @@ describe_sample (View *view, const InfSample *sample)
   return g_variant_dict_end (&dict);
 }
 
-/* Sends the sample to subscribers only. */
+/* Sends a resource usage sample to the D-Bus clients that subscribed to samples. */
 static void
 on_sample (const InfSample *sample, gpointer user_data)
 {

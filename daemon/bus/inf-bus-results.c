@@ -35,10 +35,10 @@ typedef struct
 {
   InfResults *results;
   InfCopyTracker *copies; /* borrowed; the node outlives the copy */
-  InfCopy *copy;          /* NULL for Verify and Remove */
+  InfCopy *copy;          /* progress of the copy; NULL for Verify and Remove */
   char *name;
-  char **outputs; /* NULL for all */
-  char *to;       /* a directory or an archive; NULL likewise */
+  char **outputs; /* the output files to copy; NULL for all */
+  char *to;       /* target folder or archive; NULL for Verify and Remove */
   gboolean force;
 } Request;
 
@@ -249,7 +249,8 @@ on_grid_changed (InfNode *node, gpointer user_data)
     g_signal_connect_object (jobs, "job-changed", G_CALLBACK (on_job_changed), user_data, 0);
 }
 
-/* Results are ordinary folders, which the user can delete or move at any time. */
+/* Notifies clients when a job's result disappears. Results are ordinary folders, which the user
+ * can delete or move at any time. */
 static void
 on_folder_changed (GFileMonitor *monitor, GFile *file, GFile *other, GFileMonitorEvent event,
                    gpointer user_data)

@@ -97,7 +97,8 @@ choose_object (GPtrArray *findings, const char *file, InfObjectId *ret_id, GErro
   return TRUE;
 }
 
-/* Fails if only HTTP guests have the file, because downloads need a link to a member. */
+/* Checks that a grid member has the file. Fails if only guests (outside programs that registered
+ * over HTTP) have it, because the node can download only from members. */
 static gboolean
 has_member (GPtrArray *findings, const InfObjectId *id, GError **error)
 {
@@ -140,8 +141,10 @@ choose_path (const Fetch *fetch, GPtrArray *findings, const InfObjectId *id)
   return g_build_filename (fetch->to, inf_file_name_is_safe (name) ? name : hex, NULL);
 }
 
-/* Returns the name for the node's list of files, or "" for the present or the source's name. A
- * source can have several names for one content, so prefer the one that the user asked for. */
+/* Returns the name under which to list the downloaded file. "" means that the file keeps its
+ * name if this node already has it, and otherwise gets the name that the sending peer uses. A
+ * peer can share the same content under several names, so prefer the name that the user asked
+ * for. */
 static const char *
 choose_name (const Fetch *fetch, GPtrArray *findings, const InfObjectId *id)
 {

@@ -73,7 +73,7 @@ on_deleted (GObject *source, GAsyncResult *result, gpointer user_data)
     g_dbus_method_invocation_take_error (invocation, error);
 }
 
-/* Returns the hash table, or %NULL after completing @invocation with an error. */
+/* Returns the distributed hash table, or %NULL after completing @invocation with an error. */
 static InfDht *
 require_table (InfNode *node, GDBusMethodInvocation *invocation)
 {

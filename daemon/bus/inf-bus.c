@@ -196,7 +196,8 @@ inf_bus_free (InfBus *bus)
   g_unlink (bus->socket_path);
   if (bus->lock_fd >= 0)
     close (bus->lock_fd);
-  /* Close connections last, because a client may start a new infinityd as soon as it sees that. */
+  /* Close connections last, because a client may start a new infinityd as soon as its connection
+   * closes. */
   for (guint i = 0; i < bus->connections->len; i++)
     {
       g_dbus_connection_flush_sync (bus->connections->pdata[i], NULL, NULL);

@@ -1,10 +1,11 @@
 #include "daemon/bus/inf-peer-notifier.h"
 
-/* The minimum time between two events for one peer. The first change after that is reported
- * immediately. */
+/* The minimum time between two change events for one peer. A change after a longer quiet period
+ * is reported immediately. */
 #define MIN_INTERVAL_US (G_USEC_PER_SEC / 2)
 
-/* This field changes constantly, so it never triggers an event by itself. */
+/* The time since a peer was last seen changes constantly, so this field never triggers an event
+ * by itself. */
 #define LAST_SEEN_KEY "last-seen-ms"
 
 /* The last reported value of a field. Only a hash is stored, to save memory with 10,000 peers. */
@@ -28,7 +29,7 @@ struct _InfPeerNotifier
   InfPeerNotifierEmit emit;
   gpointer data;
   GHashTable *reported; /* InfPeerId → Reported */
-  GQueue pending;       /* of Reported, in order of arrival */
+  GQueue pending;       /* of Reported: peers with unsent changes, oldest first */
 };
 
 static void
@@ -126,7 +127,8 @@ take_changes (GArray *fields, GVariant *description)
   return n_changes > 0 ? g_variant_dict_end (&changes) : NULL;
 }
 
-/* Later changes to a peer that is dead or has left must not be reported as a join. */
+/* Returns whether the described peer is dead or has left. Later changes to such a peer must not
+ * be reported as a join. */
 static gboolean
 is_gone (GVariant *description)
 {

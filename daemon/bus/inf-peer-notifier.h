@@ -20,7 +20,7 @@ typedef enum
 /* Returns: (transfer floating) (nullable): an a{sv} with all fields of the peer */
 typedef GVariant *(*InfPeerNotifierDescribe) (const InfPeerId *id, gpointer data);
 
-/* @fields: (transfer floating): an a{sv} */
+/* @fields: (transfer floating): the peer's fields to report with the event, as an a{sv} */
 typedef void (*InfPeerNotifierEmit) (InfPeerNotifierType type, const InfPeerId *id,
                                      GVariant *fields, gpointer data);
 

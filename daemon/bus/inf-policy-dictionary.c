@@ -8,7 +8,7 @@
 #define MAX_OFFERS_BYTES 1000
 G_STATIC_ASSERT (MAX_OFFERS_BYTES < INF_SETTINGS_MAX_OFFERS_BYTES);
 
-/* A key that maps directly to a field of #InfSettings. */
+/* A key of the Host1.Policy dictionary that maps directly to a field of #InfSettings. */
 typedef struct
 {
   const char *key;
@@ -283,7 +283,8 @@ static const struct
   { "supernode", "s", take_supernode },
 };
 
-/* Unknown keys and wrong types are errors. */
+/* Applies one key of the policy dictionary to @settings. Unknown keys and wrong types are
+ * errors. */
 static gboolean
 take_key (InfSettings *settings, const char *key, GVariant *value, GError **error)
 {

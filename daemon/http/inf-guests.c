@@ -16,7 +16,7 @@ struct _InfGuests
   InfNode *node;
   GHashTable *by_name;
   SoupSession *session;
-  GCancellable *stopped; /* cancelled in inf_guests_free() */
+  GCancellable *stopped; /* cancels waiting callers when this object is freed */
 };
 
 /* The health check states of a guest:
@@ -27,17 +27,17 @@ struct _InfGuests
  *        └────── response, or miss ───────┘ */
 typedef struct
 {
-  InfGuests *guests; /* NULL once the guest is removed */
+  InfGuests *guests; /* the parent object; NULL once the guest is removed */
   char *name;
-  char *address; /* "host:port" */
+  char *address; /* the guest's HTTP server, as "host:port" */
   GPtrArray *resources;
-  InfRegistry *registry; /* weak; holds the resources */
+  InfRegistry *registry; /* weak; the search index that lists the guest's files */
 
-  guint timer;               /* the next check, or the current check's timeout */
-  GCancellable *cancellable; /* set during a check */
+  guint timer;               /* starts the next health check, or times one out */
+  GCancellable *cancellable; /* cancels the running health check; NULL if none */
   gint64 check_started_us;
   guint n_misses;
-  GPtrArray *checks; /* of GTask: callers waiting for the next check */
+  GPtrArray *checks; /* of GTask: callers waiting for the next health check */
 } Guest;
 
 static void start_health_check (Guest *guest);
@@ -53,7 +53,8 @@ guest_clear (Guest *guest)
   g_ptr_array_unref (guest->checks);
 }
 
-/* Completes each waiting task for which @guest was the last outstanding guest. */
+/* Notifies the callers that wait for the health check of @guest. A caller's task completes once
+ * all guests that it asked for have been checked. */
 static void
 settle_checks (Guest *guest)
 {
@@ -130,7 +131,8 @@ handle_check_result (Guest *guest, gboolean is_alive)
   schedule_check (guest, (is_alive ? PERIOD_MS : CHECK_TIMEOUT_MS) - took_ms);
   if (!is_alive)
     return;
-  /* A reconnect creates a new registry, so publish the files again. */
+  /* Reconnecting to the grid creates a new, empty search index (registry), so publish the
+   * guest's files again. */
   if (guest->registry != inf_node_get_registry (guest->guests->node))
     share (guest, NULL);
   settle_checks (guest);
@@ -243,8 +245,8 @@ inf_guests_make_address (const char *location, const char *remote_address, GErro
                           g_uri_get_port (uri));
 }
 
-/* Checks that there is space, and that no other guest has @address, which would overwrite its
- * registry entries. */
+/* Checks that the limit on guests is not reached, and that no other guest has @address. Two
+ * guests at one address would overwrite each other's entries in the search index. */
 static gboolean
 is_free (InfGuests *guests, const char *name, const char *address, GError **error)
 {
@@ -287,11 +289,13 @@ add_guest (InfGuests *guests, const char *name, const char *address)
 /**
  * inf_guests_register:
  * @guests: the guests of a node that is in a grid
- * @address: the result of inf_guests_make_address()
+ * @address: the guest's address, from inf_guests_make_address()
  * @resources: (element-type InfResource): all files that the guest shares; replaces the previous
  *   list
  * @error: #INF_ERROR_EXISTS, #INF_ERROR_REFUSED, or #INF_ERROR_TOO_LARGE, which also removes the
  *   guest
+ *
+ * Adds or updates a guest, an outside program that shares files over HTTP.
  */
 gboolean
 inf_guests_register (InfGuests *guests, const char *name, const char *address, GPtrArray *resources,
@@ -367,7 +371,7 @@ inf_guests_check_async (InfGuests *guests, const char *name, GAsyncReadyCallback
       Guest *guest = selected->pdata[i];
       g_ptr_array_add (guest->checks, g_object_ref (task));
       if (guest->cancellable)
-        continue; /* already being checked */
+        continue; /* a health check is already running */
       g_clear_handle_id (&guest->timer, g_source_remove);
       start_health_check (guest);
     }

@@ -8,9 +8,9 @@
  * InfGuests:
  *
  * Guests are programs that do not run Infinity but register over HTTP to share files. This node
- * publishes their files in the grid's registry and checks their health every 5 seconds. A guest
- * that fails two checks in a row is removed with its files. Checks go only to the address that the
- * guest registered from.
+ * publishes their files in the grid's search index (the registry) and checks their health every 5
+ * seconds. A guest that fails two checks in a row is removed with its files. Checks go only to the
+ * address that the guest registered from.
  *
  * Use this object from the main context only.
  */

@@ -3,9 +3,9 @@
 #include <string.h>
 
 /* Access control by request headers. Any web page can make a browser send requests to localhost.
- * Such a page either uses our address, and its Origin header gives it away, or points its own
- * name at us (DNS rebinding), and the Host header does. Both are refused, even with a valid
- * cookie. */
+ * If the page uses this node's address, the Origin header names the foreign site. If the page
+ * points its own DNS name at this node (DNS rebinding), the Host header does. Both kinds of
+ * request are refused, even with a valid cookie. */
 
 /* Returns a copy of the host part of "oak:7849" or "[::1]:7849", or %NULL if it is malformed. */
 static char *
@@ -19,7 +19,8 @@ strip_port (const char *host)
                       : g_strndup (host, (gsize)(end - host));
 }
 
-/* Any IP address is accepted, because DNS rebinding needs a name. */
+/* Returns whether the Host header names this machine. Any IP address is accepted, because a DNS
+ * rebinding attack needs a host name. */
 static gboolean
 is_our_host (const InfWebKey *key, const char *host)
 {
@@ -75,8 +76,8 @@ find_cookie (const char *header)
 
 /**
  * inf_http_access_identify:
- * @claims: the headers of a request that inf_http_access_refuse() accepted
- * @ret_node: (out): the node name for a node token; unchanged otherwise
+ * @claims: the headers of a request that passed inf_http_access_refuse()
+ * @ret_node: (out): the guest's name, if the token was issued to a guest node; unchanged otherwise
  *
  * Returns: the caller's access level
  */

@@ -6,9 +6,9 @@
 
 /**
  * InfHttpClaims:
- * @origin: (nullable)
- * @authorization: (nullable)
- * @cookie: (nullable)
+ * @origin: (nullable): the Origin header
+ * @authorization: (nullable): the Authorization header
+ * @cookie: (nullable): the Cookie header
  *
  * The unverified request headers that access control is based on.
  */

@@ -25,7 +25,7 @@ inf_http_body_parse (GBytes *body, GError **error)
   return object;
 }
 
-/* Checks the numbers in @node, because json-glib silently truncates them. */
+/* Checks that the numbers in @node fit @type, because json-glib silently truncates them. */
 static gboolean
 is_in_range (JsonNode *node, const GVariantType *type)
 {
@@ -108,8 +108,8 @@ inf_http_body_read_text (JsonObject *object, const char *name, const char **text
   return TRUE;
 }
 
-/* Parses {"hash_id": …, "file_name": …, "size": …} into a new resource. The last two members are
- * optional. */
+/* Parses the description of a shared file, {"hash_id": …, "file_name": …, "size": …}, into a new
+ * #InfResource. The last two members are optional. */
 static InfResource *
 read_resource (JsonNode *node, GError **error)
 {
@@ -148,8 +148,8 @@ read_resource (JsonNode *node, GError **error)
  * inf_http_body_read_resources:
  * @error: #INF_ERROR_INVALID
  *
- * Returns: (transfer full) (element-type InfResource) (nullable): the member "resources"; empty if
- *   it is missing
+ * Returns: (transfer full) (element-type InfResource) (nullable): the shared files listed in the
+ *   JSON member "resources"; empty if that member is missing
  */
 GPtrArray *
 inf_http_body_read_resources (JsonObject *object, GError **error)

@@ -107,7 +107,8 @@ inf_http_call_get_body (InfHttpCall *call)
   return call->body;
 }
 
-/* Returns the JSON body of a POST, or %NULL if the body has the route's other content type. */
+/* Returns the JSON body of a POST request, or %NULL if the body is not JSON (see
+ * InfHttpRoute.body_type). */
 JsonObject *
 inf_http_call_get_object (InfHttpCall *call)
 {
@@ -131,7 +132,8 @@ inf_http_call_get_caller (InfHttpCall *call)
   return call->caller;
 }
 
-/* Returns the node name in the caller's token, or %NULL for the owner. */
+/* Returns the name of the guest node that the caller's token was issued to, or %NULL if the
+ * caller is the owner. */
 const char *
 inf_http_call_get_node (InfHttpCall *call)
 {
@@ -203,7 +205,7 @@ inf_http_call_respond_file (InfHttpCall *call, const char *type, int fd, guint64
 /**
  * inf_http_call_respond_error:
  * @call: (transfer full)
- * @error: (transfer full): sent as a problem document
+ * @error: (transfer full): the error to send, as a JSON problem document (RFC 9457)
  */
 void
 inf_http_call_respond_error (InfHttpCall *call, GError *error)

@@ -8,7 +8,7 @@
 struct _InfHttpConnections
 {
   GHashTable *deadlines_us; /* GSocket (weak) → deadline */
-  GSource *sweep;           /* NULL while there are no connections */
+  GSource *sweep;           /* timer for expired deadlines; NULL if no connections */
 };
 
 static void
@@ -109,7 +109,7 @@ evict_earliest (InfHttpConnections *connections)
         earliest = socket;
       }
   inf_http_connections_abort (earliest);
-  /* Stop counting it now, although closing takes a moment. */
+  /* Remove the evicted connection from the table now, although closing it takes a moment. */
   g_object_weak_unref (earliest, on_closed, connections);
   g_hash_table_remove (connections->deadlines_us, earliest);
 }
@@ -117,7 +117,8 @@ evict_earliest (InfHttpConnections *connections)
 /**
  * inf_http_connections_set_timeout:
  * @socket: a tracked or new connection
- * @seconds: the time until it is closed, unless this is called again; 0 for no timeout
+ * @seconds: the time until the connection is closed, unless this function is called again; 0 for no
+ *   timeout
  */
 void
 inf_http_connections_set_timeout (InfHttpConnections *connections, GSocket *socket, guint seconds)

@@ -15,10 +15,10 @@
 typedef struct
 {
   int fd;
-  int socket_fd;    /* a duplicate for the thread; libsoup may close the original */
+  int socket_fd;    /* a dup() for the thread; libsoup may close its own */
   gboolean is_over; /* the message has finished or was aborted */
   gboolean is_writing;
-  GBytes *next; /* read but not yet passed to libsoup */
+  GBytes *next; /* a chunk that was read but not yet passed to libsoup */
   guint64 offset;
   guint64 left_bytes;
 } Sending;
@@ -101,7 +101,8 @@ wait_until_writable (SoupServerMessage *message)
   g_source_attach (source, g_main_context_get_thread_default ());
 }
 
-/* Returns an empty chunk if the file cannot be read or has shrunk. */
+/* Reads the next chunk of the file, in a thread. Returns an empty chunk if the file cannot be
+ * read or has shrunk. */
 static void
 load_part (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
@@ -199,7 +200,7 @@ choose_range (SoupServerMessage *message, guint64 size_bytes, guint64 *ret_start
   soup_message_headers_remove (request, "Range"); /* or libsoup would apply it again */
   if (!is_readable || n_ranges != 1)
     return TRUE;
-  first.start = MAX (first.start, 0); /* a suffix range longer than the file */
+  first.start = MAX (first.start, 0); /* for "bytes=-N" with N above the file size */
   if (first.end < first.start || (guint64)first.start >= size_bytes)
     {
       g_autofree char *all = g_strdup_printf ("bytes */%" G_GUINT64_FORMAT, size_bytes);

@@ -14,7 +14,7 @@ struct _InfHttpCall
   SoupServerMessage *message; /* server thread only */
   const InfHttpRoute *route;
 
-  char *name; /* the path parameter */
+  char *name; /* the part of the path that matches the route's {…} */
   GHashTable *query;
   char *accept;
   char *if_match;
@@ -28,7 +28,7 @@ struct _InfHttpCall
 
   guint status;
   GPtrArray *headers; /* alternating names and values */
-  GVariant *value;    /* the body is one of value, text and fd */
+  GVariant *value;    /* the body as JSON; unless @text or @fd is set */
   GBytes *text;
   int fd;
   const char *type; /* the media type of text or fd */
@@ -40,7 +40,7 @@ void inf_http_call_free (InfHttpCall *call);
 /* Passes a completed call back to the server thread. Call it in the main context. */
 void inf_http_server_return (InfHttpServer *server, InfHttpCall *call);
 
-/* Call these in the server thread. */
+/* These functions must be called in the HTTP server's thread. */
 void inf_http_send_problem (SoupServerMessage *message, guint status, const char *code,
                             const char *detail);
 void inf_http_send_file (SoupServerMessage *message, const char *type, int fd, guint64 size_bytes,

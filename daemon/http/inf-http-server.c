@@ -36,26 +36,27 @@
 /* When a request is refused on its headers, up to this much of its body is read and discarded,
  * because many clients read the response only after sending the body. */
 #define MAX_IGNORED_BYTES (16 * 1024 * 1024)
-/* Limits pending calls, because each holds a file descriptor even after its client has left. */
+/* The most requests that may await a response. Each request holds a file descriptor, even after
+ * its client has left. */
 #define MAX_CALLS (2 * INF_HTTP_MAX_CONNECTIONS)
 
 struct _InfHttpServer
 {
-  gatomicrefcount ref_count; /* one for the owner and one per call */
+  gatomicrefcount ref_count; /* one for the creator and one per pending request */
   const InfHttpRoute *routes;
   const InfWebKey *key;
   gpointer user_data;
   GMainContext *main_context; /* where the handlers run */
-  gboolean is_stopped;        /* accessed in the main context */
+  gboolean is_stopped;        /* the thread has ended; used in the main context only */
 
   GThread *thread;
   GMainContext *context;
   GMainLoop *loop;
   SoupServer *soup;
   InfHttpConnections *connections;
-  GPtrArray *handshakes; /* the first message of each pending TLS handshake */
-  InfSoupLeaks *leaks;   /* NULL if libsoup does not leak */
-  guint16 port;          /* 0 if not listening */
+  GPtrArray *handshakes; /* of SoupServerMessage, one per pending TLS handshake */
+  InfSoupLeaks *leaks;   /* frees what libsoup 3.2 leaks; NULL for other versions */
+  guint16 port;          /* the TCP port; 0 if not listening */
   guint n_calls;         /* calls awaiting a response */
 
   /* The cached response of a route with cache_ms. */
@@ -95,7 +96,7 @@ run_in (GMainContext *context, GSourceFunc func, gpointer data)
   g_source_unref (source);
 }
 
-/* Returns %NULL once the connection is closed. */
+/* Returns the socket that @message arrived on, or %NULL once the connection is closed. */
 static GSocket *
 get_socket (SoupServerMessage *message)
 {
@@ -114,8 +115,6 @@ set_timeout (InfHttpServer *server, SoupServerMessage *message, guint seconds)
   if (socket)
     inf_http_connections_set_timeout (server->connections, socket, seconds);
 }
-
-/* Responses */
 
 /* libsoup writes the headers and the body separately. Corking merges a short response into one
  * packet. */
@@ -232,7 +231,8 @@ send_response (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Drops the response if the server has stopped. */
+/* Passes a completed call to the server thread, which sends the response. Drops the response if
+ * the server has stopped. */
 void
 inf_http_server_return (InfHttpServer *server, InfHttpCall *call)
 {
@@ -244,8 +244,6 @@ inf_http_server_return (InfHttpServer *server, InfHttpCall *call)
   inf_http_call_free (call);
   server_unref (server);
 }
-
-/* Requests */
 
 static gboolean
 dispatch_call (gpointer user_data)
@@ -421,8 +419,8 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
   soup_message_headers_append (response, "X-Content-Type-Options", "nosniff");
   /* Announce the close (RFC 9112, section 9.6). libsoup does not, and some clients treat that as
    * an error. */
-  /* Also close connections that did not come from a listener, because inf-soup-leaks.c cannot
-   * free those. */
+  /* Also close connections made by inf_http_server_connect(). libsoup 3.2 would leak them, and
+   * the workaround in inf-soup-leaks.c sees only connections from a listening socket. */
   if (is_last_request (message) || (server->port == 0 && inf_soup_leaks_connections ()))
     soup_message_headers_append (response, "Connection", "close");
   if ((reason = inf_http_access_refuse (server->key, &claims)) != NULL)
@@ -567,8 +565,6 @@ on_done (SoupServer *soup, SoupServerMessage *message, gpointer server)
   set_timeout (server, message, IDLE_S);
 }
 
-/* The server thread */
-
 static gpointer
 serve (gpointer user_data)
 {
@@ -635,7 +631,7 @@ read_port (SoupServer *soup)
   return (guint16)port;
 }
 
-/* If the port is taken, any free one is used. */
+/* Listens on the preferred port or, if that port is taken, on any free port. */
 static gboolean
 start_listening (InfHttpServer *server, const InfHttpListenOptions *listen_options, GError **error)
 {
@@ -656,7 +652,8 @@ start_listening (InfHttpServer *server, const InfHttpListenOptions *listen_optio
   return TRUE;
 }
 
-/* Must be called while the server thread is not running, because that thread owns these objects. */
+/* Creates the SoupServer. Must be called while the server thread is not running, because that
+ * thread owns the libsoup objects. */
 static gboolean
 open_soup (InfHttpServer *server, const InfHttpListenOptions *listen_options, GError **error)
 {
@@ -670,7 +667,8 @@ open_soup (InfHttpServer *server, const InfHttpListenOptions *listen_options, GE
   soup_server_add_handler (server->soup, NULL, on_request, server, NULL);
   g_signal_connect (server->soup, "request-started", G_CALLBACK (on_started), server);
   g_signal_connect (server->soup, "request-finished", G_CALLBACK (on_done), server);
-  /* libsoup emits this for responses with status 500, although the connection stays open. */
+  /* libsoup emits "request-aborted" for responses with status 500, although the connection stays
+   * open. */
   g_signal_connect (server->soup, "request-aborted", G_CALLBACK (on_done), server);
   if (!listen_options)
     return TRUE;
@@ -681,8 +679,8 @@ open_soup (InfHttpServer *server, const InfHttpListenOptions *listen_options, GE
   return is_listening;
 }
 
-/* Ends pending TLS handshakes first. libsoup up to 3.6.5 would free their connections and then
- * use them. */
+/* Ends pending TLS handshakes before the server closes. Otherwise libsoup up to 3.6.5 would free
+ * their connections and then use them. */
 static void
 end_handshakes (InfHttpServer *server)
 {
@@ -796,8 +794,8 @@ accept_own (gpointer user_data)
       close (arrival->fd);
       return G_SOURCE_REMOVE;
     }
-  /* libsoup requires an IP address, and does not expose the socket later, so attach it to the
-   * address. */
+  /* libsoup requires an IP address, even for a Unix socket, and does not expose the socket
+   * later. Use a dummy address and attach the socket to it. */
   g_autoptr (GSocketAddress) address = g_inet_socket_address_new_from_string ("127.0.0.1", 0);
   g_autoptr (GSocketConnection) stream = g_socket_connection_factory_create_connection (socket);
   g_object_set_data_full (G_OBJECT (address), OWN_SOCKET, g_object_ref (socket), g_object_unref);

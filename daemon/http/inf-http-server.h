@@ -24,14 +24,15 @@ typedef struct _InfHttpCall InfHttpCall;
 /**
  * InfHttpRoute:
  * @method: GET, POST, PUT or DELETE; a GET route also serves HEAD
- * @path: may contain one parameter: `{…}`, or `{+…}` (RFC 6570) if it can include slashes
- * @caller: the minimum access level
+ * @path: the URL path; may contain one parameter: `{…}`, or `{+…}` (RFC 6570) if the value can
+ *   include slashes
+ * @caller: the minimum access level that a caller needs
  * @body_type: (nullable): a content type that is accepted besides JSON. JSON must be an object in a
  *   POST, and is passed on unparsed in a PUT
  * @handler: the handler, called in the main context
  * @cache_ms: how long the server thread may cache the response; only for routes that return the
  *   same JSON text to every caller
- * @max_body_bytes: 0 for %INF_HTTP_MAX_BODY_BYTES
+ * @max_body_bytes: the size limit for the request body; 0 for %INF_HTTP_MAX_BODY_BYTES
  */
 typedef struct
 {
@@ -67,7 +68,6 @@ void inf_http_server_free (InfHttpServer *server);
 guint16 inf_http_server_get_port (InfHttpServer *server);
 int inf_http_server_connect (InfHttpServer *server, GError **error);
 
-/* The request */
 const char *inf_http_call_get_name (InfHttpCall *call);
 const char *inf_http_call_get_if_match (InfHttpCall *call);
 const char *inf_http_call_get_if_none_match (InfHttpCall *call);
@@ -83,7 +83,6 @@ InfWebCaller inf_http_call_get_caller (InfHttpCall *call);
 const char *inf_http_call_get_node (InfHttpCall *call);
 const char *inf_http_call_get_remote_address (InfHttpCall *call);
 
-/* The response */
 void inf_http_call_set_header (InfHttpCall *call, const char *name, const char *value);
 void inf_http_call_respond (InfHttpCall *call, guint status, GVariant *value);
 void inf_http_call_respond_text (InfHttpCall *call, guint status, const char *type, GBytes *text);

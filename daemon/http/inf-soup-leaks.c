@@ -17,15 +17,15 @@ struct _InfSoupLeaks
   GMainContext *context;
   guint signal;
   gulong hook;
-  GPtrArray *accepted; /* newest last */
-  GSource *timer;      /* NULL while accepted is empty */
+  GPtrArray *accepted; /* of Accepted: the tracked connections, newest last */
+  GSource *timer;      /* checks for leaks; NULL while @accepted is empty */
 };
 
 typedef struct
 {
   GObject *connection;
   GSocket *socket;          /* set when the first request starts */
-  SoupServerMessage *first; /* weak */
+  SoupServerMessage *first; /* weak; the connection's first request */
 } Accepted;
 
 static guint
@@ -46,7 +46,8 @@ accepted_free (Accepted *accepted)
   g_free (accepted);
 }
 
-/* A connection in use has two other references: the server's and a message's. */
+/* Frees a connection that libsoup has leaked. A connection that is still in use has two
+ * references besides ours: the server's and a message's. */
 static void
 drop_if_leaked (Accepted *accepted)
 {
@@ -64,8 +65,8 @@ drop_if_leaked (Accepted *accepted)
     g_object_unref (accepted->first);
 }
 
-/* Must not run while libsoup is processing a request, because it holds temporary references
- * then. */
+/* Frees all leaked connections. Must not run while libsoup is processing a request, because
+ * libsoup then holds temporary references. */
 static void
 collect_leaks (InfSoupLeaks *leaks)
 {
@@ -98,7 +99,7 @@ on_new_connection (GSignalInvocationHint *hint, guint n_values, const GValue *va
   InfSoupLeaks *leaks = user_data;
 
   if (!g_main_context_is_owner (leaks->context))
-    return TRUE; /* belongs to another server */
+    return TRUE; /* the connection belongs to another server */
   collect_leaks (leaks);
   Accepted *accepted = g_new0 (Accepted, 1);
   accepted->connection = g_value_dup_object (&values[1]);

@@ -16,7 +16,7 @@
  * is NAME.MAC, and a cookie is EXPIRY.MAC. Replacing the secret revokes them all. */
 
 #define SECRET_BYTES 32
-#define SECRET_CHARS 52 /* in base32 */
+#define SECRET_CHARS 52 /* the length of the secret in base32 */
 #define MAC_BYTES 20
 #define MAX_COOKIE_CHARS 128
 #define FILE_NAME "web-token"
@@ -181,8 +181,8 @@ read_node (const InfWebKey *key, const char *token, const char *dot)
 
 /**
  * inf_web_key_check_token:
- * @token: untrusted
- * @ret_node: (out): the node name for a node token; unchanged otherwise
+ * @token: an untrusted bearer token
+ * @ret_node: (out): the guest's name, if the token was issued to a guest node; unchanged otherwise
  *
  * Returns: the access level that @token grants
  */

@@ -5,7 +5,8 @@
 /**
  * InfWebCaller:
  * @INF_WEB_CALLER_ANONYMOUS: no valid credentials
- * @INF_WEB_CALLER_NODE: a guest node, which may use /api/supernode/ under one name
+ * @INF_WEB_CALLER_NODE: a guest node (an outside program that shares files over HTTP), which may
+ *   use /api/supernode/ under the name in its token
  * @INF_WEB_CALLER_OWNER: this node's owner
  *
  * HTTP access levels. Each level includes the ones before it.

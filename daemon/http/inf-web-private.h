@@ -10,14 +10,16 @@ struct _InfWeb
   InfWebKey *key;
   InfGuests *guests;
   InfHttpServer *server; /* NULL if listening failed */
-  char *address;         /* "http://127.0.0.1:7849" */
-  char *fingerprint;     /* of the certificate; "" without TLS */
+  char *address;         /* the base URL, such as "http://127.0.0.1:7849" */
+  char *fingerprint;     /* the TLS certificate's SHA-256; "" without TLS */
 
   char *login; /* the one-time login code, or NULL */
   gint64 login_expires_us;
 
-  GHashTable *job_servers; /* attempt (GCancellable) → JobServer */
-  char *key_prefix;        /* job servers only: the prefix of writable keys */
+  /* The servers that give the ranks of running jobs access to the distributed hash table. The key
+   * is the GCancellable of the job's attempt; the value is a JobServer. */
+  GHashTable *job_servers;
+  char *key_prefix; /* in a job's server: prefix of the DHT keys it may write */
 };
 
 #define INF_WEB_BYTES_TYPE "application/octet-stream"
@@ -27,36 +29,36 @@ extern const InfHttpRoute inf_web_routes[];
 gboolean inf_web_take_login (InfWeb *web, const char *login);
 char *inf_web_make_cookie (InfWeb *web);
 
-/* inf-web-page.c */
+/* Implemented in inf-web-page.c. */
 void inf_web_handle_page (InfHttpCall *call, gpointer web);
 void inf_web_handle_asset (InfHttpCall *call, gpointer web);
 void inf_web_handle_openapi (InfHttpCall *call, gpointer web);
 
-/* inf-web-routes.c */
+/* Implemented in inf-web-routes.c. */
 void inf_web_send_attachment (InfHttpCall *call, const char *name, int fd, guint64 size_bytes);
 
-/* inf-web-ranks.c */
+/* Implemented in inf-web-ranks.c. */
 void inf_web_start_serving_ranks (InfWeb *web);
 void inf_web_stop_serving_ranks (InfWeb *web);
 
-/* inf-web-resources.c */
+/* Implemented in inf-web-resources.c. */
 void inf_web_handle_resources (InfHttpCall *call, gpointer web);
 void inf_web_handle_find_resources (InfHttpCall *call, gpointer web);
 void inf_web_handle_resource (InfHttpCall *call, gpointer web);
 
-/* inf-web-supernode.c */
+/* Implemented in inf-web-supernode.c. */
 void inf_web_handle_register (InfHttpCall *call, gpointer web);
 void inf_web_handle_search (InfHttpCall *call, gpointer web);
 void inf_web_handle_search_hash (InfHttpCall *call, gpointer web);
 void inf_web_handle_list_alive (InfHttpCall *call, gpointer web);
 void inf_web_handle_check_alive (InfHttpCall *call, gpointer web);
 
-/* inf-web-table.c */
+/* Implemented in inf-web-table.c. */
 void inf_web_handle_table (InfHttpCall *call, gpointer web);
 void inf_web_handle_keys (InfHttpCall *call, gpointer web);
 void inf_web_handle_entry (InfHttpCall *call, gpointer web);
 void inf_web_handle_put (InfHttpCall *call, gpointer web);
 void inf_web_handle_delete (InfHttpCall *call, gpointer web);
 
-/* inf-web-metrics.c */
+/* Implemented in inf-web-metrics.c. */
 char *inf_web_metrics_to_text (InfNode *node);

@@ -114,9 +114,9 @@ opening_free (gpointer data)
   g_free (opening);
 }
 
-/* Few clients verify what they download, so the store hashes each file on its first use after
- * startup. That can take minutes, so it runs in its own thread instead of GLib's pool, which
- * jobs need. */
+/* Opens a stored file for download. Few HTTP clients verify what they download, so the store
+ * checks each file's hash on its first use after startup. That can take minutes, so it runs in a
+ * dedicated thread and leaves GLib's thread pool free for jobs. */
 static gpointer
 open_in_thread (gpointer data)
 {
@@ -158,7 +158,7 @@ send_content (InfHttpCall *call, InfNode *node, const InfOwnerFile *file)
   g_thread_unref (g_thread_new ("open", open_in_thread, task));
 }
 
-/* Responds with the peers that have a file that this node lacks. */
+/* This node does not have the requested file, so respond with the peers that have it. */
 static void
 on_searched (GObject *source, GAsyncResult *result, gpointer call)
 {

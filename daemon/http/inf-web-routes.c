@@ -32,8 +32,6 @@ respond_with_value (InfHttpCall *call, GVariant *value, GError *error)
     inf_http_call_respond_error (call, error);
 }
 
-/* Node */
-
 /* This route is public, so it reveals only that the main loop is running. */
 static void
 handle_health (InfHttpCall *call, gpointer web)
@@ -83,8 +81,6 @@ handle_leases (InfHttpCall *call, gpointer web)
 {
   inf_http_call_respond (call, 200, inf_view_list_leases (node_of (web)));
 }
-
-/* Jobs */
 
 static void
 on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -269,8 +265,6 @@ handle_log (InfHttpCall *call, gpointer web)
     inf_http_call_respond_text (call, 200, "text/plain; charset=utf-8", g_bytes_new (NULL, 0));
 }
 
-/* Results */
-
 static void
 handle_results (InfHttpCall *call, gpointer web)
 {
@@ -321,8 +315,6 @@ handle_output (InfHttpCall *call, gpointer web)
   else
     inf_http_call_respond_error (call, error);
 }
-
-/* Credits */
 
 static void
 handle_credits (InfHttpCall *call, gpointer web)

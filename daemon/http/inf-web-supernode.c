@@ -8,8 +8,9 @@
 
 #include <string.h>
 
-/* The routes under /api/supernode/, for guests that do not run Infinity. Every member serves
- * them, because a node without a registry forwards the queries to the supernodes. */
+/* The routes under /api/supernode/, which let guests (programs that do not run Infinity) share
+ * and search for files. Every member serves these routes. A node without a search index forwards
+ * the queries to the supernodes, the nodes that keep one. */
 
 static gboolean
 is_live (const InfPeerInfo *info)
@@ -17,9 +18,8 @@ is_live (const InfPeerInfo *info)
   return info->is_self || info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT;
 }
 
-/* Registration */
-
-/* A node token determines the name. The owner may register any guest, and must supply the name. */
+/* Returns the name under which a guest registers. A guest's token contains the only name that it
+ * may use. The owner may register any guest, and must supply the name. */
 static const char *
 read_name (InfHttpCall *call, JsonObject *object, GError **error)
 {
@@ -69,10 +69,8 @@ inf_web_handle_register (InfHttpCall *call, gpointer user_data)
   inf_http_call_respond (call, 200, g_variant_dict_end (&dict));
 }
 
-/* Search */
-
-/* A search. A result must match all criteria that are given: one of the hashes, the file name
- * prefix, and the node name. */
+/* A search for shared files. A result must match all criteria that are given: one of the hashes,
+ * the file name prefix, and the node name. */
 typedef struct
 {
   InfHttpCall *call;
@@ -130,8 +128,8 @@ on_searched (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_http_call_respond_error (search->call, error);
 }
 
-/* Returns new search terms for the members named @name or, if there are none, for the guest with
- * that name. */
+/* Returns new search terms that select the files shared by the members named @name. If no live
+ * member has that name, the terms select the files of the HTTP guest with that name. */
 static char **
 name_node (InfNode *node, const char *name)
 {
@@ -179,7 +177,8 @@ check_search (const Search *search, GError **error)
   return TRUE;
 }
 
-/* Takes ownership of @hashes, which are full hashes or prefixes. */
+/* Starts a search for shared files. Takes ownership of @hashes, which are full SHA-256 hashes or
+ * prefixes. */
 static void
 begin_search (InfHttpCall *call, InfNode *node, char **hashes)
 {
@@ -218,8 +217,6 @@ inf_web_handle_search_hash (InfHttpCall *call, gpointer web)
 {
   begin_search (call, ((InfWeb *)web)->node, g_strsplit (inf_http_call_get_name (call), ",", -1));
 }
-
-/* Liveness */
 
 static GVariant *
 describe_member (const InfPeerInfo *info)
@@ -276,7 +273,8 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_http_call_respond_error (check->call, error);
 }
 
-/* POST /api/supernode/alive: checks guests now; gossip monitors members continuously */
+/* POST /api/supernode/alive: checks the health of HTTP guests now. Members need no check,
+ * because gossip monitors them continuously. */
 void
 inf_web_handle_check_alive (InfHttpCall *call, gpointer web)
 {

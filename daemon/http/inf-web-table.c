@@ -5,8 +5,9 @@
 #include "common/inf-json.h"
 #include "daemon/views/inf-views.h"
 
-/* The routes under /api/table. A long poll ends after this timeout and the client must repeat
- * it, so that requests of departed clients do not pile up. */
+/* This file implements the routes under /api/table, which access the distributed hash table. A
+ * long poll ends after WATCH_S seconds and the client must repeat it, so that requests of
+ * departed clients do not pile up. */
 #define WATCH_S 30
 
 static InfDht *
@@ -21,7 +22,7 @@ typedef struct
 {
   InfHttpCall *call;
   InfNode *node;
-  GCancellable *cancellable; /* set for a long poll */
+  GCancellable *cancellable; /* ends a long poll; NULL for other requests */
   guint timer;
 } Query;
 
@@ -105,7 +106,8 @@ on_time_out (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* GET /api/table/{+key}; with ?after=VERSION, waits until the version differs */
+/* GET /api/table/{+key}. With ?after=VERSION, waits until the entry's version differs from
+ * VERSION. */
 void
 inf_web_handle_entry (InfHttpCall *call, gpointer web)
 {
@@ -179,7 +181,8 @@ on_deleted (GObject *source, GAsyncResult *result, gpointer call)
     refuse_change (call, error);
 }
 
-/* Rejects unsupported conditions, because ignoring one would make the write unconditional. */
+/* Parses the version that a conditional write expects. Rejects unsupported conditions, because
+ * ignoring a condition would make the write unconditional. */
 static gboolean
 read_condition (InfHttpCall *call, guint64 *version, const guint64 **ret_version, GError **error)
 {
@@ -209,8 +212,9 @@ may_write (const InfWeb *web, const char *key, gboolean deletes, GError **error)
   return FALSE;
 }
 
-/* Checks the permission for a write, and parses its condition and ?ttl-s=. Sets @ret_version to
- * %NULL if there is no condition. Returns the table, or %NULL on error. */
+/* Checks that the caller may write the key, and parses the expected version and ?ttl-s=. Sets
+ * @ret_version to %NULL if the write is unconditional. Returns the distributed hash table, or
+ * %NULL on error. */
 static InfDht *
 read_change (InfHttpCall *call, gpointer web, gboolean deletes, guint64 *version,
              const guint64 **ret_version, guint *ttl_s, GError **error)
@@ -272,8 +276,8 @@ on_listed (GObject *source, GAsyncResult *result, gpointer call)
     inf_http_call_respond_error (call, error);
 }
 
-/* GET /api/table/keys?prefix=…&after=…; this cannot shadow a key, because all keys contain a
- * slash */
+/* GET /api/table/keys?prefix=…&after=…. This path cannot conflict with a hash table key named
+ * "keys", because every key contains a slash. */
 void
 inf_web_handle_keys (InfHttpCall *call, gpointer web)
 {

@@ -3,7 +3,8 @@
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
 
-/* Must be shorter than the submitter's timeout of 10 s. */
+/* How long a lease request waits for the owner's decision before the submitter is told to retry.
+ * Must be shorter than the submitter's timeout of 10 s. */
 #define HOLD_MS 7000
 
 /* A submitter's call that is held until the owner decides. */
@@ -21,14 +22,14 @@ struct _InfApproval
 {
   const InfSettings *settings;
   InfRequestQueue *queue;
-  InfHostService *host; /* NULL while disconnected */
+  InfHostService *host; /* grants the leases; NULL while disconnected */
   GPtrArray *waiting;   /* of Waiting */
   guint expiry_timer;
   InfApprovalFuncs funcs;
   gpointer user_data;
 };
 
-/* The caller must have taken over waiting->call. */
+/* Does not free waiting->call. The caller must have taken ownership of it. */
 static void
 waiting_free (gpointer data)
 {
@@ -162,7 +163,8 @@ on_expiry (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Returns %TRUE if the lease can proceed now. Otherwise takes ownership of @call. */
+/* Returns %TRUE if the lease needs no approval or is already approved. Otherwise takes ownership
+ * of @call, and holds or refuses it. */
 static gboolean
 on_lease_requested (InfLinkCall *call, const InfLeaseRequest *lease, const char *submitter_name,
                     gpointer user_data)
@@ -207,7 +209,7 @@ on_lease_requested (InfLinkCall *call, const InfLeaseRequest *lease, const char 
 
 /**
  * inf_approval_new:
- * @settings: borrowed; later changes take effect
+ * @settings: the node's settings; not copied, so later changes take effect
  *
  * Returns: (transfer full): a new #InfApproval
  */

@@ -7,9 +7,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* A claim is an abstract Unix socket, whose name only one process can bind. The kernel releases
- * it when that process exits, and reports the holder's uid to anyone who connects. Each lab host
- * has its own network namespace, and thus its own claims. */
+/* A claim is the exclusive right to host jobs on this machine. It is an abstract Unix socket,
+ * whose name only one process can bind. The kernel releases the name when that process exits,
+ * and reports the holder's uid to anyone who connects. In the test lab, each simulated host has
+ * its own network namespace, and thus its own claims. */
 
 #define USERS_NAME "infinity-shares-this-machine"
 #define SYSTEMS_NAME "infinity-service-shares-this-machine"
@@ -20,14 +21,16 @@ struct _InfMachineClaim
   gboolean is_system_node;
   InfMachineClaimFunc contested;
   gpointer user_data;
-  int fd; /* -1 while not held */
+  int fd; /* the bound socket; -1 while the claim is not held */
   guint source;
 };
 
 /**
  * inf_machine_claim_new:
- * @is_system_node: whether this is the system node, which has priority over users' nodes
- * @contested: (nullable): called when another node wants the machine; the claim may have been lost
+ * @is_system_node: whether this node runs as the system service, which has priority over users'
+ *   nodes
+ * @contested: (nullable): called when another node wants to host on this machine; the claim may
+ *   have been lost
  *
  * Returns: (transfer full): a claim that is not held yet
  */
@@ -51,7 +54,8 @@ inf_machine_claim_free (InfMachineClaim *claim)
   g_free (claim);
 }
 
-/* The other node only needs SO_PEERCRED, so the connection is closed right away. */
+/* Another node connected to find out which user holds the socket. It only needs SO_PEERCRED, so
+ * the connection is closed right away. */
 static gboolean
 on_connection (int fd, GIOCondition condition, gpointer user_data)
 {
@@ -65,7 +69,7 @@ on_connection (int fd, GIOCondition condition, gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
-/* Returns the length of the abstract address. */
+/* Fills in the abstract socket address for @name, and returns its length. */
 static socklen_t
 make_address (const char *name, struct sockaddr_un *ret_address)
 {
@@ -115,15 +119,18 @@ take (InfMachineClaim *claim, const char *name)
 /**
  * inf_machine_claim_hold:
  *
- * Returns: whether this node may share the machine. The system node always may. A user's node may
- *   unless the system node or another user's node holds a claim.
+ * Tries to take the exclusive right to host jobs on this machine.
+ *
+ * Returns: whether this node may host. The system service's node always may. A user's node may,
+ *   unless the system service or another user's node holds a claim.
  */
 gboolean
 inf_machine_claim_hold (InfMachineClaim *claim)
 {
   if (claim->is_system_node)
     {
-      /* Connecting makes the user's node check its claim again and give way. */
+      /* Connect to the socket of any user's node that is hosting. That node then checks its
+       * claim again and stops hosting. */
       if (claim->fd < 0 && take (claim, SYSTEMS_NAME))
         get_holder (USERS_NAME);
       return TRUE;

@@ -5,8 +5,9 @@
 /**
  * InfMachineClaim:
  *
- * Ensures that only one user's nodes share this machine, so that its cores are not offered twice.
- * The system node has priority, so that the administrator's rules apply.
+ * Ensures that only one user's nodes host jobs on this machine, so that its cores are not offered
+ * twice. The system node, which runs as a system service, has priority, so that the administrator's
+ * rules apply.
  */
 typedef struct _InfMachineClaim InfMachineClaim;
 

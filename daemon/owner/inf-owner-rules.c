@@ -86,13 +86,13 @@ are_others_busy (const InfOwnerRules *rules, int busy_percent, InfOwnerReason be
 /**
  * inf_owner_rules_evaluate:
  * @now: the local time
- * @before: the reason of the previous verdict
+ * @before: the reason that the previous evaluation returned
  *
  * If a rule needs a reading that is unavailable, sharing is paused: an owner who set a rule would
  * rather earn nothing than be disturbed. The CPU load is exempt, because it becomes known after a
  * few seconds.
  *
- * Returns: the verdict, with the first reason to pause if there is one
+ * Returns: the first reason to pause sharing, or %INF_OWNER_SHARING if there is none
  */
 InfOwnerVerdict
 inf_owner_rules_evaluate (const InfOwnerRules *rules, const InfOwnerSensors *sensors,

@@ -6,8 +6,8 @@
 
 #define INTERVAL_S 5
 #define POWER_SUPPLIES "/sys/class/power_supply"
-/* The weight of the newest sample in the moving average. A burst of a few seconds should not
- * pause sharing. */
+/* The weight of the newest sample in the moving average of the CPU load. A burst of a few
+ * seconds should not pause sharing. */
 #define SMOOTHING 0.3
 
 struct _InfOwner
@@ -17,12 +17,12 @@ struct _InfOwner
   InfOwnerRules rules;
   InfOwnerVerdict verdict;
   InfIdleWatch *idle_watch;
-  InfMachineClaim *claim; /* NULL while not hosting */
+  InfMachineClaim *claim; /* keeps other users' nodes from hosting; NULL if off */
   guint timer;
 
-  InfCpuTimes times; /* at the last sample */
+  InfCpuTimes times; /* the machine's CPU times at the last sample */
   guint64 jobs_ticks;
-  double busy_percent; /* smoothed; -1 before the second sample */
+  double busy_percent; /* average CPU load without jobs; -1 until two samples */
 };
 
 static void
@@ -37,7 +37,7 @@ sample_cpu (InfOwner *self)
     {
       double total = (double)(times.total - self->times.total);
       double busy = (double)times.busy - (double)self->times.busy;
-      /* Clamp at 0, in case the sum drops when a job ends. */
+      /* The jobs' total CPU time can drop when a job ends, so clamp the difference at 0. */
       double jobs = MAX ((double)jobs_ticks - (double)self->jobs_ticks, 0);
       double percent = CLAMP (100 * (busy - jobs) / total, 0, 100);
       self->busy_percent = self->busy_percent < 0
@@ -68,8 +68,8 @@ evaluate (InfOwner *self)
 
   read_sensors (self, &sensors, &idle_source);
   self->verdict = inf_owner_rules_evaluate (&self->rules, &sensors, now, before.reason);
-  /* While the machine is in use, the expected end time changes constantly, so that is not
-   * reported. */
+  /* While the owner uses the machine, the expected end of the pause changes constantly. Do not
+   * report those changes. */
   if (self->verdict.reason != before.reason
       || (self->verdict.reason != INF_OWNER_IN_USE
           && self->verdict.until_unix_us != before.until_unix_us))
@@ -87,7 +87,8 @@ on_timer (gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
-/* Without rules there is no timer, so an idle node does not wake up. */
+/* Returns whether the rules must be evaluated periodically. Without rules there is no timer, so
+ * an idle node does not wake up. */
 static gboolean
 needs_timer (const InfOwner *self)
 {
@@ -159,7 +160,8 @@ inf_owner_set_rules (InfOwner *owner, const InfOwnerRules *rules)
  * inf_owner_set_hosting:
  * @is_sharing: whether this node hosts jobs when the rules allow it
  *
- * Takes or releases the machine claim, and evaluates the rules immediately.
+ * Takes or releases the exclusive right to host on this machine (#InfMachineClaim), and evaluates
+ * the rules immediately.
  */
 void
 inf_owner_set_hosting (InfOwner *owner, gboolean is_sharing)

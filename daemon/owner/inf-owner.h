@@ -7,14 +7,14 @@
 /**
  * InfOwner:
  *
- * Evaluates the owner's sharing rules. It polls the sensors while a rule needs them, and reports
- * when the verdict changes.
+ * Evaluates the owner's rules for when to host jobs. It polls the idle time, power source and CPU
+ * load while a rule needs them, and reports when hosting must pause or may resume.
  */
 typedef struct _InfOwner InfOwner;
 
 /**
  * InfOwnerFuncs:
- * @changed: called when the verdict has changed
+ * @changed: called when the decision to host or pause (the verdict) has changed
  * @jobs_ticks: returns the CPU time that hosted jobs have used, in clock ticks
  * @month_bytes: returns the file traffic of this month, in bytes
  */

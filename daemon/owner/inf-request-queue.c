@@ -11,13 +11,13 @@ typedef struct
 {
   gboolean accepts;
   gint64 until_us;
-  InfRequest *request; /* the terms that the owner saw */
+  InfRequest *request; /* the request that the owner accepted or declined */
 } Decision;
 
 struct _InfRequestQueue
 {
   GPtrArray *open;       /* of InfRequest, oldest first */
-  GHashTable *decisions; /* InfPeerId → Decision */
+  GHashTable *decisions; /* submitter's InfPeerId → Decision */
   guint64 last_id;
 };
 
@@ -84,7 +84,8 @@ find_decision (InfRequestQueue *queue, const InfPeerId *submitter, gint64 now_us
   return decision;
 }
 
-/* A memory size of 0 means the slots' share of the host, which cannot be compared with a size. */
+/* Returns whether @incoming asks for no more than the owner approved. A memory size of 0 means a
+ * share of the host's memory in proportion to the slots, so it matches only another 0. */
 static gboolean
 is_within (const InfRequest *incoming, const InfRequest *approved)
 {

@@ -4,7 +4,7 @@
 
 #include <glib.h>
 
-/* How long the owner has to decide. */
+/* How long the owner has to accept or decline a lease request. */
 #define INF_REQUEST_LIFETIME_US (120 * (gint64)G_USEC_PER_SEC)
 /* How long an approval or a refusal applies to the submitter's next requests. */
 #define INF_REQUEST_APPROVAL_US (600 * (gint64)G_USEC_PER_SEC)

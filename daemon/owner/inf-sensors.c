@@ -114,6 +114,6 @@ inf_power_read (const char *supplies_dir)
       discharges
           = discharges || (is_battery && file_says (supplies_dir, name, "status", "Discharging"));
     }
-  /* Some machines list a battery and no adapter. */
+  /* Decide by the battery's status, because some machines list a battery but no AC adapter. */
   return discharges ? INF_POWER_BATTERY : INF_POWER_MAINS;
 }

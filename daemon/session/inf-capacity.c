@@ -1,7 +1,7 @@
 #include "daemon/session/inf-capacity.h"
 
 #define LOAD_INTERVAL_S 15
-/* Smaller changes of the load are not worth gossiping a new record. */
+/* The smallest change of the load average, in thousandths, that is announced to peers. */
 #define LOAD_CHANGE_MILLI 250
 
 struct _InfCapacity
@@ -18,7 +18,7 @@ struct _InfCapacity
   gboolean can_share_folder;
   char **offers;
   GHashTable *allowed;       /* of InfPeerId: the allow list */
-  const char *paused_reason; /* NULL unless sharing is paused */
+  const char *paused_reason; /* why sharing is paused; NULL if it is not */
   gboolean is_draining;
 
   guint announced_load_milli;
@@ -89,7 +89,8 @@ publish_now (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Batches updates into one record, because several leases often start or end together. */
+/* Announces the capacity to peers from an idle callback. This merges updates, because several
+ * leases often start or end together. */
 static void
 publish_soon (InfCapacity *self)
 {
@@ -181,7 +182,7 @@ apply_policy (InfCapacity *self)
 
 /**
  * inf_capacity_apply:
- * @settings: copied
+ * @settings: the owner's settings, which are copied
  * @blocked_reason: (nullable): why this node cannot host jobs
  */
 void

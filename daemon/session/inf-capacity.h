@@ -9,8 +9,8 @@
 /**
  * InfCapacity:
  *
- * Derives this node's capacity from the settings and the machine. It passes the limits to the host
- * service and announces them to peers.
+ * Derives the slots and memory that this node offers from the settings and the machine. Passes
+ * these limits to #InfHostService, which grants leases, and announces them to peers.
  */
 typedef struct _InfCapacity InfCapacity;
 

@@ -102,7 +102,8 @@ on_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 {
 }
 
-/* Files of finished jobs count until they are downloaded, but only a running job can be ended. */
+/* Ends the largest running job if all jobs together exceed the disk limit. The files of finished
+ * jobs count toward the total until they are downloaded. */
 static void
 end_largest (InfDiskWatch *self, const Scan *scan)
 {

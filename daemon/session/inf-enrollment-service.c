@@ -20,7 +20,8 @@ struct _InfEnrollmentService
   char *state_dir;
 };
 
-/* Also admits used and expired invites, so that the joining node gets a precise error. */
+/* Returns whether a connection that presents the invite @secret may ask to join. Used and
+ * expired invites are let in too, so that the joining node gets a precise error. */
 static gboolean
 may_enroll (GBytes *secret, gpointer user_data)
 {
@@ -57,7 +58,8 @@ on_enroll (InfLinkCall *call, gpointer user_data)
     inf_link_call_return_error (call, error);
 }
 
-/* Lists this node's own addresses, reserving one entry for the address at which peers see it. */
+/* Lists the addresses to put in an invite: this node's own addresses, plus the address at which
+ * peers see it, for example behind NAT. */
 static char **
 list_addresses_for_invite (InfGossip *gossip)
 {
@@ -145,7 +147,7 @@ typedef struct
 {
   InfKeypair *keypair;
   InfInvite *invite;
-  InfLinks *links; /* temporary, for this call only */
+  InfLinks *links; /* the connection layer, created for this join only */
 } Join;
 
 static void

@@ -6,8 +6,8 @@
 
 #include <glib.h>
 
-#define INF_METHOD_ENROLL "grid.enroll"        /* enrollment request → reply */
-#define INF_METHOD_GRID_COMMAND "grid.command" /* an #InfGridCommand → its reply */
+#define INF_METHOD_ENROLL "grid.enroll"        /* asks the founder for membership */
+#define INF_METHOD_GRID_COMMAND "grid.command" /* runs an #InfGridCommand */
 
 typedef struct _InfEnrollmentService InfEnrollmentService;
 

@@ -14,7 +14,7 @@ typedef struct
 {
   InfPeerId id;
   guint n_pending;
-  guint n_failures; /* consecutive */
+  guint n_failures; /* the number of consecutive failed calls */
   gint64 paused_until_us;
 } Peer;
 
@@ -132,8 +132,8 @@ on_call (InfLinkCall *call, gpointer data)
 
 /**
  * inf_gossip_carrier_new:
- * @gossip: not started yet; must outlive the carrier
- * @links: must outlive the carrier
+ * @gossip: the gossip service, not started yet; must outlive the carrier
+ * @links: the SSH connections to tunnel over; must outlive the carrier
  *
  * Returns: (transfer full): a new carrier
  */

@@ -6,7 +6,7 @@
 /**
  * InfGossipCarrier:
  *
- * Tunnels gossip datagrams over links, for peers that UDP does not reach.
+ * Tunnels gossip datagrams over SSH connections (links), for peers that UDP does not reach.
  */
 typedef struct _InfGossipCarrier InfGossipCarrier;
 

@@ -4,18 +4,19 @@
 #include "common/inf-error.h"
 #include "grid/ledger/inf-account-head.h"
 
-/* The leases of one job settle almost together. This delay batches them into one update. */
+/* The leases of one job are paid almost together. This delay merges their ledger entries into
+ * one DHT update. */
 #define SOON_MS 500
 #define RETRY_MS 60000
 
 struct _InfHeadPublisher
 {
-  InfDht *table; /* NULL once stopped */
+  InfDht *table; /* the DHT; NULL after inf_head_publisher_stop() */
   InfLedger *ledger;
   char *key;
   guint timer;
-  GBytes *entry;            /* being published; keeps this object alive */
-  guint64 settled_ucredits; /* paid plus earned at the last update */
+  GBytes *entry;            /* ledger entry being published; delays freeing */
+  guint64 settled_ucredits; /* credits paid plus earned, at the last update */
   gboolean is_failing;
 };
 
@@ -56,7 +57,8 @@ count_settled (InfHeadPublisher *self)
   return inf_ledger_get_paid (self->ledger) + inf_ledger_get_earned (self->ledger);
 }
 
-/* @problem is the error message, or %NULL on success. */
+/* Finishes an attempt to publish the ledger entry, and schedules a retry if it failed. @problem
+ * is the error message, or %NULL on success. */
 static void
 end_attempt (InfHeadPublisher *self, const char *problem)
 {
@@ -84,8 +86,8 @@ on_head_put (GObject *source, GAsyncResult *result, gpointer user_data)
   end_attempt (user_data, inf_dht_finish (result, &entry, &error) ? NULL : error->message);
 }
 
-/* Publishes only synced entries. An entry lost in a power failure would be replaced by a
- * different one with the same number, which looks like double spending. */
+/* Publishes a ledger entry only after it is synced to disk. An entry lost in a power failure
+ * would be replaced by a different entry with the same number, which looks like double spending. */
 static void
 on_entry_saved (gboolean is_saved, gpointer user_data)
 {
@@ -116,7 +118,8 @@ publish_head (gpointer user_data)
 /**
  * inf_head_publisher_update:
  *
- * Schedules an update if the ledger has new settlements.
+ * Schedules publishing the ledger's last entry, if credits were paid or earned since the last
+ * update.
  */
 void
 inf_head_publisher_update (InfHeadPublisher *publisher)
@@ -128,11 +131,12 @@ inf_head_publisher_update (InfHeadPublisher *publisher)
 
 /**
  * inf_head_publisher_new:
- * @table: must stay alive until inf_head_publisher_stop()
- * @ledger: must stay alive until inf_head_publisher_stop()
+ * @table: the DHT; must stay alive until inf_head_publisher_stop()
+ * @ledger: this node's credit ledger; must stay alive until inf_head_publisher_stop()
  * @account: this node's peer id
  *
- * Returns: (transfer full): a publisher, which starts by publishing any earlier settlements
+ * Returns: (transfer full): a publisher, which first publishes the ledger's last entry if the node
+ *   has ever paid or earned credits
  */
 InfHeadPublisher *
 inf_head_publisher_new (InfDht *table, InfLedger *ledger, const InfPeerId *account)

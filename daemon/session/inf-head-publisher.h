@@ -8,8 +8,9 @@
 /**
  * InfHeadPublisher:
  *
- * Publishes the last entry of this node's ledger in the DHT after every settlement. It also makes
- * the DHT validate other nodes' entries with the rules in grid/ledger/inf-account-head.c.
+ * Publishes the last entry of this node's credit ledger in the DHT whenever a lease has been paid.
+ * It also makes the DHT validate other nodes' entries with the rules in
+ * grid/ledger/inf-account-head.c.
  */
 typedef struct _InfHeadPublisher InfHeadPublisher;
 

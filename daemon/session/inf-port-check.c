@@ -4,11 +4,13 @@
 #include "discovery/identity/inf-name.h"
 
 /* Checks whether peers can reach this node's port. A firewall admits replies, so gossip and
- * outgoing links look healthy behind it. Only a peer that connects back can detect the problem.
+ * outgoing connections look healthy behind it. Only a peer that connects back can detect the
+ * problem.
  *
- * That peer attempts an enrollment with an invalid secret. A DENIED error proves that this
- * node's key responded. The check therefore cannot be used to scan other ports, and does not
- * disturb existing links. The reply is one byte, 1 if the port was reached. */
+ * That peer connects as if to join the grid, but with an invalid invite secret. A DENIED error
+ * proves that the node with this key responded. The check therefore cannot be used to scan other
+ * ports, and does not disturb existing connections. The reply is one byte, 1 if the port was
+ * reached. */
 #define METHOD "port.check"
 #define DIAL_TIMEOUT_MS 4000
 #define CALL_TIMEOUT_MS 6000

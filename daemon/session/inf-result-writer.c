@@ -19,10 +19,10 @@ struct _InfResultWriter
   InfResults *results;
   InfStore *store;
   InfJobStore *job_store;
-  InfDht *table; /* NULL while the node is not connected */
-  /* Job id → InfStorePins for the output files of results that are not written yet. */
+  InfDht *table; /* the DHT; NULL while the node is not connected */
+  /* Job id → InfStorePins. Keeps a job's output files in the store until its result is written. */
   GHashTable *pins;
-  /* Job id → InfStorePins for the input files of unfinished jobs. */
+  /* Job id → InfStorePins. Keeps a job's input files in the store until the job has finished. */
   GHashTable *input_pins;
 };
 
@@ -60,7 +60,8 @@ pin_earlier (InfResultWriter *self, const InfJobPart *part)
     g_warning ("cannot decode an output list of job %s: %s", part->job_id, error->message);
 }
 
-/* A lost snapshot is skipped here; the job reports the error when it is staged. */
+/* Keeps the input files of jobs from before a restart in the store. A job whose input list was
+ * lost is skipped here; it reports the error when its files are sent to the hosts. */
 static void
 pin_earlier_inputs (InfResultWriter *self)
 {
@@ -84,8 +85,8 @@ pin_earlier_inputs (InfResultWriter *self)
 
 /**
  * inf_result_writer_new:
- * @store: (transfer none): must not have been swept yet, because it may hold output files from
- *   before a restart
+ * @store: (transfer none): the file store. Its unused files must not have been removed yet, because
+ *   they may be job outputs from before a restart
  *
  * Returns: (transfer full): a new writer
  */
@@ -111,7 +112,8 @@ inf_result_writer_new (InfResults *results, InfStore *store, InfJobStore *job_st
   return writer;
 }
 
-/* Drops the pins without deleting the objects, which are needed after a restart. */
+/* Frees a table of #InfStorePins but leaves the pinned files in the store, because they are
+ * needed after a restart. */
 static void
 leave_pins (GHashTable *table)
 {
@@ -147,7 +149,8 @@ inf_result_writer_free (InfResultWriter *writer)
     g_rc_box_release_full (writer, clear);
 }
 
-/* Lists the parts of the last attempt only. Hosts may have delivered others in earlier attempts. */
+/* Lists the output that each host delivered (one #InfJobPart per host) in the job's last
+ * attempt. Output from earlier attempts is left out. */
 static GPtrArray *
 list_parts (InfResultWriter *self, InfJob *job, GError **error)
 {
@@ -254,10 +257,10 @@ typedef struct
   InfResults *results;
   InfStore *store;
   InfManifest *manifest;
-  GBytes *inputs;     /* an encoded InfJobSnapshot; NULL if it was lost */
-  GPtrArray *parts;   /* of InfJobPart, of the last attempt */
-  GPtrArray *earlier; /* the same for earlier attempts; their hosts come last */
-  GHashTable *rounds; /* path → the latest round that produced or removed it */
+  GBytes *inputs;     /* encoded list of the input files; NULL if it was lost */
+  GPtrArray *parts;   /* of InfJobPart: each host's output, last attempt */
+  GPtrArray *earlier; /* of InfJobPart: output of earlier attempts, added last */
+  GHashTable *rounds; /* path → last InfJobPart.round to write or remove it */
   char *log;          /* the path of the log; NULL if the program never ran */
   char *to;           /* the folder to copy the outputs to, or NULL */
   InfJobSpec *spec;
@@ -265,8 +268,8 @@ typedef struct
   gboolean is_copied; /* all outputs were copied */
   gboolean has_lost_data;
   GString *notice;
-  char **puts;        /* KEY=OUTPUT; NULL unless the job is done */
-  GHashTable *values; /* key → GBytes, read from those outputs */
+  char **puts;        /* KEY=OUTPUT pairs for the DHT; NULL unless successful */
+  GHashTable *values; /* DHT key → GBytes, read from the files in @puts */
 } Writing;
 
 static void
@@ -312,7 +315,7 @@ add_output (Writing *writing, const InfManifestHost *host, const InfListedFile *
   return added;
 }
 
-/* @lists: (element-type InfFileList): receives the decoded outputs */
+/* Adds the output files of one host to the result, and appends their #InfFileList to @lists. */
 static gboolean
 add_outputs (Writing *writing, const InfManifestHost *host, const InfJobPart *part,
              GPtrArray *lists, GError **error)
@@ -363,7 +366,8 @@ is_written (Writing *writing)
   return TRUE;
 }
 
-/* A lost input list is ignored, so that the outputs are still saved. */
+/* Records the job's input files in the result's manifest. A lost input list is ignored, so that
+ * the outputs are still saved. */
 static void
 add_inputs (Writing *writing)
 {
@@ -445,7 +449,8 @@ fill_result (Writing *writing, GError **error)
       if (part && !add_outputs (writing, host, part, lists, error))
         return FALSE;
     }
-  /* Go in reverse, so that the first host of the last attempt sets the times last. */
+  /* Restore the folders' modification times. Go in reverse, so that the times from the first
+   * host of the last attempt win. */
   for (guint i = lists->len; i-- > 0;)
     inf_results_set_parent_times (writing->results, manifest->job_name, lists->pdata[i]);
   if (writing->log
@@ -541,11 +546,12 @@ typedef struct
   InfResultWriter *writer;
   InfJob *job;
   GTask *task;
-  guint n_awaited; /* the worker thread plus pending DHT writes */
+  guint n_awaited; /* unfinished steps: the worker thread and DHT writes */
   GError *error;
 } Saving;
 
-/* Unpins the output files only on success, when the result has its own copies. */
+/* Completes the save once its last step has finished. The output files are released from the
+ * store only on success, when the result has its own copies. */
 static void
 finish_saving (Saving *saving)
 {

@@ -104,7 +104,8 @@ on_one_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   stop_next (user_data);
 }
 
-/* Stops the services one at a time, last first. The stack may be dropped in the meantime. */
+/* Stops the services one at a time, in reverse start order. inf_service_stack_drop() may release
+ * them in the meantime. */
 static void
 stop_next (GTask *task)
 {
@@ -125,7 +126,7 @@ stop_next (GTask *task)
 
 /**
  * inf_service_stack_stop_async:
- * @cause: completes a sentence about this node for peers, such as "is shutting down"
+ * @cause: tells peers why, as a phrase that follows this node's name, such as "is shutting down"
  * @timeout_ms: how long peers have to download their files
  *
  * Stops the services in reverse order, without releasing them.

@@ -7,11 +7,12 @@
  * @name: the name for inf_service_stack_find()
  * @start: creates and starts the service, and may look up earlier services. Returns %NULL with an
  *   error on failure, or %NULL without an error if the service is not needed
- * @stop_async: (nullable): ends the service's work for peers. `cause` completes a sentence about
- * this node ("is shutting down"). Peers have `timeout_ms` to download their files
+ * @stop_async: (nullable): ends the service's work for peers. `cause` tells peers why, as a phrase
+ *   that follows the node's name ("is shutting down"). Peers have `timeout_ms` to download their
+ *   files
  * @unref: releases the service and aborts anything that is still running
  *
- * A service that runs for the lifetime of its owner.
+ * Describes how to start and stop one service of an #InfServiceStack.
  */
 typedef struct
 {

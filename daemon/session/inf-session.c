@@ -119,7 +119,7 @@ inf_session_get_port (InfSession *session)
   return inf_links_get_port (get_links (session));
 }
 
-/* links: SSH connections to peers */
+/* The "links" service: SSH connections to peers. */
 
 static gboolean
 authorize (const InfPublicKey *key, GBytes *bytes, gpointer user_data, GError **error)
@@ -176,13 +176,14 @@ start_links (gpointer owner, GError **error)
 static void
 drop_links (gpointer links)
 {
-  /* Pending operations may keep the links alive longer than the session. */
+  /* Unset the callback, because pending operations may keep the #InfLinks object alive longer
+   * than the session. */
   inf_links_set_name_func (links, NULL, NULL);
   inf_links_stop (links);
   g_object_unref (links);
 }
 
-/* gossip: peer discovery; sends nothing until the "contact" service starts */
+/* The "gossip" service: peer discovery. It sends nothing until the "contact" service starts. */
 
 static void
 on_peer_gone (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
@@ -208,8 +209,9 @@ on_last_peer_dialed (GObject *source, GAsyncResult *result, gpointer user_data)
   g_signal_emit_by_name (self, "removed-changed");
 }
 
-/* Peers ignore gossip from a removed member, which looks like a network outage. Opening a link
- * distinguishes the two, because it fails with DENIED. */
+/* Checks whether this node was removed from the grid. Peers ignore gossip from a removed member,
+ * which looks like a network outage. An SSH connection tells the two cases apart, because it
+ * fails with DENIED for a removed member. */
 static void
 check_whether_removed (InfSession *self, InfGossip *gossip, const InfPeerId *id)
 {
@@ -245,7 +247,8 @@ on_peer_changed (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
  *
  * The `removed-changed` signal is emitted when this value changes.
  *
- * Returns: whether no peer responds and the last one rejected this node's certificate
+ * Returns: whether this node appears to have been removed from the grid: no peer responds, and the
+ *   last peer tried rejected this node's certificate
  */
 gboolean
 inf_session_is_removed (InfSession *session)
@@ -253,8 +256,8 @@ inf_session_is_removed (InfSession *session)
   return session->is_removed;
 }
 
-/* Gossip declares a peer dead after a few seconds. Running jobs tolerate longer outages, so
- * their links stay open. */
+/* Gossip declares a peer dead after a few seconds. Running jobs tolerate longer outages, so a
+ * connection that a job uses stays open. */
 static void
 on_peer_dead (InfGossip *gossip, const InfPeerId *id, gpointer user_data)
 {
@@ -298,7 +301,7 @@ start_carrier (gpointer owner, GError **error)
   return inf_gossip_carrier_new (inf_session_get_gossip (owner), get_links (owner));
 }
 
-/* context: the objects that leases and jobs share */
+/* The "context" service: the objects that leases and jobs share. */
 
 static InfEndpoint *
 locate_member (const InfPeerId *peer_id, gpointer gossip)
@@ -376,7 +379,8 @@ start_enrollment (gpointer owner, GError **error)
                                      self->parts.membership, self->parts.state_dir, error);
 }
 
-/* host: the leases on this node, and the services that monitor them */
+/* The "host" service runs the leases on this node. The services that monitor the leases follow
+ * it. */
 
 static gpointer
 start_host (gpointer owner, GError **error)
@@ -454,7 +458,7 @@ drop_resources (gpointer resources)
   inf_usage_monitor_set_host (resources, NULL);
 }
 
-/* jobs: the jobs submitted from this node */
+/* The services for the jobs submitted from this node. */
 
 static gpointer
 start_result_writer (gpointer owner, GError **error)
@@ -491,7 +495,7 @@ stop_jobs (gpointer jobs, const char *cause, guint timeout_ms, GAsyncReadyCallba
   inf_job_queue_stop_async (jobs, reason, callback, user_data);
 }
 
-/* transfers: the owner's downloads */
+/* The "transfers" service: the owner's file downloads. */
 
 static GPtrArray *
 list_peers (gpointer gossip)
@@ -528,7 +532,8 @@ drop_transfers (gpointer transfers)
   inf_transfer_queue_close (transfers, "this node was disconnected from its grid");
 }
 
-/* chat: rooms served here and sessions in other rooms. A chat failure does not stop the node. */
+/* The "chat" service: the chat rooms served here, and sessions in other nodes' rooms. A chat
+ * failure does not stop the node. */
 
 static gpointer
 start_chat (gpointer owner, GError **error)
@@ -550,7 +555,7 @@ drop_chat (gpointer chat)
   inf_chat_unref (chat);
 }
 
-/* registry: the search index of shared files */
+/* The "registry" service: the search index of shared files. */
 
 static gpointer
 start_registry (gpointer owner, GError **error)
@@ -570,7 +575,7 @@ drop_registry (gpointer registry)
   g_object_unref (registry);
 }
 
-/* contact: starts gossip, which makes this node visible to peers */
+/* The "contact" service starts gossip, which makes this node visible to peers. */
 
 static gpointer
 start_contact (gpointer owner, GError **error)
@@ -578,7 +583,7 @@ start_contact (gpointer owner, GError **error)
   return inf_gossip_start (inf_session_get_gossip (owner), error) ? owner : NULL;
 }
 
-/* Announces the departure, so that peers do not have to wait for a timeout. */
+/* Announces that this node is leaving, so that peers do not have to wait for a timeout. */
 static void
 drop_contact (gpointer session)
 {
@@ -633,7 +638,8 @@ inf_session_new (const InfSessionParts *parts)
   return self;
 }
 
-/* Credits the welcome grant from the certificate. The ledger applies it only once. */
+/* Adds a new member's starting credits, stated in its membership certificate, to the ledger. The
+ * ledger applies them only once. */
 static gboolean
 take_grant (InfSession *self, GError **error)
 {
@@ -709,10 +715,10 @@ inf_session_set_draining (InfSession *session, gboolean is_draining)
 
 /**
  * inf_session_stop_async:
- * @cause: completes a sentence about this node for peers, such as "is shutting down"
+ * @cause: tells peers why, as a phrase that follows this node's name, such as "is shutting down"
  * @timeout_ms: how long submitters have to download their output files
  *
- * Stops every job and lease, and settles with the peers that respond.
+ * Stops every job and lease, and completes the payments with the peers that respond.
  */
 void
 inf_session_stop_async (InfSession *session, const char *cause, guint timeout_ms,

@@ -15,7 +15,7 @@
 
 #include <gio/gio.h>
 
-/* How long a stopping host waits for submitters to download their output files and settle. */
+/* How long a stopping host waits for submitters to download their output files and pay. */
 #define INF_SESSION_STOP_TIMEOUT_MS 10000
 
 #define INF_TYPE_SESSION (inf_session_get_type ())

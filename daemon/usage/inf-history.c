@@ -17,7 +17,8 @@ static const char tables[]
       "  ended INTEGER, price INTEGER, earned INTEGER);"
       "CREATE INDEX leases_by_end ON leases (ended);";
 
-/* The leases that are saved but not listed yet. This table does not survive the process. */
+/* The ids of running leases, which are saved but left out of listings. The table is temporary,
+ * so after a crash those leases are listed. */
 static const char running_table[] = "CREATE TEMP TABLE running (id TEXT PRIMARY KEY)";
 
 static const InfDbSchema schema
@@ -147,8 +148,8 @@ mark_running (InfHistory *history, const InfPastLease *lease, GError **error)
  * inf_history_put_lease:
  * @error: as inf_db_fail()
  *
- * Saves a lease, replacing any earlier record of it. A running lease is listed only after the
- * history has been reopened, so its record should describe the case that the node has crashed.
+ * Saves a lease, replacing any earlier record of it. The record of a running lease is listed only
+ * if the node crashes before replacing it, so it should describe the lease as ended by a crash.
  */
 gboolean
 inf_history_put_lease (InfHistory *history, const InfPastLease *lease, GError **error)
@@ -181,7 +182,7 @@ text_of (InfDbStatement *statement, int column)
 /**
  * inf_history_list_leases:
  * @offset: the number of newest leases to skip
- * @limit: capped at %INF_HISTORY_MAX_LISTED
+ * @limit: the maximum number of leases, capped at %INF_HISTORY_MAX_LISTED
  * @error: as inf_db_fail()
  *
  * Returns: (transfer full) (element-type InfPastLease) (nullable): the leases, newest first

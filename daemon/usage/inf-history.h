@@ -20,13 +20,14 @@ typedef struct _InfHistory InfHistory;
  * @id: the lease id
  * @job: the submitter's job id
  * @submitter: the submitter's peer id
- * @submitter_name: the submitter's name at the time
+ * @submitter_name: the submitter's name at the time of the lease
  * @end_reason: why this host ended the lease, or ""
  * @since_unix_us: when the lease was signed
- * @ended_unix_us: when its last process exited
- * @price_ucredits: the price per node and second
- * @earned_ucredits: the total earned
- * @is_running: whether the record is provisional; see inf_history_put_lease()
+ * @ended_unix_us: when the lease's last process exited
+ * @price_ucredits: the price per node and second, in micro-credits
+ * @earned_ucredits: the total earned, in micro-credits
+ * @is_running: whether the lease is still running, so that the record is only kept in case of a
+ *   crash; see inf_history_put_lease()
  */
 typedef struct
 {

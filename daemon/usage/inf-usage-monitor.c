@@ -10,7 +10,8 @@
 
 #define MINUTE_S 60
 #define SECONDS_PER_HOUR 3600
-/* Rates computed over a shorter interval are too noisy. */
+/* The minimum time between two measurements. CPU use computed over a shorter interval is too
+ * noisy. */
 #define MIN_MEASURE_INTERVAL_US (G_USEC_PER_SEC / 2)
 #define READ_TIMEOUT_US (100 * G_TIME_SPAN_MILLISECOND)
 
@@ -35,14 +36,14 @@ typedef struct
 struct _InfUsageMonitor
 {
   InfHistory *history;
-  InfHostService *host; /* NULL while disconnected */
-  InfLedger *ledger;    /* NULL if not in a grid */
+  InfHostService *host; /* the source of the leases; NULL while disconnected */
+  InfLedger *ledger;    /* the credit ledger; NULL if not in a grid */
   gulong lease_handler;
   GHashTable *usages; /* InfHostLease → Usage */
-  guint64 jobs_ticks; /* total of all leases since startup */
+  guint64 jobs_ticks; /* CPU time of all leases since startup */
   guint64 jobs_memory_bytes;
   gint64 measured_us;
-  GAsyncQueue *reading; /* receives the InfProcessTree; NULL unless a thread is reading */
+  GAsyncQueue *reading; /* gets the result of a pending /proc scan, or NULL */
 
   InfSampleRing ring;
   Baseline minute;
@@ -52,7 +53,7 @@ struct _InfUsageMonitor
   InfUsageMonitorFunc func;
   gpointer user_data;
 
-  gint64 today_unix_us; /* the day that today_ucredits refers to */
+  gint64 today_unix_us; /* start of the day whose earnings @today_ucredits caches */
   guint64 today_earned_ucredits;
   guint64 today_ucredits;
 };
@@ -152,7 +153,7 @@ measure_leases (InfUsageMonitor *self)
   self->jobs_memory_bytes = memory_bytes;
 }
 
-/* The earnings of open leases are not in the ledger yet. */
+/* Returns the earnings of leases that are not closed yet, which the ledger does not include. */
 static guint64
 earned_in_open_leases (InfUsageMonitor *self)
 {
@@ -210,8 +211,8 @@ take_sample (InfUsageMonitor *self, Baseline *baseline, InfSample *ret_sample)
   *ret_sample = sample;
 }
 
-/* Leases that never received a program are not recorded. A running lease is recorded as if the node
- * crashed now, and that record is replaced every minute and when the lease ends. */
+/* Saves @lease in the history, unless it never received a program. A running lease is recorded
+ * as if the node crashed now; that record is replaced every minute and when the lease ends. */
 static void
 record_lease (InfUsageMonitor *self, InfHostLease *lease)
 {
@@ -323,7 +324,8 @@ on_lease_changed (InfHostService *host, InfHostLease *lease, gpointer user_data)
     g_hash_table_remove (self->usages, lease);
 }
 
-/* Resets the baselines, so that a change of ledger or host does not appear as earnings. */
+/* Restarts the measurement of earnings, so that switching to another ledger or host service does
+ * not appear as income. */
 static void
 reset_earnings (InfUsageMonitor *self)
 {
@@ -333,7 +335,8 @@ reset_earnings (InfUsageMonitor *self)
 
 /**
  * inf_usage_monitor_set_host:
- * @host: (nullable): borrowed until the next call; %NULL while disconnected
+ * @host: (nullable): the service whose leases to measure, borrowed until the next call; %NULL while
+ *   disconnected
  */
 void
 inf_usage_monitor_set_host (InfUsageMonitor *resources, InfHostService *host)
@@ -349,7 +352,8 @@ inf_usage_monitor_set_host (InfUsageMonitor *resources, InfHostService *host)
 
 /**
  * inf_usage_monitor_set_ledger:
- * @ledger: (nullable): borrowed until the next call; %NULL if the node is not in a grid
+ * @ledger: (nullable): the credit ledger, borrowed until the next call; %NULL if the node is not in
+ *   a grid
  */
 void
 inf_usage_monitor_set_ledger (InfUsageMonitor *resources, InfLedger *ledger)
@@ -443,8 +447,8 @@ read_earnings (InfUsageMonitor *self, gint64 since_unix_us, GError **error)
 /**
  * inf_usage_monitor_list_earnings:
  *
- * Returns: (transfer full) (element-type InfEarningDay) (nullable): the last @n_days days, oldest
- *   first; today includes unsettled earnings
+ * Returns: (transfer full) (element-type InfEarningDay) (nullable): the earnings of each of the
+ *   last @n_days days, oldest first; today includes leases that are not paid yet
  */
 GArray *
 inf_usage_monitor_list_earnings (InfUsageMonitor *resources, guint n_days, GError **error)
@@ -465,7 +469,7 @@ inf_usage_monitor_list_earnings (InfUsageMonitor *resources, guint n_days, GErro
 /**
  * inf_usage_monitor_get_earned_today:
  *
- * Returns: today's earnings, including unsettled ones
+ * Returns: today's earnings in micro-credits, including leases that are not paid yet
  */
 guint64
 inf_usage_monitor_get_earned_today (InfUsageMonitor *resources)
@@ -502,10 +506,11 @@ list_ring (const InfSampleRing *ring, gint64 since_unix_us)
 
 /**
  * inf_usage_monitor_list_samples:
- * @step_s: 1 or 60
+ * @step_s: the seconds between samples, 1 or 60
  * @error: #INF_ERROR_INVALID for any other step
  *
- * Returns: (transfer full) (element-type InfSample) (nullable): the samples, oldest first
+ * Returns: (transfer full) (element-type InfSample) (nullable): the resource usage samples, oldest
+ *   first
  */
 GArray *
 inf_usage_monitor_list_samples (InfUsageMonitor *resources, gint64 since_unix_us, guint step_s,

@@ -9,8 +9,8 @@
 /**
  * InfUsageMonitor:
  *
- * Samples the machine's resource use, that of hosted jobs, and the earnings. It samples once a
- * minute for the history, and once a second while a client is subscribed.
+ * Samples the CPU and memory use of the machine and of hosted jobs, and the earnings. It samples
+ * once a minute for the history, and once a second while a client is subscribed.
  */
 typedef struct _InfUsageMonitor InfUsageMonitor;
 

@@ -13,7 +13,8 @@ inf_view_describe_file (InfNode *node, const InfStoreObject *object)
   g_variant_dict_insert (&dict, "added-unix", "x",
                          file ? file->added_unix_us : object->added_unix_us);
   g_variant_dict_insert (&dict, "shared", "b", file != NULL);
-  /* Each of the owner's files holds one pin itself. */
+  /* A pin keeps a file in the store. A file that the owner added always has one pin, so only
+   * further pins mean that it is in use. */
   g_variant_dict_insert (&dict, "in-use", "b", object->n_pins > (file ? 1 : 0));
   return g_variant_dict_end (&dict);
 }

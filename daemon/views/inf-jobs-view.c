@@ -66,8 +66,8 @@ result_dir (InfNode *node, InfJob *job)
   return g_strdup (g_file_test (manifest, G_FILE_TEST_EXISTS) ? path : "");
 }
 
-/* Reports a finished job as still saving until its final state is synced, so that a power
- * failure cannot undo what a client saw. */
+/* Reports a finished job as still saving until its final state is synced to disk, so that a
+ * power failure cannot undo what a client saw. */
 static InfJobState
 get_reported_state (InfNode *node, InfJob *job)
 {
@@ -157,7 +157,7 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
   g_variant_dict_insert (&dict, "time-limit-us", "t", spec->time_limit_us);
   if (inf_plan_is_possible (plan) && plan->is_underfunded)
     g_variant_dict_insert (&dict, "funded-us", "x", plan->funded_us);
-  /* An impossible plan has no hosts yet, but the job may wait for several. */
+  /* If the job cannot start now, the plan has no hosts, but the job may later run on several. */
   gboolean may_span_hosts = inf_plan_is_possible (plan) ? plan->hosts->len > 1 : spec->nodes != 1;
   g_variant_dict_insert (&dict, "separate-folders", "b",
                          spec->separate_folders && spec->kind != INF_PROGRAM_BUILTIN
@@ -172,7 +172,7 @@ inf_view_describe_plan (const InfPlan *plan, const InfJobSpec *spec)
 typedef struct
 {
   InfNode *node;
-  InfJobRows *rows; /* NULL if not connected */
+  InfJobRows *rows; /* the selected jobs; NULL if the node is not connected */
   guint next;
   guint total;
   GVariantBuilder builder;
@@ -236,7 +236,7 @@ select_rows (Listing *listing, const char *filter, guint offset, guint limit, GE
  * inf_view_list_jobs_async:
  * @filter: "" for all jobs, "active", or the name of a state
  * @offset: the number of newest jobs to skip
- * @limit: capped at 1000
+ * @limit: the maximum number of jobs to list, capped at 1000
  */
 void
 inf_view_list_jobs_async (InfNode *node, const char *filter, guint offset, guint limit,

@@ -106,7 +106,7 @@ inf_view_get_peer_name (InfNode *node, const InfPeerId *id)
  * inf_view_list_peers:
  * @error: as inf_view_require_grid()
  *
- * Returns: (transfer floating) (nullable): `aa{sv}`
+ * Returns: (transfer floating) (nullable): all known peers, as `aa{sv}`
  */
 GVariant *
 inf_view_list_peers (InfNode *node, GError **error)

@@ -101,7 +101,7 @@ inf_view_list_results (InfNode *node, guint limit, GError **error)
  * inf_view_describe_result:
  * @name: the job's name
  *
- * Returns: (transfer floating) (nullable): `a{sv}`
+ * Returns: (transfer floating) (nullable): a description of the job's saved result, as `a{sv}`
  */
 GVariant *
 inf_view_describe_result (InfNode *node, const char *name, GError **error)

@@ -2,7 +2,8 @@
 
 #include "common/inf-error.h"
 
-/* Only the submitter may write a job's keys, and only until the job finishes. */
+/* Checks a write to a hash table key under "job/ID/". Only the job's submitter may write these
+ * keys, and only until the job finishes. */
 static gboolean
 may_write_job (InfNode *node, const char *key, GError **error)
 {

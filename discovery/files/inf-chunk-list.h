@@ -2,13 +2,15 @@
 
 #include "discovery/files/inf-store.h"
 
-/* A chunk list has 32 bytes per chunk: the intermediate SHA-256 state at the end of that chunk
+/* Large objects (files identified by their SHA-256 hash) are transferred in chunks of this size.
+ *
+ * A chunk list has 32 bytes per chunk: the intermediate SHA-256 state at the end of that chunk
  * or, for the last chunk, the object's hash. A chunk is verified by hashing it from the previous
  * state and comparing the result with its own entry. Once all chunks are verified, in any order,
  * the whole object is verified too, so no byte is hashed twice. */
 
 #define INF_CHUNK_BYTES (1024 * 1024)
-/* Smaller objects have no chunk list and are transferred whole. */
+/* Files below this size are transferred whole instead of in chunks. */
 #define INF_CHUNKED_MIN_BYTES (4 * INF_CHUNK_BYTES)
 #define INF_CHUNKED_MAX_BYTES ((guint64)1 << 42)
 

@@ -14,13 +14,14 @@
 
 #define PIPE_SIZE_BYTES (1024 * 1024)
 #define BUFFER_SIZE_BYTES (256 * 1024)
-/* Free disk space is checked, and progress through a hole is updated, once per this many bytes. */
+/* Each time this many bytes are processed, the download rechecks the free disk space or, in a
+ * sparse file's hole, updates its progress. */
 #define STEP_BYTES (16 * 1024 * 1024)
 
 /* The object that is being received. */
 typedef struct
 {
-  char *path; /* NULL between objects */
+  char *path; /* temporary file; NULL between objects */
   int fd;
   InfSha256 *hash;
   guint64 offset;
@@ -317,7 +318,8 @@ inf_download_start (InfStore *store, InfTraffic *traffic, GArray *objects, InfDo
 /**
  * inf_download_stop:
  *
- * Cancels the download. The thread may keep blocking until the descriptor is closed.
+ * Cancels the download. The thread may stay blocked until the descriptor from inf_download_start()
+ * is closed.
  */
 void
 inf_download_stop (InfDownload *download)
@@ -325,7 +327,7 @@ inf_download_stop (InfDownload *download)
   g_atomic_int_set (&download->is_stopped, TRUE);
 }
 
-/* Returns: the current byte offset in the concatenation of all objects */
+/* Returns: how many bytes the download has processed, counted across all its objects */
 guint64
 inf_download_get_position (InfDownload *download)
 {

@@ -6,7 +6,8 @@
 /**
  * InfDownload:
  *
- * Receives objects from one peer into the store. A thread hashes and writes the data as it arrives.
+ * Downloads objects (files identified by their hash) from one peer into the local store. A thread
+ * hashes and writes the data as it arrives.
  */
 typedef struct _InfDownload InfDownload;
 

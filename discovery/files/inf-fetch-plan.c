@@ -26,17 +26,17 @@ typedef struct
   GPtrArray *sources; /* of InfPeerId, owned by the plan */
   guint n_missing;
   guint64 size_bytes;
-  const InfPeerId *last_source; /* sender of the latest item, or NULL */
+  const InfPeerId *last_source; /* peer that sent the latest item, or NULL */
 } Want;
 
 typedef struct
 {
   InfObject object;
-  GPtrArray *wants; /* of Want */
+  GPtrArray *wants; /* of Want: the callers' sets that need this object */
   GSList *tried;    /* of InfPeerId, owned by the plan */
   guint n_requests;
   gboolean is_present;
-  GError *failure; /* from the last failed source, or NULL */
+  GError *failure; /* error from the last peer that failed, or NULL */
 } Item;
 
 typedef struct
@@ -52,11 +52,11 @@ struct _Request
   guint id;
   const InfPeerId *source;
   GPtrArray *items;       /* of Item, in transfer order */
-  Request *rival;         /* same items from another source, or NULL */
-  guint64 position_bytes; /* offset in the concatenated items */
+  Request *rival;         /* competing request for the same items, or NULL */
+  guint64 position_bytes; /* bytes received, across all items */
   gint64 started_us;
   gint64 active_us;
-  Mark marks[2]; /* the first is one to two windows old */
+  Mark marks[2]; /* progress samples for the rate, oldest first */
 };
 
 struct _InfFetchPlan
@@ -193,7 +193,9 @@ need_item (InfFetchPlan *plan, const InfObject *object)
  * @objects: (array length=n_objects): the missing objects; duplicates are allowed
  * @source: a peer that claims to have all of them
  *
- * Returns: the id of the want, which ends with #INF_FETCH_DONE, #INF_FETCH_FAILED or
+ * Adds a set of objects to download (a "want").
+ *
+ * Returns: the id of the set, valid until #INF_FETCH_DONE, #INF_FETCH_FAILED or
  *   inf_fetch_plan_drop()
  */
 guint
@@ -222,8 +224,9 @@ inf_fetch_plan_want (InfFetchPlan *plan, const InfObject *objects, guint n_objec
 
 /**
  * inf_fetch_plan_add_source:
+ * @want: a set of wanted objects, from inf_fetch_plan_want()
  *
- * Adds a peer that claims to have all objects of @want. Does nothing if the want has ended.
+ * Adds a peer that claims to have all objects of @want. Does nothing if @want has ended.
  */
 void
 inf_fetch_plan_add_source (InfFetchPlan *plan, guint want, const InfPeerId *source)
@@ -297,7 +300,7 @@ stop_request (InfFetchPlan *plan, Request *request, const GError *error)
 
 /**
  * inf_fetch_plan_set_position:
- * @position_bytes: the offset in the concatenation of the request's objects
+ * @position_bytes: the bytes received so far, across all of the request's objects
  * @now_us: monotonic time
  *
  * Records the progress of a request. Does nothing if the request has ended.
@@ -364,8 +367,10 @@ inf_fetch_plan_missed (InfFetchPlan *plan, guint request, guint index, const GEr
 
 /**
  * inf_fetch_plan_ended:
- * @error: (nullable): applies to all objects that did not arrive; %NULL if each was reported
- *   separately
+ * @error: (nullable): the error for all objects that did not arrive; %NULL if each object's error
+ *   was reported separately
+ *
+ * Records that a download request has ended.
  */
 void
 inf_fetch_plan_ended (InfFetchPlan *plan, guint request, const GError *error)
@@ -437,8 +442,9 @@ can_request (const InfFetchPlan *plan, const InfPeerId *source)
   return n < limit;
 }
 
-/* Requests waiting items that have not been tried at @source. Small items are batched, because
- * each request costs a round trip. Returns whether a request was made. */
+/* Requests from the peer @source the missing objects that are not being downloaded and that it
+ * has not been asked for yet. Small objects are batched, because each request costs a round
+ * trip. Returns whether a request was made. */
 static gboolean
 request_from_source (InfFetchPlan *plan, const InfPeerId *source)
 {
@@ -498,7 +504,7 @@ could_serve (const InfFetchPlan *plan, const Request *request, const InfPeerId *
   return TRUE;
 }
 
-/* Requests the items of a slow request from a second source, if there is one. */
+/* Requests the objects of a slow request from a second peer too, if another peer has them. */
 static void
 begin_rival (InfFetchPlan *plan, Request *request)
 {
@@ -519,7 +525,8 @@ begin_rival (InfFetchPlan *plan, Request *request)
     }
 }
 
-/* Returns whether @request would finish later than its newer rival. */
+/* Returns whether @request would finish later than the newer request for the same objects (its
+ * rival). */
 static gboolean
 is_slower (const Request *request, gint64 now_us)
 {
@@ -539,8 +546,8 @@ stop_slower (InfFetchPlan *plan, Request *request)
   stop_request (plan, request, error);
 }
 
-/* Cancels a request that is unneeded, stalled or the slower of two rivals. Starts a rival for a
- * slow request. */
+/* Cancels a request that is unneeded, stalled, or the slower of two requests for the same
+ * objects. If a request is merely slow, starts a competing one at another peer. */
 static void
 review (InfFetchPlan *plan, Request *request)
 {
@@ -646,7 +653,8 @@ inf_fetch_plan_next (InfFetchPlan *plan, gint64 now_us)
   return g_queue_pop_head (&plan->actions);
 }
 
-/* Returns how many bytes of the missing items of @want have arrived through @request. */
+/* Returns how many bytes @request has received so far of the objects that @want is still
+ * missing. */
 static guint64
 count_received (const Request *request, const Want *want)
 {
@@ -664,9 +672,10 @@ count_received (const Request *request, const Want *want)
 
 /**
  * inf_fetch_plan_get_progress:
- * @ret_progress: (out): the progress as of the last event; unchanged if the want has ended
+ * @want: a set of wanted objects, from inf_fetch_plan_want()
+ * @ret_progress: (out): the progress as of the last event; unchanged if @want has ended
  *
- * Returns: whether the want is still active
+ * Returns: whether @want is still being downloaded
  */
 gboolean
 inf_fetch_plan_get_progress (const InfFetchPlan *plan, guint want, InfFetchProgress *ret_progress)
@@ -688,7 +697,7 @@ inf_fetch_plan_get_progress (const InfFetchPlan *plan, guint want, InfFetchProgr
       const Request *request = plan->requests->pdata[i];
       guint64 received_bytes = count_received (request, found);
       guint64 rival_bytes = request->rival ? count_received (request->rival, found) : 0;
-      /* Of two rivals, count only the one that is further ahead. */
+      /* If two requests compete for the same objects, count only the one that is further ahead. */
       if (received_bytes == 0 || rival_bytes > received_bytes
           || (rival_bytes == received_bytes && request->rival->id < request->id))
         continue;

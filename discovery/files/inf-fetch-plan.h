@@ -6,34 +6,39 @@
 
 /* A transfer fails if no data is received or hashed for this long. */
 #define INF_FETCH_IDLE_TIMEOUT_US ((gint64)60 * G_USEC_PER_SEC)
-/* A source counts as slow if its rate, in bytes per second, is below the minimum after the trial
- * period. */
+/* A peer that we download from counts as slow if, after the trial period, it sends fewer than
+ * INF_FETCH_MIN_RATE bytes per second. */
 #define INF_FETCH_TRIAL_US ((gint64)10 * G_USEC_PER_SEC)
 #define INF_FETCH_MIN_RATE (64 * 1024)
 
-/* A request stops adding objects once it reaches this size. */
+/* Small objects are batched into one download request until their total size reaches this limit. */
 #define INF_FETCH_MAX_BATCH_BYTES ((guint64)64 * 1024 * 1024)
-/* Two concurrent requests per source keep the link busy. Each request needs a thread, so the
- * limit drops to one when many requests are active. */
+/* Two concurrent requests per source peer keep the link busy. Each request needs a thread, so
+ * the limit drops to one once INF_FETCH_MANY_REQUESTS are active. */
 #define INF_FETCH_MAX_REQUESTS_PER_SOURCE 2
 #define INF_FETCH_MANY_REQUESTS 16
 
 /**
  * InfFetchPlan:
  *
- * Decides which peer to request each object from. It does no I/O: the inputs are wants (sets of
- * needed objects), sources, progress, results and the time, and the outputs are actions, which
- * inf-files.c performs.
+ * Decides which peer to request each object from. A "want" is a set of objects that one caller
+ * needs, and a "source" is a peer that claims to have them.
+ *
+ * The plan does no I/O. Its inputs are wants, sources, progress, results and the time. Its outputs
+ * are actions, which inf-files.c performs.
  */
 typedef struct _InfFetchPlan InfFetchPlan;
 
 /**
  * InfFetchActionType:
- * @INF_FETCH_REQUEST: request @objects from @source, in order; @request is the id of the request
- * @INF_FETCH_STOP: cancel @request, which is unneeded or too slow; the plan has dropped it
- * @INF_FETCH_DONE: all objects of @want have arrived, the last one from @source; the plan has
- *   dropped the want
- * @INF_FETCH_FAILED: an object of @want is unavailable, see @error; the plan has dropped the want
+ * @INF_FETCH_REQUEST: request @objects from the peer @source, in order; @request is the id of the
+ *   request
+ * @INF_FETCH_STOP: cancel @request, which is unneeded or too slow
+ * @INF_FETCH_DONE: all objects of the set @want have arrived, the last one from @source
+ * @INF_FETCH_FAILED: an object of the set @want is unavailable; see @error
+ *
+ * What the caller must do next. The plan has already dropped a stopped request, and a set of wanted
+ * objects that is done or has failed.
  */
 typedef enum
 {
@@ -45,9 +50,10 @@ typedef enum
 
 /**
  * InfFetchAction:
- * @objects: (element-type InfObject) (nullable)
+ * @objects: (element-type InfObject) (nullable): the objects to request
  *
- * #InfFetchActionType says which fields are valid for each type.
+ * An instruction from the plan to its caller. #InfFetchActionType says which fields are valid for
+ * each type.
  */
 typedef struct
 {
@@ -61,10 +67,10 @@ typedef struct
 
 /**
  * InfFetchProgress:
- * @got_bytes: bytes received so far, including holes
- * @size_bytes: total size
+ * @got_bytes: bytes received so far, including holes in sparse files
+ * @size_bytes: total size of the objects to download
  * @rate: bytes per second over the last five to ten seconds
- * @source: the main source at present, or all zeros if there is none
+ * @source: the peer that is currently sending fastest, or all zeros if there is none
  * @n_sources: the number of peers that are sending the same object
  */
 typedef struct

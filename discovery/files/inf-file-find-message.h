@@ -15,7 +15,7 @@
 /**
  * InfFileFound:
  * @is_present: whether the peer has the object
- * @size_bytes: 0 if the peer does not have it
+ * @size_bytes: the object's size, or 0 if the peer does not have it
  * @name: the peer's name for the file, or ""
  */
 typedef struct

@@ -88,9 +88,9 @@ inf_file_finder_free (InfFileFinder *finder)
 
 /**
  * inf_file_finder_query:
- * @peer: (transfer full)
+ * @peer: (transfer full): the peer to query
  *
- * Queries @peer, or queues the query if too many are in progress.
+ * Asks @peer whether it has the file, or queues the query if too many are in progress.
  */
 void
 inf_file_finder_query (InfFileFinder *finder, InfTransferPeer *peer)

@@ -11,7 +11,8 @@
 /* Each upload has a thread, which blocks while the peer does not read. A well-behaved peer needs
  * two uploads for small objects, plus one for each large object. */
 #define MAX_UPLOADS_PER_PEER 128
-/* Leechers that join within this time are assigned in one batch. */
+/* Downloading peers (leechers) that join within this time are assigned their neighbors in one
+ * batch. */
 #define ASSIGN_DELAY_MS 20
 
 struct _InfFileServer
@@ -23,8 +24,8 @@ struct _InfFileServer
   GPtrArray *served;     /* of Served, oldest first */
   GPtrArray *offers;     /* of InfPartialOffer, borrowed */
   GHashTable *ended;     /* InfPeerId → gint64: last activity of its finished uploads */
-  GHashTable *rechecked; /* set of InfObjectId: rechecked once after a damage report */
-  GThreadPool *checker;  /* runs the rechecks, one at a time */
+  GHashTable *rechecked; /* set of InfObjectId rehashed after a damage report */
+  GThreadPool *checker;  /* rehashes those objects, one at a time */
   guint assign_timer;
 };
 
@@ -33,7 +34,7 @@ typedef struct
 {
   InfFileServer *server;
   InfPeerId peer_id;
-  InfUpload *objects; /* if set, the fields below are unused */
+  InfUpload *objects; /* whole-object upload; if set, the rest is unused */
   InfChunkUpload *chunks;
   InfObjectId id;
   const InfPartialOffer *offer; /* NULL unless this node is still downloading the object */
@@ -64,7 +65,8 @@ served_free (gpointer data)
   g_free (served);
 }
 
-/* Returns: (transfer full) (nullable): a new entry, which is not in the list yet */
+/* Returns: (transfer full) (nullable): a new upload record, not yet in self->served; %NULL if
+ *   the peer has too many uploads */
 static Served *
 admit_peer (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
 {
@@ -103,8 +105,6 @@ may_fetch (InfFileServer *self, const InfPeerId *peer_id, const InfObjectId *id,
   return inf_traffic_check_month (self->traffic, error);
 }
 
-/* Whole objects */
-
 static gboolean
 serve_objects (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
 {
@@ -142,9 +142,8 @@ on_objects_wanted (InfLinkIncoming *incoming, gpointer user_data)
     inf_link_incoming_reject (incoming, error);
 }
 
-/* Chunks */
-
-/* Returns: (transfer container) (element-type Served) */
+/* Returns: (transfer container) (element-type Served): the uploads to the peers that have joined
+ *   the swarm for object @id */
 static GPtrArray *
 list_leechers (InfFileServer *self, const InfObjectId *id)
 {
@@ -195,8 +194,9 @@ assign_new_leechers (gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-/* When a leecher leaves, the others move up but keep their neighbors, because a finished leecher
- * is the best source. */
+/* Called when a downloading peer (leecher) joins or leaves an object's swarm. When one leaves,
+ * the others move up in the upload queue. They keep their neighbors, because a peer that has
+ * finished is the best source. */
 static void
 on_upload_changed (gboolean is_finished, gpointer user_data)
 {
@@ -231,8 +231,9 @@ on_upload_changed (gboolean is_finished, gpointer user_data)
     }
 }
 
-/* Two submitters may stage the same file on this node at once. Prefers the download that uses
- * the same seeder as the requesting leecher. */
+/* Finds the download in progress whose chunks can serve @request. Two submitters may stage the
+ * same file on this node at once, so it prefers the download that uses the same seeder as the
+ * requesting peer. */
 static const InfPartialOffer *
 find_offer (InfFileServer *self, const InfChunkRequest *request)
 {
@@ -334,9 +335,9 @@ on_damage_reported (InfLinkCall *call, gpointer user_data)
 
 /**
  * inf_file_server_new:
- * @links: must be stopped before the server is freed
+ * @links: the peer connections; must be stopped before the server is freed
  * @store: (transfer none): must outlive the server, as must @traffic
- * @is_shared: (nullable): %NULL shares every object
+ * @is_shared: (nullable): decides which objects every node may download; %NULL shares every object
  */
 InfFileServer *
 inf_file_server_new (InfLinks *links, InfStore *store, InfTraffic *traffic,
@@ -372,15 +373,15 @@ inf_file_server_free (InfFileServer *server)
   g_free (server);
 }
 
-/* Starts serving a partial object to leechers. @offer is borrowed until
- * inf_file_server_withdraw(). */
+/* Starts serving the chunks of an unfinished download to other peers that download the same
+ * object. @offer is borrowed until inf_file_server_withdraw(). */
 void
 inf_file_server_offer (InfFileServer *server, const InfPartialOffer *offer)
 {
   g_ptr_array_add (server->offers, (gpointer)offer);
 }
 
-/* Sends HAVE for chunk @index to the connected leechers. */
+/* Notifies the peers that download @offer from this node that chunk @index is now available. */
 void
 inf_file_server_announce (InfFileServer *server, const InfPartialOffer *offer, guint index)
 {
@@ -392,7 +393,8 @@ inf_file_server_announce (InfFileServer *server, const InfPartialOffer *offer, g
     }
 }
 
-/* Stops accepting leechers. Connected leechers are disconnected unless @is_complete is set. */
+/* Stops offering an unfinished download to new peers. Peers that are already connected are
+ * disconnected, unless @is_complete is set. */
 void
 inf_file_server_withdraw (InfFileServer *server, const InfPartialOffer *offer, gboolean is_complete)
 {
@@ -408,7 +410,8 @@ inf_file_server_withdraw (InfFileServer *server, const InfPartialOffer *offer, g
     }
 }
 
-/* Returns: whether the object is shared, or granted to the peer */
+/* Returns: whether the peer may download the object, because it is shared with the whole grid or
+ *   the peer was granted access */
 gboolean
 inf_file_server_admits (InfFileServer *server, const InfPeerId *peer_id, const InfObjectId *id)
 {

@@ -7,21 +7,23 @@
 /**
  * InfFileServer:
  *
- * Serves objects from the store to authorized peers, acts as the tracker for the leechers of each
- * large object, and serves the chunks of objects that this node is still downloading. Use it only
- * from the main context.
+ * Serves objects (files identified by their hash) from the local store to authorized peers. For a
+ * large object it also acts like a BitTorrent tracker, and tells the downloading peers (leechers)
+ * about each other. It serves the chunks of objects that this node is still downloading, too. Use
+ * it only from the main context.
  */
 typedef struct _InfFileServer InfFileServer;
 
-/* Returns whether every member may fetch an object. Other objects need inf_store_pins_grant(). */
+/* Returns whether every node of the grid may download an object. Any other object is served only
+ * to peers that were given access with inf_store_pins_grant(). */
 typedef gboolean (*InfFileIsShared) (const InfObjectId *id, gpointer user_data);
 
 /**
  * InfPartialOffer:
- * @object: an object that this node is downloading
- * @ticket: the token that leechers must present
- * @seeder: the peer that supplied the chunk list
- * @fd: the partial file
+ * @object: an object that this node is still downloading
+ * @ticket: the token that other downloading peers must present to get chunks
+ * @seeder: the peer that has the whole object and supplied the list of chunk hashes
+ * @fd: the partially downloaded file
  * @is_present: one byte per chunk, nonzero if the chunk is present
  */
 typedef struct

@@ -5,24 +5,29 @@
 #include "discovery/files/inf-download.h"
 #include "discovery/files/swarm/inf-swarm.h"
 
-/* A fetch has two parts. Its small objects form one want in InfFetchPlan, and this file opens a
- * channel and a download for each request of the plan. Each large object gets a swarm. */
+/* A fetch (one call of inf_files_fetch_async()) has two parts. Its small objects go to
+ * InfFetchPlan as one set, and this file opens a channel and a download for each request that
+ * the plan makes. Each large object is downloaded in chunks from several peers, by an InfSwarm. */
 
 #define TICK_MS 500
-/* Concurrent swarms per fetch. Two keep the link busy while one starts or finishes. */
+/* How many large objects one fetch downloads at a time. Two keep the link busy while one
+ * download starts or finishes. */
 #define MAX_SWARMS 2
-/* Beyond this many objects, a peer has to resend objects that it sent for an earlier job. */
+/* How many received objects are remembered per peer. Beyond this limit, the peer has to resend
+ * objects that it already sent for an earlier job. */
 #define MAX_ARRIVED 100000
 
 struct _InfFiles
 {
   GObject parent;
 
-  InfFiles *service;       /* the parent of a per-peer instance, else NULL */
-  InfPeerId peer;          /* the peer of a per-peer instance */
-  GHashTable *arrived;     /* set of InfObjectId received for that peer */
-  GHashTable *peers;       /* InfPeerId → InfFiles, borrowed */
-  InfSwarmContext context; /* its pointers are owned by the parent */
+  /* For an instance from inf_files_ref_for_peer(), the node's main instance; otherwise NULL. */
+  InfFiles *service;
+  /* The peer on whose behalf this instance downloads; see inf_files_ref_for_peer(). */
+  InfPeerId peer;
+  GHashTable *arrived;     /* set of InfObjectId downloaded on behalf of @peer */
+  GHashTable *peers;       /* InfPeerId → per-peer InfFiles, borrowed */
+  InfSwarmContext context; /* pointers in it are owned by the main instance */
   InfFilesConfig config;
   InfFetchPlan *plan;
   GHashTable *requests; /* request id → Request */
@@ -43,21 +48,22 @@ typedef struct
   GArray *objects; /* of InfObject */
   InfDownload *download;
   GCancellable *cancellable; /* cancels opening the channel */
-  InfLinkChannel *channel;   /* NULL until it is open */
+  InfLinkChannel *channel;   /* NULL until the channel is open */
   GError *failure;           /* set if the channel failed to open */
-  guint n_pending;           /* unfinished steps: channel opening and download */
+  guint n_pending;           /* steps still running, of two: open and download */
 } Request;
 
 typedef struct
 {
   guint id;
-  guint want; /* 0 once the small objects have arrived */
+  /* The id under which InfFetchPlan tracks this fetch's small objects; 0 if none are pending. */
+  guint want;
   guint64 small_bytes;
-  GArray *large;      /* of InfObject: not started yet, the next one last */
-  GPtrArray *swarms;  /* borrowed */
-  GPtrArray *seeders; /* of InfEndpoint */
+  GArray *large;      /* of InfObject: large objects not yet started (a stack) */
+  GPtrArray *swarms;  /* of InfSwarm, borrowed: running large downloads */
+  GPtrArray *seeders; /* of InfEndpoint: peers that have the objects */
   gboolean is_resumable;
-  InfFetchProgress settled; /* excludes transfers in progress */
+  InfFetchProgress settled; /* progress of the finished downloads only */
   GError *error;
   GTask *task;
   gulong cancel_handler;
@@ -170,9 +176,9 @@ inf_files_new (InfLinks *links, InfStore *store, const InfFilesConfig *config)
  * @peer: the peer that lists the objects and may later read them: a submitter for inputs, or a host
  *   for outputs
  *
- * Returns an instance that fetches on behalf of @peer. Knowing a hash must not give access to
- * another job's file. The peer therefore has to send every object that it could not fetch from this
- * node, even if the object is already present or being downloaded.
+ * Returns an instance that downloads on behalf of @peer. Knowing a hash must not give access to
+ * another job's file. So unless @peer is allowed to download an object from this node, it has to
+ * send that object, even if this node already has it or is downloading it.
  *
  * Returns: (transfer full): an instance for inf_files_fetch_async(), shared by all jobs with that
  *   peer
@@ -194,7 +200,7 @@ inf_files_ref_for_peer (InfFiles *files, const InfPeerId *peer)
   return self;
 }
 
-/* See inf_file_server_get_served_us(). */
+/* Returns: the monotonic time at which file data was last sent to the peer, or 0 if never */
 gint64
 inf_files_get_served_us (InfFiles *files, const InfPeerId *peer_id)
 {
@@ -214,8 +220,6 @@ record_arrival (InfFiles *self, const InfObjectId *id)
     g_hash_table_add (self->arrived, g_memdup2 (id, sizeof *id));
 }
 
-/* Requests from the plan */
-
 static void
 close_channel (Request *request)
 {
@@ -225,7 +229,8 @@ close_channel (Request *request)
     g_cancellable_cancel (request->cancellable);
 }
 
-/* Reports a failed object to the plan. Errors caused by the sender are prefixed with its name. */
+/* Tells the download plan that object @index of @request did not arrive. Errors caused by the
+ * sending peer are prefixed with the peer's name. */
 static void
 report_missed (InfFiles *self, const Request *request, guint index, const GError *failure)
 {
@@ -336,9 +341,9 @@ stop_request (InfFiles *self, guint id)
   close_channel (request);
 }
 
-/* Fetches from local callers */
-
-/* Disk usage is accounted by the sizes that peers claim, so the size must match too. */
+/* Returns whether the store already has @object and this instance may use it without a download.
+ * The size must match as well as the hash, because disk usage is accounted by the sizes that
+ * peers claim. */
 static gboolean
 is_available (InfFiles *self, const InfObject *object)
 {
@@ -352,7 +357,8 @@ is_available (InfFiles *self, const InfObject *object)
              || inf_file_server_admits (self->context.server, &self->peer, id));
 }
 
-/* Starts the next large objects. Joins an existing swarm if another fetch has one. */
+/* Starts downloading the next large objects of @fetch. If another fetch is already downloading
+ * one of them, the two share that download. */
 static void
 join_swarms (InfFiles *self, Fetch *fetch)
 {
@@ -506,7 +512,7 @@ on_tick (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Returns whether the fetch has ended. */
+/* Starts the next large downloads of a fetch. Returns whether the fetch has completed or failed. */
 static gboolean
 advance_fetch (gpointer id, gpointer value, gpointer self)
 {
@@ -572,7 +578,8 @@ remember_source (InfFiles *self, InfEndpoint *source)
 /**
  * inf_files_fetch_async:
  * @source: a peer that is expected to have the objects
- * @objects: (array length=n_objects): the caller must have pinned them
+ * @objects: (array length=n_objects): the objects to download; the caller must hold an
+ *   inf_store_pin() on each
  * @cancellable: (nullable)
  * @progress: (nullable)
  * @callback: called when all objects are verified and stored, or one has failed

@@ -11,8 +11,9 @@ G_DECLARE_FINAL_TYPE (InfFiles, inf_files, INF, FILES, GObject)
 /**
  * InfFiles:
  *
- * Transfers objects between peers: small objects in batches (inf-fetch-plan.h) and large ones in
- * chunks (swarm/). It also owns the server that handles requests from peers (inf-file-server.h).
+ * Transfers objects (files identified by their hash) between peers: small objects in batches
+ * (inf-fetch-plan.h) and large ones in chunks (swarm/). It also owns the server that handles
+ * requests from peers (inf-file-server.h).
  */
 
 /**
@@ -25,9 +26,10 @@ typedef void (*InfFilesProgressFunc) (const InfFetchProgress *progress, gpointer
 /**
  * InfFilesConfig:
  * @traffic: (nullable): the owner's bandwidth limits
- * @is_shared: (nullable): called until the links are stopped; %NULL shares every object
+ * @is_shared: (nullable): decides which objects every node may download; %NULL shares every object.
+ *   It is called until the peer connections are stopped.
  * @locate: (nullable): returns a peer's endpoint (transfer full), or %NULL if it is unknown.
- *   Without this function, the node downloads only from seeders.
+ *   Without this function, the node downloads only from peers that have the whole object (seeders).
  * @destroy: (nullable): frees @locate_data
  */
 typedef struct

@@ -11,10 +11,11 @@
 #define TYPE G_VARIANT_TYPE ("(aaya(ayayx))")
 #define MAX_SIZE_BYTES (256 * 1024 * 1024)
 #define MAX_FILES 100000
-/* A scan starts no new file after this time, so that the files hashed so far become available. */
+/* After running this long, a scan of the shared folders hashes no further files, so that those
+ * hashed so far become available. */
 #define SCAN_US (2 * G_USEC_PER_SEC)
-/* A file that changed this recently may still be written to, and another write might not change
- * its timestamp. */
+/* A file that changed this recently is left for the next scan. It may still be written to, and
+ * another write might not change its timestamp. */
 #define SETTLE_US (500 * 1000)
 
 /* Returns: (transfer full): an empty index */
@@ -157,11 +158,12 @@ visit_path (Scan *scan, const char *path)
  * inf_folder_index_scan:
  * @index: an empty index
  * @before: the previous index; unchanged files are not hashed again
- * @store: receives a reference to each file
+ * @store: receives a symbolic link to each file
  * @private_dir: a folder to exclude
  * @copy: reports hashing progress and cancels the scan
  *
- * Adds the files under the roots to @index, skipping hidden files and symbolic links. Blocks.
+ * Adds the files in the shared folders (@index->roots) to @index, skipping hidden files and
+ * symbolic links. Blocks.
  */
 void
 inf_folder_index_scan (InfFolderIndex *index, const InfFolderIndex *before, InfStore *store,

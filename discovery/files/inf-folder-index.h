@@ -17,9 +17,11 @@ typedef struct
  * InfFolderIndex:
  * @roots: absolute paths of the shared folders and single files
  * @files: (element-type filename InfIndexedFile): the files under the roots
- * @watched: (element-type filename): the roots and their subfolders
- * @pins: (nullable): keeps the files in the store until they are pinned elsewhere
- * @n_skipped: files that are unreadable, have an unsafe name or exceed the limit
+ * @watched: (element-type filename): the paths to monitor: the roots and their subfolders
+ * @pins: (nullable): keeps the files from being removed from the store until the caller has pinned
+ *   them itself
+ * @n_skipped: the number of files that are unreadable, have an unsafe name or exceed the limit of
+ *   100,000 files
  * @is_unfinished: whether some files still need hashing
  *
  * The result of one scan of the shared folders.

@@ -78,7 +78,8 @@ read_head (InfObjectStream *stream)
   return INF_OBJECT_STREAM_BEGIN;
 }
 
-/* Parses a part header. Returns %INF_OBJECT_STREAM_MORE if data follows. */
+/* Parses the length that starts a run of data or a hole. Returns %INF_OBJECT_STREAM_MORE if data
+ * follows. */
 static InfObjectStreamEvent
 read_part (InfObjectStream *stream)
 {
@@ -172,9 +173,9 @@ inf_object_stream_write_missing (guint8 ret_head[INF_OBJECT_STREAM_HEAD_BYTES])
 
 /**
  * inf_object_stream_write_part:
- * @ret_part: (out): the part header
- * @size_bytes: must be greater than 0
- * @is_hole: whether the bytes are zeros and are omitted
+ * @ret_part: (out): the encoded header of a run of data or zeros
+ * @size_bytes: the length of the run; must be greater than 0
+ * @is_hole: whether the bytes are zeros, which are not sent
  */
 void
 inf_object_stream_write_part (guint8 ret_part[INF_OBJECT_STREAM_PART_BYTES], guint64 size_bytes,

@@ -175,7 +175,8 @@ inf_owner_files_new (const char *path, InfStore *store)
   owner_files->store = inf_store_ref (store);
   owner_files->files
       = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, NULL, file_free);
-  /* A damaged list may refer to objects, and the user may still want to recover it. */
+  /* Don't remove unused objects while a quarantined list or job database exists. It may refer to
+   * them, and the user may still want to recover it. */
   g_autofree char *state_dir = g_path_get_dirname (path);
   g_autofree char *name = g_path_get_basename (path);
   if (load (owner_files) && !inf_damaged_file_exists (state_dir, name)
@@ -331,10 +332,11 @@ inf_owner_files_remove (InfOwnerFiles *owner_files, const InfObjectId *id, GErro
 
 /**
  * inf_owner_files_show:
- * @names: (array zero-terminated=1): one or more safe names, sorted with strcmp()
+ * @names: (array zero-terminated=1): the names of the files with content @id, sorted with strcmp();
+ *   at least one, and each must pass inf_file_name_is_safe()
  *
- * Lists content from the shared folders under all of @names, which are not saved. The first is its
- * main name, unless the owner has also added the file.
+ * Lists a file that was found in the shared folders. The names are not saved to disk. The first
+ * becomes the file's main name, unless the owner has also added the file explicitly.
  */
 void
 inf_owner_files_show (InfOwnerFiles *owner_files, const InfObjectId *id, const char *const *names,
@@ -357,7 +359,8 @@ inf_owner_files_show (InfOwnerFiles *owner_files, const InfObjectId *id, const c
   report_change (owner_files, file, TRUE);
 }
 
-/* Unlists a file from a shared folder. If the owner has also added it, it keeps that name. */
+/* Removes a file from the list because the shared folders no longer contain it. If the owner has
+ * also added the file explicitly, it stays listed under the name it was added with. */
 void
 inf_owner_files_hide (InfOwnerFiles *owner_files, const InfObjectId *id)
 {

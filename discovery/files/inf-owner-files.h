@@ -7,9 +7,9 @@
 /**
  * InfOwnerFiles:
  *
- * The named files that the node's owner has added, downloaded or shared. Each stays pinned while it
- * is listed, so that the end of a job or lease does not delete it. Job inputs and outputs are not
- * listed. Use it only from the main context.
+ * The list of named files that the node's owner has added, downloaded or shared. A listed file is
+ * pinned in the object store, so that the end of a job or lease does not delete it. Job inputs and
+ * outputs are not listed. Use it only from the main context.
  */
 typedef struct _InfOwnerFiles InfOwnerFiles;
 

@@ -20,9 +20,9 @@ struct _InfSharedFolders
   char *state_dir;
   char *index_path;
   InfStore *store;
-  InfOwnerFiles *owner_files; /* NULL before start and after free */
-  GPtrArray *roots;           /* NULL-terminated */
-  GPtrArray *waiting;         /* of GTask: changes made since the last scan started */
+  InfOwnerFiles *owner_files; /* set while the folders are being monitored */
+  GPtrArray *roots;           /* the shared paths; NULL-terminated */
+  GPtrArray *waiting;         /* of GTask: (un)share calls awaiting the next scan */
   GHashTable *monitors;       /* path → GFileMonitor */
   InfFolderIndex *index;
   InfCopy *hashing; /* progress of the latest scan */
@@ -30,7 +30,7 @@ struct _InfSharedFolders
   guint delay_timer, periodic_timer;
 
   /* State of the running scan */
-  InfFolderIndex *next;  /* NULL if no scan is running */
+  InfFolderIndex *next;  /* index being built; NULL if no scan is running */
   GPtrArray *completing; /* of GTask: completed when the scan ends */
 };
 
@@ -113,7 +113,8 @@ compare_names (gconstpointer a, gconstpointer b)
   return strcmp (*(char *const *)a, *(char *const *)b);
 }
 
-/* Lists each content once, with the names of all files that have it. */
+/* Updates the owner's file list after a scan. Files with identical content get one entry with
+ * all their names, and files that have disappeared are removed. */
 static void
 update_owner_files (InfSharedFolders *self, const InfFolderIndex *before)
 {
@@ -121,7 +122,7 @@ update_owner_files (InfSharedFolders *self, const InfFolderIndex *before)
                                                            NULL, (GDestroyNotify)g_ptr_array_unref);
   g_autoptr (InfStorePins) gone = inf_store_pins_new (self->store);
   GHashTableIter iter;
-  InfIndexedFile *file; /* its first member is the id */
+  InfIndexedFile *file; /* starts with the id, so it can serve as a hash key */
   GPtrArray *names;
   char *path;
 
@@ -146,7 +147,8 @@ update_owner_files (InfSharedFolders *self, const InfFolderIndex *before)
   while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&file))
     if (!g_hash_table_contains (contents, file))
       {
-        /* Pin it here so that a single thread removes all of these files. */
+        /* Hold the last pin in @gone, so that one thread removes all vanished files from the
+         * store instead of one thread per file. */
         inf_store_pins_add (gone, &file->id);
         inf_owner_files_hide (self->owner_files, &file->id);
       }
@@ -227,8 +229,9 @@ begin_scan (InfSharedFolders *self)
 
 /**
  * inf_shared_folders_new:
- * @state_dir: holds the index and is never shared
- * @store: must not have been swept yet, so that previously shared files can be pinned
+ * @state_dir: holds the index of the shared files, and is itself never shared
+ * @store: the object store, before inf_store_sweep(), which would remove the previously shared
+ *   files
  */
 InfSharedFolders *
 inf_shared_folders_new (const char *state_dir, InfStore *store)
@@ -259,7 +262,8 @@ inf_shared_folders_new (const char *state_dir, InfStore *store)
   return self;
 }
 
-/* @owner_files must outlive @folders. */
+/* Starts scanning the shared folders and listing their files in @owner_files, which must outlive
+ * @folders. */
 void
 inf_shared_folders_start (InfSharedFolders *folders, InfOwnerFiles *owner_files)
 {
@@ -268,8 +272,8 @@ inf_shared_folders_start (InfSharedFolders *folders, InfOwnerFiles *owner_files)
     begin_scan (folders);
 }
 
-/* Schedules a scan. Call this after removing an added file, because a shared folder may contain
- * the same file. */
+/* Schedules a scan of the shared folders. Call this after the owner removes an explicitly added
+ * file, because a shared folder may contain the same file. */
 void
 inf_shared_folders_rescan (InfSharedFolders *folders)
 {

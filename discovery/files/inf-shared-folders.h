@@ -5,18 +5,20 @@
 /**
  * InfSharedFolders:
  *
- * The folders and single files that the owner shares in place. This object monitors them, hashes
- * new and changed files in a thread, and updates #InfOwnerFiles. Use it only from the main context.
+ * The folders and single files that the owner shares with the grid in place, without copying them.
+ * This object monitors them, hashes new and changed files in a thread, and updates #InfOwnerFiles.
+ * Use it only from the main context.
  */
 typedef struct _InfSharedFolders InfSharedFolders;
 
 /**
  * InfSharingState:
  * @roots: (transfer none): the shared paths
- * @n_files: files that other nodes can find
- * @n_skipped: files that are unreadable, have an unsafe name or exceed the limit
+ * @n_files: the number of files that other nodes can find
+ * @n_skipped: the number of files that are unreadable, have an unsafe name or exceed the limit of
+ *   100,000 files
  * @is_busy: whether a scan is in progress
- * @left_bytes: bytes known to need hashing
+ * @left_bytes: how many bytes the scan still has to hash, as far as is known
  */
 typedef struct
 {

@@ -101,7 +101,8 @@ inf_store_stat (InfStore *store, const InfObjectId *id, InfStoreObject *ret_obje
   return TRUE;
 }
 
-/* Returns: (transfer full) (element-type InfObjectId): all ids, including dangling references */
+/* Returns: (transfer full) (element-type InfObjectId): the ids of all objects, including links
+ *   to shared files that have changed or disappeared */
 static GArray *
 list_ids (InfStore *store)
 {
@@ -145,9 +146,9 @@ inf_store_list (InfStore *store)
 
 /**
  * inf_store_remove_unneeded:
- * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_REFUSED if the object is pinned
+ * @error: #INF_ERROR_NOT_FOUND, or #INF_ERROR_REFUSED if the object is in use (pinned)
  *
- * Removes an unpinned object, such as one left behind by a crash.
+ * Removes an object that nothing uses, such as one left behind by a crash.
  */
 gboolean
 inf_store_remove_unneeded (InfStore *store, const InfObjectId *id, GError **error)
@@ -181,9 +182,9 @@ inf_store_get_partial_path (InfStore *store, const InfObject *object)
   return g_strdup_printf ("%s/%s-%" G_GUINT64_FORMAT, dir, hex, object->size_bytes);
 }
 
-/* Removes the least recently written partial download that is not locked. Does nothing unless it
- * is older than @before_unix_s and all unlocked partial downloads together would free
- * @lacking_bytes. */
+/* Removes the least recently written partial download that is not in use (locked). Does nothing
+ * unless that download is older than @before_unix_s, and removing all unused partial downloads
+ * would free at least @lacking_bytes. Returns whether a download was removed. */
 gboolean
 inf_store_evict_partial (InfStore *store, gint64 before_unix_s, guint64 lacking_bytes)
 {
@@ -275,8 +276,10 @@ name_without_replacing (const char *temporary, const char *path)
  * @id: a complete or partial object; borrowed until the same pointer is passed to
  *   inf_store_end_sending()
  *
- * Call this before opening an object for a peer. It blocks inf_store_move_out(), because the peer
- * would otherwise read data that a job writes to the moved file. The object can still be removed.
+ * Marks an object as being uploaded. Call this before opening the object for a peer.
+ *
+ * The mark holds off inf_store_move_out(), because the peer would otherwise read data that a job
+ * writes to the moved file. The object can still be removed.
  */
 void
 inf_store_begin_sending (InfStore *store, const InfObjectId *id)

@@ -13,8 +13,8 @@ struct _InfStorePins
 {
   InfStore *store;
   GArray *ids;          /* of InfObjectId */
-  GHashTable *grantees; /* set of InfPeerId; NULL until the first grant */
-  GHashTable *granted;  /* set of InfObjectId: the first @n_granted of @ids */
+  GHashTable *grantees; /* set of InfPeerId allowed to download; NULL if none */
+  GHashTable *granted;  /* set of InfObjectId they may download */
   guint n_granted;
 };
 
@@ -43,7 +43,8 @@ inf_store_pins_new (InfStore *store)
 /**
  * inf_store_pins_free:
  *
- * Releases the pins. Objects with no other pin are removed asynchronously.
+ * Releases the pins and frees the set. Objects that nothing else uses are removed from the store
+ * asynchronously.
  */
 void
 inf_store_pins_free (InfStorePins *pins)
@@ -73,7 +74,8 @@ inf_store_pins_abandon (InfStorePins *pins)
 /**
  * inf_store_pins_add:
  *
- * Pins an object, which does not have to exist yet.
+ * Adds an object to the set, which keeps it from being removed from the store. The object does not
+ * have to exist yet.
  */
 void
 inf_store_pins_add (InfStorePins *pins, const InfObjectId *id)

@@ -6,7 +6,8 @@
 /**
  * InfStorePins:
  *
- * A set of pins on store objects that are released together.
+ * A set of pins (see inf_store_pin()) that are released together. A pin keeps an object from being
+ * removed from the store.
  */
 typedef struct _InfStorePins InfStorePins;
 

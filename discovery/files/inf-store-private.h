@@ -13,7 +13,7 @@ struct _InfStore
   GMutex lock;
   GHashTable *pins;     /* InfObjectId → pin count */
   GHashTable *verified; /* set of InfObjectId: verified since the store was opened */
-  GPtrArray *grants;    /* of InfStorePins that have grants, borrowed */
+  GPtrArray *grants;    /* of InfStorePins that give peers access, borrowed */
   GPtrArray *sending;   /* of InfObjectId, borrowed: one for each upload */
   GCond sent;           /* signaled when an upload ends */
   InfStoreChanged changed;

@@ -16,19 +16,22 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* Objects are stored at DIR/ab/cdef…, named by their hash. A new object is written in DIR/tmp
- * and renamed once it is complete and hashed, so it appears atomically.
+/* The store holds files (objects) at DIR/ab/cdef…, named by their hash. A new object is written
+ * in DIR/tmp and renamed once it is complete and hashed, so it appears atomically.
  *
- * Each job or lease that needs an object pins it, and the object is removed with its last pin.
- * The store is thread-safe: objects are added and removed only under its lock.
+ * Each job or lease that needs an object pins it, which increments a use count. The object is
+ * removed when its last pin is released. The store is thread-safe: objects are added and removed
+ * only under its lock.
  *
  * After a power failure, a file's content may not match its name. The objects of jobs and
- * leases, which do not survive a restart, are therefore swept at startup. The owner's files are
- * synced before they are listed, and verified before their first use in each run.
+ * leases, which do not survive a restart, are therefore deleted at startup. The owner's files
+ * are synced before they are listed, and verified before their first use in each run.
  *
- * A large object has its chunk list in a file next to it. A reference is a symbolic link, at the
- * object's path, to a file that the owner shares in place. The link's mtime is the file's ctime
- * when it was hashed. If the two differ, the object counts as missing. */
+ * A large object has its list of chunk hashes in a file next to it.
+ *
+ * A file that the owner shares in place is stored as a "reference": a symbolic link at the
+ * object's path. The link's mtime is the file's ctime when it was hashed. If the two differ, the
+ * object counts as missing. */
 
 /* The store always leaves this much free disk space, or 1/20 of the disk if that is less. */
 #define RESERVED_BYTES ((guint64)1 << 30)
@@ -209,6 +212,8 @@ inf_store_create_temporary (InfStore *store, char **ret_path, GError **error)
 /**
  * inf_store_discard:
  * @path: (transfer full): from inf_store_create_temporary()
+ *
+ * Deletes a temporary file that will not become an object.
  */
 void
 inf_store_discard (InfStore *store, char *path)
@@ -225,7 +230,8 @@ get_list_path (InfStore *store, const InfObjectId *id)
   return g_strconcat (path, ".chunks", NULL);
 }
 
-/* Errors are ignored, because a missing or truncated list is rebuilt on demand. */
+/* Saves an object's list of chunk hashes. Errors are ignored, because a missing or truncated
+ * list is rebuilt on demand. */
 static void
 write_list (InfStore *store, const InfObjectId *id, GBytes *list)
 {
@@ -274,9 +280,11 @@ inf_store_is_current (const char *path, const struct stat *file)
 /**
  * inf_store_adopt:
  * @path: (transfer full): a complete file from inf_store_create_temporary()
- * @id: its hash, which the caller has verified
- * @list: (nullable): its chunk list
+ * @id: the file's hash, which the caller has verified
+ * @list: (nullable): the file's chunk hashes; see inf-chunk-list.h
  * @error: #INF_ERROR_FAILED
+ *
+ * Turns a temporary file into an object of the store.
  */
 gboolean
 inf_store_adopt (InfStore *store, char *path, const InfObjectId *id, GBytes *list, GError **error)
@@ -288,7 +296,7 @@ inf_store_adopt (InfStore *store, char *path, const InfObjectId *id, GBytes *lis
 
   g_mutex_lock (&store->lock);
   is_new = !inf_store_has (store, id);
-  /* A reference never replaces a valid object. */
+  /* A symbolic link to a shared file never replaces an object that is already valid. */
   if (!is_new && g_file_test (from, G_FILE_TEST_IS_SYMLINK))
     {
       g_mutex_unlock (&store->lock);
@@ -334,7 +342,7 @@ inf_store_pin (InfStore *store, const InfObjectId *id)
   g_mutex_unlock (&store->lock);
 }
 
-/* Returns whether that was the last pin. */
+/* Decrements the object's use count. Returns whether nothing uses the object any more. */
 static gboolean
 unpin_locked (InfStore *store, const InfObjectId *id)
 {
@@ -373,7 +381,9 @@ remove_in_thread (gpointer path)
   return NULL;
 }
 
-/* @path: (transfer full) (nullable) */
+/* @path: (transfer full) (nullable): from inf_store_detach_locked()
+ *
+ * Deletes the file in a background thread. */
 void
 inf_store_delete_detached (char *path)
 {
@@ -404,7 +414,8 @@ typedef struct
   GArray *ids; /* of InfObjectId */
 } Unneeded;
 
-/* Skips objects that have been pinned again in the meantime. */
+/* Deletes objects whose use count reached zero. Skips those that have come into use (been
+ * pinned) again in the meantime. */
 static gpointer
 remove_unneeded_in_thread (gpointer data)
 {
@@ -451,9 +462,9 @@ inf_store_unpin_all (InfStore *store, GArray *ids)
   g_thread_unref (g_thread_new ("remove", remove_unneeded_in_thread, unneeded));
 }
 
-/* @path: (transfer full): a hashed file
+/* @path: (transfer full): a temporary file whose hash is @id
  *
- * Adds @path as the object @id and pins it for the caller. */
+ * Adds @path as the object @id, and pins it for the caller so that it is not removed. */
 static gboolean
 adopt_pinned (InfStore *store, char *path, const InfObjectId *id, GBytes *list, GError **error)
 {
@@ -519,11 +530,12 @@ inf_store_add_fd (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_id,
  * inf_store_add_reference:
  * @path: the absolute path of a regular file, without symbolic links
  * @copy: (nullable): receives progress
- * @ret_id: (out): the object, pinned for the caller; unchanged on failure
+ * @ret_id: (out): the object, which the caller must release with inf_store_unpin(); unchanged on
+ *   failure
  * @error: #INF_ERROR_CANCELLED, #INF_ERROR_FAILED
  *
- * Hashes a file and adds a reference to it, without copying. The object disappears when the file
- * changes, which may happen before this function returns.
+ * Hashes a file and adds a symbolic link to it to the store, without copying. The object disappears
+ * when the file changes, which may happen before this function returns.
  */
 gboolean
 inf_store_add_reference (InfStore *store, const char *path, InfCopy *copy, InfObjectId *ret_id,
@@ -556,7 +568,8 @@ inf_store_add_reference (InfStore *store, const char *path, InfCopy *copy, InfOb
  * inf_store_add_linked:
  * @fd: a regular file that is no longer being written; its mode may be changed
  * @copy: (nullable): receives progress
- * @ret_id: (out): the object, pinned for the caller; unchanged on failure
+ * @ret_id: (out): the object, which the caller must release with inf_store_unpin(); unchanged on
+ *   failure
  * @error: #INF_ERROR_TOO_LARGE if the disk is full, #INF_ERROR_FAILED
  *
  * Hashes a file and hard-links it into the store. Falls back to copying.
@@ -576,8 +589,9 @@ inf_store_add_linked (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_i
 
 /**
  * inf_store_add_bytes:
- * @bytes: should be small, because it is hashed synchronously
- * @ret_id: (out): the object, pinned for the caller; unchanged on failure
+ * @bytes: the content to store; should be small, because it is hashed synchronously
+ * @ret_id: (out): the object, which the caller must release with inf_store_unpin(); unchanged on
+ *   failure
  * @error: #INF_ERROR_FAILED or a #GFileError
  */
 gboolean
@@ -648,8 +662,9 @@ inf_store_has (InfStore *store, const InfObjectId *id)
   return stat (path, &info) == 0 && inf_store_is_current (path, &info);
 }
 
-/* Returns: whether the object is stored as a file rather than a reference. Jobs require this,
- *   because a reference can become invalid even while it is pinned. */
+/* Returns: whether the store has its own copy of the object, rather than a symbolic link to a
+ *   file that the owner shares. Jobs need a copy, because a shared file can change while it is
+ *   in use. */
 gboolean
 inf_store_owns (InfStore *store, const InfObjectId *id)
 {
@@ -726,12 +741,12 @@ inf_store_check (InfStore *store, const InfObjectId *id, InfCopy *copy, GError *
 
 /**
  * inf_store_get_chunk_list:
- * @object: a chunked object
+ * @object: an object that is large enough to be transferred in chunks
  * @error: as for inf_store_open_object()
  *
  * Blocks to rebuild the list if it is missing.
  *
- * Returns: (transfer full) (nullable): the chunk list; see inf-chunk-list.h
+ * Returns: (transfer full) (nullable): the list of the object's chunk hashes; see inf-chunk-list.h
  */
 GBytes *
 inf_store_get_chunk_list (InfStore *store, const InfObject *object, GError **error)

@@ -17,7 +17,8 @@ typedef struct
 /**
  * InfObject:
  *
- * The hash and size of an object, as advertised to the node that fetches it.
+ * The hash and size of an object (a file in the content-addressed store), as advertised to the node
+ * that downloads it.
  */
 typedef struct
 {
@@ -34,7 +35,7 @@ typedef struct _InfStore InfStore;
 /**
  * InfStoreObject:
  * @added_unix_us: when the object entered the store
- * @n_pins: the number of current users
+ * @n_pins: how many inf_store_pin() calls currently keep the object from being removed
  */
 typedef struct
 {
@@ -74,7 +75,8 @@ void inf_store_unpin (InfStore *store, const InfObjectId *id);
 void inf_store_unpin_all (InfStore *store, GArray *ids);
 void inf_store_sweep (InfStore *store);
 
-/* For code that writes objects directly: inf-download.c and swarm/inf-partial.c */
+/* Used by the code that writes downloads directly into the store: inf-download.c and
+ * swarm/inf-partial.c. */
 #define INF_STORE_RESUME_SUFFIX ".note"
 char *inf_store_get_partial_path (InfStore *store, const InfObject *object);
 void inf_store_mark_unverified (InfStore *store, const InfObjectId *id);

@@ -14,7 +14,8 @@
 #define PORTIONS_A_SECOND 50
 #define MIN_PORTION_BYTES 256
 #define MAX_PORTION_BYTES (256 * 1024)
-/* A crash loses at most this much of the monthly count. */
+/* The monthly traffic count is saved after this many bytes, so a crash loses at most this much
+ * of it. */
 #define SAVE_EVERY_BYTES (16 * 1024 * 1024)
 
 struct _InfTraffic
@@ -23,7 +24,7 @@ struct _InfTraffic
   GMutex lock;
   InfTrafficLimits limits;
   gint64 busy_until_us[2];
-  guint month; /* YYYYMM */
+  guint month; /* the month being counted, as YYYYMM */
   guint64 month_bytes;
   guint64 unsaved_bytes;
 };
@@ -143,7 +144,8 @@ inf_traffic_record (InfTraffic *traffic, InfTrafficDirection direction, gsize n_
   return MAX (*until_us - now_us, 0);
 }
 
-/* The line has a fixed length and is overwritten in place, so the file is never empty. */
+/* Saves the monthly traffic count if more than @n_bytes are unsaved. The line has a fixed length
+ * and is overwritten in place, so the file is never empty. */
 static void
 save_beyond (InfTraffic *self, guint64 n_bytes)
 {

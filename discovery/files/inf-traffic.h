@@ -18,11 +18,11 @@ typedef enum
 
 /**
  * InfTrafficLimits:
- * @up_bytes_s: total upload rate
- * @down_bytes_s: total download rate
+ * @up_bytes_s: total upload rate, in bytes per second
+ * @down_bytes_s: total download rate, in bytes per second
  * @month_bytes: uploads plus downloads per calendar month
  *
- * 0 means unlimited.
+ * The owner's limits on file transfers. 0 means unlimited.
  */
 typedef struct
 {

@@ -39,18 +39,18 @@ typedef struct
 typedef struct
 {
   InfTransfer info;    /* the public part; must be first */
-  gint64 boot_unix_us; /* see inf_clock_take_step_us() */
+  gint64 boot_unix_us; /* boot time, to detect wall clock jumps */
   InfTransferQueue *transfers;
   GCancellable *cancellable;
-  InfFileFinder *finder;    /* NULL once the file has arrived or the transfer has ended */
+  InfFileFinder *finder;    /* searches for peers; NULL once the search is over */
   GPtrArray *sources;       /* of Source */
-  GPtrArray *attempts;      /* of Attempt, one per claimed size */
-  gboolean queries_all;     /* not just the suggested peers */
+  GPtrArray *attempts;      /* of Attempt: one download per size that peers claim */
+  gboolean queries_all;     /* query every peer, not just the suggested ones */
   gint64 fetching_since_us; /* when the first source was found */
-  InfCopy *saving;          /* NULL unless the file is being saved */
+  InfCopy *saving;          /* progress of saving to info.to; NULL before and after */
   gboolean has_own_name;    /* the owner chose the name */
-  InfLinkCall *offer;       /* the sender's pending call; NULL if not an offer */
-  InfTransferPeer *sender;  /* NULL once the offer is accepted */
+  InfLinkCall *offer;       /* call of a peer that offers the file, else NULL */
+  InfTransferPeer *sender;  /* the offering peer; NULL once the offer is accepted */
   GSource *offer_watch;
 } Work;
 
@@ -68,7 +68,7 @@ struct _InfTransferQueue
 
   InfStore *store;
   InfOwnerFiles *owner_files;
-  InfLinks *links; /* NULL while offline */
+  InfLinks *links; /* peer connections; NULL while offline */
   InfFiles *files;
   InfTransferQueuePeers peers;
   gpointer peers_data;
@@ -122,7 +122,8 @@ work_unref (gpointer work)
   g_rc_box_release_full (work, work_clear);
 }
 
-/* Takes a reference for a callback. A fetch can finish after its transfer has left the list. */
+/* Takes a reference on @work and its queue for a callback. A download can finish after its
+ * transfer has been removed from the queue. */
 static Work *
 work_hold (Work *work)
 {
@@ -332,7 +333,7 @@ arrive (Work *work)
   InfStoreObject object;
 
   g_clear_pointer (&work->finder, inf_file_finder_free);
-  /* Cancel the fetches for other sizes, which were wrong. */
+  /* Cancel the downloads from peers that claimed a different, wrong size for the file. */
   g_cancellable_cancel (work->cancellable);
   if (inf_store_stat (work->transfers->store, &work->info.object, &object))
     work->info.size_bytes = work->info.got_bytes = object.size_bytes;
@@ -355,7 +356,8 @@ set_source (Work *work, const Source *source)
   work->info.name = g_strdup (source->found.name);
 }
 
-/* If there are fetches for several sizes, reports the one that has received the most. */
+/* Peers may claim different sizes for the file, and each size has its own download. Only the
+ * download that has received the most reports progress. */
 static void
 on_progress (const InfFetchProgress *progress, gpointer user_data)
 {
@@ -417,7 +419,9 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
   work_release (work);
 }
 
-/* @peer: (transfer full): claims to have the file */
+/* @peer: (transfer full): a peer that claims to have the file
+ *
+ * Adds @peer to the download for the size that it claims, or starts such a download. */
 static void
 add_source (Work *work, InfTransferPeer *peer, const InfFileFound *found)
 {
@@ -561,7 +565,7 @@ add_work (InfTransferQueue *transfers, const InfObjectId *object, const char *na
 
 /**
  * inf_transfer_queue_begin:
- * @name: the file name, or "" to use the source's name
+ * @name: the file name, or "" to use the name that the sending peer has for the file
  * @to: (nullable): an absolute path to which the file is also saved
  * @error: #INF_ERROR_INVALID, #INF_ERROR_EXISTS if @to exists, #INF_ERROR_UNREACHABLE while offline
  *
@@ -578,7 +582,7 @@ inf_transfer_queue_begin (InfTransferQueue *transfers, const InfObjectId *object
   work = add_work (transfers, object, name);
   work->info.state = INF_TRANSFER_SEARCHING;
   work->info.to = g_strdup (to);
-  /* Pin the object so that it is not removed when its other users unpin it. */
+  /* Keep the object in the store for this transfer, even if its other users release it. */
   inf_store_pin (transfers->store, object);
   emit_changed (work);
   g_idle_add_full (G_PRIORITY_DEFAULT, begin_later, work_hold (work), work_release);
@@ -663,7 +667,8 @@ on_find_request (InfLinkCall *call, gpointer user_data)
       inf_link_call_return_error (call, error);
       return;
     }
-  /* The objects of jobs are not shared. */
+  /* Report only the owner's files. The inputs and outputs of jobs are in the store too, but are
+   * private. */
   const InfOwnerFile *file = inf_owner_files_lookup (self->owner_files, &id);
   if (file && inf_store_stat (self->store, &id, &object))
     {
@@ -725,7 +730,7 @@ on_offered (InfLinkCall *call, gpointer user_data)
   work->info.state = INF_TRANSFER_OFFERED;
   work->info.size_bytes = found.size_bytes;
   set_source (work, &(Source){ sender, found });
-  work->queries_all = TRUE; /* prevents queries to other peers */
+  work->queries_all = TRUE; /* makes query_all() a no-op: use only the sender */
   work->sender = sender;
   work->offer = call;
   work->offer_watch = g_cancellable_source_new (inf_link_call_get_cancellable (call));

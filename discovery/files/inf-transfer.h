@@ -26,13 +26,13 @@ typedef enum
  * InfTransfer:
  * @id: unique within this run of the node
  * @name: the file name, or "" while unknown
- * @size_bytes: 0 while unknown
+ * @size_bytes: the file size, or 0 while unknown
  * @rate: current bytes per second
  * @n_sources: the number of peers that are sending
- * @from: the name of the main source, or ""
+ * @from: the name of the peer that sends the most, or ""
  * @message: (nullable): the reason for a failure
  * @to: (nullable): a path to which the file is also saved
- * @ended_unix_us: 0 until the transfer ends
+ * @ended_unix_us: when the transfer ended, or 0 while it is active
  *
  * A download of one file. Only its #InfTransferQueue may modify it.
  */

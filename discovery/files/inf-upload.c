@@ -86,7 +86,8 @@ send_number (InfUpload *self, const guint8 *bytes, gsize n_bytes)
   return TRUE;
 }
 
-/* A file that is shared in place can be changed or unshared during the upload. */
+/* Checks that the monthly limit is not reached and that the file is still in the store. A file
+ * in one of the owner's shared folders can be changed or unshared during the upload. */
 static gboolean
 may_continue (InfUpload *self)
 {

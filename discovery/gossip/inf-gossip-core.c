@@ -12,11 +12,12 @@ struct _InfGossipCore
 
 /**
  * inf_gossip_core_new:
- * @session: must be greater than in every earlier run of this node
+ * @session: a number that identifies this run; must be greater than in every earlier run of this
+ *   node
  *
  * See inf_swim_new() for the other parameters.
  *
- * Returns: (transfer full): a core that knows only this node
+ * Returns: (transfer full): a new instance that knows no peers yet
  */
 InfGossipCore *
 inf_gossip_core_new (InfMembership *membership, const InfSwimTiming *timing, guint64 seed,
@@ -68,8 +69,8 @@ static void
 receive_first_contact (InfGossipCore *core, const InfOpened *opened, const InfAddress *from,
                        gint64 now_us)
 {
-  /* Check for a replay before the two expensive signature checks, because any eavesdropper can
-   * resend a hello. */
+  /* Any eavesdropper can resend a captured hello message, so check for a replay before the two
+   * expensive signature checks. */
   if (!inf_sealer_is_new (core->sealer, opened))
     return;
   const InfPublicKey *sender = inf_swim_check_hello (core->swim, opened->payload, now_us);
@@ -120,8 +121,8 @@ inf_gossip_core_receive (InfGossipCore *core, const guint8 *data, gsize size_byt
 /**
  * inf_gossip_core_receive_carried:
  *
- * Handles a datagram that arrived over the link to @peer. It may exceed the UDP size limit, and
- * must have been sealed by @peer.
+ * Handles a datagram that arrived over the TCP link to @peer. The datagram may exceed the UDP size
+ * limit, and must have been encrypted by @peer.
  */
 void
 inf_gossip_core_receive_carried (InfGossipCore *core, const guint8 *data, gsize size_bytes,
@@ -134,7 +135,9 @@ inf_gossip_core_receive_carried (InfGossipCore *core, const guint8 *data, gsize 
     receive (core, data, size_bytes, &link, now_us);
 }
 
-/* The peer's record may name a session from which no datagram has arrived yet. */
+/* Passes the session number from the peer's record to the encryption layer, which needs it to
+ * encrypt for that peer. After the peer restarts, its new record may arrive before any datagram
+ * of the new session. */
 static void
 learn_session (InfGossipCore *core, const InfPeerId *id)
 {
@@ -149,8 +152,10 @@ learn_session (InfGossipCore *core, const InfPeerId *id)
  * inf_gossip_core_seal_multicast:
  * @to: (element-type InfPeerId): the recipients; unknown peers are skipped
  *
+ * Encrypts @message for multicast.
+ *
  * Returns: (transfer full) (nullable): one datagram for all recipients, or %NULL if there are too
- *   many
+ *   many recipients
  */
 GBytes *
 inf_gossip_core_seal_multicast (InfGossipCore *core, const GArray *to, GBytes *message)
@@ -169,7 +174,7 @@ inf_gossip_core_seal_multicast (InfGossipCore *core, const GArray *to, GBytes *m
   return inf_sealer_seal_multicast (core->sealer, keys, message);
 }
 
-/* Replaces the payload of @action with the sealed datagram. Fails if the recipient's key is
+/* Replaces the payload of @action with an encrypted datagram. Fails if the recipient's key is
  * invalid. */
 static gboolean
 seal (InfGossipCore *core, InfSwimAction *action)
@@ -192,7 +197,7 @@ seal (InfGossipCore *core, InfSwimAction *action)
 /**
  * inf_gossip_core_next_action:
  *
- * Works like inf_swim_next_action(), but outgoing payloads are sealed.
+ * Works like inf_swim_next_action(), but outgoing payloads are encrypted.
  *
  * Returns: (transfer full) (nullable): the next action
  */

@@ -8,8 +8,8 @@
 /**
  * InfGossipCore:
  *
- * Combines an #InfSwim with an #InfSealer, so that its input and output are encrypted datagrams. It
- * uses no socket, clock or random number generator.
+ * Combines the membership protocol (#InfSwim) with encryption (#InfSealer), so that the input and
+ * output are encrypted datagrams. It uses no socket, clock or random number generator.
  */
 typedef struct _InfGossipCore InfGossipCore;
 

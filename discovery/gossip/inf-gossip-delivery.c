@@ -2,7 +2,8 @@
 
 #include "discovery/gossip/message/inf-gossip-kinds.h"
 
-/* Carries out the core's network actions: UDP sends, link sends and TCP probes. */
+/* Carries out the network actions that the gossip protocol requests: sending datagrams by UDP or
+ * over a TCP link, and probing a peer's TCP port. */
 
 /* Lists the addresses to dial: the one in @action, followed by the peer's known addresses. */
 static char **
@@ -56,8 +57,9 @@ is_published_address (InfGossip *self, const InfPeerId *id, const InfAddress *ad
   return FALSE;
 }
 
-/* A NAT router refuses connections on behalf of the machines behind it, so a refusal counts only
- * at one of the peer's own addresses. */
+/* Passes the result of a TCP probe to the failure detector. A NAT router refuses connections on
+ * behalf of the machines behind it, so a refused connection counts only at one of the peer's own
+ * addresses. */
 void
 inf_gossip_tcp_probed (const InfPeerId *peer, const InfAddress *address, InfSwimTcpProbe tcp_probe,
                        gpointer data)
@@ -71,8 +73,8 @@ inf_gossip_tcp_probed (const InfPeerId *peer, const InfAddress *address, InfSwim
   inf_gossip_run_actions (self);
 }
 
-/* A link pseudo-address cannot be dialed, so the first address in the peer's record is used
- * instead. */
+/* Starts a TCP probe of the peer in @action. If the action's address is only a placeholder for a
+ * TCP link, the first address that the peer advertises is probed instead. */
 void
 inf_gossip_tcp_probe (InfGossip *self, const InfSwimAction *action)
 {

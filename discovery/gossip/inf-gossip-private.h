@@ -16,16 +16,16 @@ struct _InfGossip
   InfGossipStorage *storage;
   gboolean uses_multicast;
 
-  InfPeerInfo *capacity; /* from inf_gossip_set_self() */
+  InfPeerInfo *capacity; /* the latest value given to inf_gossip_set_self() */
 
-  InfGossipCore *core; /* NULL unless running */
+  InfGossipCore *core; /* the protocol state, or NULL if not running */
   InfGossipSocket *socket;
   InfInterfaceWatch *interface_watch; /* NULL if rtnetlink is unavailable */
-  GBytes *own_addresses;              /* from the last interface scan */
+  GBytes *own_addresses;              /* the InfAddress array from the last interface scan */
   InfTcpProber *prober;
-  InfGossipCarryFunc carry; /* NULL without links */
+  InfGossipCarryFunc carry; /* sends datagrams over TCP links; may be NULL */
   gpointer carry_data;
-  InfGossipMessageFunc listener; /* may be NULL */
+  InfGossipMessageFunc listener; /* receives other modules' messages; may be NULL */
   gpointer listener_data;
   gboolean is_listening;
   InfSupernode supernode;
@@ -33,13 +33,13 @@ struct _InfGossip
   gint64 deadline_us;  /* when the timer fires */
   gint64 suspended_us; /* total suspend time since boot */
   gint64 refresh_us;
-  gint64 save_us; /* G_MAXINT64 if no save is pending */
+  gint64 save_us; /* when to save the state, or G_MAXINT64 if not needed */
 };
 
-/* inf-gossip.c */
+/* Defined in inf-gossip.c. */
 void inf_gossip_run_actions (InfGossip *self);
 
-/* inf-gossip-delivery.c */
+/* Defined in inf-gossip-delivery.c. */
 void inf_gossip_deliver (InfGossip *self, const InfSwimAction *action);
 void inf_gossip_tcp_probe (InfGossip *self, const InfSwimAction *action);
 void inf_gossip_tcp_probed (const InfPeerId *peer, const InfAddress *address,

@@ -62,7 +62,8 @@ inf_gossip_dup_own_addresses (InfGossip *self)
 /**
  * inf_gossip_count_others:
  *
- * Returns the number of other nodes that are alive or suspect.
+ * Returns the number of other nodes that are alive, including those that are only suspected of
+ * having failed.
  */
 guint
 inf_gossip_count_others (InfGossip *self)

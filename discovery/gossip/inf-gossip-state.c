@@ -9,8 +9,9 @@
 #define FILE_NAME "gossip"
 #define MAX_SIZE_BYTES (4u << 20)
 
-/* The fields are session, incarnation, replay windows (hint, session, highest counter), peers
- * (address or "", certificate, record) and seeds (address, whether the user added it). */
+/* The format of the state file; see InfGossipState. The fields are session number, incarnation
+ * number, replay windows (short peer ID, session, highest counter), peers (address or "",
+ * certificate, record) and seed addresses (address, whether the user added it). */
 #define STATE_TYPE G_VARIANT_TYPE ("(tua(ttt)a(sayay)a(sb))")
 
 static void

@@ -10,8 +10,8 @@
 /**
  * InfGossipStatePeer:
  * @address: where the peer was last reached, if @has_address is set
- * @certificate: not verified
- * @record: not verified
+ * @certificate: the peer's certificate, not yet verified
+ * @record: the peer's signed description of itself, not yet verified
  *
  * A saved peer, with everything needed to contact it right after a restart.
  */
@@ -26,6 +26,8 @@ typedef struct
 /**
  * InfGossipStateSeed:
  * @is_manual: whether the user added the address; otherwise it came from the invite
+ *
+ * A saved address at which to look for the grid (a seed).
  */
 typedef struct
 {
@@ -35,11 +37,13 @@ typedef struct
 
 /**
  * InfGossipState:
- * @incarnation: an upper bound on the incarnations of earlier runs
- * @session: the latest session number
- * @windows: (nullable): from inf_sealer_windows_to_variant(); never floating
+ * @incarnation: an upper bound on the SWIM incarnation numbers that this node used in earlier runs
+ * @session: the number that identified this node's latest run
+ * @windows: (nullable): the replay protection state from inf_sealer_windows_to_variant(); never
+ *   floating
  * @peers: (element-type InfGossipStatePeer) (nullable): some peers that were alive
- * @seeds: (element-type InfGossipStateSeed) (nullable): oldest first
+ * @seeds: (element-type InfGossipStateSeed) (nullable): addresses at which to look for the grid,
+ *   oldest first
  *
  * The contents of the gossip state file.
  */

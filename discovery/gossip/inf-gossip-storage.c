@@ -1,7 +1,8 @@
 #include "discovery/gossip/inf-gossip-storage.h"
 
-/* The saved incarnation is this far ahead of the current one. Even after a crash, the next run
- * therefore starts above every incarnation that peers have seen. */
+/* A node raises its incarnation number to override reports that it has failed. The number saved
+ * on disk is this far ahead of the current one, so that even after a crash the next run starts
+ * above every number that peers have seen. */
 #define INCARNATION_RESERVE 32
 
 /* After a restart, invite addresses and user-added addresses are tried after these delays,
@@ -13,13 +14,13 @@ struct _InfGossipStorage
 {
   char *state_dir;
   guint64 session;
-  guint32 incarnation;         /* the first of this run */
-  guint32 incarnation_on_disk; /* the next run starts above this */
-  GVariant *windows;           /* loaded replay windows, until restored */
-  GArray *peers;               /* InfGossipStatePeer */
-  GArray *former_seeds;        /* loaded InfGossipStateSeed, until restored */
-  GArray *seeds;               /* InfGossipStateSeed */
-  GThread *writer;             /* the last background save, until joined */
+  guint32 incarnation;         /* the incarnation number at the start of this run */
+  guint32 incarnation_on_disk; /* the next run's incarnation starts above this */
+  GVariant *windows;           /* replay state from disk; NULL once restored */
+  GArray *peers;               /* InfGossipStatePeer: the peers to save */
+  GArray *former_seeds;        /* InfGossipStateSeed from disk; NULL once restored */
+  GArray *seeds;               /* InfGossipStateSeed: the addresses to save */
+  GThread *writer;             /* the thread of the last background save, or NULL */
 };
 
 static void
@@ -64,8 +65,8 @@ set_array (GArray **array, GArray *value)
  * inf_gossip_storage_load:
  * @error: #INF_ERROR_FAILED
  *
- * Loads the saved state and chooses this run's session and incarnation. Call this before reading,
- * restoring or saving the state.
+ * Loads the saved state and chooses session and incarnation numbers that are higher than those of
+ * earlier runs. Call this before reading, restoring or saving the state.
  */
 gboolean
 inf_gossip_storage_load (InfGossipStorage *storage, gint64 now_unix_us, GError **error)
@@ -74,8 +75,8 @@ inf_gossip_storage_load (InfGossipStorage *storage, gint64 now_unix_us, GError *
 
   if (!inf_gossip_state_load (storage->state_dir, &state, error))
     return FALSE;
-  /* Both must increase with every start, even if the clock was set back; see
-   * inf-datagram-seal.c. */
+  /* The session and incarnation numbers must increase with every start, even if the clock was
+   * set back; see inf-datagram-seal.c. */
   storage->session = MAX ((guint64)now_unix_us, state.session + 1);
   storage->incarnation = state.incarnation == G_MAXUINT32 ? G_MAXUINT32 : state.incarnation + 1;
   g_clear_pointer (&storage->windows, g_variant_unref);
@@ -89,7 +90,8 @@ inf_gossip_storage_load (InfGossipStorage *storage, gint64 now_unix_us, GError *
 /**
  * inf_gossip_storage_get_incarnation:
  *
- * Returns this run's first incarnation, which is higher than any that peers have seen.
+ * Returns the SWIM incarnation number with which this run starts. It is higher than any that peers
+ * have seen from this node.
  */
 guint32
 inf_gossip_storage_get_incarnation (const InfGossipStorage *storage)
@@ -125,7 +127,8 @@ inf_gossip_storage_add_seed (InfGossipStorage *storage, const InfGossipStateSeed
   g_array_append_val (storage->seeds, *seed);
 }
 
-/* Seeds added in this run are tried immediately, and saved seeds after a delay. */
+/* Gives @swim the addresses at which to look for the grid (seeds). Addresses added in this run
+ * are tried immediately, and addresses loaded from disk after a delay. */
 static void
 restore_seeds (InfGossipStorage *storage, InfSwim *swim, gint64 now_us)
 {
@@ -151,7 +154,7 @@ restore_seeds (InfGossipStorage *storage, InfSwim *swim, gint64 now_us)
 /**
  * inf_gossip_storage_restore:
  *
- * Passes the loaded replay windows, peers and seeds to @core.
+ * Passes the replay protection state, peers and seed addresses that were loaded from disk to @core.
  */
 void
 inf_gossip_storage_restore (InfGossipStorage *storage, InfGossipCore *core, gint64 now_us)
@@ -173,7 +176,8 @@ inf_gossip_storage_restore (InfGossipStorage *storage, InfGossipCore *core, gint
 /**
  * inf_gossip_storage_needs_save:
  *
- * Returns whether half of the reserved incarnations are used up, so that the state must be saved.
+ * Returns whether the state must be saved because this node's incarnation number is catching up
+ * with the higher number saved on disk. See INCARNATION_RESERVE.
  */
 gboolean
 inf_gossip_storage_needs_save (const InfGossipStorage *storage, InfGossipCore *core)

@@ -8,8 +8,9 @@
 /**
  * InfGossipStorage:
  *
- * Carries gossip state across restarts: the session and incarnation numbers, replay windows, some
- * peers, and seed addresses.
+ * Saves and restores the gossip state across restarts: the counters that must increase with every
+ * run (session and incarnation), the replay protection state, some peers, and the addresses at
+ * which to look for the grid (seeds).
  */
 typedef struct _InfGossipStorage InfGossipStorage;
 

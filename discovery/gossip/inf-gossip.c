@@ -7,17 +7,18 @@
 
 #include <string.h>
 
-/* The driver, which connects the core to sockets, the clock, the disk and the main context. It
- * contains no protocol logic. */
+/* Connects the gossip protocol (InfGossipCore) to sockets, the clock, the disk and the main
+ * context. This file contains no protocol logic. */
 #define REFRESH_US (30 * G_USEC_PER_SEC)
 #define SAVE_AFTER_US (20 * G_USEC_PER_SEC)
 #define MAX_OWN_ADDRESSES 8
 
-/* Interface changes come in bursts, and a new address is not usable immediately. */
+/* The delay before rescanning the network interfaces after a change. Changes come in bursts, and
+ * a new address is not usable immediately. */
 #define SETTLE_US (G_USEC_PER_SEC / 5)
 
-/* A timer that is later than STOPPED_US means that the process was stopped. A gap of SLEPT_US
- * between the boot clock and the monotonic clock means that the machine was suspended. */
+/* If the timer fires STOPPED_US or more too late, the process was stopped. If the boot clock
+ * gains SLEPT_US or more on the monotonic clock, the machine was suspended. */
 #define STOPPED_US (3 * G_USEC_PER_SEC)
 #define SLEPT_US G_USEC_PER_SEC
 
@@ -128,8 +129,8 @@ emit_peer (InfGossip *self, guint signal, const InfSwimAction *action)
   g_signal_emit (self, signals[signal], 0, &action->peer);
 }
 
-/* Passes a message to the listener. Its replies are sent by the action loop that is already
- * running. */
+/* Passes a received message to the listener callback. Any replies that the listener queues are
+ * sent by inf_gossip_run_actions(), which is already running. */
 static void
 notify_listener (InfGossip *self, const InfSwimAction *action)
 {
@@ -190,7 +191,8 @@ schedule (InfGossip *self)
   g_source_set_ready_time (self->timer, deadline_us);
 }
 
-/* Carries out the core's pending actions. A signal handler may stop @self during the loop. */
+/* Carries out the actions that the protocol has queued, such as sending datagrams and emitting
+ * signals. A signal handler may stop @self during the loop. */
 void
 inf_gossip_run_actions (InfGossip *self)
 {
@@ -346,7 +348,8 @@ inf_gossip_start (InfGossip *self, GError **error)
   self->socket = g_steal_pointer (&sockets);
   if (self->carry)
     inf_swim_use_links (inf_gossip_core_get_swim (self->core));
-  /* Setting the capacity publishes a record, and a node must not offer slots without an address. */
+  /* Set the addresses first. Setting the capacity announces this node to its peers, and a node
+   * must not offer slots without an address. */
   InfAddress addresses[MAX_OWN_ADDRESSES] = { 0 };
   guint n_addresses = inf_interfaces_list_addresses (inf_gossip_socket_get_port (self->socket),
                                                      addresses, G_N_ELEMENTS (addresses));
@@ -355,8 +358,9 @@ inf_gossip_start (InfGossip *self, GError **error)
     inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), self->capacity, now_us);
   inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), self->supernode, now_us);
   inf_gossip_storage_restore (self->storage, self->core, now_us);
-  /* A node must be able to start on a full disk. A session number taken from the clock will not
-   * repeat, but one that was incremented must be saved, or nonces could be reused. */
+  /* The session number is part of every encryption nonce and must never repeat. A number taken
+   * from the clock will not repeat, so a failed save (on a full disk, for example) is only a
+   * warning. A number obtained by incrementing the previous one must be saved. */
   if (inf_gossip_storage_get_session (self->storage) == (guint64)now_unix_us)
     save_or_warn (self);
   else if (!inf_gossip_storage_save (self->storage, self->core, error))
@@ -382,8 +386,9 @@ inf_gossip_start (InfGossip *self, GError **error)
 
 /**
  * inf_gossip_set_carrier:
- * @carry_func: (nullable): sends datagrams over links when UDP is blocked or they are too long
+ * @carry_func: (nullable): sends a datagram over a TCP link
  *
+ * Sets the fallback for datagrams that are too long for UDP or go to peers where UDP is blocked.
  * Call this before inf_gossip_start().
  */
 void
@@ -396,7 +401,7 @@ inf_gossip_set_carrier (InfGossip *self, InfGossipCarryFunc carry_func, gpointer
 /**
  * inf_gossip_receive_carried:
  *
- * Handles a datagram that arrived over the link to @peer.
+ * Handles a datagram that arrived from @peer over a TCP link instead of UDP.
  */
 void
 inf_gossip_receive_carried (InfGossip *self, const InfPeerId *peer, GBytes *datagram)
@@ -425,8 +430,8 @@ inf_gossip_set_listener (InfGossip *self, InfGossipMessageFunc listener, gpointe
 
 /**
  * inf_gossip_send:
- * @message: must have a non-gossip kind. It goes over a link if it exceeds
- *   %INF_PAYLOAD_MAX_SIZE_BYTES, and is dropped if it exceeds %INF_CARRIED_MAX_SIZE_BYTES.
+ * @message: a message of another module, such as a search request. It is sent over a TCP link if it
+ *   exceeds %INF_PAYLOAD_MAX_SIZE_BYTES, and is dropped if it exceeds %INF_CARRIED_MAX_SIZE_BYTES.
  *
  * Sends an encrypted datagram to the peer @to. Delivery is not guaranteed.
  */
@@ -445,8 +450,9 @@ inf_gossip_send (InfGossip *self, const InfPeerId *to, GBytes *message)
  * @to: (element-type InfPeerId): the recipients
  * @message: a search request
  *
- * Multicasts one datagram, which reaches the recipients on the LAN and is readable by all members
- * there. If there are too many recipients for one datagram, each is sent its own.
+ * Sends @message in one multicast datagram, which reaches only the recipients on the LAN. Every
+ * grid member on the LAN can read it. If there are too many recipients for one datagram, a separate
+ * datagram is sent to each recipient instead.
  */
 void
 inf_gossip_multicast (InfGossip *self, const GArray *to, GBytes *message)
@@ -504,8 +510,8 @@ inf_gossip_leave (InfGossip *self)
 /**
  * inf_gossip_stop:
  *
- * Saves the state, closes the sockets and discards the roster. Unless inf_gossip_leave() was called
- * first, peers will declare this node dead.
+ * Saves the state, closes the sockets and discards the list of peers. Unless inf_gossip_leave() was
+ * called first, peers will declare this node dead.
  */
 void
 inf_gossip_stop (InfGossip *self)
@@ -524,10 +530,10 @@ inf_gossip_stop (InfGossip *self)
 
 /**
  * inf_gossip_set_self:
- * @capacity: copied; only the fields from @cores to @offers are used
+ * @capacity: the new values, which are copied; only the fields from @cores to @offers are used
  *
- * Updates the resources in this node's record. Frequent calls are cheap, because only significant
- * changes are published.
+ * Updates the cores, slots, price and other capacity that this node advertises. Frequent calls are
+ * cheap, because only significant changes are published.
  */
 void
 inf_gossip_set_self (InfGossip *self, const InfPeerInfo *capacity)
@@ -567,7 +573,8 @@ add_seed (InfGossip *self, const char *address, gboolean is_manual, GError **err
  * @address: "ip:port" or "[ip]:port" as entered by the user; the port is optional
  * @error: #INF_ERROR_INVALID, #INF_ERROR_FAILED
  *
- * Adds a seed address and saves it across restarts. It is retried until a member replies.
+ * Adds an address at which to look for the grid (a seed) and saves it across restarts. The address
+ * is retried until a member replies.
  */
 gboolean
 inf_gossip_add_address (InfGossip *self, const char *address, GError **error)

@@ -13,26 +13,26 @@ G_DECLARE_FINAL_TYPE (InfGossip, inf_gossip, INF, GOSSIP, GObject)
 /**
  * InfGossip:
  *
- * Discovers the nodes of the grid, publishes this node's record, and detects failures. It runs in
- * the main context in which it was started and never blocks.
+ * Discovers the nodes of the grid, publishes this node's signed description (its record), and
+ * detects failed nodes. It runs in the main context in which it was started and never blocks.
  *
  * These signals pass a `const InfPeerId *` that is valid during the emission:
  * - `peer-joined`: a peer joined or came back
- * - `peer-changed`: its record or state changed
- * - `peer-dead`: it was declared dead
- * - `peer-left`: it left or was removed from the grid
+ * - `peer-changed`: the peer's record or state changed
+ * - `peer-dead`: the peer was declared dead
+ * - `peer-left`: the peer left or was removed from the grid
  *
- * `membership-changed` has no argument and means that a newer revocation list has arrived. Handlers
- * should save the membership and close the links to revoked peers.
+ * `membership-changed` has no argument and means that a newer list of revoked nodes has arrived.
+ * Handlers should save the membership and close the TCP links to revoked peers.
  */
 
 /**
  * InfGossipCarryFunc:
- * @addresses: (array zero-terminated=1): the addresses to dial, best first
- * @datagram: already sealed
+ * @addresses: (array zero-terminated=1): the peer's addresses to connect to, best first
+ * @datagram: the datagram to send, already encrypted
  *
- * Sends a datagram to @peer over its link, on a best-effort basis. The function must not block or
- * call back into gossip.
+ * Sends a datagram to @peer over a TCP link instead of UDP, on a best-effort basis. The function
+ * must not block or call back into gossip.
  */
 typedef void (*InfGossipCarryFunc) (const InfPeerId *peer, const char *const *addresses,
                                     GBytes *datagram, gpointer data);
@@ -40,7 +40,9 @@ typedef void (*InfGossipCarryFunc) (const InfPeerId *peer, const char *const *ad
 /**
  * InfGossipMessageFunc:
  * @from: the authenticated sender
- * @message: an untrusted message of one of the non-gossip kinds in inf-gossip-kinds.h
+ * @message: an untrusted message, such as a search request; see inf-gossip-kinds.h
+ *
+ * Receives a message that gossip only transports for another module.
  */
 typedef void (*InfGossipMessageFunc) (const InfPeerId *from, GBytes *message, gpointer data);
 

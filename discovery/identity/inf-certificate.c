@@ -8,8 +8,9 @@
 
 #define CONTEXT "infinity certificate"
 
-/* Fields: grid, subject, name, roles, serial, issue time, expiry time, grant. The issuer is
- * always the grid's founder. */
+/* The signed fields, as in InfCertificateTerms: grid ID, the node's public key, name, roles,
+ * serial number, issue time, expiry time, starting credits. There is no issuer field, because
+ * the grid's founder signs every certificate. */
 #define TERMS_TYPE G_VARIANT_TYPE ("(ayaysutxxt)")
 
 struct _InfCertificate

@@ -30,7 +30,7 @@ typedef enum
  * @serial: a number that is unique within the grid; revocation lists refer to it
  * @issued_unix_us: the time of signing
  * @expires_unix_us: the expiry time
- * @grant_ucredits: the welcome grant
+ * @grant_ucredits: the credits that the node starts with (the welcome grant), in microcredits
  *
  * The signed fields of a certificate.
  */

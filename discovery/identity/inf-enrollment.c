@@ -6,13 +6,13 @@
 #include "discovery/identity/inf-name.h"
 #include "discovery/identity/inf-signed.h"
 
-/* Enrollment makes a node a member of a grid. It runs over a link to the invite's issuer, whose
- * key the link has already verified:
+/* Enrollment makes a node a member of a grid. The joining node connects to the node that issued
+ * its invite, and the connection has already verified the issuer's key:
  *
  *   joiner                                         issuer
  *     signed request: grid, key, name, secret  →   verifies it, redeems the secret, saves
- *     verifies certificate and grid id, saves  ←   reply: grid (with its key), certificate,
- *                                                  revocation list
+ *     verifies certificate and grid id, saves  ←   reply: grid (with its key), certificate
+ *                                                  and revocation list
  *
  * The signature proves that the joiner owns the key to be certified. It covers the grid id, so
  * the request cannot be replayed in another grid. If the reply is lost, the same key can retry. */
@@ -36,11 +36,11 @@ typedef struct
 
 /**
  * inf_enrollment_request_new:
- * @keypair: the joiner's key pair
+ * @keypair: the joining node's key pair
  * @error: #INF_ERROR_INVALID if @node_name is invalid
  *
- * Returns: (transfer full) (nullable): the request; it contains the invite's secret, so send it
- *   only to the issuer
+ * Returns: (transfer full) (nullable): a request to join the grid; it contains the invite's secret,
+ *   so send it only to the node that issued the invite
  */
 GBytes *
 inf_enrollment_request_new (const InfKeypair *keypair, const InfInvite *invite,

@@ -7,7 +7,7 @@
 
 #include <sodium.h>
 
-/* Fields: lifetime, number of uses, verb, grant, member. */
+/* The fields of InfGridCommand, in this order: lifetime_s, n_uses, verb, gives_grant, member. */
 #define COMMAND_TYPE G_VARIANT_TYPE ("(uuybay)")
 #define MAX_COMMAND_SIZE_BYTES 1024
 #define MAX_REPLY_SIZE_BYTES (1u << 20)
@@ -15,7 +15,7 @@
 /**
  * inf_grid_command_encode:
  *
- * Returns: (transfer full): the command in wire format; it is unsigned because the link
+ * Returns: (transfer full): the command in wire format; it is unsigned because the connection
  *   authenticates the sender
  */
 GBytes *
@@ -144,8 +144,8 @@ appoint_inviter (InfMembership *membership, const InfPeerId *id, GError **error)
   return TRUE;
 }
 
-/* Also expires the inviter's open invites, so that it cannot use invites that it created
- * earlier. */
+/* Takes away the right of the member @id to invite nodes. The unused invites that the member has
+ * created expire too. */
 static gboolean
 dismiss_inviter (InfMembership *membership, InfInviteStore *store, const InfPeerId *id,
                  gint64 now_unix_us, GError **error)
@@ -234,12 +234,15 @@ inf_grid_command_execute (const InfGridCommand *command, const InfPeerId *sender
 
 /**
  * inf_grid_command_decode_reply:
- * @verb: the verb of the command that was sent
+ * @verb: the type of the command that was sent
  * @bytes: the untrusted reply
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
- * Returns: (transfer full) (nullable): `(sx)` with the token and expiry time of a new invite,
- *   `(a(ss))` with the inviters' ids and names, `(u)` with the number of withdrawn uses, or `()`
+ * The result depends on @verb. INVITE gives `(sx)`, the new invite's token and expiry time. LIST
+ * gives `(a(ss))`, the ids and names of the members that may invite nodes. WITHDRAW gives `(u)`,
+ * the number of invite uses that were canceled. The other commands give `()`.
+ *
+ * Returns: (transfer full) (nullable): the result
  */
 GVariant *
 inf_grid_command_decode_reply (InfGridCommandVerb verb, GBytes *bytes, GError **error)

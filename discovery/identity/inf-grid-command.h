@@ -12,10 +12,11 @@
  * @INF_GRID_COMMAND_APPOINT: make a member an inviter (founder only)
  * @INF_GRID_COMMAND_DISMISS: make an inviter an ordinary member again (founder only)
  * @INF_GRID_COMMAND_LIST: list the inviters (any member)
- * @INF_GRID_COMMAND_WITHDRAW: expire open invites (the sender's own, or all if the sender is the
+ * @INF_GRID_COMMAND_WITHDRAW: cancel unused invites (the sender's own, or all if the sender is the
  *   founder)
  *
- * The numeric values are part of the wire format.
+ * The administrative commands, with who may send them in parentheses. An inviter is a member that
+ * the founder allows to invite and remove nodes. The numeric values are part of the wire format.
  */
 typedef enum
 {
@@ -29,10 +30,11 @@ typedef enum
 
 /**
  * InfGridCommand:
- * @member: the member to remove, appoint or dismiss
+ * @member: the member to remove from the grid, or whose right to invite nodes is granted or taken
+ *   away
  * @lifetime_s: the lifetime of a new invite; 0 means one day
  * @n_uses: how many nodes can join with the invite; 0 means one
- * @gives_grant: whether those nodes get the welcome grant
+ * @gives_grant: whether those nodes get the grid's starting credits (the welcome grant)
  *
  * An administrative command that a member sends to the founder, the only node that can sign for the
  * grid.

@@ -19,8 +19,9 @@ typedef struct
 /**
  * InfGrid:
  *
- * The data that all members of a grid share: its id, name and founder, and the secret key that
- * encrypts first-contact datagrams. It is reference counted and immutable.
+ * The data that all members of a grid share: the grid's id, name and founder, and a secret key.
+ * That key encrypts datagrams between members that don't know each other yet. The structure is
+ * reference counted and immutable.
  */
 typedef struct _InfGrid InfGrid;
 

@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 
 /* The file starts with a version line. The rest depends on the version:
- *   1: the seed, the public key and the name. Any 32 bytes are a valid seed, so the public key
- *      is needed to detect a damaged one.
- *   2: an #InfSealedIdentity */
+ *   1: the private key's seed, the public key and the name. Any 32 bytes are a valid seed, so
+ *      the public key is needed to detect a damaged seed.
+ *   2: an #InfSealedIdentity, in which the seed is encrypted with a passphrase */
 static const char plain_line[] = "infinity-identity-1\n";
 static const char sealed_line[] = "infinity-identity-2\n";
 #define LINE_SIZE_BYTES (sizeof plain_line - 1)

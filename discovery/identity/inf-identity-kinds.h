@@ -1,6 +1,6 @@
 #pragma once
 
-/* Wire message kinds. The range 1 to 19 is reserved for discovery/identity. */
+/* Type codes (kinds) of messages and files. Codes 1 to 19 are reserved for discovery/identity. */
 enum
 {
   INF_KIND_CERTIFICATE = 1,

@@ -21,8 +21,9 @@
 #define FILE_NAME "invites"
 #define MAX_SIZE_BYTES (4u << 20)
 
-/* Fields of each entry: hash of the secret, expiry time, the node that redeemed it (or empty),
- * that node's certificate, whether it gives the welcome grant, the inviter. */
+/* Fields of each entry: hash of the invite's secret, expiry time, the node that joined with it
+ * (or empty), that node's certificate, whether the node gets starting credits, the member that
+ * requested the invite. */
 #define STORE_TYPE G_VARIANT_TYPE ("a(ayxayaybay)")
 
 typedef struct
@@ -189,8 +190,9 @@ inf_invite_store_save (const InfInviteStore *store, const char *state_dir, GErro
   return inf_secret_file_save (state_dir, FILE_NAME, bytes, error);
 }
 
-/* Removes old entries. One unused entry per expired secret is enough to report the expiry. If
- * all were retained, a mistyped number of uses could fill the store for a month. */
+/* Removes expired entries that are no longer needed. An invite has one entry per allowed use,
+ * but one unused entry is enough to report that it has expired. If all were retained, an invite
+ * created with a huge number of uses by mistake could fill the store for a month. */
 static void
 prune_entries (InfInviteStore *store, gint64 now_unix_us)
 {
@@ -208,8 +210,8 @@ prune_entries (InfInviteStore *store, gint64 now_unix_us)
     }
 }
 
-/* Finds an entry for @secret. Prefers the one that @subject redeemed, then an unused one, then
- * any other. */
+/* Finds an entry for the invite with @secret, which has one entry per allowed use. Prefers the
+ * entry that the node @subject has used, then an unused entry, then any other. */
 static Entry *
 find (InfInviteStore *store, const guint8 *secret, const InfPeerId *subject)
 {
@@ -311,11 +313,11 @@ inf_invite_store_check (InfInviteStore *store, const guint8 secret[INF_INVITE_SE
  * @secret_text: an untrusted secret in the format of inf_invite_get_secret_text()
  * @error: see inf_invite_store_check()
  *
- * Checks the password of an enrollment link. On #INF_ERROR_DENIED, close the connection without a
- * reply. A used or expired secret was once valid, so that peer may be admitted to receive the
- * error.
+ * Checks the password that a joining node presents when it connects. On #INF_ERROR_DENIED, close
+ * the connection without a reply. A used or expired secret was once valid, so in those cases the
+ * connection may be accepted in order to report the error.
  *
- * Returns: whether @secret_text can still be redeemed
+ * Returns: whether @secret_text can still be used to join
  */
 gboolean
 inf_invite_store_check_text (InfInviteStore *store, const char *secret_text, gint64 now_unix_us,
@@ -335,8 +337,8 @@ inf_invite_store_check_text (InfInviteStore *store, const char *secret_text, gin
 /**
  * inf_invite_store_get_certificate:
  *
- * Returns: (transfer full) (nullable): the certificate that @subject received when it redeemed
- *   @secret, if it has
+ * Returns: (transfer full) (nullable): the certificate that the node @subject received when it
+ *   joined with @secret, or %NULL if it has not joined with that secret
  */
 GBytes *
 inf_invite_store_get_certificate (InfInviteStore *store,
@@ -354,7 +356,8 @@ inf_invite_store_get_certificate (InfInviteStore *store,
  * inf_invite_store_gives_grant:
  * @secret: a secret that has just passed inf_invite_store_check()
  *
- * Returns: whether a node that joins with @secret gets the grid's welcome grant
+ * Returns: whether a node that joins with @secret gets the grid's starting credits (the welcome
+ *   grant)
  */
 gboolean
 inf_invite_store_gives_grant (InfInviteStore *store,
@@ -386,9 +389,11 @@ inf_invite_store_redeem (InfInviteStore *store, const guint8 secret[INF_INVITE_S
 
 /**
  * inf_invite_store_withdraw:
- * @inviter: (nullable): the member whose invites expire now, or %NULL for all invites
+ * @inviter: (nullable): the member whose invites to cancel, or %NULL for all invites
  *
- * Returns: the number of unused entries that were withdrawn
+ * Makes invites expire immediately.
+ *
+ * Returns: how many more nodes could have joined with those invites
  */
 guint
 inf_invite_store_withdraw (InfInviteStore *store, const InfPeerId *inviter, gint64 now_unix_us)

@@ -11,7 +11,7 @@
  * InfInviteTerms:
  * @lifetime_us: how long the invite is valid
  * @n_uses: how many nodes can join with it, at least 1
- * @gives_grant: whether those nodes get the grid's welcome grant
+ * @gives_grant: whether those nodes get the grid's starting credits (the welcome grant)
  * @inviter: the member that requested the invite
  *
  * The parameters of a new invite.

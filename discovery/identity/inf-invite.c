@@ -10,8 +10,9 @@
 #include <sodium.h>
 #include <string.h>
 
-/* A token is "infinity:" followed by the base32 encoding of a wire envelope and the first bytes
- * of its SHA-256. The checksum only detects copying mistakes. The issuer detects forged invites. */
+/* An invite token is "infinity:" followed by base32 text. That text encodes the output of
+ * inf_wire_encode() and a checksum, the first bytes of that output's SHA-256. The checksum only
+ * detects copying mistakes. Forged invites are detected by the node that issues invites. */
 #define CHECK_SIZE_BYTES 4
 #define MAX_SIZE_BYTES 1024
 #define MAX_ADDRESS_LENGTH 64
@@ -33,7 +34,7 @@ struct _InfInvite
 
 /**
  * inf_invite_new:
- * @issuer: the key of the node that redeems the secret
+ * @issuer: the key of the node that checks the secret and admits the new member
  * @addresses: (array zero-terminated=1): "ip:port" addresses of the issuer and other members, best
  *   first; only the first %INF_INVITE_MAX_ADDRESSES are used
  * @secret: a secret that was added with inf_invite_store_add()
@@ -100,7 +101,8 @@ inf_invite_to_text (const InfInvite *invite)
   return g_strconcat (INF_INVITE_PREFIX, base32, NULL);
 }
 
-/* Returns the envelope in a token, or NULL if the token is malformed or its checksum is wrong. */
+/* Decodes the token @text into the input for inf_wire_decode(). Returns NULL if the token is
+ * malformed or its checksum is wrong. */
 static GBytes *
 envelope_from_text (const char *text)
 {

@@ -14,7 +14,7 @@ struct _InfKeypair
   InfPeerId peer_id;
   guint8 seed[crypto_sign_SEEDBYTES];
   guint8 secret_key[crypto_sign_SECRETKEYBYTES];
-  gboolean is_locked; /* with mlock() */
+  gboolean is_locked; /* whether mlock() keeps this structure in RAM */
 };
 
 static void

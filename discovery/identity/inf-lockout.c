@@ -13,7 +13,7 @@
 #define FREE_FAILURES 3
 #define FIRST_WAIT_US (5 * (gint64)G_USEC_PER_SEC)
 #define LONGEST_WAIT_US (3600 * (gint64)G_USEC_PER_SEC)
-/* The delay reaches its maximum after this many doublings. */
+/* The delay after a wrong passphrase doubles with each further failure, at most this many times. */
 #define MAX_DOUBLINGS 10
 
 static gint64

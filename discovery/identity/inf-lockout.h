@@ -5,7 +5,7 @@
 /**
  * InfLockout:
  * @failures: the number of consecutive wrong passphrases
- * @last_unix_us: the time of the last one
+ * @last_unix_us: when the last wrong passphrase was entered
  *
  * Rate limiting for passphrase attempts. It only slows attackers who go through the daemon. An
  * attacker with a copy of the identity file is limited only by Argon2id.

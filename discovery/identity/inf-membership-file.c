@@ -13,8 +13,9 @@
 #define FILE_NAME "membership"
 #define MAX_SIZE_BYTES (16u << 20)
 
-/* Fields: grid, own certificate, revocation list, next serial, welcome grant, issued
- * certificates (serial, peer id, name, time), inviters. */
+/* Fields: grid, this node's certificate, revocation list, next certificate serial number,
+ * starting credits for new members, issued certificates (serial number, peer id, name, time),
+ * members that may invite nodes. */
 #define FILE_TYPE G_VARIANT_TYPE ("(" INF_GRID_VARIANT_TYPE "ayaytta(taysx)aay)")
 
 static gboolean

@@ -12,7 +12,7 @@ struct _InfMembership
   guint64 next_serial;
   guint64 grant_ucredits;
   GPtrArray *issued;
-  GPtrArray *inviters; /* InfPeerId; empty except on the founder */
+  GPtrArray *inviters; /* InfPeerId: members that may invite; founder only */
 };
 
 InfMembership *inf_membership_new (InfKeypair *keypair, InfGrid *grid);

@@ -33,7 +33,8 @@ inf_membership_new (InfKeypair *keypair, InfGrid *grid)
 /**
  * inf_membership_create_grid:
  * @keypair: the founder's key pair
- * @grant_ucredits: the welcome grant for new certificates, including the founder's
+ * @grant_ucredits: the credits that each new member starts with (the welcome grant), including the
+ *   founder
  * @error: #INF_ERROR_INVALID if a name is invalid
  *
  * Returns: (transfer full) (nullable): the founder's membership in a new grid, not yet saved
@@ -258,7 +259,7 @@ require_founder (const InfMembership *membership, GError **error)
 /**
  * inf_membership_issue:
  * @subject: the new member's key
- * @gives_grant: whether the new member gets the welcome grant
+ * @gives_grant: whether the new member gets the grid's starting credits (the welcome grant)
  * @error: #INF_ERROR_DENIED if this node is not the founder, or #INF_ERROR_INVALID if @node_name is
  *   invalid
  *

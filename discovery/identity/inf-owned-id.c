@@ -5,8 +5,8 @@
 #include <sodium.h>
 #include <string.h>
 
-/* An id whose owner any node can verify without a lookup. The first half is random. The second
- * half is a hash of the first half and the owner's peer id. */
+/* An owned id is tied to one node, and any node can check which without a lookup. The first half
+ * of the id is random. The second half is a hash of the first half and that node's peer id. */
 #define HALF_BYTES (INF_OWNED_ID_SIZE_BYTES / 2)
 
 static void
@@ -22,7 +22,7 @@ hash_with_owner (const guint8 *half, const InfPeerId *owner,
 
 /**
  * inf_owned_id_generate:
- * @ret_id: (out): a new random id that belongs to @owner
+ * @ret_id: (out): a new random id that is tied to the node @owner; see inf_owned_id_belongs_to()
  */
 void
 inf_owned_id_generate (const InfPeerId *owner, guint8 ret_id[INF_OWNED_ID_SIZE_BYTES])

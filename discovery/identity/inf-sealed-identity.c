@@ -8,7 +8,8 @@
 #include <sodium.h>
 #include <string.h>
 
-/* A sealed identity is a wire envelope that contains a header and an encrypted box:
+/* A sealed identity is a key pair that is encrypted with a passphrase. It is encoded with
+ * inf_wire_encode() as a header and an encrypted box:
  *
  *   header   name, public key, Argon2id passes and memory in bytes, salt, nonce
  *   box      secretbox (seed ‖ files, nonce, key)
@@ -43,7 +44,8 @@ struct _InfSealedIdentity
 /**
  * inf_sealed_identity_set_test_cost:
  *
- * Sets the Argon2id cost for identities sealed from now on. Tests use this to run faster.
+ * Sets the Argon2id cost for identities that are encrypted from now on. Tests use this to run
+ * faster.
  */
 void
 inf_sealed_identity_set_test_cost (guint64 n_passes, gsize memory_bytes)
@@ -113,7 +115,8 @@ inf_passphrase_free (char *passphrase)
   g_free (passphrase);
 }
 
-/* Derives the encryption key of the box. Free the result with sodium_free(). */
+/* Derives the key that encrypts the identity from @passphrase and the header. Free the result
+ * with sodium_free(). */
 static guint8 *
 derive_key (const InfSealedIdentity *self, const char *passphrase, GError **error)
 {

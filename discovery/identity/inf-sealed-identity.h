@@ -6,8 +6,8 @@
 
 #define INF_PASSPHRASE_MIN_CHARS 8
 #define INF_PASSPHRASE_MAX_BYTES 1024
-/* The limit is large because an export includes the membership and the ledger as well as the
- * key. */
+/* The size limit for an encrypted identity. It is large because an exported identity includes
+ * the grid membership and the credit ledger as well as the key. */
 #define INF_SEALED_IDENTITY_MAX_BYTES (64 << 20)
 #define INF_SEALED_IDENTITY_FILES_TYPE "a{say}"
 

@@ -3,15 +3,15 @@
 #include "common/inf-error.h"
 #include "common/inf-wire.h"
 
-/* A signed statement is a wire envelope whose body is (content, signature). The content is
- * stored as the exact bytes that were signed and is never serialized again, so differences in
- * serialization cannot affect verification. */
+/* A signed statement is the pair (content, signature), encoded with inf_wire_encode(). The
+ * content is stored as the exact bytes that were signed and is never serialized again, so
+ * differences in serialization cannot affect verification. */
 #define SIGNED_TYPE G_VARIANT_TYPE ("(ayay)")
 
 /**
  * inf_signed_new:
- * @kind: the envelope's kind
- * @context: see inf_keypair_sign()
+ * @kind: the message's type code, as for inf_wire_encode()
+ * @context: the signature's purpose; see inf_keypair_sign()
  * @body: the content to sign; a floating reference is consumed
  *
  * Returns: (transfer full): the signed statement in wire format
@@ -37,8 +37,8 @@ inf_signed_new (guint8 kind, const char *context, const InfKeypair *keypair, GVa
 
 /**
  * inf_signed_parse:
- * @bytes: an untrusted statement
- * @kind: the expected envelope kind
+ * @bytes: an untrusted signed statement
+ * @kind: the expected message type code
  * @type: the content's type, which must be definite and contain no 'v'
  * @max_size_bytes: the size limit for @bytes
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
@@ -104,8 +104,8 @@ inf_signed_reopen (GBytes *bytes, const GVariantType *type)
 
 /**
  * inf_signed_verify:
- * @bytes: an untrusted statement
- * @kind: the expected envelope kind
+ * @bytes: an untrusted signed statement
+ * @kind: the expected message type code
  * @context: the context that was passed to inf_signed_new()
  *
  * Returns: whether @key signed @bytes in @context

@@ -4,14 +4,14 @@
 
 /**
  * InfLinkChannelEnd:
- * @attach: attaches descriptors to an opening end that has none
- * @exit: reports that the program has exited
+ * @attach: attaches descriptors to a channel that was opened without any
+ * @exit: reports that the program connected to the channel has exited
  * @close: aborts the channel
  * @get_sent_bytes: returns the number of bytes read from the local descriptors
  * @get_received_bytes: returns the number of bytes received from the other end
  * @free: frees the transport's data
  *
- * The transport of a channel: either a link or a relay within this process.
+ * The transport of a channel: either an SSH link to a peer, or a relay thread within this process.
  */
 typedef struct
 {

@@ -74,8 +74,8 @@ inf_link_channel_emit_closed (InfLinkChannel *channel, int exit_status)
 
 /**
  * inf_link_channel_attach:
- * @channel: an opening end that has no descriptors yet
- * @splice: (transfer full): the descriptors
+ * @channel: a channel that this node opened without descriptors
+ * @splice: (transfer full): the descriptors to connect to the channel
  *
  * Attaches descriptors and delivers everything that has arrived so far, including an end of file or
  * a reset if the other side has already closed. Call this only once.
@@ -101,7 +101,7 @@ inf_link_channel_get_exit_status (InfLinkChannel *channel)
 
 /**
  * inf_link_channel_set_exit_status:
- * @channel: the serving end of a program's channel
+ * @channel: a channel that this node accepted and connected to a program's standard streams
  * @exit_status: 0 to 255
  *
  * Reports that the program has exited. The channel sends the output that remains in the pipes, then

@@ -10,11 +10,12 @@ G_DECLARE_FINAL_TYPE (InfLinkChannel, inf_link_channel, INF, LINK_CHANNEL, GObje
 /**
  * InfLinkChannel:
  *
- * One end of an open channel. Dropping the last reference does not close it. It stays open until
- * both directions have ended, inf_link_channel_close() is called, or the link goes down.
+ * One end of an open channel: a two-way byte stream between file descriptors on two nodes. Dropping
+ * the last reference does not close it. It stays open until both directions have ended,
+ * inf_link_channel_close() is called, or the connection to the peer goes down.
  *
  * The signal `closed` (int exit_status) is emitted once. The exit status is -1 if the other end
- * sent none or the link failed.
+ * sent none or the connection failed.
  */
 
 void inf_link_channel_attach (InfLinkChannel *channel, const InfSplice *splice);

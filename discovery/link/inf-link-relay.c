@@ -16,7 +16,7 @@
 
 #define BUFFER_BYTES 65536
 #define MAX_EVENTS 8
-#define MAX_COPIES 16 /* per direction in each round, for fairness */
+#define MAX_COPIES 16 /* buffers per direction and loop pass, for fairness */
 
 enum
 {
@@ -78,8 +78,6 @@ relay_unref (Relay *relay)
   g_free (relay);
 }
 
-/* Channel ends (main context) */
-
 static void
 wake (Relay *relay)
 {
@@ -104,7 +102,7 @@ end_attach (gpointer data, const InfSplice *splice)
 {
   RelayEnd *end = data;
 
-  if (end->relay->is_started) /* the other end has closed */
+  if (end->relay->is_started) /* the other end closed before this attach */
     {
       inf_splice_reset (splice);
       return;
@@ -183,8 +181,6 @@ notify_closed (gpointer data)
     inf_link_channel_emit_closed (relay->channels[side], relay->exit_status);
   return G_SOURCE_REMOVE;
 }
-
-/* Relay thread */
 
 static gboolean
 is_pending (const Direction *direction)
@@ -392,11 +388,11 @@ new_channel (Relay *relay, int side)
 
 /**
  * inf_link_relay_start:
- * @opening: (transfer full) (nullable): the opening end's descriptors; if %NULL, no data flows
- *   until inf_link_channel_attach() is called
- * @serving: (transfer full): the serving end's descriptors
- * @ret_opening: (out) (transfer full): the opening end
- * @ret_serving: (out) (transfer full): the serving end
+ * @opening: (transfer full) (nullable): the descriptors of the side that opens the channel; if
+ *   %NULL, no data flows until inf_link_channel_attach() is called
+ * @serving: (transfer full): the descriptors of the service that accepts the channel
+ * @ret_opening: (out) (transfer full): the opener's end of the channel
+ * @ret_serving: (out) (transfer full): the service's end of the channel
  *
  * Starts a channel within this process. Signals are emitted in the calling thread's main context.
  */

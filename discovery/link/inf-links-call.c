@@ -5,7 +5,8 @@
 
 #include <string.h>
 
-/* Incoming and outgoing calls, as seen from the main context. */
+/* Incoming and outgoing remote procedure calls between nodes. This is the part that runs in the
+ * main context. */
 
 struct _InfLinkCall
 {
@@ -47,8 +48,6 @@ call_new (GBytes *request, const InfPublicKey *key)
   return call;
 }
 
-/* Waiting for database writes */
-
 /**
  * inf_links_save_first:
  * @prefix: a prefix of method names
@@ -74,8 +73,6 @@ save_error_new (void)
 {
   return g_error_new_literal (INF_ERROR, INF_ERROR_FAILED, "cannot save state to disk");
 }
-
-/* Incoming calls */
 
 static GError *
 check_method_access (InfLinks *links, const char *name, gboolean is_enrollment)
@@ -106,7 +103,7 @@ dispatch (InfLinks *links, const char *name, InfLinkCall *call)
 
 /**
  * inf_links_handle_call:
- * @exchange: (transfer full): the called end
+ * @exchange: (transfer full): this node's end of the incoming call
  *
  * Dispatches a call that arrived on @session to its handler.
  */
@@ -140,8 +137,8 @@ inf_links_abandon_call (InfLinkExchange *exchange)
 /**
  * inf_link_call_get_peer_id:
  *
- * Returns: (transfer none): the caller's id; all zero during enrollment, where the caller has not
- *   authenticated with a key
+ * Returns: (transfer none): the calling peer's id; all zero if the caller is joining the grid, and
+ *   has authenticated with an invite instead of a key
  */
 const InfPeerId *
 inf_link_call_get_peer_id (InfLinkCall *call)
@@ -254,14 +251,12 @@ inf_link_call_return_error (InfLinkCall *call, const GError *error)
     complete_call (call, NULL, error);
 }
 
-/* Outgoing calls */
-
 static void
 call_finished (InfLinkExchange *exchange, GBytes *reply, const GError *error, gpointer user_data)
 {
   InfLinksOp *op = user_data;
 
-  /* An enrollment session carries only one call. */
+  /* A session that was opened to join the grid carries only one call, so close it now. */
   if (inf_link_session_get_mode (op->session) == INF_LINK_SESSION_ENROLLMENT)
     inf_link_session_close (op->session, "enrolled");
   return_local (op, reply, error);

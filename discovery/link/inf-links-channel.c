@@ -6,7 +6,8 @@
 
 #include <string.h>
 
-/* Incoming and outgoing channels, as seen from the main context. */
+/* Incoming and outgoing channels (byte streams between nodes). This is the part that runs in the
+ * main context. */
 
 #define OPEN_TIMEOUT_MS 60000
 
@@ -106,8 +107,6 @@ channel_on_link (InfLinkSession *session, InfLinkPort *port)
   return channel;
 }
 
-/* Incoming channels */
-
 static void
 incoming_free (InfLinkIncoming *incoming)
 {
@@ -138,9 +137,9 @@ dispatch (InfLinks *links, const char *name, InfLinkIncoming *incoming)
 
 /**
  * inf_links_handle_channel:
- * @port: (transfer full): the serving end
+ * @port: (transfer full): this node's end of the incoming channel
  *
- * Dispatches a channel that was opened on @session to its service.
+ * Dispatches a channel that the peer opened on @session to the service that it names.
  */
 void
 inf_links_handle_channel (InfLinks *links, InfLinkSession *session, InfLinkPort *port)
@@ -205,8 +204,8 @@ accept_local (InfLinksOp *op, const InfSplice *splice)
  * Accepts a channel. If @splice has an err_fd, the channel belongs to a program and ends with
  * inf_link_channel_set_exit_status(). Otherwise it ends when both directions have ended.
  *
- * Returns: (transfer full): the serving end, which closes soon if the opener has already
- *   disconnected
+ * Returns: (transfer full): this node's end of the channel, which closes soon if the opener has
+ *   already disconnected
  */
 InfLinkChannel *
 inf_link_incoming_accept (InfLinkIncoming *incoming, const InfSplice *splice)
@@ -238,8 +237,6 @@ inf_link_incoming_reject (InfLinkIncoming *incoming, const GError *error)
     inf_link_session_refuse_port (incoming->session, incoming->port, error);
   incoming_free (incoming);
 }
-
-/* Outgoing channels */
 
 static void
 on_port_opened (InfLinkPort *port, const GError *error, gpointer user_data)
@@ -354,7 +351,8 @@ inf_links_open_channel_async (InfLinks *links, InfEndpoint *endpoint, const char
  * @error: #INF_ERROR_UNREACHABLE, #INF_ERROR_CANCELLED, #INF_ERROR_TOO_LARGE, #INF_ERROR_NOT_FOUND
  *   if the peer lacks the service, or the service's error
  *
- * Returns: (transfer full) (nullable): the opening end of a channel that the service has accepted
+ * Returns: (transfer full) (nullable): this node's end of the channel, which the peer's service has
+ *   accepted
  */
 InfLinkChannel *
 inf_links_open_channel_finish (InfLinks *links, GAsyncResult *result, GError **error)

@@ -57,10 +57,10 @@ inf_links_hold (InfLinks *links, const InfPeerId *peer_id, gint64 timeout_us)
 
 /**
  * inf_link_hold_release:
- * @hold: (nullable) (transfer full)
+ * @hold: (nullable) (transfer full): the result of inf_links_hold()
  *
- * Releases @hold. A link that has already been silent for longer than the remaining timeout closes
- * within seconds.
+ * Ends the extension of the keepalive timeout. A link that has already been silent for longer than
+ * the timeout that now applies closes within seconds.
  */
 void
 inf_link_hold_release (InfLinkHold *hold)

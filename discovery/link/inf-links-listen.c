@@ -7,8 +7,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Peers send TCP probes to this port while the process is stopped or swapped out. If the backlog
- * is full, the probes fail and the peers declare this node dead. */
+/* The listen backlog is large because peers check whether this node is alive by connecting to
+ * its port, even while the process is stopped or swapped out. If the backlog is full, these
+ * probes fail and the peers declare this node dead. */
 #define BACKLOG 512
 #define PAUSE_MS 1000
 

@@ -22,7 +22,7 @@ typedef struct
   InfPeerId id;
   GPtrArray *sessions; /* established sessions, newest last; not owned */
   InfLinkSession *dialing;
-  GQueue waiting; /* InfLinksOp, owned */
+  GQueue waiting; /* of InfLinksOp waiting for a session; owned */
 } Peer;
 
 static void
@@ -71,8 +71,6 @@ inf_links_peers_init (InfLinks *links)
   links->enrolling = g_hash_table_new_full (NULL, NULL, NULL, (GDestroyNotify)inf_links_op_unref);
 }
 
-/* Waiting operations */
-
 static void
 start_op (InfLinksOp *op, InfLinkSession *session)
 {
@@ -119,8 +117,6 @@ inf_links_dequeue (InfLinks *links, InfLinksOp *op)
   if (peer && g_queue_remove (&peer->waiting, op))
     inf_links_op_unref (op);
 }
-
-/* Session callbacks */
 
 static gboolean
 on_authorize (InfLinkSession *session, const InfPublicKey *key, GBytes *certificate)
@@ -291,8 +287,6 @@ static const InfLinkSessionFuncs session_funcs = {
   .channel = on_channel,
 };
 
-/* Creating sessions */
-
 static InfLinkSession *
 start_session (InfLinks *links, InfLinkSession *session)
 {
@@ -442,8 +436,6 @@ inf_links_accept_fd (InfLinks *links, int fd)
   start_session (links, session);
 }
 
-/* Closing sessions */
-
 /**
  * inf_links_disconnect:
  *
@@ -497,8 +489,6 @@ inf_links_peers_stop (InfLinks *links)
   g_hash_table_remove_all (links->enrolling);
   g_hash_table_remove_all (links->peers);
 }
-
-/* Connecting without a call or channel */
 
 static void
 connect_start (InfLinksOp *op)

@@ -70,7 +70,7 @@ struct _InfLinks
   GMainContext *context;
   GBytes *certificate;
   guint64 rekey_bytes;
-  char *saved_prefix; /* see inf_links_save_first(); may be NULL */
+  char *saved_prefix; /* method prefix for inf_links_save_first(), or NULL */
 
   InfLinksAuthorizeFunc authorize;
   gpointer authorize_data;
@@ -83,17 +83,17 @@ struct _InfLinks
 
   GHashTable *methods;   /* name → InfLinksMethod */
   GHashTable *services;  /* name → InfLinksService */
-  GHashTable *peers;     /* InfPeerId → InfLinksPeer */
+  GHashTable *peers;     /* InfPeerId → Peer (inf-links-peers.c) */
   GPtrArray *sessions;   /* all started sessions */
-  GHashTable *enrolling; /* InfLinkSession → InfLinksOp, until the session is up */
-  GList *holds;          /* InfLinkHold, not owned */
+  GHashTable *enrolling; /* InfLinkSession → InfLinksOp waiting to join a grid */
+  GList *holds;          /* of InfLinkHold (keepalive extensions), not owned */
   GSocket *listener;
   GSource *listener_source;
   guint16 port;
   gboolean is_stopped;
 };
 
-/* inf-links-op.c */
+/* Defined in inf-links-op.c. */
 InfLinksOp *inf_links_op_new (InfLinks *links, const InfLinksOpFuncs *funcs, InfEndpoint *endpoint,
                               guint timeout_ms, GTask *task, const char *name);
 InfLinksOp *inf_links_op_ref (InfLinksOp *op);
@@ -101,7 +101,7 @@ void inf_links_op_unref (InfLinksOp *op);
 void inf_links_op_fail (InfLinksOp *op, const GError *error);
 GTask *inf_links_op_take_task (InfLinksOp *op);
 
-/* inf-links-peers.c */
+/* Defined in inf-links-peers.c. */
 void inf_links_submit (InfLinks *links, InfLinksOp *op);
 void inf_links_dequeue (InfLinks *links, InfLinksOp *op);
 void inf_links_dial_to_enroll (InfLinks *links, InfLinksOp *op, GBytes *secret);
@@ -110,18 +110,18 @@ void inf_links_network_of (const struct sockaddr_storage *address, struct in6_ad
 void inf_links_peers_init (InfLinks *links);
 void inf_links_peers_stop (InfLinks *links);
 
-/* inf-links-hold.c */
+/* Defined in inf-links-hold.c. */
 void inf_links_apply_holds (InfLinks *links, const InfPeerId *peer_id);
 
-/* inf-links-listen.c */
+/* Defined in inf-links-listen.c. */
 void inf_links_stop_listening (InfLinks *links);
 
-/* inf-links-call.c */
+/* Defined in inf-links-call.c. */
 void inf_links_handle_call (InfLinks *links, InfLinkSession *session, InfLinkExchange *exchange,
                             GBytes *request);
 void inf_links_abandon_call (InfLinkExchange *exchange);
 
-/* inf-links-channel.c */
+/* Defined in inf-links-channel.c. */
 void inf_links_handle_channel (InfLinks *links, InfLinkSession *session, InfLinkPort *port);
 
 /* Makes new links rekey after every @size_bytes. Only tests use this. */

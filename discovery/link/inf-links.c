@@ -138,7 +138,8 @@ inf_links_set_authorize (InfLinks *links, InfLinksAuthorizeFunc func, gpointer u
 
 /**
  * inf_links_set_enroll:
- * @func: (nullable): decides which secrets may open an enrollment session; %NULL rejects all
+ * @func: (nullable): checks the invite secret of a node that connects to join the grid; %NULL
+ *   rejects all such nodes
  * @destroy: (nullable): frees @user_data
  */
 void
@@ -154,7 +155,7 @@ inf_links_set_enroll (InfLinks *links, InfLinksEnrollFunc func, gpointer user_da
 
 /**
  * inf_links_set_name_func:
- * @func: (nullable): looks up the names for error messages; called in the main context
+ * @func: (nullable): looks up a peer's name for error messages; called in the main context
  */
 void
 inf_links_set_name_func (InfLinks *links, InfLinksNameFunc func, gpointer user_data)

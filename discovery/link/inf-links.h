@@ -13,8 +13,11 @@ G_DECLARE_FINAL_TYPE (InfLinks, inf_links, INF, LINKS, GObject)
 /**
  * InfLinks:
  *
- * Manages all incoming and outgoing SSH links of a node. Use it only from the main context in which
- * it was created. Each session runs in its own thread.
+ * Manages a node's links: the incoming and outgoing SSH connections to its peers. A link carries
+ * calls (a request and a reply) and channels (byte streams).
+ *
+ * Use it only from the main context in which it was created. Each SSH session runs in its own
+ * thread.
  *
  * Signals: `link-up` (InfPeerId *peer) and `link-down` (InfPeerId *peer).
  */
@@ -34,7 +37,8 @@ typedef gboolean (*InfLinksAuthorizeFunc) (const InfPublicKey *key, GBytes *cert
  * InfLinksEnrollFunc:
  * @secret: the invite secret that the peer presented as its password
  *
- * Returns: whether the peer may call the enrollment methods. This check does not redeem the secret.
+ * Returns: whether the peer may call the methods for joining the grid (enrollment). This check does
+ *   not use up the invite.
  */
 typedef gboolean (*InfLinksEnrollFunc) (GBytes *secret, gpointer user_data);
 
@@ -115,7 +119,8 @@ void inf_links_add_method (InfLinks *links, const char *method, InfLinkMethodFla
 const InfPeerId *inf_link_call_get_peer_id (InfLinkCall *call);
 const InfPublicKey *inf_link_call_get_public_key (InfLinkCall *call);
 GBytes *inf_link_call_get_request (InfLinkCall *call);
-/* The result is cancelled when the caller cancels the call or its link fails. */
+/* The returned #GCancellable is cancelled when the calling peer cancels the call or its link
+ * fails. */
 GCancellable *inf_link_call_get_cancellable (InfLinkCall *call);
 void inf_link_call_return (InfLinkCall *call, GBytes *reply);
 void inf_link_call_return_error (InfLinkCall *call, const GError *error);

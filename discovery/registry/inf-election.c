@@ -1,27 +1,31 @@
 #include "discovery/registry/inf-election.h"
 
-/* A supernode has a link to every node that registers with it, so larger grids need more
- * supernodes. The maximum limits the cost of a search, which queries all of them. */
+/* A supernode indexes other nodes' shared files and has a TCP link to each of those nodes, so
+ * larger grids need more supernodes. The maximum limits the cost of a search, which queries all
+ * supernodes. */
 #define MIN_SUPERNODES 2
 #define MAX_SUPERNODES 32
 #define MEMBERS_PER_SUPERNODE 50
 
-/* The delay before taking the role. A node that has just started knows no peers yet and would
- * otherwise elect itself. */
+/* The delay before this node becomes a supernode (an index server for shared files). A node that
+ * has just started knows no peers yet and would otherwise elect itself. */
 #define PROMOTION_DELAY_US (2 * G_USEC_PER_SEC)
 
-/* The delay before giving up the role. Stepping down forces other nodes to register elsewhere,
- * so wait in case the supernode is needed again. */
+/* The delay before this node stops being a supernode (an index server for shared files).
+ * Stopping forces other nodes to register their files elsewhere, so wait in case this node is
+ * needed again. */
 #define DEMOTION_DELAY_US (30 * G_USEC_PER_SEC)
 
-/* A node switches supernodes only if the new round-trip time plus this margin is less than half
- * the current one. */
+/* A node moves its file registrations to another supernode only if the new round-trip time plus
+ * this margin is less than half the current round-trip time. */
 #define SWITCH_MARGIN_US 1000
 
-/* A supernode that failed to register this node is the last choice for this long. */
+/* After registering files with a supernode (index server) fails, that supernode is the last
+ * choice for this long. */
 #define PENALTY_DURATION_US (60 * G_USEC_PER_SEC)
 
-/* The round-trip times assumed for unmeasured and penalized supernodes. */
+/* When choosing the nearest supernode, these round-trip times are assumed for a supernode that
+ * was never measured and for one where registration recently failed. */
 #define UNKNOWN_RTT_US (10 * G_USEC_PER_SEC)
 #define PENALTY_RTT_US (1000 * G_USEC_PER_SEC)
 
@@ -30,11 +34,11 @@ struct _InfElection
   InfPeerId self;
   GHashTable *members; /* InfPeerId → InfPeerInfo of all live nodes, including this one */
 
-  gboolean is_needed; /* whether the rule currently selects this node */
+  gboolean is_needed; /* whether this node should be a supernode now */
   gint64 since_us;    /* when is_needed last changed */
   gboolean is_elected;
 
-  gboolean has_chosen; /* whether `chosen` is valid */
+  gboolean has_chosen; /* whether @chosen holds the supernode in use */
   InfPeerId chosen;
   GHashTable *penalized; /* set of InfPeerId: supernodes where registration failed */
   gint64 penalty_until_us;
@@ -70,9 +74,9 @@ inf_election_free (InfElection *election)
 /**
  * inf_election_update_member:
  *
- * Adds or replaces the record of a live node, which may be this node.
+ * Adds a live node to the candidates, or updates its data. @member may be this node.
  *
- * Returns: whether the change can affect the election
+ * Returns: whether the change can affect which nodes are elected
  */
 gboolean
 inf_election_update_member (InfElection *election, InfPeerInfo *member)
@@ -99,8 +103,9 @@ inf_election_remove_member (InfElection *election, const InfPeerId *id)
   return g_hash_table_remove (election->members, id);
 }
 
-/* Ranks the candidates: nodes configured as supernodes first, then the longest-running ones. A
- * session number is the time at which the session started. */
+/* Returns whether @member takes precedence over @other in the election. Nodes that are
+ * configured as supernodes come first, then the longest-running nodes. The session number is the
+ * time at which a node started. */
 static gboolean
 ranks_before (const InfPeerInfo *member, const InfPeerInfo *other)
 {
@@ -134,6 +139,8 @@ is_needed (const InfElection *election)
 /**
  * inf_election_decide:
  * @mode: the owner's setting
+ *
+ * Decides whether this node acts as a supernode, which indexes other nodes' shared files.
  *
  * Returns: this node's new role
  */
@@ -205,8 +212,9 @@ get_distance_us (const InfElection *election, const InfPeerInfo *member)
 /**
  * inf_election_choose:
  *
- * Chooses the supernode to register with. The previous choice stays unless it is gone or another
- * one is much nearer. Call this only if this node is not a supernode.
+ * Chooses the supernode (index server) that this node registers its shared files with. The previous
+ * choice stays unless that node is gone or another supernode is much nearer. Call this only if this
+ * node is not a supernode.
  *
  * Returns: (nullable): the supernode, or %NULL if there is none
  */
@@ -239,7 +247,8 @@ inf_election_choose (InfElection *election, gint64 now_us)
 /**
  * inf_election_penalize:
  *
- * Makes @id the last choice for a while, after registration with it failed.
+ * Makes inf_election_choose() avoid the supernode @id for a while. Call this after registering
+ * files with it failed.
  */
 void
 inf_election_penalize (InfElection *election, const InfPeerId *id, gint64 now_us)
@@ -251,7 +260,7 @@ inf_election_penalize (InfElection *election, const InfPeerId *id, gint64 now_us
 /**
  * inf_election_lookup:
  *
- * Returns: (transfer none) (nullable): the node's record, or %NULL if it is not alive
+ * Returns: (transfer none) (nullable): the description of the node @id, or %NULL if it is not alive
  */
 InfPeerInfo *
 inf_election_lookup (const InfElection *election, const InfPeerId *id)
@@ -261,7 +270,8 @@ inf_election_lookup (const InfElection *election, const InfPeerId *id)
 
 /**
  * inf_election_list:
- * @are_supernodes: %TRUE to list the supernodes, %FALSE to list all other live nodes
+ * @are_supernodes: %TRUE to list the supernodes, which index shared files; %FALSE to list all other
+ *   live nodes
  *
  * Returns: (transfer full) (element-type InfPeerInfo): the nodes, excluding this one
  */

@@ -5,8 +5,9 @@
 /**
  * InfElection:
  *
- * Decides which nodes are supernodes, whether this node is one, and which supernode it registers
- * with. The election uses only gossip records, so all nodes reach the same result. It does no I/O.
+ * Elects the supernodes, which are the nodes that index the files shared in the grid. It also
+ * chooses the supernode that this node registers its files with. The election uses only data that
+ * gossip spreads to every node, so all nodes reach the same result. It does no I/O.
  */
 typedef struct _InfElection InfElection;
 
@@ -15,6 +16,8 @@ typedef struct _InfElection InfElection;
  * @INF_SUPERNODE_MODE_AUTO: act as a supernode when the grid needs one
  * @INF_SUPERNODE_MODE_YES: always act as a supernode
  * @INF_SUPERNODE_MODE_NO: never act as a supernode
+ *
+ * The owner's choice of whether this node indexes other nodes' shared files (acts as a supernode).
  */
 typedef enum
 {

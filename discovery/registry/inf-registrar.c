@@ -2,26 +2,26 @@
 
 #include "common/inf-error.h"
 
-/* Rate limits in search terms per second, for one node and for all nodes together. The total
- * limit keeps the main loop responsive. Excess queries are dropped and the sender retries them
- * shortly. The allowance must therefore refill continuously, or a search could use up its
- * retries first. */
+/* Rate limits for incoming searches, in search terms per second, for one node and for all nodes
+ * together. The total limit keeps the main loop responsive. Excess queries are dropped and the
+ * sender retries them shortly. The limits therefore work like token buckets that refill
+ * continuously; otherwise a search could run out of retries before the limit resets. */
 #define TERMS_PER_S 500
 #define ALL_TERMS_PER_S 4000
 
 struct _InfRegistrar
 {
   InfResourceTable *table;
-  GHashTable *last_update_us; /* InfPeerId → gint64: time of the last update */
+  GHashTable *last_update_us; /* InfPeerId → gint64: when the node last sent an update */
 
-  GHashTable *refilled_us; /* InfPeerId → gint64: when its allowance is full again */
-  gint64 all_refilled_us;  /* the same for the total allowance */
-  gint64 last_refilled_us; /* the maximum of the per-node times */
+  GHashTable *refilled_us; /* InfPeerId → gint64: when its rate limit fully resets */
+  gint64 all_refilled_us;  /* when the rate limit for all nodes fully resets */
+  gint64 last_refilled_us; /* the latest of the times in @refilled_us */
 };
 
 /**
  * inf_registrar_new:
- * @table: (transfer none): stores the registered resources; must outlive the registrar
+ * @table: (transfer none): stores the files that other nodes register; must outlive the registrar
  *
  * Returns: (transfer full): a new registrar
  */
@@ -51,11 +51,12 @@ inf_registrar_free (InfRegistrar *registrar)
 /**
  * inf_registrar_apply_update:
  * @from: the live node that sent @update
- * @ret_n_registered: (out): the number of resources now registered for @from
- * @error: #INF_ERROR_TOO_LARGE if the table is full, or #INF_ERROR_INVALID if a resource belongs to
+ * @ret_n_registered: (out): the number of files now registered for @from
+ * @error: #INF_ERROR_TOO_LARGE if the index is full, or #INF_ERROR_INVALID if a file belongs to
  *   another node
  *
- * Applies an update. On failure, all registrations of @from are removed.
+ * Applies a change to the list of files that @from shares. On failure, all files of @from are
+ * removed from the index.
  */
 gboolean
 inf_registrar_apply_update (InfRegistrar *registrar, const InfPeerId *from,
@@ -94,7 +95,7 @@ inf_registrar_apply_update (InfRegistrar *registrar, const InfPeerId *from,
 /**
  * inf_registrar_remove_member:
  *
- * Removes all registrations of the node @id.
+ * Removes all shared files that the node @id has registered.
  */
 void
 inf_registrar_remove_member (InfRegistrar *registrar, const InfPeerId *id)
@@ -106,8 +107,8 @@ inf_registrar_remove_member (InfRegistrar *registrar, const InfPeerId *id)
 /**
  * inf_registrar_expire:
  *
- * Removes the registrations of all nodes whose last update was before @before_us. %G_MAXINT64
- * removes all.
+ * Removes the shared files of all nodes whose last update arrived before @before_us. Pass
+ * %G_MAXINT64 to remove the files of every node that has registered.
  */
 void
 inf_registrar_expire (InfRegistrar *registrar, gint64 before_us)

@@ -6,13 +6,14 @@
 /**
  * InfRegistrar:
  *
- * The supernode side of the registry. It stores registrations and serves search queries. It does no
- * I/O.
+ * Stores the lists of shared files that other nodes register with this node while it is a supernode
+ * (an index server), and answers search queries. It does no I/O.
  */
 typedef struct _InfRegistrar InfRegistrar;
 
-/* A registration expires after this long without an update, which means that the node has
- * switched supernodes. Nodes refresh at least three times within this period. */
+/* A node's list of shared files is dropped after this long without an update, because the node
+ * must have moved to another index server (supernode). Nodes send at least three updates within
+ * this period. */
 #define INF_REGISTRAR_TIMEOUT_US (35 * G_USEC_PER_SEC)
 
 InfRegistrar *inf_registrar_new (InfResourceTable *table);

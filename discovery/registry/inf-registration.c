@@ -1,10 +1,11 @@
 #include "discovery/registry/inf-registration.h"
 
-/* The interval of empty updates, which keep the registration alive and detect whether the
- * supernode has lost it. */
+/* The interval between empty updates to the supernode that indexes this node's shared files.
+ * These updates keep the registration alive and detect whether the supernode has lost it. */
 #define REFRESH_INTERVAL_US (10 * G_USEC_PER_SEC)
 
-/* The delay before retrying a failed supernode, if there is no other. */
+/* The delay before registering again with a supernode (index server) that failed, if there is no
+ * other supernode. */
 #define RETRY_US (2 * G_USEC_PER_SEC)
 
 struct _InfRegistration
@@ -14,20 +15,20 @@ struct _InfRegistration
 
   gboolean has_supernode;
   InfPeerId supernode;
-  gboolean is_reset;  /* the next update replaces all earlier ones */
-  GQueue changed;     /* InfResource, added or removed; the table says which */
-  gint64 due_us;      /* the time of the next refresh */
+  gboolean is_reset;  /* whether the next update replaces the whole list */
+  GQueue changed;     /* InfResource: files added or removed, not yet sent */
+  gint64 due_us;      /* when to send the next keep-alive update */
   gint64 earliest_us; /* no update is sent before this time */
 
-  gboolean is_in_flight; /* an update is in flight */
-  gboolean is_complete;  /* that update includes all pending changes */
-  guint n_expected;      /* the count expected in its reply */
+  gboolean is_in_flight; /* whether an update is awaiting its reply */
+  gboolean is_complete;  /* whether the last update sent held all pending changes */
+  guint n_expected;      /* the file count that the supernode should report */
 };
 
 /**
  * inf_registration_new:
- * @table: (transfer none): contains this node's resources under the id @self; must outlive the
- *   registration
+ * @table: (transfer none): the index that lists this node's shared files under the ID @self; must
+ *   outlive the registration
  *
  * Returns: (transfer full): a registration that has no supernode yet
  */
@@ -51,7 +52,8 @@ inf_registration_free (InfRegistration *registration)
   g_free (registration);
 }
 
-/* Queues all of this node's resources for a full registration. */
+/* Queues all of this node's shared files to be sent to the supernode, replacing the list that
+ * the supernode has. */
 static void
 queue_full_update (InfRegistration *registration, gint64 earliest_us)
 {
@@ -67,8 +69,9 @@ queue_full_update (InfRegistration *registration, gint64 earliest_us)
 
 /**
  * inf_registration_set_supernode:
- * @supernode: (nullable): the supernode to register with; setting the current one again does
- *   nothing
+ * @supernode: (nullable): the node that should index this node's shared files, or %NULL for none
+ *
+ * Sets where to register the shared files. Does nothing if @supernode is already in use.
  */
 void
 inf_registration_set_supernode (InfRegistration *registration, const InfPeerId *supernode,
@@ -87,7 +90,8 @@ inf_registration_set_supernode (InfRegistration *registration, const InfPeerId *
 /**
  * inf_registration_queue_change:
  *
- * Queues one of this node's resources after it was added to or removed from the table.
+ * Notes that this node has started or stopped sharing the file @resource, so that the next update
+ * tells the supernode that indexes its files. Change the #InfResourceTable first.
  */
 void
 inf_registration_queue_change (InfRegistration *registration, InfResource *resource)
@@ -98,8 +102,8 @@ inf_registration_queue_change (InfRegistration *registration, InfResource *resou
 
 /**
  * inf_registration_next:
- * @ret_to: (out): the supernode
- * @ret_update: (out): the update to send; unchanged if there is none
+ * @ret_to: (out): the supernode to send the update to
+ * @ret_update: (out): the changes to this node's shared files; unchanged if no update is due
  *
  * Returns: whether an update is due now; report its result with inf_registration_handle_reply()
  */
@@ -129,10 +133,10 @@ inf_registration_next (InfRegistration *registration, gint64 now_us, InfPeerId *
 /**
  * inf_registration_handle_reply:
  * @from: the supernode that the update was sent to; replies from a former supernode are ignored
- * @n_registered: the count in the reply, or -1 if the call failed
+ * @n_registered: how many of this node's files the supernode says it has, or -1 if the call failed
  *
- * Returns: %FALSE if the call failed or the count is wrong. A full registration is then queued, and
- *   the caller should prefer another supernode.
+ * Returns: %FALSE if the call failed or the count is wrong. The whole list of files is then queued
+ *   again, and the caller should prefer another supernode.
  */
 gboolean
 inf_registration_handle_reply (InfRegistration *registration, const InfPeerId *from,
@@ -162,7 +166,8 @@ inf_registration_get_deadline_us (const InfRegistration *registration)
     return G_MAXINT64;
   if (registration->changed.length > 0)
     return registration->earliest_us;
-  /* A node that shares nothing does not need a link to a supernode. */
+  /* A node that shares no files sends no keep-alive updates, so it needs no connection to a
+   * supernode. */
   return inf_resource_table_count (registration->table, &registration->self) > 0
              ? registration->due_us
              : G_MAXINT64;

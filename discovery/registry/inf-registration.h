@@ -6,8 +6,8 @@
 /**
  * InfRegistration:
  *
- * Tracks the changes to this node's shared files that have not been sent to its supernode yet. It
- * does no I/O.
+ * Tracks the changes to this node's shared files that have not been sent yet to its supernode, the
+ * node that indexes them for searches. It does no I/O.
  */
 typedef struct _InfRegistration InfRegistration;
 

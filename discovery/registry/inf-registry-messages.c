@@ -6,7 +6,8 @@
 
 #include <string.h>
 
-/* Fields: peer id, object id, size, name, guest name, guest address. */
+/* A list of shared files (InfResource). Fields: peer ID, content hash, size, name, guest name,
+ * guest address. */
 #define RESOURCES "a(ayaytsss)"
 #define UPDATE_TYPE "(b" RESOURCES RESOURCES ")"
 #define QUERY_TYPE "(tas)"
@@ -15,7 +16,8 @@
 #define MAX_UPDATE_SIZE_BYTES (2 * 1024 * 1024)
 #define MAX_UPDATED_SIZE_BYTES 64
 
-/* The size limits for all terms together, which must fit in a datagram, and for a single term. */
+/* The size limits for all terms of a search together, which must fit in a datagram, and for a
+ * single term. */
 #define MAX_TERMS_SIZE_BYTES 1000
 #define MAX_TERM_BYTES 255
 
@@ -56,8 +58,8 @@ read_resource (GVariant *list, gsize index, const InfPeerId *sender)
   return inf_resource_new (&draft);
 }
 
-/* Returns: (transfer full) (nullable): the resources in child @index of @body, or NULL if there
- *   are more than @max or one is invalid */
+/* Returns: (transfer full) (nullable): the shared files listed in child @index of @body, or NULL
+ *   if there are more than @max or any of them is invalid */
 static GPtrArray *
 read_resources (GVariant *body, gsize index, const InfPeerId *sender, guint max)
 {
@@ -195,7 +197,7 @@ inf_search_query_encode (guint64 number, const char *const *terms)
 /**
  * inf_search_query_decode:
  * @bytes: an untrusted query
- * @ret_number: (out): the search number
+ * @ret_number: (out): the number that identifies the search, to be repeated in the response
  *
  * Returns: (transfer full) (nullable): the terms, validated with inf_search_check_terms()
  */
@@ -232,10 +234,10 @@ inf_search_response_encode (guint64 number, GPtrArray *found, gboolean has_more,
 /**
  * inf_search_response_decode:
  * @bytes: an untrusted response from @sender
- * @ret_number: (out): the search number
+ * @ret_number: (out): the number that identifies the search, as sent in the query
  * @ret_has_more: (out): whether the sender truncated the list
  *
- * Returns: (transfer full) (element-type InfResource) (nullable): the matches
+ * Returns: (transfer full) (element-type InfResource) (nullable): the matching files
  */
 GPtrArray *
 inf_search_response_decode (GBytes *bytes, const InfPeerId *sender, guint64 *ret_number,

@@ -2,8 +2,9 @@
 
 #include "discovery/registry/inf-resource.h"
 
-/* The registry's messages. Updates are link calls. Queries and responses are gossip datagrams,
- * so gossip defines their kinds. The peer id is omitted from the sender's own resources. */
+/* The messages for registering and searching shared files. Registration updates are calls over a
+ * TCP link. Search queries and responses are gossip datagrams, so their type codes are in
+ * inf-gossip-kinds.h. The peer ID is omitted for files that the sender shares itself. */
 
 #define INF_METHOD_REGISTRY_UPDATE "registry.update"
 #define INF_KIND_REGISTRY_UPDATE 60
@@ -12,12 +13,12 @@
 
 /**
  * InfRegistryUpdate:
- * @is_reset: whether to discard the node's earlier registrations first
- * @gone: (element-type InfResource): resources to remove, identified by id, address and name
- * @shared: (element-type InfResource): resources to add
+ * @is_reset: whether to discard the node's previously registered files first
+ * @gone: (element-type InfResource): files to remove, identified by id, address and name
+ * @shared: (element-type InfResource): files to add
  *
- * An incremental update from a node to its supernode. Each list has at most
- * %INF_REGISTRY_UPDATE_MAX entries. The reply is the number of resources now registered for the
+ * Changes to the files that a node shares, sent to the supernode that indexes them. Each list has
+ * at most %INF_REGISTRY_UPDATE_MAX entries. The reply is the number of files now registered for the
  * node.
  */
 typedef struct
@@ -34,14 +35,14 @@ gboolean inf_registry_update_decode (InfRegistryUpdate *ret_update, GBytes *byte
 GBytes *inf_registry_updated_encode (guint n_registered);
 gboolean inf_registry_updated_decode (guint *ret_n_registered, GBytes *bytes, GError **error);
 
-/* The maximum numbers of terms in a query and of resources in a response. */
+/* The maximum numbers of terms in a search query and of files in a response. */
 #define INF_SEARCH_MAX_TERMS 16
 #define INF_SEARCH_MAX_FOUND 256
 
 gboolean inf_search_check_terms (const char *const *terms, GError **error);
 GVariant *inf_search_hold_types (void);
 
-/* @number matches a response to its query. */
+/* @number identifies a search, so that a response can be matched to its query. */
 GBytes *inf_search_query_encode (guint64 number, const char *const *terms);
 char **inf_search_query_decode (GBytes *bytes, guint64 *ret_number);
 GBytes *inf_search_response_encode (guint64 number, GPtrArray *found, gboolean has_more,

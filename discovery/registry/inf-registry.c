@@ -5,7 +5,9 @@
 #include "discovery/registry/inf-registration.h"
 #include "discovery/registry/file-search/inf-searcher.h"
 
-/* Connects the I/O-free modules of this folder to gossip, links, the shared files and timers.
+/* Makes shared files searchable. A few elected nodes, the supernodes, index the files of all
+ * others. This file connects the following modules, which do no I/O, to gossip, TCP links, the
+ * shared files and timers:
  *
  *   inf-election.c        elects supernodes and chooses the one to register with
  *   inf-registration.c    tracks the changes to send to that supernode
@@ -13,13 +15,16 @@
  *   file-search/          runs searches
  *   inf-resource-table.c  indexes the shared files */
 
-/* Membership changes come in bursts. This delay batches them into one review. */
+/* Nodes join and leave in bursts. After a change, wait this long before choosing a supernode
+ * again, so that one choice covers the whole burst. */
 #define SETTLE_US (100 * G_TIME_SPAN_MILLISECOND)
 
-/* The interval for choosing the nearest supernode and expiring stale registrations. */
+/* The interval for choosing the nearest supernode (index server) again, and for dropping the
+ * files of nodes that have stopped sending updates. */
 #define REVIEW_US (10 * G_USEC_PER_SEC)
 
-/* After two timeouts there is still time to register with a third supernode within 10 seconds. */
+/* The timeout for sending file changes to a supernode (index server). After two timeouts there
+ * is still time to register with a third supernode within 10 seconds. */
 #define UPDATE_TIMEOUT_MS 4000
 
 struct _InfRegistry
@@ -27,21 +32,21 @@ struct _InfRegistry
   GObject parent;
 
   InfGossip *gossip;
-  InfLinks *links; /* NULL after inf_registry_stop() */
+  InfLinks *links; /* the TCP links; NULL after inf_registry_stop() */
   InfOwnerFiles *owner_files;
   InfPeerId self;
   GCancellable *cancellable;
   guint timer;
   guint purge_source;
 
-  InfResourceTable *table; /* local and registered resources */
+  InfResourceTable *table; /* this node's files, and those others registered */
   InfElection *election;
   InfRegistrar *registrar;
   InfRegistration *registration;
   InfSearcher *searcher;
   InfSupernodeMode mode;
   InfSupernode role;
-  gint64 review_us; /* the time of the next review() */
+  gint64 review_us; /* when to next choose a supernode and drop stale files */
 };
 
 G_DEFINE_FINAL_TYPE (InfRegistry, inf_registry, G_TYPE_OBJECT)
@@ -99,8 +104,8 @@ review_within (InfRegistry *self, gint64 time_us)
   schedule (self);
 }
 
-/* Resources of this node and its guests */
-
+/* Adds a file of this node or of one of its guests to the index, and queues it for registration.
+ * Returns FALSE if the index is full. */
 static gboolean
 share (InfRegistry *self, InfResource *resource)
 {
@@ -159,13 +164,15 @@ on_owner_files_changed (const InfOwnerFile *file, gboolean is_shared, gpointer u
  *   the id, size and name are used. An empty list removes the guest.
  * @error: #INF_ERROR_INVALID if @address is invalid, or #INF_ERROR_TOO_LARGE, in which case the
  *   guest is removed
+ *
+ * Makes the files of a guest, a file source that does not run Infinity, appear in searches.
  */
 gboolean
 inf_registry_set_guest (InfRegistry *registry, const char *name, const char *address,
                         GPtrArray *resources, GError **error)
 {
   g_autoptr (GPtrArray) former = inf_resource_table_list (registry->table, &registry->self);
-  g_autoptr (GHashTable) present = g_hash_table_new (NULL, NULL); /* of table entries */
+  g_autoptr (GHashTable) present = g_hash_table_new (NULL, NULL); /* the new files */
   gboolean fits = TRUE;
 
   if (!inf_resource_address_is_valid (address))
@@ -206,8 +213,7 @@ inf_registry_set_guest (InfRegistry *registry, const char *name, const char *add
   return TRUE;
 }
 
-/* Membership and supernode election */
-
+/* Frees one batch of the index entries of nodes that have left. */
 static gboolean
 purge (gpointer data)
 {
@@ -219,8 +225,8 @@ purge (gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-/* A departed node can leave many resources behind, so free them in batches while the main loop
- * is idle. */
+/* A node that leaves can have many files in the index, so free the entries in batches while the
+ * main loop is idle. */
 static void
 schedule_purge (InfRegistry *self)
 {
@@ -278,7 +284,8 @@ update_role (InfRegistry *self, gint64 now_us)
   self->review_us = now_us;
 }
 
-/* A supernode does not register elsewhere, because searches query it directly. */
+/* Chooses the supernode (index server) that this node registers its files with. If this node is
+ * a supernode itself, it registers nowhere, because searches query it directly. */
 static void
 choose_supernode (InfRegistry *self, gint64 now_us)
 {
@@ -305,7 +312,7 @@ review (InfRegistry *self, gint64 now_us)
 /**
  * inf_registry_set_supernode_mode:
  *
- * Sets whether this node acts as a supernode.
+ * Sets whether this node acts as a supernode, which indexes other nodes' shared files.
  */
 void
 inf_registry_set_supernode_mode (InfRegistry *registry, InfSupernodeMode mode)
@@ -321,8 +328,7 @@ inf_registry_is_supernode (InfRegistry *registry)
   return registry->role >= INF_SUPERNODE_ELECTED;
 }
 
-/* Sending and receiving updates */
-
+/* A pending call that sends this node's file changes to a supernode. */
 typedef struct
 {
   InfRegistry *registry;
@@ -404,10 +410,11 @@ on_update (InfLinkCall *call, gpointer user_data)
  * inf_registry_search_async:
  * @terms: (array zero-terminated=1): up to %INF_SEARCH_MAX_TERMS terms, each a hexadecimal hash, a
  *   hash prefix of at least four digits, or a name prefix
- * @cancellable: (nullable): makes the search fail when it finishes, at most three seconds after it
- *   started
+ * @cancellable: (nullable): if cancelled, the search reports an error, but only when it finishes,
+ *   which is at most three seconds after it started
  *
- * Searches the local table and the supernodes, and then other nodes if a term still has no match.
+ * Searches for shared files in this node's index and on the supernodes (index servers). If a term
+ * still has no match, other nodes are queried too.
  */
 void
 inf_registry_search_async (InfRegistry *registry, const char *const *terms,

@@ -14,14 +14,14 @@ G_DECLARE_FINAL_TYPE (InfRegistry, inf_registry, INF, REGISTRY, GObject)
 /**
  * InfRegistry:
  *
- * Finds shared files anywhere in the grid. It registers this node's files with a supernode, acts as
- * a supernode if elected or configured to, and runs searches. Use it only from the main context. It
- * never blocks.
+ * Finds shared files anywhere in the grid. A few nodes, the supernodes, index the files of all
+ * others. The registry registers this node's files with a supernode, acts as a supernode if elected
+ * or configured to, and runs searches. Use it only from the main context. It never blocks.
  */
 
 /**
  * InfSearchMatch:
- * @peer: the current gossip record of the node that shares @resource
+ * @peer: the current description of the node that shares the file @resource
  * @rtt_us: the round-trip time to that node in microseconds, 0 for this node, or -1 if it is
  *   unknown
  * @is_estimate: whether @rtt_us is estimated from network coordinates instead of measured

@@ -2,20 +2,22 @@
 
 #include <string.h>
 
-/* The batch size for removals, which takes a few milliseconds. */
+/* The most entries that inf_resource_table_purge() frees in one call. Freeing this many takes a
+ * few milliseconds. */
 #define MAX_REMOVED 1000
 
-/* The table uses balanced trees because they support prefix searches and are immune to crafted
- * hash collisions. All trees index the same resources, and by_peer owns them. The resources of a
- * peer that has no entry in `counts` are already deleted and only wait to be freed. */
+/* The index of shared files uses balanced trees because they support prefix searches and are
+ * immune to crafted hash collisions. All trees index the same InfResource entries, and by_peer
+ * owns them. If a peer is missing from `counts`, its entries count as deleted and only wait to
+ * be freed. */
 struct _InfResourceTable
 {
   GTree *by_peer;
   GTree *by_id;
   GTree *by_name;
-  GTree *by_guest;    /* only the resources of guests */
-  GHashTable *counts; /* InfPeerId → number of resources, never 0 */
-  GQueue gone;        /* InfPeerId: dropped peers with resources to free */
+  GTree *by_guest;    /* only files from sources that don't run Infinity */
+  GHashTable *counts; /* InfPeerId → number of its files, never 0 */
+  GQueue gone;        /* InfPeerId: removed peers with entries still to free */
 };
 
 static int
@@ -118,9 +120,9 @@ inf_resource_table_lookup (InfResourceTable *table, const InfResource *resource)
 /**
  * inf_resource_table_put:
  *
- * Adds @resource, replacing any entry with the same peer, id, address and name.
+ * Adds the shared file @resource, replacing any entry with the same peer, id, address and name.
  *
- * Returns: %FALSE if a limit is reached, or if the peer's resources are still being freed after
+ * Returns: %FALSE if a limit is reached, or if the peer's old entries are still being freed after
  *   inf_resource_table_drop()
  */
 gboolean
@@ -178,8 +180,8 @@ inf_resource_table_remove (InfResourceTable *table, const InfResource *resource)
 /**
  * inf_resource_table_list:
  *
- * Returns: (transfer full) (element-type InfResource): the resources of @peer, followed by those of
- *   its guests
+ * Returns: (transfer full) (element-type InfResource): the files that @peer shares itself, followed
+ *   by those that it registered for other sources (guests)
  */
 GPtrArray *
 inf_resource_table_list (InfResourceTable *table, const InfPeerId *peer)
@@ -200,7 +202,9 @@ inf_resource_table_list (InfResourceTable *table, const InfPeerId *peer)
   return list;
 }
 
-/* Returns the first node of by_id after all names of @resource's content at its source. */
+/* A source can share the same contents under several names, and those entries are adjacent in
+ * by_id. Returns the first tree node after all entries with the contents and source of
+ * @resource. */
 static GTreeNode *
 skip_copies (InfResourceTable *table, const InfResource *resource)
 {
@@ -213,8 +217,8 @@ skip_copies (InfResourceTable *table, const InfResource *resource)
 /**
  * inf_resource_table_list_copies:
  *
- * Returns: (transfer full) (element-type InfResource): one resource for each name under which @peer
- *   itself shares @id
+ * Returns: (transfer full) (element-type InfResource): one entry for each name under which @peer
+ *   itself shares the file with the hash @id
  */
 GPtrArray *
 inf_resource_table_list_copies (InfResourceTable *table, const InfPeerId *peer,
@@ -233,8 +237,8 @@ inf_resource_table_list_copies (InfResourceTable *table, const InfPeerId *peer,
 /**
  * inf_resource_table_drop:
  *
- * Removes all resources of @peer. To free their memory, call inf_resource_table_purge() until it
- * returns %FALSE.
+ * Removes all files of @peer from the index. To free their memory, call inf_resource_table_purge()
+ * until it returns %FALSE.
  */
 void
 inf_resource_table_drop (InfResourceTable *table, const InfPeerId *peer)
@@ -249,7 +253,7 @@ inf_resource_table_drop (InfResourceTable *table, const InfPeerId *peer)
 /**
  * inf_resource_table_purge:
  *
- * Frees one batch of the resources of dropped peers.
+ * Frees one batch of the entries that inf_resource_table_drop() has removed.
  *
  * Returns: whether more remain
  */
@@ -273,9 +277,9 @@ inf_resource_table_purge (InfResourceTable *table)
   return !g_queue_is_empty (&table->gone);
 }
 
-/* Adds consecutive matches to @found, starting at @first. Returns FALSE if there are more than
- * @max_found. A search by hash finds each source once, so that one node's copies cannot crowd out
- * other sources. */
+/* Adds the consecutive matches in @tree to @found, starting at @first. Returns FALSE if there
+ * are more than @max_found. A search by hash finds each source only once, so that one node's
+ * copies of a file cannot crowd out other sources. */
 static gboolean
 collect (InfResourceTable *table, GTree *tree, const InfResource *first,
          gboolean (*matches) (const InfResource *, const char *), const char *term, guint max_found,
@@ -321,10 +325,11 @@ collect_term (InfResourceTable *table, const char *term, guint max_found, GPtrAr
 
 /**
  * inf_resource_table_find:
- * @terms: (array zero-terminated=1): non-empty hash prefixes, name prefixes or node selectors
+ * @terms: (array zero-terminated=1): non-empty hash prefixes, name prefixes, or terms that start
+ *   with %INF_TERM_MEMBER or %INF_TERM_GUEST
  * @ret_has_more: (out): whether there are more than @max_found matches
  *
- * Returns: (transfer full) (element-type InfResource): the matches; a resource appears once for
+ * Returns: (transfer full) (element-type InfResource): the matching files; a file appears once for
  *   each way in which it matches
  */
 GPtrArray *

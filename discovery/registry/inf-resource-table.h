@@ -2,7 +2,8 @@
 
 #include "discovery/registry/inf-resource.h"
 
-/* The maximum numbers of resources per node (including its guests) and in total. */
+/* The maximum numbers of indexed files per node (including files that it registers for other
+ * sources) and in total. */
 #define INF_RESOURCE_TABLE_MAX_OF_PEER 100000
 #define INF_RESOURCE_TABLE_MAX 500000
 

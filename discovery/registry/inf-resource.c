@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-/* A shorter term is more likely a name prefix, and as a hash prefix it would match too many
- * files. */
+/* The fewest hexadecimal digits for a search term to count as a hash prefix. A shorter term is
+ * more likely the start of a name, and would match too many hashes. */
 #define MIN_DIGITS 4
 #define N_DIGITS (2 * INF_SHA256_SIZE_BYTES)
 
@@ -23,10 +23,10 @@ append (char **end, const char *text)
 
 /**
  * inf_resource_new:
- * @draft: untrusted fields; names that are %NULL or unsafe as file names become ""
+ * @draft: the untrusted fields to copy; names that are %NULL or unsafe as file names become ""
  *
- * Returns: (transfer full): a copy of @draft in a single allocation, because a table can hold
- *   hundreds of thousands
+ * Returns: (transfer full): a copy of @draft. It uses a single allocation, because an index can
+ *   hold hundreds of thousands of files.
  */
 InfResource *
 inf_resource_new (const InfResource *draft)
@@ -120,7 +120,8 @@ inf_resource_has_name (const InfResource *resource, const char *prefix)
   return g_ascii_strncasecmp (resource->name, prefix, strlen (prefix)) == 0;
 }
 
-/* Returns whether @term selects the node or guest that has @resource. */
+/* Returns whether @term is an %INF_TERM_MEMBER or %INF_TERM_GUEST term that names the source of
+ * the file @resource. */
 gboolean
 inf_resource_is_of_node (const InfResource *resource, const char *term)
 {
@@ -137,7 +138,7 @@ inf_resource_is_of_node (const InfResource *resource, const char *term)
  * inf_resource_matches:
  * @term: a non-empty search term
  *
- * Returns: whether @term is a prefix of the resource's name or hash, or selects its node
+ * Returns: whether @term is a prefix of the file's name or hash, or names the file's source
  */
 gboolean
 inf_resource_matches (const InfResource *resource, const char *term)

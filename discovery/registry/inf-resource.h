@@ -3,17 +3,19 @@
 #include "discovery/files/inf-store.h"
 #include "discovery/identity/inf-peer-id.h"
 
-/* Prefixes of search terms that match all files of one node. A full peer id or a guest's name
- * follows. No file name or hash can start with a slash. */
+/* A search term that starts with one of these prefixes matches all files from one source. The
+ * prefix is followed by a node's full peer ID, or by the name of a guest (a source that does not
+ * run Infinity). No file name or hash can start with a slash. */
 #define INF_TERM_MEMBER "/member/"
 #define INF_TERM_GUEST "/guest/"
 
 /**
  * InfResource:
- * @peer: the node that registered the resource
+ * @peer: the node that registered the file
  * @id: the hash of the contents
  * @name: a safe file name, or ""
- * @guest: the name of the guest that has the file (see inf_registry_set_guest()), or ""
+ * @guest: the name of the source if it does not run Infinity (see inf_registry_set_guest()),
+ *   otherwise ""
  * @address: the guest's "host:port", or "" if @peer has the file itself
  *
  * A shared file and its source. It is reference counted and immutable. Use it only from the main

@@ -8,8 +8,8 @@
 
 #define CONTEXT "infinity chat room"
 
-/* Grid id, moderator's key, name and creation time. The time distinguishes rooms that one node
- * creates under the same name. */
+/* The fields of a room descriptor: grid id, moderator's key, room name and creation time. The
+ * time distinguishes rooms that one node creates under the same name. */
 #define TYPE G_VARIANT_TYPE ("(ayaysx)")
 
 static gboolean

@@ -18,16 +18,18 @@
  * Only one message is in flight at a time, so switching transports preserves the order. That
  * message is resent after a switch, and the receiver drops duplicates by message number. */
 
-#define METHOD_DIRECT "chat.direct" /* request: signed message; reply: see make_reply() */
+#define METHOD_DIRECT "chat.direct" /* request: a signed message; reply: a status frame */
 #define LINK_TIMEOUT_MS 10000
 #define WIRE_TIMEOUT_MS 3000
 #define IDLE_S 300
 #define MAX_WAITING 64
-/* The retries last longer than the rate limit can delay the largest message. */
+/* A message that the peer rejects for its rate limit is retried. Together, the retries last
+ * longer than the rate limit can delay the largest message. */
 #define RETRY_MS 200
 #define MAX_TRIES 50
 
-/* The room id of an MPI pair that carries direct messages. */
+/* The all-zero room id. An MPI connection uses it to carry direct messages instead of a room's
+ * messages. */
 static const guint8 no_room[INF_CHAT_ROOM_ID_SIZE_BYTES];
 
 struct _InfChatDirect
@@ -45,19 +47,19 @@ typedef struct
 
 typedef struct
 {
-  InfChatDirect *direct; /* NULL once it has ended */
+  InfChatDirect *direct; /* the service; NULL once the conversation has ended */
   InfPeerId peer;
   InfChatRateLimit rate_limit;   /* limits the peer's messages */
-  guint64 received[MAX_WAITING]; /* ring of the peer's recent message numbers */
+  guint64 received[MAX_WAITING]; /* ring of recent message numbers, to drop duplicates */
   guint n_received;
-  GQueue waiting;        /* of GTask with the message as data; the head is in flight */
-  gboolean has_sent;     /* the peer accepted a message since the last pair ended */
-  gboolean has_received; /* this node accepted a message since then */
-  InfChatPair *pair;     /* set only on the node that started it */
-  InfChatWire *wire;     /* NULL while the link is used */
-  guint reply_timer;     /* runs while a message is in flight over MPI */
-  guint retry_timer;     /* runs while the head is rate limited */
-  guint n_tries;         /* attempts to send the head */
+  GQueue waiting;        /* of GTask, one per message to send; the head is in flight */
+  gboolean has_sent;     /* the peer accepted a message since MPI was last used */
+  gboolean has_received; /* this node accepted a message since MPI was last used */
+  InfChatPair *pair;     /* the MPI program; set only on the node that started it */
+  InfChatWire *wire;     /* the MPI connection; NULL while messages use the link */
+  guint reply_timer;     /* timeout for the reply to a message sent over MPI */
+  guint retry_timer;     /* resends a message that hit the peer's rate limit */
+  guint n_tries;         /* times that the first queued message was rate limited */
   guint idle_timer;
 } Conversation;
 
@@ -108,7 +110,8 @@ fall_back_to_link (gpointer conversation)
 {
   Conversation *self = conversation;
 
-  /* Allow a new pair only if this one connected. A pair that failed to start is not retried. */
+  /* Allow a new MPI connection only if this one was established. A connection that failed to
+   * start is not retried. */
   if (self->wire)
     self->has_sent = self->has_received = FALSE;
   g_clear_pointer (&self->wire, inf_chat_wire_close);
@@ -162,8 +165,6 @@ use_conversation (InfChatDirect *direct, const InfPeerId *peer)
   return self;
 }
 
-/* MPI transport */
-
 static GBytes *make_reply (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes);
 
 /* Returns whether the frame is a valid reply to the message in flight. */
@@ -196,7 +197,7 @@ reply_on_wire (Conversation *self, GVariant *body)
   g_autoptr (GBytes) bytes = inf_wire_bytes_from_variant (field);
   g_autoptr (GBytes) reply = make_reply (self->direct, &self->peer, bytes);
 
-  if (self->wire) /* the last listener may have left in make_reply() */
+  if (self->wire) /* make_reply() may have closed the MPI connection */
     inf_chat_wire_send (self->wire, reply);
 }
 
@@ -230,8 +231,9 @@ starts_pair (const Conversation *self)
   return inf_peer_id_compare (own_id (self->direct), &self->peer) < 0;
 }
 
-/* Sets @flag (has_sent or has_received) and starts the MPI pair once both are set. Requiring
- * both stops a peer from getting a sandbox here just by sending unsolicited messages. */
+/* Sets @flag (has_sent or has_received), and starts an MPI connection to the peer once both
+ * flags are set. Requiring both stops a peer from getting a sandbox on this node just by sending
+ * unsolicited messages. */
 static void
 mark_direction (Conversation *self, gboolean *flag)
 {
@@ -260,7 +262,8 @@ inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerI
 {
   Conversation *self = g_hash_table_lookup (direct->conversations, peer);
 
-  /* The peer's request can arrive before its reply to this node's first message. */
+  /* The peer's request for an MPI connection can arrive before the peer's reply to this node's
+   * first message, so a message that is still queued counts as sent. */
   if (memcmp (room, no_room, sizeof no_room) != 0 || !self || starts_pair (self)
       || !self->has_received || !(self->has_sent || self->waiting.length > 0))
     return FALSE;
@@ -272,9 +275,8 @@ inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerI
   return TRUE;
 }
 
-/* Receiving */
-
-/* Returns INF_CHAT_DELIVERED, INF_CHAT_RATE_LIMITED, or INF_CHAT_REFUSED with @error set. */
+/* Checks a direct message from @peer and passes it to the listeners. Returns INF_CHAT_DELIVERED,
+ * INF_CHAT_RATE_LIMITED, or INF_CHAT_REFUSED with @error set. */
 static InfChatFrame
 receive_message (InfChatDirect *direct, const InfPeerId *peer, GBytes *bytes, GError **error)
 {
@@ -337,8 +339,6 @@ on_direct_message (InfLinkCall *call, gpointer user_data)
   inf_link_call_return (call, reply);
 }
 
-/* Sending */
-
 static void
 on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -355,7 +355,7 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
       if (!error)
         error = g_error_new_literal (INF_ERROR, INF_ERROR_INVALID,
                                      "invalid reply to a direct message");
-      fail_waiting (self, error); /* the rest would each time out in turn */
+      fail_waiting (self, error); /* the other queued messages would only time out too */
     }
   g_rc_box_release (self);
 }
@@ -387,7 +387,7 @@ send_first (Conversation *self)
  * inf_chat_direct_send_async:
  * @message: an %INF_CHAT_DIRECT_MESSAGE
  *
- * Sends @message straight to the node named as its subject.
+ * Sends @message straight to its recipient, the node in its `subject` field.
  */
 void
 inf_chat_direct_send_async (InfChatDirect *direct, const InfChatMessage *message,
@@ -423,8 +423,6 @@ inf_chat_direct_send_finish (GAsyncResult *result, InfChatTransport *ret_transpo
   *ret_transport = transport;
   return TRUE;
 }
-
-/* Lifecycle */
 
 /**
  * inf_chat_direct_new:
@@ -483,7 +481,8 @@ suspend_conversation (gpointer peer, gpointer conversation, gpointer user_data)
   fall_back_to_link (self);
 }
 
-/* Removing the last listener stops all MPI pairs. Queued messages are still sent over the link. */
+/* Removes the listener with @user_data. Removing the last listener closes all MPI connections
+ * for direct messages; queued messages are then sent over the regular link. */
 void
 inf_chat_direct_remove_listener (InfChatDirect *direct, gpointer user_data)
 {

@@ -26,8 +26,6 @@ add_person (GVariantDict *event, const InfPeerId *person, const InfPeerId *own)
   g_variant_dict_insert (event, "own", "b", inf_peer_id_equal (person, own));
 }
 
-/* Session events */
-
 GVariant *
 inf_chat_event_new_entered (const InfChatDescriptor *descriptor, const char *server_name,
                             InfChatTransport transport, gboolean is_muted, const InfPeerId *own)
@@ -62,8 +60,6 @@ inf_chat_event_new_closed (const char *reason)
   return new_with_text ("closed", "text", reason);
 }
 
-/* Presence events */
-
 static GVariant *
 new_of_member (const char *kind, const InfChatMember *member, const InfPeerId *own)
 {
@@ -92,8 +88,6 @@ inf_chat_event_new_typing (const InfChatMember *member, const InfPeerId *own)
 {
   return new_of_member ("typing", member, own);
 }
-
-/* Message events */
 
 static void
 begin_message (GVariantDict *event, const InfChatMessage *message, gint64 time_unix_us,
@@ -147,7 +141,8 @@ inf_chat_event_new_found (const InfChatEntry *entry, const InfPeerId *own)
   return g_variant_dict_end (&event);
 }
 
-/* Returns the event that reports that all guests have the entries up to @number. */
+/* Returns the event that reports that everyone in the room has received the history entries up
+ * to @number. */
 GVariant *
 inf_chat_event_new_delivered (guint64 number)
 {

@@ -9,8 +9,8 @@
 
 struct _InfChatParser
 {
-  GByteArray *pending; /* at most one partial frame plus the last read */
-  gsize n_taken;       /* bytes of @pending already returned */
+  GByteArray *pending; /* received data: at most one partial frame plus the last read */
+  gsize n_taken;       /* bytes of @pending already returned as frames */
 };
 
 static const GVariantType *

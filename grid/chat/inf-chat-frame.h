@@ -7,8 +7,8 @@
 #define INF_CHAT_MAX_FRAME_BYTES (INF_CHAT_MAX_TEXT_BYTES + 2048)
 #define INF_CHAT_NONCE_SIZE_BYTES 32
 
-/* Message kinds for inf_wire_encode(). Chat owns 150 to 179. These are for signed objects and
- * link calls; #InfChatFrame has the rest. */
+/* Message kinds for inf_wire_encode(). The numbers 150 to 179 are reserved for chat. The kinds
+ * below are for signed objects and for requests between nodes; #InfChatFrame defines the others. */
 #define INF_CHAT_KIND_DESCRIPTOR 150
 #define INF_CHAT_KIND_MESSAGE 151
 #define INF_CHAT_KIND_RESPONSE 152

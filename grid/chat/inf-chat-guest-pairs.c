@@ -12,7 +12,8 @@
 
 #define MAX_PAIRS 64
 #define MAX_PAIRS_EACH 4
-/* The time that a guest has to start mpiexec's daemon after requesting a pair. */
+/* The time that a guest has to start mpiexec's daemon on this node after requesting an MPI
+ * connection. */
 #define LAUNCH_TIMEOUT_S 60
 
 struct _InfChatGuestPairs
@@ -30,7 +31,7 @@ typedef struct
   guint8 room[INF_CHAT_ROOM_ID_SIZE_BYTES];
   InfPeerId guest;
   InfChatRank *rank;
-  InfLinkChannel *channel; /* to mpiexec's daemon; NULL until it starts */
+  InfLinkChannel *channel; /* carries the I/O of mpiexec's daemon; NULL until it starts */
   guint timer;
 } Half;
 
@@ -251,7 +252,8 @@ inf_chat_guest_pairs_new (InfJobContext *context, InfChatGuestFunc func, gpointe
   return pairs;
 }
 
-/* The node's links must already be stopped. */
+/* Frees @pairs and stops its MPI processes. The node's links (#InfLinks) must already be
+ * stopped. */
 void
 inf_chat_guest_pairs_free (InfChatGuestPairs *pairs)
 {

@@ -5,15 +5,16 @@
 /**
  * InfChatGuestPairs:
  *
- * The server's halves of the MPI pairs that guests start. A half needs no lease and lasts as long
- * as its guest stays. Each uses several megabytes, so their number is limited.
+ * Runs the server's side of chat connections over MPI. Each such connection is a two-process MPI
+ * program (a pair) that a guest starts. The server's process (its half) needs no lease and lasts as
+ * long as the guest stays. Each half uses several megabytes, so their number is limited.
  */
 typedef struct _InfChatGuestPairs InfChatGuestPairs;
 
 /**
  * InfChatGuestFunc:
  * @room: the room id
- * @fd: (transfer full): the guest's stream; -1 only checks
+ * @fd: (transfer full): the stream to the guest, or -1 to only check whether the guest is allowed
  *
  * Returns: whether @guest may connect to @room over MPI
  */

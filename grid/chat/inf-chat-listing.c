@@ -7,14 +7,16 @@
 
 #include <string.h>
 
-/* For each room: the descriptor, and the name, transport and entry time of each member. */
+/* The encoding of a room list. Each room has its descriptor and, for each member, the name, the
+ * transport and the time at which the member entered. */
 #define TYPE G_VARIANT_TYPE ("a(aya(syx))")
 #define MAX_SIZE_BYTES (1024 * 1024)
 #define QUERY_TIMEOUT_MS 3000
 #define MAX_PARALLEL_QUERIES 32
 /* After the room is found, wait this long for other nodes that also serve it. */
 #define GRACE_MS 200
-/* The last writer of this DHT key is the room's current or most recent server. */
+/* The DHT key of a room is this prefix plus the room's name. The node that last wrote the key is
+ * the room's current or most recent server. */
 #define KEY_PREFIX "service/chat/"
 #define KEY_TTL_S (365 * 24 * 3600)
 /* Wait this long for the DHT lookup and the server it names before querying all nodes. */
@@ -200,14 +202,14 @@ typedef struct
 {
   InfJobContext *context;
   InfGridId grid;
-  char *name;         /* NULL for all rooms */
-  GPtrArray *waiting; /* of InfPeerInfo: not queried yet */
+  char *name;         /* the room to find, or NULL for all rooms */
+  GPtrArray *waiting; /* of InfPeerInfo: the nodes still to query */
   GPtrArray *listings;
   GCancellable *cancellable; /* for the requests in flight */
   guint n_in_flight;
   guint n_silent; /* nodes that sent no valid reply */
   guint timer;
-  guint head_start; /* timer; 0 once all nodes are queued */
+  guint head_start; /* timer that falls back to querying all nodes, or 0 */
   gboolean is_done;
 } Search;
 

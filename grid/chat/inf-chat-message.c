@@ -9,7 +9,8 @@
 
 #define CONTEXT "infinity chat message"
 
-/* room, verb, author's key, subject's id (empty for none), number, text */
+/* The fields of a chat message: room id, message type (verb), author's key, id of the recipient
+ * or moderated member (empty for none), message number, and text. */
 #define TYPE G_VARIANT_TYPE ("(ayyayayts)")
 /* The limit on a message's size excluding its text. Without it, a padded envelope could make the
  * entry too large for a frame. */
@@ -223,8 +224,8 @@ inf_chat_entry_parse (GBytes *frame, GError **error)
   return entry;
 }
 
-/* Verifies the author's certificate. Most messages come from a few authors, so @known caches the
- * result. */
+/* Verifies the certificate of the entry's author. Most messages come from a few authors, so
+ * @known caches the certificates that are already verified. */
 static gboolean
 check_author (const InfChatEntry *entry, const InfGrid *grid, GHashTable *known, GError **error)
 {

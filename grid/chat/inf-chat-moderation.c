@@ -54,7 +54,8 @@ inf_chat_moderation_is_newer (const InfChatModeration *moderation, const InfChat
   return !held || held->message->number < message->number;
 }
 
-/* Records a verified @entry if it is a newer moderation entry, and ignores it otherwise. */
+/* Records a verified @entry if it mutes, unmutes, removes or readmits a member and is newer than
+ * the stored entry for that member. Other entries are ignored. */
 void
 inf_chat_moderation_apply (InfChatModeration *moderation, InfChatEntry *entry)
 {
@@ -63,7 +64,8 @@ inf_chat_moderation_apply (InfChatModeration *moderation, InfChatEntry *entry)
                           inf_chat_entry_ref (entry));
 }
 
-/* Returns the entries in effect, unordered (transfer container) (element-type InfChatEntry). */
+/* Returns the latest mute or unmute entry and the latest remove or readmit entry of each member,
+ * unordered (transfer container) (element-type InfChatEntry). */
 GList *
 inf_chat_moderation_list (const InfChatModeration *moderation)
 {

@@ -5,7 +5,7 @@
 typedef struct
 {
   InfChatMessage *message;
-  gint64 accepted_unix_us; /* when a room accepted it, or 0 */
+  gint64 accepted_unix_us; /* when the room's server accepted the message, or 0 */
 } Item;
 
 struct _InfChatOutbox
@@ -54,8 +54,8 @@ inf_chat_outbox_add (InfChatOutbox *outbox, InfChatMessage *message)
 /**
  * inf_chat_outbox_mark_accepted:
  *
- * Records that the room accepted message @number at @time_unix_us, which must be above 0. Numbers
- * from other sessions are ignored.
+ * Records that the room accepted message @number at @time_unix_us, which must be above 0. A number
+ * that is not in the outbox, such as one from another session, is ignored.
  */
 void
 inf_chat_outbox_mark_accepted (InfChatOutbox *outbox, guint64 number, gint64 time_unix_us)

@@ -5,9 +5,9 @@
 /**
  * InfChatOutbox:
  *
- * The messages that a guest may have to resend: all unacknowledged ones, and the most recent
- * acknowledged ones. A new server can lack those after a partition, or if the old server died
- * before forwarding them.
+ * The messages that a guest may have to resend: all unacknowledged messages, and the most recent
+ * acknowledged ones. A room's new server can lack even acknowledged messages after a network
+ * partition, or if the old server died before forwarding them.
  */
 typedef struct _InfChatOutbox InfChatOutbox;
 

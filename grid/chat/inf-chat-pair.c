@@ -15,13 +15,15 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A pair needs three sandboxes, which start in parallel: two on this node, for its rank and for
- * mpiexec, and one on the server for the other rank. Then mpiexec starts both ranks through its
- * agents. */
+/* An MPI pair, the two-process program that carries a chat connection, needs three sandboxes.
+ * Two are on this node, for the local rank and for mpiexec, and one is on the room's server, for
+ * the other rank. The sandboxes start in parallel. Then mpiexec starts both ranks through its
+ * launch agents, which replace ssh. */
 
 #define REQUEST_TIMEOUT_MS 30000
 #define LAUNCH_TIMEOUT_S 60
-/* The time that a freed pair stays up so that the last data can reach the room. */
+/* The time that the MPI processes keep running after inf_chat_pair_free(), so that the last data
+ * can reach the room. */
 #define LINGER_MS 1000
 #define MEMORY_BYTES (64 * 1024 * 1024)
 #define SCRATCH_BYTES (8 * 1024 * 1024)
@@ -37,12 +39,12 @@ struct _InfChatPair
   InfChatRank *rank;
   InfSandbox *launcher;
   InfAgentServer *agents;
-  InfJobNetMember *net_member; /* of the launcher sandbox */
-  char *dir;                   /* of the launcher sandbox */
+  InfJobNetMember *net_member; /* belongs to mpiexec's sandbox */
+  char *dir;                   /* belongs to mpiexec's sandbox */
   InfLinkChannel *channel;     /* to mpiexec's daemon on the server, or NULL */
   guint n_pending;
   guint timer;
-  gboolean is_connected; /* the stream was passed to @func */
+  gboolean is_connected; /* the stream to the room was passed to @func */
 };
 
 static void
@@ -104,7 +106,8 @@ report_end (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Reports the end from an idle callback, because the owner reacts by freeing the pair. */
+/* Reports the end of the MPI connection from an idle callback, because the callback's receiver
+ * reacts by freeing @pair. */
 static void
 end_soon (InfChatPair *pair, const char *reason)
 {
@@ -130,7 +133,8 @@ on_rank (InfChatRank *rank, int fd, gpointer user_data)
   pair->func (fd, pair->user_data);
 }
 
-/* A running mpiexec daemon, and the agent call that waits for its exit status. */
+/* A running mpiexec daemon, and the request from mpiexec's launch agent (its ssh replacement)
+ * that waits for the daemon's exit status. */
 typedef struct
 {
   InfChatPair *pair;
@@ -318,7 +322,8 @@ series_of (const InfPeerInfo *info)
   return g_strv_length (parts) < 2 ? NULL : g_strdup_printf ("%s.%s", parts[0], parts[1]);
 }
 
-/* Checks the preconditions before any sandbox is started. */
+/* Checks that this node and @server can run an MPI program together, before any sandbox is
+ * started. */
 static gboolean
 check_can_pair (InfJobContext *context, const InfPeerId *server, GError **error)
 {

@@ -14,7 +14,9 @@ typedef struct _InfChatPair InfChatPair;
 
 /**
  * InfChatPairFunc:
- * @fd is a stream to the room (transfer full), or -1 if the pair has failed or ended.
+ *
+ * Called when the MPI connection is ready or has ended. @fd is a stream to the room (transfer
+ * full), or -1 if the connection has failed or ended.
  */
 typedef void (*InfChatPairFunc) (int fd, gpointer user_data);
 

@@ -15,7 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* The limit for the rank and mpiexec's daemon together. They use about half of it. */
+/* The memory limit for the rank and mpiexec's daemon together. They use about half of this
+ * amount. */
 #define MEMORY_BYTES (64 * 1024 * 1024)
 #define SCRATCH_BYTES (8 * 1024 * 1024)
 #define N_PROCESSES 64
@@ -27,7 +28,7 @@ struct _InfChatRank
   char *dir;
   InfSandbox *sandbox;
   InfJobNetMember *net_member;
-  int listen_fd; /* -1 once the rank has connected */
+  int listen_fd; /* listens for the rank; -1 once the rank has connected */
   guint source;
   InfChatRankFunc func;
   gpointer user_data;
@@ -95,8 +96,9 @@ inf_chat_rank_list_participants (InfJobContext *context, const InfPeerId *room,
   return g_steal_pointer (&participants);
 }
 
-/* Binds through the directory's descriptor, because the full path may not fit in a socket
- * address. The socket is world-writable because the rank may run as a separate sandbox user. */
+/* Returns a listening Unix socket in @dir, or -1. The socket is bound through the directory's
+ * file descriptor, because the full path may not fit in a socket address. It is world-writable
+ * because the rank may run as a separate sandbox user. */
 static int
 listen_in (const char *dir, GError **error)
 {
@@ -155,7 +157,7 @@ make_sandbox (const InfOpenMpi *mpi, const char *dir, guint index)
     .memory_bytes = MEMORY_BYTES,
     .scratch_bytes = SCRATCH_BYTES,
     .n_processes = N_PROCESSES,
-    .lowest_priority = FALSE, /* interactive, and uses little CPU */
+    .lowest_priority = FALSE, /* chat is interactive and uses little CPU */
   };
   InfSandboxConfig *config = inf_sandbox_config_new (job_dir, index);
 

@@ -5,8 +5,9 @@
 
 #include <gio/gio.h>
 
-/* Indexes in a pair's job network. mpiexec and the guest's rank run on the guest's node, and the
- * room's rank runs on the server. */
+/* The numbers of the two ranks' sandboxes in the virtual network of a chat connection over MPI.
+ * mpiexec and the guest's rank run on the guest's node, and the room's rank runs on the room's
+ * server. */
 #define INF_CHAT_ROOM_INDEX 2
 #define INF_CHAT_GUEST_INDEX 3
 #define INF_CHAT_RANK_PROGRAM "/app/infinity-chat-rank"
@@ -14,8 +15,8 @@
 /**
  * InfChatRank:
  *
- * One of the two processes of an MPI pair. It runs in a sandbox that has no writable files and one
- * socket to this node.
+ * One of the two MPI processes that carry a chat connection (see #InfChatPair). The process runs in
+ * a sandbox that has no writable files and one socket to this node.
  */
 typedef struct _InfChatRank InfChatRank;
 

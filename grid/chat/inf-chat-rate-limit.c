@@ -17,8 +17,8 @@ inf_chat_rate_limit_init (InfChatRateLimit *rate_limit, gint64 now_us)
 /**
  * inf_chat_rate_limit_take:
  *
- * Returns whether a message with @size_bytes of text is within the limit, and charges it only if
- * so. @now_us is the monotonic time.
+ * Returns whether a message with @size_bytes of text is within the limit, and if so counts the
+ * message against the limit. @now_us is the monotonic time.
  */
 gboolean
 inf_chat_rate_limit_take (InfChatRateLimit *rate_limit, gsize size_bytes, gint64 now_us)

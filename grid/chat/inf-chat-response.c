@@ -9,7 +9,8 @@
 #define CONTEXT "infinity chat entry"
 #define MAX_SIZE_BYTES 512
 
-/* room, nonce, server, session, after */
+/* The fields of an #InfChatResponse: room id, nonce, server id, session id, and the number of
+ * the last entry that the guest has. */
 #define TYPE G_VARIANT_TYPE ("(ayayaytt)")
 
 GBytes *

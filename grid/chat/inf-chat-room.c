@@ -44,18 +44,18 @@ typedef struct
   InfPeerId peer;
   InfChatTransport transport;
   guint8 nonce[INF_CHAT_NONCE_SIZE_BYTES];
-  gint64 since_state_us; /* when it became CHALLENGED or LOST */
+  gint64 since_state_us; /* when the guest became CHALLENGED or LOST */
 
   /* The remaining fields are set when the guest has entered. */
   InfCertificate *certificate;
   guint64 session;
   gint64 since_unix_us;
-  guint64 last_received; /* the guest has all entries up to this one */
+  guint64 last_received; /* the guest has received all entries up to this number */
   guint64 last_sent;
   guint64 last_receipt;
   gint64 typed_us;
   guint n_refusals;
-  GQueue held; /* of InfChatMessage */
+  GQueue held; /* of InfChatMessage: delayed by the rate limit */
   gsize held_bytes;
   gint64 held_until_us;
 } Guest;
@@ -69,7 +69,7 @@ struct _InfChatRoom
   gsize recent_bytes;
   guint64 last_number;
   gint64 last_unix_us;
-  gint64 unix_offset_us; /* calendar time minus monotonic time */
+  gint64 unix_offset_us; /* wall-clock time minus monotonic time */
   InfChatModeration *moderation;
   GHashTable *rate_limits; /* InfPeerId → InfChatRateLimit; survives reconnects */
   GHashTable *banned;      /* InfPeerId → gint64: end of the ban */
@@ -249,8 +249,6 @@ inf_chat_room_get_moderation (const InfChatRoom *room)
   return room->moderation;
 }
 
-/* Presence */
-
 static GVariant *
 describe_person (const Guest *guest, gboolean is_here)
 {
@@ -291,8 +289,8 @@ send_receipts (InfChatRoom *room)
     }
 }
 
-/* Stops reading from @guest and closes its connection. A lost guest has none and is removed at
- * once. */
+/* Stops reading from @guest and closes its connection. A guest in the LOST state has no
+ * connection and is removed at once. */
 static void
 drop (InfChatRoom *room, Guest *guest)
 {
@@ -305,7 +303,8 @@ drop (InfChatRoom *room, Guest *guest)
   guest->state = CLOSING;
 }
 
-/* Drops @guest, and notifies the others if this was the member's last connection. */
+/* Disconnects @guest. If this was the member's last connection, notifies the other guests that
+ * the member has left. */
 static void
 remove_guest (InfChatRoom *room, Guest *guest)
 {
@@ -375,8 +374,6 @@ inf_chat_room_connect (InfChatRoom *room, guint guest, const InfPeerId *peer,
                                inf_wire_variant_from_data (nonce, INF_CHAT_NONCE_SIZE_BYTES)));
 }
 
-/* Entering */
-
 static gboolean
 check_response (const InfChatRoom *room, const Guest *guest, const InfChatResponse *response,
                 GError **error)
@@ -420,8 +417,9 @@ identify (const InfChatRoom *room, const Guest *guest, GVariant *body, gint64 no
   return NULL;
 }
 
-/* Finds an earlier connection of the same session. A guest that reconnects or switches
- * transports replaces it, so the others do not see it leave. */
+/* Finds an earlier connection of the same session as @guest. When a guest reconnects or switches
+ * transports, the new connection replaces the earlier one, so that other guests do not see the
+ * member leave. */
 static Guest *
 find_former (const InfChatRoom *room, const Guest *guest)
 {
@@ -457,8 +455,8 @@ send_roster (InfChatRoom *room, const Guest *newcomer)
     }
 }
 
-/* Sends the recent entries and all moderation entries in effect, however old. The newcomer needs
- * those if it later takes over the room. */
+/* Sends @newcomer the recent history, plus the current mute and removal entries, however old.
+ * The newcomer needs those entries if it later becomes the room's server. */
 static void
 send_history (InfChatRoom *room, const Guest *newcomer, guint64 after)
 {
@@ -517,8 +515,6 @@ enter (InfChatRoom *room, Guest *guest, GVariant *body, gint64 now_us)
       = inf_chat_frame_encode (INF_CHAT_PRESENCE, describe_person (guest, TRUE));
   send_to_all (room, guest, presence);
 }
-
-/* Messages */
 
 static InfChatRateLimit *
 ensure_rate_limit (InfChatRoom *room, const InfPeerId *peer, gint64 now_us)
@@ -615,7 +611,7 @@ add_entry (InfChatRoom *room, InfChatEntry *entry)
   send_receipts (room);
 }
 
-/* Takes ownership of @message. */
+/* Creates the room's next history entry. Takes ownership of @message. */
 static InfChatEntry *
 make_entry (const InfChatRoom *room, InfChatMessage *message, InfCertificate *author, gint64 now_us)
 {
@@ -660,7 +656,8 @@ publish (InfChatRoom *room, Guest *guest, InfChatMessage *queued, gint64 now_us)
   g_autoptr (InfChatMessage) message = queued;
   g_autoptr (GError) error = NULL;
 
-  /* Guests would disconnect from a room that forwards a message from a non-member. */
+  /* Check that the author still belongs to the grid. Guests disconnect from a room that forwards
+   * a message from a node outside the grid. */
   if (!inf_membership_check_certificate (room->membership, guest->certificate,
                                          now_us + room->unix_offset_us, &error))
     {
@@ -832,7 +829,8 @@ deadline_of (const Guest *guest)
                                     : G_MAXINT64;
 }
 
-/* Sets the calendar clock, which is used for timestamps and certificates but never for timeouts. */
+/* Sets the room's wall-clock time, which is used for timestamps and for checking certificates,
+ * but never for timeouts. */
 void
 inf_chat_room_set_calendar (InfChatRoom *room, gint64 now_unix_us, gint64 now_us)
 {
@@ -857,7 +855,8 @@ inf_chat_room_get_deadline (const InfChatRoom *room)
 void
 inf_chat_room_expire (InfChatRoom *room, gint64 now_us)
 {
-  /* Publishing a removal can take several guests off the list, so recheck the index. */
+  /* A queued message that removes a member can take several guests off the list, so check the
+   * index each time. */
   for (guint i = room->guests->len; i-- > 0;)
     {
       Guest *guest = i < room->guests->len ? room->guests->pdata[i] : NULL;

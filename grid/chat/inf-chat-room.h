@@ -42,11 +42,12 @@ typedef struct
 
 /**
  * InfChatAction:
- * @guest: the connection, or 0 if @entry is set
+ * @guest: the number of the connection to act on, or 0 if @entry is set
  * @frame: (nullable): a frame to send to @guest; %NULL closes the connection after earlier frames
  * @entry: (nullable): a new history entry to store
  *
- * An operation that the room asks its driver to perform. The caller owns the contents.
+ * An I/O operation that the room's state machine asks its caller (#InfChatServer) to perform. The
+ * caller owns the contents.
  */
 typedef struct
 {
@@ -61,7 +62,8 @@ void inf_chat_action_clear (InfChatAction *action);
  * InfChatRoom:
  *
  * The state machine of a room: membership, message order and permissions. It does no I/O and reads
- * no clock. The driver passes in frames and the time, and performs the resulting actions.
+ * no clock. Its caller (#InfChatServer) passes in frames and the time, and performs the resulting
+ * actions.
  */
 typedef struct _InfChatRoom InfChatRoom;
 

@@ -103,10 +103,10 @@ inf_chat_roster_find (const InfChatRoster *roster, const char *text, InfPeerId *
 
 /**
  * inf_chat_roster_count_before:
- * @except: the server that was lost
+ * @except: the room's former server, which is not counted
  *
- * Returns the number of members that entered before @own, which is its position in the takeover
- * order. All guests compute the same order without communicating.
+ * Returns the number of members that entered the room before @own. When the server is lost, guests
+ * try to replace it in this order. All guests compute the same order without communicating.
  */
 guint
 inf_chat_roster_count_before (const InfChatRoster *roster, const InfPeerId *own,

@@ -39,7 +39,7 @@ find_guest (InfChatServer *server, guint number)
   return NULL;
 }
 
-/* Updates the room's calendar, and returns the monotonic time. */
+/* Updates the room's wall-clock time, and returns the monotonic time. */
 static gint64
 read_clocks (InfChatServer *server)
 {
@@ -170,7 +170,7 @@ inf_chat_server_get_room (InfChatServer *server)
 /**
  * inf_chat_server_describe:
  *
- * Returns: (transfer full): the room's listing, with no server set
+ * Returns: (transfer full): a description of the room and its members, with the server fields unset
  */
 InfChatListing *
 inf_chat_server_describe (InfChatServer *server)

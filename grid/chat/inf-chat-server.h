@@ -7,8 +7,8 @@
 /**
  * InfChatServer:
  *
- * The driver of an #InfChatRoom that this node serves. It supplies the connections, clocks and
- * storage.
+ * Runs an #InfChatRoom that this node serves. It supplies the room's state machine with
+ * connections, clocks and storage.
  */
 typedef struct _InfChatServer InfChatServer;
 

@@ -29,25 +29,27 @@
 #define SEARCH_RETRY_MS 300
 /* The timeout for the next frame when the room is expected to send one. */
 #define FRAME_TIMEOUT_MS 15000
-/* The timeout for entering, which includes receiving the history. */
+/* The timeout for entering the room, which includes receiving the history. */
 #define ENTER_TIMEOUT_US (300 * G_USEC_PER_SEC)
-/* How long to wait for a server that is alive but slow to reply before taking over its room. A
- * muted guest also delays its takeover by this much. */
+/* How long to wait for a server that is alive but slow to reply before this node starts serving
+ * the room itself. A muted guest waits this much longer, so that other guests go first. */
 #define SLOW_SERVER_TIMEOUT_US (120 * G_USEC_PER_SEC)
-/* The limit on consecutive failed attempts to enter. */
+/* The limit on consecutive failed attempts to enter the room. */
 #define MAX_FAILURES 5
 #define TAKEOVER_TURN_US (3 * G_USEC_PER_SEC)
-/* The delay before starting an MPI pair, which a very short session does not need. Each retry
- * with the same server waits four times as long, up to about an hour. */
+/* The delay before starting the MPI connection to the server, which a very short session does
+ * not need. Each retry with the same server waits four times as long, up to about an hour. */
 #define PAIR_DELAY_MS 1000
 #define MAX_PAIR_DOUBLINGS 12
-/* After the room moves, a member that has not reconnected within this time is reported as left. */
+/* After the room gets a new server, a member that has not reconnected within this time is
+ * reported as having left. */
 #define RECONNECT_TIMEOUT_MS 5000
 /* Delivery receipts are batched, because otherwise every member sends one for every message. */
 #define RECEIPT_DELAY_MS 30
 #define MAX_WAITING 64
 #define MAX_CLOCK_LEAD_US (30 * G_TIME_SPAN_DAY)
-/* This must exceed the number of entries that a room sends to a new guest. */
+/* The number of messages remembered in order to skip duplicates. It must exceed the number of
+ * entries that a room sends to a new guest. */
 #define MAX_SEEN (2 * INF_CHAT_RECENT_ENTRIES)
 
 /* A connection to the room's server. */
@@ -57,15 +59,15 @@ typedef struct
   InfChatWire *wire;
   InfChatTransport transport;
   InfEndpoint *server;
-  InfChatRoster *roster;  /* the roster received on this connection */
-  gint64 history_unix_us; /* time of the first message before WELCOME, or 0 */
+  InfChatRoster *roster;  /* the room's members, as received on this connection */
+  gint64 history_unix_us; /* time of the first history message received, or 0 */
   gint64 began_us;
   gboolean resumes; /* continues an earlier connection to this server */
   gboolean is_entered;
 } Connection;
 
-/* Identifies a message that was already reported. Entry numbers would not work, because a new
- * server can reuse them. */
+/* Identifies a message that was already reported to the client. History entry numbers cannot be
+ * used for this, because a new server can reuse them. */
 typedef struct
 {
   InfPeerId author;
@@ -76,30 +78,30 @@ struct _InfChatSession
 {
   GObject parent;
 
-  InfChat *chat;                 /* NULL once the session has ended */
-  char *name;                    /* NULL for the default room */
+  InfChat *chat;                 /* the chat service; NULL once the session has ended */
+  char *name;                    /* the room's name, or NULL for the default room */
   InfChatDescriptor *descriptor; /* NULL until the room is found */
   guint64 number;                /* random session id */
-  InfChatRoster *roster;         /* the roster as reported to the client */
+  InfChatRoster *roster;         /* the room's members, as reported to the client */
   GHashTable *known;             /* InfPeerId → InfCertificate: already verified */
-  GArray *seen;                  /* ring of Seen */
-  guint next_seen;               /* next index in the ring */
+  GArray *seen;                  /* ring of Seen: messages already reported to the client */
+  guint next_seen;               /* the next element of @seen to overwrite */
   guint absence_timer;
 
-  Connection *connection; /* NULL while searching for the room */
+  Connection *connection; /* to the room's server; NULL while searching for the room */
   gboolean has_entered;
   gboolean has_retried;
   gboolean is_lost; /* the "lost" event was emitted */
   gint64 lost_us;
-  gint64 turns_begin_us; /* when the guests' takeover turns start */
+  gint64 turns_begin_us; /* when guests began taking turns to replace the server */
   gboolean is_muted;
   InfPeerId last_server;
   guint n_failures; /* consecutive failed attempts to enter */
-  guint timer;      /* search retry or connection timeout */
+  guint timer;      /* retries the search, or times out the connection */
 
-  InfChatPair *pair;   /* NULL if there is none */
-  Connection *upgrade; /* MPI connection that is still entering, or NULL */
-  guint n_pairs;       /* pairs started with the current server */
+  InfChatPair *pair;   /* the MPI program that connects to the server, or NULL */
+  Connection *upgrade; /* MPI connection that will replace @connection, or NULL */
+  guint n_pairs;       /* MPI connections tried with the current server */
   guint pair_timer;
 
   InfChatOutbox *outbox;
@@ -152,7 +154,7 @@ get_grid (InfChatSession *self)
   return inf_membership_get_grid (inf_chat_get_membership (self->chat));
 }
 
-/* Consumes a floating @event. */
+/* Emits the "event" signal. Consumes a floating @event. */
 static void
 emit (InfChatSession *self, GVariant *event)
 {
@@ -167,8 +169,6 @@ look_up (InfChatSession *self, const InfPeerId *peer)
 {
   return inf_gossip_lookup (inf_chat_get_context (self->chat)->gossip, peer);
 }
-
-/* Ending the session */
 
 static void
 drop_pair (InfChatSession *self)
@@ -246,8 +246,6 @@ inf_chat_session_init (InfChatSession *self)
   self->seen = g_array_new (FALSE, TRUE, sizeof (Seen));
 }
 
-/* Entering */
-
 static void
 send_message (Connection *connection, const InfChatMessage *message)
 {
@@ -310,8 +308,8 @@ show_left (InfChatSession *self, const InfPeerId *id)
   inf_chat_roster_remove (self->roster, id);
 }
 
-/* Reports the members that have not reconnected since the room moved. The delay is needed
- * because guests reconnect one at a time. */
+/* Reports that members have left if they have not reconnected since the room got a new server.
+ * This runs after a delay, because guests reconnect one at a time. */
 static gboolean
 on_absence_over (gpointer user_data)
 {
@@ -376,8 +374,6 @@ handle_welcome (Connection *connection, GVariant *body)
     send_message (connection, resend->pdata[i]);
 }
 
-/* Incoming frames */
-
 static gboolean
 was_seen (InfChatSession *self, const InfChatMessage *message)
 {
@@ -426,9 +422,9 @@ handle_entry (Connection *connection, GBytes *frame, GError **error)
 
   if (!entry)
     return FALSE;
-  /* A time far in the future would expire the whole stored history, and a huge entry number
-   * would leave none for the next server. A real room has fewer entries than microseconds since
-   * 1970. */
+  /* Reject implausible times and entry numbers. A time far in the future would expire the whole
+   * stored history, and a huge entry number would leave no numbers for the next server. A real
+   * room has fewer entries than there are microseconds since 1970. */
   gint64 latest_unix_us = g_get_real_time () + MAX_CLOCK_LEAD_US;
   if (entry->time_unix_us <= 0 || entry->time_unix_us > latest_unix_us
       || entry->number > (guint64)entry->time_unix_us)
@@ -451,8 +447,8 @@ handle_entry (Connection *connection, GBytes *frame, GError **error)
   if (inf_peer_id_equal (&entry->message->author_id, own_id (self)))
     {
       inf_chat_outbox_mark_accepted (self->outbox, entry->message->number, entry->time_unix_us);
-      /* Keep message numbers increasing even if the clock was set back. They decide which
-       * moderation entry wins. */
+      /* Keep message numbers increasing even if the clock was set back. The numbers decide which
+       * of two mute or removal entries is newer. */
       self->last_sent = MAX (self->last_sent, entry->message->number);
     }
   inf_chat_store_add (inf_chat_get_store (self->chat), entry);
@@ -531,8 +527,6 @@ handle_refusal (InfChatSession *self, GVariant *body)
     emit (self, inf_chat_event_new_refused (message, reason));
 }
 
-/* Connections */
-
 static gboolean
 retry_search (gpointer user_data)
 {
@@ -553,8 +547,9 @@ on_frame_timeout (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Arms the timeout while a frame is expected: until the session has entered, and over MPI, which
- * has no keepalive, while messages are unacknowledged. */
+/* Starts the timeout for the next frame if one is expected. A frame is expected until the
+ * session has entered the room. Over MPI, which has no keepalive, a frame is also expected while
+ * messages are unacknowledged. */
 static void
 watch_connection (InfChatSession *self)
 {
@@ -579,7 +574,7 @@ switch_to_upgrade (InfChatSession *self)
   watch_connection (self);
 }
 
-/* Handles a connection that ended or failed to enter. */
+/* Handles a connection that ended, or that failed before the session entered the room. */
 static void
 handle_disconnect (InfChatSession *self)
 {
@@ -730,8 +725,6 @@ connect_to (InfChatSession *self, InfEndpoint *server, gboolean resumes)
                                 header, &splice, NULL, NULL, NULL);
 }
 
-/* MPI transport */
-
 static void
 on_pair (int fd, gpointer user_data)
 {
@@ -743,7 +736,7 @@ on_pair (int fd, gpointer user_data)
       self->upgrade->resumes = TRUE;
       return;
     }
-  /* If the pair carried the session, its connection has ended too. */
+  /* If the session was using this MPI program, the session's connection has ended too. */
   if (self->connection && self->connection->transport == INF_CHAT_BY_MPI)
     handle_disconnect (self);
   else
@@ -778,8 +771,6 @@ start_pair_later (InfChatSession *self)
     self->pair_timer = g_timeout_add (wait_ms, start_pair, self);
 }
 
-/* Finding the room */
-
 static void
 on_taken_over (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -794,8 +785,8 @@ on_taken_over (GObject *source, GAsyncResult *result, gpointer user_data)
     end_with_reason (self, error->message);
 }
 
-/* Returns whether this node should reopen the lost room now. A server that gossip still reports
- * as alive may just be slow, so it gets more time. */
+/* Returns whether this node should now replace the room's lost server. A server that the gossip
+ * protocol still reports as alive may just be slow, so it gets more time. */
 static gboolean
 is_own_turn (InfChatSession *self, gboolean is_complete)
 {
@@ -878,14 +869,13 @@ search_for_room (InfChatSession *self)
   const char *name = self->descriptor ? self->descriptor->name
                      : self->name     ? self->name
                                       : INF_CHAT_DEFAULT_ROOM;
-  /* Skip the DHT for a lost room, because it still names the old server. */
+  /* Skip the DHT when searching for a room whose server was lost, because the DHT still names
+   * the old server. */
   InfDht *table = self->descriptor ? NULL : inf_chat_get_table (self->chat);
 
   inf_chat_find_async (inf_chat_get_context (self->chat), table, inf_grid_get_id (get_grid (self)),
                        name, on_found, g_object_ref (self));
 }
-
-/* Incoming direct messages */
 
 static gboolean
 on_direct_message (const InfChatMessage *message, gpointer user_data)
@@ -936,8 +926,6 @@ inf_chat_session_end (InfChatSession *session)
   end_session (session);
 }
 
-/* Outgoing direct messages */
-
 typedef struct
 {
   InfChatSession *session;
@@ -972,7 +960,8 @@ send_direct (InfChatSession *self, InfChatMessage *message, const char *name)
   inf_chat_direct_send_async (inf_chat_get_direct (self->chat), message, on_delivered, direct_send);
 }
 
-/* Resolves a name or id. The moderator can also name a grid member that is not in the room. */
+/* Finds the node that @target names, by name or id. For muting and removing, @target can also be
+ * a node of the grid that is not in the room. */
 static gboolean
 find_subject (InfChatSession *self, InfChatVerb verb, const char *target, InfPeerId *ret_id,
               GError **error)

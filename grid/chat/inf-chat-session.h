@@ -8,8 +8,8 @@ G_DECLARE_FINAL_TYPE (InfChatSession, inf_chat_session, INF, CHAT_SESSION, GObje
 /**
  * InfChatSession:
  *
- * A local client's presence in a room. The session follows the room from server to server until the
- * client leaves or the room ends it.
+ * A local client's presence in a room. When another node becomes the room's server, the session
+ * reconnects to it. The session lasts until the client leaves or the room ends the session.
  *
  * Signals:
  * `event` (GVariant *event): an a{sv}, as in the D-Bus signal Chat1.Event. A "closed" event is

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-/* The retention limits per room, enforced every SWEEP_INTERVAL new entries. Moderation entries
- * are never deleted. */
+/* How long and how much history is stored per room. The limits are enforced every SWEEP_INTERVAL
+ * new entries. Entries that mute or remove a member are never deleted. */
 #define RETENTION_US (G_GINT64_CONSTANT (365) * 24 * 3600 * G_USEC_PER_SEC)
 #define RETENTION_BYTES (64 * 1024 * 1024)
 #define SWEEP_INTERVAL 256
@@ -14,7 +14,7 @@ struct _InfChatStore
 {
   InfGrid *grid;
   GThreadPool *thread; /* one thread, which runs Work items in order */
-  InfDb *db;           /* this and @is_failing belong to the thread */
+  InfDb *db;           /* only the worker thread uses @db and @is_failing */
   gboolean is_failing;
   GPtrArray *rooms; /* of Room: a copy of the rooms table, most recent last */
   guint n_added;
@@ -37,7 +37,7 @@ typedef struct
 {
   InfGrid *grid;
   InfChatDescriptor *descriptor;
-  char *text; /* case-folded; NULL loads the history for a server */
+  char *text; /* case-folded search text; NULL to load the history */
   gint64 before_unix_us;
   guint limit;
   GTask *task;
@@ -51,7 +51,8 @@ static const char tables[]
       "  number INTEGER NOT NULL, time INTEGER NOT NULL, verb INTEGER NOT NULL,"
       "  size INTEGER NOT NULL, text TEXT NOT NULL, frame BLOB NOT NULL,"
       "  PRIMARY KEY (room, author, written)) STRICT;"
-      /* Two servers of one room can assign the same numbers, so entries are ordered by time. */
+      /* Two servers of one room can assign the same entry numbers, so entries are ordered by
+       * time. */
       "CREATE INDEX entries_by_time ON entries (room, time, number, size, verb);";
 
 static const InfDbSchema schema
@@ -92,8 +93,6 @@ bind_room (InfDbStatement *statement, int column, const guint8 *id)
   sqlite3_bind_blob (statement, column, id, INF_CHAT_ROOM_ID_SIZE_BYTES, SQLITE_TRANSIENT);
 }
 
-/* Worker thread */
-
 static gboolean
 write_room (InfDb *db, gpointer data, GError **error)
 {
@@ -132,7 +131,7 @@ write_entry (InfDb *db, gpointer data, GError **error)
   return inf_db_step (db, statement, NULL, error);
 }
 
-/* Enforces the retention limits in the room of the entry @data, which is the room's latest. */
+/* Deletes a room's messages that exceed the age or size limit. @data is the room's latest entry. */
 static gboolean
 sweep (InfDb *db, gpointer data, GError **error)
 {
@@ -252,8 +251,6 @@ do_work (gpointer data, gpointer user_data)
   work->destroy (work->data);
 }
 
-/* Main thread */
-
 /* Queues @func for the worker thread. Takes ownership of @data. */
 static void
 push (InfChatStore *store, gboolean (*func) (InfDb *, gpointer, GError **), gpointer data,
@@ -279,7 +276,7 @@ load_rooms (InfChatStore *store, GError **error)
       g_autoptr (GBytes) bytes = inf_db_get_bytes (row, 0);
       g_autoptr (InfChatDescriptor) descriptor
           = inf_chat_descriptor_from_bytes (bytes, inf_grid_get_id (store->grid), NULL);
-      if (descriptor) /* skip rooms of a previous grid */
+      if (descriptor) /* skip rooms of a grid that this node has left */
         g_ptr_array_add (store->rooms, room_new (descriptor, sqlite3_column_int (row, 1) != 0));
     }
   return FALSE;

@@ -47,8 +47,8 @@ report_end (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Reports the end from an idle callback, because the owner does not expect it during its own
- * call. */
+/* Reports the end of the stream from an idle callback, because a caller of inf_chat_wire_send()
+ * does not expect its callback to run during that call. */
 static void
 end_soon (InfChatWire *wire)
 {
@@ -133,7 +133,7 @@ flush (InfChatWire *wire)
       if (size < 0 && errno == EINTR)
         continue;
       if (size < 0)
-        break; /* full or broken; the reader detects the latter */
+        break; /* the socket is full, or broken, which the next read detects */
       wire->n_written += (gsize)size;
     }
   if (wire->n_written == wire->waiting->len)

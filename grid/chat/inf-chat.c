@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #define METHOD_MODERATE                                                                            \
-  "chat.moderate" /* request: ENTRY frame of a moderation entry; empty reply */
+  "chat.moderate" /* request: a mute or removal as an ENTRY frame; no reply data */
 #define COMPARE_TIMEOUT_MS 15000
 #define COMPARE_RETRY_MS 2000
 #define MAX_COMPARISONS 10
@@ -18,11 +18,11 @@ struct _InfChat
   gatomicrefcount ref_count;
   InfJobContext *context;
   InfMembership *membership;
-  InfChatStore *store; /* NULL once stopped */
-  GPtrArray *servers;  /* of InfChatServer */
+  InfChatStore *store; /* the chat database; NULL after inf_chat_stop() */
+  GPtrArray *servers;  /* of InfChatServer, one per room served here */
   InfChatGuestPairs *pairs;
   InfChatDirect *direct;
-  InfDht *table; /* not owned; NULL once stopped */
+  InfDht *table; /* the grid's DHT; not owned; NULL after inf_chat_stop() */
 };
 
 static InfChatServer *
@@ -113,8 +113,8 @@ describe_rooms (InfChat *chat)
   return listings;
 }
 
-/* Returns whether this node must close its copy. A muted or removed node may serve the room only
- * while no other node does. */
+/* Returns whether this node must stop serving a room that a peer also serves. A muted or removed
+ * node may serve the room only while no other node does. */
 static gboolean
 must_yield (const InfChatRoom *room, const InfChatListing *own, const InfChatListing *their)
 {
@@ -235,8 +235,6 @@ compare_with_all_peers (InfChat *chat)
     }
 }
 
-/* Requests from peers */
-
 static void
 on_rooms (InfLinkCall *call, gpointer user_data)
 {
@@ -299,7 +297,8 @@ on_mpi_guest (const guint8 *room, const InfPeerId *guest, int fd, gpointer user_
 
   if (inf_chat_direct_admit (chat->direct, room, guest, fd))
     return TRUE;
-  /* A guest must enter over the link before it may use MPI. */
+  /* A guest must first enter the room over the regular node-to-node link. Only then may the
+   * guest connect over MPI. */
   if (server && !inf_chat_room_has_guest (inf_chat_server_get_room (server), guest))
     server = NULL;
   if (server && fd >= 0)
@@ -308,8 +307,6 @@ on_mpi_guest (const guint8 *room, const InfPeerId *guest, int fd, gpointer user_
     close (fd);
   return server != NULL;
 }
-
-/* Opening and closing rooms */
 
 static void
 on_history (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -466,8 +463,6 @@ inf_chat_close (InfChat *chat, const char *name, GError **error)
   return TRUE;
 }
 
-/* Lifecycle */
-
 static void
 on_reopened (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -542,7 +537,8 @@ void
 inf_chat_stop (InfChat *chat)
 {
   g_signal_handlers_disconnect_by_data (chat->context->gossip, chat);
-  /* Sessions end during this call and still use chat->direct, so clear it afterwards. */
+  /* Freeing the direct message service ends the chat sessions, which still use chat->direct
+   * while they end. So the pointer is cleared only afterwards. */
   inf_chat_direct_free (chat->direct);
   chat->direct = NULL;
   chat->table = NULL;

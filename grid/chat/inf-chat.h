@@ -7,13 +7,14 @@
 
 #define INF_CHAT_DEFAULT_ROOM "lobby"
 
-#define INF_SERVICE_CHAT "infinity-chat" /* header: room id; carries the room's frames */
+#define INF_SERVICE_CHAT "infinity-chat" /* carries a room's frames; the header is the room id */
 
 /**
  * InfChat:
  *
- * The chat service of a node. It serves the rooms that are open here and handles chat requests from
- * peers. #InfChatSession is the guest's side.
+ * The chat service of a node. It serves the rooms that are open on this node and handles chat
+ * requests from peers. A node that enters a room is called a guest; #InfChatSession implements that
+ * side.
  */
 typedef struct _InfChat InfChat;
 

@@ -26,7 +26,7 @@
 #define MAX_UNCONFIRMED 16
 #define MAX_SOCKETS 16
 #define MAX_DESCRIPTORS 256
-/* The interval for rescanning, in case Open MPI has opened a new socket. */
+/* The interval for rescanning the file descriptors, in case Open MPI has opened a new socket. */
 #define RESCAN_MS 500
 /* The interval for retrying a send, in case one of Open MPI's sockets was full. */
 #define SEND_RETRY_MS 20
@@ -39,16 +39,16 @@ enum
 typedef struct
 {
   int wire_fd;
-  int other;                              /* the other rank */
-  struct pollfd sockets[1 + MAX_SOCKETS]; /* the wire, then Open MPI's */
+  int other;                              /* the number of the other rank */
+  struct pollfd sockets[1 + MAX_SOCKETS]; /* the socket to infinityd, then Open MPI's sockets */
   nfds_t n_sockets;
 
-  char out[CHUNK_SIZE_BYTES]; /* to the other rank */
+  char out[CHUNK_SIZE_BYTES]; /* data being sent to the other rank */
   MPI_Request sending;
   unsigned n_sent;
-  char in[CHUNK_SIZE_BYTES]; /* from the other rank */
+  char in[CHUNK_SIZE_BYTES]; /* data received from the other rank */
   MPI_Request receiving;
-  size_t n_in; /* bytes of `in` to be written to the wire */
+  size_t n_in; /* bytes of `in` to write to infinityd's socket */
   size_t n_written;
   int is_over;
 } Rank;
@@ -107,9 +107,10 @@ await_request (MPI_Request *request)
     }
 }
 
-/* Only one MPI message is in flight at a time. Further data stays in the socket, which slows the
- * sender down. Every MAX_UNCONFIRMED-th send is synchronous, because Open MPI would otherwise
- * buffer any number of small messages at the receiver. */
+/* Reads data from infinityd and sends it to the other rank. Only one MPI message is in flight at
+ * a time. Further data stays in the socket, which slows the sender down. Every
+ * MAX_UNCONFIRMED-th send is synchronous, because Open MPI would otherwise buffer any number of
+ * small messages at the receiver. */
 static void
 read_wire (Rank *rank)
 {
@@ -145,7 +146,7 @@ write_wire (Rank *rank)
                        MSG_DONTWAIT | MSG_NOSIGNAL);
 
   if (size < 0 && errno != EAGAIN && errno != EINTR)
-    rank->n_in = rank->n_written = 0; /* the node closed; the next read sees EOF */
+    rank->n_in = rank->n_written = 0; /* infinityd closed the socket; the next read sees EOF */
   else if (size > 0)
     rank->n_written += (size_t)size;
   if (rank->n_written < rank->n_in)
@@ -181,7 +182,8 @@ test_messages (Rank *rank)
   return 1;
 }
 
-/* If both ranks connect at the same time, Open MPI closes one of the two connections. */
+/* Returns whether Open MPI has closed one of the polled sockets. If both ranks connect at the
+ * same time, Open MPI closes one of the two connections. */
 static int
 has_closed_one (const Rank *rank)
 {
@@ -203,8 +205,8 @@ relay (Rank *rank)
         break;
       rank->sockets[0].events
           = (short)((rank->sending == MPI_REQUEST_NULL ? POLLIN : 0) | (rank->n_in ? POLLOUT : 0));
-      /* Leave the socket out of the poll while a send is in flight. If the node has hung up, its
-       * remaining data is read afterwards. */
+      /* Leave infinityd's socket out of the poll while an MPI send is in flight. If infinityd
+       * has hung up, its remaining data is read afterwards. */
       rank->sockets[0].fd = rank->sockets[0].events ? rank->wire_fd : -1;
       int n = poll (rank->sockets, rank->n_sockets,
                     rank->sending == MPI_REQUEST_NULL ? RESCAN_MS : SEND_RETRY_MS);
@@ -215,7 +217,7 @@ relay (Rank *rank)
       else if (n > 0 && rank->sockets[0].revents && rank->sending == MPI_REQUEST_NULL)
         read_wire (rank);
       else if (n > 0 && rank->sockets[0].revents)
-        rank->is_over = 1; /* the node hung up during a send */
+        rank->is_over = 1; /* infinityd hung up during a send */
     }
 }
 
@@ -237,11 +239,11 @@ main (int argc, char **argv)
   MPI_Isend (&greeting, 1, MPI_BYTE, rank.other, TAG_DATA, MPI_COMM_WORLD, &rank.sending);
   await_request (&rank.sending);
   await_request (&rank.receiving);
-  /* The greeting has made Open MPI connect, so its sockets exist now. */
+  /* Exchanging the first message has made Open MPI connect the ranks, so its sockets exist now. */
   find_sockets (&rank);
   relay (&rank);
-  /* Abort instead of finalizing: the other rank may be blocked forever, and mpiexec then kills
-   * it. */
+  /* Abort instead of finalizing. The other rank may be blocked forever, and the abort makes
+   * mpiexec kill that rank. */
   MPI_Abort (MPI_COMM_WORLD, 0);
   return 0;
 }

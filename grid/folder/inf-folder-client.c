@@ -7,15 +7,16 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Most messages pass through unchanged, because the kernel validates replies as it does for any
- * FUSE file system. The client retains control of everything that the server could abuse: mount
- * features, open flags, notifications, and how long a killed process waits.
+/* Most FUSE messages pass through unchanged, because the kernel validates replies as it does for
+ * any FUSE file system. The client retains control of everything that the server could abuse:
+ * mount features, open flags, notifications, and how long a killed process waits.
  *
  * This code must never block on the kernel, which may be waiting for the server. In particular,
- * it never invalidates pages, because that waits for pending reads and even SIGKILL cannot
- * interrupt it. */
+ * the client never invalidates cached pages, because invalidation waits for pending reads and
+ * even SIGKILL cannot interrupt it. */
 
-/* Linux 6.6: FUSE_DIRECT_IO_ALLOW_MMAP, in the second word of flags */
+/* FUSE_DIRECT_IO_ALLOW_MMAP, new in Linux 6.6. This bit of the second flags word allows mmap()
+ * on uncached files. */
 #define MAPS_UNCACHED (1 << 4)
 #define FEATURES                                                                                   \
   (FUSE_ASYNC_READ | FUSE_POSIX_LOCKS | FUSE_FLOCK_LOCKS | FUSE_ATOMIC_O_TRUNC | FUSE_BIG_WRITES   \
@@ -31,15 +32,16 @@ typedef struct
   guint32 opcode;
   guint64 node_id;
   guint32 pid;
-  gint64 deadline_us;    /* 0 if there is none */
-  gboolean is_abandoned; /* the kernel already has a reply */
+  gint64 deadline_us;    /* when to stop waiting for the server, or 0 for never */
+  gboolean is_abandoned; /* the kernel got a reply without waiting for the server */
 } Pending;
 
-/* An open file that cannot change until its lease is recalled. */
+/* An open file on which the server holds a file lease (F_SETLEASE). The file cannot change until
+ * the server has notified this client (a recall). */
 typedef struct
 {
   guint64 handle_id;
-  InfFolderFd copy_fd; /* the local copy, for a staged input */
+  InfFolderFd copy_fd; /* this host's copy, if the file is one of the job's inputs */
 } Leased;
 
 /* An open file through which a process has requested a lock. */
@@ -55,12 +57,12 @@ struct _InfFolderClient
   gboolean has_one_rank;
   InfFolderHello hello;
   gboolean has_greeted;
-  GHashTable *pending;     /* keyed by FUSE request id */
-  gint64 next_deadline_us; /* no pending deadline is earlier */
-  GHashTable *leased;      /* keyed by handle id */
-  GHashTable *lockers;     /* keyed by handle id */
+  GHashTable *pending;     /* requests that await the server's reply, by FUSE request id */
+  gint64 next_deadline_us; /* no pending request times out before this time */
+  GHashTable *leased;      /* keyed by FUSE file handle */
+  GHashTable *lockers;     /* keyed by FUSE file handle */
   InfFolderReadahead *readahead;
-  void *buffer; /* for reads from local copies */
+  void *buffer; /* for reading this host's copies of input files */
   InfFolderClientFuncs funcs;
   gpointer user_data;
 };
@@ -107,9 +109,9 @@ greet_and_send (const void *head, gsize head_bytes, const void *body, gsize body
 
 /**
  * inf_folder_client_new:
- * @inputs_fd: the directory with the local copies of the staged inputs; borrowed
+ * @inputs_fd: the directory with this host's copies of the job's input files; borrowed
  * @has_one_rank: whether at most one rank uses the mount
- * @funcs: copied
+ * @funcs: the callbacks; the structure is copied
  *
  * Returns: (transfer full): the client
  */
@@ -155,8 +157,8 @@ notify_server (InfFolderClient *self, guint32 opcode, guint64 node_id, const voi
   greet_and_send (&header, sizeof header, body, body_bytes, self);
 }
 
-/* The next read fetches the attributes, and the kernel then drops the pages if the file has
- * changed. */
+/* Makes the kernel discard its cached attributes of a file. The next read fetches the attributes
+ * again, and the kernel then drops the cached pages if the file has changed. */
 static void
 invalidate_attributes (InfFolderClient *self, guint64 node_id)
 {
@@ -184,15 +186,18 @@ agree_on_features (InfFolderClient *self, guint64 unique, const guint8 *body, gs
     .max_pages = INF_FOLDER_MAX_DATA_BYTES / getpagesize (),
     .time_gran = 1,
   };
-  /* The kernel ignores attributes that arrive while another process is writing to the file, and
-   * then reads stale pages. Ranks that read, modify and write under a lock would lose data. */
+  /* Without MAPS_UNCACHED, mmap() needs the page cache. Cache writable files only if there is
+   * one rank: the kernel ignores attributes that arrive while another process is writing to the
+   * file, and then reads stale pages. Ranks that read, modify and write under a lock would lose
+   * data. */
   if (!out.flags2)
     self->hello.caching
         = INF_FOLDER_CACHES_READ_ONLY | (self->has_one_rank ? INF_FOLDER_CACHES_READ_WRITE : 0);
   reply_to_kernel (self, unique, sizeof out, &out);
 }
 
-/* Handles a read from a leased file. Returns FALSE if the file has no lease. */
+/* Handles a read from a file that a file lease (F_SETLEASE) protects from changes, using the
+ * local copy or read-ahead. Returns FALSE if the file has no such lease. */
 static gboolean
 read_leased (InfFolderClient *self, const InfFolderRequest *request, gint64 now_us)
 {
@@ -286,8 +291,8 @@ inf_folder_client_handle_request (InfFolderClient *client, const guint8 *data, g
       set_deadline (client, request.in.interrupt.unique, now_us + INF_FOLDER_INTERRUPT_TIMEOUT_US);
       break;
     case FUSE_FLUSH:
-      /* close() waits for its locks to be released, and an exiting process cannot be
-       * interrupted. */
+      /* Limit the wait for the server: close() waits for the file's locks to be released, and an
+       * exiting process cannot be interrupted. */
       set_deadline (client, header->unique, now_us + INF_FOLDER_INTERRUPT_TIMEOUT_US);
       break;
     case FUSE_SETLK:
@@ -306,7 +311,8 @@ inf_folder_client_handle_request (InfFolderClient *client, const guint8 *data, g
   greet_and_send (data, size_bytes, NULL, 0, client);
 }
 
-/* @text is the path of the local copy. If there is no copy, reads go to the server. */
+/* Records that a file lease (F_SETLEASE) protects the open file @handle_id from changes. @text
+ * is the path of this host's copy of the file. If there is no copy, reads go to the server. */
 static void
 add_leased (InfFolderClient *self, guint64 handle_id, const char *text, gsize text_bytes)
 {
@@ -336,13 +342,14 @@ handle_opened (InfFolderClient *self, const Pending *pending, const guint8 *body
   if (opened.file.open_flags & ~(FOPEN_DIRECT_IO | FOPEN_KEEP_CACHE | INF_FOLDER_OPEN_LEASED))
     return FALSE;
 
-  if (pending->is_abandoned) /* The kernel will never close it. */
+  if (pending->is_abandoned) /* The kernel will never close this file. */
     notify_server (self, FUSE_RELEASE, opened.entry.nodeid,
                    &(struct fuse_release_in){ opened.file.fh }, sizeof (struct fuse_release_in));
   else if (opened.file.open_flags & INF_FOLDER_OPEN_LEASED)
     add_leased (self, opened.file.fh, (const char *)body + reply_bytes, body_bytes - reply_bytes);
   opened.file.open_flags &= ~INF_FOLDER_OPEN_LEASED;
-  /* The cached attributes may come from a directory listing or an earlier lease. */
+  /* The kernel's cached attributes may be stale: they can come from a directory listing or from
+   * an earlier open of the file. */
   if (pending->opcode == FUSE_OPEN)
     invalidate_attributes (self, pending->node_id);
   finish_pending (pending->unique, (int)reply_bytes, reply, self);
@@ -397,9 +404,9 @@ inf_folder_client_handle_reply (InfFolderClient *client, const guint8 *data, gsi
   return TRUE;
 }
 
-/* The server may still execute the request, so report failure only to a process that is being
- * killed. Keep polling, because the kernel reports only the first signal and a fatal one may
- * follow. */
+/* Handles a request whose deadline has passed. The server may still execute the request, so
+ * failure is reported only to a process that is being killed. For other processes the deadline
+ * is extended, because the kernel reports only the first signal and a fatal one may follow. */
 static void
 abandon_or_extend (InfFolderClient *self, Pending *pending, gint64 now_us)
 {

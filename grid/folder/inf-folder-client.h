@@ -2,7 +2,8 @@
 
 #include "grid/folder/inf-folder-message.h"
 
-/* How long a process that was killed, or is closing a file, keeps waiting for the server. */
+/* How long a process that was killed, or is closing a file, keeps waiting for a reply from the
+ * shared folder's server. */
 #define INF_FOLDER_INTERRUPT_TIMEOUT_US G_USEC_PER_SEC
 
 /**

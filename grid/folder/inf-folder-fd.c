@@ -6,7 +6,8 @@
 #include <unistd.h>
 
 /* Opens files whose names come from another host. A file is first resolved with O_PATH, without
- * following links, and then reopened through that descriptor. It cannot be swapped in between. */
+ * following links, and then reopened through that descriptor. This way, the file cannot be
+ * replaced between the two steps. */
 
 void
 inf_folder_fd_clear (InfFolderFd *fd)

@@ -4,7 +4,7 @@
 #include <glib.h>
 #include <sys/stat.h>
 
-/* A descriptor, or a negative errno. */
+/* A file descriptor, or a negative errno. */
 typedef int InfFolderFd;
 
 typedef struct

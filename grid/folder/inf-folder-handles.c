@@ -9,21 +9,21 @@
 typedef struct
 {
   guint64 id;
-  guint64 handle_id; /* the handle used for its first lock */
+  guint64 handle_id; /* the open file through which the process first locked */
   int fd;
 } LockOwner;
 
 typedef struct
 {
   guint64 node_id;
-  GPtrArray *handles; /* never empty */
+  GPtrArray *handles; /* of InfFolderHandle; never empty */
   GArray *owners;
 } OpenFile;
 
 struct _InfFolderHandles
 {
   guint64 last_id;
-  GHashTable *files; /* keyed by node id */
+  GHashTable *files; /* OpenFile, keyed by FUSE node id */
 };
 
 static void
@@ -31,7 +31,8 @@ handle_free (gpointer data)
 {
   InfFolderHandle *handle = data;
 
-  /* Unlock explicitly, because an InfFolderWait may share the open file description. */
+  /* Unlock explicitly. Closing is not enough, because a waiting thread (InfFolderWait) may hold
+   * a duplicate of the descriptor. */
   if (handle->lease != INF_FOLDER_UNLEASED)
     fcntl (handle->fd, F_SETLEASE, F_UNLCK);
   if (handle->listing)
@@ -41,7 +42,8 @@ handle_free (gpointer data)
   g_free (handle);
 }
 
-/* Unlock explicitly, because an InfFolderWait may share the open file description. */
+/* Unlock explicitly. Closing is not enough, because a waiting thread (InfFolderWait) may hold
+ * a duplicate of the descriptor. */
 static void
 lock_owner_clear (gpointer data)
 {
@@ -79,9 +81,9 @@ inf_folder_handles_free (InfFolderHandles *handles)
 
 /**
  * inf_folder_handles_add:
- * @fd: (transfer full): the open file for @node_id
+ * @fd: (transfer full): the open file for the FUSE node @node_id
  *
- * Returns: (transfer none): a handle without a lease
+ * Returns: (transfer none): a new handle, without a file lease (F_SETLEASE)
  */
 InfFolderHandle *
 inf_folder_handles_add (InfFolderHandles *handles, guint64 node_id, int fd)
@@ -103,7 +105,8 @@ inf_folder_handles_add (InfFolderHandles *handles, guint64 node_id, int fd)
   return handle;
 }
 
-/* Returns the handle for these untrusted ids, or NULL. */
+/* Returns the open file with handle @id on the FUSE node @node_id, or NULL. Both ids are
+ * untrusted. */
 InfFolderHandle *
 inf_folder_handles_find (InfFolderHandles *handles, guint64 node_id, guint64 id)
 {
@@ -123,7 +126,7 @@ inf_folder_handles_find_any (InfFolderHandles *handles, guint64 node_id)
   return file ? file->handles->pdata[0] : NULL;
 }
 
-/* Closes @handle, which releases its lease and its locks. */
+/* Closes @handle, which releases its locks and its file lease (F_SETLEASE). */
 void
 inf_folder_handles_remove (InfFolderHandles *handles, InfFolderHandle *handle)
 {
@@ -137,7 +140,8 @@ inf_folder_handles_remove (InfFolderHandles *handles, InfFolderHandle *handle)
     g_hash_table_remove (handles->files, &file->node_id);
 }
 
-/* Returns whether the client has the file open and all of its handles hold a lease. */
+/* Returns whether the client has the file open, with a file lease (F_SETLEASE) on each of its
+ * handles. */
 gboolean
 inf_folder_handles_are_leased (InfFolderHandles *handles, guint64 node_id)
 {
@@ -152,8 +156,8 @@ inf_folder_handles_are_leased (InfFolderHandles *handles, guint64 node_id)
 /**
  * inf_folder_handles_recall:
  *
- * Returns: (transfer full) (element-type InfFolderRecall): the leases that a writer has started
- *   waiting for since the last call
+ * Returns: (transfer full) (element-type InfFolderRecall): the open files whose file lease
+ *   (F_SETLEASE) has begun to block a writer since the last call
  */
 GArray *
 inf_folder_handles_recall (InfFolderHandles *handles)
@@ -181,8 +185,8 @@ inf_folder_handles_recall (InfFolderHandles *handles)
  * inf_folder_handles_get_lock_fd:
  * @owner_id: identifies a process on the client
  *
- * Returns: (transfer none): the descriptor that holds the process's locks; -EWOULDBLOCK while the
- *   file is leased, or another negative errno
+ * Returns: (transfer none): the descriptor that holds the process's locks; -EWOULDBLOCK while a
+ *   file lease (F_SETLEASE) blocks opening the file for writing, or another negative errno
  */
 int
 inf_folder_handles_get_lock_fd (InfFolderHandles *handles, InfFolderHandle *handle,
@@ -205,8 +209,8 @@ inf_folder_handles_get_lock_fd (InfFolderHandles *handles, InfFolderHandle *hand
   return owner.fd;
 }
 
-/* Releases all of a process's locks on the file, as POSIX requires when it closes any
- * descriptor. */
+/* Releases all of a process's locks on the file, as POSIX requires when the process closes any
+ * descriptor for that file. */
 void
 inf_folder_handles_unlock (InfFolderHandles *handles, InfFolderHandle *handle, guint64 owner_id)
 {

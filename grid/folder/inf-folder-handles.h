@@ -9,15 +9,15 @@ typedef enum
 {
   INF_FOLDER_UNLEASED,
   INF_FOLDER_LEASED,   /* F_SETLEASE is held, so writers must wait */
-  INF_FOLDER_RECALLED, /* a writer waits; the client has not confirmed yet */
+  INF_FOLDER_RECALLED, /* a writer waits until the client confirms the lease's end */
 } InfFolderLeaseState;
 
 /**
  * InfFolderHandle:
  * @is_cached: whether the client reads through its page cache
- * @listing: (nullable): the stream of a directory; owns @fd
- * @unsent: (nullable): the directory entry that did not fit in the last reply
- * @listing_offset: the offset at which that reply ended
+ * @listing: (nullable): the directory stream, if the file is a directory; owns @fd
+ * @unsent: (nullable): the directory entry that did not fit in the last READDIRPLUS reply
+ * @listing_offset: the directory offset at which that reply ended
  *
  * A file that a client has open.
  */
@@ -33,7 +33,8 @@ typedef struct
   guint64 listing_offset;
 } InfFolderHandle;
 
-/* One client's open files, with their leases and locks. RLIMIT_NOFILE limits their number. */
+/* One client's open files, with their locks and file leases (F_SETLEASE). RLIMIT_NOFILE limits
+ * the number of open files. */
 typedef struct _InfFolderHandles InfFolderHandles;
 
 InfFolderHandles *inf_folder_handles_new (void);

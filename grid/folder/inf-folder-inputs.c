@@ -8,14 +8,15 @@
 #include <string.h>
 #include <sys/mman.h>
 
-/* A staged file is unchanged as long as its ctime is. Writing, renaming and unlinking all
- * advance the ctime, and programs cannot reset it. The survey contains two NUL-terminated
- * strings per file: its stamp and its path. */
+/* Recognizes input files that have not changed since the job started. A file is unchanged as
+ * long as its ctime is: writing, renaming and unlinking all advance the ctime, and programs
+ * cannot reset it. The list of input files (the survey) contains two NUL-terminated strings per
+ * file: its stamp (inode number, size and ctime) and its path. */
 
 struct _InfFolderInputs
 {
-  GMappedFile *survey; /* nullable */
-  GHashTable *paths;   /* stamp → path; both point into the survey */
+  GMappedFile *survey; /* the list of input files, or NULL if it is unreadable */
+  GHashTable *paths;   /* stamp → path; both strings point into @survey */
 };
 
 static char *
@@ -38,6 +39,9 @@ is_stamp_unsafe (const struct stat *info)
  * inf_folder_inputs_survey:
  * @dir: a job directory in which nothing has run yet, without a trailing slash
  * @error: a G_FILE_ERROR
+ *
+ * Lists the files in @dir with their inode number, size and ctime, so that later changes can be
+ * detected.
  *
  * Returns: (transfer full): a descriptor for inf_folder_inputs_new(), or -1 on failure
  */
@@ -103,6 +107,7 @@ inf_folder_inputs_free (InfFolderInputs *inputs)
  * @fd: a file that no process can currently write to
  *
  * Returns: (transfer none) (nullable): the relative path at which every host has an identical copy
+ *   of the file, or %NULL if the file is not an unchanged input
  */
 const char *
 inf_folder_inputs_find (InfFolderInputs *inputs, int fd)

@@ -2,7 +2,7 @@
 
 #include <glib.h>
 
-/* The staged input files, of which every host has a local copy. */
+/* The job's input files, which were copied to every host before the job started. */
 typedef struct _InfFolderInputs InfFolderInputs;
 
 int inf_folder_inputs_survey (const char *dir, GError **error);

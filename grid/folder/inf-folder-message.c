@@ -7,7 +7,7 @@
 typedef enum
 {
   UNKNOWN,
-  NOTICE, /* has no reply */
+  NOTICE, /* a request that gets no reply */
   NODE,   /* refers to a file */
   HANDLE, /* refers to an open file; the body starts with its handle */
 } Kind;
@@ -181,7 +181,7 @@ inf_folder_request_get_handle (const InfFolderRequest *request, guint64 *ret_han
 
 /**
  * inf_folder_send_reply:
- * @unique: the request id, or 0 for a recall
+ * @unique: the request id, or 0 for the unsolicited #InfFolderRecall message
  * @result: the length of @body, or a negative errno
  * @body: (nullable): the data after the header
  */

@@ -8,10 +8,12 @@
 #define INF_FOLDER_VERSION 1
 #define INF_FOLDER_MAX_DATA_BYTES (1 << 20)
 #define INF_FOLDER_MAX_MESSAGE_BYTES (INF_FOLDER_MAX_DATA_BYTES + 4096)
-/* An open flag: the file will not change until its lease is recalled. */
+/* A flag in the reply to an open: the server holds a file lease (F_SETLEASE), so the file will
+ * not change until the server has notified the client. */
 #define INF_FOLDER_OPEN_LEASED (1u << 31)
 
-/* The files that a client must cache even without a lease, so that mmap() works on them. */
+/* The kinds of open files that a client must always read through its page cache, even though
+ * they may change, so that mmap() works on them. */
 typedef enum
 {
   INF_FOLDER_CACHES_READ_ONLY = 1,
@@ -22,11 +24,12 @@ typedef enum
 typedef struct
 {
   guint32 version;
-  guint32 caching; /* InfFolderCaching */
+  guint32 caching; /* InfFolderCaching flags */
 } InfFolderHello;
 
-/* The body of the server's only unsolicited message, and of the FUSE_NOTIFY_REPLY that confirms
- * it. It means that a process is waiting to write to a file that the client has leased. */
+/* Notifies a client that a process is waiting to write to a file, so that the file lease
+ * (F_SETLEASE) that kept the file unchanged must end. This is the body of the server's only
+ * unsolicited message, and of the FUSE_NOTIFY_REPLY with which the client confirms it. */
 typedef struct
 {
   guint64 node_id;
@@ -35,10 +38,11 @@ typedef struct
 
 /**
  * InfFolderRequest:
- * @names: single directory entries, except that the second name of FUSE_SYMLINK can be any path
- * @data: the unaligned payload of FUSE_WRITE or FUSE_BATCH_FORGET; the body gives its length
+ * @names: the file names in the request, each a single path component; only the second name of
+ *   FUSE_SYMLINK can be any path
+ * @data: the unaligned payload of FUSE_WRITE or FUSE_BATCH_FORGET; @in gives its length
  *
- * A decoded request. It points into the original message.
+ * A decoded FUSE request. Its pointers point into the original message.
  */
 typedef struct
 {
@@ -67,7 +71,7 @@ typedef struct
     struct fuse_rename2_in rename;
     struct fuse_setattr_in setattr;
     struct fuse_write_in write;
-    guint64 handle_id; /* see inf_folder_request_get_handle() */
+    guint64 handle_id; /* the first field of any request about an open file */
   } in;
   const char *names[2];
   const guint8 *data;

@@ -9,8 +9,9 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* Creates the descriptors that the client and the server start with. Both exist before any rank
- * starts, so an early rank only has to wait. */
+/* Creates the FUSE device for the shared folder's client and the listening socket for its
+ * server. Both exist before any rank starts, so a rank that uses the folder early only has to
+ * wait. */
 
 static int
 fail_with_errno (GError **error, const char *message_prefix)

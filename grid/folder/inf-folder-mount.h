@@ -3,7 +3,8 @@
 #include <glib.h>
 #include <sys/types.h>
 
-/* The server's port on the first host, in the job network. */
+/* The TCP port of the shared folder's server, which runs on the job's first host, in the job's
+ * virtual network. */
 #define INF_FOLDER_PORT 7847
 /* The exit status of a client whose server violated the protocol. */
 #define INF_FOLDER_EXIT_PROTOCOL_ERROR 3

@@ -3,21 +3,24 @@
 #include <limits.h>
 #include <linux/fuse.h>
 
-/* A client's kernel can know more files than the server may hold descriptors. A node therefore
- * stores only the path where its file was last seen. If a different file is there now, ESTALE
- * makes the kernel look up the name again.
+/* A node in this file is a FUSE node: a file that the client's kernel knows by an id. That
+ * kernel can know more files than the server may hold descriptors. A node therefore stores only
+ * the path where its file was last seen. If a different file is there now, ESTALE makes the
+ * kernel look up the name again.
  *
  * The kernel retries only once, which is not enough for a file that is replaced constantly.
- * Recently looked-up files are therefore pinned with a descriptor for the next request. Pins
- * expire quickly, because they keep deleted files on disk. */
+ * Recently looked-up files are therefore kept open (pinned) for the next request. Pins expire
+ * quickly, because they keep deleted files on disk. */
 
 #define MAX_PINS 128
 #define PIN_US G_USEC_PER_SEC
-/* Timestamp granularity with and without fractional seconds. Closer changes may share a ctime. */
+/* The granularity of file timestamps, on file systems with and without fractional seconds. Two
+ * changes within this time may get the same ctime. */
 #define FINE_TICK_US (50 * 1000)
 #define COARSE_TICK_US (3 * G_USEC_PER_SEC)
 
-/* Includes the type and birth time, because file systems reuse inode numbers. */
+/* Identifies a file. The type and birth time are included because file systems reuse inode
+ * numbers. */
 typedef struct
 {
   guint64 inode;
@@ -32,7 +35,7 @@ typedef struct
   guint64 parent_id;
   char *name;
   guint64 n_lookups;
-  gint64 cached_ctime_us; /* of the client's cached data; 0 if unknown */
+  gint64 cached_ctime_us; /* the file's ctime when the client cached it; 0 if unknown */
   gboolean was_recalled;
   InfFolderFd pin_fd;
   gint64 pinned_us;
@@ -46,7 +49,7 @@ struct _InfFolderNodes
   guint64 last_id;
   GHashTable *by_id; /* owns the nodes */
   GHashTable *by_identity;
-  GQueue pinned; /* oldest first */
+  GQueue pinned; /* of Node: files that are kept open, oldest first */
 };
 
 static Identity
@@ -127,8 +130,9 @@ drop_identity (InfFolderNodes *self, Node *node)
     g_hash_table_remove (self->by_identity, &node->identity);
 }
 
-/* The kernel forgets nodes only under memory pressure. Dropping a closed file is safe, because
- * the kernel looks it up before each use and accepts a new id. */
+/* Drops a FUSE node that is not in use, to make space in a full table. The client's kernel
+ * forgets nodes only under memory pressure. Dropping a closed file is safe, because the kernel
+ * looks the file up before each use and accepts a new id. */
 static gboolean
 drop_if_unused (gpointer id, gpointer value, gpointer user_data)
 {
@@ -147,7 +151,8 @@ drop_if_unused (gpointer id, gpointer value, gpointer user_data)
  *
  * Registers the entry @name of the directory @parent_id before it is reported to the client.
  *
- * Returns: the node id, which is the same for all hard links, or 0 if the table is full
+ * Returns: the FUSE node id, which is the same for all hard links, or 0 if no more ids are
+ *   available
  */
 guint64
 inf_folder_nodes_add (InfFolderNodes *nodes, guint64 parent_id, const char *name,
@@ -171,7 +176,7 @@ inf_folder_nodes_add (InfFolderNodes *nodes, guint64 parent_id, const char *name
   return node->id;
 }
 
-/* Updates the path of the file described by @info, if it has a node. */
+/* Updates the stored path of the file described by @info, if the file has a FUSE node id. */
 void
 inf_folder_nodes_move (InfFolderNodes *nodes, guint64 parent_id, const char *name,
                        const struct statx *info)
@@ -185,8 +190,8 @@ inf_folder_nodes_move (InfFolderNodes *nodes, guint64 parent_id, const char *nam
   node->name = g_strdup (name);
 }
 
-/* Records that the file's last link was removed, so that a later file with the same identity
- * gets a new node. */
+/* Records that the file's last link was removed, so that a later file that reuses the inode gets
+ * a new FUSE node id. */
 void
 inf_folder_nodes_retire (InfFolderNodes *nodes, const struct statx *info)
 {
@@ -196,7 +201,8 @@ inf_folder_nodes_retire (InfFolderNodes *nodes, const struct statx *info)
     g_hash_table_remove (nodes->by_identity, &node->identity);
 }
 
-/* Undoes @n_lookups calls of inf_folder_nodes_add(). Both numbers are untrusted. */
+/* Undoes @n_lookups calls of inf_folder_nodes_add() for the FUSE node @id. Both numbers are
+ * untrusted. */
 void
 inf_folder_nodes_forget (InfFolderNodes *nodes, guint64 id, guint64 n_lookups)
 {
@@ -212,7 +218,8 @@ inf_folder_nodes_forget (InfFolderNodes *nodes, guint64 id, guint64 n_lookups)
   g_hash_table_remove (nodes->by_id, &id);
 }
 
-/* Stale parent ids can form a cycle, so the loop is bounded by PATH_MAX. */
+/* Opens the path at which the file was last seen. Stale parent ids can form a cycle, so the loop
+ * is bounded by PATH_MAX. */
 static InfFolderFd
 open_last_path (InfFolderNodes *self, const Node *node)
 {
@@ -231,10 +238,10 @@ open_last_path (InfFolderNodes *self, const Node *node)
 
 /**
  * inf_folder_nodes_open:
- * @id: untrusted
+ * @id: an untrusted FUSE node id
  *
- * Returns: (transfer full): an O_PATH descriptor for the node's file, or -ESTALE if the node is
- *   unknown or the file has moved
+ * Returns: (transfer full): an O_PATH descriptor for the file, or -ESTALE if @id is unknown or the
+ *   file has moved
  */
 InfFolderFd
 inf_folder_nodes_open (InfFolderNodes *nodes, guint64 id)
@@ -254,8 +261,8 @@ inf_folder_nodes_open (InfFolderNodes *nodes, guint64 id)
 
 /**
  * inf_folder_nodes_renew_cache:
- * @id: a file that the client is about to cache
- * @fd: the same file, with a lease
+ * @id: the FUSE node id of a file that the client is about to cache
+ * @fd: the same file, protected from changes by a file lease (F_SETLEASE)
  *
  * Returns: whether the file is definitely unchanged since the last call
  */
@@ -295,8 +302,10 @@ inf_folder_nodes_was_recalled (InfFolderNodes *nodes, guint64 id)
 
 /**
  * inf_folder_nodes_pin:
- * @id: a node that was just added
- * @fd: (transfer full): an O_PATH descriptor for its file
+ * @id: a FUSE node id that inf_folder_nodes_add() just returned
+ * @fd: (transfer full): an O_PATH descriptor for that file
+ *
+ * Keeps the file open briefly, so that the client's next request finds it even if it is replaced.
  */
 void
 inf_folder_nodes_pin (InfFolderNodes *nodes, guint64 id, int fd)
@@ -310,7 +319,8 @@ inf_folder_nodes_pin (InfFolderNodes *nodes, guint64 id, int fd)
   g_queue_push_tail (&nodes->pinned, node);
 }
 
-/* Releases expired pins. Returns whether any pins remain, in which case it must be called again. */
+/* Closes the files that inf_folder_nodes_pin() has kept open long enough. Returns whether any
+ * remain open, in which case this function must be called again. */
 gboolean
 inf_folder_nodes_expire_pins (InfFolderNodes *nodes)
 {

@@ -10,18 +10,21 @@
 
 /* The functions in this file return the length of their reply, or a negative errno. */
 
-/* A client may cache the attributes of a leased file, because it is notified before they change. */
+/* How long a client may cache the attributes of a file that a file lease (F_SETLEASE) protects.
+ * The time is long, because the client is notified before the attributes change. */
 #define LEASED_S 3600
-/* A client may cache directory entries, because the server checks each use. The timeout is
- * short, because meanwhile its kernel refuses to create or remove a file of that name without a
- * lookup. */
+/* How long a client may cache the lookup of a directory. Caching is safe, because the server
+ * checks each use. The time is short, because meanwhile the client's kernel refuses to create or
+ * remove a file of that name without asking the server. */
 #define DIRECTORY_S 1
-/* Just long enough for `ls -l` to stat the entries that it has listed. */
+/* How long a client may cache the attributes from a directory listing: just long enough for `ls
+ * -l` to stat the entries that it has listed. */
 #define LISTED_NS (10 * 1000 * 1000)
 /* A file modified this recently may change again without a change in its timestamps. */
 #define RECENT_S 2
 #define PERMISSIONS 01777
-/* Programs size their buffers by st_blksize, and each call is a round trip. */
+/* The st_blksize reported for all files. Programs size their buffers by it, and each read or
+ * write is a network round trip. */
 #define BLOCK_BYTES (128 * 1024)
 
 static int
@@ -39,8 +42,6 @@ reopen_or_wait (InfFolderOperation *self, int fd, int flags)
 
   return opened == -EWOULDBLOCK ? wait_for (self, INF_FOLDER_AWAITS_LEASES, fd) : opened;
 }
-
-/* Attributes */
 
 static struct fuse_attr
 attributes_of (const struct statx *info)
@@ -78,9 +79,9 @@ get_attributes (InfFolderOperation *self, int fd)
   return sizeof *out;
 }
 
-/* The kernel sends GETATTR with a handle before each cached read, and drops its pages if the
- * mtime differs. Fake a new mtime for recently changed files. stat() passes no handle, so it
- * gets the real one. */
+/* The kernel sends GETATTR with a file handle before each cached read, and drops its cached
+ * pages if the mtime differs. Report a fake new mtime for recently changed files, to force that.
+ * stat() passes no handle, so stat() gets the real mtime. */
 static int
 get_attributes_to_read (InfFolderOperation *self, const InfFolderHandle *handle)
 {
@@ -140,8 +141,6 @@ get_free_space (InfFolderOperation *self, int fd)
   return sizeof *out;
 }
 
-/* Names */
-
 static struct fuse_entry_out
 make_entry (InfFolderOperation *self, const char *name, const struct statx *info)
 {
@@ -152,7 +151,7 @@ make_entry (InfFolderOperation *self, const char *name, const struct statx *info
   };
 }
 
-/* @fd is the file that the request's name refers to. */
+/* Writes the lookup reply for @fd, the file that the request's name refers to. */
 static int
 describe_entry (InfFolderOperation *self, int fd)
 {
@@ -296,11 +295,10 @@ read_listing (InfFolderOperation *self, InfFolderHandle *handle)
   return (int)used_bytes;
 }
 
-/* Open files */
-
-/* A handle stays cached after its lease is recalled, and a reader may then get stale bytes or
- * zeros while the file changes. So do not cache likely logs and counters: files that fit in one
- * read, and files that have changed while being read. */
+/* Returns whether the client should read a file through its page cache. An open file stays
+ * cached even after another process starts writing to it, and a reader may then get stale bytes
+ * or zeros. So do not cache likely logs and counters: files that fit in one read, and files that
+ * have changed while being read. */
 static gboolean
 is_worth_caching (InfFolderOperation *self, const InfFolderHandle *handle)
 {
@@ -312,7 +310,8 @@ is_worth_caching (InfFolderOperation *self, const InfFolderHandle *handle)
          || inf_folder_inputs_find (self->inputs, handle->fd);
 }
 
-/* Takes ownership of @fd. */
+/* Registers an open file, decides whether the client may cache it, and fills in @ret_out. Takes
+ * ownership of @fd. */
 static InfFolderHandle *
 add_handle (InfFolderOperation *self, guint64 node_id, int fd, guint32 flags,
             struct fuse_open_out *ret_out)
@@ -372,7 +371,7 @@ create_or_open (InfFolderOperation *self, int dir_fd)
       found = inf_folder_fd_find (dir_fd, name);
     }
   fd = found < 0 ? found : reopen_or_wait (self, found, in->flags & (O_ACCMODE | O_TRUNC));
-  /* If it is not a regular file, make the client's kernel repeat the lookup. */
+  /* If the name is not a regular file, make the client's kernel repeat the lookup. */
   return fd == -EINVAL ? -ESTALE : fd;
 }
 
@@ -395,7 +394,7 @@ write_data (InfFolderOperation *self, int fd)
   const struct fuse_write_in *in = &self->request->in.write;
   const struct iovec data = { (void *)self->request->data, in->size };
   struct fuse_write_out *out = self->reply;
-  /* Only the server's kernel knows where the end of the file is. */
+  /* Append on the server, because only the server's kernel knows where the end of the file is. */
   int flags = (in->flags & O_APPEND ? RWF_APPEND : 0) | (in->flags & O_DSYNC ? RWF_DSYNC : 0);
   gssize n = pwritev2 (fd, &data, 1, (off_t)in->offset, flags);
 
@@ -511,7 +510,8 @@ static int
 perform_on_node (InfFolderOperation *self)
 {
   const InfFolderRequest *request = self->request;
-  /* An open file may have been unlinked, so use its handle. A directory's path must be checked. */
+  /* An open file may have been unlinked, so reach it through its handle. A directory is always
+   * reached by its path, which checks that it has not moved. */
   InfFolderHandle *handle = inf_folder_handles_find_any (self->handles, request->header.nodeid);
   g_auto (InfFolderFd) fd = handle && !handle->listing
                                 ? inf_folder_fd_dup (handle->fd)
@@ -568,8 +568,8 @@ perform_on_node (InfFolderOperation *self)
  * Executes a decoded request that expects a reply. Blocks on disk I/O, but never on another
  * process.
  *
- * Returns: the length of the reply, -EINPROGRESS if the request must be retried after the blocker
- *   is gone, or the negative errno to reply with
+ * Returns: the length of the reply, -EINPROGRESS if the request must be retried once the lock or
+ *   file lease in `operation->blocker` is released, or the negative errno to reply with
  */
 int
 inf_folder_operation_perform (InfFolderOperation *operation)

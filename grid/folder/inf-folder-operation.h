@@ -7,9 +7,11 @@
 
 /**
  * InfFolderOperation:
- * @nodes: belongs to the requesting client, as do @handles and @caching
- * @reply: an aligned buffer of %INF_FOLDER_MAX_DATA_BYTES
- * @blocker: (out): set if the request must wait; the caller then owns its descriptor
+ * @nodes: the FUSE node ids of the requesting client; @handles and @caching also belong to that
+ *   client
+ * @reply: an aligned buffer of %INF_FOLDER_MAX_DATA_BYTES for the reply
+ * @blocker: (out): the lock or file lease that the request must wait for, if any; the caller then
+ *   owns the blocker's descriptor
  *
  * The context for executing one request.
  */

@@ -1,40 +1,42 @@
 #include "grid/folder/inf-folder-readahead.h"
 
-/* The kernel reads ahead by only 128 KiB, and only root can raise that. Its requests are
- * predictable, though: each has the same size as the previous one and starts where that one
- * ended. Such a sequence is a run. The longer a run gets, the more requests are prefetched. */
+/* The kernel reads ahead by only 128 KiB, and only root can raise that limit. The kernel's
+ * requests are predictable, though: each has the same size as the previous request and starts
+ * where that request ended. Such a sequence is called a run. The longer a run gets, the more
+ * requests are prefetched. */
 
 #define MAX_RUNS 64
 /* All other requests queue behind prefetches, so stop prefetching when the network is slow. */
 #define MAX_DELAY_US (G_USEC_PER_SEC / 2)
 
-/* One request to the server; reference-counted. */
+/* One read request to the server; reference-counted. */
 typedef struct
 {
   guint64 unique;
   guint32 size_bytes;
   gint64 sent_us;
-  guint64 kernel_unique; /* 0 until the kernel requests it */
+  guint64 kernel_unique; /* id of the kernel's request for this data; 0 if none yet */
   gboolean has_reply;
   int result;
   void *body;
 } Piece;
 
-/* Ranks that read the same file share its pages, so a run can move between handles. */
+/* A series of consecutive reads of one file. Ranks that read the same file share its cached
+ * pages, so the series can continue through a different file handle. */
 typedef struct
 {
   guint64 node_id;
-  guint64 handle_id; /* its lease keeps the pieces valid */
-  guint64 offset;    /* of the kernel's next request */
+  guint64 handle_id; /* the open file whose F_SETLEASE keeps @pieces valid */
+  guint64 offset;    /* where the kernel's next read is expected to start */
   guint32 size_bytes;
   guint64 n_requests;
-  GQueue pieces; /* from that offset on */
+  GQueue pieces; /* of Piece: the prefetched reads from @offset on */
 } Run;
 
 struct _InfFolderReadahead
 {
-  GPtrArray *runs;  /* least recently used first */
-  GQueue in_flight; /* pieces, in reply order */
+  GPtrArray *runs;  /* of Run, least recently used first */
+  GQueue in_flight; /* of Piece: sent to the server, oldest first */
   guint64 n_sent;
   InfFolderSendFunc to_server;
   InfFolderReplyFunc reply;
@@ -62,7 +64,7 @@ run_free (gpointer run)
 
 /**
  * inf_folder_readahead_new:
- * @to_server: sends requests, whose ids are odd because the kernel's are even
+ * @to_server: sends read requests; their ids are odd, because the kernel uses the even ids
  * @reply: receives the replies for the kernel
  *
  * Returns: (transfer full): the read-ahead state
@@ -87,7 +89,8 @@ inf_folder_readahead_free (InfFolderReadahead *readahead)
   g_free (readahead);
 }
 
-/* Removes and returns the run that the request continues, or creates a new one. */
+/* Removes and returns the series of consecutive reads (Run) that the request continues, or
+ * creates a new series. */
 static Run *
 steal_run (InfFolderReadahead *self, guint64 node_id, const struct fuse_read_in *in)
 {
@@ -126,7 +129,8 @@ request_next_piece (InfFolderReadahead *self, Run *run, gint64 now_us)
   self->to_server (&header, sizeof header, &in, sizeof in, self->user_data);
 }
 
-/* If a reader stops or seeks, the wasted data is at most half of what it has read. */
+/* Returns whether to prefetch one more block. If a reader stops or seeks, the wasted data is at
+ * most half of what the reader has read. */
 static gboolean
 may_prefetch (InfFolderReadahead *self, const Run *run, gint64 now_us)
 {
@@ -143,7 +147,8 @@ may_prefetch (InfFolderReadahead *self, const Run *run, gint64 now_us)
 
 /**
  * inf_folder_readahead_read:
- * @request: the kernel's FUSE_READ for a leased handle; the reply may be immediate or later
+ * @request: the kernel's FUSE_READ for a file that a file lease (F_SETLEASE) protects; the reply
+ *   may be immediate or later
  * @now_us: monotonic time
  */
 void
@@ -164,15 +169,15 @@ inf_folder_readahead_read (InfFolderReadahead *readahead, const InfFolderRequest
   piece_unref (piece);
   run->offset += run->size_bytes;
   run->n_requests++;
-  /* Grow by one piece per read, so that a slow network is detected before many pieces are
-   * queued. */
+  /* Read further ahead by only one request per read, so that a slow network is detected before
+   * many requests are queued. */
   for (guint i = 0; i < 2 && may_prefetch (readahead, run, now_us); i++)
     request_next_piece (readahead, run, now_us);
 }
 
 /**
  * inf_folder_readahead_handle_reply:
- * @unique: untrusted
+ * @unique: the untrusted request id in the server's reply
  * @result: the length of @body, or a negative errno
  *
  * Returns: whether this is the expected reply
@@ -198,8 +203,8 @@ inf_folder_readahead_handle_reply (InfFolderReadahead *readahead, guint64 unique
 /**
  * inf_folder_readahead_forget:
  *
- * Drops the prefetched data of a handle whose lease is ending. Pending kernel requests still get
- * their replies.
+ * Drops the prefetched data of an open file that is being closed or is about to change. Pending
+ * kernel requests still get their replies.
  */
 void
 inf_folder_readahead_forget (InfFolderReadahead *readahead, guint64 handle_id)

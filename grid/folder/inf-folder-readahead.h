@@ -2,12 +2,13 @@
 
 #include "grid/folder/inf-folder-message.h"
 
-/* The read-ahead limits for one reader (twice the job network's window) and for the whole
- * client. */
+/* The most data to read ahead for one reader (twice the flow control window of a connection
+ * between hosts), and for all readers of a client together. */
 #define INF_FOLDER_AHEAD_BYTES (2 << 20)
 #define INF_FOLDER_ALL_AHEAD_BYTES (16 << 20)
 
-/* Reads leased files for a client and prefetches the data that follows. */
+/* Reads files for a shared folder's client and prefetches the data that follows. It is used only
+ * for files that a file lease (F_SETLEASE) protects from changes. */
 typedef struct _InfFolderReadahead InfFolderReadahead;
 
 /* Receives the reply to a kernel request. The parameters are those of inf_folder_send_reply(). */

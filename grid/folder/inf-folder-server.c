@@ -18,13 +18,13 @@
 typedef struct
 {
   InfFolderRequest request;
-  char *name; /* a parked request has at most one name and no data */
+  char *name; /* a copy of the request's name, its only variable-size part */
   InfFolderWait *wait;
 } Parked;
 
 struct _InfFolderServer
 {
-  InfFolderOperation blank; /* the template for all operations */
+  InfFolderOperation blank; /* the initial value of each request's operation */
   gboolean is_greeted;
   GPtrArray *parked;
   int event_fd;
@@ -44,12 +44,13 @@ G_DEFINE_AUTOPTR_CLEANUP_FUNC (Parked, parked_free)
 
 /**
  * inf_folder_server_new:
- * @root_fd: the folder; borrowed
+ * @root_fd: the folder to serve; borrowed
  * @inputs: the files of which the client has local copies; borrowed
  * @event_fd: an eventfd that is signaled when inf_folder_server_resume() should be called; borrowed
  * @send: sends a message to the client
  *
- * Returns: (transfer full): the server; freeing it releases the client's locks and leases
+ * Returns: (transfer full): the server; freeing it releases the client's locks and file leases
+ *   (F_SETLEASE)
  */
 InfFolderServer *
 inf_folder_server_new (int root_fd, InfFolderInputs *inputs, int event_fd, InfFolderSendFunc send,
@@ -210,7 +211,8 @@ inf_folder_server_handle_request (InfFolderServer *server, const guint8 *data, g
   return TRUE;
 }
 
-/* Retries the parked requests that are no longer blocked. */
+/* Retries the waiting requests that are no longer blocked by a lock or a file lease
+ * (F_SETLEASE). */
 void
 inf_folder_server_resume (InfFolderServer *server)
 {
@@ -222,7 +224,8 @@ inf_folder_server_resume (InfFolderServer *server)
       }
 }
 
-/* Notifies the client of each leased file that a process is waiting to write to. */
+/* Notifies the client of each file that a process is waiting to write to, and that the client's
+ * file lease (F_SETLEASE) still protects. */
 void
 inf_folder_server_recall (InfFolderServer *server)
 {
@@ -237,8 +240,8 @@ inf_folder_server_recall (InfFolderServer *server)
     }
 }
 
-/* Releases expired pins. Returns the delay until the next call in milliseconds, or -1 if none is
- * needed. */
+/* Closes files that were kept open briefly after a lookup. Returns the delay until the next call
+ * in milliseconds, or -1 if no call is needed. */
 int
 inf_folder_server_expire (InfFolderServer *server)
 {

@@ -9,8 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Keep the first read small while the message length is unknown, so that little data has to be
- * moved. */
+/* The size of a read while the message length is unknown. It is small, so that little data has
+ * to be moved to the start of the buffer afterwards. */
 #define FIRST_READ_BYTES (16 * 1024)
 
 struct _InfFolderStream

@@ -6,8 +6,8 @@
 #include <sys/file.h>
 
 /* The thread repeats the failed call in blocking mode and holds the result: either the lock, or
- * a writable descriptor that prevents new leases. The request therefore succeeds when it is
- * retried, and all server state stays in one thread. */
+ * a writable descriptor that prevents new file leases (F_SETLEASE). The request therefore
+ * succeeds when it is retried, and all server state stays in one thread. */
 
 #define WAKING_SIGNAL SIGURG
 #define WAKE_RETRY_US 200
@@ -45,7 +45,7 @@ on_woken (int number)
 
 /**
  * inf_folder_wait_new:
- * @blocker: its descriptor is duplicated
+ * @blocker: the lock or file lease to wait for; its descriptor is duplicated
  * @event_fd: an eventfd that is signaled when the wait ends
  *
  * Returns: (transfer full) (nullable): the wait, or %NULL if no thread or descriptor is available

@@ -6,12 +6,12 @@
 
 typedef enum
 {
-  INF_FOLDER_AWAITS_LEASES, /* leases must be released before writing */
+  INF_FOLDER_AWAITS_LEASES, /* file leases (F_SETLEASE) that block a writer */
   INF_FOLDER_AWAITS_RANGE,  /* an fcntl() lock */
   INF_FOLDER_AWAITS_FLOCK,
 } InfFolderAwaited;
 
-/* The lock or lease that blocks a request. */
+/* The lock or file lease (F_SETLEASE) that blocks a request. */
 typedef struct
 {
   InfFolderAwaited awaited;
@@ -20,7 +20,8 @@ typedef struct
   int flock_operation;
 } InfFolderBlocker;
 
-/* A thread that sleeps in the kernel until a blocker is gone. */
+/* A thread that sleeps in the kernel until the lock or file lease that blocks a request is
+ * released. */
 typedef struct _InfFolderWait InfFolderWait;
 
 InfFolderWait *inf_folder_wait_new (const InfFolderBlocker *blocker, int event_fd);

@@ -31,7 +31,8 @@
 #define SURVEY_FD STDOUT_FILENO
 /* More than the maximum number of hosts in a job. */
 #define MAX_CLIENTS 256
-/* More than all threads of a job can have in pending writes. */
+/* The limit on data queued for the server. It is more than all threads of a job can have in
+ * pending writes. */
 #define MAX_UNSENT_BYTES (1536u << 20)
 
 static void
@@ -60,7 +61,8 @@ watch_signal (int number)
   return signalfd (-1, &signals, SFD_NONBLOCK);
 }
 
-/* Runs in a separate process, so that a client that stops reading cannot block the others. */
+/* Serves one client. This runs in a separate process, so that a client that stops reading cannot
+ * block the other clients. */
 static int
 serve_client (int root_fd, InfFolderInputs *inputs, int socket_fd)
 {
@@ -89,8 +91,9 @@ serve_client (int root_fd, InfFolderInputs *inputs, int socket_fd)
     }
 }
 
-/* Returns whether all exited servers ended because their client disconnected. Any other exit is
- * this host's fault and must not be blamed on the program. */
+/* Reaps the per-client server processes that have exited. Returns whether they all ended because
+ * their client disconnected. Any other exit is this host's fault and must not be blamed on the
+ * job's program. */
 static gboolean
 reap_servers (guint *n_clients)
 {
@@ -137,7 +140,7 @@ typedef struct
   int socket_fd;
   gboolean has_dialed;
   InfFolderStream *stream;
-  gboolean is_reply_rejected; /* by the kernel */
+  gboolean is_reply_rejected; /* the kernel rejected a reply as invalid */
 } Transport;
 
 static void
@@ -151,7 +154,8 @@ send_to_kernel (const void *head, gsize head_bytes, const void *body, gsize body
     transport->is_reply_rejected = TRUE;
 }
 
-/* Connects lazily. The first host's sandbox may start after this one, but before any rank runs. */
+/* Sends a message to the server, connecting on first use. The server's sandbox on the first host
+ * may start after this sandbox, but always before any rank runs. */
 static void
 send_to_server (const void *head, gsize head_bytes, const void *body, gsize body_bytes,
                 gpointer user_data)
@@ -164,7 +168,8 @@ send_to_server (const void *head, gsize head_bytes, const void *body, gsize body
   inf_folder_stream_send (transport->stream, head, head_bytes, body, body_bytes);
 }
 
-/* The kernel turns a fatal signal into a pending SIGKILL for each thread of the process. */
+/* Returns whether thread @pid is being killed. The kernel turns a fatal signal into a pending
+ * SIGKILL for each thread of the process. */
 static gboolean
 is_thread_killed (guint32 pid, gpointer user_data)
 {
@@ -189,7 +194,8 @@ on_server_message (const guint8 *data, gsize size_bytes, gpointer client)
   return inf_folder_client_handle_reply (client, data, size_bytes);
 }
 
-/* After this returns, all operations on the mount fail with ENOTCONN. */
+/* Relays between the kernel and the server until either disconnects. After this function
+ * returns, all operations on the mount fail with ENOTCONN. */
 static int
 run_client (int inputs_fd, struct in_addr address, gboolean has_one_rank)
 {

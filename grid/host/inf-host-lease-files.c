@@ -18,8 +18,8 @@ typedef struct
   InfHostLease *lease;
   InfLinkCall *call;
   InfFiles *files;
-  GArray *objects; /* InfObject: program and inputs; NULL until known */
-  InfCopy *copy;   /* copy to the job directory; NULL until it starts */
+  GArray *objects; /* InfObject of each file to download; NULL until known */
+  InfCopy *copy;   /* progress of the copy to the job directory, or NULL */
 } Staging;
 
 static void
@@ -34,7 +34,8 @@ staging_free (Staging *staging)
   g_free (staging);
 }
 
-/* Sets @state, unless the lease was stopped during staging. */
+/* Replies to `lease.prepare` and frees @staging. The lease moves to @state, unless it was
+ * stopped while its input files were being downloaded. */
 static void
 staging_ended (Staging *staging, InfHostLeaseState state, const GError *error)
 {
@@ -96,7 +97,7 @@ on_filled (GObject *source, GAsyncResult *result, gpointer user_data)
   Staging *staging = user_data;
   g_autoptr (GError) error = NULL;
 
-  /* The job directory has its own copies now. */
+  /* Let the store delete the input files, because the job directory has its own copies now. */
   g_clear_pointer (&staging->lease->staged, inf_store_pins_free);
   if (!g_task_propagate_boolean (G_TASK (result), &error))
     staging_failed (staging, error);
@@ -204,7 +205,8 @@ read_list_in_thread (GTask *task, gpointer source, gpointer task_data, GCancella
     g_task_return_error (task, error);
 }
 
-/* The disk limit was checked against the declared size, so the list must not exceed it. */
+/* Rejects a file list whose files are larger in total than the submitter declared, because the
+ * disk limit was checked against the declared size. */
 static void
 on_list_read (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -257,8 +259,8 @@ fetch_list (Staging *staging)
                          self->cancellable, on_progress, staging, on_list_fetched, staging);
 }
 
-/* Checks that the participant list agrees with the lease about the submitter and this host. The
- * membership of the other participants is checked later, before connecting to them. */
+/* Checks that the job's list of nodes (participants) names the same submitter and host as the
+ * lease. Whether the other nodes belong to the grid is checked later, before connecting to them. */
 static gboolean
 is_for_this_lease (InfHostLease *self, GError **error)
 {
@@ -293,7 +295,8 @@ make_dir (InfHostLease *self, GError **error)
 
 /**
  * inf_host_lease_prepare:
- * @call: (transfer full): gets its reply after all files are staged
+ * @call: (transfer full): the `lease.prepare` request, answered once the program and all input
+ *   files are in the job directory
  */
 void
 inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call)
@@ -424,7 +427,7 @@ on_stopped_to_collect (GObject *source, GAsyncResult *result, gpointer user_data
 
 /**
  * inf_host_lease_outputs:
- * @call: (transfer full): gets the signed list of output files as its reply
+ * @call: (transfer full): the request, which is answered with the signed list of output files
  *
  * Stops the lease and collects its output files.
  */
@@ -481,7 +484,8 @@ on_browsed (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_host_lease_browse:
- * @call: (transfer full): gets a listing of /job, or part of a file, as its reply
+ * @call: (transfer full): the request, which is answered with a listing of /job or with part of a
+ *   file
  */
 void
 inf_host_lease_browse (InfHostLease *lease, InfLinkCall *call, const InfLeaseBrowse *browse)
@@ -504,7 +508,8 @@ inf_host_lease_browse (InfHostLease *lease, InfLinkCall *call, const InfLeaseBro
 
 /**
  * inf_host_lease_report_progress:
- * @call: (transfer full): gets the transfer progress as its reply
+ * @call: (transfer full): the request, which is answered with the progress of the current file
+ *   transfer
  */
 void
 inf_host_lease_report_progress (InfHostLease *lease, InfLinkCall *call)
@@ -515,7 +520,8 @@ inf_host_lease_report_progress (InfHostLease *lease, InfLinkCall *call)
     .rate = lease->progress.rate,
   };
 
-  /* Outside staging, a progress request means that files are being transferred on other nodes. */
+  /* If this host is not downloading inputs, a progress request means that other nodes are
+   * transferring files. That counts as activity, so the lease does not time out. */
   if (lease->state == INF_HOST_LEASE_STAGING)
     inf_host_lease_note_progress (lease);
   else
@@ -536,8 +542,8 @@ remove_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
 /**
  * inf_host_lease_drop_files:
  *
- * Unpins the objects of a finished lease and removes its directory. The removal runs in a thread,
- * because the directory may be large.
+ * Lets the store delete the files of a finished lease, and removes the lease's directory. The
+ * removal runs in a thread, because the directory may be large.
  */
 void
 inf_host_lease_drop_files (InfHostLease *lease)

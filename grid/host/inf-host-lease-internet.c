@@ -5,15 +5,15 @@
 /* Gives a lease internet access through a proxy, which programs find through environment
  * variables. */
 
-/* How often the proxy's list of member addresses is refreshed. Until then, a job can reach a new
- * member. */
+/* How often the proxy's list of grid node addresses, which jobs must not connect to, is
+ * refreshed. A job can reach a node that has just joined until the next refresh. */
 #define MEMBERS_INTERVAL_S 10
 #define PROXY_URL "http://" INF_SANDBOX_PROXY_ADDRESS ":" G_STRINGIFY (INF_SANDBOX_PROXY_PORT)
 #define CERTIFICATES "/etc/ssl/certs"
 #define CONNECTIONS_PER_SLOT 128
 #define MAX_CONNECTIONS 2048
-/* Limits the lines in the node's log, so that a job cannot fill the disk by requesting new
- * names. */
+/* The most proxy requests that are recorded in the node's log, so that a job cannot fill the
+ * disk by requesting ever new domain names. */
 #define MAX_AUDIT_LINES 10000
 
 static void
@@ -44,8 +44,9 @@ update_members (gpointer user_data)
   return G_SOURCE_CONTINUE;
 }
 
-/* Also writes to the node's log as an audit trail for the owner. The lease's log is not enough,
- * because it is discarded with the lease and the job can write anything to it. */
+/* Records a job's internet request in the lease's log, and in the node's log as an audit trail
+ * for the owner. The lease's log is not enough, because it is discarded with the lease and the
+ * job can write anything to it. */
 static void
 on_proxy_request (const char *line, gboolean is_failure, gpointer user_data)
 {
@@ -103,7 +104,8 @@ inf_host_lease_make_sandbox (InfHostLease *lease, InfSandboxConfig *config)
     return sandbox;
   for (guint i = 0; i < G_N_ELEMENTS (variables); i++)
     inf_sandbox_config_set_env (config, variables[i], PROXY_URL);
-  /* List the launcher, which serves the DHT, explicitly: some programs ignore CIDR ranges. */
+  /* 10.77.0.1 is the sandbox that runs mpiexec and gives the job access to the DHT. List it
+   * separately, because some programs ignore CIDR ranges. */
   inf_sandbox_config_set_env (config, "no_proxy", "localhost,127.0.0.1,10.77.0.1,10.77.0.0/16");
   if (g_file_test (CERTIFICATES, G_FILE_TEST_IS_DIR))
     inf_sandbox_config_add_bind (config, CERTIFICATES, CERTIFICATES);

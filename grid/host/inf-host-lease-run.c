@@ -17,12 +17,12 @@
 #define GOSSIP_TIMEOUT_US (5 * G_USEC_PER_SEC)
 #define GOSSIP_POLL_MS 20
 #define ROUND_TRIP_MS 2000 /* allowance for the request and its reply */
-/* Covers both attempts. */
+/* The total time allowed for pinging another node of the job, including the one retry. */
 #define PING_TIMEOUT_MS (INF_LEASE_CHECK_TIMEOUT_MS - GOSSIP_TIMEOUT_US / 1000 - ROUND_TRIP_MS)
 G_STATIC_ASSERT (PING_TIMEOUT_MS > 0);
 
-/* A running `lease.check`, which starts the sandbox and pings all participants with a lower
- * index in parallel. */
+/* The state of a `lease.check` request in progress. The check starts the sandbox and, in
+ * parallel, pings each node that comes before this one in the job's list of nodes. */
 typedef struct
 {
   InfHostLease *lease;
@@ -98,8 +98,8 @@ on_pinged (GObject *source, GAsyncResult *result, gpointer user_data)
       send_ping (ping, (guint)left_ms);
       return;
     }
-  /* Report this in the reply, not as a local error. The submitter then avoids this pair of
-   * hosts. */
+  /* Report an unreachable node in the reply, not as an error of this host. The submitter then
+   * avoids using these two hosts together. */
   if (error && !g_cancellable_is_cancelled (check->lease->cancellable))
     {
       const InfPeerId *other = inf_endpoint_get_peer_id (ping->other);
@@ -152,7 +152,8 @@ make_sandbox (InfHostLease *self)
           = inf_gossip_lookup (self->context->gossip, &participant->peer_id);
 
       inf_sandbox_config_add_participant (config, participant->index);
-      /* The submitter may also be a host, and that host gets the name. */
+      /* The submitter's node may appear twice, once running mpiexec and once as a host. Only the
+       * host entry gets the node's name. */
       if (info && participant->index != INF_SANDBOX_LAUNCHER_INDEX)
         inf_sandbox_config_set_name (config, participant->index, info->name);
     }
@@ -164,7 +165,8 @@ make_sandbox (InfHostLease *self)
   /* The log is only for the owner, so the job can run without it. */
   if (!log)
     g_warning ("cannot capture a job's output for 'infinity host log': %s", error->message);
-  /* A node name may contain characters that are invalid in a hostname. */
+  /* Pass the node's name in a variable, because it may contain characters that are invalid in a
+   * hostname. */
   if (own)
     inf_sandbox_config_set_env (config, "INFINITY_HOST", own->name);
   if (prepare->shares_folder)
@@ -174,7 +176,7 @@ make_sandbox (InfHostLease *self)
        * returned. */
       inf_sandbox_config_set_env (config, "HDF5_USE_FILE_LOCKING", "FALSE");
     }
-  else if (prepare->participants->len > 2) /* the launcher and several hosts */
+  else if (prepare->participants->len > 2) /* the job has more than one host */
     {
       /* When a file exists on some hosts only, MPI_File_open() hangs with OMPIO and fails on all
        * ranks with ROMIO. */
@@ -276,7 +278,8 @@ typedef struct
   gint64 deadline_us;
 } WaitingCheck;
 
-/* A new member's first gossip record may not have an address yet. */
+/* Returns whether an address is known for every other node of the job. The first gossip record
+ * of a node that has just joined may not have an address yet. */
 static gboolean
 knows_all_addresses (InfHostLease *self)
 {
@@ -293,7 +296,8 @@ knows_all_addresses (InfHostLease *self)
   return TRUE;
 }
 
-/* Waits briefly, because the submitter may learn about a new member before this host does. */
+/* Starts the check once gossip has supplied the addresses of all of the job's nodes, or after a
+ * short timeout. The submitter may learn about a new node before this host does. */
 static gboolean
 check_once_all_are_known (gpointer user_data)
 {
@@ -311,8 +315,9 @@ check_once_all_are_known (gpointer user_data)
 
 /**
  * inf_host_lease_check:
- * @lease: must be staged
- * @call: (transfer full): gets its reply after the sandbox has started and the pings have finished
+ * @lease: a lease whose input files are in place
+ * @call: (transfer full): the `lease.check` request, answered after the sandbox has started and the
+ *   job's other nodes have been pinged
  */
 void
 inf_host_lease_check (InfHostLease *lease, InfLinkCall *call)

@@ -195,8 +195,8 @@ inf_host_lease_get_disk_bytes (InfHostLease *lease)
   return lease->disk_bytes;
 }
 
-/* Ignored until staging ends, because the size that the submitter declared is the better
- * estimate. */
+/* Records the lease's measured disk usage. The value is ignored until the input files are in
+ * place, because until then the size that the submitter declared is the better estimate. */
 void
 inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes)
 {
@@ -207,7 +207,8 @@ inf_host_lease_set_disk_bytes (InfHostLease *lease, guint64 disk_bytes)
 /**
  * inf_host_lease_get_pid:
  *
- * Returns: the ancestor of all of the lease's processes, or 0 if there is none
+ * Returns: the id of the process that is the ancestor of all of the lease's processes, or 0 if
+ *   there is none
  */
 gint64
 inf_host_lease_get_pid (InfHostLease *lease)
@@ -371,7 +372,8 @@ on_grace_over (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* An error counts as a reply, because there is no point in waiting for an unreachable host. */
+/* Called when one host has finished checkpointing. An error counts as finished too, because
+ * there is no point in waiting for an unreachable host. */
 static void
 on_host_saved (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -381,7 +383,8 @@ on_host_saved (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_host_lease_end_async (self, self->end_reason, NULL, NULL);
 }
 
-/* The job cannot continue without this host, and all ranks must take part in a checkpoint. */
+/* Has SIGTERM sent to the job's ranks on every host. The job cannot continue without this host,
+ * and all ranks must take part in a checkpoint. */
 static void
 terminate_on_all_hosts (InfHostLease *self)
 {
@@ -454,8 +457,8 @@ on_terminated (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_host_lease_terminate:
- * @call: (transfer full): gets its reply after the program has exited, or at once if it is not
- *   running
+ * @call: (transfer full): the request, which is answered after the program has exited, or at once
+ *   if the program is not running
  *
  * Sends SIGTERM to the program.
  */
@@ -483,7 +486,8 @@ on_stopped_for_call (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_host_lease_stop:
- * @call: (transfer full): gets the bill as its reply after all processes have ended
+ * @call: (transfer full): the `lease.stop` request, which is answered with the bill after all
+ *   processes have ended
  */
 void
 inf_host_lease_stop (InfHostLease *lease, InfLinkCall *call)
@@ -520,10 +524,11 @@ on_notice_over (gpointer user_data)
 
 /**
  * inf_host_lease_handle_notice:
- * @call: (transfer full): from another host of the job, whose owner is reclaiming it
+ * @call: (transfer full): a notice from another host of the job, saying that its owner is stopping
+ *   the job there
  *
- * Works like inf_host_lease_terminate(). Afterwards mpiexec no longer sees ranks exit on this host,
- * so a timer ends the lease in case the other host does not stop.
+ * Sends SIGTERM to the program, like inf_host_lease_terminate(). Afterwards mpiexec no longer sees
+ * ranks exit on this host, so a timer ends the lease in case the other host does not stop.
  */
 void
 inf_host_lease_handle_notice (InfHostLease *lease, InfLinkCall *call)

@@ -179,7 +179,8 @@ check_memory (const InfHostPolicy *policy, const InfHostState *state,
                           less);
 }
 
-/* Permanent reasons come first, and reasons that may soon go away come last. */
+/* The checks run in this order, so that a permanent reason for refusing is reported before one
+ * that may soon go away. */
 static const Check checks[] = {
   check_hosting,  check_containment, check_paused,   check_submitter, check_machine, check_program,
   check_internet, check_price,       check_duration, check_slots,     check_memory,

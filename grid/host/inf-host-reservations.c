@@ -3,11 +3,13 @@
 #include "grid/host/inf-waitlist.h"
 #include "grid/lease/inf-slot-offer.h"
 
-/* Serves the waitlist over links by long polling. A submitter's call stays open until its share
- * changes, so it learns of a free slot at once. Gossip would take a second or more. */
+/* Tells waiting submitters when this host has slots for them, by long polling. A submitter's
+ * request stays open until the number of slots available to it (its share) changes, so it learns
+ * of a free slot at once. Gossip would take a second or more. */
 
 #define TICK_S 2
-/* Replying makes the submitter call again, which proves that it is still waiting. */
+/* The longest time that a submitter's request is held open. The reply makes the submitter send a
+ * new request, which proves that it is still waiting. */
 #define REPLY_WITHIN_US (INF_WAITLIST_TIMEOUT_US / 3)
 
 typedef struct
@@ -78,7 +80,8 @@ on_tick (gpointer user_data)
 /**
  * inf_host_reservations_offer:
  *
- * Replies to each submitter whose share has changed. Call this whenever slots or leases change.
+ * Replies to each waiting submitter for which the number of available slots has changed. Call this
+ * whenever slots or leases change.
  */
 void
 inf_host_reservations_offer (InfHostReservations *reservations)

@@ -6,7 +6,7 @@ typedef struct _InfHostReservations InfHostReservations;
 
 /**
  * InfCountSlotsFunc:
- * @submitter: (nullable): a submitter whose own slots count as free
+ * @submitter: (nullable): slots leased to this submitter are counted as free
  *
  * Returns: the number of free slots
  */

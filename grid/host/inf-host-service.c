@@ -376,7 +376,8 @@ on_request (InfLinkCall *call, gpointer user_data)
     return;
   g_autoptr (InfLease) lease
       = sign_lease (self, &request, &state, inf_link_call_get_public_key (call));
-  /* Allow one lease per job. An earlier lease.release may have been lost in a disconnect. */
+  /* Allow only one lease per job, so end any earlier unused lease. The submitter's lease.release
+   * for it may have been lost in a disconnect. */
   release_unused (self, inf_link_call_get_peer_id (call), request.job_id);
   add_lease (self, lease, &request, inf_link_call_get_peer_id (call));
   inf_link_call_return (call, inf_lease_get_bytes (lease));
@@ -567,8 +568,8 @@ on_pay (InfLinkCall *call, gpointer user_data)
     inf_host_lease_pay (lease, call, payload.payload);
 }
 
-/* The running time recorded before the restart acts as the bill, so it is the minimum
- * settlement. */
+/* Verifies and records the submitter's final payment (settlement) for a lease from before this
+ * node restarted. The payment must cover at least the running time recorded before the restart. */
 static gboolean
 settle_claim (InfHostService *self, const InfLedgerClaim *claim, GBytes *bytes, GError **error)
 {
@@ -586,8 +587,9 @@ settle_claim (InfHostService *self, const InfLedgerClaim *claim, GBytes *bytes, 
                                      settlement.amount_ucredits, bytes, g_get_real_time (), error);
 }
 
-/* Settles a lease from before a restart, using the voucher in the ledger. If the lease is
- * already closed, the earlier reply was lost, so this succeeds again. */
+/* Accepts the final payment for a lease from before this node restarted, using the last partial
+ * payment (voucher) saved in the ledger. If the lease is already closed, the earlier reply was
+ * lost, so this succeeds again. */
 static gboolean
 close_claim (InfHostService *self, const InfPeerId *submitter, const InfLeasePayload *payload,
              GError **error)
@@ -951,6 +953,7 @@ inf_host_service_shutdown_async (InfHostService *service, const char *reason, gu
   GTask *task = g_task_new (service, NULL, callback, user_data);
 
   g_task_set_task_data (task, GUINT_TO_POINTER (timeout_ms), NULL);
-  /* Use the shortest notice, because a system shutdown or suspend will not wait longer. */
+  /* Give programs the shortest grace period, because a system shutdown or suspend will not wait
+   * longer. */
   withdraw_all (service, reason, INF_HOST_POLICY_MIN_NOTICE_S, on_all_ended, task);
 }

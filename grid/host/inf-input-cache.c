@@ -16,7 +16,7 @@ typedef struct
 struct _InfInputCache
 {
   InfStore *store;
-  GPtrArray *entries; /* least recently used first */
+  GPtrArray *entries; /* Entry items, least recently used first */
 };
 
 static void

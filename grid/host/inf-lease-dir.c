@@ -33,22 +33,22 @@
 typedef struct
 {
   const InfListedFile *file;
-  gint64 mtime_unix_ns; /* as rounded by this file system */
+  gint64 mtime_unix_ns; /* modification time, as rounded by this file system */
 } Staged;
 
 struct _InfLeaseDir
 {
   char *path;
   char *job_path;
-  char *program_path;   /* NULL until filled, and for installed programs */
-  InfFileList *files;   /* the staged inputs; NULL until filled */
+  char *program_path;   /* NULL until copied, or if the program is installed */
+  InfFileList *files;   /* the job's input files; NULL until copied */
   InfFileList *program; /* the user's own program, if any */
-  GHashTable *staged;   /* path → Staged, for both lists */
+  GHashTable *staged;   /* path → Staged, for the inputs and the program */
 };
 
 /**
  * inf_lease_dir_new:
- * @path: must not exist yet
+ * @path: the directory to create, which must not exist yet
  * @error: #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable): the directory; inf_lease_dir_free() deletes it recursively
@@ -124,8 +124,8 @@ place_object (InfStore *store, const InfJobObject *object, const char *path, mod
   guint64 size;
 
   memcpy (id.bytes, object->sha256, sizeof id.bytes);
-  /* Executables are always copied: exec() fails while a swarm thread has the file open for
-   * writing. */
+  /* Executables are copied, never moved, because exec() fails while a download thread has the
+   * file open for writing. */
   if (inf_object_is_chunked (object->size_bytes) && !(mode & 0111)
       && inf_store_move_out (store, &id, path, timeout_us))
     {
@@ -160,7 +160,8 @@ set_place_error (const InfListedFile *file, GError **error)
   return FALSE;
 }
 
-/* No path can lead through a symbolic link, because nothing runs yet and links are created last. */
+/* Creates one input file, directory or link in the job directory. No path can lead through a
+ * symbolic link, because the job is not running yet and links are created last. */
 static gboolean
 place_file (InfLeaseDir *dir, InfStore *store, const InfListedFile *file, InfCopy *copy,
             GError **error)
@@ -183,7 +184,8 @@ place_file (InfLeaseDir *dir, InfStore *store, const InfListedFile *file, InfCop
   return TRUE;
 }
 
-/* Runs last, because creating an entry changes the modification time of its directory. */
+/* Sets the modification times of the inputs' parent directories. This must run last, because
+ * creating an entry changes the time of its directory. */
 static void
 set_parent_times (InfLeaseDir *dir)
 {
@@ -273,14 +275,15 @@ typedef struct
   InfStorePins *pins;
   InfCopy *copy;
   InfFileList *files;
-  GHashTable *found;      /* the staged InfListedFile entries that still exist */
+  GHashTable *found;      /* InfListedFile of each input that still exists */
   gboolean is_incomplete; /* some entries were not examined */
 } Walk;
 
 static gboolean collect_dir (Walk *walk, int parent_fd, const char *name, const char *path,
                              GError **error);
 
-/* An unchanged input is not an output. A new modification time counts as a change. */
+/* Returns whether @file is an unchanged input, which does not count as an output. A new
+ * modification time counts as a change. */
 static gboolean
 is_as_staged (const InfLeaseDir *dir, const InfListedFile *file)
 {
@@ -299,8 +302,8 @@ list_file (Walk *walk, const InfListedFile *file)
     inf_file_list_add_copy (walk->files, file);
 }
 
-/* Restores permissions that the job removed, which works because this user owns the files.
- * O_NONBLOCK prevents a FIFO from blocking the host. */
+/* Opens a file or directory that the job left, restoring permissions that the job removed. That
+ * works because this user owns the files. O_NONBLOCK prevents a FIFO from blocking the host. */
 static int
 open_entry (int dir_fd, const char *name)
 {
@@ -363,8 +366,9 @@ collect_link (Walk *walk, int dir_fd, const char *name, const char *path, const 
     inf_file_list_add_missing (walk->files, path, INF_MISSING_OUTSIDE);
 }
 
-/* Reads the status of an entry. A staged file that was replaced by a directory counts as removed,
- * because no output need have its path. */
+/* Reads the status of a directory entry, and notes that the input with that path still exists.
+ * An input file that the job replaced with a directory is reported as removed, because the
+ * output list may have no entry for the directory itself. */
 static gboolean
 examine_entry (Walk *walk, int dir_fd, const char *name, const char *path, struct stat *ret_info)
 {

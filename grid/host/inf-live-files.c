@@ -16,7 +16,7 @@
 /* Reads the files of a running job; nothing is hashed, copied or changed. The kernel keeps every
  * access inside the directory, even if the job swaps a file for a link. */
 
-/* Stays well below the 4 MiB limit for a reply. */
+/* The size limit of a file listing, well below the 4 MiB limit for a reply. */
 #define MAX_LIST_BYTES (2 * 1024 * 1024)
 
 static int

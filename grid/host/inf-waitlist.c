@@ -1,9 +1,9 @@
 #include "grid/host/inf-waitlist.h"
 
 /* Decides which submitter gets a host's next free slots. It does no I/O. Each submitter has one
- * entry. Entries are ordered by ticket (Lamport 1974, "A new solution of Dijkstra's concurrent
- * programming problem"), not by arrival. Otherwise hosts could reserve their slots for different
- * jobs, and no job would start.
+ * entry. Entries are ordered by a queue number (ticket) that is the same on every host, not by
+ * arrival (Lamport 1974, "A new solution of Dijkstra's concurrent programming problem").
+ * Otherwise hosts could reserve their slots for different jobs, and no job would start.
  *
  *   WAITING ──a slot is free──▶ RESERVED ──1 minute──▶ PASSED OVER ──1 minute──▶ WAITING
  *
@@ -15,12 +15,12 @@ typedef struct
   guint64 ticket;
   guint slots;
   gint64 renewed_us;
-  gint64 reserved_until_us; /* 0 while waiting */
+  gint64 reserved_until_us; /* when the reservation expires; 0 if none yet */
 } Entry;
 
 struct _InfWaitlist
 {
-  GArray *entries; /* in queue order */
+  GArray *entries; /* one Entry per submitter, in queue order */
   gint64 now_us;
 };
 
@@ -98,8 +98,9 @@ compare_entries (gconstpointer a, gconstpointer b)
 
 /**
  * inf_waitlist_put:
- * @slots: at most the host's total; 0 removes the entry
- * @now_us: monotonic time
+ * @slots: the number of slots that @submitter is waiting for, at most the host's total; 0 removes
+ *   the submitter from the list
+ * @now_us: the current monotonic time
  */
 void
 inf_waitlist_put (InfWaitlist *list, const InfPeerId *submitter, guint64 ticket, guint slots,

@@ -2,7 +2,8 @@
 
 #include "discovery/identity/inf-peer-id.h"
 
-/* How long free slots stay reserved, and how long an entry lasts unless it is renewed. */
+/* How long free slots stay reserved for a waiting submitter. Also how long a submitter stays on
+ * the waitlist without renewing its request. */
 #define INF_WAITLIST_TIMEOUT_US ((gint64)60 * G_USEC_PER_SEC)
 
 typedef struct _InfWaitlist InfWaitlist;

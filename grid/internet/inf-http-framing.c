@@ -47,7 +47,7 @@ read_status (InfHttpFraming *self)
   self->status = (guint)g_ascii_strtoull (code, NULL, 10);
   self->has_length = self->is_chunked = FALSE;
   self->left_bytes = 0;
-  return self->status != 101; /* 101 switches protocols. */
+  return self->status != 101; /* Status 101 switches to another protocol. */
 }
 
 /* Returns the header value if the line starts with @name, which includes the colon, or NULL. */

@@ -40,8 +40,8 @@ typedef struct
   guint status;
   gboolean has_length;
   gboolean is_chunked;
-  guint64 left_bytes; /* remaining in the body or chunk */
-  char line[128];     /* the start of the current line */
+  guint64 left_bytes; /* bytes remaining in the body or chunk */
+  char line[128];     /* the first bytes of the current line */
   gsize line_bytes;   /* the full length of the line so far */
   char previous;      /* the last byte of the line so far */
 } InfHttpFraming;

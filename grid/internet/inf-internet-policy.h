@@ -10,13 +10,13 @@
 
 /**
  * InfInternetPolicy:
- * @names: the hosts that jobs may reach, see common/inf-name-list.c; empty allows none
+ * @names: the internet hostnames that jobs may reach, see common/inf-name-list.c; empty allows none
  * @inside: the allowed names that may also resolve to local or private addresses
- * @ports: comma-separated ports that CONNECT may use
+ * @ports: comma-separated ports that HTTP CONNECT may use
  * @rate_bytes_s: the rate limit per job, for both directions together; 0 is unlimited
  * @volume_bytes: the total traffic limit per job; 0 is unlimited
  *
- * The internet access that the owner allows. It can be copied by assignment.
+ * The internet access that the machine's owner allows. The structure can be copied by assignment.
  */
 typedef struct
 {

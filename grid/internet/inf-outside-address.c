@@ -19,7 +19,7 @@ typedef struct
 /* Ranges that are not globally reachable according to the IANA IPv4 Special-Purpose Address
  * Registry (RFC 6890), plus multicast (RFC 5771) and the deprecated 6to4 relays (RFC 7526). */
 static const Block special_ipv4[] = {
-  { { 0 }, 8 },                 /* this network */
+  { { 0 }, 8 },                 /* "this network" (0.0.0.0/8) */
   { { 10 }, 8 },                /* private */
   { { 100, 64 }, 10 },          /* carrier-grade NAT */
   { { 127 }, 8 },               /* loopback */
@@ -27,12 +27,12 @@ static const Block special_ipv4[] = {
   { { 169, 254 }, 16 },         /* link-local, including cloud metadata services */
   { { 172, 16 }, 12 },          /* private */
   { { 192, 0, 0 }, 24 },        /* IETF protocol assignments */
-  { { 192, 0, 2 }, 24 },        /* documentation */
+  { { 192, 0, 2 }, 24 },        /* reserved for documentation */
   { { 192, 88, 99 }, 24 },      /* 6to4 relays */
   { { 192, 168 }, 16 },         /* private */
-  { { 198, 18 }, 15 },          /* benchmarks */
-  { { 198, 51, 100 }, 24 },     /* documentation */
-  { { 203, 0, 113 }, 24 },      /* documentation */
+  { { 198, 18 }, 15 },          /* reserved for benchmarking */
+  { { 198, 51, 100 }, 24 },     /* reserved for documentation */
+  { { 203, 0, 113 }, 24 },      /* reserved for documentation */
   { { 224 }, 3 },               /* multicast, reserved, broadcast */
 };
 
@@ -40,9 +40,9 @@ static const Block special_ipv4[] = {
  * and 6to4 addresses embed an IPv4 address. */
 static const Block special_ipv6[] = {
   { { 0x20, 0x01 }, 23 },             /* IETF protocol assignments, including Teredo */
-  { { 0x20, 0x01, 0x0d, 0xb8 }, 32 }, /* documentation */
+  { { 0x20, 0x01, 0x0d, 0xb8 }, 32 }, /* reserved for documentation */
   { { 0x20, 0x02 }, 16 },             /* 6to4 */
-  { { 0x3f, 0xff }, 20 },             /* documentation */
+  { { 0x3f, 0xff }, 20 },             /* reserved for documentation */
 };
 
 static const Block global_ipv6 = { { 0x20 }, 3 };

@@ -6,7 +6,7 @@
 
 /**
  * InfOutsideRoute:
- * @prefix_length: of the matching route; 0 for the default route
+ * @prefix_length: the prefix length of the matching route; 0 for the default route
  * @is_unicast: %FALSE for local, broadcast and unreachable addresses
  * @gateway: the next hop, if @has_gateway; its port is unused
  *

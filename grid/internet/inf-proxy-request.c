@@ -12,7 +12,8 @@
 #define CLOSING "Connection: close\r\n"
 #define MAX_HOST_BYTES 253
 
-/* Hop-by-hop headers, and Host, which is regenerated from the real destination. */
+/* The headers that are not forwarded: hop-by-hop headers, and Host, which is regenerated from
+ * the real destination. */
 static const char *const dropped[]
     = { "Connection", "Host", "HTTP2-Settings", "Keep-Alive", "TE", "Upgrade" };
 

@@ -26,7 +26,7 @@
 
 #define REQUEST_TIMEOUT_MS 30000
 #define CONNECT_TIMEOUT_MS 10000
-/* The limit per name, because a DNS server may return thousands of addresses. */
+/* The most addresses to try for one name, because a DNS server may return thousands. */
 #define MAX_ADDRESSES 6
 /* How long to back off when the machine runs out of file descriptors. */
 #define RETRY_MS 200
@@ -35,10 +35,11 @@
 /* Block plain HTTP to other well-known ports, where it could be used to attack other protocols. */
 #define HTTP_PORT 80
 #define FIRST_FREE_PORT 1024
-/* The number of log lines remembered for deduplication. Beyond that, lines can repeat. */
+/* The number of log lines remembered in order to suppress duplicates. When there are more, lines
+ * can repeat. */
 #define MAX_LOGGED 4096
-/* The traffic charged for each lookup and connection attempt, which would otherwise be
- * unlimited. */
+/* The bytes counted toward a job's traffic limit for each DNS lookup and connection attempt. A
+ * job could otherwise make any number of them. */
 #define ATTEMPT_BYTES 1024
 #define MAX_NONCE_DIGITS 64
 
@@ -48,8 +49,8 @@ struct _InfProxy
   InfInternetPolicy policy;
   char *job_names;
   int stop_fd;       /* readable once the proxy is stopping */
-  int overload_fd;   /* readable while a new connection is waiting */
-  int is_overloaded; /* atomic; mirrors overload_fd */
+  int overload_fd;   /* readable while a new connection waits for the limit */
+  int is_overloaded; /* atomic; whether @overload_fd is readable */
   int listening_fd;
   guint max_connections;
   InfRelayBudget *budget;
@@ -58,7 +59,7 @@ struct _InfProxy
   GCond slot_freed;
   guint n_connections;
   gboolean is_stopped;
-  GArray *members; /* InfAddress */
+  GArray *members; /* of InfAddress: the grid's nodes, which jobs may not reach */
   GHashTable *logged;
 
   InfProxyLogFunc log; /* main thread only; NULL after stopping */
@@ -91,8 +92,6 @@ proxy_unref (InfProxy *self)
 }
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfProxy, proxy_unref)
-
-/* Logging */
 
 typedef struct
 {
@@ -141,8 +140,6 @@ log_request (InfProxy *self, const InfProxyRequest *request, const GError *error
   g_idle_add_full (G_PRIORITY_DEFAULT, on_log_line, data, log_line_free);
 }
 
-/* Access checks */
-
 static gboolean
 check_port (InfProxy *self, const InfProxyRequest *request, GError **error)
 {
@@ -181,7 +178,8 @@ charge_attempt (const InfRelay *relay, GError **error)
   return FALSE;
 }
 
-/* The error omits the address, so that a job cannot use the proxy to resolve internal names. */
+/* Checks that jobs may connect to @address. The error message omits the address, so that a job
+ * cannot use the proxy to resolve internal names. */
 static gboolean
 check_route (InfProxy *self, const InfAddress *address, const InfOutsideRoute *route,
              GError **error)
@@ -211,15 +209,14 @@ check_address (InfProxy *self, const InfProxyRequest *request, const InfAddress 
     return FALSE;
   if (!inf_outside_address_find_translated (address, &translated))
     return TRUE;
-  /* An IPv6-only machine has no IPv4 route, but the address may still belong to a member. */
+  /* Check the IPv4 address inside a NAT64 address too. An IPv6-only machine has no route to that
+   * address, but it may still belong to a node of the grid. */
   if (inf_route_query (&translated, &direct, &local)
       || g_error_matches (local, G_IO_ERROR, G_IO_ERROR_NETWORK_UNREACHABLE))
     return check_route (self, &translated, &direct, error);
   g_propagate_error (error, g_steal_pointer (&local));
   return FALSE;
 }
-
-/* Connecting */
 
 /* Waits until @fd is ready, the timeout expires or the proxy stops. */
 static gboolean
@@ -309,13 +306,11 @@ resolve_and_connect (InfProxy *self, const InfProxyRequest *request, GError **er
   return fd;
 }
 
-/* Serving a connection */
-
 typedef struct
 {
   InfProxy *proxy;
   InfRelay relay;
-  char *host; /* the connected server, or NULL */
+  char *host; /* the name of the connected server, or NULL */
   guint16 port;
 } Connection;
 
@@ -463,7 +458,7 @@ serve_request (Connection *connection)
   if (end == 0 || !inf_proxy_request_parse (&request, relay->to_server->str, end, &error)
       || !ensure_server (connection, &request, &error))
     {
-      if (relay->to_server->len > 0) /* No request needs no response. */
+      if (relay->to_server->len > 0) /* If the client sent nothing, do not respond. */
         refuse (relay->client_fd, relay->to_server->str, error);
       return INF_RELAY_OVER;
     }
@@ -544,8 +539,8 @@ accept_all (gpointer data)
 {
   g_autoptr (InfProxy) self = data;
 
-  /* Connection threads inherit this policy. They wake for every packet and should not preempt
-   * others. */
+  /* The connection threads inherit this scheduling policy. They wake for every packet and should
+   * not preempt other processes. */
   sched_setscheduler (0, SCHED_BATCH, &(struct sched_param){ 0 });
   while (wait_for (self, self->listening_fd, POLLIN, -1, NULL) && acquire_slot (self))
     {
@@ -573,7 +568,7 @@ accept_all (gpointer data)
       thread = g_thread_try_new ("internet", serve_connection, connection, NULL);
       if (thread)
         g_thread_unref (thread);
-      else /* No thread is available, so serve it here. */
+      else /* No thread is available, so serve the connection here. */
         serve_connection (connection);
     }
   return NULL;
@@ -581,11 +576,11 @@ accept_all (gpointer data)
 
 /**
  * inf_proxy_new:
- * @policy: copied
- * @job_names: the hosts that the job requested, see common/inf-name-list.c
- * @log: called for each requested host
+ * @policy: the access that the machine's owner allows; it is copied
+ * @job_names: the hostnames that the job asked to reach, see common/inf-name-list.c
+ * @log: called for each requested hostname
  *
- * Returns: (transfer full): a proxy with an empty member list that is not serving yet
+ * Returns: (transfer full): a proxy that is not serving yet; see also inf_proxy_set_members()
  */
 InfProxy *
 inf_proxy_new (const InfInternetPolicy *policy, const char *job_names, InfProxyLogFunc log,

@@ -8,16 +8,16 @@
 
 #define BUFFER_BYTES 32768
 #define SPLICE_BYTES (512 * 1024)
-/* The limit for all relays. Once a user has about 1000 pipes, Linux shrinks all of that user's
- * new pipes. */
+/* The most pipes that all relays together may use for splice(). Once a user has about 1000
+ * pipes, Linux shrinks all of that user's new pipes. */
 #define MAX_PIPES 128
-/* Under a rate limit, each read takes this fraction of a second, so that no connection stalls
- * for long. */
+/* Under a rate limit, each read is limited to the data allowed in 1/TURNS_PER_SECOND of a
+ * second, so that no connection stalls for long. */
 #define TURNS_PER_SECOND 64
 #define MIN_TURN_BYTES 1024
 #define IDLE_TIMEOUT_MS (10 * 60 * 1000)
-/* A client that has stopped sending has probably closed its socket, but may still await the
- * response. */
+/* The idle timeout after a client has stopped sending. Such a client has probably closed its
+ * socket, but may still await the response. */
 #define HALF_CLOSED_TIMEOUT_MS 10000
 /* A connection that is silent this long after a response is probably an idle keep-alive
  * connection. */
@@ -26,10 +26,10 @@
 struct _InfRelayBudget
 {
   GMutex mutex;
-  guint64 rate_bytes_s; /* 0 is unlimited */
+  guint64 rate_bytes_s; /* the rate limit, or 0 for unlimited */
   gboolean has_volume;
   guint64 left_bytes;
-  gint64 next_us; /* when all charged bytes may have been sent */
+  gint64 next_us; /* when the rate limit allows all bytes counted so far */
 };
 
 /**
@@ -71,9 +71,10 @@ inf_relay_budget_is_used_up (InfRelayBudget *budget)
  * inf_relay_budget_take:
  * @now_us: monotonic time
  *
- * Charges @size_bytes to @budget.
+ * Counts @size_bytes toward the rate limit and the total traffic limit of @budget.
  *
- * Returns: the delay before sending them in microseconds, or -1 if the volume limit is exceeded
+ * Returns: the delay before sending those bytes in microseconds, or -1 if the total limit is
+ *   exceeded
  */
 gint64
 inf_relay_budget_take (InfRelayBudget *budget, gsize size_bytes, gint64 now_us)
@@ -101,9 +102,10 @@ inf_relay_budget_take (InfRelayBudget *budget, gsize size_bytes, gint64 now_us)
 /**
  * inf_relay_charge:
  *
- * Charges @size_bytes to the budget and waits until they may be sent.
+ * Counts @size_bytes toward the job's traffic limits, and waits until the rate limit allows sending
+ * them.
  *
- * Returns: %FALSE if the volume limit is exceeded or the relay is stopping
+ * Returns: %FALSE if the total limit is exceeded or the relay is stopping
  */
 gboolean
 inf_relay_charge (const InfRelay *relay, gsize size_bytes)
@@ -124,7 +126,7 @@ typedef struct
   int to;
   InfHttpFraming framing;
   GString *data;
-  gsize due_bytes; /* bytes of data that belong to this message */
+  gsize due_bytes; /* bytes of @data that belong to the current HTTP message */
   gboolean has_pipe;
   int pipe_fds[2];
   gsize piped_bytes;
@@ -132,7 +134,7 @@ typedef struct
   gboolean is_ended; /* reached end of file */
 } Flow;
 
-static int n_pipes; /* atomic */
+static int n_pipes; /* pipes in use by all relays; atomic */
 
 static void
 try_to_get_pipe (Flow *flow)
@@ -161,7 +163,8 @@ wants_to_write (const Flow *flow)
   return flow->due_bytes > 0 || flow->piped_bytes > 0;
 }
 
-/* Keeps reading after the end of a request, to detect a client that disconnects. */
+/* Returns whether to read from the socket. Reading continues after the end of a request, to
+ * detect a client that disconnects. */
 static gboolean
 wants_to_read (const Flow *flow)
 {
@@ -174,7 +177,8 @@ is_delivered (const Flow *flow)
   return flow->framing.state == INF_HTTP_FRAMING_DONE && !wants_to_write (flow);
 }
 
-/* This function and the next three return whether the relay should continue. */
+/* Finds how much of the buffered data belongs to the current HTTP message, and counts it toward
+ * the traffic limits. This function and the next three return whether the relay should continue. */
 static gboolean
 admit_data (const InfRelay *relay, Flow *flow)
 {
@@ -197,7 +201,7 @@ read_some (const InfRelay *relay, Flow *flow)
   if (splices)
     n = splice (flow->from, NULL, flow->pipe_fds[1], NULL, MIN (opaque_bytes, turn_bytes),
                 SPLICE_F_NONBLOCK);
-  /* splice() stalls at TCP urgent data, so confirm with recv(). */
+  /* splice() stalls at TCP urgent data, so use recv() whenever splice() returned no data. */
   if (n == 0 || (n < 0 && errno == EAGAIN))
     {
       splices = FALSE;
@@ -267,8 +271,9 @@ enum
   N_WATCHED
 };
 
-/* Waits for the client and server sockets in @fds. An idle connection also ends if new
- * connections are waiting after IDLE_GRACE_MS. Returns whether the relay should continue. */
+/* Waits for the client and server sockets in @fds. A connection that has been idle for
+ * IDLE_GRACE_MS also ends as soon as new connections are waiting for the connection limit.
+ * Returns whether the relay should continue. */
 static gboolean
 await_sockets (const InfRelay *relay, struct pollfd *fds, gboolean is_idle, int timeout_ms)
 {
@@ -327,8 +332,8 @@ inf_relay_run (const InfRelay *relay, InfHttpFramingKind response_kind)
 /**
  * inf_relay_await_request:
  *
- * Waits for the next request on a reusable relay. If the server closes its connection, the client's
- * is closed too, which HTTP clients handle.
+ * Waits for the client's next request on a keep-alive connection. If the server closes its
+ * connection, the client's connection is closed too, which HTTP clients handle.
  *
  * Returns: whether the client has sent data
  */

@@ -19,11 +19,11 @@ gint64 inf_relay_budget_take (InfRelayBudget *budget, gsize size_bytes, gint64 n
  * @client_fd: a connected, non-blocking socket
  * @server_fd: a connected, non-blocking socket
  * @stop_fd: readable when the relay must stop
- * @overload_fd: readable while new connections are waiting for the connection limit
+ * @overload_fd: readable while new connections must wait because the connection limit is reached
  * @to_server: data to send to the server first; afterwards, any data that followed the request
- * @to_client: data to send to the client first, which is not charged to @budget
+ * @to_client: data to send to the client first, which does not count toward @budget
  *
- * The two ends of a relay. The caller owns all fields.
+ * The two connections between which the proxy relays data. The caller owns all fields.
  */
 typedef struct
 {

@@ -24,7 +24,7 @@ read_items (int fd, guint64 offset, void *items, gsize item_bytes, gsize n_items
 
 /**
  * inf_library_name_is_plain:
- * @name: untrusted
+ * @name: the untrusted name to check
  *
  * Returns: whether @name is a plain file name like "libstdc++.so.6", and so is safe to print
  */
@@ -56,7 +56,9 @@ contains (const char *strings, gsize size_bytes, const char *part)
   return memmem (strings, size_bytes, part, strlen (part)) != NULL;
 }
 
-/* @strings contains the names of all imports. A false match only costs an unneeded mpiexec. */
+/* Returns whether the program certainly does not use MPI, so that it can run without mpiexec.
+ * @strings is the ELF string table, which contains the names of all imported symbols. A false
+ * match only causes an unneeded mpiexec. */
 static gboolean
 is_self_contained (const InfExecutable *self, const char *strings, gsize size_bytes)
 {

@@ -20,7 +20,7 @@
 #define NS_PER_S 1000000000
 #define JOB_DIR "/job"
 #define MAX_MISSING_PATH_BYTES 1024
-/* An upper bound for the encoding of one entry without its strings. */
+/* The most bytes that one encoded list entry takes, not counting its strings. */
 #define ENTRY_OVERHEAD_BYTES 128
 
 static void
@@ -109,7 +109,7 @@ inf_file_list_set_parent_time (InfFileList *list, const char *path, gint64 mtime
                        g_memdup2 (&mtime_unix_ns, sizeof mtime_unix_ns));
 }
 
-/* Copies the times that @from has for the directories above @path. */
+/* Copies the modification times of the parent directories of @path from @from to @list. */
 void
 inf_file_list_copy_parent_times (InfFileList *list, const InfFileList *from, const char *path)
 {
@@ -124,7 +124,8 @@ inf_file_list_copy_parent_times (InfFileList *list, const InfFileList *from, con
     }
 }
 
-/* Clamps instead of rejecting, so that an invalid time from a peer does not lose the file. */
+/* Limits a modification time to the supported range. Out-of-range times are not rejected, so
+ * that an invalid time from a peer does not lose the file. */
 gint64
 inf_file_time_clamp (gint64 unix_ns)
 {
@@ -178,10 +179,13 @@ inf_file_list_add_missing (InfFileList *list, const char *path, InfMissingReason
 
 /**
  * inf_file_list_note_removals:
- * @list: the outputs of one host in @round
- * @rounds: maps an owned path to the latest round that changed it
+ * @list: the output files that one host produced
+ * @round: the number of the job's planning round in which that host ran; later rounds have higher
+ *   numbers
+ * @rounds: maps each path (owned by the table) to the latest round that changed it
  *
- * Records the removed paths in @rounds, so that the caller can skip their older versions.
+ * Records the paths that the job removed in @rounds, so that the caller can skip older versions of
+ * those files.
  */
 void
 inf_file_list_note_removals (const InfFileList *list, guint round, GHashTable *rounds)
@@ -211,7 +215,7 @@ inf_missing_reason_to_text (InfMissingReason reason)
 /**
  * inf_link_target_is_safe:
  * @path: the link's path, relative to the job folder
- * @target: untrusted
+ * @target: the link's untrusted target
  *
  * A target may contain ".." only at its start. A component in the middle may itself be a link, and
  * a following ".." would be resolved from that link's target.
@@ -313,9 +317,10 @@ inf_file_list_fits_message (const InfFileList *list)
 
 /**
  * inf_file_list_to_field:
- * @list: sent inline, and sorted, unless @stored is set
- * @stored: the encoded list as an object in the sender's store; all zero for none
- * @content_bytes: the total size of the files in @stored
+ * @list: the list to sort and include in the message; ignored if @stored is set
+ * @stored: the hash and size of the encoded list in the sender's store, if it is too large for the
+ *   message; otherwise all zero
+ * @content_bytes: the total size of the files in the @stored list
  *
  * Returns: (transfer floating): a value of type %INF_FILE_LIST_FIELD_TYPE
  */
@@ -381,7 +386,8 @@ compare_paths (gconstpointer a, gconstpointer b)
 
 /**
  * inf_file_list_encode:
- * @list: has unique paths that pass inf_job_path_is_safe(); is sorted in place
+ * @list: the list, which is sorted in place; its paths must be unique and pass
+ *   inf_job_path_is_safe()
  *
  * Returns: (transfer full): the encoding, for inf_file_list_decode()
  */
@@ -556,7 +562,7 @@ read_removed (GVariant *value, InfFileList *list)
 
 /**
  * inf_file_list_decode:
- * @bytes: untrusted
+ * @bytes: the untrusted data to decode
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
  * Decodes and validates a list. Long lists take a while, so decode them in a thread.

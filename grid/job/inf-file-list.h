@@ -5,7 +5,8 @@
 #include <glib.h>
 #include <time.h>
 
-/* Shares its number space with the message kinds in grid/lease/inf-job-messages.h. */
+/* The message kind of an encoded file list. It must differ from the kinds in
+ * grid/lease/inf-job-messages.h. */
 #define INF_KIND_FILE_LIST 117
 
 #define INF_FILE_LIST_MAX_FILES 250000
@@ -15,7 +16,8 @@
 /* Modification times are clamped to the years 1970 to 2106, which archives can represent. */
 #define INF_FILE_TIME_MAX_UNIX_NS ((gint64)G_MAXUINT32 * 1000000000)
 
-/* A list in a message: its encoding, or the hash, size and total file size of a stored list. */
+/* The GVariant type of a file list inside a message. It holds either the encoded list itself, or
+ * the hash, size and total file size of a list that must be downloaded separately. */
 #define INF_FILE_LIST_FIELD_TYPE "(ayaytt)"
 #define INF_FILE_LIST_MAX_INLINE_BYTES (128 * 1024)
 

@@ -1,6 +1,6 @@
 #include "grid/job/inf-job-private.h"
 
-/* A job's actual and worst-case cost. */
+/* Computes a job's actual and worst-case cost. */
 
 static guint64
 sum_spent (GPtrArray *hosts)
@@ -25,10 +25,11 @@ set_paid (GPtrArray *hosts, guint round, const InfPeerId *peer_id, guint64 ucred
 
 /**
  * inf_job_set_paid:
- * @round: the round in which @peer_id was leased
- * @ucredits: the amount of the last voucher, which may exceed the cost of the time used
+ * @round: the number of the plan (choice of hosts) in which @peer_id was leased
+ * @ucredits: the amount last promised to the host, which may exceed the cost of the time used
  *
- * Records the final payment for an abandoned lease. The job may already be finished.
+ * Records the final payment for a lease that was closed without the host's confirmation. The job
+ * may already be finished.
  */
 void
 inf_job_set_paid (InfJob *job, guint round, const InfPeerId *peer_id, guint64 ucredits)

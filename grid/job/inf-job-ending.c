@@ -10,7 +10,8 @@
 
 /* The time between SIGTERM and the forced stop, in which the program can write a checkpoint. */
 #define GRACE_US (30 * G_USEC_PER_SEC)
-/* A node that shuts down also needs time to download the checkpoint. */
+/* The time between SIGTERM and the forced stop when this node shuts down. It is shorter, because
+ * the node also needs time to download the checkpoint. */
 #define SHUTDOWN_GRACE_US (10 * G_USEC_PER_SEC)
 #define STOP_TIMEOUT_US (10 * G_USEC_PER_SEC)
 #define COLLECT_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
@@ -138,7 +139,8 @@ is_open (const InfJobHost *host)
   return host->lease != INF_JOB_LEASE_NONE && host->lease != INF_JOB_LEASE_CLOSED;
 }
 
-/* Closes every lease that is or may be held. If there is none, the round ends immediately. */
+/* Closes every lease that a host has granted or may have granted. If there is no such lease, the
+ * job goes on at once to finish or to choose new hosts. */
 void
 inf_job_transition_settle (InfJobTransition *transition)
 {
@@ -173,8 +175,8 @@ is_collected (const InfJobHost *host)
   return host->is_ready || host->is_lost || host->lease != INF_JOB_LEASE_HELD;
 }
 
-/* A retry without checkpoint files starts from scratch, so this attempt's outputs are not
- * needed. */
+/* Returns whether to download this attempt's output files. They are not needed if the job will
+ * be retried and has no checkpoint files, because the retry starts from scratch. */
 static gboolean
 wants_outputs (const InfJob *job)
 {
@@ -231,8 +233,8 @@ inf_job_transition_stop_program (InfJobTransition *transition)
  * inf_job_grace_us:
  * @limit_us: the running time that the time limit or the reserved credits allow
  *
- * Returns: how long before @limit_us the program receives SIGTERM. The grace period lies within the
- *   limit because it is paid for
+ * Returns: how long before @limit_us the program receives SIGTERM. This grace period is part of
+ *   @limit_us, because hosts are paid for it
  */
 gint64
 inf_job_grace_us (gint64 limit_us)
@@ -240,8 +242,8 @@ inf_job_grace_us (gint64 limit_us)
   return MIN (GRACE_US, limit_us / 10);
 }
 
-/* Sets the outcome and gives the running program a grace period to exit. Hosts are still paid
- * during that period. */
+/* Records how the attempt ends (@outcome), sends SIGTERM to the program and gives it a grace
+ * period to exit. Hosts are still paid during that period. */
 void
 inf_job_transition_terminate (InfJobTransition *transition, InfJobOutcome outcome, InfError code,
                               const char *text, GVariant *cause)
@@ -255,7 +257,8 @@ inf_job_transition_terminate (InfJobTransition *transition, InfJobOutcome outcom
   inf_job_transition_act_on_held (transition, INF_JOB_ACTION_TERMINATE);
 }
 
-/* Handles an event in the grace period: the job is RUNNING, but already has an outcome. */
+/* Handles an event between SIGTERM and the forced stop. The job is still RUNNING, but how the
+ * attempt ends is already decided. */
 void
 inf_job_transition_in_grace (InfJobTransition *transition, InfJobHost *host,
                              const InfJobEvent *event)
@@ -287,7 +290,8 @@ inf_job_transition_in_grace (InfJobTransition *transition, InfJobHost *host,
     }
 }
 
-/* Sets the outcome and starts whatever cleanup the current state requires. */
+/* Records how the attempt ends (@outcome) and starts whatever cleanup the current state
+ * requires. */
 void
 inf_job_transition_end (InfJobTransition *transition, InfJobOutcome outcome, InfError code,
                         const char *text, GVariant *cause)
@@ -390,7 +394,8 @@ inf_job_transition_exited (InfJobTransition *transition, const InfJobEvent *even
   inf_job_transition_collect (transition);
 }
 
-/* Makes @host the reason for the failure when it is lost after the program has ended. */
+/* Reports the loss of @host as the reason why the job failed. Used when the host is lost after
+ * the program has ended. */
 static void
 blame (InfJobTransition *transition, InfJobHost *host, const char *text, GVariant *cause)
 {
@@ -455,7 +460,7 @@ lost_in_collecting (InfJobTransition *transition, InfJobHost *host, const InfJob
   g_autofree char *text = inf_job_reason_of_loss (transition->job, host, event);
   gboolean was_collected = is_collected (host);
 
-  /* A host that stopped the job still has the output files, so it is not lost. */
+  /* A host that stopped the job can still send the output files, so don't mark it as lost. */
   host->is_lost = host->is_lost || event->type != INF_JOB_EVENT_HOST_STOPPED;
   host->is_dead = host->is_dead || event->type == INF_JOB_EVENT_HOST_DEAD;
   if (transition->job->is_stopping)

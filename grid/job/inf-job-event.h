@@ -54,7 +54,8 @@ typedef enum
 
 /**
  * InfJobAction:
- * @round: must be copied into every event that replies to this action
+ * @round: the number of the job's current plan (choice of hosts); must be copied into every event
+ *   that replies to this action
  * @hosts: (element-type InfJobHost): the hosts to act on, ordered by index; may be empty
  */
 typedef struct

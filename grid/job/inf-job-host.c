@@ -6,7 +6,7 @@
 
 /**
  * inf_job_host_new:
- * @price_ucredits: per second
+ * @price_ucredits: the host's price, in micro-credits per second
  *
  * Returns: (transfer full): a host in the state %INF_JOB_LEASE_NONE
  */

@@ -5,8 +5,8 @@
 
 #include <glib.h>
 
-/* The stored form of a host: peer id, name, index, slots, price, lease state, lease id, lost,
- * dead, spent, attempt, round, note. */
+/* The GVariant type of a saved #InfJobHost: peer id, name, index, slots, price, lease state,
+ * lease id, is_lost, is_dead, credits spent, attempt, round, note. */
 #define INF_JOB_HOST_TYPE "(aysuutyaybbtuus)"
 
 /**
@@ -28,17 +28,19 @@ typedef enum
 
 /**
  * InfJobHost:
- * @index: its number in the job network, counted from 2 in the order of the plan
+ * @index: the host's number in the job's virtual network, counted from 2 in the order in which the
+ *   hosts were chosen
  * @slots: the number of slots leased
- * @price_ucredits: per second
- * @lease_id: all zero until %INF_JOB_LEASE_HELD
- * @is_lost: whether it died or became unreachable in this attempt
- * @is_dead: whether it is known to be down, so that no requests are sent to it
- * @spent_ucredits: the amount paid to it
- * @attempt: the attempt that used it
- * @round: the planning round that chose it
- * @note: (nullable): a problem with this host, such as a refusal or an unconfirmed settlement
- * @is_ready: whether it has replied in the current step; not stored
+ * @price_ucredits: the host's price, in micro-credits per second
+ * @lease_id: the id of the lease; all zero until %INF_JOB_LEASE_HELD
+ * @is_lost: whether the host died or became unreachable in this attempt
+ * @is_dead: whether the host is known to be down, so that no requests are sent to it
+ * @spent_ucredits: the amount paid to the host
+ * @attempt: the number of the attempt that used the host
+ * @round: the number of the plan that chose the host; a job gets a new plan after each refusal or
+ *   retry
+ * @note: (nullable): a problem with this host, such as a refusal or an unconfirmed final payment
+ * @is_ready: whether the host has replied in the job's current state; not saved
  *
  * A host in one attempt of a job. Only the state machine modifies it.
  */

@@ -11,8 +11,8 @@
 #define MAX_REFUSED_ROUNDS 3
 #define MAX_NOTE_BYTES 500
 
-/* Returns: (transfer floating) (nullable): the cause of a job that failed with @first and then
- *   found no other hosts because of @then */
+/* Returns: (transfer floating) (nullable): the machine-readable failure reason of a job that
+ *   failed because of @first, and then found no other hosts because of @then */
 static GVariant *
 cause_of_both (GVariant *first, GVariant *then)
 {
@@ -98,7 +98,8 @@ inf_job_transition_in_planning (InfJobTransition *transition, const InfJobEvent 
     }
 }
 
-/* Proceeds once every host has replied. A single refusal releases all leases. */
+/* Moves on once every host has replied to its lease request. If even one host refused, all
+ * leases are released. */
 static void
 finish_leasing (InfJobTransition *transition)
 {
@@ -124,7 +125,8 @@ finish_leasing (InfJobTransition *transition)
                             job->problem_cause);
 }
 
-/* Without an explicit refusal, the host may have granted the lease and the reply been lost. */
+/* Returns whether @code proves that the host refused the lease. With other errors, the host may
+ * have granted the lease and its reply may have been lost. */
 static gboolean
 is_clear_refusal (InfError code)
 {

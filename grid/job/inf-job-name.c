@@ -16,8 +16,9 @@ is_printable (const char *name, gsize length)
   return TRUE;
 }
 
-/* The name will be joined to directories on hosts and on the submitter, and printed on
- * terminals. A leading '.' would hide the file, and a leading '-' would look like an option. */
+/* Returns whether @name is safe to use as a file name on hosts and on the submitter, and to
+ * print on terminals. A leading '.' would hide the file, and a leading '-' would look like an
+ * option. */
 static gboolean
 is_safe_component (const char *name, gsize length)
 {
@@ -25,9 +26,9 @@ is_safe_component (const char *name, gsize length)
          && is_printable (name, length) && !memchr (name, '\\', length);
 }
 
-/* Hidden files are allowed because programs create them as outputs. OWN_PREFIX is reserved for
- * temporary copies. "..\" would escape the directory when a result archive is unpacked on
- * Windows. */
+/* Returns whether @name is allowed as one component of an input or output path. Hidden files are
+ * allowed because programs create them as outputs. OWN_PREFIX is reserved for temporary copies.
+ * "..\" would escape the directory when a result archive is unpacked on Windows. */
 static gboolean
 is_file_name (const char *name, gsize length)
 {
@@ -40,7 +41,7 @@ is_file_name (const char *name, gsize length)
 
 /**
  * inf_job_name_is_safe:
- * @name: untrusted
+ * @name: the untrusted name to check
  *
  * Returns: whether @name is a single path component of at most %INF_JOB_NAME_MAX_BYTES of printable
  *   UTF-8 that does not start with '.' or '-'
@@ -53,7 +54,7 @@ inf_job_name_is_safe (const char *name)
 
 /**
  * inf_job_path_is_safe:
- * @path: untrusted
+ * @path: the untrusted path to check
  *
  * Returns: whether @path is safe to use below /job or a result folder. It must be relative,
  *   printable, and within %INF_JOB_PATH_MAX_BYTES and %INF_JOB_PATH_MAX_DEPTH. Components may start

@@ -2,7 +2,8 @@
 
 #include "grid/job/inf-job.h"
 
-/* The outcome of a round, which determines the job's next state once its leases are closed. */
+/* How the job's use of its current hosts ended. This determines the job's next state once the
+ * leases are closed. */
 typedef enum
 {
   INF_JOB_OUTCOME_NONE,
@@ -41,25 +42,27 @@ struct _InfJob
   char *reason;
   GVariant *cause;  /* machine-readable reason, or NULL */
   char *save_error; /* why the result was not saved, or NULL */
-  /* The failure that caused a new round. It is reported if no other hosts are found. */
+  /* The failure that made the job choose new hosts. It is reported if no other hosts are found. */
   InfError problem_code;
   char *problem;
   GVariant *problem_cause;
   gboolean is_stopping;
   gboolean is_metered;
-  /* The program exited with an error. If a host turns out to be dead, that becomes the reason. */
+  /* Whether the program exited with an error. If a host then turns out to be dead, the dead host
+   * is reported as the reason instead. */
   gboolean has_failed_exit;
 
   double progress;
   char *progress_text;
-  char *step_status;   /* transfer progress or blocked reason; not stored */
-  gboolean is_blocked; /* whether step_status is a blocked reason */
+  char *step_status;   /* transfer progress or why blocked; not saved */
+  gboolean is_blocked; /* step_status says why the job is blocked */
   char *summary;
   guint64 worst_case_ucredits;
   int exit_status;
   char *log_path;
-  gboolean is_log_truncated; /* not stored */
-  /* These describe the result, and are stored in separate columns. */
+  gboolean is_log_truncated; /* the log lacks some output; not saved */
+  /* These fields describe the job's downloaded output files. They are saved in their own
+   * database columns. */
   char *copied_to;
   gboolean has_lost_outputs;
   char *notice;
@@ -80,7 +83,7 @@ void inf_job_set_reason (InfJob *job, InfError code, const char *text, GVariant 
 void inf_job_set_problem (InfJob *job, InfError code, const char *text, GVariant *cause);
 void inf_job_exclude (InfJob *job, const InfPeerId *peer_id);
 
-/* inf-job-transition.c */
+/* Defined in inf-job-transition.c. */
 void inf_job_transition_enter (InfJobTransition *transition, InfJobState state, gint64 timeout_us);
 void inf_job_transition_note_progress (InfJobTransition *transition, const InfJobEvent *event,
                                        gint64 timeout_us);
@@ -94,15 +97,15 @@ void inf_job_transition_queue (InfJobTransition *transition, InfError code, cons
                                GVariant *cause);
 void inf_job_transition_late_reply (InfJobTransition *transition, const InfJobEvent *event);
 
-/* inf-job-leasing.c */
+/* Defined in inf-job-leasing.c. */
 void inf_job_transition_in_planning (InfJobTransition *transition, const InfJobEvent *event);
 void inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
                                     const InfJobEvent *event);
 
-/* inf-job.c */
+/* Defined in inf-job.c. */
 void inf_job_transition_stage (InfJobTransition *transition);
 
-/* inf-job-ending.c */
+/* Defined in inf-job-ending.c. */
 void inf_job_transition_end (InfJobTransition *transition, InfJobOutcome outcome, InfError code,
                              const char *text, GVariant *cause);
 void inf_job_transition_fail (InfJobTransition *transition, InfJobHost *host, InfError code,
@@ -124,7 +127,7 @@ void inf_job_transition_cancel (InfJobTransition *transition, const char *text);
 void inf_job_transition_save (InfJobTransition *transition);
 void inf_job_transition_in_saving (InfJobTransition *transition, const InfJobEvent *event);
 
-/* inf-job-reason.c */
+/* Defined in inf-job-reason.c. */
 char *inf_job_reason_of_host (const InfJobHost *host, const char *text, const char *fallback);
 char *inf_job_reason_of_loss (const InfJob *job, const InfJobHost *host, const InfJobEvent *event);
 char *inf_job_reason_of_exit (int status, const char *last_output, InfError *ret_code);

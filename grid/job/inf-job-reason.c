@@ -73,7 +73,8 @@ inf_job_reason_of_loss (const InfJob *job, const InfJobHost *host, const InfJobE
   if (event->type == INF_JOB_EVENT_LINK_LOST)
     return g_strdup_printf ("lost the connection to host %s %s%s%s%s", host->name, phase (job),
                             before, detail, after);
-  /* A host that stops a job still provides its output files. */
+  /* Leave out "before its output files were downloaded", because a host that stops a job still
+   * provides its output files. */
   if (job->state > INF_JOB_RUNNING)
     return g_strdup_printf ("host %s stopped the job%s%s%s", host->name, before, detail, after);
   return g_strdup_printf ("host %s stopped the job %s%s%s%s", host->name, phase (job), before,
@@ -115,7 +116,7 @@ inf_job_reason_of_exit (int status, const char *last_output, InfError *ret_code)
                           last_output);
 }
 
-/* Returns: (transfer floating): a cause that has only a code */
+/* Returns: (transfer floating): a machine-readable failure reason that contains only @code */
 GVariant *
 inf_job_cause (const char *code)
 {
@@ -127,7 +128,8 @@ inf_job_cause (const char *code)
  * @host: (nullable): the host at fault
  * @detail: (nullable): the underlying error message
  *
- * Returns: (transfer floating): the cause
+ * Returns: (transfer floating): a machine-readable failure reason with @code, the host's name and
+ *   @detail
  */
 GVariant *
 inf_job_cause_of_host (const char *code, const InfJobHost *host, const char *detail)
@@ -138,7 +140,8 @@ inf_job_cause_of_host (const char *code, const InfJobHost *host, const char *det
                                host ? host->name : "", clean);
 }
 
-/* Returns: (transfer floating): the cause that corresponds to inf_job_reason_of_loss() */
+/* Returns: (transfer floating): the machine-readable form of the message from
+ *   inf_job_reason_of_loss() */
 GVariant *
 inf_job_cause_of_loss (const InfJob *job, const InfJobHost *host, const InfJobEvent *event)
 {
@@ -152,7 +155,8 @@ inf_job_cause_of_loss (const InfJob *job, const InfJobHost *host, const InfJobEv
                                host->name, inf_job_state_to_text (job->state), clean);
 }
 
-/* Returns: (transfer floating): the cause that corresponds to inf_job_reason_of_exit() */
+/* Returns: (transfer floating): the machine-readable form of the message from
+ *   inf_job_reason_of_exit() */
 GVariant *
 inf_job_cause_of_exit (int status, const char *last_output)
 {
@@ -193,7 +197,7 @@ inf_job_get_error_code (const InfJob *job)
   return job->error_code;
 }
 
-/* @cause: (nullable): a floating reference is consumed */
+/* @cause: (nullable): the new machine-readable failure reason; a floating reference is consumed */
 static void
 take_cause (GVariant **field, GVariant *cause)
 {
@@ -204,8 +208,8 @@ take_cause (GVariant **field, GVariant *cause)
     g_variant_unref (old);
 }
 
-/* @text: (nullable): %NULL clears the reason
- * @cause: (nullable): a floating reference is consumed */
+/* @text: (nullable): why the job is queued, failed or was cancelled; %NULL clears the reason
+ * @cause: (nullable): the machine-readable form of @text; a floating reference is consumed */
 void
 inf_job_set_reason (InfJob *job, InfError code, const char *text, GVariant *cause)
 {
@@ -217,7 +221,8 @@ inf_job_set_reason (InfJob *job, InfError code, const char *text, GVariant *caus
   inf_job_set_cause (job, cause);
 }
 
-/* Records the failure that causes a new round. The arguments are as for inf_job_set_reason(). */
+/* Records the failure that makes the job choose new hosts. The arguments are as for
+ * inf_job_set_reason(). */
 void
 inf_job_set_problem (InfJob *job, InfError code, const char *text, GVariant *cause)
 {
@@ -243,7 +248,7 @@ inf_job_get_cause (const InfJob *job)
   return job->cause;
 }
 
-/* @cause: (nullable): a floating reference is consumed */
+/* @cause: (nullable): the new machine-readable failure reason; a floating reference is consumed */
 void
 inf_job_set_cause (InfJob *job, GVariant *cause)
 {

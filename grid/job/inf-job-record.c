@@ -97,7 +97,7 @@ inf_job_get_id (const InfJob *job)
 /**
  * inf_job_get_id_text:
  *
- * Returns: (transfer none): 26 characters of base32
+ * Returns: (transfer none): the job id as 26 characters of base32
  */
 const char *
 inf_job_get_id_text (const InfJob *job)
@@ -142,7 +142,7 @@ inf_job_is_finished (const InfJob *job)
 
 /**
  * inf_job_get_end_state:
- * @job: must be saving or finished
+ * @job: a job that is saving its result or has finished
  *
  * Returns: the final state that the job has if its result can be saved
  */
@@ -200,9 +200,10 @@ inf_job_get_ended_unix_us (const InfJob *job)
 
 /**
  * inf_job_shift_times:
- * @step_us: how far the calendar clock has stepped; negative if backward
+ * @step_us: how far the system's wall clock has jumped; negative if backward
  *
- * Moves all timestamps of the job, so that the durations computed from them stay correct.
+ * Shifts all timestamps of the job by @step_us, so that the durations computed from them stay
+ * correct.
  */
 void
 inf_job_shift_times (InfJob *job, gint64 step_us)
@@ -228,7 +229,8 @@ inf_job_get_attempt (const InfJob *job)
 /**
  * inf_job_get_round:
  *
- * Returns: how many times the job has been planned. A retry or a refused lease starts a new round
+ * Returns: the current round, which counts how many times hosts have been chosen for the job. A
+ *   retry or a refused lease starts a new round
  */
 guint
 inf_job_get_round (const InfJob *job)
@@ -252,8 +254,8 @@ inf_job_get_step (const InfJob *job, InfJobState step)
 /**
  * inf_job_get_hosts:
  *
- * Returns: (transfer none) (element-type InfJobHost): the hosts of the latest round, starting with
- *   that of rank 0
+ * Returns: (transfer none) (element-type InfJobHost): the hosts most recently chosen for the job,
+ *   starting with the host of rank 0
  */
 GPtrArray *
 inf_job_get_hosts (const InfJob *job)
@@ -264,7 +266,8 @@ inf_job_get_hosts (const InfJob *job)
 /**
  * inf_job_get_past_hosts:
  *
- * Returns: (transfer none) (element-type InfJobHost): the hosts of earlier rounds
+ * Returns: (transfer none) (element-type InfJobHost): the hosts that were chosen for the job
+ *   earlier, before a retry or a refused lease
  */
 GPtrArray *
 inf_job_get_past_hosts (const InfJob *job)
@@ -275,7 +278,7 @@ inf_job_get_past_hosts (const InfJob *job)
 /**
  * inf_job_get_host:
  *
- * Returns: (transfer none) (nullable): the host with @peer_id in the current round
+ * Returns: (transfer none) (nullable): the host with @peer_id among the job's current hosts
  */
 InfJobHost *
 inf_job_get_host (const InfJob *job, const InfPeerId *peer_id)
@@ -292,7 +295,8 @@ inf_job_get_host (const InfJob *job, const InfPeerId *peer_id)
 /**
  * inf_job_get_excluded:
  *
- * Returns: (transfer none) (element-type InfPeerId): the peers that the next plan must not use
+ * Returns: (transfer none) (element-type InfPeerId): the nodes that must not be chosen as hosts for
+ *   this job again
  */
 GPtrArray *
 inf_job_get_excluded (const InfJob *job)
@@ -303,8 +307,8 @@ inf_job_get_excluded (const InfJob *job)
 /**
  * inf_job_is_excluded:
  *
- * Returns: whether plans must avoid @peer_id because it refused a lease or caused an attempt to
- *   fail
+ * Returns: whether @peer_id must not be chosen as a host again, because it refused a lease or
+ *   caused an attempt to fail
  */
 gboolean
 inf_job_is_excluded (const InfJob *job, const InfPeerId *peer_id)
@@ -420,7 +424,8 @@ inf_job_is_log_truncated (const InfJob *job)
   return job->is_log_truncated;
 }
 
-/* @copied_to and @notice may be NULL. */
+/* Records where the output files were copied, whether any were lost, and messages about them for
+ * the user. @copied_to and @notice may be NULL. */
 void
 inf_job_set_result (InfJob *job, const char *copied_to, gboolean has_lost_outputs,
                     const char *notice)

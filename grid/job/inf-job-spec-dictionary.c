@@ -46,7 +46,8 @@ typedef struct
   const char *type;
 } Key;
 
-/* The default number of retries for a job with checkpoint files, which only a retry can use. */
+/* The default number of retries for a job with checkpoint files. Such a job retries by default,
+ * because only a retry can use its checkpoint. */
 #define RETRIES_WITH_CHECKPOINT_FILES 3
 
 static const Key keys[] = {
@@ -305,8 +306,8 @@ is_input_used (const InfJobSpec *spec, const InfJobInput *input)
          || inf_job_spec_is_checkpoint_file (spec, input->name);
 }
 
-/* Passes an input to the task as its input file, or rejects it. A task reads only the files that
- * its arguments name, so any other input would be ignored silently. */
+/* Makes each input of a built-in task the task's input file, or rejects the input. A task reads
+ * only the files that its arguments name, so any other input would be ignored silently. */
 static gboolean
 connect_task_inputs (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **error)
 {

@@ -12,7 +12,8 @@
 
 #define MAX_PUTS 16
 #define MAX_PUT_BYTES 1024
-/* With less, the sandbox may be killed as it starts. Such a size is usually in the wrong unit. */
+/* The smallest memory limit that a job may request. With less, the sandbox may be killed as it
+ * starts. A smaller value usually means that the user mistook the unit. */
 #define MIN_MEMORY_BYTES (16 << 20)
 
 static gboolean
@@ -49,7 +50,9 @@ validate_program (InfProgramKind kind, const char *program, GError **error)
     }
 }
 
-/* Catches common mistakes at submission. The DHT validates the keys fully when it stores them. */
+/* Checks the KEY=OUTPUT entries, which name output files to store in the distributed hash table
+ * (DHT). This only catches common mistakes at submission; the DHT validates the keys fully when
+ * it stores them. */
 static gboolean
 validate_puts (char **puts, GError **error)
 {
@@ -274,7 +277,8 @@ validate_names (char **names, GError **error)
   return TRUE;
 }
 
-/* A list of NAME:SLOTS determines the hosts and their slots completely. */
+/* Validates a host list of the form NAME:SLOTS. Such a list determines the hosts and their slots
+ * completely, so the other counts must agree with it. */
 static gboolean
 validate_host_slots (const InfJobSpec *spec, GError **error)
 {
@@ -323,7 +327,7 @@ validate_memory (guint64 size_bytes, GError **error)
 
 /**
  * inf_job_spec_validate:
- * @spec: untrusted
+ * @spec: the untrusted job description to check
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE, with a message that names the invalid field
  *
  * Validates the spec itself. Does not check whether files exist or hosts offer the program.

@@ -151,7 +151,8 @@ inf_job_spec_add_input (InfJobSpec *spec, const char *name, const char *path)
   return input;
 }
 
-/* Returns: (transfer full): a safe file name based on @name, which is modified in place */
+/* Returns: (transfer full): a safe file name based on @name. The contents of @name are
+ *   overwritten */
 static char *
 make_safe (char *name, gsize max_bytes)
 {
@@ -163,7 +164,7 @@ make_safe (char *name, gsize max_bytes)
 
 /**
  * inf_job_spec_base_name:
- * @spec: must be valid
+ * @spec: a valid job description
  *
  * Returns: (transfer full): the job's name without its "-NUMBER" suffix: the chosen name or the
  *   program's name, made safe for use as a folder name
@@ -177,8 +178,8 @@ inf_job_spec_base_name (const InfJobSpec *spec)
   return make_safe (base, INF_JOB_NAME_MAX_BYTES / 2);
 }
 
-/* Returns: (transfer full) (nullable): the location of @path relative to /job, if it is part of
- *   @input */
+/* Returns: (transfer full) (nullable): where the submitter's file @path appears below /job, or
+ *   %NULL if the file is not part of @input */
 static char *
 find_in_input (const InfJobInput *input, const char *path)
 {
@@ -197,7 +198,7 @@ find_in_input (const InfJobInput *input, const char *path)
 
 /**
  * inf_job_spec_find_job_path:
- * @spec: must be valid
+ * @spec: a valid job description
  * @program: one of the job's programs
  *
  * Returns: (transfer full): the program's relative path on the hosts. A program inside an input
@@ -227,7 +228,7 @@ inf_job_spec_program_name (const InfJobSpec *spec)
 
 /**
  * inf_job_spec_count_ranks:
- * @spec: must be valid
+ * @spec: a valid job description
  *
  * Returns: the number of processes that the job starts with, over all its programs
  */
@@ -390,7 +391,8 @@ inf_job_spec_read_strv (GVariant *dictionary, const char *key, char ***strv)
 
 /**
  * inf_job_spec_from_variant:
- * @value: untrusted, but in normal form
+ * @value: a saved or received spec; it must be in GVariant normal form, but its contents are
+ *   untrusted
  * @error: as for inf_job_spec_validate()
  *
  * Returns: (transfer full) (nullable): a valid spec

@@ -11,7 +11,7 @@
 #define INF_JOB_SPEC_TYPE "(ys(ayt)asa(ssayt)asssuutttubsa{sv})"
 
 #define INF_JOB_SPEC_MAX_ARGS 256
-#define INF_JOB_SPEC_MAX_ARGS_BYTES 65536 /* includes the environment */
+#define INF_JOB_SPEC_MAX_ARGS_BYTES 65536 /* arguments and environment together */
 #define INF_JOB_SPEC_MAX_ENV 256
 #define INF_JOB_SPEC_MAX_INPUTS 1000
 /* The input name that places a directory's contents directly in /job. */

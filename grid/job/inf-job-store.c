@@ -24,15 +24,17 @@ static const char tables[]
       "  id TEXT PRIMARY KEY NOT NULL, name TEXT NOT NULL UNIQUE, state TEXT NOT NULL,"
       "  finished INTEGER NOT NULL, reason TEXT, submitted_unix_us INTEGER NOT NULL,"
       "  spent_ucredits INTEGER NOT NULL, spec BLOB NOT NULL, record BLOB NOT NULL,"
-      /* cause: the reason as a code and fields; save_error: why the result was not saved */
+      /* `cause` is the machine-readable failure reason. `save_error` is why the result was not
+       * saved. */
       "  cause BLOB, save_error TEXT, copied_to TEXT, notice TEXT, lost_outputs INTEGER);"
-      /* one index for each kind of listing, so that none reads jobs that it does not show */
+      /* Each kind of job listing has an index, so that no listing reads jobs that it does not
+       * show. */
       "CREATE INDEX jobs_by_time ON jobs (submitted_unix_us);"
       "CREATE INDEX jobs_by_end ON jobs (finished, submitted_unix_us);"
       "CREATE INDEX jobs_by_state ON jobs (state, submitted_unix_us);"
       "CREATE TABLE inputs (job TEXT PRIMARY KEY NOT NULL, files BLOB NOT NULL);"
       "CREATE TABLE names (base TEXT PRIMARY KEY NOT NULL, last INTEGER NOT NULL);"
-      /* the outputs of each host and attempt, until the result is saved */
+      /* Each row lists the output files from one host in one attempt, until the result is saved. */
       "CREATE TABLE parts ("
       "  job TEXT NOT NULL, host BLOB NOT NULL, round INTEGER NOT NULL, outputs BLOB NOT NULL,"
       "  statement BLOB NOT NULL, PRIMARY KEY (job, host, round));";
@@ -133,7 +135,7 @@ bind_variant (InfDbStatement *statement, int index, GVariant *value)
                        SQLITE_TRANSIENT);
 }
 
-/* @sql: has the job's id as its only parameter */
+/* Runs the statement @sql, with the id of @job as its only parameter. */
 static gboolean
 run_for_job (InfJobStore *store, const char *sql, InfJob *job, GError **error)
 {
@@ -145,7 +147,8 @@ run_for_job (InfJobStore *store, const char *sql, InfJob *job, GError **error)
   return inf_db_step (store->db, statement, NULL, error);
 }
 
-/* Deletes the job's parts and its input list, which are not needed once the result is saved. */
+/* Deletes the job's lists of input files and of downloaded output files. They are not needed
+ * once the result is saved. */
 static gboolean
 delete_parts (InfJobStore *store, InfJob *job, GError **error)
 {
@@ -211,13 +214,13 @@ column_variant (InfDbStatement *statement, int column, const char *type)
 
 typedef struct
 {
-  GVariant *spec; /* NULL if corrupt */
+  GVariant *spec; /* NULL if the stored value is corrupt */
   GVariant *record;
-  GVariant *cause; /* nullable */
+  GVariant *cause; /* NULL if the column is empty */
   char *name;
-  char *save_error; /* nullable */
-  char *copied_to;  /* nullable */
-  char *notice;     /* nullable */
+  char *save_error; /* NULL if the column is empty */
+  char *copied_to;  /* NULL if the column is empty */
+  char *notice;     /* NULL if the column is empty */
   gboolean has_lost_outputs;
 } Row;
 
@@ -467,8 +470,9 @@ inf_job_store_remove (InfJobStore *store, InfJob *job, GError **error)
 
 /**
  * inf_job_store_put_inputs:
- * @job_id: a full id
- * @files: the job's snapshot, encoded by inf_job_snapshot_encode()
+ * @job_id: the job's full id as text
+ * @files: the list of the job's input files as they were at submission, encoded by
+ *   inf_job_snapshot_encode()
  * @error: as for inf_db_fail()
  *
  * Stores the job's input list. It is deleted once the job has finished and its result is saved.
@@ -488,7 +492,7 @@ inf_job_store_put_inputs (InfJobStore *store, const char *job_id, GBytes *files,
 
 /**
  * inf_job_store_get_inputs:
- * @job_id: a full id
+ * @job_id: the job's full id as text
  * @error: #INF_ERROR_NOT_FOUND or #INF_ERROR_FAILED
  *
  * Returns: (transfer full) (nullable): the list that inf_job_store_put_inputs() saved
@@ -550,10 +554,11 @@ inf_job_part_free (InfJobPart *part)
  * inf_job_store_put_part:
  * @error: as for inf_db_fail()
  *
- * Stores @part, replacing any part from the same host and round. inf_job_store_put() deletes it
- * once the job has finished and its result is saved.
+ * Stores @part, the list of output files downloaded from one host. It replaces any list with the
+ * same host and round number. inf_job_store_put() deletes it once the job has finished and its
+ * result is saved.
  *
- * Returns: whether the part was written
+ * Returns: whether the list was written
  */
 gboolean
 inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **error)
@@ -573,11 +578,11 @@ inf_job_store_put_part (InfJobStore *store, const InfJobPart *part, GError **err
 
 /**
  * inf_job_store_list_parts:
- * @job_id: (nullable): a full id, or %NULL for all jobs
+ * @job_id: (nullable): a job's full id, or %NULL for all jobs
  * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable) (element-type InfJobPart): the stored parts. Corrupt ones are
- *   skipped with a warning
+ * Returns: (transfer full) (nullable) (element-type InfJobPart): the stored lists of output files,
+ *   one for each host and attempt. Corrupt lists are skipped with a warning
  */
 GPtrArray *
 inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error)
@@ -613,9 +618,10 @@ inf_job_store_list_parts (InfJobStore *store, const char *job_id, GError **error
 
 /**
  * inf_job_part_find_host:
- * @hosts: (element-type InfJobHost): current or past hosts of the part's job
+ * @hosts: (element-type InfJobHost): the current or past hosts of the job that @part belongs to
  *
- * Returns: (transfer none) (nullable): the entry with the same peer and round as @part
+ * Returns: (transfer none) (nullable): the host that produced the output files in @part, matched by
+ *   peer id and round number
  */
 const InfJobHost *
 inf_job_part_find_host (const InfJobPart *part, GPtrArray *hosts)
@@ -645,9 +651,9 @@ compare_parts (gconstpointer a, gconstpointer b, gpointer hosts)
  * inf_job_store_list_earlier_parts:
  * @error: #INF_ERROR_FAILED
  *
- * Returns: (transfer full) (nullable) (element-type InfJobPart): the parts from earlier attempts,
- *   latest attempt first and then in host order. The list is empty for a job without checkpoint
- *   files
+ * Returns: (transfer full) (nullable) (element-type InfJobPart): each host's list of output files
+ *   from the job's earlier attempts, latest attempt first and then in host order. The array is
+ *   empty for a job without checkpoint files
  */
 GPtrArray *
 inf_job_store_list_earlier_parts (InfJobStore *store, InfJob *job, GError **error)

@@ -21,7 +21,7 @@ typedef struct _InfJobRows InfJobRows;
  * InfJobPart:
  * @job_id: the job's id as text
  * @host: the host that produced the files
- * @round: the round in which they were collected
+ * @round: the number of the plan (choice of hosts) in which the files were produced
  * @outputs: an encoded #InfFileList; the contents are in the object store
  * @statement: the host's signed list of outputs
  *

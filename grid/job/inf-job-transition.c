@@ -4,12 +4,13 @@
 
 #include <string.h>
 
-/* Helpers for the state machine: entering states, emitting actions, starting rounds, and
- * handling late replies. */
+/* Helpers for the job state machine: entering states, emitting actions, starting a new choice of
+ * hosts (a round), and handling late replies. */
 
 #define PLAN_TIMEOUT_US (15 * G_USEC_PER_SEC)
 #define MAX_QUEUED_US (7 * G_TIME_SPAN_DAY)
-/* Limits the history of a queued job, which may be planned many times in a week. */
+/* The most previously chosen hosts that a job remembers. A queued job may choose hosts many
+ * times in a week. */
 #define MAX_PAST_HOSTS 512
 #define MAX_STEP_STATUS_BYTES 256
 
@@ -32,7 +33,7 @@ inf_job_transition_enter (InfJobTransition *transition, InfJobState state, gint6
     ((InfJobHost *)job->hosts->pdata[i])->is_ready = FALSE;
 }
 
-/* Records transfer progress and restarts the step's timeout. */
+/* Records transfer progress and restarts the timeout of the job's current state. */
 void
 inf_job_transition_note_progress (InfJobTransition *transition, const InfJobEvent *event,
                                   gint64 timeout_us)
@@ -45,7 +46,7 @@ inf_job_transition_note_progress (InfJobTransition *transition, const InfJobEven
   job->is_blocked = event->flag;
 }
 
-/* Returns whether every host has replied in the current step. */
+/* Returns whether every host has replied to the request sent in the job's current state. */
 gboolean
 inf_job_are_hosts_ready (const InfJob *job)
 {
@@ -55,14 +56,15 @@ inf_job_are_hosts_ready (const InfJob *job)
   return TRUE;
 }
 
-/* Emits an action without hosts. */
+/* Adds an action that concerns no particular host to the actions that inf_job_handle() returns. */
 void
 inf_job_transition_act (InfJobTransition *transition, InfJobActionType type)
 {
   g_ptr_array_add (transition->actions, inf_job_action_new (type, transition->job->round));
 }
 
-/* Emits an action for @host, merging it into the previous action if type and round are the same. */
+/* Adds an action for @host to the actions that inf_job_handle() returns. If the previous action
+ * has the same @type and @round, @host is added to that action instead. */
 void
 inf_job_transition_act_on (InfJobTransition *transition, InfJobActionType type, guint round,
                            InfJobHost *host)
@@ -115,7 +117,8 @@ archive_hosts (InfJob *job)
   prune_past_hosts (job);
 }
 
-/* Starts a new round of planning. */
+/* Starts choosing a new set of hosts. This increments the job's round counter, so that replies
+ * about the previous hosts are recognized as stale. */
 void
 inf_job_transition_begin_round (InfJobTransition *transition)
 {
@@ -177,8 +180,9 @@ release_late_lease (InfJobTransition *transition, InfJobHost *found, const InfJo
   inf_job_transition_act_on (transition, INF_JOB_ACTION_RELEASE, event->round, host);
 }
 
-/* Releases a lease that was granted too late, and records when it is closed. All other late
- * replies are ignored. */
+/* Handles a reply from a host that the job no longer uses. A lease that was granted too late is
+ * released, and the confirmation of that release is recorded. All other late replies are
+ * ignored. */
 void
 inf_job_transition_late_reply (InfJobTransition *transition, const InfJobEvent *event)
 {

@@ -37,14 +37,15 @@
 #define STAGE_IDLE_TIMEOUT_US (120 * G_USEC_PER_SEC)
 #define CHECK_TIMEOUT_US (30 * G_USEC_PER_SEC)
 #define LAUNCH_TIMEOUT_US (60 * G_USEC_PER_SEC)
-/* The number of consecutive failed rounds that do not count as an attempt. */
+/* How many times in a row a job may choose new hosts before launch without using up one of its
+ * retries. */
 #define MAX_FREE_ROUNDS 8
 #define MAX_PROGRESS_BYTES 256
 
 /**
  * inf_job_new:
  * @name: unique on this node
- * @spec: must be valid
+ * @spec: a valid job description
  * @unix_us: the submission time
  *
  * Returns: (transfer full): a job whose first event must be %INF_JOB_EVENT_SUBMITTED
@@ -68,7 +69,7 @@ begin_step (InfJobTransition *transition, InfJobState state, gint64 timeout_us,
   inf_job_transition_act_on_held (transition, type);
 }
 
-/* Starts staging. All leases must be held. */
+/* Starts sending the program and input files to the hosts. All leases must have been granted. */
 void
 inf_job_transition_stage (InfJobTransition *transition)
 {
@@ -182,7 +183,7 @@ host_lost (InfJobTransition *transition, InfJobHost *host, const InfJobEvent *ev
     return;
   g_autofree char *text = inf_job_reason_of_loss (transition->job, host, event);
   GVariant *cause = inf_job_cause_of_loss (transition->job, host, event);
-  /* A host that stopped the job still has the output files, so it is not lost. */
+  /* A host that stopped the job can still send the output files, so don't mark it as lost. */
   host->is_lost = event->type != INF_JOB_EVENT_HOST_STOPPED;
   host->is_dead = event->type == INF_JOB_EVENT_HOST_DEAD;
   inf_job_transition_fail (transition, host, INF_ERROR_JOB_FAILED, text, cause);
@@ -321,7 +322,7 @@ restarted (InfJobTransition *transition)
     case INF_JOB_RUNNING:
       if (job->outcome != INF_JOB_OUTCOME_NONE)
         {
-          inf_job_transition_stop_program (transition); /* it was already terminating */
+          inf_job_transition_stop_program (transition); /* SIGTERM was already sent */
           return;
         }
       inf_job_transition_fail (transition, NULL, INF_ERROR_JOB_FAILED,
@@ -370,7 +371,7 @@ out_of_credits (InfJobTransition *transition, const InfJobEvent *event)
 {
   InfJob *job = transition->job;
   const char *text = event->text && *event->text ? event->text : "out of credits";
-  /* Another job reserved the credits first. A new plan is based on the remaining balance. */
+  /* Another job reserved the credits first. Choose hosts again, based on the remaining balance. */
   gboolean can_replan = job->state == INF_JOB_LEASING && job->refusals++ < MAX_FREE_ROUNDS;
 
   if (job->state == INF_JOB_RUNNING && job->outcome != INF_JOB_OUTCOME_NONE)
@@ -393,7 +394,8 @@ credits_low (InfJobTransition *transition)
 static void
 node_failed (InfJobTransition *transition, const char *text)
 {
-  /* Planning again is safe: nothing has run, and no round starts until the job can be stored. */
+  /* Choosing hosts again is safe: the program has not run yet, and no new leases are requested
+   * until the job can be saved to disk. */
   gboolean can_retry = transition->job->spec->wait_for_hosts
                        && transition->job->state < INF_JOB_LAUNCHING
                        && transition->job->refusals++ < MAX_FREE_ROUNDS;
@@ -456,8 +458,8 @@ is_reply (InfJobEventType type)
     }
 }
 
-/* Returns whether @event applies now: it belongs to the current round, or is a tick at or after
- * the deadline. */
+/* Returns whether @event should be handled now. A tick counts only once the deadline has passed.
+ * A reply counts only if it belongs to the job's latest choice of hosts (the current round). */
 static gboolean
 is_due (const InfJob *job, gint64 now_us, const InfJobEvent *event)
 {
@@ -505,7 +507,8 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
 {
   InfJob *job = transition->job;
 
-  /* This also applies to a finished job whose final state is not on disk yet. */
+  /* Handle BLOCKED in every state, because even a finished job can be blocked while its final
+   * state is not on disk yet. */
   if (event->type == INF_JOB_EVENT_BLOCKED)
     {
       g_free (job->step_status);
@@ -559,8 +562,9 @@ dispatch (InfJobTransition *transition, const InfJobEvent *event)
  * @unix_us: the wall-clock time, for timestamps
  *
  * Advances the state machine. The caller must store the job and then perform the actions in order.
- * It reports each result with the events listed in #InfJobActionType, tagged with the action's
- * round. An event that does not apply to the current state is ignored.
+ * The caller reports each result with the events listed in #InfJobActionType, and copies the
+ * action's round number into them so that stale replies can be detected. An event that does not
+ * apply to the current state is ignored.
  *
  * Returns: (transfer full) (element-type InfJobAction): the actions, possibly none
  */

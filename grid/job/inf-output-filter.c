@@ -2,13 +2,14 @@
 
 #include <string.h>
 
-/* The job's folder is also its home directory, where programs create these. */
+/* Cache directories that programs create in their home directory, which is the job's folder. */
 static const char *const home_caches[] = { ".cache", ".ccache", ".nv", NULL };
 
 typedef gboolean (*NeedsNaming) (const char *component, guint depth);
 
-/* After "rm *", a file named "-rf" is an option. Simulations name files after negative numbers, as
- * in "-1.5.dat" or "-1e-05", which no program accepts as options. */
+/* Returns whether a path component is hidden or looks like a command-line option: "rm *" would
+ * treat a file named "-rf" as an option. Negative numbers such as "-1.5.dat" or "-1e-05" are
+ * allowed, because simulations use such names and no program accepts them as options. */
 static gboolean
 is_risky (const char *component, guint depth)
 {
@@ -25,7 +26,8 @@ is_cache (const char *component, guint depth)
          || (depth == 0 && g_strv_contains (home_caches, component));
 }
 
-/* As in a shell, a leading wildcard does not match a hidden name. */
+/* Returns whether some component of @pattern matches @component and starts with the same
+ * character. As in a shell, a leading wildcard does not match a hidden name. */
 static gboolean
 names_component (const char *pattern, const char *component)
 {
@@ -58,9 +60,11 @@ names_components (char **patterns, const char *path, NeedsNaming needs_naming)
 /**
  * inf_output_filter_names_risky:
  *
- * Returns: whether every component of @path that is hidden or looks like an option is named
- *   explicitly, including its first character, by a pattern that matches @path. For example, `.git`
- *   names `.git/config`, but `*` does not. %TRUE if there is no such component
+ * Checks that the user explicitly asked for each component of @path that is hidden or looks like an
+ * option. A pattern that matches @path must spell out the component's first character. For example,
+ * `.git` asks for `.git/config`, but `*` does not.
+ *
+ * Returns: whether every such component was asked for; %TRUE if there is none
  */
 gboolean
 inf_output_filter_names_risky (char **patterns, const char *path)
@@ -76,7 +80,8 @@ inf_output_filter_names_risky (char **patterns, const char *path)
 gboolean
 inf_output_filter_names_exactly (char **patterns, const char *path)
 {
-  /* A host could otherwise call its file "*". */
+  /* A path that contains wildcards never counts. Otherwise a host could name its file "*" to
+   * equal the pattern "*". */
   if (strpbrk (path, "*?"))
     return FALSE;
   for (; *patterns; patterns++)
@@ -124,9 +129,11 @@ is_wanted (const InfJobSpec *spec, const char *path, gboolean use_patterns)
  * inf_output_filter_apply:
  * @use_patterns: %FALSE to include files that match no output pattern
  *
- * Filters @list. Cache directories are left out unless a pattern names them.
+ * Selects the output files that the job asked for. Cache directories are left out unless a pattern
+ * names them.
  *
- * Returns: (transfer full): the wanted files and the wanted missing entries of @list
+ * Returns: (transfer full): the selected entries of @list, including those that the host could not
+ *   provide
  */
 InfFileList *
 inf_output_filter_apply (const InfJobSpec *spec, const InfFileList *list, gboolean use_patterns)
@@ -148,7 +155,8 @@ inf_output_filter_apply (const InfJobSpec *spec, const InfFileList *list, gboole
         inf_file_list_add_missing (wanted, file->path, file->reason);
     }
   wanted->n_missing += list->n_missing - list->missing->len;
-  /* Removals only matter for the files of earlier attempts. */
+  /* The paths that the job removed matter only if it has checkpoint files, because they hide
+   * files from earlier attempts. */
   for (guint i = 0; spec->checkpoint_files[0] && i < list->removed->len; i++)
     g_ptr_array_add (wanted->removed, g_strdup (list->removed->pdata[i]));
   return wanted;

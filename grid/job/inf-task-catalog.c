@@ -113,7 +113,8 @@ inf_task_catalog_uses_internet (const InfTaskCatalog *catalog, const char *name)
   return form && inf_task_form_uses_internet (form);
 }
 
-/* Returns: (transfer full): the English inf_task_form_describe() of the task, which must exist */
+/* Returns: (transfer full): the task's description in English, as from inf_task_form_describe().
+ *   The task must exist */
 GVariant *
 inf_task_catalog_describe_task (const InfTaskCatalog *catalog, const char *name)
 {

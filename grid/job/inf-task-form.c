@@ -47,7 +47,7 @@ struct _InfTaskForm
   char *icon;
   char *checkpoint_files;
   gboolean uses_internet;
-  GPtrArray *parameters; /* of Parameter */
+  GPtrArray *parameters; /* the task's Parameter entries */
   GKeyFile *file;        /* provides the translated texts */
 };
 
@@ -323,7 +323,8 @@ parse_group (InfTaskForm *form, const char *group, GError **error)
   return parameter != NULL;
 }
 
-/* Values are read later, when an invalid escape sequence can no longer be reported. */
+/* Rejects values with invalid escape sequences now, because the code that reads the values later
+ * cannot report errors. */
 static gboolean
 check_escapes (GKeyFile *file, const char *group, GError **error)
 {

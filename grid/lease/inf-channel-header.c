@@ -68,7 +68,7 @@ inf_net_header_encode (const InfNetHeader *header)
 
 /**
  * inf_net_header_decode:
- * @header: (out caller-allocates): unchanged on failure
+ * @header: (out caller-allocates): the decoded message; unchanged on failure
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
  * Decodes untrusted bytes. On success, the two indices are in range and differ. The caller must

@@ -24,10 +24,11 @@ typedef struct
 /**
  * InfNetHeader:
  * @job_id: together with @destination_index, identifies one lease of the receiver
- * @source_index: the participant that connects, counted from 1
- * @destination_index: the participant that listens, counted from 1
+ * @source_index: the connecting node's number in the job's virtual network, counted from 1
+ * @destination_index: the listening node's number in that network
  *
- * The header that opens an `infinity-net` channel.
+ * The header that opens an `infinity-net` channel, which carries one TCP connection between two
+ * sandboxes of a job.
  */
 typedef struct
 {

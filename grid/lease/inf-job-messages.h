@@ -7,22 +7,22 @@
 #include "grid/lease/inf-slot-offer.h"
 
 /* The messages between a job's submitter and its hosts. Decoders accept untrusted bytes and fill
- * in their struct only if the whole message is valid. Below, "ref" is a message that contains
- * only a lease id. If no reply is listed, the reply is empty. */
+ * in their struct only if the whole message is valid. Each method below is annotated as
+ * "request → reply". If no reply is listed, the reply is empty. */
 
 #define INF_METHOD_LEASE_PREFIX "lease."
 #define INF_METHOD_LEASE_REQUEST "lease.request" /* InfLeaseRequest → InfLease */
 #define INF_METHOD_LEASE_PREPARE "lease.prepare" /* InfLeasePrepare → InfLeasePrepared */
 #define INF_METHOD_LEASE_PAY "lease.pay"         /* InfLeasePayload (voucher) → InfLeasePaid */
-#define INF_METHOD_LEASE_CHECK "lease.check"     /* ref → InfLeaseChecked */
+#define INF_METHOD_LEASE_CHECK "lease.check"     /* lease id → InfLeaseChecked */
 #define INF_METHOD_LEASE_STOP "lease.stop"       /* InfLeaseStop → InfLeaseStopped */
-#define INF_METHOD_LEASE_TERMINATE "lease.terminate" /* ref; replies after the program exits */
-#define INF_METHOD_LEASE_OUTPUTS "lease.outputs"     /* ref → InfLeaseOutputs */
-#define INF_METHOD_LEASE_PROGRESS "lease.progress"   /* ref → InfLeaseProgress */
+#define INF_METHOD_LEASE_TERMINATE "lease.terminate" /* lease id; replies after the exit */
+#define INF_METHOD_LEASE_OUTPUTS "lease.outputs"     /* lease id → InfLeaseOutputs */
+#define INF_METHOD_LEASE_PROGRESS "lease.progress"   /* lease id → InfLeaseProgress */
 #define INF_METHOD_LEASE_BROWSE "lease.browse"       /* InfLeaseBrowse → file list or file data */
-#define INF_METHOD_LEASE_CLOSE "lease.close"         /* InfLeasePayload (settlement) */
+#define INF_METHOD_LEASE_CLOSE "lease.close"         /* InfLeasePayload (final payment) */
 #define INF_METHOD_LEASE_RELEASE                                                                   \
-  "lease.release" /* ref with a job id; frees that job's unused leases */
+  "lease.release" /* takes a job id; frees that job's unused leases */
 
 /* Sent to the job's other hosts when an owner reclaims a host. It works like lease.terminate,
  * but takes a job id. */
@@ -60,6 +60,7 @@
 #define INF_KIND_SLOT_RESERVATION 230
 #define INF_KIND_SLOT_OFFER 231
 
-/* Channel service names. */
+/* The names of the services for which a byte stream (channel) can be opened to a host. Each is
+ * annotated with the header that opens it. */
 #define INF_SERVICE_EXEC "infinity-exec" /* InfExecHeader; ends with an exit status */
 #define INF_SERVICE_NET "infinity-net"   /* InfNetHeader */

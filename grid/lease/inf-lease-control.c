@@ -50,7 +50,7 @@ inf_lease_payload_encode (const InfLeasePayload *payload, guint8 kind)
 /**
  * inf_lease_payload_decode:
  * @payload: (out caller-allocates): free with inf_lease_payload_clear(); unchanged on failure
- * @bytes: untrusted
+ * @bytes: the untrusted data to decode
  * @kind: the expected message kind
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  */
@@ -94,7 +94,7 @@ inf_lease_checked_encode (const InfLeaseChecked *checked)
 /**
  * inf_lease_checked_decode:
  * @checked: (out caller-allocates): cleared by inf_lease_checked_clear(); unchanged on failure
- * @bytes: untrusted
+ * @bytes: the untrusted data to decode
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  *
  * Returns: whether @checked was set; its reason is printable and not %NULL
@@ -128,8 +128,8 @@ inf_lease_paid_encode (const InfLeasePaid *paid)
 
 /**
  * inf_lease_paid_decode:
- * @paid: (out caller-allocates): unchanged on failure
- * @bytes: untrusted
+ * @paid: (out caller-allocates): the decoded message; unchanged on failure
+ * @bytes: the untrusted data to decode
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  */
 gboolean
@@ -158,8 +158,8 @@ inf_lease_progress_encode (const InfLeaseProgress *progress)
 
 /**
  * inf_lease_progress_decode:
- * @progress: (out caller-allocates): unchanged on failure
- * @bytes: untrusted
+ * @progress: (out caller-allocates): the decoded message; unchanged on failure
+ * @bytes: the untrusted data to decode
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  */
 gboolean
@@ -340,8 +340,8 @@ inf_lease_ref_encode (const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES], guint8 kin
 
 /**
  * inf_lease_ref_decode:
- * @ret_lease_id: (out): unchanged on failure
- * @bytes: untrusted
+ * @ret_lease_id: (out): the decoded id; unchanged on failure
+ * @bytes: the untrusted data to decode
  * @kind: the expected message kind
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  */

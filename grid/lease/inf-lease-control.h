@@ -30,7 +30,7 @@ G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseChecked, inf_lease_checked_clear)
 
 /**
  * InfLeasePayload:
- * @payload: a signed voucher or settlement, see inf-voucher.h
+ * @payload: a signed partial payment (voucher) or final payment (settlement); see inf-voucher.h
  *
  * The body of `lease.pay` and `lease.close`.
  */
@@ -42,7 +42,8 @@ typedef struct
 
 /**
  * InfLeasePaid:
- * @accepted_ucredits: the highest cumulative amount for which the host has a valid voucher
+ * @accepted_ucredits: the highest total amount for which the host has a valid signed promise to pay
+ *   (voucher)
  * @paid_for_us: the remaining paid time by the host's clock, or 0
  *
  * The reply to `lease.pay`.
@@ -67,7 +68,7 @@ typedef struct
 
 /**
  * InfLeaseStopped:
- * @bill: the signed bill; empty if no voucher was ever received
+ * @bill: the signed bill; empty if the host never received a payment
  * @reason: (nullable): why the host ended the lease; %NULL if the submitter ended it
  *
  * The reply to `lease.stop`.
@@ -95,7 +96,7 @@ typedef struct
   guint64 rate;
 } InfLeaseProgress;
 
-/* The maximum size of one read. */
+/* The most bytes of a file that one `lease.browse` request returns. */
 #define INF_LEASE_BROWSE_MAX_BYTES (1024 * 1024)
 
 /**

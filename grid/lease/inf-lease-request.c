@@ -8,8 +8,8 @@
 
 #include <string.h>
 
-/* job id, slots, memory, highest price, duration, program, architecture, Open MPI series,
- * internet hosts, library names separated by spaces */
+/* The fields of an encoded lease request: job id, slots, memory, highest price, duration,
+ * program, architecture, Open MPI series, internet hosts, library names separated by spaces. */
 #define REQUEST_TYPE G_VARIANT_TYPE ("(ayuttxsssss)")
 #define MAX_SIZE_BYTES 2048
 #define MAX_TEXT_BYTES 128
@@ -117,7 +117,7 @@ read_libraries (const char *text, char ***ret_names, GError **error)
 /**
  * inf_lease_request_decode:
  * @request: (out): free with inf_lease_request_clear(); unchanged on failure
- * @bytes: untrusted
+ * @bytes: the untrusted data to decode
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  */
 gboolean

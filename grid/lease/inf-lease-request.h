@@ -6,8 +6,8 @@
 
 #define INF_LEASE_MAX_SLOTS 65536
 #define INF_LEASE_MAX_DURATION_US ((gint64)31 * 24 * 3600 * G_USEC_PER_SEC)
-/* A lease lasts this much longer than the program, to allow for staging, collecting and
- * settling. */
+/* A lease lasts this much longer than the program, to allow time for sending the inputs,
+ * retrieving the outputs and making the final payment. */
 #define INF_LEASE_MARGIN_US ((gint64)30 * 60 * G_USEC_PER_SEC)
 
 /**

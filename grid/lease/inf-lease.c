@@ -7,12 +7,14 @@
 
 #include <string.h>
 
-/* lease id, job id, submitter, host, slots, memory, price, step, grace, signed at, expires at */
+/* The fields of an encoded lease: lease id, job id, submitter, host, slots, memory, price,
+ * payment interval, grace period, signing time, expiry time. */
 #define LEASE_TYPE G_VARIANT_TYPE ("(ayayayayuttxxxx)")
 #define LEASE_CONTEXT "infinity lease"
 #define MAX_SIZE_BYTES 1024
 
-/* Shorter steps would cost more in messages than they save in financial risk. */
+/* The shortest allowed interval between payments. Paying more often would cost more in messages
+ * than it saves in financial risk. */
 #define MIN_STEP_US ((gint64)100 * 1000)
 #define MAX_STEP_US ((gint64)3600 * G_USEC_PER_SEC)
 
@@ -50,7 +52,7 @@ terms_to_variant (const InfLeaseTerms *terms)
 
 /**
  * inf_lease_sign:
- * @terms: its host must be the public key of @host
+ * @terms: the terms to sign, whose `host` field must be the public key of @host
  *
  * Returns: (transfer full): the signed lease
  */
@@ -172,7 +174,9 @@ inf_lease_get_bytes (const InfLease *lease)
   return lease->bytes;
 }
 
-/* Compares durations rather than timestamps, because the two clocks may differ by any amount. */
+/* Returns a description of how @terms fall short of @request, or NULL if they don't. It compares
+ * durations rather than timestamps, because the clocks of the two nodes may differ by any
+ * amount. */
 static const char *
 find_deviation (const InfLeaseTerms *terms, const InfLeaseRequest *request)
 {

@@ -3,7 +3,8 @@
 /* Products of a price and a time need up to 105 bits. */
 __extension__ typedef unsigned __int128 Wide;
 
-/* Saturation is safe: no balance covers the maximum amount, so it can never be reserved or paid. */
+/* Caps @amount at the largest representable amount. That is safe, because no balance covers the
+ * maximum, so it can never be reserved or paid. */
 static guint64
 saturate (Wide amount)
 {

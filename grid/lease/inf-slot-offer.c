@@ -17,7 +17,7 @@ inf_slot_reservation_encode (const InfSlotReservation *reservation)
 /**
  * inf_slot_reservation_decode:
  * @reservation: (out caller-allocates): not range-checked; unchanged on failure
- * @bytes: untrusted
+ * @bytes: the untrusted data to decode
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  */
 gboolean
@@ -43,7 +43,7 @@ inf_slot_offer_encode (const InfSlotOffer *offer)
 /**
  * inf_slot_offer_decode:
  * @offer: (out caller-allocates): not range-checked; unchanged on failure
- * @bytes: untrusted
+ * @bytes: the untrusted data to decode
  * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
  */
 gboolean

@@ -4,10 +4,10 @@
 
 /**
  * InfSlotReservation:
- * @ticket: the job's position in the queue, the same on every host; lower tickets go first
+ * @ticket: the job's queue number, which is the same on every host; lower numbers go first
  * @slots: the number of slots wanted; 0 cancels the reservation
- * @known_share: the last offered share, or %G_MAXUINT32 if unknown; the host delays its reply while
- *   the share is unchanged
+ * @known_share: the number of slots that the host last offered, or %G_MAXUINT32 if unknown; the
+ *   host delays its reply while that number is unchanged
  *
  * A submitter's reservation of slots for a queued job.
  */
@@ -20,9 +20,11 @@ typedef struct
 
 /**
  * InfSlotOffer:
- * @last_ticket: the highest ticket on the host's waitlist
- * @share: the slots that the submitter may hold on the host. This includes those it already holds,
- *   so the number stays valid if a lease is granted while the offer is in transit.
+ * @last_ticket: the highest queue number on the host's waitlist
+ * @share: the number of slots that the submitter may hold on the host. This includes the slots it
+ *   already holds, so the number stays valid if a lease is granted while the offer is in transit.
+ *
+ * A host's reply to an #InfSlotReservation.
  */
 typedef struct
 {

@@ -5,9 +5,9 @@
 
 /**
  * inf_stored_list_put:
- * @ret_object: (out): unchanged on failure
+ * @ret_object: (out): the hash and size of the stored list; unchanged on failure
  *
- * Adds the encoded @list to @store and pins it in @pins.
+ * Adds the encoded @list to @store. @pins keeps it from being deleted.
  */
 gboolean
 inf_stored_list_put (InfStore *store, InfStorePins *pins, InfFileList *list,

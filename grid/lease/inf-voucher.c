@@ -101,8 +101,8 @@ inf_voucher_sign (const InfVoucher *voucher, const InfKeypair *submitter)
 
 /**
  * inf_voucher_verify:
- * @voucher: (out): unchanged on failure
- * @bytes: untrusted
+ * @voucher: (out): the verified contents; unchanged on failure
+ * @bytes: the untrusted data to decode
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT if the lease's submitter
  *   did not sign it
  */
@@ -125,8 +125,8 @@ inf_bill_sign (const InfBill *bill, const InfKeypair *host)
 
 /**
  * inf_bill_verify:
- * @bill: (out): unchanged on failure
- * @bytes: untrusted
+ * @bill: (out): the verified contents; unchanged on failure
+ * @bytes: the untrusted data to decode
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT if the lease's host did
  *   not sign it
  */
@@ -156,8 +156,8 @@ inf_settlement_sign (const InfSettlement *settlement, const InfKeypair *submitte
 
 /**
  * inf_settlement_verify:
- * @settlement: (out): unchanged on failure
- * @bytes: untrusted
+ * @settlement: (out): the verified contents; unchanged on failure
+ * @bytes: the untrusted data to decode
  * @error: #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, or #INF_ERROR_CORRUPT if the lease's submitter
  *   did not sign it
  */

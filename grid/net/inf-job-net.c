@@ -9,10 +9,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The limit per job and direction. It allows all-to-all connections among 250 hosts of 4 ranks. */
+/* The most TCP connections (streams) that one job may have on this node in each direction. It
+ * allows all-to-all connections among 250 hosts of 4 ranks. */
 #define MAX_STREAMS 4096
-/* A stream uses one descriptor, or four if both ends are on this node, in which case it counts
- * in both directions. One job therefore uses at most half of the process's descriptors. */
+/* The limit on a job's connections per direction is at most RLIMIT_NOFILE divided by this
+ * number. A connection uses one descriptor. If both ends are on this node, it uses four and
+ * counts in both directions. One job therefore uses at most half of the process's descriptors. */
 #define DESCRIPTOR_SHARE 8
 
 /* Relays job network streams between this node's sandboxes and the links.
@@ -35,22 +37,23 @@ struct _InfJobNet
   InfLinks *links;
   GHashTable *members; /* set of InfJobNetMember, keyed by job id and index */
   InfStreamLimit *limit;
-  InfJobTableFunc table_func; /* NULL if the DHT is not served */
+  InfJobTableFunc table_func; /* connects ranks to the DHT; NULL if it is not offered */
   gpointer table_data;
 };
 
-/* One participant of one job on this node. A node can have several: the launcher and a host of
- * the same job, or hosts of different jobs. */
+/* One participant of a job's virtual network on this node: either the launcher, which runs
+ * mpiexec, or a host. A node can have several: the launcher and a host of the same job, or hosts
+ * of different jobs. */
 struct _InfJobNetMember
 {
   InfJobNet *net;
   guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   guint own_index;
-  GHashTable *participants;  /* index → Participant */
-  InfSandbox *sandbox;       /* NULL for a launcher that runs nothing */
-  GHashTable *requests;      /* set of pending Request */
-  GCancellable *cancellable; /* cancels open and pending streams */
-  int stdin_fd;              /* launcher's input until rank 0 connects, or -1 */
+  GHashTable *participants;  /* index in the job's network → Participant */
+  InfSandbox *sandbox;       /* this participant's sandbox, or NULL if it runs nothing */
+  GHashTable *requests;      /* set of Request: outgoing connections being set up */
+  GCancellable *cancellable; /* cancels open and pending connections */
+  int stdin_fd;              /* the job's input until rank 0 connects to read it, or -1 */
 };
 
 typedef struct
@@ -108,8 +111,9 @@ free_permit (gpointer data, GClosure *closure)
   inf_stream_permit_free (data);
 }
 
-/* Also closes the channel when the participant leaves. The socket's peer disappears with the
- * sandbox, and TCP would take 15 minutes to notice. */
+/* Keeps a connection counted toward its job's limit (@permit) until @channel closes. Also closes
+ * the channel when the participant leaves the job's network: the other end of the local socket
+ * disappears with the sandbox, and TCP would take 15 minutes to notice. */
 static void
 hold_until_closed (InfStreamPermit *permit, InfLinkChannel *channel, GCancellable *member)
 {
@@ -131,7 +135,7 @@ typedef struct
 {
   InfTcpSyn syn;
   InfSandbox *sandbox;
-  GHashTable *requests; /* a reference, as this may outlive the member */
+  GHashTable *requests; /* the set that holds this request; a strong reference */
   GCancellable *cancellable;
   InfStreamPermit *permit;
   InfLinkChannel *channel; /* NULL until the remote side accepts */
@@ -189,9 +193,9 @@ on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
   int fd = inf_sandbox_connect_finish (INF_SANDBOX (source), result, NULL);
   int ends[2];
 
-  /* The local process has stopped waiting, but the remote side is already connected. Give it a
-   * clean end of file, because a reset would make Open MPI warn whenever two ranks connect to
-   * each other at once. */
+  /* The local process has stopped waiting, but the remote side is already connected. Give the
+   * remote side a clean end of file, because a reset would make Open MPI warn whenever two ranks
+   * connect to each other at once. */
   if (fd < 0 && socketpair (AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0)
     {
       fd = ends[0];
@@ -203,8 +207,8 @@ on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_link_channel_close (request->channel);
 }
 
-/* Returns whether the remote side refused. After other errors, do not reply, so that TCP
- * retries. */
+/* Returns whether @error means that the remote side refused the connection. After other errors,
+ * the process's SYN is left unanswered, so that TCP retries. */
 static gboolean
 is_refusal (const GError *error)
 {
@@ -278,10 +282,11 @@ typedef struct
 {
   InfStreamPermit *permit;
   InfLinkIncoming *incoming;
-  GCancellable *cancellable; /* the member's */
+  GCancellable *cancellable; /* cancelled when the receiver leaves the job's network */
 } Delivery;
 
-/* Takes ownership of @taken and the descriptors. Refuses the stream if @error is set. */
+/* Accepts an incoming connection and relays it to the descriptors, or refuses the connection if
+ * @error is set. Takes ownership of @taken and the descriptors. */
 static void
 deliver (Delivery *taken, int in_fd, int out_fd, const GError *error)
 {
@@ -308,8 +313,8 @@ on_delivered (GObject *source, GAsyncResult *result, gpointer delivery)
   deliver (delivery, fd, fd, error);
 }
 
-/* Refuses a second connection, such as a TCP retry, because it would mistake the remaining input
- * for the whole. */
+/* Sends the job's standard input to the first host. A second connection, such as a TCP retry, is
+ * refused, because its reader would mistake the remaining input for the whole. */
 static void
 deliver_stdin (Delivery *delivery, InfJobNetMember *member, guint source_index)
 {
@@ -334,7 +339,8 @@ find_receiver (InfJobNet *net, InfLinkIncoming *incoming, InfNetHeader *header, 
   Participant *from
       = member ? g_hash_table_lookup (member->participants, GUINT_TO_POINTER (header->source_index))
                : NULL;
-  /* Use one error for both cases, so that outsiders cannot learn which jobs run here. */
+  /* Use the same error for an unknown job and for a wrong sender, so that outsiders cannot learn
+   * which jobs run here. */
   if (from && inf_peer_id_equal (&from->peer_id, inf_link_incoming_get_peer_id (incoming)))
     return member;
   g_set_error_literal (error, INF_ERROR, INF_ERROR_DENIED,
@@ -411,8 +417,8 @@ inf_job_net_new (InfLinks *links)
 /**
  * inf_job_net_set_max_streams:
  *
- * Sets the limit on concurrent streams per job and direction. Call this before any stream is
- * opened. The default is 4096, or an eighth of RLIMIT_NOFILE if that is less.
+ * Sets the limit on concurrent TCP connections (streams) per job and direction. Call this before
+ * any connection is opened. The default is 4096, or an eighth of RLIMIT_NOFILE if that is less.
  */
 void
 inf_job_net_set_max_streams (InfJobNet *net, guint max_streams)
@@ -423,7 +429,8 @@ inf_job_net_set_max_streams (InfJobNet *net, guint max_streams)
 
 /**
  * inf_job_net_set_table_func:
- * @func: (nullable): handles connections to %INF_JOB_TABLE_PORT of a launcher on this node
+ * @func: (nullable): connects the ranks of jobs submitted from this node to the distributed hash
+ *   table (DHT), when they connect to %INF_JOB_TABLE_PORT
  */
 void
 inf_job_net_set_table_func (InfJobNet *net, InfJobTableFunc func, gpointer user_data)
@@ -441,9 +448,10 @@ inf_job_net_ref (InfJobNet *net)
 
 /**
  * inf_job_net_unref:
- * @net: (nullable): its links must be stopped before the last reference is dropped
+ * @net: (nullable): the service; its #InfLinks must be stopped before the last reference is dropped
  *
- * Drops a reference. After the last one, remaining members cannot open new streams.
+ * Drops a reference. After the last reference is gone, the remaining sandboxes cannot open new
+ * connections.
  */
 void
 inf_job_net_unref (InfJobNet *net)
@@ -522,10 +530,12 @@ inf_job_net_join (InfJobNet *net, const guint8 job_id[INF_JOB_ID_SIZE_BYTES], gu
 
 /**
  * inf_job_net_member_offer_stdin:
- * @member: a launcher that has no standard input yet
+ * @member: the submitter's participant in the job's network (the launcher), with no standard input
+ *   set yet
  * @fd: (transfer full): a file or a pipe
  *
- * Serves @fd once to the first host when it connects to %INF_JOB_STDIN_PORT.
+ * Sends the contents of @fd, once, to the first host when that host connects to
+ * %INF_JOB_STDIN_PORT.
  */
 void
 inf_job_net_member_offer_stdin (InfJobNetMember *member, int fd)

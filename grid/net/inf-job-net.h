@@ -9,8 +9,9 @@
 typedef struct _InfJobNet InfJobNet;
 typedef struct _InfJobNetMember InfJobNetMember;
 
-/* Ports on the launcher: ranks reach the DHT on one, and rank 0 reads standard input from the
- * other. */
+/* TCP ports on the launcher, the submitter's end of a job's virtual network. Ranks reach the
+ * grid's distributed hash table (DHT) on the first port, and rank 0 reads standard input from
+ * the second. */
 #define INF_JOB_TABLE_PORT 7849
 #define INF_JOB_STDIN_PORT 7850
 

@@ -7,7 +7,7 @@
 struct _InfStreamLimit
 {
   guint max_streams;
-  GHashTable *jobs; /* set of Job that have a stream */
+  GHashTable *jobs; /* set of Job: the jobs that have an open connection */
 };
 
 typedef struct
@@ -19,7 +19,7 @@ typedef struct
 struct _InfStreamPermit
 {
   InfStreamLimit *limit;
-  Job *job; /* owned by the limit; lives while it has permits */
+  Job *job; /* owned by @limit; exists while the job has connections */
   InfStreamDirection direction;
 };
 
@@ -66,7 +66,7 @@ limit_clear (gpointer data)
 /**
  * inf_stream_limit_unref:
  *
- * Drops a reference. Each permit holds its own. Accepts %NULL.
+ * Drops a reference. Each #InfStreamPermit holds its own reference to @limit. Accepts %NULL.
  */
 void
 inf_stream_limit_unref (InfStreamLimit *limit)
@@ -130,7 +130,8 @@ inf_stream_limit_take (InfStreamLimit *limit, const guint8 job_id[INF_JOB_ID_SIZ
 /**
  * inf_stream_permit_free:
  *
- * Releases the permit of a stream that has closed or failed to open. Accepts %NULL.
+ * Frees @permit, so that a connection that has closed or failed to open no longer counts toward its
+ * job's limit. Accepts %NULL.
  */
 void
 inf_stream_permit_free (InfStreamPermit *permit)

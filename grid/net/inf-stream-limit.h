@@ -19,8 +19,8 @@ typedef enum
 /**
  * InfStreamLimit:
  *
- * Counts each job's concurrent streams, so that one job cannot exhaust the node's file descriptors.
- * Not thread-safe.
+ * Counts each job's concurrent TCP connections (streams), so that one job cannot exhaust the node's
+ * file descriptors. Not thread-safe.
  */
 typedef struct _InfStreamLimit InfStreamLimit;
 typedef struct _InfStreamPermit InfStreamPermit;

@@ -50,7 +50,8 @@ inf_autogroup_set_nice (const char *pid, int nice)
 /**
  * inf_autogroup_lower_others:
  *
- * Gives the lowest weight to every session in this PID namespace except the caller's.
+ * Gives the lowest CPU priority (autogroup nice 19) to every session in this PID namespace except
+ * the caller's.
  *
  * Returns: %FALSE if the caller must retry after %INF_AUTOGROUP_RETRY_MS
  */

@@ -2,7 +2,8 @@
 
 #include <glib.h>
 
-/* The kernel allows one autogroup nice change per interval, across all users. */
+/* The kernel allows only one change of an autogroup's nice value in this interval, across all
+ * users. */
 #define INF_AUTOGROUP_RETRY_MS 100
 
 gboolean inf_autogroup_set_nice (const char *pid, int nice);

@@ -9,7 +9,8 @@
 #include <glob.h>
 #include <unistd.h>
 
-/* Stay above the descriptors of the standard streams and the seccomp filter. */
+/* The lowest descriptor for files passed to bubblewrap. It is above the descriptors of the
+ * standard streams and the seccomp filter. */
 #define FIRST_FILE_FD 10
 
 /* The files in /etc that the dynamic loader and the C library read. */
@@ -42,7 +43,8 @@ add_args (GPtrArray *argv, const char *first, ...)
   va_end (args);
 }
 
-/* Bubblewrap rereads the whole mount table for every mount, so small files are copied instead. */
+/* Makes @from available read-only at @to in the sandbox. Bubblewrap rereads the whole mount
+ * table for every mount, so regular files are copied instead of mounted. */
 static void
 add_read_only (GPtrArray *argv, GArray *fds, const char *from, const char *to)
 {
@@ -161,7 +163,8 @@ add_system (GPtrArray *argv, GArray *fds, InfSandboxConfig *config)
   add_args (argv, "--proc", "/proc", "--dev", "/dev", NULL);
   add_args (argv, "--bind", INF_STAGING_DIR "/shm", "/dev/shm", NULL);
   add_args (argv, "--bind", INF_STAGING_DIR "/tmp", "/tmp", NULL);
-  /* The launcher does not need these settings, and every mount slows down startup. */
+  /* The sandbox that runs mpiexec does not need the language settings in /etc, and every mount
+   * slows down startup. */
   if (!*config->agent_dir)
     add_settings (argv, fds);
 }
@@ -199,7 +202,8 @@ add_env (GPtrArray *argv, InfSandboxConfig *config, const char *const *extra)
 {
   add_args (argv, "--clearenv", NULL);
   add_variable (argv, "PATH", "/usr/local/bin:/usr/bin:/bin:" INF_SANDBOX_BIN_DIR);
-  /* Files in the home directory are then shared between hosts and are part of the result. */
+  /* With the job directory as HOME, files in the home directory are shared between hosts and are
+   * part of the job's output. */
   add_variable (argv, "HOME", INF_SANDBOX_JOB_DIR);
   add_variable (argv, "XDG_CACHE_HOME", "/tmp/.cache");
   add_variable (argv, "TMPDIR", "/tmp");
@@ -259,7 +263,8 @@ inf_bubblewrap_argv (InfSandboxConfig *config, const char *cwd, int seccomp_fd,
   add_system (argv, fds, config);
   add_binds (argv, fds, config);
   add_env (argv, config, env);
-  /* A job could fill memory by writing to / or /dev, and raise its priority through /proc. */
+  /* Make these read-only. A job could otherwise fill memory by writing to / or /dev, and raise
+   * its priority through /proc. */
   add_args (argv, "--remount-ro", "/dev", "--remount-ro", "/proc", "--remount-ro", "/", "--chdir",
             cwd, "--", NULL);
   for (; *command; command++)
@@ -287,8 +292,8 @@ inf_bubblewrap_folder_argv (InfSandboxConfig *config, int seccomp_fd)
   add_programs (argv);
   add_args (argv, is_client ? "--ro-bind" : "--bind", INF_STAGING_JOB, INF_SANDBOX_JOB_DIR, NULL);
   add_args (argv, "--ro-bind", INF_STAGING_FOLDER_PROGRAM, "/infinity-folder", NULL);
-  /* The client needs /proc to detect killed ranks. This is the sandbox's /proc, not the
-   * machine's, and its links cannot be followed from another user namespace. */
+  /* The shared folder's client needs /proc to detect killed ranks. This is the sandbox's /proc,
+   * not the machine's, and its links cannot be followed from another user namespace. */
   if (is_client)
     add_args (argv, "--ro-bind", "/proc", "/proc", NULL);
   else

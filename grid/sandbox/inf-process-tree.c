@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Measures a sandbox's resource usage from outside. All of its processes are descendants of its
- * supervisor, whichever namespaces they are in. */
+/* Measures a sandbox's resource usage from outside. All processes in a sandbox are descendants
+ * of its outermost process (the supervisor), whichever namespaces they are in. */
 
 typedef struct
 {
@@ -172,8 +172,9 @@ has_signal_in_masks (InfProcessTree *tree, gint64 pid, int number)
   return status && inf_process_handles_signal (status, number);
 }
 
-/* The kernel unblocks the awaited signals during sigwait(), so the masks don't show them. Only
- * /proc/PID/syscall would tell which they are, but reading it can block. */
+/* Returns whether the process is in sigwait(). The kernel unblocks the awaited signals during
+ * sigwait(), so the signal masks don't show them. Only /proc/PID/syscall would identify those
+ * signals, but reading that file can block. */
 static gboolean
 is_in_sigwait (InfProcessTree *tree, gint64 pid)
 {
@@ -201,7 +202,7 @@ inf_process_tree_find_handlers (InfProcessTree *tree, gint64 root_pid, guint dep
       const Process *process = &g_array_index (tree->processes, Process, i);
       if (!is_below (tree, process, root_pid, &found_depth) || found_depth < depth)
         continue;
-      /* The process may enter or leave sigwait() between two reads. */
+      /* Check for sigwait() twice, because the process may enter or leave it between two reads. */
       if (is_in_sigwait (tree, process->pid) || has_signal_in_masks (tree, process->pid, number)
           || is_in_sigwait (tree, process->pid))
         g_array_append_val (handlers, process->pid);

@@ -2,11 +2,13 @@
 
 #include "grid/sandbox/inf-sandbox-config.h"
 
-/* job directory, own index, participants, names, binds, environment, files, limits, agent
- * directory, shared folder */
+/* The fields of a serialized #InfSandboxConfig: job directory, own index in the job's network,
+ * the other sandboxes' indexes, hostnames, bind mounts, environment, generated files, limits,
+ * agent directory, and shared folder settings. */
 #define INF_SANDBOX_CONFIG_TYPE "(suaua{us}a(ss)a(ss)a(ss)(ttutb)s(sb))"
 
-/* Also used for an environment variable (name, value) and for a file (contents, path). */
+/* A bind mount. The same pair of strings also holds an environment variable (name, value) or a
+ * generated file (contents, path). */
 typedef struct
 {
   char *host_path;
@@ -17,13 +19,13 @@ struct _InfSandboxConfig
 {
   char *job_dir;
   guint own_index;
-  GArray *participants; /* guint indices of the other participants */
+  GArray *participants; /* of guint: the indexes of the job's other sandboxes */
   GHashTable *names;    /* index → hostname, if one was set */
-  GPtrArray *binds;     /* InfSandboxBind */
-  GPtrArray *env;       /* InfSandboxBind */
-  GPtrArray *files;     /* InfSandboxBind */
-  char *agent_dir;      /* "" if there is none */
-  char *folder_program; /* "" if /job is not shared */
+  GPtrArray *binds;     /* of InfSandboxBind */
+  GPtrArray *env;       /* of InfSandboxBind */
+  GPtrArray *files;     /* of InfSandboxBind */
+  char *agent_dir;      /* socket directory for mpiexec's launch agent, or "" */
+  char *folder_program; /* path of infinity-folder; "" if /job is not shared */
   gboolean has_one_slot;
   InfSandboxLimits limits;
 };

@@ -21,7 +21,7 @@ inf_sandbox_index_is_valid (guint index)
 /**
  * inf_sandbox_address:
  *
- * Returns: the participant's IPv4 address in host byte order
+ * Returns: the IPv4 address of sandbox number @index in a job's virtual network, in host byte order
  */
 guint32
 inf_sandbox_address (guint index)
@@ -32,7 +32,8 @@ inf_sandbox_address (guint index)
 /**
  * inf_sandbox_address_text:
  *
- * Returns: (transfer full): the participant's IPv4 address, for example "10.77.0.2"
+ * Returns: (transfer full): the IPv4 address of sandbox number @index in a job's virtual network,
+ *   for example "10.77.0.2"
  */
 char *
 inf_sandbox_address_text (guint index)
@@ -43,9 +44,9 @@ inf_sandbox_address_text (guint index)
 /**
  * inf_sandbox_index_from_address:
  * @address: an IPv4 address in host byte order
- * @ret_index: (out): unchanged on failure
+ * @ret_index: (out): the number of the sandbox with that address; unchanged on failure
  *
- * Returns: whether @address is a valid participant address
+ * Returns: whether @address is a valid sandbox address in a job's virtual network
  */
 gboolean
 inf_sandbox_index_from_address (guint32 address, guint *ret_index)
@@ -71,9 +72,9 @@ bind_free (gpointer data)
 /**
  * inf_sandbox_config_new:
  * @job_dir: the absolute path to mount as /job, the only host directory that the job can write to
- * @own_index: this participant's index in the job network
+ * @own_index: this sandbox's number in the job's virtual network
  *
- * Returns: (transfer full): a configuration without other participants or a memory limit
+ * Returns: (transfer full): a configuration that lists no other sandboxes and has no memory limit
  */
 InfSandboxConfig *
 inf_sandbox_config_new (const char *job_dir, guint own_index)
@@ -118,7 +119,8 @@ inf_sandbox_config_get_own_index (InfSandboxConfig *config)
 /**
  * inf_sandbox_config_add_participant:
  *
- * Adds a participant to the sandbox's /etc/hosts. The sandbox's own index is ignored.
+ * Adds the job's sandbox number @index to this sandbox's /etc/hosts. This sandbox's own number is
+ * ignored.
  */
 void
 inf_sandbox_config_add_participant (InfSandboxConfig *config, guint index)
@@ -135,12 +137,12 @@ is_same_name (gpointer index, gpointer name, gpointer other)
 
 /**
  * inf_sandbox_config_set_name:
- * @index: any participant, including this one
- * @name: the node's name, in UTF-8
+ * @index: the number of any sandbox of the job, including this one
+ * @name: the name of that sandbox's node, in UTF-8
  *
- * Derives the participant's hostname from @name. Open MPI treats equal hostnames as one machine. A
- * participant whose name is already taken, or looks like an address, therefore keeps the default
- * job-INDEX.
+ * Derives the hostname of sandbox @index from @name. Open MPI treats equal hostnames as one
+ * machine. If the name is already taken, or looks like an address, the sandbox therefore keeps the
+ * default hostname job-INDEX.
  */
 void
 inf_sandbox_config_set_name (InfSandboxConfig *config, guint index, const char *name)
@@ -155,7 +157,7 @@ inf_sandbox_config_set_name (InfSandboxConfig *config, guint index, const char *
     g_hash_table_insert (config->names, GUINT_TO_POINTER (index), g_steal_pointer (&plain));
 }
 
-/* Returns a newly allocated copy of a participant's hostname. */
+/* Returns a newly allocated copy of the hostname of the job's sandbox number @index. */
 char *
 inf_sandbox_config_dup_name (InfSandboxConfig *config, guint index)
 {
@@ -191,7 +193,8 @@ inf_sandbox_config_add_bind (InfSandboxConfig *config, const char *host_path,
 /**
  * inf_sandbox_config_set_env:
  *
- * Sets a variable for all commands in the sandbox. The daemon's own environment is never passed on.
+ * Sets an environment variable for all commands in the sandbox. The daemon's own environment is
+ * never passed on.
  */
 void
 inf_sandbox_config_set_env (InfSandboxConfig *config, const char *name, const char *value)
@@ -208,8 +211,9 @@ inf_sandbox_config_set_limits (InfSandboxConfig *config, const InfSandboxLimits 
 /**
  * inf_sandbox_config_set_agent_dir:
  *
- * Mounts the directory of an #InfAgentServer at %INF_SANDBOX_AGENT_DIR, with `infinity-agent`
- * beside it. Only the launcher's sandbox needs this.
+ * Mounts the socket directory of an #InfAgentServer at %INF_SANDBOX_AGENT_DIR, with
+ * `infinity-agent`, mpiexec's replacement for ssh, beside it. Only the sandbox that runs mpiexec
+ * needs this.
  */
 void
 inf_sandbox_config_set_agent_dir (InfSandboxConfig *config, const char *host_dir)
@@ -238,8 +242,8 @@ inf_sandbox_config_set_log (InfSandboxConfig *config, const char *fifo)
  * inf_sandbox_config_share_folder:
  * @has_one_slot: whether at most one rank runs on this host
  *
- * Enables the shared folder. The first host serves its job directory. The other hosts mount it as
- * /job and read only staged inputs from their own job directory.
+ * Enables the shared folder. The first host serves its job directory. The other hosts mount that
+ * directory as /job, and use their own job directory only to read unchanged input files.
  */
 void
 inf_sandbox_config_share_folder (InfSandboxConfig *config, gboolean has_one_slot)
@@ -286,7 +290,8 @@ write_pairs (GPtrArray *array)
 /**
  * inf_sandbox_config_to_variant:
  *
- * Returns: (transfer floating): of type %INF_SANDBOX_CONFIG_TYPE, for the helper
+ * Returns: (transfer floating): the configuration to send to infinity-sandbox, of type
+ *   %INF_SANDBOX_CONFIG_TYPE
  */
 GVariant *
 inf_sandbox_config_to_variant (InfSandboxConfig *config)

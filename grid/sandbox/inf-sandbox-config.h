@@ -2,18 +2,20 @@
 
 #include <gio/gio.h>
 
-/* Every job network has the same layout. Participant 1 is the launcher, and the hosts follow. A
- * participant's index is the host part of its address in 10.77.0.0/16. */
+/* Each job has a virtual network, whose participants are its sandboxes. Participant 1 is the
+ * launcher, which runs mpiexec on the submitter, and the hosts follow. A participant's index is
+ * the host part of its address in 10.77.0.0/16. */
 #define INF_SANDBOX_LAUNCHER_INDEX 1
 #define INF_SANDBOX_FIRST_HOST_INDEX 2
 #define INF_SANDBOX_MAX_INDEX 65533
 #define INF_SANDBOX_JOB_DIR "/job"
-/* The internet proxy uses the address after that of the highest participant index. */
+/* The address and port of the internet proxy in a job's virtual network. The address is the
+ * first one above all sandbox addresses. */
 #define INF_SANDBOX_PROXY_ADDRESS "10.77.255.254"
 #define INF_SANDBOX_PROXY_PORT 3128
 #define INF_SANDBOX_AGENT_DIR "/run/infinity/agent"
 #define INF_SANDBOX_AGENT_PATH "/run/infinity/infinity-agent"
-#define INF_SANDBOX_BIN_DIR "/infinity/bin" /* last in a job's PATH */
+#define INF_SANDBOX_BIN_DIR "/infinity/bin" /* the last directory in a job's PATH */
 #define INF_SANDBOX_TEE_PATH "/infinity/tee"
 #define INF_SANDBOX_LOG_PATH "/infinity/log"
 

@@ -5,7 +5,7 @@
 
 #include <gio/gio.h>
 
-/* See inf-sandbox.c for the state diagram. */
+/* The state of a sandbox. See inf-sandbox.c for the transitions. */
 typedef enum
 {
   INF_SANDBOX_STATE_NEW,
@@ -27,16 +27,16 @@ struct _InfSandbox
   GSource *reading;
   GSource *writing;
   GSource *timer;      /* start timeout, later the stop timeout */
-  GSource *cancelling; /* watches the start's cancellable */
+  GSource *cancelling; /* stops the sandbox if its startup is cancelled */
   guint stop_signals_sent;
-  GQueue outgoing;      /* InfSandboxMessage */
+  GQueue outgoing;      /* of InfSandboxMessage: not sent yet */
   GHashTable *requests; /* pending requests, see inf-sandbox-request.c */
   guint last_request_id;
   GTask *start;
-  GPtrArray *terminating; /* GTasks waiting for the program to exit */
+  GPtrArray *terminating; /* GTasks waiting for the job to exit after SIGTERM */
   GTask *stop;
   char *reason;    /* why the sandbox ended by itself */
-  GStrv discarded; /* NULL if there are none */
+  GStrv discarded; /* files that the job left in /tmp and /dev/shm, or NULL */
 
   InfSandboxConnectFunc connect_func;
   gpointer connect_data;

@@ -6,11 +6,13 @@
  * InfSandboxCapability:
  * @name: "user-namespaces", "job-network", "bubblewrap", "cgroups", "shared-folder" or "open-mpi"
  * @works: whether the test succeeded
- * @needed: whether hosting requires it
+ * @needed: whether hosting jobs requires the feature
  * @found: the one-line test result, such as "bubblewrap 0.8.0" or "unshare: Operation not
  *   permitted"
- * @purpose: a one-line description of what it is used for
- * @remedy: a command that fixes the problem; "" if it works or no fix is known
+ * @purpose: a one-line description of what the feature is used for
+ * @remedy: a command that fixes the problem; "" if the feature works or no fix is known
+ *
+ * The result of testing one system feature that sandboxes use.
  */
 typedef struct
 {

@@ -10,7 +10,7 @@
 
 #define CONNECT_TIMEOUT_S 10
 
-/* A request that is waiting for the helper's reply. */
+/* A request that is waiting for a reply from the infinity-sandbox process. */
 typedef struct
 {
   InfSandbox *sandbox; /* not owned */
@@ -53,8 +53,6 @@ take_request (InfSandbox *self, guint id)
   return task;
 }
 
-/* Replies */
-
 gboolean
 inf_sandbox_requests_handle_connected (InfSandbox *self, InfSandboxMessage *message)
 {
@@ -65,7 +63,7 @@ inf_sandbox_requests_handle_connected (InfSandbox *self, InfSandboxMessage *mess
   g_variant_get (message->body, "(ub&s)", &id, &is_refused, &problem);
   g_autoptr (GTask) task = take_request (self, id);
   if (!task)
-    return TRUE; /* The request timed out. */
+    return TRUE; /* The request has already timed out. */
   if (*problem)
     g_task_return_new_error (task, INF_ERROR,
                              is_refused ? INF_ERROR_REFUSED : INF_ERROR_UNREACHABLE, "%s", problem);
@@ -105,8 +103,6 @@ inf_sandbox_requests_fail_all (InfSandbox *self)
         g_task_return_error (task, inf_sandbox_new_ended_error (self));
     }
 }
-
-/* Requests */
 
 static gboolean
 on_request_timeout (gpointer user_data)
@@ -157,11 +153,13 @@ inf_sandbox_refuse (InfSandbox *self, const InfTcpSyn *syn)
 
 /**
  * inf_sandbox_connect_async:
- * @src_index: the participant that the connection comes from
+ * @src_index: the number of the job's sandbox that the connection comes from
  * @src_port: the source port that the sandboxed process sees
  * @dst_port: a port on which a sandboxed process is listening or waiting in connect()
  * @cancellable: (nullable): does not abort the request
  * @callback: called within 10 s
+ *
+ * Opens a TCP connection to a process in the sandbox.
  */
 void
 inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, guint dst_port,
@@ -172,7 +170,7 @@ inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, gu
   Request *request;
 
   g_task_set_source_tag (task, inf_sandbox_connect_async);
-  g_task_set_check_cancellable (task, FALSE); /* Do not leak a received socket. */
+  g_task_set_check_cancellable (task, FALSE); /* Cancelling must not leak a received socket. */
   if (!require_running (self, task))
     return;
   request = add_request (self, task);
@@ -189,8 +187,8 @@ inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, gu
  * @error: #INF_ERROR_REFUSED if nothing is listening, #INF_ERROR_UNREACHABLE or
  *   #INF_ERROR_TIMED_OUT
  *
- * Returns: (transfer full): a connected, non-blocking TCP socket in the job network that has the
- *   source participant's address, or -1 on failure
+ * Returns: (transfer full): a connected, non-blocking TCP socket in the job's virtual network,
+ *   bound to the address of the connecting sandbox, or -1 on failure
  */
 int
 inf_sandbox_connect_finish (InfSandbox *self, GAsyncResult *result, GError **error)

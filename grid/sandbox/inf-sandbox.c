@@ -54,7 +54,7 @@ inf_sandbox_dispose (GObject *object)
   clear_source (&self->writing);
   clear_source (&self->timer);
   clear_source (&self->cancelling);
-  /* Closing the control socket ends the helper and all its descendants. */
+  /* Closing the control socket ends the infinity-sandbox process and all its descendants. */
   if (self->control_fd >= 0)
     close (self->control_fd);
   self->control_fd = -1;
@@ -129,7 +129,8 @@ inf_sandbox_is_running (InfSandbox *self)
 /**
  * inf_sandbox_get_pid:
  *
- * Returns: the pid of the supervisor, which is the ancestor of all sandboxed processes, or 0
+ * Returns: the pid of the supervisor process, which is the ancestor of all sandboxed processes, or
+ *   0 if it is not running
  */
 gint64
 inf_sandbox_get_pid (InfSandbox *self)
@@ -202,8 +203,6 @@ inf_sandbox_new_ended_error (InfSandbox *self)
                       self->reason ? self->reason : "the helper process exited unexpectedly");
 }
 
-/* Sending */
-
 static gboolean on_writable (int fd, GIOCondition condition, gpointer user_data);
 
 static void
@@ -241,8 +240,6 @@ inf_sandbox_send (InfSandbox *self, InfSandboxMessage *message)
   g_queue_push_tail (&self->outgoing, message);
   flush (self);
 }
-
-/* Receiving */
 
 static void
 handle_ready (InfSandbox *self, InfSandboxMessage *message)
@@ -328,7 +325,8 @@ on_readable (int fd, GIOCondition condition, gpointer user_data)
         continue;
       if ((message || error->domain == INF_ERROR) && self->state != INF_SANDBOX_STATE_STOPPING)
         set_reason (self, "the helper process violated the protocol");
-      /* After a closed socket or a protocol error, stop the supervisor and wait for it to exit. */
+      /* After a closed socket or a protocol error, terminate the infinity-sandbox process. The
+       * sandbox counts as ended once that process has exited. */
       clear_source (&self->writing);
       close (self->control_fd);
       self->control_fd = -1;
@@ -338,8 +336,6 @@ on_readable (int fd, GIOCondition condition, gpointer user_data)
   clear_source (&self->reading);
   return G_SOURCE_REMOVE;
 }
-
-/* Ending */
 
 static void
 finish_ended (InfSandbox *self)
@@ -360,8 +356,8 @@ finish_ended (InfSandbox *self)
   inf_sandbox_requests_fail_all (self);
   self->state = INF_SANDBOX_STATE_ENDED;
   complete_terminating (self);
-  /* Report the reason even after a requested stop, because the job may have exceeded a limit
-   * first. */
+  /* Report the reason for ending even after a requested stop, because the job may have exceeded
+   * a limit first. */
   g_signal_emit (self, signals[ENDED_SIGNAL], 0,
                  self->reason ? self->reason
                  : wanted     ? NULL
@@ -370,7 +366,8 @@ finish_ended (InfSandbox *self)
     g_task_return_boolean (stop, TRUE);
 }
 
-/* Reads the remaining messages, which may include the reason for the exit. */
+/* Reads the remaining messages from the exited infinity-sandbox process, which may include the
+ * reason for the exit. */
 static void
 drain (InfSandbox *self)
 {
@@ -392,8 +389,6 @@ on_supervisor_exited (GObject *source, GAsyncResult *result, gpointer user_data)
   finish_ended (self);
 }
 
-/* Starting */
-
 static gboolean
 on_start_timeout (gpointer user_data)
 {
@@ -408,8 +403,8 @@ on_start_timeout (gpointer user_data)
 static gboolean
 spawn (InfSandbox *self, GError **error)
 {
-  /* This flag lets GLib avoid forking infinityd. The supervisor closes the inherited
-   * descriptors. */
+  /* This flag lets GLib spawn the process without forking infinityd. infinity-sandbox closes the
+   * inherited descriptors itself. */
   g_autoptr (GSubprocessLauncher) launcher
       = g_subprocess_launcher_new (G_SUBPROCESS_FLAGS_INHERIT_FDS);
   g_autofree char *program = inf_paths_helper ("infinity-sandbox");
@@ -451,7 +446,8 @@ on_stop_timeout (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* The timer keeps escalating until all processes have ended, even if no caller is waiting. */
+/* Asks the sandbox to stop. A timer then sends SIGTERM and SIGKILL until all processes have
+ * ended, even if no caller is waiting. */
 static void
 begin_stop (InfSandbox *self)
 {
@@ -484,8 +480,8 @@ bind_agent (InfSandbox *self)
  * @cancellable: (nullable): stops the sandbox while it is starting
  * @callback: called when the sandbox can run commands
  *
- * Starts the sandbox. The calling thread must outlive it, because the supervisor exits with the
- * thread that spawned it.
+ * Starts the sandbox. The calling thread must outlive the sandbox, because the infinity-sandbox
+ * process exits with the thread that spawned it.
  */
 void
 inf_sandbox_start_async (InfSandbox *self, GCancellable *cancellable, GAsyncReadyCallback callback,
@@ -530,15 +526,13 @@ inf_sandbox_start_finish (InfSandbox *self, GAsyncResult *result, GError **error
   return g_task_propagate_boolean (G_TASK (result), error);
 }
 
-/* Stopping */
-
 /**
  * inf_sandbox_terminate_async:
  * @callback: called after the signaled processes have exited; there is no timeout, so use
  *   inf_sandbox_stop_async() to enforce one
  *
- * Sends SIGTERM to every process of the program that handles it. If none does, there is nothing to
- * wait for. A second call waits without sending the signal again.
+ * Sends SIGTERM to each of the job's processes that handles this signal. If no process does, there
+ * is nothing to wait for. A second call waits without sending the signal again.
  */
 void
 inf_sandbox_terminate_async (InfSandbox *self, GAsyncReadyCallback callback, gpointer user_data)

@@ -11,8 +11,8 @@ G_DECLARE_FINAL_TYPE (InfSandbox, inf_sandbox, INF, SANDBOX, GObject)
 /**
  * InfSandbox:
  *
- * The daemon's handle for an `infinity-sandbox` process, which runs one participant of one job. Use
- * it only from the main context that started it.
+ * The daemon's handle for an `infinity-sandbox` process, which runs this node's part of one job:
+ * either its ranks or mpiexec. Use the handle only from the main context that started it.
  *
  * Signals:
  * `ended` (char *reason): all processes in the sandbox have ended. @reason is NULL after
@@ -23,8 +23,8 @@ G_DECLARE_FINAL_TYPE (InfSandbox, inf_sandbox, INF, SANDBOX, GObject)
 /**
  * InfSandboxConnectFunc:
  *
- * Called when a process connects to another participant, and again every few seconds until the
- * connection is accepted or refused.
+ * Called when a process in the sandbox connects to another sandbox of the job, and again every few
+ * seconds until the connection is accepted or refused.
  *
  * To refuse, call inf_sandbox_refuse(). To accept, call inf_sandbox_connect_async() from the peer's
  * port to the process's own port.

@@ -27,10 +27,10 @@ inf_tcp_syn_from_variant (GVariant *variant)
 /**
  * inf_tcp_syn_decode:
  * @ret_syn: (out): unchanged on failure
- * @own_index: the sending participant
+ * @own_index: the number of the sending sandbox in the job's network
  * @packet: (array length=size_bytes): an IPv4 packet with its header, possibly truncated
  *
- * Returns: whether @packet is a SYN from this participant to another address in the job network
+ * Returns: whether @packet is a SYN from that sandbox to another address in the job's network
  */
 gboolean
 inf_tcp_syn_decode (InfTcpSyn *ret_syn, guint own_index, const guint8 *packet, gsize size_bytes)
@@ -70,7 +70,7 @@ checksum (const void *args, gsize size_bytes, guint32 sum)
 
 /**
  * inf_tcp_syn_refuse:
- * @own_index: the participant that sent @syn
+ * @own_index: the number of the sandbox that sent @syn
  * @ret_packet: (out): an IPv4 packet with a TCP reset, which makes connect() fail with ECONNREFUSED
  */
 void

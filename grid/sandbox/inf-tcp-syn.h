@@ -7,7 +7,7 @@
 
 /**
  * InfTcpSyn:
- * @peer_index: the destination participant, which may not exist
+ * @peer_index: the number of the destination sandbox in the job's network, which may not exist
  * @peer_port: the destination port
  * @own_port: the source port
  * @sequence: the initial sequence number, which a reset must acknowledge

@@ -4,14 +4,15 @@
 #include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/plan/inf-schedule.h"
 
-/* Assigns hosts to this node's jobs by running scheduling passes. A pass runs immediately when a
- * job is added or slots are freed, and at most once a second for gossip updates. A job that
- * keeps waiting causes no disk writes. */
+/* Assigns hosts to this node's jobs by running the scheduler over the queue (a pass). A pass
+ * runs immediately when a job is added or slots are freed, and at most once a second for gossip
+ * updates. A job that keeps waiting causes no disk writes. */
 
 #define GOSSIP_PAUSE_US G_TIME_SPAN_SECOND
-/* The maximum time between passes. There is no notification when the balance grows. */
+/* The maximum time between scheduler runs. They must be periodic, because there is no
+ * notification when the credit balance grows. */
 #define MAX_PAUSE_US (30 * G_TIME_SPAN_SECOND)
-/* Passes over a long queue use at most 1/PAUSE_FACTOR of the main loop's time. */
+/* Scheduler runs over a long queue use at most 1/PAUSE_FACTOR of the main loop's time. */
 #define PAUSE_FACTOR 4
 #define DEFAULT_DURATION_US (10 * G_TIME_SPAN_MINUTE)
 #define N_HISTORY_JOBS 50
@@ -27,7 +28,7 @@ typedef struct
   InfJobRunner *runner;
   InfJob *job;
   InfScheduleJob scheduled;
-  guint64 ticket; /* 0 until the job is the first to wait for some host */
+  guint64 ticket; /* number on hosts' waitlists; 0 until needed */
   gint64 refusal_pause_us;
   gint64 refused_until_us;
 } Entry;
@@ -42,7 +43,7 @@ struct _InfDispatcher
 {
   InfJobContext *context;
   InfHostOffers *offers;
-  GPtrArray *entries;        /* of Entry, oldest first */
+  GPtrArray *entries;        /* one Entry per job, oldest first */
   GHashTable *durations;     /* program → gint64: its last running time in microseconds */
   GArray *unreachable_pairs; /* of Pair: hosts that could not reach each other */
   guint timer;
@@ -186,8 +187,9 @@ begin_schedule (InfDispatcher *self, const InfJobPlanner *planner)
   return schedule;
 }
 
-/* Tracks the hosts that refused a job, with exponential backoff. The job itself forgets them
- * when it is queued, and would ask them again immediately. */
+/* Remembers the hosts that refused a job, so that they are asked again only after an exponential
+ * backoff. The job forgets those hosts when it is queued, and would otherwise ask them again
+ * immediately. */
 static void
 track_refusers (InfDispatcher *self, Entry *entry)
 {
@@ -305,7 +307,7 @@ on_hosts_unreachable (InfJobRunner *runner, const InfPeerId *one, const InfPeerI
 
 /**
  * inf_dispatcher_add:
- * @runner: must not have started
+ * @runner: the job's runner, which must not have been started
  *
  * Adds a job at the end of the queue. The dispatcher holds a reference until the job finishes.
  */
@@ -327,7 +329,7 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
 /**
  * inf_dispatcher_peers_changed:
  *
- * Schedules a pass within a second, because gossip reported a change.
+ * Runs the scheduler within a second, because gossip reported a change in the other nodes.
  */
 void
 inf_dispatcher_peers_changed (InfDispatcher *dispatcher)

@@ -15,7 +15,7 @@ typedef struct
 
 struct _InfIgnoreFile
 {
-  GArray *patterns; /* of Pattern */
+  GArray *patterns; /* Pattern entries, in file order */
 };
 
 static void
@@ -24,7 +24,7 @@ pattern_clear (gpointer data)
   g_strfreev (((Pattern *)data)->components);
 }
 
-/* A backslash protects a trailing space. */
+/* Removes trailing spaces from @line, except for a space that is escaped with a backslash. */
 static void
 trim_end (char *line)
 {
@@ -53,7 +53,8 @@ add_line (InfIgnoreFile *file, char *line)
   if (!*line)
     return;
 
-  /* Git matches nothing with "./name", but that would send a file that the user excluded. */
+  /* Treat "./name" as "/name". In Git it matches nothing, but here that would send a file that
+   * the user meant to exclude. */
   line += g_str_has_prefix (line, "./");
   /* A pattern without a slash matches at any depth. A final "**" needs at least one component. */
   g_autofree char *anchored
@@ -92,7 +93,8 @@ inf_ignore_file_free (InfIgnoreFile *file)
   g_free (file);
 }
 
-/* Backtracks to the latest ANY_DEPTH only, which is enough and keeps the time quadratic. */
+/* Matches the components of a path against those of a pattern. On a mismatch it backtracks only
+ * to the latest "**", which is enough and keeps the time quadratic. */
 static gboolean
 components_match (char **pattern, char **name)
 {
@@ -123,7 +125,8 @@ components_match (char **pattern, char **name)
  * inf_ignore_file_match:
  * @path: relative to the directory that contains @file
  *
- * Matches @path itself. The caller doesn't enter a directory that is excluded.
+ * Matches @path against the patterns of @file. The parent directories of @path are not checked,
+ * because the caller never enters an excluded directory.
  */
 InfIgnoreMatch
 inf_ignore_file_match (const InfIgnoreFile *file, const char *path, gboolean is_directory)

@@ -13,7 +13,7 @@ typedef struct _InfIgnoreFile InfIgnoreFile;
 
 /**
  * InfIgnoreMatch:
- * @INF_IGNORE_NO_MATCH: the files of the parent directories decide
+ * @INF_IGNORE_NO_MATCH: no pattern matches, so the ignore files of the parent directories decide
  * @INF_IGNORE_EXCLUDED: the last matching pattern excludes the path
  * @INF_IGNORE_INCLUDED: the last matching pattern starts with "!"
  */

@@ -8,9 +8,10 @@
 #include <string.h>
 
 #define MAX_IGNORE_FILE_BYTES (1024 * 1024)
-#define MAX_LINK_HOPS 40 /* as in Linux */
+#define MAX_LINK_HOPS 40 /* the limit on symbolic link chains in Linux */
 
-/* An ignore file cannot re-include these names, because it may come from an untrusted project. */
+/* Files and directories with these names are never sent. An ignore file cannot re-include them,
+ * because it may come from an untrusted project. */
 static const char *const skipped_names[] = {
   ".git",   ".hg",  ".svn", ".bzr",   ".jj",         "CVS",
   "_darcs", ".env", ".ssh", ".gnupg", "__pycache__", NULL,
@@ -24,15 +25,17 @@ is_skipped_name (const char *name)
 
 typedef struct
 {
-  InfIgnoreFile *file; /* NULL if the directory has none */
-  char *dir;           /* with a final slash */
-  char *real_dir;      /* the same, with symbolic links resolved */
+  InfIgnoreFile *file; /* the directory's ignore file, or NULL */
+  char *dir;           /* the directory's path, with a final slash */
+  char *real_dir;      /* @dir with symbolic links resolved */
 } Level;
 
 struct _InfInputFilter
 {
   char *real_root;
-  GArray *levels; /* of Level: the parents of the real root, then "/" to the current directory */
+  /* One Level per directory: first the parents of the input directory with links resolved, then
+   * the directories from "/" down to the one being scanned. */
+  GArray *levels;
 };
 
 static void
@@ -47,9 +50,11 @@ level_clear (gpointer data)
 
 /**
  * inf_input_filter_enter:
- * @dir: the root, or a child of the current directory
- * @error: #INF_ERROR_FAILED if its ignore file can't be read; sending everything instead could
- *   disclose files
+ * @dir: the input directory itself, or a child of the directory that was entered last
+ * @error: #INF_ERROR_FAILED if the ignore file of @dir can't be read; sending everything instead
+ *   could disclose files
+ *
+ * Descends into @dir and loads its ignore file, if it has one.
  */
 gboolean
 inf_input_filter_enter (InfInputFilter *filter, const char *dir, GError **error)
@@ -143,7 +148,8 @@ inf_input_filter_free (InfInputFilter *filter)
   g_free (filter);
 }
 
-/* The directories that @path shares with the root don't count: the user named them. */
+/* Returns whether a component of @path is a name that is never sent. The leading directories
+ * that @path shares with the input directory don't count, because the user named them. */
 static gboolean
 has_skipped_name (const InfInputFilter *filter, const char *path)
 {
@@ -159,8 +165,9 @@ has_skipped_name (const InfInputFilter *filter, const char *path)
   return FALSE;
 }
 
-/* A state directory contains a private key. It need not be this node's: a home directory on a
- * network file system has one for each machine. */
+/* Returns whether @path is the state directory of any Infinity node, which contains a private
+ * key. It need not be this node's, because a home directory on a network file system has a state
+ * directory for each machine. */
 static gboolean
 is_state_dir (const char *path)
 {
@@ -170,7 +177,8 @@ is_state_dir (const char *path)
   return g_file_test (identity, G_FILE_TEST_EXISTS) && g_file_test (jobs, G_FILE_TEST_EXISTS);
 }
 
-/* Results are also in the state directory, in subdirectories, and are valid inputs. */
+/* Returns whether @real_path is a file directly in a node's state directory. Subdirectories
+ * don't count, because they hold job results, which are valid inputs. */
 static gboolean
 is_state_file (const char *real_path)
 {
@@ -179,8 +187,9 @@ is_state_file (const char *real_path)
   return is_state_dir (dir) && !g_file_test (real_path, G_FILE_TEST_IS_DIR);
 }
 
-/* Checks the unresolved target of every hop too, because ~/.ssh may itself be a link to a
- * directory with another name. */
+/* Returns whether @link leads to a file that is never sent. Each link in the chain is checked,
+ * not only the final target, because ~/.ssh may itself be a link to a directory with another
+ * name. */
 static gboolean
 link_leads_to_skipped (const InfInputFilter *filter, const char *link)
 {
@@ -203,7 +212,8 @@ link_leads_to_skipped (const InfInputFilter *filter, const char *link)
   return real && (has_skipped_name (filter, real) || is_state_file (real));
 }
 
-/* @is_real: whether @path has its symbolic links resolved */
+/* Matches @path against the ignore files of its parent directories, innermost first. @is_real
+ * says whether @path has its symbolic links resolved. */
 static InfIgnoreMatch
 match_levels (const InfInputFilter *filter, const char *path, gboolean is_real,
               gboolean is_directory)
@@ -221,7 +231,8 @@ match_levels (const InfInputFilter *filter, const char *path, gboolean is_real,
   return match;
 }
 
-/* The target may also be inside an excluded directory, other than those that lead to the root. */
+/* Returns whether an ignore file excludes the target of @link or a directory that contains the
+ * target. The input directory and its parents don't count. */
 static gboolean
 link_leads_to_ignored (const InfInputFilter *filter, const char *link, gboolean is_directory)
 {
@@ -240,9 +251,11 @@ link_leads_to_ignored (const InfInputFilter *filter, const char *link, gboolean 
 
 /**
  * inf_input_filter_skips:
- * @path: a child of the current directory
- * @info: its status; for a symbolic link, that of the target if there is one
+ * @path: an entry of the directory that was entered last
+ * @info: the status of @path; for a symbolic link, the status of its target if that exists
  * @is_link: whether @path is a symbolic link
+ *
+ * Returns: whether @path is left out of the job's inputs
  */
 gboolean
 inf_input_filter_skips (const InfInputFilter *filter, const char *path, const struct stat *info,

@@ -21,7 +21,7 @@ typedef struct
   char *program_job_path; /* the path of the user's program in /job; NULL for other programs */
   GHashTable *entries;    /* a path in /job → InfListedFile */
   GHashTable *skipped;    /* a path in /job → whether it is a directory */
-  InfInputFilter *filter; /* of the directory that the user named; NULL outside of one */
+  InfInputFilter *filter; /* for the input directory being scanned, or NULL */
 } Walk;
 
 void
@@ -43,7 +43,8 @@ set_read_error (const char *source, GError **error)
   return FALSE;
 }
 
-/* Returns: (transfer none): the entry at @job_path. A later input replaces an earlier one. */
+/* Returns: (transfer none): the list entry for @job_path, which is created if needed. If two
+ *   inputs have the same path, the later input replaces the earlier one. */
 static InfListedFile *
 put_entry (Walk *walk, const char *job_path, InfListedKind kind, const struct stat *info)
 {
@@ -66,7 +67,9 @@ put_entry (Walk *walk, const char *job_path, InfListedKind kind, const struct st
 static gboolean add_path (Walk *walk, const char *source, const char *job_path, const char *below,
                           const struct stat *info, GError **error);
 
-/* @below: the path of @source, relative to the tree that its link may point into */
+/* Adds one entry of an input directory. @below is the path of @source relative to the top of the
+ * directory tree being copied. A symbolic link is sent as a link only if it stays inside that
+ * tree. */
 static gboolean
 add_child (Walk *walk, const char *source, const char *job_path, const char *below,
            gboolean *ret_is_added, GError **error)
@@ -108,7 +111,8 @@ add_child (Walk *walk, const char *source, const char *job_path, const char *bel
   if (!S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
     return TRUE;
   *ret_is_added = TRUE;
-  /* After following a link, ".." no longer refers to the same directory as in /job. */
+  /* Treat the target of a followed link as the top of a new tree, because ".." there is not the
+   * same directory as in /job. */
   return add_path (walk, source, job_path, is_link ? "" : below, &info, error);
 }
 
@@ -141,7 +145,7 @@ add_directory (Walk *walk, const char *source, const char *job_path, const char 
   return TRUE;
 }
 
-/* @info: the status of @source, which is a directory or a regular file */
+/* Adds @source, which is a directory or a regular file with the status @info. */
 static gboolean
 add_path (Walk *walk, const char *source, const char *job_path, const char *below,
           const struct stat *info, GError **error)
@@ -185,7 +189,8 @@ add_path (Walk *walk, const char *source, const char *job_path, const char *belo
   return TRUE;
 }
 
-/* A path that the user named is never filtered, but its contents are. */
+/* Adds an input that the user named. The input itself is never filtered out, but the contents of
+ * a directory are. */
 static gboolean
 add_named (Walk *walk, const char *source, const char *job_path, GError **error)
 {
@@ -231,7 +236,8 @@ add_all (Walk *walk, GError **error)
   return TRUE;
 }
 
-/* One input may have replaced another's directory with a file. */
+/* Checks that no entry has a file or link as its parent. That can happen when one input replaces
+ * a directory of another input. */
 static gboolean
 check_parents (Walk *walk, GError **error)
 {
@@ -276,7 +282,8 @@ compare_skipped (gconstpointer a, gconstpointer b)
   return order != 0 ? order : strcmp (one, other);
 }
 
-/* Leaves out the entries that were sent after all, because the user also named them. */
+/* Builds the list of entries that were filtered out. Entries that the user also named as inputs
+ * are not listed, because they are sent after all. */
 static void
 list_skipped (Walk *walk)
 {
@@ -297,7 +304,7 @@ list_skipped (Walk *walk)
 
 /**
  * inf_input_scan_run:
- * @spec: must be valid
+ * @spec: a valid job description
  * @copy: (nullable): cancels the scan
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_INVALID, #INF_ERROR_TOO_LARGE, #INF_ERROR_CANCELLED,
  *   #INF_ERROR_FAILED, or a #GFileError

@@ -14,7 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Limits the work per main loop iteration, because every line is parsed. */
+/* The most program output that is read per main loop iteration. It is limited because every line
+ * is parsed. */
 #define READ_SIZE_BYTES 16384
 
 struct _InfJobLauncher
@@ -29,12 +30,13 @@ struct _InfJobLauncher
   GInputStream *errors; /* the read end of mpiexec's standard error */
   InfMpiexecOutput *printed;
   gboolean has_stdin_by_network;
-  GPtrArray *stop_waiters; /* of GTask; NULL unless a stop is in progress */
+  GPtrArray *stop_waiters; /* GTasks waiting for a stop; NULL if not stopping */
 
-  /* These replace the sandbox and the agents for a single process without MPI. */
-  char *lone_command;      /* NULL if mpiexec is needed */
-  InfAgentCall *lone_call; /* NULL unless running */
-  GTask *lone_run;         /* NULL unless running */
+  /* The following fields are used when the job is a single process without MPI. It is started
+   * directly on its host, without mpiexec or a local sandbox. */
+  char *lone_command;      /* the command to run; NULL if mpiexec is needed */
+  InfAgentCall *lone_call; /* NULL unless that process is running */
+  GTask *lone_run;         /* NULL unless that process is running */
   InfAgentFunc agent_func;
   gpointer agent_data;
 };
@@ -128,7 +130,8 @@ write_lone_command (InfJob *job)
   return inf_lone_command_write (&launch);
 }
 
-/* The launcher's sandbox can reach every host, but runs no ranks. */
+/* Creates the local sandbox in which mpiexec runs. It can reach every host of the job, but runs
+ * no ranks. */
 static InfSandbox *
 make_sandbox (InfJobLauncher *self, const char *job_dir)
 {
@@ -383,8 +386,9 @@ report_lone_exit (gpointer user_data)
   return_when_over (task);
 }
 
-/* Reports the exit from the main loop, as for mpiexec, so that the caller of
- * inf_job_launcher_stop_async() is not re-entered. */
+/* Ends the run of a single process that was started without mpiexec. The exit is reported from
+ * the main loop, as for mpiexec, so that the caller of inf_job_launcher_stop_async() is not
+ * re-entered. */
 static void
 end_lone_run (InfJobLauncher *self, int wait_status)
 {
@@ -401,7 +405,9 @@ on_lone_returned (InfAgentCall *call, int exit_status, gpointer user_data)
   end_lone_run (user_data, W_EXITCODE (exit_status & 0xff, 0));
 }
 
-/* @fds: (transfer full) */
+/* @fds: (transfer full): the program's standard input, output and error
+ *
+ * Runs a single process on its host without mpiexec. */
 static void
 run_alone (InfJobLauncher *self, GTask *task, int fds[3])
 {

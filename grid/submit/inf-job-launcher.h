@@ -13,10 +13,12 @@ G_DECLARE_FINAL_TYPE (InfJobLauncher, inf_job_launcher, INF, JOB_LAUNCHER, GObje
 /**
  * InfJobLauncher:
  *
- * Runs `mpiexec` for one attempt of a job, in its own sandbox on the submitter. That sandbox has
- * index 1 in the job network. A single process that does not use MPI needs neither.
+ * Runs `mpiexec` for one attempt of a job, in its own sandbox on the submitter. That sandbox is
+ * node 1 in the job's virtual network. A single process that does not use MPI needs neither
+ * `mpiexec` nor this sandbox.
  *
  * Signals:
+ *
  * `output` (GBytes *data, gboolean is_error): the program wrote to standard output or, if is_error
  * is set, to standard error
  */

@@ -25,7 +25,7 @@ struct _InfJobLog
   int turns_fd;
   guint64 n_turns;
   InfEpilogue epilogue;
-  InfProgressParser *parsers[2]; /* for standard output and standard error */
+  InfProgressParser *parsers[2]; /* line parsers for stdout and stderr */
   InfProgressLineFunc func;
   gpointer user_data;
 };

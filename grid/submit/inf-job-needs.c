@@ -90,8 +90,11 @@ is_mpich_library (const char *library)
   return g_str_has_prefix (library, "libmpich") || g_str_equal (library, "libmpi.so.12");
 }
 
-/* @path: the program's name for messages
- * @stored: (nullable): its copy in the store, or %NULL unless it is the user's program */
+/* @path: the program's name, for error messages
+ * @stored: (nullable): the path of the program's copy in the store; %NULL for a built-in or
+ *   installed program
+ *
+ * Adds the requirements of one program to @needs. */
 static gboolean
 add_needs (const InfJobSpec *spec, const char *path, const char *stored, Needs *needs,
            GError **error)
@@ -157,10 +160,11 @@ find_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 
 /**
  * inf_job_needs_find_async:
- * @store: contains the programs
+ * @store: the object store that contains the job's programs
  * @snapshot: the job's encoded #InfJobSnapshot
  *
- * Inspects the programs of @spec in a thread.
+ * Finds the shared libraries that the programs of @spec need, and whether they use MPI. Runs in a
+ * thread.
  */
 void
 inf_job_needs_find_async (InfJobSpec *spec, InfStore *store, GBytes *snapshot,

@@ -8,7 +8,7 @@ struct _InfJobNotifier
   const InfJobNotifierFuncs *funcs;
   GObject *owner;
 
-  guint timer; /* runs until an interval passes without changes */
+  guint timer; /* rate limit timer; stops after a quiet interval */
   InfJobChange pending;
   InfJobState announced_state;
 
@@ -20,9 +20,9 @@ struct _InfJobNotifier
 
 /**
  * inf_job_notifier_new:
- * @job: borrowed from @owner
- * @funcs: must be static
- * @owner: passed to @funcs; must free the result when it is finalized
+ * @job: the job to report on; @owner must keep it alive
+ * @funcs: callbacks, which must be in static storage
+ * @owner: passed to the callbacks; must free the notifier when it is finalized
  */
 InfJobNotifier *
 inf_job_notifier_new (InfJob *job, const InfJobNotifierFuncs *funcs, GObject *owner)
@@ -70,7 +70,8 @@ on_interval_over (gpointer user_data)
 /**
  * inf_job_notifier_add:
  *
- * Notifies the listeners, either immediately or at the end of the current interval.
+ * Reports a change of the job to the listeners, either immediately or at the end of the current
+ * rate limit interval.
  */
 void
 inf_job_notifier_add (InfJobNotifier *notifier, InfJobChange kind)
@@ -92,7 +93,8 @@ inf_job_notifier_add (InfJobNotifier *notifier, InfJobChange kind)
 /**
  * inf_job_notifier_add_line:
  *
- * Records a progress or summary line. Only the last of each kind in an interval reaches the job.
+ * Records a progress or summary line that the program printed. Only the last line of each kind in a
+ * rate limit interval is passed to the job.
  */
 void
 inf_job_notifier_add_line (InfJobNotifier *notifier, const InfProgressLine *line)

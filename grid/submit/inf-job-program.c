@@ -12,7 +12,8 @@
 #include <string.h>
 #include <sys/wait.h>
 
-/* The exit status of an exec channel whose daemon did not exit by itself. */
+/* The exit status reported for Open MPI's daemon on a host when the daemon did not exit by
+ * itself. */
 #define NO_EXIT_STATUS (-1)
 
 typedef struct _Stop Stop;
@@ -24,10 +25,10 @@ struct _InfJobProgram
   InfJobNotifier *notifier;
   const InfJobProgramFuncs *funcs;
   GObject *owner;
-  InfJobLog *log;  /* NULL if it could not be opened */
+  InfJobLog *log;  /* the job's log; NULL if it could not be opened */
   InfJobStdin *in; /* NULL if the program has no standard input */
 
-  /* The following fields belong to the current round. */
+  /* The following fields are reset whenever the job chooses new hosts. */
   char *work_dir;
   InfJobLauncher *launcher;
   InfJobNetMember *net_member;
@@ -41,7 +42,8 @@ struct _InfJobProgram
   gboolean has_lost_daemon; /* a host killed its daemon or was lost */
 };
 
-/* The context of an asynchronous call, which may outlive its round. */
+/* The context of an asynchronous call to a host. The reply may arrive after the job has chosen
+ * new hosts, which @round (the number of that choice) detects. */
 typedef struct
 {
   InfJobProgram *program;
@@ -53,10 +55,10 @@ static void run_program (InfJobProgram *self);
 
 /**
  * inf_job_program_new:
- * @context: borrowed from @owner, as are @job and @notifier
- * @funcs: must be static
- * @owner: passed to @funcs; must free the result when it is finalized. Every pending call holds a
- *   reference to it
+ * @context: the node's services; @owner must keep it alive, as well as @job and @notifier
+ * @funcs: callbacks, which must be in static storage
+ * @owner: passed to the callbacks; must free the result when it is finalized. Every pending call
+ *   holds a reference to @owner
  */
 InfJobProgram *
 inf_job_program_new (InfJobContext *context, InfJob *job, InfJobNotifier *notifier,
@@ -170,7 +172,8 @@ host_by_index (InfJobProgram *self, guint index)
   return NULL;
 }
 
-/* Open MPI's daemon on one host, with the agent that waits for it and its exec channel. */
+/* Open MPI's daemon on one host. @call is the request from mpiexec's launch agent (its
+ * replacement for ssh), and @channel carries the daemon's standard streams. */
 typedef struct
 {
   InfJobProgram *program;
@@ -218,8 +221,8 @@ end_daemon (MpiDaemon *daemon, int exit_status)
   daemon_free (daemon);
 }
 
-/* Reports the host's reason before mpiexec sees the daemon exit, so that it becomes the job's
- * reason instead of mpiexec's generic failure. */
+/* Called when a host has said why it ended the job. The reason is reported before mpiexec sees
+ * the daemon exit, so that the job shows it instead of mpiexec's generic failure. */
 static void
 on_end_explained (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -238,9 +241,9 @@ on_end_explained (GObject *source, GAsyncResult *result, gpointer user_data)
   end_daemon (daemon, 255);
 }
 
-/* A missing exit status means that the host killed the daemon or is unreachable, so ask it
- * which. The exception is when mpiexec has exited: that kills its agents, and this node closes
- * the channel. */
+/* Called when the channel to Open MPI's daemon on a host closes. Without an exit status, the
+ * host either killed the daemon or is unreachable, so ask the host what happened. Don't ask if
+ * mpiexec has exited, because then this node closed the channel itself. */
 static void
 on_daemon_closed (InfLinkChannel *channel, int exit_status, gpointer user_data)
 {
@@ -299,8 +302,9 @@ on_daemon_opened (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_link_channel_close (daemon->channel);
 }
 
-/* Starts Open MPI's daemon on a host. The command is sent over an exec channel, and the agent's
- * standard streams are spliced to that channel. */
+/* Starts Open MPI's daemon on a host, when mpiexec runs its launch agent (its replacement for
+ * ssh). The command is sent over a new channel to the host, and the agent's standard streams are
+ * connected to that channel. */
 static void
 on_agent (InfAgentCall *call, gpointer user_data)
 {
@@ -390,10 +394,10 @@ can_run_alone (InfJobProgram *self)
 
 /**
  * inf_job_program_prepare:
- * @participants: (element-type InfLeaseParticipant): the launcher, then the hosts
+ * @participants: (element-type InfLeaseParticipant): this node, then the hosts
  * @needs_mpi: whether even a single process needs mpiexec
  *
- * Starts the launcher's sandbox, in parallel with those of the hosts.
+ * Starts the local sandbox for mpiexec, in parallel with the sandboxes on the hosts.
  */
 void
 inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, gboolean needs_mpi)
@@ -463,8 +467,9 @@ report_exit (InfJobProgram *self, guint round, int wait_status)
   report_event (self, &event);
 }
 
-/* A stop in progress. The launcher, the program and the hosts reply in any order, possibly after
- * the round has ended. Each pending reply holds a reference. */
+/* The state of stopping the program. Replies from the local sandbox, from mpiexec and from the
+ * hosts arrive in any order, possibly after the job has chosen new hosts. Each pending reply
+ * holds a reference. */
 struct _Stop
 {
   InfJobProgram *program;
@@ -609,7 +614,7 @@ run_program (InfJobProgram *self)
 /**
  * inf_job_program_launch:
  *
- * Starts the program as soon as the launcher is ready.
+ * Starts the program as soon as the local sandbox for mpiexec is ready.
  */
 void
 inf_job_program_launch (InfJobProgram *self)
@@ -677,7 +682,8 @@ on_launcher_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   stop_reply_received (stop);
 }
 
-/* Completes the launcher's part of a stop when there is no launcher, as after a node restart. */
+/* Stands in for the reply that mpiexec's sandbox has stopped, when there is no such sandbox.
+ * That is the case after a node restart. */
 static void
 complete_without_launcher (gpointer user_data)
 {
@@ -689,8 +695,8 @@ complete_without_launcher (gpointer user_data)
 /**
  * inf_job_program_stop:
  *
- * Kills the launcher and the program on every host. Reports %INF_JOB_EVENT_PROGRAM_EXITED when all
- * of them have replied.
+ * Kills mpiexec on this node and the program on every host. Reports %INF_JOB_EVENT_PROGRAM_EXITED
+ * when all of them have replied.
  */
 void
 inf_job_program_stop (InfJobProgram *self)
@@ -733,7 +739,7 @@ on_dropped (GObject *source, GAsyncResult *result, gpointer user_data)
 /**
  * inf_job_program_drop_launcher:
  *
- * Stops the launcher and removes its files at the end of an attempt.
+ * Stops mpiexec and its sandbox, and removes their files at the end of an attempt.
  */
 void
 inf_job_program_drop_launcher (InfJobProgram *self)
@@ -749,7 +755,8 @@ inf_job_program_drop_launcher (InfJobProgram *self)
 /**
  * inf_job_program_reset:
  *
- * Resets the state for a new round. Late replies to an earlier stop are ignored.
+ * Resets the state before the job runs on new hosts. Late replies to an earlier stop request are
+ * ignored.
  */
 void
 inf_job_program_reset (InfJobProgram *self)

@@ -8,7 +8,7 @@
 /**
  * InfJobProgram:
  *
- * Manages a job's program from launch to exit: the local launcher, and Open MPI's daemon on each
+ * Manages a job's program from launch to exit: mpiexec on this node, and Open MPI's daemon on each
  * host.
  */
 typedef struct _InfJobProgram InfJobProgram;
@@ -16,7 +16,7 @@ typedef struct _InfJobProgram InfJobProgram;
 /**
  * InfJobProgramFuncs:
  * @handle: passes an event to the job
- * @get_client: returns the lease client for a host in this round, or %NULL
+ * @get_client: returns the lease client for one of the job's current hosts, or %NULL
  * @need_client: like @get_client, but also restores a lease from before a node restart
  * @get_cancellable: returns the cancellable for new calls
  */

@@ -32,8 +32,8 @@ struct _InfJobQueue
   InfDispatcher *dispatcher;
   gboolean is_closing; /* new jobs are refused */
   GHashTable *runners; /* job id text → InfJobRunner, for the active jobs */
-  GPtrArray *waiters;  /* of GTask: pending cancel and stop calls */
-  guint deliver_timer; /* retries undelivered settlements */
+  GPtrArray *waiters;  /* GTasks of pending cancel and stop calls */
+  guint deliver_timer; /* resends final payments that hosts haven't confirmed */
   guint deliver_wait_s;
   guint stop_timer; /* limits the wait for active jobs at shutdown */
 };
@@ -107,7 +107,8 @@ on_log_grew (InfJobRunner *runner, gpointer user_data)
                  inf_job_runner_get_log_size_bytes (runner));
 }
 
-/* A waiter's task data is the id of the job that it waits for, or NULL to wait for all jobs. */
+/* Returns whether the job that @waiter waits for is no longer active. The task data of @waiter
+ * is that job's id, or NULL to wait for all jobs. */
 static gboolean
 is_over (InfJobQueue *self, GTask *waiter)
 {
@@ -183,8 +184,9 @@ on_deliver_retry (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Retries delivery on a timer. A host may restart without gossip noticing, or be unreachable
- * just after it rejoins. */
+/* Schedules another attempt to send the final payments that hosts have not confirmed. A timer is
+ * needed because a host may restart without gossip noticing, or be unreachable just after it
+ * rejoins. */
 static void
 deliver_later (InfJobQueue *self)
 {
@@ -238,8 +240,8 @@ is_job_active (InfJobQueue *self, const guint8 *job_id)
   return FALSE;
 }
 
-/* The ledger and the job store are separate files. After a power failure or damage, the ledger may
- * reserve credits for a job that is finished or unknown. */
+/* Closes credit reservations (escrows) that belong to a finished or unknown job. They can remain
+ * after a power failure or file damage, because the ledger and the job store are separate files. */
 static void
 settle_orphaned_escrows (InfJobQueue *self)
 {
@@ -350,7 +352,7 @@ on_peer_changed (InfGossip *gossip, const InfPeerId *peer_id, gpointer user_data
   inf_dispatcher_peers_changed (INF_JOB_QUEUE (user_data)->dispatcher);
 }
 
-/* A settlement that is being resent to a host that never confirmed it. */
+/* A final payment (settlement) that is being resent to a host that never confirmed it. */
 typedef struct
 {
   InfJobQueue *jobs;
@@ -406,7 +408,7 @@ is_peer_alive (InfJobQueue *self, const InfPeerId *peer_id)
   return info && (info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT);
 }
 
-/* Resends unconfirmed settlements to @peer_id, or to all live hosts if it is NULL. */
+/* Resends unconfirmed final payments to @peer_id, or to all live hosts if @peer_id is NULL. */
 static void
 deliver_all_to (InfJobQueue *self, const InfPeerId *peer_id)
 {
@@ -421,7 +423,8 @@ deliver_all_to (InfJobQueue *self, const InfPeerId *peer_id)
     }
 }
 
-/* A host that restarts within seconds is never declared dead, so its new link is the only sign. */
+/* Resends unconfirmed final payments when a host connects. A host that restarts within seconds
+ * is never declared dead, so the new connection is the only sign of the restart. */
 static void
 on_link_up (InfLinks *links, const InfPeerId *peer_id, gpointer user_data)
 {
@@ -459,7 +462,7 @@ inf_job_queue_watch_peers (InfJobQueue *jobs)
 typedef struct
 {
   InfJobSpec *spec;
-  InfJobStdin *in; /* nullable */
+  InfJobStdin *in; /* the job's standard input, or NULL */
   InfCopy *copy;
   InfJobContext *context;
   InfStorePins *pins;
@@ -517,7 +520,8 @@ check_open (InfJobQueue *self, GError **error)
   return !self->is_closing;
 }
 
-/* The snapshot is written first, so that a crash cannot leave a job without one. */
+/* Names the job and saves it. The list of its input files (the snapshot) is written first, so
+ * that a crash cannot leave a job without that list. */
 static gboolean
 add_job (InfJobQueue *self, Submission *submission, GError **error)
 {
@@ -564,11 +568,11 @@ on_snapshot_taken (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_job_queue_submit_async:
- * @spec: must not be modified afterwards
+ * @spec: the job description, which must not be modified afterwards
  * @in: (nullable) (transfer full): the standard input of rank 0
- * @copy: reports the progress of copying, and cancels it
+ * @copy: reports the progress of copying the files, and can cancel it
  *
- * Takes a snapshot of the programs and inputs in a thread, then queues the job.
+ * Copies the programs and inputs to the store in a thread, then queues the job.
  */
 void
 inf_job_queue_submit_async (InfJobQueue *jobs, InfJobSpec *spec, InfJobStdin *in, InfCopy *copy,
@@ -837,13 +841,13 @@ on_stop_timeout (gpointer user_data)
 
 /**
  * inf_job_queue_stop_async:
- * @reason: why the node is stopping, as a clause for the reasons of interrupted jobs
+ * @reason: why the node is stopping; interrupted jobs include this text in their failure message
  *
  * Stops running programs and refuses new jobs. Completes when all jobs are finished or suspended,
  * after at most STOP_TIMEOUT_S.
  *
- * Jobs are not cancelled: waiting jobs, and those that are still collecting, settling or saving,
- * resume when the node restarts.
+ * Jobs are not cancelled. Waiting jobs resume when the node restarts, and so do jobs that are still
+ * downloading outputs, paying or saving their result.
  */
 void
 inf_job_queue_stop_async (InfJobQueue *jobs, const char *reason, GAsyncReadyCallback callback,

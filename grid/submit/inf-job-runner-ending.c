@@ -5,7 +5,8 @@
 
 #include <string.h>
 
-/* The runner's actions after the program has ended: collect, settle and save. */
+/* The job runner's actions after the program has ended: download the outputs, make the final
+ * payments and save the result. */
 
 /* The retry interval while the local disk is full. */
 #define WRITE_RETRY_S 2
@@ -39,7 +40,8 @@ should_wait_for_space (InfJobRunner *self, InfLeaseClient *client, const GError 
              && inf_job_runner_get_time_in_state_us (self) < MAX_DISK_WAIT_US);
 }
 
-/* A timeout counts as an unreachable host, even if the link has not failed yet. */
+/* Handles a failed download of a host's output files. A timeout counts as an unreachable host,
+ * even if the connection has not failed yet. */
 static void
 collect_failed (InfJobCall *call, InfLeaseClient *client, GError *error)
 {
@@ -65,7 +67,7 @@ collect_failed (InfJobCall *call, InfLeaseClient *client, GError *error)
     .host = &call->host,
     .code = inf_job_event_code_for (error),
     .text = error->message,
-    /* After the list has arrived, the error may be local. */
+    /* Blame the host only if its file list never arrived. */
     .flag = !inf_lease_client_get_statement (client),
   };
   inf_job_runner_handle (call->runner, &event);
@@ -77,7 +79,7 @@ typedef struct
   InfJobCall *call;
   InfLeaseClient *client;
   InfFileList *outputs;
-  GAsyncResult *result; /* pins the files in the store */
+  GAsyncResult *result; /* keeps the downloaded files in the store */
 } Collected;
 
 static void
@@ -249,8 +251,9 @@ has_lease_id (const InfJobHost *host)
   return memcmp (host->lease_id, none, sizeof none) != 0;
 }
 
-/* Returns the client only if it holds this exact lease. The host may also have granted a lease
- * too late in an earlier round, and closing that one must not close the current one. */
+/* Returns the lease client for @host, but only if the client holds the lease that @host names.
+ * The same node may also have granted an earlier lease too late, and closing that lease must not
+ * close the current one. */
 static InfLeaseClient *
 find_holder (InfJobRunner *self, const InfJobHost *host)
 {

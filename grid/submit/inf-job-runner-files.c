@@ -7,7 +7,7 @@
 /* A request to the hosts, and its results so far. */
 typedef struct
 {
-  char *host; /* the host's name, or "" for any */
+  char *host; /* the name of the host to ask, or "" for any host */
   char *path;
   guint64 offset;
   guint next; /* the index of the next host to try */
@@ -164,9 +164,8 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
   try_next_host (g_steal_pointer (&task));
 }
 
-/* Tries the hosts in order, starting with that of rank 0.
- *
- * @task: (transfer full) */
+/* Asks the next host for the file. Hosts are tried in order, starting with the host of rank 0.
+ * Takes ownership of @task. */
 static void
 try_next_host (GTask *task)
 {

@@ -8,9 +8,11 @@
 
 #include <string.h>
 
-/* The runner's actions until the program ends: plan, lease, stage, check and pay. */
+/* The job runner's actions until the program ends: choose hosts, lease them, send the inputs,
+ * check connectivity and pay. */
 
-/* Retry intervals for a full disk. Staging gives up before the hosts would drop their leases. */
+/* How often to retry sending the inputs and reserving credits while the local disk is full.
+ * Sending gives up before the hosts would drop their leases. */
 #define STAGE_RETRY_MS 2000
 #define ESCROW_RETRY_MS 1000
 #define MAX_DISK_WAIT_US (45 * G_TIME_SPAN_SECOND)
@@ -22,8 +24,8 @@ inf_job_call_new_for_action (InfJobRunner *self, const InfJobAction *action, con
   return inf_job_call_new (self, action->round, &host->peer_id);
 }
 
-/* A result that is known immediately. It is still reported from the main loop, so that the state
- * machine is not re-entered while its actions are being performed. */
+/* The result of an action that is known immediately. It is still reported from the main loop, so
+ * that the state machine is not re-entered while its actions are being performed. */
 typedef struct
 {
   InfJobCall *call;
@@ -50,7 +52,9 @@ later_free (gpointer data)
   g_free (later);
 }
 
-/* @error: (nullable) (transfer full) */
+/* @error: (nullable) (transfer full): the failure to report, or %NULL on success
+ *
+ * Reports the result of @call from the main loop, as an event of @type. */
 void
 inf_job_call_complete_later (InfJobCall *call, InfJobEventType type, GError *error)
 {
@@ -159,8 +163,8 @@ on_ended (InfLeaseClient *client, int code, const char *reason, gpointer user_da
     .text = reason,
   };
 
-  /* A full local disk can delay the action that stops payments. A voucher that the host refuses
-   * after the program has ended is therefore not an error. */
+  /* Ignore a payment (voucher) that the host refuses after the program has ended. A full local
+   * disk can delay the action that stops payments, so this is not an error. */
   if (code == INF_ERROR_REFUSED && inf_job_get_state (self->job) > INF_JOB_RUNNING)
     return;
   if (code == INF_ERROR_NO_CREDITS)
@@ -211,7 +215,8 @@ add_client (InfJobRunner *self, InfLeaseClient *client)
                         client);
 }
 
-/* Reserves the credits before the job continues, so that another job cannot spend them. */
+/* Reserves the credits for a granted lease before the job continues, so that another job cannot
+ * spend them. */
 static gboolean
 escrow (InfJobRunner *self, InfLeaseClient *client, GError **error)
 {
@@ -246,7 +251,8 @@ grant_free (gpointer data)
   g_free (grant);
 }
 
-/* Returns: %G_SOURCE_CONTINUE while the ledger waits for disk space */
+/* Reserves the credits for a granted lease and reports the lease to the job. Returns
+ * %G_SOURCE_CONTINUE if this must be retried because the disk is too full to write the ledger. */
 static gboolean
 accept_grant (gpointer user_data)
 {
@@ -282,7 +288,8 @@ accept_grant (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* If the job is no longer leasing, it has already released the lease. */
+/* Tries again to reserve the credits for a granted lease. If the job is no longer leasing, it
+ * has already released the lease, and there is nothing to do. */
 static gboolean
 retry_grant (gpointer user_data)
 {
@@ -368,7 +375,8 @@ inf_job_runner_lease (InfJobRunner *runner, const InfJobAction *action)
     inf_job_call_complete_later (call, INF_JOB_EVENT_PROGRAM_INCOMPATIBLE, error);
 }
 
-/* Lists the endpoints of the job network: the local launcher, then the hosts. */
+/* Lists the nodes of the job's virtual network: this node, which runs mpiexec, and then the
+ * hosts. */
 static GPtrArray *
 list_participants (InfJobRunner *self)
 {
@@ -553,7 +561,8 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_job_call_free (call);
 }
 
-/* The ledger is written before the job record, so the record may lack the lease id. */
+/* Returns whether the credit reservation @held belongs to the lease of @host. The ledger is
+ * written before the job, so after a crash the saved job may lack the lease id. */
 static gboolean
 is_lease_of (InfJobRunner *self, const InfJobHost *host, const InfLedgerEscrow *held)
 {

@@ -17,17 +17,17 @@ struct _InfJobRunner
   InfJobProgram *program;
 
   guint timer;
-  GPtrArray *waiting_actions; /* of InfJobAction: performed once the job is stored */
+  GPtrArray *waiting_actions; /* InfJobAction items to perform once the job is saved */
   guint store_timer;
-  gint64 boot_unix_us; /* see inf_clock_take_step_us() */
+  gint64 boot_unix_us; /* boot time, used to detect wall clock changes */
   guint disk_timer;
-  gboolean is_disk_full; /* as last reported to the job */
+  gboolean is_disk_full; /* whether the job was last told the disk is full */
   gboolean is_flushing;
   gboolean must_flush_again;
   gboolean is_suspended; /* events are ignored until the node restarts */
   guint restart_timer;   /* runs while a resumed job waits for gossip to find its hosts */
 
-  /* The following fields belong to the current round. */
+  /* The following fields are reset whenever the job chooses new hosts. */
   InfPlan *plan;
   GHashTable *clients; /* InfPeerId → InfLeaseClient */
   GCancellable *cancellable;
@@ -35,11 +35,12 @@ struct _InfJobRunner
   guint hashing_timer;
   guint64 hashed_bytes;
   InfStagedFiles *staged;  /* the files for hosts to download; NULL until hashed */
-  GPtrArray *participants; /* of InfLeaseParticipant, the launcher first */
+  GPtrArray *participants; /* InfLeaseParticipant: this node, then the hosts */
   gboolean needs_mpi;
 };
 
-/* The context of an asynchronous call: identifies the round and host that its result belongs to. */
+/* The context of an asynchronous call. It identifies the host, and the job's choice of hosts
+ * (the round), that the result belongs to. */
 typedef struct
 {
   InfJobRunner *runner;
@@ -56,12 +57,12 @@ void inf_job_runner_complete (InfJobCall *call, InfJobEventType type, const GErr
 InfLeaseClient *inf_job_runner_get_client (InfJobRunner *runner, const InfPeerId *host);
 InfLeaseClient *inf_job_runner_need_client (InfJobRunner *runner, const InfJobHost *host);
 
-/* inf-job-runner-progress.c */
+/* Defined in inf-job-runner-progress.c. */
 void inf_job_runner_watch_hashing (InfJobRunner *runner, InfCopy *copy);
 void inf_job_runner_forget_hashing (InfJobRunner *runner);
 void inf_job_runner_report_progress (InfJobRunner *runner);
 
-/* inf-job-runner-hosts.c */
+/* Defined in inf-job-runner-hosts.c. */
 void inf_job_runner_lease (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_stage (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_check (InfJobRunner *runner, const InfJobAction *action);
@@ -71,10 +72,10 @@ InfJobCall *inf_job_call_new_for_action (InfJobRunner *runner, const InfJobActio
                                          const InfJobHost *host);
 void inf_job_call_complete_later (InfJobCall *call, InfJobEventType type, GError *error);
 
-/* inf-job-runner-outage.c */
+/* Defined in inf-job-runner-outage.c. */
 void inf_job_runner_check_outages (InfJobRunner *runner);
 
-/* inf-job-runner-ending.c */
+/* Defined in inf-job-runner-ending.c. */
 void inf_job_runner_collect (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_settle (InfJobRunner *runner, const InfJobAction *action);
 void inf_job_runner_release (InfJobRunner *runner, const InfJobAction *action);

@@ -1,7 +1,7 @@
 #include "grid/submit/inf-job-runner-private.h"
 
 /* Reports the progress of hashing, uploading and downloading a job's files. Each report is shown
- * to the user and restarts the step's timeout. */
+ * to the user and restarts the timeout of the job's current state. */
 
 #define HASHING_INTERVAL_S 1
 
@@ -37,10 +37,9 @@ on_hashing_timer (gpointer user_data)
 
 /**
  * inf_job_runner_watch_hashing:
+ * @copy: (transfer full): the progress of the hashing thread
  *
- * Reports the progress of local hashing until inf_job_runner_forget_hashing() is called.
- *
- * @copy: (transfer full)
+ * Reports the progress of hashing the input files until inf_job_runner_forget_hashing() is called.
  */
 void
 inf_job_runner_watch_hashing (InfJobRunner *runner, InfCopy *copy)

@@ -10,7 +10,8 @@
 
 #define STORE_RETRY_S 2
 #define DISK_POLL_MS 1000
-/* How long a resumed job waits for its hosts. Gossip normally finds them within two seconds. */
+/* How long a job that resumes after a node restart waits for gossip to find its hosts. That
+ * normally takes less than two seconds. */
 #define RESTART_TIMEOUT_S 5
 
 G_DEFINE_FINAL_TYPE (InfJobRunner, inf_job_runner, G_TYPE_OBJECT)
@@ -387,7 +388,8 @@ store_and_act (InfJobRunner *self)
   self->is_flushing = FALSE;
 }
 
-/* Progress, spending and status updates are too frequent to justify their own disk writes. */
+/* Returns whether an event of @type requires saving the job to disk. Progress, spending and
+ * status updates are too frequent for that. */
 static gboolean
 is_worth_storing (InfJobEventType type)
 {
@@ -405,7 +407,8 @@ on_disk_timer (gpointer user_data)
   const char *text = inf_db_is_disk_full () ? "this node's disk is full" : NULL;
 
   self->disk_timer = 0;
-  /* Hosts keep output files for a day, so do not let collecting time out. */
+  /* Report progress, so that the download of the outputs does not time out. Hosts keep output
+   * files for a day. */
   if (text && inf_job_get_state (self->job) == INF_JOB_COLLECTING)
     inf_job_runner_handle (self,
                            &(InfJobEvent){ .type = INF_JOB_EVENT_TRANSFER_PROGRESS, .text = text });
@@ -415,7 +418,8 @@ on_disk_timer (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Makes the job report a full disk soon, and again when there is space. */
+/* Schedules a check of the local disk, so that the job reports when the disk is full and when it
+ * has space again. */
 void
 inf_job_runner_watch_disk (InfJobRunner *runner)
 {
@@ -495,8 +499,9 @@ on_restart_timer (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Returns whether gossip knows enough peers to resume a job after a restart. A job that has no
- * hosts and does not wait for them needs a possible plan, or it would fail immediately. */
+/* Returns whether gossip has found enough nodes to resume a job after a restart. If the job has
+ * no hosts yet and may not wait for any, enough suitable hosts must be known, or it would fail
+ * immediately. */
 static gboolean
 are_hosts_known (InfJobRunner *self)
 {

@@ -14,10 +14,10 @@ G_DECLARE_FINAL_TYPE (InfJobRunner, inf_job_runner, INF, JOB_RUNNER, GObject)
 
 /**
  * InfJobResultStore:
- * @hold_inputs: takes the pins (transfer full) of a new job's snapshot. They outlast the session
- *   and, while the job is unfinished, a restart
+ * @hold_inputs: takes ownership of the pins that keep a new job's input files in the store. The
+ *   pins outlast the session and, while the job is unfinished, a restart
  * @release_inputs: frees those pins
- * @has_outputs: returns whether @add_outputs was called for @host in the job's current round
+ * @has_outputs: returns whether @add_outputs was called for @host since the job last chose hosts
  * @add_outputs: records a host's output files, which are verified objects in the store, and its
  *   signed list of them. The host deletes its copy afterwards. Hosts are added in any order
  * @save: builds the result from the recorded outputs. The task (transfer full) returns %TRUE when

@@ -11,8 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The encoded file list, the programs (sha256, size), the first one's time, and the large files
- * (path in /job, local path) */
+/* The GVariant type of a saved snapshot: the encoded file list, the programs (sha256, size), the
+ * first program's modification time, and the large files (path in /job, local path). */
 #define SNAPSHOT_TYPE "(aya(ayt)xa(say))"
 
 static InfJobSnapshot *
@@ -43,8 +43,9 @@ get_id (const InfJobObject *object)
   return (const InfObjectId *)object->sha256;
 }
 
-/* @store: (nullable): receives a copy, which is added to @pins; without it the file is only hashed
- * @file: receives the object and the modification time */
+/* @store: (nullable): receives a copy of the file, which @pins keeps there; if %NULL, the file
+ *   is only hashed
+ * @file: receives the file's hash, size and modification time */
 static gboolean
 read_file (const char *source, InfStore *store, InfStorePins *pins, InfCopy *copy,
            InfListedFile *file, GError **error)
@@ -88,7 +89,8 @@ find_file (const InfFileList *list, const char *path)
   return NULL;
 }
 
-/* Must be called after the inputs are read, because they include the additional programs. */
+/* Adds the program at @path to the snapshot. Call this after the inputs are read, because the
+ * job's additional programs are among the inputs. */
 static gboolean
 add_program (InfJobSnapshot *snapshot, const InfJobSpec *spec, const char *path, InfStore *store,
              InfStorePins *pins, InfCopy *copy, GError **error)
@@ -139,14 +141,15 @@ expect_bytes (const InfJobSpec *spec, const InfFileList *files, InfCopy *copy)
 
 /**
  * inf_job_snapshot_take:
- * @spec: a valid spec
- * @pins: receives the copies, also on failure
+ * @spec: a valid job description
+ * @pins: keeps the copies in the store; it gains entries even on failure
  * @max_copy_bytes: the size of the largest input that is copied; programs are always copied
- * @copy: (nullable): reports progress and cancels
- * @ret_skipped: (out) (transfer full) (element-type utf8): see #InfInputScan
+ * @copy: (nullable): reports progress, and can cancel the operation
+ * @ret_skipped: (out) (transfer full) (element-type utf8): the inputs that were left out; see
+ *   #InfInputScan
  * @error: as inf_input_scan_run(); #INF_ERROR_TOO_LARGE if the disk is full
  *
- * Blocks until the copies are on disk.
+ * Copies the job's programs and inputs to @store. Blocks until the copies are on disk.
  *
  * Returns: (transfer full) (nullable): the snapshot
  */
@@ -185,7 +188,9 @@ inf_job_snapshot_take (const InfJobSpec *spec, InfStore *store, InfStorePins *pi
 
 /**
  * inf_job_snapshot_pin:
- * @pins: receives every object of the snapshot, except the large files
+ *
+ * Adds the snapshot's programs and input files to @pins, so that the store keeps them. Large files,
+ * which have not been copied yet, are left out.
  */
 void
 inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins)
@@ -207,12 +212,12 @@ inf_job_snapshot_pin (const InfJobSnapshot *snapshot, InfStorePins *pins)
 
 /**
  * inf_job_snapshot_copy_large_files:
- * @pins: receives the copies, also on failure
- * @copy: (nullable): reports progress and cancels
+ * @pins: keeps the copies in the store; it gains entries even on failure
+ * @copy: (nullable): reports progress, and can cancel the operation
  * @error: #INF_ERROR_INVALID if a file has changed since the snapshot; #INF_ERROR_NOT_FOUND;
  *   #INF_ERROR_TOO_LARGE if the disk is full; #INF_ERROR_CANCELLED; #INF_ERROR_FAILED
  *
- * Blocks until the store has the large files too.
+ * Copies the input files that were too large to copy at submission to @store. Blocks until done.
  */
 gboolean
 inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *store,
@@ -226,7 +231,7 @@ inf_job_snapshot_copy_large_files (const InfJobSnapshot *snapshot, InfStore *sto
 
       if (!source)
         continue;
-      /* Another job may have a copy already. */
+      /* Skip the copy if the store already has this file from another job. */
       inf_store_pins_add (pins, get_id (&file->object));
       if (inf_store_owns (store, get_id (&file->object)))
         continue;

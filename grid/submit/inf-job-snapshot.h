@@ -4,7 +4,8 @@
 #include "discovery/files/inf-store-pins.h"
 #include "grid/job/inf-file-list.h"
 
-/* Larger inputs are hashed at submission, and copied only when the job has hosts. */
+/* The largest input file that is copied to the store at submission. Larger inputs are only
+ * hashed then, and are copied once the job has hosts. */
 #define INF_JOB_SNAPSHOT_MAX_COPY_BYTES ((guint64)1 << 30)
 
 /**

@@ -7,15 +7,16 @@
 
 #include <string.h>
 
-/* The submitter's half of staging. One attempt's files are the job's snapshot plus the checkpoint
- * files of earlier attempts. Hosts download them from the store. */
+/* Puts the files of one attempt into the submitter's store, from which hosts download them. They
+ * are the job's inputs as of submission (its snapshot), plus the checkpoint files of earlier
+ * attempts. */
 typedef struct
 {
   InfStore *store;
   InfJobSpec *spec;
   GBytes *snapshot;
-  char *task_path;    /* NULL unless the program is built in */
-  GPtrArray *earlier; /* of InfJobPart; nullable */
+  char *task_path;    /* the built-in program's path, otherwise NULL */
+  GPtrArray *earlier; /* InfJobPart: outputs of earlier attempts, or NULL */
   InfCopy *copy;
   InfJobObject task;
   InfStagedFiles *staged;
@@ -44,7 +45,8 @@ hashing_free (Hashing *hashing)
   g_free (hashing);
 }
 
-/* A built-in program is read for each attempt, because Infinity may have been updated. */
+/* Adds the built-in program to the store. It is read again for each attempt, because Infinity
+ * may have been updated. */
 static gboolean
 add_task (Hashing *hashing, GError **error)
 {
@@ -88,13 +90,15 @@ add_checkpoint_files (Hashing *hashing, const InfFileList *outputs)
       file->object = left->object;
       file->mtime_unix_ns = left->mtime_unix_ns;
       inf_file_list_copy_parent_times (files, outputs, left->path);
-      /* Hosts are only allowed to download pinned objects. */
+      /* Pin the checkpoint file in the store, because hosts may download only pinned files. */
       if (left->kind == INF_LISTED_FILE)
         inf_store_pins_add (hashing->staged->pins, (const InfObjectId *)left->object.sha256);
     }
 }
 
-/* Drops the checkpoint files that an attempt after @round removed. */
+/* Removes from @list the checkpoint files that a later attempt deleted. @round is the sequence
+ * number of the run that produced @list, and @removals maps each path to the last run that
+ * changed it. */
 static void
 drop_removed (const InfJobSpec *spec, InfFileList *list, guint round, GHashTable *removals)
 {
@@ -166,11 +170,13 @@ hash_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *
 
 /**
  * inf_job_stager_hash_async:
- * @spec: inf_job_stager_hash_finish() fills in its object if the program is built in
+ * @spec: the job description; for a built-in program, inf_job_stager_hash_finish() fills in the
+ *   program's hash and size
  * @snapshot: the job's encoded #InfJobSnapshot
- * @earlier: (nullable) (element-type InfJobPart): from inf_job_store_list_earlier_parts()
- * @copy: reports progress and stops the copying
- * @cancellable: (nullable): discards the result
+ * @earlier: (nullable) (element-type InfJobPart): the outputs of earlier attempts, from
+ *   inf_job_store_list_earlier_parts()
+ * @copy: reports progress, and can stop the copying
+ * @cancellable: (nullable): cancelling it discards the result
  *
  * Adds all files of an attempt to @store, in a thread.
  */

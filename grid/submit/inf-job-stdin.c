@@ -15,16 +15,16 @@
  * A pipe can be read only once, and is read ahead of the program. Its data is spliced into a new
  * pipe for each attempt. A retry is possible as long as no data has been spliced. */
 
-/* This is at least the capacity of a pipe. */
+/* The most bytes to move in one splice() call. It is at least the capacity of a pipe. */
 #define MAX_SPLICE_BYTES (1 << 20)
 
 struct _InfJobStdin
 {
   int fd;
   gboolean is_file;
-  off_t begin; /* a file's offset at submission */
+  off_t begin; /* read offset at submission, if the input is a file */
 
-  int to; /* the attempt's pipe, or -1 if there is none or it is complete */
+  int to; /* write end of the program's stdin pipe, or -1 */
   guint source;
   gboolean is_consumed;
 };
@@ -78,8 +78,8 @@ is_writable (int fd)
 
 static void wait_for (InfJobStdin *in, int fd, GIOCondition condition);
 
-/* The source is shared with the submitting process, so it must not be set to O_NONBLOCK.
- * SPLICE_F_NONBLOCK avoids blocking instead. */
+/* Forwards data from the submitted pipe to the program's pipe. The submitting process shares the
+ * first pipe, so O_NONBLOCK must not be set on it. SPLICE_F_NONBLOCK avoids blocking instead. */
 static gboolean
 on_ready (int fd, GIOCondition condition, gpointer user_data)
 {
@@ -116,7 +116,8 @@ open_file (InfJobStdin *in, GError **error)
   g_autofree char *path = g_strdup_printf ("/proc/self/fd/%d", in->fd);
   int fd = open (path, O_RDONLY | O_CLOEXEC);
 
-  /* The file may have been opened by a process with other permissions. */
+  /* If reopening the file failed, duplicate the descriptor instead. The process that opened the
+   * file may have had other permissions. */
   if (fd < 0)
     fd = fcntl (in->fd, F_DUPFD_CLOEXEC, 3);
   if (fd >= 0 && lseek (fd, in->begin, SEEK_SET) >= 0)

@@ -28,8 +28,9 @@ read_bill (InfLeaseClient *self, InfBill *ret_bill)
   return FALSE;
 }
 
-/* Settles a lease from before a restart. A valid bill is paid up to the signed amount. Without
- * one, the whole signed amount is paid, because the host may hold that voucher. */
+/* Determines the final payment for a lease from before this node restarted. A valid bill is
+ * paid, up to the highest amount that this node promised. Without a valid bill, that whole
+ * amount is paid, because the host may hold the signed promise (voucher). */
 static void
 settle_restored (InfLeaseClient *self, const InfBill *bill, InfSettlement *settlement)
 {
@@ -57,8 +58,8 @@ decide_settlement (InfLeaseClient *self, InfSettlement *settlement)
     inf_lease_payer_settle (self->payer, has_bill ? &bill : NULL, settlement);
 }
 
-/* Records the settlement before it is sent, so that a lost reply cannot change it. A free lease,
- * such as one on the submitter's own machine, is not recorded. */
+/* Records the final payment in the ledger before it is sent, so that a lost reply cannot change
+ * the amount. A free lease, such as one on the submitter's own machine, is not recorded. */
 static gboolean
 record_settlement (InfLeaseClient *self, InfSettlement *settlement, GBytes **ret_bytes,
                    GError **error)
@@ -148,10 +149,10 @@ on_stopped_to_close (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_lease_client_close_async:
- * @client: must hold a lease, in any state
+ * @client: a client that holds a lease, in any state
  *
- * Stops the lease if necessary, records the final amount, and sends it to the host. Completes when
- * the host confirms. An unconfirmed settlement stays in the ledger and is delivered later.
+ * Stops the lease if necessary, records the final payment, and sends it to the host. Completes when
+ * the host confirms. An unconfirmed payment stays in the ledger and is sent again later.
  */
 void
 inf_lease_client_close_async (InfLeaseClient *client, GAsyncReadyCallback callback,
@@ -186,7 +187,7 @@ inf_lease_client_close_finish (InfLeaseClient *client, GAsyncResult *result,
 
 /**
  * inf_lease_client_close_locally:
- * @ret_paid_ucredits: (out): the final amount, which is that of the last voucher
+ * @ret_paid_ucredits: (out): the final amount, which is the amount last promised to the host
  * @error: an error from the ledger
  *
  * Closes the lease without contacting the host.

@@ -6,30 +6,31 @@
 
 #include <string.h>
 
-/* Reading a chunk of a file may take this long over a slow link. */
+/* The timeout for reading one chunk of a running job's file, which is slow over a slow link. */
 #define READ_TIMEOUT_MS 60000
 
-/* This must be well below the job's timeout for collecting. */
+/* How long to wait for the other hosts' lists of output files. This must be well below the job's
+ * timeout for downloading outputs. */
 #define OTHER_LISTS_TIMEOUT_US (30 * G_USEC_PER_SEC)
 #define OTHER_LISTS_POLL_MS 10
 
-/* The state of collecting, which requests the list of outputs, downloads the list if it is not
- * inline, and then downloads the wanted files.
+/* The state of downloading one host's output files. The steps are to request the list of
+ * outputs, download the list if it is too large for the reply, and download the wanted files.
  *
- * If no output pattern matches on any host, all files are wanted. A host without a match
- * therefore waits for the lists of the others. If these are late, all its files are downloaded,
- * and those that turn out to be unwanted are dropped when the result is written. */
+ * If no output pattern matches on any host, all files are wanted. If no pattern matches on this
+ * host, the download therefore waits for the other hosts' lists. If those lists are late, all of
+ * this host's files are downloaded, and unwanted files are dropped when the result is written. */
 typedef struct
 {
   InfStore *store;
   InfFiles *files;
   InfJobSpec *spec;
   InfLeaseOutputs outputs; /* the host's reply */
-  GPtrArray *all_clients;  /* of InfLeaseClient: the job's hosts */
-  gint64 deadline_us;      /* monotonic time at which to stop waiting for their lists */
+  GPtrArray *all_clients;  /* InfLeaseClient for each of the job's hosts */
+  gint64 deadline_us;      /* monotonic time limit for other hosts' lists */
   gboolean has_match;
-  InfFileList *wanted;    /* NULL until the list is filtered */
-  InfFileList *unmatched; /* wanted instead if no host has a match; NULL if that adds nothing */
+  InfFileList *wanted;    /* files to download; NULL until chosen */
+  InfFileList *unmatched; /* files to get if no pattern matches anywhere, or NULL */
   InfStorePins *pins;
 } Collect;
 
@@ -109,7 +110,8 @@ choose_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable
             ? inf_stored_list_get (collect->store, &collect->outputs.list, &error)
             : inf_file_list_ref (collect->outputs.files);
 
-  /* The caller would mistake this code for a full local disk, and wait. */
+  /* Don't report an oversized list as TOO_LARGE. The caller would take that to mean a full local
+   * disk, and wait for space. */
   if (g_error_matches (error, INF_ERROR, INF_ERROR_TOO_LARGE))
     error->code = INF_ERROR_INVALID;
   if (!all)
@@ -170,9 +172,8 @@ on_chosen (GObject *source, GAsyncResult *result, gpointer user_data)
                         g_steal_pointer (&task), g_object_unref);
 }
 
-/* Filters the list in a thread, because it may have 100,000 entries.
- *
- * @task: (transfer full) */
+/* Selects the output files to download. This runs in a thread, because the list may have 100,000
+ * entries. Takes ownership of @task. */
 static void
 choose (GTask *task)
 {
@@ -194,7 +195,7 @@ on_list_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
     g_task_return_error (task, error);
 }
 
-/* @task: (transfer full) */
+/* Downloads a list of output files that was too large for the reply. Takes ownership of @task. */
 static void
 fetch_list (GTask *task)
 {
@@ -233,7 +234,7 @@ on_outputs (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_lease_client_collect_async:
- * @client: must be stopped
+ * @client: a client whose host has stopped the job
  * @spec: selects the wanted outputs
  * @all_clients: (element-type InfLeaseClient): all of the job's clients that are collecting
  * @cancellable: (nullable)
@@ -287,7 +288,7 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_lease_client_read_async:
- * @client: must be prepared
+ * @client: a client whose host has received the input files
  * @path: a file in /job, or "" for the list of files
  * @cancellable: (nullable)
  *

@@ -12,21 +12,21 @@ struct _InfLeaseClient
   InfEndpoint *endpoint;
   InfPublicKey host_key;
   char *host_name;
-  guint64 session; /* the host's gossip session when payments started */
+  guint64 session; /* host's session number; changes if the host restarts */
   InfLeaseRequest request;
-  InfLease *lease;           /* NULL until granted */
-  InfLeasePayer *payer;      /* NULL until payments start */
-  GBytes *bill;              /* NULL until the host has stopped */
-  char *end_reason;          /* NULL unless the host ended the lease itself */
+  InfLease *lease;           /* the signed lease; NULL until granted */
+  InfLeasePayer *payer;      /* sends the payments; NULL until they start */
+  GBytes *bill;              /* the host's signed bill; NULL until stopped */
+  char *end_reason;          /* why the host ended the lease, or NULL */
   GBytes *statement;         /* the host's signed list of outputs, once received */
   gboolean has_listed;       /* the host's list of outputs was read */
-  gboolean has_match;        /* a file on that list matches an output pattern */
-  InfLeaseProgress progress; /* of the current upload or download */
-  guint poll_timer;          /* runs during a long call */
+  gboolean has_match;        /* a listed file matches an output pattern */
+  InfLeaseProgress progress; /* progress of the current upload or download */
+  guint poll_timer;          /* polls the host's progress during a transfer */
   gboolean is_stopped;       /* the host confirmed that no process is left */
   gint64 keepalive_us;       /* when the last keepalive was sent */
   gboolean is_polling;       /* a progress request is pending */
-  gboolean is_restored;      /* from before a node restart; see signed_ucredits */
+  gboolean is_restored;      /* the lease dates from before this node restarted */
   guint64 signed_ucredits;
 };
 
@@ -37,7 +37,7 @@ void inf_lease_client_call (InfLeaseClient *client, const char *method, GBytes *
 GBytes *inf_lease_client_take_reply (GObject *source, GAsyncResult *result, GTask *task);
 void inf_lease_client_set_progress (InfLeaseClient *client, const InfLeaseProgress *progress);
 
-/* inf-lease-client-progress.c */
+/* Defined in inf-lease-client-progress.c. */
 void inf_lease_client_call_long (InfLeaseClient *client, const char *method, GBytes *request,
                                  GCancellable *cancellable, GAsyncReadyCallback callback,
                                  GTask *task);

@@ -7,7 +7,8 @@
 
 #define POLL_INTERVAL_S 2
 #define KEEPALIVE_INTERVAL_US (10 * G_TIME_SPAN_SECOND)
-/* On a slow link, the reply is queued behind file data. */
+/* The timeout of a progress request. It is long, because on a slow link the reply is queued
+ * behind file data. */
 #define POLL_TIMEOUT_MS 60000
 
 static void

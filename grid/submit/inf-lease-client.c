@@ -5,9 +5,9 @@
 #include <string.h>
 
 #define REQUEST_TIMEOUT_MS 10000
-/* This is longer than any grace period. */
+/* How long to wait for the program to exit after SIGTERM. This is longer than any grace period. */
 #define TERMINATE_TIMEOUT_MS 60000
-#define STOP_TIMEOUT_MS 9000 /* the state machine waits 10 s */
+#define STOP_TIMEOUT_MS 9000 /* below the job state machine's 10 s timeout */
 
 G_DEFINE_FINAL_TYPE (InfLeaseClient, inf_lease_client, G_TYPE_OBJECT)
 
@@ -67,7 +67,7 @@ inf_lease_client_init (InfLeaseClient *self)
 /**
  * inf_lease_client_new:
  * @host_key: verifies the host's signatures
- * @host_name: for messages
+ * @host_name: the host's name, for error messages
  *
  * Returns: (transfer full): a client without a lease
  */
@@ -87,9 +87,11 @@ inf_lease_client_new (InfJobContext *context, InfEndpoint *endpoint, const InfPu
 /**
  * inf_lease_client_new_held:
  * @lease: a lease from before this node restarted
- * @signed_ucredits: the highest voucher that may have been sent
+ * @signed_ucredits: the highest amount that this node may have promised to the host before the
+ *   restart
  *
- * Returns: (transfer full): a client that can be stopped, collected from and closed, but cannot pay
+ * Returns: (transfer full): a client that can stop the job, download its outputs and close the
+ *   lease, but cannot pay for more running time
  */
 InfLeaseClient *
 inf_lease_client_new_held (InfJobContext *context, InfEndpoint *endpoint,
@@ -216,7 +218,7 @@ copy_request (InfLeaseRequest *to, const InfLeaseRequest *from)
 
 /**
  * inf_lease_client_request_async:
- * @request: copied
+ * @request: the requested terms, which are copied
  * @cancellable: (nullable)
  *
  * Requests a lease. Succeeds if the host signs terms that match @request.
@@ -259,7 +261,7 @@ on_prepared (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_lease_client_prepare_async:
- * @client: must hold a lease
+ * @client: a client that holds a lease
  * @cancellable: (nullable)
  *
  * Sends the job's file list, participants and limits. Completes when the host has every file.
@@ -315,7 +317,7 @@ checked_free (gpointer data)
 
 /**
  * inf_lease_client_check_async:
- * @client: must be prepared
+ * @client: a client whose host has received the input files
  * @cancellable: (nullable)
  *
  * Runs the pre-launch check, in which the host starts its sandbox and pings the job's other nodes.
@@ -388,7 +390,9 @@ on_ended (InfLeasePayer *payer, int code, const char *reason, gpointer user_data
  * inf_lease_client_start_paying:
  * @escrowed_ucredits: the credits reserved for this lease
  * @now_us: the monotonic start time, which must be the same for all hosts of a job
- * @error: set if the reserved credits do not cover the first step
+ * @error: set if the reserved credits do not cover the first payment
+ *
+ * Starts paying the host at regular intervals.
  */
 gboolean
 inf_lease_client_start_paying (InfLeaseClient *client, guint64 escrowed_ucredits,
@@ -406,14 +410,15 @@ inf_lease_client_start_paying (InfLeaseClient *client, guint64 escrowed_ucredits
   return inf_lease_payer_start (client->payer, now_us, error);
 }
 
-/* Returns the host's gossip session number from when payments started. */
+/* Returns the session number that the host announced through gossip when payments started. A
+ * different number later means that the host has restarted. */
 guint64
 inf_lease_client_get_session (InfLeaseClient *client)
 {
   return client->session;
 }
 
-/* See inf_lease_payer_get_outage_us(). */
+/* Returns how long the host has left the latest payment unacknowledged, or 0. */
 gint64
 inf_lease_client_get_outage_us (InfLeaseClient *client)
 {
@@ -458,7 +463,7 @@ on_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_lease_client_stop_async:
- * @client: must hold a lease
+ * @client: a client that holds a lease
  * @reason: a one-line message for the host's owner
  *
  * Stops the job on the host. Completes when no process is left there and the bill has arrived.

@@ -7,7 +7,8 @@
 
 #include <string.h>
 
-/* An unacknowledged voucher is resent, because the host's disk may have been full. */
+/* How long to wait for the host to acknowledge a payment. The payment is then resent, because
+ * the host's disk may have been full. */
 #define PAY_TIMEOUT_MS 5000
 #define OUTAGE_TICK_US G_TIME_SPAN_SECOND
 
@@ -20,10 +21,10 @@ struct _InfLeasePayer
   char *host_name;
   InfLease *lease;
   InfMeterClient *meter;
-  GCancellable *cancellable; /* for the voucher in flight */
+  GCancellable *cancellable; /* cancels the payment being sent */
   guint timer;
   InfLinkHold *hold;
-  InfVoucher voucher; /* the latest voucher */
+  InfVoucher voucher; /* the latest signed promise to pay */
   gboolean is_unacknowledged;
   gint64 signed_us;
   gboolean must_resend;
@@ -92,7 +93,7 @@ inf_lease_payer_init (InfLeasePayer *self)
 
 /**
  * inf_lease_payer_new:
- * @host_name: for messages
+ * @host_name: the host's name, for error messages
  * @escrowed_ucredits: the credits reserved for @lease
  * @time_limit_us: the maximum running time
  *
@@ -140,12 +141,13 @@ on_paid (GObject *source, GAsyncResult *result, gpointer user_data)
       return;
     }
   self->must_resend = !reply;
-  /* The meter handles other failures: it ends the lease if a voucher stays unacknowledged. */
+  /* Other failures need no handling here, because the lease is ended if a payment stays
+   * unacknowledged. */
   poll_meter (self);
 }
 
-/* Records the voucher in the ledger before sending it, so that a crash cannot lose it. A full
- * disk is treated like a network outage. */
+/* Sends the latest payment (voucher). It is recorded in the ledger first, so that a crash cannot
+ * lose it. A full disk is treated like a network outage. */
 static void
 send_voucher (InfLeasePayer *self)
 {
@@ -248,8 +250,8 @@ inf_lease_payer_start (InfLeasePayer *payer, gint64 now_us, GError **error)
   if (!inf_meter_client_start (payer->meter, now_us, error))
     return FALSE;
   payer->is_started = TRUE;
-  /* Hold the link one step longer than the meter waits, so that the meter's more specific error
-   * is reported first. */
+  /* Keep the connection open one payment interval longer than the wait for an acknowledgement.
+   * The more specific error about unacknowledged payments is then reported first. */
   const InfLeaseTerms *terms = inf_lease_get_terms (payer->lease);
   payer->hold = inf_links_hold (payer->context->links, inf_endpoint_get_peer_id (payer->endpoint),
                                 2 * terms->step_us + terms->grace_us);
@@ -260,7 +262,7 @@ inf_lease_payer_start (InfLeasePayer *payer, gint64 now_us, GError **error)
 /**
  * inf_lease_payer_finish:
  *
- * Stops signing vouchers. May be called more than once.
+ * Stops paying the host. May be called more than once.
  */
 void
 inf_lease_payer_finish (InfLeasePayer *payer)
@@ -276,8 +278,8 @@ inf_lease_payer_finish (InfLeasePayer *payer)
 /**
  * inf_lease_payer_get_outage_us:
  *
- * Returns: how long the latest voucher has been unacknowledged, or 0. During that time, `spent` is
- *   emitted every second
+ * Returns: how long the host has left the latest payment unacknowledged, or 0. During that time,
+ *   `spent` is emitted every second
  */
 gint64
 inf_lease_payer_get_outage_us (InfLeasePayer *payer)
@@ -293,10 +295,10 @@ inf_lease_payer_is_started (InfLeasePayer *payer)
 
 /**
  * inf_lease_payer_settle:
- * @payer: must have started
+ * @payer: a payer that has started
  * @bill: (nullable): the host's verified bill, or %NULL if there is none
- * @ret_settlement: (out): the amount of @bill if it is acceptable, otherwise that of the last
- *   voucher
+ * @ret_settlement: (out): the final payment: the amount of @bill if that is acceptable, otherwise
+ *   the amount last promised to the host
  *
  * Stops paying and determines the final amount.
  */

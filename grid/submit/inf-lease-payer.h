@@ -11,12 +11,16 @@ G_DECLARE_FINAL_TYPE (InfLeasePayer, inf_lease_payer, INF, LEASE_PAYER, GObject)
 /**
  * InfLeasePayer:
  *
- * Pays for one lease in steps while the program is running. It records each voucher in the ledger,
- * sends it, and passes the host's acknowledgement to the meter.
+ * Pays for one lease at regular intervals while the program is running. Each payment is a voucher,
+ * a signed promise to pay for the running time so far. The payer records the voucher in the ledger,
+ * sends it, and passes the host's acknowledgement to #InfMeterClient.
  *
  * Signals:
+ *
  * `spent` (guint64 ucredits): the cost of the running time so far
+ *
  * `credits-low`: the reserved credits only cover the program's grace period; emitted once
+ *
  * `ended` (int code, char *reason): no more vouchers will be signed; emitted once
  */
 

@@ -6,7 +6,9 @@
 
 #include <string.h>
 
-/* Decides when and how much the submitter pays for one lease. It does no I/O.
+/* Decides when and how much the submitter pays for one lease. It does no I/O. Each payment is a
+ * voucher, a signed promise to pay for the running time so far. A step is the lease's payment
+ * interval, and the settlement is the final payment.
  *
  *             start                      finish
  *   READY ─────────────▶ RUNNING ─────────────────────▶ FINISHED
@@ -61,8 +63,8 @@ duration_ms (const InfLease *lease)
 
 /**
  * inf_meter_client_new:
- * @lease: a reference is taken
- * @escrowed_ucredits: the reserved credits, which no voucher exceeds
+ * @lease: the lease to pay for; the meter holds a reference
+ * @escrowed_ucredits: the reserved credits, which the payments never exceed
  * @time_limit_us: the maximum running time, greater than 0
  *
  * Returns: (transfer full): a meter that has not started
@@ -80,10 +82,10 @@ inf_meter_client_new (InfLease *lease, guint64 escrowed_ucredits, gint64 time_li
 
 /**
  * inf_meter_client_restore:
- * @lease: a lease from before this node restarted; a reference is taken
- * @signed_ucredits: the highest voucher that may have been sent
+ * @lease: a lease from before this node restarted; the meter holds a reference
+ * @signed_ucredits: the highest amount that this node may have promised to the host
  *
- * Returns: (transfer full): a finished meter, for settling
+ * Returns: (transfer full): a finished meter, which can only compute the final payment
  */
 InfMeterClient *
 inf_meter_client_restore (InfLease *lease, guint64 signed_ucredits)
@@ -91,7 +93,8 @@ inf_meter_client_restore (InfLease *lease, guint64 signed_ucredits)
   guint64 price_ucredits = inf_lease_get_terms (lease)->price_ucredits;
   InfMeterClient *meter = inf_meter_client_new (lease, signed_ucredits, G_MAXINT64);
 
-  /* The voucher's duration was not stored, so use the longest duration that has the same cost. */
+  /* Only the promised amount was saved, not the running time it covers. Use the longest time
+   * that has the same cost. */
   meter->covers_ms
       = MIN (inf_price_affordable_ms (price_ucredits, signed_ucredits), duration_ms (lease));
   meter->phase = FINISHED;
@@ -132,9 +135,10 @@ elapsed_us (const InfMeterClient *meter, gint64 now_us)
 /**
  * inf_meter_client_start:
  * @now_us: monotonic time
- * @error: #INF_ERROR_NO_CREDITS if the reserved credits do not cover the first step
+ * @error: #INF_ERROR_NO_CREDITS if the reserved credits do not cover the first payment
  *
- * Starts the meter. The first voucher is due immediately; get it from inf_meter_client_poll().
+ * Starts measuring the running time. The first payment (voucher) is due immediately; get it from
+ * inf_meter_client_poll().
  */
 gboolean
 inf_meter_client_start (InfMeterClient *meter, gint64 now_us, GError **error)
@@ -159,7 +163,7 @@ inf_meter_client_start (InfMeterClient *meter, gint64 now_us, GError **error)
 }
 
 /* Returns the running time at which the job must stop. If credits are the limit, that is half a
- * step before they run out, so that the program has ended before any unpaid time. */
+ * payment interval before they run out, so that the program has ended before any unpaid time. */
 static gint64
 stop_at_us (const InfMeterClient *meter, InfMeterClientAction *ret_action)
 {
@@ -187,7 +191,8 @@ cover_limit_ms (const InfMeterClient *meter)
   return MIN (affordable_ms (meter), meter->time_limit_ms);
 }
 
-/* Returns the running time at which the next voucher is due, or G_MAXINT64 if there are no more. */
+/* Returns the running time at which the next payment is due, or G_MAXINT64 if there are no more
+ * payments. */
 static gint64
 pay_at_us (const InfMeterClient *meter)
 {
@@ -215,7 +220,8 @@ make_voucher (InfMeterClient *meter, gint64 now_us, InfVoucher *ret_voucher)
   ret_voucher->cumulative_ucredits = inf_price_cost (terms->price_ucredits, meter->covers_ms);
 }
 
-/* Excludes time that no voucher covers, as the host's meter does. */
+/* Moves the start time forward, so that time that was not paid for (a network outage) does not
+ * count as running time. The host does the same. */
 static void
 skip_outage (InfMeterClient *meter, gint64 now_us)
 {
@@ -226,12 +232,12 @@ skip_outage (InfMeterClient *meter, gint64 now_us)
 /**
  * inf_meter_client_poll:
  * @now_us: monotonic time
- * @ret_voucher: (out): the voucher to sign and send; set only for %INF_METER_CLIENT_PAY
+ * @ret_voucher: (out): the payment (voucher) to sign and send; set only for %INF_METER_CLIENT_PAY
  *
- * Determines the next action. Record a voucher with inf_ledger_note_signed() before sending it:
- * after a crash, the ledger must know about every voucher that a host may hold.
+ * Determines whether to wait, pay or stop the job. Record a voucher with inf_ledger_note_signed()
+ * before sending it: after a crash, the ledger must know about every voucher that a host may hold.
  *
- * Returns: the action; a stop is repeated until inf_meter_client_finish()
+ * Returns: the action; a stop action is returned again on each call until inf_meter_client_finish()
  */
 InfMeterClientAction
 inf_meter_client_poll (InfMeterClient *meter, gint64 now_us, InfVoucher *ret_voucher)
@@ -293,8 +299,10 @@ inf_meter_client_get_credits_low_us (const InfMeterClient *meter)
 
 /**
  * inf_meter_client_acknowledged:
- * @cumulative_ucredits: the highest voucher that the host has acknowledged
+ * @cumulative_ucredits: the highest total payment that the host has acknowledged
  * @now_us: monotonic time
+ *
+ * Records the host's acknowledgement of a payment, which allows the next payment to be sent.
  */
 void
 inf_meter_client_acknowledged (InfMeterClient *meter, guint64 cumulative_ucredits, gint64 now_us)
@@ -318,7 +326,7 @@ inf_meter_client_set_escrowed (InfMeterClient *meter, guint64 escrowed_ucredits)
  * inf_meter_client_finish:
  * @now_us: the monotonic time at which the program ended or was told to stop
  *
- * Stops the meter, in any state. No more vouchers are due afterwards.
+ * Stops measuring the running time, in any state. No more periodic payments are due afterwards.
  */
 void
 inf_meter_client_finish (InfMeterClient *meter, gint64 now_us)
@@ -340,13 +348,13 @@ settle (const InfMeterClient *meter, guint64 served_ms, InfSettlement *ret_settl
 
 /**
  * inf_meter_client_settle_bill:
- * @meter: must be finished
- * @bill: verified by inf_bill_verify()
- * @ret_settlement: (out): the settlement for the billed time; unchanged on failure
+ * @meter: a finished meter
+ * @bill: the host's bill, verified by inf_bill_verify()
+ * @ret_settlement: (out): the final payment for the billed time; unchanged on failure
  * @error: #INF_ERROR_INVALID if the bill is not acceptable
  *
- * Accepts a bill that does not exceed the last voucher, and exceeds the locally measured time by at
- * most one step. Otherwise, use inf_meter_client_settle_without_bill().
+ * Accepts a bill that does not exceed the amount promised so far, and exceeds the locally measured
+ * time by at most one payment interval. If this fails, use inf_meter_client_settle_without_bill().
  */
 gboolean
 inf_meter_client_settle_bill (InfMeterClient *meter, const InfBill *bill,
@@ -378,12 +386,12 @@ inf_meter_client_settle_bill (InfMeterClient *meter, const InfBill *bill,
 
 /**
  * inf_meter_client_settle_without_bill:
- * @meter: must be finished
- * @ret_settlement: (out): the settlement to record, sign and deliver later
+ * @meter: a finished meter
+ * @ret_settlement: (out): the final payment to record, sign and deliver later
  *
- * Settles without an acceptable bill. The amount is that of the last voucher, because the host may
- * hold it and is entitled to it. A smaller amount could leave the host with credits that were never
- * paid.
+ * Determines the final payment when there is no acceptable bill. The amount is that of the last
+ * signed promise to pay (voucher), because the host may hold that voucher and is entitled to it. A
+ * smaller amount could leave the host with credits that were never paid.
  */
 void
 inf_meter_client_settle_without_bill (InfMeterClient *meter, InfSettlement *ret_settlement)
@@ -408,7 +416,7 @@ inf_meter_client_get_spent_ucredits (const InfMeterClient *meter, gint64 now_us)
 /**
  * inf_meter_client_get_signed_ucredits:
  *
- * Returns: the highest voucher so far, which is the most that the host can claim
+ * Returns: the total amount promised to the host so far, which is the most that the host can claim
  */
 guint64
 inf_meter_client_get_signed_ucredits (const InfMeterClient *meter)

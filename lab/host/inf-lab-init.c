@@ -46,7 +46,8 @@ typedef struct
   GArray *commands; /* (element-type Command): still running */
 } Init;
 
-/* Sets the default route. The gateway host instead takes all outside addresses itself. */
+/* Connects a host to the simulated internet by setting its default route. The gateway host
+ * instead takes all the simulated internet addresses itself. */
 static gboolean
 connect_outside (guint index, guint router, const char *const *outside, GError **error)
 {
@@ -78,7 +79,7 @@ set_up_host (Init *init, GVariant *config, GError **error)
   g_variant_get (config, "(u&s&s&s^a&su^a&s)", &index, &init->name, &dir, &etc_hosts, &share,
                  &router, &outside);
   init->name = g_strdup (init->name);
-  /* The host's mounts hide this directory, so the file is opened first. */
+  /* Open the crash log now, because the host's mounts will hide its directory. */
   crashes = g_build_filename (dir, INF_LAB_CRASHES_FILE, NULL);
   init->crashes_fd = open (crashes, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (init->crashes_fd < 0)

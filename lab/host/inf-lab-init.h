@@ -2,10 +2,12 @@
 
 #include <glib.h>
 
-/* The configuration that the supervisor sends to init: host number, name, directory, the file
- * for /etc/hosts, shared paths, the gateway's host number (0 for none), and the outside hosts. */
+/* The configuration that the lab's supervisor sends to a host's init process: host number, name,
+ * directory, the file for /etc/hosts, shared paths, the gateway's host number (0 for none), and
+ * the `NAME=ADDRESS` pairs that simulate the internet. */
 #define INF_LAB_INIT_CONFIG_TYPE "(usssasuas)"
-/* The reply: whether the host is up, and an error message if not. */
+/* The init process's reply to its configuration: whether the host is up, and an error message if
+ * not. */
 #define INF_LAB_INIT_READY_TYPE "(bs)"
 /* A request to init: "exec" or "processes", argv, environment, environment overrides, working
  * directory, and whether stdin becomes the controlling terminal. */

@@ -109,7 +109,8 @@ mount_sys (const char *host_dir)
     umount2 (stage, MNT_DETACH);
 }
 
-/* Errors are ignored, because a machine may lack these files. */
+/* Mounts the host's own /etc/hosts and /etc/hostname. Errors are ignored, because a machine may
+ * lack these files. */
 static void
 mount_etc (const char *host_dir, const char *etc_hosts)
 {
@@ -175,7 +176,8 @@ mount_shares (const char *const *share, const int *fds, GError **error)
   return TRUE;
 }
 
-/* Opens @host_dir first, because any of the mounts may hide it. */
+/* Mounts a host's private directories. @host_dir is opened first, because any of the mounts may
+ * hide it. */
 static gboolean
 mount_all (const char *host_dir, const char *etc_hosts, GError **error)
 {

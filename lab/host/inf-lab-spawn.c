@@ -12,12 +12,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* These variables refer to the session and directories outside the lab. */
+/* The environment variables that commands in a lab host do not inherit. They refer to the
+ * session and directories outside the lab. */
 static const char *const dropped[]
     = { "XDG_STATE_HOME",           "XDG_DATA_HOME", "XDG_CONFIG_HOME", "XDG_CACHE_HOME",
         "DBUS_SESSION_BUS_ADDRESS", "TMPDIR",        "INFINITY_LAB_DIR" };
 
-/* Jobs with a shared folder need /dev/fuse, and they run unprivileged. */
+/* Returns whether every user can open /dev/fuse. Jobs with a shared folder need the device, and
+ * they run unprivileged. */
 static gboolean
 is_fuse_open_to_all (void)
 {

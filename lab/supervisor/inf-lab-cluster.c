@@ -20,7 +20,7 @@ typedef struct
   gboolean cut;
   double rate_mbit;
   double delay_ms;
-  GPid delay_pid; /* the delay process, or 0 if none is running */
+  GPid delay_pid; /* the process that delays packets, or 0 if none is running */
   gboolean has_rules;
 } LinkState;
 
@@ -36,7 +36,8 @@ struct _InfLabCluster
   const char *rules_tool; /* (nullable): the variant of iptables-restore that works here */
 };
 
-/* The first tool that works is used from then on. Mixing them would leave two rule sets active. */
+/* The variants of iptables-restore to try. The first one that works is used from then on,
+ * because mixing them would leave two rule sets active. */
 static const char *const rules_tools[]
     = { "iptables-restore", "iptables-nft-restore", "iptables-legacy-restore" };
 
@@ -108,7 +109,8 @@ apply_cut (InfLabCluster *machines, guint i, GError **error)
                                        !machines->links[i].cut, error);
 }
 
-/* Changing the delay replaces the bridge port, so a cut must be applied again. */
+/* Applies the configured network delay to host @i. Changing the delay replaces the host's bridge
+ * port, so a disconnected host must be disconnected again. */
 static gboolean
 apply_delay (InfLabCluster *machines, guint i, GError **error)
 {
@@ -139,7 +141,7 @@ apply_delay (InfLabCluster *machines, guint i, GError **error)
   return !state->cut || apply_cut (machines, i, error);
 }
 
-/* Removes the bridge port and the delay process of a host that is down. */
+/* Removes the bridge port of a host that is down, and stops the process that delays its packets. */
 static void
 unplug (InfLabCluster *machines, guint i)
 {

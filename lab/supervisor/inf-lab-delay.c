@@ -28,7 +28,8 @@
 #define MAX_FRAME_BYTES (64 * 1024 + 256)
 /* Frames are dropped while this much is queued in one direction. */
 #define MAX_QUEUE_BYTES (64 * 1024 * 1024)
-/* Buffers frames while this process waits for a CPU or sends to a rate-limited link. */
+/* The size of the socket buffers. They hold frames while this process waits for a CPU or sends
+ * to a rate-limited link. */
 #define SOCKET_BUFFER_BYTES (16 * 1024 * 1024)
 
 typedef struct

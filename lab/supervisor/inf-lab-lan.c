@@ -131,8 +131,8 @@ inf_lab_lan_unplug (guint index, GError **error)
 /**
  * inf_lab_lan_add_delay_port:
  *
- * Detaches "pN" from the bridge and adds the pair "qN" and "lN". The caller must then forward
- * frames between "pN" and "qN".
+ * Makes space for a packet delay on host N: detaches its port "pN" from the bridge, and attaches a
+ * new veth pair, "qN" and "lN". The caller must then forward frames between "pN" and "qN".
  */
 gboolean
 inf_lab_lan_add_delay_port (guint index, GError **error)

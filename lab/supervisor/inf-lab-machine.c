@@ -86,7 +86,8 @@ exec_host (int init_fd, int listen_fd)
 /**
  * inf_lab_machine_spawn:
  *
- * Starts the init process of a host that is down. It then waits for inf_lab_machine_configure().
+ * Starts the init process of a host that is down. That process then waits for
+ * inf_lab_machine_configure().
  */
 gboolean
 inf_lab_machine_spawn (InfLabMachine *machine, GError **error)
@@ -120,7 +121,8 @@ inf_lab_machine_spawn (InfLabMachine *machine, GError **error)
  * @machine: a host that has just been spawned and has an eth0
  * @share: (array zero-terminated=1): paths that stay visible in the host
  * @router: the gateway's host number, or 0 for none
- * @outside: (array zero-terminated=1): `NAME=ADDRESS` pairs served by the gateway
+ * @outside: (array zero-terminated=1): `NAME=ADDRESS` pairs of simulated internet addresses, which
+ *   the gateway answers for
  *
  * Sends the configuration to the host. Call inf_lab_machine_await() for the result.
  */
@@ -161,8 +163,9 @@ inf_lab_machine_await (InfLabMachine *machine, GError **error)
   return up;
 }
 
-/* Waits with a timeout, because a process stuck in the kernel, for example on an unreachable NFS
- * server, would otherwise block the supervisor. */
+/* Waits for a killed host's init process to exit. The wait has a timeout, because a process
+ * stuck in the kernel, for example on an unreachable NFS server, would otherwise block the whole
+ * lab. */
 static void
 await_exit (InfLabMachine *machine)
 {

@@ -117,7 +117,7 @@ send_reply (int fd, const GError *failure, GVariant *status)
   return FALSE;
 }
 
-/* Returns %FALSE if the supervisor should exit. */
+/* Performs a request and sends the reply. Returns %FALSE if the supervisor should exit. */
 static gboolean
 handle_request (Supervisor *supervisor, int fd, GVariant *request)
 {
@@ -199,7 +199,8 @@ serve (Supervisor *supervisor)
     }
 }
 
-/* Returns %FALSE if the process that started the lab has exited. */
+/* Reports the result of startup to the process that started the lab. Returns %FALSE if that
+ * process has exited. */
 static gboolean
 report_start (int owner_fd, const GError *failure)
 {
@@ -233,7 +234,8 @@ inf_lab_supervisor_run (const char *name, guint n_hosts, gboolean keep, const ch
   g_autoptr (GError) error = NULL;
   gboolean started;
 
-  /* Leave the terminal's session, so that Ctrl+C does not stop the lab before its parent. */
+  /* Leave the terminal's session, so that Ctrl+C does not stop the lab before the process that
+   * started it. */
   setsid ();
   fcntl (owner_fd, F_SETFD, FD_CLOEXEC);
   started = block_signals (&supervisor)
@@ -248,7 +250,7 @@ inf_lab_supervisor_run (const char *name, guint n_hosts, gboolean keep, const ch
   if (started && keep)
     {
       close (owner_fd);
-      supervisor.owner_fd = -1; /* poll() ignores it */
+      supervisor.owner_fd = -1; /* poll() ignores negative descriptors */
     }
   if (started)
     {

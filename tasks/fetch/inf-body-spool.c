@@ -16,7 +16,8 @@ inf_body_spool_init (InfBodySpool *spool)
   *spool = (InfBodySpool){ .fd = -1 };
 }
 
-/* Creates the file in the working directory, which has the job's disk space. */
+/* Creates the temporary file for a long body. The file goes in the working directory, which has
+ * the job's disk space. */
 static bool
 open_file (InfBodySpool *spool, InfTaskError *error)
 {
@@ -107,7 +108,7 @@ inf_body_spool_read (const InfBodySpool *spool, uint64_t offset, char *ret_data,
   return true;
 }
 
-/* Empties the spool but keeps its memory for reuse. */
+/* Empties the buffer but keeps its memory for reuse. */
 void
 inf_body_spool_reset (InfBodySpool *spool)
 {

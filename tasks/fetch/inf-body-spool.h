@@ -11,7 +11,7 @@ typedef struct
 {
   char *memory;
   size_t capacity_bytes;
-  int fd; /* -1 while the body is in memory */
+  int fd; /* the temporary file; -1 while the body is in memory */
   uint64_t size_bytes;
 } InfBodySpool;
 

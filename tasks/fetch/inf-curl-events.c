@@ -84,8 +84,8 @@ inf_curl_events_dispatch (InfCurlEvents *self)
     return;
   for (size_t i = 0; i < self->n_fds; i++)
     {
-      /* Report errors as readability, so that libcurl first reads the data that arrived before
-       * them. */
+      /* Report socket errors as readability, so that libcurl first reads the data that arrived
+       * before the error. */
       int ready = (self->fds[i].revents & ~POLLOUT ? CURL_CSELECT_IN : 0)
                   | (self->fds[i].revents & POLLOUT ? CURL_CSELECT_OUT : 0);
 

@@ -8,8 +8,8 @@
 #include <string.h>
 
 #define PROGRESS_S 0.5
-/* A rank holds at most this many times its concurrency in URLs, including those that await a
- * retry. */
+/* The URLs assigned to one rank, including those that await a retry, are limited to this many
+ * times --concurrency. */
 #define MAX_ASSIGNED_FACTOR 32
 #define MAX_MESSAGE_BYTES ((size_t)1 << 20)
 
@@ -19,7 +19,7 @@ typedef struct
   uint32_t n_assigned;
   InfFetchReport report;
   bool is_end_sent;
-  MPI_Request request; /* of the last message to this rank */
+  MPI_Request request; /* tracks the last message sent to this rank */
   char *message;
   size_t capacity;
 } Worker;
@@ -39,7 +39,7 @@ struct InfFetchDispatcher
   size_t report_capacity;
 };
 
-/* Receives one report. Returns whether there was one. */
+/* Receives one status report from a rank. Returns whether a report had arrived. */
 static bool
 receive_report (InfFetchDispatcher *self)
 {
@@ -70,8 +70,8 @@ receive_report (InfFetchDispatcher *self)
   return true;
 }
 
-/* Returns how many more URLs to send to @worker. It gets extra URLs so that it does not wait for
- * messages, except near the end, when that would leave other ranks idle. */
+/* Returns how many more URLs to send to @worker. A rank gets extra URLs so that it never waits
+ * for messages, except near the end of the list, when extra URLs would leave other ranks idle. */
 static uint32_t
 count_wanted (const InfFetchDispatcher *self, const Worker *worker)
 {
@@ -100,7 +100,8 @@ append (Worker *worker, size_t size_bytes, const InfFetchUrl *url)
   return needed;
 }
 
-/* Sends @rank more URLs or the end marker. Returns whether a message was sent. */
+/* Sends @rank more URLs, or the empty message that ends the run. Returns whether a message was
+ * sent. */
 static bool
 send_work (InfFetchDispatcher *self, int rank)
 {
@@ -172,7 +173,8 @@ inf_fetch_dispatcher_is_done (const InfFetchDispatcher *self)
 
 /**
  * inf_fetch_dispatcher_new:
- * @list must be complete and must outlive the dispatcher.
+ *
+ * Creates the dispatcher. @list must already contain all URLs, and must outlive the dispatcher.
  */
 InfFetchDispatcher *
 inf_fetch_dispatcher_new (const InfTask *task, const InfFetchOptions *options, InfFetchList *list)
@@ -191,7 +193,7 @@ inf_fetch_dispatcher_new (const InfTask *task, const InfFetchOptions *options, I
   return self;
 }
 
-/* Call this only after inf_fetch_dispatcher_is_done() returns true. */
+/* Frees the dispatcher. Call this only after inf_fetch_dispatcher_is_done() returns true. */
 void
 inf_fetch_dispatcher_free (InfFetchDispatcher *self)
 {

@@ -8,16 +8,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Rank 0 holds the list and assigns URLs as ranks finish earlier ones. The per-host limit is
- * enforced here for all ranks together, so a hundred ranks load a server no more than one does.
- * A host's URLs preferably go to the rank that already has a connection to it and its
- * robots.txt. An idle rank steals them.
+/* Rank 0 holds the URL list and assigns URLs as ranks finish earlier ones. The --per-host limit
+ * is enforced here for all ranks together, so a hundred ranks load a web server no more than one
+ * rank does. A web server's URLs preferably go to the rank that already has a connection to that
+ * server and its robots.txt. An idle rank takes over URLs from other ranks.
  *
- * Each site with an assignable URL is in exactly one queue: that of its rank or, if it has no
- * rank yet, the extra queue at index n_ranks. */
+ * Each web server (site) with an assignable URL is in exactly one queue: the queue of its rank
+ * or, if the site has no rank yet, the extra queue at index n_ranks. */
 
 #define NONE UINT32_MAX
-/* Some editors start UTF-8 files with this. */
+/* Some editors start UTF-8 files with these bytes. */
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 /* Makes sure that an array of @n elements has space for one more, doubling it when it is full. */
@@ -156,8 +156,8 @@ inf_fetch_list_clear (InfFetchList *list)
   *list = (InfFetchList){ .urls = NULL };
 }
 
-/* Writes the site's key, "PART HOST", with the host in lowercase and without the port. Returns
- * the key's length. */
+/* Writes the lookup key of @url's web server: @part (a rank number), a space, and the hostname
+ * in lowercase without the port. Returns the key's length. */
 static size_t
 name_site (const InfFetchUrl *url, int part, char *ret_name)
 {
@@ -200,14 +200,16 @@ find_site (InfFetchList *list, const InfFetchUrl *url, int part, uint32_t max_ou
   return (uint32_t)list->n_sites++;
 }
 
-/* Returns whether @site has a waiting URL and is below its limit. */
+/* Returns whether the web server @site has an unassigned URL and is below its limit of
+ * simultaneous requests. */
 static bool
 can_assign (const InfFetchSite *site)
 {
   return site->first != NONE && site->n_out < site->max_out;
 }
 
-/* Appends a site to its queue if it can assign a URL and is not queued yet. */
+/* Appends a web server to its rank's queue, if one of its URLs can be assigned and it is not
+ * queued yet. */
 static void
 queue_site (InfFetchList *list, uint32_t index)
 {
@@ -227,9 +229,9 @@ queue_site (InfFetchList *list, uint32_t index)
 
 /**
  * inf_fetch_list_partition:
- * @list: must be complete, with finished URLs marked as done
- * @is_static: split the list and @per_host equally among the ranks
- * @per_host: the limit on simultaneous URLs per host
+ * @list: must contain all URLs, with finished URLs marked as done
+ * @is_static: whether to split the list and @per_host equally among the ranks
+ * @per_host: the limit on simultaneous URLs per web server
  *
  * Prepares the list for inf_fetch_list_take().
  */
@@ -270,8 +272,8 @@ inf_fetch_list_partition (InfFetchList *list, int n_ranks, bool is_static, uint3
     }
 }
 
-/* Returns the queue that @rank takes from: its own, then the unassigned one, then another
- * rank's. */
+/* Returns the queue from which @rank gets its next URL: its own queue if that is not empty,
+ * otherwise the queue of unassigned web servers, otherwise another rank's queue. */
 static InfFetchQueue *
 choose_queue (const InfFetchList *list, int rank)
 {
@@ -290,7 +292,8 @@ choose_queue (const InfFetchList *list, int rank)
 /**
  * inf_fetch_list_take:
  *
- * Assigns a URL to @rank. Call inf_fetch_list_release() with its site when it is finished.
+ * Assigns a URL to @rank. When the URL is finished, call inf_fetch_list_release() with the URL's
+ * `site` field.
  *
  * Returns: (nullable): the URL, or %NULL if none can be assigned now
  */
@@ -318,7 +321,8 @@ inf_fetch_list_take (InfFetchList *list, int rank)
   return url;
 }
 
-/* Records that one URL of @site is finished. */
+/* Records that one URL of the web server with index @site is finished, so that another can be
+ * assigned. */
 void
 inf_fetch_list_release (InfFetchList *list, uint32_t site)
 {

@@ -13,25 +13,27 @@ typedef struct
 {
   const char *text;
   uint32_t length;
-  uint32_t next; /* next URL of the same site */
+  uint32_t next; /* index of the next URL on the same web server */
   uint32_t site;
   bool is_done; /* fetched by an earlier run */
 } InfFetchUrl;
 
-/* The URLs of one web host. With --static, each rank has its own site for the host. */
+/* The URLs of one web server (a site). With --static, each rank has its own InfFetchSite for
+ * that server. */
 typedef struct
 {
   char *name;
-  uint32_t first; /* first waiting URL */
+  uint32_t first; /* index of the first URL not yet assigned to a rank */
   uint32_t last;
   uint32_t n_out;
   uint32_t max_out;
-  uint32_t part; /* the assigned rank, or n_ranks for none */
-  uint32_t next; /* next site in the queue */
+  uint32_t part; /* the rank that fetches these URLs, or n_ranks for none */
+  uint32_t next; /* index of the next site in the same queue */
   bool is_queued;
 } InfFetchSite;
 
-/* A queue of site indexes. */
+/* A queue of web servers that have URLs to fetch, as indexes into the `sites` array of
+ * InfFetchList. */
 typedef struct
 {
   uint32_t first;
@@ -52,7 +54,7 @@ typedef struct
   InfFetchQueue *queues; /* one per rank, plus one for unassigned sites */
   int n_ranks;
   bool is_static;
-  size_t n_waiting; /* URLs not assigned yet */
+  size_t n_waiting; /* the number of URLs not yet assigned to a rank */
 } InfFetchList;
 
 bool inf_fetch_is_url (const char *text, size_t length);

@@ -28,6 +28,6 @@ typedef struct
 {
   uint32_t n_delayed; /* URLs that await a retry */
   uint32_t n_failed;  /* total URLs without a response */
-  uint32_t must_stop; /* the rank cannot write a file */
-  uint32_t is_last;   /* the rank has received the end marker */
+  uint32_t must_stop; /* set if the rank cannot write a file */
+  uint32_t is_last;   /* set in the rank's final report */
 } InfFetchReport;

@@ -7,9 +7,9 @@
 
 typedef struct
 {
-  char **urls; /* each may hold several URLs, separated by white space */
+  char **urls; /* the URL arguments; each may hold several URLs, separated by white space */
   int n_urls;
-  const char *input;   /* NULL if not given */
+  const char *input;   /* the file that lists URLs; NULL if not given */
   const char **resume; /* output files of earlier runs */
   int n_resume;
   uint64_t concurrency;

@@ -12,8 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* If the other ranks would send rank 0 more than this, the per-rank files are not merged and become
- * the job's output files as they are. */
+/* If the other ranks would send rank 0 more than this many bytes of results, the per-rank files
+ * are not merged. They then become the job's output files as they are. */
 #define MAX_JOINED_BYTES (UINT64_C (256) << 20)
 #define PIECE_BYTES (1 << 20)
 #define WHOLE_PATH "fetch.jsonl"
@@ -83,7 +83,8 @@ is_part (const char *path)
   return strcmp (path + length, ".jsonl") == 0;
 }
 
-/* Collects the reusable lines of earlier runs in TAKEN_PATH. */
+/* Collects the result lines of earlier runs that need no new fetch, and writes them to the file
+ * TAKEN_PATH. */
 static void
 gather_earlier (InfFetchOutput *output, InfFetchList *list, const char *const *resume, int n_resume,
                 InfTaskError *error)

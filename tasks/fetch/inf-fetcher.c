@@ -33,7 +33,7 @@
 #define MIN_SPEED_BYTES_S 1024L
 /* A URL is not retried if the server's Retry-After is longer than this. */
 #define MAX_RETRY_AFTER_S 60
-/* The amount of body data to archive before transfers run again. */
+/* The most body data to write to the WARC archive before the HTTP transfers get to run again. */
 #define MAX_WRITE_BYTES ((size_t)1 << 20)
 #define NONCE_BYTES 16
 #define SHA256_TEXT_SIZE (2 * 32 + 1)
@@ -41,7 +41,7 @@
 typedef struct Fetch Fetch;
 typedef struct Transfer Transfer;
 
-/* A URL from the list, or a robots.txt. */
+/* One download: a URL from the list, or a robots.txt. */
 struct Fetch
 {
   Fetch *next;
@@ -51,7 +51,7 @@ struct Fetch
   InfRobotsEntry *robots; /* set only when fetching a robots.txt */
   unsigned n_retries;
   unsigned n_redirects;
-  int64_t due_ms; /* the time of the retry, while delayed */
+  int64_t due_ms; /* when to retry, while a retry is scheduled */
 };
 
 /* A slot for one concurrent transfer. Its handles and buffers are reused. */
@@ -62,7 +62,7 @@ struct Transfer
   Fetch *fetch;
   CURL *easy;
   char curl_error[CURL_ERROR_SIZE];
-  char problem[160]; /* why a callback aborted it, or empty */
+  char problem[160]; /* why a callback aborted the transfer, or empty */
   struct timespec started;
   InfHttpHead head;
   EVP_MD_CTX *payload;
@@ -71,7 +71,7 @@ struct Transfer
   /* The remaining fields are used with --bodies. A robots.txt also uses @body. */
   InfBodySpool body;
   EVP_MD_CTX *block;
-  char *archived_head; /* NULL until the body begins */
+  char *archived_head; /* headers for the WARC record; NULL until the body begins */
   size_t archived_head_bytes;
   uint64_t n_archived_bytes;
   bool is_record_begun;
@@ -93,7 +93,7 @@ struct InfFetcher
   CURLM *multi;
   InfCurlEvents *events;
   EVP_MD *sha256;
-  char nonce[2 * NONCE_BYTES + 1]; /* identifies the proxy's own responses */
+  char nonce[2 * NONCE_BYTES + 1]; /* only the proxy repeats this, marking its own responses */
   struct curl_slist *proxy_headers;
   InfWarc warc;
   InfTaskError error; /* a file error, which ends the run */
@@ -104,7 +104,7 @@ struct InfFetcher
   int64_t next_due_ms;
   InfRobotsCache robots;
 
-  Transfer *transfers; /* array of all slots */
+  Transfer *transfers; /* array with one element per concurrent transfer */
   Transfer *free_transfers;
   Transfer *to_archive;
   Transfer **to_archive_end;
@@ -188,8 +188,8 @@ write_field (InfFetcher *self, const char *key, const char *text)
   inf_json_write_string (self->lines, text, strlen (text));
 }
 
-/* Writes the result line of @fetch and frees it. @transfer is NULL if no request was made, and
- * @problem is NULL if there is a response. */
+/* Writes the result line of @fetch, and frees @fetch. @transfer is NULL if no request was made,
+ * and @problem is NULL if there is a response. */
 static void
 finish_fetch (InfFetcher *self, Fetch *fetch, const Transfer *transfer, const char *problem)
 {
@@ -259,8 +259,8 @@ wake_waiting (InfFetcher *self, InfRobotsEntry *entry)
   entry->waiting = NULL;
 }
 
-/* Records the result of fetching a robots.txt. A 4xx status means that there is none, so
- * everything is allowed. */
+/* Records the result of fetching a robots.txt. A 4xx status means that the server has no such
+ * file, so everything is allowed. */
 static void
 finish_robots (InfFetcher *self, Fetch *fetch, Transfer *transfer, const char *problem)
 {
@@ -324,7 +324,8 @@ is_allowed (const InfRobots *rules, const char *location)
   return may_fetch;
 }
 
-/* Returns whether @fetch may start. If not, it has been finished or is waiting for a robots.txt. */
+/* Returns whether robots.txt lets @fetch start now. If not, @fetch has either been finished with
+ * an error or is waiting for the robots.txt to download. */
 static bool
 consult_robots (InfFetcher *self, Fetch *fetch)
 {
@@ -458,7 +459,8 @@ on_body (char *data, size_t size, size_t n, void *user_data)
   return inf_body_spool_append (&transfer->body, data, size, &self->error) ? size : 0;
 }
 
-/* Follows a redirect or finishes the URL. The response must already be archived, if requested. */
+/* Follows a redirect or finishes the URL. With --bodies, the response must already be in the
+ * WARC archive. */
 static void
 handle_response (InfFetcher *self, Transfer *transfer)
 {
@@ -719,8 +721,8 @@ inf_fetcher_add (InfFetcher *self, const char *url, size_t length, uint32_t site
 
 /**
  * inf_fetcher_take_finished:
- * @ret_sites: (out) (transfer none): the site of each URL finished since the last call; valid until
- *   the next step
+ * @ret_sites: (out) (transfer none): for each URL finished since the last call, the web server
+ *   index that was passed to inf_fetcher_add(); valid until the next inf_fetcher_step()
  *
  * Returns: the number of finished URLs
  */
@@ -747,7 +749,9 @@ inf_fetcher_get_totals (const InfFetcher *self)
   return &self->totals;
 }
 
-/* Generates the nonce, and the headers that send it to the proxy and no further. */
+/* Generates a random nonce, and the headers that send it to the proxy but not to the web server.
+ * The proxy repeats the nonce in its own error responses, which tells them apart from the
+ * server's. */
 static void
 init_nonce (InfFetcher *self)
 {
@@ -760,7 +764,8 @@ init_nonce (InfFetcher *self)
     snprintf (self->nonce + 2 * i, 3, "%02x", bytes[i]);
   snprintf (header, sizeof header, "Proxy-Nonce: %s", self->nonce);
   self->proxy_headers = curl_slist_append (NULL, header);
-  /* This makes other proxies drop the header too (RFC 9110, 7.6.1). */
+  /* Listing Proxy-Nonce in the Connection header makes other proxies drop it too (RFC 9110,
+   * 7.6.1). */
   if (!self->proxy_headers || !curl_slist_append (self->proxy_headers, "Connection: Proxy-Nonce"))
     abort ();
 }
@@ -791,8 +796,8 @@ init_transfer (InfFetcher *self, Transfer *transfer)
   curl_easy_setopt (easy, CURLOPT_MAXREDIRS, 5L);
   if (authorities && *authorities)
     curl_easy_setopt (easy, CURLOPT_CAINFO, authorities);
-  /* The CA directory duplicates the bundle, and with it set, libcurl parses the bundle for every
-   * connection. */
+  /* Do not use the CA directory. It duplicates the CA bundle, and with a directory set, libcurl
+   * parses the bundle for every connection. */
   curl_easy_setopt (easy, CURLOPT_CAPATH, NULL);
   curl_easy_setopt (easy, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt (easy, CURLOPT_CONNECTTIMEOUT, (long)self->options->timeout_s);

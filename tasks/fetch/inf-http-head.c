@@ -25,10 +25,10 @@ inf_http_head_clear (InfHttpHead *head)
  * inf_http_head_add_line:
  * @line: (array length=size_bytes): the next line, including its line ending
  *
- * Adds a line. A status line discards earlier ones, because interim responses such as "100
- * Continue" can precede the final one.
+ * Adds a line. A status line discards all earlier lines, because interim responses such as "100
+ * Continue" can precede the final response.
  *
- * Returns: false if the head would exceed %INF_HTTP_HEAD_MAX_BYTES
+ * Returns: false if the headers would exceed %INF_HTTP_HEAD_MAX_BYTES
  */
 bool
 inf_http_head_add_line (InfHttpHead *head, const char *line, size_t size_bytes)
@@ -57,7 +57,7 @@ inf_http_head_add_line (InfHttpHead *head, const char *line, size_t size_bytes)
 typedef struct
 {
   const char *line;
-  const char *end; /* excludes the line ending */
+  const char *end; /* the end of the line, before its line ending */
   const char *name_end;
   const char *value;
 } Header;
@@ -186,9 +186,9 @@ inf_http_head_find_refusal (const InfHttpHead *head, const char *nonce, char *re
   return false;
 }
 
-/* Writes the head for archiving with a decoded body. Headers that no longer apply get the prefix
- * X-Crawler-, as in Common Crawl. HTTP/2 responses are written as HTTP/1.1, which WARC readers
- * expect. */
+/* Writes the status line and headers for a WARC record, whose body is stored decoded. Headers
+ * that no longer apply to that body get the prefix X-Crawler-, as in Common Crawl. HTTP/2
+ * responses are written as HTTP/1.1, which WARC readers expect. */
 void
 inf_http_head_write_archived (const InfHttpHead *head, FILE *file)
 {

@@ -50,7 +50,7 @@ evict (InfRobotsCache *cache)
  * @origin: (array length=length): scheme, host and port, such as "http://oak:8080"
  *
  * Returns: (transfer none): the entry, which may be new; valid until the next call, or for as long
- *   as it has waiters
+ *   as its `waiting` field is set
  */
 InfRobotsEntry *
 inf_robots_cache_get (InfRobotsCache *cache, const char *origin, size_t length)

@@ -21,7 +21,7 @@ typedef struct
   InfRobotsState state;
   InfRobots rules;
   char problem[160];
-  void *waiting; /* the caller's list of waiters; prevents eviction if set */
+  void *waiting; /* the URLs waiting for this file; prevents eviction if set */
 } InfRobotsEntry;
 
 /* A least-recently-used cache of robots.txt files. Initialize it with zeros. */

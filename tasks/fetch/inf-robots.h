@@ -9,7 +9,7 @@
 /* The rules of a robots.txt for one crawler. */
 typedef struct
 {
-  char *rules; /* each is '+' or '-', a pattern and a NUL; NULL if none */
+  char *rules; /* each rule is '+' (allow) or '-', a pattern and a NUL; NULL if none */
   size_t size_bytes;
 } InfRobots;
 

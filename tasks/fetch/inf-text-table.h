@@ -18,7 +18,7 @@ typedef struct
 {
   InfTextTableEntry *entries;
   size_t n_entries;
-  size_t capacity; /* a power of two */
+  size_t capacity; /* the number of slots, a power of two */
 } InfTextTable;
 
 uint32_t *inf_text_table_find (const InfTextTable *table, const char *text, size_t length);

@@ -177,7 +177,7 @@ inf_warc_close (InfWarc *warc)
 {
   if (warc->fd < 0)
     return;
-  /* If this fails, the earlier records are still readable. */
+  /* If truncating fails, the earlier records are still readable. */
   if (ftruncate (warc->fd, warc->whole_bytes) < 0)
     fprintf (stderr, "cannot remove the incomplete last record of '%s': %s\n", warc->path,
              strerror (errno));

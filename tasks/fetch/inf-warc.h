@@ -24,7 +24,7 @@ typedef struct
 {
   const char *url;
   struct timespec date; /* the time of the request */
-  const char *head;     /* includes the final empty line */
+  const char *head;     /* status line and headers, with the final empty line */
   size_t head_size_bytes;
   uint64_t body_size_bytes;
   const char *block_sha256; /* hexadecimal, over head and body */

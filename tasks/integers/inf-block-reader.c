@@ -10,21 +10,22 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* The digit limit, plus a sign and one more digit. That is enough for the parser to reject the
- * integer. */
+/* The longest token to read: the digit limit, plus a sign and one more digit. That is enough for
+ * the parser to reject an integer as too long. */
 #define LONGEST_BYTES (INF_INTEGER_MAX_DIGITS + 2)
-/* Spreadsheets and Windows editors start UTF-8 files with this. */
+/* Spreadsheets and Windows editors start UTF-8 files with these bytes. */
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define BYTE_ORDER_MARK_BYTES (sizeof BYTE_ORDER_MARK - 1)
 
-/* Grows @block to @capacity_bytes, plus the slack that the parser reads past the end. */
+/* Grows @block to @capacity_bytes, plus the padding that the parser reads past the end of the
+ * text. */
 void
 inf_block_reserve (InfBlock *block, size_t capacity_bytes)
 {
   if (block->capacity_bytes >= capacity_bytes && block->data)
     return;
   block->data = inf_task_realloc (block->data, capacity_bytes + INF_INTEGER_PARSER_SLACK, 1);
-  /* The parser reads the slack, so it must be initialized. */
+  /* The parser reads the padding after the text, so the padding must be initialized. */
   memset (block->data + capacity_bytes, 0, INF_INTEGER_PARSER_SLACK);
   block->capacity_bytes = capacity_bytes;
 }

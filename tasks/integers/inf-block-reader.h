@@ -18,7 +18,7 @@ typedef struct
   int fd;
   const char *path;
   size_t block_size_bytes;
-  size_t file_size_bytes; /* 0 if unknown, as for a pipe */
+  size_t file_size_bytes; /* the file's size; 0 if unknown, as for a pipe */
   size_t n_read_bytes;
   InfBlock tail; /* data read past the end of the last block */
   bool at_end;

@@ -27,7 +27,8 @@
 
 #define DIGITS_PER_LIMB 19
 #define TEN_TO_19 UINT64_C (10000000000000000000)
-/* Leaves are converted limb by limb, in quadratic time. */
+/* The largest piece (leaf), in groups of 19 digits, that is not split further. Such pieces are
+ * converted limb by limb, in quadratic time. */
 #define LEAF_MAX_WORDS 64
 
 _Static_assert(GMP_NUMB_BITS == 64, "GMP must use 64-bit limbs without nail bits");
@@ -54,7 +55,7 @@ level_digits (const InfDecimal *decimal, unsigned level)
  * @decimal: (out): release it with inf_decimal_clear()
  * @n_digits_wanted: the minimum number of digits
  *
- * Chooses the sizes, but computes nothing yet.
+ * Chooses how the digits are split for the conversion, but computes no powers yet.
  */
 void
 inf_decimal_init (InfDecimal *decimal, size_t n_digits_wanted)
@@ -94,7 +95,8 @@ inf_decimal_get_power (const InfDecimal *decimal)
   return decimal->powers[decimal->n_levels];
 }
 
-/* Computes the power for each level. A rank can receive the powers from another rank instead. */
+/* Computes the power of five for each level of the recursive conversion. A rank can receive the
+ * powers from another rank instead. */
 void
 inf_decimal_compute_powers (InfDecimal *decimal)
 {
@@ -125,7 +127,8 @@ compute_unit (InfDecimal *decimal, unsigned level)
 /**
  * inf_decimal_prepare:
  *
- * Computes the per-level units, which is cheap. The powers must be computed or received first.
+ * Computes the value of the last decimal digit at each level of the recursive conversion, which is
+ * cheap. The powers of five must be computed or received first.
  */
 void
 inf_decimal_prepare (InfDecimal *decimal)
@@ -142,7 +145,8 @@ reciprocal_bits (const InfDecimal *decimal)
          + 64 * (fraction_limbs (inf_decimal_get_n_digits (decimal)) + 1);
 }
 
-/* Performs the only long division. A rank can receive the result from another rank instead. */
+/* Computes the reciprocal of the highest power of five, the only long division in the
+ * conversion. A rank can receive the result from another rank instead. */
 void
 inf_decimal_compute_reciprocal (InfDecimal *decimal)
 {
@@ -178,7 +182,7 @@ first_fraction (const InfDecimal *decimal, const mpz_t value, size_t n_limbs)
 typedef struct
 {
   const InfDecimal *decimal;
-  mp_limb_t *lows[INF_DECIMAL_MAX_LEVELS]; /* per level: the current node's lower half */
+  mp_limb_t *lows[INF_DECIMAL_MAX_LEVELS]; /* per level: the lower digits, as a fraction */
   mp_limb_t *scratch;
 } Converter;
 
@@ -197,8 +201,8 @@ write_limb (mp_limb_t value, char *ret_text)
   ret_text[0] = (char)('0' + value);
 }
 
-/* Converts a leaf. Each group of 19 digits uses up almost 64 bits of precision, so one limb is
- * dropped per group. */
+/* Converts a piece that is too short to split further. Each group of 19 digits uses up almost 64
+ * bits of precision, so one limb is dropped per group. */
 static void
 convert_leaf (const InfDecimal *decimal, mp_limb_t *fraction, char *ret_text)
 {
@@ -213,7 +217,7 @@ convert_leaf (const InfDecimal *decimal, mp_limb_t *fraction, char *ret_text)
 }
 
 /* Computes the fraction for the lower half of the digits: @fraction times 5^h, shifted by h
- * bits, modulo 1. */
+ * bits, modulo 1, where h is the number of digits in that half. */
 static void
 take_low (Converter *converter, unsigned level, const mp_limb_t *fraction, mp_limb_t *low)
 {
@@ -236,7 +240,9 @@ take_low (Converter *converter, unsigned level, const mp_limb_t *fraction, mp_li
   low[0] |= top[-1] >> (64 - shift);
 }
 
-/* Recenters the upper half @high between two integers. See the comment at the top of this file. */
+/* Adjusts @high, the fraction for the upper half of the digits, to lie midway between two
+ * integers when scaled, so that truncating it cannot change a digit. See the comment at the top
+ * of this file. */
 static void
 center_high (const InfDecimal *decimal, unsigned level, const mp_limb_t *low, mp_limb_t *high)
 {
@@ -253,7 +259,8 @@ center_high (const InfDecimal *decimal, unsigned level, const mp_limb_t *low, mp
     mpn_add (high, high, n_limbs, product + 1, 2);
 }
 
-/* Writes the digits of the node at @level; overwrites @fraction. */
+/* Writes the decimal digits of @fraction, splitting it in half @level times. Overwrites
+ * @fraction. */
 static void
 convert_node (Converter *converter, unsigned level, mp_limb_t *fraction, char *ret_text)
 {
@@ -276,7 +283,7 @@ convert_node (Converter *converter, unsigned level, mp_limb_t *fraction, char *r
 
 /**
  * inf_decimal_convert:
- * @decimal: must have its powers and reciprocal, and be prepared
+ * @decimal: must have its powers and reciprocal, and inf_decimal_prepare() must have been called
  * @value: an integer from 0 to 10^inf_decimal_get_n_digits() - 1
  * @ret_text: (out): receives exactly inf_decimal_get_n_digits() digits, with leading zeros and no
  *   NUL

@@ -7,12 +7,12 @@
 
 typedef struct
 {
-  const char *input; /* "-" for standard input; NULL if not given */
+  const char *input; /* input file; "-" for standard input, NULL if not given */
   const char *output;
-  const char *write_input; /* NULL if not given */
+  const char *write_input; /* file to save the random integers in, or NULL */
   uint64_t n_generated;
   uint64_t seed;
-  bool is_generated; /* an option selects random integers */
+  bool is_generated; /* whether an option asked for random integers */
   bool help;
   bool version;
 } InfIntegerOptions;

@@ -14,7 +14,7 @@
 typedef struct
 {
   const InfIntegerSink *sink;
-  uint64_t n_integers; /* already passed to the sink */
+  uint64_t n_integers; /* integers already passed to the callbacks in @sink */
   size_t n_batch;
   int64_t batch[BATCH_SIZE];
 } Batcher;
@@ -54,8 +54,8 @@ find_non_digits_8 (uint64_t word)
   const uint64_t threes = UINT64_C (0x3030303030303030);
   const uint64_t sixes = UINT64_C (0x0606060606060606);
 
-  /* A byte of 0xfa or above can carry into later bytes. That is harmless, because it is itself a
-   * non-digit. */
+  /* Adding 6 to a byte of 0xfa or above can carry into later bytes. That is harmless, because
+   * such a byte is itself a non-digit and comes first. */
   return ((word & high_nibbles) ^ threes) | (((word + sixes) & high_nibbles) ^ threes);
 }
 
@@ -236,8 +236,8 @@ static const uint8_t firsts[256] = {
 };
 
 /* The fast path, for integers of up to 64 bits. Returns the end of the integer, or NULL if the
- * slow path is needed. The end is found without testing the sign, because parsing the next
- * integer depends on it. */
+ * slow path is needed. For speed, the end is found without testing the sign, because parsing the
+ * next integer has to wait for that position. */
 static inline const char *
 parse_word (const char *token, int64_t *ret_value)
 {
@@ -271,7 +271,7 @@ parse_all (Batcher *batcher, const char *p, const char *end, InfIntegerParse *pa
       token = p;
       if (p >= end)
         {
-          n_newlines--; /* do not count the sentinel */
+          n_newlines--; /* do not count the newline added after the text */
           break;
         }
       p = parse_word (token, &batcher->batch[batcher->n_batch]);

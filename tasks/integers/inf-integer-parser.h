@@ -14,8 +14,8 @@
 typedef __int128 InfWide;
 typedef unsigned __int128 InfUnsignedWide;
 
-/* Receives parsed integers, in no particular order. Each goes to a callback whose type can hold
- * it. */
+/* Callbacks that receive parsed integers, in no particular order. Each integer goes to a
+ * callback whose type can hold it. */
 typedef struct
 {
   void (*add_words) (void *data, const int64_t *values, size_t n);
@@ -28,8 +28,8 @@ typedef struct
 typedef struct
 {
   uint64_t n_integers;
-  uint64_t n_newlines; /* up to the invalid token, if any */
-  size_t bad_offset;   /* of the invalid token, if any */
+  uint64_t n_newlines; /* newlines before the first invalid token, or in all */
+  size_t bad_offset;   /* offset of the first invalid token, if there is one */
   char problem[160];   /* the error message, or empty */
 } InfIntegerParse;
 

@@ -19,7 +19,8 @@
 #define MAX_BLOCK_BYTES ((size_t)256 << 10)
 /* The limit on the memory that rank 0 uses for blocks in flight. */
 #define MAX_HELD_BYTES ((size_t)64 << 20)
-/* The blocks in flight per rank: one being parsed and one waiting. */
+/* The number of input blocks that rank 0 keeps in flight to each rank: one being parsed and one
+ * waiting. */
 #define SLOTS_PER_RANK 2
 #define NO_BLOCK UINT64_MAX
 
@@ -38,7 +39,7 @@ typedef struct
   BlockLines *lines;
   size_t n_blocks;
   uint64_t n_integers;
-  uint64_t bad_block; /* the first failed block, or NO_BLOCK */
+  uint64_t bad_block; /* index of the first block that failed, or NO_BLOCK */
   InfTaskStatus bad_status;
   char problem[INF_TASK_MESSAGE_SIZE];
 } Share;
@@ -101,7 +102,8 @@ show_reading (const InfTask *task, const InfBlockReader *reader, double progress
   inf_task_progress (task, fraction * progress_share, "reading");
 }
 
-/* A block in flight, with the requests that send its number and its text. */
+/* An input block that rank 0 is sending, with the MPI requests for the block's number and its
+ * text. */
 typedef struct
 {
   InfBlock block;
@@ -109,8 +111,8 @@ typedef struct
   MPI_Request requests[2];
 } Slot;
 
-/* Returns a slot whose sends have completed, or NULL. Slot i belongs to rank i / SLOTS_PER_RANK
- * + 1. */
+/* Returns a send buffer whose MPI sends have completed, or NULL. The buffer at index i serves
+ * rank (i / SLOTS_PER_RANK) + 1. */
 static Slot *
 find_free_slot (Slot *slots, int n_slots, int *ret_rank)
 {

@@ -4,7 +4,8 @@
 
 #include <stdlib.h>
 
-/* Below this size, sequential multiplication is as fast as a product tree. */
+/* The size, in GMP limbs, up to which factors are multiplied one by one. Below this size, that
+ * is as fast as a product tree. */
 #define LEAF_LIMBS 40
 
 void
@@ -28,7 +29,8 @@ inf_product_is_zero (const InfProduct *product)
   return product->is_zero;
 }
 
-/* Returns a leaf that can take one more factor. */
+/* Returns a partial product that is still small enough to take another factor, starting a new
+ * one if needed. */
 static mpz_ptr
 open_leaf (InfProduct *product)
 {
@@ -94,8 +96,8 @@ add_wide (void *data, InfWide value)
   mpz_clear (integer);
 }
 
-/* Multiplies @n leaves into the first and clears the others. It splits them by size and not by
- * count, so that the operands of each multiplication are about equally long. */
+/* Multiplies @n partial products into leaves[0] and clears the others. The array is split by
+ * size and not by count, so that the operands of each multiplication are about equally long. */
 static void
 multiply (mpz_t *leaves, size_t n, size_t n_limbs)
 {
@@ -139,8 +141,8 @@ inf_product_get (InfProduct *product, mpz_t ret_value)
 /**
  * inf_product_sink:
  *
- * Returns a sink that multiplies integers into @product, which must outlive it. After a zero,
- * further factors are skipped.
+ * Returns callbacks for the parser that multiply integers into @product, which must outlive them.
+ * After a zero, further factors are skipped.
  */
 InfIntegerSink
 inf_product_sink (InfProduct *product)

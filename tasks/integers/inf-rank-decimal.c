@@ -20,7 +20,8 @@
  * planner, computes the shared powers of five while rank 0 is still multiplying, and their
  * reciprocal while rank 0 divides. */
 
-/* Up to this size, rank 0 converts faster alone than with the cost of messages. */
+/* For integers up to this many bits, rank 0 converts faster alone than with the cost of
+ * messages. */
 #define SHORT_BITS ((size_t)1 << 18)
 /* The size limit of one message of text. */
 #define TEXT_PIECE_BYTES ((size_t)1 << 24)
@@ -47,8 +48,8 @@ share_reciprocal (const InfTask *task, InfDecimal *decimal)
   inf_mpi_broadcast_integer (decimal->reciprocal, planner (task), task->comm);
 }
 
-/* Splits @value, which covers the ranks up to @last, and sends the lower digits to @middle. That
- * rank computes the divisor while this one is busy. */
+/* Splits @value, which holds the digits for the ranks from this one to @last - 1, and sends the
+ * lower digits to rank @middle. That rank computes the divisor while this rank is still busy. */
 static void
 divide (const InfTask *task, const InfDecimal *decimal, mpz_t value, int middle, int last)
 {
@@ -110,7 +111,7 @@ typedef struct
 {
   InfOutputFile *file;
   InfTaskError *error;
-  size_t n_digits; /* written so far, excluding leading zeros */
+  size_t n_digits; /* digits written so far, excluding leading zeros */
 } Writer;
 
 static void

@@ -72,7 +72,7 @@ inf_sum_get (const InfSum *sum, mpz_t ret_value)
 /**
  * inf_sum_sink:
  *
- * Returns a sink that adds integers to @sum, which must outlive it.
+ * Returns callbacks for the parser that add integers to @sum, which must outlive them.
  */
 InfIntegerSink
 inf_sum_sink (InfSum *sum)

@@ -31,10 +31,11 @@ enum
 typedef struct
 {
   int n_ranks;
-  const char (*hosts)[INF_PING_HOST_SIZE]; /* by rank */
+  const char (*hosts)[INF_PING_HOST_SIZE]; /* the name of each rank's host */
   InfPingPair *pairs;
   size_t n_pairs;
-  /* The time of the slowest rank, by message size per rank, or 0 if not measured. */
+  /* The time of each collective operation on the slowest rank, indexed by the message size per
+   * rank; 0 if not measured. */
   float collective_s[INF_PING_N_COLLECTIVES][INF_PING_N_SIZES];
 } InfPingReport;
 

@@ -1,6 +1,6 @@
 #pragma once
 
-/* Up to this many ranks, only one pair is measured at a time. */
+/* With up to this many ranks, only one pair of ranks is measured at a time. */
 #define INF_PING_MAX_SEQUENTIAL 6
 
 int inf_ping_get_n_turns (int n_ranks);

@@ -22,7 +22,7 @@ typedef struct
   InfService *service;
   GSettings *settings;
   GtkWindow *window; /* weak pointer */
-  guint present_id;  /* set while presenting the window is deferred */
+  guint present_id;  /* timer that shows the window; 0 if none is pending */
 } InfApplicationPrivate;
 
 G_DEFINE_TYPE_WITH_PRIVATE (InfApplication, inf_application, ADW_TYPE_APPLICATION)
@@ -59,9 +59,9 @@ do_settings (GSimpleAction *action, GVariant *parameter, gpointer user_data)
       user_data, gtk_application_get_active_window (user_data));
 }
 
-/* Shows the help or shortcuts window. GTK's help overlay is not used, because it exists as a
- * hidden window. When a screen reader queries a dialog that has just closed, GTK substitutes the
- * newest window and crashes if that window is hidden. */
+/* Shows the help or shortcuts window. GTK's help overlay is not used, because it stays around as
+ * a hidden window, which can crash GTK. When a screen reader queries a dialog that has just
+ * closed, GTK substitutes the newest window and crashes if that window is hidden. */
 static void
 do_help (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {

@@ -21,9 +21,9 @@ struct _InfGate
   GtkStack *stack;
   InfServicePage *service_page;
   InfSignIn *sign_in;
-  gboolean is_settled; /* the initial connection attempt has finished */
+  gboolean is_settled; /* the first attempt to reach infinityd has finished */
   gboolean has_warned;
-  GtkWidget *content; /* owned by the stack */
+  GtkWidget *content; /* the app's main pages; owned by @stack */
 };
 
 enum
@@ -163,7 +163,7 @@ inf_gate_class_init (InfGateClass *klass)
   /* The app's main pages. */
   props[PROP_CONTENT] = g_param_spec_object ("content", NULL, NULL, GTK_TYPE_WIDGET,
                                              G_PARAM_READWRITE | G_PARAM_STATIC_STRINGS);
-  /* "service", "sign-in" or "main" */
+  /* The screen that is shown: "service" (infinityd is not running), "sign-in" or "main". */
   props[PROP_PAGE]
       = g_param_spec_string ("page", NULL, NULL, NULL, G_PARAM_READABLE | G_PARAM_STATIC_STRINGS);
   g_object_class_install_properties (object_class, N_PROPS, props);
@@ -176,7 +176,7 @@ inf_gate_init (InfGate *self)
   g_signal_connect_swapped (self->stack, "notify::visible-child", G_CALLBACK (on_page), self);
 }
 
-/* Returns "service", "sign-in" or "main". */
+/* Returns which screen is shown: "service" (infinityd is not running), "sign-in" or "main". */
 const char *
 inf_gate_get_page (InfGate *self)
 {
@@ -186,7 +186,8 @@ inf_gate_get_page (InfGate *self)
 /**
  * inf_gate_set_service:
  *
- * Must be called only once.
+ * Sets the connection to infinityd, whose state decides which page is shown. Must be called only
+ * once.
  */
 void
 inf_gate_set_service (InfGate *self, InfService *service)

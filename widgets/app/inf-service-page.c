@@ -99,7 +99,7 @@ inf_service_page_new (InfService *service)
 /**
  * inf_service_page_set_service:
  *
- * Must be called only once.
+ * Sets the connection to infinityd, whose state the page shows. Must be called only once.
  */
 void
 inf_service_page_set_service (InfServicePage *self, InfService *service)

@@ -34,7 +34,7 @@ struct _InfSettingsWindow
   AdwActionRow *grid;
   GtkWidget *invite;
   GtkWidget *leave;
-  gboolean is_moving; /* the current export is a move, not a backup */
+  gboolean is_moving; /* the identity is exported to move it, not as a backup */
 };
 
 G_DEFINE_FINAL_TYPE (InfSettingsWindow, inf_settings_window, ADW_TYPE_WINDOW)
@@ -90,7 +90,8 @@ make_dialog (InfSettingsWindow *self, const char *heading, const char *body, con
   return dialog;
 }
 
-/* A focused entry would outlive its row, which libadwaita 1.2 then looks up. */
+/* Clears the focus before the dialog closes. Otherwise the focused entry would outlive its row,
+ * which libadwaita 1.2 still accesses. */
 static void
 drop_focus (AdwMessageDialog *dialog, const char *response, gpointer user_data)
 {
@@ -394,14 +395,14 @@ inf_settings_window_new (GtkWindow *parent, InfService *service)
   return self;
 }
 
-/* Appends an app-specific group. */
+/* Adds a group of preferences that only this app has. */
 void
 inf_settings_window_add (InfSettingsWindow *self, AdwPreferencesGroup *group)
 {
   adw_preferences_page_add (self->page, group);
 }
 
-/* Appends the shared groups and presents the window. */
+/* Adds the identity and grid preferences, which both apps have, and presents the window. */
 void
 inf_settings_window_show (InfSettingsWindow *self)
 {

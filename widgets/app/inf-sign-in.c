@@ -15,8 +15,9 @@
 /**
  * InfSignIn:
  *
- * The sign-in flow: register, import, unlock or reclaim an identity, then create or join a grid.
- * The states of Identity1 and Node1 determine the visible page.
+ * The sign-in flow: create, import or unlock an identity, or take back one that was moved to
+ * another machine; then create or join a grid. The state of the identity and of the node determines
+ * the visible page.
  *
  *   register ──┬──▶ grid ──▶ (signed in)
  *   unlock ────┘
@@ -28,9 +29,9 @@ struct _InfSignIn
   AdwBin parent_instance;
 
   InfService *service;
-  GCancellable *cancellable; /* non-NULL while a call is pending */
+  GCancellable *cancellable; /* cancels the pending D-Bus call; NULL if there is none */
   char *pending_page;        /* the page that started the pending call, or NULL */
-  char *secret;              /* a passphrase to save once it is accepted, or NULL */
+  char *secret;              /* passphrase for the keyring once it works, or NULL */
   guint countdown_id;
 
   GtkStack *stack;
@@ -254,8 +255,8 @@ on_remembered (GObject *source, GAsyncResult *result, gpointer user_data)
     g_message ("cannot save the passphrase in the keyring: %s", error->message);
 }
 
-/* Saves the accepted passphrase once the peer ID is known. After registration, the ID can arrive
- * later than the method reply. */
+/* Saves the accepted passphrase in the keyring once the peer ID is known. After a new identity
+ * is created, the ID can arrive later than the D-Bus reply. */
 static void
 remember_secret (InfSignIn *self)
 {
@@ -541,7 +542,7 @@ inf_sign_in_init (InfSignIn *self)
 /**
  * inf_sign_in_set_service:
  *
- * Must be called only once.
+ * Sets the connection to infinityd, through which the user signs in. Must be called only once.
  */
 void
 inf_sign_in_set_service (InfSignIn *self, InfService *service)

@@ -18,11 +18,11 @@ typedef enum
 /**
  * InfChatLineInfo:
  * @kind: the Chat1 event kind "message" or "direct-message", or "status" for a status line
- * @author_id: "" for a status line
+ * @author_id: the author's peer id; "" for a status line
  * @author: the author's name, or "" if unknown
  * @target: the recipient of a direct message from this node
- * @text: sanitized for display
- * @number: the entry number, or 0 if there is none
+ * @text: the message, sanitized for display
+ * @number: the message's sequence number in the room, or 0 if it has none
  * @mark: the delivery state of this node's own message
  */
 typedef struct

@@ -16,7 +16,7 @@ struct _InfChatNotifications
 
   InfApplication *application; /* not owned; it owns this object */
   InfConversationList *list;
-  GHashTable *notified; /* set of room names */
+  GHashTable *notified; /* set of the rooms that have a notification showing */
 };
 
 G_DEFINE_FINAL_TYPE (InfChatNotifications, inf_chat_notifications, G_TYPE_OBJECT)

@@ -67,8 +67,6 @@ update_chat_page (InfChatPage *self)
   g_object_notify_by_pspec (G_OBJECT (self), props[PROP_N_UNREAD]);
 }
 
-/* Rooms */
-
 static void
 show_room_row (InfConversation *conversation, gpointer user_data)
 {
@@ -149,8 +147,6 @@ on_room_closed (InfChatPage *self)
   inf_chat_view_set_conversation (self->view, NULL, NULL);
   update_chat_page (self);
 }
-
-/* Creating a room */
 
 static void
 open_room (InfChatPage *self, const char *name)

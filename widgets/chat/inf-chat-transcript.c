@@ -23,7 +23,7 @@ struct _InfChatTranscript
 
   GtkListBox *list;
   GtkAdjustment *adjustment;
-  gboolean follows; /* scrolled to the bottom */
+  gboolean follows; /* the view is at the bottom and tracks new messages */
   guint follow_id;
 };
 

@@ -24,8 +24,8 @@ struct _InfChatView
   char *target; /* id of the direct message's recipient, or NULL */
   gint64 typing_sent_us;
   GCancellable *searching;
-  const char *search_page; /* the results page; NULL if not searching */
-  GtkWindow *window;       /* the toplevel, while mapped */
+  const char *search_page; /* stack page for search results; NULL if not searching */
+  GtkWindow *window;       /* the toplevel window; NULL while unmapped */
 
   AdwToastOverlay *toasts;
   GtkLabel *room;
@@ -55,8 +55,6 @@ enum
 static guint signals[N_SIGNALS];
 
 G_DEFINE_FINAL_TYPE (InfChatView, inf_chat_view, ADW_TYPE_BIN)
-
-/* Display */
 
 static const char *
 choose_page (InfChatView *self)
@@ -127,8 +125,6 @@ update_read (InfChatView *self)
     inf_conversation_set_read (self->conversation, is_seen);
 }
 
-/* Members */
-
 static void
 set_target (InfChatView *self, const char *id, const char *name)
 {
@@ -141,7 +137,7 @@ set_target (InfChatView *self, const char *id, const char *name)
   gtk_widget_set_visible (self->target_bar, id != NULL);
 }
 
-/* Takes ownership of @text, the tooltip. */
+/* Adds an icon button to @row. Takes ownership of @text, which becomes the tooltip. */
 static void
 add_button (GtkWidget *row, const char *icon, char *text, const char *action, GVariant *target)
 {
@@ -200,8 +196,6 @@ on_people_shown (InfChatView *self)
     gtk_list_box_bind_model (self->people, inf_conversation_get_people (self->conversation),
                              make_person, self, NULL);
 }
-
-/* Searching */
 
 static void
 on_found (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -263,8 +257,6 @@ on_search_stopped (InfChatView *self)
   gtk_toggle_button_set_active (self->search_button, FALSE);
 }
 
-/* Sending */
-
 static void
 on_text_changed (InfChatView *self)
 {
@@ -285,7 +277,7 @@ do_send (GtkWidget *widget, const char *action, GVariant *parameter)
 
   if (!*g_strstrip (text))
     return;
-  /* Clear the entry first, because a refusal puts the text back. */
+  /* Clear the entry before sending, because the text is put back if the message is refused. */
   gtk_editable_set_text (self->entry, "");
   inf_conversation_list_send (self->list, self->conversation,
                               self->target ? "direct-message" : "message",
@@ -354,8 +346,6 @@ do_moderate (GtkWidget *widget, const char *action, GVariant *parameter)
   if (g_str_equal (verb, "removed"))
     offer_undo (self, id, name);
 }
-
-/* Entering and leaving */
 
 static void
 do_back (GtkWidget *widget, const char *action, GVariant *parameter)

@@ -25,7 +25,7 @@ struct _InfConversationList
   GObject parent_instance;
 
   InfService *service;
-  GCancellable *cancellable; /* for all calls; NULL while infinityd is down */
+  GCancellable *cancellable; /* cancels all pending calls; NULL while infinityd is down */
   GListStore *rooms;
   GHashTable *sessions; /* session id → InfConversation */
   char *problem;
@@ -129,8 +129,6 @@ require_room (InfConversationList *self, const char *name)
   return room;
 }
 
-/* D-Bus calls */
-
 /* The state of a pending call. It holds references because the call can outlive the view. */
 typedef struct
 {
@@ -206,7 +204,8 @@ on_entered (GObject *source, GAsyncResult *result, gpointer user_data)
         inf_conversation_end (call->room, error->message);
       return;
     }
-  /* The user has left in the meantime, or has entered twice. */
+  /* Drop the new session if the user has left the room in the meantime, or already has a session
+   * in it. */
   if (!inf_conversation_is_active (call->room) || find_session (call->list, call->room, &other))
     inf_dbus_chat1_call_leave (INF_DBUS_CHAT1 (source), session, NULL, NULL, NULL);
   else
@@ -318,10 +317,10 @@ on_sent (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_conversation_list_send:
- * @verb: as in Chat1.Send
+ * @verb: "message", "direct-message", or a moderation action such as "muted"
  * @target: a peer id, or "" for a message to the room
  *
- * Sends a message. Does nothing if @conversation has no session.
+ * Sends a message. Does nothing if this app has not entered the room.
  */
 void
 inf_conversation_list_send (InfConversationList *self, InfConversation *conversation,
@@ -350,8 +349,6 @@ inf_conversation_list_notify_typing (InfConversationList *self, InfConversation 
   if (chat && find_session (self, conversation, &session))
     inf_dbus_chat1_call_notify_typing (chat, session, NULL, NULL, NULL);
 }
-
-/* Searching */
 
 static void
 on_found (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -421,8 +418,6 @@ on_event (InfDBusChat1 *chat, guint session, GVariant *event, gpointer user_data
   if (inf_conversation_get_state (room) == INF_CONVERSATION_ENDED)
     g_hash_table_remove (self->sessions, GUINT_TO_POINTER (session));
 }
-
-/* Listing open rooms */
 
 typedef struct
 {
@@ -518,8 +513,6 @@ inf_conversation_list_set_watched (InfConversationList *self, gboolean is_watche
   refresh (self);
   self->refresh_id = g_timeout_add_seconds (REFRESH_S, refresh, self);
 }
-
-/* Following the state of infinityd */
 
 static void
 go_up (InfConversationList *self)

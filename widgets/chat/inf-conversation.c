@@ -5,7 +5,8 @@
 
 #include <glib/gi18n.h>
 
-/* Older lines are dropped. They remain in infinityd's history. */
+/* The most messages kept per room. Older ones are dropped here, but remain in infinityd's
+ * history. */
 #define MAX_LINES 500
 #define TYPING_SHOWN_MS 4000
 
@@ -27,11 +28,11 @@ struct _InfConversation
   InfConversationState state;
   char *problem;
   char *server;
-  guint n_known;     /* member count from the room list */
-  GListStore *lines; /* of InfChatLine; pending messages come last */
+  guint n_known;     /* members per the room list; used when not in the room */
+  GListStore *lines; /* of InfChatLine; unconfirmed messages come last */
   GListStore *people;
-  GHashTable *names; /* short id → name */
-  GHashTable *muted; /* set of short ids */
+  GHashTable *names; /* abbreviated peer id → member name */
+  GHashTable *muted; /* set of the abbreviated ids of muted members */
   char *typing;      /* name of the member that is typing */
   guint typing_id;
   guint n_unread;
@@ -230,7 +231,8 @@ set_state (InfConversation *self, InfConversationState state, const char *proble
   emit_changed (self);
 }
 
-/* Prepares for entering. The lines are cleared because the room sends its history again. */
+/* Resets the state before entering the room. The messages are cleared because the room sends its
+ * history again. */
 void
 inf_conversation_begin (InfConversation *self)
 {
@@ -247,8 +249,6 @@ inf_conversation_end (InfConversation *self, const char *reason)
   set_state (self, reason ? INF_CONVERSATION_ENDED : INF_CONVERSATION_AWAY, reason);
 }
 
-/* Messages */
-
 static InfChatLine *
 peek_line (InfConversation *self, guint i)
 {
@@ -257,7 +257,8 @@ peek_line (InfConversation *self, guint i)
   return line; /* the list holds a reference */
 }
 
-/* Returns the index of the first pending message, or the number of lines if there is none. */
+/* Returns the index of the first sent message that the room has not confirmed yet, or the number
+ * of lines if there is none. */
 static guint
 find_waiting (InfConversation *self)
 {
@@ -273,7 +274,7 @@ find_waiting (InfConversation *self)
   return i;
 }
 
-/* Inserts @line (transfer full) before the pending messages. */
+/* Inserts @line (transfer full) before the sent messages that the room has not confirmed yet. */
 static void
 add_line (InfConversation *self, InfChatLine *line)
 {
@@ -302,7 +303,8 @@ inf_conversation_add_pending (InfConversation *self, const char *text)
   emit_changed (self);
 }
 
-/* Removes the pending message @text. There may be none if another client on this node sent it. */
+/* Removes the unconfirmed message @text from the transcript. It is not there if another client
+ * on this node sent it. */
 static void
 stop_waiting_for (InfConversation *self, const char *text)
 {
@@ -358,7 +360,7 @@ handle_message (InfConversation *self, GVariant *event)
   emit_changed (self);
 }
 
-/* Marks this node's messages up to entry @number as delivered. */
+/* Marks this node's messages as delivered, up to the sequence number @number. */
 static void
 mark_delivered (InfConversation *self, guint64 number)
 {
@@ -373,8 +375,6 @@ mark_delivered (InfConversation *self, guint64 number)
       inf_chat_line_set_mark (line, INF_CHAT_DELIVERED);
     }
 }
-
-/* Members */
 
 static gboolean
 find_person (InfConversation *self, const char *id, guint *ret_index)

@@ -12,7 +12,7 @@ typedef struct
 {
   GString *text;
   GArray *starts; /* guint32: the offset of each row */
-  GArray *runs;   /* InfLogRun; text before the first run is unstyled */
+  GArray *runs;   /* of InfLogRun: style changes; the start is unstyled */
   guint64 first_row;
   guint serial;
 } Block;
@@ -172,7 +172,8 @@ add_block (InfLogLines *self)
   return block;
 }
 
-/* @is_line_start is %FALSE if the row continues a long line. */
+/* Starts a new row, and returns the block that holds it. @is_line_start is %FALSE if the row
+ * continues a long line. */
 static Block *
 begin_row (InfLogLines *self, gboolean is_line_start)
 {
@@ -212,7 +213,7 @@ record_style (InfLogLines *self, Block *block)
   self->n_bytes += sizeof run;
 }
 
-/* Returns the number of runs that start before @offset. */
+/* Returns the number of style changes (runs) in @block before the byte @offset. */
 static guint
 count_runs_before (const Block *block, gsize offset)
 {
@@ -231,7 +232,8 @@ count_runs_before (const Block *block, gsize offset)
   return low;
 }
 
-/* @text must not contain line breaks. */
+/* Appends @text to the current line, starting new rows if the line gets too long. @text must not
+ * contain line breaks. */
 static void
 add_text (InfLogLines *self, const char *text, gsize size_bytes)
 {

@@ -15,7 +15,7 @@ typedef struct _InfLogLines InfLogLines;
  * InfLogBlock:
  * @text: (array length=size_bytes): consecutive rows in UTF-8
  * @first_row: the number of the first row
- * @serial: changes whenever the text changes
+ * @serial: a counter that changes whenever the text changes
  *
  * A few hundred KiB of a log, in whole rows.
  */

@@ -27,9 +27,9 @@ struct _InfLogRows
   InfLogSearch *search; /* unowned */
   GtkAdjustment *adjustments[2];
   GArray *rows;              /* InfLogChild */
-  guint64 first_row;         /* the log's first row at the last update */
-  InfLogMatch match;         /* the current match; row is G_MAXUINT64 if none */
-  PangoAttrList *attributes; /* for the row being bound */
+  guint64 first_row;         /* the oldest stored row at the last update */
+  InfLogMatch match;         /* the current match; its `row` is G_MAXUINT64 if none */
+  PangoAttrList *attributes; /* text attributes of the row that bind() is setting up */
   int line_px;
   double column_px;
   guint tick_id;
@@ -39,11 +39,11 @@ struct _InfLogRows
   gboolean wraps;
   gboolean has_selection;
   guint64 anchor;
-  guint64 cursor;      /* the moving end of the selection */
+  guint64 cursor;      /* the row at the moving end of the selection */
   gboolean is_partial; /* select from anchor_byte to cursor_byte, not whole rows */
   gsize anchor_byte;
   gsize cursor_byte;
-  double drag_x; /* start of the drag */
+  double drag_x; /* pointer position where the drag started */
   double drag_y;
   GtkWidget *menu;
 };

@@ -285,7 +285,8 @@ on_tick (GtkWidget *widget, GdkFrameClock *clock, gpointer user_data)
   if (self->rows->len < get_n_needed (self))
     {
       add_children (self);
-      /* The mapping from rows to children depends on the number of children. */
+      /* A row's child widget is chosen modulo the number of children, so all rows must be bound
+       * again. */
       for (guint i = 0; i < self->rows->len; i++)
         g_array_index (self->rows, InfLogChild, i).is_stale = TRUE;
     }
@@ -342,7 +343,7 @@ inf_log_rows_measure (GtkWidget *widget, GtkOrientation orientation, int for_siz
 {
   InfLogRows *self = INF_LOG_ROWS (widget);
 
-  /* The size is independent of the log's contents. */
+  /* Request space for three rows, regardless of the log's contents. */
   *minimum = *natural = 3 * self->line_px + 2 * MARGIN_PX;
 }
 
@@ -450,7 +451,8 @@ inf_log_rows_set_property (GObject *object, guint id, const GValue *value, GPara
       break;
     case PROP_HSCROLL_POLICY:
     case PROP_VSCROLL_POLICY:
-      /* The size is independent of the contents, so the policy is ignored. */
+      /* The widget's size does not depend on the log's contents, so the scroll policy is
+       * ignored. */
       break;
     default:
       G_OBJECT_WARN_INVALID_PROPERTY_ID (object, id, pspec);

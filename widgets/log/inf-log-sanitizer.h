@@ -15,7 +15,7 @@ typedef struct
   guint8 state;
   guint8 character[4]; /* an incomplete UTF-8 sequence */
   guint8 n_character;
-  gboolean has_return; /* a carriage return is pending */
+  gboolean has_return; /* a '\r' was read and awaits the next byte */
   guint n_escape;      /* length of the current escape sequence */
   char parameters[INF_LOG_MAX_SEQUENCE_BYTES];
   InfLogStyle style;

@@ -1,11 +1,11 @@
 #include "widgets/log/inf-log-search.h"
 
-/* The number of matches in a block. Positions are recomputed on demand, so memory use does not
- * depend on the number of matches. */
+/* The number of matches in one block of the log. Positions are recomputed on demand, so memory
+ * use does not depend on the number of matches. */
 typedef struct
 {
   guint n_matches;
-  guint serial; /* serial of the scanned text */
+  guint serial; /* InfLogBlock.serial when the block was scanned */
   gboolean is_known;
 } Tally;
 
@@ -22,7 +22,9 @@ struct _InfLogSearch
   GArray *tallies; /* one Tally per block, starting at first_block */
   guint64 first_block;
   guint64 n_matches;
-  guint n_known; /* leading tallies that are current; the last may be stale */
+  /* How many blocks, counted from first_block, have been scanned. The last of these blocks may have
+   * grown since. */
+  guint n_known;
 };
 
 /**
@@ -62,7 +64,7 @@ get_tally (InfLogSearch *self, guint64 block)
   return &g_array_index (self->tallies, Tally, block - self->first_block);
 }
 
-/* Adds and removes tallies to match the log's current blocks. */
+/* Adds and removes per-block match counts, after the log has gained or dropped blocks. */
 static void
 follow_blocks (InfLogSearch *self)
 {

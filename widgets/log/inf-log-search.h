@@ -21,8 +21,8 @@ typedef struct
 
 /**
  * InfLogFind:
- * @INF_LOG_FIND_PENDING: the blocks in between are not scanned yet; retry after more calls to
- *   inf_log_search_step()
+ * @INF_LOG_FIND_PENDING: the log is not scanned far enough to find the next match; retry after more
+ *   calls to inf_log_search_step()
  */
 typedef enum
 {
@@ -31,7 +31,7 @@ typedef enum
   INF_LOG_FIND_PENDING,
 } InfLogFind;
 
-/* The number field of @match is not set. */
+/* Called for a search match. The `number` field of @match is not set. */
 typedef void (*InfLogMatchFunc) (const InfLogMatch *match, gpointer user_data);
 
 InfLogSearch *inf_log_search_new (InfLogLines *lines);

@@ -5,9 +5,9 @@
 /* Implements Select Graphic Rendition (ECMA-48, 8.3.117) with xterm's 256-color and true-color
  * extensions. Blinking and concealed text are deliberately unsupported. */
 
-#define IS_SET 0x1000000u /* combined with 0xRRGGBB */
+#define IS_SET 0x1000000u /* flag ORed with 0xRRGGBB, so that 0 means no color */
 
-/* SGR codes, also used as bit numbers in InfLogStyle.effects. */
+/* The terminal's text style (SGR) codes, also used as bit numbers in InfLogStyle.effects. */
 enum
 {
   BOLD = 1,

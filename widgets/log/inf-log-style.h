@@ -17,7 +17,9 @@ typedef struct
 
 /**
  * InfLogRun:
- * @start: the byte offset at which the run starts; it extends to the next run
+ * @start: the byte offset at which the style begins; it applies up to the next run
+ *
+ * A run of text with a single style.
  */
 typedef struct
 {

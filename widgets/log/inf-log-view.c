@@ -22,8 +22,8 @@ struct _InfLogView
   InfLogLines *lines;
   InfLogSearch *matches;
   guint search_id;
-  int direction;     /* pending jump to a match: -1, 1, or 0 for none */
-  InfLogMatch match; /* the current match; number is 0 if none */
+  int direction;     /* match to jump to: -1 previous, 1 next, 0 none */
+  InfLogMatch match; /* the current match; its `number` is 0 if there is none */
   gboolean is_loading;
   char *problem;
   guint64 n_skipped_bytes;
@@ -94,7 +94,8 @@ show_count (InfLogView *self)
     gtk_widget_remove_css_class (GTK_WIDGET (self->search), "error");
 }
 
-/* Performs the pending jump if the search has got far enough. */
+/* Jumps to the next or previous match that the user asked for, once the background search has
+ * reached it. */
 static void
 go_to_match (InfLogView *self)
 {

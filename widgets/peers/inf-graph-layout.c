@@ -2,8 +2,9 @@
 
 #include <math.h>
 
-/* Labels closer than NEAREST would overlap the center. From there to the edge, the scale is
- * logarithmic from 0.1 ms to 1 s. */
+/* The scale of the graph, whose radius is 1. No peer is closer to the center than NEAREST, or
+ * the labels would overlap. From there to the edge, distance is logarithmic in the round-trip
+ * time, from 0.1 ms to 1 s. */
 #define NEAREST 0.38
 #define NEAREST_US 100.0
 #define DECADES 4.0

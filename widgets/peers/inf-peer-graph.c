@@ -306,7 +306,7 @@ inf_peer_graph_init (InfPeerGraph *self)
 /**
  * inf_peer_graph_set_list:
  *
- * Must be called only once.
+ * Sets the peers to draw. Must be called only once.
  */
 void
 inf_peer_graph_set_list (InfPeerGraph *self, InfPeerList *list)

@@ -65,7 +65,8 @@ inf_peer_item_init (InfPeerItem *self)
 
 /**
  * inf_peer_item_new:
- * @peer is an `a{sv}` from Node1.
+ *
+ * Creates an item from @peer, an `a{sv}` from the D-Bus interface Node1.
  */
 InfPeerItem *
 inf_peer_item_new (GVariant *peer)

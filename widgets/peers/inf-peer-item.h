@@ -27,7 +27,7 @@ typedef struct
   gint64 rtt_us;
   gint64 last_seen_ms;
   gboolean is_hosting;
-  GVariant *neighbors; /* a(sxi), or NULL */
+  GVariant *neighbors; /* a(sxi): peer id, round-trip time, loss; or NULL */
 } InfPeerDetails;
 
 #define INF_TYPE_PEER_ITEM (inf_peer_item_get_type ())

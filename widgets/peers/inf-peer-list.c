@@ -187,7 +187,8 @@ inf_peer_list_get_error (InfPeerList *self)
 /**
  * inf_peer_list_follow:
  *
- * Mirrors the peers of @service while the list is watched. Must be called only once.
+ * Fills the list from infinityd, and keeps it current while inf_peer_list_set_watched() is on. Must
+ * be called only once.
  */
 void
 inf_peer_list_follow (InfPeerList *self, InfService *service)
@@ -247,8 +248,8 @@ inf_peer_list_update (InfPeerList *self, const char *id, GVariant *changes)
 {
   InfPeerItem *item = inf_peer_list_find (self, id);
 
-  /* A partial update for an unknown peer has no "id" key and is dropped. The pending full list
-   * includes it. */
+  /* A partial update for an unknown peer has no "id" key and is dropped. The full list, which is
+   * still loading, will include that peer. */
   if (item)
     inf_peer_item_update (item, changes);
   else

@@ -150,7 +150,7 @@ choose_page (InfPeersPage *self)
     return "problem";
   if (!inf_peer_list_is_loaded (self->list))
     return "loading";
-  /* The list includes this node. */
+  /* The list always includes this node, so one item means that there are no peers. */
   if (n_all <= 1)
     return "empty";
   if (gtk_toggle_button_get_active (self->show_graph))
@@ -290,7 +290,7 @@ inf_peers_page_init (InfPeersPage *self)
 /**
  * inf_peers_page_set_list:
  *
- * Must be called only once.
+ * Sets the peers to show. Must be called only once.
  */
 void
 inf_peers_page_set_list (InfPeersPage *self, InfPeerList *list)

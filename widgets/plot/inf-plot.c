@@ -25,7 +25,7 @@ struct _InfPlot
   InfPlotLayer layer;
   InfPlotUnit unit;
   InfAxis axis;
-  double limit; /* minimum upper end of the axis, or 0 */
+  double limit; /* the axis reaches at least this value; 0 if unset */
   char *label;
   char *summary;
   PangoLayout *ticks[MAX_TICKS + 1];

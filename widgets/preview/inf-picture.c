@@ -11,7 +11,7 @@
 
 typedef struct
 {
-  int width; /* 0 until the size is known */
+  int width; /* the image's width in pixels; 0 until it is known */
   int height;
   gboolean is_too_large;
 } Size;

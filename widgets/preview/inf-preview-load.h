@@ -8,7 +8,7 @@
 /**
  * InfPreviewLoad:
  * @head: the first bytes of the file
- * @n_digits: the length of an %INF_PREVIEW_NUMBER
+ * @n_digits: the number of digits, if the file contains one long number
  * @picture: (nullable): the decoded image
  * @width: the original width of the image
  * @problem: (nullable): the error message if the image could not be decoded

@@ -25,7 +25,7 @@ struct _InfPreview
 
   char *directory;
   char *name;
-  GCancellable *cancellable; /* non-NULL while loading */
+  GCancellable *cancellable; /* cancels loading the file; NULL when not loading */
   InfPreviewLoad *load;
   InfRowModel *rows;
   guint columns;
@@ -44,7 +44,8 @@ struct _InfPreview
 
 G_DEFINE_FINAL_TYPE (InfPreview, inf_preview, ADW_TYPE_BIN)
 
-/* Returns the width in characters of the position column, or 0 if it is hidden. */
+/* Returns the width in characters of the column that shows each row's position in the file, or 0
+ * if that column is hidden. */
 static int
 count_position_digits (InfPreview *self)
 {
@@ -304,7 +305,8 @@ on_last (InfPreview *self)
     scroll_to (self, n_rows - 1);
 }
 
-/* Scrolls to the one-based position in the entry. Digit separators are ignored. */
+/* Scrolls to the byte position, counted from 1, that the user typed. Digit separators are
+ * ignored. */
 static void
 on_position_activated (InfPreview *self)
 {
@@ -339,7 +341,8 @@ fit (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Defers the update, because the model cannot be replaced during allocation. */
+/* Rewraps the text for the new width from an idle callback, because the list model cannot be
+ * replaced during size allocation. */
 static void
 on_width_changed (InfPreview *self)
 {

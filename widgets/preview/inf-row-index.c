@@ -34,7 +34,7 @@ struct _InfRowIndex
   GArray *marks;
   guint64 n_fed;      /* bytes indexed so far */
   guint64 line_begin; /* offset of the current, unterminated line */
-  guint line_row;     /* first row of that line */
+  guint line_row;     /* the first display row of that unterminated line */
 };
 
 /**
@@ -138,8 +138,8 @@ end_line (InfRowIndex *index, guint64 newline)
 /**
  * inf_row_index_feed:
  *
- * Indexes the next chunk of the file. @index must not be unbroken. Returns %FALSE once the row
- * limit is reached.
+ * Indexes the next chunk of the file. Do not call this on an index from
+ * inf_row_index_new_unbroken(). Returns %FALSE once the row limit is reached.
  */
 gboolean
 inf_row_index_feed (InfRowIndex *index, const guint8 *bytes, gsize n_bytes)
@@ -204,7 +204,7 @@ inf_row_index_locate (const InfRowIndex *index, guint row, InfRowLocation *ret_l
   if (row >= inf_row_index_get_n_rows (index))
     return FALSE;
   mark = find_mark (index, row);
-  /* The unterminated last line may be long and has no mark yet. */
+  /* The unterminated last line may be long, and its offset is not in index->marks yet. */
   if (row >= index->line_row)
     *ret_location = locate_in_line (index, index->line_begin, row - index->line_row);
   else if (mark->is_long)

@@ -25,7 +25,7 @@ struct _InfRowModel
 
   InfUntrustedFile *file;
   InfRowIndex *index;
-  GCancellable *cancellable; /* for the scanning thread */
+  GCancellable *cancellable; /* cancels the thread that scans for line breaks */
   gboolean is_complete;
   guint64 window_offset; /* file offset of the read buffer */
   gsize n_window;
@@ -144,7 +144,7 @@ on_scanned (GObject *source, GAsyncResult *result, gpointer user_data)
     return;
   self = user_data;
   n_before = inf_row_index_get_n_rows (self->index);
-  /* The last row of the initial chunk may have been incomplete. */
+  /* The last row found in the first 64 KiB may have been cut off, so report it as changed. */
   n_same = n_before ? n_before - 1 : 0;
   inf_row_index_free (self->index);
   self->index = index;

@@ -12,7 +12,8 @@
 /* The thread blocks when this many events are pending, so that a source cannot flood the main
  * context. */
 #define MAX_PENDING_EVENTS 64
-/* Each assignment can open new channels, so assignments are rate-limited after this many. */
+/* An assignment is a seeder's list of other peers to download from. Each one can make this node
+ * open new channels, so assignments are rate-limited after this many. */
 #define ASSIGNMENT_BURST 64
 #define ASSIGNMENT_INTERVAL_US (200 * 1000)
 
@@ -33,13 +34,13 @@ struct _InfChunkDownload
   GArray *pending_events; /* of InfChunkEvent */
   GError *error;
 
-  /* Used by the main context */
-  InfChunkEventFunc func; /* NULL once it is closed */
+  /* The fields below are used by the main context. */
+  InfChunkEventFunc func; /* event callback; NULL once the download is closed */
   gpointer user_data;
   GCancellable *cancellable;
   InfLinkChannel *channel;
 
-  /* Used by the thread */
+  /* The fields below are used by the download thread. */
   GBytes *list;
   ChunkRequest *current;
   guint8 *chunk;
@@ -121,8 +122,8 @@ send_frame (InfChunkDownload *self, InfChunkFrameType type, guint number)
     shutdown (self->fd, SHUT_RDWR);
 }
 
-/* Download thread. These functions return whether to continue, and set no error if the channel
- * was closed. */
+/* This and the following functions run in the download thread. They return whether to continue,
+ * and set no error if the channel was merely closed. */
 
 static gboolean
 fail_protocol (InfChunkDownload *self)
@@ -281,8 +282,9 @@ on_channel_opened (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_chunk_download_open:
- * @source: a seeder or a leecher, according to @request
- * @list: (nullable): verifies a leecher's chunks; a seeder sends its own list
+ * @source: the peer to download from; @request says whether it has the whole object (a seeder) or
+ *   is still downloading (a leecher)
+ * @list: (nullable): the chunk hashes that verify a leecher's data; a seeder sends its own list
  * @func: receives all events, including a failure to open the channel
  *
  * Returns: (transfer full): free with inf_chunk_download_close()
@@ -327,7 +329,8 @@ inf_chunk_download_close (InfChunkDownload *download)
   download_unref (download);
 }
 
-/* Joins the seeder's swarm. The seeder replies with an assignment. */
+/* Asks the seeder to add this node to the peers that download the object. The seeder replies
+ * with an #InfSwarmAssignment, which names other peers to download from. */
 void
 inf_chunk_download_join (InfChunkDownload *download)
 {

@@ -8,18 +8,20 @@
 /**
  * InfChunkDownload:
  *
- * A channel to one source of an object's chunks. A thread reads, verifies and writes them.
+ * A channel on which this node downloads an object's chunks from one peer. A thread reads, verifies
+ * and writes the chunks.
  */
 typedef struct _InfChunkDownload InfChunkDownload;
 
 /**
  * InfChunkEventType:
- * @INF_CHUNK_EVENT_LIST: a seeder sent @list; the object has @number MiB of data, excluding holes
- * @INF_CHUNK_EVENT_ASSIGN: a seeder sent @assignment
- * @INF_CHUNK_EVENT_HAVE: a leecher has chunk @number
+ * @INF_CHUNK_EVENT_LIST: a seeder (a peer with the whole object) sent the chunk hashes in @list;
+ *   the object has @number MiB of data, excluding holes
+ * @INF_CHUNK_EVENT_ASSIGN: a seeder sent @assignment, which names other peers to download from
+ * @INF_CHUNK_EVENT_HAVE: a leecher (a peer that is still downloading) has chunk @number
  * @INF_CHUNK_EVENT_PROGRESS: @number bytes of the current chunk have arrived
  * @INF_CHUNK_EVENT_ARRIVED: chunk @number is verified and written
- * @INF_CHUNK_EVENT_ENDED: the final event; @error is #INF_ERROR_CORRUPT if the source sent invalid
+ * @INF_CHUNK_EVENT_ENDED: the final event; @error is #INF_ERROR_CORRUPT if the peer sent invalid
  *   data
  * @INF_CHUNK_EVENT_WRITE_FAILED: the final event after a local disk error
  */

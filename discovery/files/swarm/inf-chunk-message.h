@@ -11,11 +11,12 @@
 
 /**
  * InfChunkRequest:
- * @object: a chunked object
- * @is_to_leecher: whether the remote peer is a leecher rather than a seeder
- * @ticket: for a leecher, the SHA-256 of the chunk list. It proves that a seeder admitted the
- *   requester, and that both sides use the same list.
- * @seeder: for a leecher, the peer that supplied the list, or all zeros
+ * @object: the object to download in chunks
+ * @is_to_leecher: whether the remote peer is still downloading the object (a leecher), rather than
+ *   having all of it (a seeder)
+ * @ticket: in a request to a leecher, the SHA-256 of the chunk list. It proves that a seeder
+ *   admitted the requester, and that both sides use the same list.
+ * @seeder: in a request to a leecher, the peer that supplied the chunk list, or all zeros
  *
  * The header of an `infinity-chunks` channel.
  */
@@ -33,14 +34,18 @@ gboolean inf_chunk_request_decode (InfChunkRequest *ret_request, GBytes *bytes, 
 /**
  * InfChunkFrameType:
  * @INF_CHUNK_LIST: a seeder's first frame; the number is the data size in MiB excluding holes, and
- *   the body is the chunk list
- * @INF_CHUNK_ASSIGN: from a seeder; the number is the leecher's position, and the body has the ids
- *   of its neighbors, or is empty if they are unchanged
+ *   the body is the list of chunk hashes
+ * @INF_CHUNK_ASSIGN: from a seeder; the number is the receiver's position in the upload queue, and
+ *   the body has the ids of other peers to download from, or is empty if they are unchanged
  * @INF_CHUNK_HAVE: from a leecher that has the chunk with this number
  * @INF_CHUNK_DATA: the body is the next part of the oldest requested chunk
  * @INF_CHUNK_HOLE: the next part of that chunk is this number of zeros
- * @INF_CHUNK_JOIN: to a seeder; the leecher accepts its list and is ready for neighbors
+ * @INF_CHUNK_JOIN: to a seeder; the sender accepts the chunk list and asks for other peers to
+ *   download from
  * @INF_CHUNK_REQUEST: requests the chunk with this number
+ *
+ * A frame has a type, a number and a body. A seeder has the whole object, and a leecher is still
+ * downloading it.
  */
 typedef enum
 {

@@ -7,10 +7,10 @@
 
 /**
  * inf_chunk_socket_open:
- * @ret_splice: (out) (transfer full): the link's end
+ * @ret_splice: (out) (transfer full): the end of the socket pair to attach to the link channel
  * @error: #INF_ERROR_FAILED if the process is out of descriptors
  *
- * Returns: (transfer full): the thread's end, or -1 on failure
+ * Returns: (transfer full): the end for the upload or download thread, or -1 on failure
  */
 int
 inf_chunk_socket_open (InfSplice *ret_splice, GError **error)

@@ -3,8 +3,8 @@
 #include "discovery/files/swarm/inf-chunk-message.h"
 #include "discovery/link/inf-splice.h"
 
-/* The thread's end of an `infinity-chunks` channel. Calls block, and return %FALSE once the
- * channel is closed. */
+/* A socket pair connects an upload or download thread to its `infinity-chunks` channel. The read
+ * and write functions block, and return %FALSE once the channel is closed. */
 
 int inf_chunk_socket_open (InfSplice *ret_splice, GError **error);
 gboolean inf_chunk_socket_read (int fd, void *ret_data, gsize n_bytes);

@@ -21,16 +21,16 @@
 struct _InfChunkUpload
 {
   InfChunkUploadSpec spec;
-  InfLinkChannel *channel; /* NULL once it is closed */
+  InfLinkChannel *channel; /* NULL once the upload is closed */
   int fd;
   int file_fd;
-  struct stat opened; /* only for a complete object */
+  struct stat opened; /* file status at open; unset for a partial file */
   int wake_fd;
   gint64 active_us;
   gboolean has_joined;
 
   GMutex lock;
-  GByteArray *outbox; /* frames to send between two parts of a chunk */
+  GByteArray *outbox; /* control frames queued for the upload thread */
 };
 
 static void
@@ -75,7 +75,7 @@ notify_finished (gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-/* Upload thread. These functions return whether to continue. */
+/* This and the following functions run in the upload thread. They return whether to continue. */
 
 static gboolean
 send_list (InfChunkUpload *self)
@@ -153,7 +153,8 @@ send_chunk (InfChunkUpload *self, guint index)
     }
 }
 
-/* A file that is shared in place can be changed or unshared during the upload. */
+/* Checks that the file is unchanged. A file in one of the owner's shared folders can be changed
+ * or unshared during the upload. */
 static gboolean
 is_still_the_object (InfChunkUpload *self)
 {

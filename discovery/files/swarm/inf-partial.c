@@ -22,10 +22,10 @@ struct _InfPartial
   InfObject object;
   guint n_chunks;
   int fd;
-  char *resume_path;  /* NULL unless it is resumable */
+  char *resume_path;  /* saved progress; NULL if not resumable */
   GMutex resume_lock; /* acquire before @lock */
   GMutex lock;
-  char *path; /* NULL once added to the store */
+  char *path; /* the partial file; NULL once moved into the store */
   GBytes *list;
   guint8 *is_present;
   gboolean was_resumed;
@@ -111,9 +111,9 @@ open_resumable (InfPartial *self)
 
 /**
  * inf_partial_open:
- * @object: a chunked object
- * @list: the chunk list. A different list from an earlier download takes precedence until it is
- *   disproved.
+ * @object: an object that is large enough to be transferred in chunks
+ * @list: the chunk hashes. If a resumed download used a different list, that list takes precedence
+ *   until it is proved wrong.
  * @is_resumable: whether to continue an earlier download, and keep this one for a later attempt
  * @error: #INF_ERROR_FAILED
  */
@@ -164,7 +164,8 @@ inf_partial_dup_present (InfPartial *partial)
  * @partial: must not be finished
  * @error: #INF_ERROR_FAILED
  *
- * Switches to @list. Keeps the chunks on which both lists agree, and discards the others.
+ * Switches to another list of chunk hashes. Keeps the downloaded chunks on which the old and new
+ * lists agree, and discards the others.
  */
 gboolean
 inf_partial_set_list (InfPartial *partial, GBytes *list, GError **error)
@@ -198,9 +199,12 @@ inf_partial_set_list (InfPartial *partial, GBytes *list, GError **error)
 
 /**
  * inf_partial_put:
- * @list: the list that verified the chunk; the chunk is dropped if the current list disagrees
+ * @list: the chunk hashes that the chunk was verified against; the chunk is dropped if the download
+ *   has since switched to a list that disagrees
  * @data: the whole chunk
  * @error: #INF_ERROR_TOO_LARGE if the disk is full, #INF_ERROR_FAILED
+ *
+ * Writes chunk @index to the partial file.
  */
 gboolean
 inf_partial_put (InfPartial *partial, GBytes *list, guint index, const guint8 *data, GError **error)

@@ -26,7 +26,7 @@
 
 typedef struct
 {
-  guint n_neighbors; /* leechers that have the chunk */
+  guint n_neighbors; /* number of downloading peers that have the chunk */
   guint n_requests;
   gint64 requested_us;
 } Chunk;
@@ -34,14 +34,15 @@ typedef struct
 struct _InfSwarmSource
 {
   gpointer data;
-  guint8 *has;       /* one byte per chunk; NULL for a seeder */
-  guint n_useful;    /* its chunks that are missing and unrequested */
-  guint position;    /* this node's position at a seeder */
+  guint8 *has; /* per chunk, whether the peer has it; NULL if seeder */
+  /* How many of this peer's chunks are missing here and have not been requested yet. */
+  guint n_useful;
+  guint position;    /* our place in this seeder's upload queue */
   guint cursor;      /* where find_own_share() resumes */
   GQueue requested;  /* of chunk indices */
-  gsize got_bytes;   /* received of the current chunk */
-  gint64 started_us; /* start of the current chunk */
-  gint64 chunk_us;   /* average time per chunk; 0 until the first */
+  gsize got_bytes;   /* bytes received of the current chunk */
+  gint64 started_us; /* when the current chunk started */
+  gint64 chunk_us;   /* average time per chunk; 0 until one has arrived */
 };
 
 struct _InfSwarmPlan
@@ -53,7 +54,9 @@ struct _InfSwarmPlan
   guint64 present_bytes;
   GPtrArray *sources;
   GRand *random;
-  gint64 supplied_until_us; /* advances 1 s per chunk from a leecher or an upload slot */
+  /* Measures whether this node is starved. Each new chunk moves this time forward by one second,
+   * up to the present, unless it came from a seeder at which this node has no upload slot. */
+  gint64 supplied_until_us;
 };
 
 static void
@@ -68,7 +71,7 @@ source_free (gpointer data)
 
 /**
  * inf_swarm_plan_new:
- * @size_bytes: the size of a chunked object
+ * @size_bytes: the size of the object to download
  * @is_present: (nullable): one byte per chunk, nonzero if the chunk is already present
  * @seed: the random seed for breaking ties
  * @now_us: monotonic time, as in all functions below
@@ -137,8 +140,11 @@ count_requests (InfSwarmPlan *plan, guint index, int change)
 
 /**
  * inf_swarm_plan_add_source:
- * @is_seeder: whether it has every chunk; otherwise, report its chunks with inf_swarm_plan_have()
- * @data: (not nullable): identifies the source in the result of inf_swarm_plan_next()
+ * @is_seeder: whether the peer has every chunk; otherwise, report its chunks with
+ *   inf_swarm_plan_have()
+ * @data: (not nullable): identifies the peer in the result of inf_swarm_plan_next()
+ *
+ * Adds a peer to download from.
  */
 InfSwarmSource *
 inf_swarm_plan_add_source (InfSwarmPlan *plan, gboolean is_seeder, gpointer data)
@@ -164,7 +170,8 @@ inf_swarm_plan_remove_source (InfSwarmPlan *plan, InfSwarmSource *source)
   g_ptr_array_remove (plan->sources, source);
 }
 
-/* Records the position that @seeder has assigned to this node. */
+/* Records this node's position in the upload queue of @seeder. Only the first %INF_UPLOAD_SLOTS
+ * peers normally download from the seeder. */
 void
 inf_swarm_source_set_position (InfSwarmSource *seeder, guint number)
 {
@@ -228,8 +235,9 @@ wants_more_work (const InfSwarmSource *source)
          && owed_bytes <= MAX (ahead_bytes, MIN_AHEAD_BYTES);
 }
 
-/* Finds the next chunk that this node should bring into the swarm: every eighth chunk or,
- * without neighbors, all chunks in order, for sequential disk access. */
+/* Finds the next chunk that this node should download from the seeder and pass on to its
+ * neighbors. That is every eighth chunk, offset by this node's position in the seeder's queue. A
+ * node without neighbors takes all chunks in order, for sequential disk access. */
 static gboolean
 find_own_share (const InfSwarmPlan *plan, InfSwarmSource *seeder, gboolean is_alone,
                 guint *ret_index)
@@ -295,7 +303,8 @@ find_overdue (const InfSwarmPlan *plan, const InfSwarmSource *idle, gint64 now_u
  *
  * Call this until it returns %NULL after every event, and once per second.
  *
- * Returns: (nullable): the data of the source to send the request to
+ * Returns: (nullable): the peer to request the chunk from, as the @data that was passed to
+ *   inf_swarm_plan_add_source()
  */
 gpointer
 inf_swarm_plan_next (InfSwarmPlan *plan, gint64 now_us, guint *ret_index)

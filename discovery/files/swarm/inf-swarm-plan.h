@@ -3,8 +3,9 @@
 #include <glib.h>
 
 #define INF_SWARM_MAX_SOURCES 8
-/* A leecher without an upload slot falls back to the seeder when it is this far behind a rate of
- * one chunk per second. */
+/* A seeder uploads only to its first INF_UPLOAD_SLOTS downloaders, and the rest get chunks from
+ * each other. One of the rest requests from the seeder anyway once it lags this far behind a
+ * rate of one chunk per second. */
 #define INF_SWARM_STARVATION_US ((gint64)20 * G_USEC_PER_SEC)
 
 /**
@@ -15,7 +16,8 @@
  * chunks in the order of the requests.
  */
 typedef struct _InfSwarmPlan InfSwarmPlan;
-/* A seeder, which has all chunks, or a leecher, which is still downloading. The plan owns it. */
+/* A peer to download from: a seeder, which has all chunks, or a leecher, which is still
+ * downloading. The plan owns this structure. */
 typedef struct _InfSwarmSource InfSwarmSource;
 
 InfSwarmPlan *inf_swarm_plan_new (guint64 size_bytes, const guint8 *is_present, guint32 seed,

@@ -39,30 +39,30 @@ typedef struct
   InfEndpoint *endpoint;
   gboolean is_seeder;
   SourceState state;
-  InfChunkDownload *download; /* NULL while WAITING or OUT */
-  InfSwarmSource *planned;    /* NULL unless SENDING */
-  GBytes *list;               /* a seeder's list; NULL until its first reply */
-  guint64 data_bytes;         /* claimed size without holes */
+  InfChunkDownload *download; /* channel to the peer; NULL while WAITING or OUT */
+  InfSwarmSource *planned;    /* the peer's entry in the plan; set while SENDING */
+  GBytes *list;               /* chunk hashes from this seeder, or NULL */
+  guint64 data_bytes;         /* object size without holes, as this peer claims */
   gint64 retry_us;
-  gint64 last_data_us; /* last data, or first request after being idle */
+  gint64 last_data_us; /* when data last arrived, or requests resumed */
   guint n_arrived;
 } Source;
 
 struct _InfSwarm
 {
-  const InfSwarmContext *context; /* NULL once it is freed */
+  const InfSwarmContext *context; /* NULL after inf_swarm_free() */
   InfObject object;
   gboolean is_resumable;
   GPtrArray *sources;
-  GBytes *list;        /* NULL until a seeder has sent its list */
-  InfPartial *partial; /* NULL until a seeder has sent its list */
-  InfSwarmPlan *plan;  /* NULL until the partial file is prepared */
+  GBytes *list;        /* NULL until a seeder has sent the chunk hashes */
+  InfPartial *partial; /* NULL until a seeder has sent the chunk hashes */
+  InfSwarmPlan *plan;  /* picks chunks; NULL until the partial file is ready */
   InfPartialOffer offer;
   gboolean is_saving;
-  GError *failure; /* from the last seeder that failed */
+  GError *failure; /* error from the last seeder that failed */
   guint timer;
   gint64 active_us;
-  guint n_ticks; /* since the plan was created */
+  guint n_ticks; /* timer ticks since @plan was created */
   guint64 tick_bytes[RATE_TICKS];
   guint64 rate;
 };
@@ -84,8 +84,6 @@ swarm_clear (gpointer data)
   g_clear_pointer (&self->list, g_bytes_unref);
   g_clear_error (&self->failure);
 }
-
-/* Sources */
 
 static const InfPeerId *
 get_peer_id (const Source *source)
@@ -113,7 +111,8 @@ source_free (gpointer data)
   g_free (source);
 }
 
-/* Returns %NULL if the peer is already an active source of this kind. */
+/* Returns the entry for a peer to download from, or %NULL if the peer is already in use in the
+ * same role (seeder or leecher). */
 static Source *
 add_source (InfSwarm *self, InfEndpoint *endpoint, gboolean is_seeder)
 {
@@ -172,8 +171,9 @@ fail_source (Source *source, const GError *error)
   close_source (source, may_return ? SOURCE_WAITING : SOURCE_OUT);
 }
 
-/* Opens channels to waiting seeders. Suspects are used only if no other seeder is open. If the
- * download is slow, open channels do not count toward the limit. */
+/* Opens channels to seeders that are waiting to be used, up to INF_SWARM_MAX_SOURCES. Peers that
+ * have sent corrupt data (suspects) are used only if no other seeder is open. If the download is
+ * slow, channels that are already open do not count toward the limit. */
 static void
 open_seeders (InfSwarm *self, gboolean allows_suspects)
 {
@@ -199,7 +199,8 @@ open_seeders (InfSwarm *self, gboolean allows_suspects)
     }
 }
 
-/* Connects to the neighbors in a new assignment, replacing those that are no longer listed. */
+/* Connects to the other downloading peers (neighbors) that a seeder has named in @assignment.
+ * Earlier neighbors that are no longer listed are dropped to make room. */
 static void
 update_neighbors (InfSwarm *self, const InfSwarmAssignment *assignment)
 {
@@ -227,8 +228,7 @@ update_neighbors (InfSwarm *self, const InfSwarmAssignment *assignment)
     }
 }
 
-/* Disk operations, which run in a thread */
-
+/* The disk operations of a chunked download. Each runs in a worker thread. */
 typedef enum
 {
   DISK_PREPARE,
@@ -327,7 +327,8 @@ on_disk_done (GObject *source, GAsyncResult *result, gpointer user_data)
   g_rc_box_release_full (self, swarm_clear);
 }
 
-/* For DISK_PREPARE and DISK_LEAVE, the thread takes ownership of the partial object. */
+/* Runs the disk operation @step in a thread. For DISK_PREPARE and DISK_LEAVE, the thread takes
+ * over self->partial. */
 static void
 use_disk (InfSwarm *self, DiskStep step, guint64 data_bytes)
 {
@@ -345,9 +346,8 @@ use_disk (InfSwarm *self, DiskStep step, guint64 data_bytes)
   g_task_run_in_thread (task, use_disk_in_thread);
 }
 
-/* Event handling */
-
-/* Switches to the list of @seeder, which is the first list or has disproved the previous one. */
+/* Switches to the chunk hashes that @seeder sent. Either they are the first to arrive, or
+ * @seeder has proved the previous list wrong. */
 static void
 adopt_list (InfSwarm *self, Source *seeder)
 {
@@ -516,10 +516,10 @@ on_tick (gpointer user_data)
 
 /**
  * inf_swarm_new:
- * @context: (transfer none)
- * @object: a chunked object that the caller has pinned
+ * @context: (transfer none): the state shared by the node's downloads
+ * @object: the large object to download; the caller must hold an inf_store_pin() on it
  *
- * Returns: (transfer full): a new swarm; add a seeder to it immediately
+ * Returns: (transfer full): a new download; call inf_swarm_add_seeder() on it immediately
  */
 InfSwarm *
 inf_swarm_new (const InfSwarmContext *context, const InfObject *object)
@@ -581,7 +581,7 @@ inf_swarm_get_progress (const InfSwarm *swarm, InfFetchProgress *ret_progress)
 void
 inf_swarm_add_seeder (InfSwarm *swarm, InfEndpoint *seeder)
 {
-  /* The timer is removed once all chunks have arrived. */
+  /* Without a timer, all chunks have already arrived and no further source is needed. */
   Source *source = swarm->timer ? add_source (swarm, seeder, TRUE) : NULL;
 
   if (!source)
@@ -590,7 +590,8 @@ inf_swarm_add_seeder (InfSwarm *swarm, InfEndpoint *seeder)
   open_seeders (swarm, FALSE);
 }
 
-/* Keeps partial data on disk for a later swarm. Has no effect once a seeder has replied. */
+/* Keeps partial data on disk, so that a later download of the object can resume. Has no effect
+ * once a seeder has replied. */
 void
 inf_swarm_make_resumable (InfSwarm *swarm)
 {

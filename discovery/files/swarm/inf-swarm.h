@@ -6,19 +6,20 @@
 /**
  * InfSwarm:
  *
- * Downloads one chunked object from its seeders, and from the leechers that they assign as
- * neighbors. It performs the I/O for #InfSwarmPlan. Use it only from the main context.
+ * Downloads one large object in chunks, much like BitTorrent. Chunks come from peers that have the
+ * whole object (seeders), and from other downloading peers (leechers) that the seeders name. It
+ * performs the I/O for #InfSwarmPlan. Use it only from the main context.
  */
 typedef struct _InfSwarm InfSwarm;
 
 /**
  * InfSwarmContext:
- * @server: serves chunks to other leechers
+ * @server: serves this node's chunks to other downloading peers
  * @suspects: a set of #InfPeerId that sent corrupt data and are used only as a last resort
  * @locate: returns a peer's endpoint (transfer full), or %NULL if it is unknown
  * @ended: called when the object is in the store or the download has failed; must free the swarm
  *
- * State shared by all swarms of a node. It must outlive them.
+ * State shared by all chunked downloads (swarms) of a node. It must outlive them.
  */
 typedef struct
 {

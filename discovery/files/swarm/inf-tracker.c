@@ -8,7 +8,8 @@ typedef struct
   guint leecher;
 } RingEntry;
 
-/* Peer ids are already hashes, so this only needs to mix them differently for each ring. */
+/* Returns a peer's pseudo-random position on ring number @ring; see inf_tracker_assign(). Peer
+ * ids are already hashes, so they only need to be mixed differently for each ring. */
 static guint64
 get_position (const InfPeerId *peer_id, guint ring)
 {

@@ -2,7 +2,8 @@
 
 #include "discovery/identity/inf-peer-id.h"
 
-/* A seeder uploads to this many leechers. The others download from their neighbors. */
+/* A peer with the whole file (a seeder) uploads to this many downloading peers (leechers).
+ * Further leechers download from each other. */
 #define INF_UPLOAD_SLOTS 8
 #define INF_MAX_NEIGHBORS 7
 

@@ -4,9 +4,13 @@
 
 #include <string.h>
 
-/* The wire format is little-endian, with these sizes in bytes: kind 1, subject 8, incarnation 4,
- * accuser 8, signature 64, age in milliseconds 2. Sending an age avoids comparing clocks. The
- * age is not signed, but forging it gains little because a suspicion needs several accusers. */
+/* An accusation is a signed report that a peer failed a probe. The wire format is little-endian,
+ * with these sizes in bytes: kind 1, subject 8, incarnation 4, accuser 8, signature 64, age in
+ * milliseconds 2.
+ *
+ * Sending the report's age instead of a timestamp avoids comparing clocks. The age is not
+ * signed, but forging it gains little, because reports from several nodes are needed to declare
+ * a peer dead. */
 #define CONTEXT "infinity accusation"
 #define CLAIM_SIZE_BYTES (8 + 4 + 8)
 #define SIGNED_SIZE_BYTES (INF_GRID_ID_SIZE_BYTES + CLAIM_SIZE_BYTES)
@@ -34,9 +38,10 @@ write_signed_part (const InfAccusation *accusation, const InfGrid *grid, guint8 
 
 /**
  * inf_accusation_make:
- * @incarnation: the subject's highest known incarnation
+ * @subject: the short ID (hint) of the peer that failed the probe
+ * @incarnation: the highest incarnation number that the peer is known to have announced
  *
- * Creates a signed accusation against the peer whose hint is @subject.
+ * Creates a signed report (an accusation) that a peer failed a probe.
  */
 void
 inf_accusation_make (const InfKeypair *accuser, const InfGrid *grid, guint64 subject,
@@ -71,7 +76,7 @@ inf_accusation_verify (const InfAccusation *accusation, const InfGrid *grid,
 
 /**
  * inf_accusation_encode:
- * @age_us: the time since the accusation was made, capped at about 65 seconds
+ * @age_us: the time since the probe failed and @accusation was signed, capped at about 65 seconds
  *
  * Returns: (transfer full): the wire form, %INF_ACCUSATION_SIZE_BYTES long
  */

@@ -9,9 +9,10 @@
 
 /**
  * InfAccusation:
- * @subject: the hint of the peer that failed the probe
- * @incarnation: the subject's incarnation at the time
- * @accuser: the hint of the node whose probe failed
+ * @subject: the short ID (hint) of the peer that failed the probe
+ * @incarnation: that peer's incarnation number at the time; the peer refutes the accusation by
+ *   announcing a higher number
+ * @accuser: the short ID of the node that sent the probe
  * @signature: the accuser's signature over the fields above and the grid ID
  *
  * A signed statement that a peer failed a probe. It corresponds to SWIM's Suspect message.

@@ -164,15 +164,15 @@ inf_address_from_bytes (const guint8 *data, gsize size_bytes, InfAddress *ret_ad
   return TRUE;
 }
 
-/* Link pseudo-addresses use a multicast prefix and port 0, so no real datagram can come from
- * one. */
+/* The prefix of placeholder addresses that stand for a TCP link to a peer. They use a multicast
+ * prefix and port 0, so no real datagram can come from such an address. */
 static const guint8 link_prefix[8] = { 0xff, 0, 'l', 'i', 'n', 'k', 0, 0 };
 
 /**
  * inf_address_init_link:
  *
- * Initializes a pseudo-address that stands for the TCP link to the peer @hint. It is used when UDP
- * is blocked.
+ * Initializes a placeholder address that stands for the TCP link to the peer with the short ID
+ * @hint. Datagrams are sent over that link when UDP is blocked.
  */
 void
 inf_address_init_link (InfAddress *address, guint64 hint)
@@ -242,8 +242,8 @@ inf_address_to_sockaddr (const InfAddress *address, struct sockaddr_storage *ret
  *
  * Writes the IP address and port in network byte order.
  *
- * Returns: 6 for IPv4, 18 for IPv6, or 0 for IPv6 link-local addresses and link pseudo-addresses,
- *   which are meaningless on other nodes
+ * Returns: the number of bytes written: 6 for IPv4 and 18 for IPv6. It is 0 for IPv6 link-local
+ *   addresses and placeholders for TCP links, which are meaningless on other nodes.
  */
 gsize
 inf_address_to_bytes (const InfAddress *address, guint8 ret_data[18])

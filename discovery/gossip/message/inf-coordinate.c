@@ -6,12 +6,13 @@
 
 #include <math.h>
 
-#define STEP 0.25f         /* c_c in the paper */
-#define ERROR_WEIGHT 0.25f /* c_e in the paper */
+#define STEP 0.25f         /* how far a sample moves a node; c_c in the paper */
+#define ERROR_WEIGHT 0.25f /* a sample's weight in the error; c_e in the paper */
 #define MIN_HEIGHT_US 10.0f
 #define MIN_ERROR 0.02f
-/* A peer's reported error is raised to this minimum, so that a malicious peer cannot gain
- * influence by claiming a tiny error. */
+/* The less error a peer reports for its coordinate, the further its samples move this node.
+ * Reported errors are raised to this minimum, so that a malicious peer cannot gain influence by
+ * claiming a tiny error. */
 #define MIN_PEER_ERROR 0.1f
 #define RESIDUAL_WEIGHT 0.05f
 #define MAX_FORCE_IN_RESIDUALS 3.0f
@@ -146,8 +147,9 @@ inf_vivaldi_init (InfVivaldi *vivaldi)
   *vivaldi = (InfVivaldi){ .own = { .height_us = MIN_HEIGHT_US, .error = 1 } };
 }
 
-/* Limits the spring force to a few times the average residual. This bounds the influence of a
- * peer that reports a false coordinate or delays its replies. */
+/* Limits @force, the difference between the measured and the predicted round-trip time, to a few
+ * times its moving average. This bounds the influence of a peer that reports a false coordinate
+ * or delays its replies. */
 static float
 limited_force (InfVivaldi *vivaldi, float force)
 {

@@ -7,8 +7,8 @@
 
 /**
  * InfCoordinate:
- * @x_us: the position in a plane whose distances are round-trip times
- * @y_us: see @x_us
+ * @x_us: the node's x position in a plane whose distances are round-trip times
+ * @y_us: the node's y position in that plane
  * @height_us: the latency that the node's access link adds to every path
  * @error: the relative error estimate in (0, 1], or 0 if the coordinate is unknown
  *

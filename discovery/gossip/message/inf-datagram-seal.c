@@ -10,11 +10,14 @@
  *
  *   session 8 | counter 8 | masked { type 1 | sender's hint 8 } | sealed payload | tag 16
  *
- * The mask is a key stream derived from the grid key, so outsiders cannot see the sender or the
- * type. The payload is sealed with XChaCha20-Poly1305, normally under a pairwise key derived by
- * X25519 from the two identities. Nodes that don't know each other yet use a first-contact key
- * derived from the grid key. Every member has that key, so a first contact also ends with the
- * sender's signature.
+ * The session number identifies one run of the sender and increases with every start. The hint
+ * is the first eight bytes of the sender's ID. The mask is a key stream derived from the grid
+ * key, so outsiders cannot see the sender or the type.
+ *
+ * The payload is sealed (encrypted and authenticated) with XChaCha20-Poly1305, normally under a
+ * pairwise key derived by X25519 from the two identities. Nodes that don't know each other yet
+ * use a first-contact key derived from the grid key. Every member has that key, so a
+ * first-contact datagram also ends with the sender's signature.
  *
  * Multicasts use the first-contact key too. They end with one tag per recipient, computed with
  * the pairwise key, and the number of tags. This "authenticator" (Castro and Liskov 1999,
@@ -25,8 +28,8 @@
  * replay state has to survive a crash. Within a session, a sliding window per sender detects
  * replays.
  *
- * The nonce consists of the session, the counter and the sender's hint. Session numbers increase
- * with every start, so a nonce is never reused with a key, and the two directions never collide. */
+ * The nonce consists of the session, the counter and the sender's hint. A nonce is therefore
+ * never reused with a key, and the two directions never collide. */
 #define HEADER_SIZE_BYTES 25
 #define STATEMENT_SIZE_BYTES (HEADER_SIZE_BYTES + 8)
 #define TYPE_PAIRWISE 1
@@ -48,7 +51,7 @@ typedef struct
   gboolean has_key;
   InfPublicKey public_key;
   guint8 key[KEY_SIZE_BYTES];
-  guint64 session; /* its newest known session */
+  guint64 session; /* the number of the peer's newest known run */
   InfReplayWindow window;
 } PeerState;
 
@@ -62,7 +65,7 @@ struct _InfSealer
   guint8 x25519_secret[crypto_scalarmult_SCALARBYTES];
   guint8 mask_key[KEY_SIZE_BYTES];
   guint8 first_key[KEY_SIZE_BYTES];
-  GHashTable *peers; /* hint → Correspondent */
+  GHashTable *peers; /* short peer ID (hint) → PeerState */
 };
 
 static void
@@ -81,7 +84,8 @@ derive (const InfGrid *grid, const char *purpose, guint8 ret_key[KEY_SIZE_BYTES]
 
 /**
  * inf_sealer_new:
- * @session: must be greater than in every earlier run of this node, or nonces will be reused
+ * @session: a number that identifies this run; must be greater than in every earlier run of this
+ *   node, or nonces will be reused
  *
  * Returns: (transfer full): a new sealer
  */
@@ -127,9 +131,9 @@ get_peer (InfSealer *sealer, guint64 hint)
   return peer;
 }
 
-/* Computes and caches the pairwise key for @other: the X25519 shared secret and both public keys
- * in a fixed order, hashed with the grid key. Fails if @other is not a point in the curve's
- * prime-order subgroup. */
+/* Computes and caches the key that this node shares with the owner of @other. The key is a hash
+ * of the X25519 shared secret and both public keys in a fixed order, keyed with the grid key.
+ * Fails if @other is not a point in the curve's prime-order subgroup. */
 static gboolean
 prepare_key (InfSealer *sealer, PeerState *peer, const InfPublicKey *other)
 {
@@ -180,7 +184,7 @@ make_nonce (const guint8 header[16], guint64 hint, guint8 ret_nonce[NONCE_SIZE_B
   put_u64 (ret_nonce + 16, hint);
 }
 
-/* Masks or unmasks the type and hint. The operation is its own inverse. */
+/* Encrypts or decrypts the type and sender fields of @header by XORing them with a key stream. */
 static void
 apply_mask (const InfSealer *sealer, guint8 header[HEADER_SIZE_BYTES])
 {
@@ -203,7 +207,9 @@ make_associated_data (const guint8 header[HEADER_SIZE_BYTES], guint64 recipient_
 /**
  * inf_sealer_learn_session:
  *
- * Records the session number from a peer's record. Numbers lower than the known one are ignored.
+ * Stores the number of the current run (session) of the peer with the short ID @hint. The peer can
+ * decrypt only datagrams that were encrypted for its current session. Numbers lower than the known
+ * one are ignored.
  */
 void
 inf_sealer_learn_session (InfSealer *sealer, guint64 hint, guint64 session)
@@ -243,7 +249,7 @@ seal (InfSealer *sealer, guint8 type, const guint8 *key, guint64 recipient_sessi
 /**
  * inf_sealer_seal:
  *
- * Seals @payload with the pairwise key for @recipient.
+ * Encrypts @payload with the key that only this node and @recipient share.
  *
  * Returns: (transfer full) (nullable): a datagram %INF_SEAL_OVERHEAD_BYTES longer than @payload, or
  *   %NULL if @recipient is not a valid key
@@ -262,7 +268,8 @@ inf_sealer_seal (InfSealer *sealer, const InfPublicKey *recipient, GBytes *paylo
   return seal (sealer, TYPE_PAIRWISE, peer->key, peer->session, ++sealer->counter, data, size);
 }
 
-/* Computes the tag that authenticates a multicast to one recipient. @header must be unmasked. */
+/* Computes the tag that authenticates a multicast to one recipient. @header must be in
+ * plaintext; see apply_mask(). */
 static void
 make_tag (const PeerState *other, const guint8 header[HEADER_SIZE_BYTES], guint64 recipient_session,
           const guint8 *payload, gsize payload_size, guint8 ret_tag[TAG_SIZE_BYTES])
@@ -281,9 +288,9 @@ make_tag (const PeerState *other, const guint8 header[HEADER_SIZE_BYTES], guint6
 /**
  * inf_sealer_seal_multicast:
  * @recipients: (element-type InfPublicKey): the members that should accept the datagram
- * @payload: must not be empty
+ * @payload: the plaintext, which must not be empty
  *
- * Seals a datagram that every member can decrypt but only @recipients accept.
+ * Encrypts a datagram that every member can decrypt but only @recipients accept.
  *
  * Returns: (transfer full) (nullable): the datagram, or %NULL if it would exceed
  *   %INF_DATAGRAM_MAX_SIZE_BYTES
@@ -312,8 +319,8 @@ inf_sealer_seal_multicast (InfSealer *sealer, const GPtrArray *recipients, GByte
   return seal (sealer, TYPE_MULTICAST, sealer->first_key, 0, sealer->counter, plain, end + 1);
 }
 
-/* Returns whether one of the tags at the end of @plain is valid for this node, and subtracts the
- * tags from @size. */
+/* A multicast ends with one authentication tag per recipient. Returns whether one of the tags in
+ * @plain is valid for this node, and reduces @size to exclude the tags. */
 static gboolean
 check_tags (InfSealer *sealer, const guint8 header[HEADER_SIZE_BYTES], const guint8 *plain,
             gsize *size)
@@ -331,7 +338,9 @@ check_tags (InfSealer *sealer, const guint8 header[HEADER_SIZE_BYTES], const gui
   return FALSE;
 }
 
-/* Builds the signed data of a first contact. It binds the payload to one session and counter. */
+/* Builds the data that the sender signs in a datagram to a node that does not know it yet (a
+ * first contact). Including the session and counter keeps the signature from being reused in
+ * another datagram. */
 static GByteArray *
 first_contact_statement (guint64 session, guint64 counter, GBytes *payload)
 {
@@ -348,9 +357,10 @@ first_contact_statement (guint64 session, guint64 counter, GBytes *payload)
 
 /**
  * inf_sealer_seal_first:
- * @payload: must contain the sender's certificate
+ * @payload: the plaintext, which must contain the sender's certificate
  *
- * Seals and signs a first contact, which every member can open.
+ * Encrypts and signs a datagram for a node that may not know this node yet (a first contact). Every
+ * member can decrypt it.
  *
  * Returns: (transfer full): a datagram %INF_SEAL_FIRST_OVERHEAD_BYTES longer than @payload
  */
@@ -462,8 +472,8 @@ inf_sealer_open (InfSealer *sealer, const guint8 *data, gsize size_bytes,
 /**
  * inf_sealer_is_from:
  *
- * Returns whether the header of the datagram names @hint as its sender. This does not authenticate
- * the datagram.
+ * Returns whether the datagram's header names the peer with the short ID @hint as the sender. This
+ * does not authenticate the datagram.
  */
 gboolean
 inf_sealer_is_from (const InfSealer *sealer, const guint8 *data, gsize size_bytes, guint64 hint)
@@ -480,8 +490,8 @@ inf_sealer_is_from (const InfSealer *sealer, const guint8 *data, gsize size_byte
 /**
  * inf_sealer_is_new:
  *
- * Returns whether the unverified first contact @opened passes the replay check. The replay window
- * is not updated.
+ * Returns whether @opened, a first-contact datagram whose signature is not verified yet, passes the
+ * replay check. The datagram is not recorded as seen.
  */
 gboolean
 inf_sealer_is_new (const InfSealer *sealer, const InfOpened *opened)
@@ -498,8 +508,8 @@ inf_sealer_is_new (const InfSealer *sealer, const InfOpened *opened)
  * inf_sealer_accept_first:
  * @sender: the key from the certificate in the payload, which the caller has verified
  *
- * Verifies the signature of the first contact @opened and records it in the replay window. Returns
- * %FALSE if it is forged or replayed.
+ * Verifies the sender's signature on @opened, a datagram that was encrypted with the key that all
+ * members share, and records the datagram as seen. Returns %FALSE if it is forged or replayed.
  */
 gboolean
 inf_sealer_accept_first (InfSealer *sealer, const InfOpened *opened, const InfPublicKey *sender)
@@ -526,9 +536,10 @@ inf_opened_clear (InfOpened *opened)
 /**
  * inf_sealer_windows_to_variant:
  *
- * Serializes the replay windows, so that they can be restored after a restart.
+ * Serializes which datagrams were already received from each peer, so that replays are still
+ * detected after a restart.
  *
- * Returns: (transfer floating): an "a(ttt)" of hint, session and highest counter
+ * Returns: (transfer floating): an "a(ttt)" of short peer ID, session number and highest counter
  */
 GVariant *
 inf_sealer_windows_to_variant (InfSealer *sealer)

@@ -18,11 +18,12 @@ typedef struct _InfSealer InfSealer;
 
 /**
  * InfOpened:
- * @sender_hint: the sender; authenticated unless @is_first_contact is set
- * @session: the sender's session number
+ * @sender_hint: the sender's short ID; authenticated unless @is_first_contact is set
+ * @session: the number that identifies the sender's current run
  * @counter: the datagram's sequence number within the session
- * @is_first_contact: sealed with the grid key; the caller must call inf_sealer_accept_first()
- * @is_multicast: addressed to several nodes, including this one
+ * @is_first_contact: whether it was encrypted with the key that all members share; the caller must
+ *   then verify the sender with inf_sealer_accept_first()
+ * @is_multicast: whether it is addressed to several nodes, including this one
  * @payload: (transfer full): the plaintext
  *
  * A decrypted datagram. Free its contents with inf_opened_clear().
@@ -41,7 +42,7 @@ typedef struct
 /**
  * InfSealerLookupFunc:
  *
- * Returns: (nullable): the public key of the member identified by @hint
+ * Returns: (nullable): the public key of the member with the short ID @hint
  */
 typedef const InfPublicKey *(*InfSealerLookupFunc) (guint64 hint, gpointer data);
 

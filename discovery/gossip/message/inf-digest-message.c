@@ -6,8 +6,8 @@
 
 /* The decoders report no errors, because malformed messages are simply dropped. Numbers in the
  * packed lists are little-endian and unpadded. */
-#define BUCKETS_TYPE G_VARIANT_TYPE ("(tyay)") /* revocations, bits, hashes of 4 bytes */
-#define DIGEST_TYPE G_VARIANT_TYPE ("(yayay)") /* bits, buckets, entries */
+#define BUCKETS_TYPE G_VARIANT_TYPE ("(tyay)") /* the fields of InfBuckets */
+#define DIGEST_TYPE G_VARIANT_TYPE ("(yayay)") /* n_bits, covered, entries */
 
 static GVariant *
 decode (GBytes *bytes, guint8 kind, const GVariantType *type)

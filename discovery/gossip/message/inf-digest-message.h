@@ -8,18 +8,20 @@
 #define INF_BUCKETS_MAX_BITS 8
 #define INF_BUCKETS_MAX (1 << INF_BUCKETS_MAX_BITS)
 
-/* The space for bucket numbers and entries in one digest. */
+/* The number of bytes available for bucket numbers and peer entries in one InfDigest message. */
 #define INF_DIGEST_CAPACITY_BYTES 1060
 #define INF_DIGEST_ENTRY_SIZE_BYTES 17
 
 /**
  * InfBuckets:
  * @revocations_version: the version of the sender's revocation list
- * @n_bits: the number of leading hint bits that select a bucket, at most %INF_BUCKETS_MAX_BITS
+ * @n_bits: the number of leading bits of a peer's short ID (hint) that select its bucket, at most
+ *   %INF_BUCKETS_MAX_BITS
  * @hashes: a hash of the peers in each of the (1 << n_bits) buckets
  *
- * The first message of an anti-entropy exchange. It locates the differences between two rosters in
- * about a kilobyte, whatever the size of the grid.
+ * The first message that two nodes exchange to synchronize their peer lists (anti-entropy). The
+ * peers are grouped into buckets, and comparing the buckets' hashes locates the differences. The
+ * message takes about a kilobyte, whatever the size of the grid.
  */
 typedef struct
 {
@@ -46,10 +48,13 @@ typedef struct
 
 /**
  * InfDigest:
- * @n_bits: see #InfBuckets
+ * @n_bits: the number of leading bits of a peer's short ID that select its bucket; see #InfBuckets
  * @covered: (array length=n_covered): the buckets that are listed completely; a peer that falls in
  *   one of them but has no entry is unknown to the sender
  * @entries: (element-type InfDigestEntry): the peers that the sender knows
+ *
+ * Lists the sender's version of the data about some peers, so that the recipient can tell which
+ * side is out of date.
  */
 typedef struct
 {

@@ -32,7 +32,7 @@ write_signed_part (const InfHeartbeat *heartbeat, const InfGrid *grid, guint8 *d
 /**
  * inf_heartbeat_make:
  *
- * Creates a heartbeat signed by @subject.
+ * Creates a statement, signed with the key pair @subject, that this node is alive.
  */
 void
 inf_heartbeat_make (const InfKeypair *subject, const InfGrid *grid, guint32 incarnation,

@@ -9,12 +9,13 @@
 
 /**
  * InfHeartbeat:
- * @subject: the hint of the peer that signed the heartbeat
- * @incarnation: its new incarnation, which overrides accusations against lower ones
- * @signature: the subject's signature over the fields above and the grid ID
+ * @subject: the short ID (hint) of the peer that signed the heartbeat
+ * @incarnation: the peer's new incarnation number, which overrides failure reports that name a
+ *   lower number
+ * @signature: the peer's signature over the fields above and the grid ID
  *
- * A signed refutation of a suspicion. It corresponds to SWIM's Alive message and is much shorter
- * than a record.
+ * A peer's signed statement that it is alive, sent when other nodes suspect that it has failed. It
+ * corresponds to SWIM's Alive message and is much shorter than an #InfRecord.
  */
 typedef struct
 {

@@ -5,7 +5,7 @@
 /**
  * InfHelloType:
  * @INF_HELLO_REPLY: a reply to a hello; it gets no reply itself
- * @INF_HELLO_IF_NEEDED: requests a reply if the summaries differ
+ * @INF_HELLO_IF_NEEDED: requests a reply only if the two nodes' peer lists differ
  * @INF_HELLO_REQUEST: always requests a reply
  */
 typedef enum
@@ -17,11 +17,13 @@ typedef enum
 
 /**
  * InfHello:
- * @summary: the sender's roster summary, as in #InfProbe
- * @recipient_session: the recipient's current session, or 0 if unknown; a match proves that the
- *   hello is not a replay from an earlier session
+ * @summary: a hash of the sender's peer list
+ * @recipient_session: the number of the recipient's current run, or 0 if unknown; a match proves
+ *   that the message is not a replay from an earlier run
  * @certificate: the sender's certificate
- * @record: the sender's record
+ * @record: the sender's signed description of itself
+ *
+ * The message with which a node introduces itself to another node.
  */
 typedef struct
 {

@@ -7,10 +7,12 @@
 #define INTRODUCTIONS_TYPE G_VARIANT_TYPE ("(a(ayayay))") /* certificate, record, address */
 #define REVOCATIONS_UPDATE_TYPE G_VARIANT_TYPE ("(ay)")
 
-/* The size of an introduction with no certificate and the smallest possible record. */
+/* The encoded size of the smallest valid InfIntroduction, which has no certificate and a minimal
+ * peer record. */
 #define MIN_INTRODUCTION_SIZE_BYTES 150
 
-/* Long lists are sent over a link. The limit is far above any realistic list. */
+/* The size limit for the list of revoked nodes, far above any realistic list. A list that is too
+ * long for UDP is sent over a TCP link. */
 #define REVOCATIONS_MAX_SIZE_BYTES (1u << 20)
 
 static GVariant *
@@ -50,7 +52,7 @@ hints_to_variant (GArray *hints)
 
 /**
  * inf_want_encode:
- * @want: must hold at most %INF_WANT_MAX hints in total
+ * @want: the request, which must name at most %INF_WANT_MAX peers in total
  *
  * Returns: (transfer full): the wire form
  */
@@ -76,8 +78,8 @@ read_hints (GVariant *body, gsize index, GArray *hints)
 /**
  * inf_want_decode:
  *
- * Parses an untrusted want message of at most %INF_WANT_MAX hints. @ret_want is unchanged on
- * failure.
+ * Parses an untrusted request for peer records, which may name at most %INF_WANT_MAX peers.
+ * @ret_want is unchanged on failure.
  */
 gboolean
 inf_want_decode (GBytes *bytes, InfWant *ret_want)

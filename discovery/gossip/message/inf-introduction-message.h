@@ -9,10 +9,11 @@
 
 /**
  * InfWant:
- * @unknown: (element-type guint64): hints of peers whose certificate and record are needed
- * @outdated: (element-type guint64): hints of peers for which only the record is needed
+ * @unknown: (element-type guint64): the short IDs of peers whose certificate and record are needed
+ * @outdated: (element-type guint64): the short IDs of peers for which only a newer record is needed
  *
- * A request for introductions.
+ * A request for the certificates and signed descriptions (records) of some peers. The reply is a
+ * list of #InfIntroduction.
  */
 typedef struct
 {
@@ -27,10 +28,11 @@ gboolean inf_want_decode (GBytes *bytes, InfWant *ret_want);
 
 /**
  * InfIntroduction:
- * @certificate: (nullable): %NULL if the recipient should already have it
+ * @certificate: (nullable): the peer's certificate, or %NULL if the recipient should already have
+ *   it
  * @address: an address at which the sender has reached the peer, if @has_address is set; not signed
  *
- * The certificate and record of one peer, forwarded by another.
+ * The certificate and signed description (record) of one peer, forwarded by another node.
  */
 typedef struct
 {

@@ -113,12 +113,13 @@ has_network_address (const InfPeerInfo *info)
 
 /**
  * inf_peer_info_has_usable_address:
- * @own: this node
+ * @own: the description of this node
  *
- * A node whose network interface is not running yet publishes only a loopback address. That address
- * is usable only from the same machine, where this node has no other address either.
+ * A node whose network interface is not up yet publishes only a loopback address. Such an address
+ * works only from the same machine, so it counts only if this node has nothing but loopback
+ * addresses too.
  *
- * Returns: whether this node knows an address at which it can dial @info
+ * Returns: whether this node knows an address at which it can connect to the peer @info
  */
 gboolean
 inf_peer_info_has_usable_address (const InfPeerInfo *info, const InfPeerInfo *own)

@@ -10,8 +10,8 @@
 /**
  * InfPeerState:
  * @INF_PEER_ALIVE: responds to probes, or was just discovered
- * @INF_PEER_SUSPECT: failed a probe and will be declared dead unless it refutes the suspicion
- * @INF_PEER_DEAD: did not refute a suspicion in time
+ * @INF_PEER_SUSPECT: failed a probe and will be declared dead unless it announces that it is alive
+ * @INF_PEER_DEAD: was suspect and did not announce in time that it is alive
  * @INF_PEER_LEFT: announced that it was leaving
  * @INF_PEER_AWAY: announced a temporary absence, such as a suspend
  */
@@ -66,6 +66,8 @@ typedef enum
  * InfNeighbor:
  * @rtt_us: the round-trip time that the reporting node measured to the neighbor
  * @loss_permille: unanswered pings per thousand, or %INF_LOSS_UNKNOWN
+ *
+ * A node's measurements of the network path to one other node (a neighbor).
  */
 typedef struct
 {
@@ -76,38 +78,40 @@ typedef struct
 
 /**
  * InfPeerInfo:
- * @certificate: (transfer none) (nullable): verified; %NULL only in the argument of
- *   inf_gossip_set_self()
+ * @certificate: (transfer none) (nullable): the peer's verified certificate; %NULL only in the
+ *   argument of inf_gossip_set_self()
  * @name: the name in the certificate
  * @is_self: whether this describes the local node
  * @state: the state as seen by the local node
- * @addresses: (array zero-terminated=1): "ip:port" or "[ip]:port", with a confirmed address first;
- *   valid for both UDP gossip and TCP links
+ * @addresses: (array zero-terminated=1): the peer's addresses as "ip:port" or "[ip]:port", for both
+ *   UDP gossip and TCP links; an address that is known to work comes first
  * @port: the port that the peer listens on
- * @incarnation: increases when the peer restarts or refutes a suspicion
- * @session: changes when the peer's process restarts
- * @signed_unix_us: when the peer signed its record, by its own clock
+ * @incarnation: a counter that the peer raises when it restarts or denies a report that it has
+ *   failed
+ * @session: a number that changes when the peer's process restarts
+ * @signed_unix_us: when the peer signed this data (its record), by the peer's clock
  * @expires_unix_us: when the record expires
  * @away_until_unix_us: when the peer expects to return, or 0 if it is not away
- * @observed_address: its "ip:port" as seen by others (behind NAT), or "" if that is one of its own
- * @coordinate: its Vivaldi coordinate, which may be unknown
- * @version: its Infinity version, such as "0.1.0", or ""
- * @protocols: the protocol versions that it supports
- * @slots_total: the most ranks that it will run, or 0 if it is not hosting
+ * @observed_address: the "ip:port" that other nodes see if the peer is behind NAT, otherwise ""
+ * @coordinate: the peer's Vivaldi coordinate, which predicts round-trip times; may be unknown
+ * @version: the peer's Infinity version, such as "0.1.0", or ""
+ * @protocols: the protocol versions that the peer supports
+ * @slots_total: the most ranks that the peer will run, or 0 if it is not hosting
  * @slots_free: the slots that are available now
  * @load_milli: the one-minute load average, in thousandths
- * @arch: for example "x86_64"
- * @os: for example "Debian GNU/Linux 12"
+ * @arch: the CPU architecture, such as "x86_64"
+ * @os: the operating system, such as "Debian GNU/Linux 12"
  * @open_mpi_version: for example "4.1.4", or "" if Open MPI is not installed
  * @price_ucredits: the price per node and second
- * @hosting: whether it accepts jobs
+ * @hosting: whether the peer accepts jobs
  * @is_reclaimed: whether hosting is paused because the owner is using the machine
- * @can_share_folder: whether it supports a /job folder that is shared between hosts
- * @offers: (array zero-terminated=1): the names of its installed programs
- * @neighbors: (element-type InfNeighbor): its measurements of some other peers, nearest first
+ * @can_share_folder: whether the peer supports a /job folder that is shared between hosts
+ * @offers: (array zero-terminated=1): the names of the peer's installed programs
+ * @neighbors: (element-type InfNeighbor): the peer's latency and loss measurements to some other
+ *   nodes, nearest first
  * @rtt_us: the round-trip time from the local node, or 0 if unknown
  * @loss_permille: unanswered pings from the local node per thousand, or %INF_LOSS_UNKNOWN
- * @last_seen_us: the monotonic time of the last datagram from it, or 0 if there was none
+ * @last_seen_us: the monotonic time of the last datagram from the peer, or 0 if there was none
  *
  * A snapshot of a peer, as shown by `infinity peers`. @state, @rtt_us, @loss_permille and
  * @last_seen_us are local observations; the other fields are signed. The structure is reference

@@ -10,10 +10,10 @@
 /**
  * InfProbeType:
  * @INF_PROBE_PING: requests an ack
- * @INF_PROBE_ACK: replies to a ping, or reports that the target of a ping-req replied
- * @INF_PROBE_PING_REQUEST: SWIM's ping-req, which requests an indirect probe of the target
+ * @INF_PROBE_ACK: replies to a ping, or reports that the target of a ping request replied
+ * @INF_PROBE_PING_REQUEST: asks the recipient to ping a third node, the target (SWIM's ping-req)
  * @INF_PROBE_GOSSIP: only carries piggybacked updates
- * @INF_PROBE_NACK: reports that the target of a ping-req did not reply
+ * @INF_PROBE_NACK: reports that the target of a ping request did not reply
  */
 typedef enum
 {
@@ -26,13 +26,15 @@ typedef enum
 
 /**
  * InfProbe:
- * @sequence: matches an ack or nack to its ping
- * @target: the hint of the peer that is probed indirectly, otherwise 0
- * @summary: a hash of the sender's roster
- * @coordinate: (nullable): in direct acks, the sender's coordinate, optionally followed by the
- *   recipient's observed address
- * @liveness: (element-type GBytes) (nullable): accusations and heartbeats
- * @records: (element-type GBytes) (nullable): signed records and lists of briefs
+ * @sequence: the number that matches an ack or nack to its ping
+ * @target: the short ID (hint) of the peer that is probed through a third node, otherwise 0
+ * @summary: a hash of the sender's peer list
+ * @coordinate: (nullable): in direct acks, the sender's network coordinate, optionally followed by
+ *   the address that the ping came from
+ * @liveness: (element-type GBytes) (nullable): failure reports (#InfAccusation) and their denials
+ *   (#InfHeartbeat)
+ * @records: (element-type GBytes) (nullable): signed peer records, and lists that give only the
+ *   records' versions (briefs)
  * @revocations: (nullable): the founder's revocation list
  *
  * A failure detector message with piggybacked updates. The last four fields are opaque at this

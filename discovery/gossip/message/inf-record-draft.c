@@ -142,8 +142,8 @@ flags_of (const InfRecordDraft *draft)
 /**
  * inf_record_new:
  *
- * Signs a new record. To fit in a datagram, strings are truncated to 40 bytes and the offers to
- * about 160 bytes in total.
+ * Creates and signs a node's description of itself. So that it fits in a datagram, strings are
+ * truncated to 40 bytes and the list of installed programs to about 160 bytes.
  *
  * Returns: (transfer full): the record, at most %INF_RECORD_MAX_SIZE_BYTES long
  */

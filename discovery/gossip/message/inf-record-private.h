@@ -44,15 +44,16 @@ typedef enum
 
 /* Optional fields are stored as extensions, each a number and a byte string. Readers ignore
  * extensions that are unknown or malformed. */
-#define INF_RECORD_EXTENSION_AWAY 1       /* Unix time in seconds, 4 bytes */
+#define INF_RECORD_EXTENSION_AWAY 1       /* return time in Unix seconds, 4 bytes */
 #define INF_RECORD_EXTENSION_COORDINATE 2 /* as in inf_coordinate_to_bytes() */
 #define INF_RECORD_EXTENSION_OBSERVED 3   /* as in inf_address_to_bytes() */
 #define INF_RECORD_EXTENSION_PROTOCOLS 4  /* as in inf_protocols_to_bytes() */
 #define INF_RECORD_EXTENSION_SUPERNODE 5  /* an #InfSupernode, 1 byte */
-#define INF_RECORD_EXTENSION_VERSION 6    /* digits and dots */
+#define INF_RECORD_EXTENSION_VERSION 6    /* the Infinity version, like "0.1.0" */
 
-/* A neighbor entry is little-endian: an 8-byte hint, a 3-byte round-trip time in microseconds,
- * and 1 byte of loss in steps of 4 permille. */
+/* A neighbor entry holds measurements of the path to another node. It is little-endian: that
+ * node's 8-byte short ID, a 3-byte round-trip time in microseconds, and 1 byte of packet loss in
+ * steps of 4 permille. */
 #define INF_RECORD_NEIGHBOR_SIZE_BYTES 12
 #define INF_RECORD_NEIGHBOR_MAX_RTT_US 0xffffff
 #define INF_RECORD_LOSS_STEP_PERMILLE 4

@@ -19,7 +19,7 @@ struct _InfRecord
   guint32 away_until_s;
   guint64 session;
   guint8 flags;
-  InfPeerInfo *info; /* cached by inf_record_get_info() */
+  InfPeerInfo *info; /* the decoded fields, cached by inf_record_get_info() */
 };
 
 gboolean
@@ -78,7 +78,9 @@ read_field (const InfRecord *record, InfRecordField field)
   return g_variant_get_child_value (body, field);
 }
 
-/* Returns: (transfer full) (nullable): the data of the first extension with this number */
+/* Looks up an optional field (extension) of a record.
+ *
+ * Returns: (transfer full) (nullable): the data of the first extension with this number */
 static GVariant *
 find_extension (GVariant *body, guint8 number)
 {
@@ -268,7 +270,7 @@ inf_record_has_expired (const InfRecord *record, gint64 now_unix_us)
 /**
  * inf_record_get_away_until_unix_us:
  *
- * Returns when the subject expects to return, or 0 if it is not away.
+ * Returns when the node that signed @record expects to be back, or 0 if it is not away.
  */
 gint64
 inf_record_get_away_until_unix_us (const InfRecord *record)
@@ -279,7 +281,8 @@ inf_record_get_away_until_unix_us (const InfRecord *record)
 /**
  * inf_record_get_coordinate:
  *
- * Returns %FALSE, leaving @ret_coordinate unchanged, if the record has no coordinate.
+ * Gets the node's Vivaldi network coordinate. Returns %FALSE, leaving @ret_coordinate unchanged, if
+ * the record has none.
  */
 gboolean
 inf_record_get_coordinate (const InfRecord *record, InfCoordinate *ret_coordinate)
@@ -355,8 +358,8 @@ read_addresses (GVariant *body, InfAddress ret_addresses[INF_RECORD_MAX_ADDRESSE
 /**
  * inf_record_get_observed_address:
  *
- * Gets the address at which peers see the subject. Returns %FALSE, leaving @ret_address unchanged,
- * if the record has none.
+ * Gets the public address at which peers see the node, if it is behind NAT. Returns %FALSE, leaving
+ * @ret_address unchanged, if the record has none.
  */
 gboolean
 inf_record_get_observed_address (const InfRecord *record, InfAddress *ret_address)
@@ -369,7 +372,8 @@ inf_record_get_observed_address (const InfRecord *record, InfAddress *ret_addres
 /**
  * inf_record_get_addresses:
  *
- * Gets the subject's own addresses, best first, and returns their number.
+ * Gets the interface addresses of the node that signed @record, best first, and returns their
+ * number.
  */
 guint
 inf_record_get_addresses (const InfRecord *record,
@@ -383,7 +387,8 @@ inf_record_get_addresses (const InfRecord *record,
 /**
  * inf_record_get_targets:
  *
- * Gets the subject's own addresses followed by its observed address, and returns their number.
+ * Gets all addresses at which the node may be reachable, and returns their number. Its interface
+ * addresses come first, followed by its public address if it is behind NAT.
  */
 guint
 inf_record_get_targets (const InfRecord *record, InfAddress ret_addresses[INF_RECORD_MAX_TARGETS])
@@ -397,7 +402,8 @@ inf_record_get_targets (const InfRecord *record, InfAddress ret_addresses[INF_RE
 /**
  * inf_record_get_neighbors:
  *
- * Gets the subject's neighbors, nearest first, and returns their number.
+ * Gets the node's latency and loss measurements to other nodes (its neighbors), nearest first, and
+ * returns their number.
  */
 guint
 inf_record_get_neighbors (const InfRecord *record,
@@ -500,7 +506,8 @@ inf_record_get_info (InfRecord *record)
 /**
  * inf_record_verify:
  *
- * Checks the subject's signature. This does not check that the subject is a member.
+ * Checks that @record was signed by the node that it describes. This does not check that the node
+ * is a member of the grid.
  */
 gboolean
 inf_record_verify (const InfRecord *record)
@@ -510,7 +517,7 @@ inf_record_verify (const InfRecord *record)
 
 /**
  * inf_record_is_newer:
- * @than: (nullable): another record of the same subject
+ * @than: (nullable): another record of the same node
  *
  * Returns whether @record supersedes @than.
  */

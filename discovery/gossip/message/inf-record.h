@@ -17,19 +17,22 @@
 
 /**
  * InfRecordDraft:
- * @incarnation: starts at 1 and increases with every restart and refutation
- * @sequence: increases with every change within an incarnation
- * @session: changes when the process restarts, but not when it resumes from suspend
- * @lifetime_s: 0 selects %INF_RECORD_DEFAULT_LIFETIME_S; capped at %INF_RECORD_MAX_LIFETIME_S
+ * @incarnation: the major version of the record; starts at 1 and increases when the node restarts
+ *   or denies a report that it has failed
+ * @sequence: the minor version, which increases with every change within an incarnation
+ * @session: a number that changes when the process restarts, but not when it resumes from suspend
+ * @lifetime_s: how long the record is valid, at most %INF_RECORD_MAX_LIFETIME_S; 0 selects
+ *   %INF_RECORD_DEFAULT_LIFETIME_S
  * @away_until_unix_us: when the node expects to return, or 0 if it is not away
- * @addresses: (array length=n_addresses): best first; truncated to %INF_RECORD_MAX_ADDRESSES
+ * @addresses: (array length=n_addresses): the node's own addresses, best first; truncated to
+ *   %INF_RECORD_MAX_ADDRESSES
  * @observed_address: (nullable): the address that peers see, if it is not in @addresses
- * @coordinate: (nullable): the node's Vivaldi coordinate
- * @neighbors: (element-type InfNeighbor) (nullable): nearest first; truncated to
- *   %INF_RECORD_MAX_NEIGHBORS
+ * @coordinate: (nullable): the node's Vivaldi network coordinate
+ * @neighbors: (element-type InfNeighbor) (nullable): latency and loss measurements to other nodes,
+ *   nearest first; truncated to %INF_RECORD_MAX_NEIGHBORS
  * @capacity: supplies the remaining fields, such as cores, slots and price
  *
- * The contents of a record before it is signed.
+ * The contents of a record, a node's description of itself, before it is signed.
  */
 typedef struct
 {
@@ -52,8 +55,10 @@ typedef struct
 
 /**
  * InfRecordNeighbor:
- * @rtt_us: the round-trip time that the record's subject measured to the neighbor
+ * @rtt_us: the round-trip time to the neighbor
  * @loss_permille: unanswered pings per thousand, or %INF_LOSS_UNKNOWN
+ *
+ * Measurements of the path from the node that signed the record to one other node (a neighbor).
  */
 typedef struct
 {

@@ -4,6 +4,7 @@
 
 /**
  * inf_replay_window_accept:
+ * @session: the number of the sender's run, which increases with every restart
  * @counter: the datagram's number within @session, starting at 1
  *
  * Checks a datagram against the sliding window of RFC 4303, section 3.4.3, and records it if it is

@@ -4,11 +4,11 @@
 
 /**
  * InfReplayWindow:
- * @session: the sender's newest session
- * @highest: the highest counter seen in that session
+ * @session: the number of the sender's newest run (session)
+ * @highest: the highest datagram counter seen in that session
  * @seen: bit i is set if counter @highest - i was seen
  *
- * Tracks the datagrams accepted from one sender. Initialize it to zero.
+ * Tracks the datagrams accepted from one sender, to detect replays. Initialize it to zero.
  */
 typedef struct
 {

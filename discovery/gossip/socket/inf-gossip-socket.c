@@ -193,7 +193,7 @@ inf_gossip_socket_send (InfGossipSocket *self, const InfAddress *address, GBytes
   gsize size;
   const void *data = g_bytes_get_data (datagram, &size);
 
-  /* Longer datagrams can only be sent over a link. */
+  /* Datagrams above the size limit can only be sent over a TCP link, so they are dropped here. */
   if (fd >= 0 && size <= INF_DATAGRAM_MAX_SIZE_BYTES
       && sendto (fd, data, size, MSG_NOSIGNAL, (struct sockaddr *)&name, name_size) >= 0)
     self->sent_bytes += size;

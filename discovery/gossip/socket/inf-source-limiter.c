@@ -9,9 +9,10 @@
  * a large bucket of its own, which other hosts behind the same NAT cannot drain. Tokens for
  * authenticated datagrams are refunded, so legitimate traffic never empties a bucket.
  *
- * The tables are set-associative, and a new source evicts the least recently used entry of its
- * set. An evicted source returns with a full bucket, but the shared bucket still limits it. The
- * hash is keyed, so an attacker cannot target a particular entry. */
+ * The buckets are stored in set-associative tables, like a CPU cache: a new source evicts the
+ * least recently used entry of its set. An evicted source returns with a full bucket, but the
+ * shared bucket still limits it. The hash is keyed, so an attacker cannot target a particular
+ * entry. */
 #define UNKNOWN_PER_S 400
 #define UNKNOWN_BURST 400
 #define TRUSTED_PER_S 4000
@@ -19,7 +20,8 @@
 #define SHARED_PER_S 10000
 #define SHARED_BURST 2000
 
-/* The extra tokens charged for an invalid first contact, which costs two signature checks. */
+/* The extra tokens charged for an invalid hello message from a new peer, because rejecting it
+ * takes two signature checks. */
 #define PENALTY 25
 
 #define N_UNKNOWN 4096
@@ -30,7 +32,7 @@
 /* Tokens are counted in thousandths, so a rate per second can be multiplied by milliseconds. */
 typedef struct
 {
-  guint64 key; /* 0 if unused */
+  guint64 key; /* a hash of the source address, or 0 if unused */
   guint32 filled_ms;
   guint32 tokens_milli;
 } Bucket;
@@ -201,7 +203,8 @@ inf_source_limiter_admit (InfSourceLimiter *limiter, const InfAddress *from, gin
 /**
  * inf_source_limiter_trust:
  *
- * Refunds the token and trusts @from, after its datagram proved authentic and not a replay.
+ * Call this when a datagram from @from proved authentic and not a replay. It refunds the datagram's
+ * token and gives @from the higher rate limit of a trusted source.
  */
 void
 inf_source_limiter_trust (InfSourceLimiter *limiter, const InfAddress *from, gint64 now_us)

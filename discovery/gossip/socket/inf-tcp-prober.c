@@ -5,13 +5,15 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The kernel retransmits a lost SYN only after a second, which is too late for the failure
- * detector, so the prober opens new connections sooner. It needs many attempts because about ten
- * nodes probe a stopped process, and any one that fails will accuse it. */
+/* A probe makes up to N_TRIES connection attempts, TRY_MS apart. The kernel would retransmit a
+ * lost SYN only after a second, which is too late for the failure detector. Many attempts are
+ * needed because about ten nodes probe a stopped process, and each node whose probe fails
+ * reports the peer as failed. */
 #define TRY_MS 150
 #define N_TRIES 6
 
-/* More concurrent probes would mean a network outage, which is detected without them. */
+/* The limit on concurrent probes. Needing more would mean a network outage, which is detected
+ * without TCP probes. */
 #define MAX_PENDING 32
 
 typedef struct
@@ -25,7 +27,7 @@ typedef struct
   InfTcpProber *prober;
   InfPeerId peer;
   InfAddress address;
-  Try tries[N_TRIES]; /* all stay open; the RTT may exceed TRY_MS */
+  Try tries[N_TRIES]; /* kept open, as a reply may take over TRY_MS */
   guint n_tries;
   GSource *timer;
 } TcpProbe;
@@ -35,7 +37,7 @@ struct _InfTcpProber
   GMainContext *context;
   InfTcpProberFunc func;
   gpointer data;
-  GPtrArray *pending; /* TcpProbe */
+  GPtrArray *pending; /* TcpProbe: the probes in progress */
 };
 
 static void
@@ -118,7 +120,8 @@ on_connected (int fd, GIOCondition condition, gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-/* Returns 0 or an errno value. After EINPROGRESS, on_connected() reports the result. */
+/* Starts one connection attempt and returns 0 or an errno value. After EINPROGRESS,
+ * on_connected() reports the result. */
 static int
 try_once (TcpProbe *tcp_probe)
 {

@@ -1,12 +1,15 @@
 #include "discovery/gossip/swim/inf-local-health.h"
 
-/* The local health multiplier of Lifeguard (Dadgar, Phillips, Currey, 2018, section IV-A). */
+/* A node that is overloaded or badly connected lengthens its timeouts, so that it does not
+ * report healthy peers as failed. This is the local health multiplier of Lifeguard (Dadgar,
+ * Phillips, Currey, 2018, section IV-A). */
 
 /**
  * inf_local_health_worsen:
  *
- * Raises the score after a sign of a local problem: no relay replied, this node had to refute a
- * suspicion, or its timer fired late.
+ * Raises the score, which lengthens timeouts. Call this after a sign of a local problem: none of
+ * the peers that were asked to relay a probe replied, other nodes suspected that this node had
+ * failed, or a timer fired late.
  */
 void
 inf_local_health_worsen (InfLocalHealth *health)
@@ -29,7 +32,8 @@ inf_local_health_improve (InfLocalHealth *health)
 /**
  * inf_local_health_scale:
  *
- * Scales a timeout by the local health multiplier.
+ * Returns @interval_us multiplied by 1 + the score, so that a node with local problems waits
+ * longer.
  */
 gint64
 inf_local_health_scale (const InfLocalHealth *health, gint64 interval_us)

@@ -34,10 +34,11 @@ remove_oldest (InfObserved *observed)
 
 /**
  * inf_observed_add:
- * @witness: the hint of the reporting peer
- * @address: (nullable): the source address that it saw, or %NULL if that is one of this node's own
+ * @witness: the short ID (hint) of the reporting peer
+ * @address: (nullable): the source address that the peer saw, or %NULL if that is one of this
+ *   node's interface addresses
  *
- * Records a report, replacing any earlier one from @witness.
+ * Records the address at which a peer sees this node, replacing any earlier report from @witness.
  */
 void
 inf_observed_add (InfObserved *observed, guint64 witness, const InfAddress *address, gint64 now_us)
@@ -67,8 +68,8 @@ count_witnesses (const InfObserved *observed, const InfAddress *address, gint64 
 /**
  * inf_observed_find:
  *
- * Finds the most reported address. Returns %FALSE, leaving @ret_address unchanged, if fewer than
- * @n_witnesses peers agree on one.
+ * Finds the address at which most peers see this node. Returns %FALSE, leaving @ret_address
+ * unchanged, if fewer than @n_witnesses peers agree on an address.
  */
 gboolean
 inf_observed_find (const InfObserved *observed, guint n_witnesses, gint64 now_us,

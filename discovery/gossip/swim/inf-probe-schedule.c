@@ -1,16 +1,17 @@
 #include "discovery/gossip/swim/inf-probe-schedule.h"
 
-/* A probe schedule that all nodes compute independently. Time is divided into ticks (protocol
- * periods), and the live nodes form a ring ordered by ID. In each tick, every node probes the
- * node that is one stride ahead of it, and all nodes use the same stride. If views and clocks
- * agree, every node is therefore probed exactly once per tick. The phase within the tick depends
- * on the target, so a failed node is probed within one tick. (With the independent shuffles of
- * SWIM section 4.3, a node goes unprobed for one tick with probability 1/e, and for five ticks
- * one time in 150.)
+/* A probe schedule that all nodes compute independently. Time is divided into ticks (SWIM's
+ * protocol periods), and the live nodes form a ring ordered by ID. In each tick, every node
+ * probes the node that is a certain number of positions (the stride) ahead of it, and all nodes
+ * use the same stride. If their peer lists and clocks agree, every node is therefore probed
+ * exactly once per tick. The time within the tick depends only on the target, so a failed node
+ * is probed within one tick. (With the independent shuffles of SWIM section 4.3, a node goes
+ * unprobed for one tick with probability 1/e, and for five ticks one time in 150.)
  *
- * An epoch of N - 1 ticks uses every stride once, so each node probes all others once per epoch.
- * The strides are derived from a grid secret, so outsiders cannot predict them. If views differ,
- * the strides are uncorrelated and the schedule degrades to that of plain SWIM. */
+ * With N nodes, a cycle of N - 1 ticks uses every stride once, so each node probes all others
+ * once per cycle. The strides are derived from a grid secret, so outsiders cannot predict them.
+ * If the peer lists differ, the strides are uncorrelated and the schedule degrades to that of
+ * plain SWIM. */
 
 /* SplitMix64's finalizer (Steele, Lea, Flood, 2014). */
 static guint64
@@ -34,8 +35,8 @@ greatest_common_divisor (guint64 a, guint64 b)
   return a;
 }
 
-/* Chooses a factor that is coprime to @n_others, so that j ↦ factor·j + offset takes every value
- * once per epoch. */
+/* Chooses a factor that is coprime to @n_others, so that (factor * j + offset) % n_others takes
+ * every value once as j runs from 0 to n_others - 1. */
 static guint64
 choose_factor (guint64 hash, guint64 n_others)
 {
@@ -48,9 +49,9 @@ choose_factor (guint64 hash, guint64 n_others)
 
 /**
  * inf_probe_schedule_get_target:
- * @secret: shared by all members
- * @tick: the number of protocol periods since the Unix epoch
- * @index: this node's position among the live nodes, ordered by hint
+ * @secret: a secret that all members of the grid share
+ * @tick: the number of probe intervals since the Unix epoch
+ * @index: this node's position among the live nodes, ordered by short ID (hint)
  * @n_live: the number of live nodes including this one, at least 2
  *
  * Returns: the position of the node to probe in @tick
@@ -70,7 +71,8 @@ inf_probe_schedule_get_target (guint64 secret, guint64 tick, guint index, guint 
 /**
  * inf_probe_schedule_get_phase_us:
  *
- * Returns the offset within each tick at which the peer with the hint @target is probed.
+ * Returns how long after the start of each probe interval the peer with the short ID @target is
+ * probed.
  */
 gint64
 inf_probe_schedule_get_phase_us (guint64 secret, guint64 target, gint64 period_us)

@@ -4,14 +4,15 @@
 
 #include <string.h>
 
-/* Peers are divided into 256 sorted leaves by the first byte of their hint. This keeps lookups
- * and insertions fast with 10,000 peers, and walking the leaves visits all peers in order. An
- * additional unordered list per state makes it cheap to pick a random live peer or to list the
- * suspects.
+/* The roster is the list of all known peers. It is split into 256 sorted arrays (leaves) by the
+ * first byte of each peer's short ID (hint). This keeps lookups and insertions fast with 10,000
+ * peers, and walking the leaves visits all peers in order. An additional unordered list per
+ * state makes it cheap to pick a random live peer or to list the suspects.
  *
- * Each leaf stores the XOR of its peers' hashes, and the XOR of all leaves is the summary.
- * Updating them costs two hashes, regardless of the number of peers. */
-#define N_STATES 8 /* an upper bound */
+ * Each leaf stores the XOR of its peers' hashes. The XOR of all leaves is the summary, which
+ * nodes compare to find out whether their rosters differ. Updating these values costs two
+ * hashes, regardless of the number of peers. */
+#define N_STATES 8 /* at least the number of InfPeerState values */
 
 typedef struct
 {
@@ -77,7 +78,8 @@ inf_roster_get_size (const InfRoster *roster)
 /**
  * inf_roster_count_live:
  *
- * Returns the number of alive and suspect nodes, including this one.
+ * Returns the number of nodes in the state %INF_PEER_ALIVE or %INF_PEER_SUSPECT, including this
+ * node.
  */
 guint
 inf_roster_count_live (const InfRoster *roster)
@@ -112,7 +114,8 @@ leaf_of (guint64 hint)
   return (guint)(hint >> 56);
 }
 
-/* Returns the index of the first peer in @leaf whose hint is at least @hint. */
+/* Returns the index of the first peer in the sorted array @leaf whose short ID is at least
+ * @hint. */
 static guint
 find_in_leaf (const Leaf *leaf, guint64 hint)
 {
@@ -132,7 +135,7 @@ find_in_leaf (const Leaf *leaf, guint64 hint)
 /**
  * inf_roster_find:
  *
- * Returns: (transfer none) (nullable): the peer with this hint
+ * Returns: (transfer none) (nullable): the peer with the short ID @hint
  */
 InfPeer *
 inf_roster_find (const InfRoster *roster, guint64 hint)
@@ -146,8 +149,8 @@ inf_roster_find (const InfRoster *roster, guint64 hint)
 /**
  * inf_roster_iter_init:
  *
- * Starts an iteration at the first peer whose hint is at least @first. Peers must not be added or
- * removed during the iteration.
+ * Starts an iteration at the first peer whose short ID (hint) is at least @first. Peers must not be
+ * added or removed during the iteration.
  */
 void
 inf_roster_iter_init (InfRosterIter *iter, const InfRoster *roster, guint64 first)
@@ -177,8 +180,8 @@ inf_roster_iter_next (InfRosterIter *iter)
 /**
  * inf_roster_rank_live:
  *
- * Returns the position of @hint in the ring of live peers, which is the number of live peers with a
- * lower hint.
+ * Returns the number of live peers whose short ID is lower than @hint. This is the position of
+ * @hint among the live peers sorted by short ID.
  */
 guint
 inf_roster_rank_live (const InfRoster *roster, guint64 hint)
@@ -197,7 +200,8 @@ inf_roster_rank_live (const InfRoster *roster, guint64 hint)
  * inf_roster_get_live:
  * @index: must be less than inf_roster_count_live()
  *
- * Returns: (transfer none): the peer at this position in the ring of live peers, ordered by hint
+ * Returns: (transfer none): the peer at position @index among the live peers sorted by short ID
+ *   (hint)
  */
 InfPeer *
 inf_roster_get_live (const InfRoster *roster, guint index)
@@ -224,8 +228,8 @@ mix (guint64 value)
   return value;
 }
 
-/* Returns the contribution of @peer to the hash of its leaf. Dead and departed peers contribute
- * nothing, because nodes purge them at different times. */
+/* Returns the contribution of @peer to the hash of the peer list. Dead and departed peers
+ * contribute nothing, because nodes purge them at different times. */
 static guint64
 hash_peer (const InfPeer *peer)
 {
@@ -237,7 +241,8 @@ hash_peer (const InfPeer *peer)
   return mix (peer->hint ^ mix (version));
 }
 
-/* Adds @peer to the hashes or removes it. XOR makes these the same operation. */
+/* Adds @peer to the hashes of the peer list, or removes it if it is included. XOR makes these
+ * the same operation. */
 static void
 toggle_hash (InfRoster *roster, const InfPeer *peer)
 {
@@ -262,7 +267,7 @@ inf_roster_get_summary (const InfRoster *roster, guint64 revocations_version)
 /**
  * inf_roster_get_leaf_hash:
  *
- * Returns the part of the summary that covers the peers whose hint starts with the byte @leaf.
+ * Returns the hash of the peers whose short ID (hint) starts with the byte @leaf.
  */
 guint64
 inf_roster_get_leaf_hash (const InfRoster *roster, guint leaf)
@@ -314,9 +319,10 @@ insert_into_leaf (Leaf *leaf, InfPeer *peer)
 
 /**
  * inf_roster_add:
- * @certificate: (transfer none): must be verified
- * @record: (transfer none): must be verified and have the same subject, which is not in the roster
- *   yet
+ * @certificate: (transfer none): the peer's verified certificate
+ * @record: (transfer none): the same peer's verified record
+ *
+ * Adds a peer, which must not be in the list yet.
  *
  * Returns: (transfer none): the new peer
  */
@@ -387,7 +393,8 @@ inf_roster_set_record (InfRoster *roster, InfPeer *peer, InfRecord *record)
 /**
  * inf_peer_get_contact:
  *
- * Returns: (transfer none): the contact data, which is all zero if there was no direct traffic
+ * Returns: (transfer none): the address and statistics from direct traffic with @peer, all zero if
+ *   there was no such traffic
  */
 const InfContact *
 inf_peer_get_contact (const InfPeer *peer)
@@ -398,7 +405,10 @@ inf_peer_get_contact (const InfPeer *peer)
 /**
  * inf_peer_ensure_contact:
  *
- * Returns: (transfer none): writable contact data, allocated if necessary
+ * Works like inf_peer_get_contact(), but allocates the data if necessary so that it can be
+ * modified.
+ *
+ * Returns: (transfer none): the writable data
  */
 InfContact *
 inf_peer_ensure_contact (InfPeer *peer)
@@ -441,9 +451,9 @@ list_addresses (const InfPeer *peer)
   return (char **)g_ptr_array_free (texts, FALSE);
 }
 
-/* Every job plan and status request lists all peers, and decoding their records dominates that
- * time. Decoded records are cached unless the grid is so large that this would take too much
- * memory. */
+/* Decodes @record into a new InfPeerInfo. Planning a job and reporting the status both list all
+ * peers, and spend most of their time here. The result is therefore cached, unless the grid is
+ * so large that this would take too much memory. */
 static InfPeerInfo *
 read_record (InfRecord *record, const InfRoster *roster)
 {
@@ -458,7 +468,7 @@ read_record (InfRecord *record, const InfRoster *roster)
 
 /**
  * inf_peer_to_info:
- * @roster: used to resolve the hints of the peer's neighbors
+ * @roster: the peer list, used to expand the short IDs in the peer's latency measurements
  *
  * Returns: (transfer full): a snapshot of @peer
  */

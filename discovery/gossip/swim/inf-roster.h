@@ -8,17 +8,18 @@
 
 #include <glib.h>
 
-/* The first byte of a hint selects its leaf. */
+/* The peer list is split into this many sorted arrays (leaves). The first byte of a peer's short
+ * ID selects the array. */
 #define INF_ROSTER_N_LEAVES 256
 
 /**
  * InfContact:
  * @is_confirmed: whether an authenticated datagram from the peer came from @address
- * @address: the source of its last datagram, or an address reported by another peer
+ * @address: the source of the peer's last datagram, or an address reported by another node
  * @n_pings: the number of samples in @loss_permille, capped at 16
  * @loss_permille: the moving average of lost pings per thousand
- * @last_seen_us: when its last authenticated datagram arrived, or 0 if none has
- * @udp_seen_us: like @last_seen_us, but not counting datagrams that came over a link
+ * @last_seen_us: when the peer's last authenticated datagram arrived, or 0 if none has
+ * @udp_seen_us: like @last_seen_us, but not counting datagrams that came over a TCP link
  *
  * Data from direct traffic with a peer. It is allocated on demand, because a node in a large grid
  * never contacts most peers.
@@ -37,13 +38,13 @@ typedef struct
 
 /**
  * InfPeer:
- * @certificate: already verified
- * @record: the newest verified record; change it with inf_roster_set_record()
- * @contact: (nullable): read it with inf_peer_get_contact()
- * @index_in_state: private to the roster
- * @state: change it with inf_roster_set_state()
+ * @certificate: the peer's verified certificate
+ * @record: the peer's newest verified description of itself; change it with inf_roster_set_record()
+ * @contact: (nullable): data from direct traffic with the peer; read it with inf_peer_get_contact()
+ * @index_in_state: the position in the list of peers with the same state; private to inf-roster.c
+ * @state: whether the peer is alive; change it with inf_roster_set_state()
  *
- * One roster entry. Keep it small, because there may be 10,000 of them.
+ * One entry in the peer list. Keep it small, because there may be 10,000 entries.
  */
 typedef struct
 {
@@ -67,7 +68,7 @@ typedef struct _InfRoster InfRoster;
 /**
  * InfRosterIter:
  *
- * Iterates over a roster in ascending order of hints. All fields are private.
+ * Iterates over the peer list in ascending order of short IDs (hints). All fields are private.
  */
 typedef struct
 {

@@ -1,24 +1,26 @@
 #include "discovery/gossip/swim/inf-rumor-queue.h"
 
-/* A node sends a rumor to a few peers at once, then repeats it for a number of rounds that is
- * logarithmic in the grid size (Das, Gupta, Motivala, 2002, section 4.1). The last rounds send
- * only a brief.
+/* A node sends an update (a rumor) to a few peers at once, then repeats it for a number of
+ * rounds that is logarithmic in the grid size (Das, Gupta, Motivala, 2002, section 4.1). The
+ * last rounds send only the update's version (a brief).
  *
- * Each class has one queue per transmit count, so the cost of filling a datagram does not depend
- * on the number of queued items. */
+ * Each class of updates has one queue per transmit count, so the cost of filling a datagram does
+ * not depend on the number of queued items. */
 #define FIRST_TRANSMITS 4
 #define TRANSMITS_PER_ROUND 3
 #define MAX_TRANSMITS 48
 
-/* With more unsent items than this, only briefs are sent. Receivers then request the missing
- * updates at their own pace. */
+/* If more updates than this have never been sent, only their versions (briefs) are sent.
+ * Receivers then request the missing updates at their own pace. */
 #define MANY_UNSENT 6
-/* Only briefs are sent when a class has more urgent items than this, for example when 100 nodes
- * join at once. Full records would then be mostly duplicates and overload the receivers. The
- * limit is per class, so that a burst of accusations does not affect records. */
+/* If a class has more urgent updates than this, for example when 100 nodes join at once, only
+ * their versions (briefs) are sent. Full updates would be mostly duplicates and overload the
+ * receivers. The limit is per class, so that a burst of failure reports does not affect peer
+ * records. */
 #define MANY_URGENT 24
 
-/* The share of a datagram that liveness items may use while other classes have items queued. */
+/* The space in a datagram that failure reports and their denials may use while other updates are
+ * queued too. */
 #define LIVENESS_QUOTA_BYTES 370
 #define BRIEFS_QUOTA_BYTES 480
 #define ITEM_OVERHEAD_BYTES 2
@@ -42,7 +44,7 @@ struct _Item
 typedef struct
 {
   GQueue by_transmits[MAX_TRANSMITS];
-  GHashTable *by_subject; /* subject hint → first Item in its list */
+  GHashTable *by_subject; /* short peer ID → first Item about that peer */
   guint n_items;
   guint n_urgent;
 } Lane;
@@ -100,7 +102,8 @@ inf_rumor_queue_get_size (const InfRumorQueue *rumors)
 /**
  * inf_rumor_queue_count_urgent:
  *
- * Returns the number of rumors that should not wait to be piggybacked.
+ * Returns the number of queued updates that need extra datagrams because they cannot wait to be
+ * piggybacked on probes.
  */
 guint
 inf_rumor_queue_count_urgent (const InfRumorQueue *rumors)
@@ -111,7 +114,7 @@ inf_rumor_queue_count_urgent (const InfRumorQueue *rumors)
 /**
  * inf_rumor_queue_count_unsent:
  *
- * Returns the number of urgent rumors that have not been transmitted yet.
+ * Returns the number of urgent updates that have not been sent to any peer yet.
  */
 guint
 inf_rumor_queue_count_unsent (const InfRumorQueue *rumors)
@@ -119,7 +122,7 @@ inf_rumor_queue_count_unsent (const InfRumorQueue *rumors)
   return rumors->n_urgent_unsent;
 }
 
-/* Adds @item to the counters (@by is 1) or subtracts it (@by is -1). */
+/* Counts @item in the queue's size counters if @by is 1, or removes it from them if @by is -1. */
 static void
 count (InfRumorQueue *rumors, const Item *item, int by)
 {
@@ -200,7 +203,7 @@ inf_rumor_queue_put (InfRumorQueue *rumors, const InfRumor *rumor)
 /**
  * inf_rumor_queue_drop:
  *
- * Removes the rumors about @subject in one class.
+ * Removes the queued updates of @class about the peer with the short ID @subject.
  */
 void
 inf_rumor_queue_drop (InfRumorQueue *rumors, InfRumorClass class, guint64 subject)
@@ -214,7 +217,7 @@ inf_rumor_queue_drop (InfRumorQueue *rumors, InfRumorClass class, guint64 subjec
 /**
  * inf_rumor_queue_drop_subject:
  *
- * Removes the rumors about @subject in all classes.
+ * Removes all queued updates about the peer with the short ID @subject.
  */
 void
 inf_rumor_queue_drop_subject (InfRumorQueue *rumors, guint64 subject)
@@ -245,22 +248,23 @@ max_full_transmits (guint n_live)
   return FIRST_TRANSMITS + TRANSMITS_PER_ROUND * ((count_bits (n_live) + 2) / 4);
 }
 
-/* The part of a datagram that is being filled from one class. */
+/* The part of a datagram that is being filled with updates of one InfRumorClass. */
 typedef struct
 {
   InfRumorClass class;
   guint64 recipient;
   guint max_items;
-  guint max_full; /* transmissions before switching to briefs */
+  guint max_full; /* how often to send an update in full, not as a brief */
   gboolean is_crowded;
   gboolean only_briefs;
   GPtrArray *list;
   GByteArray *briefs;
-  GPtrArray *sent; /* the Items added to list or briefs */
+  GPtrArray *sent; /* the Items that were added to the datagram */
   gsize space_bytes;
 } Portion;
 
-/* Peers don't need their own records. They do need accusations against them, in order to refute. */
+/* Returns whether @item is worth sending to the recipient. A peer does not need its own record.
+ * It does need reports that it has failed, so that it can deny them. */
 static gboolean
 is_for_recipient (const Portion *portion, const Item *item)
 {
@@ -374,11 +378,12 @@ take_class (InfRumorQueue *rumors, InfRumorClass class, guint64 recipient, guint
 
 /**
  * inf_rumor_queue_take:
- * @recipient: the recipient's hint; rumors about it are skipped, except for liveness items
+ * @recipient: the recipient's short ID; updates about the recipient are skipped, except those of
+ *   class %INF_RUMOR_LIVENESS
  * @lists: (element-type GBytes): the output list for each class
  *
- * Selects rumors for one datagram, up to @space_bytes, and drops those that reach their transmit
- * limit.
+ * Selects up to @space_bytes of updates for one datagram. Updates that have now been sent often
+ * enough are removed from the queue.
  *
  * Returns: the number of items added
  */

@@ -4,12 +4,14 @@
 
 /**
  * InfRumorClass:
- * @INF_RUMOR_LIVENESS: accusations and heartbeats, which are short and urgent
+ * @INF_RUMOR_LIVENESS: failure reports (accusations) and their denials (heartbeats), which are
+ *   short and urgent
  * @INF_RUMOR_REVOCATIONS: the founder's newest revocation list
- * @INF_RUMOR_RECORDS: peer records
+ * @INF_RUMOR_RECORDS: the peers' signed descriptions of themselves
  *
- * Datagrams are filled in this order. Liveness items have a quota so that they cannot starve the
- * other classes. The revocation list changes too rarely to need one.
+ * The classes of updates (rumors) that gossip spreads. Datagrams are filled in this order. Liveness
+ * items have a quota so that they cannot starve the other classes. The revocation list changes too
+ * rarely to need a quota.
  */
 typedef enum
 {
@@ -20,20 +22,21 @@ typedef enum
 
 #define INF_RUMOR_N_CLASSES 3
 
-/* The first byte of a list of briefs. No other item starts with this value. */
+/* The first byte of a list of briefs, which announce only the versions of updates. No other item
+ * starts with this value. */
 #define INF_RUMOR_BRIEFS 3
 
 /**
  * InfRumor:
- * @subject: the hint of the peer that the rumor is about
- * @key: distinguishes rumors with the same class and subject
+ * @subject: the short ID (hint) of the peer that the update is about
+ * @key: distinguishes updates with the same class and subject
  * @full: (nullable): the complete update
  * @brief: (nullable): only the update's version; all briefs of a class have the same size
- * @is_urgent: whether to send extra datagrams for it instead of only piggybacking it
+ * @is_urgent: whether to send extra datagrams for the update instead of only piggybacking it
  *
- * An update to disseminate. The first transmissions carry @full. Later ones carry @brief, because
- * most nodes have the update by then and the rest can request it. At least one of the two must be
- * set.
+ * An update to spread through the grid (a rumor). The first transmissions carry @full. Later ones
+ * carry @brief, because most nodes have the update by then and the rest can request it. At least
+ * one of the two must be set.
  */
 typedef struct
 {
@@ -48,8 +51,8 @@ typedef struct
 /**
  * InfRumorQueue:
  *
- * The dissemination queue. Each rumor is transmitted a limited number of times, and the least
- * transmitted go first.
+ * The queue of updates (rumors) that this node passes on to its peers. Each update is sent a
+ * limited number of times, and the updates that were sent least often go first.
  */
 typedef struct _InfRumorQueue InfRumorQueue;
 

@@ -1,34 +1,38 @@
 #include "discovery/gossip/swim/inf-suspicion.h"
 
-/* Suspicion timeouts. In Lifeguard (Dadgar, Phillips, Currey, 2018, section IV-B), the timeout
- * starts long and shrinks with each independent suspicion. Here accusations are signed and there
- * are only two timeouts: a short one for a confirmed suspicion, and a long one when only this
- * node's own probe has failed. Fewer than @n_needed accusations from other nodes never cause a
- * death. */
+/* Decides when a peer that is suspected of having failed is declared dead. In Lifeguard (Dadgar,
+ * Phillips, Currey, 2018, section IV-B), the timeout starts long and shrinks with each
+ * independent failure report. Here the reports (accusations) are signed, and there are only two
+ * timeouts. The short one applies once enough nodes have confirmed the failure, and the long one
+ * when only this node's own probe has failed. Fewer than @n_needed reports from other nodes
+ * never get a peer declared dead. */
 #define N_ACCUSERS_NEEDED 3
 #define SECOND_US G_GINT64_CONSTANT (1000000)
 
-/* Spreading an accusation and its refutation takes logarithmic time, so above 127 nodes the
- * timeouts grow by PER_DOUBLING_US each time the grid doubles. */
+/* The time that a suspected peer has to prove that it is alive. Spreading a failure report and
+ * the peer's denial takes logarithmic time, so above 127 nodes the timeouts grow by
+ * PER_DOUBLING_US each time the grid doubles. */
 #define CONFIRMED_TIMEOUT_US (3 * SECOND_US / 2)
 #define UNCONFIRMED_TIMEOUT_US (4 * SECOND_US)
 #define PER_DOUBLING_US (4 * SECOND_US / 10)
 #define FREE_DOUBLINGS 7
 
-/* Probes that fail for the same reason fail within this interval. */
+/* Failure reports about a peer confirm each other only if they were made within this interval,
+ * as reports with a common cause are. */
 #define CONFIRMATION_WINDOW_US (3 * SECOND_US)
 
 /**
  * inf_suspicion_get_rules:
  *
- * Computes the suspicion parameters for a grid of @n_live nodes, including this one.
+ * Computes how many failure reports and how much time it takes to declare a peer dead in a grid of
+ * @n_live nodes, including this one.
  */
 void
 inf_suspicion_get_rules (guint n_live, InfSuspicionRules *ret_rules)
 {
   guint n_doublings = MAX (g_bit_storage (n_live), FREE_DOUBLINGS) - FREE_DOUBLINGS;
 
-  /* The suspect cannot be one of the accusers. */
+  /* The suspected peer does not report itself, so at most n_live - 1 reports are possible. */
   ret_rules->n_needed = CLAMP (n_live, 2, N_ACCUSERS_NEEDED + 1) - 1;
   ret_rules->confirmed_timeout_us = CONFIRMED_TIMEOUT_US + n_doublings * PER_DOUBLING_US;
   ret_rules->unconfirmed_timeout_us = UNCONFIRMED_TIMEOUT_US + n_doublings * PER_DOUBLING_US;
@@ -43,7 +47,7 @@ inf_suspect_is_accused_by (const InfSuspect *suspect, guint64 accuser)
   return FALSE;
 }
 
-/* Drops the accusations that were made before @created_us. */
+/* Drops the failure reports that were made before @created_us. */
 static void
 drop_before (InfSuspect *suspect, gint64 created_us)
 {
@@ -56,8 +60,8 @@ drop_before (InfSuspect *suspect, gint64 created_us)
       }
 }
 
-/* Returns whether an accusation made at @created_us is too old to count together with the stored
- * ones. */
+/* Returns whether a failure report made at @created_us is too old to count together with the
+ * reports in @suspect. */
 static gboolean
 is_outdated (const InfSuspect *suspect, gint64 created_us)
 {
@@ -69,14 +73,14 @@ is_outdated (const InfSuspect *suspect, gint64 created_us)
 
 /**
  * inf_suspect_accuse:
- * @accusation: must be verified and match the subject and incarnation of @suspect
- * @created_us: when the accusation was made
- * @n_needed: the number of accusers that confirm a suspicion
+ * @accusation: a verified failure report with the same peer and incarnation number as @suspect
+ * @created_us: when the report was made
+ * @n_needed: how many nodes must report the failure to confirm it
  *
- * Adds an accusation. Until the suspicion is confirmed, only accusations made at about the same
- * time count together.
+ * Adds a failure report to @suspect. Until the failure is confirmed, only reports made at about the
+ * same time count together.
  *
- * Returns: %FALSE if the accusation is a duplicate or too old, or the list is full
+ * Returns: %FALSE if the report is a duplicate or too old, or the list is full
  */
 gboolean
 inf_suspect_accuse (InfSuspect *suspect, const InfAccusation *accusation, gint64 created_us,
@@ -101,8 +105,8 @@ inf_suspect_accuse (InfSuspect *suspect, const InfAccusation *accusation, gint64
 /**
  * inf_suspect_postpone:
  *
- * Extends the timeouts by @late_us, during which this node was stalled and could not receive a
- * refutation.
+ * Postpones declaring the peer dead by @late_us. This node was stalled for that long and could not
+ * receive the peer's proof that it is alive.
  */
 void
 inf_suspect_postpone (InfSuspect *suspect, gint64 late_us)
@@ -117,7 +121,8 @@ inf_suspect_postpone (InfSuspect *suspect, gint64 late_us)
 /**
  * inf_suspect_is_public:
  *
- * Returns whether the suspicion has enough accusers to be gossiped to all nodes.
+ * Returns whether enough nodes have reported the peer as failed for the reports to be gossiped to
+ * all nodes.
  */
 gboolean
 inf_suspect_is_public (const InfSuspect *suspect, const InfSuspicionRules *rules)
@@ -125,8 +130,8 @@ inf_suspect_is_public (const InfSuspect *suspect, const InfSuspicionRules *rules
   return suspect->n_accusers >= rules->n_needed;
 }
 
-/* Returns the time of the accusation that confirmed the suspicion. The timeout starts there,
- * because earlier accusations were not gossiped and the suspect may not have seen them. */
+/* Returns when the number of failure reports reached @n_needed. The timeout starts then, because
+ * the reports were not gossiped earlier and the suspected peer may not have seen them. */
 static gint64
 get_public_us (const InfSuspect *suspect, guint n_needed)
 {
@@ -145,9 +150,10 @@ get_public_us (const InfSuspect *suspect, guint n_needed)
 
 /**
  * inf_suspect_get_deadline_us:
- * @rules: the timeouts, already scaled by the local health multiplier
+ * @rules: the timeouts, already lengthened with inf_local_health_scale()
  *
- * Returns: when the suspect is declared dead unless it refutes, or %G_MAXINT64 for never
+ * Returns: when the peer will be declared dead unless it proves that it is alive, or %G_MAXINT64
+ *   for never
  */
 gint64
 inf_suspect_get_deadline_us (const InfSuspect *suspect, const InfSuspicionRules *rules)
@@ -159,7 +165,8 @@ inf_suspect_get_deadline_us (const InfSuspect *suspect, const InfSuspicionRules 
   if (suspect->n_accusers < MAX (rules->n_needed, 2))
     return deadline_us;
   gint64 public_us = get_public_us (suspect, rules->n_needed);
-  /* A node that learns of the suspicion late still waits for a refutation that may be in flight. */
+  /* If the failure reports reached this node late, still wait half the timeout, because the
+   * peer's proof that it is alive may be on its way. */
   gint64 confirmed_timeout_us = MAX (public_us + rules->confirmed_timeout_us,
                                      suspect->last_accused_us + rules->confirmed_timeout_us / 2);
   return MIN (deadline_us, confirmed_timeout_us);

@@ -8,9 +8,11 @@
 
 /**
  * InfSuspicionRules:
- * @n_needed: the number of accusers that confirm a suspicion, making it public
- * @confirmed_timeout_us: the suspicion timeout once it is confirmed
- * @unconfirmed_timeout_us: the suspicion timeout if only this node's probe has failed
+ * @n_needed: how many nodes must report a peer as failed to confirm the suspicion, which makes it
+ *   public
+ * @confirmed_timeout_us: the time until the peer is declared dead, once the suspicion is confirmed
+ * @unconfirmed_timeout_us: the time until the peer is declared dead, if only this node's probe has
+ *   failed
  */
 typedef struct
 {
@@ -21,13 +23,14 @@ typedef struct
 
 /**
  * InfSuspect:
- * @subject: the hint of the suspect
- * @failed_us: when this node's own probe failed, or 0 if it has not
- * @last_accused_us: when the last accusation that counted toward confirmation arrived
- * @n_accusers: the number of distinct accusers, which may include this node
- * @created_us: (array length=n_accusers): when each accusation was made, by this node's clock
+ * @subject: the short ID (hint) of the suspected peer
+ * @failed_us: when this node's own probe of the peer failed, or 0 if it has not
+ * @last_accused_us: when the last report that counted toward confirming the suspicion arrived
+ * @n_accusers: the number of distinct reporting nodes, which may include this node
+ * @created_us: (array length=n_accusers): when each report was made, by this node's clock
  *
- * The accusations against one incarnation of a peer.
+ * The failure reports (accusations) about one peer. They all name the same incarnation number,
+ * which the peer raises to prove that it is alive.
  */
 typedef struct
 {

@@ -1,13 +1,14 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* First contacts. A hello carries the sender's certificate and record, encrypted so that only
- * members can read it. After exchanging hellos, two nodes can use their pairwise key. Hellos are
- * multicast, and are sent to seeds (inf-swim-seeds.c), to peers that miss a probe, and
- * occasionally to dead or away peers in case the network was partitioned.
+/* Makes the first contact between nodes. A hello message carries the sender's certificate and
+ * signed description (record), encrypted so that only members can read it. After exchanging
+ * hellos, two nodes can use a key that only they share. Hellos are multicast, and are sent to
+ * known addresses (inf-swim-seeds.c) and to peers that miss a probe. They are also sent
+ * occasionally to dead or away peers, in case the network was partitioned.
  *
- * A hello is signed, but it proves that the sender is alive only if it names this node's current
- * session. Any other hello could be a replay after a crash, so it gets at most one reply of
- * similar size. */
+ * A hello is signed, but it proves that the sender is alive only if it contains the number of
+ * this node's current run (session). Any other hello could be a replay after a crash, so it gets
+ * at most one reply of similar size. */
 #define FIRST_GAP_US (INF_SWIM_SECOND_US / 5)
 #define MAX_GAP_US (30 * INF_SWIM_SECOND_US)
 
@@ -18,16 +19,16 @@
 /* Above this many live nodes, the multicast interval grows with the grid size. */
 #define N_MULTICASTERS 50
 
-/* To heal partitions, the grid as a whole contacts about two dead peers per second. The rate
- * drops as the last failure gets older. */
+/* To heal network partitions, nodes keep trying to contact dead peers. The grid as a whole makes
+ * about two attempts per second, and fewer as the last failure gets older. */
 #define REVIVAL_GAP_PER_LIVE_US (INF_SWIM_SECOND_US / 2)
 #define MIN_REVIVAL_GAP_US (2 * INF_SWIM_SECOND_US)
 #define MAX_REVIVAL_GAP_US (60 * INF_SWIM_SECOND_US)
 #define MAX_LATE_REVIVAL_GAP_US (300 * INF_SWIM_SECOND_US)
 #define LATENESS_PER_GAP 120
 
-/* How long UDP must be silent before a peer is switched to its link, and how often UDP is
- * retried afterward. */
+/* After UDP_FRESH_US without UDP datagrams from a peer, traffic to that peer may switch to a TCP
+ * link. UDP is then retried every UDP_GAP_US. */
 #define UDP_FRESH_US (5 * INF_SWIM_SECOND_US)
 #define UDP_GAP_US (20 * INF_SWIM_SECOND_US)
 
@@ -36,10 +37,10 @@ struct _InfSwimBootstrap
   gint64 next_multicast_us;
   guint n_multicasts;
   gint64 next_revival_us;
-  gint64 loss_us;        /* the last peer death or network change */
-  gboolean has_new_loss; /* since the last tick */
+  gint64 loss_us;        /* when a peer last died or the network changed */
+  gboolean has_new_loss; /* whether a peer has died since the last tick */
   guint n_revivals;
-  GArray *link_peers; /* hints of peers that may be link-only */
+  GArray *link_peers; /* short IDs of peers that were switched to TCP */
   gint64 next_udp_us;
   InfPublicKey checked_key;
 };
@@ -62,7 +63,8 @@ inf_swim_clear_bootstrap (InfSwim *swim)
   g_free (swim->bootstrap);
 }
 
-/* Notes that a peer was declared dead. */
+/* Notes that a peer was declared dead, so that dead peers are retried sooner in case the network
+ * was partitioned. */
 void
 inf_swim_note_loss (InfSwim *swim)
 {
@@ -126,8 +128,8 @@ send_to_peer (InfSwim *swim, InfHelloType type, const InfPeer *peer, const InfAd
   action->address = *address;
 }
 
-/* Sends a hello to all addresses of @peer, which can reply even if it does not know this node
- * yet. */
+/* Sends a hello message, which carries this node's certificate, to all addresses of @peer. The
+ * peer can therefore reply even if it does not know this node yet. */
 void
 inf_swim_send_hello (InfSwim *swim, const InfPeer *peer)
 {
@@ -142,7 +144,8 @@ inf_swim_send_hello (InfSwim *swim, const InfPeer *peer)
       send_to_peer (swim, INF_HELLO_REQUEST, peer, &addresses[i]);
 }
 
-/* Returns the full ID of a known or saved peer, or NULL. */
+/* Returns the full ID for the short ID @hint, or NULL if the peer is neither in the peer list
+ * nor saved from an earlier run. */
 static const InfPeerId *
 find_id (const InfSwim *swim, guint64 hint)
 {
@@ -154,9 +157,9 @@ find_id (const InfSwim *swim, guint64 hint)
   return saved ? inf_record_get_peer_id (saved->record) : NULL;
 }
 
-/* Sends a hello to @address, where the peer @hint is expected (0 if unknown). Dialing a link
- * reveals this node's certificate and so requires an expected peer ID. If the peer is unknown,
- * the founder is assumed. */
+/* Sends a hello message to @address. @hint is the short ID of the peer expected there, or 0 if
+ * unknown. Opening a TCP link reveals this node's certificate, so a link requires the ID of the
+ * expected peer. If that peer is unknown, the founder is assumed. */
 void
 inf_swim_send_hello_to (InfSwim *swim, guint64 hint, const InfAddress *address, gboolean over_link)
 {
@@ -199,8 +202,8 @@ inf_swim_check_hello (InfSwim *swim, GBytes *payload, gint64 now_us)
   return &swim->bootstrap->checked_key;
 }
 
-/* Updates the address of @peer after a datagram from @from. The peer switches to its link when
- * UDP is silent, and back once a UDP round trip succeeds. */
+/* Updates the address of @peer after a datagram arrived from @from. Traffic to the peer switches
+ * to a TCP link when no UDP datagrams arrive, and back to UDP once a UDP round trip succeeds. */
 void
 inf_swim_update_address (InfSwim *swim, InfPeer *peer, const InfAddress *from,
                          gboolean is_round_trip, gint64 now_us)
@@ -234,7 +237,8 @@ wants_reply (InfSwim *swim, const InfHello *hello)
          && inf_swim_random (swim) % inf_roster_count_live (swim->roster) < N_REPLIES;
 }
 
-/* Records the source of a hello that may be a replay. It never replaces a confirmed address. */
+/* Stores @from, the source of a hello message, as an unconfirmed address of @peer. The message
+ * may be a replay, so it never replaces a confirmed address. */
 static void
 note_address (InfPeer *peer, const InfAddress *from)
 {
@@ -263,7 +267,8 @@ inf_swim_receive_hello (InfSwim *swim, GBytes *payload, const InfAddress *from, 
   InfPeer *peer = inf_swim_admit (swim, hello.certificate, hello.record, now_us, &is_new);
   if (!peer || peer->state == INF_PEER_LEFT)
     return;
-  /* Reply first, because the peer cannot decrypt pairwise datagrams until it has this hello. */
+  /* Reply first. The peer needs the certificate in this reply to decrypt any other datagram from
+   * this node. */
   if (wants_reply (swim, &hello))
     send_to_peer (swim, INF_HELLO_REPLY, peer, from);
   if (hello.recipient_session == swim->self.session)
@@ -271,7 +276,8 @@ inf_swim_receive_hello (InfSwim *swim, GBytes *payload, const InfAddress *from, 
       inf_swim_seed_replied (swim, peer->hint, from);
       inf_swim_update_address (swim, peer, from, hello.type == INF_HELLO_REPLY, now_us);
       inf_swim_note_contact (swim, peer, from, now_us);
-      /* The peer may not know yet that our hello was fresh. A pairwise datagram proves it. */
+      /* The peer may not know yet that our hello was not a replay. A datagram encrypted for that
+       * peer alone proves it. */
       if (hello.type == INF_HELLO_REPLY)
         inf_swim_send_updates (swim, peer);
     }
@@ -333,8 +339,9 @@ revival_gap_us (const InfSwim *swim, gint64 now_us)
   return MAX (gap_us, MIN (late_gap_us, MAX_LATE_REVIVAL_GAP_US));
 }
 
-/* Contacts one dead or away peer. Attempts alternate between a small pairwise datagram and a
- * hello, which is needed if the peer has forgotten this node. */
+/* Tries to contact one dead or away peer. Attempts alternate between a small ordinary datagram
+ * and a hello message with this node's certificate, which is needed if the peer has forgotten
+ * this node. */
 static void
 try_to_revive_one (InfSwim *swim, gint64 now_us)
 {
@@ -349,7 +356,7 @@ try_to_revive_one (InfSwim *swim, gint64 now_us)
     inf_swim_send_updates (swim, lost);
 }
 
-/* Checks whether UDP works again for one of the peers that are reached only over a link. */
+/* Checks whether UDP works again for one of the peers that are reached only over a TCP link. */
 static void
 try_udp (InfSwim *swim, gint64 now_us)
 {

@@ -1,7 +1,8 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* Sends requested certificates and records, batched into datagrams, and distributes the
- * founder's revocation list. A list that is too long for a datagram goes over a link. */
+/* Sends peers' certificates and signed descriptions (records) to nodes that request them,
+ * several per datagram. Also distributes the founder's list of revoked nodes, over a TCP link if
+ * the list is too long for a datagram. */
 #define MESSAGE_OVERHEAD_BYTES 16
 
 static void
@@ -15,7 +16,8 @@ flush (InfIntroducer *introducer)
   introducer->size_bytes = 0;
 }
 
-/* Adds @peer to the batch, sending the batch first if it is full. */
+/* Adds the record of @peer, and optionally its certificate, to the datagram being built. If that
+ * datagram is full, it is sent first. */
 void
 inf_introducer_add (InfIntroducer *introducer, const InfPeer *peer, gboolean with_certificate)
 {
@@ -93,8 +95,8 @@ inf_swim_send_revocations (InfSwim *swim, const InfPeer *recipient)
   inf_swim_send (swim, recipient, payload);
 }
 
-/* Gossips the list as a rumor if it fits in a probe. A longer list is sent directly to a few
- * peers, which forward it in the same way. */
+/* Spreads the revocation list by gossip if it fits in a probe message. A longer list is sent
+ * directly to a few peers, which forward it in the same way. */
 static void
 spread_revocations (InfSwim *swim, gint64 now_us)
 {

@@ -1,7 +1,8 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* Every direct ack carries location data: the sender's Vivaldi coordinate and, if it is not in
- * the recipient's record, the address from which the recipient's ping came. */
+/* Every direct reply to a ping carries location data. This is the sender's Vivaldi network
+ * coordinate, followed by the ping's source address if the pinging node does not advertise that
+ * address. Nodes behind NAT learn their public address this way. */
 #define MAX_LOCATION_BYTES (INF_COORDINATE_SIZE_BYTES + 18)
 
 #define N_WITNESSES 2
@@ -12,7 +13,7 @@
 #define MIN_SHIFT_US 2000.0f
 #define MIN_SHIFT_SHARE 0.2f
 #define MIN_SHIFT_IN_RESIDUALS 2.0f
-/* Coordinates with a larger error are not published. */
+/* A coordinate whose relative error estimate exceeds this is not published. */
 #define MAX_PUBLISHED_ERROR 0.7f
 
 static gboolean
@@ -27,7 +28,8 @@ names_address (const InfRecord *record, const InfAddress *address)
   return FALSE;
 }
 
-/* Returns: (transfer full): the location data for an ack to @recipient */
+/* Returns: (transfer full): the location data for a reply to a ping from @recipient: this node's
+ *   network coordinate, and the recipient's public address if it is behind NAT */
 GBytes *
 inf_swim_encode_location (const InfSwim *swim, const InfPeer *recipient)
 {
@@ -56,8 +58,8 @@ receive_observed_address (InfSwim *swim, const InfPeer *witness, const guint8 *d
     inf_observed_add (&swim->observed, witness->hint, &seen, now_us);
 }
 
-/* Handles the location data in an ack from @sender. @rtt_us is the round-trip time, or 0 if
- * unknown. */
+/* Handles the location data in a ping reply from @sender: the sender's network coordinate, and
+ * the address at which it sees this node. @rtt_us is the round-trip time, or 0 if unknown. */
 void
 inf_swim_receive_location (InfSwim *swim, const InfPeer *sender, GBytes *location, guint rtt_us,
                            gint64 now_us)
@@ -74,8 +76,8 @@ inf_swim_receive_location (InfSwim *swim, const InfPeer *sender, GBytes *locatio
                             size - INF_COORDINATE_SIZE_BYTES, now_us);
 }
 
-/* Finds the address at which enough peers see this node. Returns FALSE if there is none besides
- * its own addresses. */
+/* Finds this node's public address behind NAT. Returns FALSE unless enough peers report the same
+ * address and it is not one of this node's interface addresses. */
 gboolean
 inf_swim_find_observed (const InfSwim *swim, gint64 now_us, InfAddress *ret_address)
 {
@@ -84,8 +86,8 @@ inf_swim_find_observed (const InfSwim *swim, gint64 now_us, InfAddress *ret_addr
   return inf_observed_find (&swim->observed, CLAMP (n_others, 1, N_WITNESSES), now_us, ret_address);
 }
 
-/* Returns this node's coordinate, or an unknown coordinate while the error is too large to
- * publish it. */
+/* Returns this node's Vivaldi network coordinate, or an unknown coordinate while its estimated
+ * error is too large to publish it. */
 InfCoordinate
 inf_swim_get_coordinate (const InfSwim *swim)
 {
@@ -94,8 +96,8 @@ inf_swim_get_coordinate (const InfSwim *swim)
   return swim->vivaldi.own.error <= MAX_PUBLISHED_ERROR ? swim->vivaldi.own : unknown;
 }
 
-/* Returns whether @own has moved far enough from the published coordinate to justify a new
- * record. */
+/* Returns whether this node's current network coordinate, @own, is far enough from the published
+ * one to be published again. */
 static gboolean
 coordinate_is_stale (const InfSwim *swim, const InfCoordinate *own)
 {
@@ -120,7 +122,8 @@ review_coordinate (InfSwim *swim, gint64 now_us)
     inf_swim_publish_measured (swim, now_us);
 }
 
-/* Schedules a new record if the observed address or the coordinate has changed. */
+/* Schedules an update of this node's published record if its public address or its network
+ * coordinate has changed. */
 void
 inf_swim_review_location (InfSwim *swim, gint64 now_us)
 {

@@ -2,8 +2,8 @@
 
 #include "common/inf-wire.h"
 
-/* Transports messages for higher layers. They get the same encryption, authentication and link
- * fallback as gossip. Only their kind is inspected here. */
+/* Transports messages for other modules, such as file search. These messages get the same
+ * encryption, authentication and TCP fallback as gossip. Only their type code is inspected here. */
 
 /**
  * inf_swim_send_message:
@@ -22,8 +22,8 @@ inf_swim_send_message (InfSwim *swim, const InfPeerId *to, GBytes *message)
 /**
  * inf_swim_is_message:
  *
- * Returns whether an untrusted multicast payload is a search for the supernodes rather than a
- * hello.
+ * Returns whether an untrusted multicast payload is a file search request, which gossip only
+ * transports.
  */
 gboolean
 inf_swim_is_message (GBytes *payload)

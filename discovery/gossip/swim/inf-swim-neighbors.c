@@ -1,32 +1,34 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* Chooses the neighbors that this node's record lists. Half are its successors in the ring of
- * IDs, so that the records of all nodes form a connected graph. The other half are the nearest
- * peers. Current neighbors are preferred over slightly nearer peers, so that noise does not
+/* Chooses the neighbors: the peers whose round-trip time and packet loss this node publishes in
+ * its record. Half of them are the nodes that follow this node in ID order, so that the
+ * measurements of all nodes form a connected graph. The other half are the peers with the lowest
+ * latency. Current neighbors are preferred over slightly nearer peers, so that noise does not
  * cause new records.
  *
- * Prospective neighbors get a few extra pings. The probe schedule alone would take minutes to
+ * Prospective neighbors get a few extra pings. The regular probes alone would take minutes to
  * measure them in a grid of 100, and nodes would keep publishing partial results. */
 #define N_SUCCESSORS (INF_RECORD_MAX_NEIGHBORS / 2)
 #define MAX_STEPS_IN_RING 64
 #define N_CANDIDATES 16
 
-/* A peer stops being a neighbor after this much silence, or after three full probe cycles if
- * that is longer. */
+/* Measurements of a peer are no longer published after it has been silent for this long. In a
+ * large grid, the limit is SILENT_CYCLES times the time it takes to probe every peer. */
 #define MIN_SILENCE_US (60 * INF_SWIM_SECOND_US)
 #define SILENT_CYCLES 3
 
 #define LOSS_WEIGHT 16
 /* The minimum number of pings for a loss estimate. */
 #define MIN_PINGS 4
-/* About four standard deviations of the loss estimate at 20% loss. */
+/* The smallest change in packet loss that is published. It is about four standard deviations of
+ * the estimate at 20% loss. */
 #define MIN_LOSS_CHANGE_PERMILLE 300
 #define MIN_RTT_CHANGE_US 5000
 
 typedef struct
 {
   InfSwim *swim;
-  GArray *list; /* of InfNeighbor */
+  GArray *list; /* InfNeighbor: the peers chosen so far */
   gint64 seen_since_us;
 } Choice;
 
@@ -131,8 +133,8 @@ compare_rtt (gconstpointer a, gconstpointer b)
   return (first->rtt_us > second->rtt_us) - (first->rtt_us < second->rtt_us);
 }
 
-/* Returns a sort key that favors current neighbors. Their round-trip time is halved and reduced
- * by a constant, so on a LAN they always stay. */
+/* Returns the key for sorting candidates by round-trip time. The time of a peer that is already
+ * in @chosen is halved and reduced by a constant, so on a LAN such peers are never replaced. */
 static gint64
 rank (const InfNeighbor *neighbor, GArray *chosen)
 {
@@ -162,8 +164,8 @@ keep_nearest (Choice *choice, guint n_successors)
   g_array_set_size (list, INF_RECORD_MAX_NEIGHBORS);
 }
 
-/* Returns: (transfer full) (element-type InfNeighbor): the neighbors for this node's record,
- *   nearest first */
+/* Returns: (transfer full) (element-type InfNeighbor): the latency and loss measurements to
+ *   publish in this node's record, nearest peer first */
 GArray *
 inf_swim_choose_neighbors (InfSwim *swim, gint64 now_us)
 {
@@ -247,8 +249,8 @@ measure_if_needed (InfSwim *swim, InfPeer *peer, gint64 now_us)
     inf_swim_measure (swim, peer, now_us);
 }
 
-/* Pings the current and prospective neighbors that need more samples, plus random peers if there
- * are too few neighbors. */
+/* Pings the peers whose measurements this node publishes (its neighbors) or may soon publish, if
+ * they have too few samples. Also pings random peers if there are too few neighbors. */
 static void
 measure_neighbors (InfSwim *swim, GArray *neighbors, gint64 now_us)
 {
@@ -269,7 +271,8 @@ measure_neighbors (InfSwim *swim, GArray *neighbors, gint64 now_us)
     measure_if_needed (swim, others[i], now_us);
 }
 
-/* Schedules a new record if the neighbors differ from the published ones. */
+/* Refreshes the latency and loss measurements to other nodes, and schedules an update of this
+ * node's record if they differ from the published ones. */
 void
 inf_swim_review_neighbors (InfSwim *swim, gint64 now_us)
 {

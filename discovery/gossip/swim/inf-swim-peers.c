@@ -10,15 +10,19 @@
  *   any     ── record announcing absence ──→ away ── overdue ──→ suspect
  *   away    ── record without an absence ──→ alive
  *
- * Dead and departed peers stay in the roster as tombstones for a day. This lets a partitioned
+ * A record is a peer's signed description of itself. An accuser is a node that reports that the
+ * peer failed a probe, and K is InfSuspicionRules.n_needed. The incarnation is a counter that
+ * the peer raises, in a record or a heartbeat, to prove that it is alive.
+ *
+ * Dead and departed peers stay in the peer list as tombstones for a day. This lets a partitioned
  * grid merge again, and keeps stale updates from reviving a peer. */
 #define TOMBSTONE_US (G_GINT64_CONSTANT (24) * 3600 * INF_SWIM_SECOND_US)
 
-/* The periodic expiry check covers the roster in this many slices. */
+/* Each periodic check for expired peers covers only 1/N_REVIEWS of the peer list. */
 #define N_REVIEWS 8
 
-/* The grace period after an away peer's announced return. It allows for clock skew and the time
- * to resume. */
+/* A peer that announced an absence may return this much later than it said before it is
+ * suspected of having failed. This allows for clock skew and the time to resume. */
 #define AWAY_GRACE_US (60 * INF_SWIM_SECOND_US)
 
 void
@@ -41,8 +45,8 @@ inf_swim_set_state (InfSwim *swim, InfPeer *peer, InfPeerState state, gint64 now
     inf_swim_emit (swim, INF_SWIM_CHANGED, peer);
 }
 
-/* Parses a record without verifying its signature. Expired records are rejected, because other
- * nodes would drop them and the rosters would never converge. */
+/* Parses a peer record without verifying its signature. Expired records are rejected, because
+ * other nodes would drop them and the nodes' peer lists would never converge. */
 static InfRecord *
 read_record (InfSwim *swim, GBytes *bytes, gint64 now_us)
 {
@@ -53,8 +57,9 @@ read_record (InfSwim *swim, GBytes *bytes, gint64 now_us)
   return g_steal_pointer (&record);
 }
 
-/* Handles a record of this node that is newer than its current one, which happens after the
- * state directory was lost. The node moves to a higher incarnation. */
+/* Handles a record that describes this node but has a higher version than its current record,
+ * which happens after the state directory was lost. This node then publishes a record with an
+ * even higher version. */
 static void
 supersede_old_record (InfSwim *swim, InfRecord *record, gint64 now_us)
 {
@@ -116,12 +121,12 @@ add_peer (InfSwim *swim, InfCertificate *certificate, InfRecord *record, gint64 
 
 /**
  * inf_swim_add_known:
- * @certificate: (transfer none): must be verified
- * @record: (transfer none): must be verified and have the same subject
- * @address: (nullable): a confirmed address of the peer
+ * @certificate: (transfer none): the peer's verified certificate
+ * @record: (transfer none): the same peer's verified record
+ * @address: (nullable): an address at which the peer is known to be reachable
  *
- * Adds a peer directly, without emitting an action or gossiping it. Does nothing if the peer is
- * already known.
+ * Adds a peer directly, without emitting an action or announcing the peer to other nodes. Does
+ * nothing if the peer is already known.
  */
 void
 inf_swim_add_known (InfSwim *swim, InfCertificate *certificate, InfRecord *record,
@@ -224,7 +229,8 @@ inf_swim_admit (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes, 
   return peer;
 }
 
-/* Handles a gossiped record, which comes without a certificate. */
+/* Handles a peer record that arrived by gossip, without a certificate. If the peer is unknown,
+ * its certificate and record are requested from @sender. */
 void
 inf_swim_admit_record (InfSwim *swim, const InfPeer *sender, GBytes *record_bytes, gint64 now_us)
 {
@@ -316,8 +322,8 @@ inf_swim_drop_former_members (InfSwim *swim, gint64 now_us)
   review_peers (swim, 0, G_MAXUINT64, now_us);
 }
 
-/* Removes former members and old tombstones from the next of %N_REVIEWS slices of the roster.
- * Slicing avoids long pauses in a large grid. */
+/* Removes peers that were revoked, have expired or have been gone for a day. Each call checks
+ * only the next of %N_REVIEWS slices of the peer list, to avoid long pauses in a large grid. */
 void
 inf_swim_review_some_peers (InfSwim *swim, gint64 now_us)
 {
@@ -327,7 +333,8 @@ inf_swim_review_some_peers (InfSwim *swim, gint64 now_us)
   review_peers (swim, first, first + (part - 1), now_us);
 }
 
-/* Suspects and probes the away peers that are overdue. */
+/* Finds peers that announced an absence and did not return in time, marks them as suspect, and
+ * probes them. */
 void
 inf_swim_review_away (InfSwim *swim, gint64 now_us)
 {

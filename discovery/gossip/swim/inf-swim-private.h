@@ -12,11 +12,11 @@
 
 #define INF_SWIM_SECOND_US G_GINT64_CONSTANT (1000000)
 
-/* How a record is disseminated. */
+/* How urgently a changed peer record is spread to other nodes. */
 typedef enum
 {
-  INF_SWIM_PIGGYBACK, /* piggyback a brief on other traffic */
-  INF_SWIM_BRIEF,     /* send a brief immediately */
+  INF_SWIM_PIGGYBACK, /* add only its version to other traffic */
+  INF_SWIM_BRIEF,     /* send only its version, immediately */
   INF_SWIM_URGENT,
 } InfSwimUrgency;
 
@@ -28,11 +28,12 @@ typedef struct
   InfRecord *record;
 } InfSwimSavedPeer;
 
-/* This node's own record and its publishing state; see inf-swim-self.c. */
+/* The description that this node publishes about itself (its record), and when to publish it
+ * next; see inf-swim-self.c. */
 typedef struct
 {
   guint64 hint;
-  guint64 session; /* the start time of the process */
+  guint64 session; /* identifies this run; normally its start time */
   InfPeerInfo *capacity;
   InfPeerInfo *published;
   InfAddress addresses[INF_RECORD_MAX_ADDRESSES];
@@ -41,16 +42,16 @@ typedef struct
   guint32 incarnation;
   guint32 sequence;
   gint64 published_us;
-  gint64 publish_us;         /* when the next record is due */
-  gint64 measured_us;        /* rate limiter for measurement-only records */
-  guint n_load_records;      /* consecutive records with a load change */
+  gint64 publish_us;         /* when to publish the next record */
+  gint64 measured_us;        /* the rate limiter's clock for new measurements */
+  guint n_load_records;      /* load updates in a row; each doubles the delay */
   gboolean has_major_change; /* whether the pending record is urgent */
   InfSupernode supernode;
-  gint64 away_until_unix_us; /* 0 unless this node is away */
+  gint64 away_until_unix_us; /* the announced return time, or 0 if not away */
   gboolean has_left;
 } InfSwimSelf;
 
-/* Each of these is private to the file that defines it. */
+/* Each of these structures is private to the source file that defines it. */
 typedef struct _InfSwimProbing InfSwimProbing;
 typedef struct _InfSwimSuspicion InfSwimSuspicion;
 typedef struct _InfSwimRefutation InfSwimRefutation;
@@ -73,13 +74,13 @@ struct _InfSwim
   InfLocalHealth health;
   gboolean has_links;
 
-  /* inf-swim-neighbors.c */
-  GArray *neighbors; /* InfNeighbor; the last selection, or NULL */
+  /* Latency and loss measurements to other nodes; see inf-swim-neighbors.c. */
+  GArray *neighbors; /* InfNeighbor: the latest measurements chosen, or NULL */
 
-  /* inf-swim-relays.c */
+  /* Probes on behalf of other nodes; see inf-swim-relays.c. */
   GArray *relays;
 
-  /* inf-swim-location.c */
+  /* This node's network coordinate and public address; see inf-swim-location.c. */
   InfVivaldi vivaldi;
   InfObserved observed;
 
@@ -97,7 +98,7 @@ struct _InfSwim
   InfSwimBootstrap *bootstrap;
 };
 
-/* Batches introductions into datagrams. */
+/* Collects peers' certificates and records for one recipient, and sends several per datagram. */
 typedef struct
 {
   InfSwim *swim;
@@ -107,7 +108,7 @@ typedef struct
   gsize size_bytes;
 } InfIntroducer;
 
-/* inf-swim.c */
+/* Defined in inf-swim.c. */
 guint64 inf_swim_random (InfSwim *swim);
 gint64 inf_swim_jitter (InfSwim *swim, gint64 interval_us);
 void inf_swim_emit (InfSwim *swim, InfSwimActionType type, const InfPeer *peer);
@@ -118,10 +119,10 @@ void inf_swim_send_over_link (InfSwim *swim, const InfPeer *peer, GBytes *payloa
 void inf_swim_send_everywhere (InfSwim *swim, const InfPeer *peer, GBytes *payload);
 guint inf_swim_choose_live (InfSwim *swim, guint64 except, guint n_wanted, InfPeer **ret_peers);
 
-/* inf-swim-messages.c */
+/* Messages of other modules; see inf-swim-messages.c. */
 void inf_swim_emit_message (InfSwim *swim, const InfPeer *sender, GBytes *payload);
 
-/* inf-swim-peers.c */
+/* Adding, updating and removing peers; see inf-swim-peers.c. */
 InfCertificate *inf_swim_check_member (InfSwim *swim, GBytes *certificate, gint64 now_us);
 InfPeer *inf_swim_admit (InfSwim *swim, GBytes *certificate, GBytes *record, gint64 now_us,
                          gboolean *ret_is_new);
@@ -132,7 +133,7 @@ void inf_swim_review_away (InfSwim *swim, gint64 now_us);
 void inf_swim_drop_former_members (InfSwim *swim, gint64 now_us);
 void inf_swim_review_some_peers (InfSwim *swim, gint64 now_us);
 
-/* inf-swim-self.c */
+/* Publishing this node's description of itself; see inf-swim-self.c. */
 void inf_swim_publish (InfSwim *swim, gint64 now_us);
 void inf_swim_publish_due (InfSwim *swim, gint64 now_us);
 void inf_swim_publish_to_many (InfSwim *swim, gint64 now_us);
@@ -140,12 +141,12 @@ void inf_swim_supersede_incarnation (InfSwim *swim, guint32 incarnation, gint64 
 void inf_swim_publish_later (InfSwim *swim, gint64 now_us);
 void inf_swim_publish_measured (InfSwim *swim, gint64 now_us);
 
-/* inf-swim-neighbors.c */
+/* Latency and loss measurements to other nodes; see inf-swim-neighbors.c. */
 void inf_swim_count_ping (InfPeer *peer, gboolean was_acked);
 GArray *inf_swim_choose_neighbors (InfSwim *swim, gint64 now_us);
 void inf_swim_review_neighbors (InfSwim *swim, gint64 now_us);
 
-/* inf-swim-location.c */
+/* This node's network coordinate and public address; see inf-swim-location.c. */
 GBytes *inf_swim_encode_location (const InfSwim *swim, const InfPeer *recipient);
 void inf_swim_receive_location (InfSwim *swim, const InfPeer *sender, GBytes *location,
                                 guint rtt_us, gint64 now_us);
@@ -153,7 +154,7 @@ InfCoordinate inf_swim_get_coordinate (const InfSwim *swim);
 gboolean inf_swim_find_observed (const InfSwim *swim, gint64 now_us, InfAddress *ret_address);
 void inf_swim_review_location (InfSwim *swim, gint64 now_us);
 
-/* inf-swim-probes.c */
+/* Probing peers to detect failures; see inf-swim-probes.c. */
 void inf_swim_init_probes (InfSwim *swim, gint64 now_us);
 void inf_swim_clear_probes (InfSwim *swim);
 void inf_swim_drop_all_probes (InfSwim *swim);
@@ -174,7 +175,7 @@ void inf_swim_tick_probes (InfSwim *swim, gint64 now_us);
 gint64 inf_swim_get_probes_deadline_us (const InfSwim *swim);
 void inf_swim_postpone_probes (InfSwim *swim, gint64 by_us);
 
-/* inf-swim-relays.c */
+/* Probes on behalf of other nodes; see inf-swim-relays.c. */
 void inf_swim_init_relays (InfSwim *swim);
 void inf_swim_clear_relays (InfSwim *swim);
 void inf_swim_drop_all_relays (InfSwim *swim);
@@ -187,7 +188,7 @@ void inf_swim_relay_tcp_probed (InfSwim *swim, guint64 target, InfSwimTcpProbe t
 void inf_swim_tick_relays (InfSwim *swim, gint64 now_us);
 gint64 inf_swim_get_relays_deadline_us (const InfSwim *swim);
 
-/* inf-swim-suspects.c */
+/* Handling reports that a peer has failed; see inf-swim-suspects.c. */
 void inf_swim_init_suspects (InfSwim *swim);
 void inf_swim_clear_suspects (InfSwim *swim);
 gint64 inf_swim_get_suspects_deadline_us (const InfSwim *swim);
@@ -209,14 +210,14 @@ void inf_swim_postpone_suspects (InfSwim *swim, gint64 late_us);
 void inf_swim_receive_liveness (InfSwim *swim, InfPeer *sender, GBytes *item, gint64 now_us);
 void inf_swim_tick_suspects (InfSwim *swim, gint64 now_us);
 
-/* inf-swim-refutation.c */
+/* Denying reports that this node has failed; see inf-swim-refutation.c. */
 void inf_swim_init_refutation (InfSwim *swim, gint64 now_us);
 void inf_swim_refute (InfSwim *swim, const InfAccusation *accusation, InfPeer *sender,
                       gint64 now_us);
 void inf_swim_refute_death (InfSwim *swim, const InfPeer *sender, guint32 incarnation,
                             gint64 now_us);
 
-/* inf-swim-spread.c */
+/* Spreading updates to other nodes; see inf-swim-spread.c. */
 void inf_swim_init_spread (InfSwim *swim, gint64 now_us);
 gint64 inf_swim_get_spread_deadline_us (const InfSwim *swim);
 void inf_swim_queue_rumor (InfSwim *swim, const InfRumor *rumor, gint64 now_us);
@@ -230,7 +231,7 @@ void inf_swim_receive_updates (InfSwim *swim, const InfPeer *sender, const InfPr
                                gint64 now_us);
 void inf_swim_tick_spread (InfSwim *swim, gint64 now_us);
 
-/* inf-swim-sync.c */
+/* Synchronizing the peer list with other nodes; see inf-swim-sync.c. */
 void inf_swim_init_sync (InfSwim *swim, gint64 now_us);
 void inf_swim_clear_sync (InfSwim *swim);
 void inf_swim_note_change (InfSwim *swim, gint64 now_us);
@@ -249,7 +250,7 @@ void inf_swim_pump_wants (InfSwim *swim, gint64 now_us);
 void inf_swim_tick_sync (InfSwim *swim, gint64 now_us);
 gint64 inf_swim_get_sync_deadline_us (const InfSwim *swim);
 
-/* inf-swim-introductions.c */
+/* Sending peer records and the revocation list; see inf-swim-introductions.c. */
 void inf_introducer_add (InfIntroducer *introducer, const InfPeer *peer, gboolean with_certificate);
 void inf_introducer_finish (InfIntroducer *introducer);
 void inf_swim_receive_want (InfSwim *swim, const InfPeer *sender, const InfWant *want);
@@ -258,7 +259,7 @@ void inf_swim_receive_introduction (InfSwim *swim, const InfIntroduction *introd
 void inf_swim_send_revocations (InfSwim *swim, const InfPeer *recipient);
 void inf_swim_receive_revocations (InfSwim *swim, GBytes *revocations, gint64 now_us);
 
-/* inf-swim-bootstrap.c */
+/* Making the first contact with other nodes; see inf-swim-bootstrap.c. */
 void inf_swim_init_bootstrap (InfSwim *swim, gint64 now_us);
 void inf_swim_clear_bootstrap (InfSwim *swim);
 void inf_swim_note_loss (InfSwim *swim);
@@ -271,7 +272,7 @@ void inf_swim_update_address (InfSwim *swim, InfPeer *peer, const InfAddress *fr
 void inf_swim_tick_bootstrap (InfSwim *swim, gint64 now_us);
 gint64 inf_swim_get_bootstrap_deadline_us (const InfSwim *swim);
 
-/* inf-swim-seeds.c */
+/* Addresses at which to look for the grid; see inf-swim-seeds.c. */
 gint64 inf_swim_get_seeds_deadline_us (const InfSwim *swim);
 void inf_swim_init_seeds (InfSwim *swim);
 void inf_swim_clear_seeds (InfSwim *swim);

@@ -5,16 +5,19 @@
 
 #include <string.h>
 
-/* The timeline of a probe, where r is the peer's retransmission timeout (0.2 s if unknown). An
- * ack or any other datagram from the target ends the probe.
+/* A probe checks whether a peer (the target) is alive. An ack or any other datagram from the
+ * target ends the probe. In this timeline, r is the target's retransmission timeout (0.2 s if
+ * unknown):
  *
- *   0       ping, repeated every r
- *   2r      ping-req to three relays; hello, in case the target does not know this node; ping on
- *           all addresses and the link; TCP probe, which succeeds even if the process is stopped
- *   timeout (relay timeout + 4r) times the local health multiplier:
- *           - if the TCP probe connected, the target is only slow: continue for up to 15 s
+ *   0       ping the target, and repeat every r
+ *   2r      ask three other peers (relays) to ping the target
+ *           send a hello, in case the target does not know this node
+ *           ping all of the target's addresses and its TCP link
+ *           try a TCP connection, which succeeds even if the process is stopped
+ *   timeout (relay timeout + 4r), lengthened with inf_local_health_scale():
+ *           - if TCP connected, the target is only slow: continue for up to 15 s
  *           - if no relay replied, this node may be isolated: try other relays for up to 4 s
- *           - otherwise, accuse the target
+ *           - otherwise, report the target as failed (accuse it)
  *
  * r follows RFC 6298 but is clamped. Below 0.1 s, scheduling delays would cause false timeouts,
  * and above 0.5 s, detection would be too slow. */
@@ -25,10 +28,12 @@
 #define SLOW_RETRY_US INF_SWIM_SECOND_US
 #define SLOW_TIMEOUT_US (15 * INF_SWIM_SECOND_US)
 
-/* How long a node keeps trying other relays when none replies. */
+/* How long this node keeps asking other peers to ping the target of a probe, if none of them
+ * replies. */
 #define ISOLATION_TIMEOUT_US (4 * INF_SWIM_SECOND_US)
 
-/* A refused TCP connection shortens the probe to this many pings. */
+/* If the peer refuses a TCP connection, its process has exited, so the probe fails after only
+ * this many pings. */
 #define N_PINGS_IF_REFUSED 4
 
 #define N_INDIRECT 3
@@ -38,13 +43,13 @@
 typedef struct
 {
   guint64 target;
-  guint32 sequence; /* of the first ping; later pings count up */
+  guint32 sequence; /* the first ping's number; later pings count up */
   guint n_pings;
   gint64 pinged_us[MAX_TIMED_PINGS];
   gint64 started_us;
   gint64 retry_us;
   gint64 next_ping_us;
-  gint64 indirect_us; /* 0 once the ping-reqs were sent */
+  gint64 indirect_us; /* when to ask relays to ping; 0 once they were asked */
   gint64 give_up_us;
   guint64 relays[N_INDIRECT];
   guint n_relays;
@@ -59,11 +64,12 @@ struct _InfSwimProbing
   GArray *probes;
   guint32 next_sequence;
   guint64 schedule_secret;
-  guint64 tick; /* the tick of the next probe */
+  guint64 tick; /* the next probe's period, counted from the Unix epoch */
   gint64 next_us;
 };
 
-/* Derives the schedule secret from the grid key, so that only members can predict the schedule. */
+/* Derives the secret that determines which node probes which peer, and when. It comes from the
+ * grid key, so only members can predict the schedule. */
 static guint64
 make_schedule_secret (const InfGrid *grid)
 {
@@ -103,16 +109,16 @@ inf_swim_drop_all_probes (InfSwim *swim)
   g_array_set_size (swim->probing->probes, 0);
 }
 
-/* Allocates a sequence number for a ping that is not part of a probe. */
+/* Allocates a sequence number for a ping that this node sends on another node's behalf. */
 guint32
 inf_swim_take_sequence (InfSwim *swim)
 {
   return swim->probing->next_sequence++;
 }
 
-/* Encodes a probe message with as many piggybacked updates as fit. A suspected recipient is
- * always sent the accusations against it (Lifeguard's buddy system: Dadgar, Phillips, Currey,
- * 2018, section IV-C). */
+/* Encodes a probe message with as many piggybacked updates as fit. A recipient that is suspected
+ * of having failed always gets the failure reports about itself, so that it can deny them
+ * (Lifeguard's buddy system: Dadgar, Phillips, Currey, 2018, section IV-C). */
 GBytes *
 inf_swim_make_probe (InfSwim *swim, InfPeer *recipient, InfProbeType type, guint32 sequence,
                      guint64 target)
@@ -157,7 +163,8 @@ inf_swim_get_retry_us (const InfPeer *peer)
   return CLAMP (inf_rtt_get_timeout_us (rtt), MIN_RETRY_US, MAX_RETRY_US);
 }
 
-/* Returns the probe timeout, which covers two direct pings and the relays' replies. */
+/* Returns the probe timeout. It allows for two direct pings and for the replies of the peers
+ * that are then asked to ping the target. */
 static gint64
 probe_timeout_us (const InfSwim *swim, gint64 retry_us)
 {
@@ -216,8 +223,8 @@ inf_swim_probe (InfSwim *swim, InfPeer *peer, gint64 now_us)
   begin_probe (swim, peer, FALSE, now_us);
 }
 
-/* Pings @peer once to measure round-trip time and loss, unless it is being probed. A missing ack
- * does not lead to an accusation. */
+/* Pings @peer once to measure round-trip time and loss, unless it is being probed. The peer is
+ * not reported as failed if it does not reply. */
 void
 inf_swim_measure (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
@@ -261,8 +268,8 @@ choose_relays (InfSwim *swim, Probe *probe, InfPeer *target)
     probe->relays[i] = others[i]->hint;
 }
 
-/* Sends the ping-req to each relay. It is repeated once if no relay replies, in case it was
- * lost. */
+/* Asks each of the probe's relays, which are other peers, to ping @target. The caller repeats
+ * this once if no relay replies, in case the requests were lost. */
 static void
 send_ping_requests (InfSwim *swim, Probe *probe, InfPeer *target)
 {
@@ -319,8 +326,8 @@ retry_probe (InfSwim *swim, Probe *probe, InfPeer *target, gint64 now_us)
   ping (swim, probe, target, is_indirect, now_us);
 }
 
-/* Returns whether this node may be the isolated one: the grid has other nodes, but no relay has
- * replied. */
+/* Returns whether the probe may have failed because this node is cut off from the network: the
+ * grid has other nodes, but none of those asked to ping the target has replied. */
 static gboolean
 may_be_isolated (const InfSwim *swim, const Probe *probe)
 {
@@ -388,7 +395,8 @@ advance_probes (InfSwim *swim, gint64 now_us)
     }
 }
 
-/* Returns the target for @tick, and sets @ret_due_us to the time of the probe. */
+/* Returns the peer to probe in the probe period number @tick, and sets @ret_due_us to the time
+ * of that probe. */
 static InfPeer *
 look_up_schedule (const InfSwim *swim, guint64 tick, gint64 *ret_due_us)
 {
@@ -410,8 +418,8 @@ look_up_schedule (const InfSwim *swim, guint64 tick, gint64 *ret_due_us)
   return target;
 }
 
-/* Schedules the next periodic probe. Missed ticks are skipped, because other nodes have probed
- * in the meantime. */
+/* Schedules the next periodic probe. Periods that this node missed are skipped, because other
+ * nodes have probed in the meantime. */
 void
 inf_swim_schedule_probe (InfSwim *swim, gint64 now_us)
 {
@@ -431,7 +439,8 @@ probe_by_schedule (InfSwim *swim, gint64 now_us)
   gint64 due_us;
   InfPeer *target = look_up_schedule (swim, swim->probing->tick, &due_us);
 
-  /* The ring has changed since the probe was scheduled, and the new target has a later phase. */
+  /* The set of live peers has changed since the probe was scheduled. The probe now has a
+   * different target, which is due later in the period. */
   if (due_us > now_us)
     {
       swim->probing->next_us = due_us;
@@ -482,7 +491,8 @@ inf_swim_measure_ack (InfSwim *swim, InfPeer *sender, const InfProbe *ack, gint6
 
   if (ack->type != INF_PROBE_ACK || ack->target != 0)
     return;
-  /* The last sequence number is shared by all later pings, so it cannot be timed. */
+  /* Pings beyond MAX_TIMED_PINGS reuse the last sequence number, so an ack with that number
+   * gives no round-trip time. */
   if (probe && index < MIN (probe->n_pings, MAX_TIMED_PINGS - 1))
     {
       InfRtt *rtt = &inf_peer_ensure_contact (sender)->rtt;
@@ -494,7 +504,8 @@ inf_swim_measure_ack (InfSwim *swim, InfPeer *sender, const InfProbe *ack, gint6
   inf_swim_receive_location (swim, sender, ack->coordinate, min_us, now_us);
 }
 
-/* Handles an ack or nack from @relay. It is ignored unless it matches one of this node's probes. */
+/* Handles the result (an ack or nack) of a ping that @relay sent on this node's behalf. The
+ * result is ignored unless it matches one of this node's probes. */
 static void
 receive_relayed (InfSwim *swim, const InfPeer *relay, const InfProbe *ack, gint64 now_us)
 {

@@ -1,17 +1,19 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* A node refutes a suspicion by signing a heartbeat with a higher incarnation. A single accuser
- * cannot evict it and only gets a direct reply; the heartbeat is gossiped once there are two
- * accusers. This limits the traffic that one malicious node can cause by accusing all others. */
+/* When other nodes report that this node has failed (accuse it), this node refutes the report
+ * with a heartbeat: a signed message that raises its incarnation number. A single accuser cannot
+ * evict this node, and so gets only a direct reply. The heartbeat is gossiped to the whole grid
+ * once there are two accusers. This limits the traffic that one malicious node can cause by
+ * accusing all others. */
 #define N_ACCUSERS_TO_GOSSIP 2
 #define REFUTE_FANOUT 4
 #define GOSSIP_GAP_US (INF_SWIM_SECOND_US / 2)
 #define DIRECT_GAP_US (2 * INF_SWIM_SECOND_US)
 
-/* The number of peers that are notified directly after a resume. */
+/* The number of peers that are notified directly when this node resumes from a suspend. */
 #define RESUME_FANOUT 8
 
-/* The accusations against this node, and when it last refuted one. */
+/* Other nodes' reports that this node has failed, and when this node last denied such a report. */
 struct _InfSwimRefutation
 {
   InfSuspect suspect;
@@ -80,7 +82,8 @@ refute_directly (InfSwim *swim, const InfPeer *sender, gint64 now_us)
   send_heartbeat (swim, sender);
 }
 
-/* Refutes the claim of @sender that this node is dead in @incarnation. */
+/* Proves to @sender that this node is alive. @sender considers it dead as of the incarnation
+ * number @incarnation, so the reply announces a higher number. */
 void
 inf_swim_refute_death (InfSwim *swim, const InfPeer *sender, guint32 incarnation, gint64 now_us)
 {
@@ -90,8 +93,8 @@ inf_swim_refute_death (InfSwim *swim, const InfPeer *sender, guint32 incarnation
     refute_directly (swim, sender, now_us);
 }
 
-/* Refutes an accusation against this node, received from @sender. The caller has verified its
- * signature, unless it is for an earlier incarnation. */
+/* Denies a report that this node has failed, which arrived from @sender. The caller has verified
+ * the report's signature, unless its incarnation number shows that it is already outdated. */
 void
 inf_swim_refute (InfSwim *swim, const InfAccusation *accusation, InfPeer *sender, gint64 now_us)
 {
@@ -125,9 +128,9 @@ inf_swim_refute (InfSwim *swim, const InfAccusation *accusation, InfPeer *sender
  * inf_swim_resumed:
  * @gap_us: how long the process was not running
  *
- * Recovers from a system suspend or a stopped process. Pending probes and suspicions are stale and
- * are dropped. The node announces a higher incarnation with the same session, so peers can tell
- * this from a restart.
+ * Recovers from a system suspend or a stopped process. Pending probes and suspicions that peers
+ * have failed are stale and are dropped. This node announces that it is alive by raising its
+ * incarnation number. Its session number stays the same, so peers can tell a resume from a restart.
  */
 void
 inf_swim_resumed (InfSwim *swim, gint64 gap_us, gint64 now_us)
@@ -154,8 +157,8 @@ inf_swim_resumed (InfSwim *swim, gint64 gap_us, gint64 now_us)
  * inf_swim_set_away:
  * @until_unix_us: when this node expects to return, or 0 if it is back
  *
- * Announces an absence, so that peers don't declare this node dead. Before a suspend, carry out the
- * resulting actions first.
+ * Announces an absence, so that peers don't declare this node dead. Send the resulting datagrams
+ * before the machine suspends.
  */
 void
 inf_swim_set_away (InfSwim *swim, gint64 until_unix_us, gint64 now_us)

@@ -1,19 +1,21 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* Indirect probes on behalf of other nodes. After a ping-req, the relay pings the target at
- * every retransmission timeout and adds a TCP probe to the second ping. The outcomes are:
+/* A node that gets no reply from a peer (the target) asks other nodes (relays) to ping it. This
+ * file implements the relay's side. The relay pings the target at every retransmission timeout,
+ * and also tries a TCP connection along with the second ping. Its reply to the requester depends
+ * on the outcome:
  *
  *   any datagram from the target  → ack
- *   TCP connection refused        → early nack with an accusation
- *   relay timeout                 → nack with an accusation
+ *   TCP connection refused        → early nack with a signed failure report
+ *   relay timeout                 → nack with a signed failure report
  *
- * The accusation is left out if the TCP probe connected or the relay's own local health is poor.
- * The nack shows the requester that it is not isolated (Lifeguard: Dadgar, Phillips, Currey,
- * 2018, section IV-A), and the accusation is an independent confirmation. */
+ * The failure report (accusation) is left out if TCP connected or the relay's own local health
+ * score is poor. The nack shows the requester that it is not isolated (Lifeguard: Dadgar,
+ * Phillips, Currey, 2018, section IV-A), and the report confirms the failure independently. */
 #define MAX_RELAYS 64
 #define UNHEALTHY_SCORE 2
 
-/* An indirect probe in progress. */
+/* A probe that this node is running on another node's behalf. */
 typedef struct
 {
   guint64 requester;
@@ -22,7 +24,7 @@ typedef struct
   guint n_pings;
   gint64 next_ping_us;
   gint64 until_us;
-  gboolean is_slow; /* the TCP probe connected */
+  gboolean is_slow; /* whether the target accepted a TCP connection */
 } Relay;
 
 void
@@ -74,7 +76,7 @@ ping (InfSwim *swim, Relay *relay, InfPeer *target, gint64 now_us)
     inf_swim_tcp_probe (swim, target);
 }
 
-/* Handles a ping-req from @requester. */
+/* Starts pinging a peer on behalf of @requester, which got no reply from that peer. */
 void
 inf_swim_relay (InfSwim *swim, const InfPeer *requester, const InfProbe *request, gint64 now_us)
 {
@@ -105,7 +107,7 @@ send_result (InfSwim *swim, const Relay *relay, InfProbeType type)
   inf_swim_send (swim, requester, payload);
 }
 
-/* Sends an ack to every node that requested an indirect probe of @target. */
+/* Reports that @target is alive to every node that asked this node to ping it. */
 void
 inf_swim_ack_relays (InfSwim *swim, guint64 target)
 {
@@ -158,7 +160,8 @@ inf_swim_get_relays_deadline_us (const InfSwim *swim)
   return deadline_us;
 }
 
-/* Applies the result of a TCP probe to the indirect probes of @target. */
+/* Applies the result of a TCP connection attempt to the probes of @target that this node is
+ * running for other nodes. */
 void
 inf_swim_relay_tcp_probed (InfSwim *swim, guint64 target, InfSwimTcpProbe tcp_probe, gint64 now_us)
 {

@@ -10,7 +10,8 @@
 #define N_QUICK 8
 #define MAX_SEEDS 256
 
-/* The first multicast is delayed this long to give saved peers a head start. */
+/* After a restart, the first multicast is delayed this long, so that the peers saved by the last
+ * run are tried first. */
 #define HEAD_START_US (INF_SWIM_SECOND_US / 5)
 
 /* Saved peers are contacted in batches, because one reply is enough to learn about the rest. */
@@ -18,22 +19,22 @@
 #define BATCH_GAP_US (INF_SWIM_SECOND_US / 4)
 #define MAX_SAVED_PEERS 64
 
-/* After this many UDP attempts, the link is tried as well. */
+/* After this many UDP attempts to reach an address, a TCP link is tried as well. */
 #define N_BEFORE_LINK 3
 
 typedef struct
 {
   InfAddress address;
-  guint64 hint; /* the peer at this address, or 0 if unknown */
+  guint64 hint; /* the short ID of the peer there, or 0 if unknown */
   gint64 next_us;
   guint n_tries;
-  gboolean can_wait; /* skip the fast retries if a peer is found first */
+  gboolean can_wait; /* whether to skip fast retries if any peer is found */
 } Seed;
 
 struct _InfSwimSeeds
 {
   GArray *list;
-  GHashTable *saved; /* hint → InfSwimSavedPeer */
+  GHashTable *saved; /* short peer ID → InfSwimSavedPeer */
   gint64 next_us;
 };
 
@@ -107,8 +108,8 @@ add_seed (InfSwim *swim, const InfAddress *address, guint64 hint, gint64 delay_u
 /**
  * inf_swim_add_seed:
  *
- * Adds a seed address. It is retried until a member replies, and skipped while that member is
- * alive.
+ * Adds an address at which to look for the grid (a seed). The address is retried until a member
+ * replies, and skipped while that member is alive.
  */
 void
 inf_swim_add_seed (InfSwim *swim, const InfAddress *address, gint64 now_us)
@@ -119,8 +120,8 @@ inf_swim_add_seed (InfSwim *swim, const InfAddress *address, gint64 now_us)
 /**
  * inf_swim_add_late_seed:
  *
- * Adds a seed that is first tried after @delay_us. If a peer is found before then, the seed is only
- * tried at the slow rate.
+ * Works like inf_swim_add_seed(), but the address is first tried after @delay_us. If a peer is
+ * found before then, the address is only tried at long intervals.
  */
 void
 inf_swim_add_late_seed (InfSwim *swim, const InfAddress *address, gint64 delay_us, gint64 now_us)
@@ -154,8 +155,8 @@ check_saved_peer (InfSwim *swim, GBytes *certificate_bytes, GBytes *record_bytes
  * inf_swim_add_saved_peer:
  * @address: (nullable): where the peer was last reached
  *
- * Adds a peer that was saved by an earlier run. It is contacted before any multicast. It enters the
- * roster, and is gossiped, only after it sends a datagram.
+ * Adds a peer that was saved by an earlier run. The peer is contacted before any multicast is sent.
+ * It enters the peer list, and is announced to other nodes, only after it sends a datagram.
  */
 void
 inf_swim_add_saved_peer (InfSwim *swim, GBytes *certificate, GBytes *record,
@@ -184,7 +185,8 @@ inf_swim_get_saved_peer (const InfSwim *swim, guint64 hint)
   return g_hash_table_lookup (swim->seeds->saved, &hint);
 }
 
-/* Moves a saved peer into the roster after it sent a datagram. */
+/* Adds a peer that was saved by an earlier run to the peer list, now that it has sent a
+ * datagram. */
 InfPeer *
 inf_swim_restore_peer (InfSwim *swim, guint64 hint, gint64 now_us)
 {
@@ -199,7 +201,8 @@ inf_swim_restore_peer (InfSwim *swim, guint64 hint, gint64 now_us)
   return inf_swim_admit (swim, certificate, record, now_us, &is_new);
 }
 
-/* Records that the peer @hint is at the seed @address. */
+/* If @address is one of the addresses at which this node looks for the grid, records that the
+ * peer with the short ID @hint replied from there. */
 void
 inf_swim_seed_replied (InfSwim *swim, guint64 hint, const InfAddress *address)
 {
@@ -209,7 +212,8 @@ inf_swim_seed_replied (InfSwim *swim, guint64 hint, const InfAddress *address)
     seed->hint = hint;
 }
 
-/* Resets the backoff of all seeds after a network change. */
+/* Resets the retry delays of all addresses at which this node looks for the grid. Call this
+ * after a network change. */
 void
 inf_swim_retry_seeds (InfSwim *swim, gint64 now_us)
 {

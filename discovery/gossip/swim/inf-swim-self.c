@@ -2,17 +2,17 @@
 
 #include <string.h>
 
-/* The minimum interval between records with minor changes, such as load or neighbors. It grows
- * with the grid size to limit the total update rate. */
+/* The minimum interval between updates of this node's published description (record) for minor
+ * changes, such as the load. It grows with the grid size to limit the total update rate. */
 #define MINOR_GAP_US (10 * INF_SWIM_SECOND_US)
 #define MINOR_GAP_PER_PEER_US (INF_SWIM_SECOND_US / 10)
 /* Each consecutive load update doubles the interval, up to MAX_DOUBLINGS times. The interval is
  * reset after N_GAPS_OF_QUIET intervals without a change. */
 #define MAX_DOUBLINGS 4
 #define N_GAPS_OF_QUIET 3
-/* The rate limit for records that only contain new measurements. A burst of two is allowed,
- * which a new node needs. After that, the interval grows with the grid size so that the whole
- * grid publishes at most one such record every ten seconds. */
+/* The rate limit for updates that only contain new latency measurements. A burst of two is
+ * allowed, which a new node needs. After that, the interval grows with the grid size so that the
+ * whole grid publishes at most one such update every ten seconds. */
 #define MEASURED_GAP_US (100 * INF_SWIM_SECOND_US)
 #define MEASURED_GAP_PER_PEER_US (10 * INF_SWIM_SECOND_US)
 #define N_MEASURED_AT_ONCE 2
@@ -23,7 +23,8 @@
 #define MINOR_LOAD_MILLI 250
 #define SUPERSEDE_FANOUT 4
 
-/* Extends the lifetime by the announced absence, during which the node cannot renew its record. */
+/* Returns how long this node's next record is valid. An announced absence is added to the
+ * default, because the node cannot renew its record while it is away. */
 static guint32
 lifetime_s (const InfSwim *swim, gint64 now_us)
 {
@@ -82,7 +83,8 @@ publish (InfSwim *swim, InfSwimUrgency urgency, gint64 now_us)
   inf_swim_note_change (swim, now_us);
   if (!self)
     {
-      /* The first record is not gossiped, so it does not delay the next one. */
+      /* The first record is not gossiped, so backdate it to exempt the next record from the rate
+       * limit. */
       swim->self.published_us = now_us - MAJOR_GAP_US;
       self = inf_roster_add (swim->roster, inf_membership_get_certificate (swim->membership),
                              record, INF_PEER_ALIVE);
@@ -98,14 +100,15 @@ publish (InfSwim *swim, InfSwimUrgency urgency, gint64 now_us)
     }
 }
 
-/* Signs a new record for this node and gossips it immediately. */
+/* Signs a new description (record) of this node and gossips it immediately. */
 void
 inf_swim_publish (InfSwim *swim, gint64 now_us)
 {
   publish (swim, INF_SWIM_URGENT, now_us);
 }
 
-/* Publishes the pending record if it is due. Minor changes are only piggybacked. */
+/* Publishes the scheduled update of this node's record if it is due. An update with only minor
+ * changes is piggybacked on other traffic instead of being sent immediately. */
 void
 inf_swim_publish_due (InfSwim *swim, gint64 now_us)
 {
@@ -148,8 +151,9 @@ inf_swim_set_wall_clock (InfSwim *swim, gint64 now_unix_us, gint64 now_us)
 /**
  * inf_swim_set_session:
  *
- * Sets the session number that peers seal their datagrams for. It must be greater than in every
- * earlier run. Call this right after inf_swim_new().
+ * Sets the session number, which identifies this run. Peers include it when they encrypt datagrams
+ * for this node. It must be greater than in every earlier run. Call this right after
+ * inf_swim_new().
  */
 void
 inf_swim_set_session (InfSwim *swim, guint64 session, gint64 now_us)
@@ -188,7 +192,8 @@ is_due_after (const InfSwim *swim, gint64 gap_us)
   return swim->self.publish_us <= swim->self.published_us + gap_us + gap_us / 2;
 }
 
-/* Adds up to 50% of jitter, so that nodes that started together don't publish together. */
+/* Schedules a new record for @gap_us after the last one, plus up to 50% of jitter so that nodes
+ * that started together don't publish together. */
 static void
 publish_after_about (InfSwim *swim, gint64 gap_us, gint64 now_us)
 {
@@ -197,7 +202,7 @@ publish_after_about (InfSwim *swim, gint64 gap_us, gint64 now_us)
   publish_after (swim, gap_us + (gint64)(inf_swim_random (swim) % (guint64)gap_us) / 2, now_us);
 }
 
-/* Schedules a new record for a minor change. */
+/* Schedules an update of this node's published record for a change that is not urgent. */
 void
 inf_swim_publish_later (InfSwim *swim, gint64 now_us)
 {
@@ -232,7 +237,8 @@ publish_load_later (InfSwim *swim, gint64 now_us)
   publish_after_about (swim, gap_us, now_us);
 }
 
-/* Moves past @incarnation, which peers remember from before this node lost its state. */
+/* Raises this node's incarnation number above @incarnation. Peers remember that number from
+ * before this node lost its state directory, and ignore announcements with lower numbers. */
 void
 inf_swim_supersede_incarnation (InfSwim *swim, guint32 incarnation, gint64 now_us)
 {
@@ -263,11 +269,11 @@ major_fields_differ (const InfPeerInfo *a, const InfPeerInfo *b)
 
 /**
  * inf_swim_set_capacity:
- * @capacity: only the fields from @cores to @offers are used
+ * @capacity: the new values; only the fields from @cores to @offers are used
  *
- * Updates the resources in this node's record. Changes are published immediately, at most twice a
- * second. The load is published when it has changed by 0.25, at most every ten seconds, and less
- * often if it keeps changing.
+ * Updates the cores, slots, price and other capacity that this node advertises. Changes are
+ * published immediately, at most twice a second. The load average is published when it has changed
+ * by 0.25, at most every ten seconds, and less often if it keeps changing.
  */
 void
 inf_swim_set_capacity (InfSwim *swim, const InfPeerInfo *capacity, gint64 now_us)
@@ -318,7 +324,8 @@ inf_swim_set_addresses (InfSwim *swim, const InfAddress *addresses, guint n_addr
 /**
  * inf_swim_leave:
  *
- * Announces that this node is leaving. After the resulting actions, @swim produces no more.
+ * Announces that this node is leaving. Once the caller has taken the resulting actions, @swim
+ * produces no further actions.
  */
 void
 inf_swim_leave (InfSwim *swim, gint64 now_us)

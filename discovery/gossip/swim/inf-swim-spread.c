@@ -2,36 +2,38 @@
 
 #include <string.h>
 
-/* Dissemination. A node forwards a new update immediately and then repeats it in rounds:
+/* Spreads updates through the grid. A node forwards a new update immediately and then repeats it
+ * in rounds, one per period of INF_SWIM_ROUND_US:
  *
  *   first round   2 random peers and 2 chosen by rotation; immediate, unless the last round was
  *                 less than a period ago
  *   later rounds  3 peers chosen by rotation, every period, until the transmit limit is reached
  *
  * The first round reaches all but a few percent of the nodes in a logarithmic number of hops.
- * Random targets would keep missing some of the rest. With rotation, all nodes derive the same
- * offsets in the ring of live nodes from the current period, so each node is the target of
- * exactly three others. If clocks or views differ, the offsets are effectively random.
+ * Random targets would keep missing some of the rest. With rotation, the live nodes form a ring
+ * ordered by ID, and all nodes derive the same offsets in that ring from the current time. Each
+ * node is then the target of exactly three others. If clocks or peer lists differ, the offsets
+ * are effectively random.
  *
- * Updates are also piggybacked on every ping and ack, and an ack to a peer with a different
- * summary carries the latest changes. Anti-entropy (inf-swim-sync.c) repairs anything that is
- * still missed. */
+ * Updates are also piggybacked on every ping and ack. An ack to a peer whose peer list differs
+ * carries the latest changes. inf-swim-sync.c repairs anything that is still missed. */
 #define INF_SWIM_ROUND_US (INF_SWIM_SECOND_US / 5)
 #define N_RANDOM 2
 #define N_ROTATION_FIRST 2
 #define N_ROTATION 3
 
-/* How long a change counts as recent. */
+/* For this long after a peer's record changed, the change is included in acks to nodes whose
+ * peer list differs. */
 #define RECENT_US (10 * INF_SWIM_SECOND_US)
 
 /* The size of a probe message without updates. */
 #define PROBE_SIZE_BYTES 64
 
-/* With more unsent rumors than this, rounds run four times as fast. */
+/* If more urgent updates than this have not been sent yet, gossip is sent four times as often. */
 #define MANY_UNSENT 12
 
-/* A brief identifies a record version. It is little-endian, with these sizes in bytes: hint 8,
- * incarnation 4, sequence 4. */
+/* A brief announces the version of a peer's record without its contents. It is little-endian,
+ * with these sizes in bytes: short peer ID 8, incarnation 4, sequence 4. */
 #define BRIEF_SIZE_BYTES 16
 
 typedef struct
@@ -43,9 +45,9 @@ typedef struct
 struct _InfSwimSpread
 {
   gint64 last_round_us;
-  gint64 next_round_us; /* G_MAXINT64 while nothing is urgent */
-  Change recent[6];     /* newest first */
-  guint64 differing;    /* the last sender, if its summary differed */
+  gint64 next_round_us; /* when to gossip next; G_MAXINT64 if nothing is urgent */
+  Change recent[6];     /* the peers that changed last, newest first */
+  guint64 differing;    /* the last sender if its peer list differed, or 0 */
 };
 
 void
@@ -108,9 +110,9 @@ note_change (InfSwim *swim, const InfPeer *peer, gint64 now_us)
   recent[0] = (Change){ .hint = peer->hint, .changed_us = now_us };
 }
 
-/* Queues the record of @peer for dissemination. New peers are announced with a brief only,
- * because their record is useless without the certificate and receivers have to request both
- * anyway. */
+/* Queues the record of @peer to be sent to other nodes. For a new peer, only the record's
+ * version is sent. The record is useless without the certificate, so receivers have to request
+ * both anyway. */
 void
 inf_swim_queue_record (InfSwim *swim, const InfPeer *peer, InfSwimUrgency urgency, gint64 now_us)
 {
@@ -127,8 +129,9 @@ inf_swim_queue_record (InfSwim *swim, const InfPeer *peer, InfSwimUrgency urgenc
   inf_swim_queue_rumor (swim, &rumor, now_us);
 }
 
-/* Queues an accusation (@key is the accuser's hint) or a heartbeat (@key is 0) for
- * dissemination. */
+/* Queues a message about whether the peer @subject is alive, to be sent to other nodes. For a
+ * failure report (accusation), @key is the short ID of the reporting node. For the peer's denial
+ * (heartbeat), @key is 0. */
 void
 inf_swim_queue_liveness (InfSwim *swim, guint64 subject, guint64 key, GBytes *bytes, gint64 now_us)
 {
@@ -159,8 +162,8 @@ count_bytes (GPtrArray *list)
   return n_bytes;
 }
 
-/* Adds the latest changed record and briefs of a few earlier ones, for a peer whose summary
- * differs. */
+/* Adds the most recently changed peer record, and the versions of a few earlier ones, to @probe.
+ * This is for a recipient whose peer list differs from this node's. */
 static void
 add_recent (InfSwim *swim, const InfPeer *recipient, InfProbe *probe)
 {
@@ -236,8 +239,9 @@ is_among (InfPeer *const *peers, guint n_peers, const InfPeer *peer)
   return FALSE;
 }
 
-/* Appends up to @n_wanted peers at this period's offsets in the ring. Returns the new number of
- * peers. */
+/* Appends up to @n_wanted peers to @peers and returns the new length. The peers are at fixed
+ * offsets from this node in ID order. The offsets depend on the current time and are the same on
+ * all nodes, which spreads gossip evenly. */
 static guint
 choose_by_rotation (InfSwim *swim, guint n_wanted, InfPeer **peers, guint n_peers, gint64 now_us)
 {
@@ -284,7 +288,7 @@ inf_swim_tick_spread (InfSwim *swim, gint64 now_us)
   n_peers = choose_by_rotation (swim, n_rotation, peers, n_peers, now_us);
   for (guint i = 0; i < n_peers; i++)
     send_round_to (swim, peers[i]);
-  /* There are no peers. The rumors stay queued until one joins, which schedules a new round. */
+  /* If there are no peers, the updates stay queued. Sending resumes when a peer joins. */
   if (n_peers == 0)
     swim->spread->next_round_us = G_MAXINT64;
   else

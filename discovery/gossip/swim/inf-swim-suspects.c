@@ -1,7 +1,8 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* The suspicion mechanism. Its evidence is signed: an accusation states that a probe failed, and
- * a heartbeat that the accused is alive.
+/* Decides when a peer is dead, based on signed evidence. An accusation is a node's report that
+ * the peer failed a probe. A heartbeat is the peer's reply that it is alive, and raises its
+ * incarnation number. K is InfSuspicionRules.n_needed.
  *
  *   own probe fails ──────→ local suspect ───── long timeout ─────┐
  *                                │ K accusers                     ↓
@@ -11,18 +12,20 @@
  *
  * A datagram from the suspect clears the suspicion on this node and overrides earlier
  * accusations. A heartbeat or record with a higher incarnation clears it everywhere. Fewer than
- * K nodes therefore cannot evict a peer, and no number of nodes can evict one that refutes in
+ * K nodes therefore cannot evict a peer, and no number of nodes can evict one that replies in
  * time. The accusations against a dead peer are retained. They are sent to nodes that consider
  * it alive, and to the peer itself if it returns, so that it can refute them. */
 
-/* The average number of nodes that probe a suspect themselves when the suspicion becomes public. */
+/* When failure reports about a peer are gossiped to the whole grid, about this many nodes probe
+ * the peer themselves. */
 #define N_CONFIRMING_PROBERS 8
 
-/* Unconfirmed accusations expire after this long. */
+/* Failure reports expire after this long if too few other nodes confirm them. */
 #define ACCUSATION_EXPIRY_US (10 * INF_SWIM_SECOND_US)
 
-/* Caps the local health score for the suspicion timeout, because this node may really be the
- * last one alive. */
+/* A node with signs of local problems waits longer before it declares a peer dead; see
+ * InfLocalHealth. This limits that extra wait, because the node may really be the last one
+ * alive. */
 #define MAX_HEALTH_SCORE 3
 
 /* Deadlines within this interval are handled in one tick. */
@@ -30,8 +33,8 @@
 
 struct _InfSwimSuspicion
 {
-  GHashTable *suspects;   /* hint → InfSuspect */
-  GHashTable *heartbeats; /* hint → InfHeartbeat, if newer than the record */
+  GHashTable *suspects;   /* short peer ID → InfSuspect */
+  GHashTable *heartbeats; /* short ID → InfHeartbeat newer than the record */
   gint64 next_death_us;
 };
 
@@ -67,7 +70,8 @@ inf_swim_drop_heartbeat (InfSwim *swim, guint64 hint)
 /**
  * inf_swim_get_incarnation_of:
  *
- * Returns the highest incarnation of @peer in its record or a heartbeat.
+ * Returns the highest incarnation number that @peer has announced. A peer raises this number to
+ * override reports that it has failed.
  */
 guint32
 inf_swim_get_incarnation_of (const InfSwim *swim, const InfPeer *peer)
@@ -84,7 +88,8 @@ find_suspect (const InfSwim *swim, guint64 hint)
   return g_hash_table_lookup (swim->suspicion->suspects, &hint);
 }
 
-/* Returns the entry for the current incarnation of @peer, creating it if necessary. */
+/* Returns the entry that collects failure reports about @peer, creating it if necessary. An
+ * entry is replaced if the peer has raised its incarnation number since. */
 static InfSuspect *
 ensure_suspect (InfSwim *swim, const InfPeer *peer)
 {
@@ -121,7 +126,7 @@ schedule_death (InfSwim *swim, const InfSuspect *suspect)
   swim->suspicion->next_death_us = MIN (swim->suspicion->next_death_us, deadline_us);
 }
 
-/* Drops the accusations against @hint and stops gossiping them. */
+/* Drops the failure reports about the peer with the short ID @hint and stops gossiping them. */
 void
 inf_swim_drop_suspect (InfSwim *swim, guint64 hint)
 {
@@ -138,7 +143,8 @@ append (GPtrArray *list, GBytes *item)
     g_bytes_unref (item);
 }
 
-/* Appends the stored accusations and heartbeat for @hint to @list. */
+/* Appends to @list the stored failure reports (accusations) about the peer with the short ID
+ * @hint, and that peer's latest denial (heartbeat). */
 void
 inf_swim_add_evidence (InfSwim *swim, guint64 hint, GPtrArray *list)
 {
@@ -166,8 +172,9 @@ is_repeated (GPtrArray *list, guint index, const InfAccusation *accusation)
   return FALSE;
 }
 
-/* Updates the ages of the accusations in @list, which may have been queued for a while, and
- * removes obsolete and duplicate ones. */
+/* Prepares the failure reports (accusations) in @list for sending. Each report carries the time
+ * since it was made, which is updated here because it may have been queued for a while. Obsolete
+ * and duplicate reports are removed. */
 void
 inf_swim_refresh_evidence (InfSwim *swim, GPtrArray *list)
 {
@@ -194,7 +201,8 @@ inf_swim_refresh_evidence (InfSwim *swim, GPtrArray *list)
     }
 }
 
-/* Sends @recipient the stored accusations and heartbeat for @peer. */
+/* Sends @recipient the stored failure reports about @peer, and that peer's latest proof that it
+ * is alive. */
 void
 inf_swim_send_evidence (InfSwim *swim, InfPeer *recipient, const InfPeer *peer)
 {
@@ -214,7 +222,8 @@ spread_accusation (InfSwim *swim, const InfSuspect *suspect, guint index, gint64
   inf_swim_queue_liveness (swim, suspect->subject, accusation->accuser, bytes, now_us);
 }
 
-/* Gossips a suspicion that has just been confirmed. */
+/* Marks @peer as suspect and gossips the failure reports about it, now that enough nodes have
+ * made one. */
 static void
 go_public (InfSwim *swim, InfPeer *peer, const InfSuspect *suspect, gint64 now_us)
 {
@@ -228,7 +237,7 @@ go_public (InfSwim *swim, InfPeer *peer, const InfSuspect *suspect, gint64 now_u
     inf_swim_probe (swim, peer, now_us);
 }
 
-/* Stores a verified accusation. Returns whether it is new. */
+/* Stores a verified report that @peer failed a probe. Returns whether the report is new. */
 static gboolean
 store_accusation (InfSwim *swim, InfPeer *peer, const InfAccusation *accusation, gint64 created_us,
                   gint64 now_us)
@@ -244,7 +253,8 @@ store_accusation (InfSwim *swim, InfPeer *peer, const InfAccusation *accusation,
   return TRUE;
 }
 
-/* Adds this node's accusation of @peer after a direct or relayed probe failed. */
+/* Signs and stores this node's report that @peer failed a probe. The probe may have been this
+ * node's own or run for another node. */
 void
 inf_swim_add_own_accusation (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
@@ -259,8 +269,8 @@ inf_swim_add_own_accusation (InfSwim *swim, InfPeer *peer, gint64 now_us)
   store_accusation (swim, peer, &accusation, now_us, now_us);
 }
 
-/* Marks @peer as suspect without accusing it. This is for a process that is unresponsive but
- * still accepts TCP connections. */
+/* Marks @peer as suspect on this node, without reporting it to other nodes as failed. This is
+ * for a process that is unresponsive but still accepts TCP connections. */
 void
 inf_swim_suspect_locally (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
@@ -268,7 +278,7 @@ inf_swim_suspect_locally (InfSwim *swim, InfPeer *peer, gint64 now_us)
     inf_swim_set_state (swim, peer, INF_PEER_SUSPECT, now_us);
 }
 
-/* Suspects and accuses @peer after this node's own probe failed. */
+/* Marks @peer as suspect and reports it as failed, after this node's own probe got no reply. */
 void
 inf_swim_accuse (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
@@ -280,13 +290,15 @@ inf_swim_accuse (InfSwim *swim, InfPeer *peer, gint64 now_us)
     suspect->failed_us = now_us;
   inf_swim_add_own_accusation (swim, peer, now_us);
   schedule_death (swim, suspect);
-  /* Probe again with other relays, which may confirm the suspicion or reach the peer. */
+  /* Probe again, asking different nodes to ping the peer. They may confirm the failure or reach
+   * the peer. */
   if (!inf_suspect_is_public (suspect, &rules) || rules.n_needed == 1)
     inf_swim_probe (swim, peer, now_us);
 }
 
-/* Clears the suspicion after a relay reached @peer. One relay's ack does not override a public
- * suspicion. */
+/* Marks @peer as alive again after another node reached it on this node's behalf. This does
+ * nothing once several nodes have confirmed the failure, because one node's success does not
+ * override them. */
 void
 inf_swim_clear_local_suspicion (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
@@ -297,7 +309,8 @@ inf_swim_clear_local_suspicion (InfSwim *swim, InfPeer *peer, gint64 now_us)
     inf_swim_clear_suspicion (swim, peer, now_us);
 }
 
-/* Clears the suspicion of @peer, unless it is already dead. */
+/* Drops the failure reports about @peer and marks it as alive if it was suspect. Does nothing if
+ * @peer was already declared dead. */
 void
 inf_swim_clear_suspicion (InfSwim *swim, InfPeer *peer, gint64 now_us)
 {
@@ -308,8 +321,9 @@ inf_swim_clear_suspicion (InfSwim *swim, InfPeer *peer, gint64 now_us)
     inf_swim_set_state (swim, peer, INF_PEER_ALIVE, now_us);
 }
 
-/* Returns whether @accusation is new, names the current incarnation, and was made after the last
- * datagram from @peer. */
+/* Returns whether the failure report @accusation still matters. It must be new to this node,
+ * must not be overridden by a higher incarnation number, and must have been made after the last
+ * datagram from @peer arrived. */
 static gboolean
 is_relevant (InfSwim *swim, const InfPeer *peer, const InfAccusation *accusation, gint64 created_us)
 {
@@ -344,7 +358,8 @@ receive_accusation (InfSwim *swim, InfPeer *sender, const InfAccusation *accusat
       if (accusation->incarnation < swim->self.incarnation || is_signed (swim, accusation))
         inf_swim_refute (swim, accusation, sender, now_us);
     }
-  /* A sender that accuses an earlier incarnation has missed the refutation. */
+  /* The peer has since proved that it is alive by raising its incarnation number. The sender of
+   * this failure report has missed that proof, so forward it. */
   else if (accusation->incarnation < inf_swim_get_incarnation_of (swim, peer)
            && accusation->accuser == sender->hint)
     inf_swim_send_evidence (swim, sender, peer);
@@ -366,7 +381,8 @@ receive_heartbeat (InfSwim *swim, const InfHeartbeat *heartbeat, gint64 now_us)
     return;
   if (peer->is_self)
     {
-      /* This node signed the heartbeat before it lost its state directory. */
+      /* This node signed the message in an earlier run and then lost its state directory, so its
+       * incarnation number must catch up. */
       inf_swim_supersede_incarnation (swim, heartbeat->incarnation, now_us);
       return;
     }
@@ -380,7 +396,8 @@ receive_heartbeat (InfSwim *swim, const InfHeartbeat *heartbeat, gint64 now_us)
   inf_swim_queue_liveness (swim, peer->hint, 0, bytes, now_us);
 }
 
-/* Handles an accusation or a heartbeat. Other items come from newer versions and are ignored. */
+/* Handles a failure report (accusation) or a peer's proof that it is alive (heartbeat). Other
+ * items come from newer versions of Infinity and are ignored. */
 void
 inf_swim_receive_liveness (InfSwim *swim, InfPeer *sender, GBytes *item, gint64 now_us)
 {
@@ -394,7 +411,8 @@ inf_swim_receive_liveness (InfSwim *swim, InfPeer *sender, GBytes *item, gint64 
     receive_heartbeat (swim, &heartbeat, now_us);
 }
 
-/* Drops the accusations and heartbeat that the new record of @peer supersedes. */
+/* Drops the stored failure reports about @peer, and its stored denial (heartbeat), if the peer's
+ * new record makes them obsolete. */
 void
 inf_swim_drop_superseded_evidence (InfSwim *swim, const InfPeer *peer)
 {
@@ -436,7 +454,8 @@ inf_swim_tick_suspects (InfSwim *swim, gint64 now_us)
     }
 }
 
-/* Extends the suspicion timeouts after a stall, during which no refutation could be received. */
+/* Postpones declaring suspected peers dead by @late_us. This node was stalled for that long and
+ * could not receive their proofs that they are alive. */
 void
 inf_swim_postpone_suspects (InfSwim *swim, gint64 late_us)
 {
@@ -450,7 +469,7 @@ inf_swim_postpone_suspects (InfSwim *swim, gint64 late_us)
     swim->suspicion->next_death_us += late_us;
 }
 
-/* Drops old accusations that were never confirmed. */
+/* Drops old failure reports that too few other nodes have confirmed. */
 void
 inf_swim_expire_evidence (InfSwim *swim, gint64 now_us)
 {
@@ -468,7 +487,8 @@ inf_swim_expire_evidence (InfSwim *swim, gint64 now_us)
     }
 }
 
-/* Clears all suspicions, which are stale after a suspend or a long stall. */
+/* Marks all suspected peers as alive again. After this node was suspended or stalled for long,
+ * its suspicions are stale. */
 void
 inf_swim_clear_all_suspicions (InfSwim *swim, gint64 now_us)
 {

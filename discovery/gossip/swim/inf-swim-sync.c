@@ -1,18 +1,19 @@
 #include "discovery/gossip/swim/inf-swim-private.h"
 
-/* Anti-entropy repairs the differences that rumors missed. Every probe carries an eight-byte
- * summary, which is the only cost while rosters agree. If summaries still differ after rumors
- * had time to spread, this exchange follows:
+/* Repairs differences between the nodes' peer lists that gossip has missed (anti-entropy). Every
+ * probe carries an eight-byte hash of the sender's list, the summary, which is the only cost
+ * while the lists agree. If the summaries still differ after updates have had time to spread,
+ * this exchange follows:
  *
- *   A ── buckets ──→ B    hashes of A's roster, grouped by the leading bits of the hint
- *   A ←─ digest ──── B    B's record versions in some of the buckets that differ
- *   A ── want ─────→ B    the peers that are unknown to A or outdated
- *   A ←─ introduction ─ B
+ *   A ── buckets ──→ B    hashes of A's peers, grouped into buckets by ID prefix
+ *   A ←─ digest ──── B    the versions of B's peer records in some of the buckets that differ
+ *   A ── want ─────→ B    a request for the records that A lacks or has in an older version
+ *   A ←─ introduction ─ B the requested records
  *
  * A also gives B the records that the digest lacks. It sends a few directly, and offers more in
  * a digest that covers no bucket. Apart from those few, records are sent only on request, so a
- * joining node downloads a large roster at its own pace. If B would use more buckets than A, it
- * replies with its own buckets instead of a digest.
+ * joining node downloads a large peer list at its own pace. If B would use more buckets than A,
+ * it replies with its own buckets instead of a digest.
  *
  * Differences that don't fit in one datagram wait for the next exchange. Exchanges run back to
  * back while they find many differences, and otherwise at most once a second. */
@@ -21,14 +22,14 @@
 #define UNSETTLED_GAP_US (2 * INF_SWIM_SECOND_US)
 #define BULK_GAP_US (INF_SWIM_SECOND_US / 50)
 
-/* An exchange that finds this many differences starts a bulk sync: the next exchange follows as
- * soon as nearly all requested records have arrived. */
+/* If comparing peer lists with another node finds BULK_THRESHOLD differences, a bulk sync
+ * starts: the next comparison follows as soon as nearly all requested records have arrived. */
 #define BULK_THRESHOLD 10
 #define BULK_LOW_WATER 8
 #define BULK_MAX_TRIES 4
 #define BULK_RETRY_US (INF_SWIM_SECOND_US / 4)
 
-/* Up to this many introductions are sent unrequested. */
+/* If a node lacks at most this many peer records, they are sent without waiting for a request. */
 #define MAX_UNSOLICITED 3
 #define MAX_OFFERS 512
 
@@ -38,12 +39,12 @@ struct _InfSwimSync
 {
   gint64 changed_us;
   gint64 synced_us;
-  gint64 due_us; /* when to sync with partner, or G_MAXINT64 */
+  gint64 due_us; /* when to compare lists with @partner, or G_MAXINT64 */
   guint64 partner;
   guint64 summary;
   gint64 noted_us;
-  guint64 bulk_partner; /* the source of a bulk sync, or 0 */
-  gint64 bulk_us;       /* G_MAXINT64 while replies are pending */
+  guint64 bulk_partner; /* the peer in back-to-back syncs, or 0 if none */
+  gint64 bulk_us;       /* the next such sync; G_MAXINT64 while waiting */
   guint n_bulk_tries;
   InfWantList *wants;
 };
@@ -65,7 +66,8 @@ inf_swim_clear_sync (InfSwim *swim)
   g_free (swim->sync);
 }
 
-/* Notes that the roster has changed. */
+/* Notes when the peer list last changed. Comparing lists with other nodes is postponed while
+ * changes are still spreading. */
 void
 inf_swim_note_change (InfSwim *swim, gint64 now_us)
 {
@@ -87,7 +89,8 @@ inf_swim_drop_want (InfSwim *swim, guint64 hint)
 static guint
 choose_n_bits (const InfSwim *swim)
 {
-  /* This makes the buckets message about as long as the digest of one bucket. */
+  /* Choose the number of buckets so that the list of their hashes is about as long as the list
+   * of the peers in one bucket. */
   guint n_bits = (g_bit_storage (inf_roster_get_size (swim->roster)) + 2) / 2;
 
   return MIN (n_bits, INF_BUCKETS_MAX_BITS);
@@ -119,8 +122,8 @@ send_buckets (InfSwim *swim, const InfPeer *recipient, gint64 now_us)
   swim->sync->synced_us = now_us;
 }
 
-/* Starts an exchange with the new @peer, unless one has just run. It is retried quickly, because
- * a joining node has no other source. */
+/* Starts comparing peer lists with the newly discovered @peer, unless a comparison has just run.
+ * The comparison is retried quickly, because a joining node has no other source for the list. */
 void
 inf_swim_sync_with (InfSwim *swim, const InfPeer *peer, gint64 now_us)
 {
@@ -134,8 +137,9 @@ inf_swim_sync_with (InfSwim *swim, const InfPeer *peer, gint64 now_us)
   swim->sync->n_bulk_tries = 0;
 }
 
-/* Schedules an exchange if @summary differs from ours. The exchange is delayed, because rumors
- * resolve most differences shortly after a change. */
+/* Schedules a comparison of peer lists with @sender if @summary, the hash of its list, differs
+ * from ours. The comparison is delayed, because gossip resolves most differences shortly after a
+ * change. */
 void
 inf_swim_compare_summary (InfSwim *swim, const InfPeer *sender, guint64 summary, gint64 now_us)
 {
@@ -173,8 +177,8 @@ append_peer (GArray *entries, const InfPeer *peer)
   g_array_append_val (entries, entry);
 }
 
-/* Appends as much of @bucket to @digest as fits. If all of it fits, marks it as covered and
- * returns TRUE. */
+/* Appends the record versions of the peers in @bucket, a range of peer IDs, to @digest. If all
+ * of them fit, marks the bucket as completely listed (covered) and returns TRUE. */
 static gboolean
 append_bucket (InfSwim *swim, InfDigest *digest, guint bucket)
 {
@@ -203,7 +207,8 @@ send_digest (InfSwim *swim, const InfPeer *recipient, const InfDigest *digest)
   inf_swim_send (swim, recipient, payload);
 }
 
-/* Starts at a random bucket, so that buckets that don't fit get a turn in later exchanges. */
+/* Sends @sender the record versions in the ranges of peer IDs (buckets) whose hashes differ. It
+ * starts at a random bucket, so that buckets that don't fit get a turn in later exchanges. */
 static void
 reply_with_digest (InfSwim *swim, const InfPeer *sender, const InfBuckets *buckets)
 {
@@ -268,8 +273,9 @@ find_entry (const InfDigest *digest, guint64 hint)
   return NULL;
 }
 
-/* Lists the peers that are missing or outdated in @digest. This can include the sender itself,
- * if it lost its state and must supersede its old record. */
+/* Lists the peers whose records the sender of @digest lacks or has in an older version. This can
+ * include the sender's own record, if the sender lost its state and must supersede its old
+ * record. */
 static GPtrArray *
 list_lacking (InfSwim *swim, const InfDigest *digest)
 {
@@ -316,7 +322,8 @@ offer (InfSwim *swim, const InfPeer *recipient, GPtrArray *peers)
     }
 }
 
-/* Sends or offers the records that @digest lacks, and returns their number. */
+/* Sends or offers @sender the peer records that it lacks according to its @digest, and returns
+ * their number. */
 static guint
 push_missing (InfSwim *swim, const InfPeer *sender, const InfDigest *digest)
 {
@@ -363,7 +370,8 @@ stop_bulk (InfSwim *swim)
   swim->sync->bulk_us = G_MAXINT64;
 }
 
-/* Requests the records that are newer in @digest, and returns their number. */
+/* Requests the peer records that @digest lists and that this node lacks or has in an older
+ * version. Returns their number. */
 static guint
 pull_missing (InfSwim *swim, const InfPeer *sender, const InfDigest *digest, gint64 now_us)
 {
@@ -380,8 +388,9 @@ pull_missing (InfSwim *swim, const InfPeer *sender, const InfDigest *digest, gin
   return inf_want_list_get_size (swim->sync->wants) - n_before;
 }
 
-/* Sends the stored accusations or heartbeat when both nodes have the same record of a peer but
- * only one considers it dead. */
+/* Finds peers that only one of this node and @sender considers dead, although both have the same
+ * record. For each such peer, sends @sender the stored failure reports or proof that the peer is
+ * alive. */
 static void
 reconcile_states (InfSwim *swim, InfPeer *sender, const InfDigest *digest, gint64 now_us)
 {
@@ -437,8 +446,8 @@ send_wants (InfSwim *swim, gint64 now_us)
     }
 }
 
-/* Sends pending requests. This runs after every datagram, which may have added wants or
- * completed some. */
+/* Sends the pending requests for missing peer records. This runs after every received datagram,
+ * which may have revealed missing records or delivered requested ones. */
 void
 inf_swim_pump_wants (InfSwim *swim, gint64 now_us)
 {

@@ -4,23 +4,32 @@
 
 #include <string.h>
 
-/* SWIM (Das, Gupta, Motivala, 2002), adapted to nodes that don't fully trust each other. The
- * implementation is split into these files:
+/* The SWIM membership and failure detection protocol (Das, Gupta, Motivala, 2002), adapted to
+ * nodes that don't fully trust each other. The code uses these terms:
+ *
+ *   roster        the list of all known nodes
+ *   hint          the first eight bytes of a node's ID
+ *   record        a node's signed description of itself
+ *   accusation    a signed report that a node failed a probe
+ *   incarnation   a counter that a node raises to override accusations against it
+ *   heartbeat     a node's signed announcement of a higher incarnation
+ *
+ * The implementation is split into these files:
  *
  *   inf-swim.c                input, output and the next deadline
  *   inf-swim-probes.c         the failure detector's probes and timeouts
  *   inf-swim-relays.c         indirect probes on behalf of other nodes
  *   inf-swim-suspects.c       accusations, heartbeats and suspicion timeouts
- *   inf-swim-refutation.c     refuting suspicions; suspend and resume
+ *   inf-swim-refutation.c     replying to accusations; suspend and resume
  *   inf-swim-peers.c          peer state transitions, with a diagram
  *   inf-swim-self.c           this node's record
- *   inf-swim-neighbors.c      the neighbors listed in the record
- *   inf-swim-location.c       Vivaldi coordinates and observed addresses
- *   inf-swim-spread.c         dissemination of updates
- *   inf-swim-sync.c           anti-entropy
- *   inf-swim-introductions.c  requested records and the revocation list
- *   inf-swim-bootstrap.c      hellos
- *   inf-swim-seeds.c          seed addresses
+ *   inf-swim-neighbors.c      the latency measurements listed in the record
+ *   inf-swim-location.c       Vivaldi coordinates and addresses behind NAT
+ *   inf-swim-spread.c         spreading updates
+ *   inf-swim-sync.c           comparing and repairing rosters (anti-entropy)
+ *   inf-swim-introductions.c  sending requested records and the revocation list
+ *   inf-swim-bootstrap.c      hello messages, the first contact between nodes
+ *   inf-swim-seeds.c          addresses at which to look for the grid
  *   inf-swim-messages.c       messages of higher layers
  *
  * There are two main differences from the paper. Each node signs its own record and incarnation,
@@ -29,10 +38,11 @@
  * refute them. */
 #define HOUSEKEEPING_US (5 * INF_SWIM_SECOND_US)
 
-/* A tick that is later than this means that this node was stalled; see inf_swim_tick(). */
+/* If inf_swim_tick() is called more than this long after its deadline, this node was stalled. */
 #define LATE_US (INF_SWIM_SECOND_US / 5)
 
-/* After a stall longer than this, all suspicions are stale and are dropped. */
+/* After this node was stalled for longer than this, its suspicions that peers have failed are
+ * stale and are dropped. */
 #define SLEPT_US (3 * INF_SWIM_SECOND_US)
 
 const InfSwimTiming inf_swim_default_timing = {
@@ -71,9 +81,10 @@ inf_swim_jitter (InfSwim *swim, gint64 interval_us)
 /**
  * inf_swim_new:
  * @membership: (transfer none): this node's membership
- * @timing: usually &inf_swim_default_timing
- * @seed: seeds all random choices
- * @incarnation: must be greater than in every earlier run of this node
+ * @timing: the probe timing, usually &inf_swim_default_timing
+ * @seed: the seed for all random choices
+ * @incarnation: the counter that orders this node's announcements; must be greater than in every
+ *   earlier run of this node
  * @now_us: the monotonic time, as in all other calls
  * @now_unix_us: the wall-clock time
  *
@@ -155,7 +166,7 @@ inf_swim_share_verify_cache (InfSwim *swim, InfVerifyCache *verify_cache)
 /**
  * inf_swim_get_roster:
  *
- * Returns: (transfer none): the roster, which includes this node
+ * Returns: (transfer none): the list of all known nodes, including this one
  */
 const InfRoster *
 inf_swim_get_roster (const InfSwim *swim)
@@ -172,7 +183,7 @@ inf_swim_get_incarnation (const InfSwim *swim)
 /**
  * inf_swim_get_summary:
  *
- * Returns the hash that nodes compare to detect that their rosters differ.
+ * Returns a hash of the peer list. Nodes compare this hash to detect that their lists differ.
  */
 guint64
 inf_swim_get_summary (const InfSwim *swim)
@@ -184,7 +195,8 @@ inf_swim_get_summary (const InfSwim *swim)
 /**
  * inf_swim_find_key:
  *
- * Returns: (transfer none) (nullable): the public key of the known or saved peer with this hint
+ * Returns: (transfer none) (nullable): the public key of the peer with the short ID @hint, which is
+ *   in the peer list or was saved by an earlier run
  */
 const InfPublicKey *
 inf_swim_find_key (const InfSwim *swim, guint64 hint)
@@ -224,7 +236,8 @@ inf_swim_send_to (InfSwim *swim, const InfPeer *peer, const InfAddress *address,
   g_queue_push_tail (&swim->actions, action);
 }
 
-/* Sends to the peer's confirmed address, or to all of its addresses if none is confirmed yet. */
+/* Sends @payload to the address at which @peer is known to be reachable, or to all of its
+ * addresses if none is confirmed yet. */
 void
 inf_swim_send (InfSwim *swim, const InfPeer *peer, GBytes *payload)
 {
@@ -250,8 +263,8 @@ inf_swim_send_everywhere (InfSwim *swim, const InfPeer *peer, GBytes *payload)
       inf_swim_send_to (swim, peer, &addresses[i], payload);
 }
 
-/* Sends over the TCP link in case UDP is blocked. Does nothing if the link is already the peer's
- * address. */
+/* Sends @payload over the TCP link to @peer, in case UDP is blocked. Does nothing if all traffic
+ * to @peer already uses that link. */
 void
 inf_swim_send_over_link (InfSwim *swim, const InfPeer *peer, GBytes *payload)
 {
@@ -266,8 +279,8 @@ inf_swim_send_over_link (InfSwim *swim, const InfPeer *peer, GBytes *payload)
 /**
  * inf_swim_use_links:
  *
- * Declares that the driver can deliver to link pseudo-addresses. Call this right after
- * inf_swim_new().
+ * Enables TCP links as a fallback for UDP. The caller must then be able to send to the placeholder
+ * addresses of inf_address_init_link(). Call this right after inf_swim_new().
  */
 void
 inf_swim_use_links (InfSwim *swim)
@@ -275,7 +288,8 @@ inf_swim_use_links (InfSwim *swim)
   swim->has_links = TRUE;
 }
 
-/* Uses reservoir sampling. This visits every alive peer, so it is only for small rosters. */
+/* Picks random peers by reservoir sampling. This visits every alive peer, so it is only for
+ * small grids. */
 static guint
 choose_among_few (InfSwim *swim, guint64 except, guint n_wanted, InfPeer **ret_peers)
 {
@@ -317,7 +331,8 @@ inf_swim_choose_live (InfSwim *swim, guint64 except, guint n_wanted, InfPeer **r
   guint n_alive = inf_roster_count_in_state (swim->roster, INF_PEER_ALIVE);
   guint n_chosen = 0;
 
-  /* Above this size, rejection sampling succeeds on more than half of the draws. */
+  /* With few peers, random draws would often hit a peer that is excluded or already chosen.
+   * Above this size, more than half of the draws succeed. */
   if (n_alive <= 2 * n_wanted + 4)
     return choose_among_few (swim, except, n_wanted, ret_peers);
   while (n_chosen < n_wanted)
@@ -511,10 +526,10 @@ receive_kind (InfSwim *swim, guint8 kind, InfPeer *sender, GBytes *payload, cons
 
 /**
  * inf_swim_receive:
- * @sender_hint: the authenticated sender
- * @payload: untrusted, although it comes from a member
+ * @sender_hint: the short ID of the authenticated sender
+ * @payload: the decrypted contents, which are untrusted although they come from a member
  *
- * Handles a datagram that was sealed for this node. Unknown and removed senders are ignored.
+ * Handles a datagram that was encrypted for this node. Unknown and removed senders are ignored.
  */
 void
 inf_swim_receive (InfSwim *swim, guint64 sender_hint, GBytes *payload, const InfAddress *from,

@@ -10,19 +10,21 @@
 
 /**
  * InfSwimActionType:
- * @INF_SWIM_SEND: seal @payload for @recipient and send it to @address
- * @INF_SWIM_SEND_FIRST: seal @payload as a first contact and send it to @address; @peer is the node
- *   expected there
- * @INF_SWIM_MULTICAST: seal @payload as a first contact and multicast it
+ * @INF_SWIM_SEND: encrypt @payload for @recipient and send it to @address
+ * @INF_SWIM_SEND_FIRST: encrypt @payload with the key that all members share and send it to
+ *   @address; @peer is the node expected there
+ * @INF_SWIM_MULTICAST: encrypt @payload with the key that all members share and multicast it
  * @INF_SWIM_JOINED: @peer joined or came back
  * @INF_SWIM_CHANGED: the record or state of @peer changed
  * @INF_SWIM_DEAD: @peer was declared dead
- * @INF_SWIM_LEFT: @peer left or was removed; a removed peer is no longer in the roster
- * @INF_SWIM_INCARNATION: this node's incarnation increased and must be saved
+ * @INF_SWIM_LEFT: @peer left or was removed; a removed peer is no longer in the peer list
+ * @INF_SWIM_INCARNATION: this node's incarnation number increased and must be saved
  * @INF_SWIM_TCP_PROBE: try a TCP connection to @peer at @address and pass the result to
  *   inf_swim_tcp_probed()
  * @INF_SWIM_REVOCATIONS: the membership has a newer revocation list, which must be saved
  * @INF_SWIM_MESSAGE: @peer sent @payload, a message for a higher layer
+ *
+ * The actions that #InfSwim asks its caller to perform, and the events that it reports.
  */
 typedef enum
 {
@@ -42,8 +44,9 @@ typedef enum
 /**
  * InfSwimAction:
  * @type: the action; fields that it does not use are zero
- * @over_link: also send over the link to @peer, in case UDP is blocked. Only the link is used if
- *   @address is a link pseudo-address or @payload exceeds %INF_PAYLOAD_MAX_SIZE_BYTES.
+ * @over_link: whether to also send the payload over the TCP link to @peer, in case UDP is blocked.
+ *   Only the link is used if @address is a placeholder from inf_address_init_link() or @payload
+ *   exceeds %INF_PAYLOAD_MAX_SIZE_BYTES.
  */
 typedef struct
 {
@@ -73,10 +76,11 @@ typedef enum
 /**
  * InfSwimTiming:
  * @probe_period_us: SWIM's protocol period, in which each node probes one peer
- * @relay_timeout_us: how long a relay pings the target of a ping-req. The requester waits this
- *   long plus a few round trips, scaled by its local health multiplier.
+ * @relay_timeout_us: how long a node keeps pinging a peer on another node's behalf. The requesting
+ *   node waits this long plus a few round trips, lengthened with inf_local_health_scale().
  *
- * The suspicion timeout depends on the grid size; see inf_suspicion_get_rules().
+ * The time until a suspected peer is declared dead depends on the grid size; see
+ * inf_suspicion_get_rules().
  */
 typedef struct
 {
@@ -89,8 +93,9 @@ extern const InfSwimTiming inf_swim_default_timing;
 /**
  * InfSwim:
  *
- * The SWIM protocol as a state machine without I/O. The caller passes in payloads, commands and the
- * current time, and reads back actions and the next deadline.
+ * The SWIM membership and failure detection protocol, as a state machine without I/O. The caller
+ * passes in received payloads, commands and the current time. It then reads back the actions to
+ * perform and the next deadline.
  */
 typedef struct _InfSwim InfSwim;
 

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-/* Unused entries are swept whenever the pool has doubled since the last sweep, which keeps the
- * amortized cost per insertion constant. */
+/* Unused entries are removed whenever the cache has doubled in size since the last such sweep,
+ * which keeps the amortized cost per insertion constant. */
 #define MIN_SWEEP 256
 
 typedef struct
@@ -12,7 +12,8 @@ typedef struct
   guint sweep_at;
 } Pool;
 
-/* A verified accusation or heartbeat. For a heartbeat, the accuser is 0. */
+/* A verified failure report (InfAccusation) or proof of life (InfHeartbeat). For a heartbeat,
+ * the accuser is 0. */
 typedef struct
 {
   guint64 subject;
@@ -183,8 +184,9 @@ inf_verify_cache_check_certificate (InfVerifyCache *cache, GBytes *bytes)
 /**
  * inf_verify_cache_enable_liveness:
  *
- * Enables caching of up to @n_claims verified accusations and heartbeats. A single node rarely
- * verifies one twice, but in a simulation thousands of nodes verify the same ones.
+ * Enables caching of up to @n_claims verified #InfAccusation and #InfHeartbeat messages. A single
+ * node rarely verifies such a message twice, but in a simulation thousands of nodes verify the same
+ * messages.
  */
 void
 inf_verify_cache_enable_liveness (InfVerifyCache *cache, guint n_claims)

@@ -1,19 +1,20 @@
 #include "discovery/gossip/swim/inf-want-list.h"
 
-/* The states of a want:
+/* A want is a peer record that this node is missing. It goes through these states:
  *
  *   announced ──→ waiting ──→ requested ──→ received, or dropped after MAX_TRIES
  *                    ↑            │ timeout, or another source announces it
  *                    └────────────┘ after the minimum wait
  *
- * The minimum wait doubles with each attempt. When all nodes are overloaded, replies take
- * seconds and many sources announce the same record. */
+ * The minimum wait doubles with each attempt. This avoids duplicate requests when all nodes are
+ * overloaded, because replies then take seconds and many sources announce the same record. */
 #define MAX_OUTSTANDING 64
 #define RETRY_US (500 * G_GINT64_CONSTANT (1000))
 #define MIN_WAIT_US (150 * G_GINT64_CONSTANT (1000))
 #define MAX_TRIES 5
 
-/* Further items are dropped. Anti-entropy finds them again later. */
+/* The most missing records that are tracked. Further ones are ignored until a later comparison
+ * of peer lists finds them again. */
 #define MAX_ITEMS 4096
 
 /* The number of waiting items that are scanned to batch requests for one source. */
@@ -31,9 +32,9 @@ typedef struct
 
 struct _InfWantList
 {
-  GHashTable *by_item; /* guint64 → Want */
+  GHashTable *by_item; /* short peer ID (guint64) → Want */
   GQueue waiting;
-  GQueue requested; /* ordered by requested_us */
+  GQueue requested; /* Wants that await a reply, oldest request first */
 };
 
 InfWantList *
@@ -92,7 +93,8 @@ min_wait_us (const Want *want)
 /**
  * inf_want_list_add:
  *
- * Notes that @item is missing and that the peer @source has it.
+ * Notes that the record of the peer with the short ID @item is missing, and that it can be
+ * requested from the peer @source.
  */
 void
 inf_want_list_add (InfWantList *wants, guint64 item, guint64 source, gint64 now_us)
@@ -120,7 +122,7 @@ inf_want_list_add (InfWantList *wants, guint64 item, guint64 source, gint64 now_
 /**
  * inf_want_list_remove:
  *
- * Removes an item that has arrived or is no longer needed.
+ * Stops requesting the record of the peer @item, because it has arrived or is no longer needed.
  */
 void
 inf_want_list_remove (InfWantList *wants, guint64 item)
@@ -151,7 +153,8 @@ expire (InfWantList *wants, gint64 now_us)
 /**
  * inf_want_list_take:
  * @ret_source: (out): the peer to send the request to
- * @items: (element-type guint64): replaced with up to @max_items items to request
+ * @items: (element-type guint64): filled with the short IDs of up to @max_items peers whose records
+ *   to request
  *
  * Takes the next batch of requests. Call this until it returns %FALSE.
  */

@@ -5,9 +5,9 @@
 /**
  * InfWantList:
  *
- * Tracks missing records and the requests for them, without doing I/O. Outstanding requests are
- * limited so that the replies cannot overflow socket buffers. Retries go to the peer that most
- * recently announced the record.
+ * Tracks the peer records that this node is missing and the requests for them, without doing I/O.
+ * Outstanding requests are limited so that the replies cannot overflow socket buffers. Retries go
+ * to the peer that most recently announced the record.
  */
 typedef struct _InfWantList InfWantList;
 

@@ -17,8 +17,8 @@
 
 /**
  * inf_link_open_encode:
- * @open: its name must not exceed %INF_LINK_NAME_MAX_BYTES, nor its header
- *   %INF_LINK_CHANNEL_HEADER_MAX_BYTES
+ * @open: the message; the name must not exceed %INF_LINK_NAME_MAX_BYTES, and the header must not
+ *   exceed %INF_LINK_CHANNEL_HEADER_MAX_BYTES
  *
  * Returns: (transfer full): the message in wire format
  */

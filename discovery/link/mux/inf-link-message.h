@@ -9,7 +9,7 @@
 /**
  * InfLinkStreamKind:
  * @INF_LINK_STREAM_CALL: a request and its reply
- * @INF_LINK_STREAM_CHANNEL: descriptors spliced to those of the other end
+ * @INF_LINK_STREAM_CHANNEL: a byte stream that connects file descriptors on both nodes
  */
 typedef enum
 {

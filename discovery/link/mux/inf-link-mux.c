@@ -34,7 +34,7 @@ struct _InfLinkMux
   gpointer user_data;
   gboolean is_dialer;
   GHashTable *streams; /* id → InfLinkStream, owned */
-  guint counts[2][2];  /* indexed by kind and is_own */
+  guint counts[2][2];  /* open streams, indexed by kind and is_own */
   guint32 next_id;
   guint32 last_remote_id;
   GByteArray *output;
@@ -49,7 +49,7 @@ static gboolean on_frame (const InfLinkFrameHeader *header, const guint8 *body, 
  * inf_link_mux_get_output:
  *
  * Returns: (transfer none): the control frames that must be sent before any further data. The
- *   driver removes bytes from the front as it sends them. Stream data never passes through this
+ *   caller removes bytes from the front as it sends them. Stream data never passes through this
  *   buffer.
  */
 GByteArray *
@@ -222,11 +222,12 @@ inf_link_mux_refuse (InfLinkMux *mux, InfLinkStream *stream, const GError *error
  * inf_link_mux_write_data_header:
  * @stream: a stream that has not ended or closed
  * @is_error: whether the data is standard error
- * @size_bytes: at most the stream's credit and %INF_LINK_FRAME_MAX_BODY_BYTES
+ * @size_bytes: the length of the data; at most the stream's send credit and
+ *   %INF_LINK_FRAME_MAX_BODY_BYTES
  * @ret_header: (out): the frame header
  *
- * Deducts @size_bytes from the credit. The driver must send the pending output first, then
- * @ret_header, then the data.
+ * Builds the header of a data frame, and deducts @size_bytes from the stream's flow-control credit.
+ * The caller must send inf_link_mux_get_output() first, then @ret_header, then the data.
  */
 void
 inf_link_mux_write_data_header (InfLinkMux *mux, InfLinkStream *stream, gboolean is_error,

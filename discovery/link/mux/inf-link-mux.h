@@ -5,7 +5,8 @@
 
 #include <glib.h>
 
-/* The number of bytes that a side may send on a new stream before it receives more credit. */
+/* The number of bytes that a side may send on a new stream before the receiver grants more
+ * flow-control credit. */
 #define INF_LINK_INITIAL_CREDIT_BYTES 65536
 #define INF_LINK_MAX_CALLS 256
 #define INF_LINK_MAX_CHANNELS 1024
@@ -15,16 +16,16 @@ typedef struct _InfLinkMux InfLinkMux;
 /**
  * InfLinkStream:
  * @is_own: whether this side opened the stream
- * @send_credit_bytes: bytes that this side may send before the peer grants more credit
+ * @send_credit_bytes: bytes that this side may send before the peer grants more flow-control credit
  * @receive_credit_bytes: bytes that the peer may still send
  * @window_bytes: the level to which @receive_credit_bytes is replenished
  * @unreturned_bytes: bytes consumed here but not yet returned as credit
  * @is_ended: this side has sent END for its data
  * @is_error_ended: this side has sent END for its standard error
  * @is_closing: this side has closed the stream and is waiting for the peer's CLOSE
- * @owner: the driver's data, initially %NULL
+ * @owner: a pointer for the multiplexer's user, initially %NULL
  *
- * One stream on a link. The driver may read all fields but write only @owner.
+ * One stream on a link. The multiplexer's user may read all fields but write only @owner.
  */
 typedef struct
 {

@@ -10,7 +10,7 @@ typedef struct
   gboolean is_enrollment;
   gboolean is_decided;
   gboolean is_allowed;
-  gatomicrefcount ref_count; /* the thread may stop waiting first */
+  gatomicrefcount ref_count; /* the session thread may time out before the decision */
 } AuthRequest;
 
 static void

@@ -17,8 +17,7 @@
 
 #define MAX_HELD_BYTES (64 * 1024 * 1024)
 
-/* Events for the main context */
-
+/* An event about a call, posted from the session thread to the main context. */
 typedef struct
 {
   InfLinkExchange *exchange;
@@ -77,8 +76,6 @@ post_event (InfLinkSession *session, InfLinkEventFunc func, InfLinkExchange *exc
   inf_link_session_post (session, func, event);
 }
 
-/* Both ends */
-
 static void
 hold_exchange (InfLinkSession *session, InfLinkExchange *exchange)
 {
@@ -122,7 +119,8 @@ too_large (const char *subject, const char *method)
                       subject, method, INF_LINK_CALL_MAX_BYTES / 1024 / 1024);
 }
 
-/* Reports @error to a calling end. A called end is only notified that the call was abandoned. */
+/* Ends a call unsuccessfully. If this node made the call, its callback gets @error. If this node
+ * is handling the call, the handler is only notified that the call was abandoned. */
 static void
 fail_exchange (InfLinkSession *session, InfLinkExchange *exchange, const GError *error)
 {
@@ -133,8 +131,6 @@ fail_exchange (InfLinkSession *session, InfLinkExchange *exchange, const GError 
   release_exchange (session, held);
   post_event (session, held->is_own ? notify_finished : notify_abandoned, held, NULL, error);
 }
-
-/* Calling end */
 
 static void
 start_exchange (InfLinkSession *session, InfLinkExchange *exchange, InfLinkStream *stream)
@@ -195,7 +191,7 @@ send_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 /**
  * inf_link_session_send:
  * @session: an established session
- * @exchange: a calling end that has not been sent yet
+ * @exchange: an outgoing call that has not been sent yet
  */
 void
 inf_link_session_send (InfLinkSession *session, InfLinkExchange *exchange)
@@ -220,7 +216,7 @@ abandon_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 /**
  * inf_link_session_abandon:
  *
- * Cancels the call of the calling end @exchange. Its callback still runs.
+ * Cancels the outgoing call @exchange. Its callback still runs.
  */
 void
 inf_link_session_abandon (InfLinkSession *session, InfLinkExchange *exchange)
@@ -228,8 +224,7 @@ inf_link_session_abandon (InfLinkSession *session, InfLinkExchange *exchange)
   inf_link_session_run (session, abandon_command, inf_link_exchange_ref (exchange));
 }
 
-/* Called end */
-
+/* Starts receiving a call from the peer. */
 void
 inf_link_exchange_opened (InfLinkSession *session, InfLinkStream *stream, const InfLinkOpen *open)
 {
@@ -295,8 +290,8 @@ reply_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 
 /**
  * inf_link_session_reply:
- * @exchange: a called end that has not been replied to; it may have been abandoned
- * @reply: (nullable)
+ * @exchange: an incoming call that has not been replied to; the peer may already have abandoned it
+ * @reply: (nullable): the reply; %NULL sends an empty one
  * @error: (nullable): the error to send instead of a reply
  */
 void
@@ -310,8 +305,6 @@ inf_link_session_reply (InfLinkSession *session, InfLinkExchange *exchange, GByt
   pending->error = error ? g_error_copy (error) : NULL;
   inf_link_session_run (session, reply_command, pending);
 }
-
-/* Incoming frames */
 
 static void
 abort_exchange (InfLinkSession *session, InfLinkExchange *exchange, GError *error)
@@ -392,8 +385,8 @@ inf_link_exchange_closed (InfLinkSession *session, InfLinkExchange *exchange, co
 
 /**
  * inf_link_exchange_fill:
- * @exchange: an exchange that has a stream
- * @buffer: (out): receives the next data frame
+ * @exchange: a call whose stream is open
+ * @buffer: (out): receives the next data frame of the request or reply
  * @capacity: the size of @buffer
  *
  * Returns: the length of the frame, or 0 if there is nothing to send now

@@ -5,7 +5,7 @@
  * @request: at most %INF_LINK_CALL_MAX_BYTES
  * @finished: called exactly once after inf_link_session_send()
  *
- * Returns: (transfer full): the calling end
+ * Returns: (transfer full): the state of a new outgoing call
  */
 InfLinkExchange *
 inf_link_exchange_new (const char *method, GBytes *request, InfLinkExchangeFunc finished,
@@ -23,7 +23,7 @@ inf_link_exchange_new (const char *method, GBytes *request, InfLinkExchangeFunc 
 /**
  * inf_link_exchange_new_incoming:
  *
- * Returns: (transfer full): the called end
+ * Returns: (transfer full): the state of a new call that this node has received
  */
 InfLinkExchange *
 inf_link_exchange_new_incoming (const char *method)

@@ -8,8 +8,8 @@
 
 /**
  * InfLinkEnd:
- * @kind: whether this is an #InfLinkExchange or an #InfLinkPort
- * @stream: the mux stream; %NULL before it opens and after it closes
+ * @kind: whether this is part of a call (#InfLinkExchange) or a channel (#InfLinkPort)
+ * @stream: the multiplexer's stream; %NULL before it opens and after it closes
  * @is_scheduled: whether this end is in the session's send queue
  *
  * The local end of a stream. Only the session thread uses it.
@@ -38,10 +38,10 @@ typedef void (*InfLinkExchangeFunc) (InfLinkExchange *exchange, GBytes *reply, c
  * @out: the request or reply to send
  * @n_out_sent: the number of bytes of @out that have been sent
  * @in: the part of the reply or request that has been received
- * @is_done: whether the session has released the exchange
+ * @is_done: whether the call has ended and the session no longer tracks it
  *
- * One end of a call. The calling end uses @finished and @user_data. The called end uses
- * @handler_data, and only in the main context.
+ * One end of a remote call. The node that makes the call uses @finished and @user_data. The node
+ * that handles it uses @handler_data, and only in the main context.
  */
 struct _InfLinkExchange
 {

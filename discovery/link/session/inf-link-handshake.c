@@ -141,16 +141,15 @@ open_channels (InfLinkSession *session, GError **error)
   return session->in_channel || fail_ssh (session, "the peer did not open an SSH channel", error);
 }
 
-/* Server side */
-
 static gboolean
 store_remote_key (InfLinkSession *session, ssh_key key)
 {
   return inf_ssh_key_get_public (key, &session->remote_key);
 }
 
-/* Accepts any key in an unsigned query, so that the reply does not reveal which keys are
- * members. */
+/* Authenticates a client by its public key. An SSH client may first ask, without a signature,
+ * whether a key would be accepted. Every key gets a yes, so that the reply does not reveal which
+ * keys belong to the grid. */
 static int
 on_public_key (ssh_session ssh, const char *user, struct ssh_key_struct *key, char signature_state,
                void *user_data)
@@ -208,7 +207,7 @@ accept_connection (InfLinkSession *session, GError **error)
   ssh_bind_options_set (bind, SSH_BIND_OPTIONS_CIPHERS_S_C, CIPHERS);
   ssh_bind_options_set (bind, SSH_BIND_OPTIONS_HMAC_C_S, MACS);
   ssh_bind_options_set (bind, SSH_BIND_OPTIONS_HMAC_S_C, MACS);
-  ssh_bind_options_set (bind, SSH_BIND_OPTIONS_IMPORT_KEY, key); /* takes ownership */
+  ssh_bind_options_set (bind, SSH_BIND_OPTIONS_IMPORT_KEY, key); /* bind now owns the key */
   int status = ssh_bind_accept_fd (bind, session->ssh, session->socket_fd);
   if (status == SSH_OK)
     session->socket_fd = -1;
@@ -251,8 +250,7 @@ handshake_accepted (InfLinkSession *session, GError **error)
   return authenticate_client (session, error) && open_channels (session, error);
 }
 
-/* Client side */
-
+/* Checks that the server's SSH host key belongs to the peer that this node meant to connect to. */
 static gboolean
 verify_host (InfLinkSession *session, GError **error)
 {

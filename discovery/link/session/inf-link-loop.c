@@ -55,8 +55,6 @@ unref_end (InfLinkEnd *end)
     inf_link_port_unref ((InfLinkPort *)end);
 }
 
-/* Mux callbacks */
-
 static void
 on_opened (InfLinkStream *stream, const InfLinkOpen *open, gpointer user_data)
 {
@@ -134,8 +132,7 @@ static const InfLinkMuxFuncs mux_funcs = {
   .closed = on_closed,
 };
 
-/* SSH connection */
-
+/* Passes the data that has arrived over SSH to the stream multiplexer. */
 static void
 feed_arrived (InfLinkSession *session)
 {
@@ -149,7 +146,8 @@ feed_arrived (InfLinkSession *session)
   g_byte_array_set_size (arrived, 0);
 }
 
-/* Reassembles the packets of a chunk, because one write to a descriptor is cheaper than two. */
+/* Collects incoming SSH packets up to INF_LINK_CHUNK_BYTES before passing them on, because one
+ * large write to a channel's descriptor is cheaper than two small ones. */
 static int
 on_channel_data (ssh_session ssh, ssh_channel channel, void *data, guint32 size_bytes,
                  int is_stderr, void *user_data)
@@ -249,8 +247,9 @@ fill_from (InfLinkSession *session, InfLinkEnd *end, gsize capacity)
   return inf_link_port_fill (session, (InfLinkPort *)end, buffer, capacity);
 }
 
-/* Fills the next chunk. A stream's END and CLOSE frames directly follow its data, so a short
- * call fits in one packet and queued calls can share a packet. */
+/* Fills the send buffer (session->chunk) with the next frames. A stream's END and CLOSE frames
+ * directly follow its data, so a short call fits in one packet and queued calls can share a
+ * packet. */
 static void
 gather_chunk (InfLinkSession *session, gsize capacity)
 {

@@ -69,8 +69,8 @@ open_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 /**
  * inf_link_session_open_port:
  * @session: an established session
- * @port: an opening end whose callbacks are set
- * @header: data for the service
+ * @port: this node's end of the new channel, with its callbacks set
+ * @header: data for the peer's service
  * @splice: (transfer full) (nullable): the descriptors, or %NULL to supply them later with
  *   inf_link_session_attach_port()
  */
@@ -107,8 +107,8 @@ attach_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 
 /**
  * inf_link_session_attach_port:
- * @port: an accepted opening end that has no descriptors yet
- * @splice: (transfer full): the descriptors
+ * @port: a channel that this node opened without descriptors, and that the peer has accepted
+ * @splice: (transfer full): the descriptors to connect to the channel
  */
 void
 inf_link_session_attach_port (InfLinkSession *session, InfLinkPort *port, const InfSplice *splice)
@@ -141,8 +141,8 @@ accept_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 
 /**
  * inf_link_session_accept_port:
- * @port: a new serving end whose callbacks are set
- * @splice: (transfer full): the descriptors
+ * @port: a channel that the peer has just opened, with its callbacks set
+ * @splice: (transfer full): the descriptors to connect to the channel
  */
 void
 inf_link_session_accept_port (InfLinkSession *session, InfLinkPort *port, const InfSplice *splice)
@@ -173,8 +173,9 @@ inf_link_session_refuse_port (InfLinkSession *session, InfLinkPort *port, const 
   inf_link_session_run (session, refuse_command, command);
 }
 
-/* All of the program's output is already in its pipes. Treat the next EAGAIN as end of file,
- * because a leftover child process may keep the pipes open. */
+/* Handles the exit of the program that is connected to a channel. All of its output is already
+ * in the pipes. The next EAGAIN therefore counts as end of file, because a leftover child
+ * process may keep the pipes open. */
 static void
 exit_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 {
@@ -217,7 +218,7 @@ close_command (InfLinkSession *session, gpointer data, gboolean is_alive)
 /**
  * inf_link_session_close_port:
  *
- * Aborts @port unless it has already finished.
+ * Aborts the channel end @port, unless it has already finished.
  */
 void
 inf_link_session_close_port (InfLinkSession *session, InfLinkPort *port)

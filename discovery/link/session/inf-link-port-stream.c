@@ -22,8 +22,7 @@
 
 #define WINDOW_BYTES (1024 * 1024)
 
-/* Events for the main context */
-
+/* An event about a channel, posted from the session thread to the main context. */
 typedef struct
 {
   InfLinkPort *port;
@@ -92,8 +91,6 @@ inf_link_port_post_closed (InfLinkSession *session, InfLinkPort *port)
   post_event (session, notify_closed, port, NULL);
 }
 
-/* Setup and shutdown */
-
 void
 inf_link_port_hold (InfLinkSession *session, InfLinkPort *port, InfLinkStream *stream)
 {
@@ -122,7 +119,7 @@ detach (InfLinkPort *port)
   port->end.stream = NULL;
 }
 
-/* Closes the port's descriptors. The port is freed only after the current loop iteration,
+/* Closes the descriptors of a channel end. @port is freed only after the current loop iteration,
  * because pending epoll events may still point to it. */
 void
 inf_link_port_finish (InfLinkSession *session, InfLinkPort *port, gboolean is_abort,
@@ -167,7 +164,8 @@ end_program (InfLinkSession *session, InfLinkPort *port)
   close_cleanly (session, port);
 }
 
-/* Finishes a draining port or closes a serving end, if no data remains to be transferred. */
+/* Ends a channel once no data remains to be transferred. This applies if the peer has already
+ * closed the channel, or if this side accepted it and so has to start the close. */
 void
 inf_link_port_check_finished (InfLinkSession *session, InfLinkPort *port)
 {
@@ -241,8 +239,7 @@ inf_link_port_attach (InfLinkSession *session, InfLinkPort *port, const InfSplic
   inf_link_session_schedule (session, &port->end);
 }
 
-/* Incoming frames */
-
+/* Handles the peer's ACCEPT frame for a channel that this node opened. */
 void
 inf_link_port_accepted (InfLinkSession *session, InfLinkPort *port)
 {
@@ -325,8 +322,6 @@ inf_link_port_closed (InfLinkSession *session, InfLinkPort *port, const GError *
   end_input (session, held, TRUE);
 }
 
-/* Descriptor events */
-
 /**
  * inf_link_port_ready:
  *
@@ -399,8 +394,8 @@ fill_from (InfLinkSession *session, InfLinkPort *port, gboolean is_error, guint8
 
 /**
  * inf_link_port_fill:
- * @port: a port that has a stream
- * @buffer: (out): receives the next data frame
+ * @port: a channel end whose stream is open
+ * @buffer: (out): receives the next data frame, read from the channel's descriptors
  * @capacity: the size of @buffer
  *
  * Returns: the length of the frame, or 0 if there is nothing to send now

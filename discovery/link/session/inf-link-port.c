@@ -21,8 +21,8 @@ inf_link_port_new (const char *service, gboolean is_serving)
 
 /**
  * inf_link_port_set_funcs:
- * @port: a port that has not been passed to the session thread, or is waiting to be accepted
- * @funcs: (transfer none): copied
+ * @port: a channel end that has not been passed to the session thread, or is waiting to be accepted
+ * @funcs: (transfer none): the callbacks, which are copied
  */
 void
 inf_link_port_set_funcs (InfLinkPort *port, const InfLinkPortFuncs *funcs, gpointer user_data)

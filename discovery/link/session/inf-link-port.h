@@ -9,10 +9,11 @@ typedef struct _InfLinkPort InfLinkPort;
 
 /**
  * InfLinkPortFuncs:
- * @opened: called once for a port that this side opened, when the peer accepts it or opening fails
- * @closed: called once when an accepted port closes
+ * @opened: called once for a channel that this side opened, when the peer accepts it or opening
+ *   fails
+ * @closed: called once when an accepted channel closes
  *
- * Both callbacks run in the main context.
+ * The callbacks of one end of a channel (a port). Both run in the main context.
  */
 typedef struct
 {

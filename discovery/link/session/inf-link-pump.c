@@ -72,10 +72,10 @@ inf_link_pump_init (InfLinkPump *pump, gboolean is_serving)
 
 /**
  * inf_link_pump_attach:
- * @pump: a pump without descriptors
+ * @pump: a channel end that has no descriptors yet
  * @splice: (transfer full): the descriptors
- * @epoll_fd: the epoll set; each event's data points to the #InfLinkDescriptor, which is `in` for a
- *   socket used in both directions
+ * @epoll_fd: the epoll set to add them to. Each event's data points to the #InfLinkDescriptor,
+ *   which is @pump->in for a socket used in both directions.
  */
 void
 inf_link_pump_attach (InfLinkPump *pump, const InfSplice *splice, int epoll_fd)
@@ -166,13 +166,13 @@ inf_splice_reset (const InfSplice *splice)
 
 /**
  * inf_link_pump_read:
- * @is_error: whether to read standard error (serving pumps only)
+ * @is_error: whether to read standard error (only on the side that accepted the channel)
  * @data: (out): the buffer
  * @size_bytes: the size of the buffer, greater than 0
  * @ret_size_bytes: (out): the number of bytes read, set for %INF_LINK_READ_BYTES
  *
- * Reads from the input. A short read marks the descriptor as not ready, which saves a system call
- * that would return EAGAIN.
+ * Reads from the channel's local input descriptor. A short read marks the descriptor as not ready,
+ * which saves a system call that would return EAGAIN.
  */
 InfLinkRead
 inf_link_pump_read (InfLinkPump *pump, gboolean is_error, guint8 *data, gsize size_bytes,
@@ -242,13 +242,13 @@ wait_until_writable (InfLinkPump *pump, InfLinkDescriptor *to)
 
 /**
  * inf_link_pump_write:
- * @is_error: whether @data is standard error, which a serving pump discards
+ * @is_error: whether @data is standard error, which the side that accepted the channel discards
  * @data: (array length=size_bytes): the received bytes
- * @ret_consumed_bytes: (out): the number of bytes written or discarded, including earlier pending
- *   ones
+ * @ret_consumed_bytes: (out): the number of bytes written or discarded, including bytes that were
+ *   queued earlier
  *
- * Writes as much as possible and queues the rest. A pump that is not attached yet queues
- * everything.
+ * Writes as much as possible to the channel's local output descriptor, and queues the rest.
+ * Everything is queued if no descriptors are attached yet.
  *
  * Returns: %FALSE if the socket has failed and the channel must be aborted
  */
@@ -283,7 +283,7 @@ inf_link_pump_write (InfLinkPump *pump, gboolean is_error, const guint8 *data, g
  * @is_error: whether to flush standard error instead of data
  * @ret_consumed_bytes: (out): the number of bytes written or discarded
  *
- * Writes pending data to the output of an attached pump.
+ * Writes queued data to the channel's local output descriptor, which must already be attached.
  *
  * Returns: %FALSE if the socket has failed and the channel must be aborted
  */

@@ -13,8 +13,8 @@ typedef struct _InfLinkPump InfLinkPump;
  * @is_ready: whether a read or write may succeed; cleared on EAGAIN
  * @has_hung_up: the other end has closed, so read until end of file
  *
- * One descriptor of a pump. It is watched in edge-triggered mode, so after each event it must be
- * used until it would block.
+ * One of the local descriptors of a channel; see #InfLinkPump. It is watched in edge-triggered
+ * mode, so after each event it must be used until it would block.
  */
 typedef struct
 {
@@ -39,10 +39,12 @@ typedef enum
  * InfLinkPump:
  * @in: the source of the data to send; has the same fd as @out if both are one socket
  * @out: the destination of received data
- * @err: read on the serving side, written on the opening side
+ * @err: standard error; read on the side that accepted the channel, and written on the side that
+ *   opened it
  * @pending: received bytes that are not yet written; index 0 is data and index 1 is standard error
  *
- * The descriptors at one end of a channel. Only one thread may use a pump at a time.
+ * A pump does the non-blocking reads and writes on the descriptors at one end of a channel. Only
+ * one thread may use a pump at a time.
  */
 struct _InfLinkPump
 {

@@ -5,8 +5,8 @@
 #include <libssh/callbacks.h>
 #include <libssh/libssh.h>
 
-/* A chunk is one frame in two SSH packets, and is small enough for the kernel to pass through
- * TCP in one piece. */
+/* How many bytes a session passes to libssh in one write. They fill two SSH packets, and are few
+ * enough for the kernel to pass through TCP in one piece. */
 #define INF_LINK_CHUNK_BYTES 65000
 #define INF_LINK_HANDSHAKE_MS 10000
 
@@ -29,15 +29,15 @@ struct _InfLinkSession
 {
   gatomicrefcount ref_count;
 
-  /* Set before the thread starts */
+  /* The fields below are set before the session thread starts. */
   InfKeypair *keypair;
-  InfEndpoint *endpoint; /* dialed sessions only */
-  char *peer_name;       /* dialed sessions only; for error messages */
+  InfEndpoint *endpoint; /* the peer to connect to; NULL if incoming */
+  char *peer_name;       /* for error messages; NULL if incoming */
   gboolean is_dialed;
-  GBytes *credential;      /* certificate or secret; dialed sessions only */
-  InfLinkSessionMode mode; /* valid once an accepted session is up */
+  GBytes *credential;      /* our certificate or invite secret; outgoing only */
+  InfLinkSessionMode mode; /* if incoming, valid only after the handshake */
   guint64 rekey_bytes;
-  struct in6_addr remote_host; /* accepted sessions only */
+  struct in6_addr remote_host; /* the peer's network; incoming sessions only */
   GMainContext *context;
   InfLinkSessionFuncs funcs;
 
@@ -48,7 +48,7 @@ struct _InfLinkSession
   gboolean is_ended;
   gboolean is_closing;
   char *close_reason;
-  int hold_timeout_ms; /* atomic; see inf_links_hold() */
+  int hold_timeout_ms; /* extended keepalive timeout; accessed atomically */
   int wake_fd;
   int guard_fd; /* a duplicate of the socket, for shutdown() from the main context */
 
@@ -78,15 +78,15 @@ struct _InfLinkSession
   gboolean is_readable;
   gboolean is_hung_up; /* the peer has closed its end */
   gboolean is_stuck;
-  GByteArray *arrived; /* decrypted bytes not yet fed to the mux */
+  GByteArray *arrived; /* decrypted bytes not yet passed to @mux */
   guint8 *chunk;
   gsize chunk_bytes;
-  gsize deferred_bytes; /* mux output that can wait for the next packet */
+  gsize deferred_bytes; /* control bytes that can wait for the next packet */
   GQueue senders;
   GQueue waiting_exchanges;
-  GQueue ports;        /* all unfinished ports */
-  GQueue exchanges;    /* all unfinished exchanges */
-  GPtrArray *released; /* finished ports, freed after this loop iteration */
+  GQueue ports;        /* of InfLinkPort: all unfinished channels */
+  GQueue exchanges;    /* of InfLinkExchange: all unfinished calls */
+  GPtrArray *released; /* finished channels, freed after this loop iteration */
   gsize held_bytes;
   gsize window_budget_bytes;
   int tick_fd;
@@ -107,18 +107,18 @@ gboolean inf_link_session_authorize_enrollment (InfLinkSession *session, GBytes 
 void inf_link_session_fail (InfLinkSession *session, GError *error);
 void inf_link_session_schedule (InfLinkSession *session, InfLinkEnd *end);
 
-/* inf-link-handshake.c */
+/* Defined in inf-link-handshake.c. */
 gboolean inf_link_handshake (InfLinkSession *session, GError **error);
 
-/* inf-link-dial.c */
+/* Defined in inf-link-dial.c. */
 int inf_link_dial (InfEndpoint *endpoint, int wake_fd, guint address_timeout_ms, guint *index,
                    GError **error);
 
-/* inf-link-loop.c */
+/* Defined in inf-link-loop.c. */
 void inf_link_loop (InfLinkSession *session);
 void inf_link_loop_free (InfLinkSession *session);
 
-/* inf-link-exchange-stream.c */
+/* Handling of calls, defined in inf-link-exchange-stream.c. */
 void inf_link_exchange_opened (InfLinkSession *session, InfLinkStream *stream,
                                const InfLinkOpen *open);
 void inf_link_exchange_data (InfLinkSession *session, InfLinkExchange *exchange, const guint8 *data,
@@ -131,7 +131,7 @@ gsize inf_link_exchange_fill (InfLinkSession *session, InfLinkExchange *exchange
 void inf_link_exchange_start_waiting (InfLinkSession *session);
 void inf_link_exchange_fail_all (InfLinkSession *session, const GError *error);
 
-/* inf-link-port-stream.c, used by inf-link-port-commands.c */
+/* Channel helpers for inf-link-port-commands.c, defined in inf-link-port-stream.c. */
 void inf_link_port_hold (InfLinkSession *session, InfLinkPort *port, InfLinkStream *stream);
 void inf_link_port_attach (InfLinkSession *session, InfLinkPort *port, const InfSplice *splice);
 void inf_link_port_widen (InfLinkSession *session, InfLinkPort *port);
@@ -143,7 +143,7 @@ void inf_link_port_abort (InfLinkSession *session, InfLinkPort *port, const GErr
 void inf_link_port_post_opened (InfLinkSession *session, InfLinkPort *port, const GError *error);
 void inf_link_port_post_closed (InfLinkSession *session, InfLinkPort *port);
 
-/* inf-link-port-stream.c */
+/* Handling of channel events, defined in inf-link-port-stream.c. */
 void inf_link_port_opened (InfLinkSession *session, InfLinkStream *stream, const InfLinkOpen *open);
 void inf_link_port_accepted (InfLinkSession *session, InfLinkPort *port);
 void inf_link_port_data (InfLinkSession *session, InfLinkPort *port, gboolean is_error,

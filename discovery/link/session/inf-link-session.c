@@ -150,9 +150,10 @@ inf_link_session_get_mode (InfLinkSession *session)
 
 /**
  * inf_link_session_get_peer_id:
- * @session: a dialed or established session
+ * @session: an outgoing session, or an incoming one that has completed its handshake
  *
- * Returns: (transfer none): the peer's id; all zero for an incoming enrollment session
+ * Returns: (transfer none): the peer's id; all zero if the peer connected with an invite in order
+ *   to join the grid
  */
 const InfPeerId *
 inf_link_session_get_peer_id (InfLinkSession *session)
@@ -168,9 +169,10 @@ inf_link_session_get_public_key (InfLinkSession *session)
 
 /**
  * inf_link_session_get_remote_host:
- * @session: an accepted session
+ * @session: an incoming session
  *
- * Returns: (transfer none): the source network that was set with inf_link_session_set_remote_host()
+ * Returns: (transfer none): the peer's IPv4 address or IPv6 prefix, as set with
+ *   inf_link_session_set_remote_host()
  */
 const struct in6_addr *
 inf_link_session_get_remote_host (InfLinkSession *session)
@@ -195,8 +197,7 @@ inf_link_session_set_rekey_bytes (InfLinkSession *session, guint64 size_bytes)
   session->rekey_bytes = size_bytes;
 }
 
-/* Commands: main context → thread */
-
+/* Wakes the session thread, so that it runs the commands that the main context has queued. */
 static void
 wake (InfLinkSession *session)
 {
@@ -285,8 +286,7 @@ inf_link_session_is_closing (InfLinkSession *session)
   return is_closing;
 }
 
-/* Events: thread → main context */
-
+/* Runs in the main context, and delivers an event that the session thread has posted. */
 static gboolean
 dispatch_event (gpointer data)
 {
@@ -322,8 +322,6 @@ inf_link_session_post (InfLinkSession *session, InfLinkEventFunc func, gpointer 
   g_source_set_callback (source, dispatch_event, event, free_event);
   g_source_attach (source, session->context);
 }
-
-/* Session thread */
 
 /**
  * inf_link_session_fail:
@@ -484,8 +482,8 @@ on_handshake_timer (gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-/* Returns the handshake timeout. A dialed session gets the full timeout for each of its
- * addresses. */
+/* Returns the handshake timeout. An outgoing session gets INF_LINK_HANDSHAKE_MS for each of the
+ * peer's addresses. */
 static guint
 handshake_ms (InfLinkSession *session)
 {

@@ -25,12 +25,14 @@ typedef enum
  * InfLinkSessionFuncs:
  * @authorize: decides whether to admit a peer with @key and @certificate; the session thread blocks
  *   meanwhile
- * @enroll: decides whether to admit a peer with @secret; the session thread blocks meanwhile
+ * @enroll: decides whether to admit a joining node that presents the invite @secret; the session
+ *   thread blocks meanwhile
  * @up: the handshake has completed
  * @down: the session has ended with @error; this is the last callback
- * @call: the peer called a method; takes ownership of @exchange and must reply
+ * @call: the peer called a method; the callback takes ownership of @exchange and must reply
  * @call_abandoned: the peer no longer waits for the reply
- * @channel: the peer opened a channel; takes ownership of @port and must accept or refuse it
+ * @channel: the peer opened a channel; the callback takes ownership of @port and must accept or
+ *   refuse it
  *
  * All callbacks run in the main context in which the session was created.
  */

@@ -97,8 +97,8 @@ inf_ssh_key_from_keypair (const InfKeypair *keypair)
   ssh_key key = NULL;
 
   g_byte_array_append (binary, (const guint8 *)"openssh-key-v1", sizeof "openssh-key-v1");
-  put_string (binary, "none", 4); /* cipher */
-  put_string (binary, "none", 4); /* key derivation function and options */
+  put_string (binary, "none", 4); /* cipher name */
+  put_string (binary, "none", 4); /* key derivation function; its options follow */
   put_string (binary, "", 0);
   put_u32 (binary, 1);
   put_string (binary, public_part->data, public_part->len);

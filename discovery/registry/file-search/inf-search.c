@@ -2,9 +2,9 @@
 
 #include "discovery/registry/inf-registry-messages.h"
 
-/* A search first queries the supernodes, by multicast where possible. If a term still has no
- * match, it then queries other nodes. Datagrams can be lost, so queries are retried with
- * exponential backoff. */
+/* A search has two rounds. It first queries the supernodes, which index the grid's shared files,
+ * by multicast where possible. If a term still has no match, it then queries other nodes.
+ * Datagrams can be lost, so queries are retried with exponential backoff. */
 typedef enum
 {
   ROUND_SUPERNODES,
@@ -26,14 +26,14 @@ typedef struct
 struct _InfSearch
 {
   char **terms;
-  GArray *peers;       /* Peer */
-  GHashTable *found;   /* set of InfResource */
+  GArray *peers;       /* Peer: the nodes to query */
+  GHashTable *found;   /* set of InfResource: the matching files so far */
   guint matched_terms; /* bit mask of the terms that have a match */
   gboolean has_more;
 
   Round round;
-  guint n_attempts; /* attempts in this round */
-  gint64 next_us;   /* the time to retry or give up */
+  guint n_attempts; /* how often the current set of nodes was queried */
+  gint64 next_us;   /* when to resend the query or stop waiting */
 };
 
 G_STATIC_ASSERT (INF_SEARCH_MAX_TERMS < 32);
@@ -105,7 +105,7 @@ inf_search_add_peer (InfSearch *search, const InfPeerId *id, gboolean is_superno
 
 /**
  * inf_search_add_found:
- * @found: (element-type InfResource): resources to add to the results; those that match no term are
+ * @found: (element-type InfResource): files to add to the results; files that match no term are
  *   ignored
  * @has_more: whether @found was truncated
  */
@@ -130,7 +130,7 @@ inf_search_add_found (InfSearch *search, GPtrArray *found, gboolean has_more)
 /**
  * inf_search_handle_response:
  * @from: the sender; duplicate responses and those from peers that were not queried are ignored
- * @found: (element-type InfResource): the resources in the response
+ * @found: (element-type InfResource): the files in the response
  * @has_more: whether @found was truncated
  *
  * Returns: whether the peer responded only after a retry, which suggests that multicast does not

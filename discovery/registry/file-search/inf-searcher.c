@@ -11,7 +11,8 @@
 /* The maximum number of concurrent searches. Further ones are refused. */
 #define MAX_SEARCHES 256
 
-/* The number of ordinary nodes to query if no supernode has a match. */
+/* The most nodes that a search queries directly if none of the supernodes (index servers) has a
+ * match. */
 #define MAX_MEMBERS 256
 
 struct _InfSearcher
@@ -21,10 +22,10 @@ struct _InfSearcher
   InfRegistrar *registrar;
   InfResourceTable *table;
   InfPeerId self;
-  GHashTable *searches; /* number → Searching */
+  GHashTable *searches; /* search number → ActiveSearch */
   guint64 last_number;
   GVariant *types;
-  GHashTable *unicast_only; /* set of InfPeerId: supernodes that multicast did not reach */
+  GHashTable *unicast_only; /* set of InfPeerId: nodes that multicast did not reach */
 };
 
 typedef struct
@@ -71,7 +72,8 @@ match_free (gpointer data)
   g_free (match);
 }
 
-/* Returns the results whose nodes are alive, sorted by round-trip time and then by name. */
+/* Completes the search's task with the files whose nodes are alive, sorted by round-trip time
+ * and then by name. */
 static void
 finish_search (InfSearcher *self, ActiveSearch *active)
 {
@@ -235,10 +237,10 @@ inf_searcher_begin (InfSearcher *searcher, const char *const *terms, GTask *task
  * inf_searcher_new:
  * @election: (transfer none): provides the peers to query
  * @registrar: (transfer none): serves incoming queries
- * @table: (transfer none): the local resource table
+ * @table: (transfer none): this node's index of shared files
  *
  * Creates a searcher and starts responding to queries. @election, @registrar and @table must
- * outlive it.
+ * outlive the searcher.
  *
  * Returns: (transfer full): the searcher
  */

@@ -11,7 +11,8 @@
 #define OUTPUT_RETENTION_US (24 * 3600 * (gint64)G_USEC_PER_SEC)
 /* A submitter counts as active for this long after it last downloaded a file. */
 #define FETCHING_US (60 * (gint64)G_USEC_PER_SEC)
-/* A lease without files or payments is retained only to answer late requests. */
+/* How long a stopped lease that has no files or payments is retained. It is needed only to
+ * answer late requests. */
 #define EMPTY_RETENTION_US (15 * (gint64)G_USEC_PER_SEC)
 
 static void
@@ -19,8 +20,8 @@ on_ended (GObject *source, GAsyncResult *result, gpointer user_data)
 {
 }
 
-/* Returns the time until the lease expires. Staging time does not count toward the duration. A
- * stalled transfer has its own timeout. */
+/* Returns the time until the lease expires. The time spent downloading input files does not
+ * count toward the lease's duration. A stalled download has its own timeout. */
 static gint64
 count_left_us (InfHostLease *self)
 {
@@ -65,7 +66,8 @@ expiry_us (InfHostLease *self)
   return g_get_monotonic_time () + MAX (left_us, 0);
 }
 
-/* Notifies the meter if staging has made progress since the last call. */
+/* Resets the lease's idle timeout if the download or copy of its input files has made progress
+ * since the last call. */
 void
 inf_host_lease_note_progress (InfHostLease *lease)
 {
@@ -83,7 +85,8 @@ on_timer (gpointer user_data)
 
   self->timer = 0;
   inf_host_lease_note_progress (self);
-  /* Stopping can take seconds on a busy machine, and the submitter no longer pays meanwhile. */
+  /* Ignore deadlines while the lease is stopping. That can take seconds on a busy machine, and
+   * the submitter no longer pays meanwhile. */
   if (self->is_stopping)
     return G_SOURCE_REMOVE;
   if (self->state == INF_HOST_LEASE_STOPPED && is_being_fetched (self))
@@ -146,9 +149,10 @@ record (InfHostLease *self, gboolean is_billed, GError **error)
   return TRUE;
 }
 
-/* Records the lease in the ledger during `lease.check`, whose reply waits until it is saved.
- * Only a recorded lease can be settled after a restart, and the submitter pays even for a
- * voucher that was in transit when this node died. */
+/* Records the lease in the ledger as awaiting payment (a claim). This happens during
+ * `lease.check`, whose reply waits until the ledger is saved. Only a recorded lease can be paid
+ * for after a restart, and the submitter pays even for a voucher (a signed partial payment) that
+ * was in transit when this node died. */
 gboolean
 inf_host_lease_open_claim (InfHostLease *lease, GError **error)
 {
@@ -157,8 +161,8 @@ inf_host_lease_open_claim (InfHostLease *lease, GError **error)
 
 /**
  * inf_host_lease_pay:
- * @call: (transfer full): gets an #InfLeasePaid as its reply
- * @voucher: untrusted
+ * @call: (transfer full): the `lease.pay` request, which is answered with an #InfLeasePaid
+ * @voucher: the submitter's signed promise to pay for the running time so far; not verified yet
  */
 void
 inf_host_lease_pay (InfHostLease *lease, InfLinkCall *call, GBytes *voucher)
@@ -197,9 +201,9 @@ inf_host_lease_pay (InfHostLease *lease, InfLinkCall *call, GBytes *voucher)
 
 /**
  * inf_host_lease_make_bill:
- * @lease: must be stopped
+ * @lease: a stopped lease
  *
- * Returns: (transfer full): the signed bill; empty if no voucher was ever received
+ * Returns: (transfer full): the signed bill; empty if the submitter never sent a payment (voucher)
  */
 GBytes *
 inf_host_lease_make_bill (InfHostLease *lease)
@@ -209,7 +213,8 @@ inf_host_lease_make_bill (InfHostLease *lease)
 
   if (!inf_meter_host_is_started (lease->meter) || !inf_meter_host_get_bill (lease->meter, &bill))
     return g_bytes_new (NULL, 0);
-  /* After a duplicate settlement, the lease is already closed in the ledger. */
+  /* Skip the ledger if the lease is already closed there, which happens when the submitter
+   * repeats its final payment. */
   if (lease->state != INF_HOST_LEASE_CLOSED && !record (lease, TRUE, &error))
     g_warning ("cannot record the bill of a lease: %s", error->message);
   return inf_bill_sign (&bill, lease->context->keypair);
@@ -233,7 +238,8 @@ accept_settlement (InfHostLease *self, GBytes *bytes, GError **error)
     return FALSE;
   if (terms->price_ucredits == 0)
     return TRUE;
-  /* The submitter may have paid for vouchers that were lost in transit. */
+  /* The ledger may have no record of this lease, yet the submitter may pay for vouchers (partial
+   * payments) that were lost in transit. Create the record in that case. */
   if (!self->has_claim && (settlement.amount_ucredits == 0 || !record (self, TRUE, error)))
     return settlement.amount_ucredits == 0;
   return inf_ledger_close_earned (self->context->ledger, terms->lease_id,
@@ -261,8 +267,9 @@ on_stopped_to_close (GObject *source, GAsyncResult *result, gpointer user_data)
 
 /**
  * inf_host_lease_close:
- * @call: (transfer full): gets its reply after the amount is recorded as earned
- * @settlement: untrusted
+ * @call: (transfer full): the `lease.close` request, answered after the amount is recorded as
+ *   earned
+ * @settlement: the submitter's signed final payment; not verified yet
  */
 void
 inf_host_lease_close (InfHostLease *lease, InfLinkCall *call, GBytes *settlement)

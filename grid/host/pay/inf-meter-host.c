@@ -5,7 +5,8 @@
 
 #include <string.h>
 
-/* Tracks the payment for one lease on the host.
+/* Tracks the payment for one lease on the host. While the job runs, the submitter sends vouchers:
+ * signed promises to pay for the running time so far. The settlement is its final payment.
  *
  *            launched                first voucher
  *   LEASED ────────────▶ LAUNCHED ──────────────────▶ RUNNING ⟲ voucher: extends the paid time
@@ -19,8 +20,9 @@
  * not cover is never billed, so the grace period is the host's risk. If a late voucher arrives,
  * the clock resumes where the previous voucher ended. */
 
-/* A submitter could fake outages to get free time. All outages together are therefore limited to
- * MAX_GRACES grace periods plus 1/UNPAID_PART of the paid time. */
+/* A job keeps running unpaid during a network outage, so a submitter could fake outages to get
+ * free time. The total length of all outages is therefore limited to MAX_GRACES grace periods
+ * plus 1/UNPAID_PART of the paid time. */
 #define MAX_GRACES 2
 #define UNPAID_PART 10
 
@@ -31,7 +33,7 @@ struct _InfMeterHost
   gboolean is_started;
   gboolean is_finished;
   gboolean is_clock_stopped;
-  gint64 signed_us; /* 0 if there is no staging deadline */
+  gint64 signed_us; /* when the wait for the program began, or 0 */
   gint64 wait_us;
   gint64 progress_us;
   gint64 outage_us; /* total duration of outages */
@@ -66,11 +68,11 @@ inf_meter_host_new (InfLease *lease)
 
 /**
  * inf_meter_host_restore:
- * @last: (nullable): the last recorded voucher, if any
+ * @last: (nullable): the last payment (voucher) that the ledger recorded, if any
  * @served_ms: the running time that was recorded with @last
  *
- * Recreates the meter of a lease after this node has restarted. It is unknown how long the job ran
- * after @served_ms, so only @served_ms is billed.
+ * Recreates the payment state of a lease after this node has restarted. It is unknown how long the
+ * job ran after @served_ms, so only @served_ms is billed.
  *
  * Returns: (transfer full): a finished meter that holds a reference to @lease
  */
@@ -122,7 +124,8 @@ inf_meter_host_expect (InfMeterHost *meter, gint64 now_us, guint64 files_bytes)
 /**
  * inf_meter_host_note_progress:
  *
- * Resets the idle timeout, because staging has made progress.
+ * Resets the idle timeout of a lease whose program has not started yet, because a file transfer has
+ * made progress.
  */
 void
 inf_meter_host_note_progress (InfMeterHost *meter, gint64 now_us)
@@ -133,8 +136,8 @@ inf_meter_host_note_progress (InfMeterHost *meter, gint64 now_us)
 /**
  * inf_meter_host_launched:
  *
- * Records that the job's first process has started. The first voucher must arrive within
- * %INF_PAY_FIRST_US.
+ * Records that the job's first process has started. The submitter's first payment (voucher) must
+ * arrive within %INF_PAY_FIRST_US.
  */
 void
 inf_meter_host_launched (InfMeterHost *meter, gint64 now_us)
@@ -147,12 +150,13 @@ inf_meter_host_launched (InfMeterHost *meter, gint64 now_us)
 
 /**
  * inf_meter_host_pay:
- * @voucher: already verified by inf_voucher_verify()
- * @now_us: monotonic time
+ * @voucher: a signed partial payment, already verified by inf_voucher_verify()
+ * @now_us: the current monotonic time
  * @error: #INF_ERROR_EXPIRED if the job has ended; #INF_ERROR_INVALID if @voucher covers less than
- *   the previous one
+ *   the previous voucher
  *
- * Applies a voucher. Duplicate and out-of-order vouchers are ignored without an error.
+ * Extends the job's paid time to the time that @voucher covers. Duplicate and out-of-order vouchers
+ * are ignored without an error.
  */
 gboolean
 inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_us, GError **error)
@@ -193,8 +197,8 @@ inf_meter_host_pay (InfMeterHost *meter, const InfVoucher *voucher, gint64 now_u
 /**
  * inf_meter_host_get_deadline_us:
  *
- * Returns: the monotonic time at which the job is stopped unless it starts or a voucher arrives;
- *   G_MAXINT64 if there is no deadline
+ * Returns: the monotonic time at which the job is stopped unless it starts or another payment
+ *   arrives; G_MAXINT64 if there is no deadline
  */
 gint64
 inf_meter_host_get_deadline_us (const InfMeterHost *meter)
@@ -225,8 +229,8 @@ inf_meter_host_poll (InfMeterHost *meter, gint64 now_us)
 /**
  * inf_meter_host_stop_clock:
  *
- * Stops the clock when the program exits or is told to stop. The time spent removing the sandbox or
- * waiting for `lease.stop` is not billed. Only the first call has an effect.
+ * Stops counting billable time when the program exits or is told to stop. The time spent removing
+ * the sandbox or waiting for `lease.stop` is not billed. Only the first call has an effect.
  */
 void
 inf_meter_host_stop_clock (InfMeterHost *meter, gint64 now_us)
@@ -240,8 +244,9 @@ inf_meter_host_stop_clock (InfMeterHost *meter, gint64 now_us)
 /**
  * inf_meter_host_finish:
  *
- * Fixes the bill after all of the job's processes have ended, and rejects further vouchers. The
- * bill runs until @now_us, or until the clock was stopped.
+ * Computes the final billable time after all of the job's processes have ended, and rejects further
+ * payments (vouchers). The billed time ends at @now_us, or at inf_meter_host_stop_clock() if that
+ * was called earlier.
  */
 void
 inf_meter_host_finish (InfMeterHost *meter, gint64 now_us)
@@ -254,9 +259,10 @@ inf_meter_host_finish (InfMeterHost *meter, gint64 now_us)
 
 /**
  * inf_meter_host_get_bill:
- * @ret_bill: (out): the same on every call; unchanged if the meter is not finished
+ * @ret_bill: (out): the final bill, which is the same on every call; not set before
+ *   inf_meter_host_finish()
  *
- * Returns: whether the meter is finished
+ * Returns: whether inf_meter_host_finish() has been called, so that there is a bill
  */
 gboolean
 inf_meter_host_get_bill (const InfMeterHost *meter, InfBill *ret_bill)
@@ -271,11 +277,12 @@ inf_meter_host_get_bill (const InfMeterHost *meter, InfBill *ret_bill)
 
 /**
  * inf_meter_host_accept:
- * @settlement: already verified by inf_settlement_verify()
- * @error: #INF_ERROR_DENIED if it is below the bill; #INF_ERROR_INVALID if the job is still running
+ * @settlement: the submitter's final payment, already verified by inf_settlement_verify()
+ * @error: #INF_ERROR_DENIED if the payment is less than the bill; #INF_ERROR_INVALID if the job is
+ *   still running
  *
- * Checks a settlement. An amount above the bill is accepted, because a submitter that cannot fetch
- * the bill settles at its last voucher.
+ * Checks that the final payment covers the bill. A higher amount is accepted, because a submitter
+ * that cannot fetch the bill pays the amount of its last partial payment (voucher).
  *
  * Returns: whether to record the amount as earned
  */
@@ -325,7 +332,8 @@ inf_meter_host_get_paid_for_us (const InfMeterHost *meter, gint64 now_us)
 /**
  * inf_meter_host_get_served_ms:
  *
- * Returns: the running time that would be billed at @now_us, capped at the time that vouchers cover
+ * Returns: the running time that would be billed at @now_us, but no more than the submitter has
+ *   paid for so far
  */
 guint64
 inf_meter_host_get_served_ms (const InfMeterHost *meter, gint64 now_us)

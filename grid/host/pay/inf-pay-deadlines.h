@@ -8,7 +8,8 @@
 #define INF_PAY_STEP_US ((gint64)2 * G_USEC_PER_SEC)
 #define INF_PAY_GRACE_US ((gint64)60 * G_USEC_PER_SEC)
 
-/* The deadline for the first voucher, counted from the launch. */
+/* The time within which the first payment (voucher) must arrive, counted from the launch of the
+ * program. */
 #define INF_PAY_FIRST_US ((gint64)10 * G_USEC_PER_SEC)
 
 /* How long an unpaid lease may wait for its program to start: a base time, plus the time to

@@ -19,8 +19,8 @@
  * daemon's group in the memory and pids hierarchies. */
 struct _InfCgroup
 {
-  char *unified; /* NULL with cgroup v1 */
-  char *dirs[2]; /* v1 memory and pids groups */
+  char *unified; /* the cgroup v2 directory; NULL with cgroup v1 */
+  char *dirs[2]; /* the cgroup v1 directories for memory and pids */
   gboolean memory;
 };
 
@@ -46,7 +46,7 @@ write_number (const char *dir, const char *name, guint64 value)
   return write_value (dir, name, text);
 }
 
-/* Adds an allowance for the sandbox's own processes. */
+/* Returns the job's process limit, plus an allowance for the sandbox's own processes. */
 static guint
 max_processes (const InfSandboxLimits *limits)
 {
@@ -75,9 +75,9 @@ own_group (const char *controller)
   return NULL;
 }
 
-/* Removes groups left behind by a killed supervisor. rmdir() fails on a group that is in use,
- * and the age check protects one that is being set up. A group's name ends with "@" and its
- * creation time on the boot clock. */
+/* Removes cgroups left behind by a killed infinity-sandbox process. rmdir() fails on a group
+ * that is in use, and the age check protects a group that is being set up. A group's name ends
+ * with "@" and its creation time on the boot clock. */
 static void
 sweep (const char *parent)
 {
@@ -111,7 +111,8 @@ make_dir (const char *hierarchy, const char *controller, const char *name)
   return mkdir (dir, 0755) == 0 ? g_steal_pointer (&dir) : NULL;
 }
 
-/* With cgroup v2, only systemd may create groups that limit memory. It also removes them. */
+/* Tries to enter a new cgroup v2 group. With cgroup v2, only systemd may create groups that
+ * limit memory, and systemd also removes them. */
 static gboolean
 try_unified (InfCgroup *cgroup, const char *name, const InfSandboxLimits *limits, GError **error)
 {

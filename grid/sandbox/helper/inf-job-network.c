@@ -40,7 +40,8 @@
 #define PREFIX_LENGTH 16
 /* The maximum size of the IP and TCP headers, including options. */
 #define MAX_HEADER_BYTES 120
-/* A listener with a full backlog does not reply. The kernel then gives up after 1 + 2 + 4 s. */
+/* The number of SYN retries when connecting to a process of the job. A listener with a full
+ * backlog does not reply, and the kernel then gives up after 1 + 2 + 4 s. */
 #define SYN_RETRIES 2
 
 static gboolean
@@ -57,8 +58,8 @@ static int
 open_packet_socket (GError **error)
 {
   struct sock_filter only_syns[] = {
-    BPF_STMT (BPF_LDX | BPF_B | BPF_MSH, 0), /* IP header length */
-    BPF_STMT (BPF_LD | BPF_B | BPF_IND, 13), /* TCP flags */
+    BPF_STMT (BPF_LDX | BPF_B | BPF_MSH, 0), /* load the length of the IP header */
+    BPF_STMT (BPF_LD | BPF_B | BPF_IND, 13), /* load the TCP flags */
     BPF_STMT (BPF_ALU | BPF_AND | BPF_K, TH_SYN | TH_ACK),
     BPF_JUMP (BPF_JMP | BPF_JEQ | BPF_K, TH_SYN, 0, 1),
     BPF_STMT (BPF_RET | BPF_K, MAX_HEADER_BYTES),
@@ -77,8 +78,9 @@ open_packet_socket (GError **error)
   return -1;
 }
 
-/* A socket belongs to the network namespace of the thread that creates it. The helper's main
- * thread must be in the inside namespace to start commands, so this thread stays outside. It
+/* The thread that creates the sockets for connections to the job. A socket belongs to the
+ * network namespace of the thread that creates it. The main thread must be in the job's
+ * namespace (inside) to start commands, so this thread stays in the other one (outside). It
  * retains only the capability needed to bind to a foreign address (IP_TRANSPARENT). */
 static gpointer
 make_sockets (gpointer data)
@@ -109,7 +111,7 @@ static int
 request_socket (InfJobNetwork *network, GError **error)
 {
   const char token = 0;
-  int made = -EPIPE; /* if the socket thread has exited */
+  int made = -EPIPE; /* the result if the socket thread has exited */
 
   if (send (network->socket_maker_fd, &token, sizeof token, MSG_NOSIGNAL) == sizeof token
       && recv (network->socket_maker_fd, &made, sizeof made, 0) != sizeof made)
@@ -139,8 +141,9 @@ start_making_sockets (InfJobNetwork *network, GError **error)
   return first >= 0;
 }
 
-/* Selects Reno in this thread's network namespace. The veth pair is never congested, and the
- * system default (BBR, for example) may pace packets with a timer. A failure only costs speed. */
+/* Selects Reno congestion control in this thread's network namespace. The veth pair is never
+ * congested, and the system default (BBR, for example) may pace packets with a timer. A failure
+ * only costs speed. */
 static void
 use_reno (void)
 {
@@ -250,9 +253,9 @@ inf_job_network_refuse (InfJobNetwork *network, const InfTcpSyn *syn)
 
 /**
  * inf_job_network_connect:
- * @src_index: the participant whose address is the source
+ * @src_index: the number of the job's sandbox whose address is used as the source
  * @dst_port: a local port on which a process is listening or waiting in connect()
- * @error: #INF_ERROR_INVALID if @src_index is not another participant, or a G_IO_ERROR
+ * @error: #INF_ERROR_INVALID if @src_index is not another sandbox's number, or a G_IO_ERROR
  *
  * Starts a connection into the sandbox. The socket becomes writable within 7 s; then call
  * inf_job_network_connected().

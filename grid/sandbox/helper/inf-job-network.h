@@ -6,10 +6,11 @@
 
 /**
  * InfJobNetwork:
- * @packet_fd: readable when a process connects to another participant
+ * @packet_fd: readable when a process of the job connects to another of the job's sandboxes
  * @socket_maker_fd: the channel to the thread that creates sockets
  *
- * The helper's end of the job network.
+ * The handle through which infinity-sandbox intercepts and creates connections in a job's virtual
+ * network.
  */
 typedef struct
 {

@@ -90,7 +90,8 @@ inf_lease_uid_release (InfLeaseUid *lease)
  * inf_lease_uid_drop:
  * @error: a G_IO_ERROR
  *
- * Switches permanently to the lease's uid, dropping all capabilities and supplementary groups.
+ * Switches permanently to the uid reserved for the job, dropping all capabilities and supplementary
+ * groups.
  */
 gboolean
 inf_lease_uid_drop (const InfLeaseUid *lease, GError **error)
@@ -106,7 +107,8 @@ inf_lease_uid_drop (const InfLeaseUid *lease, GError **error)
   return FALSE;
 }
 
-/* Uses descriptors and never follows symbolic links, because a job created these files. */
+/* Changes the ownership of everything below @dir_fd, and closes @dir_fd. This uses descriptors
+ * and never follows symbolic links, because a job created these files. */
 static gboolean
 chown_below (int dir_fd, uid_t uid, gid_t gid, guint depth)
 {

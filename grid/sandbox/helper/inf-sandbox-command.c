@@ -35,9 +35,10 @@ limit (int resource, guint64 value)
   setrlimit (resource, &bound);
 }
 
-/* Since Linux 5.14, RLIMIT_NPROC counts per user namespace, so it limits only this job. Memory
- * has no rlimit. RLIMIT_DATA would make one allocation fail and the program report an obscure
- * error, whereas the host should end the whole job and give the real reason. */
+/* Sets the job's rlimits. Since Linux 5.14, RLIMIT_NPROC counts per user namespace, so it limits
+ * only this job. No rlimit is set for memory: RLIMIT_DATA would make one allocation fail and the
+ * program report an obscure error, whereas the host should end the whole job and give the real
+ * reason. */
 static void
 apply_limits (const InfSandboxLimits *limits)
 {
@@ -45,7 +46,8 @@ apply_limits (const InfSandboxLimits *limits)
   limit (RLIMIT_NPROC, limits->n_processes ? limits->n_processes : DEFAULT_PROCESSES);
   limit (RLIMIT_NOFILE, MAX_FILES);
   limit (RLIMIT_MSGQUEUE, 0);
-  /* Fortran puts automatic arrays on the stack. The used part counts toward the memory limit. */
+  /* Allow any stack size, because Fortran puts automatic arrays on the stack. The used part of
+   * the stack counts toward the memory limit. */
   limit (RLIMIT_STACK, RLIM_INFINITY);
   if (limits->file_bytes > 0)
     limit (RLIMIT_FSIZE, limits->file_bytes);
@@ -61,7 +63,7 @@ raise_oom_score (void)
     return;
   if (write (fd, "1000", 4) < 0)
     {
-      /* This is best effort. */
+      /* A failure is ignored. */
     }
   close (fd);
 }
@@ -72,8 +74,8 @@ lower_priority (void)
   struct sched_param param = { 0 };
 
   setpriority (PRIO_PROCESS, 0, 19);
-  /* The kernel treats a core that runs only SCHED_IDLE processes as free. The daemon's threads
-   * and the owner's programs then wake up on it instead of queuing on another core. */
+  /* The kernel treats a core that runs only SCHED_IDLE processes as free. infinityd's threads
+   * and the owner's programs then wake up on that core instead of queuing on another one. */
   sched_setscheduler (0, SCHED_IDLE, &param);
 }
 
@@ -174,8 +176,8 @@ inf_sandbox_command_start (InfSandboxConfig *config, GVariant *request, const in
  * @fd: (transfer full): the mounted FUSE device, or the listening socket on the first host
  * @error: a G_IO_ERROR
  *
- * Starts `infinity-folder`. Call this before any other command, while the staged files are
- * unchanged.
+ * Starts `infinity-folder`, the shared folder's client or server. Call this before any other
+ * command, while the job's input files are still unchanged.
  *
  * Returns: the pid of the bubblewrap process, or -1 on failure
  */

@@ -35,17 +35,20 @@
 #define MAX_WAITING_MESSAGES 4096
 #define MAX_EVENTS 64
 #define DEFAULT_PROCESSES 1024
-/* Poll more often as usage nears the limit. No machine fills memory faster than this rate. */
+/* Memory usage is polled more often as it nears the limit. The interval assumes that no machine
+ * fills memory faster than this rate. */
 #define FILL_BYTES_PER_MS (G_GUINT64_CONSTANT (8) << 20)
 #define MIN_WATCH_MS 10
 #define MAX_WATCH_MS 500
-/* The minimum while usage is steady. Polling at the fastest rate costs 1% of a core. */
+/* The shortest polling interval while memory usage is unchanged. Polling at the fastest rate
+ * costs 1% of a core. */
 #define MIN_STEADY_WATCH_MS 100
 /* The poll interval while waiting for the program to exit. */
 #define TERMINATING_WATCH_MS 50
 /* How long to wait for the last output after the program has exited. */
 #define LAST_OUTPUT_US (500 * 1000)
-/* The process chain is: bubblewrap, its second process, the Open MPI daemon, the ranks. */
+/* How many levels below a started command the ranks are. The process chain is: bubblewrap, its
+ * second process, the Open MPI daemon, the ranks. */
 #define RANK_DEPTH 3
 
 /* Tags for epoll events. A connecting socket is tagged with CONNECTING plus its descriptor. */
@@ -61,21 +64,21 @@ typedef struct
 {
   const InfHelperSetup *setup;
   InfJobNetwork network;
-  GHashTable *commands;   /* pid → request id + 1 */
-  GHashTable *connecting; /* descriptor → request id */
-  GQueue outgoing;        /* InfSandboxMessage */
+  GHashTable *commands;   /* running commands: pid → request id + 1 */
+  GHashTable *connecting; /* sockets that are connecting: descriptor → request id */
+  GQueue outgoing;        /* of InfSandboxMessage: not sent to infinityd yet */
   int epoll_fd;
   int children_fd;
-  int proxy_fd;     /* sent to the daemon with READY */
+  int proxy_fd;     /* the internet proxy's socket, sent to infinityd with READY */
   pid_t folder_pid; /* the shared folder process, or 0 */
-  pid_t flush_pid;  /* the process that flushes the folder, or 0 */
+  pid_t flush_pid;  /* the process that flushes the shared folder, or 0 */
   gint64 next_check_us;
   guint64 checked_memory_bytes;
   gboolean has_host_connection;
   gboolean waits_to_send;
   GArray *signalled;       /* gint64 pids that got SIGTERM; NULL until sent */
   gboolean is_terminating; /* the daemon is waiting for TERMINATED */
-  gint64 gone_us;          /* when the signaled processes had all exited, or 0 */
+  gint64 gone_us;          /* when the last process that got SIGTERM exited, or 0 */
   gboolean ended;
 } Helper;
 
@@ -142,9 +145,10 @@ end_with_reason (Helper *helper, const char *reason)
   helper->ended = TRUE;
 }
 
-/* A program runs at normal weight until the next usage check, which speeds up its start. Check
- * at once when ranks of two hosts first connect. Otherwise they would take CPU time from
- * infinityd while waiting for the messages that it relays. */
+/* Brings the next usage check forward when ranks of two hosts first connect. That check lowers
+ * the job's CPU priority; until then the job runs at normal priority, which speeds up its start.
+ * Connected ranks at normal priority would take CPU time from infinityd while waiting for the
+ * messages that infinityd relays. */
 static void
 note_connection (Helper *helper, guint peer_index, guint port)
 {
@@ -155,7 +159,8 @@ note_connection (Helper *helper, guint peer_index, guint port)
   helper->next_check_us = 0;
 }
 
-/* Drops SYNs if the queue to infinityd is full. TCP resends them. */
+/* Reports the job's connection attempts (SYNs) to infinityd. If the queue to infinityd is full,
+ * the SYNs are dropped, and TCP resends them. */
 static void
 report_syns (Helper *helper)
 {
@@ -251,8 +256,8 @@ handle_kill (Helper *helper, GVariant *body)
       kill (GPOINTER_TO_INT (pid), SIGKILL);
 }
 
-/* Returns the pids below the Open MPI daemons that handle the signal @number, and sends it to
- * them if @is_sent. The caller unrefs the array. */
+/* Returns the pids of the Open MPI daemons' descendants that handle the signal @number. If
+ * @is_sent, also sends that signal to them. The caller unrefs the array. */
 static GArray *
 find_handlers (Helper *helper, int number, gboolean is_sent)
 {
@@ -273,8 +278,9 @@ find_handlers (Helper *helper, int number, gboolean is_sent)
   return all;
 }
 
-/* Checks the signaled pids too, because a process may reset its handler while writing a
- * checkpoint. */
+/* Returns whether any process may still be saving its state after SIGTERM. Processes that got
+ * the signal count even without a handler, because a process may reset its handler while writing
+ * a checkpoint. */
 static gboolean
 is_saving (Helper *helper)
 {
@@ -307,10 +313,12 @@ handle_terminate (Helper *helper)
   if (!helper->is_terminating)
     helper->gone_us = 0;
   helper->is_terminating = TRUE;
-  /* Many programs treat a second SIGTERM as a request to exit without saving. */
+  /* Send SIGTERM only once. Many programs treat a second SIGTERM as a request to exit without
+   * saving. */
   if (!helper->signalled)
     {
-      /* SIGURG makes infinity-tee hide its rank's exit from mpiexec. */
+      /* SIGURG makes infinity-tee, the wrapper around each rank, hide the rank's exit from
+       * mpiexec. */
       g_array_unref (find_handlers (helper, SIGURG, TRUE));
       helper->signalled = find_handlers (helper, SIGTERM, TRUE);
     }
@@ -391,8 +399,9 @@ end_if_out_of_memory (Helper *helper)
   return TRUE;
 }
 
-/* If the first host disconnected, keep running, so that the job's failure is attributed to that
- * host. */
+/* Handles the exit of the shared folder process. If that process exited because the job's first
+ * host disconnected, the sandbox keeps running, so that the job's failure is attributed to the
+ * first host. */
 static void
 note_folder_ended (Helper *helper, int wait_status)
 {

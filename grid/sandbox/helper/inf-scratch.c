@@ -8,13 +8,14 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The job may still be running, so the scan follows no link and is bounded. The names must fit into
- * one message. */
+/* Limits for listing the files that a job left in /tmp and /dev/shm. The job may still be
+ * running, so the scan is bounded and follows no links. The names must fit into one message. */
 #define MAX_FILES 50
 #define MAX_PATH_BYTES 512
 #define MAX_ENTRIES 20000
 
-/* Session files and caches of Open MPI, OpenMP, Java, the C library and Infinity. */
+/* Files that are not reported as left behind: session files and caches of Open MPI, OpenMP,
+ * Java, the C library and Infinity. */
 static const char *const ignored[] = {
   "/tmp/.cache",           "/tmp/hsperfdata_*",
   "/tmp/ompi.*",           "/tmp/openmpi-sessions-*",

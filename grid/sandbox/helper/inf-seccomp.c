@@ -82,7 +82,8 @@ static const char *const refused[] = {
   "vm86old",
 };
 
-/* These calls allocate memory that only a cgroup can account for. */
+/* System calls that are denied unless a cgroup limits memory. They allocate memory that only a
+ * cgroup can account for. */
 static const char *const refused_unless_accounted[]
     = { "memfd_create", "memfd_secret", "shmget", "msgget" };
 
@@ -103,8 +104,8 @@ refuse_names (scmp_filter_ctx filter, const char *const *names, guint n)
   return result;
 }
 
-/* Other socket families reach hardware, the hypervisor (AF_VSOCK is not namespaced) or rarely
- * tested kernel code. */
+/* Denies the socket families that are not listed in `families`. Those reach hardware, the
+ * hypervisor (AF_VSOCK is not namespaced) or rarely tested kernel code. */
 static int
 refuse_families (scmp_filter_ctx filter)
 {
@@ -147,8 +148,8 @@ add_rules (scmp_filter_ctx filter, gboolean memory_is_accounted)
   if (result == 0)
     result = seccomp_rule_add (filter, SCMP_ACT_ERRNO (EPERM), SCMP_SYS (ioctl), 1,
                                SCMP_A1 (SCMP_CMP_MASKED_EQ, 0xffffffffu, TIOCLINUX));
-  /* A non-dumpable process would be out of the helper's reach, so fake success. Programs do not
-   * check. */
+  /* Make PR_SET_DUMPABLE do nothing and report success, because the sandbox could not inspect a
+   * non-dumpable process. Programs do not check whether the call had an effect. */
   if (result == 0)
     result = seccomp_rule_add (filter, SCMP_ACT_ERRNO (0), SCMP_SYS (prctl), 1,
                                SCMP_A0 (SCMP_CMP_EQ, PR_SET_DUMPABLE));

@@ -56,7 +56,7 @@ wait_for (int fd, short events, GError **error)
   return FALSE;
 }
 
-/* Simulates a process of participant 2 connecting to participant 3. */
+/* Simulates a connection from a process in the job's sandbox number 2 to sandbox number 3. */
 static gboolean
 try_connecting (InfJobNetwork *network, int fd, GError **error)
 {

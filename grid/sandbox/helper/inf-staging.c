@@ -39,7 +39,7 @@ static const char *const scratch_dirs[] = { INF_STAGING_DIR "/tmp", INF_STAGING_
 typedef struct
 {
   InfSandboxConfig *config;
-  GArray *fds; /* job, agent, folder program (-1 if unused), binds */
+  GArray *fds; /* job dir, agent dir, folder program (-1 if unused), binds */
 } Sources;
 
 static int
@@ -209,7 +209,8 @@ bind_sources (Sources *staging, GError **error)
   return TRUE;
 }
 
-/* The helper mounts these instead of bubblewrap, so that it can measure their usage. */
+/* Mounts the job's /tmp and /dev/shm. They are mounted here instead of by bubblewrap, so that
+ * their usage can be measured. */
 static gboolean
 mount_scratch (const InfSandboxLimits *limits, GError **error)
 {

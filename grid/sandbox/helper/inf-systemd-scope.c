@@ -16,7 +16,8 @@
 
 #define MANAGER                                                                                    \
   "org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"
-/* PID 0 means the caller. In a container, getpid() differs from the pid that systemd sees. */
+/* PID 0 tells systemd to use the calling process. In a container, getpid() differs from the pid
+ * that systemd sees. */
 #define CALLER ((guint32)0)
 #define IDLE_SLICE "infinity.slice"
 #define WEIGHT_IDLE G_GUINT64_CONSTANT (0)
@@ -26,7 +27,7 @@
 typedef struct
 {
   const char *path;
-  char *result; /* NULL until the job finishes */
+  char *result; /* systemd's result, such as "done"; NULL until finished */
 } Started;
 
 static int
@@ -70,7 +71,8 @@ append_properties (sd_bus_message *call, const InfSandboxLimits *limits, gboolea
       limits->lowest_priority ? IDLE_SLICE : "app.slice", "PIDs", "au", 1, CALLER, "TasksMax", "t",
       (guint64)limits->n_processes);
 
-  /* The helper ends the job itself after an OOM kill, so that it can report the reason. */
+  /* Keep systemd from stopping the scope after an OOM kill. The sandbox ends the job itself, so
+   * that it can report the reason. */
   if (result >= 0 && has_oom_policy)
     result = sd_bus_message_append (call, "(sv)", "OOMPolicy", "s", "continue");
   if (result >= 0 && limits->memory_bytes > 0)
@@ -113,7 +115,8 @@ start_scope (sd_bus *bus, const char *unit, const InfSandboxLimits *limits, gboo
   return result;
 }
 
-/* Weights apply only among siblings, so set the lowest weight on the slice. */
+/* Gives all jobs the lowest CPU weight. Weights apply only among sibling cgroups, so the weight
+ * is set on the slice that contains the jobs. */
 static int
 set_idle_weight (sd_bus *bus, sd_bus_error *ret_error)
 {

@@ -41,7 +41,7 @@ typedef struct
 {
   int control_fd;
   InfSandboxConfig *config;
-  InfCgroup *cgroup; /* NULL if unavailable */
+  InfCgroup *cgroup; /* the job's cgroup; NULL if none could be created */
   gboolean drops_user;
   InfLeaseUid lease_uid;
   uid_t owner_uid; /* the job directory's original uid */
@@ -75,15 +75,18 @@ isolate (Supervisor *supervisor, GError **error)
     return FALSE;
   if (!supervisor->drops_user)
     return inf_namespaces_enter (error) && inf_staging_mount (supervisor->config, accounted, error);
-  /* Mount while the job directory is still accessible. The next namespace inherits the mounts. */
+  /* Mount before changing the uid, while the job directory is still accessible. The next
+   * namespace inherits the mounts. */
   if (unshare (CLONE_NEWNS) < 0)
     return fail_with_errno (error, "cannot create a mount namespace");
   return inf_staging_mount (supervisor->config, accounted, error)
          && inf_lease_uid_drop (&supervisor->lease_uid, error) && inf_namespaces_enter (error);
 }
 
-/* Runs in a child of the supervisor. CLONE_PARENT makes the helper a child of the supervisor
- * too, so that the supervisor can wait for it and PDEATHSIG applies. */
+/* Enters the sandbox's namespaces and starts the helper, which is process 1 there. This runs in
+ * a child of the supervisor, the outermost infinity-sandbox process. CLONE_PARENT makes the
+ * helper a child of the supervisor too, so that the supervisor can wait for the helper and
+ * PDEATHSIG applies. */
 static int
 run_isolated (Supervisor *supervisor, int pid_fd)
 {
@@ -234,8 +237,8 @@ receive_config (int control_fd, GError **error)
 static void
 block_signals (sigset_t *ret_signals)
 {
-  /* Leave infinityd's process group. Its terminal's signals are meant for infinityd, which may
-   * ignore them under nohup. */
+  /* Leave infinityd's process group. Signals from the terminal are meant for infinityd, which
+   * may ignore them under nohup. */
   setpgid (0, 0);
   sigemptyset (ret_signals);
   sigaddset (ret_signals, SIGTERM);

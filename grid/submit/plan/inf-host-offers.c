@@ -82,7 +82,8 @@ inf_host_offers_free (InfHostOffers *offers)
 
 /**
  * inf_host_offers_get_share:
- * @ret_share: (out): as in #InfSlotOffer
+ * @ret_share: (out): the number of slots that this node may hold on @host, including those it
+ *   already holds
  *
  * Returns: whether @host has made an offer
  */
@@ -106,8 +107,9 @@ inf_host_offers_is_empty (InfHostOffers *offers)
 /**
  * inf_host_offers_draw_ticket:
  *
- * Returns: a new waitlist ticket. It is the wall-clock time, but later than any ticket that hosts
- *   have reported, so that a slow clock cannot keep this node first in line
+ * Returns: a new queue number (ticket) for the hosts' waitlists, where lower numbers go first. The
+ *   number is the wall-clock time, but higher than any number that hosts have reported, so that a
+ *   slow clock cannot keep this node first in line
  */
 guint64
 inf_host_offers_draw_ticket (InfHostOffers *offers)
@@ -161,10 +163,10 @@ send_request (gpointer data)
 
 /**
  * inf_host_offers_request:
- * @ticket: the ticket of the job that is waiting for @host
+ * @ticket: the queue number of the job that is waiting for @host
  * @slots: the number of slots needed, or 0 to leave the waitlist
  *
- * Updates this node's entry on the waitlist of @host, if it has changed.
+ * Updates this node's entry on the waitlist of @host, if the entry has changed.
  */
 void
 inf_host_offers_request (InfHostOffers *offers, const InfPeerId *host, guint64 ticket, guint slots)

@@ -39,7 +39,8 @@ candidate_of (const InfPeerInfo *info, const InfPeerInfo *self)
   };
 }
 
-/* mpiexec also runs in a sandbox, so a node that cannot host jobs cannot launch them either. */
+/* Returns why this node cannot launch jobs, or NULL if it can. mpiexec also runs in a sandbox,
+ * so a node that cannot host jobs cannot launch them either. */
 static const char *
 launch_blocked_reason (const InfJobContext *context, const InfPeerInfo *self)
 {
@@ -110,7 +111,8 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
 /**
  * inf_job_planner_plan:
  *
- * Returns: (transfer full): the plan for @spec with the currently known peers, ignoring the queue
+ * Returns: (transfer full): the hosts that @spec would get among the currently known nodes,
+ *   ignoring other queued jobs
  */
 InfPlan *
 inf_job_planner_plan (const InfJobContext *context, const InfJobSpec *spec)

@@ -8,7 +8,8 @@
 
 #include <string.h>
 
-/* The maximum number of rejected nodes that the reason names. The plan lists all of them. */
+/* The most unusable nodes that the error message names. The plan's `rejections` field lists all
+ * of them. */
 #define MAX_NAMED 4
 
 static void
@@ -57,7 +58,7 @@ get_wanted_slots (const InfPlanRequest *request, const InfPlanCandidate *candida
 /* The reason why a node cannot be used. */
 typedef struct
 {
-  char *reason; /* NULL if it is usable */
+  char *reason; /* the message, or NULL if the node is usable */
   GVariant *cause;
 } Mismatch;
 
@@ -70,8 +71,8 @@ mismatch_clear (Mismatch *mismatch)
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Mismatch, mismatch_clear)
 
-/* @reason: (transfer full)
- * @cause: (transfer floating) */
+/* Builds the reason why a node cannot be used. Takes ownership of the message @reason and
+ * consumes a floating reference to its machine-readable form @cause. */
 static Mismatch
 mismatch_of (char *reason, GVariant *cause)
 {
@@ -352,8 +353,9 @@ advise (GVariantDict *cause, const char *option, guint64 value)
   g_variant_dict_insert (cause, "value", "t", value);
 }
 
-/* Suggests separate folders in @text and @cause if that would give enough hosts. Returns whether
- * it did. */
+/* Suggests a separate job folder on each host if that would make enough hosts usable. The advice
+ * is added to the message @text and to its machine-readable form @cause. Returns whether it was
+ * added. */
 static gboolean
 advise_separate_folders (GString *text, GVariantDict *cause, const InfPlanRequest *request,
                          const InfPlanCandidate *candidates, guint n_candidates)
@@ -679,7 +681,7 @@ inf_plan_new (const InfPlanRequest *request, const InfPlanCandidate *candidates,
 
 /**
  * inf_plan_new_impossible:
- * @cause: a cause code
+ * @cause: the machine-readable code for the reason; see inf_job_get_cause()
  * @reason: the message for the user
  *
  * Returns: (transfer full): an impossible plan whose reason concerns no particular host

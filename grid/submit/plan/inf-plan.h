@@ -11,25 +11,29 @@
 
 /**
  * InfPlanCandidate:
- * @is_self: whether it is the submitter itself, where a lease is free regardless of @price_ucredits
- * @is_alive: whether gossip considers it alive or suspect
- * @lacks_address: whether it has not yet published an address that this node can dial
- * @is_hosting: whether it accepts jobs
- * @release_order: from inf_protocols_compare(): 0 if compatible, negative if its release is too
- *   old, positive if this node's is
- * @exclusion: (nullable): why this job must avoid it, such as an earlier failure
- * @unreachable: (nullable): the name of another host of this job that it cannot reach
+ * @is_self: whether the node is the submitter itself, where a lease is free regardless of
+ *   @price_ucredits
+ * @is_alive: whether gossip has not declared the node dead or departed; a suspected failure still
+ *   counts as alive
+ * @lacks_address: whether the node has not yet published an address that the submitter can connect
+ *   to
+ * @is_hosting: whether the node accepts jobs
+ * @release_order: from inf_protocols_compare(): 0 if the Infinity releases are compatible, negative
+ *   if the node's release is too old, positive if the submitter's is
+ * @exclusion: (nullable): why this job must avoid the node, such as an earlier failure
+ * @unreachable: (nullable): the name of another host of this job that the node cannot reach
  * @memory_bytes: the memory available to jobs; 0 if unknown, which skips the check
  * @load_milli: the load average times 1000
- * @arch: (nullable): such as "x86_64"
- * @open_mpi_version: (nullable): such as "4.1.4"; %NULL if not installed
- * @price_ucredits: per second
+ * @arch: (nullable): the node's architecture, such as "x86_64"
+ * @open_mpi_version: (nullable): the node's Open MPI version, such as "4.1.4"; %NULL if not
+ *   installed
+ * @price_ucredits: the node's price, in micro-credits per second
  * @rtt_us: the round-trip time, or -1 if unknown
  * @offers: (nullable) (array zero-terminated=1): the installed programs that jobs may run
- * @internet: how much internet access it allows jobs
- * @can_share_folder: whether it supports a shared folder
+ * @internet: how much internet access the node allows jobs
+ * @can_share_folder: whether the node can share one job folder with other hosts
  *
- * A node that a plan may choose as a host. All pointers are borrowed.
+ * A node that may be chosen as a host. All pointers are borrowed.
  */
 typedef struct
 {
@@ -63,13 +67,13 @@ typedef struct
  * @hosts: (nullable) (array zero-terminated=1): the names of the allowed hosts in order of
  *   preference, or empty for any. It may instead have NAME:SLOTS for each of @nodes hosts
  * @excluded: (nullable) (array zero-terminated=1): the names of hosts to avoid
- * @memory_bytes: per host; 0 for any
+ * @memory_bytes: the memory needed on each host; 0 for any
  * @time_limit_us: the maximum running time, greater than 0
- * @max_price_ucredits: per host and second; 0 for no limit
+ * @max_price_ucredits: the highest price per host and second; 0 for no limit
  * @balance_ucredits: the credits that the submitter can reserve
  * @program: (nullable): the installed program that hosts must offer
  * @arch: (nullable): the required architecture
- * @open_mpi_series: (nullable): such as "4.1"
+ * @open_mpi_series: (nullable): the required Open MPI series, such as "4.1"
  * @internet: (nullable): the internet hosts that the job needs to reach (see
  *   common/inf-name-list.c)
  * @shares_folder: whether the job needs a shared folder if it has several hosts
@@ -96,8 +100,9 @@ typedef struct
 
 /**
  * InfPlanHost:
- * @price_ucredits: per second; 0 for the submitter itself
- * @escrow_ucredits: the credits to reserve: the cost of this host for the plan's funded time
+ * @price_ucredits: the host's price per second; 0 for the submitter itself
+ * @escrow_ucredits: the credits to reserve for this host: its cost for the `funded_us` of the
+ *   #InfPlan
  */
 typedef struct
 {
@@ -125,8 +130,8 @@ typedef struct
  * InfPlan:
  * @hosts: (element-type InfPlanHost): the chosen hosts, best first; empty if there are not enough
  * @rejections: (element-type InfPlanRejection): the unusable nodes, sorted by name
- * @price_per_second_ucredits: for all hosts together
- * @price_per_minute_ucredits: for all hosts together
+ * @price_per_second_ucredits: the price per second of all hosts together
+ * @price_per_minute_ucredits: the price per minute of all hosts together
  * @worst_case_ucredits: the cost of all hosts for the whole time limit
  * @funded_us: how long the balance lasts, at most the time limit; credits are reserved for this
  *   long

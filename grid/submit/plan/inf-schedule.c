@@ -7,9 +7,11 @@
  * job starts only if it ends before then or does not use those slots. This is backfilling (Lifka
  * 1995, "The ANL/IBM SP scheduling system"). All times are relative to now. */
 
-/* Limits the cost of a pass: jobs behind this many distinct waiting jobs are not planned. */
+/* Limits the cost of one scheduler run. Once this many different jobs are waiting, the jobs
+ * behind them are not considered. */
 #define MAX_WAITERS 16
-/* Each waitlist entry needs a link. A job waits for the hosts it needs plus at most this many. */
+/* A job joins the waitlists of the hosts it needs, plus at most this many others. The limit
+ * exists because each waitlist entry needs an open connection. */
 #define MAX_SPARE_HOSTS 32
 
 typedef struct
@@ -24,9 +26,9 @@ typedef struct
   const InfPlanCandidate *candidate;
   guint share; /* slots not held or claimed by other submitters */
   gboolean has_offered;
-  GArray *leases;               /* of Booking */
-  GArray *reservations;         /* of Booking */
-  GPtrArray *unreachable_hosts; /* of Host: those that it cannot reach */
+  GArray *leases;               /* Booking entries on this host */
+  GArray *reservations;         /* Booking entries on this host */
+  GPtrArray *unreachable_hosts; /* each Host that this host cannot reach */
   const InfScheduleJob *waiter;
   guint wanted_slots;
 } Host;
@@ -43,10 +45,10 @@ struct _InfSchedule
   Host *hosts;
   guint n_hosts;
   GHashTable *by_id;    /* InfPeerId → Host */
-  GArray *cached_plans; /* of Precedent */
+  GArray *cached_plans; /* CachedPlan for each job that cannot start */
   InfPlan *behind_earlier_jobs;
   guint n_waiters;
-  guint64 escrow_ucredits; /* the total for the jobs placed so far */
+  guint64 escrow_ucredits; /* credits to reserve for the jobs placed so far */
 };
 
 /**
@@ -102,9 +104,10 @@ inf_schedule_free (InfSchedule *schedule)
 
 /**
  * inf_schedule_set_share:
- * @share: the host's offer (see #InfSlotOffer), which is more recent than its gossiped free slots
+ * @share: the number of slots that @host has offered to this node (see #InfSlotOffer)
  *
- * Must be called before any job is placed.
+ * Records a host's offer, which is more recent than the free slots known from gossip. Must be
+ * called before any job is placed.
  */
 void
 inf_schedule_set_share (InfSchedule *schedule, const InfPeerId *host, guint share)
@@ -117,7 +120,8 @@ inf_schedule_set_share (InfSchedule *schedule, const InfPeerId *host, guint shar
   found->has_offered = TRUE;
 }
 
-/* A job without a memory request gets a share of the host's memory in proportion to its slots. */
+/* Adds a lease or reservation to @bookings. A job without a memory request gets a share of the
+ * host's memory in proportion to its slots. */
 static void
 add_booking (Host *host, GArray *bookings, guint slots, guint64 memory_bytes, gint64 time_us)
 {
@@ -168,8 +172,9 @@ inf_schedule_add_unreachable_pair (InfSchedule *schedule, const InfPeerId *one,
   g_ptr_array_add (right->unreachable_hosts, left);
 }
 
-/* Returns the number of slots available to @job at the time of @taken, after subtracting @taken
- * and the leases that are still active then. */
+/* Returns the number of slots on @host that are available to @job at the time @taken.time_us.
+ * The slots and memory in @taken, and those of leases that are still active then, are
+ * unavailable. */
 static guint
 count_free_slots (const Host *host, const InfScheduleJob *job, Booking taken)
 {
@@ -286,8 +291,8 @@ compare_bookings (gconstpointer a, gconstpointer b)
   return (left->time_us > right->time_us) - (left->time_us < right->time_us);
 }
 
-/* Returns: (nullable): the earliest plan for @job as this submitter's leases end, or %NULL if it
- *   needs slots that other submitters hold */
+/* Returns: (nullable): the hosts on which @job can start earliest, assuming that this
+ *   submitter's leases end as expected; %NULL if @job needs slots that other submitters hold */
 static InfPlan *
 plan_earliest (InfSchedule *self, const InfScheduleJob *job, gint64 *ret_time_us)
 {
@@ -316,9 +321,9 @@ plan_earliest (InfSchedule *self, const InfScheduleJob *job, gint64 *ret_time_us
   return earliest;
 }
 
-/* Reserves slots for a waiting job. @ideal is its plan in an idle grid. The end times of other
- * submitters' jobs are unknown, so a job that waits for those reserves slots from now on, on
- * every host that it could use. */
+/* Reserves slots for a waiting job. @ideal is the choice of hosts that the job would get in an
+ * idle grid. The end times of other submitters' jobs are unknown, so a job that waits for those
+ * jobs reserves slots from now on, on every host that it could use. */
 static void
 reserve (InfSchedule *self, const InfScheduleJob *job, const InfPlan *ideal)
 {
@@ -363,7 +368,8 @@ assign_hosts (InfSchedule *self, const InfScheduleJob *job, InfPlan *plan)
   return inf_plan_ref (plan);
 }
 
-/* Reuses the result of an identical job, because long queues mostly repeat the same job. */
+/* Returns the plan of an identical job that could not start, or NULL. This saves time, because
+ * long queues mostly repeat the same job. */
 static InfPlan *
 find_cached_plan (InfSchedule *self, const InfScheduleJob *job)
 {

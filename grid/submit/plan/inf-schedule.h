@@ -6,12 +6,13 @@ typedef struct _InfSchedule InfSchedule;
 
 /**
  * InfScheduleJob:
- * @request: its balance is the one from before this scheduling pass
+ * @request: the job's requirements, with the credit balance from before this scheduler run
  * @expected_us: the estimated running time
  * @can_wait: whether the job stays queued if it cannot start
- * @refusers: (nullable) (element-type InfPeerId): the set of hosts to avoid for now
+ * @refusers: (nullable) (element-type InfPeerId): the set of hosts that recently refused the job,
+ *   and are avoided for now
  * @waits_for_refusers: whether those hosts were probably just full, so that the job keeps its
- *   position there
+ *   position on their waitlists
  */
 typedef struct
 {
