@@ -501,7 +501,7 @@ inf_manifest_from_json (const char *text, gssize size_bytes, GError **error)
       || !(root = json_parser_get_root (parser)) || !JSON_NODE_HOLDS_OBJECT (root))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_CORRUPT, "the manifest is not a JSON object: %s",
-                   local ? local->message : "it is empty or has another type");
+                   local ? local->message : "it is empty or holds another JSON value");
       return NULL;
     }
   reader.object = json_node_get_object (root);
