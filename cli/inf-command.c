@@ -4,10 +4,12 @@
 #include "cli/inf-terminal.h"
 #include "common/inf-error.h"
 
+#include <fcntl.h>
 #include <gio/gio.h>
 #include <locale.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "config.h"
 
@@ -288,6 +290,18 @@ command_for_option (const char *word)
   return word[0] == '-' ? "status" : NULL;
 }
 
+/* Occupies closed standard descriptors, so that output cannot go to a socket or an eventfd that is
+ * opened later. Writing to a closed standard output still fails. */
+static gboolean
+reserve_standard_fds (void)
+{
+  for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+    if (fcntl (fd, F_GETFD) < 0
+        && open ("/dev/null", fd == STDERR_FILENO ? O_WRONLY : O_RDONLY) != fd)
+      return FALSE;
+  return TRUE;
+}
+
 /**
  * inf_cli_main:
  *
@@ -302,6 +316,11 @@ inf_cli_main (int argc, char **argv)
   const char *implied;
   guint n_words;
 
+  if (!reserve_standard_fds ())
+    {
+      perror ("infinity: cannot open /dev/null");
+      return INF_EXIT_FAILURE;
+    }
   setlocale (LC_ALL, "");
   g_set_prgname ("infinity");
   command = inf_command_find (argv + 1, &n_words);

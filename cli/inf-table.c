@@ -150,6 +150,11 @@ select_columns (const InfColumn *columns, const char *selection, GError **error)
           g_ptr_array_add (selected, (gpointer)columns);
       return g_steal_pointer (&selected);
     }
+  if (!*selection)
+    {
+      refuse_column (columns, selection, error);
+      return NULL;
+    }
   keys = g_strsplit (selection, ",", -1);
   for (guint i = 0; keys[i]; i++)
     {

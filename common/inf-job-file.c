@@ -272,6 +272,20 @@ read_groups (GKeyFile *file, const char *folder, GVariantDict *spec, GError **er
   return TRUE;
 }
 
+/* GKeyFile merges groups of the same name, which would silently drop an input or a program. */
+static gboolean
+check_groups_are_unique (const char *data, gsize length_bytes, GError **error)
+{
+  g_autofree char *text = g_strndup (data, length_bytes);
+  g_auto (GStrv) lines = g_strsplit (text, "\n", -1);
+  g_autoptr (GHashTable) seen = g_hash_table_new (g_str_hash, g_str_equal);
+
+  for (char **line = lines; *line; line++)
+    if (*g_strstrip (*line) == '[' && !g_hash_table_add (seen, *line))
+      return refuse (error, _ ("The group “%s” appears more than once."), *line);
+  return TRUE;
+}
+
 /**
  * inf_job_file_parse:
  * @data: untrusted file content
@@ -306,7 +320,8 @@ inf_job_file_parse (const char *data, gsize length_bytes, const char *folder, GE
       refuse (error, "%s", _ ("This job file version is not supported."));
       return NULL;
     }
-  if (!read_keys (file, folder, &spec, error) || !read_groups (file, folder, &spec, error))
+  if (!check_groups_are_unique (data, length_bytes, error)
+      || !read_keys (file, folder, &spec, error) || !read_groups (file, folder, &spec, error))
     return NULL;
   if (!g_variant_dict_contains (&spec, "program"))
     {

@@ -52,6 +52,18 @@ inputs_clear (Inputs *inputs)
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (Inputs, inputs_clear)
 
+/* Arguments are valid UTF-8, as D-Bus requires, but the working directory may not be. */
+static gboolean
+check_encoding (const char *path, GError **error)
+{
+  if (g_utf8_validate (path, -1, NULL))
+    return TRUE;
+  g_autofree char *shown = g_filename_display_name (path);
+  g_set_error (error, G_FILE_ERROR, G_FILE_ERROR_INVAL,
+               "the path '%s' is not valid UTF-8; rename the folder", shown);
+  return FALSE;
+}
+
 /* Checks the file here so that a wrong path is reported at once. infinityd reads it only later,
  * from another working directory. */
 static gboolean
@@ -59,6 +71,8 @@ check_file (const char *path, int access_mode, GError **error)
 {
   struct stat info;
 
+  if (!check_encoding (path, error))
+    return FALSE;
   if (stat (path, &info) == 0 && !S_ISREG (info.st_mode))
     {
       g_set_error (error, G_FILE_ERROR, G_FILE_ERROR_FAILED, "'%s' is not a regular file", path);
@@ -83,6 +97,8 @@ check_folder (const char *path, GError **error)
       = g_str_has_suffix (path, "/") ? g_strdup (path) : g_strconcat (path, "/", NULL);
   g_autofree char *home = g_strconcat (g_get_home_dir (), "/", NULL);
 
+  if (!check_encoding (path, error))
+    return FALSE;
   if (g_str_has_prefix (home, inside))
     {
       g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
@@ -611,6 +627,8 @@ put_other_options (GVariantDict *spec, const InfJobOptions *options, GError **er
   if (options->to)
     {
       g_autofree char *directory = g_canonicalize_filename (options->to, NULL);
+      if (!check_encoding (directory, error))
+        return FALSE;
       g_variant_dict_insert (spec, "to", "s", directory);
     }
   const char *to = NULL;

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 /* Reads a job file and lets the user review it. The file may come from someone else, and it can
  * name any of the user's files as an input. Every local path is therefore listed, and a path that
@@ -18,6 +19,7 @@ typedef struct
 {
   char *folder;        /* the job file's folder, with symbolic links resolved */
   GPtrArray *approved; /* paths that the user named with --input, resolved */
+  GHashTable *sent;    /* the resolved paths that were reviewed */
   GString *listing;
   char *problem; /* why confirmation is needed, or NULL */
 } Review;
@@ -27,6 +29,7 @@ review_clear (Review *review)
 {
   g_free (review->folder);
   g_ptr_array_unref (review->approved);
+  g_hash_table_unref (review->sent);
   g_string_free (review->listing, TRUE);
   g_free (review->problem);
 }
@@ -113,11 +116,22 @@ is_general_folder (const char *folder)
   return is_within (home, folder);
 }
 
+/* The kernel follows links even if the resolved path is too long for realpath(). */
+static gboolean
+can_resolve (const char *path)
+{
+  g_autofree char *real = realpath (path, NULL);
+
+  return real || errno == ENOENT;
+}
+
 /* Returns why the user should confirm the use of @path, or NULL if it clearly belongs to the
  * job. Symbolic links in @path must be resolved. */
 static const char *
 find_doubt (const Review *review, const char *path)
 {
+  if (!can_resolve (path))
+    return "cannot be resolved";
   if (!is_within (path, review->folder))
     return "is outside the job file's folder";
   if (is_general_folder (review->folder))
@@ -133,15 +147,48 @@ add_line (Review *review, const char *action, const char *text)
   g_string_append_printf (review->listing, "\n  %s %s", action, safe);
 }
 
+static void review_sent_file (Review *review, const char *path, gboolean is_program);
+
+/* Reviews the links in @folder that lead out of the input @root, because infinityd sends their
+ * targets. */
+static void
+review_links (Review *review, const char *root, const char *folder)
+{
+  g_autoptr (GDir) dir = g_dir_open (folder, 0, NULL);
+  const char *name;
+
+  while (dir && (name = g_dir_read_name (dir)))
+    {
+      g_autofree char *child = g_build_filename (folder, name, NULL);
+      struct stat info;
+
+      if (lstat (child, &info) != 0 || S_ISLNK (info.st_mode))
+        {
+          g_autofree char *real = resolve (child);
+
+          if (!can_resolve (child) || !is_within (real, root))
+            review_sent_file (review, child, FALSE);
+        }
+      else if (S_ISDIR (info.st_mode))
+        review_links (review, root, child);
+    }
+}
+
 static void
 review_sent_file (Review *review, const char *path, gboolean is_program)
 {
   g_autofree char *real = resolve (path);
   const char *doubt = find_doubt (review, real);
 
+  if (!g_hash_table_add (review->sent, g_strdup (real)))
+    return;
   add_line (review, "sends", real);
-  if (doubt && !review->problem && !(is_program && is_within (real, "/usr"))
-      && !g_ptr_array_find_with_equal_func (review->approved, real, g_str_equal, NULL))
+  if ((is_program && is_within (real, "/usr"))
+      || g_ptr_array_find_with_equal_func (review->approved, real, g_str_equal, NULL))
+    return;
+  if (!doubt)
+    review_links (review, real, real);
+  else if (!review->problem)
     review->problem = g_strdup_printf (
         "the job file sends '%s', which %s; to allow this, name it with --input", real, doubt);
 }
@@ -194,8 +241,9 @@ inf_job_review_confirm (const char *path, GVariant *spec, const InfJobOptions *o
                         gboolean is_quiet, GError **error)
 {
   g_autofree char *folder = get_folder (path);
-  g_auto (Review) review
-      = { resolve (folder), g_ptr_array_new_with_free_func (g_free), g_string_new (NULL), NULL };
+  g_auto (Review) review = { resolve (folder), g_ptr_array_new_with_free_func (g_free),
+                             g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL),
+                             g_string_new (NULL), NULL };
 
   for (char **input = options->inputs; input && *input; input++)
     {

@@ -129,6 +129,8 @@ test_peers_quiet_and_columns (Fixture *fixture, gconstpointer data)
   unknown = inf_cli_run (fixture->dir, "peers", "--columns=color", NULL);
   g_assert_cmpint (unknown->status, ==, 2);
   inf_cli_assert_contains (unknown->err->str, "unknown column 'color'");
+  g_autoptr (InfCliRun) empty = inf_cli_run (fixture->dir, "peers", "--columns=", NULL);
+  g_assert_cmpint (empty->status, ==, 2);
 }
 
 static void

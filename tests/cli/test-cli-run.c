@@ -642,6 +642,74 @@ test_job_file_is_refused (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (fixture->fake->calls->len, ==, 0);
 }
 
+/* Runs @script with the program as $0. @ret_err: (out): its standard error */
+static int
+run_script (Fixture *fixture, const char *script, char **ret_err)
+{
+  g_autofree char *program = g_strdup (g_getenv ("INFINITY_PROGRAM"));
+  g_autofree char *command = g_strconcat ("cd \"$INFINITY_HOME\" && ", script, NULL);
+
+  g_setenv ("INFINITY_PROGRAM", "/bin/sh", TRUE);
+  g_autoptr (InfCliRun) run = inf_cli_run (fixture->dir, "-c", command, program, NULL);
+  g_setenv ("INFINITY_PROGRAM", program, TRUE);
+  *ret_err = g_strdup (run->err->str);
+  return run->status;
+}
+
+static void
+test_job_file_with_links (Fixture *fixture, gconstpointer data)
+{
+  static const char *const cases[][2] = {
+    { "ln -s ../mesh.dat mesh; ln -s . self; ln -s missing dangling", NULL },
+    { "mkdir sub; ln -s ../../../numbers.txt sub/link", "numbers.txt', which is outside" },
+    { "mkdir ../other; ln -s ../other link; ln -s ../../numbers.txt ../other/link",
+      "numbers.txt', which is outside" },
+    /* The kernel follows these links, but their resolved path is longer than PATH_MAX. */
+    { "n=$(printf %0250d 0); p=$n/$n/$n/$n/$n/$n/$n/$n/$n; mkdir -p $p; ln -s $p a; mkdir -p a/$p; "
+      "ln -s $p a/b; ln -s \"$INFINITY_HOME/numbers.txt\" a/b/link",
+      "which cannot be resolved" },
+  };
+  g_autofree char *path = write_job_file (fixture, "[Input 1]\nPath=data\n");
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *err = NULL;
+      g_autofree char *script = g_strdup_printf (
+          "mkdir case/data; cd case/data; %s; cd ..; \"$0\" run my.infinity-job; "
+          "status=$?; rm -rf data other; exit $status",
+          cases[i][0]);
+
+      g_assert_cmpint (run_script (fixture, script, &err), ==, cases[i][1] ? 125 : 0);
+      inf_cli_assert_contains (err, cases[i][1] ? cases[i][1] : "/case/mesh.dat\n");
+    }
+}
+
+static void
+test_closed_output (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *err = NULL;
+
+  fixture->fake->on_submitted = run_to_the_end;
+  g_assert_cmpint (run_script (fixture, "\"$0\" run -q hello >&-", &err), ==, 125);
+  inf_cli_assert_contains (err, "Bad file descriptor");
+}
+
+static void
+test_directory_is_not_utf8 (Fixture *fixture, gconstpointer data)
+{
+  static const char *const cases[] = { "--to . hello", "--input . hello", "./program" };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *err = NULL;
+      g_autofree char *script = g_strconcat (
+          "mkdir -p '\xff'; cd '\xff'; ln -sf /bin/true program; \"$0\" run ", cases[i], NULL);
+
+      g_assert_cmpint (run_script (fixture, script, &err), >=, 125);
+      inf_cli_assert_contains (err, "is not valid UTF-8; rename");
+    }
+}
+
 static void
 test_job_file_in_home (Fixture *fixture, gconstpointer data)
 {
@@ -714,6 +782,9 @@ main (int argc, char **argv)
   ADD_WITH ("job-file/submit", "submit", test_job_file);
   ADD ("job-file/task", test_job_file_of_a_task);
   ADD ("job-file/refused", test_job_file_is_refused);
+  ADD ("job-file/links", test_job_file_with_links);
+  ADD ("closed-output", test_closed_output);
+  ADD ("directory-is-not-utf8", test_directory_is_not_utf8);
   ADD ("job-file/in-home", test_job_file_in_home);
   ADD ("job-file/approved", test_job_file_is_approved);
   ADD_WITH ("interrupt-cancels", GINT_TO_POINTER (SIGINT), test_signals_cancel);

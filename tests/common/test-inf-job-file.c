@@ -77,6 +77,7 @@ test_rejects_invalid_files (void)
     "[Infinity Job]\nVersion=1\nProgram=taskadd\n[Input 1]\nPath=x\nNmae=y\n",
     "[Infinity Job]\nVersion=1\nProgram=a\n[Program 2]\nProgram=b\nRanks=1\nArgs=x;\n",
     "[Infinity Job]\nVersion=1\nProgram=taskadd\n[Other]\nName=x\n",
+    "[Infinity Job]\nVersion=1\nProgram=taskadd\n[Input 1]\nPath=x\n [Input 1] \r\nPath=y\n",
   };
 
   for (guint i = 0; i < G_N_ELEMENTS (wrong); i++)
