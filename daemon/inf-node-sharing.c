@@ -46,10 +46,8 @@ inf_node_apply_verdict (InfNode *self)
                           is_sharing ? NULL : inf_owner_reason_describe (verdict.reason));
   if (is_sharing || !pause_stops (self, verdict.reason))
     return;
-  g_autofree char *reason
-      = g_strdup_printf ("paused by its owner (%s)", inf_owner_reason_describe (verdict.reason));
-  inf_host_service_end_all_async (inf_session_get_host_service (self->session), reason, on_ended,
-                                  NULL);
+  inf_host_service_end_all_async (inf_session_get_host_service (self->session),
+                                  inf_owner_reason_describe (verdict.reason), on_ended, NULL);
 }
 
 static void

@@ -26,6 +26,16 @@ format_pause (GVariant *row)
                           until ? until : "");
 }
 
+static gboolean
+is_removed (GVariant *row)
+{
+  g_autoptr (GVariant) detail
+      = g_variant_lookup_value (row, "connection-detail", G_VARIANT_TYPE_VARDICT);
+  gboolean value = FALSE;
+
+  return detail && g_variant_lookup (detail, "removed", "b", &value) && value;
+}
+
 static char *
 format_hosting (GVariant *row)
 {
@@ -35,6 +45,8 @@ format_hosting (GVariant *row)
 
   g_variant_lookup (row, "hosting", "b", &hosting);
   g_variant_lookup (row, "blocked-reason", "&s", &blocked_reason);
+  if (is_removed (row))
+    return g_strdup ("no: removed from the grid");
   if (*blocked_reason)
     return g_strdup_printf ("no: %s", blocked_reason);
   pause = hosting ? format_pause (row) : NULL;
@@ -72,14 +84,10 @@ format_connection (GVariant *row)
   g_autoptr (GVariant) detail
       = g_variant_lookup_value (row, "connection-detail", G_VARIANT_TYPE_VARDICT);
   const char *state = "", *reason = "";
-  gboolean is_removed = FALSE;
 
   if (detail)
-    {
-      g_variant_lookup (detail, "reason", "&s", &reason);
-      g_variant_lookup (detail, "removed", "b", &is_removed);
-    }
-  if (is_removed)
+    g_variant_lookup (detail, "reason", "&s", &reason);
+  if (is_removed (row))
     return g_strdup (
         "removed from the grid; run 'infinity grid leave', then join with a new invite");
   if (g_str_equal (reason, "no-response"))

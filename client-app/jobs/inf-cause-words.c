@@ -196,7 +196,7 @@ describe_few_credits (GVariant *cause)
                           free_credits, needed);
 }
 
-/* When a computer was lost. */
+/* Returns: (nullable): when a node was lost, or NULL if the program had already ended */
 static const char *
 find_phase (GVariant *cause)
 {
@@ -208,9 +208,8 @@ find_phase (GVariant *cause)
     { "launching", N_ ("while the program was starting") },
     { "running", N_ ("while the program was running") },
   };
-  const char *phase = find_phrase (phases, G_N_ELEMENTS (phases), get_text (cause, "phase"));
 
-  return phase ? phase : _ ("before its output files were downloaded");
+  return find_phrase (phases, G_N_ELEMENTS (phases), get_text (cause, "phase"));
 }
 
 static char *
@@ -219,6 +218,11 @@ describe_loss (GVariant *cause, const char *code)
   const char *host = get_text (cause, "host");
   const char *phase = find_phase (cause);
 
+  /* A host that stops a job still provides its output files. */
+  if (!phase && g_str_equal (code, "host-stopped"))
+    return g_strdup_printf (_ ("%s stopped the job."), host);
+  if (!phase)
+    phase = _ ("before its output files were downloaded");
   if (g_str_equal (code, "host-died"))
     /* Translators: node name, then a phrase such as “during the host check” */
     return g_strdup_printf (_ ("%s went offline %s."), host, phase);

@@ -196,19 +196,19 @@ inf_owner_reason_describe (InfOwnerReason reason)
   switch (reason)
     {
     case INF_OWNER_OUTSIDE_HOURS:
-      return "outside its sharing hours";
+      return "paused outside its sharing hours";
     case INF_OWNER_ON_BATTERY:
     case INF_OWNER_POWER_UNKNOWN:
-      return "not on AC power";
+      return "paused while not on AC power";
     case INF_OWNER_IN_USE:
     case INF_OWNER_IDLE_UNKNOWN:
     case INF_OWNER_BUSY:
-      return "the machine is in use";
+      return "paused while the machine is in use";
     case INF_OWNER_TRAFFIC_LIMIT:
-      return "the monthly traffic limit was reached";
+      return "paused because the monthly traffic limit was reached";
     case INF_OWNER_SHARED_BY_OTHER_NODE:
-      return "another node shares this machine";
+      return "paused because another node shares this machine";
     default:
-      return "temporarily";
+      return "paused by its owner";
     }
 }

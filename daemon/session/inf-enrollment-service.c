@@ -161,6 +161,13 @@ join_free (Join *join)
   g_free (join);
 }
 
+/* An invite does not contain the founder's name. */
+static char *
+name_founder (const InfPeerId *peer_id, gpointer user_data)
+{
+  return g_strdup ("the founder");
+}
+
 static void
 on_enrolled (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -223,6 +230,7 @@ inf_enrollment_join_async (InfKeypair *keypair, const char *token, const char *n
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&issuer, inf_invite_get_addresses (join->invite));
   join->links = inf_links_new (keypair);
+  inf_links_set_name_func (join->links, name_founder, NULL);
   inf_links_enroll_async (join->links, endpoint, secret, INF_METHOD_ENROLL, request,
                           JOIN_TIMEOUT_MS, NULL, on_enrolled, g_steal_pointer (&task));
 }

@@ -9,8 +9,8 @@ on_timer (gpointer data)
   g_autofree char *peer
       = inf_links_dup_peer_name (op->links, inf_endpoint_get_peer_id (op->endpoint));
   g_autoptr (GError) error = g_error_new (INF_ERROR, INF_ERROR_TIMED_OUT,
-                                          "'%s' timed out: no reply from node %s within %u ms",
-                                          op->name, peer, op->timeout_ms);
+                                          "'%s' timed out: no reply from %s within %u ms", op->name,
+                                          peer, op->timeout_ms);
 
   inf_links_op_fail (op, error);
   return G_SOURCE_REMOVE;

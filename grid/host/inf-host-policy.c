@@ -26,8 +26,7 @@ check_paused (const InfHostPolicy *policy, const InfHostState *state,
   if (state->is_draining)
     return g_strdup ("the host is about to leave the grid; try other hosts");
   if (policy->paused_reason)
-    return g_strdup_printf ("paused by its owner (%s); try again later or use other hosts",
-                            policy->paused_reason);
+    return g_strdup_printf ("%s; try again later or use other hosts", policy->paused_reason);
   return NULL;
 }
 

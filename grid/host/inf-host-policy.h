@@ -14,7 +14,7 @@
 /**
  * InfHostPolicy:
  * @hosting: whether the host accepts jobs
- * @paused_reason: (nullable): why hosting is paused, or %NULL
+ * @paused_reason: (nullable): a phrase such as "paused by its owner", or %NULL if not paused
  * @slots: the number of ranks for all leases together
  * @memory_bytes: the memory for all leases together
  * @disk_bytes: the disk space for all leases together; 0 is unlimited

@@ -404,10 +404,16 @@ blame (InfJobTransition *transition, InfJobHost *host, const char *text, GVarian
 
   if (job->outcome == INF_JOB_OUTCOME_FAILED && job->has_failed_exit)
     {
-      g_autofree char *both = g_strdup_printf ("%s; %s", text, job->reason);
+      const char *code = "";
+
+      g_variant_lookup (owned, "code", "&s", &code);
+      /* If a host stopped the job, the exit status only shows how Open MPI reacted. */
+      g_autofree char *reason = g_str_equal (code, "host-stopped")
+                                    ? g_strdup (text)
+                                    : g_strdup_printf ("%s; %s", text, job->reason);
       job->has_failed_exit = FALSE;
       job->outcome = outcome_of_failure (job, host);
-      inf_job_set_reason (job, INF_ERROR_JOB_FAILED, both, owned);
+      inf_job_set_reason (job, INF_ERROR_JOB_FAILED, reason, owned);
     }
   else if (job->outcome == INF_JOB_OUTCOME_DONE && job->state == INF_JOB_COLLECTING)
     {

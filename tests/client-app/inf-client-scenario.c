@@ -100,7 +100,8 @@ inf_client_scenario_lack (InfDesktopNode *node)
       node, "Jobs1.Plan",
       g_variant_new_parsed (
           "({'possible': <false>,"
-          " 'reason': <'4 of 5 hosts found (yew: not accepting jobs); try --nodes 4'>,"
+          " 'reason': <'not enough hosts: 4 of 5 available (yew: not accepting jobs); try --nodes "
+          "4'>,"
           " 'cause': <{'code': <'too-few-hosts'>, 'found': <@u 4>, 'requested': <@u 5>,"
           " 'unusable': <[('yew', {'code': <'not-hosting'>})]>, 'unusable-more': <@u 0>,"
           " 'try': <'nodes'>, 'value': <@t 4>}>},)"));

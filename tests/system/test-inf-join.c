@@ -209,6 +209,7 @@ test_issuer_offline (void)
   g_autofree char *token = grid_invite (grid);
 
   grid_must (grid, "oak", "daemon", "stop", NULL);
+  grid_refused (grid, 3, "cannot reach the founder: ", "elm", "grid", "join", token, NULL);
   grid_refused (grid, 3, "check that the founder's node is running", "elm", "grid", "join", token,
                 NULL);
 }
@@ -374,6 +375,8 @@ test_removed_member (void)
   grid_refused (grid, 125, "not recognized as a member", "ash", "run", "--nodes", "3", "/bin/true",
                 NULL);
   grid_poll (reports_removal, grid, GRID_TIMEOUT_MS, "ash reports its removal");
+  g_autoptr (GridResult) status = grid_call (grid, "ash", "status", NULL);
+  g_assert_nonnull (strstr (status->out, "no: removed from the grid"));
   /* Another user's node may now share this machine. */
   g_assert_false (claims_machine (grid));
   g_assert_false (sees_both_as_dead (grid));

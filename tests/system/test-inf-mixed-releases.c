@@ -69,10 +69,10 @@ test_jobs_need_matching_open_mpi (void)
 
   compute (grid, "oak");
   compute (grid, "ash");
-  grid_refused (grid, 125, "2 of 3 hosts found (ash: has Open MPI 5.0.", "oak", "run", "--nodes",
-                "3", "taskadd", "--generate", "10", NULL);
-  grid_refused (grid, 125, "2 of 3 hosts found (elm: has Open MPI 4.1.", "fir", "run", "--nodes",
-                "3", "taskadd", "--generate", "10", NULL);
+  grid_refused (grid, 125, "not enough hosts: 2 of 3 available (ash: has Open MPI 5.0.", "oak",
+                "run", "--nodes", "3", "taskadd", "--generate", "10", NULL);
+  grid_refused (grid, 125, "not enough hosts: 2 of 3 available (elm: has Open MPI 4.1.", "fir",
+                "run", "--nodes", "3", "taskadd", "--generate", "10", NULL);
   grid_await_no_job_processes (grid);
 }
 

@@ -78,6 +78,7 @@ test_pause_can_stop_jobs (void)
   {
     g_autoptr (GridResult) past = grid_call (grid, "elm", "host", "history", NULL);
     g_assert_nonnull (strstr (past->out, "paused by its owner"));
+    g_assert_null (strstr (past->out, "paused by its owner ("));
   }
   grid_must (grid, "elm", "host", "resume", NULL);
   await_sharing ("ready");

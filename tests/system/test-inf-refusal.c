@@ -128,14 +128,14 @@ test_not_enough_credits (void)
 static void
 test_too_few_hosts (void)
 {
-  EXPECT_REFUSAL (OPTIONS ("--nodes", "2"), "1 of 2 hosts found", "try --nodes 1");
+  EXPECT_REFUSAL (OPTIONS ("--nodes", "2"), "not enough hosts: 1 of 2 available", "try --nodes 1");
 }
 
 static void
 test_the_host_has_left (void)
 {
   grid_must (grid, "elm", "daemon", "stop", NULL);
-  EXPECT_REFUSAL (OPTIONS ("--nodes", "1"), "0 of 1 hosts found", "elm: ");
+  EXPECT_REFUSAL (OPTIONS ("--nodes", "1"), "not enough hosts: 0 of 1 available", "elm: ");
 }
 
 static void

@@ -373,11 +373,11 @@ handshake_dialed (InfLinkSession *session, GError **error)
     }
   const char *name = session->peer_name;
   if (last_error && last_error->code == INF_ERROR_DENIED)
-    g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "node %s rejected the connection: %s", name,
+    g_set_error (error, INF_ERROR, INF_ERROR_DENIED, "%s rejected the connection: %s", name,
                  last_error->message);
   else
     g_set_error (error, INF_ERROR, last_error ? last_error->code : INF_ERROR_UNREACHABLE,
-                 "cannot reach node %s: %s", name, last_error ? last_error->message : "cancelled");
+                 "cannot reach %s: %s", name, last_error ? last_error->message : "cancelled");
   return FALSE;
 }
 

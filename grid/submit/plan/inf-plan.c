@@ -466,7 +466,7 @@ explain_missing_hosts (InfPlan *plan, const InfPlanRequest *request,
   g_variant_dict_insert (&cause, "code", "s", "too-few-hosts");
   g_variant_dict_insert (&cause, "found", "u", n_usable);
   g_variant_dict_insert (&cause, "requested", "u", least.nodes);
-  g_string_append_printf (text, "%u of %u hosts found", n_usable, least.nodes);
+  g_string_append_printf (text, "not enough hosts: %u of %u available", n_usable, least.nodes);
   append_rejections (text, &cause, plan->rejections);
   if (!advise_separate_folders (text, &cause, request, candidates, n_candidates))
     append_suggestion (text, &cause, &least, candidates, n_candidates, n_usable);
@@ -485,7 +485,8 @@ explain_missing_slots (InfPlan *plan, const InfPlanRequest *request,
   g_variant_dict_insert (&cause, "code", "s", "too-many-ranks");
   g_variant_dict_insert (&cause, "found", "u", n_slots);
   g_variant_dict_insert (&cause, "requested", "u", request->ranks);
-  g_string_append_printf (text, "%u of %u slots found", n_slots, request->ranks);
+  g_string_append_printf (text, "not enough free slots: %u of %u available", n_slots,
+                          request->ranks);
   append_rejections (text, &cause, plan->rejections);
   if (!advise_separate_folders (text, &cause, request, candidates, n_candidates))
     g_string_append_printf (text, "; try -n %u", n_slots);

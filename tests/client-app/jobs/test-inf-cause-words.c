@@ -45,6 +45,8 @@ test_losses (void)
   check ("{'code': <'host-stopped'>, 'host': <'elm'>, 'phase': <'staging'>,"
          " 'detail': <'its owner'>}",
          "elm stopped the job while input files were being sent. Details: its owner");
+  check ("{'code': <'host-stopped'>, 'host': <'elm'>, 'phase': <'collecting'>}",
+         "elm stopped the job.");
   check ("{'code': <'host-refused'>, 'host': <'elm'>, 'detail': <'too busy'>}",
          "elm refused the job. Details: too busy");
   check ("{'code': <'launching-timeout'>}", "The program did not start in time.");

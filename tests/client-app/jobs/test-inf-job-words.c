@@ -28,7 +28,7 @@ test_queued_with_known_cause (void)
   InfJobFacts facts;
   g_autofree char *status = NULL;
 
-  init (&facts, "{'state': <'queued'>, 'reason': <'2 of 4 hosts found'>, 'cause':"
+  init (&facts, "{'state': <'queued'>, 'reason': <'not enough hosts: 2 of 4 available'>, 'cause':"
                 " <{'code': <'too-few-hosts'>, 'found': <@u 2>, 'requested': <@u 4>}>}");
   status = inf_job_words_status (&facts);
   g_assert_cmpstr (status, ==, "Waiting: 2 of 4 requested nodes are available.");

@@ -158,13 +158,13 @@ test_errors_name_the_peer (void)
 
   inf_links_set_name_func (client->links, dup_name, (gpointer) "elm");
   g_assert_null (call_endpoint (client, wrong, "echo", "", TIMEOUT_MS, &unreachable));
-  g_assert_true (g_str_has_prefix (unreachable->message, "cannot reach node elm: "));
+  g_assert_true (g_str_has_prefix (unreachable->message, "cannot reach elm: "));
   inf_links_add_method (server->links, "later", INF_LINK_METHOD_MEMBERS, serve_later, &pending,
                         NULL);
   inf_links_add_method (server->links, "echo", INF_LINK_METHOD_MEMBERS, serve_echo, NULL, NULL);
   g_autoptr (GBytes) warm = call (client, server, "echo", "", TIMEOUT_MS, NULL);
   g_assert_null (call (client, server, "later", "", 50, &timeout));
-  g_assert_nonnull (strstr (timeout->message, "node elm "));
+  g_assert_nonnull (strstr (timeout->message, "from elm "));
   wait_until (pending);
   inf_link_call_return (pending, NULL);
 

@@ -76,8 +76,8 @@ test_refuses_when_paused (void)
 {
   Case c = acceptable ();
 
-  c.policy.paused_reason = "until 14:00";
-  assert_refused (&c, "paused by its owner (until 14:00)");
+  c.policy.paused_reason = "paused by its owner";
+  assert_refused (&c, "paused by its owner; try again later");
 }
 
 static void

@@ -241,7 +241,7 @@ test_host_stops_the_job_after_the_program_exited (void)
       &f, (InfJobEvent){ .type = INF_JOB_EVENT_PROGRAM_EXITED, .round = 1, .status = 1 << 8 });
   job_fixture_emit_text (&f, INF_JOB_EVENT_HOST_STOPPED, "oak", INF_ERROR_REFUSED, "paused");
   job_fixture_advance (&f, INF_JOB_FAILED);
-  assert_reason (&f, "host oak stopped the job (paused); the program exited with status 1");
+  assert_reason (&f, "host oak stopped the job (paused)");
 }
 
 static void

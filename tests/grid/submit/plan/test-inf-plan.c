@@ -273,7 +273,8 @@ test_too_few_hosts_suggests_nodes (void)
 
   peers[1].is_alive = FALSE;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
-  g_assert_cmpstr (plan->reason, ==, "1 of 3 hosts found (oak: offline); try --nodes 1");
+  g_assert_cmpstr (plan->reason, ==,
+                   "not enough hosts: 1 of 3 available (oak: offline); try --nodes 1");
   g_autofree char *cause = print_sorted (plan->cause);
   g_assert_cmpstr (cause, ==,
                    "code: 'too-few-hosts'; found: uint32 1; requested: uint32 3; try: 'nodes'; "
@@ -293,7 +294,8 @@ test_too_many_slots_suggests_slots (void)
   peers[1].slots_free = 3;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_cmpstr (plan->reason, ==,
-                   "0 of 2 hosts found (ash: 4 of 4 slots free, 5 needed; oak: 3 of 4 slots free, "
+                   "not enough hosts: 0 of 2 available (ash: 4 of 4 slots free, 5 needed; oak: 3 "
+                   "of 4 slots free, "
                    "5 needed); try --slots 3");
 }
 
@@ -307,9 +309,10 @@ test_low_price_suggests_max_price (void)
   peers[1].price_ucredits = 3000;
   request.max_price_ucredits = 2000;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
-  g_assert_cmpstr (plan->reason, ==,
-                   "1 of 2 hosts found (oak: costs 0.003 credits/s, your limit is 0.002); "
-                   "try --max-price 0.003");
+  g_assert_cmpstr (
+      plan->reason, ==,
+      "not enough hosts: 1 of 2 available (oak: costs 0.003 credits/s, your limit is 0.002); "
+      "try --max-price 0.003");
 }
 
 static void
@@ -323,7 +326,8 @@ test_too_much_memory_suggests_memory (void)
   request.memory_bytes = G_GUINT64_CONSTANT (3) << 30;
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_cmpstr (plan->reason, ==,
-                   "1 of 2 hosts found (oak: 2048 MiB of memory, 3072 needed); try --memory 2048M");
+                   "not enough hosts: 1 of 2 available (oak: 2048 MiB of memory, 3072 needed); try "
+                   "--memory 2048M");
 }
 
 static void
@@ -332,7 +336,8 @@ test_no_hosts_suggests_host_start (void)
   InfPlanRequest request = request_for (1);
   g_autoptr (InfPlan) plan = inf_plan_new (&request, NULL, 0);
 
-  g_assert_cmpstr (plan->reason, ==, "0 of 1 hosts found; run 'infinity host start' on more nodes");
+  g_assert_cmpstr (plan->reason, ==,
+                   "not enough hosts: 0 of 1 available; run 'infinity host start' on more nodes");
 }
 
 static void
@@ -424,8 +429,10 @@ test_ranks_go_to_few_and_cheap_hosts (void)
   assert_planned ((InfPlanRequest){ .ranks = 9 }, "ash:2 oak:7");
   assert_planned ((InfPlanRequest){ .ranks = 11 }, "elm:4 oak:7");
   assert_planned ((InfPlanRequest){ .ranks = 8, .nodes = 3 }, "ash:2 elm:3 oak:3");
-  assert_planned ((InfPlanRequest){ .ranks = 15 }, "14 of 15 slots found; try -n 14");
-  assert_planned ((InfPlanRequest){ .ranks = 13, .nodes = 2 }, "12 of 13 slots found; try -n 12");
+  assert_planned ((InfPlanRequest){ .ranks = 15 },
+                  "not enough free slots: 14 of 15 available; try -n 14");
+  assert_planned ((InfPlanRequest){ .ranks = 13, .nodes = 2 },
+                  "not enough free slots: 12 of 13 available; try -n 12");
 }
 
 static void
@@ -435,9 +442,9 @@ test_hosts_are_chosen_by_name (void)
 
   assert_planned ((InfPlanRequest){ .ranks = 2, .nodes = 2, .hosts = two }, "oak:1 ash:1");
   assert_planned ((InfPlanRequest){ .ranks = 2, .excluded = two }, "elm:2");
-  assert_planned (
-      (InfPlanRequest){ .ranks = 1, .hosts = unknown },
-      "0 of 1 hosts found (yew: no node has this name); run 'infinity peers' to list the hosts");
+  assert_planned ((InfPlanRequest){ .ranks = 1, .hosts = unknown },
+                  "not enough hosts: 0 of 1 available (yew: no node has this name); run 'infinity "
+                  "peers' to list the hosts");
 }
 
 #define ADD(name, func) g_test_add_func ("/plan/" name, func)
