@@ -16,6 +16,8 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
       g_assert_true (inf_job_path_is_safe (file->path));
       g_assert_cmpint (file->kind == INF_LISTED_LINK, ==, file->target != NULL);
     }
+  for (guint i = 0; list && i < list->removed->len; i++)
+    g_assert_true (inf_job_path_is_safe (list->removed->pdata[i]));
   if (list)
     {
       g_autoptr (GBytes) sent = inf_file_list_encode (list);

@@ -16,6 +16,7 @@
 #include "discovery/table/inf-dht-order-message.h"
 #include "discovery/table/inf-dht-page.h"
 #include "discovery/table/inf-dht-proof.h"
+#include "grid/job/inf-file-list.h"
 #include "grid/ledger/inf-account-head.h"
 #include "grid/ledger/inf-entry.h"
 #include "fuzz-grid.h"
@@ -460,6 +461,25 @@ write_chat (void)
   write_chosen_seed ("chat", 5, "response", response_bytes);
 }
 
+static void
+write_file_list (void)
+{
+  g_autoptr (InfFileList) list = inf_file_list_new ();
+  g_autoptr (GBytes) empty = inf_file_list_encode (list);
+  InfListedFile *file = inf_file_list_add (list, "system/controlDict", INF_LISTED_FILE);
+
+  file->mode = 0640;
+  file->object.size_bytes = 3;
+  inf_file_list_add (list, "0", INF_LISTED_DIRECTORY);
+  inf_file_list_add (list, "latest", INF_LISTED_LINK)->target = g_strdup ("system/.hidden");
+  inf_file_list_set_parent_time (list, "system", 1);
+  inf_file_list_add_missing (list, "queue", INF_MISSING_SPECIAL);
+  g_ptr_array_add (list->removed, g_strdup ("state.1"));
+  g_autoptr (GBytes) full = inf_file_list_encode (list);
+  write_seed ("file-list", "empty", empty);
+  write_seed ("file-list", "case", full);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -487,5 +507,6 @@ main (int argc, char **argv)
   write_gossip_state ();
   write_table ();
   write_account_head ();
+  write_file_list ();
   return 0;
 }

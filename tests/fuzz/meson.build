@@ -3,7 +3,8 @@ fuzz_grid_dep = declare_dependency(
   link_with: static_library('fuzz-grid', 'fuzz-grid.c', dependencies: identity_dep),
   dependencies: gossip_dep)
 
-executable('make-seeds', 'make-seeds.c', dependencies: [fuzz_grid_dep, table_dep, grid_chat_dep],
+executable('make-seeds', 'make-seeds.c',
+  dependencies: [fuzz_grid_dep, table_dep, grid_chat_dep, grid_job_dep],
   build_by_default: false)
 
 # There is one target for each decoder of untrusted data: fuzz-NAME.c, with its inputs in

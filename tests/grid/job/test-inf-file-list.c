@@ -71,8 +71,12 @@ test_names_that_leave_the_folder_are_refused (void)
   for (guint i = 0; i < G_N_ELEMENTS (paths); i++)
     {
       g_autoptr (InfFileList) list = inf_file_list_new ();
+      g_autoptr (InfFileList) removal = inf_file_list_new ();
+
       add_file (list, paths[i]);
       assert_refused (list);
+      g_ptr_array_add (removal->removed, g_strdup (paths[i]));
+      assert_refused (removal);
     }
 }
 
