@@ -179,9 +179,9 @@ close_output (int status)
   return status == INF_EXIT_SUCCESS ? INF_EXIT_FAILURE : status;
 }
 
-/* Runs a command whose options end at the first positional argument. It gets the last @n_left
- * arguments of the original @argv, because GLib keeps or removes a "--" depending on what
- * follows it. */
+/* Runs a command whose options end at the first positional argument. @n_left is the number of
+ * positional arguments. They are taken from the end of the original @argv, because GLib's parser
+ * keeps or removes a "--" depending on what follows it. */
 static int
 run_strict (const InfCommand *command, int argc, char **argv, guint n_left, GError **error)
 {
@@ -277,7 +277,8 @@ run_incomplete (char **words)
   return report_error (error, group);
 }
 
-/* Returns the command that is implied when @word is an option or is missing, otherwise NULL. */
+/* Returns the command to run if the first argument, @word, is an option or is missing. Otherwise
+ * returns NULL. */
 static const char *
 command_for_option (const char *word)
 {

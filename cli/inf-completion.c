@@ -95,7 +95,7 @@ add_rows (GPtrArray *candidates, const char *prefix, GVariant *rows)
     }
 }
 
-/* Asks infinityd for the peers, jobs or other objects that @words selects. Returns NULL if
+/* Asks infinityd for the objects of the kind @words, such as peers or jobs. Returns NULL if
  * infinityd is not running; completion never starts it. */
 static GVariant *
 query_node (InfWords words)

@@ -314,8 +314,9 @@ insert_measurement (GVariantDict *dict, const char *prefix, const Measurement *m
  * inf_grid_graph_to_json:
  *
  * Formats the graph as a JSON object. "peers" is the same as in `infinity peers --json`. Each item
- * of "edges" has the ids "a" and "b", the measurements of each end ("a-rtt-us", "a-loss-permille",
- * "b-rtt-us", "b-loss-permille"; -1 if unknown), and "both-known".
+ * of "edges" has the peer ids "a" and "b", the measurements of each end ("a-rtt-us",
+ * "a-loss-permille", "b-rtt-us", "b-loss-permille"; -1 if unknown), and "both-known", which is true
+ * if both round-trip times are known.
  *
  * Returns: (transfer full): the JSON text
  */

@@ -99,7 +99,8 @@ format_loss (GVariant *row)
 }
 
 /* Returns the peer's network coordinate, from which round-trip times are estimated, or NULL. The
- * array holds x, y and height in microseconds and the relative error. It belongs to @ret_owner. */
+ * array holds x, y and height in microseconds and the relative error. It is valid until the
+ * caller unrefs @ret_owner. */
 static const double *
 lookup_coordinate (GVariant *row, GVariant **ret_owner)
 {

@@ -71,7 +71,7 @@ inf_port_report_print (InfDBusNode1 *node)
   while (!result)
     g_main_context_iteration (NULL, TRUE);
   g_clear_handle_id (&timer, g_source_remove);
-  /* The check fails if the node is not connected, which the status already shows. */
+  /* The CheckPort call fails if the node is not connected. The status output already says so. */
   if (!inf_dbus_node1_call_check_port_finish (node, &member, &is_reached, result, NULL)
       || is_reached)
     return;

@@ -224,7 +224,8 @@ wait_until_ready (Start *start, InfAutostartConnect connect, gpointer user_data,
           explain_end (start, error);
           return NULL;
         }
-      /* infinityd listens before it loads its state, and closes the connection if loading fails. */
+      /* Keep waiting if the connection was accepted and then closed. infinityd listens before it
+       * loads its state, and closes the connection if loading fails. */
       if (!inf_error_is_not_found (reason) && !inf_error_is_unreachable (reason))
         {
           g_propagate_error (error, g_steal_pointer (&reason));

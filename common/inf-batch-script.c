@@ -86,7 +86,7 @@ typedef struct
   char *launcher_file;
   char *command;      /* the command that the launcher runs */
   gboolean runs_once; /* the launcher (sbatch, salloc) starts no ranks */
-  gboolean in_sbatch; /* sbatch was called; its options beat directives */
+  gboolean in_sbatch; /* sbatch was called; its options override #SBATCH */
   GString *left_out;  /* options that `infinity run` has no equivalent for */
   char *unknown;      /* unknown option, which may or may not take a value */
 } Scan;
@@ -259,7 +259,8 @@ read_launch (Scan *scan, const InfShellWord *words, guint n_words)
 
   if (scan->launcher || (n_words > 1 && g_strv_contains (queries, words[1].text)))
     return;
-  /* A script that starts itself with mpirun does so only when it isn't a rank yet. */
+  /* Ignore "mpirun $0". A script that relaunches itself this way skips the call when it already
+   * runs as a rank. */
   for (guint i = 1; i < n_words; i++)
     if (g_str_equal (words[i].text, "$0") || g_str_equal (words[i].text, "${0}"))
       return;
@@ -471,7 +472,8 @@ explain (const Scan *scan)
   g_string_append (text, " infinity run");
   for (guint i = 0; i < G_N_ELEMENTS (options); i++)
     {
-      /* Without a launcher, Slurm runs the script once, however many tasks it asks for. */
+      /* Leave out the node and rank counts unless a launcher starts ranks. Without one, Slurm
+       * runs the script once, however many tasks it asks for. */
       gboolean is_count = g_strv_contains ((const char *[]){ "-N", "-n", "--slots", NULL },
                                            options[i].ours ? options[i].ours : "");
       if (scan->settings[i] && ((scan->launcher && !scan->runs_once) || !is_count))

@@ -108,8 +108,9 @@ checkpoint (InfDbSync *self)
 {
   int copied_frames = 0;
 
-  /* Restart the reader's transaction, which stops SQLite from reusing the WAL. The gap is safe,
-   * because the WAL has frames that are not checkpointed yet. */
+  /* Restart the read transaction that stops SQLite from reusing the WAL. SQLite cannot reuse it
+   * between the COMMIT and the BEGIN either, because it still has frames that are not
+   * checkpointed. */
   sqlite3_exec (self->reader, "COMMIT", NULL, NULL, NULL);
   int code = sqlite3_exec (self->reader, "BEGIN; PRAGMA user_version", NULL, NULL, NULL);
   if (code == SQLITE_OK)

@@ -114,7 +114,8 @@ inf_paths_socket (const char *state_dir)
 }
 
 /* Returns whether @path is safe to execute: only root, this user or the owner of the running
- * program can have put it there. The last case covers root as seen from a user namespace. */
+ * executable (@self) can have put it there. The last case is needed inside a user namespace,
+ * where root's files appear to have another owner. */
 static gboolean
 is_trusted (const char *path, const struct stat *self)
 {

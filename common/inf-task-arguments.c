@@ -78,7 +78,8 @@ inf_task_arguments_find_source (GVariant *task, char **args)
 
   for (; input && *args; args++)
     {
-      /* An option after an operand can still ask for standard input: "URL --input -". */
+      /* Keep scanning after a non-option argument, because a later option can still select
+       * standard input, as in "URL --input -". */
       if (**args != '-' || !(*args)[1])
         {
           operand = operand ? operand : *args;

@@ -11,8 +11,9 @@
 
 #define MAX_DEPTH 64
 
-/* A job's tree can be arbitrarily deep, and each level needs a descriptor. Directories below
- * MAX_DEPTH are therefore moved to the top before they are removed. */
+/* The state of a recursive removal. A job's directories can be nested arbitrarily deep, and each
+ * level needs an open descriptor. Directories deeper than MAX_DEPTH are therefore moved into the
+ * top directory before they are removed. */
 typedef struct
 {
   int top_fd;
@@ -34,8 +35,9 @@ move_up (Removal *removal, int dir_fd, const char *name)
     }
 }
 
-/* A job may have taken the permissions off its own directories, and another thread may be removing
- * files too. */
+/* Removes @name recursively. Restores the permissions of directories, because a job may have
+ * revoked them. A missing entry is not an error, because another thread may be removing files
+ * too. */
 static gboolean
 remove_entry (Removal *removal, int dir_fd, const char *name, guint depth)
 {
@@ -43,7 +45,7 @@ remove_entry (Removal *removal, int dir_fd, const char *name, guint depth)
     return TRUE;
   if (errno != EISDIR && errno != EPERM && errno != ENOTEMPTY)
     return FALSE;
-  /* Another user's directory can't be changed, but may still be removable. */
+  /* chmod fails on another user's directory, but removing the directory may still succeed. */
   if (fchmodat (dir_fd, name, 0700, 0) != 0 && errno == ENOENT)
     return TRUE;
   if (unlinkat (dir_fd, name, AT_REMOVEDIR) == 0 || errno == ENOENT)

@@ -74,7 +74,7 @@ inf_copy_tracker_new (void)
   return g_object_new (INF_TYPE_COPY_TRACKER, NULL);
 }
 
-/* An empty @id never matches. */
+/* Finds the copy that @client started with @id. An empty @id never matches. */
 static Entry *
 find (InfCopyTracker *self, gpointer client, const char *id)
 {

@@ -12,7 +12,7 @@ struct _InfDeparture
   guint timer;
   gboolean stop_requested; /* stop running jobs instead of letting them finish */
   gboolean is_stopping;    /* the disconnect can no longer be cancelled */
-  gboolean is_ended;       /* inf_departure_end() was called; skip @funcs */
+  gboolean is_ended;       /* inf_departure_end() was called; don't call @funcs */
   gboolean locks;          /* lock the node's identity once disconnected */
   GPtrArray *waiters;      /* of GTask: callers waiting for the disconnect */
 };

@@ -106,7 +106,7 @@ begin_guess (InfIdentity *self, Work *work, GError **error)
   return inf_lockout_save (&self->lockout, self->state_dir, error);
 }
 
-/* Takes ownership of @work. On success, work->done completes @task. */
+/* Runs @work in a thread and takes ownership of it. If it succeeds, work->done completes @task. */
 static void
 start_work (InfIdentity *self, GTask *task, Work *work)
 {
@@ -258,8 +258,8 @@ inf_identity_unlock_async (InfIdentity *identity, const char *passphrase, gboole
   start_work (identity, task, work);
 }
 
-/* Creates an operation on an unlocked identity. If it has a passphrase, the caller must supply
- * that again. */
+/* Creates a passphrase operation on an unlocked identity. If the identity has a passphrase, the
+ * operation checks @passphrase against it. */
 static Work *
 new_proof (InfIdentity *self, const char *passphrase)
 {
@@ -280,7 +280,8 @@ static void
 changed (InfIdentity *self, GTask *task, Work *work)
 {
   GError *error = NULL;
-  gboolean is_done = inf_identity_require_unlocked (self, &error); /* it may be locked by now */
+  gboolean is_done
+      = inf_identity_require_unlocked (self, &error); /* the identity may be locked by now */
 
   if (is_done)
     {

@@ -197,8 +197,8 @@ inf_identity_open (InfIdentity *self, InfKeypair *keypair)
   inf_identity_emit_changed (self);
 }
 
-/* Takes ownership of @file. Saves it first, so that the node never uses an identity that is not
- * on disk. */
+/* Makes @file the node's identity, unlocked with @keypair. Saves @file first, so that the node
+ * never uses an identity that is not on disk. Takes ownership of @file. */
 gboolean
 inf_identity_adopt (InfIdentity *self, InfIdentityFile *file, InfKeypair *keypair, GError **error)
 {

@@ -34,8 +34,8 @@ unref (InfInviteFile *file)
   g_free (file);
 }
 
-/* An overloaded founder returns DENIED, as it does for a forged invite, so that error is retried
- * until the invite expires. */
+/* Returns whether the join should be retried. An overloaded founder returns DENIED, as it does
+ * for a forged invite, so that error is retried until the invite expires. */
 static gboolean
 may_work_later (const GError *error)
 {

@@ -37,8 +37,9 @@ is_reachable (InfNode *self)
   return FALSE;
 }
 
-/* The timer is restarted only in the "connecting" state. Only there does the reported reason
- * change with time, from "searching" to "no-response". */
+/* Recomputes the connection state. The timer is restarted only in the "connecting" state,
+ * because only there does the reported reason change with time, from "searching" to
+ * "no-response". */
 static gboolean
 on_state_timer (gpointer user_data)
 {
@@ -56,7 +57,8 @@ update_later (InfNode *self, guint wait_ms)
     self->state_timer = g_timeout_add (wait_ms, on_state_timer, self);
 }
 
-/* Batches updates, because many peers often join or leave together. */
+/* Calls inf_node_update_state() after a short delay. This batches updates, because many peers
+ * often join or leave together. */
 void
 inf_node_update_state_soon (InfNode *self)
 {

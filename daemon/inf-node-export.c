@@ -30,8 +30,8 @@ on_exported (GObject *source, GAsyncResult *result, gpointer user_data)
   GError *error = NULL;
   g_autoptr (GBytes) data = inf_identity_export_finish (identity, result, &error);
 
-  /* Mark the identity as moved only once the export exists. If the client then fails to save it,
-   * the identity can be reclaimed. */
+  /* Mark the identity as moved only after the export data has been created. If the client then
+   * fails to save the data, the user can still run `infinity identity unlock --reclaim`. */
   if (!data || (wanted->moves && !inf_identity_mark_moved (identity, &error)))
     {
       g_task_return_error (task, error);
@@ -75,7 +75,7 @@ on_checked (GObject *source, GAsyncResult *result, gpointer user_data)
   InfNode *self = g_task_get_source_object (task);
   GError *error = NULL;
 
-  /* The node may have been locked or disconnected during the check. */
+  /* The node may have been locked or disconnected while the passphrase was being checked. */
   if (!inf_identity_finish (INF_IDENTITY (source), result, &error)
       || !inf_identity_require_unlocked (self->identity, &error))
     g_task_return_error (task, error);

@@ -48,8 +48,8 @@ is_idle (InfNode *self)
   return inf_job_queue_count_active (inf_session_get_jobs (self->session)) == 0 && leases->len == 0;
 }
 
-/* Leaves the current grid without asking if no other node has joined it, because such a grid
- * only served to run jobs locally. Fails for any other grid. */
+/* Leaves the current grid without confirmation if no other node has joined it, because such a
+ * grid only served to run jobs locally. Fails for any other grid. */
 static gboolean
 leave_if_alone (InfNode *self, GError **error)
 {

@@ -33,7 +33,7 @@ struct _InfNode
   char *blocked_reason;     /* why this node cannot host jobs, or NULL */
   InfSession *session;      /* NULL while disconnected or not in a grid */
 
-  InfOwner *owner; /* decides from the owner's rules when to host */
+  InfOwner *owner; /* applies the owner's rules for when to host jobs */
   InfUsageMonitor *resources;
   InfAbsence *absence;
   InfApproval *requests; /* lease requests that await the owner's approval */

@@ -144,7 +144,7 @@ open_stores (InfNode *self, GError **error)
   g_signal_connect_object (self->identity, "opened", G_CALLBACK (on_identity_opened), self, 0);
   self->results = inf_results_new (results);
   self->tasks = inf_task_catalog_load (tasks);
-  /* The result writer must first pin the stored files that it still needs, because
+  /* Create the result writer first, so that it protects the stored files that it still needs.
    * inf_node_init_files() removes unused files from the store. */
   self->result_writer = inf_result_writer_new (self->results, self->store, self->job_store);
   inf_node_init_files (self);
@@ -448,8 +448,8 @@ on_copies_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
       g_task_return_boolean (task, TRUE);
       return;
     }
-  /* The output files of hosted jobs do not survive a restart, so give submitters time to
-   * download them. */
+  /* The output files of hosted jobs do not survive a restart of infinityd, so give submitters
+   * time to download them. */
   gboolean has_leases = !inf_host_service_is_idle (inf_session_get_host_service (node->session));
   inf_session_stop_async (node->session, "is shutting down",
                           has_leases ? INF_SESSION_STOP_TIMEOUT_MS : 0, on_session_stopped,

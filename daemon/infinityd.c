@@ -74,7 +74,8 @@ restart_when_idle (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* A node with a passphrase does not restart automatically, because it would come back locked. */
+/* Called when the executable is replaced or removed. A node whose identity has a passphrase does
+ * not restart automatically after an update, because it would come back locked. */
 static void
 on_updated (gboolean is_removed, gpointer user_data)
 {

@@ -8,7 +8,7 @@ struct _InfLab
   char *dir;
   guint n_hosts;
   char **hosts;
-  int owner_fd;        /* closing this socket stops the lab; -1 if not owned */
+  int owner_fd;        /* closing this socket stops the lab; -1 if not open */
   GPid supervisor_pid; /* the process that runs the lab; 0 unless it is our child */
 };
 

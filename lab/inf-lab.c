@@ -225,7 +225,7 @@ append_crashes (InfLab *lab, const char *host, GString *report)
 /**
  * inf_lab_stop:
  * @error: %INF_ERROR_FAILED, with a log excerpt, if a node died from a signal other than SIGKILL or
- *   logged a sanitizer report. The lab is still stopped.
+ *   logged a sanitizer report. The lab is stopped in that case too.
  *
  * Kills all processes in the lab's hosts and removes their files.
  *
@@ -254,7 +254,8 @@ inf_lab_stop (InfLab *lab, GError **error)
  * inf_lab_free:
  * @lab: (nullable) (transfer full)
  *
- * Frees @lab. If it was started without `keep`, also stops it and waits until it has stopped.
+ * Frees @lab. If the lab was started without `keep` in its #InfLabConfig, also stops the lab and
+ * waits until it has stopped.
  */
 void
 inf_lab_free (InfLab *lab)
@@ -303,8 +304,8 @@ inf_lab_get_n_hosts (InfLab *lab)
 /**
  * inf_lab_get_supervisor_pid:
  *
- * Returns: the ID of the process that runs the lab (its supervisor), or 0 unless this process
- *   started the lab without `keep`
+ * Returns: the ID of the process that runs the lab (its supervisor) if this process started the lab
+ *   without `keep` in its #InfLabConfig, otherwise 0
  */
 GPid
 inf_lab_get_supervisor_pid (InfLab *lab)

@@ -197,8 +197,8 @@ inf_client_free (InfClient *client)
   g_free (client);
 }
 
-/* Creates a proxy on first use, because loading its properties costs a round trip. All proxies
- * are returned as (transfer none). */
+/* Creates a proxy on first use, because loading its properties costs a round trip. This function
+ * and the getters below return their proxies as (transfer none). */
 
 static gpointer
 ensure_proxy (InfClient *client, InfContractPart part, GDBusProxyFlags flags, GError **error)

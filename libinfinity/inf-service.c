@@ -31,7 +31,7 @@ struct _InfService
   guint retry_ms;
   guint n_pending;           /* proxies still being initialized */
   gboolean should_autostart; /* start infinityd if it is not running */
-  guint n_holds;             /* callers of inf_service_hold_samples() */
+  guint n_holds;             /* active inf_service_hold_samples() subscriptions */
   guint n_peer_holds;
 
   GDBusConnection *connection;

@@ -82,7 +82,8 @@ inf_result_notice_add_patterns (GString *notice, const InfManifest *manifest)
   g_autoptr (GPtrArray) unmatched = g_ptr_array_new_with_free_func (g_free);
   gboolean has_outputs = manifest->outputs->len > 0;
 
-  /* If the job failed without any output, the failure is the better explanation. */
+  /* If the job failed or was cancelled without any output, don't warn: that already explains why
+   * no file matches. */
   if (!has_outputs && !g_str_equal (manifest->state, "done"))
     return;
   for (char **pattern = manifest->output_patterns; *pattern; pattern++)

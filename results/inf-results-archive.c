@@ -277,8 +277,8 @@ open_archive (Archiving *archiving, guint kind, GError **error)
          || set_archive_error (archiving, error);
 }
 
-/* File names are UTF-8 regardless of the process locale. libarchive uses the thread's locale, so
- * this switches it. */
+/* Writes the whole archive. File names are UTF-8 regardless of the process locale, so this
+ * temporarily switches the thread's locale, which libarchive uses, to C.UTF-8. */
 static gboolean
 write_all (Archiving *archiving, GBytes *json, guint kind, GError **error)
 {

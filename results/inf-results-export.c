@@ -135,7 +135,8 @@ may_overwrite (Export *export, Item *item, gboolean is_named)
   const InfManifestInput *input = inf_manifest_find_input (export->manifest, item->output.path);
   gboolean is_forced_by_name = export->force && is_named;
 
-  /* Python recreates its bytecode, so a stale copy is no conflict. */
+  /* Keep an existing .pyc file without reporting a conflict, because Python recreates stale
+   * bytecode. */
   if (g_str_has_suffix (item->output.path, ".pyc") && !is_forced_by_name)
     return FALSE;
   if (is_program (export, item) && !is_forced_by_name)
@@ -502,7 +503,8 @@ run_export (Export *export, const char *const *outputs, GError **error)
       inf_copy_expect (export->copy, item->output.size_bytes);
     }
   g_autoptr (GHashTable) new_directories = list_new_directories (export, to_write);
-  /* Check for cancellation first, because a cancelled comparison looks like a conflict. */
+  /* Check for cancellation first. If decide() was cancelled while it compared two files, it has
+   * wrongly recorded a conflict. */
   gboolean ok = inf_copy_advance (export->copy, 0, error)
                 && (to_write->len == 0 || write_items (export, to_write, error));
   if (ok)

@@ -9,9 +9,9 @@
 /**
  * inf_mpi_wait:
  *
- * Waits for @request like MPI_Wait(), but sleeps during long waits. A rank may wait for seconds
- * while another one multiplies, possibly on the same core, so busy-waiting would waste the host's
- * CPU time.
+ * Waits for @request like MPI_Wait(), but sleeps during long waits. In taskmult, a rank may wait
+ * for seconds while another rank multiplies large integers, possibly on the same core. Busy-waiting
+ * would waste the host's CPU time.
  */
 void
 inf_mpi_wait (MPI_Request *request)

@@ -330,8 +330,8 @@ write_report (const InfPingReport *report, const Options *options, InfTaskError 
 }
 
 /* Returns the time to spend on each pair of ranks, and prints an estimate of the total time.
- * Collective. The estimate adds the latency of a barrier, because distant ranks take longer than
- * the time allowed. */
+ * Collective. The estimate includes the network latency, measured with a barrier, because a pair
+ * with high latency overruns its allotted time. */
 static double
 choose_pair_s (const InfTask *task, bool is_quiet)
 {

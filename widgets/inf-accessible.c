@@ -76,8 +76,8 @@ inf_accessible_follow_stack (GtkWidget *stack)
 static void
 hide_unrevealed (GObject *revealer, GParamSpec *pspec, gpointer user_data)
 {
-  /* Hide the child, not the revealer. The revealer stays mapped, so GTK 4.18 would reset its
-   * state. */
+  /* Hide the child, not the revealer. The revealer stays mapped, so GTK 4.18 would reset the
+   * revealer's accessible "hidden" state. */
   GtkWidget *child = gtk_revealer_get_child (GTK_REVEALER (revealer));
 
   gtk_accessible_update_state (GTK_ACCESSIBLE (child), GTK_ACCESSIBLE_STATE_HIDDEN,

@@ -16,9 +16,9 @@ wrap_labels (GtkWidget *widget)
 /**
  * inf_message_dialog_new:
  *
- * Like adw_message_dialog_new(), with a workaround for libadwaita 1.7. That version has the heading
- * in two sizes and measures each at the minimum width of the other. If those widths differ, GTK
- * logs dozens of warnings per dialog.
+ * Like adw_message_dialog_new(), with a workaround for libadwaita 1.7. That version has two heading
+ * labels in different font sizes, and measures each at the minimum width of the other. If those
+ * widths differ, GTK logs dozens of warnings per dialog.
  *
  * Returns: (transfer none): an #AdwMessageDialog
  */

@@ -75,7 +75,8 @@ static int
 run_start (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
-  /* Open a new D-Bus connection, so that the cached state includes the change. */
+  /* Open a new D-Bus connection, so that the proxy's cached State property shows that hosting
+   * has started. */
   InfDBusHost1 *host = set_hosting (TRUE, error) ? open_host (&client, error) : NULL;
   GVariant *state = host ? inf_dbus_host1_get_state (host) : NULL;
   const char *reason = "";

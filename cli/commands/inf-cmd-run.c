@@ -201,7 +201,7 @@ find_task_source (GVariant *task, GVariant *spec)
 
   g_variant_lookup (spec, "args", "^as", &args);
   InfTaskSource source = inf_task_arguments_find_source (task, args);
-  /* infinityd uses the --input file as the task's input. */
+  /* If the task's arguments name no input, infinityd uses the --input file. */
   return source == INF_TASK_SOURCE_MISSING && has_inputs ? INF_TASK_SOURCE_FILE : source;
 }
 
@@ -242,8 +242,8 @@ check_submit_input (GVariant *task, GVariant *spec, GError **error)
   InfTaskSource source = task ? find_task_source (task, spec) : INF_TASK_SOURCE_OTHER;
   gboolean may_lack_input = source == INF_TASK_SOURCE_MISSING || source == INF_TASK_SOURCE_UNKNOWN;
 
-  /* Without its input, the task would silently generate random data. So fail even if standard
-   * input may be meant for the calling script. */
+  /* Without its input, the task would silently generate random data. So fail even if the data on
+   * standard input might be intended for the calling script instead. */
   if (source == INF_TASK_SOURCE_STDIN
       || (may_lack_input && inf_run_input_probe () != INF_RUN_INPUT_NONE))
     {

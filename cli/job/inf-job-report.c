@@ -234,7 +234,7 @@ append_result (GString *text, GVariant *job)
 }
 
 /* Returns why the job ended. The reason may quote the program's last output line; that quote is
- * removed if the line is already in @printed. */
+ * removed if the line occurs in @printed, the error output that the user has just seen. */
 static char *
 remove_quote (GVariant *job, const char *printed)
 {

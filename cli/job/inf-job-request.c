@@ -193,7 +193,7 @@ refuse_misplaced (const char *program, const char *option, GError **error)
   return TRUE;
 }
 
-/* The kind of an option, according to the task's description. */
+/* The kind of a built-in task's option, according to the task's entry in Jobs1.ListTasks. */
 typedef enum
 {
   OPTION_UNKNOWN,

@@ -100,7 +100,8 @@ describe_wait (InfJobStatus *status, GVariant *job, gint64 now_us)
 
   if (!*reason)
     {
-      /* A queued job passes through these states each time it tries to get hosts. */
+      /* Keep the wait reason during planning and leasing. A queued job passes through these
+       * states each time it tries to get hosts. */
       if (!has_state (job, "planning") && !has_state (job, "leasing"))
         g_clear_pointer (&status->wait_reason, g_free);
       return NULL;

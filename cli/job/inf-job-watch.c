@@ -489,7 +489,8 @@ send_submission (InfJobWatch *watch, GVariant *spec, InfRunInput *input, GError 
 static gboolean
 report_error (InfJobWatch *watch, GError **error)
 {
-  /* With --quiet and no error, no message follows, so leave the program's last line as it is. */
+  /* With --quiet and no error, no message follows, so do not add a newline to the program's
+   * output. */
   if (watch->status || watch->error)
     prepare_message (watch);
   if (!watch->error)

@@ -39,7 +39,8 @@ inf_log_output_new (int fd)
   if (fstat (fd, &own) == 0 && fstat (STDERR_FILENO, &errors) == 0)
     {
       output->is_pipe = S_ISFIFO (own.st_mode) || S_ISSOCK (own.st_mode);
-      /* /dev/tty is the same terminal under another inode. */
+      /* Also accept any two terminals, because /dev/tty is the same terminal under another
+       * inode. */
       output->shares_stderr = (own.st_dev == errors.st_dev && own.st_ino == errors.st_ino)
                               || (isatty (fd) && isatty (STDERR_FILENO));
     }

@@ -315,8 +315,8 @@ on_copy_changed (InfCopyOp *op, gpointer user_data)
  * @state: "adding" or "saving"
  * @name: the file name to display
  *
- * Shows a copy into or out of the node's file store in the transfer list, until
- * inf_client_files_end_copy() is called.
+ * Adds a row to the transfer list for copying a file into or out of the node's file store. The row
+ * stays until inf_client_files_end_copy() is called.
  *
  * Returns: (transfer none): an operation that has not started yet
  */

@@ -2,7 +2,7 @@
 
 #include "libinfinity/inf-keyed-list.h"
 
-/* The shortest text that is searched for in the grid. Shorter prefixes match too many files. */
+/* The minimum length of a grid-wide search. Shorter prefixes match too many files. */
 #define MIN_SEARCH_CHARS 2
 
 /**

@@ -4,8 +4,8 @@
 
 #include <glib/gi18n.h>
 
-/* A pair of hosts is shown as slow or very slow from these multiples of the fastest pair's time.
- * Keep them in sync with the legend text. */
+/* A pair of hosts is shown as slow or very slow if its time is at least this many times that of
+ * the fastest pair. Keep the factors in sync with the legend text. */
 #define SLOW_FACTOR 2
 #define VERY_SLOW_FACTOR 5
 #define NAME_CHARS 12

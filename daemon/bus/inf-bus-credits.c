@@ -2,8 +2,9 @@
 
 #include "inf-dbus.h"
 
-/* Runs on every ledger change, so that the properties already include a job's cost when a client
- * sees the job end. The skeleton merges all changes of one main loop iteration into one signal. */
+/* Updates the D-Bus properties on every ledger change, so that they already include a job's cost
+ * when a client sees the job end. The skeleton merges all changes of one main loop iteration
+ * into one signal. */
 static void
 export_properties (InfNode *node, gpointer user_data)
 {

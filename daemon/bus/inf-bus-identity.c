@@ -4,8 +4,8 @@
 #include "common/inf-wire.h"
 #include "inf-dbus.h"
 
-/* Passphrases are not stored here. Each is in memory twice: in the D-Bus message, which GDBus
- * frees without wiping, and in the node, which wipes it. */
+/* This file stores no passphrases. A passphrase is in memory twice: in the D-Bus message, which
+ * GDBus frees without wiping, and in the node's own copy, which is wiped after use. */
 
 static void
 export_properties (InfNode *node, gpointer user_data)

@@ -90,7 +90,7 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_db_when_saved (on_submission_saved, invocation);
 }
 
-/* Takes ownership of @in, which may be %NULL. */
+/* Submits the job. Takes ownership of @in, the job's standard input, which may be %NULL. */
 static void
 submit (GDBusMethodInvocation *invocation, InfNode *node, InfJobSpec *spec, InfJobStdin *in,
         const char *copy_id)

@@ -82,7 +82,8 @@ handle_create_grid (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, c
   return TRUE;
 }
 
-/* The founder's reply already has the type of the D-Bus method's result. */
+/* Forwards the founder's reply to the D-Bus caller. The reply already has the type of the
+ * method's result. */
 static void
 on_founder_reply (GObject *source, GAsyncResult *result, gpointer invocation)
 {

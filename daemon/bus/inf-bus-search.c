@@ -141,10 +141,9 @@ choose_path (const Fetch *fetch, GPtrArray *findings, const InfObjectId *id)
   return g_build_filename (fetch->to, inf_file_name_is_safe (name) ? name : hex, NULL);
 }
 
-/* Returns the name under which to list the downloaded file. "" means that the file keeps its
- * name if this node already has it, and otherwise gets the name that the sending peer uses. A
- * peer can share the same content under several names, so prefer the name that the user asked
- * for. */
+/* Returns the name under which to list the downloaded file. A peer can share the same content
+ * under several names, so prefer the name that the user asked for. "" means that a file that
+ * this node already has keeps its name, and a new file gets the name that the sending peer uses. */
 static const char *
 choose_name (const Fetch *fetch, GPtrArray *findings, const InfObjectId *id)
 {

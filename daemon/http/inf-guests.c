@@ -16,7 +16,7 @@ struct _InfGuests
   InfNode *node;
   GHashTable *by_name;
   SoupSession *session;
-  GCancellable *stopped; /* cancels waiting callers when this object is freed */
+  GCancellable *stopped; /* cancelled on free, to end pending check calls */
 };
 
 /* The health check states of a guest:

@@ -15,7 +15,7 @@
 typedef struct
 {
   int fd;
-  int socket_fd;    /* a dup() for the thread; libsoup may close its own */
+  int socket_fd;    /* dup() of the socket, which libsoup may close */
   gboolean is_over; /* the message has finished or was aborted */
   gboolean is_writing;
   GBytes *next; /* a chunk that was read but not yet passed to libsoup */
@@ -159,7 +159,7 @@ on_loaded (GObject *source, GAsyncResult *result, gpointer user_data)
   soup_server_message_unpause (message);
 }
 
-/* libsoup pauses the message itself if there is no next chunk. */
+/* Writes the next chunk if it has been read. Otherwise libsoup pauses the message by itself. */
 static void
 on_part_written (SoupServerMessage *message, Sending *sending)
 {

@@ -28,10 +28,10 @@ struct _InfHttpCall
 
   guint status;
   GPtrArray *headers; /* alternating names and values */
-  GVariant *value;    /* the body as JSON; unless @text or @fd is set */
+  GVariant *value;    /* response to send as JSON, unless @text or @fd is set */
   GBytes *text;
   int fd;
-  const char *type; /* the media type of text or fd */
+  const char *type; /* the media type of @text or @fd */
   guint64 size_bytes;
 };
 

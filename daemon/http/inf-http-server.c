@@ -134,8 +134,8 @@ is_last_request (SoupServerMessage *message)
                                                "Connection", "close");
 }
 
-/* Only files support ranges. For other responses, libsoup would accept ranges beyond the end,
- * and repeat the body for each of thousands of ranges. */
+/* Removes the Range header, which only file responses support. For other responses, libsoup
+ * would accept ranges beyond the end, and repeat the body for each of thousands of ranges. */
 static void
 ignore_ranges (SoupServerMessage *message)
 {
@@ -417,8 +417,8 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
 
   soup_message_headers_append (response, "Cache-Control", "no-store");
   soup_message_headers_append (response, "X-Content-Type-Options", "nosniff");
-  /* Announce the close (RFC 9112, section 9.6). libsoup does not, and some clients treat that as
-   * an error. */
+  /* Send "Connection: close" (RFC 9112, section 9.6). libsoup closes the connection without it,
+   * and some clients treat that as an error. */
   /* Also close connections made by inf_http_server_connect(). libsoup 3.2 would leak them, and
    * the workaround in inf-soup-leaks.c sees only connections from a listening socket. */
   if (is_last_request (message) || (server->port == 0 && inf_soup_leaks_connections ()))
@@ -795,7 +795,8 @@ accept_own (gpointer user_data)
       return G_SOURCE_REMOVE;
     }
   /* libsoup requires an IP address, even for a Unix socket, and does not expose the socket
-   * later. Use a dummy address and attach the socket to it. */
+   * later. Use a dummy address, and store the socket as object data on that address for
+   * get_socket(). */
   g_autoptr (GSocketAddress) address = g_inet_socket_address_new_from_string ("127.0.0.1", 0);
   g_autoptr (GSocketConnection) stream = g_socket_connection_factory_create_connection (socket);
   g_object_set_data_full (G_OBJECT (address), OWN_SOCKET, g_object_ref (socket), g_object_unref);

@@ -46,7 +46,7 @@ accepted_free (Accepted *accepted)
   g_free (accepted);
 }
 
-/* Frees a connection that libsoup has leaked. A connection that is still in use has two
+/* Frees the connection if libsoup has leaked it. A connection that is still in use has two
  * references besides ours: the server's and a message's. */
 static void
 drop_if_leaked (Accepted *accepted)

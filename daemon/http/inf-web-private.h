@@ -19,7 +19,7 @@ struct _InfWeb
   /* The servers that give the ranks of running jobs access to the distributed hash table. The key
    * is the GCancellable of the job's attempt; the value is a JobServer. */
   GHashTable *job_servers;
-  char *key_prefix; /* in a job's server: prefix of the DHT keys it may write */
+  char *key_prefix; /* job servers only: prefix of the writable DHT keys */
 };
 
 #define INF_WEB_BYTES_TYPE "application/octet-stream"

@@ -72,8 +72,8 @@ connect_rank (const guint8 *job_id, GCancellable *attempt, gpointer web, GError 
   return server ? inf_http_server_connect (server->web.server, error) : -1;
 }
 
-/* Registers the function that connects ranks to their hash table server. This is needed after
- * every connect, because the node then creates a new #InfJobNet. */
+/* Registers the function that connects ranks to their hash table server. This is needed each
+ * time the node connects to its grid, because it then creates a new #InfJobNet. */
 static void
 on_grid_changed (InfNode *node, InfWeb *web)
 {

@@ -104,8 +104,8 @@ on_withdrawn (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Defers to an idle callback, because the call cannot be freed inside its own "cancelled"
- * handler. */
+/* Withdraws the request from an idle callback, because the call cannot be freed inside its own
+ * "cancelled" handler. */
 static void
 on_cancelled (GCancellable *cancellable, gpointer user_data)
 {

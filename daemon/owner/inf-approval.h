@@ -9,8 +9,9 @@
 /**
  * InfApproval:
  *
- * Holds lease requests that need the owner's approval. A request is held for as long as the
- * submitter's call allows; after that the submitter is told to retry.
+ * Holds lease requests that need the owner's approval. The reply is delayed until the owner
+ * decides, or until the submitter's call is about to time out. In that case the submitter is told
+ * to retry.
  */
 typedef struct _InfApproval InfApproval;
 

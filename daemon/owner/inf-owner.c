@@ -17,12 +17,12 @@ struct _InfOwner
   InfOwnerRules rules;
   InfOwnerVerdict verdict;
   InfIdleWatch *idle_watch;
-  InfMachineClaim *claim; /* keeps other users' nodes from hosting; NULL if off */
+  InfMachineClaim *claim; /* exclusive right to host; NULL if hosting is off */
   guint timer;
 
   InfCpuTimes times; /* the machine's CPU times at the last sample */
   guint64 jobs_ticks;
-  double busy_percent; /* average CPU load without jobs; -1 until two samples */
+  double busy_percent; /* average CPU load excluding jobs; -1 if not known yet */
 };
 
 static void

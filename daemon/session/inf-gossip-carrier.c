@@ -123,7 +123,7 @@ on_call (InfLinkCall *call, gpointer data)
   Peer *peer = g_hash_table_lookup (carrier->peers, &id);
 
   inf_link_call_return (call, NULL);
-  /* The peer is evidently reachable, so end the backoff. */
+  /* The peer has just sent a datagram, so it is reachable. End the backoff. */
   if (peer)
     peer->paused_until_us = 0;
   if (carrier->gossip)

@@ -15,7 +15,7 @@ struct _InfHeadPublisher
   InfLedger *ledger;
   char *key;
   guint timer;
-  GBytes *entry;            /* ledger entry being published; delays freeing */
+  GBytes *entry;            /* the entry being published; NULL if none */
   guint64 settled_ucredits; /* credits paid plus earned, at the last update */
   gboolean is_failing;
 };

@@ -260,7 +260,7 @@ typedef struct
   GBytes *inputs;     /* encoded list of the input files; NULL if it was lost */
   GPtrArray *parts;   /* of InfJobPart: each host's output, last attempt */
   GPtrArray *earlier; /* of InfJobPart: output of earlier attempts, added last */
-  GHashTable *rounds; /* path → last InfJobPart.round to write or remove it */
+  GHashTable *rounds; /* path → last round that wrote or removed the file */
   char *log;          /* the path of the log; NULL if the program never ran */
   char *to;           /* the folder to copy the outputs to, or NULL */
   InfJobSpec *spec;
@@ -268,7 +268,7 @@ typedef struct
   gboolean is_copied; /* all outputs were copied */
   gboolean has_lost_data;
   GString *notice;
-  char **puts;        /* KEY=OUTPUT pairs for the DHT; NULL unless successful */
+  char **puts;        /* KEY=OUTPUT pairs for the DHT; NULL unless job succeeded */
   GHashTable *values; /* DHT key → GBytes, read from the files in @puts */
 } Writing;
 
@@ -399,7 +399,8 @@ has_match (const Writing *writing)
   return FALSE;
 }
 
-/* Returns: how many of the files missing from @parts are temporary or have no content */
+/* Counts the files missing from @parts whose absence loses no data, because they are temporary
+ * or have no content to copy. */
 static guint64
 count_harmless (const Writing *writing, const GPtrArray *parts)
 {

@@ -379,8 +379,8 @@ start_enrollment (gpointer owner, GError **error)
                                      self->parts.membership, self->parts.state_dir, error);
 }
 
-/* The "host" service runs the leases on this node. The services that monitor the leases follow
- * it. */
+/* The "host" service runs the leases on this node. The services that monitor the leases are
+ * defined below it. */
 
 static gpointer
 start_host (gpointer owner, GError **error)

@@ -17,8 +17,8 @@ static const char tables[]
       "  ended INTEGER, price INTEGER, earned INTEGER);"
       "CREATE INDEX leases_by_end ON leases (ended);";
 
-/* The ids of running leases, which are saved but left out of listings. The table is temporary,
- * so after a crash those leases are listed. */
+/* A table of the ids of running leases. Their records are saved but left out of listings. The
+ * table is temporary, so after a crash it is empty and those leases are listed. */
 static const char running_table[] = "CREATE TEMP TABLE running (id TEXT PRIMARY KEY)";
 
 static const InfDbSchema schema

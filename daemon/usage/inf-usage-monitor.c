@@ -101,8 +101,8 @@ read_processes_in_thread (gpointer queue)
 }
 
 /* Reads /proc in a thread, because reading blocks on a process that is in exec(), which may
- * itself be waiting for a shared folder. Returns a new tree, or %NULL while the thread is
- * blocked. */
+ * itself be waiting for a shared folder. Returns a new process tree, or %NULL while the thread
+ * is blocked. */
 static InfProcessTree *
 read_processes (InfUsageMonitor *self)
 {

@@ -212,8 +212,8 @@ describe_some (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* A node that is not in a grid returns an empty list, not an error, so that status commands
- * work. */
+/* Selects the jobs to list. A node that is not in a grid returns an empty list, not an error, so
+ * that status commands work. */
 static gboolean
 select_rows (Listing *listing, const char *filter, guint offset, guint limit, GError **error)
 {

@@ -231,9 +231,9 @@ on_upload_changed (gboolean is_finished, gpointer user_data)
     }
 }
 
-/* Finds the download in progress whose chunks can serve @request. Two submitters may stage the
- * same file on this node at once, so it prefers the download that uses the same seeder as the
- * requesting peer. */
+/* Finds the download in progress whose chunks can serve @request. This node may be downloading
+ * the same input file from two submitters at once, so prefer the download that uses the same
+ * seeder as the requesting peer. */
 static const InfPartialOffer *
 find_offer (InfFileServer *self, const InfChunkRequest *request)
 {

@@ -27,7 +27,7 @@ struct _InfFiles
   InfPeerId peer;
   GHashTable *arrived;     /* set of InfObjectId downloaded on behalf of @peer */
   GHashTable *peers;       /* InfPeerId → per-peer InfFiles, borrowed */
-  InfSwarmContext context; /* pointers in it are owned by the main instance */
+  InfSwarmContext context; /* its pointers belong to the main InfFiles */
   InfFilesConfig config;
   InfFetchPlan *plan;
   GHashTable *requests; /* request id → Request */
@@ -560,7 +560,8 @@ advance_later (gpointer files)
   return G_SOURCE_REMOVE;
 }
 
-/* Defers the work, because disconnecting a handler during its own emission would deadlock. */
+/* Handles the cancellation in an idle callback. Completing the fetch disconnects this handler,
+ * which would deadlock while the handler is running. */
 static void
 on_cancelled (GCancellable *cancellable, gpointer user_data)
 {
@@ -622,7 +623,8 @@ inf_files_fetch_async (InfFiles *files, InfEndpoint *source, const InfObject *ob
       largest_bytes = MAX (largest_bytes, object->size_bytes);
     }
   remember_source (files, source);
-  /* The space needed is not known yet, because the objects may be sparse. */
+  /* Check only that the largest object is not longer than the whole disk. The space needed is
+   * not known yet, because the objects may be sparse files. */
   if (inf_store_has_space (files->context.store, largest_bytes, 0, &fetch->error) && small->len > 0)
     fetch->want
         = inf_fetch_plan_want (files->plan, (const InfObject *)small->data, small->len, peer_id);

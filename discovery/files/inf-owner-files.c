@@ -175,8 +175,9 @@ inf_owner_files_new (const char *path, InfStore *store)
   owner_files->store = inf_store_ref (store);
   owner_files->files
       = g_hash_table_new_full (inf_object_id_hash, inf_object_id_equal, NULL, file_free);
-  /* Don't remove unused objects while a quarantined list or job database exists. It may refer to
-   * them, and the user may still want to recover it. */
+  /* Don't remove unused objects while a damaged copy of the file list or the job database is in
+   * quarantine (see inf-damaged-file.h). That copy may refer to the objects, and the user may
+   * still want to recover it. */
   g_autofree char *state_dir = g_path_get_dirname (path);
   g_autofree char *name = g_path_get_basename (path);
   if (load (owner_files) && !inf_damaged_file_exists (state_dir, name)

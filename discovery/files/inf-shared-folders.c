@@ -147,8 +147,9 @@ update_owner_files (InfSharedFolders *self, const InfFolderIndex *before)
   while (g_hash_table_iter_next (&iter, NULL, (gpointer *)&file))
     if (!g_hash_table_contains (contents, file))
       {
-        /* Hold the last pin in @gone, so that one thread removes all vanished files from the
-         * store instead of one thread per file. */
+        /* Pin the file in @gone, so that unlisting it does not remove it from the store yet.
+         * Freeing @gone then removes all such files in one thread, instead of starting a thread
+         * for each. */
         inf_store_pins_add (gone, &file->id);
         inf_owner_files_hide (self->owner_files, &file->id);
       }
@@ -218,7 +219,8 @@ begin_scan (InfSharedFolders *self)
   self->next = inf_folder_index_new ((const char *const *)self->roots->pdata);
   inf_copy_unref (self->hashing);
   self->hashing = inf_copy_new ();
-  /* Skip hashing while a caller is waiting for the result. */
+  /* If a share or unshare call is waiting for this scan, skip hashing so that the call completes
+   * quickly. */
   if (self->waiting->len > 0)
     inf_copy_cancel (self->hashing);
   while (self->waiting->len > 0)

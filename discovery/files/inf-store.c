@@ -501,8 +501,8 @@ hash_and_adopt (InfStore *store, char *path, int from_fd, int to_fd, InfCopy *co
  * inf_store_add_fd:
  * @fd: a regular file, which is read from the start
  *
- * Like inf_store_add_file(), but the caller reports the size to @copy. Uses a reflink if the file
- * system supports it (Btrfs, XFS).
+ * Like inf_store_add_file(), but does not add the file's size to the progress total: the caller
+ * must call inf_copy_expect(). Uses a reflink if the file system supports it (Btrfs, XFS).
  */
 gboolean
 inf_store_add_fd (InfStore *store, int fd, InfCopy *copy, InfObjectId *ret_id,

@@ -410,8 +410,8 @@ on_fetched (GObject *source, GAsyncResult *result, gpointer user_data)
     arrive (work);
   else if (!has_ended (work) && !work->saving)
     {
-      /* Keep the first error. A peer that sent corrupt data has removed the file by now, so
-       * later errors are less useful. */
+      /* Keep the first error, because later ones are less useful. For example, a peer that sent
+       * corrupt data deletes its copy, and then only reports that the file is missing. */
       if (!work->info.message)
         work->info.message = g_strdup_printf ("%s: %s", work->info.from, error->message);
       continue_search (work);

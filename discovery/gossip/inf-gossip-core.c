@@ -69,8 +69,8 @@ static void
 receive_first_contact (InfGossipCore *core, const InfOpened *opened, const InfAddress *from,
                        gint64 now_us)
 {
-  /* Any eavesdropper can resend a captured hello message, so check for a replay before the two
-   * expensive signature checks. */
+  /* An eavesdropper can capture and resend the message with which a node introduces itself
+   * (hello), so check for a replay before the two expensive signature checks. */
   if (!inf_sealer_is_new (core->sealer, opened))
     return;
   const InfPublicKey *sender = inf_swim_check_hello (core->swim, opened->payload, now_us);
@@ -135,9 +135,9 @@ inf_gossip_core_receive_carried (InfGossipCore *core, const guint8 *data, gsize 
     receive (core, data, size_bytes, &link, now_us);
 }
 
-/* Passes the session number from the peer's record to the encryption layer, which needs it to
- * encrypt for that peer. After the peer restarts, its new record may arrive before any datagram
- * of the new session. */
+/* Passes the number of the peer's current run (session) from its signed description (record) to
+ * the encryption layer, which needs that number to encrypt for the peer. After the peer
+ * restarts, its new record may arrive before any datagram of the new session. */
 static void
 learn_session (InfGossipCore *core, const InfPeerId *id)
 {

@@ -57,9 +57,9 @@ is_published_address (InfGossip *self, const InfPeerId *id, const InfAddress *ad
   return FALSE;
 }
 
-/* Passes the result of a TCP probe to the failure detector. A NAT router refuses connections on
- * behalf of the machines behind it, so a refused connection counts only at one of the peer's own
- * addresses. */
+/* Passes the result of a TCP probe to the failure detector. A refused connection normally means
+ * that the peer has exited, but it may also come from a NAT router. It is therefore treated as
+ * no response unless @address is one of the peer's own addresses. */
 void
 inf_gossip_tcp_probed (const InfPeerId *peer, const InfAddress *address, InfSwimTcpProbe tcp_probe,
                        gpointer data)

@@ -5,8 +5,8 @@
  * above every number that peers have seen. */
 #define INCARNATION_RESERVE 32
 
-/* After a restart, invite addresses and user-added addresses are tried after these delays,
- * unless saved peers or multicast succeed first. */
+/* After a restart, the addresses from the invite and those that the user added are first tried
+ * after these delays. This gives the saved peers and multicast a chance to find the grid first. */
 #define INVITED_AFTER_US (G_USEC_PER_SEC / 2)
 #define MANUAL_AFTER_US G_USEC_PER_SEC
 
@@ -15,7 +15,7 @@ struct _InfGossipStorage
   char *state_dir;
   guint64 session;
   guint32 incarnation;         /* the incarnation number at the start of this run */
-  guint32 incarnation_on_disk; /* the next run's incarnation starts above this */
+  guint32 incarnation_on_disk; /* the saved upper bound on the incarnation */
   GVariant *windows;           /* replay state from disk; NULL once restored */
   GArray *peers;               /* InfGossipStatePeer: the peers to save */
   GArray *former_seeds;        /* InfGossipStateSeed from disk; NULL once restored */
@@ -201,8 +201,8 @@ append_peer (GArray *peers, const InfPeer *peer)
   g_array_append_val (peers, saved);
 }
 
-/* Chooses alive peers to save, starting at a random one so that nodes save different peers. If
- * none is alive, the previous list is retained. */
+/* Chooses which of the peers that are alive to save, starting at a random one so that nodes save
+ * different peers. If none is alive, the previous list is retained. */
 static void
 choose_peers (InfGossipStorage *storage, const InfRoster *roster)
 {

@@ -17,8 +17,8 @@
  * a new address is not usable immediately. */
 #define SETTLE_US (G_USEC_PER_SEC / 5)
 
-/* If the timer fires STOPPED_US or more too late, the process was stopped. If the boot clock
- * gains SLEPT_US or more on the monotonic clock, the machine was suspended. */
+/* If the timer is late by STOPPED_US or more, the process was stopped. If the boot clock has
+ * advanced by at least SLEPT_US more than the monotonic clock, the machine was suspended. */
 #define STOPPED_US (3 * G_USEC_PER_SEC)
 #define SLEPT_US G_USEC_PER_SEC
 
@@ -358,9 +358,10 @@ inf_gossip_start (InfGossip *self, GError **error)
     inf_swim_set_capacity (inf_gossip_core_get_swim (self->core), self->capacity, now_us);
   inf_swim_set_supernode (inf_gossip_core_get_swim (self->core), self->supernode, now_us);
   inf_gossip_storage_restore (self->storage, self->core, now_us);
-  /* The session number is part of every encryption nonce and must never repeat. A number taken
-   * from the clock will not repeat, so a failed save (on a full disk, for example) is only a
-   * warning. A number obtained by incrementing the previous one must be saved. */
+  /* The session number, which identifies this run, is part of every encryption nonce and must
+   * never repeat. Normally it is the current time, so a failed save (on a full disk, for
+   * example) only causes a warning. If the clock was set back, it is the previous number plus
+   * one, and must be saved. */
   if (inf_gossip_storage_get_session (self->storage) == (guint64)now_unix_us)
     save_or_warn (self);
   else if (!inf_gossip_storage_save (self->storage, self->core, error))

@@ -191,8 +191,9 @@ inf_invite_store_save (const InfInviteStore *store, const char *state_dir, GErro
 }
 
 /* Removes expired entries that are no longer needed. An invite has one entry per allowed use,
- * but one unused entry is enough to report that it has expired. If all were retained, an invite
- * created with a huge number of uses by mistake could fill the store for a month. */
+ * but one unused entry is enough to report that the invite has expired. If all entries were
+ * retained, accidentally creating an invite with a huge number of uses could fill the store for
+ * a month. */
 static void
 prune_entries (InfInviteStore *store, gint64 now_unix_us)
 {

@@ -4,7 +4,8 @@
 
 #include <string.h>
 
-/* Certificates are never renewed, so they have a long lifetime. Revocation ends them earlier. */
+/* Certificates are never renewed, so they have a long lifetime. To remove a member earlier, the
+ * founder revokes its certificate. */
 #define CERTIFICATE_LIFETIME_US (G_GINT64_CONSTANT (5) * 365 * 24 * 3600 * G_USEC_PER_SEC)
 
 void

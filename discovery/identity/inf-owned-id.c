@@ -5,8 +5,9 @@
 #include <sodium.h>
 #include <string.h>
 
-/* An owned id is tied to one node, and any node can check which without a lookup. The first half
- * of the id is random. The second half is a hash of the first half and that node's peer id. */
+/* An owned id is an id that is tied to one node. Any node can check whether it belongs to a
+ * given node, without a lookup. The first half of the id is random. The second half is a hash of
+ * the first half and the owning node's peer id. */
 #define HALF_BYTES (INF_OWNED_ID_SIZE_BYTES / 2)
 
 static void

@@ -16,7 +16,7 @@
 
 #define BUFFER_BYTES 65536
 #define MAX_EVENTS 8
-#define MAX_COPIES 16 /* buffers per direction and loop pass, for fairness */
+#define MAX_COPIES 16 /* max reads per direction in one loop iteration */
 
 enum
 {
@@ -102,7 +102,7 @@ end_attach (gpointer data, const InfSplice *splice)
 {
   RelayEnd *end = data;
 
-  if (end->relay->is_started) /* the other end closed before this attach */
+  if (end->relay->is_started) /* the other end has already closed the channel */
     {
       inf_splice_reset (splice);
       return;

@@ -322,8 +322,8 @@ inf_links_open_channel_async (InfLinks *links, InfEndpoint *endpoint, const char
   GTask *task = g_task_new (links, cancellable, callback, user_data);
   gsize size = header ? g_bytes_get_size (header) : 0;
 
-  /* A channel without descriptors must reach the caller even after cancellation, because nothing
-   * else would close it. */
+  /* If the channel has no descriptors yet, return it to the caller even if the operation was
+   * cancelled meanwhile, because only the caller can close it. */
   g_task_set_check_cancellable (task, splice != NULL);
   if (size > INF_LINK_CHANNEL_HEADER_MAX_BYTES || strlen (service) > INF_LINK_NAME_MAX_BYTES)
     {

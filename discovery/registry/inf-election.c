@@ -16,8 +16,8 @@
  * needed again. */
 #define DEMOTION_DELAY_US (30 * G_USEC_PER_SEC)
 
-/* A node moves its file registrations to another supernode only if the new round-trip time plus
- * this margin is less than half the current round-trip time. */
+/* A node registers its files with a different supernode only if the round-trip time to that
+ * supernode plus this margin is less than half the round-trip time to the current one. */
 #define SWITCH_MARGIN_US 1000
 
 /* After registering files with a supernode (index server) fails, that supernode is the last

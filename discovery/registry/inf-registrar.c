@@ -14,8 +14,8 @@ struct _InfRegistrar
   InfResourceTable *table;
   GHashTable *last_update_us; /* InfPeerId → gint64: when the node last sent an update */
 
-  GHashTable *refilled_us; /* InfPeerId → gint64: when its rate limit fully resets */
-  gint64 all_refilled_us;  /* when the rate limit for all nodes fully resets */
+  GHashTable *refilled_us; /* InfPeerId → gint64: when its token bucket is full */
+  gint64 all_refilled_us;  /* when the token bucket for all nodes is full */
   gint64 last_refilled_us; /* the latest of the times in @refilled_us */
 };
 

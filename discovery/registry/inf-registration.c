@@ -21,7 +21,7 @@ struct _InfRegistration
   gint64 earliest_us; /* no update is sent before this time */
 
   gboolean is_in_flight; /* whether an update is awaiting its reply */
-  gboolean is_complete;  /* whether the last update sent held all pending changes */
+  gboolean is_complete;  /* whether the last update emptied @changed */
   guint n_expected;      /* the file count that the supernode should report */
 };
 

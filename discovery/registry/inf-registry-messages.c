@@ -176,8 +176,9 @@ inf_search_check_terms (const char *const *terms, GError **error)
 /**
  * inf_search_hold_types:
  *
- * Keeps the type information of queries and responses cached. GLib frees it when no value of the
- * type exists, and would otherwise recompute it for every datagram.
+ * Keeps GLib's GVariant type information for search queries and responses cached. GLib frees that
+ * information when no value of the type exists, and would otherwise recompute it for every
+ * datagram.
  *
  * Returns: (transfer full): a value to hold for as long as the cache is needed
  */

@@ -39,7 +39,7 @@ struct _InfRegistry
   guint timer;
   guint purge_source;
 
-  InfResourceTable *table; /* this node's files, and those others registered */
+  InfResourceTable *table; /* files of this node and of registered nodes */
   InfElection *election;
   InfRegistrar *registrar;
   InfRegistration *registration;
@@ -104,8 +104,9 @@ review_within (InfRegistry *self, gint64 time_us)
   schedule (self);
 }
 
-/* Adds a file of this node or of one of its guests to the index, and queues it for registration.
- * Returns FALSE if the index is full. */
+/* Adds a file to this node's index, and queues it for registration with the supernode. The file
+ * belongs to this node or to a source that does not run Infinity (a guest). Returns FALSE if the
+ * index is full. */
 static gboolean
 share (InfRegistry *self, InfResource *resource)
 {
@@ -172,7 +173,7 @@ inf_registry_set_guest (InfRegistry *registry, const char *name, const char *add
                         GPtrArray *resources, GError **error)
 {
   g_autoptr (GPtrArray) former = inf_resource_table_list (registry->table, &registry->self);
-  g_autoptr (GHashTable) present = g_hash_table_new (NULL, NULL); /* the new files */
+  g_autoptr (GHashTable) present = g_hash_table_new (NULL, NULL); /* the entries for @resources */
   gboolean fits = TRUE;
 
   if (!inf_resource_address_is_valid (address))
@@ -225,8 +226,8 @@ purge (gpointer data)
   return G_SOURCE_REMOVE;
 }
 
-/* A node that leaves can have many files in the index, so free the entries in batches while the
- * main loop is idle. */
+/* A node that leaves the grid can have many files in the index, so free the entries in batches
+ * while the main loop is idle. */
 static void
 schedule_purge (InfRegistry *self)
 {

@@ -49,8 +49,8 @@ void inf_registry_search_async (InfRegistry *registry, const char *const *terms,
 GPtrArray *inf_registry_search_finish (InfRegistry *registry, GAsyncResult *result,
                                        gboolean *ret_has_more, GError **error);
 
-/* A guest is a file source that does not run Infinity. This node registers a guest's files on
- * its behalf, until the caller removes the guest or this node goes offline. */
+/* A guest is a file source that does not run Infinity. This node makes the guest's files
+ * searchable on its behalf, until the caller removes the guest or this node goes offline. */
 gboolean inf_registry_set_guest (InfRegistry *registry, const char *name, const char *address,
                                  GPtrArray *resources, GError **error);
 void inf_registry_remove_guest (InfRegistry *registry, const char *address);

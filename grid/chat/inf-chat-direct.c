@@ -23,8 +23,8 @@
 #define WIRE_TIMEOUT_MS 3000
 #define IDLE_S 300
 #define MAX_WAITING 64
-/* A message that the peer rejects for its rate limit is retried. Together, the retries last
- * longer than the rate limit can delay the largest message. */
+/* A message is resent if the peer rejects it for exceeding the rate limit. The total time of all
+ * retries is longer than the rate limit can delay even the largest message. */
 #define RETRY_MS 200
 #define MAX_TRIES 50
 
@@ -110,8 +110,8 @@ fall_back_to_link (gpointer conversation)
 {
   Conversation *self = conversation;
 
-  /* Allow a new MPI connection only if this one was established. A connection that failed to
-   * start is not retried. */
+  /* If the MPI connection was established, reset the flags so that further messages start a new
+   * one. Otherwise leave them set, so that a connection that failed to start is not retried. */
   if (self->wire)
     self->has_sent = self->has_received = FALSE;
   g_clear_pointer (&self->wire, inf_chat_wire_close);
@@ -251,11 +251,12 @@ mark_direction (Conversation *self, gboolean *flag)
 
 /**
  * inf_chat_direct_admit:
- * @room: the room id that the MPI pair asks for
- * @peer: the node that started the pair
- * @fd: the pair's stream, consumed if this returns %TRUE; -1 only checks
+ * @room: the room id in the request for an MPI connection
+ * @peer: the node that requested the connection
+ * @fd: the connection's stream, which this function owns if it returns %TRUE; -1 to only check
+ *   whether the connection is allowed
  *
- * Returns: whether the pair belongs to a direct conversation with @peer
+ * Returns: whether the MPI connection is for this node's direct messages with @peer
  */
 gboolean
 inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerId *peer, int fd)
@@ -355,7 +356,7 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
       if (!error)
         error = g_error_new_literal (INF_ERROR, INF_ERROR_INVALID,
                                      "invalid reply to a direct message");
-      fail_waiting (self, error); /* the other queued messages would only time out too */
+      fail_waiting (self, error); /* fail all queued messages, to avoid a timeout for each */
     }
   g_rc_box_release (self);
 }
@@ -411,7 +412,7 @@ inf_chat_direct_send_async (InfChatDirect *direct, const InfChatMessage *message
 /**
  * inf_chat_direct_send_finish:
  * @ret_transport: (out): the transport that delivered the message
- * @error: #INF_ERROR_REFUSED, or as for inf_links_call_finish()
+ * @error: #INF_ERROR_REFUSED, or any error of inf_links_call_finish()
  */
 gboolean
 inf_chat_direct_send_finish (GAsyncResult *result, InfChatTransport *ret_transport, GError **error)

@@ -12,7 +12,8 @@ typedef struct _InfChatDirect InfChatDirect;
 
 /**
  * InfChatDirectFunc:
- * @message: (nullable): a verified direct message, or %NULL once when the node leaves its grid
+ * @message: (nullable): a verified direct message, or %NULL in a last call when this node leaves
+ *   its grid
  *
  * Returns: whether this listener accepted @message
  */

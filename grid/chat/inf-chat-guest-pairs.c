@@ -235,7 +235,8 @@ on_run (InfLinkIncoming *incoming, gpointer user_data)
 /**
  * inf_chat_guest_pairs_new:
  *
- * Starts accepting requests for MPI pairs. @func authorizes each guest and receives its stream.
+ * Starts accepting guests' requests to connect over MPI. @func authorizes each guest and receives
+ * the stream to that guest.
  */
 InfChatGuestPairs *
 inf_chat_guest_pairs_new (InfJobContext *context, InfChatGuestFunc func, gpointer user_data)

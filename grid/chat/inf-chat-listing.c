@@ -19,7 +19,8 @@
  * the room's current or most recent server. */
 #define KEY_PREFIX "service/chat/"
 #define KEY_TTL_S (365 * 24 * 3600)
-/* Wait this long for the DHT lookup and the server it names before querying all nodes. */
+/* How long to wait for the DHT lookup, and for a reply from the server found there, before
+ * querying all nodes. */
 #define HEAD_START_MS 1000
 
 static void

@@ -12,8 +12,8 @@
 /* The fields of a chat message: room id, message type (verb), author's key, id of the recipient
  * or moderated member (empty for none), message number, and text. */
 #define TYPE G_VARIANT_TYPE ("(ayyayayts)")
-/* The limit on a message's size excluding its text. Without it, a padded envelope could make the
- * entry too large for a frame. */
+/* The limit on the size of an encoded message, excluding its text. Without this limit, an author
+ * could pad a message until its history entry is too large for a frame. */
 #define MAX_OVERHEAD_BYTES 512
 
 const char *

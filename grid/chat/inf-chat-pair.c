@@ -39,9 +39,9 @@ struct _InfChatPair
   InfChatRank *rank;
   InfSandbox *launcher;
   InfAgentServer *agents;
-  InfJobNetMember *net_member; /* belongs to mpiexec's sandbox */
-  char *dir;                   /* belongs to mpiexec's sandbox */
-  InfLinkChannel *channel;     /* to mpiexec's daemon on the server, or NULL */
+  InfJobNetMember *net_member; /* used by the sandbox that runs mpiexec */
+  char *dir;                   /* used by the sandbox that runs mpiexec */
+  InfLinkChannel *channel;     /* channel to mpiexec's daemon on the server, or NULL */
   guint n_pending;
   guint timer;
   gboolean is_connected; /* the stream to the room was passed to @func */
@@ -71,7 +71,7 @@ on_launcher_stopped (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_tree_remove (dir, NULL);
 }
 
-/* Stops all parts of the pair. Callbacks that are still pending find nothing to do. */
+/* Stops the sandboxes and connections of the MPI pair. Callbacks that run after this do nothing. */
 static gboolean
 stop_pair (gpointer user_data)
 {
@@ -106,8 +106,8 @@ report_end (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* Reports the end of the MPI connection from an idle callback, because the callback's receiver
- * reacts by freeing @pair. */
+/* Reports the end of the MPI connection to pair->func. The call is deferred to the main loop,
+ * because that function frees @pair. */
 static void
 end_soon (InfChatPair *pair, const char *reason)
 {
@@ -348,8 +348,9 @@ check_can_pair (InfJobContext *context, const InfPeerId *server, GError **error)
 
 /**
  * inf_chat_pair_new:
- * @room_id: all zeros for direct messages to @server
- * @func: called with the stream, and again at the end, after which the caller must free the pair
+ * @room_id: the room to connect to, or all zeros to carry direct messages to @server
+ * @func: called when the connection is ready, and again when it fails or ends; after that last
+ *   call, the caller must free the pair
  * @error: #INF_ERROR_UNSUPPORTED if the two nodes cannot run an MPI program together
  *
  * Returns: (transfer full) (nullable): a pair that is starting

@@ -70,10 +70,11 @@ inf_chat_rank_find_open_mpi (InfJobContext *context, GError **error)
 
 /**
  * inf_chat_rank_list_participants:
- * @room: the room's server
+ * @room: the id of the node that serves the room
  * @error: #INF_ERROR_NOT_FOUND
  *
- * Lists the nodes of a pair's job network. Both nodes compute the same list independently.
+ * Lists the participants of the virtual network for a chat connection over MPI. The guest's node
+ * and the room's server compute the same list independently.
  *
  * Returns: (transfer full) (element-type InfLeaseParticipant) (nullable): the list
  */

@@ -24,8 +24,8 @@
 #define MAX_HELD 64
 #define MAX_HELD_BYTES (4 * INF_CHAT_MAX_FRAME_BYTES)
 #define HELD_RETRY_US (G_USEC_PER_SEC / 5)
-/* A guest with this many refusals in a row is assumed to be a flooding program and is banned for
- * a while. */
+/* A guest that has this many messages refused in a row is assumed to be a program flooding the
+ * room, and is banned for BAN_US. */
 #define MAX_REFUSALS 100
 #define BAN_US (60 * G_USEC_PER_SEC)
 
@@ -257,7 +257,7 @@ describe_person (const Guest *guest, gboolean is_here)
       (guint8)guest->transport, guest->since_unix_us, is_here);
 }
 
-/* Returns the highest entry number that all guests other than @author have. */
+/* Returns the highest entry number that all guests other than @author have received. */
 static guint64
 get_delivered (const InfChatRoom *room, const Guest *author)
 {
@@ -855,8 +855,8 @@ inf_chat_room_get_deadline (const InfChatRoom *room)
 void
 inf_chat_room_expire (InfChatRoom *room, gint64 now_us)
 {
-  /* A queued message that removes a member can take several guests off the list, so check the
-   * index each time. */
+  /* Publishing a queued message that removes a member from the room can delete several elements
+   * of room->guests, so check the index in each iteration. */
   for (guint i = room->guests->len; i-- > 0;)
     {
       Guest *guest = i < room->guests->len ? room->guests->pdata[i] : NULL;

@@ -62,7 +62,7 @@ typedef struct
   InfChatRoster *roster;  /* the room's members, as received on this connection */
   gint64 history_unix_us; /* time of the first history message received, or 0 */
   gint64 began_us;
-  gboolean resumes; /* continues an earlier connection to this server */
+  gboolean resumes; /* whether this replaces a connection to the same server */
   gboolean is_entered;
 } Connection;
 
@@ -93,7 +93,7 @@ struct _InfChatSession
   gboolean has_retried;
   gboolean is_lost; /* the "lost" event was emitted */
   gint64 lost_us;
-  gint64 turns_begin_us; /* when guests began taking turns to replace the server */
+  gint64 turns_begin_us; /* start of the turns in which guests replace a lost server */
   gboolean is_muted;
   InfPeerId last_server;
   guint n_failures; /* consecutive failed attempts to enter */
@@ -479,7 +479,8 @@ handle_presence (Connection *connection, GVariant *body, GError **error)
         show_left (self, id);
       return TRUE;
     }
-  /* This node may learn of a revoked membership before the server does. */
+  /* Ignore a member whose certificate is invalid instead of disconnecting. This node may learn
+   * that a grid membership was revoked before the room's server does. */
   if (!inf_membership_check_certificate (inf_chat_get_membership (self->chat), certificate,
                                          g_get_real_time (), &reason))
     {
@@ -564,8 +565,9 @@ watch_connection (InfChatSession *self)
     self->timer = g_timeout_add (FRAME_TIMEOUT_MS, on_frame_timeout, self);
 }
 
-/* Switches to the MPI connection before its WELCOME arrives. The room closes the old connection
- * as soon as it accepts the new one, and the close can arrive first. */
+/* Switches to the MPI connection without waiting for its WELCOME frame. The room closes the old
+ * connection as soon as it accepts the new one, and this node may see the old one close before
+ * that frame arrives. */
 static void
 switch_to_upgrade (InfChatSession *self)
 {

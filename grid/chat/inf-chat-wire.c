@@ -133,7 +133,7 @@ flush (InfChatWire *wire)
       if (size < 0 && errno == EINTR)
         continue;
       if (size < 0)
-        break; /* the socket is full, or broken, which the next read detects */
+        break; /* the socket is full; if broken, the next read fails */
       wire->n_written += (gsize)size;
     }
   if (wire->n_written == wire->waiting->len)

@@ -13,8 +13,8 @@ typedef struct _InfChatWire InfChatWire;
 /**
  * InfChatWireFunc:
  * @wire: may be closed from this callback
- * @frame: (nullable): a received frame, or %NULL once when the stream ends; @wire must then still
- *   be freed with inf_chat_wire_close()
+ * @frame: (nullable): a received frame, or %NULL in a last call when the stream ends; @wire must
+ *   then still be freed with inf_chat_wire_close()
  */
 typedef void (*InfChatWireFunc) (InfChatWire *wire, GBytes *frame, gpointer user_data);
 

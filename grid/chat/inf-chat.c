@@ -184,7 +184,8 @@ on_compared (GObject *source, GAsyncResult *result, gpointer user_data)
   Comparison *comparison = user_data;
   g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, NULL);
 
-  /* Right after a partition heals, the first call may use a stale link and fail. */
+  /* Right after a network partition ends, the first request may be sent over a dead link and
+   * fail, so retry it. */
   if (!reply && comparison->chat->store && ++comparison->n_tries < MAX_COMPARISONS)
     {
       g_timeout_add_once (COMPARE_RETRY_MS, send_rooms, comparison);

@@ -93,8 +93,9 @@ find_sockets (Rank *rank)
       rank->sockets[rank->n_sockets++] = (struct pollfd){ .fd = fd, .events = POLLIN };
 }
 
-/* Replaces MPI_Wait() where the sockets are not being polled. It sleeps between tests, because
- * busy-waiting would take CPU time from the daemons that relay the awaited message. */
+/* Waits for @request like MPI_Wait(), for use outside the poll() loop. It sleeps between calls
+ * of MPI_Test(), because busy-waiting would take CPU time from the infinityd processes that
+ * relay the awaited message. */
 static void
 await_request (MPI_Request *request)
 {

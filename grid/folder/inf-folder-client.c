@@ -33,7 +33,7 @@ typedef struct
   guint64 node_id;
   guint32 pid;
   gint64 deadline_us;    /* when to stop waiting for the server, or 0 for never */
-  gboolean is_abandoned; /* the kernel got a reply without waiting for the server */
+  gboolean is_abandoned; /* timed out; this client answered the FUSE request itself */
 } Pending;
 
 /* An open file on which the server holds a file lease (F_SETLEASE). The file cannot change until
@@ -186,10 +186,10 @@ agree_on_features (InfFolderClient *self, guint64 unique, const guint8 *body, gs
     .max_pages = INF_FOLDER_MAX_DATA_BYTES / getpagesize (),
     .time_gran = 1,
   };
-  /* Without MAPS_UNCACHED, mmap() needs the page cache. Cache writable files only if there is
-   * one rank: the kernel ignores attributes that arrive while another process is writing to the
-   * file, and then reads stale pages. Ranks that read, modify and write under a lock would lose
-   * data. */
+  /* Without MAPS_UNCACHED, mmap() works only on files that use the page cache. Writable files
+   * are cached only if one rank uses the mount. With several ranks, the kernel ignores new
+   * attributes that arrive while another process is writing to the file, and then reads stale
+   * pages. Ranks that read, modify and write under a lock would lose data. */
   if (!out.flags2)
     self->hello.caching
         = INF_FOLDER_CACHES_READ_ONLY | (self->has_one_rank ? INF_FOLDER_CACHES_READ_WRITE : 0);
@@ -342,7 +342,7 @@ handle_opened (InfFolderClient *self, const Pending *pending, const guint8 *body
   if (opened.file.open_flags & ~(FOPEN_DIRECT_IO | FOPEN_KEEP_CACHE | INF_FOLDER_OPEN_LEASED))
     return FALSE;
 
-  if (pending->is_abandoned) /* The kernel will never close this file. */
+  if (pending->is_abandoned) /* The open timed out, so release the file now. */
     notify_server (self, FUSE_RELEASE, opened.entry.nodeid,
                    &(struct fuse_release_in){ opened.file.fh }, sizeof (struct fuse_release_in));
   else if (opened.file.open_flags & INF_FOLDER_OPEN_LEASED)
@@ -404,9 +404,10 @@ inf_folder_client_handle_reply (InfFolderClient *client, const guint8 *data, gsi
   return TRUE;
 }
 
-/* Handles a request whose deadline has passed. The server may still execute the request, so
- * failure is reported only to a process that is being killed. For other processes the deadline
- * is extended, because the kernel reports only the first signal and a fatal one may follow. */
+/* Handles a FUSE request that the server has not answered by its deadline. The server may still
+ * execute the request, so failure is reported only to a process that is being killed. For other
+ * processes the deadline is extended, because the kernel sends FUSE_INTERRUPT only for the first
+ * signal, and a fatal signal may follow. */
 static void
 abandon_or_extend (InfFolderClient *self, Pending *pending, gint64 now_us)
 {
@@ -423,7 +424,8 @@ abandon_or_extend (InfFolderClient *self, Pending *pending, gint64 now_us)
  * inf_folder_client_expire:
  * @now_us: monotonic time
  *
- * Replies on the server's behalf to processes that must not wait any longer.
+ * Answers timed-out FUSE requests in place of the server, so that a process that was killed or is
+ * closing a file stops waiting.
  *
  * Returns: the delay until the next call in milliseconds, or -1 if none is needed
  */

@@ -9,7 +9,7 @@
 typedef struct
 {
   guint64 id;
-  guint64 handle_id; /* the open file through which the process first locked */
+  guint64 handle_id; /* the handle through which the process took its first lock */
   int fd;
 } LockOwner;
 

@@ -26,8 +26,9 @@ make_stamp (const struct stat *info)
                           (uintmax_t)info->st_ctim.tv_sec, info->st_ctim.tv_nsec);
 }
 
-/* Returns whether a change made now could leave the ctime unchanged, because the file system
- * stores whole seconds. With finer timestamps, starting the job takes longer than one tick. */
+/* Returns whether the file could be modified now without changing its ctime. That can happen to
+ * a recently changed file if the file system stores whole seconds. Finer timestamps are safe,
+ * because starting the job takes longer than their resolution. */
 static gboolean
 is_stamp_unsafe (const struct stat *info)
 {

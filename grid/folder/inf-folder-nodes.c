@@ -282,7 +282,8 @@ inf_folder_nodes_renew_cache (InfFolderNodes *nodes, guint64 id, int fd)
   return is_same;
 }
 
-/* Records that a process wanted to write to the file while the client was reading it. */
+/* Records that a process wanted to write to the file while the client was reading it under a
+ * file lease (F_SETLEASE). */
 void
 inf_folder_nodes_note_recall (InfFolderNodes *nodes, guint64 id)
 {

@@ -17,8 +17,8 @@
  * checks each use. The time is short, because meanwhile the client's kernel refuses to create or
  * remove a file of that name without asking the server. */
 #define DIRECTORY_S 1
-/* How long a client may cache the attributes from a directory listing: just long enough for `ls
- * -l` to stat the entries that it has listed. */
+/* How long a client may cache the attributes from a directory listing. This is just long enough
+ * for "ls -l" to stat the entries that it has listed. */
 #define LISTED_NS (10 * 1000 * 1000)
 /* A file modified this recently may change again without a change in its timestamps. */
 #define RECENT_S 2
@@ -285,7 +285,8 @@ read_listing (InfFolderOperation *self, InfFolderHandle *handle)
           && inf_folder_fd_stat (handle->fd, name, &info) == 0)
         {
           out->entry_out = make_entry (self, name, &info);
-          /* Do not allow caching for open files, because reads would use these attributes too. */
+          /* Let the client cache the attributes only if it does not have the file open.
+           * Otherwise its kernel would also rely on the cached attributes when reading the file. */
           if (!inf_folder_handles_find_any (self->handles, out->entry_out.nodeid))
             out->entry_out.entry_valid_nsec = out->entry_out.attr_valid_nsec = LISTED_NS;
         }
@@ -360,7 +361,8 @@ create_or_open (InfFolderOperation *self, int dir_fd)
   g_auto (InfFolderFd) found = -ENOENT;
   InfFolderFd fd;
 
-  /* Another host may create the file first, and may remove it again. */
+  /* Loop, because another host may create the file between the lookup and openat(), and remove
+   * it again before the next lookup. */
   while (found == -ENOENT)
     {
       fd = inf_folder_result (openat (dir_fd, name,

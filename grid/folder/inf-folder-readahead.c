@@ -169,8 +169,8 @@ inf_folder_readahead_read (InfFolderReadahead *readahead, const InfFolderRequest
   piece_unref (piece);
   run->offset += run->size_bytes;
   run->n_requests++;
-  /* Read further ahead by only one request per read, so that a slow network is detected before
-   * many requests are queued. */
+  /* Send up to two requests: one replaces the piece just used, and one extends the read-ahead.
+   * Growing this slowly lets a slow network be detected before many requests are queued. */
   for (guint i = 0; i < 2 && may_prefetch (readahead, run, now_us); i++)
     request_next_piece (readahead, run, now_us);
 }

@@ -24,7 +24,7 @@ typedef struct
 
 struct _InfFolderServer
 {
-  InfFolderOperation blank; /* the initial value of each request's operation */
+  InfFolderOperation blank; /* template, copied for each request that is executed */
   gboolean is_greeted;
   GPtrArray *parked;
   int event_fd;
@@ -124,7 +124,8 @@ interrupt_parked (InfFolderServer *self, guint64 unique)
         continue;
       g_autoptr (Parked) parked = g_ptr_array_steal_index (self->parked, i);
       g_clear_pointer (&parked->wait, inf_folder_wait_free);
-      /* The request may have acquired its lock at the last moment. */
+      /* Try the request once more, because the waiting thread may have acquired the lock just
+       * before it was interrupted. */
       reply_or_park (self, &parked->request, TRUE);
       return;
     }

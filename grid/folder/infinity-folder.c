@@ -31,8 +31,8 @@
 #define SURVEY_FD STDOUT_FILENO
 /* More than the maximum number of hosts in a job. */
 #define MAX_CLIENTS 256
-/* The limit on data queued for the server. It is more than all threads of a job can have in
- * pending writes. */
+/* The limit on data queued for the server. It exceeds the total size of the writes that all
+ * threads of a job can have pending at once. */
 #define MAX_UNSENT_BYTES (1536u << 20)
 
 static void

@@ -12,8 +12,8 @@
 #define CERTIFICATES "/etc/ssl/certs"
 #define CONNECTIONS_PER_SLOT 128
 #define MAX_CONNECTIONS 2048
-/* The most proxy requests that are recorded in the node's log, so that a job cannot fill the
- * disk by requesting ever new domain names. */
+/* The maximum number of proxy requests that are recorded in the node's log. The limit keeps a
+ * job from filling the disk by requesting many different domain names. */
 #define MAX_AUDIT_LINES 10000
 
 static void

@@ -172,17 +172,18 @@ make_sandbox (InfHostLease *self)
   if (prepare->shares_folder)
     {
       inf_sandbox_config_share_folder (config, inf_lease_get_terms (self->lease)->slots == 1);
-      /* HDF5 fails on a flock() that is still held, and FUSE lets go of one only after close() has
-       * returned. */
+      /* Disable HDF5's file locking. The shared folder uses FUSE, which releases a flock() only
+       * after close() has returned, and HDF5 fails if it finds the file still locked. */
       inf_sandbox_config_set_env (config, "HDF5_USE_FILE_LOCKING", "FALSE");
     }
   else if (prepare->participants->len > 2) /* the job has more than one host */
     {
-      /* When a file exists on some hosts only, MPI_File_open() hangs with OMPIO and fails on all
-       * ranks with ROMIO. */
+      /* Prefer ROMIO to OMPIO for MPI-IO. If a file exists on only some hosts, MPI_File_open()
+       * hangs with OMPIO, whereas with ROMIO it fails on all ranks. */
       inf_sandbox_config_set_env (config, "OMPI_MCA_io_ompio_priority", "1");
     }
-  /* Ranks always need infinity-tee, so pass a log path even if there is no log. */
+  /* Every rank is started through the infinity-tee wrapper, which takes a log path. Pass
+   * /dev/null if there is no log. */
   inf_open_mpi_configure (inf_open_mpi_find (self->open_mpi_version), config,
                           log ? log : "/dev/null");
   inf_launcher_stub_install (config, self->open_mpi_version);
@@ -217,7 +218,9 @@ find_participants (InfHostLease *self, GError **error)
   return TRUE;
 }
 
-/* Pings even over open links, because a link stays open for ten seconds after the network fails. */
+/* Pings the nodes that come before this one in the job's list of nodes. An open link does not
+ * prove that a node is reachable, because a link stays open for ten seconds after the network
+ * fails. */
 static void
 ping_others (InfHostLease *self, Check *check)
 {

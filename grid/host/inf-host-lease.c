@@ -383,8 +383,8 @@ on_host_saved (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_host_lease_end_async (self, self->end_reason, NULL, NULL);
 }
 
-/* Has SIGTERM sent to the job's ranks on every host. The job cannot continue without this host,
- * and all ranks must take part in a checkpoint. */
+/* Sends SIGTERM to the job's ranks on this host, and asks the other hosts to do the same. The
+ * job cannot continue without this host, and all ranks must take part in a checkpoint. */
 static void
 terminate_on_all_hosts (InfHostLease *self)
 {
@@ -527,8 +527,9 @@ on_notice_over (gpointer user_data)
  * @call: (transfer full): a notice from another host of the job, saying that its owner is stopping
  *   the job there
  *
- * Sends SIGTERM to the program, like inf_host_lease_terminate(). Afterwards mpiexec no longer sees
- * ranks exit on this host, so a timer ends the lease in case the other host does not stop.
+ * Sends SIGTERM to the program, like inf_host_lease_terminate(). From then on, infinity-tee (the
+ * wrapper around each rank) hides the exit of this host's ranks from mpiexec. The job could
+ * therefore hang if the other host does not stop, so a timer ends the lease.
  */
 void
 inf_host_lease_handle_notice (InfHostLease *lease, InfLinkCall *call)

@@ -188,8 +188,8 @@ static const Check checks[] = {
 /**
  * inf_host_policy_complete_request:
  *
- * Fills in the memory if @request does not specify it. Each slot gets an equal share, so that
- * leases for all slots fit at the same time.
+ * Sets the amount of memory in @request if the submitter did not specify one. Each slot gets an
+ * equal share of the host's memory, so that all slots can be leased at the same time.
  */
 void
 inf_host_policy_complete_request (const InfHostPolicy *policy, InfLeaseRequest *request)

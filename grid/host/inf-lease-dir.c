@@ -25,8 +25,9 @@
  * The files that a job leaves are untrusted. Collection checks their names, depth, number and
  * types, and never follows symbolic links. */
 
-/* Before moving an input out of the store, wait for other hosts that are still downloading it,
- * but no longer than a slow copy would take. The job cannot start without those hosts anyway. */
+/* Before an input file is moved out of this node's object store, other hosts may still be
+ * downloading it from there. Wait for them, but no longer than copying the file at
+ * COPIED_BYTES_PER_US would take. The job cannot start without those hosts anyway. */
 #define COPIED_BYTES_PER_US 100
 #define MAX_MOVE_WAIT_US (5 * G_USEC_PER_SEC)
 
@@ -245,8 +246,9 @@ place_program (InfLeaseDir *dir, InfStore *store, const InfLeasePrepare *prepare
 /**
  * inf_lease_dir_fill:
  * @dir: a new directory
- * @store: holds the program and all inputs, pinned once per name; large objects that have no other
- *   user are moved out of it
+ * @store: holds the program and all inputs, each pinned (protected from deletion) once for every
+ *   path that it has in the job; large files that nothing else uses are moved out of @store instead
+ *   of copied
  * @copy: (nullable): receives progress updates
  * @error: #INF_ERROR_NOT_FOUND, #INF_ERROR_FAILED
  *
@@ -329,7 +331,8 @@ collect_file (Walk *walk, int dir_fd, const char *name, const char *path, const 
       return TRUE;
     }
   inf_copy_expect (walk->copy, (guint64)info->st_size);
-  /* Nothing is copied, but a sparse file larger than the disk would take too long to hash. */
+  /* Check the free space even though the file is not copied. This rejects a huge sparse file,
+   * which would take too long to hash. */
   gboolean is_added
       = inf_store_has_space (walk->store, (guint64)info->st_size, 0, error)
         && inf_store_add_linked (walk->store, fd, walk->copy, &id, &size_bytes, error);

@@ -2,8 +2,9 @@
 
 /* Decides which submitter gets a host's next free slots. It does no I/O. Each submitter has one
  * entry. Entries are ordered by a queue number (ticket) that is the same on every host, not by
- * arrival (Lamport 1974, "A new solution of Dijkstra's concurrent programming problem").
- * Otherwise hosts could reserve their slots for different jobs, and no job would start.
+ * arrival (Lamport 1974, "A new solution of Dijkstra's concurrent programming problem"). If they
+ * were ordered by arrival, hosts could reserve their slots for different jobs, and no job would
+ * start.
  *
  *   WAITING ──a slot is free──▶ RESERVED ──1 minute──▶ PASSED OVER ──1 minute──▶ WAITING
  *

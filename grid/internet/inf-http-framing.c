@@ -191,7 +191,8 @@ inf_http_framing_get_opaque_bytes (const InfHttpFraming *framing)
  * inf_http_framing_skip:
  * @size_bytes: from 1 to inf_http_framing_get_opaque_bytes()
  *
- * Accounts for bytes that were forwarded without being parsed.
+ * Advances @framing past bytes that the caller forwarded without passing them to
+ * inf_http_framing_feed().
  */
 void
 inf_http_framing_skip (InfHttpFraming *framing, gsize size_bytes)

@@ -49,7 +49,7 @@ struct _InfProxy
   InfInternetPolicy policy;
   char *job_names;
   int stop_fd;       /* readable once the proxy is stopping */
-  int overload_fd;   /* readable while a new connection waits for the limit */
+  int overload_fd;   /* readable while the connection limit delays a client */
   int is_overloaded; /* atomic; whether @overload_fd is readable */
   int listening_fd;
   guint max_connections;
@@ -209,8 +209,8 @@ check_address (InfProxy *self, const InfProxyRequest *request, const InfAddress 
     return FALSE;
   if (!inf_outside_address_find_translated (address, &translated))
     return TRUE;
-  /* Check the IPv4 address inside a NAT64 address too. An IPv6-only machine has no route to that
-   * address, but it may still belong to a node of the grid. */
+  /* Also check the IPv4 address inside a NAT64 address. Do so even if this machine is IPv6-only
+   * and has no route to it, because that address may belong to a node of the grid. */
   if (inf_route_query (&translated, &direct, &local)
       || g_error_matches (local, G_IO_ERROR, G_IO_ERROR_NETWORK_UNREACHABLE))
     return check_route (self, &translated, &direct, error);

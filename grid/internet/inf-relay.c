@@ -29,7 +29,7 @@ struct _InfRelayBudget
   guint64 rate_bytes_s; /* the rate limit, or 0 for unlimited */
   gboolean has_volume;
   guint64 left_bytes;
-  gint64 next_us; /* when the rate limit allows all bytes counted so far */
+  gint64 next_us; /* time at which the rate limit allows sending more */
 };
 
 /**
@@ -271,9 +271,9 @@ enum
   N_WATCHED
 };
 
-/* Waits for the client and server sockets in @fds. A connection that has been idle for
- * IDLE_GRACE_MS also ends as soon as new connections are waiting for the connection limit.
- * Returns whether the relay should continue. */
+/* Waits for the client and server sockets in @fds. If the connection has been idle for
+ * IDLE_GRACE_MS, the wait also ends as soon as the proxy's connection limit delays a new
+ * connection. Returns whether the relay should continue. */
 static gboolean
 await_sockets (const InfRelay *relay, struct pollfd *fds, gboolean is_idle, int timeout_ms)
 {
@@ -323,7 +323,8 @@ inf_relay_run (const InfRelay *relay, InfHttpFramingKind response_kind)
       if (!pass_on (relay, &up, &fds[CLIENT]) || !pass_on (relay, &down, &fds[SERVER]))
         return INF_RELAY_BROKEN;
     }
-  /* Extra data after the response must not be mistaken for the next server's response. */
+  /* Do not reuse the connections if the server sent extra data after the response, because that
+   * data could be mistaken for the response to the next request. */
   return is_delivered (&up) && wants_to_read (&down) && !up.framing.is_last && !down.framing.is_last
              ? INF_RELAY_REUSABLE
              : INF_RELAY_OVER;

@@ -57,8 +57,9 @@ contains (const char *strings, gsize size_bytes, const char *part)
 }
 
 /* Returns whether the program certainly does not use MPI, so that it can run without mpiexec.
- * @strings is the ELF string table, which contains the names of all imported symbols. A false
- * match only causes an unneeded mpiexec. */
+ * @strings is the ELF string table, which contains the names of all imported symbols. If an
+ * unrelated string is mistaken for such a name, the only effect is that mpiexec is used
+ * needlessly. */
 static gboolean
 is_self_contained (const InfExecutable *self, const char *strings, gsize size_bytes)
 {

@@ -11,8 +11,10 @@
 #define MAX_REFUSED_ROUNDS 3
 #define MAX_NOTE_BYTES 500
 
-/* Returns: (transfer floating) (nullable): the machine-readable failure reason of a job that
- *   failed because of @first, and then found no other hosts because of @then */
+/* Combines two machine-readable failure reasons: @first is why the job had to choose new hosts,
+ * and @then is why it found none.
+ *
+ * Returns: (transfer floating) (nullable): the combined reason */
 static GVariant *
 cause_of_both (GVariant *first, GVariant *then)
 {

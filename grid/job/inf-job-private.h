@@ -54,7 +54,7 @@ struct _InfJob
 
   double progress;
   char *progress_text;
-  char *step_status;   /* transfer progress or why blocked; not saved */
+  char *step_status;   /* transfer progress, or why the job is blocked; not saved */
   gboolean is_blocked; /* step_status says why the job is blocked */
   char *summary;
   guint64 worst_case_ucredits;

@@ -336,8 +336,8 @@ inf_job_get_progress (const InfJob *job)
 /**
  * inf_job_get_progress_text:
  *
- * Returns: (nullable): a one-line status: the transfer progress or blocked reason if there is one,
- *   otherwise the program's last progress text
+ * Returns: (nullable): a one-line status: the transfer progress or the reason why the job is
+ *   blocked, if there is either; otherwise the program's last progress text
  */
 const char *
 inf_job_get_progress_text (const InfJob *job)

@@ -306,8 +306,9 @@ is_input_used (const InfJobSpec *spec, const InfJobInput *input)
          || inf_job_spec_is_checkpoint_file (spec, input->name);
 }
 
-/* Makes each input of a built-in task the task's input file, or rejects the input. A task reads
- * only the files that its arguments name, so any other input would be ignored silently. */
+/* Passes each input of a built-in task to the task as its input file argument, or rejects the
+ * input. A task reads only the files that its arguments name, so any other input would be
+ * ignored silently. */
 static gboolean
 connect_task_inputs (InfJobSpec *spec, const InfTaskCatalog *tasks, GError **error)
 {

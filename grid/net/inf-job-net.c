@@ -17,7 +17,8 @@
  * counts in both directions. One job therefore uses at most half of the process's descriptors. */
 #define DESCRIPTOR_SHARE 8
 
-/* Relays job network streams between this node's sandboxes and the links.
+/* Relays the TCP connections (streams) of each job's virtual network between this node's
+ * sandboxes and the links to other nodes.
  *
  * Outgoing: a process of participant S connects from port p to 10.77.0.D:P and waits. Its
  * sandbox reports this, and a channel to D's node is opened with the header (job, S, p, D, P).
@@ -30,7 +31,8 @@
  *
  * A stream counts toward its job's limit until its channel closes.
  *
- * The helper passes the sockets to the daemon, so no job traffic goes through the helper. */
+ * The infinity-sandbox process passes the sockets to infinityd and does not relay any job
+ * traffic itself. */
 struct _InfJobNet
 {
   gatomicrefcount ref_count;
@@ -254,7 +256,7 @@ on_connect_request (InfSandbox *sandbox, const InfTcpSyn *syn, gpointer user_dat
 
   if (earlier)
     {
-      earlier->syn = *syn; /* Another process may have reused the port. */
+      earlier->syn = *syn; /* This SYN may be a new connection from the same port. */
       return;
     }
   g_autoptr (GError) error = NULL;

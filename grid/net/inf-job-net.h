@@ -17,8 +17,9 @@ typedef struct _InfJobNetMember InfJobNetMember;
 
 /**
  * InfJobTableFunc:
- * @job_id: a job that this node launches
- * @attempt: shared by all connections of the attempt, and cancelled when its processes have ended
+ * @job_id: a job that was submitted from this node
+ * @attempt: cancelled when the processes of the job's current attempt have ended; all connections
+ *   of that attempt share this object
  *
  * Called when a process of the job connects to the DHT port.
  *

@@ -28,7 +28,8 @@ has_nice (int fd, int nice)
  * @pid: the name of a process directory in /proc
  * @nice: 0 to 19
  *
- * Sets the nice value of a process's session. Does nothing if the kernel has no autogroups.
+ * Sets the nice value of the process's autogroup, which is the scheduler's group for its session.
+ * Does nothing if the kernel has no autogroups.
  *
  * Returns: %FALSE if the caller must retry after %INF_AUTOGROUP_RETRY_MS
  */

@@ -52,7 +52,8 @@ add_read_only (GPtrArray *argv, GArray *fds, const char *from, const char *to)
 
   if (stat (from, &info) != 0)
     return;
-  /* /usr is already read-only, so a file there can only be replaced by a mount. */
+  /* Bubblewrap cannot copy a file into /usr, which is already mounted read-only, so files there
+   * are always bind-mounted. */
   gboolean is_copied = S_ISREG (info.st_mode) && !g_str_has_prefix (to, "/usr/");
   int fd = is_copied ? open (from, O_RDONLY | O_CLOEXEC) : -1;
   int high_fd = fd >= 0 ? fcntl (fd, F_DUPFD, FIRST_FILE_FD) : -1;
@@ -202,8 +203,8 @@ add_env (GPtrArray *argv, InfSandboxConfig *config, const char *const *extra)
 {
   add_args (argv, "--clearenv", NULL);
   add_variable (argv, "PATH", "/usr/local/bin:/usr/bin:/bin:" INF_SANDBOX_BIN_DIR);
-  /* With the job directory as HOME, files in the home directory are shared between hosts and are
-   * part of the job's output. */
+  /* Use the job directory as HOME, so that files written to the home directory are shared
+   * between hosts and become part of the job's output. */
   add_variable (argv, "HOME", INF_SANDBOX_JOB_DIR);
   add_variable (argv, "XDG_CACHE_HOME", "/tmp/.cache");
   add_variable (argv, "TMPDIR", "/tmp");
@@ -292,8 +293,9 @@ inf_bubblewrap_folder_argv (InfSandboxConfig *config, int seccomp_fd)
   add_programs (argv);
   add_args (argv, is_client ? "--ro-bind" : "--bind", INF_STAGING_JOB, INF_SANDBOX_JOB_DIR, NULL);
   add_args (argv, "--ro-bind", INF_STAGING_FOLDER_PROGRAM, "/infinity-folder", NULL);
-  /* The shared folder's client needs /proc to detect killed ranks. This is the sandbox's /proc,
-   * not the machine's, and its links cannot be followed from another user namespace. */
+  /* The shared folder's client needs /proc to detect killed ranks. This is safe: it is the
+   * sandbox's /proc, not the machine's, and the client cannot follow the links in it from its
+   * separate user namespace. */
   if (is_client)
     add_args (argv, "--ro-bind", "/proc", "/proc", NULL);
   else

@@ -21,9 +21,9 @@ struct _InfSandboxConfig
   guint own_index;
   GArray *participants; /* of guint: the indexes of the job's other sandboxes */
   GHashTable *names;    /* index → hostname, if one was set */
-  GPtrArray *binds;     /* of InfSandboxBind */
-  GPtrArray *env;       /* of InfSandboxBind */
-  GPtrArray *files;     /* of InfSandboxBind */
+  GPtrArray *binds;     /* of InfSandboxBind, used as a pair of strings */
+  GPtrArray *env;       /* of InfSandboxBind, used as a pair of strings */
+  GPtrArray *files;     /* of InfSandboxBind, used as a pair of strings */
   char *agent_dir;      /* socket directory for mpiexec's launch agent, or "" */
   char *folder_program; /* path of infinity-folder; "" if /job is not shared */
   gboolean has_one_slot;

@@ -170,7 +170,7 @@ inf_sandbox_connect_async (InfSandbox *self, guint src_index, guint src_port, gu
   Request *request;
 
   g_task_set_source_tag (task, inf_sandbox_connect_async);
-  g_task_set_check_cancellable (task, FALSE); /* Cancelling must not leak a received socket. */
+  g_task_set_check_cancellable (task, FALSE); /* Otherwise cancelling would leak the socket. */
   if (!require_running (self, task))
     return;
   request = add_request (self, task);

@@ -175,8 +175,8 @@ inf_sandbox_set_connect_func (InfSandbox *self, InfSandboxConnectFunc func, gpoi
  * inf_sandbox_set_proxy_func:
  * @user_data: must stay valid until the sandbox has started or been stopped
  *
- * Sets the function that receives the proxy socket when the sandbox starts. Without one, the socket
- * is closed.
+ * Sets the function that receives the listening socket for the job's internet proxy when the
+ * sandbox starts. If no function is set, the socket is closed.
  */
 void
 inf_sandbox_set_proxy_func (InfSandbox *self, InfSandboxProxyFunc func, gpointer user_data)
@@ -403,8 +403,8 @@ on_start_timeout (gpointer user_data)
 static gboolean
 spawn (InfSandbox *self, GError **error)
 {
-  /* This flag lets GLib spawn the process without forking infinityd. infinity-sandbox closes the
-   * inherited descriptors itself. */
+  /* G_SUBPROCESS_FLAGS_INHERIT_FDS lets GLib use posix_spawn() instead of forking infinityd.
+   * infinity-sandbox closes the inherited descriptors itself. */
   g_autoptr (GSubprocessLauncher) launcher
       = g_subprocess_launcher_new (G_SUBPROCESS_FLAGS_INHERIT_FDS);
   g_autofree char *program = inf_paths_helper ("infinity-sandbox");

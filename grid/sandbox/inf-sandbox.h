@@ -34,8 +34,9 @@ typedef void (*InfSandboxConnectFunc) (InfSandbox *sandbox, const InfTcpSyn *syn
 
 /**
  * InfSandboxProxyFunc:
- * @fd: (transfer full): a non-blocking socket that listens on %INF_SANDBOX_PROXY_ADDRESS, port
- *   %INF_SANDBOX_PROXY_PORT, and is reachable only from this sandbox
+ * @fd: (transfer full): the socket for the job's internet proxy. It is non-blocking, listens on
+ *   %INF_SANDBOX_PROXY_ADDRESS, port %INF_SANDBOX_PROXY_PORT, and is reachable only from this
+ *   sandbox
  */
 typedef void (*InfSandboxProxyFunc) (InfSandbox *sandbox, int fd, gpointer user_data);
 

@@ -283,7 +283,8 @@ on_pass_due (gpointer user_data)
       note_duration (self, entry->job);
       g_ptr_array_remove_index (self->entries, i);
     }
-  /* The queue can outlive the session, after which gossip has no record even of this node. */
+  /* The job queue can still exist after this node has gone offline. Gossip then has no record of
+   * any node, not even of this one. */
   g_autoptr (InfPeerInfo) own
       = inf_gossip_lookup (self->context->gossip, inf_keypair_get_peer_id (self->context->keypair));
   if (!is_needed || !own)

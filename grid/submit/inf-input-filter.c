@@ -119,7 +119,8 @@ enter_parents (InfInputFilter *filter, const char *root, GError **error)
  * @root: the canonical absolute path of a directory that the user named
  * @error: as inf_input_filter_enter()
  *
- * Reads the ignore files above @root, so that a project's file also applies to `--input data`.
+ * Reads the ignore files in the parent directories of @root. The ignore file at the top of a
+ * project therefore also applies when only a subdirectory is sent, as with `--input data`.
  *
  * Returns: (transfer full) (nullable): a filter that has not entered @root yet
  */

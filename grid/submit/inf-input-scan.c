@@ -111,8 +111,9 @@ add_child (Walk *walk, const char *source, const char *job_path, const char *bel
   if (!S_ISDIR (info.st_mode) && !S_ISREG (info.st_mode))
     return TRUE;
   *ret_is_added = TRUE;
-  /* Treat the target of a followed link as the top of a new tree, because ".." there is not the
-   * same directory as in /job. */
+  /* If @source is a link whose target is copied, treat the target as the top of a new directory
+   * tree. Links in it that lead upward must not be sent as links, because ".." of the target is
+   * not the same directory as ".." of its copy in /job. */
   return add_path (walk, source, job_path, is_link ? "" : below, &info, error);
 }
 

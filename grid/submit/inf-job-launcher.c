@@ -97,7 +97,8 @@ make_env (InfJob *job)
   g_strv_builder_add_many (builder, id, table, NULL);
   if (!g_environ_getenv (spec->env, "OMP_NUM_THREADS"))
     g_strv_builder_add (builder, "OMP_NUM_THREADS=1");
-  /* With an unlimited stack size, glibc gives threads 2 MiB instead of the usual 8 MiB. */
+  /* Set OpenMP's thread stack size, because glibc gives threads only 2 MiB instead of the usual
+   * 8 MiB when the stack size limit is unlimited. */
   if (!g_environ_getenv (spec->env, "OMP_STACKSIZE")
       && !g_environ_getenv (spec->env, "GOMP_STACKSIZE"))
     g_strv_builder_add (builder, "OMP_STACKSIZE=8M");

@@ -42,8 +42,9 @@ struct _InfJobProgram
   gboolean has_lost_daemon; /* a host killed its daemon or was lost */
 };
 
-/* The context of an asynchronous call to a host. The reply may arrive after the job has chosen
- * new hosts, which @round (the number of that choice) detects. */
+/* The context of an asynchronous call to a host. @round counts how often the job had chosen
+ * hosts when the call was made. It identifies a reply that arrives after the job has chosen new
+ * hosts. */
 typedef struct
 {
   InfJobProgram *program;
@@ -423,9 +424,10 @@ inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, gboolean 
     g_warning ("job %s: %s", inf_job_get_name (self->job), error->message);
 }
 
-/* Returns the name of the host whose rank failed, or NULL if unknown. Ranks fill the hosts in
- * order, unless slots are left free: then placement may differ and spawned processes have their
- * own rank numbers, so only a host that mpiexec named is returned. */
+/* Returns the name of the host whose rank failed, or NULL if unknown. If mpiexec did not name
+ * the host, it is derived from the rank number, because ranks fill the hosts in order. That is
+ * done only if the job uses all of its slots. With free slots, ranks may be placed differently,
+ * and spawned processes have their own rank numbers. */
 static const char *
 find_failed_host (InfJob *job, const InfEpilogue *epilogue)
 {
@@ -557,8 +559,9 @@ on_program_ended (GObject *source, GAsyncResult *result, gpointer user_data)
   pending_call_free (pending);
 }
 
-/* Standard input bypasses mpiexec, which reads ahead without limit and fails if the program
- * exits meanwhile. The input does not survive a restart of this node.
+/* Opens the standard input of rank 0. It is not sent through mpiexec, which reads ahead without
+ * limit and fails if the program exits meanwhile. The input does not survive a restart of this
+ * node.
  *
  * @ret_fd: (out): the launcher's standard input; unchanged if it has none */
 static gboolean

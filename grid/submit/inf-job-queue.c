@@ -85,7 +85,8 @@ inf_job_queue_init (InfJobQueue *self)
 
 /**
  * inf_job_queue_new:
- * @result_store: receives the jobs' output files; copied
+ * @result_store: the callbacks that save the jobs' output files; the queue keeps a copy of this
+ *   struct
  *
  * Returns: (transfer full): an empty queue
  */

@@ -151,7 +151,8 @@ on_collected (GObject *source, GAsyncResult *result, gpointer user_data)
     collected_free (collected);
 }
 
-/* Reports if the host itself ended the program, for example for exceeding its memory limit. */
+/* Sends %INF_JOB_EVENT_HOST_STOPPED to the job if the host itself ended the program, for example
+ * because the program exceeded its memory limit. */
 static void
 report_host_stop (InfJobCall *call, InfLeaseClient *client)
 {

@@ -12,7 +12,8 @@
  * check connectivity and pay. */
 
 /* How often to retry sending the inputs and reserving credits while the local disk is full.
- * Sending gives up before the hosts would drop their leases. */
+ * Retries of the inputs stop after MAX_DISK_WAIT_US, which is before the hosts would end their
+ * idle leases. */
 #define STAGE_RETRY_MS 2000
 #define ESCROW_RETRY_MS 1000
 #define MAX_DISK_WAIT_US (45 * G_TIME_SPAN_SECOND)

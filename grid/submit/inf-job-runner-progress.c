@@ -88,7 +88,8 @@ inf_job_runner_report_progress (InfJobRunner *runner)
   g_autofree char *done = g_format_size (done_bytes);
   g_autofree char *size = g_format_size (size_bytes);
   g_autofree char *speed = g_format_size (rate);
-  /* A host that is still hashing its outputs does not know their total size yet. */
+  /* Omit the total if it equals the amount done. A host that is still hashing its outputs does
+   * not know their total size yet. */
   g_autofree char *amount
       = g_str_equal (done, size) ? g_strdup (done) : g_strdup_printf ("%s of %s", done, size);
   g_autofree char *at = rate > 0 ? g_strdup_printf (", %s/s", speed) : g_strdup ("");

@@ -127,7 +127,8 @@ static const InfJobProgramFuncs program_funcs
 /**
  * inf_job_runner_new:
  * @job: must be in the job store
- * @result_store: receives the job's output files; copied
+ * @result_store: the callbacks that save the job's output files; the runner keeps a copy of this
+ *   struct
  *
  * Returns: (transfer full): a runner; start it with inf_job_runner_begin()
  */
@@ -398,8 +399,8 @@ is_worth_storing (InfJobEventType type)
          && type != INF_JOB_EVENT_HOSTS_MISSING && type != INF_JOB_EVENT_BLOCKED;
 }
 
-/* Reports a full disk, which blocks the job: lease messages are held until the databases are
- * saved. */
+/* Tells the job when the local disk is full, and when it has space again. A full disk blocks the
+ * job, because lease messages are not sent until this node's databases are saved. */
 static gboolean
 on_disk_timer (gpointer user_data)
 {

@@ -98,7 +98,7 @@ add_checkpoint_files (Hashing *hashing, const InfFileList *outputs)
 
 /* Removes from @list the checkpoint files that a later attempt deleted. @round is the sequence
  * number of the run that produced @list, and @removals maps each path to the last run that
- * changed it. */
+ * deleted it. */
 static void
 drop_removed (const InfJobSpec *spec, InfFileList *list, guint round, GHashTable *removals)
 {

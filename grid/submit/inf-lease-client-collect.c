@@ -30,7 +30,7 @@ typedef struct
   gint64 deadline_us;      /* monotonic time limit for other hosts' lists */
   gboolean has_match;
   InfFileList *wanted;    /* files to download; NULL until chosen */
-  InfFileList *unmatched; /* files to get if no pattern matches anywhere, or NULL */
+  InfFileList *unmatched; /* files to download if no host has a match, or NULL */
   InfStorePins *pins;
 } Collect;
 

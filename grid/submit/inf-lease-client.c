@@ -168,7 +168,7 @@ inf_lease_client_call (InfLeaseClient *self, const char *method, GBytes *request
                         cancellable, callback, task);
 }
 
-/* Returns the reply. On failure, returns the error through @task and returns NULL. */
+/* Returns the host's reply. If the call failed, completes @task with the error and returns NULL. */
 GBytes *
 inf_lease_client_take_reply (GObject *source, GAsyncResult *result, GTask *task)
 {

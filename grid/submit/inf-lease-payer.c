@@ -250,8 +250,9 @@ inf_lease_payer_start (InfLeasePayer *payer, gint64 now_us, GError **error)
   if (!inf_meter_client_start (payer->meter, now_us, error))
     return FALSE;
   payer->is_started = TRUE;
-  /* Keep the connection open one payment interval longer than the wait for an acknowledgement.
-   * The more specific error about unacknowledged payments is then reported first. */
+  /* During an outage, keep the link open for one payment interval longer than the timeout for
+   * acknowledging a payment. The job then reports the unacknowledged payment, which is a more
+   * specific error than a lost connection. */
   const InfLeaseTerms *terms = inf_lease_get_terms (payer->lease);
   payer->hold = inf_links_hold (payer->context->links, inf_endpoint_get_peer_id (payer->endpoint),
                                 2 * terms->step_us + terms->grace_us);

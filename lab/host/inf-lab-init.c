@@ -294,7 +294,9 @@ serve (Init *init)
         return;
       if (fds[0].revents)
         return;
-      /* Iterate backward, before accepting or reaping, because a removal moves the last entry. */
+      /* Handle commands first and in reverse order, so that their indexes still match @fds.
+       * Removing a command moves the last command into its place, and accepting or reaping also
+       * changes the array. */
       for (guint i = n; i-- > 0;)
         if (fds[i + 3].revents)
           handle_command (init, i);

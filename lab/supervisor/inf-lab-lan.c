@@ -131,8 +131,9 @@ inf_lab_lan_unplug (guint index, GError **error)
 /**
  * inf_lab_lan_add_delay_port:
  *
- * Makes space for a packet delay on host N: detaches its port "pN" from the bridge, and attaches a
- * new veth pair, "qN" and "lN". The caller must then forward frames between "pN" and "qN".
+ * Prepares the interfaces for delaying the packets of host N: detaches its port "pN" from the
+ * bridge, and attaches a new veth pair, "qN" and "lN". The caller must then forward frames between
+ * "pN" and "qN".
  */
 gboolean
 inf_lab_lan_add_delay_port (guint index, GError **error)
@@ -194,7 +195,8 @@ inf_lab_lan_rate_argv (const char *device, double mbit, GPtrArray *argv)
     g_ptr_array_add (argv, g_strdup (start[i]));
   if (mbit > 0)
     {
-      /* The burst must cover 10 ms, the longest kernel timer tick. */
+      /* The token bucket must hold 10 ms of traffic, because the kernel's timer tick can be that
+       * long. */
       guint64 burst_bytes = MAX (16 * 1024, (guint64)(mbit * 1e6 / 8 / 100));
 
       g_ptr_array_add (argv, g_strdup ("tbf"));

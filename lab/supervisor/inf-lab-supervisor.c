@@ -234,8 +234,8 @@ inf_lab_supervisor_run (const char *name, guint n_hosts, gboolean keep, const ch
   g_autoptr (GError) error = NULL;
   gboolean started;
 
-  /* Leave the terminal's session, so that Ctrl+C does not stop the lab before the process that
-   * started it. */
+  /* Leave the terminal's session, so that Ctrl+C does not reach the supervisor. Otherwise the
+   * lab could stop while the process that started it is still using it. */
   setsid ();
   fcntl (owner_fd, F_SETFD, FD_CLOEXEC);
   started = block_signals (&supervisor)

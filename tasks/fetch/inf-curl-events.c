@@ -8,7 +8,7 @@
 struct InfCurlEvents
 {
   CURLM *multi;
-  struct pollfd *fds; /* free slots have fd -1; libcurl edits them during dispatch, so none moves */
+  struct pollfd *fds; /* fd is -1 if unused; entries must not move during dispatch */
   size_t n_fds;
 };
 

@@ -27,7 +27,7 @@ typedef struct
   uint32_t last;
   uint32_t n_out;
   uint32_t max_out;
-  uint32_t part; /* the rank that fetches these URLs, or n_ranks for none */
+  uint32_t part; /* the rank that fetches these URLs; n_ranks if unassigned */
   uint32_t next; /* index of the next site in the same queue */
   bool is_queued;
 } InfFetchSite;

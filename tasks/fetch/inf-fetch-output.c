@@ -57,7 +57,8 @@ import_results (InfOutputFile *file, InfFetchList *list, const char *path, bool 
                               number);
           break;
         }
-      /* Skip duplicates, which occur if the earlier run was interrupted while merging its files. */
+      /* Skip duplicate result lines, which occur if the earlier run was interrupted while
+       * merging its files. */
       bool is_kept = !inf_fetch_list_has (list, url, length)
                      || (!(retry_failed && inf_fetch_line_has_error (line, (size_t)n))
                          && inf_fetch_list_set_done (list, url, length));

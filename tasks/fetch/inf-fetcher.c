@@ -93,7 +93,7 @@ struct InfFetcher
   CURLM *multi;
   InfCurlEvents *events;
   EVP_MD *sha256;
-  char nonce[2 * NONCE_BYTES + 1]; /* only the proxy repeats this, marking its own responses */
+  char nonce[2 * NONCE_BYTES + 1]; /* sent only to the proxy, which echoes it in its errors */
   struct curl_slist *proxy_headers;
   InfWarc warc;
   InfTaskError error; /* a file error, which ends the run */
@@ -394,8 +394,8 @@ release_transfer (Transfer *transfer)
   transfer->fetcher->free_transfers = transfer;
 }
 
-/* Starts the WARC block digest with the archived headers, which are complete once the body
- * begins. */
+/* Formats the response headers for the WARC record, and starts the record's checksum
+ * (WARC-Block-Digest) with them. The headers are complete once the body begins. */
 static bool
 begin_block (Transfer *transfer)
 {

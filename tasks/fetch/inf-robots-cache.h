@@ -21,7 +21,7 @@ typedef struct
   InfRobotsState state;
   InfRobots rules;
   char problem[160];
-  void *waiting; /* the URLs waiting for this file; prevents eviction if set */
+  void *waiting; /* URLs waiting for this file; if set, the entry stays cached */
 } InfRobotsEntry;
 
 /* A least-recently-used cache of robots.txt files. Initialize it with zeros. */

@@ -55,8 +55,9 @@ hex_value (char c)
                                        : -1;
 }
 
-/* Normalizes percent-encoding, so that equal paths compare equal: only what needs it is escaped,
- * with uppercase digits. @ret_text must hold three times @length. Returns the length written. */
+/* Normalizes percent-encoding, so that equivalent paths compare equal. Only characters that
+ * require escaping are escaped, with uppercase hex digits. @ret_text must have space for 3 *
+ * @length bytes. Returns the length written. */
 static size_t
 normalize (const char *text, size_t length, char *ret_text)
 {

@@ -27,7 +27,7 @@ typedef struct
   const char *head;     /* status line and headers, with the final empty line */
   size_t head_size_bytes;
   uint64_t body_size_bytes;
-  const char *block_sha256; /* hexadecimal, over head and body */
+  const char *block_sha256; /* hexadecimal SHA-256 of the headers and body */
   const char *payload_sha256;
 } InfWarcResponse;
 

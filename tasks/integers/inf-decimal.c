@@ -105,8 +105,9 @@ inf_decimal_compute_powers (InfDecimal *decimal)
     mpz_mul (decimal->powers[i], decimal->powers[i - 1], decimal->powers[i - 1]);
 }
 
-/* Computes one unit of the last digit at @level, measured in the fraction's last limb: B^limbs /
- * 10^digits, rounded down. The top 128 bits of the power determine 64 bits of the result. */
+/* Computes the value of one unit in the last decimal digit at @level, as a multiple of the
+ * fraction's lowest bit: 2^(64 * limbs) / 10^digits, rounded down. The top 128 bits of the power
+ * of five are enough to determine 64 bits of the result. */
 static void
 compute_unit (InfDecimal *decimal, unsigned level)
 {

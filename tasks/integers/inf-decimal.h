@@ -11,7 +11,7 @@
 typedef struct
 {
   size_t leaf_digits;
-  unsigned n_levels;                    /* halvings: the total digits are leaf_digits << n_levels */
+  unsigned n_levels;                    /* total digits = leaf_digits << n_levels */
   mpz_t powers[INF_DECIMAL_MAX_LEVELS]; /* at level i: 5^(leaf_digits << i) */
   mp_limb_t units[INF_DECIMAL_MAX_LEVELS][2];
   mpz_t reciprocal;

@@ -236,8 +236,8 @@ static const uint8_t firsts[256] = {
 };
 
 /* The fast path, for integers of up to 64 bits. Returns the end of the integer, or NULL if the
- * slow path is needed. For speed, the end is found without testing the sign, because parsing the
- * next integer has to wait for that position. */
+ * slow path is needed. The end is found without first testing for a sign. This is faster,
+ * because the processor cannot start on the next integer until it knows that position. */
 static inline const char *
 parse_word (const char *token, int64_t *ret_value)
 {

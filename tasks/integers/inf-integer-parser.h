@@ -28,7 +28,7 @@ typedef struct
 typedef struct
 {
   uint64_t n_integers;
-  uint64_t n_newlines; /* newlines before the first invalid token, or in all */
+  uint64_t n_newlines; /* newlines parsed, up to the first invalid token if any */
   size_t bad_offset;   /* offset of the first invalid token, if there is one */
   char problem[160];   /* the error message, or empty */
 } InfIntegerParse;

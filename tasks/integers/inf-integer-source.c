@@ -170,7 +170,8 @@ distribute_all (Share *share, InfBlockReader *reader, Slot *slots, int n_slots,
   inf_block_clear (&own);
 }
 
-/* Runs on rank 0. Sends blocks to the other ranks, and parses a block itself when none is ready. */
+/* Runs on rank 0. Sends blocks to the other ranks, and parses a block itself when all of them
+ * are busy. */
 static void
 distribute_blocks (Share *share, InfBlockReader *reader, double progress_share)
 {
@@ -233,7 +234,8 @@ agree (const Share *share, InfTaskError *error)
     if (share->lines[i].block <= first)
       line += share->lines[i].n_newlines;
   MPI_Allreduce (MPI_IN_PLACE, &line, 1, MPI_UINT64_T, MPI_SUM, task->comm);
-  /* Find the rank that has the error. A read error is on rank 0, even for another rank's block. */
+  /* Find the rank that recorded the first failure. The block number does not identify that rank,
+   * because rank 0 records all read errors, even in a block meant for another rank. */
   if (share->bad_block == first)
     rank = task->rank;
   MPI_Allreduce (MPI_IN_PLACE, &rank, 1, MPI_INT, MPI_MAX, task->comm);

@@ -20,8 +20,8 @@
  * planner, computes the shared powers of five while rank 0 is still multiplying, and their
  * reciprocal while rank 0 divides. */
 
-/* For integers up to this many bits, rank 0 converts faster alone than with the cost of
- * messages. */
+/* For integers of up to this many bits, rank 0 does the whole conversion. Sending parts to other
+ * ranks would take longer than it saves. */
 #define SHORT_BITS ((size_t)1 << 18)
 /* The size limit of one message of text. */
 #define TEXT_PIECE_BYTES ((size_t)1 << 24)
@@ -128,7 +128,7 @@ write_digits (Writer *writer, const char *text, size_t size)
     inf_output_file_write (writer->file, text, size, writer->error);
 }
 
-/* Writes the digits of all ranks on rank 0, in rank order. */
+/* Collects the digits of all ranks on rank 0, which writes them in rank order. */
 static void
 gather_text (const InfTask *task, Writer *writer, char *text, size_t n_digits)
 {

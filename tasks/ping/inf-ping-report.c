@@ -54,7 +54,8 @@ compare_times (const void *a, const void *b)
   return (x > y) - (x < y);
 }
 
-/* Collects the measured times for @size in ascending order, and returns their number. */
+/* Stores the measured times for the message size index @size in @ret_times, in ascending order.
+ * Returns how many there are. */
 static size_t
 sort_times (const InfPingReport *report, int size, float *ret_times)
 {

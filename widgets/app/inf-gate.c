@@ -10,8 +10,9 @@
 /**
  * InfGate:
  *
- * Shows its "content" only when the node is ready. Otherwise it shows the service page if infinityd
- * is not running, or the sign-in page if the node has no unlocked identity or no grid.
+ * A container that shows the app's main pages (the "content" property) only when the node is ready.
+ * Otherwise it shows the service page if infinityd is not running, or the sign-in page if the node
+ * has no unlocked identity or no grid.
  */
 struct _InfGate
 {

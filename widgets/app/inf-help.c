@@ -1,6 +1,7 @@
 #include "widgets/app/inf-help.h"
 
-/* Sets the accelerators from the action names. GTK does this only for a window's help overlay. */
+/* Sets the accelerator shown for each shortcut from its action name. GTK does this only for a
+ * window's help overlay. */
 static void
 fill_in_keys (GtkBuilder *builder)
 {

@@ -45,8 +45,8 @@ on_passphrase (AdwMessageDialog *dialog, const char *response, gpointer user_dat
   Request *request = user_data;
   GtkWidget *entry = adw_message_dialog_get_extra_child (dialog);
 
-  /* Clear the focus before the dialog closes. GTK 4.8 would keep the focused text widget and
-   * then access its destroyed parent entry. */
+  /* Clear the focus before the dialog closes. Otherwise GTK 4.8 keeps the focused text widget
+   * alive, and then accesses its destroyed parent entry. */
   gtk_window_set_focus (GTK_WINDOW (dialog), NULL);
   if (g_str_equal (response, "import"))
     request->func (request->owner, request->bytes, gtk_editable_get_text (GTK_EDITABLE (entry)),

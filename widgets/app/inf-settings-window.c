@@ -34,7 +34,7 @@ struct _InfSettingsWindow
   AdwActionRow *grid;
   GtkWidget *invite;
   GtkWidget *leave;
-  gboolean is_moving; /* the identity is exported to move it, not as a backup */
+  gboolean is_moving; /* exporting to move the identity, not to back it up */
 };
 
 G_DEFINE_FINAL_TYPE (InfSettingsWindow, inf_settings_window, ADW_TYPE_WINDOW)

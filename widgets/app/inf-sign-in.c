@@ -31,7 +31,7 @@ struct _InfSignIn
   InfService *service;
   GCancellable *cancellable; /* cancels the pending D-Bus call; NULL if there is none */
   char *pending_page;        /* the page that started the pending call, or NULL */
-  char *secret;              /* passphrase for the keyring once it works, or NULL */
+  char *secret;              /* passphrase to save in the keyring if correct, or NULL */
   guint countdown_id;
 
   GtkStack *stack;

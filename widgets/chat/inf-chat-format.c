@@ -93,8 +93,8 @@ inf_chat_format_markup (const char *text)
 /**
  * inf_chat_format_excerpt:
  *
- * Returns: (transfer full) (nullable): the beginning of @text if it is too long to show in full,
- *   otherwise %NULL
+ * Returns: (transfer full) (nullable): the beginning of @text, or %NULL if @text is short enough to
+ *   show in full
  */
 char *
 inf_chat_format_excerpt (const char *text)

@@ -140,7 +140,7 @@ on_room_closed (InfChatPage *self)
 {
   InfConversation *conversation = inf_chat_view_get_conversation (self->view);
 
-  /* The user has seen why the session ended, so clear the message. */
+  /* The user has seen why the chat session ended, so clear that error message. */
   if (!inf_conversation_is_active (conversation))
     inf_conversation_end (conversation, NULL);
   self->shows_room = FALSE;

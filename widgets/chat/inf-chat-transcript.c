@@ -225,8 +225,8 @@ follow (gpointer user_data)
   return G_SOURCE_REMOVE;
 }
 
-/* This runs during size allocation, when the viewport cannot be scrolled, so scroll from an idle
- * callback. */
+/* Keeps the view at the bottom. This handler runs during size allocation, when the viewport
+ * cannot be scrolled, so it scrolls from an idle callback. */
 static void
 on_resized (InfChatTranscript *self)
 {

@@ -425,8 +425,8 @@ typedef struct
   guint n_people;
 } Known;
 
-/* Groups the rows of Chat1.List, one per member, by room. Returns a table from room name to
- * Known (transfer full). Its strings point into @rows. */
+/* Groups the rows of Chat1.List, one per member, by room. Returns a table from room name to a
+ * Known struct (transfer full). Its strings point into @rows. */
 static GHashTable *
 gather (GVariant *rows)
 {

@@ -28,7 +28,7 @@ struct _InfConversation
   InfConversationState state;
   char *problem;
   char *server;
-  guint n_known;     /* members per the room list; used when not in the room */
+  guint n_known;     /* member count from the room list, until we enter */
   GListStore *lines; /* of InfChatLine; unconfirmed messages come last */
   GListStore *people;
   GHashTable *names; /* abbreviated peer id → member name */

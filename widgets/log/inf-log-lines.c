@@ -12,7 +12,7 @@ typedef struct
 {
   GString *text;
   GArray *starts; /* guint32: the offset of each row */
-  GArray *runs;   /* of InfLogRun: style changes; the start is unstyled */
+  GArray *runs;   /* of InfLogRun: style changes; text starts unstyled */
   guint64 first_row;
   guint serial;
 } Block;

@@ -145,7 +145,8 @@ on_key_select_all (GtkWidget *widget, GVariant *args, gpointer user_data)
   return TRUE;
 }
 
-/* @args holds the rows to move, the pages to move, and whether to extend the selection. */
+/* Moves the cursor. @args holds the number of rows and of pages to move by, and whether to
+ * extend the selection. */
 static gboolean
 on_key_move (GtkWidget *widget, GVariant *args, gpointer user_data)
 {
@@ -214,7 +215,8 @@ on_dragged (GtkGestureDrag *gesture, double offset_x, double offset_y, gpointer 
   self->is_partial = TRUE;
 }
 
-/* Treats paths and numbers with a sign or exponent as single words. */
+/* Returns whether @byte can be part of a word. Paths, and numbers with a sign or exponent, count
+ * as single words. */
 static gboolean
 is_in_word (char byte)
 {

@@ -143,7 +143,8 @@ is_end (InfLogRows *self, double value)
          >= gtk_adjustment_get_upper (self->adjustments[1]) - self->line_px / 2.0;
 }
 
-/* Updates the scroll ranges. The visible rows stay in place when old rows are dropped. */
+/* Updates the scroll ranges. The visible rows stay in place when old rows are dropped from the
+ * log. */
 static void
 configure (InfLogRows *self)
 {
@@ -577,7 +578,7 @@ inf_log_rows_scroll_to (InfLogRows *self, guint64 row, guint n_context)
                                      : find_value (self, row + 1, page - context) + page);
 }
 
-/* Converts @y from widget coordinates to coordinates within the returned row. */
+/* Returns the row at widget coordinate @y, and makes @y relative to the top of that row. */
 static guint64
 find_row_at (InfLogRows *self, double *y)
 {

@@ -22,7 +22,7 @@ enum
 #define REPLACEMENT 0xFFFD
 #define CONTROL_PICTURES 0x2400
 
-/* Drops a pending carriage return before a newline, and emits it before anything else. */
+/* Emits the pending carriage return, unless the next character is a newline (@is_line_end). */
 static void
 flush_return (InfLogSanitizer *self, GString *out, gboolean is_line_end)
 {

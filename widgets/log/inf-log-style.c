@@ -105,8 +105,8 @@ get_channel (guint32 color, guint index)
   return (guint16)((color >> (16 - 8 * index) & 0xFF) * 0x101);
 }
 
-/* Picks a readable foreground, because the program does not know whether the theme is light or
- * dark. */
+/* Picks a readable foreground color, because the program that wrote the log does not know
+ * whether the theme is light or dark. */
 static guint32
 choose_foreground (const InfLogStyle *style)
 {

@@ -150,7 +150,8 @@ draw_line (InfPeerGraph *self, cairo_t *cr, guint from, guint to)
   cairo_line_to (cr, b.x, b.y);
 }
 
-/* Draws the links from node @index to this node's other neighbors. */
+/* Draws a line from the peer at @index to each of its neighbors that is also in the graph, other
+ * than the local node. */
 static void
 draw_neighbor_links (InfPeerGraph *self, cairo_t *cr, guint index)
 {

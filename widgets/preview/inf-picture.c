@@ -39,8 +39,8 @@ on_size_prepared (GdkPixbufLoader *loader, int width, int height, gpointer user_
                                 MAX ((int)((gint64)height * INF_PICTURE_MAX_SIDE / side), 1));
 }
 
-/* Checks the size in the header first, because the Netpbm loader allocates the whole image
- * before it can be stopped. */
+/* Checks the dimensions in a Netpbm header before decoding, because gdk-pixbuf's Netpbm loader
+ * allocates the whole image before it can be stopped. */
 static gboolean
 bound_netpbm (const InfUntrustedFile *file, const char *mime_type, Size *size)
 {

@@ -106,8 +106,8 @@ inf_row_index_is_full (const InfRowIndex *index)
   return index->is_full;
 }
 
-/* Returns the number of bytes to read at a location so that inf_row_index_cut() can extract its
- * row. */
+/* Returns the number of bytes to read from the offset of an #InfRowLocation, so that
+ * inf_row_index_cut() can extract the row. */
 gsize
 inf_row_index_get_read_size (const InfRowIndex *index)
 {

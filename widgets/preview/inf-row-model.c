@@ -255,7 +255,7 @@ inf_row_model_is_complete (InfRowModel *self)
   return self->is_complete;
 }
 
-/* Returns whether the file was truncated at the row limit. */
+/* Returns whether the model stops at the row limit, before the end of the file. */
 gboolean
 inf_row_model_is_full (InfRowModel *self)
 {

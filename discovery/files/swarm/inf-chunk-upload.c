@@ -194,7 +194,7 @@ upload_in_thread (gpointer data)
   const struct timeval idle_timeout = { .tv_sec = IDLE_TIMEOUT_S };
   sigset_t all;
 
-  /* sendfile() has no equivalent of MSG_NOSIGNAL. */
+  /* Block signals, because sendfile() can raise SIGPIPE and has no equivalent of MSG_NOSIGNAL. */
   sigfillset (&all);
   pthread_sigmask (SIG_BLOCK, &all, NULL);
   setsockopt (self->fd, SOL_SOCKET, SO_SNDTIMEO, &idle_timeout, sizeof idle_timeout);

@@ -54,8 +54,9 @@ struct _InfSwarmPlan
   guint64 present_bytes;
   GPtrArray *sources;
   GRand *random;
-  /* Measures whether this node is starved. Each new chunk moves this time forward by one second,
-   * up to the present, unless it came from a seeder at which this node has no upload slot. */
+  /* Detects when this node gets chunks too slowly; see INF_SWARM_STARVATION_US. Each new chunk
+   * moves this time forward by one second, but not past the current time. Chunks from a seeder
+   * at which this node has no upload slot do not count. */
   gint64 supplied_until_us;
 };
 

@@ -3,9 +3,10 @@
 #include <glib.h>
 
 #define INF_SWARM_MAX_SOURCES 8
-/* A seeder uploads only to its first INF_UPLOAD_SLOTS downloaders, and the rest get chunks from
- * each other. One of the rest requests from the seeder anyway once it lags this far behind a
- * rate of one chunk per second. */
+/* A seeder (a peer with the whole object) normally uploads only to its first INF_UPLOAD_SLOTS
+ * downloaders. The others get their chunks from other downloaders, and are expected to receive
+ * one chunk per second. A downloader that falls this far behind that rate requests from the
+ * seeder anyway. */
 #define INF_SWARM_STARVATION_US ((gint64)20 * G_USEC_PER_SEC)
 
 /**

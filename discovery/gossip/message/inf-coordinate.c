@@ -1,7 +1,8 @@
 /* Vivaldi network coordinates (Dabek, Cox, Kaashoek, Morris: "Vivaldi: A Decentralized Network
  * Coordinate System", SIGCOMM 2004), with the adaptive timestep of section 3.4 and the height
- * vectors of section 5.4. Each round-trip time sample acts as a spring of that rest length,
- * which moves this node slightly toward or away from the peer. */
+ * vectors of section 5.4. Each sample acts as a spring between this node and a peer, whose rest
+ * length is the measured round-trip time. The spring moves this node slightly toward or away
+ * from the peer. */
 #include "discovery/gossip/message/inf-coordinate.h"
 
 #include <math.h>
@@ -10,9 +11,9 @@
 #define ERROR_WEIGHT 0.25f /* a sample's weight in the error; c_e in the paper */
 #define MIN_HEIGHT_US 10.0f
 #define MIN_ERROR 0.02f
-/* The less error a peer reports for its coordinate, the further its samples move this node.
- * Reported errors are raised to this minimum, so that a malicious peer cannot gain influence by
- * claiming a tiny error. */
+/* Each peer reports an error estimate for its coordinate. The lower the estimate, the further
+ * that peer's samples move this node. Estimates below this minimum are replaced by it, so that a
+ * malicious peer cannot gain influence by claiming to be very accurate. */
 #define MIN_PEER_ERROR 0.1f
 #define RESIDUAL_WEIGHT 0.05f
 #define MAX_FORCE_IN_RESIDUALS 3.0f
@@ -99,8 +100,8 @@ read_signed_24 (const guint8 *data)
 /**
  * inf_coordinate_to_bytes:
  *
- * Writes x, y (signed) and the height (unsigned) as 24-bit microseconds, then the error in 255ths.
- * Using integers rules out NaN and infinity on the wire.
+ * Writes x and y (signed) and the height (unsigned) as 24-bit numbers of microseconds, then the
+ * error estimate in units of 1/255. Using integers rules out NaN and infinity on the wire.
  */
 void
 inf_coordinate_to_bytes (const InfCoordinate *coordinate,

@@ -51,7 +51,7 @@ typedef struct
   gboolean has_key;
   InfPublicKey public_key;
   guint8 key[KEY_SIZE_BYTES];
-  guint64 session; /* the number of the peer's newest known run */
+  guint64 session; /* the peer's newest known session number */
   InfReplayWindow window;
 } PeerState;
 
@@ -397,7 +397,7 @@ key_for (InfSealer *sealer, guint8 type, guint64 hint, InfSealerLookupFunc looku
   return type == TYPE_MULTICAST ? sealer->first_key : peer->key;
 }
 
-/* Records @opened in the sender's replay window. Returns FALSE for a replay. */
+/* Records the datagram @opened as received from its sender. Returns FALSE if it is a replay. */
 static gboolean
 accept_if_fresh (PeerState *peer, const InfOpened *opened)
 {

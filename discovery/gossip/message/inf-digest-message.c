@@ -127,7 +127,7 @@ read_covered (GVariant *body, InfDigest *digest)
     return FALSE;
   for (gsize i = 0; i < size; i++)
     {
-      /* Requiring ascending order rules out duplicates. */
+      /* The bucket numbers must be in ascending order, which rules out duplicates. */
       if (data[i] >= 1u << digest->n_bits || (i > 0 && data[i] <= data[i - 1]))
         return FALSE;
       digest->covered[i] = data[i];

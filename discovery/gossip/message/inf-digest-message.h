@@ -36,7 +36,8 @@ gboolean inf_buckets_decode (GBytes *bytes, InfBuckets *ret_buckets);
 /**
  * InfDigestEntry:
  *
- * The state of one peer and the version (@incarnation, @sequence) of its newest known record.
+ * The state of one peer, and the version (@incarnation, @sequence) of the newest signed description
+ * (record) of that peer that the sender has.
  */
 typedef struct
 {

@@ -26,8 +26,8 @@ inf_hello_encode (const InfHello *hello)
 /**
  * inf_hello_decode:
  *
- * Parses an untrusted hello. The caller must still verify the certificate and the record.
- * @ret_hello is unchanged on failure.
+ * Parses an untrusted hello message. The caller must still verify the sender's certificate and
+ * signed description (record). @ret_hello is unchanged on failure.
  */
 gboolean
 inf_hello_decode (GBytes *bytes, InfHello *ret_hello)

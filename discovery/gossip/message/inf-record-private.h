@@ -44,7 +44,7 @@ typedef enum
 
 /* Optional fields are stored as extensions, each a number and a byte string. Readers ignore
  * extensions that are unknown or malformed. */
-#define INF_RECORD_EXTENSION_AWAY 1       /* return time in Unix seconds, 4 bytes */
+#define INF_RECORD_EXTENSION_AWAY 1       /* when the node returns; Unix seconds, 4 bytes */
 #define INF_RECORD_EXTENSION_COORDINATE 2 /* as in inf_coordinate_to_bytes() */
 #define INF_RECORD_EXTENSION_OBSERVED 3   /* as in inf_address_to_bytes() */
 #define INF_RECORD_EXTENSION_PROTOCOLS 4  /* as in inf_protocols_to_bytes() */

@@ -63,7 +63,8 @@ texts_are_acceptable (GVariant *body)
   return TRUE;
 }
 
-/* Rarely used fields are parsed on demand to save memory, because there may be 10,000 records. */
+/* Rarely used fields are parsed on demand to save memory, because a node may hold the records of
+ * 10,000 peers. */
 static GVariant *
 read_body (const InfRecord *record)
 {
@@ -270,7 +271,8 @@ inf_record_has_expired (const InfRecord *record, gint64 now_unix_us)
 /**
  * inf_record_get_away_until_unix_us:
  *
- * Returns when the node that signed @record expects to be back, or 0 if it is not away.
+ * Returns when the node that signed @record expects to be back from an announced absence, such as a
+ * suspend, or 0 if it is not away.
  */
 gint64
 inf_record_get_away_until_unix_us (const InfRecord *record)

@@ -7,8 +7,8 @@
 
 /* A probe makes up to N_TRIES connection attempts, TRY_MS apart. The kernel would retransmit a
  * lost SYN only after a second, which is too late for the failure detector. Many attempts are
- * needed because about ten nodes probe a stopped process, and each node whose probe fails
- * reports the peer as failed. */
+ * needed because about ten nodes probe a peer whose process is stopped but still listening, and
+ * any of them that cannot connect reports the peer as failed. */
 #define TRY_MS 150
 #define N_TRIES 6
 
@@ -27,7 +27,7 @@ typedef struct
   InfTcpProber *prober;
   InfPeerId peer;
   InfAddress address;
-  Try tries[N_TRIES]; /* kept open, as a reply may take over TRY_MS */
+  Try tries[N_TRIES]; /* earlier attempts stay open for late replies */
   guint n_tries;
   GSource *timer;
 } TcpProbe;

@@ -71,8 +71,8 @@ inf_probe_schedule_get_target (guint64 secret, guint64 tick, guint index, guint 
 /**
  * inf_probe_schedule_get_phase_us:
  *
- * Returns how long after the start of each probe interval the peer with the short ID @target is
- * probed.
+ * Returns when the peer with the short ID @target is probed, as an offset from the start of each
+ * probe interval.
  */
 gint64
 inf_probe_schedule_get_phase_us (guint64 secret, guint64 target, gint64 period_us)

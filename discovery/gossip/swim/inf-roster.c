@@ -228,8 +228,8 @@ mix (guint64 value)
   return value;
 }
 
-/* Returns the contribution of @peer to the hash of the peer list. Dead and departed peers
- * contribute nothing, because nodes purge them at different times. */
+/* Returns the contribution of @peer to the hash of the peer list. Peers that are dead or have
+ * left contribute nothing, because nodes remove them from their lists at different times. */
 static guint64
 hash_peer (const InfPeer *peer)
 {
@@ -255,8 +255,9 @@ toggle_hash (InfRoster *roster, const InfPeer *peer)
 /**
  * inf_roster_get_summary:
  *
- * Returns a hash of the roster and the revocation list version. Two nodes have the same summary if
- * they hold the same record versions for all peers that are not dead or departed.
+ * Returns a hash (the summary) of the peer list and the revocation list version. Two nodes have the
+ * same summary if they hold the same record versions for all peers, not counting peers that are
+ * dead or have left.
  */
 guint64
 inf_roster_get_summary (const InfRoster *roster, guint64 revocations_version)

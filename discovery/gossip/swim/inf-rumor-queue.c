@@ -10,8 +10,9 @@
 #define TRANSMITS_PER_ROUND 3
 #define MAX_TRANSMITS 48
 
-/* If more updates than this have never been sent, only their versions (briefs) are sent.
- * Receivers then request the missing updates at their own pace. */
+/* If the number of updates still waiting for their first transmission exceeds this, only the
+ * updates' versions (briefs) are sent. Receivers then request the missing updates at their own
+ * pace. */
 #define MANY_UNSENT 6
 /* If a class has more urgent updates than this, for example when 100 nodes join at once, only
  * their versions (briefs) are sent. Full updates would be mostly duplicates and overload the
@@ -27,8 +28,8 @@
 #define MAX_ITEMS 3
 #define MAX_LIVENESS_ITEMS 12
 
-/* Filling a datagram stops after skipping this many items that are too large or not for the
- * recipient. */
+/* The limit on queued updates that are skipped while filling a datagram, because they are too
+ * large or not meant for the recipient. At this limit, filling stops. */
 #define MAX_SKIPPED 16
 
 typedef struct _Item Item;
@@ -254,7 +255,7 @@ typedef struct
   InfRumorClass class;
   guint64 recipient;
   guint max_items;
-  guint max_full; /* how often to send an update in full, not as a brief */
+  guint max_full; /* how many times an update is sent in full */
   gboolean is_crowded;
   gboolean only_briefs;
   GPtrArray *list;

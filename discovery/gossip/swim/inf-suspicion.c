@@ -17,8 +17,8 @@
 #define PER_DOUBLING_US (4 * SECOND_US / 10)
 #define FREE_DOUBLINGS 7
 
-/* Failure reports about a peer confirm each other only if they were made within this interval,
- * as reports with a common cause are. */
+/* Failure reports about a peer count together only if they were made within this time of each
+ * other. Reports of the same failure are made at about the same time. */
 #define CONFIRMATION_WINDOW_US (3 * SECOND_US)
 
 /**
@@ -121,8 +121,8 @@ inf_suspect_postpone (InfSuspect *suspect, gint64 late_us)
 /**
  * inf_suspect_is_public:
  *
- * Returns whether enough nodes have reported the peer as failed for the reports to be gossiped to
- * all nodes.
+ * Returns whether enough nodes have reported the peer as failed. From then on, the reports are
+ * gossiped to all nodes.
  */
 gboolean
 inf_suspect_is_public (const InfSuspect *suspect, const InfSuspicionRules *rules)

@@ -16,7 +16,8 @@
  * gossip. */
 #define N_REPLIES 16
 
-/* Above this many live nodes, the multicast interval grows with the grid size. */
+/* In a grid with more live nodes than this, the interval between multicast hello messages grows
+ * with the grid size. */
 #define N_MULTICASTERS 50
 
 /* To heal network partitions, nodes keep trying to contact dead peers. The grid as a whole makes
@@ -84,8 +85,9 @@ back_off (InfSwim *swim, guint n_tries, gint64 max_us)
 {
   gint64 gap_us = FIRST_GAP_US;
 
-  /* Doubling would be too slow. At 10% loss, one in five hello exchanges fails, so when 100
-   * nodes join at once, one of them is likely to fail four times in a row. */
+  /* Doubling the delay would make joining too slow. At 10% packet loss, one in five exchanges of
+   * hello messages fails. When 100 nodes join at once, one of them is therefore likely to fail
+   * four times in a row. */
   for (guint i = 0; i < n_tries && gap_us < max_us; i++)
     gap_us += gap_us / 2;
   return inf_swim_jitter (swim, MIN (gap_us, max_us));
@@ -158,8 +160,8 @@ find_id (const InfSwim *swim, guint64 hint)
 }
 
 /* Sends a hello message to @address. @hint is the short ID of the peer expected there, or 0 if
- * unknown. Opening a TCP link reveals this node's certificate, so a link requires the ID of the
- * expected peer. If that peer is unknown, the founder is assumed. */
+ * unknown. Opening a TCP link reveals this node's certificate, so a link is opened only to a
+ * specific peer. If the expected peer is unknown, the founder is expected instead. */
 void
 inf_swim_send_hello_to (InfSwim *swim, guint64 hint, const InfAddress *address, gboolean over_link)
 {
@@ -276,8 +278,8 @@ inf_swim_receive_hello (InfSwim *swim, GBytes *payload, const InfAddress *from, 
       inf_swim_seed_replied (swim, peer->hint, from);
       inf_swim_update_address (swim, peer, from, hello.type == INF_HELLO_REPLY, now_us);
       inf_swim_note_contact (swim, peer, from, now_us);
-      /* The peer may not know yet that our hello was not a replay. A datagram encrypted for that
-       * peer alone proves it. */
+      /* The peer may not be able to tell whether this node's hello was a replay. A datagram
+       * encrypted with the key that only the two nodes share proves that this node is alive. */
       if (hello.type == INF_HELLO_REPLY)
         inf_swim_send_updates (swim, peer);
     }

@@ -128,7 +128,8 @@ inf_swim_receive_revocations (InfSwim *swim, GBytes *revocations, gint64 now_us)
   inf_swim_emit (swim, INF_SWIM_REVOCATIONS, NULL);
   inf_swim_note_change (swim, now_us);
   spread_revocations (swim, now_us);
-  /* Defer removing the revoked peers, because the sender may be one of them and is still in use. */
+  /* Defer removing the revoked peers. The sender may be one of them, and the caller still uses
+   * its InfPeer. */
   swim->is_review_due = TRUE;
   swim->next_housekeeping_us = now_us;
 }

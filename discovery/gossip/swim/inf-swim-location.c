@@ -7,9 +7,9 @@
 
 #define N_WITNESSES 2
 
-/* A coordinate is republished only if it moved by more than all three of these: an absolute
- * distance, a fraction of its distance from the origin, and a multiple of the average prediction
- * error. */
+/* This node publishes its network coordinate again only if the coordinate has moved by more than
+ * all three of these: an absolute distance, a fraction of its distance from the origin, and a
+ * multiple of the average prediction error. */
 #define MIN_SHIFT_US 2000.0f
 #define MIN_SHIFT_SHARE 0.2f
 #define MIN_SHIFT_IN_RESIDUALS 2.0f

@@ -133,8 +133,9 @@ compare_rtt (gconstpointer a, gconstpointer b)
   return (first->rtt_us > second->rtt_us) - (first->rtt_us < second->rtt_us);
 }
 
-/* Returns the key for sorting candidates by round-trip time. The time of a peer that is already
- * in @chosen is halved and reduced by a constant, so on a LAN such peers are never replaced. */
+/* Returns the key for sorting candidate neighbors by round-trip time. If the peer is already in
+ * @chosen, its round-trip time is halved and reduced by a constant, so on a LAN such peers are
+ * never replaced. */
 static gint64
 rank (const InfNeighbor *neighbor, GArray *chosen)
 {
@@ -214,7 +215,7 @@ differs (const InfNeighbor *old, const InfNeighbor *new, guint usual_change_us)
 typedef enum
 {
   CHANGE_NONE,
-  CHANGE_MEASURED, /* different measurements or nearer peers */
+  CHANGE_MEASURED, /* other measurements or nearer peers than published */
   CHANGE_NUMBER,   /* a different number of neighbors */
 } Change;
 

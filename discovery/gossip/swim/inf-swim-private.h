@@ -15,12 +15,12 @@
 /* How urgently a changed peer record is spread to other nodes. */
 typedef enum
 {
-  INF_SWIM_PIGGYBACK, /* add only its version to other traffic */
+  INF_SWIM_PIGGYBACK, /* send only its version, along with other traffic */
   INF_SWIM_BRIEF,     /* send only its version, immediately */
   INF_SWIM_URGENT,
 } InfSwimUrgency;
 
-/* A peer saved by an earlier run that has not made contact in this one. */
+/* A peer that this node saved in an earlier run and has not heard from in this run. */
 typedef struct
 {
   guint64 hint;
@@ -43,8 +43,8 @@ typedef struct
   guint32 sequence;
   gint64 published_us;
   gint64 publish_us;         /* when to publish the next record */
-  gint64 measured_us;        /* the rate limiter's clock for new measurements */
-  guint n_load_records;      /* load updates in a row; each doubles the delay */
+  gint64 measured_us;        /* when the rate limit on measurement updates resets */
+  guint n_load_records;      /* consecutive load updates; each doubles the delay */
   gboolean has_major_change; /* whether the pending record is urgent */
   InfSupernode supernode;
   gint64 away_until_unix_us; /* the announced return time, or 0 if not away */

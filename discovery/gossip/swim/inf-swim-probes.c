@@ -39,7 +39,8 @@
 #define N_INDIRECT 3
 #define MAX_TIMED_PINGS 16
 
-/* A probe in progress. It ends with a direct or relayed ack, or any datagram from the target. */
+/* A probe in progress. It ends when any datagram from the target arrives, or when another node
+ * reports that the target replied to its ping. */
 typedef struct
 {
   guint64 target;
@@ -49,7 +50,7 @@ typedef struct
   gint64 started_us;
   gint64 retry_us;
   gint64 next_ping_us;
-  gint64 indirect_us; /* when to ask relays to ping; 0 once they were asked */
+  gint64 indirect_us; /* when to ask other peers to ping; 0 once asked */
   gint64 give_up_us;
   guint64 relays[N_INDIRECT];
   guint n_relays;
@@ -64,7 +65,7 @@ struct _InfSwimProbing
   GArray *probes;
   guint32 next_sequence;
   guint64 schedule_secret;
-  guint64 tick; /* the next probe's period, counted from the Unix epoch */
+  guint64 tick; /* the next probe's period number since the epoch */
   gint64 next_us;
 };
 
@@ -171,8 +172,8 @@ probe_timeout_us (const InfSwim *swim, gint64 retry_us)
   return inf_local_health_scale (&swim->health, swim->timing.relay_timeout_us + 4 * retry_us);
 }
 
-/* Each ping has its own sequence number, so acks give unambiguous round-trip times even after
- * retransmissions (Karn, Partridge, 1987). */
+/* Sends a ping to @target. Each ping has its own sequence number, so acks give unambiguous
+ * round-trip times even after retransmissions (Karn, Partridge, 1987). */
 static void
 ping (InfSwim *swim, Probe *probe, InfPeer *target, gboolean everywhere, gint64 now_us)
 {
@@ -351,7 +352,8 @@ extend (InfSwim *swim, Probe *probe, InfPeer *target, gint64 now_us)
       probe->retry_us = SLOW_RETRY_US;
       probe->next_ping_us = now_us;
       probe->give_up_us = now_us + SLOW_RETRY_US;
-      /* Repeat the TCP probe, because a stopped process may be killed at any time. */
+      /* The target accepts TCP connections, so its process may just be stopped. Repeat the TCP
+       * probe, because that process may be killed at any time. */
       probe->tcp_probe = INF_SWIM_TCP_PROBE_NO_RESPONSE;
       inf_swim_suspect_locally (swim, target, now_us);
       inf_swim_tcp_probe (swim, target);
@@ -418,8 +420,8 @@ look_up_schedule (const InfSwim *swim, guint64 tick, gint64 *ret_due_us)
   return target;
 }
 
-/* Schedules the next periodic probe. Periods that this node missed are skipped, because other
- * nodes have probed in the meantime. */
+/* Schedules the next periodic probe. Probes that this node missed are not made up for, because
+ * other nodes have probed its peers in the meantime. */
 void
 inf_swim_schedule_probe (InfSwim *swim, gint64 now_us)
 {

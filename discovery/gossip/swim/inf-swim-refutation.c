@@ -146,7 +146,8 @@ inf_swim_resumed (InfSwim *swim, gint64 gap_us, gint64 now_us)
   inf_swim_schedule_probe (swim, now_us);
   raise_incarnation (swim);
   gossip_heartbeat (swim, RESUME_FANOUT, now_us);
-  /* Peers may have forgotten this node while it was suspended. */
+  /* Send this node's certificate to some peers, which may have removed this node from their
+   * lists while it was suspended. */
   guint n_peers = inf_swim_choose_live (swim, 0, RESUME_FANOUT / 2, peers);
   for (guint i = 0; i < n_peers; i++)
     inf_swim_send_hello (swim, peers[i]);

@@ -28,7 +28,7 @@ typedef struct
   guint64 hint; /* the short ID of the peer there, or 0 if unknown */
   gint64 next_us;
   guint n_tries;
-  gboolean can_wait; /* whether to skip fast retries if any peer is found */
+  gboolean can_wait; /* skip the fast retries if any peer is known */
 } Seed;
 
 struct _InfSwimSeeds
@@ -185,8 +185,8 @@ inf_swim_get_saved_peer (const InfSwim *swim, guint64 hint)
   return g_hash_table_lookup (swim->seeds->saved, &hint);
 }
 
-/* Adds a peer that was saved by an earlier run to the peer list, now that it has sent a
- * datagram. */
+/* Moves the peer with the short ID @hint from the peers saved by an earlier run to the peer
+ * list, now that it has sent a datagram. */
 InfPeer *
 inf_swim_restore_peer (InfSwim *swim, guint64 hint, gint64 now_us)
 {

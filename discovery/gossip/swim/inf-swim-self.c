@@ -6,8 +6,9 @@
  * changes, such as the load. It grows with the grid size to limit the total update rate. */
 #define MINOR_GAP_US (10 * INF_SWIM_SECOND_US)
 #define MINOR_GAP_PER_PEER_US (INF_SWIM_SECOND_US / 10)
-/* Each consecutive load update doubles the interval, up to MAX_DOUBLINGS times. The interval is
- * reset after N_GAPS_OF_QUIET intervals without a change. */
+/* Each consecutive update of the published load average doubles the minimum interval between
+ * updates, up to MAX_DOUBLINGS times. The interval is reset after N_GAPS_OF_QUIET intervals
+ * without a change. */
 #define MAX_DOUBLINGS 4
 #define N_GAPS_OF_QUIET 3
 /* The rate limit for updates that only contain new latency measurements. A burst of two is
@@ -116,8 +117,8 @@ inf_swim_publish_due (InfSwim *swim, gint64 now_us)
     publish (swim, swim->self.has_major_change ? INF_SWIM_URGENT : INF_SWIM_PIGGYBACK, now_us);
 }
 
-/* Publishes a record and sends it twice to up to 16 peers, because this node is about to stop
- * and cannot retransmit it. */
+/* Signs a new description (record) of this node and sends it twice to up to 16 peers, because
+ * this node is about to stop and cannot retransmit it later. */
 void
 inf_swim_publish_to_many (InfSwim *swim, gint64 now_us)
 {
@@ -185,15 +186,16 @@ get_minor_gap_us (const InfSwim *swim)
   return MAX (MINOR_GAP_US, inf_roster_count_live (swim->roster) * MINOR_GAP_PER_PEER_US);
 }
 
-/* Returns whether a record is already scheduled within 1.5 times @gap_us of the last one. */
+/* Returns whether this node's next record is already scheduled for at most 1.5 times @gap_us
+ * after the previous one. */
 static gboolean
 is_due_after (const InfSwim *swim, gint64 gap_us)
 {
   return swim->self.publish_us <= swim->self.published_us + gap_us + gap_us / 2;
 }
 
-/* Schedules a new record for @gap_us after the last one, plus up to 50% of jitter so that nodes
- * that started together don't publish together. */
+/* Schedules this node's next record to be published @gap_us after the previous one. Up to 50% of
+ * jitter is added, so that nodes that started together don't publish together. */
 static void
 publish_after_about (InfSwim *swim, gint64 gap_us, gint64 now_us)
 {
@@ -209,8 +211,9 @@ inf_swim_publish_later (InfSwim *swim, gint64 now_us)
   publish_after_about (swim, get_minor_gap_us (swim), now_us);
 }
 
-/* Schedules a new record for changed measurements, subject to a rate limit. Measurements change
- * constantly and would otherwise dominate the traffic. */
+/* Schedules an update of this node's published record because its latency or loss measurements
+ * have changed. These updates are rate-limited, because measurements change constantly and would
+ * otherwise dominate the traffic. */
 void
 inf_swim_publish_measured (InfSwim *swim, gint64 now_us)
 {

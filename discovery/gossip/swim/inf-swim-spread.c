@@ -29,7 +29,8 @@
 /* The size of a probe message without updates. */
 #define PROBE_SIZE_BYTES 64
 
-/* If more urgent updates than this have not been sent yet, gossip is sent four times as often. */
+/* If the number of urgent updates still waiting for their first transmission exceeds this,
+ * gossip is sent four times as often. */
 #define MANY_UNSENT 12
 
 /* A brief announces the version of a peer's record without its contents. It is little-endian,
@@ -46,8 +47,8 @@ struct _InfSwimSpread
 {
   gint64 last_round_us;
   gint64 next_round_us; /* when to gossip next; G_MAXINT64 if nothing is urgent */
-  Change recent[6];     /* the peers that changed last, newest first */
-  guint64 differing;    /* the last sender if its peer list differed, or 0 */
+  Change recent[6];     /* the most recently changed peers, newest first */
+  guint64 differing;    /* the last sender, or 0 if its peer list matched ours */
 };
 
 void
@@ -96,7 +97,7 @@ inf_swim_queue_rumor (InfSwim *swim, const InfRumor *rumor, gint64 now_us)
   schedule_round (swim, now_us);
 }
 
-/* Moves @peer to the front of the recent changes. */
+/* Moves @peer to the front of the list of recently changed peers. */
 static void
 note_change (InfSwim *swim, const InfPeer *peer, gint64 now_us)
 {

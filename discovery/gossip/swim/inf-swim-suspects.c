@@ -34,7 +34,7 @@
 struct _InfSwimSuspicion
 {
   GHashTable *suspects;   /* short peer ID → InfSuspect */
-  GHashTable *heartbeats; /* short ID → InfHeartbeat newer than the record */
+  GHashTable *heartbeats; /* short ID → InfHeartbeat, if newer than the record */
   gint64 next_death_us;
 };
 
@@ -223,7 +223,7 @@ spread_accusation (InfSwim *swim, const InfSuspect *suspect, guint index, gint64
 }
 
 /* Marks @peer as suspect and gossips the failure reports about it, now that enough nodes have
- * made one. */
+ * reported it as failed. */
 static void
 go_public (InfSwim *swim, InfPeer *peer, const InfSuspect *suspect, gint64 now_us)
 {
@@ -381,8 +381,8 @@ receive_heartbeat (InfSwim *swim, const InfHeartbeat *heartbeat, gint64 now_us)
     return;
   if (peer->is_self)
     {
-      /* This node signed the message in an earlier run and then lost its state directory, so its
-       * incarnation number must catch up. */
+      /* The heartbeat is this node's own, but has a higher incarnation number than the current
+       * one. This node must have lost its state directory since signing it, so raise the number. */
       inf_swim_supersede_incarnation (swim, heartbeat->incarnation, now_us);
       return;
     }

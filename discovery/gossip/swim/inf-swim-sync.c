@@ -22,8 +22,9 @@
 #define UNSETTLED_GAP_US (2 * INF_SWIM_SECOND_US)
 #define BULK_GAP_US (INF_SWIM_SECOND_US / 50)
 
-/* If comparing peer lists with another node finds BULK_THRESHOLD differences, a bulk sync
- * starts: the next comparison follows as soon as nearly all requested records have arrived. */
+/* If comparing peer lists with another node finds at least BULK_THRESHOLD differences, a bulk
+ * sync starts. In a bulk sync, the next comparison with that node follows as soon as nearly all
+ * requested records have arrived. */
 #define BULK_THRESHOLD 10
 #define BULK_LOW_WATER 8
 #define BULK_MAX_TRIES 4
@@ -43,8 +44,8 @@ struct _InfSwimSync
   guint64 partner;
   guint64 summary;
   gint64 noted_us;
-  guint64 bulk_partner; /* the peer in back-to-back syncs, or 0 if none */
-  gint64 bulk_us;       /* the next such sync; G_MAXINT64 while waiting */
+  guint64 bulk_partner; /* the other node of the bulk sync, or 0 if none */
+  gint64 bulk_us;       /* next comparison; G_MAXINT64 if awaiting records */
   guint n_bulk_tries;
   InfWantList *wants;
 };
@@ -89,8 +90,9 @@ inf_swim_drop_want (InfSwim *swim, guint64 hint)
 static guint
 choose_n_bits (const InfSwim *swim)
 {
-  /* Choose the number of buckets so that the list of their hashes is about as long as the list
-   * of the peers in one bucket. */
+  /* To compare peer lists, the peers are grouped into buckets with one hash each. Choose the
+   * number of buckets so that the list of hashes is about as long as the list of peers in one
+   * bucket. */
   guint n_bits = (g_bit_storage (inf_roster_get_size (swim->roster)) + 2) / 2;
 
   return MIN (n_bits, INF_BUCKETS_MAX_BITS);
@@ -322,8 +324,8 @@ offer (InfSwim *swim, const InfPeer *recipient, GPtrArray *peers)
     }
 }
 
-/* Sends or offers @sender the peer records that it lacks according to its @digest, and returns
- * their number. */
+/* Finds the peer records that @sender lacks according to its @digest, sends them to it or
+ * announces their versions, and returns their number. */
 static guint
 push_missing (InfSwim *swim, const InfPeer *sender, const InfDigest *digest)
 {
@@ -388,9 +390,9 @@ pull_missing (InfSwim *swim, const InfPeer *sender, const InfDigest *digest, gin
   return inf_want_list_get_size (swim->sync->wants) - n_before;
 }
 
-/* Finds peers that only one of this node and @sender considers dead, although both have the same
- * record. For each such peer, sends @sender the stored failure reports or proof that the peer is
- * alive. */
+/* Finds peers that this node considers dead and @sender does not, or vice versa, although both
+ * have the same record of the peer. For each such peer, sends @sender the stored failure reports
+ * or proof that the peer is alive. */
 static void
 reconcile_states (InfSwim *swim, InfPeer *sender, const InfDigest *digest, gint64 now_us)
 {

@@ -41,8 +41,8 @@
 /* If inf_swim_tick() is called more than this long after its deadline, this node was stalled. */
 #define LATE_US (INF_SWIM_SECOND_US / 5)
 
-/* After this node was stalled for longer than this, its suspicions that peers have failed are
- * stale and are dropped. */
+/* If this node was stalled for longer than this, it stops suspecting any peers of having failed,
+ * because its information is stale. */
 #define SLEPT_US (3 * INF_SWIM_SECOND_US)
 
 const InfSwimTiming inf_swim_default_timing = {
@@ -323,8 +323,8 @@ is_among (InfPeer *const *peers, guint n_peers, const InfPeer *peer)
   return FALSE;
 }
 
-/* Picks up to @n_wanted alive peers uniformly at random, excluding this node and @except. The
- * cost depends on @n_wanted, not on the grid size. */
+/* Picks up to @n_wanted alive peers uniformly at random, excluding this node and the peer with
+ * the short ID @except. The cost depends on @n_wanted, not on the grid size. */
 guint
 inf_swim_choose_live (InfSwim *swim, guint64 except, guint n_wanted, InfPeer **ret_peers)
 {
@@ -394,8 +394,9 @@ compensate_for_stall (InfSwim *swim, gint64 late_us)
 static void
 run_housekeeping (InfSwim *swim, gint64 now_us)
 {
-  /* Without jitter, two nodes could ping each other simultaneously. Each would take the other's
-   * ping as a sign of life and get no round-trip time sample. */
+  /* Housekeeping pings peers to measure round-trip times. Without jitter, two nodes could ping
+   * each other simultaneously. Each would end its probe on receiving the other's ping, and get
+   * no measurement. */
   swim->next_housekeeping_us = now_us + inf_swim_jitter (swim, HOUSEKEEPING_US);
   if (swim->is_review_due)
     inf_swim_drop_former_members (swim, now_us);

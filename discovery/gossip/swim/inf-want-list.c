@@ -17,7 +17,8 @@
  * of peer lists finds them again. */
 #define MAX_ITEMS 4096
 
-/* The number of waiting items that are scanned to batch requests for one source. */
+/* The maximum number of waiting requests that are scanned to build one batch for the same
+ * source. */
 #define MAX_SCANNED 256
 
 typedef struct

@@ -342,9 +342,12 @@ inf_link_session_set_hold_timeout (InfLinkSession *session, int hold_timeout_ms)
   g_atomic_int_set (&session->hold_timeout_ms, hold_timeout_ms);
 }
 
-/* Runs on every tick. Sends a ping if the peer was silent since the last tick, and fails the
- * link on timeout. It also pings while receiving bulk data: on a slow connection the sender's
- * own pings queue behind its data, so the sender would get no replies and time out. */
+/* Runs every TICK_MS. Sends a ping if the peer has been silent since the last run, and fails the
+ * link on timeout.
+ *
+ * It also pings while it receives bulk data, to show the sending peer that this node is alive.
+ * On a slow connection, that peer's own pings are queued behind its data, so it would get no
+ * replies and time out. */
 static void
 check_keepalive (InfLinkSession *session)
 {

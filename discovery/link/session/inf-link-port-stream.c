@@ -164,8 +164,8 @@ end_program (InfLinkSession *session, InfLinkPort *port)
   close_cleanly (session, port);
 }
 
-/* Ends a channel once no data remains to be transferred. This applies if the peer has already
- * closed the channel, or if this side accepted it and so has to start the close. */
+/* Finishes a channel if no data remains to be transferred. The side that accepted the channel
+ * starts the close. The side that opened it finishes only after the peer has closed it. */
 void
 inf_link_port_check_finished (InfLinkSession *session, InfLinkPort *port)
 {

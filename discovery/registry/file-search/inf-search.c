@@ -32,7 +32,7 @@ struct _InfSearch
   gboolean has_more;
 
   Round round;
-  guint n_attempts; /* how often the current set of nodes was queried */
+  guint n_attempts; /* the number of attempts in this round */
   gint64 next_us;   /* when to resend the query or stop waiting */
 };
 

@@ -72,8 +72,8 @@ match_free (gpointer data)
   g_free (match);
 }
 
-/* Completes the search's task with the files whose nodes are alive, sorted by round-trip time
- * and then by name. */
+/* Completes the search's GTask. The result lists the matching files that are shared by live
+ * nodes, sorted by round-trip time and then by name. */
 static void
 finish_search (InfSearcher *self, ActiveSearch *active)
 {

@@ -40,7 +40,7 @@ inf_lease_uid_is_needed (void)
 
 /**
  * inf_lease_uid_take:
- * @ret_lease: (out): a uid that stays locked while this process lives
+ * @ret_lease: (out): a uid for the job, which stays reserved while this process lives
  * @error: #INF_ERROR_UNSUPPORTED, or #INF_ERROR_TOO_LARGE if all uids are in use
  */
 gboolean

@@ -63,7 +63,7 @@ raise_oom_score (void)
     return;
   if (write (fd, "1000", 4) < 0)
     {
-      /* A failure is ignored. */
+      /* Ignore the error; the job can run with the default score. */
     }
   close (fd);
 }

@@ -40,8 +40,8 @@
 #define FILL_BYTES_PER_MS (G_GUINT64_CONSTANT (8) << 20)
 #define MIN_WATCH_MS 10
 #define MAX_WATCH_MS 500
-/* The shortest polling interval while memory usage is unchanged. Polling at the fastest rate
- * costs 1% of a core. */
+/* The shortest polling interval while memory usage is unchanged. Polling every MIN_WATCH_MS
+ * would cost 1% of a core. */
 #define MIN_STEADY_WATCH_MS 100
 /* The poll interval while waiting for the program to exit. */
 #define TERMINATING_WATCH_MS 50
@@ -76,8 +76,8 @@ typedef struct
   guint64 checked_memory_bytes;
   gboolean has_host_connection;
   gboolean waits_to_send;
-  GArray *signalled;       /* gint64 pids that got SIGTERM; NULL until sent */
-  gboolean is_terminating; /* the daemon is waiting for TERMINATED */
+  GArray *signalled;       /* of gint64: pids sent SIGTERM; NULL before it is sent */
+  gboolean is_terminating; /* infinityd awaits the INF_SANDBOX_TERMINATED message */
   gint64 gone_us;          /* when the last process that got SIGTERM exited, or 0 */
   gboolean ended;
 } Helper;
@@ -145,10 +145,10 @@ end_with_reason (Helper *helper, const char *reason)
   helper->ended = TRUE;
 }
 
-/* Brings the next usage check forward when ranks of two hosts first connect. That check lowers
- * the job's CPU priority; until then the job runs at normal priority, which speeds up its start.
- * Connected ranks at normal priority would take CPU time from infinityd while waiting for the
- * messages that infinityd relays. */
+/* Makes check_usage() run at once when ranks of two hosts first connect, because it also lowers
+ * the job's CPU priority. Until then the job runs at normal priority, which speeds up its start.
+ * Connected ranks busy-wait for messages, and at normal priority they would take CPU time from
+ * infinityd, which relays those messages. */
 static void
 note_connection (Helper *helper, guint peer_index, guint port)
 {
@@ -278,9 +278,9 @@ find_handlers (Helper *helper, int number, gboolean is_sent)
   return all;
 }
 
-/* Returns whether any process may still be saving its state after SIGTERM. Processes that got
- * the signal count even without a handler, because a process may reset its handler while writing
- * a checkpoint. */
+/* Returns whether any process may still be saving its state after SIGTERM. This includes a
+ * process that got the signal but no longer has a handler, because a process may reset its
+ * handler while writing a checkpoint. */
 static gboolean
 is_saving (Helper *helper)
 {

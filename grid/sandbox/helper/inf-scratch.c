@@ -48,7 +48,8 @@ add_path (Scan *scan, const char *path)
   g_ptr_array_add (scan->paths, g_utf8_make_valid (path, MIN (strlen (path), MAX_PATH_BYTES)));
 }
 
-/* @path is the directory's path as the job sees it. */
+/* Scans the subdirectory @name of @parent_fd. @path is that subdirectory's path as the job sees
+ * it. */
 static void
 scan_directory (Scan *scan, int parent_fd, const char *name, const char *path)
 {

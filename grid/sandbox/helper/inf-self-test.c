@@ -86,7 +86,8 @@ try_network (char **ret_found, GError **error)
   *ret_found = g_strdup ("veth pair, routes and a test connection");
   if (!enter_as_a_lease_would (error))
     return FALSE;
-  /* Only a child is in the new PID namespace, and this process can no longer create threads. */
+  /* Run the test in a child. Only children enter the new PID namespace, and this process can no
+   * longer create the thread that the job network needs. */
   pid_t child = fork ();
   if (child > 0)
     {

@@ -39,7 +39,7 @@ static const char *const scratch_dirs[] = { INF_STAGING_DIR "/tmp", INF_STAGING_
 typedef struct
 {
   InfSandboxConfig *config;
-  GArray *fds; /* job dir, agent dir, folder program (-1 if unused), binds */
+  GArray *fds; /* job dir, agent dir, infinity-folder, binds; -1 if unused */
 } Sources;
 
 static int

@@ -75,8 +75,8 @@ isolate (Supervisor *supervisor, GError **error)
     return FALSE;
   if (!supervisor->drops_user)
     return inf_namespaces_enter (error) && inf_staging_mount (supervisor->config, accounted, error);
-  /* Mount before changing the uid, while the job directory is still accessible. The next
-   * namespace inherits the mounts. */
+  /* Mount before changing the uid, while the job directory is still accessible. The mount
+   * namespace that inf_namespaces_enter() creates afterwards inherits the mounts. */
   if (unshare (CLONE_NEWNS) < 0)
     return fail_with_errno (error, "cannot create a mount namespace");
   return inf_staging_mount (supervisor->config, accounted, error)

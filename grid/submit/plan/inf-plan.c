@@ -287,8 +287,8 @@ filter_usable (const InfPlanRequest *request, const InfPlanCandidate *candidates
   return usable;
 }
 
-/* Returns the largest smaller number of slots per node that would give enough hosts, or 0 if
- * none. */
+/* Returns the highest number of slots per node, below the requested number, for which there
+ * would be enough hosts. Returns 0 if there is none. */
 static guint
 find_slots_that_satisfy (const InfPlanRequest *request, const InfPlanCandidate *candidates,
                          guint n_candidates)

@@ -24,10 +24,10 @@ typedef struct
 typedef struct
 {
   const InfPlanCandidate *candidate;
-  guint share; /* slots not held or claimed by other submitters */
+  guint share; /* slots that other submitters have not leased or reserved */
   gboolean has_offered;
-  GArray *leases;               /* Booking entries on this host */
-  GArray *reservations;         /* Booking entries on this host */
+  GArray *leases;               /* the Booking entries on this host */
+  GArray *reservations;         /* the Booking entries on this host */
   GPtrArray *unreachable_hosts; /* each Host that this host cannot reach */
   const InfScheduleJob *waiter;
   guint wanted_slots;
@@ -202,7 +202,7 @@ count_free_slots (const Host *host, const InfScheduleJob *job, Booking taken)
 typedef enum
 {
   SLOTS_UNRESERVED, /* free now, and not reserved while this job runs */
-  SLOTS_FREE,       /* free at a given time, judging by this node's leases */
+  SLOTS_FREE,       /* free at a given time, if this node's leases end as expected */
   SLOTS_ALL,
 } Slots;
 
