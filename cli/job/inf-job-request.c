@@ -320,6 +320,14 @@ find_program (const char *program, GError **error)
   absolute = g_canonicalize_filename (program, NULL);
   if (check_file (absolute, R_OK | X_OK, &problem))
     return g_steal_pointer (&absolute);
+  if (problem->code == G_FILE_ERROR_ACCES && access (absolute, R_OK) == 0)
+    {
+      g_set_error (
+          error, INF_EXIT_ERROR, INF_EXIT_NOT_EXECUTABLE,
+          "'%s' is not executable; compile a source file with mpicc, or run 'chmod +x' on a script",
+          absolute);
+      return NULL;
+    }
   g_set_error_literal (error, INF_EXIT_ERROR,
                        problem->code == G_FILE_ERROR_NOENT ? INF_EXIT_NO_PROGRAM
                                                            : INF_EXIT_NOT_EXECUTABLE,
