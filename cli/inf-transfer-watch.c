@@ -140,11 +140,13 @@ wait_for_end (Watch *watch, GDBusConnection *connection)
 /**
  * inf_transfer_watch:
  * @transfer: a transfer id
- * @ret_signal: (out): the signal received during the wait, or 0
+ * @ret_signal: (out): the Unix signal received during the wait, or 0
  * @error: %INF_ERROR_UNREACHABLE if infinityd exited, or the error of a call
  *
- * Returns: (transfer full) (nullable): the ended transfer, or its last known state after a second
- *   signal
+ * Waits for a file transfer to end. The first Ctrl+C cancels the transfer, and a second one stops
+ * waiting.
+ *
+ * Returns: (transfer full) (nullable): the last known state of the transfer
  */
 GVariant *
 inf_transfer_watch (InfClient *client, InfDBusFiles1 *files, const char *transfer,

@@ -256,7 +256,10 @@ mark_direction (Conversation *self, gboolean *flag)
  * @fd: the connection's stream, which this function owns if it returns %TRUE; -1 to only check
  *   whether the connection is allowed
  *
- * Returns: whether the MPI connection is for this node's direct messages with @peer
+ * Accepts an MPI connection that @peer opens to carry direct messages. Such a request has a special
+ * room id, and is valid only after both nodes have sent a message.
+ *
+ * Returns: whether the connection is accepted
  */
 gboolean
 inf_chat_direct_admit (InfChatDirect *direct, const guint8 *room, const InfPeerId *peer, int fd)

@@ -144,7 +144,8 @@ inf_job_is_finished (const InfJob *job)
  * inf_job_get_end_state:
  * @job: a job that is saving its result or has finished
  *
- * Returns: the final state that the job has if its result can be saved
+ * Returns: done, cancelled or failed, according to how the run ended. An error while saving the
+ *   result does not affect this value
  */
 InfJobState
 inf_job_get_end_state (const InfJob *job)

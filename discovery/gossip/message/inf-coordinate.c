@@ -120,8 +120,8 @@ inf_coordinate_to_bytes (const InfCoordinate *coordinate,
 /**
  * inf_coordinate_from_bytes:
  *
- * Parses the untrusted output of inf_coordinate_to_bytes(). Fails, leaving @ret_coordinate
- * unchanged, if the coordinate is unknown or out of range.
+ * Parses a peer's network coordinate, which is used to estimate round-trip times. Fails, leaving
+ * @ret_coordinate unchanged, if the peer has no coordinate yet or a value is out of range.
  */
 gboolean
 inf_coordinate_from_bytes (const guint8 *data, gsize size_bytes, InfCoordinate *ret_coordinate)

@@ -149,11 +149,8 @@ record (InfHostLease *self, gboolean is_billed, GError **error)
   return TRUE;
 }
 
-/* Records the lease in the ledger as awaiting payment (a claim). This happens during
- * `lease.check`, whose reply waits until the ledger is saved. The record must exist before the
- * first voucher (a signed partial payment) arrives: the submitter pays even for a voucher that
- * was in transit when this node died, and after a restart this node accepts payment only for
- * recorded leases. */
+/* Records in the ledger that the lease awaits payment. The record is saved before the program
+ * starts, because after a crash this node accepts payment only for recorded leases. */
 gboolean
 inf_host_lease_open_claim (InfHostLease *lease, GError **error)
 {

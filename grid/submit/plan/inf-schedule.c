@@ -322,8 +322,8 @@ plan_earliest (InfSchedule *self, const InfScheduleJob *job, gint64 *ret_time_us
 }
 
 /* Reserves slots for a waiting job. @ideal is the choice of hosts that the job would get in an
- * idle grid. The end times of other submitters' jobs are unknown, so a job that waits for those
- * jobs reserves slots from now on, on every host that it could use. */
+ * idle grid. If other submitters occupy those hosts, this node cannot predict when they will be
+ * free. In that case, the reservation starts immediately and covers every usable host. */
 static void
 reserve (InfSchedule *self, const InfScheduleJob *job, const InfPlan *ideal)
 {
