@@ -195,7 +195,7 @@ const InfColumn inf_peer_record_columns[] = {
   { "state", "State", INF_CELL_TEXT },
   { "away-until-unix", "Away until", INF_CELL_TIME },
   { "address", "Address", INF_CELL_TEXT },
-  { "observed-address", "Address seen by others", INF_CELL_TEXT },
+  { "observed-address", "External address", INF_CELL_TEXT },
   { "cores", "Cores", INF_CELL_NUMBER },
   { "memory-bytes", "Memory", INF_CELL_SIZE },
   { "slots-free", "Free slots", INF_CELL_NUMBER, .format = format_slots },
