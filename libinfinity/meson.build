@@ -3,6 +3,7 @@ node_client_lib = static_library('inf-node-client',
   'inf-client.c',
   'inf-contract.c',
   'inf-keyed-list.c',
+  'inf-record.c',
   'inf-service.c',
   dependencies: node_client_deps)
 

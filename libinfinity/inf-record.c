@@ -1,0 +1,282 @@
+#include "libinfinity/inf-record.h"
+
+#include <gio/gio.h>
+
+/* Lower property ids are left for the subclass. */
+#define FIRST_FIELD_ID 1000
+
+typedef struct
+{
+  GPtrArray *values; /* a GVariant for each field; NULL until first use */
+} InfRecordPrivate;
+
+G_DEFINE_ABSTRACT_TYPE_WITH_PRIVATE (InfRecord, inf_record, G_TYPE_OBJECT)
+
+static guint changed_signal;
+
+static void
+inf_record_finalize (GObject *object)
+{
+  InfRecordPrivate *priv = inf_record_get_instance_private (INF_RECORD (object));
+
+  g_clear_pointer (&priv->values, g_ptr_array_unref);
+  G_OBJECT_CLASS (inf_record_parent_class)->finalize (object);
+}
+
+static void
+inf_record_class_init (InfRecordClass *klass)
+{
+  G_OBJECT_CLASS (klass)->finalize = inf_record_finalize;
+  /* Emitted once for each update that changed a field, after the "notify" signals. */
+  changed_signal = g_signal_new ("changed", INF_TYPE_RECORD, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                                 G_TYPE_NONE, 0);
+}
+
+static void
+inf_record_init (InfRecord *self)
+{
+}
+
+static GPtrArray *
+get_values (InfRecord *self)
+{
+  InfRecordPrivate *priv = inf_record_get_instance_private (self);
+  InfRecordClass *klass = INF_RECORD_GET_CLASS (self);
+
+  if (!priv->values)
+    {
+      priv->values = g_ptr_array_new_full (klass->n_fields, (GDestroyNotify)g_variant_unref);
+      for (guint i = 0; i < klass->n_fields; i++)
+        g_ptr_array_add (priv->values, g_variant_ref (klass->initial_values[i]));
+    }
+  return priv->values;
+}
+
+/* Returns the index of a field, or -1. */
+static int
+find_field (InfRecordClass *klass, const char *name)
+{
+  for (guint i = 0; i < klass->n_fields; i++)
+    if (g_str_equal (klass->fields[i].name, name))
+      return i;
+  return -1;
+}
+
+static GParamSpec *
+create_property (const InfRecordField *field)
+{
+  const GParamFlags flags = G_PARAM_READABLE | G_PARAM_STATIC_STRINGS;
+  const char *name = field->name;
+
+  switch (field->type[0])
+    {
+    case 'b':
+      return g_param_spec_boolean (name, NULL, NULL, FALSE, flags);
+    case 'i':
+      return g_param_spec_int (name, NULL, NULL, G_MININT, G_MAXINT, 0, flags);
+    case 'u':
+      return g_param_spec_uint (name, NULL, NULL, 0, G_MAXUINT, 0, flags);
+    case 'x':
+      return g_param_spec_int64 (name, NULL, NULL, G_MININT64, G_MAXINT64, 0, flags);
+    case 't':
+      return g_param_spec_uint64 (name, NULL, NULL, 0, G_MAXUINT64, 0, flags);
+    case 'd':
+      return g_param_spec_double (name, NULL, NULL, -G_MAXDOUBLE, G_MAXDOUBLE, 0, flags);
+    case 's':
+      return g_param_spec_string (name, NULL, NULL, "", flags);
+    default:
+      if (g_str_equal (field->type, "as"))
+        return g_param_spec_boxed (name, NULL, NULL, G_TYPE_STRV, flags);
+      return g_param_spec_variant (name, NULL, NULL, G_VARIANT_TYPE (field->type), NULL, flags);
+    }
+}
+
+static GVariant *
+create_initial_value (const InfRecordField *field)
+{
+  const GVariantType *type = G_VARIANT_TYPE (field->type);
+
+  if (field->initial)
+    return g_variant_parse (type, field->initial, NULL, NULL, NULL);
+
+  /* Empty serialized data stands for the zero value of any type. */
+  g_autoptr (GVariant) empty
+      = g_variant_ref_sink (g_variant_new_from_data (type, "", 0, FALSE, NULL, NULL));
+  return g_variant_get_normal_form (empty);
+}
+
+/**
+ * inf_record_class_set_fields:
+ * @fields: a static table
+ *
+ * Installs a property for each field. A subclass that has properties of its own sets its
+ * `get_property` first, and passes unknown ids on to inf_record_get_property().
+ */
+void
+inf_record_class_set_fields (InfRecordClass *klass, const InfRecordField *fields, guint n_fields)
+{
+  GObjectClass *object_class = G_OBJECT_CLASS (klass);
+
+  if (!object_class->get_property)
+    object_class->get_property = inf_record_get_property;
+  klass->fields = fields;
+  klass->n_fields = n_fields;
+  klass->properties = g_new (GParamSpec *, n_fields);
+  klass->initial_values = g_new (GVariant *, n_fields);
+  for (guint i = 0; i < n_fields; i++)
+    {
+      klass->initial_values[i] = create_initial_value (&fields[i]);
+      g_assert (klass->initial_values[i]);
+      klass->properties[i] = create_property (&fields[i]);
+      g_object_class_install_property (object_class, FIRST_FIELD_ID + i, klass->properties[i]);
+    }
+}
+
+void
+inf_record_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
+{
+  GPtrArray *values = get_values (INF_RECORD (object));
+
+  g_return_if_fail (id >= FIRST_FIELD_ID && id - FIRST_FIELD_ID < values->len);
+
+  GVariant *current = values->pdata[id - FIRST_FIELD_ID];
+  if (G_VALUE_HOLDS_VARIANT (value))
+    g_value_set_variant (value, current);
+  else
+    {
+      g_auto (GValue) converted = G_VALUE_INIT;
+
+      g_dbus_gvariant_to_gvalue (current, &converted);
+      g_value_copy (&converted, value);
+    }
+}
+
+/* Returns whether the field changed. */
+static gboolean
+store_value (InfRecord *self, guint index, GVariant *value)
+{
+  GPtrArray *values = get_values (self);
+
+  if (g_variant_equal (values->pdata[index], value))
+    return FALSE;
+  g_variant_unref (values->pdata[index]);
+  /* A child of a large reply would keep the whole reply in memory, so store a copy. */
+  g_autoptr (GBytes) copy = g_bytes_new (g_variant_get_data (value), g_variant_get_size (value));
+  values->pdata[index]
+      = g_variant_ref_sink (g_variant_new_from_bytes (g_variant_get_type (value), copy, FALSE));
+  g_object_notify_by_pspec (G_OBJECT (self), INF_RECORD_GET_CLASS (self)->properties[index]);
+  return TRUE;
+}
+
+/**
+ * inf_record_update:
+ * @changes: (nullable) (transfer floating): an `a{sv}` with some or all fields; unknown keys and
+ *   values of the wrong type are ignored. %NULL only recomputes the derived fields.
+ *
+ * Notifies the properties that changed, once all of them have their new values.
+ */
+void
+inf_record_update (gpointer record, GVariant *changes)
+{
+  InfRecord *self = record;
+  InfRecordClass *klass = INF_RECORD_GET_CLASS (self);
+  g_autoptr (GVariant) dictionary = changes ? g_variant_ref_sink (changes) : NULL;
+  g_autoptr (InfRecord) held = g_object_ref (self);
+  gboolean has_changed = FALSE;
+
+  g_object_freeze_notify (G_OBJECT (held));
+  if (dictionary)
+    {
+      GVariantIter iter;
+      const char *key;
+      GVariant *value;
+
+      g_variant_iter_init (&iter, dictionary);
+      while (g_variant_iter_loop (&iter, "{&sv}", &key, &value))
+        {
+          int index = find_field (klass, key);
+
+          if (index >= 0 && !klass->fields[index].derive
+              && g_variant_is_of_type (value, G_VARIANT_TYPE (klass->fields[index].type)))
+            has_changed |= store_value (self, index, value);
+        }
+    }
+  for (guint i = 0; i < klass->n_fields; i++)
+    if (klass->fields[i].derive)
+      {
+        g_autoptr (GVariant) value = g_variant_take_ref (klass->fields[i].derive (self));
+
+        g_assert (g_variant_is_of_type (value, G_VARIANT_TYPE (klass->fields[i].type)));
+        has_changed |= store_value (self, i, value);
+      }
+  g_object_thaw_notify (G_OBJECT (held));
+  if (has_changed)
+    g_signal_emit (self, changed_signal, 0);
+}
+
+/**
+ * inf_record_set:
+ * @value: (transfer floating): the new value, of the field's type
+ */
+void
+inf_record_set (gpointer record, const char *name, GVariant *value)
+{
+  g_return_if_fail (
+      g_variant_is_of_type (value, g_variant_get_type (inf_record_get (record, name))));
+
+  inf_record_update (record, g_variant_new_parsed ("{%s: %v}", name, value));
+}
+
+/**
+ * inf_record_get:
+ * @name: a field of the record's class; any other name aborts
+ *
+ * Returns: (transfer none): the value, which is valid until the next update
+ */
+GVariant *
+inf_record_get (gpointer record, const char *name)
+{
+  int index = find_field (INF_RECORD_GET_CLASS (record), name);
+
+  if (index < 0)
+    g_error ("%s has no field '%s'", G_OBJECT_TYPE_NAME (record), name);
+  return get_values (record)->pdata[index];
+}
+
+/* Returns a string that is valid until the next update. */
+const char *
+inf_record_get_string (gpointer record, const char *name)
+{
+  return g_variant_get_string (inf_record_get (record, name), NULL);
+}
+
+gboolean
+inf_record_get_boolean (gpointer record, const char *name)
+{
+  return g_variant_get_boolean (inf_record_get (record, name));
+}
+
+/* Reads a field of type `i`, `u`, `x` or `t`. Larger values are clamped to %G_MAXINT64. */
+gint64
+inf_record_get_integer (gpointer record, const char *name)
+{
+  GVariant *value = inf_record_get (record, name);
+
+  switch (g_variant_classify (value))
+    {
+    case G_VARIANT_CLASS_INT32:
+      return g_variant_get_int32 (value);
+    case G_VARIANT_CLASS_UINT32:
+      return g_variant_get_uint32 (value);
+    case G_VARIANT_CLASS_UINT64:
+      return MIN (g_variant_get_uint64 (value), (guint64)G_MAXINT64);
+    default:
+      return g_variant_get_int64 (value);
+    }
+}
+
+double
+inf_record_get_double (gpointer record, const char *name)
+{
+  return g_variant_get_double (inf_record_get (record, name));
+}
