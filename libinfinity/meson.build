@@ -2,6 +2,7 @@ node_client_deps = [common_dep, dbus_dep, gio_dep]
 node_client_lib = static_library('inf-node-client',
   'inf-client.c',
   'inf-contract.c',
+  'inf-copy-op.c',
   'inf-keyed-list.c',
   'inf-record.c',
   'inf-service.c',

@@ -1,4 +1,4 @@
-#include "client-app/files/inf-copy-op.h"
+#include "libinfinity/inf-copy-op.h"
 
 #include "common/inf-error.h"
 
