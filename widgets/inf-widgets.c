@@ -11,6 +11,7 @@
 #include "widgets/inf-spinner.h"
 #include "widgets/peers/inf-peers-page.h"
 #include "widgets/plot/inf-plot.h"
+#include "widgets/plot/inf-sparkline.h"
 #include "widgets/preview/inf-preview.h"
 
 #include "inf-widgets-resources.h"
@@ -47,5 +48,6 @@ inf_widgets_init (void)
   g_type_ensure (INF_TYPE_SERVICE_PAGE);
   g_type_ensure (INF_TYPE_SIDEBAR);
   g_type_ensure (INF_TYPE_SIGN_IN);
+  g_type_ensure (INF_TYPE_SPARKLINE);
   g_type_ensure (INF_TYPE_SPINNER);
 }

@@ -6,9 +6,7 @@
 static double
 get_x (const InfPlotLayer *layer, const graphene_rect_t *area, guint index)
 {
-  guint last = inf_series_get_length (layer->series) - 1;
-  gint64 age_us
-      = inf_series_get_time (layer->series, last) - inf_series_get_time (layer->series, index);
+  gint64 age_us = layer->end_us - inf_series_get_time (layer->series, index);
 
   return area->origin.x + area->size.width * (1 - (double)age_us / layer->window_us);
 }
@@ -21,40 +19,48 @@ get_y (const InfPlotLayer *layer, const InfAxis *axis, const graphene_rect_t *ar
   return area->origin.y + area->size.height * (1 - CLAMP (fraction, 0, 1));
 }
 
+/* Draws the samples from @first to @last as one line. A single sample becomes a dot. */
 static void
-trace (const InfPlotLayer *layer, cairo_t *cr, const InfAxis *axis, const graphene_rect_t *area)
+draw_segment (const InfPlotLayer *layer, cairo_t *cr, const InfAxis *axis,
+              const graphene_rect_t *area, guint first, guint last)
 {
-  for (guint i = 0; i < inf_series_get_length (layer->series); i++)
+  double bottom = area->origin.y + area->size.height;
+  GdkRGBA fill = layer->color;
+
+  cairo_move_to (cr, get_x (layer, area, first), get_y (layer, axis, area, first));
+  for (guint i = first; i <= last; i++)
     cairo_line_to (cr, get_x (layer, area, i), get_y (layer, axis, area, i));
+  gdk_cairo_set_source_rgba (cr, &layer->color);
+  cairo_stroke_preserve (cr);
+
+  fill.alpha *= FILL_ALPHA;
+  cairo_line_to (cr, get_x (layer, area, last), bottom);
+  cairo_line_to (cr, get_x (layer, area, first), bottom);
+  gdk_cairo_set_source_rgba (cr, &fill);
+  cairo_fill (cr);
 }
 
 /**
  * inf_plot_layer_draw:
- * @cr: must already be clipped to @area
  * @axis: the vertical axis
  *
- * Draws the series with its newest sample at the right edge of @area. Allocates nothing except the
- * cairo path.
+ * Draws the series, leaving its gaps empty. The line extends up to one pixel beyond the top and
+ * bottom of @area, and the caller must clip samples that are older than the window.
  */
 void
 inf_plot_layer_draw (const InfPlotLayer *layer, cairo_t *cr, const InfAxis *axis,
                      const graphene_rect_t *area)
 {
   guint length = inf_series_get_length (layer->series);
-  double bottom = area->origin.y + area->size.height;
-  GdkRGBA fill = layer->color;
+  guint first = 0;
 
-  if (length < 2)
-    return;
-  fill.alpha *= FILL_ALPHA;
-  trace (layer, cr, axis, area);
-  cairo_line_to (cr, get_x (layer, area, length - 1), bottom);
-  cairo_line_to (cr, get_x (layer, area, 0), bottom);
-  gdk_cairo_set_source_rgba (cr, &fill);
-  cairo_fill (cr);
-  trace (layer, cr, axis, area);
-  gdk_cairo_set_source_rgba (cr, &layer->color);
   cairo_set_line_width (cr, LINE_WIDTH);
   cairo_set_line_join (cr, CAIRO_LINE_JOIN_ROUND);
-  cairo_stroke (cr);
+  cairo_set_line_cap (cr, CAIRO_LINE_CAP_ROUND);
+  for (guint i = 1; i <= length; i++)
+    if (i == length || inf_series_has_gap_before (layer->series, i))
+      {
+        draw_segment (layer, cr, axis, area, first, i - 1);
+        first = i;
+      }
 }

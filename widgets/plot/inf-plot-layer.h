@@ -10,6 +10,7 @@
  * @series: (transfer none): the data
  * @color: the line color; the area below is filled with a tint of it
  * @window_us: the time span that the width represents
+ * @end_us: the time at the right edge
  *
  * One line of a plot.
  */
@@ -18,6 +19,7 @@ typedef struct
   InfSeries *series;
   GdkRGBA color;
   gint64 window_us;
+  gint64 end_us;
 } InfPlotLayer;
 
 void inf_plot_layer_draw (const InfPlotLayer *layer, cairo_t *cr, const InfAxis *axis,

@@ -218,6 +218,9 @@ inf_plot_snapshot (GtkWidget *widget, GtkSnapshot *snapshot)
   draw_grid (self, snapshot, &area, &text);
   if (!gtk_style_context_lookup_color (context, "accent_color", &self->layer.color))
     self->layer.color = text;
+  if (inf_series_get_length (self->layer.series))
+    self->layer.end_us
+        = inf_series_get_time (self->layer.series, inf_series_get_length (self->layer.series) - 1);
   gtk_snapshot_push_clip (snapshot, &area);
   cr = gtk_snapshot_append_cairo (snapshot, &area);
   inf_plot_layer_draw (&self->layer, cr, &self->axis, &area);

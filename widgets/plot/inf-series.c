@@ -22,6 +22,7 @@ struct _InfSeries
   guint capacity;
   guint length;
   guint next; /* index of the next sample to write */
+  gint64 max_interval_us;
 };
 
 enum
@@ -59,6 +60,7 @@ inf_series_class_init (InfSeriesClass *klass)
 static void
 inf_series_init (InfSeries *self)
 {
+  self->max_interval_us = G_MAXINT64;
 }
 
 /**
@@ -115,6 +117,17 @@ inf_series_get_latest (InfSeries *self)
   return self->length ? get_sample (self, self->length - 1)->value : 0;
 }
 
+/* Returns the lowest value, or 0 if the series is empty. */
+double
+inf_series_get_lowest (InfSeries *self)
+{
+  double lowest = inf_series_get_latest (self);
+
+  for (guint i = 0; i < self->length; i++)
+    lowest = fmin (lowest, get_sample (self, i)->value);
+  return lowest;
+}
+
 /* Returns the highest value, or 0 if the series is empty. */
 double
 inf_series_get_highest (InfSeries *self)
@@ -124,6 +137,24 @@ inf_series_get_highest (InfSeries *self)
   for (guint i = 0; i < self->length; i++)
     highest = i ? fmax (highest, get_sample (self, i)->value) : get_sample (self, i)->value;
   return highest;
+}
+
+/* Returns whether data is missing between the sample at @index and the one before it. */
+gboolean
+inf_series_has_gap_before (InfSeries *self, guint index)
+{
+  g_return_val_if_fail (index > 0 && index < self->length, FALSE);
+
+  return get_sample (self, index)->time_us - get_sample (self, index - 1)->time_us
+         > self->max_interval_us;
+}
+
+/* Treats samples that are more than @max_interval_us apart as having a gap between them. By
+ * default, a series has no gaps. */
+void
+inf_series_set_max_interval (InfSeries *self, gint64 max_interval_us)
+{
+  self->max_interval_us = max_interval_us;
 }
 
 /**
