@@ -1,6 +1,7 @@
 #include "client-app/inf-client-notifications.h"
 
 #include "client-app/jobs/inf-job-words.h"
+#include "widgets/inf-notification.h"
 
 #include <glib/gi18n.h>
 
@@ -69,7 +70,7 @@ on_job_ended (InfJobList *jobs, InfJobItem *job, gpointer user_data)
   g_notification_set_default_action_and_target (notification,
                                                 has_result ? "app.show-result" : "app.show-job",
                                                 "s", has_result ? facts->name : facts->id);
-  g_application_send_notification (self->application, notification_id, notification);
+  inf_notification_send (self->application, notification_id, notification);
 }
 
 static void

@@ -5,6 +5,7 @@
 #include "host-app/inf-host-window.h"
 #include "inf-host-resources.h"
 #include "widgets/chat/inf-chat-notifications.h"
+#include "widgets/inf-notification.h"
 
 #include <glib/gi18n.h>
 
@@ -47,7 +48,7 @@ notify_background_once (InfHostApplication *self)
       notification,
       _ ("This node is still shared. Open Infinity Host to pause sharing or disconnect."));
   g_notification_set_default_action (notification, "app.activate");
-  g_application_send_notification (G_APPLICATION (self), "background", notification);
+  inf_notification_send (G_APPLICATION (self), "background", notification);
 }
 
 static gboolean

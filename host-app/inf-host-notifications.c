@@ -3,6 +3,7 @@
 #include "host-app/jobs/inf-lease-item.h"
 #include "host-app/inf-request-item.h"
 #include "widgets/inf-ui-format.h"
+#include "widgets/inf-notification.h"
 
 #include <glib/gi18n.h>
 
@@ -49,7 +50,7 @@ on_request_added (InfHostModel *model, InfRequestItem *request, gpointer user_da
                                          "(ss)", id, "accept");
   g_notification_add_button_with_target (notification, _ ("Decline"), "app.respond-to-request",
                                          "(ss)", id, "decline");
-  g_application_send_notification (self->application, notification_id, notification);
+  inf_notification_send (self->application, notification_id, notification);
 }
 
 static void
@@ -58,7 +59,7 @@ on_request_removed (InfHostModel *model, InfRequestItem *request, gpointer user_
   InfHostNotifications *self = user_data;
   g_autofree char *notification_id = make_notification_id (request);
 
-  g_application_withdraw_notification (self->application, notification_id);
+  inf_notification_withdraw (self->application, notification_id);
 }
 
 static void
@@ -78,7 +79,7 @@ on_lease_ended (InfHostModel *model, InfLeaseItem *lease, gpointer user_data)
                           earned);
   g_notification_set_body (notification, body);
   g_notification_set_default_action (notification, "app.activate");
-  g_application_send_notification (self->application, "job", notification);
+  inf_notification_send (self->application, "job", notification);
 }
 
 static void

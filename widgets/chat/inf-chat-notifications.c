@@ -1,6 +1,7 @@
 #include "widgets/chat/inf-chat-notifications.h"
 
 #include "widgets/chat/inf-chat-format.h"
+#include "widgets/inf-notification.h"
 
 #include <glib/gi18n.h>
 
@@ -45,7 +46,7 @@ on_unread_message (InfConversationList *list, InfConversation *conversation, Inf
     return;
   g_notification_set_body (notification, excerpt ? excerpt : info->text);
   g_notification_set_default_action_and_target (notification, "app.show-room", "s", room);
-  g_application_send_notification (G_APPLICATION (self->application), id, notification);
+  inf_notification_send (G_APPLICATION (self->application), id, notification);
   g_hash_table_add (self->notified, g_strdup (room));
 }
 
@@ -63,7 +64,7 @@ withdraw_read (InfChatNotifications *self)
       g_autofree char *id = make_notification_id (room);
       if (conversation && inf_conversation_get_n_unread (conversation))
         continue;
-      g_application_withdraw_notification (G_APPLICATION (self->application), id);
+      inf_notification_withdraw (G_APPLICATION (self->application), id);
       g_hash_table_iter_remove (&iter);
     }
 }

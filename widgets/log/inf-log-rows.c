@@ -502,7 +502,7 @@ inf_log_rows_class_init (InfLogRowsClass *klass)
   props[PROP_FOLLOWING]
       = g_param_spec_boolean ("following", NULL, NULL, TRUE,
                               G_PARAM_READWRITE | G_PARAM_EXPLICIT_NOTIFY | G_PARAM_STATIC_STRINGS);
-  props[PROP_WRAPS] = g_param_spec_boolean ("wraps", NULL, NULL, FALSE,
+  props[PROP_WRAPS] = g_param_spec_boolean ("wraps", NULL, NULL, TRUE,
                                             G_PARAM_READWRITE | G_PARAM_STATIC_STRINGS);
   g_object_class_install_properties (object_class, N_PROPS, props);
   g_object_class_override_property (object_class, PROP_HADJUSTMENT, "hadjustment");
@@ -519,6 +519,7 @@ inf_log_rows_init (InfLogRows *self)
 {
   self->rows = g_array_new (FALSE, TRUE, sizeof (InfLogChild));
   self->is_following = TRUE;
+  self->wraps = TRUE;
   self->match.row = G_MAXUINT64;
   gtk_widget_add_css_class (GTK_WIDGET (self), "monospace");
   gtk_widget_set_overflow (GTK_WIDGET (self), GTK_OVERFLOW_HIDDEN);

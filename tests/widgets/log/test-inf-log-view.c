@@ -322,11 +322,9 @@ test_long_lines_wrap (Fixture *fixture, gconstpointer data)
       g_autofree char *line = g_strdup_printf ("\033[3%umline %u:\033[m %s.\n", i % 8, i, filler);
       append (fixture, line);
     }
-  INF_GUI_WAIT (sees (fixture, "line 88:"));
+  INF_GUI_WAIT (sees (fixture, "line 99:"));
   GtkWidget *rows = inf_gui_test_find (fixture->window, INF_TYPE_LOG_ROWS, NULL);
-  gtk_widget_activate_action (rows, "log.wrap", NULL);
-  INF_GUI_WAIT (!sees (fixture, "line 88:"));
-  g_assert_true (sees (fixture, "line 99:"));
+  g_assert_false (sees (fixture, "line 88:"));
   g_assert_cmpfloat (
       gtk_adjustment_get_upper (gtk_scrollable_get_hadjustment (GTK_SCROLLABLE (rows))), ==,
       gtk_widget_get_width (rows));
@@ -335,6 +333,10 @@ test_long_lines_wrap (Fixture *fixture, gconstpointer data)
   INF_GUI_WAIT (sees (fixture, "line 7:"));
   search (fixture, "line 50:");
   INF_GUI_WAIT (sees (fixture, "line 50:"));
+
+  gtk_widget_activate_action (rows, "log.wrap", NULL);
+  INF_GUI_WAIT (gtk_adjustment_get_upper (gtk_scrollable_get_hadjustment (GTK_SCROLLABLE (rows)))
+                > gtk_widget_get_width (rows));
 }
 
 static void
