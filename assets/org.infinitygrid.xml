@@ -169,7 +169,7 @@
 
     <!-- Creates a grid named NAME. NODE_NAME is this node's name in it; "" selects the
          identity's name, or else the host name. OPTIONS:
-           grant t  the welcome grant for every member (default: 1000 credits) -->
+           grant t  the welcome grant for every member (default: 1,000,000 credits) -->
     <method name="CreateGrid">
       <arg name="name" type="s" direction="in"/>
       <arg name="node_name" type="s" direction="in"/>
@@ -446,7 +446,7 @@
       cpu-jobs     the CPU use of hosted jobs
       memory       total memory use, in bytes
       memory-jobs  the memory use of hosted jobs
-      earned       earnings, in micro-credits per hour
+      earned       earnings, in micro-credits per second
 
     One-minute averages are stored on disk for a week. One-second samples are taken only while a
     client is subscribed, and the last 600 are held in memory.
@@ -549,7 +549,7 @@
            reason s, cause a{sv}
                                  why it could not, as for a job
            hosts a(sut)          the name, slots and price of each host
-           price-per-minute t    the price of all hosts together
+           price t               the price of all hosts together, per second
            worst-case t          the maximum cost
            time-limit-us t       the job's time limit
            funded-us x           how long the balance would last; present only if that is less
@@ -1104,8 +1104,15 @@
       time-unix x  when it was recorded
   -->
   <interface name="org.infinitygrid.Credits1">
+    <!-- The balance. It includes reserved credits, and what running jobs have spent and earned so
+         far. It changes about once a second while Rate is not 0. -->
     <property name="Balance" type="x" access="read"/>
-    <!-- The credits reserved for jobs. -->
+    <!-- The change of the balance per second: the prices of the jobs that run here, minus the
+         prices of this node's running jobs. -->
+    <property name="Rate" type="x" access="read"/>
+    <!-- The credits that a new job can reserve. -->
+    <property name="Available" type="x" access="read"/>
+    <!-- The credits reserved for jobs and not spent yet. -->
     <property name="Escrowed" type="x" access="read"/>
     <!-- The total earned since the account was created. -->
     <property name="Earned" type="x" access="read"/>

@@ -9,14 +9,13 @@
 
 #define DEFAULT_PORT 7848
 #define DEFAULT_WEB_PORT 7849
-/* At this price, one credit buys 1000 node-seconds, so a new member's 1000 starting credits last
- * 11 node-days. */
-#define DEFAULT_PRICE_UCREDITS 1000
+/* At this price, a new member's 1,000,000 starting credits last 11 node-days. */
+#define DEFAULT_PRICE_UCREDITS 1000000
 #define MIN_RATE_BYTES_S 1024
 #define MAX_SLOTS 1024
 /* A longer timeout would be pointless, because TCP gives up after about 15 minutes. */
 #define MAX_SUBMITTER_TIMEOUT_S 600
-#define MAX_PRICE_UCREDITS G_GUINT64_CONSTANT (1000000000)
+#define MAX_PRICE_UCREDITS G_GUINT64_CONSTANT (1000000000000)
 /* The first and last line of a saved settings file. They distinguish a truncated file from a
  * short file that was written by hand. */
 #define FIRST_LINE "# Saved by Infinity. If you edit this file, keep the last line."

@@ -1,7 +1,7 @@
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
-#include <math.h>
+#include <locale.h>
 #include <string.h>
 
 #define US_PER_S G_GINT64_CONSTANT (1000000)
@@ -12,45 +12,81 @@
 
 /* Formats numbers and times for display in the user's locale. */
 
-/**
- * inf_ui_format_credits:
- *
- * Returns (transfer full) an amount such as "1,234.50". Amounts below 0.01 get four decimals.
- */
+/* Replaces the separators in @number, which is freed, with those of the user's locale. A locale
+ * that does not group digits still gets groups, because a balance has seven digits. */
+static char *
+localize (char *number)
+{
+  const char *point = localeconv ()->decimal_point;
+  const char *separator = localeconv ()->thousands_sep;
+  GString *text = g_string_new (NULL);
+
+  if (!*separator)
+    separator = g_str_equal (point, ",") ? "\u202f" : ",";
+  for (const char *c = number; *c; c++)
+    if (*c == ',' || *c == '.')
+      g_string_append (text, *c == ',' ? separator : point);
+    else if (*c == '-')
+      g_string_append (text, "−");
+    else
+      g_string_append_c (text, *c);
+  g_free (number);
+  return g_string_free (text, FALSE);
+}
+
+/* Returns (transfer full) an amount such as "999,988.6", "10,800" or "0.004". */
 char *
 inf_ui_format_credits (gint64 ucredits)
 {
-  double credits = (double)ucredits / INF_UCREDITS_PER_CREDIT;
-  double size = fabs (credits);
-
-  if (ucredits == 0)
-    return g_strdup ("0");
-  if (size < 0.01)
-    return g_strdup_printf ("%'.4f", credits);
-  return g_strdup_printf ("%'.2f", credits);
-}
-
-/* Returns (transfer full) a rate such as "12.50 credits per hour". */
-char *
-inf_ui_format_rate (gint64 ucredits_per_hour)
-{
-  g_autofree char *amount = inf_ui_format_credits (ucredits_per_hour);
-
-  /* Translators: %s is an amount */
-  return g_strdup_printf (_ ("%s credits per hour"), amount);
+  return localize (inf_credits_format (ucredits));
 }
 
 /**
- * inf_ui_format_price:
+ * inf_ui_format_balance:
  *
- * Returns (transfer full) a host's price converted to credits per hour, or "Free".
+ * Returns (transfer full) an amount that always has a decimal, such as "1,000,000.0", so that its
+ * width is steady while it changes.
  */
+char *
+inf_ui_format_balance (gint64 ucredits)
+{
+  g_autofree char *amount = inf_credits_format (ucredits);
+
+  return localize (g_strconcat (amount, strchr (amount, '.') ? "" : ".0", NULL));
+}
+
+/* Returns (transfer full) a change such as "+3.8", "−11.4" or "0". */
+char *
+inf_ui_format_change (gint64 ucredits)
+{
+  g_autofree char *amount = inf_ui_format_credits (ucredits);
+
+  return g_strconcat (ucredits > 0 ? "+" : "", amount, NULL);
+}
+
+/* Returns (transfer full) a measured rate, rounded, such as "2.9 credits/s". */
+char *
+inf_ui_format_rate (gint64 ucredits_per_second)
+{
+  g_autofree char *amount = inf_ui_format_credits (ucredits_per_second);
+
+  /* Translators: credits per second; %s is an amount */
+  return g_strdup_printf (g_str_equal (amount, "1") ? _ ("%s credit/s") : _ ("%s credits/s"),
+                          amount);
+}
+
+/* Returns (transfer full) an exact price such as "0.25 credits per second", or "Free". */
 char *
 inf_ui_format_price (guint64 ucredits_per_second)
 {
+  g_autofree char *amount
+      = localize (inf_credits_format_exact ((gint64)MIN (ucredits_per_second, G_MAXINT64)));
+
   if (ucredits_per_second == 0)
     return g_strdup (_ ("Free"));
-  return inf_ui_format_rate ((gint64)MIN (ucredits_per_second, G_MAXINT64 / 3600) * 3600);
+  return g_strdup_printf (
+      /* Translators: %s is an amount */
+      g_str_equal (amount, "1") ? _ ("%s credit per second") : _ ("%s credits per second"), amount);
 }
 
 /* Returns (transfer full) a size such as "1.5 GiB". */

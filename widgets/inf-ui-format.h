@@ -1,11 +1,11 @@
 #pragma once
 
-#include <glib.h>
-
-#define INF_UCREDITS_PER_CREDIT 1000000
+#include "common/inf-credits.h"
 
 char *inf_ui_format_credits (gint64 ucredits);
-char *inf_ui_format_rate (gint64 ucredits_per_hour);
+char *inf_ui_format_balance (gint64 ucredits);
+char *inf_ui_format_change (gint64 ucredits);
+char *inf_ui_format_rate (gint64 ucredits_per_second);
 char *inf_ui_format_price (guint64 ucredits_per_second);
 char *inf_ui_format_size (guint64 size_bytes);
 char *inf_ui_format_percent (double percent);

@@ -5,7 +5,7 @@
 #include "daemon/session/inf-port-check.h"
 #include "inf-dbus.h"
 
-#define DEFAULT_GRANT_UCREDITS G_GUINT64_CONSTANT (1000000000)
+#define DEFAULT_GRANT_UCREDITS G_GUINT64_CONSTANT (1000000000000)
 
 /* The user data of the method handlers. */
 typedef struct

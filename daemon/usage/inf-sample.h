@@ -8,7 +8,7 @@
  * @INF_SAMPLE_CPU_JOBS: the CPU use of hosted jobs, in percent of all processors
  * @INF_SAMPLE_MEMORY: total memory use, in bytes
  * @INF_SAMPLE_MEMORY_JOBS: the memory use of hosted jobs, in bytes
- * @INF_SAMPLE_EARNED: earnings, in micro-credits per hour
+ * @INF_SAMPLE_EARNED: earnings, in micro-credits per second
  */
 typedef enum
 {

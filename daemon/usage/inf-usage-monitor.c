@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #define MINUTE_S 60
-#define SECONDS_PER_HOUR 3600
 /* The minimum time between two measurements. CPU use computed over a shorter interval is too
  * noisy. */
 #define MIN_MEASURE_INTERVAL_US (G_USEC_PER_SEC / 2)
@@ -207,7 +206,7 @@ take_sample (InfUsageMonitor *self, Baseline *baseline, InfSample *ret_sample)
   sample.values[INF_SAMPLE_MEMORY] = (double)memory;
   sample.values[INF_SAMPLE_MEMORY_JOBS] = (double)self->jobs_memory_bytes;
   sample.values[INF_SAMPLE_EARNED]
-      = passed_us > 0 ? (double)earned * SECONDS_PER_HOUR * G_USEC_PER_SEC / (double)passed_us : 0;
+      = passed_us > 0 ? (double)earned * G_USEC_PER_SEC / (double)passed_us : 0;
   *ret_sample = sample;
 }
 

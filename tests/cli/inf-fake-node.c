@@ -309,7 +309,7 @@ set_replies (InfFakeNode *fake)
   fake->verified = g_variant_ref_sink (g_variant_new ("a(ss)", NULL));
   fake->plan = g_variant_ref_sink (g_variant_new_parsed (
       "{'possible': <true>, 'reason': <''>, 'hosts': <[('oak', @u 2, @t 2000), ('elm', 1, 2000)]>,"
-      " 'price-per-minute': <@t 240000>, 'worst-case': <@t 14400000>,"
+      " 'price': <@t 4000>, 'worst-case': <@t 14400000>,"
       " 'time-limit-us': <@t 3600000000>}"));
 }
 

@@ -76,7 +76,7 @@ inf_client_scenario_plan (InfDesktopNode *node)
       g_variant_new_parsed (
           "({'possible': <true>, 'reason': <''>, 'hosts': <[('ash', @u 1, @t 500),"
           " ('elm', 1, 750), ('fir', 1, 1000), ('oak', 1, 1250)]>,"
-          " 'price-per-minute': <@t 210000>, 'worst-case': <@t 12600000>},)"));
+          " 'price': <@t 3500000>, 'worst-case': <@t 12600000000>},)"));
 }
 
 /* Planning fails with @reason. */

@@ -11,11 +11,18 @@ static void
 test_credits (void)
 {
   check (inf_ui_format_credits (0), "0");
-  check (inf_ui_format_credits (1234560000), "1234.56");
-  check (inf_ui_format_credits (-2500000), "-2.50");
-  check (inf_ui_format_credits (1500), "0.0015");
+  check (inf_ui_format_credits (999988560000), "999,988.6");
+  check (inf_ui_format_credits (999960000), "1,000");
+  check (inf_ui_format_credits (-2500000), "−2.5");
+  check (inf_ui_format_credits (4200), "0.004");
+  check (inf_ui_format_credits (G_MININT64), "−9,223,372,036,854.8");
+  check (inf_ui_format_balance (1000000000000), "1,000,000.0");
+  check (inf_ui_format_change (3800000), "+3.8");
+  check (inf_ui_format_rate (999000), "1 credit/s");
+  check (inf_ui_format_rate (3000000), "3 credits/s");
   check (inf_ui_format_price (0), "Free");
-  check (inf_ui_format_price (1000), "3.60 credits per hour");
+  check (inf_ui_format_price (1000000), "1 credit per second");
+  check (inf_ui_format_price (250000), "0.25 credits per second");
 }
 
 static void

@@ -616,8 +616,8 @@ explain_missing_credits (InfPlan *plan, const InfPlanRequest *request, guint64 l
       "a lower --max-price, or earn credits with 'infinity host start'",
       available, needed, per_second);
   plan->cause = g_variant_ref_sink (g_variant_new_parsed (
-      "{'code': <'too-few-credits'>, 'free': <%t>, 'needed': <%t>, 'per-minute': <%t>}",
-      request->balance_ucredits, needed_ucredits, plan->price_per_minute_ucredits));
+      "{'code': <'too-few-credits'>, 'free': <%t>, 'needed': <%t>, 'price': <%t>}",
+      request->balance_ucredits, needed_ucredits, plan->price_per_second_ucredits));
 }
 
 static void
@@ -628,7 +628,6 @@ fund (InfPlan *plan, const InfPlanRequest *request)
   guint64 funded_ms = find_funded_ms (plan, limit_ms, request->balance_ucredits);
 
   plan->price_per_second_ucredits = cost_of_all (plan->hosts, 1000);
-  plan->price_per_minute_ucredits = cost_of_all (plan->hosts, 60 * 1000);
   plan->worst_case_ucredits = cost_of_all (plan->hosts, limit_ms);
   plan->is_underfunded = funded_ms < limit_ms;
   plan->funded_us = MIN ((gint64)funded_ms * 1000, MAX (request->time_limit_us, 0));

@@ -131,7 +131,6 @@ typedef struct
  * @hosts: (element-type InfPlanHost): the chosen hosts, best first; empty if there are not enough
  * @rejections: (element-type InfPlanRejection): the unusable nodes, sorted by name
  * @price_per_second_ucredits: the price per second of all hosts together
- * @price_per_minute_ucredits: the price per minute of all hosts together
  * @worst_case_ucredits: the cost of all hosts for the whole time limit
  * @funded_us: how long the balance lasts, at most the time limit; credits are reserved for this
  *   long
@@ -145,7 +144,6 @@ typedef struct
   GPtrArray *hosts;
   GPtrArray *rejections;
   guint64 price_per_second_ucredits;
-  guint64 price_per_minute_ucredits;
   guint64 worst_case_ucredits;
   gint64 funded_us;
   gboolean is_underfunded;

@@ -62,7 +62,6 @@ test_price_is_of_all_hosts (void)
   g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 2);
   g_assert_true (inf_plan_is_possible (plan));
   g_assert_cmpuint (plan->price_per_second_ucredits, ==, 1501);
-  g_assert_cmpuint (plan->price_per_minute_ucredits, ==, 60 * 1501);
   g_assert_cmpuint (plan->worst_case_ucredits, ==, 100 * 1501);
   g_assert_cmpint (plan->funded_us, ==, 100 * G_USEC_PER_SEC);
   const InfPlanHost *cheapest = g_ptr_array_index (plan->hosts, 0);

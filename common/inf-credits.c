@@ -1,0 +1,55 @@
+#include "common/inf-credits.h"
+
+/* Formats @ucredits, rounded to a multiple of @step, without trailing zeros. */
+static char *
+format (gint64 ucredits, guint64 step)
+{
+  /* Use unsigned arithmetic, because negating G_MININT64 would overflow. */
+  guint64 size = ucredits < 0 ? -(guint64)ucredits : (guint64)ucredits;
+  GString *text = g_string_new (NULL);
+
+  size = (size + step / 2) / step * step;
+  g_string_printf (text, "%" G_GUINT64_FORMAT, size / INF_UCREDITS_PER_CREDIT);
+  for (gssize i = (gssize)text->len - 3; i > 0; i -= 3)
+    g_string_insert_c (text, i, ',');
+  if (size % INF_UCREDITS_PER_CREDIT != 0)
+    {
+      g_string_append_printf (text, ".%06" G_GUINT64_FORMAT, size % INF_UCREDITS_PER_CREDIT);
+      while (text->str[text->len - 1] == '0')
+        g_string_truncate (text, text->len - 1);
+    }
+  if (ucredits < 0)
+    g_string_prepend_c (text, '-');
+  return g_string_free (text, FALSE);
+}
+
+/**
+ * inf_credits_format:
+ *
+ * Formats an amount for people, rounded to one decimal. Amounts below 0.1 are rounded to their
+ * first significant digit, so that only zero is shown as zero.
+ *
+ * Returns: (transfer full): a text such as "999,988.6", "10,800" or "-0.004"
+ */
+char *
+inf_credits_format (gint64 ucredits)
+{
+  gint64 step = INF_UCREDITS_PER_CREDIT / 10;
+
+  while (step > 1 && ucredits > -step && ucredits < step)
+    step /= 10;
+  return format (ucredits, (guint64)step);
+}
+
+/**
+ * inf_credits_format_exact:
+ *
+ * Formats a price, which is never rounded.
+ *
+ * Returns: (transfer full): a text such as "1", "0.25" or "1,000.000001"
+ */
+char *
+inf_credits_format_exact (gint64 ucredits)
+{
+  return format (ucredits, 1);
+}

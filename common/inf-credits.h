@@ -1,0 +1,8 @@
+#pragma once
+
+#include <glib.h>
+
+#define INF_UCREDITS_PER_CREDIT G_GINT64_CONSTANT (1000000)
+
+char *inf_credits_format (gint64 ucredits);
+char *inf_credits_format_exact (gint64 ucredits);
