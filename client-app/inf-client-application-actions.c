@@ -26,13 +26,7 @@ static const InfApplicationKeys keys[] = {
   { "win.run", { "<Primary>Return", "<Primary>KP_Enter", NULL } },
   { "win.open-job-file", { "<Primary>o", NULL } },
   { "win.save-job-file", { "<Primary>s", NULL } },
-  { "win.show-page::submit", { "<Alt>1", "<Primary>n", NULL } },
-  { "win.show-page::jobs", { "<Alt>2", NULL } },
-  { "win.show-page::results", { "<Alt>3", NULL } },
-  { "win.show-page::credits", { "<Alt>4", NULL } },
-  { "win.show-page::files", { "<Alt>5", NULL } },
-  { "win.show-page::peers", { "<Alt>6", NULL } },
-  { "win.show-page::chat", { "<Alt>7", NULL } },
+  { "win.show-page::submit", { "<Primary>n", NULL } },
 };
 
 void

@@ -65,7 +65,7 @@ inf_client_application_open (GApplication *application, GFile **files, int n_fil
       g_autofree char *uri = g_file_get_uri (files[i]);
 
       if (g_str_has_prefix (uri, "infinity:"))
-        inf_client_window_open_invite (INF_CLIENT_WINDOW (window), uri);
+        inf_main_window_open_invite (INF_MAIN_WINDOW (window), uri);
       else
         inf_client_window_open_job_file (INF_CLIENT_WINDOW (window), files[i]);
     }

@@ -14,15 +14,8 @@ static const GActionEntry entries[] = {
   { "respond-to-request", do_respond_to_request, "(ss)" },
 };
 
-static const InfApplicationKeys keys[] = {
-  { "win.show-page::home", { "<Alt>1", NULL } },     { "win.show-page::jobs", { "<Alt>2", NULL } },
-  { "win.show-page::earnings", { "<Alt>3", NULL } }, { "win.show-page::peers", { "<Alt>4", NULL } },
-  { "win.show-page::sharing", { "<Alt>5", NULL } },  { "win.show-page::chat", { "<Alt>6", NULL } },
-};
-
 void
 inf_host_application_add_actions (InfHostApplication *self)
 {
   g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);
-  inf_application_set_keys (INF_APPLICATION (self), keys, G_N_ELEMENTS (keys));
 }

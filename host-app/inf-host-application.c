@@ -100,7 +100,7 @@ inf_host_application_open (GApplication *application, GFile **files, int n_files
   g_autofree char *uri = n_files ? g_file_get_uri (files[0]) : NULL;
 
   if (uri)
-    inf_host_window_open_invite (INF_HOST_WINDOW (window), uri);
+    inf_main_window_open_invite (INF_MAIN_WINDOW (window), uri);
 }
 
 static int
@@ -120,7 +120,7 @@ inf_host_application_command_line (GApplication *application, GApplicationComman
     }
   window = inf_application_present (INF_APPLICATION (self));
   if (g_variant_dict_lookup (dict, G_OPTION_REMAINING, "^a&s", &invites))
-    inf_host_window_open_invite (INF_HOST_WINDOW (window), invites[0]);
+    inf_main_window_open_invite (INF_MAIN_WINDOW (window), invites[0]);
   return 0;
 }
 

@@ -1,38 +1,23 @@
-#include "host-app/inf-host-window-private.h"
+#include "host-app/inf-host-window.h"
 
-#include "common/inf-paths.h"
 #include "host-app/earnings/inf-host-earnings.h"
 #include "host-app/inf-host-home.h"
 #include "host-app/jobs/inf-host-jobs.h"
 #include "host-app/sharing/inf-host-sharing.h"
-#include "widgets/app/inf-gate.h"
-#include "widgets/app/inf-invite-window.h"
+#include "widgets/app/inf-leave-dialog.h"
 #include "widgets/chat/inf-chat-page.h"
-#include "widgets/inf-accessible.h"
-#include "widgets/inf-adaptive.h"
-#include "widgets/log/inf-log-window.h"
 #include "widgets/peers/inf-peers-page.h"
 
 #include <glib/gi18n.h>
 
-/**
- * InfHostWindow:
- *
- * The main window. It shows the pages inside an #InfGate, which hides them until the user is signed
- * in. The window's actions are in inf-host-window-actions.c.
- */
+#define HOUR_S 3600
+
+/* The host app's pages and their actions. */
 struct _InfHostWindow
 {
-  AdwApplicationWindow parent_instance;
+  InfMainWindow parent_instance;
 
   InfHostModel *model;
-  GSettings *settings;
-  AdwToastOverlay *toasts;
-  InfAdaptive *adaptive;
-  GtkStack *title;
-  InfGate *gate;
-  AdwViewStack *pages;
-  AdwViewSwitcherBar *bar;
   InfHostHome *home;
   InfHostJobs *jobs;
   InfHostEarnings *earnings;
@@ -42,32 +27,129 @@ struct _InfHostWindow
   InfPeerList *peer_list;
 };
 
-G_DEFINE_FINAL_TYPE (InfHostWindow, inf_host_window, ADW_TYPE_APPLICATION_WINDOW)
+G_DEFINE_FINAL_TYPE (InfHostWindow, inf_host_window, INF_TYPE_MAIN_WINDOW)
 
-/* Puts the view switcher in the header bar, or at the bottom in a narrow window. */
 static void
-place_switcher (InfHostWindow *self)
+on_narrow (InfHostWindow *self)
 {
-  gboolean is_main = g_str_equal (inf_host_window_get_page (self), "main");
-  gboolean is_narrow = inf_adaptive_is_narrow (self->adaptive);
+  gboolean is_narrow = inf_main_window_is_narrow (INF_MAIN_WINDOW (self));
 
-  gtk_stack_set_visible_child_name (self->title, is_main && !is_narrow ? "switcher" : "title");
-  adw_view_switcher_bar_set_reveal (self->bar, is_main && is_narrow);
   inf_host_jobs_set_narrow (self->jobs, is_narrow);
   inf_peers_page_set_narrow (self->peers, is_narrow);
 }
 
 static void
-update_window (InfHostWindow *self)
+disconnect (gpointer window, const char *mode)
 {
-  place_switcher (self);
-  inf_host_window_update_actions (self);
+  inf_host_model_disconnect (INF_HOST_WINDOW (window)->model, mode);
+}
+
+/* Calls @leave. If jobs are running, first lets the owner choose to finish or stop them. */
+static void
+confirm_if_jobs_running (InfHostWindow *self, const char *heading, InfLeaveFunc leave)
+{
+  guint n_running = inf_host_model_get_n_running (self->model);
+  g_autofree char *body = g_strdup_printf (
+      ngettext ("%u job is running on this node. If you stop it now, its submitter will have to "
+                "restart it. You keep the credits earned so far.",
+                "%u jobs are running on this node. If you stop them now, their submitters will "
+                "have to restart them. You keep the credits earned so far.",
+                n_running),
+      n_running);
+
+  if (n_running)
+    inf_leave_confirm (GTK_WINDOW (self), heading, body, leave);
+  else
+    leave (self, "");
 }
 
 static void
-on_failed (InfHostModel *model, const char *message, gpointer user_data)
+do_connect (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  inf_host_window_show_toast (user_data, message);
+  inf_host_model_connect (INF_HOST_WINDOW (user_data)->model);
+}
+
+static void
+do_disconnect (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+{
+  confirm_if_jobs_running (user_data, _ ("Disconnect While Jobs Are Running?"), disconnect);
+}
+
+static void
+do_pause (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+{
+  const char *until = g_variant_get_string (parameter, NULL);
+  gboolean is_hour = g_str_equal (until, "hour");
+
+  inf_host_model_pause (INF_HOST_WINDOW (user_data)->model, is_hour ? "time" : until,
+                        is_hour ? HOUR_S : 0);
+}
+
+static void
+do_resume (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+{
+  inf_host_model_resume (INF_HOST_WINDOW (user_data)->model);
+}
+
+static void
+do_stop_lease (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+{
+  inf_host_model_stop_lease (INF_HOST_WINDOW (user_data)->model,
+                             g_variant_get_string (parameter, NULL));
+}
+
+static void
+sign_out (gpointer window, const char *mode)
+{
+  inf_host_model_sign_out (INF_HOST_WINDOW (window)->model, mode);
+}
+
+static void
+do_sign_out (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+{
+  confirm_if_jobs_running (user_data, _ ("Sign Out While Jobs Are Running?"), sign_out);
+}
+
+/* Focuses the search entry of the visible page, or of the Nodes page if it has none. */
+static void
+do_search (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+{
+  InfHostWindow *self = user_data;
+  const char *page = inf_main_window_get_page (user_data);
+
+  if (g_str_equal (page, "jobs"))
+    inf_host_jobs_search (self->jobs);
+  else if (g_str_equal (page, "chat"))
+    inf_chat_page_search (self->chat);
+  else
+    {
+      inf_main_window_show_page (user_data, "peers");
+      inf_peers_page_search (self->peers);
+    }
+}
+
+static const GActionEntry page_actions[] = {
+  { "search", do_search },
+  { "stop-lease", do_stop_lease, "s" },
+};
+
+static const GActionEntry conditional_actions[] = {
+  { "connect", do_connect }, { "disconnect", do_disconnect }, { "pause", do_pause, "s" },
+  { "resume", do_resume },   { "sign-out", do_sign_out },
+};
+
+static void
+update_actions (InfHostWindow *self)
+{
+  InfMainWindow *window = INF_MAIN_WINDOW (self);
+  gboolean is_ready = inf_main_window_is_ready (window);
+  gboolean is_connected = inf_host_model_is_connected (self->model);
+
+  inf_main_window_enable_action (window, "connect", is_ready && !is_connected);
+  inf_main_window_enable_action (window, "disconnect", is_ready && is_connected);
+  inf_main_window_enable_action (window, "pause", is_ready && is_connected);
+  inf_main_window_enable_action (window, "resume",
+                                 is_ready && inf_host_model_is_snoozed (self->model));
 }
 
 static void
@@ -78,7 +160,6 @@ inf_host_window_dispose (GObject *object)
   if (self->model)
     g_signal_handlers_disconnect_by_data (self->model, self);
   g_clear_object (&self->model);
-  g_clear_object (&self->settings);
   g_clear_object (&self->peer_list);
   G_OBJECT_CLASS (inf_host_window_parent_class)->dispose (object);
 }
@@ -95,12 +176,6 @@ inf_host_window_class_init (InfHostWindowClass *klass)
   g_type_ensure (INF_TYPE_HOST_SHARING);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Host/inf-host-window.ui");
-  gtk_widget_class_bind_template_child (widget_class, InfHostWindow, toasts);
-  gtk_widget_class_bind_template_child (widget_class, InfHostWindow, adaptive);
-  gtk_widget_class_bind_template_child (widget_class, InfHostWindow, title);
-  gtk_widget_class_bind_template_child (widget_class, InfHostWindow, gate);
-  gtk_widget_class_bind_template_child (widget_class, InfHostWindow, pages);
-  gtk_widget_class_bind_template_child (widget_class, InfHostWindow, bar);
   gtk_widget_class_bind_template_child (widget_class, InfHostWindow, home);
   gtk_widget_class_bind_template_child (widget_class, InfHostWindow, jobs);
   gtk_widget_class_bind_template_child (widget_class, InfHostWindow, earnings);
@@ -113,11 +188,11 @@ static void
 inf_host_window_init (InfHostWindow *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
-  inf_accessible_follow_stack (GTK_WIDGET (self->title));
-  inf_accessible_follow_stack (GTK_WIDGET (self->pages));
-  g_signal_connect_swapped (self->adaptive, "notify::narrow", G_CALLBACK (place_switcher), self);
-  g_signal_connect_swapped (self->gate, "notify::page", G_CALLBACK (update_window), self);
-  inf_host_window_add_actions (self);
+  inf_main_window_add_page_actions (INF_MAIN_WINDOW (self), page_actions,
+                                    G_N_ELEMENTS (page_actions));
+  g_action_map_add_action_entries (G_ACTION_MAP (self), conditional_actions,
+                                   G_N_ELEMENTS (conditional_actions), self);
+  g_signal_connect (self, "notify::narrow", G_CALLBACK (on_narrow), NULL);
 }
 
 /**
@@ -131,9 +206,6 @@ inf_host_window_new (GtkApplication *application, InfHostModel *model, GSettings
   InfHostWindow *self = g_object_new (INF_TYPE_HOST_WINDOW, "application", application, NULL);
 
   self->model = g_object_ref (model);
-  self->settings = g_object_ref (settings);
-  g_settings_bind (settings, "window-width", self, "default-width", G_SETTINGS_BIND_DEFAULT);
-  g_settings_bind (settings, "window-height", self, "default-height", G_SETTINGS_BIND_DEFAULT);
   inf_host_home_set_model (self->home, model);
   inf_host_jobs_set_model (self->jobs, model);
   inf_host_earnings_set_model (self->earnings, model);
@@ -142,85 +214,23 @@ inf_host_window_new (GtkApplication *application, InfHostModel *model, GSettings
   inf_peer_list_follow (self->peer_list, inf_host_model_get_service (model));
   inf_peers_page_set_list (self->peers, self->peer_list);
   inf_chat_page_set_list (self->chat, inf_host_model_get_rooms (model));
-  inf_gate_set_service (self->gate, inf_host_model_get_service (model));
-  g_signal_connect_swapped (model, "changed", G_CALLBACK (update_window), self);
-  g_signal_connect (model, "failed", G_CALLBACK (on_failed), self);
-  update_window (self);
+  g_signal_connect_swapped (model, "changed", G_CALLBACK (update_actions), self);
+  g_signal_connect_swapped (model, "failed", G_CALLBACK (inf_main_window_show_toast), self);
+  g_signal_connect (self, "notify::ready", G_CALLBACK (update_actions), NULL);
+  inf_main_window_start (INF_MAIN_WINDOW (self), inf_host_model_get_service (model), settings);
+  update_actions (self);
   return self;
-}
-
-InfHostModel *
-inf_host_window_get_model (InfHostWindow *self)
-{
-  return self->model;
 }
 
 /* Returns which screen is shown: "service" (infinityd is not running), "sign-in" or "main". */
 const char *
 inf_host_window_get_page (InfHostWindow *self)
 {
-  return inf_gate_get_page (self->gate);
+  return inf_main_window_get_screen (INF_MAIN_WINDOW (self));
 }
 
-/* @name is "home", "jobs", "earnings", "peers", "sharing" or "chat". */
 void
 inf_host_window_show_page (InfHostWindow *self, const char *name)
 {
-  adw_view_stack_set_visible_child_name (self->pages, name);
-}
-
-/* Shows the chat room named @room and joins it. */
-void
-inf_host_window_show_room (InfHostWindow *self, const char *room)
-{
-  inf_host_window_show_page (self, "chat");
-  inf_chat_page_show_room (self->chat, room);
-}
-
-void
-inf_host_window_show_toast (InfHostWindow *self, const char *message)
-{
-  g_autofree char *escaped = g_markup_escape_text (message, -1);
-
-  adw_toast_overlay_add_toast (self->toasts, adw_toast_new (escaped));
-}
-
-/* Fills in the invite on the sign-in page, unless the node is already in a grid. */
-void
-inf_host_window_open_invite (InfHostWindow *self, const char *text)
-{
-  if (!inf_gate_open_invite (self->gate, text))
-    inf_host_window_show_toast (self, _ ("Leave the current grid before joining another one"));
-}
-
-void
-inf_host_window_invite (InfHostWindow *self)
-{
-  inf_invite_window_show (GTK_WINDOW (self), inf_host_model_get_service (self->model));
-}
-
-void
-inf_host_window_show_log (InfHostWindow *self)
-{
-  g_autofree char *state_dir = inf_paths_state_dir ();
-  g_autofree char *path = g_build_filename (state_dir, "daemon.log", NULL);
-
-  inf_log_window_show (GTK_WINDOW (self), _ ("Service Log"), path);
-}
-
-/* Focuses the search entry of the visible page, or of the Nodes page if it has none. */
-void
-inf_host_window_search (InfHostWindow *self)
-{
-  const char *page = adw_view_stack_get_visible_child_name (self->pages);
-
-  if (g_str_equal (page, "jobs"))
-    inf_host_jobs_search (self->jobs);
-  else if (g_str_equal (page, "chat"))
-    inf_chat_page_search (self->chat);
-  else
-    {
-      inf_host_window_show_page (self, "peers");
-      inf_peers_page_search (self->peers);
-    }
+  inf_main_window_show_page (INF_MAIN_WINDOW (self), name);
 }

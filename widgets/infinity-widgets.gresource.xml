@@ -9,6 +9,7 @@
     <file preprocess="xml-stripblanks" alias="inf-log-window.ui">log/inf-log-window.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-peers-page.ui">peers/inf-peers-page.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-preview.ui">preview/inf-preview.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-main-window.ui">app/inf-main-window.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-service-page.ui">app/inf-service-page.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-settings-window.ui">app/inf-settings-window.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-sign-in.ui">app/inf-sign-in.ui</file>

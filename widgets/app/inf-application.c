@@ -84,9 +84,20 @@ static const GActionEntry entries[] = {
 };
 
 static const InfApplicationKeys common_keys[] = {
-  { "app.quit", { "<Primary>q", NULL } },   { "app.settings", { "<Primary>comma", NULL } },
-  { "app.help", { "F1", NULL } },           { "win.close", { "<Primary>w", NULL } },
-  { "win.search", { "<Primary>f", NULL } }, { "app.shortcuts", { "<Primary>question", NULL } },
+  { "app.quit", { "<Primary>q", NULL } },
+  { "app.settings", { "<Primary>comma", NULL } },
+  { "app.help", { "F1", NULL } },
+  { "win.close", { "<Primary>w", NULL } },
+  { "win.search", { "<Primary>f", NULL } },
+  { "app.shortcuts", { "<Primary>question", NULL } },
+  { "win.toggle-sidebar", { "F9", NULL } },
+  { "win.show-nth-page(0)", { "<Alt>1", NULL } },
+  { "win.show-nth-page(1)", { "<Alt>2", NULL } },
+  { "win.show-nth-page(2)", { "<Alt>3", NULL } },
+  { "win.show-nth-page(3)", { "<Alt>4", NULL } },
+  { "win.show-nth-page(4)", { "<Alt>5", NULL } },
+  { "win.show-nth-page(5)", { "<Alt>6", NULL } },
+  { "win.show-nth-page(6)", { "<Alt>7", NULL } },
 };
 
 static gboolean

@@ -6,6 +6,7 @@
  * InfSidebar:
  *
  * A vertical list of the pages in the AdwViewStack "stack", with their icons, titles and badges.
+ * The signal "activated" is emitted when the user clicks a page or presses Enter on it.
  */
 struct _InfSidebar
 {
@@ -71,6 +72,12 @@ on_row_selected (GtkListBox *list, GtkListBoxRow *row, gpointer user_data)
     return;
   pages = adw_view_stack_get_pages (self->stack);
   gtk_selection_model_select_item (pages, (guint)gtk_list_box_row_get_index (row), TRUE);
+}
+
+static void
+on_row_activated (InfSidebar *self)
+{
+  g_signal_emit_by_name (self, "activated");
 }
 
 static void
@@ -150,6 +157,8 @@ inf_sidebar_class_init (InfSidebarClass *klass)
   props[PROP_STACK] = g_param_spec_object ("stack", NULL, NULL, ADW_TYPE_VIEW_STACK,
                                            G_PARAM_READWRITE | G_PARAM_STATIC_STRINGS);
   g_object_class_install_properties (object_class, N_PROPS, props);
+  g_signal_new ("activated", INF_TYPE_SIDEBAR, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL, G_TYPE_NONE,
+                0);
 }
 
 static void
@@ -161,5 +170,6 @@ inf_sidebar_init (InfSidebar *self)
   gtk_accessible_update_property (GTK_ACCESSIBLE (self->list), GTK_ACCESSIBLE_PROPERTY_LABEL,
                                   _ ("Pages"), -1);
   g_signal_connect (self->list, "row-selected", G_CALLBACK (on_row_selected), self);
+  g_signal_connect_swapped (self->list, "row-activated", G_CALLBACK (on_row_activated), self);
   adw_bin_set_child (ADW_BIN (self), GTK_WIDGET (self->list));
 }

@@ -1,0 +1,461 @@
+#include "widgets/app/inf-main-window.h"
+
+#include "common/inf-error.h"
+#include "common/inf-paths.h"
+#include "widgets/app/inf-gate.h"
+#include "widgets/app/inf-invite-window.h"
+#include "widgets/app/inf-leave-dialog.h"
+#include "widgets/chat/inf-chat-page.h"
+#include "widgets/inf-accessible.h"
+#include "widgets/inf-adaptive.h"
+#include "widgets/log/inf-log-window.h"
+
+#include <glib/gi18n.h>
+
+/**
+ * InfMainWindow:
+ *
+ * The frame of both apps: the header bar, the sidebar, toasts and the common actions. A subclass
+ * sets the properties "pages" and "menu" in its template. An #InfGate hides the pages until the
+ * user is signed in.
+ *
+ * The header bar shows the visible page's "title" and "subtitle" properties, if it has them and the
+ * title is not empty.
+ */
+typedef struct
+{
+  InfService *service;
+  AdwViewStack *pages;
+  GSignalGroup *page_signals; /* follows the visible page */
+
+  AdwToastOverlay *toasts;
+  InfAdaptive *adaptive;
+  AdwWindowTitle *title;
+  GtkMenuButton *menu_button;
+  InfGate *gate;
+  AdwFlap *flap;
+  GtkWidget *sidebar;
+} InfMainWindowPrivate;
+
+enum
+{
+  PROP_0,
+  PROP_PAGES,
+  PROP_MENU,
+  PROP_READY,
+  PROP_NARROW,
+  N_PROPS
+};
+
+static GParamSpec *props[N_PROPS];
+
+G_DEFINE_ABSTRACT_TYPE_WITH_PRIVATE (InfMainWindow, inf_main_window, ADW_TYPE_APPLICATION_WINDOW)
+
+static InfMainWindowPrivate *
+get_private (gpointer self)
+{
+  return inf_main_window_get_instance_private (self);
+}
+
+static void
+update_title (InfMainWindow *self)
+{
+  InfMainWindowPrivate *private = get_private (self);
+  GtkWidget *page = adw_view_stack_get_visible_child (private->pages);
+  const char *app_name = gtk_window_get_title (GTK_WINDOW (self));
+  g_autofree char *title = NULL;
+  g_autofree char *subtitle = NULL;
+
+  if (!page || !inf_main_window_is_ready (self))
+    {
+      g_object_set (private->title, "title", app_name, "subtitle", "", NULL);
+      return;
+    }
+  if (g_object_class_find_property (G_OBJECT_GET_CLASS (page), "subtitle"))
+    g_object_get (page, "title", &title, "subtitle", &subtitle, NULL);
+  if (title && *title)
+    g_object_set (private->title, "title", title, "subtitle", subtitle ? subtitle : "", NULL);
+  else
+    g_object_set (private->title, "title",
+                  adw_view_stack_page_get_title (adw_view_stack_get_page (private->pages, page)),
+                  "subtitle", inf_main_window_is_narrow (self) ? "" : app_name, NULL);
+}
+
+static void
+update_sign_out (InfMainWindow *self)
+{
+  InfDBusIdentity1 *identity = inf_service_get_identity (get_private (self)->service);
+
+  inf_main_window_enable_action (self, "sign-out",
+                                 inf_main_window_is_ready (self) && identity
+                                     && inf_dbus_identity1_get_sealed (identity));
+}
+
+static void
+on_service_state (InfMainWindow *self)
+{
+  InfDBusIdentity1 *identity = inf_service_get_identity (get_private (self)->service);
+
+  if (identity)
+    g_signal_connect_object (identity, "notify::sealed", G_CALLBACK (update_sign_out), self,
+                             G_CONNECT_SWAPPED);
+  update_sign_out (self);
+}
+
+static void
+on_screen (InfMainWindow *self)
+{
+  update_title (self);
+  update_sign_out (self);
+  g_object_notify_by_pspec (G_OBJECT (self), props[PROP_READY]);
+}
+
+static void
+on_narrow (InfMainWindow *self)
+{
+  adw_flap_set_fold_policy (get_private (self)->flap, inf_main_window_is_narrow (self)
+                                                          ? ADW_FLAP_FOLD_POLICY_ALWAYS
+                                                          : ADW_FLAP_FOLD_POLICY_NEVER);
+  update_title (self);
+  g_object_notify_by_pspec (G_OBJECT (self), props[PROP_NARROW]);
+}
+
+static void
+on_sidebar_revealed (InfMainWindow *self)
+{
+  InfMainWindowPrivate *private = get_private (self);
+  gboolean is_revealed = adw_flap_get_reveal_flap (private->flap);
+
+  gtk_accessible_update_state (GTK_ACCESSIBLE (adw_flap_get_flap (private->flap)),
+                               GTK_ACCESSIBLE_STATE_HIDDEN, !is_revealed, -1);
+  if (is_revealed && adw_flap_get_folded (private->flap))
+    gtk_widget_child_focus (private->sidebar, GTK_DIR_TAB_FORWARD);
+}
+
+static void
+close_folded_sidebar (InfMainWindow *self)
+{
+  AdwFlap *flap = get_private (self)->flap;
+
+  if (adw_flap_get_folded (flap))
+    adw_flap_set_reveal_flap (flap, FALSE);
+}
+
+static gboolean
+both (GObject *self, gboolean first, gboolean second)
+{
+  return first && second;
+}
+
+static void
+do_show_page (GSimpleAction *action, GVariant *parameter, gpointer self)
+{
+  inf_main_window_show_page (self, g_variant_get_string (parameter, NULL));
+}
+
+static void
+do_show_nth_page (GSimpleAction *action, GVariant *parameter, gpointer self)
+{
+  g_autoptr (GtkSelectionModel) pages = adw_view_stack_get_pages (get_private (self)->pages);
+  guint position = (guint)g_variant_get_int32 (parameter);
+
+  if (position >= g_list_model_get_n_items (G_LIST_MODEL (pages)))
+    return;
+  gtk_selection_model_select_item (pages, position, TRUE);
+  close_folded_sidebar (self);
+}
+
+static void
+do_show_room (GSimpleAction *action, GVariant *parameter, gpointer self)
+{
+  inf_main_window_show_page (self, "chat");
+  inf_chat_page_show_room (
+      INF_CHAT_PAGE (adw_view_stack_get_visible_child (get_private (self)->pages)),
+      g_variant_get_string (parameter, NULL));
+}
+
+static void
+do_toggle_sidebar (GSimpleAction *action, GVariant *parameter, gpointer self)
+{
+  AdwFlap *flap = get_private (self)->flap;
+
+  if (adw_flap_get_folded (flap))
+    adw_flap_set_reveal_flap (flap, !adw_flap_get_reveal_flap (flap));
+}
+
+static void
+do_invite (GSimpleAction *action, GVariant *parameter, gpointer self)
+{
+  inf_invite_window_show (self, get_private (self)->service);
+}
+
+static void
+do_show_log (GSimpleAction *action, GVariant *parameter, gpointer self)
+{
+  g_autofree char *state_dir = inf_paths_state_dir ();
+  g_autofree char *path = g_build_filename (state_dir, "daemon.log", NULL);
+
+  inf_log_window_show (self, _ ("Service Log"), path);
+}
+
+static void sign_out (gpointer self, const char *mode);
+
+static void
+on_signed_out (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfMainWindow) self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (inf_dbus_identity1_call_lock_finish (INF_DBUS_IDENTITY1 (source), result, &error)
+      || !get_private (self)->service)
+    return;
+  g_dbus_error_strip_remote_error (error);
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_REFUSED))
+    inf_leave_confirm (GTK_WINDOW (self), _ ("Sign Out While Jobs Are Running?"), error->message,
+                       sign_out);
+  else
+    inf_main_window_show_toast (self, error->message);
+}
+
+/* @mode is "finish" or "stop" to decide what happens to running jobs. With "", infinityd refuses if
+ * any job is running, and on_signed_out() prompts the user. */
+static void
+sign_out (gpointer self, const char *mode)
+{
+  InfDBusIdentity1 *identity = inf_service_get_identity (get_private (self)->service);
+
+  if (identity)
+    inf_dbus_identity1_call_lock (identity, mode, NULL, on_signed_out, g_object_ref (self));
+}
+
+static void
+do_sign_out (GSimpleAction *action, GVariant *parameter, gpointer self)
+{
+  sign_out (self, "");
+}
+
+static void
+do_close (GSimpleAction *action, GVariant *parameter, gpointer self)
+{
+  gtk_window_close (self);
+}
+
+static const GActionEntry window_actions[] = {
+  { "close", do_close },
+  { "show-log", do_show_log },
+  { "sign-out", do_sign_out },
+};
+
+static const GActionEntry page_actions[] = {
+  { "invite", do_invite },
+  { "show-nth-page", do_show_nth_page, "i" },
+  { "show-page", do_show_page, "s" },
+  { "show-room", do_show_room, "s" },
+  { "toggle-sidebar", do_toggle_sidebar },
+};
+
+static void
+inf_main_window_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
+{
+  switch (id)
+    {
+    case PROP_READY:
+      g_value_set_boolean (value, inf_main_window_is_ready (INF_MAIN_WINDOW (object)));
+      break;
+    case PROP_NARROW:
+      g_value_set_boolean (value, inf_main_window_is_narrow (INF_MAIN_WINDOW (object)));
+      break;
+    default:
+      G_OBJECT_WARN_INVALID_PROPERTY_ID (object, id, pspec);
+    }
+}
+
+static void
+inf_main_window_set_property (GObject *object, guint id, const GValue *value, GParamSpec *pspec)
+{
+  InfMainWindowPrivate *private = get_private (object);
+
+  switch (id)
+    {
+    case PROP_PAGES:
+      private
+      ->pages = g_value_get_object (value);
+      adw_flap_set_content (private->flap, GTK_WIDGET (private->pages));
+      break;
+    case PROP_MENU:
+      gtk_menu_button_set_menu_model (private->menu_button, g_value_get_object (value));
+      break;
+    default:
+      G_OBJECT_WARN_INVALID_PROPERTY_ID (object, id, pspec);
+    }
+}
+
+static void
+inf_main_window_dispose (GObject *object)
+{
+  InfMainWindowPrivate *private = get_private (object);
+
+  if (private->service)
+    {
+      g_signal_handlers_disconnect_by_data (private->service, object);
+      g_signal_handlers_disconnect_by_data (private->gate, object);
+      g_signal_handlers_disconnect_by_data (private->pages, object);
+      g_signal_group_set_target (private->page_signals, NULL);
+    }
+  g_clear_object (&private->page_signals);
+  g_clear_object (&private->service);
+  G_OBJECT_CLASS (inf_main_window_parent_class)->dispose (object);
+}
+
+static void
+inf_main_window_class_init (InfMainWindowClass *klass)
+{
+  GObjectClass *object_class = G_OBJECT_CLASS (klass);
+  GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
+
+  object_class->dispose = inf_main_window_dispose;
+  object_class->get_property = inf_main_window_get_property;
+  object_class->set_property = inf_main_window_set_property;
+
+  props[PROP_PAGES] = g_param_spec_object ("pages", NULL, NULL, ADW_TYPE_VIEW_STACK,
+                                           G_PARAM_WRITABLE | G_PARAM_STATIC_STRINGS);
+  props[PROP_MENU] = g_param_spec_object ("menu", NULL, NULL, G_TYPE_MENU_MODEL,
+                                          G_PARAM_WRITABLE | G_PARAM_STATIC_STRINGS);
+  props[PROP_READY] = g_param_spec_boolean ("ready", NULL, NULL, FALSE,
+                                            G_PARAM_READABLE | G_PARAM_STATIC_STRINGS);
+  props[PROP_NARROW] = g_param_spec_boolean ("narrow", NULL, NULL, FALSE,
+                                             G_PARAM_READABLE | G_PARAM_STATIC_STRINGS);
+  g_object_class_install_properties (object_class, N_PROPS, props);
+
+  gtk_widget_class_set_template_from_resource (widget_class,
+                                               "/org/infinitygrid/widgets/inf-main-window.ui");
+  gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, toasts);
+  gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, adaptive);
+  gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, title);
+  gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, menu_button);
+  gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, gate);
+  gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, flap);
+  gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, sidebar);
+  gtk_widget_class_bind_template_callback (widget_class, both);
+  gtk_widget_class_bind_template_callback (widget_class, close_folded_sidebar);
+  gtk_widget_class_bind_template_callback (widget_class, on_narrow);
+  gtk_widget_class_bind_template_callback (widget_class, on_sidebar_revealed);
+}
+
+static void
+inf_main_window_init (InfMainWindow *self)
+{
+  gtk_widget_init_template (GTK_WIDGET (self));
+  g_action_map_add_action_entries (G_ACTION_MAP (self), window_actions,
+                                   G_N_ELEMENTS (window_actions), self);
+  inf_main_window_add_page_actions (self, page_actions, G_N_ELEMENTS (page_actions));
+}
+
+static void
+on_visible_page (InfMainWindow *self)
+{
+  InfMainWindowPrivate *private = get_private (self);
+
+  g_signal_group_set_target (private->page_signals,
+                             adw_view_stack_get_visible_child (private->pages));
+  update_title (self);
+}
+
+/* Connects the window to infinityd. A subclass calls this once, after it has set up its pages. */
+void
+inf_main_window_start (InfMainWindow *self, InfService *service, GSettings *settings)
+{
+  InfMainWindowPrivate *private = get_private (self);
+
+  private->service = g_object_ref (service);
+  g_settings_bind (settings, "window-width", self, "default-width", G_SETTINGS_BIND_DEFAULT);
+  g_settings_bind (settings, "window-height", self, "default-height", G_SETTINGS_BIND_DEFAULT);
+
+  g_object_set (private->sidebar, "stack", private->pages, NULL);
+  inf_accessible_follow_stack (GTK_WIDGET (private->pages));
+  private->page_signals = g_signal_group_new (GTK_TYPE_WIDGET);
+  g_signal_group_connect_swapped (private->page_signals, "notify::title", G_CALLBACK (update_title),
+                                  self);
+  g_signal_group_connect_swapped (private->page_signals, "notify::subtitle",
+                                  G_CALLBACK (update_title), self);
+  g_signal_connect_swapped (private->pages, "notify::visible-child", G_CALLBACK (on_visible_page),
+                            self);
+  on_visible_page (self);
+
+  g_signal_connect_swapped (private->gate, "notify::page", G_CALLBACK (on_screen), self);
+  inf_gate_set_service (private->gate, service);
+  g_signal_connect_swapped (service, "notify::state", G_CALLBACK (on_service_state), self);
+  on_service_state (self);
+}
+
+/* Adds window actions that are enabled only while the pages are shown. */
+void
+inf_main_window_add_page_actions (InfMainWindow *self, const GActionEntry *entries, guint n_entries)
+{
+  g_action_map_add_action_entries (G_ACTION_MAP (self), entries, (int)n_entries, self);
+  for (guint i = 0; i < n_entries; i++)
+    g_object_bind_property (self, "ready",
+                            g_action_map_lookup_action (G_ACTION_MAP (self), entries[i].name),
+                            "enabled", G_BINDING_SYNC_CREATE);
+}
+
+void
+inf_main_window_enable_action (InfMainWindow *self, const char *name, gboolean is_enabled)
+{
+  GAction *action = g_action_map_lookup_action (G_ACTION_MAP (self), name);
+
+  g_simple_action_set_enabled (G_SIMPLE_ACTION (action), is_enabled);
+}
+
+/* Returns "service" (infinityd is not running), "sign-in" or "main". */
+const char *
+inf_main_window_get_screen (InfMainWindow *self)
+{
+  return inf_gate_get_page (get_private (self)->gate);
+}
+
+/* Returns whether the pages are shown: the user is signed in and the node is in a grid. */
+gboolean
+inf_main_window_is_ready (InfMainWindow *self)
+{
+  return get_private (self)->service && g_str_equal (inf_main_window_get_screen (self), "main");
+}
+
+gboolean
+inf_main_window_is_narrow (InfMainWindow *self)
+{
+  InfAdaptive *adaptive = get_private (self)->adaptive;
+
+  return adaptive && inf_adaptive_is_narrow (adaptive);
+}
+
+/* Returns the name of the selected page. */
+const char *
+inf_main_window_get_page (InfMainWindow *self)
+{
+  return adw_view_stack_get_visible_child_name (get_private (self)->pages);
+}
+
+void
+inf_main_window_show_page (InfMainWindow *self, const char *name)
+{
+  adw_view_stack_set_visible_child_name (get_private (self)->pages, name);
+  close_folded_sidebar (self);
+}
+
+/* @message is plain text. */
+void
+inf_main_window_show_toast (InfMainWindow *self, const char *message)
+{
+  g_autofree char *escaped = g_markup_escape_text (message, -1);
+
+  adw_toast_overlay_add_toast (get_private (self)->toasts, adw_toast_new (escaped));
+}
+
+/* Fills in the invite on the sign-in page, unless the node is already in a grid. */
+void
+inf_main_window_open_invite (InfMainWindow *self, const char *text)
+{
+  if (!inf_gate_open_invite (get_private (self)->gate, text))
+    inf_main_window_show_toast (self, _ ("Leave the current grid before joining another one"));
+}
