@@ -17,6 +17,7 @@ inf_http_call_free (InfHttpCall *call)
   g_free (call->accept);
   g_free (call->if_match);
   g_free (call->if_none_match);
+  g_free (call->content_type);
   g_free (call->remote_address);
   g_free (call->node);
   g_clear_pointer (&call->object, json_object_unref);
@@ -52,6 +53,13 @@ const char *
 inf_http_call_get_if_none_match (InfHttpCall *call)
 {
   return call->if_none_match;
+}
+
+/* Returns the Content-Type header with its parameters, or %NULL. */
+const char *
+inf_http_call_get_content_type (InfHttpCall *call)
+{
+  return call->content_type;
 }
 
 /**

@@ -19,6 +19,7 @@ struct _InfHttpCall
   char *accept;
   char *if_match;
   char *if_none_match;
+  char *content_type;
   char *remote_address;
   InfWebCaller caller;
   char *node;

@@ -313,8 +313,8 @@ is_text (GHashTable *query)
   return TRUE;
 }
 
-/* Checks that the body has a known length within the limit, and a content type that HTML forms
- * cannot send. Returns an HTTP error status, or 0. */
+/* Checks that the body has a known length within the limit, and a content type that the route
+ * accepts. Returns an HTTP error status, or 0. */
 static guint
 check_body (const InfHttpRoute *route, SoupMessageHeaders *headers, gboolean *ret_has_object,
             const char **ret_reason)
@@ -327,6 +327,8 @@ check_body (const InfHttpRoute *route, SoupMessageHeaders *headers, gboolean *re
   *ret_has_object = is_json && g_str_equal (route->method, "POST");
   *ret_reason = g_str_equal (route->method, "PUT")
                     ? "Content-Type must be application/octet-stream or application/json"
+                : g_strcmp0 (route->body_type, "multipart/form-data") == 0
+                    ? "Content-Type must be multipart/form-data"
                     : "Content-Type must be application/json";
   if (takes_body && !is_json
       && (!type || !route->body_type || g_ascii_strcasecmp (type, route->body_type) != 0))
@@ -406,7 +408,7 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
     .host = host ? host : "",
     .origin = soup_message_headers_get_one (headers, "Origin"),
     .authorization = soup_message_headers_get_one (headers, "Authorization"),
-    /* The web page is read-only, so a leaked cookie must not allow changes. */
+    /* Browsers send the cookie to the machine's other ports too, so it must not allow changes. */
     .cookie = only_reads ? soup_message_headers_get_one (headers, "Cookie") : NULL,
   };
   g_autoptr (GString) allowed = g_string_new (NULL);
@@ -481,6 +483,7 @@ on_head (SoupServer *soup, SoupServerMessage *message, const char *path, GHashTa
   call->query = query ? g_hash_table_ref (query) : NULL;
   call->accept = g_strdup (soup_message_headers_get_list (headers, "Accept"));
   call->if_match = g_strdup (soup_message_headers_get_list (headers, "If-Match"));
+  call->content_type = g_strdup (soup_message_headers_get_one (headers, "Content-Type"));
   call->if_none_match = g_strdup (soup_message_headers_get_list (headers, "If-None-Match"));
   call->has_object = has_object;
   call->caller = caller;

@@ -25,6 +25,7 @@ struct _InfWebKey
 {
   char *secret;
   char *host;
+  char *page_token;
 };
 
 /* Returns the MAC of "PURPOSE SUBJECT" as a new base32 string. */
@@ -59,7 +60,10 @@ inf_web_key_new (const char *secret)
 {
   InfWebKey *key = g_new0 (InfWebKey, 1);
   g_autofree char *label = sign (secret, "host", "");
+  guint8 bytes[SECRET_BYTES];
 
+  RAND_bytes (bytes, sizeof bytes);
+  key->page_token = inf_base32_encode (bytes, sizeof bytes);
   label[16] = '\0';
   key->secret = g_strdup (secret);
   key->host = g_strconcat ("infinity-", label, ".localhost", NULL);
@@ -122,6 +126,7 @@ inf_web_key_free (InfWebKey *key)
     return;
   g_free (key->secret);
   g_free (key->host);
+  g_free (key->page_token);
   g_free (key);
 }
 
@@ -138,6 +143,20 @@ const char *
 inf_web_key_get_host (const InfWebKey *key)
 {
   return key->host;
+}
+
+/**
+ * inf_web_key_get_page_token:
+ *
+ * The web page sends this token with every change. It is never saved, because another user could
+ * listen on the port after infinityd has stopped, and read the token from the browser's storage.
+ *
+ * Returns: (transfer none): a token with the owner's rights, valid for the lifetime of @key
+ */
+const char *
+inf_web_key_get_page_token (const InfWebKey *key)
+{
+  return key->page_token;
 }
 
 /**
@@ -193,7 +212,9 @@ inf_web_key_check_token (const InfWebKey *key, const char *token, char **ret_nod
   char *node;
 
   if (!dot)
-    return is_same (token, key->secret) ? INF_WEB_CALLER_OWNER : INF_WEB_CALLER_ANONYMOUS;
+    return is_same (token, key->secret) || is_same (token, key->page_token)
+               ? INF_WEB_CALLER_OWNER
+               : INF_WEB_CALLER_ANONYMOUS;
   if (dot - token > 2 * INF_NAME_MAX_BYTES || !(node = read_node (key, token, dot)))
     return INF_WEB_CALLER_ANONYMOUS;
   *ret_node = node;

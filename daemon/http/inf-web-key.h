@@ -31,6 +31,7 @@ InfWebKey *inf_web_key_load (const char *state_dir, GError **error);
 void inf_web_key_free (InfWebKey *key);
 
 const char *inf_web_key_get_host (const InfWebKey *key);
+const char *inf_web_key_get_page_token (const InfWebKey *key);
 
 char *inf_web_key_make_token (const InfWebKey *key, const char *node, GError **error);
 InfWebCaller inf_web_key_check_token (const InfWebKey *key, const char *token, char **ret_node);

@@ -19,6 +19,7 @@ static const struct
 } parts[] = {
   { "page.css", "text/css; charset=utf-8" },
   { "page.js", "text/javascript; charset=utf-8" },
+  { "jobs.js", "text/javascript; charset=utf-8" },
   { "icon.svg", "image/svg+xml" },
 };
 
@@ -40,21 +41,24 @@ send_html (InfHttpCall *call, guint status, GBytes *html)
 }
 
 /* Uses a meta refresh instead of a redirect. After a redirect that started on another site, the
- * browser would not send the new SameSite cookie. */
+ * browser would not send the new SameSite cookie. The page's script moves the token from the
+ * URL fragment to local storage, which other ports cannot read. */
 static void
 sign_in (InfHttpCall *call, InfWeb *web)
 {
-  static const char html[] = "<!DOCTYPE html><html lang=\"en\"><title>Infinity</title>"
-                             "<link rel=\"icon\" href=\"/page/icon.svg\">"
-                             "<meta http-equiv=\"refresh\" content=\"0;url=/\">"
-                             "<a href=\"/\">Continue</a></html>\n";
+  const char *token = inf_web_key_get_page_token (web->key);
+  char *html = g_strdup_printf ("<!DOCTYPE html><html lang=\"en\"><title>Infinity</title>"
+                                "<link rel=\"icon\" href=\"/page/icon.svg\">"
+                                "<meta http-equiv=\"refresh\" content=\"0;url=/#token=%s\">"
+                                "<a href=\"/#token=%s\">Continue</a></html>\n",
+                                token, token);
   g_autofree char *cookie = inf_web_make_cookie (web);
 
   inf_http_call_set_header (call, "Set-Cookie", cookie);
-  send_html (call, 200, g_bytes_new_static (html, strlen (html)));
+  send_html (call, 200, g_bytes_new_take (html, strlen (html)));
 }
 
-/* GET /: the status page for the owner, or sign-in instructions for anyone else */
+/* GET /: the web page for the owner, or sign-in instructions for anyone else */
 void
 inf_web_handle_page (InfHttpCall *call, gpointer web)
 {

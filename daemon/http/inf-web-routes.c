@@ -1,5 +1,6 @@
 #include "daemon/http/inf-http-body.h"
 #include "daemon/http/inf-web-private.h"
+#include "daemon/http/inf-web-upload.h"
 
 #include "common/inf-db.h"
 #include "common/inf-error.h"
@@ -135,19 +136,11 @@ handle_job (InfHttpCall *call, gpointer web)
   respond_with_value (call, job ? inf_view_describe_job (node_of (web), job) : NULL, error);
 }
 
-static InfJobSpec *
-read_spec (InfHttpCall *call, InfNode *node, GError **error)
+static void
+handle_tasks (InfHttpCall *call, gpointer web)
 {
-  JsonObject *object = inf_http_call_get_object (call);
-  gsize size_bytes;
-  const char *text = g_bytes_get_data (inf_http_call_get_body (call), &size_bytes);
-  g_autoptr (GVariant) dictionary
-      = object ? inf_http_body_read_job (object, error)
-               : inf_job_file_parse (text ? text : "", size_bytes, "/", error);
-
-  return dictionary && inf_node_ensure_grid (node, error)
-             ? inf_job_spec_from_dictionary (dictionary, inf_node_get_tasks (node), error)
-             : NULL;
+  inf_http_call_respond (call, 200,
+                         inf_task_catalog_describe (inf_node_get_tasks (node_of (web)), ""));
 }
 
 typedef struct
@@ -155,6 +148,7 @@ typedef struct
   InfHttpCall *call;
   InfNode *node;
   InfCopy *copy;
+  InfWebUpload *upload; /* nullable */
   GVariant *job;
 } Submission;
 
@@ -185,6 +179,7 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (InfJob) job = inf_job_queue_submit_finish (result, &skipped, &error);
 
   inf_copy_tracker_end (inf_node_get_copies (node), submission->copy);
+  g_clear_pointer (&submission->upload, inf_web_upload_free);
   if (!job)
     {
       inf_http_call_respond_error (submission->call, error);
@@ -200,25 +195,69 @@ on_submitted (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_db_when_saved (on_submission_saved, g_steal_pointer (&submission));
 }
 
+static Submission *
+submission_new (InfHttpCall *call, gpointer web)
+{
+  Submission *submission = g_new0 (Submission, 1);
+
+  submission->call = call;
+  submission->node = g_object_ref (node_of (web));
+  return submission;
+}
+
+/* Submits @dictionary, or responds with @error if it is %NULL. Takes @submission and @error. */
+static void
+submit (Submission *submission, GVariant *dictionary, GError *error)
+{
+  InfNode *node = submission->node;
+  g_autoptr (InfJobSpec) spec
+      = dictionary && inf_node_ensure_grid (node, &error)
+            ? inf_job_spec_from_dictionary (dictionary, inf_node_get_tasks (node), &error)
+            : NULL;
+
+  submission->copy
+      = spec ? inf_copy_tracker_begin (inf_node_get_copies (node), NULL, "", &error) : NULL;
+  if (submission->copy)
+    {
+      inf_job_queue_submit_async (inf_node_get_jobs (node), spec, NULL, submission->copy,
+                                  on_submitted, submission);
+      return;
+    }
+  inf_web_upload_free (submission->upload);
+  inf_http_call_respond_error (submission->call, error);
+  g_object_unref (node);
+  g_free (submission);
+}
+
 static void
 handle_submit (InfHttpCall *call, gpointer web)
 {
-  InfNode *node = node_of (web);
+  JsonObject *object = inf_http_call_get_object (call);
   GError *error = NULL;
-  g_autoptr (InfJobSpec) spec = read_spec (call, node, &error);
-  InfCopy *copy
-      = spec ? inf_copy_tracker_begin (inf_node_get_copies (node), NULL, "", &error) : NULL;
+  gsize size_bytes;
+  const char *text = g_bytes_get_data (inf_http_call_get_body (call), &size_bytes);
+  g_autoptr (GVariant) dictionary
+      = object ? inf_http_body_read_job (object, &error)
+               : inf_job_file_parse (text ? text : "", size_bytes, "/", &error);
 
-  if (!copy)
-    {
-      inf_http_call_respond_error (call, error);
-      return;
-    }
-  Submission *submission = g_new0 (Submission, 1);
-  submission->call = call;
-  submission->node = g_object_ref (node);
-  submission->copy = copy;
-  inf_job_queue_submit_async (inf_node_get_jobs (node), spec, NULL, copy, on_submitted, submission);
+  submit (submission_new (call, web), dictionary, error);
+}
+
+static void
+on_upload_read (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  Submission *submission = user_data;
+  GError *error = NULL;
+
+  submission->upload = inf_web_upload_read_finish (result, &error);
+  submit (submission, submission->upload ? submission->upload->spec : NULL, error);
+}
+
+static void
+handle_upload (InfHttpCall *call, gpointer web)
+{
+  inf_web_upload_read_async (inf_http_call_get_content_type (call), inf_http_call_get_body (call),
+                             on_upload_read, submission_new (call, web));
 }
 
 static void
@@ -348,6 +387,9 @@ const InfHttpRoute inf_web_routes[] = {
   { "GET", "/api/peers", INF_WEB_CALLER_OWNER, NULL, handle_peers },
   { "GET", "/api/peers/{peer}", INF_WEB_CALLER_OWNER, NULL, handle_peer },
   { "GET", "/api/leases", INF_WEB_CALLER_OWNER, NULL, handle_leases },
+  { "GET", "/api/tasks", INF_WEB_CALLER_OWNER, NULL, handle_tasks },
+  { "POST", "/api/uploads", INF_WEB_CALLER_OWNER, INF_WEB_UPLOAD_TYPE, handle_upload, 0,
+    INF_WEB_UPLOAD_MAX_BYTES },
   { "GET", "/api/jobs", INF_WEB_CALLER_OWNER, NULL, handle_jobs },
   { "POST", "/api/jobs", INF_WEB_CALLER_OWNER, "application/x-infinity-job", handle_submit },
   { "GET", "/api/jobs/{job}", INF_WEB_CALLER_OWNER, NULL, handle_job },

@@ -207,7 +207,7 @@ inf_web_take_login (InfWeb *web, const char *login)
   return is_right;
 }
 
-/* Returns a new Set-Cookie value that signs a browser in as the owner. Other sites cannot send
+/* Returns a new Set-Cookie value that lets a browser read as the owner. Other sites cannot send
  * the cookie, and scripts cannot read it. */
 char *
 inf_web_make_cookie (InfWeb *web)

@@ -153,6 +153,22 @@ def test_cookie(node):
     node.must_fail(401, "GET", "/api/node", token="", Cookie=cookie[:-1])
 
 
+def test_invalid_uploads(node):
+    def form(*parts):
+        return "".join(f"--b\r\nContent-Disposition: form-data; {field}\r\n\r\n{content}\r\n" for field, content in parts) + "--b--\r\n"
+
+    spec, file = ('name="spec"', '{"program": "taskadd"}'), ('name="input"; filename="a"', "1")
+    before = node.get("/api/jobs")
+    for body in ("", "--b", form(file), form(spec, spec), form(spec, ('name="input"', "1")), form(spec, file, file),
+                 form(spec, ('name="input"; filename=".."', "1")), form(('name="spec"', "[")), form(('name="spec"', "")),
+                 form(('name="spec"', '{"program": "taskadd", "inputs": []}'), file)):
+        node.must_fail(400, "POST", "/api/uploads", body, Content_Type="multipart/form-data; boundary=b")
+    node.must_fail(400, "POST", "/api/uploads", form(spec, file), Content_Type="multipart/form-data")
+    node.must_fail(401, "POST", "/api/uploads", form(spec, file), token="", Cookie=log_in(node),
+                   Content_Type="multipart/form-data; boundary=b")
+    assert node.get("/api/jobs") == before
+
+
 def test_node_token(node):
     """A node token allows only the routes under /api/supernode/."""
     token = node.run("web", "token", "--node", "ash")
@@ -543,7 +559,7 @@ def test_endless_guest_response(node):
 # The memory tests run first, before the node has freed memory that would hide a leak.
 TESTS = (test_connections_do_not_leak, test_unauthenticated_bodies_are_discarded,
          test_description, test_same_as_the_command_line, test_health_is_open, test_bad_requests, test_jobs,
-         test_foreign_pages, test_cookie, test_node_token, test_resources, test_table,
+         test_foreign_pages, test_cookie, test_invalid_uploads, test_node_token, test_resources, test_table,
          test_table_by_etags, test_table_by_prefix, test_guests, test_a_guest_may_miss_once,
          test_guest_redirects_are_not_followed, test_endless_guest_response, test_metrics, test_prometheus_accepts_the_metrics,
          test_only_files_support_ranges, test_anonymous_clients_do_not_evict_downloads, test_long_polls_are_evicted,

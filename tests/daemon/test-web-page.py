@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests the status page in a browser, including attacks from other origins. Arguments: infinity.
+"""Tests the web page in a browser, including attacks from other origins. Arguments: infinity.
 
 Screenshots are written to screenshots/ in the build directory."""
 
@@ -45,12 +45,11 @@ FULL = {
         make_job("primes-4", "running", progress=0.42, **{"progress-text": "step 42 of 100"}),
         make_job("primes-3", "queued", hosts=[], reason="waits for 3 hosts, and 2 are alive"),
         make_job("primes-2", "failed", summary="elm lost its connection", **{"exit-status": 1}),
-        make_job("a-name-that-is-rather-long-for-the-screen-of-a-phone-1", "done", summary="sum: 5050")],
+        make_job("a-name-that-is-rather-long-for-the-screen-of-a-phone-1", "done", answer="5050", result="/",
+                 **{"answer-label": "Sum of 100 integers"})],
     "/api/leases": [{"id": "1", "submitter-name": "elm", "program": "taskmult", "slots": 2, "state": "running", "earned": 70_000}],
     "/api/peers": [make_peer("elm", "alive"), make_peer("ash", "reclaimed"),
                    make_peer("fir", "dead", hosting=False, **{"rtt-us": 0})],
-    "/api/results": [{"name": "primes-1", "job": "primes-1", "program": "taskadd", "directory": "/", "complete": True,
-                      "finished-unix": NOW_US, "outputs": [{"name": "sum.txt", "size-bytes": 5, "sha256": "", "host": "elm"}]}],
     "/api/node/resources": [{"sha256": "0" * 64, "size": 41_943_040, "name": "weather.csv", "added-unix": NOW_US}],
 }
 EMPTY = {path: [] for path in FULL} | {"/api/node": {
@@ -106,7 +105,7 @@ def test_live(node, window):
     job = {"program": "taskadd", "args": ["--generate", "10"], "nodes": 3, "wait-for-hosts": True, "name": "first"}
     assert node.post("/api/jobs", job)[0] == 201
     window.wait_for(row("jobs", "first-1"))
-    node.call("DELETE", "/api/jobs/first-1")
+    window.run("window.confirm = () => true; document.querySelector('#jobs .cancel').click()")
     window.wait_for(row("jobs", "Cancelled"))
     path = os.path.join(node.home, MARKUP.replace("/", "∕"))
     with open(path, "w", encoding="utf-8") as file:
@@ -115,6 +114,43 @@ def test_live(node, window):
     window.wait_for(row("files", os.path.basename(path)))
     complaints = window.read_complaints()
     assert not complaints, complaints
+
+
+def choose_file(window, selector, path):
+    root = window.command("DOM.getDocument")["root"]["nodeId"]
+    field = window.command("DOM.querySelector", nodeId=root, selector=selector)["nodeId"]
+    window.command("DOM.setFileInputFiles", nodeId=field, files=[path])
+
+
+def test_runs_a_task(node, window):
+    """The page uploads a file, and shows the job's answer, log and output file."""
+    log_in(node, window)
+    if blocked_reason := json.loads(node.run("status", "--json"))["blocked-reason"]:
+        raise unittest.SkipTest(f"no job can run here: {blocked_reason}")
+    assert window.run("return location.hash") == "", "the token is still in the address bar"
+    numbers = pathlib.Path(node.home, '-my "numbers".txt')
+    numbers.write_text("".join(f"{number}\n" for number in range(1, 1_000_001)))
+    window.wait_for("return document.getElementById('parameter-input')")
+    choose_file(window, "#parameter-input", str(numbers))
+    window.run("document.getElementById('run').click()")
+    window.wait_for(row("jobs", "500,000,500,000"))
+    window.run("document.querySelector('#jobs .show-log').click()")
+    window.wait_for("return document.getElementById('log').textContent.includes('taskadd:')")
+    window.run("document.getElementById('log-close').click(); document.querySelector('#jobs summary').click()")
+    window.wait_for("return document.querySelector('#jobs details a')?.textContent === 'sum.txt'")
+    window.run("""fetch(document.querySelector("#jobs details a").href).then((response) => response.text())
+                      .then((text) => { window.downloaded = text; })""")
+    assert window.wait_for("return window.downloaded") == "500000500000\n"
+
+
+def test_changes_need_the_token(node, window):
+    """The cookie alone shows the page, but cannot submit a job."""
+    log_in(node, window)
+    before = len(node.get("/api/jobs"))
+    window.wait_for("return !document.getElementById('run').disabled")
+    window.run("localStorage.clear(); document.getElementById('run').click()")
+    window.wait_for("return document.getElementById('submit-error').textContent.includes('signed out')")
+    assert len(node.get("/api/jobs")) == before
 
 
 def test_login_code_is_private(node, window):
@@ -208,17 +244,18 @@ def test_layout(node, window):
     for state, answers in (("full", FULL), ("empty", EMPTY)):
         for look, size in LOOKS.items():
             window.look(*size)
-            show(window, base, answers)
+            show(window, base, {**answers, "/api/tasks": node.get("/api/tasks")})
             assert window.run("return document.documentElement.scrollWidth <= window.innerWidth"), (state, look)
             window.save_picture(f"{ROOT}/screenshots/web-{state}-{look}.png")
         for part in window.command("Accessibility.getFullAXTree")["nodes"]:
-            if part.get("role", {}).get("value") in ("region", "link", "progressbar", "heading"):
+            if part.get("role", {}).get("value") in ("region", "link", "progressbar", "heading", "button", "textbox"):
                 assert part["name"]["value"], part
     complaints = window.read_complaints()
     assert not complaints, complaints
 
 
-TESTS = (test_live, test_login_code_is_private, test_cross_origin_pages, test_errors, test_layout)
+TESTS = (test_live, test_runs_a_task, test_changes_need_the_token, test_login_code_is_private,
+         test_cross_origin_pages, test_errors, test_layout)
 
 
 def main():

@@ -3,16 +3,8 @@
 /* Polls the node while the page is visible. Text is only ever set through textContent, because the
  * names of jobs, peers and files are untrusted. */
 
-const POLL_MS = 2000, SLOW_POLL_MS = 10000, SHOWN = 20;
+const POLL_MS = 1000, SLOW_POLL_MS = 10000, SHOWN = 20;
 const CREDIT = 1e6;
-
-const jobStates = {
-  queued: ["Waiting", "waiting"], planning: ["Planning", "busy"], leasing: ["Reserving hosts", "busy"],
-  staging: ["Sending files", "busy"], checking: ["Checking hosts", "busy"], launching: ["Starting", "busy"],
-  running: ["Running", "busy"], collecting: ["Collecting results", "busy"], settling: ["Settling payment", "busy"],
-  saving: ["Saving the result", "busy"],
-  done: ["Done", "good"], failed: ["Failed", "bad"], cancelled: ["Cancelled", "waiting"],
-};
 
 const peerStates = {
   self: ["This node", ""], alive: ["Alive", "good"], reclaimed: ["Paused by its owner", "waiting"],
@@ -93,32 +85,6 @@ function describe(row, title, subtitle, value, style) {
   setText(part(row, "div", "value"), value, `value ${style || ""}`.trim());
 }
 
-function showProgress(row, job) {
-  const isShown = job.state === "running" && job.progress >= 0;
-  let bar = row.querySelector("progress");
-  if (!isShown) {
-    if (bar)
-      bar.remove();
-    return;
-  }
-  if (!bar) {
-    bar = document.createElement("progress");
-    row.append(bar);
-  }
-  bar.setAttribute("aria-label", `Progress of ${job.name}`);
-  bar.value = job.progress;
-}
-
-function showJob(row, job) {
-  const [state, style] = jobStates[job.state] || [job.state, ""];
-  const percent = job.state === "running" && job.progress >= 0 ? `, ${Math.floor(job.progress * 100)} %` : "";
-  const details = [job.hosts.length ? `on ${job.hosts.join(", ")}` : count(job.nodes, "host", "hosts"),
-                 `${credits(job.spent)} credits`];
-  const message = job.reason || (job.state === "running" ? job["progress-text"] : job.summary);
-  describe(row, job.name, message || details.join(" · "), state + percent, style);
-  showProgress(row, job);
-}
-
 function showLease(row, lease) {
   describe(row, lease.program || "Unknown program", `for ${lease["submitter-name"]} · ${count(lease.slots, "slot", "slots")}`,
            `${credits(lease.earned)} earned`);
@@ -130,30 +96,6 @@ function showPeer(row, peer) {
                              : "not hosting";
   const trip = peer["rtt-us"] > 0 ? ` · ${number.format(peer["rtt-us"] / 1000)} ms` : "";
   describe(row, peer.name, offer + trip, state, style);
-}
-
-function showResult(row, result) {
-  describe(row, result.name, moment(result["finished-unix"]), result.complete ? "Complete" : "Incomplete",
-           result.complete ? "good" : "waiting");
-  if (row.querySelector("details") || !result.outputs.length)
-    return;
-  const details = document.createElement("details"), summary = document.createElement("summary");
-  const files = document.createElement("ul");
-  summary.textContent = count(result.outputs.length, "file", "files");
-  details.addEventListener("toggle", () => {
-    if (!files.children.length)
-      files.append(...result.outputs.map((output) => showOutput(result, output)));
-  });
-  details.append(summary, files);
-  row.append(details);
-}
-
-function showOutput(result, output) {
-  const item = document.createElement("li"), link = document.createElement("a");
-  link.href = `/api/results/${encodeURIComponent(result.name)}/output?name=${encodeURIComponent(output.name)}`;
-  link.textContent = output.name;
-  item.append(link, ` ${size(output["size-bytes"])}`);
-  return item;
 }
 
 function showFile(row, file) {
@@ -186,16 +128,37 @@ function showNode(node) {
   setText($("jobs-active"), number.format(node["jobs-active"]));
   setText($("leases-here"), number.format(node.leases));
   setText($("balance"), credits(node.balance));
+  setText($("rate"), node.rate ? `${node.rate < 0 ? "−" : "+"}${number.format(Math.abs(node.rate) / CREDIT)}/s` : "",
+          node.rate < 0 ? "bad" : "good");
   document.title = `${name}: ${state}`;
 }
 
-async function fetchJson(path) {
-  const response = await fetch(path, { signal: AbortSignal.timeout(SLOW_POLL_MS) });
+/* The cookie allows only reading, because browsers also send it to the machine's other ports.
+ * Changes need the token that signing in puts in the URL. */
+function storeToken() {
+  const token = new URLSearchParams(location.hash.slice(1)).get("token");
+  if (!token)
+    return;
+  localStorage.setItem("token", token);
+  history.replaceState(null, "", "/");
+}
+
+/* Returns the response, or throws an error with a message for the user. */
+async function request(path, options = {}) {
+  const response = await fetch(path, options.method
+    ? { ...options, headers: { Authorization: `Bearer ${localStorage.getItem("token")}` } }
+    : { ...options, signal: AbortSignal.timeout(SLOW_POLL_MS) }).catch(() => {
+    throw new Error("The node is not responding. This page may be out of date.");
+  });
   if (response.status === 401)
     throw new Error("You are signed out. Run “infinity web” on this node to sign in again.");
-  if (!response.ok)
+  if (!response.ok && response.status !== 416)
     throw new Error((await response.json()).detail);
-  return response.json();
+  return response;
+}
+
+async function fetchJson(path) {
+  return (await request(path)).json();
 }
 
 /* /api/peers fails while the node is not connected, so skip the request. */
@@ -208,14 +171,13 @@ let nextSlowPoll = 0;
 async function update() {
   const node = await fetchJson("/api/node");
   showNode(node);
-  list("jobs", await fetchJson(`/api/jobs?limit=${SHOWN}`), (job) => job.id, showJob);
+  await updateJobs();
   list("leases", await fetchJson("/api/leases"), (lease) => lease.id, showLease);
   if (Date.now() < nextSlowPoll)
     return;
   nextSlowPoll = Date.now() + SLOW_POLL_MS;
   const peers = (await fetchPeers(node)).filter((peer) => peer.state !== "self");
   list("peers", peers.sort((a, b) => a.name.localeCompare(b.name)), (peer) => peer.id, showPeer);
-  list("results", await fetchJson(`/api/results?limit=${SHOWN}`), (result) => result.name, showResult);
   list("files", await fetchJson(`/api/node/resources?limit=${SHOWN}`), (file) => file.sha256, showFile);
 }
 
@@ -226,12 +188,12 @@ async function poll() {
       await update();
       banner.hidden = true;
     } catch (error) {
-      const isUnreachable = error instanceof TypeError || error.name === "TimeoutError";
-      setText(banner, isUnreachable ? "The node is not responding. The information below may be out of date." : error.message);
+      setText(banner, error.message);
       banner.hidden = false;
     }
   setTimeout(poll, POLL_MS);
 }
 
 document.addEventListener("visibilitychange", () => { nextSlowPoll = 0; });
-poll();
+document.addEventListener("DOMContentLoaded", poll);
+storeToken();

@@ -53,6 +53,17 @@ test_node_token_is_bound_to_its_name (void)
 }
 
 static void
+test_page_token_ends_with_its_key (void)
+{
+  g_autoptr (InfWebKey) key = inf_web_key_new (SECRET);
+  g_autoptr (InfWebKey) restarted = inf_web_key_new (SECRET);
+  const char *token = inf_web_key_get_page_token (key);
+
+  g_assert_cmpint (inf_web_key_check_token (key, token, NULL), ==, INF_WEB_CALLER_OWNER);
+  g_assert_cmpint (inf_web_key_check_token (restarted, token, NULL), ==, INF_WEB_CALLER_ANONYMOUS);
+}
+
+static void
 test_cookie_expires (void)
 {
   g_autoptr (InfWebKey) key = inf_web_key_new (SECRET);
@@ -135,6 +146,7 @@ main (int argc, char **argv)
   g_test_add_func ("/web-key/distinguishes-tokens", test_distinguishes_tokens);
   g_test_add_func ("/web-key/node-token-is-bound-to-its-name",
                    test_node_token_is_bound_to_its_name);
+  g_test_add_func ("/web-key/page-token-ends-with-its-key", test_page_token_ends_with_its_key);
   g_test_add_func ("/web-key/cookie-expires", test_cookie_expires);
   g_test_add_func ("/web-key/rejects-foreign-origins-and-hosts",
                    test_rejects_foreign_origins_and_hosts);

@@ -1,0 +1,161 @@
+#include "daemon/http/inf-web-upload.h"
+
+#include "common/inf-error.h"
+#include "common/inf-tree.h"
+#include "daemon/http/inf-http-body.h"
+
+#include <libsoup/soup.h>
+
+/* A job that is submitted together with its input files, as multipart/form-data (RFC 7578). */
+
+typedef struct
+{
+  char *content_type;
+  GBytes *body;
+} Request;
+
+static void
+request_free (gpointer data)
+{
+  Request *request = data;
+
+  g_free (request->content_type);
+  g_bytes_unref (request->body);
+  g_free (request);
+}
+
+/* Deletes the uploaded files. */
+void
+inf_web_upload_free (InfWebUpload *upload)
+{
+  g_autoptr (GError) error = NULL;
+
+  if (!upload)
+    return;
+  if (upload->directory && !inf_tree_remove (upload->directory, &error))
+    g_warning ("cannot remove uploaded files: %s", error->message);
+  g_clear_pointer (&upload->spec, g_variant_unref);
+  g_free (upload->directory);
+  g_free (upload);
+}
+
+/* Saves @content under a name of our own, because @name is untrusted. The job spec validates it. */
+static gboolean
+add_input (const char *directory, int index, const char *name, GBytes *content,
+           GVariantBuilder *inputs, GError **error)
+{
+  g_autofree char *path = g_strdup_printf ("%s/%d", directory, index);
+  gsize size_bytes;
+  const char *data = g_bytes_get_data (content, &size_bytes);
+
+  if (!g_utf8_validate (name, -1, NULL))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "a file name is not valid UTF-8");
+      return FALSE;
+    }
+  g_variant_builder_add (inputs, "(ss)", name, path);
+  return g_file_set_contents_full (path, data ?: "", size_bytes, G_FILE_SET_CONTENTS_NONE, 0644,
+                                   error);
+}
+
+static GVariant *
+read_parts (SoupMultipart *multipart, const char *directory, GError **error)
+{
+  g_auto (GVariantBuilder) inputs = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ss)"));
+  g_autoptr (GVariant) spec = NULL;
+
+  for (int i = 0; i < soup_multipart_get_length (multipart); i++)
+    {
+      g_autoptr (GHashTable) parameters = NULL;
+      const char *field = NULL, *file_name = NULL;
+      SoupMessageHeaders *headers;
+      GBytes *content;
+
+      soup_multipart_get_part (multipart, i, &headers, &content);
+      if (soup_message_headers_get_content_disposition (headers, NULL, &parameters))
+        {
+          field = g_hash_table_lookup (parameters, "name");
+          file_name = g_hash_table_lookup (parameters, "filename");
+        }
+      if (g_strcmp0 (field, "spec") == 0 && !spec)
+        {
+          g_autoptr (JsonObject) object = inf_http_body_parse (content, error);
+
+          if (!object || !(spec = inf_http_body_read_job (object, error)))
+            return NULL;
+        }
+      else if (g_strcmp0 (field, "input") != 0 || !file_name)
+        {
+          g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                               "expected one field 'spec', and files in fields named 'input'");
+          return NULL;
+        }
+      else if (!add_input (directory, i, file_name, content, &inputs, error))
+        return NULL;
+    }
+
+  g_auto (GVariantDict) complete = G_VARIANT_DICT_INIT (spec);
+  if (!spec || g_variant_dict_contains (&complete, "inputs"))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "the field 'spec' must hold a job spec without the key 'inputs'");
+      return NULL;
+    }
+  g_variant_dict_insert_value (&complete, "inputs", g_variant_builder_end (&inputs));
+  return g_variant_ref_sink (g_variant_dict_end (&complete));
+}
+
+static void
+read_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
+{
+  const Request *request = task_data;
+  g_autoptr (SoupMessageHeaders) headers = soup_message_headers_new (SOUP_MESSAGE_HEADERS_REQUEST);
+  g_autoptr (InfWebUpload) upload = g_new0 (InfWebUpload, 1);
+  GError *error = NULL;
+
+  soup_message_headers_append (headers, "Content-Type", request->content_type);
+  g_autoptr (SoupMultipart) multipart
+      = g_bytes_get_size (request->body) > 0
+            ? soup_multipart_new_from_message (headers, request->body)
+            : NULL;
+  if (!multipart)
+    g_task_return_new_error (task, INF_ERROR, INF_ERROR_INVALID,
+                             "the request body is not valid " INF_WEB_UPLOAD_TYPE);
+  else if ((upload->directory = g_dir_make_tmp ("infinity-upload-XXXXXX", &error))
+           && (upload->spec = read_parts (multipart, upload->directory, &error)))
+    g_task_return_pointer (task, g_steal_pointer (&upload), (GDestroyNotify)inf_web_upload_free);
+  else
+    g_task_return_error (task, error);
+}
+
+/**
+ * inf_web_upload_read_async:
+ * @content_type: the request's Content-Type header, which has the boundary between the parts
+ * @body: untrusted; a job spec as JSON in the field "spec", and files in fields named "input"
+ *
+ * Parses @body and saves its files in a thread.
+ */
+void
+inf_web_upload_read_async (const char *content_type, GBytes *body, GAsyncReadyCallback callback,
+                           gpointer user_data)
+{
+  g_autoptr (GTask) task = g_task_new (NULL, NULL, callback, user_data);
+  Request *request = g_new0 (Request, 1);
+
+  request->content_type = g_strdup (content_type);
+  request->body = g_bytes_ref (body);
+  g_task_set_task_data (task, request, request_free);
+  g_task_run_in_thread (task, read_in_thread);
+}
+
+/**
+ * inf_web_upload_read_finish:
+ * @error: #INF_ERROR_INVALID, or the error from saving a file
+ *
+ * Returns: (transfer full) (nullable): the upload
+ */
+InfWebUpload *
+inf_web_upload_read_finish (GAsyncResult *result, GError **error)
+{
+  return g_task_propagate_pointer (G_TASK (result), error);
+}

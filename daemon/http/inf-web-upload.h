@@ -1,0 +1,24 @@
+#pragma once
+
+#include <gio/gio.h>
+
+#define INF_WEB_UPLOAD_TYPE "multipart/form-data"
+#define INF_WEB_UPLOAD_MAX_BYTES (64 * 1024 * 1024)
+
+/**
+ * InfWebUpload:
+ * @spec: the job spec as `a{sv}`, whose inputs are the uploaded files
+ * @directory: the temporary folder that holds those files
+ */
+typedef struct
+{
+  GVariant *spec;
+  char *directory;
+} InfWebUpload;
+
+void inf_web_upload_read_async (const char *content_type, GBytes *body,
+                                GAsyncReadyCallback callback, gpointer user_data);
+InfWebUpload *inf_web_upload_read_finish (GAsyncResult *result, GError **error);
+void inf_web_upload_free (InfWebUpload *upload);
+
+G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfWebUpload, inf_web_upload_free)

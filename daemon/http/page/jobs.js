@@ -1,0 +1,192 @@
+"use strict";
+
+/* The New Job form, the job list and the log viewer. Uses the functions of page.js. */
+
+const MAX_UPLOAD_BYTES = 63 * 1024 * 1024, LOG_BYTES = 256 * 1024;
+
+const jobStates = {
+  queued: ["Waiting", "waiting"], planning: ["Planning", "busy"], leasing: ["Reserving nodes", "busy"],
+  staging: ["Sending files", "busy"], checking: ["Checking nodes", "busy"], launching: ["Starting", "busy"],
+  running: ["Running", "busy"], collecting: ["Collecting results", "busy"], settling: ["Settling payment", "busy"],
+  saving: ["Saving the result", "busy"],
+  done: ["Finished", "good"], failed: ["Failed", "bad"], cancelled: ["Cancelled", "waiting"],
+};
+
+let tasks = null, logJob = null;
+
+const isActive = (job) => !["done", "failed", "cancelled"].includes(job.state);
+const selectedTask = () => tasks[$("task").selectedIndex];
+const fieldOf = (parameter) => $(`parameter-${parameter.name}`);
+
+function create(tag, properties, ...children) {
+  const element = Object.assign(document.createElement(tag), properties);
+  element.append(...children);
+  return element;
+}
+
+function createField(parameter) {
+  const common = { id: `parameter-${parameter.name}`, required: parameter.required };
+  if (parameter.type === "choice")
+    return create("select", common, ...parameter.choices.map(
+      ([value, label]) => new Option(label, value, false, value === parameter.default)));
+  if (parameter.type === "boolean")
+    return create("input", { id: common.id, type: "checkbox", checked: parameter.default === "true" });
+  return create("input", { ...common, type: parameter.type === "file" ? "file" : "text", defaultValue: parameter.default });
+}
+
+/* Shows the main input, its first alternative and the required parameters. The rest is under Advanced. */
+function showTask() {
+  const { description, parameters } = selectedTask();
+  const input = parameters.find((parameter) => parameter.type === "file");
+  const alternative = parameters.find((parameter) => parameter.excludes === input?.name);
+  setText($("task-description"), description);
+  $("parameters").replaceChildren();
+  $("advanced").replaceChildren();
+  for (const parameter of parameters)
+    $(parameter.required || parameter === input || parameter === alternative ? "parameters" : "advanced").append(
+      create("label", { title: parameter.description }, parameter.title, createField(parameter)));
+}
+
+function hasValue(field) {
+  return !field.disabled && (field.type === "checkbox" ? field.checked : field.value !== "");
+}
+
+function disableExcluded() {
+  for (const parameter of selectedTask().parameters.filter(({ excludes }) => excludes))
+    fieldOf(parameter).disabled = hasValue(fieldOf({ name: parameter.excludes }));
+}
+
+/* Returns the body for /api/uploads. */
+function readForm() {
+  const task = selectedTask(), body = new FormData(), args = [];
+  for (const parameter of task.parameters) {
+    const field = fieldOf(parameter), file = field.files?.[0];
+    if (!hasValue(field))
+      continue;
+    if (parameter.option)
+      args.push(parameter.option);
+    if (file) {
+      // Browsers escape quotes in file names, and a leading "-" would be read as an option.
+      const name = file.name.replace(/^-|["\\\r\n]/g, "_");
+      body.append("input", file, name);
+      args.push(name);
+    } else if (parameter.type !== "boolean")
+      args.push(field.value);
+  }
+  if (body.getAll("input").reduce((sum, file) => sum + file.size, 0) > MAX_UPLOAD_BYTES)
+    throw new Error(`This page can upload at most ${size(MAX_UPLOAD_BYTES)}. Use the client app or “infinity run”.`);
+  body.append("spec", JSON.stringify({ program: task.name, kind: "builtin", args, nodes: $("nodes").valueAsNumber }));
+  return body;
+}
+
+async function submitJob(event) {
+  event.preventDefault();
+  Object.assign($("run"), { disabled: true, textContent: "Submitting…" });
+  setText($("submit-error"), "");
+  try {
+    await request("/api/uploads", { method: "POST", body: readForm() });
+    await updateJobs();
+  } catch (error) {
+    setText($("submit-error"), error.message);
+  }
+  Object.assign($("run"), { disabled: false, textContent: "Run" });
+}
+
+async function cancelJob(job, row) {
+  if (!confirm(`Cancel ${job.name}? Credits that it has spent are not refunded.`))
+    return;
+  try {
+    await request(`/api/jobs/${job.id}`, { method: "DELETE" });
+  } catch (error) {
+    row.querySelector("p.bad").textContent = error.message;
+  }
+}
+
+/* Shows the end of the log, and follows it unless the user has scrolled up. */
+async function updateLog() {
+  const job = logJob, log = $("log");
+  const response = await request(`/api/jobs/${job.id}/log`, { headers: { Range: `bytes=-${LOG_BYTES}` } });
+  const text = response.ok ? await response.text() : "";
+  const isTruncated = /^bytes [1-9]/.test(response.headers.get("Content-Range"));
+  const isAtEnd = log.scrollTop + log.clientHeight >= log.scrollHeight - 1;
+  if (job !== logJob)
+    return;
+  setText($("log-notice"), isTruncated ? `Showing the last ${size(LOG_BYTES)}` : text ? "" : "No output");
+  setText(log, text.replace(/\x1b\[[0-9;]*[A-Za-z]/g, ""));
+  if (isAtEnd)
+    log.scrollTop = log.scrollHeight;
+}
+
+function showLog(job) {
+  logJob = job;
+  setText($("log-title"), `Log of ${job.name}`);
+  setText($("log-notice"), "Loading…");
+  setText($("log"), "");
+  Object.assign($("log-download"), { href: `/api/jobs/${job.id}/log`, download: `${job.name}.log` });
+  $("log-dialog").showModal();
+  updateLog().catch((error) => setText($("log-notice"), error.message));
+}
+
+async function showOutputs(job, files) {
+  const path = `/api/results/${encodeURIComponent(job.name)}`;
+  try {
+    const { outputs, complete } = await fetchJson(path);
+    files.replaceChildren(...outputs.map((output) => create("li", {},
+      create("a", { href: `${path}/output?name=${encodeURIComponent(output.name)}` }, output.name),
+      ` ${size(output["size-bytes"])}`)));
+    if (!complete || !outputs.length)
+      files.append(create("li", { className: "waiting" }, complete ? "No output files" : "The result is incomplete"));
+  } catch (error) {
+    files.replaceChildren(create("li", { className: "bad" }, error.message));
+  }
+}
+
+function addControls(row, job) {
+  const files = create("ul");
+  row.append(
+    create("div", { className: "answer" }),
+    create("progress", { ariaLabel: `Progress of ${job.name}` }),
+    create("details", { ontoggle: () => showOutputs(job, files) }, create("summary", {}, "Download Results"), files),
+    create("p", { className: "bad", role: "alert" }),
+    create("div", { className: "actions" },
+      create("button", { className: "show-log", ariaLabel: `Show Log of ${job.name}`, onclick: () => showLog(job) }, "Show Log"),
+      create("button", { className: "cancel", ariaLabel: `Cancel ${job.name}`, onclick: () => cancelJob(job, row) }, "Cancel")));
+}
+
+function showJob(row, job) {
+  const [state, style] = jobStates[job.state] || [job.state, ""];
+  const hasProgress = job.state === "running" && job.progress >= 0;
+  const message = job.reason || (isActive(job) ? job["progress-text"] : job["answer-label"] || job.summary);
+  const place = job.hosts.length ? `on ${job.hosts.join(", ")}` : count(job.nodes, "node", "nodes");
+  const answer = job.state === "done" && job.answer || "";
+  describe(row, job.name, [message, place, `${credits(job.spent)} credits`].filter(Boolean).join(" · "),
+           hasProgress ? `${state}, ${Math.floor(job.progress * 100)} %` : state, style);
+  if (!row.querySelector(".actions"))
+    addControls(row, job);
+  setText(row.querySelector(".answer"), /^-?[1-9]\d*$/.test(answer) ? number.format(BigInt(answer)) : answer);
+  const bar = row.querySelector("progress");
+  if (hasProgress)
+    bar.value = job.progress;
+  else
+    bar.removeAttribute("value");
+  bar.hidden = row.querySelector(".cancel").hidden = !isActive(job);
+  row.querySelector("details").hidden = !job.result;
+}
+
+async function updateJobs() {
+  if (!tasks) {
+    tasks = await fetchJson("/api/tasks");
+    $("task").append(...tasks.map((task) => new Option(task.title, task.name)));
+    $("run").disabled = !tasks.length;
+    if (tasks.length)
+      showTask();
+  }
+  list("jobs", await fetchJson(`/api/jobs?limit=${SHOWN}`), (job) => job.id, showJob);
+  if ($("log-dialog").open)
+    await updateLog();
+}
+
+$("task").addEventListener("change", showTask);
+$("new-job").addEventListener("change", disableExcluded);
+$("new-job").addEventListener("submit", submitJob);
+$("log-close").addEventListener("click", () => $("log-dialog").close());
