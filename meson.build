@@ -99,8 +99,12 @@ if get_option('tests')
   subdir('bench')
 
   # The programs that `./dev demo` needs.
-  alias_target('demo', infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, infinity_folder,
-    infinity_chat_rank, lab_programs, task_programs, task_forms, reference_sum_product)
+  demo_programs = [infinity_exe, infinityd, infinity_sandbox, infinity_agent, infinity_tee, infinity_folder,
+    infinity_chat_rank, lab_programs, task_programs, task_forms, reference_sum_product]
+  alias_target('demo', demo_programs)
+  if has_apps
+    alias_target('demo-apps', demo_programs, infinity_client, infinity_host, app_schemas)
+  endif
 
   subdir('tests')
 endif

@@ -32,6 +32,13 @@ static const GOptionEntry options[] = {
   { NULL },
 };
 
+/* Without a session bus, the app can neither show notifications nor be asked for its window. */
+static gboolean
+can_run_in_background (InfHostApplication *self)
+{
+  return g_application_get_dbus_connection (G_APPLICATION (self)) != NULL;
+}
+
 /* Shows a one-time notification that the app keeps running, because users may assume that
  * closing the window stops sharing. */
 static void
@@ -71,7 +78,8 @@ inf_host_application_start (InfApplication *application)
   self->chat_notices
       = inf_chat_notifications_new (application, inf_host_model_get_rooms (self->model));
   inf_host_application_add_actions (self);
-  g_application_hold (G_APPLICATION (self));
+  if (can_run_in_background (self))
+    g_application_hold (G_APPLICATION (self));
 }
 
 static GtkWindow *
@@ -81,7 +89,8 @@ inf_host_application_make_window (InfApplication *application)
                                                INF_HOST_APPLICATION (application)->model,
                                                inf_application_get_settings (application));
 
-  g_signal_connect (window, "close-request", G_CALLBACK (on_close_request), application);
+  if (can_run_in_background (INF_HOST_APPLICATION (application)))
+    g_signal_connect (window, "close-request", G_CALLBACK (on_close_request), application);
   return GTK_WINDOW (window);
 }
 

@@ -3,7 +3,9 @@
 
 The demo uses only ordinary commands. `infinity lab` creates the nodes, and `infinity` on each
 node creates or joins the grid, runs the jobs and shows the credits. A program that shares no
-code with the tasks then recomputes the sum and the product."""
+code with the tasks then recomputes the sum and the product.
+
+With --apps, it opens the two desktop apps on that grid instead, and the user runs the jobs."""
 
 import argparse
 import json
@@ -18,6 +20,7 @@ NODES = 4
 INTEGERS = 1_000_000
 SEEDS = {"add": 20, "mult": 21}
 SUBMITTER = "oak"
+SHOWN_HOST = "elm"
 JOIN_TIMEOUT_S = 30
 
 
@@ -40,8 +43,11 @@ class Lab:
     def call(self, verb, *args):
         return run([self.infinity, "lab", verb, "--name", self.name, *args])
 
+    def program(self, host, *command):
+        return [self.infinity, "lab", "exec", "--name", self.name, host, "--", *command]
+
     def command(self, host, *args):
-        return [self.infinity, "lab", "exec", "--name", self.name, host, "--", self.infinity, *args]
+        return self.program(host, self.infinity, *args)
 
     def on(self, host, *args):
         return run(self.command(host, *args))
@@ -70,7 +76,7 @@ def alive(peers):
 
 
 def make_grid(lab):
-    lab.on(SUBMITTER, "grid", "create", "demo", "--node-name", SUBMITTER)
+    lab.on(SUBMITTER, "grid", "create", "Demo", "--node-name", SUBMITTER)
     lab.on(SUBMITTER, "host", "stop")
     for host in lab.hosts:
         if host != SUBMITTER:
@@ -121,7 +127,7 @@ def check(build, kind, numbers, result):
 def demonstrate(lab, build, out):
     show(f"Started {len(lab.hosts)} virtual nodes: {', '.join(lab.hosts)}")
     make_grid(lab)
-    show(f"Created grid 'demo': {SUBMITTER} submits jobs, the other {len(lab.hosts) - 1} nodes run them")
+    show(f"Created grid 'Demo': {SUBMITTER} submits jobs, the other {len(lab.hosts) - 1} nodes run them")
     before = credits_of(lab)
     jobs = []
     for kind, task, result_name in (("add", "taskadd", "sum.txt"), ("mult", "taskmult", "product.txt")):
@@ -159,10 +165,47 @@ def report(out, lab, before, after, jobs, seconds):
     show(f"Finished in {seconds:.1f} s")
 
 
+def prepare_downloads(lab, out):
+    """Makes `out` the Downloads folder of the apps, because a lab's home directories are deleted
+    when it stops."""
+    escaped = out.replace("\\", "\\\\").replace('"', '\\"')
+    script = 'mkdir -p ~/.config && printf "%s\\n" "$1" >~/.config/user-dirs.dirs'
+    for host in (SUBMITTER, SHOWN_HOST):
+        run(lab.program(host, "sh", "-c", script, "sh", f'XDG_DOWNLOAD_DIR="{escaped}"'))
+
+
+def run_apps(lab, build, out):
+    """Opens both apps and returns when both have exited."""
+    make_grid(lab)
+    # Jobs go to the cheapest hosts, so one on three nodes always includes the host app's node.
+    lab.on(lab.hosts[-1], "host", "set", "--price", "2")
+    prepare_downloads(lab, out)
+    numbers = os.path.join(out, "numbers.txt")
+    with open(numbers, "w", encoding="ascii") as file:
+        file.writelines(f"{number}\n" for number in range(1, INTEGERS + 1))
+    show(f"Started a grid of {len(lab.hosts)} virtual nodes: {', '.join(lab.hosts)}\n"
+         f"Infinity Client runs on {SUBMITTER}, and Infinity Host on {SHOWN_HOST}. Press Run in the client.\n"
+         f"The numbers 1 to {INTEGERS:,} are in {numbers}\n"
+         f"For a shell on a node: {lab.infinity} lab exec --name {lab.name} ash -- bash\n"
+         "Close both windows to stop the demo.")
+    commands = [lab.program(SHOWN_HOST, os.path.join(build, "host-app", "infinity-host")),
+                lab.program(SUBMITTER, os.path.join(build, "client-app", "infinity-client"))]
+    apps = [subprocess.Popen(command, stdin=subprocess.DEVNULL, cwd=out) for command in commands]
+    try:
+        failed = [os.path.basename(app.args[-1]) for app in apps if app.wait() != 0]
+    finally:
+        for app in apps:
+            app.terminate()
+            app.wait()
+    if failed:
+        raise DemoError(f"{' and '.join(failed)} failed")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--build-dir", required=True)
     parser.add_argument("--out", required=True)
+    parser.add_argument("--apps", action="store_true")
     args = parser.parse_args()
     build, out = os.path.realpath(args.build_dir), os.path.realpath(args.out)
     os.makedirs(out, exist_ok=True)
@@ -170,6 +213,9 @@ def main():
     started = time.monotonic()
     lab = Lab(os.path.join(build, "cli", "infinity"), f"demo-{os.getpid()}", out)
     try:
+        if args.apps:
+            run_apps(lab, build, out)
+            return
         before, after, jobs = demonstrate(lab, build, out)
         report(out, lab, before, after, jobs, time.monotonic() - started)
     finally:

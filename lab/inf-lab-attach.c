@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "common/inf-signal.h"
+#include "lab/inf-lab-display.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -182,8 +183,8 @@ attach_terminal (InfLab *lab, const char *host, InfLabCommand *command, Attachme
  * @argv: (array zero-terminated=1): the program and its arguments
  * @ret_status: (out): the wait status
  *
- * Runs a command in @host with this process's stdin, stdout, stderr, working directory and
- * terminal. Signals that this process receives are forwarded to the command.
+ * Runs a command in @host with this process's stdin, stdout, stderr, working directory, terminal
+ * and display. Signals that this process receives are forwarded to the command.
  *
  * Returns: %TRUE if the command started and exited
  */
@@ -192,7 +193,10 @@ inf_lab_attach (InfLab *lab, const char *host, const char *const *argv, int *ret
                 GError **error)
 {
   g_autofree char *cwd = g_get_current_dir ();
+  g_autofree char *home = inf_lab_dup_home (lab, host);
+  g_auto (GStrv) display = home ? inf_lab_display_prepare (home) : NULL;
   InfLabCommand command = { .argv = argv,
+                            .env = (const char *const *)display,
                             .cwd = cwd,
                             .in_fd = STDIN_FILENO,
                             .out_fd = STDOUT_FILENO,

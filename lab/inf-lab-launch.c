@@ -1,6 +1,7 @@
 #include "lab/inf-lab-launch.h"
 
 #include "common/inf-error.h"
+#include "lab/inf-lab-display.h"
 #include "lab/inf-lab-programs.h"
 #include "lab/inf-lab-text-fd.h"
 
@@ -8,8 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Returns the directories that must stay visible in the hosts: this program's installation
- * prefix or build tree, the tests' build and source trees, the working directory, and @more. */
+/* Returns the paths that must stay visible in the hosts: this program's installation prefix or
+ * build tree, the tests' build and source trees, the working directory, the display, and @more. */
 static char **
 shared_paths (const char *const *more)
 {
@@ -28,6 +29,7 @@ shared_paths (const char *const *more)
   if (tests && g_path_is_absolute (tests))
     g_ptr_array_add (paths, g_canonicalize_filename ("..", tests));
   g_ptr_array_add (paths, g_get_current_dir ());
+  inf_lab_display_add_sockets (paths);
   for (guint i = 0; more && more[i]; i++)
     g_ptr_array_add (paths, g_canonicalize_filename (more[i], NULL));
   g_ptr_array_add (paths, NULL);

@@ -337,11 +337,13 @@ const InfCommand inf_commands_lab[] = {
   { .name = "lab exec",
     .arguments = "HOST [--] COMMAND…",
     .summary = "Run a command on a host",
-    .details = "The command inherits standard input, output and error. When run from a terminal, "
+    .details = "The command inherits standard input, output and error, and can open windows on "
+               "the display on which the lab was started. When run from a terminal, "
                "it gets its own pseudo-terminal. The exit status is the command's, 128 plus the "
                "signal number if it was killed, or 127 if the program or host does not exist.",
     .examples = "infinity lab exec oak -- infinity grid create trees\n"
-                "infinity lab exec elm -- bash",
+                "infinity lab exec elm -- bash\n"
+                "infinity lab exec elm -- infinity-host",
     .options = name_options,
     .min_arguments = 1,
     .max_arguments = INF_ANY_NUMBER,

@@ -149,6 +149,18 @@ is_private_dir (const char *path)
   return FALSE;
 }
 
+/* Creates an empty directory or file to mount on. */
+static gboolean
+make_mount_point (const char *path, gboolean is_directory)
+{
+  g_autofree char *parent = g_path_get_dirname (path);
+
+  if (is_directory)
+    return g_mkdir_with_parents (path, 0755) == 0;
+  return g_mkdir_with_parents (parent, 0755) == 0
+         && (mknod (path, S_IFREG | 0600, 0) == 0 || errno == EEXIST);
+}
+
 /* Makes @path visible again, using @fd, which was opened before the other mounts hid it. The
  * host's private directories are never replaced. */
 static gboolean
@@ -157,11 +169,12 @@ mount_share (const char *path, int fd, GError **error)
   struct stat wanted, found;
   char from[64];
 
-  if (is_private_dir (path) || fstat (fd, &wanted) < 0 || !S_ISDIR (wanted.st_mode))
+  if (is_private_dir (path) || fstat (fd, &wanted) < 0
+      || !(S_ISDIR (wanted.st_mode) || S_ISSOCK (wanted.st_mode)))
     return TRUE;
   if (stat (path, &found) == 0 && found.st_dev == wanted.st_dev && found.st_ino == wanted.st_ino)
     return TRUE;
-  if (g_mkdir_with_parents (path, 0755) < 0)
+  if (!make_mount_point (path, S_ISDIR (wanted.st_mode)))
     return fail_errno (error, path);
   snprintf (from, sizeof from, "/proc/self/fd/%d", fd);
   return bind (from, path, error);
@@ -204,7 +217,7 @@ mount_all (const char *host_dir, const char *etc_hosts, GError **error)
  * inf_lab_mounts_set_up:
  * @host_dir: contains `home`, `tmp`, `var-tmp`, `stage` and `hostname`
  * @etc_hosts: the file to mount at /etc/hosts
- * @share: (array zero-terminated=1): absolute paths of directories that stay visible
+ * @share: (array zero-terminated=1): absolute paths of directories and sockets that stay visible
  *
  * Mounts a private /proc, /sys, /tmp, /var/tmp, /run, /dev/shm and /home/owner in the calling
  * process's mount namespace. Everything else is shared with the real machine.
@@ -219,7 +232,7 @@ inf_lab_mounts_set_up (const char *host_dir, const char *etc_hosts, const char *
   if (mount (NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
     return fail_errno (error, "/ as private");
   for (guint i = 0; share[i]; i++)
-    fds[i] = open (share[i], O_PATH | O_DIRECTORY | O_CLOEXEC);
+    fds[i] = open (share[i], O_PATH | O_CLOEXEC);
   mounted = mount_all (host_dir, etc_hosts, error) && mount_shares (share, fds, error);
   for (guint i = 0; share[i]; i++)
     if (fds[i] >= 0)

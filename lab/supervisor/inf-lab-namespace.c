@@ -88,16 +88,16 @@ inf_lab_namespace_enter (GError **error)
 /**
  * inf_lab_namespace_fork_host:
  *
- * Forks a child as the first process of new PID, network, mount, UTS and IPC namespaces. The caller
- * must be single-threaded.
+ * Forks a child as the first process of new PID, network, mount and UTS namespaces. The caller must
+ * be single-threaded. The IPC namespace stays shared, because X11 clients pass the ids of shared
+ * memory segments to the display server.
  *
  * Returns: the child's process ID, 0 in the child, or -1 with errno set
  */
 GPid
 inf_lab_namespace_fork_host (void)
 {
-  unsigned long flags
-      = CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | SIGCHLD;
+  unsigned long flags = CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWNS | CLONE_NEWUTS | SIGCHLD;
 
   return (GPid)syscall (SYS_clone, flags, NULL, NULL, NULL, NULL);
 }

@@ -21,10 +21,26 @@ find_build_tree (void)
   return NULL;
 }
 
+/* In a lab, a container or an SSH session, there may be no session bus. dconf would then lose every
+ * change, and both it and GTK's accessibility support would print warnings. */
+static void
+adapt_to_missing_bus (void)
+{
+  /* Keep the reference, so that GApplication uses the same connection. */
+  static GDBusConnection *bus;
+
+  bus = g_bus_get_sync (G_BUS_TYPE_SESSION, NULL, NULL);
+  if (bus)
+    return;
+  g_setenv ("GSETTINGS_BACKEND", "keyfile", FALSE);
+  if (!g_getenv ("AT_SPI_BUS_ADDRESS"))
+    g_setenv ("GTK_A11Y", "none", FALSE);
+}
+
 /**
  * inf_app_start:
  *
- * Sets up the locale, translations and GSettings schemas. Call it first in main(). An uninstalled
+ * Sets up the locale, translations and GSettings. Call it first in main(). An uninstalled
  * executable uses the files in its build directory.
  */
 void
@@ -43,4 +59,5 @@ inf_app_start (void)
   bindtextdomain (GETTEXT_PACKAGE, locale_dir);
   bind_textdomain_codeset (GETTEXT_PACKAGE, "UTF-8");
   textdomain (GETTEXT_PACKAGE);
+  adapt_to_missing_bus ();
 }
