@@ -49,6 +49,7 @@ static const Entry entries[] = {
   { "Ranks", "ranks", NUMBER, 250 * 1024 },
   { "Nodes", "nodes", NUMBER, 250 },
   { "Slots", "slots", NUMBER, 1024 },
+  { "AllSlots", "all-slots", BOOLEAN, 0 },
   { "Retries", "retries", NUMBER, 10 },
   { "MemoryBytes", "memory-bytes", BIG_NUMBER, G_MAXINT64 },
   { "TimeLimitMicroseconds", "time-limit-us", BIG_NUMBER,

@@ -456,7 +456,7 @@ run_submit (char **arguments, GError **error)
         "N" },                                                                                     \
       { "slots",    0,                                                                             \
         0,          G_OPTION_ARG_STRING,                                                           \
-        &opt.slots, "Lease N slots on each host (default: 1, or as many as -n needs)",             \
+        &opt.slots, "Lease N slots on each host, or 'all' (default: 1, or as many as -n needs)",   \
         "N" },                                                                                     \
       { "host",                                                                                    \
         0,                                                                                         \

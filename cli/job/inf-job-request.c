@@ -450,7 +450,14 @@ put_limits (GVariantDict *spec, const InfJobOptions *options, GError **error)
     }
   if (options->nodes && !put_positive (spec, "nodes", options->nodes, error))
     return FALSE;
-  if (options->slots && !put_positive (spec, "slots", options->slots, error))
+  if (options->ranks || options->slots)
+    g_variant_dict_remove (spec, "all-slots");
+  if (g_strcmp0 (options->slots, "all") == 0)
+    {
+      g_variant_dict_remove (spec, "slots");
+      g_variant_dict_insert (spec, "all-slots", "b", TRUE);
+    }
+  else if (options->slots && !put_positive (spec, "slots", options->slots, error))
     return FALSE;
   if (options->retries != -1 && !put_count (spec, "retries", "--retries", options->retries, error))
     return FALSE;

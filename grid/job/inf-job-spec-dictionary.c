@@ -25,6 +25,7 @@
  *   ranks              u       processes of "program"; default: one per slot
  *   commands           a(usas) additional programs: (ranks, program, args)
  *   nodes, slots       u       default: 1, or as many as "ranks" and "hosts" need
+ *   all-slots          b       every free slot of each host, instead of "slots" and "ranks"
  *   hosts              as      host names; or NAME:SLOTS for every host, without "slots"
  *   exclude            as      host names
  *   checkpoint-files   as      patterns; default: those of the built-in task
@@ -63,6 +64,7 @@ static const Key keys[] = {
   { "commands", "a(usas)" }, { "hosts", "as" },
   { "exclude", "as" },       { "checkpoint-files", "as" },
   { "put", "as" },           { "separate-folders", "b" },
+  { "all-slots", "b" },
 };
 
 /**
@@ -223,6 +225,8 @@ inf_job_spec_write_options (const InfJobSpec *spec, GVariantDict *dict)
     g_variant_dict_insert (dict, "replace", "b", TRUE);
   if (spec->separate_folders)
     g_variant_dict_insert (dict, "separate-folders", "b", TRUE);
+  if (spec->all_slots)
+    g_variant_dict_insert (dict, "all-slots", "b", TRUE);
   if (spec->ranks > 0)
     g_variant_dict_insert (dict, "ranks", "u", spec->ranks);
   if (spec->hosts[0])
@@ -249,6 +253,7 @@ inf_job_spec_read_options (InfJobSpec *spec, GVariant *dictionary)
     g_ptr_array_add (spec->commands, g_memdup2 (&command, sizeof command));
   g_variant_lookup (dictionary, "replace", "b", &spec->replaces);
   g_variant_lookup (dictionary, "separate-folders", "b", &spec->separate_folders);
+  g_variant_lookup (dictionary, "all-slots", "b", &spec->all_slots);
   g_variant_lookup (dictionary, "ranks", "u", &spec->ranks);
   inf_job_spec_read_strv (dictionary, "hosts", &spec->hosts);
   inf_job_spec_read_strv (dictionary, "exclude", &spec->excluded);
@@ -266,12 +271,13 @@ read_nodes_and_slots (InfJobSpec *spec, GVariant *dictionary)
   guint ranks = spec->ranks > 0 ? inf_job_spec_count_ranks (spec) : 0;
   guint n_named = g_strv_length (spec->hosts);
 
-  spec->nodes = spec->slots = ranks > 0 ? 0 : 1;
+  spec->nodes = ranks > 0 ? 0 : 1;
+  spec->slots = ranks > 0 || spec->all_slots ? 0 : 1;
   g_variant_lookup (dictionary, "slots", "u", &spec->slots);
   if (g_variant_lookup (dictionary, "nodes", "u", &spec->nodes) && (spec->nodes > 0 || ranks == 0))
     return;
   if (n_named > 0)
-    spec->nodes = spec->slots > 0 ? n_named : MIN (n_named, ranks);
+    spec->nodes = spec->slots > 0 || spec->all_slots ? n_named : MIN (n_named, ranks);
   else if (ranks > 0 && spec->slots > 0)
     spec->nodes = (ranks - 1) / spec->slots + 1;
 }

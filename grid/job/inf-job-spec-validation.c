@@ -235,6 +235,14 @@ validate_commands (const InfJobSpec *spec, GError **error)
 static gboolean
 validate_ranks (const InfJobSpec *spec, GError **error)
 {
+  if (spec->all_slots && (spec->slots > 0 || spec->ranks > 0 || spec->commands->len > 0))
+    {
+      g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                           "a job that uses all free slots cannot set a number of ranks or slots");
+      return FALSE;
+    }
+  if (spec->all_slots)
+    return validate_number ("the number of nodes", spec->nodes, 1, INF_JOB_SPEC_MAX_NODES, error);
   if (!validate_number ("the number of ranks", spec->ranks, spec->commands->len > 0 ? 1 : 0,
                         INF_JOB_SPEC_MAX_RANKS, error)
       || !validate_number ("the number of slots per node", spec->slots, spec->ranks > 0 ? 0 : 1,

@@ -230,7 +230,8 @@ inf_job_spec_program_name (const InfJobSpec *spec)
  * inf_job_spec_count_ranks:
  * @spec: a valid job description
  *
- * Returns: the number of processes that the job starts with, over all its programs
+ * Returns: the number of processes that the job starts with, over all its programs; 0 if the job
+ *   uses all free slots
  */
 guint
 inf_job_spec_count_ranks (const InfJobSpec *spec)

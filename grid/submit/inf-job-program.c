@@ -431,6 +431,7 @@ inf_job_program_prepare (InfJobProgram *self, GPtrArray *participants, gboolean 
 static const char *
 find_failed_host (InfJob *job, const InfEpilogue *epilogue)
 {
+  const InfJobSpec *spec = inf_job_get_spec (job);
   GPtrArray *hosts = inf_job_get_hosts (job);
   const char *name = NULL;
   guint n_slots = 0;
@@ -447,7 +448,7 @@ find_failed_host (InfJob *job, const InfEpilogue *epilogue)
       if (!name && epilogue->has_rank && epilogue->rank < n_slots)
         name = host->name;
     }
-  return n_slots == inf_job_spec_count_ranks (inf_job_get_spec (job)) ? name : NULL;
+  return spec->all_slots || n_slots == inf_job_spec_count_ranks (spec) ? name : NULL;
 }
 
 static void

@@ -92,6 +92,7 @@ inf_job_planner_make_request (const InfJobPlanner *planner, const InfJobSpec *sp
   return (InfPlanRequest){
     .nodes = spec->nodes,
     .slots_per_node = spec->slots,
+    .all_slots = spec->all_slots,
     .ranks = inf_job_spec_count_ranks (spec),
     .hosts = (const char *const *)spec->hosts,
     .excluded = (const char *const *)spec->excluded,

@@ -51,6 +51,8 @@ get_wanted_slots (const InfPlanRequest *request, const InfPlanCandidate *candida
 {
   guint slots = 0;
 
+  if (request->all_slots)
+    return capacity_of (candidate);
   inf_host_slots_lookup (request->hosts, candidate->name, &slots);
   return slots > 0 ? slots : request->slots_per_node;
 }
@@ -761,8 +763,8 @@ gboolean
 inf_plan_request_equal (const InfPlanRequest *one, const InfPlanRequest *other)
 {
   return one->nodes == other->nodes && one->slots_per_node == other->slots_per_node
-         && one->ranks == other->ranks && one->memory_bytes == other->memory_bytes
-         && one->time_limit_us == other->time_limit_us
+         && one->all_slots == other->all_slots && one->ranks == other->ranks
+         && one->memory_bytes == other->memory_bytes && one->time_limit_us == other->time_limit_us
          && one->max_price_ucredits == other->max_price_ucredits
          && are_same_names (one->hosts, other->hosts)
          && are_same_names (one->excluded, other->excluded)

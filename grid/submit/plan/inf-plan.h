@@ -63,6 +63,7 @@ typedef struct
  * InfPlanRequest:
  * @nodes: the number of hosts; 0 (only if @slots_per_node is 0) for as few as can hold @ranks
  * @slots_per_node: 0 to spread @ranks over the hosts as evenly as possible
+ * @all_slots: whether to take every free slot of each host; @slots_per_node and @ranks are then 0
  * @ranks: the total number of slots; used only if @slots_per_node is 0
  * @hosts: (nullable) (array zero-terminated=1): the names of the allowed hosts in order of
  *   preference, or empty for any. It may instead have NAME:SLOTS for each of @nodes hosts
@@ -83,6 +84,7 @@ typedef struct
 {
   guint nodes;
   guint slots_per_node;
+  gboolean all_slots;
   guint ranks;
   const char *const *hosts;
   const char *const *excluded;

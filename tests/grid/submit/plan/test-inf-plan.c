@@ -93,6 +93,23 @@ test_order_is_price_slots_load_distance_id (void)
 }
 
 static void
+test_all_slots_takes_the_free_slots (void)
+{
+  InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("oak", 2), candidate ("elm", 3) };
+  InfPlanRequest request = request_for (2);
+
+  request.slots_per_node = 0;
+  request.all_slots = TRUE;
+  peers[0].slots_free = 0;
+  peers[1].slots_free = 3;
+  g_autoptr (InfPlan) plan = inf_plan_new (&request, peers, 3);
+  g_autofree char *names = names_of (plan);
+  g_assert_cmpstr (names, ==, "elm oak");
+  g_assert_cmpuint (((InfPlanHost *)plan->hosts->pdata[0])->slots, ==, 4);
+  g_assert_cmpuint (((InfPlanHost *)plan->hosts->pdata[1])->slots, ==, 3);
+}
+
+static void
 test_host_without_shared_folder_works_alone (void)
 {
   InfPlanCandidate peers[] = { candidate ("ash", 1), candidate ("oak", 2) };
@@ -456,6 +473,7 @@ main (int argc, char **argv)
   ADD ("order-is-price-slots-load-distance-id", test_order_is_price_slots_load_distance_id);
   ADD ("order-of-candidates-does-not-matter", test_order_of_candidates_does_not_matter);
   ADD ("ranks-go-to-few-and-cheap-hosts", test_ranks_go_to_few_and_cheap_hosts);
+  ADD ("all-slots-takes-the-free-slots", test_all_slots_takes_the_free_slots);
   ADD ("hosts-are-chosen-by-name", test_hosts_are_chosen_by_name);
   ADD ("own-machine-is-free-and-first", test_own_machine_is_free_and_first);
   ADD ("every-rejected-peer-has-its-reason", test_every_rejected_peer_has_its_reason);
