@@ -287,6 +287,11 @@
       submitter s       the submitter's peer id
       submitter-name s  the submitter's name
       program s         the program that it runs
+      title s           the display name of a built-in task, else the program
+      progress d        the job's progress as reported by the submitter, 0 to 1; -1 if unknown
+      progress-text s   the program's progress message, or ""
+      hosts as          the peer ids of all the job's hosts; empty while "leased", and missing in
+                        ListPastLeases
       slots u           the number of ranks
       state s           leased, staging, ready, running, stopping or closed
       since-unix x      when it was signed
@@ -501,9 +506,12 @@
       blocked b         whether progress-text instead says what the job is waiting for, such as an
                         unreachable host or a full disk
       summary s         the program's last summary line
+      answer s          the short result that the program reported, such as "5050", or ""
+      answer-label s    its description, such as "Sum of 100 integers", or ""
       exit-status i     the program's exit status; -1 until it exits
       nodes u           the number of hosts requested
       hosts as          the host names, starting with the host of rank 0
+      usage aa{sv}      the hosts of the current or last attempt, in the same order; see below
       price t           the price of all its hosts together, per second; 0 until they are leased
       spent t           the cost so far
       host-spent a(st)  the cost per host name, over all attempts
@@ -520,6 +528,18 @@
       notice s          warnings about missing, replaced or unwritable files, one per line
       lost-outputs b    whether the result lacks output data that the job wrote
       log-bytes t       the size of the log
+
+    Each entry of "usage" is an a{sv}. JobChanged reports it about once a second while the job runs.
+      id s           the host's peer id
+      name s         its name
+      address s      its IP address, or ""
+      slots u        the number of slots leased
+      cores u        the number of cores of the machine
+      price t        its price per second
+      spent t        its cost over all attempts
+      cpu-milli x    the cores that the job uses there, times 1000; -1 if unknown or not running
+      memory-used x  the memory that the job uses there, in bytes; -1 if unknown or not running
+      run-us x       how long the program has run
 
     A task is a built-in program, described by its NAME.task file (see tasks/README.md). It is an
     a{sv}:

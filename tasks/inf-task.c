@@ -114,6 +114,20 @@ inf_task_progress (const InfTask *task, double fraction, const char *text)
 }
 
 /**
+ * inf_task_answer:
+ * @value: the result, as one short word
+ * @label: what @value is
+ *
+ * Prints an "@infinity answer" line on rank 0, which the client app shows as the job's result.
+ */
+void
+inf_task_answer (const InfTask *task, const char *value, const char *label)
+{
+  if (task->rank == 0)
+    printf ("@infinity answer %s %s\n", value, label);
+}
+
+/**
  * inf_task_summarize:
  *
  * Prints the one-line summary @text on rank 0: once as an "@infinity summary" line for Infinity to

@@ -25,4 +25,5 @@ int inf_task_finish (const InfTask *task, const InfTaskError *error);
 bool inf_task_agree (const InfTask *task, InfTaskError *error);
 double inf_task_elapsed_s (const InfTask *task);
 void inf_task_progress (const InfTask *task, double fraction, const char *text);
+void inf_task_answer (const InfTask *task, const char *value, const char *label);
 void inf_task_summarize (const InfTask *task, const char *text);

@@ -36,14 +36,14 @@ static bool
 write_sum (const InfTask *task, InfOutputFile *file, const mpz_t total,
            const InfIntegerOptions *options, uint64_t n_integers, InfTaskError *error)
 {
-  size_t n_digits = 0;
+  InfShortDecimal result = { .is_negative = mpz_sgn (total) < 0 };
 
   if (task->rank == 0)
     {
       char *text = mpz_get_str (NULL, 10, total);
       size_t size = strlen (text);
 
-      n_digits = size - (*text == '-');
+      inf_short_decimal_append (&result, text + result.is_negative, size - result.is_negative);
       text[size] = '\n'; /* replaces the NUL, which is not needed */
       if (inf_output_file_write (file, text, size + 1, error))
         inf_output_file_commit (file, error);
@@ -51,7 +51,7 @@ write_sum (const InfTask *task, InfOutputFile *file, const mpz_t total,
     }
   if (!inf_task_agree (task, error))
     return false;
-  inf_integer_task_summarize (task, options, "added", n_integers, n_digits);
+  inf_integer_task_summarize (task, options, "added", "Sum", n_integers, &result);
   return true;
 }
 

@@ -183,6 +183,8 @@ summarize (const InfTask *task, const InfFetcher *fetcher, const char *path)
   char text[256];
 
   MPI_Reduce (totals, all, 3, MPI_UINT64_T, MPI_SUM, 0, task->comm);
+  snprintf (text, sizeof text, "%" PRIu64, all[0]);
+  inf_task_answer (task, text, "Responses received");
   snprintf (text, sizeof text,
             "fetched %" PRIu64 " URL%s on %d rank%s in %.4f s: %" PRIu64 " bytes, %" PRIu64
             " failed, see %s",

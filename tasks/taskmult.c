@@ -59,15 +59,15 @@ static bool
 write_product (const InfTask *task, InfOutputFile *file, mpz_t value, size_t max_bits,
                const InfIntegerOptions *options, uint64_t n_integers, InfTaskError *error)
 {
-  size_t n_digits;
+  InfShortDecimal result;
 
   inf_task_progress (task, 0.5, "preparing the conversion to decimal");
-  inf_rank_decimal_write (task, value, max_bits, file, &n_digits, error);
+  inf_rank_decimal_write (task, value, max_bits, file, &result, error);
   if (task->rank == 0 && error->status == INF_TASK_OK)
     inf_output_file_commit (file, error);
   if (!inf_task_agree (task, error))
     return false;
-  inf_integer_task_summarize (task, options, "multiplied", n_integers, n_digits);
+  inf_integer_task_summarize (task, options, "multiplied", "Product", n_integers, &result);
   return true;
 }
 

@@ -140,7 +140,7 @@ static int
 run_show (char **arguments, GError **error)
 {
   g_autoptr (InfClient) client = NULL;
-  g_autoptr (GVariant) job = NULL, steps = NULL, costs = NULL;
+  g_autoptr (GVariant) job = NULL, steps = NULL, hosts = NULL;
   InfDBusJobs1 *jobs = open_jobs (&client, error);
 
   if (!jobs || !inf_dbus_jobs1_call_get_sync (jobs, arguments[0], &job, NULL, error))
@@ -150,9 +150,9 @@ run_show (char **arguments, GError **error)
     return INF_EXIT_SUCCESS;
   print_notice (job);
   steps = inf_job_report_steps (job);
-  costs = inf_job_report_costs (job);
+  hosts = inf_job_report_hosts (job);
   print_part (inf_job_step_columns, steps);
-  print_part (inf_job_cost_columns, costs);
+  print_part (inf_job_host_columns, hosts);
   return INF_EXIT_SUCCESS;
 }
 

@@ -60,6 +60,14 @@ format_attempt (GVariant *row)
   return attempt > 1 ? g_strdup_printf ("%u", attempt) : NULL;
 }
 
+static char *
+format_answer (GVariant *row)
+{
+  const char *answer = lookup_text (row, "answer"), *label = lookup_text (row, "answer-label");
+
+  return *label ? g_strdup_printf ("%s: %s", label, answer) : g_strdup (answer);
+}
+
 const InfColumn inf_job_columns[] = {
   { "id", "ID", INF_CELL_ID },
   { "name", "NAME", INF_CELL_TEXT },
@@ -89,6 +97,7 @@ const InfColumn inf_job_record_columns[] = {
   { "progress", "Progress", INF_CELL_PERCENT },
   { "progress-text", "Activity", INF_CELL_TEXT },
   { "summary", "Summary", INF_CELL_TEXT },
+  { "answer", "Answer", INF_CELL_TEXT, .format = format_answer },
   { "exit-status", "Exit status", INF_CELL_NUMBER, .format = format_exit_status },
   { "nodes", "Nodes", INF_CELL_NUMBER },
   { "hosts", "Hosts", INF_CELL_TEXT },
@@ -110,8 +119,12 @@ const InfColumn inf_job_step_columns[] = {
   { NULL },
 };
 
-const InfColumn inf_job_cost_columns[] = {
-  { "host", "HOST", INF_CELL_TEXT },
+const InfColumn inf_job_host_columns[] = {
+  { "name", "HOST", INF_CELL_TEXT },
+  { "address", "ADDRESS", INF_CELL_TEXT },
+  { "slots", "SLOTS", INF_CELL_NUMBER },
+  { "cpu-milli", "CORES USED", INF_CELL_MILLI },
+  { "memory-used", "MEMORY USED", INF_CELL_SIZE },
   { "spent", "SPENT", INF_CELL_CREDITS },
   { NULL },
 };
@@ -320,26 +333,51 @@ inf_job_report_steps (GVariant *job)
   return g_variant_ref_sink (g_variant_builder_end (&builder));
 }
 
+/* Returns: (transfer floating): @host without the measurements that are unknown */
+static GVariant *
+remove_unknown_usage (GVariant *host)
+{
+  static const char *const keys[] = { "cpu-milli", "memory-used" };
+  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (host);
+  gint64 value;
+
+  for (guint i = 0; i < G_N_ELEMENTS (keys); i++)
+    if (g_variant_lookup (host, keys[i], "x", &value) && value < 0)
+      g_variant_dict_remove (&dict, keys[i]);
+  return g_variant_dict_end (&dict);
+}
+
 /**
- * inf_job_report_costs:
+ * inf_job_report_hosts:
  *
- * Returns: (transfer full): the cost per host as rows for %inf_job_cost_columns, `aa{sv}`
+ * Returns: (transfer full): the job's hosts as rows for %inf_job_host_columns, `aa{sv}`. Hosts of
+ *   earlier attempts have only a name and a cost
  */
 GVariant *
-inf_job_report_costs (GVariant *job)
+inf_job_report_hosts (GVariant *job)
 {
+  g_autoptr (GVariant) usage = g_variant_lookup_value (job, "usage", G_VARIANT_TYPE ("aa{sv}"));
+  g_autoptr (GHashTable) listed = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
   g_autoptr (GVariant) costs = g_variant_lookup_value (job, "host-spent", G_VARIANT_TYPE ("a(st)"));
   gsize n_hosts = costs ? g_variant_n_children (costs) : 0;
   GVariantBuilder builder;
 
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
+  for (gsize i = 0; usage && i < g_variant_n_children (usage); i++)
+    {
+      g_autoptr (GVariant) host = g_variant_get_child_value (usage, i);
+
+      g_hash_table_add (listed, g_strdup (lookup_text (host, "name")));
+      g_variant_builder_add_value (&builder, remove_unknown_usage (host));
+    }
   for (gsize i = 0; i < n_hosts; i++)
     {
       const char *host;
       guint64 ucredits;
 
       g_variant_get_child (costs, i, "(&st)", &host, &ucredits);
-      g_variant_builder_add_parsed (&builder, "{'host': <%s>, 'spent': <%t>}", host, ucredits);
+      if (!g_hash_table_contains (listed, host))
+        g_variant_builder_add_parsed (&builder, "{'name': <%s>, 'spent': <%t>}", host, ucredits);
     }
   return g_variant_ref_sink (g_variant_builder_end (&builder));
 }

@@ -11,8 +11,8 @@ char *inf_job_report_time_limit (GVariant *plan);
 char *inf_job_report_plan (GVariant *plan);
 char *inf_job_report_end (GVariant *job, const char *printed);
 GVariant *inf_job_report_steps (GVariant *job);
-GVariant *inf_job_report_costs (GVariant *job);
+GVariant *inf_job_report_hosts (GVariant *job);
 
 extern const InfColumn inf_job_step_columns[];
-extern const InfColumn inf_job_cost_columns[];
+extern const InfColumn inf_job_host_columns[];
 void inf_job_report_skipped (GVariant *reply);

@@ -8,8 +8,9 @@
 #define READ_SIZE_BYTES 65536
 
 static GVariant *
-describe_past_lease (const InfPastLease *lease)
+describe_past_lease (InfNode *node, const InfPastLease *lease)
 {
+  g_autofree char *title = inf_task_catalog_dup_title (inf_node_get_tasks (node), lease->program);
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
 
   g_variant_dict_insert (&dict, "id", "s", lease->id);
@@ -17,6 +18,9 @@ describe_past_lease (const InfPastLease *lease)
   g_variant_dict_insert (&dict, "submitter", "s", lease->submitter);
   g_variant_dict_insert (&dict, "submitter-name", "s", lease->submitter_name);
   g_variant_dict_insert (&dict, "program", "s", lease->program);
+  g_variant_dict_insert (&dict, "title", "s", title);
+  g_variant_dict_insert (&dict, "progress", "d", -1.0);
+  g_variant_dict_insert (&dict, "progress-text", "s", "");
   g_variant_dict_insert (&dict, "slots", "u", lease->slots);
   g_variant_dict_insert (&dict, "state", "s", inf_host_lease_state_to_text (INF_HOST_LEASE_CLOSED));
   g_variant_dict_insert (&dict, "since-unix", "x", lease->since_unix_us);
@@ -181,7 +185,7 @@ handle_list_past_leases (InfDBusHost1 *skeleton, GDBusMethodInvocation *invocati
     }
   g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
   for (guint i = 0; i < leases->len; i++)
-    g_variant_builder_add_value (&builder, describe_past_lease (leases->pdata[i]));
+    g_variant_builder_add_value (&builder, describe_past_lease (node, leases->pdata[i]));
   inf_dbus_host1_complete_list_past_leases (skeleton, invocation, g_variant_builder_end (&builder));
   return TRUE;
 }

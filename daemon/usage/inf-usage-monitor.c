@@ -42,7 +42,9 @@ struct _InfUsageMonitor
   guint64 jobs_ticks; /* CPU time of all leases since startup */
   guint64 jobs_memory_bytes;
   gint64 measured_us;
-  GAsyncQueue *reading; /* gets the result of a pending /proc scan, or NULL */
+  GAsyncQueue *reading;            /* gets the result of a pending /proc scan, or NULL */
+  InfLinkCall *usage_request;      /* a submitter's request that waits for a scan, or NULL */
+  GCancellable *usage_cancellable; /* cancels that scan */
 
   InfSampleRing ring;
   Baseline minute;
@@ -71,9 +73,10 @@ update_usage (Usage *usage, const InfProcessTotal *total, gint64 now_us)
   guint64 more = more_than (total->cpu_ticks, usage->ticks);
 
   usage->memory_bytes = (gint64)total->memory_bytes;
-  if (usage->at_us > 0)
-    usage->cpu_milli = (gint64)((double)more * 1000 * G_USEC_PER_SEC
-                                / ((double)sysconf (_SC_CLK_TCK) * (double)passed_us));
+  if (passed_us < MIN_MEASURE_INTERVAL_US)
+    return;
+  usage->cpu_milli = (gint64)((double)more * 1000 * G_USEC_PER_SEC
+                              / ((double)sysconf (_SC_CLK_TCK) * (double)passed_us));
   usage->ticks = total->cpu_ticks;
   usage->at_us = now_us;
 }
@@ -87,6 +90,7 @@ usage_of (InfUsageMonitor *self, InfHostLease *lease)
     return usage;
   usage = g_new0 (Usage, 1);
   usage->cpu_milli = usage->memory_bytes = -1;
+  usage->at_us = g_get_monotonic_time ();
   g_hash_table_insert (self->usages, g_object_ref (lease), usage);
   return usage;
 }
@@ -119,37 +123,107 @@ read_processes (InfUsageMonitor *self)
   return tree;
 }
 
+/* Returns: (transfer full) (element-type InfHostLease): the leases that have processes */
+static GPtrArray *
+list_running_leases (InfUsageMonitor *self)
+{
+  GPtrArray *leases = self->host ? inf_host_service_list (self->host) : g_ptr_array_new ();
+
+  for (guint i = leases->len; i-- > 0;)
+    if (inf_host_lease_get_pid (leases->pdata[i]) == 0
+        || !inf_host_lease_holds_slots (leases->pdata[i]))
+      g_ptr_array_remove_index_fast (leases, i);
+  return leases;
+}
+
+static void
+update_usages (InfUsageMonitor *self, InfProcessTree *tree)
+{
+  g_autoptr (GPtrArray) leases = list_running_leases (self);
+
+  self->measured_us = g_get_monotonic_time ();
+  self->jobs_memory_bytes = 0;
+  for (guint i = 0; i < leases->len; i++)
+    {
+      Usage *usage = usage_of (self, leases->pdata[i]);
+      guint64 before = usage->ticks;
+      InfProcessTotal total;
+
+      inf_process_tree_sum (tree, inf_host_lease_get_pid (leases->pdata[i]), &total);
+      update_usage (usage, &total, self->measured_us);
+      self->jobs_ticks += more_than (usage->ticks, before);
+      self->jobs_memory_bytes += total.memory_bytes;
+    }
+}
+
+static gboolean
+needs_measuring (InfUsageMonitor *self)
+{
+  return !self->usage_request
+         && g_get_monotonic_time () - self->measured_us >= MIN_MEASURE_INTERVAL_US;
+}
+
 /* Measures the processes of all running leases. This takes a few milliseconds, so /proc is read
  * only if a lease is running. */
 static void
 measure_leases (InfUsageMonitor *self)
 {
-  g_autoptr (GPtrArray) leases = self->host ? inf_host_service_list (self->host) : NULL;
-  g_autoptr (InfProcessTree) tree = NULL;
-  gint64 now_us = g_get_monotonic_time ();
-
-  if (now_us - self->measured_us < MIN_MEASURE_INTERVAL_US)
+  if (!needs_measuring (self))
     return;
-  self->measured_us = now_us;
-  guint64 memory_bytes = 0;
-  for (guint i = 0; leases && i < leases->len; i++)
+  g_autoptr (GPtrArray) leases = list_running_leases (self);
+  g_autoptr (InfProcessTree) tree = leases->len > 0 ? read_processes (self) : NULL;
+  if (tree || leases->len == 0)
+    update_usages (self, tree);
+}
+
+static void
+return_usage (InfUsageMonitor *self, InfHostLease *lease, InfLinkCall *call)
+{
+  const Usage *usage = g_hash_table_lookup (self->usages, lease);
+  InfLeaseUsage reply = { usage ? usage->cpu_milli : -1, usage ? usage->memory_bytes : -1 };
+  g_autoptr (GBytes) bytes = inf_lease_usage_encode (&reply);
+
+  inf_link_call_return (call, bytes);
+}
+
+static void
+read_for_request_in_thread (GTask *task, gpointer source, gpointer task_data,
+                            GCancellable *cancellable)
+{
+  g_task_return_pointer (task, inf_process_tree_read ("/proc"),
+                         (GDestroyNotify)inf_process_tree_free);
+}
+
+static void
+on_read_for_request (GObject *lease, GAsyncResult *result, gpointer user_data)
+{
+  InfUsageMonitor *self = user_data;
+  g_autoptr (InfProcessTree) tree = g_task_propagate_pointer (G_TASK (result), NULL);
+
+  /* The task is cancelled when the node disconnects, and @self may have been freed since. */
+  if (g_cancellable_is_cancelled (g_task_get_cancellable (G_TASK (result))))
+    return;
+  g_clear_object (&self->usage_cancellable);
+  update_usages (self, tree);
+  return_usage (self, INF_HOST_LEASE (lease), g_steal_pointer (&self->usage_request));
+}
+
+/* Reads /proc without blocking the main loop, which also relays the job's traffic. One reading
+ * serves all leases, so other requests get the latest values. */
+static void
+on_usage_requested (InfHostLease *lease, InfLinkCall *call, gpointer user_data)
+{
+  InfUsageMonitor *self = user_data;
+
+  if (!needs_measuring (self) || inf_host_lease_get_state (lease) != INF_HOST_LEASE_RUNNING)
     {
-      gint64 pid = inf_host_lease_get_pid (leases->pdata[i]);
-      InfProcessTotal total;
-      if (pid == 0 || !inf_host_lease_holds_slots (leases->pdata[i]))
-        continue;
-      if (!tree)
-        tree = read_processes (self);
-      if (!tree)
-        return;
-      Usage *usage = usage_of (self, leases->pdata[i]);
-      guint64 before = usage->ticks;
-      inf_process_tree_sum (tree, pid, &total);
-      update_usage (usage, &total, now_us);
-      self->jobs_ticks += more_than (usage->ticks, before);
-      memory_bytes += total.memory_bytes;
+      return_usage (self, lease, call);
+      return;
     }
-  self->jobs_memory_bytes = memory_bytes;
+  self->usage_request = call;
+  self->usage_cancellable = g_cancellable_new ();
+  g_autoptr (GTask) task = g_task_new (lease, self->usage_cancellable, on_read_for_request, self);
+  g_task_run_in_thread (task, read_for_request_in_thread);
 }
 
 /* Returns the earnings of leases that are not closed yet, which the ledger does not include. */
@@ -319,6 +393,9 @@ on_lease_changed (InfHostService *host, InfHostLease *lease, gpointer user_data)
   InfUsageMonitor *self = user_data;
 
   record_lease (self, lease);
+  /* Start the first interval now, so that the first measurement already gives the CPU use. */
+  if (inf_host_lease_get_state (lease) == INF_HOST_LEASE_RUNNING)
+    usage_of (self, lease);
   if (!inf_host_lease_holds_slots (lease))
     g_hash_table_remove (self->usages, lease);
 }
@@ -342,7 +419,15 @@ inf_usage_monitor_set_host (InfUsageMonitor *resources, InfHostService *host)
 {
   g_clear_signal_handler (&resources->lease_handler, resources->host);
   g_hash_table_remove_all (resources->usages);
+  g_cancellable_cancel (resources->usage_cancellable);
+  g_clear_object (&resources->usage_cancellable);
+  if (resources->usage_request)
+    return_usage (resources, NULL, g_steal_pointer (&resources->usage_request));
+  if (resources->host)
+    inf_host_service_set_usage_func (resources->host, NULL, NULL);
   resources->host = host;
+  if (host)
+    inf_host_service_set_usage_func (host, on_usage_requested, resources);
   if (host)
     resources->lease_handler
         = g_signal_connect (host, "lease-changed", G_CALLBACK (on_lease_changed), resources);

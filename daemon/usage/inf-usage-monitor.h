@@ -10,7 +10,8 @@
  * InfUsageMonitor:
  *
  * Samples the CPU and memory use of the machine and of hosted jobs, and the earnings. It samples
- * once a minute for the history, and once a second while a client is subscribed.
+ * once a minute for the history, and once a second while a client is subscribed. It also
+ * reports the use of each running lease to its submitter.
  */
 typedef struct _InfUsageMonitor InfUsageMonitor;
 

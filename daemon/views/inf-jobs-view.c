@@ -51,6 +51,37 @@ text_or_empty (const char *text)
 }
 
 static GVariant *
+describe_usage (InfJob *job)
+{
+  g_autoptr (GPtrArray) hosts = inf_job_list_last_hosts (job);
+  gboolean is_running = inf_job_get_state (job) == INF_JOB_RUNNING;
+  gint64 running_us = g_get_real_time () - inf_job_get_step (job, INF_JOB_RUNNING)->began_unix_us;
+  GVariantBuilder builder;
+
+  g_variant_builder_init (&builder, G_VARIANT_TYPE ("aa{sv}"));
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+      g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
+      g_autofree char *id = inf_peer_id_to_text (&host->peer_id);
+
+      g_variant_dict_insert (&dict, "id", "s", id);
+      g_variant_dict_insert (&dict, "name", "s", host->name);
+      g_variant_dict_insert (&dict, "address", "s", text_or_empty (host->address));
+      g_variant_dict_insert (&dict, "slots", "u", host->slots);
+      g_variant_dict_insert (&dict, "cores", "u", host->cores);
+      g_variant_dict_insert (&dict, "price", "t", host->price_ucredits);
+      g_variant_dict_insert (&dict, "spent", "t",
+                             inf_job_get_spent_on_ucredits (job, &host->peer_id));
+      g_variant_dict_insert (&dict, "cpu-milli", "x", host->cpu_milli);
+      g_variant_dict_insert (&dict, "memory-used", "x", host->memory_used_bytes);
+      g_variant_dict_insert (&dict, "run-us", "x", is_running ? MAX (running_us, 0) : host->run_us);
+      g_variant_builder_add_value (&builder, g_variant_dict_end (&dict));
+    }
+  return g_variant_builder_end (&builder);
+}
+
+static GVariant *
 cause_or_none (GVariant *cause)
 {
   return cause ? cause : g_variant_new_array (G_VARIANT_TYPE ("{sv}"), NULL, 0);
@@ -99,10 +130,14 @@ inf_view_describe_job (InfNode *node, InfJob *job)
                          text_or_empty (inf_job_get_progress_text (job)));
   g_variant_dict_insert (&dict, "blocked", "b", inf_job_is_blocked (job));
   g_variant_dict_insert (&dict, "summary", "s", text_or_empty (inf_job_get_summary (job)));
+  g_variant_dict_insert (&dict, "answer", "s", text_or_empty (inf_job_get_answer (job)));
+  g_variant_dict_insert (&dict, "answer-label", "s",
+                         text_or_empty (inf_job_get_answer_label (job)));
   g_variant_dict_insert (&dict, "exit-status", "i", exit_status (job));
   g_variant_dict_insert (&dict, "nodes", "u",
                          spec->nodes > 0 ? spec->nodes : inf_job_get_hosts (job)->len);
   g_variant_dict_insert_value (&dict, "hosts", describe_hosts (job));
+  g_variant_dict_insert_value (&dict, "usage", describe_usage (job));
   g_variant_dict_insert_value (&dict, "host-spent", inf_job_describe_spent (job));
   g_variant_dict_insert (&dict, "spent", "t", inf_job_get_spent_ucredits (job));
   g_variant_dict_insert (&dict, "price", "t", inf_job_get_price_ucredits (job));

@@ -16,7 +16,9 @@ struct _InfHostLease
   char *submitter_name;
   char *open_mpi_version;
   InfHostLeaseState state;
-  char *end_reason; /* why this host ended the lease, or NULL */
+  char *end_reason;         /* why this host ended the lease, or NULL */
+  double progress_fraction; /* as reported by the submitter; -1 if unknown */
+  char *progress_text;      /* as reported by the submitter, or NULL */
 
   InfMeterHost *meter;
   GBytes *last_voucher;

@@ -53,6 +53,7 @@ inf_host_lease_finalize (GObject *object)
   g_free (self->submitter_name);
   g_free (self->open_mpi_version);
   g_free (self->end_reason);
+  g_free (self->progress_text);
   g_clear_pointer (&self->context, inf_job_context_unref);
   G_OBJECT_CLASS (inf_host_lease_parent_class)->finalize (object);
 }
@@ -72,6 +73,7 @@ inf_host_lease_init (InfHostLease *self)
 {
   self->cancellable = g_cancellable_new ();
   self->log_fd = -1;
+  self->progress_fraction = -1;
   self->channels = g_ptr_array_new_with_free_func (g_object_unref);
   self->stop_waiters = g_ptr_array_new_with_free_func (g_object_unref);
   inf_lease_prepare_init (&self->prepare);
@@ -139,6 +141,50 @@ const char *
 inf_host_lease_get_program (InfHostLease *lease)
 {
   return lease->prepare.program_name ? lease->prepare.program_name : "";
+}
+
+/**
+ * inf_host_lease_list_hosts:
+ *
+ * Returns: (transfer container) (element-type InfPeerId): all hosts of the job, starting with the
+ *   host of rank 0; empty before `lease.prepare`
+ */
+GPtrArray *
+inf_host_lease_list_hosts (InfHostLease *lease)
+{
+  GPtrArray *participants = lease->prepare.participants;
+  GPtrArray *hosts = g_ptr_array_new ();
+
+  for (guint i = 0; participants && i < participants->len; i++)
+    {
+      InfLeaseParticipant *each = participants->pdata[i];
+
+      if (each->index != INF_SANDBOX_LAUNCHER_INDEX)
+        g_ptr_array_add (hosts, &each->peer_id);
+    }
+  return hosts;
+}
+
+/* Returns the job's progress from 0 to 1, or -1 if it is unknown. */
+double
+inf_host_lease_get_progress (InfHostLease *lease)
+{
+  return lease->progress_fraction;
+}
+
+const char *
+inf_host_lease_get_progress_text (InfHostLease *lease)
+{
+  return lease->progress_text ? lease->progress_text : "";
+}
+
+/* Records the job's progress. It changes too often to emit `changed`. */
+void
+inf_host_lease_set_status (InfHostLease *lease, const InfLeaseStatus *status)
+{
+  lease->progress_fraction = status->progress;
+  g_free (lease->progress_text);
+  lease->progress_text = g_strdup (status->text);
 }
 
 guint64

@@ -35,6 +35,8 @@ struct _InfHostService
   gboolean is_removal_pending;
   InfLeaseApprovalFunc approve; /* NULL if no approval is needed */
   gpointer approve_data;
+  InfLeaseUsageFunc report_usage; /* NULL if leases are not measured */
+  gpointer report_usage_data;
   GHashTable *leases; /* lease id as GBytes → InfHostLease */
   GPtrArray *waiters; /* GTasks that finish when no lease is left */
   guint close_timer;
@@ -534,6 +536,28 @@ on_progress_request (InfLinkCall *call, gpointer user_data)
 }
 
 static void
+on_status (InfLinkCall *call, gpointer user_data)
+{
+  InfHostService *self = user_data;
+  g_auto (InfLeaseStatus) status = { 0 };
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_lease_status_decode (&status, inf_link_call_get_request (call), &error))
+    {
+      inf_link_call_return_error (call, error);
+      return;
+    }
+  InfHostLease *lease = find_for (self, call, status.lease_id);
+  if (!lease)
+    return;
+  inf_host_lease_set_status (lease, &status);
+  if (self->report_usage)
+    self->report_usage (lease, call, self->report_usage_data);
+  else
+    inf_host_lease_refuse (call, INF_ERROR_UNSUPPORTED, "this host does not measure its jobs");
+}
+
+static void
 on_stop (InfLinkCall *call, gpointer user_data)
 {
   g_auto (InfLeaseStop) stop = { 0 };
@@ -732,6 +756,7 @@ inf_host_service_new (InfJobContext *context)
     { INF_METHOD_SLOTS_WAIT, on_wait },
     { INF_METHOD_LEASE_NOTICE, on_notice },
     { INF_METHOD_HOST_PING, on_ping },
+    { INF_METHOD_JOB_STATUS, on_status },
   };
   InfHostService *self = g_object_new (INF_TYPE_HOST_SERVICE, NULL);
 
@@ -806,6 +831,15 @@ void
 inf_host_service_serve_request (InfHostService *service, InfLinkCall *call)
 {
   on_request (call, service);
+}
+
+/* @func: (nullable): measures a lease for its submitter */
+void
+inf_host_service_set_usage_func (InfHostService *service, InfLeaseUsageFunc func,
+                                 gpointer user_data)
+{
+  service->report_usage = func;
+  service->report_usage_data = user_data;
 }
 
 void

@@ -38,6 +38,15 @@ typedef gboolean (*InfLeaseApprovalFunc) (InfLinkCall *call, const InfLeaseReque
 void inf_host_service_set_approval_func (InfHostService *service, InfLeaseApprovalFunc func,
                                          gpointer user_data);
 void inf_host_service_serve_request (InfHostService *service, InfLinkCall *call);
+
+/**
+ * InfLeaseUsageFunc:
+ * @call: (transfer full): a `job.status` request, to be answered with the #InfLeaseUsage of @lease
+ */
+typedef void (*InfLeaseUsageFunc) (InfHostLease *lease, InfLinkCall *call, gpointer user_data);
+
+void inf_host_service_set_usage_func (InfHostService *service, InfLeaseUsageFunc func,
+                                      gpointer user_data);
 void inf_host_service_set_draining (InfHostService *service, gboolean is_draining);
 
 guint inf_host_service_get_slots_used (InfHostService *service);

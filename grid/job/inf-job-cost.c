@@ -69,6 +69,13 @@ sum_spent_on (GPtrArray *hosts, const InfPeerId *peer_id)
   return sum;
 }
 
+/* Returns the total paid to @peer_id in all attempts. */
+guint64
+inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id)
+{
+  return sum_spent_on (job->hosts, peer_id) + sum_spent_on (job->past_hosts, peer_id);
+}
+
 /**
  * inf_job_describe_spent:
  *
@@ -94,8 +101,7 @@ inf_job_describe_spent (const InfJob *job)
     {
       const InfJobHost *host = listed->pdata[i];
       g_variant_builder_add (&builder, "(st)", host->name,
-                             sum_spent_on (job->hosts, &host->peer_id)
-                                 + sum_spent_on (job->past_hosts, &host->peer_id));
+                             inf_job_get_spent_on_ucredits (job, &host->peer_id));
     }
   return g_variant_builder_end (&builder);
 }

@@ -96,6 +96,8 @@ typedef struct
  *   timeout; text: the progress; flag: the transfer is blocked on this node, and the text says why
  * @INF_JOB_EVENT_BLOCKED: text: why the current step is blocked, or %NULL if it no longer is
  * @INF_JOB_EVENT_SUMMARY: text: the program's one-line summary
+ * @INF_JOB_EVENT_ANSWER: text: the program's short result, then optionally a space and its label
+ * @INF_JOB_EVENT_USAGE: host, cpu_milli, memory_bytes: the resources that the program uses there
  * @INF_JOB_EVENT_SPENT: host, ucredits: the total paid to the host in this attempt
  * @INF_JOB_EVENT_HOST_DEAD: host, text: how the death was detected, or %NULL
  * @INF_JOB_EVENT_LINK_LOST: host, text: as above, but the host may still be running
@@ -142,6 +144,8 @@ typedef enum
   INF_JOB_EVENT_TRANSFER_PROGRESS,
   INF_JOB_EVENT_BLOCKED,
   INF_JOB_EVENT_SUMMARY,
+  INF_JOB_EVENT_ANSWER,
+  INF_JOB_EVENT_USAGE,
   INF_JOB_EVENT_SPENT,
   INF_JOB_EVENT_HOST_DEAD,
   INF_JOB_EVENT_LINK_LOST,
@@ -173,6 +177,8 @@ typedef enum
  * @cause: (nullable): the machine-readable reason; see inf_job_get_cause()
  * @status: a wait status, as from waitpid()
  * @fraction: 0 to 1
+ * @cpu_milli: cores times 1000, or -1 if unknown
+ * @memory_bytes: -1 if unknown
  * @flag: depends on @type
  *
  * The caller owns all fields. The job copies those that it needs.
@@ -190,6 +196,8 @@ typedef struct
   guint64 ucredits;
   int status;
   double fraction;
+  gint64 cpu_milli;
+  gint64 memory_bytes;
   gboolean flag;
 } InfJobEvent;
 

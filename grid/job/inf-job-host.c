@@ -19,6 +19,7 @@ inf_job_host_new (const InfPeerId *peer_id, const char *name, guint slots, guint
   host->peer_id = *peer_id;
   host->name = g_strdup (name);
   host->slots = slots;
+  host->cpu_milli = host->memory_used_bytes = -1;
   host->price_ucredits = price_ucredits;
   return host;
 }
@@ -37,6 +38,7 @@ inf_job_host_unref (InfJobHost *host)
     return;
   g_free (host->name);
   g_free (host->note);
+  g_free (host->address);
   g_free (host);
 }
 
@@ -48,11 +50,12 @@ inf_job_host_unref (InfJobHost *host)
 GVariant *
 inf_job_host_to_variant (const InfJobHost *host)
 {
-  return g_variant_new ("(@aysuuty@aybbtuus)", inf_peer_id_to_variant (&host->peer_id), host->name,
-                        host->index, host->slots, host->price_ucredits, (guint8)host->lease,
-                        inf_wire_variant_from_data (host->lease_id, sizeof host->lease_id),
-                        host->is_lost, host->is_dead, host->spent_ucredits, host->attempt,
-                        host->round, host->note ? host->note : "");
+  return g_variant_new (
+      "(@aysuuty@aybbtuussux)", inf_peer_id_to_variant (&host->peer_id), host->name, host->index,
+      host->slots, host->price_ucredits, (guint8)host->lease,
+      inf_wire_variant_from_data (host->lease_id, sizeof host->lease_id), host->is_lost,
+      host->is_dead, host->spent_ucredits, host->attempt, host->round, host->note ? host->note : "",
+      host->address ? host->address : "", host->cores, host->run_us);
 }
 
 /**
@@ -71,9 +74,10 @@ inf_job_host_from_variant (GVariant *value)
   guint8 lease;
   gsize size;
 
-  g_variant_get (value, "(@aysuuty@aybbtuu&s)", &peer_id, &host->name, &host->index, &host->slots,
-                 &host->price_ucredits, &lease, &lease_id, &host->is_lost, &host->is_dead,
-                 &host->spent_ucredits, &host->attempt, &host->round, &note);
+  g_variant_get (value, "(@aysuuty@aybbtuu&ssux)", &peer_id, &host->name, &host->index,
+                 &host->slots, &host->price_ucredits, &lease, &lease_id, &host->is_lost,
+                 &host->is_dead, &host->spent_ucredits, &host->attempt, &host->round, &note,
+                 &host->address, &host->cores, &host->run_us);
   const void *id = g_variant_get_fixed_array (lease_id, &size, 1);
   if (!inf_peer_id_from_variant (peer_id, &host->peer_id) || size != sizeof host->lease_id
       || lease > INF_JOB_LEASE_CLOSED)

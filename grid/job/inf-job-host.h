@@ -6,8 +6,8 @@
 #include <glib.h>
 
 /* The GVariant type of a saved #InfJobHost: peer id, name, index, slots, price, lease state,
- * lease id, is_lost, is_dead, credits spent, attempt, round, note. */
-#define INF_JOB_HOST_TYPE "(aysuutyaybbtuus)"
+ * lease id, is_lost, is_dead, credits spent, attempt, round, note, address, cores, running time. */
+#define INF_JOB_HOST_TYPE "(aysuutyaybbtuussux)"
 
 /**
  * InfJobLease:
@@ -40,6 +40,11 @@ typedef enum
  * @round: the number of the plan that chose the host; a job gets a new plan after each refusal or
  *   retry
  * @note: (nullable): a problem with this host, such as a refusal or an unconfirmed final payment
+ * @address: (nullable): the host's IP address when it was chosen
+ * @cores: the number of cores of the machine
+ * @run_us: how long the program ran; 0 until it has ended
+ * @cpu_milli: the number of cores that the job uses, times 1000; -1 if unknown; not saved
+ * @memory_used_bytes: the memory that the job uses; -1 if unknown; not saved
  * @is_ready: whether the host has replied in the job's current state; not saved
  *
  * A host in one attempt of a job. Only the state machine modifies it.
@@ -59,6 +64,11 @@ typedef struct
   guint attempt;
   guint round;
   char *note;
+  char *address;
+  guint cores;
+  gint64 run_us;
+  gint64 cpu_milli;
+  gint64 memory_used_bytes;
   gboolean is_ready;
 
   /*< private >*/

@@ -50,6 +50,8 @@ add_planned_host (InfJob *job, const InfJobHost *planned)
   InfJobHost *host = inf_job_host_new (&planned->peer_id, planned->name, planned->slots,
                                        planned->price_ucredits);
 
+  host->address = g_strdup (planned->address);
+  host->cores = planned->cores;
   host->index = job->hosts->len + 2;
   host->attempt = job->attempt;
   host->round = job->round;

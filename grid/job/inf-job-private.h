@@ -57,6 +57,8 @@ struct _InfJob
   char *step_status;   /* transfer progress, or why the job is blocked; not saved */
   gboolean is_blocked; /* step_status says why the job is blocked */
   char *summary;
+  char *answer;
+  char *answer_label;
   guint64 worst_case_ucredits;
   int exit_status;
   char *log_path;

@@ -49,6 +49,7 @@ inf_job_alloc (const guint8 id[INF_JOB_ID_SIZE_BYTES], const char *name, InfJobS
   job->spec = inf_job_spec_ref (spec);
   job->attempt = 1;
   job->exit_status = -1;
+  job->progress = -1;
   job->deadline_us = G_MAXINT64;
   job->hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_host_unref);
   job->past_hosts = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_job_host_unref);
@@ -82,6 +83,8 @@ inf_job_unref (InfJob *job)
   g_free (job->progress_text);
   g_free (job->step_status);
   g_free (job->summary);
+  g_free (job->answer);
+  g_free (job->answer_label);
   g_free (job->log_path);
   g_free (job->copied_to);
   g_free (job->notice);
@@ -277,6 +280,31 @@ inf_job_get_past_hosts (const InfJob *job)
 }
 
 /**
+ * inf_job_list_last_hosts:
+ *
+ * Returns: (transfer container) (element-type InfJobHost): the current hosts, or those of the
+ *   previous attempt if the current attempt has none
+ */
+GPtrArray *
+inf_job_list_last_hosts (const InfJob *job)
+{
+  GPtrArray *hosts = g_ptr_array_new ();
+
+  g_ptr_array_extend (hosts, job->hosts, NULL, NULL);
+  for (guint i = 0; job->hosts->len == 0 && i < job->past_hosts->len; i++)
+    {
+      InfJobHost *host = job->past_hosts->pdata[i];
+
+      if (host->attempt == job->attempt)
+        break;
+      if (hosts->len > 0 && ((InfJobHost *)hosts->pdata[0])->round != host->round)
+        g_ptr_array_set_size (hosts, 0);
+      g_ptr_array_add (hosts, host);
+    }
+  return hosts;
+}
+
+/**
  * inf_job_get_host:
  *
  * Returns: (transfer none) (nullable): the host with @peer_id among the job's current hosts
@@ -328,6 +356,7 @@ inf_job_get_exit_status (const InfJob *job)
   return job->exit_status;
 }
 
+/* Returns the progress from 0 to 1, or -1 if the program has reported none. */
 double
 inf_job_get_progress (const InfJob *job)
 {
@@ -357,6 +386,20 @@ const char *
 inf_job_get_summary (const InfJob *job)
 {
   return job->summary;
+}
+
+/* Returns: (nullable): the short result that the program reported, such as a number */
+const char *
+inf_job_get_answer (const InfJob *job)
+{
+  return job->answer;
+}
+
+/* Returns: (nullable): the description of inf_job_get_answer() */
+const char *
+inf_job_get_answer_label (const InfJob *job)
+{
+  return job->answer_label;
 }
 
 void
@@ -541,8 +584,9 @@ inf_job_to_variant (const InfJob *job)
                          or_empty (job->reason), (guint32)job->problem_code,
                          or_empty (job->problem), job->is_stopping, job->is_metered,
                          job->has_failed_exit);
-  g_variant_builder_add (&builder, "(dss)", job->progress, or_empty (job->progress_text),
-                         or_empty (job->summary));
+  g_variant_builder_add (&builder, "(dssss)", job->progress, or_empty (job->progress_text),
+                         or_empty (job->summary), or_empty (job->answer),
+                         or_empty (job->answer_label));
   g_variant_builder_add (&builder, "(tis)", job->worst_case_ucredits, (gint32)job->exit_status,
                          or_empty (job->log_path));
   return g_variant_builder_end (&builder);
@@ -616,13 +660,15 @@ read_ending (GVariant *value, InfJob *job)
 static void
 read_output (GVariant *progress, GVariant *rest, InfJob *job)
 {
-  const char *text, *summary, *log_path;
+  const char *text, *summary, *answer, *label, *log_path;
   gint32 exit_status;
 
-  g_variant_get (progress, "(d&s&s)", &job->progress, &text, &summary);
+  g_variant_get (progress, "(d&s&s&s&s)", &job->progress, &text, &summary, &answer, &label);
   g_variant_get (rest, "(ti&s)", &job->worst_case_ucredits, &exit_status, &log_path);
   job->progress_text = or_null (text);
   job->summary = or_null (summary);
+  job->answer = or_null (answer);
+  job->answer_label = or_null (label);
   job->exit_status = exit_status;
   job->log_path = or_null (log_path);
 }
@@ -658,7 +704,7 @@ inf_job_from_variant (GVariant *value, InfJobSpec *spec, GError **error)
     {
       g_variant_get (value,
                      "(@aysyuuuxx@a(xx)@a" INF_JOB_HOST_TYPE "@a" INF_JOB_HOST_TYPE
-                     "@aay@(yususbbb)@(dss)@(tis))",
+                     "@aay@(yususbbb)@(dssss)@(tis))",
                      NULL, NULL, &state, &job->attempt, &job->round, &job->refusals,
                      &job->submitted_unix_us, &job->ended_unix_us, &steps, &hosts, &past, &excluded,
                      &ending, &progress, &rest);

@@ -14,12 +14,26 @@
 #define MAX_PAST_HOSTS 512
 #define MAX_STEP_STATUS_BYTES 256
 
+static void
+record_end_of_run (InfJob *job, gint64 unix_us)
+{
+  for (guint i = 0; i < job->hosts->len; i++)
+    {
+      InfJobHost *host = job->hosts->pdata[i];
+
+      host->run_us = MAX (unix_us - job->steps[INF_JOB_RUNNING].began_unix_us, 0);
+      host->cpu_milli = host->memory_used_bytes = -1;
+    }
+}
+
 /* Enters @state and sets its deadline to @timeout_us from now. */
 void
 inf_job_transition_enter (InfJobTransition *transition, InfJobState state, gint64 timeout_us)
 {
   InfJob *job = transition->job;
 
+  if (job->state == INF_JOB_RUNNING)
+    record_end_of_run (job, transition->unix_us);
   if (job->state < INF_JOB_N_STEPS)
     job->steps[job->state].ended_unix_us = transition->unix_us;
   job->state = state;
@@ -129,9 +143,11 @@ inf_job_transition_begin_round (InfJobTransition *transition)
   job->outcome = INF_JOB_OUTCOME_NONE;
   job->is_stopping = job->is_metered = job->has_failed_exit = FALSE;
   job->exit_status = -1;
-  job->progress = 0;
+  job->progress = -1;
   g_clear_pointer (&job->progress_text, g_free);
   g_clear_pointer (&job->summary, g_free);
+  g_clear_pointer (&job->answer, g_free);
+  g_clear_pointer (&job->answer_label, g_free);
   g_clear_pointer (&job->notice, g_free);
   inf_job_set_reason (job, INF_ERROR_FAILED, NULL, NULL);
   inf_job_transition_enter (transition, INF_JOB_PLANNING, PLAN_TIMEOUT_US);

@@ -2,6 +2,8 @@
 
 #include "grid/job/inf-job-text.h"
 
+#include <string.h>
+
 /* The state machine of a job. It does no I/O: it takes events and the current time, and returns
  * actions and the next deadline.
  *
@@ -409,12 +411,31 @@ node_failed (InfJobTransition *transition, const char *text)
 }
 
 static void
+record_answer (InfJob *job, const char *text)
+{
+  g_autofree char *line = inf_job_text_clean (text, -1, MAX_PROGRESS_BYTES);
+  const char *space = strchr (line, ' ');
+
+  g_free (job->answer);
+  g_free (job->answer_label);
+  job->answer = space ? g_strndup (line, (gsize)(space - line)) : g_strdup (line);
+  job->answer_label = space ? g_strchug (g_strdup (space)) : NULL;
+}
+
+static void
 record_status (InfJob *job, const InfJobEvent *event)
 {
   InfJobHost *host = event->host ? inf_job_get_host (job, event->host) : NULL;
 
   if (event->type == INF_JOB_EVENT_SPENT && host && job->is_metered)
     host->spent_ucredits = MAX (host->spent_ucredits, event->ucredits);
+  if (event->type == INF_JOB_EVENT_USAGE && host && job->state == INF_JOB_RUNNING)
+    {
+      host->cpu_milli = event->cpu_milli;
+      host->memory_used_bytes = event->memory_bytes;
+    }
+  if (event->type == INF_JOB_EVENT_ANSWER && event->text)
+    record_answer (job, event->text);
   if (event->type == INF_JOB_EVENT_SUMMARY && event->text)
     {
       g_free (job->summary);
@@ -422,7 +443,8 @@ record_status (InfJob *job, const InfJobEvent *event)
     }
   if (event->type != INF_JOB_EVENT_PROGRESS)
     return;
-  if (job->state == INF_JOB_RUNNING && event->fraction >= 0 && event->fraction <= 1)
+  if ((job->state == INF_JOB_LAUNCHING || job->state == INF_JOB_RUNNING) && event->fraction >= 0
+      && event->fraction <= 1)
     job->progress = event->fraction;
   g_free (job->progress_text);
   job->progress_text

@@ -9,10 +9,10 @@
 
 /* The stored form of a job: id, name, state, attempt, round, refusals, submission time, end
  * time; steps (began, ended); hosts; past hosts; excluded peers; (outcome, code, reason, problem
- * code, problem, stopping, metered, failed exit); (progress, text, summary); (worst-case cost,
- * exit status, log path). */
+ * code, problem, stopping, metered, failed exit); (progress, text, summary, answer, label);
+ * (worst-case cost, exit status, log path). */
 #define INF_JOB_TYPE                                                                               \
-  "(aysyuuuxxa(xx)a" INF_JOB_HOST_TYPE "a" INF_JOB_HOST_TYPE "aay(yususbbb)(dss)(tis))"
+  "(aysyuuuxxa(xx)a" INF_JOB_HOST_TYPE "a" INF_JOB_HOST_TYPE "aay(yususbbb)(dssss)(tis))"
 
 /**
  * InfJobState:
@@ -78,6 +78,7 @@ const InfJobStep *inf_job_get_step (const InfJob *job, InfJobState step);
 
 GPtrArray *inf_job_get_hosts (const InfJob *job);
 GPtrArray *inf_job_get_past_hosts (const InfJob *job);
+GPtrArray *inf_job_list_last_hosts (const InfJob *job);
 InfJobHost *inf_job_get_host (const InfJob *job, const InfPeerId *peer_id);
 void inf_job_set_paid (InfJob *job, guint round, const InfPeerId *peer_id, guint64 ucredits);
 GPtrArray *inf_job_get_excluded (const InfJob *job);
@@ -95,7 +96,10 @@ double inf_job_get_progress (const InfJob *job);
 const char *inf_job_get_progress_text (const InfJob *job);
 gboolean inf_job_is_blocked (const InfJob *job);
 const char *inf_job_get_summary (const InfJob *job);
+const char *inf_job_get_answer (const InfJob *job);
+const char *inf_job_get_answer_label (const InfJob *job);
 guint64 inf_job_get_spent_ucredits (const InfJob *job);
+guint64 inf_job_get_spent_on_ucredits (const InfJob *job, const InfPeerId *peer_id);
 GVariant *inf_job_describe_spent (const InfJob *job);
 guint64 inf_job_get_worst_case_ucredits (const InfJob *job);
 guint64 inf_job_get_price_ucredits (const InfJob *job);

@@ -6,12 +6,13 @@
 #include <math.h>
 #include <string.h>
 
-/* Splits a job's output into lines and recognizes progress and summary lines. The output is
- * untrusted: it may have endless lines, invalid UTF-8 or malformed values. A malformed progress
- * or summary line is treated as plain output. */
+/* Splits a job's output into lines and recognizes report lines. The output is
+ * untrusted: it may have endless lines, invalid UTF-8 or malformed values. A malformed
+ * report line is treated as plain output. */
 
 #define PROGRESS_WORD "progress "
 #define SUMMARY_WORD "summary "
+#define ANSWER_WORD "answer "
 
 struct _InfProgressParser
 {
@@ -95,6 +96,16 @@ try_special (InfProgressParser *parser, const char *text)
   if (skip_word (&text, SUMMARY_WORD))
     {
       report_special (parser, INF_PROGRESS_SUMMARY, 0, text);
+      return TRUE;
+    }
+  if (skip_word (&text, ANSWER_WORD))
+    {
+      gsize length = strcspn (text, " ");
+
+      /* Don't truncate a long value, because the result would be a wrong answer. */
+      if (length == 0 || length > INF_PROGRESS_ANSWER_MAX_BYTES)
+        return FALSE;
+      report_special (parser, INF_PROGRESS_ANSWER, 0, text);
       return TRUE;
     }
   if (skip_word (&text, PROGRESS_WORD) && parse_fraction (text, &fraction, &rest))

@@ -4,18 +4,21 @@
 
 #define INF_PROGRESS_LINE_MAX_BYTES 4096
 #define INF_PROGRESS_TEXT_MAX_BYTES 256
+#define INF_PROGRESS_ANSWER_MAX_BYTES 64
 
 /**
  * InfProgressKind:
  * @INF_PROGRESS_PLAIN: any line of output
  * @INF_PROGRESS_STEP: `@infinity progress FRACTION TEXT…`
  * @INF_PROGRESS_SUMMARY: `@infinity summary TEXT…`
+ * @INF_PROGRESS_ANSWER: `@infinity answer VALUE LABEL…`
  */
 typedef enum
 {
   INF_PROGRESS_PLAIN,
   INF_PROGRESS_STEP,
   INF_PROGRESS_SUMMARY,
+  INF_PROGRESS_ANSWER,
 } InfProgressKind;
 
 /**

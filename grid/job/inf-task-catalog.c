@@ -104,6 +104,20 @@ inf_task_catalog_get_checkpoint_files (const InfTaskCatalog *catalog, const char
   return form ? inf_task_form_get_checkpoint_files (form) : "";
 }
 
+/* Returns: (transfer full): the task's display name in English, or @name if there is no such task
+ */
+char *
+inf_task_catalog_dup_title (const InfTaskCatalog *catalog, const char *name)
+{
+  g_autoptr (GVariant) task
+      = find_form (catalog, name) ? inf_task_catalog_describe_task (catalog, name) : NULL;
+  const char *title = name;
+
+  if (task)
+    g_variant_lookup (task, "title", "&s", &title);
+  return g_strdup (title);
+}
+
 /* Returns whether the task exists and needs internet access. */
 gboolean
 inf_task_catalog_uses_internet (const InfTaskCatalog *catalog, const char *name)

@@ -30,6 +30,7 @@
 
 /* These methods make no commitments, so their replies do not wait for state to be saved to disk. */
 #define INF_METHOD_SLOTS_WAIT "slots.wait" /* InfSlotReservation → InfSlotOffer */
+#define INF_METHOD_JOB_STATUS "job.status" /* InfLeaseStatus → InfLeaseUsage */
 #define INF_METHOD_HOST_PING "host.ping"   /* host to host; no payload */
 
 /* How long a submitter waits for the reply to lease.check. The host's pings time out sooner, so
@@ -59,6 +60,8 @@
 #define INF_KIND_LEASE_CHECKED 120
 #define INF_KIND_SLOT_RESERVATION 230
 #define INF_KIND_SLOT_OFFER 231
+#define INF_KIND_LEASE_STATUS 232
+#define INF_KIND_LEASE_USAGE 233
 
 /* The names of the services for which a byte stream (channel) can be opened to a host. Each is
  * annotated with the header that opens it. */

@@ -2,11 +2,14 @@
 
 #include "grid/job/inf-job-name.h"
 #include "grid/job/inf-job-text.h"
+#include "grid/job/inf-progress-line.h"
 #include "grid/lease/inf-message-private.h"
 
 #define PAYLOAD_TYPE "(ayay)"
 #define PAID_TYPE "(tx)"
 #define PROGRESS_TYPE "(ttt)"
+#define STATUS_TYPE "(ayds)"
+#define USAGE_TYPE "(xx)"
 #define CHECKED_TYPE "(ays)"
 #define STOP_TYPE "(ays)"
 #define STOPPED_TYPE "(ayays)"
@@ -14,6 +17,9 @@
 #define REF_TYPE "(ay)"
 #define SMALL_SIZE_BYTES 4096
 #define MAX_CHECK_REASON_BYTES 500
+/* No host reaches these limits. They keep sums over all hosts from overflowing. */
+#define MAX_CPU_MILLI ((gint64)1000 << 16)
+#define MAX_MEMORY_BYTES ((gint64)1 << 50)
 
 static GVariant *
 id_to_variant (const guint8 lease_id[INF_LEASE_ID_SIZE_BYTES])
@@ -176,6 +182,78 @@ inf_lease_progress_decode (InfLeaseProgress *progress, GBytes *bytes, GError **e
       || found.rate > G_MAXINT64)
     return inf_message_invalid (error, "transfer size or rate is out of range");
   *progress = found;
+  return TRUE;
+}
+
+void
+inf_lease_status_clear (InfLeaseStatus *status)
+{
+  g_clear_pointer (&status->text, g_free);
+}
+
+GBytes *
+inf_lease_status_encode (const InfLeaseStatus *status)
+{
+  return inf_wire_encode (
+      INF_KIND_LEASE_STATUS,
+      g_variant_new ("(@ayds)", id_to_variant (status->lease_id), status->progress, status->text));
+}
+
+/**
+ * inf_lease_status_decode:
+ * @status: (out caller-allocates): free with inf_lease_status_clear(); unchanged on failure
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
+ *
+ * Decodes untrusted bytes and sanitizes the text to one short, printable line.
+ */
+gboolean
+inf_lease_status_decode (InfLeaseStatus *status, GBytes *bytes, GError **error)
+{
+  g_autoptr (GVariant) body = inf_wire_decode (
+      bytes, INF_KIND_LEASE_STATUS, G_VARIANT_TYPE (STATUS_TYPE), SMALL_SIZE_BYTES, error);
+  g_autoptr (GVariant) id = NULL;
+  double progress;
+  const char *text;
+
+  if (!body)
+    return FALSE;
+  g_variant_get (body, "(@ayd&s)", &id, &progress, &text);
+  if (!(progress >= -1 && progress <= 1))
+    return inf_message_invalid (error, "progress is out of range");
+  if (!inf_message_get_fixed (id, status->lease_id, sizeof status->lease_id, "lease id", error))
+    return FALSE;
+  status->progress = progress < 0 ? -1 : progress;
+  status->text = inf_job_text_clean (text, -1, INF_PROGRESS_TEXT_MAX_BYTES);
+  return TRUE;
+}
+
+GBytes *
+inf_lease_usage_encode (const InfLeaseUsage *usage)
+{
+  return inf_wire_encode (INF_KIND_LEASE_USAGE,
+                          g_variant_new (USAGE_TYPE, usage->cpu_milli, usage->memory_bytes));
+}
+
+/**
+ * inf_lease_usage_decode:
+ * @usage: (out caller-allocates): the decoded message; unchanged on failure
+ * @bytes: the untrusted data to decode
+ * @error: #INF_ERROR_INVALID or #INF_ERROR_TOO_LARGE
+ */
+gboolean
+inf_lease_usage_decode (InfLeaseUsage *usage, GBytes *bytes, GError **error)
+{
+  g_autoptr (GVariant) body = inf_wire_decode (
+      bytes, INF_KIND_LEASE_USAGE, G_VARIANT_TYPE (USAGE_TYPE), SMALL_SIZE_BYTES, error);
+  InfLeaseUsage found;
+
+  if (!body)
+    return FALSE;
+  g_variant_get (body, USAGE_TYPE, &found.cpu_milli, &found.memory_bytes);
+  if (found.cpu_milli < -1 || found.cpu_milli > MAX_CPU_MILLI || found.memory_bytes < -1
+      || found.memory_bytes > MAX_MEMORY_BYTES)
+    return inf_message_invalid (error, "processor or memory use is out of range");
+  *usage = found;
   return TRUE;
 }
 

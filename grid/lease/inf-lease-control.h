@@ -96,6 +96,34 @@ typedef struct
   guint64 rate;
 } InfLeaseProgress;
 
+/**
+ * InfLeaseStatus:
+ * @progress: the program's progress from 0 to 1, or -1 if it reports none
+ * @text: the program's progress message, or ""
+ *
+ * The body of `job.status`, which the submitter sends to each host once a second while the program
+ * runs. Only the submitter sees the output of all ranks.
+ */
+typedef struct
+{
+  guint8 lease_id[INF_LEASE_ID_SIZE_BYTES];
+  double progress;
+  char *text;
+} InfLeaseStatus;
+
+/**
+ * InfLeaseUsage:
+ * @cpu_milli: the number of cores in use, times 1000; -1 if unknown
+ * @memory_bytes: the memory in use; -1 if unknown
+ *
+ * The reply to `job.status`: the resources that the lease's processes use.
+ */
+typedef struct
+{
+  gint64 cpu_milli;
+  gint64 memory_bytes;
+} InfLeaseUsage;
+
 /* The most bytes of a file that one `lease.browse` request returns. */
 #define INF_LEASE_BROWSE_MAX_BYTES (1024 * 1024)
 
@@ -126,6 +154,13 @@ gboolean inf_lease_paid_decode (InfLeasePaid *paid, GBytes *bytes, GError **erro
 GBytes *inf_lease_progress_encode (const InfLeaseProgress *progress);
 gboolean inf_lease_progress_decode (InfLeaseProgress *progress, GBytes *bytes, GError **error);
 
+void inf_lease_status_clear (InfLeaseStatus *status);
+GBytes *inf_lease_status_encode (const InfLeaseStatus *status);
+gboolean inf_lease_status_decode (InfLeaseStatus *status, GBytes *bytes, GError **error);
+
+GBytes *inf_lease_usage_encode (const InfLeaseUsage *usage);
+gboolean inf_lease_usage_decode (InfLeaseUsage *usage, GBytes *bytes, GError **error);
+
 void inf_lease_stop_init (InfLeaseStop *stop);
 void inf_lease_stop_clear (InfLeaseStop *stop);
 GBytes *inf_lease_stop_encode (const InfLeaseStop *stop);
@@ -146,5 +181,6 @@ gboolean inf_lease_browse_decode (InfLeaseBrowse *browse, GBytes *bytes, GError 
 
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseBrowse, inf_lease_browse_clear)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeasePayload, inf_lease_payload_clear)
+G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseStatus, inf_lease_status_clear)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseStop, inf_lease_stop_clear)
 G_DEFINE_AUTO_CLEANUP_CLEAR_FUNC (InfLeaseStopped, inf_lease_stopped_clear)

@@ -12,9 +12,11 @@ struct _InfJobNotifier
   InfJobChange pending;
   InfJobState announced_state;
 
-  /* The latest progress and summary texts, or NULL once they have been passed to the job. */
+  /* The latest progress, summary and answer texts, or NULL once they have been passed to the job.
+   */
   char *step;
   char *summary;
+  char *answer;
   double fraction;
 };
 
@@ -39,6 +41,7 @@ inf_job_notifier_free (InfJobNotifier *notifier)
   inf_job_notifier_pause (notifier);
   g_free (notifier->step);
   g_free (notifier->summary);
+  g_free (notifier->answer);
   g_free (notifier);
 }
 
@@ -93,13 +96,15 @@ inf_job_notifier_add (InfJobNotifier *notifier, InfJobChange kind)
 /**
  * inf_job_notifier_add_line:
  *
- * Records a progress or summary line that the program printed. Only the last line of each kind in a
+ * Records a report line that the program printed. Only the last line of each kind in a
  * rate limit interval is passed to the job.
  */
 void
 inf_job_notifier_add_line (InfJobNotifier *notifier, const InfProgressLine *line)
 {
-  char **text = line->kind == INF_PROGRESS_STEP ? &notifier->step : &notifier->summary;
+  char **text = line->kind == INF_PROGRESS_STEP     ? &notifier->step
+                : line->kind == INF_PROGRESS_ANSWER ? &notifier->answer
+                                                    : &notifier->summary;
 
   if (line->kind == INF_PROGRESS_PLAIN)
     return;
@@ -114,7 +119,7 @@ inf_job_notifier_add_line (InfJobNotifier *notifier, const InfProgressLine *line
 /**
  * inf_job_notifier_flush_lines:
  *
- * Passes the pending progress and summary to the job. Call this before reporting the program's
+ * Passes the pending report lines to the job. Call this before reporting the program's
  * exit.
  */
 void
@@ -122,6 +127,7 @@ inf_job_notifier_flush_lines (InfJobNotifier *notifier)
 {
   g_autofree char *step = g_steal_pointer (&notifier->step);
   g_autofree char *summary = g_steal_pointer (&notifier->summary);
+  g_autofree char *answer = g_steal_pointer (&notifier->answer);
   InfJobEvent progress
       = { .type = INF_JOB_EVENT_PROGRESS, .text = step, .fraction = notifier->fraction };
   InfJobEvent end = { .type = INF_JOB_EVENT_SUMMARY, .text = summary };
@@ -130,6 +136,9 @@ inf_job_notifier_flush_lines (InfJobNotifier *notifier)
     notifier->funcs->handle (notifier->owner, &progress);
   if (summary)
     notifier->funcs->handle (notifier->owner, &end);
+  if (answer)
+    notifier->funcs->handle (notifier->owner,
+                             &(InfJobEvent){ .type = INF_JOB_EVENT_ANSWER, .text = answer });
 }
 
 /**

@@ -20,7 +20,7 @@ typedef enum
 /**
  * InfJobNotifierFuncs:
  * @announce: notifies the listeners
- * @handle: passes a progress or summary event to the job
+ * @handle: passes a progress, summary or answer event to the job
  */
 typedef struct
 {

@@ -106,6 +106,22 @@ inf_job_runner_holds_slots (InfJobRunner *runner, const InfJobHost *host)
          && !(client && inf_lease_client_is_stopped (client));
 }
 
+static InfJobHost *
+make_job_host (InfJobRunner *self, const InfPlanHost *planned)
+{
+  InfJobHost *host
+      = inf_job_host_new (&planned->id, planned->name, planned->slots, planned->price_ucredits);
+  g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, &planned->id);
+  g_autoptr (GSocketConnectable) address
+      = info && info->addresses[0] ? g_network_address_parse (info->addresses[0], 0, NULL) : NULL;
+
+  if (info)
+    host->cores = info->cores;
+  if (address)
+    host->address = g_strdup (g_network_address_get_hostname (G_NETWORK_ADDRESS (address)));
+  return host;
+}
+
 /**
  * inf_job_runner_follow_plan:
  * @runner: inf_job_runner_wants_hosts() must be true
@@ -143,11 +159,7 @@ inf_job_runner_follow_plan (InfJobRunner *runner, InfPlan *plan)
     .ucredits = plan->worst_case_ucredits,
   };
   for (guint i = 0; i < plan->hosts->len; i++)
-    {
-      const InfPlanHost *host = plan->hosts->pdata[i];
-      g_ptr_array_add (hosts,
-                       inf_job_host_new (&host->id, host->name, host->slots, host->price_ucredits));
-    }
+    g_ptr_array_add (hosts, make_job_host (runner, plan->hosts->pdata[i]));
   inf_plan_unref (runner->plan);
   runner->plan = inf_plan_ref (plan);
   inf_job_runner_handle (runner, &event);
@@ -192,6 +204,21 @@ on_spent (InfLeaseClient *client, guint64 ucredits, gpointer user_data)
 }
 
 static void
+on_usage (InfLeaseClient *client, const InfLeaseUsage *usage, gpointer user_data)
+{
+  InfJobRunner *self = user_data;
+  InfJobEvent event = {
+    .type = INF_JOB_EVENT_USAGE,
+    .host = inf_endpoint_get_peer_id (inf_lease_client_get_endpoint (client)),
+    .cpu_milli = usage->cpu_milli,
+    .memory_bytes = usage->memory_bytes,
+  };
+
+  if (inf_job_get_state (self->job) == INF_JOB_RUNNING)
+    inf_job_runner_handle (self, &event);
+}
+
+static void
 on_credits_low (InfLeaseClient *client, gpointer user_data)
 {
   inf_job_runner_handle (user_data, &(InfJobEvent){ .type = INF_JOB_EVENT_CREDITS_LOW });
@@ -210,6 +237,7 @@ add_client (InfJobRunner *self, InfLeaseClient *client)
 
   g_signal_connect_object (client, "ended", G_CALLBACK (on_ended), self, 0);
   g_signal_connect_object (client, "spent", G_CALLBACK (on_spent), self, 0);
+  g_signal_connect_object (client, "usage", G_CALLBACK (on_usage), self, 0);
   g_signal_connect_object (client, "credits-low", G_CALLBACK (on_credits_low), self, 0);
   g_signal_connect_object (client, "progress", G_CALLBACK (on_progress), self, 0);
   g_hash_table_replace (self->clients, inf_peer_id_copy (inf_endpoint_get_peer_id (endpoint)),

@@ -20,6 +20,7 @@ struct _InfJobRunner
   GPtrArray *waiting_actions; /* InfJobAction items to perform once the job is saved */
   guint store_timer;
   gint64 boot_unix_us; /* boot time, used to detect wall clock changes */
+  guint status_timer;  /* runs while the program is running */
   guint disk_timer;
   gboolean is_disk_full; /* whether the job was last told the disk is full */
   gboolean is_flushing;
@@ -61,6 +62,7 @@ InfLeaseClient *inf_job_runner_need_client (InfJobRunner *runner, const InfJobHo
 void inf_job_runner_watch_hashing (InfJobRunner *runner, InfCopy *copy);
 void inf_job_runner_forget_hashing (InfJobRunner *runner);
 void inf_job_runner_report_progress (InfJobRunner *runner);
+void inf_job_runner_watch_hosts (InfJobRunner *runner);
 
 /* Defined in inf-job-runner-hosts.c. */
 void inf_job_runner_lease (InfJobRunner *runner, const InfJobAction *action);

@@ -1,9 +1,11 @@
 #include "grid/submit/inf-job-runner-private.h"
 
 /* Reports the progress of hashing, uploading and downloading a job's files. Each report is shown
- * to the user and restarts the timeout of the job's current state. */
+ * to the user and restarts the timeout of the job's current state. While the program runs,
+ * exchanges its progress and resource use with the hosts. */
 
 #define HASHING_INTERVAL_S 1
+#define STATUS_INTERVAL_MS 1000
 
 static void
 report_progress (InfJobRunner *self, const char *text)
@@ -100,4 +102,40 @@ inf_job_runner_report_progress (InfJobRunner *runner)
                               : g_strdup_printf ("files %s %s: %s%s", is_download ? "from" : "to",
                                                  peer_text, amount, at);
   report_progress (runner, text);
+}
+
+static gboolean
+on_status_timer (gpointer user_data)
+{
+  g_autoptr (InfJobRunner) self = g_object_ref (user_data);
+  GPtrArray *hosts = inf_job_get_hosts (self->job);
+  const char *text = inf_job_is_blocked (self->job) ? NULL : inf_job_get_progress_text (self->job);
+
+  for (guint i = 0; i < hosts->len; i++)
+    {
+      const InfJobHost *host = hosts->pdata[i];
+      InfLeaseClient *client = inf_job_runner_get_client (self, &host->peer_id);
+
+      if (!client || host->is_lost || host->lease != INF_JOB_LEASE_HELD)
+        continue;
+      inf_lease_client_send_status (client, inf_job_get_progress (self->job), text);
+      /* Payments are less frequent, so update the cost between them. */
+      InfJobEvent spent = {
+        .type = INF_JOB_EVENT_SPENT,
+        .host = &host->peer_id,
+        .ucredits = inf_lease_client_get_spent_ucredits (client),
+      };
+      inf_job_runner_handle (self, &spent);
+    }
+  return G_SOURCE_CONTINUE;
+}
+
+/* Starts or stops the periodic messages to the hosts, according to the job's state. */
+void
+inf_job_runner_watch_hosts (InfJobRunner *runner)
+{
+  if (inf_job_get_state (runner->job) != INF_JOB_RUNNING || runner->is_suspended)
+    g_clear_handle_id (&runner->status_timer, g_source_remove);
+  else if (runner->status_timer == 0)
+    runner->status_timer = g_timeout_add (STATUS_INTERVAL_MS, on_status_timer, runner);
 }

@@ -47,6 +47,7 @@ inf_job_runner_finalize (GObject *object)
   g_clear_handle_id (&self->timer, g_source_remove);
   g_clear_handle_id (&self->store_timer, g_source_remove);
   g_clear_handle_id (&self->disk_timer, g_source_remove);
+  g_clear_handle_id (&self->status_timer, g_source_remove);
   g_clear_handle_id (&self->restart_timer, g_source_remove);
   begin_round (self);
   g_clear_pointer (&self->plan, inf_plan_unref);
@@ -396,6 +397,7 @@ is_worth_storing (InfJobEventType type)
 {
   return type != INF_JOB_EVENT_PROGRESS && type != INF_JOB_EVENT_TRANSFER_PROGRESS
          && type != INF_JOB_EVENT_SUMMARY && type != INF_JOB_EVENT_SPENT
+         && type != INF_JOB_EVENT_ANSWER && type != INF_JOB_EVENT_USAGE
          && type != INF_JOB_EVENT_HOSTS_MISSING && type != INF_JOB_EVENT_BLOCKED;
 }
 
@@ -475,6 +477,7 @@ inf_job_runner_handle (InfJobRunner *runner, const InfJobEvent *event)
   InfJobState after = inf_job_get_state (runner->job);
   if (after != INF_JOB_QUEUED)
     inf_job_runner_watch_disk (runner);
+  inf_job_runner_watch_hosts (runner);
   if (after != before
       && (before == INF_JOB_LEASING || before == INF_JOB_SETTLING || after >= INF_JOB_DONE))
     g_signal_emit_by_name (runner, "slots-changed");
@@ -600,6 +603,7 @@ inf_job_runner_suspend (InfJobRunner *runner)
   runner->is_suspended = TRUE;
   g_clear_handle_id (&runner->timer, g_source_remove);
   g_clear_handle_id (&runner->store_timer, g_source_remove);
+  g_clear_handle_id (&runner->status_timer, g_source_remove);
   g_clear_handle_id (&runner->restart_timer, g_source_remove);
   inf_job_notifier_pause (runner->notifier);
   inf_job_runner_forget_hashing (runner);

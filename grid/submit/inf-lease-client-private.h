@@ -14,19 +14,20 @@ struct _InfLeaseClient
   char *host_name;
   guint64 session; /* host's session number; changes if the host restarts */
   InfLeaseRequest request;
-  InfLease *lease;           /* the signed lease; NULL until granted */
-  InfLeasePayer *payer;      /* sends the payments; NULL until they start */
-  GBytes *bill;              /* the host's signed bill; NULL until stopped */
-  char *end_reason;          /* why the host ended the lease, or NULL */
-  GBytes *statement;         /* the host's signed list of outputs, once received */
-  gboolean has_listed;       /* the host's list of outputs was read */
-  gboolean has_match;        /* a listed file matches an output pattern */
-  InfLeaseProgress progress; /* progress of the current upload or download */
-  guint poll_timer;          /* polls the host's progress during a transfer */
-  gboolean is_stopped;       /* the host confirmed that no process is left */
-  gint64 keepalive_us;       /* when the last keepalive was sent */
-  gboolean is_polling;       /* a progress request is pending */
-  gboolean is_restored;      /* the lease dates from before this node restarted */
+  InfLease *lease;            /* the signed lease; NULL until granted */
+  InfLeasePayer *payer;       /* sends the payments; NULL until they start */
+  GBytes *bill;               /* the host's signed bill; NULL until stopped */
+  char *end_reason;           /* why the host ended the lease, or NULL */
+  GBytes *statement;          /* the host's signed list of outputs, once received */
+  gboolean has_listed;        /* the host's list of outputs was read */
+  gboolean has_match;         /* a listed file matches an output pattern */
+  InfLeaseProgress progress;  /* progress of the current upload or download */
+  guint poll_timer;           /* polls the host's progress during a transfer */
+  gboolean is_stopped;        /* the host confirmed that no process is left */
+  gint64 keepalive_us;        /* when the last keepalive was sent */
+  gboolean is_polling;        /* a progress request is pending */
+  gboolean is_sending_status; /* a status request is pending */
+  gboolean is_restored;       /* the lease dates from before this node restarted */
   guint64 signed_ucredits;
 };
 

@@ -7,6 +7,7 @@
 #define REQUEST_TIMEOUT_MS 10000
 /* How long to wait for the program to exit after SIGTERM. This is longer than any grace period. */
 #define TERMINATE_TIMEOUT_MS 60000
+#define STATUS_TIMEOUT_MS 5000
 #define STOP_TIMEOUT_MS 9000 /* below the job state machine's 10 s timeout */
 
 G_DEFINE_FINAL_TYPE (InfLeaseClient, inf_lease_client, G_TYPE_OBJECT)
@@ -15,6 +16,7 @@ enum
 {
   SIGNAL_SPENT,
   SIGNAL_PROGRESS,
+  SIGNAL_USAGE,
   SIGNAL_CREDITS_LOW,
   SIGNAL_ENDED,
   N_SIGNALS
@@ -50,6 +52,8 @@ inf_lease_client_class_init (InfLeaseClientClass *klass)
                                         NULL, NULL, NULL, G_TYPE_NONE, 1, G_TYPE_UINT64);
   signals[SIGNAL_PROGRESS] = g_signal_new ("progress", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST,
                                            0, NULL, NULL, NULL, G_TYPE_NONE, 0);
+  signals[SIGNAL_USAGE] = g_signal_new ("usage", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0,
+                                        NULL, NULL, NULL, G_TYPE_NONE, 1, G_TYPE_POINTER);
   signals[SIGNAL_CREDITS_LOW]
       = g_signal_new ("credits-low", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL, NULL,
                       NULL, G_TYPE_NONE, 0);
@@ -430,6 +434,51 @@ inf_lease_client_stop_paying (InfLeaseClient *client)
 {
   if (client->payer)
     inf_lease_payer_finish (client->payer);
+}
+
+/* Returns the cost of the running time so far. */
+guint64
+inf_lease_client_get_spent_ucredits (InfLeaseClient *client)
+{
+  return client->payer && inf_lease_payer_is_started (client->payer)
+             ? inf_lease_payer_get_spent_ucredits (client->payer)
+             : 0;
+}
+
+static void
+on_status_sent (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfLeaseClient) self = user_data;
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
+  InfLeaseUsage usage = { .cpu_milli = -1, .memory_bytes = -1 };
+
+  self->is_sending_status = FALSE;
+  if (!reply || !inf_lease_usage_decode (&usage, reply, &error))
+    g_debug ("cannot get a job's resource use from %s: %s", self->host_name, error->message);
+  g_signal_emit (self, signals[SIGNAL_USAGE], 0, &usage);
+}
+
+/**
+ * inf_lease_client_send_status:
+ * @progress: 0 to 1, or -1 if unknown
+ * @text: (nullable): the program's progress message
+ *
+ * Sends the job's progress to the host, and emits `usage` with the reply. Does nothing while an
+ * earlier call is pending.
+ */
+void
+inf_lease_client_send_status (InfLeaseClient *client, double progress, const char *text)
+{
+  InfLeaseStatus status = { .progress = progress, .text = (char *)(text ? text : "") };
+
+  if (client->is_sending_status)
+    return;
+  client->is_sending_status = TRUE;
+  memcpy (status.lease_id, inf_lease_client_get_lease_id (client), sizeof status.lease_id);
+  g_autoptr (GBytes) bytes = inf_lease_status_encode (&status);
+  inf_links_call_async (client->context->links, client->endpoint, INF_METHOD_JOB_STATUS, bytes,
+                        STATUS_TIMEOUT_MS, NULL, on_status_sent, g_object_ref (client));
 }
 
 static void

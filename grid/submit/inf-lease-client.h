@@ -18,6 +18,8 @@ G_DECLARE_FINAL_TYPE (InfLeaseClient, inf_lease_client, INF, LEASE_CLIENT, GObje
  * Signals:
  * `spent` (guint64 ucredits): the cost so far has grown
  * `progress`: a file transfer has advanced; see inf_lease_client_get_progress()
+ * `usage` (const InfLeaseUsage *usage): the host replied to inf_lease_client_send_status(), or
+ * failed to
  * `credits-low`: the reserved credits only cover the program's grace period; emitted once
  * `ended` (InfError code, char *reason): the host stopped serving, is unreachable, or the credits
  * are used up. The caller must stop and close the lease. Emitted once
@@ -61,6 +63,8 @@ gboolean inf_lease_client_terminate_finish (InfLeaseClient *client, GAsyncResult
 gboolean inf_lease_client_start_paying (InfLeaseClient *client, guint64 escrowed_ucredits,
                                         gint64 time_limit_us, gint64 now_us, GError **error);
 void inf_lease_client_stop_paying (InfLeaseClient *client);
+guint64 inf_lease_client_get_spent_ucredits (InfLeaseClient *client);
+void inf_lease_client_send_status (InfLeaseClient *client, double progress, const char *text);
 
 void inf_lease_client_stop_async (InfLeaseClient *client, const char *reason,
                                   GAsyncReadyCallback callback, gpointer user_data);

@@ -288,6 +288,13 @@ inf_lease_payer_get_outage_us (InfLeasePayer *payer)
   return payer->is_unacknowledged ? g_get_monotonic_time () - payer->signed_us : 0;
 }
 
+/* Returns the cost of the running time so far. */
+guint64
+inf_lease_payer_get_spent_ucredits (InfLeasePayer *payer)
+{
+  return inf_meter_client_get_spent_ucredits (payer->meter, g_get_monotonic_time ());
+}
+
 gboolean
 inf_lease_payer_is_started (InfLeasePayer *payer)
 {

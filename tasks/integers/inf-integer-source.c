@@ -23,6 +23,7 @@
  * waiting. */
 #define SLOTS_PER_RANK 2
 #define NO_BLOCK UINT64_MAX
+#define MIN_PROGRESS_STEP 0.03
 
 typedef struct
 {
@@ -88,18 +89,16 @@ choose_block_size (const InfTask *task, size_t file_size)
   return size < MIN_BLOCK_BYTES ? MIN_BLOCK_BYTES : size;
 }
 
+/* Reports that @fraction of the input is done, unless that is too close to the last report,
+ * @shown. */
 static void
-show_reading (const InfTask *task, const InfBlockReader *reader, double progress_share,
-              double *shown)
+show_progress (const InfTask *task, double fraction, double progress_share, const char *text,
+               double *shown)
 {
-  double fraction = reader->file_size_bytes > 0
-                        ? (double)reader->n_read_bytes / (double)reader->file_size_bytes
-                        : 0;
-
-  if (fraction > 1 || fraction < *shown + 0.1)
+  if (fraction > 1 || (fraction - *shown) * progress_share < MIN_PROGRESS_STEP)
     return;
   *shown = fraction;
-  inf_task_progress (task, fraction * progress_share, "reading");
+  inf_task_progress (task, fraction * progress_share, text);
 }
 
 /* An input block that rank 0 is sending, with the MPI requests for the block's number and its
@@ -165,7 +164,9 @@ distribute_all (Share *share, InfBlockReader *reader, Slot *slots, int n_slots,
         send_block (share->task, slot, number, rank);
       else
         parse_block (share, block, number);
-      show_reading (share->task, reader, progress_share, &shown);
+      if (reader->file_size_bytes > 0)
+        show_progress (share->task, (double)reader->n_read_bytes / (double)reader->file_size_bytes,
+                       progress_share, "reading integers", &shown);
     }
   inf_block_clear (&own);
 }
@@ -271,7 +272,7 @@ feed_file (Share *share, double progress_share, InfTaskError *error)
 
 /* Generates this rank's share of the random integers. */
 static void
-feed_generated (Share *share)
+feed_generated (Share *share, double progress_share)
 {
   const InfTask *task = share->task;
   unsigned __int128 n = share->options->n_generated;
@@ -279,6 +280,7 @@ feed_generated (Share *share)
   uint64_t to = (uint64_t)(n * ((unsigned)task->rank + 1) / (unsigned)task->n_ranks);
   int64_t batch[1024];
   size_t n_batch = 0;
+  double shown = 0;
 
   share->n_integers = to - from;
   for (uint64_t i = from; i < to; i++)
@@ -288,6 +290,8 @@ feed_generated (Share *share)
         {
           share->sink->add_words (share->sink->data, batch, n_batch);
           n_batch = 0;
+          show_progress (task, (double)(i + 1 - from) / (double)(to - from), progress_share,
+                         "generating integers", &shown);
         }
     }
 }
@@ -342,7 +346,7 @@ inf_integer_source_feed (const InfTask *task, const InfIntegerOptions *options,
         write_generated (options, error);
       is_fed = inf_task_agree (task, error);
       if (is_fed)
-        feed_generated (&share);
+        feed_generated (&share, progress_share);
     }
   free (share.lines);
   if (!is_fed)

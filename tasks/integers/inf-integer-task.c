@@ -9,6 +9,8 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#define GROUPED_SIZE sizeof "18,446,744,073,709,551,615"
+
 /* Returns whether rank 0's standard input has data, waiting for its first byte or its end.
  * Collective. */
 static bool
@@ -62,19 +64,54 @@ inf_integer_task_main (int argc, char **argv, const char *name, const char *resu
   return inf_task_finish (&task, &error);
 }
 
+/* Formats @number with thousands separators. */
+static void
+group_digits (uint64_t number, char ret_text[GROUPED_SIZE])
+{
+  char digits[GROUPED_SIZE];
+  int length = snprintf (digits, sizeof digits, "%" PRIu64, number);
+
+  for (int i = 0; i < length; i++)
+    {
+      if (i > 0 && (length - i) % 3 == 0)
+        *ret_text++ = ',';
+      *ret_text++ = digits[i];
+    }
+  *ret_text = '\0';
+}
+
+static void
+print_answer (const InfTask *task, const InfIntegerOptions *options, const char *noun,
+              uint64_t n_integers, const InfShortDecimal *result)
+{
+  char value[INF_SHORT_DECIMAL_TEXT_SIZE], label[INF_TASK_MESSAGE_SIZE];
+  char integers[GROUPED_SIZE], digits[GROUPED_SIZE], note[2 * GROUPED_SIZE] = "";
+
+  group_digits (n_integers, integers);
+  group_digits (result->n_digits, digits);
+  if (!inf_short_decimal_format (result, value))
+    snprintf (note, sizeof note, " (%s digits)", digits);
+  snprintf (label, sizeof label, "%s of %s %sinteger%s%s", noun, integers,
+            options->input ? "" : "random ", n_integers == 1 ? "" : "s", note);
+  inf_task_answer (task, value, label);
+}
+
 /**
  * inf_integer_task_summarize:
  * @verb: the operation in the past tense, such as "added"
- * @n_digits: the length of the result
+ * @noun: the capitalized name of the result, such as "Sum"
+ * @result: valid on rank 0
  *
- * Prints the task's summary line.
+ * Prints the task's answer and summary lines.
  */
 void
 inf_integer_task_summarize (const InfTask *task, const InfIntegerOptions *options, const char *verb,
-                            uint64_t n_integers, uint64_t n_digits)
+                            const char *noun, uint64_t n_integers, const InfShortDecimal *result)
 {
+  uint64_t n_digits = result->n_digits;
   char text[INF_TASK_MESSAGE_SIZE];
 
+  print_answer (task, options, noun, n_integers, result);
   snprintf (text, sizeof text,
             "%s %" PRIu64 " %sinteger%s on %d rank%s in %.4f s: %" PRIu64 " digit%s in %.256s",
             verb, n_integers, options->input ? "" : "random ", n_integers == 1 ? "" : "s",

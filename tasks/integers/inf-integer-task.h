@@ -1,6 +1,7 @@
 #pragma once
 
 #include "tasks/integers/inf-integer-options.h"
+#include "tasks/integers/inf-short-decimal.h"
 #include "tasks/inf-task.h"
 
 #include <stdint.h>
@@ -12,4 +13,5 @@ typedef bool (*InfIntegerTaskRun) (const InfTask *task, const InfIntegerOptions 
 int inf_integer_task_main (int argc, char **argv, const char *name, const char *result_name,
                            const char *default_output, InfIntegerTaskRun run);
 void inf_integer_task_summarize (const InfTask *task, const InfIntegerOptions *options,
-                                 const char *verb, uint64_t n_integers, uint64_t n_digits);
+                                 const char *verb, const char *noun, uint64_t n_integers,
+                                 const InfShortDecimal *result);

@@ -111,19 +111,19 @@ typedef struct
 {
   InfOutputFile *file;
   InfTaskError *error;
-  size_t n_digits; /* digits written so far, excluding leading zeros */
+  InfShortDecimal written; /* digits written so far, excluding leading zeros */
 } Writer;
 
 static void
 write_digits (Writer *writer, const char *text, size_t size)
 {
-  if (writer->n_digits == 0)
+  if (writer->written.n_digits == 0)
     while (size > 0 && *text == '0')
       {
         text++;
         size--;
       }
-  writer->n_digits += size;
+  inf_short_decimal_append (&writer->written, text, size);
   if (writer->error->status == INF_TASK_OK)
     inf_output_file_write (writer->file, text, size, writer->error);
 }
@@ -189,16 +189,16 @@ convert_alone (const mpz_t value, Writer *writer)
  * @value: the integer, on rank 0; overwritten
  * @max_bits: an upper bound on its length in bits, the same on all ranks
  * @file: an open file on rank 0
- * @ret_n_digits: (out): the number of digits, on rank 0
+ * @ret_written: (out): the abbreviated integer, on rank 0
  * @error: (inout): set on rank 0 only, if writing fails
  *
  * Writes @value in decimal, followed by a newline. Collective.
  */
 bool
 inf_rank_decimal_write (const InfTask *task, mpz_t value, size_t max_bits, InfOutputFile *file,
-                        size_t *ret_n_digits, InfTaskError *error)
+                        InfShortDecimal *ret_written, InfTaskError *error)
 {
-  Writer writer = { .file = file, .error = error };
+  Writer writer = { .file = file, .error = error, .written.is_negative = mpz_sgn (value) < 0 };
   /* log10 (2) < 0.30103 */
   size_t max_digits = (size_t)((unsigned __int128)max_bits * 30103 / 100000) + 1;
 
@@ -209,10 +209,13 @@ inf_rank_decimal_write (const InfTask *task, mpz_t value, size_t max_bits, InfOu
     convert_together (task, value, max_digits, &writer);
   else if (task->rank == 0)
     convert_alone (value, &writer);
-  if (task->rank == 0 && writer.n_digits == 0)
-    inf_output_file_write (file, "0", 1, error);
+  if (task->rank == 0 && writer.written.n_digits == 0)
+    {
+      inf_short_decimal_append (&writer.written, "0", 1);
+      inf_output_file_write (file, "0", 1, error);
+    }
   if (task->rank == 0)
     inf_output_file_write (file, "\n", 1, error);
-  *ret_n_digits = writer.n_digits > 0 ? writer.n_digits : 1;
+  *ret_written = writer.written;
   return error->status == INF_TASK_OK;
 }

@@ -308,13 +308,19 @@ test_job_show (Fixture *fixture, gconstpointer data)
   g_autoptr (JsonNode) node = NULL;
   JsonObject *job, *step;
 
-  inf_fake_node_set_state (fixture->fake, "done", "'summary': <'sum is 3'>, 'exit-status': <0>");
+  inf_fake_node_set_state (
+      fixture->fake, "done",
+      "'summary': <'sum is 3'>, 'exit-status': <0>, 'answer': <'3'>,"
+      " 'answer-label': <'Sum'>, 'usage': <[{'name': <'oak'>, 'slots': <@u 2>,"
+      " 'cpu-milli': <@x 1900>, 'memory-used': <@x -1>, 'spent': <@t 1000000>}]>");
   text = inf_cli_run (fixture->dir, "job", "show", "sum-1", NULL);
   g_assert_cmpint (text->status, ==, 0);
   inf_cli_assert_contains (text->out->str, "Summary:      sum is 3\n");
   inf_cli_assert_contains (text->out->str, "Exit status:  0\n");
   inf_cli_assert_contains (text->out->str, "running  2023-11-14 22:13:21     1.5 s\n");
-  inf_cli_assert_contains (text->out->str, "elm     0.5\n");
+  inf_cli_assert_contains (text->out->str, "Answer:       Sum: 3\n");
+  g_assert_true (
+      g_regex_match_simple ("\noak +- +2 +1.90 +- +1\nelm[ -]+0.5\n", text->out->str, 0, 0));
   json = inf_cli_run (fixture->dir, "job", "show", "--json", "sum-1", NULL);
   node = parse (json->out->str);
   job = json_node_get_object (node);

@@ -38,6 +38,8 @@ try_control (GBytes *bytes)
   InfLeaseChecked checked;
   InfLeasePaid paid;
   InfLeaseProgress progress;
+  InfLeaseStatus status;
+  InfLeaseUsage usage;
   InfLeaseStop stop;
   InfLeaseStopped stopped;
   InfLeaseBrowse browse;
@@ -56,6 +58,9 @@ try_control (GBytes *bytes)
   if (inf_lease_browse_decode (&browse, bytes, NULL))
     inf_lease_browse_clear (&browse);
   inf_slot_reservation_decode (&reservation, bytes, NULL);
+  if (inf_lease_status_decode (&status, bytes, NULL))
+    inf_lease_status_clear (&status);
+  inf_lease_usage_decode (&usage, bytes, NULL);
   inf_slot_offer_decode (&offer, bytes, NULL);
   inf_lease_paid_decode (&paid, bytes, NULL);
   if (inf_lease_progress_decode (&progress, bytes, NULL))

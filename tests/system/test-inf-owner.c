@@ -242,6 +242,28 @@ has_printed (gpointer data)
   return strstr (printed->log, "waiting\n") != NULL;
 }
 
+static gboolean
+has_usage (gpointer data)
+{
+  g_autoptr (JsonNode) job = grid_job (grid, "oak", data);
+  JsonObject *host
+      = grid_find (json_object_get_member (json_node_get_object (job), "usage"), "name", "elm");
+
+  g_assert_cmpstr (json_object_get_string_member (host, "address"), ==, "10.99.0.2");
+  return json_object_get_int_member (host, "cpu-milli") >= 0
+         && json_object_get_int_member (host, "memory-used") > 0;
+}
+
+static gboolean
+has_progress (gpointer data)
+{
+  g_autoptr (JsonNode) leases = grid_json (grid, "elm", "host", "leases", NULL);
+  JsonObject *lease = grid_find (leases, "progress-text", "waiting");
+
+  return lease && json_object_get_double_member (lease, "progress") == 0.5
+         && json_array_get_length (json_object_get_array_member (lease, "hosts")) == 1;
+}
+
 /* The owner can read the output that passes through the host in Open MPI's streams, but only
  * while the lease exists. */
 static void
@@ -253,6 +275,8 @@ test_the_owner_sees_job_output (void)
 
   grid_poll (has_printed, &printed, GRID_TIMEOUT_MS, "the host's log has the job's output");
   g_assert_cmpstr (printed.log, ==, "@infinity progress 0.5 waiting\nwaiting\n");
+  grid_poll (has_usage, job, GRID_TIMEOUT_MS, "the host reports the job's resource use");
+  grid_poll (has_progress, NULL, GRID_TIMEOUT_MS, "the host knows the job's progress");
   grid_must (grid, "oak", "job", "cancel", job, NULL);
   grid_await_clean (grid);
   grid_refused (grid, 1, "no lease id", "elm", "host", "log", printed.lease, NULL);

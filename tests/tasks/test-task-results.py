@@ -124,12 +124,18 @@ class Generated(TaskCase):
 class Protocol(TaskCase):
     def check(self, program, verb, output, n_digits):
         text = self.succeed(3, program, "--generate", "6000", "--seed", "1")
-        *progress, summary, human = text.splitlines()
+        *progress, answer, summary, human = text.splitlines()
         fractions = [float(re.fullmatch(r"@infinity progress ([0-9.]+) \S.*", line)[1])
                      for line in progress]
         self.assertGreater(len(fractions), 0)
         self.assertEqual(fractions, sorted(fractions))
         self.assertLessEqual(fractions[-1], 1)
+        value = self.read(output).strip()
+        label = f"{output[:-4].capitalize()} of 6,000 random integers"
+        if n_digits > 24:
+            value = f"{value[:6 + value.startswith('-')]}…{value[-6:]}"
+            label += f" ({n_digits:,} digits)"
+        self.assertEqual(answer, f"@infinity answer {value} {label}")
         said = re.fullmatch(r"@infinity summary (.*)", summary)[1]
         self.assertRegex(said, rf"{verb} 6000 random integers on 3 ranks in [0-9.]+ s: "
                                rf"{n_digits} digits in {output}")

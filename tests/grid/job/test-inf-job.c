@@ -106,6 +106,29 @@ test_reports_progress_and_summary (void)
 }
 
 static void
+test_reports_answer_and_usage (void)
+{
+  g_auto (JobFixture) f;
+  InfPeerId oak = job_fixture_peer ("oak");
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_RUNNING);
+  g_assert_cmpfloat (inf_job_get_progress (f.job), ==, -1);
+  job_fixture_send (&f,
+                    (InfJobEvent){ .type = INF_JOB_EVENT_USAGE, .host = &oak, .cpu_milli = 1900 });
+  g_assert_cmpint (inf_job_get_host (f.job, &oak)->cpu_milli, ==, 1900);
+  job_fixture_emit_text (&f, INF_JOB_EVENT_ANSWER, NULL, 0, "5050 Sum of 100 integers");
+  f.now_us += G_USEC_PER_SEC;
+  job_fixture_emit (&f, INF_JOB_EVENT_PROGRAM_EXITED, NULL);
+  g_assert_cmpint (inf_job_get_host (f.job, &oak)->cpu_milli, ==, -1);
+
+  job_fixture_restart (&f);
+  g_assert_cmpstr (inf_job_get_answer (f.job), ==, "5050");
+  g_assert_cmpstr (inf_job_get_answer_label (f.job), ==, "Sum of 100 integers");
+  g_assert_cmpint (inf_job_get_host (f.job, &oak)->run_us, >=, G_USEC_PER_SEC);
+}
+
+static void
 assert_exit_reason (int status, const char *words, InfError code, const char *reason,
                     const char *cause)
 {
@@ -405,5 +428,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job/failed-with-save-error", test_failed_job_keeps_its_own_reason);
   g_test_add_func ("/job/cancel-twice", test_cancel_of_a_cancelled_job_cuts_collecting_short);
   g_test_add_func ("/job/state-text", test_state_text);
+  g_test_add_func ("/job/reports-answer-and-usage", test_reports_answer_and_usage);
   return g_test_run ();
 }

@@ -15,6 +15,9 @@ note (const InfProgressLine *line, gpointer user_data)
     case INF_PROGRESS_SUMMARY:
       g_string_append_printf (notes, "{%s}", line->text);
       break;
+    case INF_PROGRESS_ANSWER:
+      g_string_append_printf (notes, "<%s>", line->text);
+      break;
     default:
       if (strlen (line->text) > 100)
         g_string_append_printf (notes, "(%u%s)", (guint)strlen (line->text),
@@ -86,6 +89,17 @@ test_shows_no_control_characters (void)
   assert_parsed_in_pieces (bytes, sizeof bytes - 1, 3, "(a [2Jb\357\277\275c\357\277\275){]0;x}");
 }
 
+static void
+test_answer_is_never_truncated (void)
+{
+  g_autofree char *value = g_strnfill (INF_PROGRESS_ANSWER_MAX_BYTES + 1, '7');
+  g_autofree char *line = g_strconcat ("@infinity answer ", value, NULL);
+  g_autofree char *plain = g_strconcat ("(", line, ")", NULL);
+
+  assert_parsed ("@infinity answer 5050 Sum of 100\n", "<5050 Sum of 100>");
+  assert_parsed (line, plain);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -94,5 +108,6 @@ main (int argc, char **argv)
   g_test_add_func ("/progress-line/malformed", test_malformed_lines_are_plain);
   g_test_add_func ("/progress-line/bounded", test_bounds_a_line);
   g_test_add_func ("/progress-line/no-control-characters", test_shows_no_control_characters);
+  g_test_add_func ("/progress-line/answer-is-never-truncated", test_answer_is_never_truncated);
   return g_test_run ();
 }

@@ -394,6 +394,27 @@ test_channel_headers_reject_invalid_endpoints (void)
     }
 }
 
+static void
+test_status_and_usage_are_bounded (void)
+{
+  const InfLeaseUsage invalid[] = { { -2, 0 }, { 0, -2 }, { G_MAXINT64, 0 }, { 0, G_MAXINT64 } };
+  InfLeaseStatus sent = { .progress = 0.5, .text = (char *)"two\nlines" };
+  g_autoptr (GBytes) good = inf_lease_status_encode (&sent);
+  g_auto (InfLeaseStatus) status = { 0 };
+  InfLeaseUsage usage;
+
+  g_assert_true (inf_lease_status_decode (&status, good, NULL));
+  g_assert_cmpstr (status.text, ==, "two lines");
+  sent.progress = g_ascii_strtod ("nan", NULL);
+  g_autoptr (GBytes) bad = inf_lease_status_encode (&sent);
+  g_assert_false (inf_lease_status_decode (&status, bad, NULL));
+  for (guint i = 0; i < G_N_ELEMENTS (invalid); i++)
+    {
+      g_autoptr (GBytes) bytes = inf_lease_usage_encode (&invalid[i]);
+      g_assert_false (inf_lease_usage_decode (&usage, bytes, NULL));
+    }
+}
+
 int
 main (int argc, char **argv)
 {
@@ -411,5 +432,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job-messages/outputs/many", test_outputs_too_many_for_a_message_need_a_list);
   g_test_add_func ("/job-messages/channels", test_channel_headers_round_trip);
   g_test_add_func ("/job-messages/channels/ends", test_channel_headers_reject_invalid_endpoints);
+  g_test_add_func ("/job-messages/status-and-usage-are-bounded", test_status_and_usage_are_bounded);
   return g_test_run ();
 }
