@@ -49,14 +49,22 @@ tasks_lib = static_library('inf-tasks',
   dependencies: [tasks_fetch_dep, mpi_dep])
 
 # Each task is a program and a translated catalog entry, which gettext reads as a desktop file.
+# i18n.merge_file() would not rebuild an entry when a translation changes.
+msgfmt = find_program('msgfmt')
+translations = files('../po/LINGUAS')
+foreach language : import('fs').read('../po/LINGUAS').split()
+  translations += files('../po' / language + '.po')
+endforeach
 task_programs = []
 task_forms = []
 foreach name : ['taskadd', 'taskmult', 'taskping', 'taskfetch']
   task_programs += executable(name, name + '.c', link_with: tasks_lib,
     dependencies: [name == 'taskfetch' ? tasks_fetch_dep : tasks_pure_dep, mpi_dep],
     install: true, install_dir: bin_dir)
-  task_forms += i18n.merge_file(type: 'desktop', input: name + '.task.desktop.in', output: name + '.task',
-    po_dir: '../po', install: true, install_dir: data_dir / 'tasks')
+  task_forms += custom_target(input: name + '.task.desktop.in', output: name + '.task',
+    command: [msgfmt, '--desktop', '--template=@INPUT@', '-d', meson.project_source_root() / 'po',
+      '-o', '@OUTPUT@'],
+    depend_files: translations, install: true, install_dir: data_dir / 'tasks')
 endforeach
 
 install_man('taskadd.1', 'taskmult.1', 'taskping.1', 'taskfetch.1')
