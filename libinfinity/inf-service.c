@@ -6,8 +6,10 @@
 
 #include <glib/gi18n.h>
 
-/* A connection attempt is cheap, so retry often to notice a restarted daemon quickly. */
+/* The delay between attempts doubles. If nothing is listening when it reaches WATCH_AFTER_MS, the
+ * attempts stop until its socket changes, so that an app in the background has no timer. */
 #define FIRST_RETRY_MS 100
+#define WATCH_AFTER_MS 400
 #define LAST_RETRY_MS 2000
 
 /* State transitions:
@@ -15,7 +17,7 @@
  *   CONNECTING ──▶ UP          connected
  *   CONNECTING ──▶ DOWN        nothing is listening, or no response
  *   UP         ──▶ DOWN        the connection was closed
- *   DOWN       ──▶ UP          a retry succeeded (at least every 2 s)
+ *   DOWN       ──▶ UP          a retry succeeded
  *   DOWN       ──▶ STARTING    inf_service_start(), inf_service_autostart()
  *   STARTING   ──▶ CONNECTING  infinityd has started
  *   STARTING   ──▶ DOWN        infinityd failed to start */
@@ -29,6 +31,7 @@ struct _InfService
   guint timeout_id;
   guint retry_id;
   guint retry_ms;
+  GFileMonitor *socket_monitor;
   guint n_pending;           /* proxies still being initialized */
   gboolean should_autostart; /* start infinityd if it is not running */
   guint n_holds;             /* active inf_service_hold_samples() subscriptions */
@@ -107,6 +110,31 @@ retry_later (InfService *self)
 }
 
 static void
+on_socket_changed (InfService *self)
+{
+  self->retry_ms = 0;
+  if (self->state == INF_SERVICE_DOWN && !self->attempt)
+    retry_later (self);
+}
+
+/* Returns whether changes to the socket are reported. */
+static gboolean
+watch_socket (InfService *self)
+{
+  if (self->socket_monitor)
+    return TRUE;
+
+  g_autofree char *path = inf_contract_dup_socket_path ();
+  g_autoptr (GFile) file = g_file_new_for_path (path);
+
+  self->socket_monitor = g_file_monitor_file (file, G_FILE_MONITOR_NONE, NULL, NULL);
+  if (self->socket_monitor)
+    g_signal_connect_object (self->socket_monitor, "changed", G_CALLBACK (on_socket_changed), self,
+                             G_CONNECT_SWAPPED);
+  return self->socket_monitor != NULL;
+}
+
+static void
 go_down (InfService *self, const char *error_message)
 {
   gboolean is_starting = self->state == INF_SERVICE_STARTING;
@@ -148,6 +176,7 @@ on_proxy_made (GObject *source, GAsyncResult *result, gpointer user_data)
   g_clear_handle_id (&self->timeout_id, g_source_remove);
   self->retry_ms = 0;
   self->should_autostart = FALSE;
+  g_clear_object (&self->socket_monitor);
   if (self->n_holds)
     inf_dbus_resources1_call_subscribe (self->proxies[INF_CONTRACT_RESOURCES], NULL, NULL, NULL);
   if (self->n_peer_holds)
@@ -188,8 +217,12 @@ on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
 
       if (is_absent && self->should_autostart)
         inf_service_start (self);
-      else /* If infinityd is absent, keep the error from the failed start. */
-        go_down (self, is_absent ? self->error_message : error->message);
+      else if (!is_absent)
+        go_down (self, error->message);
+      else if (watch_socket (self) && self->retry_ms >= WATCH_AFTER_MS)
+        drop_connection (self);
+      else /* Keep the error from a failed start. */
+        go_down (self, self->error_message);
       return;
     }
   self->connection = connection;
@@ -261,6 +294,7 @@ on_started (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!is_started)
     {
       set_state (self, INF_SERVICE_DOWN, error->message);
+      self->retry_ms = 0;
       retry_later (self);
       return;
     }
@@ -274,6 +308,7 @@ inf_service_dispose (GObject *object)
   InfService *self = INF_SERVICE (object);
 
   g_clear_handle_id (&self->retry_id, g_source_remove);
+  g_clear_object (&self->socket_monitor);
   drop_connection (self);
   G_OBJECT_CLASS (inf_service_parent_class)->dispose (object);
 }
@@ -520,6 +555,7 @@ void
 inf_service_close (InfService *self)
 {
   g_clear_handle_id (&self->retry_id, g_source_remove);
+  g_clear_object (&self->socket_monitor);
   drop_connection (self);
   set_state (self, INF_SERVICE_CONNECTING, NULL);
 }

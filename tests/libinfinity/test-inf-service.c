@@ -65,6 +65,26 @@ test_finds_a_service_that_comes_later (Fixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_service_get_state (fixture->service) == INF_SERVICE_UP);
 }
 
+/* Returns whether a source that belongs to @service, such as its retry timer, is attached. */
+static gboolean
+has_timer (InfService *service)
+{
+  return g_main_context_find_source_by_user_data (NULL, service) != NULL;
+}
+
+static void
+test_stops_polling_for_absent_daemon (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (InfDesktopNode) node = NULL;
+
+  inf_service_open (fixture->service);
+  INF_GUI_WAIT (inf_service_get_state (fixture->service) == INF_SERVICE_DOWN);
+  g_assert_true (has_timer (fixture->service));
+  INF_GUI_WAIT (!has_timer (fixture->service));
+  node = inf_desktop_node_new (fixture->dir);
+  INF_GUI_WAIT (inf_service_get_state (fixture->service) == INF_SERVICE_UP);
+}
+
 static void
 test_survives_a_restart (Fixture *fixture, gconstpointer data)
 {
@@ -168,6 +188,7 @@ main (int argc, char **argv)
   ADD ("down-without-daemon", test_down_without_daemon);
   ADD ("properties-are-there-when-it-is-up", test_properties_are_there_when_it_is_up);
   ADD ("finds-a-service-that-comes-later", test_finds_a_service_that_comes_later);
+  ADD ("stops-polling-for-absent-daemon", test_stops_polling_for_absent_daemon);
   ADD ("survives-a-restart", test_survives_a_restart);
   ADD ("reports-start-failure", test_reports_start_failure);
   ADD ("autostarts-daemon", test_autostarts_daemon);
