@@ -41,7 +41,6 @@ cli_src = files(
   'job/inf-log-output.c',
   'inf-peer-columns.c',
   'inf-passphrase.c',
-  'inf-port-report.c',
   'inf-progress.c',
   'inf-quantity.c',
   'job/inf-run-input.c',

@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 
 #include <errno.h>
+#include <glib/gi18n.h>
 #include <glib/gstdio.h>
 #include <string.h>
 
@@ -14,25 +15,25 @@ static const struct
   const char *prefix;
   const char *consequence;
 } kinds[] = {
-  { "identity", "This node has no identity: restore the file from a backup, or run 'infinity "
-                "identity import' or 'infinity identity create'" },
-  { "membership", "This node lost its grid membership: restore the file from a backup, or run "
-                  "'infinity grid join'" },
-  { "ledger-", "The credit balance was reset to the starting credits" },
-  { "jobs.db", "Earlier jobs, including unfinished ones, are lost; their results are kept" },
-  { "settings.ini", "The settings were reset and hosting was turned off: check them, then run "
-                    "'infinity host start'" },
-  { "invites", "Unused invites no longer work" },
-  { "gossip", "The saved addresses of peers are lost" },
+  { "identity", N_ ("This node has no identity: restore the file from a backup, or run 'infinity "
+                    "identity import' or 'infinity identity create'") },
+  { "membership", N_ ("This node lost its grid membership: restore the file from a backup, or run "
+                      "'infinity grid join'") },
+  { "ledger-", N_ ("The credit balance was reset to the starting credits") },
+  { "jobs.db", N_ ("Earlier jobs, including unfinished ones, are lost; their results are kept") },
+  { "settings.ini", N_ ("The settings were reset and hosting was turned off: check them, then run "
+                        "'infinity host start'") },
+  { "invites", N_ ("Unused invites no longer work") },
+  { "gossip", N_ ("The saved addresses of peers are lost") },
   { "table-",
-    "This node's hash table replicas will be restored from other nodes that have copies" },
-  { "chat.db", "The chat history is lost" },
-  { "history.db", "The usage history is lost" },
-  { "files", "The list of added files is lost: add them again" },
-  { "folders", "The list of shared folders is lost: share them again" },
-  { "traffic", "This month's traffic is counted from zero" },
-  { "web-token", "HTTP clients need the new token" },
-  { "web-certificate", "HTTPS clients need the new certificate" },
+    N_ ("This node's hash table replicas will be restored from other nodes that have copies") },
+  { "chat.db", N_ ("The chat history is lost") },
+  { "history.db", N_ ("The usage history is lost") },
+  { "files", N_ ("The list of added files is lost: add them again") },
+  { "folders", N_ ("The list of shared folders is lost: share them again") },
+  { "traffic", N_ ("This month's traffic is counted from zero") },
+  { "web-token", N_ ("HTTP clients need the new token") },
+  { "web-certificate", N_ ("HTTPS clients need the new certificate") },
 };
 
 static char *
@@ -42,11 +43,11 @@ format_warning (const char *moved_path)
   g_autofree char *display_path = g_filename_display_name (moved_path);
   GString *text = g_string_new (NULL);
 
-  g_string_printf (text, "a damaged file was moved to %s. ", display_path);
+  g_string_printf (text, _ ("a damaged file was moved to %s. "), display_path);
   for (guint i = 0; i < G_N_ELEMENTS (kinds); i++)
     if (g_str_has_prefix (name, kinds[i].prefix))
-      g_string_append_printf (text, "%s. ", kinds[i].consequence);
-  g_string_append (text, "Delete the damaged file to dismiss this warning.");
+      g_string_append_printf (text, "%s. ", _ (kinds[i].consequence));
+  g_string_append (text, _ ("Delete the damaged file to dismiss this warning."));
   return g_string_free (text, FALSE);
 }
 

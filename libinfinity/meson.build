@@ -6,6 +6,7 @@ node_client_lib = static_library('inf-node-client',
   'inf-keyed-list.c',
   'inf-record.c',
   'inf-service.c',
+  'inf-warning.c',
   dependencies: node_client_deps)
 
 node_client_dep = declare_dependency(link_with: node_client_lib, dependencies: node_client_deps)

@@ -1,12 +1,14 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-list.h"
-#include "cli/inf-port-report.h"
 #include "cli/inf-quantity.h"
 #include "cli/inf-terminal.h"
 #include "common/inf-damaged-file.h"
+#include "libinfinity/inf-warning.h"
 
 #include <string.h>
+
+#define WAIT_MESSAGE_DELAY_MS 1000
 
 /* Describes why hosting is paused and until when. Returns NULL if it is not paused. */
 static char *
@@ -88,11 +90,9 @@ format_connection (GVariant *row)
   if (detail)
     g_variant_lookup (detail, "reason", "&s", &reason);
   if (is_removed (row))
-    return g_strdup (
-        "removed from the grid; run 'infinity grid leave', then join with a new invite");
+    return g_strdup ("removed from the grid");
   if (g_str_equal (reason, "no-response"))
-    return g_strdup (
-        "no other node responds; check the network, or run 'infinity peers add ADDRESS'");
+    return g_strdup ("no other node responds");
   g_variant_lookup (row, "connection", "&s", &state);
   for (guint i = 0; i < G_N_ELEMENTS (remedies); i++)
     if (g_str_equal (state, remedies[i].state))
@@ -194,33 +194,44 @@ collect_jobs_and_credits (GVariantDict *row, InfClient *client, GError **error)
   return TRUE;
 }
 
-/* Prints each missing system requirement, why it is needed, and how to fix it. */
 static void
-print_missing_requirements (GVariant *row)
+print_warning (const InfWarning *warning)
 {
-  g_autoptr (GVariant) capabilities
-      = g_variant_lookup_value (row, "capabilities", G_VARIANT_TYPE ("a(sbsss)"));
-  const char *name, *found, *purpose, *fix;
-  gboolean available;
-  GVariantIter iter;
-
-  if (!capabilities)
-    return;
-  g_variant_iter_init (&iter, capabilities);
-  while (g_variant_iter_loop (&iter, "(&sb&s&s&s)", &name, &available, &found, &purpose, &fix))
-    if (!available)
-      inf_terminal_message ("%s is missing (%s): %s%s%s", name, found, purpose,
-                            *fix ? ". To fix this: " : "", fix);
+  inf_terminal_message ("%s%s%s", warning->text, *warning->fix ? " To fix this: " : "",
+                        warning->fix);
 }
 
 static void
-print_warnings (GVariant *row)
+store_result (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  g_autofree const char **warnings = NULL;
+  *(GAsyncResult **)user_data = g_object_ref (result);
+}
 
-  g_variant_lookup (row, "warnings", "^a&s", &warnings);
-  for (guint i = 0; warnings && warnings[i]; i++)
-    inf_terminal_message ("Warning: %s", warnings[i]);
+static void
+explain_wait (gpointer timer)
+{
+  *(guint *)timer = 0;
+  inf_terminal_message ("Checking whether other nodes can reach this node…");
+}
+
+static void
+print_warnings (InfDBusNode1 *node)
+{
+  g_autoptr (GPtrArray) warnings = inf_warning_list (node);
+  g_autoptr (GAsyncResult) result = NULL;
+  guint timer;
+
+  for (guint i = 0; i < warnings->len; i++)
+    print_warning (warnings->pdata[i]);
+
+  timer = g_timeout_add_once (WAIT_MESSAGE_DELAY_MS, explain_wait, &timer);
+  inf_dbus_node1_call_check_port (node, NULL, store_result, &result);
+  while (!result)
+    g_main_context_iteration (NULL, TRUE);
+  g_clear_handle_id (&timer, g_source_remove);
+  g_autoptr (InfWarning) port_warning = inf_warning_check_port_finish (node, result);
+  if (port_warning)
+    print_warning (port_warning);
 }
 
 /* Prints pending file offers, because their senders are waiting for a response. */
@@ -264,10 +275,8 @@ run_status (char **arguments, GError **error)
   inf_list_print_record (columns, row);
   if (!inf_list_options.is_json)
     {
-      print_warnings (row);
-      print_missing_requirements (row);
       print_offers (client);
-      inf_port_report_print (inf_client_get_node (client, NULL));
+      print_warnings (inf_client_get_node (client, NULL));
     }
   return INF_EXIT_SUCCESS;
 }

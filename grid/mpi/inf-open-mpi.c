@@ -2,9 +2,10 @@
 
 #include "common/inf-error.h"
 
+#include <glib/gi18n.h>
 #include <string.h>
 
-#define WHY "starts the processes of a job and passes messages between them"
+#define WHY N_ ("starts the processes of a job and passes messages between them")
 
 static const InfOpenMpi *const all[] = { &inf_open_mpi_4, &inf_open_mpi_5 };
 

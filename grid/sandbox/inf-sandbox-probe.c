@@ -6,19 +6,22 @@
 #include "grid/sandbox/inf-sandbox-probe-private.h"
 #include "grid/sandbox/inf-sandbox.h"
 
+#include <glib/gi18n.h>
 #include <glib/gstdio.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define PURPOSE_NAMESPACES "required to isolate jobs from this machine"
-#define PURPOSE_NETWORK "required to confine a job's processes to a private network"
-#define PURPOSE_BUBBLEWRAP "required to hide your files from jobs"
+/* The apps translate these. */
+#define PURPOSE_NAMESPACES N_ ("required to isolate jobs from this machine")
+#define PURPOSE_NETWORK N_ ("required to confine a job's processes to a private network")
+#define PURPOSE_BUBBLEWRAP N_ ("required to hide your files from jobs")
 #define PURPOSE_CGROUPS                                                                            \
-  "used to enforce memory limits in the kernel; otherwise Infinity polls each job's memory use"
+  N_ ("used to enforce memory limits in the kernel; otherwise Infinity polls each job's memory "   \
+      "use")
 #define PURPOSE_FOLDER                                                                             \
-  "used to share /job between hosts; otherwise this host runs only single-host jobs and jobs "     \
-  "with --separate-folders"
+  N_ ("used to share /job between hosts; otherwise this host runs only single-host jobs and jobs " \
+      "with --separate-folders")
 #define INSTALL "sudo apt install "
 
 static void

@@ -1,0 +1,190 @@
+#include "libinfinity/inf-warning.h"
+
+#include "common/inf-damaged-file.h"
+
+#include <glib/gi18n.h>
+
+static InfWarning *warning_new (gboolean is_serious, const char *title, const char *fix,
+                                const char *format, ...) G_GNUC_PRINTF (4, 5);
+
+static InfWarning *
+warning_new (gboolean is_serious, const char *title, const char *fix, const char *format, ...)
+{
+  InfWarning *warning = g_new0 (InfWarning, 1);
+  va_list args;
+
+  warning->is_serious = is_serious;
+  warning->title = g_strdup (title);
+  warning->fix = g_strdup (fix);
+  va_start (args, format);
+  warning->text = g_strdup_vprintf (format, args);
+  va_end (args);
+  return warning;
+}
+
+void
+inf_warning_free (InfWarning *warning)
+{
+  if (!warning)
+    return;
+  g_free (warning->title);
+  g_free (warning->text);
+  g_free (warning->fix);
+  g_free (warning);
+}
+
+static InfWarning *
+check_connection (InfDBusNode1 *node)
+{
+  g_auto (GVariantDict) detail = G_VARIANT_DICT_INIT (inf_dbus_node1_get_state_detail (node));
+  const char *reason = "", *message = "";
+  gboolean is_removed = FALSE;
+
+  g_variant_dict_lookup (&detail, "reason", "&s", &reason);
+  g_variant_dict_lookup (&detail, "message", "&s", &message);
+  g_variant_dict_lookup (&detail, "removed", "b", &is_removed);
+  if (is_removed)
+    return warning_new (TRUE, _ ("This node was removed from the grid"), "",
+                        _ ("Other nodes reject this node. Leave the grid in Preferences or with "
+                           "'infinity grid leave', then join with a new invite."));
+  if (g_str_equal (reason, "no-response"))
+    return warning_new (TRUE, _ ("No other node responds"), "",
+                        _ ("This node has no contact with its grid. Check the network, or add a "
+                           "node by its address on the Grid page or with 'infinity peers add'."));
+  if (g_str_equal (reason, "no-network"))
+    return warning_new (TRUE, _ ("No network connection"), "",
+                        _ ("This node will reconnect to the grid when a network is available."));
+  if (g_str_equal (reason, "failed"))
+    return warning_new (TRUE, _ ("Could not connect to the grid"), "",
+                        _ ("The connection failed: %s."), message);
+  return NULL;
+}
+
+static void
+add_damaged_files (GPtrArray *warnings, InfDBusNode1 *node)
+{
+  const char *state_dir = inf_dbus_node1_get_state_directory (node);
+  g_auto (GStrv) texts = state_dir ? inf_damaged_file_list_warnings (state_dir) : NULL;
+
+  for (guint i = 0; texts && texts[i]; i++)
+    {
+      texts[i][0] = g_ascii_toupper (texts[i][0]);
+      g_ptr_array_add (warnings, warning_new (FALSE, _ ("A file was damaged"), "", "%s", texts[i]));
+    }
+}
+
+static void
+add_missing_capabilities (GPtrArray *warnings, InfDBusNode1 *node)
+{
+  GVariant *capabilities = inf_dbus_node1_get_capabilities (node);
+  const char *name, *found, *purpose, *fix;
+  gboolean works;
+  GVariantIter iter;
+
+  if (!capabilities)
+    return;
+  g_variant_iter_init (&iter, capabilities);
+  while (g_variant_iter_next (&iter, "(&sb&s&s&s)", &name, &works, &found, &purpose, &fix))
+    if (!works)
+      {
+        /* Translators: %s is a program or a feature of the system, such as "bubblewrap" */
+        g_autofree char *title = g_strdup_printf (_ ("Missing requirement: %s"), name);
+        gboolean is_optional = g_str_equal (name, "cgroups") || g_str_equal (name, "shared-folder");
+
+        /* infinityd sends each purpose in English, and marks it for translation. */
+        g_ptr_array_add (warnings,
+                         warning_new (!is_optional, title, fix, _ ("%s is missing (%s): %s."), name,
+                                      found, *purpose ? _ (purpose) : ""));
+      }
+}
+
+/**
+ * inf_warning_list:
+ *
+ * Lists the problems that the properties of @node show. A closed port needs a test by another node:
+ * see inf_warning_check_port_finish().
+ *
+ * Returns: (transfer full) (element-type InfWarning): the warnings
+ */
+GPtrArray *
+inf_warning_list (InfDBusNode1 *node)
+{
+  GPtrArray *warnings = g_ptr_array_new_with_free_func ((GDestroyNotify)inf_warning_free);
+  guint port = inf_dbus_node1_get_port (node);
+  guint configured_port = inf_dbus_node1_get_configured_port (node);
+  InfWarning *connection = check_connection (node);
+
+  if (connection)
+    g_ptr_array_add (warnings, connection);
+  add_damaged_files (warnings, node);
+  add_missing_capabilities (warnings, node);
+  if (port && configured_port && port != configured_port)
+    g_ptr_array_add (warnings, warning_new (FALSE, _ ("Using a different port"), "",
+                                            _ ("Port %u is in use, probably by another node on "
+                                               "this machine. This node uses port %u instead."),
+                                            configured_port, port));
+  return warnings;
+}
+
+/* Returns the command that opens @port in the active firewall, or NULL if none is detected. Only
+ * root can read the rules, so the port may be open already. */
+static char *
+find_firewall_command (guint port)
+{
+  g_autofree char *ufw = NULL;
+
+  if (g_file_test ("/run/firewalld", G_FILE_TEST_EXISTS))
+    return g_strdup_printf ("sudo firewall-cmd --permanent --add-port=%u/tcp --add-port=%u/udp && "
+                            "sudo firewall-cmd --reload",
+                            port, port);
+  if (g_file_get_contents ("/etc/ufw/ufw.conf", &ufw, NULL, NULL)
+      && g_regex_match_simple ("^ENABLED=yes", ufw, G_REGEX_MULTILINE | G_REGEX_RAW, 0))
+    return g_strdup_printf ("sudo ufw allow %u", port);
+  return NULL;
+}
+
+static char *
+guess_remedy (guint port)
+{
+  if (g_file_test ("/.dockerenv", G_FILE_TEST_EXISTS)
+      || g_file_test ("/run/.containerenv", G_FILE_TEST_EXISTS))
+    return g_strdup_printf (_ ("start the container with -p %u:%u -p %u:%u/udp"), port, port, port,
+                            port);
+  return g_strdup_printf (
+      _ ("forward the port in your router, or open it on this machine: for p in "
+         "tcp udp; do sudo iptables -I INPUT -p $p --dport %u -j ACCEPT; done"),
+      port);
+}
+
+/**
+ * inf_warning_check_port_finish:
+ * @result: the result of inf_dbus_node1_call_check_port()
+ *
+ * Returns: (transfer full) (nullable): a warning if the port is closed, or if it may be closed and
+ *   no other node could test it. Returns %NULL if the call failed, as it does while disconnected.
+ */
+InfWarning *
+inf_warning_check_port_finish (InfDBusNode1 *node, GAsyncResult *result)
+{
+  guint port = inf_dbus_node1_get_port (node);
+  g_autofree char *member = NULL;
+  gboolean is_reached;
+
+  if (!inf_dbus_node1_call_check_port_finish (node, &member, &is_reached, result, NULL)
+      || is_reached)
+    return NULL;
+
+  g_autofree char *command = find_firewall_command (port);
+  if (*member)
+    {
+      g_autofree char *fix = command ? g_strdup (command) : guess_remedy (port);
+
+      return warning_new (TRUE, _ ("Other nodes cannot reach this node"), fix,
+                          _ ("%s cannot reach port %u on this node, so jobs may fail."), member,
+                          port);
+    }
+  if (command)
+    return warning_new (FALSE, _ ("The port may be closed"), command,
+                        _ ("A firewall is active, and no other node could test port %u."), port);
+  return NULL;
+}
