@@ -1,6 +1,7 @@
 #include "client-app/inf-client-settings.h"
 
 #include "widgets/app/inf-settings-window.h"
+#include "widgets/app/inf-sharing-switch.h"
 
 /**
  * inf_client_settings_show:
@@ -19,6 +20,10 @@ inf_client_settings_show (GtkWindow *parent, InfClientModel *model, GSettings *s
                    G_SETTINGS_BIND_DEFAULT);
   g_settings_bind (settings, "notify-chat", gtk_builder_get_object (builder, "chat"), "active",
                    G_SETTINGS_BIND_DEFAULT);
+  inf_sharing_switch_bind (GTK_SWITCH (gtk_builder_get_object (builder, "share")),
+                           inf_client_model_get_service (model));
+  inf_settings_window_add (window,
+                           ADW_PREFERENCES_GROUP (gtk_builder_get_object (builder, "sharing")));
   inf_settings_window_add (
       window, ADW_PREFERENCES_GROUP (gtk_builder_get_object (builder, "notifications")));
   inf_settings_window_show (window);

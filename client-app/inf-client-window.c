@@ -195,6 +195,7 @@ inf_client_window_new (GtkApplication *application, InfClientModel *model, GSett
   g_signal_connect_swapped (model, "toast", G_CALLBACK (inf_main_window_show_toast), self);
   g_signal_connect (self, "notify::ready", G_CALLBACK (update_actions), NULL);
   inf_main_window_start (INF_MAIN_WINDOW (self), inf_client_model_get_service (model), settings);
+  inf_main_window_add_node_controls (INF_MAIN_WINDOW (self));
   update_actions (self);
   return self;
 }

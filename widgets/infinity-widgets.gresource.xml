@@ -13,6 +13,7 @@
     <file preprocess="xml-stripblanks" alias="inf-service-page.ui">app/inf-service-page.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-settings-window.ui">app/inf-settings-window.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-sign-in.ui">app/inf-sign-in.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-warnings-window.ui">app/inf-warnings-window.ui</file>
     <file alias="style.css">../assets/apps/style.css</file>
   </gresource>
   <gresource prefix="/org/infinitygrid/widgets/icons/scalable/actions">

@@ -10,7 +10,8 @@
  *
  * Serves $INFINITY_HOME until it is terminated. By default the node has jobs; with --ready it
  * has none, and with --sign-in it is unregistered. SIGUSR1 finishes the running job. With
- * --busy, that job reports its progress and cost every second. */
+ * --busy, that job reports its progress and cost every second. SIGUSR2 locks the identity;
+ * its passphrase is "secret". */
 
 #define RUNNING "job5running23456723456723456"
 
@@ -30,8 +31,23 @@ on_call (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer
 {
   if (g_str_equal (method, "Identity1.Register"))
     inf_desktop_node_set (node, "Identity1.State", "'unlocked'");
-  else if (g_str_equal (method, "Node1.CreateGrid"))
+  else if (g_str_equal (method, "Node1.JoinGrid"))
     inf_client_scenario_ready (node);
+  else if (g_str_equal (method, "Identity1.Unlock"))
+    {
+      gboolean is_correct = inf_desktop_node_find_call (node, "Identity1.Unlock ('secret'") != NULL;
+
+      inf_desktop_node_fail (node, method, is_correct ? NULL : "wrong passphrase");
+      if (is_correct)
+        inf_desktop_node_set (node, "Identity1.State", "'unlocked'");
+    }
+}
+
+static gboolean
+on_lock (gpointer user_data)
+{
+  inf_desktop_node_set (user_data, "Identity1.State", "'locked'");
+  return G_SOURCE_CONTINUE;
 }
 
 static gboolean
@@ -92,6 +108,7 @@ main (int argc, char **argv)
     g_timeout_add (1000, on_second, node);
   inf_desktop_node_set_hook (node, on_call, NULL);
   g_unix_signal_add (SIGUSR1, on_done, node);
+  g_unix_signal_add (SIGUSR2, on_lock, node);
   g_unix_signal_add (SIGTERM, on_signal, loop);
   g_main_loop_run (loop);
   inf_desktop_node_free (node);

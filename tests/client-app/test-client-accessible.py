@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Checks that every control of infinity-client has an accessible name, and that a finished job
-causes a notification.
+"""Checks that every control of infinity-client has an accessible name, that every sign-in step
+works by typing alone, and that a finished job causes a notification.
 
 usage: test-client-accessible.py INFINITY-CLIENT CLIENT-NODE"""
 
@@ -10,7 +10,7 @@ import sys
 import tempfile
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "host-app"))
-from desktop import AccessibleReport, App, serve_contract, wait_for  # noqa: E402  (the path comes first)
+from desktop import AccessibleReport, App, Atspi, role_of, serve_contract, wait_for  # noqa: E402  (the path comes first)
 from notifications import Notifications  # noqa: E402
 
 SCREENS = (("Jobs", "lattice-24"), ("Results", "heat-flow"), ("Credits", "Transaction history"), ("Files", "numbers.txt"),
@@ -30,6 +30,18 @@ def walk_screens(app, report):
     report.check(app, "menu")
 
 
+def unlock(app, node, report):
+    """Locks the identity, and signs in on the second attempt."""
+    app.wait_shows("Physics Lab")
+    node.send_signal(signal.SIGUSR2)
+    app.wait_shows("Enter your passphrase")
+    app.enter("wrong")
+    app.wait_shows("Incorrect passphrase")
+    report.check(app, "unlock")
+    app.enter("secret")
+    app.wait("the focus in the sidebar", lambda: role_of(app.focused()) == Atspi.Role.LIST_ITEM)
+
+
 def main():
     infinity_client, client_node = sys.argv[1:]
     report = AccessibleReport()
@@ -44,9 +56,15 @@ def main():
             with serve_contract(client_node, home, "--sign-in") as node:
                 app.wait_shows("Welcome to Infinity")
                 report.check(app, "register")
-                app.register("correct horse")
+                app.enter("password")
+                app.enter("password")
+                app.wait_shows("Join a Grid")
                 report.check(app, "join")
-                app.create_grid()
+                app.enter("infinity:abc")
+                app.wait_shows("Share This Node?")
+                report.check(app, "share")
+                app.enter("")
+                unlock(app, node, report)
                 walk_screens(app, report)
                 node.send_signal(signal.SIGUSR1)
                 wait_for("a notification that the job is done", lambda: notices.find("heat-flow finished"))

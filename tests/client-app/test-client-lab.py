@@ -47,8 +47,9 @@ def create_grid(app, lab):
     app.wait_shows("Welcome to Infinity")
     app.register(PASSPHRASE)
     app.create_grid()
+    app.press("Don’t Share")
     app.wait_shows("Add Integers")
-    lab.infinity_on("oak", "host", "stop")
+    assert not json.loads(lab.infinity_on("oak", "status", "--json"))["hosting"]
     for host in HOSTS[1:]:
         lab.infinity_on(host, "grid", "join", lab.infinity_on("oak", "grid", "invite").split()[0])
 

@@ -108,6 +108,7 @@ def sign_in(app, grid, steps):
         app.wait_shows("Welcome to Infinity")
         app.register(PASSPHRASE)
         app.create_grid()
+        app.press("Share")
         app.wait_shows("Number of nodes to run the job on")
         # GTK 4.8 also exposes collapsed rows. Expand them now, because without a window manager the
         # window does not regain focus later.

@@ -35,7 +35,11 @@ test_settings (InfClientFixture *fixture, gconstpointer data)
       = inf_client_settings_show (GTK_WINDOW (fixture->window), fixture->model, fixture->settings);
   INF_GUI_WAIT (gtk_widget_get_mapped (settings));
   g_assert_true (inf_gui_test_shows (settings, "birch · birc hid2"));
-  jobs = inf_gui_test_find (settings, GTK_TYPE_SWITCH, NULL);
+  gtk_switch_set_active (GTK_SWITCH (inf_gui_test_find (settings, GTK_TYPE_SWITCH, NULL)), TRUE);
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Host1.SetPolicy ({'hosting': <true>},)"));
+  jobs = gtk_widget_get_ancestor (inf_gui_test_find (settings, GTK_TYPE_LABEL, "Finished Jobs"),
+                                  ADW_TYPE_ACTION_ROW);
+  jobs = adw_action_row_get_activatable_widget (ADW_ACTION_ROW (jobs));
   g_assert_true (gtk_switch_get_active (GTK_SWITCH (jobs)));
   gtk_switch_set_active (GTK_SWITCH (jobs), FALSE);
   g_assert_false (g_settings_get_boolean (fixture->settings, "notify-jobs"));

@@ -261,6 +261,11 @@ class App:
         """Sends a key press to the focused widget."""
         assert Atspi.generate_keyboard_event(keyval, None, Atspi.KeySynthType.SYM)
 
+    def enter(self, text):
+        """Types ASCII text and Enter into the focused widget, as real key events."""
+        for keyval in (*text.encode("ascii"), KEY_RETURN):
+            self.key(keyval)
+
     def read(self, name):
         """Returns the text of the named entry."""
         for node in walk(self.root):

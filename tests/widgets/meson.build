@@ -36,6 +36,13 @@ if xvfb_run.found()
       args: [gui_command, executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: gui_test_dep)],
       suite: 'gui', protocol: 'tap', env: gui_env, timeout: 60)
   endforeach
+
+  main_window_env = gui_env
+  main_window_env.set('GSETTINGS_SCHEMA_DIR', meson.project_build_root() / 'assets' / 'apps')
+  test('inf-main-window', xvfb_run,
+    args: [gui_command, executable('test-inf-main-window', 'app/test-inf-main-window.c',
+      dependencies: [gui_test_dep, dependency('x11')])],
+    suite: 'gui', protocol: 'tap', env: main_window_env, depends: app_schemas, timeout: 60)
 endif
 
 # Used by the benchmarks.

@@ -97,6 +97,15 @@ on_service_state (InfGate *self)
 static void
 on_page (InfGate *self)
 {
+  GtkWidget *page = gtk_stack_get_visible_child (self->stack);
+
+  if (!self->service)
+    return;
+  /* Otherwise the focus would go to the header bar, where Enter opens the menu. */
+  if (page == GTK_WIDGET (self->sign_in))
+    gtk_widget_grab_focus (page);
+  else if (page && gtk_widget_get_root (page) && !gtk_widget_get_focus_child (page))
+    gtk_widget_child_focus (page, GTK_DIR_TAB_FORWARD);
   g_object_notify_by_pspec (G_OBJECT (self), props[PROP_PAGE]);
 }
 
@@ -201,6 +210,13 @@ inf_gate_set_service (InfGate *self, InfService *service)
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
   g_signal_connect_swapped (service, "notify::state", G_CALLBACK (on_service_state), self);
   on_service_state (self);
+}
+
+/* See inf_sign_in_ask_about_sharing(). */
+void
+inf_gate_ask_about_sharing (InfGate *self)
+{
+  inf_sign_in_ask_about_sharing (self->sign_in);
 }
 
 /**

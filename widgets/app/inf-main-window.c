@@ -5,6 +5,8 @@
 #include "widgets/app/inf-gate.h"
 #include "widgets/app/inf-invite-window.h"
 #include "widgets/app/inf-leave-dialog.h"
+#include "widgets/app/inf-sharing-switch.h"
+#include "widgets/app/inf-warnings-window.h"
 #include "widgets/chat/inf-chat-page.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-adaptive.h"
@@ -21,20 +23,29 @@
  *
  * The header bar shows the visible page's "title" and "subtitle" properties, if it has them and the
  * title is not empty.
+ *
+ * GTK leaves the widgets of a minimized window mapped. This window unmaps them, so that a widget
+ * that stops its timers when it is unmapped needs no other check.
  */
 typedef struct
 {
   InfService *service;
   AdwViewStack *pages;
   GSignalGroup *page_signals; /* follows the visible page */
+  GtkWidget *saved_focus;     /* weak pointer; set while the window is minimized */
 
+  InfNodeStatus *status;
   AdwToastOverlay *toasts;
   InfAdaptive *adaptive;
+  AdwHeaderBar *header;
   AdwWindowTitle *title;
   GtkMenuButton *menu_button;
   InfGate *gate;
   AdwFlap *flap;
   GtkWidget *sidebar;
+  GtkWidget *banner;
+  GtkWidget *node_controls;
+  GtkSwitch *sharing_switch;
 } InfMainWindowPrivate;
 
 enum
@@ -107,7 +118,25 @@ on_screen (InfMainWindow *self)
 {
   update_title (self);
   update_sign_out (self);
+  if (inf_main_window_is_ready (self) && !inf_main_window_is_narrow (self))
+    gtk_widget_child_focus (get_private (self)->sidebar, GTK_DIR_TAB_FORWARD);
   g_object_notify_by_pspec (G_OBJECT (self), props[PROP_READY]);
+}
+
+/* In a narrow window, the title and the balance need the space of Minimize and Maximize. */
+static void
+update_window_buttons (InfMainWindow *self)
+{
+  g_autoptr (GString) layout = NULL;
+  g_autofree char *setting = NULL;
+
+  g_object_get (gtk_widget_get_settings (GTK_WIDGET (self)), "gtk-decoration-layout", &setting,
+                NULL);
+  layout = g_string_new (setting);
+  g_string_replace (layout, "minimize", "", 0);
+  g_string_replace (layout, "maximize", "", 0);
+  adw_header_bar_set_decoration_layout (get_private (self)->header,
+                                        inf_main_window_is_narrow (self) ? layout->str : NULL);
 }
 
 static void
@@ -116,6 +145,7 @@ on_narrow (InfMainWindow *self)
   adw_flap_set_fold_policy (get_private (self)->flap, inf_main_window_is_narrow (self)
                                                           ? ADW_FLAP_FOLD_POLICY_ALWAYS
                                                           : ADW_FLAP_FOLD_POLICY_NEVER);
+  update_window_buttons (self);
   update_title (self);
   g_object_notify_by_pspec (G_OBJECT (self), props[PROP_NARROW]);
 }
@@ -139,6 +169,67 @@ close_folded_sidebar (InfMainWindow *self)
 
   if (adw_flap_get_folded (flap))
     adw_flap_set_reveal_flap (flap, FALSE);
+}
+
+static void
+on_serious_warning (InfMainWindow *self)
+{
+  InfMainWindowPrivate *private = get_private (self);
+
+  gtk_widget_set_visible (private->banner,
+                          *inf_record_get_string (private->status, "serious-warning") != '\0');
+}
+
+static void
+dismiss_banner (InfMainWindow *self)
+{
+  gtk_widget_set_visible (get_private (self)->banner, FALSE);
+}
+
+static void
+on_connected (GObject *node, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfMainWindow) self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (inf_dbus_node1_call_connect_finish (INF_DBUS_NODE1 (node), result, &error)
+      || !get_private (self)->service)
+    return;
+  g_dbus_error_strip_remote_error (error);
+  inf_main_window_show_toast (self, error->message);
+}
+
+static void
+on_connect_clicked (InfMainWindow *self)
+{
+  InfDBusNode1 *node = inf_service_get_node (get_private (self)->service);
+
+  if (node)
+    inf_dbus_node1_call_connect (node, NULL, on_connected, g_object_ref (self));
+}
+
+static void
+on_surface_state (InfMainWindow *self, GParamSpec *pspec, GdkToplevel *surface)
+{
+  InfMainWindowPrivate *private = get_private (self);
+  GtkWidget *content = GTK_WIDGET (private->toasts);
+  gboolean is_shown = !(gdk_toplevel_get_state (surface) & GDK_TOPLEVEL_STATE_MINIMIZED);
+
+  if (!private->service || is_shown == gtk_widget_get_child_visible (content))
+    return;
+  if (!is_shown)
+    g_set_weak_pointer (&private->saved_focus, gtk_root_get_focus (GTK_ROOT (self)));
+  gtk_widget_set_child_visible (content, is_shown);
+  if (is_shown && private->saved_focus && gtk_widget_get_mapped (private->saved_focus))
+    gtk_root_set_focus (GTK_ROOT (self), private->saved_focus);
+}
+
+static void
+inf_main_window_realize (GtkWidget *widget)
+{
+  GTK_WIDGET_CLASS (inf_main_window_parent_class)->realize (widget);
+  g_signal_connect_object (gtk_native_get_surface (GTK_NATIVE (widget)), "notify::state",
+                           G_CALLBACK (on_surface_state), widget, G_CONNECT_SWAPPED);
 }
 
 static gboolean
@@ -181,6 +272,12 @@ do_toggle_sidebar (GSimpleAction *action, GVariant *parameter, gpointer self)
 
   if (adw_flap_get_folded (flap))
     adw_flap_set_reveal_flap (flap, !adw_flap_get_reveal_flap (flap));
+}
+
+static void
+do_show_warnings (GSimpleAction *action, GVariant *parameter, gpointer self)
+{
+  inf_warnings_window_show (self, get_private (self)->status);
 }
 
 static void
@@ -251,6 +348,7 @@ static const GActionEntry page_actions[] = {
   { "show-nth-page", do_show_nth_page, "i" },
   { "show-page", do_show_page, "s" },
   { "show-room", do_show_room, "s" },
+  { "show-warnings", do_show_warnings },
   { "toggle-sidebar", do_toggle_sidebar },
 };
 
@@ -280,7 +378,8 @@ inf_main_window_set_property (GObject *object, guint id, const GValue *value, GP
     case PROP_PAGES:
       private
       ->pages = g_value_get_object (value);
-      adw_flap_set_content (private->flap, GTK_WIDGET (private->pages));
+      gtk_widget_set_vexpand (GTK_WIDGET (private->pages), TRUE);
+      gtk_box_append (GTK_BOX (adw_flap_get_content (private->flap)), GTK_WIDGET (private->pages));
       break;
     case PROP_MENU:
       gtk_menu_button_set_menu_model (private->menu_button, g_value_get_object (value));
@@ -298,10 +397,12 @@ inf_main_window_dispose (GObject *object)
   if (private->service)
     {
       g_signal_handlers_disconnect_by_data (private->service, object);
+      g_signal_handlers_disconnect_by_data (private->status, object);
       g_signal_handlers_disconnect_by_data (private->gate, object);
       g_signal_handlers_disconnect_by_data (private->pages, object);
       g_signal_group_set_target (private->page_signals, NULL);
     }
+  g_clear_weak_pointer (&private->saved_focus);
   g_clear_object (&private->page_signals);
   g_clear_object (&private->service);
   G_OBJECT_CLASS (inf_main_window_parent_class)->dispose (object);
@@ -316,6 +417,7 @@ inf_main_window_class_init (InfMainWindowClass *klass)
   object_class->dispose = inf_main_window_dispose;
   object_class->get_property = inf_main_window_get_property;
   object_class->set_property = inf_main_window_set_property;
+  widget_class->realize = inf_main_window_realize;
 
   props[PROP_PAGES] = g_param_spec_object ("pages", NULL, NULL, ADW_TYPE_VIEW_STACK,
                                            G_PARAM_WRITABLE | G_PARAM_STATIC_STRINGS);
@@ -327,16 +429,25 @@ inf_main_window_class_init (InfMainWindowClass *klass)
                                              G_PARAM_READABLE | G_PARAM_STATIC_STRINGS);
   g_object_class_install_properties (object_class, N_PROPS, props);
 
+  g_type_ensure (INF_TYPE_NODE_STATUS);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/widgets/inf-main-window.ui");
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, toasts);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, adaptive);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, title);
+  gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, header);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, menu_button);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, gate);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, flap);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, sidebar);
+  gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, status);
+  gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, banner);
+  gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, node_controls);
+  gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, sharing_switch);
   gtk_widget_class_bind_template_callback (widget_class, both);
+  gtk_widget_class_bind_template_callback (widget_class, dismiss_banner);
+  gtk_widget_class_bind_template_callback (widget_class, on_connect_clicked);
+  gtk_widget_class_bind_template_callback (widget_class, on_serious_warning);
   gtk_widget_class_bind_template_callback (widget_class, close_folded_sidebar);
   gtk_widget_class_bind_template_callback (widget_class, on_narrow);
   gtk_widget_class_bind_template_callback (widget_class, on_sidebar_revealed);
@@ -383,9 +494,22 @@ inf_main_window_start (InfMainWindow *self, InfService *service, GSettings *sett
   on_visible_page (self);
 
   g_signal_connect_swapped (private->gate, "notify::page", G_CALLBACK (on_screen), self);
+  inf_node_status_follow (private->status, service);
   inf_gate_set_service (private->gate, service);
   g_signal_connect_swapped (service, "notify::state", G_CALLBACK (on_service_state), self);
   on_service_state (self);
+}
+
+/* For an app without pages about hosting: asks during setup whether to share this node, and adds a
+ * sharing switch and a Connect button to the sidebar. Call it after inf_main_window_start(). */
+void
+inf_main_window_add_node_controls (InfMainWindow *self)
+{
+  InfMainWindowPrivate *private = get_private (self);
+
+  inf_gate_ask_about_sharing (private->gate);
+  inf_sharing_switch_bind (private->sharing_switch, private->service);
+  gtk_widget_set_visible (private->node_controls, TRUE);
 }
 
 /* Adds window actions that are enabled only while the pages are shown. */

@@ -13,6 +13,7 @@ struct _InfMainWindowClass
 };
 
 void inf_main_window_start (InfMainWindow *self, InfService *service, GSettings *settings);
+void inf_main_window_add_node_controls (InfMainWindow *self);
 void inf_main_window_add_page_actions (InfMainWindow *self, const GActionEntry *entries,
                                        guint n_entries);
 void inf_main_window_enable_action (InfMainWindow *self, const char *name, gboolean is_enabled);

@@ -12,6 +12,16 @@
 #define MIN_PASSPHRASE_CHARS 8
 #define INVITE_PREFIX "infinity:"
 
+/* A D-Bus call that adds this node to a grid. */
+typedef struct
+{
+  GDBusProxy *proxy;
+  const char *method;
+  GVariant *arguments;
+  const char *page;
+  const char *busy_text;
+} JoinCall;
+
 /**
  * InfSignIn:
  *
@@ -19,8 +29,11 @@
  * another machine; then create or join a grid. The state of the identity and of the node determines
  * the visible page.
  *
- *   register ──┬──▶ grid ──▶ (signed in)
+ *   register ──┬──▶ grid ──▶ share ──▶ (signed in)
  *   unlock ────┘
+ *
+ * The "share" page is optional. It comes before the call that makes the node a member of a grid,
+ * because a member accepts jobs by default.
  *
  * Each step shows the "busy" page during its D-Bus call and returns with an error if it fails.
  */
@@ -33,6 +46,8 @@ struct _InfSignIn
   char *pending_page;        /* the page that started the pending call, or NULL */
   char *secret;              /* passphrase to save in the keyring if correct, or NULL */
   guint countdown_id;
+  gboolean asks_about_sharing;
+  JoinCall *join_call; /* waits for the answer on the "share" page, or NULL */
 
   GtkStack *stack;
   GtkEditable *name;
@@ -56,10 +71,20 @@ struct _InfSignIn
   GtkEditable *grid_name;
   GtkWidget *create;
   GtkLabel *grid_problem;
+  GtkWidget *decline;
+  GtkLabel *share_problem;
   GtkLabel *busy_text;
 };
 
 G_DEFINE_FINAL_TYPE (InfSignIn, inf_sign_in, ADW_TYPE_BIN)
+
+static void
+join_call_free (JoinCall *call)
+{
+  g_object_unref (call->proxy);
+  g_variant_unref (call->arguments);
+  g_free (call);
+}
 
 static const char *
 get_identity_state (InfService *service)
@@ -102,6 +127,8 @@ choose_page (InfSignIn *self)
 
   if (self->cancellable)
     return "busy";
+  if (self->join_call)
+    return "share";
   if (g_str_equal (state, "unregistered"))
     return "register";
   if (g_str_equal (state, "locked") || g_str_equal (state, "moved"))
@@ -116,6 +143,8 @@ get_problem_label (InfSignIn *self, const char *page)
     return self->register_problem;
   if (g_strcmp0 (page, "unlock") == 0)
     return self->unlock_problem;
+  if (g_strcmp0 (page, "share") == 0)
+    return self->share_problem;
   return self->grid_problem;
 }
 
@@ -218,11 +247,42 @@ show_unlock (InfSignIn *self)
           "This identity was moved to another machine. Stop using it there before you reclaim it.")
                : _ ("Enter your passphrase to sign in."));
   gtk_button_set_label (self->unlock, is_moved ? _ ("_Reclaim Identity") : _ ("_Sign In"));
-  if (get_wait_s (self) && !self->countdown_id)
+  if (get_wait_s (self) && !self->countdown_id && gtk_widget_get_mapped (GTK_WIDGET (self)))
     {
       self->countdown_id = g_timeout_add_seconds (1, count_down, self);
       count_down (self);
     }
+}
+
+static gboolean
+focus_entry (GtkEditable *row)
+{
+  return gtk_widget_grab_focus (GTK_WIDGET (gtk_editable_get_delegate (row)));
+}
+
+/* Focuses the control that the visible page needs next. */
+static gboolean
+inf_sign_in_grab_focus (GtkWidget *widget)
+{
+  InfSignIn *self = INF_SIGN_IN (widget);
+  const char *page = gtk_stack_get_visible_child_name (self->stack);
+
+  if (g_str_equal (page, "unlock"))
+    return focus_entry (self->passphrase);
+  if (g_str_equal (page, "grid"))
+    return focus_entry (*gtk_editable_get_text (self->grid_name)
+                                && !*gtk_editable_get_text (self->invite)
+                            ? self->grid_name
+                            : self->invite);
+  if (g_str_equal (page, "share"))
+    return gtk_widget_grab_focus (self->decline);
+  if (g_str_equal (page, "busy"))
+    return gtk_widget_grab_focus (gtk_stack_get_visible_child (self->stack));
+  if (!*gtk_editable_get_text (self->name))
+    return focus_entry (self->name);
+  if (g_utf8_strlen (gtk_editable_get_text (self->new_passphrase), -1) < MIN_PASSPHRASE_CHARS)
+    return focus_entry (self->new_passphrase);
+  return focus_entry (self->confirmation);
 }
 
 static void
@@ -235,7 +295,11 @@ update_sign_in (InfSignIn *self)
   page = choose_page (self);
   show_unlock (self);
   update_buttons (self);
+  if (g_str_equal (page, gtk_stack_get_visible_child_name (self->stack)))
+    return;
   gtk_stack_set_visible_child_name (self->stack, page);
+  if (gtk_widget_get_mapped (GTK_WIDGET (self)) && inf_sign_in_is_needed (self->service))
+    gtk_widget_grab_focus (GTK_WIDGET (self));
 }
 
 static void
@@ -281,11 +345,15 @@ static const char *
 describe_error (const char *page, GError *error)
 {
   /* When unlocking or importing, "denied" means a wrong passphrase. */
-  if (g_strcmp0 (page, "grid") != 0 && g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
+  if (g_strcmp0 (page, "grid") != 0 && g_strcmp0 (page, "share") != 0
+      && g_error_matches (error, INF_ERROR, INF_ERROR_DENIED))
     return _ ("Incorrect passphrase.");
   g_dbus_error_strip_remote_error (error);
   return error->message;
 }
+
+static void call_node (InfSignIn *self, gpointer proxy, const char *method, GVariant *arguments,
+                       const char *page, const char *text);
 
 static void
 on_done (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -297,6 +365,15 @@ on_done (GObject *source, GAsyncResult *result, gpointer user_data)
 
   if (!self->service)
     return;
+  if (reply && self->join_call)
+    {
+      JoinCall *call = g_steal_pointer (&self->join_call);
+
+      g_clear_object (&self->cancellable);
+      call_node (self, call->proxy, call->method, call->arguments, call->page, call->busy_text);
+      join_call_free (call);
+      return;
+    }
   clear_passphrases (self);
   stop_waiting (self);
   if (reply)
@@ -329,13 +406,50 @@ call_node (InfSignIn *self, gpointer proxy, const char *method, GVariant *argume
   update_sign_in (self);
 }
 
+/* Like call_node(), but first asks whether to share the node. The strings must be static. */
+static void
+join_grid (InfSignIn *self, gpointer proxy, const char *method, GVariant *arguments,
+           const char *page, const char *text)
+{
+  if (!self->asks_about_sharing || !proxy || self->cancellable)
+    {
+      call_node (self, proxy, method, arguments, page, text);
+      return;
+    }
+  g_clear_pointer (&self->join_call, join_call_free);
+  self->join_call = g_new (JoinCall, 1);
+  *self->join_call
+      = (JoinCall){ g_object_ref (proxy), method, g_variant_ref_sink (arguments), page, text };
+  show_problem (self, "share", NULL);
+  update_sign_in (self);
+}
+
+static void
+on_sharing_chosen (InfSignIn *self, GtkWidget *button)
+{
+  if (self->join_call)
+    call_node (self, inf_service_get_host (self->service), "SetPolicy",
+               g_variant_new_parsed ("({'hosting': <%b>},)", button != self->decline), "share",
+               self->join_call->busy_text);
+}
+
+static void
+on_back_clicked (InfSignIn *self)
+{
+  g_clear_pointer (&self->join_call, join_call_free);
+  update_sign_in (self);
+}
+
 static void
 on_register_clicked (InfSignIn *self)
 {
   const char *passphrase = gtk_editable_get_text (self->new_passphrase);
 
   if (!can_register (self))
-    return;
+    {
+      gtk_widget_grab_focus (GTK_WIDGET (self));
+      return;
+    }
   if (gtk_switch_get_active (self->remember_new))
     self->secret = g_strdup (passphrase);
   call_node (self, inf_service_get_identity (self->service), "Register",
@@ -367,7 +481,7 @@ on_join_clicked (InfSignIn *self)
   g_autofree char *invite = inf_sign_in_find_invite (gtk_editable_get_text (self->invite));
 
   if (invite)
-    call_node (self, inf_service_get_node (self->service), "JoinGrid",
+    join_grid (self, inf_service_get_node (self->service), "JoinGrid",
                g_variant_new ("(ss)", invite, ""), "grid", _ ("Joining the grid…"));
 }
 
@@ -377,7 +491,7 @@ on_create_clicked (InfSignIn *self)
   const char *name = gtk_editable_get_text (self->grid_name);
 
   if (*name)
-    call_node (self, inf_service_get_node (self->service), "CreateGrid",
+    join_grid (self, inf_service_get_node (self->service), "CreateGrid",
                g_variant_new ("(ssa{sv})", name, "", NULL), "grid", _ ("Creating the grid…"));
 }
 
@@ -425,7 +539,7 @@ on_imported (gpointer owner, GBytes *bytes, const char *passphrase, const char *
       return;
     }
   data = g_variant_new_from_bytes (G_VARIANT_TYPE_BYTESTRING, bytes, TRUE);
-  call_node (self, inf_service_get_identity (self->service), "Import",
+  join_grid (self, inf_service_get_identity (self->service), "Import",
              g_variant_new ("(@ays)", data, passphrase), "register", _ ("Importing the identity…"));
 }
 
@@ -439,6 +553,8 @@ on_import_clicked (InfSignIn *self)
 static void
 on_properties (InfSignIn *self)
 {
+  if (!self->cancellable && !inf_sign_in_is_needed (self->service))
+    g_clear_pointer (&self->join_call, join_call_free);
   update_sign_in (self);
   remember_secret (self);
 }
@@ -446,6 +562,7 @@ on_properties (InfSignIn *self)
 static void
 on_service_state (InfSignIn *self)
 {
+  g_clear_pointer (&self->join_call, join_call_free);
   if (inf_service_get_state (self->service) != INF_SERVICE_UP)
     return;
   g_signal_connect_object (inf_service_get_identity (self->service), "g-properties-changed",
@@ -453,6 +570,28 @@ on_service_state (InfSignIn *self)
   g_signal_connect_object (inf_service_get_node (self->service), "g-properties-changed",
                            G_CALLBACK (on_properties), self, G_CONNECT_SWAPPED);
   update_sign_in (self);
+}
+
+static void
+inf_sign_in_map (GtkWidget *widget)
+{
+  InfSignIn *self = INF_SIGN_IN (widget);
+
+  GTK_WIDGET_CLASS (inf_sign_in_parent_class)->map (widget);
+  if (self->service)
+    update_sign_in (self);
+  gtk_widget_grab_focus (widget);
+}
+
+static void
+inf_sign_in_unmap (GtkWidget *widget)
+{
+  InfSignIn *self = INF_SIGN_IN (widget);
+
+  if (self->countdown_id)
+    show_problem (self, "unlock", NULL);
+  g_clear_handle_id (&self->countdown_id, g_source_remove);
+  GTK_WIDGET_CLASS (inf_sign_in_parent_class)->unmap (widget);
 }
 
 static void
@@ -467,6 +606,7 @@ inf_sign_in_dispose (GObject *object)
     g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   g_clear_object (&self->service);
+  g_clear_pointer (&self->join_call, join_call_free);
   g_clear_pointer (&self->pending_page, g_free);
   g_clear_pointer (&self->secret, g_free);
   G_OBJECT_CLASS (inf_sign_in_parent_class)->dispose (object);
@@ -498,6 +638,8 @@ bind_children (GtkWidgetClass *widget_class)
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, grid_name);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, create);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, grid_problem);
+  gtk_widget_class_bind_template_child (widget_class, InfSignIn, decline);
+  gtk_widget_class_bind_template_child (widget_class, InfSignIn, share_problem);
   gtk_widget_class_bind_template_child (widget_class, InfSignIn, busy_text);
 }
 
@@ -507,6 +649,9 @@ inf_sign_in_class_init (InfSignInClass *klass)
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
   G_OBJECT_CLASS (klass)->dispose = inf_sign_in_dispose;
+  widget_class->grab_focus = inf_sign_in_grab_focus;
+  widget_class->map = inf_sign_in_map;
+  widget_class->unmap = inf_sign_in_unmap;
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/widgets/inf-sign-in.ui");
   bind_children (widget_class);
@@ -518,6 +663,8 @@ inf_sign_in_class_init (InfSignInClass *klass)
   gtk_widget_class_bind_template_callback (widget_class, on_join_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_create_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_cancel_clicked);
+  gtk_widget_class_bind_template_callback (widget_class, on_sharing_chosen);
+  gtk_widget_class_bind_template_callback (widget_class, on_back_clicked);
 }
 
 static void
@@ -552,6 +699,13 @@ inf_sign_in_set_service (InfSignIn *self, InfService *service)
   self->service = g_object_ref (service);
   g_signal_connect_swapped (service, "notify::state", G_CALLBACK (on_service_state), self);
   on_service_state (self);
+}
+
+/* Makes the user choose whether to share this node before it creates or joins a grid. */
+void
+inf_sign_in_ask_about_sharing (InfSignIn *self)
+{
+  self->asks_about_sharing = TRUE;
 }
 
 /**

@@ -145,6 +145,31 @@ test_creates_grid (Fixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.CreateGrid ('wood', '', "));
 }
 
+static void
+test_asks_about_sharing_before_joining (Fixture *fixture, gconstpointer data)
+{
+  open_page (fixture, "unlocked");
+  inf_sign_in_ask_about_sharing (INF_SIGN_IN (fixture->page));
+  inf_sign_in_set_invite (INF_SIGN_IN (fixture->page), "infinity:abc234");
+  inf_gui_test_click (fixture->page, "_Join");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "Share This Node?"));
+  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "share");
+
+  /* The node must not join until the choice is saved. */
+  inf_desktop_node_fail (fixture->node, "Host1.SetPolicy", "the disk is full");
+  inf_gui_test_click (fixture->page, "_Don’t Share");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->page, "the disk is full"));
+  g_assert_nonnull (
+      inf_desktop_node_find_call (fixture->node, "Host1.SetPolicy ({'hosting': <false>},)"));
+  g_assert_null (inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid"));
+
+  inf_desktop_node_fail (fixture->node, "Host1.SetPolicy", NULL);
+  inf_gui_test_click (fixture->page, "_Share");
+  INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.JoinGrid ('infinity:abc234'"));
+  g_assert_nonnull (
+      inf_desktop_node_find_call (fixture->node, "Host1.SetPolicy ({'hosting': <true>},)"));
+}
+
 static GtkDropTarget *
 find_drop_target (GtkWidget *widget)
 {
@@ -267,6 +292,7 @@ main (int argc, char **argv)
   ADD ("lockout-after-repeated-failures", test_lockout_after_repeated_failures);
   ADD ("reclaims-moved-identity", test_reclaims_moved_identity);
   ADD ("creates-grid", test_creates_grid);
+  ADD ("asks-about-sharing-before-joining", test_asks_about_sharing_before_joining);
   ADD ("joins-with-dropped-invite", test_joins_with_dropped_invite);
   ADD ("joining-can-be-cancelled", test_joining_can_be_cancelled);
   ADD ("invalid-invite", test_invalid_invite);

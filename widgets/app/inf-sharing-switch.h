@@ -1,0 +1,7 @@
+#pragma once
+
+#include "libinfinity/inf-service.h"
+
+#include <gtk/gtk.h>
+
+void inf_sharing_switch_bind (GtkSwitch *toggle, InfService *service);
