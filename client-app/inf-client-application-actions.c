@@ -10,16 +10,8 @@ do_show_job (GSimpleAction *action, GVariant *parameter, gpointer user_data)
                               g_variant_get_string (parameter, NULL));
 }
 
-static void
-do_show_result (GSimpleAction *action, GVariant *parameter, gpointer user_data)
-{
-  inf_client_window_show_result (INF_CLIENT_WINDOW (inf_application_present (user_data)),
-                                 g_variant_get_string (parameter, NULL));
-}
-
 static const GActionEntry entries[] = {
   { "show-job", do_show_job, "s" },
-  { "show-result", do_show_result, "s" },
 };
 
 static const InfApplicationKeys keys[] = {

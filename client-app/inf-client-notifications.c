@@ -1,6 +1,5 @@
 #include "client-app/inf-client-notifications.h"
 
-#include "client-app/jobs/inf-job-words.h"
 #include "widgets/inf-notification.h"
 
 #include <glib/gi18n.h>
@@ -8,9 +7,9 @@
 /**
  * InfClientNotifications:
  *
- * Sends a desktop notification when a job ends. Activating it opens the job's result, or the job if
- * it has no result. Holds the application while jobs are active, so that notifications are sent
- * even after the window is closed.
+ * Sends a desktop notification when a job ends. Activating it opens the job's page. Holds the
+ * application while jobs are active, so that notifications are sent even after the window is
+ * closed.
  */
 struct _InfClientNotifications
 {
@@ -39,37 +38,27 @@ update_hold (InfClientNotifications *self)
     g_application_release (self->application);
 }
 
-static char *
-make_title (const InfJobFacts *facts)
-{
-  if (g_str_equal (facts->state, "done"))
-    /* Translators: %s is a job name */
-    return g_strdup_printf (_ ("%s finished"), facts->name);
-  /* Translators: %s is a job name */
-  return g_strdup_printf (_ ("%s failed"), facts->name);
-}
-
 /* Cancelled jobs get no notification, because the user requested the cancellation. */
 static void
 on_job_ended (InfJobList *jobs, InfJobItem *job, gpointer user_data)
 {
   InfClientNotifications *self = user_data;
-  const InfJobFacts *facts = inf_job_item_get_facts (job);
-  gboolean has_result = *facts->result != '\0';
-  g_autofree char *title = make_title (facts);
-  g_autofree char *failure = inf_job_words_failure (facts);
-  g_autofree char *notification_id = g_strconcat ("job-", facts->id, NULL);
+  const char *name = inf_record_get_string (job, "name");
+  gboolean is_done = inf_job_item_has_state (job, "done");
+  /* Translators: %s is a job name */
+  g_autofree char *title = g_strdup_printf (is_done ? _ ("%s finished") : _ ("%s failed"), name);
+  g_autofree char *body = is_done ? g_strdup (inf_record_get_string (job, "status"))
+                                  : inf_job_item_format_reason (job);
+  g_autofree char *notification_id = g_strconcat ("job-", inf_job_item_get_id (job), NULL);
   g_autoptr (GNotification) notification = g_notification_new (title);
 
   update_hold (self);
   if (!g_settings_get_boolean (self->settings, "notify-jobs")
-      || g_str_equal (facts->state, "cancelled"))
+      || inf_job_item_has_state (job, "cancelled"))
     return;
-  if (failure || *facts->summary)
-    g_notification_set_body (notification, failure ? failure : facts->summary);
-  g_notification_set_default_action_and_target (notification,
-                                                has_result ? "app.show-result" : "app.show-job",
-                                                "s", has_result ? facts->name : facts->id);
+  g_notification_set_body (notification, body);
+  g_notification_set_default_action_and_target (notification, "app.show-job", "s",
+                                                inf_job_item_get_id (job));
   inf_notification_send (self->application, notification_id, notification);
 }
 

@@ -3,7 +3,6 @@
 #include "client-app/credits/inf-client-credits.h"
 #include "client-app/files/inf-client-files.h"
 #include "client-app/jobs/inf-client-jobs.h"
-#include "client-app/results/inf-client-results.h"
 #include "client-app/submit/inf-client-submit.h"
 #include "widgets/chat/inf-chat-page.h"
 #include "widgets/peers/inf-peers-page.h"
@@ -16,7 +15,6 @@ struct _InfClientWindow
   InfClientModel *model;
   InfClientSubmit *submit;
   InfClientJobs *jobs;
-  InfClientResults *results;
   InfClientCredits *credits;
   InfClientFiles *files;
   InfPeersPage *peers;
@@ -32,7 +30,6 @@ on_narrow (InfClientWindow *self)
   gboolean is_narrow = inf_main_window_is_narrow (INF_MAIN_WINDOW (self));
 
   inf_client_jobs_set_narrow (self->jobs, is_narrow);
-  inf_client_results_set_narrow (self->results, is_narrow);
   inf_client_credits_set_narrow (self->credits, is_narrow);
   inf_client_files_set_narrow (self->files, is_narrow);
   inf_peers_page_set_narrow (self->peers, is_narrow);
@@ -42,12 +39,6 @@ static void
 do_show_job (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   inf_client_window_show_job (user_data, g_variant_get_string (parameter, NULL));
-}
-
-static void
-do_show_result (GSimpleAction *action, GVariant *parameter, gpointer user_data)
-{
-  inf_client_window_show_result (user_data, g_variant_get_string (parameter, NULL));
 }
 
 static void
@@ -84,9 +75,7 @@ do_search (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   InfClientWindow *self = user_data;
   const char *page = inf_main_window_get_page (user_data);
 
-  if (g_str_equal (page, "results"))
-    inf_client_results_search (self->results);
-  else if (g_str_equal (page, "credits"))
+  if (g_str_equal (page, "credits"))
     inf_client_credits_search (self->credits);
   else if (g_str_equal (page, "files"))
     inf_client_files_search (self->files);
@@ -106,7 +95,6 @@ static const GActionEntry page_actions[] = {
   { "save-job-file", do_save_job_file },
   { "search", do_search },
   { "show-job", do_show_job, "s" },
-  { "show-result", do_show_result, "s" },
   { "submit-again", do_submit_again, "a{sv}" },
 };
 
@@ -144,13 +132,11 @@ inf_client_window_class_init (InfClientWindowClass *klass)
   g_type_ensure (INF_TYPE_CLIENT_CREDITS);
   g_type_ensure (INF_TYPE_CLIENT_FILES);
   g_type_ensure (INF_TYPE_CLIENT_JOBS);
-  g_type_ensure (INF_TYPE_CLIENT_RESULTS);
   g_type_ensure (INF_TYPE_CLIENT_SUBMIT);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Client/inf-client-window.ui");
   gtk_widget_class_bind_template_child (widget_class, InfClientWindow, submit);
   gtk_widget_class_bind_template_child (widget_class, InfClientWindow, jobs);
-  gtk_widget_class_bind_template_child (widget_class, InfClientWindow, results);
   gtk_widget_class_bind_template_child (widget_class, InfClientWindow, credits);
   gtk_widget_class_bind_template_child (widget_class, InfClientWindow, files);
   gtk_widget_class_bind_template_child (widget_class, InfClientWindow, peers);
@@ -181,8 +167,7 @@ inf_client_window_new (GtkApplication *application, InfClientModel *model, GSett
 
   self->model = g_object_ref (model);
   inf_client_submit_set_model (self->submit, model, settings);
-  inf_client_jobs_set_model (self->jobs, model, settings);
-  inf_client_results_set_model (self->results, model);
+  inf_client_jobs_set_model (self->jobs, model);
   inf_client_credits_set_model (self->credits, model);
   inf_client_files_set_model (self->files, model);
   self->peer_list = inf_peer_list_new ();
@@ -219,13 +204,6 @@ inf_client_window_show_job (InfClientWindow *self, const char *id)
 {
   inf_main_window_show_page (INF_MAIN_WINDOW (self), "jobs");
   inf_client_jobs_show_job (self->jobs, id);
-}
-
-void
-inf_client_window_show_result (InfClientWindow *self, const char *name)
-{
-  inf_main_window_show_page (INF_MAIN_WINDOW (self), "results");
-  inf_client_results_show_result (self->results, name);
 }
 
 /* Loads a job file into the Submit page without running it. */

@@ -14,5 +14,4 @@ const char *inf_client_window_get_page (InfClientWindow *self);
 
 void inf_client_window_show_page (InfClientWindow *self, const char *name);
 void inf_client_window_show_job (InfClientWindow *self, const char *id);
-void inf_client_window_show_result (InfClientWindow *self, const char *name);
 void inf_client_window_open_job_file (InfClientWindow *self, GFile *file);

@@ -126,6 +126,16 @@ inf_ui_format_duration (gint64 duration_us)
   return g_strdup_printf (_ ("%d d %d h"), (int)(seconds / 86400), (int)(seconds / 3600 % 24));
 }
 
+/* Like inf_ui_format_duration(), but with tenths of a second below one minute: "0.8 s". */
+char *
+inf_ui_format_run_time (gint64 duration_us)
+{
+  if (duration_us >= US_PER_MIN)
+    return inf_ui_format_duration (duration_us);
+  /* Translators: a duration in seconds */
+  return g_strdup_printf (_ ("%.1f s"), (double)MAX (duration_us, 0) / US_PER_S);
+}
+
 /**
  * inf_ui_format_round_trip:
  *

@@ -8,6 +8,7 @@
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-adaptive.h"
 #include "widgets/inf-credits-label.h"
+#include "widgets/inf-progress-bar.h"
 #include "widgets/inf-relative-time.h"
 #include "widgets/inf-spinner.h"
 #include "widgets/peers/inf-peers-page.h"
@@ -46,6 +47,7 @@ inf_widgets_init (void)
   g_type_ensure (INF_TYPE_PEERS_PAGE);
   g_type_ensure (INF_TYPE_PLOT);
   g_type_ensure (INF_TYPE_PREVIEW);
+  g_type_ensure (INF_TYPE_PROGRESS_BAR);
   g_type_ensure (INF_TYPE_RELATIVE_TIME);
   g_type_ensure (INF_TYPE_SERVICE_PAGE);
   g_type_ensure (INF_TYPE_SIDEBAR);

@@ -17,18 +17,6 @@
       <default>true</default>
       <summary>Notify when a job ends</summary>
     </key>
-    <key name="jobs-filter" type="s">
-      <default>'all'</default>
-      <summary>Job list filter: all, active, or a job state</summary>
-    </key>
-    <key name="jobs-sort" type="s">
-      <default>'submitted'</default>
-      <summary>Sort column of the job list</summary>
-    </key>
-    <key name="jobs-sort-descending" type="b">
-      <default>true</default>
-      <summary>Sort the job list in descending order</summary>
-    </key>
     <key name="last-job" type="s">
       <default>''</default>
       <summary>Last contents of the Submit form, in job file format</summary>

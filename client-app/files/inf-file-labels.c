@@ -1,6 +1,5 @@
 #include "client-app/files/inf-file-labels.h"
 
-#include "client-app/results/inf-result-words.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -68,7 +67,7 @@ char *
 inf_file_labels_subtitle (const InfFileDetails *details, gint64 now_unix_us)
 {
   g_autofree char *size = inf_ui_format_size (details->size_bytes);
-  g_autofree char *when = inf_result_words_when (details->added_unix, now_unix_us);
+  g_autofree char *when = inf_ui_format_age (MAX (now_unix_us - details->added_unix, 0) / 1000);
   GString *text = g_string_new (size);
 
   if (*when)

@@ -1,240 +1,272 @@
-#include "client-app/jobs/inf-client-jobs-private.h"
+#include "client-app/jobs/inf-client-jobs.h"
 
-#include "client-app/jobs/inf-job-words.h"
+#include "client-app/jobs/inf-job-actions.h"
+#include "client-app/jobs/inf-job-page.h"
 #include "widgets/inf-accessible.h"
 
 #include <glib/gi18n.h>
 
-typedef struct
+/**
+ * InfClientJobs:
+ *
+ * The My Jobs page: the list of jobs, or an #InfJobPage. While a job is open, the properties
+ * `title` and `subtitle` describe it for the header bar.
+ */
+struct _InfClientJobs
 {
-  const char *name;
-  const char *label;
-} Chip;
+  AdwBin parent_instance;
 
-static const Chip chips[] = {
-  /* Translators: filter for the job list */
-  { "all", N_ ("A_ll") },       { "active", N_ ("Ac_tive") },       { "done", N_ ("_Done") },
-  { "failed", N_ ("_Failed") }, { "cancelled", N_ ("Ca_ncelled") },
+  InfClientModel *model;
+  InfJobActions *actions;
+  char *search_text; /* case-folded; NULL if empty */
+  char *open_id;     /* the job to show, which may not be listed yet; NULL for the list */
+  InfJobPage *page;  /* nullable */
+  GtkWidget *popover;
+  gboolean is_narrow;
+
+  GtkStack *stack;
+  GtkWidget *offline;
+  GtkWidget *search_bar;
+  GtkEditable *search;
+  GtkDropDown *state;
+  GtkCustomFilter *filter;
+  GtkSortListModel *sorted;
+  GtkSingleSelection *selection;
+  GtkWidget *view;
+  AdwStatusPage *problem;
+  AdwBin *job_bin;
+  GMenuModel *row_menu;
+};
+
+enum
+{
+  PROP_TITLE = 1,
+  PROP_SUBTITLE
 };
 
 G_DEFINE_FINAL_TYPE (InfClientJobs, inf_client_jobs, ADW_TYPE_BIN)
 
 static gboolean
-is_chosen (InfClientJobs *self, const InfJobFacts *facts)
+matches (gpointer job, gpointer user_data)
 {
-  if (g_str_equal (self->chosen, "all"))
-    return TRUE;
-  if (g_str_equal (self->chosen, "active"))
-    return !inf_job_facts_is_over (facts);
-  return g_str_equal (self->chosen, facts->state);
-}
-
-static gboolean
-matches (gpointer item, gpointer user_data)
-{
+  /* In the order of the drop-down list. */
+  static const char *const states[] = { NULL, "active", "done", "failed", "cancelled" };
   InfClientJobs *self = user_data;
+  const char *state = states[gtk_drop_down_get_selected (self->state)];
 
-  return is_chosen (self, inf_job_item_get_facts (item))
-         && (!self->folded || inf_job_item_matches (item, self->folded));
+  if (state
+      && !(g_str_equal (state, "active") ? inf_record_get_boolean (job, "active")
+                                         : inf_job_item_has_state (job, state)))
+    return FALSE;
+  return !self->search_text || inf_job_item_matches (job, self->search_text);
 }
 
-static guint
-count_all (InfClientJobs *self)
+static void
+notify_titles (InfClientJobs *self)
 {
-  return g_list_model_get_n_items (G_LIST_MODEL (self->list));
+  g_object_notify (G_OBJECT (self), "title");
+  g_object_notify (G_OBJECT (self), "subtitle");
 }
 
-static guint
-count_shown (InfClientJobs *self)
+static void
+update_actions (InfClientJobs *self)
 {
-  return g_list_model_get_n_items (G_LIST_MODEL (self->selection));
+  if (self->actions)
+    inf_job_actions_set_job (self->actions,
+                             self->page ? inf_job_page_get_job (self->page)
+                                        : gtk_single_selection_get_selected_item (self->selection));
+}
+
+/* Each job gets a new page, so that nothing carries over, such as the scroll position. */
+static void
+set_open_job (InfClientJobs *self, InfJobItem *job)
+{
+  if (job == (self->page ? inf_job_page_get_job (self->page) : NULL))
+    return;
+  self->page = job ? inf_job_page_new (self->model, job) : NULL;
+  adw_bin_set_child (self->job_bin, GTK_WIDGET (self->page));
+  if (job)
+    {
+      inf_job_page_set_narrow (self->page, self->is_narrow);
+      g_signal_connect_object (job, "notify::title", G_CALLBACK (notify_titles), self,
+                               G_CONNECT_SWAPPED);
+      g_signal_connect_object (inf_job_page_get_details (self->page), "notify::subtitle",
+                               G_CALLBACK (notify_titles), self, G_CONNECT_SWAPPED);
+    }
+  update_actions (self);
+  notify_titles (self);
 }
 
 static const char *
-choose_page (InfClientJobs *self)
+choose_view (InfClientJobs *self, InfJobList *jobs)
 {
-  if (count_all (self))
-    return count_shown (self) ? "list" : "nothing-found";
-  if (inf_job_list_get_problem (self->list))
+  if (self->page)
+    return "job";
+  if (!self->open_id && g_list_model_get_n_items (G_LIST_MODEL (jobs)) > 0)
+    return g_list_model_get_n_items (G_LIST_MODEL (self->selection)) > 0 ? "list" : "no-match";
+  if (inf_job_list_get_problem (jobs))
     return "problem";
-  return inf_job_list_is_loaded (self->list) ? "empty" : "loading";
+  if (!inf_job_list_is_loaded (jobs))
+    return "loading";
+  return self->open_id ? "not-found" : "empty";
 }
 
 static void
-show_summary (InfClientJobs *self)
+update_view (InfClientJobs *self)
 {
-  guint n_all = count_all (self);
-  guint n_active = inf_job_list_get_n_active (self->list);
-  guint n_shown = count_shown (self);
-  g_autofree char *text = NULL;
+  if (!self->model)
+    return;
 
-  if (n_shown < n_all)
-    text = g_strdup_printf (_ ("%'u of %'u jobs"), n_shown, n_all);
-  else if (n_active)
-    /* Translators: total jobs, active jobs */
-    text = g_strdup_printf (ngettext ("%'u job, %'u active", "%'u jobs, %'u active", n_all), n_all,
-                            n_active);
-  else
-    text = g_strdup_printf (ngettext ("%'u job", "%'u jobs", n_all), n_all);
-  if (g_strcmp0 (gtk_label_get_text (self->summary), text) != 0)
-    gtk_label_set_text (self->summary, text);
+  InfJobList *jobs = inf_client_model_get_jobs (self->model);
+  InfJobItem *job = self->open_id ? inf_job_list_find (jobs, self->open_id) : NULL;
+  const char *problem = inf_job_list_get_problem (jobs);
+  g_autofree char *markup = problem ? g_markup_escape_text (problem, -1) : NULL;
+  const char *view;
+
+  /* Return to the list when the open job is removed. */
+  if (!job && self->page)
+    g_clear_pointer (&self->open_id, g_free);
+  set_open_job (self, job);
+  view = choose_view (self, jobs);
+  adw_status_page_set_description (self->problem, markup);
+  gtk_stack_set_visible_child_name (self->stack, view);
+  gtk_widget_set_visible (self->search_bar,
+                          g_str_equal (view, "list") || g_str_equal (view, "no-match"));
 }
 
 static void
-update_jobs_page (InfClientJobs *self)
+on_loaded (InfClientJobs *self, InfJobList *jobs)
 {
-  const char *page = choose_page (self);
-  const char *problem = inf_job_list_get_problem (self->list);
-  g_autofree char *escaped = problem ? g_markup_escape_text (problem, -1) : NULL;
-
-  gtk_stack_set_visible_child_name (self->stack, page);
-  gtk_widget_set_visible (self->bar, count_all (self) > 0);
-  gtk_widget_set_visible (GTK_WIDGET (self->summary), count_all (self) > 0);
-  adw_status_page_set_description (self->problem, escaped);
-  show_summary (self);
-  inf_client_jobs_update_actions (self);
+  update_view (self);
+  if (inf_job_list_get_problem (jobs) && g_list_model_get_n_items (G_LIST_MODEL (jobs)) > 0)
+    inf_client_model_show_toast (self->model, inf_job_list_get_problem (jobs));
 }
 
-/* Jobs wait while the node is out of its grid. */
+static void
+refilter (InfClientJobs *self)
+{
+  const char *text = gtk_editable_get_text (self->search);
+
+  g_free (self->search_text);
+  self->search_text = *text ? g_utf8_casefold (text, -1) : NULL;
+  gtk_filter_changed (GTK_FILTER (self->filter), GTK_FILTER_CHANGE_DIFFERENT);
+  update_view (self);
+}
+
+static void
+clear_filters (InfClientJobs *self)
+{
+  gtk_editable_set_text (self->search, "");
+  gtk_drop_down_set_selected (self->state, 0);
+}
+
+/* Shows a job that was added at the top, unless the user has scrolled down. */
+static void
+on_rows_changed (InfClientJobs *self, guint position, guint n_removed, guint n_added)
+{
+  GtkAdjustment *adjustment = gtk_scrollable_get_vadjustment (GTK_SCROLLABLE (self->view));
+
+  if (position == 0 && n_added > 0 && adjustment && gtk_adjustment_get_value (adjustment) < 1)
+    gtk_widget_activate_action (self->view, "list.scroll-to-item", "u", 0);
+}
+
+static void
+on_row_activated (InfClientJobs *self, guint position)
+{
+  g_autoptr (InfJobItem) job = g_list_model_get_item (G_LIST_MODEL (self->selection), position);
+
+  inf_client_jobs_show_job (self, inf_job_item_get_id (job));
+}
+
+/* Opens the menu of the selected row, which is the row under the pointer, at a point of @widget. */
+static void
+show_row_menu (InfClientJobs *self, GtkWidget *widget, double x, double y)
+{
+  if (!gtk_single_selection_get_selected_item (self->selection)
+      || !gtk_widget_translate_coordinates (widget, GTK_WIDGET (self), x, y, &x, &y))
+    return;
+  if (!self->popover)
+    {
+      self->popover = gtk_popover_menu_new_from_model (self->row_menu);
+      gtk_popover_set_has_arrow (GTK_POPOVER (self->popover), FALSE);
+      gtk_widget_set_halign (self->popover, GTK_ALIGN_START);
+      gtk_widget_set_parent (self->popover, GTK_WIDGET (self));
+    }
+  gtk_popover_set_pointing_to (GTK_POPOVER (self->popover), &(GdkRectangle){ x, y, 1, 1 });
+  gtk_popover_popup (GTK_POPOVER (self->popover));
+}
+
+static void
+on_secondary_click (InfClientJobs *self, int n_press, double x, double y)
+{
+  show_row_menu (self, self->view, x, y);
+}
+
+static void
+activate_menu (GtkWidget *widget, const char *action, GVariant *parameter)
+{
+  GtkWidget *row = gtk_root_get_focus (gtk_widget_get_root (widget));
+
+  if (row)
+    show_row_menu (INF_CLIENT_JOBS (widget), row, 0, gtk_widget_get_height (row));
+}
+
+static void
+activate_back (GtkWidget *widget, const char *action, GVariant *parameter)
+{
+  inf_client_jobs_show_list (INF_CLIENT_JOBS (widget));
+}
+
+static void
+reload (InfClientJobs *self)
+{
+  inf_job_list_reload (inf_client_model_get_jobs (self->model));
+  update_view (self);
+}
+
+static InfDBusNode1 *
+get_node (InfClientJobs *self)
+{
+  return inf_service_get_node (inf_client_model_get_service (self->model));
+}
+
 static void
 on_model_changed (InfClientJobs *self)
 {
-  InfDBusNode1 *node = inf_service_get_node (inf_client_model_get_service (self->model));
-  const char *state = node ? inf_dbus_node1_get_state (node) : NULL;
+  InfDBusNode1 *node = get_node (self);
 
-  gtk_revealer_set_reveal_child (self->offline, g_strcmp0 (state, "offline") == 0);
-}
-
-static gboolean
-on_refilter (gpointer user_data)
-{
-  InfClientJobs *self = user_data;
-
-  self->refilter_id = 0;
-  gtk_filter_changed (GTK_FILTER (self->filter), GTK_FILTER_CHANGE_DIFFERENT);
-  update_jobs_page (self);
-  return G_SOURCE_REMOVE;
-}
-
-/* What a job is may bring it under another filter. However many change, they are looked through
- * once. */
-static void
-on_job_changed (InfClientJobs *self)
-{
-  if (!self->refilter_id)
-    self->refilter_id = g_idle_add (on_refilter, self);
-}
-
-static gboolean
-on_tick (gpointer user_data)
-{
-  InfClientJobs *self = user_data;
-
-  if (!inf_job_list_get_n_active (self->list))
-    return G_SOURCE_CONTINUE;
-  inf_job_list_tick (self->list);
-  if (inf_job_columns_sort_moves (self->columns))
-    inf_job_columns_sort_again (self->columns);
-  return G_SOURCE_CONTINUE;
+  gtk_widget_set_visible (self->offline,
+                          node && g_strcmp0 (inf_dbus_node1_get_state (node), "offline") == 0);
 }
 
 static void
-on_search_changed (InfClientJobs *self)
+on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
 {
-  const char *text = gtk_editable_get_text (GTK_EDITABLE (self->search));
+  g_autoptr (InfClientModel) model = user_data;
+  g_autoptr (GError) error = NULL;
 
-  g_free (self->folded);
-  self->folded = *text ? g_utf8_casefold (text, -1) : NULL;
-  gtk_filter_changed (GTK_FILTER (self->filter), GTK_FILTER_CHANGE_DIFFERENT);
-  update_jobs_page (self);
+  if (!inf_dbus_node1_call_connect_finish (INF_DBUS_NODE1 (source), result, &error))
+    inf_client_model_show_error (model, error);
 }
 
 static void
-on_chip_toggled (InfClientJobs *self, GtkToggleButton *button)
+connect_node (InfClientJobs *self)
 {
-  if (!gtk_toggle_button_get_active (button))
-    return;
-  self->chosen = g_object_get_data (G_OBJECT (button), "inf-chip");
-  if (!self->model)
-    return;
-  g_settings_set_string (self->settings, "jobs-filter", self->chosen);
-  gtk_filter_changed (GTK_FILTER (self->filter), GTK_FILTER_CHANGE_DIFFERENT);
-  update_jobs_page (self);
+  inf_dbus_node1_call_connect (get_node (self), inf_client_model_get_cancellable (self->model),
+                               on_connected, g_object_ref (self->model));
 }
 
 static void
-on_show_all (InfClientJobs *self)
+inf_client_jobs_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
 {
-  gtk_editable_set_text (GTK_EDITABLE (self->search), "");
-  gtk_toggle_button_set_active (
-      GTK_TOGGLE_BUTTON (gtk_widget_get_first_child (GTK_WIDGET (self->chips))), TRUE);
-}
+  InfJobPage *page = INF_CLIENT_JOBS (object)->page;
 
-static void
-on_sorted (InfClientJobs *self)
-{
-  gboolean is_descending;
-  g_autofree char *name = inf_job_columns_get_sort (self->columns, &is_descending);
-  g_autofree char *known = g_settings_get_string (self->settings, "jobs-sort");
-
-  /* it also comes when the same order is made again */
-  if (!g_str_equal (name, known))
-    g_settings_set_string (self->settings, "jobs-sort", name);
-  if (is_descending != g_settings_get_boolean (self->settings, "jobs-sort-descending"))
-    g_settings_set_boolean (self->settings, "jobs-sort-descending", is_descending);
-}
-
-static void
-on_activated (InfClientJobs *self, guint position)
-{
-  g_autoptr (InfJobItem) item = g_list_model_get_item (G_LIST_MODEL (self->selection), position);
-
-  if (item)
-    inf_client_jobs_show_job (self, inf_job_item_get_id (item));
-}
-
-static void
-on_retry (InfClientJobs *self)
-{
-  inf_job_list_reload (self->list);
-  update_jobs_page (self);
-}
-
-static void
-add_chips (InfClientJobs *self)
-{
-  GtkWidget *first = NULL;
-
-  for (guint i = 0; i < G_N_ELEMENTS (chips); i++)
-    {
-      GtkWidget *chip = gtk_toggle_button_new_with_mnemonic (_ (chips[i].label));
-
-      g_object_set_data (G_OBJECT (chip), "inf-chip", (gpointer)chips[i].name);
-      if (first)
-        gtk_toggle_button_set_group (GTK_TOGGLE_BUTTON (chip), GTK_TOGGLE_BUTTON (first));
-      else
-        first = chip;
-      g_signal_connect_swapped (chip, "toggled", G_CALLBACK (on_chip_toggled), self);
-      gtk_box_append (self->chips, chip);
-    }
-  gtk_toggle_button_set_active (GTK_TOGGLE_BUTTON (first), TRUE);
-}
-
-static void
-inf_client_jobs_map (GtkWidget *widget)
-{
-  InfClientJobs *self = INF_CLIENT_JOBS (widget);
-
-  GTK_WIDGET_CLASS (inf_client_jobs_parent_class)->map (widget);
-  if (self->list && !self->tick_id)
-    self->tick_id = g_timeout_add_seconds (1, on_tick, self);
-}
-
-static void
-inf_client_jobs_unmap (GtkWidget *widget)
-{
-  g_clear_handle_id (&INF_CLIENT_JOBS (widget)->tick_id, g_source_remove);
-  GTK_WIDGET_CLASS (inf_client_jobs_parent_class)->unmap (widget);
+  if (!page)
+    g_value_set_static_string (value, "");
+  else if (id == PROP_TITLE)
+    g_object_get_property (G_OBJECT (inf_job_page_get_job (page)), "title", value);
+  else
+    g_object_get_property (inf_job_page_get_details (page), "subtitle", value);
 }
 
 static void
@@ -242,172 +274,126 @@ inf_client_jobs_dispose (GObject *object)
 {
   InfClientJobs *self = INF_CLIENT_JOBS (object);
 
-  g_clear_handle_id (&self->tick_id, g_source_remove);
-  g_clear_handle_id (&self->refilter_id, g_source_remove);
-  if (self->model)
-    g_signal_handlers_disconnect_by_data (self->model, self);
-  if (self->list)
-    g_signal_handlers_disconnect_by_data (self->list, self);
-  if (self->selection)
-    g_signal_handlers_disconnect_by_data (self->selection, self);
-  if (self->columns)
-    g_signal_handlers_disconnect_by_data (gtk_column_view_get_sorter (self->view), self);
-  g_clear_pointer (&self->columns, inf_job_columns_free);
-  g_clear_pointer (&self->menu, gtk_widget_unparent);
-  g_clear_object (&self->selection);
-  g_clear_object (&self->list);
+  self->page = NULL;
   g_clear_object (&self->model);
-  g_clear_object (&self->settings);
-  g_clear_pointer (&self->folded, g_free);
+  g_clear_object (&self->actions);
+  if (self->sorted)
+    gtk_sort_list_model_set_model (g_steal_pointer (&self->sorted), NULL);
+  g_clear_pointer (&self->popover, gtk_widget_unparent);
+  g_clear_pointer (&self->search_text, g_free);
+  g_clear_pointer (&self->open_id, g_free);
   G_OBJECT_CLASS (inf_client_jobs_parent_class)->dispose (object);
 }
 
 static void
 inf_client_jobs_class_init (InfClientJobsClass *klass)
 {
+  const GParamFlags flags = G_PARAM_READABLE | G_PARAM_STATIC_STRINGS;
+  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  G_OBJECT_CLASS (klass)->dispose = inf_client_jobs_dispose;
-  widget_class->map = inf_client_jobs_map;
-  widget_class->unmap = inf_client_jobs_unmap;
-  g_type_ensure (INF_TYPE_JOB_PAGE);
+  object_class->get_property = inf_client_jobs_get_property;
+  object_class->dispose = inf_client_jobs_dispose;
+  g_object_class_install_property (object_class, PROP_TITLE,
+                                   g_param_spec_string ("title", NULL, NULL, "", flags));
+  g_object_class_install_property (object_class, PROP_SUBTITLE,
+                                   g_param_spec_string ("subtitle", NULL, NULL, "", flags));
+
+  g_type_ensure (INF_TYPE_JOB_ITEM);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Client/inf-client-jobs.ui");
-  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, pages);
   gtk_widget_class_bind_template_child (widget_class, InfClientJobs, stack);
-  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, bar);
-  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, chips);
+  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, offline);
+  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, search_bar);
   gtk_widget_class_bind_template_child (widget_class, InfClientJobs, search);
+  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, state);
+  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, filter);
+  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, sorted);
+  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, selection);
   gtk_widget_class_bind_template_child (widget_class, InfClientJobs, view);
   gtk_widget_class_bind_template_child (widget_class, InfClientJobs, problem);
-  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, summary);
-  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, offline);
-  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, job);
-  gtk_widget_class_bind_template_callback (widget_class, on_search_changed);
-  gtk_widget_class_bind_template_callback (widget_class, on_activated);
-  gtk_widget_class_bind_template_callback (widget_class, on_retry);
-  gtk_widget_class_bind_template_callback (widget_class, on_show_all);
-  inf_client_jobs_install_actions (widget_class);
+  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, job_bin);
+  gtk_widget_class_bind_template_child (widget_class, InfClientJobs, row_menu);
+  gtk_widget_class_bind_template_callback (widget_class, refilter);
+  gtk_widget_class_bind_template_callback (widget_class, clear_filters);
+  gtk_widget_class_bind_template_callback (widget_class, update_actions);
+  gtk_widget_class_bind_template_callback (widget_class, on_row_activated);
+  gtk_widget_class_bind_template_callback (widget_class, on_secondary_click);
+  gtk_widget_class_bind_template_callback (widget_class, reload);
+  gtk_widget_class_bind_template_callback (widget_class, connect_node);
+
+  gtk_widget_class_install_action (widget_class, "jobs.back", NULL, activate_back);
+  gtk_widget_class_install_action (widget_class, "jobs.menu", NULL, activate_menu);
+  gtk_widget_class_add_binding_action (widget_class, GDK_KEY_Left, GDK_ALT_MASK, "jobs.back", NULL);
+  gtk_widget_class_add_binding_action (widget_class, GDK_KEY_r, GDK_CONTROL_MASK, "job.run-again",
+                                       NULL);
+  gtk_widget_class_add_binding_action (widget_class, GDK_KEY_d, GDK_CONTROL_MASK, "job.edit", NULL);
 }
 
 static void
 inf_client_jobs_init (InfClientJobs *self)
 {
-  self->chosen = "all";
   gtk_widget_init_template (GTK_WIDGET (self));
-  inf_accessible_follow_revealer (GTK_WIDGET (self->offline));
-  inf_accessible_follow_stack (GTK_WIDGET (self->pages));
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
-  add_chips (self);
-  self->columns = inf_job_columns_new (self->view);
-  inf_client_jobs_init_actions (self);
-  g_signal_connect_swapped (self->job, "closed", G_CALLBACK (inf_client_jobs_show_list), self);
+  inf_accessible_name_inner (GTK_WIDGET (self->state), GTK_TYPE_TOGGLE_BUTTON,
+                             _ ("Filter jobs by state"));
+  gtk_custom_filter_set_filter_func (self->filter, matches, self, NULL);
 }
 
-/* What is shown of the list, in order. */
-static void
-make_selection (InfClientJobs *self)
-{
-  GtkFilterListModel *filtered;
-  GtkSortListModel *sorted;
-
-  self->filter = gtk_custom_filter_new (matches, self, NULL);
-  filtered = gtk_filter_list_model_new (G_LIST_MODEL (g_object_ref (self->list)),
-                                        GTK_FILTER (self->filter));
-  sorted = gtk_sort_list_model_new (G_LIST_MODEL (filtered),
-                                    g_object_ref (gtk_column_view_get_sorter (self->view)));
-  self->selection = gtk_single_selection_new (G_LIST_MODEL (sorted));
-  gtk_single_selection_set_autoselect (self->selection, FALSE);
-  gtk_single_selection_set_can_unselect (self->selection, TRUE);
-  gtk_column_view_set_model (self->view, GTK_SELECTION_MODEL (self->selection));
-}
-
-static void
-restore_settings (InfClientJobs *self)
-{
-  g_autofree char *sort = g_settings_get_string (self->settings, "jobs-sort");
-  g_autofree char *chosen = g_settings_get_string (self->settings, "jobs-filter");
-
-  inf_job_columns_set_sort (self->columns, sort,
-                            g_settings_get_boolean (self->settings, "jobs-sort-descending"));
-  for (GtkWidget *chip = gtk_widget_get_first_child (GTK_WIDGET (self->chips)); chip;
-       chip = gtk_widget_get_next_sibling (chip))
-    if (g_str_equal (g_object_get_data (G_OBJECT (chip), "inf-chip"), chosen))
-      gtk_toggle_button_set_active (GTK_TOGGLE_BUTTON (chip), TRUE);
-}
-
-/**
- * inf_client_jobs_set_model:
- * @self: a page that has none yet
- * @model: whose jobs it shows
- * @settings: the app's own, which remember order and filter
- */
 void
-inf_client_jobs_set_model (InfClientJobs *self, InfClientModel *model, GSettings *settings)
+inf_client_jobs_set_model (InfClientJobs *self, InfClientModel *model)
 {
-  g_return_if_fail (!self->model);
+  InfJobList *jobs = inf_client_model_get_jobs (model);
 
-  self->settings = g_object_ref (settings);
-  self->list = g_object_ref (inf_client_model_get_jobs (model));
-  restore_settings (self);
-  make_selection (self);
   self->model = g_object_ref (model);
-  inf_job_page_set_model (self->job, model);
-  g_signal_connect_swapped (model, "changed", G_CALLBACK (on_model_changed), self);
-  g_signal_connect_swapped (self->list, "job-changed", G_CALLBACK (on_job_changed), self);
-  g_signal_connect_swapped (self->list, "loaded", G_CALLBACK (update_jobs_page), self);
-  g_signal_connect_swapped (self->selection, "items-changed", G_CALLBACK (update_jobs_page), self);
-  g_signal_connect_swapped (self->selection, "notify::selected",
-                            G_CALLBACK (inf_client_jobs_update_actions), self);
-  g_signal_connect_swapped (gtk_column_view_get_sorter (self->view), "changed",
-                            G_CALLBACK (on_sorted), self);
+  self->actions = inf_job_actions_new (GTK_WIDGET (self), model);
+  gtk_sort_list_model_set_model (self->sorted, G_LIST_MODEL (jobs));
+  g_signal_connect_object (model, "changed", G_CALLBACK (on_model_changed), self,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (jobs, "items-changed", G_CALLBACK (update_view), self,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (jobs, "loaded", G_CALLBACK (on_loaded), self, G_CONNECT_SWAPPED);
+  g_signal_connect_object (jobs, "job-ended", G_CALLBACK (refilter), self, G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->selection, "items-changed", G_CALLBACK (on_rows_changed), self,
+                           G_CONNECT_SWAPPED | G_CONNECT_AFTER);
   on_model_changed (self);
-  update_jobs_page (self);
+  update_view (self);
 }
 
-/* Returns: (transfer none) (nullable): the job that actions are about */
-InfJobItem *
-inf_client_jobs_get_selected (InfClientJobs *self)
-{
-  return self->selection ? gtk_single_selection_get_selected_item (self->selection) : NULL;
-}
-
-/**
- * inf_client_jobs_show_job:
- * @id: a job's whole id
- *
- * Opens the job's own page.
- */
+/* Opens the page of a job, as soon as the job is listed. @id must be a full ID. */
 void
 inf_client_jobs_show_job (InfClientJobs *self, const char *id)
 {
-  inf_job_page_set_id (self->job, id);
-  gtk_stack_set_visible_child_name (self->pages, "job");
+  g_free (self->open_id);
+  self->open_id = g_strdup (id);
+  set_open_job (self, inf_job_list_find (inf_client_model_get_jobs (self->model), id));
+  update_view (self);
+  if (self->page)
+    gtk_widget_child_focus (GTK_WIDGET (self->page), GTK_DIR_TAB_FORWARD);
 }
 
-/* Goes back to all jobs. */
 void
 inf_client_jobs_show_list (InfClientJobs *self)
 {
-  gtk_stack_set_visible_child_name (self->pages, "jobs");
-  inf_job_page_set_id (self->job, NULL);
-  gtk_widget_grab_focus (GTK_WIDGET (self->view));
+  g_clear_pointer (&self->open_id, g_free);
+  update_view (self);
+  gtk_widget_grab_focus (self->view);
 }
 
-/* Puts the cursor where one searches: in the log of the job that is open, else for a job. */
+/* Focuses the search entry of the open job's output, or of the list. */
 void
 inf_client_jobs_search (InfClientJobs *self)
 {
-  if (g_str_equal (gtk_stack_get_visible_child_name (self->pages), "job"))
-    inf_job_page_search (self->job);
+  if (self->page)
+    inf_job_page_search (self->page);
   else
     gtk_widget_grab_focus (GTK_WIDGET (self->search));
 }
 
-/* What is beside is below from now on, or the other way round. */
 void
 inf_client_jobs_set_narrow (InfClientJobs *self, gboolean is_narrow)
 {
-  inf_job_columns_set_narrow (self->columns, is_narrow);
-  inf_job_page_set_narrow (self->job, is_narrow);
+  self->is_narrow = is_narrow;
+  if (self->page)
+    inf_job_page_set_narrow (self->page, is_narrow);
 }

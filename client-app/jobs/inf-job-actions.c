@@ -3,289 +3,281 @@
 #include "client-app/submit/inf-submit-call.h"
 #include "widgets/inf-message-dialog.h"
 
-#include <adwaita.h>
 #include <glib/gi18n.h>
 
-/* What can be done with a job, wherever it is shown. */
-
-typedef struct
+/**
+ * InfJobActions:
+ *
+ * The `job.*` actions, which apply to the job that is open or selected.
+ */
+struct _InfJobActions
 {
-  GWeakRef origin; /* what was used: its window goes to where the job leads */
+  GSimpleActionGroup parent_instance;
+
+  GtkWidget *widget; /* weak */
   InfClientModel *model;
-  char *id;
-} Request;
+  InfJobItem *job; /* nullable */
+};
 
-static Request *
-request_new (GtkWidget *origin, InfClientModel *model, InfJobItem *item)
+G_DEFINE_FINAL_TYPE (InfJobActions, inf_job_actions, G_TYPE_SIMPLE_ACTION_GROUP)
+
+static InfService *
+get_service (InfJobActions *self)
 {
-  Request *request = g_new0 (Request, 1);
-
-  g_weak_ref_init (&request->origin, origin);
-  request->model = g_object_ref (model);
-  request->id = g_strdup (inf_job_item_get_id (item));
-  return request;
+  return inf_client_model_get_service (self->model);
 }
 
+/* Calls a method that takes one string. @callback gets a reference to @self. */
 static void
-request_free (Request *request)
+call (InfJobActions *self, gpointer proxy, const char *method, const char *argument,
+      GAsyncReadyCallback callback)
 {
-  g_weak_ref_clear (&request->origin);
-  g_object_unref (request->model);
-  g_free (request->id);
-  g_free (request);
+  if (proxy)
+    g_dbus_proxy_call (proxy, method, g_variant_new ("(s)", argument), G_DBUS_CALL_FLAGS_NONE,
+                       G_MAXINT, inf_client_model_get_cancellable (self->model), callback,
+                       g_object_ref (self));
 }
 
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (Request, request_free)
-
-/* Whether it can still be stopped. */
-gboolean
-inf_job_actions_can_cancel (InfJobItem *item)
+/* Returns (transfer full) the reply, or shows the error and returns %NULL. */
+static GVariant *
+finish_call (InfJobActions *self, GObject *proxy, GAsyncResult *result)
 {
-  const InfJobFacts *facts = inf_job_item_get_facts (item);
-
-  return !inf_job_facts_is_over (facts) && !g_str_equal (facts->state, "settling")
-         && !g_str_equal (facts->state, "saving");
-}
-
-/* Whether it left something behind. */
-gboolean
-inf_job_actions_has_result (InfJobItem *item)
-{
-  return *inf_job_item_get_facts (item)->result != '\0';
-}
-
-/* Whether what it left behind is still to be written to the disk. */
-gboolean
-inf_job_actions_can_keep (InfJobItem *item)
-{
-  const InfJobFacts *facts = inf_job_item_get_facts (item);
-
-  return inf_job_facts_is_over (facts) && *facts->unkept;
-}
-
-static InfDBusJobs1 *
-get_jobs (Request *request)
-{
-  return inf_service_get_jobs (inf_client_model_get_service (request->model));
-}
-
-/* Returns: whether @error is NULL; who used it is told otherwise */
-static gboolean
-report_outcome (Request *request, GError *error)
-{
-  if (error)
-    inf_client_model_show_error (request->model, error);
-  return !error;
-}
-
-static void
-on_cancelled (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfClientModel) model = user_data;
   g_autoptr (GError) error = NULL;
+  GVariant *reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (proxy), result, &error);
 
-  if (!inf_dbus_jobs1_call_cancel_finish (INF_DBUS_JOBS1 (source), result, &error))
-    inf_client_model_show_error (model, error);
+  if (!reply)
+    inf_client_model_show_error (self->model, error);
+  return reply;
 }
 
 static void
-on_removed (GObject *source, GAsyncResult *result, gpointer user_data)
+on_called (GObject *proxy, GAsyncResult *result, gpointer user_data)
 {
-  g_autoptr (InfClientModel) model = user_data;
-  g_autoptr (GError) error = NULL;
+  g_autoptr (InfJobActions) self = user_data;
+  GVariant *reply = finish_call (self, proxy, result);
 
-  if (!inf_dbus_jobs1_call_remove_finish (INF_DBUS_JOBS1 (source), result, &error))
-    inf_client_model_show_error (model, error);
+  g_clear_pointer (&reply, g_variant_unref);
 }
 
 static void
-on_answer (AdwMessageDialog *dialog, const char *answer, gpointer user_data)
+on_response (InfJobActions *self, const char *response, GObject *dialog)
 {
-  Request *request = user_data;
-  InfDBusJobs1 *jobs = get_jobs (request);
+  InfJobItem *job = g_object_get_data (dialog, "job");
+  InfDBusJobs1 *jobs = inf_service_get_jobs (get_service (self));
+  gboolean removes_all = g_str_equal (response, "remove-all");
 
-  if (g_str_equal (answer, "cancel-job") && jobs)
-    inf_dbus_jobs1_call_cancel (jobs, request->id,
-                                inf_client_model_get_cancellable (request->model), on_cancelled,
-                                g_object_ref (request->model));
-  else if (g_str_equal (answer, "remove-job") && jobs)
-    inf_dbus_jobs1_call_remove (jobs, request->id,
-                                inf_client_model_get_cancellable (request->model), on_removed,
-                                g_object_ref (request->model));
+  if (g_str_equal (response, "cancel-job"))
+    call (self, jobs, "Cancel", inf_job_item_get_id (job), on_called);
+  if ((removes_all || g_str_equal (response, "remove-job"))
+      && !inf_record_get_boolean (job, "removed"))
+    call (self, jobs, "Remove", inf_job_item_get_id (job), on_called);
+  if (removes_all)
+    call (self, inf_service_get_results (get_service (self)), "Remove",
+          inf_record_get_string (job, "name"), on_called);
+}
+
+static AdwMessageDialog *
+create_dialog (InfJobActions *self, const char *heading, const char *body, const char *close_label)
+{
+  GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (self->widget));
+  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (window, heading, body));
+
+  adw_message_dialog_add_response (dialog, "close", close_label);
+  adw_message_dialog_set_default_response (dialog, "close");
+  g_object_set_data_full (G_OBJECT (dialog), "job", g_object_ref (self->job), g_object_unref);
+  g_signal_connect_object (dialog, "response", G_CALLBACK (on_response), self, G_CONNECT_SWAPPED);
+  return dialog;
 }
 
 static void
-on_dialog_gone (gpointer data, GClosure *closure)
+present_dialog (AdwMessageDialog *dialog, const char *response, const char *label)
 {
-  request_free (data);
-}
-
-/* Asks whether to do with the job what @answer stands for.
- * @keep, @act: what the buttons say */
-static void
-ask_to_confirm (GtkWidget *origin, InfClientModel *model, InfJobItem *item, const char *heading,
-                const char *body, const char *keep, const char *answer, const char *act)
-{
-  GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (origin));
-  GtkWidget *dialog = inf_message_dialog_new (window, heading, body);
-
-  adw_message_dialog_add_responses (ADW_MESSAGE_DIALOG (dialog), "keep", keep, answer, act, NULL);
-  adw_message_dialog_set_response_appearance (ADW_MESSAGE_DIALOG (dialog), answer,
-                                              ADW_RESPONSE_DESTRUCTIVE);
-  adw_message_dialog_set_default_response (ADW_MESSAGE_DIALOG (dialog), "keep");
-  adw_message_dialog_set_close_response (ADW_MESSAGE_DIALOG (dialog), "keep");
-  g_signal_connect_data (dialog, "response", G_CALLBACK (on_answer),
-                         request_new (origin, model, item), on_dialog_gone, 0);
+  adw_message_dialog_add_response (dialog, response, label);
+  adw_message_dialog_set_response_appearance (dialog, response, ADW_RESPONSE_DESTRUCTIVE);
   gtk_window_present (GTK_WINDOW (dialog));
 }
 
-/**
- * inf_job_actions_cancel:
- * @origin: what was used
- * @model: whose job it is
- * @item: a job that is not over
- *
- * Asks, and then stops the job on all its hosts.
- */
-void
-inf_job_actions_cancel (GtkWidget *origin, InfClientModel *model, InfJobItem *item)
+static void
+activate_cancel (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
+  InfJobActions *self = user_data;
   g_autofree char *heading
-      = g_strdup_printf (_ ("Cancel “%s”?"), inf_job_item_get_facts (item)->name);
+      = g_strdup_printf (_ ("Cancel “%s”?"), inf_record_get_string (self->job, "name"));
+  const char *body = _ ("The job will be stopped on all nodes. Its output so far will be saved, "
+                        "but credits already spent will not be refunded.");
 
-  ask_to_confirm (origin, model, item, heading,
-                  _ ("The job will be stopped on all hosts. Its output so far will be saved, but "
-                     "credits already spent will not be refunded."),
-                  _ ("_Keep Running"), "cancel-job", _ ("_Cancel Job"));
+  present_dialog (create_dialog (self, heading, body, _ ("_Keep Running")), "cancel-job",
+                  _ ("_Cancel Job"));
 }
 
-/**
- * inf_job_actions_remove:
- * @origin: what was used
- * @model: whose job it is
- * @item: a job that is over
- *
- * Asks, and then has the job forgotten.
- */
-void
-inf_job_actions_remove (GtkWidget *origin, InfClientModel *model, InfJobItem *item)
+static void
+activate_remove (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
+  InfJobActions *self = user_data;
+  gboolean has_result = *inf_record_get_string (self->job, "result");
   g_autofree char *heading
-      = g_strdup_printf (_ ("Remove “%s”?"), inf_job_item_get_facts (item)->name);
+      = g_strdup_printf (_ ("Remove “%s”?"), inf_record_get_string (self->job, "name"));
+  const char *body = has_result ? _ ("The job and its output files will be permanently deleted. "
+                                     "Files that you downloaded are not affected.")
+                                : _ ("The job and its log will be permanently deleted.");
+  AdwMessageDialog *dialog = create_dialog (self, heading, body, _ ("_Cancel"));
 
-  ask_to_confirm (origin, model, item, heading,
-                  _ ("The job and its log will be permanently deleted. Its results will be kept."),
-                  _ ("_Cancel"), "remove-job", _ ("_Remove"));
+  if (has_result && !inf_record_get_boolean (self->job, "removed"))
+    adw_message_dialog_add_response (dialog, "remove-job", _ ("Remove but _Keep Files"));
+  present_dialog (dialog, has_result ? "remove-all" : "remove-job", _ ("_Remove"));
 }
 
 static void
-on_keeping (GObject *source, GAsyncResult *result, gpointer user_data)
+activate_retry_save (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  g_autoptr (InfClientModel) model = user_data;
-  g_autoptr (GError) error = NULL;
+  InfJobActions *self = user_data;
 
-  if (!inf_dbus_jobs1_call_retry_save_finish (INF_DBUS_JOBS1 (source), result, &error))
-    inf_client_model_show_error (model, error);
-}
-
-/* Tries again to write the result. */
-void
-inf_job_actions_keep (InfClientModel *model, InfJobItem *item)
-{
-  InfDBusJobs1 *jobs = inf_service_get_jobs (inf_client_model_get_service (model));
-
-  if (jobs)
-    inf_dbus_jobs1_call_retry_save (jobs, inf_job_item_get_id (item),
-                                    inf_client_model_get_cancellable (model), on_keeping,
-                                    g_object_ref (model));
+  call (self, inf_service_get_jobs (get_service (self)), "RetrySave",
+        inf_job_item_get_id (self->job), on_called);
 }
 
 static void
-on_submitted (InfCopyOp *copying, GVariant *reply, GError *error, gpointer user_data)
+on_submitted (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_data)
 {
-  g_autoptr (Request) request = user_data;
-  g_autoptr (GtkWidget) origin = g_weak_ref_get (&request->origin);
-  const char *id = inf_submit_call_report (request->model, reply, error);
+  g_autoptr (InfJobActions) self = user_data;
+  const char *id = inf_submit_call_report (self->model, reply, error);
 
-  if (id && origin)
-    gtk_widget_activate_action (origin, "win.show-job", "s", id);
+  if (id && self->widget)
+    gtk_widget_activate_action (self->widget, "win.show-job", "s", id);
 }
 
-/* The first report of progress means that the job won't appear at once. */
+/* The first progress report means that the job will not appear at once. */
 static void
-on_copy_progress (InfCopyOp *copying, InfClientModel *model)
+on_copy_progress (InfCopyOp *copy, InfClientModel *model)
 {
-  g_signal_handlers_disconnect_by_func (copying, on_copy_progress, model);
+  g_signal_handlers_disconnect_by_func (copy, on_copy_progress, model);
   inf_client_model_show_toast (model, _ ("Copying input files"));
 }
 
 static void
-on_spec_to_submit (GObject *source, GAsyncResult *result, gpointer user_data)
+use_spec (InfJobActions *self, GObject *proxy, GAsyncResult *result, gboolean submits)
 {
-  g_autoptr (Request) request = user_data;
-  g_autoptr (GVariant) spec = NULL;
-  g_autoptr (GError) error = NULL;
+  g_autoptr (GVariant) reply = finish_call (self, proxy, result);
+  g_autoptr (GVariant) spec = reply ? g_variant_get_child_value (reply, 0) : NULL;
+  g_autoptr (InfCopyOp) copy = NULL;
 
-  inf_dbus_jobs1_call_get_spec_finish (INF_DBUS_JOBS1 (source), &spec, result, &error);
-  if (!report_outcome (request, error) || !get_jobs (request))
+  if (!spec || !self->widget)
     return;
-  /* Standard input is not stored, so open the form, which explains that. */
-  if (g_variant_lookup (spec, "needs-stdin", "b", NULL))
+  /* Standard input is not stored, so such a job opens in the form, which explains that. */
+  if (!submits || g_variant_lookup (spec, "needs-stdin", "b", NULL))
     {
-      g_autoptr (GtkWidget) origin = g_weak_ref_get (&request->origin);
-      if (origin)
-        gtk_widget_activate_action_variant (origin, "win.submit-again", spec);
+      gtk_widget_activate_action_variant (self->widget, "win.submit-again", spec);
       return;
     }
-  InfClientModel *model = request->model;
-  g_autoptr (InfCopyOp) copying
-      = inf_submit_call_begin (model, spec, on_submitted, g_steal_pointer (&request));
-  g_signal_connect_object (copying, "changed", G_CALLBACK (on_copy_progress), model, 0);
+  copy = inf_submit_call_begin (self->model, spec, on_submitted, g_object_ref (self));
+  g_signal_connect_object (copy, "changed", G_CALLBACK (on_copy_progress), self->model, 0);
 }
 
 static void
-on_spec_to_change (GObject *source, GAsyncResult *result, gpointer user_data)
+on_spec_to_submit (GObject *proxy, GAsyncResult *result, gpointer self)
 {
-  g_autoptr (Request) request = user_data;
-  g_autoptr (GtkWidget) origin = g_weak_ref_get (&request->origin);
-  g_autoptr (GVariant) spec = NULL;
-  g_autoptr (GError) error = NULL;
-
-  inf_dbus_jobs1_call_get_spec_finish (INF_DBUS_JOBS1 (source), &spec, result, &error);
-  if (report_outcome (request, error) && origin)
-    gtk_widget_activate_action_variant (origin, "win.submit-again", spec);
+  use_spec (self, proxy, result, TRUE);
+  g_object_unref (self);
 }
 
 static void
-ask_for_spec (GtkWidget *origin, InfClientModel *model, InfJobItem *item,
-              GAsyncReadyCallback callback)
+on_spec_to_edit (GObject *proxy, GAsyncResult *result, gpointer self)
 {
-  InfDBusJobs1 *jobs = inf_service_get_jobs (inf_client_model_get_service (model));
-
-  if (jobs)
-    inf_dbus_jobs1_call_get_spec (jobs, inf_job_item_get_id (item),
-                                  inf_client_model_get_cancellable (model), callback,
-                                  request_new (origin, model, item));
+  use_spec (self, proxy, result, FALSE);
+  g_object_unref (self);
 }
 
-/* Submits the same once more, and goes to the new job. */
-void
-inf_job_actions_run_again (GtkWidget *origin, InfClientModel *model, InfJobItem *item)
+static void
+activate_run_again (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  ask_for_spec (origin, model, item, on_spec_to_submit);
+  InfJobActions *self = user_data;
+
+  call (self, inf_service_get_jobs (get_service (self)), "GetSpec", inf_job_item_get_id (self->job),
+        on_spec_to_submit);
 }
 
-/* Opens a new submission that is filled in as this job was. */
-void
-inf_job_actions_duplicate (GtkWidget *origin, InfClientModel *model, InfJobItem *item)
+static void
+activate_edit (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
-  ask_for_spec (origin, model, item, on_spec_to_change);
+  InfJobActions *self = user_data;
+
+  call (self, inf_service_get_jobs (get_service (self)), "GetSpec", inf_job_item_get_id (self->job),
+        on_spec_to_edit);
 }
 
-/* Goes to what the job left behind. */
-void
-inf_job_actions_show_result (GtkWidget *origin, InfJobItem *item)
+static void
+enable (InfJobActions *self, const char *name, gboolean is_enabled)
 {
-  /* a result has the name of its job */
-  gtk_widget_activate_action (origin, "win.show-result", "s", inf_job_item_get_facts (item)->name);
+  g_simple_action_set_enabled (
+      G_SIMPLE_ACTION (g_action_map_lookup_action (G_ACTION_MAP (self), name)), is_enabled);
+}
+
+static void
+update_enabled (InfJobActions *self)
+{
+  InfJobItem *job = self->job;
+  gboolean is_active = job && inf_record_get_boolean (job, "active");
+  gboolean exists = job && !inf_record_get_boolean (job, "removed");
+
+  enable (self, "cancel",
+          is_active && !inf_job_item_has_state (job, "settling")
+              && !inf_job_item_has_state (job, "saving"));
+  enable (self, "remove", job && !is_active);
+  enable (self, "retry-save", exists && !is_active);
+  enable (self, "run-again", exists);
+  enable (self, "edit", exists);
+}
+
+static void
+inf_job_actions_finalize (GObject *object)
+{
+  InfJobActions *self = INF_JOB_ACTIONS (object);
+
+  g_clear_weak_pointer (&self->widget);
+  g_clear_object (&self->job);
+  g_clear_object (&self->model);
+  G_OBJECT_CLASS (inf_job_actions_parent_class)->finalize (object);
+}
+
+static void
+inf_job_actions_class_init (InfJobActionsClass *klass)
+{
+  G_OBJECT_CLASS (klass)->finalize = inf_job_actions_finalize;
+}
+
+static void
+inf_job_actions_init (InfJobActions *self)
+{
+  static const GActionEntry entries[] = {
+    { "cancel", activate_cancel },       { "edit", activate_edit },
+    { "remove", activate_remove },       { "retry-save", activate_retry_save },
+    { "run-again", activate_run_again },
+  };
+
+  g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);
+  update_enabled (self);
+}
+
+/* Returns (transfer full) the actions, which are also inserted into @widget. */
+InfJobActions *
+inf_job_actions_new (GtkWidget *widget, InfClientModel *model)
+{
+  InfJobActions *self = g_object_new (INF_TYPE_JOB_ACTIONS, NULL);
+
+  g_set_weak_pointer (&self->widget, widget);
+  self->model = g_object_ref (model);
+  gtk_widget_insert_action_group (widget, "job", G_ACTION_GROUP (self));
+  return self;
+}
+
+/* @job: (nullable): %NULL disables all actions */
+void
+inf_job_actions_set_job (InfJobActions *self, InfJobItem *job)
+{
+  if (self->job)
+    g_signal_handlers_disconnect_by_data (self->job, self);
+  g_set_object (&self->job, job);
+  if (job)
+    g_signal_connect_object (job, "changed", G_CALLBACK (update_enabled), self, G_CONNECT_SWAPPED);
+  update_enabled (self);
 }

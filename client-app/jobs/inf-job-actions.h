@@ -1,17 +1,11 @@
 #pragma once
 
 #include "client-app/inf-client-model.h"
-#include "client-app/jobs/inf-job-item.h"
 
 #include <gtk/gtk.h>
 
-gboolean inf_job_actions_can_cancel (InfJobItem *item);
-gboolean inf_job_actions_has_result (InfJobItem *item);
-gboolean inf_job_actions_can_keep (InfJobItem *item);
+#define INF_TYPE_JOB_ACTIONS (inf_job_actions_get_type ())
+G_DECLARE_FINAL_TYPE (InfJobActions, inf_job_actions, INF, JOB_ACTIONS, GSimpleActionGroup)
 
-void inf_job_actions_cancel (GtkWidget *origin, InfClientModel *model, InfJobItem *item);
-void inf_job_actions_keep (InfClientModel *model, InfJobItem *item);
-void inf_job_actions_remove (GtkWidget *origin, InfClientModel *model, InfJobItem *item);
-void inf_job_actions_run_again (GtkWidget *origin, InfClientModel *model, InfJobItem *item);
-void inf_job_actions_duplicate (GtkWidget *origin, InfClientModel *model, InfJobItem *item);
-void inf_job_actions_show_result (GtkWidget *origin, InfJobItem *item);
+InfJobActions *inf_job_actions_new (GtkWidget *widget, InfClientModel *model);
+void inf_job_actions_set_job (InfJobActions *self, InfJobItem *job);

@@ -1,27 +1,30 @@
 #include "client-app/jobs/inf-job-list.h"
 
-/* Few enough that taking them does not keep the main loop from drawing. */
+#include "common/inf-error.h"
+
+/* Jobs per call; more would stall the main loop. */
 #define PAGE 200
 
 /**
  * InfJobList:
  *
- * The jobs of this node as a #GListModel of #InfJobItem, newest first. They are loaded a page at a
- * time, and kept as infinityd tells; when it comes back after it was away, what is known of them is
- * brought up to date in place.
+ * The jobs of this node as a #GListModel of #InfJobItem. They are loaded a page at a time, and
+ * updated in place after infinityd restarts. A result whose job was removed is listed as a job with
+ * the property `removed`.
  *
- * Signals: "loaded" when all have come or could not be had; "job-changed" with an item, when more
- * than the time of it has changed; "job-ended" with an item that was seen to end.
+ * Emits "loaded" when loading has finished or failed, "job-changed" with a job that was added or
+ * updated, and "job-ended" with a job that is no longer active.
  */
 struct _InfJobList
 {
   InfKeyedList parent_instance;
 
   InfService *service;
-  InfDBusJobs1 *jobs; /* (nullable): who is followed */
+  InfDBusJobs1 *jobs; /* NULL while infinityd is not running */
   GCancellable *cancellable;
-  GHashTable *active; /* set of InfJobItem */
-  GHashTable *unseen; /* (nullable): set of InfJobItem that the loading has not come upon yet */
+  GHashTable *active;      /* set of InfJobItem */
+  GHashTable *unseen;      /* during loading: the set of InfJobItem not listed yet */
+  GHashTable *task_titles; /* by program name */
   guint n_loaded;
   gboolean is_loaded;
   char *problem;
@@ -39,17 +42,30 @@ static guint signals[N_SIGNALS];
 
 G_DEFINE_FINAL_TYPE (InfJobList, inf_job_list, INF_TYPE_KEYED_LIST)
 
-/* After the list has taken a description of it. */
 static void
-note_job (InfJobList *self, InfJobItem *item, gboolean is_news)
+set_task_title (InfJobList *self, InfJobItem *item)
 {
-  gboolean is_over = inf_job_facts_is_over (inf_job_item_get_facts (item));
+  const char *title
+      = g_hash_table_lookup (self->task_titles, inf_record_get_string (item, "program"));
+
+  if (title && !g_str_equal (title, inf_record_get_string (item, "task-title")))
+    inf_record_set (item, "task-title", g_variant_new_string (title));
+}
+
+/* Called after infinityd has described the job. */
+static void
+track_job (InfJobList *self, InfJobItem *item, gboolean is_signal)
+{
+  gboolean is_over = !inf_record_get_boolean (item, "active");
   gboolean has_ended = is_over && g_hash_table_remove (self->active, item);
   gboolean was_known = self->unseen && g_hash_table_remove (self->unseen, item);
 
+  set_task_title (self, item);
+  if (inf_record_get_boolean (item, "removed"))
+    inf_record_set (item, "removed", g_variant_new_boolean (FALSE));
   if (!is_over)
     g_hash_table_add (self->active, item);
-  if (is_news || was_known || has_ended)
+  if (is_signal || was_known || has_ended)
     g_signal_emit (self, signals[JOB_CHANGED], 0, item);
   if (has_ended)
     g_signal_emit (self, signals[JOB_ENDED], 0, item);
@@ -61,12 +77,14 @@ on_job_changed (InfDBusJobs1 *jobs, const char *id, GVariant *job, gpointer user
   InfJobItem *item = inf_keyed_list_update (user_data, job, INF_LIST_FIRST);
 
   if (item)
-    note_job (user_data, item, TRUE);
+    track_job (user_data, item, TRUE);
 }
 
 static void
 remove_item (InfJobList *self, InfJobItem *item)
 {
+  if (self->unseen)
+    g_hash_table_remove (self->unseen, item);
   g_hash_table_remove (self->active, item);
   inf_keyed_list_remove (INF_KEYED_LIST (self), inf_job_item_get_id (item));
 }
@@ -77,10 +95,87 @@ on_job_removed (InfDBusJobs1 *jobs, const char *id, gpointer user_data)
   InfJobList *self = user_data;
   InfJobItem *item = inf_job_list_find (self, id);
 
-  if (item && self->unseen)
-    g_hash_table_remove (self->unseen, item);
-  if (item)
+  if (item && *inf_record_get_string (item, "result"))
+    inf_record_set (item, "removed", g_variant_new_boolean (TRUE));
+  else if (item)
     remove_item (self, item);
+}
+
+/* Lists a result as a removed job, unless its job exists. */
+static void
+add_result (InfJobList *self, GVariant *result)
+{
+  g_auto (GVariantDict) job = G_VARIANT_DICT_INIT (NULL);
+  g_autoptr (GVariant) info = NULL;
+  const char *id = "", *name = "", *program = "", *directory = "";
+  gboolean is_complete = FALSE;
+  gint64 finished_unix = 0;
+  InfJobItem *item;
+
+  g_variant_lookup (result, "job", "&s", &id);
+  item = inf_job_list_find (self, id);
+  if (!*id || (item && !(self->unseen && g_hash_table_remove (self->unseen, item))))
+    return;
+
+  g_variant_lookup (result, "name", "&s", &name);
+  g_variant_lookup (result, "program", "&s", &program);
+  g_variant_lookup (result, "directory", "&s", &directory);
+  g_variant_lookup (result, "complete", "b", &is_complete);
+  g_variant_lookup (result, "finished-unix", "x", &finished_unix);
+  g_variant_dict_insert (&job, "id", "s", id);
+  g_variant_dict_insert (&job, "name", "s", name);
+  g_variant_dict_insert (&job, "program", "s", program);
+  g_variant_dict_insert (&job, "result", "s", directory);
+  g_variant_dict_insert (&job, "state", "s", is_complete ? "done" : "incomplete");
+  g_variant_dict_insert (&job, "submitted-unix", "x", finished_unix);
+  g_variant_dict_insert (&job, "removed", "b", TRUE);
+  info = g_variant_ref_sink (g_variant_dict_end (&job));
+  item = inf_keyed_list_update (INF_KEYED_LIST (self), info, INF_LIST_LAST);
+  g_hash_table_remove (self->active, item);
+  set_task_title (self, item);
+}
+
+typedef struct
+{
+  InfJobList *list;
+  InfJobItem *job;
+} ResultQuery;
+
+static void
+on_result_queried (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autofree ResultQuery *query = user_data;
+  g_autoptr (InfJobList) self = query->list;
+  g_autoptr (InfJobItem) job = query->job;
+  g_autoptr (GError) error = NULL;
+
+  inf_dbus_results1_call_get_finish (INF_DBUS_RESULTS1 (source), NULL, result, &error);
+  if (!inf_error_is_not_found (error))
+    return;
+  if (inf_record_get_boolean (job, "removed"))
+    remove_item (self, job);
+  else
+    inf_record_set (job, "result", g_variant_new_string (""));
+}
+
+/* Checks whether a result was removed. A new result is reported by its job. */
+static void
+on_result_changed (InfDBusResults1 *results, const char *name, InfJobList *self)
+{
+  for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self)); i++)
+    {
+      g_autoptr (InfJobItem) job = g_list_model_get_item (G_LIST_MODEL (self), i);
+
+      if (g_str_equal (inf_record_get_string (job, "name"), name)
+          && *inf_record_get_string (job, "result"))
+        {
+          ResultQuery query = { g_object_ref (self), g_steal_pointer (&job) };
+
+          inf_dbus_results1_call_get (results, name, self->cancellable, on_result_queried,
+                                      g_memdup2 (&query, sizeof query));
+          return;
+        }
+    }
 }
 
 static void
@@ -90,7 +185,7 @@ finish_loading (InfJobList *self)
   GHashTableIter iter;
   gpointer item;
 
-  /* of another grid, or of a state directory that was put aside */
+  /* These jobs belong to another grid, or were removed while infinityd was not connected. */
   g_hash_table_iter_init (&iter, unseen);
   while (g_hash_table_iter_next (&iter, &item, NULL))
     remove_item (self, item);
@@ -98,10 +193,69 @@ finish_loading (InfJobList *self)
   g_signal_emit (self, signals[LOADED], 0);
 }
 
+static void
+fail_loading (InfJobList *self, GError *error)
+{
+  if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
+    return;
+  g_dbus_error_strip_remote_error (error);
+  g_free (self->problem);
+  self->problem = g_strdup (error->message);
+  g_clear_pointer (&self->unseen, g_hash_table_unref);
+  g_signal_emit (self, signals[LOADED], 0);
+}
+
+static void
+on_results_listed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfJobList) self = user_data;
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GVariant) results = NULL;
+
+  if (!inf_dbus_results1_call_list_finish (INF_DBUS_RESULTS1 (source), &results, result, &error))
+    {
+      fail_loading (self, error);
+      return;
+    }
+  for (gsize i = 0; i < g_variant_n_children (results); i++)
+    {
+      g_autoptr (GVariant) info = g_variant_get_child_value (results, i);
+
+      add_result (self, info);
+    }
+  finish_loading (self);
+}
+
+static void
+on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfJobList) self = user_data;
+  g_autoptr (GVariant) tasks = NULL;
+
+  /* After an error, jobs are shown by their names. */
+  if (!inf_dbus_jobs1_call_list_tasks_finish (INF_DBUS_JOBS1 (source), &tasks, result, NULL))
+    return;
+  for (gsize i = 0; i < g_variant_n_children (tasks); i++)
+    {
+      g_autoptr (GVariant) task = g_variant_get_child_value (tasks, i);
+      const char *name, *title;
+
+      if (g_variant_lookup (task, "name", "&s", &name)
+          && g_variant_lookup (task, "title", "&s", &title))
+        g_hash_table_replace (self->task_titles, g_strdup (name), g_strdup (title));
+    }
+  for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self)); i++)
+    {
+      g_autoptr (InfJobItem) job = g_list_model_get_item (G_LIST_MODEL (self), i);
+
+      set_task_title (self, job);
+    }
+}
+
 static void load_page (InfJobList *self);
 
 static void
-take_page (InfJobList *self, GVariant *page)
+add_page (InfJobList *self, GVariant *page)
 {
   inf_keyed_list_update_all (INF_KEYED_LIST (self), page, INF_LIST_LAST);
   for (gsize i = 0; i < g_variant_n_children (page); i++)
@@ -110,7 +264,7 @@ take_page (InfJobList *self, GVariant *page)
       const char *id;
 
       if (g_variant_lookup (job, "id", "&s", &id))
-        note_job (self, inf_job_list_find (self, id), FALSE);
+        track_job (self, inf_job_list_find (self, id), FALSE);
     }
 }
 
@@ -125,22 +279,17 @@ on_page (GObject *source, GAsyncResult *result, gpointer user_data)
   if (!inf_dbus_jobs1_call_list_range_finish (INF_DBUS_JOBS1 (source), &total, &page, result,
                                               &error))
     {
-      if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
-        return;
-      g_dbus_error_strip_remote_error (error);
-      g_free (self->problem);
-      self->problem = g_strdup (error->message);
-      g_clear_pointer (&self->unseen, g_hash_table_unref);
-      g_signal_emit (self, signals[LOADED], 0);
+      fail_loading (self, error);
       return;
     }
-  take_page (self, page);
+  add_page (self, page);
   self->n_loaded += (guint)g_variant_n_children (page);
-  /* one that is submitted meanwhile moves the others down: some come twice, and none is missed */
+  /* A job that is submitted meanwhile shifts the pages. Some jobs then come twice. */
   if (g_variant_n_children (page) > 0 && self->n_loaded < total)
     load_page (self);
   else
-    finish_loading (self);
+    inf_dbus_results1_call_list (inf_service_get_results (self->service), self->cancellable,
+                                 on_results_listed, g_object_ref (self));
 }
 
 static void
@@ -162,7 +311,7 @@ stop_listing (InfJobList *self)
   g_clear_pointer (&self->unseen, g_hash_table_unref);
 }
 
-/* Asks for all jobs again; those that are known stay meanwhile. */
+/* Loads all jobs again. The list keeps its items meanwhile. */
 void
 inf_job_list_reload (InfJobList *self)
 {
@@ -183,6 +332,8 @@ inf_job_list_reload (InfJobList *self)
       g_hash_table_add (self->unseen, item);
     }
   self->n_loaded = 0;
+  inf_dbus_jobs1_call_list_tasks (self->jobs, g_get_language_names ()[0], self->cancellable,
+                                  on_tasks_listed, g_object_ref (self));
   load_page (self);
 }
 
@@ -206,6 +357,8 @@ on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
   self->jobs = g_object_ref (jobs);
   g_signal_connect_object (jobs, "job-changed", G_CALLBACK (on_job_changed), self, 0);
   g_signal_connect_object (jobs, "job-removed", G_CALLBACK (on_job_removed), self, 0);
+  g_signal_connect_object (inf_service_get_results (service), "result-changed",
+                           G_CALLBACK (on_result_changed), self, 0);
   g_signal_connect_object (inf_service_get_node (service), "notify::grid-id",
                            G_CALLBACK (on_grid_changed), self, 0);
   inf_job_list_reload (self);
@@ -221,6 +374,7 @@ inf_job_list_dispose (GObject *object)
     g_signal_handlers_disconnect_by_data (self->service, self);
   g_clear_object (&self->service);
   g_clear_pointer (&self->active, g_hash_table_unref);
+  g_clear_pointer (&self->task_titles, g_hash_table_unref);
   g_clear_pointer (&self->problem, g_free);
   G_OBJECT_CLASS (inf_job_list_parent_class)->dispose (object);
 }
@@ -244,48 +398,43 @@ inf_job_list_init (InfJobList *self)
   inf_keyed_list_set_up (INF_KEYED_LIST (self), INF_TYPE_JOB_ITEM, "id",
                          (InfItemNewFunc)inf_job_item_new, (InfItemUpdateFunc)inf_job_item_update);
   self->active = g_hash_table_new (NULL, NULL);
+  self->task_titles = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
 }
 
-/* Returns: (transfer full): an empty list, which follows nobody yet */
 InfJobList *
 inf_job_list_new (void)
 {
   return g_object_new (INF_TYPE_JOB_LIST, NULL);
 }
 
-/* Returns: (transfer none) (nullable): the job of that whole id */
+/* Returns: (transfer none) (nullable): the job with that full ID */
 InfJobItem *
 inf_job_list_find (InfJobList *self, const char *id)
 {
   return inf_keyed_list_find (INF_KEYED_LIST (self), id);
 }
 
-/* Returns: whether all jobs have come once */
+/* Returns: whether the list has been loaded at least once */
 gboolean
 inf_job_list_is_loaded (InfJobList *self)
 {
   return self->is_loaded;
 }
 
-/* Returns: (nullable): why they could not be had */
+/* Returns: (nullable): why loading failed */
 const char *
 inf_job_list_get_problem (InfJobList *self)
 {
   return self->problem;
 }
 
-/* Returns: how many are not over */
 guint
 inf_job_list_get_n_active (InfJobList *self)
 {
   return g_hash_table_size (self->active);
 }
 
-/**
- * inf_job_list_follow:
- * @self: a list that follows nobody yet
- * @service: the connection whose jobs it holds
- */
+/* Loads the jobs of @service and keeps them up to date. Call it once. */
 void
 inf_job_list_follow (InfJobList *self, InfService *service)
 {
@@ -294,16 +443,4 @@ inf_job_list_follow (InfJobList *self, InfService *service)
   self->service = g_object_ref (service);
   g_signal_connect (service, "notify::state", G_CALLBACK (on_service_state), self);
   on_service_state (service, NULL, self);
-}
-
-/* Another second has passed for the jobs that are not over. */
-void
-inf_job_list_tick (InfJobList *self)
-{
-  GHashTableIter iter;
-  gpointer item;
-
-  g_hash_table_iter_init (&iter, self->active);
-  while (g_hash_table_iter_next (&iter, &item, NULL))
-    inf_job_item_tick (item);
 }

@@ -19,4 +19,3 @@ guint inf_job_list_get_n_active (InfJobList *self);
 
 void inf_job_list_follow (InfJobList *self, InfService *service);
 void inf_job_list_reload (InfJobList *self);
-void inf_job_list_tick (InfJobList *self);

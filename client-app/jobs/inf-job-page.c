@@ -1,351 +1,280 @@
 #include "client-app/jobs/inf-job-page.h"
 
 #include "client-app/jobs/inf-client-log.h"
-#include "client-app/jobs/inf-job-actions.h"
-#include "client-app/jobs/inf-job-list.h"
-#include "client-app/jobs/inf-job-nodes.h"
-#include "client-app/jobs/inf-step-bar.h"
-#include "client-app/jobs/inf-job-words.h"
-#include "widgets/inf-accessible.h"
-#include "widgets/inf-credits-label.h"
-#include "widgets/inf-ui-format.h"
+#include "client-app/jobs/inf-download.h"
+#include "client-app/jobs/inf-job-details.h"
+#include "client-app/jobs/inf-job-result.h"
 #include "client-app/jobs/inf-live-file-group.h"
+#include "client-app/jobs/inf-node-card.h"
+#include "client-app/jobs/inf-output-file.h"
+#include "client-app/reports/inf-output-view.h"
 
 #include <glib/gi18n.h>
 
-/* Beside the log. */
-#define OVERVIEW_PX 320
+/* More nodes are shown on request. */
+#define MAX_CARDS 12
+
+/* A running job changes once a second, which updates the elapsed time without this timeout. */
+#define CLOCK_INTERVAL_MS 1200
 
 /**
  * InfJobPage:
  *
- * One job: how far it is, what it costs, who works on it and what it prints. It emits "closed" when
- * whoever looks has seen enough.
+ * The page of one job. Its template binds to the job, an #InfJobDetails, an #InfJobResult and an
+ * #InfDownload. The `job.*` actions belong to its parent.
  */
 struct _InfJobPage
 {
   AdwBin parent_instance;
 
   InfClientModel *model;
-  InfJobList *list;
-  char *id;             /* (nullable): whose page it is */
-  InfJobItem *item;     /* (nullable): the same, when it is known */
-  InfClientLog *reader; /* (nullable): of its log, from the infinityd there is now */
-  gboolean is_narrow;
-  guint64 told_spent; /* to the label that counts */
-  double told_rate;
-  GtkStack *stack;
-  GtkImage *icon;
-  GtkLabel *name;
-  GtkLabel *status;
-  GtkWidget *again;
-  GtkWidget *duplicate;
-  GtkWidget *result;
-  GtkWidget *cancel;
-  GtkWidget *switcher;
-  GtkToggleButton *show_log;
-  GtkWidget *overview;
-  GtkWidget *separator;
-  GtkWidget *advice;
-  GtkLabel *why;
-  GtkLabel *remedy;
-  GtkLabel *notice;
-  GtkWidget *keep;
-  GtkProgressBar *progress;
-  GtkLabel *advance;
-  GtkLabel *progress_text;
-  InfCreditsLabel *spent;
-  AdwActionRow *price;
-  AdwActionRow *most;
-  InfStepBar *steps;
-  InfJobNodes *nodes;
-  InfLiveFileGroup *files;
-  AdwActionRow *program;
-  AdwActionRow *submitted;
-  AdwActionRow *summary;
-  AdwActionRow *whole_id;
+  InfJobItem *job;
+  InfClientLog *log_reader; /* NULL while infinityd is not running */
+  guint clock_id;
+
+  InfJobDetails *details;
+  InfJobResult *result;
+  InfDownload *download;
+  GtkNoSelection *files;
+  GtkSliceListModel *nodes;
+  GtkOrientable *steps;
+  GtkFlowBox *cards;
+  GtkWidget *all_nodes;
+  AdwBin *report;
   InfLogView *log;
+  InfLiveFileGroup *live_files;
 };
 
 enum
 {
-  CLOSED,
-  N_SIGNALS
+  PROP_JOB = 1
 };
-
-static guint signals[N_SIGNALS];
 
 G_DEFINE_FINAL_TYPE (InfJobPage, inf_job_page, ADW_TYPE_BIN)
 
-/* @text: (transfer full) */
-static void
-say (GtkLabel *label, char *text)
+static gboolean
+is_set (InfJobPage *self, const char *text)
 {
-  if (g_strcmp0 (gtk_label_get_text (label), text) != 0)
-    gtk_label_set_text (label, text);
-  gtk_widget_set_visible (GTK_WIDGET (label), *text);
-  g_free (text);
+  return text && *text;
 }
 
-/* A row is there only while it has something to say. @text: (transfer full) */
-static void
-say_row (AdwActionRow *row, char *text)
+static gboolean
+negate (InfJobPage *self, gboolean value)
 {
-  if (g_strcmp0 (adw_action_row_get_subtitle (row), text) != 0)
-    adw_action_row_set_subtitle (row, text);
-  gtk_widget_set_visible (GTK_WIDGET (row), *text);
-  g_free (text);
+  return !value;
 }
 
-static void
-show_head (InfJobPage *self, const InfJobFacts *facts)
+static gboolean
+both (InfJobPage *self, gboolean first, gboolean second)
 {
-  const char *const classes[] = { inf_job_words_style (facts), "job-state", NULL };
-
-  gtk_image_set_from_icon_name (self->icon, inf_job_words_icon (facts));
-  gtk_widget_set_css_classes (GTK_WIDGET (self->icon), (const char **)classes);
-  say (self->name, g_strdup (facts->name));
-  /* why is said below, with room for it */
-  say (self->status, inf_job_words_state (facts));
+  return first && second;
 }
 
-static void
-show_actions (InfJobPage *self)
-{
-  gboolean can_cancel = inf_job_actions_can_cancel (self->item);
-  gboolean has_result = inf_job_actions_has_result (self->item);
-
-  gtk_widget_action_set_enabled (GTK_WIDGET (self), "job.cancel", can_cancel);
-  gtk_widget_action_set_enabled (GTK_WIDGET (self), "job.show-result", has_result);
-  gtk_widget_set_visible (self->cancel, can_cancel);
-  gtk_widget_set_visible (self->result, has_result);
-  /* the menu has them too */
-  gtk_widget_set_visible (self->again, !self->is_narrow || (!can_cancel && !has_result));
-  gtk_widget_set_visible (self->duplicate, !self->is_narrow);
-}
-
-static void
-show_advice (InfJobPage *self, const InfJobFacts *facts)
-{
-  gboolean is_waiting = g_str_equal (facts->state, "queued") && *facts->reason;
-  gboolean can_keep = inf_job_actions_can_keep (self->item);
-  g_autofree char *failure = inf_job_words_failure (facts);
-  g_autofree char *reason = inf_job_words_reason (facts);
-  g_autofree char *remedy = inf_job_words_remedy (facts);
-
-  gtk_widget_set_visible (self->advice, failure || is_waiting || can_keep || *facts->notice);
-  gtk_widget_set_visible (self->keep, can_keep);
-  say (self->notice, g_strdup (facts->notice));
-  say (self->why, g_strdup (failure ? failure : reason));
-  say (self->remedy,
-       g_strdup (remedy       ? remedy
-                 : is_waiting ? _ ("The job will start automatically as soon as possible.")
-                              : ""));
-}
-
-static void
-show_progress (InfJobPage *self, const InfJobFacts *facts)
-{
-  gboolean is_known = inf_job_facts_has_progress (facts);
-
-  gtk_widget_set_visible (GTK_WIDGET (self->progress), is_known);
-  if (is_known)
-    gtk_progress_bar_set_fraction (self->progress, MIN (facts->progress, 1));
-  say (self->advance, inf_job_words_advance (facts, g_get_real_time ()));
-  say (self->progress_text, g_strdup (inf_job_facts_is_over (facts) ? "" : facts->progress_text));
-}
-
+/* A job's notice includes that of its result. */
 static char *
-describe_amount (guint64 ucredits)
+choose_notice (InfJobPage *self, const char *of_job, const char *of_result)
 {
-  g_autofree char *amount = inf_ui_format_credits ((gint64)MIN (ucredits, G_MAXINT64));
+  return g_strdup (*of_job ? of_job : of_result);
+}
 
-  return ucredits ? g_strdup_printf (_ ("%s credits"), amount) : g_strdup ("");
+static gboolean
+update_details (gpointer user_data)
+{
+  InfJobPage *self = user_data;
+  gboolean is_running = inf_job_item_has_state (self->job, "running");
+
+  inf_job_details_update (self->details, self->job, g_get_real_time ());
+  inf_live_file_group_set_job (self->live_files, self->model,
+                               is_running ? inf_job_item_get_id (self->job) : NULL);
+  g_clear_handle_id (&self->clock_id, g_source_remove);
+  if (gtk_widget_get_mapped (GTK_WIDGET (self)) && inf_record_get_boolean (self->job, "active"))
+    self->clock_id = g_timeout_add (CLOCK_INTERVAL_MS, update_details, self);
+  return G_SOURCE_REMOVE;
 }
 
 static void
-show_cost (InfJobPage *self, const InfJobFacts *facts)
+load_result (InfJobPage *self)
 {
-  gboolean is_over = inf_job_facts_is_over (facts);
-  double rate = inf_job_facts_runs (facts) ? (double)facts->price : 0;
+  gboolean has_result = *inf_record_get_string (self->job, "result");
 
-  /* said again, an amount would be counted from anew */
-  if (facts->spent != self->told_spent || rate != self->told_rate)
-    inf_credits_label_set_amount (self->spent, (gint64)MIN (facts->spent, G_MAXINT64), rate);
-  self->told_spent = facts->spent;
-  self->told_rate = rate;
-  say_row (self->price,
-           facts->price && !is_over ? inf_ui_format_price (facts->price) : g_strdup (""));
-  say_row (self->most, is_over ? g_strdup ("") : describe_amount (facts->worst_case));
-}
-
-static char *
-describe_submitted (const InfJobFacts *facts)
-{
-  g_autoptr (GDateTime) time
-      = g_date_time_new_from_unix_local (facts->submitted_unix / G_USEC_PER_SEC);
-
-  return facts->submitted_unix > 0 && time ? g_date_time_format (time, "%c") : g_strdup ("");
-}
-
-static char *
-describe_program (const InfJobFacts *facts)
-{
-  g_autofree char *name = g_path_get_basename (facts->program);
-
-  /* one that asks for ranks has none before it is planned */
-  if (facts->nodes == 0)
-    return g_steal_pointer (&name);
-  return g_strdup_printf (ngettext ("%s on %u node", "%s on %u nodes", facts->nodes), name,
-                          facts->nodes);
+  inf_job_result_load (self->result, self->model,
+                       has_result ? inf_record_get_string (self->job, "name") : NULL);
 }
 
 static void
-show_details (InfJobPage *self, const InfJobFacts *facts)
-{
-  say_row (self->program, describe_program (facts));
-  say_row (self->submitted, describe_submitted (facts));
-  say_row (self->summary, g_strdup (facts->summary));
-  say_row (self->whole_id, g_strdup (facts->id));
-}
-
-static void
-show_job (InfJobPage *self)
-{
-  const InfJobFacts *facts;
-  const char *page = self->item ? "job" : inf_job_list_is_loaded (self->list) ? "gone" : "loading";
-
-  gtk_stack_set_visible_child_name (self->stack, page);
-  if (!self->item)
-    return;
-  facts = inf_job_item_get_facts (self->item);
-  show_head (self, facts);
-  show_actions (self);
-  show_advice (self, facts);
-  show_progress (self, facts);
-  show_cost (self, facts);
-  show_details (self, facts);
-  inf_step_bar_show (self->steps, facts);
-  inf_job_nodes_show (self->nodes, facts);
-  inf_live_file_group_set_job (self->files, self->model,
-                               inf_job_facts_runs (facts) ? self->id : NULL);
-}
-
-static void
-stop_reading (InfJobPage *self)
-{
-  g_clear_pointer (&self->reader, inf_client_log_free);
-}
-
-/* From the infinityd that is there: what is shown of the log of one that went stays until then. */
-static void
-start_reading (InfJobPage *self)
+on_service_state (InfJobPage *self)
 {
   InfService *service = inf_client_model_get_service (self->model);
-  gboolean is_up = inf_service_get_state (service) == INF_SERVICE_UP;
 
-  if (!is_up)
-    stop_reading (self);
-  if (!is_up || self->reader || !self->item)
+  g_clear_pointer (&self->log_reader, inf_client_log_free);
+  if (inf_service_get_state (service) != INF_SERVICE_UP)
     return;
-  self->reader = inf_client_log_new (service, self->id,
-                                     inf_job_item_get_facts (self->item)->log_bytes, self->log);
+  if (!inf_record_get_boolean (self->job, "removed"))
+    self->log_reader
+        = inf_client_log_new (service, inf_job_item_get_id (self->job),
+                              inf_record_get_integer (self->job, "log-bytes"), self->log);
+  load_result (self);
 }
 
 static void
-find_item (InfJobPage *self)
+on_result_changed (InfJobPage *self)
 {
-  if (self->item || !self->id)
-    return;
-  self->item = inf_job_list_find (self->list, self->id);
-  if (!self->item)
-    return;
-  g_object_ref (self->item);
-  g_signal_connect_swapped (self->item, "changed", G_CALLBACK (show_job), self);
-  start_reading (self);
+  GtkWidget *widget = GTK_WIDGET (self);
+  gboolean exists = *inf_record_get_string (self->result, "name");
+  gboolean has_files = inf_record_get_boolean (self->result, "has-files");
+
+  gtk_widget_action_set_enabled (widget, "result.download", has_files);
+  gtk_widget_action_set_enabled (widget, "result.verify", has_files);
+  gtk_widget_action_set_enabled (widget, "result.archive", exists);
+  gtk_widget_action_set_enabled (widget, "result.open-folder", exists);
 }
 
-static void
-on_list_changed (InfJobPage *self)
+static GtkWidget *
+create_viewer (InfJobPage *self, const char *file)
 {
-  if (self->item || !self->id)
-    return;
-  find_item (self);
-  show_job (self);
+  InfOutputView *view = g_object_new (INF_TYPE_OUTPUT_VIEW, "vexpand", TRUE, NULL);
+
+  inf_output_view_show_file (view, inf_record_get_string (self->result, "directory"), file);
+  return GTK_WIDGET (view);
 }
 
 static void
-place_parts (InfJobPage *self)
+on_report_changed (InfJobPage *self)
 {
-  gboolean is_log = gtk_toggle_button_get_active (self->show_log);
+  const char *file = inf_record_get_string (self->result, "report");
 
-  gtk_widget_set_visible (self->switcher, self->is_narrow);
-  gtk_widget_set_visible (self->separator, !self->is_narrow);
-  gtk_widget_set_visible (self->overview, !self->is_narrow || !is_log);
-  gtk_widget_set_visible (GTK_WIDGET (self->log), !self->is_narrow || is_log);
-  gtk_widget_set_hexpand (self->overview, self->is_narrow);
-  gtk_widget_set_size_request (self->overview, self->is_narrow ? -1 : OVERVIEW_PX, -1);
+  adw_bin_set_child (self->report, *file ? create_viewer (self, file) : NULL);
 }
 
 static void
-on_back (GtkWidget *widget, const char *action, GVariant *parameter)
+on_nodes_changed (InfJobPage *self)
 {
-  g_signal_emit (widget, signals[CLOSED], 0);
+  guint n_nodes = g_list_model_get_n_items (inf_job_item_get_nodes (self->job));
+  g_autofree char *label
+      = g_strdup_printf (ngettext ("Show %u _Node", "Show All %u _Nodes", n_nodes), n_nodes);
+
+  gtk_button_set_label (GTK_BUTTON (self->all_nodes), label);
+  gtk_widget_set_visible (self->all_nodes, n_nodes > gtk_slice_list_model_get_size (self->nodes));
+  gtk_widget_set_visible (gtk_widget_get_parent (GTK_WIDGET (self->cards)), n_nodes > 0);
 }
 
 static void
-on_cancel (GtkWidget *widget, const char *action, GVariant *parameter)
+show_all_nodes (InfJobPage *self)
+{
+  gtk_slice_list_model_set_size (self->nodes, G_MAXINT);
+  on_nodes_changed (self);
+}
+
+static GtkWindow *
+get_window (GtkWidget *widget)
+{
+  return GTK_WINDOW (gtk_widget_get_root (widget));
+}
+
+/* Output files come from other people's nodes, so they open in the app's own viewer. */
+static void
+open_file (InfJobPage *self, const char *file)
+{
+  g_autoptr (GtkBuilder) builder
+      = gtk_builder_new_from_resource ("/org/infinitygrid/Client/inf-output-window.ui");
+  GtkWindow *window = GTK_WINDOW (gtk_builder_get_object (builder, "window"));
+
+  gtk_box_append (GTK_BOX (gtk_builder_get_object (builder, "content")),
+                  create_viewer (self, file));
+  gtk_window_set_title (window, file);
+  gtk_window_set_transient_for (window, get_window (GTK_WIDGET (self)));
+  gtk_window_present (window);
+}
+
+static void
+on_file_activated (InfJobPage *self, guint position)
+{
+  g_autoptr (InfOutputFile) file = g_list_model_get_item (G_LIST_MODEL (self->files), position);
+
+  open_file (self, inf_record_get_string (file, "name"));
+}
+
+static void
+activate_open (GtkWidget *widget, const char *action, GVariant *parameter)
+{
+  const char *file;
+
+  g_variant_get (parameter, "(&s)", &file);
+  open_file (INF_JOB_PAGE (widget), file);
+}
+
+/* Without a parameter, downloads the only file, or all files. */
+static void
+activate_download (GtkWidget *widget, const char *action, GVariant *parameter)
+{
+  InfJobPage *self = INF_JOB_PAGE (widget);
+  GVariant *outputs = inf_record_get (self->result, "outputs");
+  const char *file = NULL;
+
+  if (parameter)
+    g_variant_get (parameter, "(&s)", &file);
+  else if (g_variant_n_children (outputs) == 1)
+    g_variant_get_child (outputs, 0, "(&stss)", &file, NULL, NULL, NULL);
+  inf_download_export (self->download, get_window (widget), self->model,
+                       inf_record_get_string (self->result, "name"), file);
+}
+
+static void
+activate_archive (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfJobPage *self = INF_JOB_PAGE (widget);
 
-  if (self->item)
-    inf_job_actions_cancel (widget, self->model, self->item);
+  inf_download_archive (self->download, get_window (widget), self->model,
+                        inf_record_get_string (self->result, "name"),
+                        g_variant_get_string (parameter, NULL));
 }
 
 static void
-on_keep (GtkWidget *widget, const char *action, GVariant *parameter)
+activate_verify (GtkWidget *widget, const char *action, GVariant *parameter)
+{
+  inf_job_result_verify (INF_JOB_PAGE (widget)->result);
+}
+
+static void
+on_folder_opened (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfClientModel) model = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!g_app_info_launch_default_for_uri_finish (result, &error))
+    inf_client_model_show_error (model, error);
+}
+
+static void
+activate_open_folder (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfJobPage *self = INF_JOB_PAGE (widget);
+  g_autoptr (GFile) folder
+      = g_file_new_for_path (inf_record_get_string (self->result, "directory"));
+  g_autofree char *uri = g_file_get_uri (folder);
 
-  if (self->item)
-    inf_job_actions_keep (self->model, self->item);
+  g_app_info_launch_default_for_uri_async (uri, NULL, NULL, on_folder_opened,
+                                           g_object_ref (self->model));
 }
 
 static void
-on_run_again (GtkWidget *widget, const char *action, GVariant *parameter)
+inf_job_page_map (GtkWidget *widget)
 {
-  InfJobPage *self = INF_JOB_PAGE (widget);
-
-  if (self->item)
-    inf_job_actions_run_again (widget, self->model, self->item);
+  GTK_WIDGET_CLASS (inf_job_page_parent_class)->map (widget);
+  update_details (widget);
 }
 
 static void
-on_duplicate (GtkWidget *widget, const char *action, GVariant *parameter)
+inf_job_page_unmap (GtkWidget *widget)
 {
-  InfJobPage *self = INF_JOB_PAGE (widget);
-
-  if (self->item)
-    inf_job_actions_duplicate (widget, self->model, self->item);
+  g_clear_handle_id (&INF_JOB_PAGE (widget)->clock_id, g_source_remove);
+  GTK_WIDGET_CLASS (inf_job_page_parent_class)->unmap (widget);
 }
 
 static void
-on_show_result (GtkWidget *widget, const char *action, GVariant *parameter)
+inf_job_page_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
 {
-  InfJobPage *self = INF_JOB_PAGE (widget);
-
-  if (self->item)
-    inf_job_actions_show_result (widget, self->item);
-}
-
-static void
-forget_item (InfJobPage *self)
-{
-  stop_reading (self);
-  if (self->item)
-    g_signal_handlers_disconnect_by_data (self->item, self);
-  g_clear_object (&self->item);
-  g_clear_pointer (&self->id, g_free);
+  g_value_set_object (value, INF_JOB_PAGE (object)->job);
 }
 
 static void
@@ -353,142 +282,125 @@ inf_job_page_dispose (GObject *object)
 {
   InfJobPage *self = INF_JOB_PAGE (object);
 
-  forget_item (self);
-  if (self->list)
-    g_signal_handlers_disconnect_by_data (self->list, self);
-  if (self->model)
-    g_signal_handlers_disconnect_by_data (inf_client_model_get_service (self->model), self);
-  g_clear_object (&self->list);
+  g_clear_pointer (&self->log_reader, inf_client_log_free);
   g_clear_object (&self->model);
+  g_clear_object (&self->job);
   G_OBJECT_CLASS (inf_job_page_parent_class)->dispose (object);
-}
-
-static void
-bind_children (GtkWidgetClass *widget_class)
-{
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, stack);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, icon);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, name);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, status);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, again);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, duplicate);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, result);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, cancel);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, switcher);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, show_log);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, overview);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, separator);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, advice);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, why);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, remedy);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, notice);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, keep);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, progress);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, advance);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, progress_text);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, spent);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, price);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, most);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, steps);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, nodes);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, files);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, program);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, submitted);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, summary);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, whole_id);
-  gtk_widget_class_bind_template_child (widget_class, InfJobPage, log);
 }
 
 static void
 inf_job_page_class_init (InfJobPageClass *klass)
 {
+  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  G_OBJECT_CLASS (klass)->dispose = inf_job_page_dispose;
-  signals[CLOSED] = g_signal_new ("closed", INF_TYPE_JOB_PAGE, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                  NULL, G_TYPE_NONE, 0);
-  g_type_ensure (INF_TYPE_CREDITS_LABEL);
+  object_class->get_property = inf_job_page_get_property;
+  object_class->dispose = inf_job_page_dispose;
+  widget_class->map = inf_job_page_map;
+  widget_class->unmap = inf_job_page_unmap;
+  g_object_class_install_property (object_class, PROP_JOB,
+                                   g_param_spec_object ("job", NULL, NULL, INF_TYPE_JOB_ITEM,
+                                                        G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
+
+  g_type_ensure (INF_TYPE_DOWNLOAD);
+  g_type_ensure (INF_TYPE_JOB_DETAILS);
+  g_type_ensure (INF_TYPE_JOB_RESULT);
   g_type_ensure (INF_TYPE_LIVE_FILE_GROUP);
-  g_type_ensure (INF_TYPE_JOB_NODES);
-  g_type_ensure (INF_TYPE_STEP_BAR);
   g_type_ensure (INF_TYPE_LOG_VIEW);
+  g_type_ensure (INF_TYPE_OUTPUT_FILE);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Client/inf-job-page.ui");
-  bind_children (widget_class);
-  gtk_widget_class_bind_template_callback (widget_class, place_parts);
-  gtk_widget_class_install_action (widget_class, "job.back", NULL, on_back);
-  gtk_widget_class_install_action (widget_class, "job.cancel", NULL, on_cancel);
-  gtk_widget_class_install_action (widget_class, "job.keep", NULL, on_keep);
-  gtk_widget_class_install_action (widget_class, "job.run-again", NULL, on_run_again);
-  gtk_widget_class_install_action (widget_class, "job.duplicate", NULL, on_duplicate);
-  gtk_widget_class_install_action (widget_class, "job.show-result", NULL, on_show_result);
-  gtk_widget_class_add_binding_action (widget_class, GDK_KEY_Left, GDK_ALT_MASK, "job.back", NULL);
-  gtk_widget_class_add_binding_action (widget_class, GDK_KEY_r, GDK_CONTROL_MASK, "job.run-again",
-                                       NULL);
-  gtk_widget_class_add_binding_action (widget_class, GDK_KEY_d, GDK_CONTROL_MASK, "job.duplicate",
-                                       NULL);
-  gtk_widget_class_add_binding_action (widget_class, GDK_KEY_e, GDK_CONTROL_MASK, "job.show-result",
-                                       NULL);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, details);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, result);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, download);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, files);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, nodes);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, steps);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, cards);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, all_nodes);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, report);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, log);
+  gtk_widget_class_bind_template_child (widget_class, InfJobPage, live_files);
+  gtk_widget_class_bind_template_callback (widget_class, is_set);
+  gtk_widget_class_bind_template_callback (widget_class, negate);
+  gtk_widget_class_bind_template_callback (widget_class, both);
+  gtk_widget_class_bind_template_callback (widget_class, choose_notice);
+  gtk_widget_class_bind_template_callback (widget_class, on_result_changed);
+  gtk_widget_class_bind_template_callback (widget_class, on_report_changed);
+  gtk_widget_class_bind_template_callback (widget_class, on_file_activated);
+  gtk_widget_class_bind_template_callback (widget_class, show_all_nodes);
+  gtk_widget_class_bind_template_callback (widget_class, inf_download_cancel);
+
+  gtk_widget_class_install_action (widget_class, "result.open-file", "(s)", activate_open);
+  gtk_widget_class_install_action (widget_class, "result.download-file", "(s)", activate_download);
+  gtk_widget_class_install_action (widget_class, "result.download", NULL, activate_download);
+  gtk_widget_class_install_action (widget_class, "result.archive", "s", activate_archive);
+  gtk_widget_class_install_action (widget_class, "result.verify", NULL, activate_verify);
+  gtk_widget_class_install_action (widget_class, "result.open-folder", NULL, activate_open_folder);
 }
 
 static void
 inf_job_page_init (InfJobPage *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
-  inf_accessible_follow_stack (GTK_WIDGET (self->stack));
-  inf_log_view_set_empty (self->log, _ ("No Output Yet"),
-                          _ ("The program’s output will appear here while it runs"));
-  place_parts (self);
+  inf_log_view_set_empty (self->log, _ ("No Output Yet"), NULL);
+  gtk_no_selection_set_model (self->files, inf_job_result_get_files (self->result));
+  gtk_slice_list_model_set_size (self->nodes, MAX_CARDS);
+  gtk_flow_box_bind_model (self->cards, G_LIST_MODEL (self->nodes), inf_node_card_new, NULL, NULL);
+  on_result_changed (self);
 }
 
-/**
- * inf_job_page_set_model:
- * @self: a page that has none yet
- * @model: whose jobs it can show
- */
-void
-inf_job_page_set_model (InfJobPage *self, InfClientModel *model)
+InfJobPage *
+inf_job_page_new (InfClientModel *model, InfJobItem *job)
 {
-  g_return_if_fail (!self->model);
+  InfJobPage *self = g_object_new (INF_TYPE_JOB_PAGE, NULL);
+  GListModel *nodes = inf_job_item_get_nodes (job);
 
   self->model = g_object_ref (model);
-  self->list = g_object_ref (inf_client_model_get_jobs (model));
-  inf_job_nodes_set_service (self->nodes, inf_client_model_get_service (model));
-  g_signal_connect_swapped (self->list, "items-changed", G_CALLBACK (on_list_changed), self);
-  g_signal_connect_swapped (self->list, "loaded", G_CALLBACK (on_list_changed), self);
-  g_signal_connect_swapped (inf_client_model_get_service (model), "notify::state",
-                            G_CALLBACK (start_reading), self);
+  self->job = g_object_ref (job);
+  g_object_notify (G_OBJECT (self), "job");
+  gtk_slice_list_model_set_model (self->nodes, nodes);
+  g_signal_connect_object (nodes, "items-changed", G_CALLBACK (on_nodes_changed), self,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (job, "changed", G_CALLBACK (update_details), self, G_CONNECT_SWAPPED);
+  g_signal_connect_object (job, "notify::result", G_CALLBACK (load_result), self,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (inf_client_model_get_service (model), "notify::state",
+                           G_CALLBACK (on_service_state), self, G_CONNECT_SWAPPED);
+  on_nodes_changed (self);
+  update_details (self);
+  on_service_state (self);
+  return self;
 }
 
-/* @id: (nullable): the whole id of the job that is shown from now on */
-void
-inf_job_page_set_id (InfJobPage *self, const char *id)
+InfJobItem *
+inf_job_page_get_job (InfJobPage *self)
 {
-  if (g_strcmp0 (self->id, id) == 0)
-    return;
-  forget_item (self);
-  inf_log_view_clear (self->log);
-  if (!id)
-    return;
-  self->id = g_strdup (id);
-  find_item (self);
-  show_job (self);
+  return self->job;
 }
 
-/* Shows the log, and puts the cursor where one searches it. */
+/* Returns (transfer none) the page's #InfJobDetails. */
+GObject *
+inf_job_page_get_details (InfJobPage *self)
+{
+  return G_OBJECT (self->details);
+}
+
+/* Focuses the search entry of the job's output. */
 void
 inf_job_page_search (InfJobPage *self)
 {
-  gtk_toggle_button_set_active (self->show_log, TRUE);
   inf_log_view_search (self->log);
 }
 
-/* The log is beside the rest, or in its place when that is chosen. */
 void
 inf_job_page_set_narrow (InfJobPage *self, gboolean is_narrow)
 {
-  self->is_narrow = is_narrow;
-  place_parts (self);
-  if (self->item)
-    show_actions (self);
+  gtk_orientable_set_orientation (self->steps, is_narrow ? GTK_ORIENTATION_VERTICAL
+                                                         : GTK_ORIENTATION_HORIZONTAL);
+  gtk_flow_box_set_min_children_per_line (self->cards, is_narrow ? 1 : 2);
+  if (is_narrow)
+    gtk_widget_add_css_class (GTK_WIDGET (self), "narrow");
+  else
+    gtk_widget_remove_css_class (GTK_WIDGET (self), "narrow");
 }

@@ -172,11 +172,10 @@ void
 inf_client_scenario_own_some (InfDesktopNode *node)
 {
   inf_desktop_node_answer (
-      node, "Results1.List",
-      g_variant_new_parsed ("([{'name': <'heat-flow'>, 'job': <'job5running23456723456723456'>,"
-                            " 'program': <'heat-flow'>, 'directory': <'/nonexistent'>,"
-                            " 'finished-unix': <@x 1700000000000000>, 'complete': <true>,"
-                            " 'outputs': <[('plate.txt', @t 12, 'aa', 'oak')]>}],)"));
+      node, "Results1.Get",
+      g_variant_new_parsed (
+          "({'name': <'product of primes'>, 'directory': <'/nonexistent'>,"
+          " 'complete': <true>, 'outputs': <[('product.txt', @t 12, 'aa', 'oak')]>},)"));
   inf_desktop_node_answer (
       node, "Files1.List",
       g_variant_new_parsed ("([{'sha256': <'aabbccddeeff0011'>, 'size': <@t 12>,"

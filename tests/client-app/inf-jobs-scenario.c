@@ -4,32 +4,36 @@
 
 #define MINUTE (60 * (gint64)G_USEC_PER_SEC)
 
-/* Makes the start and end times of a job's first @n_steps steps. */
+/* Describes the use of each of the job's hosts. */
 static GVariant *
-make_steps (gint64 began_unix, guint n_steps, gboolean is_over)
+make_usage (GVariantDict *job, gboolean is_running, gint64 run_us)
 {
-  static const char *const names[] = { "planning",  "leasing", "staging",    "checking",
-                                       "launching", "running", "collecting", "settling" };
-  static const gint64 took_ms[] = { 40, 420, 3200, 310, 620, 0, 1400, 90 };
-  GVariantBuilder steps;
-  gint64 at_unix = began_unix;
+  g_autofree const char **hosts = NULL;
+  guint64 spent = 0;
+  GVariantBuilder usage;
 
-  g_variant_builder_init (&steps, G_VARIANT_TYPE ("a(sxx)"));
-  for (guint i = 0; i < n_steps; i++)
+  g_variant_dict_lookup (job, "hosts", "^a&s", &hosts);
+  g_variant_dict_lookup (job, "spent", "t", &spent);
+  g_variant_builder_init (&usage, G_VARIANT_TYPE ("aa{sv}"));
+  for (guint i = 0; hosts && hosts[i]; i++)
     {
-      gint64 end_unix = at_unix + (took_ms[i] ? took_ms[i] * 1000 : 3 * MINUTE);
-      gboolean is_current = i + 1 == n_steps && !is_over;
+      g_autofree char *address = g_strdup_printf ("10.99.0.%u", i + 2);
 
-      g_variant_builder_add (&steps, "(sxx)", names[i], at_unix, is_current ? 0 : end_unix);
-      at_unix = end_unix;
+      g_variant_builder_add_parsed (
+          &usage,
+          "{'id': <%s>, 'name': <%s>, 'address': <%s>, 'slots': <@u 2>, 'cores': <@u 2>,"
+          " 'price': <@t 1000000>, 'spent': <%t>, 'cpu-milli': <%x>, 'memory-used': <%x>,"
+          " 'run-us': <%x>}",
+          hosts[i], hosts[i], address, spent / g_strv_length ((char **)hosts),
+          (gint64)(is_running ? 1900 : -1), (gint64)(is_running ? 412 << 20 : -1), run_us);
     }
-  return g_variant_builder_end (&steps);
+  return g_variant_builder_end (&usage);
 }
 
 /* @text holds the job's other keys in GVariant text format, without braces. */
 static GVariant *
 make_job (const char *id, const char *name, const char *state, gint64 submitted_unix,
-          gint64 took_us, guint n_steps, const char *text)
+          gint64 took_us, gboolean has_started, const char *text)
 {
   g_autofree char *whole = g_strdup_printf ("{%s}", text);
   g_autoptr (GVariant) rest = g_variant_ref_sink (g_variant_new_parsed (whole));
@@ -42,10 +46,11 @@ make_job (const char *id, const char *name, const char *state, gint64 submitted_
   g_variant_dict_insert (&dict, "state", "s", state);
   g_variant_dict_insert (&dict, "submitted-unix", "x", submitted_unix);
   g_variant_dict_insert (&dict, "started-unix", "x",
-                         n_steps > 5 ? began_unix + 4590000 : (gint64)0);
+                         has_started ? began_unix + 4590000 : (gint64)0);
   g_variant_dict_insert (&dict, "finished-unix", "x",
                          is_over ? submitted_unix + took_us : (gint64)0);
-  g_variant_dict_insert_value (&dict, "steps", make_steps (began_unix, n_steps, is_over));
+  g_variant_dict_insert_value (&dict, "usage",
+                               make_usage (&dict, g_str_equal (state, "running"), took_us));
   return g_variant_dict_end (&dict);
 }
 
@@ -61,40 +66,40 @@ inf_jobs_scenario_some (InfDesktopNode *node)
 {
   gint64 now_unix = g_get_real_time ();
   GVariant *jobs[] = {
-    make_job ("job7waiting23456723456723456", "lattice-24", "queued", now_unix - 4 * MINUTE, 0, 0,
+    make_job ("job7waiting23456723456723456", "lattice-24", "queued", now_unix - 4 * MINUTE, 0,
+              FALSE,
               "'program': <'/home/birch/lattice'>, 'nodes': <@u 12>, 'progress': <-1.0>,"
               " 'reason': <'4 of 12 hosts are free; fir and oak are busy for 20 min yet'>"),
     make_job ("job6staging23456723456723456", "protein-fold", "staging", now_unix - MINUTE / 10, 0,
-              3,
+              FALSE,
               "'program': <'gromacs'>, 'nodes': <@u 4>, 'progress': <-1.0>,"
               " 'hosts': <['ash', 'elm', 'fir', 'oak']>, 'price': <@t 2750>,"
               " 'worst-case': <@t 19800000>"),
-    make_job ("job5running23456723456723456", "heat-flow", "running", now_unix - 6 * MINUTE, 0, 6,
+    make_job ("job5running23456723456723456", "heat-flow", "running", now_unix - 6 * MINUTE, 0,
+              TRUE,
               "'program': <'/home/birch/heat-flow'>, 'nodes': <@u 3>, 'progress': <0.42>,"
               " 'progress-text': <'step 4,200 of 10,000, residual 0.00031'>,"
               " 'hosts': <['ash', 'elm', 'oak']>, 'price': <@t 2500>, 'spent': <@t 885000>,"
-              " 'host-spent': <[('ash', @t 177000), ('elm', 265500), ('oak', 442500)]>,"
               " 'worst-case': <@t 9000000>, 'log-bytes': <@t 640>"),
     make_job ("job4done723456723456723456ab", "product of primes", "done", now_unix - 90 * MINUTE,
-              11 * MINUTE, 8,
+              11 * MINUTE, TRUE,
               "'program': <'taskmult'>, 'nodes': <@u 4>, 'progress': <1.0>, 'exit-status': <@i 0>,"
               " 'hosts': <['ash', 'elm', 'fir', 'oak']>, 'price': <@t 2750>,"
-              " 'spent': <@t 1790250>, 'summary': <'19,234,112 digits in 655 s on 4 ranks'>,"
-              " 'host-spent': <[('ash', @t 325500), ('elm', 488250), ('fir', 651000),"
-              " ('oak', 325500)]>, 'result': <'/home/birch/results/product of primes'>"),
+              " 'spent': <@t 1790250>, 'answer': <'500000500000'>,"
+              " 'answer-label': <'Product of 1,000,000 integers'>,"
+              " 'result': <'/home/birch/results/product of primes'>"),
     make_job ("job3failed23456723456723456a", "sum of squares", "failed", now_unix - 1500 * MINUTE,
-              2 * MINUTE, 8,
+              2 * MINUTE, TRUE,
               "'program': <'taskadd'>, 'nodes': <@u 2>, 'progress': <0.1>, 'exit-status': <@i 65>,"
               " 'failure': <'BadData'>, 'hosts': <['elm', 'fir']>, 'spent': <@t 153000>,"
-              " 'host-spent': <[('elm', @t 76500), ('fir', 76500)]>,"
               " 'reason': <'numbers.txt, line 4,711: “12,5” is no number'>"),
     make_job ("job2poor623456723456723456ab", "climate-2100", "failed", now_unix - 2900 * MINUTE,
-              MINUTE / 10, 2,
+              MINUTE / 10, FALSE,
               "'program': <'/home/birch/climate'>, 'nodes': <@u 64>, 'progress': <-1.0>,"
               " 'failure': <'NoCredits'>,"
               " 'reason': <'it may cost 5,184 credits, and 984.35 are there'>"),
     make_job ("job1cancelled3456723456723456", "heat-flow-test", "cancelled",
-              now_unix - 4400 * MINUTE, 3 * MINUTE, 8,
+              now_unix - 4400 * MINUTE, 3 * MINUTE, TRUE,
               "'program': <'/home/birch/heat-flow'>, 'nodes': <@u 2>, 'progress': <0.03>,"
               " 'hosts': <['ash', 'oak']>, 'spent': <@t 63000>, 'reason': <'you cancelled it'>"),
   };
@@ -118,13 +123,13 @@ make_one_of_many (guint i, guint n_jobs)
       "'program': <'%s'>, 'nodes': <@u 3>, 'progress': <%f>, 'spent': <@t %u>,"
       " 'hosts': <['ash', 'elm', 'oak']>, 'exit-status': <@i %d>, 'attempt': <@u 1>,"
       " 'reason': <''>, 'failure': <''>, 'progress-text': <''>, 'summary': <''>,"
-      " 'host-spent': <[('ash', @t 1000), ('elm', 2000), ('oak', 3000)]>, 'result': <''>,"
+      " 'result': <''>,"
       " 'log-bytes': <@t 1000>, 'price': <@t 2500>, 'worst-case': <@t 9000000>",
       names[i % 4], is_active ? 0.3 : 1.0, i * 7919 % 5000000, is_active ? -1 : 0);
 
   return make_job (id, name, is_active ? "running" : states[i % 5],
                    g_get_real_time () - (i + 1) * 9 * MINUTE, is_active ? 0 : (i % 50 + 1) * MINUTE,
-                   is_active ? 6 : 8, text);
+                   TRUE, text);
 }
 
 static void

@@ -34,7 +34,7 @@ on_after_paint (GdkFrameClock *clock, gpointer user_data)
 {
   Probe *probe = user_data;
 
-  if (!probe->first_ms && inf_gui_test_find (probe->fixture->root, GTK_TYPE_COLUMN_VIEW, NULL)
+  if (!probe->first_ms && inf_gui_test_find (probe->fixture->root, GTK_TYPE_LIST_VIEW, NULL)
       && count (probe))
     probe->first_ms = (double)(g_get_monotonic_time () - probe->began_us) / 1000;
 }
@@ -91,7 +91,7 @@ main (int argc, char **argv)
   inf_gui_test_settle (fixture.root);
   busy_ms = inf_loop_probe_end ();
   times = inf_loop_probe_scroll (fixture.root,
-                                 inf_gui_test_find (fixture.root, GTK_TYPE_COLUMN_VIEW, NULL),
+                                 inf_gui_test_find (fixture.root, GTK_TYPE_LIST_VIEW, NULL),
                                  change_some, &probe);
   g_print ("%.1f %.1f %.1f %.2f %.2f %.2f\n", probe.first_ms, all_ms, busy_ms, times.median_ms,
            times.most_ms, times.worst_ms);

@@ -1,6 +1,6 @@
 # Tests that need no display.
 foreach path : ['inf-task-reports', 'credits/inf-credit-words', 'credits/inf-spending', 'files/inf-file-labels',
-    'jobs/inf-cause-words', 'jobs/inf-job-facts', 'jobs/inf-job-words', 'results/inf-result-words',
+    'jobs/inf-cause-words', 'jobs/inf-job-details',
     'submit/inf-plan-words', 'submit/inf-program-offers', 'submit/inf-size-text', 'submit/inf-submission']
   name = fs.name(path)
   test(name,
@@ -29,7 +29,7 @@ client_long = ['inf-client-chat', 'inf-client-credits', 'inf-client-files', 'inf
 if xvfb_run.found()
   foreach path : ['inf-client-chat', 'inf-client-dialogs', 'inf-client-keyboard', 'inf-client-window',
       'credits/inf-client-credits', 'files/inf-client-files', 'jobs/inf-client-jobs', 'jobs/inf-job-page',
-      'results/inf-client-results', 'submit/inf-client-submit']
+      'jobs/inf-job-result', 'submit/inf-client-submit']
     name = fs.name(path)
     test(name, xvfb_run,
       args: [gui_command,

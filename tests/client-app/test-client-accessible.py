@@ -13,7 +13,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from desktop import AccessibleReport, App, Atspi, role_of, serve_contract, wait_for  # noqa: E402  (the path comes first)
 from notifications import Notifications  # noqa: E402
 
-SCREENS = (("Jobs", "lattice-24"), ("Results", "heat-flow"), ("Credits", "Transaction history"), ("Files", "numbers.txt"),
+SCREENS = (("My Jobs", "lattice-24"), ("Credits", "Transaction history"), ("Files", "numbers.txt"),
            ("Nodes", "oak"), ("Chat", "lobby"))
 
 

@@ -90,13 +90,13 @@ def drive(infinity_client, infinity):
             with steps.step("has the right sum"):
                 assert read_sum(lab, "my-sum") == sum(NUMBERS)
             with steps.step("shows the result"):
-                app.select("Pages", "Results")
+                app.select("Pages", "My Jobs")
                 app.wait_shows("my-sum")
             with steps.step("is killed"):
                 app.process.kill()
                 app.process.wait()
         with steps.step("finds its jobs again"), App([infinity_client], {"LC_ALL": "C.UTF-8"}) as app:
-            app.select("Pages", "Jobs")
+            app.select("Pages", "My Jobs")
             app.wait_shows("my-sum")
     print(f"1..{steps.number}", flush=True)
     return 0

@@ -16,13 +16,10 @@ open_all (InfClientFixture *fixture, const char *page)
 static void
 test_every_screen (InfClientFixture *fixture, gconstpointer data)
 {
-  static const char *const pages[][2] = { { "submit", "Runs on 4 nodes" },
-                                          { "jobs", "lattice-24" },
-                                          { "results", "heat-flow" },
-                                          { "credits", "Starting credits" },
-                                          { "files", "numbers.txt" },
-                                          { "peers", "oak" },
-                                          { "chat", "lobby" } };
+  static const char *const pages[][2] = {
+    { "submit", "Runs on 4 nodes" }, { "jobs", "lattice-24" }, { "credits", "Starting credits" },
+    { "files", "numbers.txt" },      { "peers", "oak" },       { "chat", "lobby" }
+  };
 
   open_all (fixture, "submit");
   for (guint i = 0; i < G_N_ELEMENTS (pages); i++)
@@ -36,7 +33,7 @@ test_every_screen (InfClientFixture *fixture, gconstpointer data)
 static void
 test_jobs (InfClientFixture *fixture, gconstpointer data)
 {
-  static const char *const jobs[][2] = { { "job5running23456723456723456", "Cancel…" },
+  static const char *const jobs[][2] = { { "job5running23456723456723456", "_Cancel" },
                                          { "job4done723456723456723456ab", "Run Again" } };
 
   open_all (fixture, "jobs");
@@ -46,16 +43,6 @@ test_jobs (InfClientFixture *fixture, gconstpointer data)
       INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, jobs[i][1]));
       inf_keyboard_walk_check (fixture->root, jobs[i][0]);
     }
-}
-
-static void
-test_result (InfClientFixture *fixture, gconstpointer data)
-{
-  open_all (fixture, "results");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "heat-flow"));
-  gtk_widget_activate_action (fixture->root, "win.show-result", "s", "heat-flow");
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Back to All Results"));
-  inf_keyboard_walk_check (fixture->root, "a result");
 }
 
 static void
@@ -76,7 +63,6 @@ main (int argc, char **argv)
   inf_client_fixture_init (&argc, &argv);
   INF_CLIENT_TEST ("/client-keyboard/every-screen", test_every_screen);
   INF_CLIENT_TEST ("/client-keyboard/jobs", test_jobs);
-  INF_CLIENT_TEST ("/client-keyboard/result", test_result);
   INF_CLIENT_TEST ("/client-keyboard/room", test_room);
   return g_test_run ();
 }

@@ -4,9 +4,8 @@ static void
 test_switch_pages (InfClientFixture *fixture, gconstpointer data)
 {
   static const char *const pages[][2]
-      = { { "jobs", "Jobs" },    { "results", "Results" }, { "credits", "Credits" },
-          { "files", "Files" },  { "peers", "Nodes" },     { "chat", "Chat" },
-          { "submit", "Submit" } };
+      = { { "jobs", "My Jobs" }, { "credits", "Credits" }, { "files", "Files" },
+          { "peers", "Nodes" },  { "chat", "Chat" },       { "submit", "Submit" } };
 
   inf_client_scenario_ready (fixture->node);
   inf_client_fixture_open (fixture, "submit");

@@ -1,4 +1,4 @@
-#include "client-app/submit/inf-form-row.h"
+#include "client-app/inf-client-notifications.h"
 #include "tests/client-app/inf-client-fixture.h"
 #include "tests/client-app/inf-jobs-scenario.h"
 
@@ -14,36 +14,34 @@ open_jobs (InfClientFixture *fixture)
 }
 
 static void
-choose (InfClientFixture *fixture, const char *chip)
-{
-  GtkWidget *button = inf_gui_test_find (fixture->root, GTK_TYPE_TOGGLE_BUTTON, chip);
-
-  g_assert_nonnull (button);
-  gtk_toggle_button_set_active (GTK_TOGGLE_BUTTON (button), TRUE);
-  inf_gui_test_settle (fixture->root);
-}
-
-static void
 search (InfClientFixture *fixture, const char *text)
 {
   gtk_editable_set_text (
       GTK_EDITABLE (inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL)), text);
 }
 
-static GtkColumnView *
+static GtkListView *
 get_view (InfClientFixture *fixture)
 {
-  return GTK_COLUMN_VIEW (inf_gui_test_find (fixture->root, GTK_TYPE_COLUMN_VIEW, NULL));
+  return GTK_LIST_VIEW (inf_gui_test_find (fixture->root, GTK_TYPE_LIST_VIEW, NULL));
+}
+
+static guint
+count_rows (InfClientFixture *fixture)
+{
+  GtkListView *view = get_view (fixture);
+
+  return view ? g_list_model_get_n_items (G_LIST_MODEL (gtk_list_view_get_model (view))) : 0;
 }
 
 /* Returns: the name of the job at @position */
 static char *
 dup_name (InfClientFixture *fixture, guint position)
 {
-  GListModel *model = G_LIST_MODEL (gtk_column_view_get_model (get_view (fixture)));
+  GListModel *model = G_LIST_MODEL (gtk_list_view_get_model (get_view (fixture)));
   g_autoptr (InfJobItem) item = g_list_model_get_item (model, position);
 
-  return item ? g_strdup (inf_job_item_get_facts (item)->name) : NULL;
+  return item ? g_strdup (inf_record_get_string (item, "name")) : NULL;
 }
 
 static void
@@ -57,7 +55,7 @@ assert_name (InfClientFixture *fixture, guint position, const char *expected)
 static void
 select_job (InfClientFixture *fixture, const char *name)
 {
-  GtkSelectionModel *model = gtk_column_view_get_model (get_view (fixture));
+  GtkSelectionModel *model = gtk_list_view_get_model (get_view (fixture));
 
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (model)); i++)
     {
@@ -73,19 +71,6 @@ static gboolean
 activate (InfClientFixture *fixture, const char *action)
 {
   return gtk_widget_activate_action (GTK_WIDGET (get_view (fixture)), action, NULL);
-}
-
-static void
-test_lists_jobs_with_reason_and_progress (InfClientFixture *fixture, gconstpointer data)
-{
-  open_jobs (fixture);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Waiting: 4 of 12 hosts are free"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Failed: numbers.txt, line 4,711"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "42 %"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "12 requested"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "7 jobs, 3 active"));
-  assert_name (fixture, 0, "protein-fold");
-  inf_client_fixture_shoot (fixture, "jobs");
 }
 
 static void
@@ -117,135 +102,17 @@ test_loading_and_error (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_offline_notice (InfClientFixture *fixture, gconstpointer data)
-{
-  GtkWidget *notice;
-
-  open_jobs (fixture);
-  notice = gtk_widget_get_first_child (inf_gui_test_find (fixture->root, GTK_TYPE_REVEALER, NULL));
-  gtk_test_accessible_assert_state (notice, GTK_ACCESSIBLE_STATE_HIDDEN, TRUE);
-  inf_desktop_node_set (fixture->node, "Node1.State", "'offline'");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "disconnected from the grid"));
-  gtk_test_accessible_assert_state (notice, GTK_ACCESSIBLE_STATE_HIDDEN, FALSE);
-  inf_client_fixture_shoot (fixture, "jobs-offline");
-  inf_gui_test_click (fixture->root, "Conn_ect");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Node1.Connect"));
-}
-
-static void
-test_filter_is_saved (InfClientFixture *fixture, gconstpointer data)
-{
-  open_jobs (fixture);
-  choose (fixture, "_Failed");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "2 of 7 jobs"));
-  g_assert_false (inf_gui_test_shows (fixture->root, "heat-flow"));
-  inf_client_fixture_shoot (fixture, "jobs-failed");
-  choose (fixture, "Ac_tive");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 of 7 jobs"));
-  gtk_window_destroy (GTK_WINDOW (fixture->window));
-  fixture->window = inf_client_window_new (NULL, fixture->model, fixture->settings);
-  fixture->root = GTK_WIDGET (fixture->window);
-  inf_client_window_show_page (fixture->window, "jobs");
-  gtk_window_present (GTK_WINDOW (fixture->window));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 of 7 jobs"));
-}
-
-static void
-test_ended_job_leaves_active_filter (InfClientFixture *fixture, gconstpointer data)
-{
-  open_jobs (fixture);
-  choose (fixture, "Ac_tive");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "heat-flow"));
-  inf_jobs_scenario_tell (fixture->node, "job5running23456723456723456", "{'state': <'done'>}");
-  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "heat-flow"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "2 of 7 jobs"));
-}
-
-static void
-test_searches (InfClientFixture *fixture, gconstpointer data)
-{
-  open_jobs (fixture);
-  search (fixture, "TASKMULT");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1 of 7 jobs"));
-  assert_name (fixture, 0, "product of primes");
-  search (fixture, "fir");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 of 7 jobs"));
-  search (fixture, "nothing like it");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Jobs Found"));
-  inf_client_fixture_shoot (fixture, "jobs-nothing-found");
-  inf_gui_test_click (fixture->root, "Show _All Jobs");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "7 jobs, 3 active"));
-}
-
-static GtkColumnViewColumn *
-find_column (InfClientFixture *fixture, const char *title)
-{
-  GListModel *columns = gtk_column_view_get_columns (get_view (fixture));
-
-  for (guint i = 0; i < g_list_model_get_n_items (columns); i++)
-    {
-      g_autoptr (GtkColumnViewColumn) column = g_list_model_get_item (columns, i);
-
-      if (g_str_equal (gtk_column_view_column_get_title (column), title))
-        return column;
-    }
-  g_assert_not_reached ();
-}
-
-static void
-test_sort_order_is_saved (InfClientFixture *fixture, gconstpointer data)
-{
-  g_autofree char *sort = NULL;
-
-  open_jobs (fixture);
-  gtk_column_view_sort_by_column (get_view (fixture), find_column (fixture, "Cost"),
-                                  GTK_SORT_DESCENDING);
-  inf_gui_test_settle (fixture->root);
-  assert_name (fixture, 0, "product of primes");
-  sort = g_settings_get_string (fixture->settings, "jobs-sort");
-  g_assert_cmpstr (sort, ==, "spent");
-  g_assert_true (g_settings_get_boolean (fixture->settings, "jobs-sort-descending"));
-  gtk_column_view_sort_by_column (get_view (fixture), find_column (fixture, "Name"),
-                                  GTK_SORT_ASCENDING);
-  inf_gui_test_settle (fixture->root);
-  assert_name (fixture, 0, "climate-2100");
-  g_assert_false (g_settings_get_boolean (fixture->settings, "jobs-sort-descending"));
-  gtk_window_destroy (GTK_WINDOW (fixture->window));
-  fixture->window = inf_client_window_new (NULL, fixture->model, fixture->settings);
-  fixture->root = GTK_WIDGET (fixture->window);
-  inf_client_window_show_page (fixture->window, "jobs");
-  gtk_window_present (GTK_WINDOW (fixture->window));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "climate-2100"));
-  assert_name (fixture, 0, "climate-2100");
-}
-
-static void
-test_elapsed_time_updates_in_place (InfClientFixture *fixture, gconstpointer data)
-{
-  GtkWidget *label;
-  g_autofree char *before = NULL;
-
-  open_jobs (fixture);
-  INF_GUI_WAIT ((label = inf_gui_test_find (fixture->root, GTK_TYPE_LABEL, "6 min ")) != NULL);
-  g_object_add_weak_pointer (G_OBJECT (label), (gpointer *)&label);
-  before = g_strdup (gtk_label_get_text (GTK_LABEL (label)));
-  INF_GUI_WAIT (!g_str_equal (gtk_label_get_text (GTK_LABEL (label)), before));
-  g_assert_nonnull (label);
-  g_object_remove_weak_pointer (G_OBJECT (label), (gpointer *)&label);
-}
-
-static void
 test_cancel_needs_confirmation (InfClientFixture *fixture, gconstpointer data)
 {
   GtkWidget *dialog;
 
   open_jobs (fixture);
   select_job (fixture, "product of primes");
-  activate (fixture, "jobs.cancel");
+  activate (fixture, "job.cancel");
   inf_gui_test_settle (fixture->root);
   g_assert_null (inf_client_fixture_find_dialog ());
   select_job (fixture, "heat-flow");
-  g_assert_true (activate (fixture, "jobs.cancel"));
+  g_assert_true (activate (fixture, "job.cancel"));
   INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()) != NULL);
   g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Cancel"));
   inf_gui_test_screenshot (GTK_WINDOW (dialog), "client-jobs-cancel-asks-light");
@@ -260,11 +127,18 @@ test_remove_ended_job (InfClientFixture *fixture, gconstpointer data)
 
   open_jobs (fixture);
   select_job (fixture, "product of primes");
-  activate (fixture, "jobs.remove");
+  activate (fixture, "job.remove");
   INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()) != NULL);
   g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Remove"));
-  inf_gui_test_click (dialog, "_Remove");
+  inf_gui_test_click (dialog, "_Keep Files");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Remove ('job"));
+  g_assert_false (inf_client_fixture_was_called (fixture, "Results1.Remove"));
+
+  /* The result stays reachable. */
+  inf_desktop_node_emit (fixture->node, "Jobs1.JobRemoved",
+                         g_variant_new ("(s)", "job4done723456723456723456ab"));
+  inf_client_window_show_job (fixture->window, "job4done723456723456723456ab");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "its output files were kept"));
 }
 
 static void
@@ -275,7 +149,7 @@ test_cancel_error (InfClientFixture *fixture, gconstpointer data)
   open_jobs (fixture);
   inf_desktop_node_fail (fixture->node, "Jobs1.Cancel", "it is over already");
   select_job (fixture, "heat-flow");
-  activate (fixture, "jobs.cancel");
+  activate (fixture, "job.cancel");
   INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()) != NULL);
   inf_gui_test_click (dialog, "_Cancel Job");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "it is over already"));
@@ -290,7 +164,7 @@ test_runs_again (InfClientFixture *fixture, gconstpointer data)
   inf_desktop_node_answer (fixture->node, "Jobs1.Submit",
                            g_variant_new_parsed ("('job5running23456723456723456', @as [], @u 0)"));
   select_job (fixture, "product of primes");
-  activate (fixture, "jobs.run-again");
+  activate (fixture, "job.run-again");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.GetSpec ('job4done"));
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Submit ({'program': <'taskmult'>"));
   /* The app opens the new job. */
@@ -298,190 +172,13 @@ test_runs_again (InfClientFixture *fixture, gconstpointer data)
   g_assert_true (inf_gui_test_shows (fixture->root, "heat-flow"));
 }
 
-/* Returns: (nullable): the row below @widget that edits @field */
-static InfFormRow *
-find_row (GtkWidget *widget, const char *field)
-{
-  InfFormRow *found = NULL;
-
-  if (INF_IS_FORM_ROW (widget)
-      && g_str_equal (inf_form_row_get_field (INF_FORM_ROW (widget)), field))
-    return INF_FORM_ROW (widget);
-  for (GtkWidget *child = gtk_widget_get_first_child (widget); child && !found;
-       child = gtk_widget_get_next_sibling (child))
-    found = find_row (child, field);
-  return found;
-}
-
-/* @planned: the arguments of a call */
-static void
-assert_same_spec (GVariant *planned, GVariant *spec)
-{
-  g_autoptr (GVariant) found = g_variant_get_child_value (planned, 0);
-  GVariantIter iter;
-  const char *key;
-  GVariant *value;
-
-  g_assert_cmpuint (g_variant_n_children (found), ==, g_variant_n_children (spec));
-  g_variant_iter_init (&iter, spec);
-  while (g_variant_iter_loop (&iter, "{&sv}", &key, &value))
-    {
-      g_autoptr (GVariant) same = g_variant_lookup_value (found, key, NULL);
-
-      g_test_message ("%s", key);
-      g_assert_nonnull (same);
-      g_assert_cmpvariant (same, value);
-    }
-}
-
-/* Every value differs from the form's default. */
-static GVariant *
-make_full_spec (InfClientFixture *fixture)
-{
-  g_autofree char *points = g_build_filename (fixture->dir, "points.txt", NULL);
-  g_autofree char *walls = g_build_filename (fixture->dir, "walls.txt", NULL);
-  const char *const args[]
-      = { "mine", "--block", "4096", "--source", "good", "--trace", "--deep", "two words", NULL };
-  const char *const outputs[] = { "*.txt", "plots/*", NULL };
-  const char *const env[] = { "OMP_NUM_THREADS=2", "TITLE=two words", NULL };
-  GVariantBuilder inputs;
-  GVariantDict dict;
-
-  g_assert_true (g_file_set_contents (points, "1 2\n", -1, NULL));
-  g_assert_true (g_file_set_contents (walls, "3 4\n", -1, NULL));
-  g_variant_builder_init (&inputs, G_VARIANT_TYPE ("a(ss)"));
-  g_variant_builder_add (&inputs, "(ss)", "points.txt", points);
-  g_variant_builder_add (&inputs, "(ss)", "walls.txt", walls);
-  g_variant_dict_init (&dict, NULL);
-  g_variant_dict_insert (&dict, "kind", "s", "builtin");
-  g_variant_dict_insert (&dict, "program", "s", "pi");
-  g_variant_dict_insert (&dict, "args", "^as", args);
-  g_variant_dict_insert (&dict, "env", "^as", env);
-  g_variant_dict_insert (&dict, "inputs", "a(ss)", &inputs);
-  g_variant_dict_insert (&dict, "outputs", "^as", outputs);
-  g_variant_dict_insert (&dict, "name", "s", "darts");
-  g_variant_dict_insert (&dict, "to", "s", fixture->dir);
-  g_variant_dict_insert (&dict, "nodes", "u", 5);
-  g_variant_dict_insert (&dict, "slots", "u", 3);
-  g_variant_dict_insert (&dict, "memory-bytes", "t", (guint64)3 << 30);
-  g_variant_dict_insert (&dict, "time-limit-us", "t", (guint64)45 * 60 * G_USEC_PER_SEC);
-  g_variant_dict_insert (&dict, "max-price-ucredits", "t", (guint64)1000);
-  g_variant_dict_insert (&dict, "retries", "u", 2);
-  g_variant_dict_insert (&dict, "wait-for-hosts", "b", TRUE);
-  g_variant_dict_insert (&dict, "internet", "s", "*");
-  return g_variant_ref_sink (g_variant_dict_end (&dict));
-}
-
-static void
-assert_form (InfClientFixture *fixture)
-{
-  const char *const expected[][2] = {
-    { "what", "builtin:pi" },
-    { "parameter:label", "mine" },
-    { "parameter:block", "4 KiB" },
-    { "parameter:source", "good" },
-    { "parameter:trace", "true" },
-    { "arguments", "--deep 'two words'" },
-    { "nodes", "5" },
-    { "slots", "3" },
-    { "minutes", "45" },
-    { "retries", "2" },
-    { "waits", "true" },
-    { "internet", "true" },
-    { "memory", "3 GiB" },
-    { "max-price", "3.6" },
-    { "outputs", "'*.txt' 'plots/*'" },
-    { "name", "darts" },
-    { "to", fixture->dir },
-  };
-
-  for (guint i = 0; i < G_N_ELEMENTS (expected); i++)
-    {
-      InfFormRow *row = find_row (fixture->root, expected[i][0]);
-
-      g_test_message ("%s", expected[i][0]);
-      g_assert_nonnull (row);
-      g_assert_true (gtk_widget_get_visible (GTK_WIDGET (row)));
-      g_assert_cmpstr (inf_form_row_get_value (row), ==, expected[i][1]);
-    }
-  g_assert_nonnull (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "points.txt"));
-  g_assert_nonnull (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "walls.txt"));
-}
-
-/* The form plans the same job, which can be edited before it runs. */
-static void
-test_duplicates_into_a_submission (InfClientFixture *fixture, gconstpointer data)
-{
-  g_autoptr (GVariant) spec = make_full_spec (fixture);
-  g_autoptr (GVariant) planned = NULL;
-  const char *call;
-
-  open_jobs (fixture);
-  inf_desktop_node_answer (fixture->node, "Jobs1.GetSpec", g_variant_new ("(@a{sv})", spec));
-  select_job (fixture, "product of primes");
-  inf_desktop_node_forget_calls (fixture->node);
-  activate (fixture, "jobs.duplicate");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.GetSpec ('job4done"));
-  INF_GUI_WAIT (find_row (fixture->root, "parameter:trace"));
-  assert_form (fixture);
-  INF_GUI_WAIT ((call = inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan")) != NULL
-                && strstr (call, "'darts'"));
-  planned = g_variant_parse (NULL, call + strlen ("Jobs1.Plan "), NULL, NULL, NULL);
-  g_assert_nonnull (planned);
-  assert_same_spec (planned, spec);
-  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
-}
-
-/* @action opens the form with a warning, and submits nothing. */
-static void
-assert_warns_about_stdin (InfClientFixture *fixture, const char *action)
-{
-  open_jobs (fixture);
-  inf_desktop_node_answer (
-      fixture->node, "Jobs1.GetSpec",
-      g_variant_new_parsed ("({'program': <'/bin/cat'>, 'needs-stdin': <true>},)"));
-  select_job (fixture, "product of primes");
-  activate (fixture, action);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "read standard input"));
-  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
-  inf_gui_test_screenshot (GTK_WINDOW (gtk_widget_get_root (fixture->root)), "submit-stdin-light");
-  gtk_widget_activate_action_variant (fixture->root, "win.submit-again",
-                                      g_variant_new_parsed ("{'program': <'/bin/true'>}"));
-  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "read standard input"));
-}
-
-static void
-test_duplicate_warns_about_stdin (InfClientFixture *fixture, gconstpointer data)
-{
-  assert_warns_about_stdin (fixture, "jobs.duplicate");
-}
-
-static void
-test_run_again_warns_about_stdin (InfClientFixture *fixture, gconstpointer data)
-{
-  assert_warns_about_stdin (fixture, "jobs.run-again");
-}
-
-static void
-test_unavailable_actions_are_disabled (InfClientFixture *fixture, gconstpointer data)
-{
-  open_jobs (fixture);
-  select_job (fixture, "heat-flow");
-  activate (fixture, "jobs.show-result");
-  inf_gui_test_settle (fixture->root);
-  g_assert_true (inf_gui_test_shows (fixture->root, "7 jobs, 3 active"));
-  select_job (fixture, "product of primes");
-  activate (fixture, "jobs.show-result");
-  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "7 jobs, 3 active"));
-}
-
 static void
 test_jobs_load_in_pages (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
-  inf_jobs_scenario_many (fixture->node, 10000);
+  inf_jobs_scenario_many (fixture->node, 1000);
   inf_client_fixture_open (fixture, "jobs");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "10000 jobs, 20 active"));
+  INF_GUI_WAIT (count_rows (fixture) == 1000);
   g_assert_cmpuint (inf_job_list_get_n_active (inf_client_model_get_jobs (fixture->model)), ==, 20);
 }
 
@@ -495,35 +192,130 @@ test_survives_a_restart (InfClientFixture *fixture, gconstpointer data)
   inf_client_scenario_ready (fixture->node);
   inf_jobs_scenario_some (fixture->node);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "lattice-24"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "7 jobs, 3 active"));
+  g_assert_cmpuint (count_rows (fixture), ==, 7);
+}
+
+static void
+test_lists_progress_and_outcomes (InfClientFixture *fixture, gconstpointer data)
+{
+  open_jobs (fixture);
+  g_assert_true (inf_gui_test_shows (fixture->root, "Waiting · 4 of 12 hosts are free"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Running · 42 % · step 4,200"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "500,000,500,000 · Product of"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Failed · numbers.txt, line 4,711"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "6 minutes ago"));
+  assert_name (fixture, 0, "protein-fold");
+  inf_client_fixture_shoot (fixture, "jobs");
+}
+
+static void
+test_new_job_is_in_view (InfClientFixture *fixture, gconstpointer data)
+{
+  GtkAdjustment *adjustment;
+
+  inf_client_scenario_ready (fixture->node);
+  inf_jobs_scenario_many (fixture->node, 30);
+  inf_client_fixture_open (fixture, "jobs");
+  INF_GUI_WAIT (count_rows (fixture) == 30);
+  inf_gui_test_settle (fixture->root);
+  adjustment = gtk_scrollable_get_vadjustment (GTK_SCROLLABLE (get_view (fixture)));
+  inf_jobs_scenario_tell (fixture->node, "new",
+                          "{'state': <'queued'>, 'submitted-unix': <@x 9000000000000000>}");
+  INF_GUI_WAIT (count_rows (fixture) == 31);
+  inf_gui_test_settle (fixture->root);
+  g_assert_cmpfloat (gtk_adjustment_get_value (adjustment), ==, 0);
+}
+
+static void
+test_offline_notice (InfClientFixture *fixture, gconstpointer data)
+{
+  open_jobs (fixture);
+  g_assert_false (inf_gui_test_shows (fixture->root, "Jobs will wait"));
+  inf_desktop_node_set (fixture->node, "Node1.State", "'offline'");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Jobs will wait"));
+  inf_gui_test_click (fixture->root, "Conn_ect");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Node1.Connect"));
+}
+
+static void
+test_search_and_filter (InfClientFixture *fixture, gconstpointer data)
+{
+  open_jobs (fixture);
+  search (fixture, "TASKMULT");
+  INF_GUI_WAIT (count_rows (fixture) == 1);
+  assert_name (fixture, 0, "product of primes");
+  search (fixture, "fir");
+  INF_GUI_WAIT (count_rows (fixture) == 3);
+  search (fixture, "nothing like it");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Jobs Found"));
+  inf_gui_test_click (fixture->root, "Show _All Jobs");
+  INF_GUI_WAIT (count_rows (fixture) == 7);
+
+  /* A job leaves the filter "Active" when it ends. */
+  g_object_set (inf_gui_test_find (fixture->root, GTK_TYPE_DROP_DOWN, NULL), "selected", 1, NULL);
+  INF_GUI_WAIT (count_rows (fixture) == 3);
+  inf_jobs_scenario_tell (fixture->node, "job5running23456723456723456", "{'state': <'done'>}");
+  INF_GUI_WAIT (count_rows (fixture) == 2);
+}
+
+static void
+test_edit_submits_nothing (InfClientFixture *fixture, gconstpointer data)
+{
+  open_jobs (fixture);
+  inf_desktop_node_answer (fixture->node, "Jobs1.GetSpec",
+                           g_variant_new_parsed ("({'program': <'/bin/cat'>},)"));
+  select_job (fixture, "product of primes");
+  activate (fixture, "job.edit");
+  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "lattice-24"));
+  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
+}
+
+static void
+test_run_again_warns_about_stdin (InfClientFixture *fixture, gconstpointer data)
+{
+  open_jobs (fixture);
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.GetSpec",
+      g_variant_new_parsed ("({'program': <'/bin/cat'>, 'needs-stdin': <true>},)"));
+  select_job (fixture, "product of primes");
+  activate (fixture, "job.run-again");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "read standard input"));
+  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
+}
+
+/* These tests have no session bus, and a critical would abort them. */
+static void
+test_job_ends_without_session_bus (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autoptr (GApplication) application = g_application_new ("org.infinitygrid.Test", 0);
+  g_autoptr (InfClientNotifications) notifications = NULL;
+
+  g_assert_true (g_application_register (application, NULL, NULL));
+  notifications = inf_client_notifications_new (application, fixture->model, fixture->settings);
+  open_jobs (fixture);
+  inf_jobs_scenario_tell (fixture->node, "job5running23456723456723456",
+                          "{'state': <'done'>, 'summary': <'all of it'>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "all of it"));
 }
 
 int
 main (int argc, char **argv)
 {
   inf_client_fixture_init (&argc, &argv);
-  INF_CLIENT_TEST ("/client-jobs/lists-jobs-with-reason-and-progress",
-                   test_lists_jobs_with_reason_and_progress);
   INF_CLIENT_TEST ("/client-jobs/no-jobs-yet", test_no_jobs_yet);
   INF_CLIENT_TEST ("/client-jobs/loading-and-error", test_loading_and_error);
-  INF_CLIENT_TEST ("/client-jobs/offline-notice", test_offline_notice);
-  INF_CLIENT_TEST ("/client-jobs/filter-is-saved", test_filter_is_saved);
-  INF_CLIENT_TEST ("/client-jobs/ended-job-leaves-active-filter",
-                   test_ended_job_leaves_active_filter);
-  INF_CLIENT_TEST ("/client-jobs/searches", test_searches);
-  INF_CLIENT_TEST ("/client-jobs/sort-order-is-saved", test_sort_order_is_saved);
-  INF_CLIENT_TEST ("/client-jobs/elapsed-time-updates-in-place",
-                   test_elapsed_time_updates_in_place);
   INF_CLIENT_TEST ("/client-jobs/cancel-needs-confirmation", test_cancel_needs_confirmation);
   INF_CLIENT_TEST ("/client-jobs/remove-ended-job", test_remove_ended_job);
   INF_CLIENT_TEST ("/client-jobs/cancel-error", test_cancel_error);
   INF_CLIENT_TEST ("/client-jobs/runs-again", test_runs_again);
-  INF_CLIENT_TEST ("/client-jobs/duplicates-into-a-submission", test_duplicates_into_a_submission);
-  INF_CLIENT_TEST ("/client-jobs/unavailable-actions-are-disabled",
-                   test_unavailable_actions_are_disabled);
   INF_CLIENT_TEST ("/client-jobs/jobs-load-in-pages", test_jobs_load_in_pages);
-  INF_CLIENT_TEST ("/client-jobs/duplicate-warns-about-stdin", test_duplicate_warns_about_stdin);
-  INF_CLIENT_TEST ("/client-jobs/run-again-warns-about-stdin", test_run_again_warns_about_stdin);
   INF_CLIENT_TEST ("/client-jobs/survives-a-restart", test_survives_a_restart);
+  INF_CLIENT_TEST ("/client-jobs/lists-progress-and-outcomes", test_lists_progress_and_outcomes);
+  INF_CLIENT_TEST ("/client-jobs/new-job-is-in-view", test_new_job_is_in_view);
+  INF_CLIENT_TEST ("/client-jobs/offline-notice", test_offline_notice);
+  INF_CLIENT_TEST ("/client-jobs/search-and-filter", test_search_and_filter);
+  INF_CLIENT_TEST ("/client-jobs/edit-submits-nothing", test_edit_submits_nothing);
+  INF_CLIENT_TEST ("/client-jobs/run-again-warns-about-stdin", test_run_again_warns_about_stdin);
+  INF_CLIENT_TEST ("/client-jobs/job-ends-without-session-bus", test_job_ends_without_session_bus);
   return g_test_run ();
 }

@@ -1,6 +1,8 @@
 #include "tests/client-app/inf-client-fixture.h"
 #include "tests/client-app/inf-jobs-scenario.h"
 #include "client-app/jobs/inf-live-file-group.h"
+#include "client-app/jobs/inf-node-card.h"
+#include "widgets/inf-progress-bar.h"
 
 #define RUNNING "job5running23456723456723456"
 
@@ -22,6 +24,20 @@ prints (InfClientFixture *fixture, const char *text)
 }
 
 static void
+tell_usage (InfClientFixture *fixture, guint n_nodes, guint cpu_milli)
+{
+  static const char *const names[] = { "ash", "elm", "oak" };
+  g_autoptr (GString) text = g_string_new ("{'usage': <[");
+
+  for (guint i = 0; i < n_nodes; i++)
+    g_string_append_printf (
+        text, "%s{'id': <'%s%.0u'>, 'name': <'%s%.0u'>, 'cores': <@u 2>, 'cpu-milli': <@x %u>}",
+        i ? ", " : "", names[i % 3], i / 3, names[i % 3], i / 3, cpu_milli);
+  g_string_append (text, "]>}");
+  inf_jobs_scenario_tell (fixture->node, RUNNING, text->str);
+}
+
+static void
 test_running_job (InfClientFixture *fixture, gconstpointer data)
 {
   g_autoptr (GString) log = g_string_new (NULL);
@@ -31,41 +47,14 @@ test_running_job (InfClientFixture *fixture, gconstpointer data)
   inf_jobs_scenario_print (fixture->node, log->str);
   open_job (fixture, RUNNING);
   INF_GUI_WAIT (prints (fixture, "step 4190 of 10,000"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "42 %, about 8 min"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "about 8 min"));
   g_assert_true (inf_gui_test_shows (fixture->root, "step 4,200 of 10,000, residual 0.00031"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "9.00 credits per hour"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "9.00 credits"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Connected · 0.0 of 8 cores busy"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "10.99.0.3"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "412.0\u00a0MiB"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1.9 of 2 cores"));
+  tell_usage (fixture, 3, 700);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "0.7 of 2 cores"));
   inf_client_fixture_shoot (fixture, "job-running");
-  inf_client_window_show_job (fixture->window, RUNNING);
-}
-
-static void
-test_progress_and_cost_update (InfClientFixture *fixture, gconstpointer data)
-{
-  open_job (fixture, RUNNING);
-  inf_jobs_scenario_tell (fixture->node, RUNNING,
-                          "{'progress': <0.5>, 'progress-text': <'half'>, 'spent': <@t 2000000>,"
-                          " 'host-spent': <[('ash', @t 700000)]>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "half"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "50 %, about"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "2.00"));
-  /* With animations enabled, the cost keeps rising between updates. */
-  g_object_set (gtk_settings_get_default (), "gtk-enable-animations", TRUE, NULL);
-  inf_jobs_scenario_tell (fixture->node, RUNNING, "{'spent': <@t 2100000>}");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "2.10"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "2.11"));
-  g_object_set (gtk_settings_get_default (), "gtk-enable-animations", FALSE, NULL);
-}
-
-static void
-test_host_load_updates (InfClientFixture *fixture, gconstpointer data)
-{
-  open_job (fixture, RUNNING);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Connected · 0.0 of 8 cores busy"));
-  inf_desktop_node_emit (fixture->node, "Node1.PeerChanged",
-                         g_variant_new_parsed ("('peer00000001', {'load-milli': <@u 6400>})"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Connected · 6.4 of 8 cores busy"));
 }
 
 static void
@@ -102,8 +91,6 @@ test_queued_job_shows_reason (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, "job7waiting23456723456723456");
   g_assert_true (inf_gui_test_shows (fixture->root, "4 of 12 hosts are free; fir and oak"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "will start automatically"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "None yet"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Output Yet"));
   inf_client_fixture_shoot (fixture, "job-waiting");
 }
@@ -115,20 +102,12 @@ test_failed_job_shows_reason_and_advice (InfClientFixture *fixture, gconstpointe
                            "taskadd: numbers.txt, line 4,711: “12,5” is no number\n");
   open_job (fixture, "job3failed23456723456723456a");
   g_assert_true (inf_gui_test_shows (fixture->root, "numbers.txt, line 4,711"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "An input file is invalid."));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Correct the input file"));
+  inf_jobs_scenario_tell (fixture->node, "job3failed23456723456723456a", "{'log-bytes': <@t 58>}");
   INF_GUI_WAIT (prints (fixture, "taskadd: numbers.txt"));
   inf_client_fixture_shoot (fixture, "job-failed");
-}
-
-static void
-test_finished_job_links_to_results (InfClientFixture *fixture, gconstpointer data)
-{
-  open_job (fixture, "job4done723456723456723456ab");
-  g_assert_true (inf_gui_test_shows (fixture->root, "Took 11 minutes"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "19,234,112 digits"));
-  inf_client_fixture_shoot (fixture, "job-done");
-  inf_gui_test_click (fixture->root, "_Show Results");
-  INF_GUI_WAIT (!inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "All Jobs"));
+  inf_gui_test_click (fixture->root, "_Edit Job");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.GetSpec ('job3failed"));
 }
 
 static void
@@ -136,7 +115,7 @@ test_cancelled_job (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, "job1cancelled3456723456723456");
   g_assert_true (inf_gui_test_shows (fixture->root, "Cancelled"));
-  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Cancel…"));
+  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Cancel"));
   inf_client_fixture_shoot (fixture, "job-cancelled");
 }
 
@@ -185,13 +164,13 @@ test_cancel_confirmation_and_back (InfClientFixture *fixture, gconstpointer data
   GtkWidget *dialog;
 
   open_job (fixture, RUNNING);
-  inf_gui_test_click (fixture->root, "_Cancel…");
+  inf_gui_test_click (fixture->root, "_Cancel");
   INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()) != NULL);
   inf_gui_test_click (dialog, "_Keep Running");
   INF_GUI_WAIT (!inf_client_fixture_find_dialog ());
   g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Cancel"));
   inf_gui_test_click (fixture->root, "All Jobs");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "7 jobs, 3 active"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "lattice-24"));
 }
 
 static void
@@ -252,19 +231,71 @@ test_view_and_save_files (InfClientFixture *fixture, gconstpointer data)
   g_assert_cmpstr (text, ==, "abcd");
 }
 
+static void
+test_pulses_only_while_mapped (InfClientFixture *fixture, gconstpointer data)
+{
+  GtkWidget *bar;
+
+  open_job (fixture, RUNNING);
+  bar = inf_gui_test_find (fixture->root, INF_TYPE_PROGRESS_BAR, NULL);
+  g_assert_null (g_main_context_find_source_by_user_data (NULL, bar));
+  inf_jobs_scenario_tell (fixture->node, RUNNING, "{'progress': <-1.0>}");
+  INF_GUI_WAIT (g_main_context_find_source_by_user_data (NULL, bar));
+  inf_client_window_show_page (fixture->window, "chat");
+  INF_GUI_WAIT (!g_main_context_find_source_by_user_data (NULL, bar));
+}
+
+static void
+test_says_whose_approval_is_missing (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, "job6staging23456723456723456");
+  inf_jobs_scenario_tell (
+      fixture->node, "job6staging23456723456723456",
+      "{'state': <'leasing'>, 'blocked': <true>, 'progress-text': <'waiting for elm and fir'>,"
+      " 'cause': <{'code': <'awaiting-approval'>, 'hosts': <['elm', 'fir']>}>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Waiting for Approval"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "elm and fir")
+                 || inf_gui_test_shows (fixture->root, "elm, fir"));
+  inf_client_fixture_shoot (fixture, "job-approval");
+}
+
+static GtkAdjustment *
+get_scroll_position (InfClientFixture *fixture)
+{
+  GtkWidget *card = inf_gui_test_find (fixture->root, INF_TYPE_NODE_CARD, NULL);
+
+  return gtk_scrollable_get_vadjustment (
+      GTK_SCROLLABLE (gtk_widget_get_ancestor (card, GTK_TYPE_VIEWPORT)));
+}
+
+static void
+test_many_nodes_and_next_job_opens_at_top (InfClientFixture *fixture, gconstpointer data)
+{
+  open_job (fixture, RUNNING);
+  tell_usage (fixture, 100, 2000);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Show All 100 Nodes"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "ash33"));
+  inf_gui_test_click (fixture->root, "Show All 100");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "ash33"));
+  inf_gui_test_settle (fixture->root);
+  gtk_adjustment_set_value (get_scroll_position (fixture), 500);
+  g_assert_cmpfloat (gtk_adjustment_get_value (get_scroll_position (fixture)), ==, 500);
+
+  inf_client_window_show_job (fixture->window, "job6staging23456723456723456");
+  inf_gui_test_settle (fixture->root);
+  g_assert_cmpfloat (gtk_adjustment_get_value (get_scroll_position (fixture)), ==, 0);
+}
+
 int
 main (int argc, char **argv)
 {
   inf_client_fixture_init (&argc, &argv);
   INF_CLIENT_TEST ("/job-page/running-job", test_running_job);
-  INF_CLIENT_TEST ("/job-page/progress-and-cost-update", test_progress_and_cost_update);
-  INF_CLIENT_TEST ("/job-page/host-load-updates", test_host_load_updates);
   INF_CLIENT_TEST ("/job-page/log-is-appended", test_log_is_appended);
   INF_CLIENT_TEST ("/job-page/long-log-loads-completely", test_long_log_loads_completely);
   INF_CLIENT_TEST ("/job-page/queued-job-shows-reason", test_queued_job_shows_reason);
   INF_CLIENT_TEST ("/job-page/failed-job-shows-reason-and-advice",
                    test_failed_job_shows_reason_and_advice);
-  INF_CLIENT_TEST ("/job-page/finished-job-links-to-results", test_finished_job_links_to_results);
   INF_CLIENT_TEST ("/job-page/cancelled-job", test_cancelled_job);
   INF_CLIENT_TEST ("/job-page/unknown-job", test_unknown_job);
   INF_CLIENT_TEST ("/job-page/cancel-confirmation-and-back", test_cancel_confirmation_and_back);
@@ -272,5 +303,9 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/job-page/retry-save", test_retry_save);
   INF_CLIENT_TEST ("/job-page/log-survives-restart", test_log_survives_restart);
   INF_CLIENT_TEST ("/job-page/view-and-save-files", test_view_and_save_files);
+  INF_CLIENT_TEST ("/job-page/pulses-only-while-mapped", test_pulses_only_while_mapped);
+  INF_CLIENT_TEST ("/job-page/says-whose-approval-is-missing", test_says_whose_approval_is_missing);
+  INF_CLIENT_TEST ("/job-page/many-nodes-and-next-job-opens-at-top",
+                   test_many_nodes_and_next_job_opens_at_top);
   return g_test_run ();
 }

@@ -1,6 +1,6 @@
-#include "client-app/results/inf-client-results.h"
-
 #include "tests/client-app/inf-client-fixture.h"
+#include "tests/client-app/inf-jobs-scenario.h"
+#include "widgets/inf-progress-bar.h"
 
 #include <glib/gstdio.h>
 #include <string.h>
@@ -54,130 +54,25 @@ write_files (InfClientFixture *fixture)
   write_file (fixture, "state.bin", "\1\0\0\0\2", 5);
 }
 
+/* Opens a result whose job was removed. */
 static void
-list_some (InfClientFixture *fixture)
-{
-  GVariantBuilder results;
-
-  g_variant_builder_init (&results, G_VARIANT_TYPE ("aa{sv}"));
-  g_variant_builder_add_value (&results, make_result (fixture, "heat-3", "heat", 86400 * 3, FALSE,
-                                                      "[('plate.png', @t 20480, 'dd', 'ash')]"));
-  g_variant_builder_add_value (&results, make_product (fixture));
-  g_variant_builder_add_value (
-      &results, make_result (fixture, "quiet-1", "quiet", 7200, TRUE, "@a(stss) []"));
-  inf_desktop_node_answer (fixture->node, "Results1.List", g_variant_new ("(aa{sv})", &results));
-  inf_desktop_node_answer (
-      fixture->node, "Results1.Verify",
-      g_variant_new_parsed ("([('product.txt', 'verified'), ('report.txt', 'changed'),"
-                            " ('state.bin', 'missing')],)"));
-}
-
-static void
-open_results (InfClientFixture *fixture)
+open_result (InfClientFixture *fixture, GVariant *result)
 {
   inf_client_scenario_ready (fixture->node);
-  list_some (fixture);
-  write_files (fixture);
-  inf_client_fixture_open (fixture, "results");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult-1"));
+  g_variant_ref_sink (result);
+  inf_desktop_node_answer (fixture->node, "Results1.List",
+                           g_variant_new_parsed ("([%@a{sv}],)", result));
+  inf_desktop_node_answer (fixture->node, "Results1.Get", g_variant_new ("(@a{sv})", result));
+  g_variant_unref (result);
+  inf_client_fixture_open (fixture, "jobs");
+  inf_client_window_show_job (fixture->window, "jobidjobid");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Output Files"));
 }
 
 static void
-show (InfClientFixture *fixture, const char *name)
+open_product (InfClientFixture *fixture)
 {
-  gtk_widget_activate_action (fixture->root, "win.show-result", "s", name);
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Back to All Results"));
-}
-
-static void
-test_results_are_listed (InfClientFixture *fixture, gconstpointer data)
-{
-  open_results (fixture);
-  g_assert_true (inf_gui_test_shows (fixture->root, "taskmult · 3 files, 18.1 MiB"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "heat · 1 file, 20.0 KiB · incomplete"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "5 minutes ago"));
-  inf_client_fixture_shoot (fixture, "results");
-}
-
-static void
-test_search (InfClientFixture *fixture, gconstpointer data)
-{
-  GtkWidget *search;
-
-  open_results (fixture);
-  search = inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL);
-  gtk_editable_set_text (GTK_EDITABLE (search), "HEAT");
-  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "taskmult-1"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "heat-3"));
-  gtk_editable_set_text (GTK_EDITABLE (search), "nothing like it");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Results Found"));
-  inf_client_fixture_shoot (fixture, "results-not-found");
-}
-
-static void
-test_empty_state_offers_new_job (InfClientFixture *fixture, gconstpointer data)
-{
-  inf_client_scenario_ready (fixture->node);
-  inf_client_fixture_open (fixture, "results");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Results Yet"));
-  inf_client_fixture_shoot (fixture, "results-empty");
-}
-
-static void
-test_loading_state (InfClientFixture *fixture, gconstpointer data)
-{
-  inf_client_scenario_ready (fixture->node);
-  inf_desktop_node_hold (fixture->node, "Results1.List");
-  inf_client_fixture_open (fixture, "results");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Results1.List"));
-  g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_SPINNER, NULL));
-  inf_client_fixture_shoot (fixture, "results-loading");
-}
-
-static void
-test_load_error_and_retry (InfClientFixture *fixture, gconstpointer data)
-{
-  inf_client_scenario_ready (fixture->node);
-  inf_desktop_node_fail (fixture->node, "Results1.List", "the disk can't be read");
-  inf_client_fixture_open (fixture, "results");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the disk can't be read"));
-  inf_client_fixture_shoot (fixture, "results-problem");
-  list_some (fixture);
-  inf_gui_test_click (fixture->root, "_Try Again");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult-1"));
-}
-
-static void
-test_remove_result (InfClientFixture *fixture, gconstpointer data)
-{
-  GtkWidget *dialog;
-
-  open_results (fixture);
-  show (fixture, "taskmult-1");
-  gtk_widget_activate_action (
-      inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Result Menu"), "result.remove",
-      NULL);
-  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()) != NULL);
-  g_assert_false (inf_client_fixture_was_called (fixture, "Results1.Remove"));
-  inf_gui_test_click (dialog, "_Remove");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Results1.Remove ('taskmult-1'"));
-}
-
-static void
-test_verify_and_preview (InfClientFixture *fixture, gconstpointer data)
-{
-  open_results (fixture);
-  show (fixture, "taskmult-1");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "31415926"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "2 files are missing or have been modified"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "19000000 digits"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "18.1 MiB from oak"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Verified"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Checksum mismatch"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Missing"));
-  inf_client_fixture_shoot (fixture, "result");
-  inf_gui_test_click (fixture->root, "Back to All Results");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "heat-3"));
+  open_result (fixture, make_product (fixture));
 }
 
 static void
@@ -186,15 +81,8 @@ show_report (InfClientFixture *fixture, const char *program, const char *file, c
   g_autofree char *outputs = g_strdup_printf (
       "[('a.txt', @t 1, 'aa', 'oak'), ('%s', @t %zu, 'bb', 'oak')]", file, text->len);
 
-  inf_client_scenario_ready (fixture->node);
   write_file (fixture, file, text->str, -1);
-  inf_desktop_node_answer (
-      fixture->node, "Results1.List",
-      g_variant_new_parsed ("([%@a{sv}],)",
-                            make_result (fixture, "report-1", program, 300, TRUE, outputs)));
-  inf_client_fixture_open (fixture, "results");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "report-1"));
-  show (fixture, "report-1");
+  open_result (fixture, make_result (fixture, "report-1", program, 300, TRUE, outputs));
 }
 
 static void
@@ -243,57 +131,16 @@ test_request_plot_and_failure_table (InfClientFixture *fixture, gconstpointer da
 static void
 test_verify_progress_and_repeat (InfClientFixture *fixture, gconstpointer data)
 {
-  open_results (fixture);
   inf_desktop_node_hold (fixture->node, "Results1.Verify");
-  show (fixture, "taskmult-1");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Verifying checksums"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "Verifying…"));
-  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-result-checking");
+  open_product (fixture);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "verifying…"));
   inf_desktop_node_answer (
       fixture->node, "Results1.Verify",
       g_variant_new_parsed ("([('product.txt', 'verified'), ('report.txt', 'verified'),"
                             " ('state.bin', 'verified')],)"));
-  gtk_widget_activate_action (
-      inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Result Menu"), "result.check", NULL);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "All checksums match"));
-}
-
-static void
-test_result_without_files (InfClientFixture *fixture, gconstpointer data)
-{
-  open_results (fixture);
-  show (fixture, "quiet-1");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The job produced no output files"));
-  g_assert_false (inf_client_fixture_was_called (fixture, "Results1.Verify"));
-  g_assert_false (
-      gtk_widget_is_sensitive (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Save All…")));
-  inf_client_fixture_shoot (fixture, "result-without-files");
-}
-
-static void
-test_incomplete_result (InfClientFixture *fixture, gconstpointer data)
-{
-  open_results (fixture);
-  show (fixture, "heat-3");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "The job did not finish"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Could Not Open File"));
-  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-result-incomplete");
-}
-
-/* A notification may arrive before its result is listed. */
-static void
-test_late_result_is_shown (InfClientFixture *fixture, gconstpointer data)
-{
-  inf_client_scenario_ready (fixture->node);
-  write_files (fixture);
-  inf_client_fixture_open (fixture, "results");
-  gtk_widget_activate_action (fixture->root, "win.show-result", "s", "taskmult-1");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Results Yet"));
-  inf_desktop_node_answer (fixture->node, "Results1.Get",
-                           g_variant_new ("(@a{sv})", make_product (fixture)));
-  inf_desktop_node_emit (fixture->node, "Results1.ResultChanged",
-                         g_variant_new ("(s)", "taskmult-1"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "31415926"));
+  gtk_widget_activate_action (inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Job Menu"),
+                              "result.verify", NULL);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "checksum matches"));
 }
 
 static gboolean
@@ -325,9 +172,8 @@ test_save_all (InfClientFixture *fixture, gconstpointer data)
   g_autofree char *call = g_strdup_printf (
       "Results1.Export ('taskmult-1', [], '%s/taskmult-1', false, 'copy-", fixture->dir);
 
-  open_results (fixture);
-  show (fixture, "taskmult-1");
-  inf_gui_test_click (fixture->root, "_Save All…");
+  open_product (fixture);
+  inf_gui_test_click (fixture->root, "_Download");
   choose (fixture);
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, call));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Saved to "));
@@ -341,12 +187,11 @@ test_conflicts_can_be_replaced (InfClientFixture *fixture, gconstpointer data)
       = g_strdup_printf ("Results1.Export ('taskmult-1', [], '%s/taskmult-1', true", fixture->dir);
   GtkWidget *dialog;
 
-  open_results (fixture);
-  show (fixture, "taskmult-1");
+  open_product (fixture);
   inf_desktop_node_answer (
       fixture->node, "Results1.Export",
       g_variant_new_parsed ("({'conflicts': <['sum']>, 'withheld': <['.git/config']>},)"));
-  inf_gui_test_click (fixture->root, "_Save All…");
+  inf_gui_test_click (fixture->root, "_Download");
   choose (fixture);
   INF_GUI_WAIT (ADW_IS_MESSAGE_DIALOG (dialog = inf_client_fixture_find_dialog ()));
   g_assert_true (
@@ -361,28 +206,14 @@ test_conflicts_can_be_replaced (InfClientFixture *fixture, gconstpointer data)
 }
 
 static void
-test_shows_notice (InfClientFixture *fixture, gconstpointer data)
-{
-  inf_client_scenario_ready (fixture->node);
-  inf_desktop_node_answer (
-      fixture->node, "Results1.List",
-      g_variant_new_parsed ("([{'name': <'sum-1'>, 'notice': <'no file matches'>}],)"));
-  inf_client_fixture_open (fixture, "results");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "sum-1"));
-  show (fixture, "sum-1");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "no file matches"));
-}
-
-static void
 test_save_one_file (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *call = g_strdup_printf (
-      "Results1.Export ('taskmult-1', ['report.txt'], '%s', false, 'copy-", fixture->dir);
+      "Results1.Export ('taskmult-1', ['product.txt'], '%s', false, 'copy-", fixture->dir);
 
-  open_results (fixture);
-  show (fixture, "taskmult-1");
+  open_product (fixture);
   inf_gui_test_settle (fixture->root);
-  inf_gui_test_click (fixture->root, "Save report.txt");
+  inf_gui_test_click (fixture->root, "Save File");
   choose (fixture);
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, call));
 }
@@ -393,12 +224,10 @@ test_create_archive (InfClientFixture *fixture, gconstpointer data)
   g_autofree char *call = g_strdup_printf (
       "Results1.Archive ('taskmult-1', '%s/taskmult-1.tar.zst', 'copy-", fixture->dir);
 
-  open_results (fixture);
-  show (fixture, "taskmult-1");
+  open_product (fixture);
   inf_desktop_node_hold (fixture->node, "Results1.Archive");
-  gtk_widget_activate_action (
-      inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Result Menu"), "result.archive", "s",
-      ".tar.zst");
+  gtk_widget_activate_action (inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Job Menu"),
+                              "result.archive", "s", ".tar.zst");
   choose (fixture);
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, call));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Saving…"));
@@ -415,40 +244,37 @@ static void
 test_save_progress_and_cancel (InfClientFixture *fixture, gconstpointer data)
 {
   g_autofree char *id = NULL, *cancel = NULL;
-  GtkWidget *bar;
+  double fraction;
 
-  open_results (fixture);
-  show (fixture, "taskmult-1");
+  open_product (fixture);
   inf_desktop_node_hold (fixture->node, "Results1.Export");
-  inf_gui_test_click (fixture->root, "_Save All…");
+  inf_gui_test_click (fixture->root, "_Download");
   choose (fixture);
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Results1.Export "));
   id = inf_client_fixture_get_copy_id (fixture, "Results1.Export ");
   tell_progress (fixture, "of-another", 1);
   tell_progress (fixture, id, 9500000);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "9.1 MiB of 18.1 MiB"));
-  bar = inf_gui_test_find (fixture->root, GTK_TYPE_PROGRESS_BAR, NULL);
-  g_assert_cmpfloat_with_epsilon (gtk_progress_bar_get_fraction (GTK_PROGRESS_BAR (bar)), 0.5,
-                                  0.01);
-  g_assert_true (gtk_progress_bar_get_show_text (GTK_PROGRESS_BAR (bar)));
-  inf_client_fixture_shoot (fixture, "result-saving");
-  inf_gui_test_click (fixture->root, "Cancel Saving");
+  g_object_get (inf_gui_test_find (fixture->root, INF_TYPE_PROGRESS_BAR, NULL), "fraction",
+                &fraction, NULL);
+  g_assert_cmpfloat_with_epsilon (fraction, 0.5, 0.01);
+  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-result-saving");
+  inf_gui_test_click (fixture->root, "Cancel Download");
   cancel = g_strdup_printf ("Copies1.Cancel ('%s'", id);
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, cancel));
   inf_desktop_node_cancel_held (fixture->node, "Results1.Export");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Saving cancelled"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Download cancelled"));
   g_assert_false (inf_gui_test_shows (fixture->root, "9.1 MiB of 18.1 MiB"));
   g_assert_true (
-      gtk_widget_is_sensitive (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Save All…")));
+      gtk_widget_is_sensitive (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Download")));
 }
 
 static void
 test_save_error (InfClientFixture *fixture, gconstpointer data)
 {
-  open_results (fixture);
-  show (fixture, "taskmult-1");
+  open_product (fixture);
   inf_desktop_node_fail (fixture->node, "Results1.Export", "report.txt is not what elm made");
-  inf_gui_test_click (fixture->root, "_Save All…");
+  inf_gui_test_click (fixture->root, "_Download");
   choose (fixture);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "report.txt is not what elm made"));
   g_assert_false (inf_gui_test_shows (fixture->root, "Saving…"));
@@ -475,11 +301,9 @@ install_file_manager (const char *dir)
 static void
 open_folder (InfClientFixture *fixture)
 {
-  open_results (fixture);
-  show (fixture, "taskmult-1");
-  gtk_widget_activate_action (
-      inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Result Menu"), "result.open-folder",
-      NULL);
+  open_product (fixture);
+  gtk_widget_activate_action (inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Job Menu"),
+                              "result.open-folder", NULL);
 }
 
 static void
@@ -496,7 +320,74 @@ test_open_folder (InfClientFixture *fixture, gconstpointer data)
   g_assert_cmpstr (found, ==, expected);
 }
 
-#define ADD(path, function) INF_CLIENT_TEST ("/client-results/" path, function)
+static void
+test_answer_and_download (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *call
+      = g_strdup_printf ("Results1.Export ('sum-1', ['sum.txt'], '%s', false", fixture->dir);
+
+  inf_client_scenario_ready (fixture->node);
+  inf_jobs_scenario_some (fixture->node);
+  inf_desktop_node_answer (
+      fixture->node, "Results1.Get",
+      g_variant_new ("(@a{sv})", make_result (fixture, "sum-1", "taskadd", 1, TRUE,
+                                              "[('sum.txt', @t 13, 'aa', 'elm')]")));
+  inf_desktop_node_answer (fixture->node, "Results1.Verify",
+                           g_variant_new_parsed ("([('sum.txt', 'verified')],)"));
+  inf_client_fixture_open (fixture, "jobs");
+  inf_client_window_show_job (fixture->window, "job5running23456723456723456");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "credits spent"));
+  inf_jobs_scenario_tell (
+      fixture->node, "job5running23456723456723456",
+      "{'name': <'sum-1'>, 'program': <'taskadd'>, 'state': <'done'>, 'result': <'/sum-1'>,"
+      " 'answer': <'500000500000'>, 'answer-label': <'Sum of 1,000,000 integers'>,"
+      " 'submitted-unix': <@x 1700000000000000>, 'finished-unix': <@x 1700000000800000>}");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "from elm · checksum matches"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "500,000,500,000"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Finished in 0.8 s"));
+  inf_client_fixture_shoot (fixture, "job-done");
+  inf_gui_test_click (fixture->root, "_Download");
+  choose (fixture);
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, call));
+}
+
+static void
+test_damaged_files_and_preview (InfClientFixture *fixture, gconstpointer data)
+{
+  GtkWidget *window;
+
+  write_files (fixture);
+  inf_desktop_node_answer (
+      fixture->node, "Results1.Verify",
+      g_variant_new_parsed ("([('product.txt', 'verified'), ('report.txt', 'changed'),"
+                            " ('state.bin', 'missing')],)"));
+  open_result (fixture, make_result (fixture, "taskmult-1", "taskmult", 300, FALSE, PRODUCT));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "2 output files are missing or have been"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "from elm · checksum mismatch"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "The job did not finish"));
+  inf_client_fixture_shoot (fixture, "result");
+  inf_gui_test_click (fixture->root, "Open");
+  INF_GUI_WAIT ((window = inf_client_fixture_find_dialog ()) != NULL);
+  INF_GUI_WAIT (inf_gui_test_shows (window, "31415926"));
+  gtk_window_destroy (GTK_WINDOW (window));
+}
+
+static void
+test_remove_result (InfClientFixture *fixture, gconstpointer data)
+{
+  GtkWidget *dialog;
+
+  open_product (fixture);
+  gtk_widget_activate_action (inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Job Menu"),
+                              "job.remove", NULL);
+  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()) != NULL);
+  g_assert_false (inf_client_fixture_was_called (fixture, "Results1.Remove"));
+  inf_gui_test_click (dialog, "_Remove");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Results1.Remove ('taskmult-1'"));
+  g_assert_false (inf_client_fixture_was_called (fixture, "Jobs1.Remove"));
+}
+
+#define ADD(path, function) INF_CLIENT_TEST ("/job-result/" path, function)
 
 int
 main (int argc, char **argv)
@@ -508,27 +399,19 @@ main (int argc, char **argv)
   g_setenv ("XDG_DATA_HOME", desktop, TRUE);
   g_setenv ("XDG_CONFIG_HOME", desktop, TRUE);
   inf_client_fixture_init (&argc, &argv);
-  ADD ("results-are-listed", test_results_are_listed);
-  ADD ("search", test_search);
-  ADD ("empty-state-offers-new-job", test_empty_state_offers_new_job);
-  ADD ("loading-state", test_loading_state);
-  ADD ("load-error-and-retry", test_load_error_and_retry);
-  ADD ("verify-and-preview", test_verify_and_preview);
-  ADD ("remove-result", test_remove_result);
   ADD ("ping-matrix", test_ping_matrix);
   ADD ("request-plot-and-failure-table", test_request_plot_and_failure_table);
   ADD ("verify-progress-and-repeat", test_verify_progress_and_repeat);
-  ADD ("result-without-files", test_result_without_files);
-  ADD ("incomplete-result", test_incomplete_result);
-  ADD ("late-result-is-shown", test_late_result_is_shown);
   ADD ("save-all", test_save_all);
   ADD ("save-one-file", test_save_one_file);
   ADD ("conflicts-can-be-replaced", test_conflicts_can_be_replaced);
-  ADD ("shows-notice", test_shows_notice);
   ADD ("create-archive", test_create_archive);
   ADD ("save-progress-and-cancel", test_save_progress_and_cancel);
   ADD ("save-error", test_save_error);
   ADD ("open-folder", test_open_folder);
+  ADD ("answer-and-download", test_answer_and_download);
+  ADD ("damaged-files-and-preview", test_damaged_files_and_preview);
+  ADD ("remove-result", test_remove_result);
   status = g_test_run ();
   inf_gui_test_remove_dir (desktop);
   return status;

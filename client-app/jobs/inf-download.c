@@ -1,0 +1,322 @@
+#include "client-app/jobs/inf-download.h"
+
+#include "common/inf-error.h"
+#include "libinfinity/inf-copy-op.h"
+#include "widgets/inf-message-dialog.h"
+#include "widgets/inf-ui-format.h"
+
+#include <glib/gi18n.h>
+
+/**
+ * InfDownload:
+ *
+ * Prompts for a destination and has infinityd save a result there, one request at a time. The
+ * properties describe the progress. A download continues after the job's page is closed.
+ */
+struct _InfDownload
+{
+  InfRecord parent_instance;
+
+  GtkWindow *window; /* weak */
+  InfClientModel *model;
+  char *result;
+  char *file; /* the only file to export; NULL for all */
+  char *destination;
+  InfCopyOp *copy; /* set while saving */
+};
+
+G_DEFINE_FINAL_TYPE (InfDownload, inf_download, INF_TYPE_RECORD)
+
+static GVariant *
+derive_active (InfRecord *record)
+{
+  return g_variant_new_boolean (INF_DOWNLOAD (record)->copy != NULL);
+}
+
+static GVariant *
+derive_fraction (InfRecord *record)
+{
+  InfCopyOp *copy = INF_DOWNLOAD (record)->copy;
+  double total_bytes = copy ? inf_copy_op_get_total_bytes (copy) : 0;
+
+  return g_variant_new_double (
+      total_bytes > 0 ? MIN (inf_copy_op_get_done_bytes (copy) / total_bytes, 1) : -1);
+}
+
+static GVariant *
+derive_status (InfRecord *record)
+{
+  InfCopyOp *copy = INF_DOWNLOAD (record)->copy;
+
+  if (inf_record_get_double (record, "fraction") < 0)
+    return g_variant_new_string (_ ("Saving…"));
+
+  g_autofree char *done = inf_ui_format_size (inf_copy_op_get_done_bytes (copy));
+  g_autofree char *total = inf_ui_format_size (inf_copy_op_get_total_bytes (copy));
+
+  /* Translators: both are sizes */
+  return g_variant_new_printf (_ ("Saved %s of %s"), done, total);
+}
+
+static const InfRecordField fields[] = {
+  { "active", "b", NULL, derive_active },
+  { "fraction", "d", NULL, derive_fraction },
+  { "status", "s", NULL, derive_status },
+};
+
+/* Lists the files that Results1.Export replaced or left out, with a paragraph for each reason.
+ * Returns %NULL if there are none. */
+static char *
+format_report (GVariant *report)
+{
+  static const struct
+  {
+    const char *key;
+    const char *heading;
+  } lists[] = {
+    { "conflicts", N_ ("Different files with these names already exist:") },
+    { "protected", N_ ("These programs or scripts already exist and were not replaced:") },
+    { "blocked", N_ ("These files conflict with an existing link, folder, or file:") },
+    { "failed", N_ ("These files could not be written:") },
+    { "withheld", N_ ("For safety, hidden files, links, and names such as “-rf” are not saved to "
+                      "an existing folder. These files remain in the result:") },
+    { "not-executable", N_ ("These files were saved without execute permission:") },
+    { "replaced", N_ ("The job modified these input files. The originals are in the result’s "
+                      "“replaced-inputs” folder:") },
+  };
+  const guint max_listed = 5;
+  g_autoptr (GString) text = g_string_new (NULL);
+
+  for (guint i = 0; i < G_N_ELEMENTS (lists); i++)
+    {
+      g_autofree const char **paths = NULL;
+
+      if (!g_variant_lookup (report, lists[i].key, "^a&s", &paths) || !paths[0])
+        continue;
+      guint n_paths = g_strv_length ((char **)paths);
+      g_string_append_printf (text, "%s%s", text->len > 0 ? "\n\n" : "", _ (lists[i].heading));
+      for (guint k = 0; k < MIN (n_paths, max_listed); k++)
+        g_string_append_printf (text, "\n%s", paths[k]);
+      if (n_paths <= max_listed)
+        continue;
+      g_string_append_c (text, '\n');
+      g_string_append_printf (text, ngettext ("and %u more", "and %u more", n_paths - max_listed),
+                              n_paths - max_listed);
+    }
+  return text->len > 0 ? g_strdup (text->str) : NULL;
+}
+
+static void export_files (InfDownload *self, gboolean replaces);
+
+static void
+on_report_response (AdwMessageDialog *dialog, const char *response, gpointer self)
+{
+  if (g_str_equal (response, "replace"))
+    export_files (self, TRUE);
+}
+
+static void
+show_report (InfDownload *self, GVariant *report, const char *text)
+{
+  g_autofree const char **conflicts = NULL;
+  gboolean is_complete = FALSE;
+  AdwMessageDialog *dialog;
+
+  g_variant_lookup (report, "complete", "b", &is_complete);
+  g_variant_lookup (report, "conflicts", "^a&s", &conflicts);
+  dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
+      self->window, is_complete ? _ ("Result Saved") : _ ("Some Files Were Not Saved"), text));
+  adw_message_dialog_add_response (dialog, "close", _ ("_Close"));
+  adw_message_dialog_set_default_response (dialog, "close");
+  if (conflicts && conflicts[0])
+    {
+      adw_message_dialog_add_response (dialog, "replace", _ ("_Replace"));
+      adw_message_dialog_set_response_appearance (dialog, "replace", ADW_RESPONSE_DESTRUCTIVE);
+    }
+  g_object_set_data_full (G_OBJECT (dialog), "download", g_object_ref (self), g_object_unref);
+  g_signal_connect (dialog, "response", G_CALLBACK (on_report_response), self);
+  gtk_window_present (GTK_WINDOW (dialog));
+}
+
+static void
+on_progress (InfDownload *self)
+{
+  inf_record_update (self, NULL);
+}
+
+static void
+on_saved (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_data)
+{
+  g_autoptr (InfDownload) self = user_data;
+  g_autoptr (GVariant) report
+      = reply && g_variant_n_children (reply) > 0 ? g_variant_get_child_value (reply, 0) : NULL;
+  g_autofree char *text = report ? format_report (report) : NULL;
+  g_autofree char *path = g_build_filename (self->destination, self->file, NULL);
+  g_autofree char *shown = g_filename_display_name (path);
+  /* Translators: %s is a file or folder */
+  g_autofree char *message = g_strdup_printf (_ ("Saved to %s"), shown);
+
+  g_signal_handlers_disconnect_by_func (copy, on_progress, self);
+  g_clear_object (&self->copy);
+  on_progress (self);
+  if (inf_error_is_cancelled (error))
+    inf_client_model_show_toast (self->model, _ ("Download cancelled"));
+  else if (error)
+    inf_client_model_show_error (self->model, error);
+  else if (!text)
+    inf_client_model_show_toast (self->model, message);
+  else if (self->window)
+    show_report (self, report, text);
+}
+
+/* Returns the proxy to call for a new copy, or %NULL if infinityd has stopped. */
+static InfDBusResults1 *
+create_copy (InfDownload *self)
+{
+  InfService *service = inf_client_model_get_service (self->model);
+
+  if (!inf_service_get_results (service))
+    return NULL;
+  self->copy = inf_copy_op_new (service);
+  g_signal_connect_swapped (self->copy, "changed", G_CALLBACK (on_progress), self);
+  on_progress (self);
+  return inf_service_get_results (service);
+}
+
+static void
+export_files (InfDownload *self, gboolean replaces)
+{
+  InfDBusResults1 *results = create_copy (self);
+  const char *files[] = { self->file, NULL };
+
+  if (results)
+    inf_copy_op_begin (self->copy, results, "Export",
+                       g_variant_new ("(s^assbs)", self->result, files, self->destination, replaces,
+                                      inf_copy_op_get_id (self->copy)),
+                       on_saved, g_object_ref (self));
+}
+
+static void
+write_archive (InfDownload *self)
+{
+  InfDBusResults1 *results = create_copy (self);
+
+  if (results)
+    inf_copy_op_begin (
+        self->copy, results, "Archive",
+        g_variant_new ("(sss)", self->result, self->destination, inf_copy_op_get_id (self->copy)),
+        on_saved, g_object_ref (self));
+}
+
+/* Returns (transfer full) the result's name as a file name that is not hidden. */
+static char *
+make_file_name (InfDownload *self, const char *suffix)
+{
+  char *name = g_strconcat (*self->result == '.' ? "result" : "", self->result, suffix, NULL);
+
+  return g_strdelimit (name, "/\\", '-');
+}
+
+static void
+on_chosen (GtkFileChooser *chooser, int response, gpointer user_data)
+{
+  g_autoptr (InfDownload) self = user_data;
+  g_autoptr (GFile) chosen = gtk_file_chooser_get_file (chooser);
+  g_autofree char *folder = make_file_name (self, "");
+  gboolean is_archive = gtk_file_chooser_get_action (chooser) == GTK_FILE_CHOOSER_ACTION_SAVE;
+  const char *path = chosen ? g_file_peek_path (chosen) : NULL;
+
+  g_object_unref (chooser);
+  if (response != GTK_RESPONSE_ACCEPT || !path)
+    return;
+
+  /* Several files get a folder of their own, so that they don't mix with others. */
+  g_free (self->destination);
+  self->destination = g_build_filename (path, is_archive || self->file ? NULL : folder, NULL);
+  if (is_archive)
+    write_archive (self);
+  else
+    export_files (self, FALSE);
+}
+
+/* @suffix: (nullable): the suffix of an archive, or %NULL to choose a folder */
+static void
+choose_destination (InfDownload *self, GtkWindow *window, InfClientModel *model, const char *result,
+                    const char *file, const char *suffix)
+{
+  GtkFileChooserNative *chooser;
+
+  if (self->copy)
+    {
+      inf_client_model_show_toast (model, _ ("Another download is in progress"));
+      return;
+    }
+  g_set_weak_pointer (&self->window, window);
+  g_set_object (&self->model, model);
+  g_free (self->result);
+  g_free (self->file);
+  self->result = g_strdup (result);
+  self->file = g_strdup (file);
+
+  chooser = gtk_file_chooser_native_new (
+      suffix ? _ ("Export as Archive") : _ ("Select Destination Folder"), window,
+      suffix ? GTK_FILE_CHOOSER_ACTION_SAVE : GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER, _ ("_Save"),
+      _ ("_Cancel"));
+  if (suffix)
+    {
+      g_autofree char *name = make_file_name (self, suffix);
+
+      gtk_file_chooser_set_current_name (GTK_FILE_CHOOSER (chooser), name);
+    }
+  gtk_native_dialog_set_modal (GTK_NATIVE_DIALOG (chooser), TRUE);
+  g_signal_connect (chooser, "response", G_CALLBACK (on_chosen), g_object_ref (self));
+  gtk_native_dialog_show (GTK_NATIVE_DIALOG (chooser));
+}
+
+/* Saves the output file @file of @result in a folder, or all its files if @file is %NULL. */
+void
+inf_download_export (InfDownload *self, GtkWindow *window, InfClientModel *model,
+                     const char *result, const char *file)
+{
+  choose_destination (self, window, model, result, file, NULL);
+}
+
+/* Saves @result as one file. @suffix is ".zip", ".tar.gz" or ".tar.zst". */
+void
+inf_download_archive (InfDownload *self, GtkWindow *window, InfClientModel *model,
+                      const char *result, const char *suffix)
+{
+  choose_destination (self, window, model, result, NULL, suffix);
+}
+
+void
+inf_download_cancel (InfDownload *self)
+{
+  if (self->copy)
+    inf_copy_op_cancel (self->copy);
+}
+
+static void
+inf_download_finalize (GObject *object)
+{
+  InfDownload *self = INF_DOWNLOAD (object);
+
+  g_clear_weak_pointer (&self->window);
+  g_clear_object (&self->model);
+  g_free (self->result);
+  g_free (self->file);
+  g_free (self->destination);
+  G_OBJECT_CLASS (inf_download_parent_class)->finalize (object);
+}
+
+static void
+inf_download_class_init (InfDownloadClass *klass)
+{
+  G_OBJECT_CLASS (klass)->finalize = inf_download_finalize;
+  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+}
+
+static void
+inf_download_init (InfDownload *self)
+{
+}
