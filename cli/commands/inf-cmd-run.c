@@ -13,6 +13,7 @@
 #include "common/inf-batch-script.h"
 #include "common/inf-error.h"
 #include "common/inf-job-file.h"
+#include "common/inf-job-paths.h"
 #include "common/inf-json.h"
 #include "common/inf-task-arguments.h"
 
@@ -126,7 +127,7 @@ build_file_spec (char **arguments, InfClient **ret_client, GVariant **ret_task, 
                    arguments[1]);
       return NULL;
     }
-  g_autoptr (GVariant) file_spec = inf_job_review_read (arguments[0], error);
+  g_autoptr (GVariant) file_spec = inf_job_paths_read_file (arguments[0], error);
   g_autoptr (GVariant) spec = file_spec ? inf_job_request_override (&opt, file_spec, error) : NULL;
   if (!spec || !refuse_batch_job (spec, error)
       || !inf_job_review_confirm (arguments[0], spec, &opt, inf_list_options.is_quiet, error))

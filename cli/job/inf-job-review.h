@@ -4,6 +4,5 @@
 
 #include <glib.h>
 
-GVariant *inf_job_review_read (const char *path, GError **error);
 gboolean inf_job_review_confirm (const char *path, GVariant *spec, const InfJobOptions *options,
                                  gboolean is_quiet, GError **error);

@@ -1,0 +1,226 @@
+#include "common/inf-job-paths.h"
+
+#include "common/inf-error.h"
+#include "common/inf-job-file.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+/* A job file may come from someone else, and it can name any of the user's files as an input.
+ * Clients therefore list its local paths, and ask for confirmation if one of them has a risk. */
+
+typedef struct
+{
+  char *folder;        /* the job file's folder, with symbolic links resolved */
+  GPtrArray *approved; /* resolved paths */
+  GHashTable *sent;    /* the resolved paths that were reviewed */
+  GPtrArray *paths;    /* InfJobPath */
+} Review;
+
+static char *
+get_folder (const char *path)
+{
+  g_autofree char *absolute = g_canonicalize_filename (path, NULL);
+
+  return g_path_get_dirname (absolute);
+}
+
+/**
+ * inf_job_paths_read_file:
+ *
+ * Returns: (transfer full) (nullable): the specification in the job file @path
+ */
+GVariant *
+inf_job_paths_read_file (const char *path, GError **error)
+{
+  g_autofree char *folder = get_folder (path);
+  /* One extra byte lets the parser detect a file that is too large. */
+  g_autofree char *data = g_malloc (INF_JOB_FILE_MAX_BYTES + 1);
+  FILE *file = fopen (path, "re");
+  gsize size_bytes = file ? fread (data, 1, INF_JOB_FILE_MAX_BYTES + 1, file) : 0;
+  int saved = errno;
+  GVariant *spec = NULL;
+
+  if (!file || ferror (file))
+    g_set_error_literal (error, G_FILE_ERROR, g_file_error_from_errno (saved), g_strerror (saved));
+  else if (!g_utf8_validate (folder, -1, NULL))
+    g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID,
+                         "its folder's path is not valid UTF-8");
+  else
+    spec = inf_job_file_parse (data, size_bytes, folder, error);
+  if (file)
+    fclose (file);
+  if (!spec)
+    g_prefix_error (error, "cannot read job file '%s': ", path);
+  return spec;
+}
+
+/* Follows the symbolic links in the part of the absolute @path that exists. */
+static char *
+resolve (const char *path)
+{
+  g_autofree char *parent = g_strdup (path);
+  char *real;
+
+  while (!(real = realpath (*parent ? parent : "/", NULL)) && strchr (parent, '/'))
+    *strrchr (parent, '/') = '\0';
+  char *resolved = g_build_filename (real ? real : "/", path + strlen (parent), NULL);
+  free (real);
+  return resolved;
+}
+
+static gboolean
+is_within (const char *path, const char *folder)
+{
+  gsize length = g_str_equal (folder, "/") ? 0 : strlen (folder);
+
+  return strncmp (path, folder, length) == 0 && (!path[length] || path[length] == '/');
+}
+
+/* Checks whether @folder is a place where unrelated files collect, such as Downloads. */
+static gboolean
+is_general_folder (const char *folder)
+{
+  g_autofree char *home = resolve (g_get_home_dir ());
+  g_autofree char *downloads = g_build_filename (home, "Downloads", NULL);
+  const char *others[G_USER_N_DIRECTORIES + 3] = { downloads, "/tmp", g_get_tmp_dir () };
+
+  for (GUserDirectory i = 0; i < G_USER_N_DIRECTORIES; i++)
+    others[3 + i] = g_get_user_special_dir (i);
+  for (guint i = 0; i < G_N_ELEMENTS (others); i++)
+    {
+      g_autofree char *other = others[i] ? resolve (others[i]) : NULL;
+
+      if (g_strcmp0 (other, folder) == 0)
+        return TRUE;
+    }
+  return is_within (home, folder);
+}
+
+/* The kernel follows links even if the resolved path is too long for realpath(). */
+static gboolean
+can_resolve (const char *path)
+{
+  g_autofree char *real = realpath (path, NULL);
+
+  return real || errno == ENOENT;
+}
+
+/* Symbolic links in @path must be resolved. */
+static InfJobPathRisk
+find_risk (const Review *review, const char *path)
+{
+  if (!can_resolve (path))
+    return INF_JOB_PATH_UNRESOLVED;
+  if (!is_within (path, review->folder))
+    return INF_JOB_PATH_OUTSIDE;
+  if (is_general_folder (review->folder))
+    return INF_JOB_PATH_IN_GENERAL_FOLDER;
+  return strstr (path + strlen (review->folder), "/.") ? INF_JOB_PATH_HIDDEN : INF_JOB_PATH_SAFE;
+}
+
+static void
+job_path_free (gpointer data)
+{
+  InfJobPath *path = data;
+
+  g_free (path->path);
+  g_free (path);
+}
+
+static InfJobPath *
+add_path (Review *review, const char *real)
+{
+  InfJobPath *path = g_new0 (InfJobPath, 1);
+
+  path->path = g_strdup (real);
+  path->risk = find_risk (review, real);
+  g_ptr_array_add (review->paths, path);
+  return path;
+}
+
+static void review_sent_file (Review *review, const char *path, gboolean is_program);
+
+/* Reviews the links in @folder that lead out of the input @root, because infinityd sends their
+ * targets. */
+static void
+review_links (Review *review, const char *root, const char *folder)
+{
+  g_autoptr (GDir) dir = g_dir_open (folder, 0, NULL);
+  const char *name;
+
+  while (dir && (name = g_dir_read_name (dir)))
+    {
+      g_autofree char *child = g_build_filename (folder, name, NULL);
+      struct stat info;
+
+      if (lstat (child, &info) != 0 || S_ISLNK (info.st_mode))
+        {
+          g_autofree char *real = resolve (child);
+
+          if (!can_resolve (child) || !is_within (real, root))
+            review_sent_file (review, child, FALSE);
+        }
+      else if (S_ISDIR (info.st_mode))
+        review_links (review, root, child);
+    }
+}
+
+static void
+review_sent_file (Review *review, const char *path, gboolean is_program)
+{
+  g_autofree char *real = resolve (path);
+
+  if (!g_hash_table_add (review->sent, g_strdup (real)))
+    return;
+  InfJobPath *added = add_path (review, real);
+  if ((is_program && is_within (real, "/usr"))
+      || g_ptr_array_find_with_equal_func (review->approved, real, g_str_equal, NULL))
+    added->risk = INF_JOB_PATH_SAFE;
+  else if (added->risk == INF_JOB_PATH_SAFE)
+    review_links (review, real, real);
+}
+
+/**
+ * inf_job_paths_list:
+ * @job_file: the path of the file that @spec came from
+ * @approved: (nullable): absolute paths that the user chose to send
+ *
+ * Blocks while it searches input folders for symbolic links.
+ *
+ * Returns: (transfer full) (element-type InfJobPath): the local paths that the job uses
+ */
+GPtrArray *
+inf_job_paths_list (const char *job_file, GVariant *spec, const char *const *approved)
+{
+  g_autofree char *folder = get_folder (job_file);
+  g_autofree char *real_folder = resolve (folder);
+  g_autoptr (GPtrArray) real_approved = g_ptr_array_new_with_free_func (g_free);
+  g_autoptr (GHashTable) sent = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, NULL);
+  g_autoptr (GVariantIter) commands = NULL, inputs = NULL;
+  Review review
+      = { real_folder, real_approved, sent, g_ptr_array_new_with_free_func (job_path_free) };
+  const char *text;
+
+  for (; approved && *approved; approved++)
+    g_ptr_array_add (real_approved, resolve (*approved));
+  if (g_variant_lookup (spec, "program", "&s", &text) && strchr (text, '/'))
+    review_sent_file (&review, text, TRUE);
+  g_variant_lookup (spec, "commands", "a(usas)", &commands);
+  while (commands && g_variant_iter_next (commands, "(u&sas)", NULL, &text, NULL))
+    if (strchr (text, '/'))
+      review_sent_file (&review, text, TRUE);
+  g_variant_lookup (spec, "inputs", "a(ss)", &inputs);
+  while (inputs && g_variant_iter_next (inputs, "(&s&s)", NULL, &text))
+    review_sent_file (&review, text, FALSE);
+  if (g_variant_lookup (spec, "to", "&s", &text))
+    {
+      g_autofree char *real = resolve (text);
+
+      add_path (&review, real)->is_destination = TRUE;
+    }
+  return review.paths;
+}
