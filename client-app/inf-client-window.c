@@ -206,7 +206,7 @@ inf_client_window_show_job (InfClientWindow *self, const char *id)
   inf_client_jobs_show_job (self->jobs, id);
 }
 
-/* Loads a job file into the Submit page without running it. */
+/* Loads a job file into the New Job page without running it. */
 void
 inf_client_window_open_job_file (InfClientWindow *self, GFile *file)
 {

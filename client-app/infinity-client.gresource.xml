@@ -13,7 +13,6 @@
     <file preprocess="xml-stripblanks">inf-client-settings.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-client-submit.ui">submit/inf-client-submit.ui</file>
     <file preprocess="xml-stripblanks">inf-client-window.ui</file>
-    <file preprocess="xml-stripblanks" alias="inf-plan-bar.ui">submit/inf-plan-bar.ui</file>
     <file preprocess="xml-stripblanks" alias="shortcuts.ui">inf-client-shortcuts.ui</file>
   </gresource>
   <gresource prefix="/org/infinitygrid/Client/icons/scalable/apps">

@@ -24,6 +24,7 @@
     <file preprocess="xml-stripblanks" alias="infinity-offline-symbolic.svg">../assets/icons/infinity-offline-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-paused-symbolic.svg">../assets/icons/infinity-paused-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-plot-symbolic.svg">../assets/icons/infinity-plot-symbolic.svg</file>
+    <file preprocess="xml-stripblanks" alias="infinity-program-symbolic.svg">../assets/icons/infinity-program-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-ready-symbolic.svg">../assets/icons/infinity-ready-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-running-symbolic.svg">../assets/icons/infinity-running-symbolic.svg</file>
     <file preprocess="xml-stripblanks" alias="infinity-stopped-symbolic.svg">../assets/icons/infinity-stopped-symbolic.svg</file>

@@ -19,7 +19,7 @@
     </key>
     <key name="last-job" type="s">
       <default>''</default>
-      <summary>Last contents of the Submit form, in job file format</summary>
+      <summary>The job that was run last, in job file format</summary>
     </key>
   </schema>
 </schemalist>

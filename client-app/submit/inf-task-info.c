@@ -1,127 +1,104 @@
 #include "client-app/submit/inf-task-info.h"
 
-static const char *const types[] = { "file", "integer", "size", "text", "choice", "boolean" };
-
-static char *
+static const char *
 get_text (GVariant *dict, const char *key)
 {
   const char *text = "";
 
   g_variant_lookup (dict, key, "&s", &text);
-  return g_strdup (text);
-}
-
-/* What a later infinityd may add is asked for as text. */
-static InfTaskType
-get_type (GVariant *dict)
-{
-  const char *text = "";
-
-  g_variant_lookup (dict, "type", "&s", &text);
-  for (guint i = 0; i < G_N_ELEMENTS (types); i++)
-    if (g_str_equal (types[i], text))
-      return (InfTaskType)i;
-  return INF_TASK_TEXT;
+  return text;
 }
 
 static void
-take_choices (InfTaskParameter *parameter, GVariant *dict)
+parse_parameter (InfTaskParameter *parameter, GVariant *dict)
 {
-  g_autoptr (GVariant) choices = g_variant_lookup_value (dict, "choices", G_VARIANT_TYPE ("a(ss)"));
-  gsize n_choices = choices ? g_variant_n_children (choices) : 0;
-
-  parameter->values = g_new0 (char *, n_choices + 1);
-  parameter->value_titles = g_new0 (char *, n_choices + 1);
-  for (gsize i = 0; i < n_choices; i++)
-    g_variant_get_child (choices, i, "(ss)", &parameter->values[i], &parameter->value_titles[i]);
-}
-
-static InfTaskParameter *
-parameter_new (GVariant *dict)
-{
-  InfTaskParameter *parameter = g_new0 (InfTaskParameter, 1);
-
-  parameter->name = get_text (dict, "name");
-  parameter->title = get_text (dict, "title");
-  parameter->description = get_text (dict, "description");
-  parameter->type = get_type (dict);
-  parameter->initial = get_text (dict, "default");
-  parameter->minimum = G_MININT64;
-  parameter->maximum = G_MAXINT64;
-  parameter->option = get_text (dict, "option");
-  parameter->excludes = get_text (dict, "excludes");
+  *parameter = (InfTaskParameter){
+    .field = g_strconcat ("parameter:", get_text (dict, "name"), NULL),
+    .name = get_text (dict, "name"),
+    .title = get_text (dict, "title"),
+    .description = get_text (dict, "description"),
+    .type = get_text (dict, "type"),
+    .initial = get_text (dict, "default"),
+    .option = get_text (dict, "option"),
+    .excludes = get_text (dict, "excludes"),
+    .minimum = G_MININT64,
+    .maximum = G_MAXINT64,
+    .choices = g_variant_lookup_value (dict, "choices", G_VARIANT_TYPE ("a(ss)")),
+  };
   g_variant_lookup (dict, "required", "b", &parameter->is_required);
   g_variant_lookup (dict, "minimum", "x", &parameter->minimum);
   g_variant_lookup (dict, "maximum", "x", &parameter->maximum);
-  take_choices (parameter, dict);
-  return parameter;
+}
+
+static InfTaskInfo *
+parse_task (GVariant *info)
+{
+  g_autoptr (GVariant) parameters
+      = g_variant_lookup_value (info, "parameters", G_VARIANT_TYPE ("aa{sv}"));
+  InfTaskInfo *task = g_new0 (InfTaskInfo, 1);
+
+  task->info = g_variant_ref (info);
+  task->id = g_strconcat ("builtin:", get_text (info, "name"), NULL);
+  task->title = get_text (info, "title");
+  task->description = get_text (info, "description");
+  task->icon = get_text (info, "icon");
+  g_variant_lookup (info, "internet", "b", &task->uses_internet);
+  task->n_parameters = parameters ? g_variant_n_children (parameters) : 0;
+  task->parameters = g_new (InfTaskParameter, task->n_parameters);
+  for (guint i = 0; i < task->n_parameters; i++)
+    {
+      g_autoptr (GVariant) dict = g_variant_get_child_value (parameters, i);
+      InfTaskParameter *parameter = &task->parameters[i];
+
+      parse_parameter (parameter, dict);
+      if (!task->input && g_str_equal (parameter->type, "file"))
+        task->input = parameter;
+      else if (task->input && !task->generator && *parameter->initial
+               && g_str_equal (parameter->excludes, task->input->name))
+        task->generator = parameter;
+    }
+  return task;
 }
 
 static void
-parameter_free (gpointer data)
+task_free (gpointer data)
 {
-  InfTaskParameter *parameter = data;
+  InfTaskInfo *task = data;
 
-  g_free (parameter->name);
-  g_free (parameter->title);
-  g_free (parameter->description);
-  g_free (parameter->initial);
-  g_strfreev (parameter->values);
-  g_strfreev (parameter->value_titles);
-  g_free (parameter->option);
-  g_free (parameter->excludes);
-  g_free (parameter);
-}
-
-/**
- * inf_task_info_new:
- * @task: one of Jobs1.ListTasks, `a{sv}`
- *
- * Returns: (transfer full): the task; what it does not say is empty
- */
-InfTaskInfo *
-inf_task_info_new (GVariant *task)
-{
-  g_autoptr (GVariant) parameters
-      = g_variant_lookup_value (task, "parameters", G_VARIANT_TYPE ("aa{sv}"));
-  InfTaskInfo *info = g_new0 (InfTaskInfo, 1);
-
-  info->name = get_text (task, "name");
-  info->title = get_text (task, "title");
-  info->description = get_text (task, "description");
-  info->icon = get_text (task, "icon");
-  g_variant_lookup (task, "internet", "b", &info->uses_internet);
-  info->parameters = g_ptr_array_new_with_free_func (parameter_free);
-  for (gsize i = 0; parameters && i < g_variant_n_children (parameters); i++)
+  for (guint i = 0; i < task->n_parameters; i++)
     {
-      g_autoptr (GVariant) parameter = g_variant_get_child_value (parameters, i);
-      g_ptr_array_add (info->parameters, parameter_new (parameter));
+      g_free (task->parameters[i].field);
+      g_clear_pointer (&task->parameters[i].choices, g_variant_unref);
     }
-  return info;
+  g_free (task->parameters);
+  g_free (task->id);
+  g_variant_unref (task->info);
+  g_free (task);
 }
 
-void
-inf_task_info_free (InfTaskInfo *info)
+/* Returns (transfer full) an array of #InfTaskInfo for the reply of Jobs1.ListTasks. */
+GPtrArray *
+inf_task_info_parse_list (GVariant *tasks)
 {
-  if (!info)
-    return;
-  g_free (info->name);
-  g_free (info->title);
-  g_free (info->description);
-  g_free (info->icon);
-  g_ptr_array_unref (info->parameters);
-  g_free (info);
-}
+  GPtrArray *list = g_ptr_array_new_with_free_func (task_free);
 
-/* Returns: (transfer none) (nullable): the parameter of that name */
-const InfTaskParameter *
-inf_task_info_find (const InfTaskInfo *info, const char *name)
-{
-  for (guint i = 0; i < info->parameters->len; i++)
+  /* Strings borrowed from a variant stay valid only if it is not serialized later. */
+  g_variant_get_data (tasks);
+  for (gsize i = 0; i < g_variant_n_children (tasks); i++)
     {
-      const InfTaskParameter *parameter = info->parameters->pdata[i];
-      if (g_str_equal (parameter->name, name))
-        return parameter;
+      g_autoptr (GVariant) info = g_variant_get_child_value (tasks, i);
+
+      g_ptr_array_add (list, parse_task (info));
     }
+  return list;
+}
+
+/* Returns (transfer none) the task with this id, or %NULL. */
+const InfTaskInfo *
+inf_task_info_find (GPtrArray *tasks, const char *id)
+{
+  for (guint i = 0; i < tasks->len; i++)
+    if (g_str_equal (((InfTaskInfo *)tasks->pdata[i])->id, id))
+      return tasks->pdata[i];
   return NULL;
 }

@@ -2,76 +2,37 @@
 
 #include <glib.h>
 
-/**
- * InfTaskType:
- *
- * What a parameter of a task takes.
- */
-typedef enum
-{
-  INF_TASK_FILE,
-  INF_TASK_INTEGER,
-  INF_TASK_SIZE,
-  INF_TASK_TEXT,
-  INF_TASK_CHOICE,
-  INF_TASK_BOOLEAN,
-} InfTaskType;
-
-/**
- * InfTaskParameter:
- * @name: unique in the task
- * @title: for people
- * @description: "" for none
- * @type: what it takes
- * @is_required: whether the task does not run without
- * @initial: its value unless another is given, as typed; "" for none
- * @minimum: of an integer and a size
- * @maximum: the same
- * @values: (array zero-terminated=1): of a choice
- * @value_titles: (array zero-terminated=1): the same for people
- * @option: the argument before the value, "" for none
- * @excludes: the name of a parameter that can't be given together with this one, "" for none
- */
+/* A parameter of a built-in task. The keys are described in org.infinitygrid.xml. */
 typedef struct
 {
-  char *name;
-  char *title;
-  char *description;
-  InfTaskType type;
+  char *field; /* its name in an #InfJobDraft */
+  const char *name;
+  const char *title;
+  const char *description;
+  const char *type;
+  const char *initial;
+  const char *option;
+  const char *excludes;
   gboolean is_required;
-  char *initial;
   gint64 minimum;
   gint64 maximum;
-  char **values;
-  char **value_titles;
-  char *option;
-  char *excludes;
+  GVariant *choices; /* a(ss), or NULL */
 } InfTaskParameter;
 
-/**
- * InfTaskInfo:
- * @name: of the program
- * @title: for people
- * @description: what it does
- * @icon: a symbolic icon's name, "" for none
- * @uses_internet: it is of no use without a way to the internet
- * @parameters: (element-type InfTaskParameter): in the order of the form
- *
- * A task that comes with Infinity, as Jobs1.ListTasks tells of it.
- */
+/* A built-in task from Jobs1.ListTasks. Its strings are borrowed from @info, and never NULL. */
 typedef struct
 {
-  char *name;
-  char *title;
-  char *description;
-  char *icon;
+  GVariant *info;
+  char *id; /* "builtin:NAME" */
+  const char *title;
+  const char *description;
+  const char *icon;
   gboolean uses_internet;
-  GPtrArray *parameters;
+  InfTaskParameter *parameters;
+  guint n_parameters;
+  const InfTaskParameter *input;     /* the first file parameter, or NULL */
+  const InfTaskParameter *generator; /* replaces @input with generated data; or NULL */
 } InfTaskInfo;
 
-InfTaskInfo *inf_task_info_new (GVariant *task);
-void inf_task_info_free (InfTaskInfo *info);
-
-const InfTaskParameter *inf_task_info_find (const InfTaskInfo *info, const char *name);
-
-G_DEFINE_AUTOPTR_CLEANUP_FUNC (InfTaskInfo, inf_task_info_free)
+GPtrArray *inf_task_info_parse_list (GVariant *tasks);
+const InfTaskInfo *inf_task_info_find (GPtrArray *tasks, const char *id);

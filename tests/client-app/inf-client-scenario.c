@@ -30,7 +30,7 @@ add_peers (InfDesktopNode *node)
   inf_desktop_node_answer (node, "Node1.ListPeers", g_variant_new ("(aa{sv})", &peers));
 }
 
-/* Adds two tasks, one of which has a parameter of each type. */
+/* Adds three tasks, one of which has a parameter of each type. */
 static void
 add_tasks (InfDesktopNode *node)
 {
@@ -39,7 +39,7 @@ add_tasks (InfDesktopNode *node)
       g_variant_new_parsed (
           "([{'name': <'taskadd'>, 'title': <'Add Integers'>,"
           " 'description': <'Compute the exact sum of integers of any size, from a text file or"
-          " generated at random.'>, 'icon': <''>,"
+          " generated at random.'>, 'icon': <'infinity-add-symbolic'>,"
           " 'parameters': <[{'name': <'input'>, 'title': <'Input File'>,"
           " 'description': <'Decimal integers, separated by spaces or line breaks.'>,"
           " 'type': <'file'>, 'option': <'--input'>},"
@@ -47,6 +47,11 @@ add_tasks (InfDesktopNode *node)
           " 'description': <'Number of random 64-bit integers to add if there is no input file.'>,"
           " 'type': <'integer'>, 'minimum': <@x 1>, 'maximum': <@x 9223372036854775807>,"
           " 'default': <'1000000'>, 'option': <'--generate'>, 'excludes': <'input'>}]>},"
+          " {'name': <'taskmult'>, 'title': <'Multiply Integers'>,"
+          " 'icon': <'infinity-multiply-symbolic'>, 'parameters': <[{'name': <'input'>,"
+          " 'type': <'file'>, 'option': <'--input'>}, {'name': <'generate'>,"
+          " 'title': <'Random Integers'>, 'type': <'integer'>, 'default': <'1000000'>,"
+          " 'option': <'--generate'>, 'excludes': <'input'>}]>},"
           " {'name': <'pi'>, 'title': <'Estimate Pi'>, 'description': <'By throwing darts.'>,"
           " 'parameters': <[{'name': <'label'>, 'title': <'Label'>, 'type': <'text'>,"
           " 'required': <true>}, {'name': <'block'>, 'title': <'Block'>, 'type': <'size'>,"

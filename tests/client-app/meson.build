@@ -1,7 +1,7 @@
 # Tests that need no display.
 foreach path : ['inf-task-reports', 'credits/inf-credit-words', 'credits/inf-spending', 'files/inf-file-labels',
     'jobs/inf-cause-words', 'jobs/inf-job-details',
-    'submit/inf-plan-words', 'submit/inf-program-offers', 'submit/inf-size-text', 'submit/inf-submission']
+    'submit/inf-job-draft', 'submit/inf-plan-summary', 'submit/inf-size-text']
   name = fs.name(path)
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: client_dep),

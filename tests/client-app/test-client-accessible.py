@@ -19,7 +19,7 @@ SCREENS = (("My Jobs", "lattice-24"), ("Credits", "Transaction history"), ("File
 
 def walk_screens(app, report):
     """Visits each page from the sidebar."""
-    app.wait_shows("Runs on 4 nodes")
+    app.wait_shows("Runs on ash")
     report.check(app, "submit")
     for screen, text in SCREENS:
         app.select("Pages", screen)

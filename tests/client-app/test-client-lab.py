@@ -58,11 +58,13 @@ def add_a_million(app, folder):
     path = os.path.join(folder, "million.txt")
     with open(path, "w", encoding="utf-8-sig") as file:
         file.writelines(f"{number}\n" for number in range(1, 1000001))
-    app.press("Add Files…")
-    app.type_location("Add Files", path)
-    app.press("Add")
+    app.press("Choose File…")
+    app.type_location("Input File", path)
+    app.press("Select")
     app.wait_shows("million.txt")
-    app.wait_shows("time limit 1 h")
+    app.wait_shows(" lines · 6.6")
+    app.set_number("Number of Nodes", 2)
+    app.wait_shows("Runs on")
     app.press("Run")
 
 
@@ -74,7 +76,7 @@ def drive(infinity_client, infinity):
         with App([infinity_client], {"LC_ALL": "C.UTF-8"}) as app:
             with steps.step("registers and creates a grid"):
                 create_grid(app, lab)
-            with steps.step("adds the integers of a file from Add Files"):
+            with steps.step("adds the integers of a chosen file"):
                 add_a_million(app, folder)
                 wait_for("a notification", lambda: notices.find("taskadd-1"))
                 assert read_sum(lab, "taskadd") == 500000500000
@@ -82,7 +84,7 @@ def drive(infinity_client, infinity):
                 # The second instance passes the file to the first and exits.
                 subprocess.run([infinity_client, write_job(folder)], check=True, timeout=30)
                 app.wait_shows("Opened sum.infinity-job")
-                app.wait_shows("Runs on 3 nodes")
+                app.wait_shows("3 slots")
             with steps.step("runs the job and notifies when it is done"):
                 app.press("Run")
                 wait_for("a notification", lambda: notices.find("my-sum"))

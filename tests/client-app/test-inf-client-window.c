@@ -5,7 +5,7 @@ test_switch_pages (InfClientFixture *fixture, gconstpointer data)
 {
   static const char *const pages[][2]
       = { { "jobs", "My Jobs" }, { "credits", "Credits" }, { "files", "Files" },
-          { "peers", "Nodes" },  { "chat", "Chat" },       { "submit", "Submit" } };
+          { "peers", "Nodes" },  { "chat", "Chat" },       { "submit", "New Job" } };
 
   inf_client_scenario_ready (fixture->node);
   inf_client_fixture_open (fixture, "submit");

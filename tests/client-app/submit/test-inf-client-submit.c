@@ -3,8 +3,9 @@
 #include "tests/client-app/inf-client-fixture.h"
 
 #include <glib/gstdio.h>
+#include <unistd.h>
 
-#define TITLE "Runs on 4 nodes: ash, elm, fir, oak"
+#define TITLE "Runs on ash, elm, fir and oak"
 
 static void
 open_ready (InfClientFixture *fixture)
@@ -77,26 +78,38 @@ drop (InfClientFixture *fixture, const char *path)
 }
 
 static void
-test_plan_and_run_task (InfClientFixture *fixture, gconstpointer data)
+select_task (InfClientFixture *fixture, const char *id)
+{
+  GtkWidget *tile = inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Run an MPI program");
+
+  g_assert_true (gtk_widget_activate_action (tile, "task.select", "s", id));
+}
+
+static gboolean
+has_planned (InfClientFixture *fixture, const char *text)
+{
+  const char *call = inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan");
+
+  return call && strstr (call, text);
+}
+
+static void
+test_defaults_run_with_one_click (InfClientFixture *fixture, gconstpointer data)
 {
   inf_desktop_node_answer (fixture->node, "Jobs1.Submit",
                            g_variant_new_parsed ("('jobid1', ['.env', '.git/'], @u 3)"));
   open_ready (fixture);
-  g_assert_true (inf_gui_test_shows (
-      fixture->root,
-      "0.21 credits per minute · at most 12.60 in total · balance afterward at least 971.75"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "4 available · 26 cores"));
   inf_client_fixture_shoot (fixture, "submit");
-  type (fixture, "Nodes", "4");
-  g_assert_false (can_run (fixture));
-  INF_GUI_WAIT (can_run (fixture));
+  g_assert_true (can_run (fixture));
   gtk_widget_activate_action (fixture->root, "win.run", NULL);
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
-  g_assert_nonnull (strstr (inf_desktop_node_find_call (fixture->node, "Jobs1.Submit"),
-                            "'args': <['--generate', '1000000']>"));
-  g_assert_nonnull (
-      strstr (inf_desktop_node_find_call (fixture->node, "Jobs1.Submit"), "'nodes': <uint32 4>"));
+  const char *call = inf_desktop_node_find_call (fixture->node, "Jobs1.Submit");
+  g_assert_nonnull (strstr (call, "'args': <['--generate', '1000000']>"));
+  g_assert_nonnull (strstr (call, "'nodes': <uint32 3>"));
+  g_assert_nonnull (strstr (call, "'all-slots': <true>"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Skipped 3 inputs: .env, .git/, …"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "submitted from another node"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "Number of Nodes"));
 }
 
 static void
@@ -133,13 +146,14 @@ static void
 test_form_matches_task (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
-  type (fixture, "Task", "1");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "By throwing darts."));
+  select_task (fixture, "builtin:pi");
+  g_assert_true (inf_gui_test_shows (fixture->root, "Estimate Pi"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "“Label” is required."));
   g_assert_false (can_run (fixture));
   g_assert_null (inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Random Integers"));
   inf_client_fixture_shoot (fixture, "submit-missing");
   type (fixture, "Label", "mine");
+  expand (fixture);
   type (fixture, "Random Numbers", "1");
   type (fixture, "Draw the Darts", "true");
   inf_desktop_node_forget_calls (fixture->node);
@@ -159,9 +173,8 @@ test_invalid_fields_are_marked (InfClientFixture *fixture, gconstpointer data)
   row = inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Random Integers");
   g_assert_true (gtk_widget_has_css_class (row, "error"));
   g_assert_true (inf_gui_test_shows (row, "Enter a whole number"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "A setting is invalid"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "The job is not ready"));
   g_assert_false (can_run (fixture));
-  inf_client_fixture_shoot (fixture, "submit-wrong");
   type (fixture, "Random Integers", "12");
   g_assert_false (gtk_widget_has_css_class (row, "error"));
   INF_GUI_WAIT (can_run (fixture));
@@ -205,11 +218,11 @@ test_stale_plan_is_dropped (InfClientFixture *fixture, gconstpointer data)
   open_ready (fixture);
   inf_desktop_node_forget_calls (fixture->node);
   inf_desktop_node_hold (fixture->node, "Jobs1.Plan");
-  type (fixture, "Slots per Node", "2");
+  type (fixture, "Number of Nodes", "2");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Plan"));
   g_assert_false (can_run (fixture));
   inf_client_scenario_refuse (fixture->node, "only 3 slots are free");
-  type (fixture, "Slots per Node", "3");
+  type (fixture, "Number of Nodes", "3");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "only 3 slots are free"));
 }
 
@@ -218,7 +231,7 @@ test_plan_error (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
   inf_desktop_node_fail (fixture->node, "Jobs1.Plan", "a job needs luck");
-  type (fixture, "Slots per Node", "2");
+  type (fixture, "Number of Nodes", "2");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "a job needs luck"));
   g_assert_false (can_run (fixture));
 }
@@ -226,33 +239,18 @@ test_plan_error (InfClientFixture *fixture, gconstpointer data)
 static void
 test_dropped_file_becomes_task_input (InfClientFixture *fixture, gconstpointer data)
 {
-  g_autofree char *numbers = make_file (fixture, "numbers.txt", "1 2 3\n");
-  g_autofree char *other = make_file (fixture, "other.txt", "x");
-  g_autofree char *input = NULL;
+  g_autofree char *numbers = make_file (fixture, "numbers.txt", "1\n2\n3\n");
+  g_autofree char *input = g_strdup_printf ("'inputs': <[('numbers.txt', '%s')]>", numbers);
 
   open_ready (fixture);
   drop (fixture, numbers);
-  drop (fixture, other);
-  inf_desktop_node_forget_calls (fixture->node);
-  INF_GUI_WAIT (can_run (fixture));
-  input = g_strdup_printf ("'inputs': <[('numbers.txt', '%s'), ('other.txt', '%s')]>", numbers,
-                           other);
-  g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"), input));
-  g_assert_false (gtk_widget_is_sensitive (
-      inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Random Integers")));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "3 lines · 6"));
+  INF_GUI_WAIT (can_run (fixture) && has_planned (fixture, input));
+  g_assert_null (inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Random Integers"));
   inf_client_fixture_shoot (fixture, "submit-files");
-  inf_gui_test_click (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "other.txt"),
-                      "Remove");
-  g_assert_null (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "other.txt"));
-}
-
-static void
-test_missing_file_error (InfClientFixture *fixture, gconstpointer data)
-{
-  open_ready (fixture);
-  drop (fixture, "/nonexistent/numbers.txt");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "“/nonexistent/numbers.txt” does not exist"));
-  g_assert_false (can_run (fixture));
+  inf_gui_test_click (fixture->root, "Use Random Integers");
+  g_assert_false (inf_gui_test_shows (fixture->root, "numbers.txt"));
+  INF_GUI_WAIT (has_planned (fixture, "--generate"));
 }
 
 static void
@@ -261,7 +259,7 @@ test_custom_program (InfClientFixture *fixture, gconstpointer data)
   g_autofree char *program = make_file (fixture, "solver", "#!/bin/true\n");
 
   open_ready (fixture);
-  type (fixture, "Task", "2");
+  inf_gui_test_click (fixture->root, "Run an MPI program");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Select a program to run."));
   drop (fixture, program);
   g_assert_true (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "solver") != NULL);
@@ -280,15 +278,12 @@ static void
 test_program_offered_by_hosts (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
-  INF_GUI_WAIT (inf_desktop_node_find_call (fixture->node, "Node1.ListPeers"));
-  inf_gui_test_settle (fixture->root);
-  type (fixture, "Task", "3");
-  inf_desktop_node_forget_calls (fixture->node);
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Plan"));
-  g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"),
-                            "'program': <'gromacs'>"));
-  g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"),
-                            "'kind': <'installed'>"));
+  GtkWidget *more = inf_gui_test_find (fixture->root, GTK_TYPE_MENU_BUTTON, "Other tasks");
+  gtk_menu_button_popup (GTK_MENU_BUTTON (more));
+  INF_GUI_WAIT (inf_gui_test_shows (more, "gromacs") && inf_gui_test_shows (more, "Estimate Pi"));
+  gtk_widget_activate (gtk_widget_get_parent (inf_gui_test_find (more, GTK_TYPE_LABEL, "gromacs")));
+  INF_GUI_WAIT (has_planned (fixture, "'program': <'gromacs'>"));
+  g_assert_true (has_planned (fixture, "'kind': <'installed'>"));
 }
 
 static void
@@ -297,12 +292,10 @@ test_advanced_options (InfClientFixture *fixture, gconstpointer data)
   open_ready (fixture);
   expand (fixture);
   type (fixture, "Memory per Node", "lots");
-  type (fixture, "Job Name", "-x");
-  g_assert_true (inf_gui_test_shows (fixture->root, "Enter a size"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "The name cannot contain"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "Memory per Node: Enter a size"));
   /* Focus the row to scroll it into view. */
   gtk_widget_grab_focus (inf_gui_test_find (
-      inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Job Name"), GTK_TYPE_TEXT, NULL));
+      inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Retries"), GTK_TYPE_TEXT, NULL));
   inf_client_fixture_shoot (fixture, "submit-more");
   type (fixture, "Memory per Node", "2 GiB");
   type (fixture, "Job Name", "x");
@@ -310,7 +303,8 @@ test_advanced_options (InfClientFixture *fixture, gconstpointer data)
   inf_desktop_node_forget_calls (fixture->node);
   INF_GUI_WAIT (can_run (fixture));
   g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"),
-                            "'max-price-ucredits': <uint64 1000>"));
+                            "'max-price-ucredits': <uint64 3600000>"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "no retries · 3 other settings"));
 }
 
 static void
@@ -342,7 +336,7 @@ test_open_job_file (InfClientFixture *fixture, gconstpointer data)
 
   open_ready (fixture);
   drop (fixture, path);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "By throwing darts."));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Estimate Pi"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Opened my.infinity-job"));
   drop (fixture, wrong);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "version is not supported"));
@@ -352,7 +346,7 @@ static void
 test_form_is_saved (InfClientFixture *fixture, gconstpointer data)
 {
   open_ready (fixture);
-  type (fixture, "Nodes", "3");
+  type (fixture, "Number of Nodes", "2");
   INF_GUI_WAIT (can_run (fixture));
   gtk_widget_activate_action (fixture->root, "win.run", NULL);
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Jobs1.Submit"));
@@ -363,7 +357,7 @@ test_form_is_saved (InfClientFixture *fixture, gconstpointer data)
   gtk_window_present (GTK_WINDOW (fixture->window));
   INF_GUI_WAIT (can_run (fixture));
   g_assert_nonnull (strstr (inf_desktop_node_find_last_call (fixture->node, "Jobs1.Plan"),
-                            "'nodes': <uint32 3>"));
+                            "'nodes': <uint32 2>"));
 }
 
 static void
@@ -373,7 +367,6 @@ test_task_list_error (InfClientFixture *fixture, gconstpointer data)
   inf_desktop_node_fail (fixture->node, "Jobs1.ListTasks", "the catalog can't be read");
   inf_client_fixture_open (fixture, "submit");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the catalog can't be read"));
-  inf_client_fixture_shoot (fixture, "submit-problem");
   inf_desktop_node_fail (fixture->node, "Jobs1.ListTasks", NULL);
   inf_gui_test_click (fixture->root, "_Try Again");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, TITLE));
@@ -386,7 +379,6 @@ test_slow_task_list (InfClientFixture *fixture, gconstpointer data)
   inf_desktop_node_hold (fixture->node, "Jobs1.ListTasks");
   inf_client_fixture_open (fixture, "submit");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Loading Tasks"));
-  inf_client_fixture_shoot (fixture, "submit-loading");
 }
 
 static void
@@ -396,11 +388,72 @@ test_disconnected_node_connects (InfClientFixture *fixture, gconstpointer data)
   inf_desktop_node_set (fixture->node, "Node1.State", "'offline'");
   inf_client_fixture_open (fixture, "submit");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "This node is not connected to the grid"));
-  inf_client_fixture_shoot (fixture, "submit-offline");
   inf_gui_test_click (fixture->root, "Connect");
   INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Node1.Connect"));
   inf_desktop_node_set (fixture->node, "Node1.State", "'connected'");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, TITLE));
+}
+
+static void
+test_plan_follows_grid_while_visible (InfClientFixture *fixture, gconstpointer data)
+{
+  open_ready (fixture);
+  inf_desktop_node_answer (
+      fixture->node, "Node1.ListPeers",
+      g_variant_new_parsed ("([{'name': <'ash'>, 'state': <'alive'>, 'hosting': <true>,"
+                            " 'slots-free': <@u 2>}],)"));
+  inf_desktop_node_emit (fixture->node, "Node1.PeerChanged",
+                         g_variant_new_parsed ("('peer00000001', {'hosting': <false>})"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1 available · 2 cores"));
+  INF_GUI_WAIT (has_planned (fixture, "'nodes': <uint32 1>"));
+  inf_desktop_node_forget_calls (fixture->node);
+  gtk_widget_activate_action (fixture->root, "win.show-page", "s", "credits");
+  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Node1.UnsubscribePeers"));
+}
+
+static void
+test_job_file_asks_before_sending_private_files (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autofree char *secret = make_file (fixture, "secret", "key");
+  g_autofree char *folder = g_build_filename (fixture->dir, "job", "data", NULL);
+  g_autofree char *link = g_build_filename (folder, "harmless", NULL);
+  g_autofree char *absolute = g_strdup_printf (
+      "[Infinity Job]\nVersion=1\nProgram=lammps\n[Input 1]\nName=data\nPath=%s\n", secret);
+  GtkWidget *dialog;
+
+  g_assert_no_errno (g_mkdir_with_parents (folder, 0700));
+  g_assert_no_errno (symlink (secret, link));
+  g_autofree char *direct = make_file (fixture, "job/direct.infinity-job", absolute);
+  g_autofree char *linked
+      = make_file (fixture, "job/linked.infinity-job",
+                   "[Infinity Job]\nVersion=1\nProgram=lammps\n[Input 1]\nPath=data\n");
+
+  open_ready (fixture);
+  drop (fixture, direct);
+  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()));
+  g_assert_true (inf_gui_test_shows (dialog, secret));
+  inf_gui_test_screenshot (GTK_WINDOW (dialog), "client-submit-private-light");
+  inf_gui_test_click (dialog, "_Cancel");
+  INF_GUI_WAIT (!inf_client_fixture_find_dialog ());
+
+  drop (fixture, linked);
+  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()));
+  g_assert_true (inf_gui_test_shows (dialog, secret));
+  g_assert_null (inf_gui_test_find (fixture->root, ADW_TYPE_ACTION_ROW, "data"));
+  inf_gui_test_click (dialog, "_Allow");
+  INF_GUI_WAIT (has_planned (fixture, folder));
+}
+
+static void
+test_default_uses_only_suitable_nodes (InfClientFixture *fixture, gconstpointer data)
+{
+  inf_client_scenario_ready (fixture->node);
+  inf_desktop_node_answer (
+      fixture->node, "Jobs1.Plan",
+      g_variant_new_parsed ("({'possible': <false>, 'cause': <{'code': <'too-few-hosts'>,"
+                            " 'found': <@u 2>, 'requested': <@u 3>}>},)"));
+  inf_client_fixture_open (fixture, "submit");
+  INF_GUI_WAIT (has_planned (fixture, "'nodes': <uint32 2>"));
 }
 
 #define ADD(path, function) INF_CLIENT_TEST ("/client-submit/" path, function)
@@ -409,9 +462,10 @@ int
 main (int argc, char **argv)
 {
   inf_client_fixture_init (&argc, &argv);
-  ADD ("plan-and-run-task", test_plan_and_run_task);
+  ADD ("defaults-run-with-one-click", test_defaults_run_with_one_click);
+  ADD ("copying-shows-progress-and-can-be-cancelled",
+       test_copying_shows_progress_and_can_be_cancelled);
   ADD ("submit-error", test_submit_error);
-  ADD ("copying-can-be-cancelled", test_copying_shows_progress_and_can_be_cancelled);
   ADD ("form-matches-task", test_form_matches_task);
   ADD ("invalid-fields-are-marked", test_invalid_fields_are_marked);
   ADD ("impossible-job-shows-reason", test_impossible_job_shows_reason);
@@ -419,7 +473,6 @@ main (int argc, char **argv)
   ADD ("stale-plan-is-dropped", test_stale_plan_is_dropped);
   ADD ("plan-error", test_plan_error);
   ADD ("dropped-file-becomes-task-input", test_dropped_file_becomes_task_input);
-  ADD ("missing-file-error", test_missing_file_error);
   ADD ("custom-program", test_custom_program);
   ADD ("program-offered-by-hosts", test_program_offered_by_hosts);
   ADD ("advanced-options", test_advanced_options);
@@ -429,5 +482,9 @@ main (int argc, char **argv)
   ADD ("task-list-error", test_task_list_error);
   ADD ("slow-task-list", test_slow_task_list);
   ADD ("disconnected-node-connects", test_disconnected_node_connects);
+  ADD ("plan-follows-grid-while-visible", test_plan_follows_grid_while_visible);
+  ADD ("job-file-asks-before-sending-private-files",
+       test_job_file_asks_before_sending_private_files);
+  ADD ("default-uses-only-suitable-nodes", test_default_uses_only_suitable_nodes);
   return g_test_run ();
 }

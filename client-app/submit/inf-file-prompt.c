@@ -1,0 +1,60 @@
+#include "client-app/submit/inf-file-prompt.h"
+
+#include <glib/gi18n.h>
+
+#define PROMPT_KEY "inf-file-prompt"
+
+typedef struct
+{
+  GtkFileChooserNative *chooser;
+  GObject *parent;
+  InfFilePromptFunc chosen;
+} Prompt;
+
+static void
+prompt_free (gpointer data)
+{
+  Prompt *prompt = data;
+
+  g_object_unref (prompt->chooser);
+  g_free (prompt);
+}
+
+static void
+on_response (Prompt *prompt, int response)
+{
+  g_autoptr (GListModel) files = NULL;
+
+  if (response == GTK_RESPONSE_ACCEPT)
+    files = gtk_file_chooser_get_files (GTK_FILE_CHOOSER (prompt->chooser));
+  for (guint i = 0; files && i < g_list_model_get_n_items (files); i++)
+    {
+      g_autoptr (GFile) file = g_list_model_get_item (files, i);
+
+      prompt->chosen (prompt->parent, file);
+    }
+  g_object_set_data (prompt->parent, PROMPT_KEY, NULL);
+}
+
+/**
+ * inf_file_prompt_new:
+ * @parent: a widget, which owns the dialog until it closes
+ * @chosen: called for each chosen file
+ *
+ * Returns: (transfer none): a modal file chooser; show it with gtk_native_dialog_show()
+ */
+GtkFileChooser *
+inf_file_prompt_new (gpointer parent, const char *title, GtkFileChooserAction action,
+                     const char *accept_label, InfFilePromptFunc chosen)
+{
+  GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (parent));
+  Prompt *prompt = g_new (Prompt, 1);
+
+  *prompt
+      = (Prompt){ gtk_file_chooser_native_new (title, window, action, accept_label, _ ("_Cancel")),
+                  parent, chosen };
+  gtk_native_dialog_set_modal (GTK_NATIVE_DIALOG (prompt->chooser), TRUE);
+  g_signal_connect_swapped (prompt->chooser, "response", G_CALLBACK (on_response), prompt);
+  g_object_set_data_full (parent, PROMPT_KEY, prompt, prompt_free);
+  return GTK_FILE_CHOOSER (prompt->chooser);
+}

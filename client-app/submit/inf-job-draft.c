@@ -1,0 +1,675 @@
+#include "client-app/submit/inf-job-draft.h"
+
+#include "client-app/submit/inf-job-field.h"
+#include "common/inf-host-slots.h"
+#include "widgets/inf-ui-format.h"
+
+#include <glib/gi18n.h>
+#include <string.h>
+
+#define DEFAULT_MINUTES "60"
+
+/**
+ * InfJobDraft:
+ *
+ * The contents of the New Job form, as typed, and the job specification that results from them.
+ *
+ * A field is a key of `settings`, "program" for the path of the user's own program, or
+ * "parameter:NAME". The value of a task's main input is the name of one of the inputs; other file
+ * parameters hold a local path.
+ *
+ * Emits "edited" after every change.
+ */
+struct _InfJobDraft
+{
+  InfRecord parent_instance;
+
+  GPtrArray *tasks;   /* InfTaskInfo */
+  char *id;           /* "builtin:NAME", "installed:NAME", "own", or "" before the tasks are set */
+  GHashTable *values; /* field to text */
+  GListStore *inputs; /* InfInputFile */
+
+  /* Set by update(). */
+  GHashTable *errors; /* field to message */
+  char *problem;
+  GVariant *spec;
+};
+
+G_DEFINE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF_TYPE_RECORD)
+
+static guint edited_signal;
+
+/* The fields that are named after a key of the job specification. */
+static const struct
+{
+  const char *key;
+  InfJobFieldType type;
+  gboolean is_counted; /* in the summary, which names the others or leaves them out */
+} settings[] = {
+  { "args", INF_JOB_FIELD_LIST },
+  { "nodes", INF_JOB_FIELD_NUMBER },
+  { "slots", INF_JOB_FIELD_NUMBER },
+  { "ranks", INF_JOB_FIELD_NUMBER },
+  { "time-limit-us", INF_JOB_FIELD_MINUTES },
+  { "retries", INF_JOB_FIELD_NUMBER },
+  { "internet", INF_JOB_FIELD_INTERNET },
+  { "name", INF_JOB_FIELD_TEXT, TRUE },
+  { "to", INF_JOB_FIELD_TEXT, TRUE },
+  { "env", INF_JOB_FIELD_LIST, TRUE },
+  { "outputs", INF_JOB_FIELD_LIST, TRUE },
+  { "hosts", INF_JOB_FIELD_LIST, TRUE },
+  { "exclude", INF_JOB_FIELD_LIST, TRUE },
+  { "checkpoint-files", INF_JOB_FIELD_LIST, TRUE },
+  { "put", INF_JOB_FIELD_LIST, TRUE },
+  { "commands", INF_JOB_FIELD_COMMANDS, TRUE },
+  { "memory-bytes", INF_JOB_FIELD_SIZE, TRUE },
+  { "max-price-ucredits", INF_JOB_FIELD_PRICE, TRUE },
+  { "wait-for-hosts", INF_JOB_FIELD_SWITCH, TRUE },
+  { "separate-folders", INF_JOB_FIELD_SWITCH, TRUE },
+};
+
+static const InfRecordField properties[] = {
+  { "task", "s" },          /* the id */
+  { "is-own", "b" },        /* whether it runs the user's own program */
+  { "has-arguments", "b" }, /* whether the arguments need a row */
+  { "takes-files", "b" },   { "takes-folders", "b" },
+  { "has-inputs", "b" },    { "generates-input", "b" },
+  { "use-generator", "s" }, /* the label of the button that drops the file, or "" */
+  { "lacks-stdin", "b" },   /* whether it is a copy of a job that read standard input */
+  { "summary", "s" },       /* of the advanced settings */
+};
+
+static void
+set_value (InfJobDraft *self, const char *field, const char *text)
+{
+  g_hash_table_insert (self->values, g_strdup (field), g_strdup (text));
+}
+
+static guint
+get_number (InfJobDraft *self, const char *field)
+{
+  return g_ascii_strtoull (inf_job_draft_get (self, field), NULL, 10);
+}
+
+static guint
+count_inputs (InfJobDraft *self)
+{
+  return g_list_model_get_n_items (G_LIST_MODEL (self->inputs));
+}
+
+/* Returns (transfer none) the input at @index, or %NULL. */
+static InfInputFile *
+get_input (InfJobDraft *self, guint index)
+{
+  g_autoptr (InfInputFile) input = g_list_model_get_item (G_LIST_MODEL (self->inputs), index);
+
+  return input;
+}
+
+static InfInputFile *
+find_input (InfJobDraft *self, const char *property, const char *value)
+{
+  for (guint i = 0; i < count_inputs (self); i++)
+    if (g_str_equal (inf_record_get_string (get_input (self, i), property), value))
+      return get_input (self, i);
+  return NULL;
+}
+
+static const InfTaskParameter *
+find_parameter (InfJobDraft *self, const char *field)
+{
+  const InfTaskInfo *task = inf_job_draft_get_task (self);
+
+  for (guint i = 0; task && i < task->n_parameters; i++)
+    if (g_str_equal (task->parameters[i].field, field))
+      return &task->parameters[i];
+  return NULL;
+}
+
+/* Takes @message. An empty field is not marked, so @field may be %NULL. */
+static void
+add_error (InfJobDraft *self, const char *field, char *message)
+{
+  if (!self->problem)
+    self->problem = g_strdup (message);
+  if (field)
+    g_hash_table_insert (self->errors, g_strdup (field), message);
+  else
+    g_free (message);
+}
+
+/* Returns (transfer floating) the value of a field, or %NULL if it is empty or invalid. */
+static GVariant *
+parse_field (InfJobDraft *self, const char *field, InfJobFieldType type)
+{
+  const char *text = inf_job_draft_get (self, field);
+  char *error = NULL;
+  GVariant *value = *text ? inf_job_field_parse (type, text, &error) : NULL;
+
+  if (error)
+    add_error (self, field, error);
+  return value;
+}
+
+static void
+write_parameter (InfJobDraft *self, const InfTaskParameter *parameter, GVariantBuilder *args,
+                 GVariantBuilder *inputs)
+{
+  const char *text = inf_job_draft_get (self, parameter->field);
+  gboolean is_switch = g_str_equal (parameter->type, "boolean");
+  char *error = NULL;
+
+  if (inf_job_draft_is_excluded (self, parameter->field))
+    return;
+  if (!*text && parameter->is_required)
+    /* Translators: %s is the name of an empty form field */
+    add_error (self, NULL, g_strdup_printf (_ ("“%s” is required."), parameter->title));
+  if (is_switch ? !inf_job_field_is_on (text) : !*text)
+    return;
+  g_autofree char *argument = inf_job_field_parse_parameter (parameter, text, &error);
+  if (!argument)
+    {
+      add_error (self, parameter->field, error);
+      return;
+    }
+  if (g_str_equal (parameter->type, "file") && parameter != inf_job_draft_get_task (self)->input)
+    {
+      g_free (argument);
+      argument = g_path_get_basename (text);
+      g_variant_builder_add (inputs, "(ss)", argument, text);
+    }
+  if (*parameter->option)
+    g_variant_builder_add (args, "s", parameter->option);
+  if (!is_switch)
+    g_variant_builder_add (args, "s", argument);
+}
+
+/* Returns whether all inputs have been checked. */
+static gboolean
+write_inputs (InfJobDraft *self, GVariantBuilder *inputs)
+{
+  for (guint i = 0; i < count_inputs (self); i++)
+    {
+      InfInputFile *input = get_input (self, i);
+
+      if (!inf_record_get_boolean (input, "checked"))
+        return FALSE;
+      if (*inf_record_get_string (input, "error"))
+        add_error (self, NULL, g_strdup (inf_record_get_string (input, "error")));
+      g_variant_builder_add (inputs, "(ss)", inf_record_get_string (input, "name"),
+                             inf_record_get_string (input, "path"));
+    }
+  return TRUE;
+}
+
+static void
+write_program (InfJobDraft *self, GVariantDict *spec)
+{
+  g_auto (GStrv) parts = g_strsplit (self->id, ":", 2);
+  GVariant *program = parts[1] ? g_variant_new_string (parts[1])
+                               : parse_field (self, "program", INF_JOB_FIELD_TEXT);
+
+  g_variant_dict_insert (spec, "kind", "s", parts[0]);
+  if (program)
+    g_variant_dict_insert_value (spec, "program", program);
+  else
+    add_error (self, NULL, g_strdup (_ ("Select a program to run.")));
+}
+
+static GVariant *
+build_spec (InfJobDraft *self)
+{
+  const InfTaskInfo *task = inf_job_draft_get_task (self);
+  g_auto (GVariantDict) spec = G_VARIANT_DICT_INIT (NULL);
+  g_auto (GVariantBuilder) args = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("as"));
+  g_auto (GVariantBuilder) inputs = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ss)"));
+  g_auto (GStrv) typed = NULL, hosts = NULL;
+
+  write_program (self, &spec);
+  gboolean is_checked = (task && !task->input) || write_inputs (self, &inputs);
+  for (guint i = 0; task && i < task->n_parameters; i++)
+    write_parameter (self, &task->parameters[i], &args, &inputs);
+  /* infinityd has other defaults for these keys than the form shows. */
+  g_variant_dict_insert (&spec, "nodes", "u", 0);
+  g_variant_dict_insert (&spec, "retries", "u", 0);
+  g_variant_dict_insert (&spec, "internet", "s", "");
+  for (guint i = 0; i < G_N_ELEMENTS (settings); i++)
+    {
+      GVariant *value = parse_field (self, settings[i].key, settings[i].type);
+
+      if (value)
+        g_variant_dict_insert_value (&spec, settings[i].key, value);
+    }
+  if (*inf_job_draft_get (self, "commands") && get_number (self, "ranks") == 0)
+    add_error (self, "ranks", g_strdup (_ ("Enter the number of processes.")));
+  g_variant_dict_lookup (&spec, "hosts", "^as", &hosts);
+  if (get_number (self, "slots") == 0 && get_number (self, "ranks") == 0
+      && !(hosts && inf_host_slots_count ((const char *const *)hosts) > 0))
+    g_variant_dict_insert (&spec, "all-slots", "b", TRUE);
+  g_variant_dict_lookup (&spec, "args", "^as", &typed);
+  for (char **argument = typed; argument && *argument; argument++)
+    g_variant_builder_add (&args, "s", *argument);
+  g_variant_dict_insert_value (&spec, "args", g_variant_builder_end (&args));
+  g_variant_dict_insert_value (&spec, "inputs", g_variant_builder_end (&inputs));
+  return is_checked && !self->problem ? g_variant_ref_sink (g_variant_dict_end (&spec)) : NULL;
+}
+
+static void
+append_count (GString *text, const char *format, guint count)
+{
+  g_autofree char *number = g_strdup_printf ("%u", count);
+
+  if (count == 0)
+    return;
+  g_string_append (text, " · ");
+  g_string_append (text, format);
+  g_string_replace (text, "%u", number, 1);
+}
+
+static char *
+summarize (InfJobDraft *self)
+{
+  guint minutes = get_number (self, "time-limit-us"), hours = minutes / 60;
+  g_autofree char *limit = minutes % 60 == 0
+                               ? g_strdup_printf (ngettext ("%u hour", "%u hours", hours), hours)
+                               : inf_ui_format_duration ((gint64)minutes * 60 * G_USEC_PER_SEC);
+  guint retries = get_number (self, "retries"), slots = get_number (self, "slots");
+  guint ranks = get_number (self, "ranks"), n_others = 0;
+  GString *text = g_string_new (NULL);
+
+  for (guint i = 0; i < G_N_ELEMENTS (settings); i++)
+    n_others += settings[i].is_counted && *inf_job_draft_get (self, settings[i].key);
+  /* Translators: %s is a duration */
+  g_string_printf (text, _ ("Time limit %s"), limit);
+  if (retries == 0)
+    g_string_append_printf (text, " · %s", _ ("no retries"));
+  append_count (text, ngettext ("%u retry", "%u retries", retries), retries);
+  append_count (text, ngettext ("%u slot per node", "%u slots per node", slots), slots);
+  append_count (text, ngettext ("%u process", "%u processes", ranks), ranks);
+  if (inf_job_field_is_on (inf_job_draft_get (self, "internet")))
+    g_string_append_printf (text, " · %s", _ ("internet access"));
+  append_count (text, ngettext ("%u other setting", "%u other settings", n_others), n_others);
+  return g_string_free (text, FALSE);
+}
+
+static void
+update (InfJobDraft *self)
+{
+  const InfTaskInfo *task = inf_job_draft_get_task (self);
+  g_autofree char *summary = summarize (self);
+  g_autofree char *use_generator = NULL;
+
+  if (!*self->id)
+    return;
+  g_hash_table_remove_all (self->errors);
+  g_clear_pointer (&self->problem, g_free);
+  g_clear_pointer (&self->spec, g_variant_unref);
+  self->spec = build_spec (self);
+  if (task && task->generator && inf_job_draft_is_excluded (self, task->generator->field))
+    /* Translators: a button; %s is a field name, such as “Random Integers” */
+    use_generator = g_strdup_printf (_ ("Use %s"), task->generator->title);
+  /* Once shown, the row for a task's extra arguments stays while the user edits it. */
+  gboolean has_arguments = !task || g_hash_table_contains (self->values, "args");
+  inf_record_update (self,
+                     g_variant_new_parsed ("{'task': <%s>, 'is-own': <%b>, 'has-arguments': <%b>,"
+                                           " 'takes-files': <%b>, 'takes-folders': <%b>,"
+                                           " 'has-inputs': <%b>, 'generates-input': <%b>,"
+                                           " 'use-generator': <%s>, 'summary': <%s>}",
+                                           self->id, g_str_equal (self->id, "own"), has_arguments,
+                                           !task || task->input, !task, count_inputs (self) > 0,
+                                           task && task->generator && !use_generator,
+                                           use_generator ? use_generator : "", summary));
+  g_signal_emit (self, edited_signal, 0);
+}
+
+static void
+on_input_checked (InfJobDraft *self)
+{
+  for (guint i = count_inputs (self); i > 0; i--)
+    if (!inf_record_get_boolean (get_input (self, i - 1), "checked"))
+      return;
+  update (self);
+}
+
+static void
+append_input (InfJobDraft *self, const char *name, const char *path)
+{
+  g_autoptr (InfInputFile) input = inf_input_file_new (name, path);
+
+  g_signal_connect_object (input, "notify::checked", G_CALLBACK (on_input_checked), self,
+                           G_CONNECT_SWAPPED);
+  g_list_store_append (self->inputs, input);
+}
+
+static void
+remove_input (InfJobDraft *self, InfInputFile *input)
+{
+  guint index;
+
+  inf_input_file_cancel (input);
+  if (g_list_store_find (self->inputs, input, &index))
+    g_list_store_remove (self->inputs, index);
+}
+
+static void
+remove_all_inputs (InfJobDraft *self)
+{
+  for (guint i = 0; i < count_inputs (self); i++)
+    inf_input_file_cancel (get_input (self, i));
+  g_list_store_remove_all (self->inputs);
+}
+
+/* Makes the first input the main input of the task. */
+static void
+connect_input (InfJobDraft *self)
+{
+  const InfTaskInfo *task = inf_job_draft_get_task (self);
+  InfInputFile *first = get_input (self, 0);
+
+  if (task && task->input)
+    set_value (self, task->input->field, first ? inf_record_get_string (first, "name") : "");
+}
+
+static void
+inf_job_draft_finalize (GObject *object)
+{
+  InfJobDraft *self = INF_JOB_DRAFT (object);
+
+  remove_all_inputs (self);
+  g_object_unref (self->inputs);
+  g_ptr_array_unref (self->tasks);
+  g_hash_table_unref (self->values);
+  g_hash_table_unref (self->errors);
+  g_clear_pointer (&self->spec, g_variant_unref);
+  g_free (self->problem);
+  g_free (self->id);
+  G_OBJECT_CLASS (inf_job_draft_parent_class)->finalize (object);
+}
+
+static void
+inf_job_draft_class_init (InfJobDraftClass *klass)
+{
+  G_OBJECT_CLASS (klass)->finalize = inf_job_draft_finalize;
+  inf_record_class_set_fields (INF_RECORD_CLASS (klass), properties, G_N_ELEMENTS (properties));
+  edited_signal = g_signal_new ("edited", INF_TYPE_JOB_DRAFT, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
+                                NULL, G_TYPE_NONE, 0);
+}
+
+static void
+inf_job_draft_init (InfJobDraft *self)
+{
+  self->tasks = g_ptr_array_new ();
+  self->id = g_strdup ("");
+  self->values = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  self->errors = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
+  self->inputs = g_list_store_new (INF_TYPE_INPUT_FILE);
+}
+
+/* @tasks is an array of #InfTaskInfo. The first call selects the first task. */
+void
+inf_job_draft_set_tasks (InfJobDraft *self, GPtrArray *tasks)
+{
+  g_ptr_array_unref (self->tasks);
+  self->tasks = g_ptr_array_ref (tasks);
+  if (*self->id)
+    update (self);
+  else
+    inf_job_draft_select (self, tasks->len ? ((InfTaskInfo *)tasks->pdata[0])->id : "own");
+}
+
+/* @id is "builtin:NAME", "installed:NAME" or "own". Inputs and general settings stay. */
+void
+inf_job_draft_select (InfJobDraft *self, const char *id)
+{
+  const InfTaskInfo *task = inf_task_info_find (self->tasks, id);
+
+  if (g_str_equal (self->id, id))
+    return;
+  g_free (self->id);
+  self->id = g_strdup (id);
+  g_hash_table_remove (self->values, "args");
+  g_hash_table_remove (self->values, "commands");
+  set_value (self, "internet", task && task->uses_internet ? "true" : "");
+  connect_input (self);
+  update (self);
+}
+
+/* Returns (transfer none) the selected built-in task, or %NULL for any other program. */
+const InfTaskInfo *
+inf_job_draft_get_task (InfJobDraft *self)
+{
+  return inf_task_info_find (self->tasks, self->id);
+}
+
+/* Returns (transfer none) the text of @field, or its default. */
+const char *
+inf_job_draft_get (InfJobDraft *self, const char *field)
+{
+  const char *text = g_hash_table_lookup (self->values, field);
+  const InfTaskParameter *parameter = find_parameter (self, field);
+
+  if (text)
+    return text;
+  if (parameter)
+    return parameter->initial;
+  return g_str_equal (field, "time-limit-us") ? DEFAULT_MINUTES : "";
+}
+
+void
+inf_job_draft_set (InfJobDraft *self, const char *field, const char *text)
+{
+  if (g_str_equal (inf_job_draft_get (self, field), text))
+    return;
+  set_value (self, field, text);
+  update (self);
+}
+
+/* Returns (transfer none) why the text of @field is invalid, or %NULL. */
+const char *
+inf_job_draft_get_error (InfJobDraft *self, const char *field)
+{
+  return g_hash_table_lookup (self->errors, field);
+}
+
+/* Returns whether @field is a parameter that is left out because it conflicts with another. */
+gboolean
+inf_job_draft_is_excluded (InfJobDraft *self, const char *field)
+{
+  const InfTaskParameter *parameter = find_parameter (self, field);
+  g_autofree char *other_field
+      = g_strconcat ("parameter:", parameter ? parameter->excludes : "", NULL);
+  const InfTaskParameter *other = find_parameter (self, other_field);
+  const char *text = inf_job_draft_get (self, other_field);
+
+  return other && *text && !g_str_equal (text, other->initial);
+}
+
+/* Returns (transfer none) a list of #InfInputFile. */
+GListModel *
+inf_job_draft_get_inputs (InfJobDraft *self)
+{
+  return G_LIST_MODEL (self->inputs);
+}
+
+/* @path is absolute, and in UTF-8. A built-in task reads one file, so @path replaces it. */
+void
+inf_job_draft_add_input (InfJobDraft *self, const char *path)
+{
+  g_autofree char *name = g_path_get_basename (path);
+
+  if (inf_job_draft_get_task (self))
+    remove_all_inputs (self);
+  if (!find_input (self, "path", path))
+    append_input (self, name, path);
+  connect_input (self);
+  update (self);
+}
+
+void
+inf_job_draft_remove_input (InfJobDraft *self, InfInputFile *input)
+{
+  remove_input (self, input);
+  connect_input (self);
+  update (self);
+}
+
+void
+inf_job_draft_clear_inputs (InfJobDraft *self)
+{
+  remove_all_inputs (self);
+  connect_input (self);
+  update (self);
+}
+
+static char *
+read_id (InfJobDraft *self, GVariant *spec)
+{
+  const char *kind = "", *program = "";
+
+  g_variant_lookup (spec, "kind", "&s", &kind);
+  g_variant_lookup (spec, "program", "&s", &program);
+  if (strchr (program, '/') || g_str_equal (kind, "own"))
+    {
+      set_value (self, "program", program);
+      return g_strdup ("own");
+    }
+  g_autofree char *builtin = g_strconcat ("builtin:", program, NULL);
+  if (g_str_equal (kind, "builtin") || (!*kind && inf_task_info_find (self->tasks, builtin)))
+    return g_steal_pointer (&builtin);
+  return g_strconcat ("installed:", program, NULL);
+}
+
+/* Returns how many of @args set @parameter. */
+static guint
+read_parameter (InfJobDraft *self, const InfTaskParameter *parameter, const char **args)
+{
+  gsize length = strlen (parameter->option);
+  const char *rest = args[0] + length, *value;
+  guint n_used = 1;
+
+  if (!g_str_has_prefix (args[0], parameter->option))
+    return 0;
+  if (length == 0)
+    value = *rest == '-' || g_hash_table_contains (self->values, parameter->field) ? NULL : rest;
+  else if (g_str_equal (parameter->type, "boolean"))
+    value = *rest ? NULL : "true";
+  else if (*rest)
+    value = *rest == '=' ? rest + 1 : NULL;
+  else
+    value = args[n_used++];
+  if (!value)
+    return 0;
+  if (!g_str_equal (parameter->type, "file") || parameter == inf_job_draft_get_task (self)->input)
+    {
+      set_value (self, parameter->field, value);
+      return n_used;
+    }
+  /* An argument alone must never cause a file to be sent; only inputs are reviewed. */
+  InfInputFile *input = find_input (self, "name", value);
+  if (!input)
+    return 0;
+  set_value (self, parameter->field, inf_record_get_string (input, "path"));
+  remove_input (self, input);
+  return n_used;
+}
+
+/* Moves the arguments that belong to a parameter of @task to its field. */
+static void
+read_task_arguments (InfJobDraft *self, const InfTaskInfo *task, GVariant *spec)
+{
+  g_autofree const char **args = NULL;
+  GVariantBuilder builder;
+
+  g_variant_builder_init (&builder, G_VARIANT_TYPE ("as"));
+  g_variant_lookup (spec, "args", "^a&s", &args);
+  for (const char **next = args; next && *next;)
+    {
+      guint n_used = 0;
+
+      for (guint i = 0; n_used == 0 && i < task->n_parameters; i++)
+        n_used = read_parameter (self, &task->parameters[i], next);
+      if (n_used == 0)
+        g_variant_builder_add (&builder, "s", *next);
+      next += MAX (n_used, 1);
+    }
+  g_autoptr (GVariant) others = g_variant_ref_sink (g_variant_builder_end (&builder));
+  g_autofree char *text = inf_job_field_format (INF_JOB_FIELD_LIST, others);
+  g_hash_table_remove (self->values, "args");
+  if (*text)
+    set_value (self, "args", text);
+  /* As in infinityd, an input that no argument names is the main input. */
+  else if (task->input && !g_hash_table_contains (self->values, task->input->field)
+           && !(task->generator && g_hash_table_contains (self->values, task->generator->field)))
+    connect_input (self);
+}
+
+/* Replaces the contents with @spec, an untrusted job specification. The tasks must be set. */
+void
+inf_job_draft_load (InfJobDraft *self, GVariant *spec)
+{
+  g_autoptr (GVariantIter) inputs = NULL;
+  g_autofree const char **hosts = NULL;
+  const char *name, *path;
+
+  g_hash_table_remove_all (self->values);
+  remove_all_inputs (self);
+  g_free (self->id);
+  self->id = read_id (self, spec);
+  for (guint i = 0; i < G_N_ELEMENTS (settings); i++)
+    {
+      g_autoptr (GVariant) value = g_variant_lookup_value (spec, settings[i].key, NULL);
+      g_autofree char *text = inf_job_field_format (settings[i].type, value);
+
+      if (*text)
+        set_value (self, settings[i].key, text);
+    }
+  g_variant_lookup (spec, "inputs", "a(ss)", &inputs);
+  while (inputs && g_variant_iter_next (inputs, "(&s&s)", &name, &path))
+    append_input (self, name, path);
+
+  /* Without a number of processes, omitted counts mean 1, as on the command line. */
+  g_variant_lookup (spec, "hosts", "^a&s", &hosts);
+  if (get_number (self, "ranks") == 0 && !(hosts && inf_host_slots_count (hosts) > 0))
+    {
+      gboolean uses_all_slots = FALSE;
+
+      g_variant_lookup (spec, "all-slots", "b", &uses_all_slots);
+      if (!uses_all_slots && get_number (self, "slots") == 0)
+        set_value (self, "slots", "1");
+      if (!g_variant_lookup (spec, "nodes", "u", NULL) && !hosts)
+        set_value (self, "nodes", "1");
+    }
+  const InfTaskInfo *task = inf_job_draft_get_task (self);
+  if (task)
+    {
+      read_task_arguments (self, task, spec);
+      /* Tasks always have separate folders; a program selected later must not inherit that. */
+      g_hash_table_remove (self->values, "separate-folders");
+      if (task->uses_internet && !g_variant_lookup (spec, "internet", "&s", NULL))
+        set_value (self, "internet", "true");
+    }
+  inf_record_set (self, "lacks-stdin",
+                  g_variant_new_boolean (g_variant_lookup (spec, "needs-stdin", "b", NULL)));
+  update (self);
+}
+
+/**
+ * inf_job_draft_get_spec:
+ *
+ * Without "ranks", a value of 0 for "nodes" leaves the choice to #InfPlanner.
+ *
+ * Returns: (transfer none) (nullable): the job specification; %NULL if there is a problem, or while
+ *   inputs are being checked
+ */
+GVariant *
+inf_job_draft_get_spec (InfJobDraft *self)
+{
+  return self->spec;
+}
+
+/* Returns (transfer none) a sentence about the first invalid or missing value, or %NULL. */
+const char *
+inf_job_draft_get_problem (InfJobDraft *self)
+{
+  return self->problem;
+}

@@ -1,0 +1,272 @@
+#include "client-app/submit/inf-job-field.h"
+
+#include "client-app/submit/inf-size-text.h"
+
+#include <glib/gi18n.h>
+#include <string.h>
+
+/* Only syntax is checked here. infinityd validates the job when it plans it. */
+
+#define MINUTE_US (G_GUINT64_CONSTANT (60) * G_USEC_PER_SEC)
+#define SEPARATOR " : "
+
+static const char *const variant_types[] = {
+  [INF_JOB_FIELD_TEXT] = "s",           [INF_JOB_FIELD_LIST] = "as",
+  [INF_JOB_FIELD_NUMBER] = "u",         [INF_JOB_FIELD_MINUTES] = "t",
+  [INF_JOB_FIELD_SIZE] = "t",           [INF_JOB_FIELD_PRICE] = "t",
+  [INF_JOB_FIELD_SWITCH] = "b",         [INF_JOB_FIELD_INTERNET] = "s",
+  [INF_JOB_FIELD_COMMANDS] = "a(usas)",
+};
+
+static gpointer
+fail (char **ret_error, const char *message)
+{
+  *ret_error = g_strdup (message);
+  return NULL;
+}
+
+/* Returns whether @text is the value of a switch that is on. */
+gboolean
+inf_job_field_is_on (const char *text)
+{
+  return *text && !g_str_equal (text, "false");
+}
+
+/* Returns %NULL if a quotation mark is not closed. */
+static char **
+split_arguments (const char *text)
+{
+  g_autoptr (GError) error = NULL;
+  char **arguments;
+
+  if (g_shell_parse_argv (text, NULL, &arguments, &error))
+    return arguments;
+  return error->code == G_SHELL_ERROR_EMPTY_STRING ? g_new0 (char *, 1) : NULL;
+}
+
+/* A lone ":" is quoted. Otherwise the arguments in a job file could add a program, and so send a
+ * file that the user was not asked about. */
+static void
+append_argument (GString *text, const char *argument)
+{
+  gboolean is_plain
+      = *argument && !g_str_equal (argument, ":")
+        && !argument[strspn (argument, G_CSET_A_2_Z G_CSET_a_2_z G_CSET_DIGITS "-_=+./:,@%*")];
+  g_autofree char *quoted = is_plain ? g_strdup (argument) : g_shell_quote (argument);
+
+  g_string_append_printf (text, "%s%s", text->len ? " " : "", quoted);
+}
+
+static void
+append_arguments (GString *text, GVariant *list)
+{
+  g_autofree const char **arguments = g_variant_get_strv (list, NULL);
+
+  for (const char **argument = arguments; *argument; argument++)
+    append_argument (text, *argument);
+}
+
+static GVariant *
+parse_commands (const char *text)
+{
+  g_auto (GVariantBuilder) commands = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(usas)"));
+  const char *start = text, *end = text;
+
+  while (end)
+    {
+      end = strstr (end + 1, SEPARATOR);
+      g_autofree char *command = end ? g_strndup (start, end - start) : g_strdup (start);
+      g_auto (GStrv) argv = split_arguments (command);
+      guint64 ranks;
+
+      if (!argv && end) /* the separator is inside quotation marks */
+        continue;
+      if (!argv || g_strv_length (argv) < 3 || !g_str_equal (argv[0], "-n")
+          || !g_ascii_string_to_unsigned (argv[1], 10, 1, G_MAXINT32, &ranks, NULL))
+        return NULL;
+      g_variant_builder_add (&commands, "(us^as)", (guint32)ranks, argv[2], argv + 3);
+      if (end)
+        start = end = end + strlen (SEPARATOR) - 1;
+    }
+  return g_variant_builder_end (&commands);
+}
+
+static GVariant *
+parse_price (const char *text)
+{
+  g_autofree char *number = g_strstrip (g_strdelimit (g_strdup (text), ",", '.'));
+  char *end;
+  double credits = g_ascii_strtod (number, &end);
+
+  if (number[strspn (number, G_CSET_DIGITS ".")] || *end || credits <= 0 || credits > 1e9)
+    return NULL;
+  return g_variant_new_uint64 (MAX ((guint64)(credits * 1e6 + 0.5), 1));
+}
+
+/**
+ * inf_job_field_parse:
+ * @text: not empty
+ * @ret_error: (out): on failure, a translated sentence
+ *
+ * Returns: (transfer floating) (nullable): the value for the job specification
+ */
+GVariant *
+inf_job_field_parse (InfJobFieldType type, const char *text, char **ret_error)
+{
+  g_auto (GStrv) arguments = NULL;
+  guint64 number = g_ascii_strtoull (text, NULL, 10);
+  GVariant *value;
+
+  if (!g_utf8_validate (text, -1, NULL))
+    return fail (ret_error, _ ("This file name is not allowed in a job. Rename the file."));
+  switch (type)
+    {
+    case INF_JOB_FIELD_LIST:
+      if (!(arguments = split_arguments (text)))
+        return fail (ret_error, _ ("A closing quotation mark is missing."));
+      return g_variant_new ("^as", arguments);
+    case INF_JOB_FIELD_NUMBER:
+      return g_variant_new_uint32 (number);
+    case INF_JOB_FIELD_MINUTES:
+      return g_variant_new_uint64 (number * MINUTE_US);
+    case INF_JOB_FIELD_SIZE:
+      if (!inf_size_text_parse (text, &number))
+        return fail (ret_error, _ ("Enter a size, such as 512 MiB."));
+      return g_variant_new_uint64 (number);
+    case INF_JOB_FIELD_PRICE:
+      if ((value = parse_price (text)))
+        return value;
+      return fail (ret_error, _ ("Enter a price greater than zero, or leave empty for no limit."));
+    case INF_JOB_FIELD_SWITCH:
+      return g_variant_new_boolean (inf_job_field_is_on (text));
+    case INF_JOB_FIELD_INTERNET:
+      if (g_str_equal (text, "true"))
+        return g_variant_new_string ("*");
+      return g_variant_new_string (inf_job_field_is_on (text) ? text : "");
+    case INF_JOB_FIELD_COMMANDS:
+      if ((value = parse_commands (text)))
+        return value;
+      return fail (ret_error,
+                   _ ("Start each entry with -n, the number of processes, and a program."));
+    default:
+      return g_variant_new_string (text);
+    }
+}
+
+static void
+append_commands (GString *text, GVariant *commands)
+{
+  for (gsize i = 0; i < g_variant_n_children (commands); i++)
+    {
+      g_autoptr (GVariant) arguments = NULL;
+      const char *program;
+      guint32 ranks;
+
+      g_variant_get_child (commands, i, "(u&s@as)", &ranks, &program, &arguments);
+      g_string_append_printf (text, "%s-n %u", i > 0 ? SEPARATOR : "", ranks);
+      append_argument (text, program);
+      append_arguments (text, arguments);
+    }
+}
+
+/**
+ * inf_job_field_format:
+ * @value: (nullable): untrusted
+ *
+ * The inverse of inf_job_field_parse(), except that a time is rounded up to whole minutes.
+ *
+ * Returns: (transfer full): "" if @value is missing, zero, or of the wrong type
+ */
+char *
+inf_job_field_format (InfJobFieldType type, GVariant *value)
+{
+  char buffer[G_ASCII_DTOSTR_BUF_SIZE];
+
+  if (!value || !g_variant_is_of_type (value, G_VARIANT_TYPE (variant_types[type])))
+    return g_strdup ("");
+  guint64 number = *variant_types[type] == 't'   ? g_variant_get_uint64 (value)
+                   : *variant_types[type] == 'u' ? g_variant_get_uint32 (value)
+                                                 : 1;
+  if (number == 0)
+    return g_strdup ("");
+  switch (type)
+    {
+    case INF_JOB_FIELD_LIST:
+    case INF_JOB_FIELD_COMMANDS:
+      {
+        GString *text = g_string_new (NULL);
+
+        (type == INF_JOB_FIELD_LIST ? append_arguments : append_commands) (text, value);
+        return g_string_free (text, FALSE);
+      }
+    case INF_JOB_FIELD_NUMBER:
+      return g_strdup_printf ("%" G_GUINT64_FORMAT, number);
+    case INF_JOB_FIELD_MINUTES:
+      return g_strdup_printf ("%" G_GUINT64_FORMAT, (number - 1) / MINUTE_US + 1);
+    case INF_JOB_FIELD_SIZE:
+      return inf_size_text_format (number);
+    case INF_JOB_FIELD_PRICE:
+      g_ascii_formatd (buffer, sizeof buffer, "%.6f", number / 1e6);
+      for (char *last = buffer + strlen (buffer) - 1; *last == '0'; last--)
+        *last = '\0';
+      return g_strndup (buffer, strlen (buffer) - g_str_has_suffix (buffer, "."));
+    case INF_JOB_FIELD_SWITCH:
+      return g_strdup (g_variant_get_boolean (value) ? "true" : "");
+    default:
+      return g_variant_dup_string (value, NULL);
+    }
+}
+
+static char *
+describe_range (const InfTaskParameter *parameter)
+{
+  gboolean is_size = g_str_equal (parameter->type, "size");
+  g_autofree char *least = is_size ? inf_size_text_format (MAX (parameter->minimum, 0))
+                                   : g_strdup_printf ("%" G_GINT64_FORMAT, parameter->minimum);
+  g_autofree char *most = is_size ? inf_size_text_format (MAX (parameter->maximum, 0))
+                                  : g_strdup_printf ("%" G_GINT64_FORMAT, parameter->maximum);
+
+  if (parameter->maximum < G_MAXINT64)
+    return g_strdup_printf (is_size ? _ ("Enter a size from %s to %s.")
+                                    : _ ("Enter a whole number from %s to %s."),
+                            least, most);
+  if (parameter->minimum == G_MININT64 && !is_size)
+    return g_strdup (_ ("Enter a whole number."));
+  return g_strdup_printf (is_size ? _ ("Enter a size of at least %s.")
+                                  : _ ("Enter a whole number of at least %s."),
+                          least);
+}
+
+/**
+ * inf_job_field_parse_parameter:
+ * @text: not empty
+ * @ret_error: (out): on failure, a translated sentence
+ *
+ * Returns: (transfer full) (nullable): the argument for the task
+ */
+char *
+inf_job_field_parse_parameter (const InfTaskParameter *parameter, const char *text,
+                               char **ret_error)
+{
+  gboolean is_valid = TRUE;
+  guint64 size_bytes;
+
+  if (!g_utf8_validate (text, -1, NULL))
+    return fail (ret_error, _ ("This file name is not allowed in a job. Rename the file."));
+  if (g_str_equal (parameter->type, "size"))
+    {
+      if (!inf_size_text_parse (text, &size_bytes))
+        return fail (ret_error, _ ("Enter a size, such as 512 MiB."));
+      is_valid
+          = (gint64)size_bytes >= parameter->minimum && (gint64)size_bytes <= parameter->maximum;
+      if (is_valid)
+        return g_strdup_printf ("%" G_GUINT64_FORMAT, size_bytes);
+    }
+  else if (g_str_equal (parameter->type, "integer"))
+    is_valid
+        = g_ascii_string_to_signed (text, 10, parameter->minimum, parameter->maximum, NULL, NULL);
+  if (is_valid)
+    return g_strdup (text);
+  *ret_error = describe_range (parameter);
+  return NULL;
+}

@@ -1,0 +1,139 @@
+#include "client-app/submit/inf-job-file-open.h"
+
+#include "common/inf-job-paths.h"
+#include "widgets/inf-message-dialog.h"
+
+#include <glib/gi18n.h>
+
+#define MAX_LISTED 200
+
+typedef struct
+{
+  char *path;
+  GVariant *spec;
+  GString *risks; /* one line for each path that needs confirmation */
+} Opening;
+
+static void
+opening_free (gpointer data)
+{
+  Opening *opening = data;
+
+  g_free (opening->path);
+  g_clear_pointer (&opening->spec, g_variant_unref);
+  g_string_free (opening->risks, TRUE);
+  g_free (opening);
+}
+
+static void
+read_and_review (GTask *task, gpointer source, gpointer data, GCancellable *cancellable)
+{
+  Opening *opening = data;
+  GError *error = NULL;
+  guint n_risks = 0;
+
+  opening->spec = inf_job_paths_read_file (opening->path, &error);
+  if (!opening->spec)
+    {
+      g_task_return_error (task, error);
+      return;
+    }
+  g_autoptr (GPtrArray) paths = inf_job_paths_list (opening->path, opening->spec, NULL);
+  for (guint i = 0; i < paths->len; i++)
+    {
+      const InfJobPath *path = paths->pdata[i];
+
+      if (path->risk == INF_JOB_PATH_SAFE || n_risks++ >= MAX_LISTED)
+        continue;
+      g_autofree char *name = g_strdelimit (g_filename_display_name (path->path), "\n\r", ' ');
+      /* Translators: %s is a file or folder */
+      g_string_append_printf (opening->risks,
+                              path->is_destination ? _ ("Writes to %s") : _ ("Sends %s"), name);
+      g_string_append_c (opening->risks, '\n');
+    }
+  if (n_risks > MAX_LISTED)
+    g_string_append_printf (
+        opening->risks, ngettext ("and %u more path", "and %u more paths", n_risks - MAX_LISTED),
+        n_risks - MAX_LISTED);
+  g_task_return_boolean (task, TRUE);
+}
+
+static void
+on_response (GtkWidget *dialog, const char *response, GTask *task)
+{
+  g_signal_handlers_block_by_func (dialog, on_response, task);
+  if (g_str_equal (response, "open"))
+    g_task_return_boolean (task, TRUE);
+  else
+    g_task_return_new_error (task, G_IO_ERROR, G_IO_ERROR_CANCELLED, "not confirmed");
+}
+
+static void
+ask (GTask *task, GtkWindow *window, const char *risks)
+{
+  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
+      window, _ ("Allow Access to These Files?"),
+      _ ("This job file uses paths that may not belong to it. The owners of other nodes can read "
+         "every file that a job sends.")));
+  GtkWidget *label = g_object_new (GTK_TYPE_LABEL, "label", risks, "xalign", 0.0, "wrap", TRUE,
+                                   "wrap-mode", PANGO_WRAP_WORD_CHAR, NULL);
+
+  adw_message_dialog_set_extra_child (
+      dialog, g_object_new (GTK_TYPE_SCROLLED_WINDOW, "child", label, "hscrollbar-policy",
+                            GTK_POLICY_NEVER, "overlay-scrolling", FALSE, "min-content-height", 64,
+                            "propagate-natural-height", TRUE, "max-content-height", 240, NULL));
+  adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "open", _ ("_Allow"), NULL);
+  adw_message_dialog_set_response_appearance (dialog, "open", ADW_RESPONSE_DESTRUCTIVE);
+  adw_message_dialog_set_default_response (dialog, "cancel");
+  adw_message_dialog_set_close_response (dialog, "cancel");
+  g_object_set_data_full (G_OBJECT (dialog), "task", g_object_ref (task), g_object_unref);
+  g_signal_connect (dialog, "response", G_CALLBACK (on_response), task);
+  gtk_window_present (GTK_WINDOW (dialog));
+}
+
+static void
+on_reviewed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GTask) task = user_data;
+  Opening *opening = g_task_get_task_data (task);
+  GtkRoot *root = gtk_widget_get_root (g_task_get_source_object (task));
+  GError *error = NULL;
+
+  if (!g_task_propagate_boolean (G_TASK (result), &error))
+    g_task_return_error (task, error);
+  else if (!root)
+    g_task_return_new_error (task, G_IO_ERROR, G_IO_ERROR_CANCELLED, "the window was closed");
+  else if (opening->risks->len > 0)
+    ask (task, GTK_WINDOW (root), g_strchomp (opening->risks->str));
+  else
+    g_task_return_boolean (task, TRUE);
+}
+
+/**
+ * inf_job_file_open_async:
+ *
+ * Reads an untrusted job file. If it uses paths that may be private, asks the user first.
+ */
+void
+inf_job_file_open_async (GtkWidget *parent, const char *path, GAsyncReadyCallback callback,
+                         gpointer user_data)
+{
+  GTask *task = g_task_new (parent, NULL, callback, user_data);
+  g_autoptr (GTask) review = g_task_new (NULL, NULL, on_reviewed, task);
+  Opening *opening = g_new (Opening, 1);
+
+  *opening = (Opening){ g_strdup (path), NULL, g_string_new (NULL) };
+  g_task_set_task_data (task, opening, opening_free);
+  g_task_set_task_data (review, opening, NULL);
+  g_task_run_in_thread (review, read_and_review);
+}
+
+/* Returns (transfer full) the job specification. Fails with %G_IO_ERROR_CANCELLED if the user did
+ * not confirm. */
+GVariant *
+inf_job_file_open_finish (GAsyncResult *result, GError **error)
+{
+  Opening *opening = g_task_get_task_data (G_TASK (result));
+
+  return g_task_propagate_boolean (G_TASK (result), error) ? g_variant_ref (opening->spec) : NULL;
+}

@@ -1,0 +1,7 @@
+#pragma once
+
+#include <gtk/gtk.h>
+
+void inf_job_file_open_async (GtkWidget *parent, const char *path, GAsyncReadyCallback callback,
+                              gpointer user_data);
+GVariant *inf_job_file_open_finish (GAsyncResult *result, GError **error);

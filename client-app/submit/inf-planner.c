@@ -1,0 +1,363 @@
+#include "client-app/submit/inf-planner.h"
+
+#include <glib/gi18n.h>
+
+#define DEFAULT_NODES 3
+#define EDIT_INTERVAL_MS 200
+#define GRID_INTERVAL_MS 1000
+
+/**
+ * InfPlanner:
+ *
+ * Keeps the plan of a job current in an #InfPlanSummary. One round lists the peers if the grid has
+ * changed, and then plans the job. If the request leaves the number of nodes open, the planner uses
+ * as many as are suitable, up to DEFAULT_NODES.
+ *
+ * Emits "hosts-changed" with the available peers (`aa{sv}`).
+ */
+struct _InfPlanner
+{
+  GObject parent_instance;
+
+  InfClientModel *model;
+  InfPlanSummary *summary;
+  InfDBusNode1 *node; /* the proxy whose signals are connected, or NULL */
+  gboolean is_active;
+
+  GVariant *hosts; /* the peers that have a free slot; NULL if they must be listed again */
+  GVariant *request;
+  GVariant *spec; /* the request with its number of nodes, as shown in the summary */
+
+  guint timeout_id;
+  gint64 started_us;
+  GCancellable *round;  /* NULL between rounds */
+  gboolean is_outdated; /* the grid changed during the round */
+  GVariant *trial;      /* the specification being planned */
+};
+
+G_DEFINE_FINAL_TYPE (InfPlanner, inf_planner, G_TYPE_OBJECT)
+
+static void schedule_round (InfPlanner *self, guint interval_ms);
+static void try_spec (InfPlanner *self, GVariant *spec);
+
+static guint
+get_count (GVariant *dict, const char *key)
+{
+  guint32 count = 0;
+
+  g_variant_lookup (dict, key, "u", &count);
+  return count;
+}
+
+/* References @value, which may be %NULL or floating. */
+static void
+replace (GVariant **variant, GVariant *value)
+{
+  g_autoptr (GVariant) old = *variant;
+
+  *variant = value ? g_variant_ref_sink (value) : NULL;
+}
+
+static GVariant *
+with_nodes (GVariant *spec, guint n_nodes)
+{
+  g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (spec);
+
+  g_variant_dict_insert (&dict, "nodes", "u", n_nodes);
+  return g_variant_dict_end (&dict);
+}
+
+static gboolean
+chooses_nodes (InfPlanner *self)
+{
+  return get_count (self->request, "nodes") == 0 && get_count (self->request, "ranks") == 0;
+}
+
+static GVariant *
+create_first_trial (InfPlanner *self)
+{
+  g_autofree const char **names = NULL;
+  guint n_nodes = self->hosts ? CLAMP (g_variant_n_children (self->hosts), 1, DEFAULT_NODES) : 1;
+
+  if (g_variant_lookup (self->request, "hosts", "^a&s", &names) && names[0])
+    n_nodes = g_strv_length ((char **)names);
+  return chooses_nodes (self) ? with_nodes (self->request, n_nodes) : self->request;
+}
+
+static void
+cancel_round (InfPlanner *self)
+{
+  g_clear_handle_id (&self->timeout_id, g_source_remove);
+  g_cancellable_cancel (self->round);
+  g_clear_object (&self->round);
+  if (self->is_outdated)
+    replace (&self->hosts, NULL);
+  self->is_outdated = FALSE;
+}
+
+static void
+finish_round (InfPlanner *self)
+{
+  gboolean is_outdated = self->is_outdated;
+
+  cancel_round (self);
+  if (is_outdated)
+    schedule_round (self, GRID_INTERVAL_MS);
+}
+
+static void
+fail_round (InfPlanner *self, GError *error)
+{
+  g_dbus_error_strip_remote_error (error);
+  if (self->request)
+    inf_plan_summary_set_message (self->summary, _ ("The job cannot run"), error->message, "");
+  finish_round (self);
+}
+
+static void
+on_planned (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfPlanner *self = user_data;
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GVariant) plan = NULL;
+
+  if (!inf_dbus_jobs1_call_plan_finish (INF_DBUS_JOBS1 (source), &plan, result, &error))
+    {
+      if (!g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
+        fail_round (self, error);
+      return;
+    }
+  g_autoptr (GVariant) cause = g_variant_lookup_value (plan, "cause", G_VARIANT_TYPE_VARDICT);
+  guint n_found = cause ? get_count (cause, "found") : 0;
+
+  if (chooses_nodes (self) && !g_variant_lookup (self->request, "hosts", "as", NULL) && n_found > 0
+      && n_found < get_count (self->trial, "nodes"))
+    {
+      try_spec (self, with_nodes (self->trial, n_found));
+      return;
+    }
+  replace (&self->spec, self->trial);
+  finish_round (self);
+  inf_plan_summary_set_plan (self->summary, plan, self->spec);
+}
+
+static void
+try_spec (InfPlanner *self, GVariant *spec)
+{
+  replace (&self->trial, spec);
+  inf_dbus_jobs1_call_plan (inf_service_get_jobs (inf_client_model_get_service (self->model)),
+                            self->trial, self->round, on_planned, self);
+}
+
+static void
+plan_request (InfPlanner *self)
+{
+  if (self->request && inf_client_model_can_submit (self->model))
+    {
+      try_spec (self, create_first_trial (self));
+      return;
+    }
+  if (self->request)
+    inf_plan_summary_set_message (self->summary, _ ("This node is not connected to the grid"),
+                                  _ ("Connect to run jobs."), _ ("Connect"));
+  finish_round (self);
+}
+
+static void
+set_peers (InfPlanner *self, GVariant *peers)
+{
+  g_auto (GVariantBuilder) hosts = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("aa{sv}"));
+  gboolean is_connected = inf_client_model_can_submit (self->model);
+  guint n_hosts = 0, n_slots = 0;
+
+  for (gsize i = 0; is_connected && i < g_variant_n_children (peers); i++)
+    {
+      g_autoptr (GVariant) peer = g_variant_get_child_value (peers, i);
+      gboolean is_hosting = FALSE;
+      const char *state = "";
+
+      g_variant_lookup (peer, "hosting", "b", &is_hosting);
+      g_variant_lookup (peer, "state", "&s", &state);
+      if (!is_hosting || get_count (peer, "slots-free") == 0
+          || !(g_str_equal (state, "alive") || g_str_equal (state, "self")))
+        continue;
+      g_variant_builder_add_value (&hosts, peer);
+      n_hosts++;
+      n_slots += get_count (peer, "slots-free");
+    }
+  replace (&self->hosts, g_variant_builder_end (&hosts));
+  inf_record_set (self->summary, "available",
+                  n_hosts == 0
+                      ? g_variant_new_string (_ ("None available"))
+                      /* Translators: number of nodes, number of their free processor cores */
+                      : g_variant_new_printf (
+                          ngettext ("%u available · %u core", "%u available · %u cores", n_slots),
+                          n_hosts, n_slots));
+  g_signal_emit_by_name (self, "hosts-changed", self->hosts);
+}
+
+static void
+on_peers_listed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfPlanner *self = user_data;
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GVariant) peers = NULL;
+
+  if (inf_dbus_node1_call_list_peers_finish (INF_DBUS_NODE1 (source), &peers, result, &error))
+    {
+      set_peers (self, peers);
+      plan_request (self);
+    }
+  else if (!g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
+    fail_round (self, error);
+}
+
+static gboolean
+start_round (gpointer user_data)
+{
+  InfPlanner *self = user_data;
+
+  self->timeout_id = 0;
+  self->started_us = g_get_monotonic_time ();
+  self->round = g_cancellable_new ();
+  if (self->hosts)
+    plan_request (self);
+  else
+    inf_dbus_node1_call_list_peers (self->node, self->round, on_peers_listed, self);
+  return G_SOURCE_REMOVE;
+}
+
+/* Starts a round as soon as the last one is @interval_ms old. */
+static void
+schedule_round (InfPlanner *self, guint interval_ms)
+{
+  gint64 wait_ms = interval_ms - (g_get_monotonic_time () - self->started_us) / 1000;
+
+  if (self->node && !self->timeout_id)
+    self->timeout_id = g_timeout_add (MAX (wait_ms, 0), start_round, self);
+}
+
+static void
+on_grid_changed (InfPlanner *self)
+{
+  if (self->round)
+    {
+      self->is_outdated = TRUE;
+      return;
+    }
+  replace (&self->hosts, NULL);
+  schedule_round (self, GRID_INTERVAL_MS);
+}
+
+/* Most updates are only about round-trip times and the load. */
+static void
+on_peer_changed (InfPlanner *self, const char *id, GVariant *changes)
+{
+  static const char *const keys[]
+      = { "name", "state", "hosting", "slots-free", "price", "memory-bytes", "offers", NULL };
+  GVariantIter iter;
+  const char *key;
+
+  g_variant_iter_init (&iter, changes);
+  while (g_variant_iter_next (&iter, "{&sv}", &key, NULL))
+    if (g_strv_contains (keys, key))
+      on_grid_changed (self);
+}
+
+/* Follows the grid only while the planner is active and infinityd is running. */
+static void
+follow_node (InfPlanner *self)
+{
+  InfService *service = inf_client_model_get_service (self->model);
+  InfDBusNode1 *node = self->is_active && inf_client_model_is_up (self->model)
+                           ? inf_service_get_node (service)
+                           : NULL;
+
+  if (node == self->node)
+    {
+      on_grid_changed (self);
+      return;
+    }
+  if (self->node)
+    {
+      g_signal_handlers_disconnect_by_data (self->node, self);
+      inf_service_release_peers (service);
+    }
+  cancel_round (self);
+  replace (&self->hosts, NULL);
+  g_set_object (&self->node, node);
+  if (!node)
+    return;
+  inf_service_hold_peers (service);
+  g_signal_connect_swapped (node, "peer-joined", G_CALLBACK (on_grid_changed), self);
+  g_signal_connect_swapped (node, "peer-gone", G_CALLBACK (on_grid_changed), self);
+  g_signal_connect_swapped (node, "peer-changed", G_CALLBACK (on_peer_changed), self);
+  schedule_round (self, 0);
+}
+
+static void
+inf_planner_finalize (GObject *object)
+{
+  InfPlanner *self = INF_PLANNER (object);
+
+  inf_planner_set_active (self, FALSE);
+  g_signal_handlers_disconnect_by_data (self->model, self);
+  replace (&self->request, NULL);
+  replace (&self->spec, NULL);
+  replace (&self->trial, NULL);
+  g_object_unref (self->summary);
+  g_object_unref (self->model);
+  G_OBJECT_CLASS (inf_planner_parent_class)->finalize (object);
+}
+
+static void
+inf_planner_class_init (InfPlannerClass *klass)
+{
+  G_OBJECT_CLASS (klass)->finalize = inf_planner_finalize;
+  g_signal_new ("hosts-changed", INF_TYPE_PLANNER, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 1, G_TYPE_VARIANT);
+}
+
+static void
+inf_planner_init (InfPlanner *self)
+{
+}
+
+InfPlanner *
+inf_planner_new (InfClientModel *model, InfPlanSummary *summary)
+{
+  InfPlanner *self = g_object_new (INF_TYPE_PLANNER, NULL);
+
+  self->model = g_object_ref (model);
+  self->summary = g_object_ref (summary);
+  g_signal_connect_swapped (model, "changed", G_CALLBACK (follow_node), self);
+  return self;
+}
+
+/* An inactive planner makes no calls and has no timer. */
+void
+inf_planner_set_active (InfPlanner *self, gboolean is_active)
+{
+  if (self->is_active == is_active)
+    return;
+  self->is_active = is_active;
+  follow_node (self);
+}
+
+/* @request is from inf_job_draft_get_spec(), or %NULL. The job cannot run until it is planned. */
+void
+inf_planner_set_request (InfPlanner *self, GVariant *request)
+{
+  cancel_round (self);
+  replace (&self->request, request);
+  replace (&self->spec, request ? create_first_trial (self) : NULL);
+  inf_record_set (self->summary, "can-run", g_variant_new_boolean (FALSE));
+  schedule_round (self, request ? EDIT_INTERVAL_MS : 0);
+}
+
+/* Returns (transfer none) the specification to submit or save, or %NULL without a request. */
+GVariant *
+inf_planner_get_spec (InfPlanner *self)
+{
+  return self->spec;
+}

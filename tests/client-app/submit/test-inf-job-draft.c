@@ -1,0 +1,284 @@
+#include "client-app/submit/inf-job-draft.h"
+
+#include "common/inf-job-file.h"
+#include "common/inf-tree.h"
+
+static const char tasks_text[]
+    = "[{'name': <'taskadd'>, 'parameters': <["
+      " {'name': <'input'>, 'type': <'file'>, 'option': <'--input'>},"
+      " {'name': <'generate'>, 'type': <'integer'>, 'minimum': <@x 1>, 'default': <'1000'>,"
+      "  'option': <'--generate'>, 'excludes': <'input'>},"
+      " {'name': <'block'>, 'type': <'size'>, 'minimum': <@x 1024>, 'option': <'--block'>},"
+      " {'name': <'fast'>, 'type': <'boolean'>, 'default': <'false'>, 'option': <'--fast'>},"
+      " {'name': <'resume'>, 'type': <'file'>, 'option': <'--resume'>}]>},"
+      " {'name': <'greet'>, 'internet': <true>, 'parameters': <["
+      " {'name': <'word'>, 'title': <'Word'>, 'type': <'text'>, 'required': <true>}]>}]";
+
+typedef struct
+{
+  InfJobDraft *draft;
+  char *dir;
+} Fixture;
+
+static void
+set_up (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (GVariant) reply = g_variant_ref_sink (g_variant_new_parsed (tasks_text));
+  g_autoptr (GPtrArray) tasks = inf_task_info_parse_list (reply);
+
+  fixture->dir = g_dir_make_tmp ("inf-draft-XXXXXX", NULL);
+  fixture->draft = g_object_new (INF_TYPE_JOB_DRAFT, NULL);
+  inf_job_draft_set_tasks (fixture->draft, tasks);
+}
+
+static void
+tear_down (Fixture *fixture, gconstpointer data)
+{
+  g_autoptr (GPtrArray) inputs = g_ptr_array_new ();
+  GListModel *list = inf_job_draft_get_inputs (fixture->draft);
+
+  /* The worker threads hold the inputs until their results arrive. */
+  g_ptr_array_set_size (inputs, g_list_model_get_n_items (list));
+  for (guint i = 0; i < inputs->len; i++)
+    {
+      inputs->pdata[i] = g_list_model_get_item (list, i);
+      g_object_add_weak_pointer (inputs->pdata[i], &inputs->pdata[i]);
+      g_object_unref (inputs->pdata[i]);
+    }
+  g_object_unref (fixture->draft);
+  for (guint i = 0; i < inputs->len; i++)
+    while (inputs->pdata[i])
+      g_main_context_iteration (NULL, FALSE);
+  g_assert_true (inf_tree_remove (fixture->dir, NULL));
+  g_free (fixture->dir);
+}
+
+static char *
+make_file (Fixture *fixture, const char *name, const char *content, gssize length)
+{
+  char *path = g_build_filename (fixture->dir, name, NULL);
+
+  g_assert_true (g_file_set_contents (path, content, length, NULL));
+  return path;
+}
+
+static GVariant *
+wait_for_spec (Fixture *fixture)
+{
+  while (!inf_job_draft_get_spec (fixture->draft) && !inf_job_draft_get_problem (fixture->draft))
+    g_main_context_iteration (NULL, TRUE);
+  return inf_job_draft_get_spec (fixture->draft);
+}
+
+static void
+assert_key (Fixture *fixture, const char *key, const char *expected)
+{
+  g_assert_nonnull (wait_for_spec (fixture));
+  g_autoptr (GVariant) value = g_variant_lookup_value (wait_for_spec (fixture), key, NULL);
+  g_autofree char *text = value ? g_variant_print (value, FALSE) : NULL;
+
+  g_assert_cmpstr (text, ==, expected);
+}
+
+/* Replaces "DIR" in @text. */
+static GVariant *
+load (Fixture *fixture, const char *text)
+{
+  g_autoptr (GString) full = g_string_new (text);
+
+  g_string_replace (full, "DIR", fixture->dir, 0);
+  GVariant *spec = g_variant_parse (G_VARIANT_TYPE_VARDICT, full->str, NULL, NULL, NULL);
+  inf_job_draft_load (fixture->draft, spec);
+  return spec;
+}
+
+static void
+test_parameters_become_arguments (Fixture *fixture, gconstpointer data)
+{
+  assert_key (fixture, "args", "['--generate', '1000']");
+  inf_job_draft_set (fixture->draft, "parameter:block", "1,5 MiB");
+  inf_job_draft_set (fixture->draft, "parameter:fast", "true");
+  assert_key (fixture, "args", "['--generate', '1000', '--block', '1572864', '--fast']");
+}
+
+static void
+test_file_replaces_generated_input (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *first = make_file (fixture, "a", "1", -1);
+  g_autofree char *second = make_file (fixture, "b", "2", -1);
+  g_autofree char *inputs = g_strdup_printf ("[('b', '%s')]", second);
+
+  inf_job_draft_add_input (fixture->draft, first);
+  assert_key (fixture, "args", "['--input', 'a']");
+  inf_job_draft_add_input (fixture->draft, second);
+  assert_key (fixture, "args", "['--input', 'b']");
+  assert_key (fixture, "inputs", inputs);
+  inf_job_draft_clear_inputs (fixture->draft);
+  assert_key (fixture, "args", "['--generate', '1000']");
+}
+
+static void
+test_lines_are_counted (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *lines = g_strnfill (600000, '\n');
+  const struct
+  {
+    const char *content;
+    gssize length;
+    gint64 n_lines;
+  } cases[]
+      = { { "1\n2\n", -1, 2 }, { "1\n2\n3", -1, 3 }, { lines, -1, 600000 }, { "\n\0", 2, -1 } };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *path = make_file (fixture, "a", cases[i].content, cases[i].length);
+      g_autoptr (InfInputFile) input = inf_input_file_new ("a", path);
+
+      while (g_atomic_int_get (&G_OBJECT (input)->ref_count) > 1)
+        g_main_context_iteration (NULL, FALSE);
+      g_assert_cmpint (inf_record_get_integer (input, "lines"), ==, cases[i].n_lines);
+    }
+}
+
+static void
+test_unusable_inputs_are_refused (Fixture *fixture, gconstpointer data)
+{
+  static const char *const cases[][2] = { { "/nonexistent/a", "does not exist" },
+                                          { "/dev/zero", "not a regular file" },
+                                          { "/", "entire home folder" } };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      inf_job_draft_add_input (fixture->draft, cases[i][0]);
+      g_assert_null (wait_for_spec (fixture));
+      g_assert_nonnull (strstr (inf_job_draft_get_problem (fixture->draft), cases[i][1]));
+    }
+}
+
+static void
+test_invalid_values_are_reported (Fixture *fixture, gconstpointer data)
+{
+  static const char *const cases[][2] = { { "parameter:generate", "0" },
+                                          { "parameter:generate", "1.5" },
+                                          { "parameter:block", "12" },
+                                          { "parameter:resume", "/\xff" },
+                                          { "args", "'open" },
+                                          { "commands", "worker" },
+                                          { "memory-bytes", "much" },
+                                          { "max-price-ucredits", "0" },
+                                          { "max-price-ucredits", "inf" },
+                                          { "max-price-ucredits", "1 credit" } };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      inf_job_draft_set (fixture->draft, cases[i][0], cases[i][1]);
+      g_assert_null (inf_job_draft_get_spec (fixture->draft));
+      g_assert_nonnull (inf_job_draft_get_error (fixture->draft, cases[i][0]));
+      inf_job_draft_set (fixture->draft, cases[i][0], "");
+      g_assert_nonnull (inf_job_draft_get_spec (fixture->draft));
+    }
+}
+
+static void
+test_missing_value_is_not_marked (Fixture *fixture, gconstpointer data)
+{
+  inf_job_draft_select (fixture->draft, "builtin:greet");
+  g_assert_cmpstr (inf_job_draft_get_problem (fixture->draft), ==, "“Word” is required.");
+  g_assert_null (inf_job_draft_get_error (fixture->draft, "parameter:word"));
+  inf_job_draft_set (fixture->draft, "parameter:word", "hello");
+  assert_key (fixture, "args", "['hello']");
+  assert_key (fixture, "internet", "'*'");
+}
+
+static void
+test_price_is_per_second (Fixture *fixture, gconstpointer data)
+{
+  inf_job_draft_set (fixture->draft, "max-price-ucredits", "2,5");
+  assert_key (fixture, "max-price-ucredits", "2500000");
+}
+
+static void
+test_unnamed_input_goes_to_task (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *path = make_file (fixture, "n", "1", -1);
+  g_autoptr (GVariant) spec
+      = load (fixture, "{'program': <'taskadd'>, 'inputs': <[('n', 'DIR/n')]>}");
+
+  assert_key (fixture, "args", "['--input', 'n']");
+  assert_key (fixture, "nodes", "1");
+  assert_key (fixture, "slots", "1");
+}
+
+/* The user is asked only about a job file's inputs and programs. */
+static void
+test_arguments_send_no_files (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *path = make_file (fixture, "key", "secret", -1);
+  g_autoptr (GVariant) task = load (
+      fixture, "{'program': <'taskadd'>, 'args': <['--input', 'DIR/key', '--resume=DIR/key']>}");
+
+  assert_key (fixture, "inputs", "[]");
+  g_autoptr (GVariant) own
+      = load (fixture, "{'program': <'/a'>, 'ranks': <@u 1>,"
+                       " 'commands': <[(@u 1, '/b', [':', '-n', '1', '/key', 'x : -n 1 /key'])]>}");
+  assert_key (fixture, "commands", "[(1, '/b', [':', '-n', '1', '/key', 'x : -n 1 /key'])]");
+}
+
+static void
+test_specification_round_trip (Fixture *fixture, gconstpointer data)
+{
+  static const char *const specs[]
+      = { "{'kind': <'builtin'>, 'program': <'taskadd'>, 'args': <['--input', 'n', '--block',"
+          " '4096', '--fast', '--resume', 'm', '--unknown', 'a word']>,"
+          " 'inputs': <[('n', 'DIR/n'), ('m', 'DIR/m')]>, 'outputs': <['*.txt']>, 'name': <'mine'>,"
+          " 'to': <'/a/out'>, 'nodes': <@u 3>, 'slots': <@u 2>, 'memory-bytes': <@t 1000>,"
+          " 'time-limit-us': <@t 60000000>, 'max-price-ucredits': <@t 777>, 'retries': <@u 1>,"
+          " 'internet': <'example.org'>, 'wait-for-hosts': <true>}",
+          "{'kind': <'own'>, 'program': <'/a/solver'>, 'args': <['it\\'s', '', '$HOME', 'a\"b']>,"
+          " 'env': <['A=b c', 'D=']>, 'inputs': <[('.', 'DIR')]>, 'ranks': <@u 1>,"
+          " 'commands': <[(@u 7, '/my worker', [':', 'a b']), (1, '/io', [])]>,"
+          " 'hosts': <['elm', 'ash']>, 'exclude': <['yew']>, 'checkpoint-files': <['restart.*']>,"
+          " 'put': <['user/a=b']>, 'separate-folders': <true>, 'nodes': <@u 0>,"
+          " 'max-price-ucredits': <@t 10000000>}",
+          "{'kind': <'installed'>, 'program': <'lammps'>, 'nodes': <@u 0>, 'all-slots': <true>}" };
+  g_autofree char *n = make_file (fixture, "n", "1", -1), *m = make_file (fixture, "m", "1", -1);
+
+  for (guint i = 0; i < G_N_ELEMENTS (specs); i++)
+    {
+      g_autoptr (GVariant) spec = load (fixture, specs[i]);
+      g_autofree char *text = inf_job_file_format (wait_for_spec (fixture), "/");
+      g_autoptr (GVariant) saved = inf_job_file_parse (text, strlen (text), "/", NULL);
+      const char *key;
+      GVariant *value;
+      GVariantIter iter;
+
+      inf_job_draft_load (fixture->draft, saved);
+      g_variant_iter_init (&iter, spec);
+      while (g_variant_iter_loop (&iter, "{&sv}", &key, &value))
+        {
+          g_autofree char *expected = g_variant_print (value, FALSE);
+
+          assert_key (fixture, key, expected);
+        }
+    }
+}
+
+#define ADD(path, function)                                                                        \
+  g_test_add ("/job-draft/" path, Fixture, NULL, set_up, function, tear_down)
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  ADD ("parameters-become-arguments", test_parameters_become_arguments);
+  ADD ("file-replaces-generated-input", test_file_replaces_generated_input);
+  ADD ("lines-are-counted", test_lines_are_counted);
+  ADD ("unusable-inputs-are-refused", test_unusable_inputs_are_refused);
+  ADD ("invalid-values-are-reported", test_invalid_values_are_reported);
+  ADD ("missing-value-is-not-marked", test_missing_value_is_not_marked);
+  ADD ("price-is-per-second", test_price_is_per_second);
+  ADD ("unnamed-input-goes-to-task", test_unnamed_input_goes_to_task);
+  ADD ("arguments-send-no-files", test_arguments_send_no_files);
+  ADD ("specification-round-trip", test_specification_round_trip);
+  return g_test_run ();
+}

@@ -1,0 +1,104 @@
+#include "client-app/submit/inf-plan-summary.h"
+
+static InfPlanSummary *
+summarize (const char *plan_text, gboolean waits)
+{
+  InfPlanSummary *summary = g_object_new (INF_TYPE_PLAN_SUMMARY, NULL);
+  g_autoptr (GVariant) plan = g_variant_parse (G_VARIANT_TYPE_VARDICT, plan_text, NULL, NULL, NULL);
+  g_autoptr (GVariant) spec
+      = g_variant_ref_sink (g_variant_new_parsed ("{'wait-for-hosts': <%b>}", waits));
+
+  inf_plan_summary_set_plan (summary, plan, spec);
+  return summary;
+}
+
+#define assert_text(summary, name, pattern)                                                        \
+  if (!g_pattern_match_simple (pattern, inf_record_get_string (summary, name)))                    \
+  g_assert_cmpstr (inf_record_get_string (summary, name), ==, pattern)
+
+static void
+test_hosts_and_cost (void)
+{
+  g_autoptr (InfPlanSummary) summary
+      = summarize ("{'possible': <true>, 'worst-case': <@t 180000000>, 'hosts': <["
+                   " ('elm', @u 2, @t 1000000), ('ash', 2, 1000000), ('fir', 1, 1000000)]>}",
+                   FALSE);
+
+  g_assert_true (inf_record_get_boolean (summary, "can-run"));
+  assert_text (summary, "title", "Runs on elm, ash and fir");
+  assert_text (summary, "detail", "3 credits per second · at most 180* · 5 slots");
+  assert_text (summary, "warning", "");
+}
+
+static void
+test_many_hosts_are_counted (void)
+{
+  g_autoptr (InfPlanSummary) summary
+      = summarize ("{'possible': <true>, 'hosts': <[('a', @u 1, @t 0), ('b', 1, 0), ('c', 1, 0),"
+                   " ('d', 1, 0), ('e', 1, 0), ('f', 1, 0)]>}",
+                   FALSE);
+
+  assert_text (summary, "title", "Runs on a, b, c, d and 2 more");
+  assert_text (summary, "detail", "Free · 6 slots");
+}
+
+static void
+test_warnings (void)
+{
+  g_autoptr (InfPlanSummary) summary
+      = summarize ("{'possible': <true>, 'hosts': <[('ash', @u 1, @t 500)]>,"
+                   " 'funded-us': <@x 600000000>, 'separate-folders': <true>}",
+                   FALSE);
+
+  assert_text (summary, "warning", "*run out after 10 minutes*separate folders*");
+}
+
+static void
+test_advice_becomes_a_button (void)
+{
+  static const char *const cases[][4] = {
+    { "'nodes'>, 'value': <@t 2", "Use 2 Nodes", "nodes", "2" },
+    { "'slots'>, 'value': <@t 1", "Use 1 Slot", "slots", "1" },
+    { "'max-price'>, 'value': <@t 1500000", "Allow 1.5* per second", "max-price-ucredits", "1.5" },
+    { "'memory'>, 'value': <@t 536870912", "Request 512*", "memory-bytes", "512 MiB" },
+    { "'magic'>, 'value': <@t 3", "Queue Job", "wait-for-hosts", "true" },
+  };
+
+  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
+    {
+      g_autofree char *plan
+          = g_strdup_printf ("{'possible': <false>, 'cause': <{'code': <'too-few-hosts'>,"
+                             " 'found': <@u 1>, 'requested': <@u 4>, 'try': <%s>}>}",
+                             cases[i][0]);
+      g_autoptr (InfPlanSummary) summary = summarize (plan, FALSE);
+
+      g_assert_false (inf_record_get_boolean (summary, "can-run"));
+      assert_text (summary, "detail", "1 of 4 requested nodes are available.");
+      assert_text (summary, "button", cases[i][1]);
+      assert_text (summary, "button-field", cases[i][2]);
+      assert_text (summary, "button-value", cases[i][3]);
+    }
+}
+
+static void
+test_waiting_job_can_be_submitted (void)
+{
+  g_autoptr (InfPlanSummary) summary = summarize (
+      "{'possible': <false>, 'reason': <'no host'>, 'cause': <{'code': <'unknown'>}>}", TRUE);
+
+  g_assert_true (inf_record_get_boolean (summary, "can-run"));
+  assert_text (summary, "detail", "no host");
+  assert_text (summary, "button", "");
+}
+
+int
+main (int argc, char **argv)
+{
+  g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/plan-summary/hosts-and-cost", test_hosts_and_cost);
+  g_test_add_func ("/plan-summary/many-hosts-are-counted", test_many_hosts_are_counted);
+  g_test_add_func ("/plan-summary/warnings", test_warnings);
+  g_test_add_func ("/plan-summary/advice-becomes-a-button", test_advice_becomes_a_button);
+  g_test_add_func ("/plan-summary/waiting-job-can-be-submitted", test_waiting_job_can_be_submitted);
+  return g_test_run ();
+}
