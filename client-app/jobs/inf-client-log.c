@@ -3,15 +3,14 @@
 #include "common/inf-report-filter.h"
 #include "widgets/log/inf-log-lines.h"
 
-/* What Jobs1.ReadLog gives at most. */
+/* The maximum size of a reply to Jobs1.ReadLog. */
 #define READ_SIZE_BYTES 65536
 
 /**
  * InfClientLog:
  *
- * Reads the log of one job from infinityd into a view, without what the program reported to it, and
- * what is added to it, as long as it is there. It is one run of infinityd that it follows; for the
- * next one a new reader begins anew.
+ * Follows a job's log and appends it to a view, without the program's progress reports. Create a
+ * new reader after infinityd restarts.
  */
 struct _InfClientLog
 {
@@ -19,14 +18,14 @@ struct _InfClientLog
   GCancellable *cancellable;
   char *job;
   InfLogView *view;    /* not owned */
-  guint64 read_bytes;  /* how far the view has it */
-  guint64 known_bytes; /* how long it is, as far as was told */
+  guint64 read_bytes;  /* the offset of the next read */
+  guint64 known_bytes; /* the last reported size */
   gboolean is_reading;
   InfReportFilter filter;
   GByteArray *text;
 };
 
-static void read_on (InfClientLog *self);
+static void read_more (InfClientLog *self);
 
 static void
 on_read (GObject *source, GAsyncResult *result, gpointer user_data)
@@ -54,15 +53,15 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
   if (self->text->len)
     inf_log_view_append (self->view, self->text->data, self->text->len);
   self->read_bytes += size_bytes;
-  /* a piece that is full may have another behind it */
+  /* More data may follow a full reply. */
   if (size_bytes > 0 && (size_bytes == READ_SIZE_BYTES || self->read_bytes < self->known_bytes))
-    read_on (self);
+    read_more (self);
   else
     inf_log_view_set_loading (self->view, FALSE);
 }
 
 static void
-read_on (InfClientLog *self)
+read_more (InfClientLog *self)
 {
   if (self->is_reading)
     return;
@@ -72,7 +71,7 @@ read_on (InfClientLog *self)
 }
 
 static void
-on_grew (InfDBusJobs1 *jobs, const char *id, guint64 size_bytes, gpointer user_data)
+on_log_appended (InfDBusJobs1 *jobs, const char *id, guint64 size_bytes, gpointer user_data)
 {
   InfClientLog *self = user_data;
 
@@ -80,18 +79,14 @@ on_grew (InfDBusJobs1 *jobs, const char *id, guint64 size_bytes, gpointer user_d
     return;
   self->known_bytes = size_bytes;
   if (size_bytes > self->read_bytes)
-    read_on (self);
+    read_more (self);
 }
 
 /**
  * inf_client_log_new:
- * @service: a connection that is up
- * @job: the whole id of a job
- * @size_bytes: how long its log is, as far as is known; of a longer one than a view keeps, the
- *   beginning is not read
- * @view: what the log is put into, after it is emptied; it lives longer
- *
- * Returns: (transfer full): the reader; freed, it stops
+ * @job: a full job ID
+ * @size_bytes: the log's current size; the start of a log that exceeds the view's limit is skipped
+ * @view: is cleared first, and must outlive the reader
  */
 InfClientLog *
 inf_client_log_new (InfService *service, const char *job, guint64 size_bytes, InfLogView *view)
@@ -109,8 +104,8 @@ inf_client_log_new (InfService *service, const char *job, guint64 size_bytes, In
   inf_log_view_set_error (view, NULL);
   inf_log_view_set_skipped (view, self->read_bytes);
   inf_log_view_set_loading (view, TRUE);
-  g_signal_connect (self->jobs, "log-appended", G_CALLBACK (on_grew), self);
-  read_on (self);
+  g_signal_connect (self->jobs, "log-appended", G_CALLBACK (on_log_appended), self);
+  read_more (self);
   return self;
 }
 

@@ -343,7 +343,7 @@ static void
 inf_job_page_init (InfJobPage *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
-  inf_log_view_set_empty (self->log, _ ("No Output Yet"), NULL);
+  inf_log_view_set_empty (self->log, _ ("No Output"), NULL);
   gtk_no_selection_set_model (self->files, inf_job_result_get_files (self->result));
   gtk_slice_list_model_set_size (self->nodes, MAX_CARDS);
   gtk_flow_box_bind_model (self->cards, G_LIST_MODEL (self->nodes), inf_node_card_new, NULL, NULL);

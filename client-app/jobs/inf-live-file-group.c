@@ -9,25 +9,25 @@
 /**
  * InfLiveFileGroup:
  *
- * What lies in /job on the hosts of a job that runs, each file with a button that saves it. The
- * hosts are asked when somebody wants to see it.
+ * The files in /job on the hosts of a running job, each with a button that saves it. They are
+ * listed on request.
  */
 struct _InfLiveFileGroup
 {
   AdwPreferencesGroup parent_instance;
   InfClientModel *model;
   char *id;              /* NULL while no job runs */
-  GCancellable *listing; /* NULL before the hosts were asked */
-  GVariant *files;       /* `a(sts)`; NULL before they have answered */
+  GCancellable *listing; /* NULL until the files are requested */
+  GVariant *files;       /* `a(sts)`; NULL until the hosts have replied */
   GPtrArray *rows;
   GtkWidget *filter;
   GtkFileChooserNative *chooser;
-  GVariant *chosen; /* whose place is being chosen: (host, name) */
+  GVariant *chosen; /* the file that the chooser is open for: (host, name) */
 };
 
 G_DEFINE_FINAL_TYPE (InfLiveFileGroup, inf_live_file_group, ADW_TYPE_PREFERENCES_GROUP)
 
-/* A file on its way here, in a thread. */
+/* A download, which runs in a thread. */
 typedef struct
 {
   InfDBusJobs1 *jobs;
@@ -35,30 +35,30 @@ typedef struct
   char *host;
   char *name;
   GFile *target;
-} Saving;
+} FileCopy;
 
 static void
-saving_free (gpointer data)
+file_copy_free (gpointer data)
 {
-  Saving *saving = data;
+  FileCopy *copy = data;
 
-  g_object_unref (saving->jobs);
-  g_object_unref (saving->target);
-  g_free (saving->id);
-  g_free (saving->host);
-  g_free (saving->name);
-  g_free (saving);
+  g_object_unref (copy->jobs);
+  g_object_unref (copy->target);
+  g_free (copy->id);
+  g_free (copy->host);
+  g_free (copy->name);
+  g_free (copy);
 }
 
 static gboolean
-copy_parts (const Saving *saving, GOutputStream *stream, GCancellable *cancellable, GError **error)
+copy_parts (const FileCopy *copy, GOutputStream *stream, GCancellable *cancellable, GError **error)
 {
   for (guint64 offset = 0;;)
     {
       g_autoptr (GVariant) part = NULL;
 
-      if (!inf_dbus_jobs1_call_read_file_sync (saving->jobs, saving->id, saving->host, saving->name,
-                                               offset, &part, cancellable, error))
+      if (!inf_dbus_jobs1_call_read_file_sync (copy->jobs, copy->id, copy->host, copy->name, offset,
+                                               &part, cancellable, error))
         return FALSE;
       if (g_variant_get_size (part) == 0)
         return g_output_stream_close (stream, cancellable, error);
@@ -72,21 +72,21 @@ copy_parts (const Saving *saving, GOutputStream *stream, GCancellable *cancellab
 static void
 save_in_thread (GTask *task, gpointer source, gpointer task_data, GCancellable *cancellable)
 {
-  const Saving *saving = task_data;
-  gboolean was_there = g_file_query_exists (saving->target, NULL);
+  const FileCopy *copy = task_data;
+  gboolean existed = g_file_query_exists (copy->target, NULL);
   GError *error = NULL;
   g_autoptr (GFileOutputStream) stream
-      = g_file_replace (saving->target, NULL, FALSE, G_FILE_CREATE_NONE, cancellable, &error);
+      = g_file_replace (copy->target, NULL, FALSE, G_FILE_CREATE_NONE, cancellable, &error);
 
-  if (stream && !copy_parts (saving, G_OUTPUT_STREAM (stream), cancellable, &error))
+  if (stream && !copy_parts (copy, G_OUTPUT_STREAM (stream), cancellable, &error))
     {
-      /* closed like this, half a file does not take the place of a whole one */
-      g_autoptr (GCancellable) given_up = g_cancellable_new ();
+      /* A cancelled close keeps the original file. */
+      g_autoptr (GCancellable) cancelled = g_cancellable_new ();
 
-      g_cancellable_cancel (given_up);
-      g_output_stream_close (G_OUTPUT_STREAM (stream), given_up, NULL);
-      if (!was_there)
-        g_file_delete (saving->target, NULL, NULL);
+      g_cancellable_cancel (cancelled);
+      g_output_stream_close (G_OUTPUT_STREAM (stream), cancelled, NULL);
+      if (!existed)
+        g_file_delete (copy->target, NULL, NULL);
     }
   if (error)
     g_task_return_error (task, error);
@@ -114,23 +114,17 @@ get_jobs (InfLiveFileGroup *self)
   return inf_service_get_jobs (inf_client_model_get_service (self->model));
 }
 
-/**
- * inf_live_file_group_save:
- * @self: the files of a job
- * @host: one of its hosts
- * @name: a file in /job there
- * @target: gets a copy; the model tells how that went
- */
+/* Copies the file @name in /job on @host to @target, and shows the outcome in a toast. */
 void
 inf_live_file_group_save (InfLiveFileGroup *self, const char *host, const char *name, GFile *target)
 {
   if (!get_jobs (self))
     return;
-  Saving saving = { g_object_ref (get_jobs (self)), g_strdup (self->id), g_strdup (host),
+  FileCopy copy = { g_object_ref (get_jobs (self)), g_strdup (self->id), g_strdup (host),
                     g_strdup (name), g_object_ref (target) };
   g_autoptr (GTask) task = g_task_new (NULL, inf_client_model_get_cancellable (self->model),
                                        on_saved, g_object_ref (self->model));
-  g_task_set_task_data (task, g_memdup2 (&saving, sizeof saving), saving_free);
+  g_task_set_task_data (task, g_memdup2 (&copy, sizeof copy), file_copy_free);
   g_task_run_in_thread (task, save_in_thread);
 }
 
@@ -144,7 +138,7 @@ close_chooser (InfLiveFileGroup *self)
 }
 
 static void
-on_place_chosen (InfLiveFileGroup *self, int response)
+on_destination_chosen (InfLiveFileGroup *self, int response)
 {
   g_autoptr (GFile) target = gtk_file_chooser_get_file (GTK_FILE_CHOOSER (self->chooser));
   const char *host, *name;
@@ -156,7 +150,7 @@ on_place_chosen (InfLiveFileGroup *self, int response)
 }
 
 static void
-choose_place (GtkWidget *widget, const char *action, GVariant *parameter)
+choose_destination (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfLiveFileGroup *self = INF_LIVE_FILE_GROUP (widget);
   const char *name;
@@ -170,7 +164,7 @@ choose_place (GtkWidget *widget, const char *action, GVariant *parameter)
                                      GTK_FILE_CHOOSER_ACTION_SAVE, _ ("_Save"), _ ("_Cancel"));
   gtk_file_chooser_set_current_name (GTK_FILE_CHOOSER (self->chooser), base);
   gtk_native_dialog_set_modal (GTK_NATIVE_DIALOG (self->chooser), TRUE);
-  g_signal_connect_object (self->chooser, "response", G_CALLBACK (on_place_chosen), self,
+  g_signal_connect_object (self->chooser, "response", G_CALLBACK (on_destination_chosen), self,
                            G_CONNECT_SWAPPED);
   gtk_native_dialog_show (GTK_NATIVE_DIALOG (self->chooser));
 }
@@ -252,7 +246,7 @@ on_listed (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-forget_files (InfLiveFileGroup *self)
+clear_files (InfLiveFileGroup *self)
 {
   g_cancellable_cancel (self->listing);
   g_clear_object (&self->listing);
@@ -260,11 +254,11 @@ forget_files (InfLiveFileGroup *self)
 }
 
 static void
-ask_hosts (InfLiveFileGroup *self)
+list_files (InfLiveFileGroup *self)
 {
   if (!get_jobs (self))
     return;
-  forget_files (self);
+  clear_files (self);
   self->listing = g_cancellable_new ();
   adw_preferences_group_set_description (ADW_PREFERENCES_GROUP (self), _ ("Loading files…"));
   inf_dbus_jobs1_call_list_files (get_jobs (self), self->id, self->listing, on_listed, self);
@@ -275,7 +269,7 @@ inf_live_file_group_dispose (GObject *object)
 {
   InfLiveFileGroup *self = INF_LIVE_FILE_GROUP (object);
 
-  forget_files (self);
+  clear_files (self);
   close_chooser (self);
   g_clear_pointer (&self->id, g_free);
   g_clear_pointer (&self->rows, g_ptr_array_unref);
@@ -288,7 +282,7 @@ inf_live_file_group_class_init (InfLiveFileGroupClass *klass)
 {
   G_OBJECT_CLASS (klass)->dispose = inf_live_file_group_dispose;
   gtk_widget_class_install_action (GTK_WIDGET_CLASS (klass), "job-files.save", "(ss)",
-                                   choose_place);
+                                   choose_destination);
 }
 
 static void
@@ -300,17 +294,13 @@ inf_live_file_group_init (InfLiveFileGroup *self)
   self->rows = g_ptr_array_new ();
   self->filter = g_object_new (ADW_TYPE_ENTRY_ROW, "title", _ ("Filter by Name"), NULL);
   g_signal_connect_swapped (self->filter, "changed", G_CALLBACK (show_files), self);
-  g_signal_connect_swapped (button, "clicked", G_CALLBACK (ask_hosts), self);
+  g_signal_connect_swapped (button, "clicked", G_CALLBACK (list_files), self);
   adw_preferences_group_set_title (group, _ ("Live Files"));
   adw_preferences_group_set_header_suffix (group, button);
   adw_preferences_group_add (group, self->filter);
 }
 
-/**
- * inf_live_file_group_set_job:
- * @model: whose job it is
- * @id: (nullable): of a job that runs; %NULL hides the group
- */
+/* @id: (nullable): the ID of a running job; %NULL hides the group */
 void
 inf_live_file_group_set_job (InfLiveFileGroup *self, InfClientModel *model, const char *id)
 {
@@ -321,6 +311,6 @@ inf_live_file_group_set_job (InfLiveFileGroup *self, InfClientModel *model, cons
   g_free (self->id);
   self->id = g_strdup (id);
   close_chooser (self);
-  forget_files (self);
+  clear_files (self);
   show_files (self);
 }

@@ -91,7 +91,7 @@ test_queued_job_shows_reason (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, "job7waiting23456723456723456");
   g_assert_true (inf_gui_test_shows (fixture->root, "4 of 12 hosts are free; fir and oak"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Output Yet"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Output"));
   inf_client_fixture_shoot (fixture, "job-waiting");
 }
 
