@@ -1113,15 +1113,18 @@
     org.infinitygrid.Credits1: this node's credit account. The properties follow every change of the
     ledger.
 
-    A ledger entry is an a{sv}:
-      number t     its sequence number
-      kind s       grant, escrow (reserve), release (refund), pay or earn
-      amount x     the amount
-      balance x    the balance after this entry
-      peer s       the other node's name or short id, or ""
-      job s        the job id, or ""
-      lease s      the lease id, or ""
-      time-unix x  when it was recorded
+    A transaction sums up one job, or the welcome grant. It is an a{sv}:
+      id s          identifies the transaction
+      number t      its place in the history; it rises when the job is charged again
+      kind s        job (submitted by this node), hosted or grant
+      job s         the job id, or ""
+      name s        the job's name, the program of a hosted job, or ""
+      amount x      the change of the balance; for a pending job, so far
+      balance x     the balance afterward, without running jobs
+      pending b     whether the job is not fully paid for yet
+      reserved x    the credits that are still reserved for it
+      nodes aa{sv}  its hosts, or the submitter of a hosted job: name s, amount x
+      time-unix x   when credits were last reserved, paid or earned
   -->
   <interface name="org.infinitygrid.Credits1">
     <!-- The balance. It includes reserved credits, and what running jobs have spent and earned so
@@ -1138,12 +1141,12 @@
     <property name="Earned" type="x" access="read"/>
     <!-- The total paid since the account was created. -->
     <property name="Paid" type="x" access="read"/>
-    <!-- Returns ledger entries, newest first. Skips OFFSET and returns up to LIMIT (at most
-         1000). -->
+    <!-- Returns transactions, newest first. Skips OFFSET and returns up to LIMIT (at most 1000).
+         Free jobs have none, and a hosted job has one once it is paid for. -->
     <method name="History">
       <arg name="offset" type="u" direction="in"/>
       <arg name="limit" type="u" direction="in"/>
-      <arg name="entries" type="aa{sv}" direction="out"/>
+      <arg name="transactions" type="aa{sv}" direction="out"/>
     </method>
   </interface>
 

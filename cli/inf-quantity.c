@@ -3,31 +3,6 @@
 #include <string.h>
 
 /**
- * inf_quantity_format_credits:
- * @ucredits: an amount in micro-credits; may be negative
- *
- * Returns: (transfer full): the amount in credits, without trailing zeros
- */
-char *
-inf_quantity_format_credits (gint64 ucredits)
-{
-  /* Use unsigned arithmetic, because negating G_MININT64 would overflow. */
-  guint64 size = ucredits < 0 ? -(guint64)ucredits : (guint64)ucredits;
-  guint64 whole = size / INF_UCREDITS_PER_CREDIT;
-  guint64 part = size % INF_UCREDITS_PER_CREDIT;
-  GString *text = g_string_new (ucredits < 0 ? "-" : "");
-
-  g_string_append_printf (text, "%" G_GUINT64_FORMAT, whole);
-  if (part)
-    {
-      g_string_append_printf (text, ".%06" G_GUINT64_FORMAT, part);
-      while (text->str[text->len - 1] == '0')
-        g_string_truncate (text, text->len - 1);
-    }
-  return g_string_free (text, FALSE);
-}
-
-/**
  * inf_quantity_format_size:
  *
  * Returns: (transfer full): the size with a binary unit, such as "1.5 GiB"

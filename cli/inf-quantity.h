@@ -1,10 +1,7 @@
 #pragma once
 
-#include <glib.h>
+#include "common/inf-credits.h"
 
-#define INF_UCREDITS_PER_CREDIT 1000000
-
-char *inf_quantity_format_credits (gint64 ucredits);
 char *inf_quantity_format_size (guint64 size_bytes);
 char *inf_quantity_format_duration (gint64 duration_us);
 char *inf_quantity_format_limit (guint64 limit_us);

@@ -33,7 +33,9 @@ format_integer (InfCell cell, gint64 number)
     case INF_CELL_MILLI:
       return g_strdup_printf ("%.2f", number / 1000.0);
     case INF_CELL_CREDITS:
-      return inf_quantity_format_credits (number);
+      return inf_credits_format (number);
+    case INF_CELL_PRICE:
+      return inf_credits_format_exact (number);
     case INF_CELL_SIZE:
       return inf_quantity_format_size ((guint64)MAX (number, 0));
     case INF_CELL_RTT:

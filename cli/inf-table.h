@@ -9,6 +9,7 @@
  * @INF_CELL_NUMBER: an integer; -1 means unknown
  * @INF_CELL_MILLI: a number in thousandths
  * @INF_CELL_CREDITS: micro-credits
+ * @INF_CELL_PRICE: micro-credits per second
  * @INF_CELL_SIZE: bytes
  * @INF_CELL_RTT: microseconds; -1 means unknown
  * @INF_CELL_TIME: microseconds since 1970; 0 means never
@@ -22,6 +23,7 @@ typedef enum
   INF_CELL_NUMBER,
   INF_CELL_MILLI,
   INF_CELL_CREDITS,
+  INF_CELL_PRICE,
   INF_CELL_SIZE,
   INF_CELL_RTT,
   INF_CELL_TIME,

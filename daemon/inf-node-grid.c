@@ -98,7 +98,7 @@ inf_node_create_grid (InfNode *node, const char *grid_name, const char *node_nam
 gboolean
 inf_node_ensure_grid (InfNode *node, GError **error)
 {
-  const guint64 grant_ucredits = G_GUINT64_CONSTANT (1000000000);
+  const guint64 grant_ucredits = INF_NODE_DEFAULT_GRANT_UCREDITS;
 
   if (node->membership)
     return inf_node_require_session (node, error);

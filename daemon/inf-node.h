@@ -19,6 +19,8 @@
 
 #include <gio/gio.h>
 
+#define INF_NODE_DEFAULT_GRANT_UCREDITS G_GUINT64_CONSTANT (1000000000000)
+
 #define INF_TYPE_NODE (inf_node_get_type ())
 G_DECLARE_FINAL_TYPE (InfNode, inf_node, INF, NODE, GObject)
 
@@ -34,7 +36,7 @@ G_DECLARE_FINAL_TYPE (InfNode, inf_node, INF, NODE, GObject)
  * `grid-changed`: the node joined or left a grid, connected or disconnected
  * `peer-changed` (InfPeerId *peer), `peer-gone` (InfPeerId *peer)
  * `leases-used`: the resource usage of leases was sampled for a subscriber
- * `credits-changed`: the ledger has new entries
+ * `credits-changed`: the ledger has new entries, or a lease started or stopped running
  * `capacity-changed`: the leases, the policy or the machine's capabilities changed
  */
 

@@ -1,6 +1,7 @@
 #include "libinfinity/inf-client.h"
 #include "cli/inf-command.h"
 #include "cli/inf-list.h"
+#include "common/inf-credits.h"
 #include "common/inf-error.h"
 
 #define PAGE_ENTRIES 1000
@@ -16,6 +17,8 @@ open_credits (InfClient **ret_client, GError **error)
 
 static const InfColumn account_columns[] = {
   { "balance", "Balance", INF_CELL_CREDITS },
+  { "rate", "Per second", INF_CELL_PRICE },
+  { "available", "Available", INF_CELL_CREDITS },
   { "escrowed", "Reserved", INF_CELL_CREDITS },
   { "earned", "Earned", INF_CELL_CREDITS },
   { "paid", "Paid", INF_CELL_CREDITS },
@@ -33,6 +36,8 @@ run_credits (char **arguments, GError **error)
   if (!credits)
     return INF_EXIT_FAILURE;
   g_variant_dict_insert (&dict, "balance", "x", inf_dbus_credits1_get_balance (credits));
+  g_variant_dict_insert (&dict, "rate", "x", inf_dbus_credits1_get_rate (credits));
+  g_variant_dict_insert (&dict, "available", "x", inf_dbus_credits1_get_available (credits));
   g_variant_dict_insert (&dict, "escrowed", "x", inf_dbus_credits1_get_escrowed (credits));
   g_variant_dict_insert (&dict, "earned", "x", inf_dbus_credits1_get_earned (credits));
   g_variant_dict_insert (&dict, "paid", "x", inf_dbus_credits1_get_paid (credits));
@@ -40,15 +45,44 @@ run_credits (char **arguments, GError **error)
   return inf_list_print_record (account_columns, row);
 }
 
+static char *
+format_nodes (GVariant *row)
+{
+  g_autoptr (GVariant) nodes = g_variant_lookup_value (row, "nodes", G_VARIANT_TYPE ("aa{sv}"));
+  GString *text = g_string_new (NULL);
+
+  for (gsize i = 0; nodes && i < g_variant_n_children (nodes); i++)
+    {
+      g_autoptr (GVariant) node = g_variant_get_child_value (nodes, i);
+      const char *name;
+
+      if (g_variant_lookup (node, "name", "&s", &name))
+        g_string_append_printf (text, "%s%s", text->len ? ", " : "", name);
+    }
+  return g_string_free (text, FALSE);
+}
+
+static char *
+format_balance (GVariant *row)
+{
+  gboolean is_pending = FALSE;
+  gint64 balance = 0;
+
+  g_variant_lookup (row, "pending", "b", &is_pending);
+  g_variant_lookup (row, "balance", "x", &balance);
+  return is_pending ? g_strdup ("pending") : inf_credits_format (balance);
+}
+
 static const InfColumn history_columns[] = {
-  { "number", "NUMBER", INF_CELL_NUMBER },
   { "time-unix", "TIME", INF_CELL_TIME },
   { "kind", "KIND", INF_CELL_TEXT },
+  { "name", "NAME", INF_CELL_TEXT },
   { "amount", "AMOUNT", INF_CELL_CREDITS },
-  { "balance", "BALANCE", INF_CELL_CREDITS },
-  { "peer", "PEER", INF_CELL_TEXT },
-  { "job", "JOB", INF_CELL_ID },
-  { "lease", "LEASE", INF_CELL_ID, .is_extra = TRUE },
+  { "balance", "BALANCE", INF_CELL_CREDITS, .format = format_balance },
+  { "nodes", "NODES", INF_CELL_TEXT, .format = format_nodes },
+  { "reserved", "RESERVED", INF_CELL_CREDITS, .is_extra = TRUE },
+  { "job", "JOB", INF_CELL_ID, .is_extra = TRUE },
+  { "id", "ID", INF_CELL_TEXT, .is_extra = TRUE },
   { NULL },
 };
 
@@ -95,7 +129,7 @@ run_history (char **arguments, GError **error)
   if (opt_limit < 0)
     {
       g_set_error_literal (error, G_OPTION_ERROR, G_OPTION_ERROR_BAD_VALUE,
-                           "--limit cannot be negative; use 0 to show all entries");
+                           "--limit cannot be negative; use 0 to show all transactions");
       return INF_EXIT_USAGE;
     }
   if (!inf_list_begin (history_columns, &status, error))
@@ -104,14 +138,14 @@ run_history (char **arguments, GError **error)
   entries = credits ? read_history (credits, (guint)opt_limit, error) : NULL;
   if (!entries)
     return INF_EXIT_FAILURE;
-  return inf_list_print (history_columns, "number", entries, "No transactions yet.", error);
+  return inf_list_print (history_columns, "id", entries, "No transactions yet.", error);
 }
 
 static const GOptionEntry credits_options[] = { INF_JSON_ENTRY, G_OPTION_ENTRY_NULL };
 static const GOptionEntry history_options[] = {
   INF_LIST_ENTRIES,
   { "limit", 0, 0, G_OPTION_ARG_INT, &opt_limit,
-    "Show at most N entries, or 0 for all (default: 50)", "N" },
+    "Show at most N transactions, or 0 for all (default: 50)", "N" },
   G_OPTION_ENTRY_NULL,
 };
 
@@ -122,7 +156,7 @@ const InfCommand inf_commands_credits[] = {
     .options = credits_options,
     .run = run_credits },
   { .name = "credits history",
-    .summary = "List credit transactions, newest first",
+    .summary = "List what each job cost or earned, newest first",
     .examples = "infinity credits history --limit 10",
     .options = history_options,
     .run = run_history },

@@ -236,7 +236,7 @@ run_members (char **arguments, GError **error)
 static const GOptionEntry create_options[] = {
   NODE_NAME_ENTRY,
   { "grant", 0, 0, G_OPTION_ARG_STRING, &opt_grant,
-    "Starting credits for each member (default: 1000)", "CREDITS" },
+    "Starting credits for each member (default: 1000000)", "CREDITS" },
   G_OPTION_ENTRY_NULL,
 };
 static const GOptionEntry invite_options[] = {

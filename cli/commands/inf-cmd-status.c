@@ -110,7 +110,7 @@ static const InfColumn columns[] = {
   { "leases", "Active leases", INF_CELL_NUMBER },
   { "jobs-active", "Active jobs", INF_CELL_NUMBER },
   { "balance", "Credits", INF_CELL_CREDITS },
-  { "escrowed", "Reserved credits", INF_CELL_CREDITS },
+  { "rate", "Credits per second", INF_CELL_PRICE },
   { "port", "Port", INF_CELL_NUMBER },
   { "state-directory", "State directory", INF_CELL_TEXT },
   { "version", "Version", INF_CELL_TEXT },
@@ -190,7 +190,7 @@ collect_jobs_and_credits (GVariantDict *row, InfClient *client, GError **error)
     return FALSE;
   g_variant_dict_insert (row, "jobs-active", "u", n_active);
   g_variant_dict_insert (row, "balance", "x", inf_dbus_credits1_get_balance (credits));
-  g_variant_dict_insert (row, "escrowed", "x", inf_dbus_credits1_get_escrowed (credits));
+  g_variant_dict_insert (row, "rate", "x", inf_dbus_credits1_get_rate (credits));
   return TRUE;
 }
 

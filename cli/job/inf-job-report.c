@@ -25,7 +25,7 @@ lookup_credits (GVariant *row, const char *key)
   guint64 ucredits = 0;
 
   g_variant_lookup (row, key, "t", &ucredits);
-  return inf_quantity_format_credits ((gint64)MIN (ucredits, (guint64)G_MAXINT64));
+  return inf_credits_format ((gint64)MIN (ucredits, (guint64)G_MAXINT64));
 }
 
 /* Formats the job's running time. Returns NULL if it has not started. */
@@ -180,10 +180,11 @@ inf_job_report_plan (GVariant *plan)
   if (n_hosts > MAX_PLAN_HOSTS)
     g_string_append_printf (names, " and %" G_GSIZE_FORMAT " more", n_hosts - MAX_PLAN_HOSTS);
   g_autofree char *per_second
-      = inf_quantity_format_credits ((gint64)MIN (total_price, (guint64)G_MAXINT64));
+      = inf_credits_format_exact ((gint64)MIN (total_price, (guint64)G_MAXINT64));
   g_autofree char *limit = inf_job_report_time_limit (plan);
-  return g_strdup_printf ("Running on %s for %s credits per second, at most %s in total. %s",
-                          names->str, per_second, worst_case, limit);
+  return g_strdup_printf ("Running on %s for %s credit%s per second, at most %s in total. %s",
+                          names->str, per_second, g_str_equal (per_second, "1") ? "" : "s",
+                          worst_case, limit);
 }
 
 static void

@@ -168,8 +168,7 @@ inf_job_status_draw (GVariant *job, InfProgress *progress)
   g_variant_lookup (job, "spent", "t", &spent_ucredits);
   g_variant_lookup (job, "progress", "d", &fraction);
   gint64 elapsed_s = MAX (g_get_real_time () - started_us, 0) / G_USEC_PER_SEC;
-  g_autofree char *spent
-      = inf_quantity_format_credits ((gint64)MIN (spent_ucredits, (guint64)G_MAXINT64));
+  g_autofree char *spent = inf_credits_format ((gint64)MIN (spent_ucredits, (guint64)G_MAXINT64));
   g_autofree char *detail = g_strdup_printf (
       "%" G_GINT64_FORMAT ":%02d:%02d  %s credits  %s", elapsed_s / 3600,
       (int)(elapsed_s / 60 % 60), (int)(elapsed_s % 60), spent, lookup_text (job, "progress-text"));

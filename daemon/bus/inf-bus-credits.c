@@ -2,19 +2,49 @@
 
 #include "inf-dbus.h"
 
+typedef struct
+{
+  InfNode *node;
+  InfDBusCredits1 *skeleton;
+  guint timer; /* runs only while a lease does */
+} Credits;
+
+static void export_properties (InfNode *node, InfDBusCredits1 *skeleton);
+
+static gboolean
+on_timer (gpointer user_data)
+{
+  Credits *self = user_data;
+
+  export_properties (self->node, self->skeleton);
+  return G_SOURCE_CONTINUE;
+}
+
 /* Updates the D-Bus properties on every ledger change, so that they already include a job's cost
  * when a client sees the job end. The skeleton merges all changes of one main loop iteration
  * into one signal. */
 static void
-export_properties (InfNode *node, gpointer user_data)
+export_properties (InfNode *node, InfDBusCredits1 *skeleton)
 {
-  InfDBusCredits1 *skeleton = user_data;
-  InfLedger *ledger = inf_node_get_ledger (node);
+  Credits *self = g_object_get_data (G_OBJECT (skeleton), "credits");
+  InfLedgerTotals totals = inf_view_get_credits (node);
 
-  inf_dbus_credits1_set_balance (skeleton, ledger ? (gint64)inf_ledger_get_balance (ledger) : 0);
-  inf_dbus_credits1_set_escrowed (skeleton, ledger ? (gint64)inf_ledger_get_escrowed (ledger) : 0);
-  inf_dbus_credits1_set_earned (skeleton, ledger ? (gint64)inf_ledger_get_earned (ledger) : 0);
-  inf_dbus_credits1_set_paid (skeleton, ledger ? (gint64)inf_ledger_get_paid (ledger) : 0);
+  g_object_set (skeleton, "balance", totals.balance, "rate", totals.rate, "available",
+                totals.available, "escrowed", totals.escrowed, "earned", totals.earned, "paid",
+                totals.paid, NULL);
+  if (!totals.is_changing)
+    g_clear_handle_id (&self->timer, g_source_remove);
+  else if (!self->timer)
+    self->timer = g_timeout_add_seconds (1, on_timer, self);
+}
+
+static void
+credits_free (gpointer data)
+{
+  Credits *self = data;
+
+  g_clear_handle_id (&self->timer, g_source_remove);
+  g_free (self);
 }
 
 static gboolean
@@ -22,10 +52,10 @@ handle_history (InfDBusCredits1 *skeleton, GDBusMethodInvocation *invocation, gu
                 guint limit, InfNode *node)
 {
   GError *error = NULL;
-  GVariant *entries = inf_view_list_credit_entries (node, offset, limit, &error);
+  GVariant *transactions = inf_view_list_transactions (node, offset, limit, &error);
 
-  if (entries)
-    inf_dbus_credits1_complete_history (skeleton, invocation, entries);
+  if (transactions)
+    inf_dbus_credits1_complete_history (skeleton, invocation, transactions);
   else
     g_dbus_method_invocation_take_error (invocation, error);
   return TRUE;
@@ -35,7 +65,10 @@ GDBusInterfaceSkeleton *
 inf_bus_credits_new (InfNode *node)
 {
   InfDBusCredits1 *skeleton = inf_dbus_credits1_skeleton_new ();
+  Credits *self = g_new0 (Credits, 1);
 
+  *self = (Credits){ .node = node, .skeleton = skeleton };
+  g_object_set_data_full (G_OBJECT (skeleton), "credits", self, credits_free);
   g_signal_connect (skeleton, "handle-history", G_CALLBACK (handle_history), node);
   g_signal_connect_object (node, "credits-changed", G_CALLBACK (export_properties), skeleton, 0);
   g_signal_connect_object (node, "grid-changed", G_CALLBACK (export_properties), skeleton, 0);

@@ -5,8 +5,6 @@
 #include "daemon/session/inf-port-check.h"
 #include "inf-dbus.h"
 
-#define DEFAULT_GRANT_UCREDITS G_GUINT64_CONSTANT (1000000000000)
-
 /* The user data of the method handlers. */
 typedef struct
 {
@@ -71,7 +69,7 @@ static gboolean
 handle_create_grid (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, const char *name,
                     const char *node_name, GVariant *options, View *view)
 {
-  guint64 grant = DEFAULT_GRANT_UCREDITS;
+  guint64 grant = INF_NODE_DEFAULT_GRANT_UCREDITS;
   GError *error = NULL;
 
   g_variant_lookup (options, "grant", "t", &grant);

@@ -97,13 +97,16 @@ static void
 add_credits (GString *out, InfNode *node)
 {
   InfLedger *ledger = inf_node_get_ledger (node);
+  InfLedgerTotals totals = inf_ledger_get_totals (ledger, g_get_monotonic_time ());
 
   if (!ledger)
     return;
-  add_metric (out, "infinity_credits", "gauge", "Credits that this node can spend.",
-              (double)inf_ledger_get_balance (ledger) / CREDIT);
+  add_metric (out, "infinity_credits", "gauge", "The balance, including reserved credits.",
+              (double)totals.balance / CREDIT);
+  add_metric (out, "infinity_credits_rate", "gauge", "The change of the balance per second.",
+              (double)totals.rate / CREDIT);
   add_metric (out, "infinity_credits_escrowed", "gauge", "Credits reserved for jobs.",
-              (double)inf_ledger_get_escrowed (ledger) / CREDIT);
+              (double)totals.escrowed / CREDIT);
   add_metric (out, "infinity_credits_earned_total", "counter", "Credits earned.",
               (double)inf_ledger_get_earned (ledger) / CREDIT);
   add_metric (out, "infinity_credits_paid_total", "counter", "Credits paid.",

@@ -367,7 +367,7 @@ handle_credit_history (InfHttpCall *call, gpointer web)
   guint offset = 0, limit = MAX_LISTED;
   GError *error = NULL;
   GVariant *entries = read_paging (call, &offset, &limit, &error)
-                          ? inf_view_list_credit_entries (node_of (web), offset, limit, &error)
+                          ? inf_view_list_transactions (node_of (web), offset, limit, &error)
                           : NULL;
 
   respond_with_value (call, entries, error);

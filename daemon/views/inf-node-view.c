@@ -68,7 +68,7 @@ inf_view_describe_node (InfNode *node)
   const char *blocked_reason = inf_node_get_blocked_reason (node);
   InfHostService *host = inf_node_get_host_service (node);
   g_autoptr (GPtrArray) leases = host ? inf_host_service_list (host) : g_ptr_array_new ();
-  InfLedger *ledger = inf_node_get_ledger (node);
+  InfLedgerTotals credits = inf_view_get_credits (node);
 
   g_variant_dict_insert (&dict, "name", "s", inf_node_get_name (node));
   g_variant_dict_insert (&dict, "id", "s", id);
@@ -90,9 +90,7 @@ inf_view_describe_node (InfNode *node)
   g_variant_dict_insert_value (&dict, "sharing", inf_node_describe_sharing (node));
   g_variant_dict_insert (&dict, "leases", "u", leases->len);
   g_variant_dict_insert (&dict, "jobs-active", "u", count_active_jobs (node));
-  g_variant_dict_insert (&dict, "balance", "x",
-                         ledger ? (gint64)inf_ledger_get_balance (ledger) : 0);
-  g_variant_dict_insert (&dict, "escrowed", "x",
-                         ledger ? (gint64)inf_ledger_get_escrowed (ledger) : 0);
+  g_variant_dict_insert (&dict, "balance", "x", credits.balance);
+  g_variant_dict_insert (&dict, "rate", "x", credits.rate);
   return g_variant_dict_end (&dict);
 }

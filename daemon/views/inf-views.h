@@ -35,8 +35,9 @@ GVariant *inf_view_list_keys (const InfDhtPage *page);
 GVariant *inf_view_describe_table (InfDht *table);
 gboolean inf_view_may_write_key (InfNode *node, const char *key, gboolean deletes, GError **error);
 
+InfLedgerTotals inf_view_get_credits (InfNode *node);
 GVariant *inf_view_describe_credits (InfNode *node);
-GVariant *inf_view_list_credit_entries (InfNode *node, guint offset, guint limit, GError **error);
+GVariant *inf_view_list_transactions (InfNode *node, guint offset, guint limit, GError **error);
 
 GVariant *inf_view_describe_lease (InfNode *node, InfHostLease *lease);
 GVariant *inf_view_list_leases (InfNode *node);

@@ -69,6 +69,7 @@ void inf_host_lease_refuse (InfLinkCall *call, InfError code, const char *format
 void inf_host_lease_note_progress (InfHostLease *lease);
 gboolean inf_host_lease_open_claim (InfHostLease *lease, GError **error);
 gboolean inf_host_lease_is_in_use (InfHostLease *lease);
+void inf_host_lease_accrue (InfHostLease *lease);
 void inf_host_lease_arm_timer (InfHostLease *lease);
 GBytes *inf_host_lease_make_bill (InfHostLease *lease);
 

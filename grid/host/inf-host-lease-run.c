@@ -359,6 +359,7 @@ on_daemon_ended (GObject *source, GAsyncResult *result, gpointer user_data)
     inf_link_channel_close (exec->channel);
   g_ptr_array_remove_fast (exec->lease->channels, exec->channel);
   inf_meter_host_stop_clock (exec->lease->meter, g_get_monotonic_time ());
+  inf_host_lease_accrue (exec->lease);
   g_signal_handlers_disconnect_by_data (exec->channel, exec->lease);
   g_object_unref (exec->channel);
   g_object_unref (exec->lease);

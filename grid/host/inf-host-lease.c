@@ -323,6 +323,7 @@ void
 inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state)
 {
   lease->state = state;
+  inf_host_lease_accrue (lease);
   inf_meter_host_note_progress (lease->meter, g_get_monotonic_time ());
   g_signal_emit (lease, signals[SIGNAL_CHANGED], 0);
 }
@@ -389,6 +390,7 @@ inf_host_lease_end_async (InfHostLease *lease, const char *reason, GAsyncReadyCa
   g_clear_handle_id (&lease->grace_timer, g_source_remove);
   g_clear_handle_id (&lease->notice_timer, g_source_remove);
   inf_meter_host_stop_clock (lease->meter, g_get_monotonic_time ());
+  inf_host_lease_accrue (lease);
   g_cancellable_cancel (lease->cancellable);
   g_clear_pointer (&lease->net_member, inf_job_net_member_leave);
   g_clear_slist (&lease->holds, (GDestroyNotify)inf_link_hold_release);

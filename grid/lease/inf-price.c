@@ -69,21 +69,13 @@ inf_ucredits_add (guint64 a, guint64 b)
 /**
  * inf_ucredits_to_text:
  *
- * Returns: (transfer full): the exact amount in credits without trailing zeros, such as "0", "12.5"
- *   or "-0.000001"
+ * Returns: (transfer full): the exact amount in the form that options accept, such as "1000.5"
  */
 char *
 inf_ucredits_to_text (gint64 ucredits)
 {
-  guint64 magnitude = ucredits < 0 ? -(guint64)ucredits : (guint64)ucredits;
-  GString *text = g_string_new (ucredits < 0 ? "-" : "");
+  g_autofree char *grouped = inf_credits_format_exact (ucredits);
+  g_auto (GStrv) groups = g_strsplit (grouped, ",", -1);
 
-  g_string_append_printf (text, "%" G_GUINT64_FORMAT, magnitude / INF_UCREDITS_PER_CREDIT);
-  if (magnitude % INF_UCREDITS_PER_CREDIT != 0)
-    {
-      g_string_append_printf (text, ".%06" G_GUINT64_FORMAT, magnitude % INF_UCREDITS_PER_CREDIT);
-      while (text->str[text->len - 1] == '0')
-        g_string_truncate (text, text->len - 1);
-    }
-  return g_string_free (text, FALSE);
+  return g_strjoinv ("", groups);
 }

@@ -1,8 +1,6 @@
 #pragma once
 
-#include <glib.h>
-
-#define INF_UCREDITS_PER_CREDIT G_GUINT64_CONSTANT (1000000)
+#include "common/inf-credits.h"
 
 /* Every amount fits in a signed 64-bit integer, the type that SQLite and D-Bus use for it. */
 #define INF_UCREDITS_MAX ((guint64)G_MAXINT64)

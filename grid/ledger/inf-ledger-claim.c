@@ -52,8 +52,8 @@ insert_claim (InfLedger *ledger, const InfLedgerClaim *claim, GError **error)
 {
   g_autoptr (InfDbStatement) statement = inf_db_prepare (
       ledger->db,
-      "INSERT INTO claims (lease, job, client, prepaid, served_ms, billed, voucher, lease_bytes)"
-      " VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)",
+      "INSERT INTO claims (lease, job, client, prepaid, served_ms, billed, voucher, lease_bytes,"
+      " name) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)",
       error);
 
   if (!statement)
@@ -66,6 +66,7 @@ insert_claim (InfLedger *ledger, const InfLedgerClaim *claim, GError **error)
   sqlite3_bind_int (statement, 6, claim->is_billed);
   inf_db_bind_bytes (statement, 7, claim->voucher);
   inf_db_bind_bytes (statement, 8, claim->lease);
+  sqlite3_bind_text (statement, 9, claim->name, -1, SQLITE_TRANSIENT);
   return inf_db_step (ledger->db, statement, NULL, error);
 }
 
@@ -211,7 +212,7 @@ inf_ledger_close_earned (InfLedger *ledger, const guint8 *lease_id, guint64 amou
     return FALSE;
   gboolean went_well = append_earned (ledger, &claim, amount_ucredits, now_unix_us, error)
                        && mark_closed (ledger, lease_id, amount_ucredits, settlement, error);
-  return inf_ledger_end (ledger, went_well, error);
+  return inf_ledger_end_settlement (ledger, lease_id, TRUE, went_well, error);
 }
 
 /**

@@ -84,8 +84,8 @@ insert_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, GError **error)
 {
   g_autoptr (InfDbStatement) statement
       = inf_db_prepare (ledger->db,
-                        "INSERT INTO escrows (lease, job, host, amount, signed, lease_bytes)"
-                        " VALUES (?1, ?2, ?3, ?4, 0, ?5)",
+                        "INSERT INTO escrows (lease, job, host, amount, signed, lease_bytes, name)"
+                        " VALUES (?1, ?2, ?3, ?4, 0, ?5, ?6)",
                         error);
 
   if (!statement)
@@ -95,6 +95,7 @@ insert_escrow (InfLedger *ledger, const InfLedgerEscrow *wanted, GError **error)
   inf_db_bind_data (statement, 3, wanted->host.bytes, sizeof wanted->host.bytes);
   inf_db_bind_uint64 (statement, 4, wanted->amount_ucredits);
   inf_db_bind_bytes (statement, 5, wanted->lease);
+  sqlite3_bind_text (statement, 6, wanted->name, -1, SQLITE_TRANSIENT);
   return inf_db_step (ledger->db, statement, NULL, error);
 }
 
@@ -274,7 +275,7 @@ settle (InfLedger *ledger, Escrow *escrow, guint64 amount_ucredits, GBytes *sett
         && append_moves (ledger, escrow, INF_ENTRY_RELEASE, escrowed_ucredits - amount_ucredits,
                          now_unix_us, error)
         && close_escrow (ledger, escrow, amount_ucredits, settlement, error);
-  return inf_ledger_end (ledger, went_well, error);
+  return inf_ledger_end_settlement (ledger, escrow->entry.lease_id, FALSE, went_well, error);
 }
 
 /**

@@ -11,6 +11,7 @@
  * @owner: who signs
  * @account: what all entries come to, those of an open transaction included
  * @committed: the same without them
+ * @accruals: (element-type InfLedgerAccrual): the unsettled leases
  * @changed: (nullable): hears of new entries
  * @changed_data: for @changed
  */
@@ -22,6 +23,7 @@ struct _InfLedger
   InfKeypair *owner;
   InfAccount account;
   InfAccount committed;
+  GArray *accruals;
   InfLedgerChanged changed;
   gpointer changed_data;
 };
@@ -31,3 +33,12 @@ gboolean inf_ledger_begin (InfLedger *ledger, GError **error);
 gboolean inf_ledger_end (InfLedger *ledger, gboolean keep, GError **error);
 gboolean inf_ledger_append (InfLedger *ledger, InfAccountSubject *subject, InfEntry *entry,
                             GError **error);
+
+/* inf-ledger-balance.c */
+guint64 inf_ledger_get_accrued (InfLedger *ledger, const guint8 *lease_id, gboolean is_income,
+                                gint64 now_us);
+gboolean inf_ledger_end_settlement (InfLedger *ledger, const guint8 *lease_id, gboolean is_income,
+                                    gboolean keep, GError **error);
+
+/* inf-ledger-statement.c */
+gboolean inf_ledger_add_to_statement (InfLedger *ledger, const InfEntry *entry, GError **error);

@@ -41,8 +41,10 @@ static const char tables[] = "CREATE TABLE entries ("
                              "  lease_bytes BLOB,"
                              "  settlement BLOB,"
                              "  delivered INTEGER NOT NULL DEFAULT 0,"
+                             "  name TEXT,"
                              "  CHECK (paid IS NULL OR (paid >= 0 AND amount = 0))"
                              ") STRICT, WITHOUT ROWID;"
+                             "CREATE INDEX escrows_by_job ON escrows (job);"
                              "CREATE INDEX escrows_open ON escrows (lease) WHERE paid IS NULL;"
                              "CREATE INDEX settlements_open ON escrows (lease)"
                              "  WHERE settlement IS NOT NULL AND delivered = 0;"
@@ -56,9 +58,19 @@ static const char tables[] = "CREATE TABLE entries ("
                              "  voucher BLOB,"
                              "  lease_bytes BLOB,"
                              "  earned INTEGER CHECK (earned >= 0),"
-                             "  settlement BLOB"
+                             "  settlement BLOB,"
+                             "  name TEXT"
                              ") STRICT, WITHOUT ROWID;"
-                             "CREATE INDEX claims_open ON claims (lease) WHERE earned IS NULL;";
+                             "CREATE INDEX claims_open ON claims (lease) WHERE earned IS NULL;"
+                             "CREATE INDEX claims_by_job ON claims (job);"
+                             "CREATE TABLE transactions ("
+                             "  number INTEGER PRIMARY KEY,"
+                             "  job BLOB NOT NULL,"
+                             "  kind INTEGER NOT NULL,"
+                             "  time INTEGER NOT NULL,"
+                             "  amount INTEGER NOT NULL,"
+                             "  UNIQUE (job, kind)"
+                             ") STRICT;";
 
 static const InfDbSchema schema
     = { .label = "ledger", .application_id = 0x496e664c /* "InfL" */, .sql = tables };
@@ -181,6 +193,7 @@ inf_ledger_open (const char *path, InfKeypair *owner, GError **error)
 
   g_atomic_ref_count_init (&ledger->ref_count);
   ledger->path = g_strdup (path);
+  ledger->accruals = g_array_new (FALSE, FALSE, sizeof (InfLedgerAccrual));
   ledger->owner = inf_keypair_ref (owner);
   if (open_file (ledger, &local_error))
     return g_steal_pointer (&ledger);
@@ -226,6 +239,7 @@ inf_ledger_unref (InfLedger *ledger)
     return;
   g_clear_pointer (&ledger->db, inf_db_close);
   inf_keypair_unref (ledger->owner);
+  g_array_unref (ledger->accruals);
   g_free (ledger->path);
   g_free (ledger);
 }
@@ -382,7 +396,8 @@ inf_ledger_append (InfLedger *ledger, InfAccountSubject *subject, InfEntry *entr
   g_autoptr (GBytes) bytes = inf_entry_sign (entry, ledger->owner);
   inf_entry_hash (bytes, hash);
   return inf_account_apply (&ledger->account, subject, entry, hash, error)
-         && insert_entry (ledger, entry, bytes, hash, error) && update_account (ledger, error);
+         && insert_entry (ledger, entry, bytes, hash, error) && update_account (ledger, error)
+         && inf_ledger_add_to_statement (ledger, entry, error);
 }
 
 static gboolean

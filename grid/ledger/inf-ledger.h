@@ -16,6 +16,7 @@ typedef struct _InfLedger InfLedger;
  * @amount_ucredits: set aside (asked for, or held now)
  * @signed_ucredits: the highest voucher that may have been sent; ignored by inf_ledger_escrow()
  * @lease: (nullable): the lease's bytes, kept for settling after a restart
+ * @name: (nullable): the job's name, for the statement; %NULL in listings
  *
  * Credits set aside for one lease, on the client's side.
  */
@@ -27,6 +28,7 @@ typedef struct
   guint64 amount_ucredits;
   guint64 signed_ucredits;
   GBytes *lease;
+  const char *name;
 } InfLedgerEscrow;
 
 /**
@@ -39,6 +41,7 @@ typedef struct
  * @is_billed: whether the job is over and @served_ms final
  * @voucher: (nullable): that voucher's bytes
  * @lease: (nullable): the lease's bytes
+ * @name: (nullable): the program's name, for the statement; %NULL in listings
  *
  * What a host holds for one lease that is not settled yet. It is no part of the balance.
  */
@@ -52,6 +55,7 @@ typedef struct
   gboolean is_billed;
   GBytes *voucher;
   GBytes *lease;
+  const char *name;
 } InfLedgerClaim;
 
 /**
@@ -70,9 +74,89 @@ typedef struct
 } InfLedgerSettlement;
 
 /**
+ * InfLedgerAccrual:
+ * @is_income: whether this node is the host
+ * @amount_ucredits: the cost of the running time up to @time_us, which is monotonic
+ * @rate_ucredits: the price per second while the program runs, otherwise 0
+ * @limit_ucredits: the amount that vouchers cover, at which the cost stops rising
+ *
+ * The cost so far of a lease that is not settled yet.
+ */
+typedef struct
+{
+  guint8 lease_id[INF_ENTRY_ID_SIZE_BYTES];
+  gboolean is_income;
+  guint64 amount_ucredits;
+  guint64 rate_ucredits;
+  guint64 limit_ucredits;
+  gint64 time_us;
+} InfLedgerAccrual;
+
+/**
+ * InfLedgerTotals:
+ * @balance: @available, @escrowed, and the earnings of unsettled leases
+ * @rate: the change of @balance per second
+ * @available: the amount that a new job can reserve
+ * @escrowed: the amount that is reserved and not spent yet
+ * @is_changing: whether a lease is running, so that the totals change with time
+ *
+ * An account as users see it, in micro-credits. It includes the leases that are not settled yet.
+ */
+typedef struct
+{
+  gint64 balance;
+  gint64 rate;
+  gint64 available;
+  gint64 escrowed;
+  gint64 earned;
+  gint64 paid;
+  gboolean is_changing;
+} InfLedgerTotals;
+
+typedef enum
+{
+  INF_TRANSACTION_GRANT,
+  INF_TRANSACTION_JOB,
+  INF_TRANSACTION_HOSTED,
+} InfTransactionKind;
+
+/* The part of a transaction that one other node paid (positive) or was paid (negative). */
+typedef struct
+{
+  InfPeerId peer;
+  gint64 amount_ucredits;
+} InfTransactionShare;
+
+/**
+ * InfTransaction:
+ * @number: the number of its last entry
+ * @name: (nullable): the name of the job, or of the program of a hosted job
+ * @amount_ucredits: the change of the balance, including the running leases of a submitted job
+ * @balance_ucredits: the balance afterward, without unsettled leases
+ * @is_pending: whether a submitted job has unsettled leases
+ * @shares: (element-type InfTransactionShare): one for each other node
+ *
+ * The sum of all entries of one submitted job, of one hosted job, or of the grant.
+ */
+typedef struct
+{
+  guint64 number;
+  InfTransactionKind kind;
+  guint8 job_id[INF_ENTRY_ID_SIZE_BYTES];
+  char *name;
+  gint64 time_unix_us;
+  gint64 amount_ucredits;
+  gint64 balance_ucredits;
+  gint64 reserved_ucredits;
+  gboolean is_pending;
+  GArray *shares;
+} InfTransaction;
+
+/**
  * InfLedgerChanged:
  *
- * Called when entries were added: the sums are new. Not to change the ledger from.
+ * Called when entries were added, or a lease started or stopped running. It must not change the
+ * ledger.
  */
 typedef void (*InfLedgerChanged) (gpointer user_data);
 
@@ -89,6 +173,11 @@ guint64 inf_ledger_get_escrowed (InfLedger *ledger);
 guint64 inf_ledger_get_earned (InfLedger *ledger);
 guint64 inf_ledger_get_paid (InfLedger *ledger);
 guint64 inf_ledger_get_granted (InfLedger *ledger);
+
+void inf_ledger_accrue (InfLedger *ledger, const InfLedgerAccrual *accrual);
+InfLedgerTotals inf_ledger_get_totals (InfLedger *ledger, gint64 now_us);
+GPtrArray *inf_ledger_list_transactions (InfLedger *ledger, guint offset, guint limit,
+                                         gint64 now_us, GError **error);
 
 gboolean inf_ledger_grant (InfLedger *ledger, const guint8 grid_id[INF_ENTRY_REFERENCE_SIZE_BYTES],
                            guint64 serial, guint64 amount_ucredits, gint64 now_unix_us,

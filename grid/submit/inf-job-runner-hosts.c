@@ -259,6 +259,7 @@ escrow (InfJobRunner *self, InfLeaseClient *client, GError **error)
     return TRUE;
   memcpy (held.lease_id, terms->lease_id, sizeof held.lease_id);
   memcpy (held.job_id, terms->job_id, sizeof held.job_id);
+  held.name = inf_job_get_name (self->job);
   held.amount_ucredits = planned->escrow_ucredits;
   return inf_ledger_escrow (self->context->ledger, &held, 1, g_get_real_time (), error);
 }

@@ -115,6 +115,22 @@ inf_lease_payer_new (InfJobContext *context, InfEndpoint *endpoint, const char *
 
 static void poll_meter (InfLeasePayer *self);
 
+/* Includes the cost so far in the balance. */
+static void
+accrue (InfLeasePayer *self, gint64 now_us)
+{
+  const InfLeaseTerms *terms = inf_lease_get_terms (self->lease);
+  InfLedgerAccrual accrual = {
+    .amount_ucredits = inf_meter_client_get_spent_ucredits (self->meter, now_us),
+    .rate_ucredits = self->is_finished ? 0 : terms->price_ucredits,
+    .limit_ucredits = inf_meter_client_get_signed_ucredits (self->meter),
+    .time_us = now_us,
+  };
+
+  memcpy (accrual.lease_id, terms->lease_id, sizeof accrual.lease_id);
+  inf_ledger_accrue (self->context->ledger, &accrual);
+}
+
 static void
 end_payments (InfLeasePayer *self, InfError code, const char *reason)
 {
@@ -216,6 +232,7 @@ poll_meter (InfLeasePayer *self)
     case INF_METER_CLIENT_PAY:
       self->is_unacknowledged = TRUE;
       self->signed_us = now_us;
+      accrue (self, now_us);
       send_voucher (self);
       break;
     case INF_METER_CLIENT_STOP_CREDITS:
@@ -274,6 +291,7 @@ inf_lease_payer_finish (InfLeasePayer *payer)
   g_clear_pointer (&payer->hold, inf_link_hold_release);
   g_clear_handle_id (&payer->timer, g_source_remove);
   inf_meter_client_finish (payer->meter, g_get_monotonic_time ());
+  accrue (payer, g_get_monotonic_time ());
 }
 
 /**

@@ -150,8 +150,8 @@ inf_meter_client_start (InfMeterClient *meter, gint64 now_us, GError **error)
   if (affordable_ms (meter) < first_ms)
     {
       g_autofree char *needed
-          = inf_ucredits_to_text ((gint64)inf_price_cost (terms->price_ucredits, first_ms));
-      g_autofree char *reserved = inf_ucredits_to_text ((gint64)meter->escrowed_ucredits);
+          = inf_credits_format_exact ((gint64)inf_price_cost (terms->price_ucredits, first_ms));
+      g_autofree char *reserved = inf_credits_format_exact ((gint64)meter->escrowed_ucredits);
       g_set_error (error, INF_ERROR, INF_ERROR_NO_CREDITS,
                    "not enough credits: the first payment is %s, but only %s are reserved", needed,
                    reserved);

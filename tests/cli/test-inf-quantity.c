@@ -1,28 +1,6 @@
 #include "cli/inf-quantity.h"
 
 static void
-test_formats_credits (void)
-{
-  const struct
-  {
-    gint64 ucredits;
-    const char *text;
-  } cases[] = { { 0, "0" },
-                { 1, "0.000001" },
-                { 1500000, "1.5" },
-                { 1000000, "1" },
-                { -250000, "-0.25" },
-                { G_MAXINT64, "9223372036854.775807" },
-                { G_MININT64, "-9223372036854.775808" } };
-
-  for (guint i = 0; i < G_N_ELEMENTS (cases); i++)
-    {
-      g_autofree char *text = inf_quantity_format_credits (cases[i].ucredits);
-      g_assert_cmpstr (text, ==, cases[i].text);
-    }
-}
-
-static void
 test_formats_sizes (void)
 {
   const struct
@@ -128,7 +106,6 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/quantity/formats-credits", test_formats_credits);
   g_test_add_func ("/quantity/formats-sizes", test_formats_sizes);
   g_test_add_func ("/quantity/formats-durations", test_formats_durations);
   g_test_add_func ("/quantity/formats-times-out-of-range", test_formats_times_out_of_range);

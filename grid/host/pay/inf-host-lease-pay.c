@@ -126,6 +126,26 @@ inf_host_lease_arm_timer (InfHostLease *lease)
   lease->timer = g_timeout_add ((guint)MIN (wait_ms, G_MAXINT32), on_timer, lease);
 }
 
+/* Includes the earnings so far in the balance. Once the lease is closed, they are either in the
+ * ledger or were never paid. */
+void
+inf_host_lease_accrue (InfHostLease *lease)
+{
+  const InfLeaseTerms *terms = inf_lease_get_terms (lease->lease);
+  InfLedgerAccrual accrual = { .is_income = TRUE, .time_us = g_get_monotonic_time () };
+
+  if (terms->price_ucredits == 0)
+    return;
+  memcpy (accrual.lease_id, terms->lease_id, sizeof accrual.lease_id);
+  if (lease->state != INF_HOST_LEASE_CLOSED)
+    {
+      accrual.amount_ucredits = inf_meter_host_get_earned_ucredits (lease->meter, accrual.time_us);
+      accrual.rate_ucredits = inf_meter_host_is_running (lease->meter) ? terms->price_ucredits : 0;
+      accrual.limit_ucredits = inf_meter_host_get_prepaid_ucredits (lease->meter);
+    }
+  inf_ledger_accrue (lease->context->ledger, &accrual);
+}
+
 static gboolean
 record (InfHostLease *self, gboolean is_billed, GError **error)
 {
@@ -136,6 +156,7 @@ record (InfHostLease *self, gboolean is_billed, GError **error)
     .is_billed = is_billed,
     .voucher = self->last_voucher,
     .lease = inf_lease_get_bytes (self->lease),
+    .name = self->prepare.program_name,
   };
 
   if (terms->price_ucredits == 0)
@@ -188,6 +209,7 @@ inf_host_lease_pay (InfHostLease *lease, InfLinkCall *call, GBytes *voucher)
       inf_link_call_return_error (call, error);
       return;
     }
+  inf_host_lease_accrue (lease);
   inf_host_lease_arm_timer (lease);
   InfLeasePaid status = {
     .accepted_ucredits = inf_meter_host_get_prepaid_ucredits (lease->meter),

@@ -299,8 +299,8 @@ inf_meter_host_accept (const InfMeterHost *meter, const InfSettlement *settlemen
     }
   if (settlement->amount_ucredits < bill.amount_ucredits)
     {
-      g_autofree char *offered = inf_ucredits_to_text ((gint64)settlement->amount_ucredits);
-      g_autofree char *billed = inf_ucredits_to_text ((gint64)bill.amount_ucredits);
+      g_autofree char *offered = inf_credits_format_exact ((gint64)settlement->amount_ucredits);
+      g_autofree char *billed = inf_credits_format_exact ((gint64)bill.amount_ucredits);
       g_set_error (
           error, INF_ERROR, INF_ERROR_DENIED,
           "settlement of %s credits is below the bill of %s, which is covered by signed vouchers",
@@ -308,6 +308,13 @@ inf_meter_host_accept (const InfMeterHost *meter, const InfSettlement *settlemen
       return FALSE;
     }
   return TRUE;
+}
+
+/* Returns whether running time is being charged. */
+gboolean
+inf_meter_host_is_running (const InfMeterHost *meter)
+{
+  return meter->is_started && !meter->is_clock_stopped && !meter->is_finished;
 }
 
 gboolean

@@ -36,6 +36,7 @@ gboolean inf_meter_host_get_bill (const InfMeterHost *meter, InfBill *ret_bill);
 gboolean inf_meter_host_accept (const InfMeterHost *meter, const InfSettlement *settlement,
                                 GError **error);
 
+gboolean inf_meter_host_is_running (const InfMeterHost *meter);
 gboolean inf_meter_host_is_started (const InfMeterHost *meter);
 gint64 inf_meter_host_get_deadline_us (const InfMeterHost *meter);
 gint64 inf_meter_host_get_paid_for_us (const InfMeterHost *meter, gint64 now_us);

@@ -128,8 +128,8 @@ find_capacity_mismatch (const InfPlanRequest *request, const InfPlanCandidate *c
 
   if (request->max_price_ucredits > 0 && price_of (candidate) > request->max_price_ucredits)
     {
-      g_autofree char *price = inf_ucredits_to_text ((gint64)price_of (candidate));
-      g_autofree char *limit = inf_ucredits_to_text ((gint64)request->max_price_ucredits);
+      g_autofree char *price = inf_credits_format_exact ((gint64)price_of (candidate));
+      g_autofree char *limit = inf_credits_format_exact ((gint64)request->max_price_ucredits);
       return mismatch_of (
           g_strdup_printf ("costs %s credits/s, your limit is %s", price, limit),
           g_variant_new_parsed ("{'code': <'too-expensive'>, 'price': <%t>, 'max-price': <%t>}",
@@ -608,9 +608,9 @@ static void
 explain_missing_credits (InfPlan *plan, const InfPlanRequest *request, guint64 least_ms)
 {
   guint64 needed_ucredits = cost_of_all (plan->hosts, least_ms);
-  g_autofree char *needed = inf_ucredits_to_text ((gint64)needed_ucredits);
-  g_autofree char *available = inf_ucredits_to_text ((gint64)request->balance_ucredits);
-  g_autofree char *per_second = inf_ucredits_to_text ((gint64)cost_of_all (plan->hosts, 1000));
+  g_autofree char *needed = inf_credits_format ((gint64)needed_ucredits);
+  g_autofree char *available = inf_credits_format ((gint64)request->balance_ucredits);
+  g_autofree char *per_second = inf_credits_format_exact ((gint64)cost_of_all (plan->hosts, 1000));
 
   plan->code = INF_ERROR_NO_CREDITS;
   plan->reason = g_strdup_printf (
