@@ -1123,7 +1123,7 @@
       balance x     the balance afterward, without running jobs
       pending b     whether the job is not fully paid for yet
       reserved x    the credits that are still reserved for it
-      nodes aa{sv}  its hosts, or the submitter of a hosted job: name s, amount x
+      nodes aa{sv}  its hosts, or the submitter of a hosted job: name s, amount x, leases u
       time-unix x   when credits were last reserved, paid or earned
   -->
   <interface name="org.infinitygrid.Credits1">

@@ -131,7 +131,7 @@ describe (InfGossip *gossip)
   capacity->slots_total = 8;
   capacity->slots_free = 8;
   capacity->load_milli = 250;
-  capacity->price_ucredits = 1000;
+  capacity->price_ucredits = 1000000;
   capacity->hosting = TRUE;
   g_free (capacity->arch);
   capacity->arch = g_strdup ("x86_64");

@@ -6,8 +6,8 @@
  * State shared by the pages of the client app: the node's jobs and chat rooms. The model survives
  * restarts of infinityd.
  *
- * Emits "changed" when the node, its identity or its balance changes, or when infinityd starts or
- * stops. Emits "toast" with a message for the window to show.
+ * Emits "changed" when the node, its identity or its available credits change, or when infinityd
+ * starts or stops. Emits "toast" with a message for the window to show.
  */
 struct _InfClientModel
 {
@@ -40,13 +40,14 @@ static void
 on_service_up (InfClientModel *self)
 {
   gpointer followed[]
-      = { inf_service_get_node (self->service), inf_service_get_identity (self->service),
-          inf_service_get_credits (self->service) };
+      = { inf_service_get_node (self->service), inf_service_get_identity (self->service) };
 
   self->cancellable = g_cancellable_new ();
   for (guint i = 0; i < G_N_ELEMENTS (followed); i++)
     g_signal_connect_object (followed[i], "g-properties-changed", G_CALLBACK (emit_changed), self,
                              G_CONNECT_SWAPPED);
+  g_signal_connect_object (inf_service_get_credits (self->service), "notify::available",
+                           G_CALLBACK (emit_changed), self, G_CONNECT_SWAPPED);
 }
 
 static void

@@ -30,7 +30,6 @@ on_narrow (InfClientWindow *self)
   gboolean is_narrow = inf_main_window_is_narrow (INF_MAIN_WINDOW (self));
 
   inf_client_jobs_set_narrow (self->jobs, is_narrow);
-  inf_client_credits_set_narrow (self->credits, is_narrow);
   inf_client_files_set_narrow (self->files, is_narrow);
   inf_peers_page_set_narrow (self->peers, is_narrow);
 }
@@ -168,7 +167,7 @@ inf_client_window_new (GtkApplication *application, InfClientModel *model, GSett
   self->model = g_object_ref (model);
   inf_client_submit_set_model (self->submit, model, settings);
   inf_client_jobs_set_model (self->jobs, model);
-  inf_client_credits_set_model (self->credits, model);
+  inf_client_credits_set_service (self->credits, inf_client_model_get_service (model));
   inf_client_files_set_model (self->files, model);
   self->peer_list = inf_peer_list_new ();
   inf_peer_list_follow (self->peer_list, inf_client_model_get_service (model));

@@ -150,7 +150,7 @@ def report(out, lab, before, after, jobs, seconds):
     show("\nCredits:\nNODE        BEFORE         AFTER          CHANGE")
     for host in lab.hosts:
         was, now = before[host]["balance"], after[host]["balance"]
-        show(f"{host:<10}  {was / 1e6:<13.6f}  {now / 1e6:<13.6f}  {(now - was) / 1e6:+.6f}")
+        show(f"{host:<10}  {was / 1e6:<13,.1f}  {now / 1e6:<13,.1f}  {(now - was) / 1e6:+,.1f}")
     paid = sum(job["spent_ucredits"] for job in jobs)
     earned = sum(after[host]["balance"] - before[host]["balance"] for host in lab.hosts if host != SUBMITTER)
     if paid != earned:
@@ -160,7 +160,7 @@ def report(out, lab, before, after, jobs, seconds):
         json.dump({"hosts": lab.hosts, "submitter": SUBMITTER, "jobs": jobs, "seconds": round(seconds, 3),
                    "credits_before": before, "credits_after": after}, file, indent=2)
         file.write("\n")
-    show(f"\n{SUBMITTER} paid {paid / 1e6:.6f} credits, and the hosts earned the same amount")
+    show(f"\n{SUBMITTER} paid {paid / 1e6:,.1f} credits, and the hosts earned the same amount")
     show(f"Results: {jobs[0]['result']}\n         {jobs[1]['result']}\n         {path}")
     show(f"Finished in {seconds:.1f} s")
 

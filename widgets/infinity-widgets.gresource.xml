@@ -3,6 +3,7 @@
   <gresource prefix="/org/infinitygrid/widgets">
     <file preprocess="xml-stripblanks" alias="inf-chat-page.ui">chat/inf-chat-page.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-chat-view.ui">chat/inf-chat-view.ui</file>
+    <file preprocess="xml-stripblanks">inf-credits-button.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-gate.ui">app/inf-gate.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-invite-window.ui">app/inf-invite-window.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-log-view.ui">log/inf-log-view.ui</file>

@@ -1,230 +1,174 @@
 #include "client-app/credits/inf-client-credits.h"
 
-#include "client-app/credits/inf-credit-history.h"
-#include "client-app/credits/inf-credit-words.h"
+#include "client-app/credits/inf-transaction-item.h"
+#include "client-app/credits/inf-transaction-row.h"
+#include "libinfinity/inf-keyed-list.h"
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-cell.h"
-#include "widgets/inf-credits-label.h"
-#include "widgets/inf-ui-format.h"
-#include "widgets/plot/inf-plot.h"
+#include "widgets/inf-credits-account.h"
 
-#include <glib/gi18n.h>
-
-#define TICK_S 1
+#define PAGE_ROWS 30
 
 /**
  * InfClientCredits:
  *
- * The account: what is left, counting down while jobs run, what is set aside, earned and paid; a
- * plot of the balance, and its entries with search, loaded as one scrolls.
+ * The Credits page: the account's totals, and a statement with one row for each job. The newest
+ * transactions are reloaded when the account changes. Older ones are loaded when the user asks for
+ * them or searches.
  */
 struct _InfClientCredits
 {
   AdwBin parent_instance;
 
-  InfClientModel *model;
-  InfCreditHistory *account;
-  GtkCustomFilter *filter;
-  GListModel *shown;
-  char *folded; /* what is searched */
-  guint tick_id;
-  InfCreditsLabel *left;
-  InfCreditsLabel *available;
-  InfCreditsLabel *escrowed;
-  InfCreditsLabel *earned;
-  InfCreditsLabel *paid;
-  InfPlot *plot;
-  GtkLabel *span;
-  GtkSearchEntry *search;
-  GtkStack *root;
-  AdwStatusPage *problem;
-  GtkStack *stack;
+  InfService *service;
+  InfKeyedList *transactions;
+  GCancellable *loading; /* set while a request is pending */
+  guint loading_offset;
+  gboolean is_stale; /* the newest transactions must be reloaded */
+  gboolean has_older;
+
+  InfCreditsAccount *account;
+  GListModel *matches;
+  GtkSliceListModel *shown;
   GtkScrolledWindow *scrolled;
-  GtkColumnView *history;
-  GtkColumnViewColumn *wide_columns[3];
+  GtkWidget *search;
+  GtkStack *stack;
+  GtkLabel *problem;
+  GtkListBox *list;
+  GtkWidget *older;
 };
 
 G_DEFINE_FINAL_TYPE (InfClientCredits, inf_client_credits, ADW_TYPE_BIN)
 
-#define FACTS(item) inf_entry_item_get_facts (INF_ENTRY_ITEM ((gpointer)(item)))
+static void load (InfClientCredits *self);
 
-static char *
-get_time (gpointer item)
-{
-  return inf_credit_words_time (FACTS (item)->time_unix, g_get_real_time ());
-}
-
-static char *
-get_kind (gpointer item)
-{
-  return g_strdup (inf_credit_words_kind (FACTS (item)->kind));
-}
-
-static char *
-get_job (gpointer item)
-{
-  return inf_credit_words_job (FACTS (item));
-}
-
-static char *
-get_peer (gpointer item)
-{
-  return g_strdup (FACTS (item)->peer);
-}
-
-static char *
-get_amount (gpointer item)
-{
-  return inf_credit_words_amount (FACTS (item));
-}
-
-static char *
-get_balance (gpointer item)
-{
-  return inf_ui_format_credits (FACTS (item)->balance);
-}
-
+/* Returns whether more transactions match the search than are shown. */
 static gboolean
-matches (gpointer item, gpointer user_data)
+has_hidden_matches (InfClientCredits *self)
+{
+  return g_list_model_get_n_items (self->matches) > gtk_slice_list_model_get_size (self->shown);
+}
+
+/* Adds or updates a transaction. A job moves to the top when it is paid for. */
+static void
+add_transaction (InfClientCredits *self, GVariant *info)
+{
+  g_autoptr (InfRecord) top = g_list_model_get_item (G_LIST_MODEL (self->transactions), 0);
+  const char *id = "";
+  guint64 number = 0;
+
+  g_variant_lookup (info, "id", "&s", &id);
+  g_variant_lookup (info, "number", "t", &number);
+  if (top != inf_keyed_list_find (self->transactions, id)
+      && (gint64)number > inf_record_get_integer (top, "number"))
+    inf_keyed_list_remove (self->transactions, id);
+  inf_keyed_list_update (self->transactions, info, INF_LIST_FIRST);
+}
+
+static void
+add_newest (InfClientCredits *self, GVariant *page)
+{
+  gsize n_items = g_variant_n_children (page);
+  g_autoptr (GVariant) last = n_items ? g_variant_get_child_value (page, n_items - 1) : NULL;
+  const char *id;
+
+  /* Unless the page reaches the loaded transactions, there may be a gap between them. */
+  if (!last || !g_variant_lookup (last, "id", "&s", &id)
+      || !inf_keyed_list_find (self->transactions, id))
+    {
+      inf_keyed_list_replace (self->transactions, page);
+      self->has_older = n_items > PAGE_ROWS;
+      return;
+    }
+  for (gsize i = n_items; i > 0; i--)
+    {
+      g_autoptr (GVariant) info = g_variant_get_child_value (page, i - 1);
+
+      add_transaction (self, info);
+    }
+}
+
+static void
+on_history (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   InfClientCredits *self = user_data;
+  g_autoptr (GVariant) page = NULL;
+  g_autoptr (GError) error = NULL;
 
-  return !self->folded || inf_entry_item_matches (item, self->folded);
-}
-
-static const char *
-choose_root (InfClientCredits *self)
-{
-  if (inf_credit_history_is_loaded (self->account))
-    return "account";
-  return inf_credit_history_get_problem (self->account) ? "problem" : "loading";
-}
-
-static const char *
-choose_page (InfClientCredits *self)
-{
-  if (g_list_model_get_n_items (self->shown))
-    return "history";
-  if (!g_list_model_get_n_items (inf_credit_history_get_entries (self->account)))
-    return "empty";
-  return inf_credit_history_has_more (self->account) ? "searching" : "nothing-found";
-}
-
-static void
-show_amounts (InfClientCredits *self)
-{
-  InfDBusCredits1 *credits = inf_service_get_credits (inf_client_model_get_service (self->model));
-  gint64 now_us = g_get_monotonic_time ();
-
-  if (!credits || !inf_credit_history_is_loaded (self->account))
+  inf_dbus_credits1_call_history_finish (INF_DBUS_CREDITS1 (source), &page, result, &error);
+  if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
-  inf_credits_label_set_amount (self->left, inf_credit_history_get_left (self->account, now_us),
-                                -inf_credit_history_get_rate (self->account, now_us));
-  inf_credits_label_set_amount (self->available, inf_dbus_credits1_get_balance (credits), 0);
-  inf_credits_label_set_amount (self->escrowed, inf_dbus_credits1_get_escrowed (credits), 0);
-  inf_credits_label_set_amount (self->earned, inf_dbus_credits1_get_earned (credits), 0);
-  inf_credits_label_set_amount (self->paid, inf_dbus_credits1_get_paid (credits), 0);
+  g_clear_object (&self->loading);
+  if (error)
+    {
+      g_dbus_error_strip_remote_error (error);
+      gtk_label_set_label (self->problem, error->message);
+      gtk_stack_set_visible_child_name (self->stack, "problem");
+      return;
+    }
+  if (self->loading_offset == 0)
+    add_newest (self, page);
+  else
+    {
+      inf_keyed_list_update_all (self->transactions, page, INF_LIST_LAST);
+      self->has_older = g_variant_n_children (page) > PAGE_ROWS;
+    }
+  load (self);
 }
 
-static gboolean
-on_tick (gpointer user_data)
+static const char *
+choose_state (InfClientCredits *self)
 {
-  show_amounts (user_data);
-  return G_SOURCE_CONTINUE;
+  if (g_list_model_get_n_items (self->matches) > 0)
+    return "list";
+  if (self->loading)
+    return "loading";
+  return g_list_model_get_n_items (G_LIST_MODEL (self->transactions)) ? "no-match" : "empty";
 }
 
-/* While jobs run, what is left is looked at every second, and the label moves in between. */
+/* Requests the transactions that the page lacks, if any. A request is for one more than a page,
+ * which tells whether there are older ones. */
 static void
-update_tick (InfClientCredits *self)
+load (InfClientCredits *self)
 {
-  gboolean is_moving = gtk_widget_get_mapped (GTK_WIDGET (self)) && self->account
-                       && inf_credit_history_get_rate (self->account, g_get_monotonic_time ()) > 0;
-
-  if (is_moving && !self->tick_id)
-    self->tick_id = g_timeout_add_seconds (TICK_S, on_tick, self);
-  else if (!is_moving)
-    g_clear_handle_id (&self->tick_id, g_source_remove);
-}
-
-static void
-show_plot (InfClientCredits *self)
-{
-  gint64 span_us = inf_credit_history_get_span_us (self->account);
-  g_autofree char *span = inf_ui_format_duration (span_us);
-  /* Translators: time range of a plot; %s is a duration */
-  g_autofree char *text = g_strdup_printf (_ ("Last %s"), span);
-
-  gtk_widget_set_visible (GTK_WIDGET (self->plot), span_us > 0);
-  inf_plot_set_window (self->plot, span_us);
-  gtk_label_set_text (self->span, span_us ? text : "");
-}
-
-static gboolean
-is_near_end (InfClientCredits *self)
-{
-  GtkAdjustment *adjustment = gtk_scrolled_window_get_vadjustment (self->scrolled);
-  double page = gtk_adjustment_get_page_size (adjustment);
-  double upper = gtk_adjustment_get_upper (adjustment);
-
-  /* before it is laid out nobody has scrolled anywhere */
-  return page > 0 && gtk_adjustment_get_value (adjustment) + 3 * page >= upper;
-}
-
-/* More is loaded as it is scrolled to; what is searched may be anywhere. */
-static void
-load_if_wanted (InfClientCredits *self)
-{
-  if (self->account && gtk_widget_get_mapped (GTK_WIDGET (self))
-      && (self->folded || is_near_end (self)))
-    inf_credit_history_load_more (self->account);
+  if (!self->service || !gtk_widget_get_mapped (GTK_WIDGET (self))
+      || !inf_record_get_boolean (self->account, "is-open"))
+    return;
+  if (!self->loading && (self->is_stale || (self->has_older && !has_hidden_matches (self))))
+    {
+      self->loading = g_cancellable_new ();
+      self->loading_offset
+          = self->is_stale ? 0 : g_list_model_get_n_items (G_LIST_MODEL (self->transactions));
+      self->is_stale = FALSE;
+      inf_dbus_credits1_call_history (inf_service_get_credits (self->service), self->loading_offset,
+                                      PAGE_ROWS + 1, self->loading, on_history, self);
+    }
+  gtk_stack_set_visible_child_name (self->stack, choose_state (self));
+  gtk_widget_set_visible (self->older, has_hidden_matches (self));
 }
 
 static void
-show_account (InfClientCredits *self)
+reload (InfClientCredits *self)
 {
-  const char *root = choose_root (self);
+  self->is_stale = TRUE;
+  load (self);
+}
 
-  gtk_stack_set_visible_child_name (self->root, root);
-  gtk_stack_set_visible_child_name (self->stack, choose_page (self));
-  if (inf_credit_history_get_problem (self->account))
-    adw_status_page_set_description (self->problem, inf_credit_history_get_problem (self->account));
-  show_amounts (self);
-  show_plot (self);
-  update_tick (self);
-  load_if_wanted (self);
+/* Another sign-in may be to another account. */
+static void
+clear (InfClientCredits *self)
+{
+  g_cancellable_cancel (self->loading);
+  g_clear_object (&self->loading);
+  self->has_older = FALSE;
+  inf_keyed_list_replace (self->transactions, NULL);
 }
 
 static void
-on_search_changed (InfClientCredits *self)
+show_older (InfClientCredits *self)
 {
-  const char *text = gtk_editable_get_text (GTK_EDITABLE (self->search));
-
-  g_free (self->folded);
-  self->folded = *text ? g_utf8_casefold (text, -1) : NULL;
-  gtk_filter_changed (GTK_FILTER (self->filter), GTK_FILTER_CHANGE_DIFFERENT);
-  show_account (self);
-}
-
-static void
-on_reload (InfClientCredits *self)
-{
-  inf_credit_history_reload (self->account);
-}
-
-static void
-add_columns (InfClientCredits *self)
-{
-  GtkColumnViewColumn *kind;
-
-  inf_cell_add_column (self->history, _ ("Time"), get_time, NULL);
-  kind = inf_cell_add_column (self->history, _ ("Type"), get_kind, NULL);
-  gtk_column_view_column_set_expand (kind, TRUE);
-  self->wide_columns[0] = inf_cell_add_column (self->history, _ ("Job"), get_job, NULL);
-  gtk_column_view_column_set_expand (self->wide_columns[0], TRUE);
-  self->wide_columns[1] = inf_cell_add_column (self->history, _ ("Node"), get_peer, NULL);
-  gtk_column_view_column_set_expand (self->wide_columns[1], TRUE);
-  inf_cell_add_number (self->history, _ ("Amount"), get_amount, NULL);
-  self->wide_columns[2] = inf_cell_add_number (self->history, _ ("Balance"), get_balance, NULL);
+  gtk_slice_list_model_set_size (self->shown,
+                                 gtk_slice_list_model_get_size (self->shown) + PAGE_ROWS);
+  load (self);
 }
 
 static void
@@ -233,15 +177,8 @@ inf_client_credits_map (GtkWidget *widget)
   InfClientCredits *self = INF_CLIENT_CREDITS (widget);
 
   GTK_WIDGET_CLASS (inf_client_credits_parent_class)->map (widget);
-  if (self->account)
-    show_account (self);
-}
-
-static void
-inf_client_credits_unmap (GtkWidget *widget)
-{
-  GTK_WIDGET_CLASS (inf_client_credits_parent_class)->unmap (widget);
-  update_tick (INF_CLIENT_CREDITS (widget));
+  gtk_adjustment_set_value (gtk_scrolled_window_get_vadjustment (self->scrolled), 0);
+  reload (self);
 }
 
 static void
@@ -249,20 +186,19 @@ inf_client_credits_dispose (GObject *object)
 {
   InfClientCredits *self = INF_CLIENT_CREDITS (object);
 
-  g_clear_handle_id (&self->tick_id, g_source_remove);
-  if (self->account)
+  if (self->service)
     g_signal_handlers_disconnect_by_data (self->account, self);
-  if (self->shown)
-    g_signal_handlers_disconnect_by_data (self->shown, self);
-  if (self->scrolled)
-    g_signal_handlers_disconnect_by_data (gtk_scrolled_window_get_vadjustment (self->scrolled),
-                                          self);
-  self->scrolled = NULL;
-  g_clear_object (&self->shown);
-  g_clear_object (&self->account);
-  g_clear_object (&self->model);
-  g_clear_pointer (&self->folded, g_free);
+  g_cancellable_cancel (self->loading);
+  g_clear_object (&self->loading);
+  g_clear_object (&self->service);
+  g_clear_object (&self->transactions);
   G_OBJECT_CLASS (inf_client_credits_parent_class)->dispose (object);
+}
+
+static void
+on_row_activated (GtkListBox *list, InfTransactionRow *row)
+{
+  inf_transaction_row_toggle (row);
 }
 
 static void
@@ -272,69 +208,49 @@ inf_client_credits_class_init (InfClientCreditsClass *klass)
 
   G_OBJECT_CLASS (klass)->dispose = inf_client_credits_dispose;
   widget_class->map = inf_client_credits_map;
-  widget_class->unmap = inf_client_credits_unmap;
+  g_type_ensure (INF_TYPE_CREDITS_ACCOUNT);
+  g_type_ensure (INF_TYPE_TRANSACTION_ITEM);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Client/inf-client-credits.ui");
-  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, left);
-  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, available);
-  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, escrowed);
-  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, earned);
-  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, paid);
-  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, plot);
-  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, span);
-  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, search);
-  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, root);
-  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, problem);
-  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, stack);
+  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, account);
+  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, matches);
+  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, shown);
   gtk_widget_class_bind_template_child (widget_class, InfClientCredits, scrolled);
-  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, history);
-  gtk_widget_class_bind_template_callback (widget_class, on_search_changed);
-  gtk_widget_class_bind_template_callback (widget_class, on_reload);
+  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, search);
+  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, stack);
+  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, problem);
+  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, list);
+  gtk_widget_class_bind_template_child (widget_class, InfClientCredits, older);
+  gtk_widget_class_bind_template_callback (widget_class, clear);
+  gtk_widget_class_bind_template_callback (widget_class, load);
+  gtk_widget_class_bind_template_callback (widget_class, on_row_activated);
+  gtk_widget_class_bind_template_callback (widget_class, reload);
+  gtk_widget_class_bind_template_callback (widget_class, show_older);
 }
 
 static void
 inf_client_credits_init (InfClientCredits *self)
 {
+  self->transactions = inf_keyed_list_new (INF_TYPE_TRANSACTION_ITEM, "id",
+                                           inf_transaction_item_new, inf_record_update);
   gtk_widget_init_template (GTK_WIDGET (self));
-  inf_accessible_follow_stack (GTK_WIDGET (self->root));
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
-  inf_plot_set_label (self->plot, _ ("Balance over time"));
-  g_signal_connect_swapped (gtk_scrolled_window_get_vadjustment (self->scrolled), "value-changed",
-                            G_CALLBACK (load_if_wanted), self);
-  add_columns (self);
+  gtk_slice_list_model_set_size (self->shown, PAGE_ROWS);
+  gtk_filter_list_model_set_model (GTK_FILTER_LIST_MODEL (self->matches),
+                                   G_LIST_MODEL (self->transactions));
+  gtk_list_box_bind_model (self->list, G_LIST_MODEL (self->shown), inf_transaction_row_new, NULL,
+                           NULL);
 }
 
-/* @model: what it shows, once */
 void
-inf_client_credits_set_model (InfClientCredits *self, InfClientModel *model)
+inf_client_credits_set_service (InfClientCredits *self, InfService *service)
 {
-  g_autoptr (GtkNoSelection) selection = NULL;
-
-  g_return_if_fail (!self->model);
-
-  self->model = g_object_ref (model);
-  self->account = inf_credit_history_new (inf_client_model_get_service (model));
-  self->filter = gtk_custom_filter_new (matches, self, NULL);
-  self->shown = G_LIST_MODEL (gtk_filter_list_model_new (
-      g_object_ref (inf_credit_history_get_entries (self->account)), GTK_FILTER (self->filter)));
-  selection = gtk_no_selection_new (g_object_ref (self->shown));
-  gtk_column_view_set_model (self->history, GTK_SELECTION_MODEL (selection));
-  inf_plot_set_series (self->plot, inf_credit_history_get_series (self->account), INF_PLOT_BALANCE);
-  g_signal_connect_swapped (self->account, "changed", G_CALLBACK (show_account), self);
-  show_account (self);
+  self->service = g_object_ref (service);
+  inf_credits_account_follow (self->account, service);
 }
 
-/* Leaves out what there is no room for. */
-void
-inf_client_credits_set_narrow (InfClientCredits *self, gboolean is_narrow)
-{
-  for (guint i = 0; i < G_N_ELEMENTS (self->wide_columns); i++)
-    gtk_column_view_column_set_visible (self->wide_columns[i], !is_narrow);
-}
-
-/* Puts the cursor where one searches. */
 void
 inf_client_credits_search (InfClientCredits *self)
 {
-  gtk_widget_grab_focus (GTK_WIDGET (self->search));
+  gtk_widget_grab_focus (self->search);
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "client-app/inf-client-model.h"
+#include "libinfinity/inf-service.h"
 
 #include <adwaita.h>
 
@@ -8,6 +8,5 @@
 
 G_DECLARE_FINAL_TYPE (InfClientCredits, inf_client_credits, INF, CLIENT_CREDITS, AdwBin)
 
-void inf_client_credits_set_model (InfClientCredits *self, InfClientModel *model);
-void inf_client_credits_set_narrow (InfClientCredits *self, gboolean is_narrow);
+void inf_client_credits_set_service (InfClientCredits *self, InfService *service);
 void inf_client_credits_search (InfClientCredits *self);

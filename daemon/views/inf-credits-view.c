@@ -23,8 +23,8 @@ describe_transaction (InfNode *node, const InfTransaction *transaction)
           = &g_array_index (transaction->shares, InfTransactionShare, i);
       g_autofree char *peer = inf_view_get_peer_name (node, &share->peer);
 
-      g_variant_builder_add_parsed (&nodes, "{'name': <%s>, 'amount': <%x>}", peer,
-                                    share->amount_ucredits);
+      g_variant_builder_add_parsed (&nodes, "{'name': <%s>, 'amount': <%x>, 'leases': <%u>}", peer,
+                                    share->amount_ucredits, share->n_leases);
     }
   g_variant_dict_insert (&dict, "id", "s", id);
   g_variant_dict_insert (&dict, "number", "t", transaction->number);

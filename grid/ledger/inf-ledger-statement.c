@@ -39,7 +39,10 @@ add_share (GArray *shares, const InfTransactionShare *share)
       = shares->len ? &g_array_index (shares, InfTransactionShare, shares->len - 1) : NULL;
 
   if (last && memcmp (&last->peer, &share->peer, sizeof share->peer) == 0)
-    last->amount_ucredits += share->amount_ucredits;
+    {
+      last->amount_ucredits += share->amount_ucredits;
+      last->n_leases++;
+    }
   else
     g_array_append_vals (shares, share, 1);
 }
@@ -64,7 +67,8 @@ read_leases (InfLedger *ledger, InfTransaction *transaction, gint64 now_us, GErr
     {
       if (!found)
         return TRUE;
-      InfTransactionShare share = { .amount_ucredits = sqlite3_column_int64 (statement, 2) };
+      InfTransactionShare share
+          = { .amount_ucredits = sqlite3_column_int64 (statement, 2), .n_leases = 1 };
       gint64 reserved = sqlite3_column_int64 (statement, 3);
       guint8 lease_id[INF_ENTRY_ID_SIZE_BYTES];
 

@@ -125,6 +125,7 @@ typedef struct
 {
   InfPeerId peer;
   gint64 amount_ucredits;
+  guint n_leases;
 } InfTransactionShare;
 
 /**

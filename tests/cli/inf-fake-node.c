@@ -184,8 +184,9 @@ on_history (InfDBusCredits1 *credits, GDBusMethodInvocation *invocation, guint o
   for (guint i = offset; i < fake->n_entries && i < offset + limit; i++)
     g_variant_builder_add_parsed (
         &builder,
-        "{'number': <%t>, 'kind': <'pay'>, 'amount': <@x -1500000>, 'balance': <@x 998500000>,"
-        " 'peer': <'oak'>, 'job': <'jobid234567'>, 'lease': <'lease'>, 'time-unix': <@x 1>}",
+        "{'number': <%t>, 'kind': <'job'>, 'amount': <@x -1500000>, 'balance': <@x 9998500000>,"
+        " 'id': <'job-a'>, 'name': <'sum-1'>, 'time-unix': <@x 1>,"
+        " 'nodes': <[{'name': <'oak'>}, {'name': <'elm'>}]>}",
         (guint64)(fake->n_entries - i));
   inf_fake_node_reply (invocation, g_variant_builder_end (&builder));
   return TRUE;
@@ -284,6 +285,8 @@ set_properties (InfFakeNode *fake)
                             g_variant_new_parsed ("{'state': <'paused'>, 'reason': <'snoozed'>,"
                                                   " 'until-unix': <@x 1700000000000000>}"));
   inf_dbus_credits1_set_balance (fake->credits, 1000500000);
+  inf_dbus_credits1_set_rate (fake->credits, -3000000);
+  inf_dbus_credits1_set_available (fake->credits, 1000250000);
   inf_dbus_credits1_set_escrowed (fake->credits, 250000);
   inf_dbus_credits1_set_earned (fake->credits, 3000000);
   inf_dbus_credits1_set_paid (fake->credits, 2250000);

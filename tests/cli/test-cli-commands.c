@@ -36,11 +36,11 @@ test_status (Fixture *fixture, gconstpointer data)
 
   inf_cli_run_wait (run);
   g_assert_cmpint (run->status, ==, 0);
-  inf_cli_assert_contains (run->out->str, "Node:              oak\n");
-  inf_cli_assert_contains (run->out->str, "Grid:              wood (founder)\n");
+  inf_cli_assert_contains (run->out->str, "Node:                oak\n");
+  inf_cli_assert_contains (run->out->str, "Grid:                wood (founder)\n");
   inf_cli_assert_contains (run->out->str,
-                           "Accepts jobs:      no: paused (snoozed) until 2023-11-14 22:13:20\n");
-  inf_cli_assert_contains (run->out->str, "Credits:           1000.5\n");
+                           "Accepts jobs:        no: paused (snoozed) until 2023-11-14 22:13:20\n");
+  inf_cli_assert_contains (run->out->str, "Credits:             1,000.5\n");
   g_assert_cmpstr (
       run->err->str, ==,
       "bubblewrap is missing (not installed): jobs run in it. To fix this: apt install "

@@ -410,10 +410,12 @@ test_credits (Fixture *fixture, gconstpointer data)
   g_autoptr (JsonNode) node = parse (json->out->str);
 
   g_assert_cmpstr (text->out->str, ==,
-                   "Balance:   1000.5\n"
-                   "Reserved:  0.25\n"
-                   "Earned:    3\n"
-                   "Paid:      2.25\n");
+                   "Balance:     1,000.5\n"
+                   "Per second:  -3\n"
+                   "Available:   1,000.3\n"
+                   "Reserved:    0.3\n"
+                   "Earned:      3\n"
+                   "Paid:        2.3\n");
   g_assert_cmpint (json_object_get_int_member (json_node_get_object (node), "balance"), ==,
                    1000500000);
 }
@@ -428,13 +430,14 @@ test_history_in_pages (Fixture *fixture, gconstpointer data)
   all = inf_cli_run (fixture->dir, "credits", "history", "--limit", "0", NULL);
   lines = g_strsplit (all->out->str, "\n", -1);
   g_assert_cmpuint (g_strv_length (lines), ==, 2502);
-  inf_cli_assert_contains (all->out->str, "2500  1970-01-01 00:00:00  pay     -1.5    998.5  oak");
+  inf_cli_assert_contains (all->out->str,
+                           "1970-01-01 00:00:00  job   sum-1    -1.5  9,998.5  oak, elm");
   g_assert_true (inf_fake_node_was_called (fixture->fake, "History 2000 1000"));
   some = inf_cli_run (fixture->dir, "credits", "history", "--limit=1200", NULL);
   g_assert_true (inf_fake_node_was_called (fixture->fake, "History 1000 200"));
   g_assert_cmpint (some->status, ==, 0);
   numbers = inf_cli_run (fixture->dir, "credits", "history", "--limit=2", "-q", NULL);
-  g_assert_cmpstr (numbers->out->str, ==, "2500\n2499\n");
+  g_assert_cmpstr (numbers->out->str, ==, "job-a\njob-a\n");
 }
 
 static void

@@ -127,7 +127,8 @@ inf_client_scenario_ready (InfDesktopNode *node)
   inf_desktop_node_set (node, "Node1.PeersAlive", "@u 5");
   inf_desktop_node_set (node, "Node1.State", "'connected'");
   inf_desktop_node_set (node, "Node1.StateDetail", "{'reason': <''>, 'peers-found': <@u 5>}");
-  inf_desktop_node_set (node, "Credits1.Balance", "@x 984350000");
+  inf_desktop_node_set (node, "Credits1.Balance", "@x 984350000000");
+  inf_desktop_node_set (node, "Credits1.Available", "@x 984350000000");
   add_peers (node);
   add_tasks (node);
   inf_client_scenario_plan (node);
@@ -188,8 +189,8 @@ inf_client_scenario_own_some (InfDesktopNode *node)
                             " 'shared': <true>, 'in-use': <false>}],)"));
   inf_desktop_node_answer (
       node, "Credits1.History",
-      g_variant_new_parsed ("([{'number': <@t 1>, 'kind': <'grant'>, 'amount': <@x 1000000000>,"
-                            " 'balance': <@x 1000000000>, 'peer': <''>, 'job': <''>,"
-                            " 'lease': <''>, 'time-unix': <@x 1700000000000000>}],)"));
+      g_variant_new_parsed ("([{'id': <'grant'>, 'number': <@t 1>, 'kind': <'grant'>,"
+                            " 'amount': <@x 1000000000000>, 'balance': <@x 1000000000000>,"
+                            " 'time-unix': <@x 1700000000000000>}],)"));
   inf_client_scenario_open_rooms (node);
 }

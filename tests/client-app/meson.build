@@ -1,5 +1,5 @@
 # Tests that need no display.
-foreach path : ['inf-task-reports', 'credits/inf-credit-words', 'credits/inf-spending', 'files/inf-file-labels',
+foreach path : ['inf-task-reports', 'files/inf-file-labels',
     'jobs/inf-cause-words', 'jobs/inf-job-details',
     'submit/inf-job-draft', 'submit/inf-plan-summary', 'submit/inf-size-text']
   name = fs.name(path)

@@ -22,16 +22,15 @@ OTHERS = HOSTS[1:]
 N_INTEGERS = 300000
 N_CHANGES = 4
 MOST_BEHIND_S = 1
-ROUNDED = 0.005  # credits
+ROUNDED = 0.05  # credits
 ENGLISH = {"LC_ALL": "C.UTF-8"}
 
 
 def balance(app):
-    """Returns the balance shown on the Credits page."""
-    texts = app.texts()
-    for text, following in zip(texts, texts[1:]):
-        if following == "Balance" and text.endswith(" credits"):
-            return float(text.split()[0])
+    """Returns the balance shown in the header bar."""
+    for text in app.texts():
+        if text.startswith("Balance: "):
+            return float(text.split()[1].replace(",", ""))
     return None
 
 
@@ -53,10 +52,7 @@ class Grid:
         return json.loads(self.on_oak("job", "show", name, "--json"))
 
     def left(self):
-        """Returns the ledger balance minus the unsettled spending of running jobs."""
-        account = json.loads(self.on_oak("credits", "--json"))
-        spent = sum(job["spent"] for job in self.jobs() if job["state"] == "running")
-        return (account["balance"] + account["escrowed"] - spent) / 1e6
+        return json.loads(self.on_oak("credits", "--json"))["balance"] / 1e6
 
     def set_price(self, price):
         for host in OTHERS:
@@ -66,8 +62,6 @@ class Grid:
         for host in OTHERS:
             token = self.on_oak("grid", "invite").split()[0]
             self.machines.infinity_on(host, "grid", "join", token)
-        # High enough for the balance to change visibly.
-        self.set_price("0.08")
         self.on_oak("host", "stop")
 
     def make_integers(self, path, seed):
@@ -216,7 +210,7 @@ def finish(app, grid, steps):
         wait_for("an end", lambda: grid.job("waiter-1")["state"] == "cancelled")
         app.wait_shows("Run Again")
     with steps.step("cannot submit a job that costs more than the balance"):
-        grid.set_price("50")
+        grid.set_price("50000")
         app.select("Pages", "Submit")
         app.wait_shows("credits")
         app.set_number("Nodes", 4)

@@ -38,7 +38,7 @@ test_no_file_gives_the_defaults (Fixture *fixture, gconstpointer data)
   g_assert_cmpuint (settings.port, ==, 7848);
   g_assert_true (settings.hosting);
   g_assert_cmpuint (settings.slots, ==, 0);
-  g_assert_cmpuint (settings.price_ucredits, ==, 1000);
+  g_assert_cmpuint (settings.price_ucredits, ==, 1000000);
   g_assert_cmpstr (settings.offers, ==, "");
 }
 
@@ -79,7 +79,7 @@ test_error_names_the_invalid_key (Fixture *fixture, gconstpointer data)
     { "[node]\nport=ssh\n", "port" },
     { "[host]\nslots=-1\n", "slots" },
     { "[host]\nslots=1025\n", "slots" },
-    { "[host]\nprice-ucredits=1000000001\n", "price-ucredits" },
+    { "[host]\nprice-ucredits=1000000000001\n", "price-ucredits" },
     { "[host]\nmemory-bytes=9223372036854775808\n", "memory-bytes" },
     { "[host]\nmax-seconds=1e9\n", "max-seconds" },
     { "[host]\nhosting=perhaps\n", "hosting" },

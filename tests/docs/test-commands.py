@@ -20,7 +20,7 @@ BUILD = pathlib.Path(sys.argv[1]).resolve()
 TUTORIAL = [ROOT / "docs" / "tutorial" / f"{name}.md"
             for name in ("first-job", "two-machines", "your-own-program", "desktop-apps")]
 TIMEOUT_S = 90
-AMOUNT = r"\d[\d.]*(?: (?:ms|s)\b)?"
+AMOUNT = r"\d(?:[\d.]|,\d)*(?: (?:ms|s)\b)?"
 
 # These need root or a display, or run this test again. CI runs the demo, tests/vm installs the
 # packages, and the suite "gui" starts the apps.

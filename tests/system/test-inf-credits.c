@@ -33,24 +33,6 @@ sum_entries (JsonNode *history, const char *kind, const char *job)
   return sum;
 }
 
-/* Returns the change of balance that @entry causes. Payments come out of reserved credits, so
- * they cause none. */
-static gint64
-effect (JsonObject *entry)
-{
-  const char *kind = json_object_get_string_member (entry, "kind");
-  gint64 amount = json_object_get_int_member (entry, "amount");
-
-  g_assert_cmpint (amount, >=, 0);
-  if (g_str_equal (kind, "escrow"))
-    return -amount;
-  if (g_str_equal (kind, "pay"))
-    return 0;
-  g_assert_true (g_str_equal (kind, "grant") || g_str_equal (kind, "release")
-                 || g_str_equal (kind, "earn"));
-  return amount;
-}
-
 /* Checks that each entry's balance follows from the previous one, and that the last one matches
  * the account. */
 static void
@@ -67,17 +49,15 @@ check_account (Grid *grid, const char *host)
     {
       JsonObject *entry = json_array_get_object_element (entries, n - 1 - i);
 
-      balance += effect (entry);
+      balance += json_object_get_int_member (entry, "amount");
       g_assert_cmpint (balance, >=, 0);
-      g_assert_cmpint (json_object_get_int_member (entry, "number"), ==, i + 1);
       g_assert_cmpint (json_object_get_int_member (entry, "balance"), ==, balance);
+      g_assert_false (json_object_get_boolean_member (entry, "pending"));
     }
   g_assert_cmpint (grid_number (account, "balance"), ==, balance);
-  g_assert_cmpint (grid_number (account, "earned"), ==, sum_entries (history, "earn", NULL));
-  g_assert_cmpint (grid_number (account, "paid"), ==, sum_entries (history, "pay", NULL));
-  g_assert_cmpint (grid_number (account, "escrowed"), ==,
-                   sum_entries (history, "escrow", NULL) - sum_entries (history, "release", NULL)
-                       - sum_entries (history, "pay", NULL));
+  g_assert_cmpint (grid_number (account, "earned"), ==, sum_entries (history, "hosted", NULL));
+  g_assert_cmpint (grid_number (account, "paid"), ==, -sum_entries (history, "job", NULL));
+  g_assert_cmpint (grid_number (account, "escrowed"), ==, 0);
 }
 
 typedef struct
@@ -96,7 +76,7 @@ is_earned (gpointer data)
   for (guint i = 2; i <= inf_lab_get_n_hosts (settled->grid->lab); i++)
     {
       g_autoptr (JsonNode) history = read_history (settled->grid, grid_host (settled->grid, i));
-      earned += sum_entries (history, "earn", settled->job);
+      earned += sum_entries (history, "hosted", settled->job);
     }
   g_assert_cmpint (earned, <=, settled->paid);
   return earned == settled->paid;
@@ -109,11 +89,9 @@ check_job (Grid *grid, const char *name)
   g_autoptr (JsonNode) job = grid_job (grid, "oak", name);
   g_autoptr (JsonNode) history = read_history (grid, "oak");
   Settled settled
-      = { grid, grid_text (job, "id"), sum_entries (history, "pay", grid_text (job, "id")) };
+      = { grid, grid_text (job, "id"), -sum_entries (history, "job", grid_text (job, "id")) };
 
   g_assert_cmpint (grid_number (job, "spent"), ==, settled.paid);
-  g_assert_cmpint (sum_entries (history, "escrow", settled.job), ==,
-                   settled.paid + sum_entries (history, "release", settled.job));
   grid_poll (is_earned, &settled, GRID_TIMEOUT_MS, "the hosts have earned what oak paid");
   return settled.paid;
 }
@@ -129,6 +107,27 @@ static char *
 own_program (void)
 {
   return grid_built ("tests/system/system-mpi");
+}
+
+typedef struct
+{
+  Grid *grid;
+  const char *host;
+  gint64 rate;
+  gint64 start;
+} Moving;
+
+/* Returns whether the balance has changed by a second's worth, at the expected rate. */
+static gboolean
+has_moved (gpointer data)
+{
+  Moving *moving = data;
+  g_autoptr (JsonNode) account = grid_json (moving->grid, moving->host, "credits", NULL);
+  gint64 change = grid_number (account, "balance") - moving->start;
+
+  /* The hour that is reserved must not show in the balance. */
+  g_assert_cmpint (ABS (change), <, ABS (moving->rate) * 600);
+  return grid_number (account, "rate") == moving->rate && change / moving->rate >= 1;
 }
 
 /* Runs jobs with different outcomes at the same time on the same hosts. */
@@ -224,6 +223,29 @@ test_staging_is_free (void)
 }
 
 static void
+test_balance_moves_while_a_job_runs (void)
+{
+  g_autoptr (Grid) grid = start_expensive (3, "1000");
+  g_autofree char *program = own_program ();
+  g_autofree char *job = grid_submit (grid, "oak", "--nodes", "2", program, "hang", NULL);
+  Moving submitter = { grid, "oak", -2 * PRICE, 1000 * UCREDITS_PER_CREDIT };
+  Moving host = { grid, "elm", PRICE, 1000 * UCREDITS_PER_CREDIT };
+
+  grid_poll (has_moved, &submitter, GRID_TIMEOUT_MS, "oak's balance falls");
+  grid_poll (has_moved, &host, GRID_TIMEOUT_MS, "elm's balance rises");
+  g_autoptr (JsonNode) history = read_history (grid, "oak");
+  g_assert_cmpuint (json_array_get_length (json_node_get_array (history)), ==, 2);
+  g_assert_true (
+      json_object_get_boolean_member (grid_find (history, "name", "system-mpi-1"), "pending"));
+  grid_must (grid, "oak", "job", "cancel", job, NULL);
+  grid_await_state (grid, "oak", job, "cancelled");
+  check_job (grid, job);
+  check_accounts (grid);
+  g_assert_cmpint (grid_credits (grid, "oak", "rate"), ==, 0);
+  g_assert_cmpint (grid_credits (grid, "elm", "rate"), ==, 0);
+}
+
+static void
 test_credits_run_out (void)
 {
   g_autoptr (Grid) grid = start_expensive (2, "1");
@@ -292,6 +314,7 @@ add_tests (void)
 {
   g_test_add_func ("/system/credits/payments-match-earnings", test_payments_match_earnings);
   g_test_add_func ("/system/credits/staging-is-free", test_staging_is_free);
+  g_test_add_func ("/system/credits/live-balance", test_balance_moves_while_a_job_runs);
   g_test_add_func ("/system/credits/run-out", test_credits_run_out);
   g_test_add_func ("/system/credits/grace-period", test_program_saves_before_credits_run_out);
   g_test_add_func ("/system/credits/reserved-by-another-job", test_lack_of_credits_is_no_refusal);

@@ -8,7 +8,7 @@
 #define JOB_FAILED 125
 #define DETECTED_WITHIN_US (12 * G_USEC_PER_SEC)
 #define UNPAID_WITHIN_US (10 * G_USEC_PER_SEC)
-#define PRICE_UCREDITS 1000
+#define PRICE_UCREDITS 1000000
 #define STEP_S 2
 
 static Grid *grid;

@@ -4,7 +4,7 @@
 
 /* A job survives a temporary network outage of one host. */
 
-#define PRICE_UCREDITS 1000
+#define PRICE_UCREDITS 1000000
 
 static Grid *grid;
 static char *payload;

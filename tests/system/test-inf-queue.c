@@ -34,11 +34,19 @@ count_leases (void)
 
   for (guint i = 0; i < G_N_ELEMENTS (submitters); i++)
     {
-      g_autoptr (GridResult) history = grid_call (grid, submitters[i], "credits", "history",
-                                                  "--limit", "1000", "--json", NULL);
+      g_autoptr (JsonNode) history
+          = grid_json (grid, submitters[i], "credits", "history", "--limit", "0", NULL);
+      g_autoptr (GList) rows = json_array_get_elements (json_node_get_array (history));
 
-      for (const char *at = history->out; (at = strstr (at, "\"escrow\"")); at++)
-        n++;
+      for (GList *row = rows; row; row = row->next)
+        {
+          JsonArray *nodes
+              = json_object_get_array_member (json_node_get_object (row->data), "nodes");
+
+          if (g_str_equal (grid_text (row->data, "kind"), "job"))
+            for (guint k = 0; k < json_array_get_length (nodes); k++)
+              n += (guint)grid_number (json_array_get_element (nodes, k), "leases");
+        }
     }
   return n;
 }
@@ -109,14 +117,14 @@ static void
 test_waiting_writes_nothing (void)
 {
   const char *script = "cat $INFINITY_HOME/jobs.db* | cksum";
-  g_autofree char *job = grid_submit (grid, "oak", "--max-price", "0.0001", payload, "wait", NULL);
+  g_autofree char *job = grid_submit (grid, "oak", "--max-price", "0.1", payload, "wait", NULL);
   g_autofree char *before = NULL, *after = NULL;
 
-  grid_set (grid, "ash", "--price", "0.002", "price", 2000);
-  await_too_expensive (job, "ash", 2000);
+  grid_set (grid, "ash", "--price", "2", "price", 2000000);
+  await_too_expensive (job, "ash", 2000000);
   lab_fixture_sh (grid->lab, "oak", script, &before);
-  grid_set (grid, "ash", "--price", "0.001", "price", 1000);
-  await_too_expensive (job, "ash", 1000);
+  grid_set (grid, "ash", "--price", "1", "price", 1000000);
+  await_too_expensive (job, "ash", 1000000);
   lab_fixture_sh (grid->lab, "oak", script, &after);
   g_assert_cmpstr (after, ==, before);
   grid_must (grid, "oak", "job", "cancel", job, NULL);

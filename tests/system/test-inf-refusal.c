@@ -95,8 +95,8 @@ test_memory_taken (void)
 static void
 test_price_above_maximum (void)
 {
-  EXPECT_REFUSAL (OPTIONS ("--max-price", "0.0009"),
-                  "elm: costs 0.001 credits/s, your limit is 0.0009", "try --max-price 0.001");
+  EXPECT_REFUSAL (OPTIONS ("--max-price", "0.9"), "elm: costs 1 credits/s, your limit is 0.9",
+                  "try --max-price 1");
 }
 
 static void
@@ -120,9 +120,9 @@ test_program_not_offered (void)
 static void
 test_not_enough_credits (void)
 {
-  grid_set (grid, "elm", "--price", "1000", "price", 1000000000);
+  grid_set (grid, "elm", "--price", "1000000", "price", 1000000000000);
   EXPECT_REFUSAL (OPTIONS ("--nodes", "1"), "not enough credits", "needed to start");
-  grid_set (grid, "elm", "--price", "0.001", "price", 1000);
+  grid_set (grid, "elm", "--price", "1", "price", 1000000);
 }
 
 static void

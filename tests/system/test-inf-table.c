@@ -127,7 +127,7 @@ is_head_current (Grid *grid, const char *host)
   g_autoptr (GPtrArray) entries = inf_account_head_open (head, &account, NULL);
   g_assert_cmpuint (entries->len, ==, 1);
   g_assert_true (inf_entry_parse (&entry, entries->pdata[0], NULL));
-  return (gint64)entry.balance_ucredits == grid_credits (grid, host, "balance");
+  return (gint64)entry.balance_ucredits == grid_credits (grid, host, "available");
 }
 
 static gboolean

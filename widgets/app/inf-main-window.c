@@ -10,6 +10,7 @@
 #include "widgets/chat/inf-chat-page.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-adaptive.h"
+#include "widgets/inf-credits-button.h"
 #include "widgets/log/inf-log-window.h"
 
 #include <glib/gi18n.h>
@@ -40,6 +41,7 @@ typedef struct
   AdwHeaderBar *header;
   AdwWindowTitle *title;
   GtkMenuButton *menu_button;
+  InfCreditsButton *balance;
   InfGate *gate;
   AdwFlap *flap;
   GtkWidget *sidebar;
@@ -430,6 +432,7 @@ inf_main_window_class_init (InfMainWindowClass *klass)
   g_object_class_install_properties (object_class, N_PROPS, props);
 
   g_type_ensure (INF_TYPE_NODE_STATUS);
+  g_type_ensure (INF_TYPE_CREDITS_BUTTON);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/widgets/inf-main-window.ui");
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, toasts);
@@ -437,6 +440,7 @@ inf_main_window_class_init (InfMainWindowClass *klass)
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, title);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, header);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, menu_button);
+  gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, balance);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, gate);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, flap);
   gtk_widget_class_bind_template_child_private (widget_class, InfMainWindow, sidebar);
@@ -496,6 +500,11 @@ inf_main_window_start (InfMainWindow *self, InfService *service, GSettings *sett
   g_signal_connect_swapped (private->gate, "notify::page", G_CALLBACK (on_screen), self);
   inf_node_status_follow (private->status, service);
   inf_gate_set_service (private->gate, service);
+  inf_credits_button_set_service (private->balance, service);
+  gtk_actionable_set_action_target (
+      GTK_ACTIONABLE (private->balance), "s",
+      adw_view_stack_get_child_by_name (private->pages, "credits") ? "credits" : "earnings");
+  gtk_actionable_set_action_name (GTK_ACTIONABLE (private->balance), "win.show-page");
   g_signal_connect_swapped (service, "notify::state", G_CALLBACK (on_service_state), self);
   on_service_state (self);
 }

@@ -608,8 +608,8 @@ static void
 explain_missing_credits (InfPlan *plan, const InfPlanRequest *request, guint64 least_ms)
 {
   guint64 needed_ucredits = cost_of_all (plan->hosts, least_ms);
-  g_autofree char *needed = inf_credits_format ((gint64)needed_ucredits);
-  g_autofree char *available = inf_credits_format ((gint64)request->balance_ucredits);
+  g_autofree char *needed = inf_credits_format_exact ((gint64)needed_ucredits);
+  g_autofree char *available = inf_credits_format_exact ((gint64)request->balance_ucredits);
   g_autofree char *per_second = inf_credits_format_exact ((gint64)cost_of_all (plan->hosts, 1000));
 
   plan->code = INF_ERROR_NO_CREDITS;

@@ -1,197 +1,170 @@
 #include "client-app/credits/inf-client-credits.h"
 
+#include "client-app/credits/inf-transaction-row.h"
 #include "tests/client-app/inf-client-fixture.h"
-#include "widgets/inf-credits-label.h"
-#include "widgets/plot/inf-plot.h"
+#include "widgets/inf-credits-button.h"
 
-#include <stdlib.h>
+/* The mock account: a grant, then jobs of which every fourth was hosted. */
+typedef struct
+{
+  guint n_rows;
+  guint running; /* the row of a running job, or 0 */
+  guint settled; /* the row of a job that was paid for after all others, or 0 */
+} Statement;
 
-#define N_ENTRIES 450
+static Statement statement;
 
 static GVariant *
-make_entry (guint64 number, const char *kind, gint64 amount, gint64 balance, const char *peer,
-            const char *job)
+make_row (guint index)
 {
-  GVariantDict dict;
+  g_autofree char *name = g_strdup_printf ("taskmult-%u", index);
+  gboolean is_hosted = index % 4 == 0;
+  guint64 number = index == statement.settled ? statement.n_rows + 1 : index;
+  gint64 time_unix = g_get_real_time () - (statement.n_rows - index) * 7 * G_TIME_SPAN_MINUTE;
 
-  g_variant_dict_init (&dict, NULL);
-  g_variant_dict_insert (&dict, "number", "t", number);
-  g_variant_dict_insert (&dict, "kind", "s", kind);
-  g_variant_dict_insert (&dict, "amount", "x", amount);
-  g_variant_dict_insert (&dict, "balance", "x", balance);
-  g_variant_dict_insert (&dict, "peer", "s", peer);
-  g_variant_dict_insert (&dict, "job", "s", job);
-  g_variant_dict_insert (&dict, "time-unix", "x",
-                         g_get_real_time ()
-                             - (gint64)(N_ENTRIES - number) * 60 * (gint64)G_USEC_PER_SEC);
-  return g_variant_dict_end (&dict);
-}
-
-/* Makes a ledger entry. Successive entries reserve, pay and refund credits. */
-static GVariant *
-make_nth (guint64 number)
-{
-  static const char *const kinds[] = { "release", "escrow", "pay" };
-  static const gint64 amounts[] = { 1400000, 2400000, 1000000 };
-  static const char *const peers[] = { "oak", "elm", "fir", "ash" };
-  gint64 n_jobs = (gint64)(number / 3);
-  gint64 balance
-      = 1000000000 - n_jobs * 1000000 - (number % 3 ? 2400000 : 0) + (number % 3 ? 0 : 0);
-
-  if (number == 1)
-    return make_entry (1, "grant", 1000000000, 1000000000, "", "");
-  return make_entry (number, kinds[number % 3], amounts[number % 3], balance, peers[number % 4],
-                     number % 2 ? "jobidone" : "jobidtwo");
+  if (index == 1)
+    return g_variant_new_parsed ("{'id': <'grant'>, 'number': <@t 1>, 'kind': <'grant'>,"
+                                 " 'amount': <@x 1000000000000>, 'balance': <@x 1000000000000>,"
+                                 " 'time-unix': <%x>}",
+                                 time_unix);
+  return g_variant_new_parsed (
+      "{'id': <%s>, 'number': <%t>, 'kind': <%s>, 'name': <%s>, 'amount': <%x>,"
+      " 'balance': <@x 999988600000>, 'pending': <%b>, 'reserved': <@x 10788600000>,"
+      " 'time-unix': <%x>, 'nodes': %v}",
+      name, number, is_hosted ? "hosted" : "job", is_hosted ? "<b>heat</b>" : name,
+      (gint64)(is_hosted ? 3800000 : -11400000), index == statement.running, time_unix,
+      g_variant_new_parsed (is_hosted ? "[{'name': <'oak'>, 'amount': <@x 3800000>}]"
+                                      : "[{'name': <'elm'>, 'amount': <@x -3800000>},"
+                                        " {'name': <'ash'>, 'amount': <@x -7600000>}]"));
 }
 
 static void
 on_call (InfDesktopNode *node, const char *method, GVariant *arguments, gpointer user_data)
 {
-  guint n_entries = GPOINTER_TO_UINT (user_data);
-  GVariantBuilder entries;
+  GVariantBuilder rows;
   guint offset;
   guint limit;
 
   if (!g_str_equal (method, "Credits1.History"))
     return;
   g_variant_get (arguments, "(uu)", &offset, &limit);
-  g_variant_builder_init (&entries, G_VARIANT_TYPE ("aa{sv}"));
-  for (guint i = offset; i < MIN (offset + limit, n_entries); i++)
-    g_variant_builder_add_value (&entries, make_nth (n_entries - i));
-  inf_desktop_node_answer (node, "Credits1.History", g_variant_new ("(aa{sv})", &entries));
+  g_variant_builder_init (&rows, G_VARIANT_TYPE ("aa{sv}"));
+  if (statement.settled)
+    g_variant_builder_add_value (&rows, make_row (statement.settled));
+  for (guint i = offset; i < MIN (offset + limit, statement.n_rows); i++)
+    if (statement.n_rows - i != statement.settled)
+      g_variant_builder_add_value (&rows, make_row (statement.n_rows - i));
+  inf_desktop_node_answer (node, "Credits1.History", g_variant_new ("(aa{sv})", &rows));
 }
 
 static void
-set_jobs (InfClientFixture *fixture, const char *jobs)
+open_page (InfClientFixture *fixture, const char *page, Statement initial)
 {
-  g_autofree char *text = g_strdup_printf ("(@u 2, %s)", jobs);
-
-  inf_desktop_node_answer (fixture->node, "Jobs1.ListRange", g_variant_new_parsed (text));
-}
-
-static void
-open_credits (InfClientFixture *fixture, guint n_entries)
-{
+  statement = initial;
   inf_client_scenario_ready (fixture->node);
-  inf_desktop_node_set (fixture->node, "Credits1.Balance", "@x 850400000");
-  inf_desktop_node_set (fixture->node, "Credits1.Escrowed", "@x 2400000");
-  inf_desktop_node_set (fixture->node, "Credits1.Earned", "@x 12000000");
-  inf_desktop_node_set (fixture->node, "Credits1.Paid", "@x 149000000");
-  inf_desktop_node_set_hook (fixture->node, on_call, GUINT_TO_POINTER (n_entries));
-  inf_client_fixture_open (fixture, "credits");
+  inf_desktop_node_set (fixture->node, "Credits1.Balance", "@x 999988600000");
+  inf_desktop_node_set (fixture->node, "Credits1.Available", "@x 989200000000");
+  inf_desktop_node_set (fixture->node, "Credits1.Escrowed", "@x 10788600000");
+  inf_desktop_node_set_hook (fixture->node, on_call, NULL);
+  inf_client_fixture_open (fixture, page);
+}
+
+static GtkWidget *
+find_top_row (InfClientFixture *fixture)
+{
+  return inf_gui_test_find (fixture->root, INF_TYPE_TRANSACTION_ROW, NULL);
+}
+
+static gboolean
+top_row_shows (InfClientFixture *fixture, const char *text)
+{
+  return find_top_row (fixture) && inf_gui_test_shows (find_top_row (fixture), text);
 }
 
 static void
-test_shows_account (InfClientFixture *fixture, gconstpointer data)
+test_header_balance (InfClientFixture *fixture, gconstpointer data)
 {
-  set_jobs (fixture, "[{'id': <'jobidone'>, 'name': <'taskmult-1'>, 'state': <'done'>},"
-                     " {'id': <'jobidtwo'>, 'name': <'heat-3'>, 'state': <'done'>}]");
-  open_credits (fixture, N_ENTRIES);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Refunded"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult-1"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "852.80"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "850.40"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "+1.40"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "−2.40"));
+  GtkWidget *button;
+
+  open_page (fixture, "chat", (Statement){ .n_rows = 1 });
+  INF_GUI_WAIT ((button = inf_gui_test_find (fixture->root, INF_TYPE_CREDITS_BUTTON, NULL)));
+  g_assert_true (inf_gui_test_shows (button, "999,988.6"));
+  g_assert_false (inf_gui_test_shows (button, "/s"));
+  inf_desktop_node_set (fixture->node, "Credits1.Rate", "@x -3000000");
+  inf_desktop_node_set (fixture->node, "Credits1.Balance", "@x 999985600000");
+  INF_GUI_WAIT (inf_gui_test_shows (button, "999,985.6") && inf_gui_test_shows (button, "−3/s"));
+  gtk_test_accessible_assert_property (button, GTK_ACCESSIBLE_PROPERTY_LABEL,
+                                       "Balance: 999,985.6 credits, spending 3 credits per second");
+  g_assert_false (inf_client_fixture_was_called (fixture, "Credits1.History"));
+  g_signal_emit_by_name (button, "clicked");
+  INF_GUI_WAIT (top_row_shows (fixture, "Welcome Grant"));
+  inf_desktop_node_set (fixture->node, "Node1.State", "'no-grid'");
+  INF_GUI_WAIT (!gtk_widget_get_visible (button));
+}
+
+static void
+test_row_expands_to_nodes (InfClientFixture *fixture, gconstpointer data)
+{
+  open_page (fixture, "credits", (Statement){ .n_rows = 6, .running = 6 });
+  inf_desktop_node_set (fixture->node, "Credits1.Rate", "@x -3000000");
+  INF_GUI_WAIT (top_row_shows (fixture, "In progress"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "<b>heat</b> for oak"));
+  g_assert_false (top_row_shows (fixture, "ash"));
+  gtk_widget_activate (find_top_row (fixture));
+  INF_GUI_WAIT (top_row_shows (fixture, "ash") && top_row_shows (fixture, "−7.6"));
+  g_assert_true (top_row_shows (fixture, "10,788.6"));
   inf_client_fixture_shoot (fixture, "credits");
+
+  statement.running = 0;
+  inf_desktop_node_set (fixture->node, "Credits1.Escrowed", "@x 0");
+  INF_GUI_WAIT (top_row_shows (fixture, "999,988.6"));
+  g_assert_true (top_row_shows (fixture, "ash"));
+  g_assert_false (top_row_shows (fixture, "Still reserved"));
 }
 
-static guint
-count_entries (InfClientFixture *fixture)
-{
-  GtkWidget *view = inf_gui_test_find (fixture->root, GTK_TYPE_COLUMN_VIEW, NULL);
-
-  return g_list_model_get_n_items (
-      G_LIST_MODEL (gtk_column_view_get_model (GTK_COLUMN_VIEW (view))));
-}
-
-/* One page is loaded at first, and the next when the user scrolls near its end. */
 static void
-test_history_loads_on_scroll (InfClientFixture *fixture, gconstpointer data)
+test_new_row_is_visible (InfClientFixture *fixture, gconstpointer data)
 {
-  GtkWidget *view;
-  GtkAdjustment *adjustment;
+  graphene_rect_t bounds;
 
-  set_jobs (fixture, "@aa{sv} []");
-  open_credits (fixture, N_ENTRIES);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Refunded"));
+  open_page (fixture, "credits", (Statement){ .n_rows = 50 });
+  INF_GUI_WAIT (top_row_shows (fixture, "taskmult-50"));
+  statement.n_rows = 51;
+  inf_desktop_node_set (fixture->node, "Credits1.Escrowed", "@x 1");
+  INF_GUI_WAIT (top_row_shows (fixture, "taskmult-51"));
   inf_gui_test_settle (fixture->root);
-  g_assert_cmpuint (count_entries (fixture), ==, 200);
-  view = inf_gui_test_find (fixture->root, GTK_TYPE_COLUMN_VIEW, NULL);
-  adjustment = gtk_scrollable_get_vadjustment (GTK_SCROLLABLE (view));
-  gtk_adjustment_set_value (adjustment, gtk_adjustment_get_upper (adjustment));
-  INF_GUI_WAIT (count_entries (fixture) == 400);
-  inf_gui_test_settle (fixture->root);
-  gtk_adjustment_set_value (adjustment, gtk_adjustment_get_upper (adjustment));
-  INF_GUI_WAIT (count_entries (fixture) == N_ENTRIES);
+  g_assert_true (gtk_widget_compute_bounds (find_top_row (fixture), fixture->root, &bounds));
+  g_assert_cmpfloat (bounds.origin.y, >, 100);
+  g_assert_cmpfloat (bounds.origin.y, <, gtk_widget_get_height (fixture->root));
+
+  statement.settled = 47;
+  inf_desktop_node_set (fixture->node, "Credits1.Escrowed", "@x 0");
+  INF_GUI_WAIT (top_row_shows (fixture, "taskmult-47"));
 }
 
-/* A search also finds entries that are not loaded yet. */
 static void
-test_search_finds_oldest_entry (InfClientFixture *fixture, gconstpointer data)
+test_older_rows_and_search (InfClientFixture *fixture, gconstpointer data)
 {
-  GtkWidget *search;
+  GtkEditable *search;
 
-  set_jobs (fixture, "@aa{sv} []");
-  open_credits (fixture, N_ENTRIES);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Refunded"));
-  search = inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL);
-  gtk_editable_set_text (GTK_EDITABLE (search), "starting");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Starting credits"));
-  gtk_editable_set_text (GTK_EDITABLE (search), "nothing like it");
+  open_page (fixture, "credits", (Statement){ .n_rows = 99 });
+  INF_GUI_WAIT (top_row_shows (fixture, "taskmult-99"));
+  g_assert_false (inf_gui_test_shows (fixture->root, "taskmult-41"));
+  inf_gui_test_click (fixture->root, "Show _Older");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult-41"));
+
+  search = GTK_EDITABLE (inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL));
+  gtk_editable_set_text (search, "welcome");
+  INF_GUI_WAIT (top_row_shows (fixture, "Welcome Grant"));
+  gtk_editable_set_text (search, "nothing like it");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Transactions Found"));
-  inf_client_fixture_shoot (fixture, "credits-not-found");
-}
-
-/* While a job spends 0.5 credits per second, the displayed balance falls within a second. */
-static void
-test_balance_counts_down (InfClientFixture *fixture, gconstpointer data)
-{
-  InfCreditsLabel *left;
-  double first;
-
-  set_jobs (fixture, "[{'id': <'jobidone'>, 'name': <'taskmult-1'>, 'state': <'running'>,"
-                     " 'spent': <@t 200000>, 'price': <@t 500000>}]");
-  open_credits (fixture, 3);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Refunded"));
-  left = INF_CREDITS_LABEL (inf_gui_test_find (fixture->root, INF_TYPE_CREDITS_LABEL, NULL));
-  INF_GUI_WAIT (g_ascii_strtod (inf_credits_label_get_text (left), NULL) < 852.61);
-  first = g_ascii_strtod (inf_credits_label_get_text (left), NULL);
-  INF_GUI_WAIT (g_ascii_strtod (inf_credits_label_get_text (left), NULL) < first - 0.4);
-  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-credits-running");
-  /* A job cannot spend more than its reserved credits. */
-  inf_desktop_node_emit (
-      fixture->node, "Jobs1.JobChanged",
-      g_variant_new_parsed (
-          "('jobidone', {'id': <'jobidone'>, 'name': <'taskmult-1'>,"
-          " 'state': <'running'>, 'spent': <@t 90000000>, 'price': <@t 500000>})"));
-  INF_GUI_WAIT (g_str_equal (inf_credits_label_get_text (left), "850.40"));
-}
-
-/* A new ledger entry is shown within a second of its signal. */
-static void
-test_updates_on_ledger_change (InfClientFixture *fixture, gconstpointer data)
-{
-  gint64 emitted_us;
-
-  set_jobs (fixture, "@aa{sv} []");
-  open_credits (fixture, 6);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "852.80"));
-  inf_desktop_node_set_hook (fixture->node, on_call, GUINT_TO_POINTER (7));
-  emitted_us = g_get_monotonic_time ();
-  inf_desktop_node_set (fixture->node, "Credits1.Balance", "@x 700000000");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "702.40"));
-  INF_GUI_WAIT (count_entries (fixture) == 7);
-  g_assert_cmpint (g_get_monotonic_time () - emitted_us, <, G_USEC_PER_SEC);
 }
 
 static void
 test_empty_account (InfClientFixture *fixture, gconstpointer data)
 {
-  set_jobs (fixture, "@aa{sv} []");
-  open_credits (fixture, 0);
+  open_page (fixture, "credits", (Statement){ 0 });
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Transactions Yet"));
-  g_assert_null (inf_gui_test_find (fixture->root, INF_TYPE_PLOT, NULL));
   inf_client_fixture_shoot (fixture, "credits-empty");
 }
 
@@ -203,9 +176,10 @@ test_load_error_and_retry (InfClientFixture *fixture, gconstpointer data)
   inf_client_fixture_open (fixture, "credits");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "there is no ledger"));
   inf_client_fixture_shoot (fixture, "credits-problem");
-  inf_desktop_node_set_hook (fixture->node, on_call, GUINT_TO_POINTER (3));
+  statement = (Statement){ .n_rows = 1 };
+  inf_desktop_node_set_hook (fixture->node, on_call, NULL);
   inf_gui_test_click (fixture->root, "_Try Again");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Refunded"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Welcome Grant"));
 }
 
 static void
@@ -225,11 +199,10 @@ int
 main (int argc, char **argv)
 {
   inf_client_fixture_init (&argc, &argv);
-  ADD ("shows-account", test_shows_account);
-  ADD ("history-loads-on-scroll", test_history_loads_on_scroll);
-  ADD ("search-finds-oldest-entry", test_search_finds_oldest_entry);
-  ADD ("balance-counts-down", test_balance_counts_down);
-  ADD ("updates-on-ledger-change", test_updates_on_ledger_change);
+  ADD ("header-balance", test_header_balance);
+  ADD ("row-expands-to-nodes", test_row_expands_to_nodes);
+  ADD ("new-row-is-visible", test_new_row_is_visible);
+  ADD ("older-rows-and-search", test_older_rows_and_search);
   ADD ("empty-account", test_empty_account);
   ADD ("load-error-and-retry", test_load_error_and_retry);
   ADD ("loading-state", test_loading_state);

@@ -65,7 +65,7 @@ test_follows_the_ledger (NodeFixture *fixture, gconstpointer data)
     escrow (inf_node_get_ledger (fixture->node), i);
   while (received.escrowed != N_LEASES * ESCROW)
     g_main_context_iteration (NULL, TRUE);
-  g_assert_cmpint (received.balance, ==, 4 * N_LEASES * ESCROW);
+  g_assert_cmpint (received.balance, ==, 5 * N_LEASES * ESCROW);
   /* Entries that are added together are merged into few signals. */
   g_assert_cmpuint (received.n_signals, <, N_LEASES / 5);
 }

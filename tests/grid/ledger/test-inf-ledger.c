@@ -510,6 +510,112 @@ test_damaged_file_is_moved_aside (Fixture *f, gconstpointer data)
     }
 }
 
+static void
+accrue (Fixture *f, guint8 fill, gboolean is_income, guint64 amount, guint64 rate, gint64 time_s)
+{
+  InfLedgerAccrual accrual = { .is_income = is_income,
+                               .amount_ucredits = amount,
+                               .rate_ucredits = rate,
+                               .limit_ucredits = 50,
+                               .time_us = time_s * G_USEC_PER_SEC };
+
+  memcpy (accrual.lease_id, LEASE (fill), sizeof accrual.lease_id);
+  inf_ledger_accrue (f->ledger, &accrual);
+}
+
+static void
+assert_balance (Fixture *f, gint64 time_s, gint64 balance, gint64 rate)
+{
+  InfLedgerTotals totals = inf_ledger_get_totals (f->ledger, time_s * G_USEC_PER_SEC);
+
+  g_assert_cmpint (totals.balance, ==, balance);
+  g_assert_cmpint (totals.rate, ==, rate);
+  g_assert_cmpint (totals.is_changing, ==, rate != 0);
+}
+
+static void
+assert_balance_is_980 (gpointer f)
+{
+  assert_balance (f, 9, 980, 0);
+}
+
+static void
+test_balance_does_not_jump (Fixture *f, gconstpointer data)
+{
+  InfLedgerClaim claim = fixture_claim (2, 50, 1);
+
+  fixture_grant (f, 1000);
+  escrow (f, 1, 600);
+  assert_balance (f, 0, 1000, 0);
+  accrue (f, 1, FALSE, 0, 10, 0);
+  accrue (f, 2, TRUE, 0, 4, 0);
+  assert_balance (f, 2, 988, -6);
+  /* Nothing is charged beyond the last voucher. */
+  assert_balance (f, 100, 1000, 0);
+  accrue (f, 1, FALSE, 30, 0, 3);
+  accrue (f, 2, TRUE, 10, 0, 3);
+  assert_balance_is_980 (f);
+  inf_ledger_set_changed (f->ledger, assert_balance_is_980, f);
+  g_assert_true (inf_ledger_settle_paid (f->ledger, LEASE (1), 30, NULL, 4, NULL));
+  g_assert_true (inf_ledger_record_earned (f->ledger, &claim, NULL));
+  g_assert_true (inf_ledger_close_earned (f->ledger, LEASE (2), 10, NULL, 5, NULL));
+  assert_balance_is_980 (f);
+  g_assert_cmpuint (inf_ledger_get_balance (f->ledger), ==, 980);
+}
+
+static void
+test_largest_balance_does_not_overflow (Fixture *f, gconstpointer data)
+{
+  fixture_grant (f, G_MAXINT64);
+  accrue (f, 1, TRUE, 0, G_MAXINT64, 0);
+  accrue (f, 2, TRUE, 0, G_MAXINT64, 0);
+  assert_balance (f, 0, G_MAXINT64, G_MAXINT64);
+  assert_balance (f, 1000, G_MAXINT64, 0);
+}
+
+static void
+test_statement_has_one_row_per_job (Fixture *f, gconstpointer data)
+{
+  InfLedgerEscrow other = fixture_escrow (3, 100);
+  InfLedgerClaim claim = fixture_claim (4, 50, 1);
+
+  fixture_grant (f, 1000);
+  escrow (f, 1, 100);
+  escrow (f, 2, 100);
+  other.job_id[0] = 1;
+  other.name = "other-1";
+  g_assert_true (inf_ledger_escrow (f->ledger, &other, 1, 2, NULL));
+  accrue (f, 3, FALSE, 7, 0, 0);
+  g_assert_true (inf_ledger_settle_paid (f->ledger, LEASE (1), 30, NULL, 3, NULL));
+  g_assert_true (inf_ledger_record_earned (f->ledger, &claim, NULL));
+  g_assert_true (inf_ledger_close_earned (f->ledger, LEASE (4), 10, NULL, 4, NULL));
+  g_assert_true (inf_ledger_settle_paid (f->ledger, LEASE (2), 20, NULL, 5, NULL));
+
+  const struct
+  {
+    InfTransactionKind kind;
+    gint64 amount, balance, reserved;
+    guint n_shares;
+    const char *name;
+  } rows[] = { { INF_TRANSACTION_JOB, -50, 960, 0, 1 },
+               { INF_TRANSACTION_HOSTED, 10, 1010, 0, 1 },
+               { INF_TRANSACTION_JOB, -7, 1000, 93, 1, "other-1" },
+               { INF_TRANSACTION_GRANT, 1000, 1000, 0, 0 } };
+  for (guint i = 0; i < G_N_ELEMENTS (rows); i++)
+    {
+      g_autoptr (GPtrArray) page = inf_ledger_list_transactions (f->ledger, i, 9, 0, NULL);
+      const InfTransaction *row = page->pdata[0];
+
+      g_assert_cmpuint (page->len, ==, G_N_ELEMENTS (rows) - i);
+      g_assert_cmpint (row->kind, ==, rows[i].kind);
+      g_assert_cmpint (row->amount_ucredits, ==, rows[i].amount);
+      g_assert_cmpint (row->balance_ucredits, ==, rows[i].balance);
+      g_assert_cmpint (row->reserved_ucredits, ==, rows[i].reserved);
+      g_assert_cmpuint (row->shares->len, ==, rows[i].n_shares);
+      g_assert_cmpstr (row->name, ==, rows[i].name);
+    }
+}
+
 #define ADD(name, func)                                                                            \
   g_test_add ("/ledger/" name, Fixture, NULL, fixture_set_up, func, fixture_tear_down)
 
@@ -539,6 +645,9 @@ main (int argc, char **argv)
   ADD ("open-claims-are-listed-after-restart", test_open_claims_are_listed_after_restart);
   ADD ("one-account-can-be-both-sides", test_one_account_can_be_both_sides);
   ADD ("history-is-newest-first-in-pages", test_history_is_newest_first_in_pages);
+  ADD ("balance-does-not-jump", test_balance_does_not_jump);
+  ADD ("largest-balance-does-not-overflow", test_largest_balance_does_not_overflow);
+  ADD ("statement-has-one-row-per-job", test_statement_has_one_row_per_job);
   ADD ("opens-for-one-at-a-time", test_opens_for_one_at_a_time);
   ADD ("closed-ledger-books-nothing", test_closed_ledger_books_nothing);
   ADD ("opens-for-its-owner-only", test_opens_for_its_owner_only);
