@@ -72,8 +72,7 @@ GtkWidget *
 inf_node_card_new (gpointer usage, gpointer unused)
 {
   GtkWidget *card = g_object_new (INF_TYPE_NODE_CARD, "node", usage, NULL);
-  GtkWidget *child
-      = g_object_new (GTK_TYPE_FLOW_BOX_CHILD, "child", card, "focusable", FALSE, NULL);
+  GtkWidget *child = g_object_new (GTK_TYPE_FLOW_BOX_CHILD, "child", card, NULL);
 
   gtk_accessible_update_relation (GTK_ACCESSIBLE (child), GTK_ACCESSIBLE_RELATION_LABELLED_BY,
                                   INF_NODE_CARD (card)->name, NULL, -1);
