@@ -41,6 +41,9 @@ struct _InfUsageMonitor
   GHashTable *usages; /* InfHostLease → Usage */
   guint64 jobs_ticks; /* CPU time of all leases since startup */
   guint64 jobs_memory_bytes;
+  /* The earnings of leases that closed since startup. Samples don't use the ledger, where a late
+   * payment would count a second time, when no job is running. */
+  guint64 closed_ucredits;
   gint64 measured_us;
   GAsyncQueue *reading;            /* gets the result of a pending /proc scan, or NULL */
   InfLinkCall *usage_request;      /* a submitter's request that waits for a scan, or NULL */
@@ -239,18 +242,12 @@ earned_in_open_leases (InfUsageMonitor *self)
   return earned;
 }
 
-static guint64
-earned_in_all (InfUsageMonitor *self)
-{
-  return earned_in_open_leases (self) + (self->ledger ? inf_ledger_get_earned (self->ledger) : 0);
-}
-
 static void
 set_baseline (InfUsageMonitor *self, Baseline *baseline)
 {
   inf_cpu_times_read (&baseline->times);
   baseline->jobs_ticks = self->jobs_ticks;
-  baseline->earned_ucredits = earned_in_all (self);
+  baseline->earned_ucredits = self->closed_ucredits + earned_in_open_leases (self);
   baseline->at_us = g_get_monotonic_time ();
 }
 
@@ -398,15 +395,12 @@ on_lease_changed (InfHostService *host, InfHostLease *lease, gpointer user_data)
     usage_of (self, lease);
   if (!inf_host_lease_holds_slots (lease))
     g_hash_table_remove (self->usages, lease);
-}
-
-/* Restarts the measurement of earnings, so that switching to another ledger or host service does
- * not appear as income. */
-static void
-reset_earnings (InfUsageMonitor *self)
-{
-  self->today_unix_us = 0;
-  self->minute.earned_ucredits = self->second.earned_ucredits = earned_in_all (self);
+  if (inf_host_lease_get_state (lease) == INF_HOST_LEASE_CLOSED
+      && !g_object_get_data (G_OBJECT (lease), "inf-usage-counted"))
+    {
+      g_object_set_data (G_OBJECT (lease), "inf-usage-counted", self);
+      self->closed_ucredits += inf_host_lease_get_earned_ucredits (lease);
+    }
 }
 
 /**
@@ -425,13 +419,13 @@ inf_usage_monitor_set_host (InfUsageMonitor *resources, InfHostService *host)
     return_usage (resources, NULL, g_steal_pointer (&resources->usage_request));
   if (resources->host)
     inf_host_service_set_usage_func (resources->host, NULL, NULL);
+  resources->closed_ucredits += earned_in_open_leases (resources);
   resources->host = host;
   if (host)
     inf_host_service_set_usage_func (host, on_usage_requested, resources);
   if (host)
     resources->lease_handler
         = g_signal_connect (host, "lease-changed", G_CALLBACK (on_lease_changed), resources);
-  reset_earnings (resources);
 }
 
 /**
@@ -443,7 +437,7 @@ void
 inf_usage_monitor_set_ledger (InfUsageMonitor *resources, InfLedger *ledger)
 {
   resources->ledger = ledger;
-  reset_earnings (resources);
+  resources->today_unix_us = 0;
 }
 
 /**
