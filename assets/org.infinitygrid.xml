@@ -459,6 +459,8 @@
   <interface name="org.infinitygrid.Resources1">
     <!-- The machine's memory in bytes. -->
     <property name="MemoryTotal" type="t" access="read"/>
+    <!-- The size in bytes of the file system that holds the files of jobs; 0 if unknown. -->
+    <property name="DiskTotal" type="t" access="read"/>
     <property name="Cores" type="u" access="read"/>
     <!-- Returns the time and value of the samples of KIND since SINCE_UNIX, oldest first.
          STEP_S is 1 or 60. Times without a sample are omitted. -->

@@ -1,9 +1,11 @@
-#include "host-app/inf-host-model-private.h"
+#include "host-app/inf-host-model.h"
 
-#include "host-app/jobs/inf-lease-list.h"
+#include "host-app/inf-host-status.h"
 #include "host-app/inf-request-item.h"
+#include "host-app/jobs/inf-lease-item.h"
+#include "libinfinity/inf-keyed-list.h"
 
-#include <glib/gi18n.h>
+#define PAST_PAGE_SIZE 1000 /* the limit of ListPastLeases */
 
 /**
  * InfHostModel:
@@ -12,28 +14,39 @@
  * model survives restarts of infinityd.
  *
  * Signals:
- * - "changed": anything other than the lists has changed
+ * - "changed": a field has changed
  * - "failed": a command failed; passes the error message
  * - "request-added", "request-removed": pass an #InfRequestItem
  * - "lease-ended": passes an #InfLeaseItem
  */
 struct _InfHostModel
 {
-  GObject parent_instance;
+  InfRecord parent_instance;
 
   InfService *service;
   GCancellable *cancellable; /* cancels all pending calls when infinityd stops */
-  InfLeaseList *leases;
   InfConversationList *rooms;
-  GListStore *requests;
-  guint64 earned_today;
-  guint n_watchers;
-  gboolean holds_samples;
+  InfKeyedList *leases;
+  InfKeyedList *past_leases;
+  InfKeyedList *requests;
+  gboolean wants_past;
+  guint past_offset;
+};
+
+static const InfRecordField fields[] = {
+  { "title", "s" },         { "description", "s" },
+  { "offer", "s" },         { "connected", "b" }, /* or connecting */
+  { "snoozed", "b" },                             /* paused by the owner rather than by a rule */
+  { "can-pause", "b" },     { "sharing-off", "b" },
+  { "policy", "a{sv}" }, /* Host1.Policy, with real amounts for slots, memory and disk */
+  { "cores", "u" },         { "memory-total", "t" },
+  { "memory-shared", "t" }, { "disk-total", "t" },
+  { "n-leases", "u" },      { "has-requests", "b" },
+  { "past-loaded", "b" },   { "past-error", "s" },
 };
 
 enum
 {
-  CHANGED,
   FAILED,
   REQUEST_ADDED,
   REQUEST_REMOVED,
@@ -43,16 +56,101 @@ enum
 
 static guint signals[N_SIGNALS];
 
-G_DEFINE_FINAL_TYPE (InfHostModel, inf_host_model, G_TYPE_OBJECT)
+G_DEFINE_FINAL_TYPE (InfHostModel, inf_host_model, INF_TYPE_RECORD)
 
-static void
-emit_changed (InfHostModel *self)
+/* Replaces each 0 that stands for a default by the amount that is really shared. Returns a
+ * floating dictionary, and fills in the amounts of @snapshot. */
+static GVariant *
+resolve_policy (InfHostModel *self, InfHostSnapshot *snapshot)
 {
-  g_signal_emit (self, signals[CHANGED], 0);
+  InfDBusResources1 *resources = inf_service_get_resources (self->service);
+  GVariantDict policy;
+  guint64 disk_bytes = 0;
+
+  g_variant_dict_init (&policy, inf_dbus_host1_get_policy (inf_service_get_host (self->service)));
+  g_variant_dict_lookup (&policy, "slots", "u", &snapshot->slots);
+  g_variant_dict_lookup (&policy, "memory-bytes", "t", &snapshot->memory_bytes);
+  g_variant_dict_lookup (&policy, "disk-bytes", "t", &disk_bytes);
+  g_variant_dict_lookup (&policy, "price", "t", &snapshot->price);
+  snapshot->cores = inf_dbus_resources1_get_cores (resources);
+  if (!snapshot->slots)
+    snapshot->slots = snapshot->cores;
+  if (!snapshot->memory_bytes)
+    snapshot->memory_bytes = inf_dbus_resources1_get_memory_total (resources) / 4 * 3;
+  if (!disk_bytes)
+    disk_bytes = inf_dbus_resources1_get_disk_total (resources);
+  g_variant_dict_insert (&policy, "slots", "u", snapshot->slots);
+  g_variant_dict_insert (&policy, "memory-bytes", "t", snapshot->memory_bytes);
+  g_variant_dict_insert (&policy, "disk-bytes", "t", disk_bytes);
+  return g_variant_dict_end (&policy);
 }
 
 static void
-report_error (InfHostModel *self, GError *error)
+read_state (InfHostModel *self, InfHostSnapshot *snapshot)
+{
+  InfDBusNode1 *node = inf_service_get_node (self->service);
+  InfDBusHost1 *host = inf_service_get_host (self->service);
+  GVariant *detail = inf_dbus_node1_get_state_detail (node);
+  GVariant *state = inf_dbus_host1_get_state (host);
+
+  snapshot->node_state = inf_dbus_node1_get_state (node);
+  snapshot->blocked_reason = inf_dbus_host1_get_blocked_reason (host);
+  if (detail)
+    {
+      g_variant_lookup (detail, "reason", "&s", &snapshot->node_reason);
+      g_variant_lookup (detail, "message", "&s", &snapshot->node_message);
+      g_variant_lookup (detail, "leases-left", "u", &snapshot->leases_left);
+    }
+  if (state)
+    {
+      g_variant_lookup (state, "state", "&s", &snapshot->host_state);
+      g_variant_lookup (state, "reason", "&s", &snapshot->host_reason);
+      g_variant_lookup (state, "until-unix", "x", &snapshot->until_unix);
+      g_variant_lookup (state, "leases", "u", &snapshot->leases);
+    }
+}
+
+static void
+update_fields (InfHostModel *self)
+{
+  InfDBusResources1 *resources = inf_service_get_resources (self->service);
+  g_auto (InfHostStatus) status = { NULL };
+  InfHostSnapshot snapshot = { NULL };
+
+  if (!resources)
+    return;
+  read_state (self, &snapshot);
+
+  GVariant *policy = resolve_policy (self, &snapshot);
+  gboolean is_connected = g_strcmp0 (snapshot.node_state, "connected") == 0
+                          || g_strcmp0 (snapshot.node_state, "connecting") == 0;
+  gboolean is_snoozed = is_connected && g_strcmp0 (snapshot.host_reason, "snoozed") == 0;
+  gboolean is_off = is_connected && g_strcmp0 (snapshot.host_state, "off") == 0;
+
+  inf_host_status_describe (&status, &snapshot, g_get_real_time ());
+  inf_record_update (
+      self, g_variant_new_parsed (
+                "{'title': <%s>, 'description': <%s>, 'offer': <%s>, 'connected': <%b>,"
+                " 'snoozed': <%b>, 'can-pause': <%b>, 'sharing-off': <%b>, 'policy': %v,"
+                " 'cores': <%u>, 'memory-total': <%t>, 'memory-shared': <%t>, 'disk-total': <%t>}",
+                status.title, status.description ? status.description : "", status.offer,
+                is_connected, is_snoozed, is_connected && !is_snoozed && !is_off, is_off, policy,
+                snapshot.cores, inf_dbus_resources1_get_memory_total (resources),
+                snapshot.memory_bytes, inf_dbus_resources1_get_disk_total (resources)));
+}
+
+static void
+on_lists_changed (InfHostModel *self)
+{
+  inf_record_update (
+      self, g_variant_new_parsed ("{'n-leases': <%u>, 'has-requests': <%b>}",
+                                  inf_host_model_get_n_running (self),
+                                  g_list_model_get_n_items (G_LIST_MODEL (self->requests)) > 0));
+}
+
+/* Emits "failed", unless the call was cancelled. */
+void
+inf_host_model_report_error (InfHostModel *self, GError *error)
 {
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
@@ -60,7 +158,6 @@ report_error (InfHostModel *self, GError *error)
   g_signal_emit (self, signals[FAILED], 0, error->message);
 }
 
-/* Handles the reply to any D-Bus call that has no return value. */
 static void
 on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
 {
@@ -69,21 +166,12 @@ on_reply (GObject *source, GAsyncResult *result, gpointer user_data)
   g_autoptr (GVariant) reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (source), result, &error);
 
   if (!reply)
-    report_error (self, error);
-  /* Make the pages reread the state, which resets their controls if the call failed. */
-  emit_changed (self);
+    inf_host_model_report_error (self, error);
 }
 
-/**
- * inf_host_model_call:
- * @proxy: (nullable): a proxy for infinityd, or %NULL if it is not running
- * @method: a method without return values
- * @arguments: (nullable): a tuple; consumed if floating
- *
- * Calls @method. Emits "changed" on completion, preceded by "failed" on error.
- */
-void
-inf_host_model_call (InfHostModel *self, gpointer proxy, const char *method, GVariant *arguments)
+/* Calls a method without return values. @proxy is %NULL if infinityd is not running. */
+static void
+call (InfHostModel *self, gpointer proxy, const char *method, GVariant *arguments)
 {
   if (proxy)
     g_dbus_proxy_call (proxy, method, arguments, G_DBUS_CALL_FLAGS_NONE, -1, self->cancellable,
@@ -95,67 +183,20 @@ inf_host_model_call (InfHostModel *self, gpointer proxy, const char *method, GVa
 static void
 add_request (InfHostModel *self, GVariant *request)
 {
-  g_autoptr (InfRequestItem) item = inf_request_item_new (request);
+  InfRequestItem *item = inf_keyed_list_update (self->requests, request, INF_LIST_LAST);
 
-  g_list_store_append (self->requests, item);
-  g_signal_emit (self, signals[REQUEST_ADDED], 0, item);
+  if (item)
+    g_signal_emit (self, signals[REQUEST_ADDED], 0, item);
 }
 
 static void
-on_request_added (InfDBusHost1 *host, GVariant *request, gpointer user_data)
+remove_request (InfHostModel *self, const char *id)
 {
-  add_request (user_data, request);
-}
+  InfRequestItem *item = inf_keyed_list_find (self->requests, id);
 
-static void
-remove_request (InfHostModel *self, guint position)
-{
-  g_autoptr (InfRequestItem) item = g_list_model_get_item (G_LIST_MODEL (self->requests), position);
-
-  g_list_store_remove (self->requests, position);
-  g_signal_emit (self, signals[REQUEST_REMOVED], 0, item);
-}
-
-static void
-on_request_removed (InfDBusHost1 *host, const char *id, const char *outcome, gpointer user_data)
-{
-  InfHostModel *self = user_data;
-
-  for (guint i = g_list_model_get_n_items (G_LIST_MODEL (self->requests)); i > 0; i--)
-    {
-      g_autoptr (InfRequestItem) item
-          = g_list_model_get_item (G_LIST_MODEL (self->requests), i - 1);
-      if (g_str_equal (inf_request_item_get_id (item), id))
-        remove_request (self, i - 1);
-    }
-}
-
-static void
-on_sample (InfDBusResources1 *resources, GVariant *sample, gpointer user_data)
-{
-  InfHostModel *self = user_data;
-  guint64 earned = self->earned_today;
-
-  g_variant_lookup (sample, "earned-today", "t", &earned);
-  if (earned == self->earned_today)
-    return;
-  self->earned_today = earned;
-  emit_changed (self);
-}
-
-static void
-on_leases_loaded (InfLeaseList *leases, const char *problem, gpointer user_data)
-{
-  if (problem)
-    g_signal_emit (user_data, signals[FAILED], 0, problem);
-  else
-    emit_changed (user_data);
-}
-
-static void
-on_lease_ended (InfLeaseList *leases, InfLeaseItem *item, gpointer user_data)
-{
-  g_signal_emit (user_data, signals[LEASE_ENDED], 0, item);
+  if (item)
+    g_signal_emit (self, signals[REQUEST_REMOVED], 0, item);
+  inf_keyed_list_remove (self->requests, id);
 }
 
 static void
@@ -174,150 +215,175 @@ on_requests (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-on_earnings (GObject *source, GAsyncResult *result, gpointer user_data)
+update_lease (InfHostModel *self, GVariant *lease)
+{
+  const char *id = "";
+  const char *state = "";
+  InfLeaseItem *item;
+
+  g_variant_lookup (lease, "id", "&s", &id);
+  g_variant_lookup (lease, "state", "&s", &state);
+  if (!g_str_equal (state, "closed"))
+    {
+      inf_keyed_list_update (self->leases, lease, INF_LIST_FIRST);
+      return;
+    }
+  if (self->wants_past)
+    inf_keyed_list_update (self->past_leases, lease, INF_LIST_FIRST);
+  item = inf_keyed_list_find (self->leases, id);
+  if (!item)
+    return;
+  inf_record_update (item, lease);
+  g_signal_emit (self, signals[LEASE_ENDED], 0, item);
+  inf_keyed_list_remove (self->leases, id);
+}
+
+static void
+on_leases (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (InfHostModel) self = user_data;
-  g_autoptr (GVariant) earnings = NULL;
-  gsize n_days;
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GVariant) leases = NULL;
 
-  if (!inf_dbus_resources1_call_get_earnings_finish (INF_DBUS_RESOURCES1 (source), &earnings,
-                                                     result, NULL))
+  if (!inf_dbus_host1_call_list_leases_finish (INF_DBUS_HOST1 (source), &leases, result, &error))
+    {
+      inf_host_model_report_error (self, error);
+      return;
+    }
+  for (gsize i = g_variant_n_children (leases); i > 0; i--)
+    {
+      g_autoptr (GVariant) lease = g_variant_get_child_value (leases, i - 1);
+      update_lease (self, lease);
+    }
+}
+
+static void request_past_leases (InfHostModel *self, guint offset);
+
+static void
+on_past_leases (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfHostModel) self = user_data;
+  g_autoptr (GError) error = NULL;
+  g_autoptr (GVariant) leases = NULL;
+
+  inf_dbus_host1_call_list_past_leases_finish (INF_DBUS_HOST1 (source), &leases, result, &error);
+  if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
-  n_days = g_variant_n_children (earnings);
-  if (n_days)
-    g_variant_get_child (earnings, n_days - 1, "(xtu)", NULL, &self->earned_today, NULL);
-  emit_changed (self);
+  if (error)
+    g_dbus_error_strip_remote_error (error);
+  else
+    inf_keyed_list_update_all (self->past_leases, leases, INF_LIST_LAST);
+  inf_record_update (self, g_variant_new_parsed ("{'past-loaded': <true>, 'past-error': <%s>}",
+                                                 error ? error->message : ""));
+  if (leases && g_variant_n_children (leases) == PAST_PAGE_SIZE)
+    request_past_leases (self, self->past_offset + PAST_PAGE_SIZE);
 }
 
 static void
-request_earnings (InfHostModel *self)
+request_past_leases (InfHostModel *self, guint offset)
 {
-  inf_dbus_resources1_call_get_earnings (inf_service_get_resources (self->service), 1,
-                                         self->cancellable, on_earnings, g_object_ref (self));
-}
-
-static void
-on_lease_changed (InfDBusHost1 *host, GVariant *lease, gpointer user_data)
-{
-  InfHostModel *self = user_data;
-
-  inf_lease_list_take (self->leases, lease);
-  /* While the app is subscribed to usage samples, those already include the earnings. */
-  if (!self->holds_samples)
-    request_earnings (self);
-  emit_changed (self);
-}
-
-static void
-on_properties (GDBusProxy *proxy, GVariant *changed, const char *const *gone, gpointer user_data)
-{
-  emit_changed (user_data);
+  self->past_offset = offset;
+  inf_dbus_host1_call_list_past_leases (inf_service_get_host (self->service), offset,
+                                        PAST_PAGE_SIZE, self->cancellable, on_past_leases,
+                                        g_object_ref (self));
 }
 
 static void
 on_service_up (InfHostModel *self)
 {
   InfDBusHost1 *host = inf_service_get_host (self->service);
-  InfDBusResources1 *resources = inf_service_get_resources (self->service);
-  gpointer followed[]
-      = { host, inf_service_get_node (self->service), inf_service_get_credits (self->service),
-          inf_service_get_identity (self->service) };
+  gpointer proxies[]
+      = { host, inf_service_get_node (self->service), inf_service_get_resources (self->service) };
 
   self->cancellable = g_cancellable_new ();
-  for (guint i = 0; i < G_N_ELEMENTS (followed); i++)
-    g_signal_connect_object (followed[i], "g-properties-changed", G_CALLBACK (on_properties), self,
-                             0);
-  g_signal_connect_object (host, "lease-changed", G_CALLBACK (on_lease_changed), self, 0);
-  g_signal_connect_object (host, "request-added", G_CALLBACK (on_request_added), self, 0);
-  g_signal_connect_object (host, "request-removed", G_CALLBACK (on_request_removed), self, 0);
-  g_signal_connect_object (resources, "sample", G_CALLBACK (on_sample), self, 0);
-  inf_lease_list_load (self->leases, host, self->cancellable);
+  for (guint i = 0; i < G_N_ELEMENTS (proxies); i++)
+    g_signal_connect_object (proxies[i], "g-properties-changed", G_CALLBACK (update_fields), self,
+                             G_CONNECT_SWAPPED | G_CONNECT_AFTER);
+  g_signal_connect_object (host, "lease-changed", G_CALLBACK (update_lease), self,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (host, "request-added", G_CALLBACK (add_request), self,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (host, "request-removed", G_CALLBACK (remove_request), self,
+                           G_CONNECT_SWAPPED);
+  inf_dbus_host1_call_list_leases (host, self->cancellable, on_leases, g_object_ref (self));
   inf_dbus_host1_call_list_requests (host, self->cancellable, on_requests, g_object_ref (self));
-  request_earnings (self);
+  if (self->wants_past)
+    request_past_leases (self, 0);
+  update_fields (self);
 }
 
 static void
-on_service_state (InfService *service, GParamSpec *pspec, gpointer user_data)
+on_service_down (InfHostModel *self)
 {
-  InfHostModel *self = user_data;
-  gboolean is_up = inf_service_get_state (service) == INF_SERVICE_UP;
+  InfRequestItem *request;
+
+  g_cancellable_cancel (self->cancellable);
+  g_clear_object (&self->cancellable);
+  inf_keyed_list_replace (self->leases, NULL);
+  inf_keyed_list_replace (self->past_leases, NULL);
+  while ((request = g_list_model_get_item (G_LIST_MODEL (self->requests), 0)))
+    {
+      remove_request (self, inf_record_get_string (request, "id"));
+      g_object_unref (request);
+    }
+  inf_record_update (self, g_variant_new_parsed ("{'connected': <false>, 'past-loaded': <false>}"));
+}
+
+static void
+on_service_state (InfHostModel *self)
+{
+  gboolean is_up = inf_service_get_state (self->service) == INF_SERVICE_UP;
 
   if (is_up && !self->cancellable)
     on_service_up (self);
-  if (!is_up && self->cancellable)
-    {
-      g_cancellable_cancel (self->cancellable);
-      g_clear_object (&self->cancellable);
-      inf_lease_list_forget_running (self->leases);
-      while (g_list_model_get_n_items (G_LIST_MODEL (self->requests)))
-        remove_request (self, 0);
-    }
-  emit_changed (self);
-}
-
-/* Subscribes to resource usage samples while a page shows running jobs. infinityd reports the
- * usage and earnings of jobs only while a client is subscribed. */
-static void
-update_hold (InfHostModel *self)
-{
-  gboolean wants = self->n_watchers && inf_host_model_get_n_running (self);
-
-  if (wants == self->holds_samples)
-    return;
-  self->holds_samples = wants;
-  if (wants)
-    inf_service_hold_samples (self->service);
-  else
-    inf_service_release_samples (self->service);
+  else if (!is_up && self->cancellable)
+    on_service_down (self);
 }
 
 static void
-inf_host_model_dispose (GObject *object)
+inf_host_model_finalize (GObject *object)
 {
   InfHostModel *self = INF_HOST_MODEL (object);
 
-  self->n_watchers = 0;
-  if (self->leases)
-    {
-      g_signal_handlers_disconnect_by_data (inf_lease_list_get_running (self->leases), self);
-      g_signal_handlers_disconnect_by_data (self->leases, self);
-      update_hold (self);
-    }
-  if (self->service)
-    g_signal_handlers_disconnect_by_data (self->service, self);
-  if (self->cancellable)
-    g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
-  g_clear_object (&self->service);
-  g_clear_object (&self->leases);
-  g_clear_object (&self->rooms);
-  g_clear_object (&self->requests);
-  G_OBJECT_CLASS (inf_host_model_parent_class)->dispose (object);
+  g_object_unref (self->service);
+  g_object_unref (self->rooms);
+  g_object_unref (self->leases);
+  g_object_unref (self->past_leases);
+  g_object_unref (self->requests);
+  G_OBJECT_CLASS (inf_host_model_parent_class)->finalize (object);
+}
+
+static guint
+add_signal (const char *name, GType parameter)
+{
+  return g_signal_new (name, INF_TYPE_HOST_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                       G_TYPE_NONE, 1, parameter);
 }
 
 static void
 inf_host_model_class_init (InfHostModelClass *klass)
 {
-  G_OBJECT_CLASS (klass)->dispose = inf_host_model_dispose;
-
-  signals[CHANGED] = g_signal_new ("changed", INF_TYPE_HOST_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                   NULL, G_TYPE_NONE, 0);
-  signals[FAILED] = g_signal_new ("failed", INF_TYPE_HOST_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                  NULL, G_TYPE_NONE, 1, G_TYPE_STRING);
-  signals[REQUEST_ADDED] = g_signal_new ("request-added", INF_TYPE_HOST_MODEL, G_SIGNAL_RUN_LAST, 0,
-                                         NULL, NULL, NULL, G_TYPE_NONE, 1, INF_TYPE_REQUEST_ITEM);
-  signals[REQUEST_REMOVED]
-      = g_signal_new ("request-removed", INF_TYPE_HOST_MODEL, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                      NULL, G_TYPE_NONE, 1, INF_TYPE_REQUEST_ITEM);
-  signals[LEASE_ENDED] = g_signal_new ("lease-ended", INF_TYPE_HOST_MODEL, G_SIGNAL_RUN_LAST, 0,
-                                       NULL, NULL, NULL, G_TYPE_NONE, 1, INF_TYPE_LEASE_ITEM);
+  G_OBJECT_CLASS (klass)->finalize = inf_host_model_finalize;
+  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  signals[FAILED] = add_signal ("failed", G_TYPE_STRING);
+  signals[REQUEST_ADDED] = add_signal ("request-added", INF_TYPE_REQUEST_ITEM);
+  signals[REQUEST_REMOVED] = add_signal ("request-removed", INF_TYPE_REQUEST_ITEM);
+  signals[LEASE_ENDED] = add_signal ("lease-ended", INF_TYPE_LEASE_ITEM);
 }
 
 static void
 inf_host_model_init (InfHostModel *self)
 {
-  self->leases = inf_lease_list_new ();
-  self->requests = g_list_store_new (INF_TYPE_REQUEST_ITEM);
+  self->leases
+      = inf_keyed_list_new (INF_TYPE_LEASE_ITEM, "id", inf_lease_item_new, inf_record_update);
+  self->past_leases
+      = inf_keyed_list_new (INF_TYPE_LEASE_ITEM, "id", inf_lease_item_new, inf_record_update);
+  self->requests = inf_keyed_list_new (INF_TYPE_REQUEST_ITEM, "id", inf_request_item_new, NULL);
+  g_signal_connect_object (self->leases, "items-changed", G_CALLBACK (on_lists_changed), self,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->requests, "items-changed", G_CALLBACK (on_lists_changed), self,
+                           G_CONNECT_SWAPPED);
 }
 
 InfHostModel *
@@ -327,12 +393,9 @@ inf_host_model_new (InfService *service)
 
   self->service = g_object_ref (service);
   self->rooms = inf_conversation_list_new (service);
-  g_signal_connect_swapped (inf_lease_list_get_running (self->leases), "items-changed",
-                            G_CALLBACK (update_hold), self);
-  g_signal_connect (self->leases, "ended", G_CALLBACK (on_lease_ended), self);
-  g_signal_connect (self->leases, "loaded", G_CALLBACK (on_leases_loaded), self);
-  g_signal_connect (service, "notify::state", G_CALLBACK (on_service_state), self);
-  on_service_state (service, NULL, self);
+  g_signal_connect_object (service, "notify::state", G_CALLBACK (on_service_state), self,
+                           G_CONNECT_SWAPPED);
+  on_service_state (self);
   return self;
 }
 
@@ -348,24 +411,19 @@ inf_host_model_get_rooms (InfHostModel *self)
   return self->rooms;
 }
 
-gboolean
-inf_host_model_is_up (InfHostModel *self)
-{
-  return self->cancellable != NULL;
-}
-
 /* Returns (transfer none) the active leases as a list of #InfLeaseItem, newest first. */
 GListModel *
 inf_host_model_get_leases (InfHostModel *self)
 {
-  return inf_lease_list_get_running (self->leases);
+  return G_LIST_MODEL (self->leases);
 }
 
-/* Returns (transfer none) the ended leases as a list of #InfLeaseItem, newest first. */
+/* Returns (transfer none) the ended leases as a list of #InfLeaseItem, newest first. It is empty
+ * until inf_host_model_load_past_leases() is called. */
 GListModel *
 inf_host_model_get_past_leases (InfHostModel *self)
 {
-  return inf_lease_list_get_past (self->leases);
+  return G_LIST_MODEL (self->past_leases);
 }
 
 /* Returns (transfer none) the requests awaiting approval as a list of #InfRequestItem. */
@@ -375,124 +433,79 @@ inf_host_model_get_requests (InfHostModel *self)
   return G_LIST_MODEL (self->requests);
 }
 
-guint64
-inf_host_model_get_earned_today (InfHostModel *self)
-{
-  return self->earned_today;
-}
-
-/* Returns the total income from running jobs in microcredits per second. */
-guint64
-inf_host_model_get_earning_rate (InfHostModel *self)
-{
-  return inf_lease_list_get_rate (self->leases);
-}
-
-/* Returns (transfer none) the sharing policy as an `a{sv}`, or %NULL if it is unknown. */
-GVariant *
-inf_host_model_get_policy (InfHostModel *self)
-{
-  InfDBusHost1 *host = inf_service_get_host (self->service);
-
-  return host ? inf_dbus_host1_get_policy (host) : NULL;
-}
-
-/* Returns Node1.State, or "" if it is unknown. */
-const char *
-inf_host_model_get_node_state (InfHostModel *self)
-{
-  InfDBusNode1 *node = inf_service_get_node (self->service);
-  const char *state = node ? inf_dbus_node1_get_state (node) : NULL;
-
-  return state ? state : "";
-}
-
-static GVariant *
-get_host_state (InfHostModel *self)
-{
-  InfDBusHost1 *host = inf_service_get_host (self->service);
-
-  return host ? inf_dbus_host1_get_state (host) : NULL;
-}
-
-/**
- * inf_host_model_describe:
- *
- * Fills in @status with the current status. The caller must clear it.
- */
-void
-inf_host_model_describe (InfHostModel *self, InfHostStatus *status)
-{
-  InfDBusNode1 *node = inf_service_get_node (self->service);
-  InfDBusHost1 *host = inf_service_get_host (self->service);
-  GVariant *detail = node ? inf_dbus_node1_get_state_detail (node) : NULL;
-  GVariant *state = get_host_state (self);
-  InfHostSnapshot snapshot
-      = { .node_state = inf_host_model_get_node_state (self),
-          .blocked_reason = host ? inf_dbus_host1_get_blocked_reason (host) : "" };
-
-  if (detail)
-    {
-      g_variant_lookup (detail, "reason", "&s", &snapshot.node_reason);
-      g_variant_lookup (detail, "message", "&s", &snapshot.node_message);
-      g_variant_lookup (detail, "peers-found", "u", &snapshot.peers);
-      g_variant_lookup (detail, "leases-left", "u", &snapshot.leases_left);
-    }
-  if (state)
-    {
-      g_variant_lookup (state, "state", "&s", &snapshot.host_state);
-      g_variant_lookup (state, "reason", "&s", &snapshot.host_reason);
-      g_variant_lookup (state, "until-unix", "x", &snapshot.until_unix);
-      g_variant_lookup (state, "leases", "u", &snapshot.leases);
-      g_variant_lookup (state, "running", "&s", &snapshot.running);
-    }
-  inf_host_status_describe (status, &snapshot, g_get_real_time ());
-}
-
-/* Returns whether the node is connected or connecting. */
-gboolean
-inf_host_model_is_connected (InfHostModel *self)
-{
-  const char *state = inf_host_model_get_node_state (self);
-
-  return g_str_equal (state, "connected") || g_str_equal (state, "connecting");
-}
-
-/* Returns whether sharing was paused manually rather than by a rule. */
-gboolean
-inf_host_model_is_snoozed (InfHostModel *self)
-{
-  GVariant *state = get_host_state (self);
-  const char *reason = "";
-
-  return state && g_variant_lookup (state, "reason", "&s", &reason)
-         && g_str_equal (reason, "snoozed");
-}
-
 guint
 inf_host_model_get_n_running (InfHostModel *self)
 {
-  return g_list_model_get_n_items (inf_lease_list_get_running (self->leases));
+  return g_list_model_get_n_items (G_LIST_MODEL (self->leases));
 }
 
-/**
- * inf_host_model_watch:
- *
- * Enables live updates of running jobs while a page shows them. Balance each call with
- * inf_host_model_unwatch().
- */
+/* Loads the ended leases and keeps them up to date. Later calls only retry after an error. */
 void
-inf_host_model_watch (InfHostModel *self)
+inf_host_model_load_past_leases (InfHostModel *self)
 {
-  self->n_watchers++;
-  update_hold (self);
+  if (self->cancellable && (!self->wants_past || *inf_record_get_string (self, "past-error")))
+    {
+      inf_record_update (self,
+                         g_variant_new_parsed ("{'past-loaded': <false>, 'past-error': <''>}"));
+      request_past_leases (self, 0);
+    }
+  self->wants_past = TRUE;
 }
 
 void
-inf_host_model_unwatch (InfHostModel *self)
+inf_host_model_connect (InfHostModel *self)
 {
-  g_return_if_fail (self->n_watchers > 0);
+  call (self, inf_service_get_node (self->service), "Connect", NULL);
+}
 
-  self->n_watchers--;
-  update_hold (self);
+/* @mode is "finish" or "stop" to decide what happens to running jobs, or "" if there are none. */
+void
+inf_host_model_disconnect (InfHostModel *self, const char *mode)
+{
+  call (self, inf_service_get_node (self->service), "Disconnect", g_variant_new ("(s)", mode));
+}
+
+/* Pauses sharing. @until is "time" to pause for @seconds, "tomorrow", or "resumed" to pause
+ * until the owner resumes. */
+void
+inf_host_model_pause (InfHostModel *self, const char *until, guint seconds)
+{
+  call (self, inf_service_get_host (self->service), "Pause",
+        g_variant_new ("(sus)", until, seconds, ""));
+}
+
+void
+inf_host_model_resume (InfHostModel *self)
+{
+  call (self, inf_service_get_host (self->service), "Resume", NULL);
+}
+
+void
+inf_host_model_start_sharing (InfHostModel *self)
+{
+  call (self, inf_service_get_host (self->service), "SetPolicy",
+        g_variant_new_parsed ("({'hosting': <true>},)"));
+}
+
+void
+inf_host_model_stop_lease (InfHostModel *self, const char *id)
+{
+  call (self, inf_service_get_host (self->service), "StopLease", g_variant_new ("(s)", id));
+}
+
+/* Responds to a submitter's request to run a job. @response is "accept", "decline", or "always" to
+ * accept this submitter's future jobs too. */
+void
+inf_host_model_respond (InfHostModel *self, const char *request, const char *response)
+{
+  call (self, inf_service_get_host (self->service), "RespondToRequest",
+        g_variant_new ("(ss)", request, response));
+}
+
+/* Disconnects and locks the identity. @mode is "finish" or "stop" to decide what happens to
+ * running jobs, or "" if there are none. */
+void
+inf_host_model_sign_out (InfHostModel *self, const char *mode)
+{
+  call (self, inf_service_get_identity (self->service), "Lock", g_variant_new ("(s)", mode));
 }

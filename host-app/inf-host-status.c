@@ -78,8 +78,6 @@ describe_offline (InfHostStatus *status, const InfHostSnapshot *snapshot)
 {
   gboolean has_failed = g_strcmp0 (snapshot->node_reason, "failed") == 0;
 
-  status->icon_name = "infinity-offline-symbolic";
-  status->style = "off";
   status->title = g_strdup (has_failed ? _ ("Connection Failed") : _ ("Disconnected"));
   status->description
       = has_failed ? g_strdup (snapshot->node_message)
@@ -91,8 +89,6 @@ describe_disconnecting (InfHostStatus *status, const InfHostSnapshot *snapshot)
 {
   gboolean is_finishing = g_strcmp0 (snapshot->node_reason, "finishing") == 0;
 
-  status->icon_name = "infinity-offline-symbolic";
-  status->style = "paused";
   status->title = g_strdup (is_finishing ? _ ("Disconnecting: Waiting for Jobs to Finish")
                                          : _ ("Disconnecting: Stopping Jobs"));
   status->description
@@ -108,8 +104,6 @@ describe_paused (InfHostStatus *status, const InfHostSnapshot *snapshot, gint64 
 {
   g_autofree char *until = inf_ui_format_until (snapshot->until_unix, now_unix);
 
-  status->icon_name = "infinity-paused-symbolic";
-  status->style = "paused";
   set_text (status, pauses, snapshot->host_reason);
   if (*until)
     {
@@ -127,8 +121,6 @@ describe_paused (InfHostStatus *status, const InfHostSnapshot *snapshot, gint64 
 static void
 describe_ready (InfHostStatus *status, const InfHostSnapshot *snapshot)
 {
-  status->icon_name = "infinity-ready-symbolic";
-  status->style = "ready";
   status->title = g_strdup (_ ("Ready for Jobs"));
   if (g_strcmp0 (snapshot->node_reason, "alone") == 0)
     status->description
@@ -136,26 +128,20 @@ describe_ready (InfHostStatus *status, const InfHostSnapshot *snapshot)
   else if (g_strcmp0 (snapshot->node_reason, "no-response") == 0)
     status->description = g_strdup (_ ("No other nodes are currently reachable."));
   else
-    status->description = g_strdup_printf (
-        ngettext ("%u other node is connected.", "%u other nodes are connected.", snapshot->peers),
-        snapshot->peers);
+    status->description = g_strdup ("");
 }
 
 static void
 describe_hosting (InfHostStatus *status, const InfHostSnapshot *snapshot)
 {
-  status->icon_name = "infinity-running-symbolic";
-  status->style = "hosting";
   status->title = g_strdup_printf (ngettext ("Running %u Job", "Running %u Jobs", snapshot->leases),
                                    snapshot->leases);
-  status->description = g_strdup (_ ("You can stop a job at any time."));
+  status->description = g_strdup ("");
 }
 
 static void
 describe_off (InfHostStatus *status)
 {
-  status->icon_name = "infinity-stopped-symbolic";
-  status->style = "off";
   status->title = g_strdup (_ ("Sharing Is Off"));
   status->description = g_strdup (_ ("This node is connected but does not accept jobs."));
 }
@@ -163,8 +149,6 @@ describe_off (InfHostStatus *status)
 static void
 describe_unable (InfHostStatus *status, const InfHostSnapshot *snapshot)
 {
-  status->icon_name = "infinity-stopped-symbolic";
-  status->style = "unable";
   set_text (status, blocked_reasons, snapshot->host_reason);
   if (snapshot->blocked_reason && *snapshot->blocked_reason)
     {
@@ -173,12 +157,30 @@ describe_unable (InfHostStatus *status, const InfHostSnapshot *snapshot)
     }
 }
 
+static char *
+describe_offer (const InfHostSnapshot *snapshot, gboolean is_sharing)
+{
+  g_autofree char *cores = inf_host_status_format_cores (snapshot->slots, snapshot->cores);
+  g_autofree char *memory = inf_ui_format_size (snapshot->memory_bytes);
+  g_autofree char *price = inf_ui_format_price (snapshot->price);
+
+  if (snapshot->price == 0)
+    /* Translators: "2 of 4 cores", an amount of memory */
+    return g_strdup_printf (is_sharing ? _ ("Sharing %s and %s for free")
+                                       : _ ("Set to share %s and %s for free"),
+                            cores, memory);
+  /* Translators: "2 of 4 cores", an amount of memory, "1 credit per second" */
+  return g_strdup_printf (is_sharing ? _ ("Sharing %s and %s at %s")
+                                     : _ ("Set to share %s and %s at %s"),
+                          cores, memory, price);
+}
+
 /**
  * inf_host_status_describe:
  * @status: (out caller-allocates): the result, which the caller must clear
  * @now_unix: the current time in microseconds
  *
- * Describes the host's state for the Home page. Connection problems take precedence.
+ * Describes the host's state for the Overview page. Connection problems take precedence.
  */
 void
 inf_host_status_describe (InfHostStatus *status, const InfHostSnapshot *snapshot, gint64 now_unix)
@@ -186,17 +188,15 @@ inf_host_status_describe (InfHostStatus *status, const InfHostSnapshot *snapshot
   const char *node = snapshot->node_state ? snapshot->node_state : "";
   const char *host = snapshot->host_state ? snapshot->host_state : "";
 
-  *status = (InfHostStatus){ NULL };
+  status->offer = describe_offer (
+      snapshot, g_str_equal (node, "connected")
+                    && (g_str_equal (host, "hosting") || g_str_equal (host, "ready")));
   if (g_str_equal (node, "offline"))
     describe_offline (status, snapshot);
   else if (g_str_equal (node, "disconnecting"))
     describe_disconnecting (status, snapshot);
   else if (g_str_equal (node, "connecting"))
-    {
-      status->icon_name = "infinity-ready-symbolic";
-      status->style = "waiting";
-      set_text (status, connections, snapshot->node_reason);
-    }
+    set_text (status, connections, snapshot->node_reason);
   else if (g_str_equal (host, "hosting"))
     describe_hosting (status, snapshot);
   else if (g_str_equal (host, "ready"))
@@ -214,6 +214,28 @@ inf_host_status_clear (InfHostStatus *status)
 {
   g_clear_pointer (&status->title, g_free);
   g_clear_pointer (&status->description, g_free);
+  g_clear_pointer (&status->offer, g_free);
+}
+
+/* Returns (transfer full) a text such as "2 of 4 cores". */
+char *
+inf_host_status_format_cores (guint slots, guint cores)
+{
+  if (slots > cores)
+    return g_strdup_printf (ngettext ("%u slots on %u core", "%u slots on %u cores", cores), slots,
+                            cores);
+  return g_strdup_printf (ngettext ("%u of %u core", "%u of %u cores", cores), slots, cores);
+}
+
+/* Returns (transfer full) a text such as "2.0 GiB of 16.0 GiB". */
+char *
+inf_host_status_format_share (guint64 part_bytes, guint64 total_bytes)
+{
+  g_autofree char *part = inf_ui_format_size (part_bytes);
+  g_autofree char *total = inf_ui_format_size (total_bytes);
+
+  /* Translators: two amounts of memory or disk space */
+  return g_strdup_printf (_ ("%s of %s"), part, total);
 }
 
 /* Returns (transfer full) the label for a lease state. Unknown states are returned unchanged. */

@@ -1,8 +1,8 @@
 #include "host-app/inf-host-window.h"
 
 #include "host-app/earnings/inf-host-earnings.h"
-#include "host-app/inf-host-home.h"
 #include "host-app/jobs/inf-host-jobs.h"
+#include "host-app/overview/inf-host-overview.h"
 #include "host-app/sharing/inf-host-sharing.h"
 #include "widgets/app/inf-leave-dialog.h"
 #include "widgets/chat/inf-chat-page.h"
@@ -18,7 +18,7 @@ struct _InfHostWindow
   InfMainWindow parent_instance;
 
   InfHostModel *model;
-  InfHostHome *home;
+  InfHostOverview *overview;
   InfHostJobs *jobs;
   InfHostEarnings *earnings;
   InfPeersPage *peers;
@@ -34,7 +34,6 @@ on_narrow (InfHostWindow *self)
 {
   gboolean is_narrow = inf_main_window_is_narrow (INF_MAIN_WINDOW (self));
 
-  inf_host_jobs_set_narrow (self->jobs, is_narrow);
   inf_peers_page_set_narrow (self->peers, is_narrow);
 }
 
@@ -130,12 +129,11 @@ do_search (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 
 static const GActionEntry page_actions[] = {
   { "search", do_search },
-  { "stop-lease", do_stop_lease, "s" },
 };
 
 static const GActionEntry conditional_actions[] = {
-  { "connect", do_connect }, { "disconnect", do_disconnect }, { "pause", do_pause, "s" },
-  { "resume", do_resume },   { "sign-out", do_sign_out },
+  { "connect", do_connect }, { "disconnect", do_disconnect },      { "pause", do_pause, "s" },
+  { "resume", do_resume },   { "stop-lease", do_stop_lease, "s" }, { "sign-out", do_sign_out },
 };
 
 static void
@@ -143,13 +141,15 @@ update_actions (InfHostWindow *self)
 {
   InfMainWindow *window = INF_MAIN_WINDOW (self);
   gboolean is_ready = inf_main_window_is_ready (window);
-  gboolean is_connected = inf_host_model_is_connected (self->model);
+  gboolean is_connected = inf_record_get_boolean (self->model, "connected");
 
   inf_main_window_enable_action (window, "connect", is_ready && !is_connected);
   inf_main_window_enable_action (window, "disconnect", is_ready && is_connected);
   inf_main_window_enable_action (window, "pause", is_ready && is_connected);
   inf_main_window_enable_action (window, "resume",
-                                 is_ready && inf_host_model_is_snoozed (self->model));
+                                 is_ready && inf_record_get_boolean (self->model, "snoozed"));
+  inf_main_window_enable_action (window, "stop-lease",
+                                 is_ready && inf_host_model_get_n_running (self->model) > 0);
 }
 
 static void
@@ -171,12 +171,12 @@ inf_host_window_class_init (InfHostWindowClass *klass)
 
   G_OBJECT_CLASS (klass)->dispose = inf_host_window_dispose;
   g_type_ensure (INF_TYPE_HOST_EARNINGS);
-  g_type_ensure (INF_TYPE_HOST_HOME);
+  g_type_ensure (INF_TYPE_HOST_OVERVIEW);
   g_type_ensure (INF_TYPE_HOST_JOBS);
   g_type_ensure (INF_TYPE_HOST_SHARING);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Host/inf-host-window.ui");
-  gtk_widget_class_bind_template_child (widget_class, InfHostWindow, home);
+  gtk_widget_class_bind_template_child (widget_class, InfHostWindow, overview);
   gtk_widget_class_bind_template_child (widget_class, InfHostWindow, jobs);
   gtk_widget_class_bind_template_child (widget_class, InfHostWindow, earnings);
   gtk_widget_class_bind_template_child (widget_class, InfHostWindow, peers);
@@ -206,12 +206,12 @@ inf_host_window_new (GtkApplication *application, InfHostModel *model, GSettings
   InfHostWindow *self = g_object_new (INF_TYPE_HOST_WINDOW, "application", application, NULL);
 
   self->model = g_object_ref (model);
-  inf_host_home_set_model (self->home, model);
   inf_host_jobs_set_model (self->jobs, model);
   inf_host_earnings_set_model (self->earnings, model);
   inf_host_sharing_set_model (self->sharing, model);
   self->peer_list = inf_peer_list_new ();
   inf_peer_list_follow (self->peer_list, inf_host_model_get_service (model));
+  inf_host_overview_set_model (self->overview, model, self->peer_list);
   inf_peers_page_set_list (self->peers, self->peer_list);
   inf_chat_page_set_list (self->chat, inf_host_model_get_rooms (model));
   g_signal_connect_swapped (model, "changed", G_CALLBACK (update_actions), self);

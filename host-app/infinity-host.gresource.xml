@@ -3,7 +3,11 @@
   <gresource prefix="/org/infinitygrid/Host">
     <file preprocess="xml-stripblanks" alias="inf-host-earnings.ui">earnings/inf-host-earnings.ui</file>
     <file preprocess="xml-stripblanks" alias="help.ui">inf-host-help.ui</file>
-    <file preprocess="xml-stripblanks">inf-host-home.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-host-overview.ui">overview/inf-host-overview.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-active-jobs.ui">jobs/inf-active-jobs.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-lease-row.ui">jobs/inf-lease-row.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-lease-window.ui">jobs/inf-lease-window.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-request-row.ui">jobs/inf-request-row.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-host-jobs.ui">jobs/inf-host-jobs.ui</file>
     <file preprocess="xml-stripblanks">inf-host-settings.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-host-sharing.ui">sharing/inf-host-sharing.ui</file>

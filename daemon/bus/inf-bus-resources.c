@@ -5,6 +5,8 @@
 #include "daemon/usage/inf-earnings.h"
 #include "inf-dbus.h"
 
+#include <sys/statvfs.h>
+
 #define MAX_DAYS 366
 #define INTERFACE "org.infinitygrid.Resources1"
 
@@ -149,12 +151,15 @@ inf_bus_resources_new (InfNode *node)
 {
   InfDBusResources1 *skeleton = inf_dbus_resources1_skeleton_new ();
   View *view = g_new0 (View, 1);
+  struct statvfs disk;
 
   view->node = node;
   view->subscribers = inf_bus_subscribers_new (update_live, view);
   g_object_set_data_full (G_OBJECT (skeleton), "view", view, view_free);
   inf_dbus_resources1_set_cores (skeleton, inf_node_get_machine (node)->cores);
   inf_dbus_resources1_set_memory_total (skeleton, inf_node_get_machine (node)->memory_bytes);
+  if (statvfs (inf_node_get_state_dir (node), &disk) == 0)
+    inf_dbus_resources1_set_disk_total (skeleton, (guint64)disk.f_blocks * disk.f_frsize);
   g_signal_connect (skeleton, "handle-get-history", G_CALLBACK (handle_get_history), view);
   g_signal_connect (skeleton, "handle-get-earnings", G_CALLBACK (handle_get_earnings), view);
   g_signal_connect (skeleton, "handle-subscribe", G_CALLBACK (handle_subscribe), view);

@@ -1,126 +1,66 @@
 #include "host-app/earnings/inf-host-earnings.h"
 
-#include "host-app/earnings/inf-usage.h"
+#include "host-app/inf-host-status.h"
+#include "host-app/inf-usage.h"
 #include "widgets/inf-accessible.h"
-#include "widgets/inf-credits-label.h"
 #include "widgets/inf-ui-format.h"
 #include "widgets/plot/inf-plot.h"
 
 #include <glib/gi18n.h>
 
-#define WEEK_DAYS 7
-
-/**
- * InfHostEarnings:
- *
- * What this computer is used for and earns: amounts, and three live plots, each with its value in
- * words. infinityd measures for it only while it is in sight.
- */
+/* Total earnings, and plots of the income and of the whole machine's resource use. */
 struct _InfHostEarnings
 {
   AdwBin parent_instance;
 
   InfHostModel *model;
   InfUsage *usage;
-  InfCreditsLabel *today;
-  InfCreditsLabel *week;
-  InfCreditsLabel *balance;
   GtkDropDown *range;
   InfPlot *earned;
   InfPlot *cpu;
   InfPlot *memory;
-  GtkLabel *earned_text;
-  GtkLabel *cpu_text;
-  GtkLabel *memory_text;
 };
 
 G_DEFINE_FINAL_TYPE (InfHostEarnings, inf_host_earnings, ADW_TYPE_BIN)
 
-static void
-show_value (GtkLabel *label, InfSeries *series, char *text)
+static char *
+format_total (InfHostEarnings *self, guint64 today_ucredits, guint64 earlier_ucredits)
 {
-  gtk_label_set_text (label, inf_series_get_length (series) ? text : _ ("No data yet"));
-  g_free (text);
+  return inf_ui_format_balance ((gint64)(today_ucredits + earlier_ucredits));
+}
+
+static char *
+format_rate (InfHostEarnings *self, double rate)
+{
+  return rate < 0 ? g_strdup (_ ("No data yet")) : inf_ui_format_rate ((gint64)rate);
+}
+
+static char *
+format_percent (InfHostEarnings *self, double percent)
+{
+  return percent < 0 ? g_strdup (_ ("No data yet")) : inf_ui_format_percent (percent);
+}
+
+static char *
+format_memory (InfHostEarnings *self, double used_bytes, guint64 total_bytes)
+{
+  return used_bytes < 0 ? g_strdup (_ ("No data yet"))
+                        : inf_host_status_format_share ((guint64)used_bytes, total_bytes);
 }
 
 static void
-show_cpu (InfSeries *series, gpointer user_data)
+on_range_selected (InfHostEarnings *self)
 {
-  show_value (INF_HOST_EARNINGS (user_data)->cpu_text, series,
-              inf_ui_format_percent (inf_series_get_latest (series)));
-}
+  static const gint64 windows_us[]
+      = { 2 * G_TIME_SPAN_MINUTE, G_TIME_SPAN_DAY, 7 * G_TIME_SPAN_DAY };
+  guint selected = gtk_drop_down_get_selected (self->range);
 
-static void
-show_memory (InfSeries *series, gpointer user_data)
-{
-  InfHostEarnings *self = user_data;
-  g_autofree char *used = inf_ui_format_size ((guint64)inf_series_get_latest (series));
-  g_autofree char *total = inf_ui_format_size (inf_usage_get_memory_total (self->usage));
-
-  /* Translators: used memory, total memory */
-  show_value (self->memory_text, series, g_strdup_printf (_ ("%s of %s"), used, total));
-}
-
-static void
-show_earned (InfSeries *series, gpointer user_data)
-{
-  show_value (INF_HOST_EARNINGS (user_data)->earned_text, series,
-              inf_ui_format_rate ((gint64)inf_series_get_latest (series)));
-}
-
-static void
-on_range_chosen (InfHostEarnings *self)
-{
-  InfPlot *plots[] = { self->earned, self->cpu, self->memory };
-
-  inf_usage_set_range (self->usage, gtk_drop_down_get_selected (self->range));
-  for (guint i = 0; i < G_N_ELEMENTS (plots); i++)
-    inf_plot_set_window (plots[i], inf_usage_get_window_us (self->usage));
-}
-
-static void
-on_week (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfHostEarnings) self = user_data;
-  g_autoptr (GVariant) earnings = NULL;
-  guint64 sum = 0;
-  guint64 amount;
-  GVariantIter iter;
-
-  if (!inf_dbus_resources1_call_get_earnings_finish (INF_DBUS_RESOURCES1 (source), &earnings,
-                                                     result, NULL))
+  if (selected >= G_N_ELEMENTS (windows_us))
     return;
-  g_variant_iter_init (&iter, earnings);
-  while (g_variant_iter_next (&iter, "(xtu)", NULL, &amount, NULL))
-    sum += amount;
-  if (self->model)
-    inf_credits_label_set_amount (self->week, (gint64)sum,
-                                  (double)inf_host_model_get_earning_rate (self->model));
-}
-
-static void
-ask_for_week (InfHostEarnings *self)
-{
-  InfDBusResources1 *resources
-      = inf_service_get_resources (inf_host_model_get_service (self->model));
-
-  if (resources)
-    inf_dbus_resources1_call_get_earnings (resources, WEEK_DAYS, NULL, on_week,
-                                           g_object_ref (self));
-}
-
-static void
-show_earnings (InfHostEarnings *self)
-{
-  InfDBusCredits1 *credits = inf_service_get_credits (inf_host_model_get_service (self->model));
-
-  if (!gtk_widget_get_mapped (GTK_WIDGET (self)))
-    return;
-  inf_credits_label_set_amount (self->today, (gint64)inf_host_model_get_earned_today (self->model),
-                                (double)inf_host_model_get_earning_rate (self->model));
-  if (credits)
-    inf_credits_label_set_amount (self->balance, inf_dbus_credits1_get_balance (credits), 0);
-  inf_plot_set_limit (self->memory, (double)inf_usage_get_memory_total (self->usage));
+  inf_usage_set_window (self->usage, windows_us[selected]);
+  inf_plot_set_window (self->earned, windows_us[selected]);
+  inf_plot_set_window (self->cpu, windows_us[selected]);
+  inf_plot_set_window (self->memory, windows_us[selected]);
 }
 
 static void
@@ -129,57 +69,55 @@ inf_host_earnings_map (GtkWidget *widget)
   InfHostEarnings *self = INF_HOST_EARNINGS (widget);
 
   GTK_WIDGET_CLASS (inf_host_earnings_parent_class)->map (widget);
-  if (!self->model)
-    return;
-  inf_usage_set_watched (self->usage, TRUE);
-  ask_for_week (self);
-  show_earnings (self);
+  inf_usage_start (self->usage, inf_host_model_get_service (self->model));
 }
 
 static void
 inf_host_earnings_unmap (GtkWidget *widget)
 {
-  InfHostEarnings *self = INF_HOST_EARNINGS (widget);
-
-  if (self->usage)
-    inf_usage_set_watched (self->usage, FALSE);
+  inf_usage_stop (INF_HOST_EARNINGS (widget)->usage);
   GTK_WIDGET_CLASS (inf_host_earnings_parent_class)->unmap (widget);
+}
+
+static void
+inf_host_earnings_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
+{
+  g_value_set_object (value, INF_HOST_EARNINGS (object)->model);
 }
 
 static void
 inf_host_earnings_dispose (GObject *object)
 {
-  InfHostEarnings *self = INF_HOST_EARNINGS (object);
-
-  if (self->model)
-    g_signal_handlers_disconnect_by_data (self->model, self);
-  for (guint i = 0; self->usage && i < INF_N_USAGE_KINDS; i++)
-    g_signal_handlers_disconnect_by_data (inf_usage_get_series (self->usage, i), self);
-  g_clear_object (&self->usage);
-  g_clear_object (&self->model);
+  g_clear_object (&INF_HOST_EARNINGS (object)->model);
   G_OBJECT_CLASS (inf_host_earnings_parent_class)->dispose (object);
 }
 
 static void
 inf_host_earnings_class_init (InfHostEarningsClass *klass)
 {
+  GObjectClass *object_class = G_OBJECT_CLASS (klass);
   GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
 
-  G_OBJECT_CLASS (klass)->dispose = inf_host_earnings_dispose;
+  object_class->get_property = inf_host_earnings_get_property;
+  object_class->dispose = inf_host_earnings_dispose;
+  g_object_class_install_property (object_class, 1,
+                                   g_param_spec_object ("model", NULL, NULL, INF_TYPE_HOST_MODEL,
+                                                        G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
   widget_class->map = inf_host_earnings_map;
   widget_class->unmap = inf_host_earnings_unmap;
+  g_type_ensure (INF_TYPE_USAGE);
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Host/inf-host-earnings.ui");
-  gtk_widget_class_bind_template_child (widget_class, InfHostEarnings, today);
-  gtk_widget_class_bind_template_child (widget_class, InfHostEarnings, week);
-  gtk_widget_class_bind_template_child (widget_class, InfHostEarnings, balance);
+  gtk_widget_class_bind_template_child (widget_class, InfHostEarnings, usage);
   gtk_widget_class_bind_template_child (widget_class, InfHostEarnings, range);
   gtk_widget_class_bind_template_child (widget_class, InfHostEarnings, earned);
   gtk_widget_class_bind_template_child (widget_class, InfHostEarnings, cpu);
   gtk_widget_class_bind_template_child (widget_class, InfHostEarnings, memory);
-  gtk_widget_class_bind_template_child (widget_class, InfHostEarnings, earned_text);
-  gtk_widget_class_bind_template_child (widget_class, InfHostEarnings, cpu_text);
-  gtk_widget_class_bind_template_child (widget_class, InfHostEarnings, memory_text);
+  gtk_widget_class_bind_template_callback (widget_class, format_total);
+  gtk_widget_class_bind_template_callback (widget_class, format_rate);
+  gtk_widget_class_bind_template_callback (widget_class, format_percent);
+  gtk_widget_class_bind_template_callback (widget_class, format_memory);
+  gtk_widget_class_bind_template_callback (widget_class, on_range_selected);
 }
 
 static void
@@ -187,37 +125,16 @@ inf_host_earnings_init (InfHostEarnings *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_accessible_name_inner (GTK_WIDGET (self->range), GTK_TYPE_BUTTON, _ ("Time range"));
-  inf_plot_set_label (self->earned, _ ("Credits per hour"));
-  inf_plot_set_label (self->cpu, _ ("Processor usage"));
-  inf_plot_set_label (self->memory, _ ("Memory usage"));
+  inf_plot_set_series (self->earned, inf_usage_get_series (self->usage, "earned"),
+                       INF_PLOT_CREDITS);
+  inf_plot_set_series (self->cpu, inf_usage_get_series (self->usage, "cpu"), INF_PLOT_PERCENT);
+  inf_plot_set_series (self->memory, inf_usage_get_series (self->usage, "memory"), INF_PLOT_BYTES);
 }
 
-static void
-follow (InfHostEarnings *self, InfUsageKind kind, InfPlot *plot, InfPlotUnit unit,
-        GCallback show_latest)
-{
-  InfSeries *series = inf_usage_get_series (self->usage, kind);
-
-  inf_plot_set_series (plot, series, unit);
-  g_signal_connect (series, "changed", show_latest, self);
-}
-
-/**
- * inf_host_earnings_set_model:
- * @self: a page that has none yet
- * @model: what it shows
- */
+/* Call this once, before the page is mapped. */
 void
 inf_host_earnings_set_model (InfHostEarnings *self, InfHostModel *model)
 {
-  g_return_if_fail (!self->model);
-
   self->model = g_object_ref (model);
-  self->usage = inf_usage_new (inf_host_model_get_service (model));
-  follow (self, INF_USAGE_EARNED, self->earned, INF_PLOT_CREDITS, G_CALLBACK (show_earned));
-  follow (self, INF_USAGE_CPU, self->cpu, INF_PLOT_PERCENT, G_CALLBACK (show_cpu));
-  follow (self, INF_USAGE_MEMORY, self->memory, INF_PLOT_BYTES, G_CALLBACK (show_memory));
-  g_signal_connect_swapped (self->range, "notify::selected", G_CALLBACK (on_range_chosen), self);
-  g_signal_connect_swapped (model, "changed", G_CALLBACK (show_earnings), self);
-  show_earnings (self);
+  g_object_notify (G_OBJECT (self), "model");
 }

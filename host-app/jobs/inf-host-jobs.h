@@ -10,4 +10,3 @@ G_DECLARE_FINAL_TYPE (InfHostJobs, inf_host_jobs, INF, HOST_JOBS, AdwBin)
 
 void inf_host_jobs_set_model (InfHostJobs *self, InfHostModel *model);
 void inf_host_jobs_search (InfHostJobs *self);
-void inf_host_jobs_set_narrow (InfHostJobs *self, gboolean is_narrow);

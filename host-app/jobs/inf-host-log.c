@@ -10,10 +10,8 @@
 /**
  * InfHostLog:
  *
- * What the programs of a job print on this computer, followed while it is seen and the job runs.
- *
- *   read ──(something)──▶ read ──(nothing)──▶ a second ──▶ read
- *                          └──(nothing, and the job has ended; an error)──▶ done
+ * The output of a job on this node. While mapped, it polls for new output every second, until the
+ * job has ended or a read fails.
  */
 struct _InfHostLog
 {
@@ -21,7 +19,7 @@ struct _InfHostLog
 
   InfService *service;
   InfLeaseItem *item;
-  GCancellable *cancellable; /* while it is seen */
+  GCancellable *cancellable; /* set while mapped */
   guint timeout_id;
   guint64 offset;
   guint64 skipped_bytes;
@@ -31,7 +29,7 @@ struct _InfHostLog
 
 G_DEFINE_FINAL_TYPE (InfHostLog, inf_host_log, ADW_TYPE_BIN)
 
-static void read_on (InfHostLog *self);
+static void read_more (InfHostLog *self);
 
 static gboolean
 on_interval (gpointer user_data)
@@ -39,7 +37,7 @@ on_interval (gpointer user_data)
   InfHostLog *self = user_data;
 
   self->timeout_id = 0;
-  read_on (self);
+  read_more (self);
   return G_SOURCE_REMOVE;
 }
 
@@ -48,8 +46,8 @@ stop_with (InfHostLog *self, GError *error)
 {
   self->is_done = TRUE;
   g_dbus_error_strip_remote_error (error);
-  /* the log goes with the lease: what was read of it stays */
-  if (!inf_lease_item_is_closed (self->item))
+  /* The log is deleted when the lease closes. Keep showing what was read. */
+  if (inf_record_get_boolean (self->item, "active"))
     inf_log_view_set_error (self->view, error->message);
 }
 
@@ -65,7 +63,7 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
 
   inf_dbus_host1_call_read_lease_log_finish (INF_DBUS_HOST1 (source), &start, &data, result,
                                              &error);
-  /* cancelled: it may be gone */
+  /* The widget may have been destroyed. */
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   self = user_data;
@@ -83,22 +81,22 @@ on_read (GObject *source, GAsyncResult *result, gpointer user_data)
   if (size_bytes)
     {
       inf_log_view_append (self->view, bytes, size_bytes);
-      read_on (self);
+      read_more (self);
       return;
     }
-  self->is_done = inf_lease_item_is_closed (self->item);
+  self->is_done = !inf_record_get_boolean (self->item, "active");
   if (!self->is_done)
     self->timeout_id = g_timeout_add_seconds (INTERVAL_S, on_interval, self);
 }
 
 static void
-read_on (InfHostLog *self)
+read_more (InfHostLog *self)
 {
   InfDBusHost1 *host = inf_service_get_host (self->service);
 
   if (host && !self->is_done)
-    inf_dbus_host1_call_read_lease_log (host, inf_lease_item_get_id (self->item), self->offset,
-                                        self->cancellable, on_read, self);
+    inf_dbus_host1_call_read_lease_log (host, inf_record_get_string (self->item, "id"),
+                                        self->offset, self->cancellable, on_read, self);
 }
 
 static void
@@ -118,7 +116,7 @@ inf_host_log_map (GtkWidget *widget)
   GTK_WIDGET_CLASS (inf_host_log_parent_class)->map (widget);
   stop_following (self);
   self->cancellable = g_cancellable_new ();
-  read_on (self);
+  read_more (self);
 }
 
 static void
@@ -163,13 +161,6 @@ inf_host_log_init (InfHostLog *self)
   adw_bin_set_child (ADW_BIN (self), view);
 }
 
-/**
- * inf_host_log_new:
- * @service: the connection to infinityd
- * @item: the job
- *
- * Returns: (transfer floating): what it prints
- */
 GtkWidget *
 inf_host_log_new (InfService *service, InfLeaseItem *item)
 {

@@ -1,14 +1,9 @@
 #pragma once
 
-#include "host-app/jobs/inf-lease-item.h"
-
-#include <adwaita.h>
+#include <gtk/gtk.h>
 
 #define INF_TYPE_LEASE_ROW (inf_lease_row_get_type ())
 
-G_DECLARE_FINAL_TYPE (InfLeaseRow, inf_lease_row, INF, LEASE_ROW, AdwActionRow)
+G_DECLARE_FINAL_TYPE (InfLeaseRow, inf_lease_row, INF, LEASE_ROW, GtkListBoxRow)
 
-GtkWidget *inf_lease_row_new (InfLeaseItem *item);
-
-char *inf_lease_row_describe (InfLeaseItem *item);
-void inf_lease_row_append_usage (GString *text, InfLeaseItem *item);
+GtkWidget *inf_lease_row_new (gpointer item, gpointer user_data);

@@ -9,4 +9,4 @@
 
 G_DECLARE_FINAL_TYPE (InfLeaseWindow, inf_lease_window, INF, LEASE_WINDOW, AdwWindow)
 
-GtkWidget *inf_lease_window_show (GtkWindow *parent, InfHostModel *model, InfLeaseItem *item);
+void inf_lease_window_show (GtkWidget *parent, InfHostModel *model, InfLeaseItem *item);

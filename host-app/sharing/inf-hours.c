@@ -10,7 +10,7 @@ next_day (guint day)
   return (day + 1) % N_DAYS;
 }
 
-/* What @hours makes must be what @rule says, in whatever order. */
+/* Returns whether @hours produces the ranges of @rule, in any order. */
 static gboolean
 is_same (GVariant *rule, const InfHours *hours)
 {
@@ -30,7 +30,7 @@ is_same (GVariant *rule, const InfHours *hours)
   return n_found == n_spans;
 }
 
-/* A span up to midnight that goes on after it is one of the night. */
+/* Reads ranges that continue past midnight. */
 static void
 read_nights (InfHours *hours, GVariant *rule)
 {

@@ -7,13 +7,13 @@
 
 /**
  * InfHours:
- * @days: bit 0 for Monday to bit 6 for Sunday: on which days it begins
- * @from: minutes of the day
- * @to: minutes of the day; of the next one where it is not after @from
- * @is_limited: %FALSE: always
- * @is_exact: %FALSE when the rule says more than this can, and it is only near to it
+ * @days: the days on which sharing starts; bit 0 is Monday and bit 6 is Sunday
+ * @from: the start, in minutes since midnight
+ * @to: the end, in minutes since midnight; on the next day unless it is after @from
+ * @is_limited: %FALSE to share at all times
+ * @is_exact: %FALSE if this only approximates a more complex schedule
  *
- * The hours in which a computer is shared, as the Sharing screen shows them: one span on some days.
+ * The schedule as the Sharing page shows it: one time range on some days.
  */
 typedef struct
 {

@@ -21,10 +21,11 @@ set_policy (InfDesktopNode *node)
   inf_desktop_node_set (
       node, "Host1.Policy",
       "{'hosting': <true>, 'slots': <@u 6>, 'memory-bytes': <@t 8589934592>,"
-      " 'disk-bytes': <@t 21474836480>, 'price': <@t 1000>, 'max-seconds': <@u 14400>,"
-      " 'offers': <''>, 'hours': <@a(uuu) []>, 'idle-minutes': <@u 10>, 'mains-only': <true>,"
+      " 'disk-bytes': <@t 21474836480>, 'price': <@t 1000000>, 'max-seconds': <@u 14400>,"
+      " 'grace-seconds': <@u 30>, 'hours': <@a(uuu) []>, 'idle-minutes': <@u 10>, 'mains-only': "
+      "<true>,"
       " 'busy-percent': <@u 0>, 'internet': <'example.org'>, 'submitters': <'ask'>,"
-      " 'allowed': <['oakoakoakoak23456723456723']>, 'when-paused': <'finish'>,"
+      " 'allowed': <['peer00000004']>, 'when-paused': <'finish'>,"
       " 'inhibit-suspend': <true>}");
 }
 
@@ -46,6 +47,7 @@ inf_host_scenario_ready (InfDesktopNode *node)
   inf_desktop_node_set (node, "Node1.StateDetail", "{'reason': <''>, 'peers-found': <@u 7>}");
   inf_desktop_node_set (node, "Credits1.Balance", "@x 1284350000");
   inf_desktop_node_set (node, "Resources1.MemoryTotal", "@t 17179869184");
+  inf_desktop_node_set (node, "Resources1.DiskTotal", "@t 268435456000");
   inf_desktop_node_set (node, "Resources1.Cores", "@u 8");
   inf_desktop_node_set (node, "Host1.State",
                         "{'state': <'ready'>, 'reason': <''>, 'until-unix': <@x 0>,"
@@ -76,11 +78,12 @@ make_lease (const char *id, const char *client, const char *program, const char 
   g_variant_dict_insert (&dict, "slots", "u", 2);
   g_variant_dict_insert (&dict, "since-unix", "x", since_unix);
   g_variant_dict_insert (&dict, "ended-unix", "x", ended_unix);
-  g_variant_dict_insert (&dict, "price", "t", (guint64)1000);
+  g_variant_dict_insert (&dict, "price", "t", (guint64)1000000);
   g_variant_dict_insert (&dict, "earned", "t", earned);
   g_variant_dict_insert (&dict, "cpu-milli", "x", (gint64)(ended_unix ? -1 : 1930));
   g_variant_dict_insert (&dict, "memory-used", "x", (gint64)(ended_unix ? -1 : 431 << 20));
   g_variant_dict_insert (&dict, "memory-bytes", "t", (guint64)2 << 30);
+  g_variant_dict_insert (&dict, "progress", "d", g_str_equal (state, "running") ? 0.64 : -1.0);
   g_variant_dict_insert (&dict, "end-reason", "s", end_reason);
   return g_variant_dict_end (&dict);
 }
@@ -90,8 +93,8 @@ void
 inf_host_scenario_hosting (InfDesktopNode *node)
 {
   GVariant *running[] = {
-    make_lease ("lease1", "oak", "heat-flow", "staging", SINCE, 0, 21000, ""),
-    make_lease ("lease2", "elm", "taskmult", "running", SINCE, 0, 754000, ""),
+    make_lease ("lease1", "oak", "heat-flow", "staging", SINCE, 0, 0, ""),
+    make_lease ("lease2", "elm", "taskmult", "running", SINCE, 0, 3800000, ""),
   };
 
   inf_host_scenario_ready (node);
@@ -150,7 +153,7 @@ inf_host_scenario_add_peers (InfDesktopNode *node, guint n_peers)
       &peers,
       g_variant_new_parsed ("{'id': <'birchid23456723456723456723'>, 'name': <'birch'>,"
                             " 'state': <'self'>, 'hosting': <true>, 'slots-total': <@u 8>,"
-                            " 'slots-free': <@u 6>, 'price': <@t 1000>, 'os': <'Debian 12'>,"
+                            " 'slots-free': <@u 6>, 'price': <@t 1000000>, 'os': <'Debian 12'>,"
                             " 'memory-bytes': <@t 17179869184>, 'neighbors': <%@a(sxi)>}",
                             g_variant_builder_end (&neighbors)));
   inf_desktop_node_answer (node, "Node1.ListPeers", g_variant_new ("(aa{sv})", &peers));
@@ -171,10 +174,10 @@ inf_host_scenario_add_past (InfDesktopNode *node, guint n_leases)
       gint64 length_s = 40 + i * 131 % 5000;
 
       g_variant_builder_add_value (
-          &leases,
-          make_lease (id, clients[i % 3], programs[i % 4], "closed",
-                      ended_unix - length_s * G_USEC_PER_SEC, ended_unix, (guint64)length_s * 1000,
-                      i % 5 == 4 ? "the owner stopped it" : "the job has ended"));
+          &leases, make_lease (id, clients[i % 3], programs[i % 4], "closed",
+                               ended_unix - length_s * G_USEC_PER_SEC, ended_unix,
+                               (guint64)length_s * 1000000,
+                               i % 5 == 4 ? "the owner stopped it" : "the job has ended"));
     }
   inf_desktop_node_answer_pages (node, "Host1.ListPastLeases", g_variant_builder_end (&leases));
 }
@@ -186,8 +189,8 @@ inf_host_scenario_ask (InfDesktopNode *node)
   GVariant *request = g_variant_new_parsed (
       "({'id': <'request1'>, 'submitter': <'ashid'>, 'submitter-name': <'ash'>, 'program': "
       "<'lattice'>,"
-      " 'slots': <@u 4>, 'memory-bytes': <@t 0>, 'seconds': <@u 3600>, 'price': <@t 1000>,"
-      " 'max-earnings': <@t 3600000>},)");
+      " 'slots': <@u 4>, 'memory-bytes': <@t 0>, 'seconds': <@u 3600>, 'price': <@t 1000000>,"
+      " 'max-earnings': <@t 3600000000>},)");
 
   inf_desktop_node_emit (node, "Host1.RequestAdded", request);
 }
@@ -204,8 +207,11 @@ inf_host_scenario_sample (InfDesktopNode *node, guint second)
                          G_GINT64_CONSTANT (1700000000000000) + second * (gint64)G_USEC_PER_SEC);
   g_variant_dict_insert (&dict, "cpu", "d", 48 + 30 * wave + 6 * sin (second * 1.7));
   g_variant_dict_insert (&dict, "memory", "d", (6.2 + 0.8 * wave) * (1 << 30));
-  g_variant_dict_insert (&dict, "earned", "d", second < 40 ? 0.0 : second < 80 ? 3.6e6 : 7.2e6);
-  g_variant_dict_insert (&dict, "earned-today", "t", (guint64)(12640000 + second * 2000));
+  g_variant_dict_insert (&dict, "cpu-jobs", "d", second < 40 ? 0.0 : 24 + wave);
+  g_variant_dict_insert (&dict, "memory-jobs", "d", second < 40 ? 0.0 : 431 << 20);
+  g_variant_dict_insert (&dict, "earned", "d", second < 40 ? 0.0 : second < 80 ? 1e6 : 2e6);
+  g_variant_dict_insert (&dict, "earned-today", "t",
+                         (guint64)(12640000 + (MAX (second, 40) - 40) * 1000000));
   inf_desktop_node_emit (node, "Resources1.Sample",
                          g_variant_new ("(@a{sv})", g_variant_dict_end (&dict)));
 }

@@ -102,12 +102,8 @@ main (int argc, char **argv)
   window = inf_host_window_new (NULL, model, settings);
   gtk_window_present (GTK_WINDOW (window));
   inf_service_open (service);
-  INF_GUI_WAIT (inf_gui_test_shows (GTK_WIDGET (window), "You can stop a job"));
+  INF_GUI_WAIT (inf_gui_test_shows (GTK_WIDGET (window), "Running 2 Jobs"));
   inf_host_window_show_page (window, is_peers ? "peers" : "jobs");
-  if (!is_peers)
-    gtk_toggle_button_set_active (GTK_TOGGLE_BUTTON (inf_gui_test_find (
-                                      GTK_WIDGET (window), GTK_TYPE_TOGGLE_BUTTON, "P_ast")),
-                                  TRUE);
   inf_gui_test_settle (GTK_WIDGET (window));
   scroll (GTK_WIDGET (window), &probe);
   gtk_window_destroy (GTK_WINDOW (window));

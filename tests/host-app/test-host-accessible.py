@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Checks that every control of infinity-host has an accessible name.
+"""Checks that every control of infinity-host has an accessible name, and that the mouse
+wheel changes no setting.
 
 usage: test-host-accessible.py INFINITY-HOST HOST-NODE"""
 
@@ -7,7 +8,19 @@ import os
 import sys
 import tempfile
 
-from desktop import AccessibleReport, App, serve_contract
+from desktop import AccessibleReport, App, Atspi, serve_contract
+
+
+def check_wheel(app):
+    """Turns the wheel over controls of the Sharing page, which must scroll and change nothing."""
+    for name, role in (("Price", Atspi.Role.SPIN_BUTTON), ("Memory", Atspi.Role.SLIDER)):
+        control = app.wait(name, lambda: app.find(name, {role}))
+        value = control.get_current_value()
+        before = control.get_extents(Atspi.CoordType.WINDOW)
+        Atspi.generate_mouse_event(before.x + 20, before.y + before.height // 2, "b5c")
+        app.wait(f"scrolling over {name}",
+                 lambda: control.get_extents(Atspi.CoordType.WINDOW).y < before.y)
+        assert control.get_current_value() == value
 
 
 def main():
@@ -28,17 +41,14 @@ def main():
                 report.check(app, "join")
                 app.create_grid()
                 app.wait_shows("Running 2 Jobs")
-                report.check(app, "home")
-                for screen, text in (("Jobs", "taskmult for elm"), ("Earnings", "Last 7 Days"),
+                report.check(app, "overview")
+                for screen, text in (("Jobs", "47 minutes ago"), ("Earnings", "Last 7 Days"),
                                      ("Nodes", "hazel"), ("Sharing", "Share This Node")):
-                    app.press(screen)
+                    app.select("Pages", screen)
                     app.wait_shows(text)
                     report.check(app, screen)
-                app.press("Jobs")
-                app.press("Past")
-                app.wait_shows("heat-flow")
-                report.check(app, "past jobs")
-                app.press("Nodes")
+                check_wheel(app)
+                app.select("Pages", "Nodes")
                 app.press("Neighbors")
                 report.check(app, "neighbors")
                 app.press("Main Menu")

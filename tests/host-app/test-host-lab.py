@@ -54,9 +54,7 @@ def drive(infinity_host, infinity, payload):
             token = lab.infinity_on("oak", "grid", "invite").split()[0]
             lab.infinity_on("elm", "grid", "join", token)
             lab.infinity_on("elm", "host", "stop")
-            # High enough for the earnings to change visibly.
-            lab.infinity_on("oak", "host", "set", "--price", "0.01")
-            app.wait_shows("1 other node")
+            app.wait_shows("wood · 2 nodes")
         with steps.step("accepts a request from its notification"):
             lab.infinity_on("oak", "host", "set", "--submitters", "ask")
             submit(lab, payload, "visit")
@@ -68,12 +66,12 @@ def drive(infinity_host, infinity, payload):
             before = earned(app)
             app.wait("more credits", lambda: earned(app) > before)
         with steps.step("plots its earnings"):
-            app.press("Earnings")
+            app.select("Pages", "Earnings")
             app.wait("a rate above nothing", lambda: any(
-                text.endswith("credits per hour") and not text.startswith("0 ")
+                text.endswith(("credit/s", "credits/s")) and not text.startswith("0 ")
                 for text in app.texts()))
         with steps.step("shows the job's output"):
-            app.press("Jobs")
+            app.select("Pages", "Jobs")
             app.activate_row(app.wait("the job", lambda: next(
                 (text for text in app.texts() if text.endswith("for elm")), None)))
             app.wait_shows("Output")
@@ -81,7 +79,7 @@ def drive(infinity_host, infinity, payload):
             app.key(KEY_ESCAPE)
             app.wait("the details gone", lambda: not app.shows("Output"))
         with steps.step("can schedule and cancel a disconnect after the job"):
-            app.press("Home")
+            app.select("Pages", "Overview")
             app.press("Disconnect")
             app.wait_shows("Disconnect While Jobs Are Running?")
             app.press("Let Jobs Finish")

@@ -38,7 +38,7 @@ def leave(infinity_host, infinity):
             app.wait_shows("Ready for Jobs")
         with steps.step("shows another node joining"):
             lab.infinity_on(OTHER, "grid", "join", lab.infinity_on(OLD, "grid", "invite").split()[0])
-            app.wait_shows("1 other node")
+            app.wait_shows("wood · 2 nodes")
         with steps.step("exports the identity to move it"):
             with open(ID_FILE, "w", encoding="utf-8") as file:
                 file.write(identity(lab, OLD)["id"])
@@ -72,7 +72,7 @@ def arrive(infinity_host, infinity):
             with open(ID_FILE, encoding="utf-8") as file:
                 assert identity(lab, NEW)["id"] == file.read()
         with steps.step("reconnects to the other node from its new address"):
-            app.wait_shows("1 other node")
+            app.wait_shows("wood · 2 nodes")
             peer = identity(lab, NEW)["id"]
             address = lab.on(NEW, "hostname", "-I").split()[0]
             app.wait("its new address", lambda: any(

@@ -1,5 +1,6 @@
 #include "host-app/inf-host-application.h"
 #include "host-app/inf-host-settings.h"
+#include "host-app/jobs/inf-lease-row.h"
 #include "inf-host-resources.h"
 #include "tests/host-app/inf-host-fixture.h"
 #include "tests/host-app/inf-host-scenario.h"
@@ -44,14 +45,12 @@ test_disconnecting_during_job_needs_confirmation (InfHostFixture *fixture, gcons
 static GtkWidget *
 open_details (InfHostFixture *fixture)
 {
-  GtkWidget *list;
   GtkWidget *dialog;
 
   inf_host_scenario_hosting (fixture->node);
   inf_host_fixture_open_page (fixture, "jobs");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
-  list = inf_gui_test_find (fixture->root, GTK_TYPE_LIST_BOX, NULL);
-  g_signal_emit_by_name (gtk_list_box_get_row_at_index (GTK_LIST_BOX (list), 0), "activate");
+  g_signal_emit_by_name (inf_gui_test_find (fixture->root, INF_TYPE_LEASE_ROW, NULL), "activate");
   INF_GUI_WAIT ((dialog = inf_host_fixture_find_dialog (fixture->root)) != NULL);
   return dialog;
 }

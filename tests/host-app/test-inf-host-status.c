@@ -3,16 +3,13 @@
 #define NOW G_GINT64_CONSTANT (1772463600000000)
 
 static void
-check (const InfHostSnapshot *snapshot, const char *title, const char *description,
-       const char *style)
+check (const InfHostSnapshot *snapshot, const char *title, const char *description)
 {
   g_auto (InfHostStatus) status = { NULL };
 
   inf_host_status_describe (&status, snapshot, NOW);
   g_assert_cmpstr (status.title, ==, title);
   g_assert_cmpstr (status.description, ==, description);
-  g_assert_cmpstr (status.style, ==, style);
-  g_assert_nonnull (status.icon_name);
 }
 
 static void
@@ -20,7 +17,7 @@ test_hosting (void)
 {
   InfHostSnapshot one = { .node_state = "connected", .host_state = "hosting", .leases = 1 };
 
-  check (&one, "Running 1 Job", "You can stop a job at any time.", "hosting");
+  check (&one, "Running 1 Job", "");
 }
 
 static void
@@ -28,11 +25,10 @@ test_ready (void)
 {
   InfHostSnapshot alone
       = { .node_state = "connected", .node_reason = "alone", .host_state = "ready" };
-  InfHostSnapshot one = { .node_state = "connected", .host_state = "ready", .peers = 1 };
+  InfHostSnapshot one = { .node_state = "connected", .host_state = "ready" };
 
-  check (&alone, "Ready for Jobs", "This is the only node in the grid. Invite others to join.",
-         "ready");
-  check (&one, "Ready for Jobs", "1 other node is connected.", "ready");
+  check (&alone, "Ready for Jobs", "This is the only node in the grid. Invite others to join.");
+  check (&one, "Ready for Jobs", "");
 }
 
 static void
@@ -46,11 +42,10 @@ test_paused_shows_reason_and_end_time (void)
   g_autoptr (GDateTime) later = g_date_time_add_minutes (now, 1);
   g_autofree char *expected = g_date_time_format (later, "Sharing will resume at %H:%M.");
 
-  check (&battery, "Paused: On Battery Power", "Sharing will resume when this node is plugged in.",
-         "paused");
-  check (&snoozed, "Paused by You", "Press Resume to start sharing again.", "paused");
+  check (&battery, "Paused: On Battery Power", "Sharing will resume when this node is plugged in.");
+  check (&snoozed, "Paused by You", "Press Resume to start sharing again.");
   snoozed.until_unix = NOW + 60 * (gint64)G_USEC_PER_SEC;
-  check (&snoozed, "Paused by You", expected, "paused");
+  check (&snoozed, "Paused by You", expected);
 }
 
 static void
@@ -63,10 +58,8 @@ test_connection_state_has_priority (void)
                               .host_state = "unable",
                               .leases_left = 1 };
 
-  check (&offline, "Disconnected", "This node is not visible to the grid and cannot receive jobs.",
-         "off");
-  check (&leaving, "Disconnecting: Waiting for Jobs to Finish", "1 job is still running.",
-         "paused");
+  check (&offline, "Disconnected", "This node is not visible to the grid and cannot receive jobs.");
+  check (&leaving, "Disconnecting: Waiting for Jobs to Finish", "1 job is still running.");
 }
 
 static void
@@ -77,7 +70,7 @@ test_shows_blocked_reason (void)
                              .host_reason = "no-sandbox",
                              .blocked_reason = "bubblewrap is not installed" };
 
-  check (&unable, "Not Sharing: Sandbox Unavailable", "bubblewrap is not installed", "unable");
+  check (&unable, "Not Sharing: Sandbox Unavailable", "bubblewrap is not installed");
 }
 
 static void
@@ -87,8 +80,34 @@ test_unknown_codes (void)
   InfHostSnapshot strange
       = { .node_state = "connected", .host_state = "paused", .host_reason = "eclipse" };
 
-  check (&nothing, "Not Sharing", "", "unable");
-  check (&strange, "Paused", "", "paused");
+  check (&nothing, "Not Sharing", "");
+  check (&strange, "Paused", "");
+}
+
+static void
+check_offer (const InfHostSnapshot *snapshot, const char *offer)
+{
+  g_auto (InfHostStatus) status = { NULL };
+
+  inf_host_status_describe (&status, snapshot, NOW);
+  g_assert_cmpstr (status.offer, ==, offer);
+}
+
+static void
+test_offer (void)
+{
+  InfHostSnapshot host = { .node_state = "connected",
+                           .host_state = "ready",
+                           .slots = 2,
+                           .cores = 4,
+                           .memory_bytes = 1 << 30,
+                           .price = 1000000 };
+
+  check_offer (&host, "Sharing 2 of 4 cores and 1.0\u00a0GiB at 1 credit per second");
+  host.node_state = "offline";
+  host.slots = 8;
+  host.price = 0;
+  check_offer (&host, "Set to share 8 slots on 4 cores and 1.0\u00a0GiB for free");
 }
 
 int
@@ -103,5 +122,6 @@ main (int argc, char **argv)
                    test_connection_state_has_priority);
   g_test_add_func ("/host-status/shows-blocked-reason", test_shows_blocked_reason);
   g_test_add_func ("/host-status/unknown-codes", test_unknown_codes);
+  g_test_add_func ("/host-status/offer", test_offer);
   return g_test_run ();
 }

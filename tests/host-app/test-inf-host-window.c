@@ -1,6 +1,7 @@
 #include "inf-host-resources.h"
 #include "tests/host-app/inf-host-fixture.h"
 #include "tests/host-app/inf-host-scenario.h"
+#include "widgets/plot/inf-plot.h"
 
 static void
 test_status_and_reason (InfHostFixture *fixture, gconstpointer data)
@@ -8,24 +9,32 @@ test_status_and_reason (InfHostFixture *fixture, gconstpointer data)
   inf_host_scenario_ready (fixture->node);
   inf_host_fixture_open (fixture);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Ready for Jobs"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "7 other nodes are connected."));
-  inf_host_fixture_shoot (fixture, "home-ready");
+  g_assert_true (inf_gui_test_shows (
+      fixture->root, "Sharing 6 of 8 cores and 8.0\u00a0GiB at 1 credit per second"));
+  inf_host_fixture_shoot (fixture, "overview-ready");
   inf_desktop_node_set (fixture->node, "Host1.State",
                         "{'state': <'paused'>, 'reason': <'in-use'>, 'until-unix': <@x 0>,"
                         " 'leases': <@u 0>, 'running': <'finish'>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Paused: Node in Use"));
-  inf_host_fixture_shoot (fixture, "home-paused");
+  inf_host_fixture_shoot (fixture, "overview-paused");
 }
 
 static void
-test_home_shows_running_jobs (InfHostFixture *fixture, gconstpointer data)
+test_overview_shows_running_jobs (InfHostFixture *fixture, gconstpointer data)
 {
+  inf_host_scenario_add_peers (fixture->node, 4);
   inf_host_scenario_hosting (fixture->node);
   inf_host_fixture_open (fixture);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
   g_assert_true (inf_gui_test_shows (fixture->root, "Running 2 Jobs"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "12.64"));
-  inf_host_fixture_shoot (fixture, "home-hosting");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "12.6 credits"));
+  for (guint i = 0; i < 70; i++)
+    inf_host_scenario_sample (fixture->node, i);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "41.6 credits"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "25 %"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "431.0\u00a0MiB of 8.0\u00a0GiB"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "+3.8"));
+  inf_host_fixture_shoot (fixture, "overview-hosting");
   inf_gui_test_click (fixture->root, "Stop");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.StopLease ('lease"));
 }
@@ -34,14 +43,25 @@ static void
 test_ended_job_moves_to_history (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_hosting (fixture->node);
-  inf_host_fixture_open (fixture);
+  inf_host_fixture_open_page (fixture, "jobs");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
+  g_assert_true (
+      g_action_group_get_action_enabled (G_ACTION_GROUP (fixture->window), "stop-lease"));
   inf_desktop_node_emit (fixture->node, "Host1.LeaseChanged",
                          g_variant_new_parsed ("({'id': <'lease2'>, 'state': <'closed'>,"
                                                " 'ended-unix': <@x 1700000000000000>},)"));
   INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "taskmult for elm"));
   g_assert_cmpuint (g_list_model_get_n_items (inf_host_model_get_past_leases (fixture->model)), ==,
                     1);
+  inf_desktop_node_emit (fixture->node, "Host1.LeaseChanged",
+                         g_variant_new_parsed ("({'id': <'lease1'>, 'state': <'stopping'>},)"));
+  INF_GUI_WAIT (
+      !gtk_widget_is_sensitive (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Stop")));
+  inf_desktop_node_emit (fixture->node, "Host1.LeaseChanged",
+                         g_variant_new_parsed ("({'id': <'lease1'>, 'state': <'closed'>},)"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No jobs are running"));
+  g_assert_false (
+      g_action_group_get_action_enabled (G_ACTION_GROUP (fixture->window), "stop-lease"));
 }
 
 static void
@@ -55,13 +75,13 @@ test_connects_and_disconnects (InfHostFixture *fixture, gconstpointer data)
   inf_desktop_node_set (fixture->node, "Node1.State", "'offline'");
   inf_desktop_node_set (fixture->node, "Node1.StateDetail", "{'reason': <'owner'>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "not visible to the grid"));
-  inf_host_fixture_shoot (fixture, "home-offline");
+  inf_host_fixture_shoot (fixture, "overview-offline");
   inf_gui_test_click (fixture->root, "_Connect");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Node1.Connect"));
   inf_desktop_node_set (fixture->node, "Node1.State", "'connecting'");
   inf_desktop_node_set (fixture->node, "Node1.StateDetail", "{'reason': <'searching'>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Searching for Nodes"));
-  inf_host_fixture_shoot (fixture, "home-connecting");
+  inf_host_fixture_shoot (fixture, "overview-connecting");
 }
 
 /* Checks the status text of transient states. */
@@ -76,17 +96,17 @@ test_other_states (InfHostFixture *fixture, gconstpointer data)
   inf_host_fixture_open (fixture);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Sandbox Unavailable"));
   g_assert_true (inf_gui_test_shows (fixture->root, "apt install bubblewrap"));
-  inf_host_fixture_shoot (fixture, "home-unable");
+  inf_host_fixture_shoot (fixture, "overview-unable");
   inf_desktop_node_set (fixture->node, "Node1.State", "'disconnecting'");
   inf_desktop_node_set (fixture->node, "Node1.StateDetail",
                         "{'reason': <'finishing'>, 'leases-left': <@u 1>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1 job is still running."));
-  inf_host_fixture_shoot (fixture, "home-disconnecting");
+  inf_host_fixture_shoot (fixture, "overview-disconnecting");
   inf_desktop_node_set (fixture->node, "Node1.State", "'offline'");
   inf_desktop_node_set (fixture->node, "Node1.StateDetail",
                         "{'reason': <'failed'>, 'message': <'port 7848 is in use'>}");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "port 7848 is in use"));
-  inf_host_fixture_shoot (fixture, "home-failed");
+  inf_host_fixture_shoot (fixture, "overview-failed");
 }
 
 static void
@@ -125,7 +145,7 @@ test_respond_to_request (InfHostFixture *fixture, gconstpointer data)
   inf_host_scenario_ask (fixture->node);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "ash wants to run lattice"));
   g_assert_true (inf_gui_test_shows (fixture->root,
-                                     "4 slots for up to 1 h 0 min, earning up to 3.60 credits"));
+                                     "4 slots for up to 1 h 0 min, earning up to 3,600 credits"));
   inf_host_fixture_shoot (fixture, "request");
   inf_gui_test_click (fixture->root, "_Accept");
   INF_GUI_WAIT (
@@ -138,18 +158,13 @@ test_respond_to_request (InfHostFixture *fixture, gconstpointer data)
 static void
 test_jobs_are_listed (InfHostFixture *fixture, gconstpointer data)
 {
-  GtkWidget *past;
-
   inf_host_scenario_hosting (fixture->node);
   inf_host_scenario_add_past (fixture->node, 2000);
   inf_host_fixture_open_page (fixture, "jobs");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
-  inf_host_fixture_shoot (fixture, "jobs-running");
-  past = inf_gui_test_find (fixture->root, GTK_TYPE_TOGGLE_BUTTON, "P_ast");
-  gtk_toggle_button_set_active (GTK_TOGGLE_BUTTON (past), TRUE);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "heat-flow"));
   INF_GUI_WAIT (g_list_model_get_n_items (inf_host_model_get_past_leases (fixture->model)) == 2000);
-  inf_host_fixture_shoot (fixture, "jobs-past");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "47 minutes ago"));
+  inf_host_fixture_shoot (fixture, "jobs");
 }
 
 static void
@@ -157,8 +172,70 @@ test_empty_job_list (InfHostFixture *fixture, gconstpointer data)
 {
   inf_host_scenario_ready (fixture->node);
   inf_host_fixture_open_page (fixture, "jobs");
-  g_assert_true (inf_gui_test_shows (fixture->root, "No Running Jobs"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "No jobs are running"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Past Jobs"));
   inf_host_fixture_shoot (fixture, "jobs-empty");
+}
+
+static void
+test_past_jobs_error (InfHostFixture *fixture, gconstpointer data)
+{
+  inf_host_scenario_ready (fixture->node);
+  inf_desktop_node_fail (fixture->node, "Host1.ListPastLeases", "cannot read <history.db>");
+  inf_host_fixture_open_page (fixture, "jobs");
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cannot read <history.db>"));
+}
+
+/* Returns whether @plot draws its blue line at @fraction of its width. */
+static gboolean
+has_line_at (GtkWidget *plot, double fraction)
+{
+  int width = gtk_widget_get_width (plot);
+  int height = gtk_widget_get_height (plot);
+  cairo_surface_t *surface = cairo_image_surface_create (CAIRO_FORMAT_ARGB32, 1, height);
+  cairo_t *cr = cairo_create (surface);
+  GtkSnapshot *snapshot = gtk_snapshot_new ();
+  g_autoptr (GskRenderNode) node = NULL;
+  gboolean has_line = FALSE;
+
+  GTK_WIDGET_GET_CLASS (plot)->snapshot (plot, snapshot);
+  node = gtk_snapshot_free_to_node (snapshot);
+  cairo_translate (cr, -(int)(width * fraction), 0);
+  gsk_render_node_draw (node, cr);
+  cairo_surface_flush (surface);
+  for (int y = 0; y < height; y++)
+    {
+      guint32 pixel = ((guint32 *)cairo_image_surface_get_data (surface))[y];
+
+      has_line |= (pixel & 0xff) > (pixel >> 16 & 0xff) + 80;
+    }
+  cairo_destroy (cr);
+  cairo_surface_destroy (surface);
+  return has_line;
+}
+
+/* The node was off for the middle third of the day. */
+static void
+test_plot_leaves_gaps (InfHostFixture *fixture, gconstpointer data)
+{
+  gint64 start_us = g_get_real_time () - G_TIME_SPAN_DAY;
+  GVariantBuilder samples;
+  GtkWidget *plot;
+
+  inf_host_scenario_ready (fixture->node);
+  inf_host_fixture_open_page (fixture, "earnings");
+  g_variant_builder_init (&samples, G_VARIANT_TYPE ("a(xd)"));
+  for (guint minute = 0; minute < 24 * 60; minute++)
+    if (minute / (8 * 60) != 1)
+      g_variant_builder_add (&samples, "(xd)", start_us + minute * G_TIME_SPAN_MINUTE, 1e6);
+  inf_desktop_node_answer (fixture->node, "Resources1.GetHistory",
+                           g_variant_new ("(a(xd))", &samples));
+  gtk_drop_down_set_selected (
+      GTK_DROP_DOWN (inf_gui_test_find (fixture->root, GTK_TYPE_DROP_DOWN, NULL)), 1);
+  plot = inf_gui_test_find (fixture->root, INF_TYPE_PLOT, NULL);
+  INF_GUI_WAIT (has_line_at (plot, 0.2) && has_line_at (plot, 0.85));
+  g_assert_false (has_line_at (plot, 0.5));
+  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "earnings-gap");
 }
 
 static void
@@ -171,7 +248,7 @@ test_plots_update_while_visible (InfHostFixture *fixture, gconstpointer data)
   inf_host_fixture_shoot (fixture, "earnings-empty");
   for (guint i = 0; i < 120; i++)
     inf_host_scenario_sample (fixture->node, i);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "7.20 credits per hour"));
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "2 credits/s"));
   inf_host_fixture_shoot (fixture, "earnings");
   g_assert_true (inf_gui_test_shows (fixture->root, "of 16.0"));
   inf_desktop_node_forget_calls (fixture->node);
@@ -242,6 +319,7 @@ test_search_jobs (InfHostFixture *fixture, gconstpointer data)
   GtkWidget *search;
 
   inf_host_scenario_hosting (fixture->node);
+  inf_host_scenario_add_past (fixture->node, 4);
   inf_host_fixture_open_page (fixture, "jobs");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "taskmult for elm"));
   search = inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL);
@@ -273,40 +351,79 @@ test_peers_load_error (InfHostFixture *fixture, gconstpointer data)
   inf_host_fixture_shoot (fixture, "peers-error");
 }
 
+/* Returns the control of type @type in the row titled @title. */
+static gpointer
+find_control (InfHostFixture *fixture, const char *title, GType type)
+{
+  return inf_gui_test_find (inf_gui_test_find (fixture->root, ADW_TYPE_PREFERENCES_ROW, title),
+                            type, NULL);
+}
+
+static void
+open_advanced (InfHostFixture *fixture)
+{
+  inf_host_scenario_ready (fixture->node);
+  inf_host_fixture_open_page (fixture, "sharing");
+  adw_expander_row_set_expanded (find_control (fixture, "Advanced", ADW_TYPE_EXPANDER_ROW), TRUE);
+  inf_gui_test_settle (fixture->root);
+}
+
 static void
 test_rules_are_shown_and_set (InfHostFixture *fixture, gconstpointer data)
 {
-  GtkWidget *hosting;
-
   inf_host_scenario_ready (fixture->node);
+  inf_host_scenario_add_peers (fixture->node, 9);
   inf_host_fixture_open_page (fixture, "sharing");
   inf_host_fixture_shoot (fixture, "sharing");
-  g_assert_false (inf_host_fixture_was_called (fixture, "Host1.SetPolicy"));
-  hosting = inf_gui_test_find (fixture->root, GTK_TYPE_SWITCH, NULL);
-  gtk_switch_set_active (GTK_SWITCH (hosting), FALSE);
-  INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.SetPolicy ({'hosting': <false>},)"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "6 of 8 cores"));
+  g_assert_cmpfloat (gtk_range_get_value (find_control (fixture, "Cores", GTK_TYPE_SCALE)), ==, 6);
+  gtk_spin_button_set_value (find_control (fixture, "Price", GTK_TYPE_SPIN_BUTTON), 0.25);
+  INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.SetPolicy"));
+  g_assert_cmpstr (inf_desktop_node_find_call (fixture->node, "Host1.SetPolicy"), ==,
+                   "Host1.SetPolicy ({'price': <uint64 250000>},)");
+  gtk_range_set_value (find_control (fixture, "Cores", GTK_TYPE_SCALE), 2);
+  g_assert_true (inf_gui_test_shows (fixture->root, "2 of 8 cores"));
+  INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.SetPolicy ({'slots': <uint32 2>},)"));
+  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Stop Allowing elm"));
+  inf_gui_test_click (fixture->root, "Stop Allowing elm");
+  INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.SetPolicy ({'allowed': <@as []>},)"));
+  gtk_switch_set_active (find_control (fixture, "Only During Set Hours", GTK_TYPE_SWITCH), TRUE);
+  INF_GUI_WAIT (
+      inf_host_fixture_was_called (fixture, "Host1.SetPolicy ({'hours': <[(uint32 1, uint32 1080"));
+}
+
+static void
+test_defaults_are_real_amounts (InfHostFixture *fixture, gconstpointer data)
+{
+  inf_host_scenario_ready (fixture->node);
+  inf_desktop_node_set (fixture->node, "Host1.Policy",
+                        "{'slots': <@u 0>, 'memory-bytes': <@t 0>, 'disk-bytes': <@t 0>}");
+  inf_host_fixture_open_page (fixture, "sharing");
+  g_assert_true (inf_gui_test_shows (fixture->root, "8 of 8 cores"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "12.0\u00a0GiB of 16.0\u00a0GiB"));
+  g_assert_true (inf_gui_test_shows (fixture->root, "250.0\u00a0GiB of 250.0\u00a0GiB"));
 }
 
 static void
 test_traffic_is_limited (InfHostFixture *fixture, gconstpointer data)
 {
-  static const char *const rows[][2] = {
-    { "Upload Speed in MiB/s", "Host1.SetPolicy ({'upload-rate': <uint64 2097152>},)" },
-    { "Download Speed in MiB/s", "Host1.SetPolicy ({'download-rate': <uint64 2097152>},)" },
-    { "Monthly Data in GiB", "Host1.SetPolicy ({'monthly-bytes': <uint64 2147483648>},)" },
-  };
+  GtkSwitch *limit;
 
-  inf_host_scenario_ready (fixture->node);
-  inf_host_fixture_open_page (fixture, "sharing");
-  for (guint i = 0; i < G_N_ELEMENTS (rows); i++)
-    {
-      GtkWidget *title = inf_gui_test_find (fixture->root, GTK_TYPE_LABEL, rows[i][0]);
-      GtkWidget *row = gtk_widget_get_ancestor (title, ADW_TYPE_ACTION_ROW);
-
-      gtk_spin_button_set_value (
-          GTK_SPIN_BUTTON (inf_gui_test_find (row, GTK_TYPE_SPIN_BUTTON, NULL)), 2);
-      INF_GUI_WAIT (inf_host_fixture_was_called (fixture, rows[i][1]));
-    }
+  open_advanced (fixture);
+  limit = find_control (fixture, "Limit Upload Speed", GTK_TYPE_SWITCH);
+  g_assert_false (gtk_switch_get_active (limit));
+  gtk_switch_set_active (limit, TRUE);
+  INF_GUI_WAIT (inf_host_fixture_was_called (
+      fixture, "Host1.SetPolicy ({'upload-rate': <uint64 10485760>},)"));
+  gtk_spin_button_set_value (find_control (fixture, "Upload Speed in MiB/s", GTK_TYPE_SPIN_BUTTON),
+                             2);
+  INF_GUI_WAIT (inf_host_fixture_was_called (
+      fixture, "Host1.SetPolicy ({'upload-rate': <uint64 2097152>},)"));
+  gtk_widget_grab_focus (find_control (fixture, "Limit Monthly Data", GTK_TYPE_SWITCH));
+  inf_host_fixture_shoot (fixture, "sharing-advanced");
+  gtk_switch_set_active (limit, FALSE);
+  INF_GUI_WAIT (
+      inf_host_fixture_was_called (fixture, "Host1.SetPolicy ({'upload-rate': <uint64 0>},)"));
 }
 
 static void
@@ -314,10 +431,9 @@ test_internet_access (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *names, *choice;
 
-  inf_host_scenario_ready (fixture->node);
-  inf_host_fixture_open_page (fixture, "sharing");
+  open_advanced (fixture);
   names = inf_gui_test_find (fixture->root, ADW_TYPE_ENTRY_ROW, NULL);
-  choice = inf_gui_test_find (fixture->root, ADW_TYPE_COMBO_ROW, NULL);
+  choice = inf_gui_test_find (fixture->root, ADW_TYPE_COMBO_ROW, "Internet Access");
   INF_GUI_WAIT (g_str_equal (gtk_editable_get_text (GTK_EDITABLE (names)), "example.org"));
   g_assert_true (gtk_widget_get_visible (names));
   gtk_editable_set_text (GTK_EDITABLE (names), "*.example.net");
@@ -370,7 +486,7 @@ main (int argc, char **argv)
   inf_gui_test_init (&argc, &argv);
   g_resources_register (inf_host_get_resource ());
   ADD ("status-and-reason", test_status_and_reason);
-  ADD ("home-shows-running-jobs", test_home_shows_running_jobs);
+  ADD ("overview-shows-running-jobs", test_overview_shows_running_jobs);
   ADD ("ended-job-moves-to-history", test_ended_job_moves_to_history);
   ADD ("connects-and-disconnects", test_connects_and_disconnects);
   ADD ("other-states", test_other_states);
@@ -379,6 +495,8 @@ main (int argc, char **argv)
   ADD ("respond-to-request", test_respond_to_request);
   ADD ("jobs-are-listed", test_jobs_are_listed);
   ADD ("empty-job-list", test_empty_job_list);
+  ADD ("past-jobs-error", test_past_jobs_error);
+  ADD ("plot-leaves-gaps", test_plot_leaves_gaps);
   ADD ("plots-update-while-visible", test_plots_update_while_visible);
   ADD ("peers-are-listed-and-drawn", test_peers_are_listed_and_drawn);
   ADD ("search-peers", test_search_peers);
@@ -387,6 +505,7 @@ main (int argc, char **argv)
   ADD ("peers-loading", test_peers_loading);
   ADD ("peers-load-error", test_peers_load_error);
   ADD ("rules-are-shown-and-set", test_rules_are_shown_and_set);
+  ADD ("defaults-are-real-amounts", test_defaults_are_real_amounts);
   ADD ("traffic-is-limited", test_traffic_is_limited);
   ADD ("internet-access", test_internet_access);
   ADD ("rejected-rule-is-reverted", test_rejected_rule_is_reverted);

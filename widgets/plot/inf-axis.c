@@ -2,9 +2,6 @@
 
 #include <math.h>
 
-/* The minimum axis range: 0.01 credits. Labels resolve 0.0001 credits. */
-#define MIN_UCREDITS 10000
-
 /* Rounds @step up to 1, 2 or 5 times a power of ten. */
 static double
 round_up_step (double step)
@@ -63,32 +60,32 @@ inf_axis_fit (InfAxis *axis, double lowest, double highest, guint max_ticks)
 /**
  * inf_axis_fit_binary:
  *
- * Like inf_axis_fit() from 0, but with a power of two as the step so that byte labels are round.
- * @max_ticks must be at least 2.
+ * Like inf_axis_fit(), but with a power of two as the step so that byte labels are round.
  */
 void
-inf_axis_fit_binary (InfAxis *axis, double highest, guint max_ticks)
+inf_axis_fit_binary (InfAxis *axis, double lowest, double highest, guint max_ticks)
 {
-  double step;
+  double step = exp2 (ceil (log2 (fmax ((highest - lowest) / (max_ticks - 1), 1))));
 
-  max_ticks = MAX (max_ticks, 2);
-  if (!isfinite (highest) || highest < 1)
-    highest = 1;
-  step = exp2 (ceil (log2 (highest / (max_ticks - 1))));
-  set_steps (axis, 0, highest, step);
+  for (set_steps (axis, lowest, highest, step); axis->n_ticks > max_ticks; step *= 2)
+    set_steps (axis, lowest, highest, step * 2);
 }
 
-/**
- * inf_axis_fit_credits:
- *
- * Like inf_axis_fit() from 0, for microcredits. A minimum range keeps the labels distinct.
- * @max_ticks must be at least 3.
- */
-void
-inf_axis_fit_credits (InfAxis *axis, double highest, guint max_ticks)
+/* Returns the shortest round interval, such as 15 minutes, that divides @span_us into at most
+ * @max_steps parts. */
+gint64
+inf_axis_choose_time_step (gint64 span_us, guint max_steps)
 {
-  inf_axis_fit (axis, 0, isfinite (highest) ? fmax (highest, MIN_UCREDITS) : MIN_UCREDITS,
-                max_ticks);
+  static const int steps_s[]
+      = { 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10800, 21600, 43200 };
+  double step_us = fmax ((double)span_us / MAX (max_steps, 1), 1);
+
+  if (step_us < G_TIME_SPAN_SECOND)
+    return llround (round_up_step (step_us));
+  for (guint i = 0; i < G_N_ELEMENTS (steps_s); i++)
+    if (steps_s[i] * G_TIME_SPAN_SECOND >= step_us)
+      return steps_s[i] * G_TIME_SPAN_SECOND;
+  return (gint64)ceil (step_us / G_TIME_SPAN_DAY) * G_TIME_SPAN_DAY;
 }
 
 /* Returns the value of the tick with the zero-based @index. */

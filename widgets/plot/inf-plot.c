@@ -8,15 +8,16 @@
 
 #define MAX_TICKS 4
 #define MIN_WIDTH 120
-#define HEIGHT 140
+#define HEIGHT 130
+#define TIME_LABEL_LINES 6 /* the space for each time label, in line heights */
 #define GAP 6
 #define DEFAULT_WINDOW_US (2 * 60 * G_USEC_PER_SEC)
 
 /**
  * InfPlot:
  *
- * A live line plot of an #InfSeries. It redraws only when a sample arrives, and lays out its labels
- * only when the axis changes. Its accessible description summarizes the data.
+ * A live line plot of an #InfSeries. The newest sample is at the right edge. It redraws only when
+ * a sample arrives. Its accessible description summarizes the data.
  */
 struct _InfPlot
 {
@@ -25,8 +26,6 @@ struct _InfPlot
   InfPlotLayer layer;
   InfPlotUnit unit;
   InfAxis axis;
-  double limit; /* the axis reaches at least this value; 0 if unset */
-  char *label;
   char *summary;
   PangoLayout *ticks[MAX_TICKS + 1];
   int tick_width;
@@ -81,21 +80,35 @@ layout_ticks (InfPlot *self)
     }
 }
 
+/* Rates start at 0. Levels are scaled to their change, within a minimum range that keeps the
+ * labels distinct. */
 static void
 fit_axis (InfPlot *self)
 {
-  double highest = MAX (self->limit, inf_series_get_highest (self->layer.series));
+  double lowest = inf_series_get_lowest (self->layer.series);
+  double highest = inf_series_get_highest (self->layer.series);
   InfAxis axis;
 
-  if (self->unit == INF_PLOT_BYTES)
-    inf_axis_fit_binary (&axis, highest, MAX_TICKS);
-  else if (self->unit == INF_PLOT_PERCENT)
-    inf_axis_fit (&axis, 0, MAX (highest, 100), MAX_TICKS - 1);
-  else if (self->unit == INF_PLOT_PAST_RATE)
-    inf_axis_fit (&axis, 0, highest, MAX_TICKS);
-  else
-    inf_axis_fit_credits (&axis, highest, MAX_TICKS);
-  if (self->ticks[0] && axis.upper == self->axis.upper && axis.step == self->axis.step)
+  switch (self->unit)
+    {
+    case INF_PLOT_BYTES:
+      inf_axis_fit_binary (&axis, lowest, MAX (highest, lowest * 1.2 + 1024), MAX_TICKS);
+      break;
+    case INF_PLOT_BALANCE:
+      inf_axis_fit (&axis, lowest, MAX (highest, lowest + INF_UCREDITS_PER_CREDIT), MAX_TICKS);
+      break;
+    case INF_PLOT_PERCENT:
+      inf_axis_fit (&axis, 0, MAX (highest, 10), MAX_TICKS);
+      break;
+    case INF_PLOT_CREDITS:
+      inf_axis_fit (&axis, 0, highest >= 10 ? highest : INF_UCREDITS_PER_CREDIT, MAX_TICKS);
+      break;
+    case INF_PLOT_PAST_RATE:
+    default:
+      inf_axis_fit (&axis, 0, highest, MAX_TICKS);
+    }
+  if (self->ticks[0] && axis.lower == self->axis.lower && axis.upper == self->axis.upper
+      && axis.step == self->axis.step)
     return;
   self->axis = axis;
   layout_ticks (self);
@@ -199,6 +212,52 @@ draw_grid (InfPlot *self, GtkSnapshot *snapshot, const graphene_rect_t *area, co
     }
 }
 
+static char *
+format_time (InfPlot *self, gint64 time_us, gint64 step_us)
+{
+  g_autoptr (GDateTime) time = g_date_time_new_from_unix_local (time_us / G_USEC_PER_SEC);
+
+  if (self->unit == INF_PLOT_PAST_RATE || !time)
+    /* Translators: a number of seconds */
+    return g_strdup_printf (_ ("%g s"), (double)time_us / G_USEC_PER_SEC);
+  if (step_us >= G_TIME_SPAN_DAY)
+    /* Translators: a g_date_time_format() string for a day on a time axis */
+    return g_date_time_format (time, _ ("%b %-d"));
+  return g_date_time_format (time, step_us < G_TIME_SPAN_MINUTE ? "%H:%M:%S" : "%H:%M");
+}
+
+static void
+draw_time_axis (InfPlot *self, GtkSnapshot *snapshot, const graphene_rect_t *area,
+                const GdkRGBA *text)
+{
+  g_autoptr (GDateTime) now = g_date_time_new_now_local ();
+  gint64 offset_us = self->unit == INF_PLOT_PAST_RATE ? 0 : g_date_time_get_utc_offset (now);
+  gint64 start_us = self->layer.end_us - self->layer.window_us;
+  gint64 step_us = inf_axis_choose_time_step (
+      self->layer.window_us,
+      (guint)MAX (area->size.width / (TIME_LABEL_LINES * MAX (self->tick_height, 1)), 2));
+  float bottom = area->origin.y + area->size.height;
+  GdkRGBA faint = *text;
+
+  faint.alpha *= 0.6f;
+  for (gint64 time_us = self->layer.end_us - (self->layer.end_us + offset_us) % step_us;
+       time_us >= start_us; time_us -= step_us)
+    {
+      g_autofree char *label = format_time (self, time_us, step_us);
+      g_autoptr (PangoLayout) layout = gtk_widget_create_pango_layout (GTK_WIDGET (self), label);
+      int x = area->origin.x + area->size.width * (time_us - start_us) / self->layer.window_us;
+      int width;
+
+      pango_layout_get_pixel_size (layout, &width, NULL);
+      gtk_snapshot_append_color (snapshot, &faint, &GRAPHENE_RECT_INIT (x, bottom, 1, GAP / 2));
+      x = MAX (MIN (x - width / 2, gtk_widget_get_width (GTK_WIDGET (self)) - width), 0);
+      gtk_snapshot_save (snapshot);
+      gtk_snapshot_translate (snapshot, &GRAPHENE_POINT_INIT (x, bottom + GAP));
+      gtk_snapshot_append_layout (snapshot, layout, &faint);
+      gtk_snapshot_restore (snapshot);
+    }
+}
+
 static void
 inf_plot_snapshot (GtkWidget *widget, GtkSnapshot *snapshot)
 {
@@ -213,19 +272,20 @@ inf_plot_snapshot (GtkWidget *widget, GtkSnapshot *snapshot)
   if (!self->layer.series || !self->ticks[0])
     return;
   area = GRAPHENE_RECT_INIT (left, half, (float)gtk_widget_get_width (widget) - left,
-                             (float)gtk_widget_get_height (widget) - 2 * half);
+                             (float)gtk_widget_get_height (widget) - 3 * half - GAP);
   gtk_style_context_get_color (context, &text);
   draw_grid (self, snapshot, &area, &text);
   if (!gtk_style_context_lookup_color (context, "accent_color", &self->layer.color))
     self->layer.color = text;
-  if (inf_series_get_length (self->layer.series))
-    self->layer.end_us
-        = inf_series_get_time (self->layer.series, inf_series_get_length (self->layer.series) - 1);
-  gtk_snapshot_push_clip (snapshot, &area);
-  cr = gtk_snapshot_append_cairo (snapshot, &area);
+  if (!inf_series_get_length (self->layer.series))
+    return;
+  self->layer.end_us
+      = inf_series_get_time (self->layer.series, inf_series_get_length (self->layer.series) - 1);
+  draw_time_axis (self, snapshot, &area, &text);
+  cr = gtk_snapshot_append_cairo (
+      snapshot, &GRAPHENE_RECT_INIT (left, half - 1, area.size.width + 1, area.size.height + 2));
   inf_plot_layer_draw (&self->layer, cr, &self->axis, &area);
   cairo_destroy (cr);
-  gtk_snapshot_pop (snapshot);
 }
 
 static void
@@ -242,7 +302,6 @@ inf_plot_dispose (GObject *object)
 static void
 inf_plot_finalize (GObject *object)
 {
-  g_free (INF_PLOT (object)->label);
   g_free (INF_PLOT (object)->summary);
   G_OBJECT_CLASS (inf_plot_parent_class)->finalize (object);
 }
@@ -312,16 +371,5 @@ inf_plot_set_window (InfPlot *self, gint64 window_us)
 void
 inf_plot_set_label (InfPlot *self, const char *label)
 {
-  g_free (self->label);
-  self->label = g_strdup (label);
   gtk_accessible_update_property (GTK_ACCESSIBLE (self), GTK_ACCESSIBLE_PROPERTY_LABEL, label, -1);
-}
-
-/* Makes the axis reach at least @limit, for example the machine's total memory. */
-void
-inf_plot_set_limit (InfPlot *self, double limit)
-{
-  self->limit = limit;
-  if (self->layer.series)
-    fit_axis (self);
 }

@@ -6,11 +6,11 @@
 
 /**
  * InfPlotUnit:
- * @INF_PLOT_PERCENT: the axis reaches at least 100
+ * @INF_PLOT_PERCENT: percent
  * @INF_PLOT_BYTES: ticks are powers of two apart
- * @INF_PLOT_CREDITS: microcredits per hour
+ * @INF_PLOT_CREDITS: microcredits per second
  * @INF_PLOT_BALANCE: microcredits
- * @INF_PLOT_PAST_RATE: events per second in a period that has ended
+ * @INF_PLOT_PAST_RATE: events per second in a period that has ended; times count from its start
  *
  * The unit of a plot, which determines its axis and labels.
  */
@@ -32,4 +32,3 @@ GtkWidget *inf_plot_new (void);
 void inf_plot_set_series (InfPlot *self, InfSeries *series, InfPlotUnit unit);
 void inf_plot_set_window (InfPlot *self, gint64 window_us);
 void inf_plot_set_label (InfPlot *self, const char *label);
-void inf_plot_set_limit (InfPlot *self, double limit);

@@ -174,6 +174,15 @@ inf_series_push (InfSeries *self, gint64 time_us, double value)
   g_signal_emit (self, signals[CHANGED], 0);
 }
 
+/* Removes the samples that are older than @time_us. */
+void
+inf_series_drop_before (InfSeries *self, gint64 time_us)
+{
+  while (self->length && get_sample (self, 0)->time_us < time_us)
+    self->length--;
+  g_signal_emit (self, signals[CHANGED], 0);
+}
+
 void
 inf_series_clear (InfSeries *self)
 {

@@ -18,4 +18,5 @@ gboolean inf_series_has_gap_before (InfSeries *self, guint index);
 
 void inf_series_set_max_interval (InfSeries *self, gint64 max_interval_us);
 void inf_series_push (InfSeries *self, gint64 time_us, double value);
+void inf_series_drop_before (InfSeries *self, gint64 time_us);
 void inf_series_clear (InfSeries *self);

@@ -56,27 +56,26 @@ test_bytes_have_powers_of_two (void)
 {
   InfAxis axis;
 
-  inf_axis_fit_binary (&axis, 7.5 * 1024 * 1024, 5);
+  inf_axis_fit_binary (&axis, 0, 7.5 * 1024 * 1024, 5);
   g_assert_cmpfloat (axis.step, ==, 2 * 1024 * 1024);
   g_assert_cmpfloat (axis.upper, ==, 8 * 1024 * 1024);
   g_assert_cmpuint (axis.n_ticks, ==, 5);
-  inf_axis_fit_binary (&axis, 0, 4);
+  inf_axis_fit_binary (&axis, 6000, 7000, 4);
+  g_assert_cmpfloat (axis.lower, ==, 5632);
+  g_assert_cmpfloat (axis.upper, ==, 7168);
+  inf_axis_fit_binary (&axis, 0, 0, 4);
   g_assert_cmpfloat (axis.upper, >=, 1);
 }
 
-/* With no earnings, the labels are still distinct (0.0050 and 0.01). */
 static void
-test_credit_labels_are_distinct (void)
+test_time_steps_are_round (void)
 {
-  InfAxis axis;
-
-  inf_axis_fit_credits (&axis, 0, 4);
-  g_assert_cmpfloat (axis.step, ==, 5000);
-  g_assert_cmpfloat (axis.upper, ==, 10000);
-  inf_axis_fit_credits (&axis, NAN, 4);
-  g_assert_cmpfloat (axis.upper, ==, 10000);
-  inf_axis_fit_credits (&axis, 3.6e6, 4);
-  g_assert_cmpfloat (axis.upper, ==, 4e6);
+  g_assert_cmpint (inf_axis_choose_time_step (2 * G_TIME_SPAN_MINUTE, 5), ==,
+                   30 * G_TIME_SPAN_SECOND);
+  g_assert_cmpint (inf_axis_choose_time_step (G_TIME_SPAN_DAY, 5), ==, 6 * G_TIME_SPAN_HOUR);
+  g_assert_cmpint (inf_axis_choose_time_step (7 * G_TIME_SPAN_DAY, 4), ==, 2 * G_TIME_SPAN_DAY);
+  g_assert_cmpint (inf_axis_choose_time_step (700000, 4), ==, 200000);
+  g_assert_cmpint (inf_axis_choose_time_step (1, 4), ==, 1);
 }
 
 static void
@@ -97,7 +96,7 @@ main (int argc, char **argv)
   g_test_add_func ("/axis/tick-count-is-limited", test_tick_count_is_limited);
   g_test_add_func ("/axis/degenerate-range", test_degenerate_range);
   g_test_add_func ("/axis/bytes-have-powers-of-two", test_bytes_have_powers_of_two);
-  g_test_add_func ("/axis/credit-labels-are-distinct", test_credit_labels_are_distinct);
+  g_test_add_func ("/axis/time-steps-are-round", test_time_steps_are_round);
   g_test_add_func ("/axis/positions", test_positions);
   return g_test_run ();
 }

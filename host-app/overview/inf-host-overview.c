@@ -1,0 +1,148 @@
+#include "host-app/overview/inf-host-overview.h"
+
+#include "host-app/inf-host-status.h"
+#include "host-app/inf-usage.h"
+#include "host-app/jobs/inf-active-jobs.h"
+#include "widgets/inf-accessible.h"
+#include "widgets/inf-ui-format.h"
+#include "widgets/peers/inf-peer-graph.h"
+
+#include <glib/gi18n.h>
+
+/* The host's state and price, what jobs use and earn, the active jobs, and the grid. */
+struct _InfHostOverview
+{
+  AdwBin parent_instance;
+
+  InfHostModel *model;
+  InfUsage *usage;
+  GtkWidget *pause;
+  GtkWidget *cpu;
+  GtkWidget *memory;
+  GtkWidget *earned;
+  InfActiveJobs *jobs;
+  InfPeerGraph *graph;
+};
+
+G_DEFINE_FINAL_TYPE (InfHostOverview, inf_host_overview, ADW_TYPE_BIN)
+
+static gboolean
+is_not_empty (InfHostOverview *self, const char *text)
+{
+  return *text != '\0';
+}
+
+static GtkOrientation
+get_orientation (InfHostOverview *self, gboolean is_narrow)
+{
+  return is_narrow ? GTK_ORIENTATION_VERTICAL : GTK_ORIENTATION_HORIZONTAL;
+}
+
+static char *
+format_percent (InfHostOverview *self, double percent)
+{
+  return percent < 0 ? g_strdup ("—") : inf_ui_format_percent (percent);
+}
+
+static char *
+format_memory (InfHostOverview *self, double used_bytes, guint64 shared_bytes)
+{
+  return used_bytes < 0 ? g_strdup ("—")
+                        : inf_host_status_format_share ((guint64)used_bytes, shared_bytes);
+}
+
+static char *
+format_credits (InfHostOverview *self, guint64 ucredits)
+{
+  g_autofree char *amount = inf_ui_format_balance ((gint64)ucredits);
+
+  return g_strdup_printf (_ ("%s credits"), amount);
+}
+
+static void
+on_start_sharing (InfHostOverview *self)
+{
+  inf_host_model_start_sharing (self->model);
+}
+
+static void
+inf_host_overview_map (GtkWidget *widget)
+{
+  InfHostOverview *self = INF_HOST_OVERVIEW (widget);
+
+  GTK_WIDGET_CLASS (inf_host_overview_parent_class)->map (widget);
+  inf_usage_start (self->usage, inf_host_model_get_service (self->model));
+}
+
+static void
+inf_host_overview_unmap (GtkWidget *widget)
+{
+  inf_usage_stop (INF_HOST_OVERVIEW (widget)->usage);
+  GTK_WIDGET_CLASS (inf_host_overview_parent_class)->unmap (widget);
+}
+
+static void
+inf_host_overview_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
+{
+  g_value_set_object (value, INF_HOST_OVERVIEW (object)->model);
+}
+
+static void
+inf_host_overview_dispose (GObject *object)
+{
+  g_clear_object (&INF_HOST_OVERVIEW (object)->model);
+  G_OBJECT_CLASS (inf_host_overview_parent_class)->dispose (object);
+}
+
+static void
+inf_host_overview_class_init (InfHostOverviewClass *klass)
+{
+  GObjectClass *object_class = G_OBJECT_CLASS (klass);
+  GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
+
+  object_class->get_property = inf_host_overview_get_property;
+  object_class->dispose = inf_host_overview_dispose;
+  g_object_class_install_property (object_class, 1,
+                                   g_param_spec_object ("model", NULL, NULL, INF_TYPE_HOST_MODEL,
+                                                        G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
+  widget_class->map = inf_host_overview_map;
+  widget_class->unmap = inf_host_overview_unmap;
+  g_type_ensure (INF_TYPE_ACTIVE_JOBS);
+  g_type_ensure (INF_TYPE_PEER_GRAPH);
+  g_type_ensure (INF_TYPE_USAGE);
+  gtk_widget_class_set_template_from_resource (widget_class,
+                                               "/org/infinitygrid/Host/inf-host-overview.ui");
+  gtk_widget_class_bind_template_child (widget_class, InfHostOverview, usage);
+  gtk_widget_class_bind_template_child (widget_class, InfHostOverview, pause);
+  gtk_widget_class_bind_template_child (widget_class, InfHostOverview, cpu);
+  gtk_widget_class_bind_template_child (widget_class, InfHostOverview, memory);
+  gtk_widget_class_bind_template_child (widget_class, InfHostOverview, earned);
+  gtk_widget_class_bind_template_child (widget_class, InfHostOverview, jobs);
+  gtk_widget_class_bind_template_child (widget_class, InfHostOverview, graph);
+  gtk_widget_class_bind_template_callback (widget_class, is_not_empty);
+  gtk_widget_class_bind_template_callback (widget_class, get_orientation);
+  gtk_widget_class_bind_template_callback (widget_class, format_percent);
+  gtk_widget_class_bind_template_callback (widget_class, format_memory);
+  gtk_widget_class_bind_template_callback (widget_class, format_credits);
+  gtk_widget_class_bind_template_callback (widget_class, on_start_sharing);
+}
+
+static void
+inf_host_overview_init (InfHostOverview *self)
+{
+  gtk_widget_init_template (GTK_WIDGET (self));
+  inf_accessible_name_inner (self->pause, GTK_TYPE_BUTTON, _ ("Pause"));
+  g_object_set (self->cpu, "series", inf_usage_get_series (self->usage, "cpu-jobs"), NULL);
+  g_object_set (self->memory, "series", inf_usage_get_series (self->usage, "memory-jobs"), NULL);
+  g_object_set (self->earned, "series", inf_usage_get_series (self->usage, "earned-today"), NULL);
+}
+
+/* Call this once, before the page is mapped. */
+void
+inf_host_overview_set_model (InfHostOverview *self, InfHostModel *model, InfPeerList *peers)
+{
+  self->model = g_object_ref (model);
+  g_object_notify (G_OBJECT (self), "model");
+  inf_active_jobs_set_model (self->jobs, model, inf_host_model_get_leases (model));
+  inf_peer_graph_set_list (self->graph, peers);
+}
