@@ -43,8 +43,6 @@ format_value (InfPlot *self, double value)
       return inf_ui_format_size ((guint64)MAX (value, 0));
     case INF_PLOT_CREDITS:
       return inf_ui_format_rate ((gint64)value);
-    case INF_PLOT_BALANCE:
-      return inf_ui_format_credits ((gint64)value);
     case INF_PLOT_PAST_RATE:
       return g_strdup_printf (value < 10 ? "%.2g" : "%.0f", value);
     case INF_PLOT_PERCENT:
@@ -80,7 +78,7 @@ layout_ticks (InfPlot *self)
     }
 }
 
-/* Rates start at 0. Levels are scaled to their change, within a minimum range that keeps the
+/* Rates start at 0. Memory is scaled to its change, within a minimum range that keeps the
  * labels distinct. */
 static void
 fit_axis (InfPlot *self)
@@ -93,9 +91,6 @@ fit_axis (InfPlot *self)
     {
     case INF_PLOT_BYTES:
       inf_axis_fit_binary (&axis, lowest, MAX (highest, lowest * 1.2 + 1024), MAX_TICKS);
-      break;
-    case INF_PLOT_BALANCE:
-      inf_axis_fit (&axis, lowest, MAX (highest, lowest + INF_UCREDITS_PER_CREDIT), MAX_TICKS);
       break;
     case INF_PLOT_PERCENT:
       inf_axis_fit (&axis, 0, MAX (highest, 10), MAX_TICKS);

@@ -9,7 +9,6 @@
  * @INF_PLOT_PERCENT: percent
  * @INF_PLOT_BYTES: ticks are powers of two apart
  * @INF_PLOT_CREDITS: microcredits per second
- * @INF_PLOT_BALANCE: microcredits
  * @INF_PLOT_PAST_RATE: events per second in a period that has ended; times count from its start
  *
  * The unit of a plot, which determines its axis and labels.
@@ -19,7 +18,6 @@ typedef enum
   INF_PLOT_PERCENT,
   INF_PLOT_BYTES,
   INF_PLOT_CREDITS,
-  INF_PLOT_BALANCE,
   INF_PLOT_PAST_RATE,
 } InfPlotUnit;
 
