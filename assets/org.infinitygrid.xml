@@ -246,6 +246,12 @@
     <method name="AddPeerAddress">
       <arg name="address" type="s" direction="in"/>
     </method>
+    <!-- Returns the name of the live peer that responded at an ADDRESS given to AddPeerAddress, or
+         "" if none has so far. -->
+    <method name="GetPeerAtAddress">
+      <arg name="address" type="s" direction="in"/>
+      <arg name="name" type="s" direction="out"/>
+    </method>
     <!-- Announces that this node will not respond until UNTIL_UNIX, at most 7 days from now, so
          that peers do not declare it dead. 0 ends the absence. -->
     <method name="SetAway">
@@ -786,6 +792,7 @@
       rate t          the current rate in bytes per second
       sources u       the number of peers that are sending
       from s          the sending peer's name, or "" until one is known
+      from-id s       that peer's full id, or ""
       state s         offered, searching (for a source), fetching, done, failed or cancelled
       message s       the error message of a failed transfer, or ""
       to s            a path to which the file is also saved, or ""
@@ -871,6 +878,11 @@
     </method>
     <method name="ListTransfers">
       <arg name="transfers" type="aa{sv}" direction="out"/>
+    </method>
+    <!-- Returns the full ids of the peers that received file data from this node in the last two
+         seconds, including the files of jobs. -->
+    <method name="ListRecipients">
+      <arg name="peers" type="as" direction="out"/>
     </method>
     <!-- If the download is complete and is being saved to its destination, only the saving is
          cancelled. -->

@@ -23,7 +23,7 @@ def measure_cpu(host_app, host_node):
                       str(N_CHANGES)) as environment:
         with desktop.shown(host_app, "Host", environment) as cpu_after:
             plots = cpu_after("show-page", "earnings")
-            peers = cpu_after("show-page", "peers")
+            peers = cpu_after("show-page", "grid")
             hidden = cpu_after("close")
     with desktop.node(host_node) as environment:
         with desktop.shown(host_app, "Host", environment) as cpu_after:

@@ -78,7 +78,7 @@ do_search (GSimpleAction *action, GVariant *parameter, gpointer user_data)
     inf_client_credits_search (self->credits);
   else if (g_str_equal (page, "files"))
     inf_client_files_search (self->files);
-  else if (g_str_equal (page, "peers"))
+  else if (g_str_equal (page, "grid"))
     inf_peers_page_search (self->peers);
   else if (g_str_equal (page, "chat"))
     inf_chat_page_search (self->chat);

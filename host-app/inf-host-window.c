@@ -109,7 +109,7 @@ do_sign_out (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   confirm_if_jobs_running (user_data, _ ("Sign Out While Jobs Are Running?"), sign_out);
 }
 
-/* Focuses the search entry of the visible page, or of the Nodes page if it has none. */
+/* Focuses the search entry of the visible page, or of the Grid page if it has none. */
 static void
 do_search (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
@@ -122,7 +122,7 @@ do_search (GSimpleAction *action, GVariant *parameter, gpointer user_data)
     inf_chat_page_search (self->chat);
   else
     {
-      inf_main_window_show_page (user_data, "peers");
+      inf_main_window_show_page (user_data, "grid");
       inf_peers_page_search (self->peers);
     }
 }

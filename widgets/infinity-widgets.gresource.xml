@@ -8,6 +8,8 @@
     <file preprocess="xml-stripblanks" alias="inf-invite-window.ui">app/inf-invite-window.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-log-view.ui">log/inf-log-view.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-log-window.ui">log/inf-log-window.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-add-peer-window.ui">peers/inf-add-peer-window.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-peer-window.ui">peers/inf-peer-window.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-peers-page.ui">peers/inf-peers-page.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-preview.ui">preview/inf-preview.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-main-window.ui">app/inf-main-window.ui</file>

@@ -5,6 +5,7 @@
 #include "discovery/files/inf-store-pins.h"
 #include "inf-dbus.h"
 
+#define RECENT_UPLOAD_US (2 * G_USEC_PER_SEC)
 #define OFFER_TIMEOUT_MS (24 * 3600 * 1000)
 #define OFFER_WATCH_MS 250
 
@@ -14,6 +15,7 @@ describe_transfer (const InfTransfer *transfer)
   g_auto (GVariantDict) dict = G_VARIANT_DICT_INIT (NULL);
   g_autofree char *id = g_strdup_printf ("%u", transfer->id);
   g_autofree char *hex = inf_sha256_to_hex (transfer->object.bytes);
+  g_autofree char *from_id = inf_peer_id_to_text (&transfer->from_id);
 
   g_variant_dict_insert (&dict, "id", "s", id);
   g_variant_dict_insert (&dict, "sha256", "s", hex);
@@ -23,6 +25,7 @@ describe_transfer (const InfTransfer *transfer)
   g_variant_dict_insert (&dict, "rate", "t", transfer->rate);
   g_variant_dict_insert (&dict, "sources", "u", transfer->n_sources);
   g_variant_dict_insert (&dict, "from", "s", transfer->from);
+  g_variant_dict_insert (&dict, "from-id", "s", *transfer->from ? from_id : "");
   g_variant_dict_insert (&dict, "state", "s", inf_transfer_state_to_text (transfer->state));
   g_variant_dict_insert (&dict, "message", "s",
                          transfer->state == INF_TRANSFER_FAILED ? transfer->message : "");
@@ -174,6 +177,26 @@ handle_list_transfers (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocatio
   for (guint i = 0; i < transfers->len; i++)
     g_variant_builder_add_value (&builder, describe_transfer (transfers->pdata[i]));
   inf_dbus_files1_complete_list_transfers (skeleton, invocation, g_variant_builder_end (&builder));
+  return TRUE;
+}
+
+static gboolean
+handle_list_recipients (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, InfNode *node)
+{
+  const InfJobContext *context = inf_node_get_context (node);
+  g_autoptr (GPtrArray) peers = context ? inf_gossip_list (context->gossip) : NULL;
+  g_autoptr (GPtrArray) ids = g_ptr_array_new_with_free_func (g_free);
+
+  for (guint i = 0; peers && i < peers->len; i++)
+    {
+      const InfPeerInfo *peer = peers->pdata[i];
+      gint64 served_us = inf_files_get_served_us (context->files, &peer->id);
+
+      if (served_us && g_get_monotonic_time () - served_us < RECENT_UPLOAD_US)
+        g_ptr_array_add (ids, inf_peer_id_to_text (&peer->id));
+    }
+  g_ptr_array_add (ids, NULL);
+  inf_dbus_files1_complete_list_recipients (skeleton, invocation, (const char **)ids->pdata);
   return TRUE;
 }
 
@@ -568,6 +591,7 @@ inf_bus_files_new (InfNode *node)
   g_signal_connect (skeleton, "handle-list", G_CALLBACK (handle_list), node);
   g_signal_connect (skeleton, "handle-add", G_CALLBACK (handle_add), node);
   g_signal_connect (skeleton, "handle-list-transfers", G_CALLBACK (handle_list_transfers), node);
+  g_signal_connect (skeleton, "handle-list-recipients", G_CALLBACK (handle_list_recipients), node);
   g_signal_connect (skeleton, "handle-cancel-transfer", G_CALLBACK (handle_cancel_transfer), node);
   g_signal_connect (skeleton, "handle-save", G_CALLBACK (handle_save), node);
   g_signal_connect (skeleton, "handle-remove", G_CALLBACK (handle_remove), node);

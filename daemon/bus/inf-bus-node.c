@@ -255,6 +255,18 @@ handle_add_peer_address (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocati
 }
 
 static gboolean
+handle_get_peer_at_address (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation,
+                            const char *address, View *view)
+{
+  if (!inf_bus_require_grid (view->node, invocation))
+    return TRUE;
+  g_autoptr (InfPeerInfo) peer
+      = inf_gossip_lookup_address (inf_node_get_gossip (view->node), address);
+  inf_dbus_node1_complete_get_peer_at_address (skeleton, invocation, peer ? peer->name : "");
+  return TRUE;
+}
+
+static gboolean
 handle_connect (InfDBusNode1 *skeleton, GDBusMethodInvocation *invocation, View *view)
 {
   GError *error = NULL;
@@ -342,6 +354,8 @@ inf_bus_node_new (InfNode *node, GMainLoop *loop)
   g_signal_connect (skeleton, "handle-check-port", G_CALLBACK (handle_check_port), view);
   g_signal_connect (skeleton, "handle-list-peers", G_CALLBACK (handle_list_peers), view);
   g_signal_connect (skeleton, "handle-get-peer", G_CALLBACK (handle_get_peer), view);
+  g_signal_connect (skeleton, "handle-get-peer-at-address", G_CALLBACK (handle_get_peer_at_address),
+                    view);
   g_signal_connect (skeleton, "handle-add-peer-address", G_CALLBACK (handle_add_peer_address),
                     view);
   g_signal_connect (skeleton, "handle-connect", G_CALLBACK (handle_connect), view);

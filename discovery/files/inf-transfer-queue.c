@@ -350,6 +350,7 @@ set_source (Work *work, const Source *source)
 {
   g_free (work->info.from);
   work->info.from = g_strdup (source->peer->name);
+  work->info.from_id = *inf_endpoint_get_peer_id (source->peer->endpoint);
   if (work->has_own_name)
     return;
   g_free (work->info.name);

@@ -30,6 +30,7 @@ typedef enum
  * @rate: current bytes per second
  * @n_sources: the number of peers that are sending
  * @from: the name of the peer that sends the most, or ""
+ * @from_id: that peer, if @from is set
  * @message: (nullable): the reason for a failure
  * @to: (nullable): a path to which the file is also saved
  * @ended_unix_us: when the transfer ended, or 0 while it is active
@@ -46,6 +47,7 @@ typedef struct
   guint64 rate;
   guint n_sources;
   char *from;
+  InfPeerId from_id;
   InfTransferState state;
   char *message;
   char *to;

@@ -106,6 +106,24 @@ inf_gossip_list (InfGossip *self)
 }
 
 /**
+ * inf_gossip_lookup_address:
+ * @address: as given to inf_gossip_add_address()
+ *
+ * Returns: (transfer full) (nullable): the live peer that replied there
+ */
+InfPeerInfo *
+inf_gossip_lookup_address (InfGossip *self, const char *address)
+{
+  InfAddress parsed;
+
+  if (!self->core || !inf_address_from_text (address, INF_GOSSIP_DEFAULT_PORT, &parsed))
+    return NULL;
+  const InfSwim *swim = inf_gossip_core_get_swim (self->core);
+  const InfPeer *peer = inf_swim_find_seed_peer (swim, &parsed);
+  return peer ? inf_peer_to_info (peer, inf_swim_get_roster (swim)) : NULL;
+}
+
+/**
  * inf_gossip_lookup:
  *
  * Returns: (transfer full) (nullable): a snapshot of the peer, or %NULL if it is unknown

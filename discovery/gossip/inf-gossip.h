@@ -68,6 +68,7 @@ GPtrArray *inf_gossip_list (InfGossip *gossip);
 InfPeerInfo *inf_gossip_lookup (InfGossip *gossip, const InfPeerId *id);
 
 void inf_gossip_set_self (InfGossip *gossip, const InfPeerInfo *capacity);
+InfPeerInfo *inf_gossip_lookup_address (InfGossip *gossip, const char *address);
 gboolean inf_gossip_add_address (InfGossip *gossip, const char *address, GError **error);
 gboolean inf_gossip_add_invited_address (InfGossip *gossip, const char *address, GError **error);
 void inf_gossip_set_away (InfGossip *gossip, gint64 until_unix_us);

@@ -14,7 +14,7 @@ from desktop import AccessibleReport, App, Atspi, role_of, serve_contract, wait_
 from notifications import Notifications  # noqa: E402
 
 SCREENS = (("My Jobs", "lattice-24"), ("Credits", "Transaction history"), ("Files", "numbers.txt"),
-           ("Nodes", "oak"), ("Chat", "lobby"))
+           ("Grid", "oak"), ("Chat", "lobby"))
 
 
 def walk_screens(app, report):

@@ -111,7 +111,7 @@ def sign_in(app, grid, steps):
             app.key(KEY_RETURN)
     with steps.step("shows four other nodes joining"):
         grid.add_others()
-        app.select("Pages", "Nodes")
+        app.select("Pages", "Grid")
         for host in OTHERS:
             app.wait_shows(host)
 

@@ -18,7 +18,7 @@ test_every_screen (InfClientFixture *fixture, gconstpointer data)
 {
   static const char *const pages[][2]
       = { { "submit", "Runs on ash" }, { "jobs", "lattice-24" }, { "credits", "Starting credits" },
-          { "files", "numbers.txt" },  { "peers", "oak" },       { "chat", "lobby" } };
+          { "files", "numbers.txt" },  { "grid", "oak" },        { "chat", "lobby" } };
 
   open_all (fixture, "submit");
   for (guint i = 0; i < G_N_ELEMENTS (pages); i++)

@@ -5,7 +5,7 @@ test_switch_pages (InfClientFixture *fixture, gconstpointer data)
 {
   static const char *const pages[][2]
       = { { "jobs", "My Jobs" }, { "credits", "Credits" }, { "files", "Files" },
-          { "peers", "Nodes" },  { "chat", "Chat" },       { "submit", "New Job" } };
+          { "grid", "Grid" },    { "chat", "Chat" },       { "submit", "New Job" } };
 
   inf_client_scenario_ready (fixture->node);
   inf_client_fixture_open (fixture, "submit");
@@ -24,9 +24,9 @@ static void
 test_peers_are_listed (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
-  inf_client_fixture_open (fixture, "peers");
+  inf_client_fixture_open (fixture, "grid");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "oak"));
-  inf_client_fixture_shoot (fixture, "peers");
+  inf_client_fixture_shoot (fixture, "grid");
 }
 
 static void
@@ -45,7 +45,7 @@ static void
 test_survives_a_restart_of_the_service (InfClientFixture *fixture, gconstpointer data)
 {
   inf_client_scenario_ready (fixture->node);
-  inf_client_fixture_open (fixture, "peers");
+  inf_client_fixture_open (fixture, "grid");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "oak"));
   inf_desktop_node_free (fixture->node);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Infinity Is Not Running"));

@@ -43,14 +43,11 @@ def main():
                 app.wait_shows("Running 2 Jobs")
                 report.check(app, "overview")
                 for screen, text in (("Jobs", "47 minutes ago"), ("Earnings", "Last 7 Days"),
-                                     ("Nodes", "hazel"), ("Sharing", "Share This Node")):
+                                     ("Grid", "hazel"), ("Sharing", "Share This Node")):
                     app.select("Pages", screen)
                     app.wait_shows(text)
                     report.check(app, screen)
                 check_wheel(app)
-                app.select("Pages", "Nodes")
-                app.press("Neighbors")
-                report.check(app, "neighbors")
                 app.press("Main Menu")
                 report.check(app, "menu")
     print(f"1..{report.number}")

@@ -8,7 +8,7 @@
 static void
 test_every_screen (InfHostFixture *fixture, gconstpointer data)
 {
-  static const char *const pages[] = { "overview", "jobs", "earnings", "peers", "sharing" };
+  static const char *const pages[] = { "overview", "jobs", "earnings", "grid", "sharing" };
 
   inf_host_scenario_hosting (fixture->node);
   inf_host_scenario_add_peers (fixture->node, 9);

@@ -257,63 +257,6 @@ test_plots_update_while_visible (InfHostFixture *fixture, gconstpointer data)
 }
 
 static void
-test_peers_are_listed_and_drawn (InfHostFixture *fixture, gconstpointer data)
-{
-  GtkWidget *graph;
-
-  inf_host_scenario_ready (fixture->node);
-  inf_host_scenario_add_peers (fixture->node, 9);
-  inf_host_fixture_open_page (fixture, "peers");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cedar"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "10 nodes"));
-  inf_host_fixture_shoot (fixture, "peers");
-  inf_desktop_node_emit (
-      fixture->node, "Node1.PeerChanged",
-      g_variant_new_parsed ("('peer00000003', {'name': <'cypress'>, 'state': <'dead'>})"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cypress"));
-  g_assert_false (inf_gui_test_shows (fixture->root, "cedar"));
-  graph = inf_gui_test_find (fixture->root, GTK_TYPE_TOGGLE_BUTTON, "Neighbors");
-  gtk_toggle_button_set_active (GTK_TOGGLE_BUTTON (graph), TRUE);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Closer nodes have a lower latency"));
-  inf_host_fixture_shoot (fixture, "neighbors");
-}
-
-static void
-test_search_peers (InfHostFixture *fixture, gconstpointer data)
-{
-  GtkWidget *search;
-
-  inf_host_scenario_ready (fixture->node);
-  inf_host_scenario_add_peers (fixture->node, 9);
-  inf_host_fixture_open_page (fixture, "peers");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cedar"));
-  search = inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL);
-  gtk_editable_set_text (GTK_EDITABLE (search), "Haz");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1 of 10 nodes"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "hazel"));
-  gtk_editable_set_text (GTK_EDITABLE (search), "nobody");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Nodes Found"));
-  inf_host_fixture_shoot (fixture, "peers-nothing-found");
-}
-
-static void
-test_no_peers_offers_invite (InfHostFixture *fixture, gconstpointer data)
-{
-  GtkWidget *dialog;
-
-  inf_host_scenario_ready (fixture->node);
-  inf_host_scenario_add_peers (fixture->node, 0);
-  inf_host_fixture_open_page (fixture, "peers");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Other Nodes Yet"));
-  inf_host_fixture_shoot (fixture, "peers-empty");
-  gtk_widget_activate_action (fixture->root, "win.invite", NULL);
-  INF_GUI_WAIT ((dialog = inf_host_fixture_find_dialog (fixture->root)) != NULL);
-  INF_GUI_WAIT (inf_gui_test_shows (dialog, "Send this invite"));
-  inf_gui_test_screenshots (GTK_WINDOW (dialog), "invite");
-  gtk_window_destroy (GTK_WINDOW (dialog));
-}
-
-static void
 test_search_jobs (InfHostFixture *fixture, gconstpointer data)
 {
   GtkWidget *search;
@@ -329,26 +272,6 @@ test_search_jobs (InfHostFixture *fixture, gconstpointer data)
   gtk_editable_set_text (GTK_EDITABLE (search), "nothing like it");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Jobs Found"));
   inf_host_fixture_shoot (fixture, "jobs-nothing-found");
-}
-
-static void
-test_peers_loading (InfHostFixture *fixture, gconstpointer data)
-{
-  inf_host_scenario_ready (fixture->node);
-  inf_desktop_node_hold (fixture->node, "Node1.ListPeers");
-  inf_host_fixture_open_page (fixture, "peers");
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_SPINNER, NULL));
-  inf_host_fixture_shoot (fixture, "peers-loading");
-}
-
-static void
-test_peers_load_error (InfHostFixture *fixture, gconstpointer data)
-{
-  inf_host_scenario_ready (fixture->node);
-  inf_desktop_node_fail (fixture->node, "Node1.ListPeers", "the store is damaged");
-  inf_host_fixture_open_page (fixture, "peers");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the store is damaged"));
-  inf_host_fixture_shoot (fixture, "peers-error");
 }
 
 /* Returns the control of type @type in the row titled @title. */
@@ -498,12 +421,7 @@ main (int argc, char **argv)
   ADD ("past-jobs-error", test_past_jobs_error);
   ADD ("plot-leaves-gaps", test_plot_leaves_gaps);
   ADD ("plots-update-while-visible", test_plots_update_while_visible);
-  ADD ("peers-are-listed-and-drawn", test_peers_are_listed_and_drawn);
-  ADD ("search-peers", test_search_peers);
-  ADD ("no-peers-offers-invite", test_no_peers_offers_invite);
   ADD ("search-jobs", test_search_jobs);
-  ADD ("peers-loading", test_peers_loading);
-  ADD ("peers-load-error", test_peers_load_error);
   ADD ("rules-are-shown-and-set", test_rules_are_shown_and_set);
   ADD ("defaults-are-real-amounts", test_defaults_are_real_amounts);
   ADD ("traffic-is-limited", test_traffic_is_limited);

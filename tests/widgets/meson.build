@@ -2,7 +2,7 @@
 foreach path : ['../libinfinity/inf-record',
     'inf-credits-counter', 'inf-ui-format', 'chat/inf-chat-format', 'chat/inf-conversation',
     'log/inf-log-sanitizer', 'log/inf-log-lines', 'log/inf-log-search', 'plot/inf-axis', 'plot/inf-series',
-    'preview/inf-preview-kind', 'preview/inf-row-index']
+    'peers/inf-graph-layout', 'preview/inf-preview-kind', 'preview/inf-row-index']
   name = fs.name(path)
   test(name,
     executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: widgets_dep),
@@ -36,6 +36,11 @@ if xvfb_run.found()
       args: [gui_command, executable('test-' + name, fs.parent(path) / 'test-' + name + '.c', dependencies: gui_test_dep)],
       suite: 'gui', protocol: 'tap', env: gui_env, timeout: 60)
   endforeach
+
+  test('inf-peers-page', xvfb_run,
+    args: [gui_command,
+      executable('test-inf-peers-page', 'peers/test-inf-peers-page.c', dependencies: gui_test_dep)],
+    suite: ['gui', 'long'], protocol: 'tap', env: gui_env, timeout: 120)
 
   main_window_env = gui_env
   main_window_env.set('GSETTINGS_SCHEMA_DIR', meson.project_build_root() / 'assets' / 'apps')

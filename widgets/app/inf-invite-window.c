@@ -1,6 +1,7 @@
 #include "widgets/app/inf-invite-window.h"
 
 #include "common/inf-error.h"
+#include "widgets/inf-accessible.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -8,15 +9,21 @@
 /**
  * InfInviteWindow:
  *
- * Creates an invite and displays it for copying.
+ * Creates an invite for one or many nodes, and displays it for copying.
  */
 struct _InfInviteWindow
 {
   AdwWindow parent_instance;
 
+  InfDBusNode1 *node;
   GCancellable *cancellable;
+  GtkStack *stack;
+  GtkSpinButton *uses;
+  AdwComboRow *lifetime;
+  GtkSwitch *grant;
+  GtkLabel *error;
+  GtkWidget *create;
   GtkLabel *text;
-  GtkWidget *frame;
   GtkTextView *token;
   GtkButton *copy;
 };
@@ -55,12 +62,10 @@ show_token (InfInviteWindow *self, const char *token)
 static void
 on_invited (GObject *source, GAsyncResult *result, gpointer user_data)
 {
+  InfInviteWindow *self = user_data;
   g_autoptr (GError) error = NULL;
   g_autofree char *token = NULL;
-  g_autofree char *until = NULL;
-  g_autofree char *text = NULL;
   gint64 expires_unix;
-  InfInviteWindow *self;
 
   if (!inf_dbus_node1_call_invite_finish (INF_DBUS_NODE1 (source), &token, &expires_unix, result,
                                           &error))
@@ -69,23 +74,48 @@ on_invited (GObject *source, GAsyncResult *result, gpointer user_data)
       if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
         return;
       g_dbus_error_strip_remote_error (error);
-      gtk_label_set_text (INF_INVITE_WINDOW (user_data)->text,
+      error->message[0] = g_ascii_toupper (error->message[0]);
+      gtk_label_set_text (self->error,
                           g_error_matches (error, INF_ERROR, INF_ERROR_DENIED)
                               ? _ ("Only the grid’s founder and appointed nodes can create "
                                    "invites. Ask one of them for an invite.")
                               : error->message);
+      gtk_stack_set_visible_child_name (self->stack, "form");
+      gtk_widget_grab_focus (self->create);
       return;
     }
-  self = user_data;
-  until = inf_ui_format_until (expires_unix, g_get_real_time ());
-  /* Translators: %s is a time, such as "tomorrow at 16:00" */
-  text = g_strdup_printf (
-      _ ("Send this invite to someone you trust. It can be used once and expires %s."), until);
+  guint n_uses = (guint)gtk_spin_button_get_value_as_int (self->uses);
+  g_autofree char *until = inf_ui_format_until (expires_unix, g_get_real_time ());
+  g_autofree char *text = g_strdup_printf (
+      /* Translators: %s is a time, such as "tomorrow at 16:00" */
+      ngettext ("Send this invite to someone you trust. It lets %u node join and expires %s.",
+                "Send this invite to people you trust. It lets %u nodes join and expires %s.",
+                n_uses),
+      n_uses, until);
   gtk_label_set_text (self->text, text);
   show_token (self, token);
-  gtk_widget_set_visible (self->frame, TRUE);
-  gtk_widget_set_sensitive (GTK_WIDGET (self->copy), TRUE);
+  gtk_stack_set_visible_child_name (self->stack, "invite");
   gtk_widget_grab_focus (GTK_WIDGET (self->copy));
+}
+
+static gboolean
+is_several (InfInviteWindow *self, double n_uses)
+{
+  return n_uses > 1;
+}
+
+/* As with 'infinity grid invite', a single node always gets the welcome grant. */
+static void
+on_create_clicked (InfInviteWindow *self)
+{
+  static const guint lifetimes_h[] = { 1, 24, 7 * 24, 30 * 24 }; /* the choices in the template */
+
+  gtk_spin_button_update (self->uses);
+  guint n_uses = (guint)gtk_spin_button_get_value_as_int (self->uses);
+  gtk_stack_set_visible_child_name (self->stack, "waiting");
+  inf_dbus_node1_call_invite (
+      self->node, lifetimes_h[adw_combo_row_get_selected (self->lifetime)] * 3600, n_uses,
+      n_uses == 1 || gtk_switch_get_active (self->grant), self->cancellable, on_invited, self);
 }
 
 static void
@@ -96,6 +126,7 @@ inf_invite_window_dispose (GObject *object)
   if (self->cancellable)
     g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
+  g_clear_object (&self->node);
   G_OBJECT_CLASS (inf_invite_window_parent_class)->dispose (object);
 }
 
@@ -108,31 +139,34 @@ inf_invite_window_class_init (InfInviteWindowClass *klass)
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/widgets/inf-invite-window.ui");
   gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, text);
-  gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, frame);
+  gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, stack);
+  gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, uses);
+  gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, lifetime);
+  gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, grant);
+  gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, error);
+  gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, create);
   gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, token);
   gtk_widget_class_bind_template_child (widget_class, InfInviteWindow, copy);
   gtk_widget_class_bind_template_callback (widget_class, on_copy_clicked);
+  gtk_widget_class_bind_template_callback (widget_class, on_create_clicked);
+  gtk_widget_class_bind_template_callback (widget_class, is_several);
 }
 
 static void
 inf_invite_window_init (InfInviteWindow *self)
 {
   gtk_widget_init_template (GTK_WIDGET (self));
+  inf_accessible_follow_stack (GTK_WIDGET (self->stack));
 }
 
-/**
- * inf_invite_window_show:
- *
- * Shows a window with a new single-use invite that is valid for one day. @service must be
- * connected.
- */
+/* @service must be connected. */
 void
 inf_invite_window_show (GtkWindow *parent, InfService *service)
 {
   InfInviteWindow *self = g_object_new (INF_TYPE_INVITE_WINDOW, "transient-for", parent, NULL);
 
+  self->node = g_object_ref (inf_service_get_node (service));
   self->cancellable = g_cancellable_new ();
-  inf_dbus_node1_call_invite (inf_service_get_node (service), 0, 1, TRUE, self->cancellable,
-                              on_invited, self);
   gtk_window_present (GTK_WINDOW (self));
+  gtk_widget_grab_focus (self->create);
 }

@@ -1,17 +1,52 @@
 #pragma once
 
+#include <graphene.h>
 #include <glib.h>
 
+/* Up to this many nodes form a ring. More are spread over the whole area. */
+#define INF_GRAPH_MAX_RING_NODES 12
+
+/* The forms of a node's label. */
+typedef enum
+{
+  INF_GRAPH_LABEL_WIDE,    /* the name above one line of details */
+  INF_GRAPH_LABEL_STACKED, /* the name above two lines of details */
+  INF_GRAPH_LABEL_NAME,
+  INF_GRAPH_LABEL_NONE,
+} InfGraphLabel;
+
 /**
- * InfGraphPoint:
- *
- * A point in a drawing with its center at (0, 0) and a radius of 1.
+ * InfGraphNode:
+ * @key: unique and constant; only the keys and the area determine the positions
+ * @priority: nodes with a higher value get their labels first
+ * @label_sizes: the size of each form of the label
+ * @center: set by inf_graph_layout_place_nodes()
+ * @label: set by inf_graph_layout_place_labels(), as is @label_bounds
  */
 typedef struct
 {
-  double x;
-  double y;
-} InfGraphPoint;
+  const char *key;
+  int priority;
+  graphene_size_t label_sizes[INF_GRAPH_LABEL_NONE];
+  graphene_point_t center;
+  InfGraphLabel label;
+  graphene_rect_t label_bounds;
+} InfGraphNode;
 
-void inf_graph_layout_place (const gint64 *rtts_us, guint n_rtts, InfGraphPoint *ret_points);
-double inf_graph_layout_get_distance (gint64 rtt_us);
+/**
+ * InfGraphLayout:
+ * @nodes: (element-type InfGraphNode): the nodes, in any order
+ * @line_height: the height of a line of text
+ * @radius: the radius of a node; set by inf_graph_layout_place_nodes()
+ */
+typedef struct
+{
+  GPtrArray *nodes;
+  float width;
+  float height;
+  float line_height;
+  float radius;
+} InfGraphLayout;
+
+void inf_graph_layout_place_nodes (InfGraphLayout *layout);
+void inf_graph_layout_place_labels (InfGraphLayout *layout);

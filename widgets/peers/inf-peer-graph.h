@@ -9,3 +9,4 @@
 G_DECLARE_FINAL_TYPE (InfPeerGraph, inf_peer_graph, INF, PEER_GRAPH, GtkWidget)
 
 void inf_peer_graph_set_list (InfPeerGraph *self, InfPeerList *list);
+void inf_peer_graph_zoom (InfPeerGraph *self, int steps);

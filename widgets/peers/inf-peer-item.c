@@ -1,178 +1,260 @@
 #include "widgets/peers/inf-peer-item.h"
 
+#include "widgets/inf-ui-format.h"
+
 #include <glib/gi18n.h>
 #include <string.h>
 
-/**
- * InfPeerItem:
- *
- * A list item for a peer. It is updated in place and emits "changed", so bound widgets update
- * without filtering or sorting the list again.
- */
 struct _InfPeerItem
 {
-  GObject parent_instance;
-
-  InfPeerDetails details;
-  char *folded; /* casefolded text for searching */
+  InfRecord parent_instance;
 };
 
-enum
-{
-  CHANGED,
-  N_SIGNALS
-};
-
-static guint signals[N_SIGNALS];
-
-G_DEFINE_FINAL_TYPE (InfPeerItem, inf_peer_item, G_TYPE_OBJECT)
-
-static void
-inf_peer_item_finalize (GObject *object)
-{
-  InfPeerItem *self = INF_PEER_ITEM (object);
-
-  g_free (self->details.id);
-  g_free (self->details.name);
-  g_free (self->details.state);
-  g_free (self->details.address);
-  g_free (self->details.os);
-  g_clear_pointer (&self->details.neighbors, g_variant_unref);
-  g_free (self->folded);
-  G_OBJECT_CLASS (inf_peer_item_parent_class)->finalize (object);
-}
-
-static void
-inf_peer_item_class_init (InfPeerItemClass *klass)
-{
-  G_OBJECT_CLASS (klass)->finalize = inf_peer_item_finalize;
-
-  signals[CHANGED] = g_signal_new ("changed", INF_TYPE_PEER_ITEM, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
-                                   NULL, G_TYPE_NONE, 0);
-}
-
-static void
-inf_peer_item_init (InfPeerItem *self)
-{
-  self->details.id = g_strdup ("");
-  self->details.name = g_strdup ("");
-  self->details.state = g_strdup ("");
-  self->details.address = g_strdup ("");
-  self->details.os = g_strdup ("");
-  self->details.rtt_us = -1;
-  self->details.last_seen_ms = -1;
-}
-
-/**
- * inf_peer_item_new:
- *
- * Creates an item from @peer, an `a{sv}` from the D-Bus interface Node1.
- */
-InfPeerItem *
-inf_peer_item_new (GVariant *peer)
-{
-  InfPeerItem *self = g_object_new (INF_TYPE_PEER_ITEM, NULL);
-
-  inf_peer_item_update (self, peer);
-  return self;
-}
-
-const InfPeerDetails *
-inf_peer_item_get_details (InfPeerItem *self)
-{
-  return &self->details;
-}
-
-/**
- * inf_peer_item_matches:
- *
- * Returns whether the name, ID, address or operating system contains the casefolded text @folded.
- */
-gboolean
-inf_peer_item_matches (InfPeerItem *self, const char *folded)
-{
-  return strstr (self->folded, folded) != NULL;
-}
+G_DEFINE_FINAL_TYPE (InfPeerItem, inf_peer_item, INF_TYPE_RECORD)
 
 static gboolean
-update_text (char **field, GVariant *peer, const char *key)
+has_state (InfRecord *peer, const char *state)
 {
-  const char *text;
-
-  if (!g_variant_lookup (peer, key, "&s", &text) || g_strcmp0 (text, *field) == 0)
-    return FALSE;
-  g_free (*field);
-  *field = g_strdup (text);
-  return TRUE;
+  return g_str_equal (inf_record_get_string (peer, "state"), state);
 }
 
-static void
-update_numbers (InfPeerDetails *details, GVariant *peer)
+static GVariant *
+derive_is_self (InfRecord *peer)
 {
-  g_variant_lookup (peer, "cores", "u", &details->cores);
-  g_variant_lookup (peer, "slots-total", "u", &details->slots_total);
-  g_variant_lookup (peer, "slots-free", "u", &details->slots_free);
-  g_variant_lookup (peer, "memory-bytes", "t", &details->memory_bytes);
-  g_variant_lookup (peer, "price", "t", &details->price);
-  g_variant_lookup (peer, "load-milli", "u", &details->load_milli);
-  g_variant_lookup (peer, "rtt-us", "x", &details->rtt_us);
-  g_variant_lookup (peer, "last-seen-ms", "x", &details->last_seen_ms);
-  g_variant_lookup (peer, "hosting", "b", &details->is_hosting);
+  return g_variant_new_boolean (has_state (peer, "self"));
 }
 
-/**
- * inf_peer_item_update:
- *
- * Updates the item from an `a{sv}`. Fields whose keys are missing are left unchanged.
- */
-void
-inf_peer_item_update (InfPeerItem *self, GVariant *peer)
+static GVariant *
+derive_is_remote (InfRecord *peer)
 {
-  InfPeerDetails *details = &self->details;
-  GVariant *neighbors = g_variant_lookup_value (peer, "neighbors", G_VARIANT_TYPE ("a(sxi)"));
-  gboolean is_renamed = FALSE;
-
-  is_renamed |= update_text (&details->id, peer, "id");
-  is_renamed |= update_text (&details->name, peer, "name");
-  is_renamed |= update_text (&details->address, peer, "address");
-  is_renamed |= update_text (&details->os, peer, "os");
-  update_text (&details->state, peer, "state");
-  update_numbers (details, peer);
-  if (neighbors)
-    {
-      g_clear_pointer (&details->neighbors, g_variant_unref);
-      details->neighbors = neighbors;
-    }
-  if (is_renamed || !self->folded)
-    {
-      g_autofree char *all
-          = g_strjoin ("\n", details->name, details->id, details->address, details->os, NULL);
-      g_free (self->folded);
-      self->folded = g_utf8_casefold (all, -1);
-    }
-  g_signal_emit (self, signals[CHANGED], 0);
+  return g_variant_new_boolean (!has_state (peer, "self"));
 }
 
-/* Returns (transfer full) the label for a peer state. */
-char *
-inf_peer_item_describe_state (const char *state)
+static GVariant *
+derive_is_online (InfRecord *peer)
 {
-  static const struct
-  {
-    const char *state;
-    const char *text;
-  } texts[] = {
-    { "self", N_ ("This node") },
-    { "alive", N_ ("Connected") },
-    { "reclaimed", N_ ("In use by its owner") },
+  return g_variant_new_boolean (has_state (peer, "self") || has_state (peer, "alive")
+                                || has_state (peer, "reclaimed"));
+}
+
+static GVariant *
+derive_ip (InfRecord *peer)
+{
+  const char *address = inf_record_get_string (peer, "address");
+  const char *start = address + (*address == '[');
+
+  return g_variant_new_take_string (
+      g_strndup (start, strcspn (start, *address == '[' ? "]" : ":")));
+}
+
+/* A node that does not share reports no free slots, although none may be in use. */
+static GVariant *
+derive_slots_busy (InfRecord *peer)
+{
+  gint64 busy
+      = inf_record_get_integer (peer, "slots-total") - inf_record_get_integer (peer, "slots-free");
+
+  return g_variant_new_uint32 (inf_record_get_boolean (peer, "is-sharing") ? MAX (busy, 0) : 0);
+}
+
+static GVariant *
+derive_is_sharing (InfRecord *peer)
+{
+  return g_variant_new_boolean (inf_record_get_boolean (peer, "hosting")
+                                && inf_record_get_boolean (peer, "is-online")
+                                && !has_state (peer, "reclaimed"));
+}
+
+static GVariant *
+derive_capacity (InfRecord *peer)
+{
+  static const char *const states[][2] = {
+    { "reclaimed", N_ ("Sharing paused") },
     { "suspect", N_ ("Not responding") },
     { "dead", N_ ("Offline") },
     { "left", N_ ("Disconnected") },
     { "away", N_ ("Suspended") },
   };
+  guint total = (guint)inf_record_get_integer (peer, "slots-total");
+  guint busy = (guint)inf_record_get_integer (peer, "slots-busy");
 
-  for (guint i = 0; i < G_N_ELEMENTS (texts); i++)
-    if (g_str_equal (texts[i].state, state))
-      return g_strdup (_ (texts[i].text));
-  return g_strdup (state);
+  for (guint i = 0; i < G_N_ELEMENTS (states); i++)
+    if (has_state (peer, states[i][0]))
+      return g_variant_new_string (_ (states[i][1]));
+  if (!inf_record_get_boolean (peer, "is-sharing"))
+    return g_variant_new_string (_ ("Not sharing"));
+  if (busy == 0)
+    return g_variant_new_printf (ngettext ("%u core free", "%u cores free", total), total);
+  return g_variant_new_printf (ngettext ("%u of %u core busy", "%u of %u cores busy", total), busy,
+                               total);
+}
+
+/* The CSS class for the node's color. */
+static GVariant *
+derive_style (InfRecord *peer)
+{
+  if (has_state (peer, "suspect"))
+    return g_variant_new_string ("suspect");
+  if (!inf_record_get_boolean (peer, "is-online"))
+    return g_variant_new_string ("offline");
+  if (inf_record_get_boolean (peer, "is-job-host") || inf_record_get_integer (peer, "slots-busy"))
+    return g_variant_new_string ("busy");
+  if (inf_record_get_boolean (peer, "is-submitter"))
+    return g_variant_new_string ("submitter");
+  return g_variant_new_string (inf_record_get_boolean (peer, "is-sharing") ? "free" : "idle");
+}
+
+static GVariant *
+derive_role (InfRecord *peer)
+{
+  if (inf_record_get_boolean (peer, "is-self"))
+    return g_variant_new_string (_ ("this node"));
+  return g_variant_new_string (inf_record_get_boolean (peer, "is-submitter") ? _ ("submitter")
+                                                                             : "");
+}
+
+/* Describes the node in one line, for tooltips and screen readers. */
+static GVariant *
+derive_summary (InfRecord *peer)
+{
+  static const char *const parts[] = { "role", "ip", "capacity" };
+  GString *text = g_string_new (inf_record_get_string (peer, "name"));
+
+  for (guint i = 0; i < G_N_ELEMENTS (parts); i++)
+    if (*inf_record_get_string (peer, parts[i]))
+      g_string_append_printf (text, " · %s", inf_record_get_string (peer, parts[i]));
+  if (inf_record_get_boolean (peer, "is-receiving"))
+    g_string_append_printf (text, " · %s", _ ("receiving files"));
+  return g_variant_new_take_string (g_string_free (text, FALSE));
+}
+
+static GVariant *
+derive_search_text (InfRecord *peer)
+{
+  return g_variant_new_printf (
+      "%s\n%s\n%s\n%s", inf_record_get_string (peer, "name"), inf_record_get_string (peer, "id"),
+      inf_record_get_string (peer, "address"), inf_record_get_string (peer, "os"));
+}
+
+/* Unlike "neighbors", this does not change with every round-trip time. */
+static GVariant *
+derive_neighbor_ids (InfRecord *peer)
+{
+  GVariantBuilder ids;
+  GVariantIter iter;
+  const char *id;
+
+  g_variant_builder_init (&ids, G_VARIANT_TYPE_STRING_ARRAY);
+  g_variant_iter_init (&iter, inf_record_get (peer, "neighbors"));
+  while (inf_record_get_boolean (peer, "is-online")
+         && g_variant_iter_next (&iter, "(&sxi)", &id, NULL, NULL))
+    g_variant_builder_add (&ids, "s", id);
+  return g_variant_builder_end (&ids);
+}
+
+static GVariant *
+derive_n_neighbors (InfRecord *peer)
+{
+  return g_variant_new_uint32 ((guint)g_variant_n_children (inf_record_get (peer, "neighbor-ids")));
+}
+
+static GVariant *
+derive_memory_text (InfRecord *peer)
+{
+  gint64 size_bytes = inf_record_get_integer (peer, "memory-bytes");
+
+  return g_variant_new_take_string (size_bytes ? inf_ui_format_size (size_bytes) : g_strdup (""));
+}
+
+static GVariant *
+derive_price_text (InfRecord *peer)
+{
+  if (!inf_record_get_boolean (peer, "is-sharing"))
+    return g_variant_new_string ("");
+  return g_variant_new_take_string (inf_ui_format_price (inf_record_get_integer (peer, "price")));
+}
+
+static GVariant *
+derive_rtt_text (InfRecord *peer)
+{
+  gboolean is_online = inf_record_get_boolean (peer, "is-online");
+
+  return g_variant_new_take_string (
+      inf_ui_format_round_trip (is_online ? inf_record_get_integer (peer, "rtt-us") : -1));
+}
+
+/* Sorts unknown times (-1) last. */
+static GVariant *
+derive_rtt_order (InfRecord *peer)
+{
+  return g_variant_new_uint64 ((guint64)inf_record_get_integer (peer, "rtt-us"));
+}
+
+static GVariant *
+derive_system (InfRecord *peer)
+{
+  const char *os = inf_record_get_string (peer, "os");
+  const char *arch = inf_record_get_string (peer, "arch");
+
+  return g_variant_new_printf ("%s%s%s", os, *os && *arch ? ", " : "", arch);
+}
+
+static void
+inf_peer_item_class_init (InfPeerItemClass *klass)
+{
+  static const InfRecordField fields[] = {
+    { "id", "s" },
+    { "name", "s" },
+    { "state", "s" },
+    { "address", "s" },
+    { "os", "s" },
+    { "arch", "s" },
+    { "version", "s" },
+    { "hosting", "b" },
+    { "slots-total", "u" },
+    { "slots-free", "u" },
+    { "memory-bytes", "t" },
+    { "price", "t" },
+    { "rtt-us", "x", "-1" },
+    { "neighbors", "a(sxi)" },
+    /* InfPeerList sets these three from the jobs and transfers. */
+    { "is-submitter", "b" },
+    { "is-job-host", "b" },
+    { "is-receiving", "b" },
+    { "is-self", "b", NULL, derive_is_self },
+    { "is-remote", "b", NULL, derive_is_remote },
+    { "is-online", "b", NULL, derive_is_online },
+    { "is-sharing", "b", NULL, derive_is_sharing },
+    { "ip", "s", NULL, derive_ip },
+    { "slots-busy", "u", NULL, derive_slots_busy },
+    { "capacity", "s", NULL, derive_capacity },
+    { "style", "s", NULL, derive_style },
+    { "role", "s", NULL, derive_role },
+    { "summary", "s", NULL, derive_summary },
+    { "search-text", "s", NULL, derive_search_text },
+    { "neighbor-ids", "as", NULL, derive_neighbor_ids },
+    { "n-neighbors", "u", NULL, derive_n_neighbors },
+    { "memory-text", "s", NULL, derive_memory_text },
+    { "price-text", "s", NULL, derive_price_text },
+    { "rtt-text", "s", NULL, derive_rtt_text },
+    { "rtt-order", "t", NULL, derive_rtt_order },
+    { "system", "s", NULL, derive_system },
+  };
+
+  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+}
+
+static void
+inf_peer_item_init (InfPeerItem *self)
+{
+}
+
+/* @peer is an `a{sv}` from Node1. */
+InfPeerItem *
+inf_peer_item_new (GVariant *peer)
+{
+  InfPeerItem *self = g_object_new (INF_TYPE_PEER_ITEM, NULL);
+
+  inf_record_update (self, peer);
+  return self;
 }

@@ -1,10 +1,16 @@
 #pragma once
 
-#include "libinfinity/inf-service.h"
 #include "libinfinity/inf-keyed-list.h"
+#include "widgets/peers/inf-grid-activity.h"
 #include "widgets/peers/inf-peer-item.h"
 
-#include <gio/gio.h>
+/* A job or transfer between two nodes. Both can be the same node. */
+typedef struct
+{
+  InfActivityKind kind;
+  InfPeerItem *from;
+  InfPeerItem *to;
+} InfPeerLink;
 
 #define INF_TYPE_PEER_LIST (inf_peer_list_get_type ())
 
@@ -12,12 +18,10 @@ G_DECLARE_FINAL_TYPE (InfPeerList, inf_peer_list, INF, PEER_LIST, InfKeyedList)
 
 InfPeerList *inf_peer_list_new (void);
 
+InfService *inf_peer_list_get_service (InfPeerList *self);
 InfPeerItem *inf_peer_list_find (InfPeerList *self, const char *id);
-InfPeerItem *inf_peer_list_get_self (InfPeerList *self);
-gboolean inf_peer_list_is_loaded (InfPeerList *self);
-const char *inf_peer_list_get_error (InfPeerList *self);
+GArray *inf_peer_list_get_links (InfPeerList *self);
 
 void inf_peer_list_follow (InfPeerList *self, InfService *service);
-void inf_peer_list_set_watched (InfPeerList *self, gboolean is_watched);
-void inf_peer_list_replace (InfPeerList *self, GVariant *peers);
-void inf_peer_list_update (InfPeerList *self, const char *id, GVariant *changes);
+void inf_peer_list_hold (InfPeerList *self);
+void inf_peer_list_release (InfPeerList *self);

@@ -72,7 +72,7 @@ inf_swim_clear_seeds (InfSwim *swim)
 }
 
 static Seed *
-find_seed (InfSwim *swim, const InfAddress *address)
+find_seed (const InfSwim *swim, const InfAddress *address)
 {
   for (guint i = 0; i < swim->seeds->list->len; i++)
     {
@@ -227,15 +227,23 @@ inf_swim_retry_seeds (InfSwim *swim, gint64 now_us)
     swim->seeds->next_us = now_us;
 }
 
+/* Returns: (nullable): the live peer that replied at the seed @address */
+const InfPeer *
+inf_swim_find_seed_peer (const InfSwim *swim, const InfAddress *address)
+{
+  const Seed *seed = find_seed (swim, address);
+  const InfPeer *peer = seed && seed->hint ? inf_roster_find (swim->roster, seed->hint) : NULL;
+
+  return peer && inf_peer_is_live (peer) && inf_peer_get_contact (peer)->is_confirmed ? peer : NULL;
+}
+
 static gboolean
 can_skip (const InfSwim *swim, const Seed *seed)
 {
-  const InfPeer *peer = seed->hint ? inf_roster_find (swim->roster, seed->hint) : NULL;
-
   for (guint i = 0; i < swim->self.n_addresses; i++)
     if (inf_address_equal (&seed->address, &swim->self.addresses[i]))
       return TRUE;
-  return peer && inf_peer_is_live (peer) && inf_peer_get_contact (peer)->is_confirmed;
+  return inf_swim_find_seed_peer (swim, &seed->address) != NULL;
 }
 
 static void

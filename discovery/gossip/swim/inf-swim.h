@@ -115,6 +115,7 @@ void inf_swim_set_addresses (InfSwim *swim, const InfAddress *addresses, guint n
                              gint64 now_us);
 void inf_swim_add_known (InfSwim *swim, InfCertificate *certificate, InfRecord *record,
                          const InfAddress *address, gint64 now_us);
+const InfPeer *inf_swim_find_seed_peer (const InfSwim *swim, const InfAddress *address);
 void inf_swim_add_seed (InfSwim *swim, const InfAddress *address, gint64 now_us);
 void inf_swim_add_late_seed (InfSwim *swim, const InfAddress *address, gint64 delay_us,
                              gint64 now_us);

@@ -1,0 +1,231 @@
+#include "widgets/peers/inf-grid-activity.h"
+
+#define POLL_INTERVAL_S 1
+
+struct _InfGridActivity
+{
+  GObject parent_instance;
+
+  InfDBusFiles1 *files;
+  GCancellable *cancellable;
+  GHashTable *links; /* a job, lease or transfer → its links, as `a(uss)` */
+  guint poll_id;
+};
+
+G_DEFINE_FINAL_TYPE (InfGridActivity, inf_grid_activity, G_TYPE_OBJECT)
+
+static guint changed_signal;
+
+/* Replaces the links of one job, lease or transfer, and clears @builder. */
+static void
+set_links (InfGridActivity *self, const char *type, const char *id, GVariantBuilder *builder)
+{
+  g_autoptr (GVariant) links = g_variant_ref_sink (g_variant_builder_end (builder));
+  g_autofree char *key = g_strconcat (type, " ", id, NULL);
+  GVariant *old = g_hash_table_lookup (self->links, key);
+
+  if (old ? g_variant_equal (old, links) : g_variant_n_children (links) == 0)
+    return;
+  if (g_variant_n_children (links) == 0)
+    g_hash_table_remove (self->links, key);
+  else
+    g_hash_table_insert (self->links, g_steal_pointer (&key), g_steal_pointer (&links));
+  g_signal_emit (self, changed_signal, 0);
+}
+
+static const char *
+lookup_string (GVariant *dictionary, const char *key)
+{
+  const char *text = "";
+
+  g_variant_lookup (dictionary, key, "&s", &text);
+  return text;
+}
+
+static void
+update_job (InfGridActivity *self, GVariant *job)
+{
+  static const char *const states[]
+      = { "staging", "checking", "launching", "running", "collecting", NULL };
+  GVariantBuilder links = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(uss)"));
+  g_autoptr (GVariant) usage = g_variant_lookup_value (job, "usage", G_VARIANT_TYPE ("aa{sv}"));
+  const char *state = lookup_string (job, "state");
+
+  for (gsize i = 0; usage && g_strv_contains (states, state) && i < g_variant_n_children (usage);
+       i++)
+    {
+      g_autoptr (GVariant) host = g_variant_get_child_value (usage, i);
+
+      g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_JOB, "", lookup_string (host, "id"));
+      if (g_str_equal (state, "collecting"))
+        g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_TRANSFER, lookup_string (host, "id"),
+                               "");
+    }
+  set_links (self, "job", lookup_string (job, "id"), &links);
+}
+
+static void
+update_lease (InfGridActivity *self, GVariant *lease)
+{
+  GVariantBuilder links = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(uss)"));
+  const char *submitter = lookup_string (lease, "submitter");
+  const char *state = lookup_string (lease, "state");
+  g_autofree const char **hosts = NULL;
+
+  if (*submitter && !g_str_equal (state, "closed"))
+    {
+      g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_JOB, submitter, "");
+      g_variant_lookup (lease, "hosts", "^a&s", &hosts);
+      for (guint i = 0; hosts && hosts[i]; i++)
+        g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_JOB, submitter, hosts[i]);
+      if (g_str_equal (state, "staging"))
+        g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_TRANSFER, submitter, "");
+    }
+  set_links (self, "lease", lookup_string (lease, "id"), &links);
+}
+
+static void
+update_transfer (InfGridActivity *self, GVariant *transfer)
+{
+  GVariantBuilder links = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(uss)"));
+  const char *sender = lookup_string (transfer, "from-id");
+
+  if (*sender && g_str_equal (lookup_string (transfer, "state"), "fetching"))
+    g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_TRANSFER, sender, "");
+  set_links (self, "transfer", lookup_string (transfer, "id"), &links);
+}
+
+static void
+on_job_changed (InfGridActivity *self, const char *id, GVariant *job)
+{
+  update_job (self, job);
+}
+
+/* Returns (transfer full) the array in a reply, or %NULL. Errors only leave out highlights: a node
+ * that is not connected has no activity. */
+static GVariant *
+finish_list (GObject *proxy, GAsyncResult *result)
+{
+  g_autoptr (GVariant) reply = g_dbus_proxy_call_finish (G_DBUS_PROXY (proxy), result, NULL);
+
+  return reply ? g_variant_get_child_value (reply, 0) : NULL;
+}
+
+static void
+on_listed (GObject *proxy, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (GVariant) items = finish_list (proxy, result);
+
+  for (gsize i = 0; items && i < g_variant_n_children (items); i++)
+    {
+      g_autoptr (GVariant) item = g_variant_get_child_value (items, i);
+
+      if (INF_DBUS_IS_JOBS1 (proxy))
+        update_job (user_data, item);
+      else if (INF_DBUS_IS_HOST1 (proxy))
+        update_lease (user_data, item);
+      else
+        update_transfer (user_data, item);
+    }
+}
+
+static void
+on_recipients_listed (GObject *proxy, GAsyncResult *result, gpointer user_data)
+{
+  GVariantBuilder links = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(uss)"));
+  g_autoptr (GVariant) peers = finish_list (proxy, result);
+  GVariantIter iter;
+  const char *id;
+
+  if (!peers)
+    return;
+  g_variant_iter_init (&iter, peers);
+  while (g_variant_iter_next (&iter, "&s", &id))
+    g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_TRANSFER, "", id);
+  set_links (user_data, "uploads", "", &links);
+}
+
+static gboolean
+poll_uploads (gpointer user_data)
+{
+  InfGridActivity *self = user_data;
+
+  inf_dbus_files1_call_list_recipients (self->files, self->cancellable, on_recipients_listed, self);
+  return G_SOURCE_CONTINUE;
+}
+
+static void
+inf_grid_activity_finalize (GObject *object)
+{
+  InfGridActivity *self = INF_GRID_ACTIVITY (object);
+
+  g_source_remove (self->poll_id);
+  g_cancellable_cancel (self->cancellable);
+  g_object_unref (self->cancellable);
+  g_object_unref (self->files);
+  g_hash_table_unref (self->links);
+  G_OBJECT_CLASS (inf_grid_activity_parent_class)->finalize (object);
+}
+
+static void
+inf_grid_activity_class_init (InfGridActivityClass *klass)
+{
+  G_OBJECT_CLASS (klass)->finalize = inf_grid_activity_finalize;
+  changed_signal = g_signal_new ("changed", INF_TYPE_GRID_ACTIVITY, G_SIGNAL_RUN_LAST, 0, NULL,
+                                 NULL, NULL, G_TYPE_NONE, 0);
+}
+
+static void
+inf_grid_activity_init (InfGridActivity *self)
+{
+  self->cancellable = g_cancellable_new ();
+  self->links
+      = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, (GDestroyNotify)g_variant_unref);
+}
+
+/* @service must be connected. Create a new object after it reconnects. */
+InfGridActivity *
+inf_grid_activity_new (InfService *service)
+{
+  InfGridActivity *self = g_object_new (INF_TYPE_GRID_ACTIVITY, NULL);
+  InfDBusJobs1 *jobs = inf_service_get_jobs (service);
+  InfDBusHost1 *host = inf_service_get_host (service);
+
+  self->files = g_object_ref (inf_service_get_files (service));
+  g_signal_connect_object (jobs, "job-changed", G_CALLBACK (on_job_changed), self,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (host, "lease-changed", G_CALLBACK (update_lease), self,
+                           G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->files, "transfer-changed", G_CALLBACK (update_transfer), self,
+                           G_CONNECT_SWAPPED);
+  inf_dbus_jobs1_call_list (jobs, "active", self->cancellable, on_listed, self);
+  inf_dbus_host1_call_list_leases (host, self->cancellable, on_listed, self);
+  inf_dbus_files1_call_list_transfers (self->files, self->cancellable, on_listed, self);
+  poll_uploads (self);
+  self->poll_id = g_timeout_add_seconds (POLL_INTERVAL_S, poll_uploads, self);
+  return self;
+}
+
+/**
+ * inf_grid_activity_list_links:
+ *
+ * Returns: (transfer floating): an `a(uss)` with the #InfActivityKind and the two peer ids of each
+ *   link. The id "" stands for this node. A link can occur several times.
+ */
+GVariant *
+inf_grid_activity_list_links (InfGridActivity *self)
+{
+  GVariantBuilder all = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(uss)"));
+  GHashTableIter iter;
+  gpointer links;
+
+  g_hash_table_iter_init (&iter, self->links);
+  while (g_hash_table_iter_next (&iter, NULL, &links))
+    for (gsize i = 0; i < g_variant_n_children (links); i++)
+      {
+        g_autoptr (GVariant) link = g_variant_get_child_value (links, i);
+
+        g_variant_builder_add_value (&all, link);
+      }
+  return g_variant_builder_end (&all);
+}

@@ -1,0 +1,249 @@
+#include "widgets/peers/inf-peer-window.h"
+
+#include "widgets/files/inf-send-file.h"
+#include "widgets/inf-message-dialog.h"
+#include "widgets/inf-ui-format.h"
+
+#include <glib/gi18n.h>
+
+/**
+ * InfPeerWindow:
+ *
+ * The details of one node, with Send File, Browse Files and Remove from Grid.
+ */
+struct _InfPeerWindow
+{
+  AdwWindow parent_instance;
+
+  GtkWidget *parent;
+  InfPeerList *list;
+  InfPeerItem *peer;
+  GCancellable *cancellable;
+  GtkWidget *remove;
+  GtkLabel *error;
+};
+
+enum
+{
+  PROP_PEER = 1,
+};
+
+G_DEFINE_FINAL_TYPE (InfPeerWindow, inf_peer_window, ADW_TYPE_WINDOW)
+
+static InfDBusNode1 *
+get_node (InfPeerWindow *self)
+{
+  return inf_service_get_node (inf_peer_list_get_service (self->list));
+}
+
+static gboolean
+has_text (InfPeerWindow *self, const char *text)
+{
+  return text && *text;
+}
+
+static char *
+format_id (InfPeerWindow *self, const char *id)
+{
+  return inf_ui_format_short_id (id);
+}
+
+static char *
+format_neighbors (InfPeerWindow *self, char **ids)
+{
+  GString *names = g_string_new (NULL);
+
+  for (guint i = 0; ids && ids[i]; i++)
+    {
+      InfPeerItem *neighbor = inf_peer_list_find (self->list, ids[i]);
+
+      if (neighbor)
+        g_string_append_printf (names, "%s%s", names->len ? ", " : "",
+                                inf_record_get_string (neighbor, "name"));
+    }
+  return g_string_free (names, FALSE);
+}
+
+static void
+on_send_clicked (InfPeerWindow *self)
+{
+  inf_send_file_choose (self->parent, inf_peer_list_get_service (self->list),
+                        inf_record_get_string (self->peer, "id"),
+                        inf_record_get_string (self->peer, "name"));
+  gtk_window_destroy (GTK_WINDOW (self));
+}
+
+static void
+on_browse_clicked (InfPeerWindow *self)
+{
+  gtk_widget_activate_action (self->parent, "win.browse-files", "(ss)",
+                              inf_record_get_string (self->peer, "id"),
+                              inf_record_get_string (self->peer, "name"));
+  gtk_window_destroy (GTK_WINDOW (self));
+}
+
+static void
+on_removed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfPeerWindow) self = user_data;
+  GtkWidget *toasts = gtk_widget_get_ancestor (self->parent, ADW_TYPE_TOAST_OVERLAY);
+  const char *name = inf_record_get_string (self->peer, "name");
+  gboolean is_closed = g_cancellable_is_cancelled (self->cancellable);
+  g_autoptr (GError) error = NULL;
+  g_autofree char *message = NULL;
+
+  if (inf_dbus_node1_call_remove_member_finish (INF_DBUS_NODE1 (source), result, &error))
+    {
+      message = g_strdup_printf (_ ("Removed %s from the grid"), name);
+      inf_keyed_list_remove (INF_KEYED_LIST (self->list), inf_record_get_string (self->peer, "id"));
+    }
+  else
+    {
+      g_dbus_error_strip_remote_error (error);
+      /* Translators: a node's name, an error message */
+      message = g_strdup_printf (_ ("Could not remove %s: %s"), name, error->message);
+    }
+  if (error && !is_closed)
+    {
+      gtk_label_set_text (self->error, message);
+      gtk_widget_set_visible (GTK_WIDGET (self->error), TRUE);
+      gtk_widget_set_sensitive (self->remove, TRUE);
+      return;
+    }
+  g_autofree char *markup = g_markup_escape_text (message, -1);
+  if (toasts)
+    adw_toast_overlay_add_toast (ADW_TOAST_OVERLAY (toasts), adw_toast_new (markup));
+  if (!is_closed)
+    gtk_window_destroy (GTK_WINDOW (self));
+}
+
+static void
+on_remove_confirmed (InfPeerWindow *self)
+{
+  gtk_widget_set_sensitive (self->remove, FALSE);
+  inf_dbus_node1_call_remove_member (get_node (self), inf_record_get_string (self->peer, "id"),
+                                     NULL, on_removed, g_object_ref (self));
+}
+
+static void
+on_remove_clicked (InfPeerWindow *self)
+{
+  g_autofree char *heading = g_strdup_printf (_ ("Remove %s from the Grid?"),
+                                              inf_record_get_string (self->peer, "name"));
+  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
+      GTK_WINDOW (self), heading,
+      _ ("The node will no longer be able to run jobs, host jobs or share files in this grid.")));
+
+  adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "remove", _ ("_Remove"), NULL);
+  adw_message_dialog_set_response_appearance (dialog, "remove", ADW_RESPONSE_DESTRUCTIVE);
+  adw_message_dialog_set_default_response (dialog, "cancel");
+  adw_message_dialog_set_close_response (dialog, "cancel");
+  g_signal_connect_object (dialog, "response::remove", G_CALLBACK (on_remove_confirmed), self,
+                           G_CONNECT_SWAPPED);
+  gtk_window_present (GTK_WINDOW (dialog));
+}
+
+/* An inviter may remove any node that is not an inviter. If the founder's node does not respond,
+ * nobody can. */
+static void
+on_inviters_listed (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  InfDBusNode1 *node = INF_DBUS_NODE1 (source);
+  InfPeerWindow *self = user_data;
+  g_autoptr (GVariant) inviters = NULL;
+  gboolean is_inviter = FALSE;
+  GVariantIter iter;
+  const char *id;
+
+  if (!inf_dbus_node1_call_list_inviters_finish (node, &inviters, result, NULL))
+    return;
+  g_variant_iter_init (&iter, inviters);
+  while (g_variant_iter_next (&iter, "(&s&s)", &id, NULL))
+    {
+      if (g_str_equal (id, inf_record_get_string (self->peer, "id")))
+        return;
+      is_inviter |= g_strcmp0 (id, inf_dbus_node1_get_peer_id (node)) == 0;
+    }
+  gtk_widget_set_visible (self->remove, is_inviter);
+}
+
+static void
+inf_peer_window_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
+{
+  g_value_set_object (value, INF_PEER_WINDOW (object)->peer);
+}
+
+static void
+inf_peer_window_unrealize (GtkWidget *widget)
+{
+  g_cancellable_cancel (INF_PEER_WINDOW (widget)->cancellable);
+  GTK_WIDGET_CLASS (inf_peer_window_parent_class)->unrealize (widget);
+}
+
+static void
+inf_peer_window_finalize (GObject *object)
+{
+  InfPeerWindow *self = INF_PEER_WINDOW (object);
+
+  g_clear_object (&self->parent);
+  g_clear_object (&self->list);
+  g_clear_object (&self->peer);
+  g_clear_object (&self->cancellable);
+  G_OBJECT_CLASS (inf_peer_window_parent_class)->finalize (object);
+}
+
+static void
+inf_peer_window_class_init (InfPeerWindowClass *klass)
+{
+  GObjectClass *object_class = G_OBJECT_CLASS (klass);
+  GtkWidgetClass *widget_class = GTK_WIDGET_CLASS (klass);
+
+  object_class->get_property = inf_peer_window_get_property;
+  object_class->finalize = inf_peer_window_finalize;
+  widget_class->unrealize = inf_peer_window_unrealize;
+  g_object_class_install_property (object_class, PROP_PEER,
+                                   g_param_spec_object ("peer", NULL, NULL, INF_TYPE_PEER_ITEM,
+                                                        G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
+  gtk_widget_class_set_template_from_resource (widget_class,
+                                               "/org/infinitygrid/widgets/inf-peer-window.ui");
+  gtk_widget_class_bind_template_child (widget_class, InfPeerWindow, remove);
+  gtk_widget_class_bind_template_child (widget_class, InfPeerWindow, error);
+  gtk_widget_class_bind_template_callback (widget_class, has_text);
+  gtk_widget_class_bind_template_callback (widget_class, format_id);
+  gtk_widget_class_bind_template_callback (widget_class, format_neighbors);
+  gtk_widget_class_bind_template_callback (widget_class, on_send_clicked);
+  gtk_widget_class_bind_template_callback (widget_class, on_browse_clicked);
+  gtk_widget_class_bind_template_callback (widget_class, on_remove_clicked);
+}
+
+static void
+inf_peer_window_init (InfPeerWindow *self)
+{
+  self->cancellable = g_cancellable_new ();
+  gtk_widget_init_template (GTK_WIDGET (self));
+}
+
+/* @parent is a widget in a main window. The details close if the connection to infinityd does. */
+void
+inf_peer_window_show (GtkWidget *parent, InfPeerList *list, InfPeerItem *peer)
+{
+  InfService *service = inf_peer_list_get_service (list);
+  InfDBusNode1 *node = inf_service_get_node (service);
+
+  if (!node)
+    return;
+  InfPeerWindow *self
+      = g_object_new (INF_TYPE_PEER_WINDOW, "transient-for", gtk_widget_get_root (parent), NULL);
+  self->parent = g_object_ref (parent);
+  self->list = g_object_ref (list);
+  self->peer = g_object_ref (peer);
+  g_object_notify (G_OBJECT (self), "peer");
+  g_object_bind_property (peer, "name", self, "title", G_BINDING_SYNC_CREATE);
+  g_signal_connect_object (service, "notify::state", G_CALLBACK (gtk_window_close), self,
+                           G_CONNECT_SWAPPED);
+  if (inf_record_get_boolean (peer, "is-remote") && inf_dbus_node1_get_is_founder (node))
+    gtk_widget_set_visible (self->remove, TRUE);
+  else if (inf_record_get_boolean (peer, "is-remote"))
+    inf_dbus_node1_call_list_inviters (node, self->cancellable, on_inviters_listed, self);
+  gtk_window_present (GTK_WINDOW (self));
+}
