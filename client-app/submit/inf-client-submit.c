@@ -373,6 +373,7 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   G_OBJECT_CLASS (klass)->dispose = inf_client_submit_dispose;
   g_signal_new ("changed", INF_TYPE_CLIENT_SUBMIT, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                 G_TYPE_NONE, 0);
+  g_type_ensure (GDK_TYPE_FILE_LIST);
   g_type_ensure (INF_TYPE_FORM_ROW);
   g_type_ensure (INF_TYPE_JOB_DRAFT);
   g_type_ensure (INF_TYPE_PLAN_SUMMARY);

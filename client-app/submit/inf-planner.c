@@ -13,7 +13,7 @@
  * changed, and then plans the job. If the request leaves the number of nodes open, the planner uses
  * as many as are suitable, up to DEFAULT_NODES.
  *
- * Emits "hosts-changed" with the available peers (`aa{sv}`).
+ * Emits "hosts-changed" with the peers that accept jobs (`aa{sv}`).
  */
 struct _InfPlanner
 {
@@ -24,7 +24,7 @@ struct _InfPlanner
   InfDBusNode1 *node; /* the proxy whose signals are connected, or NULL */
   gboolean is_active;
 
-  GVariant *hosts; /* the peers that have a free slot; NULL if they must be listed again */
+  GVariant *hosts; /* the peers that accept jobs; NULL if they must be listed again */
   GVariant *request;
   GVariant *spec; /* the request with its number of nodes, as shown in the summary */
 
@@ -178,11 +178,10 @@ set_peers (InfPlanner *self, GVariant *peers)
 
       g_variant_lookup (peer, "hosting", "b", &is_hosting);
       g_variant_lookup (peer, "state", "&s", &state);
-      if (!is_hosting || get_count (peer, "slots-free") == 0
-          || !(g_str_equal (state, "alive") || g_str_equal (state, "self")))
+      if (!is_hosting || !(g_str_equal (state, "alive") || g_str_equal (state, "self")))
         continue;
       g_variant_builder_add_value (&hosts, peer);
-      n_hosts++;
+      n_hosts += get_count (peer, "slots-free") > 0;
       n_slots += get_count (peer, "slots-free");
     }
   replace (&self->hosts, g_variant_builder_end (&hosts));

@@ -100,7 +100,9 @@ inf_client_fixture_drop (GtkWidget *widget, GFile *file)
   for (guint i = 0; !is_taken && i < g_list_model_get_n_items (controllers); i++)
     {
       g_autoptr (GtkEventController) controller = g_list_model_get_item (controllers, i);
-      if (GTK_IS_DROP_TARGET (controller))
+      if (GTK_IS_DROP_TARGET (controller)
+          && gdk_content_formats_contain_gtype (
+              gtk_drop_target_get_formats (GTK_DROP_TARGET (controller)), GDK_TYPE_FILE_LIST))
         g_signal_emit_by_name (controller, "drop", &value, 0.0, 0.0, &is_taken);
     }
   return is_taken;

@@ -114,7 +114,7 @@ test_shortcuts_and_a_job_file (InfClientFixture *fixture, gconstpointer data)
   g_assert_true (g_application_register (G_APPLICATION (application), NULL, NULL));
   g_application_open (G_APPLICATION (application), &file, 1, "");
   window = gtk_application_get_active_window (GTK_APPLICATION (application));
-  INF_GUI_WAIT (inf_gui_test_shows (GTK_WIDGET (window), "By throwing darts."));
+  INF_GUI_WAIT (inf_gui_test_shows (GTK_WIDGET (window), "Estimate Pi"));
   gtk_widget_activate_action (GTK_WIDGET (window), "app.shortcuts", NULL);
   shortcuts = await_dialog ();
   g_assert_true (inf_gui_test_shows (shortcuts, "Run Job"));

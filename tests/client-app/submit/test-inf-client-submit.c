@@ -151,7 +151,6 @@ test_form_matches_task (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "“Label” is required."));
   g_assert_false (can_run (fixture));
   g_assert_null (inf_gui_test_find (fixture->root, INF_TYPE_FORM_ROW, "Random Integers"));
-  inf_client_fixture_shoot (fixture, "submit-missing");
   type (fixture, "Label", "mine");
   expand (fixture);
   type (fixture, "Random Numbers", "1");
@@ -456,6 +455,32 @@ test_default_uses_only_suitable_nodes (InfClientFixture *fixture, gconstpointer 
   INF_GUI_WAIT (has_planned (fixture, "'nodes': <uint32 2>"));
 }
 
+static gboolean
+has_chosen_file (GtkFileChooser *chooser, GFile *expected)
+{
+  g_autoptr (GFile) file = gtk_file_chooser_get_file (chooser);
+
+  return file && g_file_equal (file, expected);
+}
+
+static void
+test_save_job_file (InfClientFixture *fixture, gconstpointer data)
+{
+  g_autoptr (GFile) file = g_file_new_build_filename (fixture->dir, "sum.infinity-job", NULL);
+  g_autofree char *text = NULL;
+  GtkWidget *dialog;
+
+  open_ready (fixture);
+  gtk_widget_activate_action (fixture->root, "win.save-job-file", NULL);
+  INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()));
+  gtk_file_chooser_set_current_name (GTK_FILE_CHOOSER (dialog), g_file_peek_path (file));
+  INF_GUI_WAIT (has_chosen_file (GTK_FILE_CHOOSER (dialog), file));
+  gtk_dialog_response (GTK_DIALOG (dialog), GTK_RESPONSE_ACCEPT);
+  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Job file saved"));
+  g_assert_true (g_file_load_contents (file, NULL, &text, NULL, NULL, NULL));
+  g_assert_nonnull (strstr (text, "Nodes=3\nAllSlots=true\n"));
+}
+
 #define ADD(path, function) INF_CLIENT_TEST ("/client-submit/" path, function)
 
 int
@@ -486,5 +511,6 @@ main (int argc, char **argv)
   ADD ("job-file-asks-before-sending-private-files",
        test_job_file_asks_before_sending_private_files);
   ADD ("default-uses-only-suitable-nodes", test_default_uses_only_suitable_nodes);
+  ADD ("save-job-file", test_save_job_file);
   return g_test_run ();
 }
