@@ -781,6 +781,7 @@
       name s        the name that it was added or downloaded with; "" for files that only jobs use
       added-unix x  when it was stored
       shared b      whether the owner added or downloaded it; such files stay until they are removed
+      in-folder b   whether it is listed only because it is shared in place
       in-use b      whether a job or a transfer is using it
 
     Up to 50 finished transfers stay listed until infinityd restarts. A transfer is an a{sv}:
@@ -824,8 +825,8 @@
       <arg name="sha256" type="s" direction="out"/>
     </method>
     <!-- Searches the grid for shared files. Each of the 1 to 16 TERMS is a hash, a hash prefix
-         of at least four digits, or a name prefix. Returns within 3 seconds, nearest first.
-         MORE says whether the list was truncated. -->
+         of at least four digits, a name prefix, "/member/" and a full peer id (that node's files),
+         or "/all". Returns within 3 seconds, nearest first. MORE says whether the list was truncated. -->
     <method name="Search">
       <arg name="terms" type="as" direction="in"/>
       <arg name="found" type="aa{sv}" direction="out"/>
@@ -900,6 +901,13 @@
     <method name="Remove">
       <arg name="file" type="s" direction="in"/>
     </method>
+    <!-- Sent only to the caller of Send: once with SENT_BYTES 0 when the file is offered, and
+         then at most four times a second while the peer downloads a large file. -->
+    <signal name="SendProgress">
+      <arg name="copy" type="s"/>
+      <arg name="sent_bytes" type="t"/>
+      <arg name="total_bytes" type="t"/>
+    </signal>
     <!-- A file was added or renamed. -->
     <signal name="FileAdded">
       <arg name="file" type="a{sv}"/>

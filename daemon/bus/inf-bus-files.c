@@ -422,6 +422,9 @@ typedef struct
   InfStorePins *pins;
   GCancellable *cancellable;
   guint timer;
+  char *copy_id;
+  guint64 size_bytes; /* 0 until the file is offered */
+  guint64 sent_bytes;
 } Sending;
 
 /* Takes ownership of @error, which is %NULL on success. */
@@ -442,18 +445,40 @@ end_sending (Sending *sending, GError *error)
   g_object_unref (sending->cancellable);
   g_object_unref (sending->links);
   inf_store_pins_free (sending->pins);
+  g_free (sending->copy_id);
   g_free (sending);
+}
+
+static void
+emit_send_progress (Sending *sending)
+{
+  if (*sending->copy_id)
+    g_dbus_connection_emit_signal (
+        g_dbus_method_invocation_get_connection (sending->copying->invocation), NULL,
+        INF_BUS_OBJECT_PATH, inf_dbus_files1_interface_info ()->name, "SendProgress",
+        g_variant_new ("(stt)", sending->copy_id, sending->sent_bytes, sending->size_bytes), NULL);
 }
 
 static gboolean
 watch_sending (gpointer user_data)
 {
   Sending *sending = user_data;
+  const InfJobContext *context = inf_node_get_context (sending->copying->node);
 
   if (!inf_copy_advance (sending->copying->copy, 0, NULL)
       || g_dbus_connection_is_closed (
           g_dbus_method_invocation_get_connection (sending->copying->invocation)))
     g_cancellable_cancel (sending->cancellable);
+  else if (sending->size_bytes > 0 && context && context->files)
+    {
+      guint64 sent_bytes
+          = inf_files_get_sent_bytes (context->files, &sending->peer->id, &sending->copying->id);
+      if (sent_bytes > sending->sent_bytes && sent_bytes <= sending->size_bytes)
+        {
+          sending->sent_bytes = sent_bytes;
+          emit_send_progress (sending);
+        }
+    }
   return G_SOURCE_CONTINUE;
 }
 
@@ -488,6 +513,8 @@ on_added_to_send (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_store_pins_take (sending->pins, &copying->id);
   inf_store_pins_grant (sending->pins, &sending->peer->id);
   inf_store_stat (copying->store, &copying->id, &stored);
+  sending->size_bytes = stored.size_bytes;
+  emit_send_progress (sending);
   g_autoptr (InfEndpoint) endpoint
       = inf_endpoint_new (&sending->peer->id, (const char *const *)sending->peer->addresses);
   g_autoptr (GBytes) offer
@@ -523,6 +550,7 @@ handle_send (InfDBusFiles1 *skeleton, GDBusMethodInvocation *invocation, const c
       Sending *sending = g_new0 (Sending, 1);
       g_autoptr (GTask) task = g_task_new (NULL, NULL, on_added_to_send, sending);
       sending->copying = copying_new (skeleton, node, invocation, path, copy);
+      sending->copy_id = g_strdup (copy_id);
       sending->links = g_object_ref (context->links);
       sending->peer = g_steal_pointer (&peer);
       sending->pins = inf_store_pins_new (context->store);

@@ -13,6 +13,7 @@ inf_view_describe_file (InfNode *node, const InfStoreObject *object)
   g_variant_dict_insert (&dict, "added-unix", "x",
                          file ? file->added_unix_us : object->added_unix_us);
   g_variant_dict_insert (&dict, "shared", "b", file != NULL);
+  g_variant_dict_insert (&dict, "in-folder", "b", file && file->is_in_folder);
   /* A pin keeps a file in the store. A file that the owner added always has one pin, so only
    * further pins mean that it is in use. */
   g_variant_dict_insert (&dict, "in-use", "b", object->n_pins > (file ? 1 : 0));

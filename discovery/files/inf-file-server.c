@@ -434,3 +434,21 @@ inf_file_server_get_served_us (InfFileServer *server, const InfPeerId *peer_id)
     }
   return served_us;
 }
+
+/* Returns: how much of an object the open uploads have sent to the peer; always 0 for objects that
+ *   are too small to be sent in chunks */
+guint64
+inf_file_server_get_sent_bytes (InfFileServer *server, const InfPeerId *peer_id,
+                                const InfObjectId *id)
+{
+  guint64 sent_bytes = 0;
+
+  for (guint i = 0; i < server->served->len; i++)
+    {
+      const Served *served = server->served->pdata[i];
+      if (served->chunks && inf_peer_id_equal (&served->peer_id, peer_id)
+          && inf_object_id_equal (&served->id, id))
+        sent_bytes += inf_chunk_upload_get_sent_bytes (served->chunks);
+    }
+  return sent_bytes;
+}

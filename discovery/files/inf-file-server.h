@@ -47,3 +47,5 @@ void inf_file_server_withdraw (InfFileServer *server, const InfPartialOffer *off
 gboolean inf_file_server_admits (InfFileServer *server, const InfPeerId *peer_id,
                                  const InfObjectId *id);
 gint64 inf_file_server_get_served_us (InfFileServer *server, const InfPeerId *peer_id);
+guint64 inf_file_server_get_sent_bytes (InfFileServer *server, const InfPeerId *peer_id,
+                                        const InfObjectId *id);

@@ -207,6 +207,13 @@ inf_files_get_served_us (InfFiles *files, const InfPeerId *peer_id)
   return inf_file_server_get_served_us (files->context.server, peer_id);
 }
 
+/* See inf_file_server_get_sent_bytes(). */
+guint64
+inf_files_get_sent_bytes (InfFiles *files, const InfPeerId *peer_id, const InfObjectId *id)
+{
+  return inf_file_server_get_sent_bytes (files->context.server, peer_id, id);
+}
+
 InfTraffic *
 inf_files_get_traffic (InfFiles *files)
 {

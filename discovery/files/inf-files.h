@@ -55,3 +55,4 @@ void inf_files_make_resumable (InfFiles *files, guint fetch);
 
 InfTraffic *inf_files_get_traffic (InfFiles *files);
 gint64 inf_files_get_served_us (InfFiles *files, const InfPeerId *peer_id);
+guint64 inf_files_get_sent_bytes (InfFiles *files, const InfPeerId *peer_id, const InfObjectId *id);

@@ -300,12 +300,46 @@ collect (InfResourceTable *table, GTree *tree, const InfResource *first,
   return TRUE;
 }
 
+static int
+compare_counts (gconstpointer a, gconstpointer b, gpointer counts)
+{
+  return GPOINTER_TO_INT (g_hash_table_lookup (counts, a))
+         - GPOINTER_TO_INT (g_hash_table_lookup (counts, b));
+}
+
+/* Divides the remaining space evenly, so that a node with many files cannot crowd out the others.
+ * Nodes with few files go first and leave their unused space to the rest. */
+static gboolean
+collect_all (InfResourceTable *table, guint max_found, GPtrArray *found)
+{
+  g_autoptr (GList) peers = g_list_sort_with_data (g_hash_table_get_keys (table->counts),
+                                                   compare_counts, table->counts);
+  guint n_left = g_hash_table_size (table->counts);
+  gboolean is_complete = TRUE;
+
+  for (GList *at = peers; at; at = at->next, n_left--)
+    {
+      const InfResource first = { .peer = *(InfPeerId *)at->data, .name = "", .address = "" };
+      guint count = GPOINTER_TO_UINT (g_hash_table_lookup (table->counts, at->data));
+      guint n_free = max_found - found->len;
+      guint n_taken = MIN (count, n_free / n_left + (n_free % n_left > 0));
+      GTreeNode *node = g_tree_lower_bound (table->by_peer, &first);
+
+      for (guint i = 0; node && i < n_taken; i++, node = g_tree_node_next (node))
+        g_ptr_array_add (found, inf_resource_ref (g_tree_node_value (node)));
+      is_complete &= n_taken == count;
+    }
+  return is_complete;
+}
+
 static gboolean
 collect_term (InfResourceTable *table, const char *term, guint max_found, GPtrArray *found)
 {
   InfResource first = { .name = "", .address = "" };
   InfObjectId last;
 
+  if (g_str_equal (term, INF_TERM_ALL))
+    return collect_all (table, max_found, found);
   if (g_str_has_prefix (term, INF_TERM_GUEST))
     {
       first.guest = term + strlen (INF_TERM_GUEST);
@@ -325,8 +359,8 @@ collect_term (InfResourceTable *table, const char *term, guint max_found, GPtrAr
 
 /**
  * inf_resource_table_find:
- * @terms: (array zero-terminated=1): non-empty hash prefixes, name prefixes, or terms that start
- *   with %INF_TERM_MEMBER or %INF_TERM_GUEST
+ * @terms: (array zero-terminated=1): non-empty hash prefixes, name prefixes, %INF_TERM_ALL, or
+ *   terms that start with %INF_TERM_MEMBER or %INF_TERM_GUEST
  * @ret_has_more: (out): whether there are more than @max_found matches
  *
  * Returns: (transfer full) (element-type InfResource): the matching files; a file appears once for

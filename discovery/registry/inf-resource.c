@@ -120,13 +120,15 @@ inf_resource_has_name (const InfResource *resource, const char *prefix)
   return g_ascii_strncasecmp (resource->name, prefix, strlen (prefix)) == 0;
 }
 
-/* Returns whether @term is an %INF_TERM_MEMBER or %INF_TERM_GUEST term that names the source of
- * the file @resource. */
+/* Returns whether @term is %INF_TERM_ALL, or an %INF_TERM_MEMBER or %INF_TERM_GUEST term that
+ * names the source of the file @resource. */
 gboolean
 inf_resource_is_of_node (const InfResource *resource, const char *term)
 {
   InfPeerId member;
 
+  if (g_str_equal (term, INF_TERM_ALL))
+    return TRUE;
   if (g_str_has_prefix (term, INF_TERM_GUEST))
     return *resource->address && g_str_equal (resource->guest, term + strlen (INF_TERM_GUEST));
   return !*resource->address && g_str_has_prefix (term, INF_TERM_MEMBER)

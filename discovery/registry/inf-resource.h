@@ -8,6 +8,8 @@
  * run Infinity). No file name or hash can start with a slash. */
 #define INF_TERM_MEMBER "/member/"
 #define INF_TERM_GUEST "/guest/"
+/* This term matches every file. */
+#define INF_TERM_ALL "/all"
 
 /**
  * InfResource:

@@ -27,6 +27,7 @@ struct _InfChunkUpload
   struct stat opened; /* file status at open; unset for a partial file */
   int wake_fd;
   gint64 active_us;
+  guint64 sent_bytes;
   gboolean has_joined;
 
   GMutex lock;
@@ -144,7 +145,10 @@ send_chunk (InfChunkUpload *self, guint index)
     {
       __atomic_store_n (&self->active_us, g_get_monotonic_time (), __ATOMIC_RELAXED);
       if (offset == end)
-        return TRUE;
+        {
+          __atomic_add_fetch (&self->sent_bytes, (guint64)(end - begin), __ATOMIC_RELAXED);
+          return TRUE;
+        }
       gsize portion = inf_traffic_get_portion (self->spec.traffic, INF_TRAFFIC_UP);
       portion = MIN (portion, (gsize)(end - offset));
       if (!send_outbox (self) || !send_data (self, offset, portion))
@@ -292,4 +296,11 @@ gint64
 inf_chunk_upload_get_active_us (InfChunkUpload *upload)
 {
   return __atomic_load_n (&upload->active_us, __ATOMIC_RELAXED);
+}
+
+/* Returns the total size of the chunks that have been sent completely. */
+guint64
+inf_chunk_upload_get_sent_bytes (InfChunkUpload *upload)
+{
+  return __atomic_load_n (&upload->sent_bytes, __ATOMIC_RELAXED);
 }

@@ -39,3 +39,4 @@ void inf_chunk_upload_send_have (InfChunkUpload *upload, guint index);
 void inf_chunk_upload_send_assignment (InfChunkUpload *upload,
                                        const InfSwarmAssignment *assignment);
 gint64 inf_chunk_upload_get_active_us (InfChunkUpload *upload);
+guint64 inf_chunk_upload_get_sent_bytes (InfChunkUpload *upload);

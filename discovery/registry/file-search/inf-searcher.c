@@ -225,8 +225,11 @@ inf_searcher_begin (InfSearcher *searcher, const char *const *terms, GTask *task
   active->query = inf_search_query_encode (active->number, terms);
   active->task = g_object_ref (task);
   g_hash_table_insert (searcher->searches, &active->number, active);
+  /* When listing all files, leave space for those of other nodes. */
+  guint max_local
+      = g_strv_contains (terms, INF_TERM_ALL) ? INF_SEARCH_MAX_FOUND : INF_SEARCH_MAX_RESULTS;
   g_autoptr (GPtrArray) local
-      = inf_resource_table_find (searcher->table, terms, INF_SEARCH_MAX_RESULTS, &has_more);
+      = inf_resource_table_find (searcher->table, terms, max_local, &has_more);
   inf_search_add_found (active->search, local, has_more);
   add_peers (searcher, active->search, TRUE, G_MAXUINT);
   add_peers (searcher, active->search, FALSE, MAX_MEMBERS);

@@ -37,6 +37,25 @@ count (InfResourceTable *table, const char *term)
 }
 
 static void
+test_all_files_are_listed_fairly (void)
+{
+  g_autoptr (InfResourceTable) table = inf_resource_table_new ();
+  const char *terms[] = { INF_TERM_ALL, NULL };
+  gboolean has_more;
+
+  g_assert_cmpuint (count (table, INF_TERM_ALL), ==, 0);
+  for (guint8 i = 0; i < 20; i++)
+    put (table, &oak, 1, i, "many");
+  put (table, &elm, 2, 0, "one");
+  g_assert_cmpuint (count (table, INF_TERM_ALL), ==, 21);
+
+  g_autoptr (GPtrArray) found = inf_resource_table_find (table, terms, 10, &has_more);
+  g_assert_true (has_more);
+  g_assert_cmpuint (found->len, ==, 10);
+  g_assert_cmpstr (((InfResource *)found->pdata[0])->name, ==, "one");
+}
+
+static void
 test_finds_prefixes (void)
 {
   g_autoptr (InfResourceTable) table = inf_resource_table_new ();
@@ -159,6 +178,7 @@ int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
+  g_test_add_func ("/resource-table/all", test_all_files_are_listed_fairly);
   g_test_add_func ("/resource-table/prefixes", test_finds_prefixes);
   g_test_add_func ("/resource-table/one-resource-per-name", test_one_resource_per_name);
   g_test_add_func ("/resource-table/departed", test_dropped_peer_is_removed);
