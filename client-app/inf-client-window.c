@@ -1,10 +1,10 @@
 #include "client-app/inf-client-window.h"
 
 #include "client-app/credits/inf-client-credits.h"
-#include "client-app/files/inf-client-files.h"
 #include "client-app/jobs/inf-client-jobs.h"
 #include "client-app/submit/inf-client-submit.h"
 #include "widgets/chat/inf-chat-page.h"
+#include "widgets/files/inf-files-page.h"
 #include "widgets/peers/inf-peers-page.h"
 
 /* The client app's pages and their actions. */
@@ -16,7 +16,7 @@ struct _InfClientWindow
   InfClientSubmit *submit;
   InfClientJobs *jobs;
   InfClientCredits *credits;
-  InfClientFiles *files;
+  InfFilesPage *files;
   InfPeersPage *peers;
   InfChatPage *chat;
   InfPeerList *peer_list;
@@ -30,7 +30,6 @@ on_narrow (InfClientWindow *self)
   gboolean is_narrow = inf_main_window_is_narrow (INF_MAIN_WINDOW (self));
 
   inf_client_jobs_set_narrow (self->jobs, is_narrow);
-  inf_client_files_set_narrow (self->files, is_narrow);
   inf_peers_page_set_narrow (self->peers, is_narrow);
 }
 
@@ -77,7 +76,7 @@ do_search (GSimpleAction *action, GVariant *parameter, gpointer user_data)
   if (g_str_equal (page, "credits"))
     inf_client_credits_search (self->credits);
   else if (g_str_equal (page, "files"))
-    inf_client_files_search (self->files);
+    inf_files_page_search (self->files);
   else if (g_str_equal (page, "grid"))
     inf_peers_page_search (self->peers);
   else if (g_str_equal (page, "chat"))
@@ -129,7 +128,6 @@ inf_client_window_class_init (InfClientWindowClass *klass)
 
   G_OBJECT_CLASS (klass)->dispose = inf_client_window_dispose;
   g_type_ensure (INF_TYPE_CLIENT_CREDITS);
-  g_type_ensure (INF_TYPE_CLIENT_FILES);
   g_type_ensure (INF_TYPE_CLIENT_JOBS);
   g_type_ensure (INF_TYPE_CLIENT_SUBMIT);
   gtk_widget_class_set_template_from_resource (widget_class,
@@ -168,7 +166,7 @@ inf_client_window_new (GtkApplication *application, InfClientModel *model, GSett
   inf_client_submit_set_model (self->submit, model, settings);
   inf_client_jobs_set_model (self->jobs, model);
   inf_client_credits_set_service (self->credits, inf_client_model_get_service (model));
-  inf_client_files_set_model (self->files, model);
+  inf_files_page_set_service (self->files, inf_client_model_get_service (model));
   self->peer_list = inf_peer_list_new ();
   inf_peer_list_follow (self->peer_list, inf_client_model_get_service (model));
   inf_peers_page_set_list (self->peers, self->peer_list);

@@ -6,6 +6,7 @@
 #include "host-app/sharing/inf-host-sharing.h"
 #include "widgets/app/inf-leave-dialog.h"
 #include "widgets/chat/inf-chat-page.h"
+#include "widgets/files/inf-files-page.h"
 #include "widgets/peers/inf-peers-page.h"
 
 #include <glib/gi18n.h>
@@ -22,6 +23,7 @@ struct _InfHostWindow
   InfHostJobs *jobs;
   InfHostEarnings *earnings;
   InfPeersPage *peers;
+  InfFilesPage *files;
   InfChatPage *chat;
   InfHostSharing *sharing;
   InfPeerList *peer_list;
@@ -118,6 +120,8 @@ do_search (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 
   if (g_str_equal (page, "jobs"))
     inf_host_jobs_search (self->jobs);
+  else if (g_str_equal (page, "files"))
+    inf_files_page_search (self->files);
   else if (g_str_equal (page, "chat"))
     inf_chat_page_search (self->chat);
   else
@@ -181,6 +185,7 @@ inf_host_window_class_init (InfHostWindowClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostWindow, earnings);
   gtk_widget_class_bind_template_child (widget_class, InfHostWindow, peers);
   gtk_widget_class_bind_template_child (widget_class, InfHostWindow, chat);
+  gtk_widget_class_bind_template_child (widget_class, InfHostWindow, files);
   gtk_widget_class_bind_template_child (widget_class, InfHostWindow, sharing);
 }
 
@@ -213,6 +218,7 @@ inf_host_window_new (GtkApplication *application, InfHostModel *model, GSettings
   inf_peer_list_follow (self->peer_list, inf_host_model_get_service (model));
   inf_host_overview_set_model (self->overview, model, self->peer_list);
   inf_peers_page_set_list (self->peers, self->peer_list);
+  inf_files_page_set_service (self->files, inf_host_model_get_service (model));
   inf_chat_page_set_list (self->chat, inf_host_model_get_rooms (model));
   g_signal_connect_swapped (model, "changed", G_CALLBACK (update_actions), self);
   g_signal_connect_swapped (model, "failed", G_CALLBACK (inf_main_window_show_toast), self);

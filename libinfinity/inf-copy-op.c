@@ -17,7 +17,6 @@ struct _InfCopyOp
   char *id;
   guint64 done_bytes;
   guint64 total_bytes;
-  gint64 started_unix;
   InfCopyOpDone done;
   gpointer user_data;
 };
@@ -68,7 +67,6 @@ inf_copy_op_init (InfCopyOp *self)
   static guint last = 0;
 
   self->id = g_strdup_printf ("copy-%u", ++last);
-  self->started_unix = g_get_real_time ();
 }
 
 /* Creates an operation. Start it with inf_copy_op_begin(). */
@@ -102,12 +100,6 @@ guint64
 inf_copy_op_get_total_bytes (InfCopyOp *self)
 {
   return self->total_bytes;
-}
-
-gint64
-inf_copy_op_get_started_unix (InfCopyOp *self)
-{
-  return self->started_unix;
 }
 
 static void

@@ -18,7 +18,6 @@ InfCopyOp *inf_copy_op_new (InfService *service);
 const char *inf_copy_op_get_id (InfCopyOp *self);
 guint64 inf_copy_op_get_done_bytes (InfCopyOp *self);
 guint64 inf_copy_op_get_total_bytes (InfCopyOp *self);
-gint64 inf_copy_op_get_started_unix (InfCopyOp *self);
 
 void inf_copy_op_begin (InfCopyOp *self, gpointer proxy, const char *method, GVariant *arguments,
                         InfCopyOpDone done, gpointer user_data);

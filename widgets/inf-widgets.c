@@ -5,6 +5,7 @@
 #include "widgets/app/inf-sidebar.h"
 #include "widgets/app/inf-sign-in.h"
 #include "widgets/chat/inf-chat-page.h"
+#include "widgets/files/inf-files-page.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-adaptive.h"
 #include "widgets/inf-credits-label.h"
@@ -43,6 +44,7 @@ inf_widgets_init (void)
   g_type_ensure (INF_TYPE_ADAPTIVE);
   g_type_ensure (INF_TYPE_CHAT_PAGE);
   g_type_ensure (INF_TYPE_CREDITS_LABEL);
+  g_type_ensure (INF_TYPE_FILES_PAGE);
   g_type_ensure (INF_TYPE_GATE);
   g_type_ensure (INF_TYPE_PEERS_PAGE);
   g_type_ensure (INF_TYPE_PLOT);

@@ -4,6 +4,9 @@
     <file preprocess="xml-stripblanks" alias="inf-chat-page.ui">chat/inf-chat-page.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-chat-view.ui">chat/inf-chat-view.ui</file>
     <file preprocess="xml-stripblanks">inf-credits-button.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-file-row.ui">files/inf-file-row.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-files-page.ui">files/inf-files-page.ui</file>
+    <file preprocess="xml-stripblanks" alias="inf-transfer-row.ui">files/inf-transfer-row.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-gate.ui">app/inf-gate.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-invite-window.ui">app/inf-invite-window.ui</file>
     <file preprocess="xml-stripblanks" alias="inf-log-view.ui">log/inf-log-view.ui</file>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "client-app/files/inf-copy-op.h"
+#include "libinfinity/inf-copy-op.h"
 #include "client-app/inf-client-model.h"
 
 InfCopyOp *inf_submit_call_begin (InfClientModel *model, GVariant *spec, InfCopyOpDone done,

@@ -1,5 +1,5 @@
 # Tests that need no display.
-foreach path : ['inf-task-reports', 'files/inf-file-labels',
+foreach path : ['inf-task-reports',
     'jobs/inf-cause-words', 'jobs/inf-job-details',
     'submit/inf-job-draft', 'submit/inf-plan-summary', 'submit/inf-size-text']
   name = fs.name(path)
@@ -52,5 +52,6 @@ endif
 
 # Run from tests/system.
 client_lab_command = [files('test-client-lab.py'), infinity_client, infinity_exe]
+files_apps_command = [files('test-files-apps.py'), infinity_client, infinity_host, infinity_exe]
 chat_apps_command = [files('test-chat-apps.py'), infinity_client, infinity_host, infinity_exe]
 client_work_command = [files('test-client-work.py'), infinity_client, infinity_host, infinity_exe]

@@ -181,6 +181,10 @@ if has_apps and host_lab_test
     suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 240,
     depends: [system_depends, infinity_client, infinity_host, app_schemas],
     priority: 1) # the longest test
+  # Sharing and sending files between the two apps.
+  test('grid-files-apps', python_gi, args: files_apps_command,
+    suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 240,
+    depends: [system_depends, infinity_client, infinity_host, app_schemas])
   # Chat between the two apps.
   test('grid-chat-apps', python_gi, args: chat_apps_command,
     suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 240,

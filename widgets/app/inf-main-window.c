@@ -8,6 +8,7 @@
 #include "widgets/app/inf-sharing-switch.h"
 #include "widgets/app/inf-warnings-window.h"
 #include "widgets/chat/inf-chat-page.h"
+#include "widgets/files/inf-files-page.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-adaptive.h"
 #include "widgets/inf-credits-button.h"
@@ -268,6 +269,17 @@ do_show_room (GSimpleAction *action, GVariant *parameter, gpointer self)
 }
 
 static void
+do_browse_files (GSimpleAction *action, GVariant *parameter, gpointer self)
+{
+  GtkWidget *page = adw_view_stack_get_child_by_name (get_private (self)->pages, "files");
+  const char *peer_id, *peer_name;
+
+  g_variant_get (parameter, "(&s&s)", &peer_id, &peer_name);
+  inf_files_page_browse (INF_FILES_PAGE (page), peer_id, peer_name);
+  inf_main_window_show_page (self, "files");
+}
+
+static void
 do_toggle_sidebar (GSimpleAction *action, GVariant *parameter, gpointer self)
 {
   AdwFlap *flap = get_private (self)->flap;
@@ -346,6 +358,7 @@ static const GActionEntry window_actions[] = {
 };
 
 static const GActionEntry page_actions[] = {
+  { "browse-files", do_browse_files, "(ss)" },
   { "invite", do_invite },
   { "show-nth-page", do_show_nth_page, "i" },
   { "show-page", do_show_page, "s" },

@@ -1,359 +1,341 @@
-#include "client-app/files/inf-client-files.h"
-
 #include "tests/client-app/inf-client-fixture.h"
+#include "widgets/files/inf-files-page.h"
+#include "widgets/files/inf-transfer-list.h"
 
-#define OAK_HASH "aaaabbbbccccddddeeeeffff0000111122223333444455556666777788889999"
-#define JOB_HASH "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+#define HASH "aaaabbbbccccddddeeeeffff0000111122223333444455556666777788889999"
+#define MIB ((guint64)1024 * 1024)
+
+#define SHOWS(text) inf_gui_test_shows (f->root, text)
+#define WAIT_CALL(call) INF_GUI_WAIT (inf_client_fixture_was_called (f, call))
 
 static GVariant *
-make_file (const char *sha256, const char *name, gboolean is_shared, gboolean is_in_use)
+make_file (const char *sha256, const char *name, gboolean is_shared, gint64 age_us)
 {
-  GVariantDict dict;
-
-  g_variant_dict_init (&dict, NULL);
-  g_variant_dict_insert (&dict, "sha256", "s", sha256);
-  g_variant_dict_insert (&dict, "name", "s", name);
-  g_variant_dict_insert (&dict, "size", "t", (guint64)7340032);
-  g_variant_dict_insert (&dict, "added-unix", "x",
-                         g_get_real_time () - 3600 * (gint64)G_USEC_PER_SEC);
-  g_variant_dict_insert (&dict, "shared", "b", is_shared);
-  g_variant_dict_insert (&dict, "in-use", "b", is_in_use);
-  return g_variant_dict_end (&dict);
+  return g_variant_new_parsed (
+      "{'sha256': <%s>, 'name': <%s>, 'size': <%t>, 'added-unix': <%x>, 'shared': <%b>}", sha256,
+      name, 7 * MIB, g_get_real_time () - age_us, is_shared);
 }
 
 static GVariant *
-make_transfer (const char *state, guint64 received_bytes, const char *from, const char *message)
+make_result (const char *sha256, const char *name, const char *peer)
 {
-  GVariantDict dict;
-  gboolean is_active = g_str_equal (state, "searching") || g_str_equal (state, "fetching");
-
-  g_variant_dict_init (&dict, NULL);
-  g_variant_dict_insert (&dict, "id", "s", "t1");
-  g_variant_dict_insert (&dict, "sha256", "s", OAK_HASH);
-  g_variant_dict_insert (&dict, "name", "s", "numbers.txt");
-  g_variant_dict_insert (&dict, "size", "t", (guint64)(*from ? 10485760 : 0));
-  g_variant_dict_insert (&dict, "received", "t", received_bytes);
-  g_variant_dict_insert (&dict, "from", "s", from);
-  g_variant_dict_insert (&dict, "state", "s", state);
-  g_variant_dict_insert (&dict, "message", "s", message);
-  g_variant_dict_insert (&dict, "started-unix", "x",
-                         g_get_real_time () - 10 * (gint64)G_USEC_PER_SEC);
-  g_variant_dict_insert (&dict, "ended-unix", "x", (gint64)(is_active ? 0 : g_get_real_time ()));
-  return g_variant_dict_end (&dict);
+  return g_variant_new_parsed (
+      "{'sha256': <%s>, 'name': <%s>, 'size': <%t>, 'peer': <%s>, 'peer-name': <%s>}", sha256, name,
+      7 * MIB, peer, peer);
 }
 
 static void
-list_some (InfClientFixture *fixture)
+emit_file (InfClientFixture *f, GVariant *file)
 {
-  GVariantBuilder files;
-
-  g_variant_builder_init (&files, G_VARIANT_TYPE ("aa{sv}"));
-  g_variant_builder_add_value (&files, make_file (OAK_HASH, "numbers.txt", TRUE, FALSE));
-  g_variant_builder_add_value (&files, make_file (JOB_HASH, "", FALSE, TRUE));
-  inf_desktop_node_answer (fixture->node, "Files1.List", g_variant_new ("(aa{sv})", &files));
+  inf_desktop_node_emit (f->node, "Files1.FileAdded", g_variant_new ("(@a{sv})", file));
 }
 
 static void
-open_files (InfClientFixture *fixture)
+emit_transfer (InfClientFixture *f, const char *id, const char *name, const char *state)
 {
-  inf_client_scenario_ready (fixture->node);
-  list_some (fixture);
-  inf_client_fixture_open (fixture, "files");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "numbers.txt"));
-  inf_gui_test_settle (fixture->root);
-}
-
-static void
-tell_transfer (InfClientFixture *fixture, GVariant *transfer)
-{
-  inf_desktop_node_emit (fixture->node, "Files1.TransferChanged",
-                         g_variant_new ("(@a{sv})", transfer));
-}
-
-static void
-test_files_are_listed (InfClientFixture *fixture, gconstpointer data)
-{
-  open_files (fixture);
-  g_assert_true (inf_gui_test_shows (fixture->root, "7.0 MiB · 1 hour ago · aaaabbbbcccc…"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "in use · cached from a job"));
-  g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Remove numbers.txt"));
-  inf_client_fixture_shoot (fixture, "files");
-}
-
-static void
-test_search_local_files (InfClientFixture *fixture, gconstpointer data)
-{
-  GtkWidget *search;
-
-  open_files (fixture);
-  search = inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL);
-  gtk_editable_set_text (GTK_EDITABLE (search), "0123");
-  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "numbers.txt"));
-  gtk_editable_set_text (GTK_EDITABLE (search), "Numbers");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "numbers.txt"));
-  gtk_editable_set_text (GTK_EDITABLE (search), "nothing like it");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Files Found"));
-  inf_client_fixture_shoot (fixture, "files-not-found");
-}
-
-static GVariant *
-make_found (const char *sha256, const char *name, const char *peer)
-{
-  GVariantDict dict;
-
-  g_variant_dict_init (&dict, NULL);
-  g_variant_dict_insert (&dict, "sha256", "s", sha256);
-  g_variant_dict_insert (&dict, "name", "s", name);
-  g_variant_dict_insert (&dict, "size", "t", (guint64)7340032);
-  g_variant_dict_insert (&dict, "peer-name", "s", peer);
-  return g_variant_dict_end (&dict);
-}
-
-/* Remote files are listed once, after the local ones, and can be downloaded. */
-static void
-test_search_grid (InfClientFixture *fixture, gconstpointer data)
-{
-  GVariantBuilder found;
-  GtkWidget *search;
-
-  open_files (fixture);
-  g_variant_builder_init (&found, G_VARIANT_TYPE ("aa{sv}"));
-  g_variant_builder_add_value (&found, make_found ("ff00", "numbers-2.txt", "oak"));
-  g_variant_builder_add_value (&found, make_found (OAK_HASH, "numbers.txt", "oak"));
-  g_variant_builder_add_value (&found, make_found ("ff00", "copy.txt", "elm"));
-  inf_desktop_node_answer (fixture->node, "Files1.Search",
-                           g_variant_new ("(aa{sv}b)", &found, FALSE));
-  search = inf_gui_test_find (fixture->root, GTK_TYPE_SEARCH_ENTRY, NULL);
-  gtk_editable_set_text (GTK_EDITABLE (search), "numbers");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "shared by oak and 1 other node · ff00…"));
-  g_assert_true (inf_gui_test_shows (fixture->root, "numbers.txt"));
-  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Download numbers.txt"));
-  inf_client_fixture_shoot (fixture, "files-found");
-  inf_gui_test_click (fixture->root, "Download numbers-2.txt");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Files1.Fetch ('ff00', ''"));
   inf_desktop_node_emit (
-      fixture->node, "Files1.FileAdded",
-      g_variant_new ("(@a{sv})", make_file ("ff00", "numbers-2.txt", TRUE, FALSE)));
-  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "oak and 1 other"));
-  gtk_editable_set_text (GTK_EDITABLE (search), "");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "cached from a job"));
+      f->node, "Files1.TransferChanged",
+      g_variant_new_parsed ("({'id': <%s>, 'name': <%s>, 'state': <%s>, 'size': <%t>,"
+                            " 'received': <%t>, 'rate': <%t>, 'from': <'elm'>,"
+                            " 'message': <'the disk is full'>},)",
+                            id, name, state, 10 * MIB, 5 * MIB, MIB));
 }
 
 static void
-test_empty_state (InfClientFixture *fixture, gconstpointer data)
+answer_files (InfClientFixture *f)
 {
-  inf_client_scenario_ready (fixture->node);
-  inf_client_fixture_open (fixture, "files");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "No Shared Files"));
-  inf_client_fixture_shoot (fixture, "files-empty");
+  inf_desktop_node_answer (
+      f->node, "Files1.List",
+      g_variant_new_parsed ("([%@a{sv}, %@a{sv}],)",
+                            make_file (HASH, "numbers.txt", TRUE, G_TIME_SPAN_HOUR),
+                            make_file ("0123", "", FALSE, 0)));
 }
 
 static void
-test_load_error_and_retry (InfClientFixture *fixture, gconstpointer data)
+answer_search (InfClientFixture *f, gboolean is_truncated)
 {
-  inf_client_scenario_ready (fixture->node);
-  inf_desktop_node_fail (fixture->node, "Files1.List", "the disk can't be read");
-  inf_client_fixture_open (fixture, "files");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "the disk can't be read"));
-  inf_client_fixture_shoot (fixture, "files-problem");
-  list_some (fixture);
-  inf_gui_test_click (fixture->root, "_Try Again");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "numbers.txt"));
+  inf_desktop_node_answer (f->node, "Files1.Search",
+                           g_variant_new_parsed ("([%@a{sv}, %@a{sv}, %@a{sv}], %b)",
+                                                 make_result ("ff00", "mesh.dat", "elm"),
+                                                 make_result ("ff00", "copy.dat", "ash"),
+                                                 make_result ("ff11", "<b>a&b.txt", "ash"),
+                                                 is_truncated));
 }
 
 static void
-test_loading_state (InfClientFixture *fixture, gconstpointer data)
+open_files (InfClientFixture *f)
 {
-  inf_client_scenario_ready (fixture->node);
-  inf_desktop_node_hold (fixture->node, "Files1.List");
-  inf_client_fixture_open (fixture, "files");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Files1.List"));
-  g_assert_nonnull (inf_gui_test_find (fixture->root, GTK_TYPE_SPINNER, NULL));
-  inf_client_fixture_shoot (fixture, "files-loading");
+  inf_client_scenario_ready (f->node);
+  answer_files (f);
+  inf_client_fixture_open (f, "files");
+  INF_GUI_WAIT (SHOWS ("numbers.txt"));
 }
 
-/* Returning to the page refreshes the "in use" state. */
-static void
-test_usage_is_refreshed (InfClientFixture *fixture, gconstpointer data)
+static GtkWidget *
+get_page (InfClientFixture *f)
 {
-  GVariantBuilder files;
-
-  open_files (fixture);
-  inf_client_window_show_page (fixture->window, "credits");
-  inf_gui_test_settle (fixture->root);
-  g_variant_builder_init (&files, G_VARIANT_TYPE ("aa{sv}"));
-  g_variant_builder_add_value (&files, make_file (OAK_HASH, "numbers.txt", TRUE, TRUE));
-  inf_desktop_node_answer (fixture->node, "Files1.List", g_variant_new ("(aa{sv})", &files));
-  inf_client_window_show_page (fixture->window, "files");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1 hour ago · in use · aaaabbbbcccc…"));
+  return inf_gui_test_find (f->root, INF_TYPE_FILES_PAGE, NULL);
 }
 
-static void
-test_files_added_and_removed (InfClientFixture *fixture, gconstpointer data)
+/* Returns the list row whose title contains @title, or NULL. */
+static GtkWidget *
+find_row (InfClientFixture *f, const char *title)
 {
-  open_files (fixture);
-  inf_desktop_node_emit (fixture->node, "Files1.FileAdded",
-                         g_variant_new ("(@a{sv})", make_file ("ff00", "late.txt", TRUE, FALSE)));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "late.txt"));
-  inf_desktop_node_emit (fixture->node, "Files1.FileRemoved", g_variant_new ("(s)", OAK_HASH));
-  INF_GUI_WAIT (!inf_gui_test_shows (fixture->root, "numbers.txt"));
+  GtkWidget *row = inf_gui_test_find (get_page (f), GTK_TYPE_LABEL, title);
+
+  while (row && !GTK_IS_LIST_VIEW (gtk_widget_get_parent (row)))
+    row = gtk_widget_get_parent (row);
+  return row;
 }
 
 static void
-test_transfer_progress_and_cancel (InfClientFixture *fixture, gconstpointer data)
+search (InfClientFixture *f, const char *text)
 {
-  open_files (fixture);
-  tell_transfer (fixture, make_transfer ("searching", 0, "", ""));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Searching for sources"));
-  tell_transfer (fixture, make_transfer ("fetching", 5242880, "oak", ""));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "5.0 MiB of 10.0 MiB from oak, "));
-  inf_client_fixture_shoot (fixture, "files-fetching");
-  inf_gui_test_click (fixture->root, "Cancel Downloading numbers.txt");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Files1.CancelTransfer ('t1'"));
-  tell_transfer (fixture, make_transfer ("cancelled", 5242880, "oak", ""));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Cancelled"));
-  g_assert_null (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Cancel Downloading"));
-  tell_transfer (fixture, make_transfer ("failed", 0, "oak", "no peer has it"));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Failed: no peer has it"));
-  tell_transfer (fixture, make_transfer ("done", 10485760, "oak", ""));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Downloaded 10.0 MiB from oak"));
+  gtk_editable_set_text (
+      GTK_EDITABLE (inf_gui_test_find (get_page (f), GTK_TYPE_SEARCH_ENTRY, NULL)), text);
 }
 
 static void
-test_download_by_hash (InfClientFixture *fixture, gconstpointer data)
+test_browse_and_search (InfClientFixture *f, gconstpointer data)
 {
-  AdwMessageDialog *dialog = NULL;
-  GtkWidget *entry;
+  answer_search (f, FALSE);
+  inf_desktop_node_answer (
+      f->node, "Files1.GetSharing",
+      g_variant_new_parsed ("({'paths': <['/data/sets']>, 'files': <@u 3>},)"));
+  open_files (f);
+  WAIT_CALL ("Files1.Search (['/all']");
+  INF_GUI_WAIT (SHOWS ("on elm and 1 other node") && SHOWS ("<b>a&b.txt"));
+  emit_transfer (f, "1", "mesh.dat", "fetching");
+  emit_transfer (f, "2", "photo.png", "offered");
+  INF_GUI_WAIT (SHOWS ("photo.png"));
+  inf_client_fixture_shoot (f, "files");
 
-  open_files (fixture);
-  inf_gui_test_click (fixture->root, "_Download…");
-  INF_GUI_WAIT ((dialog = (AdwMessageDialog *)inf_client_fixture_find_dialog ()) != NULL);
-  entry = adw_message_dialog_get_extra_child (dialog);
-  gtk_editable_set_text (GTK_EDITABLE (entry), "not a hash");
-  g_assert_false (adw_message_dialog_get_response_enabled (dialog, "fetch"));
-  gtk_editable_set_text (GTK_EDITABLE (entry), OAK_HASH "  numbers.txt");
-  g_assert_true (adw_message_dialog_get_response_enabled (dialog, "fetch"));
-  inf_gui_test_screenshot (GTK_WINDOW (dialog), "client-files-fetch");
-  adw_message_dialog_response (dialog, "fetch");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Files1.Fetch ('" OAK_HASH "', ''"));
-  gtk_window_destroy (GTK_WINDOW (dialog));
+  gtk_widget_activate_action (f->root, "win.browse-files", "(ss)", "ash", "ash");
+  WAIT_CALL ("Files1.Search (['/member/ash']");
+  INF_GUI_WAIT (SHOWS ("copy.dat"));
+  g_assert_false (SHOWS ("numbers.txt") || SHOWS ("/data/sets"));
+  answer_search (f, TRUE);
+  search (f, "A&B");
+  WAIT_CALL ("Files1.Search (['A&B', '/member/ash']");
+  INF_GUI_WAIT (SHOWS ("Not all files are listed"));
+  g_assert_true (SHOWS ("a&b.txt") && !SHOWS ("copy.dat"));
+  search (f, "nothing like it");
+  INF_GUI_WAIT (SHOWS ("No Files Found"));
 }
 
+/* infinityd reports a downloaded file twice: first without a name, like the file of a job. */
 static void
-test_removing_can_be_undone (InfClientFixture *fixture, gconstpointer data)
+test_downloaded_file_stays_listed (InfClientFixture *f, gconstpointer data)
 {
-  open_files (fixture);
-  inf_gui_test_click (fixture->root, "Remove numbers.txt");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Removed numbers.txt"));
-  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "client-files-removed");
-  inf_gui_test_click (fixture->root, "_Undo");
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Remove numbers.txt"));
-  g_assert_false (inf_client_fixture_was_called (fixture, "Files1.Remove"));
+  answer_search (f, FALSE);
+  open_files (f);
+  search (f, "mesh");
+  INF_GUI_WAIT (SHOWS ("mesh.dat") && !SHOWS ("numbers.txt"));
+  inf_gui_test_click (find_row (f, "mesh.dat"), "Download");
+  WAIT_CALL ("Files1.Fetch ('ff00', 'mesh.dat', '/");
+  emit_file (f, make_file ("ff00", "", FALSE, 0));
+  emit_file (f, make_file ("ff00", "mesh.dat", TRUE, 0));
+  INF_GUI_WAIT (SHOWS ("on this node"));
+  g_assert_null (inf_gui_test_find (find_row (f, "mesh.dat"), GTK_TYPE_BUTTON, "Download"));
+  search (f, HASH "  some name");
+  INF_GUI_WAIT (SHOWS ("numbers.txt"));
 }
 
-/* The file is removed once the Undo toast times out. */
 static void
-test_removal_without_undo (InfClientFixture *fixture, gconstpointer data)
+test_job_files_are_not_listed (InfClientFixture *f, gconstpointer data)
 {
-  open_files (fixture);
-  inf_gui_test_click (fixture->root, "Remove numbers.txt");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Files1.Remove ('" OAK_HASH "'"));
+  open_files (f);
+  emit_file (f, make_file ("4567", "", FALSE, 0));
+  emit_file (f, make_file ("ff00", "late.txt", TRUE, 0));
+  INF_GUI_WAIT (SHOWS ("late.txt"));
+  GtkWidget *view = gtk_widget_get_parent (find_row (f, "late.txt"));
+  g_assert_cmpuint (
+      g_list_model_get_n_items (G_LIST_MODEL (gtk_list_view_get_model (GTK_LIST_VIEW (view)))), ==,
+      2);
+  inf_desktop_node_emit (f->node, "Files1.FileRemoved", g_variant_new ("(s)", HASH));
+  INF_GUI_WAIT (!SHOWS ("numbers.txt"));
 }
 
-static void
-test_removal_error (InfClientFixture *fixture, gconstpointer data)
+static double
+get_scroll_position (InfClientFixture *f, const char *title)
 {
-  open_files (fixture);
-  inf_desktop_node_fail (fixture->node, "Files1.Remove", "a job uses numbers.txt");
-  inf_gui_test_click (fixture->root, "Remove numbers.txt");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "a job uses numbers.txt"));
-  INF_GUI_WAIT (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "Remove numbers.txt"));
+  GtkWidget *view = gtk_widget_get_parent (find_row (f, title));
+
+  return gtk_adjustment_get_value (gtk_scrollable_get_vadjustment (GTK_SCROLLABLE (view)));
 }
 
 static void
-test_copy_hash (InfClientFixture *fixture, gconstpointer data)
+test_new_rows_are_visible (InfClientFixture *f, gconstpointer data)
 {
-  g_autoptr (GdkContentProvider) content = NULL;
-  g_auto (GValue) value = G_VALUE_INIT;
-
-  open_files (fixture);
-  inf_gui_test_click (fixture->root, "Copy Hash of numbers.txt");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Hash copied"));
-  content = g_object_ref (gdk_clipboard_get_content (gtk_widget_get_clipboard (fixture->root)));
-  g_value_init (&value, G_TYPE_STRING);
-  g_assert_true (gdk_content_provider_get_value (content, &value, NULL));
-  g_assert_cmpstr (g_value_get_string (&value), ==, OAK_HASH);
+  open_files (f);
+  for (guint i = 0; i < 20; i++)
+    {
+      g_autofree char *name = g_strdup_printf ("old-%u", i);
+      emit_file (f, make_file (name, name, TRUE, 0));
+      emit_transfer (f, name, "old", "done");
+    }
+  INF_GUI_WAIT (SHOWS ("old-19"));
+  inf_gui_test_settle (f->root);
+  emit_file (f, make_file ("ff00", "new-file", TRUE, 0));
+  emit_transfer (f, "1", "new-transfer", "fetching");
+  INF_GUI_WAIT (SHOWS ("new-file") && SHOWS ("new-transfer"));
+  inf_gui_test_settle (f->root);
+  g_assert_cmpfloat (get_scroll_position (f, "new-file"), ==, 0);
+  g_assert_cmpfloat (get_scroll_position (f, "new-transfer"), ==, 0);
 }
 
-/* Drops a file named @name on the page. */
 static void
-drop (InfClientFixture *fixture, const char *name)
+test_times_advance (InfClientFixture *f, gconstpointer data)
 {
-  g_autofree char *path = g_build_filename (fixture->dir, name, NULL);
-  g_autoptr (GFile) file = g_file_new_for_path (path);
-  GtkWidget *page;
-
-  g_assert_true (g_file_set_contents (path, "dropped\n", -1, NULL));
-  page = gtk_widget_get_ancestor (inf_gui_test_find (fixture->root, GTK_TYPE_BUTTON, "_Add…"),
-                                  INF_TYPE_CLIENT_FILES);
-  inf_client_fixture_drop (page, file);
+  open_files (f);
+  emit_file (f, make_file ("ff00", "late.txt", TRUE, 3 * G_TIME_SPAN_MINUTE - G_USEC_PER_SEC / 2));
+  INF_GUI_WAIT (SHOWS ("3 minutes ago"));
 }
 
 static void
-test_drop_adds_file (InfClientFixture *fixture, gconstpointer data)
+test_states (InfClientFixture *f, gconstpointer data)
 {
-  g_autofree char *call = g_strdup_printf ("Files1.Add ('%s/dropped.txt'", fixture->dir);
-
-  open_files (fixture);
-  drop (fixture, "dropped.txt");
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, call));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "File added"));
+  inf_client_scenario_ready (f->node);
+  inf_desktop_node_fail (f->node, "Files1.List", "cannot read <store>");
+  inf_client_fixture_open (f, "files");
+  INF_GUI_WAIT (SHOWS ("cannot read <store>"));
+  inf_desktop_node_answer (f->node, "Files1.List", g_variant_new_parsed ("(@aa{sv} [],)"));
+  inf_gui_test_click (get_page (f), "Refresh");
+  INF_GUI_WAIT (SHOWS ("No Shared Files"));
+  inf_client_fixture_shoot (f, "files-empty");
+  inf_desktop_node_hold (f->node, "Files1.Search");
+  inf_gui_test_click (get_page (f), "Refresh");
+  INF_GUI_WAIT (inf_gui_test_find (get_page (f), GTK_TYPE_SPINNER, NULL));
+  inf_desktop_node_set (f->node, "Node1.State", "'offline'");
+  INF_GUI_WAIT (SHOWS ("Connect this node to see"));
 }
 
 static void
-test_add_progress_and_cancel (InfClientFixture *fixture, gconstpointer data)
+test_offer_on_another_page (InfClientFixture *f, gconstpointer data)
+{
+  inf_client_scenario_ready (f->node);
+  inf_client_fixture_open (f, "chat");
+  emit_transfer (f, "1", "a&b.png", "offered");
+  INF_GUI_WAIT (SHOWS ("elm wants to send you “a&b.png”"));
+  g_assert_false (inf_client_fixture_was_called (f, "Files1.Search"));
+  inf_gui_test_click (f->root, "_View");
+  INF_GUI_WAIT (get_page (f) && find_row (f, "a&b.png"));
+  inf_gui_test_click (find_row (f, "a&b.png"), "Accept");
+  WAIT_CALL ("Files1.Accept ('1', '/");
+  emit_transfer (f, "1", "a&b.png", "fetching");
+  INF_GUI_WAIT (SHOWS ("from elm · 1.0\u00a0MiB/s · 6 seconds left"));
+  inf_gui_test_click (find_row (f, "a&b.png"), "Cancel Transfer");
+  WAIT_CALL ("Files1.CancelTransfer ('1'");
+  emit_transfer (f, "1", "a&b.png", "failed");
+  emit_transfer (f, "2", "spam.bin", "offered");
+  INF_GUI_WAIT (SHOWS ("Failed: the disk is full") && SHOWS ("spam.bin"));
+  inf_gui_test_click (get_page (f), "C_lear Finished");
+  g_assert_null (find_row (f, "a&b.png"));
+  inf_gui_test_click (find_row (f, "spam.bin"), "Decline");
+  WAIT_CALL ("Files1.CancelTransfer ('2'");
+}
+
+static void
+test_sending_survives_navigation (InfClientFixture *f, gconstpointer data)
 {
   g_autofree char *id = NULL, *cancel = NULL;
 
-  open_files (fixture);
-  inf_desktop_node_hold (fixture->node, "Files1.Add");
-  drop (fixture, "large.bin");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Adding…"));
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, "Files1.Add "));
-  id = inf_client_fixture_get_copy_id (fixture, "Files1.Add ");
-  inf_desktop_node_emit (fixture->node, "Copies1.Progress",
-                         g_variant_new ("(stt)", id, (guint64)5242880, (guint64)10485760));
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "5.0 MiB of 10.0 MiB"));
-  inf_client_fixture_shoot (fixture, "files-adding");
-  inf_gui_test_click (fixture->root, "Cancel Adding large.bin");
+  open_files (f);
+  inf_desktop_node_hold (f->node, "Files1.Send");
+  inf_transfer_list_send (inf_transfer_list_get (f->service), "/data/big.bin", "elmid", "elm");
+  WAIT_CALL ("Files1.Send ('/data/big.bin', 'elmid'");
+  id = inf_client_fixture_get_copy_id (f, "Files1.Send ");
+  gtk_widget_activate_action (f->root, "win.show-page", "s", "chat");
+  inf_desktop_node_emit (f->node, "Files1.SendProgress",
+                         g_variant_new ("(stt)", id, (guint64)0, 10 * MIB));
+  INF_GUI_WAIT (SHOWS ("big.bin: Waiting for elm"));
+  inf_desktop_node_emit (f->node, "Files1.SendProgress",
+                         g_variant_new ("(stt)", id, 5 * MIB, 10 * MIB));
+  gtk_widget_activate_action (f->root, "win.show-page", "s", "files");
+  INF_GUI_WAIT (SHOWS ("5.0\u00a0MiB of 10.0\u00a0MiB to elm"));
+  inf_gui_test_click (find_row (f, "big.bin"), "Cancel Transfer");
   cancel = g_strdup_printf ("Copies1.Cancel ('%s'", id);
-  INF_GUI_WAIT (inf_client_fixture_was_called (fixture, cancel));
-  inf_desktop_node_cancel_held (fixture->node, "Files1.Add");
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Cancelled"));
-  g_assert_false (inf_gui_test_shows (fixture->root, "large.bin"));
+  WAIT_CALL (cancel);
+  inf_desktop_node_cancel_held (f->node, "Files1.Send");
+  INF_GUI_WAIT (SHOWS ("Cancelled"));
 }
 
-#define ADD(path, function) INF_CLIENT_TEST ("/client-files/" path, function)
+static void
+test_share_by_dropping (InfClientFixture *f, gconstpointer data)
+{
+  g_autoptr (GFile) file = g_file_new_for_path ("/data/dropped.txt");
+  g_autoptr (GFile) folder = g_file_new_for_path (f->dir);
+
+  open_files (f);
+  inf_client_fixture_drop (get_page (f), file);
+  WAIT_CALL ("Files1.Add ('/data/dropped.txt'");
+  INF_GUI_WAIT (SHOWS ("Shared with the grid"));
+
+  inf_desktop_node_answer (f->node, "Files1.GetSharing",
+                           g_variant_new_parsed ("({'paths': <['/data/sets']>, 'busy': <true>},)"));
+  inf_client_fixture_drop (get_page (f), folder);
+  WAIT_CALL ("Files1.SetShared");
+  INF_GUI_WAIT (SHOWS ("Indexing"));
+  inf_desktop_node_answer (
+      f->node, "Files1.GetSharing",
+      g_variant_new_parsed ("({'paths': <['/data/sets']>, 'files': <@u 3>, 'skipped': <@u 1>},)"));
+  INF_GUI_WAIT (SHOWS ("Sharing 3 files, 1 skipped"));
+  inf_desktop_node_answer (f->node, "Files1.GetSharing",
+                           g_variant_new_parsed ("({'paths': <@as []>},)"));
+  inf_gui_test_click (find_row (f, "sets"), "Stop Sharing");
+  WAIT_CALL ("Files1.SetShared ('/data/sets', false");
+  INF_GUI_WAIT (!SHOWS ("/data/sets"));
+}
+
+static void
+test_remove (InfClientFixture *f, gconstpointer data)
+{
+  open_files (f);
+  inf_gui_test_click (find_row (f, "numbers.txt"), "Remove");
+  INF_GUI_WAIT (SHOWS ("Removed numbers.txt") && !find_row (f, "numbers.txt"));
+  inf_gui_test_click (f->root, "_Undo");
+  INF_GUI_WAIT (find_row (f, "numbers.txt") && !SHOWS ("Removed numbers.txt"));
+  inf_gui_test_settle (f->root);
+  g_assert_false (inf_client_fixture_was_called (f, "Files1.Remove"));
+
+  inf_desktop_node_fail (f->node, "Files1.Remove", "it is in use");
+  inf_gui_test_click (find_row (f, "numbers.txt"), "Remove");
+  WAIT_CALL ("Files1.Remove ('" HASH "'");
+  INF_GUI_WAIT (SHOWS ("it is in use") && find_row (f, "numbers.txt"));
+
+  inf_desktop_node_forget_calls (f->node);
+  inf_gui_test_click (find_row (f, "numbers.txt"), "Remove");
+  gtk_window_destroy (GTK_WINDOW (g_steal_pointer (&f->window)));
+  WAIT_CALL ("Files1.Remove ('" HASH "'");
+}
+
+static void
+test_copy_hash (InfClientFixture *f, gconstpointer data)
+{
+  g_auto (GValue) value = G_VALUE_INIT;
+
+  open_files (f);
+  inf_gui_test_click (find_row (f, "numbers.txt"), "Copy Hash");
+  g_value_init (&value, G_TYPE_STRING);
+  g_assert_true (gdk_content_provider_get_value (
+      gdk_clipboard_get_content (gtk_widget_get_clipboard (f->root)), &value, NULL));
+  g_assert_cmpstr (g_value_get_string (&value), ==, HASH);
+}
 
 int
 main (int argc, char **argv)
 {
   inf_client_fixture_init (&argc, &argv);
-  ADD ("files-are-listed", test_files_are_listed);
-  ADD ("search-local-files", test_search_local_files);
-  ADD ("search-grid", test_search_grid);
-  ADD ("empty-state", test_empty_state);
-  ADD ("load-error-and-retry", test_load_error_and_retry);
-  ADD ("loading-state", test_loading_state);
-  ADD ("usage-is-refreshed", test_usage_is_refreshed);
-  ADD ("files-added-and-removed", test_files_added_and_removed);
-  ADD ("transfer-progress-and-cancel", test_transfer_progress_and_cancel);
-  ADD ("download-by-hash", test_download_by_hash);
-  ADD ("removing-can-be-undone", test_removing_can_be_undone);
-  ADD ("removal-without-undo", test_removal_without_undo);
-  ADD ("removal-error", test_removal_error);
-  ADD ("copy-hash", test_copy_hash);
-  ADD ("drop-adds-file", test_drop_adds_file);
-  ADD ("add-progress-and-cancel", test_add_progress_and_cancel);
+  INF_CLIENT_TEST ("/files/browse-and-search", test_browse_and_search);
+  INF_CLIENT_TEST ("/files/downloaded-file-stays-listed", test_downloaded_file_stays_listed);
+  INF_CLIENT_TEST ("/files/job-files-are-not-listed", test_job_files_are_not_listed);
+  INF_CLIENT_TEST ("/files/new-rows-are-visible", test_new_rows_are_visible);
+  INF_CLIENT_TEST ("/files/times-advance", test_times_advance);
+  INF_CLIENT_TEST ("/files/states", test_states);
+  INF_CLIENT_TEST ("/files/offer-on-another-page", test_offer_on_another_page);
+  INF_CLIENT_TEST ("/files/sending-survives-navigation", test_sending_survives_navigation);
+  INF_CLIENT_TEST ("/files/share-by-dropping", test_share_by_dropping);
+  INF_CLIENT_TEST ("/files/remove", test_remove);
+  INF_CLIENT_TEST ("/files/copy-hash", test_copy_hash);
   return g_test_run ();
 }

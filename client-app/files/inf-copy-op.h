@@ -1,3 +1,0 @@
-#pragma once
-
-#include "libinfinity/inf-copy-op.h"
