@@ -512,7 +512,7 @@
       progress d        0 to 1; -1 if unknown
       progress-text s   the program's progress message, or the progress of its file transfers
       blocked b         whether progress-text instead says what the job is waiting for, such as an
-                        unreachable host or a full disk
+                        unreachable host, a full disk or the approval of a host's owner
       summary s         the program's last summary line
       answer s          the short result that the program reported, such as "5050", or ""
       answer-label s    its description, such as "Sum of 100 integers", or ""

@@ -21,6 +21,8 @@ static const GDBusErrorEntry error_entries[] = {
   { INF_ERROR_UNSUPPORTED, "org.infinitygrid.Error.Unsupported" },
   { INF_ERROR_BAD_DATA, "org.infinitygrid.Error.BadData" },
   { INF_ERROR_JOB_FAILED, "org.infinitygrid.Error.JobFailed" },
+  { INF_ERROR_NEEDS_APPROVAL, "org.infinitygrid.Error.NeedsApproval" },
+  { INF_ERROR_DECLINED, "org.infinitygrid.Error.Declined" },
 };
 
 G_STATIC_ASSERT (G_N_ELEMENTS (error_entries) == INF_N_ERRORS);

@@ -21,6 +21,8 @@
  * @INF_ERROR_UNSUPPORTED: this machine or version does not support the operation
  * @INF_ERROR_BAD_DATA: a job's input is not what its program expects
  * @INF_ERROR_JOB_FAILED: the job ran and failed
+ * @INF_ERROR_NEEDS_APPROVAL: the host's owner must accept the request first
+ * @INF_ERROR_DECLINED: the host's owner declined the request
  *
  * The project's only error domain. A code distinguishes cases that a caller can act on. Details
  * belong in the message, which says what failed, why, and what to do.
@@ -44,9 +46,11 @@ typedef enum
   INF_ERROR_UNSUPPORTED,
   INF_ERROR_BAD_DATA,
   INF_ERROR_JOB_FAILED,
+  INF_ERROR_NEEDS_APPROVAL,
+  INF_ERROR_DECLINED,
 } InfError;
 
-#define INF_N_ERRORS (INF_ERROR_JOB_FAILED + 1)
+#define INF_N_ERRORS (INF_ERROR_DECLINED + 1)
 #define INF_ERROR (inf_error_quark ())
 
 GQuark inf_error_quark (void);

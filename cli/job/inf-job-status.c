@@ -65,6 +65,14 @@ has_state (GVariant *job, const char *state)
   return g_str_equal (lookup_text (job, "state"), state);
 }
 
+static gboolean
+is_awaiting_approval (GVariant *job)
+{
+  g_autoptr (GVariant) cause = g_variant_lookup_value (job, "cause", G_VARIANT_TYPE_VARDICT);
+
+  return cause && g_str_equal (lookup_text (cause, "code"), "awaiting-approval");
+}
+
 /* Returns why the job is queued or blocked, or "" if it is neither. */
 static const char *
 lookup_wait_reason (GVariant *job)
@@ -108,7 +116,7 @@ describe_wait (InfJobStatus *status, GVariant *job, gint64 now_us)
     }
   if (status->wait_reason
       && (g_str_equal (reason, status->wait_reason)
-          || now_us - status->wait_reported_us < WAIT_INTERVAL_US))
+          || (now_us - status->wait_reported_us < WAIT_INTERVAL_US && !is_awaiting_approval (job))))
     return NULL;
   gboolean is_known = is_queued && status->is_queue_reported;
   g_free (status->wait_reason);

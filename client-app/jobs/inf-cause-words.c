@@ -240,6 +240,10 @@ describe_host (const char *host, const char *code)
   if (g_str_equal (code, "host-refused"))
     /* Translators: %s is a node name, here and in the next messages */
     return g_strdup_printf (_ ("%s refused the job."), host);
+  if (g_str_equal (code, "approval-declined"))
+    return g_strdup_printf (_ ("The owner of %s declined the job."), host);
+  if (g_str_equal (code, "approval-expired"))
+    return g_strdup_printf (_ ("The owner of %s did not accept the job in time."), host);
   if (g_str_equal (code, "host-aborted"))
     return g_strdup_printf (_ ("%s aborted the program."), host);
   if (g_str_equal (code, "staging-failed"))

@@ -3,9 +3,10 @@
 #include "common/inf-clock.h"
 #include "common/inf-error.h"
 
-/* How long a lease request waits for the owner's decision before the submitter is told to retry.
- * Must be shorter than the submitter's timeout of 10 s. */
-#define HOLD_MS 7000
+#include <string.h>
+
+/* Asks the owner to accept or decline lease requests. A request is pending exactly as long as the
+ * submitter's call is held, so the owner never sees a request that has no job behind it. */
 
 /* A submitter's call that is held until the owner decides. */
 typedef struct
@@ -15,7 +16,7 @@ typedef struct
   InfLinkCall *call;
   GCancellable *cancellable;
   gulong cancelled_handler;
-  guint timer;
+  guint withdraw_source;
 } Waiting;
 
 struct _InfApproval
@@ -23,7 +24,8 @@ struct _InfApproval
   const InfSettings *settings;
   InfRequestQueue *queue;
   InfHostService *host; /* grants the leases; NULL while disconnected */
-  GPtrArray *waiting;   /* of Waiting */
+  gulong lease_handler;
+  GPtrArray *waiting; /* of Waiting */
   guint expiry_timer;
   InfApprovalFuncs funcs;
   gpointer user_data;
@@ -35,72 +37,46 @@ waiting_free (gpointer data)
 {
   Waiting *waiting = data;
 
-  g_clear_handle_id (&waiting->timer, g_source_remove);
+  g_clear_handle_id (&waiting->withdraw_source, g_source_remove);
   g_clear_signal_handler (&waiting->cancelled_handler, waiting->cancellable);
   g_object_unref (waiting->cancellable);
   g_free (waiting);
 }
 
-static InfLinkCall *
-stop_waiting (Waiting *waiting)
-{
-  InfLinkCall *call = waiting->call;
-
-  g_ptr_array_remove_fast (waiting->requests->waiting, waiting);
-  return call;
-}
-
 static void
-refuse (InfLinkCall *call, const char *reason)
+refuse (InfLinkCall *call, InfError code, const char *reason)
 {
-  g_autoptr (GError) error
-      = g_error_new (INF_ERROR, INF_ERROR_REFUSED, "lease refused: %s", reason);
+  g_autoptr (GError) error = g_error_new_literal (INF_ERROR, (int)code, reason);
 
   inf_link_call_return_error (call, error);
 }
 
-static Waiting *
-find_waiting (InfApproval *self, guint64 id)
-{
-  for (guint i = 0; i < self->waiting->len; i++)
-    if (((Waiting *)self->waiting->pdata[i])->id == id)
-      return self->waiting->pdata[i];
-  return NULL;
-}
-
-static void
+/* Removes the pending request @id.
+ *
+ * Returns: (transfer full): its call, which must be answered */
+static InfLinkCall *
 close_request (InfApproval *self, guint64 id, const char *outcome)
 {
-  const InfRequest *request = inf_request_queue_get (self->queue, id);
+  guint index = 0;
 
-  if (!request)
-    return;
+  while (((Waiting *)self->waiting->pdata[index])->id != id)
+    index++;
+  InfLinkCall *call = ((Waiting *)self->waiting->pdata[index])->call;
+  g_ptr_array_remove_index_fast (self->waiting, index);
   if (self->funcs.removed)
-    self->funcs.removed (request, outcome, self->user_data);
+    self->funcs.removed (inf_request_queue_get (self->queue, id), outcome, self->user_data);
   inf_request_queue_remove (self->queue, id);
-}
-
-static gboolean
-on_hold_timeout (gpointer user_data)
-{
-  Waiting *waiting = user_data;
-
-  waiting->timer = 0;
-  refuse (stop_waiting (waiting), "waiting for the owner's approval; try again in a moment");
-  return G_SOURCE_REMOVE;
+  return call;
 }
 
 static gboolean
 on_withdrawn (gpointer user_data)
 {
   Waiting *waiting = user_data;
-  InfApproval *self = waiting->requests;
-  guint64 id = waiting->id;
 
-  waiting->timer = 0;
-  refuse (stop_waiting (waiting), "the submitter withdrew the request");
-  if (!find_waiting (self, id))
-    close_request (self, id, "withdrawn");
+  waiting->withdraw_source = 0;
+  refuse (close_request (waiting->requests, waiting->id, "withdrawn"), INF_ERROR_CANCELLED,
+          "the submitter withdrew the request");
   return G_SOURCE_REMOVE;
 }
 
@@ -111,8 +87,7 @@ on_cancelled (GCancellable *cancellable, gpointer user_data)
 {
   Waiting *waiting = user_data;
 
-  g_clear_handle_id (&waiting->timer, g_source_remove);
-  waiting->timer = g_idle_add (on_withdrawn, waiting);
+  waiting->withdraw_source = g_idle_add (on_withdrawn, waiting);
 }
 
 static void
@@ -124,7 +99,6 @@ hold_call (InfApproval *self, InfLinkCall *call, guint64 id)
   waiting->id = id;
   waiting->call = call;
   waiting->cancellable = g_object_ref (inf_link_call_get_cancellable (call));
-  waiting->timer = g_timeout_add (HOLD_MS, on_hold_timeout, waiting);
   waiting->cancelled_handler
       = g_signal_connect (waiting->cancellable, "cancelled", G_CALLBACK (on_cancelled), waiting);
   g_ptr_array_add (self->waiting, waiting);
@@ -152,26 +126,40 @@ on_expiry (gpointer user_data)
   self->expiry_timer = 0;
   while (open->len > 0
          && ((InfRequest *)open->pdata[0])->expires_us <= inf_clock_get_boottime_us ())
-    {
-      guint64 id = ((InfRequest *)open->pdata[0])->id;
-      Waiting *waiting;
-      while ((waiting = find_waiting (self, id)))
-        refuse (stop_waiting (waiting), "the owner did not respond in time");
-      close_request (self, id, "expired");
-    }
+    refuse (close_request (self, ((InfRequest *)open->pdata[0])->id, "expired"), INF_ERROR_EXPIRED,
+            "the owner did not accept the job in time");
   arm_expiry (self);
   return G_SOURCE_REMOVE;
+}
+
+static void
+ask_owner (InfApproval *self, InfLinkCall *call, const InfRequest *incoming)
+{
+  const InfRequest *request
+      = inf_request_queue_add (self->queue, incoming, inf_clock_get_boottime_us ());
+
+  if (!request)
+    {
+      refuse (call, INF_ERROR_REFUSED,
+              "lease refused: too many requests are waiting for the owner; try later or use other "
+              "hosts");
+      return;
+    }
+  hold_call (self, call, request->id);
+  if (self->funcs.added)
+    self->funcs.added (request, self->user_data);
+  arm_expiry (self);
 }
 
 /* Returns %TRUE if the lease needs no approval or is already approved. Otherwise takes ownership
  * of @call, and holds or refuses it. */
 static gboolean
 on_lease_requested (InfLinkCall *call, const InfLeaseRequest *lease, const char *submitter_name,
-                    gpointer user_data)
+                    gboolean can_wait, gpointer user_data)
 {
   InfApproval *self = user_data;
   const InfPeerId *submitter = inf_link_call_get_peer_id (call);
-  const InfRequest incoming = {
+  InfRequest incoming = {
     .submitter = *submitter,
     .submitter_name = (char *)submitter_name,
     .program = lease->program ? lease->program : (char *)"",
@@ -180,31 +168,36 @@ on_lease_requested (InfLinkCall *call, const InfLeaseRequest *lease, const char 
     .duration_us = lease->duration_us,
     .price_ucredits = self->settings->price_ucredits,
   };
-  const InfRequest *request = NULL;
-  gboolean is_new;
 
   if (self->settings->submitters != INF_ADMIT_ASK
       || inf_settings_allows (self->settings, submitter))
     return TRUE;
-  switch (inf_request_queue_submit (self->queue, &incoming, inf_clock_get_boottime_us (), &request,
-                                    &is_new))
-    {
-    case INF_REQUEST_APPROVED:
-      inf_request_queue_consume_approval (self->queue, submitter);
-      return TRUE;
-    case INF_REQUEST_DECLINED:
-      refuse (call, "the owner declined; try other hosts");
-      return FALSE;
-    case INF_REQUEST_TOO_MANY:
-      refuse (call, "too many requests are waiting for the owner; try later or use other hosts");
-      return FALSE;
-    default:
-      hold_call (self, call, request->id);
-      if (is_new && self->funcs.added)
-        self->funcs.added (request, self->user_data);
-      arm_expiry (self);
-      return FALSE;
-    }
+  memcpy (incoming.job_id, lease->job_id, sizeof incoming.job_id);
+  InfRequestVerdict verdict
+      = inf_request_queue_check (self->queue, &incoming, inf_clock_get_boottime_us ());
+  if (verdict == INF_REQUEST_APPROVED)
+    return TRUE;
+  if (verdict == INF_REQUEST_DECLINED)
+    refuse (call, INF_ERROR_DECLINED,
+            "the owner declined a job from this node in the last five minutes");
+  else if (can_wait)
+    ask_owner (self, call, &incoming);
+  else
+    refuse (call, INF_ERROR_NEEDS_APPROVAL, "the owner must accept the job");
+  return FALSE;
+}
+
+static void
+on_lease_changed (InfHostService *host, InfHostLease *lease, gpointer user_data)
+{
+  InfApproval *self = user_data;
+  const InfLeaseTerms *terms = inf_lease_get_terms (inf_host_lease_get_lease (lease));
+  InfPeerId submitter;
+
+  if (inf_host_lease_get_state (lease) != INF_HOST_LEASE_RUNNING)
+    return;
+  inf_peer_id_of_key (&terms->submitter, &submitter);
+  inf_request_queue_consume_approval (self->queue, &submitter, terms->job_id);
 }
 
 /**
@@ -254,16 +247,19 @@ inf_approval_set_host (InfApproval *requests, InfHostService *host)
 {
   GPtrArray *open = inf_request_queue_list (requests->queue);
 
-  while (requests->waiting->len > 0)
-    refuse (stop_waiting (requests->waiting->pdata[0]), "the host is disconnecting from the grid");
   while (open->len > 0)
-    close_request (requests, ((InfRequest *)open->pdata[0])->id, "withdrawn");
+    refuse (close_request (requests, ((InfRequest *)open->pdata[0])->id, "withdrawn"),
+            INF_ERROR_REFUSED, "lease refused: the host is disconnecting from the grid");
+  g_clear_signal_handler (&requests->lease_handler, requests->host);
   g_clear_handle_id (&requests->expiry_timer, g_source_remove);
   if (requests->host)
     inf_host_service_set_approval_func (requests->host, NULL, NULL);
   requests->host = host;
-  if (host)
-    inf_host_service_set_approval_func (host, on_lease_requested, requests);
+  if (!host)
+    return;
+  inf_host_service_set_approval_func (host, on_lease_requested, requests);
+  requests->lease_handler
+      = g_signal_connect (host, "lease-changed", G_CALLBACK (on_lease_changed), requests);
 }
 
 /**
@@ -287,14 +283,11 @@ inf_approval_get (InfApproval *requests, guint64 id)
  * inf_approval_decide:
  * @error: #INF_ERROR_NOT_FOUND if the request is no longer pending
  *
- * Records the owner's decision. A submitter that is still waiting gets its lease or refusal
- * immediately.
+ * Records the owner's decision. The submitter gets its lease or refusal immediately.
  */
 gboolean
 inf_approval_decide (InfApproval *requests, guint64 id, gboolean accepts, GError **error)
 {
-  Waiting *waiting;
-
   if (!inf_request_queue_decide (requests->queue, id, accepts, inf_clock_get_boottime_us ()))
     {
       g_set_error_literal (
@@ -302,15 +295,11 @@ inf_approval_decide (InfApproval *requests, guint64 id, gboolean accepts, GError
           "the request was already accepted, declined or withdrawn, or has expired");
       return FALSE;
     }
-  close_request (requests, id, accepts ? "accepted" : "declined");
-  while ((waiting = find_waiting (requests, id)))
-    {
-      InfLinkCall *call = stop_waiting (waiting);
-      if (accepts)
-        inf_host_service_serve_request (requests->host, call);
-      else
-        refuse (call, "the owner declined; try other hosts");
-    }
+  if (accepts)
+    inf_host_service_serve_request (requests->host, close_request (requests, id, "accepted"));
+  else
+    refuse (close_request (requests, id, "declined"), INF_ERROR_DECLINED,
+            "the owner declined the job");
   arm_expiry (requests);
   return TRUE;
 }

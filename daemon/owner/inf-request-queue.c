@@ -1,11 +1,13 @@
 #include "daemon/owner/inf-request-queue.h"
 
-/* The owner may take longer to decide than a submitter's call can wait. A request therefore
- * outlives its call: the submitter is told to retry, and gets the decision then.
+#include <string.h>
+
+/* An approval outlives its lease until the program starts. A job releases its leases if another
+ * of its hosts refuses, and the owner should not have to accept the same job twice.
  *
- *   received ──▶ OPEN ──accept──▶ APPROVED once, within ten minutes
- *                  │ ──decline─▶ DECLINED for five minutes
- *                  └─ withdrawn, or two minutes passed: removed */
+ *   received ──▶ pending ──accept──▶ the job is APPROVED until it runs, for at most ten minutes
+ *                   │ ────decline─▶ the submitter is DECLINED for five minutes
+ *                   └─ withdrawn, or two minutes passed: removed */
 
 typedef struct
 {
@@ -16,8 +18,8 @@ typedef struct
 
 struct _InfRequestQueue
 {
-  GPtrArray *open;       /* of InfRequest, oldest first */
-  GHashTable *decisions; /* submitter's InfPeerId → Decision */
+  GPtrArray *open;      /* of InfRequest, oldest first */
+  GPtrArray *decisions; /* of Decision */
   guint64 last_id;
 };
 
@@ -56,8 +58,7 @@ inf_request_queue_new (void)
   InfRequestQueue *queue = g_new0 (InfRequestQueue, 1);
 
   queue->open = g_ptr_array_new_with_free_func (request_free);
-  queue->decisions
-      = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, decision_free);
+  queue->decisions = g_ptr_array_new_with_free_func (decision_free);
   return queue;
 }
 
@@ -67,21 +68,15 @@ inf_request_queue_free (InfRequestQueue *queue)
   if (!queue)
     return;
   g_ptr_array_unref (queue->open);
-  g_hash_table_unref (queue->decisions);
+  g_ptr_array_unref (queue->decisions);
   g_free (queue);
 }
 
-static const Decision *
-find_decision (InfRequestQueue *queue, const InfPeerId *submitter, gint64 now_us)
+static gboolean
+is_for_job (const InfRequest *request, const InfPeerId *submitter, const guint8 *job_id)
 {
-  const Decision *decision = g_hash_table_lookup (queue->decisions, submitter);
-
-  if (decision && decision->until_us <= now_us)
-    {
-      g_hash_table_remove (queue->decisions, submitter);
-      return NULL;
-    }
-  return decision;
+  return inf_peer_id_equal (&request->submitter, submitter)
+         && memcmp (request->job_id, job_id, sizeof request->job_id) == 0;
 }
 
 /* Returns whether @incoming asks for no more than the owner approved. A memory size of 0 means a
@@ -95,60 +90,53 @@ is_within (const InfRequest *incoming, const InfRequest *approved)
          && (incoming->memory_bytes == 0) == (approved->memory_bytes == 0);
 }
 
-/* Finds the pending request that a submitter's retry refers to. */
-static InfRequest *
-find_open (InfRequestQueue *queue, const InfRequest *incoming)
+/**
+ * inf_request_queue_check:
+ * @incoming: the incoming request; its id and times are ignored
+ * @now_us: the boot time
+ *
+ * Returns: the owner's recent decision. An approval covers only the same job and program, on the
+ *   same or smaller terms
+ */
+InfRequestVerdict
+inf_request_queue_check (InfRequestQueue *queue, const InfRequest *incoming, gint64 now_us)
 {
-  for (guint i = 0; i < queue->open->len; i++)
+  InfRequestVerdict verdict = INF_REQUEST_UNDECIDED;
+
+  for (guint i = queue->decisions->len; i-- > 0;)
     {
-      InfRequest *request = queue->open->pdata[i];
-      if (inf_peer_id_equal (&request->submitter, &incoming->submitter)
-          && request->slots == incoming->slots && request->memory_bytes == incoming->memory_bytes
-          && request->duration_us == incoming->duration_us
-          && g_str_equal (request->program, incoming->program))
-        return request;
+      const Decision *decision = queue->decisions->pdata[i];
+
+      if (decision->until_us <= now_us)
+        g_ptr_array_remove_index (queue->decisions, i);
+      else if (!decision->accepts
+               && inf_peer_id_equal (&decision->request->submitter, &incoming->submitter))
+        verdict = INF_REQUEST_DECLINED;
+      else if (is_for_job (decision->request, &incoming->submitter, incoming->job_id)
+               && is_within (incoming, decision->request))
+        return INF_REQUEST_APPROVED;
     }
-  return NULL;
-}
-
-static InfRequest *
-add_request (InfRequestQueue *queue, const InfRequest *incoming, gint64 now_us)
-{
-  InfRequest *request = request_copy (incoming);
-
-  request->id = ++queue->last_id;
-  request->requested_us = now_us;
-  request->expires_us = now_us + INF_REQUEST_LIFETIME_US;
-  g_ptr_array_add (queue->open, request);
-  return request;
+  return verdict;
 }
 
 /**
- * inf_request_queue_submit:
+ * inf_request_queue_add:
  * @incoming: the incoming request; its id and times are ignored
  * @now_us: the boot time
- * @ret_request: (out) (transfer none): the pending request, for %INF_REQUEST_OPEN
- * @ret_is_new: (out): whether the request is new to the owner
  *
- * Returns: the owner's recent decision for this submitter, or whether the request is now pending.
- *   An approval covers only the same program, on the same or smaller terms.
+ * Returns: (transfer none) (nullable): the pending request, or %NULL if there are too many
  */
-InfRequestVerdict
-inf_request_queue_submit (InfRequestQueue *queue, const InfRequest *incoming, gint64 now_us,
-                          const InfRequest **ret_request, gboolean *ret_is_new)
+const InfRequest *
+inf_request_queue_add (InfRequestQueue *queue, const InfRequest *incoming, gint64 now_us)
 {
-  const Decision *decision = find_decision (queue, &incoming->submitter, now_us);
-  InfRequest *request = find_open (queue, incoming);
-
-  if (decision && !decision->accepts)
-    return INF_REQUEST_DECLINED;
-  if (decision && is_within (incoming, decision->request))
-    return INF_REQUEST_APPROVED;
-  *ret_is_new = !request;
-  if (!request && queue->open->len >= INF_REQUEST_MAX_OPEN)
-    return INF_REQUEST_TOO_MANY;
-  *ret_request = request ? request : add_request (queue, incoming, now_us);
-  return INF_REQUEST_OPEN;
+  if (queue->open->len >= INF_REQUEST_MAX_OPEN)
+    return NULL;
+  InfRequest *request = request_copy (incoming);
+  request->id = ++queue->last_id;
+  request->requested_us = now_us;
+  request->expires_us = now_us + INF_JOB_APPROVAL_TIMEOUT_US;
+  g_ptr_array_add (queue->open, request);
+  return request;
 }
 
 const InfRequest *
@@ -179,19 +167,26 @@ inf_request_queue_decide (InfRequestQueue *queue, guint64 id, gboolean accepts, 
   decision->accepts = accepts;
   decision->request = request_copy (request);
   decision->until_us = now_us + (accepts ? INF_REQUEST_APPROVAL_US : INF_REQUEST_REFUSAL_US);
-  g_hash_table_replace (queue->decisions, inf_peer_id_copy (&request->submitter), decision);
+  g_ptr_array_add (queue->decisions, decision);
   return TRUE;
 }
 
 /**
  * inf_request_queue_consume_approval:
  *
- * Consumes the approval for @submitter. Each approval is valid for one lease.
+ * Consumes the approval of a job that has started. Each approval is valid for one run.
  */
 void
-inf_request_queue_consume_approval (InfRequestQueue *queue, const InfPeerId *submitter)
+inf_request_queue_consume_approval (InfRequestQueue *queue, const InfPeerId *submitter,
+                                    const guint8 job_id[INF_JOB_ID_SIZE_BYTES])
 {
-  g_hash_table_remove (queue->decisions, submitter);
+  for (guint i = queue->decisions->len; i-- > 0;)
+    {
+      const Decision *decision = queue->decisions->pdata[i];
+
+      if (decision->accepts && is_for_job (decision->request, submitter, job_id))
+        g_ptr_array_remove_index (queue->decisions, i);
+    }
 }
 
 void

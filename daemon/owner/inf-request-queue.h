@@ -1,12 +1,10 @@
 #pragma once
 
-#include "discovery/identity/inf-peer-id.h"
+#include "grid/job/inf-job-host.h"
 
 #include <glib.h>
 
-/* How long the owner has to accept or decline a lease request. */
-#define INF_REQUEST_LIFETIME_US (120 * (gint64)G_USEC_PER_SEC)
-/* How long an approval or a refusal applies to the submitter's next requests. */
+/* How long an approval applies to its job, and a refusal to all jobs of the submitter. */
 #define INF_REQUEST_APPROVAL_US (600 * (gint64)G_USEC_PER_SEC)
 #define INF_REQUEST_REFUSAL_US (300 * (gint64)G_USEC_PER_SEC)
 #define INF_REQUEST_MAX_OPEN 64
@@ -14,6 +12,7 @@
 /**
  * InfRequest:
  * @submitter: the submitter's peer id
+ * @job_id: the job that the lease is for
  * @program: the installed program to run; "" if the submitter sends its own
  * @slots: the number of ranks
  * @memory_bytes: the memory for all ranks together
@@ -29,6 +28,7 @@ typedef struct
   guint64 id;
   InfPeerId submitter;
   char *submitter_name;
+  guint8 job_id[INF_JOB_ID_SIZE_BYTES];
   char *program;
   guint slots;
   guint64 memory_bytes;
@@ -42,8 +42,7 @@ typedef enum
 {
   INF_REQUEST_APPROVED,
   INF_REQUEST_DECLINED,
-  INF_REQUEST_OPEN,
-  INF_REQUEST_TOO_MANY,
+  INF_REQUEST_UNDECIDED,
 } InfRequestVerdict;
 
 /**
@@ -56,12 +55,14 @@ typedef struct _InfRequestQueue InfRequestQueue;
 InfRequestQueue *inf_request_queue_new (void);
 void inf_request_queue_free (InfRequestQueue *queue);
 
-InfRequestVerdict inf_request_queue_submit (InfRequestQueue *queue, const InfRequest *incoming,
-                                            gint64 now_us, const InfRequest **ret_request,
-                                            gboolean *ret_is_new);
+InfRequestVerdict inf_request_queue_check (InfRequestQueue *queue, const InfRequest *incoming,
+                                           gint64 now_us);
+const InfRequest *inf_request_queue_add (InfRequestQueue *queue, const InfRequest *incoming,
+                                         gint64 now_us);
 gboolean inf_request_queue_decide (InfRequestQueue *queue, guint64 id, gboolean accepts,
                                    gint64 now_us);
-void inf_request_queue_consume_approval (InfRequestQueue *queue, const InfPeerId *submitter);
+void inf_request_queue_consume_approval (InfRequestQueue *queue, const InfPeerId *submitter,
+                                         const guint8 job_id[INF_JOB_ID_SIZE_BYTES]);
 void inf_request_queue_remove (InfRequestQueue *queue, guint64 id);
 GPtrArray *inf_request_queue_list (InfRequestQueue *queue);
 const InfRequest *inf_request_queue_get (InfRequestQueue *queue, guint64 id);

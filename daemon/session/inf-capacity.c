@@ -66,6 +66,7 @@ publish (InfCapacity *self)
   info->price_ucredits = self->settings.price_ucredits;
   info->hosting = hosting && !is_paused;
   info->is_reclaimed = is_paused;
+  info->asks_owner = self->settings.submitters == INF_ADMIT_ASK;
   info->can_share_folder = self->can_share_folder;
   info->internet = inf_name_list_has_all (self->settings.internet.names) ? INF_PEER_INTERNET_ALL
                    : *self->settings.internet.names                      ? INF_PEER_INTERNET_SOME

@@ -285,7 +285,8 @@ add_lease (InfHostService *self, InfLease *lease, const InfLeaseRequest *request
 
 /* The owner's own jobs never need approval. */
 static gboolean
-is_approved (InfHostService *self, InfLinkCall *call, const InfLeaseRequest *request)
+is_approved (InfHostService *self, InfLinkCall *call, const InfLeaseRequest *request,
+             gboolean can_wait)
 {
   const InfPeerId *submitter = inf_link_call_get_peer_id (call);
   g_autoptr (InfPeerInfo) info = inf_gossip_lookup (self->context->gossip, submitter);
@@ -293,7 +294,8 @@ is_approved (InfHostService *self, InfLinkCall *call, const InfLeaseRequest *req
 
   return !self->approve
          || inf_peer_id_equal (submitter, inf_keypair_get_peer_id (self->context->keypair))
-         || self->approve (call, request, info ? info->name : shortened, self->approve_data);
+         || self->approve (call, request, info ? info->name : shortened, can_wait,
+                           self->approve_data);
 }
 
 static guint
@@ -336,9 +338,8 @@ release_unused (InfHostService *self, const InfPeerId *submitter, const guint8 *
 }
 
 static void
-on_request (InfLinkCall *call, gpointer user_data)
+serve_request (InfHostService *self, InfLinkCall *call, gboolean can_wait)
 {
-  InfHostService *self = user_data;
   InfHostState state = current_state (self);
   g_auto (InfLeaseRequest) request = { 0 };
   g_autoptr (GError) error = NULL;
@@ -374,7 +375,7 @@ on_request (InfLinkCall *call, gpointer user_data)
                              missing);
       return;
     }
-  if (!is_approved (self, call, &request))
+  if (!is_approved (self, call, &request, can_wait))
     return;
   g_autoptr (InfLease) lease
       = sign_lease (self, &request, &state, inf_link_call_get_public_key (call));
@@ -383,6 +384,18 @@ on_request (InfLinkCall *call, gpointer user_data)
   release_unused (self, inf_link_call_get_peer_id (call), request.job_id);
   add_lease (self, lease, &request, inf_link_call_get_peer_id (call));
   inf_link_call_return (call, inf_lease_get_bytes (lease));
+}
+
+static void
+on_request (InfLinkCall *call, gpointer user_data)
+{
+  serve_request (user_data, call, FALSE);
+}
+
+static void
+on_ask_owner (InfLinkCall *call, gpointer user_data)
+{
+  serve_request (user_data, call, TRUE);
 }
 
 static void
@@ -743,6 +756,7 @@ inf_host_service_new (InfJobContext *context)
     InfLinkMethodFunc func;
   } methods[] = {
     { INF_METHOD_LEASE_REQUEST, on_request },
+    { INF_METHOD_LEASE_ASK_OWNER, on_ask_owner },
     { INF_METHOD_LEASE_PREPARE, on_prepare },
     { INF_METHOD_LEASE_CHECK, on_check },
     { INF_METHOD_LEASE_PAY, on_pay },
@@ -830,7 +844,7 @@ inf_host_service_set_approval_func (InfHostService *service, InfLeaseApprovalFun
 void
 inf_host_service_serve_request (InfHostService *service, InfLinkCall *call)
 {
-  on_request (call, service);
+  serve_request (service, call, TRUE);
 }
 
 /* @func: (nullable): measures a lease for its submitter */

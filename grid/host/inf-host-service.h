@@ -29,11 +29,13 @@ void inf_host_service_set_machine (InfHostService *service, const char *arch,
  * @call: if the callback returns %FALSE, it takes ownership and must later refuse the call or pass
  *   it to inf_host_service_serve_request()
  * @request: already accepted by the policy
+ * @can_wait: whether the submitter waits for the owner's decision
  *
  * Returns: whether the lease may be signed now
  */
 typedef gboolean (*InfLeaseApprovalFunc) (InfLinkCall *call, const InfLeaseRequest *request,
-                                          const char *submitter_name, gpointer user_data);
+                                          const char *submitter_name, gboolean can_wait,
+                                          gpointer user_data);
 
 void inf_host_service_set_approval_func (InfHostService *service, InfLeaseApprovalFunc func,
                                          gpointer user_data);

@@ -78,6 +78,7 @@ typedef struct
  * @INF_JOB_EVENT_PLAN_IMPOSSIBLE: code, text, cause; flag: whether waiting can help
  * @INF_JOB_EVENT_PROGRAM_INCOMPATIBLE: no host can run the program, so no lease was requested;
  *   code, text
+ * @INF_JOB_EVENT_APPROVAL_NEEDED: host: its lease request waits for its owner's decision
  * @INF_JOB_EVENT_LEASED: host, lease_id
  * @INF_JOB_EVENT_LEASE_REFUSED: host, code, text: the refusal, or why there was no reply
  * @INF_JOB_EVENT_STAGED: host
@@ -130,6 +131,7 @@ typedef enum
   INF_JOB_EVENT_PLANNED,
   INF_JOB_EVENT_PLAN_IMPOSSIBLE,
   INF_JOB_EVENT_PROGRAM_INCOMPATIBLE,
+  INF_JOB_EVENT_APPROVAL_NEEDED,
   INF_JOB_EVENT_LEASED,
   INF_JOB_EVENT_LEASE_REFUSED,
   INF_JOB_EVENT_STAGED,

@@ -9,6 +9,9 @@
  * lease id, is_lost, is_dead, credits spent, attempt, round, note, address, cores, running time. */
 #define INF_JOB_HOST_TYPE "(aysuutyaybbtuussux)"
 
+/* How long a host's owner has to accept or decline a lease request. */
+#define INF_JOB_APPROVAL_TIMEOUT_US (120 * (gint64)G_USEC_PER_SEC)
+
 /**
  * InfJobLease:
  * @INF_JOB_LEASE_NONE: not requested yet, or refused
@@ -45,6 +48,7 @@ typedef enum
  * @run_us: how long the program ran; 0 until it has ended
  * @cpu_milli: the number of cores that the job uses, times 1000; -1 if unknown; not saved
  * @memory_used_bytes: the memory that the job uses; -1 if unknown; not saved
+ * @needs_approval: whether the lease request was passed to the host's owner; not saved
  * @is_ready: whether the host has replied in the job's current state; not saved
  *
  * A host in one attempt of a job. Only the state machine modifies it.
@@ -69,6 +73,7 @@ typedef struct
   gint64 run_us;
   gint64 cpu_milli;
   gint64 memory_used_bytes;
+  gboolean needs_approval;
   gboolean is_ready;
 
   /*< private >*/

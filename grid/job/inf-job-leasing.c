@@ -10,6 +10,7 @@
 #define LEASE_TIMEOUT_US (20 * G_USEC_PER_SEC)
 #define MAX_REFUSED_ROUNDS 3
 #define MAX_NOTE_BYTES 500
+#define MAX_NAMED_OWNERS 3
 
 /* Combines two machine-readable failure reasons: @first is why the job had to choose new hosts,
  * and @then is why it found none.
@@ -138,6 +139,16 @@ is_clear_refusal (InfError code)
          && code != INF_ERROR_FAILED;
 }
 
+static GVariant *
+cause_of_refusal (const InfJobHost *host, InfError code, const char *text)
+{
+  if (code == INF_ERROR_DECLINED)
+    return inf_job_cause_of_host ("approval-declined", host, NULL);
+  if (code == INF_ERROR_EXPIRED && host->needs_approval)
+    return inf_job_cause_of_host ("approval-expired", host, NULL);
+  return inf_job_cause_of_host ("host-refused", host, text);
+}
+
 static void
 refused (InfJobTransition *transition, InfJobHost *host, InfError code, const char *text)
 {
@@ -150,7 +161,7 @@ refused (InfJobTransition *transition, InfJobHost *host, InfError code, const ch
   g_autofree char *note = inf_job_reason_of_host (host, text, "refused the lease");
   host->note = inf_job_text_clean (note, -1, MAX_NOTE_BYTES);
   if (is_first)
-    inf_job_set_problem (job, code, host->note, inf_job_cause_of_host ("host-refused", host, text));
+    inf_job_set_problem (job, code, host->note, cause_of_refusal (host, code, text));
   if (is_clear_refusal (code))
     host->lease = INF_JOB_LEASE_NONE;
   else
@@ -172,6 +183,61 @@ leasing_deadline (InfJobTransition *transition)
     }
 }
 
+/* @names: (element-type utf8): at least one host
+ *
+ * Returns: (transfer full): a message that says whose approval the job waits for */
+static char *
+describe_missing_approvals (GPtrArray *names)
+{
+  guint n_named = MIN (names->len, MAX_NAMED_OWNERS);
+  GString *text = g_string_new (names->len == 1 ? "the owner of " : "the owners of ");
+
+  for (guint i = 0; i < n_named; i++)
+    g_string_append_printf (text, "%s%s",
+                            i == 0               ? ""
+                            : i + 1 < names->len ? ", "
+                                                 : " and ",
+                            (char *)names->pdata[i]);
+  if (names->len > n_named)
+    g_string_append_printf (text, " and %u more", names->len - n_named);
+  g_string_append_printf (text, " %s not accepted the job yet", names->len == 1 ? "has" : "have");
+  return g_string_free (text, FALSE);
+}
+
+/* Moves on once every host has replied, or blocks the job if only owners' decisions are missing.
+ * After a refusal the job needs other hosts, so it does not wait for the remaining owners. */
+static void
+review_replies (InfJobTransition *transition)
+{
+  InfJob *job = transition->job;
+  g_autoptr (GPtrArray) waiting = g_ptr_array_new ();
+  gboolean is_refused = FALSE;
+
+  for (guint i = 0; i < job->hosts->len; i++)
+    {
+      const InfJobHost *host = job->hosts->pdata[i];
+
+      if (!host->is_ready && !host->needs_approval)
+        return;
+      if (!host->is_ready)
+        g_ptr_array_add (waiting, host->name);
+      is_refused = is_refused || host->lease == INF_JOB_LEASE_NONE || host->is_lost;
+    }
+  inf_job_set_cause (job, NULL);
+  if (waiting->len == 0 || is_refused)
+    {
+      finish_leasing (transition);
+      return;
+    }
+  g_free (job->step_status);
+  job->step_status = describe_missing_approvals (waiting);
+  job->is_blocked = TRUE;
+  inf_job_set_cause (job,
+                     g_variant_new_parsed (
+                         "{'code': <'awaiting-approval'>, 'hosts': <%@as>}",
+                         g_variant_new_strv ((const char *const *)waiting->pdata, waiting->len)));
+}
+
 void
 inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
                                const InfJobEvent *event)
@@ -183,6 +249,13 @@ inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
       inf_job_transition_end (transition, INF_JOB_OUTCOME_FAILED, event->code, event->text,
                               inf_job_cause_of_host ("incompatible-program", NULL, event->text));
       return;
+    case INF_JOB_EVENT_APPROVAL_NEEDED:
+      if (!host || host->is_ready || host->needs_approval)
+        return;
+      host->needs_approval = TRUE;
+      transition->job->deadline_us
+          = transition->now_us + INF_JOB_APPROVAL_TIMEOUT_US + LEASE_TIMEOUT_US;
+      break;
     case INF_JOB_EVENT_LEASED:
       if (!host || host->is_ready || !event->lease_id)
         return;
@@ -213,6 +286,5 @@ inf_job_transition_in_leasing (InfJobTransition *transition, InfJobHost *host,
     default:
       return;
     }
-  if (inf_job_are_hosts_ready (transition->job))
-    finish_leasing (transition);
+  review_replies (transition);
 }

@@ -24,6 +24,11 @@
 #define INF_METHOD_LEASE_RELEASE                                                                   \
   "lease.release" /* takes a job id; frees that job's unused leases */
 
+/* Sent after lease.request has failed with INF_ERROR_NEEDS_APPROVAL. It works like lease.request,
+ * but asks the host's owner and replies after the decision. Cancelling the call withdraws the
+ * request. */
+#define INF_METHOD_LEASE_ASK_OWNER "lease.ask-owner"
+
 /* Sent to the job's other hosts when an owner reclaims a host. It works like lease.terminate,
  * but takes a job id. */
 #define INF_METHOD_LEASE_NOTICE "lease.notice"

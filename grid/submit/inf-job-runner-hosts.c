@@ -204,6 +204,17 @@ on_spent (InfLeaseClient *client, guint64 ucredits, gpointer user_data)
 }
 
 static void
+on_approval_needed (InfLeaseClient *client, gpointer user_data)
+{
+  InfJobEvent event = {
+    .type = INF_JOB_EVENT_APPROVAL_NEEDED,
+    .host = inf_endpoint_get_peer_id (inf_lease_client_get_endpoint (client)),
+  };
+
+  inf_job_runner_handle (user_data, &event);
+}
+
+static void
 on_usage (InfLeaseClient *client, const InfLeaseUsage *usage, gpointer user_data)
 {
   InfJobRunner *self = user_data;
@@ -237,6 +248,7 @@ add_client (InfJobRunner *self, InfLeaseClient *client)
 
   g_signal_connect_object (client, "ended", G_CALLBACK (on_ended), self, 0);
   g_signal_connect_object (client, "spent", G_CALLBACK (on_spent), self, 0);
+  g_signal_connect_object (client, "approval-needed", G_CALLBACK (on_approval_needed), self, 0);
   g_signal_connect_object (client, "usage", G_CALLBACK (on_usage), self, 0);
   g_signal_connect_object (client, "credits-low", G_CALLBACK (on_credits_low), self, 0);
   g_signal_connect_object (client, "progress", G_CALLBACK (on_progress), self, 0);

@@ -20,7 +20,7 @@ struct _InfJobRunner
   GPtrArray *waiting_actions; /* InfJobAction items to perform once the job is saved */
   guint store_timer;
   gint64 boot_unix_us; /* boot time, used to detect wall clock changes */
-  guint status_timer;  /* runs while the program is running */
+  guint status_timer;  /* runs while the job is leasing or running */
   guint disk_timer;
   gboolean is_disk_full; /* whether the job was last told the disk is full */
   gboolean is_flushing;

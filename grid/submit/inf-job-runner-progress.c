@@ -118,6 +118,12 @@ on_status_timer (gpointer user_data)
 
       if (!client || host->is_lost || host->lease != INF_JOB_LEASE_HELD)
         continue;
+      /* Keep the granted leases while other hosts wait for their owners. */
+      if (inf_job_get_state (self->job) == INF_JOB_LEASING)
+        {
+          inf_lease_client_send_keepalive (client);
+          continue;
+        }
       inf_lease_client_send_status (client, inf_job_get_progress (self->job), text);
       /* Payments are less frequent, so update the cost between them. */
       InfJobEvent spent = {
@@ -134,7 +140,9 @@ on_status_timer (gpointer user_data)
 void
 inf_job_runner_watch_hosts (InfJobRunner *runner)
 {
-  if (inf_job_get_state (runner->job) != INF_JOB_RUNNING || runner->is_suspended)
+  InfJobState state = inf_job_get_state (runner->job);
+
+  if ((state != INF_JOB_LEASING && state != INF_JOB_RUNNING) || runner->is_suspended)
     g_clear_handle_id (&runner->status_timer, g_source_remove);
   else if (runner->status_timer == 0)
     runner->status_timer = g_timeout_add (STATUS_INTERVAL_MS, on_status_timer, runner);

@@ -291,6 +291,9 @@ take_action (InfJobRunner *self, const InfJobAction *action)
       inf_job_runner_settle (self, action);
       break;
     case INF_JOB_ACTION_RELEASE:
+      /* Withdraw the requests that still wait for an owner's approval. */
+      if (action->round == inf_job_get_round (self->job))
+        g_cancellable_cancel (self->cancellable);
       inf_job_runner_release (self, action);
       break;
     case INF_JOB_ACTION_ABANDON:

@@ -26,6 +26,7 @@ struct _InfLeaseClient
   gboolean is_stopped;        /* the host confirmed that no process is left */
   gint64 keepalive_us;        /* when the last keepalive was sent */
   gboolean is_polling;        /* a progress request is pending */
+  gboolean is_asking_owner;   /* the request was passed to the host's owner */
   gboolean is_sending_status; /* a status request is pending */
   gboolean is_restored;       /* the lease dates from before this node restarted */
   guint64 signed_ucredits;

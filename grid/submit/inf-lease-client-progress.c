@@ -47,7 +47,8 @@ poll_progress (gpointer user_data)
 /**
  * inf_lease_client_send_keepalive:
  *
- * Keeps the lease alive while the job's inputs are being hashed or sent to other hosts. A host
+ * Keeps the lease alive while the job's inputs are being hashed or sent to other hosts, or other
+ * hosts wait for their owners. A host
  * drops a lease after a minute without activity.
  */
 void

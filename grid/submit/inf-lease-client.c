@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define REQUEST_TIMEOUT_MS 10000
+#define ASK_OWNER_TIMEOUT_MS (INF_JOB_APPROVAL_TIMEOUT_US / 1000 + REQUEST_TIMEOUT_MS)
 /* How long to wait for the program to exit after SIGTERM. This is longer than any grace period. */
 #define TERMINATE_TIMEOUT_MS 60000
 #define STATUS_TIMEOUT_MS 5000
@@ -14,6 +15,7 @@ G_DEFINE_FINAL_TYPE (InfLeaseClient, inf_lease_client, G_TYPE_OBJECT)
 
 enum
 {
+  SIGNAL_APPROVAL_NEEDED,
   SIGNAL_SPENT,
   SIGNAL_PROGRESS,
   SIGNAL_USAGE,
@@ -48,6 +50,9 @@ static void
 inf_lease_client_class_init (InfLeaseClientClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_lease_client_finalize;
+  signals[SIGNAL_APPROVAL_NEEDED]
+      = g_signal_new ("approval-needed", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0, NULL,
+                      NULL, NULL, G_TYPE_NONE, 0);
   signals[SIGNAL_SPENT] = g_signal_new ("spent", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST, 0,
                                         NULL, NULL, NULL, G_TYPE_NONE, 1, G_TYPE_UINT64);
   signals[SIGNAL_PROGRESS] = g_signal_new ("progress", G_TYPE_FROM_CLASS (klass), G_SIGNAL_RUN_LAST,
@@ -185,17 +190,36 @@ inf_lease_client_take_reply (GObject *source, GAsyncResult *result, GTask *task)
   return NULL;
 }
 
+static void on_requested (GObject *source, GAsyncResult *result, gpointer user_data);
+
+/* @task: (transfer full): the task of the lease request */
+static void
+ask_owner (InfLeaseClient *self, GTask *task)
+{
+  g_autoptr (GBytes) bytes = inf_lease_request_encode (&self->request);
+
+  self->is_asking_owner = TRUE;
+  inf_lease_client_call (self, INF_METHOD_LEASE_ASK_OWNER, bytes, ASK_OWNER_TIMEOUT_MS,
+                         g_task_get_cancellable (task), on_requested, task);
+  g_signal_emit (self, signals[SIGNAL_APPROVAL_NEEDED], 0);
+}
+
 static void
 on_requested (GObject *source, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GTask) task = user_data;
   InfLeaseClient *self = g_task_get_source_object (task);
-  g_autoptr (GBytes) reply = inf_lease_client_take_reply (source, result, task);
   GError *error = NULL;
+  g_autoptr (GBytes) reply = inf_links_call_finish (INF_LINKS (source), result, &error);
 
-  if (!reply)
-    return;
-  g_autoptr (InfLease) lease = inf_lease_from_bytes (reply, &error);
+  if (g_error_matches (error, INF_ERROR, INF_ERROR_NEEDS_APPROVAL) && !self->is_asking_owner
+      && !g_task_had_error (task))
+    {
+      g_error_free (error);
+      ask_owner (self, g_object_ref (task));
+      return;
+    }
+  g_autoptr (InfLease) lease = reply ? inf_lease_from_bytes (reply, &error) : NULL;
   gboolean valid = lease
                    && inf_lease_verify (lease, &self->host_key,
                                         inf_keypair_get_public_key (self->context->keypair),
@@ -225,7 +249,9 @@ copy_request (InfLeaseRequest *to, const InfLeaseRequest *from)
  * @request: the requested terms, which are copied
  * @cancellable: (nullable)
  *
- * Requests a lease. Succeeds if the host signs terms that match @request.
+ * Requests a lease. Succeeds if the host signs terms that match @request. If the host's owner must
+ * accept the request, waits for the decision; the error is then #INF_ERROR_DECLINED or
+ * #INF_ERROR_EXPIRED.
  */
 void
 inf_lease_client_request_async (InfLeaseClient *client, const InfLeaseRequest *request,

@@ -16,6 +16,7 @@ G_DECLARE_FINAL_TYPE (InfLeaseClient, inf_lease_client, INF, LEASE_CLIENT, GObje
  * close, in that order.
  *
  * Signals:
+ * `approval-needed`: the lease request now waits for the host's owner
  * `spent` (guint64 ucredits): the cost so far has grown
  * `progress`: a file transfer has advanced; see inf_lease_client_get_progress()
  * `usage` (const InfLeaseUsage *usage): the host replied to inf_lease_client_send_status(), or

@@ -302,10 +302,7 @@ test_lack_of_credits_is_no_refusal (void)
   g_assert_cmpint (grid_await_exit (first), ==, 125);
   g_autoptr (JsonNode) job = grid_job (grid, "oak", "first-1");
   g_test_message ("%s", grid_text (job, "reason"));
-  if (strstr (grid_text (job, "reason"), "waiting for the owner's approval"))
-    g_test_skip ("elm stopped waiting for its owner before the second job had started");
-  else
-    g_assert_true (g_str_has_prefix (grid_text (job, "reason"), "not enough credits"));
+  g_assert_true (g_str_has_prefix (grid_text (job, "reason"), "not enough credits"));
   grid_must (grid, "oak", "job", "cancel", second, NULL);
 }
 

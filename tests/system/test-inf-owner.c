@@ -129,6 +129,22 @@ has_request (gpointer data)
   return **ret_id != '\0';
 }
 
+static gboolean
+has_no_request (gpointer data)
+{
+  g_autofree char *id = NULL;
+
+  return !has_request (&id);
+}
+
+static gboolean
+is_awaiting_approval (gpointer data)
+{
+  g_autoptr (JsonNode) job = grid_job (grid, "oak", data);
+
+  return strstr (grid_text (job, "progress-text"), "the owner of elm") != NULL;
+}
+
 static void
 test_the_owner_accepts (void)
 {
@@ -138,6 +154,12 @@ test_the_owner_accepts (void)
   grid_refused (grid, 1, "'infinity status' on that node", "elm", "host", "set", "--allow=oak",
                 NULL);
   grid_must (grid, "elm", "host", "set", "--submitters=ask", NULL);
+  g_autofree char *cancelled = grid_submit (grid, "oak", payload, "wait", NULL);
+  grid_poll (has_request, &id, GRID_TIMEOUT_MS, "a job request is pending");
+  grid_poll (is_awaiting_approval, cancelled, GRID_TIMEOUT_MS, "the job says whom it waits for");
+  grid_must (grid, "oak", "job", "cancel", cancelled, NULL);
+  grid_poll (has_no_request, NULL, GRID_TIMEOUT_MS, "the request is withdrawn");
+
   job = grid_submit (grid, "oak", payload, "wait", NULL);
   grid_poll (has_request, &id, GRID_TIMEOUT_MS, "a job request is pending");
   g_assert_cmpint (grid_count_job_processes (grid, "elm"), ==, 0);
@@ -151,17 +173,40 @@ test_the_owner_accepts (void)
 static void
 test_the_owner_declines (void)
 {
-  g_autofree char *job = NULL;
   g_autofree char *id = NULL;
 
   grid_must (grid, "elm", "host", "set", "--submitters=ask", NULL);
-  job = grid_submit (grid, "oak", payload, "try", NULL);
+  grid_assert_prints (
+      grid, "infinity run /bin/true >/tmp/asking 2>&1 & await 'grep -q ^Waiting /tmp/asking'", "");
   grid_poll (has_request, &id, GRID_TIMEOUT_MS, "a job request is pending");
   grid_must (grid, "elm", "host", "decline", id, NULL);
+  grid_assert_prints (
+      grid, "await 'grep -q failed /tmp/asking'; cat /tmp/asking",
+      "*Waiting: the owner of elm has not accepted the job yet.*elm: the owner declined the job*");
+  g_autofree char *job = grid_submit (grid, "oak", payload, "try", NULL);
   grid_await_state (grid, "oak", job, "queued");
   grid_must (grid, "oak", "job", "cancel", job, NULL);
   grid_must (grid, "elm", "host", "set", "--submitters=all", NULL);
   grid_await_clean (grid);
+}
+
+static void
+test_an_unanswered_request_expires (void)
+{
+  g_autofree char *id = NULL;
+
+  grid_set_hosting (grid, "oak", TRUE);
+  grid_must (grid, "elm", "host", "set", "--submitters=ask", NULL);
+  g_autoptr (InfLabProcess) run = grid_spawn (grid, "oak", "asking", "run", "--name", "asking",
+                                              "--host", "oak,elm", "/bin/true", NULL);
+  grid_poll (has_request, &id, GRID_TIMEOUT_MS, "a job request is pending");
+  grid_poll (has_no_request, NULL, 4 * GRID_TIMEOUT_MS, "the request has expired");
+  g_assert_cmpint (grid_await_exit (run), ==, JOB_REFUSED);
+  g_autoptr (JsonNode) job = grid_job (grid, "oak", "asking-1");
+  g_assert_true (g_str_has_prefix (grid_text (job, "reason"),
+                                   "elm: the owner did not accept the job in time"));
+  grid_must (grid, "elm", "host", "set", "--submitters=all", NULL);
+  grid_set_hosting (grid, "oak", FALSE);
 }
 
 static void
@@ -292,6 +337,7 @@ add_tests (void)
 #define ADD(path, func) g_test_add_func ("/system/owner/" path, func)
   if (g_test_slow ())
     {
+      ADD ("an-unanswered-request-expires", test_an_unanswered_request_expires);
       ADD ("disconnecting-waits-for-outputs", test_disconnecting_waits_for_outputs);
       ADD ("disconnecting-times-out-dead-submitter", test_disconnecting_times_out_dead_submitter);
       return;

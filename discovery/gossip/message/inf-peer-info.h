@@ -105,6 +105,7 @@ typedef struct
  * @price_ucredits: the price per node and second
  * @hosting: whether the peer accepts jobs
  * @is_reclaimed: whether hosting is paused because the owner is using the machine
+ * @asks_owner: whether jobs may have to wait for the approval of the peer's owner
  * @can_share_folder: whether the peer supports a /job folder that is shared between hosts
  * @offers: (array zero-terminated=1): the names of the peer's installed programs
  * @neighbors: (element-type InfNeighbor): the peer's latency and loss measurements to some other
@@ -149,6 +150,7 @@ typedef struct
   gboolean hosting;
   gboolean is_reclaimed;
   InfPeerInternet internet;
+  gboolean asks_owner;
   gboolean can_share_folder;
   char **offers;
   GArray *neighbors;

@@ -136,6 +136,7 @@ flags_of (const InfRecordDraft *draft)
   return internet[draft->capacity->internet] | (draft->has_left ? INF_RECORD_FLAG_LEFT : 0)
          | (draft->capacity->hosting ? INF_RECORD_FLAG_HOSTING : 0)
          | (draft->capacity->can_share_folder ? INF_RECORD_FLAG_SHARED_FOLDER : 0)
+         | (draft->capacity->asks_owner ? INF_RECORD_FLAG_ASKS_OWNER : 0)
          | (draft->capacity->is_reclaimed ? INF_RECORD_FLAG_RECLAIMED : 0);
 }
 

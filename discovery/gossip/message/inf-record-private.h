@@ -41,6 +41,7 @@ typedef enum
 #define INF_RECORD_FLAG_SOME_INTERNET 8
 #define INF_RECORD_FLAG_ALL_INTERNET 16
 #define INF_RECORD_FLAG_SHARED_FOLDER 32
+#define INF_RECORD_FLAG_ASKS_OWNER 64
 
 /* Optional fields are stored as extensions, each a number and a byte string. Readers ignore
  * extensions that are unknown or malformed. */

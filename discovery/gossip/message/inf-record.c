@@ -458,6 +458,7 @@ inf_record_fill_info (const InfRecord *record, InfPeerInfo *info)
   info->away_until_unix_us = inf_record_get_away_until_unix_us (record);
   info->hosting = (record->flags & INF_RECORD_FLAG_HOSTING) != 0;
   info->is_reclaimed = (record->flags & INF_RECORD_FLAG_RECLAIMED) != 0;
+  info->asks_owner = (record->flags & INF_RECORD_FLAG_ASKS_OWNER) != 0;
   info->can_share_folder = (record->flags & INF_RECORD_FLAG_SHARED_FOLDER) != 0;
   info->internet = record->flags & INF_RECORD_FLAG_ALL_INTERNET    ? INF_PEER_INTERNET_ALL
                    : record->flags & INF_RECORD_FLAG_SOME_INTERNET ? INF_PEER_INTERNET_SOME

@@ -24,6 +24,7 @@ candidate_of (const InfPeerInfo *info, const InfPeerInfo *self)
     .is_alive = info->state == INF_PEER_ALIVE || info->state == INF_PEER_SUSPECT,
     .lacks_address = !inf_peer_info_has_usable_address (info, self),
     .is_hosting = info->hosting,
+    .asks_owner = info->asks_owner && !info->is_self,
     .release_order = inf_protocols_compare (&info->protocols, INF_PROTOCOL_JOBS),
     .slots_total = info->slots_total,
     .slots_free = info->slots_free,

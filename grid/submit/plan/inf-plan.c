@@ -198,8 +198,8 @@ load_share (const InfPlanCandidate *candidate)
   return (guint64)candidate->load_milli * 1000 / MAX (candidate->slots_total, 1);
 }
 
-/* Orders by lowest price, then most free slots, lowest load and lowest latency. The id breaks
- * ties, so that the same grid always gives the same plan. */
+/* Orders by lowest price, then no need for approval, most free slots, lowest load and lowest
+ * latency. The id breaks ties, so that the same grid always gives the same plan. */
 static int
 compare_candidates (gconstpointer a, gconstpointer b)
 {
@@ -209,6 +209,8 @@ compare_candidates (gconstpointer a, gconstpointer b)
   guint64 right_rtt = right->is_self ? 0 : (guint64)right->rtt_us;
   int order = compare_numbers (price_of (left), price_of (right));
 
+  if (order == 0)
+    order = left->asks_owner - right->asks_owner;
   if (order == 0)
     order = compare_numbers (right->slots_free, left->slots_free);
   if (order == 0)

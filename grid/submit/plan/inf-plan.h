@@ -18,6 +18,7 @@
  * @lacks_address: whether the node has not yet published an address that the submitter can connect
  *   to
  * @is_hosting: whether the node accepts jobs
+ * @asks_owner: whether the job may have to wait for the approval of the node's owner
  * @release_order: from inf_protocols_compare(): 0 if the Infinity releases are compatible, negative
  *   if the node's release is too old, positive if the submitter's is
  * @exclusion: (nullable): why this job must avoid the node, such as an earlier failure
@@ -43,6 +44,7 @@ typedef struct
   gboolean is_alive;
   gboolean lacks_address;
   gboolean is_hosting;
+  gboolean asks_owner;
   int release_order;
   const char *exclusion;
   const char *unreachable;

@@ -47,6 +47,9 @@ test_losses (void)
          "elm stopped the job while input files were being sent. Details: its owner");
   check ("{'code': <'host-stopped'>, 'host': <'elm'>, 'phase': <'collecting'>}",
          "elm stopped the job.");
+  check ("{'code': <'approval-declined'>, 'host': <'elm'>}", "The owner of elm declined the job.");
+  check ("{'code': <'approval-expired'>, 'host': <'elm'>}",
+         "The owner of elm did not accept the job in time.");
   check ("{'code': <'host-refused'>, 'host': <'elm'>, 'detail': <'too busy'>}",
          "elm refused the job. Details: too busy");
   check ("{'code': <'launching-timeout'>}", "The program did not start in time.");
