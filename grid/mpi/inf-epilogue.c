@@ -3,6 +3,8 @@
 #include <signal.h>
 #include <string.h>
 
+#define LOST_DAEMON_TEXT "has lost communication with a remote daemon"
+
 /* mpiexec frames what it says with lines of so many dashes. */
 #define N_DASHES 74
 /* mpiexec and shells end with this and the number of the signal that ended their child. */
@@ -46,7 +48,7 @@ read_mpiexec (InfEpilogue *self, const char *line)
   if (node && !self->has_rank && !self->node)
     self->node = g_strndup (node, strcspn (node, " "));
   self->is_aborted = self->is_aborted || aborter;
-  if (strstr (line, "has lost communication with a remote daemon"))
+  if (strstr (line, LOST_DAEMON_TEXT))
     self->has_lost_daemon = TRUE;
   /* in another communicator a rank has another number */
   if (strstr (line, "MPI_COMM_WORLD"))
@@ -183,4 +185,31 @@ inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *ho
   if (words && (self->is_aborted || !what || exit_status == SIGNAL_BASE + SIGABRT))
     g_string_append_printf (text, "; last output: %s", words);
   return g_string_free (text, FALSE);
+}
+
+/**
+ * inf_epilogue_find_lost_daemon:
+ * @text: a piece of mpiexec's error output
+ *
+ * Finds the message that mpiexec prints when one of its daemons ends, whatever the reason. The
+ * message blames the network.
+ *
+ * Returns: the offset of the message, including the line of dashes above it; -1 if there is none
+ */
+gssize
+inf_epilogue_find_lost_daemon (const char *text, gsize size_bytes)
+{
+  const char *start = size_bytes > 0
+                          ? memmem (text, size_bytes, LOST_DAEMON_TEXT, strlen (LOST_DAEMON_TEXT))
+                          : NULL;
+
+  if (!start)
+    return -1;
+  while (start > text && start[-1] != '\n')
+    start--;
+  if (start - text >= 2 && start[-2] == '-')
+    start--;
+  while (start > text && start[-1] == '-')
+    start--;
+  return start - text;
 }

@@ -27,6 +27,8 @@ typedef struct
   char *library;       /* that the loader missed */
 } InfEpilogue;
 
+gssize inf_epilogue_find_lost_daemon (const char *text, gsize size_bytes);
+
 void inf_epilogue_clear (InfEpilogue *self);
 void inf_epilogue_add_line (InfEpilogue *self, const char *line, gboolean is_error);
 char *inf_epilogue_explain (const InfEpilogue *self, guint exit_status, const char *host);

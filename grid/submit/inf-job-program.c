@@ -344,11 +344,19 @@ on_output (InfJobLauncher *launcher, GBytes *data, gboolean is_error, gpointer u
 {
   InfJobProgram *self = user_data;
 
-  /* Drop the misleading advice about firewalls that mpiexec prints when its daemons are stopped. */
-  if (is_error && self->is_stopping)
+  /* mpiexec blames firewalls or the network when its daemons are stopped, by this node or by a
+   * host. Drop that, because the job reports the real cause. */
+  if (is_error && (self->is_stopping || self->has_lost_daemon))
     return;
-  if (self->log)
-    inf_job_log_add (self->log, data, is_error);
+  gsize size_bytes;
+  const char *text = g_bytes_get_data (data, &size_bytes);
+  gssize loss = is_error ? inf_epilogue_find_lost_daemon (text, size_bytes) : -1;
+  g_autoptr (GBytes) shown = loss < 0 ? g_bytes_ref (data) : g_bytes_new (text, (gsize)loss);
+  self->has_lost_daemon |= loss >= 0;
+  if (self->log && loss != 0)
+    inf_job_log_add (self->log, shown, is_error);
+  if (self->log && loss >= 0)
+    inf_job_log_get_epilogue (self->log)->has_lost_daemon = TRUE;
   if (!self->log || inf_job_log_is_truncated (self->log))
     inf_job_mark_log_truncated (self->job);
   inf_job_notifier_add (self->notifier, INF_JOB_CHANGE_LOG);

@@ -47,6 +47,17 @@ await_connection (const char *state)
   grid_poll (has_connection, (gpointer)state, GRID_TIMEOUT_MS, state);
 }
 
+/* Checks that neither the cause nor the log blames the network. */
+static void
+assert_stopped_by_owner (const char *job)
+{
+  g_assert_cmpint (grid_wait (grid, "oak", job), ==, JOB_FAILED);
+  grid_assert_cause (grid, job, "host-stopped", "elm");
+  g_autoptr (GridResult) log = grid_call (grid, "oak", "job", "log", job, NULL);
+  g_assert_true (g_str_has_suffix (log->out, "waiting\n"));
+  g_assert_cmpstr (log->err, ==, "");
+}
+
 static void
 test_a_pause_lets_jobs_finish (void)
 {
@@ -74,7 +85,7 @@ test_pause_can_stop_jobs (void)
 
   grid_must (grid, "elm", "host", "pause", "1h", "--stop", NULL);
   grid_await_processes_gone_us (grid, hosts);
-  grid_must (grid, "oak", "job", "cancel", job, NULL);
+  assert_stopped_by_owner (job);
   {
     g_autoptr (GridResult) past = grid_call (grid, "elm", "host", "history", NULL);
     g_assert_nonnull (strstr (past->out, "paused by its owner"));
@@ -236,7 +247,7 @@ test_disconnecting_stops_jobs (void)
   grid_must (grid, "elm", "disconnect", "--stop", NULL);
   await_connection ("offline");
   grid_await_processes_gone_us (grid, hosts);
-  grid_must (grid, "oak", "job", "cancel", job, NULL);
+  assert_stopped_by_owner (job);
   grid_must (grid, "elm", "daemon", "stop", NULL);
   grid_must (grid, "elm", "host", "show", NULL);
   await_connection ("offline");
