@@ -3,7 +3,6 @@
 #include "common/inf-db.h"
 #include "common/inf-error.h"
 #include "grid/job/inf-job-name.h"
-#include "grid/submit/plan/inf-job-planner.h"
 #include "inf-dbus.h"
 #include "grid/submit/inf-job-log.h"
 
@@ -38,7 +37,7 @@ handle_plan (InfDBusJobs1 *skeleton, GDBusMethodInvocation *invocation, GVariant
 
   if (!spec)
     return TRUE;
-  g_autoptr (InfPlan) plan = inf_job_planner_plan (inf_node_get_context (node), spec);
+  g_autoptr (InfPlan) plan = inf_job_queue_plan (inf_node_get_jobs (node), spec);
   inf_dbus_jobs1_complete_plan (skeleton, invocation, inf_view_describe_plan (plan, spec));
   return TRUE;
 }

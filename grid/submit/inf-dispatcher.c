@@ -1,5 +1,6 @@
 #include "grid/submit/inf-dispatcher.h"
 
+#include "grid/submit/plan/inf-host-metrics.h"
 #include "grid/submit/plan/inf-host-offers.h"
 #include "grid/submit/plan/inf-job-planner.h"
 #include "grid/submit/plan/inf-schedule.h"
@@ -43,6 +44,7 @@ struct _InfDispatcher
 {
   InfJobContext *context;
   InfHostOffers *offers;
+  InfHostMetrics *metrics;
   GPtrArray *entries;        /* one Entry per job, oldest first */
   GHashTable *durations;     /* program → gint64: its last running time in microseconds */
   GArray *unreachable_pairs; /* of Pair: hosts that could not reach each other */
@@ -118,6 +120,7 @@ inf_dispatcher_new (InfJobContext *context)
 
   self->context = inf_job_context_ref (context);
   self->offers = inf_host_offers_new (context, pass_soon, self);
+  self->metrics = inf_host_metrics_new ();
   self->entries = g_ptr_array_new_with_free_func (entry_free);
   self->durations = g_hash_table_new_full (g_str_hash, g_str_equal, g_free, g_free);
   self->unreachable_pairs = g_array_new (FALSE, FALSE, sizeof (Pair));
@@ -140,17 +143,20 @@ inf_dispatcher_free (InfDispatcher *dispatcher)
   g_ptr_array_unref (dispatcher->entries);
   g_hash_table_unref (dispatcher->durations);
   g_array_unref (dispatcher->unreachable_pairs);
+  inf_host_metrics_free (dispatcher->metrics);
   inf_host_offers_free (dispatcher->offers);
   inf_job_context_unref (dispatcher->context);
   g_free (dispatcher);
 }
 
 static InfSchedule *
-begin_schedule (InfDispatcher *self, const InfJobPlanner *planner)
+begin_schedule (InfDispatcher *self, InfJobPlanner *planner)
 {
-  InfSchedule *schedule = inf_schedule_new (planner->candidates, planner->n_candidates);
+  gint64 now_us = g_get_monotonic_time ();
   guint share;
 
+  inf_host_metrics_apply (self->metrics, planner->candidates, planner->n_candidates, now_us);
+  InfSchedule *schedule = inf_schedule_new (planner->candidates, planner->n_candidates);
   for (guint i = 0; i < planner->n_candidates; i++)
     if (inf_host_offers_get_share (self->offers, &planner->candidates[i].id, &share))
       inf_schedule_set_share (schedule, &planner->candidates[i].id, share);
@@ -159,7 +165,7 @@ begin_schedule (InfDispatcher *self, const InfJobPlanner *planner)
     {
       const Pair *pair = &g_array_index (self->unreachable_pairs, Pair, i);
 
-      if (self->last_pass_us < pair->until_us)
+      if (now_us < pair->until_us)
         inf_schedule_add_unreachable_pair (schedule, &pair->one, &pair->other);
       else
         g_array_remove_index (self->unreachable_pairs, i);
@@ -242,6 +248,15 @@ update_waitlists (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule
     }
 }
 
+static InfPlan *
+place_job (InfDispatcher *self, const InfJobPlanner *planner, InfSchedule *schedule,
+           InfScheduleJob *job, const InfJobSpec *spec)
+{
+  job->request = inf_job_planner_make_request (planner, spec);
+  job->expected_us = expect_duration_us (self, spec);
+  return inf_schedule_place (schedule, job);
+}
+
 static void
 place_jobs (InfDispatcher *self)
 {
@@ -252,14 +267,12 @@ place_jobs (InfDispatcher *self)
   for (guint i = 0; i < self->entries->len; i++)
     {
       Entry *entry = self->entries->pdata[i];
-      InfJobSpec *spec = inf_job_get_spec (entry->job);
 
       if (!inf_job_runner_wants_hosts (entry->runner))
         continue;
-      entry->scheduled.request = inf_job_planner_make_request (&planner, spec);
-      entry->scheduled.expected_us = expect_duration_us (self, spec);
       track_refusers (self, entry);
-      g_autoptr (InfPlan) plan = inf_schedule_place (schedule, &entry->scheduled);
+      g_autoptr (InfPlan) plan
+          = place_job (self, &planner, schedule, &entry->scheduled, inf_job_get_spec (entry->job));
       inf_job_runner_follow_plan (entry->runner, plan);
     }
   update_waitlists (self, &planner, schedule);
@@ -325,6 +338,36 @@ inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner)
   g_ptr_array_add (dispatcher->entries, entry);
   g_signal_connect_swapped (runner, "slots-changed", G_CALLBACK (pass_soon), dispatcher);
   g_signal_connect (runner, "hosts-unreachable", G_CALLBACK (on_hosts_unreachable), dispatcher);
+}
+
+/**
+ * inf_dispatcher_plan:
+ *
+ * Chooses hosts for @spec without reserving them. A job that is added next gets the same hosts,
+ * unless hosts come or go, or their prices or free slots change.
+ *
+ * Returns: (transfer full): the plan. If the job would have to wait, it ignores the other jobs
+ */
+InfPlan *
+inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec)
+{
+  g_auto (InfJobPlanner) planner = { 0 };
+  InfScheduleJob job = { 0 };
+
+  inf_job_planner_init (&planner, dispatcher->context);
+  inf_host_metrics_freeze (dispatcher->metrics, g_get_monotonic_time ());
+  g_autoptr (InfSchedule) schedule = begin_schedule (dispatcher, &planner);
+  for (guint i = 0; i < dispatcher->entries->len; i++)
+    {
+      Entry *entry = dispatcher->entries->pdata[i];
+
+      if (inf_job_runner_wants_hosts (entry->runner))
+        inf_plan_unref (place_job (dispatcher, &planner, schedule, &entry->scheduled,
+                                   inf_job_get_spec (entry->job)));
+    }
+  g_autoptr (InfPlan) plan = place_job (dispatcher, &planner, schedule, &job, spec);
+  return inf_plan_is_possible (plan) ? g_steal_pointer (&plan)
+                                     : inf_job_planner_plan (dispatcher->context, spec);
 }
 
 /**

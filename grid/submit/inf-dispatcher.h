@@ -8,4 +8,5 @@ InfDispatcher *inf_dispatcher_new (InfJobContext *context);
 void inf_dispatcher_free (InfDispatcher *dispatcher);
 
 void inf_dispatcher_add (InfDispatcher *dispatcher, InfJobRunner *runner);
+InfPlan *inf_dispatcher_plan (InfDispatcher *dispatcher, const InfJobSpec *spec);
 void inf_dispatcher_peers_changed (InfDispatcher *dispatcher);

@@ -567,6 +567,13 @@ on_snapshot_taken (GObject *source, GAsyncResult *result, gpointer user_data)
     g_task_return_error (task, error);
 }
 
+/* Returns: (transfer full): the hosts that a job with @spec would get; see inf_dispatcher_plan() */
+InfPlan *
+inf_job_queue_plan (InfJobQueue *jobs, const InfJobSpec *spec)
+{
+  return inf_dispatcher_plan (jobs->dispatcher, spec);
+}
+
 /**
  * inf_job_queue_submit_async:
  * @spec: the job description, which must not be modified afterwards

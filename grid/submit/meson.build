@@ -1,5 +1,6 @@
 grid_submit_lib = static_library('inf-grid-submit',
   'inf-dispatcher.c',
+  'plan/inf-host-metrics.c',
   'plan/inf-host-offers.c',
   'inf-ignore-file.c',
   'inf-input-filter.c',
