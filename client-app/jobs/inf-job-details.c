@@ -226,7 +226,7 @@ derive_answer_classes (InfRecord *details)
   gboolean is_long
       = g_utf8_strlen (inf_record_get_string (details, "answer"), -1) > MAX_LARGE_ANSWER_CHARS;
 
-  return g_variant_new_strv (&(const char *){ is_long ? "title-1" : "answer" }, 1);
+  return g_variant_new_strv (&(const char *){ is_long ? "long-answer" : "answer" }, 1);
 }
 
 static GVariant *

@@ -161,10 +161,13 @@ configure (InfLogRows *self)
     value -= (double)(first_row - self->first_row) * self->line_px;
   self->first_row = first_row;
   double upper = find_value (self, first_row + get_n_rows (self), height - MARGIN_PX) + height;
+
+  /* GtkScrolledWindow draws an overshoot if the range is smaller than the page. */
+  upper = MAX (upper, height);
   if (self->is_following)
     value = upper;
   self->is_configuring = TRUE;
-  gtk_adjustment_configure (vertical, CLAMP (value, 0, MAX (upper - height, 0)), 0, upper,
+  gtk_adjustment_configure (vertical, CLAMP (value, 0, upper - height), 0, upper,
                             3 * self->line_px, MAX (height - self->line_px, 0), height);
   gtk_adjustment_configure (horizontal, get_value (horizontal), 0,
                             MAX (get_content_width (self), width), 3 * self->column_px, width / 2.0,
