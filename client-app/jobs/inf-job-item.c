@@ -1,6 +1,6 @@
 #include "client-app/jobs/inf-job-item.h"
 
-#include "client-app/jobs/inf-cause-words.h"
+#include "client-app/jobs/inf-job-cause.h"
 #include "client-app/jobs/inf-node-usage.h"
 #include "libinfinity/inf-keyed-list.h"
 #include "widgets/inf-ui-format.h"
@@ -103,7 +103,7 @@ inf_job_item_format_reason (InfJobItem *self)
 
   if (inf_job_item_has_state (self, "done"))
     return g_strdup (inf_record_get_string (self, "summary"));
-  if (has_cause && (text = inf_cause_words (inf_record_get (self, "cause"))))
+  if (has_cause && (text = inf_job_cause_describe (inf_record_get (self, "cause"))))
     return text;
   if (is_active && !(inf_job_item_has_state (self, "queued") && *reason))
     return g_strdup (inf_record_get_string (self, "progress-text"));

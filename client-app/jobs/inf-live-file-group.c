@@ -211,6 +211,11 @@ show_files (InfLiveFileGroup *self)
 
   while (self->rows->len > 0)
     adw_preferences_group_remove (group, g_ptr_array_steal_index (self->rows, 0));
+  /* A hidden row would leave the frame of an empty list. */
+  if (n_files > MAX_ROWS && !gtk_widget_get_parent (self->filter))
+    adw_preferences_group_add (group, self->filter);
+  else if (n_files <= MAX_ROWS && gtk_widget_get_parent (self->filter))
+    adw_preferences_group_remove (group, self->filter);
   for (guint i = 0; i < n_files && self->rows->len < MAX_ROWS; i++)
     {
       const char *name, *host;
@@ -221,7 +226,6 @@ show_files (InfLiveFileGroup *self)
         add_row (self, name, size_bytes, host);
     }
   g_autofree char *count = g_strdup_printf (_ ("%'u of %'u"), self->rows->len, n_files);
-  gtk_widget_set_visible (self->filter, n_files > MAX_ROWS);
   if (!self->files)
     adw_preferences_group_set_description (
         group, _ ("Files that the running job has written on its hosts"));
@@ -273,6 +277,7 @@ inf_live_file_group_dispose (GObject *object)
   close_chooser (self);
   g_clear_pointer (&self->id, g_free);
   g_clear_pointer (&self->rows, g_ptr_array_unref);
+  g_clear_object (&self->filter);
   g_clear_object (&self->model);
   G_OBJECT_CLASS (inf_live_file_group_parent_class)->dispose (object);
 }
@@ -292,12 +297,12 @@ inf_live_file_group_init (InfLiveFileGroup *self)
   GtkWidget *button = make_button ("view-refresh-symbolic", _ ("List Files"));
 
   self->rows = g_ptr_array_new ();
-  self->filter = g_object_new (ADW_TYPE_ENTRY_ROW, "title", _ ("Filter by Name"), NULL);
+  self->filter
+      = g_object_ref_sink (g_object_new (ADW_TYPE_ENTRY_ROW, "title", _ ("Filter by Name"), NULL));
   g_signal_connect_swapped (self->filter, "changed", G_CALLBACK (show_files), self);
   g_signal_connect_swapped (button, "clicked", G_CALLBACK (list_files), self);
   adw_preferences_group_set_title (group, _ ("Live Files"));
   adw_preferences_group_set_header_suffix (group, button);
-  adw_preferences_group_add (group, self->filter);
 }
 
 /* @id: (nullable): the ID of a running job; %NULL hides the group */

@@ -1,6 +1,6 @@
 #include "client-app/submit/inf-plan-summary.h"
 
-#include "client-app/jobs/inf-cause-words.h"
+#include "client-app/jobs/inf-job-cause.h"
 #include "client-app/submit/inf-job-field.h"
 #include "widgets/inf-ui-format.h"
 
@@ -184,7 +184,7 @@ static GVariantDict *
 describe_impossible (GVariant *plan, GVariant *spec)
 {
   g_autoptr (GVariant) cause = g_variant_lookup_value (plan, "cause", G_VARIANT_TYPE_VARDICT);
-  g_autofree char *translated = inf_cause_words (cause);
+  g_autofree char *translated = inf_job_cause_describe (cause);
   const char *reason = "";
   gboolean waits = FALSE;
   guint32 n_nodes = 0;

@@ -1,12 +1,12 @@
-#include "client-app/jobs/inf-cause-words.h"
+#include "client-app/jobs/inf-job-cause.h"
 
 static void
 check (const char *cause, const char *expected)
 {
   g_autoptr (GVariant) parsed = g_variant_ref_sink (g_variant_new_parsed (cause));
-  g_autofree char *words = inf_cause_words (parsed);
+  g_autofree char *text = inf_job_cause_describe (parsed);
 
-  g_assert_cmpstr (words, ==, expected);
+  g_assert_cmpstr (text, ==, expected);
 }
 
 static void
@@ -88,7 +88,7 @@ test_unknown_cause (void)
 {
   g_autoptr (GVariant) deep = g_variant_ref_sink (g_variant_new_parsed ("{'code': <'restarted'>}"));
 
-  g_assert_null (inf_cause_words (NULL));
+  g_assert_null (inf_job_cause_describe (NULL));
   check ("@a{sv} {}", NULL);
   check ("{'code': <'of-tomorrow'>, 'detail': <'x'>}", NULL);
   check ("{'code': <7>}", NULL);
@@ -99,17 +99,17 @@ test_unknown_cause (void)
       g_variant_unref (deep);
       deep = g_variant_ref_sink (outer);
     }
-  g_assert_null (inf_cause_words (deep));
+  g_assert_null (inf_job_cause_describe (deep));
 }
 
 int
 main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
-  g_test_add_func ("/cause-words/hosts", test_hosts);
-  g_test_add_func ("/cause-words/losses", test_losses);
-  g_test_add_func ("/cause-words/exits", test_exits);
-  g_test_add_func ("/cause-words/combined-causes", test_combined_causes);
-  g_test_add_func ("/cause-words/unknown-cause", test_unknown_cause);
+  g_test_add_func ("/job-cause/hosts", test_hosts);
+  g_test_add_func ("/job-cause/losses", test_losses);
+  g_test_add_func ("/job-cause/exits", test_exits);
+  g_test_add_func ("/job-cause/combined-causes", test_combined_causes);
+  g_test_add_func ("/job-cause/unknown-cause", test_unknown_cause);
   return g_test_run ();
 }

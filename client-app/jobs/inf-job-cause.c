@@ -1,4 +1,4 @@
-#include "client-app/jobs/inf-cause-words.h"
+#include "client-app/jobs/inf-job-cause.h"
 
 #include "widgets/inf-ui-format.h"
 
@@ -8,7 +8,7 @@
 /* Says why a job can't run, waits or failed, from infinityd's code for the cause
  * (docs/reference/exit-codes.md). */
 
-/* How deep one cause may lie in another. */
+/* The maximum nesting of causes. */
 #define MAX_DEPTH 4
 
 typedef struct
@@ -91,9 +91,9 @@ describe_slots (GVariant *cause)
                           get_number (cause, "requested"));
 }
 
-/* Returns: (transfer full): why one computer can't be used */
+/* Returns: (transfer full): why a node cannot be used */
 static char *
-describe_obstacle (GVariant *cause)
+describe_unusable (GVariant *cause)
 {
   static const Phrase phrases[] = {
     /* Translators: this and the next phrases follow the name of an unusable node */
@@ -147,13 +147,13 @@ list_unusable (GVariant *cause)
   for (gsize i = 0; unusable && i < g_variant_n_children (unusable); i++)
     {
       g_autoptr (GVariant) why = NULL;
-      g_autofree char *words = NULL;
+      g_autofree char *text = NULL;
       const char *name;
 
       g_variant_get_child (unusable, i, "(&s@a{sv})", &name, &why);
-      words = describe_obstacle (why);
+      text = describe_unusable (why);
       /* Translators: node name, then the reason why it cannot be used */
-      g_ptr_array_add (parts, g_strdup_printf (_ ("%s %s"), name, words));
+      g_ptr_array_add (parts, g_strdup_printf (_ ("%s %s"), name, text));
     }
   if (n_more)
     g_ptr_array_add (parts,
@@ -233,7 +233,7 @@ describe_loss (GVariant *cause, const char *code)
   return NULL;
 }
 
-/* What a host did or could not do. */
+/* Describes a failure of one host. */
 static char *
 describe_host (const char *host, const char *code)
 {
@@ -261,7 +261,7 @@ describe_host (const char *host, const char *code)
   return NULL;
 }
 
-/* What happened without a host that is to blame. */
+/* Describes a failure that involves no host. */
 static char *
 describe_plain (const char *code)
 {
@@ -318,21 +318,21 @@ describe_both (GVariant *cause, guint depth)
 {
   g_autoptr (GVariant) first = g_variant_lookup_value (cause, "first", G_VARIANT_TYPE_VARDICT);
   g_autoptr (GVariant) then = g_variant_lookup_value (cause, "then", G_VARIANT_TYPE_VARDICT);
-  g_autofree char *first_words = first ? describe_cause (first, depth + 1) : NULL;
-  g_autofree char *then_words = then ? describe_cause (then, depth + 1) : NULL;
+  g_autofree char *first_text = first ? describe_cause (first, depth + 1) : NULL;
+  g_autofree char *then_text = then ? describe_cause (then, depth + 1) : NULL;
 
-  if (!first_words || !then_words)
+  if (!first_text || !then_text)
     return NULL;
   /* Translators: two sentences: why the attempt failed, and why no other nodes were found */
-  return g_strdup_printf (_ ("%s There were not enough other nodes to retry: %s"), first_words,
-                          then_words);
+  return g_strdup_printf (_ ("%s There were not enough other nodes to retry: %s"), first_text,
+                          then_text);
 }
 
 static char *
-describe_alone (GVariant *cause, const char *code, guint depth)
+describe_code (GVariant *cause, const char *code, guint depth)
 {
   const char *host = get_text (cause, "host");
-  char *words;
+  char *text;
 
   if (g_str_equal (code, "too-few-hosts"))
     return describe_few_hosts (cause);
@@ -344,36 +344,36 @@ describe_alone (GVariant *cause, const char *code, guint depth)
     return describe_time_limit (cause);
   if (g_str_equal (code, "no-other-hosts"))
     return describe_both (cause, depth);
-  words = describe_exit (cause, code);
-  if (!words)
-    words = describe_loss (cause, code);
-  if (!words)
-    words = *host ? describe_host (host, code) : describe_plain (code);
-  return words;
+  text = describe_exit (cause, code);
+  if (!text)
+    text = describe_loss (cause, code);
+  if (!text)
+    text = *host ? describe_host (host, code) : describe_plain (code);
+  return text;
 }
 
 static char *
 describe_cause (GVariant *cause, guint depth)
 {
-  g_autofree char *words
-      = depth < MAX_DEPTH ? describe_alone (cause, get_text (cause, "code"), depth) : NULL;
+  g_autofree char *text
+      = depth < MAX_DEPTH ? describe_code (cause, get_text (cause, "code"), depth) : NULL;
   const char *detail = get_text (cause, "detail");
 
-  if (!words || !*detail)
-    return g_steal_pointer (&words);
+  if (!text || !*detail)
+    return g_steal_pointer (&text);
   /* Translators: a sentence about the failure, then the error from a host or program */
-  return g_strdup_printf (_ ("%s Details: %s"), words, detail);
+  return g_strdup_printf (_ ("%s Details: %s"), text, detail);
 }
 
 /**
- * inf_cause_words:
- * @cause: (nullable): a cause as Jobs1 tells it, `a{sv}`
+ * inf_job_cause_describe:
+ * @cause: (nullable): the `cause` of a job or plan, `a{sv}`
  *
- * Returns: (transfer full) (nullable): it in words; %NULL of one that this app does not know, for
- *   which infinityd's own words have to do
+ * Returns: (transfer full) (nullable): a translated message, or %NULL for an unknown code. Show
+ *   infinityd's `reason` in that case.
  */
 char *
-inf_cause_words (GVariant *cause)
+inf_job_cause_describe (GVariant *cause)
 {
   return cause ? describe_cause (cause, 0) : NULL;
 }

@@ -1,0 +1,5 @@
+#pragma once
+
+#include <glib.h>
+
+char *inf_job_cause_describe (GVariant *cause);
