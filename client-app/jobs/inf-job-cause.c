@@ -311,6 +311,22 @@ describe_time_limit (GVariant *cause)
   return g_strdup_printf (_ ("The job reached its time limit of %s."), limit);
 }
 
+static char *
+describe_approval (GVariant *cause)
+{
+  g_autofree const char **hosts = NULL;
+  g_autofree char *names = NULL;
+
+  if (!g_variant_lookup (cause, "hosts", "^a&s", &hosts))
+    return NULL;
+  names = g_strjoinv (", ", (char **)hosts);
+  /* Translators: %s is a list of node names */
+  return g_strdup_printf (ngettext ("Waiting for the owner of %s to accept the job.",
+                                    "Waiting for the owners of %s to accept the job.",
+                                    g_strv_length ((char **)hosts)),
+                          names);
+}
+
 static char *describe_cause (GVariant *cause, guint depth);
 
 static char *
@@ -340,6 +356,8 @@ describe_code (GVariant *cause, const char *code, guint depth)
     return describe_many_ranks (cause);
   if (g_str_equal (code, "too-few-credits"))
     return describe_few_credits (cause);
+  if (g_str_equal (code, "awaiting-approval"))
+    return describe_approval (cause);
   if (g_str_equal (code, "time-limit"))
     return describe_time_limit (cause);
   if (g_str_equal (code, "no-other-hosts"))

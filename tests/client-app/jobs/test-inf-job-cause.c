@@ -24,13 +24,15 @@ test_hosts (void)
          " 'max-price': <@t 1000>}), ('fir', {'code': <'too-little-memory'>,"
          " 'bytes': <@t 1073741824>, 'requested': <@t 2147483648>}), ('yew',"
          " {'code': <'wrong-architecture'>, 'arch': <'aarch64'>, 'needed': <'x86_64'>})]>}",
-         "0 of 1 requested node is available (elm costs 7.20 credits per hour, but the maximum"
-         " price is 3.60 credits per hour; fir has 1.0\u00a0GiB of memory, but the job needs"
+         "0 of 1 requested node is available (elm costs 0.002 credits per second, but the maximum"
+         " price is 0.001 credits per second; fir has 1.0\u00a0GiB of memory, but the job needs"
          " 2.0\u00a0GiB; yew has architecture aarch64, but the job needs x86_64).");
   check ("{'code': <'too-few-hosts'>, 'found': <@u 0>, 'requested': <@u 2>}",
          "0 of 2 requested nodes are available.");
   check ("{'code': <'too-few-credits'>, 'free': <@t 1000000>, 'needed': <@t 2500000>}",
-         "You have 1.00 credits available, but the job needs 2.50 to start.");
+         "You have 1 credits available, but the job needs 2.5 to start.");
+  check ("{'code': <'awaiting-approval'>, 'hosts': <['elm', 'fir']>}",
+         "Waiting for the owners of elm, fir to accept the job.");
   check ("{'code': <'cannot-launch'>, 'detail': <'open-mpi: missing'>}",
          "This node cannot launch jobs. Details: open-mpi: missing");
 }
