@@ -238,8 +238,10 @@ class App:
             if name_of(before) == name:
                 self.key(KEY_RETURN)
                 return
-            # Use Down within lists and Tab elsewhere.
-            self.key(KEY_DOWN if role_of(before) == Atspi.Role.LIST_ITEM else KEY_TAB)
+            # Use Down within lists and Tab elsewhere. In the sidebar, Down would change the page.
+            in_list = (role_of(before) == Atspi.Role.LIST_ITEM
+                       and name_of(before.get_parent()) != "Pages")
+            self.key(KEY_DOWN if in_list else KEY_TAB)
             self.wait("another focus", lambda: self.focused() != before)
         raise AssertionError(f"the keyboard does not lead to “{name}”")
 

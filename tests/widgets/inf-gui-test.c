@@ -162,6 +162,19 @@ inf_gui_test_settle (GtkWidget *widget)
   gtk_widget_remove_tick_callback (widget, id);
 }
 
+/* Returns %NULL while a redraw is pending, which a timer can cause at any time. */
+static GskRenderNode *
+get_render_node (GtkWindow *window, int *width, int *height)
+{
+  g_autoptr (GdkPaintable) paintable = gtk_widget_paintable_new (GTK_WIDGET (window));
+  GtkSnapshot *snapshot = gtk_snapshot_new ();
+
+  *width = gdk_paintable_get_intrinsic_width (paintable);
+  *height = gdk_paintable_get_intrinsic_height (paintable);
+  gdk_paintable_snapshot (paintable, snapshot, *width, *height);
+  return gtk_snapshot_free_to_node (snapshot);
+}
+
 /**
  * inf_gui_test_screenshot:
  *
@@ -173,20 +186,13 @@ inf_gui_test_screenshot (GtkWindow *window, const char *name)
   g_autofree char *dir = g_build_filename (g_getenv ("INFINITY_TEST_ROOT"), "screenshots", NULL);
   g_autofree char *file = g_strconcat (name, ".png", NULL);
   g_autofree char *path = g_build_filename (dir, file, NULL);
-  g_autoptr (GdkPaintable) paintable = NULL;
-  g_autoptr (GtkSnapshot) snapshot = gtk_snapshot_new ();
   g_autoptr (GskRenderNode) node = NULL;
   g_autoptr (GdkTexture) texture = NULL;
   int width;
   int height;
 
   inf_gui_test_settle (GTK_WIDGET (window));
-  paintable = gtk_widget_paintable_new (GTK_WIDGET (window));
-  width = gdk_paintable_get_intrinsic_width (paintable);
-  height = gdk_paintable_get_intrinsic_height (paintable);
-  gdk_paintable_snapshot (paintable, snapshot, width, height);
-  node = gtk_snapshot_free_to_node (g_steal_pointer (&snapshot));
-  g_assert_nonnull (node);
+  INF_GUI_WAIT ((node = get_render_node (window, &width, &height)) != NULL);
   texture = gsk_renderer_render_texture (gtk_native_get_renderer (GTK_NATIVE (window)), node,
                                          &GRAPHENE_RECT_INIT (0, 0, (float)width, (float)height));
   g_assert_cmpint (g_mkdir_with_parents (dir, 0755), ==, 0);
