@@ -366,7 +366,7 @@ test_internet_access (InfHostFixture *fixture, gconstpointer data)
   adw_combo_row_set_selected (ADW_COMBO_ROW (choice), 2);
   g_assert_cmpstr (
       gtk_string_object_get_string (adw_combo_row_get_selected_item (ADW_COMBO_ROW (choice))), ==,
-      "All Addresses");
+      "Allowed");
   g_assert_false (gtk_widget_get_visible (names));
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Host1.SetPolicy ({'internet': <'*'>},)"));
 }
