@@ -1,3 +1,5 @@
+#include "client-app/jobs/inf-job-page.h"
+
 #include "tests/client-app/inf-client-fixture.h"
 #include "tests/client-app/inf-jobs-scenario.h"
 #include "widgets/inf-progress-bar.h"
@@ -366,6 +368,17 @@ test_damaged_files_and_preview (InfClientFixture *fixture, gconstpointer data)
   g_assert_true (inf_gui_test_shows (fixture->root, "from elm · checksum mismatch"));
   g_assert_true (inf_gui_test_shows (fixture->root, "The job did not finish"));
   inf_client_fixture_shoot (fixture, "result");
+
+  /* In a low window, the page scrolls and the list of files keeps its height. */
+  GtkWidget *list = inf_gui_test_find (inf_gui_test_find (fixture->root, INF_TYPE_JOB_PAGE, NULL),
+                                       GTK_TYPE_LIST_VIEW, NULL);
+  int height = gtk_widget_get_height (list);
+
+  gtk_window_set_default_size (GTK_WINDOW (fixture->window), 1000, 400);
+  INF_GUI_WAIT (gtk_widget_get_height (fixture->root) <= 400);
+  inf_gui_test_settle (fixture->root);
+  g_assert_cmpint (gtk_widget_get_height (list), ==, height);
+
   inf_gui_test_click (fixture->root, "Open");
   INF_GUI_WAIT ((window = inf_client_fixture_find_dialog ()) != NULL);
   INF_GUI_WAIT (inf_gui_test_shows (window, "31415926"));
