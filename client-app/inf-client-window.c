@@ -182,19 +182,6 @@ inf_client_window_new (GtkApplication *application, InfClientModel *model, GSett
   return self;
 }
 
-/* Returns which screen is shown: "service" (infinityd is not running), "sign-in" or "main". */
-const char *
-inf_client_window_get_page (InfClientWindow *self)
-{
-  return inf_main_window_get_screen (INF_MAIN_WINDOW (self));
-}
-
-void
-inf_client_window_show_page (InfClientWindow *self, const char *name)
-{
-  inf_main_window_show_page (INF_MAIN_WINDOW (self), name);
-}
-
 /* @id must be a full job ID, not a prefix. */
 void
 inf_client_window_show_job (InfClientWindow *self, const char *id)

@@ -10,8 +10,5 @@ G_DECLARE_FINAL_TYPE (InfClientWindow, inf_client_window, INF, CLIENT_WINDOW, In
 InfClientWindow *inf_client_window_new (GtkApplication *application, InfClientModel *model,
                                         GSettings *settings);
 
-const char *inf_client_window_get_page (InfClientWindow *self);
-
-void inf_client_window_show_page (InfClientWindow *self, const char *name);
 void inf_client_window_show_job (InfClientWindow *self, const char *id);
 void inf_client_window_open_job_file (InfClientWindow *self, GFile *file);

@@ -227,16 +227,3 @@ inf_host_window_new (GtkApplication *application, InfHostModel *model, GSettings
   update_actions (self);
   return self;
 }
-
-/* Returns which screen is shown: "service" (infinityd is not running), "sign-in" or "main". */
-const char *
-inf_host_window_get_page (InfHostWindow *self)
-{
-  return inf_main_window_get_screen (INF_MAIN_WINDOW (self));
-}
-
-void
-inf_host_window_show_page (InfHostWindow *self, const char *name)
-{
-  inf_main_window_show_page (INF_MAIN_WINDOW (self), name);
-}

@@ -9,7 +9,3 @@ G_DECLARE_FINAL_TYPE (InfHostWindow, inf_host_window, INF, HOST_WINDOW, InfMainW
 
 InfHostWindow *inf_host_window_new (GtkApplication *application, InfHostModel *model,
                                     GSettings *settings);
-
-const char *inf_host_window_get_page (InfHostWindow *self);
-
-void inf_host_window_show_page (InfHostWindow *self, const char *name);

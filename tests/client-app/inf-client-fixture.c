@@ -50,7 +50,7 @@ inf_client_fixture_open (InfClientFixture *fixture, const char *page)
 {
   fixture->window = inf_client_window_new (NULL, fixture->model, fixture->settings);
   fixture->root = GTK_WIDGET (fixture->window);
-  inf_client_window_show_page (fixture->window, page);
+  inf_main_window_show_page (INF_MAIN_WINDOW (fixture->window), page);
   gtk_window_present (GTK_WINDOW (fixture->window));
   inf_service_open (fixture->service);
   INF_GUI_WAIT (inf_service_get_state (fixture->service) == INF_SERVICE_UP);

@@ -76,7 +76,7 @@ main (int argc, char **argv)
   inf_jobs_scenario_many (fixture.node, probe.n_jobs);
   fixture.window = inf_client_window_new (NULL, fixture.model, fixture.settings);
   fixture.root = GTK_WIDGET (fixture.window);
-  inf_client_window_show_page (fixture.window, "jobs");
+  inf_main_window_show_page (INF_MAIN_WINDOW (fixture.window), "jobs");
   gtk_window_present (GTK_WINDOW (fixture.window));
   inf_gui_test_settle (fixture.root);
   g_signal_connect (gtk_widget_get_frame_clock (fixture.root), "after-paint",

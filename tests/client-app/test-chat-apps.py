@@ -57,19 +57,19 @@ def in_client_app(infinity_client):
 def in_host_app(infinity_host, infinity):
     """Runs on elm and joins the room. The two sides synchronize only through chat messages."""
     with Notifications() as notices, App([infinity_host], ENGLISH) as app:
-        app.press("Chat")
+        app.select("Pages", "Chat")
         app.wait_shows("lobby")
         app.activate_row("lobby")
         app.wait_shows(GREETING)
         say(app, ANSWER)
         app.wait_shows("Delivered")
-        app.press("Home")
+        app.select("Pages", "Overview")
         app.wait("another page", lambda: not app.shows(GREETING))
         # Send from the CLI, so that the app stays on another page.
         subprocess.run([infinity, "chat"], input=AWAY + "\n", text=True, check=True, stdout=subprocess.DEVNULL)
         number = wait_for("a notification", lambda: notices.find("oak in lobby"))
         assert notices.shown[number].body == CALL
-        app.press("Chat")
+        app.select("Pages", "Chat")
         app.wait_shows(CALL)
         wait_for("the notification to go", lambda: not notices.find("oak in lobby"))
         say(app, BACK)

@@ -156,7 +156,7 @@ static void
 test_unread_messages_are_counted (InfClientFixture *fixture, gconstpointer data)
 {
   enter_lobby (fixture);
-  inf_client_window_show_page (fixture->window, "jobs");
+  inf_main_window_show_page (INF_MAIN_WINDOW (fixture->window), "jobs");
   inf_gui_test_settle (fixture->root);
   for (guint i = 0; i < 12; i++)
     tell (fixture, "{'event': <'message'>, 'id': <'ashidashid'>, 'name': <'ash'>, 'own': <false>,"

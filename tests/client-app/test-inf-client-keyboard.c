@@ -17,7 +17,7 @@ static void
 test_every_screen (InfClientFixture *fixture, gconstpointer data)
 {
   static const char *const pages[][2]
-      = { { "submit", "Runs on ash" }, { "jobs", "lattice-24" }, { "credits", "Starting credits" },
+      = { { "submit", "Runs on ash" }, { "jobs", "lattice-24" }, { "credits", "Welcome Grant" },
           { "files", "numbers.txt" },  { "grid", "oak" },        { "chat", "lobby" } };
 
   open_all (fixture, "submit");

@@ -35,10 +35,11 @@ test_sign_in_comes_first (InfClientFixture *fixture, gconstpointer data)
   inf_client_scenario_register (fixture->node);
   inf_client_fixture_open (fixture, "submit");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Welcome to Infinity"));
-  g_assert_cmpstr (inf_client_window_get_page (fixture->window), ==, "sign-in");
+  g_assert_cmpstr (inf_main_window_get_screen (INF_MAIN_WINDOW (fixture->window)), ==, "sign-in");
   inf_client_fixture_shoot (fixture, "sign-in");
   inf_client_scenario_ready (fixture->node);
-  INF_GUI_WAIT (g_str_equal (inf_client_window_get_page (fixture->window), "main"));
+  INF_GUI_WAIT (
+      g_str_equal (inf_main_window_get_screen (INF_MAIN_WINDOW (fixture->window)), "main"));
 }
 
 static void

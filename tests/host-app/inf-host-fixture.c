@@ -44,12 +44,11 @@ inf_host_fixture_open (InfHostFixture *fixture)
   inf_gui_test_settle (fixture->root);
 }
 
-/* @page is as for inf_host_window_show_page(). */
 void
 inf_host_fixture_open_page (InfHostFixture *fixture, const char *page)
 {
   inf_host_fixture_open (fixture);
-  inf_host_window_show_page (fixture->window, page);
+  inf_main_window_show_page (INF_MAIN_WINDOW (fixture->window), page);
   inf_gui_test_settle (fixture->root);
 }
 

@@ -103,7 +103,7 @@ main (int argc, char **argv)
   gtk_window_present (GTK_WINDOW (window));
   inf_service_open (service);
   INF_GUI_WAIT (inf_gui_test_shows (GTK_WIDGET (window), "Running 2 Jobs"));
-  inf_host_window_show_page (window, is_peers ? "grid" : "jobs");
+  inf_main_window_show_page (INF_MAIN_WINDOW (window), is_peers ? "grid" : "jobs");
   inf_gui_test_settle (GTK_WIDGET (window));
   scroll (GTK_WIDGET (window), &probe);
   gtk_window_destroy (GTK_WINDOW (window));

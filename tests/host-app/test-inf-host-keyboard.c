@@ -18,7 +18,7 @@ test_every_screen (InfHostFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "ash wants to run lattice"));
   for (guint i = 0; i < G_N_ELEMENTS (pages); i++)
     {
-      inf_host_window_show_page (fixture->window, pages[i]);
+      inf_main_window_show_page (INF_MAIN_WINDOW (fixture->window), pages[i]);
       inf_keyboard_walk_check (fixture->root, pages[i]);
     }
 }

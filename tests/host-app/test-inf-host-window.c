@@ -252,7 +252,7 @@ test_plots_update_while_visible (InfHostFixture *fixture, gconstpointer data)
   inf_host_fixture_shoot (fixture, "earnings");
   g_assert_true (inf_gui_test_shows (fixture->root, "of 16.0"));
   inf_desktop_node_forget_calls (fixture->node);
-  inf_host_window_show_page (fixture->window, "sharing");
+  inf_main_window_show_page (INF_MAIN_WINDOW (fixture->window), "sharing");
   INF_GUI_WAIT (inf_host_fixture_was_called (fixture, "Resources1.Unsubscribe"));
 }
 

@@ -60,12 +60,16 @@ static void
 go_down (GtkWidget *root, GHashTable *lists, GHashTable *reached)
 {
   GtkWidget *first = get_focused_row (root);
-  GtkWidget *row = first;
+  GtkWidget *row;
 
   /* Visit each list only once, so that Tab can leave it. */
   if (!first || chooses (gtk_widget_get_parent (first))
       || !g_hash_table_add (lists, gtk_widget_get_parent (first)))
     return;
+  /* Tab enters a list at the row that last had the focus. */
+  g_signal_emit_by_name (gtk_widget_get_parent (first), "move-cursor", GTK_MOVEMENT_BUFFER_ENDS, -1,
+                         FALSE, FALSE);
+  row = get_focused_row (root);
   for (guint i = 0; i < MOST_STEPS && row; i++)
     {
       GtkWidget *next;

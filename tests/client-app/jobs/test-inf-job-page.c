@@ -241,7 +241,7 @@ test_pulses_only_while_mapped (InfClientFixture *fixture, gconstpointer data)
   g_assert_null (g_main_context_find_source_by_user_data (NULL, bar));
   inf_jobs_scenario_tell (fixture->node, RUNNING, "{'progress': <-1.0>}");
   INF_GUI_WAIT (g_main_context_find_source_by_user_data (NULL, bar));
-  inf_client_window_show_page (fixture->window, "chat");
+  inf_main_window_show_page (INF_MAIN_WINDOW (fixture->window), "chat");
   INF_GUI_WAIT (!g_main_context_find_source_by_user_data (NULL, bar));
 }
 
