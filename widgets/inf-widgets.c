@@ -8,7 +8,6 @@
 #include "widgets/files/inf-files-page.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-adaptive.h"
-#include "widgets/inf-credits-label.h"
 #include "widgets/inf-progress-bar.h"
 #include "widgets/inf-relative-time.h"
 #include "widgets/inf-spinner.h"
@@ -43,7 +42,6 @@ inf_widgets_init (void)
   inf_accessible_name_menu_items ();
   g_type_ensure (INF_TYPE_ADAPTIVE);
   g_type_ensure (INF_TYPE_CHAT_PAGE);
-  g_type_ensure (INF_TYPE_CREDITS_LABEL);
   g_type_ensure (INF_TYPE_FILES_PAGE);
   g_type_ensure (INF_TYPE_GATE);
   g_type_ensure (INF_TYPE_PEERS_PAGE);

@@ -68,7 +68,7 @@ describe_price (GVariant *cause)
   g_autofree char *price = inf_ui_format_price (get_amount (cause, "price"));
   g_autofree char *most = inf_ui_format_price (get_amount (cause, "max-price"));
 
-  /* Translators: follows a node name; prices such as “3.60 credits per hour” */
+  /* Translators: follows a node name; prices such as “2 credits per second” */
   return g_strdup_printf (_ ("costs %s, but the maximum price is %s"), price, most);
 }
 

@@ -119,8 +119,8 @@ check_price (const InfHostPolicy *policy, const InfHostState *state, const InfLe
 
   if (request->max_price_ucredits == 0 || price_ucredits <= request->max_price_ucredits)
     return NULL;
-  g_autofree char *price = inf_credits_format_exact ((gint64)price_ucredits);
-  g_autofree char *most = inf_credits_format_exact ((gint64)request->max_price_ucredits);
+  g_autofree char *price = inf_ucredits_to_text ((gint64)price_ucredits);
+  g_autofree char *most = inf_ucredits_to_text ((gint64)request->max_price_ucredits);
   return g_strdup_printf (
       "the price is %s credits per second, above your limit of %s; try --max-price %s", price, most,
       price);

@@ -1,5 +1,6 @@
 #include "grid/ledger/inf-account.h"
 
+#include "common/inf-credits.h"
 #include "common/inf-error.h"
 
 #include <string.h>
@@ -28,10 +29,12 @@ deduct (guint64 *from, guint64 amount_ucredits, InfError code, const char *what,
 {
   if (*from < amount_ucredits)
     {
-      g_set_error (error, INF_ERROR, code,
-                   "%" G_GUINT64_FORMAT " micro-credits needed, but only %" G_GUINT64_FORMAT
-                   " are %s",
-                   amount_ucredits, *from, what);
+      g_autofree char *needed
+          = inf_credits_format_exact ((gint64)MIN (amount_ucredits, MAX_UCREDITS));
+      g_autofree char *present = inf_credits_format_exact ((gint64)*from);
+
+      g_set_error (error, INF_ERROR, code, "%s credits needed, but only %s are %s", needed, present,
+                   what);
       return FALSE;
     }
   *from -= amount_ucredits;

@@ -1,6 +1,6 @@
 # Tests that need no display.
 foreach path : ['../libinfinity/inf-record',
-    'inf-credits-counter', 'inf-ui-format', 'chat/inf-chat-format', 'chat/inf-conversation',
+    'inf-ui-format', 'chat/inf-chat-format', 'chat/inf-conversation',
     'log/inf-log-sanitizer', 'log/inf-log-lines', 'log/inf-log-search', 'plot/inf-axis', 'plot/inf-series',
     'peers/inf-graph-layout', 'preview/inf-preview-kind', 'preview/inf-row-index']
   name = fs.name(path)

@@ -239,6 +239,9 @@ test_refuses_prices_below_its_own (void)
 
   c.request.max_price_ucredits = 999;
   assert_refused (&c, "0.000999; try --max-price 0.001");
+  /* The suggested value must be one that the option accepts. */
+  c.policy.price_ucredits = 2000000000;
+  assert_refused (&c, "try --max-price 2000");
 }
 
 static void
