@@ -161,6 +161,17 @@ test_file_changes_during_transfer (void)
   await_found (grid, "numbers", 14888896);
   g_autoptr (InfLabProcess) get = grid_spawn (grid, "elm", "get", "files", "get", "numbers", NULL);
   await_transfer (grid, "fetching", 1);
+  g_autoptr (JsonNode) peers = grid_json (grid, "oak", "peers", NULL);
+  g_autoptr (JsonNode) transfers = grid_json (grid, "elm", "files", "transfers", NULL);
+  g_assert_nonnull (
+      grid_find (transfers, "from-id",
+                 json_object_get_string_member (grid_find (peers, "name", "oak"), "id")));
+  g_autofree char *is_recipient = g_strconcat (
+      "dbus-send --peer=unix:path=$INFINITY_HOME/bus --print-reply /org/infinitygrid "
+      "org.infinitygrid.Files1.ListRecipients | grep -q ",
+      json_object_get_string_member (grid_find (peers, "name", "elm"), "id"), NULL);
+  grid_poll (script_succeeds, &(Expected){ grid, "oak", is_recipient }, GRID_TIMEOUT_MS,
+             "oak reports that it sends to elm");
   shell (grid, "oak", "printf X | dd of=numbers bs=1 seek=14000000 conv=notrunc status=none");
   grid_must (grid, "oak", "host", "set", "--upload-rate", "0", NULL);
   g_assert_cmpint (grid_await_exit (get), ==, 1);

@@ -6,7 +6,7 @@
 #define MAX_RADIUS 11
 #define LABEL_GAP 4
 /* The space beside a ring for a typical label, in line heights. */
-#define LABEL_WIDTH_LINES 12
+#define LABEL_WIDTH_LINES 13.5f
 /* Cells have roughly the shape of a label, and enough stay empty to make conflicts rare. */
 #define CELL_ASPECT 2.2f
 #define CELLS_PER_NODE 2
@@ -39,7 +39,7 @@ sort_nodes (InfGraphLayout *layout, GCompareFunc compare)
 static gboolean
 is_narrow (InfGraphLayout *layout)
 {
-  return layout->width < 2.6f * LABEL_WIDTH_LINES * layout->line_height;
+  return layout->width < 2.45f * LABEL_WIDTH_LINES * layout->line_height;
 }
 
 /* On a ring, no edge passes through a node. A new node moves the others by less than one place. */
@@ -170,7 +170,7 @@ static gboolean
 try_label (InfGraphLayout *layout, InfGraphNode *node, InfGraphLabel label, float dx, float dy)
 {
   graphene_rect_t bounds = { .size = node->label_sizes[label] };
-  float distance = layout->radius + LABEL_GAP;
+  float distance = layout->radius + LABEL_GAP + (dy == 0 ? 3 : 0);
 
   bounds.origin.x = roundf (node->center.x + dx * distance + (dx - 1) * bounds.size.width / 2);
   bounds.origin.y = roundf (node->center.y + dy * distance + (dy - 1) * bounds.size.height / 2);

@@ -129,6 +129,8 @@ inf_peers_page_class_init (InfPeersPageClass *klass)
   gtk_widget_class_install_action (widget_class, "grid.zoom", "i", activate_zoom);
   gtk_widget_class_add_binding_action (widget_class, GDK_KEY_plus, GDK_CONTROL_MASK, "grid.zoom",
                                        "i", 1);
+  gtk_widget_class_add_binding_action (widget_class, GDK_KEY_equal, GDK_CONTROL_MASK, "grid.zoom",
+                                       "i", 1);
   gtk_widget_class_add_binding_action (widget_class, GDK_KEY_minus, GDK_CONTROL_MASK, "grid.zoom",
                                        "i", -1);
   gtk_widget_class_set_template_from_resource (widget_class,

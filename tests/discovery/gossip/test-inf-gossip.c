@@ -166,6 +166,11 @@ test_nodes_find_each_other_from_one_address (Fixture *fixture, gconstpointer dat
   g_autoptr (InfPeerInfo) founder = inf_gossip_lookup (
       fixture->nodes[1].gossip, inf_gossip_get_self_id (fixture->nodes[0].gossip));
   g_assert_cmpstr (founder->name, ==, "node 0");
+  g_autofree char *added = g_strdup_printf ("127.0.0.1:%u", founder->port);
+  g_autoptr (InfPeerInfo) responder = inf_gossip_lookup_address (fixture->nodes[1].gossip, added);
+  g_assert_cmpstr (responder->name, ==, "node 0");
+  g_assert_true (inf_gossip_add_address (fixture->nodes[1].gossip, "127.0.0.1:1", NULL));
+  g_assert_null (inf_gossip_lookup_address (fixture->nodes[1].gossip, "127.0.0.1:1"));
   g_assert_nonnull (founder->certificate);
   g_assert_cmpuint (founder->port, ==, inf_gossip_get_port (fixture->nodes[0].gossip));
   g_assert_false (founder->is_self);
