@@ -22,7 +22,7 @@
  * @INF_ERROR_BAD_DATA: a job's input is not what its program expects
  * @INF_ERROR_JOB_FAILED: the job ran and failed
  * @INF_ERROR_NEEDS_APPROVAL: the host's owner must accept the request first
- * @INF_ERROR_DECLINED: the host's owner declined the request
+ * @INF_ERROR_DECLINED: the host's owner declined the job, or the host has ended its lease
  *
  * The project's only error domain. A code distinguishes cases that a caller can act on. Details
  * belong in the message, which says what failed, why, and what to do.

@@ -49,7 +49,9 @@ staging_ended (Staging *staging, InfHostLeaseState state, const GError *error)
   if (staging->lease->state == INF_HOST_LEASE_STAGING)
     inf_host_lease_set_state (staging->lease, state);
   inf_host_lease_arm_timer (staging->lease);
-  if (error)
+  if (error && staging->lease->end_reason)
+    inf_host_lease_refuse_if_ended (staging->lease, staging->call);
+  else if (error)
     inf_link_call_return_error (staging->call, error);
   else
     inf_link_call_return (staging->call, reply);
@@ -304,6 +306,8 @@ inf_host_lease_prepare (InfHostLease *lease, InfLinkCall *call)
   g_autoptr (GError) error = NULL;
   InfLeasePrepare prepare;
 
+  if (inf_host_lease_refuse_if_ended (lease, call))
+    return;
   if (lease->state != INF_HOST_LEASE_SIGNED || lease->dir)
     {
       inf_host_lease_refuse (call, INF_ERROR_INVALID, "the lease is already prepared");

@@ -62,6 +62,7 @@ struct _InfHostLease
 
 const guint8 *inf_host_lease_get_id (InfHostLease *lease);
 void inf_host_lease_set_state (InfHostLease *lease, InfHostLeaseState state);
+gboolean inf_host_lease_refuse_if_ended (InfHostLease *lease, InfLinkCall *call);
 void inf_host_lease_refuse (InfLinkCall *call, InfError code, const char *format, ...)
     G_GNUC_PRINTF (3, 4);
 

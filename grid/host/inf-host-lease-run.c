@@ -39,7 +39,9 @@ check_step_done (Check *check, GError *error)
     check->error = g_error_copy (error);
   if (--check->pending > 0)
     return;
-  if (check->error)
+  if (inf_error_is_cancelled (check->error) && check->lease->end_reason)
+    inf_host_lease_refuse_if_ended (check->lease, check->call);
+  else if (check->error)
     inf_link_call_return_error (check->call, check->error);
   else
     {
@@ -243,6 +245,8 @@ start_check (InfHostLease *lease, InfLinkCall *call)
 {
   g_autoptr (GError) error = NULL;
 
+  if (inf_host_lease_refuse_if_ended (lease, call))
+    return;
   if (lease->state != INF_HOST_LEASE_READY || lease->sandbox || lease->is_stopping)
     {
       inf_host_lease_refuse (call, INF_ERROR_INVALID, "the lease is not ready to be checked");
@@ -442,7 +446,9 @@ inf_host_lease_exec (InfHostLease *lease, const char *command_line, InfLinkIncom
   g_autoptr (GError) error = NULL;
   g_auto (GStrv) argv = NULL;
 
-  if (!lease->sandbox || lease->state > INF_HOST_LEASE_RUNNING || lease->is_stopping)
+  if (lease->end_reason)
+    g_set_error_literal (&error, INF_ERROR, INF_ERROR_DECLINED, lease->end_reason);
+  else if (!lease->sandbox || lease->state > INF_HOST_LEASE_RUNNING || lease->is_stopping)
     g_set_error_literal (&error, INF_ERROR, INF_ERROR_INVALID, "the lease is not ready to run");
   else if (lease->channels->len >= MAX_DAEMONS)
     g_set_error (&error, INF_ERROR, INF_ERROR_REFUSED, "the lease is already running %u commands",

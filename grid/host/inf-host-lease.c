@@ -339,6 +339,15 @@ inf_host_lease_refuse (InfLinkCall *call, InfError code, const char *format, ...
   inf_link_call_return_error (call, error);
 }
 
+/* If this host has ended the lease, answers @call with the reason and returns %TRUE. */
+gboolean
+inf_host_lease_refuse_if_ended (InfHostLease *lease, InfLinkCall *call)
+{
+  if (lease->end_reason)
+    inf_host_lease_refuse (call, INF_ERROR_DECLINED, "%s", lease->end_reason);
+  return lease->end_reason != NULL;
+}
+
 static void
 finish_stop (InfHostLease *self)
 {

@@ -226,7 +226,11 @@ handle_reply (InfJobTransition *transition, InfJobHost *host, const InfJobEvent 
       inf_job_transition_exited (transition, event);
       return;
     default:
-      step_failed (transition, host, event);
+      if (host && event->code == INF_ERROR_DECLINED)
+        host_lost (transition, host,
+                   &(InfJobEvent){ .type = INF_JOB_EVENT_HOST_STOPPED, .text = event->text });
+      else
+        step_failed (transition, host, event);
       return;
     }
 }

@@ -480,6 +480,19 @@ test_restart_while_running_fails_the_attempt (void)
 }
 
 static void
+test_owner_stops_before_launch (void)
+{
+  g_auto (JobFixture) f;
+
+  job_fixture_init (&f, 2, 0, FALSE);
+  job_fixture_advance (&f, INF_JOB_STAGING);
+  job_fixture_emit_text (&f, INF_JOB_EVENT_STAGE_FAILED, "ash", INF_ERROR_DECLINED, "paused");
+  assert_cause (
+      &f,
+      "{'code': <'host-stopped'>, 'host': <'ash'>, 'phase': <'staging'>, 'detail': <'paused'>}");
+}
+
+static void
 test_waits_for_approval (void)
 {
   g_auto (JobFixture) f;
@@ -549,5 +562,6 @@ main (int argc, char **argv)
   g_test_add_func ("/job-failures/waits-for-approval", test_waits_for_approval);
   g_test_add_func ("/job-failures/decline-withdraws-other-requests",
                    test_decline_withdraws_other_requests);
+  g_test_add_func ("/job-failures/owner-stops-before-launch", test_owner_stops_before_launch);
   return g_test_run ();
 }
