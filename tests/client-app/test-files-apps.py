@@ -8,9 +8,10 @@ import os
 import pathlib
 import subprocess
 import sys
+import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "host-app"))
-from desktop import App, Steps  # noqa: E402  (the path comes first)
+from desktop import App, Steps, wait_for  # noqa: E402  (the path comes first)
 from machines import Lab  # noqa: E402
 from notifications import Notifications  # noqa: E402
 
@@ -35,6 +36,12 @@ def in_client_app(client, infinity):
             app.wait_shows("Saved as")
             app.wait_shows("on this node")
             assert (HOME / "note (2).txt").read_bytes() == NOTE
+        with steps.step("saves a copy of a stored file"):
+            app.press("Save a Copy")
+            app.type("Name:", str(HOME / "copy.txt"))
+            app.press("Save")
+            app.wait("the copy", lambda: (HOME / "copy.txt").exists())
+            assert (HOME / "copy.txt").read_bytes() == NOTE
         with steps.step("sends a file, with progress"):
             subprocess.run([infinity, "host", "set", "--upload-rate", "4M"], check=True, stdout=subprocess.DEVNULL)
             app.press("Send File…")
@@ -52,9 +59,18 @@ def in_host_app(host, infinity):
     (HOME / "sets").mkdir(parents=True)
     (HOME / "sets" / "note.txt").write_bytes(NOTE)
     subprocess.run([infinity, "files", "share", HOME / "sets"], check=True, stdout=subprocess.DEVNULL)
-    with Notifications(), App([host], ENVIRONMENT) as app:
+    with Notifications() as notices, App([host], ENVIRONMENT) as app:
         app.select("Pages", "Files")
         app.wait_shows("Sharing 1 file")
+        app.press("Send File…")  # a dialog, so that the main window is inactive
+        # The steps on oak can take longer than one wait of the app.
+        deadline = time.monotonic() + 120
+        while time.monotonic() < deadline and b"offered" not in subprocess.check_output(
+                [infinity, "files", "transfers", "--json"]):
+            time.sleep(0.5)
+        wait_for("a notification", lambda: notices.find("oak wants to send you “large.bin”"))
+        assert app.unnamed() == [], app.unnamed()
+        app.press("Cancel")
         app.press("Accept")
         app.wait_shows("Saved as")
         assert (HOME / "large.bin").read_bytes() == LARGE

@@ -28,6 +28,7 @@ struct _InfFilesPage
   GListStore *nodes; /* GtkStringObject: a name, with the node's id as the data "id" */
   GtkDropDown *node_choice;
   GtkEditable *search;
+  GtkWidget *share_button;
   GtkWidget *stack;
   GtkListView *file_view;
   GtkListView *transfer_view;
@@ -337,6 +338,7 @@ do_send (GtkWidget *widget, const char *action, GVariant *parameter)
                 NULL);
   gtk_accessible_update_property (GTK_ACCESSIBLE (choice), GTK_ACCESSIBLE_PROPERTY_LABEL,
                                   _ ("Receiving Node"), -1);
+  inf_accessible_name_inner (choice, GTK_TYPE_TOGGLE_BUTTON, _ ("Receiving Node"));
   adw_message_dialog_set_extra_child (dialog, choice);
   adw_message_dialog_add_responses (dialog, "cancel", _ ("_Cancel"), "choose", _ ("Choose _File…"),
                                     NULL);
@@ -521,6 +523,7 @@ inf_files_page_class_init (InfFilesPageClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfFilesPage, node_choice);
   gtk_widget_class_bind_template_child (widget_class, InfFilesPage, search);
   gtk_widget_class_bind_template_child (widget_class, InfFilesPage, stack);
+  gtk_widget_class_bind_template_child (widget_class, InfFilesPage, share_button);
   gtk_widget_class_bind_template_child (widget_class, InfFilesPage, file_view);
   gtk_widget_class_bind_template_child (widget_class, InfFilesPage, transfer_view);
   gtk_widget_class_bind_template_child (widget_class, InfFilesPage, file_selection);
@@ -536,6 +539,9 @@ inf_files_page_init (InfFilesPage *self)
 
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_accessible_follow_stack (self->stack);
+  inf_accessible_name_inner (GTK_WIDGET (self->node_choice), GTK_TYPE_TOGGLE_BUTTON,
+                             _ ("Show Files Of"));
+  inf_accessible_name_inner (self->share_button, GTK_TYPE_TOGGLE_BUTTON, _ ("Share"));
   ensure_node (self, INF_FILE_BROWSER_ALL_NODES, _ ("All Nodes"));
   ensure_node (self, INF_FILE_BROWSER_THIS_NODE, _ ("This Node"));
   gtk_no_selection_set_model (self->file_selection, inf_file_browser_get_items (self->browser));
