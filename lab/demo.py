@@ -31,11 +31,11 @@ class DemoError(Exception):
 class Lab:
     """Starts a lab and runs `infinity` commands on its hosts."""
 
-    def __init__(self, infinity, name, share):
+    def __init__(self, infinity, name, *shared):
         self.infinity = infinity
         self.name = name
-        # Each host has a private /tmp and /run, so an output directory there must be shared.
-        sharing = ["--share", share] if share.startswith(("/tmp/", "/run/")) else []
+        # Each host has a private /tmp and /run, so paths there must be shared.
+        sharing = [word for path in shared if path.startswith(("/tmp/", "/run/")) for word in ("--share", path)]
         self.call("start", "--hosts", str(HOSTS), *sharing)
         status = json.loads(self.call("status", "--json"))
         self.hosts = [host["name"] for host in (status["hosts"] if isinstance(status, dict) else status)]
@@ -174,8 +174,8 @@ def prepare_downloads(lab, out):
         run(lab.program(host, "sh", "-c", script, "sh", f'XDG_DOWNLOAD_DIR="{escaped}"'))
 
 
-def run_apps(lab, build, out):
-    """Opens both apps and returns when both have exited."""
+def prepare_apps(lab, out):
+    """Creates the grid and an example input, and returns the input's path."""
     make_grid(lab)
     # Jobs go to the cheapest hosts, so one on three nodes always includes the host app's node.
     lab.on(lab.hosts[-1], "host", "set", "--price", "2")
@@ -183,6 +183,12 @@ def run_apps(lab, build, out):
     numbers = os.path.join(out, "numbers.txt")
     with open(numbers, "w", encoding="ascii") as file:
         file.writelines(f"{number}\n" for number in range(1, INTEGERS + 1))
+    return numbers
+
+
+def run_apps(lab, build, out):
+    """Opens both apps and returns when both have exited."""
+    numbers = prepare_apps(lab, out)
     show(f"Started a grid of {len(lab.hosts)} virtual nodes: {', '.join(lab.hosts)}\n"
          f"Infinity Client runs on {SUBMITTER}, and Infinity Host on {SHOWN_HOST}. Press Run in the client.\n"
          f"The numbers 1 to {INTEGERS:,} are in {numbers}\n"

@@ -176,8 +176,8 @@ if has_apps and host_lab_test
   test('grid-client-app', python_gi, args: client_lab_command,
     suite: ['lab', 'gui'], protocol: 'tap', env: session_env, timeout: 240,
     depends: [system_depends, infinity_client, app_schemas])
-  test('grid-client-work', python_gi,
-    args: [client_work_command, task_programs[0], reference_sum_product, grid_payload],
+  # Both apps together, as in `./dev demo --apps`.
+  test('demo-apps', python_gi, args: [demo_apps_test, meson.project_build_root()],
     suite: ['lab', 'gui', 'long'], protocol: 'tap', env: session_env, timeout: 240,
     depends: [system_depends, infinity_client, infinity_host, app_schemas],
     priority: 1) # the longest test

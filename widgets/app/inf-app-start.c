@@ -33,8 +33,7 @@ adapt_to_missing_bus (void)
   if (bus)
     return;
   g_setenv ("GSETTINGS_BACKEND", "keyfile", FALSE);
-  if (!g_getenv ("AT_SPI_BUS_ADDRESS"))
-    g_setenv ("GTK_A11Y", "none", FALSE);
+  g_setenv ("GTK_A11Y", "none", FALSE);
 }
 
 /**
