@@ -43,12 +43,12 @@ static void
 on_job_ended (InfJobList *jobs, InfJobItem *job, gpointer user_data)
 {
   InfClientNotifications *self = user_data;
-  const char *name = inf_record_get_string (job, "name");
+  const char *name = inf_item_get_string (job, "name");
   gboolean is_done = inf_job_item_has_state (job, "done");
   /* Translators: %s is a job name */
   g_autofree char *title = g_strdup_printf (is_done ? _ ("%s finished") : _ ("%s failed"), name);
-  g_autofree char *body = is_done ? g_strdup (inf_record_get_string (job, "status"))
-                                  : inf_job_item_format_reason (job);
+  g_autofree char *body
+      = is_done ? g_strdup (inf_item_get_string (job, "status")) : inf_job_item_format_reason (job);
   g_autofree char *notification_id = g_strconcat ("job-", inf_job_item_get_id (job), NULL);
   g_autoptr (GNotification) notification = g_notification_new (title);
 

@@ -21,7 +21,7 @@
  */
 struct _InfHostModel
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 
   InfService *service;
   GCancellable *cancellable; /* cancels all pending calls when infinityd stops */
@@ -33,7 +33,7 @@ struct _InfHostModel
   guint past_offset;
 };
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "title", "s" },         { "description", "s" },
   { "offer", "s" },         { "connected", "b" }, /* or connecting */
   { "snoozed", "b" },                             /* paused by the owner rather than by a rule */
@@ -56,7 +56,7 @@ enum
 
 static guint signals[N_SIGNALS];
 
-G_DEFINE_FINAL_TYPE (InfHostModel, inf_host_model, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfHostModel, inf_host_model, INF_TYPE_ITEM)
 
 /* Replaces each 0 that stands for a default by the amount that is really shared. Returns a
  * floating dictionary, and fills in the amounts of @snapshot. */
@@ -128,7 +128,7 @@ update_fields (InfHostModel *self)
   gboolean is_off = is_connected && g_strcmp0 (snapshot.host_state, "off") == 0;
 
   inf_host_status_describe (&status, &snapshot, g_get_real_time ());
-  inf_record_update (
+  inf_item_update (
       self, g_variant_new_parsed (
                 "{'title': <%s>, 'description': <%s>, 'offer': <%s>, 'connected': <%b>,"
                 " 'snoozed': <%b>, 'can-pause': <%b>, 'sharing-off': <%b>, 'policy': %v,"
@@ -142,7 +142,7 @@ update_fields (InfHostModel *self)
 static void
 on_lists_changed (InfHostModel *self)
 {
-  inf_record_update (
+  inf_item_update (
       self, g_variant_new_parsed ("{'n-leases': <%u>, 'has-requests': <%b>}",
                                   inf_host_model_get_n_running (self),
                                   g_list_model_get_n_items (G_LIST_MODEL (self->requests)) > 0));
@@ -233,7 +233,7 @@ update_lease (InfHostModel *self, GVariant *lease)
   item = inf_keyed_list_find (self->leases, id);
   if (!item)
     return;
-  inf_record_update (item, lease);
+  inf_item_update (item, lease);
   g_signal_emit (self, signals[LEASE_ENDED], 0, item);
   inf_keyed_list_remove (self->leases, id);
 }
@@ -273,8 +273,8 @@ on_past_leases (GObject *source, GAsyncResult *result, gpointer user_data)
     g_dbus_error_strip_remote_error (error);
   else
     inf_keyed_list_update_all (self->past_leases, leases, INF_LIST_LAST);
-  inf_record_update (self, g_variant_new_parsed ("{'past-loaded': <true>, 'past-error': <%s>}",
-                                                 error ? error->message : ""));
+  inf_item_update (self, g_variant_new_parsed ("{'past-loaded': <true>, 'past-error': <%s>}",
+                                               error ? error->message : ""));
   if (leases && g_variant_n_children (leases) == PAST_PAGE_SIZE)
     request_past_leases (self, self->past_offset + PAST_PAGE_SIZE);
 }
@@ -323,10 +323,10 @@ on_service_down (InfHostModel *self)
   inf_keyed_list_replace (self->past_leases, NULL);
   while ((request = g_list_model_get_item (G_LIST_MODEL (self->requests), 0)))
     {
-      remove_request (self, inf_record_get_string (request, "id"));
+      remove_request (self, inf_item_get_string (request, "id"));
       g_object_unref (request);
     }
-  inf_record_update (self, g_variant_new_parsed ("{'connected': <false>, 'past-loaded': <false>}"));
+  inf_item_update (self, g_variant_new_parsed ("{'connected': <false>, 'past-loaded': <false>}"));
 }
 
 static void
@@ -365,7 +365,7 @@ static void
 inf_host_model_class_init (InfHostModelClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_host_model_finalize;
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
   signals[FAILED] = add_signal ("failed", G_TYPE_STRING);
   signals[REQUEST_ADDED] = add_signal ("request-added", INF_TYPE_REQUEST_ITEM);
   signals[REQUEST_REMOVED] = add_signal ("request-removed", INF_TYPE_REQUEST_ITEM);
@@ -376,9 +376,9 @@ static void
 inf_host_model_init (InfHostModel *self)
 {
   self->leases
-      = inf_keyed_list_new (INF_TYPE_LEASE_ITEM, "id", inf_lease_item_new, inf_record_update);
+      = inf_keyed_list_new (INF_TYPE_LEASE_ITEM, "id", inf_lease_item_new, inf_item_update);
   self->past_leases
-      = inf_keyed_list_new (INF_TYPE_LEASE_ITEM, "id", inf_lease_item_new, inf_record_update);
+      = inf_keyed_list_new (INF_TYPE_LEASE_ITEM, "id", inf_lease_item_new, inf_item_update);
   self->requests = inf_keyed_list_new (INF_TYPE_REQUEST_ITEM, "id", inf_request_item_new, NULL);
   g_signal_connect_object (self->leases, "items-changed", G_CALLBACK (on_lists_changed), self,
                            G_CONNECT_SWAPPED);
@@ -443,10 +443,9 @@ inf_host_model_get_n_running (InfHostModel *self)
 void
 inf_host_model_load_past_leases (InfHostModel *self)
 {
-  if (self->cancellable && (!self->wants_past || *inf_record_get_string (self, "past-error")))
+  if (self->cancellable && (!self->wants_past || *inf_item_get_string (self, "past-error")))
     {
-      inf_record_update (self,
-                         g_variant_new_parsed ("{'past-loaded': <false>, 'past-error': <''>}"));
+      inf_item_update (self, g_variant_new_parsed ("{'past-loaded': <false>, 'past-error': <''>}"));
       request_past_leases (self, 0);
     }
   self->wants_past = TRUE;

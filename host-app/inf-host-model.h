@@ -1,6 +1,6 @@
 #pragma once
 
-#include "libinfinity/inf-record.h"
+#include "libinfinity/inf-item.h"
 #include "libinfinity/inf-service.h"
 #include "widgets/chat/inf-conversation-list.h"
 
@@ -8,7 +8,7 @@
 
 #define INF_TYPE_HOST_MODEL (inf_host_model_get_type ())
 
-G_DECLARE_FINAL_TYPE (InfHostModel, inf_host_model, INF, HOST_MODEL, InfRecord)
+G_DECLARE_FINAL_TYPE (InfHostModel, inf_host_model, INF, HOST_MODEL, InfItem)
 
 InfHostModel *inf_host_model_new (InfService *service);
 

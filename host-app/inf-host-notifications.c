@@ -27,18 +27,18 @@ G_DEFINE_FINAL_TYPE (InfHostNotifications, inf_host_notifications, G_TYPE_OBJECT
 static char *
 make_notification_id (InfRequestItem *request)
 {
-  return g_strconcat ("request-", inf_record_get_string (request, "id"), NULL);
+  return g_strconcat ("request-", inf_item_get_string (request, "id"), NULL);
 }
 
 static void
 on_request_added (InfHostModel *model, InfRequestItem *request, gpointer user_data)
 {
   InfHostNotifications *self = user_data;
-  const char *title = inf_record_get_string (request, "title");
-  const char *body = inf_record_get_string (request, "terms");
+  const char *title = inf_item_get_string (request, "title");
+  const char *body = inf_item_get_string (request, "terms");
   g_autofree char *notification_id = make_notification_id (request);
   g_autoptr (GNotification) notification = g_notification_new (title);
-  const char *id = inf_record_get_string (request, "id");
+  const char *id = inf_item_get_string (request, "id");
 
   if (!g_settings_get_boolean (self->settings, "notify-requests"))
     return;
@@ -66,7 +66,7 @@ static void
 on_lease_ended (InfHostModel *model, InfLeaseItem *lease, gpointer user_data)
 {
   InfHostNotifications *self = user_data;
-  g_autofree char *earned = inf_ui_format_credits (inf_record_get_integer (lease, "earned"));
+  g_autofree char *earned = inf_ui_format_credits (inf_item_get_integer (lease, "earned"));
   g_autofree char *body = NULL;
   g_autoptr (GNotification) notification = NULL;
 
@@ -75,8 +75,8 @@ on_lease_ended (InfHostModel *model, InfLeaseItem *lease, gpointer user_data)
   notification = g_notification_new (_ ("Hosted job ended"));
   /* Translators: program name, submitter name, amount of credits */
   body = g_strdup_printf (_ ("Running %s for %s earned you %s credits."),
-                          inf_record_get_string (lease, "name"),
-                          inf_record_get_string (lease, "submitter-name"), earned);
+                          inf_item_get_string (lease, "name"),
+                          inf_item_get_string (lease, "submitter-name"), earned);
   g_notification_set_body (notification, body);
   g_notification_set_default_action (notification, "app.activate");
   inf_notification_send (self->application, "job", notification);

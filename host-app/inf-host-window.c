@@ -145,13 +145,13 @@ update_actions (InfHostWindow *self)
 {
   InfMainWindow *window = INF_MAIN_WINDOW (self);
   gboolean is_ready = inf_main_window_is_ready (window);
-  gboolean is_connected = inf_record_get_boolean (self->model, "connected");
+  gboolean is_connected = inf_item_get_boolean (self->model, "connected");
 
   inf_main_window_enable_action (window, "connect", is_ready && !is_connected);
   inf_main_window_enable_action (window, "disconnect", is_ready && is_connected);
   inf_main_window_enable_action (window, "pause", is_ready && is_connected);
   inf_main_window_enable_action (window, "resume",
-                                 is_ready && inf_record_get_boolean (self->model, "snoozed"));
+                                 is_ready && inf_item_get_boolean (self->model, "snoozed"));
   inf_main_window_enable_action (window, "stop-lease",
                                  is_ready && inf_host_model_get_n_running (self->model) > 0);
 }

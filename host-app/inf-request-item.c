@@ -7,16 +7,16 @@
 /* A submitter's request to run a job on this node. */
 struct _InfRequestItem
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 };
 
-G_DEFINE_FINAL_TYPE (InfRequestItem, inf_request_item, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfRequestItem, inf_request_item, INF_TYPE_ITEM)
 
 static GVariant *
-derive_title (InfRecord *self)
+derive_title (InfItem *self)
 {
-  const char *submitter = inf_record_get_string (self, "submitter-name");
-  const char *program = inf_record_get_string (self, "program");
+  const char *submitter = inf_item_get_string (self, "submitter-name");
+  const char *program = inf_item_get_string (self, "program");
 
   if (*program)
     /* Translators: submitter name, program name */
@@ -25,20 +25,20 @@ derive_title (InfRecord *self)
 }
 
 static GVariant *
-derive_terms (InfRecord *self)
+derive_terms (InfItem *self)
 {
-  guint slots = inf_record_get_integer (self, "slots");
+  guint slots = inf_item_get_integer (self, "slots");
   g_autofree char *slots_text = g_strdup_printf (ngettext ("%u slot", "%u slots", slots), slots);
   g_autofree char *duration
-      = inf_ui_format_duration (inf_record_get_integer (self, "seconds") * G_USEC_PER_SEC);
-  g_autofree char *amount = inf_ui_format_credits (inf_record_get_integer (self, "max-earnings"));
+      = inf_ui_format_duration (inf_item_get_integer (self, "seconds") * G_USEC_PER_SEC);
+  g_autofree char *amount = inf_ui_format_credits (inf_item_get_integer (self, "max-earnings"));
 
   /* Translators: number of slots ("2 slots"), duration, amount of credits */
   return g_variant_new_printf (_ ("%s for up to %s, earning up to %s credits"), slots_text,
                                duration, amount);
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "id", "s" },
   { "submitter-name", "s" },
   { "program", "s" },
@@ -52,7 +52,7 @@ static const InfRecordField fields[] = {
 static void
 inf_request_item_class_init (InfRequestItemClass *klass)
 {
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void
@@ -66,6 +66,6 @@ inf_request_item_new (GVariant *request)
 {
   InfRequestItem *self = g_object_new (INF_TYPE_REQUEST_ITEM, NULL);
 
-  inf_record_update (self, request);
+  inf_item_update (self, request);
   return self;
 }

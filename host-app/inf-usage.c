@@ -14,7 +14,7 @@
  */
 struct _InfUsage
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 
   InfService *service;       /* set while started */
   GCancellable *cancellable; /* for the pending history requests */
@@ -29,10 +29,10 @@ typedef struct
   gint64 window_us;
 } Request;
 
-G_DEFINE_FINAL_TYPE (InfUsage, inf_usage, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfUsage, inf_usage, INF_TYPE_ITEM)
 
 /* -1 means that no sample has arrived yet. */
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "cpu", "d", "-1" },         { "cpu-jobs", "d", "-1" }, { "memory", "d", "-1" },
   { "memory-jobs", "d", "-1" }, { "earned", "d", "-1" },   { "earned-today", "t" },
   { "rest-of-week", "t" }, /* the earnings of the 6 days before today */
@@ -107,10 +107,9 @@ on_earnings (GObject *source, GAsyncResult *result, gpointer user_data)
       if (age < WEEK_DAYS)
         week = month;
     }
-  inf_record_update (
-      self,
-      g_variant_new_parsed ("{'earned-today': <%t>, 'rest-of-week': <%t>, 'rest-of-month': <%t>}",
-                            today, week, month));
+  inf_item_update (self, g_variant_new_parsed (
+                             "{'earned-today': <%t>, 'rest-of-week': <%t>, 'rest-of-month': <%t>}",
+                             today, week, month));
 }
 
 static void
@@ -150,15 +149,15 @@ load (InfUsage *self)
 static void
 on_sample (InfUsage *self, GVariant *sample)
 {
-  gint64 earned_before = inf_record_get_integer (self, "earned-today");
+  gint64 earned_before = inf_item_get_integer (self, "earned-today");
   gboolean is_live = self->window_us == LIVE_WINDOW_US;
   GHashTableIter iter;
   gpointer kind, series;
   gint64 time_us;
 
-  inf_record_update (self, sample);
+  inf_item_update (self, sample);
   /* Today's earnings fall at midnight, and long histories grow once a minute. */
-  if (inf_record_get_integer (self, "earned-today") < earned_before
+  if (inf_item_get_integer (self, "earned-today") < earned_before
       || (!is_live && g_get_monotonic_time () - self->loaded_us > G_TIME_SPAN_MINUTE))
     load (self);
   if (!is_live || !g_variant_lookup (sample, "time-unix", "x", &time_us))
@@ -168,8 +167,8 @@ on_sample (InfUsage *self, GVariant *sample)
     {
       inf_series_drop_before (series, time_us - LIVE_WINDOW_US);
       inf_series_push (series, time_us,
-                       g_str_equal (kind, "earned-today") ? inf_record_get_integer (self, kind)
-                                                          : inf_record_get_double (self, kind));
+                       g_str_equal (kind, "earned-today") ? inf_item_get_integer (self, kind)
+                                                          : inf_item_get_double (self, kind));
     }
 }
 
@@ -195,7 +194,7 @@ static void
 inf_usage_class_init (InfUsageClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_usage_finalize;
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void

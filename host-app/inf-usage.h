@@ -1,12 +1,12 @@
 #pragma once
 
-#include "libinfinity/inf-record.h"
+#include "libinfinity/inf-item.h"
 #include "libinfinity/inf-service.h"
 #include "widgets/plot/inf-series.h"
 
 #define INF_TYPE_USAGE (inf_usage_get_type ())
 
-G_DECLARE_FINAL_TYPE (InfUsage, inf_usage, INF, USAGE, InfRecord)
+G_DECLARE_FINAL_TYPE (InfUsage, inf_usage, INF, USAGE, InfItem)
 
 InfSeries *inf_usage_get_series (InfUsage *self, const char *kind);
 

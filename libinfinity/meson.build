@@ -4,7 +4,7 @@ node_client_lib = static_library('inf-node-client',
   'inf-contract.c',
   'inf-copy-op.c',
   'inf-keyed-list.c',
-  'inf-record.c',
+  'inf-item.c',
   'inf-service.c',
   'inf-warning.c',
   dependencies: node_client_deps)

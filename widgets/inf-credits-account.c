@@ -12,18 +12,18 @@
  */
 struct _InfCreditsAccount
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 
   InfService *service;
 };
 
-G_DEFINE_FINAL_TYPE (InfCreditsAccount, inf_credits_account, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfCreditsAccount, inf_credits_account, INF_TYPE_ITEM)
 
 #define DEFINE_TEXT(field)                                                                         \
-  static GVariant *derive_##field (InfRecord *self)                                                \
+  static GVariant *derive_##field (InfItem *self)                                                  \
   {                                                                                                \
     return g_variant_new_take_string (                                                             \
-        inf_ui_format_balance (inf_record_get_integer (self, #field)));                            \
+        inf_ui_format_balance (inf_item_get_integer (self, #field)));                              \
   }
 
 DEFINE_TEXT (balance)
@@ -33,32 +33,32 @@ DEFINE_TEXT (earned)
 DEFINE_TEXT (paid)
 
 static GVariant *
-derive_has_rate (InfRecord *self)
+derive_has_rate (InfItem *self)
 {
-  return g_variant_new_boolean (inf_record_get_integer (self, "rate") != 0);
+  return g_variant_new_boolean (inf_item_get_integer (self, "rate") != 0);
 }
 
 static GVariant *
-derive_rate (InfRecord *self)
+derive_rate (InfItem *self)
 {
-  g_autofree char *change = inf_ui_format_change (inf_record_get_integer (self, "rate"));
+  g_autofree char *change = inf_ui_format_change (inf_item_get_integer (self, "rate"));
 
   /* Translators: credits per second, in little space; %s is an amount such as “+3” */
   return g_variant_new_printf (_ ("%s/s"), change);
 }
 
 static GVariant *
-derive_rate_classes (InfRecord *self)
+derive_rate_classes (InfItem *self)
 {
   return g_variant_new_parsed ("['numeric', 'caption-heading', %s]",
-                               inf_record_get_integer (self, "rate") < 0 ? "error" : "success");
+                               inf_item_get_integer (self, "rate") < 0 ? "error" : "success");
 }
 
 static GVariant *
-derive_description (InfRecord *self)
+derive_description (InfItem *self)
 {
-  const char *balance = inf_record_get_string (self, "balance-text");
-  gint64 rate = inf_record_get_integer (self, "rate");
+  const char *balance = inf_item_get_string (self, "balance-text");
+  gint64 rate = inf_item_get_integer (self, "rate");
   g_autofree char *price = inf_ui_format_price (rate < 0 ? -(guint64)rate : (guint64)rate);
 
   if (rate == 0)
@@ -69,7 +69,7 @@ derive_description (InfRecord *self)
                                balance, price);
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "is-open", "b" }, /* whether the user is signed in to a grid */
   { "balance", "x" },
   { "rate", "x" },
@@ -99,10 +99,10 @@ update (InfCreditsAccount *self)
 
   if (!credits || !state || !g_strv_contains (open_states, state))
     {
-      inf_record_set (self, "is-open", g_variant_new_boolean (FALSE));
+      inf_item_set (self, "is-open", g_variant_new_boolean (FALSE));
       return;
     }
-  inf_record_update (
+  inf_item_update (
       self, g_variant_new_parsed (
                 "{'is-open': <true>, 'balance': <%x>, 'rate': <%x>, 'available': <%x>,"
                 " 'escrowed': <%x>, 'earned': <%x>, 'paid': <%x>}",
@@ -135,7 +135,7 @@ static void
 inf_credits_account_class_init (InfCreditsAccountClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_credits_account_finalize;
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void

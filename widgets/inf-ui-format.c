@@ -34,6 +34,30 @@ localize (char *number)
   return g_string_free (text, FALSE);
 }
 
+/* Returns (transfer full) @text with its digits grouped if it is an integer, of any size, and
+ * otherwise unchanged. */
+char *
+inf_ui_format_integer (const char *text)
+{
+  gsize n_signs = *text == '-', n_digits = strspn (text + n_signs, "0123456789");
+
+  if (n_digits == 0 || text[n_signs + n_digits])
+    return g_strdup (text);
+  GString *grouped = g_string_new (text);
+  for (gsize i = 3; i < n_digits; i += 3)
+    g_string_insert_c (grouped, n_signs + n_digits - i, ',');
+  return localize (g_string_free (grouped, FALSE));
+}
+
+/* Returns (transfer full) a number such as "1,000,000". */
+char *
+inf_ui_format_count (guint64 count)
+{
+  g_autofree char *digits = g_strdup_printf ("%" G_GUINT64_FORMAT, count);
+
+  return inf_ui_format_integer (digits);
+}
+
 /* Returns (transfer full) an amount such as "999,988.6", "10,800" or "0.004". */
 char *
 inf_ui_format_credits (gint64 ucredits)

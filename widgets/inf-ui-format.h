@@ -2,6 +2,8 @@
 
 #include "common/inf-credits.h"
 
+char *inf_ui_format_integer (const char *text);
+char *inf_ui_format_count (guint64 count);
 char *inf_ui_format_credits (gint64 ucredits);
 char *inf_ui_format_balance (gint64 ucredits);
 char *inf_ui_format_change (gint64 ucredits);

@@ -52,14 +52,14 @@ has_hidden_matches (InfClientCredits *self)
 static void
 add_transaction (InfClientCredits *self, GVariant *info)
 {
-  g_autoptr (InfRecord) top = g_list_model_get_item (G_LIST_MODEL (self->transactions), 0);
+  g_autoptr (InfItem) top = g_list_model_get_item (G_LIST_MODEL (self->transactions), 0);
   const char *id = "";
   guint64 number = 0;
 
   g_variant_lookup (info, "id", "&s", &id);
   g_variant_lookup (info, "number", "t", &number);
   if (top != inf_keyed_list_find (self->transactions, id)
-      && (gint64)number > inf_record_get_integer (top, "number"))
+      && (gint64)number > inf_item_get_integer (top, "number"))
     inf_keyed_list_remove (self->transactions, id);
   inf_keyed_list_update (self->transactions, info, INF_LIST_FIRST);
 }
@@ -131,7 +131,7 @@ static void
 load (InfClientCredits *self)
 {
   if (!self->service || !gtk_widget_get_mapped (GTK_WIDGET (self))
-      || !inf_record_get_boolean (self->account, "is-open"))
+      || !inf_item_get_boolean (self->account, "is-open"))
     return;
   if (!self->loading && (self->is_stale || (self->has_older && !has_hidden_matches (self))))
     {
@@ -232,7 +232,7 @@ static void
 inf_client_credits_init (InfClientCredits *self)
 {
   self->transactions = inf_keyed_list_new (INF_TYPE_TRANSACTION_ITEM, "id",
-                                           inf_transaction_item_new, inf_record_update);
+                                           inf_transaction_item_new, inf_item_update);
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
   gtk_slice_list_model_set_size (self->shown, PAGE_ROWS);

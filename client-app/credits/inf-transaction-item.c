@@ -7,15 +7,15 @@
 /* One row of `Credits1.History`: a submitted job, a hosted job or the welcome grant. */
 struct _InfTransactionItem
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 };
 
-G_DEFINE_FINAL_TYPE (InfTransactionItem, inf_transaction_item, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfTransactionItem, inf_transaction_item, INF_TYPE_ITEM)
 
 static char *
-join_node_names (InfRecord *self)
+join_node_names (InfItem *self)
 {
-  GVariant *nodes = inf_record_get (self, "nodes");
+  GVariant *nodes = inf_item_get (self, "nodes");
   GString *text = g_string_new (NULL);
 
   for (gsize i = 0; i < g_variant_n_children (nodes); i++)
@@ -30,10 +30,10 @@ join_node_names (InfRecord *self)
 }
 
 static GVariant *
-derive_title (InfRecord *self)
+derive_title (InfItem *self)
 {
-  const char *kind = inf_record_get_string (self, "kind");
-  const char *name = inf_record_get_string (self, "name");
+  const char *kind = inf_item_get_string (self, "kind");
+  const char *name = inf_item_get_string (self, "name");
 
   if (g_str_equal (kind, "grant"))
     return g_variant_new_string (_ ("Welcome Grant"));
@@ -48,37 +48,36 @@ derive_title (InfRecord *self)
 }
 
 static GVariant *
-derive_amount (InfRecord *self)
+derive_amount (InfItem *self)
 {
-  return g_variant_new_take_string (inf_ui_format_change (inf_record_get_integer (self, "amount")));
+  return g_variant_new_take_string (inf_ui_format_change (inf_item_get_integer (self, "amount")));
 }
 
 static GVariant *
-derive_amount_classes (InfRecord *self)
+derive_amount_classes (InfItem *self)
 {
-  return g_variant_new_parsed (inf_record_get_integer (self, "amount") > 0
+  return g_variant_new_parsed (inf_item_get_integer (self, "amount") > 0
                                    ? "['numeric', 'heading', 'success']"
                                    : "['numeric', 'heading']");
 }
 
 static GVariant *
-derive_balance (InfRecord *self)
+derive_balance (InfItem *self)
 {
-  if (inf_record_get_boolean (self, "pending"))
+  if (inf_item_get_boolean (self, "pending"))
     return g_variant_new_string (_ ("In progress"));
-  return g_variant_new_take_string (
-      inf_ui_format_balance (inf_record_get_integer (self, "balance")));
+  return g_variant_new_take_string (inf_ui_format_balance (inf_item_get_integer (self, "balance")));
 }
 
 static GVariant *
-derive_search_text (InfRecord *self)
+derive_search_text (InfItem *self)
 {
   g_autofree char *nodes = join_node_names (self);
 
-  return g_variant_new_printf ("%s\n%s", inf_record_get_string (self, "title"), nodes);
+  return g_variant_new_printf ("%s\n%s", inf_item_get_string (self, "title"), nodes);
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "number", "t" },
   { "kind", "s" },
   { "name", "s" },
@@ -98,7 +97,7 @@ static const InfRecordField fields[] = {
 static void
 inf_transaction_item_class_init (InfTransactionItemClass *klass)
 {
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void
@@ -111,6 +110,6 @@ inf_transaction_item_new (GVariant *info)
 {
   gpointer self = g_object_new (INF_TYPE_TRANSACTION_ITEM, NULL);
 
-  inf_record_update (self, info);
+  inf_item_update (self, info);
   return self;
 }

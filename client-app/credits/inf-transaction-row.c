@@ -39,7 +39,7 @@ add_detail (InfTransactionRow *self, int line, const char *name, const char *amo
 static void
 fill_details (InfTransactionRow *self)
 {
-  GVariant *nodes = inf_record_get (self->item, "nodes");
+  GVariant *nodes = inf_item_get (self->item, "nodes");
   int n_nodes = (int)g_variant_n_children (nodes);
   GtkWidget *child;
 
@@ -58,10 +58,9 @@ fill_details (InfTransactionRow *self)
       g_autofree char *text = inf_ui_format_change (amount);
       add_detail (self, i, name, text);
     }
-  if (inf_record_get_boolean (self->item, "pending"))
+  if (inf_item_get_boolean (self->item, "pending"))
     {
-      g_autofree char *text
-          = inf_ui_format_balance (inf_record_get_integer (self->item, "reserved"));
+      g_autofree char *text = inf_ui_format_balance (inf_item_get_integer (self->item, "reserved"));
 
       add_detail (self, n_nodes, _ ("Still reserved"), text);
     }
@@ -70,8 +69,8 @@ fill_details (InfTransactionRow *self)
 static void
 on_item_changed (InfTransactionRow *self)
 {
-  g_autofree char *label = g_strjoin (", ", inf_record_get_string (self->item, "title"),
-                                      inf_record_get_string (self->item, "amount-text"), NULL);
+  g_autofree char *label = g_strjoin (", ", inf_item_get_string (self->item, "title"),
+                                      inf_item_get_string (self->item, "amount-text"), NULL);
 
   gtk_accessible_update_property (GTK_ACCESSIBLE (self), GTK_ACCESSIBLE_PROPERTY_LABEL, label, -1);
   fill_details (self);
@@ -123,7 +122,7 @@ GtkWidget *
 inf_transaction_row_new (gpointer item, gpointer user_data)
 {
   InfTransactionRow *self = g_object_new (INF_TYPE_TRANSACTION_ROW, NULL);
-  gboolean has_nodes = g_variant_n_children (inf_record_get (item, "nodes")) > 0;
+  gboolean has_nodes = g_variant_n_children (inf_item_get (item, "nodes")) > 0;
 
   self->item = g_object_ref (item);
   g_object_notify (G_OBJECT (self), "item");

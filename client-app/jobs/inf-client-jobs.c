@@ -55,7 +55,7 @@ matches (gpointer job, gpointer user_data)
   const char *state = states[gtk_drop_down_get_selected (self->state)];
 
   if (state
-      && !(g_str_equal (state, "active") ? inf_record_get_boolean (job, "active")
+      && !(g_str_equal (state, "active") ? inf_item_get_boolean (job, "active")
                                          : inf_job_item_has_state (job, state)))
     return FALSE;
   return !self->search_text || inf_job_item_matches (job, self->search_text);

@@ -15,7 +15,7 @@
  */
 struct _InfDownload
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 
   GtkWindow *window; /* weak */
   InfClientModel *model;
@@ -25,16 +25,16 @@ struct _InfDownload
   InfCopyOp *copy; /* set while saving */
 };
 
-G_DEFINE_FINAL_TYPE (InfDownload, inf_download, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfDownload, inf_download, INF_TYPE_ITEM)
 
 static GVariant *
-derive_active (InfRecord *record)
+derive_active (InfItem *record)
 {
   return g_variant_new_boolean (INF_DOWNLOAD (record)->copy != NULL);
 }
 
 static GVariant *
-derive_fraction (InfRecord *record)
+derive_fraction (InfItem *record)
 {
   InfCopyOp *copy = INF_DOWNLOAD (record)->copy;
   double total_bytes = copy ? inf_copy_op_get_total_bytes (copy) : 0;
@@ -44,11 +44,11 @@ derive_fraction (InfRecord *record)
 }
 
 static GVariant *
-derive_status (InfRecord *record)
+derive_status (InfItem *record)
 {
   InfCopyOp *copy = INF_DOWNLOAD (record)->copy;
 
-  if (inf_record_get_double (record, "fraction") < 0)
+  if (inf_item_get_double (record, "fraction") < 0)
     return g_variant_new_string (_ ("Saving…"));
 
   g_autofree char *done = inf_ui_format_size (inf_copy_op_get_done_bytes (copy));
@@ -58,7 +58,7 @@ derive_status (InfRecord *record)
   return g_variant_new_printf (_ ("Saved %s of %s"), done, total);
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "active", "b", NULL, derive_active },
   { "fraction", "d", NULL, derive_fraction },
   { "status", "s", NULL, derive_status },
@@ -141,7 +141,7 @@ show_report (InfDownload *self, GVariant *report, const char *text)
 static void
 on_progress (InfDownload *self)
 {
-  inf_record_update (self, NULL);
+  inf_item_update (self, NULL);
 }
 
 static void
@@ -313,7 +313,7 @@ static void
 inf_download_class_init (InfDownloadClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_download_finalize;
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void

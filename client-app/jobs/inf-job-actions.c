@@ -69,11 +69,11 @@ on_response (InfJobActions *self, const char *response, GObject *dialog)
   if (g_str_equal (response, "cancel-job"))
     call (self, jobs, "Cancel", inf_job_item_get_id (job), on_called);
   if ((removes_all || g_str_equal (response, "remove-job"))
-      && !inf_record_get_boolean (job, "removed"))
+      && !inf_item_get_boolean (job, "removed"))
     call (self, jobs, "Remove", inf_job_item_get_id (job), on_called);
   if (removes_all)
     call (self, inf_service_get_results (get_service (self)), "Remove",
-          inf_record_get_string (job, "name"), on_called);
+          inf_item_get_string (job, "name"), on_called);
 }
 
 static AdwMessageDialog *
@@ -102,7 +102,7 @@ activate_cancel (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   InfJobActions *self = user_data;
   g_autofree char *heading
-      = g_strdup_printf (_ ("Cancel “%s”?"), inf_record_get_string (self->job, "name"));
+      = g_strdup_printf (_ ("Cancel “%s”?"), inf_item_get_string (self->job, "name"));
   const char *body = _ ("The job will be stopped on all nodes. Its output so far will be saved, "
                         "but credits already spent will not be refunded.");
 
@@ -114,15 +114,15 @@ static void
 activate_remove (GSimpleAction *action, GVariant *parameter, gpointer user_data)
 {
   InfJobActions *self = user_data;
-  gboolean has_result = *inf_record_get_string (self->job, "result");
+  gboolean has_result = *inf_item_get_string (self->job, "result");
   g_autofree char *heading
-      = g_strdup_printf (_ ("Remove “%s”?"), inf_record_get_string (self->job, "name"));
+      = g_strdup_printf (_ ("Remove “%s”?"), inf_item_get_string (self->job, "name"));
   const char *body = has_result ? _ ("The job and its output files will be permanently deleted. "
                                      "Files that you downloaded are not affected.")
                                 : _ ("The job and its log will be permanently deleted.");
   AdwMessageDialog *dialog = create_dialog (self, heading, body, _ ("_Cancel"));
 
-  if (has_result && !inf_record_get_boolean (self->job, "removed"))
+  if (has_result && !inf_item_get_boolean (self->job, "removed"))
     adw_message_dialog_add_response (dialog, "remove-job", _ ("Remove but _Keep Files"));
   present_dialog (dialog, has_result ? "remove-all" : "remove-job", _ ("_Remove"));
 }
@@ -216,8 +216,8 @@ static void
 update_enabled (InfJobActions *self)
 {
   InfJobItem *job = self->job;
-  gboolean is_active = job && inf_record_get_boolean (job, "active");
-  gboolean exists = job && !inf_record_get_boolean (job, "removed");
+  gboolean is_active = job && inf_item_get_boolean (job, "active");
+  gboolean exists = job && !inf_item_get_boolean (job, "removed");
 
   enable (self, "cancel",
           is_active && !inf_job_item_has_state (job, "settling")

@@ -20,13 +20,13 @@
  */
 struct _InfJobDetails
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 
   InfJobItem *job; /* set only during an update */
   gint64 now_unix;
 };
 
-G_DEFINE_FINAL_TYPE (InfJobDetails, inf_job_details, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfJobDetails, inf_job_details, INF_TYPE_ITEM)
 
 static const struct
 {
@@ -63,7 +63,7 @@ static const Remedy remedies[] = {
 };
 
 static InfJobItem *
-get_job (InfRecord *details)
+get_job (InfItem *details)
 {
   return INF_JOB_DETAILS (details)->job;
 }
@@ -74,15 +74,15 @@ find_remedy (InfJobItem *job)
 {
   InfError failure = INF_ERROR_FAILED;
 
-  if (inf_record_get_boolean (job, "removed"))
+  if (inf_item_get_boolean (job, "removed"))
     return (Remedy){ failure, "", N_ ("The job was removed, but its output files were kept.") };
-  if (*inf_record_get_string (job, "save-error"))
+  if (*inf_item_get_string (job, "save-error"))
     return (Remedy){
       failure, "job.retry-save",
       N_ ("The output files are not lost. Free some disk space, then press Save Result.")
     };
   if (inf_job_item_has_state (job, "failed"))
-    inf_error_code_parse (inf_record_get_string (job, "failure"), &failure);
+    inf_error_code_parse (inf_item_get_string (job, "failure"), &failure);
   for (guint i = 0; i < G_N_ELEMENTS (remedies); i++)
     if (remedies[i].failure == failure)
       return remedies[i];
@@ -90,20 +90,20 @@ find_remedy (InfJobItem *job)
 }
 
 static GVariant *
-derive_state_label (InfRecord *details)
+derive_state_label (InfItem *details)
 {
   return g_variant_new_string (inf_job_item_get_state_label (get_job (details)));
 }
 
 /* "Running · 3 nodes" or "Finished in 0.8 s" */
 static GVariant *
-derive_subtitle (InfRecord *details)
+derive_subtitle (InfItem *details)
 {
   InfJobItem *job = get_job (details);
   const char *state = inf_job_item_get_state_label (job);
-  guint n_nodes = g_variant_n_children (inf_record_get (job, "hosts"));
-  gint64 took_us = inf_record_get_integer (job, "finished-unix")
-                   - inf_record_get_integer (job, "submitted-unix");
+  guint n_nodes = g_variant_n_children (inf_item_get (job, "hosts"));
+  gint64 took_us
+      = inf_item_get_integer (job, "finished-unix") - inf_item_get_integer (job, "submitted-unix");
   g_autofree char *took = inf_ui_format_run_time (took_us);
 
   if (inf_job_item_has_state (job, "done") && took_us > 0)
@@ -116,9 +116,9 @@ derive_subtitle (InfRecord *details)
 }
 
 static GVariant *
-derive_headline (InfRecord *details)
+derive_headline (InfItem *details)
 {
-  double fraction = inf_record_get_double (get_job (details), "fraction");
+  double fraction = inf_item_get_double (get_job (details), "fraction");
 
   if (fraction < 0)
     return derive_state_label (details);
@@ -127,27 +127,27 @@ derive_headline (InfRecord *details)
 
 /* An answer takes the place of the summary. */
 static GVariant *
-derive_message (InfRecord *details)
+derive_message (InfItem *details)
 {
   InfJobItem *job = get_job (details);
 
-  if (inf_job_item_has_state (job, "done") && *inf_record_get_string (job, "answer"))
+  if (inf_job_item_has_state (job, "done") && *inf_item_get_string (job, "answer"))
     return g_variant_new_string ("");
   return g_variant_new_take_string (inf_job_item_format_reason (job));
 }
 
 static GVariant *
-derive_spent (InfRecord *details)
+derive_spent (InfItem *details)
 {
   return g_variant_new_take_string (
-      inf_ui_format_credits (inf_record_get_integer (get_job (details), "spent")));
+      inf_ui_format_credits (inf_item_get_integer (get_job (details), "spent")));
 }
 
 /* Lists the steps before the current one (@side is -1), the current one (0), or those after it. */
 static GVariant *
-list_steps (InfRecord *details, int side, const char *mark)
+list_steps (InfItem *details, int side, const char *mark)
 {
-  const char *state = inf_record_get_string (get_job (details), "state");
+  const char *state = inf_item_get_string (get_job (details), "state");
   GString *text = g_string_new (NULL);
   int current = 0;
 
@@ -161,35 +161,35 @@ list_steps (InfRecord *details, int side, const char *mark)
 }
 
 static GVariant *
-derive_past_steps (InfRecord *details)
+derive_past_steps (InfItem *details)
 {
   return list_steps (details, -1, "✓");
 }
 
 static GVariant *
-derive_current_step (InfRecord *details)
+derive_current_step (InfItem *details)
 {
   return list_steps (details, 0, "●");
 }
 
 static GVariant *
-derive_next_steps (InfRecord *details)
+derive_next_steps (InfItem *details)
 {
   return list_steps (details, 1, "○");
 }
 
 /* "4 seconds elapsed · about 2 seconds left" */
 static GVariant *
-derive_time (InfRecord *details)
+derive_time (InfItem *details)
 {
   InfJobItem *job = get_job (details);
   gint64 now_unix = INF_JOB_DETAILS (details)->now_unix;
-  gint64 started_unix = inf_record_get_integer (job, "started-unix");
+  gint64 started_unix = inf_item_get_integer (job, "started-unix");
   gint64 ran_us = now_unix - started_unix;
-  double fraction = inf_record_get_double (job, "fraction");
+  double fraction = inf_item_get_double (job, "fraction");
   double remaining_us = ran_us * (1 - fraction) / MAX (fraction, MIN_PROGRESS);
   g_autofree char *elapsed
-      = inf_ui_format_duration (now_unix - inf_record_get_integer (job, "submitted-unix"));
+      = inf_ui_format_duration (now_unix - inf_item_get_integer (job, "submitted-unix"));
   g_autofree char *remaining = NULL;
 
   if (started_unix <= 0 || ran_us < MIN_RUN_US || fraction < MIN_PROGRESS
@@ -202,7 +202,7 @@ derive_time (InfRecord *details)
 }
 
 static GVariant *
-derive_answer (InfRecord *details)
+derive_answer (InfItem *details)
 {
   InfJobItem *job = get_job (details);
 
@@ -212,25 +212,25 @@ derive_answer (InfRecord *details)
 }
 
 static GVariant *
-derive_answer_label (InfRecord *details)
+derive_answer_label (InfItem *details)
 {
-  gboolean has_answer = *inf_record_get_string (details, "answer");
+  gboolean has_answer = *inf_item_get_string (details, "answer");
 
-  return g_variant_new_string (
-      has_answer ? inf_record_get_string (get_job (details), "answer-label") : "");
+  return g_variant_new_string (has_answer ? inf_item_get_string (get_job (details), "answer-label")
+                                          : "");
 }
 
 static GVariant *
-derive_answer_classes (InfRecord *details)
+derive_answer_classes (InfItem *details)
 {
   gboolean is_long
-      = g_utf8_strlen (inf_record_get_string (details, "answer"), -1) > MAX_LARGE_ANSWER_CHARS;
+      = g_utf8_strlen (inf_item_get_string (details, "answer"), -1) > MAX_LARGE_ANSWER_CHARS;
 
   return g_variant_new_strv (&(const char *){ is_long ? "long-answer" : "answer" }, 1);
 }
 
 static GVariant *
-derive_advice (InfRecord *details)
+derive_advice (InfItem *details)
 {
   const char *advice = find_remedy (get_job (details)).advice;
 
@@ -238,15 +238,15 @@ derive_advice (InfRecord *details)
 }
 
 static GVariant *
-derive_action (InfRecord *details)
+derive_action (InfItem *details)
 {
   return g_variant_new_string (find_remedy (get_job (details)).action);
 }
 
 static GVariant *
-derive_action_label (InfRecord *details)
+derive_action_label (InfItem *details)
 {
-  const char *action = inf_record_get_string (details, "action");
+  const char *action = inf_item_get_string (details, "action");
 
   if (g_str_equal (action, "job.retry-save"))
     return g_variant_new_string (_ ("Sa_ve Result"));
@@ -256,7 +256,7 @@ derive_action_label (InfRecord *details)
 
 /* Download is the suggested action of a job that succeeded. */
 static GVariant *
-derive_action_classes (InfRecord *details)
+derive_action_classes (InfItem *details)
 {
   static const char *const classes[] = { "pill", "suggested-action" };
 
@@ -264,59 +264,59 @@ derive_action_classes (InfRecord *details)
 }
 
 static GVariant *
-derive_offers_download (InfRecord *details)
+derive_offers_download (InfItem *details)
 {
   InfJobItem *job = get_job (details);
 
   return g_variant_new_boolean (inf_job_item_has_state (job, "done")
-                                || inf_record_get_boolean (job, "removed"));
+                                || inf_item_get_boolean (job, "removed"));
 }
 
 static GVariant *
-derive_nodes_heading (InfRecord *details)
+derive_nodes_heading (InfItem *details)
 {
   InfJobItem *job = get_job (details);
-  const char *cost = inf_record_get_string (job, "cost");
+  const char *cost = inf_item_get_string (job, "cost");
 
-  if (inf_record_get_boolean (job, "active") || !*cost)
+  if (inf_item_get_boolean (job, "active") || !*cost)
     return g_variant_new_string (_ ("Nodes"));
   /* Translators: %s is a cost, such as “2.4 credits” */
   return g_variant_new_printf (_ ("Nodes · %s"), cost);
 }
 
 static GVariant *
-derive_has_log (InfRecord *details)
+derive_has_log (InfItem *details)
 {
   InfJobItem *job = get_job (details);
 
   return g_variant_new_boolean (
-      !inf_record_get_boolean (job, "removed")
-      && (inf_record_get_boolean (job, "active") || inf_record_get_integer (job, "log-bytes") > 0));
+      !inf_item_get_boolean (job, "removed")
+      && (inf_item_get_boolean (job, "active") || inf_item_get_integer (job, "log-bytes") > 0));
 }
 
 static GVariant *
-derive_footer (InfRecord *details)
+derive_footer (InfItem *details)
 {
   InfJobItem *job = get_job (details);
-  gint64 worst_case = inf_record_get_integer (job, "worst-case");
-  guint attempt = inf_record_get_integer (job, "attempt");
+  gint64 worst_case = inf_item_get_integer (job, "worst-case");
+  guint attempt = inf_item_get_integer (job, "attempt");
   g_autoptr (GDateTime) time = g_date_time_new_from_unix_local (
-      inf_record_get_integer (job, "submitted-unix") / G_USEC_PER_SEC);
+      inf_item_get_integer (job, "submitted-unix") / G_USEC_PER_SEC);
   g_autofree char *date = time ? g_date_time_format (time, "%c") : g_strdup ("");
   g_autofree char *amount = inf_ui_format_credits (worst_case);
   GString *text = g_string_new (NULL);
 
   /* Translators: a program, a date and an ID */
-  g_string_printf (text, _ ("%s · %s · Job ID %s"), inf_record_get_string (job, "program"), date,
+  g_string_printf (text, _ ("%s · %s · Job ID %s"), inf_item_get_string (job, "program"), date,
                    inf_job_item_get_id (job));
   if (attempt > 1)
     g_string_append_printf (g_string_append (text, " · "), _ ("Attempt %u"), attempt);
-  if (worst_case > 0 && inf_record_get_boolean (job, "active"))
+  if (worst_case > 0 && inf_item_get_boolean (job, "active"))
     g_string_append_printf (g_string_append (text, " · "), _ ("Costs at most %s credits"), amount);
   return g_variant_new_take_string (g_string_free (text, FALSE));
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "subtitle", "s", NULL, derive_subtitle },
   { "state-label", "s", NULL, derive_state_label },
   { "headline", "s", NULL, derive_headline },
@@ -342,7 +342,7 @@ static const InfRecordField fields[] = {
 static void
 inf_job_details_class_init (InfJobDetailsClass *klass)
 {
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void
@@ -355,6 +355,6 @@ inf_job_details_update (InfJobDetails *self, InfJobItem *job, gint64 now_unix)
 {
   self->job = job;
   self->now_unix = now_unix;
-  inf_record_update (self, NULL);
+  inf_item_update (self, NULL);
   self->job = NULL;
 }

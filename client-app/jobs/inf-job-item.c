@@ -6,7 +6,6 @@
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
-#include <locale.h>
 
 /**
  * InfJobItem:
@@ -16,12 +15,12 @@
  */
 struct _InfJobItem
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 
   InfKeyedList *nodes; /* of InfNodeUsage; NULL until first use */
 };
 
-G_DEFINE_FINAL_TYPE (InfJobItem, inf_job_item, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfJobItem, inf_job_item, INF_TYPE_ITEM)
 
 typedef struct
 {
@@ -56,14 +55,14 @@ static const State awaiting_approval
 static const State *
 find_state (gpointer job)
 {
-  const char *name = inf_record_get_string (job, "state");
+  const char *name = inf_item_get_string (job, "state");
   const char *code = "";
   guint i = 0;
 
   while (i + 1 < G_N_ELEMENTS (states) && !g_str_equal (states[i].name, name))
     i++;
-  if (i >= N_FINAL_STATES && inf_record_get_boolean (job, "blocked"))
-    g_variant_lookup (inf_record_get (job, "cause"), "code", "&s", &code);
+  if (i >= N_FINAL_STATES && inf_item_get_boolean (job, "blocked"))
+    g_variant_lookup (inf_item_get (job, "cause"), "code", "&s", &code);
   return g_str_equal (code, "awaiting-approval") ? &awaiting_approval : &states[i];
 }
 
@@ -77,17 +76,7 @@ inf_job_item_get_state_label (InfJobItem *self)
 char *
 inf_job_item_format_answer (InfJobItem *self)
 {
-  const char *answer = inf_record_get_string (self, "answer");
-  const char *digits = answer + (*answer == '-');
-  const char *separator = localeconv ()->thousands_sep;
-  gsize n_digits = strspn (digits, "0123456789");
-  GString *text = g_string_new (answer);
-
-  if (!*separator)
-    separator = g_str_equal (localeconv ()->decimal_point, ".") ? "," : "\u202f";
-  for (gsize i = 3; i < n_digits && !digits[n_digits]; i += 3)
-    g_string_insert (text, digits - answer + n_digits - i, separator);
-  return g_string_free (text, FALSE);
+  return inf_ui_format_integer (inf_item_get_string (self, "answer"));
 }
 
 /* Returns (transfer full) why the job waits, failed or was cancelled. For any other job, returns
@@ -95,23 +84,23 @@ inf_job_item_format_answer (InfJobItem *self)
 char *
 inf_job_item_format_reason (InfJobItem *self)
 {
-  gboolean is_active = inf_record_get_boolean (self, "active");
+  gboolean is_active = inf_item_get_boolean (self, "active");
   gboolean has_cause = !is_active || inf_job_item_has_state (self, "queued")
                        || find_state (self) == &awaiting_approval;
-  const char *reason = inf_record_get_string (self, "reason");
+  const char *reason = inf_item_get_string (self, "reason");
   char *text;
 
   if (inf_job_item_has_state (self, "done"))
-    return g_strdup (inf_record_get_string (self, "summary"));
-  if (has_cause && (text = inf_job_cause_describe (inf_record_get (self, "cause"))))
+    return g_strdup (inf_item_get_string (self, "summary"));
+  if (has_cause && (text = inf_job_cause_describe (inf_item_get (self, "cause"))))
     return text;
   if (is_active && !(inf_job_item_has_state (self, "queued") && *reason))
-    return g_strdup (inf_record_get_string (self, "progress-text"));
+    return g_strdup (inf_item_get_string (self, "progress-text"));
   return g_strdup (reason);
 }
 
 static GVariant *
-derive_active (InfRecord *job)
+derive_active (InfItem *job)
 {
   const State *state = find_state (job);
 
@@ -119,43 +108,43 @@ derive_active (InfRecord *job)
 }
 
 static GVariant *
-derive_title (InfRecord *job)
+derive_title (InfItem *job)
 {
   return g_variant_ref (
-      inf_record_get (job, *inf_record_get_string (job, "task-title") ? "task-title" : "name"));
+      inf_item_get (job, *inf_item_get_string (job, "task-title") ? "task-title" : "name"));
 }
 
 /* The job's name, unless that is its title already. */
 static GVariant *
-derive_tag (InfRecord *job)
+derive_tag (InfItem *job)
 {
   return g_variant_ref (
-      inf_record_get (job, *inf_record_get_string (job, "task-title") ? "name" : "task-title"));
+      inf_item_get (job, *inf_item_get_string (job, "task-title") ? "name" : "task-title"));
 }
 
 /* Negative unless the program reports its progress. */
 static GVariant *
-derive_fraction (InfRecord *job)
+derive_fraction (InfItem *job)
 {
-  double progress = inf_record_get_double (job, "progress");
+  double progress = inf_item_get_double (job, "progress");
   gboolean is_known = progress >= 0 && inf_job_item_has_state (INF_JOB_ITEM (job), "running");
 
   return g_variant_new_double (is_known ? MIN (progress, 1) : -1);
 }
 
 static GVariant *
-derive_working (InfRecord *job)
+derive_working (InfItem *job)
 {
   return g_variant_new_boolean (g_str_equal (find_state (job)->css_class, "accent"));
 }
 
 /* One line, such as "Running · 42 % · step 4,200" or "Sum of 3 integers: 6". */
 static GVariant *
-derive_status (InfRecord *job)
+derive_status (InfItem *job)
 {
   InfJobItem *self = INF_JOB_ITEM (job);
-  const char *label = inf_record_get_string (job, "answer-label");
-  double fraction = inf_record_get_double (job, "fraction");
+  const char *label = inf_item_get_string (job, "answer-label");
+  double fraction = inf_item_get_double (job, "fraction");
   gboolean is_done = inf_job_item_has_state (self, "done");
   g_autofree char *answer = inf_job_item_format_answer (self);
   g_autofree char *reason = inf_job_item_format_reason (self);
@@ -173,27 +162,27 @@ derive_status (InfRecord *job)
 }
 
 static GVariant *
-derive_cost (InfRecord *job)
+derive_cost (InfItem *job)
 {
-  gint64 spent = inf_record_get_integer (job, "spent");
+  gint64 spent = inf_item_get_integer (job, "spent");
   g_autofree char *amount = inf_ui_format_credits (spent);
 
   return spent ? g_variant_new_printf (_ ("%s credits"), amount) : g_variant_new_string ("");
 }
 
 static GVariant *
-derive_icon (InfRecord *job)
+derive_icon (InfItem *job)
 {
   return g_variant_new_string (find_state (job)->icon);
 }
 
 static GVariant *
-derive_css_classes (InfRecord *job)
+derive_css_classes (InfItem *job)
 {
   return g_variant_new_strv (&find_state (job)->css_class, 1);
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "id", "s" },
   { "state", "s" },
   { "name", "s" },
@@ -246,7 +235,7 @@ static void
 inf_job_item_class_init (InfJobItemClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_job_item_finalize;
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void
@@ -259,7 +248,7 @@ inf_job_item_new (GVariant *job)
 {
   InfJobItem *self = g_object_new (INF_TYPE_JOB_ITEM, NULL);
 
-  inf_record_update (self, job);
+  inf_item_update (self, job);
   return self;
 }
 
@@ -276,7 +265,7 @@ has_same_nodes (InfJobItem *self, GVariant *usage)
       const char *id = "";
 
       g_variant_lookup (entry, "id", "&s", &id);
-      if (!g_str_equal (id, inf_record_get_string (node, "id")))
+      if (!g_str_equal (id, inf_item_get_string (node, "id")))
         return FALSE;
     }
   return TRUE;
@@ -285,7 +274,7 @@ has_same_nodes (InfJobItem *self, GVariant *usage)
 static void
 update_nodes (InfJobItem *self)
 {
-  GVariant *usage = inf_record_get (self, "usage");
+  GVariant *usage = inf_item_get (self, "usage");
 
   if (has_same_nodes (self, usage))
     inf_keyed_list_update_all (self->nodes, usage, INF_LIST_LAST);
@@ -296,15 +285,15 @@ update_nodes (InfJobItem *self)
     {
       g_autoptr (InfNodeUsage) node = g_list_model_get_item (G_LIST_MODEL (self->nodes), i);
 
-      if (inf_record_get_boolean (node, "active") != inf_record_get_boolean (self, "active"))
-        inf_record_set (node, "active", inf_record_get (self, "active"));
+      if (inf_item_get_boolean (node, "active") != inf_item_get_boolean (self, "active"))
+        inf_item_set (node, "active", inf_item_get (self, "active"));
     }
 }
 
 void
 inf_job_item_update (InfJobItem *self, GVariant *changes)
 {
-  inf_record_update (self, changes);
+  inf_item_update (self, changes);
   if (self->nodes)
     update_nodes (self);
 }
@@ -326,13 +315,13 @@ inf_job_item_get_nodes (InfJobItem *self)
 const char *
 inf_job_item_get_id (InfJobItem *self)
 {
-  return inf_record_get_string (self, "id");
+  return inf_item_get_string (self, "id");
 }
 
 gboolean
 inf_job_item_has_state (InfJobItem *self, const char *state)
 {
-  return g_str_equal (inf_record_get_string (self, "state"), state);
+  return g_str_equal (inf_item_get_string (self, "state"), state);
 }
 
 /* @folded: case-folded text to find in the name, task, program, a host, or at the start of the ID
@@ -340,11 +329,11 @@ inf_job_item_has_state (InfJobItem *self, const char *state)
 gboolean
 inf_job_item_matches (InfJobItem *self, const char *folded)
 {
-  g_autofree const char **names = g_variant_get_strv (inf_record_get (self, "hosts"), NULL);
+  g_autofree const char **names = g_variant_get_strv (inf_item_get (self, "hosts"), NULL);
   g_autofree char *hosts = g_strjoinv ("\n", (char **)names);
-  g_autofree char *all = g_strjoin ("\n", inf_record_get_string (self, "name"),
-                                    inf_record_get_string (self, "task-title"),
-                                    inf_record_get_string (self, "program"), hosts, NULL);
+  g_autofree char *all = g_strjoin ("\n", inf_item_get_string (self, "name"),
+                                    inf_item_get_string (self, "task-title"),
+                                    inf_item_get_string (self, "program"), hosts, NULL);
   g_autofree char *text = g_utf8_casefold (all, -1);
 
   return strstr (text, folded) || g_str_has_prefix (inf_job_item_get_id (self), folded);

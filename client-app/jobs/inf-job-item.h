@@ -1,11 +1,11 @@
 #pragma once
 
-#include "libinfinity/inf-record.h"
+#include "libinfinity/inf-item.h"
 
 #include <gio/gio.h>
 
 #define INF_TYPE_JOB_ITEM (inf_job_item_get_type ())
-G_DECLARE_FINAL_TYPE (InfJobItem, inf_job_item, INF, JOB_ITEM, InfRecord)
+G_DECLARE_FINAL_TYPE (InfJobItem, inf_job_item, INF, JOB_ITEM, InfItem)
 
 InfJobItem *inf_job_item_new (GVariant *job);
 void inf_job_item_update (InfJobItem *self, GVariant *changes);

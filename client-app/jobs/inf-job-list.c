@@ -46,23 +46,23 @@ static void
 set_task_title (InfJobList *self, InfJobItem *item)
 {
   const char *title
-      = g_hash_table_lookup (self->task_titles, inf_record_get_string (item, "program"));
+      = g_hash_table_lookup (self->task_titles, inf_item_get_string (item, "program"));
 
-  if (title && !g_str_equal (title, inf_record_get_string (item, "task-title")))
-    inf_record_set (item, "task-title", g_variant_new_string (title));
+  if (title && !g_str_equal (title, inf_item_get_string (item, "task-title")))
+    inf_item_set (item, "task-title", g_variant_new_string (title));
 }
 
 /* Called after infinityd has described the job. */
 static void
 track_job (InfJobList *self, InfJobItem *item, gboolean is_signal)
 {
-  gboolean is_over = !inf_record_get_boolean (item, "active");
+  gboolean is_over = !inf_item_get_boolean (item, "active");
   gboolean has_ended = is_over && g_hash_table_remove (self->active, item);
   gboolean was_known = self->unseen && g_hash_table_remove (self->unseen, item);
 
   set_task_title (self, item);
-  if (inf_record_get_boolean (item, "removed"))
-    inf_record_set (item, "removed", g_variant_new_boolean (FALSE));
+  if (inf_item_get_boolean (item, "removed"))
+    inf_item_set (item, "removed", g_variant_new_boolean (FALSE));
   if (!is_over)
     g_hash_table_add (self->active, item);
   if (is_signal || was_known || has_ended)
@@ -95,8 +95,8 @@ on_job_removed (InfDBusJobs1 *jobs, const char *id, gpointer user_data)
   InfJobList *self = user_data;
   InfJobItem *item = inf_job_list_find (self, id);
 
-  if (item && *inf_record_get_string (item, "result"))
-    inf_record_set (item, "removed", g_variant_new_boolean (TRUE));
+  if (item && *inf_item_get_string (item, "result"))
+    inf_item_set (item, "removed", g_variant_new_boolean (TRUE));
   else if (item)
     remove_item (self, item);
 }
@@ -152,10 +152,10 @@ on_result_queried (GObject *source, GAsyncResult *result, gpointer user_data)
   inf_dbus_results1_call_get_finish (INF_DBUS_RESULTS1 (source), NULL, result, &error);
   if (!inf_error_is_not_found (error))
     return;
-  if (inf_record_get_boolean (job, "removed"))
+  if (inf_item_get_boolean (job, "removed"))
     remove_item (self, job);
   else
-    inf_record_set (job, "result", g_variant_new_string (""));
+    inf_item_set (job, "result", g_variant_new_string (""));
 }
 
 /* Checks whether a result was removed. A new result is reported by its job. */
@@ -166,8 +166,8 @@ on_result_changed (InfDBusResults1 *results, const char *name, InfJobList *self)
     {
       g_autoptr (InfJobItem) job = g_list_model_get_item (G_LIST_MODEL (self), i);
 
-      if (g_str_equal (inf_record_get_string (job, "name"), name)
-          && *inf_record_get_string (job, "result"))
+      if (g_str_equal (inf_item_get_string (job, "name"), name)
+          && *inf_item_get_string (job, "result"))
         {
           ResultQuery query = { g_object_ref (self), g_steal_pointer (&job) };
 

@@ -87,7 +87,7 @@ update_details (gpointer user_data)
   inf_live_file_group_set_job (self->live_files, self->model,
                                is_running ? inf_job_item_get_id (self->job) : NULL);
   g_clear_handle_id (&self->clock_id, g_source_remove);
-  if (gtk_widget_get_mapped (GTK_WIDGET (self)) && inf_record_get_boolean (self->job, "active"))
+  if (gtk_widget_get_mapped (GTK_WIDGET (self)) && inf_item_get_boolean (self->job, "active"))
     self->clock_id = g_timeout_add (CLOCK_INTERVAL_MS, update_details, self);
   return G_SOURCE_REMOVE;
 }
@@ -95,10 +95,10 @@ update_details (gpointer user_data)
 static void
 load_result (InfJobPage *self)
 {
-  gboolean has_result = *inf_record_get_string (self->job, "result");
+  gboolean has_result = *inf_item_get_string (self->job, "result");
 
   inf_job_result_load (self->result, self->model,
-                       has_result ? inf_record_get_string (self->job, "name") : NULL);
+                       has_result ? inf_item_get_string (self->job, "name") : NULL);
 }
 
 static void
@@ -109,10 +109,10 @@ on_service_state (InfJobPage *self)
   g_clear_pointer (&self->log_reader, inf_client_log_free);
   if (inf_service_get_state (service) != INF_SERVICE_UP)
     return;
-  if (!inf_record_get_boolean (self->job, "removed"))
+  if (!inf_item_get_boolean (self->job, "removed"))
     self->log_reader
         = inf_client_log_new (service, inf_job_item_get_id (self->job),
-                              inf_record_get_integer (self->job, "log-bytes"), self->log);
+                              inf_item_get_integer (self->job, "log-bytes"), self->log);
   load_result (self);
 }
 
@@ -120,8 +120,8 @@ static void
 on_result_changed (InfJobPage *self)
 {
   GtkWidget *widget = GTK_WIDGET (self);
-  gboolean exists = *inf_record_get_string (self->result, "name");
-  gboolean has_files = inf_record_get_boolean (self->result, "has-files");
+  gboolean exists = *inf_item_get_string (self->result, "name");
+  gboolean has_files = inf_item_get_boolean (self->result, "has-files");
 
   gtk_widget_action_set_enabled (widget, "result.download", has_files);
   gtk_widget_action_set_enabled (widget, "result.verify", has_files);
@@ -134,14 +134,14 @@ create_viewer (InfJobPage *self, const char *file)
 {
   InfOutputView *view = g_object_new (INF_TYPE_OUTPUT_VIEW, "vexpand", TRUE, NULL);
 
-  inf_output_view_show_file (view, inf_record_get_string (self->result, "directory"), file);
+  inf_output_view_show_file (view, inf_item_get_string (self->result, "directory"), file);
   return GTK_WIDGET (view);
 }
 
 static void
 on_report_changed (InfJobPage *self)
 {
-  const char *file = inf_record_get_string (self->result, "report");
+  const char *file = inf_item_get_string (self->result, "report");
 
   adw_bin_set_child (self->report, *file ? create_viewer (self, file) : NULL);
 }
@@ -191,7 +191,7 @@ on_file_activated (InfJobPage *self, guint position)
 {
   g_autoptr (InfOutputFile) file = g_list_model_get_item (G_LIST_MODEL (self->files), position);
 
-  open_file (self, inf_record_get_string (file, "name"));
+  open_file (self, inf_item_get_string (file, "name"));
 }
 
 static void
@@ -208,7 +208,7 @@ static void
 activate_download (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfJobPage *self = INF_JOB_PAGE (widget);
-  GVariant *outputs = inf_record_get (self->result, "outputs");
+  GVariant *outputs = inf_item_get (self->result, "outputs");
   const char *file = NULL;
 
   if (parameter)
@@ -216,7 +216,7 @@ activate_download (GtkWidget *widget, const char *action, GVariant *parameter)
   else if (g_variant_n_children (outputs) == 1)
     g_variant_get_child (outputs, 0, "(&stss)", &file, NULL, NULL, NULL);
   inf_download_export (self->download, get_window (widget), self->model,
-                       inf_record_get_string (self->result, "name"), file);
+                       inf_item_get_string (self->result, "name"), file);
 }
 
 static void
@@ -225,7 +225,7 @@ activate_archive (GtkWidget *widget, const char *action, GVariant *parameter)
   InfJobPage *self = INF_JOB_PAGE (widget);
 
   inf_download_archive (self->download, get_window (widget), self->model,
-                        inf_record_get_string (self->result, "name"),
+                        inf_item_get_string (self->result, "name"),
                         g_variant_get_string (parameter, NULL));
 }
 
@@ -249,8 +249,7 @@ static void
 activate_open_folder (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfJobPage *self = INF_JOB_PAGE (widget);
-  g_autoptr (GFile) folder
-      = g_file_new_for_path (inf_record_get_string (self->result, "directory"));
+  g_autoptr (GFile) folder = g_file_new_for_path (inf_item_get_string (self->result, "directory"));
   g_autofree char *uri = g_file_get_uri (folder);
 
   g_app_info_launch_default_for_uri_async (uri, NULL, NULL, on_folder_opened,

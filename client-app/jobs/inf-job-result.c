@@ -12,26 +12,26 @@
  */
 struct _InfJobResult
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 
   InfClientModel *model;
   GCancellable *cancellable;
   GListStore *files; /* of InfOutputFile */
 };
 
-G_DEFINE_FINAL_TYPE (InfJobResult, inf_job_result, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfJobResult, inf_job_result, INF_TYPE_ITEM)
 
 static GVariant *
-derive_has_files (InfRecord *result)
+derive_has_files (InfItem *result)
 {
-  return g_variant_new_boolean (g_variant_n_children (inf_record_get (result, "outputs")) > 0);
+  return g_variant_new_boolean (g_variant_n_children (inf_item_get (result, "outputs")) > 0);
 }
 
 /* The last report is chosen, because the parts of a report come before the whole. */
 static GVariant *
-derive_report (InfRecord *result)
+derive_report (InfItem *result)
 {
-  GVariant *outputs = inf_record_get (result, "outputs");
+  GVariant *outputs = inf_item_get (result, "outputs");
   const char *name;
 
   for (gsize i = g_variant_n_children (outputs); i-- > 0;)
@@ -45,12 +45,12 @@ derive_report (InfRecord *result)
 
 /* One line for each problem. */
 static GVariant *
-derive_warning (InfRecord *result)
+derive_warning (InfItem *result)
 {
-  GVariant *missing = inf_record_get (result, "missing");
-  guint n_missing = MIN (inf_record_get_integer (result, "missing-count"), G_MAXUINT);
-  guint n_damaged = inf_record_get_integer (result, "damaged-count");
-  GString *text = g_string_new (inf_record_get_string (result, "error"));
+  GVariant *missing = inf_item_get (result, "missing");
+  guint n_missing = MIN (inf_item_get_integer (result, "missing-count"), G_MAXUINT);
+  guint n_damaged = inf_item_get_integer (result, "damaged-count");
+  GString *text = g_string_new (inf_item_get_string (result, "error"));
   const char *name = "", *reason = "";
 
   if (g_variant_n_children (missing) > 0)
@@ -62,8 +62,7 @@ derive_warning (InfRecord *result)
         ngettext ("%u output file could not be downloaded (%s: %s).",
                   "%u output files could not be downloaded (%s: %s).", n_missing),
         n_missing, name, reason);
-  else if (!inf_record_get_boolean (result, "complete")
-           && inf_record_get_boolean (result, "has-files"))
+  else if (!inf_item_get_boolean (result, "complete") && inf_item_get_boolean (result, "has-files"))
     g_string_append_printf (text, "\n%s",
                             _ ("The job did not finish, so its output files may be incomplete."));
   if (n_damaged > 0)
@@ -75,7 +74,7 @@ derive_warning (InfRecord *result)
   return g_variant_new_take_string (g_strchug (g_string_free (text, FALSE)));
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "name", "s" },
   { "directory", "s" },
   { "complete", "b" },
@@ -116,7 +115,7 @@ finish_call (gpointer self, GObject *proxy, GAsyncResult *result, GVariant **ret
     return FALSE;
   if (error)
     g_dbus_error_strip_remote_error (error);
-  inf_record_set (self, "error", g_variant_new_string (error ? error->message : ""));
+  inf_item_set (self, "error", g_variant_new_string (error ? error->message : ""));
   *ret_value = reply ? g_variant_get_child_value (reply, 0) : NULL;
   return TRUE;
 }
@@ -131,15 +130,15 @@ set_checks (InfJobResult *self, GHashTable *checks, const char *fallback)
     {
       g_autoptr (InfOutputFile) file = g_list_model_get_item (G_LIST_MODEL (self->files), i);
       const char *check
-          = checks ? g_hash_table_lookup (checks, inf_record_get_string (file, "name")) : NULL;
+          = checks ? g_hash_table_lookup (checks, inf_item_get_string (file, "name")) : NULL;
 
       if (!check)
         check = fallback;
-      if (!g_str_equal (check, inf_record_get_string (file, "check")))
-        inf_record_set (file, "check", g_variant_new_string (check));
-      n_damaged += inf_record_get_boolean (file, "damaged");
+      if (!g_str_equal (check, inf_item_get_string (file, "check")))
+        inf_item_set (file, "check", g_variant_new_string (check));
+      n_damaged += inf_item_get_boolean (file, "damaged");
     }
-  inf_record_set (self, "damaged-count", g_variant_new_uint32 (n_damaged));
+  inf_item_set (self, "damaged-count", g_variant_new_uint32 (n_damaged));
 }
 
 static void
@@ -164,10 +163,10 @@ on_verified (GObject *proxy, GAsyncResult *result, gpointer self)
 void
 inf_job_result_verify (InfJobResult *self)
 {
-  if (!inf_record_get_boolean (self, "has-files"))
+  if (!inf_item_get_boolean (self, "has-files"))
     return;
   set_checks (self, NULL, "verifying");
-  call (self, "Verify", inf_record_get_string (self, "name"), on_verified);
+  call (self, "Verify", inf_item_get_string (self, "name"), on_verified);
 }
 
 static void
@@ -182,8 +181,8 @@ on_loaded (GObject *proxy, GAsyncResult *result, gpointer user_data)
 
   if (!finish_call (self, proxy, result, &reply) || !reply)
     return;
-  inf_record_update (self, reply);
-  g_variant_iter_init (&iter, inf_record_get (self, "outputs"));
+  inf_item_update (self, reply);
+  g_variant_iter_init (&iter, inf_item_get (self, "outputs"));
   while (g_variant_iter_next (&iter, "(&sts&s)", &name, &size_bytes, NULL, &host))
     g_ptr_array_add (files, inf_output_file_new (name, size_bytes, host));
   g_list_store_splice (self->files, 0, g_list_model_get_n_items (G_LIST_MODEL (self->files)),
@@ -203,9 +202,9 @@ inf_job_result_load (InfJobResult *self, InfClientModel *model, const char *name
     }
   g_cancellable_cancel (self->cancellable);
   g_list_store_remove_all (self->files);
-  inf_record_update (
-      self, g_variant_new_parsed ("{'name': <''>, 'outputs': <@a(stss) []>, 'error': <''>, "
-                                  "'missing-count': <@t 0>, 'damaged-count': <@u 0>}"));
+  inf_item_update (self,
+                   g_variant_new_parsed ("{'name': <''>, 'outputs': <@a(stss) []>, 'error': <''>, "
+                                         "'missing-count': <@t 0>, 'damaged-count': <@u 0>}"));
 }
 
 /* Returns (transfer none) a list of #InfOutputFile. */
@@ -231,7 +230,7 @@ static void
 inf_job_result_class_init (InfJobResultClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_job_result_finalize;
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void

@@ -16,7 +16,7 @@
  */
 struct _InfNodeUsage
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 
   InfSeries *history;
   gint64 sampled_us;
@@ -27,24 +27,24 @@ enum
   PROP_HISTORY = 1
 };
 
-G_DEFINE_FINAL_TYPE (InfNodeUsage, inf_node_usage, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfNodeUsage, inf_node_usage, INF_TYPE_ITEM)
 
 static GVariant *
-derive_capacity (InfRecord *node)
+derive_capacity (InfItem *node)
 {
-  return g_variant_new_double (MAX (inf_record_get_integer (node, "cores"), 1));
+  return g_variant_new_double (MAX (inf_item_get_integer (node, "cores"), 1));
 }
 
 /* The processor use while the job is active, and the run time afterwards. */
 static GVariant *
-derive_processor_label (InfRecord *node)
+derive_processor_label (InfItem *node)
 {
-  gint64 cpu_milli = inf_record_get_integer (node, "cpu-milli");
-  guint n_cores = inf_record_get_integer (node, "cores");
+  gint64 cpu_milli = inf_item_get_integer (node, "cpu-milli");
+  guint n_cores = inf_item_get_integer (node, "cores");
 
-  if (!inf_record_get_boolean (node, "active"))
+  if (!inf_item_get_boolean (node, "active"))
     return g_variant_new_take_string (
-        inf_ui_format_run_time (inf_record_get_integer (node, "run-us")));
+        inf_ui_format_run_time (inf_item_get_integer (node, "run-us")));
   if (cpu_milli < 0)
     return g_variant_new_printf (ngettext ("%u core", "%u cores", n_cores), n_cores);
   return g_variant_new_printf (ngettext ("%.1f of %u core", "%.1f of %u cores", n_cores),
@@ -53,39 +53,39 @@ derive_processor_label (InfRecord *node)
 
 /* The memory use while it is measured, and the number of ranks otherwise. */
 static GVariant *
-derive_memory_label (InfRecord *node)
+derive_memory_label (InfItem *node)
 {
-  gint64 used_bytes = inf_record_get_integer (node, "memory-used");
-  guint n_ranks = inf_record_get_integer (node, "slots");
+  gint64 used_bytes = inf_item_get_integer (node, "memory-used");
+  guint n_ranks = inf_item_get_integer (node, "slots");
 
-  if (used_bytes >= 0 && inf_record_get_boolean (node, "active"))
+  if (used_bytes >= 0 && inf_item_get_boolean (node, "active"))
     return g_variant_new_take_string (inf_ui_format_size (used_bytes));
   return g_variant_new_printf (ngettext ("%u rank", "%u ranks", n_ranks), n_ranks);
 }
 
 static GVariant *
-derive_price_label (InfRecord *node)
+derive_price_label (InfItem *node)
 {
-  return g_variant_new_take_string (inf_ui_format_price (inf_record_get_integer (node, "price")));
+  return g_variant_new_take_string (inf_ui_format_price (inf_item_get_integer (node, "price")));
 }
 
 static GVariant *
-derive_cost_label (InfRecord *node)
+derive_cost_label (InfItem *node)
 {
-  return g_variant_new_take_string (inf_ui_format_credits (inf_record_get_integer (node, "spent")));
+  return g_variant_new_take_string (inf_ui_format_credits (inf_item_get_integer (node, "spent")));
 }
 
 /* The node's dot is green while the node reports measurements. */
 static GVariant *
-derive_css_classes (InfRecord *node)
+derive_css_classes (InfItem *node)
 {
   gboolean is_live
-      = inf_record_get_boolean (node, "active") && inf_record_get_integer (node, "cpu-milli") >= 0;
+      = inf_item_get_boolean (node, "active") && inf_item_get_integer (node, "cpu-milli") >= 0;
 
   return g_variant_new_strv (&(const char *){ is_live ? "success" : "dim-label" }, 1);
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "id", "s" },
   { "name", "s" },
   { "address", "s" },
@@ -111,7 +111,7 @@ inf_node_usage_get_property (GObject *object, guint id, GValue *value, GParamSpe
   if (id == PROP_HISTORY)
     g_value_set_object (value, INF_NODE_USAGE (object)->history);
   else
-    inf_record_get_property (object, id, value, pspec);
+    inf_item_get_property (object, id, value, pspec);
 }
 
 static void
@@ -131,7 +131,7 @@ inf_node_usage_class_init (InfNodeUsageClass *klass)
   g_object_class_install_property (object_class, PROP_HISTORY,
                                    g_param_spec_object ("history", NULL, NULL, INF_TYPE_SERIES,
                                                         G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void
@@ -155,8 +155,8 @@ inf_node_usage_update (InfNodeUsage *self, GVariant *usage)
   gint64 now_us = g_get_monotonic_time ();
   gint64 cpu_milli;
 
-  inf_record_update (self, usage);
-  cpu_milli = inf_record_get_integer (self, "cpu-milli");
+  inf_item_update (self, usage);
+  cpu_milli = inf_item_get_integer (self, "cpu-milli");
   if (cpu_milli < 0 || now_us - self->sampled_us < MIN_SAMPLE_INTERVAL_US)
     return;
   self->sampled_us = now_us;

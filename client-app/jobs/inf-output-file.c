@@ -11,21 +11,21 @@
  */
 struct _InfOutputFile
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 };
 
-G_DEFINE_FINAL_TYPE (InfOutputFile, inf_output_file, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfOutputFile, inf_output_file, INF_TYPE_ITEM)
 
 static GVariant *
-derive_damaged (InfRecord *file)
+derive_damaged (InfItem *file)
 {
-  const char *check = inf_record_get_string (file, "check");
+  const char *check = inf_item_get_string (file, "check");
 
   return g_variant_new_boolean (g_str_equal (check, "changed") || g_str_equal (check, "missing"));
 }
 
 static GVariant *
-derive_description (InfRecord *file)
+derive_description (InfItem *file)
 {
   static const char *const labels[][2] = {
     /* Translators: this and the next three describe an output file */
@@ -34,25 +34,25 @@ derive_description (InfRecord *file)
     { "changed", N_ ("checksum mismatch") },
     { "missing", N_ ("missing") },
   };
-  g_autofree char *size = inf_ui_format_size (inf_record_get_integer (file, "size"));
+  g_autofree char *size = inf_ui_format_size (inf_item_get_integer (file, "size"));
   const char *check = _ ("not verified");
 
   for (guint i = 0; i < G_N_ELEMENTS (labels); i++)
-    if (g_str_equal (labels[i][0], inf_record_get_string (file, "check")))
+    if (g_str_equal (labels[i][0], inf_item_get_string (file, "check")))
       check = _ (labels[i][1]);
   /* Translators: a size, a node, and a text such as “checksum matches” */
-  return g_variant_new_printf (_ ("%s · from %s · %s"), size, inf_record_get_string (file, "host"),
+  return g_variant_new_printf (_ ("%s · from %s · %s"), size, inf_item_get_string (file, "host"),
                                check);
 }
 
 /* The parameter of the actions for this file. */
 static GVariant *
-derive_target (InfRecord *file)
+derive_target (InfItem *file)
 {
-  return g_variant_new ("(s)", inf_record_get_string (file, "name"));
+  return g_variant_new ("(s)", inf_item_get_string (file, "name"));
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "name", "s" },
   { "size", "t" },
   { "host", "s" },
@@ -65,7 +65,7 @@ static const InfRecordField fields[] = {
 static void
 inf_output_file_class_init (InfOutputFileClass *klass)
 {
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void
@@ -84,6 +84,6 @@ inf_output_file_new (const char *name, guint64 size_bytes, const char *host)
   g_variant_dict_insert (&dict, "size", "t", size_bytes);
   g_variant_dict_insert (&dict, "host", "s", host);
   g_variant_dict_insert (&dict, "check", "s", "verifying");
-  inf_record_update (self, g_variant_dict_end (&dict));
+  inf_item_update (self, g_variant_dict_end (&dict));
   return self;
 }

@@ -52,7 +52,7 @@ G_DEFINE_FINAL_TYPE (InfClientSubmit, inf_client_submit, ADW_TYPE_BIN)
 static gboolean
 has_tasks (InfClientSubmit *self)
 {
-  return *inf_record_get_string (self->draft, "task") != '\0';
+  return *inf_item_get_string (self->draft, "task") != '\0';
 }
 
 static void
@@ -143,10 +143,10 @@ on_remove_clicked (GtkWidget *button, InfClientSubmit *self)
 static GtkWidget *
 create_input_row (gpointer input, gpointer self)
 {
-  const char *name = inf_record_get_string (input, "name");
+  const char *name = inf_item_get_string (input, "name");
   g_autofree char *removal = g_strdup_printf (_ ("Remove %s"), name);
   GtkWidget *row = g_object_new (ADW_TYPE_ACTION_ROW, "use-markup", FALSE, "tooltip-text",
-                                 inf_record_get_string (input, "path"), NULL);
+                                 inf_item_get_string (input, "path"), NULL);
   GtkWidget *button
       = g_object_new (GTK_TYPE_BUTTON, "label", _ ("Remove"), "valign", GTK_ALIGN_CENTER, NULL);
 
@@ -257,12 +257,12 @@ static void
 on_plan_button_clicked (InfClientSubmit *self)
 {
   InfDBusNode1 *node = inf_service_get_node (inf_client_model_get_service (self->model));
-  const char *field = inf_record_get_string (self->plan, "button-field");
+  const char *field = inf_item_get_string (self->plan, "button-field");
 
   if (self->submitting)
     inf_copy_op_cancel (self->submitting);
   else if (*field)
-    inf_job_draft_set (self->draft, field, inf_record_get_string (self->plan, "button-value"));
+    inf_job_draft_set (self->draft, field, inf_item_get_string (self->plan, "button-value"));
   else if (node)
     inf_dbus_node1_call_connect (node, inf_client_model_get_cancellable (self->model), on_connected,
                                  g_object_ref (self->model));
@@ -279,7 +279,7 @@ add_input (gpointer page, GFile *file)
   else if (!g_utf8_validate (path, -1, NULL))
     inf_client_model_show_toast (self->model,
                                  _ ("This file name is not allowed in a job. Rename the file."));
-  else if (!inf_record_get_boolean (self->draft, "takes-files"))
+  else if (!inf_item_get_boolean (self->draft, "takes-files"))
     inf_client_model_show_toast (self->model, _ ("This task takes no input file"));
   else
     inf_job_draft_add_input (self->draft, path);
@@ -312,7 +312,7 @@ on_generate_clicked (InfClientSubmit *self)
 static gboolean
 is_wanted_program (InfClientSubmit *self, const char *path)
 {
-  return inf_record_get_boolean (self->draft, "is-own")
+  return inf_item_get_boolean (self->draft, "is-own")
          && !*inf_job_draft_get (self->draft, "program")
          && g_file_test (path, G_FILE_TEST_IS_REGULAR)
          && g_file_test (path, G_FILE_TEST_IS_EXECUTABLE);
@@ -435,7 +435,7 @@ inf_client_submit_set_model (InfClientSubmit *self, InfClientModel *model, GSett
 gboolean
 inf_client_submit_can_run (InfClientSubmit *self)
 {
-  return inf_record_get_boolean (self->plan, "can-run") && !self->submitting;
+  return inf_item_get_boolean (self->plan, "can-run") && !self->submitting;
 }
 
 /* Fills in the form from a job specification (`a{sv}`), as soon as the tasks are known. */
@@ -465,7 +465,7 @@ on_submitted (InfCopyOp *copy, GVariant *reply, GError *error, gpointer user_dat
   const char *id = inf_submit_call_report (self->model, reply, error);
   if (id)
     {
-      inf_record_set (self->draft, "lacks-stdin", g_variant_new_boolean (FALSE));
+      inf_item_set (self->draft, "lacks-stdin", g_variant_new_boolean (FALSE));
       gtk_widget_activate_action (GTK_WIDGET (self), "win.show-job", "s", id);
     }
   update_planner (self);

@@ -19,32 +19,32 @@
  */
 struct _InfInputFile
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 
   GCancellable *cancellable;
 };
 
-G_DEFINE_FINAL_TYPE (InfInputFile, inf_input_file, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfInputFile, inf_input_file, INF_TYPE_ITEM)
 
 static GVariant *
-derive_description (InfRecord *self)
+derive_description (InfItem *self)
 {
-  gint64 size_bytes = inf_record_get_integer (self, "size");
-  gint64 n_lines = inf_record_get_integer (self, "lines");
+  gint64 size_bytes = inf_item_get_integer (self, "size");
+  gint64 n_lines = inf_item_get_integer (self, "lines");
 
-  if (*inf_record_get_string (self, "error"))
-    return g_variant_new_string (inf_record_get_string (self, "error"));
+  if (*inf_item_get_string (self, "error"))
+    return g_variant_new_string (inf_item_get_string (self, "error"));
   if (size_bytes < 0)
-    return g_variant_new_string (inf_record_get_string (self, "path"));
+    return g_variant_new_string (inf_item_get_string (self, "path"));
   g_autofree char *size = inf_ui_format_size (size_bytes);
   if (n_lines < 0)
     return g_variant_new_string (size);
-  g_autofree char *count = g_strdup_printf ("%'" G_GINT64_FORMAT, n_lines);
+  g_autofree char *count = inf_ui_format_count (n_lines);
   /* Translators: number of lines, file size */
   return g_variant_new_printf (ngettext ("%s line · %s", "%s lines · %s", n_lines), count, size);
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "name", "s" }, /* below /job */
   { "path", "s" },       { "checked", "b" },     { "error", "s" },
   { "size", "x", "-1" }, { "lines", "x", "-1" }, { "description", "s", NULL, derive_description },
@@ -61,7 +61,7 @@ static void
 inf_input_file_class_init (InfInputFileClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_input_file_finalize;
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void
@@ -128,15 +128,14 @@ run_in_thread (InfInputFile *self, GTaskThreadFunc function, GAsyncReadyCallback
 {
   g_autoptr (GTask) task = g_task_new (self, self->cancellable, callback, NULL);
 
-  g_task_set_task_data (task, g_strdup (inf_record_get_string (self, "path")), g_free);
+  g_task_set_task_data (task, g_strdup (inf_item_get_string (self, "path")), g_free);
   g_task_run_in_thread (task, function);
 }
 
 static void
 on_counted (GObject *self, GAsyncResult *result, gpointer user_data)
 {
-  inf_record_set (self, "lines",
-                  g_variant_new_int64 (g_task_propagate_int (G_TASK (result), NULL)));
+  inf_item_set (self, "lines", g_variant_new_int64 (g_task_propagate_int (G_TASK (result), NULL)));
 }
 
 static void
@@ -144,8 +143,8 @@ on_checked (GObject *self, GAsyncResult *result, gpointer user_data)
 {
   g_autoptr (GVariant) changes = g_task_propagate_pointer (G_TASK (result), NULL);
 
-  inf_record_update (self, changes);
-  gint64 size_bytes = inf_record_get_integer (self, "size");
+  inf_item_update (self, changes);
+  gint64 size_bytes = inf_item_get_integer (self, "size");
   if (size_bytes > 0 && size_bytes <= MAX_COUNTED_BYTES)
     run_in_thread (INF_INPUT_FILE (self), count_lines, on_counted);
 }
@@ -156,7 +155,7 @@ inf_input_file_new (const char *name, const char *path)
 {
   InfInputFile *self = g_object_new (INF_TYPE_INPUT_FILE, NULL);
 
-  inf_record_update (self, g_variant_new_parsed ("{'name': <%s>, 'path': <%s>}", name, path));
+  inf_item_update (self, g_variant_new_parsed ("{'name': <%s>, 'path': <%s>}", name, path));
   run_in_thread (self, check_file, on_checked);
   return self;
 }

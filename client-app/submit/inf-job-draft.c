@@ -22,7 +22,7 @@
  */
 struct _InfJobDraft
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 
   GPtrArray *tasks;   /* InfTaskInfo */
   char *id;           /* "builtin:NAME", "installed:NAME", "own", or "" before the tasks are set */
@@ -35,7 +35,7 @@ struct _InfJobDraft
   GVariant *spec;
 };
 
-G_DEFINE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF_TYPE_ITEM)
 
 static guint edited_signal;
 
@@ -68,7 +68,7 @@ static const struct
   { "separate-folders", INF_JOB_FIELD_SWITCH, TRUE },
 };
 
-static const InfRecordField properties[] = {
+static const InfItemField properties[] = {
   { "task", "s" },          /* the id */
   { "is-own", "b" },        /* whether it runs the user's own program */
   { "has-arguments", "b" }, /* whether the arguments need a row */
@@ -110,7 +110,7 @@ static InfInputFile *
 find_input (InfJobDraft *self, const char *property, const char *value)
 {
   for (guint i = 0; i < count_inputs (self); i++)
-    if (g_str_equal (inf_record_get_string (get_input (self, i), property), value))
+    if (g_str_equal (inf_item_get_string (get_input (self, i), property), value))
       return get_input (self, i);
   return NULL;
 }
@@ -192,12 +192,12 @@ write_inputs (InfJobDraft *self, GVariantBuilder *inputs)
     {
       InfInputFile *input = get_input (self, i);
 
-      if (!inf_record_get_boolean (input, "checked"))
+      if (!inf_item_get_boolean (input, "checked"))
         return FALSE;
-      if (*inf_record_get_string (input, "error"))
-        add_error (self, NULL, g_strdup (inf_record_get_string (input, "error")));
-      g_variant_builder_add (inputs, "(ss)", inf_record_get_string (input, "name"),
-                             inf_record_get_string (input, "path"));
+      if (*inf_item_get_string (input, "error"))
+        add_error (self, NULL, g_strdup (inf_item_get_string (input, "error")));
+      g_variant_builder_add (inputs, "(ss)", inf_item_get_string (input, "name"),
+                             inf_item_get_string (input, "path"));
     }
   return TRUE;
 }
@@ -310,15 +310,15 @@ update (InfJobDraft *self)
     use_generator = g_strdup_printf (_ ("Use %s"), task->generator->title);
   /* Once shown, the row for a task's extra arguments stays while the user edits it. */
   gboolean has_arguments = !task || g_hash_table_contains (self->values, "args");
-  inf_record_update (self,
-                     g_variant_new_parsed ("{'task': <%s>, 'is-own': <%b>, 'has-arguments': <%b>,"
-                                           " 'takes-files': <%b>, 'takes-folders': <%b>,"
-                                           " 'has-inputs': <%b>, 'generates-input': <%b>,"
-                                           " 'use-generator': <%s>, 'summary': <%s>}",
-                                           self->id, g_str_equal (self->id, "own"), has_arguments,
-                                           !task || task->input, !task, count_inputs (self) > 0,
-                                           task && task->generator && !use_generator,
-                                           use_generator ? use_generator : "", summary));
+  inf_item_update (self,
+                   g_variant_new_parsed ("{'task': <%s>, 'is-own': <%b>, 'has-arguments': <%b>,"
+                                         " 'takes-files': <%b>, 'takes-folders': <%b>,"
+                                         " 'has-inputs': <%b>, 'generates-input': <%b>,"
+                                         " 'use-generator': <%s>, 'summary': <%s>}",
+                                         self->id, g_str_equal (self->id, "own"), has_arguments,
+                                         !task || task->input, !task, count_inputs (self) > 0,
+                                         task && task->generator && !use_generator,
+                                         use_generator ? use_generator : "", summary));
   g_signal_emit (self, edited_signal, 0);
 }
 
@@ -326,7 +326,7 @@ static void
 on_input_checked (InfJobDraft *self)
 {
   for (guint i = count_inputs (self); i > 0; i--)
-    if (!inf_record_get_boolean (get_input (self, i - 1), "checked"))
+    if (!inf_item_get_boolean (get_input (self, i - 1), "checked"))
       return;
   update (self);
 }
@@ -367,7 +367,7 @@ connect_input (InfJobDraft *self)
   InfInputFile *first = get_input (self, 0);
 
   if (task && task->input)
-    set_value (self, task->input->field, first ? inf_record_get_string (first, "name") : "");
+    set_value (self, task->input->field, first ? inf_item_get_string (first, "name") : "");
 }
 
 static void
@@ -390,7 +390,7 @@ static void
 inf_job_draft_class_init (InfJobDraftClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_job_draft_finalize;
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), properties, G_N_ELEMENTS (properties));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), properties, G_N_ELEMENTS (properties));
   edited_signal = g_signal_new ("edited", INF_TYPE_JOB_DRAFT, G_SIGNAL_RUN_LAST, 0, NULL, NULL,
                                 NULL, G_TYPE_NONE, 0);
 }
@@ -568,7 +568,7 @@ read_parameter (InfJobDraft *self, const InfTaskParameter *parameter, const char
   InfInputFile *input = find_input (self, "name", value);
   if (!input)
     return 0;
-  set_value (self, parameter->field, inf_record_get_string (input, "path"));
+  set_value (self, parameter->field, inf_item_get_string (input, "path"));
   remove_input (self, input);
   return n_used;
 }
@@ -648,8 +648,8 @@ inf_job_draft_load (InfJobDraft *self, GVariant *spec)
       if (task->uses_internet && !g_variant_lookup (spec, "internet", "&s", NULL))
         set_value (self, "internet", "true");
     }
-  inf_record_set (self, "lacks-stdin",
-                  g_variant_new_boolean (g_variant_lookup (spec, "needs-stdin", "b", NULL)));
+  inf_item_set (self, "lacks-stdin",
+                g_variant_new_boolean (g_variant_lookup (spec, "needs-stdin", "b", NULL)));
   update (self);
 }
 

@@ -6,7 +6,7 @@
 #include <gio/gio.h>
 
 #define INF_TYPE_JOB_DRAFT (inf_job_draft_get_type ())
-G_DECLARE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF, JOB_DRAFT, InfRecord)
+G_DECLARE_FINAL_TYPE (InfJobDraft, inf_job_draft, INF, JOB_DRAFT, InfItem)
 
 void inf_job_draft_set_tasks (InfJobDraft *self, GPtrArray *tasks);
 void inf_job_draft_select (InfJobDraft *self, const char *id);

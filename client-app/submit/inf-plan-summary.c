@@ -16,12 +16,12 @@
  */
 struct _InfPlanSummary
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 };
 
-G_DEFINE_FINAL_TYPE (InfPlanSummary, inf_plan_summary, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfPlanSummary, inf_plan_summary, INF_TYPE_ITEM)
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "title", "s" },        { "detail", "s" },
   { "warning", "s" },      { "button", "s" }, /* the label of a button that helps, or "" */
   { "button-field", "s" },                    /* the field of the draft that it sets, or "" */
@@ -33,7 +33,7 @@ static const InfRecordField fields[] = {
 static void
 inf_plan_summary_class_init (InfPlanSummaryClass *klass)
 {
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void
@@ -59,7 +59,7 @@ inf_plan_summary_set_message (InfPlanSummary *self, const char *title, const cha
 {
   g_autoptr (GVariantDict) changes = create_message (title, detail, button);
 
-  inf_record_update (self, g_variant_dict_end (changes));
+  inf_item_update (self, g_variant_dict_end (changes));
 }
 
 static char *
@@ -227,5 +227,5 @@ inf_plan_summary_set_plan (InfPlanSummary *self, GVariant *plan, GVariant *spec)
     }
   else
     changes = describe_impossible (plan, spec);
-  inf_record_update (self, g_variant_dict_end (changes));
+  inf_item_update (self, g_variant_dict_end (changes));
 }

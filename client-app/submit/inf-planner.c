@@ -185,13 +185,13 @@ set_peers (InfPlanner *self, GVariant *peers)
       n_slots += get_count (peer, "slots-free");
     }
   replace (&self->hosts, g_variant_builder_end (&hosts));
-  inf_record_set (self->summary, "available",
-                  n_hosts == 0
-                      ? g_variant_new_string (_ ("None available"))
-                      /* Translators: number of nodes, number of their free processor cores */
-                      : g_variant_new_printf (
-                          ngettext ("%u available · %u core", "%u available · %u cores", n_slots),
-                          n_hosts, n_slots));
+  inf_item_set (self->summary, "available",
+                n_hosts == 0
+                    ? g_variant_new_string (_ ("None available"))
+                    /* Translators: number of nodes, number of their free processor cores */
+                    : g_variant_new_printf (
+                        ngettext ("%u available · %u core", "%u available · %u cores", n_slots),
+                        n_hosts, n_slots));
   g_signal_emit_by_name (self, "hosts-changed", self->hosts);
 }
 
@@ -350,7 +350,7 @@ inf_planner_set_request (InfPlanner *self, GVariant *request)
   cancel_round (self);
   replace (&self->request, request);
   replace (&self->spec, request ? create_first_trial (self) : NULL);
-  inf_record_set (self->summary, "can-run", g_variant_new_boolean (FALSE));
+  inf_item_set (self->summary, "can-run", g_variant_new_boolean (FALSE));
   schedule_round (self, request ? EDIT_INTERVAL_MS : 0);
 }
 

@@ -28,7 +28,7 @@ create_request_row (gpointer request, gpointer user_data)
   for (guint i = 0; i < G_N_ELEMENTS (responses); i++)
     gtk_actionable_set_action_target (
         GTK_ACTIONABLE (gtk_builder_get_object (builder, responses[i])), "(ss)",
-        inf_record_get_string (request, "id"), responses[i]);
+        inf_item_get_string (request, "id"), responses[i]);
   return GTK_WIDGET (g_object_ref (gtk_builder_get_object (builder, "row")));
 }
 

@@ -8,54 +8,54 @@
 /* A current or past job on this node. */
 struct _InfLeaseItem
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 };
 
-G_DEFINE_FINAL_TYPE (InfLeaseItem, inf_lease_item, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfLeaseItem, inf_lease_item, INF_TYPE_ITEM)
 
 static gboolean
-has_state (InfRecord *self, const char *state)
+has_state (InfItem *self, const char *state)
 {
-  return g_str_equal (inf_record_get_string (self, "state"), state);
+  return g_str_equal (inf_item_get_string (self, "state"), state);
 }
 
 static GVariant *
-derive_active (InfRecord *self)
+derive_active (InfItem *self)
 {
   return g_variant_new_boolean (!has_state (self, "closed"));
 }
 
 static GVariant *
-derive_can_stop (InfRecord *self)
+derive_can_stop (InfItem *self)
 {
   return g_variant_new_boolean (!has_state (self, "closed") && !has_state (self, "stopping"));
 }
 
 static GVariant *
-derive_name (InfRecord *self)
+derive_name (InfItem *self)
 {
-  const char *title = inf_record_get_string (self, "title");
-  const char *name = *title ? title : inf_record_get_string (self, "program");
+  const char *title = inf_item_get_string (self, "title");
+  const char *name = *title ? title : inf_item_get_string (self, "program");
 
   return g_variant_new_string (*name ? name : _ ("Unnamed program"));
 }
 
 static GVariant *
-derive_search_text (InfRecord *self)
+derive_search_text (InfItem *self)
 {
-  return g_variant_new_printf ("%s %s %s", inf_record_get_string (self, "name"),
-                               inf_record_get_string (self, "program"),
-                               inf_record_get_string (self, "submitter-name"));
+  return g_variant_new_printf ("%s %s %s", inf_item_get_string (self, "name"),
+                               inf_item_get_string (self, "program"),
+                               inf_item_get_string (self, "submitter-name"));
 }
 
 /* For example, "Running · 1.9 cores · 120 MiB of 2 GiB". */
 static GVariant *
-derive_status (InfRecord *self)
+derive_status (InfItem *self)
 {
-  g_autofree char *state = inf_host_status_lease_state (inf_record_get_string (self, "state"));
-  const char *progress = inf_record_get_string (self, "progress-text");
-  gint64 cpu_milli = inf_record_get_integer (self, "cpu-milli");
-  gint64 memory_bytes = inf_record_get_integer (self, "memory-used");
+  g_autofree char *state = inf_host_status_lease_state (inf_item_get_string (self, "state"));
+  const char *progress = inf_item_get_string (self, "progress-text");
+  gint64 cpu_milli = inf_item_get_integer (self, "cpu-milli");
+  gint64 memory_bytes = inf_item_get_integer (self, "memory-used");
   gboolean is_running = has_state (self, "running");
   GString *text = g_string_new (is_running && *progress ? progress : state);
 
@@ -65,7 +65,7 @@ derive_status (InfRecord *self)
   if (is_running && memory_bytes >= 0)
     {
       g_autofree char *memory = inf_host_status_format_share (
-          memory_bytes, inf_record_get_integer (self, "memory-bytes"));
+          memory_bytes, inf_item_get_integer (self, "memory-bytes"));
 
       g_string_append_printf (text, " · %s", memory);
     }
@@ -73,22 +73,21 @@ derive_status (InfRecord *self)
 }
 
 static GVariant *
-derive_duration_text (InfRecord *self)
+derive_duration_text (InfItem *self)
 {
-  gint64 ended_unix = inf_record_get_integer (self, "ended-unix");
+  gint64 ended_unix = inf_item_get_integer (self, "ended-unix");
 
-  return g_variant_new_take_string (
-      inf_ui_format_duration ((ended_unix ? ended_unix : g_get_real_time ())
-                              - inf_record_get_integer (self, "since-unix")));
+  return g_variant_new_take_string (inf_ui_format_duration (
+      (ended_unix ? ended_unix : g_get_real_time ()) - inf_item_get_integer (self, "since-unix")));
 }
 
 static GVariant *
-derive_earned_text (InfRecord *self)
+derive_earned_text (InfItem *self)
 {
-  return g_variant_new_take_string (inf_ui_format_change (inf_record_get_integer (self, "earned")));
+  return g_variant_new_take_string (inf_ui_format_change (inf_item_get_integer (self, "earned")));
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "id", "s" },
   { "submitter-name", "s" },
   { "program", "s" },
@@ -117,7 +116,7 @@ static const InfRecordField fields[] = {
 static void
 inf_lease_item_class_init (InfLeaseItemClass *klass)
 {
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void
@@ -131,6 +130,6 @@ inf_lease_item_new (GVariant *lease)
 {
   InfLeaseItem *self = g_object_new (INF_TYPE_LEASE_ITEM, NULL);
 
-  inf_record_update (self, lease);
+  inf_item_update (self, lease);
   return self;
 }

@@ -93,11 +93,11 @@ fit_slider (InfHostSharing *self, GtkAdjustment *slider, const char *key, double
 static void
 fit_sliders (InfHostSharing *self)
 {
-  fit_slider (self, self->slots, "slots", inf_record_get_integer (self->model, "cores"));
+  fit_slider (self, self->slots, "slots", inf_item_get_integer (self->model, "cores"));
   fit_slider (self, self->memory_bytes, "memory-bytes",
-              inf_record_get_integer (self->model, "memory-total") / GIB);
+              inf_item_get_integer (self->model, "memory-total") / GIB);
   fit_slider (self, self->disk_bytes, "disk-bytes",
-              inf_record_get_integer (self->model, "disk-total") / GIB);
+              inf_item_get_integer (self->model, "disk-total") / GIB);
 }
 
 static void

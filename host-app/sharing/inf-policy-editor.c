@@ -125,9 +125,8 @@ load (InfPolicyEditor *self)
     return;
   for (guint i = 0; i < G_N_ELEMENTS (settings); i++)
     {
-      g_autoptr (GVariant) value
-          = g_variant_lookup_value (inf_record_get (self->model, "policy"), settings[i].key,
-                                    G_VARIANT_TYPE (settings[i].type));
+      g_autoptr (GVariant) value = g_variant_lookup_value (
+          inf_item_get (self->model, "policy"), settings[i].key, G_VARIANT_TYPE (settings[i].type));
 
       if (value)
         store (self, i, value);

@@ -1,5 +1,5 @@
 # Tests that need no display.
-foreach path : ['../libinfinity/inf-record',
+foreach path : ['../libinfinity/inf-item',
     'inf-ui-format', 'chat/inf-chat-format', 'chat/inf-conversation',
     'log/inf-log-sanitizer', 'log/inf-log-lines', 'log/inf-log-search', 'plot/inf-axis', 'plot/inf-series',
     'peers/inf-graph-layout', 'preview/inf-preview-kind', 'preview/inf-row-index']

@@ -180,7 +180,7 @@ on_serious_warning (InfMainWindow *self)
   InfMainWindowPrivate *private = get_private (self);
 
   gtk_widget_set_visible (private->banner,
-                          *inf_record_get_string (private->status, "serious-warning") != '\0');
+                          *inf_item_get_string (private->status, "serious-warning") != '\0');
 }
 
 static void
@@ -358,12 +358,9 @@ static const GActionEntry window_actions[] = {
 };
 
 static const GActionEntry page_actions[] = {
-  { "browse-files", do_browse_files, "(ss)" },
-  { "invite", do_invite },
-  { "show-nth-page", do_show_nth_page, "i" },
-  { "show-page", do_show_page, "s" },
-  { "show-room", do_show_room, "s" },
-  { "show-warnings", do_show_warnings },
+  { "browse-files", do_browse_files, "(ss)" }, { "invite", do_invite },
+  { "show-nth-page", do_show_nth_page, "i" },  { "show-page", do_show_page, "s" },
+  { "show-room", do_show_room, "s" },          { "show-warnings", do_show_warnings },
   { "toggle-sidebar", do_toggle_sidebar },
 };
 

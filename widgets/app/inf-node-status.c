@@ -14,7 +14,7 @@
  */
 struct _InfNodeStatus
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 
   InfService *service;
   GCancellable *port_check; /* NULL unless a test is running */
@@ -23,16 +23,16 @@ struct _InfNodeStatus
   gboolean has_checked_port;
 };
 
-G_DEFINE_FINAL_TYPE (InfNodeStatus, inf_node_status, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfNodeStatus, inf_node_status, INF_TYPE_ITEM)
 
 static gboolean
 has_state (gpointer record, const char *state)
 {
-  return g_str_equal (inf_record_get_string (record, "state"), state);
+  return g_str_equal (inf_item_get_string (record, "state"), state);
 }
 
 static GVariant *
-derive_state_text (InfRecord *record)
+derive_state_text (InfItem *record)
 {
   if (has_state (record, "removed"))
     return g_variant_new_string (_ ("Removed"));
@@ -46,19 +46,19 @@ derive_state_text (InfRecord *record)
 }
 
 static GVariant *
-derive_summary (InfRecord *record)
+derive_summary (InfItem *record)
 {
-  const char *grid = inf_record_get_string (record, "grid");
-  guint n_nodes = (guint)inf_record_get_integer (record, "n-peers") + 1;
+  const char *grid = inf_item_get_string (record, "grid");
+  guint n_nodes = (guint)inf_item_get_integer (record, "n-peers") + 1;
 
   if (!has_state (record, "connected"))
-    return g_variant_new_printf ("%s · %s", grid, inf_record_get_string (record, "state-text"));
+    return g_variant_new_printf ("%s · %s", grid, inf_item_get_string (record, "state-text"));
   /* Translators: %s is the name of a grid */
   return g_variant_new_printf (ngettext ("%s · %u node", "%s · %u nodes", n_nodes), grid, n_nodes);
 }
 
 static GVariant *
-derive_dot_classes (InfRecord *record)
+derive_dot_classes (InfItem *record)
 {
   const char *classes[] = { "connection-dot", "warning" };
 
@@ -72,26 +72,26 @@ derive_dot_classes (InfRecord *record)
 }
 
 static GVariant *
-derive_offline (InfRecord *record)
+derive_offline (InfItem *record)
 {
   return g_variant_new_boolean (has_state (record, "offline"));
 }
 
 static GVariant *
-derive_has_warnings (InfRecord *record)
+derive_has_warnings (InfItem *record)
 {
-  return g_variant_new_boolean (g_variant_n_children (inf_record_get (record, "warnings")) > 0);
+  return g_variant_new_boolean (g_variant_n_children (inf_item_get (record, "warnings")) > 0);
 }
 
 static GVariant *
-derive_warnings_label (InfRecord *record)
+derive_warnings_label (InfItem *record)
 {
-  guint n = (guint)g_variant_n_children (inf_record_get (record, "warnings"));
+  guint n = (guint)g_variant_n_children (inf_item_get (record, "warnings"));
 
   return g_variant_new_printf (ngettext ("%u Warning", "%u Warnings", n), n);
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "name", "s" },
   { "grid", "s" },
   { "state", "s" }, /* Node1.State, or "removed" */
@@ -136,13 +136,13 @@ read_node (InfNodeStatus *self, InfDBusNode1 *node)
         serious = warning->title;
     }
   g_variant_lookup (detail, "removed", "b", &is_removed);
-  inf_record_update (self, g_variant_new_parsed (
-                               "{'name': <%s>, 'grid': <%s>, 'state': <%s>, 'n-peers': <%u>,"
-                               " 'warnings': %v, 'serious-warning': <%s>}",
-                               inf_dbus_node1_get_name (node), inf_dbus_node1_get_grid_name (node),
-                               is_removed ? "removed" : inf_dbus_node1_get_state (node),
-                               inf_dbus_node1_get_peers_alive (node), g_variant_builder_end (&list),
-                               serious));
+  inf_item_update (self, g_variant_new_parsed (
+                             "{'name': <%s>, 'grid': <%s>, 'state': <%s>, 'n-peers': <%u>,"
+                             " 'warnings': %v, 'serious-warning': <%s>}",
+                             inf_dbus_node1_get_name (node), inf_dbus_node1_get_grid_name (node),
+                             is_removed ? "removed" : inf_dbus_node1_get_state (node),
+                             inf_dbus_node1_get_peers_alive (node), g_variant_builder_end (&list),
+                             serious));
 }
 
 static void update (InfNodeStatus *self);
@@ -225,7 +225,7 @@ static void
 inf_node_status_class_init (InfNodeStatusClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_node_status_finalize;
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void

@@ -83,7 +83,7 @@ fill_list (InfWarningsWindow *self)
 
   while ((card = gtk_widget_get_first_child (GTK_WIDGET (self->list))))
     gtk_box_remove (self->list, card);
-  gsize n_warnings = g_variant_iter_init (&iter, inf_record_get (self->status, "warnings"));
+  gsize n_warnings = g_variant_iter_init (&iter, inf_item_get (self->status, "warnings"));
   while (g_variant_iter_next (&iter, "(&s&s&s)", &title, &text, &fix))
     gtk_box_append (self->list, make_card (title, text, fix));
   gtk_stack_set_visible_child_name (self->stack, n_warnings ? "list" : "empty");

@@ -17,7 +17,7 @@
  */
 struct _InfFileBrowser
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 
   InfService *service;
   InfKeyedList *folders;
@@ -30,87 +30,86 @@ struct _InfFileBrowser
   guint poll_id; /* set while infinityd is indexing folders */
 };
 
-G_DEFINE_FINAL_TYPE (InfFileBrowser, inf_file_browser, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfFileBrowser, inf_file_browser, INF_TYPE_ITEM)
 
 static gboolean
 shows_node (gpointer self, const char *node)
 {
-  return g_str_equal (inf_record_get_string (self, "node"), node);
+  return g_str_equal (inf_item_get_string (self, "node"), node);
 }
 
 /* Returns why the files of other nodes are missing, or "". */
 static const char *
-get_search_problem (InfRecord *record)
+get_search_problem (InfItem *record)
 {
   if (shows_node (record, INF_FILE_BROWSER_THIS_NODE))
     return "";
-  if (!inf_record_get_boolean (record, "connected"))
+  if (!inf_item_get_boolean (record, "connected"))
     return _ ("Connect this node to see the files of other nodes");
-  return inf_record_get_string (record, "search-error");
+  return inf_item_get_string (record, "search-error");
 }
 
 static const char *
-get_error (InfRecord *record)
+get_error (InfItem *record)
 {
-  const char *error = inf_record_get_string (record, "list-error");
+  const char *error = inf_item_get_string (record, "list-error");
 
   return *error ? error : get_search_problem (record);
 }
 
 static GVariant *
-derive_page (InfRecord *record)
+derive_page (InfItem *record)
 {
-  if (inf_record_get_integer (record, "n-items") > 0)
+  if (inf_item_get_integer (record, "n-items") > 0)
     return g_variant_new_string ("list");
   if (!*get_error (record)
-      && (!inf_record_get_boolean (record, "loaded")
-          || inf_record_get_boolean (record, "searching")))
+      && (!inf_item_get_boolean (record, "loaded") || inf_item_get_boolean (record, "searching")))
     return g_variant_new_string ("loading");
   return g_variant_new_string ("status");
 }
 
 static GVariant *
-derive_status_title (InfRecord *record)
+derive_status_title (InfItem *record)
 {
   if (*get_error (record))
     return g_variant_new_string (
-        inf_record_get_boolean (record, "connected") ? _ ("Cannot List Files") : _ ("Offline"));
-  return g_variant_new_string (*inf_record_get_string (record, "text") ? _ ("No Files Found")
-                                                                       : _ ("No Shared Files"));
+        inf_item_get_boolean (record, "connected") ? _ ("Cannot List Files") : _ ("Offline"));
+  return g_variant_new_string (*inf_item_get_string (record, "text") ? _ ("No Files Found")
+                                                                     : _ ("No Shared Files"));
 }
 
 static GVariant *
-derive_status_markup (InfRecord *record)
+derive_status_markup (InfItem *record)
 {
   if (*get_error (record))
     return g_variant_new_take_string (g_markup_escape_text (get_error (record), -1));
-  if (*inf_record_get_string (record, "text"))
+  if (*inf_item_get_string (record, "text"))
     return g_variant_new_string (_ ("Try the start of a file name, or a SHA-256 hash"));
   if (shows_node (record, INF_FILE_BROWSER_ALL_NODES)
       || shows_node (record, INF_FILE_BROWSER_THIS_NODE))
     return g_variant_new_string (_ ("Drop a file or folder here to share it with the grid"));
   /* Translators: %s is a node name */
   return g_variant_new_take_string (g_markup_printf_escaped (
-      _ ("%s does not share any files"), inf_record_get_string (record, "node-name")));
+      _ ("%s does not share any files"), inf_item_get_string (record, "node-name")));
 }
 
 static GVariant *
-derive_notice (InfRecord *record)
+derive_notice (InfItem *record)
 {
-  if (inf_record_get_integer (record, "n-items") == 0)
+  if (inf_item_get_integer (record, "n-items") == 0)
     return g_variant_new_string ("");
-  if (!*get_error (record) && inf_record_get_boolean (record, "truncated"))
+  if (!*get_error (record) && inf_item_get_boolean (record, "truncated"))
     return g_variant_new_string (_ ("Not all files are listed. Search by name to find others."));
   return g_variant_new_string (get_error (record));
 }
 
 static GVariant *
-derive_has_notice (InfRecord *record)
+derive_has_notice (InfItem *record)
 {
-  return g_variant_new_boolean (*inf_record_get_string (record, "notice") != '\0');
+  return g_variant_new_boolean (*inf_item_get_string (record, "notice") != '\0');
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "node", "s" },
   { "node-name", "s" },
   { "text", "s" },
@@ -132,12 +131,11 @@ static const InfRecordField fields[] = {
 static gboolean
 is_shown (gpointer item, gpointer self)
 {
-  const char *folded = inf_record_get_string (self, "folded-text");
+  const char *folded = inf_item_get_string (self, "folded-text");
   gboolean is_local = inf_file_item_is_local (item);
-  gboolean is_remote = inf_record_get_integer (item, "sources") > 0;
+  gboolean is_remote = inf_item_get_integer (item, "sources") > 0;
 
-  if (inf_record_get_boolean (item, "removing")
-      || (*folded && !inf_file_item_matches (item, folded)))
+  if (inf_item_get_boolean (item, "removing") || (*folded && !inf_file_item_matches (item, folded)))
     return FALSE;
   if (shows_node (self, INF_FILE_BROWSER_ALL_NODES))
     return is_local || is_remote;
@@ -153,7 +151,7 @@ refilter (InfFileBrowser *self)
 static void
 on_items_changed (InfFileBrowser *self)
 {
-  inf_record_set (self, "n-items", g_variant_new_uint32 (g_list_model_get_n_items (self->items)));
+  inf_item_set (self, "n-items", g_variant_new_uint32 (g_list_model_get_n_items (self->items)));
 }
 
 /* Returns FALSE if the call was cancelled, in which case the browser may no longer exist. */
@@ -241,14 +239,14 @@ set_results (InfFileBrowser *self, GVariant *found)
   for (guint i = g_list_model_get_n_items (G_LIST_MODEL (self->files)); i > 0; i--)
     {
       g_autoptr (InfFileItem) item = g_list_model_get_item (G_LIST_MODEL (self->files), i - 1);
-      const char *sha256 = inf_record_get_string (item, "sha256");
+      const char *sha256 = inf_item_get_string (item, "sha256");
 
       if (g_hash_table_contains (matches, sha256))
         continue;
-      if (!inf_record_get_boolean (item, "shared"))
+      if (!inf_item_get_boolean (item, "shared"))
         inf_keyed_list_remove (self->files, sha256);
-      else if (inf_record_get_integer (item, "sources") > 0)
-        inf_record_set (item, "sources", g_variant_new_uint32 (0));
+      else if (inf_item_get_integer (item, "sources") > 0)
+        inf_item_set (item, "sources", g_variant_new_uint32 (0));
     }
   for (guint i = 0; i < order->len; i++)
     {
@@ -256,7 +254,7 @@ set_results (InfFileBrowser *self, GVariant *found)
       InfFileItem *item = inf_keyed_list_find (self->files, order->pdata[i]);
       g_autoptr (GVariantDict) dict = g_variant_dict_new (match->nearest);
 
-      if (item && inf_record_get_boolean (item, "shared"))
+      if (item && inf_item_get_boolean (item, "shared"))
         {
           g_variant_dict_remove (dict, "name");
           g_variant_dict_remove (dict, "size");
@@ -283,7 +281,7 @@ on_searched (GObject *proxy, GAsyncResult *result, gpointer self)
   if (reply)
     g_variant_get (reply, "(@aa{sv}b)", &found, &is_truncated);
   set_results (self, found);
-  inf_record_update (
+  inf_item_update (
       self, g_variant_new_parsed ("{'searching': <false>, 'search-error': <%s>, 'truncated': <%b>}",
                                   message, is_truncated));
 }
@@ -300,12 +298,12 @@ static void
 search (InfFileBrowser *self)
 {
   InfDBusFiles1 *files = self->is_active ? inf_service_get_files (self->service) : NULL;
-  const char *text = inf_record_get_string (self, "text");
-  const char *node = inf_record_get_string (self, "node");
-  gboolean is_possible = files && inf_record_get_boolean (self, "connected");
+  const char *text = inf_item_get_string (self, "text");
+  const char *node = inf_item_get_string (self, "node");
+  gboolean is_possible = files && inf_item_get_boolean (self, "connected");
 
   renew (&self->search_cancellable);
-  inf_record_set (self, "searching", g_variant_new_boolean (is_possible));
+  inf_item_set (self, "searching", g_variant_new_boolean (is_possible));
   if (!is_possible)
     return;
   if (shows_node (self, INF_FILE_BROWSER_THIS_NODE))
@@ -352,7 +350,7 @@ on_listed (GObject *proxy, GAsyncResult *result, gpointer user_data)
   g_autoptr (GVariant) files = g_variant_ref_sink (g_variant_builder_end (&builder));
   inf_keyed_list_update_all (self->files, files, INF_LIST_FIRST);
   refilter (self);
-  inf_record_update (
+  inf_item_update (
       self, g_variant_new_parsed ("{'loaded': <%b>, 'list-error': <%s>}", reply != NULL, message));
 }
 
@@ -370,12 +368,12 @@ on_file_removed (InfFileBrowser *self, const char *sha256)
 {
   InfFileItem *item = inf_keyed_list_find (self->files, sha256);
 
-  if (!item || inf_record_get_integer (item, "sources") == 0)
+  if (!item || inf_item_get_integer (item, "sources") == 0)
     {
       inf_keyed_list_remove (self->files, sha256);
       return;
     }
-  inf_record_update (item, g_variant_new_parsed ("{'shared': <false>, 'local': <false>}"));
+  inf_item_update (item, g_variant_new_parsed ("{'shared': <false>, 'local': <false>}"));
   refilter (self);
 }
 
@@ -433,8 +431,8 @@ on_folders_loaded (GObject *proxy, GAsyncResult *result, gpointer user_data)
   for (guint i = g_list_model_get_n_items (G_LIST_MODEL (self->folders)); i > 0; i--)
     {
       g_autoptr (InfFileItem) item = g_list_model_get_item (G_LIST_MODEL (self->folders), i - 1);
-      if (!g_strv_contains (paths, inf_record_get_string (item, "path")))
-        inf_keyed_list_remove (self->folders, inf_record_get_string (item, "path"));
+      if (!g_strv_contains (paths, inf_item_get_string (item, "path")))
+        inf_keyed_list_remove (self->folders, inf_item_get_string (item, "path"));
     }
   for (guint i = 0; paths[i]; i++)
     {
@@ -473,10 +471,10 @@ inf_file_browser_refresh (InfFileBrowser *self)
       const char *state = inf_dbus_node1_get_state (inf_service_get_node (self->service));
       gboolean is_connected = g_strcmp0 (state, "connected") == 0;
 
-      inf_record_set (self, "connected", g_variant_new_boolean (is_connected));
+      inf_item_set (self, "connected", g_variant_new_boolean (is_connected));
       if (!is_connected)
         set_results (self, NULL);
-      if (!inf_record_get_boolean (self, "loaded"))
+      if (!inf_item_get_boolean (self, "loaded"))
         inf_dbus_files1_call_list (files, self->cancellable, on_listed, self);
       load_folders (self);
     }
@@ -488,7 +486,7 @@ on_service_state (InfFileBrowser *self)
 {
   InfDBusFiles1 *files = inf_service_get_files (self->service);
 
-  inf_record_update (self, g_variant_new_parsed ("{'loaded': <false>, 'list-error': <''>}"));
+  inf_item_update (self, g_variant_new_parsed ("{'loaded': <false>, 'list-error': <''>}"));
   inf_keyed_list_replace (self->folders, NULL);
   inf_keyed_list_replace (self->files, NULL);
   if (inf_service_get_state (self->service) == INF_SERVICE_UP)
@@ -525,7 +523,7 @@ static void
 inf_file_browser_class_init (InfFileBrowserClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_file_browser_finalize;
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void
@@ -534,9 +532,9 @@ inf_file_browser_init (InfFileBrowser *self)
   GListStore *lists = g_list_store_new (G_TYPE_LIST_MODEL);
 
   self->folders
-      = inf_keyed_list_new (INF_TYPE_FILE_ITEM, "path", inf_file_item_new, inf_record_update);
+      = inf_keyed_list_new (INF_TYPE_FILE_ITEM, "path", inf_file_item_new, inf_item_update);
   self->files
-      = inf_keyed_list_new (INF_TYPE_FILE_ITEM, "sha256", inf_file_item_new, inf_record_update);
+      = inf_keyed_list_new (INF_TYPE_FILE_ITEM, "sha256", inf_file_item_new, inf_item_update);
   g_list_store_append (lists, self->folders);
   g_list_store_append (lists, self->files);
   self->filter = GTK_FILTER (gtk_custom_filter_new (is_shown, self, NULL));
@@ -544,7 +542,7 @@ inf_file_browser_init (InfFileBrowser *self)
       G_LIST_MODEL (gtk_flatten_list_model_new (G_LIST_MODEL (lists))), self->filter));
   g_signal_connect_object (self->items, "items-changed", G_CALLBACK (on_items_changed), self,
                            G_CONNECT_SWAPPED);
-  inf_record_update (self, NULL);
+  inf_item_update (self, NULL);
 }
 
 /* Must be called once, before the browser becomes active. */
@@ -570,9 +568,9 @@ inf_file_browser_set_node (InfFileBrowser *self, const char *node, const char *n
 {
   if (shows_node (self, node))
     return;
-  inf_record_update (self, g_variant_new_parsed ("{'node': <%s>, 'node-name': <%s>,"
-                                                 " 'truncated': <false>, 'search-error': <''>}",
-                                                 node, name));
+  inf_item_update (self, g_variant_new_parsed ("{'node': <%s>, 'node-name': <%s>,"
+                                               " 'truncated': <false>, 'search-error': <''>}",
+                                               node, name));
   search (self);
   set_results (self, NULL);
 }
@@ -586,8 +584,8 @@ inf_file_browser_set_text (InfFileBrowser *self, const char *text)
   if (strspn (term, "0123456789abcdefABCDEF") == HASH_LENGTH && term[HASH_LENGTH] == ' ')
     term[HASH_LENGTH] = '\0';
   g_autofree char *folded = g_utf8_casefold (term, -1);
-  inf_record_update (self,
-                     g_variant_new_parsed ("{'text': <%s>, 'folded-text': <%s>}", term, folded));
+  inf_item_update (self,
+                   g_variant_new_parsed ("{'text': <%s>, 'folded-text': <%s>}", term, folded));
   search (self);
   refilter (self);
 }
@@ -599,7 +597,7 @@ inf_file_browser_set_removing (InfFileBrowser *self, const char *sha256, gboolea
   InfFileItem *item = inf_file_browser_find (self, sha256);
 
   if (item)
-    inf_record_set (item, "removing", g_variant_new_boolean (is_removing));
+    inf_item_set (item, "removing", g_variant_new_boolean (is_removing));
   refilter (self);
 }
 

@@ -8,7 +8,7 @@
 #define INF_FILE_BROWSER_THIS_NODE "self"
 
 #define INF_TYPE_FILE_BROWSER (inf_file_browser_get_type ())
-G_DECLARE_FINAL_TYPE (InfFileBrowser, inf_file_browser, INF, FILE_BROWSER, InfRecord)
+G_DECLARE_FINAL_TYPE (InfFileBrowser, inf_file_browser, INF, FILE_BROWSER, InfItem)
 
 void inf_file_browser_set_service (InfFileBrowser *self, InfService *service);
 void inf_file_browser_set_active (InfFileBrowser *self, gboolean is_active);

@@ -12,45 +12,45 @@
  */
 struct _InfFileItem
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 };
 
-G_DEFINE_FINAL_TYPE (InfFileItem, inf_file_item, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfFileItem, inf_file_item, INF_TYPE_ITEM)
 
 static gboolean
-is_folder (InfRecord *record)
+is_folder (InfItem *record)
 {
-  return *inf_record_get_string (record, "path") != '\0';
+  return *inf_item_get_string (record, "path") != '\0';
 }
 
 gboolean
 inf_file_item_is_local (InfFileItem *self)
 {
-  return is_folder (INF_RECORD (self)) || inf_record_get_boolean (self, "shared")
-         || inf_record_get_boolean (self, "local");
+  return is_folder (INF_ITEM (self)) || inf_item_get_boolean (self, "shared")
+         || inf_item_get_boolean (self, "local");
 }
 
 static GVariant *
-derive_title (InfRecord *record)
+derive_title (InfItem *record)
 {
-  const char *name = inf_record_get_string (record, "name");
+  const char *name = inf_item_get_string (record, "name");
 
   if (is_folder (record))
     return g_variant_new_take_string (
-        g_filename_display_basename (inf_record_get_string (record, "path")));
+        g_filename_display_basename (inf_item_get_string (record, "path")));
   return g_variant_new_string (*name ? name : _ ("Unnamed File"));
 }
 
 static GVariant *
-derive_subtitle (InfRecord *record)
+derive_subtitle (InfItem *record)
 {
-  g_autofree char *size = inf_ui_format_size (inf_record_get_integer (record, "size"));
-  const char *peer = inf_record_get_string (record, "peer-name");
-  guint n_others = MAX (inf_record_get_integer (record, "sources"), 1) - 1;
+  g_autofree char *size = inf_ui_format_size (inf_item_get_integer (record, "size"));
+  const char *peer = inf_item_get_string (record, "peer-name");
+  guint n_others = MAX (inf_item_get_integer (record, "sources"), 1) - 1;
 
   if (is_folder (record))
-    return g_variant_new_printf ("%s · %s", inf_record_get_string (record, "folder-state"),
-                                 inf_record_get_string (record, "path"));
+    return g_variant_new_printf ("%s · %s", inf_item_get_string (record, "folder-state"),
+                                 inf_item_get_string (record, "path"));
   if (inf_file_item_is_local (INF_FILE_ITEM (record)))
     /* Translators: %s is a file size */
     return g_variant_new_printf (_ ("%s · on this node"), size);
@@ -64,44 +64,44 @@ derive_subtitle (InfRecord *record)
 }
 
 static GVariant *
-derive_icon_name (InfRecord *record)
+derive_icon_name (InfItem *record)
 {
   return g_variant_new_string (is_folder (record) ? "folder-symbolic" : "text-x-generic-symbolic");
 }
 
 static GVariant *
-derive_target (InfRecord *record)
+derive_target (InfItem *record)
 {
   return g_variant_new ("(s)",
-                        inf_record_get_string (record, is_folder (record) ? "path" : "sha256"));
+                        inf_item_get_string (record, is_folder (record) ? "path" : "sha256"));
 }
 
 static GVariant *
-derive_is_folder (InfRecord *record)
+derive_is_folder (InfItem *record)
 {
   return g_variant_new_boolean (is_folder (record));
 }
 
 static GVariant *
-derive_is_file (InfRecord *record)
+derive_is_file (InfItem *record)
 {
   return g_variant_new_boolean (!is_folder (record));
 }
 
 static GVariant *
-derive_can_download (InfRecord *record)
+derive_can_download (InfItem *record)
 {
   return g_variant_new_boolean (!inf_file_item_is_local (INF_FILE_ITEM (record)));
 }
 
 static GVariant *
-derive_can_save (InfRecord *record)
+derive_can_save (InfItem *record)
 {
   return g_variant_new_boolean (!is_folder (record)
                                 && inf_file_item_is_local (INF_FILE_ITEM (record)));
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   /* A stored file of Files1 */
   { "sha256", "s" },
   { "name", "s" },
@@ -131,7 +131,7 @@ static const InfRecordField fields[] = {
 static void
 inf_file_item_class_init (InfFileItemClass *klass)
 {
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void
@@ -144,7 +144,7 @@ inf_file_item_new (GVariant *info)
 {
   InfFileItem *self = g_object_new (INF_TYPE_FILE_ITEM, NULL);
 
-  inf_record_update (self, info);
+  inf_item_update (self, info);
   return self;
 }
 
@@ -152,11 +152,11 @@ inf_file_item_new (GVariant *info)
 gboolean
 inf_file_item_matches (InfFileItem *self, const char *folded)
 {
-  g_autofree char *names = g_strconcat (inf_record_get_string (self, "title"), "\n",
-                                        inf_record_get_string (self, "all-names"), NULL);
+  g_autofree char *names = g_strconcat (inf_item_get_string (self, "title"), "\n",
+                                        inf_item_get_string (self, "all-names"), NULL);
   g_autofree char *folded_names = g_utf8_casefold (names, -1);
 
   return strstr (folded_names, folded)
          || (strlen (folded) >= 4
-             && g_str_has_prefix (inf_record_get_string (self, "sha256"), folded));
+             && g_str_has_prefix (inf_item_get_string (self, "sha256"), folded));
 }

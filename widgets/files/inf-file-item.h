@@ -1,9 +1,9 @@
 #pragma once
 
-#include "libinfinity/inf-record.h"
+#include "libinfinity/inf-item.h"
 
 #define INF_TYPE_FILE_ITEM (inf_file_item_get_type ())
-G_DECLARE_FINAL_TYPE (InfFileItem, inf_file_item, INF, FILE_ITEM, InfRecord)
+G_DECLARE_FINAL_TYPE (InfFileItem, inf_file_item, INF, FILE_ITEM, InfItem)
 
 gpointer inf_file_item_new (GVariant *info);
 

@@ -82,22 +82,22 @@ on_transfers_changed (InfFilesPage *self)
 static void
 on_transfer_state_changed (InfFilesPage *self, InfTransferItem *item)
 {
-  const char *name = inf_record_get_string (item, "title");
+  const char *name = inf_item_get_string (item, "title");
   g_autofree char *text = NULL;
 
   on_transfers_changed (self);
   if (gtk_widget_get_mapped (GTK_WIDGET (self)))
     return;
-  if (inf_record_get_boolean (item, "is-offer"))
+  if (inf_item_get_boolean (item, "is-offer"))
     /* Translators: node name, file name */
-    text = g_strdup_printf (_ ("%s wants to send you “%s”"), inf_record_get_string (item, "from"),
+    text = g_strdup_printf (_ ("%s wants to send you “%s”"), inf_item_get_string (item, "from"),
                             name);
-  else if (inf_transfer_item_has_kind (item, "download") && !*inf_record_get_string (item, "to"))
+  else if (inf_transfer_item_has_kind (item, "download") && !*inf_item_get_string (item, "to"))
     return; /* a withdrawn offer, or a download from the command line */
   else if (inf_transfer_item_has_state (item, "waiting")
            || inf_transfer_item_has_state (item, "done")
            || inf_transfer_item_has_state (item, "failed"))
-    text = g_strdup_printf ("%s: %s", name, inf_record_get_string (item, "status"));
+    text = g_strdup_printf ("%s: %s", name, inf_item_get_string (item, "status"));
   else
     return;
 
@@ -186,7 +186,7 @@ load_nodes (InfFilesPage *self)
   InfDBusNode1 *node = self->service ? inf_service_get_node (self->service) : NULL;
 
   if (node && gtk_widget_get_mapped (GTK_WIDGET (self))
-      && !inf_record_get_boolean (self->browser, "searching"))
+      && !inf_item_get_boolean (self->browser, "searching"))
     inf_dbus_node1_call_list_peers (node, NULL, on_peers_listed, g_object_ref (self));
 }
 
@@ -290,9 +290,9 @@ choose_files (GtkWidget *self, const char *title, GtkFileChooserAction action, I
   if (to_save)
     {
       g_object_set_data_full (G_OBJECT (chooser), "sha256",
-                              g_strdup (inf_record_get_string (to_save, "sha256")), g_free);
+                              g_strdup (inf_item_get_string (to_save, "sha256")), g_free);
       gtk_file_chooser_set_current_name (GTK_FILE_CHOOSER (chooser),
-                                         inf_record_get_string (to_save, "title"));
+                                         inf_item_get_string (to_save, "title"));
     }
   gtk_file_chooser_set_select_multiple (GTK_FILE_CHOOSER (chooser),
                                         action == GTK_FILE_CHOOSER_ACTION_OPEN);
@@ -384,7 +384,7 @@ static void
 remove_file (InfFilesPage *self, InfFileItem *file, const char *sha256)
 {
   /* Translators: %s is a file name */
-  g_autofree char *text = g_strdup_printf (_ ("Removed %s"), inf_record_get_string (file, "title"));
+  g_autofree char *text = g_strdup_printf (_ ("Removed %s"), inf_item_get_string (file, "title"));
   g_autoptr (AdwToast) toast = add_toast (self, text, _ ("_Undo"));
 
   /* Closing the window dismisses the toast, and the page must outlive that. */
@@ -411,7 +411,7 @@ do_file_action (GtkWidget *widget, const char *action, GVariant *parameter)
       show_message (self, _ ("Hash copied to clipboard"));
     }
   else if (file && g_str_equal (action, "files.download"))
-    inf_transfer_list_download (self->transfers, key, inf_record_get_string (file, "name"));
+    inf_transfer_list_download (self->transfers, key, inf_item_get_string (file, "name"));
   else if (file && g_str_equal (action, "files.save"))
     choose_files (widget, _ ("Save a Copy"), GTK_FILE_CHOOSER_ACTION_SAVE, file);
   else if (file)
@@ -432,7 +432,7 @@ do_transfer_action (GtkWidget *widget, const char *action, GVariant *parameter)
     inf_transfer_list_cancel (self->transfers, id);
   else if (item)
     {
-      g_autofree char *folder = g_path_get_dirname (inf_record_get_string (item, "to"));
+      g_autofree char *folder = g_path_get_dirname (inf_item_get_string (item, "to"));
       g_autofree char *uri = g_filename_to_uri (folder, NULL, NULL);
 
       gtk_show_uri (GTK_WINDOW (gtk_widget_get_root (widget)), uri, GDK_CURRENT_TIME);

@@ -13,33 +13,33 @@
  */
 struct _InfTransferItem
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 };
 
-G_DEFINE_FINAL_TYPE (InfTransferItem, inf_transfer_item, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfTransferItem, inf_transfer_item, INF_TYPE_ITEM)
 
 gboolean
 inf_transfer_item_has_state (gpointer item, const char *state)
 {
-  return g_str_equal (inf_record_get_string (item, "state"), state);
+  return g_str_equal (inf_item_get_string (item, "state"), state);
 }
 
 gboolean
 inf_transfer_item_has_kind (gpointer item, const char *kind)
 {
-  return g_str_equal (inf_record_get_string (item, "kind"), kind);
+  return g_str_equal (inf_item_get_string (item, "kind"), kind);
 }
 
 static GVariant *
-derive_title (InfRecord *record)
+derive_title (InfItem *record)
 {
-  const char *name = inf_record_get_string (record, "name");
+  const char *name = inf_item_get_string (record, "name");
 
   return g_variant_new_string (*name ? name : _ ("Unnamed File"));
 }
 
 static GVariant *
-derive_icon_name (InfRecord *record)
+derive_icon_name (InfItem *record)
 {
   if (inf_transfer_item_has_state (record, "failed"))
     return g_variant_new_string ("dialog-warning-symbolic");
@@ -52,12 +52,12 @@ derive_icon_name (InfRecord *record)
 }
 
 static GVariant *
-format_progress (InfRecord *record)
+format_progress (InfItem *record)
 {
-  gint64 size_bytes = inf_record_get_integer (record, "size");
-  gint64 done_bytes = MIN (inf_record_get_integer (record, "received"), size_bytes);
-  gint64 rate = inf_record_get_integer (record, "rate");
-  const char *peer = inf_record_get_string (record, "from");
+  gint64 size_bytes = inf_item_get_integer (record, "size");
+  gint64 done_bytes = MIN (inf_item_get_integer (record, "received"), size_bytes);
+  gint64 rate = inf_item_get_integer (record, "rate");
+  const char *peer = inf_item_get_string (record, "from");
   g_autofree char *size = inf_ui_format_size (size_bytes);
   g_autofree char *done = inf_ui_format_size (done_bytes);
 
@@ -81,10 +81,10 @@ format_progress (InfRecord *record)
 }
 
 static GVariant *
-format_success (InfRecord *record)
+format_success (InfItem *record)
 {
-  const char *peer = inf_record_get_string (record, "from");
-  const char *to = inf_record_get_string (record, "to");
+  const char *peer = inf_item_get_string (record, "from");
+  const char *to = inf_item_get_string (record, "to");
 
   if (inf_transfer_item_has_kind (record, "send"))
     /* Translators: %s is a node name */
@@ -100,10 +100,10 @@ format_success (InfRecord *record)
 }
 
 static GVariant *
-derive_status (InfRecord *record)
+derive_status (InfItem *record)
 {
-  const char *peer = inf_record_get_string (record, "from");
-  g_autofree char *size = inf_ui_format_size (inf_record_get_integer (record, "size"));
+  const char *peer = inf_item_get_string (record, "from");
+  g_autofree char *size = inf_ui_format_size (inf_item_get_integer (record, "size"));
 
   if (inf_transfer_item_has_state (record, "offered"))
     /* Translators: node name, file size */
@@ -116,28 +116,28 @@ derive_status (InfRecord *record)
   if (inf_transfer_item_has_state (record, "cancelled"))
     return g_variant_new_string (_ ("Cancelled"));
   if (inf_transfer_item_has_state (record, "failed"))
-    return g_variant_new_printf (_ ("Failed: %s"), inf_record_get_string (record, "message"));
+    return g_variant_new_printf (_ ("Failed: %s"), inf_item_get_string (record, "message"));
   return inf_transfer_item_has_state (record, "done") ? format_success (record)
                                                       : format_progress (record);
 }
 
 static GVariant *
-derive_fraction (InfRecord *record)
+derive_fraction (InfItem *record)
 {
-  double size_bytes = (double)inf_record_get_integer (record, "size");
-  double done_bytes = (double)inf_record_get_integer (record, "received");
+  double size_bytes = (double)inf_item_get_integer (record, "size");
+  double done_bytes = (double)inf_item_get_integer (record, "received");
 
   return g_variant_new_double (size_bytes > 0 ? MIN (done_bytes / size_bytes, 1) : 0);
 }
 
 static GVariant *
-derive_is_offer (InfRecord *record)
+derive_is_offer (InfItem *record)
 {
   return g_variant_new_boolean (inf_transfer_item_has_state (record, "offered"));
 }
 
 static GVariant *
-derive_has_ended (InfRecord *record)
+derive_has_ended (InfItem *record)
 {
   return g_variant_new_boolean (inf_transfer_item_has_state (record, "done")
                                 || inf_transfer_item_has_state (record, "failed")
@@ -145,26 +145,26 @@ derive_has_ended (InfRecord *record)
 }
 
 static GVariant *
-derive_is_running (InfRecord *record)
+derive_is_running (InfItem *record)
 {
-  return g_variant_new_boolean (!inf_record_get_boolean (record, "is-offer")
-                                && !inf_record_get_boolean (record, "has-ended"));
+  return g_variant_new_boolean (!inf_item_get_boolean (record, "is-offer")
+                                && !inf_item_get_boolean (record, "has-ended"));
 }
 
 static GVariant *
-derive_is_saved (InfRecord *record)
+derive_is_saved (InfItem *record)
 {
   return g_variant_new_boolean (inf_transfer_item_has_state (record, "done")
-                                && *inf_record_get_string (record, "to"));
+                                && *inf_item_get_string (record, "to"));
 }
 
 static GVariant *
-derive_target (InfRecord *record)
+derive_target (InfItem *record)
 {
-  return g_variant_new ("(s)", inf_record_get_string (record, "id"));
+  return g_variant_new ("(s)", inf_item_get_string (record, "id"));
 }
 
-static const InfRecordField fields[] = {
+static const InfItemField fields[] = {
   { "id", "s" },
   { "kind", "s", "'download'" },
   { "name", "s" },
@@ -190,7 +190,7 @@ static const InfRecordField fields[] = {
 static void
 inf_transfer_item_class_init (InfTransferItemClass *klass)
 {
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void
@@ -203,6 +203,6 @@ inf_transfer_item_new (GVariant *info)
 {
   InfTransferItem *self = g_object_new (INF_TYPE_TRANSFER_ITEM, NULL);
 
-  inf_record_update (self, info);
+  inf_item_update (self, info);
   return self;
 }

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "libinfinity/inf-record.h"
+#include "libinfinity/inf-item.h"
 
 #define INF_TYPE_TRANSFER_ITEM (inf_transfer_item_get_type ())
-G_DECLARE_FINAL_TYPE (InfTransferItem, inf_transfer_item, INF, TRANSFER_ITEM, InfRecord)
+G_DECLARE_FINAL_TYPE (InfTransferItem, inf_transfer_item, INF, TRANSFER_ITEM, InfItem)
 
 gpointer inf_transfer_item_new (GVariant *info);
 

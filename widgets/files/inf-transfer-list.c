@@ -37,7 +37,7 @@ update (InfTransferList *self, GVariant *changes)
 
   g_variant_lookup (info, "id", "&s", &id);
   InfTransferItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), id);
-  g_autofree char *old_state = g_strdup (item ? inf_record_get_string (item, "state") : "");
+  g_autofree char *old_state = g_strdup (item ? inf_item_get_string (item, "state") : "");
 
   item = inf_keyed_list_update (INF_KEYED_LIST (self), info, INF_LIST_FIRST);
   if (!item || inf_transfer_item_has_state (item, old_state))
@@ -90,9 +90,9 @@ on_service_state (InfTransferList *self)
       if (!inf_transfer_item_has_kind (item, "download"))
         continue;
       /* Withdraw the toast and notification of an offer. */
-      inf_record_set (item, "state", g_variant_new_string ("cancelled"));
+      inf_item_set (item, "state", g_variant_new_string ("cancelled"));
       g_signal_emit (self, state_changed_signal, 0, item);
-      inf_keyed_list_remove (INF_KEYED_LIST (self), inf_record_get_string (item, "id"));
+      inf_keyed_list_remove (INF_KEYED_LIST (self), inf_item_get_string (item, "id"));
     }
   if (inf_service_get_state (self->service) != INF_SERVICE_UP)
     return;
@@ -127,7 +127,7 @@ inf_transfer_list_init (InfTransferList *self)
 {
   self->operations = g_hash_table_new_full (g_str_hash, g_str_equal, NULL, g_object_unref);
   inf_keyed_list_set_up (INF_KEYED_LIST (self), INF_TYPE_TRANSFER_ITEM, "id", inf_transfer_item_new,
-                         inf_record_update);
+                         inf_item_update);
 }
 
 /* Returns (transfer none) the list of @service, which is created on first use. */
@@ -164,9 +164,9 @@ on_copy_progress (InfCopyOp *op, InfTransferList *self)
   InfTransferItem *item = inf_keyed_list_find (INF_KEYED_LIST (self), inf_copy_op_get_id (op));
 
   if (item && inf_transfer_item_has_state (item, "copying"))
-    inf_record_update (item, g_variant_new_parsed ("{'received': <%t>, 'size': <%t>}",
-                                                   inf_copy_op_get_done_bytes (op),
-                                                   inf_copy_op_get_total_bytes (op)));
+    inf_item_update (item, g_variant_new_parsed ("{'received': <%t>, 'size': <%t>}",
+                                                 inf_copy_op_get_done_bytes (op),
+                                                 inf_copy_op_get_total_bytes (op)));
 }
 
 static void
@@ -258,8 +258,8 @@ is_path_taken (InfTransferList *self, const char *path)
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self)); i++)
     {
       g_autoptr (InfTransferItem) item = g_list_model_get_item (G_LIST_MODEL (self), i);
-      if (inf_record_get_boolean (item, "is-running")
-          && g_str_equal (inf_record_get_string (item, "to"), path))
+      if (inf_item_get_boolean (item, "is-running")
+          && g_str_equal (inf_item_get_string (item, "to"), path))
         return TRUE;
     }
   return g_file_test (path, G_FILE_TEST_EXISTS);
@@ -304,7 +304,7 @@ inf_transfer_list_accept (InfTransferList *self, const char *id)
 
   if (!files || !item)
     return;
-  g_autofree char *path = choose_download_path (self, inf_record_get_string (item, "title"));
+  g_autofree char *path = choose_download_path (self, inf_item_get_string (item, "title"));
   inf_dbus_files1_call_accept (files, id, path, NULL, on_reply, g_object_ref (self));
 }
 
@@ -331,9 +331,9 @@ inf_transfer_list_trim (InfTransferList *self, guint n_kept)
     {
       g_autoptr (InfTransferItem) item = g_list_model_get_item (G_LIST_MODEL (self), i - 1);
 
-      if (!inf_record_get_boolean (item, "has-ended"))
+      if (!inf_item_get_boolean (item, "has-ended"))
         continue;
-      inf_keyed_list_remove (INF_KEYED_LIST (self), inf_record_get_string (item, "id"));
+      inf_keyed_list_remove (INF_KEYED_LIST (self), inf_item_get_string (item, "id"));
       n_ended--;
     }
 }
@@ -347,7 +347,7 @@ inf_transfer_list_count (InfTransferList *self, const char *field)
   for (guint i = 0; i < g_list_model_get_n_items (G_LIST_MODEL (self)); i++)
     {
       g_autoptr (InfTransferItem) item = g_list_model_get_item (G_LIST_MODEL (self), i);
-      n += inf_record_get_boolean (item, field);
+      n += inf_item_get_boolean (item, field);
     }
   return n;
 }

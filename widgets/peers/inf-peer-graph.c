@@ -97,9 +97,9 @@ update_edges (InfPeerGraph *self)
       const char *id;
 
       if (self->layout.nodes->len > MAX_NODES_WITH_ALL_EDGES && button != pointed
-          && !inf_record_get_boolean (peer, "is-self"))
+          && !inf_item_get_boolean (peer, "is-self"))
         continue;
-      g_variant_iter_init (&iter, inf_record_get (peer, "neighbor-ids"));
+      g_variant_iter_init (&iter, inf_item_get (peer, "neighbor-ids"));
       while (g_variant_iter_next (&iter, "&s", &id))
         add_edge (self, edges, button == pointed ? INF_GRAPH_EDGE_POINTED : INF_GRAPH_EDGE_NEIGHBOR,
                   peer, inf_peer_list_find (self->list, id));
@@ -232,8 +232,7 @@ choose_peers (InfPeerGraph *self)
         g_autoptr (InfPeerItem) peer = g_list_model_get_item (G_LIST_MODEL (self->list), i);
 
         if (pass == 2 || (pass == 1 && is_searched (self) && gtk_filter_match (self->filter, peer))
-            || *inf_record_get_string (peer, "role")
-            || inf_record_get_boolean (peer, "is-job-host"))
+            || *inf_item_get_string (peer, "role") || inf_item_get_boolean (peer, "is-job-host"))
           g_hash_table_add (chosen, peer);
       }
   return chosen;

@@ -7,40 +7,40 @@
 
 struct _InfPeerItem
 {
-  InfRecord parent_instance;
+  InfItem parent_instance;
 };
 
-G_DEFINE_FINAL_TYPE (InfPeerItem, inf_peer_item, INF_TYPE_RECORD)
+G_DEFINE_FINAL_TYPE (InfPeerItem, inf_peer_item, INF_TYPE_ITEM)
 
 static gboolean
-has_state (InfRecord *peer, const char *state)
+has_state (InfItem *peer, const char *state)
 {
-  return g_str_equal (inf_record_get_string (peer, "state"), state);
+  return g_str_equal (inf_item_get_string (peer, "state"), state);
 }
 
 static GVariant *
-derive_is_self (InfRecord *peer)
+derive_is_self (InfItem *peer)
 {
   return g_variant_new_boolean (has_state (peer, "self"));
 }
 
 static GVariant *
-derive_is_remote (InfRecord *peer)
+derive_is_remote (InfItem *peer)
 {
   return g_variant_new_boolean (!has_state (peer, "self"));
 }
 
 static GVariant *
-derive_is_online (InfRecord *peer)
+derive_is_online (InfItem *peer)
 {
   return g_variant_new_boolean (has_state (peer, "self") || has_state (peer, "alive")
                                 || has_state (peer, "reclaimed"));
 }
 
 static GVariant *
-derive_ip (InfRecord *peer)
+derive_ip (InfItem *peer)
 {
-  const char *address = inf_record_get_string (peer, "address");
+  const char *address = inf_item_get_string (peer, "address");
   const char *start = address + (*address == '[');
 
   return g_variant_new_take_string (
@@ -49,24 +49,24 @@ derive_ip (InfRecord *peer)
 
 /* A node that does not share reports no free slots, although none may be in use. */
 static GVariant *
-derive_slots_busy (InfRecord *peer)
+derive_slots_busy (InfItem *peer)
 {
   gint64 busy
-      = inf_record_get_integer (peer, "slots-total") - inf_record_get_integer (peer, "slots-free");
+      = inf_item_get_integer (peer, "slots-total") - inf_item_get_integer (peer, "slots-free");
 
-  return g_variant_new_uint32 (inf_record_get_boolean (peer, "is-sharing") ? MAX (busy, 0) : 0);
+  return g_variant_new_uint32 (inf_item_get_boolean (peer, "is-sharing") ? MAX (busy, 0) : 0);
 }
 
 static GVariant *
-derive_is_sharing (InfRecord *peer)
+derive_is_sharing (InfItem *peer)
 {
-  return g_variant_new_boolean (inf_record_get_boolean (peer, "hosting")
-                                && inf_record_get_boolean (peer, "is-online")
+  return g_variant_new_boolean (inf_item_get_boolean (peer, "hosting")
+                                && inf_item_get_boolean (peer, "is-online")
                                 && !has_state (peer, "reclaimed"));
 }
 
 static GVariant *
-derive_capacity (InfRecord *peer)
+derive_capacity (InfItem *peer)
 {
   static const char *const states[][2] = {
     { "reclaimed", N_ ("Sharing paused") },
@@ -75,13 +75,13 @@ derive_capacity (InfRecord *peer)
     { "left", N_ ("Disconnected") },
     { "away", N_ ("Suspended") },
   };
-  guint total = (guint)inf_record_get_integer (peer, "slots-total");
-  guint busy = (guint)inf_record_get_integer (peer, "slots-busy");
+  guint total = (guint)inf_item_get_integer (peer, "slots-total");
+  guint busy = (guint)inf_item_get_integer (peer, "slots-busy");
 
   for (guint i = 0; i < G_N_ELEMENTS (states); i++)
     if (has_state (peer, states[i][0]))
       return g_variant_new_string (_ (states[i][1]));
-  if (!inf_record_get_boolean (peer, "is-sharing"))
+  if (!inf_item_get_boolean (peer, "is-sharing"))
     return g_variant_new_string (_ ("Not sharing"));
   if (busy == 0)
     return g_variant_new_printf (ngettext ("%u core free", "%u cores free", total), total);
@@ -91,110 +91,109 @@ derive_capacity (InfRecord *peer)
 
 /* The CSS class for the node's color. */
 static GVariant *
-derive_style (InfRecord *peer)
+derive_style (InfItem *peer)
 {
   if (has_state (peer, "suspect"))
     return g_variant_new_string ("suspect");
-  if (!inf_record_get_boolean (peer, "is-online"))
+  if (!inf_item_get_boolean (peer, "is-online"))
     return g_variant_new_string ("offline");
-  if (inf_record_get_boolean (peer, "is-job-host") || inf_record_get_integer (peer, "slots-busy"))
+  if (inf_item_get_boolean (peer, "is-job-host") || inf_item_get_integer (peer, "slots-busy"))
     return g_variant_new_string ("busy");
-  if (inf_record_get_boolean (peer, "is-submitter"))
+  if (inf_item_get_boolean (peer, "is-submitter"))
     return g_variant_new_string ("submitter");
-  return g_variant_new_string (inf_record_get_boolean (peer, "is-sharing") ? "free" : "idle");
+  return g_variant_new_string (inf_item_get_boolean (peer, "is-sharing") ? "free" : "idle");
 }
 
 static GVariant *
-derive_role (InfRecord *peer)
+derive_role (InfItem *peer)
 {
-  if (inf_record_get_boolean (peer, "is-self"))
+  if (inf_item_get_boolean (peer, "is-self"))
     return g_variant_new_string (_ ("this node"));
-  return g_variant_new_string (inf_record_get_boolean (peer, "is-submitter") ? _ ("submitter")
-                                                                             : "");
+  return g_variant_new_string (inf_item_get_boolean (peer, "is-submitter") ? _ ("submitter") : "");
 }
 
 /* Describes the node in one line, for tooltips and screen readers. */
 static GVariant *
-derive_summary (InfRecord *peer)
+derive_summary (InfItem *peer)
 {
   static const char *const parts[] = { "role", "ip", "capacity" };
-  GString *text = g_string_new (inf_record_get_string (peer, "name"));
+  GString *text = g_string_new (inf_item_get_string (peer, "name"));
 
   for (guint i = 0; i < G_N_ELEMENTS (parts); i++)
-    if (*inf_record_get_string (peer, parts[i]))
-      g_string_append_printf (text, " · %s", inf_record_get_string (peer, parts[i]));
-  if (inf_record_get_boolean (peer, "is-receiving"))
+    if (*inf_item_get_string (peer, parts[i]))
+      g_string_append_printf (text, " · %s", inf_item_get_string (peer, parts[i]));
+  if (inf_item_get_boolean (peer, "is-receiving"))
     g_string_append_printf (text, " · %s", _ ("receiving files"));
   return g_variant_new_take_string (g_string_free (text, FALSE));
 }
 
 static GVariant *
-derive_search_text (InfRecord *peer)
+derive_search_text (InfItem *peer)
 {
   return g_variant_new_printf (
-      "%s\n%s\n%s\n%s", inf_record_get_string (peer, "name"), inf_record_get_string (peer, "id"),
-      inf_record_get_string (peer, "address"), inf_record_get_string (peer, "os"));
+      "%s\n%s\n%s\n%s", inf_item_get_string (peer, "name"), inf_item_get_string (peer, "id"),
+      inf_item_get_string (peer, "address"), inf_item_get_string (peer, "os"));
 }
 
 /* Unlike "neighbors", this does not change with every round-trip time. */
 static GVariant *
-derive_neighbor_ids (InfRecord *peer)
+derive_neighbor_ids (InfItem *peer)
 {
   GVariantBuilder ids;
   GVariantIter iter;
   const char *id;
 
   g_variant_builder_init (&ids, G_VARIANT_TYPE_STRING_ARRAY);
-  g_variant_iter_init (&iter, inf_record_get (peer, "neighbors"));
-  while (inf_record_get_boolean (peer, "is-online")
+  g_variant_iter_init (&iter, inf_item_get (peer, "neighbors"));
+  while (inf_item_get_boolean (peer, "is-online")
          && g_variant_iter_next (&iter, "(&sxi)", &id, NULL, NULL))
     g_variant_builder_add (&ids, "s", id);
   return g_variant_builder_end (&ids);
 }
 
 static GVariant *
-derive_n_neighbors (InfRecord *peer)
+derive_n_neighbors (InfItem *peer)
 {
-  return g_variant_new_uint32 ((guint)g_variant_n_children (inf_record_get (peer, "neighbor-ids")));
+  return g_variant_new_uint32 ((guint)g_variant_n_children (inf_item_get (peer, "neighbor-ids")));
 }
 
 static GVariant *
-derive_memory_text (InfRecord *peer)
+derive_memory_text (InfItem *peer)
 {
-  gint64 size_bytes = inf_record_get_integer (peer, "memory-bytes");
+  gint64 size_bytes = inf_item_get_integer (peer, "memory-bytes");
 
   return g_variant_new_take_string (size_bytes ? inf_ui_format_size (size_bytes) : g_strdup (""));
 }
 
 static GVariant *
-derive_price_text (InfRecord *peer)
+derive_price_text (InfItem *peer)
 {
-  if (!inf_record_get_boolean (peer, "is-sharing"))
+  if (!inf_item_get_boolean (peer, "is-sharing"))
     return g_variant_new_string ("");
-  return g_variant_new_take_string (inf_ui_format_price (inf_record_get_integer (peer, "price")));
+  return g_variant_new_take_string (inf_ui_format_price (inf_item_get_integer (peer, "price")));
 }
 
 static GVariant *
-derive_rtt_text (InfRecord *peer)
+derive_rtt_text (InfItem *peer)
 {
-  gboolean is_online = inf_record_get_boolean (peer, "is-online");
+  gboolean is_online = inf_item_get_boolean (peer, "is-online");
 
   return g_variant_new_take_string (
-      inf_ui_format_round_trip (is_online ? inf_record_get_integer (peer, "rtt-us") : -1));
+      inf_ui_format_round_trip (is_online ? inf_item_get_integer (peer, "rtt-us") : -1));
 }
 
 /* Sorts unknown times (-1) last. */
 static GVariant *
-derive_rtt_order (InfRecord *peer)
+derive_rtt_order (InfItem *peer)
 {
-  return g_variant_new_uint64 ((guint64)inf_record_get_integer (peer, "rtt-us"));
+  return g_variant_new_uint64 ((guint64)inf_item_get_integer (peer, "rtt-us"));
 }
 
 static GVariant *
-derive_system (InfRecord *peer)
+derive_system (InfItem *peer)
 {
-  const char *os = inf_record_get_string (peer, "os");
-  const char *arch = inf_record_get_string (peer, "arch");
+  const char *os = inf_item_get_string (peer, "os");
+  const char *arch = inf_item_get_string (peer, "arch");
 
   return g_variant_new_printf ("%s%s%s", os, *os && *arch ? ", " : "", arch);
 }
@@ -202,7 +201,7 @@ derive_system (InfRecord *peer)
 static void
 inf_peer_item_class_init (InfPeerItemClass *klass)
 {
-  static const InfRecordField fields[] = {
+  static const InfItemField fields[] = {
     { "id", "s" },
     { "name", "s" },
     { "state", "s" },
@@ -241,7 +240,7 @@ inf_peer_item_class_init (InfPeerItemClass *klass)
     { "system", "s", NULL, derive_system },
   };
 
-  inf_record_class_set_fields (INF_RECORD_CLASS (klass), fields, G_N_ELEMENTS (fields));
+  inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));
 }
 
 static void
@@ -255,6 +254,6 @@ inf_peer_item_new (GVariant *peer)
 {
   InfPeerItem *self = g_object_new (INF_TYPE_PEER_ITEM, NULL);
 
-  inf_record_update (self, peer);
+  inf_item_update (self, peer);
   return self;
 }

@@ -48,7 +48,7 @@ find_self (InfPeerList *self)
     {
       g_autoptr (InfPeerItem) item = g_list_model_get_item (G_LIST_MODEL (self), i);
 
-      if (inf_record_get_boolean (item, "is-self"))
+      if (inf_item_get_boolean (item, "is-self"))
         return item;
     }
   return NULL;
@@ -66,8 +66,8 @@ clear_link (gpointer data)
 static void
 set_flag (InfPeerItem *item, const char *name, gboolean value)
 {
-  if (inf_record_get_boolean (item, name) != value)
-    inf_record_set (item, name, g_variant_new_boolean (value));
+  if (inf_item_get_boolean (item, name) != value)
+    inf_item_set (item, name, g_variant_new_boolean (value));
 }
 
 static void
@@ -180,8 +180,8 @@ merge_peers (InfPeerList *self, GVariant *peers)
     {
       g_autoptr (InfPeerItem) item = g_list_model_get_item (G_LIST_MODEL (self), i - 1);
 
-      if (!g_hash_table_contains (listed, inf_record_get_string (item, "id")))
-        inf_keyed_list_remove (INF_KEYED_LIST (self), inf_record_get_string (item, "id"));
+      if (!g_hash_table_contains (listed, inf_item_get_string (item, "id")))
+        inf_keyed_list_remove (INF_KEYED_LIST (self), inf_item_get_string (item, "id"));
     }
   inf_keyed_list_update_all (INF_KEYED_LIST (self), peers, INF_LIST_LAST);
 }
@@ -226,7 +226,7 @@ on_peer_changed (InfPeerList *self, const char *id, GVariant *changes)
   /* A partial update for an unknown peer has no "id" key and is dropped. The full list, which is
    * still loading, will include that peer. */
   if (item)
-    inf_record_update (item, changes);
+    inf_item_update (item, changes);
   else
     inf_keyed_list_update (INF_KEYED_LIST (self), changes, INF_LIST_LAST);
 }
@@ -300,9 +300,9 @@ summarize (InfPeerList *self)
     {
       g_autoptr (InfPeerItem) item = g_list_model_get_item (G_LIST_MODEL (self), i);
 
-      if (inf_record_get_boolean (item, "is-sharing"))
-        total += (guint)inf_record_get_integer (item, "slots-total");
-      busy += (guint)inf_record_get_integer (item, "slots-busy");
+      if (inf_item_get_boolean (item, "is-sharing"))
+        total += (guint)inf_item_get_integer (item, "slots-total");
+      busy += (guint)inf_item_get_integer (item, "slots-busy");
     }
   if (total == 0)
     return g_steal_pointer (&nodes);
@@ -361,7 +361,7 @@ inf_peer_list_init (InfPeerList *self)
 {
   self->links = g_array_new (FALSE, FALSE, sizeof (InfPeerLink));
   inf_keyed_list_set_up (INF_KEYED_LIST (self), INF_TYPE_PEER_ITEM, "id",
-                         (InfItemNewFunc)inf_peer_item_new, inf_record_update);
+                         (InfItemNewFunc)inf_peer_item_new, inf_item_update);
   g_signal_connect (self, "items-changed", G_CALLBACK (on_items_changed), NULL);
 }
 

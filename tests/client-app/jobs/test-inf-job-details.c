@@ -12,7 +12,7 @@ check (const char *info, const char *property, const char *expected)
       = g_object_class_find_property (G_OBJECT_GET_CLASS (details), property) != NULL;
 
   inf_job_details_update (details, job, 100 * SECOND);
-  g_assert_cmpstr (inf_record_get_string (is_detail ? (gpointer)details : job, property), ==,
+  g_assert_cmpstr (inf_item_get_string (is_detail ? (gpointer)details : job, property), ==,
                    expected);
 }
 

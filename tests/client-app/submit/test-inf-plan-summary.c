@@ -13,8 +13,8 @@ summarize (const char *plan_text, gboolean waits)
 }
 
 #define assert_text(summary, name, pattern)                                                        \
-  if (!g_pattern_match_simple (pattern, inf_record_get_string (summary, name)))                    \
-  g_assert_cmpstr (inf_record_get_string (summary, name), ==, pattern)
+  if (!g_pattern_match_simple (pattern, inf_item_get_string (summary, name)))                      \
+  g_assert_cmpstr (inf_item_get_string (summary, name), ==, pattern)
 
 static void
 test_hosts_and_cost (void)
@@ -24,7 +24,7 @@ test_hosts_and_cost (void)
                    " ('elm', @u 2, @t 1000000), ('ash', 2, 1000000), ('fir', 1, 1000000)]>}",
                    FALSE);
 
-  g_assert_true (inf_record_get_boolean (summary, "can-run"));
+  g_assert_true (inf_item_get_boolean (summary, "can-run"));
   assert_text (summary, "title", "Runs on elm, ash and fir");
   assert_text (summary, "detail", "3 credits per second · at most 180* · 5 slots");
   assert_text (summary, "warning", "");
@@ -72,7 +72,7 @@ test_advice_becomes_a_button (void)
                              cases[i][0]);
       g_autoptr (InfPlanSummary) summary = summarize (plan, FALSE);
 
-      g_assert_false (inf_record_get_boolean (summary, "can-run"));
+      g_assert_false (inf_item_get_boolean (summary, "can-run"));
       assert_text (summary, "detail", "1 of 4 requested nodes are available.");
       assert_text (summary, "button", cases[i][1]);
       assert_text (summary, "button-field", cases[i][2]);
@@ -86,7 +86,7 @@ test_waiting_job_can_be_submitted (void)
   g_autoptr (InfPlanSummary) summary = summarize (
       "{'possible': <false>, 'reason': <'no host'>, 'cause': <{'code': <'unknown'>}>}", TRUE);
 
-  g_assert_true (inf_record_get_boolean (summary, "can-run"));
+  g_assert_true (inf_item_get_boolean (summary, "can-run"));
   assert_text (summary, "detail", "no host");
   assert_text (summary, "button", "");
 }

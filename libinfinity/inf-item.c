@@ -1,4 +1,4 @@
-#include "libinfinity/inf-record.h"
+#include "libinfinity/inf-item.h"
 
 #include <gio/gio.h>
 
@@ -8,40 +8,40 @@
 typedef struct
 {
   GPtrArray *values; /* a GVariant for each field; NULL until first use */
-} InfRecordPrivate;
+} InfItemPrivate;
 
-G_DEFINE_ABSTRACT_TYPE_WITH_PRIVATE (InfRecord, inf_record, G_TYPE_OBJECT)
+G_DEFINE_ABSTRACT_TYPE_WITH_PRIVATE (InfItem, inf_item, G_TYPE_OBJECT)
 
 static guint changed_signal;
 
 static void
-inf_record_finalize (GObject *object)
+inf_item_finalize (GObject *object)
 {
-  InfRecordPrivate *priv = inf_record_get_instance_private (INF_RECORD (object));
+  InfItemPrivate *priv = inf_item_get_instance_private (INF_ITEM (object));
 
   g_clear_pointer (&priv->values, g_ptr_array_unref);
-  G_OBJECT_CLASS (inf_record_parent_class)->finalize (object);
+  G_OBJECT_CLASS (inf_item_parent_class)->finalize (object);
 }
 
 static void
-inf_record_class_init (InfRecordClass *klass)
+inf_item_class_init (InfItemClass *klass)
 {
-  G_OBJECT_CLASS (klass)->finalize = inf_record_finalize;
+  G_OBJECT_CLASS (klass)->finalize = inf_item_finalize;
   /* Emitted once for each update that changed a field, after the "notify" signals. */
-  changed_signal = g_signal_new ("changed", INF_TYPE_RECORD, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+  changed_signal = g_signal_new ("changed", INF_TYPE_ITEM, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
                                  G_TYPE_NONE, 0);
 }
 
 static void
-inf_record_init (InfRecord *self)
+inf_item_init (InfItem *self)
 {
 }
 
 static GPtrArray *
-get_values (InfRecord *self)
+get_values (InfItem *self)
 {
-  InfRecordPrivate *priv = inf_record_get_instance_private (self);
-  InfRecordClass *klass = INF_RECORD_GET_CLASS (self);
+  InfItemPrivate *priv = inf_item_get_instance_private (self);
+  InfItemClass *klass = INF_ITEM_GET_CLASS (self);
 
   if (!priv->values)
     {
@@ -54,7 +54,7 @@ get_values (InfRecord *self)
 
 /* Returns the index of a field, or -1. */
 static int
-find_field (InfRecordClass *klass, const char *name)
+find_field (InfItemClass *klass, const char *name)
 {
   for (guint i = 0; i < klass->n_fields; i++)
     if (g_str_equal (klass->fields[i].name, name))
@@ -63,7 +63,7 @@ find_field (InfRecordClass *klass, const char *name)
 }
 
 static GParamSpec *
-create_property (const InfRecordField *field)
+create_property (const InfItemField *field)
 {
   const GParamFlags flags = G_PARAM_READABLE | G_PARAM_STATIC_STRINGS;
   const char *name = field->name;
@@ -92,7 +92,7 @@ create_property (const InfRecordField *field)
 }
 
 static GVariant *
-create_initial_value (const InfRecordField *field)
+create_initial_value (const InfItemField *field)
 {
   const GVariantType *type = G_VARIANT_TYPE (field->type);
 
@@ -106,19 +106,19 @@ create_initial_value (const InfRecordField *field)
 }
 
 /**
- * inf_record_class_set_fields:
+ * inf_item_class_set_fields:
  * @fields: a static table
  *
  * Installs a property for each field. A subclass that has properties of its own sets its
- * `get_property` first, and passes unknown ids on to inf_record_get_property().
+ * `get_property` first, and passes unknown ids on to inf_item_get_property().
  */
 void
-inf_record_class_set_fields (InfRecordClass *klass, const InfRecordField *fields, guint n_fields)
+inf_item_class_set_fields (InfItemClass *klass, const InfItemField *fields, guint n_fields)
 {
   GObjectClass *object_class = G_OBJECT_CLASS (klass);
 
   if (!object_class->get_property)
-    object_class->get_property = inf_record_get_property;
+    object_class->get_property = inf_item_get_property;
   klass->fields = fields;
   klass->n_fields = n_fields;
   klass->properties = g_new (GParamSpec *, n_fields);
@@ -133,9 +133,9 @@ inf_record_class_set_fields (InfRecordClass *klass, const InfRecordField *fields
 }
 
 void
-inf_record_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
+inf_item_get_property (GObject *object, guint id, GValue *value, GParamSpec *pspec)
 {
-  GPtrArray *values = get_values (INF_RECORD (object));
+  GPtrArray *values = get_values (INF_ITEM (object));
 
   g_return_if_fail (id >= FIRST_FIELD_ID && id - FIRST_FIELD_ID < values->len);
 
@@ -153,7 +153,7 @@ inf_record_get_property (GObject *object, guint id, GValue *value, GParamSpec *p
 
 /* Returns whether the field changed. */
 static gboolean
-store_value (InfRecord *self, guint index, GVariant *value)
+store_value (InfItem *self, guint index, GVariant *value)
 {
   GPtrArray *values = get_values (self);
 
@@ -164,24 +164,24 @@ store_value (InfRecord *self, guint index, GVariant *value)
   g_autoptr (GBytes) copy = g_bytes_new (g_variant_get_data (value), g_variant_get_size (value));
   values->pdata[index]
       = g_variant_ref_sink (g_variant_new_from_bytes (g_variant_get_type (value), copy, FALSE));
-  g_object_notify_by_pspec (G_OBJECT (self), INF_RECORD_GET_CLASS (self)->properties[index]);
+  g_object_notify_by_pspec (G_OBJECT (self), INF_ITEM_GET_CLASS (self)->properties[index]);
   return TRUE;
 }
 
 /**
- * inf_record_update:
+ * inf_item_update:
  * @changes: (nullable) (transfer floating): an `a{sv}` with some or all fields; unknown keys and
  *   values of the wrong type are ignored. %NULL only recomputes the derived fields.
  *
  * Notifies the properties that changed, once all of them have their new values.
  */
 void
-inf_record_update (gpointer record, GVariant *changes)
+inf_item_update (gpointer item, GVariant *changes)
 {
-  InfRecord *self = record;
-  InfRecordClass *klass = INF_RECORD_GET_CLASS (self);
+  InfItem *self = item;
+  InfItemClass *klass = INF_ITEM_GET_CLASS (self);
   g_autoptr (GVariant) dictionary = changes ? g_variant_ref_sink (changes) : NULL;
-  g_autoptr (InfRecord) held = g_object_ref (self);
+  g_autoptr (InfItem) held = g_object_ref (self);
   gboolean has_changed = FALSE;
 
   g_object_freeze_notify (G_OBJECT (held));
@@ -215,52 +215,51 @@ inf_record_update (gpointer record, GVariant *changes)
 }
 
 /**
- * inf_record_set:
+ * inf_item_set:
  * @value: (transfer floating): the new value, of the field's type
  */
 void
-inf_record_set (gpointer record, const char *name, GVariant *value)
+inf_item_set (gpointer item, const char *name, GVariant *value)
 {
-  g_return_if_fail (
-      g_variant_is_of_type (value, g_variant_get_type (inf_record_get (record, name))));
+  g_return_if_fail (g_variant_is_of_type (value, g_variant_get_type (inf_item_get (item, name))));
 
-  inf_record_update (record, g_variant_new_parsed ("{%s: %v}", name, value));
+  inf_item_update (item, g_variant_new_parsed ("{%s: %v}", name, value));
 }
 
 /**
- * inf_record_get:
- * @name: a field of the record's class; any other name aborts
+ * inf_item_get:
+ * @name: a field of the item's class; any other name aborts
  *
  * Returns: (transfer none): the value, which is valid until the next update
  */
 GVariant *
-inf_record_get (gpointer record, const char *name)
+inf_item_get (gpointer item, const char *name)
 {
-  int index = find_field (INF_RECORD_GET_CLASS (record), name);
+  int index = find_field (INF_ITEM_GET_CLASS (item), name);
 
   if (index < 0)
-    g_error ("%s has no field '%s'", G_OBJECT_TYPE_NAME (record), name);
-  return get_values (record)->pdata[index];
+    g_error ("%s has no field '%s'", G_OBJECT_TYPE_NAME (item), name);
+  return get_values (item)->pdata[index];
 }
 
 /* Returns a string that is valid until the next update. */
 const char *
-inf_record_get_string (gpointer record, const char *name)
+inf_item_get_string (gpointer item, const char *name)
 {
-  return g_variant_get_string (inf_record_get (record, name), NULL);
+  return g_variant_get_string (inf_item_get (item, name), NULL);
 }
 
 gboolean
-inf_record_get_boolean (gpointer record, const char *name)
+inf_item_get_boolean (gpointer item, const char *name)
 {
-  return g_variant_get_boolean (inf_record_get (record, name));
+  return g_variant_get_boolean (inf_item_get (item, name));
 }
 
 /* Reads a field of type `i`, `u`, `x` or `t`. Larger values are clamped to %G_MAXINT64. */
 gint64
-inf_record_get_integer (gpointer record, const char *name)
+inf_item_get_integer (gpointer item, const char *name)
 {
-  GVariant *value = inf_record_get (record, name);
+  GVariant *value = inf_item_get (item, name);
 
   switch (g_variant_classify (value))
     {
@@ -276,7 +275,7 @@ inf_record_get_integer (gpointer record, const char *name)
 }
 
 double
-inf_record_get_double (gpointer record, const char *name)
+inf_item_get_double (gpointer item, const char *name)
 {
-  return g_variant_get_double (inf_record_get (record, name));
+  return g_variant_get_double (inf_item_get (item, name));
 }
