@@ -11,8 +11,10 @@ import subprocess
 import sys
 import tempfile
 
-KEYWORDS = ["-k_", "-kN_", "-kngettext:1,2", "-kC_:1c,2"]
-MARKED = re.compile(r"\b(N?_|C_|ngettext) \(|translatable=\"yes\"")
+KEYWORDS = ["-k_", "-kN_", "-kngettext:1,2", "-kC_:1c,2", "-kNC_:1c,2"]
+MARKED = re.compile(r"\b(N?C?_|ngettext) \(|translatable=\"yes\"")
+# Files of these types have translatable text without a marker.
+TEMPLATES = (".desktop.in", ".gschema.xml", ".metainfo.xml.in")
 
 
 def read(path):
@@ -24,13 +26,22 @@ def listed(name):
     return [line for line in read(name).splitlines() if line and not line.startswith("#")]
 
 
+def find_sources():
+    """Lists the files in all folders that the build uses, except the tests."""
+    folders = {os.path.dirname(path) for path in glob.glob("*/meson.build")} - {"tests"}
+    return [path for folder in folders for path in glob.glob(f"{folder}/**", recursive=True)]
+
+
+def is_translatable(path):
+    if path.endswith((".c", ".h", ".ui")):
+        return bool(MARKED.search(read(path)))
+    return path.endswith(TEMPLATES)
+
+
 def main():
     os.chdir(sys.argv[1])
     files = listed("po/POTFILES")
-    marked = [path for folder in ("libinfinity", "widgets", "host-app", "client-app")
-              for ending in ("c", "ui")
-              for path in glob.glob(f"{folder}/**/*.{ending}", recursive=True)
-              if MARKED.search(read(path))]
+    marked = [path for path in find_sources() if is_translatable(path)]
     problems = [f"po/POTFILES does not name {path}" for path in sorted(set(marked) - set(files))]
     problems += [f"po/POTFILES names {path}, which does not exist" for path in files
                  if not os.path.exists(path)]
