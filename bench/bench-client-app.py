@@ -2,14 +2,16 @@
 """Compares infinity-client with gnome-text-editor, and measures it with large data.
 
 The data are a result of 19 million digits, a log of a million lines, and ten thousand jobs.
-Probe programs show them in the app's own widgets, with a simulated infinityd. Everything runs
-on a private display and session bus, with software rendering."""
+Probe programs show them in the app's own widgets, with a simulated infinityd. CPU use is
+also measured with a real job in a lab. Everything runs on a private display and session bus,
+with software rendering."""
 
 import os
 import sys
 
 import desktop
 import rows
+from lab_grid import SUBMITTER, LabGrid
 
 N_DIGITS = 19_000_000
 IMMEDIATE_MS = 100  # users perceive this as immediate
@@ -61,30 +63,33 @@ def jobs_rows(rounds, probe):
     ]
 
 
-def app_rows(rounds, client_app, client_node):
-    """Measures startup, and CPU use while a job reports progress every second."""
+def app_rows(rounds, build_dir):
+    """Measures startup, and CPU use while a simulated job reports progress every second."""
+    client_node = os.path.join(build_dir, "tests", "client-app", "client-node")
     with desktop.node(client_node, "--ready") as environment:
-        started = desktop.start_rows(client_app, environment, rounds)
-    with desktop.node(client_node, "--busy") as environment:
-        with desktop.shown(client_app, "Client", environment) as cpu_after:
-            plots = cpu_after("show-page", "credits")
-            job = cpu_after("show-job", RUNNING)
-            hidden = cpu_after("close")
-    return [
-        *started,
-        rows.Row("CPU use, showing the credits plot while a job runs", "% of a core", plots,
-                 None, None, "<= 2"),
-        rows.Row("CPU use, showing a running job", "% of a core", job, None, None, "<= 2"),
-        rows.Row("CPU use, no window, one job running", "% of a core", hidden, None, None, "<= 0.1"),
-    ]
+        yield from desktop.start_rows(os.path.join(build_dir, "client-app", "infinity-client"), environment, rounds)
+    with desktop.node(client_node, "--busy") as environment, desktop.shown(build_dir, "Client", environment) as app:
+        yield app.cpu_row("showing the credits plot while a job runs", "<= 2", "show-page", "credits")
+        yield app.cpu_row("showing a running job", "<= 2", "show-job", RUNNING)
+        yield from app.hidden_rows("one job running", "<= 0.1")
+
+
+def lab_rows(build_dir):
+    """Measures CPU use while a real job runs on four hosts."""
+    with (LabGrid(build_dir) as lab, desktop.lab_job(lab) as job,
+          desktop.shown_in_lab(build_dir, "Client", lab, SUBMITTER) as app):
+        yield app.cpu_row("Grid page, job in a lab", desktop.LIVE_LIMIT, "show-page", "grid")
+        yield app.cpu_row("job page, job in a lab", desktop.LIVE_LIMIT, "show-job", job)
+        yield from app.hidden_rows("job in a lab", "<= 1")
 
 
 def main():
     given = desktop.arguments(__doc__.splitlines()[0])
-    tests = os.path.abspath(os.path.join(given.build_dir, "tests"))
-    client_app = os.path.abspath(os.path.join(given.build_dir, "client-app", "infinity-client"))
+    build_dir = os.path.abspath(given.build_dir)
+    tests = os.path.join(build_dir, "tests")
     sys.exit(rows.finish([
-        *app_rows(given.rounds, client_app, os.path.join(tests, "client-app", "client-node")),
+        *app_rows(given.rounds, build_dir),
+        *lab_rows(build_dir),
         *digits_rows(given.rounds, os.path.join(tests, "widgets", "preview-probe")),
         *log_rows(given.rounds, os.path.join(tests, "widgets", "log-probe")),
         *jobs_rows(given.rounds, os.path.join(tests, "client-app", "jobs-probe")),

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Compares infinity-host's startup time and memory with gnome-text-editor, and measures its CPU
-use.
+use, with a simulated infinityd and with a real job in a lab.
 
 Each app runs on a private display and session bus, with software rendering. The first frame
 is complete when the screen stops changing. --install installs gnome-text-editor."""
@@ -10,25 +10,33 @@ import sys
 
 import desktop
 import rows
+from lab_grid import LabGrid
 
 N_PEERS = 5000
 N_PAST = 2000
 N_CHANGES = 50
 
 
-def measure_cpu(host_app, host_node):
-    """Returns CPU use in percent of a core: showing plots, listing 5,000 changing peers, and
-    with no window in a busy and in a quiet grid."""
-    with desktop.node(host_node, "--peers", str(N_PEERS), "--past", str(N_PAST), "--changes",
-                      str(N_CHANGES)) as environment:
-        with desktop.shown(host_app, "Host", environment) as cpu_after:
-            plots = cpu_after("show-page", "earnings")
-            peers = cpu_after("show-page", "grid")
-            hidden = cpu_after("close")
-    with desktop.node(host_node) as environment:
-        with desktop.shown(host_app, "Host", environment) as cpu_after:
-            quiet = cpu_after("close")
-    return plots, peers, hidden, quiet
+def cpu_rows(build_dir, host_node):
+    """Measures CPU use in a simulated grid, first large and busy, then quiet."""
+    changes = f"{N_CHANGES} changes per second"
+    with (desktop.node(host_node, "--peers", str(N_PEERS), "--past", str(N_PAST), "--changes",
+                       str(N_CHANGES)) as environment,
+          desktop.shown(build_dir, "Host", environment) as app):
+        yield app.cpu_row("showing plots", "<= 2", "show-page", "earnings")
+        yield app.cpu_row(f"{N_PEERS} peers listed, {changes}", "<= 10", "show-page", "grid")
+        yield from app.hidden_rows(changes, "<= 0.1")
+    with desktop.node(host_node) as environment, desktop.shown(build_dir, "Host", environment) as app:
+        yield from app.hidden_rows("quiet grid", "<= 0.1")
+
+
+def lab_rows(build_dir):
+    """Measures CPU use while a real job runs on this host and three others."""
+    with (LabGrid(build_dir) as lab, desktop.lab_job(lab),
+          desktop.shown_in_lab(build_dir, "Host", lab, lab.hosts[1]) as app):
+        yield app.cpu_row("Overview page, job in a lab", desktop.LIVE_LIMIT, "show-page", "overview")
+        yield app.cpu_row("Grid page, job in a lab", desktop.LIVE_LIMIT, "show-page", "grid")
+        yield from app.hidden_rows("job in a lab", "<= 1")
 
 
 def scroll(probe, what, n_items):
@@ -50,8 +58,9 @@ def scroll_rows(what, times):
 
 def main():
     given = desktop.arguments(__doc__.splitlines()[0])
-    host_app = os.path.abspath(os.path.join(given.build_dir, "host-app", "infinity-host"))
-    tests = os.path.abspath(os.path.join(given.build_dir, "tests", "host-app"))
+    build_dir = os.path.abspath(given.build_dir)
+    host_app = os.path.join(build_dir, "host-app", "infinity-host")
+    tests = os.path.join(build_dir, "tests", "host-app")
     host_node = os.path.join(tests, "host-node")
     probe = os.path.join(tests, "scroll-probe")
     # No jobs run, because their changing credit totals would keep redrawing the window.
@@ -59,17 +68,12 @@ def main():
         started = desktop.start_rows(host_app, environment, given.rounds)
     peers_scroll = scroll(probe, "peers", N_PEERS)
     past_scroll = scroll(probe, "jobs", N_PAST)
-    plots, peers, hidden, quiet = measure_cpu(host_app, host_node)
     sys.exit(rows.finish([
         *started,
-        rows.Row("CPU use, showing plots", "% of a core", plots, None, None, "<= 2"),
         *scroll_rows(f"{N_PEERS} peers scroll and change", peers_scroll),
         *scroll_rows(f"{N_PAST} past jobs scroll while more arrive", past_scroll),
-        rows.Row(f"CPU use, {N_PEERS} peers listed, {N_CHANGES} changes per second", "% of a core",
-                 peers, None, None, "<= 10"),
-        rows.Row("CPU use, no window, quiet grid", "% of a core", quiet, None, None, "<= 0.1"),
-        rows.Row(f"CPU use, no window, {N_CHANGES} changes per second", "% of a core", hidden, None, None,
-                 "<= 0.1"),
+        *cpu_rows(build_dir, host_node),
+        *lab_rows(build_dir),
     ], given.json))
 
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import hashlib
+import json
 import os
 import shutil
 import signal
@@ -12,17 +13,24 @@ import tempfile
 import time
 
 import rows
+from lab_grid import HOME, SUBMITTER, core_seconds
 
 SCREEN = "1280x1024x24"
 REFERENCE = "gnome-text-editor"
 SETTLED_S = 0.5  # the frame is complete once the screen is unchanged for this long
 START_TIMEOUT_S = 60
-CPU_S = 20
+CPU_S = 10
 DONE_S = 2  # time for an action to finish before CPU use is measured
+LIVE_LIMIT = "<= 15"  # CPU use with the live graph on screen, in percent of a core
 
 
 class Display:
-    """Runs Xvfb, with its framebuffer in a file, and a session bus."""
+    """Runs Xvfb, with its framebuffer in a file, and a session bus.
+
+    `bus_prefix` is a command prefix for the bus and its clients."""
+
+    def __init__(self, bus_prefix=()):
+        self.bus_prefix = bus_prefix
 
     def __enter__(self):
         self.directory = tempfile.mkdtemp(prefix="infinity-bench-")
@@ -39,7 +47,7 @@ class Display:
         with os.fdopen(read_end) as numbers:
             number = numbers.readline().strip()
         self.bus = subprocess.Popen(
-            ["dbus-daemon", "--session", "--nofork", "--print-address"],
+            [*self.bus_prefix, "dbus-daemon", "--session", "--nofork", "--print-address"],
             stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
         self.environment = {
             **os.environ, "DISPLAY": f":{number}", "GDK_BACKEND": "x11", "GSK_RENDERER": "cairo",
@@ -96,20 +104,6 @@ def memory_mib(pid):
         return next(int(line.split()[1]) for line in file if line.startswith("Pss:")) / 1024
 
 
-def cpu_s(pid):
-    with open(f"/proc/{pid}/stat", encoding="ascii") as file:
-        fields = file.read().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
-
-def cpu_percent(pid):
-    """Returns the CPU use over CPU_S seconds, in percent of one core."""
-    before = cpu_s(pid)
-    began = time.monotonic()
-    time.sleep(CPU_S)
-    return 100 * (cpu_s(pid) - before) / (time.monotonic() - began)
-
-
 def start_once(command, environment=None):
     """Starts an app. Returns the seconds until its first complete frame, and its memory in MiB."""
     with Display() as display:
@@ -128,27 +122,84 @@ def node(program, *options):
             yield {"INFINITY_HOME": home}
 
 
-def press(display, app, action, target=None):
-    """Activates a window action of org.infinitygrid.`app`."""
-    command = ["gdbus", "call", "--session", "--dest", f"org.infinitygrid.{app}", "--object-path",
-               f"/org/infinitygrid/{app}/window/1", "--method", "org.gtk.Actions.Activate", action,
-               f"[<'{target}'>]" if target else "[]", "{}"]
-    subprocess.run(command, env=display.environment, stdout=subprocess.DEVNULL, check=True)
+class App:
+    """A running app with a timer probe. `name` is "Client" or "Host"."""
+
+    def __init__(self, name, display):
+        self.name, self.display, self.pid = name, display, None
+        self.wakeups = os.path.join(display.directory, "wakeups")
+
+    def call(self, method, *arguments, check=True):
+        command = ["gdbus", "call", "--session", "--dest", f"org.infinitygrid.{self.name}", "--object-path",
+                   f"/org/infinitygrid/{self.name}/window/1", "--method", f"org.gtk.Actions.{method}", *arguments]
+        return subprocess.run([*self.display.bus_prefix, *command], env=self.display.environment,
+                              capture_output=True, text=True, check=check).stdout
+
+    def measure_after(self, action, target=None):
+        """Activates a window action. Returns the CPU use in percent of one core, and the number
+        of timer wakeups, over the following CPU_S seconds."""
+        self.call("Activate", action, f"[<'{target}'>]" if target else "[]", "{}")
+        time.sleep(DONE_S)
+        cpu_before, n_before, began = core_seconds(self.pid), os.path.getsize(self.wakeups), time.monotonic()
+        time.sleep(CPU_S)
+        return (100 * (core_seconds(self.pid) - cpu_before) / (time.monotonic() - began),
+                os.path.getsize(self.wakeups) - n_before)
+
+    def cpu_row(self, what, limit, action, target=None):
+        return rows.Row(f"CPU use, {what}", "% of a core", self.measure_after(action, target)[0], None, None, limit)
+
+    def hidden_rows(self, what, limit):
+        """Closes the window. Returns rows for the CPU use and the timer wakeups."""
+        cpu, n_wakeups = self.measure_after("close")
+        return [rows.Row(f"CPU use, no window, {what}", "% of a core", cpu, None, None, limit),
+                rows.Row(f"timer wakeups, no window, {what}", f"in {CPU_S} s", n_wakeups, None, None, "<= 0")]
 
 
 @contextlib.contextmanager
-def shown(program, app, environment):
-    """Starts the app and waits for its first frame. Yields a function that activates an action
-    and then measures CPU use."""
-    with Display() as display, running([program], {**display.environment, **environment}) as process:
-        time_to_frame(display, time.monotonic())
+def shown(build_dir, name, environment, prefix=(), bus_prefix=()):
+    """Starts the app called `name`, and yields an App once its pages are shown."""
+    program = os.path.join(build_dir, f"{name.lower()}-app", f"infinity-{name.lower()}")
+    with Display(bus_prefix) as display:
+        app = App(name, display)
+        variables = {**environment, "HOME": display.directory, "TIMER_PROBE_FILE": app.wakeups,
+                     "LD_PRELOAD": os.path.join(build_dir, "bench", "timer-probe.so")}
+        command = [*prefix, "env", *(f"{key}={value}" for key, value in variables.items()), program]
+        with running(command, display.environment) as process:
+            deadline = time.monotonic() + START_TIMEOUT_S
+            while "true" not in app.call("Describe", "show-page", check=False):
+                if time.monotonic() > deadline:
+                    sys.exit(f"timed out waiting for the pages of {program}")
+                time.sleep(0.1)
+            app.pid = process.pid
+            yield app
 
-        def cpu_after(action, target=None):
-            press(display, app, action, target)
-            time.sleep(DONE_S)
-            return cpu_percent(process.pid)
 
-        yield cpu_after
+@contextlib.contextmanager
+def shown_in_lab(build_dir, name, lab, host):
+    """Like shown(), for a host in a lab. The app stays in this mount namespace to reach the display.
+    It enters the host's PID namespace, because infinityd accepts only clients that it can see."""
+    environment = {"INFINITY_HOME": f"/proc/{lab.pids[host]}/root{HOME}/infinity"}
+    with shown(build_dir, name, environment, lab.enter(host, "--net", "--pid"), lab.enter(host, "--net")) as app:
+        app.pid = lab.find_pid(host, f"infinity-{name.lower()}")
+        yield app
+
+
+@contextlib.contextmanager
+def lab_job(lab):
+    """Runs a job on all hosts that prints a line per second on each. Yields the job's id."""
+    def find_job():
+        jobs = json.loads(lab.on(SUBMITTER, lab.infinity, "jobs", "--json"))
+        return next((job["id"] for job in jobs if job["state"] == "running"), None)
+
+    with running(lab.command(SUBMITTER, lab.infinity, "run", "--nodes", str(lab.n_hosts - 1), "/bin/sh", "-c",
+                             "while date; do sleep 1; done"), None) as process:
+        while not (job := find_job()):
+            if process.poll() is not None:
+                sys.exit("the job failed to start")
+            time.sleep(0.1)
+        yield job
+        if not find_job():
+            sys.exit("the job ended during the measurement")
 
 
 def start_rows(app, environment, rounds):
