@@ -1,4 +1,4 @@
-#include "client-app/inf-client-application-private.h"
+#include "client-app/inf-client-application.h"
 
 #include "client-app/inf-client-notifications.h"
 #include "client-app/inf-client-settings.h"
@@ -20,10 +20,29 @@ struct _InfClientApplication
 
   InfClientModel *model;
   InfClientNotifications *notifications;
-  InfChatNotifications *chat_notices;
+  InfChatNotifications *chat_notifications;
 };
 
 G_DEFINE_FINAL_TYPE (InfClientApplication, inf_client_application, INF_TYPE_APPLICATION)
+
+/* Activated from a notification, so the window may not exist yet. */
+static void
+do_show_job (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+{
+  inf_client_window_show_job (INF_CLIENT_WINDOW (inf_application_present (user_data)),
+                              g_variant_get_string (parameter, NULL));
+}
+
+static const GActionEntry entries[] = {
+  { "show-job", do_show_job, "s" },
+};
+
+static const InfApplicationKeys keys[] = {
+  { "win.run", { "<Primary>Return", "<Primary>KP_Enter", NULL } },
+  { "win.open-job-file", { "<Primary>o", NULL } },
+  { "win.save-job-file", { "<Primary>s", NULL } },
+  { "win.show-page::submit", { "<Primary>n", NULL } },
+};
 
 static void
 inf_client_application_start (InfApplication *application)
@@ -33,9 +52,10 @@ inf_client_application_start (InfApplication *application)
   self->model = inf_client_model_new (inf_application_get_service (application));
   self->notifications = inf_client_notifications_new (G_APPLICATION (self), self->model,
                                                       inf_application_get_settings (application));
-  self->chat_notices
+  self->chat_notifications
       = inf_chat_notifications_new (application, inf_client_model_get_rooms (self->model));
-  inf_client_application_add_actions (self);
+  g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);
+  inf_application_set_keys (INF_APPLICATION (self), keys, G_N_ELEMENTS (keys));
 }
 
 static GtkWindow *
@@ -77,7 +97,7 @@ inf_client_application_finalize (GObject *object)
   InfClientApplication *self = INF_CLIENT_APPLICATION (object);
 
   g_clear_object (&self->notifications);
-  g_clear_object (&self->chat_notices);
+  g_clear_object (&self->chat_notifications);
   g_clear_object (&self->model);
   G_OBJECT_CLASS (inf_client_application_parent_class)->finalize (object);
 }

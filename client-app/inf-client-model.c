@@ -172,3 +172,22 @@ inf_client_model_show_error (InfClientModel *self, GError *error)
   g_dbus_error_strip_remote_error (error);
   inf_client_model_show_toast (self, error->message);
 }
+
+static void
+on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
+{
+  g_autoptr (InfClientModel) self = user_data;
+  g_autoptr (GError) error = NULL;
+
+  if (!inf_dbus_node1_call_connect_finish (INF_DBUS_NODE1 (source), result, &error))
+    inf_client_model_show_error (self, error);
+}
+
+/* Connects the node to its grid. */
+void
+inf_client_model_connect (InfClientModel *self)
+{
+  if (inf_client_model_is_up (self))
+    inf_dbus_node1_call_connect (inf_service_get_node (self->service), self->cancellable,
+                                 on_connected, g_object_ref (self));
+}

@@ -19,5 +19,6 @@ gboolean inf_client_model_is_up (InfClientModel *self);
 GCancellable *inf_client_model_get_cancellable (InfClientModel *self);
 gboolean inf_client_model_can_submit (InfClientModel *self);
 
+void inf_client_model_connect (InfClientModel *self);
 void inf_client_model_show_toast (InfClientModel *self, const char *message);
 void inf_client_model_show_error (InfClientModel *self, GError *error);

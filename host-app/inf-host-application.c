@@ -1,4 +1,4 @@
-#include "host-app/inf-host-application-private.h"
+#include "host-app/inf-host-application.h"
 
 #include "host-app/inf-host-notifications.h"
 #include "host-app/inf-host-settings.h"
@@ -20,8 +20,7 @@ struct _InfHostApplication
   InfApplication parent_instance;
 
   InfHostModel *model;
-  InfHostNotifications *notifications;
-  InfChatNotifications *chat_notices;
+  InfChatNotifications *chat_notifications;
 };
 
 G_DEFINE_FINAL_TYPE (InfHostApplication, inf_host_application, INF_TYPE_APPLICATION)
@@ -67,17 +66,30 @@ on_close_request (GtkWindow *window, gpointer user_data)
 }
 
 static void
+do_respond_to_request (GSimpleAction *action, GVariant *parameter, gpointer user_data)
+{
+  const char *id;
+  const char *response;
+
+  g_variant_get (parameter, "(&s&s)", &id, &response);
+  inf_host_model_respond (INF_HOST_APPLICATION (user_data)->model, id, response);
+}
+
+static const GActionEntry entries[] = {
+  { "respond-to-request", do_respond_to_request, "(ss)" },
+};
+
+static void
 inf_host_application_start (InfApplication *application)
 {
   InfHostApplication *self = INF_HOST_APPLICATION (application);
   InfService *service = inf_application_get_service (application);
 
   self->model = inf_host_model_new (service);
-  self->notifications = inf_host_notifications_new (G_APPLICATION (self), self->model,
-                                                    inf_application_get_settings (application));
-  self->chat_notices
+  inf_host_notifications_start (application, self->model);
+  self->chat_notifications
       = inf_chat_notifications_new (application, inf_host_model_get_rooms (self->model));
-  inf_host_application_add_actions (self);
+  g_action_map_add_action_entries (G_ACTION_MAP (self), entries, G_N_ELEMENTS (entries), self);
   if (can_run_in_background (self))
     g_application_hold (G_APPLICATION (self));
 }
@@ -138,8 +150,7 @@ inf_host_application_finalize (GObject *object)
 {
   InfHostApplication *self = INF_HOST_APPLICATION (object);
 
-  g_clear_object (&self->notifications);
-  g_clear_object (&self->chat_notices);
+  g_clear_object (&self->chat_notifications);
   g_clear_object (&self->model);
   G_OBJECT_CLASS (inf_host_application_parent_class)->finalize (object);
 }
@@ -173,10 +184,4 @@ inf_host_application_new (void)
   return g_object_new (INF_TYPE_HOST_APPLICATION, "application-id", INF_HOST_APPLICATION_ID,
                        "resource-base-path", "/org/infinitygrid/Host", "flags",
                        G_APPLICATION_HANDLES_COMMAND_LINE | G_APPLICATION_HANDLES_OPEN, NULL);
-}
-
-InfHostModel *
-inf_host_application_get_model (InfHostApplication *self)
-{
-  return self->model;
 }

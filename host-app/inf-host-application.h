@@ -1,6 +1,5 @@
 #pragma once
 
-#include "host-app/inf-host-model.h"
 #include "widgets/app/inf-application.h"
 
 #define INF_HOST_APPLICATION_ID "org.infinitygrid.Host"
@@ -10,5 +9,3 @@ G_DECLARE_FINAL_TYPE (InfHostApplication, inf_host_application, INF, HOST_APPLIC
                       InfApplication)
 
 InfHostApplication *inf_host_application_new (void);
-
-InfHostModel *inf_host_application_get_model (InfHostApplication *self);

@@ -1,11 +1,6 @@
 #pragma once
 
-#include "host-app/inf-host-application.h"
+#include "host-app/inf-host-model.h"
+#include "widgets/app/inf-application.h"
 
-#define INF_TYPE_HOST_NOTIFICATIONS (inf_host_notifications_get_type ())
-
-G_DECLARE_FINAL_TYPE (InfHostNotifications, inf_host_notifications, INF, HOST_NOTIFICATIONS,
-                      GObject)
-
-InfHostNotifications *inf_host_notifications_new (GApplication *application, InfHostModel *model,
-                                                  GSettings *settings);
+void inf_host_notifications_start (InfApplication *application, InfHostModel *model);

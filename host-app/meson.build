@@ -2,7 +2,6 @@ host_resources = gnome.compile_resources('inf-host-resources',
   'infinity-host.gresource.xml', c_name: 'inf_host')
 
 host_lib = static_library('inf-host',
-  'inf-host-application-actions.c',
   'inf-host-application.c',
   'earnings/inf-host-earnings.c',
   'overview/inf-host-overview.c',

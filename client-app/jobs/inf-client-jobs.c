@@ -88,8 +88,8 @@ set_open_job (InfClientJobs *self, InfJobItem *job)
   if (job)
     {
       inf_job_page_set_narrow (self->page, self->is_narrow);
-      g_signal_connect_object (job, "notify::title", G_CALLBACK (notify_titles), self,
-                               G_CONNECT_SWAPPED);
+      g_signal_connect_object (inf_job_page_get_details (self->page), "notify::title",
+                               G_CALLBACK (notify_titles), self, G_CONNECT_SWAPPED);
       g_signal_connect_object (inf_job_page_get_details (self->page), "notify::subtitle",
                                G_CALLBACK (notify_titles), self, G_CONNECT_SWAPPED);
     }
@@ -104,7 +104,7 @@ choose_view (InfClientJobs *self, InfJobList *jobs)
     return "job";
   if (!self->open_id && g_list_model_get_n_items (G_LIST_MODEL (jobs)) > 0)
     return g_list_model_get_n_items (G_LIST_MODEL (self->selection)) > 0 ? "list" : "no-match";
-  if (inf_job_list_get_problem (jobs))
+  if (inf_job_list_get_error (jobs))
     return "problem";
   if (!inf_job_list_is_loaded (jobs))
     return "loading";
@@ -119,7 +119,7 @@ update_view (InfClientJobs *self)
 
   InfJobList *jobs = inf_client_model_get_jobs (self->model);
   InfJobItem *job = self->open_id ? inf_job_list_find (jobs, self->open_id) : NULL;
-  const char *problem = inf_job_list_get_problem (jobs);
+  const char *problem = inf_job_list_get_error (jobs);
   g_autofree char *markup = problem ? g_markup_escape_text (problem, -1) : NULL;
   const char *view;
 
@@ -138,8 +138,8 @@ static void
 on_loaded (InfClientJobs *self, InfJobList *jobs)
 {
   update_view (self);
-  if (inf_job_list_get_problem (jobs) && g_list_model_get_n_items (G_LIST_MODEL (jobs)) > 0)
-    inf_client_model_show_toast (self->model, inf_job_list_get_problem (jobs));
+  if (inf_job_list_get_error (jobs) && g_list_model_get_n_items (G_LIST_MODEL (jobs)) > 0)
+    inf_client_model_show_toast (self->model, inf_job_list_get_error (jobs));
 }
 
 static void
@@ -214,7 +214,11 @@ activate_menu (GtkWidget *widget, const char *action, GVariant *parameter)
 static void
 activate_back (GtkWidget *widget, const char *action, GVariant *parameter)
 {
-  inf_client_jobs_show_list (INF_CLIENT_JOBS (widget));
+  InfClientJobs *self = INF_CLIENT_JOBS (widget);
+
+  g_clear_pointer (&self->open_id, g_free);
+  update_view (self);
+  gtk_widget_grab_focus (self->view);
 }
 
 static void
@@ -224,36 +228,19 @@ reload (InfClientJobs *self)
   update_view (self);
 }
 
-static InfDBusNode1 *
-get_node (InfClientJobs *self)
-{
-  return inf_service_get_node (inf_client_model_get_service (self->model));
-}
-
 static void
 on_model_changed (InfClientJobs *self)
 {
-  InfDBusNode1 *node = get_node (self);
+  InfDBusNode1 *node = inf_service_get_node (inf_client_model_get_service (self->model));
 
   gtk_widget_set_visible (self->offline,
                           node && g_strcmp0 (inf_dbus_node1_get_state (node), "offline") == 0);
 }
 
 static void
-on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfClientModel) model = user_data;
-  g_autoptr (GError) error = NULL;
-
-  if (!inf_dbus_node1_call_connect_finish (INF_DBUS_NODE1 (source), result, &error))
-    inf_client_model_show_error (model, error);
-}
-
-static void
 connect_node (InfClientJobs *self)
 {
-  inf_dbus_node1_call_connect (get_node (self), inf_client_model_get_cancellable (self->model),
-                               on_connected, g_object_ref (self->model));
+  inf_client_model_connect (self->model);
 }
 
 static void
@@ -261,12 +248,8 @@ inf_client_jobs_get_property (GObject *object, guint id, GValue *value, GParamSp
 {
   InfJobPage *page = INF_CLIENT_JOBS (object)->page;
 
-  if (!page)
-    g_value_set_static_string (value, "");
-  else if (id == PROP_TITLE)
-    g_object_get_property (G_OBJECT (inf_job_page_get_job (page)), "title", value);
-  else
-    g_object_get_property (inf_job_page_get_details (page), "subtitle", value);
+  g_value_set_string (
+      value, page ? inf_item_get_string (inf_job_page_get_details (page), pspec->name) : "");
 }
 
 static void
@@ -370,14 +353,6 @@ inf_client_jobs_show_job (InfClientJobs *self, const char *id)
   update_view (self);
   if (self->page)
     gtk_widget_child_focus (GTK_WIDGET (self->page), GTK_DIR_TAB_FORWARD);
-}
-
-void
-inf_client_jobs_show_list (InfClientJobs *self)
-{
-  g_clear_pointer (&self->open_id, g_free);
-  update_view (self);
-  gtk_widget_grab_focus (self->view);
 }
 
 /* Focuses the search entry of the open job's output, or of the list. */

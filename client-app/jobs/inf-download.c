@@ -1,5 +1,6 @@
 #include "client-app/jobs/inf-download.h"
 
+#include "client-app/inf-file-prompt.h"
 #include "common/inf-error.h"
 #include "libinfinity/inf-copy-op.h"
 #include "widgets/inf-message-dialog.h"
@@ -28,15 +29,15 @@ struct _InfDownload
 G_DEFINE_FINAL_TYPE (InfDownload, inf_download, INF_TYPE_ITEM)
 
 static GVariant *
-derive_active (InfItem *record)
+derive_active (InfItem *item)
 {
-  return g_variant_new_boolean (INF_DOWNLOAD (record)->copy != NULL);
+  return g_variant_new_boolean (INF_DOWNLOAD (item)->copy != NULL);
 }
 
 static GVariant *
-derive_fraction (InfItem *record)
+derive_fraction (InfItem *item)
 {
-  InfCopyOp *copy = INF_DOWNLOAD (record)->copy;
+  InfCopyOp *copy = INF_DOWNLOAD (item)->copy;
   double total_bytes = copy ? inf_copy_op_get_total_bytes (copy) : 0;
 
   return g_variant_new_double (
@@ -44,11 +45,11 @@ derive_fraction (InfItem *record)
 }
 
 static GVariant *
-derive_status (InfItem *record)
+derive_status (InfItem *item)
 {
-  InfCopyOp *copy = INF_DOWNLOAD (record)->copy;
+  InfCopyOp *copy = INF_DOWNLOAD (item)->copy;
 
-  if (inf_item_get_double (record, "fraction") < 0)
+  if (inf_item_get_double (item, "fraction") < 0)
     return g_variant_new_string (_ ("Saving…"));
 
   g_autofree char *done = inf_ui_format_size (inf_copy_op_get_done_bytes (copy));
@@ -217,26 +218,37 @@ make_file_name (InfDownload *self, const char *suffix)
   return g_strdelimit (name, "/\\", '-');
 }
 
-static void
-on_chosen (GtkFileChooser *chooser, int response, gpointer user_data)
+/* @child: (nullable): a name below @chosen */
+static gboolean
+set_destination (InfDownload *self, GFile *chosen, const char *child)
 {
-  g_autoptr (InfDownload) self = user_data;
-  g_autoptr (GFile) chosen = gtk_file_chooser_get_file (chooser);
-  g_autofree char *folder = make_file_name (self, "");
-  gboolean is_archive = gtk_file_chooser_get_action (chooser) == GTK_FILE_CHOOSER_ACTION_SAVE;
-  const char *path = chosen ? g_file_peek_path (chosen) : NULL;
+  const char *path = g_file_peek_path (chosen);
 
-  g_object_unref (chooser);
-  if (response != GTK_RESPONSE_ACCEPT || !path)
-    return;
+  g_free (self->destination);
+  self->destination = path ? g_build_filename (path, child, NULL) : NULL;
+  /* D-Bus strings must be UTF-8. */
+  if (path && g_utf8_validate (path, -1, NULL))
+    return TRUE;
+  inf_client_model_show_toast (self->model, _ ("Cannot save there. Select another local folder."));
+  return FALSE;
+}
+
+static void
+on_folder_chosen (gpointer download, GFile *folder)
+{
+  InfDownload *self = download;
+  g_autofree char *name = make_file_name (self, "");
 
   /* Several files get a folder of their own, so that they don't mix with others. */
-  g_free (self->destination);
-  self->destination = g_build_filename (path, is_archive || self->file ? NULL : folder, NULL);
-  if (is_archive)
-    write_archive (self);
-  else
+  if (set_destination (self, folder, self->file ? NULL : name))
     export_files (self, FALSE);
+}
+
+static void
+on_archive_chosen (gpointer self, GFile *file)
+{
+  if (set_destination (self, file, NULL))
+    write_archive (self);
 }
 
 /* @suffix: (nullable): the suffix of an archive, or %NULL to choose a folder */
@@ -244,7 +256,7 @@ static void
 choose_destination (InfDownload *self, GtkWindow *window, InfClientModel *model, const char *result,
                     const char *file, const char *suffix)
 {
-  GtkFileChooserNative *chooser;
+  GtkFileChooser *chooser;
 
   if (self->copy)
     {
@@ -258,18 +270,16 @@ choose_destination (InfDownload *self, GtkWindow *window, InfClientModel *model,
   self->result = g_strdup (result);
   self->file = g_strdup (file);
 
-  chooser = gtk_file_chooser_native_new (
-      suffix ? _ ("Export as Archive") : _ ("Select Destination Folder"), window,
+  chooser = inf_file_prompt_new (
+      self, GTK_WIDGET (window), suffix ? _ ("Export as Archive") : _ ("Select Destination Folder"),
       suffix ? GTK_FILE_CHOOSER_ACTION_SAVE : GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER, _ ("_Save"),
-      _ ("_Cancel"));
+      suffix ? on_archive_chosen : on_folder_chosen);
   if (suffix)
     {
       g_autofree char *name = make_file_name (self, suffix);
 
-      gtk_file_chooser_set_current_name (GTK_FILE_CHOOSER (chooser), name);
+      gtk_file_chooser_set_current_name (chooser, name);
     }
-  gtk_native_dialog_set_modal (GTK_NATIVE_DIALOG (chooser), TRUE);
-  g_signal_connect (chooser, "response", G_CALLBACK (on_chosen), g_object_ref (self));
   gtk_native_dialog_show (GTK_NATIVE_DIALOG (chooser));
 }
 

@@ -66,20 +66,20 @@ static char *
 describe_price (GVariant *cause)
 {
   g_autofree char *price = inf_ui_format_price (get_amount (cause, "price"));
-  g_autofree char *most = inf_ui_format_price (get_amount (cause, "max-price"));
+  g_autofree char *maximum = inf_ui_format_price (get_amount (cause, "max-price"));
 
   /* Translators: follows a node name; prices such as “2 credits per second” */
-  return g_strdup_printf (_ ("costs %s, but the maximum price is %s"), price, most);
+  return g_strdup_printf (_ ("costs %s, but the maximum price is %s"), price, maximum);
 }
 
 static char *
 describe_memory (GVariant *cause)
 {
   g_autofree char *size = inf_ui_format_size (get_amount (cause, "bytes"));
-  g_autofree char *asked = inf_ui_format_size (get_amount (cause, "requested"));
+  g_autofree char *requested = inf_ui_format_size (get_amount (cause, "requested"));
 
   /* Translators: follows a node name; amounts of memory */
-  return g_strdup_printf (_ ("has %s of memory, but the job needs %s"), size, asked);
+  return g_strdup_printf (_ ("has %s of memory, but the job needs %s"), size, requested);
 }
 
 static char *
@@ -146,12 +146,12 @@ list_unusable (GVariant *cause)
 
   for (gsize i = 0; unusable && i < g_variant_n_children (unusable); i++)
     {
-      g_autoptr (GVariant) why = NULL;
+      g_autoptr (GVariant) reason = NULL;
       g_autofree char *text = NULL;
       const char *name;
 
-      g_variant_get_child (unusable, i, "(&s@a{sv})", &name, &why);
-      text = describe_unusable (why);
+      g_variant_get_child (unusable, i, "(&s@a{sv})", &name, &reason);
+      text = describe_unusable (reason);
       /* Translators: node name, then the reason why it cannot be used */
       g_ptr_array_add (parts, g_strdup_printf (_ ("%s %s"), name, text));
     }
@@ -165,13 +165,13 @@ list_unusable (GVariant *cause)
 static char *
 describe_few_hosts (GVariant *cause)
 {
-  guint n_asked = get_number (cause, "requested");
+  guint n_requested = get_number (cause, "requested");
   g_autofree char *unusable = list_unusable (cause);
   /* Translators: available nodes, requested nodes */
   g_autofree char *found
       = g_strdup_printf (ngettext ("%u of %u requested node is available",
-                                   "%u of %u requested nodes are available", n_asked),
-                         get_number (cause, "found"), n_asked);
+                                   "%u of %u requested nodes are available", n_requested),
+                         get_number (cause, "found"), n_requested);
 
   return *unusable ? g_strdup_printf ("%s (%s).", found, unusable) : g_strdup_printf ("%s.", found);
 }

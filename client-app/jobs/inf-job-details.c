@@ -90,6 +90,12 @@ find_remedy (InfJobItem *job)
 }
 
 static GVariant *
+derive_title (InfItem *details)
+{
+  return g_variant_ref (inf_item_get (get_job (details), "title"));
+}
+
+static GVariant *
 derive_state_label (InfItem *details)
 {
   return g_variant_new_string (inf_job_item_get_state_label (get_job (details)));
@@ -140,7 +146,7 @@ static GVariant *
 derive_spent (InfItem *details)
 {
   return g_variant_new_take_string (
-      inf_ui_format_credits (inf_item_get_integer (get_job (details), "spent")));
+      inf_ui_format_balance (inf_item_get_integer (get_job (details), "spent")));
 }
 
 /* Lists the steps before the current one (@side is -1), the current one (0), or those after it. */
@@ -317,6 +323,7 @@ derive_footer (InfItem *details)
 }
 
 static const InfItemField fields[] = {
+  { "title", "s", NULL, derive_title },
   { "subtitle", "s", NULL, derive_subtitle },
   { "state-label", "s", NULL, derive_state_label },
   { "headline", "s", NULL, derive_headline },

@@ -165,7 +165,7 @@ static GVariant *
 derive_cost (InfItem *job)
 {
   gint64 spent = inf_item_get_integer (job, "spent");
-  g_autofree char *amount = inf_ui_format_credits (spent);
+  g_autofree char *amount = inf_ui_format_balance (spent);
 
   return spent ? g_variant_new_printf (_ ("%s credits"), amount) : g_variant_new_string ("");
 }

@@ -27,7 +27,7 @@ struct _InfJobList
   GHashTable *task_titles; /* by program name */
   guint n_loaded;
   gboolean is_loaded;
-  char *problem;
+  char *error;
 };
 
 enum
@@ -199,8 +199,8 @@ fail_loading (InfJobList *self, GError *error)
   if (g_error_matches (error, G_IO_ERROR, G_IO_ERROR_CANCELLED))
     return;
   g_dbus_error_strip_remote_error (error);
-  g_free (self->problem);
-  self->problem = g_strdup (error->message);
+  g_free (self->error);
+  self->error = g_strdup (error->message);
   g_clear_pointer (&self->unseen, g_hash_table_unref);
   g_signal_emit (self, signals[LOADED], 0);
 }
@@ -323,7 +323,7 @@ inf_job_list_reload (InfJobList *self)
     g_cancellable_cancel (self->cancellable);
   g_clear_object (&self->cancellable);
   self->cancellable = g_cancellable_new ();
-  g_clear_pointer (&self->problem, g_free);
+  g_clear_pointer (&self->error, g_free);
   g_clear_pointer (&self->unseen, g_hash_table_unref);
   self->unseen = g_hash_table_new (NULL, NULL);
   for (guint i = 0; i < n_items; i++)
@@ -375,7 +375,7 @@ inf_job_list_dispose (GObject *object)
   g_clear_object (&self->service);
   g_clear_pointer (&self->active, g_hash_table_unref);
   g_clear_pointer (&self->task_titles, g_hash_table_unref);
-  g_clear_pointer (&self->problem, g_free);
+  g_clear_pointer (&self->error, g_free);
   G_OBJECT_CLASS (inf_job_list_parent_class)->dispose (object);
 }
 
@@ -423,9 +423,9 @@ inf_job_list_is_loaded (InfJobList *self)
 
 /* Returns: (nullable): why loading failed */
 const char *
-inf_job_list_get_problem (InfJobList *self)
+inf_job_list_get_error (InfJobList *self)
 {
-  return self->problem;
+  return self->error;
 }
 
 guint

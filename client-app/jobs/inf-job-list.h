@@ -14,7 +14,7 @@ InfJobList *inf_job_list_new (void);
 
 InfJobItem *inf_job_list_find (InfJobList *self, const char *id);
 gboolean inf_job_list_is_loaded (InfJobList *self);
-const char *inf_job_list_get_problem (InfJobList *self);
+const char *inf_job_list_get_error (InfJobList *self);
 guint inf_job_list_get_n_active (InfJobList *self);
 
 void inf_job_list_follow (InfJobList *self, InfService *service);

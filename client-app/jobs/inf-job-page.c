@@ -8,6 +8,7 @@
 #include "client-app/jobs/inf-node-card.h"
 #include "client-app/jobs/inf-output-file.h"
 #include "client-app/reports/inf-output-view.h"
+#include "widgets/inf-closures.h"
 
 #include <glib/gi18n.h>
 
@@ -51,24 +52,6 @@ enum
 };
 
 G_DEFINE_FINAL_TYPE (InfJobPage, inf_job_page, ADW_TYPE_BIN)
-
-static gboolean
-is_set (InfJobPage *self, const char *text)
-{
-  return text && *text;
-}
-
-static gboolean
-negate (InfJobPage *self, gboolean value)
-{
-  return !value;
-}
-
-static gboolean
-both (InfJobPage *self, gboolean first, gboolean second)
-{
-  return first && second;
-}
 
 /* A job's notice includes that of its result. */
 static char *
@@ -132,10 +115,7 @@ on_result_changed (InfJobPage *self)
 static GtkWidget *
 create_viewer (InfJobPage *self, const char *file)
 {
-  InfOutputView *view = g_object_new (INF_TYPE_OUTPUT_VIEW, "vexpand", TRUE, NULL);
-
-  inf_output_view_show_file (view, inf_item_get_string (self->result, "directory"), file);
-  return GTK_WIDGET (view);
+  return inf_output_view_new (inf_item_get_string (self->result, "directory"), file);
 }
 
 static void
@@ -320,9 +300,7 @@ inf_job_page_class_init (InfJobPageClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, report);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, log);
   gtk_widget_class_bind_template_child (widget_class, InfJobPage, live_files);
-  gtk_widget_class_bind_template_callback (widget_class, is_set);
-  gtk_widget_class_bind_template_callback (widget_class, negate);
-  gtk_widget_class_bind_template_callback (widget_class, both);
+  inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, choose_notice);
   gtk_widget_class_bind_template_callback (widget_class, on_result_changed);
   gtk_widget_class_bind_template_callback (widget_class, on_report_changed);

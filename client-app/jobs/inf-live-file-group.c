@@ -1,5 +1,6 @@
 #include "client-app/jobs/inf-live-file-group.h"
 
+#include "client-app/inf-file-prompt.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -21,7 +22,6 @@ struct _InfLiveFileGroup
   GVariant *files;       /* `a(sts)`; NULL until the hosts have replied */
   GPtrArray *rows;
   GtkWidget *filter;
-  GtkFileChooserNative *chooser;
   GVariant *chosen; /* the file that the chooser is open for: (host, name) */
 };
 
@@ -131,22 +131,17 @@ inf_live_file_group_save (InfLiveFileGroup *self, const char *host, const char *
 static void
 close_chooser (InfLiveFileGroup *self)
 {
-  if (self->chooser)
-    gtk_native_dialog_hide (GTK_NATIVE_DIALOG (self->chooser));
-  g_clear_object (&self->chooser);
+  inf_file_prompt_close (self);
   g_clear_pointer (&self->chosen, g_variant_unref);
 }
 
 static void
-on_destination_chosen (InfLiveFileGroup *self, int response)
+on_destination_chosen (gpointer self, GFile *target)
 {
-  g_autoptr (GFile) target = gtk_file_chooser_get_file (GTK_FILE_CHOOSER (self->chooser));
   const char *host, *name;
 
-  g_variant_get (self->chosen, "(&s&s)", &host, &name);
-  if (response == GTK_RESPONSE_ACCEPT && target)
-    inf_live_file_group_save (self, host, name, target);
-  close_chooser (self);
+  g_variant_get (INF_LIVE_FILE_GROUP (self)->chosen, "(&s&s)", &host, &name);
+  inf_live_file_group_save (self, host, name, target);
 }
 
 static void
@@ -159,14 +154,10 @@ choose_destination (GtkWidget *widget, const char *action, GVariant *parameter)
   g_autofree char *base = g_path_get_basename (name);
   close_chooser (self);
   self->chosen = g_variant_ref (parameter);
-  self->chooser
-      = gtk_file_chooser_native_new (name, GTK_WINDOW (gtk_widget_get_root (widget)),
-                                     GTK_FILE_CHOOSER_ACTION_SAVE, _ ("_Save"), _ ("_Cancel"));
-  gtk_file_chooser_set_current_name (GTK_FILE_CHOOSER (self->chooser), base);
-  gtk_native_dialog_set_modal (GTK_NATIVE_DIALOG (self->chooser), TRUE);
-  g_signal_connect_object (self->chooser, "response", G_CALLBACK (on_destination_chosen), self,
-                           G_CONNECT_SWAPPED);
-  gtk_native_dialog_show (GTK_NATIVE_DIALOG (self->chooser));
+  GtkFileChooser *chooser = inf_file_prompt_new (self, widget, name, GTK_FILE_CHOOSER_ACTION_SAVE,
+                                                 _ ("_Save"), on_destination_chosen);
+  gtk_file_chooser_set_current_name (chooser, base);
+  gtk_native_dialog_show (GTK_NATIVE_DIALOG (chooser));
 }
 
 static GtkWidget *

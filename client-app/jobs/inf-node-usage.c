@@ -72,7 +72,7 @@ derive_price_label (InfItem *node)
 static GVariant *
 derive_cost_label (InfItem *node)
 {
-  return g_variant_new_take_string (inf_ui_format_credits (inf_item_get_integer (node, "spent")));
+  return g_variant_new_take_string (inf_ui_format_balance (inf_item_get_integer (node, "spent")));
 }
 
 /* The node's dot is green while the node reports measurements. */

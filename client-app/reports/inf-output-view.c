@@ -114,16 +114,10 @@ on_report_read (GObject *source, GAsyncResult *result, gpointer user_data)
 }
 
 static void
-stop_reading (InfOutputView *self)
-{
-  g_cancellable_cancel (self->cancellable);
-  g_clear_object (&self->cancellable);
-}
-
-static void
 inf_output_view_dispose (GObject *object)
 {
-  stop_reading (INF_OUTPUT_VIEW (object));
+  g_cancellable_cancel (INF_OUTPUT_VIEW (object)->cancellable);
+  g_clear_object (&INF_OUTPUT_VIEW (object)->cancellable);
   G_OBJECT_CLASS (inf_output_view_parent_class)->dispose (object);
 }
 
@@ -158,18 +152,15 @@ inf_output_view_is_report (const char *name)
   return g_str_equal (name, PING_NAME) || g_pattern_match_simple ("fetch*.jsonl", name);
 }
 
-/**
- * inf_output_view_show_file:
- *
- * Shows the file @name in the result folder @directory.
- */
-void
-inf_output_view_show_file (InfOutputView *self, const char *directory, const char *name)
+/* Shows the file @name in the result folder @directory. */
+GtkWidget *
+inf_output_view_new (const char *directory, const char *name)
 {
-  inf_output_view_clear (self);
+  InfOutputView *self = g_object_new (INF_TYPE_OUTPUT_VIEW, "vexpand", TRUE, NULL);
+
   inf_preview_show_file (self->preview, directory, name);
   if (!inf_output_view_is_report (name))
-    return;
+    return GTK_WIDGET (self);
   Reading *reading = g_new0 (Reading, 1);
   reading->directory = g_strdup (directory);
   reading->name = g_strdup (name);
@@ -177,13 +168,5 @@ inf_output_view_show_file (InfOutputView *self, const char *directory, const cha
   g_autoptr (GTask) task = g_task_new (NULL, self->cancellable, on_report_read, self);
   g_task_set_task_data (task, reading, (GDestroyNotify)reading_free);
   g_task_run_in_thread (task, read_report);
-}
-
-void
-inf_output_view_clear (InfOutputView *self)
-{
-  stop_reading (self);
-  adw_bin_set_child (self->report, NULL);
-  choose_visible (self);
-  inf_preview_clear (self->preview);
+  return GTK_WIDGET (self);
 }

@@ -7,6 +7,4 @@
 G_DECLARE_FINAL_TYPE (InfOutputView, inf_output_view, INF, OUTPUT_VIEW, AdwBin)
 
 gboolean inf_output_view_is_report (const char *name);
-
-void inf_output_view_show_file (InfOutputView *self, const char *directory, const char *name);
-void inf_output_view_clear (InfOutputView *self);
+GtkWidget *inf_output_view_new (const char *directory, const char *name);

@@ -1,6 +1,6 @@
 #include "client-app/submit/inf-client-submit.h"
 
-#include "client-app/submit/inf-file-prompt.h"
+#include "client-app/inf-file-prompt.h"
 #include "client-app/submit/inf-form-row.h"
 #include "client-app/submit/inf-job-file-open.h"
 #include "client-app/submit/inf-planner.h"
@@ -8,6 +8,7 @@
 #include "client-app/submit/inf-task-tiles.h"
 #include "common/inf-job-file.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-closures.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -163,7 +164,7 @@ create_input_row (gpointer input, gpointer self)
 
 /* Returns (transfer full) the job that was run last, or %NULL. */
 static GVariant *
-recall_job (InfClientSubmit *self)
+load_last_job (InfClientSubmit *self)
 {
   g_autofree char *text = g_settings_get_string (self->settings, LAST_JOB);
 
@@ -192,7 +193,7 @@ on_tasks_listed (GObject *source, GAsyncResult *result, gpointer user_data)
   gboolean is_reload = has_tasks (self);
 
   if (!spec && !is_reload)
-    spec = recall_job (self);
+    spec = load_last_job (self);
   inf_job_draft_set_tasks (self->draft, tasks);
   inf_task_tiles_set_tasks (self->tiles, tasks);
   if (is_reload)
@@ -244,28 +245,16 @@ on_retry_clicked (InfClientSubmit *self)
 }
 
 static void
-on_connected (GObject *source, GAsyncResult *result, gpointer user_data)
-{
-  g_autoptr (InfClientModel) model = user_data;
-  g_autoptr (GError) error = NULL;
-
-  if (!inf_dbus_node1_call_connect_finish (INF_DBUS_NODE1 (source), result, &error))
-    inf_client_model_show_error (model, error);
-}
-
-static void
 on_plan_button_clicked (InfClientSubmit *self)
 {
-  InfDBusNode1 *node = inf_service_get_node (inf_client_model_get_service (self->model));
   const char *field = inf_item_get_string (self->plan, "button-field");
 
   if (self->submitting)
     inf_copy_op_cancel (self->submitting);
   else if (*field)
     inf_job_draft_set (self->draft, field, inf_item_get_string (self->plan, "button-value"));
-  else if (node)
-    inf_dbus_node1_call_connect (node, inf_client_model_get_cancellable (self->model), on_connected,
-                                 g_object_ref (self->model));
+  else
+    inf_client_model_connect (self->model);
 }
 
 static void
@@ -288,8 +277,9 @@ add_input (gpointer page, GFile *file)
 static void
 on_choose_file_clicked (InfClientSubmit *self)
 {
-  GtkFileChooser *chooser = inf_file_prompt_new (
-      self, _ ("Input File"), GTK_FILE_CHOOSER_ACTION_OPEN, _ ("_Select"), add_input);
+  GtkFileChooser *chooser
+      = inf_file_prompt_new (self, GTK_WIDGET (self), _ ("Input File"),
+                             GTK_FILE_CHOOSER_ACTION_OPEN, _ ("_Select"), add_input);
 
   gtk_file_chooser_set_select_multiple (chooser, !inf_job_draft_get_task (self->draft));
   gtk_native_dialog_show (GTK_NATIVE_DIALOG (chooser));
@@ -298,8 +288,9 @@ on_choose_file_clicked (InfClientSubmit *self)
 static void
 on_choose_folder_clicked (InfClientSubmit *self)
 {
-  gtk_native_dialog_show (GTK_NATIVE_DIALOG (inf_file_prompt_new (
-      self, _ ("Input Folder"), GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER, _ ("_Select"), add_input)));
+  gtk_native_dialog_show (GTK_NATIVE_DIALOG (
+      inf_file_prompt_new (self, GTK_WIDGET (self), _ ("Input Folder"),
+                           GTK_FILE_CHOOSER_ACTION_SELECT_FOLDER, _ ("_Select"), add_input)));
 }
 
 static void
@@ -344,12 +335,6 @@ on_drop (InfClientSubmit *self, const GValue *value)
   return TRUE;
 }
 
-static gboolean
-is_not_empty (gpointer self, const char *text)
-{
-  return text && *text;
-}
-
 static void
 inf_client_submit_dispose (GObject *object)
 {
@@ -391,8 +376,8 @@ inf_client_submit_class_init (InfClientSubmitClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, choose_button);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, advanced);
   gtk_widget_class_bind_template_child (widget_class, InfClientSubmit, advanced_parameter_list);
+  inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, create_parameter_rows);
-  gtk_widget_class_bind_template_callback (widget_class, is_not_empty);
   gtk_widget_class_bind_template_callback (widget_class, on_choose_file_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_choose_folder_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_draft_edited);
@@ -545,7 +530,7 @@ show_job_file_chooser (GtkFileChooser *chooser)
 void
 inf_client_submit_choose_job_file (InfClientSubmit *self)
 {
-  show_job_file_chooser (inf_file_prompt_new (self, _ ("Open Job File"),
+  show_job_file_chooser (inf_file_prompt_new (self, GTK_WIDGET (self), _ ("Open Job File"),
                                               GTK_FILE_CHOOSER_ACTION_OPEN, _ ("_Open"),
                                               (InfFilePromptFunc)inf_client_submit_open_job_file));
 }
@@ -593,8 +578,9 @@ inf_client_submit_save_job_file (InfClientSubmit *self)
     g_variant_lookup (spec, "program", "&s", &title);
   g_autofree char *base = g_path_get_basename (title);
   g_autofree char *name = g_strconcat (base, INF_JOB_FILE_SUFFIX, NULL);
-  GtkFileChooser *chooser = inf_file_prompt_new (
-      self, _ ("Save as Job File"), GTK_FILE_CHOOSER_ACTION_SAVE, _ ("_Save"), write_job_file);
+  GtkFileChooser *chooser
+      = inf_file_prompt_new (self, GTK_WIDGET (self), _ ("Save as Job File"),
+                             GTK_FILE_CHOOSER_ACTION_SAVE, _ ("_Save"), write_job_file);
   gtk_file_chooser_set_current_name (chooser, name);
   show_job_file_chooser (chooser);
 }

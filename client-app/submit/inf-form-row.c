@@ -1,6 +1,6 @@
 #include "client-app/submit/inf-form-row.h"
 
-#include "client-app/submit/inf-file-prompt.h"
+#include "client-app/inf-file-prompt.h"
 #include "client-app/submit/inf-job-field.h"
 #include "widgets/inf-accessible.h"
 
@@ -143,8 +143,8 @@ on_select_clicked (InfFormRow *self)
                                     : GTK_FILE_CHOOSER_ACTION_OPEN;
   const char *title = adw_preferences_row_get_title (ADW_PREFERENCES_ROW (self));
 
-  gtk_native_dialog_show (
-      GTK_NATIVE_DIALOG (inf_file_prompt_new (self, title, action, _ ("_Select"), on_file_chosen)));
+  gtk_native_dialog_show (GTK_NATIVE_DIALOG (
+      inf_file_prompt_new (self, GTK_WIDGET (self), title, action, _ ("_Select"), on_file_chosen)));
 }
 
 static void

@@ -69,7 +69,7 @@ on_response (GtkWidget *dialog, const char *response, GTask *task)
 }
 
 static void
-ask (GTask *task, GtkWindow *window, const char *risks)
+confirm_paths (GTask *task, GtkWindow *window, const char *risks)
 {
   AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
       window, _ ("Allow Access to These Files?"),
@@ -104,7 +104,7 @@ on_reviewed (GObject *source, GAsyncResult *result, gpointer user_data)
   else if (!root)
     g_task_return_new_error (task, G_IO_ERROR, G_IO_ERROR_CANCELLED, "the window was closed");
   else if (opening->risks->len > 0)
-    ask (task, GTK_WINDOW (root), g_strchomp (opening->risks->str));
+    confirm_paths (task, GTK_WINDOW (root), g_strchomp (opening->risks->str));
   else
     g_task_return_boolean (task, TRUE);
 }

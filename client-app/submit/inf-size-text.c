@@ -1,6 +1,5 @@
 #include "client-app/submit/inf-size-text.h"
 
-#include <errno.h>
 #include <math.h>
 #include <string.h>
 
@@ -8,7 +7,7 @@
 
 static const char letters[] = "kmgtp";
 
-/* Returns: how many times 1024, -1 where it is no unit */
+/* Returns the power of 1024 that @unit stands for, or -1 if it is unknown. */
 static int
 find_power (const char *unit)
 {
@@ -26,10 +25,10 @@ find_power (const char *unit)
 
 /**
  * inf_size_text_parse:
- * @text: what somebody typed; a comma counts as a point
+ * @text: user input; a comma counts as a decimal point
  * @ret_size_bytes: (out): the size; units are powers of 1024
  *
- * Returns: whether it is a size
+ * Returns: whether @text is a valid size
  */
 gboolean
 inf_size_text_parse (const char *text, guint64 *ret_size_bytes)
@@ -40,7 +39,7 @@ inf_size_text_parse (const char *text, guint64 *ret_size_bytes)
   int power;
 
   g_strstrip (number);
-  /* what strtod takes besides: signs, hexadecimal, infinity */
+  /* Reject signs, hexadecimal and infinity, which strtod() accepts. */
   if (!g_ascii_isdigit (*number) || g_ascii_tolower (number[1]) == 'x')
     return FALSE;
   value = g_ascii_strtod (number, &end);
@@ -54,7 +53,7 @@ inf_size_text_parse (const char *text, guint64 *ret_size_bytes)
   return TRUE;
 }
 
-/* Returns: (transfer full): the shortest text that inf_size_text_parse() makes the same size of */
+/* Returns (transfer full) the exact size in the largest unit that divides it. */
 char *
 inf_size_text_format (guint64 size_bytes)
 {

@@ -9,10 +9,10 @@
 
 /**
  * inf_submit_call_begin:
- * @model: connected to a node
+ * @model: infinityd must be running
  * @done: passes its reply and error to inf_submit_call_report()
  *
- * Submits a job, which takes as long as the node needs to copy the inputs.
+ * Submits a job. infinityd replies after it has copied the input files.
  *
  * Returns: (transfer full): the progress of that copy
  */
@@ -21,12 +21,11 @@ inf_submit_call_begin (InfClientModel *model, GVariant *spec, InfCopyOpDone done
                        gpointer user_data)
 {
   InfService *service = inf_client_model_get_service (model);
-  InfCopyOp *copying = inf_copy_op_new (service);
+  InfCopyOp *copy = inf_copy_op_new (service);
 
-  inf_copy_op_begin (copying, inf_service_get_jobs (service), "Submit",
-                     g_variant_new ("(@a{sv}s)", spec, inf_copy_op_get_id (copying)), done,
-                     user_data);
-  return copying;
+  inf_copy_op_begin (copy, inf_service_get_jobs (service), "Submit",
+                     g_variant_new ("(@a{sv}s)", spec, inf_copy_op_get_id (copy)), done, user_data);
+  return copy;
 }
 
 /**

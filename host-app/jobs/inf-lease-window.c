@@ -1,6 +1,7 @@
 #include "host-app/jobs/inf-lease-window.h"
 
 #include "host-app/jobs/inf-host-log.h"
+#include "widgets/inf-closures.h"
 #include "widgets/inf-ui-format.h"
 
 #include <glib/gi18n.h>
@@ -15,12 +16,6 @@ struct _InfLeaseWindow
 };
 
 G_DEFINE_FINAL_TYPE (InfLeaseWindow, inf_lease_window, ADW_TYPE_WINDOW)
-
-static gboolean
-is_not_empty (InfLeaseWindow *self, const char *text)
-{
-  return *text != '\0';
-}
 
 static char *
 format_start (InfLeaseWindow *self, gint64 since_unix, const char *duration)
@@ -78,7 +73,7 @@ inf_lease_window_class_init (InfLeaseWindowClass *klass)
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/Host/inf-lease-window.ui");
   gtk_widget_class_bind_template_child (widget_class, InfLeaseWindow, log);
-  gtk_widget_class_bind_template_callback (widget_class, is_not_empty);
+  inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, format_start);
   gtk_widget_class_bind_template_callback (widget_class, format_earned);
   gtk_widget_class_bind_template_callback (widget_class, on_stop_clicked);

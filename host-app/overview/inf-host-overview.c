@@ -4,6 +4,7 @@
 #include "host-app/inf-usage.h"
 #include "host-app/jobs/inf-active-jobs.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-closures.h"
 #include "widgets/inf-ui-format.h"
 #include "widgets/peers/inf-peer-graph.h"
 
@@ -25,12 +26,6 @@ struct _InfHostOverview
 };
 
 G_DEFINE_FINAL_TYPE (InfHostOverview, inf_host_overview, ADW_TYPE_BIN)
-
-static gboolean
-is_not_empty (InfHostOverview *self, const char *text)
-{
-  return *text != '\0';
-}
 
 static GtkOrientation
 get_orientation (InfHostOverview *self, gboolean is_narrow)
@@ -119,7 +114,7 @@ inf_host_overview_class_init (InfHostOverviewClass *klass)
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, earned);
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, jobs);
   gtk_widget_class_bind_template_child (widget_class, InfHostOverview, graph);
-  gtk_widget_class_bind_template_callback (widget_class, is_not_empty);
+  inf_closures_bind (widget_class);
   gtk_widget_class_bind_template_callback (widget_class, get_orientation);
   gtk_widget_class_bind_template_callback (widget_class, format_percent);
   gtk_widget_class_bind_template_callback (widget_class, format_memory);

@@ -20,7 +20,7 @@ static void
 test_only_integers_are_grouped (void)
 {
   check ("{'state': <'done'>, 'answer': <'500000500000'>}", "answer", "500,000,500,000");
-  check ("{'state': <'done'>, 'answer': <'-123456'>}", "answer", "-123,456");
+  check ("{'state': <'done'>, 'answer': <'-123456'>}", "answer", "−123,456");
   check ("{'state': <'done'>, 'answer': <'123'>}", "answer", "123");
   check ("{'state': <'done'>, 'answer': <'123456…654321'>}", "answer", "123456…654321");
   check ("{'state': <'done'>, 'answer': <'3141.59265'>}", "answer", "3141.59265");

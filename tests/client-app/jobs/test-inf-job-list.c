@@ -176,14 +176,14 @@ test_shows_error (Fixture *fixture, gconstpointer data)
 {
   inf_desktop_node_set_hook (fixture->node, NULL, NULL);
   inf_desktop_node_fail (fixture->node, "Jobs1.ListRange", "not now");
-  INF_GUI_WAIT (inf_job_list_get_problem (fixture->list));
-  g_assert_cmpstr (inf_job_list_get_problem (fixture->list), ==, "not now");
+  INF_GUI_WAIT (inf_job_list_get_error (fixture->list));
+  g_assert_cmpstr (inf_job_list_get_error (fixture->list), ==, "not now");
   g_assert_false (inf_job_list_is_loaded (fixture->list));
   inf_desktop_node_fail (fixture->node, "Jobs1.ListRange", NULL);
   inf_desktop_node_set_hook (fixture->node, on_called, fixture);
   inf_job_list_reload (fixture->list);
   INF_GUI_WAIT (inf_job_list_is_loaded (fixture->list));
-  g_assert_null (inf_job_list_get_problem (fixture->list));
+  g_assert_null (inf_job_list_get_error (fixture->list));
 }
 
 static void

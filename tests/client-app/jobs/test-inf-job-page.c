@@ -24,7 +24,7 @@ prints (InfClientFixture *fixture, const char *text)
 }
 
 static void
-tell_usage (InfClientFixture *fixture, guint n_nodes, guint cpu_milli)
+report_usage (InfClientFixture *fixture, guint n_nodes, guint cpu_milli)
 {
   static const char *const names[] = { "ash", "elm", "oak" };
   g_autoptr (GString) text = g_string_new ("{'usage': <[");
@@ -52,7 +52,7 @@ test_running_job (InfClientFixture *fixture, gconstpointer data)
   g_assert_true (inf_gui_test_shows (fixture->root, "10.99.0.3"));
   g_assert_true (inf_gui_test_shows (fixture->root, "412.0\u00a0MiB"));
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "1.9 of 2 cores"));
-  tell_usage (fixture, 3, 700);
+  report_usage (fixture, 3, 700);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "0.7 of 2 cores"));
   inf_client_fixture_shoot (fixture, "job-running");
 }
@@ -68,10 +68,10 @@ test_log_is_appended (InfClientFixture *fixture, gconstpointer data)
                          g_variant_new ("(st)", RUNNING, (guint64)13));
   INF_GUI_WAIT (prints (fixture, "second"));
   /* Each job shows only its own output. */
+  inf_jobs_scenario_print (fixture->node, "other\n");
   inf_client_window_show_job (fixture->window, "job6staging23456723456723456");
-  inf_jobs_scenario_print (fixture->node, "");
-  inf_gui_test_settle (fixture->root);
-  INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "protein-fold"));
+  INF_GUI_WAIT (prints (fixture, "other"));
+  g_assert_false (prints (fixture, "first"));
 }
 
 static void
@@ -229,6 +229,12 @@ test_view_and_save_files (InfClientFixture *fixture, gconstpointer data)
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "job has ended"));
   g_assert_true (g_file_load_contents (target, NULL, &text, NULL, NULL, NULL));
   g_assert_cmpstr (text, ==, "abcd");
+
+  /* The file chooser closes when the job ends. */
+  inf_gui_test_click (fixture->root, "Save log.<foam>");
+  INF_GUI_WAIT (inf_client_fixture_find_dialog ());
+  inf_jobs_scenario_tell (fixture->node, RUNNING, "{'state': <'done'>}");
+  INF_GUI_WAIT (!inf_client_fixture_find_dialog ());
 }
 
 static void
@@ -271,7 +277,7 @@ static void
 test_many_nodes_and_next_job_opens_at_top (InfClientFixture *fixture, gconstpointer data)
 {
   open_job (fixture, RUNNING);
-  tell_usage (fixture, 100, 2000);
+  report_usage (fixture, 100, 2000);
   INF_GUI_WAIT (inf_gui_test_shows (fixture->root, "Show All 100 Nodes"));
   g_assert_false (inf_gui_test_shows (fixture->root, "ash33"));
   inf_gui_test_click (fixture->root, "Show All 100");

@@ -1,4 +1,4 @@
-#include "client-app/submit/inf-file-prompt.h"
+#include "client-app/inf-file-prompt.h"
 
 #include <glib/gi18n.h>
 
@@ -7,7 +7,7 @@
 typedef struct
 {
   GtkFileChooserNative *chooser;
-  GObject *parent;
+  GObject *owner;
   InfFilePromptFunc chosen;
 } Prompt;
 
@@ -16,6 +16,9 @@ prompt_free (gpointer data)
 {
   Prompt *prompt = data;
 
+  /* A portal holds its own reference while the dialog is open. */
+  g_signal_handlers_disconnect_by_data (prompt->chooser, prompt);
+  gtk_native_dialog_hide (GTK_NATIVE_DIALOG (prompt->chooser));
   g_object_unref (prompt->chooser);
   g_free (prompt);
 }
@@ -31,30 +34,38 @@ on_response (Prompt *prompt, int response)
     {
       g_autoptr (GFile) file = g_list_model_get_item (files, i);
 
-      prompt->chosen (prompt->parent, file);
+      prompt->chosen (prompt->owner, file);
     }
-  g_object_set_data (prompt->parent, PROMPT_KEY, NULL);
+  inf_file_prompt_close (prompt->owner);
 }
 
 /**
  * inf_file_prompt_new:
- * @parent: a widget, which owns the dialog until it closes
+ * @owner: an object that has at most one dialog, which closes when the object is finalized
+ * @parent: the window to show the dialog above, or a widget in it
  * @chosen: called for each chosen file
  *
  * Returns: (transfer none): a modal file chooser; show it with gtk_native_dialog_show()
  */
 GtkFileChooser *
-inf_file_prompt_new (gpointer parent, const char *title, GtkFileChooserAction action,
-                     const char *accept_label, InfFilePromptFunc chosen)
+inf_file_prompt_new (gpointer owner, GtkWidget *parent, const char *title,
+                     GtkFileChooserAction action, const char *accept_label,
+                     InfFilePromptFunc chosen)
 {
   GtkWindow *window = GTK_WINDOW (gtk_widget_get_root (parent));
   Prompt *prompt = g_new (Prompt, 1);
 
   *prompt
       = (Prompt){ gtk_file_chooser_native_new (title, window, action, accept_label, _ ("_Cancel")),
-                  parent, chosen };
+                  owner, chosen };
   gtk_native_dialog_set_modal (GTK_NATIVE_DIALOG (prompt->chooser), TRUE);
   g_signal_connect_swapped (prompt->chooser, "response", G_CALLBACK (on_response), prompt);
-  g_object_set_data_full (parent, PROMPT_KEY, prompt, prompt_free);
+  g_object_set_data_full (owner, PROMPT_KEY, prompt, prompt_free);
   return GTK_FILE_CHOOSER (prompt->chooser);
+}
+
+void
+inf_file_prompt_close (gpointer owner)
+{
+  g_object_set_data (owner, PROMPT_KEY, NULL);
 }

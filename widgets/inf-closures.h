@@ -1,0 +1,5 @@
+#pragma once
+
+#include <gtk/gtk.h>
+
+void inf_closures_bind (GtkWidgetClass *widget_class);
