@@ -35,7 +35,8 @@ static GVariant *
 derive_name (InfItem *self)
 {
   const char *title = inf_item_get_string (self, "title");
-  const char *name = *title ? title : inf_item_get_string (self, "program");
+  /* infinityd sends the title in English. The titles of built-in tasks are in our catalog. */
+  const char *name = *title ? _ (title) : inf_item_get_string (self, "program");
 
   return g_variant_new_string (*name ? name : _ ("Unnamed program"));
 }
