@@ -9,16 +9,17 @@ import subprocess
 import sys
 
 from demo_apps import SOURCE, bring_to_front, enter_session, find_window, get_folder, open_apps, run
-from desktop import KEY_RETURN, TIMEOUT_S, Steps, wait_for
+from desktop import TIMEOUT_S, Steps, wait_for
 
 GRANT = 1_000_000
 ROUNDING = 0.051  # the header bar shows one decimal
 ADDRESSES = {"elm": "10.99.0.2", "ash": "10.99.0.3", "fir": "10.99.0.4"}
 
 
-def run_new_job(client):
-    client.wait_shows("Runs on ")
-    client.press("Run")
+def show_job(job_id):
+    """Opens a job's page in the client app, as a click on its notification does."""
+    run("gdbus", "call", "--session", "--dest", "org.infinitygrid.Client", "--object-path", "/org/infinitygrid/Client/window/1",
+        "--method", "org.gtk.Actions.Activate", "show-job", f"[<'{job_id}'>]", "{}")
 
 
 def wait_for_same_balance(lab, app, node):
@@ -43,14 +44,17 @@ def add_numbers(lab, client, host, steps):
         client.press("Select")
         client.wait_shows("1,000,000 lines")
         client.set_number("Number of Nodes", 3)
-        # The fourth host is dearer, so this price means that elm is back.
+        # The fourth host costs more, so this price means that elm is back.
         client.wait_shows("3 credits per second")
-        run_new_job(client)
+        client.press("Run")
     with steps.step("the job's page shows the sum and its nodes"):
+        # Jobs have the lowest priority, so on a busy machine they can outlast a wait for the window.
+        client.wait_shows("taskadd-1")
+        lab.on("oak", "job", "wait", "taskadd-1")
         client.wait_shows("500,000,500,000")
         for address in ADDRESSES.values():
             client.wait_shows(address)
-        assert sorted(lab.json_on("oak", "jobs")[0]["hosts"]) == sorted(ADDRESSES)
+        assert sorted(lab.json_on("oak", "job", "show", "taskadd-1")["hosts"]) == sorted(ADDRESSES)
     with steps.step("one balance has fallen and the other has risen"):
         assert wait_for_same_balance(lab, client, "oak") < GRANT < wait_for_same_balance(lab, host, "elm")
     with steps.step("the submitter downloads the sum"):
@@ -70,12 +74,8 @@ def watch_a_running_job(lab, client, host, steps):
         script.write_text("#!/bin/sh\necho '@infinity progress 0.25 waiting'\nexec sleep 600\n")
         script.chmod(0o755)
         lab.on("oak", "submit", "--host", "elm,ash", "--name", "waiter", str(script))
-        client.bring_to_front()
-        client.select("Pages", "My Jobs")
-        client.press("All Jobs")
-        client.go_to("waiter-1")
-        client.key(KEY_RETURN)
-        client.wait("the name of the asked host", lambda: any("approv" in text and "elm" in text for text in client.texts()))
+        show_job(lab.json_on("oak", "job", "show", "waiter-1")["id"])
+        client.wait_shows("Waiting for the owner of elm")
         host.press("Accept")
     with steps.step("both balances move while the job runs"):
         for app, sign in ((client, -1), (host, 1)):
@@ -86,7 +86,7 @@ def watch_a_running_job(lab, client, host, steps):
         host.wait_shows("Running 1 Job")
     with steps.step("the owner stops the job, and the client names the owner"):
         host.press("Stop")
-        client.wait("the cause", lambda: any("owner" in text and "elm" in text for text in client.texts()))
+        client.wait("the cause", lambda: any("owner" in text and "elm" in text and "stopped" in text for text in client.texts()))
     with steps.step("a job that costs more than the balance cannot run"):
         for node in ("ash", "fir", "yew"):
             lab.on(node, "host", "set", "--price", "500000")
