@@ -107,10 +107,17 @@ inf_task_elapsed_s (const InfTask *task)
 void
 inf_task_progress (const InfTask *task, double fraction, const char *text)
 {
-  if (task->rank != 0)
-    return;
-  printf ("@infinity progress %.3f %s\n", fraction, text);
-  fflush (stdout);
+  inf_task_begin_phase (task, fraction, fraction, text);
+}
+
+/* Like inf_task_progress(), for a step that takes the task's progress from @from to @to. */
+InfTaskPhase
+inf_task_begin_phase (const InfTask *task, double from, double to, const char *text)
+{
+  InfTaskPhase phase = { .is_shown = task->rank == 0, .text = text, .from = from, .to = to };
+
+  inf_task_phase_print (&phase, from);
+  return phase;
 }
 
 /**

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "tasks/inf-task-error.h"
+#include "tasks/inf-task-phase.h"
 
 #include <mpi.h>
 #include <stdbool.h>
@@ -25,5 +26,6 @@ int inf_task_finish (const InfTask *task, const InfTaskError *error);
 bool inf_task_agree (const InfTask *task, InfTaskError *error);
 double inf_task_elapsed_s (const InfTask *task);
 void inf_task_progress (const InfTask *task, double fraction, const char *text);
+InfTaskPhase inf_task_begin_phase (const InfTask *task, double from, double to, const char *text);
 void inf_task_answer (const InfTask *task, const char *value, const char *label);
 void inf_task_summarize (const InfTask *task, const char *text);

@@ -17,6 +17,7 @@ tasks_pure_lib = static_library('inf-tasks-pure',
   'integers/inf-sum.c',
   'inf-task-error.c',
   'inf-task-memory.c',
+  'inf-task-phase.c',
   include_directories: root_inc, dependencies: gmp_dep)
 tasks_pure_dep = declare_dependency(link_with: tasks_pure_lib,
   include_directories: root_inc, dependencies: gmp_dep)

@@ -70,10 +70,10 @@ add_integers (const InfTask *task, const InfIntegerOptions *options, InfTaskErro
   if (task->rank == 0)
     inf_output_file_open (&file, options->output, error);
   if (inf_task_agree (task, error)
-      && inf_integer_source_feed (task, options, &sink, 0.9, &n_integers, error))
+      && inf_integer_source_feed (task, options, &sink, 0.98, &n_integers, error))
     {
       inf_sum_get (&sum, total);
-      inf_task_progress (task, 0.9, "combining partial sums");
+      inf_task_progress (task, 0.98, "combining partial sums");
       reduce (task, total);
       write_sum (task, &file, total, options, n_integers, error);
     }

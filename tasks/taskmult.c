@@ -44,12 +44,12 @@ multiply (const InfTask *task, InfProduct *product, mpz_t value)
       mpz_set_ui (value, 0);
       return 1;
     }
-  inf_task_progress (task, 0.1, "multiplying on each rank");
-  inf_product_get (product, value);
+  InfTaskPhase phase = inf_task_begin_phase (task, 0.02, 0.3, "multiplying on each rank");
+  inf_product_get (product, &phase, value);
   n_bits = mpz_sizeinbase (value, 2);
   MPI_Iallreduce (MPI_IN_PLACE, &n_bits, 1, MPI_UINT64_T, MPI_SUM, task->comm, &request);
   inf_mpi_wait (&request);
-  inf_task_progress (task, 0.4, "combining partial products");
+  inf_task_progress (task, 0.3, "combining partial products");
   reduce (task, value);
   return n_bits;
 }
@@ -61,7 +61,7 @@ write_product (const InfTask *task, InfOutputFile *file, mpz_t value, size_t max
 {
   InfShortDecimal result;
 
-  inf_task_progress (task, 0.5, "preparing the conversion to decimal");
+  inf_task_progress (task, 0.4, "preparing the conversion to decimal");
   inf_rank_decimal_write (task, value, max_bits, file, &result, error);
   if (task->rank == 0 && error->status == INF_TASK_OK)
     inf_output_file_commit (file, error);
@@ -86,7 +86,7 @@ multiply_integers (const InfTask *task, const InfIntegerOptions *options, InfTas
   if (task->rank == 0)
     inf_output_file_open (&file, options->output, error);
   if (inf_task_agree (task, error)
-      && inf_integer_source_feed (task, options, &sink, 0.1, &n_integers, error))
+      && inf_integer_source_feed (task, options, &sink, 0.02, &n_integers, error))
     {
       size_t max_bits = multiply (task, &product, value);
       write_product (task, &file, value, max_bits, options, n_integers, error);

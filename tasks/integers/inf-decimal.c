@@ -25,6 +25,8 @@
  * is truncated. Thanks to the extra limb, each level adds an error of only a few 2^-64 units of
  * the last digit, so even forty levels stay far below the margin of 1/2. */
 
+/* The approximate part of a conversion's time that first_fraction() takes. */
+#define FIRST_FRACTION_SHARE 0.2
 #define DIGITS_PER_LIMB 19
 #define TEN_TO_19 UINT64_C (10000000000000000000)
 /* The largest piece (leaf), in groups of 19 digits, that is not split further. Such pieces are
@@ -185,6 +187,7 @@ typedef struct
   const InfDecimal *decimal;
   mp_limb_t *lows[INF_DECIMAL_MAX_LEVELS]; /* per level: the lower digits, as a fraction */
   mp_limb_t *scratch;
+  InfTaskPhase *phase;
 } Converter;
 
 /* Writes @value as 19 digits, with leading zeros. */
@@ -261,9 +264,10 @@ center_high (const InfDecimal *decimal, unsigned level, const mp_limb_t *low, mp
 }
 
 /* Writes the decimal digits of @fraction, splitting it in half @level times. Overwrites
- * @fraction. */
+ * @fraction. This work is the part of the phase between @from and @to. */
 static void
-convert_node (Converter *converter, unsigned level, mp_limb_t *fraction, char *ret_text)
+convert_node (Converter *converter, unsigned level, mp_limb_t *fraction, double from, double to,
+              char *ret_text)
 {
   const InfDecimal *decimal = converter->decimal;
 
@@ -278,29 +282,35 @@ convert_node (Converter *converter, unsigned level, mp_limb_t *fraction, char *r
 
   take_low (converter, level - 1, fraction, low);
   center_high (decimal, level - 1, low, high);
-  convert_node (converter, level - 1, high, ret_text);
-  convert_node (converter, level - 1, low, ret_text + half_digits);
+  /* The time for one level grows about linearly with its number. */
+  from += (to - from) * 2 / (level + 2);
+  inf_task_phase_advance (converter->phase, from);
+  convert_node (converter, level - 1, high, from, (from + to) / 2, ret_text);
+  convert_node (converter, level - 1, low, (from + to) / 2, to, ret_text + half_digits);
 }
 
 /**
  * inf_decimal_convert:
  * @decimal: must have its powers and reciprocal, and inf_decimal_prepare() must have been called
  * @value: an integer from 0 to 10^inf_decimal_get_n_digits() - 1
+ * @phase: (nullable): receives the progress
  * @ret_text: (out): receives exactly inf_decimal_get_n_digits() digits, with leading zeros and no
  *   NUL
  */
 void
-inf_decimal_convert (const InfDecimal *decimal, const mpz_t value, char *ret_text)
+inf_decimal_convert (const InfDecimal *decimal, const mpz_t value, InfTaskPhase *phase,
+                     char *ret_text)
 {
   size_t n_limbs = fraction_limbs (inf_decimal_get_n_digits (decimal));
   mp_limb_t *fraction = first_fraction (decimal, value, n_limbs);
-  Converter converter = { .decimal = decimal };
+  Converter converter = { .decimal = decimal, .phase = phase };
 
   converter.scratch = inf_task_alloc (2 * n_limbs, sizeof (mp_limb_t));
   for (unsigned i = 0; i < decimal->n_levels; i++)
     converter.lows[i]
         = inf_task_alloc (fraction_limbs (level_digits (decimal, i)), sizeof (mp_limb_t));
-  convert_node (&converter, decimal->n_levels, fraction, ret_text);
+  inf_task_phase_advance (phase, FIRST_FRACTION_SHARE);
+  convert_node (&converter, decimal->n_levels, fraction, FIRST_FRACTION_SHARE, 1, ret_text);
   for (unsigned i = 0; i < decimal->n_levels; i++)
     free (converter.lows[i]);
   free (converter.scratch);

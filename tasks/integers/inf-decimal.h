@@ -1,5 +1,7 @@
 #pragma once
 
+#include "tasks/inf-task-phase.h"
+
 #include <gmp.h>
 #include <stddef.h>
 
@@ -25,4 +27,5 @@ mpz_srcptr inf_decimal_get_power (const InfDecimal *decimal);
 void inf_decimal_compute_powers (InfDecimal *decimal);
 void inf_decimal_prepare (InfDecimal *decimal);
 void inf_decimal_compute_reciprocal (InfDecimal *decimal);
-void inf_decimal_convert (const InfDecimal *decimal, const mpz_t value, char *ret_text);
+void inf_decimal_convert (const InfDecimal *decimal, const mpz_t value, InfTaskPhase *phase,
+                          char *ret_text);

@@ -23,7 +23,6 @@
  * waiting. */
 #define SLOTS_PER_RANK 2
 #define NO_BLOCK UINT64_MAX
-#define MIN_PROGRESS_STEP 0.03
 
 typedef struct
 {
@@ -89,18 +88,6 @@ choose_block_size (const InfTask *task, size_t file_size)
   return size < MIN_BLOCK_BYTES ? MIN_BLOCK_BYTES : size;
 }
 
-/* Reports that @fraction of the input is done, unless that is too close to the last report,
- * @shown. */
-static void
-show_progress (const InfTask *task, double fraction, double progress_share, const char *text,
-               double *shown)
-{
-  if (fraction > 1 || (fraction - *shown) * progress_share < MIN_PROGRESS_STEP)
-    return;
-  *shown = fraction;
-  inf_task_progress (task, fraction * progress_share, text);
-}
-
 /* An input block that rank 0 is sending, with the MPI requests for the block's number and its
  * text. */
 typedef struct
@@ -146,7 +133,7 @@ distribute_all (Share *share, InfBlockReader *reader, Slot *slots, int n_slots,
 {
   InfTaskError error = { .status = INF_TASK_OK };
   InfBlock own = { .data = NULL };
-  double shown = 0;
+  InfTaskPhase phase = inf_task_begin_phase (share->task, 0, progress_share, "reading integers");
 
   for (uint64_t number = 0; share->bad_block == NO_BLOCK; number++)
     {
@@ -165,8 +152,8 @@ distribute_all (Share *share, InfBlockReader *reader, Slot *slots, int n_slots,
       else
         parse_block (share, block, number);
       if (reader->file_size_bytes > 0)
-        show_progress (share->task, (double)reader->n_read_bytes / (double)reader->file_size_bytes,
-                       progress_share, "reading integers", &shown);
+        inf_task_phase_advance (&phase,
+                                (double)reader->n_read_bytes / (double)reader->file_size_bytes);
     }
   inf_block_clear (&own);
 }
@@ -280,7 +267,7 @@ feed_generated (Share *share, double progress_share)
   uint64_t to = (uint64_t)(n * ((unsigned)task->rank + 1) / (unsigned)task->n_ranks);
   int64_t batch[1024];
   size_t n_batch = 0;
-  double shown = 0;
+  InfTaskPhase phase = inf_task_begin_phase (task, 0, progress_share, "generating integers");
 
   share->n_integers = to - from;
   for (uint64_t i = from; i < to; i++)
@@ -290,8 +277,7 @@ feed_generated (Share *share, double progress_share)
         {
           share->sink->add_words (share->sink->data, batch, n_batch);
           n_batch = 0;
-          show_progress (task, (double)(i + 1 - from) / (double)(to - from), progress_share,
-                         "generating integers", &shown);
+          inf_task_phase_advance (&phase, (double)(i + 1 - from) / (double)(to - from));
         }
     }
 }

@@ -97,9 +97,10 @@ add_wide (void *data, InfWide value)
 }
 
 /* Multiplies @n partial products into leaves[0] and clears the others. The array is split by
- * size and not by count, so that the operands of each multiplication are about equally long. */
+ * size and not by count, so that the operands of each multiplication are about equally long.
+ * This work is the part of @phase between @from and @to. */
 static void
-multiply (mpz_t *leaves, size_t n, size_t n_limbs)
+multiply (mpz_t *leaves, size_t n, size_t n_limbs, InfTaskPhase *phase, double from, double to)
 {
   size_t n_left = 0, left_limbs = 0;
 
@@ -107,19 +108,25 @@ multiply (mpz_t *leaves, size_t n, size_t n_limbs)
     return;
   while (n_left == 0 || (n_left < n - 1 && 2 * left_limbs < n_limbs))
     left_limbs += mpz_size (leaves[n_left++]);
-  multiply (leaves, n_left, left_limbs);
-  multiply (leaves + n_left, n - n_left, n_limbs - left_limbs);
+  /* The time for one level of the tree grows about linearly with its height. */
+  int height = 64 - __builtin_clzll (n);
+  double halves = (to - from) * (height - 1) / (height + 1);
+  double middle = from + halves * (double)left_limbs / (double)n_limbs;
+  multiply (leaves, n_left, left_limbs, phase, from, middle);
+  multiply (leaves + n_left, n - n_left, n_limbs - left_limbs, phase, middle, from + halves);
   mpz_mul (leaves[0], leaves[0], leaves[n_left]);
   mpz_clear (leaves[n_left]);
+  inf_task_phase_advance (phase, to);
 }
 
 /**
  * inf_product_get:
  * @product: empty afterwards, because its memory moves to @ret_value
+ * @phase: (nullable): receives the progress
  * @ret_value: (out): the product, or 1 if there were no factors
  */
 void
-inf_product_get (InfProduct *product, mpz_t ret_value)
+inf_product_get (InfProduct *product, InfTaskPhase *phase, mpz_t ret_value)
 {
   size_t n_limbs = 0;
 
@@ -130,7 +137,7 @@ inf_product_get (InfProduct *product, mpz_t ret_value)
     }
   for (size_t i = 0; i < product->n_leaves; i++)
     n_limbs += mpz_size (product->leaves[i]);
-  multiply (product->leaves, product->n_leaves, n_limbs);
+  multiply (product->leaves, product->n_leaves, n_limbs, phase, 0, 1);
   mpz_swap (ret_value, product->leaves[0]);
   mpz_clear (product->leaves[0]);
   product->n_leaves = 0;

@@ -141,6 +141,14 @@ class Protocol(TaskCase):
                                rf"{n_digits} digits in {output}")
         self.assertEqual(human, f"{program}: {said}")
 
+    def test_long_phases_report_progress(self):
+        for program, phase, at_least in (("taskadd", "generating integers", 9),
+                                         ("taskmult", "multiplying on each rank", 3),
+                                         ("taskmult", "converting to decimal", 3)):
+            text = self.succeed(1, program, "--generate", "100000")
+            fractions = re.findall(rf"@infinity progress (\S+) {phase}", text)
+            self.assertGreaterEqual(len(set(fractions)), at_least, text)
+
     def test_taskadd(self):
         self.check("taskadd", "added", "sum.txt", len(str(abs(sum(generated(1, 6000))))))
 

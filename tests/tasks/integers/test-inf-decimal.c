@@ -13,7 +13,7 @@ assert_converts (const InfDecimal *decimal, const mpz_t value)
   gsize n_plain = strlen (plain);
 
   memset (text, 'x', n_digits + 1);
-  inf_decimal_convert (decimal, value, text);
+  inf_decimal_convert (decimal, value, NULL, text);
   for (gsize i = 0; i < n_digits - n_plain; i++)
     g_assert_cmpint (text[i], ==, '0');
   g_assert_true (memcmp (text + n_digits - n_plain, plain, n_plain) == 0);

@@ -48,7 +48,7 @@ assert_product (Fixture *fixture)
   mpz_t value;
 
   mpz_init (value);
-  inf_product_get (&fixture->product, value);
+  inf_product_get (&fixture->product, NULL, value);
   g_assert_true (mpz_cmp (value, fixture->expected) == 0);
   mpz_clear (value);
 }

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <stdbool.h>
+
+/* A part of a task that reports its progress repeatedly. Create it with inf_task_begin_phase(). */
+typedef struct
+{
+  bool is_shown; /* only rank 0 prints */
+  const char *text;
+  double from; /* the task's progress at the start of the phase */
+  double to;   /* the task's progress at its end */
+  double shown;
+  double shown_s;
+} InfTaskPhase;
+
+void inf_task_phase_print (InfTaskPhase *phase, double progress);
+void inf_task_phase_advance (InfTaskPhase *phase, double fraction);
