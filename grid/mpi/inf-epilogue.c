@@ -207,9 +207,10 @@ inf_epilogue_find_lost_daemon (const char *text, gsize size_bytes)
     return -1;
   while (start > text && start[-1] != '\n')
     start--;
-  if (start - text >= 2 && start[-2] == '-')
-    start--;
-  while (start > text && start[-1] == '-')
-    start--;
-  return start - text;
+  /* Without the dashes, the program itself printed these words. */
+  gssize offset = start - text - 1 - N_DASHES;
+  for (int i = 0; offset >= 0 && i < N_DASHES; i++)
+    if (text[offset + i] != '-')
+      return -1;
+  return MAX (offset, -1);
 }

@@ -140,6 +140,20 @@ test_last_output_is_from_the_program (Fixture *fixture, gconstpointer data)
 }
 
 static void
+test_only_mpiexec_reports_a_lost_daemon (Fixture *fixture, gconstpointer data)
+{
+  const char *line = "ORTE has lost communication with a remote daemon.\n";
+  g_autofree char *frame = g_strnfill (74, '-');
+  g_autofree char *framed = g_strconcat ("step 1\n", frame, "\n", line, NULL);
+  g_autofree char *quoted = g_strconcat (frame, "\nold.log:\n", line, NULL);
+
+  g_assert_cmpint (inf_epilogue_find_lost_daemon (framed, strlen (framed)), ==, 7);
+  g_assert_cmpint (inf_epilogue_find_lost_daemon (framed + 7, strlen (framed + 7)), ==, 0);
+  g_assert_cmpint (inf_epilogue_find_lost_daemon (quoted, strlen (quoted)), ==, -1);
+  g_assert_cmpint (inf_epilogue_find_lost_daemon (line, strlen (line)), ==, -1);
+}
+
+static void
 test_last_output_may_be_unterminated (Fixture *fixture, gconstpointer data)
 {
   g_autofree char *frame = g_strnfill (74, '-');
@@ -207,6 +221,7 @@ main (int argc, char **argv)
   ADD ("unterminated-last-line-is-reported", test_unterminated_last_line_is_reported);
   ADD ("closing-invokes-no-callback", test_closing_invokes_no_callback);
   ADD ("last-output-is-from-the-program", test_last_output_is_from_the_program);
+  ADD ("only-mpiexec-reports-a-lost-daemon", test_only_mpiexec_reports_a_lost_daemon);
   ADD ("last-output-may-be-unterminated", test_last_output_may_be_unterminated);
   ADD ("stderr-is-separated-from-stdout", test_stderr_is_separated_from_stdout);
   ADD ("truncation-is-reported", test_truncation_is_reported);
