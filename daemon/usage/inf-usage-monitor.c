@@ -421,11 +421,11 @@ inf_usage_monitor_set_host (InfUsageMonitor *resources, InfHostService *host)
     inf_host_service_set_usage_func (resources->host, NULL, NULL);
   resources->closed_ucredits += earned_in_open_leases (resources);
   resources->host = host;
-  if (host)
-    inf_host_service_set_usage_func (host, on_usage_requested, resources);
-  if (host)
-    resources->lease_handler
-        = g_signal_connect (host, "lease-changed", G_CALLBACK (on_lease_changed), resources);
+  if (!host)
+    return;
+  inf_host_service_set_usage_func (host, on_usage_requested, resources);
+  resources->lease_handler
+      = g_signal_connect (host, "lease-changed", G_CALLBACK (on_lease_changed), resources);
 }
 
 /**

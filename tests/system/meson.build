@@ -141,6 +141,10 @@ test('grid-shared-folder', shared_folder_test,
 test('grid-shared-folder-slow', shared_folder_test, args: meson.project_build_root(),
   suite: 'slow', protocol: 'tap', env: test_env, timeout: 900, depends: [grid_programs, mpi_io])
 
+# Waits for a host's first one-minute sample.
+test('grid-credits-minute', system_programs['inf-credits'], args: ['-m', 'slow'], suite: 'slow',
+  protocol: 'tap', env: test_env, timeout: 240, depends: system_depends)
+
 # Suspends a node for a full minute.
 test('grid-suspend-minute', system_programs['inf-suspend'], args: ['-m', 'slow'], suite: ['slow', 'timed'],
   protocol: 'tap', env: test_env, timeout: 150, depends: system_depends)

@@ -306,9 +306,75 @@ test_lack_of_credits_is_no_refusal (void)
   grid_must (grid, "oak", "job", "cancel", second, NULL);
 }
 
+/* Returns the micro-credits in elm's income samples that are @step_s apart, or -1 if there are
+ * none. */
+static gint64
+sum_income (Grid *grid, guint step_s)
+{
+  g_autofree char *script = g_strdup_printf (
+      "dbus-send --peer=unix:path=$INFINITY_HOME/bus --print-reply /org/infinitygrid "
+      "org.infinitygrid.Resources1.GetHistory string:earned int64:0 uint32:%u | "
+      "awk '/double/ { n++; sum += $2 } END { printf \"%%.0f\", n ? sum * %u : -1 }'",
+      step_s, step_s);
+  g_autofree char *sum = NULL;
+
+  g_assert_cmpint (lab_fixture_sh (grid->lab, "elm", script, &sum), ==, 0);
+  return g_ascii_strtoll (sum, NULL, 10);
+}
+
+static gboolean
+has_minute_sample (gpointer grid)
+{
+  return sum_income (grid, 60) >= 0;
+}
+
+static gboolean
+has_earned_for_5_s (gpointer grid)
+{
+  return grid_credits (grid, "elm", "earned") >= 5 * PRICE;
+}
+
+/* elm disconnects during its first minute, and is paid only after it has reconnected. */
+static void
+test_income_is_sampled_once (void)
+{
+  g_autoptr (Grid) grid = start_expensive (2, NULL);
+  g_autofree char *payload = grid_payload ();
+
+  grid_assert_prints_on (grid, "elm", "$root/tests/system/grid-app sample >/dev/null 2>&1 &", "");
+  g_autofree char *job = grid_submit (grid, "oak", payload, "wait", NULL);
+  grid_poll (has_earned_for_5_s, grid, GRID_TIMEOUT_MS, "elm has earned credits");
+  grid_signal_node (grid, "oak", SIGSTOP);
+  grid_must (grid, "elm", "disconnect", "--stop", NULL);
+  grid_assert_prints_on (grid, "elm", "await 'infinity status --json | grep -q offline'", "");
+  g_assert_cmpint (grid_credits (grid, "elm", "earned"), ==, 0);
+  grid_poll (has_minute_sample, grid, 2 * GRID_TIMEOUT_MS, "elm has sampled a minute");
+  g_autoptr (JsonNode) leases = grid_json (grid, "elm", "host", "history", NULL);
+  double earned
+      = (double)grid_number (json_array_get_element (json_node_get_array (leases), 0), "earned");
+  g_assert_cmpfloat_with_epsilon (sum_income (grid, 60), earned, earned / 4);
+
+  grid_must (grid, "elm", "connect", NULL);
+  grid_signal_node (grid, "oak", SIGCONT);
+  grid_await_state (grid, "oak", job, "failed");
+  grid_await_settled (grid);
+  g_autofree char *await_sample = g_strdup_printf (
+      "await 'dbus-send --peer=unix:path=$INFINITY_HOME/bus --print-reply /org/infinitygrid "
+      "org.infinitygrid.Resources1.GetHistory string:earned int64:%" G_GINT64_FORMAT
+      " uint32:1 | grep -q double'",
+      g_get_real_time ());
+  grid_assert_prints_on (grid, "elm", await_sample, "");
+  g_assert_cmpfloat_with_epsilon (sum_income (grid, 1), earned, earned / 4);
+}
+
 static void
 add_tests (void)
 {
+  if (g_test_slow ())
+    {
+      g_test_add_func ("/system/credits/income-is-sampled-once", test_income_is_sampled_once);
+      return;
+    }
   g_test_add_func ("/system/credits/payments-match-earnings", test_payments_match_earnings);
   g_test_add_func ("/system/credits/staging-is-free", test_staging_is_free);
   g_test_add_func ("/system/credits/live-balance", test_balance_moves_while_a_job_runs);
