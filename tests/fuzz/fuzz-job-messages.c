@@ -58,10 +58,15 @@ try_control (GBytes *bytes)
   if (inf_lease_browse_decode (&browse, bytes, NULL))
     inf_lease_browse_clear (&browse);
   inf_slot_reservation_decode (&reservation, bytes, NULL);
-  if (inf_lease_status_decode (&status, bytes, NULL))
-    inf_lease_status_clear (&status);
-  inf_lease_usage_decode (&usage, bytes, NULL);
   inf_slot_offer_decode (&offer, bytes, NULL);
+  if (inf_lease_status_decode (&status, bytes, NULL))
+    {
+      g_assert_true (status.progress == -1 || (status.progress >= 0 && status.progress <= 1));
+      g_assert_true (g_utf8_validate (status.text, -1, NULL));
+      inf_lease_status_clear (&status);
+    }
+  if (inf_lease_usage_decode (&usage, bytes, NULL))
+    g_assert_true (usage.cpu_milli >= -1 && usage.memory_bytes >= -1);
   inf_lease_paid_decode (&paid, bytes, NULL);
   if (inf_lease_progress_decode (&progress, bytes, NULL))
     g_assert_cmpuint (progress.done_bytes, <=, progress.size_bytes);

@@ -29,6 +29,8 @@ LLVMFuzzerTestOneInput (const guint8 *data, gsize size_bytes)
   for (gsize i = 1; i < size_bytes; i += piece)
     inf_progress_parser_feed (parser, data + i, MIN (piece, size_bytes - i));
   inf_progress_parser_finish (parser);
+  g_assert_cmpint (inf_epilogue_find_lost_daemon ((const char *)data, size_bytes), <,
+                   (gssize)size_bytes);
   g_autofree char *text = inf_epilogue_explain (&epilogue, (guint)piece, "ash");
   g_assert_true (g_utf8_validate (text, -1, NULL));
   return 0;
