@@ -826,7 +826,8 @@
     </method>
     <!-- Searches the grid for shared files. Each of the 1 to 16 TERMS is a hash, a hash prefix
          of at least four digits, a name prefix, "/member/" and a full peer id (that node's files),
-         or "/all". Returns within 3 seconds, nearest first. MORE says whether the list was truncated. -->
+         or "/all". Returns within 3 seconds, nearest first. MORE says whether the list was
+         truncated; matches of earlier terms take precedence. -->
     <method name="Search">
       <arg name="terms" type="as" direction="in"/>
       <arg name="found" type="aa{sv}" direction="out"/>

@@ -99,7 +99,8 @@ derive_notice (InfItem *record)
   if (inf_item_get_integer (record, "n-items") == 0)
     return g_variant_new_string ("");
   if (!*get_error (record) && inf_item_get_boolean (record, "truncated"))
-    return g_variant_new_string (_ ("Not all files are listed. Search by name to find others."));
+    return g_variant_new_string (
+        _ ("Not all files are listed. To find others, search for the start of a name."));
   return g_variant_new_string (get_error (record));
 }
 

@@ -55,6 +55,24 @@ test_all_files_are_listed_fairly (void)
   g_assert_cmpstr (((InfResource *)found->pdata[0])->name, ==, "one");
 }
 
+/* The Files page relies on this to find the files that a full listing leaves out. */
+static void
+test_earlier_terms_take_precedence (void)
+{
+  g_autoptr (InfResourceTable) table = inf_resource_table_new ();
+  const char *terms[] = { "last", INF_TERM_ALL, NULL };
+  gboolean has_more;
+
+  for (guint8 i = 0; i < 20; i++)
+    put (table, &oak, 1, i, "first");
+  put (table, &oak, 2, 0, "last");
+
+  g_autoptr (GPtrArray) found = inf_resource_table_find (table, terms, 10, &has_more);
+  g_assert_true (has_more);
+  g_assert_cmpuint (found->len, ==, 10);
+  g_assert_cmpstr (((InfResource *)found->pdata[0])->name, ==, "last");
+}
+
 static void
 test_finds_prefixes (void)
 {
@@ -179,6 +197,7 @@ main (int argc, char **argv)
 {
   g_test_init (&argc, &argv, NULL);
   g_test_add_func ("/resource-table/all", test_all_files_are_listed_fairly);
+  g_test_add_func ("/resource-table/term-order", test_earlier_terms_take_precedence);
   g_test_add_func ("/resource-table/prefixes", test_finds_prefixes);
   g_test_add_func ("/resource-table/one-resource-per-name", test_one_resource_per_name);
   g_test_add_func ("/resource-table/departed", test_dropped_peer_is_removed);
