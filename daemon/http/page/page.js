@@ -29,7 +29,10 @@ const number = new Intl.NumberFormat("en", { maximumFractionDigits: 2 });
 const time = new Intl.DateTimeFormat("en", { dateStyle: "medium", timeStyle: "short" });
 const $ = (id) => document.getElementById(id);
 const count = (n, one, many) => `${number.format(n)} ${n === 1 ? one : many}`;
-const credits = (amount) => number.format(amount / CREDIT);
+/* As in the CLI, only zero is shown as zero, and rates are not rounded. */
+const credits = (amount) => (amount / CREDIT).toLocaleString(
+  "en", Math.abs(amount) < CREDIT / 10 ? { maximumSignificantDigits: 1 } : { maximumFractionDigits: 1 });
+const exactCredits = (amount) => (amount / CREDIT).toLocaleString("en", { maximumFractionDigits: 6 });
 const moment = (unixMicroseconds) => time.format(new Date(unixMicroseconds / 1000));
 
 function size(bytes) {
@@ -128,7 +131,7 @@ function showNode(node) {
   setText($("jobs-active"), number.format(node["jobs-active"]));
   setText($("leases-here"), number.format(node.leases));
   setText($("balance"), credits(node.balance));
-  setText($("rate"), node.rate ? `${node.rate < 0 ? "−" : "+"}${number.format(Math.abs(node.rate) / CREDIT)}/s` : "",
+  setText($("rate"), node.rate ? `${node.rate < 0 ? "−" : "+"}${exactCredits(Math.abs(node.rate))}/s` : "",
           node.rate < 0 ? "bad" : "good");
   document.title = `${name}: ${state}`;
 }
