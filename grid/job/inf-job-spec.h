@@ -96,7 +96,7 @@ typedef struct
  *   requires @ranks
  * @nodes: the number of hosts; 0 (only if @slots is 0) for as few as can hold the ranks
  * @slots: slots per host; 0 with @all_slots, or (only with @ranks) for one per rank placed on the
- * host
+ *   host
  * @all_slots: whether to lease every free slot of each host, and run one rank in each
  * @hosts: (array zero-terminated=1): the names of the allowed hosts in order of preference, or
  *   empty for any. If @slots is 0, it may instead have NAME:SLOTS for each of @nodes hosts

@@ -24,7 +24,7 @@
  *
  *  - Every state before SAVING has a deadline, after which missing replies count as failures.
  *    For QUEUED it is one week after submission. SAVING waits only for the local disk.
- *  - LEASING lasts longer, and the job is blocked, while a host's owner has yet to accept it.
+ *  - LEASING lasts longer, and the job is blocked, while it waits for an owner's approval.
  *  - DONE means that the result is on disk. If it cannot be written, the job fails but retains the
  *    downloaded output files, so that saving can be retried.
  *  - Every failure from LEASING on goes through SETTLING. Each lease that a host holds, or may hold

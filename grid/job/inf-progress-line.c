@@ -6,9 +6,9 @@
 #include <math.h>
 #include <string.h>
 
-/* Splits a job's output into lines and recognizes report lines. The output is
- * untrusted: it may have endless lines, invalid UTF-8 or malformed values. A malformed
- * report line is treated as plain output. */
+/* Splits a job's output into lines and recognizes report lines. The output is untrusted: it may
+ * have endless lines, invalid UTF-8 or malformed values. A malformed report line is treated as
+ * plain output. */
 
 #define PROGRESS_WORD "progress "
 #define SUMMARY_WORD "summary "

@@ -104,8 +104,7 @@ inf_task_catalog_get_checkpoint_files (const InfTaskCatalog *catalog, const char
   return form ? inf_task_form_get_checkpoint_files (form) : "";
 }
 
-/* Returns: (transfer full): the task's display name in English, or @name if there is no such task
- */
+/* Returns: (transfer full): the task's English title, or @name if there is no such task */
 char *
 inf_task_catalog_dup_title (const InfTaskCatalog *catalog, const char *name)
 {

@@ -122,28 +122,3 @@ inf_entry_hash (GBytes *bytes, guint8 ret_hash[INF_SHA256_SIZE_BYTES])
 
   inf_sha256_of_data (data, size, ret_hash);
 }
-
-/**
- * inf_entry_kind_name:
- *
- * Returns: (transfer none): "grant", "escrow", "release", "pay" or "earn"
- */
-const char *
-inf_entry_kind_name (InfEntryKind kind)
-{
-  switch (kind)
-    {
-    case INF_ENTRY_GRANT:
-      return "grant";
-    case INF_ENTRY_ESCROW:
-      return "escrow";
-    case INF_ENTRY_RELEASE:
-      return "release";
-    case INF_ENTRY_PAY:
-      return "pay";
-    case INF_ENTRY_EARN:
-      return "earn";
-    default:
-      return "unknown";
-    }
-}

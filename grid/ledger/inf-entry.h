@@ -64,5 +64,3 @@ GBytes *inf_entry_sign (const InfEntry *entry, const InfKeypair *owner);
 gboolean inf_entry_parse (InfEntry *entry, GBytes *bytes, GError **error);
 gboolean inf_entry_verify (const InfEntry *entry, GBytes *bytes);
 void inf_entry_hash (GBytes *bytes, guint8 ret_hash[INF_SHA256_SIZE_BYTES]);
-
-const char *inf_entry_kind_name (InfEntryKind kind);

@@ -12,8 +12,7 @@ struct _InfJobNotifier
   InfJobChange pending;
   InfJobState announced_state;
 
-  /* The latest progress, summary and answer texts, or NULL once they have been passed to the job.
-   */
+  /* The latest progress, summary and answer texts; NULL once the job has them. */
   char *step;
   char *summary;
   char *answer;

@@ -48,8 +48,7 @@ poll_progress (gpointer user_data)
  * inf_lease_client_send_keepalive:
  *
  * Keeps the lease alive while the job's inputs are being hashed or sent to other hosts, or other
- * hosts wait for their owners. A host
- * drops a lease after a minute without activity.
+ * hosts wait for their owners. A host drops a lease after a minute without activity.
  */
 void
 inf_lease_client_send_keepalive (InfLeaseClient *client)

@@ -20,7 +20,7 @@ G_DECLARE_FINAL_TYPE (InfLeaseClient, inf_lease_client, INF, LEASE_CLIENT, GObje
  * `spent` (guint64 ucredits): the cost so far has grown
  * `progress`: a file transfer has advanced; see inf_lease_client_get_progress()
  * `usage` (const InfLeaseUsage *usage): the host replied to inf_lease_client_send_status(), or
- * failed to
+ * the call failed and the values are unknown
  * `credits-low`: the reserved credits only cover the program's grace period; emitted once
  * `ended` (InfError code, char *reason): the host stopped serving, is unreachable, or the credits
  * are used up. The caller must stop and close the lease. Emitted once

@@ -71,7 +71,7 @@ describe (InfLedger *ledger)
   for (guint i = 0; i < history->len; i++)
     {
       const InfEntry *entry = &g_array_index (history, InfEntry, i);
-      g_string_append_printf (text, " %s %lu", inf_entry_kind_name (entry->kind),
+      g_string_append_printf (text, " kind %d %lu", (int)entry->kind,
                               (gulong)entry->amount_ucredits);
     }
   for (guint i = 0; i < escrows->len; i++)
