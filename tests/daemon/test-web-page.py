@@ -33,14 +33,14 @@ def make_job(name, state, **more):
 
 def make_peer(name, state, **more):
     peer = {"id": name, "name": name, "state": state, "address": "192.0.2.7:7848", "hosting": True, "slots-total": 4,
-            "slots-free": 2, "price": 1000, "rtt-us": 1234}
+            "slots-free": 2, "price": 1_000_000, "rtt-us": 1234}
     return {**peer, **more}
 
 
 FULL = {
     "/api/node": {
         "name": "oak", "id": "oak", "grid": "wood", "connection": "connected", "sharing": {"state": "hosting", "reason": ""},
-        "peers-alive": 3, "jobs-active": 2, "leases": 1, "balance": 998_750_000, "escrowed": 0, "version": "1", "blocked-reason": ""},
+        "peers-alive": 3, "jobs-active": 2, "leases": 1, "balance": 998_750_000_000, "rate": -3_000_000, "version": "1", "blocked-reason": ""},
     "/api/jobs": [
         make_job("primes-4", "running", progress=0.42, **{"progress-text": "step 42 of 100"}),
         make_job("primes-3", "queued", hosts=[], reason="waits for 3 hosts, and 2 are alive"),
