@@ -214,6 +214,11 @@ write_program (InfJobDraft *self, GVariantDict *spec)
     g_variant_dict_insert_value (spec, "program", program);
   else
     add_error (self, NULL, g_strdup (_ ("Select a program to run.")));
+
+  /* infinityd reports a missing program when the job is submitted. */
+  const char *path = parts[1] ? "" : inf_job_draft_get (self, "program");
+  if (g_file_test (path, G_FILE_TEST_EXISTS) && !g_file_test (path, G_FILE_TEST_IS_EXECUTABLE))
+    add_error (self, "program", g_strdup (_ ("This file is not executable.")));
 }
 
 static GVariant *

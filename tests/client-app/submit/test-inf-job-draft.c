@@ -263,6 +263,20 @@ test_specification_round_trip (Fixture *fixture, gconstpointer data)
     }
 }
 
+static void
+test_program_must_be_executable (Fixture *fixture, gconstpointer data)
+{
+  g_autofree char *path = make_file (fixture, "numbers.txt", "1\n", -1);
+
+  inf_job_draft_select (fixture->draft, "own");
+  inf_job_draft_set (fixture->draft, "program", path);
+  g_assert_null (inf_job_draft_get_spec (fixture->draft));
+  g_assert_cmpstr (inf_job_draft_get_error (fixture->draft, "program"), ==,
+                   "This file is not executable.");
+  inf_job_draft_set (fixture->draft, "program", "/bin/sh");
+  g_assert_nonnull (inf_job_draft_get_spec (fixture->draft));
+}
+
 #define ADD(path, function)                                                                        \
   g_test_add ("/job-draft/" path, Fixture, NULL, set_up, function, tear_down)
 
@@ -280,5 +294,6 @@ main (int argc, char **argv)
   ADD ("unnamed-input-goes-to-task", test_unnamed_input_goes_to_task);
   ADD ("arguments-send-no-files", test_arguments_send_no_files);
   ADD ("specification-round-trip", test_specification_round_trip);
+  ADD ("program-must-be-executable", test_program_must_be_executable);
   return g_test_run ();
 }
