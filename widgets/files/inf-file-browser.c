@@ -73,7 +73,7 @@ derive_status_title (InfItem *record)
 {
   if (*get_error (record))
     return g_variant_new_string (
-        inf_item_get_boolean (record, "connected") ? _ ("Cannot List Files") : _ ("Offline"));
+        inf_item_get_boolean (record, "connected") ? _ ("Could Not List Files") : _ ("Offline"));
   return g_variant_new_string (*inf_item_get_string (record, "text") ? _ ("No Files Found")
                                                                      : _ ("No Shared Files"));
 }
