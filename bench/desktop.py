@@ -15,7 +15,8 @@ import time
 import rows
 from lab_grid import HOME, SUBMITTER, core_seconds
 
-SCREEN = "1280x1024x24"
+# The pointer starts in the center, which must be outside the window, or a tooltip may open.
+SCREEN = "2048x832x24"
 REFERENCE = "gnome-text-editor"
 SETTLED_S = 0.5  # the frame is complete once the screen is unchanged for this long
 START_TIMEOUT_S = 60
