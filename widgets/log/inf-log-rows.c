@@ -91,12 +91,27 @@ is_stored (InfLogRows *self, guint64 row)
          && row < inf_log_lines_get_end_row (self->lines);
 }
 
+/* Returns whether @row is ASCII text that fits on one line, which needs no layout to measure. */
+static gboolean
+is_short (InfLogRows *self, guint64 row)
+{
+  gsize size_bytes;
+  const char *text = inf_log_lines_peek_row (self->lines, row, &size_bytes);
+
+  if ((double)(size_bytes + 1) * self->column_px > get_row_width (self))
+    return FALSE;
+  for (gsize i = 0; i < size_bytes; i++)
+    if (!g_ascii_isprint (text[i]))
+      return FALSE;
+  return TRUE;
+}
+
 static int
 get_row_height (InfLogRows *self, guint64 row)
 {
   int height;
 
-  if (!self->wraps || !is_stored (self, row))
+  if (!self->wraps || !is_stored (self, row) || is_short (self, row))
     return self->line_px;
   g_autoptr (PangoLayout) layout = lay_out (self, row);
   pango_layout_get_pixel_size (layout, NULL, &height);
@@ -167,8 +182,8 @@ configure (InfLogRows *self)
   if (self->is_following)
     value = upper;
   self->is_configuring = TRUE;
-  gtk_adjustment_configure (vertical, CLAMP (value, 0, upper - height), 0, upper,
-                            3 * self->line_px, MAX (height - self->line_px, 0), height);
+  gtk_adjustment_configure (vertical, CLAMP (value, 0, upper - height), 0, upper, 3 * self->line_px,
+                            MAX (height - self->line_px, 0), height);
   gtk_adjustment_configure (horizontal, get_value (horizontal), 0,
                             MAX (get_content_width (self), width), 3 * self->column_px, width / 2.0,
                             width);
