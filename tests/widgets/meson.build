@@ -29,7 +29,7 @@ gui_env.set('DBUS_SESSION_BUS_ADDRESS', 'unix:path=/nonexistent')
 gui_env.set('ADW_DISABLE_PORTAL', '1')
 
 if xvfb_run.found()
-  foreach path : ['inf-relative-time', 'inf-spinner', '../libinfinity/inf-service', 'app/inf-sign-in', 'log/inf-log-view',
+  foreach path : ['inf-relative-time', 'inf-spinner', 'inf-toast', '../libinfinity/inf-service', 'app/inf-sign-in', 'log/inf-log-view',
       'preview/inf-preview']
     name = fs.name(path)
     test(name, xvfb_run,

@@ -13,6 +13,7 @@
 #include "widgets/inf-adaptive.h"
 #include "widgets/inf-credits-button.h"
 #include "widgets/log/inf-log-window.h"
+#include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
 
@@ -592,7 +593,7 @@ inf_main_window_show_toast (InfMainWindow *self, const char *message)
 {
   g_autofree char *escaped = g_markup_escape_text (message, -1);
 
-  adw_toast_overlay_add_toast (get_private (self)->toasts, adw_toast_new (escaped));
+  inf_toast_show (get_private (self)->toasts, adw_toast_new (escaped));
 }
 
 /* Fills in the invite on the sign-in page, unless the node is already in a grid. */

@@ -5,6 +5,7 @@
 #include "widgets/app/inf-keyring.h"
 #include "widgets/inf-ui-format.h"
 #include "widgets/inf-message-dialog.h"
+#include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
 #include <string.h>
@@ -50,7 +51,7 @@ show_toast (InfSettingsWindow *self, const char *message)
 {
   g_autofree char *escaped = g_markup_escape_text (message, -1);
 
-  adw_toast_overlay_add_toast (self->toasts, adw_toast_new (escaped));
+  inf_toast_show (self->toasts, adw_toast_new (escaped));
 }
 
 static void

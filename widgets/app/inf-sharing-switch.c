@@ -1,5 +1,7 @@
 #include "widgets/app/inf-sharing-switch.h"
 
+#include "widgets/inf-toast.h"
+
 #include <adwaita.h>
 
 static InfDBusHost1 *
@@ -39,7 +41,7 @@ on_policy_set (GObject *host, GAsyncResult *result, gpointer user_data)
   g_dbus_error_strip_remote_error (error);
   g_autofree char *message = g_markup_escape_text (error->message, -1);
   message[0] = g_ascii_toupper (message[0]);
-  adw_toast_overlay_add_toast (ADW_TOAST_OVERLAY (toasts), adw_toast_new (message));
+  inf_toast_show (ADW_TOAST_OVERLAY (toasts), adw_toast_new (message));
 }
 
 static gboolean

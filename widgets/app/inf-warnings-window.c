@@ -1,6 +1,7 @@
 #include "widgets/app/inf-warnings-window.h"
 
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
 
@@ -25,15 +26,14 @@ static void
 copy_fix (GtkWidget *widget, const char *action, GVariant *fix)
 {
   gdk_clipboard_set_text (gtk_widget_get_clipboard (widget), g_variant_get_string (fix, NULL));
-  adw_toast_overlay_add_toast (INF_WARNINGS_WINDOW (widget)->toasts, adw_toast_new (_ ("Copied")));
+  inf_toast_show (INF_WARNINGS_WINDOW (widget)->toasts, adw_toast_new (_ ("Copied")));
 }
 
 static void
 check_again (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   inf_node_status_refresh (INF_WARNINGS_WINDOW (widget)->status);
-  adw_toast_overlay_add_toast (INF_WARNINGS_WINDOW (widget)->toasts,
-                               adw_toast_new (_ ("Checking again…")));
+  inf_toast_show (INF_WARNINGS_WINDOW (widget)->toasts, adw_toast_new (_ ("Checking again…")));
 }
 
 static GtkWidget *

@@ -3,6 +3,7 @@
 #include "widgets/chat/inf-chat-view.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-message-dialog.h"
+#include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
 
@@ -208,7 +209,7 @@ on_failed (InfConversationList *list, const char *message, gpointer user_data)
 {
   g_autofree char *escaped = g_markup_escape_text (message, -1);
 
-  adw_toast_overlay_add_toast (INF_CHAT_PAGE (user_data)->toasts, adw_toast_new (escaped));
+  inf_toast_show (INF_CHAT_PAGE (user_data)->toasts, adw_toast_new (escaped));
 }
 
 static void

@@ -4,6 +4,7 @@
 #include "widgets/chat/inf-chat-person.h"
 #include "widgets/chat/inf-chat-format.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
 
@@ -331,7 +332,7 @@ offer_undo (InfChatView *self, const char *id, const char *name)
   adw_toast_set_button_label (toast, _ ("_Undo"));
   adw_toast_set_action_name (toast, "chat.moderate");
   adw_toast_set_action_target_value (toast, g_variant_new ("(sss)", "readmitted", id, name));
-  adw_toast_overlay_add_toast (self->toasts, toast);
+  inf_toast_show (self->toasts, toast);
 }
 
 static void

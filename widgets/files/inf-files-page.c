@@ -5,6 +5,7 @@
 #include "widgets/files/inf-transfer-list.h"
 #include "widgets/inf-accessible.h"
 #include "widgets/inf-message-dialog.h"
+#include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
 
@@ -54,7 +55,7 @@ add_toast (InfFilesPage *self, const char *text, const char *button)
   adw_toast_set_button_label (toast, button);
   adw_toast_set_priority (toast, ADW_TOAST_PRIORITY_HIGH);
   if (overlay)
-    adw_toast_overlay_add_toast (ADW_TOAST_OVERLAY (overlay), g_object_ref (toast));
+    inf_toast_show (ADW_TOAST_OVERLAY (overlay), g_object_ref (toast));
   return toast;
 }
 

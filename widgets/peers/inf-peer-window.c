@@ -3,6 +3,7 @@
 #include "widgets/files/inf-send-file.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-ui-format.h"
+#include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
 
@@ -112,7 +113,7 @@ on_removed (GObject *source, GAsyncResult *result, gpointer user_data)
     }
   g_autofree char *markup = g_markup_escape_text (message, -1);
   if (toasts)
-    adw_toast_overlay_add_toast (ADW_TOAST_OVERLAY (toasts), adw_toast_new (markup));
+    inf_toast_show (ADW_TOAST_OVERLAY (toasts), adw_toast_new (markup));
   if (!is_closed)
     gtk_window_destroy (GTK_WINDOW (self));
 }
