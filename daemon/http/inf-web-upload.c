@@ -3,6 +3,7 @@
 #include "common/inf-error.h"
 #include "common/inf-tree.h"
 #include "daemon/http/inf-http-body.h"
+#include "grid/job/inf-job-spec.h"
 
 #include <libsoup/soup.h>
 
@@ -64,6 +65,12 @@ read_parts (SoupMultipart *multipart, const char *directory, GError **error)
   g_auto (GVariantBuilder) inputs = G_VARIANT_BUILDER_INIT (G_VARIANT_TYPE ("a(ss)"));
   g_autoptr (GVariant) spec = NULL;
 
+  if (soup_multipart_get_length (multipart) > INF_JOB_SPEC_MAX_INPUTS + 1)
+    {
+      g_set_error (error, INF_ERROR, INF_ERROR_INVALID, "a job can have at most %d input files",
+                   INF_JOB_SPEC_MAX_INPUTS);
+      return NULL;
+    }
   for (int i = 0; i < soup_multipart_get_length (multipart); i++)
     {
       g_autoptr (GHashTable) parameters = NULL;
@@ -72,6 +79,12 @@ read_parts (SoupMultipart *multipart, const char *directory, GError **error)
       GBytes *content;
 
       soup_multipart_get_part (multipart, i, &headers, &content);
+      /* libsoup computes a negative size for a part that ends with its headers. */
+      if (g_bytes_get_size (content) > INF_WEB_UPLOAD_MAX_BYTES)
+        {
+          g_set_error_literal (error, INF_ERROR, INF_ERROR_INVALID, "a form field has no body");
+          return NULL;
+        }
       if (soup_message_headers_get_content_disposition (headers, NULL, &parameters))
         {
           field = g_hash_table_lookup (parameters, "name");
