@@ -585,7 +585,7 @@ static const GOptionEntry set_options[] = {
     "Limit the memory of all jobs to SIZE (default: 0, which means 75% of physical memory)",
     "SIZE" },
   { "price", 0, 0, G_OPTION_ARG_STRING, &opt_price,
-    "Charge each job CREDITS per second (default: 0.001)", "CREDITS" },
+    "Charge each job CREDITS per second (default: 1)", "CREDITS" },
   { "grace-period", 0, 0, G_OPTION_ARG_STRING, &opt_grace,
     "Give a stopped program DURATION to exit, 5s to 90s (default: 30s)", "DURATION" },
   { "submitter-timeout", 0, 0, G_OPTION_ARG_STRING, &opt_submitter_timeout,
@@ -649,7 +649,7 @@ const InfCommand inf_commands_host[] = {
     .run = run_stop },
   { .name = "host set",
     .summary = "Change the price, resource limits and schedule of this host",
-    .examples = "infinity host set --slots 4 --memory 8G --price 0.002\n"
+    .examples = "infinity host set --slots 4 --memory 8G --price 2\n"
                 "infinity host set --hours 'mon-fri 18:00-8:00, sat sun'",
     .options = set_options,
     .run = run_set },
