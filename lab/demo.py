@@ -36,6 +36,10 @@ class Lab:
         self.name = name
         # Each host has a private /tmp and /run, so paths there must be shared.
         sharing = [word for path in shared if path.startswith(("/tmp/", "/run/")) for word in ("--share", path)]
+        # This process stops the lab when its input closes, so also if the demo is killed.
+        self.stopper = subprocess.Popen(["sh", "-c", 'read -r _; exec "$0" lab stop --name "$1"', infinity, name],
+                                        stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+                                        text=True, start_new_session=True)
         self.call("start", "--hosts", str(HOSTS), *sharing)
         status = json.loads(self.call("status", "--json"))
         self.hosts = [host["name"] for host in (status["hosts"] if isinstance(status, dict) else status)]
@@ -56,7 +60,9 @@ class Lab:
         return json.loads(self.on(host, *args, "--json"))
 
     def stop(self):
-        self.call("stop")
+        _, errors = self.stopper.communicate()
+        if self.stopper.returncode != 0:
+            raise DemoError(f"cannot stop lab '{self.name}': {errors.strip()}")
 
 
 def run(command):

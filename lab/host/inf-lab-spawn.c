@@ -15,7 +15,7 @@
 /* The environment variables that commands in a lab host do not inherit. They refer to the
  * session and directories outside the lab. */
 static const char *const dropped[]
-    = { "XDG_STATE_HOME",           "XDG_DATA_HOME", "XDG_CONFIG_HOME", "XDG_CACHE_HOME",
+    = { "XDG_STATE_HOME",           "XDG_DATA_HOME", "XDG_CONFIG_HOME",
         "DBUS_SESSION_BUS_ADDRESS", "TMPDIR",        "INFINITY_LAB_DIR" };
 
 /* Returns whether every user can open /dev/fuse. Jobs with a shared folder need the device, and
@@ -45,6 +45,8 @@ make_environment (const char *host, char **base, const char *const *settings)
   env = g_environ_setenv (env, "HOSTNAME", host, TRUE);
   env = g_environ_setenv (env, "INFINITY_HOME", INF_LAB_INFINITY_HOME, TRUE);
   env = g_environ_setenv (env, "INFINITY_LAB_HOST", host, TRUE);
+  /* Without this variable, Mesa ignores $HOME and uses the home directory of the real root. */
+  env = g_environ_setenv (env, "XDG_CACHE_HOME", INF_LAB_HOME "/.cache", TRUE);
   env = g_environ_setenv (env, "XDG_RUNTIME_DIR", INF_LAB_RUNTIME_DIR, TRUE);
   if (!is_fuse_open_to_all ())
     env = g_environ_setenv (env, "INFINITY_SEPARATE_FOLDERS", "1", TRUE);

@@ -277,6 +277,7 @@ test_environment (void)
   g_autoptr (GError) error = NULL;
   const char *argv[] = { "sh", "-c",
                          "test $HOME = /home/owner -a $INFINITY_HOME = /home/owner/infinity -a "
+                         "\"$XDG_CACHE_HOME\" = \"$HOME/.cache\" -a "
                          "-z \"$TMPDIR$XDG_STATE_HOME$DBUS_SESSION_BUS_ADDRESS\" -a "
                          "$LAB_TEST = inherited -a $OVER = ridden -a $PWD = /usr",
                          NULL };
