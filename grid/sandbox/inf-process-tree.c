@@ -165,6 +165,14 @@ is_below (InfProcessTree *tree, const Process *process, gint64 root_pid, guint *
 }
 
 static gboolean
+has_name (InfProcessTree *tree, gint64 pid, const char *name)
+{
+  g_autofree char *found = read_of (tree, pid, "comm");
+
+  return found && g_str_equal (g_strchomp (found), name);
+}
+
+static gboolean
 has_signal_in_masks (InfProcessTree *tree, gint64 pid, int number)
 {
   g_autofree char *status = read_of (tree, pid, "status");
@@ -186,13 +194,15 @@ is_in_sigwait (InfProcessTree *tree, gint64 pid)
 /**
  * inf_process_tree_find_handlers:
  * @depth: the minimum depth below @root_pid
+ * @name: (nullable): the only process name to consider, as in /proc/PID/comm
  * @number: a signal number
  *
  * Returns: (transfer full) (element-type gint64): the descendants that catch or block the signal,
  *   or whose main thread waits for any signal in sigwait()
  */
 GArray *
-inf_process_tree_find_handlers (InfProcessTree *tree, gint64 root_pid, guint depth, int number)
+inf_process_tree_find_handlers (InfProcessTree *tree, gint64 root_pid, guint depth,
+                                const char *name, int number)
 {
   GArray *handlers = g_array_new (FALSE, FALSE, sizeof (gint64));
   guint found_depth;
@@ -200,7 +210,8 @@ inf_process_tree_find_handlers (InfProcessTree *tree, gint64 root_pid, guint dep
   for (guint i = 0; i < tree->processes->len; i++)
     {
       const Process *process = &g_array_index (tree->processes, Process, i);
-      if (!is_below (tree, process, root_pid, &found_depth) || found_depth < depth)
+      if (!is_below (tree, process, root_pid, &found_depth) || found_depth < depth
+          || (name && !has_name (tree, process->pid, name)))
         continue;
       /* Check for sigwait() twice, because the process may enter or leave it between two reads. */
       if (is_in_sigwait (tree, process->pid) || has_signal_in_masks (tree, process->pid, number)

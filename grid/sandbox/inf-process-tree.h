@@ -27,7 +27,7 @@ InfProcessTree *inf_process_tree_read (const char *proc_dir);
 InfProcessTree *inf_process_tree_read_without_times (const char *proc_dir);
 void inf_process_tree_free (InfProcessTree *tree);
 GArray *inf_process_tree_find_handlers (InfProcessTree *tree, gint64 root_pid, guint depth,
-                                        int number);
+                                        const char *name, int number);
 void inf_process_tree_sum (InfProcessTree *tree, gint64 root_pid, InfProcessTotal *ret_total);
 
 gboolean inf_process_stat_parse (const char *stat, gint64 *ret_parent_pid, guint64 *ret_cpu_ticks);

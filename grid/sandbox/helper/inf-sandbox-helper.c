@@ -256,10 +256,11 @@ handle_kill (Helper *helper, GVariant *body)
       kill (GPOINTER_TO_INT (pid), SIGKILL);
 }
 
-/* Returns the pids of the Open MPI daemons' descendants that handle the signal @number. If
- * @is_sent, also sends that signal to them. The caller unrefs the array. */
+/* Returns the pids of the Open MPI daemons' descendants that handle the signal @number and are
+ * called @name, unless that is %NULL. If @is_sent, also sends that signal to them. The caller
+ * unrefs the array. */
 static GArray *
-find_handlers (Helper *helper, int number, gboolean is_sent)
+find_handlers (Helper *helper, const char *name, int number, gboolean is_sent)
 {
   g_autoptr (InfProcessTree) tree = inf_process_tree_read_without_times ("/proc");
   GArray *all = g_array_new (FALSE, FALSE, sizeof (gint64));
@@ -270,7 +271,7 @@ find_handlers (Helper *helper, int number, gboolean is_sent)
   while (g_hash_table_iter_next (&iter, &pid, NULL))
     {
       g_autoptr (GArray) handlers
-          = inf_process_tree_find_handlers (tree, GPOINTER_TO_INT (pid), RANK_DEPTH, number);
+          = inf_process_tree_find_handlers (tree, GPOINTER_TO_INT (pid), RANK_DEPTH, name, number);
       g_array_append_vals (all, handlers->data, handlers->len);
     }
   for (guint i = 0; is_sent && i < all->len; i++)
@@ -287,7 +288,7 @@ is_saving (Helper *helper)
   for (guint i = 0; i < helper->signalled->len; i++)
     if (kill ((pid_t)g_array_index (helper->signalled, gint64, i), 0) == 0)
       return TRUE;
-  g_autoptr (GArray) handlers = find_handlers (helper, SIGTERM, FALSE);
+  g_autoptr (GArray) handlers = find_handlers (helper, NULL, SIGTERM, FALSE);
   return handlers->len > 0;
 }
 
@@ -318,9 +319,9 @@ handle_terminate (Helper *helper)
   if (!helper->signalled)
     {
       /* SIGURG makes infinity-tee, the wrapper around each rank, hide the rank's exit from
-       * mpiexec. */
-      g_array_unref (find_handlers (helper, SIGURG, TRUE));
-      helper->signalled = find_handlers (helper, SIGTERM, TRUE);
+       * mpiexec. Open MPI's own processes would forward the signal and report that in the log. */
+      g_array_unref (find_handlers (helper, strrchr (INF_SANDBOX_TEE_PATH, '/') + 1, SIGURG, TRUE));
+      helper->signalled = find_handlers (helper, NULL, SIGTERM, TRUE);
     }
   if (helper->flush_pid == 0 && inf_sandbox_config_mounts_folder (helper->setup->config))
     helper->flush_pid = inf_folder_start_flush (INF_STAGING_SHARED);
