@@ -119,6 +119,20 @@ test_job_details (InfHostFixture *fixture, gconstpointer data)
   gtk_window_destroy (GTK_WINDOW (dialog));
 }
 
+/* GTK holds a row while it handles an event. A binding that names the template as an object, as in
+ * <lookup name="item">InfLeaseWindow</lookup>, then makes GTK 4.8 crash. */
+static void
+test_row_outlives_details (InfHostFixture *fixture, gconstpointer data)
+{
+  GtkWidget *dialog = open_details (fixture);
+  GtkWidget *label = inf_gui_test_find (dialog, GTK_TYPE_LABEL, "Earned");
+  g_autoptr (GtkWidget) row = g_object_ref (gtk_widget_get_ancestor (label, ADW_TYPE_ACTION_ROW));
+
+  g_object_add_weak_pointer (G_OBJECT (dialog), (gpointer *)&dialog);
+  gtk_window_destroy (GTK_WINDOW (dialog));
+  INF_GUI_WAIT (!dialog);
+}
+
 static GtkWidget *
 open_settings (InfHostFixture *fixture)
 {
@@ -313,6 +327,7 @@ main (int argc, char **argv)
        test_disconnecting_during_job_needs_confirmation);
   ADD ("signing-out-during-job-needs-confirmation", test_signing_out_during_job_needs_confirmation);
   ADD ("job-details", test_job_details);
+  ADD ("row-outlives-details", test_row_outlives_details);
   ADD ("details-show-the-log", test_details_show_the_log);
   ADD ("details-explain-missing-log", test_details_explain_missing_log);
   ADD ("settings", test_settings);
