@@ -36,11 +36,24 @@ adapt_to_missing_bus (void)
   g_setenv ("GTK_A11Y", "none", FALSE);
 }
 
+/* In a lab or a virtual machine, there may be no GPU. GTK would then use emulated OpenGL, which
+ * takes seconds to start and about ten times as much CPU time per frame as Cairo. */
+static void
+adapt_to_missing_gpu (void)
+{
+  static const char *const devices[] = { "/dev/dri", "/dev/nvidiactl", "/dev/dxg" };
+
+  for (guint i = 0; i < G_N_ELEMENTS (devices); i++)
+    if (g_file_test (devices[i], G_FILE_TEST_EXISTS))
+      return;
+  g_setenv ("GSK_RENDERER", "cairo", FALSE);
+}
+
 /**
  * inf_app_start:
  *
- * Sets up the locale, translations and GSettings. Call it first in main(). An uninstalled
- * executable uses the files in its build directory.
+ * Sets up the locale, translations, GSettings and the renderer. Call it first in main(). An
+ * uninstalled executable uses the files in its build directory.
  */
 void
 inf_app_start (void)
@@ -58,5 +71,6 @@ inf_app_start (void)
   bindtextdomain (GETTEXT_PACKAGE, locale_dir);
   bind_textdomain_codeset (GETTEXT_PACKAGE, "UTF-8");
   textdomain (GETTEXT_PACKAGE);
+  adapt_to_missing_gpu ();
   adapt_to_missing_bus ();
 }
