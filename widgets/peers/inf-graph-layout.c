@@ -10,6 +10,8 @@
 /* Cells have roughly the shape of a label, and enough stay empty to make conflicts rare. */
 #define CELL_ASPECT 2.2f
 #define CELLS_PER_NODE 2
+/* The number of places on a ring that a joining node chooses from. */
+#define RING_PLACES 120
 
 static int
 compare_keys (gconstpointer a, gconstpointer b)
@@ -42,10 +44,11 @@ is_narrow (InfGraphLayout *layout)
   return layout->width < 2.45f * LABEL_WIDTH_LINES * layout->line_height;
 }
 
-/* On a ring, no edge passes through a node. A new node moves the others by less than one place. */
-static void
-place_on_ring (InfGraphLayout *layout, GPtrArray *nodes)
+/* Returns @n_places points on a ring, where no edge passes through a node. */
+static GArray *
+make_ring (InfGraphLayout *layout, guint n_places, float *ret_radius)
 {
+  GArray *places = g_array_new (FALSE, FALSE, sizeof (graphene_point_t));
   double start = is_narrow (layout) ? -G_PI / 2 : G_PI;
   float margin = (is_narrow (layout) ? 4 : 2.6f) * layout->line_height;
   float ry = fmaxf (layout->height / 2 - margin, layout->height / 5);
@@ -55,81 +58,142 @@ place_on_ring (InfGraphLayout *layout, GPtrArray *nodes)
 
   rx = fminf (rx, 2.2f * ry);
   ry = fminf (ry, 2.2f * rx);
-  layout->radius = fminf (MAX_RADIUS, floorf (fminf (rx, ry) * 2.5f / (float)nodes->len));
-  for (guint i = 0; i < nodes->len; i++)
+  *ret_radius = fminf (MAX_RADIUS, floorf (fminf (rx, ry) * 2.5f / (float)layout->nodes->len));
+  for (guint i = 0; i < n_places; i++)
     {
-      float angle = (float)(start + 2 * G_PI * i / nodes->len);
-      float scale = nodes->len > 1 ? 1 : 0;
+      float angle = (float)(start + 2 * G_PI * i / n_places);
+      float scale = n_places > 1 ? 1 : 0;
+      graphene_point_t place = { roundf (layout->width / 2 + scale * rx * cosf (angle)),
+                                 roundf (layout->height / 2 + scale * ry * sinf (angle)) };
 
-      graphene_point_init (&((InfGraphNode *)nodes->pdata[i])->center,
-                           roundf (layout->width / 2 + scale * rx * cosf (angle)),
-                           roundf (layout->height / 2 + scale * ry * sinf (angle)));
+      g_array_append_val (places, place);
     }
+  return places;
 }
 
-/* Maps a key to a point in the unit square, with the finalizer of MurmurHash3. */
+/* Returns the centers of cells that cover the area. Their number grows in steps. */
+static GArray *
+make_cells (InfGraphLayout *layout, float *ret_radius)
+{
+  GArray *places = g_array_new (FALSE, FALSE, sizeof (graphene_point_t));
+  float n_wanted = exp2f (ceilf (2 * log2f ((float)layout->nodes->len * CELLS_PER_NODE)) / 2);
+  float best_columns = sqrtf (n_wanted * layout->width / layout->height / CELL_ASPECT);
+  guint n_columns = (guint)CLAMP (roundf (best_columns), 1, n_wanted);
+  guint n_rows = (guint)ceilf (n_wanted / (float)n_columns);
+  /* Odd rows are shifted by half a cell, which leaves space for labels below the nodes. */
+  float width = layout->width / ((float)n_columns + 0.5f);
+  float height = layout->height / (float)n_rows;
+
+  *ret_radius = CLAMP (floorf (fminf (width, height) / 3), 1, MAX_RADIUS);
+  for (guint i = 0; i < n_columns * n_rows; i++)
+    {
+      guint row = i / n_columns;
+      graphene_point_t place = { roundf (((float)(i % n_columns) + (row % 2 ? 1 : 0.5f)) * width),
+                                 roundf (((float)row + 0.5f) * height) };
+
+      g_array_append_val (places, place);
+    }
+  return places;
+}
+
+/* Returns a squared distance in which a cell is as wide as it is high. */
+static float
+get_cell_distance (graphene_point_t a, graphene_point_t b)
+{
+  float dx = (a.x - b.x) / CELL_ASPECT;
+
+  return dx * dx + (a.y - b.y) * (a.y - b.y);
+}
+
+/* Maps a key to a point in the area, with the finalizer of MurmurHash3. */
 static graphene_point_t
-hash_to_point (const char *key)
+hash_to_point (InfGraphLayout *layout, const char *key)
 {
   guint32 hash = g_str_hash (key);
 
   hash = (hash ^ hash >> 16) * 0x85ebca6b;
   hash = (hash ^ hash >> 13) * 0xc2b2ae35;
   hash ^= hash >> 16;
-  return GRAPHENE_POINT_INIT ((float)(hash >> 16) / 65536, (float)(hash & 0xffff) / 65536);
+  return GRAPHENE_POINT_INIT ((float)(hash >> 16) / 65536 * layout->width,
+                              (float)(hash & 0xffff) / 65536 * layout->height);
 }
 
-/* Each node takes the free cell nearest to the hash of its key, so a new node displaces only a
- * few others, by a cell or two. The number of cells grows in steps. */
+/* A ring is sorted by key. In a larger grid, each node takes the free cell nearest to the hash of
+ * its key, so that it has about the same place in every picture. */
 static void
-place_in_cells (InfGraphLayout *layout, GPtrArray *nodes)
+place_all (InfGraphLayout *layout, GPtrArray *nodes)
 {
-  float n_wanted = exp2f (ceilf (2 * log2f ((float)nodes->len * CELLS_PER_NODE)) / 2);
-  float best_columns = sqrtf (n_wanted * layout->width / layout->height / CELL_ASPECT);
-  guint n_columns = (guint)CLAMP (roundf (best_columns), 1, n_wanted);
-  guint n_rows = (guint)ceilf (n_wanted / (float)n_columns);
-  /* Odd rows are shifted by half a cell, which leaves space for labels below the nodes. */
-  float cell_width = layout->width / ((float)n_columns + 0.5f);
-  float cell_height = layout->height / (float)n_rows;
-  g_autofree gboolean *is_taken = g_new0 (gboolean, n_columns * n_rows);
+  gboolean is_ring = nodes->len <= INF_GRAPH_MAX_RING_NODES;
+  g_autoptr (GArray) places = is_ring ? make_ring (layout, nodes->len, &layout->radius)
+                                      : make_cells (layout, &layout->radius);
+  graphene_point_t *free_places = (graphene_point_t *)places->data;
 
-  layout->radius = CLAMP (floorf (fminf (cell_width, cell_height) / 3), 1, MAX_RADIUS);
   for (guint i = 0; i < nodes->len; i++)
     {
       InfGraphNode *node = nodes->pdata[i];
-      graphene_point_t wanted = hash_to_point (node->key);
-      float best_distance = G_MAXFLOAT;
+      graphene_point_t wanted = hash_to_point (layout, node->key);
       guint best = 0;
 
-      for (guint cell = 0; cell < n_columns * n_rows; cell++)
-        {
-          guint row = cell / n_columns;
-          float dx = (float)(cell % n_columns) + 0.5f - wanted.x * (float)n_columns;
-          float dy = (float)row + 0.5f - wanted.y * (float)n_rows;
-
-          if (!is_taken[cell] && dx * dx + dy * dy < best_distance)
-            {
-              best_distance = dx * dx + dy * dy;
-              best = cell;
-            }
-        }
-      guint row = best / n_columns;
-      is_taken[best] = TRUE;
-      node->center.x = roundf (((float)(best % n_columns) + (row % 2 ? 1 : 0.5f)) * cell_width);
-      node->center.y = roundf (((float)row + 0.5f) * cell_height);
+      for (guint j = 1; !is_ring && j < places->len; j++)
+        if (get_cell_distance (free_places[j], wanted)
+            < get_cell_distance (free_places[best], wanted))
+          best = j;
+      node->center = free_places[best];
+      node->is_placed = TRUE;
+      g_array_remove_index (places, best);
     }
 }
 
-/* Sets the radius and each node's center. The area must not be empty. */
+/* Puts @node at the place that is farthest from all placed nodes. */
+static void
+place_in_gap (InfGraphLayout *layout, InfGraphNode *node)
+{
+  float radius, widest_gap = -1;
+  g_autoptr (GArray) places = layout->nodes->len <= INF_GRAPH_MAX_RING_NODES
+                                  ? make_ring (layout, RING_PLACES, &radius)
+                                  : make_cells (layout, &radius);
+
+  for (guint i = 0; i < places->len; i++)
+    {
+      graphene_point_t place = g_array_index (places, graphene_point_t, i);
+      float gap = G_MAXFLOAT;
+
+      for (guint j = 0; j < layout->nodes->len && gap > widest_gap; j++)
+        {
+          InfGraphNode *other = layout->nodes->pdata[j];
+
+          if (other->is_placed)
+            gap = fminf (gap, hypotf (place.x - other->center.x, place.y - other->center.y));
+        }
+      if (gap > widest_gap)
+        {
+          widest_gap = gap;
+          node->center = place;
+        }
+    }
+  node->is_placed = TRUE;
+  layout->radius = fminf (layout->radius, CLAMP (floorf (widest_gap / 3), 1, radius));
+}
+
+/**
+ * inf_graph_layout_place_nodes:
+ *
+ * Sets the radius, and the center of each node that is not yet placed. The other nodes stay where
+ * they are, unless there is only one or they are the minority. The area must not be empty.
+ */
 void
 inf_graph_layout_place_nodes (InfGraphLayout *layout)
 {
   g_autoptr (GPtrArray) nodes = sort_nodes (layout, compare_keys);
+  guint n_placed = 0;
 
-  if (nodes->len > INF_GRAPH_MAX_RING_NODES)
-    place_in_cells (layout, nodes);
-  else if (nodes->len > 0)
-    place_on_ring (layout, nodes);
+  for (guint i = 0; i < nodes->len; i++)
+    n_placed += ((InfGraphNode *)nodes->pdata[i])->is_placed;
+  if (n_placed < 2 || 2 * n_placed < nodes->len)
+    place_all (layout, nodes);
+  for (guint i = 0; i < nodes->len; i++)
+    if (!((InfGraphNode *)nodes->pdata[i])->is_placed)
+      place_in_gap (layout, nodes->pdata[i]);
 }
 
 static gboolean

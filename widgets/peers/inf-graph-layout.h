@@ -17,10 +17,11 @@ typedef enum
 
 /**
  * InfGraphNode:
- * @key: unique and constant; only the keys and the area determine the positions
+ * @key: unique and constant; determines the position in a new layout
  * @priority: nodes with a higher value get their labels first
  * @label_sizes: the size of each form of the label
- * @center: set by inf_graph_layout_place_nodes()
+ * @center: set by inf_graph_layout_place_nodes(), as is @is_placed
+ * @is_placed: must be cleared when the area changes
  * @label: set by inf_graph_layout_place_labels(), as is @label_bounds
  */
 typedef struct
@@ -29,6 +30,7 @@ typedef struct
   int priority;
   graphene_size_t label_sizes[INF_GRAPH_LABEL_NONE];
   graphene_point_t center;
+  gboolean is_placed;
   InfGraphLabel label;
   graphene_rect_t label_bounds;
 } InfGraphNode;

@@ -20,8 +20,9 @@
  * The picture of the grid: a button for each node, edges to gossip neighbors, and the jobs and
  * file transfers. Inside a #GtkScrolledWindow, it can be zoomed.
  *
- * Each stage is repeated only if its input has changed: the nodes are placed when the set of nodes
- * or the size changes, the labels when a text changes, and the edges are drawn when they differ.
+ * Nodes keep their places when others join or leave. They are spread evenly again when the graph is
+ * mapped or resized. Labels are placed again when a text changes, and edges are drawn again when
+ * they differ.
  */
 struct _InfPeerGraph
 {
@@ -182,7 +183,7 @@ add_button (InfPeerGraph *self, InfPeerItem *peer)
   InfGraphButton *button = inf_graph_button_new (peer);
   GtkWidget *next = NULL;
 
-  /* The children are in the order of the ring, for Tab and screen readers. */
+  /* The children are sorted by name, for Tab and screen readers. */
   FOR_EACH_BUTTON (other, self)
     if (!next
         && strcmp (inf_graph_button_get_node (other)->key, inf_graph_button_get_node (button)->key)
@@ -299,6 +300,14 @@ configure_adjustment (InfPeerGraph *self, GtkAdjustment *adjustment, double page
 }
 
 static void
+forget_places (InfPeerGraph *self)
+{
+  FOR_EACH_BUTTON (button, self)
+    inf_graph_button_get_node (button)->is_placed = FALSE;
+  self->are_nodes_placed = FALSE;
+}
+
+static void
 update_layout (InfPeerGraph *self, float width, float height)
 {
   g_autoptr (PangoLayout) line = gtk_widget_create_pango_layout (GTK_WIDGET (self), "X");
@@ -306,10 +315,14 @@ update_layout (InfPeerGraph *self, float width, float height)
   int line_height;
 
   pango_layout_get_pixel_size (line, NULL, &line_height);
-  if (!self->are_nodes_placed || layout->width != width || layout->height != height
+  if (layout->width != width || layout->height != height
       || layout->line_height != (float)line_height)
     {
       *layout = (InfGraphLayout){ layout->nodes, width, height, (float)line_height };
+      forget_places (self);
+    }
+  if (!self->are_nodes_placed)
+    {
       inf_graph_layout_place_nodes (layout);
       self->are_labels_placed = FALSE;
     }
@@ -440,6 +453,7 @@ inf_peer_graph_map (GtkWidget *widget)
   GTK_WIDGET_CLASS (inf_peer_graph_parent_class)->map (widget);
   if (self->list)
     inf_peer_list_hold (self->list);
+  forget_places (self);
   update_nodes (self);
 }
 

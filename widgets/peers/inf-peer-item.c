@@ -2,6 +2,7 @@
 
 #include "widgets/inf-ui-format.h"
 
+#include <gio/gio.h>
 #include <glib/gi18n.h>
 #include <string.h>
 
@@ -45,6 +46,18 @@ derive_ip (InfItem *peer)
 
   return g_variant_new_take_string (
       g_strndup (start, strcspn (start, *address == '[' ? "]" : ":")));
+}
+
+/* Sorts by the first 8 bytes of the address, so that 10.0.0.9 comes before 10.0.0.10. */
+static GVariant *
+derive_ip_order (InfItem *peer)
+{
+  g_autoptr (GInetAddress) ip = g_inet_address_new_from_string (inf_item_get_string (peer, "ip"));
+  guint64 order = 0;
+
+  for (gsize i = 0; ip && i < MIN (g_inet_address_get_native_size (ip), sizeof order); i++)
+    order = order << 8 | g_inet_address_to_bytes (ip)[i];
+  return g_variant_new_uint64 (order);
 }
 
 /* A node that does not share reports no free slots, although none may be in use. */
@@ -198,6 +211,12 @@ derive_system (InfItem *peer)
   return g_variant_new_printf ("%s%s%s", os, *os && *arch ? ", " : "", arch);
 }
 
+static GVariant *
+derive_short_id (InfItem *peer)
+{
+  return g_variant_new_take_string (inf_ui_format_short_id (inf_item_get_string (peer, "id")));
+}
+
 static void
 inf_peer_item_class_init (InfPeerItemClass *klass)
 {
@@ -225,6 +244,7 @@ inf_peer_item_class_init (InfPeerItemClass *klass)
     { "is-online", "b", NULL, derive_is_online },
     { "is-sharing", "b", NULL, derive_is_sharing },
     { "ip", "s", NULL, derive_ip },
+    { "ip-order", "t", NULL, derive_ip_order },
     { "slots-busy", "u", NULL, derive_slots_busy },
     { "capacity", "s", NULL, derive_capacity },
     { "style", "s", NULL, derive_style },
@@ -238,6 +258,7 @@ inf_peer_item_class_init (InfPeerItemClass *klass)
     { "rtt-text", "s", NULL, derive_rtt_text },
     { "rtt-order", "t", NULL, derive_rtt_order },
     { "system", "s", NULL, derive_system },
+    { "short-id", "s", NULL, derive_short_id },
   };
 
   inf_item_class_set_fields (INF_ITEM_CLASS (klass), fields, G_N_ELEMENTS (fields));

@@ -2,7 +2,6 @@
 
 #include "widgets/files/inf-send-file.h"
 #include "widgets/inf-message-dialog.h"
-#include "widgets/inf-ui-format.h"
 #include "widgets/inf-toast.h"
 
 #include <glib/gi18n.h>
@@ -20,6 +19,7 @@ struct _InfPeerWindow
   InfPeerList *list;
   InfPeerItem *peer;
   GCancellable *cancellable;
+  GtkListBox *details;
   GtkWidget *remove;
   GtkLabel *error;
 };
@@ -38,31 +38,46 @@ get_node (InfPeerWindow *self)
 }
 
 static gboolean
-has_text (InfPeerWindow *self, const char *text)
+has_text (GBinding *binding, const GValue *text, GValue *result, gpointer user_data)
 {
-  return text && *text;
+  g_value_set_boolean (result, *g_value_get_string (text) != '\0');
+  return TRUE;
 }
 
-static char *
-format_id (InfPeerWindow *self, const char *id)
-{
-  return inf_ui_format_short_id (id);
-}
-
-static char *
-format_neighbors (InfPeerWindow *self, char **ids)
+static gboolean
+format_neighbors (GBinding *binding, const GValue *from, GValue *result, gpointer list)
 {
   GString *names = g_string_new (NULL);
 
-  for (guint i = 0; ids && ids[i]; i++)
+  for (char **id = g_value_get_boxed (from); id && *id; id++)
     {
-      InfPeerItem *neighbor = inf_peer_list_find (self->list, ids[i]);
+      InfPeerItem *neighbor = inf_peer_list_find (list, *id);
 
       if (neighbor)
         g_string_append_printf (names, "%s%s", names->len ? ", " : "",
                                 inf_item_get_string (neighbor, "name"));
     }
-  return g_string_free (names, FALSE);
+  g_value_take_string (result, g_string_free (names, FALSE));
+  return TRUE;
+}
+
+/* Adds a row that shows a property of the node, and is hidden while that is empty. */
+static void
+add_detail (InfPeerWindow *self, const char *title, const char *property,
+            GBindingTransformFunc format)
+{
+  GtkWidget *row = g_object_new (ADW_TYPE_ACTION_ROW, "title", title, NULL);
+  GtkWidget *label = g_object_new (GTK_TYPE_LABEL, "wrap", TRUE, "wrap-mode", PANGO_WRAP_WORD_CHAR,
+                                   "natural-wrap-mode", GTK_NATURAL_WRAP_NONE, "max-width-chars",
+                                   28, "xalign", 1.0, "justify", GTK_JUSTIFY_RIGHT, NULL);
+
+  gtk_widget_add_css_class (label, "dim-label");
+  g_object_bind_property_full (self->peer, property, label, "label", G_BINDING_SYNC_CREATE, format,
+                               NULL, g_object_ref (self->list), g_object_unref);
+  g_object_bind_property_full (label, "label", row, "visible", G_BINDING_SYNC_CREATE, has_text,
+                               NULL, NULL, NULL);
+  adw_action_row_add_suffix (ADW_ACTION_ROW (row), label);
+  gtk_list_box_append (self->details, row);
 }
 
 static void
@@ -207,11 +222,9 @@ inf_peer_window_class_init (InfPeerWindowClass *klass)
                                                         G_PARAM_READABLE | G_PARAM_STATIC_STRINGS));
   gtk_widget_class_set_template_from_resource (widget_class,
                                                "/org/infinitygrid/widgets/inf-peer-window.ui");
+  gtk_widget_class_bind_template_child (widget_class, InfPeerWindow, details);
   gtk_widget_class_bind_template_child (widget_class, InfPeerWindow, remove);
   gtk_widget_class_bind_template_child (widget_class, InfPeerWindow, error);
-  gtk_widget_class_bind_template_callback (widget_class, has_text);
-  gtk_widget_class_bind_template_callback (widget_class, format_id);
-  gtk_widget_class_bind_template_callback (widget_class, format_neighbors);
   gtk_widget_class_bind_template_callback (widget_class, on_send_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_browse_clicked);
   gtk_widget_class_bind_template_callback (widget_class, on_remove_clicked);
@@ -240,6 +253,15 @@ inf_peer_window_show (GtkWidget *parent, InfPeerList *list, InfPeerItem *peer)
   self->peer = g_object_ref (peer);
   g_object_notify (G_OBJECT (self), "peer");
   g_object_bind_property (peer, "name", self, "title", G_BINDING_SYNC_CREATE);
+  add_detail (self, _ ("Address"), "address", NULL);
+  add_detail (self, _ ("Capacity"), "capacity", NULL);
+  add_detail (self, _ ("Memory"), "memory-text", NULL);
+  add_detail (self, _ ("Price"), "price-text", NULL);
+  add_detail (self, _ ("System"), "system", NULL);
+  add_detail (self, _ ("Infinity Version"), "version", NULL);
+  add_detail (self, _ ("Round Trip"), "rtt-text", NULL);
+  add_detail (self, _ ("Neighbors"), "neighbor-ids", format_neighbors);
+  add_detail (self, _ ("Node ID"), "short-id", NULL);
   g_signal_connect_object (service, "notify::state", G_CALLBACK (gtk_window_close), self,
                            G_CONNECT_SWAPPED);
   if (inf_item_get_boolean (peer, "is-remote") && inf_dbus_node1_get_is_founder (node))

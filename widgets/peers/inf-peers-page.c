@@ -34,6 +34,20 @@ enum
   PROP_IS_NARROW,
 };
 
+/* The columns after the name. @text and @order are properties of #InfPeerItem. */
+static const struct
+{
+  const char *title, *text, *order;
+  gboolean is_essential;
+} columns[] = {
+  { N_ ("IP Address"), "ip", "ip-order" },
+  { N_ ("Capacity"), "capacity", "slots-free", TRUE },
+  { N_ ("Memory"), "memory-text", "memory-bytes" },
+  { N_ ("Price"), "price-text", "price" },
+  { N_ ("Neighbors"), "n-neighbors", "n-neighbors" },
+  { N_ ("Round Trip"), "rtt-text", "rtt-order" },
+};
+
 G_DEFINE_FINAL_TYPE (InfPeersPage, inf_peers_page, ADW_TYPE_BIN)
 
 static char *
@@ -46,6 +60,40 @@ static GStrv
 get_dot_classes (GtkListItem *item, const char *style)
 {
   return g_strdupv ((char **)(const char *[]){ "node-dot", style, NULL });
+}
+
+static void
+set_up_cell (GtkListItemFactory *factory, GtkListItem *item, const char *property)
+{
+  GtkWidget *label = g_object_new (GTK_TYPE_LABEL, "xalign", 0.0, NULL);
+  GtkExpression *peer = gtk_property_expression_new (GTK_TYPE_LIST_ITEM, NULL, "item");
+
+  if (g_str_equal (property, "ip") || g_str_equal (property, "capacity"))
+    gtk_label_set_ellipsize (GTK_LABEL (label), PANGO_ELLIPSIZE_END);
+  else
+    gtk_widget_add_css_class (label, "numeric");
+  gtk_expression_bind (gtk_property_expression_new (INF_TYPE_PEER_ITEM, peer, property), label,
+                       "label", item);
+  gtk_list_item_set_child (item, label);
+}
+
+static void
+add_columns (InfPeersPage *self)
+{
+  for (guint i = 0; i < G_N_ELEMENTS (columns); i++)
+    {
+      GtkListItemFactory *factory = gtk_signal_list_item_factory_new ();
+      g_autoptr (GtkColumnViewColumn) column
+          = gtk_column_view_column_new (_ (columns[i].title), factory);
+      g_autoptr (GtkNumericSorter) sorter = gtk_numeric_sorter_new (
+          gtk_property_expression_new (INF_TYPE_PEER_ITEM, NULL, columns[i].order));
+
+      g_signal_connect (factory, "setup", G_CALLBACK (set_up_cell), (gpointer)columns[i].text);
+      g_object_set (column, "sorter", sorter, "expand", columns[i].is_essential, NULL);
+      if (!columns[i].is_essential)
+        g_object_bind_property (self, "is-narrow", column, "visible", G_BINDING_INVERT_BOOLEAN);
+      gtk_column_view_append_column (self->view, column);
+    }
 }
 
 static void
@@ -152,6 +200,7 @@ inf_peers_page_init (InfPeersPage *self)
   gtk_widget_init_template (GTK_WIDGET (self));
   inf_accessible_follow_stack (GTK_WIDGET (self->stack));
   inf_accessible_follow_stack (GTK_WIDGET (self->results));
+  add_columns (self);
   gtk_column_view_sort_by_column (self->view, self->name_column, GTK_SORT_ASCENDING);
 }
 

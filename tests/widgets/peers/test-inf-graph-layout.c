@@ -1,7 +1,5 @@
 #include "widgets/peers/inf-graph-layout.h"
 
-#include <math.h>
-
 #define LINE_HEIGHT 16
 #define MAX_NODES 201
 
@@ -24,6 +22,20 @@ graph_free (Graph *graph)
 
 G_DEFINE_AUTOPTR_CLEANUP_FUNC (Graph, graph_free)
 
+static void
+add_node (Graph *graph, guint i, float extra_width, gboolean is_first)
+{
+  g_snprintf (graph->keys[i], sizeof graph->keys[i], "node-%u", i * 37 % 211);
+  graph->nodes[i] = (InfGraphNode){
+    .key = graph->keys[i],
+    .priority = i == 0,
+    .label_sizes = { { 175 + extra_width, 2 * LINE_HEIGHT },
+                     { 105 + extra_width, 3 * LINE_HEIGHT },
+                     { 25 + (float)(i % 4) * 10 + extra_width, LINE_HEIGHT } },
+  };
+  g_ptr_array_insert (graph->layout.nodes, is_first ? 0 : -1, &graph->nodes[i]);
+}
+
 /* A node's key depends only on its index. @extra_width lengthens all texts. */
 static Graph *
 lay_out (guint n_nodes, graphene_size_t area, float extra_width, gboolean is_reversed)
@@ -32,17 +44,7 @@ lay_out (guint n_nodes, graphene_size_t area, float extra_width, gboolean is_rev
 
   graph->layout = (InfGraphLayout){ g_ptr_array_new (), area.width, area.height, LINE_HEIGHT };
   for (guint i = 0; i < n_nodes; i++)
-    {
-      g_snprintf (graph->keys[i], sizeof graph->keys[i], "node-%u", i * 37 % 211);
-      graph->nodes[i] = (InfGraphNode){
-        .key = graph->keys[i],
-        .priority = i == 0,
-        .label_sizes = { { 175 + extra_width, 2 * LINE_HEIGHT },
-                         { 105 + extra_width, 3 * LINE_HEIGHT },
-                         { 25 + (float)(i % 4) * 10 + extra_width, LINE_HEIGHT } },
-      };
-      g_ptr_array_insert (graph->layout.nodes, is_reversed ? 0 : -1, &graph->nodes[i]);
-    }
+    add_node (graph, i, extra_width, is_reversed);
   inf_graph_layout_place_nodes (&graph->layout);
   inf_graph_layout_place_labels (&graph->layout);
   return graph;
@@ -142,38 +144,37 @@ test_order_and_text_move_nothing (void)
       }
 }
 
-/* A node that leaves for good is the same case in reverse. */
 static void
-test_new_node_moves_others_little (void)
+check_nodes_stay (Graph *graph)
 {
-  static const struct
-  {
-    guint n_nodes;
-    float max_mean; /* as a fraction of the diagonal */
-    float max_single;
-  } limits[] = { { 1, 0.35f, 0.35f },
-                 { 2, 0.2f, 0.35f },
-                 { 5, 0.12f, 0.25f },
-                 { 30, 0.02f, 0.25f },
-                 { 200, 0.002f, 0.1f } };
+  Graph before = *graph;
 
+  inf_graph_layout_place_nodes (&graph->layout);
+  for (guint i = 0; i < graph->layout.nodes->len; i++)
+    if (before.nodes[i].is_placed)
+      g_assert_true (graphene_point_equal (&before.nodes[i].center, &graph->nodes[i].center));
+}
+
+static void
+test_joining_and_leaving_move_nothing (void)
+{
   for (guint i = 0; i < G_N_ELEMENTS (areas); i++)
-    for (guint j = 0; j < G_N_ELEMENTS (limits); j++)
+    for (guint n_first = 2; n_first <= 14; n_first += 3)
       {
-        g_autoptr (Graph) before = lay_out (limits[j].n_nodes, areas[i], 0, FALSE);
-        g_autoptr (Graph) after = lay_out (limits[j].n_nodes + 1, areas[i], 0, FALSE);
-        float total = 0;
+        g_autoptr (Graph) graph = lay_out (n_first, areas[i], 0, FALSE);
 
-        for (guint k = 0; k < limits[j].n_nodes; k++)
+        for (guint n = n_first; n < 60; n++)
           {
-            float moved = graphene_point_distance (&before->nodes[k].center,
-                                                   &after->nodes[k].center, NULL, NULL)
-                          / hypotf (areas[i].width, areas[i].height);
-
-            g_assert_cmpfloat (moved, <=, limits[j].max_single);
-            total += moved;
+            add_node (graph, n, 0, FALSE);
+            check_nodes_stay (graph);
+            inf_graph_layout_place_labels (&graph->layout);
+            check_no_overlap (graph);
           }
-        g_assert_cmpfloat (total / (float)limits[j].n_nodes, <=, limits[j].max_mean);
+        while (graph->layout.nodes->len > 2)
+          {
+            g_ptr_array_remove_index (graph->layout.nodes, graph->layout.nodes->len - 1);
+            check_nodes_stay (graph);
+          }
       }
 }
 
@@ -185,6 +186,7 @@ main (int argc, char **argv)
   g_test_add_func ("/graph-layout/small-grids-show-all-details", test_small_grids_show_all_details);
   g_test_add_func ("/graph-layout/zoom-reveals-all-details", test_zoom_reveals_all_details);
   g_test_add_func ("/graph-layout/order-and-text-move-nothing", test_order_and_text_move_nothing);
-  g_test_add_func ("/graph-layout/new-node-moves-others-little", test_new_node_moves_others_little);
+  g_test_add_func ("/graph-layout/joining-and-leaving-move-nothing",
+                   test_joining_and_leaving_move_nothing);
   return g_test_run ();
 }
