@@ -909,6 +909,8 @@
       <arg name="sent_bytes" type="t"/>
       <arg name="total_bytes" type="t"/>
     </signal>
+    <!-- A peer requested file data from this node. ListRecipients says which peers receive some. -->
+    <signal name="UploadStarted"/>
     <!-- A file was added or renamed. -->
     <signal name="FileAdded">
       <arg name="file" type="a{sv}"/>

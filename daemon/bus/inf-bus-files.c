@@ -601,6 +601,20 @@ on_transfer_changed (InfTransferQueue *transfers, const InfTransfer *transfer, g
   inf_dbus_files1_emit_transfer_changed (user_data, describe_transfer (transfer));
 }
 
+/* Each session has its own InfFiles. */
+static void
+watch_uploads (InfNode *node, InfDBusFiles1 *skeleton)
+{
+  const InfJobContext *context = inf_node_get_context (node);
+
+  if (!context)
+    return;
+  g_signal_handlers_disconnect_by_data (context->files, skeleton);
+  g_signal_connect_object (context->files, "upload-started",
+                           G_CALLBACK (inf_dbus_files1_emit_upload_started), skeleton,
+                           G_CONNECT_SWAPPED);
+}
+
 static void
 stop_watching (gpointer store)
 {
@@ -631,6 +645,8 @@ inf_bus_files_new (InfNode *node)
   inf_bus_search_watch (node, G_DBUS_INTERFACE_SKELETON (skeleton));
   g_signal_connect_object (transfers, "changed", G_CALLBACK (on_transfer_changed), skeleton, 0);
   g_signal_connect_object (transfers, "arrived", G_CALLBACK (on_arrived), skeleton, 0);
+  g_signal_connect_object (node, "state-changed", G_CALLBACK (watch_uploads), skeleton, 0);
+  watch_uploads (node, skeleton);
   inf_store_set_changed (store, on_store_changed, skeleton);
   g_object_set_data_full (G_OBJECT (skeleton), "store", inf_store_ref (store), stop_watching);
   return G_DBUS_INTERFACE_SKELETON (skeleton);

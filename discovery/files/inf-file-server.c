@@ -21,6 +21,8 @@ struct _InfFileServer
   InfTraffic *traffic;
   InfFileIsShared is_shared;
   gpointer user_data;
+  InfUploadStarted started;
+  gpointer started_data;
   GPtrArray *served;     /* of Served, oldest first */
   GPtrArray *offers;     /* of InfPartialOffer, borrowed */
   GHashTable *ended;     /* InfPeerId → gint64: last activity of its finished uploads */
@@ -136,9 +138,12 @@ serve_objects (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
 static void
 on_objects_wanted (InfLinkIncoming *incoming, gpointer user_data)
 {
+  InfFileServer *self = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (!serve_objects (user_data, incoming, &error))
+  if (serve_objects (self, incoming, &error))
+    self->started (self->started_data);
+  else
     inf_link_incoming_reject (incoming, error);
 }
 
@@ -294,9 +299,12 @@ serve_chunks (InfFileServer *self, InfLinkIncoming *incoming, GError **error)
 static void
 on_chunks_wanted (InfLinkIncoming *incoming, gpointer user_data)
 {
+  InfFileServer *self = user_data;
   g_autoptr (GError) error = NULL;
 
-  if (!serve_chunks (user_data, incoming, &error))
+  if (serve_chunks (self, incoming, &error))
+    self->started (self->started_data);
+  else
     inf_link_incoming_reject (incoming, error);
 }
 
@@ -341,7 +349,8 @@ on_damage_reported (InfLinkCall *call, gpointer user_data)
  */
 InfFileServer *
 inf_file_server_new (InfLinks *links, InfStore *store, InfTraffic *traffic,
-                     InfFileIsShared is_shared, gpointer user_data)
+                     InfFileIsShared is_shared, gpointer user_data, InfUploadStarted started,
+                     gpointer started_data)
 {
   InfFileServer *self = g_new0 (InfFileServer, 1);
 
@@ -349,6 +358,8 @@ inf_file_server_new (InfLinks *links, InfStore *store, InfTraffic *traffic,
   self->traffic = traffic;
   self->is_shared = is_shared;
   self->user_data = user_data;
+  self->started = started;
+  self->started_data = started_data;
   self->served = g_ptr_array_new_with_free_func (served_free);
   self->offers = g_ptr_array_new ();
   self->ended = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, g_free);

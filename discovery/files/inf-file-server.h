@@ -35,8 +35,11 @@ typedef struct
   const guint8 *is_present;
 } InfPartialOffer;
 
+typedef void (*InfUploadStarted) (gpointer user_data);
+
 InfFileServer *inf_file_server_new (InfLinks *links, InfStore *store, InfTraffic *traffic,
-                                    InfFileIsShared is_shared, gpointer user_data);
+                                    InfFileIsShared is_shared, gpointer user_data,
+                                    InfUploadStarted started, gpointer started_data);
 void inf_file_server_free (InfFileServer *server);
 
 void inf_file_server_offer (InfFileServer *server, const InfPartialOffer *offer);

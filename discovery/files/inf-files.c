@@ -111,6 +111,8 @@ static void
 inf_files_class_init (InfFilesClass *klass)
 {
   G_OBJECT_CLASS (klass)->finalize = inf_files_finalize;
+  g_signal_new ("upload-started", INF_TYPE_FILES, G_SIGNAL_RUN_LAST, 0, NULL, NULL, NULL,
+                G_TYPE_NONE, 0);
 }
 
 static char *
@@ -141,12 +143,18 @@ locate_peer (const InfPeerId *peer_id, gpointer user_data)
   return config->locate ? config->locate (peer_id, config->locate_data) : NULL;
 }
 
+static void
+on_upload_started (gpointer self)
+{
+  g_signal_emit_by_name (self, "upload-started");
+}
+
 /**
  * inf_files_new:
  * @config: (nullable): copied
  *
  * Returns: (transfer full): the service for downloads and uploads, which must outlive the last
- *   channel of @links
+ *   channel of @links. It emits "upload-started" when it accepts a peer's request for file data.
  */
 InfFiles *
 inf_files_new (InfLinks *links, InfStore *store, const InfFilesConfig *config)
@@ -162,7 +170,7 @@ inf_files_new (InfLinks *links, InfStore *store, const InfFilesConfig *config)
     .store = inf_store_ref (store),
     .traffic = traffic,
     .server = inf_file_server_new (links, store, traffic, self->config.is_shared,
-                                   self->config.is_shared_data),
+                                   self->config.is_shared_data, on_upload_started, self),
     .suspects = g_hash_table_new_full (inf_peer_id_hash, inf_peer_id_equal, g_free, NULL),
     .locate = locate_peer,
     .ended = on_swarm_ended,

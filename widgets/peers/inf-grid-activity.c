@@ -1,6 +1,6 @@
 #include "widgets/peers/inf-grid-activity.h"
 
-#define POLL_INTERVAL_S 1
+#define POLL_INTERVAL_MS 1000
 
 struct _InfGridActivity
 {
@@ -9,7 +9,7 @@ struct _InfGridActivity
   InfDBusFiles1 *files;
   GCancellable *cancellable;
   GHashTable *links; /* a job, lease or transfer → its links, as `a(uss)` */
-  guint poll_id;
+  guint poll_id;     /* set only while this node is uploading */
 };
 
 G_DEFINE_FINAL_TYPE (InfGridActivity, inf_grid_activity, G_TYPE_OBJECT)
@@ -129,6 +129,16 @@ on_listed (GObject *proxy, GAsyncResult *result, gpointer user_data)
     }
 }
 
+static void poll_uploads (gpointer user_data);
+
+/* The end of an upload has no signal. */
+static void
+schedule_poll (InfGridActivity *self)
+{
+  if (!self->poll_id)
+    self->poll_id = g_timeout_add_once (POLL_INTERVAL_MS, poll_uploads, self);
+}
+
 static void
 on_recipients_listed (GObject *proxy, GAsyncResult *result, gpointer user_data)
 {
@@ -139,19 +149,20 @@ on_recipients_listed (GObject *proxy, GAsyncResult *result, gpointer user_data)
 
   if (!peers)
     return;
-  g_variant_iter_init (&iter, peers);
+  if (g_variant_iter_init (&iter, peers) > 0)
+    schedule_poll (user_data);
   while (g_variant_iter_next (&iter, "&s", &id))
     g_variant_builder_add (&links, "(uss)", INF_ACTIVITY_TRANSFER, "", id);
   set_links (user_data, "uploads", "", &links);
 }
 
-static gboolean
+static void
 poll_uploads (gpointer user_data)
 {
   InfGridActivity *self = user_data;
 
+  self->poll_id = 0;
   inf_dbus_files1_call_list_recipients (self->files, self->cancellable, on_recipients_listed, self);
-  return G_SOURCE_CONTINUE;
 }
 
 static void
@@ -159,7 +170,7 @@ inf_grid_activity_finalize (GObject *object)
 {
   InfGridActivity *self = INF_GRID_ACTIVITY (object);
 
-  g_source_remove (self->poll_id);
+  g_clear_handle_id (&self->poll_id, g_source_remove);
   g_cancellable_cancel (self->cancellable);
   g_object_unref (self->cancellable);
   g_object_unref (self->files);
@@ -198,11 +209,12 @@ inf_grid_activity_new (InfService *service)
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (self->files, "transfer-changed", G_CALLBACK (update_transfer), self,
                            G_CONNECT_SWAPPED);
+  g_signal_connect_object (self->files, "upload-started", G_CALLBACK (schedule_poll), self,
+                           G_CONNECT_SWAPPED);
   inf_dbus_jobs1_call_list (jobs, "active", self->cancellable, on_listed, self);
   inf_dbus_host1_call_list_leases (host, self->cancellable, on_listed, self);
   inf_dbus_files1_call_list_transfers (self->files, self->cancellable, on_listed, self);
   poll_uploads (self);
-  self->poll_id = g_timeout_add_seconds (POLL_INTERVAL_S, poll_uploads, self);
   return self;
 }
 

@@ -14,7 +14,7 @@ typedef enum
  * InfGridActivity:
  *
  * Follows the jobs and file transfers that this node takes part in, as links between nodes. Emits
- * "changed" when the links change. It polls for uploads, so create it only for a visible widget.
+ * "changed" when the links change. It polls during uploads, so create it only for a visible widget.
  */
 G_DECLARE_FINAL_TYPE (InfGridActivity, inf_grid_activity, INF, GRID_ACTIVITY, GObject)
 

@@ -175,6 +175,7 @@ test_shows_job_and_transfers (Fixture *fixture, gconstpointer data)
         "({'id': <'1'>, 'state': <'fetching'>, 'from-id': <'id4'>},)");
   inf_desktop_node_answer (fixture->node, "Files1.ListRecipients",
                            g_variant_new_parsed ("(['id2'],)"));
+  emit (fixture, "Files1.UploadStarted", "()");
   INF_GUI_WAIT (has_link (fixture, INF_ACTIVITY_TRANSFER, "id0", "id2"));
   g_assert_true (has_link (fixture, INF_ACTIVITY_TRANSFER, "id4", "id0"));
   g_assert_true (has_link (fixture, INF_ACTIVITY_JOB, "id0", "id1"));
@@ -249,6 +250,24 @@ test_large_grid (Fixture *fixture, gconstpointer data)
   g_assert_false (INF_IS_GRAPH_BUTTON (gtk_window_get_focus (GTK_WINDOW (fixture->window))));
   gtk_editable_set_text (GTK_EDITABLE (search), "nobody");
   INF_GUI_WAIT (inf_gui_test_shows (fixture->window, "No Nodes Found"));
+}
+
+/* The 13th node also makes the zoom buttons appear. */
+static void
+test_joining_node_moves_nothing (Fixture *fixture, gconstpointer data)
+{
+  graphene_rect_t before, after;
+
+  set_nodes (fixture, INF_GRAPH_MAX_RING_NODES);
+  open_page (fixture, "12 nodes");
+  inf_gui_test_settle (fixture->window);
+  g_assert_true (gtk_widget_compute_bounds (find_node (fixture, "fir"), fixture->window, &before));
+  emit (fixture, "Node1.PeerJoined",
+        "('new', {'id': <'new'>, 'name': <'box'>, 'state': <'alive'>})");
+  INF_GUI_WAIT (find_node (fixture, "box"));
+  inf_gui_test_screenshot (GTK_WINDOW (fixture->window), "grid-13");
+  g_assert_true (gtk_widget_compute_bounds (find_node (fixture, "fir"), fixture->window, &after));
+  g_assert_true (graphene_rect_equal (&before, &after));
 }
 
 static void
@@ -332,6 +351,7 @@ main (int argc, char **argv)
   ADD ("shows-job-and-transfers", test_shows_job_and_transfers);
   ADD ("embedded-graph-shows-lease", test_embedded_graph_shows_lease);
   ADD ("large-grid", test_large_grid);
+  ADD ("joining-node-moves-nothing", test_joining_node_moves_nothing);
   ADD ("inviter-removes-node", test_inviter_removes_node);
   ADD ("invite-many", test_invite_many);
   ADD ("add-by-address-while-alone", test_add_by_address_while_alone);
