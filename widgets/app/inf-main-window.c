@@ -17,6 +17,8 @@
 
 #include <glib/gi18n.h>
 
+#define FRAME_TIMEOUT_MS 2000
+
 /**
  * InfMainWindow:
  *
@@ -28,7 +30,9 @@
  * title is not empty.
  *
  * GTK leaves the widgets of a minimized window mapped. This window unmaps them, so that a widget
- * that stops its timers when it is unmapped needs no other check.
+ * that stops its timers when it is unmapped needs no other check. Wayland does not report
+ * minimizing, but stops the frame clock: after drawing, an inactive window therefore requests one
+ * more frame, and counts as minimized while that frame is overdue.
  */
 typedef struct
 {
@@ -36,6 +40,8 @@ typedef struct
   AdwViewStack *pages;
   GSignalGroup *page_signals; /* follows the visible page */
   GtkWidget *saved_focus;     /* weak pointer; set while the window is minimized */
+  guint frame_timeout_id;
+  gboolean awaits_frame;
 
   InfNodeStatus *status;
   AdwToastOverlay *toasts;
@@ -213,11 +219,10 @@ on_connect_clicked (InfMainWindow *self)
 }
 
 static void
-on_surface_state (InfMainWindow *self, GParamSpec *pspec, GdkToplevel *surface)
+set_content_shown (InfMainWindow *self, gboolean is_shown)
 {
   InfMainWindowPrivate *private = get_private (self);
   GtkWidget *content = GTK_WIDGET (private->toasts);
-  gboolean is_shown = !(gdk_toplevel_get_state (surface) & GDK_TOPLEVEL_STATE_MINIMIZED);
 
   if (!private->service || is_shown == gtk_widget_get_child_visible (content))
     return;
@@ -229,11 +234,56 @@ on_surface_state (InfMainWindow *self, GParamSpec *pspec, GdkToplevel *surface)
 }
 
 static void
+on_surface_state (InfMainWindow *self, GParamSpec *pspec, GdkToplevel *surface)
+{
+  set_content_shown (self, !(gdk_toplevel_get_state (surface) & GDK_TOPLEVEL_STATE_MINIMIZED));
+}
+
+static gboolean
+on_frame_timeout (gpointer self)
+{
+  InfMainWindowPrivate *private = get_private (self);
+  GdkFrameClock *clock = gtk_widget_get_frame_clock (self);
+
+  /* A screen reader may be using the active window while the screen is off. */
+  if (clock && !gtk_window_is_active (self))
+    {
+      if (!private->awaits_frame)
+        {
+          private->awaits_frame = TRUE;
+          gdk_frame_clock_request_phase (clock, GDK_FRAME_CLOCK_PHASE_BEFORE_PAINT);
+          return G_SOURCE_CONTINUE;
+        }
+      set_content_shown (self, FALSE);
+    }
+  private->frame_timeout_id = 0;
+  return G_SOURCE_REMOVE;
+}
+
+static void
+on_frame (InfMainWindow *self)
+{
+  InfMainWindowPrivate *private = get_private (self);
+
+  set_content_shown (self, TRUE);
+  if (private->awaits_frame)
+    g_clear_handle_id (&private->frame_timeout_id, g_source_remove);
+  else if (private->service && !private->frame_timeout_id
+           && !gtk_window_is_active (GTK_WINDOW (self)))
+  private->frame_timeout_id
+      = g_timeout_add_full (G_PRIORITY_LOW, FRAME_TIMEOUT_MS, on_frame_timeout, self, NULL);
+  private->awaits_frame = FALSE;
+}
+
+static void
 inf_main_window_realize (GtkWidget *widget)
 {
   GTK_WIDGET_CLASS (inf_main_window_parent_class)->realize (widget);
   g_signal_connect_object (gtk_native_get_surface (GTK_NATIVE (widget)), "notify::state",
                            G_CALLBACK (on_surface_state), widget, G_CONNECT_SWAPPED);
+  if (g_str_equal (G_OBJECT_TYPE_NAME (gtk_widget_get_display (widget)), "GdkWaylandDisplay"))
+    g_signal_connect_object (gtk_widget_get_frame_clock (widget), "before-paint",
+                             G_CALLBACK (on_frame), widget, G_CONNECT_SWAPPED);
 }
 
 static gboolean
@@ -415,6 +465,7 @@ inf_main_window_dispose (GObject *object)
       g_signal_handlers_disconnect_by_data (private->pages, object);
       g_signal_group_set_target (private->page_signals, NULL);
     }
+  g_clear_handle_id (&private->frame_timeout_id, g_source_remove);
   g_clear_weak_pointer (&private->saved_focus);
   g_clear_object (&private->page_signals);
   g_clear_object (&private->service);
