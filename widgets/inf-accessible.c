@@ -73,30 +73,6 @@ inf_accessible_follow_stack (GtkWidget *stack)
   hide_invisible_pages (G_OBJECT (stack), NULL, NULL);
 }
 
-static void
-hide_unrevealed (GObject *revealer, GParamSpec *pspec, gpointer user_data)
-{
-  /* Hide the child, not the revealer. The revealer stays mapped, so GTK 4.18 would reset the
-   * revealer's accessible "hidden" state. */
-  GtkWidget *child = gtk_revealer_get_child (GTK_REVEALER (revealer));
-
-  gtk_accessible_update_state (GTK_ACCESSIBLE (child), GTK_ACCESSIBLE_STATE_HIDDEN,
-                               !gtk_revealer_get_reveal_child (GTK_REVEALER (revealer)), -1);
-}
-
-/**
- * inf_accessible_follow_revealer:
- *
- * Hides the child of @revealer from assistive technology while it is not revealed. The child must
- * already be set.
- */
-void
-inf_accessible_follow_revealer (GtkWidget *revealer)
-{
-  g_signal_connect (revealer, "notify::reveal-child", G_CALLBACK (hide_unrevealed), NULL);
-  hide_unrevealed (G_OBJECT (revealer), NULL, NULL);
-}
-
 /**
  * inf_accessible_name_inner:
  *

@@ -2,6 +2,7 @@
 
 #include "client-app/jobs/inf-job-actions.h"
 #include "client-app/jobs/inf-job-page.h"
+#include "widgets/inf-list-view.h"
 #include "widgets/inf-accessible.h"
 
 #include <glib/gi18n.h>
@@ -158,16 +159,6 @@ clear_filters (InfClientJobs *self)
 {
   gtk_editable_set_text (self->search, "");
   gtk_drop_down_set_selected (self->state, 0);
-}
-
-/* Shows a job that was added at the top, unless the user has scrolled down. */
-static void
-on_rows_changed (InfClientJobs *self, guint position, guint n_removed, guint n_added)
-{
-  GtkAdjustment *adjustment = gtk_scrollable_get_vadjustment (GTK_SCROLLABLE (self->view));
-
-  if (position == 0 && n_added > 0 && adjustment && gtk_adjustment_get_value (adjustment) < 1)
-    gtk_widget_activate_action (self->view, "list.scroll-to-item", "u", 0);
 }
 
 static void
@@ -337,8 +328,7 @@ inf_client_jobs_set_model (InfClientJobs *self, InfClientModel *model)
                            G_CONNECT_SWAPPED);
   g_signal_connect_object (jobs, "loaded", G_CALLBACK (on_loaded), self, G_CONNECT_SWAPPED);
   g_signal_connect_object (jobs, "job-ended", G_CALLBACK (refilter), self, G_CONNECT_SWAPPED);
-  g_signal_connect_object (self->selection, "items-changed", G_CALLBACK (on_rows_changed), self,
-                           G_CONNECT_SWAPPED | G_CONNECT_AFTER);
+  inf_list_view_show_new_rows (GTK_LIST_VIEW (self->view));
   on_model_changed (self);
   update_view (self);
 }

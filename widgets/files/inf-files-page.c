@@ -4,6 +4,7 @@
 #include "widgets/files/inf-send-file.h"
 #include "widgets/files/inf-transfer-list.h"
 #include "widgets/inf-accessible.h"
+#include "widgets/inf-list-view.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-toast.h"
 
@@ -108,16 +109,6 @@ on_transfer_state_changed (InfFilesPage *self, InfTransferItem *item)
   /* The next state makes the toast untrue. */
   g_signal_connect_object (item, "notify::state", G_CALLBACK (adw_toast_dismiss), toast,
                            G_CONNECT_SWAPPED);
-}
-
-/* GtkListView keeps its first visible row in place, which would hide a row inserted above it. */
-static void
-on_rows_changed (GtkListView *view, guint position, guint n_removed, guint n_added)
-{
-  GtkAdjustment *adjustment = gtk_scrollable_get_vadjustment (GTK_SCROLLABLE (view));
-
-  if (position == 0 && n_added > 0 && adjustment && gtk_adjustment_get_value (adjustment) < 1)
-    gtk_widget_activate_action (GTK_WIDGET (view), "list.scroll-to-item", "u", 0);
 }
 
 static const char *
@@ -326,9 +317,9 @@ static void
 do_send (GtkWidget *widget, const char *action, GVariant *parameter)
 {
   InfFilesPage *self = INF_FILES_PAGE (widget);
-  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (
-      inf_message_dialog_new (GTK_WINDOW (gtk_widget_get_root (widget)), _ ("Send File"),
-                              _ ("Only this node receives the file, after its owner accepts it.")));
+  AdwMessageDialog *dialog = ADW_MESSAGE_DIALOG (inf_message_dialog_new (
+      GTK_WINDOW (gtk_widget_get_root (widget)), _ ("Send File"),
+      _ ("The file is sent only to the selected node, after its owner accepts it.")));
   GtkSliceListModel *peers
       = gtk_slice_list_model_new (G_LIST_MODEL (g_object_ref (self->nodes)), FIRST_PEER, G_MAXINT);
   GtkWidget *choice = gtk_drop_down_new (
@@ -548,10 +539,8 @@ inf_files_page_init (InfFilesPage *self)
   gtk_no_selection_set_model (self->file_selection, inf_file_browser_get_items (self->browser));
   g_object_bind_property (self->browser, "page", self->stack, "visible-child-name",
                           G_BINDING_SYNC_CREATE);
-  g_signal_connect_object (self->file_selection, "items-changed", G_CALLBACK (on_rows_changed),
-                           self->file_view, G_CONNECT_SWAPPED | G_CONNECT_AFTER);
-  g_signal_connect_object (self->transfer_selection, "items-changed", G_CALLBACK (on_rows_changed),
-                           self->transfer_view, G_CONNECT_SWAPPED | G_CONNECT_AFTER);
+  inf_list_view_show_new_rows (self->file_view);
+  inf_list_view_show_new_rows (self->transfer_view);
   g_signal_connect_object (self->browser, "notify::searching", G_CALLBACK (load_nodes), self,
                            G_CONNECT_SWAPPED);
   g_signal_connect_after (self, "map", G_CALLBACK (on_mapped_changed), NULL);

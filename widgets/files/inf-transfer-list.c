@@ -271,8 +271,11 @@ choose_download_path (InfTransferList *self, const char *name)
 {
   const char *folder = g_get_user_special_dir (G_USER_DIRECTORY_DOWNLOAD);
   g_autofree char *base = g_path_get_basename (name);
-  int stem_length = (int)strcspn (base, ".");
 
+  /* A peer chose the name. It must not create a hidden file such as ~/.bash_profile. */
+  if (*base == '.')
+    *base = '_';
+  int stem_length = (int)strcspn (base, ".");
   if (!folder || !g_file_test (folder, G_FILE_TEST_IS_DIR))
     folder = g_get_home_dir ();
   char *path = g_build_filename (folder, base, NULL);

@@ -1,4 +1,5 @@
 #include "tests/client-app/inf-client-fixture.h"
+#include "tests/widgets/inf-keyboard-walk.h"
 #include "widgets/files/inf-files-page.h"
 #include "widgets/files/inf-transfer-list.h"
 
@@ -108,6 +109,7 @@ test_browse_and_search (InfClientFixture *f, gconstpointer data)
   emit_transfer (f, "1", "mesh.dat", "fetching");
   emit_transfer (f, "2", "photo.png", "offered");
   INF_GUI_WAIT (SHOWS ("photo.png"));
+  inf_keyboard_walk_check (f->root, "files");
   inf_client_fixture_shoot (f, "files");
 
   gtk_widget_activate_action (f->root, "win.browse-files", "(ss)", "ash", "ash");
@@ -235,6 +237,19 @@ test_offer_on_another_page (InfClientFixture *f, gconstpointer data)
   WAIT_CALL ("Files1.CancelTransfer ('2'");
 }
 
+/* Without a Downloads folder, files are saved in the home folder, where a hidden file can be a
+ * startup script. */
+static void
+test_download_is_never_hidden (InfClientFixture *f, gconstpointer data)
+{
+  open_files (f);
+  emit_transfer (f, "1", ".xsessionrc", "offered");
+  INF_GUI_WAIT (find_row (f, ".xsessionrc"));
+  inf_gui_test_click (find_row (f, ".xsessionrc"), "Accept");
+  WAIT_CALL ("Files1.Accept ('1'");
+  g_assert_nonnull (strstr (inf_desktop_node_find_call (f->node, "Files1.Accept"), "/_xsessionrc"));
+}
+
 static void
 test_sending_survives_navigation (InfClientFixture *f, gconstpointer data)
 {
@@ -333,6 +348,7 @@ main (int argc, char **argv)
   INF_CLIENT_TEST ("/files/times-advance", test_times_advance);
   INF_CLIENT_TEST ("/files/states", test_states);
   INF_CLIENT_TEST ("/files/offer-on-another-page", test_offer_on_another_page);
+  INF_CLIENT_TEST ("/files/download-is-never-hidden", test_download_is_never_hidden);
   INF_CLIENT_TEST ("/files/sending-survives-navigation", test_sending_survives_navigation);
   INF_CLIENT_TEST ("/files/share-by-dropping", test_share_by_dropping);
   INF_CLIENT_TEST ("/files/remove", test_remove);

@@ -1,0 +1,5 @@
+#pragma once
+
+#include <gtk/gtk.h>
+
+void inf_list_view_show_new_rows (GtkListView *view);
