@@ -1,5 +1,6 @@
 #include "daemon/inf-settings.h"
 
+#include "common/inf-credits.h"
 #include "common/inf-damaged-file.h"
 #include "common/inf-error.h"
 #include "grid/host/inf-host-policy.h"
@@ -422,8 +423,8 @@ inf_settings_check (const InfSettings *settings, GError **error)
                  "the submitter timeout must be at most %u seconds", MAX_SUBMITTER_TIMEOUT_S);
   else if (settings->price_ucredits > MAX_PRICE_UCREDITS)
     g_set_error (error, INF_ERROR, INF_ERROR_INVALID,
-                 "the price in micro-credits must be at most %" G_GUINT64_FORMAT,
-                 MAX_PRICE_UCREDITS);
+                 "the price must be at most %" G_GUINT64_FORMAT " credits per second",
+                 MAX_PRICE_UCREDITS / INF_UCREDITS_PER_CREDIT);
   else if (settings->memory_bytes > G_MAXINT64 || settings->max_lease_s > G_MAXINT32
            || settings->disk_bytes > G_MAXINT64 || settings->internet.rate_bytes_s > G_MAXINT64
            || settings->internet.volume_bytes > G_MAXINT64
