@@ -1,5 +1,7 @@
 #include "client-app/inf-file-prompt.h"
 
+#include "widgets/inf-start-folder.h"
+
 #include <glib/gi18n.h>
 
 #define PROMPT_KEY "inf-file-prompt"
@@ -58,6 +60,11 @@ inf_file_prompt_new (gpointer owner, GtkWidget *parent, const char *title,
   *prompt
       = (Prompt){ gtk_file_chooser_native_new (title, window, action, accept_label, _ ("_Cancel")),
                   owner, chosen };
+  /* Callers must not set another folder: GTK 4.8 shows the cancelled first one as an error. */
+  if (action == GTK_FILE_CHOOSER_ACTION_OPEN)
+    inf_start_folder_use_last (GTK_FILE_CHOOSER (prompt->chooser));
+  else
+    inf_start_folder_use_downloads (GTK_FILE_CHOOSER (prompt->chooser));
   gtk_native_dialog_set_modal (GTK_NATIVE_DIALOG (prompt->chooser), TRUE);
   g_signal_connect_swapped (prompt->chooser, "response", G_CALLBACK (on_response), prompt);
   g_object_set_data_full (owner, PROMPT_KEY, prompt, prompt_free);

@@ -7,6 +7,7 @@
 #include "widgets/inf-list-view.h"
 #include "widgets/inf-message-dialog.h"
 #include "widgets/inf-toast.h"
+#include "widgets/inf-start-folder.h"
 
 #include <glib/gi18n.h>
 
@@ -106,6 +107,8 @@ on_transfer_state_changed (InfFilesPage *self, InfTransferItem *item)
   g_autoptr (AdwToast) toast = add_toast (self, text, _ ("_View"));
   adw_toast_set_action_target (toast, "s", "files");
   adw_toast_set_action_name (toast, "win.show-page");
+  /* The toast would cover the transfer on the page. */
+  g_signal_connect_object (self, "map", G_CALLBACK (adw_toast_dismiss), toast, G_CONNECT_SWAPPED);
   /* The next state makes the toast untrue. */
   g_signal_connect_object (item, "notify::state", G_CALLBACK (adw_toast_dismiss), toast,
                            G_CONNECT_SWAPPED);
@@ -279,8 +282,11 @@ choose_files (GtkWidget *self, const char *title, GtkFileChooserAction action, I
       = gtk_file_chooser_native_new (title, GTK_WINDOW (gtk_widget_get_root (self)), action,
                                      to_save ? _ ("_Save") : _ ("_Share"), _ ("_Cancel"));
 
-  if (to_save)
+  if (!to_save)
+    inf_start_folder_use_last (GTK_FILE_CHOOSER (chooser));
+  else
     {
+      inf_start_folder_use_downloads (GTK_FILE_CHOOSER (chooser));
       g_object_set_data_full (G_OBJECT (chooser), "sha256",
                               g_strdup (inf_item_get_string (to_save, "sha256")), g_free);
       gtk_file_chooser_set_current_name (GTK_FILE_CHOOSER (chooser),

@@ -1,6 +1,7 @@
 #include "widgets/files/inf-send-file.h"
 
 #include "widgets/files/inf-transfer-list.h"
+#include "widgets/inf-start-folder.h"
 
 #include <glib/gi18n.h>
 
@@ -33,6 +34,7 @@ inf_send_file_choose (GtkWidget *parent, InfService *service, const char *peer_i
       = gtk_file_chooser_native_new (title, GTK_WINDOW (gtk_widget_get_root (parent)),
                                      GTK_FILE_CHOOSER_ACTION_OPEN, _ ("_Send"), _ ("_Cancel"));
 
+  inf_start_folder_use_last (GTK_FILE_CHOOSER (chooser));
   g_object_set_data_full (G_OBJECT (chooser), "peer-id", g_strdup (peer_id), g_free);
   g_object_set_data_full (G_OBJECT (chooser), "peer-name", g_strdup (peer_name), g_free);
   g_signal_connect_object (chooser, "response", G_CALLBACK (on_response),

@@ -2,6 +2,7 @@
 
 #include "common/inf-error.h"
 #include "libinfinity/inf-copy-op.h"
+#include "widgets/inf-start-folder.h"
 
 #include <glib/gi18n.h>
 
@@ -269,15 +270,13 @@ is_path_taken (InfTransferList *self, const char *path)
 static char *
 choose_download_path (InfTransferList *self, const char *name)
 {
-  const char *folder = g_get_user_special_dir (G_USER_DIRECTORY_DOWNLOAD);
+  const char *folder = inf_start_folder_get_downloads ();
   g_autofree char *base = g_path_get_basename (name);
 
   /* A peer chose the name. It must not create a hidden file such as ~/.bash_profile. */
   if (*base == '.')
     *base = '_';
   int stem_length = (int)strcspn (base, ".");
-  if (!folder || !g_file_test (folder, G_FILE_TEST_IS_DIR))
-    folder = g_get_home_dir ();
   char *path = g_build_filename (folder, base, NULL);
   for (guint i = 2; is_path_taken (self, path); i++)
     {

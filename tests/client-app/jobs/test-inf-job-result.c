@@ -1,4 +1,5 @@
 #include "client-app/jobs/inf-job-page.h"
+#include "widgets/inf-start-folder.h"
 
 #include "tests/client-app/inf-client-fixture.h"
 #include "tests/client-app/inf-jobs-scenario.h"
@@ -153,6 +154,14 @@ is_chosen_below (GtkWidget *dialog, GFile *directory)
   return chosen && (g_file_equal (chosen, directory) || g_file_has_prefix (chosen, directory));
 }
 
+static gboolean
+is_in_downloads (GtkWidget *dialog)
+{
+  g_autoptr (GFile) folder = gtk_file_chooser_get_current_folder (GTK_FILE_CHOOSER (dialog));
+
+  return folder && g_str_equal (g_file_peek_path (folder), inf_start_folder_get_downloads ());
+}
+
 /* Waits for the file chooser and selects the node's directory. */
 static void
 choose (InfClientFixture *fixture)
@@ -162,6 +171,7 @@ choose (InfClientFixture *fixture)
 
   INF_GUI_WAIT ((dialog = inf_client_fixture_find_dialog ()) != NULL);
   g_assert_true (GTK_IS_FILE_CHOOSER (dialog));
+  INF_GUI_WAIT (is_in_downloads (dialog));
   inf_gui_test_settle (dialog);
   gtk_file_chooser_set_current_folder (GTK_FILE_CHOOSER (dialog), directory, NULL);
   INF_GUI_WAIT (is_chosen_below (dialog, directory));
